@@ -37,9 +37,28 @@ enum {
 
 /* --- the queue's actions --------------------------------------------------------------------- */
 
+static void save_cpu_time(struct server *s, struct catalogue_job *job)
+{
+    const uint64_t cpu_us = scheduler_job_cpu_us(s->queue, job->id);
+    if (cpu_us <= job->saved_cpu_us)
+        return;
+    job->saved_cpu_us = cpu_us;
+    storage_set_cpu_time(s->storage, job->id, cpu_us);
+}
+
+static void save_cpu_times(struct server *s)
+{
+    enum { INTERVAL_MS = 10000 };
+    s->cpu_save_ms = s->now_ms + INTERVAL_MS;
+    for (size_t i = 0; i < catalogue_count(s->catalogue); i++)
+        save_cpu_time(s, catalogue_at(s->catalogue, i));
+}
+
 static void note_job_state(struct server *s, const struct queue_action *a)
 {
     struct catalogue_job *job = catalogue_get(s->catalogue, a->job);
+    if (job)
+        save_cpu_time(s, job);
     if (a->state == JOB_FINISHING) { /* storage marks it done when the files have their names */
         storage_finish(s->storage, a->job);
         return;
@@ -120,6 +139,8 @@ static void run_pending(struct server *s)
     while (dispatch_work(s, until_ns));
     answer_order_changes(s);
     delete_expired(s);
+    if (s->now_ms >= s->cpu_save_ms && !s->stopping)
+        save_cpu_times(s);
     int64_t watch = watch_tick(s);
     if (watch < next)
         next = watch;
@@ -431,6 +452,7 @@ int server_run(const struct server_config *config, struct err *err)
         report_ready(config);
         run_pending(&s);
         uv_run(&s.loop, UV_RUN_DEFAULT);
+        save_cpu_times(&s);
     }
     close_server(&s);
     return rc;

@@ -20,6 +20,7 @@ static void add_to_queue(struct server *s, const struct catalogue_job *job,
     const struct job *j = job->job;
     struct queue_job q = {.id = job->id, .priority = job->priority, .state = JOB_QUEUED};
     q.uid = job->key;
+    q.cpu_us = job->saved_cpu_us;
     q.owner = job->owner;
     q.row_count = (uint32_t)job_rows(j);
     q.column_count = (uint32_t)job_columns(j);
@@ -204,6 +205,7 @@ void storage_events_recover(struct server *s)
         job->submitted_s = known->submitted_s;
         job->finished_s = known->finished_s;
         job->points_reused = known->points_reused;
+        job->saved_cpu_us = known->cpu_us;
         job->stage = CATALOGUE_READY;
         job->table_bytes = known->table_bytes;
         job->table_is_durable = known->table_bytes > 0;

@@ -46,8 +46,8 @@ endif()
 
 # With ASan, the system suites spend most of their time starting programs. These run every command,
 # kill the programs, and give them damaged input.
-set(SHORT_ASAN_SUITES chaos crosscheck_equations data_file doors equations figure folder golden json leases limits
-                      metrics points refused service trust unreadable_job upgrade verify)
+set(SHORT_ASAN_SUITES chaos crosscheck_equations data_file doors equations everyday figure folder golden json leases limits
+                      metrics points refused reuse service trust unreadable_job upgrade verify)
 list(TRANSFORM SHORT_ASAN_SUITES APPEND _test)
 
 # TSan slows the solver down tens of times, so small jobs keep the workers busy.

@@ -18,6 +18,7 @@
 #define JOB_MAGIC     0x314a5348u /* "HSJ1" */
 #define DRIVE_MAGIC   0x31445348u /* "HSD1" */
 #define FAILURE_MAGIC 0x31465348u /* "HSF1" */
+#define CPU_MAGIC     0x31435348u /* "HSC1" */
 #define HEAD          16
 #define BYTES_MAX     (64u << 20)
 #define TEXT_MAX      4096
@@ -282,6 +283,32 @@ struct point_failure *backup_read_failure(const struct disk *disk, const char *d
     return failure;
 }
 
+void backup_write_cpu_time(const struct disk *disk, const char *data, uint32_t job, uint64_t us)
+{
+    char path[PATH_MAX];
+    if (format_path(data, job, "cpu", path, NULL) != 0)
+        return;
+    int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0666);
+    if (fd < 0)
+        return;
+    struct buf b = {0};
+    reserve_head(&b);
+    put_integer(&b, us, 8);
+    seal_copy(&b, CPU_MAGIC);
+    disk_put(disk, fd, b.data, b.len, 0);
+    buf_fini(&b);
+    close(fd);
+}
+
+uint64_t backup_read_cpu_time(const struct disk *disk, const char *data, uint32_t job)
+{
+    struct buf b = {0};
+    const bool is_sound = read_copy(disk, data, job, "cpu", &b, CPU_MAGIC) == BACKUP_SOUND;
+    const uint64_t us = is_sound ? take_integer(&(struct reader){b.data, b.len, false}, 8) : 0;
+    buf_fini(&b);
+    return us;
+}
+
 /* --- the folder ------------------------------------------------------------------------------ */
 
 int backup_mark_created(const struct disk *disk, const char *data, uint32_t job, struct err *err)
@@ -317,7 +344,7 @@ int backup_mark_deleted(const struct disk *disk, const char *data, uint32_t job,
 
 int backup_remove(const struct disk *disk, const char *data, uint32_t job, struct err *err)
 {
-    static const char *const endings[] = {"failure", "drive", "new", "job", "del"};
+    static const char *const endings[] = {"cpu", "failure", "drive", "new", "job", "del"};
     char path[PATH_MAX], folder[PATH_MAX];
     for (size_t i = 0; i < sizeof endings / sizeof *endings; i++) {
         if (format_path(data, job, endings[i], path, err) != 0)

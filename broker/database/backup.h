@@ -41,6 +41,11 @@ int backup_write_failure(const struct disk *disk, const char *data, uint32_t job
                          const struct point_failure *failure, struct err *err);
 struct point_failure *backup_read_failure(const struct disk *disk, const char *data, uint32_t job);
 
+/* DATA/copies/N.cpu has the job's processor time in microseconds. Nothing depends on it, so it is
+ * not synced, failures are ignored, and a missing or damaged file reads as 0. */
+void backup_write_cpu_time(const struct disk *disk, const char *data, uint32_t job, uint64_t us);
+uint64_t backup_read_cpu_time(const struct disk *disk, const char *data, uint32_t job);
+
 /* Renames N.new to N.job, durably. */
 int backup_mark_created(const struct disk *disk, const char *data, uint32_t job, struct err *err);
 /* Removes N.new alone. */

@@ -25,6 +25,7 @@ struct catalogue_job {
     char owner[64];
     int64_t submitted_s, finished_s;
     uint64_t points_reused;
+    uint64_t saved_cpu_us; /* the processor time that storage was last given */
     struct buf document; /* empty until a worker asks */
     size_t document_bytes;
     size_t table_bytes; /* of the drive table that storage was given; 0: none */

@@ -35,6 +35,7 @@ static void update_charges(struct queue *q, struct job_entry *j, struct lease *l
     double started_ns = lease_started_ns(l);
     double reserved_ns = l->ended ? 0 : l->pending * l->tile_ns - started_ns;
     reserved_ns = reserved_ns > 0 ? reserved_ns : 0;
+    j->cpu_ns += used_ns;
     j->is_served |= used_ns > 0;
     share_charge(q, j, used_ns, reserved_ns - l->reserved_ns);
     l->reserved_ns = reserved_ns;

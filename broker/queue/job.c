@@ -64,6 +64,7 @@ struct job_entry *job_add(struct queue *q, const struct queue_job *spec)
     j->cost_is_guess = spec->cost_is_guess;
     j->points_total = (uint64_t)spec->row_count * spec->column_count;
     j->points_failed = spec->points_failed;
+    j->cpu_ns = (double)spec->cpu_us * 1e3;
     snprintf(j->reason, sizeof j->reason, "%s", spec->reason ? spec->reason : "");
     j->frontier = j->frontier_asked = spec->frontier;
     j->rate_ms = q->now_ms;

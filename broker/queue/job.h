@@ -26,6 +26,7 @@ struct job_entry {
     bool frontier_short;     /* a worker found nothing below it, and there are tiles beyond */
     int64_t hold_until_ms;   /* held tiles are released then; 0: none are held */
     uint64_t points_total, points_done, points_failed;
+    double cpu_ns; /* that workers have reported, including work that was discarded */
     uint32_t recomputed;
     struct lease *leases; /* active ones, newest first */
     uint32_t lease_count;

@@ -6,6 +6,7 @@
 #include "common/message/job_shape.h"
 #include <inttypes.h>
 #include <limits.h>
+#include <math.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -37,6 +38,9 @@ cJSON *job_status_format(struct server *s, const struct catalogue_job *job)
     message_put_integer(o, "points_total", (int64_t)job_points(job->job));
     message_put_integer(o, "points_done", (int64_t)info.points_done);
     message_put_integer(o, "points_failed", (int64_t)info.points_failed);
+    message_put_integer(o, "points_reused", (int64_t)job->points_reused);
+    const double cpu_s = (double)scheduler_job_cpu_us(s->queue, job->id) / 1e6;
+    message_put_number(o, "processor_s", cpu_s > 0 || info.points_done == 0 ? cpu_s : (double)NAN);
     if (job->failure && job->failure->reason[0] && info.points_failed > 0)
         message_put_string(o, "first_failure", job->failure->reason);
     message_put_integer(o, "rows_done", info.rows_done);

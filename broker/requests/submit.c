@@ -3,6 +3,7 @@
 
 #include "common/base/crc32c.h"
 #include "common/job/parameter_table.h"
+#include "common/protocol/revision.h"
 #include <inttypes.h>
 #include <stdlib.h>
 #include <time.h>
@@ -61,6 +62,16 @@ static int check_quota(struct request *r, const struct job *job)
     return err_hint(&r->err, "delete old jobs with `hillsweep delete JOB`");
 }
 
+static int check_revision(struct request *r)
+{
+    const int64_t revision = message_get_integer(r->args, "reused_revision", REVISION_SOLVER);
+    if (revision == REVISION_SOLVER)
+        return 0;
+    return err_set(&r->err, ERR_JOB_REFUSED,
+                   "the reused results have solver revision %" PRId64 ", but the broker has %d",
+                   revision, REVISION_SOLVER);
+}
+
 /* Takes the job. */
 static int store_job(struct request *r, uint64_t key, int32_t priority, struct job *job)
 {
@@ -69,7 +80,7 @@ static int store_job(struct request *r, uint64_t key, int32_t priority, struct j
     const uint64_t bytes =
         parameter_table_bytes(job) + (uint64_t)(reused_bytes > 0 ? reused_bytes : 0);
     FILE *attachment = bytes > 0 ? attach_take(r, key, bytes) : NULL;
-    if ((bytes > 0 && !attachment) || check_quota(r, job)) {
+    if ((bytes > 0 && !attachment) || check_revision(r) || check_quota(r, job)) {
         if (attachment)
             fclose(attachment);
         job_destroy(job);

@@ -157,4 +157,7 @@ bool scheduler_worker_next(struct queue *q, int64_t now_ms, uint64_t *place,
 /* All invariants, asserted. Called after every step by tests. */
 void scheduler_check(const struct queue *q);
 
+/* Returns the processor time that workers have used for a job; 0 if there is no such job. */
+uint64_t scheduler_job_cpu_us(const struct queue *q, uint32_t job);
+
 #endif

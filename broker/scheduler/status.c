@@ -365,3 +365,9 @@ int scheduler_job_why(struct queue *q, int64_t now_ms, uint32_t job, struct queu
     count_jobs(q, j, why);
     return 0;
 }
+
+uint64_t scheduler_job_cpu_us(const struct queue *q, uint32_t job)
+{
+    const struct job_entry *j = job_find(q, job);
+    return j ? (uint64_t)(j->cpu_ns / 1e3) : 0;
+}

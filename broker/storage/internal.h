@@ -27,6 +27,7 @@ enum order_type {
     ORDER_REOPEN,
     ORDER_RETRY,
     ORDER_FAILURE,
+    ORDER_CPU_TIME,
     ORDER_DELETE,
     ORDER_DISTRUST, /* tile `frontier` */
     ORDER_VERIFY,   /* from tile `frontier` on; comes back until it is through */
@@ -46,6 +47,7 @@ struct order {
     int32_t priority;
     char *text;                    /* reason or owner; owned */
     uint64_t key;                  /* SUBMIT */
+    uint64_t cpu_us;               /* CPU_TIME */
     struct point_failure *failure; /* FAILURE: owned */
     const struct job *spec;        /* SUBMIT: borrowed */
     FILE *attachment;              /* SUBMIT: owned; may be NULL */

@@ -242,6 +242,10 @@ void lifecycle_run(struct storage *s, struct order *o)
     case ORDER_FAILURE:
         store_failure(s, o);
         break;
+    case ORDER_CPU_TIME:
+        if (jobs_find(s, o->job))
+            backup_write_cpu_time(s->disk, s->data, o->job, o->cpu_us);
+        break;
     case ORDER_DELETE:
         delete_job(s, o->job);
         break;

@@ -419,6 +419,7 @@ int recover_jobs(struct storage *s, struct err *err)
             pieces_load(s, j, &s->recovered[i].pieces, err) != 0)
             return -1;
         s->recovered[i].failure = backup_read_failure(s->disk, s->data, j->id);
+        s->recovered[i].cpu_us = backup_read_cpu_time(s->disk, s->data, j->id);
     }
     return numbers_find_occupied(s, err);
 }

@@ -310,6 +310,13 @@ void storage_set_priority(struct storage *s, uint32_t job, int32_t priority)
     mailbox_put_order(s, o);
 }
 
+void storage_set_cpu_time(struct storage *s, uint32_t job, uint64_t cpu_us)
+{
+    struct order *o = mailbox_new_order(ORDER_CPU_TIME, job);
+    o->cpu_us = cpu_us;
+    mailbox_put_order(s, o);
+}
+
 void storage_note(struct storage *s, uint32_t turn)
 {
     struct order *o = mailbox_new_order(ORDER_NOTE, 0);

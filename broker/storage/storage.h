@@ -57,7 +57,7 @@ struct recovered_job {
     char owner[64];
     int64_t submitted_s, finished_s; /* Unix time; 0: not yet */
     uint32_t frontier;
-    uint64_t points_failed, points_reused;
+    uint64_t points_failed, points_reused, cpu_us;
 
     /* The caller may take these (and set NULL here); else they are freed by storage_close. */
     struct job *job;
@@ -92,6 +92,7 @@ void storage_store_piece(struct storage *s, uint32_t job, struct piece_data *pie
 void storage_set_frontier(struct storage *s, uint32_t job, uint32_t frontier);
 void storage_set_state(struct storage *s, uint32_t job, int state, const char *reason); /* copied */
 void storage_set_priority(struct storage *s, uint32_t job, int32_t priority);
+void storage_set_cpu_time(struct storage *s, uint32_t job, uint64_t cpu_us); /* not synced */
 void storage_note(struct storage *s, uint32_t turn);  /* NOTED when all orders so far are durable */
 void storage_finish(struct storage *s, uint32_t job); /* all tiles durable: rename, mark done */
 /* Queues a cancelled or failed job again, with its durable tiles: REOPENED. */

@@ -30,6 +30,7 @@ static const struct option_spec RUN[] = {
      "free)"},
     {"limit", 0, "P%", "use at most this percentage of each core's time"},
     {"full", 0, NULL, "run at normal instead of low priority"},
+    {"from", 0, "DIR", "copy the points that these results already have, and solve only the rest"},
     {"force", 0, NULL, "replace another job's results in the folder"},
     {"watch", 'w', NULL, "show a live chart as well as the progress line"},
     {"verbose", 'v', NULL, "show the log of the broker and the worker"},
@@ -44,6 +45,7 @@ static const struct option_spec CHECK[] = {
 static const struct option_spec SUBMIT[] = {
     {"wait", 'w', NULL, "wait until the job ends; the exit code reports its outcome"},
     {"watch", 0, NULL, "wait until the job ends, and show a live chart meanwhile"},
+    {"from", 0, "JOB", "copy the points that this job has already solved, and solve only the rest"},
     {"priority", 'p', "N",
      "the job's priority, from -1000 to 1000; a higher one runs first (default 0)"},
     {NULL, 0, NULL, NULL},
@@ -107,7 +109,8 @@ static const struct option_spec WATCH[] = {
 };
 
 static const struct option_spec RESULTS[] = {
-    {"output", 'o', "FILE", "the file to write (default: standard output)"},
+    {"output", 'o', "FILE",
+     "the file to write, or DIR/ for all result files (default: standard output)"},
     {"format", 0, "FORMAT",
      "the file format: npy, csv, txt, dat or nc (default: from the file extension, else txt)"},
     {"field", 'f', "NAME",
@@ -226,10 +229,12 @@ static const struct command COMMANDS[] = {
      "This command does not run or queue the job. It estimates the run time by solving a few grid "
      "points.\n\n" SET_PARAMETERS,
      CHECK, 1, ARGS_WORDS_MAX, command_check},
-    {"submit", "JOB.json [NAME=VALUES ...]", "queue a job and print its number",
+    {"submit", "JOB.json... [NAME=VALUES ...]", "queue jobs and print their numbers",
      "  hillsweep submit job.json\n"
+     "  hillsweep submit finer.json --from 7      solve only the points that job 7 lacks\n"
      "  hillsweep submit job.json --wait && hillsweep results last -o F.npy\n",
-     "The job's number is printed on a line of its own once the broker has stored the job.\n"
+     "The job's number is printed on a line of its own once the broker has stored the job. If "
+     "one of several files is invalid, no job is queued.\n"
      "\n" SET_PARAMETERS,
      SUBMIT, 1, ARGS_WORDS_MAX, command_submit},
     {"status", "[JOB|./DIR]", "show the progress of a job (by default, the newest)",

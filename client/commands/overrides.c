@@ -2,6 +2,7 @@
  * same checks as those in a file. */
 #include "client/commands/overrides.h"
 
+#include "client/results/place.h"
 #include "client/terminal/text.h"
 #include "common/message/message.h"
 
@@ -128,7 +129,8 @@ int overrides_load_job(const struct args *args, struct job_file *out, struct err
     if (check_arguments(args, err) != 0 || job_file_load(path, out, err) != 0)
         return -1;
     if (args->word_count == 1 ||
-        (edit_text(args, out, err) == 0 && job_file_parse(out, path, err) == 0))
+        (place_check_columns(args, out->job, err) == 0 && edit_text(args, out, err) == 0 &&
+         job_file_parse(out, path, err) == 0))
         return 0;
     err->line = err->column = 0; /* the user does not see the edited text */
     job_file_fini(out);

@@ -1,6 +1,7 @@
 /* results: from a source (a broker's job or a folder) to a file or standard output. Rows go out as
  * they become durable; a file appears when it is whole. */
 #include "common/base/clock.h"
+#include "client/results/folder_download.h"
 #include "common/base/npy.h"
 #include "common/job/parameter_table.h"
 #include "common/results/file_names.h"
@@ -506,6 +507,40 @@ static int open_file(struct export *x, const char *to, struct err *err)
     return 0;
 }
 
+static int wait_until_done(struct export *x, struct err *err)
+{
+    while (!status_ended(&x->source.view)) {
+        progress_show(&x->progress, &x->source.view, clock_now_ms());
+        if (source_wait(&x->source, WAIT_MS, err) || source_refresh(&x->source, err))
+            return -1;
+    }
+    if (x->source.final)
+        return 0;
+    will_not_come(x, err);
+    return err_hint(err, "resume it, or export its solved points with --partial -o FILE.nc");
+}
+
+static int download_folder(struct export *x, const char *to, struct err *err)
+{
+    const struct args *args = x->session->args;
+    if (!x->source.connection)
+        return err_set(err, ERR_USAGE, "%s is already a folder of results", x->source.label);
+    if (x->partial || args_has(args, "field") || args_has(args, "format") ||
+        args->word_count > (args_has(args, "output") ? 1 : 2)) {
+        err_set(err, ERR_USAGE, "a folder always gets all results of a finished job");
+        return err_hint(err, "to select outputs, points or a format, name a file with -o");
+    }
+    int rc = folder_download_check(x->source.job, to, err) ? -1 : wait_until_done(x, err);
+    progress_clear(&x->progress);
+    if (rc || folder_download_run(&x->source, to, err))
+        return -1;
+    x->format = FORMAT_TXT; /* which names no output */
+    x->done = job_points(x->source.job);
+    x->failed = x->source.view.points_failed;
+    say_result(x, to);
+    return 0;
+}
+
 static int results(struct session *s, struct export *x, const char *to, struct err *err)
 {
     x->session = s;
@@ -515,6 +550,8 @@ static int results(struct session *s, struct export *x, const char *to, struct e
     session_progress(s, &x->progress);
     if (!x->partial && source_outlast_broker(&x->source))
         connection_on_silence(x->source.connection, progress_silence, &x->progress);
+    if (*to && to[strlen(to) - 1] == '/')
+        return download_folder(x, to, err);
     if (choose_format(s, to, &x->format, err) || choose_fields(x, to, err) ||
         choose_points(x, to, err) || open_file(x, to, err))
         return -1;

@@ -3,11 +3,14 @@
 #include "common/base/clock.h"
 #include "client/advice/advice.h"
 #include "client/commands/command.h"
+#include "client/commands/from.h"
 #include "client/commands/overrides.h"
 #include "client/advice/drive.h"
 #include "client/local/processes.h"
 #include "client/connection/change.h"
 #include "client/connection/follow.h"
+#include "client/results/folder_path.h"
+#include "client/results/inventory.h"
 #include "client/results/job_file.h"
 #include "client/terminal/shell_word.h"
 #include "common/message/message.h"
@@ -52,6 +55,8 @@ struct run {
     const char *limit;         /* of each core's time, or NULL */
     int64_t started_ms;
     uint64_t points_before; /* done by earlier runs */
+    struct buf reused;      /* with --from, until the job is submitted */
+    bool has_read_source;
     bool accepted;          /* the job has produced points */
 };
 
@@ -89,6 +94,14 @@ static int retry_failed(struct run *run, struct connection *connection, struct e
     return err->code == ERR_STORAGE && connection_answered(connection) ? 0 : -1;
 }
 
+static int read_source(struct run *run, const char *destination, struct err *err)
+{
+    if (run->has_read_source)
+        return 0;
+    run->has_read_source = true;
+    return from_collect(run->session, &run->job, destination, &run->reused, err);
+}
+
 /* The folder's job if its broker knows it already, else the job is submitted. */
 static int find_or_submit(struct run *run, struct connection *connection, struct err *err)
 {
@@ -101,9 +114,13 @@ static int find_or_submit(struct run *run, struct connection *connection, struct
             return -1;
         }
     }
-    const struct submission submission = {run->job.job, .key = submission_key(&run->job.canonical)};
+    if (read_source(run, run->folder.path, err))
+        return -1;
+    const struct submission submission = {run->job.job, submission_key(&run->job.canonical), 0,
+                                          run->reused};
     if (submission_send(connection, &submission, &run->view.id, &run->status, err))
         return -1;
+    buf_fini(&run->reused);
     return status_parse(&run->status, &run->view, err);
 }
 
@@ -203,7 +220,8 @@ static void say_files(const struct run *run)
 {
     const struct job *job = run->job.job;
     char solved[TEXT_MAX], took[TEXT_MAX];
-    session_say(run->session, "solved %s points in %s; the results are in %s/%s.npy",
+    session_say(run->session, "%s %s points in %s; the results are in %s/%s.npy",
+                run->view.points_reused > 0 ? "solved or copied" : "solved",
                 count_format(run->view.points_total - run->points_before, solved),
                 duration_format((double)(clock_now_ms() - run->started_ms) / 1000, took),
                 run->folder.path, job->outputs[0].name);
@@ -358,6 +376,7 @@ static void print_done(const struct run *run)
     message_put_integer(out, "points_total", (int64_t)job_points(job));
     message_put_integer(out, "points_done", (int64_t)job_points(job));
     message_put_integer(out, "points_failed", (int64_t)run->folder.points_failed);
+    message_put_integer(out, "points_reused", (int64_t)inventory_count_reused(run->folder.path));
     if (run->folder.points_failed > 0 && find_reason(run, reason))
         message_put_string(out, "first_failure", reason);
     message_put_integer(out, "rows_done", (int64_t)job_rows(job));
@@ -391,8 +410,10 @@ static void say_how_to_carry_on(const struct run *run, struct err *err)
     err_set(err, ERR_INTERRUPTED,
             "the run was interrupted at %d%%; the results so far are saved in %s",
             total > 0 ? (int)(100.0 * (double)run->view.points_done / total) : 0, run->folder.path);
-    err_hint(err, "to resume, run: hillsweep run %s%s%s", OVERRIDES_FORMAT(run->session->args),
-             to ? " -o " : "", to ? SHELL_WORD(to) : "");
+    const char *from = args_value(run->session->args, "from");
+    err_hint(err, "to resume, run: hillsweep run %s%s%s%s%s", OVERRIDES_FORMAT(run->session->args),
+             to ? " -o " : "", to ? SHELL_WORD(to) : "", from ? " --from " : "",
+             from ? SHELL_WORD(from) : "");
 }
 
 /* Whether the job was refused, by the broker or by the solver, before anything was solved. */
@@ -454,8 +475,23 @@ static void abandon_job(struct run *run, int rc, struct err *err)
                       "solving it");
 }
 
+static bool holds_job(const char *folder, struct job_file *job)
+{
+    char path[PATH_MAX];
+    struct job_file stored;
+    if (job_file_load_stored(folder_path_join(folder, FILE_NAME_JOB, path), &stored, NULL))
+        return false;
+    const bool holds = job_file_matches(job, stored.job);
+    job_file_fini(&stored);
+    return holds;
+}
+
+/* The source of --from is checked before the folder is touched. A run that resumes needs none. */
 static int run_in_folder(struct run *run, const char *path, struct err *err)
 {
+    if (args_has(run->session->args, "from") && !holds_job(path, &run->job) &&
+        read_source(run, path, err))
+        return -1;
     if (open_folder(run, path, err))
         return -1;
     int rc;
@@ -504,7 +540,8 @@ int command_run(struct session *s, struct err *err)
         rc = overrides_load_job(s->args, &run->job, err);
     if (rc == 0) {
         s->file = NULL;
-        if (session_note_unused_options(s))
+        const char *from = args_value(s->args, "from");
+        if ((!from || source_is_folder(from)) && session_note_unused_options(s))
             session_say(
                 s,
                 "  `run` solves on this machine; to use a broker, run: hillsweep submit %s --wait",
@@ -514,6 +551,7 @@ int command_run(struct session *s, struct err *err)
         rc = run_in_folder(run, to ? to : path, err);
         job_file_fini(&run->job);
     }
+    buf_fini(&run->reused);
     free(run);
     return rc;
 }

@@ -49,6 +49,8 @@ static void print_status(const struct job_status *view)
         buf_printf(&line, " (%d%% with those in progress)", (int)status_percent(view));
     if (view->points_failed)
         buf_printf(&line, ", %s failed", count_format(view->points_failed, text));
+    if (view->points_reused)
+        buf_printf(&line, ", %s reused", count_format(view->points_reused, text));
     if (view->state == JOB_RUNNING && view->rate > 0)
         buf_printf(&line, ", %s", rate_format(view->rate, text));
     if (view->state == JOB_RUNNING && view->eta_s >= 0)
@@ -66,6 +68,8 @@ static void print_status(const struct job_status *view)
     buf_printf(&line, "  reason for the first failed point: %s", view->first_failure);
     if (*view->first_failure)
         wrap_line(stdout, buf_text(&line), 4);
+    if (view->processor_s > 0)
+        printf("  processor time %s\n", duration_format(view->processor_s, text));
     print_origin(view);
     if (*view->folder)
         printf("  %s\n", view->folder);

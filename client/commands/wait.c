@@ -138,6 +138,13 @@ static int worst_exit_code(const struct batch *batch)
     return 0;
 }
 
+int wait_for_batch(struct session *s, struct connection *connection, struct batch *batch,
+                   int64_t until_ms, struct err *err)
+{
+    follow_batch(s, connection, until_ms, batch);
+    return batch_finish(s, batch, err) ? -1 : worst_exit_code(batch);
+}
+
 int command_wait(struct session *s, struct err *err)
 {
     const struct batch_choice choice = {s->args->word_count, false, batch_is_unfinished};
@@ -150,10 +157,8 @@ int command_wait(struct session *s, struct err *err)
     if (session_link(s, &connection, err))
         return -1;
     int rc = batch_select(s, connection, &choice, &batch, err);
-    if (rc == 0) {
-        follow_batch(s, connection, timeout ? start + ms : CONNECTION_FOREVER, &batch);
-        rc = batch_finish(s, &batch, err) ? -1 : worst_exit_code(&batch);
-    }
+    if (rc == 0)
+        rc = wait_for_batch(s, connection, &batch, timeout ? start + ms : CONNECTION_FOREVER, err);
     batch_fini(&batch);
     connection_close(connection);
     return rc;

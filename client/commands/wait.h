@@ -1,7 +1,7 @@
 #ifndef CLIENT_COMMANDS_WAIT_H
 #define CLIENT_COMMANDS_WAIT_H
 
-#include "client/connection/session.h"
+#include "client/commands/batch.h"
 
 /* A picture beside the progress line (client/plot/live.h). */
 struct wait_show {
@@ -15,5 +15,9 @@ struct wait_show {
  * connection's error. show: NULL for the line alone. */
 int wait_for_job(struct session *s, struct connection *connection, const struct job_status *job,
                  int64_t until_ms, const struct wait_show *show, struct err *err);
+
+/* The same for several jobs, without a picture. Returns the exit code of the worst outcome. */
+int wait_for_batch(struct session *s, struct connection *connection, struct batch *batch,
+                   int64_t until_ms, struct err *err);
 
 #endif

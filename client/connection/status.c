@@ -30,6 +30,8 @@ static void read_view(const cJSON *v, struct job_status *out)
     out->points_total = get_count(v, "points_total");
     out->points_done = get_count(v, "points_done");
     out->points_failed = get_count(v, "points_failed");
+    out->points_reused = get_count(v, "points_reused");
+    out->processor_s = message_get_number(v, "processor_s", 0);
     out->rows_done = get_count(v, "rows_done");
     out->tiles_total = get_small(v, "tiles_total");
     out->tiles_done = get_small(v, "tiles_done");

@@ -20,11 +20,12 @@ struct job_status {
     char uid[24]; /* "" from a broker before release 0.4 */
     char name[JOB_NAME_MAX + 1];
     enum job_state state;
-    uint64_t points_total, points_done, points_failed, rows_done;
+    uint64_t points_total, points_done, points_failed, points_reused, rows_done;
     uint32_t tiles_total, tiles_done, tiles_recomputed;
     double progress; /* from 0 to 1, including work that is not stored yet */
     double rate;  /* points a second */
     double eta_s; /* negative: unknown */
+    double processor_s; /* used by workers; 0: none, or not known */
     unsigned workers;
     int priority;
     char owner[64];

@@ -5,6 +5,8 @@
 #include "common/base/crc32c.h"
 #include "common/job/parameter_table.h"
 #include "common/json/json.h"
+#include "common/protocol/revision.h"
+#include "common/results/reused.h"
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -64,8 +66,10 @@ static int send_chunk(struct connection *connection, const struct submission *s,
 static int send_attachment(struct connection *connection, const struct submission *s,
                            struct err *err)
 {
-    if (s->job->points != NULL && s->job->points->values == NULL)
-        return err_set(err, ERR_JOB_REFUSED, "the job needs its file " PARAMETER_TABLE_FILE);
+    if (parameter_table_check_loaded(s->job, err) != 0)
+        return -1;
+    if (s->reused.len > 0)
+        memcpy(s->reused.data + offsetof(struct reused_header, uid), &s->key, sizeof s->key);
     for (uint64_t offset = 0; offset < parameter_table_bytes(s->job) + s->reused.len;) {
         const uint64_t before = offset;
         if (send_chunk(connection, s, &offset, err) != 0)
@@ -84,7 +88,10 @@ static int send_job(struct connection *connection, const struct submission *s, u
     job_encode(s->job, &document);
     struct json_out *object = describe_upload(s->key, document.data, document.len);
     json_put_integer(object, "priority", s->priority);
-    json_put_integer(object, "reused_bytes", (int64_t)s->reused.len);
+    if (s->reused.len > 0) {
+        json_put_integer(object, "reused_bytes", (int64_t)s->reused.len);
+        json_put_integer(object, "reused_revision", REVISION_SOLVER);
+    }
     json_print(object, false, &request);
     int rc, restarts = 0;
     do {

@@ -10,7 +10,7 @@ struct submission {
      * broker has been started again. */
     uint64_t key;
     int priority;
-    struct buf reused; /* the file of common/results/reused.h, or empty; borrowed */
+    struct buf reused; /* the file of common/results/reused.h, or empty; it gets the key as uid */
 };
 
 /* Sends a job to the broker; *json gets its status as text, *id its number. */

@@ -5,12 +5,14 @@
 #include "client/connection/submission.h"
 #include "client/library/entry.h"
 #include "client/library/zmq.h"
+#include "client/reuse/reuse.h"
 #include "client/terminal/config.h"
 #include "common/base/buf.h"
 #include "common/base/random.h"
 #include "common/problem/problem.h"
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -34,7 +36,8 @@ struct call {
     const char *first, *second;
     size_t length;
     int priority;
-    unsigned job;
+    unsigned job, source;
+    unsigned boot_count; /* of the connection, when the source was first read; 0 before that */
     uint64_t offset;
     void *out;
     size_t got;
@@ -154,6 +157,23 @@ void hillsweep_broker_close(struct hillsweep_broker *broker)
     mem_free(broker);
 }
 
+/* After a restart from a backup, the source's number may belong to another job. */
+static int read_source(void *arg, const char *file, uint64_t offset, size_t length, struct buf *out,
+                       struct err *err)
+{
+    struct call *c = arg;
+    struct connection *connection = c->broker->connection;
+    struct connection_page page;
+    if (connection_fetch(connection, c->source, file, offset, length, out, &page, err) != 0)
+        return -1;
+    if (c->boot_count == 0)
+        c->boot_count = connection_count_boots(connection);
+    if (c->boot_count == connection_count_boots(connection))
+        return 0;
+    err_set(err, ERR_UNREACHABLE, "the broker was restarted while the results were being read");
+    return err_hint(err, "submit the job again");
+}
+
 static void submit_job(void *arg)
 {
     struct call *c = arg;
@@ -162,10 +182,16 @@ static void submit_job(void *arg)
     if (c->rc != 0)
         return;
     c->rc = connect_broker(c->broker, &c->err);
-    const struct submission submission = {job, random_u64() | 1, c->priority, {0}};
+    struct submission submission = {job, random_u64() | 1, c->priority, {0}};
+    char label[24];
+    snprintf(label, sizeof label, "job %u", c->source);
+    if (c->rc == 0 && c->source != 0)
+        c->rc = reuse_collect(job, &(struct reuse_source){label, read_source, c},
+                              &submission.reused, &c->err);
     if (c->rc == 0)
         c->rc = submission_send(c->broker->connection, &submission, &c->job, &c->broker->answer,
                                 &c->err);
+    buf_fini(&submission.reused);
     job_destroy(job);
 }
 
@@ -179,8 +205,19 @@ int hillsweep_broker_submit_priority(struct hillsweep_broker *broker, const char
                                      size_t length, const char *folder, int priority, unsigned *id,
                                      struct hillsweep_error *error)
 {
-    struct call c = {
-        .broker = broker, .first = job, .second = folder, .length = length, .priority = priority};
+    return hillsweep_broker_submit_from(broker, job, length, folder, priority, 0, id, error);
+}
+
+int hillsweep_broker_submit_from(struct hillsweep_broker *broker, const char *job, size_t length,
+                                 const char *folder, int priority, unsigned source, unsigned *id,
+                                 struct hillsweep_error *error)
+{
+    struct call c = {.broker = broker,
+                     .first = job,
+                     .second = folder,
+                     .length = length,
+                     .priority = priority,
+                     .source = source};
     int rc = run_call(&c, submit_job, error);
     *id = c.job;
     return rc;

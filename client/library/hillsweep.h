@@ -269,6 +269,13 @@ HILLSWEEP_API int hillsweep_broker_submit_priority(struct hillsweep_broker *brok
                                                    size_t length, const char *folder, int priority,
                                                    unsigned *id, struct hillsweep_error *error);
 
+/* The same, but points that the broker's job `source` has solved are copied instead of solved, as
+ * by `hillsweep submit --from`. 0 means no source. */
+HILLSWEEP_API int hillsweep_broker_submit_from(struct hillsweep_broker *broker, const char *job,
+                                               size_t length, const char *folder, int priority,
+                                               unsigned source, unsigned *id,
+                                               struct hillsweep_error *error);
+
 /* A request by its name, such as "status" or "cancel", with a JSON object like {"job": 7}. *answer
  * is one, too, which lives until the next call. common/PROTOCOL.md lists them in section 5. */
 HILLSWEEP_API int hillsweep_broker_ask(struct hillsweep_broker *broker, const char *request,

@@ -8,6 +8,7 @@
 #include <string.h>
 
 static const struct rgb PAPER = {0xff, 0xff, 0xff};
+static const struct rgb BETWEEN_DOTS = {0xc4, 0xc4, 0xc4}; /* several colour maps include white */
 
 enum { RIGHT = 120, NARROW_RIGHT = 90, PLAIN_RIGHT = 30 };
 enum { BAR_GAP = 22, NARROW_GAP = 10, BAR_WIDTH = 18, BAR_LABEL = 26, EDGE = 4 };
@@ -27,7 +28,7 @@ static struct rgb choose_colour(const struct frame *f, const struct chart *c, si
     if ((double)r->covered[RASTER_FAILED][column * r->height + row] > FAINT)
         return COLOUR_FAILED;
     if (r->is_scattered && r->covered[class][column * r->height + row] == 0)
-        return PAPER;
+        return BETWEEN_DOTS;
     if (class == RASTER_NOT_DONE)
         return legend_pattern(LEGEND_NOT_DONE, COLOUR_NOT_DONE, x, y, unit);
     enum legend_mark mark = class == RASTER_UNRELIABLE ? LEGEND_UNRELIABLE : LEGEND_COLOUR;

@@ -63,8 +63,9 @@ static int choose_axes(struct view *v, const struct session *s, struct points *p
     struct buf place = {0};
     size_t most = points_section_length(points) > 0 ? 1 : 2;
     struct args args = *s->args;
-    if (job->points && (source_load_table(points->source, err) ||
-                        table_view_init(&v->table, job->points, most, &args, err)))
+    if (job->points &&
+        (place_check_columns(&args, job, err) || source_load_table(points->source, err) ||
+         table_view_init(&v->table, job->points, most, &args, err)))
         return -1;
     bool all = axes <= (v->table.count > 0 ? 1 : most);
     place_names(job, names);

@@ -57,13 +57,13 @@ static PyObject *broker_submit(PyObject *self, PyObject *args)
     const char *job, *folder;
     struct hillsweep_error error;
     Py_ssize_t length;
-    unsigned id;
+    unsigned id, source;
     int priority, rc;
-    if (!PyArg_ParseTuple(args, "s#zi", &job, &length, &folder, &priority))
+    if (!PyArg_ParseTuple(args, "s#ziI", &job, &length, &folder, &priority, &source))
         return NULL;
     Py_BEGIN_ALLOW_THREADS
-    rc = hillsweep_broker_submit_priority(broker, job, (size_t)length, folder, priority, &id,
-                                          &error);
+    rc = hillsweep_broker_submit_from(broker, job, (size_t)length, folder, priority, source, &id,
+                                      &error);
     Py_END_ALLOW_THREADS
     return has_succeeded(broker, rc) ? PyLong_FromUnsignedLong(id) : raise_error(&error);
 }

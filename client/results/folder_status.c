@@ -1,6 +1,7 @@
 /* See folder_status.h. */
 #include "client/results/folder_status.h"
 
+#include "client/results/inventory.h"
 #include "client/results/points.h"
 #include "common/executor/failure.h"
 #include "common/message/job_shape.h"
@@ -39,6 +40,7 @@ static void format_status(const struct job_status *status, const struct source *
     message_put_integer(out, "points_total", (int64_t)status->points_total);
     message_put_integer(out, "points_done", (int64_t)status->points_done);
     message_put_integer(out, "points_failed", (int64_t)status->points_failed);
+    message_put_integer(out, "points_reused", (int64_t)status->points_reused);
     if (*status->first_failure != '\0')
         message_put_string(out, "first_failure", status->first_failure);
     message_put_integer(out, "rows_done", (int64_t)status->rows_done);
@@ -60,6 +62,7 @@ int folder_status_read(const char *folder, struct job_status *out, struct buf *j
     *out = (struct job_status){.id = 1,
                                .state = source.view.state,
                                .points_total = source.view.points_total,
+                               .points_reused = inventory_count_reused(folder),
                                .rows_done = source.rows_done,
                                .eta_s = -1,
                                .workers = source.view.state == JOB_RUNNING};

@@ -183,21 +183,21 @@ static void survey_revisions(struct survey *s)
     buf_fini(&text);
 }
 
-static void survey_reused(struct survey *s)
+uint64_t inventory_count_reused(const char *folder)
 {
-    const uint64_t magic = REUSED_MAGIC;
     struct buf start = {0};
-    if (folder_path_read(s->inventory->folder, REUSED_FILE, sizeof magic, &start) &&
-        start.len == sizeof magic && memcmp(start.data, &magic, sizeof magic) == 0)
-        add_file(s->inventory, REUSED_FILE, FILE_OURS);
+    folder_path_read(folder, REUSED_FILE, sizeof(struct reused_header), &start);
+    const uint64_t points = reused_count(&start);
     buf_fini(&start);
+    return points;
 }
 
 static void survey_run(struct survey *s)
 {
     file_name_each(s->job, survey_run_file, s);
     survey_revisions(s);
-    survey_reused(s);
+    if (inventory_count_reused(s->inventory->folder) > 0)
+        add_file(s->inventory, REUSED_FILE, FILE_OURS);
     for (unsigned i = 0; i < LOADERS; i++)
         survey_script(s, i);
 }

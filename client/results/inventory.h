@@ -43,4 +43,7 @@ uint64_t inventory_reclaimed_bytes(const struct inventory *inventory);
  * running job still changes are left out. */
 void inventory_record(const char *folder, const struct job *job, bool finished);
 
+/* Returns how many points the job in a folder has taken from another job. */
+uint64_t inventory_count_reused(const char *folder);
+
 #endif

@@ -3,6 +3,7 @@
 
 #include "client/results/nearest.h"
 #include "client/results/output_file.h"
+#include "client/reuse/matching.h"
 #include "common/base/crc32c.h"
 #include <errno.h>
 #include <fcntl.h>
@@ -132,6 +133,9 @@ bool job_file_matches(struct job_file *f, const struct job *stored)
     struct buf text = {0};
     if (!f->job->names_tiles)
         copy_tiles(&there, f->job);
+    for (size_t i = 0; i < there.axis_count && i < f->job->axis_count; i++)
+        if (matching_is_adopted(&there.axis[i].values, &f->job->axis[i].values))
+            there.axis[i].values = f->job->axis[i].values;
     job_format(&there, &text);
     bool same = text.len == f->canonical.len && memcmp(text.data, f->canonical.data, text.len) == 0;
     if (same) {

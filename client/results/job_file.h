@@ -22,7 +22,8 @@ int job_file_parse(struct job_file *f, const char *path, struct err *err);
 void job_file_fini(struct job_file *f);
 
 /* Whether a job that was stored is that of the file. Where the file names no tiles, it takes those
- * of the stored job, which another version may have cut otherwise. */
+ * of the stored job, which another version may have cut otherwise. A range also matches the list
+ * that reuse has made of it. */
 bool job_file_matches(struct job_file *f, const struct job *stored);
 
 /* Writes a checksum that changes with anything in the job except its tiles. Returns out. */

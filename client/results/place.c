@@ -6,6 +6,7 @@
 #include "common/job/parameter_table.h"
 
 #include <math.h>
+#include <stdio.h>
 #include <string.h>
 
 int place_find(const char *word, const char *const *names, size_t count, size_t *index,
@@ -27,6 +28,19 @@ int place_find(const char *word, const char *const *names, size_t count, size_t 
              count > 0 ? buf_text(&list) : "none");
     buf_fini(&list);
     return -1;
+}
+
+int place_check_columns(const struct args *args, const struct job *job, struct err *err)
+{
+    for (size_t i = 1; i < args->word_count; i++) {
+        char name[JOB_FIELD_MAX + 2];
+        snprintf(name, sizeof name, "%.*s", (int)strcspn(args->words[i], "="), args->words[i]);
+        if (strchr(args->words[i], '=') && parameter_table_find(job->points, name) >= 0) {
+            err_set(err, ERR_USAGE, "%s is a column of \"points\", so it cannot be set", name);
+            return err_hint(err, "edit the table, or select a row of the results with point=0");
+        }
+    }
+    return 0;
 }
 
 int place_read(const struct args *args, const char *const *names, size_t count, double *at,

@@ -16,6 +16,9 @@ int place_find(const char *word, const char *const *names, size_t count, size_t 
 int place_read(const struct args *args, const char *const *names, size_t count, double *at,
                struct err *err);
 
+/* Refuses a word NAME=... that would give a value to a column of the job's table of points. */
+int place_check_columns(const struct args *args, const struct job *job, struct err *err);
+
 /* Returns the index of the value nearest to x. */
 size_t place_nearest(const struct job_values *v, double x);
 

@@ -70,8 +70,7 @@ static int cannot_create(const char *path, struct err *err)
     return closed ? err_hint(err, "choose a writable folder with -o") : -1;
 }
 
-/* mkdir -p */
-static int make_folders(const char *path, bool *made, struct err *err)
+int run_folder_create(const char *path, bool *made, struct err *err)
 {
     char part[RUN_FOLDER_PATH_MAX];
     snprintf(part, sizeof part, "%s", path);
@@ -359,7 +358,7 @@ int run_folder_open(const char *path, struct job_file *job, struct run_folder *o
 {
     if (set_paths(path, out, err))
         return -1;
-    int rc = make_folders(out->path, &out->made, err);
+    int rc = run_folder_create(out->path, &out->made, err);
     if (rc == 0)
         rc = recover(out, err);
     if (rc == 0)

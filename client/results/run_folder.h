@@ -35,6 +35,9 @@ struct run_folder {
  * folder when the job's is closed to us, as that of installed examples is. */
 void run_folder_default(const char *job_file, char out[RUN_FOLDER_PATH_MAX]);
 
+/* mkdir -p; *made tells whether the last folder is new. */
+int run_folder_create(const char *path, bool *made, struct err *err);
+
 /* Makes the folder when it is missing, compares what is there with the job, whose tiles become
  * those of the folder where the file names none, and locks it. ERR_JOB_REFUSED when another job is
  * there (state OTHER) or files that results would overwrite, ERR_STORAGE when it is in use or

@@ -104,12 +104,13 @@ static int check_identity(struct source *s, struct err *err)
     return rc;
 }
 
-static int read_some(struct source *s, const char *file, uint64_t offset, size_t length,
-                     struct buf *out, struct connection_page *page, struct err *err)
+int source_read_some(struct source *s, const char *file, uint64_t offset, size_t length,
+                     struct buf *out, struct err *err)
 {
+    struct connection_page page;
     if (!s->connection)
         return read_folder(s, file, offset, length, out, err);
-    if (connection_fetch(s->connection, s->view.id, file, offset, length, out, page, err))
+    if (connection_fetch(s->connection, s->view.id, file, offset, length, out, &page, err))
         return -1;
     return check_identity(s, err);
 }
@@ -117,9 +118,8 @@ static int read_some(struct source *s, const char *file, uint64_t offset, size_t
 int source_read(struct source *s, const char *file, uint64_t offset, size_t length, struct buf *out,
                 struct err *err)
 {
-    struct connection_page page;
     size_t start = out->len;
-    if (read_some(s, file, offset, length, out, &page, err))
+    if (source_read_some(s, file, offset, length, out, err))
         return -1;
     if (out->len - start == length)
         return 0;
@@ -198,9 +198,8 @@ int source_head(struct source *s, const char *file, char kind, size_t item_bytes
                 uint64_t *data_offset, struct buf *head, struct err *err)
 {
     struct buf bytes = {0};
-    struct connection_page page;
     struct npy_head npy = {0};
-    int rc = read_some(s, file, 0, NPY_HEAD_MAX, &bytes, &page, err);
+    int rc = source_read_some(s, file, 0, NPY_HEAD_MAX, &bytes, err);
     if (rc == 0 && (rc = npy_parse_head(bytes.data, bytes.len, &npy, err)))
         err_prefix(err, "%s of %s", file, s->label);
     if (rc == 0 && (npy.kind != kind || npy.item_bytes != item_bytes ||
@@ -250,9 +249,8 @@ int source_version(struct source *s, char out[32], struct err *err)
 int source_revisions(struct source *s, struct revisions *out, struct err *err)
 {
     struct buf text = {0};
-    struct connection_page page;
     struct err why = {0};
-    int rc = read_some(s, REVISIONS_FILE, 0, REVISIONS_BYTES_MAX, &text, &page, &why);
+    int rc = source_read_some(s, REVISIONS_FILE, 0, REVISIONS_BYTES_MAX, &text, &why);
     revisions_parse(buf_text(&text), out);
     buf_fini(&text);
     if (rc == 0 || why.code == ERR_STORAGE || why.code == ERR_USAGE) /* there is no such file */
@@ -265,12 +263,11 @@ int source_revisions(struct source *s, struct revisions *out, struct err *err)
 int source_drive(struct source *s, struct buf *out, struct err *err)
 {
     struct buf head = {0};
-    struct connection_page page;
     struct npy_head npy = {0};
     struct err gone = {0};
     if (!file_name_has_drive(s->job))
         return 0;
-    int rc = read_some(s, FILE_NAME_DRIVE, 0, NPY_HEAD_MAX, &head, &page, &gone);
+    int rc = source_read_some(s, FILE_NAME_DRIVE, 0, NPY_HEAD_MAX, &head, &gone);
     if (rc && (gone.code == ERR_STORAGE || gone.code == ERR_USAGE))
         rc = 0; /* no worker has built it yet */
     else if (rc && err)
@@ -287,12 +284,11 @@ int source_drive(struct source *s, struct buf *out, struct err *err)
 static int read_job(struct source *s, struct err *err)
 {
     struct buf text = {0};
-    struct connection_page page;
     size_t before;
     int rc;
     do {
         before = text.len;
-        rc = read_some(s, FILE_NAME_JOB, text.len, PAGE_BYTES, &text, &page, err);
+        rc = source_read_some(s, FILE_NAME_JOB, text.len, PAGE_BYTES, &text, err);
     } while (rc == 0 && text.len > before && text.len < 2 * JOB_DATA_MAX);
     /* With the folder, a table of points is loaded at once. Only Python's folders need that. */
     if (rc == 0 && job_parse(buf_text(&text), text.len, NULL, &s->job, NULL) != 0 &&

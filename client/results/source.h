@@ -86,8 +86,12 @@ int source_wait(struct source *s, int64_t ms, struct err *err);
 int source_read(struct source *s, const char *file, uint64_t offset, size_t length, struct buf *out,
                 struct err *err);
 
-/* The same of `count` pieces, each so many bytes after the beginning of the one before. What lies
- * between is read, too, where that is faster. */
+/* The same, but the file may end sooner. */
+int source_read_some(struct source *s, const char *file, uint64_t offset, size_t length,
+                     struct buf *out, struct err *err);
+
+/* As source_read, of `count` pieces, each so many bytes after the beginning of the one before.
+ * What lies between is read, too, where that is faster. */
 int source_read_apart(struct source *s, const char *file, uint64_t offset, uint64_t apart,
                       size_t length, size_t count, struct buf *out, struct err *err);
 

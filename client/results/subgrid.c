@@ -38,7 +38,8 @@ int subgrid_parse(struct subgrid *g, const struct session *s, const struct job *
     const char *names[JOB_AXES_MAX];
     double at[JOB_AXES_MAX];
     place_names(job, names);
-    if (place_read(s->args, names, job->axis_count, at, err) != 0)
+    if (place_check_columns(s->args, job, err) != 0 ||
+        place_read(s->args, names, job->axis_count, at, err) != 0)
         return -1;
     for (size_t i = 0; i < job->axis_count; i++) {
         const struct job_values *axis = &job->axis[i].values;

@@ -122,8 +122,8 @@ int job_block_solve(struct executor *e, const struct job *job, const struct job_
 {
     if (job->points == NULL)
         return executor_block(e, rectangle, out, leaves, progress, err);
-    if (job->points->values == NULL)
-        return err_set(err, ERR_JOB_REFUSED, "the job needs its file " PARAMETER_TABLE_FILE);
+    if (parameter_table_check_loaded(job, err) != 0)
+        return -1;
     const struct job_block block = {.job = job,
                                     .rectangle = *rectangle,
                                     .count = (rectangle->row1 - rectangle->row0) *

@@ -39,6 +39,13 @@ size_t parameter_table_locate(const struct job *job, uint32_t tile, uint64_t *of
     return (size_t)(last + 1 - first) * row_bytes;
 }
 
+int parameter_table_check_loaded(const struct job *job, struct err *err)
+{
+    if (job->points == NULL || job->points->values != NULL)
+        return 0;
+    return err_set(err, ERR_JOB_REFUSED, "the job needs its file " PARAMETER_TABLE_FILE);
+}
+
 int parameter_table_refuse(const struct job *job, const char *feature, struct err *err)
 {
     if (job->points == NULL)

@@ -52,6 +52,9 @@ uint64_t parameter_table_bytes(const struct job *job);
  * job without points. */
 size_t parameter_table_locate(const struct job *job, uint32_t tile, uint64_t *offset);
 
+/* Refuses a job that has a table whose values have not been loaded. */
+int parameter_table_check_loaded(const struct job *job, struct err *err);
+
 /* Refuses a job with points, which the named feature cannot handle. */
 int parameter_table_refuse(const struct job *job, const char *feature, struct err *err);
 

@@ -1,7 +1,9 @@
 #ifndef COMMON_RESULTS_REUSED_H
 #define COMMON_RESULTS_REUSED_H
 
+#include "common/base/buf.h"
 #include <stdint.h>
+#include <string.h>
 
 /* The file with the results that a job takes over from another one (PROTOCOL.md, section 7). The
  * client writes it, the broker stores it, and a worker merges one block of it into each tile.
@@ -18,6 +20,15 @@ struct reused_header {
     uint64_t uid; /* of the job that takes the results */
     uint64_t points;
 };
+
+/* Returns the number of reused points from the start of the file, or 0 if it is no such file. */
+static inline uint64_t reused_count(const struct buf *start)
+{
+    struct reused_header header = {0};
+    if (start->len >= sizeof header)
+        memcpy(&header, start->data, sizeof header);
+    return header.magic == REUSED_MAGIC ? header.points : 0;
+}
 
 /* Returns where the file has the offset of a tile's block. */
 static inline uint64_t reused_index_offset(uint32_t tile)

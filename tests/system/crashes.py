@@ -52,7 +52,7 @@ class Crashes(House):
             if added := self.list_jobs() - jobs:
                 break
             left = set(Path(self.data).rglob("*.*")) - files
-            self.assertEqual([x for x in left if x.parent.name != "copies"], [], writes)
+            self.assertEqual([x for x in left if x.suffix != ".tmp"], [], writes)
         self.assertGreater(writes, 8)
         (job,) = added
         return job

@@ -119,6 +119,8 @@ class Local(House):
             plot = json.loads(self.local("plot", "out", *words, "--json").stdout)
             self.assertEqual(plot["points"], shown.size)
             np.testing.assert_allclose([plot["least"], plot["greatest"]], [min(shown), max(shown)])
+        for words in ("plot", "out"), ("results", "out"), ("check", "job.json"):
+            self.assertIn("c is a column", self.local(*words, "c=1", code=2).stderr)
         for command in "explore", "boundaries":
             self.assertIn('with "points"', self.local(command, "job.json", code=8).stderr)
         with self.subTest("Octave"):
@@ -152,7 +154,7 @@ class Local(House):
             self.assertIn("point.npy", self.local(command, "out", code=11).stderr)
 
 
-class Pool(Crashes):
+class LargeTable(House):
     def write_table(self, rows):
         """Write a job with eight parameters, and return its exact results."""
         table = np.random.default_rng(1).uniform(0.5, 1.5, (rows, 8))
@@ -167,6 +169,8 @@ class Pool(Crashes):
         self.client("results", job, "-o", "F.npy")
         np.testing.assert_allclose(np.load(self.path("F.npy")), exact, rtol=1e-8)
 
+
+class Pool(Crashes, LargeTable):
     def test_a_million_rows_with_a_worker_and_the_broker_killed(self):
         exact = self.write_table(10**6)
         broker, victim = self.broker(), self.worker("--limit", "1%")

@@ -3,6 +3,7 @@
 #include "common/base/crc32c.h"
 #include "common/executor/job_block.h"
 #include "common/outputs/point_status.h"
+#include "common/results/piece_rectangle.h"
 #include <stdio.h>
 #include <string.h>
 
@@ -49,6 +50,34 @@ static void copy_reused(const struct task *task, const uint8_t *status, size_t p
     }
 }
 
+static bool has_constant_axis(const struct job *job)
+{
+    for (size_t i = 0; job->points == NULL && i < job->axis_count; i++)
+        if (job->axis[i].values.count == 1)
+            return true;
+    return false;
+}
+
+/* On a grid, an axis with one value is a constant, and a term with the factor 0 is left out. At
+ * scattered points that term is evaluated and may fail, so such points are solved on the grid. */
+static int retry_on_grid(const struct task *task, struct executor *e, const struct arrays *out,
+                         const struct progress *progress, struct err *err)
+{
+    const struct job *job = job_solver_job(task->solver);
+    for (size_t i = 0; i < task->count; i++) {
+        if (out->status[i] != POINT_FAILED)
+            continue;
+        struct job_tile point;
+        struct progress last_point = *progress;
+        const struct arrays to = arrays_from(out, job, i);
+        last_point.done = task->count - 1;
+        piece_rectangle(job, task->tile, task->first + i, 1, &point);
+        if (executor_block(e, &point, &to, NULL, &last_point, err) != 0)
+            return -1;
+    }
+    return 0;
+}
+
 int tile_input_solve(struct task *task, unsigned thread, struct progress progress)
 {
     const struct job *job = job_solver_job(task->solver);
@@ -70,8 +99,10 @@ int tile_input_solve(struct task *task, unsigned thread, struct progress progres
         block.is_known = status + task->first;
     }
     struct err err;
-    if (job_block_solve_scattered(e, &block, &out, &progress, &err) != 0)
+    if (job_block_solve_scattered(e, &block, &out, &progress, &err) != 0 ||
+        (has_constant_axis(job) && retry_on_grid(task, e, &out, &progress, &err) != 0))
         return err.code == ERR_NO_MEMORY ? JOB_SOLVER_NO_MEMORY : JOB_SOLVER_STOPPED;
-    snprintf(task->failure.reason, sizeof task->failure.reason, "%s", e->reason);
+    if (job->points != NULL) /* explain.h has no table to solve the point again */
+        snprintf(task->failure.reason, sizeof task->failure.reason, "%s", e->reason);
     return 0;
 }

@@ -138,6 +138,20 @@ class Job(Future[Any]):
                     raise
         return self.cancelled()
 
+    def resume(self) -> Job:
+        """Continue a paused, cancelled or failed job, keeping its solved points.
+
+        Returns a new object for the job, because a future that has ended cannot start again.
+        """
+        self._check_changeable()
+        self._broker._check_open()
+        return self._broker._follow(self._ask("resume"))
+
+    def delete(self) -> None:
+        """Delete a job that has ended, and its results on the broker."""
+        self._check_changeable()
+        self._update(self._ask("delete"))
+
     def _ask(self, request: str, **arguments: int) -> dict[str, Any]:
         """Raises LookupError if a restored broker has given the number to another job."""
         return self._broker._ask(request, self.id, uid=self._uid, **arguments)
@@ -278,6 +292,8 @@ class Broker:
         """Queue a job, given as for `solve`.
 
         ``priority``, from -1000 to 1000, is 0 by default; jobs of higher priority run first.
+        ``reuse`` is an earlier job of this broker, or its number or name. The points that it has
+        solved are copied instead of solved again.
         """
         if args:
             raise extra_arguments()
@@ -286,7 +302,7 @@ class Broker:
                 "a Plan cannot be submitted; pass the job or the equations that you gave to "
                 "hs.plan, with values for all parameters"
             )
-        source = read(job, keywords, options=("priority",))
+        source = read(job, keywords, options=("priority", "reuse"))
         priority = _to_priority(source.options.get("priority", 0))
         if '"file"' in source.text or '"points"' in source.text:
             with suppress(_core.JobError):  # the submission reports faults
@@ -295,8 +311,9 @@ class Broker:
 
     def _submit(self, source: Source, priority: int = 0) -> Job:
         self._check_open()
+        reused = self._find_number(source.options.get("reuse"))
         with self._connection() as core, source.explaining():
-            number = core.submit(source.text, source.folder, priority)
+            number = core.submit(source.text, source.folder, priority, reused)
         return self._follow(self._ask("status", number))
 
     def job(self, name: int | str) -> Job:
@@ -306,11 +323,7 @@ class Broker:
         and `set_priority` raise LookupError.
         """
         self._check_open()
-        key: int | str = (
-            to_text("job", name)
-            if isinstance(name, str)
-            else to_integer("job", name, -(2**63), 2**63)
-        )
+        key = _to_job_key("job", name)
         try:
             return self._follow(self._ask("status", key, to_change=True))
         except LookupError as e:
@@ -318,6 +331,24 @@ class Broker:
         job = self._follow(self._ask("status", key))
         job._refusal = refusal
         return job
+
+    def jobs(self) -> list[Job]:
+        """List the jobs of all users, from the oldest to the newest."""
+        self._check_open()
+        page = self._request("list")
+        statuses = page["jobs"]
+        while page["left_off"] > 0 and page["jobs"]:
+            page = self._request("list", before=statuses[0]["id"])
+            statuses = page["jobs"] + statuses
+        return [self._follow(status) for status in statuses]
+
+    def _find_number(self, reuse: object) -> int:
+        """The number of the job to reuse, or 0. A job of another broker raises LookupError."""
+        if reuse is None:
+            return 0
+        if isinstance(reuse, Job):
+            return int(self._ask("status", reuse.id, uid=reuse._uid)["id"])
+        return int(self._ask("status", _to_job_key("reuse", reuse))["id"])
 
     def _check_open(self) -> None:
         if self._closed:
@@ -334,8 +365,11 @@ class Broker:
                     self._core.disconnect()
 
     def _ask(self, request: str, job: int | str, **arguments: int | str) -> dict[str, Any]:
+        return self._request(request, job=job, **arguments)
+
+    def _request(self, request: str, **arguments: int | str) -> dict[str, Any]:
         with self._connection() as core:
-            return dict(json.loads(core.ask(request, json.dumps({"job": job, **arguments}))))
+            return dict(json.loads(core.ask(request, json.dumps(arguments))))
 
     # ---- polling ----
 
@@ -462,6 +496,10 @@ def _to_timeout(value: object) -> float | None:
         return None
     seconds = to_number("timeout", value)
     return seconds if seconds < threading.TIMEOUT_MAX / 2 else None
+
+
+def _to_job_key(path: str, name: object) -> int | str:
+    return to_text(path, name) if isinstance(name, str) else to_integer(path, name, -(2**63), 2**63)
 
 
 def _to_priority(value: object) -> int:

@@ -520,6 +520,7 @@ class _Scatter(_Map):
         return self.x, self.y, np.clip(array.astype(float), -_HUGE, _HUGE)
 
     def draw_cells(self, x: Array, y: Array, means: Array, style: dict[str, Any]) -> Any:
+        self.ax.set_facecolor("0.77")  # several colour maps include white
         area = np.clip(_DOTS_AREA / x.size, 1, 36)
         return self.ax.scatter(x, y, area, means, **{"rasterized": True, "linewidths": 0, **style})
 

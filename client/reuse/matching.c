@@ -1,0 +1,192 @@
+/* Each dimension of the source gets a hash table from its coordinates to their index. An axis is
+ * treated as a table with one column. */
+#include "client/reuse/matching.h"
+
+#include "common/base/search.h"
+#include "common/job/parameter_table.h"
+#include "common/model/fingerprint.h"
+#include "common/simd/bits.h"
+#include <float.h>
+#include <math.h>
+#include <string.h>
+
+#define ROUNDING        (8 * DBL_EPSILON) /* between two ranges, relative to their largest end */
+#define SCALE_RATIO_MAX 1000 /* a source's range counts as at most this many times as large */
+#define STEP_SHARE_MAX  1e-3 /* no value moves by more than this part of the spacing */
+
+/* The values of a parameter along its dimension of the results. */
+struct coordinate {
+    const double *values;
+    size_t stride, dimension;
+};
+
+static struct coordinate find_coordinate(const struct job *job, const char *name)
+{
+    const int column = parameter_table_find(job->points, name);
+    if (column >= 0)
+        return (struct coordinate){job->points->values + column, job->points->column_count, 0};
+    const size_t axis = (size_t)job_find_axis(job, name);
+    return (struct coordinate){job->axis[axis].values.values, 1, axis};
+}
+
+/* ---- rounding ---- */
+
+static double find_scale(const struct job_values *range)
+{
+    return fmax(fabs(range->from), fabs(range->to));
+}
+
+/* Whether x differs from value i of the range only by rounding. */
+static bool is_near(const struct job_values *range, size_t i, double x, double source_scale)
+{
+    const double value = range->values[i], distance = fabs(x - value);
+    const double own = range->log ? fabs(value) : find_scale(range);
+    if (range->count > 1 &&
+        distance > STEP_SHARE_MAX * fabs(range->values[i > 0 ? i - 1 : 1] - value))
+        return false;
+    return distance <= ROUNDING * fmax(own, fmin(source_scale, SCALE_RATIO_MAX * own));
+}
+
+static int compare_doubles(const void *left, const void *right)
+{
+    const double *x = left, *y = right;
+    return (*x > *y) - (*x < *y);
+}
+
+static void adopt_range(struct job_values *range, const struct job *source, const char *name)
+{
+    const struct coordinate c = find_coordinate(source, name);
+    const struct job_values *axis = &source->axis[c.dimension].values;
+    const bool is_linear = c.values == axis->values && !axis->listed && !axis->log;
+    double *sorted = mem_alloc(axis->count, sizeof *sorted);
+    for (size_t i = 0; i < axis->count; i++)
+        sorted[i] = c.values[i * c.stride];
+    qsort(sorted, axis->count, sizeof *sorted, compare_doubles);
+    for (size_t i = 0; i < range->count; i++) {
+        const double x = range->values[i];
+        size_t nearest = SEARCH_FIRST(0, axis->count - 1, k, sorted[k] < x);
+        if (nearest > 0 && x - sorted[nearest - 1] < sorted[nearest] - x)
+            nearest--;
+        if (sorted[nearest] != x &&
+            is_near(range, i, sorted[nearest], is_linear ? find_scale(axis) : 0)) {
+            range->values[i] = sorted[nearest];
+            range->listed = true;
+        }
+    }
+    mem_free(sorted);
+}
+
+/* A number of a long list takes eight bytes of the document. The margin covers the short lists. */
+static bool has_room_for_list(const struct job *job, size_t count)
+{
+    enum { MARGIN = 10000 };
+    struct buf document = {0};
+    job_encode(job, &document);
+    const size_t listed = document.len / sizeof(double);
+    buf_fini(&document);
+    return listed + count + MARGIN <= JOB_LISTED_MAX;
+}
+
+void matching_adopt_values(struct job *job, const struct job *source)
+{
+    for (size_t i = job->points != NULL ? 1 : 0; i < job->axis_count; i++) {
+        struct job_axis *axis = &job->axis[i];
+        if (!axis->values.listed && has_room_for_list(job, axis->values.count))
+            adopt_range(&axis->values, source, axis->name);
+    }
+}
+
+bool matching_is_adopted(const struct job_values *list, const struct job_values *range)
+{
+    if (!list->listed || range->listed || list->count != range->count)
+        return false;
+    bool has_changed = false;
+    for (size_t i = 0; i < list->count; i++) {
+        if (!is_near(range, i, list->values[i], DBL_MAX))
+            return false;
+        has_changed |= list->values[i] != range->values[i];
+    }
+    return has_changed;
+}
+
+/* ---- points ---- */
+
+/* One dimension of the source. */
+struct dimension {
+    const double *rows; /* [count][width] */
+    size_t count, width;
+    struct coordinate in_job[JOB_AXES_MAX]; /* [width] */
+    uint32_t *slots;                        /* [2 count]: 1 + the number of a row; 0: empty */
+};
+
+struct matching {
+    const struct job *job;
+    size_t dimension_count;
+    struct dimension dimension[JOB_AXES_MAX];
+};
+
+static bool has_row(const struct dimension *d, size_t row, const double *key)
+{
+    for (size_t i = 0; i < d->width; i++)
+        if (d->rows[row * d->width + i] != key[i])
+            return false;
+    return true;
+}
+
+/* Returns the slot that has the key, or else an empty one (linear probing). */
+static uint32_t *find_slot(const struct dimension *d, const double *key)
+{
+    uint64_t hash = 0;
+    for (size_t i = 0; i < d->width; i++)
+        hash = fingerprint_mix(hash + i, key[i] == 0 ? 0 : bits_of(key[i])); /* -0 equals 0 */
+    size_t at = (size_t)(hash % (2 * d->count));
+    while (d->slots[at] != 0 && !has_row(d, d->slots[at] - 1, key))
+        at = at + 1 < 2 * d->count ? at + 1 : 0;
+    return &d->slots[at];
+}
+
+struct matching *matching_create(const struct job *job, const struct job *source)
+{
+    struct matching *m = mem_alloc(1, sizeof *m);
+    m->job = job;
+    m->dimension_count = source->axis_count;
+    for (size_t i = 0; i < source->axis_count; i++) {
+        const struct parameter_table *table = i == 0 ? source->points : NULL;
+        const struct job_axis *axis = &source->axis[i];
+        struct dimension *d = &m->dimension[i];
+        d->rows = table != NULL ? table->values : axis->values.values;
+        d->count = axis->values.count;
+        d->width = table != NULL ? table->column_count : 1;
+        for (size_t k = 0; k < d->width; k++)
+            d->in_job[k] = find_coordinate(job, table != NULL ? table->name[k] : axis->name);
+        d->slots = mem_alloc(2 * d->count, sizeof *d->slots);
+        for (size_t row = d->count; row-- > 0;) /* of equal rows, the first one counts */
+            *find_slot(d, d->rows + row * d->width) = (uint32_t)row + 1;
+    }
+    return m;
+}
+
+void matching_destroy(struct matching *m)
+{
+    for (size_t i = 0; m != NULL && i < m->dimension_count; i++)
+        mem_free(m->dimension[i].slots);
+    mem_free(m);
+}
+
+bool matching_find(const struct matching *m, size_t row, size_t column, uint64_t *point)
+{
+    size_t place[JOB_AXES_MAX];
+    place[m->job->axis_count > 0 ? m->job->axis_count - 1 : 0] = column;
+    job_row_place(m->job, row, place);
+    *point = 0;
+    for (const struct dimension *d = m->dimension; d < m->dimension + m->dimension_count; d++) {
+        double key[JOB_AXES_MAX];
+        for (size_t k = 0; k < d->width; k++)
+            key[k] = d->in_job[k].values[place[d->in_job[k].dimension] * d->in_job[k].stride];
+        const uint32_t slot = *find_slot(d, key);
+        if (slot == 0)
+            return false;
+        *point = *point * d->count + slot - 1;
+    }
+    return true;
+}

@@ -1,0 +1,257 @@
+/* The source's results are held in memory as a whole, because a table may need them in any order.
+ */
+#include "client/reuse/reuse.h"
+
+#include "client/reuse/difference.h"
+#include "client/reuse/matching.h"
+#include "common/base/crc32c.h"
+#include "common/base/npy.h"
+#include "common/job/parameter_table.h"
+#include "common/outputs/point_status.h"
+#include "common/protocol/revision.h"
+#include "common/results/file_names.h"
+#include "common/results/reused.h"
+#include "common/results/revisions.h"
+#include "common/results/tile_record.h"
+#include <string.h>
+
+enum { READ_BYTES = 4 << 20, SOURCE_GIB_MAX = 4 };
+
+/* The values or the errors of one output. */
+struct plane {
+    const char *output;
+    size_t point_bytes;
+    struct buf data;
+};
+
+struct loaded_source {
+    const struct reuse_source *files;
+    struct job *job;
+    struct buf records, status;
+    struct plane plane[2 * JOB_OUTPUTS_MAX]; /* in the order of a tile's checksum */
+    size_t plane_count;
+};
+
+/* ---- loading ---- */
+
+/* Reads a file from `offset` to its end, but at most `most` bytes. */
+static int read_file(const struct loaded_source *s, const char *file, uint64_t offset,
+                     uint64_t most, struct buf *out, struct err *err)
+{
+    for (uint64_t asked = 0; asked == out->len && asked < most; asked += READ_BYTES) {
+        const size_t length = most - asked < READ_BYTES ? (size_t)(most - asked) : READ_BYTES;
+        if (s->files->read(s->files->arg, file, offset + asked, length, out, err) != 0)
+            return -1;
+    }
+    return 0;
+}
+
+static int read_array(const struct loaded_source *s, const char *file, uint64_t bytes,
+                      struct buf *out, struct err *err)
+{
+    if (read_file(s, file, NPY_HEAD_BYTES, bytes + 1, out, err) != 0)
+        return -1;
+    return out->len == bytes ? 0
+                             : err_set(err, ERR_STORAGE, "its file %s has the wrong size", file);
+}
+
+static int check_revision(const struct loaded_source *s, struct err *err)
+{
+    struct buf text = {0};
+    struct revisions found;
+    const int rc = read_file(s, REVISIONS_FILE, 0, REVISIONS_BYTES_MAX, &text, err);
+    revisions_parse(buf_text(&text), &found);
+    buf_fini(&text);
+    if (rc != 0 && err->code != ERR_STORAGE && err->code != ERR_USAGE)
+        return -1;
+    if (found.count == 0) {
+        err_set(err, ERR_JOB_REFUSED, "its solver revision is not recorded");
+        return err_hint(err,
+                        "only results of `run` or of a broker, from version 0.4 on, can be reused");
+    }
+    for (size_t i = 0; i < found.count; i++)
+        if (found.list[i] != REVISION_SOLVER)
+            return err_set(err, ERR_JOB_REFUSED,
+                           "it was computed by solver revision %u, but this is revision %d",
+                           found.list[i], REVISION_SOLVER);
+    return 0;
+}
+
+static int load_job(struct loaded_source *s, struct err *err)
+{
+    struct buf text = {0};
+    int rc = read_file(s, FILE_NAME_JOB, 0, JOB_DATA_MAX + JOB_JSON_MAX, &text, err);
+    if (rc == 0)
+        rc = job_parse(buf_text(&text), text.len, NULL, &s->job, err);
+    buf_fini(&text);
+    return rc;
+}
+
+static int load_table(struct loaded_source *s, struct err *err)
+{
+    struct buf values = {0};
+    if (s->job->points == NULL)
+        return 0;
+    const int rc = read_array(s, PARAMETER_TABLE_FILE, parameter_table_bytes(s->job), &values, err);
+    mem_free(s->job->points->values);
+    s->job->points->values = (double *)(void *)values.data;
+    if (rc == 0 && crc32c(0, values.data, values.len) != s->job->points->crc)
+        return err_set(err, ERR_STORAGE, "its file " PARAMETER_TABLE_FILE " has been changed");
+    return rc;
+}
+
+static int load_plane(struct loaded_source *s, size_t output, const char *ending, size_t item_bytes,
+                      struct err *err)
+{
+    char file[FILE_NAME_ROOM];
+    struct plane *plane = &s->plane[s->plane_count++];
+    plane->output = s->job->outputs[output].name;
+    plane->point_bytes = job_output_values(s->job, output) * item_bytes;
+    return read_array(s, file_name_output(s->job, output, ending, file),
+                      job_points(s->job) * plane->point_bytes, &plane->data, err);
+}
+
+/* The source may be running. Values are written before their status, so they are read after it. */
+static int load_results(struct loaded_source *s, struct err *err)
+{
+    const struct job *job = s->job;
+    if (job_points(job) * job_point_bytes(job) > (uint64_t)SOURCE_GIB_MAX << 30)
+        return err_set(err, ERR_JOB_REFUSED, "its results exceed the limit of %d GiB",
+                       SOURCE_GIB_MAX);
+    if (read_file(s, FILE_NAME_RECORDS, 0, (uint64_t)JOB_TILES_MAX * TILE_RECORD_BYTES, &s->records,
+                  err) != 0 ||
+        read_array(s, FILE_NAME_STATUS, job_points(job), &s->status, err) != 0)
+        return -1;
+    for (size_t k = 0; k < job->output_count; k++)
+        if (load_plane(s, k, FILE_NAME_VALUES, sizeof(double), err) != 0 ||
+            (job->errors && load_plane(s, k, FILE_NAME_ERRORS, sizeof(float), err) != 0))
+            return -1;
+    return 0;
+}
+
+/* ---- damage ---- */
+
+static uint32_t continue_crc(uint32_t crc, const struct job *job, const struct job_tile *tile,
+                             const struct buf *array, size_t point_bytes)
+{
+    for (size_t row = tile->row0; row < tile->row1; row++)
+        crc = crc32c(crc, array->data + (row * job_columns(job) + tile->column0) * point_bytes,
+                     (tile->column1 - tile->column0) * point_bytes);
+    return crc;
+}
+
+/* A copy gets a new checksum, which would hide the damage. An unfinished tile has no record. */
+static void discard_if_damaged(struct loaded_source *s, uint32_t number)
+{
+    const struct job_tile tile = job_tile(s->job, number);
+    const size_t offset = (size_t)number * TILE_RECORD_BYTES;
+    struct tile_record record;
+    if (offset + TILE_RECORD_BYTES > s->records.len ||
+        !tile_record_decode(s->records.data + offset, &record))
+        return;
+    uint32_t crc = 0;
+    for (size_t k = 0; k < s->plane_count; k++)
+        crc = continue_crc(crc, s->job, &tile, &s->plane[k].data, s->plane[k].point_bytes);
+    if (continue_crc(crc, s->job, &tile, &s->status, 1) == record.crc)
+        return;
+    for (size_t row = tile.row0; row < tile.row1; row++)
+        memset(s->status.data + row * job_columns(s->job) + tile.column0, POINT_OPEN,
+               tile.column1 - tile.column0);
+}
+
+/* ---- writing ---- */
+
+/* Writes the status of each point of a tile, and lists the source's points that are reused. Returns
+ * their number. */
+static size_t match_tile(const struct loaded_source *s, const struct matching *matching,
+                         struct job_tile tile, uint8_t *status, uint64_t *reused)
+{
+    size_t count = 0;
+    for (size_t row = tile.row0; row < tile.row1; row++)
+        for (size_t column = tile.column0; column < tile.column1; column++, status++) {
+            const bool is_found = matching_find(matching, row, column, &reused[count]);
+            *status = is_found ? s->status.data[reused[count]] : POINT_OPEN;
+            if (*status == POINT_DONE || *status == POINT_OVERFLOW || *status == POINT_LIMITED)
+                count++;
+            else
+                *status = POINT_OPEN;
+        }
+    return count;
+}
+
+static void add_output(const struct loaded_source *s, const char *output, const uint64_t *points,
+                       size_t count, struct buf *out)
+{
+    for (const struct plane *p = s->plane; p < s->plane + s->plane_count; p++) {
+        if (strcmp(p->output, output) != 0)
+            continue;
+        for (size_t i = 0; i < count; i++)
+            buf_add(out, p->data.data + points[i] * p->point_bytes, p->point_bytes);
+    }
+}
+
+/* Appends the block of a tile, and returns its number of reused points. */
+static size_t add_block(const struct loaded_source *s, const struct matching *matching,
+                        const struct job *job, uint32_t tile, struct buf *out)
+{
+    uint32_t crc;
+    const size_t start = out->len, points = job_tile_points(job, tile);
+    uint64_t *reused = mem_alloc(points, sizeof *reused);
+    buf_grow(out, sizeof crc);
+    const size_t count =
+        match_tile(s, matching, job_tile(job, tile), buf_grow(out, points), reused);
+    for (size_t k = 0; k < job->output_count; k++)
+        add_output(s, job->outputs[k].name, reused, count, out);
+    crc = crc32c(0, out->data + start + sizeof crc, out->len - start - sizeof crc);
+    memcpy(out->data + start, &crc, sizeof crc);
+    if (count == 0)
+        out->len = start;
+    mem_free(reused);
+    return count;
+}
+
+static void write_file(const struct loaded_source *s, const struct job *job, struct buf *out)
+{
+    struct matching *matching = matching_create(job, s->job);
+    struct reused_header header = {.magic = REUSED_MAGIC};
+    const uint32_t tiles = job_tile_count(job);
+    buf_grow(out, reused_index_offset(tiles + 1));
+    for (uint32_t tile = 0; tile <= tiles; tile++) {
+        const uint64_t offset = out->len;
+        memcpy(out->data + reused_index_offset(tile), &offset, sizeof offset);
+        if (tile < tiles)
+            header.points += add_block(s, matching, job, tile, out);
+    }
+    memcpy(out->data, &header, sizeof header);
+    if (header.points == 0)
+        buf_fini(out);
+    matching_destroy(matching);
+}
+
+static int collect(struct loaded_source *s, struct job *job, struct buf *out, struct err *err)
+{
+    if (parameter_table_check_loaded(job, err) != 0 || check_revision(s, err) != 0 ||
+        load_job(s, err) != 0 || difference_check(job, s->job, err) != 0 ||
+        load_table(s, err) != 0 || load_results(s, err) != 0)
+        return -1;
+    for (uint32_t tile = 0; tile < job_tile_count(s->job); tile++)
+        discard_if_damaged(s, tile);
+    matching_adopt_values(job, s->job);
+    write_file(s, job, out);
+    return 0;
+}
+
+int reuse_collect(struct job *job, const struct reuse_source *source, struct buf *out,
+                  struct err *err)
+{
+    struct loaded_source s = {.files = source};
+    const int rc = collect(&s, job, out, err);
+    if (rc != 0)
+        err_prefix(err, "cannot reuse %s", source->label);
+    for (size_t k = 0; k < s.plane_count; k++)
+        buf_fini(&s.plane[k].data);
+    buf_fini(&s.records);
+    buf_fini(&s.status);
+    job_destroy(s.job);
+    return rc;
+}
