@@ -171,6 +171,8 @@ static int compare_job(struct run_folder *f, struct job_file *job, struct err *e
     char *file = join_path(f->path, FILE_NAME_JOB, "");
     int rc = job_file_load_stored(file, &there, err);
     free(file);
+    if (rc && has_file(f->data, "copies/1.new", "")) /* the broker was killed while it wrote that */
+        return check_without_job(f, job->job, err);
     if (rc) {
         if (err)
             err->line = err->column = 0;

@@ -12,7 +12,7 @@ FATAL_WRITE = 1_000_000  # more than a broker needs to start
 
 
 class Crashes(House):
-    def start_doomed_broker(self, writes):
+    def start_doomed_broker(self, writes, *options):
         """Start a broker that is killed after so many further writes."""
         if not FAULTS.exists():
             self.skipTest("this build has no fault injection")
@@ -25,7 +25,7 @@ class Crashes(House):
             "HILLSWEEP_FAULT_KILLS": "1",
             "HILLSWEEP_FAULT_STATE": str(counters),
         }
-        broker = self.broker()
+        broker = self.broker(*options)
         self.env = env
         with counters.open("r+b") as file:
             file.write(struct.pack("ll", 0, FATAL_WRITE - 1 - writes))  # allocations, writes

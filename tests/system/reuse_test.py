@@ -7,7 +7,7 @@ from pathlib import Path
 
 import numpy as np
 from crashes import Crashes
-from house import House, read_folder
+from house import HANGS_S, House, read_folder
 from users import Users
 
 PENDULUM = {
@@ -165,6 +165,17 @@ class Submit(Crashes, Folders):
         self.assertEqual((self.finish(job), self.status(job)["points_reused"]), (77, 77))
         self.client("delete", job)
         self.assertEqual(list(Path(self.data, "jobs").iterdir()), [])
+
+    def test_a_run_recovers_from_a_kill_while_its_files_were_created(self):
+        self.solve(COARSE, "old")
+        for writes in range(1, 15):  # up to the last write of reused.bin
+            folder = f"new{writes}"
+            self.data = self.path(f"{folder}/.hillsweep")
+            broker = self.start_doomed_broker(writes, "--results", self.path(folder))
+            client = self.start(*self.command("submit", self.write_job(EXTENDED), "--from", "old"))
+            broker.wait(HANGS_S)
+            self.kill(client)
+            self.assertEqual(self.solve(EXTENDED, folder, "--from", "old")["points_reused"], 77)
 
     def test_a_damaged_copy_is_solved_instead(self):
         self.solve_source()
