@@ -92,7 +92,7 @@ static int *find_bucket(struct graph *g, const struct graph_node *n)
     memcpy(&hash, &n->value, sizeof hash);
     hash = (hash ^ (uint64_t)n->op << 56 ^ (uint64_t)(n->a + 1) << 28 ^ (uint64_t)(n->b + 1)) *
            0x9e3779b97f4a7c15;
-    return &g->bucket[hash >> 54];
+    return &g->bucket[hash >> (64 - __builtin_ctz((unsigned)g->cap))];
 }
 
 static int look_up(struct graph *g, const struct graph_node *n)
@@ -103,22 +103,39 @@ static int look_up(struct graph *g, const struct graph_node *n)
     return i;
 }
 
+static void link_node(struct graph *g, int n)
+{
+    int *bucket = find_bucket(g, &g->node[n]);
+    g->node[n].next = *bucket;
+    *bucket = n;
+}
+
+/* The capacity is a power of two. */
+static void reserve_nodes(struct graph *g, int capacity)
+{
+    g->node = mem_resize(g->node, (size_t)capacity, sizeof *g->node);
+    g->bucket = mem_resize(g->bucket, (size_t)capacity, sizeof *g->bucket);
+    g->cap = capacity;
+    for (int i = 0; i < capacity; i++)
+        g->bucket[i] = GRAPH_NONE;
+    for (int n = 0; n < g->count; n++)
+        link_node(g, n);
+}
+
 static int find_node(struct graph *g, struct graph_node n)
 {
-    int *bucket = find_bucket(g, &n), known = look_up(g, &n);
+    const int known = look_up(g, &n);
     if (known != GRAPH_NONE)
         return known;
-    if (g->count == g->cap) {
-        g->cap = g->cap != 0 ? 2 * g->cap : 256;
-        g->node = mem_resize(g->node, (size_t)g->cap, sizeof *g->node);
-    }
-    n.degree = degree_of(g, n.op, n.a, n.b);
+    if (g->count == g->cap)
+reserve_nodes(g, 2 * g->cap);
+n.degree = degree_of(g, n.op, n.a, n.b);
     n.may_slide = (n.a >= 0 && g->node[n.a].may_slide) || (n.b >= 0 && g->node[n.b].may_slide);
     n.is_exponential = is_exponential(g, &n);
     n.pulses = count_pulses(g, &n);
-    n.next = *bucket;
     g->node[g->count] = n;
-    return *bucket = g->count++;
+    link_node(g, g->count);
+return g->count++;
 }
 
 int graph_input(struct graph *g, int degree, bool may_slide)
@@ -137,9 +154,8 @@ void graph_init(struct graph *g)
 {
     memset(g, 0, sizeof *g);
     g->surface = GRAPH_NONE;
-    for (int i = 0; i < GRAPH_BUCKETS; i++)
-        g->bucket[i] = GRAPH_NONE;
-    graph_input(g, 1, false);
+    reserve_nodes(g, 256);
+graph_input(g, 1, false);
 }
 
 void graph_truncate(struct graph *g, int count)
@@ -153,6 +169,7 @@ void graph_truncate(struct graph *g, int count)
 void graph_fini(struct graph *g)
 {
     mem_free(g->node);
+mem_free(g->bucket);
     memset(g, 0, sizeof *g);
 }
 

@@ -73,12 +73,10 @@ struct graph_node {
     double units; /* of 2^-53 that evaluating it is off by */
 };
 
-#define GRAPH_BUCKETS 1024
-
 struct graph {
     struct graph_node *node;
     int count, cap;
-    int bucket[GRAPH_BUCKETS];
+    int *bucket; /* [cap] the last node with each hash */
     int surface, side; /* expressions are taken where that switch jumps, with this value of it: -1,
                           0 or 1; GRAPH_NONE: everywhere */
 };

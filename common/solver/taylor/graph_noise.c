@@ -1,6 +1,11 @@
 /* Bounds on the rounding errors of nodes, as further nodes of the graph (graph.h): a running error
  * analysis to first order (N. J. Higham, Accuracy and Stability of Numerical Algorithms, 2002,
- * sections 3.3 and 4.2). */
+ * sections 3.3 and 4.2).
+ *
+ * That analysis adds magnitudes along every path through the graph. In a deep expression, such as a
+ * Gaussian elimination or a Newton iteration, the paths multiply and their errors mostly cancel.
+ * The graph is therefore *cut* at shared nodes with many paths. The error of a cut reaches a result
+ * through the derivative of that result, which is found in reverse mode. */
 #include "common/solver/taylor/graph.h"
 
 #include "common/base/buf.h"
@@ -9,6 +14,8 @@
 /* A partial sum is bounded by the magnitudes of its terms, so that it need not be stored. That is
  * loose for many terms, so only this many additions are nested. */
 #define ADDITIONS_MAX 4
+
+#define PATHS_MAX 48 /* to a shared node that is not cut */
 
 /* The error of a node, in units of 2^-53. */
 struct noise {
@@ -20,6 +27,7 @@ struct analysis {
     struct graph *graph;
     struct noise *noise; /* [node] */
     const int *uses;     /* [node] */
+    int *cut;            /* [node] the whole error of a cut, or GRAPH_NONE */
 };
 
 static int make_magnitude(struct graph *g, int n)
@@ -72,11 +80,12 @@ static int add_term(const struct analysis *s, int sum, int n, int additions)
     struct graph *g = s->graph;
     const struct graph_node x = g->node[n];
     const bool is_sum = x.op == GRAPH_ADD || x.op == GRAPH_SUBTRACT;
-    if (x.op == GRAPH_NEGATE)
+    if (x.op == GRAPH_NEGATE && s->cut[n] == GRAPH_NONE)
         return add_term(s, sum, x.a, additions);
     if (is_sum && !graph_is_complement(g, n) && s->uses[n] == 1 && additions < ADDITIONS_MAX)
         return add_term(s, add_term(s, sum, x.a, additions + 1), x.b, additions + 1);
-    if (x.op != GRAPH_MULTIPLY || x.degree == 0 || g->node[x.a].degree > 0)
+    if (x.op != GRAPH_MULTIPLY || x.degree == 0 || g->node[x.a].degree > 0 ||
+        s->cut[n] != GRAPH_NONE)
         return add_bounds(g, sum, bound_node(s, n, additions));
     const double more = additions + s->noise[x.b].relative + !is_exact_factor(&g->node[x.a]);
     sum = add_bounds(g, sum, scale_bound(g, x.b, bound_node(s, x.a, more)));
@@ -142,19 +151,123 @@ static struct noise find_noise(const struct analysis *s, int n, double own)
     }
 }
 
+/* ---- cuts ---- */
+
+/* Returns the number of paths to a node from the inputs and the cuts. */
+static double count_paths(const struct graph_node *x, const double *paths)
+{
+    if (x->a < 0 || x->op >= GRAPH_SIGN)
+        return x->degree > 0;
+    return paths[x->a] + (x->b >= 0 && x->b != x->a && x->op != GRAPH_COSINE ? paths[x->b] : 0);
+}
+
+/* Returns `factor` times the derivative of node n by its first or its second operand. */
+static int pull_back(struct graph *g, int n, bool is_second, int factor)
+{
+    const struct graph_node x = g->node[n];
+    const int zero = graph_constant(g, 0);
+    switch (x.op) {
+    case GRAPH_ADD:
+        return factor;
+    case GRAPH_SUBTRACT:
+        return is_second ? graph_negate(g, factor) : factor;
+    case GRAPH_NEGATE:
+        return graph_negate(g, factor);
+    case GRAPH_MULTIPLY:
+        return graph_multiply(g, factor, is_second ? x.a : x.b);
+    case GRAPH_DIVIDE:
+    case GRAPH_OVER:
+        factor = graph_make(g, GRAPH_OVER, factor, x.b);
+        return is_second ? graph_negate(g, graph_multiply(g, factor, n)) : factor;
+    case GRAPH_HELD:
+        return graph_hold(g, (int)x.value, is_second ? zero : factor, is_second ? factor : zero);
+    case GRAPH_ROOT:
+        return graph_hold(g, n, zero, graph_divide(g, factor, graph_add(g, n, n)));
+    default:
+        return is_second || x.slope == GRAPH_NONE ? zero : graph_multiply(g, factor, x.slope);
+    }
+}
+
+/* The derivative of a result by a node. */
+struct adjoint {
+    int node;
+    bool is_in_branch; /* of a selection; if that is not taken, its nodes may be NaN */
+};
+
+/* Returns the term, but 0 in a branch that is not taken. */
+static int mask_term(struct graph *g, struct adjoint a, int term)
+{
+    return a.is_in_branch ? graph_hold(g, a.node, graph_constant(g, 0), term) : term;
+}
+
+/* Returns the error that a result inherits from the cuts. `has_cut` flags the cuts and the nodes
+ * that depend on them. */
+static int sum_cuts(const struct analysis *s, const bool *has_cut, int result)
+{
+    struct graph *g = s->graph;
+    const int zero = graph_constant(g, 0);
+    struct adjoint *adjoint = mem_alloc((size_t)result + 1, sizeof *adjoint);
+    int sum = GRAPH_NONE;
+    for (int n = 0; n <= result; n++)
+        adjoint[n].node = n < result ? zero : graph_constant(g, 1);
+    for (int n = result; n >= 0; n--) {
+        const struct adjoint own = adjoint[n];
+        const int operand[] = {g->node[n].a, g->node[n].b};
+        if (own.node == zero)
+            continue;
+        if (s->cut[n] != GRAPH_NONE)
+            sum = add_bounds(g, sum, mask_term(g, own, scale_bound(g, own.node, s->cut[n])));
+        for (int i = 0; i < 2; i++) {
+            if (operand[i] < 0 || !has_cut[operand[i]])
+                continue;
+            struct adjoint *to = &adjoint[operand[i]];
+            to->node = graph_add(g, to->node, mask_term(g, own, pull_back(g, n, i == 1, own.node)));
+            to->is_in_branch |= own.is_in_branch || g->node[n].op == GRAPH_HELD;
+        }
+    }
+    mem_free(adjoint);
+    return sum;
+}
+
+/* Finds the errors of the nodes before `end`. Returns the owned flags `has_cut`. */
+static bool *analyse_nodes(const struct analysis *s, int end, const bool *is_last)
+{
+    double *paths = mem_alloc((size_t)end, sizeof *paths);
+    bool *has_cut = mem_alloc((size_t)end, sizeof *has_cut);
+    for (int n = 0; n < end; n++) {
+        if (s->uses[n] == 0)
+            continue;
+        const struct graph_node x = s->graph->node[n];
+        s->noise[n] = find_noise(s, n, is_last[n] ? 0 : fmax(x.units, 1));
+        paths[n] = count_paths(&x, paths);
+        const bool is_cut = paths[n] > PATHS_MAX && s->uses[n] > 1;
+        has_cut[n] = is_cut || (x.a >= 0 && has_cut[x.a]) || (x.b >= 0 && has_cut[x.b]);
+        s->cut[n] = is_cut ? bound_node(s, n, 0) : GRAPH_NONE;
+        if (is_cut) {
+            s->noise[n] = (struct noise){0, GRAPH_NONE};
+            paths[n] = 1;
+        }
+    }
+    mem_free(paths);
+    return has_cut;
+}
+
 void graph_noises(struct graph *g, const int *nodes, size_t count, int *noises)
 {
-    const int end = g->count;
+    const size_t end = (size_t)g->count;
     int *uses = graph_count_uses(g, nodes, count);
-    bool *is_last = mem_alloc((size_t)end, sizeof *is_last);
-    const struct analysis s = {g, mem_alloc((size_t)end, sizeof *s.noise), uses};
+    bool *is_last = mem_alloc(end, sizeof *is_last);
+    const struct analysis s = {g, mem_alloc(end, sizeof *s.noise), uses,
+                               mem_alloc(end, sizeof *s.cut)};
     for (size_t i = 0; i < count; i++)
         is_last[g->node[nodes[i]].op == GRAPH_NEGATE ? g->node[nodes[i]].a : nodes[i]] = true;
-    for (int n = 0; n < end; n++)
-        if (uses[n] > 0)
-            s.noise[n] = find_noise(&s, n, is_last[n] ? 0 : fmax(g->node[n].units, 1));
-    for (size_t i = 0; i < count; i++)
-        noises[i] = bound_node(&s, nodes[i], 0);
+    bool *has_cut = analyse_nodes(&s, (int)end, is_last);
+    for (size_t i = 0; i < count; i++) {
+        const int inherited = has_cut[nodes[i]] ? sum_cuts(&s, has_cut, nodes[i]) : GRAPH_NONE;
+        noises[i] = add_bounds(g, bound_node(&s, nodes[i], 0), inherited);
+    }
+    mem_free(has_cut);
+    mem_free(s.cut);
     mem_free(s.noise);
     mem_free(is_last);
     mem_free(uses);
