@@ -34,11 +34,9 @@ static int degree_of(const struct graph *g, enum graph_op op, int a, int b)
     case GRAPH_CONSTANT:
     case GRAPH_SIGN:
     case GRAPH_FLOOR:
-    case GRAPH_LIFT:
-    case GRAPH_DROP:
     case GRAPH_RISE:
     case GRAPH_EXPONENT:
-    case GRAPH_CEILING:
+    case GRAPH_BASE:
     case GRAPH_FALL:
     case GRAPH_REMOVABLE:
     case GRAPH_EDGE:
@@ -75,6 +73,17 @@ static int count_pulses(const struct graph *g, const struct graph_node *n)
     const int x = n->a >= 0 ? g->node[n->a].pulses : 0, y = n->b >= 0 ? g->node[n->b].pulses : 0;
     if (n->degree == 0 || n->function == elementary_exp)
         return n->degree > 0;
+    if (n->op == GRAPH_MULTIPLY)
+        return x + y < GRAPH_ENDLESS ? x + y : GRAPH_ENDLESS;
+    return n->op == GRAPH_DIVIDE ? x : find_largest(x, y);
+}
+
+/* Divisors and the arguments of functions have marks of their own. */
+static int inherit_power(const struct graph *g, const struct graph_node *n)
+{
+    if (n->degree == 0 || n->op > GRAPH_HELD)
+        return 0;
+    const int x = g->node[n->a].power, y = n->b >= 0 ? g->node[n->b].power : 0;
     if (n->op == GRAPH_MULTIPLY)
         return x + y < GRAPH_ENDLESS ? x + y : GRAPH_ENDLESS;
     return n->op == GRAPH_DIVIDE ? x : find_largest(x, y);
@@ -133,6 +142,7 @@ n.degree = degree_of(g, n.op, n.a, n.b);
     n.may_slide = (n.a >= 0 && g->node[n.a].may_slide) || (n.b >= 0 && g->node[n.b].may_slide);
     n.is_exponential = is_exponential(g, &n);
     n.pulses = count_pulses(g, &n);
+n.power = inherit_power(g, &n);
     g->node[g->count] = n;
     link_node(g, g->count);
 return g->count++;

@@ -35,11 +35,9 @@ enum graph_op {
     GRAPH_POWER,     /* a^b, b without time */
     GRAPH_SIGN,      /* switches: -1, 0 or 1, and ... */
     GRAPH_FLOOR,     /* ... a whole number */
-    GRAPH_LIFT,      /* 1 while a solution slides along the surface of switch b, until a > 0, ... */
-    GRAPH_DROP,      /* ... or this one's a < 0: what z'' has more on its upper and lower side */
     GRAPH_RISE,      /* marks, which nothing uses: a may not rise by much in a step, ... */
     GRAPH_EXPONENT,  /* ... unless it is the argument of an e^a that has overflowed, ... */
-    GRAPH_CEILING,   /* ... nor pass b, which is constant over a step, ... */
+    GRAPH_BASE, /* ... nor |a|^b, where b is constant over a step, ... */
     GRAPH_FALL,      /* ... nor |a| fall to a fraction, for 1 / a or a root, ... */
     GRAPH_REMOVABLE, /* ... or for a quotient whose numerator may vanish with a, ... */
     GRAPH_EDGE,      /* ... nor |a| come down from where tanh a is 1 */
@@ -65,6 +63,7 @@ struct graph_node {
     bool may_slide; /* it depends on an input whose derivative can jump */
     int next;       /* with the same hash */
     int pulses;     /* the most exponentials that multiply each other in it */
+int power; /* the degree to which nested powers and their products raise their bases */
     /* It is exp, expm1, sinh or cosh of a varying argument, or a sum or product with one. */
     bool is_exponential;
     bool is_continuous; /* a switch at which no rate and no signal jumps, as that of abs(x) */

@@ -18,11 +18,29 @@ static int add_constant(struct graph *g, double value)
 
 /* ---- switches ---- */
 
+/* A bounded function of a weak pole has a narrow dip, as 1 / (1 + (c / x)^4) has for a small c. The
+ * mark keeps the step within the radius of convergence of each squared quotient in its argument. */
+static void mark_poles(struct graph *g, int x, int depth)
+{
+    enum { DEPTH_MAX = 7 };
+    const struct graph_node n = g->node[x];
+    if (n.degree < GRAPH_ENDLESS || n.a < 0 || n.op > GRAPH_DIVIDE || depth > DEPTH_MAX)
+        return;
+    const struct graph_node base = g->node[n.a];
+if (n.op == GRAPH_MULTIPLY && n.a == n.b && base.op == GRAPH_DIVIDE && g->node[base.b].degree > 0)
+graph_make(g, GRAPH_REMOVABLE, n.a, GRAPH_NONE);
+    mark_poles(g, n.a, depth + 1);
+    if (n.b >= 0 && n.b != n.a && n.op != GRAPH_DIVIDE)
+        mark_poles(g, n.b, depth + 1);
+}
+
 /* On the surface of one switch (graph.h) there is no other, nor a mark. */
 static void add_mark(struct graph *g, enum graph_op op, int x)
 {
-    if (g->surface == GRAPH_NONE)
-        graph_make(g, op, x, GRAPH_NONE);
+    if (g->surface != GRAPH_NONE)
+        return;
+    graph_make(g, op, x, GRAPH_NONE);
+    mark_poles(g, x, 0);
 }
 
 /* A product of several pulses rises faster than the marks of its factors allow for. Their arguments
@@ -189,12 +207,27 @@ static bool is_factor(const struct graph *g, int term, int x)
                             (own == remove_factors(g, n->a) || own == remove_factors(g, n->b)));
 }
 
+static bool is_square(const struct graph *g, int x)
+{
+    const struct graph_node *n = &g->node[remove_factors(g, x)];
+    return n->op == GRAPH_MULTIPLY && n->a == n->b;
+}
+
+/* Whether x has a factor c + u^2. Its minimum looks like a double zero if c is small. */
+static bool has_offset_square(const struct graph *g, int x, int depth)
+{
+    const struct graph_node *n = &g->node[remove_factors(g, x)];
+    if (n->op == GRAPH_MULTIPLY && depth > 0)
+        return has_offset_square(g, n->a, depth - 1) || has_offset_square(g, n->b, depth - 1);
+    return n->op == GRAPH_ADD && ((g->node[n->a].degree == 0 && is_square(g, n->b)) || (g->node[n->b].degree == 0 && is_square(g, n->a)));
+}
+
 /* The numerator of a Hill function u / (c + u) does not vanish with its divisor. A small c would
  * otherwise look like a removable singularity, and a step would pass over the narrow dip. */
 static bool may_be_removable(const struct graph *g, int a, int b)
 {
     const struct graph_node *sum = &g->node[remove_factors(g, b)];
-    return g->node[a].degree > 0 &&
+    return g->node[a].degree > 0 && !has_offset_square(g, b, 3) &&
            (sum->op != GRAPH_ADD || !(is_factor(g, sum->a, a) || is_factor(g, sum->b, a)));
 }
 
@@ -509,90 +542,58 @@ static int whole_power(struct graph *g, int x, int power)
     return power % 2 != 0 ? make_mul(g, whole, x) : whole;
 }
 
-#define POWER_SEEN 6    /* so high a power shows in a series that begins where it is 0 */
-#define POWER_HUGE 2000 /* so high a power is visible only where |x| is near 1 */
-#define POWER_LESS 40.0 /* what is smaller than e^-40 does not matter */
-#define POWER_MILD 16   /* up to this, a power of the states has no narrow pulses */
-#define POWER_RISE 7.5  /* e-folds by which bound_rise lets a power grow in a step */
+#define POWER_SEEN  6  /* so high a power shows in a series that begins where it is 0, ... */
+#define NESTED_SEEN 12 /* ... and so do nested powers of this degree */
 
-/* A high power that is next to 0 may be a pulse to come. (x^2 + d)^(n/2) is no less, and 1 / e^40
- * where x is 0; its fourth power is marked, as the series of x^n is blind there, not that of e^x.
- * A huge power is marked as e^(n (x^2 - 1) / 2), which is no less either and takes fewer steps.
- * Returns the argument of that mark. */
-static int bound_rise(struct graph *g, int x, int d, int twice_n)
+/* A high power that is nearly 0 may be a pulse to come. Its base shows that, unless it is an exponential, which has its own marks. */
+static void mark_base(struct graph *g, int x, int exponent)
 {
-    const struct graph_factors sum = graph_factor(g, graph_add(g, add_square(g, x), d));
-    int slope = graph_divide(g, graph_constant(g, 1), sum.mantissa);
-    int log = graph_add(g, add_function(g, elementary_log, sum.mantissa, slope), sum.exponent);
-    int excess = graph_subtract(g, twice_n, graph_constant(g, 2 * POWER_HUGE));
-    int is_huge = graph_make(g, GRAPH_STEP, excess, GRAPH_NONE);
-    int quadratic = graph_multiply(g, graph_constant(g, 0.25),
-                                   graph_subtract(g, add_square(g, x), graph_constant(g, 1)));
-    return graph_multiply(g, twice_n, graph_hold(g, is_huge, log, quadratic));
+    if (g->node[x].degree > 0 && g->node[x].function != elementary_exp && g->surface == GRAPH_NONE)
+        graph_make(g, GRAPH_BASE, x, exponent);
 }
 
-/* The same limit as a level for x^2. The series of the logarithm costs more, and shortens the steps
- * near every zero of x. The level must not be a part of the argument, which an implicit step
- * evaluates again at each stage. */
-static void mark_ceiling(struct graph *g, int x, int d, double n)
+/* Marks an operand of a power or a product that takes the degree beyond NESTED_SEEN. */
+static void mark_nested(struct graph *g, int operand, double degree)
 {
-    int square = add_square(g, x);
-    int start = graph_add(g, graph_make(g, GRAPH_MAGNITUDE, square, GRAPH_NONE), d);
-    int end = graph_multiply(g, add_constant(g, exp(2 * POWER_RISE / n)), start);
-    graph_make(g, GRAPH_CEILING, square, graph_subtract(g, end, d));
+    const int own = g->node[operand].power;
+    if (degree > NESTED_SEEN && own > 0 && own <= NESTED_SEEN)
+        mark_base(g, operand, graph_constant(g, degree / own));
 }
 
-/* Returns the wave of which x is a multiple, or GRAPH_NONE. The pulses of its power are marked too,
- * because a large factor outside the power may make up for a small amplitude. */
-static int find_scaled_wave(const struct graph *g, int x)
+static int make_product(struct graph *g, int x, int y)
 {
-    const struct graph_node *n = &g->node[g->node[x].op == GRAPH_NEGATE ? g->node[x].a : x];
-    if (n->op != GRAPH_MULTIPLY || g->node[n->a].degree > 0 || g->node[n->a].op == GRAPH_SIGN)
-        return GRAPH_NONE;
-    const struct graph_range own = graph_find_wave_range(g, x);
-    const bool is_large = isfinite(own.high) && (own.high >= 1 || own.low <= -1);
-    return !is_large && isfinite(graph_find_wave_range(g, n->b).high) ? n->b : GRAPH_NONE;
+    const int degree = g->node[x].power + g->node[y].power;
+    if (degree <= 2 * NESTED_SEEN) {
+        mark_nested(g, x, degree);
+        mark_nested(g, y, degree);
+    }
+    return make_mul(g, x, y);
 }
 
-static void mark_power(struct graph *g, int x, double n)
+/* Adds the marks of power = x^y, and returns the power. */
+static int mark_power(struct graph *g, int power, int x, int y)
 {
-    if (x == GRAPH_NONE || g->node[x].degree == 0 || g->surface != GRAPH_NONE)
-        return;
-    if (n < -POWER_SEEN) /* it has a pulse where |x| is smallest */
-        add_mark(g, GRAPH_RISE, bound_rise(g, x, graph_constant(g, 0), add_constant(g, n / 2)));
-    if (!(n > POWER_SEEN))
-        return;
-    mark_power(g, find_scaled_wave(g, x), n);
-    int d = add_constant(g, exp(-2 * POWER_LESS / n));
-    if (n <= POWER_MILD && g->node[x].may_slide && !g->node[x].is_exponential)
-        mark_ceiling(g, x, d, n);
+    if (g->node[y].op != GRAPH_CONSTANT) {
+        mark_base(g, x, y);
+        return power;
+    }
+    const double n = g->node[y].value, degree = n * fmax(g->node[x].power, 1);
+    if (fabs(n) > POWER_SEEN)
+        mark_base(g, x, y);
     else
-        add_mark(g, GRAPH_RISE, bound_rise(g, x, d, add_constant(g, 2 * n)));
-}
-
-/* The same for an exponent that differs between points. The mark is 1 where that is small. */
-static void mark_variable_power(struct graph *g, int x, int n)
-{
-    if (x == GRAPH_NONE || g->node[x].degree == 0 || g->surface != GRAPH_NONE)
-        return;
-    mark_variable_power(g, find_scaled_wave(g, x), n);
-    int lowest = graph_constant(g, POWER_SEEN), excess = graph_subtract(g, n, lowest);
-    int is_high = graph_make(g, GRAPH_STEP, excess, GRAPH_NONE);
-    int limited = graph_add(g, lowest, graph_multiply(g, is_high, excess));
-    int d = make_exp(g, graph_divide(g, graph_constant(g, -2 * POWER_LESS), limited), GRAPH_NONE);
-    int deficit = graph_negate(g, graph_add(g, n, lowest));
-    int is_steep = graph_add(g, is_high, graph_make(g, GRAPH_STEP, deficit, GRAPH_NONE));
-    int share = graph_hold(g, is_high, graph_constant(g, 0.5), graph_constant(g, 2));
-    int rise = bound_rise(g, x, graph_multiply(g, is_high, d), graph_multiply(g, share, n));
-    add_mark(g, GRAPH_RISE, graph_hold(g, is_steep, graph_constant(g, 1), rise));
+        mark_nested(g, x, degree);
+    /* Later products take the sign and the constant factor off. */
+    if (n > 1 && g->node[power].degree > 0)
+        g->node[power].power = g->node[remove_factors(g, power)].power = (int)fmin(degree, GRAPH_ENDLESS);
+    return power;
 }
 
 static int make_powi(struct graph *g, int x, int y)
 {
-    int power = (int)g->node[y].value;
-    mark_power(g, x, power > 0 ? power : 0); /* a divisor has its own mark */
-    return power >= 0 ? whole_power(g, x, power)
-                      : add_quotient(g, add_constant(g, 1), whole_power(g, x, -power));
+    const int power = (int)g->node[y].value;
+    if (power < 0) /* a divisor has its own mark */
+        return add_quotient(g, add_constant(g, 1), whole_power(g, x, -power));
+    return mark_power(g, whole_power(g, x, power), x, y);
 }
 
 /* x^y for a y that is constant over a step. */
@@ -604,24 +605,20 @@ static int add_power(struct graph *g, int x, int y)
     int slope = graph_make(g, GRAPH_OVER, graph_multiply(g, y, power), x); /* 0 for 0^0 */
     g->node[power].slope = slope;
     g->node[power].units = 8;
-    return power;
+    return mark_power(g, power, x, y);
 }
 
 static int make_pow(struct graph *g, int x, int y)
 {
     struct graph_node n = g->node[y];
     double twice = 2 * n.value;
-    if (n.op == GRAPH_CONSTANT)
-        mark_power(g, x, n.value);
-    else if (n.degree == 0)
-        mark_variable_power(g, x, y);
     bool is_half_integer =
         n.op == GRAPH_CONSTANT && n.rounding == 0 && fabs(twice) < 64 && twice == floor(twice);
     if (is_half_integer && !g->node[x].is_exponential) {
         int power = (int)floor(fabs(n.value)), result = whole_power(g, x, power);
         if (power != fabs(n.value))
             result = graph_multiply(g, result, add_root(g, x));
-        return twice < 0 ? add_quotient(g, add_constant(g, 1), result) : result;
+        return twice < 0 ? add_quotient(g, add_constant(g, 1), result) : mark_power(g, result, x, y);
     }
     if (n.degree != 0)
         return make_exp(g, graph_multiply(g, y, make_log(g, x, GRAPH_NONE)), GRAPH_NONE);
@@ -642,9 +639,23 @@ static int make_cbrt(struct graph *g, int x, int y)
                           make_pow(g, graph_multiply(g, sign, x), add_constant(g, 1.0 / 3)));
 }
 
+/* Returns a power of two, constant over a step, that keeps the squares of x and y from underflowing. */
+static int find_hypot_scale(struct graph *g, int x, int y)
+{
+    const int one = graph_constant(g, 1), first = graph_make(g, GRAPH_SIZE, x, GRAPH_NONE);
+    const int size = graph_add(g, first, graph_make(g, GRAPH_SIZE, y, GRAPH_NONE));
+    const int excess = graph_add(g, graph_hold(g, size, one, size), graph_constant(g, -0x1p-440));
+    const int is_ordinary = graph_make(g, GRAPH_STEP, excess, GRAPH_NONE);
+    return graph_hold(g, is_ordinary, graph_constant(g, 0x1p-480), one);
+}
+
 static int make_hypot(struct graph *g, int x, int y)
 {
-    return add_root(g, graph_add(g, add_square(g, x), add_square(g, y)));
+    const bool varies = g->node[x].degree > 0 && g->node[y].degree > 0;
+    const int scale = varies ? find_hypot_scale(g, x, y) : graph_constant(g, 1);
+    const int first = add_square(g, graph_divide(g, x, scale));
+    const int sum = graph_add(g, first, add_square(g, graph_divide(g, y, scale)));
+    return graph_multiply(g, scale, add_root(g, sum));
 }
 
 /* ---- kinks and jumps ---- */
@@ -688,6 +699,8 @@ static int make_mod(struct graph *g, int x, int y)
 /* x where `is_x` is 1, y where it is 0. */
 static int choose_either(struct graph *g, int is_x, int x, int y)
 {
+    if (g->node[is_x].op != GRAPH_CONSTANT && (graph_is(g, x, 0) || graph_is(g, y, 0)))
+        return graph_hold(g, is_x, y, x); /* the product with 0 could be -0 */
     int is_y = graph_subtract(g, add_constant(g, 1), is_x);
     return graph_add(g, graph_multiply(g, is_x, x), graph_multiply(g, is_y, y));
 }
@@ -740,7 +753,7 @@ static const struct maker {
     const char *name;
     int (*make)(struct graph *g, int x, int y);
 } makers[] = {
-    {"neg", make_neg},     {"add", graph_add},    {"sub", make_sub},       {"mul", make_mul},
+    {"neg", make_neg},     {"add", graph_add},    {"sub", make_sub},       {"mul", make_product},
     {"div", add_quotient}, {"powi", make_powi},   {"sqrt", make_root},     {"pow", make_pow},
     {"abs", make_abs},     {"sign", make_sign},   {"step", make_step},     {"floor", make_floor},
     {"ceil", make_ceil},   {"round", make_round}, {"min", make_min},       {"max", make_max},

@@ -15,13 +15,20 @@
 #define RISE_MAX  30.0
 #define RISE_FROM (-700.0)
 #define RISE_TO   710.0 /* an exp that has overflowed is unused, or ends the integration */
-/* A divisor or the argument of a root may fall to this fraction in one step. */
-#define FALL_MAX 1e-3
-/* tanh is 1 beyond EDGE, and 1 - tanh has few correct digits beyond EDGE_END. There its argument
- * may fall by EDGE_MAX in one step. */
+/* tanh is 1 beyond EDGE, and 1 - tanh has few correct digits near it. Its argument may fall by
+ * EDGE_MAX in one step, and by less near EDGE_END, where powers of 1 - tanh are still invisible. */
 #define EDGE     18.0
-#define EDGE_END 6.0
+#define EDGE_END 1.5
 #define EDGE_MAX 3.0
+
+/* E-folds of a power with a positive exponent. */
+#define POWER_RISE 7.5     /* in a step */
+#define POWER_FROM (-45.0) /* below which it may rise freely, so that its base can leave zero */
+#define POWER_MILD 2.0     /* an exponent of a smaller magnitude needs no bound */
+
+/* A step may pass a peak of so many e-folds, or a minimum of this fraction of a divisor. */
+#define PEAK_RISE 2.0
+#define PEAK_FALL 0.25
 
 #define TANGENCY   16.0 /* a crossing is unclear if it may turn back within so many remainders */
 #define SAFE_SHARE 0.7  /* of the time to an unclear crossing; the next series is accurate there */
@@ -44,26 +51,79 @@ struct bound margin_floor_bound(struct graph_range range, double side, bool uppe
 static inline struct bound bound_rise(double x, double x_max)
 {
     const double level = find_greater(x + RISE_MAX, RISE_FROM);
-    return (struct bound){x > x_max ? 0 : -1, x < RISE_FROM / FALL_MAX ? FALL_MAX * x : level};
+    return (struct bound){x > x_max ? 0 : -1,
+                          x < RISE_FROM / MARGIN_FALL_MAX ? MARGIN_FALL_MAX * x : level};
 }
 
 static inline struct bound bound_mark(enum graph_op kind, double x)
 {
     double sign = x < 0 ? -1.0 : 1.0;
     if (graph_marks_zero(kind))
-        return (struct bound){sign, FALL_MAX * x};
+        return (struct bound){sign, MARGIN_FALL_MAX * x};
     if (kind != GRAPH_EDGE)
         return bound_rise(x, kind == GRAPH_EXPONENT ? RISE_TO : INFINITY);
     sign = fabs(x) > EDGE_END ? sign : 0;
-    return (struct bound){sign, sign * find_lesser(fabs(x) - EDGE_MAX, EDGE)};
+    return (struct bound){
+        sign, sign * find_lesser(find_greater(fabs(x) - EDGE_MAX, 0.4 * fabs(x)), EDGE)};
 }
 
-void margin_bound_marks(enum graph_op kind, size_t lanes, const double *argument,
-                        const double *ceiling, double *restrict sign, double *restrict level)
+/* A cheap approximation of exp(x) that is closer to 1. */
+static inline double estimate_exp(double x)
 {
-    for (size_t k = 0; k < lanes; k++) {
+    double y = 1 + fabs(x) / 64;
+    for (int i = 0; i < 6; i++)
+        y *= y;
+    return x < 0 ? 1 / y : y;
+}
+
+/* The bound at which the base has a magnitude. A negative power rises toward zero. */
+static inline struct bound bound_base(const struct mark_rows *m, size_t k, double magnitude)
+{
+    const double n = m->exponent[k];
+    const bool applies = fabs(n) >= POWER_MILD && (n > 0 || m->argument[k] * m->direction > 0);
+    return (struct bound){!applies ? 0
+                          : n > 0  ? -m->direction
+                                   : m->direction,
+                          m->direction * magnitude};
+}
+
+static inline struct bound bound_power(const struct mark_rows *m, size_t k)
+{
+    const double n = m->exponent[k], x = fabs(m->argument[k]);
+    if (n < 0)
+        return bound_base(m, k,
+                          find_lesser(x * estimate_exp(RISE_MAX / n), estimate_exp(RISE_FROM / n)));
+    return bound_base(m, k,
+                      find_greater(x * estimate_exp(POWER_RISE / n), estimate_exp(POWER_FROM / n)));
+}
+
+void margin_bound_marks(const struct mark_rows *m, double *restrict sign, double *restrict level)
+{
+    for (size_t k = 0; k < m->lanes; k++) {
         const struct bound b =
-            ceiling != NULL ? (struct bound){-1, ceiling[k]} : bound_mark(kind, argument[k]);
+            m->kind == GRAPH_BASE ? bound_power(m, k) : bound_mark(m->kind, m->argument[k]);
+        sign[k] = b.sign;
+        level[k] = b.level;
+    }
+}
+
+static inline struct bound bound_peak(const struct mark_rows *m, size_t k)
+{
+    const double x = m->argument[k];
+    if (m->kind == GRAPH_BASE)
+        return bound_base(m, k, fabs(x) * (1 + PEAK_RISE / m->exponent[k]));
+    const struct bound b = bound_mark(m->kind, x);
+    if (m->kind == GRAPH_EDGE)
+        return b;
+    return (struct bound){b.sign, graph_marks_zero(m->kind)
+                                      ? PEAK_FALL * x
+                                      : find_greater(x + PEAK_RISE, b.level - RISE_MAX)};
+}
+
+void margin_bound_peaks(const struct mark_rows *m, double *restrict sign, double *restrict level)
+{
+    for (size_t k = 0; k < m->lanes; k++) {
+        const struct bound b = bound_peak(m, k);
         sign[k] = b.sign;
         level[k] = b.level;
     }
@@ -172,6 +232,17 @@ double margin_next_exit(struct margin *m, double h)
         from += 0x1p-50 * h;
     }
     return from < h ? margin_exit(m, from, h) : -1;
+}
+
+double margin_find_turn(const struct margin *m, double from, double to)
+{
+    double slope[TAPE_ORDER_MOST];
+    if (m->terms <= 2)
+        return -1;
+    for (int i = 1; i < m->terms; i++)
+        slope[i - 1] = i * m->c[i];
+    struct margin fall = margin_create(slope, 1, m->terms - 1, (struct bound){-1, 0}, to);
+    return margin_exit(&fall, from, to);
 }
 
 /* The truncation error is taken as twice the last two terms. */

@@ -8,6 +8,9 @@
 
 #define MARGIN_SOON 1e-6 /* the fraction of a step over which a series is a straight line */
 
+/* A divisor or the argument of a root may fall to this fraction in one step. */
+#define MARGIN_FALL_MAX 1e-3
+
 /* The limit on the second-order term of a GRAPH_FALL's argument, relative to its value. It keeps a
  * step within a few times its distance from a double zero. Further out, the series of a root
  * consists of amplified rounding errors. In a product such as x hypot(x, y) they cancel, at times
@@ -19,10 +22,22 @@ struct bound {
     double sign, level;
 };
 
-/* The bounds of a mark on a row of lanes, from its argument at the start of the step. Only a
- * GRAPH_CEILING has the row `ceiling`. */
-void margin_bound_marks(enum graph_op kind, size_t lanes, const double *argument,
-                        const double *ceiling, double *restrict sign, double *restrict level);
+/* A mark on a row of lanes. */
+struct mark_rows {
+    enum graph_op kind;
+    size_t lanes;
+    const double *argument; /* at the start of the step */
+    const double *exponent; /* of a GRAPH_BASE, ... */
+    double direction;       /* ... whose upper (1) or lower (-1) bound is meant */
+};
+
+/* The bounds that no step may pass. */
+void margin_bound_marks(const struct mark_rows *m, double *restrict sign, double *restrict level);
+
+/* The nearer bounds beyond which a step may not pass a turning point of the argument. The tip of a
+ * pulse then lies at the end of a step, where the defect shows it, however steep a function of that
+ * argument it is. */
+void margin_bound_peaks(const struct mark_rows *m, double *restrict sign, double *restrict level);
 
 /* The lower or the upper bound of a GRAPH_FLOOR on the given side. */
 struct bound margin_floor_bound(struct graph_range range, double side, bool upper);
@@ -50,6 +65,9 @@ double margin_exit(struct margin *m, double from, double to);
 
 /* The same for a step from 0 to h, which may start at a slightly negative but rising margin. */
 double margin_next_exit(struct margin *m, double h);
+
+/* Returns the first time in [from, to] at which the margin stops falling, or -1. */
+double margin_find_turn(const struct margin *m, double from, double to);
 
 /* A truncated series may miss a short excursion beyond the level, such as the tip of a narrow
  * pulse. Returns a shorter step if the margin comes within its truncation error of zero without a

@@ -351,6 +351,13 @@ static void take_over_load(struct system_work *w, size_t index, struct search *s
         note_crossing(w, s, k, 0, (struct crossing){.monitor = index, .side = -m->side[k]});
 }
 
+static struct mark_rows describe_mark(const struct system_work *w, const struct monitor *m,
+                                      int upper)
+{
+    return (struct mark_rows){m->kind, w->lanes, m->argument.series, m->exponent,
+                              upper != 0 ? 1 : -1};
+}
+
 static void set_levels(const struct system_work *w, const struct monitor *m, uint32_t lanes,
                        int upper, struct level_search *search)
 {
@@ -360,8 +367,8 @@ static void set_levels(const struct system_work *w, const struct monitor *m, uin
         return;
     }
     if (m->kind != GRAPH_FLOOR) {
-        margin_bound_marks(m->kind, w->lanes, m->argument.series, m->ceiling, search->sign,
-                           search->level);
+        const struct mark_rows rows = describe_mark(w, m, upper);
+        margin_bound_marks(&rows, search->sign, search->level);
         return;
     }
     memset(search->sign, 0, w->lanes * sizeof *search->sign);
@@ -404,11 +411,37 @@ static uint32_t find_unswitched(const struct system_work *w, uint32_t among)
     return lanes;
 }
 
+/* Ends steps at the peaks of a mark (margin.h). Returns the lanes that may come near its bound. */
+static uint32_t search_peaks(struct system_work *w, const struct monitor *m, int upper,
+                             uint32_t lanes, struct search *s)
+{
+    const struct mark_rows rows = describe_mark(w, m, upper);
+    margin_bound_peaks(&rows, s->monitor.sign, s->monitor.level);
+    w->crossing_kernel->search(w, m, lanes, &s->monitor);
+    lanes = s->monitor.located | s->monitor.undecided;
+    w->may_have_gaps |= lanes;
+    FOR_LANES (k, m->argument.terms > 2 ? lanes : 0) {
+        struct margin margin = make_margin(w, m, s, k);
+        const double from = (s->monitor.located & lane_bit(k)) != 0
+                                ? s->monitor.root[k] * w->step[k]
+                                : margin_exit(&margin, 0, w->step[k]);
+        const double turn = from >= 0 ? margin_find_turn(&margin, from, w->step[k]) : -1;
+        /* A step must not end on a removable singularity. Zeros are left to the bound. */
+        const double left = margin_value(&margin, turn) + fabs(s->monitor.level[k]);
+        if (turn > from &&
+            (!graph_marks_zero(m->kind) || left > MARGIN_FALL_MAX * fabs(m->argument.series[k])))
+            note_end(s, k, turn, true);
+    }
+    return lanes;
+}
+
 static void search_monitor(struct system_work *w, size_t index, int upper, struct search *s)
 {
     const struct monitor *m = &w->program.monitor[index];
     uint32_t lanes = w->live & ~(w->bridging | w->standing | w->redundant[index]);
     lanes &= m->is_in_signal ? ~w->abandoned : lanes;
+    if (m->side == NULL && (lanes = search_peaks(w, m, upper, lanes, s)) == 0)
+        return;
     const struct monitor_lanes is = w->crossing_kernel->classify(w, m);
     if (m->event != NO_INDEX && !w->system->model->event[m->event].is_auxiliary)
         lanes &=
@@ -453,7 +486,9 @@ void crossings_find(struct system_work *w)
         memset(w->slip, 0, w->lanes * sizeof *w->slip);
     for (size_t i = 0; i < w->program.monitor_count; i++) {
         const struct monitor *m = &w->program.monitor[i];
-        for (int upper = 0; upper <= (m->kind == GRAPH_FLOOR) && m->argument.terms > 1; upper++)
+        for (int upper = 0;
+             upper <= (m->kind == GRAPH_FLOOR || m->kind == GRAPH_BASE) && m->argument.terms > 1;
+             upper++)
             if (!graph_marks_zero(m->kind))
                 search_monitor(w, i, upper, &s);
     }

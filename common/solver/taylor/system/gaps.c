@@ -22,8 +22,9 @@ static const struct function *find_function(const struct system_work *w, size_t 
     return f->terms == p->order && (m == NULL || (m->side != NULL && m->held == NULL)) ? f : NULL;
 }
 
-/* A step may have gaps if it follows a start, a crossing or a rejection, or is suddenly longer. If
- * it uses no series, the check is postponed to the next step. */
+/* A step may have gaps if it follows a start, a crossing or a rejection, if it is suddenly longer,
+ * or if a mark rises steeply in it. If it uses no series, the check is postponed to the next step.
+ */
 static uint32_t find_doubtful(const struct system_work *w)
 {
     return w->may_have_gaps & w->live & ~(w->bridging | w->standing | w->stepping_implicitly);
@@ -39,6 +40,14 @@ static uint32_t find_checked(const struct system_work *w, size_t index)
 size_t gaps_count_functions(const struct system_work *w)
 {
     return w->system->observers.signal_count + w->program.monitor_count;
+}
+
+bool gaps_are_possible(const struct system_work *w)
+{
+    for (size_t i = 0; find_doubtful(w) != 0 && i < gaps_count_functions(w); i++)
+        if (find_function(w, i) != NULL)
+            return true;
+    return false;
 }
 
 static void predict(struct system_work *w, size_t index, size_t k)

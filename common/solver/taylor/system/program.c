@@ -403,8 +403,8 @@ static void locate_monitors(struct builder *b)
             m->side = p->sides + i * p->lanes;
         else if (!is_mark(m->kind))
             m->side = find_row(b, b->switch_node[i]);
-        else if (m->kind == GRAPH_CEILING)
-            m->ceiling = find_row(b, b->graph->node[b->switch_node[i]].b);
+        else if (m->kind == GRAPH_BASE)
+            m->exponent = find_row(b, b->graph->node[b->switch_node[i]].b);
         if (m->is_weight) {
             m->held = m[-1].held = find_row(b, b->surface[surface].held);
             m[-1].plane = locate_plane(b, &b->surface[surface]);

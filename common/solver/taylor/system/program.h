@@ -97,8 +97,8 @@ struct monitor {
     /* Its place among the crossings of one instant (observers/instant.h). NO_INDEX if it depends on
      * the states, or if no event could show that order. */
     size_t rank;
-    double *side;          /* row; NULL for a mark */
-    const double *ceiling; /* row of a GRAPH_CEILING; else NULL */
+    double *side;           /* row; NULL for a mark */
+    const double *exponent; /* row of a GRAPH_BASE; else NULL */
     /* A switch along whose surface the solution may slide is followed by the weight of that motion
      * (sliding.c). Both have this row, which is 1 while it slides; for others it is NULL. */
     double *held;

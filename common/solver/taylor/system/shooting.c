@@ -136,8 +136,10 @@ static bool choose_step(struct system_work *p, double end)
     tape_run_full(p->program.tape);
     if (p->step_size_kernel->choose(p) != 0)
         return false;
+    p->may_have_gaps = 0;
     crossings_find(p);
-    return (p->crosses | p->stops) == 0 && (end - p->end_time[0]) * p->program.unit[0] > 0;
+    return (p->crosses | p->stops) == 0 && !gaps_are_possible(p) &&
+           (end - p->end_time[0]) * p->program.unit[0] > 0;
 }
 
 /* Returns the number of steps, which all end before the given time. */

@@ -499,6 +499,9 @@ void crossings_find(struct system_work *w);
 
 /* The number of rows in `predicted`. */
 size_t gaps_count_functions(const struct system_work *w);
+/* Whether any function is to be checked in this step. */
+bool gaps_are_possible(const struct system_work *w);
+
 /* Before advance: sums the series on the lanes in may_have_gaps. */
 void gaps_predict(struct system_work *w);
 /* After round_evaluate: returns the lanes whose step must be repeated with a shorter one. */
