@@ -29,6 +29,7 @@ from hillsweep._plan import (
     make_arrays,
     prepare,
     to_threads,
+    warn_of_instability,
     warn_of_points,
 )
 
@@ -108,6 +109,7 @@ class Chart(Points):
     def _warn(self, reason: str | None) -> None:
         """Warn of failed points and of infinite errors."""
         warn_of_points(reason, self.error.values(), self._find_causes, self.status)
+        warn_of_instability(self.status, lambda: self.job)
 
     def __getitem__(self, name: str) -> Any:
         if isinstance(name, str) and name in self.axes and name not in self._values:
@@ -354,6 +356,7 @@ def _solve_locally(source: Source, core: _core.Plan, threads: int, progress: Pro
     control = to_threads(threads), follow(progress)
     reason = core.solve(tuple(values.values()), errors, status, *control)
     warn_of_points(reason, error.values(), source.find_causes, status)
+    warn_of_instability(status, lambda: written)
     times = None
     if core.series_times:
         shape, numbers = core.series_times

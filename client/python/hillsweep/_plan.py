@@ -19,6 +19,7 @@ from hillsweep._errors import JobTypeError, job_error, memory_error, type_error,
 from hillsweep._hints import extra_arguments
 from hillsweep._jacobian import solve_derivatives, to_names
 from hillsweep._job import JobLike, Source, read
+from hillsweep._job_text import parse_job
 
 _LIMITED = 4  # a status
 _SCALARS = frozenset((float, int, np.float64, np.float32, np.int64))
@@ -104,6 +105,17 @@ def warn_of_points(
         reason = "; ".join(part for part in (reason, noise, causes) if part)
     if reason:
         warn(reason, PointsWarning)
+
+
+def warn_of_instability(status: Any, find_job: Callable[[], Any]) -> None:
+    """Warn of limited points in a job with a periodic start, where they may be unstable."""
+    if _LIMITED in status.tobytes() and find_job().get("start") == "periodic":
+        warn(
+            f"the periodic solution is unstable or inaccurate at {np.sum(status == _LIMITED):,} "
+            f"of {status.size:,} points, which have the status limited; no solution settles on an "
+            'unstable one, so add the output "stable" to find them',
+            PointsWarning,
+        )
 
 
 def _to_single(name: str, value: Any) -> float:
@@ -265,6 +277,7 @@ class Plan:
             values, errors, state, failed = point
             if failed or state == _LIMITED:
                 warn_of_points(failed, errors.values(), self._source.find_causes)
+                warn_of_instability(np.uint8(state), lambda: parse_job(self._source.text))
             return Points(values, errors, state)
         arrays = _broadcast(dict(zip(self.parameters, self._order(parameters), strict=True)))
         shape = arrays[0].shape if arrays else ()
@@ -279,6 +292,7 @@ class Plan:
             follow(progress),
         )
         warn_of_points(failed, errors_of.values(), self._source.find_causes, status)
+        warn_of_instability(status, lambda: parse_job(self._source.text))
         return Points(values_of, errors_of, status.reshape(shape))
 
     def curve(self, *, t: ArrayLike | None = None, **parameters: Any) -> Curve:

@@ -53,8 +53,19 @@ static bool is_piecewise(enum node_op op)
            op == NODE_TABLE;
 }
 
-/* Whether a kink or a jump of a coefficient moves within the period as parameter j changes. */
-static bool moves_discontinuity(struct model *m, const bool *reached, size_t end, size_t j)
+/* Whether a node may have a peak in a parameter whose tails are too small for a fit to notice. */
+static bool may_hide_peak(const struct expr_graph *g, const struct expr_node *n, node_id parameter)
+{
+    if (n->op == NODE_POW || n->op == NODE_POWI) {
+        const double mild = node_is_affine(g, &n->a, 1, &parameter, 1) ? 6 : 2;
+        return g->node[n->b].op != NODE_CONSTANT || fabs(g->node[n->b].value) > mild;
+    }
+    return (n->op >= NODE_EXP && n->op <= NODE_EXPM1) ||
+           (n->op >= NODE_SINH && n->op <= NODE_SECH) || n->op == NODE_ERF || n->op == NODE_ERFC;
+}
+
+/* Whether a kink, a jump or such a peak moves within the period as parameter j changes. */
+static bool moves_feature(struct model *m, const bool *reached, size_t end, size_t j)
 {
     struct expr_graph *g = &m->graph;
     const node_id time = node_variable(g, NODE_TIME, 0);
@@ -64,7 +75,8 @@ static bool moves_discontinuity(struct model *m, const bool *reached, size_t end
     bool moves = false;
     for (size_t i = 0; i < end && !moves; i++) {
         const struct expr_node n = g->node[i];
-        if (!reached[i] || !is_piecewise(n.op) || !(n.uses & (USES_TIME | USES_STATE)))
+        if (!reached[i] || !(n.uses & (USES_TIME | USES_STATE)) ||
+            !(is_piecewise(n.op) || may_hide_peak(g, &n, parameter)))
             continue;
         node_id argument[] = {n.a, n.op != NODE_WHERE && n.b != NODE_NONE ? n.b : n.a}, moved[2];
         node_substitute(g, argument, 2, &time, &scaled, 1, argument);
@@ -111,7 +123,7 @@ static void choose_axes(struct chart_plan *c, struct model *m, const bool *reach
         const struct model_axis *axis = &p->source.axis[j];
         if (!c->is_relevant[j])
             continue;
-        if (axis->count < AXIS_VALUES_MIN || moves_discontinuity(m, reached, end, j) ||
+        if (axis->count < AXIS_VALUES_MIN || moves_feature(m, reached, end, j) ||
             (p->terms.has_background && c->fundamental->background.depends_on[j])) {
             slices *= (double)axis->count;
             continue;

@@ -251,7 +251,8 @@ void findings_store(struct findings *f, struct point_table *t, size_t point)
                 t->observed[j].value[point] = t->observed[j].error[point] = NAN;
         return;
     }
-    t->is_limited[point] |= f->is_limited;
+    /* No solution settles on an unstable periodic one. */
+    t->is_limited[point] |= f->is_limited || (p->needs_periodic_state && f->growth.verdict < 0);
     store(t, o->period, point, f->period, f->period_error);
     store_scaled(f, t, o->trace[0], point, f->trace[0], f->trace_error[0]);
     store_scaled(f, t, o->trace[1], point, f->trace[1], f->trace_error[1]);

@@ -255,7 +255,8 @@ int linear_problem_init(struct linear_problem *p, const struct model_problem *so
     p->order = structure_count_multipliers(&p->structure);
     if (note_observables(p, err) != 0 || settle_period(p, err) != 0 || check_events(p, err) != 0)
         return -1;
-    if (p->needs_growth || p->needs_multipliers || p->needs_quasienergies)
+    if (p->needs_growth || p->needs_periodic_state || p->needs_multipliers ||
+        p->needs_quasienergies)
         find_subsystems(p);
     p->is_special_unitary = !p->needs_periodic_state && is_special_unitary(p);
     lay_out_record(p);
