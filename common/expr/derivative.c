@@ -150,6 +150,13 @@ static node_id differentiate_binary(struct expr_graph *g, node_id f, node_id da,
     return node_div(g, node_sub(g, first, second), radius2); /* atan2 */
 }
 
+/* Gives an argument that does not vary a tiny error. At a knot of a table, the error of the slope
+ * then covers both sides. */
+static node_id blur_constant(struct expr_graph *g, node_id a)
+{
+    return node_varies(g, a) ? a : node_add(g, a, node_rounded(g, 0, 0x1p-1000));
+}
+
 static node_id differentiate_node(struct expr_graph *g, node_id f, const node_id *d)
 {
     const struct expr_node x = g->node[f];
@@ -160,7 +167,7 @@ static node_id differentiate_node(struct expr_graph *g, node_id f, const node_id
     if (node_is(g, d[x.a], 0) && (x.b == NODE_NONE || node_is(g, d[x.b], 0)))
         return d[x.a];
     if (x.op == NODE_TABLE)
-        return node_mul(g, node_table(g, x.index, x.order + 1, x.a), d[x.a]);
+        return node_mul(g, node_table(g, x.index, x.order + 1, blur_constant(g, x.a)), d[x.a]);
     if (x.b == NODE_NONE)
         return multiply_by_slope(g, find_slope(g, x.op, f, x.a), d[x.a]);
     return differentiate_binary(g, f, d[x.a], d[x.b]);

@@ -11,6 +11,7 @@
 #include "common/model/cascade.h"
 #include "common/model/clipping.h"
 #include "common/model/dependence.h"
+#include "common/model/fingerprint.h"
 #include "common/model/one_sided.h"
 #include "common/model/removable.h"
 #include "common/model/sign_quotient.h"
@@ -21,7 +22,8 @@
 #include <string.h>
 
 #define JUMP_EVENT     "jump of the right-hand side"
-#define TABLE_JUMP_MIN 1e-9 /* of the table's largest value: less is a rounding error */
+#define COINCIDENCE    0x1p-36 /* of the time span: closer events coincide */
+#define TABLE_JUMP_MIN 1e-9    /* of the table's largest value: less is a rounding error */
 
 static const char difference[] =
     "estimate the derivative from the results at two neighbouring grid points instead";
@@ -202,6 +204,12 @@ static void vary_nodes(struct variational *v, const node_id *roots, size_t count
     mem_free(variable);
 }
 
+static node_id vary_node(struct variational *v, node_id n)
+{
+    vary_nodes(v, &n, 1, &n);
+    return n;
+}
+
 /* -variation/rate. A solution that starts from rest on the surface has 0/0, which is 0. */
 static node_id divide_shift(struct expr_graph *g, node_id variation, node_id rate)
 {
@@ -306,6 +314,56 @@ static node_id guard_landing(struct variational *v, const struct model_event *e)
     return sum;
 }
 
+/* Returns the change of a node in a reset. */
+static node_id find_change(struct model *m, node_id n, const struct model_event *e)
+{
+    node_id after = n;
+    set_states(m, &after, 1, e->reset, m->state_count);
+    return node_sub(&m->graph, after, n);
+}
+
+/* Whether the change of each state and its rate in one reset is independent of the other reset. */
+static bool are_additive(struct model *m, const struct model_event *a, const struct model_event *b)
+{
+    bool are = true;
+    for (size_t i = 0; i < m->state_count && !m->state[i].is_auxiliary; i++) {
+        const node_id node[] = {node_variable(&m->graph, NODE_STATE, i), m->state[i].rhs};
+        for (int j = 0; j < 2; j++)
+            are = are &&
+                  fingerprint_vanishes(&m->graph, find_change(m, find_change(m, node[j], a), b)) &&
+                  fingerprint_vanishes(&m->graph, find_change(m, find_change(m, node[j], b), a));
+    }
+    return are;
+}
+
+static bool is_timed_reset(const struct model *m, const struct model_event *e)
+{
+    return e->reset != NULL && !e->is_auxiliary &&
+           (m->graph.node[e->condition].uses & USES_STATE) == 0;
+}
+
+/* Returns a guard for a timed event that the parameter moves past a fixed one. */
+static node_id guard_order(struct variational *v, const struct model_event *e)
+{
+    struct model *m = v->model;
+    struct expr_graph *g = &m->graph;
+    const node_id span = node_sub(g, m->times.to, m->times.from);
+    const node_id gap = node_mul(g, node_constant(g, COINCIDENCE), span);
+    node_id sum = node_constant(g, 0);
+    if (!is_timed_reset(m, e) || !dependence_is_moved(v, e->condition))
+        return sum;
+    for (const struct model_event *other = m->event; other < m->event + m->event_count; other++) {
+        const node_id c = other->condition;
+        if (!is_timed_reset(m, other) || dependence_is_moved(v, c) || are_additive(m, e, other))
+            continue;
+        const node_id width = node_mul(g, gap, model_find_rate(m, c));
+        const node_id early = node_apply(g, NODE_SIGN, node_sub(g, c, width), NODE_NONE);
+        const node_id late = node_apply(g, NODE_SIGN, node_add(g, c, width), NODE_NONE);
+        sum = node_add(g, sum, smoothness_guard_zero(g, node_add(g, early, late)));
+    }
+    return sum;
+}
+
 static void add_resets(struct variational *v, const struct group *s, const node_id *rhs,
                        struct model_event *e)
 {
@@ -322,6 +380,7 @@ static void add_resets(struct variational *v, const struct group *s, const node_
     }
     const bool is_user_reset = !e->is_auxiliary && e->reset != NULL;
     const node_id guard = is_user_reset ? guard_landing(v, e) : node_constant(g, 0);
+    const node_id order_guard = guard_order(v, e);
     varied[n] = is_user_reset ? find_reset_surface(v, e) : e->condition;
     before[n] = model_find_rate(v->model, varied[n]);
     vary_nodes(v, varied, n + 1, varied);
@@ -337,6 +396,9 @@ static void add_resets(struct variational *v, const struct group *s, const node_
         shift = node_where(g, cascade_is_crossing(v, e->condition), shift, node_constant(g, 0));
     shift = node_add(g, shift, guard);
     for (size_t j = 0; j < n; j++) {
+        const node_id reset = model_find_reset(e, s->origin[j]);
+        varied[j] = node_add(g, varied[j], smoothness_guard_ties(v, reset, vary_node));
+        varied[j] = node_add(g, varied[j], order_guard);
         if (before[j] != after[j])
             varied[j] =
                 node_add(g, varied[j], node_mul(g, node_sub(g, before[j], after[j]), shift));
@@ -362,7 +424,8 @@ static void add_equations(struct variational *v, struct group *s, const bool *is
         sensitivity_add_state(v, v->parameter, s->origin[j]);
     vary_nodes(v, rhs, s->count, varied);
     for (size_t j = 0; j < s->count; j++)
-        m->state[s->first + j].rhs = varied[j];
+        m->state[s->first + j].rhs =
+            node_add(&m->graph, varied[j], smoothness_guard_ties(v, rhs[j], vary_node));
     add_initial_conditions(v, s, rhs);
     for (struct model_event *e = m->event; v->fault == NULL && e < m->event + m->event_count; e++) {
         if (e->stops)
@@ -430,8 +493,7 @@ node_id sensitivity_vary(struct variational *v, node_id g)
     if (known != NODE_NONE)
         return known;
     add_sensitivities(v, g);
-    vary_nodes(v, &g, 1, &g);
-    return g;
+    return vary_node(v, g);
 }
 
 node_id sensitivity_shift(struct variational *v, node_id g, const struct model_event *own)

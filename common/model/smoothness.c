@@ -79,6 +79,37 @@ static node_id find_margin(struct expr_graph *g, node_id n)
     return node_sub(g, a, call(g, NODE_ROUND, a));
 }
 
+/* Whether a margin is a multiple of the time plus a constant, and so cannot rest. */
+static bool is_clock(struct expr_graph *g, node_id margin)
+{
+    if ((g->node[margin].uses & USES_STATE) != 0)
+        return false;
+    const node_id rate = node_derivative(g, margin, node_variable(g, NODE_TIME, 0));
+    return g->node[rate].op == NODE_CONSTANT && g->node[rate].value != 0;
+}
+
+/* A corner counts by its effect on f, which vanishes in v abs(v). Squares cannot cancel. */
+node_id smoothness_guard_ties(struct variational *v, node_id f,
+                              node_id (*vary)(struct variational *v, node_id n))
+{
+    struct expr_graph *g = &v->model->graph;
+    bool *is_used = node_reachable(g, &f, 1);
+    node_id sum = node_constant(g, 0);
+    for (node_id n = 0; n <= f; n++) {
+        if (!is_used[n] || !is_switch(g->node[n].op) || !node_varies(g, n))
+            continue;
+        const node_id margin = find_margin(g, n);
+        if (is_clock(g, margin))
+            continue;
+        node_id effect = vary(v, margin);
+        if (!node_op_jumps(g->node[n].op))
+            node_differentiate(g, &f, 1, &n, (node_id[]){effect}, 1, &effect);
+        sum = node_add(g, sum, at_zero(g, margin, node_mul(g, effect, effect)));
+    }
+    mem_free(is_used);
+    return node_is(g, sum, 0) ? sum : node_mul(g, make_unknown(g), sum);
+}
+
 /* Returns owned flags for all nodes: those in the right-hand sides that have a sensitivity. */
 static bool *find_varied_nodes(const struct variational *v)
 {
@@ -136,6 +167,18 @@ node_id smoothness_guard_sample(struct variational *v, node_id time, bool is_mov
         return sum;
     node_id elapsed = node_sub(g, node_variable(g, NODE_TIME, 0), m->times.from);
     return node_where(g, elapsed, sum, node_constant(g, 0)); /* the start has its own guard */
+}
+
+node_id smoothness_guard_section(struct variational *v, const struct observable *section)
+{
+    struct model *m = v->model;
+    node_id sum = node_constant(&m->graph, 0);
+    for (size_t e = 0; e < m->event_count; e++) {
+        const node_id margin = m->event[e].condition;
+        if (m->event[e].reset != NULL)
+            sum = node_add(&m->graph, sum, guard_margin(v, margin, sensitivity_vary(v, margin)));
+    }
+    return node_is(&m->graph, sum, 0) ? sum : sample_like(m, sum, *section);
 }
 
 /* Returns owned flags for all nodes: those in the system, its events and its observables. */

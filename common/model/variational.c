@@ -234,6 +234,14 @@ static node_id vary_value(struct variational *v, node_id g, node_id time)
     return node_add(&m->graph, varied, smoothness_guard_sample(v, time, is_moving));
 }
 
+static node_id vary_section(struct variational *v, const struct observable *o)
+{
+    struct expr_graph *g = &v->model->graph;
+    const node_id shift = vary_trigger(v, o->trigger);
+    const node_id varied = sample_like(v->model, vary_moving(v, o->node, shift), *o);
+    return node_is(g, shift, 0) ? node_add(g, varied, smoothness_guard_section(v, o)) : varied;
+}
+
 static node_id vary_observable(struct variational *v, size_t index)
 {
     struct model *m = v->model;
@@ -255,7 +263,7 @@ static node_id vary_observable(struct variational *v, size_t index)
     case OBSERVE_SERIES:
         return vary_value(v, o.node, NODE_NONE);
     case OBSERVE_SECTION:
-        return sample_like(m, vary_moving(v, o.node, vary_trigger(v, o.trigger)), o);
+        return vary_section(v, &o);
     case OBSERVE_MAX:
     case OBSERVE_MIN:
         return vary_extremum(v, &o, index);

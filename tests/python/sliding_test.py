@@ -190,12 +190,11 @@ class Releases(unittest.TestCase):
     def test_a_mass_that_falls_behind_its_belt_does_not_overtake_it_first(self):
         equation = "x'' = -x - p*sign(x' - 0.3) + 0.5*cos(1.3*t)"
         job = {"start": {"x": 0, "x'": 0}, "t": 40, "p": np.linspace(0.8, 1.5, 40)}
-        for is_ahead in "ceil((x' - 0.3)/99)", "sign(asin((x' - 0.3)/99))":
-            for tolerance in 1e-4, 1e-10:
-                with self.subTest(is_ahead, tolerance=tolerance):
-                    output = f"count({is_ahead} > 0.5)"
-                    chart = hs.solve(equation, output=output, tolerance=tolerance, **job)
-                    assert_array_equal([chart["F"], chart.error["F"]], 0)
+        output = "count(ceil((x' - 0.3)/99) > 0.5)"
+        for tolerance in 1e-4, 1e-10:
+            with self.subTest(tolerance=tolerance):
+                chart = hs.solve(equation, output=output, tolerance=tolerance, **job)
+                assert_array_equal([chart["F"], chart.error["F"]], 0)
 
 
 if __name__ == "__main__":

@@ -49,6 +49,8 @@ static void finish_count(struct observer *ob, size_t lane, enum trajectory_end e
 const struct observer_kind count_observer = {.setup_bytes = sizeof(struct trigger_setup),
                                              .workspace_bytes = sizeof(struct count_workspace),
                                              .plan = trigger_plan,
+                                             .create = trigger_create,
+                                             .destroy = trigger_destroy,
                                              .start = start_count,
                                              .step = trigger_step,
                                              .event = trigger_event,

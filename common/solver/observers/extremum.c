@@ -45,7 +45,7 @@ static void plan_extremum(struct observer_plan *plan, const struct observable *w
     setup->f = peel_monotonic(&plan->shared->view, extremum->node, &sign);
     setup->sign = observer_plan_point_node(plan, sign);
     setup->f.sign *= extremum->kind == OBSERVE_MAX ? 1 : -1;
-    setup->signal = observer_plan_signal(plan, setup->f.core);
+    setup->signal = scanner_plan(plan, setup->f.core);
     const node_id placeholder = node_variable(g, NODE_STATE, 0);
     node_substitute(g, &extremum->node, 1, &setup->f.core, &placeholder, 1, &setup->outer);
     if (what->kind == OBSERVE_VALUE_AT)
@@ -60,7 +60,7 @@ static void create_extremum(struct observer *ob)
     struct extremum_workspace *w = ob->workspace;
     const bool is_plain =
         view->graph.node[outer->op == NODE_ABS ? outer->a : setup->outer].op == NODE_STATE;
-    w->scanner.signal = setup->signal;
+    scanner_init(&w->scanner, ob, setup->signal);
     if (ob->what->kind == OBSERVE_VALUE_AT)
         sampler_init(&w->sampler, ob->owner, ob->what->node);
     else if (!is_plain)
@@ -71,6 +71,7 @@ static void destroy_extremum(struct observer *ob)
 {
     struct extremum_workspace *w = ob->workspace;
     evaluator_destroy(w->outer);
+    scanner_fini(&w->scanner);
     sampler_fini(&w->sampler);
 }
 

@@ -27,6 +27,7 @@ static void plan_first_last(struct observer_plan *plan, const struct observable 
 static void create_first_last(struct observer *ob)
 {
     struct first_last_workspace *w = ob->workspace;
+    trigger_create(ob);
     if (ob->what->kind == OBSERVE_VALUE_AT)
         sampler_init(&w->sampler, ob->owner, ob->what->node);
 }
@@ -34,6 +35,7 @@ static void create_first_last(struct observer *ob)
 static void destroy_first_last(struct observer *ob)
 {
     struct first_last_workspace *w = ob->workspace;
+    trigger_destroy(ob);
     sampler_fini(&w->sampler);
 }
 

@@ -45,6 +45,7 @@ struct lyapunov_lane {
     size_t blocks;
     struct window window;
     bool has_limit_cycle;
+    bool is_on_kink; /* in the later half of the window; an earlier rest is a transient */
     struct uncertain floquet_exponent;
     struct sample mean[BLOCKS];
 };
@@ -104,7 +105,7 @@ static bool start_lyapunov(struct observer *ob, size_t lane)
     w->waiting |= (uint32_t)1 << lane;
     w->rows.initial_time[lane] = ob->owner->lane[lane].initial.value;
     l->blocks = 0;
-    l->has_limit_cycle = false;
+    l->has_limit_cycle = l->is_on_kink = false;
     if (!window_start(&l->window, ob, lane))
         return false;
     if (l->window.begin.value == w->rows.initial_time[lane])
@@ -127,6 +128,12 @@ static void step_lyapunov(struct observer *ob, const struct dense_step *step, ui
         const size_t lane = take_lane(&left);
         const struct sample now = {find_elapsed(ob, lane, step->end[lane]), step->log_growth[lane]};
         begin_record(ob, lane, ends_window(ob, step, lane) ? (struct sample){0, 0} : now);
+    }
+    for (uint32_t left = lanes & step->on_kink; left != 0;) {
+        const size_t lane = take_lane(&left);
+        struct lyapunov_lane *l = &w->lane[lane];
+        const double middle = (l->window.begin.value + l->window.end.value) / 2;
+        l->is_on_kink |= observer_precedes(ob, lane, middle, step->end[lane]);
     }
     for (uint32_t left = ob->owner->kernel->add_growth(step, lanes, &w->rows); left != 0;) {
         const size_t lane = take_lane(&left);
@@ -226,11 +233,11 @@ static struct uncertain estimate_exponent(const struct lyapunov_lane *l, struct 
     if (last.growth == -INFINITY) /* every perturbation has vanished, maybe before the window */
         return (struct uncertain){-INFINITY, INFINITY};
     const double exponent = find_slope(l->first, last);
-    if (l->has_limit_cycle)
+    if (l->has_limit_cycle && !l->is_on_kink)
         return (struct uncertain){
             exponent, SAFETY_FACTOR * fabs(exponent - l->floquet_exponent.value) +
                           l->floquet_exponent.error + RELATIVE_ERROR_MIN * fabs(exponent)};
-    if (l->blocks < BLOCKS_MIN)
+    if (l->blocks < BLOCKS_MIN || l->is_on_kink)
         return (struct uncertain){exponent, INFINITY};
     const size_t n = l->blocks - 1;
     double departure[BLOCKS];

@@ -34,6 +34,7 @@ struct dense_step {
     /* A row, or NULL for zeros: the error of `end` where it is an event or a discontinuity. */
     const double *end_error;
     uint32_t ends_at_kink; /* lanes on which no signal and no rate of a state jumps at that time */
+    uint32_t on_kink;      /* lanes that rest on a kink, so that log_growth depends on its side */
     /* [signal] or NULL: the lanes on which it is a state that sliding keeps on a discontinuity. */
     const uint32_t *on_jump;
     const uint32_t *ends_on_jump; /* the same for a state that reaches one at the end of the step */

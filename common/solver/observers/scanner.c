@@ -1,9 +1,41 @@
 /* See scanner.h. */
 #include "common/solver/observers/scanner.h"
 
+#include "common/base/buf.h"
 #include "common/numeric/polynomial.h"
 
 _Static_assert(DENSE_ORDER_MAX <= POLYNOMIAL_DEGREE_MAX, "the root finder takes every step");
+
+/* Whether a node has a jump that depends only on the time. */
+static bool has_timed_jump(const struct expr_graph *g, node_id node)
+{
+    bool *is_used = node_reachable(g, &node, 1), has = false;
+    for (node_id n = 0; n <= node; n++)
+        has |= is_used[n] && node_op_jumps(g->node[n].op) && node_varies(g, n) &&
+               (g->node[n].uses & USES_STATE) == 0;
+    mem_free(is_used);
+    return has;
+}
+
+size_t scanner_plan(struct observer_plan *plan, node_id node)
+{
+    if (has_timed_jump(&plan->model->graph, node))
+        sampler_plan(plan, node);
+    return observer_plan_signal(plan, node);
+}
+
+void scanner_init(struct scanner *s, const struct observer *ob, size_t signal)
+{
+    const struct observer_plan *plan = ob->owner->plan;
+    s->signal = signal;
+    if (has_timed_jump(&plan->model->graph, plan->signal[signal]))
+        sampler_init(&s->final, ob->owner, plan->signal[signal]);
+}
+
+void scanner_fini(struct scanner *s)
+{
+    sampler_fini(&s->final);
+}
 
 bool scanner_start(struct scanner *s, struct observer *ob, size_t lane)
 {
@@ -87,6 +119,37 @@ static void find_arcs(const struct scanner *s, const struct observer *ob, struct
     add_knot(arcs, part.to, polynomial_value(c, degree, part.to), to_error, to_kink);
 }
 
+/* No step follows a jump at the final time, so the node is evaluated there as it is written.
+ * Returns whether that value differs from the end of the last arc. One that the rounding of the
+ * time or a sliding state leaves open does not. */
+static bool find_final_jump(struct scanner *s, const struct observer *ob, const struct arcs *arcs,
+                            struct knot *after)
+{
+    const struct window *w = &s->window[arcs->lane];
+    if (!arcs->part.is_last || !w->includes_end || s->final.evaluator == NULL)
+        return false;
+    const struct knot *before = &arcs->knot[arcs->knot_count - 1];
+    const struct uncertain x = sampler_read_one(&s->final, ob->owner, arcs->step, arcs->lane,
+                                                (struct uncertain){w->end.value, 0});
+    *after = (struct knot){before->s, ldexp(x.value, -arcs->exponent),
+                           ldexp(x.error, -arcs->exponent), before->time_error};
+    return fabs(after->value - before->value) > after->error + before->error;
+}
+
+static void visit_step(struct scanner *s, struct observer *ob, struct arcs *arcs,
+                       arcs_visitor *visit)
+{
+    struct knot after;
+    if (find_final_jump(s, ob, arcs, &after)) {
+        arcs->part.is_last = false;
+        visit(ob, arcs);
+        arcs->part = (struct window_part){after.s, after.s, .is_last = true};
+        arcs->knot[0] = after;
+        arcs->knot_count = 1;
+    }
+    visit(ob, arcs);
+}
+
 static uint32_t find_quiet_lanes(const struct scanner *s, const struct observers *o,
                                  const struct dense_step *step, const struct signal_rows *signal)
 {
@@ -115,7 +178,7 @@ void scanner_step(struct scanner *s, struct observer *ob, const struct dense_ste
         arcs.slope = s->summary.slope[arcs.lane];
         arcs.knot_count = 0;
         find_arcs(s, ob, &arcs);
-        visit(ob, &arcs);
+        visit_step(s, ob, &arcs, visit);
     }
     for (size_t lane = 0; lane < o->lanes; lane++)
         if (lanes >> lane & 1)

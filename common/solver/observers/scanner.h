@@ -2,6 +2,7 @@
 #define COMMON_SOLVER_OBSERVERS_SCANNER_H
 
 #include "common/solver/observers/window.h"
+#include "common/solver/observers/sampler.h"
 
 /* Divides a signal into monotonic arcs, step by step through a window. Extrema lie at the ends of
  * arcs, and an arc crosses a level at most once, so that nothing between two samples is missed.
@@ -22,7 +23,7 @@ struct arcs {
     struct window_part part;
     int exponent;
     double error, slope; /* of the signal, and a bound on its derivative by s */
-    int knot_count;      /* at least 2 */
+    int knot_count;      /* at least 2, or 1 for the value after a jump at the final time */
     struct knot knot[DENSE_ORDER_MAX + 2];
 };
 
@@ -34,7 +35,16 @@ struct scanner {
     uint32_t starts_at_kink;                /* see struct dense_step */
     struct window window[OBSERVER_LANES_MAX];
     size_t signal;
+    struct sampler final; /* zeros unless the signal may jump at the final time */
 };
+
+/* Requests what a scanner of the node reads, and returns its signal. */
+size_t scanner_plan(struct observer_plan *plan, node_id node);
+
+void scanner_init(struct scanner *s, const struct observer *ob, size_t signal);
+
+/* Also accepts a scanner of zeros. */
+void scanner_fini(struct scanner *s);
 
 /* Starts the window, with an empty band. Returns false after marking the point as failed. */
 bool scanner_start(struct scanner *s, struct observer *ob, size_t lane);

@@ -44,12 +44,14 @@ static void plan_section(struct observer_plan *plan, const struct observable *wh
 static void create_section(struct observer *ob)
 {
     struct section_workspace *w = ob->workspace;
+    trigger_create(ob);
     sampler_init(&w->sampler, ob->owner, ob->what->node);
 }
 
 static void destroy_section(struct observer *ob)
 {
     struct section_workspace *w = ob->workspace;
+    trigger_destroy(ob);
     sampler_fini(&w->sampler);
 }
 

@@ -18,8 +18,21 @@ void trigger_plan(struct observer_plan *plan, const struct observable *what, voi
     if (trigger->kind == TRIGGER_EVENT)
         return;
     setup->f = peel_condition(&plan->shared->view.graph, trigger->node, &level);
-    setup->signal = observer_plan_signal(plan, setup->f.core);
+    setup->signal = scanner_plan(plan, setup->f.core);
     setup->level = observer_plan_point_node(plan, level);
+}
+
+void trigger_create(struct observer *ob)
+{
+    const enum trigger_kind kind = ob->timing->trigger.kind;
+    if (kind == TRIGGER_POSITIVE || kind == TRIGGER_ZERO)
+        scanner_init(&((struct trigger_follower *)ob->workspace)->scanner, ob,
+                     ((const struct trigger_setup *)ob->setup->own)->signal);
+}
+
+void trigger_destroy(struct observer *ob)
+{
+    scanner_fini(&((struct trigger_follower *)ob->workspace)->scanner);
 }
 
 bool trigger_start(struct observer *ob, size_t lane, transition_handler *handle)
@@ -27,7 +40,6 @@ bool trigger_start(struct observer *ob, size_t lane, transition_handler *handle)
     const struct trigger_setup *setup = ob->setup->own;
     struct trigger_follower *w = ob->workspace;
     w->handle = handle;
-    w->scanner.signal = setup->signal;
     w->lane[lane] = (struct trigger_lane){0};
     if (!scanner_start(&w->scanner, ob, lane))
         return false;

@@ -65,6 +65,8 @@ struct trigger_follower {
 /* These implement the functions of struct observer_kind. The observer is completed at the
  * end of its window. */
 void trigger_plan(struct observer_plan *plan, const struct observable *what, void *own);
+void trigger_create(struct observer *ob);
+void trigger_destroy(struct observer *ob);
 bool trigger_start(struct observer *ob, size_t lane, transition_handler *handle);
 void trigger_step(struct observer *ob, const struct dense_step *step, uint32_t lanes);
 void trigger_event(struct observer *ob, const struct dense_step *step, size_t lane, size_t event);

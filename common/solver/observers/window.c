@@ -20,7 +20,7 @@ bool window_start(struct window *w, struct observer *ob, size_t lane)
     const size_t begin = is_forward ? ob->setup->from : ob->setup->to;
     const size_t end = is_forward ? ob->setup->to : ob->setup->from;
     bool has_begin = false;
-    *w = (struct window){.begin = l->initial, .end = l->final};
+    *w = (struct window){.begin = l->initial, .end = l->final, .includes_end = true};
     if (begin != NO_SLOT) {
         const struct uncertain bound = observer_point_value(o, begin, lane);
         has_begin = !observer_precedes(ob, lane, bound.value, l->initial.value);
@@ -29,8 +29,8 @@ bool window_start(struct window *w, struct observer *ob, size_t lane)
     if (end != NO_SLOT) {
         const struct uncertain bound = observer_point_value(o, end, lane);
         const bool has_span = l->final.value != l->initial.value;
-        if (!has_span || !observer_precedes(ob, lane, l->final.value, bound.value))
-            w->end = bound;
+        w->includes_end = has_span && observer_precedes(ob, lane, l->final.value, bound.value);
+        w->end = w->includes_end ? w->end : bound;
     }
     if (!observer_precedes(ob, lane, w->begin.value, w->end.value)) {
         point_table_fail(o->points, l->point,

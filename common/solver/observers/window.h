@@ -10,6 +10,7 @@ struct window {
     /* Its first and its last step are the first ones to reach these times. They lie just inside the
      * window, which so excludes the jumps at its bounds (instant.h). */
     double opens, closes;
+    bool includes_end; /* that is the final time, and not a bound */
 };
 
 /* Finds the observer's window on a lane, extends the integration to its end and waits for its

@@ -50,6 +50,8 @@ enum graph_op {
 #define GRAPH_ENDLESS 1000 /* degree of what is no polynomial in t */
 #define GRAPH_NONE    (-1) /* no node: zero */
 
+#define GRAPH_POWER_SEEN 6 /* so high a power shows in a series that begins where it is 0 */
+
 static inline bool graph_marks_zero(enum graph_op op)
 {
     return op == GRAPH_FALL || op == GRAPH_REMOVABLE;

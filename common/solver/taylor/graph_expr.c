@@ -231,10 +231,29 @@ static bool may_be_removable(const struct graph *g, int a, int b)
            (sum->op != GRAPH_ADD || !(is_factor(g, sum->a, a) || is_factor(g, sum->b, a)));
 }
 
+/* Whether a factor that is constant over a step contains a truth value. */
+static bool has_step(const struct graph *g, int factor, int depth)
+{
+    const struct graph_node *n = &g->node[factor];
+    if (n->op == GRAPH_MULTIPLY && depth > 0)
+        return has_step(g, n->a, depth - 1) || has_step(g, n->b, depth - 1);
+    return n->op == GRAPH_STEP || graph_is_complement(g, factor);
+}
+
+/* A divisor such as max(x, 0) is the product of x and a truth value. The sign of its zero is
+ * meaningless, so the quotient has no value there. */
+static int exclude_flat_zero(struct graph *g, int b)
+{
+    const struct graph_node n = g->node[b];
+    const bool is_clipped = n.op == GRAPH_MULTIPLY && n.degree > 0 && g->node[n.a].degree == 0 && has_step(g, n.a, 3);
+    return is_clipped ? graph_multiply(g, graph_hold(g, n.a, graph_constant(g, NAN), n.a), n.b) : b;
+}
+
 static int divide_with_mark(struct graph *g, int a, int b)
 {
     if (g->node[b].op == GRAPH_NEGATE) /* the mark must be on the divisor of the final node */
         return graph_negate(g, divide_with_mark(g, a, g->node[b].a));
+b = exclude_flat_zero(g, b);
     if (g->node[b].degree > 1)
         add_mark(g, may_be_removable(g, a, b) ? GRAPH_REMOVABLE : GRAPH_FALL, b);
     return graph_divide(g, a, b);
@@ -542,8 +561,7 @@ static int whole_power(struct graph *g, int x, int power)
     return power % 2 != 0 ? make_mul(g, whole, x) : whole;
 }
 
-#define POWER_SEEN  6  /* so high a power shows in a series that begins where it is 0, ... */
-#define NESTED_SEEN 12 /* ... and so do nested powers of this degree */
+#define NESTED_SEEN 12 /* nested powers of this degree still show in a series */
 
 /* A high power that is nearly 0 may be a pulse to come. Its base shows that, unless it is an exponential, which has its own marks. */
 static void mark_base(struct graph *g, int x, int exponent)
@@ -557,7 +575,7 @@ static void mark_nested(struct graph *g, int operand, double degree)
 {
     const int own = g->node[operand].power;
     if (degree > NESTED_SEEN && own > 0 && own <= NESTED_SEEN)
-        mark_base(g, operand, graph_constant(g, degree / own));
+        mark_base(g, operand, graph_constant(g, GRAPH_POWER_SEEN + 1));
 }
 
 static int make_product(struct graph *g, int x, int y)
@@ -578,7 +596,7 @@ static int mark_power(struct graph *g, int power, int x, int y)
         return power;
     }
     const double n = g->node[y].value, degree = n * fmax(g->node[x].power, 1);
-    if (fabs(n) > POWER_SEEN)
+    if (fabs(n) > GRAPH_POWER_SEEN)
         mark_base(g, x, y);
     else
         mark_nested(g, x, degree);
@@ -639,6 +657,13 @@ static int make_cbrt(struct graph *g, int x, int y)
                           make_pow(g, graph_multiply(g, sign, x), add_constant(g, 1.0 / 3)));
 }
 
+/* hypot without scaling. */
+static int make_norm(struct graph *g, int x, int y)
+{
+    const int first = add_square(g, x);
+    return add_root(g, graph_add(g, first, add_square(g, y)));
+}
+
 /* Returns a power of two, constant over a step, that keeps the squares of x and y from underflowing. */
 static int find_hypot_scale(struct graph *g, int x, int y)
 {
@@ -653,9 +678,8 @@ static int make_hypot(struct graph *g, int x, int y)
 {
     const bool varies = g->node[x].degree > 0 && g->node[y].degree > 0;
     const int scale = varies ? find_hypot_scale(g, x, y) : graph_constant(g, 1);
-    const int first = add_square(g, graph_divide(g, x, scale));
-    const int sum = graph_add(g, first, add_square(g, graph_divide(g, y, scale)));
-    return graph_multiply(g, scale, add_root(g, sum));
+    const int first = graph_divide(g, x, scale);
+return graph_multiply(g, scale, make_norm(g, first, graph_divide(g, y, scale)));
 }
 
 /* ---- kinks and jumps ---- */
@@ -699,8 +723,6 @@ static int make_mod(struct graph *g, int x, int y)
 /* x where `is_x` is 1, y where it is 0. */
 static int choose_either(struct graph *g, int is_x, int x, int y)
 {
-    if (g->node[is_x].op != GRAPH_CONSTANT && (graph_is(g, x, 0) || graph_is(g, y, 0)))
-        return graph_hold(g, is_x, y, x); /* the product with 0 could be -0 */
     int is_y = graph_subtract(g, add_constant(g, 1), is_x);
     return graph_add(g, graph_multiply(g, is_x, x), graph_multiply(g, is_y, y));
 }
@@ -764,6 +786,7 @@ static const struct maker {
     {"atan2", make_atan2}, {"sinh", make_sinh},   {"cosh", make_cosh},     {"tanh", make_tanh},
     {"sech", make_sech},   {"asinh", make_asinh}, {"acosh", make_acosh},   {"atanh", make_atanh},
     {"erf", make_erf},     {"erfc", make_erfc},   {"when", make_when},     {"unless", make_unless},
+{"norm", make_norm},
 };
 
 int graph_apply(struct graph *g, const char *name, int a, int b)

@@ -24,7 +24,6 @@
 /* E-folds of a power with a positive exponent. */
 #define POWER_RISE 7.5     /* in a step */
 #define POWER_FROM (-45.0) /* below which it may rise freely, so that its base can leave zero */
-#define POWER_MILD 2.0     /* an exponent of a smaller magnitude needs no bound */
 
 /* A step may pass a peak of so many e-folds, or a minimum of this fraction of a divisor. */
 #define PEAK_RISE 2.0
@@ -80,28 +79,39 @@ static inline double estimate_exp(double x)
 static inline struct bound bound_base(const struct mark_rows *m, size_t k, double magnitude)
 {
     const double n = m->exponent[k];
-    const bool applies = fabs(n) >= POWER_MILD && (n > 0 || m->argument[k] * m->direction > 0);
+    const bool applies = n > 0 || m->argument[k] * m->direction > 0;
     return (struct bound){!applies ? 0
                           : n > 0  ? -m->direction
                                    : m->direction,
                           m->direction * magnitude};
 }
 
-static inline struct bound bound_power(const struct mark_rows *m, size_t k)
+/* Most lanes have the same exponent. */
+static void bound_powers(const struct mark_rows *m, double *restrict sign, double *restrict level)
 {
-    const double n = m->exponent[k], x = fabs(m->argument[k]);
-    if (n < 0)
-        return bound_base(m, k,
-                          find_lesser(x * estimate_exp(RISE_MAX / n), estimate_exp(RISE_FROM / n)));
-    return bound_base(m, k,
-                      find_greater(x * estimate_exp(POWER_RISE / n), estimate_exp(POWER_FROM / n)));
+    double n = NAN, ratio = 1, visible = 1;
+    for (size_t k = 0; k < m->lanes; k++) {
+        if (m->exponent[k] != n) {
+            n = m->exponent[k];
+            ratio = estimate_exp((n < 0 ? RISE_MAX : POWER_RISE) / n);
+            visible = estimate_exp((n < 0 ? RISE_FROM : POWER_FROM) / n);
+        }
+        const double x = ratio * fabs(m->argument[k]);
+        const struct bound b =
+            bound_base(m, k, n < 0 ? find_lesser(x, visible) : find_greater(x, visible));
+        sign[k] = b.sign;
+        level[k] = b.level;
+    }
 }
 
 void margin_bound_marks(const struct mark_rows *m, double *restrict sign, double *restrict level)
 {
+    if (m->kind == GRAPH_BASE) {
+        bound_powers(m, sign, level);
+        return;
+    }
     for (size_t k = 0; k < m->lanes; k++) {
-        const struct bound b =
-            m->kind == GRAPH_BASE ? bound_power(m, k) : bound_mark(m->kind, m->argument[k]);
+        const struct bound b = bound_mark(m->kind, m->argument[k]);
         sign[k] = b.sign;
         level[k] = b.level;
     }
@@ -245,6 +255,15 @@ double margin_find_turn(const struct margin *m, double from, double to)
     return margin_exit(&fall, from, to);
 }
 
+double margin_find_minimum(const struct margin *m, double height, double h)
+{
+    struct margin above = *m;
+    above.c[0] -= height;
+    above.looks = 0;
+    const double from = margin_next_exit(&above, h);
+    return from >= 0 && margin_slope(m, from) < 0 ? margin_find_turn(m, from, h) : -1;
+}
+
 /* The truncation error is taken as twice the last two terms. */
 static double find_remainder(const struct margin *m, double s)
 {
@@ -289,8 +308,8 @@ struct zero margin_find_zero(struct margin m, enum graph_op kind, double fall, d
         m.c[0] *= 1 - DOUBLE_ZERO; /* rounding or truncation may have lifted it */
     const double at = is_passable || end <= h ? margin_exit(&m, 0, h) : -1;
     if (at >= (1 - 1e-6) * end)
-        return (struct zero){ZERO_CUT_OFF, at};
-    return (struct zero){at >= 0 && is_passable ? ZERO_PASSABLE : ZERO_NONE, at};
+        return (struct zero){ZERO_CUT_OFF, at, is_simple};
+    return (struct zero){at >= 0 && is_passable ? ZERO_PASSABLE : ZERO_NONE, at, is_simple};
 }
 
 int margin_shows_pole(const double *series, size_t stride, int last, double zero, double noise)

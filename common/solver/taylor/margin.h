@@ -69,6 +69,9 @@ double margin_next_exit(struct margin *m, double h);
 /* Returns the first time in [from, to] at which the margin stops falling, or -1. */
 double margin_find_turn(const struct margin *m, double from, double to);
 
+/* Returns the time of a minimum below `height` within a step of length h, or -1. */
+double margin_find_minimum(const struct margin *m, double height, double h);
+
 /* A truncated series may miss a short excursion beyond the level, such as the tip of a narrow
  * pulse. Returns a shorter step if the margin comes within its truncation error of zero without a
  * clear crossing, or else -1. `exit` is the result of the search over the step h. */
@@ -82,6 +85,7 @@ struct zero {
         ZERO_PASSABLE, /* unless it is a pole */
     } kind;
     double at;
+    bool is_simple;
 };
 
 /* The margin is the magnitude of that argument over a step of length h. It has its level at the

@@ -15,6 +15,11 @@
 #define JUMP_MIN        1e-3   /* of a state's peak, in a usual step: what counts as a jump */
 #define USUAL_MIN       1024   /* bridges in a usual step; fewer mean that the run has just begun */
 
+/* The distance from a multiple zero at which a bridge passes it, in minimum steps or in rounding
+ * errors. One step can reduce the first 32 times, and the second 1,000 times. */
+#define LANDING_STEPS     256
+#define LANDING_ROUNDINGS 4096
+
 /* The time units in which one of the first terms of a series grows to the given size. */
 static double find_time_to_change(const double *series, size_t lanes, int terms, double size)
 {
@@ -93,6 +98,45 @@ void bridge_singularity(struct system_work *w, size_t k, double shortest)
     w->natural_step[k] = find_greater(ldexp(round_min_step(w, k), count), length) / fabs(unit);
     round_end_step_at(w, k, w->natural_step[k]);
     w->bridging |= lane_bit(k);
+}
+
+/* Returns the time in which a function reaches zero, if it flattens toward
+ * a zero that is within the resolution of the time or of the states; otherwise 0. */
+static double find_landing_time(const struct system_work *w, const struct function *g, size_t k)
+{
+    const double *c = g->series + k;
+    if (g->terms <= 2 || !(c[2 * w->lanes] / c[0] > 0))
+        return 0;
+    const double time = -c[0] / c[w->lanes] * fabs(w->program.unit[k]);
+    const double rounding = g->noise != NULL ? UNIT_ROUNDOFF * g->noise[k] : 0;
+    const bool is_near =
+        time < LANDING_STEPS * round_min_step(w, k) || fabs(c[0]) < LANDING_ROUNDINGS * rounding;
+    const double multiplicity =
+        1 / (1 - 2 * (c[0] / c[w->lanes]) * (c[2 * w->lanes] / c[w->lanes]));
+    return time > 0 && is_near && multiplicity > 0 ? find_greater(multiplicity, 2) * time : 0;
+}
+
+uint32_t bridge_land(struct system_work *w, uint32_t among)
+{
+    const struct program *p = &w->program;
+    uint32_t lanes = 0;
+    FOR_LANES (k, w->system->may_end_early ? among : 0) {
+        if (isnan(w->lane[k].landing_time))
+            continue;
+        double time = 0;
+        bool has_root = false;
+        for (const struct monitor *m = p->monitor; m < p->monitor + p->monitor_count; m++) {
+            const double own = find_landing_time(w, &m->argument, k);
+            has_root |= m->kind == GRAPH_FALL && own > 0;
+            if (m->event != NO_INDEX && w->system->model->event[m->event].stops)
+                time = find_greater(own, time);
+        }
+        if (!has_root || time == 0)
+            continue;
+        bridge_singularity(w, k, time / 2); /* a first bridge takes twice that */
+        lanes |= lane_bit(k);
+    }
+    return lanes;
 }
 
 /* Whether a bridging step has crossed a singularity that the solution survives. A state that starts

@@ -11,6 +11,7 @@ struct translation {
     struct graph *graph;
     int *image; /* [model node] its graph node, or GRAPH_NONE */
     int unit;
+    int unknown; /* an input that stays 0, for that number of model/smoothness.h; or GRAPH_NONE */
     int *state, *coefficient, *table; /* GRAPH_NONE where the equations do not use one */
 };
 
@@ -44,9 +45,10 @@ struct surface {
 size_t sliding_add(struct translation *t, const node_id *node, int *function,
                    struct surface surface[SURFACES_MAX]);
 
-/* Replaces the signals that contain a sign, a step or a condition of a surface. */
-void sliding_translate_signals(struct translation *t, const struct surface *surface, size_t count,
-                               int *signal);
+/* Replaces those of the translations `image` of `node` that contain a sign, a step or a condition
+ * of a surface. */
+void sliding_translate(struct translation *t, const struct surface *surface, size_t surface_count,
+                       const node_id *node, size_t count, int *image);
 
 /* Returns the argument by which a switch or a mark is monitored. On a surface g = 0, |g| is
  * constant over a step. An argument with such a term is valid only while the solution slides there,

@@ -57,6 +57,35 @@ static bool note_end(struct search *s, size_t k, double at, bool is_unclear)
     return true;
 }
 
+/* A stop event is touched before `at`. That may be the zero of a root, which bridge_land passes, so
+ * the event counts as grazed only once a step goes further. Rounding moves a multiple zero far, so
+ * `at` is generous. */
+static void expect_landing(struct system_work *w, size_t k, double at)
+{
+    w->lane[k].landing_time = w->program.time[k] + at * w->program.unit[k];
+}
+
+/* The margin comes within `clearance` of zero, and turns back. */
+static void note_graze(struct system_work *w, size_t event, const struct margin *m,
+                       double clearance, size_t k)
+{
+    const double turn = margin_find_minimum(m, clearance, w->step[k]);
+    if (w->system->model->event[event].stops && turn > 0)
+        expect_landing(w, k, find_lesser(2 * turn, 0.999 * w->step[k]));
+    else
+        w->grazed |= lane_bit(k);
+}
+
+static uint32_t find_missed_landings(const struct system_work *w)
+{
+    uint32_t lanes = 0;
+    FOR_LANES (k, w->system->may_end_early ? w->live & ~(w->bridging | w->standing) : 0)
+        if ((w->end_time[k] - w->lane[k].landing_time) * w->program.unit[k] >= 0 ||
+            (!isnan(w->lane[k].landing_time) && (w->crosses & lane_bit(k)) != 0))
+            lanes |= lane_bit(k);
+    return lanes;
+}
+
 /* Whether a crossing and the first one so far depend only on the time, and share an instant. */
 static bool is_simultaneous(const struct system_work *w, const struct search *s, size_t k,
                             double at, const struct monitor *m)
@@ -171,14 +200,24 @@ static bool may_be_pole(const struct system_work *w, double zero, size_t k)
     return false;
 }
 
+static bool is_stop(const struct system_work *w, size_t k)
+{
+    return jump_fires_event(w, k) && w->system->model->event[w->lane[k].crossing.monitor].stops;
+}
+
 /* A step may pass a removable singularity, or end at a switch there. */
-static bool may_reach_zero(const struct system_work *w, const struct monitor *m,
-                           const struct search *s, size_t k, double fall)
+static bool may_reach_zero(struct system_work *w, const struct monitor *m, const struct search *s,
+                           size_t k, double fall)
 {
     struct margin magnitude = make_margin(w, m, s, k);
     magnitude.c[0] = fabs(m->argument.series[k]);
     const double end = (s->found & lane_bit(k)) != 0 ? s->first[k] : INFINITY;
     const struct zero zero = margin_find_zero(magnitude, m->kind, fall, end, w->step[k]);
+    if (zero.kind == ZERO_CUT_OFF && !zero.is_simple && m->kind == GRAPH_FALL &&
+        (s->unclear & lane_bit(k)) == 0 && is_stop(w, k)) {
+        expect_landing(w, k, 2 * zero.at);
+        return false;
+    }
     return zero.kind == ZERO_CUT_OFF || (zero.kind == ZERO_PASSABLE && !may_be_pole(w, zero.at, k));
 }
 
@@ -236,7 +275,9 @@ static void note_exit(struct system_work *w, size_t index, struct search *s, siz
 
 static void search_lane(struct system_work *w, size_t index, struct search *s, size_t k)
 {
-    struct margin margin = make_margin(w, &w->program.monitor[index], s, k);
+    const struct monitor *m = &w->program.monitor[index];
+    const double clearance = s->monitor.clearance[k];
+    struct margin margin = make_margin(w, m, s, k);
     double at = find_exit(w, index, &margin, k);
     bool is_truncated = margin.terms >= w->program.order;
     double safe = is_truncated ? margin_find_safe_step(&margin, at, w->step[k]) : -1;
@@ -245,8 +286,13 @@ static void search_lane(struct system_work *w, size_t index, struct search *s, s
     else if (at >= 0)
         note_exit(w, index, s, k, at, margin_slope(&margin, at), margin.bend,
                   margin_curvature(&margin, at));
-    else if (grazes(w, &w->program.monitor[index].argument, margin, s->monitor.clearance[k], k))
-        w->grazed |= lane_bit(k);
+    else if (m->event != NO_INDEX && grazes(w, &m->argument, margin, clearance, k))
+        note_graze(w, m->event, &margin, clearance, k);
+    if (m->event != NO_INDEX || clearance == 0 || follows_release(w, &m->argument, k))
+        return;
+    const double end = grazing_find_end(w, index, &margin, clearance, k);
+    if (end > 0)
+        note_end(s, k, end, true);
 }
 
 /* Whether a reset has left the solution on the surface of its event, which it does not cross until
@@ -417,14 +463,11 @@ static uint32_t search_peaks(struct system_work *w, const struct monitor *m, int
 {
     const struct mark_rows rows = describe_mark(w, m, upper);
     margin_bound_peaks(&rows, s->monitor.sign, s->monitor.level);
-    w->crossing_kernel->search(w, m, lanes, &s->monitor);
-    lanes = s->monitor.located | s->monitor.undecided;
+    lanes = w->crossing_kernel->screen(w, m, lanes, &s->monitor);
     w->may_have_gaps |= lanes;
-    FOR_LANES (k, m->argument.terms > 2 ? lanes : 0) {
+    FOR_LANES (k, s->monitor.undecided) {
         struct margin margin = make_margin(w, m, s, k);
-        const double from = (s->monitor.located & lane_bit(k)) != 0
-                                ? s->monitor.root[k] * w->step[k]
-                                : margin_exit(&margin, 0, w->step[k]);
+        const double from = margin_exit(&margin, 0, w->step[k]);
         const double turn = from >= 0 ? margin_find_turn(&margin, from, w->step[k]) : -1;
         /* A step must not end on a removable singularity. Zeros are left to the bound. */
         const double left = margin_value(&margin, turn) + fabs(s->monitor.level[k]);
@@ -440,7 +483,11 @@ static void search_monitor(struct system_work *w, size_t index, int upper, struc
     const struct monitor *m = &w->program.monitor[index];
     uint32_t lanes = w->live & ~(w->bridging | w->standing | w->redundant[index]);
     lanes &= m->is_in_signal ? ~w->abandoned : lanes;
-    if (m->side == NULL && (lanes = search_peaks(w, m, upper, lanes, s)) == 0)
+    FOR_LANES (k, m->kind == GRAPH_BASE ? lanes : 0)
+        lanes &= fabs(m->exponent[k]) > GRAPH_POWER_SEEN ? lanes : ~lane_bit(k);
+    if (m->has_peaks && lanes != 0)
+        lanes = search_peaks(w, m, upper, lanes, s);
+    if (lanes == 0)
         return;
     const struct monitor_lanes is = w->crossing_kernel->classify(w, m);
     if (m->event != NO_INDEX && !w->system->model->event[m->event].is_auxiliary)
@@ -506,4 +553,5 @@ void crossings_find(struct system_work *w)
             round_end_step_at(w, k, is_mark && s.first[k] < min ? min : s.first[k]);
         w->crosses |= is_mark ? 0 : lane_bit(k);
     }
+    w->grazed |= find_missed_landings(w);
 }

@@ -90,7 +90,7 @@ static uint32_t locate_roots(const vector *c, int degree, vector clearance, size
     return find_lanes(~(signs.is_clear | is_located));
 }
 
-/* The error of an event's condition, with a margin for its growth during the step. */
+/* The error of a switching function, with a margin for its growth during the step. */
 static vector find_clearance(const struct system_work *w, const struct function *f, size_t at)
 {
     const vector tolerance = load(w->local_tolerance, at), step = load(w->step, at);
@@ -102,6 +102,19 @@ static vector find_clearance(const struct system_work *w, const struct function 
         error += absolute(load(d->value, at)) * (load(row_of(w, w->error, d->state), at) + local);
     }
     return keep((error < INFINITY) & ~lane_mask(w->unreliable, at), 3 * error);
+}
+
+/* Returns the lanes on which it matters whether the exact solution crosses a level for a moment. It
+ * does not at a kink, or on a surface that would hold the solution. */
+static inline bits find_sensitive(const struct system_work *w, const struct monitor *m, size_t at)
+{
+    if (m->event != NO_INDEX)
+        return ~(bits){0};
+    if (m->argument.partial_count == 0 || m->is_continuous || m->is_product || m->is_weight)
+        return (bits){0};
+    const bits is_tracked = ~lane_mask(w->untracked, at);
+    return m->held != NULL ? is_tracked & (load(m[1].push, at) * load(w->program.unit, at) > 0)
+                           : is_tracked;
 }
 
 static struct monitor_lanes classify_lanes(const struct system_work *w, const struct monitor *m)
@@ -168,7 +181,9 @@ SPECIALISED uint32_t find_near(const struct system_work *w, const struct monitor
             least[g] = smaller(least[g] + get(row, g) * sign[g], all(0)) * step[g];
     FOR_EACH (g, count) {
         const size_t own = at + (size_t)g * WIDTH;
-        const vector clearance = m->event != NO_INDEX ? find_clearance(w, f, own) : all(0);
+        const bits is_sensitive = find_sensitive(w, m, own);
+        const vector clearance =
+            any(is_sensitive) ? keep(is_sensitive, find_clearance(w, f, own)) : all(0);
         least[g] += sign[g] * (get(first, g) - load(search->level, own));
         store(search->clearance, own, clearance);
         near |= find_lanes(least[g] <= clearance) << own;
@@ -176,8 +191,8 @@ SPECIALISED uint32_t find_near(const struct system_work *w, const struct monitor
     return near;
 }
 
-static void search_level(const struct system_work *w, const struct monitor *m, uint32_t lanes,
-                         struct level_search *search)
+static inline uint32_t find_candidates(const struct system_work *w, const struct monitor *m,
+                                       uint32_t lanes, struct level_search *search)
 {
     const struct function *f = &m->argument;
     search->located = search->undecided = 0;
@@ -190,7 +205,32 @@ static void search_level(const struct system_work *w, const struct monitor *m, u
     FOR_GROUPS (at, w, lanes)
         near |= group_size(w) == GROUP_MAX ? find_near(w, m, search, at, GROUP_MAX)
                                            : find_near(w, m, search, at, 1);
-    FOR_VECTORS (at, near &= lanes) {
+    return near & lanes;
+}
+
+/* The slope is bounded by Horner's rule in interval arithmetic. */
+static uint32_t screen_level(const struct system_work *w, const struct monitor *m, uint32_t lanes,
+                             struct level_search *search)
+{
+    const struct function *f = &m->argument;
+    const uint32_t near = find_candidates(w, m, lanes, search);
+    FOR_VECTORS (at, near) {
+        const vector step = load(w->step, at), sign = load(search->sign, at);
+        vector slope = all(0);
+        for (int k = f->terms - 1; k > 0; k--)
+            slope = larger(slope, all(0)) * step +
+                    integer[k] * sign * load(f->series, (size_t)k * w->lanes + at);
+        search->undecided |= find_lanes(slope > 0) << at & near;
+    }
+    return near;
+}
+
+static void search_level(const struct system_work *w, const struct monitor *m, uint32_t lanes,
+                         struct level_search *search)
+{
+    const struct function *f = &m->argument;
+    const uint32_t near = find_candidates(w, m, lanes, search);
+    FOR_VECTORS (at, near) {
         vector c[TAPE_ORDER_MOST + 1], step = load(w->step, at), power = load(search->sign, at);
         vector clearance = load(search->clearance, at);
         c[0] = power * (load(f->series, at) - load(search->level, at));
@@ -274,6 +314,7 @@ static void complete_jump(struct system_work *w, uint32_t lanes)
 
 ISA_DEFINE(crossing_kernel) = {.classify = classify_lanes,
                                .search = search_level,
+                               .screen = screen_level,
                                .begin_jump = begin_jump,
                                .fix_time = fix_time,
                                .complete_jump = complete_jump};

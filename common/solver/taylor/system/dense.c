@@ -4,12 +4,14 @@
 #include "common/base/extremes.h"
 #include "common/simd/bits.h"
 #include "common/solver/taylor/system/averaging.h"
+#include "common/solver/taylor/system/method.h"
 #include <math.h>
 #include <string.h>
 
 #define COINCIDENCE_STEPS 64    /* minimum steps: closer crossings differ by rounding alone */
 #define RUNAWAY_STEPS     32768 /* from which on a signal may be abandoned, ... */
 #define RUNAWAY_SHARE     0.125 /* ... if the later half of them covers only this share of the time */
+#define RUNAWAY_STEPS_MAX 524288 /* from which on any growth is judged */
 
 /* The Lyapunov exponent is that of the system without its auxiliary states. */
 static void clear_auxiliary_growth(struct system_work *w)
@@ -209,8 +211,15 @@ static bool is_running_away(struct system_work *w, size_t k)
     const double time = w->program.time[k], recent = fabs(time - l->doubled_time);
     l->doubled_steps = w->steps[k];
     l->doubled_time = time;
-    return w->steps[k] >= RUNAWAY_STEPS && recent < RUNAWAY_SHARE * fabs(time - l->initial_time) &&
-           recent < fabs(w->final_time[k] - time) / 2;
+    if (w->steps[k] < RUNAWAY_STEPS)
+        return false;
+    const double elapsed = fabs(time - l->initial_time), rest = fabs(w->final_time[k] - time);
+    if (recent < RUNAWAY_SHARE * elapsed)
+        return recent < rest / 2 || w->steps[k] >= RUNAWAY_STEPS_MAX;
+    /* A slower growth is extrapolated as a power of the time. */
+    const double doublings = log(w->span[k] / elapsed) / log(elapsed / (elapsed - recent));
+    return !w->system->may_end_early && doublings * M_LN2 > log(SYSTEM_STEPS_MAX / w->steps[k]) &&
+           w->steps[k] >= RUNAWAY_STEPS_MAX;
 }
 
 /* The observers get samples of those signals, with infinite errors. The states stay accurate. */
@@ -245,6 +254,7 @@ uint32_t dense_hand_over(struct system_work *w)
                                     .ends_on_jump = w->ends_on_jump,
                                     .coefficient = w->dense,
                                     .error = w->dense_error,
+                                    .on_kink = needs_growth ? kinks_check_growth(w) : 0,
                                     .log_growth = needs_growth ? w->log_growth : NULL,
                                     .exponent = w->scales_states ? w->exponent : NULL};
     uint32_t complete = observers_step(w->observers, &step);
@@ -268,6 +278,8 @@ uint32_t dense_show(struct system_work *w, uint32_t accepted)
     }
     FOR_LANES (k, w->system->has_oscillating_signal ? accepted : 0)
         w->abandoned |= is_running_away(w, k) ? lane_bit(k) : 0;
+    if (w->system->model->event_count > 0) /* they may share the switches of those signals */
+        w->unreliable |= w->abandoned & accepted;
     w->observed &= accepted & ~find_initial_trials(w);
     if (w->observed == 0)
         return 0;
@@ -277,7 +289,7 @@ uint32_t dense_show(struct system_work *w, uint32_t accepted)
     add_time_errors(w);
     averaging_widen_errors(w);
     flatten_abandoned_signals(w);
-    sliding_switches_mark_signals(w);
+    undecided_mark_signals(w);
     if (needs_growth)
         w->tangent_kernel->measure_growth(w);
     return dense_hand_over(w);

@@ -41,16 +41,6 @@ bool jump_fires_also(const struct system_work *w, size_t k, size_t event)
     return e[event].condition == e[crossed].condition && w->program.monitor[event].side[k] < 0;
 }
 
-/* The gradient of a function times a vector of rows. */
-static double differentiate(const struct system_work *w, const struct function *f,
-                            const double *rows, size_t k)
-{
-    double sum = 0;
-    for (const struct partial *d = f->partial; d < f->partial + f->partial_count; d++)
-        sum += d->value[k] * rows[d->state * w->lanes + k];
-    return sum;
-}
-
 /* The error of a function from its own rounding and the local errors of the states. */
 static double find_local_error(const struct system_work *w, const struct function *f, size_t k)
 {
@@ -97,7 +87,7 @@ void jump_measure(struct system_work *w, size_t k)
      * is no differentiable function of the state. */
     const bool rests = fabs(c->rate) * w->span[k] <= residual;
     for (size_t m = 0; m < w->tangent_count; m++) {
-        double shift = -differentiate(w, g, tangent_of(w, m, 0), k) / c->rate;
+        double shift = -function_differentiate(w, g, tangent_of(w, m, 0), k) / c->rate;
         row_of(w, w->time_shift, m)[k] = rests ? 0 : shift;
         w->shifted |= !rests && shift != 0 ? lane_bit(k) : 0;
         sum += m < w->error_tangents ? fabs(shift) : 0;
@@ -159,7 +149,7 @@ static bool leaves_event_undecided(const struct system_work *w, size_t k)
             w->program.monitor[e].side[k] < 0 ||
             row_of(w, w->last_firing, e)[k] == w->program.time[k])
             continue;
-        const double before = differentiate(w, g, w->rate_before, k);
+        const double before = function_differentiate(w, g, w->rate_before, k);
         double after = 0;
         for (const struct partial *d = g->partial; d < g->partial + g->partial_count; d++)
             after += d->value[k] * rate_of(w, d->state, k);
@@ -202,17 +192,19 @@ static void multiply_by_reset(struct system_work *w, const struct function *rese
                               size_t k)
 {
     for (size_t i = 0; i < w->state_count; i++)
-        row_of(w, w->scratch, i)[k] = differentiate(w, &reset[i], rows, k);
+        row_of(w, w->scratch, i)[k] = function_differentiate(w, &reset[i], rows, k);
     store_reset(w, reset, rows, k);
 }
 
-static void apply_reset(struct system_work *w, const struct function *reset, size_t k)
+static void apply_reset(struct system_work *w, size_t event, size_t k)
 {
     size_t n = w->state_count;
+    const struct function *reset = w->program.reset + event * n;
     if ((w->jumped & lane_bit(k)) == 0)
         w->crossing_kernel->begin_jump(w, lane_bit(k));
     else
         sides_follow_reset(w, k);
+    kinks_check_reset(w, event, k);
     multiply_by_reset(w, reset, w->rate_before, k);
     for (size_t m = 0; m < w->tangent_count; m++)
         multiply_by_reset(w, reset, tangent_of(w, m, 0), k);
@@ -284,7 +276,7 @@ static bool fire_event(struct system_work *w, size_t event, size_t k)
     w->program.monitor[event].side[k] = 1;
     w->due[event] &= ~lane_bit(k);
     if (e->reset != NULL)
-        apply_reset(w, w->program.reset + event * w->state_count, k);
+        apply_reset(w, event, k);
     return true;
 }
 

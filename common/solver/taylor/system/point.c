@@ -5,7 +5,6 @@
 #include "common/simd/bits.h"
 #include "common/solver/taylor/system/averaging.h"
 #include "common/solver/taylor/system/cycle.h"
-#include <float.h>
 #include <math.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -102,6 +101,7 @@ static bool start_attempt(struct system_work *w, size_t k, size_t point, int att
                                .last_crossing = INFINITY,
                                .last_observed_monitor = NO_INDEX,
                                .rescue_time = INFINITY,
+                               .landing_time = NAN,
                                .attempts = attempts,
                                .crossing.monitor = NO_INDEX,
                                .cascade.time = NAN,
@@ -191,33 +191,6 @@ void point_take_next(struct system_work *w, size_t k)
     free_lane(w, k);
 }
 
-/* Both parts of a complex variable have one scale, because either may consist of rounding errors.
- */
-static double find_amplitude(const struct system_work *w, size_t i, size_t k)
-{
-    const enum state_part part = w->system->model->state[i].part;
-    const size_t other = part == STATE_RE ? i + 1 : part == STATE_IM ? i - 1 : i;
-    return find_greater(row_of(w, w->peak, i)[k], row_of(w, w->peak, other)[k]);
-}
-
-/* The largest error that the observers have seen in the first `judged` states, over what the
- * tolerance allows. */
-static double find_excess(const struct system_work *w, size_t k, size_t judged)
-{
-    const struct model *m = w->system->model;
-    double excess = 0;
-    double widening = m->has_unit_norm ? 1 + 1 / (row_of(w, w->peak, 0)[k] + DBL_MIN) : 1;
-    for (size_t i = 0; w->error_tangents > 0 && i < judged; i++) {
-        double error = row_of(w, w->observed_error, i)[k] * (w->error_factor / w->error_weight[k]);
-        double allowed = m->tolerance * widening * find_amplitude(w, i, k) + m->state[i].atol;
-        /* A body that sticks throughout has no scale for the slip that rounding might hide. */
-        const bool rests = allowed == 0 && w->program.surface_count > 0;
-        if (!rests && !(error <= allowed) && !(error < 0x1p60 * STATE_NEGLIGIBLE))
-            excess = find_greater(excess, error / allowed);
-    }
-    return excess;
-}
-
 /* The factor by which a smaller local tolerance can reduce the error: rounding remains. */
 static double find_gain(const struct system_work *w, size_t k)
 {
@@ -266,9 +239,8 @@ static double plan_repetition(const struct system_work *w, size_t k, double exce
     return (l->attempts + 1 < ATTEMPTS_MAX ? 8 : LAST_REDUCTION) * excess;
 }
 
-static void store_point(struct system_work *w, size_t k, enum trajectory_end end)
+static void leave_point(struct system_work *w, size_t k)
 {
-    observers_finish(w->observers, k, end);
     w->finished_points++;
     point_take_next(w, k);
 }
@@ -277,7 +249,7 @@ void point_finish(struct system_work *w, size_t k, enum trajectory_end end)
 {
     const struct lane l = w->lane[k];
     bool has_unit_norm = w->system->model->has_unit_norm;
-    double excess = find_excess(w, k, has_unit_norm ? 2 : w->state_count);
+    double excess = accuracy_find_excess(w, k, has_unit_norm ? 2 : w->state_count);
     double reduction = end != TRAJECTORY_OVERFLOW ? plan_repetition(w, k, excess) : 0;
     w->lane_steps += w->steps[k];
     if (reduction > 0) {
@@ -288,10 +260,11 @@ void point_finish(struct system_work *w, size_t k, enum trajectory_end end)
         return;
     }
     /* In that norm z alone decides: the peak of z' is too strict a scale if z has an offset. */
-    excess = has_unit_norm ? find_excess(w, k, 1) : excess;
-    w->points->is_limited[l.point] |=
-        !(excess <= 1) || ((w->unreliable | w->abandoned) & lane_bit(k)) != 0;
-    store_point(w, k, end);
+    excess = has_unit_norm ? accuracy_find_excess(w, k, 1) : excess;
+    observers_finish(w->observers, k, end);
+    w->points->is_limited[l.point] |= !(excess <= 1 || accuracy_holds_for_observables(w, k)) ||
+                                      ((w->unreliable | w->abandoned) & lane_bit(k)) != 0;
+    leave_point(w, k);
 }
 
 void point_restart(struct system_work *w, size_t k)
@@ -315,5 +288,6 @@ void point_fail(struct system_work *w, size_t k, const char *format, ...)
     va_end(arguments);
     point_table_fail(w->points, w->lane[k].point, "%s", reason);
     w->lane_steps += w->steps[k];
-    store_point(w, k, TRAJECTORY_FAILED);
+    observers_finish(w->observers, k, TRAJECTORY_FAILED);
+    leave_point(w, k);
 }

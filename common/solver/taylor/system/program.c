@@ -4,12 +4,14 @@
 #include "common/base/arena.h"
 #include "common/base/buf.h"
 
+#include <math.h>
+
 /* A monitored weight is scaled, so that it touches its upper bound if it has been rounded to 1. */
 #define WEIGHT_SCALE (1 + 0x1p-51)
 
 /* The graph nodes of a function. */
 struct function_nodes {
-    int value, noise, by_time;
+    int value, noise, by_time, guard;
     enum tape_need need;
     int *partial; /* [state_count] */
 };
@@ -22,6 +24,7 @@ struct builder {
     struct surface surface[SURFACES_MAX];
     size_t surface_count;
     int rhs_end, signal_end;         /* the nodes between them occur in signals only */
+    bool *is_in_rhs;                 /* [model node] */
     int *switch_node;                /* [monitor]; GRAPH_NONE for events and weights */
     struct function_nodes *function; /* right-hand sides, signals, resets, monitors */
     size_t function_count;
@@ -38,8 +41,29 @@ static void add_function(struct builder *b, int value, enum tape_need need)
 {
     b->function = mem_resize(b->function, b->function_count + 1, sizeof *b->function);
     b->function[b->function_count] = (struct function_nodes){
-        value, GRAPH_NONE, GRAPH_NONE, need, allocate_nodes(b->program->state_count)};
+        value, GRAPH_NONE, GRAPH_NONE, GRAPH_NONE, need, allocate_nodes(b->program->state_count)};
     b->function_count++;
+}
+
+/* Translates a reset or the condition of an event. If it reads a sign, or a condition of the
+ * equations, it gets their value in a sliding motion. Comparisons of its own are taken literally.
+ */
+static int translate_for_event(struct builder *b, node_id node)
+{
+    const struct expr_graph *g = &b->system->model->graph;
+    int image = node != NODE_NONE ? translate(&b->translation, node) : GRAPH_NONE;
+    if (b->surface_count == 0)
+        return image;
+    bool *is_used = node_reachable(g, &node, 1), reads_force = false;
+    for (node_id n = 0; n <= node; n++) {
+        const struct expr_node *x = &g->node[n];
+        reads_force |= is_used[n] && (x->uses & USES_STATE) != 0 &&
+                       (x->op == NODE_SIGN || (x->op == NODE_STEP && b->is_in_rhs[n]));
+    }
+    mem_free(is_used);
+    if (reads_force)
+        sliding_translate(&b->translation, b->surface, b->surface_count, &node, 1, &image);
+    return image;
 }
 
 static void add_model_functions(struct builder *b)
@@ -57,17 +81,22 @@ static void add_model_functions(struct builder *b)
     for (size_t i = 0; i < b->system->surface_table_count; i++)
         translate(&b->translation, b->system->surface_table[i].rate);
     b->surface_count = sliding_add(&b->translation, node, function, b->surface);
-    mem_free(node);
     for (size_t i = 0; i < count; i++)
         add_function(b, function[i], i < m->state_count ? TAPE_UNUSED : TAPE_ALL);
-    mem_free(function);
+    b->is_in_rhs = node_reachable(&m->graph, node, m->state_count);
     for (size_t e = 0; e < m->event_count; e++)
-        for (size_t i = 0; i < m->state_count; i++) {
-            node_id reset = m->event[e].reset != NULL ? m->event[e].reset[i] : NODE_NONE;
-            add_function(b, reset != NODE_NONE ? translate(&b->translation, reset) : GRAPH_NONE,
-                         TAPE_START);
-        }
+        for (size_t i = 0; i < m->state_count; i++)
+            add_function(b, translate_for_event(b, model_find_reset(&m->event[e], i)), TAPE_START);
+    mem_free(function);
+    mem_free(node);
     b->program->function_count = b->function_count;
+}
+
+/* Whether a node is a product of two varying factors. */
+static bool is_product(const struct graph *g, int node)
+{
+    const struct graph_node *x = &g->node[node];
+    return x->op == GRAPH_MULTIPLY && (g->node[x->a].degree > 0 || is_product(g, x->b));
 }
 
 static void add_monitor(struct builder *b, struct monitor monitor, int argument, int switch_node)
@@ -79,6 +108,7 @@ static void add_monitor(struct builder *b, struct monitor monitor, int argument,
     p->monitor[i] = monitor;
     p->monitor[i].range = graph_find_range(b->graph, argument);
     p->monitor[i].uses_state = b->graph->node[argument].may_slide;
+    p->monitor[i].is_product = monitor.kind == GRAPH_SIGN && is_product(b->graph, argument);
     p->monitor[i].is_in_signal = switch_node >= b->rhs_end && switch_node < b->signal_end;
     b->switch_node[i] = switch_node;
     add_function(b, argument, TAPE_ALL);
@@ -90,7 +120,7 @@ static void add_monitors(struct builder *b)
     const struct model *m = b->system->model;
     for (size_t e = 0; e < m->event_count; e++)
         add_monitor(b, (struct monitor){.kind = GRAPH_SIGN, .event = e},
-                    translate(&b->translation, m->event[e].condition), GRAPH_NONE);
+                    translate_for_event(b, m->event[e].condition), GRAPH_NONE);
     for (int n = 0; n < b->graph->count; n++) {
         const struct graph_node x = b->graph->node[n];
         if (x.op >= GRAPH_SIGN && x.op <= GRAPH_EDGE)
@@ -140,6 +170,10 @@ static void differentiate_functions(struct builder *b)
         if (graph_marks_zero(p->monitor[i].kind))
             argument->noise = graph_noise(b->graph, argument->value);
     }
+    if (p->has_guards)
+        graph_slopes(b->graph, root, count, b->translation.unknown, result);
+    for (size_t f = 0; p->has_guards && f < p->function_count; f++)
+        b->function[f].guard = graph_is(b->graph, result[f], 0) ? GRAPH_NONE : result[f];
     graph_slopes(b->graph, root, count, GRAPH_T, result);
     for (size_t f = 0; f < count; f++)
         b->function[f].by_time = b->function[f].need == TAPE_START ? result[f] : GRAPH_NONE;
@@ -220,6 +254,7 @@ static void want_function(struct builder *b, size_t f)
     want_node(b, nodes->value, nodes->need);
     want_node(b, nodes->noise, has_errors ? TAPE_START : TAPE_UNUSED);
     want_node(b, nodes->by_time, TAPE_START);
+    want_node(b, nodes->guard, f < b->program->state_count ? TAPE_ALL : TAPE_START);
     for (size_t j = 0; j < b->program->state_count; j++)
         want_node(b, nodes->partial[j], has_errors || j == f ? TAPE_START : TAPE_UNUSED);
 }
@@ -312,8 +347,11 @@ static struct function locate_function(const struct builder *b, const struct fun
     bool is_rhs = nodes->need == TAPE_UNUSED;
     struct function f = {.noise = find_row(b, nodes->noise),
                          .by_time = find_row(b, nodes->by_time),
+                         .guard = find_row(b, nodes->guard),
                          .partial = mem_alloc(p->state_count + 1, sizeof *f.partial),
                          .state = NO_INDEX};
+    if (is_rhs && f.guard != NULL)
+        f.guard_terms = count_terms(b, nodes->guard, p->order);
     if (!is_rhs && nodes->value != GRAPH_NONE) {
         f.series = find_row(b, nodes->value);
         f.terms = count_terms(b, nodes->value, nodes->need == TAPE_ALL ? p->order : 1);
@@ -382,6 +420,15 @@ static bool is_kink(struct builder *b, size_t monitor)
     return false;
 }
 
+/* A moderate power of a state, as in a stiff spring, shows in its series anywhere. */
+static bool has_peaks(const struct graph *g, int mark)
+{
+    enum { MODERATE = 16 };
+    const struct graph_node *x = &g->node[mark];
+    return x->op != GRAPH_BASE || g->node[x->a].op != GRAPH_INPUT ||
+           g->node[x->b].op != GRAPH_CONSTANT || fabs(g->node[x->b].value) > MODERATE;
+}
+
 static struct plane locate_plane(const struct builder *b, const struct surface *s)
 {
     if (s->redundant == GRAPH_NONE)
@@ -412,6 +459,7 @@ static void locate_monitors(struct builder *b)
         }
         m->is_continuous =
             b->switch_node[i] != GRAPH_NONE && b->graph->node[b->switch_node[i]].is_continuous;
+        m->has_peaks = is_mark(m->kind) && has_peaks(b->graph, b->switch_node[i]);
         m->is_kink = is_kink(b, i);
         p->is_smooth &= m->side == NULL;
         p->has_state_crossings |= m->argument.partial_count > 0;
@@ -458,6 +506,29 @@ static void rank_monitors(const struct builder *b)
                 i < events && b->system->model->event[i].is_auxiliary ? 2 * first : 2 * own + 2;
     }
     mem_free(event);
+}
+
+/* Sets linearised_resets. */
+static void find_linearised_resets(const struct builder *b)
+{
+    const struct program *p = b->program;
+    const struct model *m = b->system->model;
+    const struct function_nodes *reset = b->function + (p->reset - p->rhs);
+    uint64_t *events = mem_alloc((size_t)b->graph->count, sizeof *events);
+    for (size_t i = 0; i < m->event_count * m->state_count; i++)
+        if (reset[i].value != GRAPH_NONE && m->state[i % m->state_count].is_auxiliary)
+            events[reset[i].value] |= (uint64_t)1 << i / m->state_count % 64;
+    for (int n = b->graph->count; n-- > 0;) {
+        const struct graph_node *x = &b->graph->node[n];
+        const int operand[] = {x->a, x->b, x->op == GRAPH_HELD ? (int)x->value : GRAPH_NONE};
+        for (int i = 0; i < 3; i++)
+            if (operand[i] >= 0)
+                events[operand[i]] |= events[n];
+    }
+    for (size_t i = m->event_count; i < p->monitor_count; i++)
+        if (p->monitor[i].kind == GRAPH_SIGN)
+            p->monitor[i].linearised_resets = events[b->switch_node[i]];
+    mem_free(events);
 }
 
 /* Returns owned flags for the nodes that depend on the time other than through the states. */
@@ -515,6 +586,7 @@ static void release_builder(struct builder *b)
     for (size_t f = 0; f < b->function_count; f++)
         mem_free(b->function[f].partial);
     mem_free(b->switch_node);
+    mem_free(b->is_in_rhs);
     mem_free(b->gradient);
     mem_free(b->function);
     mem_free(b->want);
@@ -529,6 +601,7 @@ void program_init(struct program *p, const struct system *s, const struct tape_k
     translation_init(&b.translation, s, b.graph);
     add_model_functions(&b);
     add_monitors(&b);
+    p->has_guards = b.translation.unknown != GRAPH_NONE;
     differentiate_functions(&b);
     split_gradients(&b);
     find_pairs(&b);
@@ -536,6 +609,7 @@ void program_init(struct program *p, const struct system *s, const struct tape_k
     locate_rows(&b);
     locate_monitors(&b);
     rank_monitors(&b);
+    find_linearised_resets(&b);
     locate_gradients(&b);
     p->is_linear = has_constant_jacobian(&b, p->state_count);
     p->ignores_states = s->observers.signal_count == 0 && !p->has_state_crossings &&

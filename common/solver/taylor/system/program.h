@@ -73,6 +73,10 @@ struct function {
     const double *noise;    /* bound on its rounding error in units of 2^-53; NULL: exact */
     const double *by_time;  /* of a reset; NULL: zero */
     const double *diagonal; /* of a right-hand side: the partial by its own state; NULL: zero */
+    /* The factor of the unknown number (model/smoothness.h): a series for a right-hand side, and a
+     * value for a reset. NULL: zero. */
+    const double *guard;
+    int guard_terms;
     struct partial *partial;
     size_t partial_count;
     size_t state; /* the state that it is, or NO_INDEX */
@@ -104,9 +108,12 @@ struct monitor {
     double *held;
     struct plane plane; /* of such a switch; all NULL unless it is one of several, and flat */
     const double *push; /* of a weight: see struct surface */
+    uint64_t linearised_resets; /* bit e % 64: event e resets a sensitivity by this switch */
     bool is_weight;
-    bool uses_state;    /* a mark has no partials that would show it */
-    bool is_in_signal;  /* a signal has this switch, and no right-hand side does */
+    bool has_peaks;    /* a mark whose peaks end steps (margin.h) */
+    bool uses_state;   /* a mark has no partials that would show it */
+    bool is_in_signal; /* a signal has this switch, and no right-hand side does */
+    bool is_product; /* its argument touches zero where two factors vanish, whatever their errors */
     bool is_continuous; /* see struct graph_node */
     bool is_kink; /* the sensitivities move this switch, and assume that no rate jumps at it */
 };
@@ -114,6 +121,12 @@ struct monitor {
 static inline bool is_held(const struct monitor *m, size_t k)
 {
     return m->held != NULL && m->held[k] != 0;
+}
+
+/* Whether a switch only follows other switches, as the outer one of abs(sign(v)) does. */
+static inline bool is_piecewise_constant(const struct monitor *m)
+{
+    return m->side != NULL && m->held == NULL && m->event == NO_INDEX && m->argument.terms == 1;
 }
 
 /* The terms of the entries in a row of the Jacobian, by increasing order. The first end[j] terms
@@ -175,6 +188,7 @@ struct program {
     bool is_linear;           /* the Jacobian does not depend on the states, ... */
     bool has_state_crossings; /* ... and whether a switch or an event does */
     bool ignores_states;      /* neither the tangents nor the observers depend on the states */
+    bool has_guards;          /* a function may depend on the unknown number */
     bool is_smooth;           /* it has no switches, events or tables */
 };
 

@@ -160,14 +160,16 @@ static void choose_steps(struct system_work *w)
 {
     w->bridging = w->standing = w->crosses = w->stops = 0;
     uint32_t special = w->step_size_kernel->choose(w), due = sides_take_due(w);
-    uint32_t implicit = find_implicit(w) & ~due;
+    const uint32_t landing = bridge_land(w, w->live & ~due);
+    uint32_t implicit = find_implicit(w) & ~(due | landing);
     implicit_step(w, implicit); /* first, because it evaluates the rates of all lanes again */
-    FOR_LANES (k, (special | bridge_find_stalling(w)) & ~(due | implicit))
+    FOR_LANES (k, (special | bridge_find_stalling(w)) & ~(due | landing | implicit))
         decide_step(w, k);
     FOR_LANES (k, due)
         round_stand_still(w, k, 1);
     crossings_find(w);
     sliding_switches_find(w);
+    kinks_check_rates(w);
     w->stops &= ~w->crosses;
     w->observed = find_observed(w);
     w->tangent_kernel->seed(w);
@@ -423,6 +425,7 @@ void round_run(struct system_work *w)
         w->step_limit[k] /= 4; /* only a step that has moved may relax it */
     FOR_LANES (k, w->touching & accepted)
         surfaces_add_slip(w, k);
+    grazing_add_errors(w, accepted);
     round_exchange_tangents(w, &w->next_tangent, w->live & (~accepted | w->keeps_tangents));
     jump_resume(w, accepted);
     FOR_LANES (k, w->crosses & accepted)

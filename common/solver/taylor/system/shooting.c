@@ -26,7 +26,7 @@ bool shooting_applies(const struct system_work *w)
     return w->error_tangents > 0 && w->tangent_count == w->error_tangents &&
            w->state_count <= SHOOTING_STATES_MAX && w->system->table_node_count == 0 &&
            w->system->model->event_count == 0 && !w->program.has_state_crossings &&
-           !w->scales_states;
+           !w->scales_states && !w->program.has_guards;
 }
 
 static struct shooting *create_shooting(const struct system_work *w)

@@ -59,6 +59,27 @@ bool sides_update_switch(const struct system_work *w, const struct monitor *m, s
     return true;
 }
 
+void sides_follow_change(const struct system_work *w, uint32_t lanes)
+{
+    const struct program *p = &w->program;
+    tape_run_start(p->tape);
+    for (const struct monitor *m = p->monitor; m < p->monitor + p->monitor_count; m++) {
+        bool has_changed = false;
+        FOR_LANES (k, is_piecewise_constant(m) ? lanes : 0)
+            has_changed |= sides_update_switch(w, m, k);
+        if (has_changed)
+            tape_run_start(p->tape);
+    }
+}
+
+void sides_evaluate(const struct system_work *w, const struct monitor *m, uint32_t lanes,
+                    double side)
+{
+    FOR_LANES (k, lanes)
+        m->side[k] = side;
+    sides_follow_change(w, lanes);
+}
+
 /* An argument that has not jumped keeps its side, although it may be beyond its level by a rounding
  * error. One that had no value has no reliable side. Returns the other lanes, among those given. */
 static uint32_t take_jumped(struct system_work *w, size_t index, uint32_t among)
@@ -221,11 +242,14 @@ static struct crossing describe_due(struct system_work *w, size_t index, size_t 
 }
 
 /* An event may be armed just before its condition becomes false (rearm_event). It must not fire
- * because a bridging step has ended before that. */
+ * because a bridging step has ended before that. A stop that has not fired cannot be one of those:
+ * its condition falls because the step has passed a pole, as that of x' = -1/x. */
 static void cancel_falling_events(struct system_work *w, size_t index)
 {
     const struct monitor *m = &w->program.monitor[index];
-    FOR_LANES (k, m->event != NO_INDEX && m->argument.terms > 1 ? w->bridged[index] : 0)
+    if (m->event == NO_INDEX || w->system->model->event[m->event].stops)
+        return;
+    FOR_LANES (k, m->argument.terms > 1 ? w->bridged[index] : 0)
         if (m->side[k] < 0 && m->argument.series[w->lanes + k] < 0)
             w->due[index] &= ~lane_bit(k);
 }

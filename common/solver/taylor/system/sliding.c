@@ -282,7 +282,8 @@ size_t sliding_add(struct translation *t, const node_id *node, int *function,
     for (size_t j = 0; j < s.count; j++)
         mem_free(s.nodes[j].gradient);
     if (s.count > 0)
-        sliding_translate_signals(t, surface, s.count, function + states);
+        sliding_translate(t, surface, s.count, node + states, s.function_count - states,
+                          function + states);
     return s.count;
 }
 

@@ -1,7 +1,7 @@
 /* While the solution slides (sliding.c), each discontinuous term of a signal has the weighted mean
  * of its two sides, and the rest of the signal is a function of those terms. The mean of the whole
  * signal would be wrong if that function is nonlinear: x''^2 is positive on both sides of dry
- * friction, but 0 at rest. */
+ * friction, but 0 at rest. The same holds for a reset. */
 #include "common/solver/taylor/system/builder.h"
 
 #include "common/base/buf.h"
@@ -91,13 +91,12 @@ static void zero_held_rate(const struct terms *s, struct translation *held, node
                                         graph_constant(held->graph, 0));
 }
 
-void sliding_translate_signals(struct translation *t, const struct surface *surface, size_t count,
-                               int *signal)
+void sliding_translate(struct translation *t, const struct surface *surface, size_t surface_count,
+                       const node_id *node, size_t count, int *image)
 {
     const struct expr_graph *g = &t->system->model->graph;
-    const size_t signal_count = t->system->observers.signal_count;
-    bool *is_used = node_reachable(g, t->system->signal, signal_count);
-    const struct terms s = {t, surface, count, mem_alloc(g->count, sizeof *s.dependence)};
+    bool *is_used = node_reachable(g, node, count);
+    const struct terms s = {t, surface, surface_count, mem_alloc(g->count, sizeof *s.dependence)};
     struct translation held = *t;
     held.image = allocate_nodes(g->count);
     for (node_id n = 0; n < (node_id)g->count; n++) {
@@ -111,9 +110,9 @@ void sliding_translate_signals(struct translation *t, const struct surface *surf
         if (is_used[n] && s.dependence[n] != DEPENDS_NOT)
             zero_held_rate(&s, &held, n);
     }
-    for (size_t i = 0; i < signal_count; i++)
-        if (s.dependence[t->system->signal[i]] != DEPENDS_NOT)
-            signal[i] = translate(&held, t->system->signal[i]);
+    for (size_t i = 0; i < count; i++)
+        if (s.dependence[node[i]] != DEPENDS_NOT)
+            image[i] = translate(&held, node[i]);
     mem_free(held.image);
     mem_free(s.dependence);
     mem_free(is_used);

@@ -8,8 +8,9 @@
 
 #include <math.h>
 
-#define NEAR_LEVEL      0x1p-20 /* relative to the states; a more distant switch is not examined */
+#define NEAR_LEVEL      0x1p-12 /* relative to the states; a more distant switch is not examined */
 #define CANCELLATION    0x1p-46 /* a sum that is so much smaller than its terms is 0 */
+#define PROBE_DISTANCE  0x1p-10 /* from a surface, relative to the states */
 #define RESIDUAL_FACTOR 4       /* allows for the cube root of a surface's residual */
 #define STEP_SHARE      0.0625  /* of the natural step: the gradients hardly change within it */
 
@@ -26,17 +27,6 @@ static bool is_near_level(const struct system_work *w, const struct function *g,
     for (const struct partial *d = g->partial; d < g->partial + g->partial_count; d++)
         size += fabs(d->value[k]) * row_of(w, w->peak, d->state)[k];
     return !(fabs(g->series[k]) > NEAR_LEVEL * size);
-}
-
-/* An argument that is exactly 0 has a definite side if it has no gradient, as in abs(v) > 0, or if
- * only signals use it. See settle_on_level in crossing.c. */
-static bool has_definite_side(const struct monitor *m, size_t k)
-{
-    const struct function *g = &m->argument;
-    bool has_gradient = false;
-    for (const struct partial *d = g->partial; d < g->partial + g->partial_count; d++)
-        has_gradient |= d->value[k] != 0 && !isnan(d->value[k]);
-    return g->series[k] == 0 && (!has_gradient || (m->is_in_signal && m->side[k] == 0));
 }
 
 static bool is_constrained(const struct system_work *w, const struct function *g, size_t k)
@@ -87,8 +77,8 @@ static bool may_jump(const struct monitor *m)
 static bool has_arbitrary_side(const struct system_work *w, const struct monitor *m, size_t k)
 {
     const struct function *g = &m->argument;
-    return !is_held(m, k) && is_near_level(w, g, k) && w->step[k] > 0 && !has_definite_side(m, k) &&
-           is_constrained(w, g, k) && rests_on_level(w, g, k);
+    return !is_held(m, k) && is_near_level(w, g, k) && w->step[k] > 0 && is_constrained(w, g, k) &&
+           rests_on_level(w, g, k);
 }
 
 void sliding_switches_find(struct system_work *w)
@@ -118,12 +108,6 @@ static struct estimate make_estimate(const struct system_work *w, const struct f
             RESIDUAL_FACTOR * fabs(d->value[k]) *
             (row_of(w, w->error, d->state)[k] + CANCELLATION * row_of(w, w->peak, d->state)[k]);
     return (struct estimate){value, error};
-}
-
-/* Whether a switch only follows other switches, as the outer one of abs(sign(v)) does. */
-static bool is_piecewise_constant(const struct monitor *m)
-{
-    return m->side != NULL && m->held == NULL && m->event == NO_INDEX && m->argument.terms == 1;
 }
 
 /* The quantities are the rates, the signals, the arguments of the monitors, and their pushes. */
@@ -168,49 +152,17 @@ static bool assists(const struct system_work *w, const struct monitor *m,
     return false;
 }
 
-static bool depends_on(const struct function *f, size_t state)
-{
-    for (const struct partial *d = f->partial; d < f->partial + f->partial_count; d++)
-        if (d->state == state)
-            return true;
-    return f->state == state;
-}
-
-/* Marks a state as undecided, and all that it influences. Through a switch, an event or the growth
- * tangent, it may influence anything. */
-static void mark_undecided(struct system_work *w, size_t state, size_t k)
-{
-    const struct program *p = &w->program;
-    if ((w->undecided[state] & lane_bit(k)) != 0)
-        return;
-    w->undecided[state] |= lane_bit(k);
-    bool spreads = w->tangent_count > w->error_tangents;
-    for (const struct monitor *m = p->monitor; m < p->monitor + p->monitor_count; m++)
-        spreads |= m->side != NULL && depends_on(&m->argument, state);
-    if (spreads) {
-        w->unreliable |= lane_bit(k);
-        return;
-    }
-    for (size_t i = 0; i < w->state_count; i++) {
-        bool follows = depends_on(&p->rhs[i], state);
-        for (size_t event = 0; event < w->system->model->event_count; event++)
-            follows |= depends_on(&p->reset[event * w->state_count + i], state);
-        if (follows)
-            mark_undecided(w, i, k);
-    }
-}
-
 /* Marks what is affected if a quantity differs from that on the lower side of `m`. */
 static void compare_quantity(struct system_work *w, const struct monitor *m, size_t index, size_t k)
 {
     const struct estimate now = read_quantity(w, index, k);
-    const double change = now.value - row_of(w, w->lower_value, index)[k];
-    if (!(fabs(change) > now.error + row_of(w, w->lower_error, index)[k]))
+    const double change = now.value - row_of(w, w->other_value, index)[k];
+    if (!(fabs(change) > now.error + row_of(w, w->other_error, index)[k]))
         return;
     const struct program *p = &w->program;
     const size_t functions = w->state_count + w->system->observers.signal_count;
     if (index < w->state_count) {
-        mark_undecided(w, index, k);
+        undecided_mark(w, index, k);
     } else if (index < functions) {
         row_of(w, w->dense_error, index - w->state_count)[k] = INFINITY;
     } else {
@@ -223,26 +175,53 @@ static void compare_quantity(struct system_work *w, const struct monitor *m, siz
     }
 }
 
-/* Evaluates the tape after a side has changed on some lanes. */
-static void evaluate_sides(struct system_work *w, uint32_t lanes)
+/* Evaluates the tape with the surfaces that hold the lane on the sides of their arguments, or
+ * else on their levels. */
+static void evaluate_held(const struct system_work *w, size_t k, bool is_off_level)
 {
     const struct program *p = &w->program;
     tape_run_start(p->tape);
-    for (const struct monitor *m = p->monitor; m < p->monitor + p->monitor_count; m++) {
-        bool has_changed = false;
-        FOR_LANES (k, is_piecewise_constant(m) ? lanes : 0)
-            has_changed |= sides_update_switch(w, m, k);
-        if (has_changed)
-            tape_run_start(p->tape);
-    }
+    for (const struct monitor *m = p->monitor; m < p->monitor + p->monitor_count; m++)
+        if (is_held(m, k) && !m->is_weight)
+            m->side[k] = is_off_level ? sides_find(w, m, k) : 0;
+    tape_run_start(p->tape);
 }
 
-static void evaluate_on_side(struct system_work *w, const struct monitor *m, uint32_t lanes,
-                             double side)
+/* Whether a function changes its sign across the surfaces that hold the lane. */
+static bool changes_sign(const struct system_work *w, const struct function *g, size_t k)
 {
-    FOR_LANES (k, lanes)
-        m->side[k] = side;
-    evaluate_sides(w, lanes);
+    bool changes = false;
+    for (const struct partial *d = g->partial; d < g->partial + g->partial_count; d++) {
+        double *state = &w->program.state[d->state][k], value[2] = {0, 0};
+        const double old = *state, peak = row_of(w, w->peak, d->state)[k];
+        for (int i = 0; i < 2 && surfaces_constrain(w, d->state, k); i++) {
+            *state = old + (i == 0 ? -PROBE_DISTANCE : PROBE_DISTANCE) * (peak > 0 ? peak : 1);
+            evaluate_held(w, k, true);
+            value[i] = g->series[k];
+        }
+        *state = old;
+        changes |= value[0] * value[1] < 0;
+    }
+    evaluate_held(w, k, false);
+    return changes;
+}
+
+/* An argument that is exactly 0 has a definite side if it only touches 0, as in abs(v) > 0 (see
+ * settle_on_level in crossing.c). A signal also takes a product with a free state literally, as in
+ * x v > 0. */
+static bool has_definite_side(const struct system_work *w, const struct monitor *m, size_t k)
+{
+    const struct function *g = &m->argument;
+    bool has_gradient = false, has_free_state = false;
+    if (g->series[k] != 0)
+        return false;
+    for (const struct partial *d = g->partial; d < g->partial + g->partial_count; d++) {
+        has_gradient |= fabs(d->value[k]) > 0;
+        has_free_state |= !surfaces_constrain(w, d->state, k);
+    }
+    if (m->is_in_signal && m->side[k] == 0 && has_free_state && read_noise(g, k) == 0)
+        return true;
+    return !has_gradient && !changes_sign(w, g, k);
 }
 
 /* Compares the quantities on the lower side of a switch with those on its level, where an equality
@@ -251,41 +230,39 @@ static void compare_sides(struct system_work *w, const struct monitor *m, uint32
 {
     const size_t count = sliding_switches_count_quantities(w);
     tape_row old_side;
-    FOR_LANES (k, lanes)
+    uint32_t exact = 0; /* an equality in a signal evidently holds */
+    FOR_LANES (k, lanes) {
         old_side[k] = m->side[k];
-    evaluate_on_side(w, m, lanes, -1);
+        exact |= m->is_in_signal && m->side[k] == 0 && m->argument.series[k] == 0 ? lane_bit(k) : 0;
+    }
+    sides_evaluate(w, m, lanes, -1);
     for (size_t i = 0; i < count; i++)
         FOR_LANES (k, lanes) {
             const struct estimate lower = read_quantity(w, i, k);
-            row_of(w, w->lower_value, i)[k] = lower.value;
-            row_of(w, w->lower_error, i)[k] = lower.error;
+            row_of(w, w->other_value, i)[k] = lower.value;
+            row_of(w, w->other_error, i)[k] = lower.error;
         }
     for (int side = 0; side <= 1; side++) {
-        evaluate_on_side(w, m, lanes, side);
+        sides_evaluate(w, m, lanes, side);
         for (size_t i = 0; i < count; i++)
-            FOR_LANES (k, lanes)
+            FOR_LANES (k, side == 0 ? lanes & ~exact : lanes)
                 compare_quantity(w, m, i, k);
     }
     FOR_LANES (k, lanes)
         m->side[k] = old_side[k];
-    evaluate_sides(w, lanes);
+    sides_follow_change(w, lanes);
 }
 
 void sliding_switches_check(struct system_work *w)
 {
     const size_t count = w->program.surface_count > 0 ? w->program.monitor_count : 0;
     for (size_t i = 0; i < count; i++)
+        FOR_LANES (k, w->arbitrary[i])
+            w->arbitrary[i] ^= has_definite_side(w, &w->program.monitor[i], k) ? lane_bit(k) : 0;
+    for (size_t i = 0; i < count; i++)
         if (w->arbitrary[i] != 0)
             compare_sides(w, &w->program.monitor[i], w->arbitrary[i]);
     for (size_t i = 0; i < count; i++)
         if (w->doubtful[i] != 0)
             w->grazed |= sliding_range_find_invalid(w, i, w->doubtful[i]);
-}
-
-void sliding_switches_mark_signals(struct system_work *w)
-{
-    for (size_t i = 0; w->program.surface_count > 0 && i < w->state_count; i++)
-        for (size_t s = 0; w->undecided[i] != 0 && s < w->system->observers.signal_count; s++)
-            FOR_LANES (k, depends_on(&w->program.signal[s], i) ? w->undecided[i] : 0)
-                row_of(w, w->dense_error, s)[k] = INFINITY;
 }

@@ -164,9 +164,13 @@ SPECIALISED vector find_signal_error(const struct system_work *w, const struct f
     const uint32_t has_series = ~(w->bridging | w->standing | w->stepping_implicitly);
     const vector middle = keep(lane_mask(has_series, at), 0.5 * load(w->step, at));
     vector sum = UNIT_ROUNDOFF * finite_magnitude(f->noise, at);
-    for (const struct partial *d = f->partial; d < f->partial + f->partial_count; d++)
-        sum += (is_start ? bound_partial(w, d, at, middle) : finite_magnitude(d->value, at)) *
-               load(w->step_error, d->state * row_length(w) + at);
+    for (const struct partial *d = f->partial; d < f->partial + f->partial_count; d++) {
+        const vector error = load(w->step_error, d->state * row_length(w) + at);
+        sum +=
+            (is_start ? bound_partial(w, d, at, middle) : finite_magnitude(d->value, at)) * error;
+        if (!is_start) /* a square may underflow, and so may its error */
+            sum += keep((error > 0) & (absolute(load(d->value, at)) > 0), all(0x1p-1000));
+    }
     return sum;
 }
 

@@ -177,24 +177,46 @@ static bool allows_averaging(const struct system *s)
     return allows;
 }
 
+/* Returns the owned places of the signals, the right-hand sides, the resets of the system's own
+ * states, and the conditions of the events, in this order. */
+static node_id **list_places(const struct system *s, size_t *count)
+{
+    struct model *m = s->model;
+    const size_t signals = s->observers.signal_count;
+    node_id **place =
+        mem_alloc(signals + (m->state_count + 1) * (m->event_count + 1), sizeof *place);
+    for (size_t i = 0; i < signals; i++)
+        place[(*count)++] = &s->signal[i];
+    for (size_t i = 0; i < m->state_count; i++)
+        place[(*count)++] = &m->state[i].rhs;
+    for (size_t e = 0; e < m->event_count; e++)
+        for (size_t i = 0; i < m->state_count && !m->state[i].is_auxiliary; i++)
+            if (model_find_reset(&m->event[e], i) != NODE_NONE)
+                place[(*count)++] = &m->event[e].reset[i];
+    for (size_t e = 0; e < m->event_count; e++)
+        place[(*count)++] = &m->event[e].condition;
+    return place;
+}
+
+/* All functions are rewritten together, so that they keep sharing their switches. */
 static void remove_singularities(struct system *s, bool holds_rest)
 {
     struct model *m = s->model;
-    const size_t signals = s->observers.signal_count, n = m->state_count;
-    node_id *rhs = s->signal + signals, *condition = rhs + n;
-    for (size_t i = 0; i < n; i++)
-        rhs[i] = m->state[i].rhs;
-    for (size_t e = 0; e < m->event_count; e++)
-        condition[e] = m->event[e].condition;
-    if (holds_rest)
-        staircase_rewrite(&m->graph, s->signal, signals + n);
-    removable_rewrite(&m->graph, s->signal, signals + n + m->event_count, NULL);
-    switch_merge_rewrite(&m->graph, s->signal, signals + n + m->event_count);
-    switch_scale_remove(&m->graph, s->signal, signals + n, m->event_count);
-    for (size_t i = 0; i < n; i++)
-        m->state[i].rhs = rhs[i];
-    for (size_t e = 0; e < m->event_count; e++)
-        m->event[e].condition = condition[e];
+    size_t count = 0;
+    node_id **place = list_places(s, &count), *root = mem_alloc(count + 1, sizeof *root);
+    for (size_t i = 0; i < count; i++)
+        root[i] = *place[i];
+    if (holds_rest) {
+        rest_rewrite(m, root, count);
+        staircase_rewrite(&m->graph, root, count - m->event_count);
+    }
+    removable_rewrite(&m->graph, root, count, NULL);
+    switch_merge_rewrite(&m->graph, root, count);
+    switch_scale_remove(&m->graph, root, count - m->event_count, m->event_count);
+    for (size_t i = 0; i < count; i++)
+        *place[i] = root[i];
+    mem_free(root);
+    mem_free(place);
 }
 
 static void list_surface_tables(struct system *s)
@@ -223,10 +245,10 @@ static void list_surface_tables(struct system *s)
     mem_free(jump);
 }
 
-static bool has_oscillating_signal(const struct system *s)
+/* Whether the roots contain a periodic or staircase function of the states. */
+static bool oscillates(const struct expr_graph *g, const node_id *roots, size_t count)
 {
-    const struct expr_graph *g = &s->model->graph;
-    bool *is_used = node_reachable(g, s->signal, s->observers.signal_count), is_found = false;
+    bool *is_used = node_reachable(g, roots, count), is_found = false;
     for (size_t n = 0; n < g->count; n++) {
         const enum node_op op = g->node[n].op;
         is_found |= is_used[n] && (g->node[n].uses & USES_STATE) != 0 &&
@@ -246,16 +268,14 @@ struct system *system_create(const struct model *model, bool holds_rest)
         x->rhs = clipping_remove(&s->model->graph, x->rhs);
     periodicity_init(&s->periodicity, s->model);
     const size_t signals = s->observers.signal_count;
-    s->signal = mem_alloc(signals + model->state_count + model->event_count + 1, sizeof *s->signal);
+    s->signal = mem_alloc(signals + 1, sizeof *s->signal);
     for (size_t i = 0; i < signals; i++)
         s->signal[i] = s->observers.signal[i];
     /* Sensitivities do not follow a sliding motion. */
     holds_rest = holds_rest && !model->state[model->state_count - 1].is_auxiliary;
-    if (holds_rest)
-        rest_rewrite(s->model, s->signal, signals);
     remove_singularities(s, holds_rest);
     list_surface_tables(s);
-    s->has_oscillating_signal = model->event_count == 0 && has_oscillating_signal(s);
+    s->has_oscillating_signal = oscillates(&s->model->graph, s->signal, signals);
     find_point_nodes(s);
     if (allows_averaging(s) && !s->has_table_jumps)
         s->wave_count = rotation_list(s->model, s->wave);

@@ -4,6 +4,8 @@
 
 #include "common/base/buf.h"
 
+#include <math.h>
+
 int *allocate_nodes(size_t count)
 {
     int *nodes = mem_alloc(count + 1, sizeof *nodes);
@@ -19,6 +21,7 @@ void translation_init(struct translation *t, const struct system *s, struct grap
                               .graph = g,
                               .image = allocate_nodes(s->model->graph.count),
                               .unit = graph_input(g, 0, false),
+                              .unknown = GRAPH_NONE,
                               .state = allocate_nodes(s->model->state_count),
                               .coefficient = allocate_nodes(s->point_node_count),
                               .table = allocate_nodes(s->table_node_count)};
@@ -61,9 +64,21 @@ static int translate_table(struct translation *t, node_id n)
     return t->table[i];
 }
 
+/* A higher power of hypot underflows anyway, so its base needs no scaling. */
+static int translate_first_operand(struct translation *t, const struct expr_node *x)
+{
+    const struct expr_node *node = t->system->model->graph.node, *base = &node[x->a];
+    if (x->op != NODE_POWI || fabs(node[x->b].value) < 2 || base->op != NODE_HYPOT ||
+        t->system->point_index[x->a] != NO_INDEX)
+        return translate(t, x->a);
+    const int first = translate(t, base->a);
+    return graph_apply(t->graph, "norm", first, translate(t, base->b));
+}
+
 static int translate_operation(struct translation *t, const struct expr_node *x)
 {
-    int first = translate(t, x->a), second = x->b != NODE_NONE ? translate(t, x->b) : first;
+    int first = translate_first_operand(t, x),
+        second = x->b != NODE_NONE ? translate(t, x->b) : first;
     if (x->op != NODE_WHERE)
         return graph_apply(t->graph, node_op_name(x->op), first, second);
     int third = translate(t, x->c);
@@ -77,7 +92,10 @@ int translate(struct translation *t, node_id n)
     const struct expr_node *x = &t->system->model->graph.node[n];
     if (t->image[n] != GRAPH_NONE)
         return t->image[n];
-    if (x->op == NODE_CONSTANT)
+    if (x->op == NODE_CONSTANT && x->value == 0 && isinf(x->rounding))
+        t->image[n] = t->unknown =
+            t->unknown != GRAPH_NONE ? t->unknown : graph_input(t->graph, 0, false);
+    else if (x->op == NODE_CONSTANT)
         t->image[n] = graph_rounded(t->graph, x->value, x->rounding);
     else if (t->system->point_index[n] != NO_INDEX)
         t->image[n] = translate_coefficient(t, n);

@@ -46,7 +46,7 @@ static void allocate_rows(struct system_work *w)
 {
     const struct system *s = w->system;
     size_t n = w->state_count, signals = s->observers.signal_count, total = 0;
-    const size_t compared = w->program.surface_count > 0 ? sliding_switches_count_quantities(w) : 0;
+    const size_t compared = w->program.is_smooth ? 0 : sliding_switches_count_quantities(w);
     const struct {
         double **rows;
         size_t count;
@@ -89,8 +89,8 @@ static void allocate_rows(struct system_work *w)
         {&w->predicted, gaps_count_functions(w)},
         {&w->predicted_size, gaps_count_functions(w)},
         {&w->rejected_size, gaps_count_functions(w)},
-        {&w->lower_value, compared},
-        {&w->lower_error, compared},
+        {&w->other_value, compared},
+        {&w->other_error, compared},
         {&w->saved_state, n},
         {&w->normal, n},
         {&w->saved_side, w->program.monitor_count},
@@ -109,7 +109,7 @@ static void allocate_rows(struct system_work *w)
 static void allocate_lane_sets(struct system_work *w)
 {
     uint32_t **const by_monitor[] = {&w->due,           &w->bridged,   &w->undefined, &w->redundant,
-                                     &w->was_redundant, &w->arbitrary, &w->doubtful};
+                                     &w->was_redundant, &w->arbitrary, &w->doubtful,  &w->grazing};
     const size_t arrays = sizeof by_monitor / sizeof *by_monitor, count = w->program.monitor_count;
     uint32_t *next = mem_alloc(
         arrays * count + w->state_count + 2 * w->system->observers.signal_count + 1, sizeof *next);

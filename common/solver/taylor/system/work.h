@@ -20,6 +20,8 @@
  *   sides.c             follows those that a step has not located
  *   jump.c              applies them, with their saltation matrices
  *   cascade.c           those that another one causes at the same instant
+ *   grazing.c           the errors of switches that the exact solution may cross for a moment
+ *   kinks.c             linearisations that depend on the side of a switch, with undecided.c
  *   table.c             the current piece of each tabulated function, with table_kernel.c
  *   dense.c             dense output for the observers
  *   linearity.c         detects errors that are too large for the variational equation
@@ -27,6 +29,7 @@
  *   shooting*.c         consecutive steps of a single trajectory on the lanes
  *   cycle*.c            skips the repetitions of a limit cycle
  *   averaging.c         removes the effect of fast rotations
+ *   accuracy.c          compares the errors of a point with the tolerance
  *   point.c             puts points on lanes, and judges, repeats or finishes them
  *
  * Each lane has its own point, time and step size. Every decision about a lane reads only the
@@ -100,7 +103,8 @@ struct lane {
     double doubled_steps, doubled_time; /* when the number of steps last doubled; see dense.c */
     double stiffness_delay;             /* steps after implicit ones until the next check */
     double rescue_time;                 /* of the last stiffness_rescue */
-    double next_block, block_delay;     /* of multiple shooting, in steps */
+    double landing_time; /* by which it must stop at a threshold that it touches; NaN: none */
+    double next_block, block_delay; /* of multiple shooting, in steps */
     struct crossing crossing;
     struct passage passage;
     struct cascade cascade;
@@ -191,13 +195,14 @@ struct system_work {
     double *signal_end, *signal_end_error; /* [signal] of the last observed step */
     double *signal_change, *signal_slope, *signal_variation; /* [signal] see signal_sums */
     double *predicted, *predicted_size, *rejected_size;      /* [signal, monitor] see gaps.c */
-    double *lower_value, *lower_error;                       /* [quantity] see sliding_switches.c */
+    double *other_value, *other_error;         /* [quantity] on another side of a switch */
     double *saved_state, *normal, *saved_side; /* [state], [state], [monitor] for sliding_range.c */
     double *tangent_scratch;
     struct table_rows *table; /* [table node] */
     uint32_t *redundant;      /* [monitor] lanes that other surfaces keep on its surface, ... */
     uint32_t *was_redundant;  /* ... or did so until its release_time */
     uint32_t *arbitrary; /* [monitor] lanes on which its side is arbitrary (sliding_switches.c) */
+    uint32_t *grazing;   /* [monitor] lanes on which it turns back within its error in this step */
     uint32_t *doubtful;  /* [monitor] lanes on which its weight depends on an arbitrary side */
     uint32_t *undecided; /* [state] lanes on which its value depends on an arbitrary side */
     uint32_t *on_jump, *ends_on_jump; /* [signal] see struct dense_step */
@@ -315,6 +320,16 @@ static inline double rate_of(const struct system_work *w, size_t state, size_t k
     return w->program.state[state][w->lanes + k] / w->program.unit[k];
 }
 
+/* The gradient of a function times a vector of rows. */
+static inline double function_differentiate(const struct system_work *w, const struct function *f,
+                                            const double *rows, size_t k)
+{
+    double sum = 0;
+    for (const struct partial *d = f->partial; d < f->partial + f->partial_count; d++)
+        sum += d->value[k] * rows[d->state * w->lanes + k];
+    return sum;
+}
+
 /* ---- kernels, compiled once per instruction set ---- */
 
 struct step_size_kernel {
@@ -401,6 +416,11 @@ struct crossing_kernel {
     struct monitor_lanes (*classify)(const struct system_work *w, const struct monitor *m);
     void (*search)(const struct system_work *w, const struct monitor *m, uint32_t lanes,
                    struct level_search *search);
+    /* A cheaper test with the same input. Returns the lanes on which the margin may turn negative,
+     * and sets `undecided` to those of them on which it may also rise. */
+    uint32_t (*screen)(const struct system_work *w, const struct monitor *m, uint32_t lanes,
+                       struct level_search *search);
+
     /* Starts a discontinuity: keeps the derivatives and the monitors' arguments before it. */
     void (*begin_jump)(struct system_work *w, uint32_t lanes);
     /* Says that its time does not depend on the state, and is known within time_error. */
@@ -484,6 +504,10 @@ double bridge_find_shortest_step(const struct system_work *w, size_t k);
 uint32_t bridge_find_stalling(const struct system_work *w);
 /* Gives a lane a bridging step. Each in a row is twice as long as the last. */
 void bridge_singularity(struct system_work *w, size_t k, double shortest);
+/* A solution may land tangentially on the zero of a root, as that of x' = -sqrt(x) does. Where that
+ * is the threshold of a stop event, gives it a bridging step across. Returns those lanes. */
+uint32_t bridge_land(struct system_work *w, uint32_t among);
+
 /* After the local errors are known: returns the lanes whose bridging step has met a pole. */
 uint32_t bridge_find_stuck(struct system_work *w);
 /* Whether a rate has jumped within the lane's bridging step, as x / hypot(x, y) does at the origin,
@@ -513,6 +537,13 @@ uint32_t gaps_check(struct system_work *w);
 double sides_find(const struct system_work *w, const struct monitor *m, size_t k);
 /* Gives a switch that side, unless its argument has no value. Returns whether it has changed. */
 bool sides_update_switch(const struct system_work *w, const struct monitor *m, size_t k);
+/* Evaluates the tape after a side has changed on some lanes, with the switches that follow it. */
+void sides_follow_change(const struct system_work *w, uint32_t lanes);
+
+/* Sets the side of a switch on some lanes, and follows that change. */
+void sides_evaluate(const struct system_work *w, const struct monitor *m, uint32_t lanes,
+                    double side);
+
 /* Sets the sides on fresh lanes, and those whose arguments have jumped, and evaluates the tape
  * with them. */
 void sides_update(struct system_work *w);
@@ -575,9 +606,7 @@ void sliding_switches_find(struct system_work *w);
 /* Marks what depends on an arbitrary side: a signal by an infinite dense_error, a state as
  * `undecided`, or the whole lane. Call it right after round_evaluate. */
 void sliding_switches_check(struct system_work *w);
-/* After write_dense_errors: makes the errors of signals infinite that have undecided states. */
-void sliding_switches_mark_signals(struct system_work *w);
-/* The number of rows in lower_value and lower_error. */
+/* The number of rows in other_value and other_error. */
 size_t sliding_switches_count_quantities(const struct system_work *w);
 
 /* ---- sliding_range.c ---- */
@@ -585,6 +614,35 @@ size_t sliding_switches_count_quantities(const struct system_work *w);
 /* Returns those of the lanes that a surface (a monitor) may hold for longer than it would with the
  * true sides of the arbitrary switches. Requires and restores the values of round_evaluate. */
 uint32_t sliding_range_find_invalid(struct system_work *w, size_t surface, uint32_t lanes);
+
+/* ---- grazing.c ---- */
+
+struct margin;
+
+/* For the margin of a switch, which has this error: sets `grazing`, and
+ * returns where the step must end, or -1. */
+double grazing_find_end(struct system_work *w, size_t index, const struct margin *m, double error,
+                        size_t k);
+
+/* After the local errors are known: adds the effects of `grazing`, and clears it. */
+void grazing_add_errors(struct system_work *w, uint32_t accepted);
+
+/* ---- kinks.c ---- */
+
+/* These mark sensitivities as undecided: in the chosen step, and just before a reset. */
+void kinks_check_rates(struct system_work *w);
+void kinks_check_reset(struct system_work *w, size_t event, size_t k);
+
+/* After a step: returns the observed lanes whose growth tangent depends on the side of a kink. */
+uint32_t kinks_check_growth(struct system_work *w);
+
+/* ---- undecided.c ---- */
+
+/* Marks a state as undecided, and all that it influences. */
+void undecided_mark(struct system_work *w, size_t state, size_t k);
+
+/* After write_dense_errors: makes the errors of signals infinite that have undecided states. */
+void undecided_mark_signals(struct system_work *w);
 
 /* ---- jump.c ---- */
 
@@ -643,6 +701,15 @@ void linearity_check(struct system_work *w, uint32_t lanes);
 uint32_t passage_find(struct system_work *w, uint32_t lanes);
 /* The error of a function on such a lane during its step, apart from that shift. */
 double passage_bound_error(const struct system_work *w, const struct function *f, size_t k);
+
+/* ---- accuracy.c ---- */
+
+/* The largest error that the observers have seen in the first `judged` states, over what the
+ * tolerance allows; 0 if none exceeds that. */
+double accuracy_find_excess(const struct system_work *w, size_t k, size_t judged);
+
+/* After observers_finish: whether all observables of the lane's point meet the tolerance. */
+bool accuracy_holds_for_observables(const struct system_work *w, size_t k);
 
 /* ---- point.c ---- */
 
