@@ -64,6 +64,23 @@ class NeedlessAlarms(TrueValues):
         start = {f"p{i}": 0.1 for i in bodies} | {f"p{i}'": 0 for i in bodies}
         self.assert_done(system(equations, start, 10, energy), -28 * math.cos(0.1), 1e-9)
 
+    def test_a_large_chart_in_si_units(self):
+        a = np.linspace(0.5, 2, 449)
+        equation = "x'' + 1e4*x' + 1e12*(a + q*cos(2e6*t))*x = 0"
+        job = system(equation, {"x": 1e-9, "x'": 0}, 1e-4, "1e9*x(1e-4)")
+        chart = self.assert_covered(job | {"grid": {"q": np.linspace(0, 0.3, 449), "a": a}})
+        w = np.sqrt(a - 0.005**2)
+        true = math.exp(-0.5) * (np.cos(100 * w) + 0.005 / w * np.sin(100 * w))
+        np.testing.assert_array_less(abs(chart["F"][0] - true), chart.error["F"][0] + 1e-13)
+        self.assertLess(chart.error["F"][0].max(), 1e-8)
+
+    def test_a_period_in_any_unit_of_time(self):
+        equations = ["y'' = -w^2*y^3", "x''/w^2 + (1 + y^2)*x = u", "u''/w^2 = x - u"]
+        true = math.gamma(0.25) ** 2 / math.sqrt(math.pi)
+        for y, dy in (1, 0), (0, "w/sqrt(2)"):
+            start = {"y": y, "y'": dy, "x": 1, "x'": 0, "u": 0, "u'": 0}
+            self.assert_done(system(equations, start, 1, "w*period", grid={"w": [1e-9, 1e9]}), true)
+
 
 class RealAlarms(TrueValues):
     def test_a_grazed_stop(self):

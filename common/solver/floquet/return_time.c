@@ -16,8 +16,9 @@ enum {
     SAMPLES = 32,     /* intervals per octave of time; also the most periods of a driving term */
     ZOOM_SAMPLES = 7, /* intervals of a bracket */
     OCTAVES_MAX = 24, /* beyond the time in which the velocity first changes */
-    MINIMA_MAX = 48,  /* that are not returns */
-    REPEATS_MAX = 2,  /* minima at the state of an earlier one */
+    EARLY_OCTAVES_MAX = 64, /* before that time */
+    MINIMA_MAX = 48,        /* that are not returns */
+    REPEATS_MAX = 2,        /* minima at the state of an earlier one */
     CACHE_SIZE = 1024,
 };
 
@@ -314,17 +315,36 @@ static bool is_exhausted(const struct minima *m)
     return m->count >= MINIMA_MAX || m->repeats >= REPEATS_MAX;
 }
 
+/* Whether the states that move at the start still have about their initial velocities. */
+static bool keeps_velocity(const struct return_time *w, size_t sample)
+{
+    const size_t n = w->background->count;
+    double change = 0, speed = 0;
+    for (size_t i = 0; i < n; i++) {
+        const double start = w->start.value[1 + 2 * n + i][0];
+        change += start != 0 ? fabs(get_component(w, sample, i).velocity - start) : 0;
+        speed += fabs(start);
+    }
+    return change < speed / 4;
+}
+
+/* The first time scale compares different states, so in unequal units it is far too short. The
+ * octaves are therefore counted from a change that does not depend on the units. */
 static struct found_period search_return(struct return_time *w)
 {
     struct found_period found;
     double from = find_time_scale(w);
     w->minima = (struct minima){.offset = w->minima.offset, .closest = INFINITY};
-    for (int octave = 0; octave < OCTAVES_MAX && !is_exhausted(&w->minima) && from > 0; octave++) {
+    int first = 0;
+    for (int octave = 0; octave < first + OCTAVES_MAX && !is_exhausted(&w->minima) && from > 0;
+         octave++) {
         const double step = from / SAMPLES;
         struct norms sample[SAMPLES + 1];
         sample_evenly(w, from, step, SAMPLES + 1);
         for (size_t k = 0; k <= SAMPLES; k++)
             sample[k] = measure_sample(w, k);
+        first += first == octave && first < EARLY_OCTAVES_MAX && w->minima.count == 0 &&
+                 keeps_velocity(w, SAMPLES);
         for (size_t k = 0; k < SAMPLES && w->minima.repeats < REPEATS_MAX; k++) {
             if (!(sample[k].approach < 0 && sample[k + 1].approach >= 0))
                 continue;

@@ -91,6 +91,15 @@ static double eighth_root(double x)
     return sqrt(sqrt(sqrt(x)));
 }
 
+/* Returns a limit on the 1 in S of the error contract. A free solution is proportional to its
+ * initial state, so its relative accuracy must not depend on the units of z and t. */
+static double find_unit(const struct node_values *s, const struct probe *probe, size_t k)
+{
+    enum { MARGIN = 8 }; /* states of order 1 keep the unit 1 */
+    const double size = fabs(s->state[k]) + fabs(s->state[LANES + k]);
+    return size > 0 && !parts_force(s->fine, probe->vector) ? MARGIN * size : 1;
+}
+
 /* One probe at the nodes of the block at hand, whose states are there. */
 static int read_probe(struct node_values *s, const struct tile_nodes *nodes, size_t index,
                       size_t block)
@@ -107,7 +116,8 @@ static int read_probe(struct node_values *s, const struct tile_nodes *nodes, siz
     s->kernel->conditioning(p, &pass, s->sum + 3 * LANES);
     for (size_t k = 0; k < nodes->lanes; k++) {
         double omega = ivp_omega(s->ivp, nodes->at[k], nodes->q), dz = slope[k] * p->omega / omega;
-        double size = (one + sqrt(z[k] * z[k] + dz * dz)) * (probe->row == 0 ? 1 : omega);
+        const double offset = fmin(one, find_unit(s, probe, k));
+        double size = (offset + sqrt(z[k] * z[k] + dz * dz)) * (probe->row == 0 ? 1 : omega);
         double kappa = sqrt(sum[3 * LANES + k]);
         to->value[at + k] = (probe->row == 0 ? z : slope)[k] * unit;
         to->size[at + k] = size;
