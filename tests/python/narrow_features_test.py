@@ -33,6 +33,11 @@ class Features(TrueValues):
             job = system("x' = 1", {"x": 0}, 100, f"mean(x + {of_x})", grid=grid)
             self.assert_done(job, 50 + area / 100)
 
+    def test_a_gamma_pulse_in_any_unit_of_time(self):
+        job = system("x' = k + k^31*t^30*exp(-k*t)/n", {"x": 1}, "9000/k", "x(9000/k)")
+        job |= {"let": {"n": float(math.factorial(30))}, "grid": {"k": [1, 1e4, 1e8]}}
+        self.assert_done(job, 9002, 1e-5)
+
     def test_dips_of_quotients(self):
         for dip in "1/(1 + (1e-9/x)^4)", "1 - atan((1e-9/(t - 1))^2)", "x^4/(x^2 + 1e-18)^2":
             events = {"dip": {"when": f"{dip} < 0.5"}}

@@ -62,6 +62,10 @@ class FloatingPoint(TrueValues):
                 system(equations, {"x": -1, "y": 0}, 4, "y(4)"), 3 - 1 / math.log(2)
             )
 
+    def test_a_reset_reads_a_condition_without_a_value(self):
+        events = {"read": event("t > 2", x="sqrt(x) < 2")}
+        self.assert_covered(system("x' = -1", {"x": 1}, 3, "x(3)", events=events), -1, 0)
+
     def test_squares_that_underflow(self):
         for output, true in [
             ("log(max(abs(u), t > 390))", -390),

@@ -561,7 +561,7 @@ static int whole_power(struct graph *g, int x, int power)
     return power % 2 != 0 ? make_mul(g, whole, x) : whole;
 }
 
-#define NESTED_SEEN 12 /* nested powers of this degree still show in a series */
+#define NESTED_SEEN 11 /* nested powers of this degree still show in a series */
 
 /* A high power that is nearly 0 may be a pulse to come. Its base shows that, unless it is an exponential, which has its own marks. */
 static void mark_base(struct graph *g, int x, int exponent)
@@ -581,7 +581,7 @@ static void mark_nested(struct graph *g, int operand, double degree)
 static int make_product(struct graph *g, int x, int y)
 {
     const int degree = g->node[x].power + g->node[y].power;
-    if (degree <= 2 * NESTED_SEEN) {
+    if (g->node[x].power <= NESTED_SEEN && g->node[y].power <= NESTED_SEEN) {
         mark_nested(g, x, degree);
         mark_nested(g, y, degree);
     }

@@ -21,9 +21,13 @@
 #define EDGE_END 1.5
 #define EDGE_MAX 3.0
 
-/* E-folds of a power with a positive exponent. */
-#define POWER_RISE 7.5     /* in a step */
-#define POWER_FROM (-45.0) /* below which it may rise freely, so that its base can leave zero */
+/* A power with a positive exponent may rise by POWER_RISE e-folds in a step, from e^POWER_FROM on.
+ * It may rise faster up to there, so that its base can leave zero. Beyond the exponent POWER_BLIND
+ * a series near that zero does not show it, and a large factor may make it matter. It then has the
+ * limit of an exponential too, as a negative power has. */
+#define POWER_RISE  7.5
+#define POWER_FROM  (-45.0)
+#define POWER_BLIND 20.0
 
 /* A step may pass a peak of so many e-folds, or a minimum of this fraction of a divisor. */
 #define PEAK_RISE 2.0
@@ -86,19 +90,28 @@ static inline struct bound bound_base(const struct mark_rows *m, size_t k, doubl
                           m->direction * magnitude};
 }
 
+/* A base may change by a ratio in a step, or else reach a magnitude. */
+struct base_limit {
+    double ratio, magnitude;
+};
+
 /* Most lanes have the same exponent. */
 static void bound_powers(const struct mark_rows *m, double *restrict sign, double *restrict level)
 {
-    double n = NAN, ratio = 1, visible = 1;
+    struct base_limit slow = {0}, fast = {0};
+    double n = NAN;
     for (size_t k = 0; k < m->lanes; k++) {
         if (m->exponent[k] != n) {
             n = m->exponent[k];
-            ratio = estimate_exp((n < 0 ? RISE_MAX : POWER_RISE) / n);
-            visible = estimate_exp((n < 0 ? RISE_FROM : POWER_FROM) / n);
+            slow = (struct base_limit){estimate_exp(POWER_RISE / n), estimate_exp(POWER_FROM / n)};
+            fast = (struct base_limit){estimate_exp(RISE_MAX / n), estimate_exp(RISE_FROM / n)};
         }
-        const double x = ratio * fabs(m->argument[k]);
-        const struct bound b =
-            bound_base(m, k, n < 0 ? find_lesser(x, visible) : find_greater(x, visible));
+        const double x = fabs(m->argument[k]);
+        double reach = n < 0 ? find_lesser(x * fast.ratio, fast.magnitude)
+                             : find_greater(x * slow.ratio, slow.magnitude);
+        if (n > POWER_BLIND)
+            reach = find_lesser(reach, find_greater(x * fast.ratio, fast.magnitude));
+        const struct bound b = bound_base(m, k, reach);
         sign[k] = b.sign;
         level[k] = b.level;
     }

@@ -53,7 +53,7 @@ static bool is_crossed_now(const struct system_work *w, const struct monitor *m,
 
 /* If the reset itself jumps at the switch, the order within an instant (observers/instant.h)
  * decides the side, for the sensitivities too, which are the last states. Nothing decides an
- * arbitrary side (sliding_switches.c). */
+ * arbitrary side (sliding_switches.c), or that of a switch without a value. */
 static void compare_resets(struct system_work *w, const struct function *reset,
                            const struct monitor *m, bool is_arbitrary, size_t k)
 {
@@ -83,7 +83,10 @@ void kinks_check_reset(struct system_work *w, size_t event, size_t k)
             undecided_mark(w, i, k);
     for (size_t i = 0; i < p->monitor_count; i++) {
         const struct monitor *m = &p->monitor[i];
-        const bool is_arbitrary = (w->arbitrary[i] & lane_bit(k)) != 0;
+        const bool has_no_value = m->side != NULL && m->event == NO_INDEX &&
+                                  (w->undefined[i] & lane_bit(k)) != 0 &&
+                                  isnan(m->argument.series[k]);
+        const bool is_arbitrary = has_no_value || (w->arbitrary[i] & lane_bit(k)) != 0;
         const bool is_linearised =
             (m->linearised_resets >> event % 64 & 1) != 0 && m->argument.terms > 1;
         if (is_arbitrary || (is_linearised && is_crossed_now(w, m, k)))
