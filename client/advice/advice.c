@@ -376,7 +376,7 @@ static void advise_on_knots(const struct job *job, const struct probe_samples *s
                    s->worst_stated, s->exact_stated);
 }
 
-static bool starts_periodic(const struct job *job)
+bool advice_starts_periodic(const struct job *job)
 {
     for (size_t i = 0; job->model != NULL && i < job->model->observable_count; i++)
         if (job->model->observable[i].kind == OBSERVE_PERIODIC_STATE)
@@ -408,11 +408,10 @@ void advice_of_samples(const struct job *job, const struct probe_samples *s, str
                    "in a trial run, the solution overflowed double precision at %s of %lld grid "
                    "points; store its logarithm with the output lnabs instead",
                    count_format((uint64_t)s->overflow, text), (long long)s->points);
-    if (s->limited && starts_periodic(job))
+    if (s->limited && advice_starts_periodic(job))
         advice_add(list, "limited",
-                   "in a trial run, %s of %lld grid points had the status limited: their periodic "
-                   "solution is unstable or inaccurate; no solution settles on an unstable one, so "
-                   "add the output \"stable\" to find them",
+                   "in a trial run, %s of %lld grid points had the status limited: "
+                   ADVICE_UNSTABLE,
                    count_format((uint64_t)s->limited, text), (long long)s->points);
     else if (s->limited && job_has_equations(job))
         advice_add(list, "limited",

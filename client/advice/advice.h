@@ -46,4 +46,10 @@ void advice_of_samples(const struct job *job, const struct probe_samples *sample
  * oscillation of which there are `oscillations` in all. */
 double advice_knots(enum job_interpolation kind, double oscillations, double error);
 
+/* Whether the job has "start": "periodic", and what the status limited then means. */
+bool advice_starts_periodic(const struct job *job);
+#define ADVICE_UNSTABLE                                                                            \
+    "the periodic solution is unstable or inaccurate; no solution settles on an unstable one, so " \
+    "add the output \"stable\" to find these points"
+
 #endif

@@ -311,6 +311,27 @@ static uint64_t count_unknown(struct source *from, size_t output)
     return found;
 }
 
+/* An unstable periodic solution looks like any other. */
+static void say_unstable(const struct run *run, struct source *from)
+{
+    struct points p = {.source = from, .count = 1};
+    struct buf status = {0};
+    uint64_t points = job_points(from->job), found = 0;
+    char text[TEXT_MAX];
+    points_choose_time(&p, 0);
+    int rc = points_open(&p, NULL, NULL);
+    for (uint64_t at = 0; rc == 0 && at < points; at += LOOK_BYTES) {
+        size_t n = points - at < LOOK_BYTES ? (size_t)(points - at) : LOOK_BYTES;
+        rc = points_status(&p, at, n, &status, NULL);
+        for (size_t i = 0; rc == 0 && i < n; i++)
+            found += status.data[i] == POINT_LIMITED;
+    }
+    buf_fini(&status);
+    if (found > 0)
+        session_say(run->session, "the status is limited at %s grid point%s: " ADVICE_UNSTABLE,
+                    count_format(found, text), found == 1 ? "" : "s");
+}
+
 /* The values alone do not show which of them are noise. */
 static void say_unknown(const struct run *run)
 {
@@ -333,6 +354,8 @@ static void say_unknown(const struct run *run)
                     buf_text(&causes));
         buf_fini(&causes);
     }
+    if (advice_starts_periodic(job))
+        say_unstable(run, &from);
     source_close(&from);
 }
 

@@ -3,12 +3,19 @@
 True values without a formula were computed with heyoka in long double precision.
 """
 
+import json
 import math
+import os
+import subprocess
+import tempfile
 import unittest
+from pathlib import Path
 
 import hillsweep as hs
 import numpy as np
 from true_values import TrueValues, system
+
+BIN = Path(os.environ.get("HILLSWEEP_BIN", Path(__file__).parents[2] / "build/release/bin"))
 
 
 def stop(when):
@@ -38,7 +45,8 @@ class NeedlessAlarms(TrueValues):
 
     def test_a_tank_that_runs_dry(self):
         a = np.linspace(0.5, 2, 20)
-        for rate, level, time in ("sqrt(x)", 0, 2), ("x^0.75", 0, 4), ("sqrt(x + 3)", -3, 4):
+        cases = [("sqrt(x)", level, 2 - 2 * math.sqrt(level)) for level in (0, 1e-12, 1e-4, 0.1)]
+        for rate, level, time in *cases, ("x^0.75", 0, 4), ("sqrt(x + 3)", -3, 4):
             job = system(f"x' = -a*{rate}", {"x": 1}, 30, "end", events=stop(f"x < {level}"))
             self.assert_done(job | {"grid": {"a": a}}, time / a, 1e-4)
 
@@ -93,6 +101,11 @@ class RealAlarms(TrueValues):
             chart = hs.solve(job, c=[-0.1, 0.1])
         self.assertEqual(chart.status.tolist(), [4, 1])
         np.testing.assert_allclose(chart["F"], 1 / math.hypot(3, 0.2), 1e-9)
+        with tempfile.TemporaryDirectory() as folder:
+            Path(folder, "job.json").write_text(json.dumps(chart.job))
+            command = [BIN.resolve() / "hillsweep", "run", "job.json", "--full"]
+            run = subprocess.run(command, cwd=folder, capture_output=True, text=True, check=True)
+        self.assertIn("limited at 1 grid point: the periodic solution is unstable", run.stderr)
 
     def test_a_period_near_a_separatrix(self):
         equations = ["y'' = 4*y - 4*y^3", "x'' + (1 + y^2)*x = u", "u'' = x - u"]

@@ -60,8 +60,9 @@ static bool note_end(struct search *s, size_t k, double at, bool is_unclear)
 /* A stop event is touched before `at`. That may be the zero of a root, which bridge_land passes, so
  * the event counts as grazed only once a step goes further. Rounding moves a multiple zero far, so
  * `at` is generous. */
-static void expect_landing(struct system_work *w, size_t k, double at)
+static void expect_landing(struct system_work *w, size_t event, size_t k, double at)
 {
+    w->lane[k].landing_event = event;
     w->lane[k].landing_time = w->program.time[k] + at * w->program.unit[k];
 }
 
@@ -71,7 +72,7 @@ static void note_graze(struct system_work *w, size_t event, const struct margin 
 {
     const double turn = margin_find_minimum(m, clearance, w->step[k]);
     if (w->system->model->event[event].stops && turn > 0)
-        expect_landing(w, k, find_lesser(2 * turn, 0.999 * w->step[k]));
+        expect_landing(w, event, k, find_lesser(2 * turn, 0.999 * w->step[k]));
     else
         w->grazed |= lane_bit(k);
 }
@@ -79,10 +80,14 @@ static void note_graze(struct system_work *w, size_t event, const struct margin 
 static uint32_t find_missed_landings(const struct system_work *w)
 {
     uint32_t lanes = 0;
-    FOR_LANES (k, w->system->may_end_early ? w->live & ~(w->bridging | w->standing) : 0)
-        if ((w->end_time[k] - w->lane[k].landing_time) * w->program.unit[k] >= 0 ||
-            (!isnan(w->lane[k].landing_time) && (w->crosses & lane_bit(k)) != 0))
+    FOR_LANES (k, w->system->may_end_early ? w->live & ~(w->bridging | w->standing) : 0) {
+        const struct lane *l = &w->lane[k];
+        const bool crosses_other =
+            (w->crosses & lane_bit(k)) != 0 && l->crossing.monitor != l->landing_event;
+        if (!isnan(l->landing_time) &&
+            (crosses_other || (w->end_time[k] - l->landing_time) * w->program.unit[k] >= 0))
             lanes |= lane_bit(k);
+    }
     return lanes;
 }
 
@@ -213,9 +218,9 @@ static bool may_reach_zero(struct system_work *w, const struct monitor *m, const
     magnitude.c[0] = fabs(m->argument.series[k]);
     const double end = (s->found & lane_bit(k)) != 0 ? s->first[k] : INFINITY;
     const struct zero zero = margin_find_zero(magnitude, m->kind, fall, end, w->step[k]);
-    if (zero.kind == ZERO_CUT_OFF && !zero.is_simple && m->kind == GRAPH_FALL &&
+    if (zero.kind == ZERO_CUT_OFF && !zero.is_simple && fall < end && m->kind == GRAPH_FALL &&
         (s->unclear & lane_bit(k)) == 0 && is_stop(w, k)) {
-        expect_landing(w, k, 2 * zero.at);
+        expect_landing(w, w->lane[k].crossing.monitor, k, 2 * zero.at);
         return false;
     }
     return zero.kind == ZERO_CUT_OFF || (zero.kind == ZERO_PASSABLE && !may_be_pole(w, zero.at, k));

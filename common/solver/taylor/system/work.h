@@ -103,8 +103,9 @@ struct lane {
     double doubled_steps, doubled_time; /* when the number of steps last doubled; see dense.c */
     double stiffness_delay;             /* steps after implicit ones until the next check */
     double rescue_time;                 /* of the last stiffness_rescue */
-    double landing_time; /* by which it must stop at a threshold that it touches; NaN: none */
-    double next_block, block_delay; /* of multiple shooting, in steps */
+    size_t landing_event;               /* a stop whose threshold it touches, ... */
+    double landing_time;                /* ... and by when that must fire; NaN: there is none */
+    double next_block, block_delay;     /* of multiple shooting, in steps */
     struct crossing crossing;
     struct passage passage;
     struct cascade cascade;
