@@ -83,9 +83,10 @@ void kinks_check_reset(struct system_work *w, size_t event, size_t k)
             undecided_mark(w, i, k);
     for (size_t i = 0; i < p->monitor_count; i++) {
         const struct monitor *m = &p->monitor[i];
-        const bool has_no_value = m->side != NULL && m->event == NO_INDEX &&
-                                  (w->undefined[i] & lane_bit(k)) != 0 &&
-                                  isnan(m->argument.series[k]);
+        if (m->side == NULL || m->event != NO_INDEX)
+            continue;
+        const bool has_no_value =
+            (w->undefined[i] & lane_bit(k)) != 0 && isnan(m->argument.series[k]);
         const bool is_arbitrary = has_no_value || (w->arbitrary[i] & lane_bit(k)) != 0;
         const bool is_linearised =
             (m->linearised_resets >> event % 64 & 1) != 0 && m->argument.terms > 1;
