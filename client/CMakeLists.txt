@@ -4,19 +4,23 @@ file(GLOB_RECURSE CLIENT_SOURCES CONFIGURE_DEPENDS *.c)
 list(FILTER CLIENT_SOURCES EXCLUDE REGEX "client/(main\\.c$|library/|page/|python/)")
 add_subdirectory(library)
 add_subdirectory(page)
-if(Python_Development.Module_FOUND)
+if(TARGET Python::Module)
     add_subdirectory(python)
 endif()
 add_library(client_lib STATIC ${CLIENT_SOURCES})
-target_link_libraries(client_lib PUBLIC library reference common_net common_message page m PRIVATE PkgConfig::CAIRO)
+target_link_libraries(client_lib PUBLIC library reference common_net common_message page m ${CMAKE_DL_LIBS})
 optimise_moderately(advice commands connection local terminal)
-# NetCDF is loaded when it is first needed (netcdf.h): its header is enough.
-target_include_directories(client_lib PRIVATE ${NETCDF_INCLUDE_DIRS})
+# cairo and NetCDF are loaded when they are first needed: their headers are enough.
+target_include_directories(client_lib SYSTEM PRIVATE ${CAIRO_INCLUDE_DIRS} ${NETCDF_INCLUDE_DIRS})
 
 add_executable(hillsweep main.c)
 target_link_libraries(hillsweep PRIVATE client_lib)
 # Loading GSL as a shared library would slow down every command.
 set_target_properties(hillsweep PROPERTIES PREFERS_STATIC_GSL TRUE)
+
+if(SKBUILD)
+    return()
+endif()
 
 # Manual pages and completions, each made by the program that it is about.
 set(SHARE ${CMAKE_BINARY_DIR}/share)

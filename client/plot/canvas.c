@@ -1,11 +1,9 @@
 /* See canvas.h. */
 #include "client/plot/canvas.h"
 #include "client/plot/label.h"
+#include "client/plot/libcairo.h"
 #include "client/plot/script_text.h"
 
-#include <cairo-pdf.h>
-#include <cairo-svg.h>
-#include <cairo.h>
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
@@ -46,51 +44,53 @@ static cairo_surface_t *surface_of(enum canvas_kind kind, const struct canvas_si
 {
     double w = size->width * scale, h = size->height * scale;
     if (kind == CANVAS_SVG) {
-        cairo_surface_t *surface = cairo_svg_surface_create_for_stream(take, out, w, h);
-        cairo_svg_surface_set_document_unit(surface, CAIRO_SVG_UNIT_PT); /* 1.18: px */
+        cairo_surface_t *surface = libcairo.svg_surface_create_for_stream(take, out, w, h);
+        libcairo.svg_surface_set_document_unit(surface, CAIRO_SVG_UNIT_PT); /* 1.18: px */
         return surface;
     }
     if (kind == CANVAS_PDF)
-        return cairo_pdf_surface_create_for_stream(take, out, w, h);
-    return cairo_image_surface_create(CAIRO_FORMAT_RGB24, (int)lround(w), (int)lround(h));
+        return libcairo.pdf_surface_create_for_stream(take, out, w, h);
+    return libcairo.image_surface_create(CAIRO_FORMAT_RGB24, (int)lround(w), (int)lround(h));
 }
 
 /* Letters where they belong, not moved to whole pixels; grey, so that a picture looks alike
  * everywhere. */
 static void set_text_quality(cairo_t *cairo)
 {
-    cairo_font_options_t *options = cairo_font_options_create();
-    cairo_font_options_set_hint_style(options, CAIRO_HINT_STYLE_NONE);
-    cairo_font_options_set_hint_metrics(options, CAIRO_HINT_METRICS_OFF);
-    cairo_font_options_set_antialias(options, CAIRO_ANTIALIAS_GRAY);
-    cairo_set_font_options(cairo, options);
-    cairo_font_options_destroy(options);
+    cairo_font_options_t *options = libcairo.font_options_create();
+    libcairo.font_options_set_hint_style(options, CAIRO_HINT_STYLE_NONE);
+    libcairo.font_options_set_hint_metrics(options, CAIRO_HINT_METRICS_OFF);
+    libcairo.font_options_set_antialias(options, CAIRO_ANTIALIAS_GRAY);
+    libcairo.set_font_options(cairo, options);
+    libcairo.font_options_destroy(options);
 }
 
 int canvas_open(enum canvas_kind kind, const struct canvas_size *size, const char *title,
                 struct buf *out, struct canvas **canvas, struct err *err)
 {
+    if (libcairo_load(err))
+        return -1;
     struct canvas *c = mem_alloc(1, sizeof *c);
     double usual = kind == CANVAS_PNG ? CANVAS_DPI : 2 * CANVAS_DPI;
     *c = (struct canvas){.kind = kind, .dpi = size->dpi > 0 ? size->dpi : usual, .out = out};
     double scale = kind == CANVAS_PNG ? c->dpi / CANVAS_DPI : POINTS_A_UNIT;
     c->surface = surface_of(kind, size, scale, out);
-    c->cairo = cairo_create(c->surface);
-    if (cairo_status(c->cairo) != CAIRO_STATUS_SUCCESS) {
+    c->cairo = libcairo.create(c->surface);
+    if (libcairo.status(c->cairo) != CAIRO_STATUS_SUCCESS) {
         err_set(err, ERR_OTHER, "cannot create a figure of size %.0f x %.0f: %s", size->width,
-                size->height, cairo_status_to_string(cairo_status(c->cairo)));
+                size->height, libcairo.status_to_string(libcairo.status(c->cairo)));
         canvas_close(c);
         return -1;
     }
     if (kind == CANVAS_PDF) {
-        cairo_pdf_surface_set_metadata(c->surface, CAIRO_PDF_METADATA_TITLE, title);
-        cairo_pdf_surface_set_metadata(c->surface, CAIRO_PDF_METADATA_CREATOR,
-                                       "hillsweep " HILLSWEEP_VERSION);
+        libcairo.pdf_surface_set_metadata(c->surface, CAIRO_PDF_METADATA_TITLE, title);
+        libcairo.pdf_surface_set_metadata(c->surface, CAIRO_PDF_METADATA_CREATOR,
+                                          "hillsweep " HILLSWEEP_VERSION);
     }
-    cairo_scale(c->cairo, scale, scale);
+    libcairo.scale(c->cairo, scale, scale);
     set_text_quality(c->cairo);
-    cairo_set_source_rgb(c->cairo, 1, 1, 1);
-    cairo_paint(c->cairo);
+    libcairo.set_source_rgb(c->cairo, 1, 1, 1);
+    libcairo.paint(c->cairo);
     *canvas = c;
     return 0;
 }
@@ -120,27 +120,27 @@ static void add_resolution(struct canvas *c, size_t start)
 
 int canvas_finish(struct canvas *c, struct err *err)
 {
-    cairo_status_t status = cairo_status(c->cairo);
+    cairo_status_t status = libcairo.status(c->cairo);
     if (status == CAIRO_STATUS_SUCCESS && c->kind == CANVAS_PNG) {
         size_t start = c->out->len;
-        status = cairo_surface_write_to_png_stream(c->surface, take, c->out);
+        status = libcairo.surface_write_to_png_stream(c->surface, take, c->out);
         if (status == CAIRO_STATUS_SUCCESS && c->dpi != CANVAS_DPI)
             add_resolution(c, start);
     }
-    cairo_surface_finish(c->surface);
+    libcairo.surface_finish(c->surface);
     if (status == CAIRO_STATUS_SUCCESS)
-        status = cairo_surface_status(c->surface);
+        status = libcairo.surface_status(c->surface);
     if (status == CAIRO_STATUS_SUCCESS)
         return 0;
-    return err_set(err, ERR_OTHER, "cannot draw the figure: %s", cairo_status_to_string(status));
+    return err_set(err, ERR_OTHER, "cannot draw the figure: %s", libcairo.status_to_string(status));
 }
 
 void canvas_close(struct canvas *c)
 {
     if (!c)
         return;
-    cairo_destroy(c->cairo);
-    cairo_surface_destroy(c->surface);
+    libcairo.destroy(c->cairo);
+    libcairo.surface_destroy(c->surface);
     script_text_close(c->script);
     free(c);
 }
@@ -152,27 +152,28 @@ double canvas_sharpness(const struct canvas *c)
 
 static void set_colour(struct canvas *c, struct rgb colour, double opacity)
 {
-    cairo_set_source_rgba(c->cairo, colour.r / 255.0, colour.g / 255.0, colour.b / 255.0, opacity);
+    libcairo.set_source_rgba(c->cairo, colour.r / 255.0, colour.g / 255.0, colour.b / 255.0,
+                             opacity);
 }
 
 void canvas_line(struct canvas *c, double x0, double y0, double x1, double y1, double width,
                  struct rgb colour)
 {
     set_colour(c, colour, 1);
-    cairo_set_line_width(c->cairo, width);
-    cairo_set_line_cap(c->cairo, CAIRO_LINE_CAP_BUTT);
-    cairo_move_to(c->cairo, x0, y0);
-    cairo_line_to(c->cairo, x1, y1);
-    cairo_stroke(c->cairo);
+    libcairo.set_line_width(c->cairo, width);
+    libcairo.set_line_cap(c->cairo, CAIRO_LINE_CAP_BUTT);
+    libcairo.move_to(c->cairo, x0, y0);
+    libcairo.line_to(c->cairo, x1, y1);
+    libcairo.stroke(c->cairo);
 }
 
 void canvas_frame(struct canvas *c, double x, double y, double w, double h, double width,
                   struct rgb colour)
 {
     set_colour(c, colour, 1);
-    cairo_set_line_width(c->cairo, width);
-    cairo_rectangle(c->cairo, x, y, w, h);
-    cairo_stroke(c->cairo);
+    libcairo.set_line_width(c->cairo, width);
+    libcairo.rectangle(c->cairo, x, y, w, h);
+    libcairo.stroke(c->cairo);
 }
 
 void canvas_polygon(struct canvas *c, const struct contour_point *points, size_t count,
@@ -180,19 +181,19 @@ void canvas_polygon(struct canvas *c, const struct contour_point *points, size_t
 {
     set_colour(c, colour, 1);
     for (size_t i = 0; i < count; i++)
-        cairo_line_to(c->cairo, points[i].x, points[i].y);
-    cairo_close_path(c->cairo);
-    cairo_fill(c->cairo);
+        libcairo.line_to(c->cairo, points[i].x, points[i].y);
+    libcairo.close_path(c->cairo);
+    libcairo.fill(c->cairo);
 }
 
 void canvas_image(struct canvas *c, const struct rgb *pixels, size_t columns, size_t rows, double x,
                   double y, double w, double h)
 {
     cairo_surface_t *image =
-        cairo_image_surface_create(CAIRO_FORMAT_RGB24, (int)columns, (int)rows);
-    cairo_surface_flush(image);
-    unsigned char *data = cairo_image_surface_get_data(image);
-    int stride = cairo_image_surface_get_stride(image);
+        libcairo.image_surface_create(CAIRO_FORMAT_RGB24, (int)columns, (int)rows);
+    libcairo.surface_flush(image);
+    unsigned char *data = libcairo.image_surface_get_data(image);
+    int stride = libcairo.image_surface_get_stride(image);
     for (size_t r = 0; data && r < rows; r++) {
         uint32_t *to = (uint32_t *)(void *)(data + r * (size_t)stride);
         for (size_t k = 0; k < columns; k++) {
@@ -200,43 +201,43 @@ void canvas_image(struct canvas *c, const struct rgb *pixels, size_t columns, si
             to[k] = (uint32_t)p.r << 16 | (uint32_t)p.g << 8 | p.b;
         }
     }
-    cairo_surface_mark_dirty(image);
-    cairo_save(c->cairo);
-    cairo_translate(c->cairo, x, y);
-    cairo_scale(c->cairo, w / (double)columns, h / (double)rows);
-    cairo_set_source_surface(c->cairo, image, 0, 0);
-    cairo_pattern_set_filter(cairo_get_source(c->cairo), CAIRO_FILTER_NEAREST);
-    cairo_rectangle(c->cairo, 0, 0, (double)columns, (double)rows);
-    cairo_fill(c->cairo);
-    cairo_restore(c->cairo);
-    cairo_surface_destroy(image);
+    libcairo.surface_mark_dirty(image);
+    libcairo.save(c->cairo);
+    libcairo.translate(c->cairo, x, y);
+    libcairo.scale(c->cairo, w / (double)columns, h / (double)rows);
+    libcairo.set_source_surface(c->cairo, image, 0, 0);
+    libcairo.pattern_set_filter(libcairo.get_source(c->cairo), CAIRO_FILTER_NEAREST);
+    libcairo.rectangle(c->cairo, 0, 0, (double)columns, (double)rows);
+    libcairo.fill(c->cairo);
+    libcairo.restore(c->cairo);
+    libcairo.surface_destroy(image);
 }
 
 void canvas_pieces(struct canvas *c, const struct contour *pieces, double x, double y, double w,
                    double h, double width, struct rgb colour, double opacity)
 {
-    cairo_save(c->cairo);
-    cairo_rectangle(c->cairo, x, y, w, h);
-    cairo_clip(c->cairo);
+    libcairo.save(c->cairo);
+    libcairo.rectangle(c->cairo, x, y, w, h);
+    libcairo.clip(c->cairo);
     set_colour(c, colour, opacity);
-    cairo_set_line_width(c->cairo, width);
-    cairo_set_line_cap(c->cairo, CAIRO_LINE_CAP_ROUND);
+    libcairo.set_line_width(c->cairo, width);
+    libcairo.set_line_cap(c->cairo, CAIRO_LINE_CAP_ROUND);
     for (size_t i = 0; i + 1 < pieces->count; i += 2) {
         struct contour_point a = pieces->points[i], b = pieces->points[i + 1];
-        cairo_move_to(c->cairo, x + a.x * w, y + (1 - a.y) * h);
-        cairo_line_to(c->cairo, x + b.x * w, y + (1 - b.y) * h);
+        libcairo.move_to(c->cairo, x + a.x * w, y + (1 - a.y) * h);
+        libcairo.line_to(c->cairo, x + b.x * w, y + (1 - b.y) * h);
     }
-    cairo_stroke(c->cairo);
-    cairo_restore(c->cairo);
+    libcairo.stroke(c->cairo);
+    libcairo.restore(c->cairo);
 }
 
 static void set_font(struct canvas *c, const struct canvas_font *font)
 {
-    cairo_select_font_face(
+    libcairo.select_font_face(
         c->cairo, "sans-serif",
         font->style == CANVAS_ITALIC ? CAIRO_FONT_SLANT_ITALIC : CAIRO_FONT_SLANT_NORMAL,
         font->style == CANVAS_BOLD ? CAIRO_FONT_WEIGHT_BOLD : CAIRO_FONT_WEIGHT_NORMAL);
-    cairo_set_font_size(c->cairo, font->size);
+    libcairo.set_font_size(c->cairo, font->size);
     set_colour(c, font->colour, 1);
 }
 
@@ -264,7 +265,7 @@ static double measure_run(struct canvas *c, const struct canvas_font *font, cons
         struct script_font f = script_font(font);
         return script_text_width(c->script, c->cairo, &f, text);
     }
-    cairo_text_extents(c->cairo, text, &extents);
+    libcairo.text_extents(c->cairo, text, &extents);
     return extents.x_advance;
 }
 
@@ -277,8 +278,8 @@ static void draw_run(struct canvas *c, const struct canvas_font *font, double le
         script_text_draw(c->script, c->cairo, &f, left, base, text);
         return;
     }
-    cairo_move_to(c->cairo, left, base);
-    cairo_show_text(c->cairo, text);
+    libcairo.move_to(c->cairo, left, base);
+    libcairo.show_text(c->cairo, text);
 }
 
 /* In units of the font size. The middle line of digits and capitals is above the baseline. */
@@ -325,9 +326,9 @@ void canvas_text(struct canvas *c, const struct canvas_font *font, double x, dou
 void canvas_text_upwards(struct canvas *c, const struct canvas_font *font, double x, double y,
                          double align, const char *text)
 {
-    cairo_save(c->cairo);
-    cairo_translate(c->cairo, x, y);
-    cairo_rotate(c->cairo, -M_PI / 2);
+    libcairo.save(c->cairo);
+    libcairo.translate(c->cairo, x, y);
+    libcairo.rotate(c->cairo, -M_PI / 2);
     canvas_text(c, font, 0, 0, align, text);
-    cairo_restore(c->cairo);
+    libcairo.restore(c->cairo);
 }

@@ -2,6 +2,7 @@
  * its types are opaque, so that its headers are not needed. */
 #include "client/plot/script_text.h"
 
+#include "client/plot/libcairo.h"
 #include "common/base/buf.h"
 
 #include <dlfcn.h>
@@ -97,7 +98,7 @@ void script_text_draw(struct script_text *s, cairo_t *cairo, const struct script
                       double x, double y, const char *text)
 {
     struct layout *layout = make_layout(s, cairo, font, text);
-    cairo_move_to(cairo, x, y - s->pango_layout_get_baseline(layout) / UNITS);
+    libcairo.move_to(cairo, x, y - s->pango_layout_get_baseline(layout) / UNITS);
     s->pango_cairo_show_layout(cairo, layout);
     s->g_object_unref(layout);
 }

@@ -46,7 +46,8 @@ struct library {
 
 static int library_open(struct library *lib, struct err *err)
 {
-    static const char *const NAMES[] = {"libnetcdf.so.19", "libnetcdf.so.22", "libnetcdf.so"};
+    static const char *const NAMES[] = {"libnetcdf.so.19", "libnetcdf.so.22", "libnetcdf.so.18",
+                                        "libnetcdf.so.15", "libnetcdf.so.13", "libnetcdf.so"};
     for (size_t i = 0; i < sizeof NAMES / sizeof NAMES[0] && !lib->handle; i++)
         lib->handle = dlopen(NAMES[i], RTLD_NOW | RTLD_LOCAL);
     if (!lib->handle) {

@@ -127,7 +127,7 @@ foreach(program hillsweep hillsweep-broker hillsweep-worker)
     set(CPACK_DEBIAN_${P}_PACKAGE_CONTROL_EXTRA ${scripts})
 endforeach()
 set(same "(= ${PROJECT_VERSION})")
-set(CPACK_DEBIAN_HILLSWEEP_PACKAGE_DEPENDS "hillsweep-broker ${same}, hillsweep-worker ${same}")
+set(CPACK_DEBIAN_HILLSWEEP_PACKAGE_DEPENDS "hillsweep-broker ${same}, hillsweep-worker ${same}, libcairo2")
 # Loaded when it is first needed, so that nothing else tells which package has it.
 find_library(NETCDF_LIBRARY netcdf HINTS ${NETCDF_LIBRARY_DIRS})
 execute_process(COMMAND sh -c "dpkg -S \"$(readlink -f '${NETCDF_LIBRARY}')\" | cut -d: -f1"
