@@ -10,7 +10,8 @@
 #include "common/net/connector.h"
 #include "common/net/io_threads.h"
 #include "common/base/random.h"
-#include "worker/host/priority.h"
+#include "worker/host/process.h"
+#include "common/system/system.h"
 #include "common/cli/hangup.h"
 #include "worker/host/sandbox.h"
 #include "common/host/seat.h"
@@ -26,7 +27,6 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <unistd.h>
 
 enum {
@@ -205,16 +205,9 @@ static int on_send(void *arg, const void *frame, size_t len)
     return zmq_loop_send(l->socket, NULL, 0, frame, len);
 }
 
-/* Ends the process in `seconds` should it not have ended by then. */
-static void end_within(unsigned seconds)
-{
-    signal(SIGALRM, SIG_DFL);
-    alarm(seconds);
-}
-
 static void begin_leaving(struct loop *l, int64_t wait_ms, const char *reason)
 {
-    end_within((unsigned)(wait_ms / 1000) + 1);
+    process_end_within((unsigned)(wait_ms / 1000) + 1);
     session_leave(l->session, now_ms(l), wait_ms, reason);
 }
 
@@ -250,23 +243,6 @@ static void on_lifeline(uv_poll_t *handle, int status, int events)
 
 /* --- beginning and end ---------------------------------------------------------------------- */
 
-static void on_parent_death(int signal)
-{
-    (void)signal;
-    alarm(1); /* the lifeline has its second; SIGALRM ends what is left */
-}
-
-/* Should the parent die and the lifeline not end this process in order, the kernel does so a second
- * later. False: the parent is dead already. */
-static bool follow_parent(void)
-{
-    pid_t parent = getppid();
-    struct sigaction action = {.sa_handler = on_parent_death, .sa_flags = SA_RESTART};
-    sigaction(SIGUSR2, &action, NULL);
-    prctl(PR_SET_PDEATHSIG, SIGUSR2);
-    return getppid() == parent;
-}
-
 static int watch_lifeline(struct loop *l, struct err *err)
 {
     int fd = l->config->lifeline;
@@ -277,7 +253,7 @@ static int watch_lifeline(struct loop *l, struct err *err)
                        "the file descriptor %d, given with --lifeline, is not an open pipe", fd);
     l->lifeline.data = l;
     uv_poll_start(&l->lifeline, UV_READABLE | UV_DISCONNECT, on_lifeline);
-    if (!follow_parent())
+    if (!process_follow_parent())
         return err_set(err, ERR_INTERRUPTED, "the program that started this worker has ended");
     return 0;
 }
@@ -336,7 +312,8 @@ static int open_session(struct loop *l, struct err *err)
     };
     if (session.self_test == 0)
         log_warnx("this machine computed a wrong result for a test problem: %s", failure.text);
-    bool leaves_core = c->rules.used[RULE_CORE];
+    /* On Windows, idle priority is strict, so a thread need not vacate its core. */
+    bool leaves_core = SYSTEM_IS_LINUX && c->rules.used[RULE_CORE];
     enum pool_yielding yielding = c->full ? POOL_NORMAL : leaves_core ? POOL_YIELDING : POOL_IDLE;
     l->pool = pool_create(c->threads, yielding, yield_policy_core_share(&c->rules), &c->limits,
                           wakeup_send, &l->wake, err);
@@ -409,7 +386,9 @@ static void enter_sandbox(const struct loop_config *config)
 int loop_run(const struct loop_config *config, struct err *err)
 {
     struct loop l = {.config = config};
+#ifdef SIGPIPE
     signal(SIGPIPE, SIG_IGN);
+#endif
     if (io_threads_check(IO_THREADS_ZMQ, err))
         return -1;
     void *zmq = zmq_ctx_new();

@@ -3,6 +3,8 @@
 #include "common/base/err.h"
 #include "common/net/key.h"
 #include "worker/host/priority.h"
+#include "worker/host/process.h"
+#include "common/system/system.h"
 #include "common/host/quota.h"
 #include "common/json/json.h"
 #include "common/base/log.h"
@@ -17,8 +19,10 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+#include <uv.h>
 
 enum { THREADS_MAX = 4096, FD_MAX = 1 << 20, PROBE_BYTES_MAX = 64 << 20, STALL_LIMIT_MS = 60000 };
+enum { NAME_CHARS_MAX = 63 };
 
 /* Of the available memory. The rest is a margin for blocks that are allocated but still untouched.
  */
@@ -80,16 +84,18 @@ static int read_settings(const struct args *args, struct settings *s, struct err
         .name = args_value(args, "name"),
         .threads = (unsigned)threads,
         .share = 1,
-        .stall_ms = STALL_LIMIT_MS,
+        .stall_ms = SYSTEM_IS_LINUX ? STALL_LIMIT_MS : 0,
         .lifeline = (int)lifeline,
         .probe = args_has(args, "probe"),
         .boundaries = args_has(args, "boundaries"),
         .full = args_has(args, "full"),
         .no_sandbox = args_has(args, "no-sandbox"),
     };
+    if (lifeline >= 0 && !SYSTEM_IS_LINUX)
+        return err_set(err, ERR_USAGE, "the option --lifeline is available only on Linux");
     if (s->threads == 0)
         s->threads = quota_threads(s->full);
-    if (s->name && strlen(s->name) > 63)
+    if (s->name && strlen(s->name) > NAME_CHARS_MAX)
         return err_set(err, ERR_USAGE, "the value of --name must have at most 63 characters");
     if (!yield && !s->full)
         yield = YIELD_POLICY_DEFAULT;
@@ -252,8 +258,9 @@ static int probe(const struct settings *s, struct err *err)
 
 static int work(const struct settings *s, struct err *err)
 {
-    char host[64] = "", address[KEY_ADDRESS_ROOM];
-    gethostname(host, sizeof host - 1);
+    char host[UV_MAXHOSTNAMESIZE] = "", address[KEY_ADDRESS_ROOM];
+    uv_os_gethostname(host, &(size_t){sizeof host});
+    host[NAME_CHARS_MAX] = '\0';
     const char *endpoint = s->broker && *s->broker ? s->broker : address;
     if (endpoint == address && key_find_address(s->keys, ROLE_WORKER, address, err))
         return -1;
@@ -285,6 +292,7 @@ int main(int argc, char **argv)
     struct settings s;
     struct err err = {0};
     char text[1024];
+    process_init(&argc, &argv);
     log_open("hillsweep-worker", LOG_INFO);
     int rc = parse(argc, argv, &s, &err);
     if (rc == 0)

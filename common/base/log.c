@@ -51,7 +51,7 @@ static void line(enum log_level level, int error, const char *fmt, va_list ap)
     if (n > room)
         n = room;
     text[n++] = '\n';
-    ssize_t written = write(STDERR_FILENO, text, (size_t)n);
+    ssize_t written = write(STDERR_FILENO, text, (unsigned)n);
     (void)written; /* there is nowhere left to complain to */
     errno = saved;
 }

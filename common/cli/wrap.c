@@ -1,21 +1,19 @@
 /* See wrap.h. */
 #include "common/cli/wrap.h"
 
+#include "common/system/system.h"
 #include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
-#include <sys/ioctl.h>
-#include <unistd.h>
 
 enum { WIDTH_LEAST = 60 };
 
 struct wrap wrap_open(FILE *out, size_t elsewhere, size_t most)
 {
-    struct winsize size = {0};
-    bool asked = isatty(fileno(out)) && ioctl(fileno(out), TIOCGWINSZ, &size) == 0;
-    if (!asked || size.ws_col == 0)
+    size_t columns = system_terminal_columns(fileno(out));
+    if (columns == 0)
         return (struct wrap){out, elsewhere};
-    size_t width = size.ws_col < WIDTH_LEAST ? WIDTH_LEAST : size.ws_col;
+    size_t width = columns < WIDTH_LEAST ? WIDTH_LEAST : columns;
     return (struct wrap){out, width < most ? width : most};
 }
 

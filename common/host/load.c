@@ -1,10 +1,17 @@
 /* See load.h. */
 #include "common/host/load.h"
 
+#include "common/host/quota.h"
 #include <fcntl.h>
 #include <stdio.h>
 #include <time.h>
 #include <unistd.h>
+
+int load_open(int *cores)
+{
+    *cores = (int)sysconf(_SC_NPROCESSORS_ONLN);
+    return quota_cores() >= *cores ? open("/proc/loadavg", O_RDONLY | O_CLOEXEC) : -1;
+}
 
 int load_runnable(int fd)
 {

@@ -1,24 +1,20 @@
-/* See seat.h. */
+/* See seat.h. This reads the same file as sd-login(3), whose library a static worker cannot load.
+ * The unit test compares the two. */
 #include "common/host/seat.h"
 
-#include <dlfcn.h>
-#include <stddef.h>
-#include <sys/types.h>
-
-static const char SEAT[] = "seat0";
+#include <stdio.h>
+#include <string.h>
 
 bool seat_is_in_use(void)
 {
-    static void *library;
-    if (!library)
-        library = dlopen("libsystemd.so.0", RTLD_NOW | RTLD_LOCAL);
-    if (!library)
+    FILE *file = fopen("/run/systemd/seats/seat0", "re");
+    if (!file)
         return false;
-    int (*get_active)(const char *, char **, uid_t *) =
-        (__typeof__(get_active))dlsym(library, "sd_seat_get_active");
-    int (*can_graphical)(const char *) =
-        (__typeof__(can_graphical))dlsym(library, "sd_seat_can_graphical");
-    uid_t user;
-    return get_active && can_graphical && get_active(SEAT, NULL, &user) >= 0 &&
-           can_graphical(SEAT) > 0;
+    bool is_active = false, is_graphical = false;
+    for (char line[256]; fgets(line, sizeof line, file);) {
+        is_active |= strncmp(line, "ACTIVE_UID=", strlen("ACTIVE_UID=")) == 0;
+        is_graphical |= strcmp(line, "CAN_GRAPHICAL=1\n") == 0;
+    }
+    fclose(file);
+    return is_active && is_graphical;
 }

@@ -3,9 +3,8 @@
 
 #include <stdbool.h>
 
-/* Whether a session is on this machine's first seat, and the seat has a graphical display. Asked of
- * systemd's login manager by its library, sd-login(3); where there is none nobody sits. The first
- * call loads the library, which a sandbox forbids later. */
+/* Whether a session is on this machine's first seat, and the seat has a graphical display. Always
+ * false on a Linux machine without systemd's login manager. */
 bool seat_is_in_use(void);
 
 #endif

@@ -33,7 +33,7 @@ static bool set_int(void *socket, int option, int value)
            options_keep(socket, option, value);
 }
 
-/* Other systems run only clients, whose heartbeats detect a lost broker. libzmq drops every
+/* Other systems run no broker, and their heartbeats detect a lost one. libzmq drops every
  * connection on a system that refuses this option, as Wine does. */
 static bool limit_retransmission(void *s)
 {

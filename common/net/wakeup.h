@@ -12,8 +12,12 @@
 typedef void wakeup_fn(void *arg); /* in the loop, once for all calls of wakeup_send until then */
 
 struct wakeup {
+#ifdef _WIN32
+    uv_async_t async;
+#else
     uv_poll_t poll;
     int fd; /* -1: not open */
+#endif
     wakeup_fn *fn;
     void *arg;
 };

@@ -118,13 +118,13 @@ struct zmq_loop *zmq_loop_create(uv_loop_t *loop, void *socket, bool router, zmq
     z->recv = recv;
     z->drained = drained;
     z->arg = arg;
-    int fd;
+    uv_os_sock_t fd;
     size_t len = sizeof fd;
     int rc = zmq_getsockopt(socket, ZMQ_FD, &fd, &len);
     assert(rc == 0);
     z->poll.data = z->prepare.data = z->check.data = z->idle.data = z->timer.data = z;
     z->open_handles = HANDLES;
-    uv_poll_init(loop, &z->poll, fd);
+    uv_poll_init_socket(loop, &z->poll, fd);
     uv_prepare_init(loop, &z->prepare);
     uv_check_init(loop, &z->check);
     uv_idle_init(loop, &z->idle);

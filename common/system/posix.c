@@ -2,6 +2,7 @@
 #include "common/system/system.h"
 
 #include "common/base/number.h"
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 #ifdef __linux__
@@ -27,6 +28,12 @@ unsigned system_count_cores(void)
     long cores = sysconf(_SC_NPROCESSORS_ONLN);
     return cores > 1 ? (unsigned)cores : 1;
 #endif
+}
+
+unsigned system_terminal_columns(int fd)
+{
+    struct winsize size = {0};
+    return isatty(fd) && ioctl(fd, TIOCGWINSZ, &size) == 0 ? size.ws_col : 0;
 }
 
 void system_hide_memory(void)

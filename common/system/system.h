@@ -40,6 +40,9 @@ void system_locale_leave(const struct system_locale *saved);
 /* Returns the number of cores that the process may use, at least 1. */
 unsigned system_count_cores(void);
 
+/* Returns the width of a terminal, or 0 if the descriptor is not a terminal. */
+unsigned system_terminal_columns(int fd);
+
 /* On Linux, prevents core files of this process and tracing by anybody but root. */
 void system_hide_memory(void);
 

@@ -1,22 +1,11 @@
-/* See guard.h. The watchdog is a timer on the thread's own processor clock, so a thread that sleeps
- * or is starved never counts as stalled. Its signal handler unwinds the solver only while the
- * thread executes the program's own code, since the C library may hold a lock; otherwise it tries
- * again at the next tick. */
+/* See guard.h. */
 #include "worker/compute/guard.h"
 
 #include "common/base/arena.h"
 #include "common/host/quota.h"
-#include <signal.h>
-#include <time.h>
-#include <ucontext.h>
-#include <unistd.h>
-
-#ifndef sigev_notify_thread_id /* glibc before 2.41 has the field but not its documented name */
-#define sigev_notify_thread_id _sigev_un._tid
-#endif
+#include "worker/host/watchdog.h"
 
 enum {
-    TICK_MS = 20,
     GRACE_MS = 100,         /* for a solver to notice by itself that it must stop */
     MEASURE_BYTES = 1 << 20 /* of growth between two measurements of the resident memory */
 };
@@ -26,8 +15,6 @@ static _Thread_local struct {
     size_t small_bytes; /* a task that holds less is never blamed for a lack of memory */
     size_t measured_bytes;
     struct cancel_scope scope;
-    bool has_timer;
-    timer_t timer;
     /* Shared with the signal handler. */
     const atomic_bool *volatile cancel; /* NULL outside guard_run */
     volatile int64_t stalled_ms, overdue_ms;
@@ -42,63 +29,17 @@ static bool must_stop(void *arg)
 
 /* --- the watchdog ---------------------------------------------------------------------------- */
 
-/* The bounds of the program's own code, from the linker. */
-extern const char program_start[] __asm__("__executable_start");
-extern const char program_end[] __asm__("etext");
-
-static bool is_in_own_code(const ucontext_t *context)
+static void on_tick(bool may_unwind)
 {
-#if defined(__SANITIZE_THREAD__)
-    uintptr_t address = 0; /* ThreadSanitizer cannot follow a longjmp out of a signal handler */
-    (void)context;
-#elif defined(__x86_64__)
-    uintptr_t address = (uintptr_t)context->uc_mcontext.gregs[REG_RIP];
-#elif defined(__aarch64__)
-    uintptr_t address = context->uc_mcontext.pc;
-#else
-    uintptr_t address = 0; /* unknown, so the solver is stopped only when it polls */
-    (void)context;
-#endif
-    return address >= (uintptr_t)program_start && address < (uintptr_t)program_end;
-}
-
-static void on_tick(int signal, siginfo_t *info, void *context)
-{
-    (void)signal, (void)info;
     if (!guard.cancel)
         return;
-    guard.stalled_ms += TICK_MS;
+    guard.stalled_ms += WATCHDOG_TICK_MS;
     if (guard.stalled_ms > guard.limits.stall_ms && guard.exceeded == ERR_NONE)
         guard.exceeded = ERR_TIMED_OUT;
     if (must_stop(NULL))
-        guard.overdue_ms += TICK_MS;
-    if (guard.overdue_ms > GRACE_MS && is_in_own_code(context))
+        guard.overdue_ms += WATCHDOG_TICK_MS;
+    if (guard.overdue_ms > GRACE_MS && may_unwind)
         cancel_interrupt();
-}
-
-/* SA_NODEFER: the signal must not stay blocked after the handler has been left by longjmp. */
-static void handle_ticks(void)
-{
-    struct sigaction action = {.sa_sigaction = on_tick,
-                               .sa_flags = SA_SIGINFO | SA_RESTART | SA_NODEFER};
-    sigset_t ticks;
-    sigaction(SIGVTALRM, &action, NULL);
-    sigemptyset(&ticks);
-    sigaddset(&ticks, SIGVTALRM);
-    pthread_sigmask(SIG_UNBLOCK, &ticks, NULL);
-}
-
-static int start_watchdog(struct err *err)
-{
-    handle_ticks();
-    struct sigevent event = {.sigev_notify = SIGEV_THREAD_ID, .sigev_signo = SIGVTALRM};
-    event.sigev_notify_thread_id = gettid();
-    const struct timespec tick = {.tv_nsec = TICK_MS * 1000000L};
-    guard.has_timer = timer_create(CLOCK_THREAD_CPUTIME_ID, &event, &guard.timer) == 0;
-    if (!guard.has_timer || timer_settime(guard.timer, 0, &(struct itimerspec){tick, tick}, NULL))
-        return err_errno(err, ERR_OTHER,
-                         "cannot start the timer that detects a stuck solver thread");
-    return 0;
 }
 
 /* --- memory ---------------------------------------------------------------------------------- */
@@ -123,14 +64,12 @@ int guard_open(const struct guard_limits *limits, unsigned threads, struct err *
 {
     guard.limits = *limits;
     guard.small_bytes = limits->memory_bytes ? limits->memory_bytes / 4 / threads : SIZE_MAX;
-    return limits->stall_ms > 0 ? start_watchdog(err) : 0;
+    return limits->stall_ms > 0 ? watchdog_start(on_tick, err) : 0;
 }
 
 void guard_close(void)
 {
-    if (guard.has_timer)
-        timer_delete(guard.timer);
-    guard.has_timer = false;
+    watchdog_stop();
 }
 
 int guard_run(void (*work)(void *arg), void *arg, const atomic_bool *cancel, struct err *err)

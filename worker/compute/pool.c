@@ -12,17 +12,14 @@
 #include "common/protocol/wire.h"
 #include "worker/compute/explain.h"
 #include "worker/compute/milestone.h"
+#include "worker/compute/semaphore.h"
 #include "worker/compute/tile_input.h"
 #include "worker/host/core_yield.h"
 #include "worker/host/priority.h"
 #include "common/host/load.h"
-#include "common/host/quota.h"
 #include <assert.h>
-#include <errno.h>
-#include <fcntl.h>
 #include <math.h>
 #include <pthread.h>
-#include <semaphore.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -40,7 +37,7 @@ struct member {
     unsigned number;
     bool started;
     pthread_t thread;
-    sem_t wake; /* ends a rest early */
+    struct semaphore wake; /* ends a rest early */
     struct core_limit limit;
     struct core_yield yield;
     int64_t look_ns;                   /* when to look next */
@@ -58,7 +55,7 @@ struct pool {
     void *arg;
     struct member *members;
 
-    sem_t work, ended;            /* tasks in the ring; threads that have left run_thread */
+    struct semaphore work, ended; /* tasks in the ring; threads that have left run_thread */
     _Atomic(struct task *) *ring; /* NULL: an empty place */
     size_t ring_size, tail;
     atomic_size_t head;
@@ -83,9 +80,8 @@ static bool must_end(struct member *m, const struct task *t)
 /* Sleeps until then; false when `wake` was posted before. */
 static bool sleep_until(struct member *m, int64_t end_ns)
 {
-    struct timespec at = clock_timespec(end_ns);
     atomic_fetch_sub_explicit(&m->pool->awake, 1, memory_order_relaxed);
-    bool slept = sem_clockwait(&m->wake, CLOCK_MONOTONIC, &at) && errno == ETIMEDOUT;
+    bool slept = !semaphore_wait(&m->wake, end_ns);
     atomic_fetch_add_explicit(&m->pool->awake, 1, memory_order_relaxed);
     return slept;
 }
@@ -225,11 +221,10 @@ static struct task *take_task(struct pool *c)
 
 static void wait_for_work(struct member *m)
 {
-    if (sem_trywait(&m->pool->work) == 0)
+    if (semaphore_wait(&m->pool->work, 0))
         return;
     atomic_fetch_sub_explicit(&m->pool->awake, 1, memory_order_relaxed);
-    while (sem_wait(&m->pool->work) && errno == EINTR)
-        ;
+    semaphore_wait(&m->pool->work, SEMAPHORE_NO_DEADLINE);
     atomic_fetch_add_explicit(&m->pool->awake, 1, memory_order_relaxed);
     core_yield_begin(&m->yield, clock_now_ns(), clock_cpu_ns());
 }
@@ -253,7 +248,7 @@ static void *run_thread(void *arg)
         keep_limit(m, NULL);
     }
     guard_close();
-    sem_post(&c->ended);
+    semaphore_post(&c->ended);
     return NULL;
 }
 
@@ -270,7 +265,6 @@ static int start_threads(struct pool *c, struct err *err)
         struct member *m = &c->members[i];
         m->pool = c;
         m->number = i;
-        sem_init(&m->wake, 0, 0);
         rc = pthread_create(&m->thread, NULL, run_thread, m);
         m->started = rc == 0;
     }
@@ -293,17 +287,12 @@ struct pool *pool_create(unsigned threads, enum pool_yielding yielding, double s
     c->arg = arg;
     c->members = mem_alloc(threads, sizeof *c->members);
     c->least_share = share;
-    c->cores = (int)sysconf(_SC_NPROCESSORS_ONLN);
-    c->loadavg_fd = -1;
-    if (yielding == POOL_YIELDING && quota_cores() >= c->cores) /* else they may wait for others' */
-        c->loadavg_fd = open("/proc/loadavg", O_RDONLY | O_CLOEXEC);
+    c->loadavg_fd = yielding == POOL_YIELDING ? load_open(&c->cores) : -1;
     c->ring_size = (size_t)threads * TASKS_PER_THREAD + TASKS_MORE;
     c->ring = mem_alloc(c->ring_size, sizeof *c->ring);
     c->out = mem_alloc(c->ring_size, sizeof(struct task *));
     atomic_init(&c->share, 1.0);
     atomic_init(&c->awake, (int)threads);
-    sem_init(&c->work, 0, 0);
-    sem_init(&c->ended, 0, 0);
     if (start_threads(c, err)) {
         pool_destroy(c, 1000);
         return NULL;
@@ -315,20 +304,17 @@ static void wake_threads(struct pool *c)
 {
     for (unsigned i = 0; i < c->threads; i++)
         if (c->members[i].started)
-            sem_post(&c->members[i].wake);
+            semaphore_post(&c->members[i].wake);
 }
 
 static bool join_threads(struct pool *c, int wait_ms)
 {
-    struct timespec at = clock_timespec(clock_now_ns() + (int64_t)wait_ms * CLOCK_MS_NS);
+    int64_t deadline_ns = clock_now_ns() + (int64_t)wait_ms * CLOCK_MS_NS;
     for (unsigned i = 0; i < c->threads && c->members[i].started; i++)
-        while (sem_clockwait(&c->ended, CLOCK_MONOTONIC, &at))
-            if (errno != EINTR)
-                return false;
-    for (unsigned i = 0; i < c->threads && c->members[i].started; i++) {
+        if (!semaphore_wait(&c->ended, deadline_ns))
+            return false;
+    for (unsigned i = 0; i < c->threads && c->members[i].started; i++)
         pthread_join(c->members[i].thread, NULL);
-        sem_destroy(&c->members[i].wake);
-    }
     return true;
 }
 
@@ -347,7 +333,7 @@ bool pool_destroy(struct pool *c, int wait_ms)
     for (size_t i = 0; i < c->out_count; i++)
         atomic_store(&c->out[i]->cancel, true);
     for (unsigned i = 0; i < c->threads; i++)
-        sem_post(&c->work);
+        semaphore_post(&c->work);
     wake_threads(c);
     if (!join_threads(c, wait_ms)) {
         detach_threads(c);
@@ -357,8 +343,6 @@ bool pool_destroy(struct pool *c, int wait_ms)
         task_destroy(t);
     for (size_t i = 0; i < c->out_count; i++)
         task_destroy(c->out[i]);
-    sem_destroy(&c->work);
-    sem_destroy(&c->ended);
     if (c->loadavg_fd >= 0)
         close(c->loadavg_fd);
     free(c->out);
@@ -385,7 +369,7 @@ void pool_submit(struct pool *c, struct task *t)
     while (atomic_load_explicit(&c->ring[c->tail % c->ring_size], memory_order_relaxed))
         c->tail++;
     atomic_store_explicit(&c->ring[c->tail++ % c->ring_size], t, memory_order_release);
-    sem_post(&c->work);
+    semaphore_post(&c->work);
 }
 
 struct task *pool_collect(struct pool *c)

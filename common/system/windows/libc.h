@@ -1,9 +1,9 @@
 #ifndef COMMON_SYSTEM_WINDOWS_LIBC_H
 #define COMMON_SYSTEM_WINDOWS_LIBC_H
 
-/* The calls of Linux that libhillsweep uses and MinGW-w64 lacks, or has with another meaning.
- * Included before every source file. The other headers of this folder replace or extend those of
- * the system. */
+/* The calls of Linux that libhillsweep and the worker use and MinGW-w64 lacks, or has with another
+ * meaning. Included before every source file. The other headers of this folder replace or extend
+ * those of the system. */
 
 #include "common/system/relative_wait.h"
 #include <locale.h>
@@ -52,6 +52,9 @@ typedef _locale_t locale_t;
 #undef _setjmp
 #define _setjmp(target) __intrinsic_setjmpex(target, NULL)
 #define _longjmp        longjmp
+
+#define localtime_r(time, out) (localtime_s(out, time) == 0 ? (out) : NULL)
+#define strsignal(number)      ((number) == SIGINT ? "Interrupt" : "Hangup")
 
 /* Threads receive no signals. */
 #undef pthread_sigmask

@@ -1,6 +1,7 @@
 /* See common/system/system.h: Windows. */
 #include "common/system/system.h"
 
+#include <io.h>
 #include <wchar.h>
 #include <windows.h>
 
@@ -32,6 +33,12 @@ unsigned system_count_cores(void)
         return (unsigned)__builtin_popcountll(allowed);
     DWORD cores = GetActiveProcessorCount(ALL_PROCESSOR_GROUPS);
     return cores > 1 ? cores : 1;
+}
+
+unsigned system_terminal_columns(int fd)
+{
+    CONSOLE_SCREEN_BUFFER_INFO screen;
+    return GetConsoleScreenBufferInfo((HANDLE)_get_osfhandle(fd), &screen) ? screen.dwSize.X : 0;
 }
 
 void system_hide_memory(void)

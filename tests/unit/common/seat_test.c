@@ -18,7 +18,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { EMPTY, IN_USE, NOT_ALLOWED };
+enum { EMPTY, IN_USE, NOT_ALLOWED, DIFFERENT };
 
 static bool put_seat(const char *text)
 {
@@ -30,6 +30,15 @@ static bool put_seat(const char *text)
     return f && fputs(text, f) >= 0 && fclose(f) == 0;
 }
 
+static bool ask_libsystemd(void)
+{
+    void *library = dlopen("libsystemd.so.0", RTLD_NOW | RTLD_LOCAL);
+    int (*get_active)(const char *, char **, uid_t *) = dlsym(library, "sd_seat_get_active");
+    int (*can_graphical)(const char *) = dlsym(library, "sd_seat_can_graphical");
+    uid_t user;
+    return get_active("seat0", NULL, &user) >= 0 && can_graphical("seat0") > 0;
+}
+
 /* In a child, whose exit code says what it saw. */
 static int look(const char *text, bool in_sandbox)
 {
@@ -39,6 +48,8 @@ static int look(const char *text, bool in_sandbox)
         if (!put_seat(text))
             _exit(NOT_ALLOWED);
         bool used = seat_is_in_use();
+        if (used != ask_libsystemd())
+            _exit(DIFFERENT);
         if (in_sandbox && sandbox_enter(&why) == SANDBOX_ON)
             used = seat_is_in_use();
         _exit(used ? IN_USE : EMPTY);

@@ -73,7 +73,7 @@ void priority_lower_thread(double share)
     struct sched_param none = {0};
     int now = getpriority(PRIO_PROCESS, 0), nice = find_nice(share);
     nice = nice > now ? nice : now; /* a worker that was started nice stays so */
-    setpriority(PRIO_PROCESS, (id_t)gettid(), nice);
+    setpriority(PRIO_PROCESS, (id_t)syscall(SYS_gettid), nice);
     if (!ask_for_long_slices(nice) && nice == NICE_MAX)
         sched_setscheduler(0, SCHED_IDLE, &none); /* 0: the calling thread */
 }

@@ -37,7 +37,6 @@ struct activity_reader *activity_open(const char *root, bool (*seat_is_in_use)(v
 {
     struct activity_reader *r = mem_alloc(1, sizeof *r);
     r->seat_is_in_use = seat_is_in_use;
-    seat_is_in_use(); /* loads its library, before the sandbox */
     snprintf(r->root, sizeof r->root, "%s", root);
     r->touched_ms = INT64_MIN;
     return r;

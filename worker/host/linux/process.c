@@ -1,0 +1,42 @@
+/* See process.h. */
+#include "worker/host/process.h"
+
+#include <signal.h>
+#include <stddef.h>
+#include <sys/prctl.h>
+#include <unistd.h>
+
+#ifdef HILLSWEEP_STATIC_WORKER
+#include <nss.h>
+#endif
+
+void process_init(int *argc, char ***argv)
+{
+    (void)argc, (void)argv;
+#ifdef HILLSWEEP_STATIC_WORKER
+    /* A static program cannot use the modules that /etc/nsswitch.conf names. */
+    _Static_assert(__GLIBC_PREREQ(2, 34), "older versions load even these services as modules");
+    __nss_configure_lookup("hosts", "files dns");
+#endif
+}
+
+void process_end_within(unsigned seconds)
+{
+    signal(SIGALRM, SIG_DFL);
+    alarm(seconds);
+}
+
+static void on_parent_death(int signal)
+{
+    (void)signal;
+    alarm(1);
+}
+
+bool process_follow_parent(void)
+{
+    pid_t parent = getppid();
+    struct sigaction action = {.sa_handler = on_parent_death, .sa_flags = SA_RESTART};
+    sigaction(SIGUSR2, &action, NULL);
+    prctl(PR_SET_PDEATHSIG, SIGUSR2);
+    return getppid() == parent;
+}
