@@ -16,7 +16,7 @@ add_library(python_plot STATIC ../plot/axis.c ../plot/colour.c ../plot/contour.c
 set_target_properties(python_plot PROPERTIES POSITION_INDEPENDENT_CODE ON)
 target_link_libraries(python_plot PRIVATE common)
 target_link_libraries(python_core PRIVATE ${PYTHON} library_broker python_plot)
-if(HILLSWEEP_PROGRAMS) # else the archives hide their symbols themselves
+if(NOT SKBUILD) # else the archives hide their symbols themselves
     target_link_options(python_core PRIVATE LINKER:--exclude-libs,ALL)
 endif()
 set(SUFFIX .${ABI}.so)

@@ -158,7 +158,7 @@ def build(trial):
     trial.run("deploy/install-deps", "--foreign")
     trial.run("deploy/packages/wheel", "--target", trial.target.name, trial.folder)
     if trial.target.library:
-        folder = ROOT / "build/wheel" / trial.target.name
+        folder = ROOT / f"build/wheel-{trial.target.name}"
         trial.run(CACHE / "wheel/bin/cmake", "--build", folder, "--target", "hillsweep_shared")
     return trial.wheel.name
 
@@ -204,6 +204,14 @@ def inspect_linux(trial, module):
     check_unbound(re.findall(r" U (\w+)$", text, re.MULTILINE))
 
 
+def start_programs(trial):
+    """Bind all symbols of the three programs on glibc 2.28."""
+    *loader, _ = trial.prepare_python()[0]
+    for name in "hillsweep", "hillsweep-broker", "hillsweep-worker":
+        text = trial.run(*loader, trial.site / "bin" / name, "--version", env={"LD_BIND_NOW": "1"})
+        assert text.startswith(f"{name} "), text
+
+
 def inspect(trial):
     """Check the tags, and install the wheel as pip would on its platform."""
     tag = f"cp311-abi3-{trial.target.tag}"
@@ -221,11 +229,12 @@ def inspect(trial):
     module = package / trial.target.module
     inspect_binary(trial, module, {"PyInit__core"}, tolerated=api)
     if trial.target.library:
-        inspect_binary(trial, ROOT / "build/wheel" / trial.target.name / trial.target.library, api)
+        inspect_binary(trial, ROOT / f"build/wheel-{trial.target.name}" / trial.target.library, api)
     if trial.target.format.startswith("Mach-O"):
         inspect_macos(trial, module)
     if trial.target.format.startswith("elf"):
         inspect_linux(trial, module)
+        start_programs(trial)
     return "tags, exports and linked libraries"
 
 

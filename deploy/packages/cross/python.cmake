@@ -34,12 +34,3 @@ elseif(WIN32) # an import library for python3.dll, with every name that the publ
                     COMMAND_ERROR_IS_FATAL ANY)
     target_link_libraries(Python::Module INTERFACE ${folder}/python3.lib)
 endif()
-
-if(WIN32) # MinGW-w64's runtime and threads are linked statically, and their licences ask for these notices
-    cmake_path(GET HILLSWEEP_ZIG PARENT_PATH zig)
-    file(READ ${zig}/lib/libc/mingw/COPYING runtime)
-    file(READ ${zig}/lib/libc/include/any-windows-any/pthread.h threads)
-    string(REGEX REPLACE "\n#ifndef.*" "" threads "${threads}")
-    file(WRITE ${folder}/NOTICES.txt "${runtime}\n${threads}")
-    install(FILES ${folder}/NOTICES.txt DESTINATION hillsweep COMPONENT python3-hillsweep)
-endif()

@@ -21,6 +21,7 @@ function(wrap_tool variable name)
     set(${variable} ${file} CACHE FILEPATH "" FORCE)
 endfunction()
 wrap_tool(CMAKE_C_COMPILER cc -target ${triple} -mcpu=baseline -g0)
+wrap_tool(CMAKE_CXX_COMPILER c++ -target ${triple} -mcpu=baseline -g0 -s) # without -s, zig builds libc++ twice
 wrap_tool(CMAKE_AR ar)
 wrap_tool(CMAKE_RANLIB ranlib)
 wrap_tool(CMAKE_DLLTOOL dlltool)
@@ -33,6 +34,7 @@ if(CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|AMD64")
 endif()
 
 # zig's linker strips, and writes no dependency files.
+set(CMAKE_EXE_LINKER_FLAGS_INIT -s)
 set(CMAKE_MODULE_LINKER_FLAGS_INIT -s)
 set(CMAKE_SHARED_LINKER_FLAGS_INIT -s)
 set(CMAKE_LINK_DEPENDS_USE_LINKER OFF)
