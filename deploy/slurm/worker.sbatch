@@ -7,6 +7,8 @@
 #
 # That keeps 20 workers at work through 200 allocations; scancel the array when the sweep is done.
 # With `export HILLSWEEP_IDLE_EXIT=10min` a task ends after that long without work.
+# HILLSWEEP_WORKER names another program, such as a static worker on a shared file system.
+# HILLSWEEP_BROKER is not needed if the key was created with --address.
 #SBATCH --job-name=hillsweep-worker
 #SBATCH --ntasks=1
 #SBATCH --requeue
@@ -15,7 +17,7 @@
 # returns its unfinished tiles within a second, and the next task of the array continues.
 #SBATCH --signal=TERM@60
 set -eu
-: "${HILLSWEEP_BROKER:?where is the broker? export HILLSWEEP_BROKER=tcp://host:port}"
+: "${HILLSWEEP_BROKER:-${HILLSWEEP_KEYS:?no broker is given; export HILLSWEEP_BROKER=tcp://host:port}}"
 
 # The cores of the allocation are ours: no standing back (--full), but not one thread more.
 exec srun --ntasks=1 --cpus-per-task="${SLURM_CPUS_PER_TASK:-1}" --kill-on-bad-exit=0 \

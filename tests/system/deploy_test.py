@@ -88,10 +88,10 @@ class Deploy(House):
     def test_htcondor(self):
         text = read("htcondor/worker.sub")
         settings = dict(re.findall(r"^(\w+)\s*=\s*(.*)$", text, re.M))
-        self.assertEqual(os.path.basename(settings["executable"]), "hillsweep-worker")
+        self.assertEqual(settings["executable"], "$(worker:/usr/bin/hillsweep-worker)")
         self.assert_runs(["hillsweep-worker"] + shlex.split(settings["arguments"].strip('"')))
         asked = set(re.findall(r"\$\((\w+)\)|\$F\w+\((\w+)\)", text))
-        asked = {a or b for a, b in asked} - {"ClusterId", "ProcId", "Cpus", "idle_exit", "idle_option"}
+        asked = {a or b for a, b in asked} - {"ClusterId", "ProcId", "Cpus", "idle_exit", "idle_option", "broker_option"}
         told = set(re.findall(r"(\w+)=", re.search(r"condor_submit (.*)", text).group(1)))
         self.assertEqual(asked, told)
         self.assertRegex(text, r"(?m)^queue \$\(workers\)$")

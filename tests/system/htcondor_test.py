@@ -87,8 +87,8 @@ class HTCondor(House):
 
     def submit_workers(self, key):
         return self.condor("condor_submit", "-terse", self.submit_file,
-                           f"broker={self.endpoint}", f"key={key}", "workers=1", "-append",
-                           f"executable={self.public_program('hillsweep-worker')}").split(".")[0]
+                           f"broker={self.endpoint}", f"key={key}", "workers=1",
+                           f"worker={self.public_program('hillsweep-worker')}").split(".")[0]
 
     def workers(self):
         """Their processes."""

@@ -53,7 +53,7 @@ class Ssh(House):
             self.client("keys", "new", role, name, "--keys", self.keys, broker=False)
 
     def deploy(self, *args, code=0):
-        p = subprocess.run([f"{ROOT}/deploy/ssh", "--ssh", self.ssh, *args], env=self.env,
+        p = subprocess.run([f"{ROOT}/deploy/ssh", "--ssh", self.ssh, "--static", self.folder, *args], env=self.env,
                            stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=HANGS_S)
         if code is not None:
             self.assertEqual(p.returncode, code, p.stdout + p.stderr)
@@ -86,6 +86,20 @@ class Ssh(House):
         self.assertNotIn("copied", again)  # it was there already
         self.assertEqual(os.stat(programs[0]).st_mtime_ns, copied)
         until(lambda: len(self.workers()) == 1, "it works again")
+
+    def test_an_outdated_worker_is_replaced_by_the_static_one(self):
+        self.client("keys", "new", "worker", "pool", "--keys", self.keys, "--address", self.endpoint, broker=False)
+        self.broker("--keys", self.keys)
+        del self.env["HILLSWEEP_BROKER"]
+        start = ["--keys", f"{self.keys}/pool.key", "127.0.0.1"]
+        self.deploy(*start)
+        [old] = until(self.workers, "the first worker has joined")
+        newer = shutil.copy(f"{BIN}/hillsweep-worker", self.path(f"hillsweep-worker-linux-{os.uname().machine}"))
+        with open(newer, "ab") as f:
+            f.write(b"another build")
+        self.assertIn("copied replaced the outdated worker", self.deploy(*start).stdout)
+        until(lambda: [w["pid"] != old["pid"] for w in self.workers()] == [True], "only the new one is there")
+        self.assertIn("already running", self.deploy(*start).stdout)
 
     def test_machines_with_one_home(self):
         """Two names of this machine, which ssh would reach; their files and processes are the same."""
@@ -130,7 +144,7 @@ class Ssh(House):
         self.env.update(PATH=f"{here}:{self.env['PATH']}", LD_LIBRARY_PATH=here)
         p = self.deploy("--broker", self.endpoint, "127.0.0.1", code=1)
         self.assertIn("the worker needs libuv.so.9 but this machine", p.stdout)
-        self.assertIn("deploy/packages/build", p.stdout)
+        self.assertIn("deploy/packages/worker linux-", p.stdout)
 
     def test_a_worker_that_is_refused_says_why(self):
         self.broker("--keys", self.keys)  # it has no key
