@@ -59,6 +59,9 @@ foreach(source ${UNIT_TESTS})
         target_compile_options(${name} PRIVATE $<IF:$<C_COMPILER_ID:Clang>,-O0,-O1>)
     endif()
 endforeach()
+if(TARGET loop_test)
+    target_link_options(loop_test PRIVATE LINKER:--wrap=uv_now,--wrap=process_end_within)
+endif()
 
 # The library as it is installed, whose memory the test takes. TSan keeps what it has seen of so much.
 if(NOT UNDER_TSAN)

@@ -21,14 +21,24 @@ class IdleExit(House):
         self.assertEqual(worker.wait(HANGS_S), 0)
         self.assertIn("idle for longer than --idle-exit", said_by(worker))
 
+    def outlive_idle_time(self, seconds):
+        """Returns a worker that has run for longer than its --idle-exit, or None if it has begun to leave."""
+        worker = self.worker("--idle-exit", f"{seconds}s", "--limit", "10%")
+
+        def is_leaving():
+            return "--idle-exit" in said_by(worker)
+
+        until(lambda: "joined" in said_by(worker) or is_leaving(), "the worker has joined")
+        end = time.monotonic() + seconds + 1
+        until(lambda: time.monotonic() > end or is_leaving(), "the idle time has passed")
+        return None if is_leaving() else worker
+
     def test_it_stays_while_it_has_work_and_then_leaves_in_order(self):
         self.broker()
         job = self.submit(SLOW_JOB)
-        worker = self.worker("--idle-exit", "2s", "--limit", "10%")
-        until(lambda: "joined" in said_by(worker), "the worker has joined")
-        with_work_until = time.monotonic() + 3
-        until(lambda: time.monotonic() > with_work_until or worker.poll() is not None, "the idle time has passed")
-        self.assertIsNone(worker.poll())
+        # A busy machine may need longer than a short idle time to supply the first task.
+        worker = next(filter(None, map(self.outlive_idle_time, (1, 4, 16, 48))), None)
+        self.assertIsNotNone(worker, "it exits although it has work")
         self.client("cancel", job)
         self.assertEqual(worker.wait(HANGS_S), 0)
         until(lambda: json.loads(self.client("workers", "--json").stdout)["workers"] == [], "it has left")

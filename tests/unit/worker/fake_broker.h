@@ -29,9 +29,7 @@
 
 #include <cmocka.h>
 
-/* Only where silence is the matter may the worker grow impatient while a busy machine keeps the
- * test from answering. */
-enum { JOB = 3, PATIENCE_MS = 60000, HEARTBEAT_MS = 100, SILENCE_MS = 2000 };
+enum { JOB = 3, PATIENCE_MS = 60000, HEARTBEAT_MS = 100 };
 
 static const uint64_t store = 77;
 static const struct token token = {0x1111, 0x2222};
@@ -75,7 +73,7 @@ struct bench {
 
 struct worker_options {
     double share;
-    bool lifeline, impatient;
+    bool lifeline;
 };
 
 static inline void start_worker(struct bench *b, const struct worker_options *o)
@@ -96,7 +94,7 @@ static inline void start_worker(struct bench *b, const struct worker_options *o)
             .share = o->share,
             .full = true, /* no waiting for the other tests */
             .lifeline = pipes[0],
-            .silence_ms = o->impatient ? SILENCE_MS : PATIENCE_MS,
+            .silence_ms = PATIENCE_MS,
         };
         struct err err = {0};
         int rc = loop_run(&config, &err);
@@ -389,11 +387,6 @@ static inline int setup_with(void **state, const struct worker_options *options)
 static inline int setup(void **state)
 {
     return setup_with(state, &(struct worker_options){.share = 1});
-}
-
-static inline int setup_impatient(void **state)
-{
-    return setup_with(state, &(struct worker_options){.share = 1, .impatient = true});
 }
 
 /* A worker that rests for seconds after a millisecond's work: of many tiles it solves a few at

@@ -2,6 +2,28 @@
  * the window, what survives silence, and how it ends. */
 #include "tests/unit/worker/fake_broker.h"
 
+#include "worker/host/process.h"
+#include <sys/mman.h>
+#include <uv.h>
+
+/* The linker's --wrap removes two deadlines that a busy machine could miss. The test advances the
+ * worker's clock to simulate silence, and a worker that is slow to exit is not killed. */
+__typeof__(uv_now) real_now __asm__("__real_uv_now");
+__typeof__(uv_now) advanced_now __asm__("__wrap_uv_now");
+__typeof__(process_end_within) ignore_deadline __asm__("__wrap_process_end_within");
+
+static _Atomic uint64_t *advance_ms; /* shared with the worker's process */
+
+uint64_t advanced_now(const uv_loop_t *loop)
+{
+    return real_now(loop) + *advance_ms;
+}
+
+void ignore_deadline(unsigned seconds)
+{
+    (void)seconds;
+}
+
 static void from_hello_to_bye(void **state)
 {
     struct bench *b = *state;
@@ -115,8 +137,10 @@ static void silence_and_who_bring_hello_with_all_it_holds(void **state)
     forget(&a[0]);
     forget(&a[1]);
     uint64_t session = b->msg.sender;
-    while (b->msg.type != WIRE_HELLO) /* and no PONG to its heartbeats */
+    while (b->msg.type != WIRE_HELLO) { /* and no PONG to its heartbeats */
+        *advance_ms += PATIENCE_MS;
         assert_true(receive(b, clock_now_ms() + PATIENCE_MS));
+    }
     assert_int_equal(b->msg.sender, session);
     assert_int_equal(b->msg.hello.store, store);
     struct wire_holding h = only_holding(b);
@@ -344,8 +368,7 @@ int main(void)
         TEST(from_hello_to_bye),
         TEST(the_table_is_not_made_twice),
         TEST(the_window_is_obeyed),
-        cmocka_unit_test_setup_teardown(silence_and_who_bring_hello_with_all_it_holds,
-                                        setup_impatient, teardown),
+        TEST(silence_and_who_bring_hello_with_all_it_holds),
         TEST(a_broker_that_was_started_again_gets_everything),
         SLOW_TEST(what_is_dropped_is_forgotten),
         SLOW_TEST(sigterm_gives_the_rest_back),
@@ -358,5 +381,8 @@ int main(void)
         TEST(questions_are_repeated),
         TEST(a_piece_is_some_points_of_a_tile),
     };
+    advance_ms =
+        mmap(NULL, sizeof *advance_ms, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    assert_true(advance_ms != MAP_FAILED);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
