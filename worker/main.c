@@ -292,7 +292,7 @@ int main(int argc, char **argv)
     struct settings s;
     struct err err = {0};
     char text[1024];
-    process_init(&argc, &argv);
+    argc = process_init(argc, &argv);
     log_open("hillsweep-worker", LOG_INFO);
     int rc = parse(argc, argv, &s, &err);
     if (rc == 0)

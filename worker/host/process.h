@@ -5,8 +5,9 @@
 
 /* The start and the end of the worker's process, as far as libuv does not cover them. */
 
-/* Prepares the C library, before all other calls. The arguments are then in UTF-8. */
-void process_init(int *argc, char ***argv);
+/* Prepares the C library, before all other calls. Converts the arguments to UTF-8, and returns
+ * their number. */
+int process_init(int argc, char ***argv);
 
 /* Kills the process if it has not exited after this many seconds. */
 void process_end_within(unsigned seconds);

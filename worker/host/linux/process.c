@@ -10,14 +10,15 @@
 #include <nss.h>
 #endif
 
-void process_init(int *argc, char ***argv)
+int process_init(int argc, char ***argv)
 {
-    (void)argc, (void)argv;
+    (void)argv;
 #ifdef HILLSWEEP_STATIC_WORKER
     /* A static program cannot use the modules that /etc/nsswitch.conf names. */
     _Static_assert(__GLIBC_PREREQ(2, 34), "older versions load even these services as modules");
     __nss_configure_lookup("hosts", "files dns");
 #endif
+    return argc;
 }
 
 void process_end_within(unsigned seconds)

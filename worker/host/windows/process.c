@@ -8,19 +8,20 @@
 #include <shellapi.h>
 
 /* The C library's arguments are in the ANSI code page, which cannot hold every file name. */
-void process_init(int *argc, char ***argv)
+int process_init(int argc, char ***argv)
 {
-    wchar_t **wide = CommandLineToArgvW(GetCommandLineW(), argc);
+    wchar_t **wide = CommandLineToArgvW(GetCommandLineW(), &argc);
     if (!wide)
         abort(); /* out of memory */
-    char **words = mem_alloc((size_t)*argc + 1, sizeof *words);
-    for (int i = 0; i < *argc; i++) {
+    char **words = mem_alloc((size_t)argc + 1, sizeof *words);
+    for (int i = 0; i < argc; i++) {
         int size = WideCharToMultiByte(CP_UTF8, 0, wide[i], -1, NULL, 0, NULL, NULL);
         words[i] = mem_alloc((size_t)size, 1);
         WideCharToMultiByte(CP_UTF8, 0, wide[i], -1, words[i], size, NULL, NULL);
     }
     LocalFree(wide);
     *argv = words;
+    return argc;
 }
 
 static void CALLBACK on_deadline(void *arg, BOOLEAN has_expired)
