@@ -11,7 +11,7 @@ target_include_directories(own_math INTERFACE simd/include)
 # What the programs share. The pure part (no sockets, no threads) and the part that knows ZeroMQ and
 # libuv are two archives, so that the solver and the queue can link the first alone.
 file(GLOB COMMON_SOURCES CONFIGURE_DEPENDS
-     base/*.c cli/*.c expr/*.c host/*.c job/*.c json/*.c model/*.c numeric/*.c protocol/*.c results/*.c
+     base/*.c cli/*.c expr/*.c hill_form/*.c host/*.c job/*.c json/*.c model/*.c numeric/*.c protocol/*.c results/*.c
      simd/*.c table/*.c)
 if(NOT HILLSWEEP_PROGRAMS)
     list(FILTER COMMON_SOURCES EXCLUDE REGEX "/common/(cli/[^/]*|base/disk\\.c|base/log\\.c)$")
@@ -19,14 +19,14 @@ endif()
 if(NOT LINUX)
     list(FILTER COMMON_SOURCES EXCLUDE REGEX "/common/(host/[^/]*|base/disk\\.c|cli/hangup\\.c)$")
 endif()
-add_library(common STATIC ${COMMON_SOURCES} ${SYSTEM_SOURCES} outputs/quantities.c)
+add_library(common STATIC ${COMMON_SOURCES} ${SYSTEM_SOURCES})
 # Nobody looks at errno or the exception flags of an expression; without them its loops vectorise.
 # The values do not change.
 set_source_files_properties(expr/enclosure.c expr/op.c numeric/lu.c numeric/real_qr.c simd/elementary.c simd/exponential.c simd/scalar.c simd/trig.c PROPERTIES
     COMPILE_OPTIONS "${OPTIMISE};-fno-math-errno;-fno-trapping-math")
 # A sine is one long chain of dependent operations. GCC interleaves two of them only on request.
 set_property(SOURCE simd/trig.c APPEND PROPERTY COMPILE_OPTIONS "$<$<C_COMPILER_ID:GNU>:-fschedule-insns;-fsched-pressure>")
-optimise_moderately(cli job json model)
+optimise_moderately(cli hill_form job json model)
 set_source_files_properties(model/evaluator.c model/table_value.c PROPERTIES COMPILE_OPTIONS "") # run at each point
 target_link_libraries(common PUBLIC house m)
 
@@ -50,7 +50,6 @@ isa_variants(common expr/enclosure.c simd/exponential.c simd/trig.c)
 # What a leaf of a chart is expanded by, and what outputs ask for: a pure archive (no sockets, no
 # files, no clock). The worker's solver and the broker have it in common.
 file(GLOB LEAF_SOURCES CONFIGURE_DEPENDS leaf/*.c outputs/*.c)
-list(FILTER LEAF_SOURCES EXCLUDE REGEX "/quantities\\.c$")
 add_library(leaf STATIC ${LEAF_SOURCES})
 target_link_libraries(leaf PUBLIC house common m)
 set_source_files_properties(leaf/chebyshev.c outputs/fields.c outputs/kernel.c PROPERTIES COMPILE_OPTIONS "${OPTIMISE}")

@@ -157,9 +157,10 @@ if(HILLSWEEP_EXTENDED_TESTS AND NOT HILLSWEEP_SANITIZE)
         target_link_libraries(${name}_bench PRIVATE client_lib worker_lib)
     endforeach()
 
-    target_link_libraries(general_bench PRIVATE unit_helpers problem) # for the reference
+    target_link_libraries(general_bench PRIVATE unit_helpers problem)
     target_link_libraries(backgrounds_bench PRIVATE unit_helpers problem)
-    target_link_libraries(on_way_bench PRIVATE PkgConfig::CMOCKA)
+    target_link_libraries(on_way_bench PRIVATE unit_helpers problem)
+    target_link_libraries(periods_bench PRIVATE unit_helpers problem)
 
     # What the broker costs: simulated workers against the real program.
     file(GLOB DISPATCH_BENCH CONFIGURE_DEPENDS bench/dispatch/*.c)

@@ -14,7 +14,7 @@ set(TEST_LIBRARIES
     "unit/common/(leaves|slices|tile_result)_test               problem"
     "unit/common/(drive_file|executor|outputs|probe|solver)     library reference"
     "fuzz/(recover|result)_                                     broker_lib"
-    "fuzz/leaves_                                               solver"
+    "fuzz/leaves_                                               problem"
     "fuzz/message_                                              common_message"
     ".                                                          common")
 

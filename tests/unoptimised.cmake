@@ -25,7 +25,7 @@ endif()
 set(hot "/drive/(curve|function|gauss|series_check|y_solution|y_system)\\.c|/hill/(propagator|tile)/")
 if(NOT UNDER_TSAN) # which runs no numerical tests
     string(APPEND hot "|/hill/(phase|stability)/|/smoothing/"
-                      "|/taylor/(margin|tape|tape_half|system/round)\\.c")
+                      "|/taylor/(margin|tape|tape_half|step/step|integrator/round)\\.c")
 endif()
 get_target_property(sources solver SOURCES)
 list(FILTER sources INCLUDE REGEX "\\.c$")

@@ -2,8 +2,7 @@
 #include "worker/selftest.h"
 
 #include "common/base/crc32c.h"
-#include "common/job/formulas.h"
-#include "common/solver/plan/solver.h"
+#include "common/executor/executor.h"
 #include <math.h>
 #include <string.h>
 
@@ -14,9 +13,9 @@ static const double tolerance = 1e-9;
 /* One small grid with its true values. NaN: a point that is solved and not judged. */
 struct known {
     const char *name, *w;
-    double w_to, times[2], q[4], a[4];
+    double end, q[4], a[4];
     size_t q_count, a_count;
-    double z[POINTS_MAX]; /* z(times[1]), in the grid's C order */
+    double z[POINTS_MAX]; /* z(end), in the grid's C order */
 };
 
 /* z'' + (a + q t) z = 0, z(0) = 1, z'(0) = 0 at t = 2. q = 0: cosh(2), cos(2), cos(4). Else Airy
@@ -24,8 +23,7 @@ struct known {
 static const struct known airy = {
     .name = "Airy's equation",
     .w = "t",
-    .w_to = 2,
-    .times = {0, 2},
+    .end = 2,
     .q = {0, 0.5, 2},
     .a = {-1, 1, 4},
     .q_count = 3,
@@ -40,8 +38,7 @@ static const struct known airy = {
 static const struct known mathieu = {
     .name = "Mathieu's equation",
     .w = "cos(2*t)",
-    .w_to = 10,
-    .times = {0, 7.8500000000000005},
+    .end = 7.8500000000000005,
     .q = {0.040404040404040407, 0.36363636363636365, 1.494949494949495, 2.9090909090909092},
     .a = {0.36363636363636376, 6.0909090909090917, 6.2727272727272734, 4.9090909090909092},
     .q_count = 4,
@@ -49,12 +46,6 @@ static const struct known mathieu = {
     .z = {0.0226174543275563126420, NAN, NAN, NAN, NAN, 0.899698837589526492136, NAN, NAN, NAN, NAN,
           0.857201369482020900134, NAN, NAN, NAN, NAN, -0.837012455200246849424},
 };
-
-static int never(void *arg, size_t points_done)
-{
-    (void)arg, (void)points_done;
-    return 0;
-}
 
 /* The allowance is the error contract's, generously: the values are of order 1. */
 static int judge(const struct known *k, const double *z, const uint8_t *status, struct err *err)
@@ -73,49 +64,40 @@ static int judge(const struct known *k, const double *z, const uint8_t *status, 
     return 0;
 }
 
-static int create_plan(const struct known *k, struct slice_plan **out, struct err *err)
+static int create_job(const struct known *k, struct job **out, struct err *err)
 {
-    struct formula *w;
-    if (vocabulary_parse(&(struct vocabulary){0}, k->w, &w, err) != 0)
-        return -1;
-    struct formula *z = formula_of_solution(SOLUTION_z, k->times[1]);
-    const struct output_formula output = {"z", z};
-    const struct sweep_spec spec = {
-        .w = w,
-        .w_to = k->w_to,
-        .z_start = {&formula_one, &formula_zero},
-        .times = k->times,
-        .time_count = 2,
-        .q = k->q,
-        .a = k->a,
-        .q_count = k->q_count,
-        .a_count = k->a_count,
-        .outputs = &output,
-        .output_count = 1,
-        .tolerance = tolerance,
-    };
-    int rc = slice_plan_create(&spec, out, err);
-    formula_destroy(w);
-    formula_destroy(z);
+    struct buf text = {0};
+    buf_printf(&text,
+               "{\"equations\": \"z'' + (a + q*%s)*z = 0\", \"start\": {\"z\": 1, \"z'\": 0}, "
+               "\"t\": %.17g, \"output\": \"z(t[-1])\", \"grid\": {\"q\": [",
+               k->w, k->end);
+    for (size_t i = 0; i < k->q_count; i++)
+        buf_printf(&text, "%.17g%s", k->q[i], i + 1 < k->q_count ? ", " : "], \"a\": [");
+    for (size_t i = 0; i < k->a_count; i++)
+        buf_printf(&text, "%.17g%s", k->a[i], i + 1 < k->a_count ? ", " : "]}}");
+    const int rc = job_parse(buf_text(&text), text.len, NULL, out, err);
+    buf_fini(&text);
     return rc;
 }
 
 static int solve(const struct known *k, uint32_t *crc, struct err *err)
 {
-    struct slice_plan *sweep;
-    if (create_plan(k, &sweep, err) != 0)
-        return -1;
-    struct solver *solver = solver_create(sweep, isa_default());
-    size_t points = k->q_count * k->a_count;
-    double z[POINTS_MAX], *fields[1] = {z};
-    uint8_t status[POINTS_MAX];
-    memset(status, POINT_OPEN, sizeof status);
-    solver_block(solver, &(struct block){0, k->q_count, 0, k->a_count}, fields, NULL, status, never,
-                 NULL);
-    int rc = judge(k, z, status, err);
+    const struct job_tile all = {0, k->q_count, 0, k->a_count};
+    const size_t points = k->q_count * k->a_count;
+    double z[POINTS_MAX] = {0};
+    uint8_t status[POINTS_MAX] = {0};
+    const struct arrays out = {.value = {z}, .status = status};
+    struct job *job;
+    struct plan *plan = NULL;
+    struct executor e;
+    int rc = create_job(k, &job, err) || plan_create(job, NULL, &plan, err);
+    executor_init(&e, plan);
+    rc = rc || executor_block(&e, &all, &out, NULL, &(struct progress){0}, err) ||
+         judge(k, z, status, err);
     *crc = crc32c(crc32c(0, z, points * sizeof *z), status, points);
-    solver_destroy(solver);
-    slice_plan_destroy(sweep);
+    executor_fini(&e);
+    plan_destroy(plan);
+    job_destroy(job);
     return rc;
 }
 

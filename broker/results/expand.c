@@ -3,8 +3,8 @@
 #include "broker/results/expand.h"
 
 #include "common/base/buf.h"
-#include "common/job/instance.h"
-#include "common/job/sliced.h"
+#include "common/hill_form/layout.h"
+#include "common/job/hill.h"
 #include "common/leaf/decoder.h"
 #include "common/protocol/wire.h"
 #include "broker/results/tile.h"
@@ -42,16 +42,13 @@ static int refuse_leaves(struct err *err)
                    "uncompressed");
 }
 
-static struct leaf_decoder *make_slice_decoder(const struct job *job, struct err *err)
+static struct leaf_decoder *make_slice_decoder(const struct job *job, const struct hill_form *form,
+                                               struct err *err)
 {
-    struct output_formula outputs[JOB_OUTPUTS_MAX];
-    const struct job_formulas *formulas = job->formulas;
-    const struct job_axis *q = &job->axis[job->slot[0].axis], *a = &job->axis[job->slot[1].axis];
-    struct job_instance slice;
-    if (job_instance_init(&slice, job, NULL, err) != 0)
-        return NULL;
-    for (size_t i = 0; i < job->output_count; i++)
-        outputs[i] = (struct output_formula){job->outputs[i].name, formulas->output[i]};
+    const struct job_axis *q = &job->axis[form->terms.axis[HILL_Q]],
+                          *a = &job->axis[form->terms.axis[HILL_A]];
+    struct hill_slice slice;
+    const int rc = job_slice_init(&slice, job, form, NULL, err);
     struct leaf_decoder_spec spec = {
         .q = q->values.values,
         .a = a->values.values,
@@ -59,21 +56,12 @@ static struct leaf_decoder *make_slice_decoder(const struct job *job, struct err
         .a_count = a->values.count,
         .is_transposed = a < q,
         .is_one_column = job_columns(job) == 1,
-        .outputs = {.outputs = outputs,
-                    .output_count = job->output_count,
-                    .bindings = {slice.axis, slice.axis_count},
-                    .times = slice.times.values,
-                    .time_count = job->times.count,
-                    .w_to = slice.w_to,
-                    .period = slice.period,
-                    .parameter = {a->name, q->name}},
-        .start = {formulas->start[0], formulas->start[1]},
-        .tolerance = job->tolerance,
+        .slice = &slice,
         .errors = job->errors,
         .isa = isa_default(),
     };
-    struct leaf_decoder *e = leaf_decoder_create(&spec, err);
-    job_instance_fini(&slice);
+    struct leaf_decoder *e = rc == 0 ? leaf_decoder_create(&spec, err) : NULL;
+    hill_slice_fini(&slice);
     return e;
 }
 
@@ -82,19 +70,20 @@ static struct leaf_decoder *make_decoder(const struct job *lean, struct err *err
 {
     struct buf document = {0};
     struct job *job;
-    struct sliced_job sliced;
     struct leaf_decoder *e = NULL;
     job_encode(lean, &document);
     int rc = job_decode(document.data, document.len, &job, err);
     buf_fini(&document);
     if (rc != 0)
         return NULL;
-    sliced_job_init(&sliced, job);
-    if (sliced_job_has_leaves(&sliced))
-        e = make_slice_decoder(sliced.job, err);
+    struct hill_form *form = job_find_form(job, job->model, NULL);
+    if (form != NULL)
+        hill_layout_arrange(form);
+    if (form != NULL && hill_layout_has_leaves(form))
+        e = make_slice_decoder(job, form, err);
     else
         refuse_leaves(err);
-    sliced_job_fini(&sliced);
+    hill_form_destroy(form);
     job_destroy(job);
     return e;
 }

@@ -1,14 +1,14 @@
 /* See advice.h. */
 #include "client/advice/advice.h"
 
+#include "common/job/hill.h"
 #include "common/job/parameter_table.h"
-#include "common/outputs/quantities.h"
 #include "common/base/number.h"
 #include "common/expr/scope.h"
 #include "client/terminal/text.h"
 
 #include "common/model/model.h"
-#include "common/problem/problem.h"
+#include "common/executor/slice.h"
 #include "common/solver/drive/period_span.h"
 #include <ctype.h>
 #include <math.h>
@@ -20,6 +20,8 @@
 #define TIGHTEST  1e-13 /* tolerances below are finer than a double can state */
 #define JUMP      30.0  /* a step of a table, over the median one */
 #define JUMP_PART 0.2   /* and over the whole range */
+
+static const char *const floquet_outputs[] = {"trace", "mu", "nu", "stable", NULL};
 
 void advice_add(struct advice *list, const char *kind, const char *fmt, ...)
 {
@@ -37,7 +39,7 @@ void advice_add(struct advice *list, const char *kind, const char *fmt, ...)
 
 static bool is_interpolated(const struct job *job)
 {
-    return !job_has_equations(job) && (!job->w_is || job->interpolation != JOB_EXACT);
+    return !job_has_equations(job) && (!job->w_is || job->interpolation != INTERPOLATION_EXACT);
 }
 
 bool advice_has_uncertain_table(const struct job *job)
@@ -79,13 +81,13 @@ const char *advice_error_name(enum advice_error error)
 /* Of sin(2 pi x) on knots 1/N apart, the classical bounds: linear h^2/8 max|f''|; cubic splines
  * 5/384 h^4 max|f''''| (Hall and Meyer 1976, J. Approx. Theory 16, 105); Akima's and Steffen's
  * slopes are of second order, so that the cubic between them errs by about h^3/24 max|f'''|. */
-double advice_knots(enum job_interpolation kind, double oscillations, double error)
+double advice_knots(enum interpolation kind, double oscillations, double error)
 {
     const double turn = 2 * acos(-1.0);
     double h; /* in units of the phase */
-    if (kind == JOB_LINEAR)
+    if (kind == INTERPOLATION_LINEAR)
         h = sqrt(8 * error);
-    else if (kind == JOB_AKIMA || kind == JOB_STEFFEN)
+    else if (kind == INTERPOLATION_AKIMA || kind == INTERPOLATION_STEFFEN)
         h = cbrt(24 * error);
     else
         h = sqrt(sqrt(384.0 / 5 * error));
@@ -127,8 +129,9 @@ static bool is_break(const struct job *job, double from, double to)
 static void advise_on_jump(const struct job *job, struct advice *list)
 {
     size_t n = job->table_count;
-    if (n < 8 || job->interpolation == JOB_LINEAR || job->interpolation == JOB_STEFFEN ||
-        job->interpolation == JOB_PIECEWISE)
+    if (n < 8 || job->interpolation == INTERPOLATION_LINEAR ||
+        job->interpolation == INTERPOLATION_STEFFEN ||
+        job->interpolation == INTERPOLATION_PIECEWISE)
         return;
     double *steps = mem_alloc(n, sizeof *steps), low = job->table_w[0], high = low;
     size_t at = 0;
@@ -155,13 +158,13 @@ static void advise_on_jump(const struct job *job, struct advice *list)
 
 static void advise_on_interpolation(const struct job *job, struct advice *list)
 {
-    if (job->w_is && job->interpolation == JOB_LINEAR)
+    if (job->w_is && job->interpolation == INTERPOLATION_LINEAR)
         advice_add(list, "linear",
                    "w is interpolated linearly between %zu sample points (knots), which is "
                    "inaccurate; use \"interpolation\": \"exact\", which has no interpolation error "
                    "and is just as fast",
                    job->knots);
-    else if (!job->w_is && job->interpolation == JOB_LINEAR)
+    else if (!job->w_is && job->interpolation == INTERPOLATION_LINEAR)
         advice_add(list, "linear",
                    "the table of w is interpolated linearly; if the data are smooth, "
                    "\"interpolation\": \"cspline\" or \"steffen\" is far more accurate");
@@ -171,10 +174,10 @@ static void advise_on_interpolation(const struct job *job, struct advice *list)
 
 static void advise_on_outputs(const struct job *job, struct advice *list)
 {
-    const struct expr_scope scope = quantities_scope(true, NULL, 0, job->names);
+    static const char *const solutions[] = {"z", "dz", "z1", "dz1", "z2", "dz2", "lnabs", NULL};
     for (size_t i = 0; i < job->output_count; i++)
-        if (!name_in(job->outputs[i].text, scope.solutions) &&
-            !name_in(job->outputs[i].text, scope.variables + QUANTITIES_GRID))
+        if (!name_in(job->outputs[i].text, solutions) &&
+            !name_in(job->outputs[i].text, floquet_outputs))
             advice_add(list, "output", "the output %s = %.100s does not depend on the solution",
                        job->outputs[i].name, job->outputs[i].text);
 }
@@ -243,17 +246,20 @@ static bool has_pairs_alone(const struct job *job)
 /* Judged at the first values of the axes. */
 static void advise_on_period(const struct job *job, struct advice *list)
 {
-    struct problem p;
-    if (!(job->period > 0) || job->period_in_z || !job->w_is ||
-        problem_init(&p, job, NULL, NULL) != 0)
+    if (!(job->period > 0) || job->period_in_z || !job->w_is || !model_defers_drive(job->model))
         return;
-    if (!period_fits_formula(&p.spec))
+    job = parameter_table_base(job);
+    struct hill_form *form = job_find_form(job, job->model, NULL);
+    form->terms.axis[HILL_Q] = form->terms.axis[HILL_A] = -1;
+    struct slice *s = slice_describe(job, form, NULL, NULL, NULL);
+    if (s != NULL && !period_fits_formula(&s->formulation.drive))
         advice_add(list, "period",
                    "the formula for w does not have the stated period %.9g, so hillsweep repeats "
                    "the formula's values from the first period; to use the formula at all times, "
                    "remove w.period",
-                   p.spec.period);
-    problem_fini(&p);
+                   s->numbers.period);
+    slice_destroy(s);
+    hill_form_destroy(form);
 }
 
 void advice_of_lists(const struct job *job, struct advice *list)
@@ -290,12 +296,11 @@ static void advise_on_axes(const struct job *job, struct advice *list)
 static void advise_on_name(const char *name, struct advice *list)
 {
     static const char *const constants[] = {"pi", "e", NULL};
-    const struct expr_scope outputs = quantities_scope(true, NULL, 0, (struct expr_names){0});
     const struct {
         const char *const *names, *what;
     } ours[] = {{constants, "the built-in constant"},
                 {expr_function_names(), "the built-in function"},
-                {outputs.variables + QUANTITIES_GRID, "the built-in output"}};
+                {floquet_outputs, "the built-in output"}};
     for (size_t i = 0; i < sizeof ours / sizeof *ours; i++)
         if (name_in(name, ours[i].names))
             advice_add(list, "name", "the job defines \"%s\", so this name no longer refers to %s",
@@ -322,7 +327,7 @@ static void advise_on_z(const struct job *job, struct advice *list)
 {
     advise_on_interpolation(job, list);
     advise_on_outputs(job, list);
-    bool may_be_forced = job->ddz && (!job->form || job->form->is_forced);
+    bool may_be_forced = job->ddz && !job->linear;
     if (!may_be_forced && strcmp(job->z_start[0], "0") == 0 && strcmp(job->z_start[1], "0") == 0)
         advice_add(
             list, "trivial",
@@ -352,7 +357,7 @@ void advice_of_job(const struct job *job, struct advice *list)
 static void advise_on_knots(const struct job *job, const struct probe_samples *s,
                             struct advice *list)
 {
-    if (!job->w_is || job->interpolation == JOB_EXACT)
+    if (!job->w_is || job->interpolation == INTERPOLATION_EXACT)
         return;
     double oscillations = (double)s->w_turns / 2;
     double needed = advice_knots(job->interpolation, oscillations, job->tolerance);

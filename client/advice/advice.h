@@ -44,7 +44,7 @@ void advice_of_samples(const struct job *job, const struct probe_samples *sample
 
 /* Knots that an interpolation needs so that it errs by no more than `error` of the amplitude of an
  * oscillation of which there are `oscillations` in all. */
-double advice_knots(enum job_interpolation kind, double oscillations, double error);
+double advice_knots(enum interpolation kind, double oscillations, double error);
 
 /* Whether the job has "start": "periodic", and what the status limited then means. */
 bool advice_starts_periodic(const struct job *job);

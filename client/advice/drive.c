@@ -8,12 +8,12 @@
 #include <math.h>
 
 static const char *const CURVES[] = {
-    [JOB_LINEAR] = "piecewise linear",
-    [JOB_CSPLINE] = "a cubic spline",
-    [JOB_AKIMA] = "Akima's spline",
-    [JOB_STEFFEN] = "Steffen's monotone spline",
-    [JOB_PERIODIC] = "a periodic cubic spline",
-    [JOB_PIECEWISE] = "a piecewise polynomial",
+    [INTERPOLATION_LINEAR] = "piecewise linear",
+    [INTERPOLATION_CSPLINE] = "a cubic spline",
+    [INTERPOLATION_AKIMA] = "Akima's spline",
+    [INTERPOLATION_STEFFEN] = "Steffen's monotone spline",
+    [INTERPOLATION_PERIODIC] = "a periodic cubic spline",
+    [INTERPOLATION_PIECEWISE] = "a piecewise polynomial",
 };
 
 /* The polynomial through `count` points, at x; Neville's scheme. */
@@ -33,7 +33,7 @@ static double interpolate_drive(const double *t, const double *w, size_t count, 
  * the table is for this equation. NaN where it has too few rows. */
 static double measure_coarseness(const struct job *job)
 {
-    size_t points = job->interpolation == JOB_LINEAR ? 2 : 4, back = points - 1;
+    size_t points = job->interpolation == INTERPOLATION_LINEAR ? 2 : 4, back = points - 1;
     double most = NAN, q = 0;
     for (size_t i = back; i + back < job->table_count; i++)
         if (job->w_from == job->w_to || /* a function in "data" has no span of its own */
@@ -55,7 +55,7 @@ static void say_table(const struct session *s, const struct job *job, const char
     char rows[TEXT_MAX];
     if (job->drive_file)
         session_say(s, "%s: %s", label, job->drive_file);
-    double coarse = job->interpolation == JOB_PIECEWISE ? 0 : measure_coarseness(job);
+    double coarse = job->interpolation == INTERPOLATION_PIECEWISE ? 0 : measure_coarseness(job);
     session_say(s, "%s: between the %s rows of the table, %s is %s, %s", label,
                 count_format(job->table_count, rows), name, CURVES[job->interpolation],
                 job->table_error ? "whose error is taken from the table"

@@ -279,7 +279,7 @@ static const char *name_equation(const struct job *job)
 {
     if (job_has_equations(job))
         return "system";
-    return job_is_general(job) ? "general" : job->form && job->form->is_forced ? "forced" : "hill";
+    return job_is_general(job) ? "general" : job->hill.is_forced ? "forced" : "hill";
 }
 
 /* Returns the first-order system as lines of text, owned. */
@@ -321,9 +321,9 @@ static void print_equation(const struct job *job)
     if (job->ddz)
         line(
             "equation", "%s",
-            !job->form
+            !job->hill.is_separated
                 ? "general second-order equation, which is integrated separately at each grid point"
-            : job->form->is_forced
+            : job->hill.is_forced
                 ? "linear in z, with a forcing term; solved as fast as Hill's equation"
                 : "linear in z; solved as Hill's equation");
 }

@@ -1,7 +1,7 @@
 #include "client/crosscheck/comparison.h"
 
 #include "common/executor/job_block.h"
-#include "common/reference/method.h"
+#include "common/reference/integrator.h"
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -33,7 +33,7 @@ struct checker {
 static int open_run(struct reference_run *r, const struct job *job, double tolerance,
                     struct err *err)
 {
-    const struct plan_options options = {.reference = &reference_method};
+    const struct plan_options options = {.reference = &reference_integrator};
     r->job = *parameter_table_base(job);
     r->job.solver = JOB_GSL;
     r->job.errors = false;

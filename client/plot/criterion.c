@@ -1,7 +1,6 @@
 /* See criterion.h. */
 #include "client/plot/criterion.h"
 
-#include "common/job/formulas.h"
 #include "common/job/job.h"
 #include "common/model/structure.h"
 
@@ -70,6 +69,8 @@ static bool is_undamped_oscillator(const struct model *model)
     struct structure s;
     structure_init(&s, m);
     bool is = s.count == 2 && !s.is_complex && is_zero(m, s.matrix[0]) && is_zero(m, s.matrix[3]);
+    if (m->drive != NULL) /* other states are no part of the monodromy matrix */
+        is = is_zero(m, node_derivative(&m->graph, m->state[1].rhs, m->state[0].rhs));
     structure_fini(&s);
     model_destroy(m);
     return is;
@@ -77,12 +78,7 @@ static bool is_undamped_oscillator(const struct model *model)
 
 bool criterion_trace_decides(const struct job *job)
 {
-    if (job_has_equations(job))
-        return is_undamped_oscillator(job->model);
-    const struct formula *damping = job->form       ? job->form->damping
-                                    : job->formulas ? job->formulas->damping
-                                                    : NULL;
-    return !damping || formula_evaluate(damping, (struct formula_bindings){0}) == 0;
+    return is_undamped_oscillator(job->model);
 }
 
 struct criterion criterion_of_output(const struct job *job, size_t output)

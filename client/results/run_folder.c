@@ -7,7 +7,7 @@
 #include "common/job/parameter_table.h"
 #include "common/outputs/point_status.h"
 #include "common/executor/plan.h"
-#include "common/reference/method.h"
+#include "common/reference/integrator.h"
 #include "common/results/file_names.h"
 #include "common/results/folder_size.h"
 #include "common/base/npy.h"
@@ -408,7 +408,7 @@ static int check_plan(const struct job *job, struct err *err)
 {
     struct plan *plan;
     int rc = plan_create(parameter_table_base(job),
-                         &(struct plan_options){.reference = &reference_method}, &plan, err);
+                         &(struct plan_options){.reference = &reference_integrator}, &plan, err);
     plan_destroy(plan);
     return rc;
 }

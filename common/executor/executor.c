@@ -64,16 +64,6 @@ int executor_run_on_grid(struct executor *e, arena_work *work, void *arg, struct
     return rc;
 }
 
-void executor_destroy_trajectory(struct trajectory_solver *t)
-{
-    if (t == NULL)
-        return;
-    solver_destroy(t->solver);
-    slice_plan_destroy(t->plan);
-    mem_free(t->times);
-    mem_free(t);
-}
-
 static void destroy_workspaces(struct cached_slice *c)
 {
     for (struct range_solver *r = c->solvers, *next; r != NULL; r = next) {
@@ -87,8 +77,6 @@ static void destroy_workspaces(struct cached_slice *c)
 static void destroy_cached(const struct executor *e, struct cached_slice *c)
 {
     destroy_workspaces(c);
-    for (size_t i = 0; i < CACHED_TRAJECTORIES; i++)
-        executor_destroy_trajectory(c->trajectories[i]);
     if (c->slice != e->plan->shared)
         slice_destroy(c->slice);
     mem_free(c);
@@ -107,10 +95,10 @@ static struct cached_slice *create_cached(const struct plan *plan, const double 
 {
     struct cached_slice *c = mem_alloc(1, sizeof *c);
     memcpy(c->at, point, plan->job->axis_count * sizeof *point);
-    if (plan->shared != NULL && has_outer_values(&plan->slices, plan->shared->at, point))
+    if (plan->shared != NULL && has_outer_values(&plan->slices, plan->shared->numbers.at, point))
         c->slice = plan->shared;
     else
-        slice_create(plan->slices.job, c->at, plan->reference, &c->slice, &c->refusal);
+        c->slice = slice_create(plan->job, plan->form, c->at, plan->reference, &c->refusal);
     return c;
 }
 
@@ -203,22 +191,12 @@ int executor_prepare_slices(struct executor *e, struct progress *progress, struc
     return executor_run_on_grid(e, prepare_slices, &(struct preparation){e, progress}, err);
 }
 
-const struct job_model *executor_find_model(struct executor *e)
-{
-    if (e->plan->model != NULL)
-        return e->plan->model;
-    if (!e->cache->has_sought_model)
-        e->cache->model = job_model_create(e->plan->job, &e->plan->slicing);
-    e->cache->has_sought_model = true;
-    return e->cache->model;
-}
-
 const struct model_plan *executor_find_model_plan(struct executor *e)
 {
     if (e->plan->model_plan != NULL)
         return e->plan->model_plan;
-    const struct job_model *m = executor_find_model(e);
-    if (m != NULL && !e->cache->has_sought_model_plan)
+    const struct job_model *m = e->plan->model;
+    if (!model_defers_drive(m->model) && !e->cache->has_sought_model_plan)
         model_plan_create(m->model, m->axis, e->plan->reference, &e->cache->model_plan, NULL);
     e->cache->has_sought_model_plan = true;
     return e->cache->model_plan;
@@ -226,10 +204,13 @@ const struct model_plan *executor_find_model_plan(struct executor *e)
 
 struct router *executor_find_router(struct executor *e)
 {
-    const struct job_model *m = executor_find_model(e);
-    if (e->cache->router == NULL && m != NULL && m->route != NULL)
-        e->cache->router = router_create(m->route);
-    return e->cache->router;
+    struct executor_cache *c = e->cache;
+    const struct route *route = e->plan->route;
+    if (c->router == NULL && route == NULL)
+        route = c->route = route_create(e->plan->model->model, &e->plan->slicing);
+    if (c->router == NULL && route != NULL)
+        c->router = router_create(route);
+    return c->router;
 }
 
 void executor_note_failure(struct executor *e, const struct cached_slice *c, const char *reason)

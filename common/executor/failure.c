@@ -1,8 +1,8 @@
 #include "common/executor/failure.h"
 
 #include "common/executor/job_block.h"
-#include "common/reference/method.h"
-#include "common/solver/method/model_method.h"
+#include "common/reference/integrator.h"
+#include "common/solver/method/method.h"
 #include <stdio.h>
 
 void failure_explain(const struct job *job, uint64_t point, char *text, size_t size,
@@ -16,7 +16,7 @@ void failure_explain(const struct job *job, uint64_t point, char *text, size_t s
     const struct job_tile one = {row, row + 1, column, column + 1};
     text[0] = '\0';
     if (plan_create(parameter_table_base(job),
-                    &(struct plan_options){.reference = &reference_method}, &plan, &err) != 0) {
+                    &(struct plan_options){.reference = &reference_integrator}, &plan, &err) != 0) {
         snprintf(text, size, "%s", err.text);
         return;
     }

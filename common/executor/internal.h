@@ -15,7 +15,6 @@ enum {
     CACHED_SLICES_MAX = 2048, /* if they are interleaved, and fit into ... */
     CACHED_BYTES = 36 << 20,
     CACHED_WORKSPACE_SLICES = 64, /* a job with more keeps only the workspaces in use */
-    CACHED_TRAJECTORIES = 8,      /* of a slice, for later calls with the same times */
 };
 
 /* A workspace for the plan of one range of a slice. */
@@ -25,22 +24,11 @@ struct range_solver {
     struct solver *solver;
 };
 
-/* A plan whose outputs are z, and then z', at given times; with its workspace. */
-struct trajectory_solver {
-    unsigned range;
-    bool is_large; /* only one such plan is kept */
-    double *times;
-    size_t time_count;
-    struct slice_plan *plan;
-    struct solver *solver;
-};
-
 struct cached_slice {
     double at[JOB_AXES_MAX];
     struct slice *slice; /* the plan's shared one, or owned; NULL if it was refused */
     struct err refusal;
     struct range_solver *solvers;
-    struct trajectory_solver *trajectories[CACHED_TRAJECTORIES]; /* the newest first */
 };
 
 /* The workspace of a model plan. Its members are created on demand, so zeros are valid. */
@@ -56,10 +44,10 @@ struct executor_cache {
     struct point_scratch *scratch; /* points.c */
     struct staging staging;        /* block.c */
     bool has_refused_slice;        /* during this call */
-    /* These two are created when first needed, if the plan lacks them. */
-    struct job_model *model;
+    /* This is created when first needed, if the plan lacks it. */
     struct model_plan *model_plan;
-    bool has_sought_model, has_sought_model_plan;
+    bool has_sought_model_plan;
+    struct route *route; /* if the plan has none */
     struct router *router;
     struct model_batch batch;
     struct model_trajectory *trajectory; /* of the last call */
@@ -79,18 +67,13 @@ struct cached_slice *executor_find_slice(struct executor *e, const double *point
 /* Returns the workspace for a range of a slice that was not refused, or NULL. */
 struct solver *executor_find_solver(struct cached_slice *c, unsigned range, struct err *err);
 
-void executor_destroy_trajectory(struct trajectory_solver *t);
-
 /* Keeps the first reason of a call, with the outer values. Ignores "". */
 void executor_note_failure(struct executor *e, const struct cached_slice *c, const char *reason);
 
 /* A solver_yield_fn for a struct progress whose `done` points precede the solver's call. */
 int executor_yield(void *progress, size_t points_done);
 
-/* Returns the job as a model, or NULL. Borrowed until the executor's arena is freed. */
-const struct job_model *executor_find_model(struct executor *e);
-
-/* The same for its plan, which is NULL also if no method accepts the model. */
+/* Returns NULL if no method accepts the model. Borrowed until the executor's arena is freed. */
 const struct model_plan *executor_find_model_plan(struct executor *e);
 
 /* Returns NULL unless both slices and a model can solve the job. */
@@ -105,7 +88,7 @@ int executor_stopped(struct err *err);
 struct solved_points {
     const struct job_tile *rectangle;
     const struct point_set *points;
-    size_t count, first_failure;
+    size_t count;
     const struct arrays *out;
 };
 
@@ -148,6 +131,10 @@ int model_batch_points(struct executor *e, const struct point_set *points, bool 
 
 /* As a variable of a request: the derivative of the first one. */
 #define TRAJECTORY_FIRST_DERIVATIVE SIZE_MAX
+
+/* Returns an owned copy of the model whose outputs are the requested series. */
+struct model *model_trajectory_derive(const struct model *from, const struct trajectory_request *r,
+                                      double start);
 
 /* These run under executor_run. */
 int model_trajectory_solve(struct executor *e, const struct trajectory_request *r, uint8_t *status,

@@ -1,22 +1,24 @@
 #include "common/executor/job_model.h"
 
 #include "common/base/buf.h"
-#include "common/job/convert.h"
+#include "common/model/drive.h"
 
-struct job_model *job_model_create(const struct job *job, const struct slicing *slicing)
+struct job_model *job_model_create(const struct job *job)
 {
-    struct model *own = job->model == NULL ? job_to_model(job) : NULL;
-    if (job->model == NULL && own == NULL)
-        return NULL;
-    if (own == NULL && job->solver == JOB_GSL) { /* a crosscheck changes the job's tolerance */
+    /* Checks solve a job again with another tolerance, or with the exact formula of its drive. */
+    const bool ignores_knots = model_find_drive_value(job->model, DRIVE_KNOTS) != NODE_NONE &&
+                               (job->solver == JOB_GSL || job->knots == 0);
+    struct model *own = NULL;
+    if (ignores_knots || job->tolerance != job->model->tolerance) {
         own = model_copy(job->model);
         own->tolerance = job->tolerance;
     }
+    if (ignores_knots)
+        own->drive->rows.interpolation = INTERPOLATION_EXACT;
     struct job_model *m = mem_alloc(1, sizeof *m);
     *m = (struct job_model){.model = own != NULL ? own : job->model, .own_model = own};
     for (size_t i = 0; i < job->axis_count; i++)
         m->axis[i] = (struct model_axis){job->axis[i].values.values, job->axis[i].values.count};
-    m->route = slicing != NULL ? route_create(m->model, slicing) : NULL;
     return m;
 }
 
@@ -24,7 +26,6 @@ void job_model_destroy(struct job_model *m)
 {
     if (m == NULL)
         return;
-    route_destroy(m->route);
     model_destroy(m->own_model);
     mem_free(m);
 }

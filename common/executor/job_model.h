@@ -2,21 +2,17 @@
 #define COMMON_EXECUTOR_JOB_MODEL_H
 
 #include "common/job/job.h"
-#include "common/solver/method/model_method.h"
-#include "common/solver/plan/route.h"
+#include "common/solver/method/method.h"
 
-/* A job of either form as a model, with the estimates that compare it with slices. No method is set
- * up for it here, since slices may be chosen. Transparent and read-only. */
+/* The model of a job, with its grid. Transparent and read-only. */
 struct job_model {
     const struct model *model;
     struct model *own_model; /* NULL if the model is the job's */
     struct model_axis axis[JOB_AXES_MAX];
-    struct route *route; /* NULL if there are no slices, or they are always better */
 };
 
-/* Borrows the job. `slicing` is NULL if no slices solve it. Returns owned, or NULL if the job has
- * no model. */
-struct job_model *job_model_create(const struct job *job, const struct slicing *slicing);
+/* Borrows the job; returns owned. */
+struct job_model *job_model_create(const struct job *job);
 void job_model_destroy(struct job_model *m);
 
 /* Returns an owned copy of the model that is valid on the grid only, or NULL if it would be the

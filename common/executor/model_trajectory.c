@@ -24,7 +24,7 @@ struct model_trajectory {
 
 static const struct model *plan_model(struct executor *e)
 {
-    return executor_find_model(e)->model;
+    return e->plan->model->model;
 }
 
 static const struct progress polling = {.yield = executor_poll};
@@ -176,28 +176,36 @@ void model_trajectory_destroy(struct model_trajectory *d)
     mem_free(d);
 }
 
+struct model *model_trajectory_derive(const struct model *from, const struct trajectory_request *r,
+                                      double start)
+{
+    struct model *m = model_copy(from);
+    drop_observables(m);
+    complete_initial_conditions(m);
+    replace_times(m, r->count, (double[]){start, r->t[r->count - 1]});
+    for (size_t k = 0; k < r->variable_count; k++) {
+        struct observable series = observable_of(OBSERVE_SERIES);
+        series.node = find_node(m, r->variable[k]);
+        series.length = r->count;
+        model_add_output(m, "curve", model_add_observable(m, &series), r->count);
+    }
+    return m;
+}
+
 static struct model_trajectory *derive(struct executor *e, const struct trajectory_request *r,
                                        double start, struct err *err)
 {
-    const struct job_model *problem = executor_find_model(e);
+    const struct job_model *problem = e->plan->model;
     struct model_trajectory *d = mem_alloc(1, sizeof *d);
-    struct model *m = d->model = model_copy(problem->model);
-    drop_observables(m);
-    m->steps_max = e->plan->job->model != NULL ? e->plan->job->model->steps_max : 0;
-    complete_initial_conditions(m);
+    struct model *m = d->model = model_trajectory_derive(problem->model, r, start);
     d->span[0] = start;
     d->span[1] = r->t[r->count - 1];
-    replace_times(m, r->count, d->span);
     d->variable_count = r->variable_count;
     d->variable = mem_alloc(r->variable_count, sizeof *d->variable);
     d->observable = mem_alloc(r->variable_count, sizeof *d->observable);
     for (size_t k = 0; k < r->variable_count; k++) {
-        struct observable series = observable_of(OBSERVE_SERIES);
-        series.node = find_node(m, r->variable[k]);
-        series.length = m->times.count;
-        node_id added = model_add_observable(m, &series);
         d->variable[k] = r->variable[k];
-        d->observable[k] = m->graph.node[added].index;
+        d->observable[k] = m->graph.node[m->output[k].node].index;
     }
     if (model_plan_create(m, problem->axis, e->plan->reference, &d->plan, err) != 0) {
         model_trajectory_destroy(d);

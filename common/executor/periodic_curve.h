@@ -1,7 +1,7 @@
 #ifndef COMMON_EXECUTOR_PERIODIC_CURVE_H
 #define COMMON_EXECUTOR_PERIODIC_CURVE_H
 
-#include "common/solver/method/model_method.h"
+#include "common/solver/method/method.h"
 
 /* A long trajectory of a linear periodic system, from the integration of one period. By Floquet's
  * theorem, x(s + k T) = F(s) x(k T) + f(s), where F is the fundamental matrix and f the response to

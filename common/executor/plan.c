@@ -3,8 +3,8 @@
 #include "common/base/arena.h"
 #include "common/executor/executor.h"
 #include "common/executor/job_model.h"
-#include "common/job/convert.h"
-#include "common/job/formulas.h"
+#include "common/hill_form/layout.h"
+#include "common/job/hill.h"
 #include "common/outputs/point_status.h"
 #include "common/solver/plan/model_plan.h"
 #include "common/solver/plan/planner.h"
@@ -23,7 +23,8 @@ static int create_slice(const struct plan_request *r, size_t number, struct slic
 {
     double at[JOB_AXES_MAX];
     slices_values(&r->result->slices, number, at);
-    return slice_create(r->result->slices.job, at, r->result->reference, out, err);
+    *out = slice_create(r->job, r->result->form, at, r->result->reference, err);
+    return *out != NULL ? 0 : -1;
 }
 
 /* If every trial is refused, the error is that of the first slice. */
@@ -41,12 +42,13 @@ static int try_slices(const struct plan_request *r, struct slice **out, struct e
 static int find_accepted_slice(const struct plan_request *r, struct slice **out, struct err *err)
 {
     struct plan *plan = r->result;
-    if (plan->sliced.twin != NULL) {
+    if (plan->is_rearranged) {
         if (try_slices(r, out, NULL) == 0)
             return 0;
-        sliced_job_restore(&plan->sliced, plan->job);
-        slices_init(&plan->slices, plan->sliced.job);
-        plan->has_leaves = false;
+        hill_form_destroy(plan->form);
+        plan->form = job_find_form(plan->job, plan->model->model, NULL);
+        slices_init(&plan->slices, plan->job, plan->form->terms.axis);
+        plan->is_rearranged = plan->has_leaves = false;
     }
     return try_slices(r, out, err);
 }
@@ -66,14 +68,12 @@ static int check_solver(const struct plan_request *r, struct err *err)
 
 /* ---- the model ---- */
 
-/* Sets up the methods of the model, if the job has one. */
 static int plan_model(struct plan *plan, struct err *err)
 {
-    if (plan->model == NULL)
-        plan->model = job_model_create(plan->job, plan->has_slices ? &plan->slicing : NULL);
     const struct job_model *m = plan->model;
-    return m != NULL ? model_plan_create(m->model, m->axis, plan->reference, &plan->model_plan, err)
-                     : -1;
+    if (model_defers_drive(m->model))
+        return err_set(err, ERR_JOB_REFUSED, "%s", plan->why_no_slices);
+    return model_plan_create(m->model, m->axis, plan->reference, &plan->model_plan, err);
 }
 
 static void report_model(const struct plan *plan, struct plan_report *report)
@@ -84,7 +84,7 @@ static void report_model(const struct plan *plan, struct plan_report *report)
     struct plan_summary *summary = &report->summary;
     summary->rejected[0].method = "the methods for Hill's equation";
     summary->rejected[0].reason =
-        plan->has_slices ? route_explain(&plan->slicing) : plan->sliced.why_no_slices;
+        plan->has_slices ? route_explain(&plan->slicing) : plan->why_no_slices;
     summary->rejected_count = 1;
 }
 
@@ -131,15 +131,16 @@ static void plan_without_zero_axes(const struct plan_request *r);
 static int replace_slices(const struct plan_request *r, struct err *err)
 {
     struct plan *plan = r->result;
+    plan->why_no_slices = "the problem is too large for those methods";
     if (plan_model(plan, NULL) != 0)
         return -1;
     const struct job_model *m = plan->model;
     plan->has_slices = plan->has_outer_axes = false;
-    plan->sliced.why_no_slices = "the problem is too large for those methods";
     plan->grid = PLAN_MODEL;
     plan_without_zero_axes(r); /* the refusal may be due to a term that vanishes on the grid */
-    if (plan->sliced.hill == NULL && plan->reduced == NULL &&
-        (m->route == NULL || job_has_period(plan->job) || !route_is_affordable(m->route, m->axis) ||
+    plan->route = plan->route != NULL ? plan->route : route_create(m->model, &plan->slicing);
+    if (m->model->drive != NULL && plan->reduced == NULL &&
+        (plan->route == NULL || !route_is_affordable(plan->route, m->axis) ||
          !solves_corners(plan)))
         return -1;
     if (err != NULL)
@@ -149,46 +150,52 @@ static int replace_slices(const struct plan_request *r, struct err *err)
 
 /* ---- slices ---- */
 
-static bool finds_extrema(const struct job *job)
+static bool finds_extrema(const struct plan *plan)
 {
-    struct problem p;
-    if (!job->reduces || job_is_general(job) || problem_init(&p, job, NULL, NULL) != 0)
-        return false;
-    bool is_fast = planner_expects_extrema(&p.spec);
-    problem_fini(&p);
+    struct slice *s = plan->form->has_reductions
+                          ? slice_describe(plan->job, plan->form, NULL, plan->reference, NULL)
+                          : NULL;
+    const bool is_fast = s != NULL && formulation_expects_extrema(&s->formulation);
+    slice_destroy(s);
     return is_fast;
 }
 
 /* No long series is interpolated, so "tile" is no reason to set up the propagator for one. */
 static bool requests_slices(const struct job *job)
 {
-    const bool is_long = job->series != 0 && job->times.count > PLANNER_SHORT_SERIES;
-    return job->solver == JOB_GSL || (job->solver == JOB_TILE && !is_long);
+    const bool is_long = job->series != 0 && job->times.count > HILL_SHORT_SERIES;
+    return model_defers_drive(job->model) || (job->solver == JOB_TILE && !is_long);
 }
 
 static void describe_slices(struct plan *plan)
 {
-    const struct job *job = plan->sliced.job;
-    slices_init(&plan->slices, job);
-    plan->has_slices = job->model == NULL;
-    if (!plan->has_slices)
+    const struct job *job = plan->job;
+    const struct model_drive *drive = plan->model->model->drive;
+    struct hill_form *f = plan->form = job_find_form(job, plan->model->model, &plan->why_no_slices);
+    plan->has_slices = f != NULL;
+    plan->is_rearranged = f != NULL && plan->reference == NULL && hill_layout_arrange(f);
+    slices_init(&plan->slices, job, f != NULL ? f->terms.axis : (int[]){-1, -1});
+    if (f == NULL)
         return;
+    plan->has_leaves = hill_layout_has_leaves(f);
     for (size_t i = 0; i < job->axis_count; i++)
         plan->has_outer_axes |= plan->slices.outer[i];
-    const struct formula *ddz = job->formulas->ddz;
-    const bool has_drive = !job_is_general(job) || ddz == NULL || formula_uses(ddz, VARIABLE_W);
-    plan->slicing = (struct slicing){.slices = (double)plan->slices.count,
-                                     .points = (double)job_points(job),
-                                     .has_outer_axes = plan->has_outer_axes,
-                                     .is_requested = requests_slices(plan->job),
-                                     .is_general = job_is_general(job),
-                                     .is_forced = job->form != NULL && job->form->is_forced,
-                                     .has_drive = has_drive,
-                                     .has_background = has_drive && job_has_y(plan->job) &&
-                                                       job->interpolation != JOB_COUPLED,
-                                     .has_series = job->series != 0,
-                                     .has_reductions = job->reduces,
-                                     .finds_extrema = finds_extrema(job)};
+    const bool has_drive =
+        f->terms.is_separated || hill_form_uses_state(f, f->acceleration, HILL_STATE_DRIVE);
+    plan->slicing =
+        (struct slicing){.slices = (double)plan->slices.count,
+                         .points = (double)job_points(job),
+                         .has_outer_axes = plan->has_outer_axes,
+                         .is_requested = requests_slices(job),
+                         .is_general = hill_form_why_general(f) != NULL,
+                         .is_reference = plan->reference != NULL,
+                         .is_forced = f->is_forced,
+                         .has_drive = has_drive,
+                         .has_background = has_drive && f->background_count > 0 && drive != NULL &&
+                                           drive->rows.interpolation != INTERPOLATION_COUPLED,
+                         .has_series = f->has_series,
+                         .has_reductions = f->has_reductions,
+                         .finds_extrema = finds_extrema(plan)};
 }
 
 static int choose_ways(const struct plan_request *r, struct err *err);
@@ -197,8 +204,8 @@ static int choose_ways(const struct plan_request *r, struct err *err);
 static int choose_without_extrema(const struct plan_request *r, struct err *err)
 {
     r->result->slicing.finds_extrema = false;
-    job_model_destroy(r->result->model);
-    r->result->model = NULL;
+    route_destroy(r->result->route);
+    r->result->route = NULL;
     return choose_ways(r, err);
 }
 
@@ -213,10 +220,8 @@ static int choose_slices(const struct plan_request *r, struct err *err)
 {
     struct plan *plan = r->result;
     struct slice *slice;
-    bool may_replace =
-        plan->reference == NULL && (!plan->slicing.is_requested || plan->sliced.hill != NULL);
     if (find_accepted_slice(r, &slice, err) != 0)
-        return may_replace ? replace_slices(r, err) : -1;
+        return replace_slices(r, err);
     if (route_expects_extrema(&plan->slicing) && !slice_plan_finds_extrema(slice->grid)) {
         slice_destroy(slice);
         return choose_without_extrema(r, err);
@@ -236,8 +241,8 @@ static int choose_slices(const struct plan_request *r, struct err *err)
 static bool has_refused_drive(const struct plan *plan)
 {
     double t, w;
-    return plan->slicing.has_drive && plan->job->model == NULL && plan->slices.count == 1 &&
-           plan_drive_samples(plan, 1, &t, &w) == 0;
+    return plan->slicing.has_drive && plan->model->model->drive != NULL &&
+           plan->slices.count == 1 && plan_drive_samples(plan, 1, &t, &w) == 0;
 }
 
 static int choose_ways(const struct plan_request *r, struct err *err)
@@ -246,9 +251,8 @@ static int choose_ways(const struct plan_request *r, struct err *err)
     if (!plan->has_slices)
         return plan_model(plan, err) == 0 ? choose_model(r) : -1;
     if (route_needs_model(&plan->slicing))
-        plan->model = job_model_create(r->job, &plan->slicing);
-    const struct job_model *m = plan->model;
-    enum plan_way way = m != NULL ? route_choose(m->route, m->axis) : PLAN_SLICES;
+        plan->route = route_create(plan->model->model, &plan->slicing);
+    const enum plan_way way = route_choose(plan->route, plan->model->axis);
     if (way == PLAN_MODEL && !has_refused_drive(plan) && plan_model(plan, NULL) == 0)
         return choose_model(r);
     plan->points = way == PLAN_EITHER ? PLAN_EITHER : PLAN_SLICES;
@@ -262,8 +266,7 @@ static int plan_job(struct plan_request *r, struct err *err)
     struct plan *plan = r->result = mem_alloc(1, sizeof *plan);
     plan->job = r->job;
     plan->reference = r->job->solver == JOB_GSL ? r->options.reference : NULL;
-    sliced_job_init(&plan->sliced, r->job);
-    plan->has_leaves = sliced_job_has_leaves(&plan->sliced);
+    plan->model = job_model_create(r->job);
     describe_slices(plan);
     return choose_ways(r, err);
 }
@@ -278,7 +281,7 @@ static bool has_hill_grid(const struct plan *plan)
 static bool has_period(const struct job *job)
 {
     const struct model *m = job->model;
-    return job_has_period(job) || (m != NULL && m->period != NODE_NONE);
+    return m->period != NODE_NONE || (m->drive != NULL && m->drive->finds_period);
 }
 
 /* An axis whose only value is 0 is a constant on the grid, but not at scattered points. A term with
@@ -341,7 +344,8 @@ void plan_destroy(struct plan *plan)
     model_plan_destroy(plan->model_plan);
     job_model_destroy(plan->model);
     slice_destroy(plan->shared);
-    sliced_job_fini(&plan->sliced);
+    hill_form_destroy(plan->form);
+    route_destroy(plan->route);
     mem_free(plan);
 }
 
@@ -355,14 +359,17 @@ int plan_check(const struct job *job, struct err *err)
 
 size_t plan_drive_samples(const struct plan *plan, size_t max, double *t, double *w)
 {
-    struct problem p;
-    if (plan->job->model != NULL || plan->slices.count > 1)
+    if (plan->form == NULL || plan->model->model->drive == NULL || plan->slices.count > 1)
         return 0;
-    if (plan_shares_drive(plan))
+    if (plan->shared != NULL && !plan->is_rearranged && plan->form->terms.term[TERM_W] != NODE_NONE)
         return slice_plan_drive_samples(plan->shared->grid, max, t, w);
-    if (problem_init(&p, plan->job, NULL, NULL) != 0)
-        return 0;
-    size_t count = slice_plan_sample_drive(&p.spec, max, t, w);
-    problem_fini(&p);
+    struct hill_form *form = job_find_form(plan->job, plan->model->model, NULL);
+    if (form->terms.term[TERM_W] == NODE_NONE &&
+        node_find_variables(&form->model->graph, &form->formula, 1, NODE_PARAMETER) == 0)
+        form->terms.term[TERM_W] = form->drive;
+    struct slice *s = slice_describe(plan->job, form, NULL, NULL, NULL);
+    const size_t count = s != NULL ? slice_plan_sample_drive(&s->formulation.drive, max, t, w) : 0;
+    slice_destroy(s);
+    hill_form_destroy(form);
     return count;
 }

@@ -2,7 +2,7 @@
 #define COMMON_EXECUTOR_PLAN_H
 
 #include "common/executor/slice.h"
-#include "common/job/sliced.h"
+#include "common/solver/plan/route.h"
 #include "common/problem/slices.h"
 #include "common/solver/plan/route.h"
 
@@ -16,19 +16,22 @@ struct plan {
     const struct job *job;          /* borrowed */
     const struct method *reference; /* if the job asks for it, else NULL */
     enum plan_way grid, points;     /* how the grid, and scattered points, are solved */
-    struct job_model *model;        /* NULL if neither needs it */
-    struct model_plan *model_plan;  /* NULL unless it solves the grid, or was tried for that */
-    struct model *grid_model;       /* of job_model_fix_exponents, or NULL */
-    struct model_plan *grid_plan;   /* if not NULL, it replaces model_plan for blocks */
+    struct job_model *model;
+    struct route *route;           /* NULL unless the choice needed estimates */
+    struct model_plan *model_plan; /* NULL unless it solves the grid, or was tried for that */
+    struct model *grid_model;      /* of job_model_fix_exponents, or NULL */
+    struct model_plan *grid_plan;  /* if not NULL, it replaces model_plan for blocks */
     /* A plan for the grid alone, with the same points in the same order, or NULL. It solves
      * reduced_job. */
     struct plan *reduced;
     struct job *reduced_job; /* in which the axes whose only value is 0 are constants, or NULL */
 
     bool has_slices;
-    bool has_leaves; /* tiles may be sent as polynomials */
-    struct sliced_job sliced;
-    struct slices slices; /* of sliced.job */
+    bool has_leaves;           /* tiles may be sent as polynomials */
+    const char *why_no_slices; /* static text */
+    struct hill_form *form;    /* NULL if the model has none */
+    bool is_rearranged;        /* see hill_layout_arrange */
+    struct slices slices;
     struct slicing slicing;
     bool has_outer_axes;  /* even one with a single value: scattered points may have others */
     struct slice *shared; /* the only slice of a grid that is solved by slices; else NULL */
@@ -67,12 +70,6 @@ static inline const struct plan *plan_of_grid(const struct plan *plan)
 static inline bool plan_sorts_points(const struct plan *plan)
 {
     return plan->has_outer_axes && plan->points == PLAN_SLICES;
-}
-
-/* Whether all points share the drive that the job's own form describes. */
-static inline bool plan_shares_drive(const struct plan *plan)
-{
-    return plan->shared != NULL && plan->sliced.job == plan->job;
 }
 
 /* Whether the grid is one slice, with outputs that are derived from its monodromy matrix. */

@@ -41,7 +41,7 @@ static struct cached_slice *load_run(struct executor *e, const struct point_set 
         point[axis] = run->coordinate[axis][point_set_index(run, 0)];
     struct cached_slice *c = executor_find_slice(e, point, CACHED_SLICES);
     for (int k = 0; k < 2; k++) {
-        int axis = job->slot[k].axis;
+        int axis = e->plan->slices.inner[k];
         for (size_t i = 0; i < run->count; i++)
             s->value[k][i] = axis >= 0 ? run->coordinate[axis][point_set_index(run, i)] : 0;
     }
@@ -286,11 +286,18 @@ static int solve_points(void *arg, struct err *err)
                               : solve_one_way(call, call->points, way, err);
 }
 
+/* Otherwise a point that is out of reach goes to the next method, or fails alone. */
+static bool may_refuse(const struct plan *plan)
+{
+    const struct model_drive *drive = plan->model->model->drive;
+    return plan->points == PLAN_SLICES && !plan->has_outer_axes && drive != NULL &&
+           (drive->has_coefficients || drive->is_deferred);
+}
+
 static int run_call(struct points_call call, struct err *err)
 {
     const struct plan *plan = call.executor->plan;
-    call.may_refuse =
-        plan->points == PLAN_SLICES && !plan->has_outer_axes && plan->sliced.hill == NULL;
+    call.may_refuse = may_refuse(plan);
     return executor_run(call.executor, solve_points, &call, err);
 }
 
@@ -315,7 +322,7 @@ int executor_point(struct executor *e, const struct point_set *point, const stru
 
 int executor_prepare_points(struct executor *e, const struct point_set *points, struct err *err)
 {
-    if (e->plan->has_outer_axes || e->plan->points != PLAN_SLICES || e->plan->sliced.hill != NULL)
+    if (!may_refuse(e->plan))
         return 0;
     return executor_run(e, visit_runs,
                         &(struct points_call){e, points, .may_refuse = true, .total = 1}, err);

@@ -20,7 +20,7 @@
 #include "common/leaf/encoder.h"
 #include "common/executor/job_block.h"
 #include "common/problem/tile_result.h"
-#include "common/reference/method.h"
+#include "common/reference/integrator.h"
 #include "common/solver/plan/model_plan.h"
 #include <math.h>
 #include <stdio.h>
@@ -370,14 +370,12 @@ static double exact_stated(const struct estimate *s, const struct plan *exact)
 /* What an interpolated w has cost, seen from the exact one. */
 static void compare_with_exact(struct estimate *s)
 {
-    const struct sweep_spec *spec = s->plan->shared ? &s->plan->shared->problem.spec : NULL;
     struct job twin = *s->job; /* borrows all that it points to */
     struct plan *exact;
-    twin.interpolation = JOB_EXACT;
+    twin.interpolation = INTERPOLATION_EXACT;
     twin.knots = 0;
     twin.solver = JOB_POINT;
-    if (!spec || !spec->w || spec->interpolation == SWEEP_EXACT ||
-        plan_create(&twin, NULL, &exact, NULL))
+    if (s->plan->shared == NULL || s->job->knots == 0 || plan_create(&twin, NULL, &exact, NULL))
         return;
     s->w_turns = turning_points(exact);
     if (s->worst.error >= 0)
@@ -486,7 +484,7 @@ int probe_run(const struct job *job, unsigned threads, double cores,
     s.clock = clock != NULL ? *clock : system_clock;
     int64_t start = s.clock.cpu_ns();
     if (plan_create(parameter_table_base(job),
-                    &(struct plan_options){&reference_method, &s.planned}, &s.plan, err) != 0)
+                    &(struct plan_options){&reference_integrator, &s.planned}, &s.plan, err) != 0)
         return -1;
     executor_init(&s.executor, s.plan);
     for (size_t k = 0; k < job->output_count; k++)

@@ -2,7 +2,7 @@
 #define COMMON_EXECUTOR_PROBE_H
 
 #include "common/job/job.h"
-#include "common/solver/plan/slice_plan.h"
+#include "common/solver/hill/slice_plan.h"
 #include <stdint.h>
 
 /* What a job would cost on this machine, found by building its sweep and solving a few sample

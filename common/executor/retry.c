@@ -14,11 +14,10 @@ struct failures {
     size_t axis_count, count, capacity;
 };
 
-/* The outputs of a Hill method fail only where they are not numbers, which no method changes. */
+/* Leaves cannot express points that another method has solved. */
 static bool may_help(struct executor *e)
 {
-    const struct plan *plan = e->plan;
-    return (e->cache->has_refused_slice || (plan->sliced.hill != NULL && !plan->has_leaves)) &&
+    return (e->cache->has_refused_slice || !e->plan->has_leaves) &&
            executor_find_model_plan(e) != NULL;
 }
 
@@ -44,7 +43,6 @@ static int yield_without_progress(void *arg, size_t points_done)
     return executor_yield(arg, 0);
 }
 
-/* Returns how many of the points still fail, or -1 if the call was stopped. */
 static int solve_again(struct executor *e, const struct solved_points *s, const struct failures *f,
                        struct progress *progress, struct err *err)
 {
@@ -52,16 +50,12 @@ static int solve_again(struct executor *e, const struct solved_points *s, const 
     const struct point_set points = {(const double *const *)f->coordinate, NULL, 0, f->count};
     struct progress waiting = {.yield = yield_without_progress, .arg = progress};
     struct arrays again;
-    int failed = 0;
     arrays_init(&again, job, f->count, s->out->error[0] != NULL);
     int rc = model_batch_points(e, &points, false, &again, &waiting, err);
-    for (size_t i = 0; rc == 0 && i < f->count; i++) {
-        if (again.status[i] != POINT_FAILED || job_has_equations(job))
-            arrays_copy(job, &again, i, 1, s->out, f->place[i]);
-        failed += s->out->status[f->place[i]] == POINT_FAILED;
-    }
+    for (size_t i = 0; rc == 0 && i < f->count; i++)
+        arrays_copy(job, &again, i, 1, s->out, f->place[i]);
     arrays_fini(&again);
-    return rc == 0 ? failed : -1;
+    return rc;
 }
 
 static size_t count_fitting(const struct job *job)
@@ -85,23 +79,13 @@ static size_t find_failure(const struct solved_points *s, size_t from)
 static int retry_failures(struct executor *e, const struct solved_points *s, struct failures *f,
                           struct progress *progress, struct err *err)
 {
-    char first_reason[sizeof e->reason];
-    bool any_failed = false;
-    memcpy(first_reason, e->reason, sizeof first_reason);
     e->reason[0] = '\0';
     for (size_t i = find_failure(s, 0); i < s->count;) {
         for (f->count = 0; i < s->count && f->count < f->capacity; i = find_failure(s, i + 1))
             add_failure(f, e->plan->job, s, i);
-        int failed = solve_again(e, s, f, progress, err);
-        if (failed < 0)
+        if (solve_again(e, s, f, progress, err) != 0)
             return -1;
-        any_failed |= failed > 0;
     }
-    /* A message must name the terms as the job has them. */
-    if (!any_failed)
-        e->reason[0] = '\0';
-    else if (!job_has_equations(e->plan->job) && read_status(s, s->first_failure) == POINT_FAILED)
-        memcpy(e->reason, first_reason, sizeof first_reason);
     return 0;
 }
 
@@ -112,8 +96,7 @@ int executor_retry(struct executor *e, struct solved_points solved, struct progr
     if (e->reason[0] == '\0' || !may_help(e))
         return 0;
     struct failures f = {.axis_count = job->axis_count, .capacity = count_fitting(job)};
-    solved.first_failure = find_failure(&solved, 0);
-    if (solved.first_failure == solved.count)
+    if (find_failure(&solved, 0) == solved.count)
         return 0;
     f.place = mem_alloc(f.capacity, sizeof *f.place);
     for (size_t axis = 0; axis < f.axis_count; axis++)
@@ -144,12 +127,12 @@ static void fini_limited(struct failures *f)
 /* Adds a point of the part, as (q, a). */
 static void add_limited(struct failures *f, const struct solved_part *p, size_t i)
 {
-    const struct sweep_spec *spec = &p->slice->slice->problem.spec;
+    const struct parameter_axis *axis = p->slice->slice->formulation.axis;
     const struct block *b = p->block;
     const size_t k = f->count++;
     f->place[k] = layout_place(&p->layout, i);
-    f->coordinate[0][k] = b != NULL ? spec->q[b->q0 + i / (b->a1 - b->a0)] : p->q[i];
-    f->coordinate[1][k] = b != NULL ? spec->a[b->a0 + i % (b->a1 - b->a0)] : p->a[i];
+    f->coordinate[0][k] = b != NULL ? axis[HILL_Q].value[b->q0 + i / (b->a1 - b->a0)] : p->q[i];
+    f->coordinate[1][k] = b != NULL ? axis[HILL_A].value[b->a0 + i % (b->a1 - b->a0)] : p->a[i];
 }
 
 /* Collects limited points from `from` on, as (q, a). Returns the point after the last one seen. */

@@ -1,6 +1,8 @@
 #include "common/executor/slice.h"
 
 #include "common/base/arena.h"
+#include "common/hill_form/layout.h"
+#include "common/job/hill.h"
 #include "common/simd/bits.h"
 #include "common/solver/plan/planner.h"
 #include <float.h>
@@ -19,23 +21,91 @@ struct range_plan {
     struct slice_plan *plan;
 };
 
-int slice_create(const struct job *job, const double at[JOB_AXES_MAX],
-                 const struct method *reference, struct slice **out, struct err *err)
+/* Whether each row of the results is a row of a slice, and those of one slice are adjacent. */
+static bool has_rows_of_slice(const struct job *job, const struct hill_form *form)
 {
+    const int q = form->terms.axis[HILL_Q], last = (int)job->axis_count - 1;
+    for (int i = q + 1; q >= 0 && i < last; i++)
+        if (job->axis[i].values.count > 1)
+            return false;
+    return form->terms.axis[HILL_A] == last;
+}
+
+/* Gives the slice of a chart the tiles of the job, if these are blocks of its two axes. If an axis
+ * with one value follows both, each tile must have whole values of the first axis. */
+static bool cut_chart(const struct job *job, const struct hill_form *form,
+                      struct parameter_axis axis[2])
+{
+    const int q = form->terms.axis[HILL_Q], a = form->terms.axis[HILL_A],
+              last = (int)job->axis_count - 1;
+    if (!hill_layout_is_chart(form) || job->row_blocks == 0)
+        return false;
+    const size_t first = q < a ? axis[HILL_Q].count : axis[HILL_A].count;
+    const size_t second = q < a ? axis[HILL_A].count : axis[HILL_Q].count;
+    if (q < last && a < last && second > 1 &&
+        (first % job->row_blocks != 0 || first / job->row_blocks > JOB_TILE_COLUMNS_MAX ||
+         second > JOB_TILE_COLUMNS_MAX))
+        return false;
+    axis[HILL_Q].blocks = q < a ? job->row_blocks : job->column_blocks;
+    axis[HILL_A].blocks = q < a ? job->column_blocks : job->row_blocks;
+    return true;
+}
+
+/* Tiles of the slice are those of the job, as far as these are cut along its parameters. Otherwise
+ * their sides are limited, because each visit to a part of one passes over them. */
+static void cut_slice(const struct job *job, const struct hill_form *form,
+                      struct parameter_axis axis[2])
+{
+    enum { SIDE_MAX = 4096 };
+    const uint32_t slices =
+        axis[HILL_Q].count > 0 ? (uint32_t)(job_rows(job) / axis[HILL_Q].count) : 1;
+    axis[HILL_Q].blocks = (uint32_t)((axis[HILL_Q].count + SIDE_MAX - 1) / SIDE_MAX);
+    axis[HILL_A].blocks = (uint32_t)((axis[HILL_A].count + SIDE_MAX - 1) / SIDE_MAX);
+    if (cut_chart(job, form, axis) || !has_rows_of_slice(job, form))
+        return;
+    axis[HILL_A].blocks = job->column_blocks;
+    if (job->row_blocks % slices == 0)
+        axis[HILL_Q].blocks = job->row_blocks / slices;
+}
+
+struct slice *slice_describe(const struct job *job, const struct hill_form *form, const double *at,
+                             const struct method *reference, struct err *err)
+{
+    static const enum hill_method requested[] = {[JOB_AUTO] = HILL_AUTO,
+                                                 [JOB_POINT] = HILL_POINTWISE,
+                                                 [JOB_TILE] = HILL_TILE,
+                                                 [JOB_GSL] = HILL_INTEGRATOR};
+    static const double zero;
     struct slice *s = mem_alloc(1, sizeof *s);
-    *out = NULL;
-    memcpy(s->at, at, sizeof s->at);
-    int rc = problem_init(&s->problem, job, s->at, err);
-    s->problem.spec.reference = reference;
-    if (rc == 0)
-        s->problem.spec.segments_max = planner_limit_segments(&s->problem.spec);
-    if (rc != 0 || slice_plan_create_shortcut(&s->problem.spec, &s->grid, err) != 0) {
+    struct formulation *f = &s->formulation;
+    if (job_slice_init(&s->numbers, job, form, at, err) != 0) {
         slice_destroy(s);
-        return -1;
+        return NULL;
+    }
+    f->drive = drive_spec_of(&s->numbers, planner_lend_methods(reference));
+    f->requested = hill_form_why_general(form) != NULL ? HILL_INTEGRATOR : requested[job->solver];
+    for (int k = 0; k < 2; k++) {
+        const int axis = form->terms.axis[k];
+        f->axis[k].value = axis >= 0 ? job->axis[axis].values.values : &zero;
+        f->axis[k].count = hill_form_count_values(form, axis);
+    }
+    cut_slice(job, form, f->axis);
+    return s;
+}
+
+struct slice *slice_create(const struct job *job, const struct hill_form *form, const double *at,
+                           const struct method *reference, struct err *err)
+{
+    struct slice *s = slice_describe(job, form, at, reference, err);
+    if (s == NULL)
+        return NULL;
+    s->formulation.drive.segments_max = formulation_limit_segments(&s->formulation);
+    if (slice_plan_create_shortcut(&s->formulation, &s->grid, err) != 0) {
+        slice_destroy(s);
+        return NULL;
     }
     slice_plan_range(s->grid, s->low, s->high);
-    *out = s;
-    return 0;
+    return s;
 }
 
 void slice_destroy(struct slice *s)
@@ -48,7 +118,7 @@ void slice_destroy(struct slice *s)
         mem_free(r);
     }
     slice_plan_destroy(s->grid);
-    problem_fini(&s->problem);
+    hill_slice_fini(&s->numbers);
     mem_free(s);
 }
 
@@ -90,44 +160,24 @@ static void fill_axis(double low, double high, double axis[RANGE_AXIS_SIZE])
     axis[RANGE_AXIS_SIZE - 1] = high;
 }
 
-int slice_create_plan(const struct slice *s, const struct sweep_spec *spec, unsigned range,
-                      struct slice_plan **out, struct err *err)
+static int create_plan(const struct slice *s, unsigned range, struct slice_plan **out,
+                       struct err *err)
 {
-    struct sweep_spec own = *spec;
+    struct formulation own = s->formulation;
     double low[2] = {s->low[0], s->low[1]}, high[2] = {s->high[0], s->high[1]};
-    double q[RANGE_AXIS_SIZE], a[RANGE_AXIS_SIZE];
-    const bool may_cut_short = (range & SLICE_NO_SHORTCUT) == 0;
+    double axis[2][RANGE_AXIS_SIZE];
     const bool is_whole = (range & SLICE_WHOLE_SPAN) != 0;
-    range &= ~(SLICE_NO_SHORTCUT | SLICE_WHOLE_SPAN);
+    range &= ~SLICE_WHOLE_SPAN;
     if (range > 0) {
         find_bounds((range - 1) / INTERVALS, &low[0], &high[0]);
         find_bounds((range - 1) % INTERVALS, &low[1], &high[1]);
     }
-    if (isfinite(low[0])) { /* otherwise the method takes any point */
-        fill_axis(low[0], high[0], q);
-        fill_axis(low[1], high[1], a);
-        own.q = q;
-        own.a = a;
-        own.q_count = own.a_count = RANGE_AXIS_SIZE;
-        own.q_label.is_range = own.a_label.is_range = true;
+    for (int k = 0; k < 2; k++) {
+        fill_axis(low[k], high[k], axis[k]);
+        own.axis[k] = (struct parameter_axis){axis[k], RANGE_AXIS_SIZE, .is_range = true};
     }
-    own.method = SWEEP_POINT;
-    own.q_blocks = own.a_blocks = 1;
-    if (is_whole)
-        return slice_plan_create_whole(&own, out, err);
-    return (may_cut_short ? slice_plan_create_shortcut : slice_plan_create)(&own, out, err);
-}
-
-int slice_create_point_plan(const struct sweep_spec *spec, const double value[2],
-                            struct slice_plan **out, struct err *err)
-{
-    struct sweep_spec own = *spec;
-    own.q = &value[0];
-    own.a = &value[1];
-    own.q_count = own.a_count = 1;
-    own.method = SWEEP_POINT;
-    own.q_blocks = own.a_blocks = 1;
-    return slice_plan_create(&own, out, err);
+    own.requested = HILL_POINTWISE;
+    return (is_whole ? slice_plan_create_whole : slice_plan_create_shortcut)(&own, out, err);
 }
 
 struct range_request {
@@ -141,8 +191,7 @@ static int create_range_plan(void *arg, struct err *err)
     struct range_request *r = arg;
     r->result = mem_alloc(1, sizeof *r->result);
     r->result->range = r->range;
-    const int rc =
-        slice_create_plan(r->slice, &r->slice->problem.spec, r->range, &r->result->plan, err);
+    const int rc = create_plan(r->slice, r->range, &r->result->plan, err);
     return (r->range & SLICE_WHOLE_SPAN) != 0 ? 0 : rc;
 }
 

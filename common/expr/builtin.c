@@ -147,9 +147,40 @@ int parse_arguments(struct expr_parser *p, struct expr_word w, int count, struct
     return -1;
 }
 
+static int check_time_index(double k, size_t count, size_t *index, struct err *err)
+{
+    char text[NUMBER_TEXT];
+    if (k == floor(k) && k >= -(double)count && k < (double)count) {
+        *index = (size_t)(k < 0 ? k + (double)count : k);
+        return 0;
+    }
+    *index = 0;
+    number_format(k, text);
+    if (count == 0)
+        return err_set(err, ERR_JOB_REFUSED, "t[%s] does not exist: the list of times is empty",
+                       text);
+    if (k != floor(k)) {
+        err_set(err, ERR_JOB_REFUSED, "the index in t[%s] must be an integer", text);
+        return err_hint(err, "t[k] is the output time with index k, counted from 0");
+    }
+    if (k < 0)
+        err_set(err, ERR_JOB_REFUSED,
+                "the index in t[%s] is out of range; the lowest allowed index is -%zu", text,
+                count);
+    else
+        err_set(err, ERR_JOB_REFUSED,
+                "the index in t[%s] is out of range; the last output time is t[%zu], because the "
+                "job has %zu times",
+                text, count - 1, count);
+    if (count > 3)
+        return -1;
+    return err_hint(err, "to get more output times, give a count, as in \"t\": {\"from\": 0, "
+                         "\"to\": 10, \"count\": 201}");
+}
+
 int parse_time_index(struct expr_parser *p, const char *at, double k, size_t count, size_t *index)
 {
-    return expr_time_index(k, count, index, p->err) == 0
+    return check_time_index(k, count, index, p->err) == 0
                ? 0
                : expr_locate_error(p->err, (int)(at - p->text) + 1);
 }

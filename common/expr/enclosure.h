@@ -31,11 +31,4 @@ static inline void enclosure_propagate(enum node_op op, size_t n, struct enclosu
     enclosure_kernel_for(isa_default())->propagate(op, n, a, b, f, error);
 }
 
-struct expr;
-
-/* Evaluates a compiled expression (expr.h) for n values of its inputs, with their errors.
- * in_error[i] is NULL if input i is exact. The values are those of expr_eval_batch. */
-void enclosure_evaluate(const struct expr *e, size_t n, const double *const *in,
-                        const double *const *in_error, double *value, double *error);
-
 #endif

@@ -376,6 +376,36 @@ void node_transfer(struct expr_graph *to, const struct expr_graph *from, const n
     mem_free(reached);
 }
 
+uint64_t node_find_variables(const struct expr_graph *g, const node_id *roots, size_t count,
+                             enum node_op kind)
+{
+    bool *reached = node_reachable(g, roots, count);
+    uint64_t found = 0;
+    for (size_t n = 0; n < g->count; n++)
+        if (reached[n] && g->node[n].op == kind && g->node[n].index < 64)
+            found |= UINT64_C(1) << g->node[n].index;
+    mem_free(reached);
+    return found;
+}
+
+struct expr_node node_evaluate(const struct expr_graph *g, node_id root, const double *parameter)
+{
+    if (is_constant(g, root))
+        return g->node[root];
+    struct expr_graph folded = {.is_literal = true};
+    node_id *image = mem_alloc(g->count, sizeof *image);
+    for (size_t n = 0; n < g->count; n++)
+        image[n] = g->node[n].op == NODE_PARAMETER && parameter != NULL
+                       ? node_constant(&folded, parameter[g->node[n].index])
+                       : NODE_NONE;
+    node_transfer(&folded, g, &root, 1, image, &root);
+    root = is_constant(&folded, root) ? root : node_constant(&folded, NAN);
+    const struct expr_node result = folded.node[root];
+    expr_graph_fini(&folded);
+    mem_free(image);
+    return result;
+}
+
 static bool may_be_singular(const struct expr_graph *g, const struct expr_node *x)
 {
     switch (x->op) {

@@ -116,6 +116,13 @@ uint32_t node_classify_multiple(const struct expr_graph *g, node_id id);
  * the roots. Roots may be NODE_NONE, here and below. */
 bool *node_reachable(const struct expr_graph *g, const node_id *roots, size_t count);
 
+/* Returns a bit for each of the first 64 variables of that kind on which the roots depend. */
+uint64_t node_find_variables(const struct expr_graph *g, const node_id *roots, size_t count,
+                             enum node_op kind);
+
+/* Returns the constant that the root is for these parameters; NaN if it has other variables. */
+struct expr_node node_evaluate(const struct expr_graph *g, node_id root, const double *parameter);
+
 /* Whether the roots contain a quotient, a power, a logarithm or a tangent that may become infinite
  * at some time. */
 bool node_may_be_singular(const struct expr_graph *g, const node_id *roots, size_t count);

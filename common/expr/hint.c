@@ -159,7 +159,7 @@ bool expr_is_taken(const char *word)
 /* How many names there are before the constants. */
 static size_t count_own(const struct expr_scope *scope)
 {
-    return scope->names.count + scope->variable_count + scope->solution_count;
+    return scope->names.count + scope->variable_count;
 }
 
 /* All names of the scope, NULL-terminated; returns owned (the array, not the names). */
@@ -174,8 +174,6 @@ static const char **all_names(const struct expr_scope *scope)
         names[n++] = scope->names.list[i].name;
     for (size_t i = 0; i < scope->variable_count; i++)
         names[n++] = scope->variables[i];
-    for (size_t i = 0; i < scope->solution_count; i++)
-        names[n++] = scope->solutions[i];
     names[n++] = "pi";
     names[n++] = "e";
     for (size_t i = 0; i < function_count; i++)
@@ -199,14 +197,12 @@ static void list_names(struct err *err, const struct expr_scope *scope, const ch
     const char **names = all_names(scope);
     size_t own = count_own(scope);
     buf_str(&text, functions ? "the functions are:" : "the known names are:");
-    for (size_t i = functions ? own - scope->solution_count : 0; names[i]; i++) {
+    for (size_t i = functions ? own : 0; names[i]; i++) {
         if (!functions && i == own + 2)
             break;
         if (!functions || i < own || i >= own + 2)
             buf_printf(&text, " %s", names[i]);
     }
-    if (functions && scope->functions)
-        buf_str(&text, " mean first last count");
     if (!functions && !expr_is_taken(word))
         buf_printf(&text, "; to define a new constant, add \"let\": {\"%s\": 1}", word);
     err_hint(err, "%s", buf_text(&text));
@@ -245,9 +241,7 @@ void expr_hint_name(struct err *err, const struct expr_scope *scope, const char 
         meant = expr_nearest(bare, names);
     mem_free(names);
 
-    if (!meant && bracket == '[' && scope->time_count > 0)
-        err_hint(err, "for the solution at the output time with index k, write z(t[k])");
-    else if (!meant)
+    if (!meant)
         list_names(err, scope, word, bracket == '(' || bracket == '[');
     else if (bracket == '[')
         err_hint(err, "did you mean %s(...), with parentheses?", meant);

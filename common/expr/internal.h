@@ -6,23 +6,11 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* What the files of the expression compiler share. The parser (parser.h) makes a graph of the text.
- *
- *   name.c    the names of an expr_scope; text to formula
- *   formula_compile.c  formula to graph, with its variables bound
- *   hint.c    "did you mean"
- *   generate.c  graph to code
- *   expr.c    the compiled expression
- *   op.c      the operations: values, slopes, rounding
- *   select.c  the operations of where()
- *   eval.c    runs the code
- *   switch.c  where it has kinks, jumps and narrow features
- */
+/* What the files of this folder share: limits, the table of operations (op.c), and hints. */
 
 #define EXPR_TEXT_MAX  4096
 #define EXPR_DEPTH_MAX 64  /* brackets, calls, signs and right sides of ^ within each other */
 #define EXPR_NODES_MAX 512 /* numbers, names, operators and calls */
-#define EXPR_REGISTERS EXPR_PARTS
 
 #define EXPR_NOT_FINITE "this part of the expression evaluates to %s, but must be a finite number"
 
@@ -76,52 +64,6 @@ void expr_op_chain(size_t n, const double *fa, const double *da, const double *f
 void expr_op_rounding(const struct expr_op *op, size_t n, const double *b, const double *f,
                       const double *fa, const double *ra, const double *fb, const double *rb,
                       double *restrict out);
-
-extern const struct expr_op expr_when, expr_unless;
-/* If op is one of these two, sets x to 0 wherever its slope fb is 0. */
-void expr_select_clear(const struct expr_op *op, size_t n, const double *fb, double *x);
-
-struct expr_ref {
-    enum expr_kind { EXPR_CONSTANT, EXPR_INPUT, EXPR_REGISTER } kind;
-    uint32_t index;
-};
-
-struct expr_instruction {
-    const struct expr_op *op;
-    struct expr_ref a, b; /* b is a where there is one argument */
-    uint32_t to;          /* a register other than a and b */
-};
-
-struct expr_use { /* of a solution */
-    size_t solution;
-    double time;
-    struct expr_reduction *reduction; /* owned; NULL: solution(time) */
-};
-
-/* Constants are kept as whole blocks, so that an operation never asks what its operands are. */
-struct expr_block {
-    double value[EXPR_BLOCK], rounding[EXPR_BLOCK];
-};
-
-struct expr {
-    size_t variable_count, use_count, code_count, constant_count;
-    struct expr_use *uses;
-    struct expr_instruction *code;
-    struct expr_block *constants;
-    unsigned char *used; /* per input */
-    struct expr_ref result;
-    uint64_t fixed; /* bits: variables whose values are in constants */
-};
-
-/* Returns owned code that computes the node, or NULL after filling err if there would
- * be too much. Input i is NODE_PARAMETER number i. The result has no uses yet, but room in `used`
- * for input_count inputs. */
-struct expr *expr_generate(const struct expr_graph *g, node_id root, size_t input_count,
-                           struct err *err);
-/* Checks the index k of t[k], which may count from the end, against the number of times. */
-int expr_time_index(double k, size_t count, size_t *index, struct err *err);
-/* Frees the array and its reductions. */
-void expr_free_uses(struct expr_use *uses, size_t count);
 
 /* Adds the hint for a name that is not in scope; `bracket` is the character after it, '(', '[' or
  * anything else. */

@@ -236,8 +236,6 @@ int parse_apply(struct expr_parser *p, const char *at, enum node_op op, const st
         parse_fail(p, at, "\"%s\" is not defined for complex numbers", node_op_name(op));
         return err_hint(p->err, "apply it to re(...), im(...), abs(...) or arg(...)");
     }
-    if (p->dialect->note_operation != NULL)
-        p->dialect->note_operation(p, at);
     return check_finite(p, at, out->node.re) || check_finite(p, at, out->node.im) ? -1 : 0;
 }
 

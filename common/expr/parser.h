@@ -30,8 +30,6 @@ struct expr_parser;
 struct expr_dialect {
     /* Parses what belongs to the name w, which has just been read: primes, arguments, an index. */
     int (*parse_name)(struct expr_parser *p, struct expr_word w, struct expr_value *out);
-    /* Called after the operation written at `at` has been added to the graph; may be NULL. */
-    void (*note_operation)(struct expr_parser *p, const char *at);
     size_t text_max, depth_max;
     size_t token_max; /* numbers, names, operators and calls */
     bool has_primes;

@@ -1,48 +1,43 @@
 #ifndef COMMON_EXPR_SCOPE_H
 #define COMMON_EXPR_SCOPE_H
 
-#include "common/expr/formula.h"
+#include "common/expr/expr.h"
+#include "common/expr/graph.h"
 
-/* The entry to the parser: text, and the names that it may use. The solver never sees this header.
- */
+/* Parses a single real expression of named variables, such as a number of a job. Equations and
+ * outputs are parsed by the builder of models. Limits: 4096 characters, a depth of 64, and 512
+ * numbers, names, operators and calls. */
 
-/* A name of one's own: another expression, which may use whatever is known there, or a value. */
+/* A definition: another expression, or a value. */
 struct expr_name {
     const char *name;
     const char *text; /* NULL: it is the value */
-    double value, error;
+    double value;
 };
+
 struct expr_names {
-    const struct expr_name *list; /* without circles */
+    const struct expr_name *list; /* not circular */
     size_t count;
 };
 
 struct expr_scope {
     const char *const *variables;
     size_t variable_count;
-    const char *const *functions; /* what reductions see, t first; NULL: there are none */
-    size_t function_count;
-    const char *const *solutions; /* names that take one time: "z", "dz"; may be NULL */
-    size_t solution_count;
-    const double *times; /* what t[k] means; NULL where t[k] is not allowed */
-    size_t time_count;
-    const char *drive; /* what w is in a series, an expression of t; NULL: it is not known there */
-    struct expr_names names; /* come before all others */
-    /* Values of the variables where a constant is needed, as in z(2*pi/k); NaN: this one is none.
-     * NULL: none is. */
-    const double *values;
+    struct expr_names names; /* they hide variables of the same name */
 };
 
-/* Compiles text. On failure err has code ERR_JOB_REFUSED, column from 1 within text, a sentence
- * and a hint ("did you mean cos?"). *out is returned owned. */
-int expr_compile(const char *text, const struct expr_scope *scope, struct expr **out,
-                 struct err *err);
+/* Adds the text to a graph, in which variable i is NODE_PARAMETER number i. Returns its node, or
+ * NODE_NONE with the code ERR_JOB_REFUSED, a column within the text, the fault and a remedy. */
+node_id scope_parse(const char *text, const struct expr_scope *scope, struct expr_graph *g,
+                    struct err *err);
 
-/* Parses text into a formula, which is returned owned. Variable i of the formula is variable i of
- * the scope, or within a reduction its function i. Any variable may appear in a time, and t[k] is
- * left open, so the values of the scope and of its times are not used. Fails as expr_compile does.
- */
-int scope_parse(const char *text, const struct expr_scope *scope, struct formula **out,
-                struct err *err);
+struct expr_summary {
+    uint64_t uses; /* bit i: variable i appears */
+    double value;  /* NaN if it needs values that were not given */
+};
+
+/* Parses a text of at most 64 variables and evaluates it. `values` may be NULL. */
+int scope_evaluate(const char *text, const struct expr_scope *scope, const double *values,
+                   struct expr_summary *out, struct err *err);
 
 #endif

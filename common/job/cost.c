@@ -1,6 +1,8 @@
 /* See job.h: the cap on the cost of a point. It concerns reductions, which follow the solution step
  * by step, also over all periods and at high frequency. */
 #include "common/job/internal.h"
+#include "common/model/drive.h"
+#include "common/model/evaluator.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -14,23 +16,25 @@ enum { MODEL_STEPS_MAX = 20000000 }; /* the solver's SYSTEM_STEPS_MAX */
 /* The largest |w| at some times of the solution; infinite where the job alone does not tell. */
 static double sample_drive(const struct job *job)
 {
-    const struct expr_scope scope = {
-        .variables = (const char *[]){"t"}, .variable_count = 1, .names = job->names};
-    struct expr *w;
+    const node_id w = model_find_drive_value(job->model, DRIVE_FORMULA);
     double largest = 0;
     for (size_t i = 0; i < job->table_count; i++)
         largest = fmax(largest, fabs(job->table_w[i]));
     if (!job->w_is)
         return largest;
-    if (expr_compile(job->w_is, &scope, &w, NULL) != 0)
+    if ((job->model->graph.node[w].uses | USES_TIME) != USES_TIME)
         return INFINITY; /* it uses y or an axis */
+    struct evaluator *e = evaluator_create(job->model, &w, 1);
     double from = job->times.values[0];
     double to = job->period > 0 ? from + job->period : job->reduced_to;
     for (int i = 0; i < DRIVE_SAMPLES; i++) {
         double t = from + fmod(i * GOLDEN_RATIO, 1) * (to - from);
-        largest = fmax(largest, fabs(expr_eval(w, &t)));
+        double value;
+        evaluator_run(e, &(struct evaluator_inputs){.time.value = &t}, 1, (double *[]){&value},
+                      NULL);
+        largest = fmax(largest, fabs(value));
     }
-    expr_destroy(w);
+    evaluator_destroy(e);
     return largest;
 }
 

@@ -3,9 +3,6 @@
 #include "common/job/system.h"
 
 #include "common/base/arena.h"
-#include "common/numeric/spline.h"
-#include <float.h>
-#include <math.h>
 #include <string.h>
 
 const char *const job_outside_names[] = {[TABLE_ERROR] = "error",
@@ -173,90 +170,11 @@ static double *copy_numbers(const double *from, size_t count)
     return from != NULL ? memcpy(mem_alloc(count, sizeof *from), from, count * sizeof *from) : NULL;
 }
 
-static double largest_error(const struct job *rows, size_t first, size_t count)
+struct table_rows job_table_rows(const struct job *job)
 {
-    double largest = 0;
-    for (size_t i = first; rows->table_error != NULL && i < first + count; i++)
-        largest = fmax(largest, rows->table_error[i]);
-    return largest;
-}
-
-static struct model_table convert_spline(const struct job *rows)
-{
-    static const enum spline_kind kinds[] = {[JOB_CSPLINE] = SPLINE_NATURAL,
-                                             [JOB_AKIMA] = SPLINE_AKIMA,
-                                             [JOB_STEFFEN] = SPLINE_STEFFEN,
-                                             [JOB_PERIODIC] = SPLINE_PERIODIC};
-    const struct knots p = {rows->table_t, rows->table_w, rows->table_count};
-    bool is_linear = rows->interpolation == JOB_LINEAR;
-    struct cubic *cubic = is_linear ? NULL : spline_fit(kinds[rows->interpolation], &p);
-    struct model_table t = {
-        .pieces = p.n - 1, .terms = is_linear ? 2 : 4, .breakpoint = copy_numbers(p.t, p.n)};
-    t.coefficient = mem_alloc(t.pieces * t.terms, sizeof *t.coefficient);
-    t.error = rows->table_error != NULL ? mem_alloc(t.pieces, sizeof *t.error) : NULL;
-    for (size_t k = 0; k < t.pieces; k++) {
-        double *c = t.coefficient + k * t.terms;
-        c[0] = p.w[k];
-        c[1] = is_linear ? (p.w[k + 1] - p.w[k]) / (p.t[k + 1] - p.t[k]) : cubic[k].b;
-        if (!is_linear) {
-            c[2] = cubic[k].c;
-            c[3] = cubic[k].d;
-        }
-        if (t.error != NULL)
-            t.error[k] = largest_error(rows, k, 2);
-    }
-    mem_free(cubic);
-    return t;
-}
-
-/* Writes the polynomial through the knots in powers of t - from, by Newton's divided differences.
- * Returns a bound on its rounding error over a piece of that width. */
-static double interpolate_piece(const struct knots *p, double from, double width, double *c)
-{
-    double magnitude = 0;
-    memcpy(c, p->w, p->n * sizeof *c);
-    for (size_t k = 1; k < p->n; k++)
-        for (size_t i = p->n - 1; i >= k; i--)
-            c[i] = (c[i] - c[i - 1]) / (p->t[i] - p->t[i - k]);
-    for (size_t k = p->n - 1; k-- > 0;)
-        for (size_t i = k; i + 1 < p->n; i++)
-            c[i] -= (p->t[k] - from) * c[i + 1];
-    for (size_t i = p->n; i-- > 0;)
-        magnitude = magnitude * width + fabs(c[i]);
-    return 4 * (double)p->n * DBL_EPSILON * magnitude;
-}
-
-/* A piece has the rows from its break up to, but excluding, the next break. */
-static struct model_table convert_pieces(const struct job *rows)
-{
-    size_t most = rows->break_count + 1, count = rows->table_count;
-    const double *time = rows->table_t, last = time[count - 1];
-    struct model_table t = {.terms = JOB_PIECE_ROWS_MAX,
-                            .breakpoint = mem_alloc(most + 1, sizeof(double)),
-                            .coefficient = mem_alloc(most * JOB_PIECE_ROWS_MAX, sizeof(double)),
-                            .error = mem_alloc(most, sizeof(double))};
-    t.breakpoint[0] = time[0];
-    for (size_t i = 0, row = 0; row < count; i++) {
-        double from = t.breakpoint[t.pieces];
-        double to = i < rows->break_count && rows->breaks[i] < last ? rows->breaks[i] : last;
-        size_t first = row;
-        if (to <= from)
-            continue;
-        cancel_poll();
-        while (row < count && (time[row] < to || to == last))
-            row++;
-        const struct knots p = {time + first, rows->table_w + first, row - first};
-        t.error[t.pieces] =
-            largest_error(rows, first, p.n) +
-            interpolate_piece(&p, from, to - from, t.coefficient + t.pieces * t.terms);
-        t.breakpoint[++t.pieces] = to;
-    }
-    return t;
-}
-
-struct model_table job_table_convert(const struct job *job)
-{
-    return job->interpolation == JOB_PIECEWISE ? convert_pieces(job) : convert_spline(job);
+    return (struct table_rows){job->interpolation, job->table_t, job->table_w,
+                               job->table_error,   job->breaks,  job->table_count,
+                               job->break_count};
 }
 
 static struct model_table copy_polynomial(const struct job_data *d)
@@ -271,7 +189,8 @@ static struct model_table copy_polynomial(const struct job_data *d)
 
 struct model_table job_data_convert(const struct job_data *data)
 {
-    struct model_table t = data->rows ? job_table_convert(data->rows) : copy_polynomial(data);
+    struct model_table t =
+        data->rows ? table_rows_convert(job_table_rows(data->rows)) : copy_polynomial(data);
     t.name = data->name;
     t.outside = data->outside;
     return t;

@@ -11,7 +11,7 @@
 static const char *const interpolations[] = {"exact",    "linear",  "cspline",   "akima", "steffen",
                                              "periodic", "coupled", "piecewise", NULL};
 
-const char *job_interpolation_name(enum job_interpolation kind)
+const char *job_interpolation_name(enum interpolation kind)
 {
     return interpolations[kind];
 }
@@ -22,11 +22,10 @@ int job_read_drive_expr(struct job_reader *r, const struct json *v, char **text)
 {
     const char *names[JOB_DRIVE_NAMES];
     const struct expr_scope scope = job_scope(r, names, job_drive_names(r->job, names));
-    struct expr *e;
-    if (job_read_expr(r, v, &scope, text, &e))
+    uint64_t uses;
+    if (job_read_expr(r, v, &scope, text, &uses))
         return -1;
-    bool uses_y = expr_uses(e, 1) || expr_uses(e, 2);
-    expr_destroy(e);
+    bool uses_y = (uses >> 1 & 3) != 0;
     if (!uses_y || job_has_y(r->job))
         return 0;
     job_refuse(r, v, "the expression uses y, but the job has no key \"y\" that defines it");
@@ -114,7 +113,7 @@ static int read_w_t(struct job_reader *r, const struct json *v)
 static int read_interpolation(struct job_reader *r, const struct json *v)
 {
     int kind = job_pick(r, v, interpolations);
-    r->job->interpolation = kind < 0 ? JOB_EXACT : (enum job_interpolation)kind;
+    r->job->interpolation = kind < 0 ? INTERPOLATION_EXACT : (enum interpolation)kind;
     return kind < 0 ? -1 : 0;
 }
 
@@ -180,15 +179,9 @@ static int check_table_span(struct job_reader *r, const struct json *w)
     return err_hint(r->err, "omit w.t, or set it to [%s, %s]", JOB_SHOW(first), JOB_SHOW(last));
 }
 
-static bool has_knots(enum job_interpolation kind)
+static bool has_knots(enum interpolation kind)
 {
-    return kind != JOB_EXACT && kind != JOB_COUPLED;
-}
-
-static size_t fewest_knots(enum job_interpolation kind)
-{
-    static const size_t fewest[] = {0, 2, 3, 5, 3, 2, 0, 2};
-    return fewest[kind];
+    return kind != INTERPOLATION_EXACT && kind != INTERPOLATION_COUPLED;
 }
 
 /* A piece has the rows from its break up to, but excluding, the next break. */
@@ -223,7 +216,7 @@ static int check_table(struct job_reader *r, const struct json *w)
     const struct json *source = json_get(w, json_get(w, "table") ? "table" : "file");
     const struct json *kind = json_get(w, "interpolation"), *knots = json_get(w, "knots");
     if (!kind)
-        job->interpolation = JOB_CSPLINE;
+        job->interpolation = INTERPOLATION_CSPLINE;
     if (!has_knots(job->interpolation)) {
         job_refuse(r, kind, "the interpolation \"%s\" works only for a formula, not for a table",
                    job_interpolation_name(job->interpolation));
@@ -235,7 +228,7 @@ static int check_table(struct job_reader *r, const struct json *w)
                        "its own times");
         return err_hint(r->err, "remove \"knots\"");
     }
-    size_t n = job->table_count, fewest = fewest_knots(job->interpolation);
+    size_t n = job->table_count, fewest = table_rows_needed(job->interpolation);
     if (n < fewest || n < 2) {
         job_refuse(r, source,
                    "the table has too few rows (%zu); the interpolation \"%s\" needs at least %zu",
@@ -244,7 +237,7 @@ static int check_table(struct job_reader *r, const struct json *w)
                         n > 1 ? ", or use \"interpolation\": \"linear\"" : "");
     }
     double first = job->table_w[0], last = job->table_w[n - 1];
-    if (job->interpolation == JOB_PERIODIC && first != last) {
+    if (job->interpolation == INTERPOLATION_PERIODIC && first != last) {
         job_refuse(r, source,
                    "the table of w begins with %s and ends with %s, but periodic interpolation "
                    "needs these two values to be equal",
@@ -252,7 +245,7 @@ static int check_table(struct job_reader *r, const struct json *w)
         return err_hint(r->err, "make both values %s, or use \"interpolation\": \"cspline\"",
                         JOB_SHOW(first));
     }
-    if (job->interpolation == JOB_PIECEWISE && check_pieces(r, source))
+    if (job->interpolation == INTERPOLATION_PIECEWISE && check_pieces(r, source))
         return -1;
     return check_table_span(r, w);
 }
@@ -280,7 +273,7 @@ static int check_expression(struct job_reader *r, const struct json *w)
     if (z && !json_get(w, "t") && !job_has_period(job) &&
         !job_find_span(r, json_parent(w), &job->w_from, &job->w_to))
         return job_refuse_span(r, z);
-    if (job->interpolation == JOB_PIECEWISE) {
+    if (job->interpolation == INTERPOLATION_PIECEWISE) {
         job_refuse(r, json_get(w, "interpolation"),
                    "the interpolation \"piecewise\" works only for a table, but w is a formula");
         return err_hint(r->err, "remove the key \"interpolation\"; w is then evaluated exactly");
@@ -297,13 +290,13 @@ static int check_expression(struct job_reader *r, const struct json *w)
                            kind);
         return err_hint(r->err, "add \"knots\": 2401, or use \"interpolation\": \"exact\"");
     }
-    if (job->interpolation == JOB_COUPLED && !job->y_f) {
+    if (job->interpolation == INTERPOLATION_COUPLED && !job->y_f) {
         job_refuse(r, json_get(w, "interpolation"),
                    "the interpolation \"coupled\" integrates the equation y'' + f y = 0 together "
                    "with z, but the job does not define y.f");
         return err_hint(r->err, "remove the key \"interpolation\"; w is then evaluated exactly");
     }
-    size_t fewest = fewest_knots(job->interpolation);
+    size_t fewest = table_rows_needed(job->interpolation);
     if (job->knots < fewest) {
         job_refuse(r, knots,
                    "%zu sample points (knots) are too few for the interpolation \"%s\", which "
@@ -328,7 +321,7 @@ static int check_period(struct job_reader *r, const struct json *w)
     const struct json *period = json_get(w, "period");
     if (!period || job->finds_period)
         return 0;
-    if (job->interpolation == JOB_COUPLED) {
+    if (job->interpolation == INTERPOLATION_COUPLED) {
         job_refuse_key(r, period, "the interpolation \"coupled\" cannot be combined with a period");
         return err_hint(r->err, "remove \"period\", or use \"interpolation\": \"exact\"");
     }

@@ -20,7 +20,7 @@ static const char *const PHRASES[] = {
 static bool may_be_chaotic(const struct job *job)
 {
     if (job->model == NULL)
-        return job->y_count > 0 || (job->ddz != NULL && !job->linear && job->form == NULL);
+        return job->y_count > 0 || (job->ddz != NULL && !job->linear && !job->hill.is_separated);
     struct model *m = model_copy(job->model);
     struct structure s;
     model_remove_auxiliaries(m);

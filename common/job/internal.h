@@ -4,7 +4,6 @@
 #include "common/job/job.h"
 #include "common/expr/expr.h"
 #include "common/json/json.h"
-#include "common/outputs/quantities.h"
 #include "common/base/number.h"
 #include <stdio.h>
 
@@ -22,7 +21,7 @@
  *   keys.c     reading an object by a table of keys; refusals
  *   names.c    let
  *   numbers.c  numbers, which may depend on axes
- *   form.c     Hill's form of ddz
+ *   hill.c    Hill's form
  *   values.c   lists of numbers, from/to/count
  *   file.c     w.file
  *   system.h   the keys of a job with "equations"
@@ -53,9 +52,6 @@ struct job_reader {
     bool varies;                      /* numbers may depend on axes, */
     double last[JOB_AXES_MAX];        /* whose last values these are */
     const char *known[JOB_KNOWN_MAX]; /* the variables of job_scope */
-    double known_value[JOB_KNOWN_MAX];
-    struct expr_name named[JOB_NAMES_OWN_MAX + JOB_AXES_MAX + 1]; /* the names of outputs */
-    const char *functions[JOB_AXES_MAX + FUNCTION_COUNT];         /* what reductions see */
 };
 
 /* ---- parse.c ---- */
@@ -114,10 +110,10 @@ int job_refuse_missing(struct job_reader *r, const struct json *object, const ch
 /* The position of a string in a NULL-terminated list of names, or -1 and "did you mean". */
 int job_pick(struct job_reader *r, const struct json *v, const char *const *names);
 
-/* Compiles an expression (a string, or a number as its text), so that what does not compile is
- * refused at its column. *text is returned owned; *compiled too when `compiled` is not NULL. */
+/* Parses an expression (a string, or a number as its text), so that a fault is refused at its
+ * column. *text is returned owned. `uses` may be NULL; it gets a bit for each variable. */
 int job_read_expr(struct job_reader *r, const struct json *v, const struct expr_scope *scope,
-                  char **text, struct expr **compiled);
+                  char **text, uint64_t *uses);
 
 /* A number as text for a message: lives as long as the enclosing block. */
 #define JOB_SHOW(x) job_show(x, (char[NUMBER_TEXT]){0})
@@ -145,10 +141,6 @@ int job_read_integer(struct job_reader *r, const struct json *v, int64_t least, 
                      int64_t *out);
 /* The text of a number that depends on axes, by its path; NULL: it is one for all. */
 const char *job_number_text(const struct job *job, const char *path);
-/* Notes that axes are outer on which an expression depends, where they are the variables from
- * `first` on. Returns one of them, or axis_count. */
-size_t job_note_axes(struct job *job, const struct expr *e, size_t first,
-                     int (*depends)(const struct expr *e, size_t variable));
 
 /* ---- names.c ---- */
 
@@ -160,29 +152,14 @@ const struct expr_name *job_names_find(struct expr_names names, const char *name
 int job_check_name(struct job_reader *r, const struct json *v);
 int job_check_name_text(struct job_reader *r, const struct json *v, const char *name);
 int job_read_let(struct job_reader *r, const struct json *v);
-/* Whether all of them, also those that nothing uses, make sense somewhere; the job has the rest. */
-int job_check_let(struct job_reader *r, const struct json *let);
 void job_names_free(struct expr_names names);
 /* Whether a text has the word, also by way of the names, which have no circles. */
 bool job_names_use(struct expr_names names, const char *text, const char *word);
 /* The variables, then the axes, which come before them where names are the same; the job's own
  * names. Good until the next call. */
 struct expr_scope job_scope(struct job_reader *r, const char *const *variables, size_t count);
-/* What outputs see. Variables are what belongs to a period, as far as there is one, then the axes.
- */
-struct expr_scope job_output_scope(struct job_reader *r, bool with_period);
-
-/* ---- form.c ---- */
-
-/* Sets job->form and job->slot from the formulas of the equation. needs_form: the outputs, or a
- * period, require Hill's form. */
-void job_form_find(struct job *job, bool needs_form);
-void job_form_destroy(struct job_form *f);
 
 /* ---- values.c ---- */
-
-/* Whether job_values_write can fill in a range of from, to and count. */
-bool job_range_is_valid(const struct job_values *v);
 
 /* A list of numbers, or its placeholder in a document. *values is returned owned. */
 int job_read_list(struct job_reader *r, const struct json *v, double **values, size_t *count);
@@ -251,20 +228,13 @@ bool job_find_span(struct job_reader *r, const struct json *root, double *from, 
 int job_refuse_span(struct job_reader *r, const struct json *z);
 /* Also gives a job without w the w that is zero. */
 int job_read_z(struct job_reader *r, const struct json *v);
-/* What is to be known of z before its outputs are read, and wants the axes. */
-int job_settle_z(struct job_reader *r, const struct json *root);
-/* The same for a job that needs a model, which lifts the restrictions on a nonlinear ddz. */
-int job_settle_start(struct job_reader *r, const struct json *root);
 
 /* ---- output.c ---- */
 
 int job_read_output(struct job_reader *r, const struct json *v);
-int job_read_system_output(struct job_reader *r, const struct json *v); /* with "equations" */
 
 /* ---- times.c ---- */
 
-/* Axes on which times depend: bits. */
-uint32_t job_times_axes(const struct job *job);
 /* Sets values[i] to an owned array with the values of axis i, also for a lean job. */
 void job_axes_write(const struct job *job, double *values[JOB_AXES_MAX]);
 /* Writes the point to which set number `slice` of the times belongs. */

@@ -2,7 +2,6 @@
  * drive.c, how it is written in format.c, how its tiles are cut in tiles.c. */
 #include "common/job/system.h"
 
-#include "common/job/formulas.h"
 #include "common/job/parameter_table.h"
 #include <assert.h>
 #include <stdlib.h>
@@ -45,10 +44,6 @@ void job_destroy(struct job *job)
     free(job->v);
     free(job->damping);
     free(job->ddz);
-    job_form_destroy(job->form);
-    job_formulas_destroy(job->formulas);
-    formula_destroy(job->slot[0].taken);
-    formula_destroy(job->slot[1].taken);
     free(job->z_start[0]);
     free(job->z_start[1]);
     free(job->times.values);
@@ -57,7 +52,6 @@ void job_destroy(struct job *job)
     for (size_t i = 0; i < job->number_count; i++) {
         free(job->numbers[i].path);
         free(job->numbers[i].text);
-        formula_destroy(job->numbers[i].formula);
     }
     free(job->numbers);
     for (size_t i = 0; i < job->output_count; i++)
@@ -120,9 +114,7 @@ bool job_has_equations(const struct job *job)
 
 bool job_is_general(const struct job *job)
 {
-    const bool has_ddz = job->ddz != NULL || job->is_derived;
-    return job->system || job->needs_model || (has_ddz && !job->form) ||
-           job->interpolation == JOB_COUPLED || job->points;
+    return !job->hill.is_separated || job->interpolation == INTERPOLATION_COUPLED || job->points;
 }
 
 bool job_may_interpolate(const struct job *job)

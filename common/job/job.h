@@ -4,7 +4,7 @@
 #include "common/base/buf.h"
 #include "common/base/err.h"
 #include "common/expr/scope.h"
-#include "common/model/model.h"
+#include "common/model/table_rows.h"
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -15,8 +15,9 @@
  * the canonical form. A `struct job` is a checked value: whoever holds one need not check again. It
  * evaluates nothing: whether w(t) is finite, say, is for the solver to find out.
  *
- * A job has either the keys y, w and z, or "equations" (client/docs/job.md). The second kind
- * has a model, and the members that describe y, w and z are zero.
+ * A job has either the keys y, w and z, or "equations" (client/docs/job.md). Both kinds
+ * have a model, which is all that the solver sees of their equations. With "equations", the
+ * members that describe y, w and z are zero.
  *
  * Two forms travel. The *text* (job.json, what users write): everything inline. The *document*
  * (wire and database): canonical JSON in which lists of more than JOB_INLINE values are
@@ -48,8 +49,7 @@
 #define JOB_TILE_BYTES       (4u << 20) /* results of one tile, as a lease carries no more */
 #define JOB_TILES_MAX        (1u << 20)
 #define JOB_KNOTS_MAX        (1u << 20)
-#define JOB_PIECE_ROWS_MAX   16   /* rows of one polynomial of JOB_PIECEWISE */
-#define JOB_PERIODS_MAX      1e9  /* from the first time of z to the last one asked for */
+#define JOB_PIECE_ROWS_MAX   16   /* rows of one polynomial of INTERPOLATION_PIECEWISE */
 #define JOB_TOLERANCE        1e-9 /* the default */
 #define JOB_TOLERANCE_MIN    1e-14
 #define JOB_TOLERANCE_MAX    0.1
@@ -57,17 +57,6 @@
 /* Numbers in all lists together. At 26 characters each ("-1.7976931348623157e+308, ") they fit in
  * JOB_DATA_MAX as text, so that every job can be written down and read again. */
 #define JOB_LISTED_MAX 640000
-
-enum job_interpolation {
-    JOB_EXACT,
-    JOB_LINEAR,
-    JOB_CSPLINE,
-    JOB_AKIMA,
-    JOB_STEFFEN,
-    JOB_PERIODIC,
-    JOB_COUPLED,   /* y is integrated along with z */
-    JOB_PIECEWISE, /* one polynomial through the rows of a table between consecutive breaks */
-};
 
 /* How points are solved: by what costs less, each by itself, or tile by tile wherever that is
  * possible. All of them keep the same error contract. */
@@ -95,28 +84,16 @@ struct job_axis {
     struct job_values values;
 };
 
-/* Hill's form of an equation that is linear in z and z', where it is not the job's own. Its
- * formulas are functions of t, the background and the outer axes. */
-struct job_form {
-    struct formula *w, *u, *v, *damping; /* NULL: 0, 0, 1, 0 */
-    struct formula *force[3];            /* on the right-hand side: alone, by a, by q; NULL: 0 */
-    bool is_forced;                      /* there is one */
-    bool keeps_w;                        /* w is the job's own */
-    bool uses_w;                         /* the job's w appears in another way */
-    double w_offset, w_offset_error; /* of a derived job: what its table has yet to be raised by */
-};
-
 /* A number in y, w or z that depends on an axis: its place ("w.period", "z.t[1]") and text. */
 struct job_number {
     char *path, *text;
-    struct formula *formula;
 };
 
-/* One of the two parameters of a slice. An axis that is neither is outer: each of its values has a
- * slice of its own. */
-struct job_slot {
-    int axis;              /* whose values it has; -1: none, it is one number */
-    struct formula *taken; /* q or a of Hill's form, as a function of them; NULL: the axis itself */
+/* What the tile partition and reports need of Hill's form (hill.h). Zero with "equations". */
+struct job_hill {
+    bool has_slices, is_separated, is_forced;
+    int inner[2], lane_axis; /* -1: none */
+    double period;
 };
 
 struct job_output {
@@ -130,14 +107,9 @@ struct job {
     struct expr_names names;     /* "let": known in all expressions */
 
     struct job_system *system; /* NULL unless the job has "equations" */
-    struct model *model;       /* of such a job, or of one that needs it; a lean one may lack it */
-    bool needs_model;          /* the y/w/z form has events or outputs that no slice computes */
+    struct model *model;       /* a lean job may lack it */
     struct model_event_text *events;
     size_t event_count;
-
-    /* The expressions of the y/w/z form, parsed (formulas.h); NULL with "equations". */
-    struct job_formulas *formulas;
-    bool is_derived; /* by convert.h: it has formulas, but no texts */
 
     char *y_f; /* y'' + f y = 0; NULL: no y, or another background, */
     char *y_names[JOB_VARIABLES_MAX], *y_rates[JOB_VARIABLES_MAX]; /* y_name' = y_rate(t, ...) */
@@ -154,7 +126,7 @@ struct job {
     double period;       /* of w, u, v and the damping; 0: none. w.t has one from times[0] on */
     bool finds_period;   /* it is to be found by the solver, and is 0 here */
     bool period_in_z;
-    enum job_interpolation interpolation; /* default: exact; of a table: cspline */
+    enum interpolation interpolation;     /* default: exact; of a table: cspline */
     size_t knots;                         /* 0 for exact and for a table */
     double *breaks;
     size_t break_count;
@@ -162,8 +134,7 @@ struct job {
     char *u, *v, *damping;   /* NULL: 0, 1, 0 */
     char *ddz;               /* NULL: Hill's form */
     bool linear;             /* z'' is, and without a force: a solution may have any size */
-    struct job_form *form;   /* that the solver sees, where it is not the job's own, else NULL */
-    struct job_slot slot[2]; /* q, along the rows of a sweep, and a, along its columns */
+    struct job_hill hill;
     char *z_start[2];        /* expressions in a, q (a number is its shortest text) */
     struct job_values times;
 
@@ -171,7 +142,7 @@ struct job {
     size_t axis_count;                  /* 0: one point */
     struct job_number
         *numbers;        /* these have the values here that they take at the last values of */
-    size_t number_count; /* all axes, for checks and sizes; instance.h has the others */
+    size_t number_count; /* all axes, for checks and sizes; the model has the others */
     uint32_t outer;      /* bits: axes on which a number depends */
     bool y_t_left_out, w_t_left_out; /* then they follow from what may depend on axes */
     struct job_output *outputs;
@@ -295,9 +266,9 @@ double job_point_cost_ns(const struct job *job);
  * applies before a job is solved or submitted, not when one is read, so stored jobs still open. */
 int job_check_cost(const struct job *job, struct err *err);
 
-/* Returns the table of w as a piecewise polynomial without a name. Its arrays are owned. */
-struct model_table job_table_convert(const struct job *job);
+/* Returns the table of w, which borrows from the job. */
+struct table_rows job_table_rows(const struct job *job);
 
-const char *job_interpolation_name(enum job_interpolation kind); /* "cspline" */
+const char *job_interpolation_name(enum interpolation kind); /* "cspline" */
 
 #endif

@@ -287,16 +287,16 @@ int job_pick(struct job_reader *r, const struct json *v, const char *const *name
 }
 
 int job_read_expr(struct job_reader *r, const struct json *v, const struct expr_scope *scope,
-                  char **text, struct expr **compiled)
+                  char **text, uint64_t *uses)
 {
-    struct expr *e;
+    struct expr_summary e;
     char number[NUMBER_TEXT];
     const char *s = json_string(v);
     if (!s) {
         number_format(json_number(v), number);
         s = number;
     }
-    if (expr_compile(s, scope, &e, r->err)) {
+    if (scope_evaluate(s, scope, NULL, &e, r->err)) {
         struct err *err = r->err;
         if (err && json_string(v))
             json_place_char(v, err->column > 0 ? (size_t)err->column - 1 : 0, &err->line,
@@ -306,9 +306,7 @@ int job_read_expr(struct job_reader *r, const struct json *v, const struct expr_
         return -1;
     }
     *text = mem_strdup(s);
-    if (compiled)
-        *compiled = e;
-    else
-        expr_destroy(e);
+    if (uses)
+        *uses = e.uses;
     return 0;
 }

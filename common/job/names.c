@@ -1,7 +1,6 @@
 /* See internal.h: names of one's own, the job's "let". */
 #include "common/job/internal.h"
 
-#include "common/outputs/quantities.h"
 #include <assert.h>
 #include <math.h>
 #include <stdio.h>
@@ -31,46 +30,6 @@ struct expr_scope job_scope(struct job_reader *r, const char *const *variables, 
         r->known[count + i] = job->axis[i].name;
     return (struct expr_scope){
         .variables = r->known, .variable_count = count + job->axis_count, .names = job->names};
-}
-
-#define PERIOD_UNKNOWN 5.4321 /* something to check outputs with */
-
-/* Those of the job, and "period", unless that is one of them. */
-static struct expr_names list_names(struct job_reader *r, bool with_period)
-{
-    const struct job *job = r->job;
-    size_t count = job->names.count;
-    if (!with_period || job_find_axis(job, "period") >= 0)
-        return job->names;
-    if (count > 0)
-        memcpy(r->named, job->names.list, count * sizeof *r->named);
-    r->named[count] = (struct expr_name){.name = "period",
-                                         .value = job->period > 0 ? job->period : PERIOD_UNKNOWN};
-    return (struct expr_names){r->named, count + 1};
-}
-
-struct expr_scope job_output_scope(struct job_reader *r, bool with_period)
-{
-    const struct job *job = r->job;
-    struct expr_scope all = quantities_scope(with_period, job->times.values, job->times.count,
-                                             list_names(r, with_period));
-    size_t count = all.variable_count - QUANTITIES_GRID, functions = 0;
-    for (size_t i = 0; i < FUNCTION_A; i++)
-        r->functions[functions++] = all.functions[i];
-    for (size_t i = 0; i < job->axis_count; i++)
-        r->functions[functions++] = job->axis[i].name;
-    if (job->w_is || job->table_count > 0)
-        r->functions[functions++] = all.functions[FUNCTION_W];
-    all.functions = r->functions;
-    all.function_count = functions;
-    struct expr_scope scope = job_scope(r, all.variables + QUANTITIES_GRID, count);
-    for (size_t i = 0; i < scope.variable_count; i++)
-        r->known_value[i] = i < count ? (double)NAN : r->last[i - count];
-    all.variables = scope.variables;
-    all.variable_count = scope.variable_count;
-    all.values = r->known_value;
-    all.drive = job->interpolation == JOB_EXACT ? job->w_is : NULL;
-    return all;
 }
 
 /* With "equations", all other built-in names give way to the user's. */
@@ -175,33 +134,6 @@ int job_read_let(struct job_reader *r, const struct json *v)
         r->job->names.count++;
     }
     return r->job->system ? 0 : check_circles(r, v); /* the model's builder finds cycles */
-}
-
-/* Adds a variable that has no value yet. */
-static void add_known(struct job_reader *r, struct expr_scope *scope, const char *name)
-{
-    assert(scope->variable_count < JOB_KNOWN_MAX);
-    r->known[scope->variable_count] = name;
-    r->known_value[scope->variable_count++] = (double)NAN;
-}
-
-int job_check_let(struct job_reader *r, const struct json *let)
-{
-    static const char *const variables[] = {"t", "z", "dz", "w", "y", "dy"};
-    struct expr_scope scope = job_output_scope(r, true);
-    for (size_t i = 0; i < sizeof variables / sizeof variables[0]; i++)
-        add_known(r, &scope, variables[i]);
-    for (size_t i = 0; i < r->job->y_count; i++)
-        add_known(r, &scope, r->job->y_names[i]);
-    for (const struct json *m = let ? json_first(let) : NULL; m; m = json_next(m)) {
-        char *text;
-        if (job_is_comment(m))
-            continue;
-        if (job_read_expr(r, m, &scope, &text, NULL))
-            return -1;
-        mem_free(text);
-    }
-    return 0;
 }
 
 void job_names_free(struct expr_names names)

@@ -1,6 +1,6 @@
 /* See internal.h: numbers. In y, w and z they may depend on axes. Such a number has the value that
  * it takes at the last values of all axes, which is good enough to check the job and to know its
- * size; its text stays with the job, and instance.c evaluates it for each slice. */
+ * size; its text stays with the job, and becomes a node of the model. */
 #include "common/job/internal.h"
 
 #include <math.h>
@@ -14,18 +14,6 @@ const char *job_number_text(const struct job *job, const char *path)
         if (strcmp(job->numbers[i].path, path) == 0)
             return job->numbers[i].text;
     return NULL;
-}
-
-size_t job_note_axes(struct job *job, const struct expr *e, size_t first,
-                     int (*depends)(const struct expr *e, size_t variable))
-{
-    size_t found = job->axis_count;
-    for (size_t i = 0; i < job->axis_count; i++)
-        if (depends(e, first + i)) {
-            job->outer |= 1u << i;
-            found = i;
-        }
-    return found;
 }
 
 /* Takes the text. The number may have been read before, by who looked ahead. */
@@ -67,21 +55,22 @@ static int take_varying(struct job_reader *r, const struct json *v, size_t axis,
 int job_read_number(struct job_reader *r, const struct json *v, double *out)
 {
     const struct expr_scope scope = job_scope(r, NULL, 0);
-    struct expr *e;
+    struct expr_summary e;
     char *text;
     *out = json_number(v);
     if (!json_string(v))
         return 0;
-    if (job_read_expr(r, v, &scope, &text, &e)) {
+    if (job_read_expr(r, v, &scope, &text, NULL)) {
         bool names =
             r->err && strncmp(r->err->hint, "the known names", strlen("the known names")) == 0;
         return names ? err_hint(r->err, "write a number, or an expression like \"2*pi\"") : -1;
     }
-    size_t axis = job_note_axes(r->job, e, 0, expr_uses);
-    *out = expr_eval(e, r->last);
-    expr_destroy(e);
-    if (axis < r->job->axis_count)
-        return take_varying(r, v, axis, *out, text);
+    scope_evaluate(text, &scope, r->last, &e, NULL);
+    *out = e.value;
+    r->job->outer |= (uint32_t)e.uses;
+    for (size_t axis = r->job->axis_count; axis-- > 0;)
+        if (e.uses >> axis & 1)
+            return take_varying(r, v, axis, *out, text);
     mem_free(text);
     return 0;
 }

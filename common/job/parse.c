@@ -3,7 +3,6 @@
  * before output. */
 #include "common/job/system.h"
 
-#include "common/job/formulas.h"
 #include "common/job/parameter_table.h"
 #include <stdio.h>
 #include <stdlib.h>
@@ -63,7 +62,7 @@ static int read_solver(struct job_reader *r, const struct json *v)
         return -1;
     r->job->solver = (enum job_method)picked;
     r->job->errors = r->job->solver != JOB_GSL;
-    if (r->job->system || !job_is_general(r->job) || r->job->solver != JOB_TILE)
+    if (!r->job->hill.has_slices || !job_is_general(r->job) || r->job->solver != JOB_TILE)
         return 0;
     job_refuse(r, v,
                "\"solver\": \"tile\" interpolates between grid points, which is not possible for a "
@@ -167,9 +166,9 @@ static const struct job_key job_keys[] = {
      "\"grid\": {\"q\": {\"from\": 0, \"to\": 4, \"count\": 100}, "
      "\"a\": {\"from\": -2, \"to\": 7, \"count\": 100}}",
      false}, /* one point */
+    {"tolerance", JOB_EXPRESSION, read_tolerance, "\"tolerance\": 1e-9", false},
     {"output", JOB_TYPE(OBJECT) | JOB_TYPE(ARRAY), job_read_output,
      "\"output\": {\"F\": \"max(abs(z))\"}", true},
-    {"tolerance", JOB_EXPRESSION, read_tolerance, "\"tolerance\": 1e-9", false},
     {"solver", JOB_TYPE(STRING), read_solver, "\"solver\": \"auto\"", false},
     {"errors", JOB_TYPE(BOOL), read_errors, "\"errors\": true", false},
     {"tiles", JOB_TYPE(ARRAY), read_tiles, "\"tiles\": [8, 8]", false},
@@ -195,7 +194,7 @@ static const struct job_key system_keys[] = {
      "\"grid\": {\"a\": {\"from\": 0, \"to\": 4, \"count\": 100}}", false},
     {"tolerance", JOB_EXPRESSION, read_tolerance, "\"tolerance\": 1e-9", false},
     {"atol", JOB_TYPE(OBJECT) | JOB_EXPRESSION, job_read_atol, "\"atol\": 1e-12", false},
-    {"output", JOB_TYPE(OBJECT) | JOB_TYPE(ARRAY) | JOB_TYPE(STRING), job_read_system_output,
+    {"output", JOB_TYPE(OBJECT) | JOB_TYPE(ARRAY) | JOB_TYPE(STRING), job_read_output,
      "\"output\": {\"F\": \"max(abs(x))\"}", true},
     {"solver", JOB_TYPE(STRING), read_solver, "\"solver\": \"auto\"", false},
     {"errors", JOB_TYPE(BOOL), read_errors, "\"errors\": true", false},
@@ -231,10 +230,8 @@ static int read_keys(struct job_reader *r, const struct json *root)
 {
     enum { HEAD = 3 }; /* keys that are read before the axes are found */
     struct job *job = r->job;
-    if (has_equations(root)) {
+    if (has_equations(root))
         job->system = mem_alloc(1, sizeof *job->system);
-        job->slot[0].axis = job->slot[1].axis = -1;
-    }
     const struct job_level *all = job->system ? &system_level : &job_level;
     const struct job_level head = {"", all->keys, HEAD},
                            rest = {"", all->keys + HEAD, all->count - HEAD};
@@ -243,10 +240,7 @@ static int read_keys(struct job_reader *r, const struct json *root)
         return -1;
     if (job->system)
         return job_take_keys(r, root, &rest);
-    return job_settle_period(r, root) || job_take_keys(r, root, &rest) ||
-                   job_check_let(r, json_get(root, "let"))
-               ? -1
-               : 0;
+    return job_settle_period(r, root) || job_take_keys(r, root, &rest) ? -1 : 0;
 }
 
 /* What is left when the lists are taken out has to fit a document. */
@@ -279,8 +273,6 @@ static int read_all(struct job_reader *r, const struct json *root)
                           "the stored copy of the job is damaged: %zu of its %zu numbers belong to "
                           "no list or table",
                           r->data_count - r->data_used, r->data_count);
-    if (!r->job->system && !r->job->needs_model && job_formulas_parse_rest(r->job, r->err))
-        return -1;
     if (r->job->row_blocks == 0)
         job_cut_tiles(r->job);
     return r->fixed.count > 0 ? 0 : check_size(r, root);
@@ -360,7 +352,7 @@ static void explain_expression(const char *text, size_t len, struct err *err)
 {
     static const struct expr_scope scope = {.variable_count = 0};
     size_t at = find_place(text, len, err->line, err->column), end = at;
-    struct expr *e;
+    struct expr_summary e;
     int depth = 0;
     while (at > 0 && !strchr("[]{}:,\n\"", text[at - 1]))
         at--;
@@ -377,11 +369,10 @@ static void explain_expression(const char *text, size_t len, struct err *err)
     size_t sign = *word == '-';
     double value;
     if (number_parse(word + sign, end - at - sign, 1, &value) < end - at - sign)
-        if (expr_compile(word, &scope, &e, NULL) == 0) {
+        if (scope_evaluate(word, &scope, NULL, &e, NULL) == 0) {
             snprintf(err->text, sizeof err->text, "an expression must be in double quotes");
-            err_hint(err, "write the number %s, or the quoted expression \"%s\"",
-                     JOB_SHOW(expr_eval(e, NULL)), word);
-            expr_destroy(e);
+            err_hint(err, "write the number %s, or the quoted expression \"%s\"", JOB_SHOW(e.value),
+                     word);
         }
     mem_free(word);
 }

@@ -2,7 +2,6 @@
  * by the solver: where the job says so, and where an output needs one that nobody has given. */
 #include "common/job/internal.h"
 
-#include "common/outputs/quantities.h"
 #include <string.h>
 
 bool job_has_period(const struct job *job)
@@ -18,8 +17,8 @@ static bool is_own(const struct job *job, const char *name)
 /* Whether an output has a word that belongs to a period, and is no name of the user's. */
 static bool asks_for_one(const struct job *job, const struct json *root)
 {
-    static const char *const words[] = {QUANTITIES_OF_PERIOD_NAMES, "period", "multiplier",
-                                        "quasienergy"};
+    static const char *const words[] = {"trace",  "mu",         "nu",         "stable",
+                                        "period", "multiplier", "quasienergy"};
     const struct json *output = json_get(root, "output");
     for (const struct json *v = output ? json_first(output) : NULL; v; v = json_next(v))
         for (size_t i = 0; json_string(v) && i < sizeof words / sizeof words[0]; i++)

@@ -257,9 +257,8 @@ static struct model_texts list_let(const struct job *job, const struct json *let
     return (struct model_texts){list, job->names.count};
 }
 
-/* Moves the place of a refusal from within a text to the job's JSON. */
-static int locate_refusal(struct job_reader *r, const struct json *root,
-                          const struct model_text *faulty)
+int job_locate_refusal(struct job_reader *r, const struct json *root,
+                       const struct model_text *faulty)
 {
     struct err *err = r->err;
     const struct json *v = faulty != NULL ? faulty->origin : NULL;
@@ -308,12 +307,10 @@ static int build_model(struct job_reader *r, const struct json *output)
                                         .outputs = {outputs, job->output_count},
                                         .atol = s->atol,
                                         .tolerance = job->tolerance};
-    int rc = model_build(&d, &job->model, &faulty, r->err) ? locate_refusal(r, root, faulty) : 0;
-    for (size_t i = 0; i < s->data_count; i++) {
-        mem_free(tables[i].breakpoint);
-        mem_free(tables[i].coefficient);
-        mem_free(tables[i].error);
-    }
+    int rc =
+        model_build(&d, &job->model, &faulty, r->err) ? job_locate_refusal(r, root, faulty) : 0;
+    for (size_t i = 0; i < s->data_count; i++)
+        model_table_fini(&tables[i]);
     mem_free((struct model_text *)d.let.list);
     return rc;
 }
@@ -331,33 +328,18 @@ static void take_output_lengths(struct job *job)
     }
 }
 
-int job_build_system(struct job_reader *r, const struct json *output)
+int job_build(struct job_reader *r, const struct json *output)
 {
     struct job *job = r->job;
-    if (build_model(r, output) != 0 || job_settle_times(r, json_get(json_parent(output), "t")) != 0)
+    const struct json *root = json_parent(output);
+    if (job->system != NULL ? build_model(r, output) || job_settle_times(r, json_get(root, "t"))
+                            : job_build_response(r, root))
         return -1;
     take_output_lengths(job);
     job->time_axes = job->series != 0 ? job_system_time_axes(job) : 0;
-    job->system->point_cost_ns = job_system_cost_ns(job, r->last);
+    if (job->system != NULL)
+        job->system->point_cost_ns = job_system_cost_ns(job, r->last);
     return 0;
-}
-
-int job_build_response(struct job_reader *r, const struct json *output)
-{
-    struct job *job = r->job;
-    const struct json *root = json_parent(output), *v = skip_comments(json_first(output));
-    struct model_text faulty;
-    job->needs_model = job->reduces = true;
-    job->last_time = job->reduced_to = job->times.values[job->times.count - 1];
-    if (job_build_model(job, &job->model, &faulty, r->err) == 0) {
-        take_output_lengths(job);
-        job->time_axes = job->series != 0 ? job_times_axes(job) : 0;
-        return 0;
-    }
-    bool is_output = faulty.path != NULL && strcmp(faulty.path, "output") == 0;
-    for (size_t i = 0; is_output && i < job->output_count; i++, v = skip_comments(json_next(v)))
-        faulty.origin = strcmp(faulty.name, job->outputs[i].name) == 0 ? v : faulty.origin;
-    return locate_refusal(r, root, &faulty);
 }
 
 static bool any_has_word(struct expr_names names, struct model_texts texts, const char *word)

@@ -50,20 +50,29 @@ int job_read_text(struct job_reader *r, const struct json *v, const char *name,
 int job_read_texts(struct job_reader *r, const struct json *v, struct model_texts *out);
 
 /* Builds job->model after the outputs have been read, and derives their lengths from it. */
-int job_build_system(struct job_reader *r, const struct json *output);
-/* Reads the outputs of the y/w/z form into job->model, as job_build_system does. */
-int job_build_response(struct job_reader *r, const struct json *output);
+int job_build(struct job_reader *r, const struct json *output);
+/* Moves the place of a refusal from within a text to the job's JSON. Returns -1. */
+int job_locate_refusal(struct job_reader *r, const struct json *root,
+                       const struct model_text *faulty);
 void job_events_destroy(struct job *job);
 bool job_events_use(const struct job *job, const char *word); /* also by way of "let" */
 void job_system_destroy(struct job_system *s);
 /* Whether any text of the job has the word. */
 bool job_system_uses(const struct job *job, const char *word);
 
-/* ---- to_model.c ---- */
+/* ---- the y/w/z form: to_model.c describes it, and response.c checks it ---- */
 
-/* As job_to_model, but refuses with a reason. *faulty is as in model_build, without its text. */
-int job_build_model(const struct job *job, struct model **out, struct model_text *faulty,
-                    struct err *err);
+/* Returns what keeps the equations of a model from containing the job's drive, or NULL. */
+const char *job_find_obstacle(const struct job *job);
+
+/* Whether a text, which may be NULL, uses a variable of the background. */
+bool job_mentions_background(const struct job *job, const char *text);
+
+/* Returns an owned model (see model/drive.h), or NULL after a refusal. */
+struct model *job_to_model(struct job_reader *r, const struct json *root, bool is_deferred);
+
+/* Builds job->model. */
+int job_build_response(struct job_reader *r, const struct json *root);
 
 /* ---- system_times.c ---- */
 

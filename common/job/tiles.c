@@ -27,10 +27,8 @@
  *   6. Never more than JOB_TILES_MAX; then tiles are larger than rule 1 would have them. */
 #include "common/job/system.h"
 
-#include "common/job/convert.h"
-#include "common/job/formulas.h"
+#include "common/job/hill.h"
 #include "common/job/parameter_table.h"
-#include "common/job/sliced.h"
 #include <math.h>
 #include <string.h>
 
@@ -127,17 +125,13 @@ static double step_ns(const struct job *job)
     return (SERIES_NS + 5 * (double)len) * digits_share(job->tolerance);
 }
 
-#define TURN 6.3 /* for a period that nobody knows yet */
-
 /* How long z is followed: with a period no longer than that. */
 static double solved_span(const struct job *job)
 {
     double span = job->last_time - job_first_value(&job->times);
     if (job_is_general(job))
         return span;
-    if (job->finds_period)
-        return TURN;
-    return job->monodromy || (job->period > 0 && span > job->period) ? job->period : span;
+    return job->monodromy ? job->hill.period : span;
 }
 
 /* 1e12 in "-1e12*z - w2*dz". */
@@ -203,8 +197,7 @@ double job_point_cost_ns(const struct job *job)
           (job->monodromy ? MONODROMY_NS : 0);
     for (size_t i = 0; i < job->output_count; i++)
         ns += (double)job_output_values(job, i) * OUTPUT_NS +
-              2 * (double)(job->is_derived ? job->formulas->output[i]->node_count
-                                           : strlen(job->outputs[i].text));
+              2 * (double)strlen(job->outputs[i].text);
     ns *= job->errors ? ERRORS_SHARE : 1;
     if (job->solver == JOB_GSL) /* it follows every oscillation, over all periods */
         ns += GSL_POINT_NS +
@@ -276,8 +269,7 @@ static bool cut_more(struct job *job, bool along_rows, bool shared)
 static size_t rows_at_most(const struct job *job)
 {
     if (job->axis_count > 1 && job_columns(job) < JOB_NARROW_COLUMNS &&
-        job_rows(job) > SHARE_TILES * JOB_TILE_ROWS_MAX && !job_is_general(job) &&
-        !job->needs_model)
+        job_rows(job) > SHARE_TILES * JOB_TILE_ROWS_MAX && !job_is_general(job))
         return JOB_TILE_COLUMNS_MAX;
     size_t rows = BAND_BYTES / (job_columns(job) * job_point_bytes(job));
     return rows < ROWS_LEAST ? ROWS_LEAST : rows < JOB_TILE_ROWS_MAX ? rows : JOB_TILE_ROWS_MAX;
@@ -286,9 +278,8 @@ static size_t rows_at_most(const struct job *job)
 /* Rule 3: whether tiles of this size are divided into fewer rows, or else into fewer columns. */
 static bool cuts_rows(const struct job *job, size_t height, size_t width)
 {
-    const bool has_rows_on_lanes = !job_is_general(job) && !job->needs_model &&
-                                   job->axis_count == 2 && job->slot[1].axis == 0 &&
-                                   sliced_job_lane_axis(job) == 0;
+    const bool has_rows_on_lanes = !job_is_general(job) && job->axis_count == 2 &&
+                                   job->hill.inner[1] == 0 && job->hill.lane_axis == 0;
     if (has_rows_on_lanes && height <= LANES)
         return width == 1;
     return height > 1 && (height >= width || width <= LANES);
@@ -319,7 +310,7 @@ static void cut_plain(struct job *job)
 
 static bool is_inner(const struct job *job, size_t axis)
 {
-    return job->slot[0].axis == (int)axis || job->slot[1].axis == (int)axis;
+    return job->hill.inner[0] == (int)axis || job->hill.inner[1] == (int)axis;
 }
 
 /* Returns 1 where a slice lies in one cell, which has so many points; else how many slices
@@ -409,7 +400,7 @@ static size_t count_wanted_values(const struct job *job, size_t values)
     const size_t last = job->axis_count - 1;
     if (!is_inner(job, last) && job_points(job) / count_slice_points(job) > INTERLEAVED_SLICES_MAX)
         return values;
-    return sliced_job_lane_axis(job) == (int)find_first_inner(job) ? INTERLEAVED_VALUES : 1;
+    return job->hill.lane_axis == (int)find_first_inner(job) ? INTERLEAVED_VALUES : 1;
 }
 
 /* Returns a divisor of the `values` of a chart's first axis, so that polynomials can stand for its
@@ -449,7 +440,8 @@ static bool cut_interleaved(struct job *job)
     const size_t shared = (size_t)fmin(wanted / (double)column_blocks, parts);
     const size_t needed = longest(values, (uint32_t)(fitting < values_max ? fitting : values_max));
     size_t row_blocks = shared > needed ? shared : needed;
-    if (columns == 1 && sliced_job_is_chart(job))
+    if (columns == 1 && job->hill.inner[0] >= 0 && job->hill.inner[1] >= 0 &&
+        count_slice_points(job) == job_points(job))
         row_blocks = divide_chart(job, values, needed, row_blocks);
     if ((double)row_blocks * (double)column_blocks > JOB_TILES_MAX)
         return false;
@@ -461,23 +453,33 @@ static bool cut_interleaved(struct job *job)
 /* Hill's equation, written with "equations", gets the tiles that suit the Hill methods. */
 static bool cut_as_hill(struct job *job)
 {
-    job->row_blocks = job->column_blocks = 0;
-    struct job *hill =
-        job->model != NULL && job->series == 0 ? job_to_hill(job, &(const char *){NULL}) : NULL;
-    if (hill != NULL && !hill->reduces &&
-        (job_points(hill) == count_slice_points(hill) ||
-         count_slice_points(hill) >= INTERLEAVED_POINTS_MIN)) {
-        job->row_blocks = hill->row_blocks;
-        job->column_blocks = hill->column_blocks;
+    struct hill_form *form =
+        job->model != NULL && job->series == 0 ? job_find_form(job, job->model, NULL) : NULL;
+    struct job view = *job; /* borrows all that it points to */
+    double last[JOB_AXES_MAX];
+    if (form == NULL)
+        return false;
+    for (size_t i = 0; i < job->axis_count; i++) {
+        const struct job_values *v = &job->axis[i].values;
+        last[i] = v->listed ? v->values[v->count - 1] : v->to;
     }
-    job_destroy(hill);
-    return job->row_blocks > 0;
+    view.system = NULL;
+    job_survey(&view, form, last);
+    hill_form_destroy(form);
+    if (view.reduces || view.last_time < job_first_value(&job->times) ||
+        (job_points(job) > count_slice_points(&view) &&
+         count_slice_points(&view) < INTERLEAVED_POINTS_MIN))
+        return false;
+    job_cut_tiles(&view);
+    job->row_blocks = view.row_blocks;
+    job->column_blocks = view.column_blocks;
+    return true;
 }
 
 /* An outer axis with one value counts only if it is the last, and so has the columns. */
 static bool has_outer_axis(const struct job *job)
 {
-    return !job->system && !job->needs_model && job->axis_count > 0 &&
+    return job->hill.has_slices && job->axis_count > 0 &&
            (job_points(job) > count_slice_points(job) || !is_inner(job, job->axis_count - 1));
 }
 

@@ -1,14 +1,12 @@
-/* See convert.h. The job is described to the model's builder as equations and definitions. */
-#include "common/job/convert.h"
-
+/* See system.h. A job of the y/w/z form is described to the model's builder as equations and
+ * definitions. */
 #include "common/job/system.h"
 #include "common/model/period.h"
+#include <stdlib.h>
+
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
-
-#define TABLE_NAME      "w_table"
-#define TABLE_ERROR_MAX 0.1 /* of the tolerance; a larger one would make every point limited */
 
 struct description {
     const struct job *job;
@@ -18,6 +16,8 @@ struct description {
     struct model_event_text event[JOB_EVENTS_MAX];
     const char *parameter[JOB_AXES_MAX];
     struct model_table table;
+    struct model_drive *drive;
+    struct model_text *drive_text;
     struct buf texts; /* char *: all that were written */
     struct model_description d;
 };
@@ -54,44 +54,29 @@ static void add_text(struct model_texts *to, const char *name, const char *text,
     ((struct model_text *)to->list)[to->count++] = (struct model_text){name, text, path, NULL};
 }
 
-/* ---- what cannot be expressed ---- */
+/* ---- what equations cannot express ---- */
 
-static bool uses_word(const struct job *job, const char *word)
+bool job_mentions_background(const struct job *job, const char *text)
 {
-    const char *const texts[] = {job->w_is, job->ddz, job->u, job->v, job->damping};
-    bool uses = job_events_use(job, word);
-    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
-        uses = uses || job_names_use(job->names, texts[i], word);
-    for (size_t i = 0; job->needs_model && i < job->output_count; i++)
-        uses = uses || job_names_use(job->names, job->outputs[i].text, word);
-    return uses;
+    const char *names[JOB_DRIVE_NAMES];
+    for (size_t i = job_drive_names(job, names); i-- > 1;)
+        if (job_names_use(job->names, text, names[i]))
+            return true;
+    return false;
 }
 
 static bool uses_background(const struct job *job)
 {
+    const char *const texts[] = {job->w_is, job->ddz, job->u, job->v, job->damping};
     const char *names[JOB_DRIVE_NAMES];
     bool uses = false;
-    for (size_t i = job_drive_names(job, names); job_has_y(job) && i-- > 1;)
-        uses = uses || uses_word(job, names[i]);
-    return uses;
-}
-
-/* In an output, the name of a variable of y may mean something else, such as mu. */
-static bool hides_output_word(const struct job *job)
-{
-    for (size_t i = 0; !job->needs_model && i < job->y_count; i++)
-        for (size_t k = 0; k < job->output_count; k++)
-            if (job_names_use(job->names, job->outputs[k].text, job->y_names[i]))
-                return true;
-    return false;
-}
-
-static bool has_inexact_table(const struct job *job)
-{
-    for (size_t i = 0; !job->needs_model && job->table_error != NULL && i < job->table_count; i++)
-        if (job->table_error[i] > TABLE_ERROR_MAX * job->tolerance)
-            return true;
-    return false;
+    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
+        uses = uses || job_mentions_background(job, texts[i]);
+    for (size_t i = 0; i < job->output_count; i++)
+        uses = uses || job_mentions_background(job, job->outputs[i].text);
+    for (size_t i = job_drive_names(job, names); i-- > 1;)
+        uses = uses || job_events_use(job, names[i]);
+    return uses && job_has_y(job);
 }
 
 static bool has_varying(const struct job *job, const char *prefix)
@@ -102,51 +87,17 @@ static bool has_varying(const struct job *job, const char *prefix)
     return false;
 }
 
-/* Returns what the job must do without, or NULL. */
-static const char *find_obstacle(const struct job *job)
+const char *job_find_obstacle(const struct job *job)
 {
     bool has_start_time =
         !has_varying(job, "z.t[0]") && !has_varying(job, "z.t.from") && !has_varying(job, "y.t[0]");
     if (job->knots > 0)
         return "a formula for w that is interpolated";
-    if (job->solver == JOB_GSL)
-        return "the solver \"gsl\"";
-    if (has_varying(job, "w.table") || has_varying(job, "w.breaks"))
+    if (has_varying(job, "w.table") || (job->table_count > 0 && has_varying(job, "w.breaks")))
         return "a table that depends on a swept parameter";
     if (uses_background(job) && !(has_start_time && job->y_from == job_first_value(&job->times)))
         return "a background y whose initial time is earlier than that of z";
-    if (hides_output_word(job) || has_inexact_table(job))
-        return "a background variable that has the name of a built-in output, or a table with "
-               "large errors";
     return NULL;
-}
-
-bool job_repeats_formulas(const struct job *job, const struct model *m)
-{
-    if (!job_has_period(job))
-        return true;
-    return m->table_count == 0 && !uses_background(job) && m->period != NODE_NONE &&
-           isfinite(period_verify(m, &m->state[1].rhs, 1, m->period, NULL));
-}
-
-/* A period that must be found is one of the formulas by definition. */
-static bool keeps_period(const struct job *job, const struct model *m)
-{
-    bool has_trajectory = false;
-    for (size_t i = 0; i < m->observable_count; i++)
-        has_trajectory |= observable_needs_trajectory(&m->observable[i]);
-    return !has_trajectory || job->finds_period || job_repeats_formulas(job, m);
-}
-
-static int refuse(const char *obstacle, struct err *err)
-{
-    err_set(err, ERR_JOB_REFUSED,
-            "in a job with the keys y, w and z, events and advanced outputs (section, multiplier, "
-            "lyapunov, diff, values at computed times) cannot be combined with %s",
-            obstacle);
-    if (err != NULL)
-        snprintf(err->path, sizeof err->path, "output");
-    return err_hint(err, "rewrite the job with the key \"equations\"");
 }
 
 /* ---- the description ---- */
@@ -159,7 +110,8 @@ static void describe_response(struct description *s)
         buf_printf(&hill, "-(%s)*dz - (%s + a*(%s) + q*w)*z", job->damping ? job->damping : "0",
                    job->u ? job->u : "0", job->v ? job->v : "1");
     const char *rhs = job->ddz != NULL ? job->ddz : keep_text(s, &hill);
-    add_text(&s->d.equations, NULL, write_equation(s, "z", "''", "", rhs, ""), "z.ddz");
+    add_text(&s->d.equations, NULL, write_equation(s, "z", "''", "", rhs, ""),
+             job->ddz != NULL ? "z.ddz" : "z");
     add_text(&s->d.start, "z", job->z_start[0], "z.start");
     add_text(&s->d.start, "z'", job->z_start[1], "z.start");
     add_text(&s->d.let, "dz", "z'", "z");
@@ -187,15 +139,113 @@ static void describe_background(struct description *s)
     }
 }
 
-static void describe_drive(struct description *s)
+/* A deferred drive gets a placeholder. */
+static void describe_table(struct description *s)
 {
-    add_text(&s->d.let, "w", s->job->w_is != NULL ? s->job->w_is : TABLE_NAME "(t)", "w");
-    if (s->job->w_is != NULL)
-        return;
-    s->table = job_table_convert(s->job);
-    s->table.name = TABLE_NAME;
+    static const double ends[] = {0, 1};
+    const struct table_rows placeholder = {INTERPOLATION_LINEAR, ends, ends, .count = 2};
+    s->table = table_rows_convert(s->drive->is_deferred ? placeholder : s->drive->rows);
+    s->table.name = "w";
     s->d.table = &s->table;
     s->d.table_count = 1;
+}
+
+static void add_value(struct description *s, enum drive_role role, size_t index, const char *text)
+{
+    s->drive_text[s->drive->value_count] = (struct model_text){.text = text, .path = "w"};
+    s->drive->value[s->drive->value_count++] = (struct drive_value){role, index, NODE_NONE};
+}
+
+static void describe_swept_elements(struct description *s)
+{
+    static const char *const lists[] = {"w.table.t[", "w.table.w[", "w.table.error[", "w.breaks["};
+    for (size_t i = 0; i < s->job->number_count; i++)
+        for (unsigned k = 0; k < sizeof lists / sizeof *lists; k++) {
+            const struct job_number *n = &s->job->numbers[i];
+            if (strncmp(n->path, lists[k], strlen(lists[k])) == 0)
+                add_value(s, DRIVE_ROW_T + k, strtoul(n->path + strlen(lists[k]), NULL, 10),
+                          n->text);
+        }
+}
+
+static void describe_spans(struct description *s, const struct json *root)
+{
+    const struct job *job = s->job;
+    const char *end = job_number_text(job, "w.t") != NULL ? "w.t" : "w.t[1]";
+    if (json_get(json_get(root, "w"), "t") != NULL && !job->finds_period) {
+        add_value(s, DRIVE_FROM, 0, write_number(s, "w.t[0]", job->w_from));
+        add_value(s, DRIVE_TO, 0, write_number(s, end, job->w_to));
+    } else if (job->knots > 0 && !job_has_period(job)) { /* curves have other times */
+        add_value(s, DRIVE_TO, 0, "t[-1]");
+    }
+    if (uses_background(job))
+        add_value(s, DRIVE_BACKGROUND_FROM, 0,
+                  job->y_t_left_out ? "min(0, t[0])" : write_number(s, "y.t[0]", job->y_from));
+}
+
+/* The builder removes products with 0, but the period that is to be found includes them. */
+static double derive_written_period(const struct job *job)
+{
+    enum { TEXTS = 5, FIXED = 4 };
+    const char *const text[TEXTS] = {job->w_is, job->ddz, job->u, job->v, job->damping};
+    const char *name[FIXED + JOB_AXES_MAX] = {"t", "z", "dz", "w"};
+    const struct expr_scope scope = {name, FIXED + job->axis_count, job->names};
+    struct model *m = model_create();
+    struct expr_graph *g = &m->graph;
+    const node_id t = node_variable(g, NODE_PARAMETER, 0), time = node_variable(g, NODE_TIME, 0);
+    node_id root[TEXTS];
+    double period[2]; /* simplified, and as written */
+    for (size_t i = 0; i < job->axis_count; i++)
+        name[FIXED + i] = job->axis[i].name;
+    for (int is_literal = 0; is_literal < 2; is_literal++) {
+        g->is_literal = is_literal;
+        for (size_t i = 0; i < TEXTS; i++) {
+            root[i] = text[i] != NULL ? scope_parse(text[i], &scope, g, NULL) : NODE_NONE;
+            root[i] = root[i] != NODE_NONE ? root[i] : node_constant(g, 0);
+        }
+        node_substitute(g, root, TEXTS, &t, &time, 1, root);
+        g->is_literal = false;
+        const node_id found = period_derive(m, root, TEXTS);
+        period[is_literal] = found != NODE_NONE ? node_evaluate(g, found, NULL).value : 0;
+    }
+    model_destroy(m);
+    return period[1] > 1.5 * period[0] ? period[1] : 0;
+}
+
+static void describe_drive(struct description *s, const struct json *root, bool is_deferred)
+{
+    const struct job *job = s->job;
+    const size_t values = DRIVE_ROW_T + job->number_count;
+    s->d.drive = s->drive = mem_alloc(1, sizeof *s->drive + values * sizeof *s->drive->value);
+    s->d.drive_text = s->drive_text = mem_alloc(values, sizeof *s->drive_text);
+    *s->drive = (struct model_drive){.is_deferred = is_deferred,
+                                     .repeats = job->period > 0 && !job->period_in_z,
+                                     .finds_period = job->finds_period,
+                                     .has_coefficients = job->ddz == NULL,
+                                     .axis = {job_find_axis(job, "q"), job_find_axis(job, "a")},
+                                     .written_period = job->finds_period && !uses_background(job)
+                                                           ? derive_written_period(job)
+                                                           : 0,
+                                     .rows = job_table_rows(job)};
+    if (job->w_is != NULL)
+        add_value(s, DRIVE_FORMULA, 0, job->w_is);
+    if (job->knots > 0)
+        add_value(s, DRIVE_KNOTS, 0, write_number(s, "w.knots", (double)job->knots));
+    describe_spans(s, root);
+    describe_swept_elements(s);
+    if (job->w_is == NULL || is_deferred)
+        describe_table(s);
+    else
+        add_text(&s->d.let, "w", job->w_is, "w");
+}
+
+/* Gives the texts from an object or a list their places in it. */
+static void set_origins(struct model_texts texts, const struct json *parent)
+{
+    struct model_text *list = (struct model_text *)texts.list;
+    for (size_t i = 0; parent != NULL && i < texts.count; i++)
+        list[i].origin =
+            json_type(parent) == JSON_ARRAY ? json_at(parent, i) : json_get(parent, list[i].name);
 }
 
 static void describe_times(struct description *s)
@@ -203,12 +253,12 @@ static void describe_times(struct description *s)
     const struct job_values *t = &s->job->times;
     char path[32];
     s->d.times = (struct model_times_text){.count = t->count, .is_logarithmic = t->log};
-    if (!has_varying(s->job, "z.t")) {
-        s->d.times.value = t->values;
-    } else if (!t->listed) {
+    s->d.times.swept_count.text = job_number_text(s->job, "z.t.count");
+    s->d.times.value = has_varying(s->job, "z.t") ? NULL : t->values;
+    if (!t->listed) {
         s->d.times.from = (struct model_text){.text = write_number(s, "z.t.from", t->from)};
         s->d.times.to = (struct model_text){.text = write_number(s, "z.t.to", t->to)};
-    } else {
+    } else if (s->d.times.value == NULL) {
         s->d.times.list = s->time = mem_alloc(t->count, sizeof *s->time);
         for (size_t i = 0; i < t->count; i++) {
             snprintf(path, sizeof path, "z.t[%zu]", i);
@@ -239,6 +289,7 @@ static void describe_events(struct description *s)
 static void describe_job(struct description *s)
 {
     const struct job *job = s->job;
+    const bool has_background = uses_background(job);
     s->d = (struct model_description){.equations = {s->equation, 0},
                                       .let = {s->let, 0},
                                       .start = {s->start, 0},
@@ -253,8 +304,9 @@ static void describe_job(struct description *s)
         s->parameter[i] = job->axis[i].name;
     for (size_t i = 0; i < job->names.count; i++) {
         const struct expr_name *name = &job->names.list[i];
-        add_text(&s->d.let, name->name, name->text ? name->text : write_number(s, "", name->value),
-                 "let");
+        if (has_background || !job_mentions_background(job, name->text)) /* or nothing uses it */
+            add_text(&s->d.let, name->name,
+                     name->text ? name->text : write_number(s, "", name->value), "let");
     }
     for (size_t i = 0; i < job->output_count; i++)
         add_text(&s->d.outputs, job->outputs[i].name, job->outputs[i].text, "output");
@@ -263,9 +315,8 @@ static void describe_job(struct description *s)
         s->d.period.text = write_number(s, s->d.period.path, job->period);
     }
     describe_response(s);
-    if (uses_background(job))
+    if (has_background)
         describe_background(s);
-    describe_drive(s);
     describe_times(s);
     describe_events(s);
 }
@@ -278,48 +329,24 @@ static void description_fini(struct description *s)
     buf_fini(&s->texts);
     mem_free(s->time);
     mem_free(s->reset);
-    mem_free(s->table.breakpoint);
-    mem_free(s->table.coefficient);
-    mem_free(s->table.error);
+    mem_free(s->drive);
+    mem_free(s->drive_text);
+    model_table_fini(&s->table);
 }
 
-int job_build_model(const struct job *job, struct model **out, struct model_text *faulty,
-                    struct err *err)
+struct model *job_to_model(struct job_reader *r, const struct json *root, bool is_deferred)
 {
-    const struct model_text *text = NULL;
-    const char *obstacle = find_obstacle(job);
-    *out = NULL;
-    *faulty = (struct model_text){0};
-    if (obstacle != NULL)
-        return refuse(obstacle, err);
-    struct description s = {.job = job};
-    describe_job(&s);
-    int rc = model_build(&s.d, out, &text, err);
-    if (text != NULL)
-        *faulty = (struct model_text){text->name, NULL, text->path, text->origin};
-    description_fini(&s);
-    if (rc != 0)
-        return -1;
-    (*out)->has_unit_norm = true;
-    if (keeps_period(job, *out))
-        return 0;
-    model_destroy(*out);
-    *out = NULL;
-    return refuse("a \"period\" that does not match the formulas for w and z", err);
-}
-
-struct model *job_to_model(const struct job *job)
-{
+    struct description s = {.job = r->job};
+    const struct model_text *faulty;
     struct model *m;
-    struct model_text faulty;
-    if (job->finds_period && job->form != NULL && job->form->is_forced)
-        return NULL; /* the period of a model leaves the forcing out */
-    if (job_build_model(job, &m, &faulty, NULL) != 0 || m == NULL)
-        return NULL;
-    for (size_t i = 0; i < job->output_count; i++)
-        if (m->output[i].length != job_output_values(job, i)) {
-            model_destroy(m);
-            return NULL;
-        }
+    describe_job(&s);
+    describe_drive(&s, root, is_deferred);
+    set_origins(s.d.let, json_get(root, "let"));
+    set_origins(s.d.outputs, json_get(root, "output"));
+    if (model_build(&s.d, &m, &faulty, r->err) == 0)
+        m->has_unit_norm = true;
+    else
+        job_locate_refusal(r, root, faulty);
+    description_fini(&s);
     return m;
 }

@@ -2,86 +2,19 @@
 #include "common/job/internal.h"
 
 #include "common/base/arena.h"
-#include "common/simd/exact.h"
+#include "common/numeric/range.h"
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define LOG_SPAN_MAX 1e280 /* ratio of the ends of a scale: within the range of split_bits */
-
 /* ---- from/to/count ---- */
-
-/* numpy.linspace, bit for bit (numpy 1.16 and later): arange(count) * step + from, the last one set
- * to `to`; where the step underflows to zero, j / div * delta takes its place. */
-static void fill_linear(const struct job_values *v, double *out)
-{
-    double div = (double)(v->count - 1), delta = v->to - v->from, step = delta / div;
-    for (size_t i = 0; i < v->count; i++) {
-        double j = (double)i;
-        out[i] = (step == 0 ? j / div * delta : j * step) + v->from;
-    }
-    if (v->count > 1)
-        out[v->count - 1] = v->to;
-    else
-        out[0] = v->from;
-}
-
-/* Double-double arithmetic for the logarithmic scale: libm's exp and log differ between machines,
- * these bits may not. */
-static struct sum dd_product(struct sum a, struct sum b)
-{
-    struct sum p = multiply_exactly(a.high, b.high);
-    return add_ordered(p.high, p.low + (a.high * b.low + a.low * b.high));
-}
-
-static struct sum dd_root(struct sum a)
-{
-    double s = sqrt(a.high);
-    struct sum p = multiply_exactly(s, s);
-    return add_ordered(s, ((a.high - p.high) - p.low + a.low) / (2 * s));
-}
-
-static struct sum dd_quotient(double a, double b)
-{
-    double q = a / b;
-    struct sum p = multiply_exactly(q, b);
-    return add_ordered(q, ((a - p.high) - p.low) / b);
-}
-
-/* from * r^j with r = (to/from)^(1/(count-1)), which is a product of repeated square roots: one for
- * each binary digit of 1/(count-1). 100 digits make r exact to about 2^-98, and j is below 2^22. */
-static void fill_log(const struct job_values *v, double *out)
-{
-    int exponent;
-    double scaled = frexp(v->from, &exponent);
-    struct sum root = dd_quotient(ldexp(v->to, -exponent), scaled), r = {1, 0}, power = {1, 0};
-    uint64_t rest = 1, n = v->count - 1;
-    for (int digit = 0; digit < 100 && n > 0; digit++) {
-        root = dd_root(root);
-        rest *= 2;
-        if (rest >= n) {
-            rest -= n;
-            r = dd_product(r, root);
-        }
-    }
-    for (size_t j = 0; j < v->count; j++) {
-        struct sum x = multiply_exactly(scaled, power.high);
-        out[j] = ldexp(x.high + (x.low + scaled * power.low), exponent);
-        power = dd_product(power, r);
-    }
-    out[0] = v->from;
-    if (n > 0)
-        out[n] = v->to;
-}
 
 void job_values_write(const struct job_values *v, double *out)
 {
     if (v->values)
         memcpy(out, v->values, v->count * sizeof *out);
-    else if (v->log)
-        fill_log(v, out);
     else
-        fill_linear(v, out);
+        range_write(&(struct range){v->from, v->to, v->count, v->log}, out);
 }
 
 void job_fill_values(struct job_values *v)
@@ -96,13 +29,6 @@ void job_fill_values(struct job_values *v)
 double job_first_value(const struct job_values *v)
 {
     return v->listed ? v->values[0] : v->from;
-}
-
-bool job_range_is_valid(const struct job_values *v)
-{
-    double ratio = v->to / v->from;
-    return isfinite(v->to - v->from) &&
-           (!v->log || (ratio <= LOG_SPAN_MAX && ratio >= 1 / LOG_SPAN_MAX));
 }
 
 static int read_from(struct job_reader *r, const struct json *v)
@@ -151,7 +77,7 @@ static int check_log(struct job_reader *r, const struct json *v, const struct jo
         return err_hint(r->err, "both ends must be nonzero and have the same sign; otherwise use "
                                 "\"scale\": \"linear\"");
     }
-    if (!(ratio <= LOG_SPAN_MAX && ratio >= 1 / LOG_SPAN_MAX)) {
+    if (!(ratio <= RANGE_RATIO_MAX && ratio >= 1 / RANGE_RATIO_MAX)) {
         job_refuse(r, scale, "the logarithmic range from %s to %s is too wide", JOB_SHOW(x->from),
                    JOB_SHOW(x->to));
         return err_hint(r->err, "narrow the range to at most 280 powers of ten");

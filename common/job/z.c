@@ -2,7 +2,6 @@
  * to bottom; w stands above it. */
 #include "common/job/internal.h"
 
-#include "common/job/formulas.h"
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -200,55 +199,26 @@ static int refuse_form(struct job_reader *r, const struct json *z)
 }
 
 /* names: of the equation, the background's last. */
-static bool uses_background(const struct expr *e, size_t names)
+static bool uses_background(uint64_t uses, size_t names)
 {
     for (size_t i = DDZ_Y; i < names; i++)
-        if (expr_uses(e, i))
+        if ((uses >> i & 1) != 0)
             return true;
     return false;
 }
 
-/* What only Hill's form can do. */
-static int check_general(struct job_reader *r, const struct json *root)
-{
-    const struct json *period = json_get(json_get(root, "w"), "period");
-    const char *names[DDZ_NAMES_MAX];
-    size_t count = list_ddz_names(r->job, names);
-    const struct expr_scope scope = job_scope(r, names, count);
-    struct expr *e;
-    if (expr_compile(r->job->ddz, &scope, &e, r->err))
-        return -1;
-    bool uses_y = uses_background(e, count);
-    expr_destroy(e);
-    if (uses_y) {
-        job_refuse(r, json_get(json_get(root, "z"), "ddz"),
-                   "the expression for z'' (ddz) may use y directly only if it is Hill's equation, "
-                   "such as -(a + q*y)*z");
-        return err_hint(r->err,
-                        "define the drive w as a function of y, and use w instead of y in ddz");
-    }
-    if (!period)
-        return 0;
-    job_refuse_key(r, period,
-                   "\"period\" is allowed only if the expression for z'' (ddz) is Hill's equation, "
-                   "such as -(a + q*w)*z");
-    return err_hint(r->err,
-                    "if you need the outputs mu, trace, nu or stable, linearise the equation; "
-                    "otherwise remove \"period\", and define w over the whole time span z.t");
-}
-
-static int check_ddz(struct job_reader *r, const struct json *v, const struct expr *e, size_t names)
+static int check_ddz(struct job_reader *r, const struct json *v, uint64_t uses, size_t names)
 {
     struct job *job = r->job;
     const struct json *root = json_parent(json_parent(v));
-    if (expr_uses(e, DDZ_W) && !job->w_is && !job->table_t) {
+    if ((uses >> DDZ_W & 1) != 0 && !job->w_is && !job->table_t) {
         job_refuse_missing(
             r, root, "w",
             "the expression for z'' (ddz) uses w, but the job has no key \"w\" that defines it");
         return err_hint(r->err,
                         "define the drive, as in \"w\": {\"is\": \"cos(2*t)\", \"t\": [0, 12]}");
     }
-    if (uses_background(e, names) && !job_has_y(job)) {
+    if (uses_background(uses, names) && !job_has_y(job)) {
         job_refuse_missing(
             r, root, "y",
             "the expression for z'' (ddz) uses y, but the job has no key \"y\" that defines it");
@@ -264,12 +234,10 @@ static int read_ddz(struct job_reader *r, const struct json *v)
     const char *names[DDZ_NAMES_MAX];
     size_t count = list_ddz_names(r->job, names);
     const struct expr_scope scope = job_scope(r, names, count);
-    struct expr *e;
-    if (refuse_form(r, json_parent(v)) || job_read_expr(r, v, &scope, &r->job->ddz, &e))
+    uint64_t uses;
+    if (refuse_form(r, json_parent(v)) || job_read_expr(r, v, &scope, &r->job->ddz, &uses))
         return -1;
-    int rc = check_ddz(r, v, e, count);
-    expr_destroy(e);
-    return rc;
+    return check_ddz(r, v, uses, count);
 }
 
 /* What belongs to a period needs no times. */
@@ -316,22 +284,6 @@ static int make_w(struct job_reader *r, const struct json *z)
     return 0;
 }
 
-/* Of a solution that is as good as any other its size does not matter. */
-static int make_start(struct job_reader *r, const struct json *z)
-{
-    struct job *job = r->job;
-    if (job->z_start[0])
-        return 0;
-    if (job->ddz && !job->linear) {
-        job_refuse_missing(r, z, "start",
-                           "z has no initial conditions (the key \"start\" is missing)");
-        return err_hint(r->err, "add the initial values of z and z', as in \"start\": [1, 0]");
-    }
-    job->z_start[0] = mem_strdup("1");
-    job->z_start[1] = mem_strdup("0");
-    return 0;
-}
-
 /* Known since job_settle_period. */
 static int read_period(struct job_reader *r, const struct json *v)
 {
@@ -356,34 +308,4 @@ int job_read_z(struct job_reader *r, const struct json *v)
     if (!r->job->w_is && !r->job->table_t && !json_get(v, "ddz"))
         return make_w(r, v);
     return job_read_keys(r, v, &z_level) || make_times(r, v) || make_w(r, v) ? -1 : 0;
-}
-
-/* Whether outputs ask for fundamental solutions. */
-static bool asks_for_solutions(const struct job *job, const struct json *output)
-{
-    static const char *const names[] = {"z1", "dz1", "z2", "dz2"};
-    for (const struct json *v = output ? json_first(output) : NULL; v; v = json_next(v))
-        for (size_t i = 0; json_string(v) && i < sizeof names / sizeof *names; i++)
-            if (job_names_use(job->names, json_string(v), names[i]))
-                return true;
-    return false;
-}
-
-int job_settle_z(struct job_reader *r, const struct json *root)
-{
-    const struct job *job = r->job;
-    if (job_formulas_parse_equation(r->job, r->err))
-        return -1;
-    job_form_find(r->job, job_has_period(job) || asks_for_solutions(job, json_get(root, "output")));
-    if (job->ddz && !job->form && check_general(r, root))
-        return -1;
-    return make_start(r, json_get(root, "z"));
-}
-
-int job_settle_start(struct job_reader *r, const struct json *root)
-{
-    if (job_formulas_parse_equation(r->job, r->err))
-        return -1;
-    job_form_find(r->job, true);
-    return make_start(r, json_get(root, "z"));
 }

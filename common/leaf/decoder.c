@@ -27,8 +27,9 @@ struct reader {
 struct leaf_decoder {
     struct leaf_decoder_spec spec;
     double *axis_q, *axis_a; /* copies; LANES more may be read of a */
-    struct expr *start[2];
-    int starts_alike;          /* they are in the strip already */
+    struct start start;
+    size_t output_count;
+    double period, tolerance;
     double a_most, q_most;     /* largest |a| and |q| of the grid */
     struct reader *readers[SPANS]; /* NULL where the outputs do not allow it */
     struct strip strip;
@@ -68,7 +69,8 @@ static void reader_destroy(struct reader *r)
 
 static struct reader *reader_create(const struct leaf_decoder *e, enum span span, struct err *err)
 {
-    struct outputs_spec spec = e->spec.outputs;
+    struct outputs_spec spec = {
+        .slice = e->spec.slice, .w_to = e->spec.slice->w_to, .period = e->period};
     struct reader *r = mem_alloc(1, sizeof *r);
     if (span == SPAN_WITHOUT_PERIOD) {
         spec.period = 0;
@@ -82,7 +84,7 @@ static struct reader *reader_create(const struct leaf_decoder *e, enum span span
     outputs_number(&r->outputs, &spec, span == SPAN_HALF_PERIOD, NULL, 0);
     margin_init(&r->margin, r->outputs.probe_count, 0);
     r->surface =
-        surface_create(&r->outputs, leaf_kernel_for(e->spec.isa), &r->margin, e->spec.tolerance);
+        surface_create(&r->outputs, leaf_kernel_for(e->spec.isa), &r->margin, e->tolerance);
     r->fields = fields_create(&r->outputs, e->spec.isa);
     r->value = lanes_array(r->outputs.quantity_count * STRIP);
     r->error = lanes_array(r->outputs.quantity_count * STRIP);
@@ -99,9 +101,8 @@ static double largest(const double *axis, size_t n)
 
 static void load_starts(struct leaf_decoder *e, const double *a, size_t count)
 {
-    const double *in[] = {a, e->q};
-    for (int c = 0; c < 2; c++)
-        expr_eval_batch(e->start[c], count, in, e->strip.start[c]);
+    start_evaluate(&e->start, count, e->q, a, (double *[]){e->strip.start[0], e->strip.start[1]},
+                   NULL);
 }
 
 /* What all tiles have in common. */
@@ -111,8 +112,7 @@ static void prepare(struct leaf_decoder *e)
     e->q_most = largest(e->axis_q, e->spec.q_count);
     for (size_t i = 0; i < STRIP; i++)
         e->at[i] = (uint16_t)i;
-    e->starts_alike = starts_alike(e->start);
-    if (e->starts_alike)
+    if (e->start.is_constant)
         load_starts(e, e->q, STRIP); /* whatever a and q */
 }
 
@@ -145,8 +145,11 @@ struct leaf_decoder *leaf_decoder_create(const struct leaf_decoder_spec *spec, s
     e->failed_point = UINT64_MAX;
     e->axis_q = copy(spec->q, spec->q_count);
     e->axis_a = copy(spec->a, spec->a_count);
-    if (starts_compile(spec->start, spec->outputs.bindings, e->start, err) != 0 ||
-        create_readers(e, err) != 0) {
+    e->output_count = spec->slice->form->model->output_count;
+    e->period = spec->slice->period;
+    e->tolerance = spec->slice->tolerance;
+    start_init(&e->start, spec->slice);
+    if (create_readers(e, err) != 0) {
         leaf_decoder_destroy(e);
         return NULL;
     }
@@ -156,7 +159,7 @@ struct leaf_decoder *leaf_decoder_create(const struct leaf_decoder_spec *spec, s
 
 static void free_staged(struct leaf_decoder *e)
 {
-    for (size_t k = 0; e->staged_capacity > 0 && k < e->spec.outputs.output_count; k++) {
+    for (size_t k = 0; e->staged_capacity > 0 && k < e->output_count; k++) {
         mem_free(e->staged_field[k]);
         mem_free(e->staged_errors[k]);
     }
@@ -173,8 +176,7 @@ void leaf_decoder_destroy(struct leaf_decoder *e)
     for (int span = 0; span < SPANS; span++)
         reader_destroy(e->readers[span]);
     floquet_destroy(e->floquet);
-    expr_destroy(e->start[0]);
-    expr_destroy(e->start[1]);
+    start_fini(&e->start);
     mem_free(e->axis_q);
     mem_free(e->axis_a);
     mem_free(e);
@@ -255,7 +257,7 @@ static int take_facts(struct leaf_decoder *e, struct bytes *in, struct err *err)
             return err_set(err, ERR_OTHER,
                            "a worker's compressed result is invalid: it contains an infinite or "
                            "NaN value for the period");
-    struct floquet_facts facts = {.period = e->spec.outputs.period,
+    struct floquet_facts facts = {.period = e->period,
                                   .damping = given[0],
                                   .damping_error = given[1],
                                   .u_bound = given[2],
@@ -264,11 +266,11 @@ static int take_facts(struct leaf_decoder *e, struct bytes *in, struct err *err)
                                   .u_uneven = given[5],
                                   .v_uneven = given[6],
                                   .w_uneven = given[7],
-                                  .promised = e->spec.tolerance,
+                                  .promised = e->tolerance,
                                   .a_most = e->a_most,
                                   .q_most = e->q_most,
                                   .damped = (e->flags & LEAVES_DAMPED) != 0};
-    e->floquet = floquet_create(&facts, &e->reader->outputs, e->start, e->spec.isa);
+    e->floquet = floquet_create(&facts, &e->reader->outputs, &e->start, e->spec.isa);
     return 0;
 }
 
@@ -361,7 +363,7 @@ static void expand_strip(struct leaf_decoder *e, const double *a, size_t column,
     strip->value = e->reader->value;
     strip->error = e->reader->error;
     prefetch_results(e, offset, count);
-    if (!e->starts_alike)
+    if (!e->start.is_constant)
         load_starts(e, a, count);
     surface_solve(e->reader->surface, strip, unused);
     if (e->floquet != NULL)
@@ -370,7 +372,7 @@ static void expand_strip(struct leaf_decoder *e, const double *a, size_t column,
                             .q = e->q,
                             .a = a,
                             .start = {strip->start[0], strip->start[1]},
-                            .starts_finite = e->starts_alike && isfinite(strip->start[0][0]) &&
+                            .starts_finite = e->start.is_constant && isfinite(strip->start[0][0]) &&
                                              isfinite(strip->start[1][0]),
                             .value = strip->value,
                             .error = strip->error,

@@ -12,13 +12,11 @@ struct leaf_decoder;
 
 /* What of a job matters. All pointers are borrowed until leaf_decoder_create returns. */
 struct leaf_decoder_spec {
+    const struct hill_slice *slice;
     const double *q, *a; /* the axes */
     size_t q_count, a_count;
     bool is_transposed; /* a is the first axis of the results */
     bool is_one_column; /* axes with one value follow, so that each point is a row of the results */
-    struct outputs_spec outputs;
-    const struct formula *start[2]; /* z and z' at the first time */
-    double tolerance;
     bool errors; /* they are asked for */
     enum isa isa;
 };

@@ -144,6 +144,9 @@ static int read_times(struct builder *b)
     struct model_times *t = &b->m->times;
     t->count = text->count > 0 ? text->count : 1;
     t->is_logarithmic = text->is_logarithmic;
+    b->time_count = node_constant(&b->m->graph, (double)t->count);
+    if (text->swept_count.text != NULL && read_time(b, &text->swept_count, &b->time_count))
+        return -1;
     if (text->count > 0 && text->list != NULL) {
         t->node = mem_alloc(t->count, sizeof *t->node);
         for (size_t k = 0; k < t->count; k++)
@@ -160,6 +163,15 @@ static int read_times(struct builder *b)
         t->to = node_constant(&b->m->graph, text->value[t->count - 1]);
     }
     fix_times(b->m, text->count > 0 ? text->value : NULL);
+    return 0;
+}
+
+static int read_drive(struct builder *b)
+{
+    model_set_drive(b->m, b->d->drive);
+    for (size_t i = 0; b->m->drive != NULL && i < b->m->drive->value_count; i++)
+        if (build_read_real(b, &b->d->drive_text[i], "the drive", 0, &b->m->drive->value[i].node))
+            return -1;
     return 0;
 }
 
@@ -220,7 +232,6 @@ static void begin_pass(struct builder *b)
     b->variational = (struct variational){.model = m};
     b->parser.graph = &m->graph;
     b->parser.has_infinity = b->must_repeat = b->has_period = false;
-    b->fundamental[0] = b->fundamental[1] = 0;
     b->stage = STAGE_EQUATIONS;
     b->key = "equations";
 }
@@ -235,7 +246,8 @@ static int read_system(struct builder *b)
     if (read_times(b))
         return -1;
     b->stage = STAGE_CONDITIONS;
-    if (conditions_read_start(b) || conditions_read_events(b) || conditions_read_atol(b))
+    if (read_drive(b) || conditions_read_start(b) || conditions_read_events(b) ||
+        conditions_read_atol(b))
         return -1;
     b->faulty = &b->d->period;
     return b->d->period.text != NULL ? spectrum_resolve_period(b) : 0;

@@ -3,7 +3,7 @@
 
 #include "common/base/buf.h"
 #include "common/base/err.h"
-#include "common/model/model.h"
+#include "common/model/drive.h"
 
 /* Builds a model from the texts of a job. The description is transparent and knows nothing of JSON.
  * Everything in it is borrowed for the duration of the call. */
@@ -28,6 +28,7 @@ struct model_times_text {
     const struct model_text *list; /* [count] expressions of parameters */
     struct model_text from, to;    /* expressions of parameters */
     bool is_logarithmic;
+    struct model_text swept_count; /* replaces `count` in t[k], if it depends on parameters */
 };
 
 struct model_event_text {
@@ -56,6 +57,8 @@ struct model_description {
      * values are then real, lnabs(T) is ln|z(T)|, and an output that uses z1, dz1, z2 or dz2 adds
      * that fundamental solution to the states. Other aliases are definitions: "dz" for "z'". */
     const char *response;
+    const struct model_drive *drive;     /* may be NULL; the nodes of its values come from ... */
+    const struct model_text *drive_text; /* ... these, [value_count] */
 };
 
 /* *out is returned owned. Its states are in the order in which the equations first show a

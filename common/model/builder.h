@@ -76,8 +76,8 @@ struct builder {
     size_t length;
     size_t own_states; /* those of the variables; outputs may add more */
     bool has_period;
-    node_id period;        /* what `period` stands for, once has_period is set */
-    size_t fundamental[2]; /* the first states of z1 and z2; 0 until an output uses them */
+    node_id period; /* what `period` stands for, once has_period is set */
+    node_id time_count;
 };
 
 /* ---- build.c ---- */

@@ -2,6 +2,7 @@
 #include "common/model/compact.h"
 
 #include "common/base/buf.h"
+#include "common/model/drive.h"
 #include "common/model/sample.h"
 
 /* The members of a model that hold a node, and their values. */
@@ -24,6 +25,8 @@ static void list_roots(struct roots *r, struct model *m)
     add_roots(r, &m->times.to, 1);
     add_roots(r, m->times.node, m->times.count);
     add_roots(r, &m->period, 1);
+    for (size_t i = 0; m->drive != NULL && i < m->drive->value_count; i++)
+        add_roots(r, &m->drive->value[i].node, 1);
     for (size_t i = 0; i < m->state_count; i++) {
         add_roots(r, &m->state[i].rhs, 1);
         add_roots(r, &m->state[i].initial, 1);

@@ -9,24 +9,20 @@
 #include "common/model/table_value.h"
 #include <math.h>
 
-/* Blocks are shortened so that all registers together hold about this many values. */
-#define REGISTER_VALUES 16384
-#define BLOCK_MIN       4
+/* The registers are on the stack, in blocks as long as fit, unless they exceed these limits. */
+enum { STACK_VALUES = 4096, STACK_ARRAYS = 512, HEAP_BLOCK = 8 };
 
 struct instruction {
-    node_id node;
+    struct expr_node node;
     uint32_t operand[3], result; /* registers */
 };
 
 struct evaluator {
-    const struct model *model;
+    const struct model *model; /* for its tables */
     struct instruction *code;
     size_t code_count;
     uint32_t *root; /* the register of each requested node */
-    size_t root_count;
-    size_t block;
-    double *storage;           /* [register][2][block] values and errors */
-    struct enclosure *content; /* [register] in its storage, or in an input array */
+    size_t root_count, register_count;
 };
 
 static const double zeros[ENCLOSURE_BLOCK];
@@ -58,7 +54,7 @@ static struct instruction compile_node(const struct expr_graph *g, node_id id, n
                                        struct allocator *registers)
 {
     const node_id operand[] = {g->node[id].a, g->node[id].b, g->node[id].c};
-    struct instruction c = {.node = id};
+    struct instruction c = {.node = g->node[id]};
     c.result = registers->unused_count > 0 ? registers->unused[--registers->unused_count]
                                            : (uint32_t)registers->count++;
     registers->of_node[id] = c.result;
@@ -73,9 +69,8 @@ static struct instruction compile_node(const struct expr_graph *g, node_id id, n
 }
 
 /* Returns the number of registers. */
-static size_t compile(struct evaluator *e, const node_id *roots)
+static size_t compile(struct evaluator *e, const struct expr_graph *g, const node_id *roots)
 {
-    const struct expr_graph *g = &e->model->graph;
     bool *is_used = node_reachable(g, roots, e->root_count);
     node_id *reader = find_last_readers(g, is_used, roots, e->root_count);
     struct allocator registers = {.of_node = mem_alloc(g->count, sizeof(uint32_t)),
@@ -98,16 +93,18 @@ static size_t compile(struct evaluator *e, const node_id *roots)
 
 struct evaluator *evaluator_create(const struct model *m, const node_id *nodes, size_t count)
 {
-    struct evaluator *e = mem_alloc(1, sizeof *e);
+    struct evaluator *e = evaluator_create_for_graph(&m->graph, nodes, count);
     e->model = m;
+    return e;
+}
+
+struct evaluator *evaluator_create_for_graph(const struct expr_graph *g, const node_id *nodes,
+                                             size_t count)
+{
+    struct evaluator *e = mem_alloc(1, sizeof *e);
     e->root_count = count;
     e->root = mem_alloc(count + 1, sizeof *e->root);
-    const size_t registers = compile(e, nodes) + 1;
-    e->block = ENCLOSURE_BLOCK;
-    while (e->block > BLOCK_MIN && e->block * registers > REGISTER_VALUES)
-        e->block /= 2;
-    e->storage = mem_alloc(registers * 2 * e->block, sizeof *e->storage);
-    e->content = mem_alloc(registers, sizeof *e->content);
+    e->register_count = compile(e, g, nodes) + 1;
     return e;
 }
 
@@ -117,19 +114,59 @@ void evaluator_destroy(struct evaluator *e)
         return;
     mem_free(e->code);
     mem_free(e->root);
-    mem_free(e->storage);
-    mem_free(e->content);
     mem_free(e);
 }
 
 /* ---- evaluation ---- */
 
-/* The values [first, first + count) of one run. */
+/* A register has `width` arrays: its values, their errors, and any derivatives. */
 struct run {
     const struct evaluator_inputs *in;
-    size_t first, count;
+    size_t first, count; /* of the values of the current block */
     bool has_errors;
+    size_t width, block;
+    double *storage;        /* [register][width][block] */
+    const double **content; /* [register][width] in the storage, or in an input array */
+    double stack_storage[STACK_VALUES];
+    const double *stack_content[STACK_ARRAYS];
 };
+
+static void run_init(struct run *r, const struct evaluator *e, const struct evaluator_inputs *in,
+                     size_t width)
+{
+    const size_t arrays = e->register_count * width;
+    const bool fits = arrays <= STACK_ARRAYS;
+    r->in = in;
+    r->first = r->count = 0;
+    r->has_errors = false;
+    r->width = width;
+    r->block = fits ? ENCLOSURE_BLOCK : HEAP_BLOCK;
+    while (fits && r->block * arrays > STACK_VALUES)
+        r->block /= 2;
+    r->storage = fits ? r->stack_storage : mem_resize(NULL, arrays * r->block, sizeof(double));
+    r->content = fits ? r->stack_content : mem_resize(NULL, arrays, sizeof(double *));
+}
+
+static void run_fini(struct run *r)
+{
+    if (r->storage == r->stack_storage)
+        return;
+    mem_free(r->storage);
+    mem_free((void *)r->content);
+}
+
+/* Moves to the next block of n values. Returns false after the last one. */
+static bool run_advance(struct run *r, size_t n)
+{
+    r->first += r->count;
+    r->count = n - r->first < r->block ? n - r->first : r->block;
+    return r->count > 0;
+}
+
+static struct enclosure read_register(const struct run *r, uint32_t number)
+{
+    return (struct enclosure){r->content[number * r->width], r->content[number * r->width + 1]};
+}
 
 static struct variable_values find_variable(const struct expr_node *node,
                                             const struct evaluator_inputs *in)
@@ -190,19 +227,20 @@ static void look_up(const struct model_table *table, unsigned order, const struc
     }
 }
 
-static void execute(struct evaluator *e, const struct instruction *c, const struct run *run)
+static void execute(const struct evaluator *e, const struct instruction *c, const struct run *run)
 {
-    const struct expr_node *node = &e->model->graph.node[c->node];
-    double *value = e->storage + c->result * (2 * e->block), *error = value + e->block;
+    const struct expr_node *node = &c->node;
+    const double **result = run->content + c->result * run->width;
+    double *value = run->storage + c->result * run->width * run->block, *error = value + run->block;
     if (node->op >= NODE_CONSTANT) {
         const struct variable_values from = find_variable(node, run->in);
-        e->content[c->result] = (struct enclosure){
-            gather(from.value, from.stride, run, value),
-            gather(run->has_errors ? from.error : NULL, from.stride, run, error)};
+        result[0] = gather(from.value, from.stride, run, value);
+        result[1] = gather(run->has_errors ? from.error : NULL, from.stride, run, error);
         return;
     }
-    const struct enclosure operand[] = {e->content[c->operand[0]], e->content[c->operand[1]],
-                                        e->content[c->operand[2]]};
+    const struct enclosure operand[] = {read_register(run, c->operand[0]),
+                                        read_register(run, c->operand[1]),
+                                        read_register(run, c->operand[2])};
     if (node->op == NODE_WHERE) {
         select_branches(run, operand, value, error);
     } else if (node->op == NODE_TABLE) {
@@ -212,7 +250,8 @@ static void execute(struct evaluator *e, const struct instruction *c, const stru
         if (run->has_errors)
             enclosure_propagate(node->op, run->count, operand[0], operand[1], value, error);
     }
-    e->content[c->result] = (struct enclosure){value, error};
+    result[0] = value;
+    result[1] = error;
 }
 
 /* Every NaN gets the same bits: its sign and payload differ between processors. */
@@ -222,18 +261,115 @@ static void copy_result(const double *from, size_t count, double *to)
         to[i] = isnan(from[i]) ? NAN : from[i];
 }
 
-void evaluator_run(struct evaluator *e, const struct evaluator_inputs *in, size_t n,
+void evaluator_run(const struct evaluator *e, const struct evaluator_inputs *in, size_t n,
                    double *const *value, double *const *error)
 {
-    struct run run = {.in = in, .has_errors = error != NULL};
-    for (; run.first < n; run.first += run.count) {
-        run.count = n - run.first < e->block ? n - run.first : e->block;
+    struct run run;
+    run_init(&run, e, in, 2);
+    run.has_errors = error != NULL;
+    while (run_advance(&run, n)) {
         for (size_t k = 0; k < e->code_count; k++)
             execute(e, &e->code[k], &run);
         for (size_t j = 0; j < e->root_count; j++) {
-            copy_result(e->content[e->root[j]].value, run.count, value[j] + run.first);
+            const struct enclosure result = read_register(&run, e->root[j]);
+            copy_result(result.value, run.count, value[j] + run.first);
             if (error != NULL)
-                copy_result(e->content[e->root[j]].error, run.count, error[j] + run.first);
+                copy_result(result.error, run.count, error[j] + run.first);
         }
     }
+    run_fini(&run);
+}
+
+/* ---- linearisation; an array that is NULL stands for zeros ---- */
+
+/* What one array of each register holds, and where that of the result goes. */
+struct component {
+    double *to;
+    enum node_op kind; /* the variable of a derivative */
+    uint32_t index;
+};
+
+static void seed_variable(const struct instruction *c, const struct component *component,
+                          const struct run *run)
+{
+    static const double one = 1;
+    const size_t at = c->result * run->width;
+    for (size_t k = 1; k < run->width; k++) {
+        const struct component *by = &component[k];
+        const double *seed = k == 1 && c->node.rounding != 0 ? &c->node.rounding
+                             : by->kind == c->node.op && by->index == c->node.index ? &one
+                                                                                    : NULL;
+        run->content[at + k] =
+            seed != NULL ? gather(seed, 0, run, run->storage + (at + k) * run->block) : NULL;
+    }
+}
+
+static void select_components(const struct instruction *c, const struct run *run)
+{
+    const double *condition = run->content[c->operand[0] * run->width];
+    for (size_t k = 1, at = c->result * run->width; k < run->width; k++) {
+        double *to = run->storage + (at + k) * run->block;
+        for (size_t i = 0; i < run->count; i++) {
+            const double *chosen =
+                run->content[c->operand[condition[i] != 0 ? 1 : 2] * run->width + k];
+            to[i] = chosen != NULL ? chosen[i] : 0;
+        }
+        run->content[at + k] = to;
+    }
+}
+
+static void apply_chain_rule(const struct instruction *c, const struct run *run)
+{
+    const struct expr_op *op = node_op_row(c->node.op);
+    const double **a = run->content + c->operand[0] * run->width;
+    const double **b = run->content + c->operand[1] * run->width;
+    const double **result = run->content + c->result * run->width;
+    double by_a[ENCLOSURE_BLOCK], by_b[ENCLOSURE_BLOCK];
+    op->slope(run->count, a[0], b[0], result[0], by_a, by_b);
+    for (size_t k = 1; k < run->width; k++) {
+        const double *of_b = op->arguments == 2 ? b[k] : NULL;
+        double *to = run->storage + (c->result * run->width + k) * run->block;
+        result[k] = k == 1 || a[k] != NULL || of_b != NULL ? to : NULL;
+        if (k == 1)
+            expr_op_rounding(op, run->count, b[0], result[0], by_a, a[k], by_b, of_b, to);
+        else if (result[k] != NULL)
+            expr_op_chain(run->count, by_a, a[k], by_b, of_b, to);
+    }
+}
+
+static void linearise_block(const struct evaluator *e, const struct component *component,
+                            const struct run *run)
+{
+    for (const struct instruction *c = e->code; c < e->code + e->code_count; c++) {
+        execute(e, c, run);
+        if (c->node.op >= NODE_CONSTANT)
+            seed_variable(c, component, run);
+        else if (c->node.op == NODE_WHERE)
+            select_components(c, run);
+        else
+            apply_chain_rule(c, run);
+    }
+    for (size_t k = 0; k < run->width; k++) {
+        const double *from = run->content[e->root[0] * run->width + k];
+        if (component[k].to != NULL)
+            copy_result(from != NULL ? from : zeros, run->count, component[k].to + run->first);
+    }
+}
+
+void evaluator_linearise(const struct evaluator *e, const struct evaluator_inputs *in, size_t n,
+                         const struct linearisation *out)
+{
+    struct component component[3 + LINEARISATION_STATES_MAX] = {
+        {.to = out->value}, {.to = out->rounding}, {out->by_time, NODE_TIME, 0}};
+    size_t width = 2 + (out->by_time != NULL);
+    for (uint32_t i = 0; i < out->state_count; i++)
+        if (out->by_state[i] != NULL)
+            component[width++] = (struct component){out->by_state[i], NODE_STATE, i};
+    struct run run;
+    run_init(&run, e, in, width);
+    while (run_advance(&run, n))
+        linearise_block(e, component, &run);
+    run_fini(&run);
+    for (size_t i = 0; out->rounding != NULL && i < n; i++)
+        out->rounding[i] *= 1 + 0x1p-40; /* the bound was itself rounded */
 }

@@ -2,6 +2,7 @@
 #include "common/model/model.h"
 
 #include "common/base/buf.h"
+#include "common/model/drive.h"
 #include <string.h>
 
 /* Returns an owned copy of an array, or NULL for NULL. */
@@ -37,6 +38,7 @@ struct model *model_copy(const struct model *from)
 {
     struct model *m = copy_array(from, 1, sizeof *m);
     expr_graph_copy(&m->graph, &from->graph);
+    model_set_drive(m, from->drive);
     m->state = copy_array(m->state, m->state_count, sizeof *m->state);
     m->parameter = copy_array(m->parameter, m->parameter_count, sizeof *m->parameter);
     m->table = copy_array(m->table, m->table_count, sizeof *m->table);
@@ -70,10 +72,7 @@ void model_destroy(struct model *m)
         mem_free(m->parameter[i]);
     for (size_t i = 0; i < m->table_count; i++) {
         mem_free(m->table[i].name);
-        mem_free(m->table[i].breakpoint);
-        mem_free(m->table[i].coefficient);
-        mem_free(m->table[i].error);
-        mem_free(m->table[i].ripple);
+        model_table_fini(&m->table[i]);
     }
     for (size_t i = 0; i < m->event_count; i++) {
         mem_free(m->event[i].name);
@@ -81,8 +80,8 @@ void model_destroy(struct model *m)
     }
     for (size_t i = 0; i < m->output_count; i++)
         mem_free(m->output[i].name);
-    void *const arrays[] = {m->state,      m->parameter, m->table,       m->event,
-                            m->observable, m->output,    m->times.value, m->times.node};
+    void *const arrays[] = {m->state,  m->parameter,   m->table,      m->event, m->observable,
+                            m->output, m->times.value, m->times.node, m->drive};
     for (size_t i = 0; i < sizeof arrays / sizeof *arrays; i++)
         mem_free(arrays[i]);
     expr_graph_fini(&m->graph);
@@ -120,6 +119,20 @@ node_id model_add_parameter(struct model *m, const char *name)
     m->parameter = mem_resize(m->parameter, m->parameter_count + 1, sizeof *m->parameter);
     m->parameter[m->parameter_count] = copy_name(name);
     return node_variable(&m->graph, NODE_PARAMETER, m->parameter_count++);
+}
+
+void model_table_fini(struct model_table *t)
+{
+    mem_free(t->breakpoint);
+    mem_free(t->coefficient);
+    mem_free(t->error);
+    mem_free(t->ripple);
+}
+
+void model_set_drive(struct model *m, const struct model_drive *drive)
+{
+    const size_t values = drive != NULL ? drive->value_count : 0;
+    m->drive = copy_array(drive, sizeof *drive + values * sizeof *drive->value, 1);
 }
 
 void model_add_table(struct model *m, const struct model_table *table)

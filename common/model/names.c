@@ -1,6 +1,7 @@
 /* See builder.h. The job's names take precedence over built-in ones. An expression is a function of
  * time and states until a time argument or a reduction turns it into an observable. */
 #include "common/model/builder.h"
+#include <math.h>
 
 #include <string.h>
 
@@ -15,21 +16,49 @@ static bool is_bracket(char c)
 
 /* ---- the time ---- */
 
-static node_id find_time(struct model *m, size_t k)
+static node_id interpolate_time(struct builder *b, node_id index)
 {
-    struct expr_graph *g = &m->graph;
-    const struct model_times t = m->times;
-    if (t.value != NULL || t.node != NULL)
-        return t.value != NULL ? node_constant(g, t.value[k]) : t.node[k];
-    if (k == 0 || k + 1 == t.count)
-        return k == 0 ? t.from : t.to;
-    node_id index = node_constant(g, (double)k), steps = node_constant(g, (double)(t.count - 1));
+    struct expr_graph *g = &b->m->graph;
+    const struct model_times t = b->m->times;
+    const node_id steps = node_sub(g, b->time_count, node_constant(g, 1));
     if (!t.is_logarithmic) {
         node_id step = node_div(g, node_sub(g, t.to, t.from), steps);
         return node_add(g, node_mul(g, index, step), t.from);
     }
     node_id ratio = node_div(g, t.to, t.from);
     return node_mul(g, t.from, node_apply(g, NODE_POW, ratio, node_div(g, index, steps)));
+}
+
+static node_id find_time(struct builder *b, size_t k)
+{
+    struct expr_graph *g = &b->m->graph;
+    const struct model_times t = b->m->times;
+    if (t.value != NULL || t.node != NULL)
+        return t.value != NULL ? node_constant(g, t.value[k]) : t.node[k];
+    if (k == 0 || k + 1 == t.count)
+        return k == 0 ? t.from : t.to;
+    return interpolate_time(b, node_constant(g, (double)k));
+}
+
+/* t[k], if k or the number of times depends on parameters. It is NaN where k is no index. */
+static node_id find_swept_time(struct builder *b, node_id k)
+{
+    struct expr_graph *g = &b->m->graph;
+    const node_id one = node_constant(g, 1), last = node_sub(g, b->time_count, one);
+    k = node_where(g, node_apply(g, NODE_STEP, k, NODE_NONE), k, node_add(g, k, b->time_count));
+    node_id time = node_constant(g, NAN);
+    if (b->d->times.from.text == NULL) {
+        for (size_t i = 0; i < b->m->times.count; i++) {
+            const node_id listed = find_time(b, i);
+            time = node_where(g, node_sub(g, k, node_constant(g, (double)i)), time, listed);
+        }
+        return time;
+    }
+    const node_id valid =
+        node_apply(g, NODE_MOD, node_apply(g, NODE_FLOOR, k, NODE_NONE), b->time_count);
+    const node_id inner = interpolate_time(b, k);
+    time = node_where(g, node_sub(g, k, valid), time, inner);
+    return node_where(g, node_sub(g, k, last), time, b->m->times.to);
 }
 
 static int parse_t(struct builder *b, struct expr_word w, struct expr_value *out)
@@ -52,13 +81,18 @@ static int parse_t(struct builder *b, struct expr_word w, struct expr_value *out
     if (parse_arguments(p, w, 1, &index))
         return -1;
     const struct expr_node *x = &p->graph->node[index.node.re];
+    if (b->d->response != NULL &&
+        (x->uses | p->graph->node[b->time_count].uses) == USES_PARAMETER) {
+        *out = value_real(find_swept_time(b, index.node.re));
+        return 0;
+    }
     if (x->op != NODE_CONSTANT || index.node.im != NODE_NONE) {
         parse_fail(p, w.at, "the index k in t[k] must be a constant");
         return err_hint(p->err, "write an integer, as in t[0] or t[-1]");
     }
     if (parse_time_index(p, w.at, x->value, b->m->times.count, &k))
         return -1;
-    *out = value_real(find_time(b->m, k));
+    *out = value_real(find_time(b, k));
     return 0;
 }
 
@@ -219,6 +253,12 @@ static int resolve_name(struct builder *b, struct expr_word w, struct expr_value
 {
     unsigned order = expr_take_primes(&b->parser.at);
     const struct variable *v = symbols_find_variable(b, w);
+    if (v != NULL && b->stage == STAGE_OUTPUTS && model_defers_drive(b->m)) {
+        bool is_found; /* outputs do not see the background, whose variable may be called mu */
+        const int status = spectrum_parse(b, w, &is_found, out);
+        if (status != 0 || is_found)
+            return status;
+    }
     const struct symbol *s = v == NULL ? symbols_find(b, w) : NULL;
     if (s != NULL && s->kind == SYMBOL_TABLE)
         return parse_table(b, w, s->index, order, out);

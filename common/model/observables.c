@@ -108,6 +108,8 @@ static int check_time(struct builder *b, struct expr_word w, node_id time)
         return err_hint(p->err, "use a time within the job's time span \"t\"");
     }
     parse_fail(p, w.at, "the time %.15g is before the initial time, %.15g", t->value, from->value);
+    if (b->d->response != NULL)
+        return err_hint(p->err, "use a time within the time span z.t");
     return err_hint(p->err, "use a time within the job's time span \"t\"; to integrate backward, "
                             "list the times in decreasing order");
 }
@@ -205,6 +207,16 @@ static bool has_derivative_series(const struct model *m, node_id n)
     return is_found;
 }
 
+/* With a deferred drive, the period is a constant by the time that a signal is needed. */
+static bool uses_results(const struct model *m, node_id n)
+{
+    bool *is_used = sample_find_observables(m, &n, 1), uses = false;
+    for (size_t i = 0; i < m->observable_count; i++)
+        uses |= is_used[i] && !(m->observable[i].kind == OBSERVE_PERIOD && model_defers_drive(m));
+    mem_free(is_used);
+    return uses;
+}
+
 static int refuse_derivative_series(struct builder *b, struct expr_word w)
 {
     parse_fail(&b->parser, w.at, "the argument of \"%.*s\" cannot contain diff(...)", EXPR_SHOW(w));
@@ -218,7 +230,7 @@ static int refuse_derivative_series(struct builder *b, struct expr_word w)
 /* A signal is a function of time, states and parameters. */
 static int check_signal(struct builder *b, struct expr_word w, node_id n)
 {
-    if (n == NODE_NONE || (b->m->graph.node[n].uses & USES_OBSERVABLE) == 0)
+    if (n == NODE_NONE || !uses_results(b->m, n))
         return 0;
     if (has_derivative_series(b->m, n))
         return refuse_derivative_series(b, w);
@@ -255,7 +267,8 @@ static int parse_bounds(struct builder *b, struct expr_word w, const char *open,
     double low = fmin(first->value, last->value), high = fmax(first->value, last->value);
     if (fmax(low, from != NULL ? from->value : low) < fmin(high, to != NULL ? to->value : high))
         return 0;
-    parse_fail(p, w.at, "the time window of this output lies outside the job's time span \"t\"");
+    parse_fail(p, w.at, "the time window of this output lies outside the job's time span %s",
+               b->d->response != NULL ? "z.t" : "\"t\"");
     return err_hint(p->err, "choose a window that overlaps the times from %.15g to %.15g", low,
                     high);
 }

@@ -31,8 +31,8 @@ struct separated_variables {
     node_id z, dz, parameter[2];
 };
 
-/* Returns whether the root is such a sum. Adds nodes to the graph, which must be literal. The root
- * must pass formula_fits (expr/formula.h). */
+/* Returns whether the root is such a sum. Adds nodes to the graph, which must be literal. The time
+ * grows with the size of the root as a tree. */
 bool separation_find(struct expr_graph *g, node_id root,
                      const struct separated_variables *variables, struct separation *out);
 

@@ -57,6 +57,11 @@ int spectrum_resolve_period(struct builder *b)
     if (b->has_period)
         return 0;
     b->has_period = true;
+    if (model_defers_drive(b->m)) { /* each slice finds or verifies it */
+        const struct observable period = observable_of(OBSERVE_PERIOD);
+        b->period = model_add_observable(b->m, &period);
+        return 0;
+    }
     const size_t all = hide_auxiliary_states(b);
     const int status = period_resolve(b->m, find_period_use(b), &b->period, b->parser.err);
     b->m->state_count = all;
@@ -167,15 +172,15 @@ static int add_fundamental(struct builder *b, struct expr_word w, int k)
         return err_hint(b->parser.err,
                         "request z and dz instead, and give their initial conditions in z.start");
     }
-    b->fundamental[k] = m->state_count;
+    b->m->fundamental[k] = m->state_count;
     for (int i = 0; i < 2; i++) {
         added[i] = model_add_state(m, names[k][i]);
         m->state[m->state_count - 1].is_auxiliary = true;
         m->state[m->state_count - 1].initial = node_constant(&m->graph, i == k);
     }
     node_differentiate(&m->graph, &z->highest.re, 1, own, added, 2, &rate);
-    m->state[b->fundamental[k]].rhs = added[1];
-    m->state[b->fundamental[k] + 1].rhs = rate;
+    m->state[b->m->fundamental[k]].rhs = added[1];
+    m->state[b->m->fundamental[k] + 1].rhs = rate;
     return 0;
 }
 
@@ -184,9 +189,9 @@ static int parse_fundamental(struct builder *b, struct expr_word w, int number,
                              struct expr_value *out)
 {
     const int k = number / 2;
-    if (b->fundamental[k] == 0 && add_fundamental(b, w, k))
+    if (b->m->fundamental[k] == 0 && add_fundamental(b, w, k))
         return -1;
-    size_t state = b->fundamental[k] + (size_t)number % 2;
+    size_t state = b->m->fundamental[k] + (size_t)number % 2;
     *out = value_real(node_variable(&b->m->graph, NODE_STATE, state));
     return parse_peek(&b->parser) == '(' ? observables_parse_time(b, w, out) : 0;
 }

@@ -2,7 +2,6 @@
 #include "common/outputs/fields.h"
 
 #include "common/base/buf.h"
-#include "common/expr/enclosure.h"
 #include "common/outputs/reason.h"
 #include <float.h>
 #include <math.h>
@@ -16,12 +15,7 @@
 struct fields {
     const struct outputs *outputs;
     const struct leaf_kernel *kernel;
-    struct expr_shift *shift; /* of an output whose is_shift is set */
-    unsigned char *is_shift;
-    const double **in;             /* per input of an expression */
-    const double **error_of;       /* the same */
-    double time[2][STRIP];         /* of the column at hand, by outputs.times, */
-    double time_error[STRIP];      /* and of the second */
+    struct variable_values *observable; /* the inputs of an evaluator */
     double value[TOGETHER][STRIP]; /* of a series, on their way to its points */
     float error[TOGETHER][STRIP];
     size_t place[STRIP + 1];   /* of the points at hand in the target, if they need put_series */
@@ -32,20 +26,12 @@ struct fields {
     char reason[FIELDS_REASON_BYTES];
 };
 
-/* Whether the output is one of the solution's numbers, moved. */
-static bool is_shift(const struct output *o, struct expr_shift *shift)
-{
-    return expr_is_shift(o->expr, shift) && shift->input >= 2 &&
-           o->quantity[shift->input - 2] < QUANTITY_PHASE;
-}
-
 /* Returns the row of the solution that a shifted output has at every recorded time, or -1. */
-static int find_series_row(const struct outputs *all, const struct output *o,
-                           const struct expr_shift *shift)
+static int find_series_row(const struct outputs *all, const struct output *o)
 {
     int row = -1;
     for (size_t k = 0; o->values == all->record_count && k < o->values; k++) {
-        const size_t j = o->quantity[k * o->quantity_count + shift->input - 2];
+        const size_t j = o->quantity[k * o->quantity_count];
         if (all->quantity[j].kind != QUANTITY_VALUE)
             return -1;
         const struct probe *probe = &all->probe[all->quantity[j].probe];
@@ -62,8 +48,8 @@ static struct shifted_series *list_shifted_series(const struct fields *f)
     const struct outputs *o = f->outputs;
     struct shifted_series *series = mem_alloc(o->count, sizeof *series);
     for (size_t k = 0; k < o->count; k++) {
-        const struct expr_shift *shift = &f->shift[k];
-        const int row = f->is_shift[k] ? find_series_row(o, &o->output[k], shift) : -1;
+        const struct shift *shift = &o->output[k].shift;
+        const int row = shift->sign != 0 ? find_series_row(o, &o->output[k]) : -1;
         if (row < 0) {
             mem_free(series);
             return NULL;
@@ -78,14 +64,9 @@ struct fields *fields_create(const struct outputs *o, enum isa isa)
     struct fields *f = mem_alloc(1, sizeof *f);
     f->outputs = o;
     f->kernel = leaf_kernel_for(isa);
-    f->in = mem_alloc(o->quantity_count + 8, sizeof *f->in);
-    f->error_of = mem_alloc(o->quantity_count + 9, sizeof *f->error_of);
-    f->shift = mem_alloc(o->count, sizeof *f->shift);
-    f->is_shift = mem_alloc(o->count, 1);
-    for (size_t k = 0; k < o->count; k++) {
-        f->is_shift[k] = is_shift(&o->output[k], &f->shift[k]);
+    f->observable = mem_alloc(o->demand_count + 1, sizeof *f->observable);
+    for (size_t k = 0; k < o->count; k++)
         f->has_series |= o->output[k].values > 1;
-    }
     f->series = f->has_series ? list_shifted_series(f) : NULL;
     return f;
 }
@@ -95,10 +76,7 @@ void fields_destroy(struct fields *f)
     if (f == NULL)
         return;
     mem_free(f->series);
-    mem_free(f->shift);
-    mem_free(f->is_shift);
-    mem_free(f->in);
-    mem_free(f->error_of);
+    mem_free(f->observable);
     mem_free(f);
 }
 
@@ -137,43 +115,27 @@ struct column {
     float *error; /* NULL: nobody wants them */
 };
 
-/* The numbers that the column's expression is made of: its inputs after a and q. */
+/* The numbers that the column's expression is made of. */
 static const size_t *column_quantities(const struct fields *f, const struct column *c)
 {
     const struct output *o = &f->outputs->output[c->output];
     return o->quantity + c->value * o->quantity_count;
 }
 
-/* Input i is a time, or that of the drive: the same for all points. Whole periods are taken off the
- * latter, with what that rounds away. */
-static void repeat_time(struct fields *f, const struct column *c, size_t i, size_t count)
+static void run_evaluator(struct fields *f, const struct column *c, const struct points *p,
+                          double *error)
 {
-    const struct outputs *o = f->outputs;
-    size_t kind = QUANTITY_TIME - column_quantities(f, c)[i], at = c->value;
-    double time = o->times[kind][at], error = time != o->times[0][at] ? DBL_EPSILON : 0;
-    for (size_t p = 0; p < count; p++) {
-        f->time[kind][p] = time;
-        f->time_error[p] = error * fabs(o->times[0][at]);
+    const struct outputs *all = f->outputs;
+    const struct output *o = &all->output[c->output];
+    const struct variable_values axes[] = {[HILL_Q] = {p->q, NULL, 1}, [HILL_A] = {p->a, NULL, 1}};
+    const struct evaluator_inputs in = {.time.value = &all->times[all->first_time + c->value],
+                                        .parameter = axes,
+                                        .observable = f->observable};
+    for (size_t i = 0; i < o->quantity_count; i++) {
+        const size_t at = column_quantities(f, c)[i] * p->stride;
+        f->observable[o->observable[i]] = (struct variable_values){p->value + at, p->error + at, 1};
     }
-    f->in[2 + i] = f->time[kind];
-    f->error_of[2 + i] = error != 0 ? f->time_error : NULL;
-}
-
-/* Sets where the expression's inputs and their errors are. */
-static void set_inputs(struct fields *f, const struct column *c, const struct points *points)
-{
-    const size_t *quantity = column_quantities(f, c);
-    f->in[0] = points->a;
-    f->in[1] = points->q;
-    for (size_t i = 0; i < f->outputs->output[c->output].quantity_count; i++) {
-        f->in[2 + i] = f->error_of[2 + i] = NULL;
-        if (quantity[i] < QUANTITY_PHASE) {
-            f->in[2 + i] = points->value + quantity[i] * points->stride;
-            f->error_of[2 + i] = points->error + quantity[i] * points->stride;
-        } else if (quantity[i] != NO_QUANTITY) {
-            repeat_time(f, c, i, points->count);
-        }
-    }
+    evaluator_run(o->evaluator, &in, p->count, &c->field, &error);
 }
 
 static void mark_unbounded(const struct points *p, const double *error, uint8_t *status)
@@ -192,16 +154,15 @@ static int evaluate(struct fields *f, const struct column *c, const struct point
     const struct output *o = &f->outputs->output[c->output];
     size_t n = points->count;
     double error[STRIP];
-    const struct expr_shift *shift = &f->shift[c->output];
-    if (f->is_shift[c->output]) { /* like 1 + z(T), which most are */
-        size_t quantity = column_quantities(f, c)[shift->input - 2], at = quantity * points->stride;
+    const struct shift *shift = &o->shift;
+    if (shift->sign != 0) { /* like 1 + z(T), which most are */
+        size_t quantity = column_quantities(f, c)[0], at = quantity * points->stride;
         if (f->outputs->quantity[quantity].kind != QUANTITY_VALUE)
             mark_unbounded(points, points->error + at, status);
         return f->kernel->deliver(points->value + at, points->error + at, shift->sign,
                                   shift->constant, n, c->field, c->error);
     }
-    set_inputs(f, c, points);
-    enclosure_evaluate(o->expr, n, f->in, f->error_of, c->field, error);
+    run_evaluator(f, c, points, error);
     mark_unbounded(points, error, status);
     for (size_t p = 0; c->error != NULL && p < n; p++)
         c->error[p] = round_up(error[p]);
@@ -214,7 +175,7 @@ static void find_fault(const struct fields *f, const struct points *p, size_t k,
 {
     what[0] = '\0';
     if (!isfinite(p->start[0][i]) || !isfinite(p->start[1][i]))
-        snprintf(what, size, "an initial condition in z.start is not a finite number");
+        snprintf(what, size, "an initial condition is not a finite number");
     else if (isnan(field) && p->fault != NULL && p->fault[i][0] != '\0')
         snprintf(what, size, "%s", p->fault[i]);
     else if (isnan(field))
@@ -227,7 +188,7 @@ static int is_absent(const struct fields *f, const struct points *p, const struc
 {
     for (size_t j = 0; j < f->outputs->output[c->output].quantity_count; j++) {
         size_t q = column_quantities(f, c)[j];
-        if (q < QUANTITY_PHASE && f->outputs->quantity[q].kind == QUANTITY_REDUCED &&
+        if (f->outputs->quantity[q].kind == QUANTITY_REDUCED &&
             isnan(p->value[q * p->stride + i]) && p->error[q * p->stride + i] == 0)
             return 1;
     }
@@ -282,17 +243,17 @@ static bool put_shifted_series(const struct fields *f, size_t k, const struct po
                                const struct target *to)
 {
     const struct output *o = &f->outputs->output[k];
-    if (!f->is_shift[k] || o->values < TOGETHER || p->stride % TOGETHER != 0)
+    if (o->shift.sign == 0 || o->values < TOGETHER || p->stride % TOGETHER != 0)
         return false;
     const struct series_delivery delivery = {.points = p->count,
                                              .times = o->values,
                                              .value = p->value,
                                              .error = p->error,
                                              .stride = p->stride,
-                                             .quantity = o->quantity + (f->shift[k].input - 2),
+                                             .quantity = o->quantity,
                                              .quantity_stride = o->quantity_count,
-                                             .sign = f->shift[k].sign,
-                                             .constant = f->shift[k].constant,
+                                             .sign = o->shift.sign,
+                                             .constant = o->shift.constant,
                                              .place = f->place,
                                              .field = to->fields[k],
                                              .errors = to->errors != NULL ? to->errors[k] : NULL};

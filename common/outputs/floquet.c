@@ -57,17 +57,16 @@ static double omega_at(const struct floquet_facts *f, double a, double q)
     return fmax(1 / f->period, sqrt(f->u_bound + fabs(a) * f->v_bound + fabs(q) * f->w_bound));
 }
 
-static int starts_moderate(struct expr *const start[2])
+static int starts_moderate(const struct start *start)
 {
-    static const double nowhere[2];
-    if (!starts_alike(start))
+    if (!start->is_constant)
         return 0;
-    double size = fmax(fabs(expr_eval(start[0], nowhere)), fabs(expr_eval(start[1], nowhere)));
+    double size = fmax(fabs(start->value[0]), fabs(start->value[1]));
     return size < MONODROMY_MODEST && size > 1 / MONODROMY_MODEST;
 }
 
 struct floquet *floquet_create(const struct floquet_facts *facts, const struct outputs *o,
-                               struct expr *const start[2], enum isa isa)
+                               const struct start *start, enum isa isa)
 {
     struct floquet *f = mem_alloc(1, sizeof *f);
     double most = omega_at(facts, facts->a_most, facts->q_most);
@@ -510,11 +509,18 @@ static void find_derived(struct floquet *f, const struct derived *d, const struc
                          const struct places *p)
 {
     switch (d->kind) {
-#define FIND(name, kind)                                                                           \
-    case kind:                                                                                     \
-        find_##name(f);                                                                            \
+    case DERIVED_TRACE:
+        find_trace(f);
         break;
-        QUANTITIES_OF_PERIOD(FIND)
+    case DERIVED_MU:
+        find_mu(f);
+        break;
+    case DERIVED_NU:
+        find_nu(f);
+        break;
+    case DERIVED_STABLE:
+        find_stable(f);
+        break;
     case DERIVED_LATE:
         if (d->end[0] != NO_QUANTITY)
             find_forced(f, d, strip, p);

@@ -47,9 +47,9 @@ struct floquet_facts {
     struct end_step end_step; /* from the time of the entries to the true end of their span */
 };
 
-/* Borrows the outputs; start are the expressions of z and z'. */
+/* Borrows the outputs. */
 struct floquet *floquet_create(const struct floquet_facts *facts, const struct outputs *o,
-                               struct expr *const start[2], enum isa isa);
+                               const struct start *start, enum isa isa);
 void floquet_destroy(struct floquet *f);
 
 /* Derives all there is to derive at the points at[0..n) of the strip, whose other quantities

@@ -19,7 +19,7 @@ enum { SHARED_TIMES_MAX = 64 };
 
 double outputs_period_end(const struct outputs_spec *spec)
 {
-    return fmin(spec->times[0] + spec->period, spec->w_to);
+    return fmin(spec->slice->times[0] + spec->period, spec->w_to);
 }
 
 /* How many whole periods lie between times[0] and t. *within (may be NULL) is that much earlier
@@ -27,7 +27,7 @@ double outputs_period_end(const struct outputs_spec *spec)
  * roundings. The first period's end is within it; any time is where there is no period. */
 static uint64_t period_split(const struct outputs_spec *spec, double t, double *within)
 {
-    double from = spec->times[0], slack = 4 * DBL_EPSILON * (fabs(t) + fabs(from)), unused;
+    double from = spec->slice->times[0], slack = 4 * DBL_EPSILON * (fabs(t) + fabs(from)), unused;
     within = within != NULL ? within : &unused;
     *within = spec->period > 0 ? fmin(t, outputs_period_end(spec)) : t;
     if (!(spec->period > 0) || t - from <= spec->period + slack)
@@ -39,36 +39,11 @@ static uint64_t period_split(const struct outputs_spec *spec, double t, double *
     return (uint64_t)periods + (uint64_t)late;
 }
 
-static const char *name_parameter(const char *const parameter[2], int i)
-{
-    static const char *const usual[] = {"a", "q"};
-    return parameter[i] != NULL ? parameter[i] : usual[i];
-}
-
 static void add_inexact_time(struct outputs *o, double time, double error)
 {
     o->inexact_time =
         mem_resize(o->inexact_time, o->inexact_time_count + 1, sizeof *o->inexact_time);
     o->inexact_time[o->inexact_time_count++] = (struct inexact_time){time, error};
-}
-
-static void note_inexact_times(struct outputs *o, const struct formula *f,
-                               const struct formula_context *context)
-{
-    for (size_t i = 0; i < f->term_count; i++) {
-        struct formula time = *f;
-        struct expr *e;
-        time.root = f->term[i].argument;
-        time.term_count = i;
-        if (f->term[i].kind != FORMULA_SOLUTION || time.root == NODE_NONE ||
-            f->node[time.root].op == NODE_OBSERVABLE ||
-            formula_compile(&time, context, &e, NULL) != 0)
-            continue;
-        const struct expr_part result = expr_result(e);
-        expr_destroy(e);
-        if (result.rounding > 0)
-            add_inexact_time(o, result.value, result.rounding);
-    }
 }
 
 static double find_time_rounding(const struct outputs *o, double t)
@@ -84,66 +59,90 @@ static double find_large_rounding(const struct outputs *o, const struct outputs_
                                   double t)
 {
     double error = find_time_rounding(o, t);
-    return error > TIME_ROUNDING * (t - spec->times[0]) ? error : 0;
+    return error > TIME_ROUNDING * (t - spec->slice->times[0]) ? error : 0;
 }
 
-static int compile(struct outputs *all, struct output *o, const struct output_formula *source,
-                   const struct outputs_spec *spec, struct err *err)
+static bool is_exact_constant(const struct expr_node *n)
 {
-    static const size_t functions[FUNCTION_COUNT] = {VARIABLE_T, VARIABLE_Z, VARIABLE_DZ,
-                                                     VARIABLE_A, VARIABLE_Q, VARIABLE_W};
-    size_t input[QUANTITIES_VARIABLES] = {VARIABLE_A, VARIABLE_Q};
-    for (size_t i = 0; i < DERIVED_LATE; i++)
-        input[QUANTITIES_GRID + i] = VARIABLE_FLOQUET + i;
-    const struct formula_context context = {
-        .input = input,
-        .input_count = spec->period > 0 ? QUANTITIES_VARIABLES : QUANTITIES_GRID,
-        .function = functions,
-        .function_count = FUNCTION_COUNT,
-        .bindings = spec->bindings,
-        .times = spec->times,
-        .time_count = spec->time_count};
-    o->name = mem_strdup(source->name);
-    if (formula_compile(source->formula, &context, &o->expr, err) == 0) {
-        note_inexact_times(all, source->formula, &context);
-        o->values = expr_is_series(o->expr) ? spec->time_count : 1;
-        return 0;
+    return n->op == NODE_CONSTANT && n->rounding == 0;
+}
+
+/* The shift gives the bits that evaluating the node gives. */
+static struct shift find_shift(const struct expr_graph *g, node_id root)
+{
+    const struct expr_node *n = &g->node[root];
+    if (n->op != NODE_ADD && n->op != NODE_SUB)
+        return (struct shift){n->op == NODE_OBSERVABLE, -0.0}; /* x + -0.0 is x, even for -0.0 */
+    const struct expr_node *a = &g->node[n->a], *b = &g->node[n->b];
+    const double sign = n->op == NODE_SUB ? -1 : 1;
+    if (is_exact_constant(a) && b->op == NODE_OBSERVABLE)
+        return (struct shift){sign, a->value};
+    return (struct shift){is_exact_constant(b) && a->op == NODE_OBSERVABLE, sign * b->value};
+}
+
+static void compile_output(struct outputs *o, const struct hill_slice *s, size_t k, node_id period)
+{
+    const struct model_output *source = &s->form->model->output[k];
+    const node_id root = hill_slice_bind(s, source->node, &o->graph, period);
+    struct output *out = &o->output[k];
+    *out = (struct output){.name = mem_strdup(source->name),
+                           .evaluator = evaluator_create_for_graph(&o->graph, &root, 1),
+                           .shift = find_shift(&o->graph, root),
+                           .values = source->length,
+                           .observable = mem_alloc(o->demand_count + 1, sizeof *out->observable)};
+    bool *is_used = node_reachable(&o->graph, &root, 1);
+    for (size_t n = 0; n < o->graph.count; n++)
+        if (is_used[n] && o->graph.node[n].op == NODE_OBSERVABLE)
+            out->observable[out->quantity_count++] = o->graph.node[n].index;
+    mem_free(is_used);
+}
+
+static struct expr_node bind_time(struct outputs *o, const struct hill_slice *s, node_id time,
+                                  node_id period, double otherwise)
+{
+    time = hill_slice_bind(s, time, &o->graph, period);
+    return time != NODE_NONE ? node_evaluate(&o->graph, time, NULL)
+                             : (struct expr_node){.value = otherwise};
+}
+
+static struct demand read_demand(struct outputs *o, const struct hill_slice *s,
+                                 const struct observable *x, node_id period)
+{
+    const struct expr_node time = bind_time(o, s, x->time, period, 0);
+    struct demand d = {.kind = x->kind,
+                       .is_series = x->time == NODE_NONE && x->kind <= OBSERVE_LNABS,
+                       .t = time.value,
+                       .is_passage = x->trigger.kind == TRIGGER_ZERO};
+    d.signal =
+        hill_slice_bind(s, x->node != NODE_NONE ? x->node : x->trigger.node, &o->graph, period);
+    d.from = bind_time(o, s, x->from, period, -INFINITY).value;
+    d.to = bind_time(o, s, x->to, period, INFINITY).value;
+    if (time.rounding > 0)
+        add_inexact_time(o, time.value, time.rounding);
+    if (x->kind <= OBSERVE_LNABS) {
+        const uint32_t state = o->graph.node[d.signal].index - HILL_STATE_Z;
+        d.vector = (enum vector_kind)(state / 2);
+        d.row = (int)(state % 2);
     }
-    if (err != NULL)
-        snprintf(err->path, sizeof err->path, "output.%.100s", source->name);
-    return -1;
+    return d;
 }
 
 static int refuse_time(const struct output *o, double t, const struct outputs_spec *spec,
                        struct err *err)
 {
     err_set(err, ERR_JOB_REFUSED, "the time %.9g is outside the job's time span, [%.9g, %.9g]", t,
-            spec->times[0], spec->w_to);
+            spec->slice->times[0], spec->w_to);
     if (err != NULL)
         snprintf(err->path, sizeof err->path, "output.%.100s", o->name);
     return -1;
 }
 
-/* What an output asks for: solution i of its expression. */
-struct demand {
-    size_t solution;
-    double t;
-    const struct expr_reduction *reduction; /* instead of these, or NULL */
-    bool is_series;
-    int is_time;                            /* nothing but that, or that of the drive */
-};
-
-/* For time k of a series. */
-static struct demand demand_of(const struct output *o, const struct outputs_spec *spec, size_t k,
+/* Observable i of an output, for time k of a series. */
+static struct demand demand_of(const struct outputs *o, const struct output *out, size_t k,
                                size_t i)
 {
-    struct demand d = {.reduction = expr_reduction(o->expr, i)};
-    expr_solution(o->expr, i, &d.solution, &d.t);
-    if (d.reduction != NULL || d.t != EXPR_EACH_TIME)
-        return d;
-    d.t = spec->times[k];
-    d.is_series = true;
-    d.is_time = d.solution >= QUANTITIES_SOLUTIONS;
+    struct demand d = o->demand[out->observable[i]];
+    d.t = d.is_series ? o->times[k] : d.t;
     return d;
 }
 
@@ -151,7 +150,8 @@ static struct demand demand_of(const struct output *o, const struct outputs_spec
 static void note_moved_time(struct outputs *o, const struct outputs_spec *spec, double t)
 {
     double within;
-    if (period_split(spec, t, &within) == 0 && t - within > TIME_ROUNDING * (t - spec->times[0]))
+    if (period_split(spec, t, &within) == 0 &&
+        t - within > TIME_ROUNDING * (t - spec->slice->times[0]))
         add_inexact_time(o, t, t - within + find_time_rounding(o, t));
 }
 
@@ -160,36 +160,22 @@ static int survey_output(struct outputs *o, const struct output *out,
 {
     int with_period = spec->period > 0;
     for (size_t k = 0; k < out->values; k++)
-        for (size_t i = 0; i < expr_solution_count(out->expr); i++) {
-            struct demand want = demand_of(out, spec, k, i);
-            if (want.reduction != NULL)
+        for (size_t i = 0; i < out->quantity_count; i++) {
+            struct demand want = demand_of(o, out, k, i);
+            o->has_monodromy |= want.kind >= OBSERVE_MU;
+            o->counts_zeros |= want.kind == OBSERVE_NU;
+            if (want.kind > OBSERVE_LNABS)
                 continue;
-            if (!(want.t >= spec->times[0] && (want.t <= spec->w_to || with_period)))
+            if (!(want.t >= spec->slice->times[0] && (want.t <= spec->w_to || with_period)))
                 return refuse_time(out, want.t, spec, err);
             note_moved_time(o, spec, want.t);
-            if (want.is_time)
-                continue;
+
             double within;
             const uint64_t periods = period_split(spec, want.t, &within);
             o->has_monodromy |= periods > 0;
             o->most_periods = periods > o->most_periods ? periods : o->most_periods;
             o->latest = fmax(o->latest, within);
         }
-    return 0;
-}
-
-static int survey(struct outputs *o, const struct outputs_spec *spec, struct err *err)
-{
-    int with_period = spec->period > 0;
-    o->latest = spec->times[0];
-    for (size_t k = 0; k < o->count; k++) {
-        const struct output *out = &o->output[k];
-        if (survey_output(o, out, spec, err) != 0)
-            return -1;
-        for (size_t i = 0; with_period && i < DERIVED_LATE; i++)
-            o->has_monodromy |= expr_uses(out->expr, QUANTITIES_GRID + i);
-        o->counts_zeros |= with_period && expr_uses(out->expr, QUANTITIES_GRID + DERIVED_NU);
-    }
     return 0;
 }
 
@@ -202,7 +188,7 @@ static int compare(const void *x, const void *y)
 static double monodromy_time(const struct outputs *o, const struct outputs_spec *spec)
 {
     double end = outputs_period_end(spec);
-    return o->half ? 0.5 * spec->times[0] + 0.5 * end : end;
+    return o->half ? 0.5 * spec->slice->times[0] + 0.5 * end : end;
 }
 
 static bool may_be_sensitive(const struct outputs *o, const struct outputs_spec *spec)
@@ -217,16 +203,16 @@ static void collect_times(struct outputs *o, const struct outputs_spec *spec, co
 {
     size_t total = 0, distinct = 0;
     for (size_t k = 0; k < o->count; k++)
-        total += o->output[k].values * expr_solution_count(o->output[k].expr);
+        total += o->output[k].values * o->output[k].quantity_count;
     o->record = mem_alloc(total + nodes + 2, sizeof *o->record);
     for (size_t k = 0; k < o->count; k++) {
         const struct output *out = &o->output[k];
-        for (size_t i = 0; i < out->values * expr_solution_count(out->expr); i++) {
+        for (size_t i = 0; i < out->values * out->quantity_count; i++) {
             double t;
             struct demand want =
-                demand_of(out, spec, o->first_time + i % out->values, i / out->values);
-            if (want.reduction == NULL && !want.is_time &&
-                (period_split(spec, want.t, &t) == 0 || t > spec->times[0]))
+                demand_of(o, out, o->first_time + i % out->values, i / out->values);
+            if (want.kind <= OBSERVE_LNABS &&
+                (period_split(spec, want.t, &t) == 0 || t > spec->slice->times[0]))
                 o->record[o->record_count++] = t;
         }
     }
@@ -293,39 +279,38 @@ static struct derived *add_derived(struct outputs *o, enum derived_kind kind)
 /* What is lost of a time that is whole periods after `within`. */
 static double time_error(const struct outputs_spec *spec, double t, double within)
 {
-    double from = spec->times[0], rest = fmod(t - from, spec->period);
+    double from = spec->slice->times[0], rest = fmod(t - from, spec->period);
     double slip = within == from ? fmin(rest, spec->period - rest) : 0;
     return slip + (from != 0 ? DBL_EPSILON * (fabs(t) + fabs(from)) : 0);
 }
 
 /* z(T) after whole periods. */
 static size_t find_late(struct outputs *o, const struct outputs_spec *spec,
-                        const struct quantity_of_time *of, const struct demand *want,
-                        uint64_t periods, double within)
+                        const struct demand *want, uint64_t periods, double within)
 {
-    bool may_share = !want->is_series || spec->time_count <= SHARED_TIMES_MAX;
+    bool may_share = !want->is_series || spec->slice->time_count <= SHARED_TIMES_MAX;
     for (size_t i = 0; may_share && i < o->derived_count; i++) {
         const struct derived *d = &o->derived[i];
-        if (d->kind == DERIVED_LATE && d->time == want->t && d->vector == of->vector &&
-            d->row == of->row && d->is_log == of->is_log)
+        if (d->kind == DERIVED_LATE && d->time == want->t && d->vector == want->vector &&
+            d->row == want->row && d->is_log == (want->kind == OBSERVE_LNABS))
             return d->quantity;
     }
     size_t entry[2] = {NO_QUANTITY, NO_QUANTITY};
     size_t own = NO_QUANTITY, end[2] = {NO_QUANTITY, NO_QUANTITY};
-    int is_forced = spec->is_forced && of->vector == VECTOR_START,
-        has_rest = within > spec->times[0];
+    int is_forced = spec->is_forced && want->vector == VECTOR_START,
+        has_rest = within > spec->slice->times[0];
     for (int i = 0; has_rest && i < 2; i++)
         entry[i] =
-            find_quantity(o, i == 0 ? VECTOR_ONE : VECTOR_TWO, of->row, within, QUANTITY_SCALED);
+            find_quantity(o, i == 0 ? VECTOR_ONE : VECTOR_TWO, want->row, within, QUANTITY_SCALED);
     if (is_forced && has_rest)
-        own = find_quantity(o, VECTOR_START, of->row, within, QUANTITY_SCALED);
+        own = find_quantity(o, VECTOR_START, want->row, within, QUANTITY_SCALED);
     for (int i = 0; is_forced && i < 2; i++)
         end[i] = find_quantity(o, VECTOR_START, i, outputs_period_end(spec), QUANTITY_SCALED);
     struct derived *d = add_derived(o, DERIVED_LATE);
     d->time = want->t;
-    d->vector = of->vector;
-    d->row = of->row;
-    d->is_log = of->is_log;
+    d->vector = want->vector;
+    d->row = want->row;
+    d->is_log = want->kind == OBSERVE_LNABS;
     d->periods = periods;
     d->drift = spec->drift * (double)periods;
     d->time_error = time_error(spec, want->t, within) + find_large_rounding(o, spec, want->t);
@@ -344,24 +329,27 @@ static size_t find_derived(struct outputs *o, enum derived_kind kind)
 }
 
 static size_t add_reduction(struct outputs *o, const struct outputs_spec *spec,
-                            const struct expr_reduction *what)
+                            const struct demand *what)
 {
-    o->reduction[o->reduction_count++] =
-        (struct reduction){what, fmax(what->from, spec->times[0]),
-                           fmin(what->to, spec->times[spec->time_count - 1]), o->quantity_count};
+    for (size_t i = 0; i < o->reduction_count; i++)
+        if (o->reduction[i].what == what)
+            return o->reduction[i].quantity;
+    o->reduction[o->reduction_count++] = (struct reduction){
+        what, fmax(what->from, spec->slice->times[0]),
+        fmin(what->to, spec->slice->times[spec->slice->time_count - 1]), o->quantity_count};
     o->quantity[o->quantity_count] = (struct quantity){NO_PROBE, QUANTITY_REDUCED, NO_QUANTITY};
     return o->quantity_count++;
 }
 
 static size_t find_solution(struct outputs *o, const struct outputs_spec *spec,
-                            const struct quantity_of_time *of, const struct demand *want)
+                            const struct demand *want)
 {
     double within;
     uint64_t periods = period_split(spec, want->t, &within);
     if (periods > 0)
-        return find_late(o, spec, of, want, periods, within);
-    return find_quantity(o, of->vector, of->row, within,
-                         of->is_log ? QUANTITY_LOG : QUANTITY_VALUE);
+        return find_late(o, spec, want, periods, within);
+    return find_quantity(o, want->vector, want->row, within,
+                         (want->kind == OBSERVE_LNABS) ? QUANTITY_LOG : QUANTITY_VALUE);
 }
 
 #define PERIOD_ROUNDING (2 * DBL_EPSILON) /* relative, of a period such as 2*pi/(2*pi*f) */
@@ -371,38 +359,41 @@ static size_t find_solution(struct outputs *o, const struct outputs_spec *spec,
 static void add_sensitivity(struct outputs *o, const struct outputs_spec *spec,
                             const struct demand *want, struct sensitivity *s)
 {
-    const struct quantity_of_time *of = &quantities_of_time[want->solution];
-    struct quantity_of_time other = *of;
+    struct demand other = *want;
     double within;
     const uint64_t periods = period_split(spec, want->t, &within);
-    s->row = of->row;
-    s->is_log = of->is_log;
-    s->has_start_error = spec->has_start_error && of->vector == VECTOR_START;
+    s->row = want->row;
+    s->is_log = want->kind == OBSERVE_LNABS;
+    s->has_start_error = spec->has_start_error && want->vector == VECTOR_START;
     if (periods == 0) /* later ones have it in struct derived */
         s->time_error = find_large_rounding(o, spec, want->t);
-    s->is_drift = periods > 0 && spec->is_forced && of->vector == VECTOR_START;
+    s->is_drift = periods > 0 && spec->is_forced && want->vector == VECTOR_START;
     if (s->is_drift)
         s->time_error = time_error(spec, want->t, within) + find_large_rounding(o, spec, want->t) +
                         (double)periods * (spec->period_error + PERIOD_ROUNDING * spec->period);
     for (int i = 0; s->has_start_error && i < 2; i++) {
         other.vector = i == 0 ? VECTOR_ONE : VECTOR_TWO;
-        s->fundamental[i] = find_solution(o, spec, &other, want);
+        s->fundamental[i] = find_solution(o, spec, &other);
     }
-    other.vector = of->vector;
-    other.row = 1 - of->row;
+    other.vector = want->vector;
+    other.row = 1 - want->row;
     if (s->time_error > 0)
-        s->other_row = find_solution(o, spec, &other, want);
+        s->other_row = find_solution(o, spec, &other);
     o->has_sensitivities |= s->has_start_error || s->time_error > 0;
 }
 
 static size_t find_demand(struct outputs *o, const struct outputs_spec *spec,
-                          const struct demand *want)
+                          const struct demand *want, size_t observable)
 {
-    if (want->reduction != NULL)
-        return add_reduction(o, spec, want->reduction);
-    if (want->is_time)
-        return QUANTITY_TIME - (want->solution - QUANTITIES_SOLUTIONS);
-    size_t quantity = find_solution(o, spec, &quantities_of_time[want->solution], want);
+    static const enum derived_kind derived[] = {[OBSERVE_MU] = DERIVED_MU,
+                                                [OBSERVE_NU] = DERIVED_NU,
+                                                [OBSERVE_STABLE] = DERIVED_STABLE,
+                                                [OBSERVE_TRACE] = DERIVED_TRACE};
+    if (want->kind >= OBSERVE_MU)
+        return find_derived(o, derived[want->kind]);
+    if (want->kind > OBSERVE_LNABS)
+        return add_reduction(o, spec, &o->demand[observable]);
+    size_t quantity = find_solution(o, spec, want);
     if (o->sensitivity != NULL)
         add_sensitivity(o, spec, want, &o->sensitivity[quantity]);
     return quantity;
@@ -418,80 +409,60 @@ static void number_monodromy(struct outputs *o, const struct outputs_spec *spec)
         o->zeros = find_quantity(o, VECTOR_TWO, 0, t, QUANTITY_ZEROS);
 }
 
-/* The times of the series, and where they are within the first period. */
-static void list_times(struct outputs *o, const struct outputs_spec *spec, size_t count)
-{
-    for (int i = 0; i < 2; i++)
-        o->times[i] = mem_alloc(count, sizeof *o->times[i]);
-    memcpy(o->times[0], spec->times + o->first_time, count * sizeof *o->times[0]);
-    for (size_t k = 0; k < count; k++)
-        period_split(spec, o->times[0][k], &o->times[1][k]);
-}
-
 /* Value k of an output. The first one has all that does not change from time to time. */
 static void number_value(struct outputs *o, const struct outputs_spec *spec, struct output *out,
-                         size_t derived, size_t k)
+                         size_t k)
 {
     size_t *quantity = out->quantity + k * out->quantity_count;
     if (k > 0)
         memcpy(quantity, out->quantity, out->quantity_count * sizeof *quantity);
-    for (size_t i = 0; i < expr_solution_count(out->expr); i++) {
-        struct demand want = demand_of(out, spec, o->first_time + k, i);
+    for (size_t i = 0; i < out->quantity_count; i++) {
+        struct demand want = demand_of(o, out, o->first_time + k, i);
         if (k == 0 || want.is_series)
-            quantity[derived + i] = find_demand(o, spec, &want);
-        if (want.is_time && o->times[0] == NULL)
-            list_times(o, spec, out->values);
+            quantity[i] = find_demand(o, spec, &want, out->observable[i]);
     }
 }
 
 void outputs_number(struct outputs *o, const struct outputs_spec *spec, int half,
                     const double *node, size_t nodes)
 {
-    size_t derived = spec->period > 0 ? DERIVED_LATE : 0;
     o->half = half;
     collect_times(o, spec, node, nodes);
     if (o->has_monodromy)
         number_monodromy(o, spec);
     for (size_t k = 0; k < o->count; k++) {
         struct output *out = &o->output[k];
-        out->quantity_count = derived + expr_solution_count(out->expr);
         out->quantity = mem_alloc(out->values * out->quantity_count + 1, sizeof *out->quantity);
-        for (size_t i = 0; i < derived; i++)
-            out->quantity[i] = expr_uses(out->expr, QUANTITIES_GRID + i)
-                                   ? find_derived(o, (enum derived_kind)i)
-                                   : NO_QUANTITY;
         for (size_t i = 0; i < out->values; i++)
-            number_value(o, spec, out, derived, i);
+            number_value(o, spec, out, i);
     }
-}
-
-static int compile_all(struct outputs *o, const struct outputs_spec *spec, struct err *err)
-{
-    for (int i = 0; i < 2; i++)
-        o->parameter[i] = mem_strdup(name_parameter(spec->parameter, i));
-    o->output = mem_alloc(spec->output_count + 1, sizeof *o->output);
-    for (size_t k = 0; k < spec->output_count; k++) {
-        o->count = k + 1;
-        if (compile(o, &o->output[k], &spec->outputs[k], spec, err) != 0)
-            return -1;
-    }
-    return survey(o, spec, err);
 }
 
 int outputs_init(struct outputs *o, const struct outputs_spec *spec, struct err *err)
 {
-    const struct formula_binding period = {
-        .variable = VARIABLE_PERIOD,
-        .value = spec->period,
-        .error = fmax(spec->period_error, DBL_EPSILON * spec->period)};
-    struct formula_binding *list = formula_bindings_prepend(period, spec->bindings);
-    struct outputs_spec bound = *spec;
-    if (spec->period > 0)
-        bound.bindings = (struct formula_bindings){list, spec->bindings.count + 1};
-    memset(o, 0, sizeof *o);
-    int rc = compile_all(o, &bound, err);
-    mem_free(list);
-    return rc;
+    const struct hill_slice *s = spec->slice;
+    const struct model *m = s->form->model;
+    *o = (struct outputs){.graph = {.is_literal = true},
+                          .demand = mem_alloc(m->observable_count + 1, sizeof *o->demand),
+                          .demand_count = m->observable_count,
+                          .times = mem_alloc(s->time_count, sizeof *o->times),
+                          .output = mem_alloc(m->output_count + 1, sizeof *o->output),
+                          .latest = s->times[0],
+                          .parameter = {mem_strdup(hill_slice_name(s, HILL_A)),
+                                        mem_strdup(hill_slice_name(s, HILL_Q))}};
+    memcpy(o->times, s->times, s->time_count * sizeof *o->times);
+    if (s->form->has_floquet && !(spec->period > 0))
+        return err_set(err, ERR_JOB_REFUSED, "Floquet outputs need a period");
+    const node_id period =
+        node_rounded(&o->graph, spec->period, fmax(spec->period_error, DBL_EPSILON * spec->period));
+    for (size_t i = 0; i < m->observable_count; i++)
+        o->demand[i] = read_demand(o, s, &m->observable[i], period);
+    for (size_t k = 0; k < m->output_count; k++) {
+        compile_output(o, s, o->count++, period);
+        if (survey_output(o, &o->output[k], spec, err) != 0)
+            return -1;
+    }
+    return 0;
 }
 
 /* Frees what pieces borrow. */
@@ -499,8 +470,12 @@ static void destroy_compiled(struct outputs *o)
 {
     for (size_t k = 0; k < o->count; k++) {
         mem_free(o->output[k].name);
-        expr_destroy(o->output[k].expr);
+        mem_free(o->output[k].observable);
+        evaluator_destroy(o->output[k].evaluator);
     }
+    expr_graph_fini(&o->graph);
+    mem_free(o->demand);
+    mem_free(o->times);
     mem_free(o->parameter[0]);
     mem_free(o->parameter[1]);
     mem_free(o->inexact_time);
@@ -517,8 +492,6 @@ void outputs_fini(struct outputs *o)
     mem_free(o->probe);
     mem_free(o->record);
     mem_free(o->of_record);
-    mem_free(o->times[0]);
-    mem_free(o->times[1]);
     mem_free(o->derived);
     mem_free(o->reduction);
     mem_free(o->sensitivity);
@@ -529,9 +502,9 @@ size_t outputs_count_per_time(const struct outputs *o, const struct outputs_spec
 {
     size_t count = 0;
     for (const struct output *out = o->output; out < o->output + o->count; out++)
-        for (size_t i = 0; i < expr_solution_count(out->expr); i++) {
-            const struct demand want = demand_of(out, spec, 0, i);
-            count += want.is_series && !want.is_time;
+        for (size_t i = 0; i < out->quantity_count; i++) {
+            const struct demand want = demand_of(o, out, 0, i);
+            count += want.is_series;
         }
     return count * (o->most_periods > 0 ? 3 : 1) * (may_be_sensitive(o, spec) ? 3 : 1);
 }
@@ -539,14 +512,8 @@ size_t outputs_count_per_time(const struct outputs *o, const struct outputs_spec
 bool outputs_are_plain_series(const struct outputs *o)
 {
     for (const struct output *out = o->output; out < o->output + o->count; out++) {
-        struct expr_shift shift;
-        size_t solution;
-        double t;
-        if (out->values == 1 || !expr_is_shift(out->expr, &shift))
-            return false;
-        expr_solution(out->expr, 0, &solution, &t);
-        if (solution >= QUANTITIES_SOLUTIONS || quantities_of_time[solution].is_log ||
-            quantities_of_time[solution].vector != VECTOR_START)
+        const struct demand *d = &o->demand[out->observable[0]];
+        if (out->shift.sign == 0 || d->kind != OBSERVE_SERIES || d->vector != VECTOR_START)
             return false;
     }
     return true;
@@ -572,24 +539,4 @@ size_t outputs_only_quantity(const struct outputs *o, size_t probe)
         first != NO_QUANTITY && o->quantity[first].next == NO_QUANTITY &&
         (o->quantity[first].kind == QUANTITY_VALUE || o->quantity[first].kind == QUANTITY_SCALED);
     return alone ? first : o->quantity_count;
-}
-
-int starts_compile(const struct formula *const formula[2], struct formula_bindings bindings,
-                   struct expr *start[2], struct err *err)
-{
-    static const size_t input[] = {VARIABLE_A, VARIABLE_Q};
-    const struct formula_context context = {.input = input, .input_count = 2, .bindings = bindings};
-    for (int i = 0; i < 2; i++) {
-        if (formula_compile(formula[i], &context, &start[i], err) != 0) {
-            if (err != NULL)
-                snprintf(err->path, sizeof err->path, "z.start[%d]", i);
-            return -1;
-        }
-    }
-    return 0;
-}
-
-int starts_alike(struct expr *const start[2])
-{
-    return expr_is_constant(start[0]) && expr_is_constant(start[1]);
 }

@@ -1,10 +1,8 @@
 #ifndef COMMON_OUTPUTS_OUTPUTS_H
 #define COMMON_OUTPUTS_OUTPUTS_H
 
-#include "common/outputs/quantities.h"
+#include "common/outputs/start.h"
 #include "common/base/err.h"
-#include "common/expr/formula.h"
-#include "common/outputs/variables.h"
 #include <stddef.h>
 #include <stdint.h>
 
@@ -24,9 +22,6 @@ struct probe {
 
 #define NO_PROBE    SIZE_MAX
 #define NO_QUANTITY SIZE_MAX
-/* Of a series: its time, and the time within the period, which the drive has. */
-#define QUANTITY_TIME  (SIZE_MAX - 1)
-#define QUANTITY_PHASE (SIZE_MAX - 2)
 
 /* A number that outputs use, or others are derived from. */
 enum quantity_kind {
@@ -43,20 +38,34 @@ struct quantity {
     size_t next; /* quantity of the same probe, or NO_QUANTITY */
 };
 
-struct output {
-    char *name;
-    struct expr *expr;
-    size_t values;    /* of a point: 1, or for a series one for each time */
-    size_t *quantity; /* [values][quantity_count]: of the expression's inputs after a and q; ... */
-    size_t quantity_count; /* ... NO_QUANTITY: not used */
+/* An observable of the slice, with its times as numbers. */
+struct demand {
+    enum observable_kind kind;
+    enum vector_kind vector; /* of a value or a series */
+    int row;
+    bool is_series;
+    double t;
+    node_id signal;  /* of a reduction, in outputs.graph; a condition holds where it is positive, */
+    bool is_passage; /* or where it passes 0 */
+    double from, to; /* the window as it was given; infinite where it is open */
 };
 
-/* The solutions of formulas, in the order of quantities_of_time. */
-#define OUTPUTS_SOLUTION(name, ...) SOLUTION_##name,
-enum { QUANTITIES_OF_TIME(OUTPUTS_SOLUTION) };
+/* sign * x + constant, where the sign is 1 or -1 and the constant is exact. */
+struct shift {
+    double sign, constant;
+};
 
-#define OUTPUTS_KIND(name, kind) kind,
-enum derived_kind { QUANTITIES_OF_PERIOD(OUTPUTS_KIND) DERIVED_LATE };
+struct output {
+    char *name;
+    struct evaluator *evaluator;
+    struct shift shift; /* of its only observable; the sign is 0 for any other expression */
+    size_t values;      /* of a point: 1, or for a series one for each time */
+    size_t *observable; /* [quantity_count] those that it uses */
+    size_t *quantity;   /* [values][quantity_count] where they are found */
+    size_t quantity_count;
+};
+
+enum derived_kind { DERIVED_TRACE, DERIVED_MU, DERIVED_NU, DERIVED_STABLE, DERIVED_LATE };
 
 /* What follows from the monodromy matrix, and goes to a quantity. */
 struct derived {
@@ -77,13 +86,13 @@ struct derived {
 
 /* max(abs(z)) and its like, between two times. */
 struct reduction {
-    const struct expr_reduction *what; /* borrowed from the output's expression */
+    const struct demand *what;
     double from, to;
     size_t quantity;
 };
 
 /* The quantities through which rounding errors of the inputs reach a value of the solution
- * (solver/method/input_errors.h). They are logarithms if the value is one. */
+ * (solver/hill/problem/input_errors.h). They are logarithms if the value is one. */
 struct sensitivity {
     int row;
     bool is_log, has_start_error;
@@ -98,6 +107,10 @@ struct inexact_time {
 };
 
 struct outputs {
+    struct expr_graph graph; /* see hill_slice_bind */
+    struct demand *demand;   /* by observable */
+    size_t demand_count;
+    double *times; /* of the series */
     struct output *output;
     size_t count;
     struct quantity *quantity;
@@ -107,7 +120,6 @@ struct outputs {
     double *record; /* times, increasing, without repetition */
     size_t record_count;
     size_t *of_record; /* its first probe, or NO_PROBE */
-    double *times[2];  /* of series: by QUANTITY_TIME - quantity */
     int uses[VECTOR_COUNT];
     struct derived *derived;
     size_t derived_count;
@@ -127,22 +139,12 @@ struct outputs {
     char *parameter[2]; /* names of a and q, for messages */
 };
 
-struct output_formula {
-    const char *name;
-    const struct formula *formula;
-};
-
-/* All pointers are borrowed. Times are those of t[k], from the first one of the solution on; w_to
- * is where w.t ends; a period of 0 is none. */
+/* The outputs keep no reference to the slice. The solver may choose another period than the
+ * slice has, or 0 for none; w_to is where the terms end. */
 struct outputs_spec {
-    const struct output_formula *outputs;
-    size_t output_count;
-    const double *times;
-    size_t time_count;
+    const struct hill_slice *slice;
     double w_to, period, period_error;
-    double drift; /* of frequencies: the factor of late errors, per period */
-    struct formula_bindings bindings;
-    const char *parameter[2]; /* what a and q are called; NULL: that */
+    double drift;         /* of frequencies: the factor of late errors, per period */
     bool has_start_error; /* it needs sensitivities */
     int is_forced; /* z is; z1 and z2 never are */
 };
@@ -171,12 +173,5 @@ size_t outputs_only_quantity(const struct outputs *o, size_t probe);
 
 /* Where the first period ends: times[0] + period, but not beyond w.t. */
 double outputs_period_end(const struct outputs_spec *spec);
-
-/* Compiles the initial conditions z and z' as functions of a and q. An error has the path
- * z.start[i]. */
-int starts_compile(const struct formula *const formula[2], struct formula_bindings bindings,
-                   struct expr *start[2], struct err *err);
-/* Whether they are the same numbers for all points. */
-int starts_alike(struct expr *const start[2]);
 
 #endif

@@ -1,13 +1,13 @@
 /* See boundaries.h. */
 #include "common/problem/boundaries.h"
 
-#include "common/job/convert.h"
+#include "common/job/hill.h"
 #include "common/job/parameter_table.h"
 #include "common/json/json.h"
 #include "common/numeric/root.h"
-#include "common/solver/drive/period_find.h"
-#include "common/problem/problem.h"
-#include "common/solver/method/parameter.h"
+#include "common/solver/drive/common_period.h"
+#include "common/solver/plan/planner.h"
+#include "common/solver/hill/problem/parameter.h"
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -23,7 +23,7 @@ static int refuse_job(struct err *err, const char *path, const char *hint, const
 
 static int check_job(const struct job *job, struct err *err)
 {
-    if (job->ddz && !job->form)
+    if (job->hill.has_slices && !job->hill.is_separated)
         return refuse_job(err, "z.ddz",
                           "write ddz as a linear function of z and dz, such as -(a + q*w)*z",
                           "stability boundaries can be computed only for Hill's equation, z'' + "
@@ -174,15 +174,15 @@ static void add_boundary(struct boundaries *e, const struct boundary *b, const s
     }
 }
 
-static int trace_drive(struct boundaries *e, const struct problem *p, const struct drive *drive,
-                       const struct parameter *q, const struct parameter *a, size_t first,
-                       struct err *err)
+static int trace_drive(struct boundaries *e, const struct drive_spec *spec,
+                       const struct drive *drive, const struct parameter *q,
+                       const struct parameter *a, size_t first, struct err *err)
 {
     struct boundary boundary;
     double low = a->axis[0], high = low;
     struct boundary_spec wanted = {.drive = drive,
-                                   .from = p->spec.times[0],
-                                   .period = p->spec.period,
+                                   .from = spec->slice->times[0],
+                                   .period = spec->period,
                                    .a_min = a->taken[0],
                                    .a_max = a->taken[0],
                                    .q = q->taken,
@@ -204,8 +204,8 @@ static int trace_drive(struct boundaries *e, const struct problem *p, const stru
     if (boundary_trace(&wanted, &boundary, err) != 0)
         return -1;
     if (first == 0) {
-        e->period = p->spec.period;
-        e->damping = boundary.loss / p->spec.period;
+        e->period = spec->period;
+        e->damping = boundary.loss / spec->period;
         e->even_about = boundary.is_even ? boundary.centre : (double)NAN;
     }
     add_boundary(e, &boundary, q, a, low, high, first);
@@ -213,28 +213,39 @@ static int trace_drive(struct boundaries *e, const struct problem *p, const stru
     return 0;
 }
 
+static int init_parameter(struct parameter *p, const struct job *job, const struct hill_slice *s,
+                          int inner, struct err *err)
+{
+    static const double zero;
+    const int axis = s->form->terms.axis[inner];
+    const struct parameter_axis values = {.value =
+                                              axis >= 0 ? job->axis[axis].values.values : &zero,
+                                          .count = hill_form_count_values(s->form, axis)};
+    return parameter_init(p, s, inner, values, err);
+}
+
 /* For value `first` of axis x (-1: there is none), and all others that share its drive. */
-static int trace_from(struct boundaries *e, const struct job *job, int x, size_t first,
-                      struct err *err)
+static int trace_from(struct boundaries *e, const struct job *job, const struct hill_form *form,
+                      int x, size_t first, struct err *err)
 {
     double at[JOB_AXES_MAX];
-    struct problem p;
+    struct hill_slice s;
     struct drive *drive = NULL;
     struct parameter q = {0}, a = {0};
     for (size_t i = 0; i < job->axis_count; i++)
         at[i] = job->axis[i].values.values[(int)i == x ? first : 0];
-    if (problem_init(&p, job, at, err) != 0)
-        return -1;
-    const struct sweep_spec *s = &p.spec;
-    memset(p.spec.force, 0, sizeof p.spec.force); /* moves no edge */
-    int rc = period_settle(&p.spec, err) || parameter_init(&q, s, VARIABLE_Q, err) ||
-                     parameter_init(&a, s, VARIABLE_A, err) || drive_create(s, &drive, err)
-                 ? -1
-                 : trace_drive(e, &p, drive, &q, &a, first, err);
+    int rc = hill_slice_init(&s, form, at, err);
+    struct drive_spec spec = drive_spec_of(&s, planner_lend_methods(NULL));
+    drive_spec_omit_forces(&spec); /* they move no boundary */
+    rc = rc || (form->finds_period && common_period_find(&spec, err)) ||
+                 init_parameter(&q, job, &s, HILL_Q, err) ||
+                 init_parameter(&a, job, &s, HILL_A, err) || drive_create(&spec, &drive, err)
+             ? -1
+             : trace_drive(e, &spec, drive, &q, &a, first, err);
     drive_destroy(drive);
     parameter_fini(&q);
     parameter_fini(&a);
-    problem_fini(&p);
+    hill_slice_fini(&s);
     return rc;
 }
 
@@ -249,30 +260,29 @@ static int find_x(const struct job *job, int y)
 }
 
 /* Where x is one of the solver's parameters all its values share a drive; else each has its own. */
-static int trace_job(const struct job *job, const struct job *named, struct boundaries *out,
+static int trace_job(const struct job *job, const struct hill_form *form, struct boundaries *out,
                      struct err *err)
 {
     static const double nothing = 0;
-    int y = job->slot[1].axis, x = find_x(job, y), rc = 0;
-    if (check_job(job, err))
-        return -1;
+    int y = form->terms.axis[HILL_A], x = find_x(job, y), rc = 0;
+
     if (y < 0)
         return refuse_job(
             err, "grid", "sweep a parameter that multiplies z, as a does in z'' + (a + q*w)*z = 0",
             "stability boundaries require a swept parameter that changes the natural frequency");
-    *out = (struct boundaries){.axis = {x < 0 ? "" : named->axis[x].name, named->axis[y].name},
-                               .x = x < 0 ? &nothing : named->axis[x].values.values,
+    *out = (struct boundaries){.axis = {x < 0 ? "" : job->axis[x].name, job->axis[y].name},
+                               .x = x < 0 ? &nothing : job->axis[x].values.values,
                                .x_count = x < 0 ? 1 : job->axis[x].values.count};
-    size_t shared = x >= 0 && x == job->slot[0].axis ? out->x_count : 1;
+    size_t shared = x >= 0 && x == form->terms.axis[HILL_Q] ? out->x_count : 1;
     for (size_t i = 0; rc == 0 && i < out->x_count; i += shared)
-        rc = trace_from(out, job, x, i, err);
+        rc = trace_from(out, job, form, x, i, err);
     if (rc)
         boundaries_fini(out);
     return rc;
 }
 
-/* Rewrites an error about the derived job `hill` in the terms of the job with "equations". */
-static void translate_error(const struct job *hill, struct err *err)
+/* Rewrites an error in the terms of a job with "equations". */
+static void translate_error(const struct job *job, const struct hill_form *form, struct err *err)
 {
     static const char HINT[] = "sweep a parameter that changes the natural frequency, like a in "
                                "x'' + (a + q*cos(2*t))*x = 0, or plot the output \"stable\"";
@@ -281,7 +291,7 @@ static void translate_error(const struct job *hill, struct err *err)
         err_set(err, ERR_JOB_REFUSED,
                 "stability boundaries cannot be computed as values of %s, because its coefficient "
                 "in the equation is zero or changes sign during a period",
-                hill->axis[hill->slot[1].axis].name);
+                job->axis[form->terms.axis[HILL_A]].name);
     bool is_grid = is_v || strcmp(err->path, "grid") == 0;
     if (is_grid)
         err_hint(err, "%s", HINT);
@@ -295,26 +305,25 @@ int boundaries_trace(const struct job *job, struct boundaries *out, struct err *
 {
     if (parameter_table_refuse(job, "tracing stability boundaries", err) != 0)
         return -1;
-    if (!job_has_equations(job))
-        return trace_job(job, job, out, err);
-    struct job *hill = job_to_hill_chart(job);
-    if (hill == NULL)
+    if (!job_has_equations(job) && check_job(job, err) != 0)
+        return -1;
+    struct hill_form *form = job_find_stability_form(job);
+    if (form == NULL)
         return refuse_job(
             err, "equations", "request the output \"stable\" or \"mu\" and plot it instead",
             "stability boundaries can be computed only for a single linear second-order equation");
-    int rc = trace_job(hill, job, out, err);
-    if (rc != 0 && err != NULL)
-        translate_error(hill, err);
-    job_destroy(hill);
+    int rc = trace_job(job, form, out, err);
+    if (rc != 0 && err != NULL && job_has_equations(job))
+        translate_error(job, form, err);
+    hill_form_destroy(form);
     return rc;
 }
 
 int boundaries_find_axis(const struct job *job)
 {
-    if (!job_has_equations(job))
-        return job->slot[1].axis;
-    struct job *hill = job_to_hill_chart(job);
-    int y = hill != NULL ? hill->slot[1].axis : -1;
-    job_destroy(hill);
+
+    struct hill_form *form = job_find_stability_form(job);
+    int y = form != NULL ? form->terms.axis[HILL_A] : -1;
+    hill_form_destroy(form);
     return y;
 }

@@ -16,17 +16,12 @@ struct boxes {
     size_t count;
 };
 
-static bool is_inner(const struct job *job, size_t axis)
-{
-    return job->slot[0].axis == (int)axis || job->slot[1].axis == (int)axis;
-}
-
-void slices_init(struct slices *s, const struct job *job)
+void slices_init(struct slices *s, const struct job *job, const int inner[2])
 {
     size_t step = 1;
-    *s = (struct slices){.job = job, .count = 1};
+    *s = (struct slices){.job = job, .inner = {inner[0], inner[1]}, .count = 1};
     for (size_t i = job->axis_count; i-- > 0;) {
-        s->outer[i] = !is_inner(job, i);
+        s->outer[i] = inner[0] != (int)i && inner[1] != (int)i;
         if (s->outer[i])
             s->count *= job->axis[i].values.count;
         else if (s->count > 1 && job->axis[i].values.count > 1)
@@ -113,7 +108,7 @@ static struct slices_part make_part(const struct slices *s, const struct job_til
 {
     struct slices_part part = {.q1 = 1, .a1 = 1};
     size_t width = rectangle->column1 - rectangle->column0, before = rectangle->row0 * width;
-    int q = s->job->slot[0].axis, a = s->job->slot[1].axis;
+    int q = s->inner[0], a = s->inner[1];
     for (size_t i = 0; i < s->job->axis_count; i++) {
         part.place += (s->outer[i] ? digit[i] : box->from[i]) * find_step(s, i, width);
         part.slice =

@@ -4,22 +4,23 @@
 #include "common/job/job.h"
 #include <stdbool.h>
 
-/* A job as sweeps of the solver. A sweep has points that differ in the job's inner axes (struct
- * job_slot); each choice of values of all others, the outer ones, is a slice with a sweep of its
- * own. A job without outer axes is one slice.
+/* A job as sweeps of the solver. A sweep has points that differ in the job's inner axes
+ * (hill_form/form.h); each choice of values of all others, the outer ones, is a slice with a sweep
+ * of its own. A job without outer axes is one slice.
  *
  * Results are stored in rows and columns, which know nothing of that: here is what part of a
  * rectangle of them belongs to which slice, and where its points lie. Transparent. */
 
 struct slices {
     const struct job *job;
+    int inner[2];              /* the axes of q and a, or -1 */
     size_t step[JOB_AXES_MAX]; /* rows from one value of an axis to the next; of the last one 0 */
     bool outer[JOB_AXES_MAX];
     size_t count;
     bool are_interleaved; /* an outer axis varies faster than an inner one */
 };
 
-void slices_init(struct slices *s, const struct job *job);
+void slices_init(struct slices *s, const struct job *job, const int inner[2]);
 
 /* The values of all axes in a slice, of an inner one its first. */
 void slices_values(const struct slices *s, size_t slice, double at[JOB_AXES_MAX]);

@@ -3,10 +3,15 @@
 
 #include "common/base/arena.h"
 #include "common/base/buf.h"
-#include "common/reference/method.h"
 #include "common/reference/model/advance.h"
 #include "common/reference/model/recorder.h"
 #include "common/solver/method/point_times.h"
+#include <gsl/gsl_errno.h>
+#include <pthread.h>
+
+#define LOCAL_FRACTION      0.01 /* of the job's tolerance: the local tolerance */
+#define LOCAL_TOLERANCE_MIN 1e-14
+#define POINT_NS            1e6 /* a rough figure; `check` measures the cost */
 
 struct integration {
     struct flow flow;
@@ -130,10 +135,17 @@ static int solve_points(void *workspace, struct point_table *points,
 
 /* ---- the method ---- */
 
+/* GSL's default error handler aborts the process. */
+static void disable_error_handler(void)
+{
+    gsl_set_error_handler_off();
+}
+
 static int set_up(const struct model_problem *problem, void **shared, struct err *err)
 {
     (void)err;
-    reference_disable_abort();
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    pthread_once(&once, disable_error_handler);
     *shared = hybrid_create(problem->model);
     return 0;
 }
@@ -146,7 +158,7 @@ static void destroy_shared(void *shared)
 static double predict_cost_ns(const void *shared)
 {
     (void)shared;
-    return REFERENCE_POINT_NS;
+    return POINT_NS;
 }
 
 static void *create_workspace(const void *shared, enum isa isa)
@@ -156,7 +168,7 @@ static void *create_workspace(const void *shared, enum isa isa)
     struct integration *w = mem_alloc(1, sizeof *w);
     (void)isa;
     flow_init(&w->flow, h);
-    advance_init(&w->advance, &w->flow, reference_local_tolerance(m->tolerance));
+    advance_init(&w->advance, &w->flow, fmax(LOCAL_FRACTION * m->tolerance, LOCAL_TOLERANCE_MIN));
     events_init(&w->events, &w->flow);
     w->times = point_times_create(m, 1);
     w->recorder = mem_alloc(m->observable_count + 1, sizeof *w->recorder);
@@ -178,7 +190,7 @@ static void destroy_workspace(void *workspace)
     mem_free(w);
 }
 
-const struct model_method reference_integrator = {
+const struct method reference_integrator = {
     .name = "GSL",
     .computes = observable_needs_trajectory,
     .setup = set_up,

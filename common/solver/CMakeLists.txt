@@ -12,10 +12,10 @@ set_source_files_properties(floquet/characteristic.c floquet/fit.c floquet/kerne
     floquet/reflection.c floquet/runs.c method/point_table.c
     PROPERTIES COMPILE_OPTIONS "${OPTIMISE};-fno-math-errno;-fno-trapping-math")
 
-set(SYSTEM_KERNELS taylor/system/crossing_kernel.c taylor/system/defect_kernel.c
-    taylor/system/iteration_kernel.c taylor/system/shooting_kernel.c taylor/system/step_kernel.c taylor/system/step_size_kernel.c
-    taylor/system/table_kernel.c taylor/system/tangent_kernel.c taylor/system/variational_kernel.c taylor/system/variational_single.c)
-set_source_files_properties(${SYSTEM_KERNELS} taylor/system/collocation.c taylor/system/implicit.c taylor/system/stages.c
+set(SYSTEM_KERNELS taylor/step/crossing_kernel.c taylor/step/defect_kernel.c
+    taylor/implicit/iteration_kernel.c taylor/integrator/shooting_kernel.c taylor/step/step_kernel.c taylor/step/step_size_kernel.c
+    taylor/step/table_kernel.c taylor/step/tangent_kernel.c taylor/step/variational_kernel.c taylor/step/variational_single.c)
+set_source_files_properties(${SYSTEM_KERNELS} taylor/implicit/collocation.c taylor/implicit/implicit.c taylor/implicit/stages.c
     PROPERTIES COMPILE_OPTIONS "${OPTIMISE};-fno-math-errno;-fno-trapping-math")
 set_property(SOURCE taylor/tape_kernel.c APPEND PROPERTY COMPILE_OPTIONS -fno-jump-tables)
 # The branches of a sum load the same rows. GCC would load them beforehand, by separate instructions.

@@ -6,7 +6,7 @@
  * Errors are the largest over the states at the final time. The times include the setup, but not
  * the conversion of the Taylor steps to Legendre series, which a drive would need. */
 #include "common/base/buf.h"
-#include "common/solver/taylor/system/method.h"
+#include "common/solver/taylor/integrator/method.h"
 #include "tests/unit/common/model/rig.h"
 #include "tests/unit/common/solver/drive/background_rig.h"
 #include <float.h>

@@ -6,7 +6,7 @@
  * z'' = DDZ from z = Z, z' = DZ (expressions of a and q) to LAST, on SIDE x SIDE points. Prints
  * which points are compared, and their true z(LAST), then for each tolerance: thread CPU time of a
  * point in us, the largest error there, the largest stated error there, failed points. */
-#include "common/solver/plan/solver.h"
+#include "common/solver/hill/solver.h"
 #include "tests/unit/ode_reference.h"
 #include "tests/unit/text_spec.h"
 
@@ -19,7 +19,7 @@
 #define SAMPLES 100
 #define ROUNDS  3
 
-struct grid {
+struct workload {
     const char *ddz, *start[2];
     double last, *q, *a;
     size_t side;
@@ -42,7 +42,7 @@ static double *make_axis(const char *from, const char *to, size_t side)
 }
 
 /* Spread over rows and columns: 7919 is a prime. */
-static size_t sample_at(const struct grid *g, int i)
+static size_t sample_at(const struct workload *g, int i)
 {
     return (size_t)i * 7919 % (g->side * g->side);
 }
@@ -60,7 +60,7 @@ static double start_at(const char *text, double a, double q)
     return value;
 }
 
-static void find_truth(struct grid *g)
+static void find_truth(struct workload *g)
 {
     struct expr *e = reference_compile(g->ddz);
     for (int i = 0; i < SAMPLES; i++) {
@@ -79,7 +79,7 @@ static void find_truth(struct grid *g)
     expr_destroy(e);
 }
 
-static void measure(const struct grid *g, double tolerance)
+static void measure(const struct workload *g, double tolerance)
 {
     char text[48];
     size_t points = g->side * g->side, failed = 0;
@@ -102,10 +102,11 @@ static void measure(const struct grid *g, double tolerance)
                                     .output_count = 1,
                                     .tolerance = tolerance};
     for (int round = 0; round < ROUNDS; round++) {
+        struct text_slice source;
         struct slice_plan *sweep;
         struct err err;
         double begun = now_us();
-        if (text_plan_create(&spec, &sweep, &err) != 0) {
+        if (text_plan_create(&spec, &source, &sweep, &err) != 0) {
             fprintf(stderr, "general_bench: %s\n", err.text);
             exit(1);
         }
@@ -114,7 +115,7 @@ static void measure(const struct grid *g, double tolerance)
         solver_block(solver, &all, &z, &stated, status, NULL, NULL);
         best = fmin(best, now_us() - begun);
         solver_destroy(solver);
-        slice_plan_destroy(sweep);
+        text_slice_fini(&source);
     }
     double off = 0, most = 0;
     for (int i = 0; i < SAMPLES; i++) {
@@ -138,7 +139,7 @@ int main(int argc, char **argv)
         fprintf(stderr, "usage: general_bench DDZ Z DZ LAST Q0 Q1 A0 A1 SIDE TOLERANCE ...\n");
         return 2;
     }
-    struct grid g = {.ddz = argv[1],
+    struct workload g = {.ddz = argv[1],
                      .start = {argv[2], argv[3]},
                      .last = atof(argv[4]),
                      .side = (size_t)atol(argv[9])};

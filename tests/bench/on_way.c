@@ -48,7 +48,7 @@ static void open_chart(struct chart *c, int drive, const char *output, size_t si
     c->job.spec.f = drives[drive].y;
     c->job.spec.y_to = 20;
     c->job.spec.y_start[0] = 1;
-    c->job.spec.method = SWEEP_POINT;
+    c->job.spec.method = HILL_POINTWISE;
     c->job.spec.tolerance = tolerance;
     job_create(&c->job);
     c->solver = solver_create(c->job.sweep, isa_default());
@@ -64,15 +64,16 @@ static void close_chart(struct chart *c)
 /* ns of solving, and of a chart from scratch. */
 static void time_chart(struct chart *c, double ns[2])
 {
+    struct text_slice source;
     struct slice_plan *sweep;
     double start = now_ns();
     solve_chart(c);
     ns[0] = now_ns() - start;
     start = now_ns();
-    text_plan_create(&c->job.spec, &sweep, NULL);
+    text_plan_create(&c->job.spec, &source, &sweep, NULL);
     struct solver *solver = solver_create(sweep, isa_default());
     solver_destroy(solver);
-    slice_plan_destroy(sweep);
+    text_slice_fini(&source);
     ns[1] = now_ns() - start + ns[0];
 }
 

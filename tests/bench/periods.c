@@ -2,7 +2,7 @@
  * equation (a Strutt chart, and one without symmetry) in memory, by each method: the four entries
  * after one period, ten thousand periods, and what follows from the monodromy matrix. Thread CPU
  * time of a point, the least of several rounds. */
-#include "common/solver/plan/solver.h"
+#include "common/solver/hill/solver.h"
 #include "tests/unit/text_spec.h"
 
 #include <math.h>
@@ -78,9 +78,10 @@ static double solve(const struct text_spec *spec, const struct room *room, size_
 {
     size_t n = spec->q_count * spec->a_count;
     double start = now_ns();
+    struct text_slice source;
     struct slice_plan *sweep;
     struct err err;
-    if (text_plan_create(spec, &sweep, &err) != 0) {
+    if (text_plan_create(spec, &source, &sweep, &err) != 0) {
         fprintf(stderr, "periods_bench: %s: %s\n", err.path, err.text);
         exit(1);
     }
@@ -92,7 +93,7 @@ static double solve(const struct text_spec *spec, const struct room *room, size_
     for (size_t i = 0; i < n; i++)
         *limited += room->status[i] == POINT_LIMITED;
     solver_destroy(solver);
-    slice_plan_destroy(sweep);
+    text_slice_fini(&source);
     return spent / (double)n;
 }
 
@@ -121,9 +122,9 @@ int main(int argc, char **argv)
 {
     static const char *const drives[] = {"-2*cos(2*t)", "cos(2*t) + 0.3*sin(4*t + 1)"};
     static const struct {
-        enum sweep_method method;
+        enum hill_method method;
         const char *name;
-    } methods[] = {{SWEEP_AUTO, "auto"}, {SWEEP_POINT, "point"}};
+    } methods[] = {{HILL_AUTO, "auto"}, {HILL_POINTWISE, "point"}};
     size_t side = argc > 1 ? strtoul(argv[1], NULL, 10) : 1000;
     double times[] = {0, 1}, tolerance = argc > 2 ? strtod(argv[2], NULL) : 1e-9;
     if (side < 2 || !(tolerance > 0)) {

@@ -1,7 +1,7 @@
 /* Any text as an expression. Evaluation of one value and of a batch give the same bits. */
 #include "tests/fuzz/fuzz.h"
 
-#include "common/expr/scope.h"
+#include "tests/unit/text_expr.h"
 #include <assert.h>
 #include <stdint.h>
 #include <stdlib.h>
@@ -9,14 +9,9 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static const char *const variables[] = {"a", "q"}, *const solutions[] = {"z", "dz"};
-    static const double times[] = {0, 0.5, 1}, column[] = {0.5, -2, 3};
-    const struct expr_scope scope = {.variables = variables,
-                                     .variable_count = 2,
-                                     .solutions = solutions,
-                                     .solution_count = 2,
-                                     .times = times,
-                                     .time_count = 3};
+    static const char *const variables[] = {"a", "q", "z", "dz"};
+    static const double column[] = {0.5, -2, 3};
+    const struct expr_scope scope = {.variables = variables, .variable_count = 4};
     if (size > 5000)
         return 0;
     char text[5001];
@@ -28,7 +23,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         assert(err.code && err.text[0] && err.column >= 1);
         return 0;
     }
-    size_t n = expr_input_count(e);
+    size_t n = e->input_count;
     const double **in = calloc(n, sizeof *in);
     double *one = calloc(n, sizeof *one), out[3];
     for (size_t i = 0; i < n; i++)

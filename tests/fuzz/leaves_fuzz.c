@@ -36,29 +36,27 @@ static struct leaf_decoder *make(int period)
         a[i] = 0.25 * i - 2;
     const struct text_spec texts = {.outputs = period ? OF_PERIOD : AT_TIMES,
                                     .output_count = 2,
+                                    .w = "cos(2*t)",
+                                    .w_to = 4,
+                                    .period = period ? M_PI : 0,
+                                    .times = times,
+                                    .time_count = 3,
                                     .z_start = {"1", period ? "1/a" : "0"}};
-    struct parsed_spec parsed;
-    int rc = parsed_spec_init(&parsed, &texts, NULL);
+    struct text_slice parsed;
+    int rc = text_slice_init(&parsed, &texts, NULL);
     assert(rc == 0);
     struct leaf_decoder_spec spec = {
         .q = q,
         .a = a,
         .q_count = ROWS,
         .a_count = COLUMNS,
-        .outputs = {.outputs = parsed.outputs,
-                    .output_count = 2,
-                    .times = times,
-                    .time_count = 3,
-                    .w_to = 4,
-                    .period = period ? M_PI : 0},
-        .start = {parsed.spec.z_start[0], parsed.spec.z_start[1]},
-        .tolerance = 1e-9,
+        .slice = &parsed.slice->numbers,
         .errors = true,
         .isa = isa_default(),
     };
     struct leaf_decoder *e = leaf_decoder_create(&spec, NULL);
     assert(e);
-    parsed_spec_fini(&parsed);
+    text_slice_fini(&parsed);
     return e;
 }
 

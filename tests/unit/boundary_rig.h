@@ -19,15 +19,16 @@ struct trace {
 
 static inline void trace_drive(struct trace *t)
 {
-    struct parsed_spec p;
+    struct text_slice p;
     struct err err;
     char text[1024];
     t->spec.times = t->time;
     t->spec.time_count = 1;
     t->time[0] = t->spec.w_from;
-    if (parsed_spec_init(&p, &t->spec, &err) != 0 || drive_create(&p.spec, &t->drive, &err) != 0)
+    if (text_slice_init(&p, &t->spec, &err) != 0 ||
+        drive_create(&p.slice->formulation.drive, &t->drive, &err) != 0)
         fail_msg("%s", err_format(&err, text, sizeof text));
-    parsed_spec_fini(&p);
+    text_slice_fini(&p);
 }
 
 /* w over one period from 0 on; n values of q; a window of a. */

@@ -286,17 +286,6 @@ static void expand(struct state *s)
     }
 }
 
-static const struct series *find_operand(struct state *s, struct expr_part p,
-                                         const struct series *const *at)
-{
-    if (p.kind == EXPR_PART_INPUT)
-        return &s->input[p.index];
-    if (p.kind == EXPR_PART_RESULT)
-        return at[p.index];
-    s->constant->c[0] = p.value;
-    return s->constant++;
-}
-
 static enum operation find_operation(const char *name)
 {
     for (enum operation i = 0; i < OPERATIONS; i++)
@@ -348,33 +337,44 @@ static const struct series *add_power(struct state *s, const struct series *x, i
     return n > 0 ? f : add_step(s, DIV, s->constant++, f);
 }
 
-/* The expression's steps as series that know their operands. */
+static const struct series *add_node(struct state *s, const struct expr_node *x,
+                                     const struct series *const *at)
+{
+    if (x->op == NODE_TIME || x->op == NODE_STATE)
+        return &s->input[x->op == NODE_TIME ? 0 : 1 + x->index];
+    if (x->op == NODE_CONSTANT) {
+        s->constant->c[0] = x->value;
+        return s->constant++;
+    }
+    if (x->op == NODE_POWI)
+        return add_power(s, at[x->a], (int)at[x->b]->c[0]);
+    return add_step(s, find_operation(node_op_name(x->op)), at[x->a],
+                    at[x->b != NODE_NONE ? x->b : x->a]);
+}
+
+/* The expression's nodes as series that know their operands. */
 static void link_steps(struct state *s, const struct expr *ddz)
 {
-    const struct series *at[EXPR_PARTS];
+    const struct series **at = mem_alloc(ddz->graph.count, sizeof *at);
+    bool *is_used = node_reachable(&ddz->graph, &ddz->root, 1);
     const int degrees[INPUTS] = {1, ORDER + 1, ORDER + 1, 0, 0};
     for (int i = 0; i < INPUTS; i++)
         s->input[i].degree = degrees[i];
-    for (size_t i = 0; i < expr_step_count(ddz); i++) {
-        const struct expr_step step = expr_step(ddz, i);
-        const struct series *x = find_operand(s, step.a, at);
-        if (strcmp(step.name, "powi") == 0)
-            at[step.to] = add_power(s, x, (int)step.b.value);
-        else
-            at[step.to] = add_step(s, find_operation(step.name), x,
-                                   step.arguments > 1 ? find_operand(s, step.b, at) : x);
-    }
-    s->ddz = find_operand(s, expr_result(ddz), at);
+    for (node_id n = 0; n <= ddz->root; n++)
+        if (is_used[n])
+            at[n] = add_node(s, &ddz->graph.node[n], at);
+    s->ddz = at[ddz->root];
+    mem_free(is_used);
+    mem_free(at);
 }
 
 /* How many operations there are at most, and how many constants. */
 static size_t count_series(const struct expr *ddz)
 {
+    const struct expr_node *node = ddz->graph.node;
     size_t count = 1;
-    for (size_t i = 0; i < expr_step_count(ddz); i++) {
-        const struct expr_step step = expr_step(ddz, i);
-        count += 3 + (strcmp(step.name, "powi") == 0 ? (size_t)fabs(step.b.value) : 0);
-    }
+    for (node_id n = 0; n <= ddz->root; n++)
+        count += 1 + (node[n].op == NODE_POWI ? (size_t)fabs(node[node[n].b].value) : 0);
     return count;
 }
 

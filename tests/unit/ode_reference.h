@@ -5,7 +5,7 @@
  * straight from the compiled expression, in steps far shorter than they need be, which end at kinks
  * and jumps. It shares no code with the solver but the expression compiler. */
 
-#include "common/expr/expr.h"
+#include "tests/unit/text_expr.h"
 
 #define REFERENCE_TIMES 4
 

@@ -4,9 +4,8 @@
 /* Jobs for the solver's tests: a spec with everything filled in, to be changed by the test, and the
  * whole grid solved in one call. */
 
-#include "common/solver/hill/methods.h"
-#include "common/solver/plan/internal.h"
-#include "common/solver/plan/solver.h"
+#include "common/solver/hill/internal.h"
+#include "common/solver/hill/solver.h"
 #include "tests/unit/text_spec.h"
 #include <math.h>
 #include <stdio.h>
@@ -21,7 +20,8 @@ struct solver_job {
     struct text_spec spec;
     struct output_text outputs[JOB_FIELDS];
     double *q, *a, *times;
-    struct slice_plan *sweep;
+    struct text_slice source;
+    struct slice_plan *sweep; /* belongs to the source */
     double *field[JOB_FIELDS];
     float *error[JOB_FIELDS];
     uint8_t *status;
@@ -67,7 +67,7 @@ static inline void job_init(struct solver_job *j, double q0, double q1, size_t q
 static inline void job_create(struct solver_job *j)
 {
     struct err err;
-    if (text_plan_create(&j->spec, &j->sweep, &err) != 0) {
+    if (text_plan_create(&j->spec, &j->source, &j->sweep, &err) != 0) {
         char text[1024];
         fail_msg("%s", err_format(&err, text, sizeof text));
     }
@@ -120,7 +120,7 @@ static inline void job_check_apart(const struct solver_job *x, const struct solv
 
 static inline void job_fini(struct solver_job *j)
 {
-    slice_plan_destroy(j->sweep);
+    text_slice_fini(&j->source);
     for (size_t k = 0; k < JOB_FIELDS; k++) {
         free(j->field[k]);
         free(j->error[k]);

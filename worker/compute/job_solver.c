@@ -2,7 +2,7 @@
 #include "worker/compute/job_solver.h"
 
 #include "common/executor/job_block.h"
-#include "common/reference/method.h"
+#include "common/reference/integrator.h"
 #include "common/results/piece_rectangle.h"
 #include <assert.h>
 #include <stdlib.h>
@@ -86,7 +86,7 @@ int job_solver_build(struct job_solver *s, struct err *err)
     arena_release(&arena);
     buf_fini(&s->document);
     if (plan_create(parameter_table_base(s->job),
-                    &(struct plan_options){.reference = &reference_method}, &s->plan, err))
+                    &(struct plan_options){.reference = &reference_integrator}, &s->plan, err))
         return -1;
     for (unsigned i = 0; i < s->threads; i++)
         executor_init(&s->executors[i], s->plan);

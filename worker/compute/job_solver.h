@@ -5,7 +5,7 @@
 #include "common/base/err.h"
 #include "common/job/job.h"
 #include "common/problem/tile_result.h"
-#include "common/solver/plan/solver.h"
+#include "common/solver/hill/solver.h"
 #include <stdint.h>
 
 /* One job made ready for solving: its document, the job in it, its plan with the drive

@@ -2,7 +2,7 @@
 #include "client/page/module/page.h"
 
 #include "client/plot/variable.h"
-#include "common/job/convert.h"
+#include "common/job/hill.h"
 #include "common/problem/boundaries.h"
 #include "common/problem/problem.h"
 
@@ -101,7 +101,7 @@ static void put_outputs(struct json_out *o, const struct job *job)
         json_add_number(series, (job->series >> k & 1) && job->time_axes == 0 && is_forward);
         json_add_number(sections, (double)job->outputs[k].section_length);
     }
-    json_put_bool(o, "linear", !job_has_equations(job) && (!job->ddz || job->form));
+    json_put_bool(o, "linear", !job_has_equations(job) && (!job->ddz || job->hill.is_separated));
 }
 
 /* Whether stability boundaries are drawn. They take too long where each value of an axis has a drive
@@ -111,12 +111,12 @@ static void put_edges(struct json_out *o, const struct job *job)
     bool has_equations = job_has_equations(job), decides_stability = false;
     for (size_t k = 0; k < job->output_count; k++)
         decides_stability |= criterion_of_output(job, k).decisive;
-    struct job *derived = has_equations && decides_stability ? job_to_hill_chart(job) : NULL;
-    const struct job *hill = has_equations ? derived : job;
+    struct hill_form *form = (has_equations ? decides_stability : job_has_period(job))
+                                 ? job_find_stability_form(job)
+                                 : NULL;
     json_put_bool(o, "edges",
-                  hill != NULL && job_has_period(hill) && hill->slot[0].axis == 0 &&
-                      hill->slot[1].axis == 1);
-    job_destroy(derived);
+                  form != NULL && form->terms.axis[HILL_Q] == 0 && form->terms.axis[HILL_A] == 1);
+    hill_form_destroy(form);
 }
 
 /* The names of the variables, and the one that is drawn at first. */

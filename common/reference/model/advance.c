@@ -13,13 +13,14 @@ enum {
     STEPS_MAX = 400000, /* apart from those that end at an output time or at a knot */
     STALLED_STEPS_MAX = 2000,
     ITERATIONS_MAX = 200,
-    NOISE_DEPTH = 4, /* equations through which rounding noise is followed */
+    STIFFNESS_INTERVAL = 1024, /* steps between two tests for stiffness */
+    NOISE_DEPTH = 4,           /* equations through which rounding noise is followed */
 };
 
-#define ORDER           8.0
-#define UNDERFLOW_FLOOR 1e-280
-#define NOISE_GAIN      128  /* so that pure noise, amplified by the stages, lets a step grow */
-#define SHORT_STEP      1e-4 /* of the longest step: noise may be what keeps a step so short */
+#define ORDER       8.0
+#define NOISE_GAIN  128  /* so that pure noise, amplified by the stages, lets a step grow */
+#define STIFF_DECAY 2    /* decay rate times step size at which rk8pd nears its stability limit */
+#define SHORT_STEP  1e-4 /* of the longest step: noise may be what keeps a step so short */
 /* The relative defect of the trapezoidal rule up to which a step resolves a guard. A cubic with
  * two extrema within the step has at least 1/6. */
 #define DEFECT_MAX 0.03
@@ -46,13 +47,15 @@ void advance_fini(struct advance *a)
 bool advance_open(struct advance *a)
 {
     a->stepper = gsl_odeiv2_step_alloc(gsl_odeiv2_step_rk8pd, a->flow->hybrid->dimension);
+    a->stiff_stepper = gsl_odeiv2_step_alloc(gsl_odeiv2_step_bsimp, a->flow->hybrid->dimension);
     a->finder = gsl_root_fsolver_alloc(gsl_root_fsolver_brent);
-    return a->stepper != NULL && a->finder != NULL;
+    return a->stepper != NULL && a->stiff_stepper != NULL && a->finder != NULL;
 }
 
 void advance_close(struct advance *a)
 {
     gsl_odeiv2_step_free(a->stepper);
+    gsl_odeiv2_step_free(a->stiff_stepper);
     gsl_root_fsolver_free(a->finder);
 }
 
@@ -62,14 +65,61 @@ void advance_start(struct advance *a)
     a->step_max = a->flow->span * pow(a->tolerance, 1 / ORDER) / 2;
     a->step = a->step_max / 1024;
     a->steps = a->stalled_steps = 0;
+    a->is_stiff = false;
 }
 
 /* ---- trial steps ---- */
 
-static int evaluate_rates(double t, const double y[], double rate[], void *flow)
+static int evaluate_rates(double t, const double y[], double rate[], void *advance)
 {
+    const struct advance *a = advance;
     const struct flow_state at = {.t = t, .y = (double *)y};
-    return flow_evaluate_rates(flow, &at, rate, NULL) ? GSL_SUCCESS : GSL_FAILURE;
+    return flow_evaluate_rates(a->flow, &at, rate, NULL) ? GSL_SUCCESS : GSL_FAILURE;
+}
+
+/* Returns the derivatives of the current rates by component j, or by time if j is the dimension.
+ * They are forward differences, which extrapolation tolerates. */
+static const double *differentiate_rates(struct advance *a, size_t j)
+{
+    const struct flow *f = a->flow;
+    const size_t n = f->hybrid->dimension;
+    double *column = a->scratch, *at = a->scratch + n;
+    memcpy(at, f->now.y, n * sizeof *at);
+    at[n] = f->now.t;
+    const double shift = 1e-7 * (j == n ? a->step : fabs(at[j]));
+    const double before = at[j];
+    at[j] += shift + 4 * DBL_EPSILON * fabs(before) + FLOW_UNDERFLOW;
+    evaluate_rates(at[n], at, column, a);
+    for (size_t i = 0; i < n; i++)
+        column[i] = (column[i] - f->rate[i]) / (at[j] - before);
+    return column;
+}
+
+/* bsimp asks for it only at the start of its step. */
+static int evaluate_jacobian(double t, const double y[], double *by_y, double by_t[], void *advance)
+{
+    struct advance *a = advance;
+    const size_t n = a->flow->hybrid->dimension;
+    (void)t;
+    (void)y;
+    for (size_t j = 0; j < n; j++) {
+        const double *column = differentiate_rates(a, j);
+        for (size_t i = 0; i < n; i++)
+            by_y[i * n + j] = column[i];
+    }
+    memcpy(by_t, differentiate_rates(a, n), n * sizeof *by_t);
+    return GSL_SUCCESS;
+}
+
+/* Whether a fast decay limits the explicit steps so much that they could hardly finish. */
+static bool detect_stiffness(struct advance *a)
+{
+    if (a->flow->span < a->step * STEPS_MAX / 8)
+        return false;
+    for (size_t j = 0; j < a->flow->hybrid->dimension; j++)
+        if (differentiate_rates(a, j)[j] * a->step < -STIFF_DECAY)
+            return true;
+    return false;
 }
 
 /* A locked function such as sqrt(abs(x)) is undefined beyond its level. If a stage fails, the step
@@ -78,11 +128,11 @@ static void try_step(struct advance *a, double end)
 {
     struct flow *f = a->flow;
     const size_t n = f->hybrid->dimension;
-    const gsl_odeiv2_system system = {evaluate_rates, NULL, n, f};
+    const gsl_odeiv2_system system = {evaluate_rates, evaluate_jacobian, n, a};
     const double h = end - f->now.t;
     memcpy(a->trial.y, f->now.y, n * sizeof *f->now.y);
-    const int status = gsl_odeiv2_step_apply(a->stepper, f->now.t, h, a->trial.y, a->estimate,
-                                             f->rate, NULL, &system);
+    const int status = gsl_odeiv2_step_apply(a->is_stiff ? a->stiff_stepper : a->stepper, f->now.t,
+                                             h, a->trial.y, a->estimate, f->rate, NULL, &system);
     for (size_t i = 0; i < n; i++) {
         if (status != GSL_SUCCESS) {
             a->trial.y[i] = f->now.y[i] + h * f->rate[i];
@@ -117,7 +167,7 @@ static double compare_with_tolerance(const struct advance *a, bool allows_noise)
     double worst = 0;
     for (size_t i = 0; i < f->hybrid->dimension; i++) {
         const double allowed = a->tolerance * (fabs(f->now.y[i]) + fabs(a->trial.y[i])) +
-                               (allows_noise ? NOISE_GAIN * a->noise[i] : 0) + UNDERFLOW_FLOOR;
+                               (allows_noise ? NOISE_GAIN * a->noise[i] : 0) + FLOW_UNDERFLOW;
         if (!isfinite(a->trial.error[i]))
             return INFINITY;
         worst = fmax(worst, fabs(a->estimate[i]) / allowed);
@@ -144,7 +194,7 @@ static bool resolves_guards(struct advance *a)
     flow_evaluate_guards(f, &a->trial, to->value, to->error);
     for (size_t i = 0; h > flow_resolution(f) && i < f->hybrid->guard_count; i++) {
         const double defect = to->value[i] - from->value[i] - h * (from->rate[i] + to->rate[i]) / 2;
-        const double noise = 8 * (to->error[i] + h * to->rate_error[i]) + UNDERFLOW_FLOOR;
+        const double noise = 8 * (to->error[i] + h * to->rate_error[i]) + FLOW_UNDERFLOW;
         if (fabs(defect) > DEFECT_MAX * h * (fabs(from->rate[i]) + fabs(to->rate[i])) + noise ||
             !isnan(from->value[i]) != !isnan(to->value[i]))
             return false;
@@ -258,12 +308,15 @@ static void accept_step(struct advance *a)
 const char *advance_step(struct advance *a, double limit)
 {
     struct flow *f = a->flow;
+    flow_rescale(f);
     if (!flow_evaluate_rates(f, &f->now, f->rate, NULL)) {
         /* The singularity may be removable, as that of sin(t)/t is. */
         const struct flow_state ahead = {.t = f->now.t + flow_instant(f), .y = f->now.y};
         if (!flow_evaluate_rates(f, &ahead, f->rate, NULL))
             return "the right-hand side of the equation is not finite";
     }
+    if (!a->is_stiff && a->steps % STIFFNESS_INTERVAL == STIFFNESS_INTERVAL - 1)
+        a->is_stiff = detect_stiffness(a);
     limit = fmin(limit, f->knot);
     find_step(a, limit);
     a->steps += a->trial.t != limit;

@@ -5,8 +5,9 @@
 #include <gsl/gsl_odeiv2.h>
 #include <gsl/gsl_roots.h>
 
-/* Advances a flow by steps of GSL's rk8pd. Within a step, every guard is monotonic and keeps its
- * mode. Brent's method locates the end of such a step, each iterate being a step of its own. */
+/* Advances a flow by steps of GSL's rk8pd, or of bsimp once it is stiff. Within a step, every guard
+ * is monotonic and keeps its mode. Brent's method locates the end of such a step, each iterate
+ * being a step of its own. */
 
 struct advance {
     struct flow *flow; /* borrowed */
@@ -16,8 +17,9 @@ struct advance {
     struct flow_state trial;    /* the end of the step, with its local errors */
     struct guard_values guards; /* at `trial` */
     double *estimate;           /* [dimension] GSL's estimate of the local error */
-    double *noise, *scratch;    /* [dimension], [2 dimension] */
-    gsl_odeiv2_step *stepper;
+    double *noise, *scratch;    /* [dimension], [2 dimension + 1] */
+    gsl_odeiv2_step *stepper, *stiff_stepper;
+    bool is_stiff;
     gsl_root_fsolver *finder;
 };
 

@@ -86,8 +86,29 @@ void flow_start(struct flow *f)
     f->now.t_error = DBL_EPSILON * fabs(f->start);
     f->sliding = f->leaving = NO_GUARD;
     f->is_undecided = false;
+    f->exponent = 0;
     flow_evaluate(f, f->initial_code, h->model->state_count, &f->now, f->now.y, f->now.error);
     flow_pass_knot(f);
+}
+
+void flow_rescale(struct flow *f)
+{
+    const bool *is_scaled = f->hybrid->is_scaled;
+    const size_t n = is_scaled != NULL ? f->hybrid->model->state_count : 0;
+    double size = 0;
+    for (size_t i = 0; i < n; i++)
+        size = is_scaled[i] ? fmax(size, fabs(f->now.y[i])) : size;
+    if (!isnormal(size) || (size > 0x1p-300 && size < 0x1p300))
+        return;
+    const int exponent = ilogb(size);
+    for (size_t i = 0; i < n; i++) {
+        if (!is_scaled[i])
+            continue;
+        f->now.y[i] = ldexp(f->now.y[i], -exponent);
+        f->amplitude[i] = fabs(f->now.y[i]);
+        f->now.error[i] = ldexp(f->now.error[i], -exponent);
+    }
+    f->exponent += exponent;
 }
 
 /* ---- functions ---- */

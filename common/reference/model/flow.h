@@ -12,6 +12,8 @@
  * time always increases. The error of a state is the sum of its local errors. It is the resolution
  * of the method, and excludes the growth of perturbations. */
 
+#define FLOW_UNDERFLOW 1e-280 /* the absolute tolerance of every step */
+
 struct flow_state {
     double t, t_error;
     double *y, *error; /* [dimension] */
@@ -29,6 +31,7 @@ struct flow {
     double direction, start, span;
 
     struct flow_state now;
+    int exponent; /* the scaled states (hybrid.h) are stored divided by 2 to this power */
     double *rate, *amplitude;   /* [dimension] at `now`, and the largest magnitudes so far */
     struct guard_values guards; /* at `now` */
     double *mode;               /* [guard_count] */
@@ -54,6 +57,9 @@ void flow_fini(struct flow *f);
 
 /* Sets the initial state. The members up to `span` must be set. */
 void flow_start(struct flow *f);
+
+/* Keeps the scaled states far from overflow and underflow. */
+void flow_rescale(struct flow *f);
 
 /* Evaluates `count` nodes. Here and below, `error` may be NULL. */
 void flow_evaluate(struct flow *f, struct evaluator *code, size_t count,

@@ -2,6 +2,7 @@
 #include "common/reference/model/hybrid.h"
 
 #include "common/base/buf.h"
+#include "common/model/homogeneous.h"
 
 #define HIGH_POWER 16 /* from this exponent on, a power may be a narrow pulse */
 
@@ -213,6 +214,22 @@ static void add_one_sided_rates(struct hybrid *h, size_t i)
     h->guard[i].rate_above = above;
 }
 
+/* Only samples of states take a common factor into account. */
+static bool *find_scaled_states(struct model *m)
+{
+    node_id *sampled = mem_alloc(m->observable_count + 1, sizeof *sampled);
+    size_t count = 0;
+    bool has_only_samples = true;
+    for (const struct observable *o = m->observable; o < m->observable + m->observable_count; o++)
+        if (o->kind == OBSERVE_VALUE || o->kind == OBSERVE_LNABS || o->kind == OBSERVE_SERIES)
+            sampled[count++] = o->node;
+        else
+            has_only_samples &= !observable_needs_trajectory(o);
+    bool *is_scaled = has_only_samples ? homogeneous_find_block(m, sampled, count) : NULL;
+    mem_free(sampled);
+    return is_scaled;
+}
+
 struct hybrid *hybrid_create(const struct model *model)
 {
     struct hybrid *h = mem_alloc(1, sizeof *h);
@@ -221,6 +238,7 @@ struct hybrid *hybrid_create(const struct model *model)
     h->event = mem_alloc(m->event_count + 1, sizeof *h->event);
     h->observed = mem_alloc(m->observable_count + 1, sizeof *h->observed);
     h->integral = mem_alloc(m->observable_count + 1, sizeof *h->integral);
+    h->is_scaled = find_scaled_states(m);
     node_id *image = lock_nodes(h, model);
     for (size_t i = 0; i < m->state_count; i++)
         h->rate[h->dimension++] = m->state[i].rhs = image[m->state[i].rhs];
@@ -252,5 +270,6 @@ void hybrid_destroy(struct hybrid *h)
     mem_free(h->integral);
     mem_free(h->table);
     mem_free(h->argument);
+    mem_free(h->is_scaled);
     mem_free(h);
 }

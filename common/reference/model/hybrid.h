@@ -39,6 +39,7 @@ struct hybrid {
     size_t *table;                 /* [lookup_count] the table of each lookup, and ... */
     node_id *argument;             /* ... [lookup_count][2] its argument and the rate of that */
     size_t lookup_count;
+    bool *is_scaled; /* [state_count] the states that share flow.exponent; NULL: none */
 };
 
 /* Returns the index of the state variable that stands for a mode. Jumps and kinks have separate

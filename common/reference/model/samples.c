@@ -1,6 +1,7 @@
 /* The recorders (recorder.h) of values at given times: single values, time series, stroboscopic
  * sections, and the end of the integration. */
 #include "common/reference/model/recorder.h"
+#include <float.h>
 
 #define PERIODS_MAX 1e9
 
@@ -8,8 +9,15 @@ static void take_sample(struct recorder *r)
 {
     const struct measurement time = r->now.next;
     struct measurement x = recorder_read(r, time.error + fabs(time.value - r->flow->now.t));
-    if (r->timing->kind == OBSERVE_LNABS)
-        x = (struct measurement){log(fabs(x.value)), x.error / fabs(x.value)};
+    const int exponent = r->flow->exponent;
+    if (r->timing->kind != OBSERVE_LNABS) {
+        x = (struct measurement){ldexp(x.value, exponent), ldexp(x.error, exponent)};
+    } else if (x.value != 0 && fabs(x.value) * DBL_EPSILON < FLOW_UNDERFLOW) {
+        point_table_fail(r->flow->points, r->flow->point, "the solution underflows in GSL");
+        x = (struct measurement){NAN, NAN};
+    } else {
+        x = (struct measurement){log(fabs(x.value)) + exponent * M_LN2, x.error / fabs(x.value)};
+    }
     if (events_is_order_open(r->events))
         x.error = INFINITY;
     recorder_append(r, x);

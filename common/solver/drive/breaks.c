@@ -175,39 +175,24 @@ struct range {
     double low, high;
 };
 
-static struct range read_range(struct expr_part p, const struct range *result)
+static struct range apply_range(enum node_op op, struct range a, struct range b)
 {
-    if (p.kind == EXPR_PART_RESULT)
-        return result[p.index];
-    return p.kind == EXPR_PART_CONSTANT ? (struct range){p.value, p.value}
-                                        : (struct range){-INFINITY, INFINITY};
-}
-
-/* `names` has a space before and after each name. */
-static bool is_among(const char *name, const char *names)
-{
-    const char *at = strstr(names, name);
-    return at != NULL && at[-1] == ' ' && at[strlen(name)] == ' ';
-}
-
-static struct range apply_range(const char *name, struct range a, struct range b)
-{
-    if (is_among(name, " sin cos "))
+    if (op == NODE_SIN || op == NODE_COS)
         return (struct range){-1, 1};
-    if (is_among(name, " neg sub ")) {
-        a = name[0] == 'n' ? (struct range){0, 0} : a;
+    if (op == NODE_NEG || op == NODE_SUB) {
+        a = op == NODE_NEG ? (struct range){0, 0} : a;
         return (struct range){a.low - b.high, a.high - b.low};
     }
-    if (is_among(name, " add "))
+    if (op == NODE_ADD)
         return (struct range){a.low + b.low, a.high + b.high};
     const double size = fmax(-a.low, a.high);
-    if (is_among(name, " abs "))
+    if (op == NODE_ABS)
         return (struct range){0, size};
-    if (is_among(name, " powi ") && b.low == 2)
+    if (op == NODE_POWI && b.low == 2)
         return (struct range){0, size * size};
-    if (is_among(name, " div ") && b.low == b.high)
+    if (op == NODE_DIV && b.low == b.high)
         return (struct range){fmin(a.low / b.low, a.high / b.low), fmax(a.low / b.low, a.high / b.low)};
-    if (!is_among(name, " mul "))
+    if (op != NODE_MUL)
         return (struct range){-INFINITY, INFINITY};
     const double p[] = {a.low * b.low, a.low * b.high, a.high * b.low, a.high * b.high};
     return (struct range){fmin(fmin(p[0], p[1]), fmin(p[2], p[3])),
@@ -215,21 +200,27 @@ static struct range apply_range(const char *name, struct range a, struct range b
 }
 
 /* The range of sums and products of sines, by interval arithmetic without outward rounding. */
-static struct range find_range(const struct expr *e)
+static struct range find_range(const struct term *e)
 {
-    struct range result[EXPR_PARTS];
-    for (size_t i = 0; i < expr_step_count(e); i++) {
-        const struct expr_step s = expr_step(e, i);
-        result[s.to] = apply_range(s.name, read_range(s.a, result), read_range(s.b, result));
+    struct range *all = mem_alloc((size_t)e->node + 1, sizeof *all);
+    for (node_id n = 0; n <= e->node; n++) {
+        const struct expr_node *x = &e->graph->node[n];
+        if (x->a != NODE_NONE)
+            all[n] = apply_range(x->op, all[x->a], all[x->b != NODE_NONE ? x->b : x->a]);
+        else
+            all[n] = x->op == NODE_CONSTANT ? (struct range){x->value, x->value}
+                                            : (struct range){-INFINITY, INFINITY};
     }
-    return read_range(expr_result(e), result);
+    const struct range range = all[e->node];
+    mem_free(all);
+    return range;
 }
 
 struct search {
     struct breaks *known;
     struct breaks found; /* new ones, kept apart so that they are added near the end of a list */
     struct function argument;
-    const struct expr_switch *s;
+    const struct term_switch *s;
     double from, to, near, narrow; /* the whole time, what of it is nothing, and what is little */
     const struct segment *at;      /* of the argument's curve, ... */
     struct series value, slope, bend;
@@ -304,13 +295,13 @@ static void find_crossings(struct search *s, double level)
     struct zeros z = zeros_of(&value, &s->slope);
     for (int i = 0; i < z.count; i++) {
         double slope = fabs(value_of(&s->slope, z.x[i])) / half;
-        if (s->s->kind == EXPR_SWITCH_BREAK || slope * s->narrow > TAILS)
+        if (s->s->kind == SWITCH_BREAK || slope * s->narrow > TAILS)
             place_crossing(s, time_of(s, z.x[i]), level, slope);
     }
 }
 
 /* The nearest level to a value. */
-static double nearest_level(const struct expr_switch *s, double value)
+static double nearest_level(const struct term_switch *s, double value)
 {
     return s->every > 0 ? s->at + s->every * floor((value - s->at) / s->every + 0.5) : s->at;
 }
@@ -349,7 +340,7 @@ static void find_extrema(struct search *s)
     struct zeros z = zeros_of(&s->slope, &s->bend);
     for (int i = 0; i < z.count; i++) {
         double value = value_of(&s->value, z.x[i]), bend = fabs(value_of(&s->bend, z.x[i])) / 2;
-        double far = s->s->kind == EXPR_SWITCH_BREAK ? fabs(value - nearest_level(s->s, value)) : 1;
+        double far = s->s->kind == SWITCH_BREAK ? fabs(value - nearest_level(s->s, value)) : 1;
         if (far * half * half < bend * s->narrow * s->narrow)
             note_break(s, time_of(s, z.x[i]), 0);
         if (s->jumps)
@@ -369,7 +360,7 @@ static int is_too_dense(const struct search *s)
  * monotonic. Returns -1 where they cannot be listed. */
 static int find_levels(struct search *s, double low, double high)
 {
-    const struct expr_switch *w = s->s;
+    const struct term_switch *w = s->s;
     if (is_too_dense(s))
         return -1;
     const bool falls = value_of(&s->value, 1) < value_of(&s->value, -1);
@@ -387,7 +378,7 @@ static int find_levels(struct search *s, double low, double high)
 
 static int search_segment(struct search *s, const struct curve *c, size_t k)
 {
-    const struct expr_switch *w = s->s;
+    const struct term_switch *w = s->s;
     s->at = &c->segments[k];
     s->value = (struct series){.n = (int)s->at->n};
     memcpy(s->value.coef, c->coef + s->at->at, s->at->n * sizeof(double));
@@ -447,12 +438,12 @@ static int search_argument(struct search *s, const struct gauss *g, struct err *
 }
 
 /* Whether an argument can be evaluated: that of a rate of y depends on y, which is to come. */
-static int is_known(const struct function *f, const struct expr *argument)
+static int is_known(const struct function *f, const struct term *argument)
 {
     const struct y_solution *s = f->solution;
     int known = 1;
     for (size_t k = 0; k < s->count && s->curves[0].count == 0; k++)
-        known &= !expr_uses(argument, 1 + k);
+        known &= !term_uses(argument, 1 + k);
     return known;
 }
 
@@ -460,31 +451,30 @@ int breaks_find(struct breaks *b, const struct function *f, const struct gauss *
                 double to, struct err *err)
 {
     int rc = 0;
-    for (size_t i = 0; rc == 0 && i < expr_step_count(f->expr); i++) {
-        struct expr_switch w;
-        if (!expr_switch(f->expr, i, &w))
-            continue;
-        if (!is_known(f, w.argument)) {
-            expr_destroy(w.argument);
+    struct term_switch *list = term_list_switches(f->term);
+    for (size_t i = 0; list[i].argument != NULL; i++) {
+        const struct term_switch w = list[i];
+        if (rc != 0 || !is_known(f, w.argument)) {
+            term_destroy(w.argument);
             continue;
         }
         struct search s = {.known = b,
-                           .argument = {.expr = w.argument, .solution = f->solution},
+                           .argument = {.term = w.argument, .solution = f->solution},
                            .s = &w,
                            .from = from,
                            .to = to,
                            .near = 4 * DBL_EPSILON * fmax(fabs(from), fabs(to)),
                            .narrow = NARROW * (to - from),
-                           .jumps = is_among(expr_step(f->expr, i).name,
-                                             " sign step floor ceil round mod atan2 "),
+                           .jumps = w.jumps,
                            .range = find_range(w.argument)};
         breaks_init(&s.found, NULL, 0);
         /* Steps come in order: those within the argument have been looked at. */
         rc = search_argument(&s, g, err);
         merge_breaks(b, &s.found);
         breaks_fini(&s.found);
-        expr_destroy(w.argument);
+        term_destroy(w.argument);
     }
+    mem_free(list);
     return rc;
 }
 

@@ -4,7 +4,7 @@
 #include "common/solver/drive/function.h"
 
 /* Times at which functions have jumps, kinks, or features so narrow that no sample meets them:
- * those that a job lists, and those that its expressions show (expr_switch). Transparent. */
+ * those that a job lists, and those that its expressions show (term.h). Transparent. */
 
 struct breaks {
     double *t;   /* increasing */

@@ -7,30 +7,25 @@
 #include <math.h>
 #include <string.h>
 
-struct outputs_spec cycle_outputs(const struct sweep_spec *spec)
+struct outputs_spec cycle_outputs(const struct drive_spec *spec)
 {
-    return (struct outputs_spec){.outputs = spec->outputs,
-                                 .output_count = spec->output_count,
-                                 .times = spec->times,
-                                 .time_count = spec->time_count,
+    return (struct outputs_spec){.slice = spec->slice,
                                  .w_to = spec->w_to,
                                  .period = spec->period,
-                                 .bindings = spec->bindings,
-                                 .parameter = {spec->a_label.name, spec->q_label.name},
-                                 .is_forced = spec_is_forced(spec)};
+                                 .is_forced = hill_terms_are_forced(spec->term)};
 }
 
-void cycle_init(struct cycle *c, const struct sweep_spec *spec)
+void cycle_init(struct cycle *c, const struct drive_spec *spec)
 {
     struct outputs_spec outputs = cycle_outputs(spec);
     memset(c, 0, sizeof *c);
     if (!(spec->period > 0))
         return;
-    c->from = spec->times[0];
+    c->from = spec->slice->times[0];
     c->to = outputs_period_end(&outputs);
     c->period = spec->period;
-    c->may_mirror =
-        spec->damping == NULL && (spec->w == NULL || spec->interpolation == SWEEP_EXACT);
+    c->may_mirror = spec->term[TERM_DAMPING] == NODE_NONE &&
+                    (spec->slice->form->formula == NODE_NONE || !drive_spec_interpolates(spec));
 }
 
 /* The value just before `end`. Its error covers the change within `length`, and a jump to the value

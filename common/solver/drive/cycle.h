@@ -2,6 +2,7 @@
 #define COMMON_SOLVER_DRIVE_CYCLE_H
 
 #include "common/outputs/end_step.h"
+#include "common/outputs/outputs.h"
 #include "common/solver/drive/symmetry.h"
 
 /* What all points share of a period: its length, the damping over it, and whether it is its own
@@ -15,9 +16,9 @@ struct cycle {
 };
 
 /* What the outputs of a job are numbered by. */
-struct outputs_spec cycle_outputs(const struct sweep_spec *spec);
+struct outputs_spec cycle_outputs(const struct drive_spec *spec);
 
-void cycle_init(struct cycle *c, const struct sweep_spec *spec);
+void cycle_init(struct cycle *c, const struct drive_spec *spec);
 
 /* Fills in what depends on the drive. Returns whether the halves are alike (but for roundings). */
 int cycle_measure(struct cycle *c, const struct drive *d);

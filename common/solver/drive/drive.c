@@ -4,6 +4,7 @@
 #include "common/solver/drive/drive.h"
 
 #include "common/base/buf.h"
+#include "common/model/table_value.h"
 #include "common/solver/drive/breaks.h"
 #include "common/solver/drive/period.h"
 #include "common/solver/drive/period_span.h"
@@ -25,8 +26,9 @@ static int at_path(struct err *err, const char *path)
 
 /* What is at hand while a drive is made. */
 struct builder {
-    const struct sweep_spec *spec;
+    const struct drive_spec *spec;
     struct drive *drive;
+    struct expr_graph graph; /* of all terms */
     struct gauss gauss;
     struct y_solution solution;
     struct breaks breaks;
@@ -39,6 +41,31 @@ enum { Y_RUNS = 2 }; /* the curves of a background are kept twice, to estimate t
 
 #define POLE   1e-3  /* of the integral of |function|: what a moment beside a break has at a pole */
 #define MOMENT 1e-12 /* of the time itself: hardly more than its roundings */
+
+static struct term *create_term(struct builder *b, node_id node)
+{
+    return term_create(&b->graph, drive_spec_bind(b->spec, node, &b->graph));
+}
+
+static bool has_nonlinear_background(const struct builder *b)
+{
+    return b->solution.count > 0 && b->spec->slice->form->background_coefficient == NODE_NONE;
+}
+
+/* Writes the initial conditions of the background and their rounding errors. */
+static int read_start(const struct hill_slice *s, double *start, double *error, struct err *err)
+{
+    for (size_t i = 0; i < s->form->background_count; i++) {
+        const struct expr_node x =
+            node_evaluate(&s->form->model->graph, s->form->background_start[i], s->at);
+        start[i] = x.value;
+        error[i] = x.rounding;
+        if (!isfinite(x.value))
+            return err_set(err, ERR_JOB_REFUSED, "the initial condition of %s is not finite",
+                           s->form->background_name[i]);
+    }
+    return 0;
+}
 
 /* A pole leaves segments of a moment, in which there is as much as in all others. */
 static int refuse_pole(const struct curve *c, struct err *err)
@@ -81,16 +108,16 @@ static int sample_function(struct builder *b, struct function *f, double from, d
                            struct curve *c, struct err *err)
 {
     bool has_all_stops =
-        expr_is_constant(f->expr) || (b->spec->y_count > 0 && function_shows_all(f->expr));
+        f->term->inputs == 0 || (has_nonlinear_background(b) && term_is_resolved(f->term));
     struct curve_span span = {.from = from,
                               .to = to,
                               .stops = b->breaks.t,
                               .stop_count = b->breaks.count,
                               .has_all_stops = has_all_stops,
-                              .reads = b->spec->times,
-                              .read_count = b->spec->time_count,
+                              .reads = b->spec->slice->times,
+                              .read_count = b->spec->slice->time_count,
                               .exact = function_eval_exact,
-                              .damping = b->damping.expr != NULL ? function_eval : NULL,
+                              .damping = b->damping.term != NULL ? function_eval : NULL,
                               .damping_arg = &b->damping,
                               .segments_max = count_free_segments(b),
                               .touches = b->breaks.touches};
@@ -103,28 +130,28 @@ static int sample_function(struct builder *b, struct function *f, double from, d
 /* Whatever y is: its rates, and what each variable starts from. */
 static int integrate_system(struct builder *b, struct err *err)
 {
-    const struct sweep_spec *spec = b->spec;
+    const struct drive_spec *spec = b->spec;
+    const struct hill_form *form = spec->slice->form;
     struct y_solution *y = &b->solution;
     struct function rates[Y_VARIABLES_MAX] = {{0}};
     struct y_system system = {.gauss = &b->gauss,
-                              .from = spec->y_from,
+                              .from = spec->slice->background_from,
                               .to = spec->w_to,
                               .breaks = &b->breaks,
-                              .segments_max = spec->segments_max / (Y_RUNS * spec->y_count)};
-    const char *path = strcmp(spec->y_names[0], "y") == 0 ? "y.ddy" : "y.system";
-    int rc = 0;
-    memcpy(system.start, spec->y_start, sizeof system.start);
-    memcpy(system.start_error, spec->y_start_error, sizeof system.start_error);
-    y->count = spec->y_count;
+                              .segments_max =
+                                  spec->segments_max / (Y_RUNS * form->background_count)};
+    const char *path = strcmp(form->background_name[0], "y") == 0 ? "y.ddy" : "y.system";
+    int rc = read_start(spec->slice, system.start, system.start_error, err);
+    y->count = form->background_count;
     for (size_t i = 0; i < y->count; i++)
-        y->names[i] = spec->y_names[i];
+        y->names[i] = form->background_name[i];
     for (size_t i = 0; rc == 0 && i < y->count; i++) {
         rates[i].solution = y;
-        rc = function_compile(&rates[i], spec->y_rates[i], spec->bindings, path, err);
-        system.rates[i] = rates[i].expr;
+        system.rates[i] = rates[i].term = create_term(b, form->background_rate[i]);
     }
     for (size_t i = 0; rc == 0 && i < y->count; i++)
-        rc = breaks_find(&b->breaks, &rates[i], &b->gauss, spec->y_from, spec->w_to, err);
+        rc = breaks_find(&b->breaks, &rates[i], &b->gauss, spec->slice->background_from, spec->w_to,
+                         err);
     if (rc == 0)
         rc = y_system_build(y, &system, err);
     for (size_t i = 0; i < y->count; i++)
@@ -134,39 +161,43 @@ static int integrate_system(struct builder *b, struct err *err)
 
 static int integrate_y(struct builder *b, struct err *err)
 {
-    const struct sweep_spec *spec = b->spec;
+    const struct drive_spec *spec = b->spec;
     struct y_solution none = {0};
     struct function f = {.solution = &none};
-    if (spec->f == NULL && spec->y_count == 0)
+    const node_id coefficient = spec->slice->form->background_coefficient;
+    double start[2] = {0}, start_error[2] = {0};
+    if (!drive_spec_uses_background(spec))
         return 0;
-    if (spec->y_from > spec->w_from || spec->y_to < spec->w_to) {
+    if (!(spec->slice->background_from <= spec->w_from)) {
         err_set(err, ERR_JOB_REFUSED,
                 "the time span of the drive, w.t, extends beyond that of the background, y.t");
         return at_path(err, "w.t");
     }
-    if (spec->y_count > 0)
+    if (coefficient == NODE_NONE)
         return integrate_system(b, err);
-    if (function_compile(&f, spec->f, spec->bindings, "y.f", err) != 0)
-        return -1;
+    if (read_start(spec->slice, start, start_error, err) != 0)
+        return at_path(err, "y.start");
+    f.term = create_term(b, coefficient);
     size_t listed = b->breaks.count;
-    int rc = breaks_find(&b->breaks, &f, &b->gauss, spec->y_from, spec->w_to, err);
+    int rc = breaks_find(&b->breaks, &f, &b->gauss, spec->slice->background_from, spec->w_to, err);
     struct curve shape = {0};
     if (rc == 0 && b->breaks.count > listed)
-        rc = sample_function(b, &f, spec->y_from, spec->w_to, &shape, err);
+        rc = sample_function(b, &f, spec->slice->background_from, spec->w_to, &shape, err);
     if (rc == 0)
-        rc = singularity_check(&f, spec->y_from, spec->w_to, spec->y_start[0] == 0 ? 2 : 1, err);
+        rc = singularity_check(&f, spec->slice->background_from, spec->w_to, start[0] == 0 ? 2 : 1,
+                               err);
     struct y_equation equation = {.gauss = &b->gauss,
                                   .f = function_eval,
                                   .arg = &f,
-                                  .from = spec->y_from,
+                                  .from = spec->slice->background_from,
                                   .to = spec->w_to,
-                                  .start = {spec->y_start[0], spec->y_start[1]},
-                                  .start_error = {spec->y_start_error[0], spec->y_start_error[1]},
+                                  .start = {start[0], start[1]},
+                                  .start_error = {start_error[0], start_error[1]},
                                   .stops = b->breaks.t,
                                   .stop_count = b->breaks.count,
                                   .touches = b->breaks.touches,
                                   .segments_max = spec->segments_max / (Y_RUNS * 2),
-                                  .is_constant = expr_is_constant(f.expr)};
+                                  .is_constant = f.term->inputs == 0};
     if (rc == 0)
         rc = y_solution_build(&b->solution, &equation, err);
     curve_fini(&shape);
@@ -174,51 +205,45 @@ static int integrate_y(struct builder *b, struct err *err)
     return rc == 0 ? 0 : at_path(err, "y.f");
 }
 
-static int starts_at_zero(const struct sweep_spec *spec, int derivative)
+static bool starts_at_zero(struct builder *b, int row)
 {
-    const struct formula *start = spec->z_start[derivative];
-    return start != NULL && function_constant(start, spec->bindings) == 0;
-}
-
-static int is_always_zero(const struct sweep_label *label, const double *values, size_t count)
-{
-    int is_zero = label->taken == NULL;
-    for (size_t i = 0; i < count; i++)
-        is_zero &= values[i] == 0;
-    return is_zero;
+    return node_is(&b->graph, drive_spec_bind(b->spec, b->spec->slice->form->start[row], &b->graph),
+                   0);
 }
 
 /* The lowest order of a pole of the coefficient c at the initial time that leaves Hill's equation
  * without a solution. An initial value of 0 cancels one power: Coulomb's 1/t is solved from z = 0.
  */
-static double fatal_order(const struct builder *b, const struct curve *c)
+static double fatal_order(struct builder *b, const struct curve *c)
 {
-    const struct sweep_spec *spec = b->spec;
+    const struct drive_spec *spec = b->spec;
     const struct drive *d = b->drive;
-    if (spec->ddz != NULL || spec->times[0] != 0 ||
-        (c == &d->w && is_always_zero(&spec->q_label, spec->q, spec->q_count)) ||
-        (c == &d->v && is_always_zero(&spec->a_label, spec->a, spec->a_count)))
+    if (!spec->slice->form->terms.is_separated || spec->slice->times[0] != 0 ||
+        (c == &d->w && spec->is_zero[HILL_Q]) || (c == &d->v && spec->is_zero[HILL_A]))
         return INFINITY;
     if (c == &d->w || c == &d->u || c == &d->v)
-        return starts_at_zero(spec, 0) ? 2 : 1;
-    return c == &d->damping && !starts_at_zero(spec, 1) ? 1 : INFINITY;
+        return starts_at_zero(b, 0) ? 2 : 1;
+    return c == &d->damping && !starts_at_zero(b, 1) ? 1 : INFINITY;
 }
 
-/* One expression as an adaptive curve over [t0, t1]; a NULL formula leaves the curve empty. */
-static int build_curve(struct builder *b, struct curve *c, const struct formula *formula,
-                       const char *path, struct err *err)
+/* One term as an adaptive curve over [t0, t1]; an absent one, other than w, leaves it empty. */
+static int build_curve(struct builder *b, struct curve *c, int term, const char *path,
+                       struct err *err)
 {
     const bool is_late = fabs(b->drive->t0) > LATE_SPANS * (b->drive->t1 - b->drive->t0);
     struct function f = {.solution = &b->solution, .corrects_time = is_late};
-    if (formula == &formula_one) /* exactly, as the v that is left out */
-        curve_add(c, b->drive->t0, b->drive->t1, (const double[]){1}, 1, 0, 1);
-    if (formula == NULL || formula == &formula_one)
+    const node_id node = b->spec->term[term];
+    if (term == TERM_W &&
+        (node == NODE_NONE || node_is(&b->spec->slice->form->model->graph, node, 1))) {
+        const double value = node != NODE_NONE; /* exactly, as the v that is left out */
+        curve_add(c, b->drive->t0, b->drive->t1, &value, 1, 0, value);
+    }
+    if (node == NODE_NONE || c->count > 0)
         return 0;
-    if (function_compile(&f, formula, b->spec->bindings, path, err) != 0)
-        return -1;
+    f.term = create_term(b, node);
     int rc = breaks_find(&b->breaks, &f, &b->gauss, b->drive->t0, b->drive->t1, err) ||
              sample_function(b, &f, b->drive->t0, b->drive->t1, c, err) ||
-             singularity_check(&f, b->spec->times[0], b->drive->t1, fatal_order(b, c), err);
+             singularity_check(&f, b->spec->slice->times[0], b->drive->t1, fatal_order(b, c), err);
     function_fini(&f);
     return rc == 0 ? 0 : at_path(err, path);
 }
@@ -267,10 +292,22 @@ static int measure_interpolation(struct drive *d, struct function *f, struct err
     return 0;
 }
 
+static int interpolate_rows(struct builder *b, struct table_rows rows, double offset,
+                            struct err *err)
+{
+    if (!table_rows_are_valid(rows))
+        return err_set(err, ERR_JOB_REFUSED, "the times of the interpolation points must increase");
+    struct model_table table = table_rows_convert(rows);
+    const int rc = table_curve_build(&b->drive->w, &table, offset,
+                                     b->spec->slice->form->terms.w_offset_error, err);
+    model_table_fini(&table);
+    return rc;
+}
+
 static int build_knots(struct builder *b, struct err *err)
 {
     struct drive *d = b->drive;
-    const struct sweep_spec *spec = b->spec;
+    const struct drive_spec *spec = b->spec;
     struct function f = {.solution = &b->solution};
     size_t n = d->knot_count;
     double *error = mem_alloc(n, sizeof *error), *noise = mem_alloc(n, sizeof *noise),
@@ -278,10 +315,14 @@ static int build_knots(struct builder *b, struct err *err)
     int rc = -1;
     for (size_t i = 0; i < n; i++)
         d->knot_t[i] = i + 1 == n ? spec->w_to : (double)i * step + spec->w_from;
-    if (function_compile(&f, spec->w, spec->bindings, "w.is", err) != 0 ||
-        function_eval(&f, n, d->knot_t, d->knot_w, error, noise, err) != 0)
+    const struct hill_form *form = spec->slice->form;
+    const node_id offset = node_constant(&b->graph, form->terms.w_offset);
+    const struct table_rows rows = {d->interpolation, d->knot_t, d->knot_w, .count = n};
+    f.term = term_create(
+        &b->graph, node_add(&b->graph, drive_spec_bind(spec, form->drive, &b->graph), offset));
+    if (function_eval(&f, n, d->knot_t, d->knot_w, error, noise, err) != 0)
         goto out;
-    if (d->interpolation == SWEEP_PERIODIC) {
+    if (d->interpolation == INTERPOLATION_PERIODIC) {
         double gap = fabs(d->knot_w[n - 1] - d->knot_w[0]);
         if (gap > 1e-9 * (1 + fabs(d->knot_w[0]))) {
             err_set(err, ERR_JOB_REFUSED,
@@ -292,7 +333,7 @@ static int build_knots(struct builder *b, struct err *err)
         }
         d->knot_w[n - 1] = d->knot_w[0];
     }
-    if (interpolant_build(&d->w, d->interpolation, d->knot_t, d->knot_w, n, err) == 0)
+    if (interpolate_rows(b, rows, 0, err) == 0)
         rc = measure_interpolation(d, &f, err);
 out:
     function_fini(&f);
@@ -304,23 +345,16 @@ out:
 static int build_table(struct builder *b, struct err *err)
 {
     struct drive *d = b->drive;
-    memcpy(d->knot_t, b->spec->table_t, d->knot_count * sizeof(double));
-    memcpy(d->knot_w, b->spec->table_w, d->knot_count * sizeof(double));
-    if (d->knot_t[0] > b->spec->w_from || d->knot_t[d->knot_count - 1] < b->spec->w_to) {
-        err_set(err, ERR_JOB_REFUSED, "the table does not cover the time span of the drive, w.t");
-        return at_path(err, "w.t");
+    const struct table_rows *rows = &b->spec->slice->rows;
+    const struct hill_form *f = b->spec->slice->form;
+    for (size_t i = 0; i < d->knot_count; i++) {
+        d->knot_t[i] = rows->t != NULL ? rows->t[i] : f->table->breakpoint[i];
+        d->knot_w[i] = rows->t != NULL ? rows->w[i] : table_value(f->table, 0, d->knot_t[i]);
     }
-    return table_curve_build(&d->w, b->spec, err) == 0 ? 0 : at_path(err, "w.table");
-}
-
-/* The errors of all curves depend on the damping. */
-static int compile_damping(struct builder *b, struct err *err)
-{
-    const struct sweep_spec *spec = b->spec;
-    b->damping.solution = &b->solution;
-    if (spec->damping == NULL)
-        return 0;
-    return function_compile(&b->damping, spec->damping, spec->bindings, "z.damping", err);
+    const int rc = f->table != NULL ? table_curve_build(&d->w, f->table, f->terms.w_offset,
+                                                        f->terms.w_offset_error, err)
+                                    : interpolate_rows(b, *rows, f->terms.w_offset, err);
+    return rc == 0 ? 0 : at_path(err, "w.table");
 }
 
 static int build_w(struct builder *b, struct err *err)
@@ -329,42 +363,50 @@ static int build_w(struct builder *b, struct err *err)
         return build_table(b, err);
     if (b->drive->knot_count != 0)
         return build_knots(b, err);
-    return build_curve(b, &b->drive->w, b->spec->w, "w.is", err);
+    return build_curve(b, &b->drive->w, TERM_W, "w.is", err);
 }
 
 static int build_forces(struct builder *b, struct err *err)
 {
     for (int i = 0; i < FORCES; i++)
-        if (build_curve(b, &b->drive->force[i], b->spec->force[i], "z.ddz", err) != 0)
+        if (build_curve(b, &b->drive->force[i], TERM_FORCE + i, "z.ddz", err) != 0)
             return -1;
     return 0;
 }
 
-/* A coupled drive is kept as an exact one, for w.npy and for others to compare. */
-static int has_knots(const struct sweep_spec *spec)
+static void builder_init(struct builder *b, const struct drive_spec *spec, struct drive *d)
 {
-    return spec->w != NULL && spec->interpolation != SWEEP_EXACT &&
-           spec->interpolation != SWEEP_COUPLED;
+    const struct table_rows *rows = &spec->slice->rows;
+    *b = (struct builder){.spec = spec, .drive = d, .damping.solution = &b->solution};
+    gauss_init(&b->gauss, 16);
+    /* The ends of a table's pieces concern no other coefficient. */
+    breaks_init(&b->breaks, rows->breaks,
+                rows->interpolation == INTERPOLATION_PIECEWISE ? 0 : rows->break_count);
+    if (spec->segments_max > b->breaks.count_max)
+        b->breaks.count_max = spec->segments_max;
 }
 
-static int check_spec(const struct sweep_spec *spec, struct err *err)
+static void builder_fini(struct builder *b)
 {
-    if (spec->times[0] < spec->w_from || spec->times[0] > spec->w_to ||
-        !(spec->w_from < spec->w_to)) {
-        err_set(err, ERR_JOB_REFUSED,
-                "the initial time lies outside the time span of the drive, w.t");
-        return at_path(err, "z.t");
-    }
-    if (has_knots(spec) && spec->knots < 2) {
-        err_set(err, ERR_JOB_REFUSED, "the interpolation needs at least 2 sample points (knots)");
-        return at_path(err, "w.knots");
-    }
-    return 0;
+    function_fini(&b->damping);
+    y_solution_fini(&b->solution);
+    breaks_fini(&b->breaks);
+    expr_graph_fini(&b->graph);
+}
+
+static int build_curves(struct builder *b, struct err *err)
+{
+    struct drive *d = b->drive;
+    if (b->spec->term[TERM_DAMPING] != NODE_NONE) /* the errors of all curves depend on it */
+        b->damping.term = create_term(b, b->spec->term[TERM_DAMPING]);
+    return build_w(b, err) || build_curve(b, &d->u, TERM_U, "z.u", err) ||
+           build_curve(b, &d->v, TERM_V, "z.v", err) ||
+           build_curve(b, &d->damping, TERM_DAMPING, "z.damping", err) || build_forces(b, err);
 }
 
 static int check_period(struct builder *b, struct err *err)
 {
-    const struct sweep_spec *spec = b->spec;
+    const struct drive_spec *spec = b->spec;
     double mismatch = 0;
     if (!(spec->period > 0) || spec->period_check == PERIOD_CHECK_NONE)
         return 0;
@@ -374,47 +416,55 @@ static int check_period(struct builder *b, struct err *err)
     if (spec->period_check != PERIOD_CHECK_FIRST && !spec->period_is_unstated &&
         period_verify_span(spec, &mismatch, err) != 0)
         return -1;
-    period_add_error(b->drive, spec, mismatch, &b->solution);
+    period_add_error(b->drive, spec, mismatch + spec->period_error);
     return 0;
 }
 
-int drive_create(const struct sweep_spec *spec, struct drive **out, struct err *err)
+int drive_create(const struct drive_spec *spec, struct drive **out, struct err *err)
 {
+    const struct hill_slice *s = spec->slice;
     struct drive *d = mem_alloc(1, sizeof *d);
-    struct builder b = {.spec = spec, .drive = d};
+    struct builder b;
     d->t0 = spec->w_from;
     d->t1 = spec->w_to;
-    d->interpolation = spec->interpolation;
-    d->is_table = spec->w == NULL;
-    if (d->is_table)
-        d->knot_count = spec->table_count;
-    else if (has_knots(spec))
-        d->knot_count = spec->knots;
-    if (d->knot_count != 0) {
+    if (drive_spec_interpolates(spec)) {
+        d->is_table = s->form->formula == NODE_NONE;
+        d->interpolation = s->rows.count > 0 ? s->rows.interpolation : INTERPOLATION_PIECEWISE;
+        d->knot_count = s->rows.count > 0 ? s->rows.count : s->form->table->pieces + 1;
         d->knot_t = mem_alloc(d->knot_count, sizeof(double));
         d->knot_w = mem_alloc(d->knot_count, sizeof(double));
     }
-    gauss_init(&b.gauss, 16);
-    /* The ends of a table's pieces concern no other coefficient. */
-    breaks_init(&b.breaks, spec->breaks,
-                d->interpolation == SWEEP_PIECEWISE ? 0 : spec->break_count);
-    if (spec->segments_max > b.breaks.count_max)
-        b.breaks.count_max = spec->segments_max;
-    int rc = check_spec(spec, err) || integrate_y(&b, err) || compile_damping(&b, err) ||
-             build_w(&b, err) || build_curve(&b, &d->u, spec->u, "z.u", err) ||
-             build_curve(&b, &d->v, spec->v, "z.v", err) ||
-             build_curve(&b, &d->damping, spec->damping, "z.damping", err) ||
-             build_forces(&b, err) || check_period(&b, err);
-    d->background_lost = spec->y_count > 0 ? y_solution_find_loss(&b.solution) : (double)INFINITY;
-    function_fini(&b.damping);
-    y_solution_fini(&b.solution);
-    breaks_fini(&b.breaks);
+    builder_init(&b, spec, d);
+    const int rc = integrate_y(&b, err) || build_curves(&b, err) || check_period(&b, err);
+    d->background_lost =
+        has_nonlinear_background(&b) ? y_solution_find_loss(&b.solution) : (double)INFINITY;
+    builder_fini(&b);
     if (rc != 0) {
         drive_destroy(d);
         return -1;
     }
     *out = d;
     return 0;
+}
+
+int drive_advance_background(const struct drive_spec *spec, double *state, double *error,
+                             struct err *err)
+{
+    struct drive_spec earlier = *spec;
+    struct drive none = {0};
+    struct builder b;
+    earlier.w_from = earlier.w_to = spec->slice->times[0];
+    if (spec->slice->background_from == earlier.w_to)
+        return read_start(spec->slice, state, error, err);
+    builder_init(&b, &earlier, &none);
+    const int rc = integrate_y(&b, err);
+    for (size_t i = 0; rc == 0 && i < b.solution.count; i++) {
+        const struct curve *c = &b.solution.curves[i];
+        state[i] = curve_eval(c, c->count - 1, earlier.w_to);
+        error[i] = c->segments[c->count - 1].error;
+    }
+    builder_fini(&b);
+    return rc;
 }
 
 void drive_destroy(struct drive *d)
@@ -442,7 +492,7 @@ int drive_is_forced(const struct drive *d)
 
 int drive_is_exact(const struct drive *d)
 {
-    return d->interpolation == SWEEP_EXACT || d->is_table;
+    return d->interpolation == INTERPOLATION_EXACT || d->is_table;
 }
 
 size_t drive_samples(const struct drive *d, double from, double to, size_t max, double *t,

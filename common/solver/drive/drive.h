@@ -3,6 +3,7 @@
 
 #include "common/solver/drive/curve.h"
 #include "common/solver/drive/spec.h"
+#include "common/solver/drive/y_solution.h"
 
 /* The coefficients of the equation as functions of time: w, u, v, the damping and the forces, each
  * a curve over w.t = [t0, t1]. Immutable once made. */
@@ -11,17 +12,17 @@ struct drive {
     double t0, t1;
     struct curve w, u, v, damping; /* u, v, damping without segments: 0, 1, 0 */
     struct curve force[FORCES];    /* without segments: 0 */
-    enum sweep_interpolation interpolation;
+    enum interpolation interpolation;
     int is_table;
     double a_error, q_error; /* shares of a and q that are lost by roundings; 0: exact numbers */
     double period_error;     /* already included in the other errors */
     double drift;            /* see period_add_drift */
     double background_lost;  /* the time from which y is unknown, as in chaos; else infinite */
-    double *knot_t, *knot_w; /* what is interpolated; NULL for SWEEP_EXACT */
+    double *knot_t, *knot_w; /* what is interpolated; NULL for INTERPOLATION_EXACT */
     size_t knot_count;
 };
 
-int drive_create(const struct sweep_spec *spec, struct drive **out, struct err *err);
+int drive_create(const struct drive_spec *spec, struct drive **out, struct err *err);
 void drive_destroy(struct drive *d);
 
 /* Whether there is any force, also one that is zero. */
@@ -44,9 +45,8 @@ double drive_mean(const struct curve *c, double t0, double t1, double otherwise)
 /* Bound of |u + a v + q w| over [from, to], from bounds of |a| and |q|. */
 double drive_stiffness(const struct drive *d, double a, double q, double from, double to);
 
-/* Step 2 of a job in the classical way: the interpolation of (t, w), exactly, one segment an
- * interval (interpolation.c). */
-int interpolant_build(struct curve *c, enum sweep_interpolation kind, const double *t,
-                      const double *w, size_t n, struct err *err);
+/* Integrates the background up to the initial time of z, and writes its states and their errors. */
+int drive_advance_background(const struct drive_spec *spec, double *state, double *error,
+                             struct err *err);
 
 #endif

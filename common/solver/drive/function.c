@@ -3,8 +3,6 @@
 #include "common/solver/drive/function.h"
 
 #include "common/base/arena.h"
-#include "common/expr/enclosure.h"
-#include "common/outputs/variables.h"
 #include <assert.h>
 #include <float.h>
 #include <math.h>
@@ -63,7 +61,7 @@ static void read_solution(struct function *f, size_t n, const double *t, struct 
         for (to = from + 1; to < n && t[to] >= here->t0 && t[to] < here->t1;)
             to++;
         for (size_t k = 0; k < s->count; k++)
-            if (expr_uses(f->expr, 1 + k))
+            if (term_uses(f->term, 1 + k))
                 read_variable(f, k, t, from, to, in);
     }
 }
@@ -73,11 +71,10 @@ static void read_solution(struct function *f, size_t n, const double *t, struct 
 static double enclose_noise(const struct function *f, const double *const *in, size_t i)
 {
     const double time_error = fabs(in[0][i]) * TIME_ROUNDING;
-    const double *at[1 + Y_VARIABLES_MAX], *error[1 + Y_VARIABLES_MAX] = {&time_error};
-    double value, noise;
+    double at[1 + Y_VARIABLES_MAX], noise;
     for (size_t k = 0; k <= Y_VARIABLES_MAX; k++)
-        at[k] = in[k] != NULL ? in[k] + i : NULL;
-    enclosure_evaluate(f->expr, 1, at, error, &value, &noise);
+        at[k] = in[k] != NULL ? in[k][i] : 0;
+    const double value = term_value(f->term, at, time_error, &noise);
     return isfinite(noise) ? fmax(noise, DBL_EPSILON * fabs(value)) : DBL_EPSILON * fabs(value);
 }
 
@@ -94,11 +91,11 @@ static int eval_batch(struct function *f, size_t n, const double *t, const doubl
     if (count > 0)
         read_solution(f, n, t, &inputs);
     for (size_t k = 0; k < count; k++)
-        if (expr_uses(f->expr, 1 + k)) {
+        if (term_uses(f->term, 1 + k)) {
             in[1 + k] = inputs.value[k];
             grad[1 + k] = inputs.slope[k];
         }
-    expr_eval_grad(f->expr, n, in, value, grad, noise);
+    term_linearise(f->term, n, in, value, grad, noise);
     for (size_t i = 0; i < n; i++) {
         if (!isfinite(value[i]))
             return err_set(err, ERR_JOB_REFUSED, "the function is not finite at t = %.9g", t[i]);
@@ -139,56 +136,8 @@ int function_eval_exact(void *arg, size_t n, const double *t, const double *low,
     return eval_batch(arg, n, t, low, value, error, noise, err);
 }
 
-int function_compile(struct function *f, const struct formula *formula,
-                     struct formula_bindings bindings, const char *path, struct err *err)
-{
-    size_t input[1 + Y_VARIABLES_MAX] = {VARIABLE_T};
-    for (size_t i = 0; i < f->solution->count; i++)
-        input[1 + i] = VARIABLE_Y + i;
-    const struct formula_context context = {
-        .input = input, .input_count = 1 + f->solution->count, .bindings = bindings};
-    if (formula_compile(formula, &context, &f->expr, err) == 0)
-        return 0;
-    if (err != NULL)
-        snprintf(err->path, sizeof err->path, "%s", path);
-    return -1;
-}
-
 void function_fini(struct function *f)
 {
-    expr_destroy(f->expr);
-    f->expr = NULL;
-}
-
-double function_constant(const struct formula *formula, struct formula_bindings bindings)
-{
-    const struct formula_context context = {.bindings = bindings};
-    struct expr *e;
-    if (formula_compile(formula, &context, &e, NULL) != 0)
-        return (double)NAN;
-    double value = expr_eval(e, NULL);
-    expr_destroy(e);
-    return value;
-}
-
-int function_shows_all(const struct expr *e)
-{
-    enum { POWERS = 4 }; /* squares of squares, at most so often */
-    static const struct {
-        const char *name;
-        int powers;
-    } known[] = {{"neg", 0}, {"add", 0}, {"sub", 0}, {"sin", 0},
-                 {"cos", 0}, {"mul", 1}, {"powi", 2}};
-    int powers = 0;
-    for (size_t i = 0; i < expr_step_count(e); i++) {
-        struct expr_step step = expr_step(e, i);
-        size_t k = 0;
-        while (k < sizeof known / sizeof *known && strcmp(step.name, known[k].name) != 0)
-            k++;
-        if (k == sizeof known / sizeof *known ||
-            (known[k].powers == 2 && !(step.b.value >= 0 && step.b.value <= 4)))
-            return 0;
-        powers += known[k].powers;
-    }
-    return powers <= POWERS;
+    term_destroy(f->term);
+    f->term = NULL;
 }

@@ -4,7 +4,7 @@
 #include <stdbool.h>
 
 /* Detects peaks that lie between the samples of a function. The narrow features of exp, sech, tanh
- * and the like (EXPR_SWITCH_FEATURE) are where their argument comes nearest to zero. The argument
+ * and the like (SWITCH_FEATURE) are where their argument comes nearest to zero. The argument
  * is smooth, so its own samples show that place. */
 
 enum { PEAK_NODES = 16 };

@@ -17,10 +17,10 @@
 
 struct comparison {
     const struct drive *drive;
-    const struct sweep_spec *spec;
+    const struct drive_spec *spec;
     const struct curve *curve, *later; /* the second one holds the later time */
     const char *name;
-    const struct formula *formula; /* NULL: it has none */
+    node_id formula;               /* NODE_NONE: it has none */
     double most;                   /* largest value */
     double scatter;                /* of a table */
     struct err *err;
@@ -60,7 +60,7 @@ static double scatter(const struct drive *d)
     }
     qsort(size, n, sizeof *size, by_size);
     double sigma = 1.4826 * size[n / 2] / sqrt(70);
-    free(size);
+    mem_free(size);
     return NOISE * sigma;
 }
 
@@ -71,7 +71,7 @@ static double error_of(const struct comparison *c, const struct curve *curve, si
     const struct segment *s = &curve->segments[segment];
     double slope = SLOPE * s->bound / (s->t1 - s->t0);
     double error = MEAN * s->error + slope * DBL_EPSILON * (fabs(t) + c->spec->period);
-    if (c->drive->is_table && c->drive->interpolation != SWEEP_PIECEWISE &&
+    if (c->drive->is_table && c->drive->interpolation != INTERPOLATION_PIECEWISE &&
         c->curve == &c->drive->w)
         error += table_error(c->drive, segment) + c->scatter;
     return error;
@@ -111,11 +111,11 @@ static int compare_segment(const struct comparison *c, size_t k, double end)
     return 0;
 }
 
-static int is_break(const struct sweep_spec *spec, double t)
+static int is_break(const struct drive_spec *spec, double t)
 {
     double near = 8 * DBL_EPSILON * (fabs(t) + spec->period);
-    for (size_t i = 0; i < spec->break_count; i++)
-        if (fabs(spec->breaks[i] - t) <= near)
+    for (size_t i = 0; i < spec->slice->rows.break_count; i++)
+        if (fabs(spec->slice->rows.breaks[i] - t) <= near)
             return 1;
     return 0;
 }
@@ -136,8 +136,11 @@ static int begins_again(const struct comparison *c)
     const struct y_solution none = {0};
     struct function f = {.solution = &none};
     double t[6], value[6], error[6], noise[6];
-    int is_known = c->formula != NULL &&
-                   function_compile(&f, c->formula, c->spec->bindings, c->name, NULL) == 0;
+    struct expr_graph g = {0};
+    if (c->formula == NODE_NONE)
+        return 0;
+    f.term = term_create(&g, drive_spec_bind(c->spec, c->formula, &g));
+    int is_known = f.term->inputs <= 1;
     for (int i = 0; i < 6; i++)
         t[i] = (i < 3 ? c->drive->t0 : c->drive->t1) + after[i % 3] * c->spec->period;
     is_known = is_known && function_eval(&f, 6, t, value, error, noise, NULL) == 0;
@@ -145,6 +148,7 @@ static int begins_again(const struct comparison *c)
         is_known =
             fabs(value[i] - value[i + 3]) <= ROUNDING * c->most + 8 * (noise[i] + noise[i + 3]);
     function_fini(&f);
+    expr_graph_fini(&g);
     return is_known;
 }
 
@@ -170,28 +174,24 @@ static int compare_curve(struct comparison *c)
                     d->t1);
 }
 
-enum { TERMS = 4 + FORCES };
-
 static const struct curve *select_curve(const struct drive *d, size_t term)
 {
-    const struct curve *const curves[TERMS] = {&d->w,        &d->u,        &d->v,       &d->damping,
-                                               &d->force[0], &d->force[1], &d->force[2]};
+    const struct curve *const curves[HILL_TERMS] = {
+        &d->w, &d->u, &d->v, &d->damping, &d->force[0], &d->force[1], &d->force[2]};
     return curves[term];
 }
 
-static struct comparison begin_comparison(const struct drive *d, const struct sweep_spec *spec,
+static struct comparison begin_comparison(const struct drive *d, const struct drive_spec *spec,
                                           size_t term, struct err *err)
 {
     static const char *const names[] = {"w", "a term in the coefficient of z",
                                         "the factor that multiplies a", "the damping"};
-    const struct formula *const formulas[TERMS] = {
-        spec->w, spec->u, spec->v, spec->damping, spec->force[0], spec->force[1], spec->force[2]};
     struct comparison c = {.drive = d,
                            .spec = spec,
                            .curve = select_curve(d, term),
                            .later = select_curve(d, term),
-                           .name = term < TERMS - FORCES ? names[term] : "the forcing term",
-                           .formula = formulas[term],
+                           .name = term < TERM_FORCE ? names[term] : "the forcing term",
+                           .formula = term == TERM_W && d->is_table ? NODE_NONE : spec->term[term],
                            .scatter = term == 0 ? scatter(d) : 0,
                            .err = err};
     for (size_t k = 0; k < c.curve->count; k++)
@@ -199,9 +199,9 @@ static struct comparison begin_comparison(const struct drive *d, const struct sw
     return c;
 }
 
-int period_check(const struct drive *d, const struct sweep_spec *spec, struct err *err)
+int period_check(const struct drive *d, const struct drive_spec *spec, struct err *err)
 {
-    size_t terms = spec->period_check == PERIOD_CHECK_ALL ? TERMS : TERMS - FORCES;
+    size_t terms = spec->period_check == PERIOD_CHECK_ALL ? HILL_TERMS : TERM_FORCE;
     for (size_t i = 0; i < terms; i++) {
         struct comparison c = begin_comparison(d, spec, i, err);
         if (compare_curve(&c) != 0)
@@ -235,9 +235,9 @@ static int compare_later_segment(const struct comparison *c, size_t k)
 }
 
 int period_compare(const struct drive *first, const struct drive *later,
-                   const struct sweep_spec *spec, struct err *err)
+                   const struct drive_spec *spec, struct err *err)
 {
-    for (size_t i = 0; i < TERMS; i++) {
+    for (size_t i = 0; i < HILL_TERMS; i++) {
         struct comparison c = begin_comparison(first, spec, i, err);
         c.later = select_curve(later, i);
         for (size_t k = 0; k < c.later->count; k++)

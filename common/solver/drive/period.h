@@ -9,10 +9,10 @@
  * if it is listed in w.breaks, or if the expression goes on after it as it began. Refused
  * (ERR_JOB_REFUSED, path w.period) with where and by how much. */
 
-int period_check(const struct drive *d, const struct sweep_spec *spec, struct err *err);
+int period_check(const struct drive *d, const struct drive_spec *spec, struct err *err);
 
 /* Compares every segment of `later`, a drive over further periods, with `first`. Refused alike. */
 int period_compare(const struct drive *first, const struct drive *later,
-                   const struct sweep_spec *spec, struct err *err);
+                   const struct drive_spec *spec, struct err *err);
 
 #endif

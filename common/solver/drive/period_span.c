@@ -2,10 +2,10 @@
 
 #include "common/base/arena.h"
 #include "common/base/buf.h"
-#include "common/solver/drive/exact_period.h"
-#include "common/solver/drive/formula_period.h"
+#include "common/solver/drive/common_period.h"
+#include "common/solver/drive/period_proof.h"
 #include "common/solver/drive/period.h"
-#include "common/solver/drive/period_find.h"
+#include "common/solver/drive/terms.h"
 #include <float.h>
 #include <math.h>
 #include <stdio.h>
@@ -16,19 +16,16 @@
 #define SEGMENTS_COMPARED  8192  /* in the first periods */
 #define BLOCK_SEGMENTS     128   /* in a later block of periods, at late times many more */
 #define BLOCKS_MAX         256   /* each takes a few milliseconds */
-#define BACKGROUND_MARGIN  16    /* the period comes from a coarser integration over two periods */
 #define DRIFT_PERIODS_MIN  0.125 /* their drift is about as large as rounding errors */
 #define DRIFT_SHARE        0.01  /* costs a typical point a twentieth of its tolerance */
-#define SEARCH_ROUNDING    (64 * DBL_EPSILON) /* relative error that this integration adds */
 
 /* Returns the problem with exact formulas, for the given periods after the initial time. */
-static struct sweep_spec extend_span(const struct sweep_spec *spec, double from, double to)
+static struct drive_spec extend_span(const struct drive_spec *spec, double from, double to)
 {
-    struct sweep_spec longer = *spec;
-    longer.w_from = spec->times[0] + from * spec->period;
-    longer.w_to = longer.y_to = spec->times[0] + to * spec->period;
-    longer.interpolation = SWEEP_EXACT;
-    longer.knots = longer.table_count = 0;
+    struct drive_spec longer = *spec;
+    longer.w_from = spec->slice->times[0] + from * spec->period;
+    longer.w_to = spec->slice->times[0] + to * spec->period;
+    longer.is_exact = true;
     longer.period_check = PERIOD_CHECK_NONE;
     longer.period_is_found = false;
     return longer;
@@ -42,14 +39,12 @@ static int refuse_unverified(double from, struct err *err)
 }
 
 /* Compares the periods [from, to) with `first`. */
-static int compare_periods(const struct drive *first, const struct sweep_spec *spec, double from,
+static int compare_periods(const struct drive *first, const struct drive_spec *spec, double from,
                            double to, struct err *err)
 {
-    struct sweep_spec longer = extend_span(spec, from, to);
+    struct drive_spec longer = extend_span(spec, from, to);
     const double start = longer.w_from;
     struct drive *later;
-    longer.times = &start;
-    longer.time_count = 1;
     if (drive_create(&longer, &later, err) != 0)
         return from > 1 ? refuse_unverified(start, err) : -1;
     int rc = period_compare(first, later, spec, err);
@@ -69,7 +64,7 @@ static size_t count_segments(const struct drive *d)
 /* The periods after those that are always compared. */
 struct later_periods {
     const struct drive *first;
-    const struct sweep_spec *spec;
+    const struct drive_spec *spec;
     struct period_proof *proof;
     double block; /* periods */
     int blocks_left;
@@ -79,7 +74,7 @@ struct later_periods {
  * fails are tabulated. */
 static int verify_later(struct later_periods *l, double from, double to, struct err *err)
 {
-    const struct sweep_spec span = extend_span(l->spec, from - 1, to);
+    const struct drive_spec span = extend_span(l->spec, from - 1, to);
     cancel_poll();
     if (period_proof_holds(l->proof, span.w_from, span.w_to))
         return 0;
@@ -91,22 +86,22 @@ static int verify_later(struct later_periods *l, double from, double to, struct 
                                 : refuse_unverified(span.w_from, err);
 }
 
-/* Verifies `wanted` periods. A late block of a background would need all the time before it. */
-static int compare_span(const struct sweep_spec *spec, const struct formula_period *formulas,
-                        double wanted, struct err *err)
+/* Verifies `wanted` periods. Here and below, `unit` is that of terms_derive_period. A late block of
+ * a background would need all the time before it. */
+static int compare_span(const struct drive_spec *spec, double unit, double wanted, struct err *err)
 {
-    const struct sweep_spec one = extend_span(spec, 0, 1);
+    const struct drive_spec one = extend_span(spec, 0, 1);
     struct drive *first;
     if (drive_create(&one, &first, err) != 0)
         return -1;
     double count = fmin(wanted, fmax(2, floor(SEGMENTS_COMPARED / (double)count_segments(first))));
     int rc = compare_periods(first, spec, 1, count, err);
-    if (rc == 0 && count < wanted && !formulas->uses_background)
+    if (rc == 0 && count < wanted && !drive_spec_uses_background(spec))
         rc = compare_periods(first, spec, wanted - 1, wanted, err); /* shows a slow drift */
-    if (rc == 0 && count < wanted && formulas->kind != FORMULA_CONSTANT) {
+    if (rc == 0 && count < wanted && unit != 0) {
         struct later_periods later = {first, spec, period_proof_create(spec),
                                       ceil(count * BLOCK_SEGMENTS / SEGMENTS_COMPARED),
-                                      formulas->uses_background ? 0 : BLOCKS_MAX};
+                                      drive_spec_uses_background(spec) ? 0 : BLOCKS_MAX};
         rc = verify_later(&later, count, wanted, err);
         period_proof_destroy(later.proof);
     }
@@ -122,120 +117,63 @@ static double find_rounded_multiple(double period, double unit)
     return fabs(multiple - period) <= ROUNDED_MAX * fmin(period, unit) ? multiple : 0;
 }
 
-static double count_periods(const struct sweep_spec *spec, const struct formula_period *formulas)
+static double count_periods(const struct drive_spec *spec, double unit)
 {
-    if (formulas->kind == FORMULA_CONSTANT)
+    if (unit == 0)
         return PERIODS_BACKGROUND;
-    if (formulas->kind == FORMULA_PERIODIC)
-        return PERIODS_BACKGROUND + ceil(formulas->period / spec->period);
-    return fmax(PERIODS_UNKNOWN, ceil((spec->period_used_to - spec->times[0]) / spec->period));
+    if (unit > 0)
+        return PERIODS_BACKGROUND + ceil(unit / spec->period);
+    return fmax(PERIODS_UNKNOWN,
+                ceil((spec->period_used_to - spec->slice->times[0]) / spec->period));
 }
 
 /* The coefficients may have half the period of the background, as cos(y) of a pendulum has. */
-static int verify_as_rounded(const struct sweep_spec *spec, const struct formula_period *formulas,
-                             double *mismatch)
+static int verify_as_rounded(const struct drive_spec *spec, double unit, double *mismatch)
 {
-    struct sweep_spec exact = *spec;
-    double shortest;
-    if (spec->period_is_found || period_find(spec, &shortest, NULL) != 0)
+    struct drive_spec exact = *spec;
+    if (spec->period_is_found || common_period_find(&exact, NULL) != 0)
         return -1;
-    exact.period = find_rounded_multiple(spec->period, shortest / 2);
-    if (exact.period == 0 ||
-        compare_span(&exact, formulas, count_periods(&exact, formulas), NULL) != 0)
+    exact.period = find_rounded_multiple(spec->period, exact.period / 2);
+    if (exact.period == 0 || compare_span(&exact, unit, count_periods(&exact, unit), NULL) != 0)
         return -1;
-    *mismatch = fabs(exact.period - spec->period);
+    *mismatch = fabs(exact.period - spec->period) + exact.period_error;
     return 0;
 }
 
 /* Verifies all coefficients of spec. */
-static int verify_terms(const struct sweep_spec *spec, double *mismatch, struct err *err)
+static int verify_terms(const struct drive_spec *spec, double *mismatch, struct err *err)
 {
-    struct sweep_spec own = *spec;
-    const struct formula_period formulas = formula_period_find(spec, false);
-    double exact = formulas.kind == FORMULA_CONSTANT ? spec->period
-                   : formulas.kind == FORMULA_PERIODIC
-                       ? find_rounded_multiple(spec->period, formulas.period)
-                       : 0;
+    const double unit = terms_derive_period(spec);
+    const double exact = unit == 0 ? spec->period : find_rounded_multiple(spec->period, unit);
     *mismatch = exact > 0 ? fabs(exact - spec->period) : 0;
-    if (exact > 0 && (!formulas.uses_background || spec->period_is_found))
+    if (exact > 0 && (!drive_spec_uses_background(spec) || spec->period_is_found))
         return 0;
-    if (!formulas.uses_background) {
-        own.f = NULL;
-        own.y_count = 0;
-    }
-    if (compare_span(&own, &formulas, count_periods(spec, &formulas), err) == 0)
+    if (compare_span(spec, unit, count_periods(spec, unit), err) == 0)
         return 0;
-    return verify_as_rounded(&own, &formulas, mismatch);
+    return verify_as_rounded(spec, unit, mismatch);
 }
 
-static struct sweep_spec keep_only_w(const struct sweep_spec *spec)
+bool period_fits_formula(const struct drive_spec *spec)
 {
-    struct sweep_spec own = spec->as_written != NULL ? *spec->as_written : *spec;
-    own.u = own.v = own.damping = NULL;
-    for (size_t i = 0; i < FORCES; i++)
-        own.force[i] = NULL;
-    return own;
-}
-
-bool period_fits_formula(const struct sweep_spec *spec)
-{
-    const struct sweep_spec own = keep_only_w(spec);
+    struct drive_spec own = *spec;
     double mismatch;
-    return own.w == NULL || verify_terms(&own, &mismatch, NULL) == 0;
+    for (size_t i = 0; i < HILL_TERMS; i++)
+        own.term[i] = i == TERM_W ? spec->slice->form->drive : NODE_NONE;
+    return verify_terms(&own, &mismatch, NULL) == 0;
 }
 
-/* w repeats by definition, so a constant stands for it in the other coefficients. Returns the
- * owned list of the new bindings. */
-static struct formula_binding *leave_out_w(struct sweep_spec *spec)
+int period_verify_span(const struct drive_spec *spec, double *mismatch, struct err *err)
 {
-    struct formula_binding *list = formula_bindings_prepend(
-        (struct formula_binding){.variable = VARIABLE_W, .value = M_LN2}, spec->bindings);
-    spec->bindings = (struct formula_bindings){list, spec->bindings.count + 1};
-    if (spec->as_written == NULL || spec->w == spec->as_written->w)
-        spec->w = &formula_zero;
-    return list;
-}
-
-static int verify_without_w(const struct sweep_spec *spec, double *mismatch, struct err *err)
-{
-    struct sweep_spec own = *spec;
-    struct formula_binding *list = leave_out_w(&own);
+    struct drive_spec own = *spec;
+    if (spec->period_check == PERIOD_CHECK_UNFORCED)
+        drive_spec_omit_forces(&own);
     int rc = verify_terms(&own, mismatch, err);
-    mem_free(list);
-    return rc;
-}
-
-int period_verify_span(const struct sweep_spec *spec, double *mismatch, struct err *err)
-{
-    struct sweep_spec own = *spec;
-    own.w = spec->w != NULL ? spec->w : &formula_zero;
-    for (size_t i = 0; spec->period_check == PERIOD_CHECK_UNFORCED && i < FORCES; i++)
-        own.force[i] = NULL;
-    int rc = verify_terms(&own, mismatch, err);
-    if (rc != 0 && spec->period_defines_w && spec->w != NULL)
-        rc = verify_without_w(&own, mismatch, err);
+    own.omits_drive = drive_spec_repeats(spec);
+    if (rc != 0 && own.omits_drive)
+        rc = verify_terms(&own, mismatch, err);
     if (rc != 0 && err != NULL)
-        snprintf(err->path, sizeof err->path, spec->period_defines_w ? "w.period" : "z.period");
+        snprintf(err->path, sizeof err->path, own.omits_drive ? "w.period" : "z.period");
     return rc;
-}
-
-/* An error of the period shows as a shift in time of the variables that move. */
-static double find_background_shift(const struct y_solution *y, double to)
-{
-    double shift = INFINITY;
-    for (size_t i = 0; i < y->count; i++) {
-        const struct curve *c = &y->curves[i];
-        double speed = 0, error = 0;
-        for (size_t k = 0; k < c->count && c->segments[k].t0 < to; k++) {
-            const struct segment *s = &c->segments[k];
-            double change = curve_eval(c, k, s->t1) - curve_eval(c, k, s->t0);
-            speed = fmax(speed, fabs(change) / (s->t1 - s->t0));
-            error = fmax(error, s->error);
-        }
-        if (speed > 0)
-            shift = fmin(shift, error / speed);
-    }
-    return isfinite(shift) ? shift : 0;
 }
 
 /* `shift` bounds the displacement of the curve in time, and `relative` the change of its values. */
@@ -259,22 +197,13 @@ static void add_curve_error(struct curve *c, double shift, double relative)
 
 /* Rescaling time by 1 + epsilon gives the true equation the assumed period. That displaces each
  * coefficient within the period, multiplies it by up to (1 + epsilon)^2, and moves the output
- * times, which has about the same effect again. Drive tables hold the errors of an interpolated w
- * as floats and compare them between machines, so its error is attributed to q. */
-void period_add_error(struct drive *d, const struct sweep_spec *spec, double mismatch,
-                      const struct y_solution *y)
+ * times, which has about the same effect again. The error of an interpolated w is attributed to q.
+ */
+void period_add_error(struct drive *d, const struct drive_spec *spec, double mismatch)
 {
     const double period = spec->period;
-    const bool is_searched = spec->period_is_found && y->count > 0;
-    const bool is_orbit = spec_has_orbit(spec); /* searched from y's start, with times from 0 */
-    if (is_searched && !is_orbit && fabs(d->t0) > 4 * period) /* it compared rounded times */
-        mismatch += DBL_EPSILON * fabs(d->t0);
     double relative = 4 * mismatch / period;
     d->period_error = mismatch;
-    if (is_searched) { /* the coefficients already have this error, through that of y */
-        const double shift = find_background_shift(y, is_orbit ? spec->y_from + period : d->t1);
-        d->period_error += BACKGROUND_MARGIN * shift + SEARCH_ROUNDING * period;
-    }
     if (mismatch <= 4 * DBL_EPSILON * period)
         return; /* the methods allow for the rounding of times */
     struct curve *const curves[] = {&d->u,        &d->v,        &d->damping,
@@ -289,24 +218,22 @@ void period_add_error(struct drive *d, const struct sweep_spec *spec, double mis
 
 /* Returns the number of periods whose drift counts as an error of the drive. A larger number spares
  * the other errors the factor, but must not cost points their tolerance. */
-static double count_drifting_periods(const struct sweep_spec *spec, double mismatch, double omega,
+static double count_drifting_periods(const struct drive_spec *spec, double mismatch, double omega,
                                      double periods)
 {
     const double radians = periods * fmax(omega * spec->period, 2 * M_PI);
-    const double allowed = DRIFT_SHARE * spec->tolerance / (mismatch * radians);
+    const double allowed = DRIFT_SHARE * spec->slice->tolerance / (mismatch * radians);
     return fmin(fmax(allowed, DRIFT_PERIODS_MIN), periods / 2);
 }
 
 /* The terms are displaced against each other, for which a displacement of their sum stands. Its
  * mean over the span is half its last value. */
-void period_add_drift(struct drive *d, const struct sweep_spec *spec, double omega, double to,
+void period_add_drift(struct drive *d, const struct drive_spec *spec, double omega, double to,
                       double reduced_to)
 {
-    struct sweep_spec own = *spec;
-    const bool repeats_w = spec->period_defines_w && !spec->period_is_unstated;
-    struct formula_binding *list = repeats_w ? leave_out_w(&own) : NULL;
-    const double mismatch = exact_period_mismatch(&own), from = spec->times[0];
-    mem_free(list);
+    struct drive_spec own = *spec;
+    own.omits_drive = drive_spec_repeats(spec) && model_defers_drive(spec->slice->form->source);
+    const double mismatch = terms_find_mismatch(&own), from = spec->slice->times[0];
     if (mismatch == 0)
         return;
     const double periods =
@@ -316,7 +243,7 @@ void period_add_drift(struct drive *d, const struct sweep_spec *spec, double ome
                                     &d->force[0], &d->force[1], &d->force[2]};
     for (size_t i = 0; i < sizeof curves / sizeof(struct curve *); i++)
         add_curve_error(curves[i], mismatch * span, 0);
-    if (own.w == spec->w && d->knot_count == 0)
+    if (!(own.omits_drive && spec->term[TERM_W] == spec->slice->form->drive) && d->knot_count == 0)
         add_curve_error(&d->w, mismatch * span, 0);
     d->drift = spec->period / (2 * span);
 }

@@ -1,13 +1,12 @@
 #ifndef COMMON_SOLVER_DRIVE_TABLE_CURVE_H
 #define COMMON_SOLVER_DRIVE_TABLE_CURVE_H
 
+#include "common/model/model.h"
 #include "common/solver/drive/curve.h"
-#include "common/solver/drive/spec.h"
 
-/* The curve of a tabulated drive: the interpolant of its rows, with the error that the table
- * states added to the error of each segment. */
-
-/* Appends the segments to an empty curve. Returns -1 if the interpolant is not finite. */
-int table_curve_build(struct curve *c, const struct sweep_spec *spec, struct err *err);
+/* Appends the pieces of a table to an empty curve, raised by an offset that has an error of its
+ * own. Returns -1 if a piece is not finite. */
+int table_curve_build(struct curve *c, const struct model_table *table, double offset,
+                      double offset_error, struct err *err);
 
 #endif

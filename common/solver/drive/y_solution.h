@@ -2,13 +2,14 @@
 #define COMMON_SOLVER_DRIVE_Y_SOLUTION_H
 
 #include "common/solver/drive/curve.h"
+#include "common/hill_form/form.h"
 
 /* Step 1 of a job: y'' + f(t) y = 0, integrated once by Gauss collocation (Hairer, Norsett, Wanner,
  * Solving ODEs I, II.7) to rounding, whatever the job's tolerance: it is shared by all points and
  * costs nothing. y and y' are then known everywhere, as series on common segments. Any other
  * background is integrated by y_system.h, with the same result. */
 
-#define Y_VARIABLES_MAX 19 /* 12 of a job, and what period_find.h adds */
+#define Y_VARIABLES_MAX HILL_BACKGROUND_MAX
 
 struct y_solution {
     size_t count;                         /* of variables: 2 are y and dy; 0: the job has no y */

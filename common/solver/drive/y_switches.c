@@ -13,65 +13,53 @@
 #define BEYOND 0.02 /* of a step: so far a series is trusted after its end */
 
 struct y_switch {
-    struct expr_switch at;
-    int jumps;          /* as step does, and abs does not */
+    struct term_switch at;
     double cell;        /* floor((argument - at) / every); without `every` 0 or -1 */
     double place, next; /* of the crossing that was found last, and the cell behind it */
     double off;         /* by how much roundings of the argument may move it */
 };
 
-static double find_cell(const struct expr_switch *s, double argument)
+static double find_cell(const struct term_switch *s, double argument)
 {
     return s->every > 0 ? floor((argument - s->at) / s->every) : -(argument < s->at);
 }
 
 /* The level between two cells that are neighbours. */
-static double find_level(const struct expr_switch *s, double x, double y)
+static double find_level(const struct term_switch *s, double x, double y)
 {
     return s->at + s->every * fmax(x, y);
 }
 
-static int is_jump(const char *name)
+static void add_switch(struct y_switches *s, const struct term_switch *w)
 {
-    static const char *const jumps[] = {"sign", "step", "floor", "ceil", "round", "mod"};
-    for (size_t i = 0; i < sizeof jumps / sizeof *jumps; i++)
-        if (strcmp(name, jumps[i]) == 0)
-            return 1;
-    return 0;
+    if (w->argument->inputs == 1) { /* the time alone */
+        term_destroy(w->argument);
+    } else if (w->kind == SWITCH_BREAK) {
+        s->list = mem_resize(s->list, s->count + 1, sizeof *s->list);
+        s->list[s->count++] = (struct y_switch){.at = *w};
+    } else {
+        s->features = mem_resize(s->features, s->feature_count + 1, sizeof(struct term *));
+        s->features[s->feature_count++] = w->argument;
+    }
 }
 
-void y_switches_init(struct y_switches *s, struct expr *const *rates, size_t count)
+void y_switches_init(struct y_switches *s, struct term *const *rates, size_t count)
 {
-    size_t steps = 0;
-    for (size_t i = 0; i < count; i++)
-        steps += expr_step_count(rates[i]);
-    s->list = mem_alloc(steps + 1, sizeof *s->list);
-    s->features = mem_alloc(steps + 1, sizeof *s->features);
-    s->count = s->feature_count = 0;
-    for (size_t i = 0; i < count; i++)
-        for (size_t k = 0; k < expr_step_count(rates[i]); k++) {
-            struct expr_switch *w = &s->list[s->count].at;
-            int varies = 0;
-            if (!expr_switch(rates[i], k, w))
-                continue;
-            for (size_t j = 0; j < count; j++)
-                varies |= expr_uses(w->argument, 1 + j);
-            s->list[s->count].jumps = is_jump(expr_step(rates[i], k).name);
-            if (varies && w->kind == EXPR_SWITCH_BREAK)
-                s->count++;
-            else if (varies)
-                s->features[s->feature_count++] = w->argument;
-            else
-                expr_destroy(w->argument);
-        }
+    *s = (struct y_switches){0};
+    for (size_t i = 0; i < count; i++) {
+        struct term_switch *list = term_list_switches(rates[i]);
+        for (const struct term_switch *w = list; w->argument != NULL; w++)
+            add_switch(s, w);
+        mem_free(list);
+    }
 }
 
 void y_switches_fini(struct y_switches *s)
 {
     for (size_t i = 0; i < s->count; i++)
-        expr_destroy(s->list[i].at.argument);
+        term_destroy(s->list[i].at.argument);
     for (size_t i = 0; i < s->feature_count; i++)
-        expr_destroy(s->features[i]);
+        term_destroy(s->features[i]);
     mem_free(s->list);
     mem_free(s->features);
 }
@@ -79,7 +67,8 @@ void y_switches_fini(struct y_switches *s)
 void y_switches_start(struct y_switches *s, const double *in)
 {
     for (size_t i = 0; i < s->count; i++)
-        s->list[i].cell = find_cell(&s->list[i].at, expr_eval(s->list[i].at.argument, in));
+        s->list[i].cell =
+            find_cell(&s->list[i].at, term_value(s->list[i].at.argument, in, 0, NULL));
 }
 
 struct difference {
@@ -117,7 +106,7 @@ static double find_place(struct y_switch *s, const struct gauss *g, const double
 {
     double value[GAUSS_MAX + 1], x[GAUSS_MAX + 1], coef[GAUSS_MAX], before = 0, size = 0;
     int n = g->n;
-    expr_eval_batch(s->at.argument, (size_t)n, in, value);
+    term_evaluate(s->at.argument, (size_t)n, in, value);
     gauss_series(g, value, coef);
     value[n] = legendre_eval(coef, n, 2 * (1 + BEYOND) - 1);
     for (int i = 0; i <= n; i++) {
@@ -155,7 +144,7 @@ bool y_switches_hide_peak(const struct y_switches *s, const struct gauss *g,
 {
     double argument[PEAK_NODES];
     for (size_t i = 0; i < s->feature_count; i++) {
-        expr_eval_batch(s->features[i], PEAK_NODES, in, argument);
+        term_evaluate(s->features[i], PEAK_NODES, in, argument);
         if (peak_is_hidden(0, 1, g->x, argument))
             return true;
     }
@@ -166,7 +155,7 @@ int y_switches_jump(const struct y_switches *s)
 {
     int jumps = 0;
     for (size_t i = 0; i < s->count; i++)
-        jumps |= s->list[i].jumps && s->list[i].place <= 1;
+        jumps |= s->list[i].at.jumps && s->list[i].place <= 1;
     return jumps;
 }
 

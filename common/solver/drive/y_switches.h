@@ -2,7 +2,7 @@
 #define COMMON_SOLVER_DRIVE_Y_SWITCHES_H
 
 #include "common/solver/drive/gauss.h"
-#include "common/expr/expr.h"
+#include "common/solver/drive/term.h"
 
 /* Where the rates of a system (y_system.h) are not smooth because of where its state is: arguments
  * of abs, step, floor and the like, each of which is on one side of a level, or between two, until
@@ -11,11 +11,11 @@
 struct y_switches {
     struct y_switch *list;
     size_t count;
-    struct expr **features; /* arguments of exp, tanh and the like that depend on the state */
+    struct term **features; /* arguments of exp, tanh and the like that depend on the state */
     size_t feature_count;
 };
 
-void y_switches_init(struct y_switches *s, struct expr *const *rates, size_t count);
+void y_switches_init(struct y_switches *s, struct term *const *rates, size_t count);
 void y_switches_fini(struct y_switches *s);
 
 /* Takes the sides on which they are at a state; in[]: t and the variables. */

@@ -41,7 +41,7 @@ struct run {
     double longer;                  /* by how much the next step may be, beside the last */
     int shows_all[Y_VARIABLES_MAX]; /* rates that have no narrow peaks */
     double near;                    /* times that differ by rounding */
-    enum purpose { SOLUTION, CHECK, DRAFT } purpose;
+    enum purpose { SOLUTION, CHECK } purpose;
 };
 
 struct piece {
@@ -84,7 +84,7 @@ static double iterate_step(const struct run *r, struct piece *p)
     list_inputs(r, p, in);
     for (size_t k = 0; k < r->count; k++) {
         double change = 0;
-        expr_eval_batch(r->system->rates[k], (size_t)g->n, in, p->rate[k]);
+        term_evaluate(r->system->rates[k], (size_t)g->n, in, p->rate[k]);
         double sum[GAUSS_MAX] = {0};
         for (int j = 0; j < GAUSS_MAX; j++) {
             p->rate[k][j] += p->push[k][j];
@@ -142,13 +142,14 @@ static void guess_step(const struct run *r, struct piece *p, double t, double h)
 static void measure_noise(const struct run *r, struct piece *p)
 {
     const double *in[1 + Y_VARIABLES_MAX];
-    double value[GAUSS_MAX], slope[1 + Y_VARIABLES_MAX][GAUSS_MAX], *grad[1 + Y_VARIABLES_MAX];
+    double value[GAUSS_MAX], slope[1 + Y_VARIABLES_MAX][GAUSS_MAX],
+        *grad[1 + Y_VARIABLES_MAX] = {NULL};
     double steepest[Y_VARIABLES_MAX][Y_VARIABLES_MAX] = {{0}}; /* of a rate by a variable */
     list_inputs(r, p, in);
     for (size_t k = 0; k < r->count; k++) {
         for (size_t j = 0; j <= r->count; j++)
-            grad[j] = expr_uses(r->system->rates[k], j) ? slope[j] : NULL;
-        expr_eval_grad(r->system->rates[k], GAUSS_MAX, in, value, grad, p->noise[k]);
+            grad[j] = term_uses(r->system->rates[k], j) ? slope[j] : NULL;
+        term_linearise(r->system->rates[k], GAUSS_MAX, in, value, grad, p->noise[k]);
         for (size_t j = 0; j < r->count; j++)
             steepest[k][j] = grad[1 + j] != NULL ? find_largest(slope[1 + j], GAUSS_MAX) : 0;
         for (int i = 0; i < GAUSS_MAX; i++) {
@@ -181,7 +182,7 @@ static int eval_rate(void *arg, size_t n, const double *t, double *value, double
     enum { BATCH = 64 };
     const struct look *l = arg;
     const struct piece *p = l->piece;
-    const struct expr *rate = l->run->system->rates[l->rate];
+    const struct term *rate = l->run->system->rates[l->rate];
     double place[BATCH], x[Y_VARIABLES_MAX][BATCH];
     (void)err;
     for (size_t from = 0; from < n; from += BATCH) {
@@ -191,10 +192,10 @@ static int eval_rate(void *arg, size_t n, const double *t, double *value, double
             place[i] = 2 * (t[from + i] - p->t) / p->h - 1;
         for (size_t k = 0; k < l->run->count; k++) {
             in[1 + k] = x[k];
-            if (expr_uses(rate, 1 + k))
+            if (term_uses(rate, 1 + k))
                 legendre_eval_batch(p->series.coef[k], GAUSS_MAX, m, place, x[k]);
         }
-        expr_eval_batch(rate, m, in, value + from);
+        term_evaluate(rate, m, in, value + from);
     }
     for (size_t i = 0; i < n; i++) {
         error[i] = 0;
@@ -407,8 +408,7 @@ static int integrate_all(struct y_solution *s, struct run *r, struct err *err)
     double length = system->to - system->from, in[1 + Y_VARIABLES_MAX] = {system->from};
     memcpy(in + 1, r->now, sizeof r->now);
     y_switches_start(&r->switches, in);
-    size_t counted = 0;
-    while (r->t < system->to && !(r->purpose == DRAFT && counted >= system->segments_most)) {
+    while (r->t < system->to) {
         double stop = curve_next_stop(r->breaks->t, r->breaks->count, r->t, system->to);
         if (find_step(r, &p, stop, curve_segment_end(r->t, length, stop), err) != 0)
             return -1;
@@ -425,7 +425,6 @@ static int integrate_all(struct y_solution *s, struct run *r, struct err *err)
                       find_largest(p.x[k], GAUSS_MAX));
         length = r->longer * p.h;
         r->t = end;
-        counted += end > system->counts_from;
     }
     return 0;
 }
@@ -447,7 +446,7 @@ static int integrate_once(struct y_solution *s, const struct y_system *system, e
         for (int j = 0; j < GAUSS_MAX; j++)
             r.once[j][i] = system->gauss->once[i][j];
     for (size_t k = 0; k < s->count; k++)
-        r.shows_all[k] = function_shows_all(system->rates[k]);
+        r.shows_all[k] = term_is_resolved(system->rates[k]);
     y_switches_init(&r.switches, system->rates, s->count);
     int rc = integrate_all(s, &r, err);
     y_switches_fini(&r.switches);
@@ -471,9 +470,4 @@ int y_system_build(struct y_solution *s, const struct y_system *system, struct e
     breaks_fini(&breaks);
     y_solution_fini(&check);
     return rc;
-}
-
-int y_system_draft(struct y_solution *s, const struct y_system *system, struct err *err)
-{
-    return integrate_once(s, system, DRAFT, system->breaks, err);
 }

@@ -13,21 +13,15 @@
 
 struct y_system {
     const struct gauss *gauss;           /* 16 points */
-    struct expr *rates[Y_VARIABLES_MAX]; /* of t and the variables */
+    struct term *rates[Y_VARIABLES_MAX]; /* of t and the variables */
     double start[Y_VARIABLES_MAX], start_error[Y_VARIABLES_MAX];
     double from, to;
     struct breaks *breaks; /* where steps end; crossings are added */
     size_t segments_max;   /* see curve_exceeds_limit */
-    size_t segments_most;  /* of a draft, after ... */
-    double counts_from;    /* ... this time */
 };
 
 /* Fills the curves of *s, which has count and names; to be ended by y_solution_fini in any case.
  * Returns -1 with err set, to be told with time and values, where a solution ends before `to`. */
 int y_system_build(struct y_solution *s, const struct y_system *system, struct err *err);
-
-/* The same for a look at what is to come: without errors, without a search for narrow features, and
- * no longer than segments_most. */
-int y_system_draft(struct y_solution *s, const struct y_system *system, struct err *err);
 
 #endif

@@ -1,7 +1,7 @@
 #ifndef COMMON_SOLVER_FLOQUET_DERIVED_H
 #define COMMON_SOLVER_FLOQUET_DERIVED_H
 
-#include "common/solver/method/model_method.h"
+#include "common/solver/method/method.h"
 
 /* A model that is derived from the problem's, with further parameters, and that the problem's
  * integrator solves to machine precision from the initial time to one end time. Transparent. */

@@ -4,7 +4,7 @@
 #include "common/model/period.h"
 #include "common/model/structure.h"
 #include "common/model/symmetry.h"
-#include "common/solver/method/model_method.h"
+#include "common/solver/method/method.h"
 
 /* A model as a linear periodic system, and what is asked of it. Immutable; transparent. */
 

@@ -179,7 +179,7 @@ static double point_cost_ns(const void *shared)
                                                                         : 50);
 }
 
-const struct model_method floquet_method = {
+const struct method floquet_method = {
     .name = "floquet",
     .computes = computes,
     .setup = setup,

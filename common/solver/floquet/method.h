@@ -1,12 +1,12 @@
 #ifndef COMMON_SOLVER_FLOQUET_METHOD_H
 #define COMMON_SOLVER_FLOQUET_METHOD_H
 
-#include "common/solver/method/model_method.h"
+#include "common/solver/method/method.h"
 
 /* Floquet theory for linear periodic systems: computes the observables from OBSERVE_PERIOD on,
  * except OBSERVE_NU. It integrates derived models with the problem's integrator. On a grid it
  * interpolates the monodromy matrix over fixed cells, so a point's last digits depend on the grid.
  */
-extern const struct model_method floquet_method;
+extern const struct method floquet_method;
 
 #endif

@@ -36,7 +36,7 @@ static const char off_cycle[] =
 static const char not_declared[] = "the background solution does not have the stated period; "
                                    "remove the key \"period\", or change the initial conditions";
 static const char at_rest[] =
-    "no period was found, because the background starts at an equilibrium about which it cannot "
+    "the background has no period, because it starts at an equilibrium about which it cannot "
     "oscillate; state the period with the key \"period\"";
 
 struct cache_entry {

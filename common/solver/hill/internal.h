@@ -6,11 +6,12 @@
 #include "common/solver/hill/phase/phase.h"
 #include "common/solver/hill/propagator/lanes.h"
 #include "common/solver/hill/retry_list.h"
+#include "common/solver/hill/slice_plan.h"
 #include "common/solver/hill/tile/tile.h"
-#include "common/solver/method/method.h"
-#include "common/solver/method/slice_integrator.h"
+#include "common/leaf/encoder.h"
+#include "common/solver/hill/problem/slice_integrator.h"
 
-/* What the three Hill methods share. They solve a strip at a time: up to STRIP points, as a rule of
+/* What the Hill methods share. They solve a strip at a time: up to STRIP points, as a rule of
  * one row (one q). A strip is loaded, solved, reduced and stored.
  *
  *   methods.c    cost estimates and setup
@@ -19,11 +20,48 @@
  *   grid.c       a block: its tiles, their leaves, their rows
  *   retry.c      the points of a block that need the fine accuracy level
  *   reductions.c outputs such as max(z)
+ *   general.c     points that the integrator solves
+ *   pieces.c      long time series
  *   scattered.c  points that lie on no grid */
+
+/* Costs are nanoseconds on a reference machine, computed from the problem alone, so that every
+ * machine chooses the same method. */
+struct estimate {
+    const char *declined; /* why the method does not apply (static text), or NULL */
+    double setup_ns, point_ns;
+};
+
+struct method_choice {
+    struct estimate estimate[HILL_TILE + 1];
+    enum hill_method chosen;
+    enum hill_method for_points; /* that interpolation leaves unsolved */
+};
+
+/* Where a method delivers the solution of a batch. */
+struct results {
+    struct fields *fields;       /* evaluates the outputs and stores them in the target */
+    struct target target;        /* arrays for the points of the batch */
+    struct leaf_encoder *leaves; /* accepts a whole tile as polynomials; NULL: points only */
+};
+
+struct slice_plan {
+    struct ivp ivp;
+    struct method_choice choice;
+    struct hill *hill; /* NULL until it is set up */
+    bool is_shortcut;  /* see slice_plan_create_shortcut */
+};
+
+struct solver {
+    const struct slice_plan *plan;
+    struct hill_workspace *workspace;
+    struct fields *fields;
+    enum isa isa;
+    char reason[FIELDS_REASON_BYTES]; /* see solver_reason; only for a series in pieces */
+};
 
 struct hill {
     const struct ivp *ivp;
-    struct levels *levels;               /* the propagator at two accuracy levels */
+    struct levels *levels;               /* the propagator at two accuracy levels, or NULL */
     size_t strip_points;                 /* the capacity of a strip */
     struct phase *phase;                 /* NULL: single points use the propagator */
     double phase_point_ns;               /* on the reference machine */
@@ -59,7 +97,6 @@ struct hill_workspace {
     double q[STRIP];
     double coefficient[2][STRIP + LANES]; /* q and a, where they are functions of the parameters */
     double gathered_a[STRIP + LANES];     /* a, for points that are not adjacent on the axis */
-    bool has_constant_start;              /* the initial conditions are already in the strip */
     char (*fault)[FAULT_BYTES];           /* [STRIP]; NULL until a point can fail */
     double **retry_field;                 /* [output]: of a strip of retried points; or NULL */
     float **retry_error;
@@ -71,14 +108,29 @@ struct point_list {
     size_t count;
 };
 
-/* ---- methods.c ---- */
+/* ---- methods.c, general.c, pieces.c ---- */
 
-double hill_point_cost_ns(const void *shared);
+struct method_choice hill_choose(const struct ivp *ivp);
+
+/* Borrows the problem. Returns owned, or NULL if it exceeds a limit. */
+struct hill *hill_create(const struct ivp *ivp, const struct method_choice *choice,
+                         struct err *err);
+void hill_destroy(struct hill *h);
+
+/* The expected time per point on this machine, without reductions. No choice may depend on it. */
+double hill_point_cost_ns(const struct hill *h);
+
+/* These return -1 if progress->yield stopped them. */
+int hill_solve(struct hill_workspace *w, const struct batch *batch, const struct results *results,
+               struct progress *progress);
+int hill_solve_general(struct hill_workspace *w, const struct batch *batch);
+int pieces_solve(struct solver *s, const struct batch *batch, const struct target *to,
+                 struct progress progress);
 
 /* ---- workspace.c ---- */
 
-void *hill_workspace_create(const void *shared, enum isa isa);
-void hill_workspace_destroy(void *workspace);
+struct hill_workspace *hill_workspace_create(const struct hill *h, enum isa isa);
+void hill_workspace_destroy(struct hill_workspace *w);
 
 /* How many of `count` points the next strip takes. */
 static inline size_t hill_fit_strip(const struct hill_workspace *w, size_t count)
@@ -131,7 +183,7 @@ int hill_solve_scattered(struct hill_workspace *w, const struct batch *batch);
 
 /* ---- reductions.c ---- */
 
-int hill_set_up_reductions(struct hill *h, const struct sweep_spec *spec, struct err *err);
+int hill_set_up_reductions(struct hill *h, struct err *err);
 double hill_reduction_cost_ns(const struct hill *h);
 
 /* Computes the reductions of the strip, if any. q_coefficient is [strip.count], or NULL if all

@@ -1,10 +1,9 @@
 /* Cost estimates and setup of the Hill methods. The constants are measured once on a reference
  * machine, never at run time. */
-#include "common/solver/hill/methods.h"
+#include "common/solver/hill/internal.h"
 
 #include "common/base/buf.h"
 #include "common/leaf/decoder.h"
-#include "common/solver/hill/internal.h"
 #include <math.h>
 
 #define COARSE_SETUP_NS 80e3  /* to compute the polynomials of one subinterval, coarse level */
@@ -51,13 +50,15 @@ static bool is_mostly_dense(const struct ivp *ivp, double subintervals)
 
 /* ---- estimates ---- */
 
+static struct estimate estimate_declined(const char *reason)
+{
+    return (struct estimate){.declined = reason};
+}
+
 /* With too many subintervals the propagator is still the last resort: its setup says why it fails.
  */
-static struct estimate estimate_propagator(const struct ivp *ivp, const struct estimate *best)
+static struct estimate estimate_propagator(const struct ivp *ivp)
 {
-    (void)best;
-    if (ivp->not_hill != NULL)
-        return estimate_declined(ivp->not_hill);
     struct subdivision s = subdivide_coarse(ivp);
     double setup_ns = (s.count - s.dense) * COARSE_SETUP_NS + s.dense * DENSE_SETUP_NS;
     return (struct estimate){.setup_ns = exceeds_limit(ivp, &s) ? (double)INFINITY : setup_ns,
@@ -68,16 +69,14 @@ static struct estimate estimate_propagator(const struct ivp *ivp, const struct e
 static const char *why_not_phase(const struct ivp *ivp)
 {
     const struct drive *d = ivp->drive;
-    if (ivp->not_hill != NULL)
-        return ivp->not_hill;
     if (ivp->outputs.counts_zeros)
         return "the output nu requires counting the zeros of the solution";
     if (drive_is_forced(d))
         return "the equation has a forcing term";
     struct subdivision s = subdivide_coarse(ivp);
-    if (ivp->requested == SWEEP_TILE && s.count < TILE_SUBINTERVALS_MAX)
+    if (ivp->requested == HILL_TILE && s.count < TILE_SUBINTERVALS_MAX)
         return "the job sets \"solver\": \"tile\"";
-    if (ivp->requested == SWEEP_PHASE || exceeds_limit(ivp, &s))
+    if (ivp->requested == HILL_PHASE || exceeds_limit(ivp, &s))
         return NULL;
     if (!(s.count >= PHASE_SUBINTERVALS_MIN) || is_mostly_dense(ivp, s.count))
         return "the solution has too few oscillations";
@@ -87,43 +86,63 @@ static const char *why_not_phase(const struct ivp *ivp)
     return NULL;
 }
 
-static struct estimate estimate_phase(const struct ivp *ivp, const struct estimate *best)
+static struct estimate estimate_phase(const struct ivp *ivp)
 {
     const char *reason = why_not_phase(ivp);
-    (void)best;
     if (reason != NULL)
         return estimate_declined(reason);
     struct phase *phase = phase_create(ivp);
     double ns = phase_point_ns(phase);
     phase_destroy(phase);
-    return (struct estimate){.point_ns = ns, .is_requested = ivp->requested == SWEEP_PHASE};
+    return (struct estimate){.point_ns = ns};
 }
 
 /* Interpolation needs the propagator at the fine level for its nodes. */
 static struct estimate estimate_tiles(const struct ivp *ivp, const struct estimate *best)
 {
     const struct outputs *o = &ivp->outputs;
-    if (ivp->not_hill != NULL)
-        return estimate_declined(ivp->not_hill);
     if (o->counts_zeros)
         return estimate_declined("the output nu requires counting the zeros of the solution");
-    if (ivp->requested == SWEEP_POINT || ivp->requested == SWEEP_PHASE)
+    if (ivp->requested == HILL_POINTWISE || ivp->requested == HILL_PHASE)
         return estimate_declined("the job's key \"solver\" asks to solve each point separately");
     if (count_series_times(ivp) > LEAF_TIMES_MAX)
         return estimate_declined("the time series is too long");
     double count = parts_estimate(ivp->drive, &ivp->grid, ivp->from, o->record, o->record_count,
                                   PARTS_REACH_FINE);
-    if (ivp->requested == SWEEP_AUTO && is_mostly_dense(ivp, count))
+    if (ivp->requested == HILL_AUTO && is_mostly_dense(ivp, count))
         return estimate_declined("the output times are too close together");
     if (!(count > 0))
         return estimate_declined("no output needs the solution after the initial time");
     if (!(count < TILE_SUBINTERVALS_MAX))
         return estimate_declined("the solution has too many oscillations");
-    return (struct estimate){.is_requested = ivp->requested == SWEEP_TILE,
-                             .setup_ns = best->setup_ns + count * FINE_SETUP_NS,
-                             .point_ns = TILE_FRACTION * best->point_ns,
-                             .fallback = best->method,
-                             .fallback_point_ns = best->point_ns};
+    return (struct estimate){.setup_ns = best->setup_ns + count * FINE_SETUP_NS,
+                             .point_ns = TILE_FRACTION * best->point_ns};
+}
+
+/* A method must cost less than `margin` times the best so far, unless the job asks for it. */
+static void consider(struct method_choice *c, const struct ivp *ivp, enum hill_method method,
+                     struct estimate e, double margin)
+{
+    const struct estimate *best = &c->estimate[c->chosen];
+    const double points = ivp->grid.points;
+    c->estimate[method] = e;
+    if (e.declined == NULL &&
+        (ivp->requested == method ||
+         points * e.point_ns + e.setup_ns < margin * (points * best->point_ns + best->setup_ns)))
+        c->chosen = method;
+}
+
+struct method_choice hill_choose(const struct ivp *ivp)
+{
+    struct method_choice c = {.chosen = HILL_INTEGRATOR, .for_points = HILL_INTEGRATOR};
+    if (ivp->requested == HILL_INTEGRATOR)
+        return c;
+    c.chosen = HILL_PROPAGATOR;
+    c.estimate[c.chosen] = estimate_propagator(ivp);
+    consider(&c, ivp, HILL_PHASE, estimate_phase(ivp), PHASE_MARGIN);
+    c.for_points = c.chosen;
+    consider(&c, ivp, HILL_TILE, estimate_tiles(ivp, &c.estimate[c.chosen]), 1);
+    return c;
 }
 
 /* ---- setup ---- */
@@ -131,7 +150,7 @@ static struct estimate estimate_tiles(const struct ivp *ivp, const struct estima
 /* A surface has no place for the errors of input_errors.h. */
 static bool allows_surfaces(const struct ivp *ivp)
 {
-    return (starts_alike(ivp->start) || !ivp->outputs.uses[VECTOR_START]) &&
+    return (ivp->start.is_constant || !ivp->outputs.uses[VECTOR_START]) &&
            !ivp->outputs.has_sensitivities && ivp->drive->background_lost == INFINITY;
 }
 
@@ -150,7 +169,7 @@ static struct cost_model *create_cost_model(const struct hill *h, double point_n
                                    .probes = o->probe_count,
                                    .surfaces = allows_surfaces(ivp),
                                    .products = drive_is_exact(ivp->drive),
-                                   .always = ivp->requested == SWEEP_TILE,
+                                   .always = ivp->requested == HILL_TILE,
                                    .entries = drive_is_forced(ivp->drive) ? 6 : 4,
                                    .by_a = ivp->drive->force[FORCE_BY_A].count > 0,
                                    .by_q = ivp->drive->force[FORCE_BY_Q].count > 0,
@@ -171,10 +190,12 @@ static size_t choose_strip_points(const struct ivp *ivp, bool has_tiles)
     return quantities < NARROW_QUANTITIES_MIN && !has_short_rows ? LANES : NARROW_STRIP;
 }
 
-static void destroy_shared(void *shared)
+void hill_destroy(struct hill *h)
 {
-    struct hill *h = shared;
-    levels_destroy(h->levels);
+    if (h == NULL)
+        return;
+    if (h->levels != NULL)
+        levels_destroy(h->levels);
     cost_model_destroy(h->cost_model);
     phase_destroy(h->phase);
     turns_destroy(h->extrema);
@@ -184,40 +205,39 @@ static void destroy_shared(void *shared)
 
 /* One accuracy level is computed now, so that a job that cannot be solved is refused. The other is
  * computed when a point first needs it. */
-static int set_up(const struct ivp *ivp, const struct sweep_spec *spec,
-                  const struct estimate *estimate, void **shared, struct err *err)
+struct hill *hill_create(const struct ivp *ivp, const struct method_choice *choice, struct err *err)
 {
-    bool has_tiles = estimate->method == &tile_method;
-    const struct method *for_points = has_tiles ? estimate->fallback : estimate->method;
-    double point_ns = has_tiles ? estimate->fallback_point_ns : estimate->point_ns;
+    const bool has_tiles = choice->chosen == HILL_TILE;
+    const double point_ns = choice->estimate[choice->for_points].point_ns;
     struct hill *h = mem_alloc(1, sizeof *h);
     h->ivp = ivp;
     h->strip_points = choose_strip_points(ivp, has_tiles);
-    h->levels = levels_create(ivp, subdivide_coarse(ivp), has_tiles);
-    if (for_points == &phase_method) {
+    if (choice->chosen != HILL_INTEGRATOR)
+        h->levels = levels_create(ivp, subdivide_coarse(ivp), has_tiles);
+    if (choice->for_points == HILL_PHASE) {
         h->phase = phase_create(ivp);
         h->phase_point_ns = point_ns;
     }
-    if (((has_tiles || h->phase == NULL) &&
+    if (((has_tiles || choice->chosen == HILL_PROPAGATOR) &&
          levels_make(h->levels, has_tiles ? LEVEL_FINE : LEVEL_COARSE, err) != 0) ||
-        hill_set_up_reductions(h, spec, err) != 0) {
-        destroy_shared(h);
-        return -1;
+        hill_set_up_reductions(h, err) != 0) {
+        hill_destroy(h);
+        return NULL;
     }
     if (has_tiles)
         h->cost_model = create_cost_model(h, point_ns);
-    *shared = h;
-    return 0;
+    return h;
 }
 
 /* Measured on one core of a server of 2023; other machines differ by a factor of about two. */
-double hill_point_cost_ns(const void *shared)
+double hill_point_cost_ns(const struct hill *h)
 {
     static const double operation_ns[ISA_COUNT] = {
         [ISA_PORTABLE] = 0.2, [ISA_AVX2] = 0.1, [ISA_AVX512] = 0.06};
-    const struct hill *h = shared;
     const struct outputs *o = &h->ivp->outputs;
     double ns = operation_ns[isa_default()];
+    if (h->levels == NULL)
+        return 0;
     if (h->phase != NULL)
         return h->phase_point_ns * ns / operation_ns[ISA_AVX512];
     /* With tile interpolation the coarse level may never be computed. */
@@ -228,30 +248,14 @@ double hill_point_cost_ns(const void *shared)
            4 * (double)o->quantity_count + 6 * (double)o->count;
 }
 
-static double predict_cost_ns(const void *shared)
+int hill_solve(struct hill_workspace *w, const struct batch *batch, const struct results *results,
+               struct progress *progress)
 {
-    return hill_point_cost_ns(shared) + hill_reduction_cost_ns(shared);
-}
-
-static int solve_batch(void *workspace, const struct batch *batch, const struct results *results,
-                       struct progress *progress)
-{
-    struct hill_workspace *w = workspace;
     w->results = results;
     w->progress = progress;
     w->unreported_ns = 0;
+    if (w->lanes == NULL)
+        return hill_solve_general(w, batch);
     return batch->block != NULL ? hill_solve_block(w, batch->block)
                                 : hill_solve_scattered(w, batch);
 }
-
-#define HILL_FUNCTIONS                                                                             \
-    .setup = set_up, .destroy = destroy_shared, .point_cost_ns = predict_cost_ns,                  \
-    .workspace_create = hill_workspace_create, .workspace_destroy = hill_workspace_destroy,        \
-    .solve = solve_batch
-
-const struct method propagator_method = {
-    .name = "polynomial propagator", .margin = 1, .estimate = estimate_propagator, HILL_FUNCTIONS};
-const struct method phase_method = {
-    .name = "phase function", .margin = PHASE_MARGIN, .estimate = estimate_phase, HILL_FUNCTIONS};
-const struct method tile_method = {
-    .name = "tile interpolation", .margin = 1, .estimate = estimate_tiles, HILL_FUNCTIONS};

@@ -2,24 +2,12 @@
  * nodes. The integrator computes the others, and the points that extrema/ leaves undecided. */
 #include "common/solver/hill/internal.h"
 
-#include "common/solver/hill/methods.h"
-
-bool hill_takes_reduction(const struct expr_reduction *reduction)
+int hill_set_up_reductions(struct hill *h, struct err *err)
 {
-    return turns_takes(reduction);
-}
-
-bool hill_finds_extrema(const void *shared)
-{
-    return ((const struct hill *)shared)->extrema != NULL;
-}
-
-int hill_set_up_reductions(struct hill *h, const struct sweep_spec *spec, struct err *err)
-{
-    if (h->ivp->outputs.reduction_count == 0)
+    if (h->ivp->outputs.reduction_count == 0 && h->levels != NULL)
         return 0;
-    h->extrema = turns_create(h->ivp, &h->ivp->outputs);
-    h->integrator = slice_integrator_create(h->ivp, spec, err);
+    h->extrema = h->levels != NULL ? turns_create(h->ivp, &h->ivp->outputs) : NULL;
+    h->integrator = slice_integrator_create(h->ivp, err);
     return h->integrator != NULL ? 0 : -1;
 }
 

@@ -2,7 +2,7 @@
 #include "common/solver/hill/internal.h"
 
 #include "common/base/buf.h"
-#include "common/solver/method/input_errors.h"
+#include "common/solver/hill/problem/input_errors.h"
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
@@ -50,9 +50,8 @@ static struct floquet_facts collect_floquet_facts(const struct ivp *ivp)
 
 static void load_initial_conditions(struct hill_workspace *w, size_t count)
 {
-    const double *parameters[] = {w->a, w->q};
-    for (int i = 0; i < 2; i++)
-        expr_eval_batch(w->ivp->start[i], count, parameters, w->strip.start[i]);
+    start_evaluate(&w->ivp->start, count, w->q, w->a,
+                   (double *[]){w->strip.start[0], w->strip.start[1]}, NULL);
 }
 
 /* A long series may bypass the strip. Unlike lanes_array, mem_alloc leaves fresh pages untouched,
@@ -71,15 +70,14 @@ static void allocate_results(struct hill_workspace *w)
         w->strip.exponent = mem_alloc(o->quantity_count * stride, sizeof(double));
 }
 
-void *hill_workspace_create(const void *shared, enum isa isa)
+struct hill_workspace *hill_workspace_create(const struct hill *h, enum isa isa)
 {
-    const struct hill *h = shared;
     const struct ivp *ivp = h->ivp;
     struct hill_workspace *w = mem_alloc(1, sizeof *w);
     w->hill = h;
     w->ivp = ivp;
     w->point_ns = hill_point_cost_ns(h);
-    w->lanes = lanes_create(ivp, h->levels, kernel_for(isa));
+    w->lanes = h->levels != NULL ? lanes_create(ivp, h->levels, kernel_for(isa)) : NULL;
     w->extrema = h->extrema != NULL ? turns_work_create(h->extrema, isa) : NULL;
     w->integrator = h->integrator != NULL ? slice_integrator_work_create(h->integrator, isa) : NULL;
     if (h->cost_model != NULL)
@@ -89,19 +87,18 @@ void *hill_workspace_create(const void *shared, enum isa isa)
         w->phase = phase_work_create(h->phase, isa);
     if (ivp->outputs.derived_count > 0) {
         w->facts = collect_floquet_facts(ivp);
-        w->floquet = floquet_create(&w->facts, &ivp->outputs, ivp->start, isa);
+        w->floquet = floquet_create(&w->facts, &ivp->outputs, &ivp->start, isa);
     }
     allocate_results(w);
-    w->has_constant_start = starts_alike(ivp->start);
-    if (w->has_constant_start)
+    if (w->ivp->start.is_constant)
         load_initial_conditions(w, STRIP);
     return w;
 }
 
-void hill_workspace_destroy(void *workspace)
+void hill_workspace_destroy(struct hill_workspace *w)
 {
-    struct hill_workspace *w = workspace;
-    lanes_destroy(w->lanes);
+    if (w->lanes != NULL)
+        lanes_destroy(w->lanes);
     turns_work_destroy(w->extrema);
     slice_integrator_work_destroy(w->integrator);
     tile_destroy(w->tile);
@@ -133,7 +130,7 @@ static void load_strip(struct hill_workspace *w, const double *a, size_t count)
     w->strip.is_stored = false;
     w->a = a;
     w->strip.a = parameter_take(&w->ivp->a_parameter, a, count, w->coefficient[1]);
-    if (!w->has_constant_start)
+    if (!w->ivp->start.is_constant)
         load_initial_conditions(w, count);
     if (w->fault == NULL && (w->may_have_gaps || w->integrator != NULL))
         w->fault = mem_alloc(STRIP, sizeof *w->fault);
@@ -172,7 +169,7 @@ static void fail_undefined_points(struct hill_workspace *w)
         if (!parameter_is_gap(&w->ivp->a_parameter, w->a[i]) &&
             !parameter_is_gap(&w->ivp->q_parameter, w->q[i]))
             continue;
-        snprintf(w->fault[i], sizeof w->fault[i], "the coefficient of z in z.ddz is not finite");
+        snprintf(w->fault[i], sizeof w->fault[i], "the coefficient of z is not finite");
         for (size_t j = 0; j < w->ivp->outputs.quantity_count; j++)
             strip->value[j * strip->stride + i] = strip->error[j * strip->stride + i] = (double)NAN;
     }
@@ -186,7 +183,7 @@ void hill_store(struct hill_workspace *w, const unsigned char *is_retried, const
                                   .q = w->q,
                                   .a = w->a,
                                   .start = {strip->start[0], strip->start[1]},
-                                  .starts_finite = w->has_constant_start &&
+                                  .starts_finite = w->ivp->start.is_constant &&
                                                    isfinite(strip->start[0][0]) &&
                                                    isfinite(strip->start[1][0]),
                                   .value = strip->value,
@@ -196,7 +193,8 @@ void hill_store(struct hill_workspace *w, const unsigned char *is_retried, const
                                   .fault = (const char(*)[FAULT_BYTES])w->fault,
                                   .later = is_retried,
                                   .is_stored = strip->is_stored};
-    input_errors_add(w->ivp, w->a, w->q, &w->strip);
+    if (w->lanes != NULL || w->floquet != NULL) /* the integrator propagates them itself */
+        input_errors_add(w->ivp, w->a, w->q, &w->strip);
     if (w->may_have_gaps)
         fail_undefined_points(w);
     fields_put(w->results->fields, &points, to, offset);

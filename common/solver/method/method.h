@@ -1,72 +1,63 @@
 #ifndef COMMON_SOLVER_METHOD_METHOD_H
 #define COMMON_SOLVER_METHOD_METHOD_H
 
-#include "common/base/buf.h"
-#include "common/leaf/encoder.h"
-#include "common/outputs/fields.h"
+#include "common/base/err.h"
+#include "common/simd/isa.h"
 #include "common/solver/method/batch.h"
-#include "common/solver/method/ivp.h"
+#include "common/solver/method/point_table.h"
 
-/* The interface of an integration method. A method says whether it applies and what it would cost;
- * only the planner (plan/planner.c) compares methods. Shared data is immutable after setup and is
- * read by any number of threads, each with a workspace of its own. Indirect calls happen once per
- * batch, never per point.
+/* The interface of a method that solves a model with any number of states and parameters. A method
+ * computes some kinds of observables, and the planner chooses a method for each kind that the model
+ * has. Shared data is immutable after setup; each thread has a workspace of its own.
  *
  * Every result must depend on the problem and the point alone: not on the batch, the thread, the
  * instruction set or a clock. */
 
-struct method;
-
-/* Costs are nanoseconds on a reference machine, computed from the problem alone, so that every
- * machine chooses the same method. */
-struct estimate {
-    const struct method *method;
-    const char *declined; /* why the method does not apply (static text), or NULL */
-    bool is_requested;    /* the job asks for this method, whatever it costs */
-    double setup_ns, point_ns;
-    /* For a method that leaves some points to another one: that method and its cost per point. */
-    const struct method *fallback;
-    double fallback_point_ns;
+struct model_axis {
+    const double *value;
+    size_t count;
 };
 
-/* Where a method delivers the solution of a batch. */
-struct results {
-    struct fields *fields;       /* evaluates the outputs and stores them in the target */
-    struct target target;        /* arrays for the points of the batch */
-    struct leaf_encoder *leaves; /* accepts a whole tile as polynomials; NULL: points only */
+/* Everything is borrowed for the life of the shared data. */
+struct model_problem {
+    const struct model *model;
+    const struct model_axis *axis; /* [parameter_count] the grid; scattered points may leave it */
+    /* The method for trajectories, for a method that integrates models derived from this one. */
+    const struct method *integrator;
 };
 
 struct method {
     const char *name;
-    /* It is chosen if it costs less than this fraction of the best method so far. Uncertain
-     * estimates have a fraction below 1. */
-    double margin;
-    bool is_unbounded;                     /* points may lie outside the ranges of the grid */
-    const struct model_method *for_models; /* of the reference method: its counterpart */
+    bool (*computes)(const struct observable *o);
 
-    /* `best` is the best estimate of the methods before this one in the planner's table, or NULL.
-     */
-    struct estimate (*estimate)(const struct ivp *ivp, const struct estimate *best);
-
-    /* Borrows ivp for the life of *shared, which is returned owned, and spec for the call. */
-    int (*setup)(const struct ivp *ivp, const struct sweep_spec *spec,
-                 const struct estimate *estimate, void **shared, struct err *err);
+    /* *shared is returned owned, or NULL to leave the problem to the next method. A problem that no
+     * other method could solve either is refused with ERR_JOB_REFUSED. */
+    int (*setup)(const struct model_problem *problem, void **shared, struct err *err);
     void (*destroy)(void *shared);
 
-    /* The expected time per point on this machine. For reports only: no choice may depend on it. */
+    /* The expected time per point on this machine. It may solve trial points. For reports only. */
     double (*point_cost_ns)(const void *shared);
 
     void *(*workspace_create)(const void *shared, enum isa isa);
     void (*workspace_destroy)(void *workspace);
 
-    /* Returns -1 if progress->yield stopped it; the results are then undefined. */
-    int (*solve)(void *workspace, const struct batch *batch, const struct results *results,
-                 struct progress *progress);
+    /* Computes its observables for all points of the table. It reports progress->done plus its
+     * completed points to progress->yield, and returns -1 if that stopped it. */
+    int (*solve)(void *workspace, struct point_table *points, const struct progress *progress);
 };
 
-static inline struct estimate estimate_declined(const char *reason)
+static inline int progress_repeat(void *arg, size_t points_done)
 {
-    return (struct estimate){.declined = reason};
+    const struct progress *progress = arg;
+    (void)points_done;
+    return progress->yield != NULL && progress->yield(progress->arg, progress->done) != 0;
+}
+
+/* For work that completes no point: it yields to `progress`, which it borrows, without advancing.
+ */
+static inline struct progress progress_waiting(const struct progress *progress)
+{
+    return (struct progress){.yield = progress_repeat, .arg = (void *)progress};
 }
 
 #endif

@@ -1,6 +1,7 @@
 /* See model_plan.h. */
 #include "common/solver/plan/model_plan.h"
 
+#include "common/base/buf.h"
 #include "common/solver/plan/planner.h"
 #include <string.h>
 
@@ -22,7 +23,7 @@ int model_plan_create(const struct model *m, const struct model_axis *axis,
     *out = NULL;
     memcpy(plan->axis, axis, m->parameter_count * sizeof *plan->axis);
     plan->problem = (struct model_problem){.model = m, .axis = plan->axis};
-    if (planner_add_model_methods(&plan->problem, reference, &plan->chain, err) != 0) {
+    if (planner_add_methods(&plan->problem, reference, &plan->chain, err) != 0) {
         model_plan_destroy(plan);
         return -1;
     }

@@ -1,14 +1,13 @@
 #ifndef COMMON_SOLVER_PLAN_MODEL_PLAN_H
 #define COMMON_SOLVER_PLAN_MODEL_PLAN_H
 
-#include "common/solver/method/model_method.h"
-#include "common/solver/plan/slice_plan.h"
+#include "common/solver/method/method.h"
+#include "common/solver/method/summary.h"
 
 /* The methods that compute the observables of a model, chosen and set up. A model plan has no
  * slices: it solves points with any values of all parameters. It is immutable, and may be read by
  * any number of threads, each with a model_solver of its own. */
 
-struct method;
 struct model_plan;
 
 /* Borrows the model, and copies the array of its grid's axes, [parameter_count], whose values it

@@ -2,8 +2,8 @@
 #include "common/solver/plan/route.h"
 
 #include "common/base/buf.h"
-#include "common/solver/method/model_method.h"
-#include "common/solver/plan/planner.h"
+#include "common/solver/method/method.h"
+#include "common/solver/hill/formulation.h"
 #include "common/solver/plan/scales.h"
 #include <math.h>
 
@@ -24,7 +24,8 @@
 #define LARGE_SLICE        2000 /* points */
 #define EXTREMA_POINTS_MIN 64
 
-#define DECISIVE 1e300 /* a gain that outweighs all estimates */
+#define REFERENCE_PERIODS 32    /* that the reference integrator follows one by one */
+#define DECISIVE          1e300 /* a gain that outweighs all estimates */
 
 enum { GRID_SAMPLES = 8 };
 
@@ -55,7 +56,7 @@ bool route_needs_model(const struct slicing *s)
 
 bool route_needs_model_for(const struct slicing *s, double points)
 {
-    return s->has_series || needs_steps(s, points) || points < LARGE_SLICE;
+    return s->is_reference || s->has_series || needs_steps(s, points) || points < LARGE_SLICE;
 }
 
 bool route_expects_extrema(const struct slicing *s)
@@ -65,9 +66,10 @@ bool route_expects_extrema(const struct slicing *s)
 
 const char *route_explain(const struct slicing *s)
 {
+    if (s->is_reference)
+        return "the job sets \"solver\": \"gsl\"";
     if (s->is_general)
-        return "the equation is nonlinear, or its swept parameters do not appear as they do in "
-               "Hill's equation";
+        return HILL_NOT_SEPARATED;
     if (s->has_series)
         return "those methods are slower for a long time series";
     if (s->has_reductions && !s->finds_extrema)
@@ -82,8 +84,11 @@ const char *route_explain(const struct slicing *s)
 struct route *route_create(const struct model *m, const struct slicing *s)
 {
     for (size_t i = 0; i < m->observable_count; i++)
-        if (m->observable[i].kind == OBSERVE_PERIOD || m->observable[i].kind == OBSERVE_NU)
+        if ((m->observable[i].kind == OBSERVE_PERIOD && !s->is_reference) ||
+            m->observable[i].kind == OBSERVE_NU)
             return NULL;
+    if (model_defers_drive(m))
+        return NULL;
     struct route *r = mem_alloc(1, sizeof *r);
     *r = (struct route){.model = model_copy(m), .slicing = *s};
     for (size_t i = 0; i < m->table_count; i++)
@@ -184,12 +189,19 @@ static bool has_peak(const struct work *w)
     return w->scale[SCALE_PEAK] > PEAK_RATIO_MAX * fmax(typical, 1 / w->span);
 }
 
+static bool spans_many_periods(const struct route *r, const struct work *w)
+{
+    return r->model->period != NODE_NONE && w->span > REFERENCE_PERIODS * w->scale[SCALE_PERIOD];
+}
+
 /* Returns what a slice saves, less its setup. The slice is chosen if that is positive. */
 static double find_gain(const struct route *r, const struct work *w)
 {
     const double steps = count_steps(r, w);
+    if (r->slicing.is_reference)
+        return w->is_singular || spans_many_periods(r, w) ? INFINITY : -1;
     if (w->is_singular ||
-        (w->is_only_slice && r->slicing.has_background && w->times <= PLANNER_SHORT_SERIES))
+        (w->is_only_slice && r->slicing.has_background && w->times <= HILL_SHORT_SERIES))
         return INFINITY;
     if (w->needs_steps || (has_peak(w) && w->points < LARGE_SLICE))
         return -GRID_SAMPLES * DECISIVE;

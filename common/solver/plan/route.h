@@ -19,8 +19,9 @@ enum plan_way {
 struct slicing {
     double slices, points; /* of the grid */
     bool has_outer_axes;   /* scattered points may each need a slice */
-    bool is_requested;     /* the job names a method of slices */
+    bool is_requested;     /* the job names a method of slices, or its drive is deferred */
     bool is_general;       /* the equation lacks Hill's form */
+    bool is_reference;     /* the job asks for the reference integrator */
     bool is_forced;
     bool has_drive;      /* it has coefficients that slices tabulate */
     bool has_background; /* whose error must make no point limited, which only slices ensure */

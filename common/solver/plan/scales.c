@@ -88,7 +88,8 @@ static node_id find_end(struct model *m, node_id period)
         node_id own = o->time != NODE_NONE ? o->time : m->times.to;
         if (!observable_needs_trajectory(o))
             own = node_add(&m->graph, m->times.from, period);
-        end = node_apply(&m->graph, NODE_MAX, end, own);
+        if ((m->graph.node[own].uses & USES_OBSERVABLE) == 0)
+            end = node_apply(&m->graph, NODE_MAX, end, own);
     }
     return end;
 }

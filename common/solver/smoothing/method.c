@@ -9,7 +9,7 @@ enum { SMOOTHED, ORIGINAL, VARIANTS };
 enum { RETRY_POINTS = 256, RETRY_VALUES = 1 << 19 }; /* limits of a batch */
 
 struct shared {
-    const struct model_method *integrator;
+    const struct method *integrator;
     struct model *smoothed;
     struct model_problem problem[VARIANTS];
     void *shared[VARIANTS];
@@ -223,7 +223,7 @@ static int solve_points(void *workspace, struct point_table *points,
     return 0;
 }
 
-const struct model_method smoothing_method = {
+const struct method smoothing_method = {
     .name = "Taylor series for systems, with smoothed tables",
     .computes = observable_needs_trajectory,
     .setup = set_up,

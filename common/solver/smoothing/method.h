@@ -1,7 +1,7 @@
 #ifndef COMMON_SOLVER_SMOOTHING_METHOD_H
 #define COMMON_SOLVER_SMOOTHING_METHOD_H
 
-#include "common/solver/method/model_method.h"
+#include "common/solver/method/method.h"
 
 /* Trajectories of a model with finely sampled tables. The integrator ends a step at every
  * breakpoint, so it first solves a model whose tables have fewer and longer pieces (table_fit.h).
@@ -9,6 +9,6 @@
  * tolerance, or fail, are solved again with the original tables.
  *
  * Its setup leaves *shared NULL if no table can be smoothed. */
-extern const struct model_method smoothing_method;
+extern const struct method smoothing_method;
 
 #endif

@@ -7,7 +7,7 @@ add_executable(sweep_bench sweep_bench.c)
 target_link_libraries(sweep_bench PRIVATE worker_lib m)
 # The time within the outputs' expressions is taken where the solver calls them.
 target_link_options(sweep_bench PRIVATE
-    -Wl,--wrap=expr_eval_batch -Wl,--wrap=enclosure_evaluate)
+    -Wl,--wrap=evaluator_run)
 
 add_executable(peer_gsl peer_gsl.c)
 target_link_libraries(peer_gsl PRIVATE house PkgConfig::GSL m)

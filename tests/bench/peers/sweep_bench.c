@@ -9,10 +9,10 @@
  *   tolerance, thread CPU time of a point in ns (least of at least three rounds) with and without
  *   the setup, setup in ms, largest error relative to S, the same relative to the contract, points
  *   that the stated error does not cover, share of the outputs' expressions in the time, tiles */
-#include "common/expr/expr.h"
-#include "common/job/job.h"
+#include "common/executor/slice.h"
+#include "common/job/hill.h"
 #include "common/problem/problem.h"
-#include "common/solver/plan/solver.h"
+#include "common/solver/hill/solver.h"
 #include "tests/unit/truth.h"
 
 #include <math.h>
@@ -39,25 +39,16 @@ static double wall_ns(void)
     return (double)t.tv_sec * 1e9 + (double)t.tv_nsec;
 }
 
-void __real_expr_eval_batch(const struct expr *e, size_t n, const double *const *in, double *out);
-void __real_enclosure_evaluate(const struct expr *e, size_t n, const double *const *in,
-                               const double *const *in_error, double *out, double *error);
-void __wrap_expr_eval_batch(const struct expr *e, size_t n, const double *const *in, double *out);
-void __wrap_enclosure_evaluate(const struct expr *e, size_t n, const double *const *in,
-                               const double *const *in_error, double *out, double *error);
+void __real_evaluator_run(const struct evaluator *e, const struct evaluator_inputs *in, size_t n,
+                          double *const *value, double *const *error);
+void __wrap_evaluator_run(const struct evaluator *e, const struct evaluator_inputs *in, size_t n,
+                          double *const *value, double *const *error);
 
-void __wrap_expr_eval_batch(const struct expr *e, size_t n, const double *const *in, double *out)
+void __wrap_evaluator_run(const struct evaluator *e, const struct evaluator_inputs *in, size_t n,
+                          double *const *value, double *const *error)
 {
     double start = wall_ns();
-    __real_expr_eval_batch(e, n, in, out);
-    in_expressions_ns += wall_ns() - start;
-}
-
-void __wrap_enclosure_evaluate(const struct expr *e, size_t n, const double *const *in,
-                               const double *const *in_error, double *out, double *error)
-{
-    double start = wall_ns();
-    __real_enclosure_evaluate(e, n, in, in_error, out, error);
+    __real_evaluator_run(e, in, n, value, error);
     in_expressions_ns += wall_ns() - start;
 }
 
@@ -134,12 +125,12 @@ static size_t tile_start(const struct job *job, uint32_t tile)
 
 static struct result solve_once(const struct job *job, struct arrays *to)
 {
-    struct problem p;
     struct slice_plan *sweep;
     struct err err;
     double start = now_ns();
-    problem_init(&p, job, NULL, &err);
-    if (slice_plan_create(&p.spec, &sweep, &err) != 0) {
+    struct hill_form *form = job_find_form(job, job->model, NULL);
+    struct slice *slice = slice_describe(job, form, NULL, NULL, &err);
+    if (slice == NULL || slice_plan_create(&slice->formulation, &sweep, &err) != 0) {
         fprintf(stderr, "sweep_bench: %s: %s\n", err.path, err.text);
         exit(1);
     }
@@ -161,6 +152,8 @@ static struct result solve_once(const struct job *job, struct arrays *to)
     double end = now_ns();
     solver_destroy(solver);
     slice_plan_destroy(sweep);
+    slice_destroy(slice);
+    hill_form_destroy(form);
     return (struct result){end - begun, begun - start, in_expressions_ns};
 }
 

@@ -189,7 +189,7 @@ static void the_leading_error_is_found(void **state)
 static void knots_are_as_many_as_linear_needs(void **state)
 {
     const double turn = 2 * acos(-1.0), error = 1e-5;
-    size_t knots = (size_t)advice_knots(JOB_LINEAR, 3, error);
+    size_t knots = (size_t)advice_knots(INTERPOLATION_LINEAR, 3, error);
     (void)state;
     for (size_t n = knots / 2; n <= knots; n += knots - knots / 2) {
         double worst = 0, h = 3 * turn / (double)(n - 1);
@@ -199,7 +199,8 @@ static void knots_are_as_many_as_linear_needs(void **state)
         }
         assert_true(n == knots ? worst <= error : worst > error);
     }
-    assert_true(advice_knots(JOB_CSPLINE, 3, error) < advice_knots(JOB_AKIMA, 3, error));
+    assert_true(advice_knots(INTERPOLATION_CSPLINE, 3, error) <
+                advice_knots(INTERPOLATION_AKIMA, 3, error));
 }
 
 int main(void)

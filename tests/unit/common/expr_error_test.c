@@ -20,16 +20,16 @@ static void check_error(const struct expr_scope *s, const char *text, int column
 
 static void assert_error(const char *text, int column, const char *sentence, const char *hint)
 {
-    check_error(&scope, text, column, sentence, hint);
+    check_error(&bare, text, column, sentence, hint);
 }
 
 static void test_unknown_names(void **state)
 {
     (void)state;
-    assert_error("zz + 1", 1, "unknown name \"zz\"", "did you mean z?");
+    assert_output_error("zz + 1", 1, "unknown name \"zz\"", "did you mean z?");
     assert_error(
         "1 + foo", 5, "unknown name \"foo\"",
-        "the known names are: a q z dz pi e; to define a new constant, add \"let\": {\"foo\": 1}");
+        "the known names are: a q pi e; to define a new constant, add \"let\": {\"foo\": 1}");
     assert_error("a + sni(q)", 5, "unknown function \"sni\"", "did you mean sin?");
     assert_error("a*PI", 3, "unknown name \"PI\"", "did you mean pi?");
     assert_error("lg(a)", 1, "unknown function \"lg\"", "did you mean log10?");
@@ -49,22 +49,20 @@ static void test_unknown_names(void **state)
 static void test_wrong_use_of_names(void **state)
 {
     (void)state;
-    assert_error("1 + z", 5, "\"z\" is a function of time and needs a time argument",
-                 "for its value at the last output time, write z(t[200])");
+    job_destroy(compile_output("1 + z")); /* a series */
     assert_error("a(3)", 1, "\"a\" is a variable, not a function",
                  "if you meant a product, write a*(...)");
     assert_error("pi(3)", 1, "\"pi\" is a number, not a function",
                  "if you meant a product, write pi*(...)");
     assert_error("1+sin", 3, "\"sin\" is a function, so it needs an argument in parentheses",
                  "write sin(...)");
-    assert_error("z[157]", 1,
-                 "\"z\" takes its time argument in parentheses, not in square brackets",
-                 "for example, write z(t[k])");
+    assert_output_error("z[157]", 0,
+                        "z(157) cannot be computed, because the time span z.t ends at 10",
+                        "did you mean z(t[157])? Otherwise use a time up to 10");
     assert_error("a[1]", 1, "\"a\" is a single number, so it cannot have an index", "");
-    assert_error("t*a", 1, "in an output, \"t\" is the whole list of times, not a single time",
-                 "write t[k] for the output time with index k, counted from 0");
-    assert_error("t(3)", 1, "\"t\" is the list of times, not a function",
-                 "use square brackets to select a time: t[k]");
+    job_destroy(compile_output("t*a")); /* a series */
+    assert_output_error("t(3)", 1, "\"t\" is the time, not a function",
+                        "write t[k] for the output time with index k, or t*(...) for a product");
     check_error(&bare, "a + t[3]", 5, "an output time t[k] cannot be used in this expression",
                 "use t[k] only in outputs");
 }
@@ -76,41 +74,43 @@ static void test_wrong_number_of_arguments(void **state)
     assert_error("sin(a, q)", 1, "the function \"sin\" takes 1 argument, not 2", "");
     assert_error("pow(a)", 1, "the function \"pow\" takes 2 arguments, not 1", "");
     assert_error("min(a, q, a, q)", 1, "the function \"min\" takes 2 arguments, not 4", "");
-    assert_error("z()", 1, "the function \"z\" takes 1 argument, not 0", "");
-    assert_error("z(1, 2)", 1, "the function \"z\" takes 1 argument, not 2", "");
+    assert_output_error("z()", 1, "the function \"z\" takes 1 argument, not 0", "");
+    assert_output_error("z(1, 2)", 1, "the function \"z\" takes 1 argument, not 2", "");
 }
 
 static void test_times(void **state)
 {
     (void)state;
-    const char *number = "write a number, or t[k] for the output time with index k";
-    assert_error("z(a)", 3, "the time argument must be a constant, so it cannot contain \"a\"",
-                 number);
-    assert_error("z(t[2]*a)", 8, "the time argument must be a constant, so it cannot contain \"a\"",
-                 number);
-    assert_error("z(1 + z(2))", 7,
-                 "the time argument must be a constant, so it cannot contain \"z\"", number);
-    assert_error("z(t[q])", 5, "the index of a time must be a constant, so it cannot contain \"q\"",
-                 number);
-    assert_error("1 + z(t[201])", 7,
-                 "the index in t[201] is out of range; the last output time is t[200], because the "
-                 "job has 201 times",
-                 "");
-    assert_error("z(t[1e300])", 3,
-                 "the index in t[1e+300] is out of range; the last output time is t[200], because "
-                 "the job has 201 times",
-                 "");
-    assert_error("z(t[-202])", 3,
-                 "the index in t[-202] is out of range; the lowest allowed index is -201", "");
-    assert_error("z(t[1.5])", 3, "the index in t[1.5] must be an integer",
-                 "t[k] is the output time with index k, counted from 0");
-    assert_error("z(1/0)", 4,
-                 "this part of the expression evaluates to inf, but must be a finite number", "");
-    assert_error(
+    job_destroy(compile_output("z(a)"));
+    job_destroy(compile_output("z(t[2]*a)"));
+    assert_output_error("z(1 + z(2))", 1,
+                        "the time argument of \"z\" cannot be calculated from other results, as in "
+                        "x(first(y > 0) + 1)",
+                        "use first(...), last(...) or end by itself as the time argument");
+    job_destroy(compile_output("z(t[q])"));
+    assert_output_error(
+        "1 + z(t[201])", 7,
+        "the index in t[201] is out of range; the last output time is t[200], because the "
+        "job has 201 times",
+        "");
+    assert_output_error(
+        "z(t[1e300])", 3,
+        "the index in t[1e+300] is out of range; the last output time is t[200], because "
+        "the job has 201 times",
+        "");
+    assert_output_error("z(t[-202])", 3,
+                        "the index in t[-202] is out of range; the lowest allowed index is -201",
+                        "");
+    assert_output_error("z(t[1.5])", 3, "the index in t[1.5] must be an integer",
+                        "t[k] is the output time with index k, counted from 0");
+    assert_output_error("z(1/0)", 4,
+                        "this part of the expression evaluates to inf, but must be a finite number",
+                        "");
+    assert_output_error(
         "z(t[1)", 6,
         "the closing \")\" does not match the opening \"[\" at character 4 of the expression", "");
     /* A time over, variables count again. */
-    expr_destroy(compile("z(1) + a*z(t[t[20]]) + q", &scope));
+    job_destroy(compile_output("z(1) + a*z(t[t[20]]) + q"));
 }
 
 static void test_syntax(void **state)
@@ -265,14 +265,14 @@ static void test_largest(void **state)
 
     char sum[4097] = "a";
     for (int k = 0; k < 101; k++)
-        snprintf(sum + strlen(sum), sizeof sum - strlen(sum), "+z(%d.5)*%d", k, k);
-    e = compile(sum, &scope);
-    assert_int_equal(expr_solution_count(e), 101);
+        snprintf(sum + strlen(sum), sizeof sum - strlen(sum), "+z(%d/16)*%d", k, k + 1);
+    struct job *job = compile_output(sum);
+    assert_int_equal(job->model->observable_count, 101);
     double values[103];
     for (int k = 0; k < 103; k++)
         values[k] = 1;
-    assert_true(expr_eval(e, values) == 1 + 101 * 100 / 2);
-    expr_destroy(e);
+    assert_true(evaluate_output(job, values) == 1 + 101 * 102 / 2);
+    job_destroy(job);
 }
 
 /* Whatever bytes come: an answer, and nothing read or written out of bounds. */
@@ -334,5 +334,5 @@ int main(void)
         cmocka_unit_test(test_garbage),
         cmocka_unit_test(test_nearest),
     };
-    return cmocka_run_group_tests(tests, make_times, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }

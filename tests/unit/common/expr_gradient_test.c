@@ -103,20 +103,21 @@ static void test_derivative_at_special_points(void **state)
     }
 }
 
-/* More inputs than are differentiated at a time, some of them not wanted, over several blocks. */
+/* As many inputs as are allowed, some of them not wanted, over several blocks. */
 static void test_many_inputs(void **state)
 {
     (void)state;
     char text[2000] = "a*q";
-    for (int k = 0; k < 20; k++)
-        snprintf(text + strlen(text), sizeof text - strlen(text), " + %d*z(%d)*a", k + 1, k);
-    struct expr *e = compile(text, &scope);
-    assert_int_equal(expr_input_count(e), 22);
+    static const char *const names[EXPR_INPUTS_MAX] = {"a", "q", "A", "B", "C", "D", "E", "F",
+                                                       "G", "H", "I", "J", "K", "L", "M", "N"};
+    for (int k = 2; k < EXPR_INPUTS_MAX; k++)
+        snprintf(text + strlen(text), sizeof text - strlen(text), " + %d*%s*a", k - 1, names[k]);
+    struct expr *e = compile(text, &(struct expr_scope){names, .variable_count = EXPR_INPUTS_MAX});
     enum { n = 100 };
-    static double in[22][n], derivative[22][n], out[n], rounding[n];
-    const double *column[22];
-    double *grad[22];
-    for (int k = 0; k < 22; k++) {
+    static double in[EXPR_INPUTS_MAX][n], derivative[EXPR_INPUTS_MAX][n], out[n], rounding[n];
+    const double *column[EXPR_INPUTS_MAX];
+    double *grad[EXPR_INPUTS_MAX];
+    for (int k = 0; k < EXPR_INPUTS_MAX; k++) {
         for (int i = 0; i < n; i++)
             in[k][i] = k == 0 ? 2 + i : 1;
         column[k] = in[k];
@@ -125,10 +126,10 @@ static void test_many_inputs(void **state)
     }
     expr_eval_grad(e, n, column, out, grad, rounding);
     for (int i = 0; i < n; i++) {
-        assert_true(out[i] == 211 * (2 + i));
-        assert_true(derivative[0][i] == 211);
+        assert_true(out[i] == 106 * (2 + i));
+        assert_true(derivative[0][i] == 106);
         assert_true(derivative[1][i] == 2 + i);
-        for (int k = 3; k < 22; k++)
+        for (int k = 3; k < EXPR_INPUTS_MAX; k++)
             if (grad[k])
                 assert_true(derivative[k][i] == (k - 1) * (2 + i));
     }
@@ -157,11 +158,13 @@ static void test_derivatives_of_random_expressions(void **state)
             grad[k] = &d[k];
         }
         expr_eval_grad(e, 1, column, &out, grad, &rounding);
-        for (size_t k = 0; k < expr_input_count(e); k++) {
+        for (size_t k = 0; k < INPUTS; k++) {
+            if (k >= 2 && !expr_uses(e, k))
+                continue;
             /* Only where the differences have converged (no kink or jump nearby) and no
              * intermediate is infinite. */
-            double plain = difference(e, in, expr_input_count(e), k, 1e-2);
-            double finer = difference(e, in, expr_input_count(e), k, 1e-3);
+            double plain = difference(e, in, INPUTS, k, 1e-2);
+            double finer = difference(e, in, INPUTS, k, 1e-3);
             if (!(fabs(finer - plain) <= 1e-6 * fabs(plain)) || !(rounding < 1e-12))
                 continue;
             if (!(fabs(d[k] - plain) <= 1e-5 * fabs(plain) + 1e-10 * (1 + fabs(out))))
@@ -249,5 +252,5 @@ int main(void)
         cmocka_unit_test(test_rounding_covers_the_error),
         cmocka_unit_test(test_rounding_of_exact_operations),
     };
-    return cmocka_run_group_tests(tests, make_times, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -9,7 +9,8 @@
 #include <stdint.h>
 #include <cmocka.h>
 
-#include "common/expr/scope.h"
+#include "common/job/job.h"
+#include "tests/unit/text_expr.h"
 #include "common/simd/include/math.h" /* expected values use the functions of the solver */
 
 #include <stdbool.h>
@@ -17,26 +18,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* a and q vary, z and dz are known at times 0, 0.05, ..., 10. */
-#define TIMES 201
-static const char *const variables[] = {"a", "q"};
-static const char *const solutions[] = {"z", "dz"};
-static double times[TIMES];
-static const struct expr_scope scope = {.variables = variables,
-                                        .variable_count = 2,
-                                        .solutions = solutions,
-                                        .solution_count = 2,
-                                        .times = times,
-                                        .time_count = TIMES};
+static const char *const variables[] = {"a", "q", "z", "dz"};
+static const struct expr_scope scope = {.variables = variables, .variable_count = 4};
 static const struct expr_scope bare = {.variables = variables, .variable_count = 2};
-
-static inline int make_times(void **state)
-{
-    (void)state;
-    for (int i = 0; i < TIMES; i++)
-        times[i] = i * 0.05;
-    return 0;
-}
 
 static inline uint64_t splitmix(uint64_t *state)
 {
@@ -65,6 +49,68 @@ static inline struct expr *compile(const char *text, const struct expr_scope *s)
     return e;
 }
 
+/* ---- outputs ---- */
+
+/* Parses the output of a job with the axes q and a and the times 0, 0.05, ..., 10. The column of an
+ * error is that within the text. */
+static inline int parse_output(const char *text, struct job **out, struct err *err)
+{
+    struct buf b = {0};
+    buf_printf(&b,
+               "{\"w\": \"cos(2*t)\", \"z\": {\"t\": {\"from\": 0, \"to\": 10, \"count\": 201}},"
+               "\"grid\": {\"q\": [1, 2], \"a\": [1, 2]}, \"output\": {\"F\":\n\"%s\"}}",
+               text);
+    const int rc = job_parse(buf_text(&b), b.len, NULL, out, err);
+    if (rc != 0)
+        err->column--;
+    buf_fini(&b);
+    return rc;
+}
+
+static inline struct job *compile_output(const char *text)
+{
+    struct job *job = NULL;
+    struct err err;
+    if (parse_output(text, &job, &err) != 0)
+        fail_msg("%s: column %d: %s", text, err.column, err.text);
+    return job;
+}
+
+static inline void assert_output_error(const char *text, int column, const char *sentence,
+                                       const char *hint)
+{
+    struct job *job;
+    struct err err = {0};
+    if (parse_output(text, &job, &err) != -1)
+        fail_msg("\"%s\" was accepted", text);
+    assert_int_equal(err.code, ERR_JOB_REFUSED);
+    assert_string_equal(err.text, sentence);
+    assert_string_equal(err.hint, hint);
+    assert_int_equal(err.column, column);
+}
+
+static inline double evaluate_node(const struct model *m, node_id node, struct evaluator_inputs in)
+{
+    struct evaluator *e = evaluator_create(m, &node, 1);
+    double value;
+    evaluator_run(e, &in, 1, (double *[]){&value}, NULL);
+    evaluator_destroy(e);
+    return value;
+}
+
+/* `in` has q, a, and then the observables. */
+static inline double evaluate_output(const struct job *job, const double *in)
+{
+    const struct model *m = job->model;
+    struct variable_values *v = mem_alloc(2 + m->observable_count, sizeof *v);
+    for (size_t i = 0; i < 2 + m->observable_count; i++)
+        v[i].value = &in[i];
+    const double value = evaluate_node(
+        m, m->output[0].node, (struct evaluator_inputs){.parameter = v, .observable = v + 2});
+    mem_free(v);
+    return value;
+}
+
 /* ---- random expressions ---- */
 
 static const char *const one_argument[] = {"sin",   "cos",   "tanh", "exp",   "sqrt",
@@ -80,7 +126,7 @@ static inline void grow(char *text, size_t size, uint64_t *seed, int depth)
     size_t at = strlen(text);
     uint64_t r = splitmix(seed);
     if (depth == 0 || r % 8 == 0) {
-        static const char *const leaves[] = {"a", "q", "1.5", "z(1)", "a", "0.3", "dz(t[7])", "2"};
+        static const char *const leaves[] = {"a", "q", "1.5", "z", "a", "0.3", "dz", "2"};
         snprintf(text + at, size - at, "%s", leaves[r / 8 % 8]);
         return;
     }

@@ -168,56 +168,36 @@ static void test_integer_powers(void **state)
 
 /* ---- inputs ---- */
 
-static void assert_solution(const struct expr *e, size_t i, size_t solution, double time)
+static void assert_solution(const struct model *m, size_t i, size_t state, double time)
 {
-    size_t s = 99;
-    double t = -1;
-    expr_solution(e, i, &s, &t);
-    assert_int_equal(s, solution);
-    assert_true(same_bits(t, time));
+    const struct expr_node *x = &m->graph.node[m->observable[i].node];
+    assert_int_equal(x->op, NODE_STATE);
+    assert_int_equal(x->index, state);
+    assert_true(same_bits(m->graph.node[m->observable[i].time].value, time));
 }
 
 static void test_solutions(void **state)
 {
     (void)state;
-    struct expr *e =
-        compile("1 + z(t[157]) + dz(7.85) + z(2*pi) - z(t[100 + 57]) + z(7.0)*q", &scope);
-    assert_int_equal(expr_solution_count(e), 4);
-    assert_int_equal(expr_input_count(e), 6);
-    assert_solution(e, 0, 0, times[157]);
-    assert_solution(e, 1, 1, 7.85);
-    assert_solution(e, 2, 0, 2 * 3.14159265358979323846);
-    assert_solution(e, 3, 0, 7);
-    assert_false(expr_uses(e, 0));
-    for (size_t i = 1; i < 6; i++)
-        assert_true(expr_uses(e, i));
-    assert_false(expr_uses(e, 6));
-
-    /* In order: a, q, z(t157), dz(7.85), z(2 pi), z(7). */
-    double in[6] = {NAN, 3, 10, 200, 4000, 50000};
-    assert_true(expr_eval(e, in) == 1 + 10 + 200 + 4000 - 10 + 150000.0);
-
-    double columns[6][3];
-    const double *column[6] = {NULL};
-    double out[3];
-    for (int k = 1; k < 6; k++) {
-        for (int i = 0; i < 3; i++)
-            columns[k][i] = in[k];
-        column[k] = columns[k];
-    }
-    expr_eval_batch(e, 3, column, out);
-    assert_true(out[2] == 1 + 10 + 200 + 4000 - 10 + 150000.0);
-    expr_destroy(e);
+    struct job *job =
+        compile_output("1 + z(t[157]) + dz(7.85) + z(2*pi) - z(t[100 + 57]) + z(7.0)*q");
+    assert_int_equal(job->model->observable_count, 4);
+    assert_solution(job->model, 0, 0, 157 * 0.05);
+    assert_solution(job->model, 1, 1, 7.85);
+    assert_solution(job->model, 2, 0, 2 * 3.14159265358979323846);
+    assert_solution(job->model, 3, 0, 7);
+    const double in[] = {3, NAN, 10, 200, 4000, 50000};
+    assert_true(evaluate_output(job, in) == 1 + 10 + 200 + 4000 - 10 + 150000.0);
+    job_destroy(job);
 }
 
 static void test_times_are_constants_everywhere(void **state)
 {
     (void)state;
-    struct expr *e = compile("t[3]*a + t[200]", &scope);
-    double in[2] = {2, 0};
-    assert_true(same_bits(expr_eval(e, in), times[3] * 2 + times[200]));
-    assert_int_equal(expr_solution_count(e), 0);
-    expr_destroy(e);
+    struct job *job = compile_output("t[3]*a + t[200] + t[-1] + t[-201]");
+    assert_int_equal(job->model->observable_count, 0);
+    assert_true(same_bits(evaluate_output(job, (double[]){0, 2}), 3 * 0.05 * 2 + 10 + 10));
+    job_destroy(job);
 }
 
 static void test_constants(void **state)
@@ -225,43 +205,19 @@ static void test_constants(void **state)
     (void)state;
     volatile double two = 2;
     const double sine = sin(two);
-    struct expr *e = compile("sin(2)^2 + t[4]", &scope);
-    assert_true(expr_is_constant(e));
-    assert_true(same_bits(expr_eval(e, NULL), sine * sine + times[4]));
+    struct expr *e = compile("sin(2)^2 + 0.2", &bare);
+    assert_true(e->graph.node[e->root].op == NODE_CONSTANT);
+    assert_true(same_bits(expr_eval(e, NULL), sine * sine + 0.2));
     double out[130];
     const double *none[2] = {NULL, NULL};
     expr_eval_batch(e, 130, none, out);
-    assert_true(same_bits(out[129], sine * sine + times[4]));
+    assert_true(same_bits(out[129], sine * sine + 0.2));
     expr_destroy(e);
 
     e = compile("a", &bare);
-    assert_false(expr_is_constant(e));
+    assert_false(e->graph.node[e->root].op == NODE_CONSTANT);
     assert_true(expr_uses(e, 0));
     assert_false(expr_uses(e, 1));
-    expr_destroy(e);
-}
-
-/* What decides at a switch is code of its own, which knows what it is made of. */
-static void test_switch_arguments(void **state)
-{
-    (void)state;
-    static const char *const names[] = {"t", "z"};
-    const struct expr_scope s = {.variables = names, .variable_count = 2};
-    struct expr *e = compile("-sin(z)*abs(cos(t))", &s);
-    const double in[] = {2, NAN};
-    int found = 0;
-    for (size_t i = 0; i < expr_step_count(e); i++) {
-        struct expr_switch w;
-        if (!expr_switch(e, i, &w))
-            continue;
-        found++;
-        assert_true(expr_uses(w.argument, 0));
-        assert_false(expr_uses(w.argument, 1));
-        assert_int_equal(expr_step_count(w.argument), 1);
-        assert_true(fabs(expr_eval(w.argument, in) - cos(2)) < 1e-15);
-        expr_destroy(w.argument);
-    }
-    assert_int_equal(found, 1);
     expr_destroy(e);
 }
 
@@ -287,7 +243,7 @@ static void test_names(void **state)
     (void)state;
     static const char *const given[] = {"a", "mu"};
     static const struct expr_name own[] = {
-        {"m", NULL, 3, 0}, {"s", "1 + a", 0, 0}, {"mu", "2*s", 0, 0}, {"e", NULL, 5, 0}};
+        {"m", NULL, 3}, {"s", "1 + a", 0}, {"mu", "2*s", 0}, {"e", NULL, 5}};
     const struct expr_scope s = {.variables = given, .variable_count = 2, .names = {own, 4}};
     const double in[] = {7, 1000};
     struct expr *e;
@@ -384,11 +340,10 @@ int main(void)
         cmocka_unit_test(test_solutions),
         cmocka_unit_test(test_times_are_constants_everywhere),
         cmocka_unit_test(test_constants),
-        cmocka_unit_test(test_switch_arguments),
         cmocka_unit_test(test_variables_come_first),
         cmocka_unit_test(test_names),
         cmocka_unit_test(test_batch_has_the_bits_of_single_values),
         cmocka_unit_test(test_every_batch_size),
     };
-    return cmocka_run_group_tests(tests, make_times, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -78,7 +78,7 @@ static struct job *decode_at(const struct job *job, const struct expr_name *fixe
 static void a_job_has_values_for_some_axes(void **state)
 {
     (void)state;
-    const struct expr_name fixed[] = {{"phi0", NULL, 0.25, 0}, {"eps", NULL, 3, 0}};
+    const struct expr_name fixed[] = {{"phi0", NULL, 0.25}, {"eps", NULL, 3}};
     struct err err = {0};
     struct job *job = parse(pendulum), *at = decode_at(job, fixed, 2, &err);
     if (!at)
@@ -91,7 +91,7 @@ static void a_job_has_values_for_some_axes(void **state)
     job_destroy(at);
 
     /* What is wrong at one value alone is refused there. */
-    const struct expr_name zero[] = {{"phi0", NULL, 0, 0}};
+    const struct expr_name zero[] = {{"phi0", NULL, 0}};
     at = decode_at(job, zero, 1, &err);
     assert_null(at);
     assert_int_equal(err.code, ERR_JOB_REFUSED);
@@ -113,7 +113,7 @@ static void long_lists_keep_their_places(void **state)
     buf_str(&text, "]}, \"output\": {\"F\": \"z(1)\"}}");
     struct job *job = parse(buf_text(&text));
     assert_true(job->times.values[1] == 100);
-    const struct expr_name fixed[] = {{"om", NULL, 7, 0}};
+    const struct expr_name fixed[] = {{"om", NULL, 7}};
     struct job *at = decode_at(job, fixed, 1, &err);
     if (!at)
         fail_msg("%s: %s", err.path, err.text);

@@ -316,13 +316,11 @@ static const struct wrong wrongs[] = {
      "as \"output\""},
     {"{\"F\": \"1 + z(t[157])\"}", "~\"z(t[157])\"", "output",
      "\"output\" is a string, but must be a list or an object", "\"F\":"},
-    {"\"1 + z(t[157])\"", "~\"first(z > 1, t > 10)\"", "output.F",
-     "the time window of this output lies outside the time span z.t",
-     "choose a window that overlaps the time span from 0 to 10"},
+    {"\"1 + z(t[157])\"", "\"~first(z > 1, t > 10)\"", "output.F", "time span z.t", "from 0 to 10"},
     {base,
      "{\"w\": \"cos(t)\", \"z\": {\"t\": {\"from\": 0, \"to\": 9, \"count\": 131072}}, \"let\": "
-     "{\"q\": 1, \"a\": 1}, \"output\": {\"z\": \"z\", \"dz\": \"dz\", \"F\": ~\"z^2\"}}",
-     "output.F", "393216 values per grid point, but the limit is 349000", "fewer times"},
+     "{\"q\": 1, \"a\": 1}, \"output\": ~{\"z\": \"z\", \"dz\": \"dz\", \"F\": \"z^2\"}}",
+     "output", "393216 values per grid point, but the limit is 349000", "fewer times"},
     {base,
      "{\"w\": \"cos(t)\", \"z\": {\"t\": [0, 1, ~0]}, \"let\": {\"q\": 1, \"a\": 1}, "
      "\"output\": [\"z\"]}",
@@ -347,16 +345,14 @@ static const struct wrong wrongs[] = {
      "the index in t[-202] is out of range; the lowest allowed index is -201", ""},
     {"\"1 + z(t[157])\"", "~\"z(12.5)\"", "output.F",
      "z(12.5) cannot be computed, because the time span w.t ends at 12", "extend w.t to 12.5"},
-    {"\"1 + z(t[157])\"", "~\"1 + dz(-1)\"", "output.F",
-     "dz(-1) cannot be computed, because that time is before the initial time, 0", "from 0"},
+    {"\"1 + z(t[157])\"", "\"1 + ~dz(-1)\"", "output.F", "is before the initial time, 0", "z.t"},
     {"1 + z(t[157])", "1 + ~foo(t[157])", "output.F", "foo", ""},
     {"1 + z(t[157])", "1 + ~b", "output.F", "b", ""},
     {"1 + z(t[157])", "1 + z~(t[157]", "output.F", "never closed", "add the closing \")\""},
     {"1 + z(t[157])", "1 +~", "output.F",
      "the expression ends where a number or a name is expected", ""},
     {"\"1 + z(t[157])\"", "\"~\"", "output.F", "empty", ""},
-    {"\"1 + z(t[157])\"", "~null", "output.F", "\"F\" is null, but must be an expression",
-     "z(t[200])"},
+    {"\"1 + z(t[157])\"", "~null", "output.F", "an expression, not null", "double quotes"},
     {"\"1 + z(t[157])\"", "~\"mu\"", "output.F", "need a periodic drive", "\"period\": \"pi\""},
     {"\"1 + z(t[157])\"", "~\"stable*z(1)\"", "output.F", "need a periodic drive",
      "add the period"},
@@ -439,7 +435,7 @@ static void long_expressions_are_refused(void **state)
 
     buf_clear(&deep);
     buf_str(&deep, "\"");
-    for (int i = 0; i < 100; i++)
+    for (int i = 0; i < 200; i++)
         buf_str(&deep, "(");
     buf_str(&deep, "\"");
     text = change(base, "\"1 + z(t[157])\"", buf_text(&deep), NULL, NULL);
@@ -563,7 +559,7 @@ static void files_become_tables(void **state)
     assert_int_equal(job->table_count, 4);
     assert_memory_equal(job->table_t, ((double[]){0, 0.5, 2, 12}), 32);
     assert_memory_equal(job->table_w, ((double[]){1, -0.5, 1e-3, 7}), 32);
-    assert_int_equal(job->interpolation, JOB_CSPLINE);
+    assert_int_equal(job->interpolation, INTERPOLATION_CSPLINE);
     assert_true(job->w_from == 0 && job->w_to == 12);
     char *text = text_of(job);
     assert_non_null(

@@ -1,4 +1,5 @@
 /* common/job: what is read; that the canonical text and the document say the same as the job. */
+#include "common/job/hill.h"
 #include "tests/unit/common/job_rig.h"
 #include "tests/unit/setting.h"
 
@@ -14,7 +15,7 @@ static void reads_the_job(void **state)
                 job->y_start[1] == 0);
     assert_string_equal(job->w_is, "y");
     assert_true(job->w_from == 0 && job->w_to == 12);
-    assert_int_equal(job->interpolation, JOB_CSPLINE);
+    assert_int_equal(job->interpolation, INTERPOLATION_CSPLINE);
     assert_int_equal(job->knots, 2401);
     assert_string_equal(job->z_start[0], "1");
     assert_string_equal(job->z_start[1], "0");
@@ -47,7 +48,7 @@ static void reads_what_is_allowed(void **state)
               " \"errors\": false, \"solver\": \"point\"}");
     assert_string_equal(job->name, "");
     assert_null(job->y_f);
-    assert_int_equal(job->interpolation, JOB_EXACT);
+    assert_int_equal(job->interpolation, INTERPOLATION_EXACT);
     assert_int_equal(job->knots, 0);
     assert_true(job->tolerance == 1e-9);
     assert_false(job->errors);
@@ -172,7 +173,7 @@ static void linear_equations_are_hills(void **state)
         parse("{\"let\": {\"k\": 0.1}, \"w\": {\"is\": \"cos(2*t)\", \"period\": \"pi\"},"
               " \"z\": {\"t\": 10, \"ddz\": \"-k*dz - (a - 2*q*w)*z\"},"
               " \"grid\": {\"q\": [1], \"a\": [2]}, \"output\": [\"mu\"]}");
-    assert_non_null(job->form);
+    assert_true(job->hill.is_separated);
     assert_false(job_is_general(job));
     char *text = text_of(job);
     assert_non_null(strstr(text, "\"let\": {\"k\": 0.1}"));
@@ -199,14 +200,16 @@ static void forces_are_found(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof jobs / sizeof *jobs; i++) {
         struct job *job = parse(jobs[i].text);
-        assert_non_null(job->form);
-        assert_true(job->form->is_forced && !job->linear);
+        assert_true(job->hill.is_separated);
+        assert_true(job->hill.is_forced && !job->linear);
+        struct hill_form *form = job_find_form(job, job->model, NULL);
         for (int k = 0; k < 3; k++)
-            assert_int_equal(job->form->force[k] != NULL, jobs[i].is_forced[k]);
+            assert_int_equal(form->terms.term[TERM_FORCE + k] != NODE_NONE, jobs[i].is_forced[k]);
+        hill_form_destroy(form);
         job_destroy(job);
     }
     struct job *job = parse(FORCED("-k*z + k^2*cos(t)", "\"k\": [2, 3]"));
-    assert_null(job->form); /* two functions of one axis */
+    assert_false(job->hill.is_separated); /* two functions of one axis */
     job_destroy(job);
 }
 

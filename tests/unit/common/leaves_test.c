@@ -2,9 +2,10 @@
  * whichever instruction sets solve and expand it; and bytes that are no tile are refused. */
 #include "common/base/buf.h"
 #include "common/leaf/decoder.h"
-#include "common/problem/problem.h"
+#include "common/executor/slice.h"
+#include "common/job/hill.h"
 #include "common/leaf/encoder.h"
-#include "common/solver/plan/solver.h"
+#include "common/solver/hill/solver.h"
 
 #include <math.h>
 #include <setjmp.h>
@@ -24,7 +25,8 @@ static const enum isa SETS[] = {ISA_PORTABLE, ISA_AVX2, ISA_AVX512};
 struct bench {
     struct job *job;
     struct slice_plan *sweep;
-    struct problem problem;
+    struct hill_form *form;
+    struct slice *slice;
     double *field[2][FIELDS]; /* solved, expanded; of a tile */
     float *error[2][FIELDS];
     uint8_t *status[2];
@@ -39,8 +41,11 @@ static void begin(struct bench *b, const char *text)
     memset(b, 0, sizeof *b);
     if (job_parse(text, strlen(text), NULL, &b->job, &err) != 0)
         fail_msg("%s: %s", err.path, err.text);
-    assert_int_equal(problem_init(&b->problem, b->job, NULL, &err), 0);
-    assert_int_equal(slice_plan_create(&b->problem.spec, &b->sweep, &err), 0);
+    b->form = job_find_form(b->job, b->job->model, NULL);
+    assert_non_null(b->form);
+    b->slice = slice_describe(b->job, b->form, NULL, NULL, &err);
+    assert_non_null(b->slice);
+    assert_int_equal(slice_plan_create(&b->slice->formulation, &b->sweep, &err), 0);
     assert_true(b->job->output_count <= FIELDS);
     for (int i = 0; i < 2; i++) {
         for (size_t k = 0; k < FIELDS; k++) {
@@ -63,7 +68,8 @@ static void end(struct bench *b)
     }
     free(b->out.data);
     slice_plan_destroy(b->sweep);
-    problem_fini(&b->problem);
+    slice_destroy(b->slice);
+    hill_form_destroy(b->form);
     job_destroy(b->job);
 }
 
@@ -74,14 +80,7 @@ static struct leaf_decoder *expander(struct bench *b, enum isa set)
         .a = b->job->axis[1].values.values,
         .q_count = job_rows(b->job),
         .a_count = job_columns(b->job),
-        .outputs = {.outputs = b->problem.outputs,
-                    .output_count = b->job->output_count,
-                    .times = b->job->times.values,
-                    .time_count = b->job->times.count,
-                    .w_to = b->job->w_to,
-                    .period = b->job->period},
-        .start = {b->problem.spec.z_start[0], b->problem.spec.z_start[1]},
-        .tolerance = b->job->tolerance,
+        .slice = &b->slice->numbers,
         .errors = b->job->errors,
         .isa = set,
     };

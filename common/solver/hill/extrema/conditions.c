@@ -129,12 +129,12 @@ static void put_seen(struct turns_work *w, size_t index, struct strip *strip, si
     const struct wish *wish = &w->turns->wish[index];
     const struct part *part = w->turns->parts->part;
     int ends = seen->side > 0 && !wish->is_passage;
-    const struct crossing *c = wish->kind == EXPR_FIRST ? &seen->first : &seen->last;
-    if (wish->kind == EXPR_COUNT)
+    const struct crossing *c = wish->kind == OBSERVE_FIRST ? &seen->first : &seen->last;
+    if (wish->kind == OBSERVE_COUNT)
         put_answer(strip, wish, point, seen->count + begins, 0);
-    else if (wish->kind == EXPR_FIRST && begins)
+    else if (wish->kind == OBSERVE_FIRST && begins)
         put_answer(strip, wish, point, part[wish->from].t0, 0);
-    else if (wish->kind == EXPR_LAST && ends)
+    else if (wish->kind == OBSERVE_LAST && ends)
         put_answer(strip, wish, point, part[wish->to - 1].t1, 0);
     else if (c->node != NONE)
         want_crossing(w, index, k, c);

@@ -12,7 +12,7 @@ static double value_of(const struct wish *wish, double z)
 /* The largest or least y where z is between `low` and `high`, both of which it is somewhere. */
 static double best_of(const struct wish *wish, double low, double high)
 {
-    int is_max = wish->kind == EXPR_MAX;
+    int is_max = wish->kind == OBSERVE_MAX;
     if (wish->is_size)
         return is_max ? find_greater(-low, high) : low > 0 ? low : high < 0 ? -high : 0;
     return is_max == (wish->sign > 0) ? wish->sign * high : wish->sign * low;
@@ -24,8 +24,8 @@ void extremes_find(struct turns_work *w, size_t index)
 {
     const struct wish *wish = &w->turns->wish[index];
     struct turns_tops *t = &w->tops[index];
-    int out = (wish->kind == EXPR_MAX) == (wish->sign > 0) ? 1 : -1, dips = 0;
-    int is_least = wish->is_size && wish->kind == EXPR_MIN, side = wish->is_size ? 0 : out;
+    int out = (wish->kind == OBSERVE_MAX) == (wish->sign > 0) ? 1 : -1, dips = 0;
+    int is_least = wish->is_size && wish->kind == OBSERVE_MIN, side = wish->is_size ? 0 : out;
     w->loops->tops(&w->way, wish->from, wish->to, side, t);
     for (size_t k = 0; k < w->way.lanes; k++) {
         double best = wish->is_size ? find_greater(-t->low[k], t->high[k])
@@ -48,7 +48,7 @@ void extremes_find(struct turns_work *w, size_t index)
 static bool may_be_best(const struct turns_work *w, const struct wish *wish, size_t n, size_t k,
                         double z, double best)
 {
-    const double out = wish->kind == EXPR_MAX ? 1 : -1, y = out * value_of(wish, z);
+    const double out = wish->kind == OBSERVE_MAX ? 1 : -1, y = out * value_of(wish, z);
     return !(y + w->error[k] <= out * best) && y + error_at(w, n, k) > out * best;
 }
 
@@ -63,7 +63,7 @@ static bool is_turn_within(const struct place *p, const struct wish *wish)
 static void find_errors(const struct turns_work *w, const struct wish *wish, size_t lanes,
                         const double *best, const double *at_nodes, double *error)
 {
-    const double out = wish->kind == EXPR_MAX ? 1 : -1;
+    const double out = wish->kind == OBSERVE_MAX ? 1 : -1;
     size_t end[LANES] = {0}; /* of the last interval that matters */
     uint32_t inexact = 0;
     for (size_t k = 0; k < lanes; k++) {
@@ -118,7 +118,7 @@ void extremes_put(struct turns_work *w, size_t index, struct strip *strip, const
         best[k] = best_of(wish, low[k], high[k]);
     find_errors(w, wish, n, best, at_nodes, found);
     for (size_t k = 0; k < n; k++) {
-        int changes = wish->is_size && wish->kind == EXPR_MIN && low[k] <= 0 && high[k] >= 0;
+        int changes = wish->is_size && wish->kind == OBSERVE_MIN && low[k] <= 0 && high[k] >= 0;
         double error = changes ? 0 : found[k] + w->rest[k];
         put_extremum(strip, wish, at[k], best[k], error);
         w->is_left[k] |= !(error <= allowed * (1 + fabs(best[k])));

@@ -16,7 +16,7 @@
 
 /* A reduction of y = z, -z or |z|. */
 struct wish {
-    enum expr_reduction_kind kind;
+    enum observable_kind kind;
     int is_size,
         sign; /* |z|; or z times that. Of a condition: it holds above the level, or below */
     int is_passage;

@@ -22,6 +22,7 @@
 #define REST_SHARE   1e-3 /* of the tolerance, for the rest of w, */
 #define FIT_MARGIN   4    /* times that rest: what a fit may be off by between its points */
 #define SERIES_SHARE 0.1  /* of the tolerance, for the last two terms of a series of z */
+#define SHAPE_DEPTH  32
 #define NONE         SIZE_MAX
 
 /* ---- which reductions ---- */
@@ -32,71 +33,59 @@ struct shape {
     double factor, offset, offset_error;
 };
 
-/* Whether p is what the first `done` steps have made of z. */
-static bool is_made(const struct expr *e, size_t done, const struct expr_part *p)
-{
-    return done == 0 ? p->kind == EXPR_PART_INPUT && p->index == FUNCTION_Z
-                     : p->kind == EXPR_PART_RESULT && p->index == expr_step(e, done - 1).to;
-}
-
-static bool is_named(const struct expr_step *s, const char *name)
-{
-    return strcmp(s->name, name) == 0;
-}
-
 static void negate(struct shape *y)
 {
     y->factor = -y->factor;
     y->offset = -y->offset;
 }
 
-/* Applies a step whose only operand is the shape. */
-static bool apply_function(const struct expr_step *s, struct shape *y)
+/* Applies an operation whose only operand is the shape. */
+static bool apply_function(enum node_op op, struct shape *y)
 {
-    if (is_named(s, "neg"))
+    if (op == NODE_NEG)
         negate(y);
-    else if (y->offset == 0 && is_named(s, "abs"))
+    else if (y->offset == 0 && op == NODE_ABS)
         *y = (struct shape){true, y->is_square, fabs(y->factor), 0, 0};
-    else if (y->offset == 0 && is_named(s, "mul") && !y->is_square && fabs(y->factor) == 1)
+    else if (y->offset == 0 && op == NODE_MUL && !y->is_square && fabs(y->factor) == 1)
         *y = (struct shape){true, true, 1, 0, 0};
-    else if (y->offset == 0 && is_named(s, "sqrt") && y->is_square && y->factor == 1)
+    else if (y->offset == 0 && op == NODE_SQRT && y->is_square && y->factor == 1)
         y->is_square = false;
     else
         return false;
     return true;
 }
 
-/* Applies a step with a constant. The factor stays exact, and so does an offset of 0. */
-static bool apply_constant(const struct expr_step *s, bool is_first, struct shape *y)
+/* Applies an operation with a constant. The factor stays exact, and so does an offset of 0. */
+static bool apply_constant(enum node_op op, const struct expr_node *c, bool is_first,
+                           struct shape *y)
 {
-    const struct expr_part *c = is_first ? &s->a : &s->b;
-    if (c->kind != EXPR_PART_CONSTANT)
+    if (c->op != NODE_CONSTANT)
         return false;
-    if (is_named(s, "mul")) {
+    if (op == NODE_MUL) {
         const bool is_exact = fabs(y->factor) == 1 && y->offset == 0 && c->rounding == 0;
         y->factor *= c->value;
         return is_exact && isnormal(c->value);
     }
-    if (is_named(s, "sub") && is_first)
+    if (op == NODE_SUB && is_first)
         negate(y);
-    const double term = is_named(s, "sub") && !is_first ? -c->value : c->value;
+    const double term = op == NODE_SUB && !is_first ? -c->value : c->value;
     y->offset_error += c->rounding + fabs(add_exactly(y->offset, term).low);
     y->offset += term;
-    return (is_named(s, "add") || is_named(s, "sub")) && (y->offset != 0 || y->offset_error == 0);
+    return (op == NODE_ADD || op == NODE_SUB) && (y->offset != 0 || y->offset_error == 0);
 }
 
-static bool read_shape(const struct expr *e, struct shape *y)
+static bool read_shape(const struct expr_graph *g, node_id root, int depth, struct shape *y)
 {
-    const struct expr_part result = expr_result(e);
+    const struct expr_node *n = &g->node[root];
     *y = (struct shape){.factor = 1};
-    for (size_t i = 0; i < expr_step_count(e); i++) {
-        const struct expr_step s = expr_step(e, i);
-        const bool has_a = is_made(e, i, &s.a), has_b = is_made(e, i, &s.b);
-        if (!(has_a && has_b ? apply_function(&s, y)
-                             : (has_a || has_b) && apply_constant(&s, has_b, y)))
-            return false;
-    }
-    return is_made(e, expr_step_count(e), &result);
+    if (n->op >= NODE_WHERE || depth == 0)
+        return n->op == NODE_STATE && n->index == HILL_STATE_Z;
+    const bool is_square = n->op == NODE_POWI && node_is(g, n->b, 2);
+    if (is_square || n->b == NODE_NONE || n->b == n->a)
+        return read_shape(g, n->a, depth - 1, y) && apply_function(is_square ? NODE_MUL : n->op, y);
+    const bool is_first = g->node[n->a].op == NODE_CONSTANT;
+    return read_shape(g, is_first ? n->b : n->a, depth - 1, y) &&
+           apply_constant(n->op, &g->node[is_first ? n->a : n->b], is_first, y);
 }
 
 /* A root that is a float is exact if its square is the level. */
@@ -115,21 +104,21 @@ static bool read_level(const struct shape *y, struct wish *w)
     return true;
 }
 
-static bool read_wish(const struct reduction *r, struct wish *w)
+static bool read_wish(const struct outputs *o, const struct demand *d, struct wish *w)
 {
     struct shape y;
-    if (r->what->kind == EXPR_MEAN || !read_shape(r->what->of, &y))
+    if (d->kind == OBSERVE_MEAN || !read_shape(&o->graph, d->signal, SHAPE_DEPTH, &y))
         return false;
-    *w = (struct wish){.kind = r->what->kind,
+    *w = (struct wish){.kind = d->kind,
                        .is_size = y.is_size,
                        .sign = y.factor > 0 ? 1 : -1,
-                       .is_passage = r->what->is_passage,
+                       .is_passage = d->is_passage,
                        .is_square = y.is_square,
                        .factor = y.is_size ? y.factor : fabs(y.factor)};
-    if (w->kind > EXPR_MIN)
+    if (w->kind > OBSERVE_MIN)
         return read_level(&y, w);
     if (y.is_size && y.factor < 0) {
-        w->kind = w->kind == EXPR_MAX ? EXPR_MIN : EXPR_MAX;
+        w->kind = w->kind == OBSERVE_MAX ? OBSERVE_MIN : OBSERVE_MAX;
         w->sign = 1;
     }
     return y.offset == 0;
@@ -354,10 +343,13 @@ static size_t find_node(const double *time, size_t count, const size_t *record, 
 
 /* ---- life ---- */
 
-bool turns_takes(const struct expr_reduction *reduction)
+bool turns_takes(const struct outputs *o)
 {
     struct wish unused;
-    return read_wish(&(struct reduction){.what = reduction}, &unused);
+    for (const struct demand *d = o->demand; d < o->demand + o->demand_count; d++)
+        if (d->kind >= OBSERVE_MAX && d->kind <= OBSERVE_COUNT && !read_wish(o, d, &unused))
+            return false;
+    return true;
 }
 
 static int is_simple(const struct ivp *ivp, const struct outputs *o)
@@ -367,9 +359,9 @@ static int is_simple(const struct ivp *ivp, const struct outputs *o)
         ivp->has_start_error || ivp->grid.points < POINTS_MOST)
         return 0;
     for (size_t i = 0; i < o->reduction_count; i++)
-        if (!(o->reduction[i].to <= d->t1) || !turns_takes(o->reduction[i].what))
+        if (!(o->reduction[i].to <= d->t1))
             return 0;
-    return o->reduction_count > 0;
+    return o->reduction_count > 0 && turns_takes(o);
 }
 
 struct turns *turns_create(const struct ivp *ivp, const struct outputs *o)
@@ -397,7 +389,7 @@ struct turns *turns_create(const struct ivp *ivp, const struct outputs *o)
     t->count = o->reduction_count;
     for (size_t i = 0; i < t->count; i++) {
         const struct reduction *r = &o->reduction[i];
-        read_wish(r, &t->wish[i]);
+        read_wish(o, r->what, &t->wish[i]);
         t->level_error = fmax(t->level_error, t->wish[i].level_error);
         t->wish[i].quantity = r->quantity;
         t->wish[i].from = find_node(time, count, t->parts->record, r->from);

@@ -19,8 +19,8 @@ struct turns; /* what all points share; immutable once made */
 struct turns *turns_create(const struct ivp *ivp, const struct outputs *o);
 void turns_destroy(struct turns *t);
 
-/* Whether the reduction is of a kind that turns_create accepts. */
-bool turns_takes(const struct expr_reduction *reduction);
+/* Whether all reductions of the outputs are of such a kind. */
+bool turns_takes(const struct outputs *o);
 
 /* Estimated time of a point in nanoseconds. */
 double turns_point_cost_ns(const struct turns *t);

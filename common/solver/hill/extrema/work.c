@@ -126,7 +126,7 @@ static void solve_lanes(struct turns_work *w, struct strip *strip, const uint16_
 {
     const struct turns *t = w->turns;
     for (size_t i = 0; i < t->count; i++)
-        if (t->wish[i].kind <= EXPR_MIN)
+        if (t->wish[i].kind <= OBSERVE_MIN)
             extremes_find(w, i);
         else if (t->wish[i].level != 0)
             conditions_find(w, i);
@@ -136,7 +136,7 @@ static void solve_lanes(struct turns_work *w, struct strip *strip, const uint16_
     places_split(w);
     size_t crossings = w->places;
     for (size_t i = 0; i < t->count; i++)
-        if (t->wish[i].kind <= EXPR_MIN)
+        if (t->wish[i].kind <= OBSERVE_MIN)
             extremes_put(w, i, strip, at, n);
         else
             conditions_put(w, i, strip, at, n);
@@ -163,7 +163,7 @@ static bool settle_overflow(const struct turns_work *w, struct strip *strip, siz
 {
     const struct turns *t = w->turns;
     for (size_t i = 0; i < t->count; i++)
-        if (t->wish[i].kind > EXPR_MIN)
+        if (t->wish[i].kind > OBSERVE_MIN)
             return false;
     if (!has_overflowed(w, k))
         return false;

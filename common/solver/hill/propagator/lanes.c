@@ -55,8 +55,6 @@ struct lanes_work {
     struct adjoint *adjoint;   /* [probe]; NULL until a level has several sections */
 };
 
-static const double nowhere[2] = {0};
-
 static int is_extreme(double z, double s)
 {
     double size = fabs(z) + fabs(s);
@@ -66,9 +64,8 @@ static int is_extreme(double z, double s)
 /* Whether all points start with the same numbers, of a size that needs no care. */
 static int starts_moderately(const struct ivp *ivp)
 {
-    double z = expr_eval(ivp->start[0], nowhere), dz = expr_eval(ivp->start[1], nowhere);
-    return expr_is_constant(ivp->start[0]) && expr_is_constant(ivp->start[1]) &&
-           !is_extreme(z, 0) && !is_extreme(dz, 0) && fabs(dz) < 1e50 &&
+    double z = ivp->start.value[0], dz = ivp->start.value[1];
+    return ivp->start.is_constant && !is_extreme(z, 0) && !is_extreme(dz, 0) && fabs(dz) < 1e50 &&
            (fabs(dz) > 1e-50 || dz == 0);
 }
 
@@ -90,7 +87,7 @@ struct lanes_work *lanes_create(const struct ivp *ivp, struct levels *levels,
     w->careful = !starts_moderately(ivp);
     for (size_t k = 0; !w->careful && k < LANES; k++)
         for (int c = 0; c < 2; c++)
-            w->start[c][k] = expr_eval(ivp->start[c], nowhere);
+            w->start[c][k] = ivp->start.value[c];
     return w;
 }
 

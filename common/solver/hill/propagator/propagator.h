@@ -1,7 +1,7 @@
 #ifndef COMMON_SOLVER_HILL_PROPAGATOR_PROPAGATOR_H
 #define COMMON_SOLVER_HILL_PROPAGATOR_PROPAGATOR_H
 
-#include "common/solver/method/ivp.h"
+#include "common/solver/hill/problem/ivp.h"
 #include "common/outputs/strip.h"
 
 /* How the points of a job are solved: the time axis cut into parts, and for each part the 2x2

@@ -63,12 +63,10 @@ static void start_lanes(struct node_values *s, const struct tile_nodes *nodes,
                         enum vector_kind vector)
 {
     for (int k = 0; k < LANES; k++) {
-        double at[2] = {nodes->at[k], nodes->q}, z = vector == VECTOR_ONE,
-               dz = vector == VECTOR_TWO;
-        if (vector == VECTOR_START) {
-            z = expr_eval(s->ivp->start[0], at);
-            dz = expr_eval(s->ivp->start[1], at);
-        }
+        double z = vector == VECTOR_ONE, dz = vector == VECTOR_TWO;
+        if (vector == VECTOR_START)
+            start_evaluate(&s->ivp->start, 1, &nodes->q, &nodes->at[k], (double *[]){&z, &dz},
+                           NULL);
         s->state[k] = z;
         s->state[LANES + k] = dz / s->fine->omega;
     }

@@ -75,8 +75,8 @@ static void test_the_last_axis_is_on_the_lanes(void **state)
         struct solved bk, kb;
         solve(&bk, cases[c].z, LARGE_B ", " LARGE_K, cases[c].output);
         solve(&kb, cases[c].z, LARGE_K ", " LARGE_B, cases[c].output);
-        assert_int_equal(kb.rig.job->slot[1].axis, 0);
-        assert_int_equal(kb.rig.plan->slices.job->slot[1].axis, 1);
+        assert_int_equal(kb.rig.job->hill.inner[HILL_A], 0);
+        assert_int_equal(kb.rig.plan->slices.inner[HILL_A], 1);
         for (size_t i = 0; i < job_points(bk.rig.job); i++)
             assert_point_agrees(&bk, i, &kb, i % LARGE * LARGE + i / LARGE);
         solved_fini(&bk);
@@ -96,7 +96,7 @@ static void test_a_short_axis_is_not_on_the_lanes(void **state)
     solve_text(&s,
                "{\"w\": \"1\", \"z\": {\"t\": 3, \"v\": \"2\"}, \"output\": {\"x\": \"z(3)\"},"
                "\"grid\": {\"q\": {\"from\": 0, \"to\": 4, \"count\": 1001}, \"a\": [1, 2, 3]}}");
-    assert_int_equal(s.rig.plan->slices.job->slot[1].axis, 0);
+    assert_int_equal(s.rig.plan->slices.inner[HILL_A], 0);
     for (size_t i = 0; i < job_points(s.rig.job); i++) {
         const double q = s.rig.job->axis[0].values.values[i / 3], a = (double)(1 + i % 3);
         assert_true(fabs(s.out.value[0][i] - cos(3 * sqrt(2 * a + q))) <=

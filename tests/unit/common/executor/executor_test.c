@@ -1,6 +1,7 @@
 /* The executor's three entries agree, and its cache survives evictions and interruptions. */
 #include "tests/unit/common/executor/rig.h"
 
+#include "common/job/hill.h"
 #include <math.h>
 
 /* z = cos(sqrt(k) t) at q = 0, whatever the drive. The frequency of the drive is an outer axis. */
@@ -128,11 +129,11 @@ static void test_usable_after_cancellation(void **state)
     rig_fini(&r);
 }
 
-static int set_up_slice(void *job, struct err *err)
+static int set_up_slice(void *arg, struct err *err)
 {
     static const double at[JOB_AXES_MAX];
-    struct slice *slice;
-    return slice_create(job, at, NULL, &slice, err);
+    const struct job *job = arg;
+    return slice_create(job, job_find_form(job, job->model, NULL), at, NULL, err) != NULL ? 0 : -1;
 }
 
 /* A periodic drive is repeated for the Taylor reducer only as far as a point can get. */

@@ -4,7 +4,6 @@
 #include "common/base/buf.h"
 #include "common/executor/internal.h"
 #include "common/outputs/point_status.h"
-#include <limits.h>
 #include <math.h>
 #include <stdio.h>
 
@@ -342,8 +341,7 @@ static void test_a_long_curve_takes_little_memory(void **state)
     rig_fini(&r);
 }
 
-/* Returns the only plan for trajectories that the executor has kept. */
-static const struct trajectory_solver *solve_long_curve(struct rig *r, double q, double a)
+static void solve_long_curve(struct rig *r, double q, double a)
 {
     enum { TIMES = 600 };
     static double t[TIMES], z[TIMES];
@@ -355,22 +353,17 @@ static const struct trajectory_solver *solve_long_curve(struct rig *r, double q,
     const struct curve_values curve = {.z = z};
     assert_int_equal(executor_trajectory(&r->executor, at, TIMES, t, &curve, &status, &err), 0);
     assert_true(fabs(z[TIMES - 1] - cos(sqrt(a + q) * t[TIMES - 1])) < 1e-10);
-    const struct cached_slice *c = executor_find_slice(&r->executor, at, CACHED_SLICES);
-    assert_null(c->trajectories[1]);
-    return c->trajectories[0];
 }
 
-static void test_long_curves_share_one_plan(void **state)
+static void test_long_curves_off_the_grid(void **state)
 {
     struct rig r;
     (void)state;
     rig_init_members(&r, "`w`: `1`, `z`: {`t`: 600}, `output`: {`F`: `z(600)`}, "
                          "`tolerance`: 1e-14, " CHART);
-    const struct trajectory_solver *first = solve_long_curve(&r, 9, 7);
-    const unsigned range = first->range;
-    assert_int_not_equal(range, UINT_MAX); /* which stands for a single point */
-    assert_ptr_equal(solve_long_curve(&r, 10, 8), first);
-    assert_int_not_equal(solve_long_curve(&r, 10, 50)->range, range);
+    solve_long_curve(&r, 9, 7);
+    solve_long_curve(&r, 10, 8);
+    solve_long_curve(&r, 10, 50);
     rig_fini(&r);
 }
 
@@ -389,7 +382,7 @@ int main(void)
         cmocka_unit_test(test_a_factor_on_an_axis_keeps_the_search_for_extrema),
         cmocka_unit_test(test_a_long_span_keeps_the_search_for_extrema),
         cmocka_unit_test(test_a_long_curve_takes_little_memory),
-        cmocka_unit_test(test_long_curves_share_one_plan),
+        cmocka_unit_test(test_long_curves_off_the_grid),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

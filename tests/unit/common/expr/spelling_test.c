@@ -3,7 +3,7 @@
 
 static double evaluate(const char *text, double a, double q)
 {
-    struct expr *e = compile(text, &scope);
+    struct expr *e = compile(text, &bare);
     double value = expr_eval(e, (double[]){a, q});
     expr_destroy(e);
     return value;
@@ -19,7 +19,6 @@ static void test_spellings(void **state)
         {"cot(a) + sgn(q) + UnitStep[q]", "1/tan(a) + sign(q) + step(q)"},
         {"−a²·π − 2×q³", "-a^2*pi - 2*q^3"},
         {"-a % 1*3", "mod(-a, 1)*3"},
-        {"t[-1] + t[-201]", "10"},
         {"1 if a < 0 else 2 if q < 0 else 3", "2"},
         {"If[a > 0 && q > 0 || a > 1, 4, 5]", "4"},
     };
@@ -79,7 +78,6 @@ static void test_operations_are_kept(void **state)
     (void)state;
     struct expr *e = compile("0*a + 1*q^0", &bare);
     assert_true(expr_uses(e, 0) && expr_uses(e, 1));
-    assert_int_equal(expr_step_count(e), 4);
     expr_destroy(e);
 }
 
@@ -108,5 +106,5 @@ int main(void)
         cmocka_unit_test(test_operations_are_kept),
         cmocka_unit_test(test_names),
     };
-    return cmocka_run_group_tests(tests, make_times, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }

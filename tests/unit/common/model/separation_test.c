@@ -13,10 +13,7 @@
 
 enum { T, PHI, K, G, Z, DZ, INPUTS };
 static const char *const names[INPUTS] = {"t", "phi", "k", "g", "z", "dz"};
-static const struct formula_binding values[INPUTS] = {
-    {T, .value = 0.7}, {PHI, .value = 1.3}, {K, .value = 2.1},
-    {G, .value = 0.4}, {Z, .value = 0.9},   {DZ, .value = -1.7},
-};
+static const double values[INPUTS] = {0.7, 1.3, 2.1, 0.4, 0.9, -1.7};
 
 struct result {
     struct expr_graph graph;
@@ -28,12 +25,10 @@ struct result {
 static size_t separate(const char *text, struct result *r)
 {
     const struct expr_scope scope = {.variables = names, .variable_count = INPUTS};
-    struct formula *f;
     node_id variable[INPUTS];
-    assert_int_equal(scope_parse(text, &scope, &f, NULL), 0);
     r->graph = (struct expr_graph){.is_literal = true};
-    r->root = formula_insert(&r->graph, f);
-    formula_destroy(f);
+    r->root = scope_parse(text, &scope, &r->graph, NULL);
+    assert_int_not_equal(r->root, NODE_NONE);
     for (size_t i = 0; i < INPUTS; i++)
         variable[i] = node_variable(&r->graph, NODE_PARAMETER, i);
     const struct separated_variables v = {variable[Z], variable[DZ], {variable[K], variable[G]}};
@@ -43,10 +38,10 @@ static size_t separate(const char *text, struct result *r)
 /* NaN if the node needs other variables than `count` from `first` on. */
 static double evaluate(const struct result *r, node_id n, size_t first, size_t count)
 {
-    struct formula *f = formula_create(&r->graph, n);
-    double value = formula_evaluate(f, (struct formula_bindings){values + first, count});
-    formula_destroy(f);
-    return value;
+    const uint64_t allowed = ((UINT64_C(1) << count) - 1) << first;
+    if ((node_find_variables(&r->graph, &n, 1, NODE_PARAMETER) & ~allowed) != 0)
+        return NAN;
+    return node_evaluate(&r->graph, n, values).value;
 }
 
 static void check_sum(const char *text, size_t count)
@@ -58,7 +53,7 @@ static void check_sum(const char *text, size_t count)
         fail_msg("%s has %zu terms, not %zu", text, found, count);
     for (size_t i = 0; i < found; i++) {
         const struct product *x = &r.sum.term[i];
-        double z = x->kind == PRODUCT_FREE ? 1 : values[x->kind == PRODUCT_Z ? Z : DZ].value;
+        double z = x->kind == PRODUCT_FREE ? 1 : values[x->kind == PRODUCT_Z ? Z : DZ];
         sum += evaluate(&r, x->parameter, K, 2) * evaluate(&r, x->time, T, 2) * z;
     }
     if (!(fabs(sum - right) <= 1e-14 * (1 + fabs(right))))

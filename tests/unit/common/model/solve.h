@@ -9,7 +9,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 
-#include "common/solver/taylor/system/method.h"
+#include "common/solver/taylor/integrator/method.h"
 #include "tests/unit/common/model/rig.h"
 #include <math.h>
 #include <string.h>

@@ -19,7 +19,9 @@ static double solve(const char *equation, const char *output, uint8_t *status, c
         *at = '"';
     rig_init(&r, text);
     assert_false(r.job->errors);
-    assert_string_equal(r.report.summary.method, "GSL");
+    const struct plan_summary *plan = &r.report.summary;
+    if (strcmp(plan->method, "floquet") != 0) /* which uses the given integrator */
+        assert_string_equal(plan->method, "GSL");
     const struct arrays out = {{&value}, {NULL}, status};
     assert_int_equal(executor_block(&r.executor, &(struct job_tile){0, 1, 0, 1}, &out, NULL,
                                     &(struct progress){0}, &err),
@@ -144,20 +146,23 @@ static void test_reductions(void **state)
     check_all(known, sizeof known / sizeof *known);
 }
 
+static void test_sticking(void **state)
+{
+    (void)state;
+    check_all(
+        &(struct known){"'z': {'ddz': '-z - sign(dz)', 'start': [2.5, 0], 't': 9}", "z(9)", -0.5},
+        1);
+}
+
 static void test_failures_have_reasons(void **state)
 {
-    static const char *const equations[] = {
-        "'z': {'ddz': '2*z^3', 'start': [1, 1], 't': 3}",           /* a pole at t = 1 */
-        "'z': {'ddz': '-z - sign(dz)', 'start': [2.5, 0], 't': 9}", /* it sticks */
-    };
+    static const char pole[] = "'z': {'ddz': '2*z^3', 'start': [1, 1], 't': 3}";
+    char reason[400];
+    uint8_t status;
     (void)state;
-    for (size_t i = 0; i < sizeof equations / sizeof *equations; i++) {
-        char reason[400];
-        uint8_t status;
-        assert_true(isnan(solve(equations[i], i == 0 ? "z(3)" : "z(9)", &status, reason)));
-        assert_int_equal(status, POINT_FAILED);
-        assert_non_null(strstr(reason, i == 0 ? "t = 1" : "t = 3.14"));
-    }
+    assert_true(isnan(solve(pole, "z(3)", &status, reason)));
+    assert_int_equal(status, POINT_FAILED);
+    assert_non_null(strstr(reason, "t = 1"));
 }
 
 int main(void)
@@ -167,6 +172,7 @@ int main(void)
                                        cmocka_unit_test(test_cancellation_at_the_start),
                                        cmocka_unit_test(test_periods),
                                        cmocka_unit_test(test_reductions),
+                                       cmocka_unit_test(test_sticking),
                                        cmocka_unit_test(test_failures_have_reasons)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -14,7 +14,7 @@
 #define U     0x1p-53
 #define CLOSE 1e-11 /* of the scale of a point */
 
-static const enum sweep_method METHODS[] = {SWEEP_POINT, SWEEP_TILE, SWEEP_AUTO, SWEEP_PHASE};
+static const enum hill_method METHODS[] = {HILL_POINTWISE, HILL_TILE, HILL_AUTO, HILL_PHASE};
 #define METHOD_COUNT (sizeof METHODS / sizeof *METHODS)
 
 static void check_close(const struct solver_job *j, int k, size_t i, double want, double scale)
@@ -37,7 +37,7 @@ static void swing(double k, double t, double *c, double *s)
     *s = r == 0 ? t : (double)((k < 0 ? sinhl(r * t) : sinl(r * t)) / r);
 }
 
-static void free_motion(enum sweep_method method)
+static void free_motion(enum hill_method method)
 {
     struct solver_job j;
     double T = 157 * (10.0 / 200);
@@ -58,7 +58,7 @@ static void free_motion(enum sweep_method method)
 }
 
 /* z'' + (a + q t) z = 0: Ai and Bi of -(a + q t) / q^(2/3) (DLMF 9.2). */
-static void airy(enum sweep_method method)
+static void airy(enum hill_method method)
 {
     struct solver_job j;
     double T = 6.5;
@@ -88,7 +88,7 @@ static void airy(enum sweep_method method)
 /* z'' + q z / (1 + t)^2 = 0, Euler's: with x = 1 + t and nu^2 = q - 1/4, z = sqrt(x) (cos(nu log x)
  * - sin(nu log x) / (2 nu)). w falls by a million, as the frequency of a mode in an expanding
  * background does: what w is off by must be little beside what it has become. */
-static void euler(enum sweep_method method)
+static void euler(enum hill_method method)
 {
     struct solver_job j;
     double times[] = {0, 999};
@@ -110,7 +110,7 @@ static void euler(enum sweep_method method)
         double omega = sqrt(j.q[i]), scale = 1 + hypot(z, dz / omega);
         check_close(&j, 0, i, z, scale);
         check_close(&j, 1, i, dz, scale * omega);
-        if (method == SWEEP_PHASE && !((double)j.error[0][i] <= 10 * CLOSE * sqrt(1000)))
+        if (method == HILL_PHASE && !((double)j.error[0][i] <= 10 * CLOSE * sqrt(1000)))
             fail_msg("q %g: stated %.3g of the amplitude", j.q[i],
                      (double)j.error[0][i] / sqrt(1000));
     }
@@ -119,7 +119,7 @@ static void euler(enum sweep_method method)
 
 /* A square wave of half-period 1: tr M / 2 = c1 c2 - (K1 + K2) / 2 s1 s2, K = a +- q (Magnus and
  * Winkler, Hill's Equation, 8.2). */
-static void meissner(enum sweep_method method)
+static void meissner(enum hill_method method)
 {
     static const double jump = 1;
     struct solver_job j;
@@ -146,7 +146,7 @@ static void meissner(enum sweep_method method)
 
 /* w = cn^2(t; m = 1/2), from the Fourier series of dn^2 (DLMF 22.11.13, nome exp(-pi), and E by
  * Legendre's relation): over its period tr M / 2 = sqrt(2) cos(pi/4 sqrt(1 + 8 q)) at a = 0. */
-static void lame(enum sweep_method method)
+static void lame(enum hill_method method)
 {
     struct solver_job j;
     char w[2048];
@@ -183,7 +183,7 @@ static void lame(enum sweep_method method)
  * and -2 at those of odd order (DLMF 28.2). GSL's values are the nearest doubles or next to them.
  */
 
-static void characteristic(enum sweep_method method, char kind, int m, double q)
+static void characteristic(enum hill_method method, char kind, int m, double q)
 {
     struct solver_job j;
     double times[] = {0, M_PI}, want = m % 2 == 0 ? 2 : -2;
@@ -210,7 +210,7 @@ static void characteristic(enum sweep_method method, char kind, int m, double q)
     job_fini(&j);
 }
 
-static void mathieu(enum sweep_method method)
+static void mathieu(enum hill_method method)
 {
     static const double Q[] = {0.1, 0.5, 1, 2.5, 5, 10, 15, 20, 25};
     for (size_t i = 0; i < sizeof Q / sizeof *Q; i++) {
@@ -223,7 +223,7 @@ static void mathieu(enum sweep_method method)
 }
 
 /* det M = 1 within 1e-12 (1 + |M|^2), for drives of the question's family. */
-static void determinant(enum sweep_method method)
+static void determinant(enum hill_method method)
 {
     static const struct {
         const char *f, *w;
@@ -257,7 +257,7 @@ static void determinant(enum sweep_method method)
 }
 
 /* Mathieu's equation with t in units of `unit`, a power of two. */
-static void solve_in_units(double unit, enum sweep_method method, struct solver_job *j)
+static void solve_in_units(double unit, enum hill_method method, struct solver_job *j)
 {
     static char text[4][80];
     double rate = 1 / unit, period = M_PI * unit;
@@ -281,7 +281,7 @@ static void solve_in_units(double unit, enum sweep_method method, struct solver_
 }
 
 /* What is stated, and what is called limited, does not depend on the unit of time. */
-static void units(enum sweep_method method)
+static void units(enum hill_method method)
 {
     static const double other[] = {0x1p-40, 0x1p-20, 0x1p+20, 0x1p+40};
     struct solver_job one, j;
@@ -304,7 +304,7 @@ static void units(enum sweep_method method)
 }
 
 /* z'' + a z = 1/2 + q cos(3 t / 2) from rest; near a = 9/4 it is in resonance. */
-static void forced(enum sweep_method method)
+static void forced(enum hill_method method)
 {
     struct solver_job j;
     double T = 8, om = 1.5;

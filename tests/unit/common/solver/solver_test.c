@@ -367,7 +367,7 @@ static void test_failures(void **state)
     struct solver *s = solver_create(j.sweep, isa_default());
     struct block all = {0, 2, 0, 3};
     assert_int_equal(solver_block(s, &all, j.field, j.error, j.status, NULL, NULL), 0);
-    assert_non_null(strstr(solver_reason(s), "z.start"));
+    assert_non_null(strstr(solver_reason(s), "initial condition"));
     assert_non_null(strstr(solver_reason(s), "a = -1"));
     struct block good = {1, 2, 1, 3};
     assert_int_equal(j.status[0], POINT_FAILED);
@@ -408,8 +408,9 @@ static void test_yield(void **state)
 static void test_ends(void **state)
 {
     (void)state;
-    static const enum sweep_interpolation kinds[] = {SWEEP_EXACT, SWEEP_LINEAR, SWEEP_CSPLINE,
-                                                     SWEEP_AKIMA, SWEEP_STEFFEN};
+    static const enum interpolation kinds[] = {INTERPOLATION_EXACT, INTERPOLATION_LINEAR,
+                                               INTERPOLATION_CSPLINE, INTERPOLATION_AKIMA,
+                                               INTERPOLATION_STEFFEN};
     for (size_t k = 0; k < sizeof kinds / sizeof *kinds; k++) {
         struct solver_job j;
         double *times = linspace(0, 12, 13);
@@ -431,11 +432,11 @@ static void test_ends(void **state)
     }
 }
 
-static void refused(const struct solver_job *j, const char *path)
+static void refused(struct solver_job *j, const char *path)
 {
     struct slice_plan *s;
     struct err err;
-    assert_int_equal(text_plan_create(&j->spec, &s, &err), -1);
+    assert_int_equal(text_plan_create(&j->spec, &j->source, &s, &err), -1);
     assert_int_equal(err.code, ERR_JOB_REFUSED);
     assert_string_equal(err.path, path);
     assert_true(err.text[0] != '\0');
@@ -458,12 +459,14 @@ static void test_refusals(void **state)
     j.spec.w = "y";
     j.spec.f = "1";
     j.spec.y_to = 11;
-    refused(&j, "w.t");
+    refused(&j, "y.t[1]");
     j.spec.y_to = 12;
     j.spec.f = "1/(t - 3)^2 - 1e9";
     refused(&j, "y.f");
     j.spec.f = "1";
     j.spec.damping = "1/(0*t)";
+    refused(&j, "z");
+    j.spec.damping = "1/(t - 3)^2";
     refused(&j, "z.damping");
     job_fini(&j);
 }

@@ -174,7 +174,7 @@ static void test_table(void **state)
 
 /* With an interpolated w the fields are those of the interpolant, and the stated error must reach
  * to the truth of the exact w: that is what no other program tells its user. */
-static void check_interpolation(enum sweep_interpolation kind, size_t knots, double least)
+static void check_interpolation(enum interpolation kind, size_t knots, double least)
 {
     struct truth truth;
     struct solver_job j;
@@ -209,10 +209,10 @@ static void check_interpolation(enum sweep_interpolation kind, size_t knots, dou
 static void test_interpolation_error(void **state)
 {
     (void)state;
-    check_interpolation(SWEEP_CSPLINE, 121, 1e-8);
-    check_interpolation(SWEEP_LINEAR, 2401, 1e-7);
-    check_interpolation(SWEEP_AKIMA, 121, 1e-7);
-    check_interpolation(SWEEP_STEFFEN, 121, 1e-6);
+    check_interpolation(INTERPOLATION_CSPLINE, 121, 1e-8);
+    check_interpolation(INTERPOLATION_LINEAR, 2401, 1e-7);
+    check_interpolation(INTERPOLATION_AKIMA, 121, 1e-7);
+    check_interpolation(INTERPOLATION_STEFFEN, 121, 1e-6);
 }
 
 /* The names of all tables, or of the one that is asked for. */

@@ -4,7 +4,7 @@
 /* The systems of tests/truth/background, some with a singular start, and their solution by the
  * drive's integrator. */
 
-#include "common/expr/scope.h"
+#include "tests/unit/text_expr.h"
 #include "common/solver/drive/y_system.h"
 #include <stdlib.h>
 #include <string.h>
@@ -60,6 +60,7 @@ struct solved {
 
 static inline void solve(const struct system *s, double to, struct solved *out)
 {
+    struct expr *rates[Y_VARIABLES_MAX];
     struct gauss gauss;
     struct y_system system = {.gauss = &gauss, .to = to, .breaks = &out->breaks};
     const char *names[1 + STATES_MAX] = {"t"};
@@ -72,12 +73,16 @@ static inline void solve(const struct system *s, double to, struct solved *out)
         out->y.names[i] = names[1 + i] = s->names[i];
         system.start[i] = s->start[i];
     }
-    for (size_t i = 0; i < s->count; i++)
-        if (expr_compile(s->rates[i], &scope, &system.rates[i], NULL) != 0)
+    for (size_t i = 0; i < s->count; i++) {
+        if (expr_compile(s->rates[i], &scope, &rates[i], NULL) != 0)
             abort();
+        system.rates[i] = term_create(&rates[i]->graph, rates[i]->root);
+    }
     out->rc = y_system_build(&out->y, &system, &out->err);
-    for (size_t i = 0; i < s->count; i++)
-        expr_destroy(system.rates[i]);
+    for (size_t i = 0; i < s->count; i++) {
+        term_destroy(system.rates[i]);
+        expr_destroy(rates[i]);
+    }
 }
 
 static inline void solved_fini(struct solved *s)

@@ -5,7 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/solver/drive/period_find.h"
+#include "common/solver/drive/common_period.h"
 #include "tests/unit/solver_job.h"
 
 static const char *const names[] = {"y", "dy"};
@@ -14,6 +14,7 @@ static struct text_spec make_spec(const char *const rates[2], const char *w, dou
 {
     static const double times[] = {0};
     return (struct text_spec){.w = w,
+                              .finds_period = true,
                               .times = times,
                               .time_count = 1,
                               .y_names = names,
@@ -24,10 +25,11 @@ static struct text_spec make_spec(const char *const rates[2], const char *w, dou
 
 static int find_period(const struct text_spec *spec, double *period, struct err *err)
 {
-    struct parsed_spec p;
-    assert_int_equal(parsed_spec_init(&p, spec, err), 0);
-    int rc = period_find(&p.spec, period, err);
-    parsed_spec_fini(&p);
+    struct text_slice p;
+    assert_int_equal(text_slice_init(&p, spec, err), 0);
+    int rc = common_period_find(&p.slice->formulation.drive, err);
+    *period = p.slice->formulation.drive.period;
+    text_slice_fini(&p);
     return rc;
 }
 
@@ -68,13 +70,11 @@ static void what_has_none_says_why(void **state)
     static const struct {
         const char *ddy, *w, *text;
     } cases[] = {
-        {NULL, "1", "no period was found, because the coefficients are constant"},
-        {NULL, "cos(t) + cos(sqrt(2)*t)", "no period was found up to t = "},
-        {"-y - 0.01*dy", "y", "no period was found up to t = "},
-        {"y^2", "y",
-         "the background solution y cannot be continued beyond t = 2.97447743, where y ="},
-        {"sin(y - 1)", "y",
-         "no period was found, because y starts at an equilibrium about which it cannot oscillate"},
+        {NULL, "1", "the coefficients are constant"},
+        {NULL, "cos(t) + cos(sqrt(2)*t)", "have no common period"},
+        {"-y - 0.01*dy", "y", "never returns to its initial state"},
+        {"y^2", "y", "the background solution"},
+        {"sin(y - 1)", "y", "starts at an equilibrium about which it cannot oscillate"},
     };
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
@@ -84,7 +84,7 @@ static void what_has_none_says_why(void **state)
         double period;
         assert_int_equal(find_period(&spec, &period, &err), -1);
         assert_string_equal(err.path, "w.period");
-        if (strncmp(err.text, cases[i].text, strlen(cases[i].text)) != 0)
+        if (strstr(err.text, cases[i].text) == NULL)
             fail_msg("%s: %s", cases[i].w, err.text);
     }
 }
@@ -111,7 +111,8 @@ static void check_point(double phi, double k, double period, double trace)
     if (getenv("TRUTH_SHOW"))
         print_message("phi %4g k %4g: off %.1e, stated %.1e; period off %.1e\n", phi, k, off,
                       stated, j.field[1][0] - period);
-    if (off > stated || stated > 1e-9 * (1 + fabs(trace)))
+    const double sharp = phi < 3 ? 1e-9 : 2e-6; /* near the separatrix, the period's error counts */
+    if (off > stated || stated > sharp * (1 + fabs(trace)))
         fail_msg("phi %g, k %g: trace is off by %.2g, stated %.2g", phi, k, off, stated);
     if (fabs(j.field[1][0] - period) > 1e-13 * period)
         fail_msg("phi %g: the period is off by %.2g", phi, j.field[1][0] - period);

@@ -4,7 +4,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/job/formulas.h"
+#include "tests/unit/text_expr.h"
 #include "common/solver/drive/breaks.h"
 #include <math.h>
 #include <stdio.h>
@@ -34,12 +34,14 @@ static const struct {
     {"1/(1 + ((t - 7)/1e-9)^2)", 10, 1, {7}},
 };
 
-static void compile(struct function *f, const char *text)
+/* The result must outlive the function. */
+static struct expr *compile(struct function *f, const char *text)
 {
-    struct formula *formula;
-    assert_int_equal(vocabulary_parse(&(struct vocabulary){0}, text, &formula, NULL), 0);
-    assert_int_equal(function_compile(f, formula, (struct formula_bindings){0}, "w.is", NULL), 0);
-    formula_destroy(formula);
+    const struct expr_scope scope = {.variables = (const char *[]){"t"}, .variable_count = 1};
+    struct expr *e;
+    assert_int_equal(expr_compile(text, &scope, &e, NULL), 0);
+    f->term = term_create(&e->graph, e->root);
+    return e;
 }
 
 static void expressions_show_their_breaks(void **state)
@@ -52,7 +54,7 @@ static void expressions_show_their_breaks(void **state)
         struct function f = {.solution = &none};
         struct breaks b;
         breaks_init(&b, NULL, 0);
-        compile(&f, cases[i].text);
+        struct expr *e = compile(&f, cases[i].text);
         breaks_find(&b, &f, &g, 0, cases[i].to, NULL);
         print_message("%s\n", cases[i].text);
         assert_int_equal(b.count, cases[i].count);
@@ -60,6 +62,7 @@ static void expressions_show_their_breaks(void **state)
             assert_true(fabs(b.t[k] - cases[i].t[k]) <= 1e-14 * cases[i].t[k]);
         breaks_fini(&b);
         function_fini(&f);
+        expr_destroy(e);
     }
 }
 
@@ -74,12 +77,13 @@ static void listed_ones_stay(void **state)
     (void)state;
     gauss_init(&g, GAUSS_MAX);
     breaks_init(&b, listed, 2);
-    compile(&f, "abs(t - 5) + abs(t - 4)");
+    struct expr *e = compile(&f, "abs(t - 5) + abs(t - 4)");
     breaks_find(&b, &f, &g, 0, 10, NULL);
     assert_int_equal(b.count, 3);
     assert_true(b.t[0] == 2.5 && b.t[1] == 4 && b.t[2] == 5);
     breaks_fini(&b);
     function_fini(&f);
+    expr_destroy(e);
 }
 
 /* Two jumps may be arbitrarily close, and a falling floor jumps a rounding after its break. */
@@ -93,7 +97,7 @@ static void irregular_jumps_take_one_segment_each(void **state)
     (void)state;
     gauss_init(&g, GAUSS_MAX);
     breaks_init(&b, NULL, 0);
-    compile(&f, "mod(floor(-10*t - sin(t/7)), 2) + mod(floor(-9.1*t), 2)/2");
+    struct expr *e = compile(&f, "mod(floor(-10*t - sin(t/7)), 2) + mod(floor(-9.1*t), 2)/2");
     assert_int_equal(breaks_find(&b, &f, &g, 7300, 7400, NULL), 0);
     const struct curve_span span = {.from = 7300, .to = 7400, .stops = b.t, .stop_count = b.count};
     assert_int_equal(curve_build(&c, &g, function_eval, &f, &span, NULL), 0);
@@ -102,6 +106,25 @@ static void irregular_jumps_take_one_segment_each(void **state)
     curve_fini(&c);
     breaks_fini(&b);
     function_fini(&f);
+    expr_destroy(e);
+}
+
+static void switches_know_their_inputs(void **state)
+{
+    const struct expr_scope scope = {.variables = (const char *[]){"t", "y"}, .variable_count = 2};
+    struct expr *e;
+    (void)state;
+    assert_int_equal(expr_compile("-sin(y)*abs(cos(t))", &scope, &e, NULL), 0);
+    struct term *term = term_create(&e->graph, e->root);
+    struct term_switch *list = term_list_switches(term);
+    assert_non_null(list[0].argument);
+    assert_null(list[1].argument);
+    assert_true(term_uses(list[0].argument, 0) && !term_uses(list[0].argument, 1));
+    assert_true(fabs(term_value(list[0].argument, (double[]){2, NAN}, 0, NULL) - cos(2)) < 1e-15);
+    term_destroy(list[0].argument);
+    mem_free(list);
+    term_destroy(term);
+    expr_destroy(e);
 }
 
 int main(void)
@@ -109,6 +132,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(expressions_show_their_breaks),
         cmocka_unit_test(listed_ones_stay),
+        cmocka_unit_test(switches_know_their_inputs),
         cmocka_unit_test(irregular_jumps_take_one_segment_each),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

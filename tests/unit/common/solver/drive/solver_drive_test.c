@@ -4,6 +4,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "common/solver/drive/table_curve.h"
 #include "tests/unit/setting.h"
 #include "tests/unit/solver_job.h"
 #include "common/solver/drive/drive.h"
@@ -46,14 +47,14 @@ static double integrate(struct judge *j, size_t n, double to)
 }
 
 static const struct {
-    enum sweep_interpolation kind;
+    enum interpolation kind;
     size_t knots;
 } cases[] = {
-    {SWEEP_LINEAR, 50}, {SWEEP_CSPLINE, 8},  {SWEEP_CSPLINE, 301},
-    {SWEEP_AKIMA, 40},  {SWEEP_STEFFEN, 31}, {SWEEP_PERIODIC, 33},
+    {INTERPOLATION_LINEAR, 50}, {INTERPOLATION_CSPLINE, 8},  {INTERPOLATION_CSPLINE, 301},
+    {INTERPOLATION_AKIMA, 40},  {INTERPOLATION_STEFFEN, 31}, {INTERPOLATION_PERIODIC, 33},
 };
 
-static const gsl_interp_type *type_of(enum sweep_interpolation kind)
+static const gsl_interp_type *type_of(enum interpolation kind)
 {
     const gsl_interp_type *types[] = {gsl_interp_cspline, gsl_interp_linear,
                                       gsl_interp_cspline, gsl_interp_akima,
@@ -82,7 +83,7 @@ static void test_kinds(void **state)
         double *t = linspace(0, period, n), *w = malloc(n * sizeof *w);
         for (size_t i = 0; i < n; i++)
             w[i] = cos(2 * t[i]);
-        w[n - 1] = cases[c].kind == SWEEP_PERIODIC ? w[0] : w[n - 1];
+        w[n - 1] = cases[c].kind == INTERPOLATION_PERIODIC ? w[0] : w[n - 1];
         job_init(&j, 0, 4, 3, -1, 7, 4);
         j.spec.w_to = period;
         j.spec.interpolation = cases[c].kind;
@@ -116,9 +117,12 @@ static void test_same_curve_as_gsl(void **state)
             t[i] = -1 + 0.2 * (double)i + 0.05 * sin(9.0 * (double)i);
             w[i] = cos(2 * t[i]) + 0.1 * sin(31.0 * (double)i);
         }
-        w[n - 1] = cases[c].kind == SWEEP_PERIODIC ? w[0] : w[n - 1];
+        w[n - 1] = cases[c].kind == INTERPOLATION_PERIODIC ? w[0] : w[n - 1];
         struct curve curve = {0};
-        assert_int_equal(interpolant_build(&curve, cases[c].kind, t, w, n, NULL), 0);
+        struct model_table table =
+            table_rows_convert((struct table_rows){cases[c].kind, t, w, .count = n});
+        assert_int_equal(table_curve_build(&curve, &table, 0, 0, NULL), 0);
+        model_table_fini(&table);
         assert_int_equal(curve.count, n - 1);
         gsl_interp *interp = gsl_interp_alloc(type_of(cases[c].kind), n);
         gsl_interp_init(interp, t, w, n);
@@ -139,7 +143,7 @@ static void test_same_curve_as_gsl(void **state)
     }
 }
 
-/* Measured data: uneven times; `exact` means a cubic spline. */
+/* Measured data: uneven times. */
 static void test_table(void **state)
 {
     (void)state;
@@ -155,6 +159,7 @@ static void test_table(void **state)
     j.spec.table_t = t;
     j.spec.table_w = w;
     j.spec.table_count = N;
+    j.spec.interpolation = INTERPOLATION_CSPLINE;
     j.spec.w_from = j.times[0] = t[0];
     j.spec.w_to = 10.5;
     j.spec.time_count = 1;
@@ -189,7 +194,7 @@ static void test_rough_table(void **state)
     j.spec.w_to = 2;
     j.spec.times = t;
     j.spec.time_count = N;
-    j.spec.interpolation = SWEEP_STEFFEN;
+    j.spec.interpolation = INTERPOLATION_STEFFEN;
     j.spec.tolerance = 1e-13;
     j.outputs[0].text = "z(2)";
     job_run(&j);
@@ -412,7 +417,7 @@ static void test_spike_between_knots(void **state)
         struct solver_job *j = k == 0 ? &exact : &knots;
         job_init(j, 0.1, 0.2, 5, -1, 7, 5);
         j->spec.w = "exp(-((t - 5.3)/0.01)^2)";
-        j->spec.interpolation = k == 0 ? SWEEP_EXACT : SWEEP_LINEAR;
+        j->spec.interpolation = k == 0 ? INTERPOLATION_EXACT : INTERPOLATION_LINEAR;
         j->spec.knots = 21;
         job_run(j);
     }
@@ -437,7 +442,7 @@ static void test_poles(void **state)
         j.spec.y_to = 12;
         j.spec.y_start[0] = 1;
         j.spec.w = poles[i].w;
-        assert_int_equal(text_plan_create(&j.spec, &j.sweep, &err), -1);
+        assert_int_equal(text_plan_create(&j.spec, &j.source, &j.sweep, &err), -1);
         assert_int_equal(err.code, ERR_JOB_REFUSED);
         assert_non_null(strstr(err.text, "t = 5"));
         job_fini(&j);

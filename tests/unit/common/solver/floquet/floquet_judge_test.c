@@ -7,7 +7,7 @@
 #include <stdint.h>
 
 #include "common/solver/floquet/method.h"
-#include "common/solver/taylor/system/method.h"
+#include "common/solver/taylor/integrator/method.h"
 #include "tests/unit/common/solver/floquet/random_system.h"
 #include "tests/unit/setting.h"
 

@@ -8,7 +8,7 @@
 #include "common/base/buf.h"
 #include "common/solver/floquet/method.h"
 #include "common/solver/floquet/reflection.h"
-#include "common/solver/taylor/system/method.h"
+#include "common/solver/taylor/integrator/method.h"
 #include "tests/unit/common/model/rig.h"
 
 #include <cmocka.h>

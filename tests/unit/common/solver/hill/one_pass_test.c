@@ -19,7 +19,7 @@ struct kind {
     const char *u, *v, *force_by_a, *force_by_q;
     double a[2], end, period, tolerance;
     size_t knots;
-    enum sweep_method method;
+    enum hill_method method;
 };
 
 static const struct kind kinds[] = {
@@ -37,8 +37,8 @@ static const struct kind kinds[] = {
     {.a = {-2, 7}, .end = 10, .function = {"z1", "dz2"}, .scalar = "max(abs(z))"},
     {.a = {1, 7}, .end = 10, .u = "abs(t - 4)", .v = "2 + sin(t)", .tolerance = 1e-13},
     {.a = {1, 7}, .end = 10, .force_by_a = "cos(3*t)", .force_by_q = "sign(t - 2)"},
-    {.a = {1e6, 1e8}, .end = 10, .method = SWEEP_PHASE},
-    {.a = {-1e4, 1e4}, .end = 10, .function = {"lnabs", "dz"}, .method = SWEEP_PHASE},
+    {.a = {1e6, 1e8}, .end = 10, .method = HILL_PHASE},
+    {.a = {-1e4, 1e4}, .end = 10, .function = {"lnabs", "dz"}, .method = HILL_PHASE},
 };
 
 static void set_times(struct solver_job *j, double end, size_t count)
@@ -63,8 +63,8 @@ static void init(struct solver_job *j, const struct kind *kind)
     j->spec.v = kind->v;
     j->spec.z_start[0] = kind->start != NULL ? kind->start : "1";
     j->spec.knots = kind->knots;
-    j->spec.interpolation = kind->knots > 0 ? SWEEP_LINEAR : SWEEP_EXACT;
-    j->spec.method = kind->method == SWEEP_PHASE ? SWEEP_PHASE : SWEEP_POINT;
+    j->spec.interpolation = kind->knots > 0 ? INTERPOLATION_LINEAR : INTERPOLATION_EXACT;
+    j->spec.method = kind->method == HILL_PHASE ? HILL_PHASE : HILL_POINTWISE;
     j->spec.tolerance = kind->tolerance > 0 ? kind->tolerance : 1e-9;
     j->outputs[0] = (struct output_text){"x", kind->function[0] != NULL ? kind->function[0] : "z"};
     j->outputs[1] = (struct output_text){"y", kind->function[1] != NULL ? kind->function[1] : "dz"};
@@ -115,7 +115,7 @@ static void test_series_agree_with_single_times(void **state)
     (void)state;
     for (size_t n = 0; n < 2 * sizeof kinds / sizeof *kinds; n++) {
         const size_t i = n / 2;
-        if (n % 2 != 0 && kinds[i].method == SWEEP_PHASE)
+        if (n % 2 != 0 && kinds[i].method == HILL_PHASE)
             continue;
         struct solver_job series;
         struct kind precise = kinds[i];
@@ -160,7 +160,7 @@ static void test_bits_depend_on_the_point_alone(void **state)
     (void)state;
     for (size_t n = 0; n < 2 * sizeof kinds / sizeof *kinds; n++) {
         struct solver_job j;
-        const size_t many = kinds[n / 2].method == SWEEP_PHASE ? FEWER(MANY_TIMES, 67) : MANY_TIMES;
+        const size_t many = kinds[n / 2].method == HILL_PHASE ? FEWER(MANY_TIMES, 67) : MANY_TIMES;
         init(&j, &kinds[n / 2]);
         set_times(&j, kinds[n / 2].end, n % 2 == 0 ? TIMES : many);
         job_run(&j);
@@ -269,7 +269,7 @@ static void test_a_long_series_takes_little_memory(void **state)
     job_init(&j, -3, 0, 2, 4, 9, COUNT);
     set_times(&j, end, times);
     j.spec.w = "1";
-    j.spec.method = SWEEP_POINT;
+    j.spec.method = HILL_POINTWISE;
     j.spec.tolerance = 1e-13;
     j.outputs[0].text = "z";
     assert_int_equal(arena_run(&arena, run_job, &j, NULL), 0);
@@ -295,7 +295,7 @@ static void test_a_long_span_takes_little_memory(void **state)
     job_init(&j, 0, 4, 2, 0, 7, COUNT);
     set_times(&j, END, 2);
     j.spec.w = "cos(3*t + 1e-6*t^2)";
-    j.spec.method = SWEEP_POINT;
+    j.spec.method = HILL_POINTWISE;
     j.outputs[0].text = "z(8000)";
     assert_int_equal(arena_run(&arena, run_job, &j, NULL), 0);
     assert_true(j.error[0][0] < 1e-6F);

@@ -11,14 +11,14 @@
 
 /* ---- any w ---- */
 
-struct hill {
+struct hill_equation {
     double (*w)(double t), (*v)(double t), (*damping)(double t);
     double a, q;
 };
 
 static int hill_rhs(double t, const double y[], double dy[], void *arg)
 {
-    const struct hill *h = arg;
+    const struct hill_equation *h = arg;
     double k = h->a * (h->v != NULL ? h->v(t) : 1) + h->q * h->w(t);
     dy[0] = y[1];
     dy[1] = -k * y[0] - (h->damping != NULL ? h->damping(t) * y[1] : 0);
@@ -26,7 +26,7 @@ static int hill_rhs(double t, const double y[], double dy[], void *arg)
 }
 
 /* Above 0 where solutions grow, by GSL's integrator: D; with damping |trace| - (1 + det). */
-static double integrated(struct hill *h, double period)
+static double integrated(struct hill_equation *h, double period)
 {
     gsl_odeiv2_system system = {hill_rhs, NULL, 2, h};
     double y[2][2] = {{1, 0}, {0, 1}};
@@ -44,7 +44,7 @@ static double integrated(struct hill *h, double period)
 }
 
 /* D changes its sign within 1e-9 of each edge, the right way round. */
-static void check_edges(const struct trace *t, struct hill *h, double period)
+static void check_edges(const struct trace *t, struct hill_equation *h, double period)
 {
     size_t edges = 0;
     for (size_t k = 0; k < t->out.count; k++) {
@@ -79,7 +79,7 @@ static double weight(double t)
 static void test_no_symmetry(void **state)
 {
     (void)state;
-    struct hill h = {.w = tilted};
+    struct hill_equation h = {.w = tilted};
     struct trace t;
     trace_init(&t, "cos(2*t) + 0.3*sin(4*t + 1)", M_PI, 0.5, 6, 4, -6, 12);
     trace_run(&t);
@@ -114,10 +114,10 @@ static double swinging(double t)
 static void test_damping(void **state)
 {
     (void)state;
-    struct hill h[] = {{.w = cosine, .damping = drag},
-                       {.w = tilted, .damping = drag},
-                       {.w = tilted, .damping = drag, .v = weight},
-                       {.w = tilted, .damping = swinging}};
+    struct hill_equation h[] = {{.w = cosine, .damping = drag},
+                                {.w = tilted, .damping = drag},
+                                {.w = tilted, .damping = drag, .v = weight},
+                                {.w = tilted, .damping = swinging}};
     static const char *const w[] = {"-2*cos(2*t)", "cos(2*t) + 0.3*sin(4*t + 1)"};
     for (int k = 0; k < 4; k++) {
         struct trace t;
@@ -160,7 +160,7 @@ static void test_where_damping_closes_a_gap(void **state)
 static void test_strong_damping(void **state)
 {
     (void)state;
-    struct hill h = {.w = cosine};
+    struct hill_equation h = {.w = cosine};
     struct trace t = mathieu(0, 40, 5, -100, 400);
     t.spec.damping = "6";
     trace_run(&t);
@@ -386,7 +386,7 @@ static void test_interpolated_w(void **state)
         double most = 0;
         trace_init(&exact, ws[k], M_PI, 0, 4, 9, -8, 20);
         trace_init(&knots, ws[k], M_PI, 0, 4, 9, -8, 20);
-        knots.spec.interpolation = SWEEP_PERIODIC;
+        knots.spec.interpolation = INTERPOLATION_PERIODIC;
         knots.spec.knots = 33;
         trace_run(&exact);
         trace_run(&knots);

@@ -32,7 +32,7 @@ static void check_exponents(const struct exponents *r, double tolerance, int who
     j.spec.tolerance = tolerance;
     j.outputs[0].text = "mu";
     j.outputs[1] = (struct output_text){"s", "stable"};
-    j.outputs[2] = (struct output_text){"t", "trace"};
+    j.outputs[2] = (struct output_text){"trace", "trace"};
     j.outputs[3] = (struct output_text){"l", lnabs};
     j.outputs[4] = (struct output_text){"n", "nu"};
     j.spec.output_count = whole ? 5 : 4;
@@ -88,7 +88,7 @@ static void test_exponents(void **state)
 
 /* ---- by tiles ---- */
 
-static void solve_chart(struct solver_job *j, enum sweep_method method, const char *w, double to)
+static void solve_chart(struct solver_job *j, enum hill_method method, const char *w, double to)
 {
     job_init(j, -8, 8, 65, -6, 27, 129);
     j->spec.w = w;
@@ -96,7 +96,7 @@ static void solve_chart(struct solver_job *j, enum sweep_method method, const ch
     j->spec.method = method;
     j->outputs[0].text = "stable";
     j->outputs[1] = (struct output_text){"mu", "mu"};
-    j->outputs[2] = (struct output_text){"t", "trace"};
+    j->outputs[2] = (struct output_text){"trace", "trace"};
     j->outputs[3] = (struct output_text){"l", "lnabs(1000)"};
     j->outputs[4] = (struct output_text){"z", "z(100)"};
     j->spec.output_count = 5;
@@ -108,8 +108,8 @@ static void compare_charts(const char *w, double to)
 {
     struct solver_job point, other;
     size_t n = 65 * 129, undecided[2] = {0}, opposite = 0;
-    solve_chart(&point, SWEEP_POINT, w, to);
-    solve_chart(&other, SWEEP_TILE, w, to);
+    solve_chart(&point, HILL_POINTWISE, w, to);
+    solve_chart(&other, HILL_TILE, w, to);
     for (size_t i = 0; i < n; i++) {
         double x = point.field[0][i], y = other.field[0][i];
         undecided[0] += x == 0;
@@ -197,9 +197,9 @@ static void test_fast(void **state)
         j[i].outputs[3] = (struct output_text){"l", "lnabs(100)"};
         j[i].outputs[4] = (struct output_text){"n", "nu"};
         j[i].spec.output_count = i == 0 ? 4 : 5;
-        j[i].spec.method = i == 0 ? SWEEP_PHASE : SWEEP_AUTO;
+        j[i].spec.method = i == 0 ? HILL_PHASE : HILL_AUTO;
         job_run(&j[i]);
-        assert_int_equal(j[i].sweep->method == &phase_method, i == 0);
+        assert_int_equal(j[i].sweep->choice.chosen == HILL_PHASE, i == 0);
     }
     for (size_t at = 0; at < 240; at++) {
         for (size_t k = 0; k < 4; k++)
@@ -218,7 +218,7 @@ static void chart_with(struct solver_job *j, enum isa isa, double last)
     job_init(j, 0, 4, 20, -8000, last, 150);
     j->spec.w_to = j->spec.period = M_PI;
     j->outputs[0].text = "stable";
-    j->outputs[1] = (struct output_text){"t", "trace"};
+    j->outputs[1] = (struct output_text){"trace", "trace"};
     j->outputs[2] = (struct output_text){"z", "z(1000)"};
     j->outputs[3] = (struct output_text){"l", "lnabs(1000)"};
     j->spec.output_count = 4;

@@ -14,28 +14,29 @@
 static const struct {
     const char *w, *u;
     double to, period, jump; /* jump: listed in w.breaks, if any */
-    enum sweep_interpolation kind;
+    enum interpolation kind;
     const char *says; /* NULL: it does */
 } periods[] = {
-    {"cos(2*t)", NULL, 12, M_PI, 0, SWEEP_EXACT, NULL},
-    {"cos(2*t)", NULL, M_PI, M_PI, 0, SWEEP_EXACT, NULL},
-    {"cos(2*t)", NULL, 12, 2 * M_PI, 0, SWEEP_EXACT, NULL},
-    {"cos(2*t)", NULL, 12, 3.14, 0, SWEEP_EXACT,
+    {"cos(2*t)", NULL, 12, M_PI, 0, INTERPOLATION_EXACT, NULL},
+    {"cos(2*t)", NULL, M_PI, M_PI, 0, INTERPOLATION_EXACT, NULL},
+    {"cos(2*t)", NULL, 12, 2 * M_PI, 0, INTERPOLATION_EXACT, NULL},
+    {"cos(2*t)", NULL, 12, 3.14, 0, INTERPOLATION_EXACT,
      "w is not periodic with the stated period: its values at"},
-    {"cos(2*t)", NULL, 12, 3.1415926535, 0, SWEEP_EXACT, "later differ by "},
-    {"cos(2*t)", NULL, 3, 3, 0, SWEEP_EXACT,
+    {"cos(2*t)", NULL, 12, 3.1415926535, 0, INTERPOLATION_EXACT, "later differ by "},
+    {"cos(2*t)", NULL, 3, 3, 0, INTERPOLATION_EXACT,
      "w is not periodic with the stated period: its values at t = 0 and one period later differ by "
      "0.04 (they are 1 and 0.96"},
-    {"cos(2*t)", NULL, 12, M_PI, 0, SWEEP_CSPLINE, NULL},
-    {"cos(2*t)", NULL, 12, 3.14, 0, SWEEP_CSPLINE, "w is not periodic with the stated period"},
-    {"mod(t, 1)", NULL, 4, 1, 0, SWEEP_EXACT, NULL},
-    {"mod(t, 1)", NULL, 1, 1, 0, SWEEP_EXACT, NULL},
-    {"step(0.01 - mod(t, 1))", NULL, 1, 1, 0, SWEEP_EXACT, NULL},
-    {"t", NULL, 1, 1, 0, SWEEP_EXACT, "one period later differ by 1 (they are"},
-    {"t", NULL, 1, 1, 1, SWEEP_EXACT, NULL},
-    {"cos(2*t)", "cos(t)", 12, M_PI, 0, SWEEP_EXACT,
+    {"cos(2*t)", NULL, 12, M_PI, 0, INTERPOLATION_CSPLINE, NULL},
+    {"cos(2*t)", NULL, 12, 3.14, 0, INTERPOLATION_CSPLINE,
+     "w is not periodic with the stated period"},
+    {"mod(t, 1)", NULL, 4, 1, 0, INTERPOLATION_EXACT, NULL},
+    {"mod(t, 1)", NULL, 1, 1, 0, INTERPOLATION_EXACT, NULL},
+    {"step(0.01 - mod(t, 1))", NULL, 1, 1, 0, INTERPOLATION_EXACT, NULL},
+    {"t", NULL, 1, 1, 0, INTERPOLATION_EXACT, "one period later differ by 1 (they are"},
+    {"t", NULL, 1, 1, 1, INTERPOLATION_EXACT, NULL},
+    {"cos(2*t)", "cos(t)", 12, M_PI, 0, INTERPOLATION_EXACT,
      "a term in the coefficient of z is not periodic with the stated period"},
-    {"cos(2*t)", "cos(t)", 12, 2 * M_PI, 0, SWEEP_EXACT, NULL},
+    {"cos(2*t)", "cos(t)", 12, 2 * M_PI, 0, INTERPOLATION_EXACT, NULL},
 };
 
 static void test_what_repeats_itself(void **state)
@@ -57,7 +58,7 @@ static void test_what_repeats_itself(void **state)
         j.spec.times = times;
         j.spec.time_count = 2;
         j.outputs[0].text = "z(1)";
-        int rc = text_plan_create(&j.spec, &j.sweep, &err);
+        int rc = text_plan_create(&j.spec, &j.source, &j.sweep, &err);
         if ((rc == 0) != (periods[i].says == NULL) ||
             (rc != 0 && (strstr(err.text, periods[i].says) == NULL ||
                          strcmp(err.path, "w.period") != 0 || err.code != ERR_JOB_REFUSED)))
@@ -86,9 +87,9 @@ static void test_tables_that_repeat_themselves(void **state)
         j.spec.table_w = w;
         j.spec.table_count = ROWS;
         j.spec.w_to = 10;
-        j.spec.interpolation = SWEEP_CSPLINE;
+        j.spec.interpolation = INTERPOLATION_CSPLINE;
         j.spec.period = wrong ? 3.0 : M_PI;
-        assert_int_equal(text_plan_create(&j.spec, &j.sweep, &err), -wrong);
+        assert_int_equal(text_plan_create(&j.spec, &j.source, &j.sweep, &err), -wrong);
         if (wrong)
             j.sweep = NULL;
         free(t);
@@ -98,7 +99,7 @@ static void test_tables_that_repeat_themselves(void **state)
 
 /* ---- long times ---- */
 
-static const enum sweep_method METHODS[] = {SWEEP_POINT, SWEEP_TILE, SWEEP_AUTO};
+static const enum hill_method METHODS[] = {HILL_POINTWISE, HILL_TILE, HILL_AUTO};
 
 static int by_size(const void *x, const void *y)
 {
@@ -107,7 +108,7 @@ static int by_size(const void *x, const void *y)
 }
 
 /* The table of time 200, from one period or half of it. */
-static void check_long(const struct truth *truth, double tolerance, enum sweep_method method,
+static void check_long(const struct truth *truth, double tolerance, enum hill_method method,
                        double period)
 {
     struct solver_job j;
@@ -165,7 +166,7 @@ static void test_long_times(void **state)
 /* An interpolated w: what it is off by adds up over the periods, and is stated. */
 static void test_interpolated(void **state)
 {
-    static const enum sweep_interpolation kinds[] = {SWEEP_CSPLINE, SWEEP_PERIODIC};
+    static const enum interpolation kinds[] = {INTERPOLATION_CSPLINE, INTERPOLATION_PERIODIC};
     struct truth truth;
     double times[] = {0, 200};
     (void)state;
@@ -179,7 +180,7 @@ static void test_interpolated(void **state)
         j.spec.knots = 201;
         j.spec.times = times;
         j.spec.time_count = 2;
-        j.spec.method = i < 2 ? SWEEP_POINT : SWEEP_AUTO;
+        j.spec.method = i < 2 ? HILL_POINTWISE : HILL_AUTO;
         j.outputs[0].text = "z(200)";
         j.outputs[1] = (struct output_text){"l", "lnabs(200)"};
         j.spec.output_count = 2;
@@ -280,7 +281,7 @@ static void test_what_is_promised(void **state)
         struct solver_job *s = kind == 0 ? &j : &rough;
         job_init(s, -8, 8, 60, -6, 27, 60);
         s->spec.w_to = s->spec.period = M_PI;
-        s->spec.method = kind == 0 ? SWEEP_POINT : SWEEP_TILE;
+        s->spec.method = kind == 0 ? HILL_POINTWISE : HILL_TILE;
         s->spec.tolerance = kind == 0 ? 1e-13 : 1e-4;
         s->outputs[0].text = "z(1.97*pi)";
         s->outputs[1] = (struct output_text){"d", "dz1(1.97*pi)"};
@@ -297,7 +298,7 @@ static void test_what_is_promised(void **state)
 /* ---- forces ---- */
 
 /* Long after the first period, against the whole way. */
-static void check_forced(const char *damping, enum sweep_method method, double last)
+static void check_forced(const char *damping, enum hill_method method, double last)
 {
     struct solver_job j, whole;
     double times[] = {0, last};
@@ -324,7 +325,7 @@ static void check_forced(const char *damping, enum sweep_method method, double l
     whole.spec.w_to = last + 0.1;
     whole.spec.outputs = whole.outputs;
     whole.spec.tolerance = 1e-13;
-    whole.spec.method = SWEEP_POINT;
+    whole.spec.method = HILL_POINTWISE;
     j.spec.w_to = j.spec.period = 2 * M_PI;
     job_run(&j);
     job_run(&whole);

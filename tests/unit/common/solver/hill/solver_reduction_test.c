@@ -102,7 +102,7 @@ static int fail_to_solve(void *workspace, struct point_table *points, const stru
 
 static void forbid_steps(struct solver_job *j)
 {
-    static struct model_method failing;
+    static struct method failing;
     failing = *j->sweep->ivp.integrator;
     failing.solve = fail_to_solve;
     j->sweep->ivp.integrator = &failing;
@@ -189,11 +189,11 @@ static void backgrounds_make_no_difference(void **state)
         job_fini(&jobs[i]);
 }
 
-/* z'' = -(y^2 + s^2) z = -z beside y = cos t; rates and u may have another unit of time. */
+/* z'' = -(c^2 + s^2) z = -z beside y = cos t; rates and u may have another unit of time. */
 static void start_beside_cosine(struct solver_job *j, const char *const *rates, const char *u,
                                 double *times, double last)
 {
-    static const char *const names[] = {"y", "s"};
+    static const char *const names[] = {"c", "s"};
     times[0] = 0;
     times[1] = last;
     job_init(j, 0, 0, 1, 0, 0, 1);
@@ -212,11 +212,11 @@ static void start_beside_cosine(struct solver_job *j, const char *const *rates, 
 
 static void backgrounds_may_be_fast(void **state)
 {
-    static const char *const rates[] = {"-s*2^60", "y*2^60"};
+    static const char *const rates[] = {"-s*2^60", "c*2^60"};
     struct solver_job j;
     double times[2];
     (void)state;
-    start_beside_cosine(&j, rates, "(y^2 + s^2)*2^120", times, 3 * 0x1p-60);
+    start_beside_cosine(&j, rates, "(c^2 + s^2)*2^120", times, 3 * 0x1p-60);
     job_solve_with(&j, isa_default());
     job_check(&j, 0, 0, 1, 1e-9);
     job_fini(&j);

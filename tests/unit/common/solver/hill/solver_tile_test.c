@@ -48,6 +48,7 @@ static void draw(struct solver_job *j, struct drawn *d, unsigned long seed)
              uniform(-1, 1), uniform(0.3, 4), uniform(-0.3, 0.3), uniform(1, 6));
     j->times[1] = span * uniform(0.2, 0.9);
     j->times[2] = span;
+    j->spec.time_count = 3;
     j->outputs[0] = (struct output_text){"F", "z(t[2])"};
     j->outputs[1] = (struct output_text){"D", "dz(t[2])"};
     j->outputs[2] = (struct output_text){"U", "z2(t[1])"};
@@ -77,7 +78,7 @@ static void judge_of(struct solver_job *judge, const struct solver_job *j)
 {
     memset(judge, 0, sizeof *judge);
     judge->spec = j->spec;
-    judge->spec.method = SWEEP_POINT;
+    judge->spec.method = HILL_POINTWISE;
     judge->spec.tolerance = 1e-14;
     job_create(judge);
     job_solve_with(judge, isa_default());
@@ -127,7 +128,7 @@ static void test_drives_at_random(void **state)
         struct solver_job j, judge;
         struct drawn d;
         draw(&j, &d, seed);
-        j.spec.method = SWEEP_TILE;
+        j.spec.method = HILL_TILE;
         if (seed == 530) /* dy/2 that explodes: more parts than a job may have */
             j.spec.w = "y";
         job_run(&j);
@@ -152,11 +153,12 @@ static void rich(struct solver_job *j, double tolerance, double span)
     j->spec.w = "y";
     j->spec.w_to = 45;
     j->times[1] = span;
+    j->spec.time_count = 2;
     j->outputs[0] = (struct output_text){"F", "1 + z(t[1])"};
     j->outputs[1] = (struct output_text){"L", "lnabs(t[1])"};
     j->spec.output_count = 2;
     j->spec.tolerance = tolerance;
-    j->spec.method = SWEEP_TILE;
+    j->spec.method = HILL_TILE;
     j->spec.q_blocks = 1;
     j->spec.a_blocks = 2;
 }
@@ -265,7 +267,7 @@ static void count_leaves(double span, size_t forms[3])
     struct buf leaves = {0};
     unsigned char *seen = calloc(150 * 300, 1);
     for (size_t a = 0; a < 300; a = tile.a1) {
-        const struct hill *h = j.sweep->shared;
+        const struct hill *h = j.sweep->hill;
         tile = hill_find_tile(h->ivp, 0, a);
         size_t n = plan_root(h->cost_model, &tile, h->ivp->q, h->ivp->a, &leaves);
         for (size_t k = 0; k < n; k++) {
@@ -300,7 +302,7 @@ static void test_leaves_cover_the_tile(void **state)
 static void against_points(struct solver_job *j, const char *what)
 {
     struct solver_job judge;
-    j->spec.method = SWEEP_TILE;
+    j->spec.method = HILL_TILE;
     job_run(j);
     judge_of(&judge, j);
     size_t n = j->spec.q_count * j->spec.a_count;
@@ -342,6 +344,7 @@ static void test_axes(void **state)
     for (int i = 0; i < 2; i++) {
         job_init(&j, -2, 4, 90, -2, 9, 200);
         j.times[1] = 30;
+        j.spec.time_count = 2;
         j.outputs[0].text = "z(30)";
         j.spec.w_to = 31;
         j.spec.z_start[0] = i == 0 ? "1e-250" : "1e250";
@@ -360,9 +363,9 @@ static void test_interpolated_drive(void **state)
         double most = 0;
         rich(&j, 1e-9, spans[i]);
         rich(&judge, 1e-12, spans[i]);
-        j.spec.interpolation = SWEEP_CSPLINE;
+        j.spec.interpolation = INTERPOLATION_CSPLINE;
         j.spec.knots = 400;
-        judge.spec.method = SWEEP_POINT;
+        judge.spec.method = HILL_POINTWISE;
         job_run(&j);
         job_run(&judge);
         for (size_t n = 0; n < j.spec.q_count * j.spec.a_count; n++) {
@@ -387,7 +390,7 @@ static void test_limited(void **state)
     size_t found = 0, missed = 0, extra = 0, n = 150 * 300;
     rich(&tiles, 1e-12, 40);
     rich(&points, 1e-12, 40);
-    points.spec.method = SWEEP_POINT;
+    points.spec.method = HILL_POINTWISE;
     job_run(&tiles);
     job_run(&points);
     for (size_t i = 0; i < n; i++) {
@@ -411,7 +414,7 @@ static void test_shifts(void **state)
     for (int k = 0; k < 3; k++)
         j.outputs[k] = (struct output_text){k == 0 ? "F" : k == 1 ? "G" : "H", short_way[k]};
     j.spec.output_count = 3;
-    j.spec.method = SWEEP_TILE;
+    j.spec.method = HILL_TILE;
     job_run(&j);
     for (size_t i = 0; i < 60 * 77; i++) {
         double z = j.field[2][i];

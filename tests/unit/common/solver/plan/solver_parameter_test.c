@@ -43,7 +43,7 @@ static void test_points(void **state)
     job_init(&j, 0, 1, 20, 0.1, 2, 10);
     j.spec.q_label = (struct text_label){.name = "c", .taken = "2*c"};
     j.spec.a_label = (struct text_label){.name = "k", .taken = "k^2"};
-    j.spec.method = SWEEP_POINT;
+    j.spec.method = HILL_POINTWISE;
     job_run(&j);
     for (size_t i = 0; i < 200; i++) {
         q[i] = j.q[i / 10];
@@ -57,7 +57,7 @@ static void test_points(void **state)
 }
 
 /* 1/k at 0 is none: that point fails, on the grid and off it, and no other. */
-static void check_gap(enum sweep_method method, double period)
+static void check_gap(enum hill_method method, double period)
 {
     struct solver_job own, plain;
     job_init(&own, 0, 1, 9, 0, 4, 81);
@@ -81,8 +81,7 @@ static void check_gap(enum sweep_method method, double period)
     uint8_t status[2];
     assert_int_equal(solver_points(s, 2, q, k, &field, NULL, status, NULL, NULL), 0);
     assert_true(status[0] == POINT_FAILED && status[1] != POINT_FAILED);
-    assert_string_equal(solver_reason(s),
-                        "the coefficient of z in z.ddz is not finite at q = 0.5, k = 0");
+    assert_string_equal(solver_reason(s), "the coefficient of z is not finite at q = 0.5, k = 0");
     solver_destroy(s);
     job_fini(&own);
     job_fini(&plain);
@@ -91,9 +90,9 @@ static void check_gap(enum sweep_method method, double period)
 static void test_gaps(void **state)
 {
     (void)state;
-    check_gap(SWEEP_POINT, 0);
-    check_gap(SWEEP_TILE, 0);
-    check_gap(SWEEP_AUTO, M_PI);
+    check_gap(HILL_POINTWISE, 0);
+    check_gap(HILL_TILE, 0);
+    check_gap(HILL_AUTO, M_PI);
 }
 
 /* a = k^2 is rounded: after ten million radians that is off by more than all else. */
@@ -134,7 +133,7 @@ static void test_ddz(void **state)
     assert_memory_equal(own.error[0], plain.error[0], 6 * 40 * sizeof(float));
     own.spec.ddz = "-a*z";
     struct slice_plan *none;
-    assert_int_equal(text_plan_create(&own.spec, &none, &err), -1);
+    assert_int_equal(text_plan_create(&own.spec, &own.source, &none, &err), -1);
     assert_non_null(strstr(err.text, "unknown name \"a\""));
     job_fini(&own);
     job_fini(&plain);

@@ -5,7 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/expr/scope.h"
+#include "tests/unit/text_expr.h"
 #include "common/simd/elementary.h"
 #include "common/solver/taylor/tape_kernel.h"
 #include <math.h>
@@ -90,22 +90,16 @@ static void set_switches(struct graph *g, const struct tape *t)
     }
 }
 
-static int node_of(struct graph *g, struct expr_part p, const int *in, const int *result)
+static int translate(struct graph *g, const struct expr_graph *from, node_id n)
 {
-    if (p.kind != EXPR_PART_CONSTANT)
-        return p.kind == EXPR_PART_INPUT ? in[p.index] : result[p.index];
-    return graph_rounded(g, p.value, p.rounding);
-}
-
-static int graph_expr(struct graph *g, const struct expr *e, const int *in)
-{
-    int result[EXPR_PARTS];
-    for (size_t i = 0; i < expr_step_count(e); i++) {
-        struct expr_step s = expr_step(e, i);
-        result[s.to] =
-            graph_apply(g, s.name, node_of(g, s.a, in, result), node_of(g, s.b, in, result));
-    }
-    return node_of(g, expr_result(e), in, result);
+    const struct expr_node *x = &from->node[n];
+    if (x->op == NODE_TIME)
+        return GRAPH_T;
+    if (x->op == NODE_CONSTANT)
+        return graph_rounded(g, x->value, x->rounding);
+    const int first = translate(g, from, x->a);
+    const int second = x->b != NODE_NONE ? translate(g, from, x->b) : first;
+    return graph_apply(g, node_op_name(x->op), first, second);
 }
 
 /* The series about a time gives the value nearby. */
@@ -122,7 +116,7 @@ static void test_series(void **state)
     assert_int_equal(expr_compile(text, &scope, &e, &err), 0);
     graph_init(&g);
     int integral = graph_input(&g, GRAPH_ENDLESS, false);
-    int f = graph_expr(&g, e, (const int[]){GRAPH_T});
+    int f = translate(&g, &e->graph, e->root);
     for (int n = 0; n < g.count; n++)
         if (g.node[n].op == GRAPH_SIGN || g.node[n].op == GRAPH_FLOOR) {
             want[wanted++] = (struct tape_want){n, TAPE_START};

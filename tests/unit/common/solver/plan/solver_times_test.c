@@ -10,14 +10,14 @@ enum { SIDE = 20, TIMES = 4, POINTS = SIDE * SIDE };
 
 struct kind {
     const char *name, *ddz;
-    enum sweep_method method;
+    enum hill_method method;
     double a, period;
 };
 
 static const struct kind kinds[] = {
-    {.name = "points", .method = SWEEP_POINT, .a = 7},
-    {.name = "tiles", .method = SWEEP_TILE, .a = 7},
-    {.name = "phases", .method = SWEEP_PHASE, .a = 1e6},
+    {.name = "points", .method = HILL_POINTWISE, .a = 7},
+    {.name = "tiles", .method = HILL_TILE, .a = 7},
+    {.name = "phases", .method = HILL_PHASE, .a = 1e6},
     {.name = "periods", .a = 7, .period = M_PI},
     {.name = "pendulum", .ddz = "-a*sin(z) + q*w", .a = 7},
 };

@@ -4,7 +4,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/solver/taylor/system/collocation.h"
+#include "common/solver/taylor/implicit/collocation.h"
 
 #include <cmocka.h>
 #include <math.h>

@@ -4,7 +4,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/solver/taylor/system/iteration_matrix.h"
+#include "common/solver/taylor/implicit/iteration_matrix.h"
 
 #include "common/model/fingerprint.h"
 #include <cmocka.h>

@@ -121,7 +121,8 @@ static void drive_y(struct solver_job *j)
 static void test_as_hill(void **state)
 {
     (void)state;
-    static const enum sweep_interpolation kinds[] = {SWEEP_EXACT, SWEEP_CSPLINE, SWEEP_LINEAR};
+    static const enum interpolation kinds[] = {INTERPOLATION_EXACT, INTERPOLATION_CSPLINE,
+                                               INTERPOLATION_LINEAR};
     for (int i = 0; i < 3; i++) {
         struct solver_job x, y;
         job_init(&x, 0, 4, 6, -1, 7, 7);
@@ -168,7 +169,7 @@ static void test_coupled(void **state)
         j->spec.output_count = 4;
         j->spec.tolerance = 1e-10;
     }
-    x.spec.interpolation = SWEEP_COUPLED;
+    x.spec.interpolation = INTERPOLATION_COUPLED;
     job_run(&x);
     job_run(&y);
     same_fields(&x, &y);
@@ -185,7 +186,7 @@ static void test_coupled_ddz(void **state)
     drive_y(&x);
     drive_y(&y);
     x.spec.ddz = y.spec.ddz = "-a*dz - q*w*sin(z)";
-    x.spec.interpolation = SWEEP_COUPLED;
+    x.spec.interpolation = INTERPOLATION_COUPLED;
     job_run(&x);
     job_run(&y);
     same_fields(&x, &y);
@@ -430,12 +431,12 @@ static void test_refusals(void **state)
     struct err err;
     job_init(&j, 0, 1, 2, 0, 1, 2);
     j.spec.ddz = "-y";
-    assert_int_equal(text_plan_create(&j.spec, &s, &err), -1);
-    assert_string_equal(err.path, "z.ddz");
-    j.spec.ddz = "-z";
+    assert_int_equal(text_plan_create(&j.spec, &j.source, &s, &err), -1);
+    assert_string_equal(err.path, "y");
+    j.spec.ddz = "-z^3";
     j.outputs[0].text = "z1(3)";
-    assert_int_equal(text_plan_create(&j.spec, &s, &err), -1);
-    assert_string_equal(err.path, "output");
+    assert_int_equal(text_plan_create(&j.spec, &j.source, &s, &err), -1);
+    assert_string_equal(err.path, "output.F");
     job_fini(&j);
 }
 

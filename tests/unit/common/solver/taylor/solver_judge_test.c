@@ -656,15 +656,17 @@ static void solve_background(const struct trial *t, struct solver_job *j)
     const struct expr_scope scope = {.variables = names, .variable_count = 3, .names = {own, 2}};
     const char *const texts[] = {"dz", t->text};
     struct y_solution y = {.count = 2, .names = {"z", "dz"}};
+    struct expr *rates[Y_VARIABLES_MAX];
     struct gauss gauss;
     struct breaks breaks;
     struct y_system system = {.gauss = &gauss, .to = t->times[TIMES], .breaks = &breaks};
     gauss_init(&gauss, GAUSS_MAX);
     breaks_init(&breaks, NULL, 0);
     for (int i = 0; i < 2; i++) {
-        assert_int_equal(expr_compile(texts[i], &scope, &system.rates[i], NULL), 0);
+        assert_int_equal(expr_compile(texts[i], &scope, &rates[i], NULL), 0);
+        system.rates[i] = term_create(&rates[i]->graph, rates[i]->root);
         system.start[i] = atof(t->start[i]);
-        struct function rate = {.expr = system.rates[i], .solution = &y};
+        struct function rate = {.term = system.rates[i], .solution = &y};
         breaks_find(&breaks, &rate, &gauss, 0, system.to, NULL);
     }
     struct err err;
@@ -684,8 +686,10 @@ static void solve_background(const struct trial *t, struct solver_job *j)
         j->field[i][0] = curve_eval(c, curve_find(c, at, 0), at);
         j->error[i][0] = (float)fmax(s->error + 16 * U * s->bound, 0x1p-149); /* at an end */
     }
-    for (int i = 0; i < 2; i++)
-        expr_destroy(system.rates[i]);
+    for (int i = 0; i < 2; i++) {
+        term_destroy(system.rates[i]);
+        expr_destroy(rates[i]);
+    }
     y_solution_fini(&y);
     breaks_fini(&breaks);
 }

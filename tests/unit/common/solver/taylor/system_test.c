@@ -1,6 +1,6 @@
 /* The Taylor method for systems against solutions in closed form. Systems are written as
  * tests/unit/common/model/rig.h describes; each has one output, which is a single observable. */
-#include "common/solver/taylor/system/method.h"
+#include "common/solver/taylor/integrator/method.h"
 
 #include "common/base/buf.h"
 #include "tests/unit/common/model/rig.h"

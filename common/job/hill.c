@@ -1,0 +1,58 @@
+/* See hill.h. */
+#include "common/job/hill.h"
+
+#include "common/hill_form/layout.h"
+#include "common/job/internal.h"
+
+#define PERIOD_UNKNOWN 5.4321 /* stands for a period that the solver will find */
+
+static const size_t *count_values(const struct job *job, size_t *count)
+{
+    for (size_t i = 0; i < job->axis_count; i++)
+        count[i] = job->axis[i].values.count;
+    return count;
+}
+
+struct hill_form *job_find_form(const struct job *job, const struct model *m, const char **why_not)
+{
+    return hill_form_create(m, count_values(job, (size_t[JOB_AXES_MAX]){0}), why_not);
+}
+
+struct hill_form *job_find_stability_form(const struct job *job)
+{
+    struct hill_form *form =
+        hill_form_create_for_stability(job->model, count_values(job, (size_t[JOB_AXES_MAX]){0}));
+    if (form != NULL && form->terms.is_separated)
+        return form;
+    hill_form_destroy(form);
+    return NULL;
+}
+
+int job_slice_init(struct hill_slice *s, const struct job *job, const struct hill_form *form,
+                   const double *at, struct err *err)
+{
+    double first[JOB_AXES_MAX];
+    for (size_t i = 0; i < job->axis_count; i++)
+        first[i] = job_first_value(&job->axis[i].values);
+    return hill_slice_init(s, form, at != NULL ? at : first, err);
+}
+
+void job_survey(struct job *job, const struct hill_form *form, const double *at)
+{
+    struct hill_slice s;
+    hill_slice_init(&s, form, at, NULL); /* an invalid slice still has its times */
+    const double period = form->finds_period ? PERIOD_UNKNOWN : s.period;
+    const struct hill_demands demands = hill_slice_survey(&s, period);
+    job->hill = (struct job_hill){.has_slices = true,
+                                  .is_separated = form->terms.is_separated,
+                                  .is_forced = form->is_forced,
+                                  .inner = {form->terms.axis[HILL_Q], form->terms.axis[HILL_A]},
+                                  .lane_axis = hill_layout_lane_axis(form),
+                                  .period = period};
+    job->last_time = demands.to;
+    job->reduced_to = demands.reduced_to;
+    job->stop_count = demands.values;
+    job->reduces = form->has_reductions;
+    job->monodromy = form->has_floquet || (period > 0 && demands.to - s.times[0] > period);
+    hill_slice_fini(&s);
+}

@@ -1,0 +1,18 @@
+#ifndef COMMON_SOLVER_METHOD_SUMMARY_H
+#define COMMON_SOLVER_METHOD_SUMMARY_H
+
+#include <stddef.h>
+
+/* The planner's decision, for people. All texts are static. */
+enum { PLAN_ALTERNATIVES_MAX = 8 };
+struct plan_summary {
+    const char *method;
+    const char *reducer;    /* what computes reductions, if the method does not; else NULL */
+    const char *integrator; /* the same for the trajectories of a model */
+    struct {
+        const char *method, *reason;
+    } rejected[PLAN_ALTERNATIVES_MAX];
+    size_t rejected_count;
+};
+
+#endif

@@ -1,0 +1,56 @@
+#ifndef COMMON_SOLVER_TAYLOR_IMPLICIT_ITERATION_PATTERN_H
+#define COMMON_SOLVER_TAYLOR_IMPLICIT_ITERATION_PATTERN_H
+
+#include "common/solver/taylor/implicit/collocation.h"
+#include <stdbool.h>
+
+/* The order of elimination for an iteration matrix (iteration_matrix.h), and the blocks of its
+ * factors. The pivots are blocks on the diagonal. They are chosen by Markowitz's rule with a
+ * threshold (I. S. Duff, A. M. Erisman, J. K. Reid, Direct Methods for Sparse Matrices, 1986,
+ * chapter 7), on a matrix that has one number in place of each block. */
+
+#define NO_BLOCK (-1)
+
+struct jacobian_entry {
+    size_t row, column;
+};
+
+/* The entries of an n x n Jacobian that are not identically zero. */
+struct sparsity {
+    size_t n, count;
+    struct jacobian_entry *entry;
+};
+
+struct iteration_block {
+    size_t column;
+    int entry;    /* of the Jacobian, or NO_BLOCK if the block is only fill-in */
+    bool is_full; /* the elimination changes it; otherwise it is diagonal */
+};
+
+/* The blocks of a state's row are those of L from `first`, the pivot, and those of U before `end`.
+ */
+struct iteration_row {
+    size_t state, first, pivot, end;
+};
+
+struct iteration_pattern {
+    const struct sparsity *sparsity;
+    size_t block_count;
+    size_t product_count;          /* of two full blocks, in a factorisation */
+    struct iteration_row *row;     /* [n] in the order of elimination */
+    struct iteration_block *block; /* [block_count] within a row in the same order */
+    int *place;                    /* [state][state] the index of a block, or NO_BLOCK */
+    struct elimination *scratch;
+};
+
+/* Borrows the sparsity. The order is chosen for h J as jacobian[entry], or by fill-in alone if that
+ * is NULL. */
+void iteration_pattern_init(struct iteration_pattern *p, const struct sparsity *sparsity,
+                            const struct stage_values *jacobian);
+void iteration_pattern_fini(struct iteration_pattern *p);
+
+/* Whether the pivots are large enough for that Jacobian too. */
+bool iteration_pattern_suits(const struct iteration_pattern *p,
+                             const struct stage_values *jacobian);
+
+#endif

@@ -1,0 +1,283 @@
+/* Solves the collocation equations of implicit steps by Newton's method (implicit.h). The lanes
+ * take their iterations together, because the tape evaluates one node for all of them at a time. */
+#include "common/solver/taylor/implicit/implicit.h"
+
+#include "common/base/arena.h"
+#include "common/base/extremes.h"
+#include <math.h>
+#include <string.h>
+
+#define NEWTON_MAX        10
+#define REFACTOR_CHANGE   1e-5    /* a larger relative correction outdates the Jacobian */
+#define CONTRACTION_MAX   0.03    /* so does one that is a larger part of the last one, ... */
+#define SLOW_CHANGE_MIN   0x1p-46 /* ... unless it is this small */
+#define ROUNDING_CHANGE   1e-9    /* a smaller one that no longer falls is rounding error */
+#define NOISY_CHANGE_MAX  1e-5    /* see is_due_to_noise */
+#define OUTDATED_MOTION   1e-6    /* see has_outdated_functions */
+#define EXTRAPOLATION_MAX 1e-2    /* of a state: the last term of a polynomial beyond its step */
+#define TOLERANCE_MIN     0x1p-50
+#define TOLERANCE_MAX     0x1p-24 /* a less accurate step may push a state over a fold */
+#define DOUBTFUL_DELAY    (16 * STIFFNESS_INTERVAL) /* reached after four attempts in vain */
+#define TIME_PROBE        1024 /* rounding errors of t: the difference for the derivative of f by t */
+
+/* A long run of explicit steps has a much smaller local tolerance than a stiff one needs. Repeated
+ * trials of implicit steps must keep to it, or they would dominate the global error. */
+static double choose_tolerance(const struct system_work *w, size_t k)
+{
+    bool is_trial = w->lane[k].stiffness_delay >= DOUBTFUL_DELAY;
+    double tolerance = is_trial ? w->local_tolerance[k] : ldexp(1, (int)w->log_tolerance[k]);
+    tolerance /= 16; /* these steps get no defect correction */
+    return find_greater(find_lesser(tolerance, TOLERANCE_MAX), TOLERANCE_MIN);
+}
+
+static double evaluate(const double *c, double s)
+{
+    double sum = c[STAGES];
+    for (size_t order = STAGES; order-- > 0;)
+        sum = sum * s + c[order];
+    return sum;
+}
+
+/* Starts the iteration for state i from the polynomial of the last step, or from a straight line if
+ * the last term of that polynomial would matter. That of a rejected step covers this one. */
+static void predict_increments(struct lane_step *s, size_t i)
+{
+    const double *c = s->polynomial + i * (STAGES + 1);
+    double ratio = s->last_step > 0 ? s->step / s->last_step : 0, last_term = fabs(c[STAGES]);
+    for (size_t order = 0; order < STAGES; order++)
+        last_term *= 0.5 + ratio;
+    const double from = s->is_repeated ? 0 : 1, start = evaluate(c, from);
+    double change = ratio > 0 && !s->is_repeated ? s->trend[i] * s->step : 0;
+    const double bend = (fabs(c[2]) + fabs(c[3])) * ratio * ratio; /* that a straight line omits */
+    bool is_smooth = last_term < find_lesser(EXTRAPOLATION_MAX * s->size[i], bend);
+    for (size_t j = 0; j < STAGES; j++)
+        s->increment[i].at[j] = is_smooth ? evaluate(c, from + ratio * collocation_node[j]) - start
+                                          : change * collocation_node[j];
+}
+
+static void begin_step(struct system_work *w, size_t k, struct lane_step *s)
+{
+    size_t n = w->state_count;
+    double unit = fabs(w->program.unit[k]);
+    step_end_at(w, k, find_lesser(s->next_step, w->step_limit[k]) / unit);
+    s->step = w->step[k] * unit;
+    s->change = INFINITY;
+    s->has_failed = false;
+    s->needs_matrix = true;
+    s->tolerance = choose_tolerance(w, k);
+    w->start_time[k] = w->program.time[k];
+    for (size_t i = 0; i < n; i++) {
+        s->start[i] = w->program.state[i][k];
+        predict_increments(s, i);
+    }
+}
+
+static void read_node(const struct system_work *w, size_t k, size_t j)
+{
+    const struct lane_step *s = w->stiff->lane[k];
+    const size_t n = w->state_count, functions = w->stiff->function_count;
+    const double step = w->step[k], h = step * w->program.unit[k];
+    for (size_t i = 0; i < n; i++) {
+        const double *noise = w->program.rhs[i].noise;
+        s->correction[i].at[j] = w->program.state[i][w->lanes + k] * step;
+        s->noise[i].at[j] =
+            noise != NULL && isfinite(noise[k]) ? UNIT_ROUNDOFF * fabs(h) * noise[k] : 0;
+    }
+    struct stage_values *entry = s->jacobian;
+    for (size_t i = s->needs_matrix ? 0 : n; i < n; i++) {
+        const struct function *f = &w->program.rhs[i];
+        for (const struct partial *d = f->partial; d < f->partial + f->partial_count; d++)
+            entry++->at[j] = isfinite(d->value[k]) ? h * d->value[k] : 0;
+    }
+    for (size_t f = 0; f < functions; f++)
+        s->value[f].at[j] = implicit_function(w, f)->series[k];
+}
+
+/* The largest rounding error of a time within the step. */
+static double find_time_rounding(const struct system_work *w, size_t k)
+{
+    return UNIT_ROUNDOFF * find_greater(fabs(w->start_time[k]), fabs(w->end_time[k]));
+}
+
+/* As a fraction of the step. */
+static double find_time_probe(const struct system_work *w, size_t k)
+{
+    return find_lesser(TIME_PROBE * find_time_rounding(w, k) / w->stiff->lane[k]->step, 0.25);
+}
+
+/* Moves the lanes to a node, or back to the start for j = STAGES, and evaluates the tape. A probe
+ * has the node's state, but a slightly later time. */
+static void visit_node(struct system_work *w, uint32_t lanes, size_t j, bool is_probe)
+{
+    size_t n = w->state_count;
+    FOR_LANES (k, lanes) {
+        const struct lane_step *s = w->stiff->lane[k];
+        double fraction = j < STAGES ? collocation_node[j] : 0;
+        fraction += is_probe ? find_time_probe(w, k) : 0;
+        w->program.time[k] = w->start_time[k] + fraction * w->step[k] * w->program.unit[k];
+        for (size_t i = 0; i < n; i++)
+            w->program.state[i][k] = s->start[i] + (j < STAGES ? s->increment[i].at[j] : 0);
+    }
+    step_evaluate(w);
+}
+
+/* Applies the correction, and returns its largest size relative to its state. */
+static double apply_correction(const struct system_work *w, struct lane_step *s)
+{
+    size_t n = w->state_count;
+    double change = 0;
+    for (size_t i = 0; i < n; i++) {
+        double size = fabs(s->start[i]), sum = 0;
+        for (size_t j = 0; j < STAGES; j++) {
+            s->increment[i].at[j] += s->correction[i].at[j];
+            size = find_greater(size, fabs(s->start[i] + s->increment[i].at[j]));
+            sum += fabs(s->correction[i].at[j]);
+        }
+        s->size[i] = size + w->floor[i] + 0x1p60 * STATE_NEGLIGIBLE;
+        s->local[i] = sum / STAGES;
+        change += s->local[i] / s->size[i];
+    }
+    return change;
+}
+
+double stages_find_noise_level(const struct system_work *w, size_t k, size_t state)
+{
+    double error = row_of(w, w->error, state)[k], peak = row_of(w, w->peak, state)[k];
+    bool has_had_digits = peak > error || (w->unreliable & lane_bit(k)) != 0;
+    return has_had_digits ? find_lesser(error, ROUNDING_CHANGE * peak) : error;
+}
+
+/* Whether the last correction is negligible beside the amplitude that each state has had. */
+static bool is_rounding_error(const struct system_work *w, size_t k, const struct lane_step *s)
+{
+    for (size_t i = 0; i < w->state_count; i++)
+        if (!(s->local[i] < ROUNDING_CHANGE * s->size[i] + stages_find_noise_level(w, k, i) +
+                                s->tolerance * row_of(w, w->peak, i)[k] / 64))
+            return false;
+    return true;
+}
+
+/* With equal magnitudes, the patterns would cancel in a conserved difference of two states that
+ * have the same sign in all of them. The magnitudes therefore vary from pair to pair of states, and
+ * from step to step, by multiples of the golden ratio. */
+void stages_write_noise(const struct system_work *w, size_t k, size_t state,
+                        struct stage_values *pattern)
+{
+    const struct lane_step *s = w->stiff->lane[k];
+    const size_t pair = state / 2;
+    const double phase = 0.5 + 0.6180339887498949 * (double)pair * (w->steps[k] + 1);
+    const double factor = (state % 2 != 0 ? -1 : 1) * (0.25 + 1.5 * (phase - floor(phase)));
+    memset(pattern, 0, NOISE_PATTERNS * sizeof *pattern);
+    for (size_t j = 0; j < STAGES; j++) {
+        const double noise = pattern[0].at[j] = s->noise[state].at[j];
+        pattern[1].at[j] = factor * noise;
+        pattern[2].at[j] = j % 2 != 0 ? -noise : noise;
+    }
+}
+
+/* Whether the rounding errors of the rates explain a larger correction. Those of fast reactions
+ * are not damped in a quantity that the reactions conserve, and grow with the step. */
+static bool is_due_to_noise(const struct system_work *w, size_t k, const struct lane_step *s)
+{
+    if (!(s->change < NOISY_CHANGE_MAX))
+        return false;
+    for (size_t i = 0; i < w->state_count; i++)
+        stages_write_noise(w, k, i, &s->response[i * NOISE_PATTERNS]);
+    s->matrix.kernel->solve(&s->matrix, s->response, NOISE_PATTERNS);
+    for (size_t i = 0; i < w->state_count; i++) {
+        double effect = ROUNDING_CHANGE * s->size[i];
+        for (size_t m = 0; m < NOISE_PATTERNS; m++)
+            effect += fabs(s->response[i * NOISE_PATTERNS + m].at[STAGES - 1]);
+        if (!(s->local[i] < effect))
+            return false;
+    }
+    return true;
+}
+
+/* Monitors and signals are evaluated before the correction. If that is a noticeable part of the
+ * motion within the step, they may have missed a pulse, however small the motion is. */
+static bool has_outdated_functions(const struct system_work *w, const struct lane_step *s)
+{
+    size_t n = w->state_count;
+    for (size_t i = 0; w->stiff->function_count > 0 && i < n; i++) {
+        double motion = fabs(s->increment[i].at[STAGES - 1]);
+        if (s->local[i] > OUTDATED_MOTION * motion + 16 * UNIT_ROUNDOFF * s->size[i])
+            return true;
+    }
+    return false;
+}
+
+/* Returns whether the lane needs another iteration. The Jacobian may vary on a much smaller scale
+ * than a state, as it does with 1 - x for x near 1, so slow convergence outdates it too. A stall
+ * is put down to rounding only if the matrix is not outdated. */
+static bool iterate(const struct system_work *w, size_t k, struct lane_step *s, int iteration)
+{
+    struct iteration_matrix *m = &s->matrix;
+    const double before = s->change;
+    const bool is_fresh = s->needs_matrix;
+    if (is_fresh)
+        iteration_matrix_factor(m, s->jacobian);
+    m->kernel->subtract_derivative(m, s->increment, s->correction);
+    m->kernel->solve(m, s->correction, 1);
+    s->change = apply_correction(w, s);
+    const bool is_slow = s->change > find_greater(CONTRACTION_MAX * before, SLOW_CHANGE_MIN);
+    s->needs_matrix = !w->program.is_linear && (s->change > REFACTOR_CHANGE || is_slow);
+    if (iteration == 0 && isfinite(s->change) && has_outdated_functions(w, s))
+        return true;
+    if (s->change < 0.01 * s->tolerance)
+        return false;
+    const bool is_stalled = !(s->change < 0.5 * before) && (is_fresh || !s->needs_matrix);
+    if (is_stalled && (is_rounding_error(w, k, s) || is_due_to_noise(w, k, s)))
+        return false;
+    s->has_failed =
+        !isfinite(s->change) || (is_stalled && iteration > 2) || iteration + 1 == NEWTON_MAX;
+    return !s->has_failed;
+}
+
+static void iterate_lanes(struct system_work *w, uint32_t all)
+{
+    uint32_t lanes = all;
+    for (int iteration = 0; lanes != 0; iteration++) {
+        for (size_t j = 0; j < STAGES; j++) {
+            visit_node(w, lanes, j, false);
+            FOR_LANES (k, lanes)
+                read_node(w, k, j);
+        }
+        FOR_LANES (k, lanes) {
+            lanes &= iterate(w, k, w->stiff->lane[k], iteration) ? ~(uint32_t)0 : ~lane_bit(k);
+            cancel_poll();
+        }
+    }
+}
+
+/* The times of the nodes are rounded, which changes f by its derivative by time. Adds half of that
+ * to the noise of all nodes, from a difference at node j. Leaves the lanes at that node. */
+static void add_time_noise(struct system_work *w, uint32_t lanes, size_t j)
+{
+    size_t n = w->state_count;
+    visit_node(w, lanes, j, true);
+    FOR_LANES (k, lanes)
+        for (size_t i = 0; i < n; i++)
+            w->stiff->lane[k]->correction[i].at[0] = rate_of(w, i, k);
+    visit_node(w, lanes, j, false);
+    FOR_LANES (k, lanes) {
+        struct lane_step *s = w->stiff->lane[k];
+        double duration = 0.5 * find_time_rounding(w, k) / find_time_probe(w, k);
+        for (size_t i = 0; i < n; i++) {
+            double change = fabs(s->correction[i].at[0] - rate_of(w, i, k));
+            for (size_t node = 0; isfinite(change) && node < STAGES; node++)
+                s->noise[i].at[node] += duration * change;
+        }
+    }
+}
+
+void stages_solve(struct system_work *w, uint32_t lanes)
+{
+    FOR_LANES (k, lanes)
+        begin_step(w, k, w->stiff->lane[k]);
+    tape_select_lanes(w->program.tape, lanes);
+    iterate_lanes(w, lanes);
+    add_time_noise(w, lanes, STAGES / 2);
+    add_time_noise(w, lanes, STAGES); /* and back to the start */
+    tape_select_lanes(w->program.tape, w->live);
+}

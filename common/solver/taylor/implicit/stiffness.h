@@ -1,0 +1,31 @@
+#ifndef COMMON_SOLVER_TAYLOR_IMPLICIT_STIFFNESS_H
+#define COMMON_SOLVER_TAYLOR_IMPLICIT_STIFFNESS_H
+
+#include "common/solver/taylor/step/step.h"
+
+/* What other folders use of the implicit steps. implicit.h describes the method. */
+
+/* ---- stiffness.c ---- */
+
+/* Makes those of the lanes implicit whose step size is limited by a fast decay. */
+void stiffness_detect(struct system_work *w, uint32_t lanes);
+/* Makes a lane implicit whose shortest explicit step is unstable because of a fast decay. Returns
+ * false if there is none, or if that was tried a moment ago. */
+bool stiffness_rescue(struct system_work *w, size_t k);
+
+/* ---- implicit.c, implicit_work.c ---- */
+
+/* Attempts an implicit step on the lanes. Where it fails, the lane stands still. */
+void implicit_step(struct system_work *w, uint32_t lanes);
+/* Abandons a lane's implicit step, to try one that is shorter than `step` time units. */
+void implicit_shorten(struct system_work *w, size_t k, double step);
+/* Multiplies [state] rows by (I - h J)^-1 on an implicit lane, where h is its time unit. That turns
+ * the change in an Euler step into that in a backward Euler step. Returns false if the matrix is
+ * singular. */
+bool implicit_damp(struct system_work *w, size_t k, double *rows);
+/* These replace the results of the kernels' propagate and check for an implicit step. */
+void implicit_propagate(struct system_work *w, size_t k);
+void implicit_set_local_errors(struct system_work *w, size_t k);
+void implicit_work_destroy(struct implicit *s);
+
+#endif

@@ -1,0 +1,107 @@
+#ifndef COMMON_SOLVER_TAYLOR_INTEGRATOR_INTEGRATOR_H
+#define COMMON_SOLVER_TAYLOR_INTEGRATOR_INTEGRATOR_H
+
+#include "common/solver/taylor/switches/switches.h"
+
+/* The loop of the Taylor method. It builds on program/, step/, implicit/ and switches/, each of
+ * which uses only the folders before it.
+ *
+ *   work.c       the workspace
+ *   point.c      puts points on lanes, and judges, repeats or finishes them
+ *   round.c      one step of every lane
+ *   jump.c       applies switches and events, with their saltation matrices
+ *   cascade.c    those that another one causes at the same instant
+ *   dense.c      dense output for the observers
+ *   linearity.c  detects errors that are too large for the variational equation
+ *   accuracy.c   compares the errors of a point with the tolerance
+ *   shooting*.c  consecutive steps of a single trajectory on the lanes
+ *   cycle*.c     skips the repetitions of a limit cycle
+ *   averaging.c  removes the effect of fast rotations */
+
+/* ---- work.c ---- */
+
+/* Borrows the system; returns owned. */
+struct system_work *system_work_create(const struct system *s, enum isa isa, bool is_narrow);
+void system_work_destroy(struct system_work *w);
+/* Sets the lanes that have a point. */
+void system_work_select_lanes(struct system_work *w, uint32_t live);
+/* As `solve` of struct method. */
+int system_work_solve(struct system_work *w, struct point_table *points,
+                      const struct progress *progress);
+
+/* ---- round.c ---- */
+
+/* Evaluates the right-hand side at the lanes' states, and completes their discontinuities. */
+void round_prepare(struct system_work *w);
+/* Attempts one step on every live lane. Requires and restores the state of round_prepare. */
+void round_run(struct system_work *w);
+/* Sets next_tangent on some lanes. Returns those whose step it has shortened. */
+uint32_t round_propagate_tangents(struct system_work *w, uint32_t among);
+/* Exchanges the tangents with other rows of their shape, but keeps those of some lanes. */
+void round_exchange_tangents(struct system_work *w, double **other, uint32_t kept);
+
+/* ---- jump.c ---- */
+
+/* The time by which the lane's step has passed its crossing, to first order. */
+double jump_find_overshoot(const struct system_work *w, size_t k);
+/* Whether an event fires at such a crossing: all armed events with its condition do. */
+bool jump_fires_also(const struct system_work *w, size_t k, size_t event);
+/* Finds the error of the time of the crossing at the end of a lane's step. */
+void jump_measure(struct system_work *w, size_t k);
+/* Completes discontinuities, once the right-hand side after them has been evaluated. */
+void jump_complete(struct system_work *w, uint32_t lanes);
+/* Lets round_prepare complete the lanes in mid_jump that have now taken a bridging step. */
+void jump_resume(struct system_work *w, uint32_t accepted);
+/* Applies the crossing at the end of a lane's step. This may finish the point. */
+void jump_cross(struct system_work *w, size_t k);
+
+/* ---- cascade.c ---- */
+
+/* Before an injection: saves the tangents of the `shifted` lanes. */
+void cascade_save(struct system_work *w);
+/* Gives a crossing the time shifts of the last one, if that was at the same time and had any.
+ * Returns whether it has. */
+bool cascade_continue(struct system_work *w, size_t k);
+
+/* ---- dense.c ---- */
+
+/* A signal without a finite value has no series, and does not limit the step. Makes its polynomial
+ * a constant. Sets repeats_signal. Returns the lanes whose step must be repeated with a shorter
+ * one, because the signal may have values within it. */
+uint32_t dense_check_signals(struct system_work *w);
+/* Shows the accepted steps to the observers. Returns the lanes whose observables are complete. */
+uint32_t dense_show(struct system_work *w, uint32_t accepted);
+/* Its last part: hands the finished dense output of the `observed` lanes to the observers. */
+uint32_t dense_hand_over(struct system_work *w);
+
+/* ---- linearity.c ---- */
+
+void linearity_check(struct system_work *w, uint32_t lanes);
+
+/* ---- accuracy.c ---- */
+
+/* The largest error that the observers have seen in the first `judged` states, over what the
+ * tolerance allows; 0 if none exceeds that. */
+double accuracy_find_excess(const struct system_work *w, size_t k, size_t judged);
+
+/* After observers_finish: whether all observables of the lane's point meet the tolerance. */
+bool accuracy_holds_for_observables(const struct system_work *w, size_t k);
+
+/* ---- point.c ---- */
+
+/* Puts the next point on a lane, or leaves the lane idle. */
+void point_take_next(struct system_work *w, size_t k);
+/* Whether the smallest local tolerance would make an error, relative to its state, useful. */
+bool point_may_recover(const struct system_work *w, size_t k, double error);
+/* Ends the lane's attempt: repeats it with a smaller tolerance, or takes the next point. */
+void point_finish(struct system_work *w, size_t k, enum trajectory_end end);
+/* Starts the lane's attempt again. */
+void point_restart(struct system_work *w, size_t k);
+
+/* Leaves the lane's point to a system that holds bodies at rest, and takes the next one. */
+void point_defer(struct system_work *w, size_t k);
+/* Fails the lane's point, and takes the next one. */
+void point_fail(struct system_work *w, size_t k, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+
+#endif

@@ -1,0 +1,165 @@
+#include "common/solver/taylor/integrator/method.h"
+
+#include "common/base/buf.h"
+#include "common/solver/taylor/integrator/integrator.h"
+#include <math.h>
+#include <string.h>
+
+#define NARROW_POINTS_MAX 6 /* larger batches are faster on all lanes */
+#define TRIAL_POINTS      32
+#define TRIAL_YIELDS      16 /* of about a millisecond each */
+
+struct shared {
+    struct system *system;
+    const struct model_axis *axis;
+};
+
+/* A wide and a narrow integrator give the same bits. Each is created when it is first needed. */
+struct integrators {
+    const struct system *system;
+    struct system_work *work[2];
+};
+
+struct workspace {
+    enum isa isa;
+    struct integrators ordinary, resting;
+    struct system *resting_system; /* NULL until a point is deferred to it */
+    bool *is_deferred;             /* [point] */
+};
+
+static int set_up(const struct model_problem *problem, void **shared, struct err *err)
+{
+    struct shared *s = mem_alloc(1, sizeof *s);
+    (void)err;
+    *s = (struct shared){system_create(problem->model, false), problem->axis};
+    *shared = s;
+    return 0;
+}
+
+static void destroy_shared(void *shared)
+{
+    system_destroy(((struct shared *)shared)->system);
+    mem_free(shared);
+}
+
+static void *create_workspace(const void *shared, enum isa isa)
+{
+    struct workspace *w = mem_alloc(1, sizeof *w);
+    *w = (struct workspace){.isa = isa, .ordinary.system = ((const struct shared *)shared)->system};
+    return w;
+}
+
+static void destroy_workspace(void *workspace)
+{
+    struct workspace *w = workspace;
+    for (size_t i = 0; i < 2; i++) {
+        system_work_destroy(w->ordinary.work[i]);
+        system_work_destroy(w->resting.work[i]);
+    }
+    system_destroy(w->resting_system);
+    mem_free(w->is_deferred);
+    mem_free(w);
+}
+
+static struct system_work *find_integrator(struct integrators *s, enum isa isa, size_t count)
+{
+    const bool is_narrow = count <= NARROW_POINTS_MAX;
+    if (s->work[is_narrow] == NULL)
+        s->work[is_narrow] = system_work_create(s->system, isa, is_narrow);
+    return s->work[is_narrow];
+}
+
+static int solve_points(void *workspace, struct point_table *points,
+                        const struct progress *progress)
+{
+    struct workspace *w = workspace;
+    struct system_work *first = find_integrator(&w->ordinary, w->isa, points->count);
+    if (first->program.has_state_crossings) {
+        first->is_deferred = w->is_deferred =
+            mem_resize(w->is_deferred, points->count + 1, sizeof(bool));
+        memset(w->is_deferred, 0, points->count * sizeof(bool));
+    }
+    if (system_work_solve(first, points, progress) != 0)
+        return -1;
+    const size_t solved = first->finished_points;
+    if (solved == points->count)
+        return 0;
+    if (w->resting_system == NULL)
+        w->resting.system = w->resting_system = system_create(first->system->observers.model, true);
+    struct system_work *second = find_integrator(&w->resting, w->isa, points->count - solved);
+    second->is_selected = w->is_deferred;
+    struct progress rest = *progress;
+    rest.done += solved;
+    return system_work_solve(second, points, &rest);
+}
+
+/* ---- cost ---- */
+
+/* Spreads the points over the grid, by a lattice with irrational steps. */
+static void choose_trial_points(const struct shared *s, struct point_table *points)
+{
+    for (size_t j = 0; j < points->model->parameter_count; j++)
+        for (size_t i = 0; i < points->count; i++) {
+            double x = ((double)i + 0.5) * sqrt(2.1 + (double)j);
+            points->parameter[j][i] =
+                s->axis[j].value[(size_t)((x - floor(x)) * (double)s->axis[j].count)];
+        }
+}
+
+static int limit_trial(void *yields, size_t done)
+{
+    (void)done;
+    return ++*(int *)yields > TRIAL_YIELDS;
+}
+
+/* Measured with AVX2 on one core of a server of 2023. */
+static double predict_step_ns(const struct system_work *w, enum isa isa)
+{
+    double operations = (double)tape_operations(w->program.tape);
+    for (size_t i = 0; i < w->state_count; i++) {
+        operations += 200 + 25 * (double)w->tangent_count;
+        for (size_t j = 0; j < w->program.rhs[i].partial_count; j++)
+            operations +=
+                (w->program.rhs[i].partial[j].terms > 1 ? 55 : 10) * (double)w->tangent_count;
+    }
+    operations += 600 * (double)w->program.monitor_count;
+    return 10 + operations * (isa == ISA_AVX512 ? 0.04 : isa == ISA_AVX2 ? 0.06 : 0.14);
+}
+
+/* Counts the steps of trial points. Those that do not finish count by the time that they cover. */
+static double predict_cost_ns(const void *shared)
+{
+    const struct shared *s = shared;
+    const struct model *m = s->system->observers.model;
+    struct system_work *w = system_work_create(s->system, isa_default(), false);
+    struct point_table points;
+    size_t values = 1;
+    int yields = 0;
+    for (size_t i = 0; i < m->observable_count; i++)
+        values += m->observable[i].length;
+    point_table_init(&points, m, values < 20000 ? TRIAL_POINTS : 1);
+    point_table_reset(&points, points.capacity);
+    choose_trial_points(s, &points);
+    system_work_solve(w, &points, &(struct progress){.yield = limit_trial, .arg = &yields});
+    double steps = w->lane_steps, finished = (double)w->finished_points;
+    FOR_LANES (k, w->live) {
+        steps += w->steps[k];
+        finished += fabs(w->program.time[k] - w->lane[k].initial_time) / w->span[k];
+    }
+    steps = fmin(steps / fmax(finished, 1e-9), SYSTEM_STEPS_MAX);
+    double cost = 100 + steps * predict_step_ns(w, isa_default()) + 8 * (double)values;
+    point_table_fini(&points);
+    system_work_destroy(w);
+    return cost;
+}
+
+const struct method system_method = {
+    .name = "Taylor series for systems",
+    .computes = observable_needs_trajectory,
+    .setup = set_up,
+    .destroy = destroy_shared,
+    .point_cost_ns = predict_cost_ns,
+    .workspace_create = create_workspace,
+    .workspace_destroy = destroy_workspace,
+    .solve = solve_points,
+};

@@ -1,0 +1,293 @@
+/* The life of a point on a lane: its start, the judgement of its errors, and further attempts. */
+#include "common/solver/taylor/integrator/integrator.h"
+
+#include "common/base/extremes.h"
+#include "common/simd/bits.h"
+#include "common/solver/taylor/integrator/averaging.h"
+#include "common/solver/taylor/integrator/cycle.h"
+#include <math.h>
+#include <stdarg.h>
+#include <stdio.h>
+
+#define LOG_LOCAL_SHARE    (-4) /* the first local tolerance is this power of 2 times the job's */
+#define ATTEMPTS_MAX       3
+#define RELAXED_GAIN       16   /* times the estimated gain, after steps with a relaxed tolerance */
+#define LAST_REDUCTION     1024 /* of the local tolerance in the last attempt, times the excess */
+#define SHOOTING_EXCESS    2    /* by which multiple shooting may enlarge an error */
+#define SHOOTING_ERROR_MAX 0.1  /* relative; a smaller one may be linear in ordinary steps */
+#define GRAZING_GAIN       16   /* of a repetition that may decide a grazed event */
+#define USEFUL_ERROR       1e-2 /* relative; an unreliable point is repeated if it can reach this */
+
+static void set_lane(uint32_t *set, size_t k, bool value)
+{
+    *set = (*set & ~lane_bit(k)) | (value ? lane_bit(k) : 0);
+}
+
+static void clear_rows(const struct system_work *w, double *rows, size_t count, size_t k)
+{
+    for (size_t i = 0; i < count; i++)
+        row_of(w, rows, i)[k] = 0;
+}
+
+static void set_log_tolerance(struct system_work *w, size_t k, double value)
+{
+    w->log_tolerance[k] = find_greater(value, LOG_TOLERANCE_MIN);
+}
+
+/* The seed of the probes depends on the point's parameters alone. */
+static uint64_t make_seed(const struct system_work *w, size_t point)
+{
+    uint64_t seed = 0x9e3779b97f4a7c15;
+    for (size_t i = 0; i < w->system->model->parameter_count; i++) {
+        seed = (seed ^ bits_of(w->points->parameter[i][point])) * 0xbf58476d1ce4e5b9;
+        seed ^= seed >> 31;
+    }
+    return seed | 1;
+}
+
+static void load_state(struct system_work *w, size_t k)
+{
+    const struct program *p = &w->program;
+    size_t n = w->state_count;
+    clear_rows(w, w->tangent, w->tangent_count * n, k);
+    clear_rows(w, w->observed_error, n, k);
+    clear_rows(w, w->rate_before, n, k);
+    clear_rows(w, w->time_shift, w->tangent_count, k);
+    clear_rows(w, w->signal_peak, w->system->observers.signal_count, k);
+    clear_rows(w, w->rejected_size, gaps_count_functions(w), k);
+    for (size_t s = 0; s < w->system->observers.signal_count; s++)
+        row_of(w, w->signal_end, s)[k] = NAN;
+    for (size_t i = 0; i < p->monitor_count; i++) {
+        row_of(w, w->release_time, i)[k] = NAN;
+        w->redundant[i] &= ~lane_bit(k);
+    }
+    for (size_t i = 0; i < n; i++) {
+        p->state[i][k] = row_of(w, w->point_value, POINT_STATE + i)[k];
+        row_of(w, w->local, i)[k] = row_of(w, w->point_error, POINT_STATE + i)[k];
+        row_of(w, w->peak, i)[k] = fabs(p->state[i][k]);
+        if (w->tangent_count > w->error_tangents) /* a direction without any symmetry */
+            tangent_of(w, w->error_tangents, i)[k] = 1 / sqrt((double)i + 1.3);
+    }
+    for (size_t i = 0; i < w->system->point_node_count; i++) {
+        if (p->coefficient[i].series != NULL)
+            p->coefficient[i].series[k] = row_of(w, w->point_value, i)[k];
+        if (p->coefficient[i].noise != NULL)
+            p->coefficient[i].noise[k] = row_of(w, w->point_error, i)[k] / UNIT_ROUNDOFF;
+    }
+    for (size_t i = 0; i < p->monitor_count; i++) {
+        set_lane(&w->due[i], k, false);
+        if (p->monitor[i].side != NULL)
+            p->monitor[i].side[k] = 0;
+        if (p->monitor[i].held != NULL)
+            p->monitor[i].held[k] = 0;
+        if (p->monitor[i].plane.redundant != NULL)
+            p->monitor[i].plane.redundant[k] = 0;
+    }
+    for (size_t e = 0; e < w->system->model->event_count; e++)
+        row_of(w, w->last_firing, e)[k] = INFINITY;
+}
+
+/* Returns false if the observers refuse the times of the point. */
+static bool start_attempt(struct system_work *w, size_t k, size_t point, int attempts)
+{
+    double start = w->point_value[k], end = observers_start(w->observers, k, point);
+    int exponent;
+    if (isnan(end))
+        return false;
+    w->lane[k] = (struct lane){.point = point,
+                               .initial_time = start,
+                               .checked_time = start,
+                               .doubled_time = start,
+                               .last_crossing = INFINITY,
+                               .last_observed_monitor = NO_INDEX,
+                               .rescue_time = INFINITY,
+                               .landing_time = NAN,
+                               .attempts = attempts,
+                               .crossing.monitor = NO_INDEX,
+                               .cascade.time = NAN,
+                               .stiffness_delay = STIFFNESS_INTERVAL};
+    w->final_time[k] = end;
+    w->span[k] = fabs(end - start);
+    w->time_floor[k] = 0x1p-48 * w->span[k];
+    frexp(w->span[k], &exponent);
+    w->program.time[k] = start;
+    w->program.unit[k] = w->program.time[w->lanes + k] = ldexp(end < start ? -1 : 1, exponent - 5);
+    w->step_limit[k] = INFINITY;
+    w->error_weight[k] = w->error_factor;
+    w->stiffness_check[k] = STIFFNESS_INTERVAL;
+    w->steps[k] = w->truncation[k] = w->rounding[k] = w->largest_error[k] = 0;
+    w->growth_exponent[k] = w->exponent[k] = 0;
+    w->end_error[k] = w->time_error[k] = w->point_error[k];
+    w->random[k] = make_seed(w, point);
+    uint32_t *const cleared[] = {&w->unreliable, &w->jumped,   &w->repeating, &w->has_bridged,
+                                 &w->implicit,   &w->relaxed,  &w->in_trial,  &w->mid_jump,
+                                 &w->shifted,    &w->abandoned};
+    for (size_t i = 0; i < sizeof cleared / sizeof *cleared; i++)
+        set_lane(cleared[i], k, false);
+    for (size_t i = 0; i < w->state_count; i++)
+        set_lane(&w->undecided[i], k, false);
+    set_lane(&w->untracked, k, w->error_tangents == 0);
+    system_work_select_lanes(w, w->live | lane_bit(k));
+    w->fresh |= lane_bit(k);
+    w->starting |= lane_bit(k);
+    load_state(w, k);
+    tables_start(w, k);
+    if (w->averaging != NULL)
+        averaging_start(w, k);
+    if (w->cycle != NULL)
+        cycles_start(w, k);
+    return true;
+}
+
+static void load_point_values(struct system_work *w, size_t k, size_t point)
+{
+    const size_t place = point % POINT_CHUNK, first = point - place,
+                 left = w->points->count - first;
+    if (w->chunk != first)
+        point_table_evaluate(w->points, w->evaluator, w->chunk = first,
+                             left < POINT_CHUNK ? left : POINT_CHUNK, w->chunk_value,
+                             w->chunk_error);
+    for (size_t i = 0; i < w->system->point_node_count; i++) {
+        row_of(w, w->point_value, i)[k] = w->chunk_value[i][place];
+        row_of(w, w->point_error, i)[k] = w->chunk_error[i][place];
+    }
+}
+
+/* Marks the point as failed unless its initial conditions are numbers. */
+static void check_initial_state(struct system_work *w, size_t k, size_t point)
+{
+    for (size_t i = 0; i < w->state_count && !w->points->has_failed[point]; i++)
+        if (!isfinite(row_of(w, w->point_value, POINT_STATE + i)[k]))
+            point_table_fail(w->points, point,
+                             "the initial condition of %.40s is not a finite number",
+                             w->system->model->state[i].name);
+}
+
+static void free_lane(struct system_work *w, size_t k)
+{
+    uint32_t *const sets[] = {&w->fresh, &w->starting, &w->jumped};
+    for (size_t i = 0; i < sizeof sets / sizeof *sets; i++)
+        set_lane(sets[i], k, false);
+    system_work_select_lanes(w, w->live & ~lane_bit(k));
+    for (size_t i = 0; i < w->program.monitor_count; i++)
+        set_lane(&w->due[i], k, false);
+}
+
+void point_take_next(struct system_work *w, size_t k)
+{
+    while (w->next_point < w->points->count) {
+        size_t point = w->next_point++;
+        if (w->is_selected != NULL && !w->is_selected[point])
+            continue;
+        load_point_values(w, k, point);
+        check_initial_state(w, k, point);
+        set_lane(&w->bars_averaging, k, false);
+        set_log_tolerance(w, k, ilogb(w->system->model->tolerance) + LOG_LOCAL_SHARE);
+        if (start_attempt(w, k, point, 1) && !w->points->has_failed[point])
+            return;
+        observers_finish(w->observers, k, TRAJECTORY_FAILED);
+        w->finished_points++;
+    }
+    free_lane(w, k);
+}
+
+/* The factor by which a smaller local tolerance can reduce the error: rounding remains. */
+static double find_gain(const struct system_work *w, size_t k)
+{
+    return 1 + w->truncation[k] / w->rounding[k];
+}
+
+bool point_may_recover(const struct system_work *w, size_t k, double error)
+{
+    return error < USEFUL_ERROR * find_gain(w, k);
+}
+
+/* A much longer run than those that get a relaxed tolerance has had it in few of its steps. */
+static bool was_relaxed(const struct system_work *w, size_t k)
+{
+    return (w->relaxed & lane_bit(k)) != 0 && w->steps[k] < ldexp(1.5, w->log_relaxed_run);
+}
+
+/* Returns the factor by which another attempt should reduce the local tolerance, or 0 if that would
+ * not help. The gain ignores that early errors grow most, so it is too low an estimate for a run
+ * with a relaxed tolerance, which must not end worse than one without. A second attempt mostly
+ * misses because the tolerance did not limit its steps, so the last one reduces it much further. */
+static double plan_repetition(const struct system_work *w, size_t k, double excess)
+{
+    const struct lane *l = &w->lane[k];
+    double gain = find_gain(w, k), largest = w->largest_error[k];
+    bool is_unreliable = (w->unreliable & lane_bit(k)) != 0;
+    if (l->attempts == ATTEMPTS_MAX || (!is_unreliable && excess <= 1))
+        return 0;
+    if (l->has_unresolved_step && l->attempts == 1)
+        return 1;
+    if (l->has_used_shooting &&
+        (is_unreliable ? largest < SHOOTING_ERROR_MAX || l->passage.has_occurred
+                       : excess <= SHOOTING_EXCESS))
+        return 1; /* further attempts take ordinary steps */
+    bool is_relaxed = was_relaxed(w, k);
+    if (!(gain > 2 || is_relaxed) || (w->untracked & lane_bit(k)) != 0 ||
+        w->log_tolerance[k] == LOG_TOLERANCE_MIN)
+        return 0;
+    if (l->has_grazed && l->attempts == 1 && gain > GRAZING_GAIN)
+        return 16 * gain;
+    if (is_unreliable)
+        return largest > 0 && point_may_recover(w, k, largest) ? 16 * gain : 0;
+    /* Even if the tolerance is out of reach, the errors in a passage may be worth reducing. */
+    if (!(excess < (is_relaxed ? RELAXED_GAIN : 1) * gain))
+        return l->passage.has_occurred ? 16 * gain : 0;
+    return (l->attempts + 1 < ATTEMPTS_MAX ? 8 : LAST_REDUCTION) * excess;
+}
+
+static void leave_point(struct system_work *w, size_t k)
+{
+    w->finished_points++;
+    point_take_next(w, k);
+}
+
+void point_finish(struct system_work *w, size_t k, enum trajectory_end end)
+{
+    const struct lane l = w->lane[k];
+    bool has_unit_norm = w->system->model->has_unit_norm;
+    double excess = accuracy_find_excess(w, k, has_unit_norm ? 2 : w->state_count);
+    double reduction = end != TRAJECTORY_OVERFLOW ? plan_repetition(w, k, excess) : 0;
+    w->lane_steps += w->steps[k];
+    if (reduction > 0) {
+        set_log_tolerance(w, k,
+                          find_lesser(w->log_tolerance[k], -w->program.order) - ilogb(reduction));
+        start_attempt(w, k, l.point, l.attempts + 1);
+        w->step_limit[k] = l.has_unresolved_step ? 0x1p-20 * w->span[k] : INFINITY;
+        return;
+    }
+    /* In that norm z alone decides: the peak of z' is too strict a scale if z has an offset. */
+    excess = has_unit_norm ? accuracy_find_excess(w, k, 1) : excess;
+    observers_finish(w->observers, k, end);
+    w->points->is_limited[l.point] |= !(excess <= 1 || accuracy_holds_for_observables(w, k)) ||
+                                      ((w->unreliable | w->abandoned) & lane_bit(k)) != 0;
+    leave_point(w, k);
+}
+
+void point_restart(struct system_work *w, size_t k)
+{
+    w->lane_steps += w->steps[k];
+    start_attempt(w, k, w->lane[k].point, w->lane[k].attempts);
+}
+
+void point_defer(struct system_work *w, size_t k)
+{
+    w->is_deferred[w->lane[k].point] = true;
+    point_take_next(w, k);
+}
+
+void point_fail(struct system_work *w, size_t k, const char *format, ...)
+{
+    char reason[POINT_REASON_BYTES];
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(reason, sizeof reason, format, arguments);
+    va_end(arguments);
+    point_table_fail(w->points, w->lane[k].point, "%s", reason);
+    w->lane_steps += w->steps[k];
+    observers_finish(w->observers, k, TRAJECTORY_FAILED);
+    leave_point(w, k);
+}

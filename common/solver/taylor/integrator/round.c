@@ -1,0 +1,417 @@
+/* One step of every lane. A step is accepted after the right-hand side has been evaluated at its
+ * end. That checks the step, and starts the next one unless the state is then changed. */
+#include "common/solver/taylor/integrator/integrator.h"
+
+#include "common/base/extremes.h"
+#include "common/solver/taylor/integrator/cycle.h"
+#include "common/solver/taylor/integrator/method.h"
+#include <math.h>
+
+#define REJECTIONS_MAX   3       /* in a row in a first attempt; then the step is accepted */
+#define REGULAR_STEP_MIN 0x1p-60 /* time units; a shorter step means that there is no series */
+#define STATE_HUGE       1e150   /* a failure beyond it counts as overflow */
+#define PROJECTION_STEPS 131072  /* after so many steps the total is extrapolated, ... */
+#define PROJECTION_MAX   50      /* ... and may be this multiple of SYSTEM_STEPS_MAX */
+
+/* Just after a crossing, the argument of a root may be beyond zero by its error. A condition that
+ * contains the root then has no value, and would not keep the next step from passing its zeros. */
+static void limit_undefined_conditions(struct system_work *w)
+{
+    for (size_t i = 0; i < w->program.monitor_count; i++) {
+        const struct monitor *m = &w->program.monitor[i];
+        FOR_LANES (k, m->side != NULL ? w->jumped : 0)
+            if (isnan(m->argument.series[k]))
+                w->step_limit[k] = find_lesser(
+                    find_greater(w->time_error[k], 4 * step_min_length(w, k)), w->step_limit[k]);
+    }
+}
+
+void round_prepare(struct system_work *w)
+{
+    step_evaluate(w);
+    sides_update(w);
+    jump_complete(w, w->jumped | w->fresh);
+    surfaces_clear_held_errors(w, w->jumped);
+    limit_undefined_conditions(w);
+    w->may_have_gaps |= w->fresh | (w->jumped & w->crosses);
+    w->jumped = w->fresh = 0;
+}
+
+/* ---- step size ---- */
+
+/* Across a fast decay, a bridging step would be unstable. The next step is then an implicit one. */
+static void replace_short_step(struct system_work *w, size_t k, double shortest)
+{
+    if (stiffness_rescue(w, k))
+        step_stand_still(w, k, 1);
+    else
+        bridge_singularity(w, k, shortest);
+}
+
+static void decide_step(struct system_work *w, size_t k)
+{
+    double unit = fabs(w->program.unit[k]), step = w->natural_step[k];
+    double rest = fabs(w->stop[k] - w->program.time[k]);
+    /* A regular start is resolved, even if the span is very much longer than its time scale. */
+    if (w->program.time[k] == w->lane[k].initial_time && step > REGULAR_STEP_MIN)
+        w->time_floor[k] = find_lesser(step * unit / RESCALE_STEP, w->time_floor[k]);
+    double shortest = bridge_find_shortest_step(w, k);
+    if (rest == 0)
+        step_stand_still(w, k, 1);
+    else if (step < RESCALE_STEP && unit > shortest)
+        step_stand_still(w, k, find_greater(step, RESCALE_STEP / 16));
+    else if (step * unit < find_lesser(shortest, rest))
+        replace_short_step(w, k, shortest);
+    else
+        step_end_at(w, k, step * unit < rest ? step : 2 * step);
+}
+
+/* Returns the lanes whose step ends at their final time. */
+static uint32_t find_final(const struct system_work *w)
+{
+    return w->stops & w->has_last_stop;
+}
+
+static uint32_t find_observed(const struct system_work *w)
+{
+    uint32_t lanes = w->step_size_kernel->find_reaching(w, observers_next_time(w->observers));
+    lanes = (lanes & (~w->standing | w->crosses)) | find_final(w);
+    FOR_LANES (k, w->crosses)
+        lanes |= crossing_fires_event(w, k) ? lane_bit(k) : 0;
+    return lanes & w->live;
+}
+
+/* Returns the stiff lanes that have time left before their next stop. */
+static uint32_t find_implicit(struct system_work *w)
+{
+    uint32_t lanes = 0;
+    stiffness_detect(w, w->unchecked & w->live & ~w->implicit);
+    FOR_LANES (k, w->implicit & w->live)
+        lanes |= w->stop[k] != w->program.time[k] ? lane_bit(k) : 0;
+    return lanes;
+}
+
+uint32_t round_propagate_tangents(struct system_work *w, uint32_t among)
+{
+    w->keeps_tangents = (w->bridging | w->standing) & ~w->stepping_implicitly;
+    const uint32_t lanes = among & ~w->stepping_implicitly;
+    uint32_t single = lanes & w->fit_single;
+    uint32_t shortened = single != 0 ? w->single_kernel->propagate(w, &single) : 0;
+    uint32_t rest = lanes & ~single;
+    shortened |= rest != 0 ? w->double_kernel->propagate(w, &rest) : 0;
+    return shortened;
+}
+
+/* Returns the lanes whose step the Taylor series of the tangents has shortened. */
+static uint32_t propagate_tangents(struct system_work *w)
+{
+    w->step_size_kernel->choose_tangent_orders(w, w->live);
+    tape_run_short(w->program.tape, w->tangent_order_max - 1);
+    return round_propagate_tangents(w, w->live);
+}
+
+static void choose_steps(struct system_work *w)
+{
+    w->bridging = w->standing = w->crosses = w->stops = 0;
+    uint32_t special = w->step_size_kernel->choose(w), due = sides_take_due(w);
+    const uint32_t landing = bridge_land(w, w->live & ~due);
+    uint32_t implicit = find_implicit(w) & ~(due | landing);
+    implicit_step(w, implicit); /* first, because it evaluates the rates of all lanes again */
+    FOR_LANES (k, (special | bridge_find_stalling(w)) & ~(due | landing | implicit))
+        decide_step(w, k);
+    FOR_LANES (k, due)
+        step_stand_still(w, k, 1);
+    crossings_find(w);
+    sliding_switches_find(w);
+    kinks_check_rates(w);
+    w->stops &= ~w->crosses;
+    w->observed = find_observed(w);
+    w->tangent_kernel->seed(w);
+    uint32_t shortened = propagate_tangents(w);
+    FOR_LANES (k, w->stepping_implicitly)
+        implicit_propagate(w, k);
+    w->crosses &= ~shortened;
+    w->stops &= ~shortened;
+    if ((w->observed & shortened) != 0)
+        w->observed = find_observed(w);
+}
+
+/* ---- acceptance ---- */
+
+/* Returns the lanes whose step is to be repeated with a shorter one. */
+static uint32_t find_rejected(struct system_work *w)
+{
+    uint32_t undefined, rejected = 0, large = w->defect_kernel->check(w, &undefined);
+    uint32_t regular = w->live & ~(w->bridging | w->standing | w->stepping_implicitly);
+    FOR_LANES (k, w->stepping_implicitly)
+        implicit_set_local_errors(w, k);
+    FOR_LANES (k, w->repeating & ~(large | undefined))
+        w->lane[k].rejections = 0;
+    FOR_LANES (k, (large | undefined) & regular) {
+        struct lane *l = &w->lane[k];
+        if ((undefined & lane_bit(k)) != 0 ||
+            ++l->rejections <= REJECTIONS_MAX * l->attempts * l->attempts) {
+            rejected |= lane_bit(k);
+        } else {
+            l->rejections = 0;
+            l->has_unresolved_step = true;
+        }
+    }
+    rejected |= dense_check_signals(w) & ~(w->bridging | w->standing);
+    rejected |= gaps_check(w);
+    w->may_have_gaps |= w->repeating = rejected;
+    return rejected;
+}
+
+static void restore_lane(struct system_work *w, size_t k)
+{
+    for (size_t i = 0; i < w->state_count; i++)
+        w->program.state[i][k] = row_of(w, w->start, i)[k];
+    w->program.time[k] = w->start_time[k];
+    w->step_limit[k] = fabs(w->step[k] * w->start_unit[k]) / 8;
+}
+
+static void repeat_implicitly(struct system_work *w, size_t k)
+{
+    restore_lane(w, k);
+    w->step_limit[k] = INFINITY;
+}
+
+/* Returns a timed event whose times are not valid at the lane's point, or NULL. */
+static const struct model_event *find_invalid_schedule(const struct system_work *w, size_t k)
+{
+    const struct model *m = w->system->model;
+    for (size_t e = 0; e < m->event_count; e++)
+        if (m->event[e].is_scheduled && !isfinite(w->program.monitor[e].argument.series[k]))
+            return &m->event[e];
+    return NULL;
+}
+
+/* Ends the point, unless implicit steps can continue it. */
+static void give_up(struct system_work *w, size_t k, bool is_undefined)
+{
+    const struct model_table *table = tables_find_exceeded(w, k);
+    const struct model_event *event = find_invalid_schedule(w, k);
+    bool is_huge = false;
+    for (size_t i = 0; i < w->state_count; i++)
+        is_huge |= row_of(w, w->peak, i)[k] > STATE_HUGE;
+    const double t = w->program.time[k] = w->start_time[k];
+    if (table != NULL)
+        point_fail(w, k,
+                   "the tabulated function %.40s is needed outside its time range when t = %.9g; "
+                   "extend its table, or set \"outside\" (SciPy: fill_value)",
+                   table->name, t);
+    else if (event != NULL)
+        point_fail(w, k, "the times of the event %.40s must be finite, and its interval positive",
+                   event->name);
+    else if (is_huge)
+        point_finish(w, k, TRAJECTORY_OVERFLOW);
+    else if (bridge_hides_jump(w, k))
+        point_fail(w, k,
+                   "the right-hand side jumps or has a pole at t = %.9g; for diff and lyapunov, "
+                   "write jumps with sign, step or a comparison",
+                   t);
+    else if (!is_undefined && stiffness_rescue(w, k))
+        repeat_implicitly(w, k);
+    else if (is_undefined)
+        point_fail(w, k, "the right-hand side is not a finite number at t = %.9g", t);
+    else if (t == w->lane[k].initial_time)
+        point_fail(w, k,
+                   "the solution changes too fast at t = %.9g for the shortest step, %.1g; start "
+                   "further from the singularity, or shorten the time span",
+                   t, step_min_length(w, k));
+    else
+        point_fail(w, k,
+                   "the solution cannot be continued beyond t = %.9g; it may diverge there, or "
+                   "leave the domain of a function such as sqrt",
+                   t);
+}
+
+/* ---- after the step ---- */
+
+void round_exchange_tangents(struct system_work *w, double **other, uint32_t kept)
+{
+    double *old = w->tangent;
+    w->tangent = *other;
+    *other = old;
+    FOR_LANES (k, kept)
+        for (size_t i = 0; i < w->tangent_count * w->state_count; i++)
+            row_of(w, w->tangent, i)[k] = row_of(w, old, i)[k];
+}
+
+/* Keeps a homogeneous linear block of states near 1. Returns whether any were scaled. */
+static bool rescale_states(struct system_work *w, size_t k)
+{
+    double size = 0;
+    int exponent;
+    for (size_t i = 0; i < w->state_count; i++)
+        size = find_greater(size, w->system->is_scaled[i] ? fabs(w->program.state[i][k]) : 0);
+    frexp(size, &exponent);
+    if (exponent > -300 && exponent < 300)
+        return false;
+    double factor = ldexp(1, -exponent);
+    for (size_t i = 0; i < w->state_count; i++) {
+        if (!w->system->is_scaled[i])
+            continue;
+        double *const rows[] = {w->local, w->peak, w->observed_error};
+        w->program.state[i][k] *= factor;
+        for (size_t j = 0; j < sizeof rows / sizeof *rows; j++)
+            row_of(w, rows[j], i)[k] *= factor;
+        for (size_t m = 0; m < w->error_tangents; m++)
+            tangent_of(w, m, i)[k] *= factor;
+    }
+    w->exponent[k] += exponent;
+    return true;
+}
+
+/* Sensitivities overflow in a long chaotic run, where the states stay finite. They are then set to
+ * zero and all later errors are infinite, so that the other outputs keep their values. So are the
+ * states of a linear system of which only the Lyapunov exponent is wanted. Returns false if the
+ * outputs need a state that overflows. */
+static bool drop_unneeded_states(struct system_work *w, size_t k)
+{
+    const struct model_state *state = w->system->model->state;
+    const bool drops_all = w->program.ignores_states && w->error_tangents == 0;
+    for (size_t i = 0; i < w->state_count && !drops_all; i++)
+        if (!state[i].is_auxiliary && !(fabs(w->program.state[i][k]) < STATE_HUGE))
+            return false;
+    for (size_t i = 0; i < w->state_count; i++)
+        if (state[i].is_auxiliary || drops_all)
+            w->program.state[i][k] = row_of(w, w->peak, i)[k] = row_of(w, w->local, i)[k] = 0;
+    w->unreliable |= drops_all ? 0 : lane_bit(k);
+    w->untracked |= lane_bit(k);
+    return true;
+}
+
+static int find_steps_max(const struct system_work *w)
+{
+    const size_t own = w->system->model->steps_max;
+    return own != 0 ? (int)own : SYSTEM_STEPS_MAX;
+}
+
+/* Extrapolates the progress of the last PROJECTION_STEPS steps. */
+static bool needs_too_many_steps(struct system_work *w, size_t k)
+{
+    struct lane *l = &w->lane[k];
+    if (w->steps[k] < l->checked_steps + PROJECTION_STEPS)
+        return w->steps[k] >= find_steps_max(w);
+    double time = w->program.time[k], progress = fabs(time - l->checked_time);
+    l->checked_steps = w->steps[k];
+    l->checked_time = time;
+    return !w->system->may_end_early && fabs(w->final_time[k] - time) * PROJECTION_STEPS >
+                                            progress * PROJECTION_MAX * SYSTEM_STEPS_MAX;
+}
+
+static void end_step(struct system_work *w, size_t k, uint32_t complete, uint32_t overflowed)
+{
+    uint32_t bit = lane_bit(k);
+    if ((complete & bit) != 0)
+        point_finish(w, k, TRAJECTORY_COMPLETE);
+    else if ((overflowed & bit) != 0)
+        point_finish(w, k, TRAJECTORY_OVERFLOW);
+    else if ((w->crosses & bit) != 0)
+        jump_cross(w, k);
+    else
+        sides_catch_up(w, k);
+}
+
+/* Returns the lanes whose step ends at the breakpoint of a table. */
+static uint32_t find_breakpoints(const struct system_work *w)
+{
+    return w->system->table_node_count > 0 ? w->stops & ~find_final(w) : 0;
+}
+
+/* Handles the steps that end at a stop before the final time. Returns the lanes whose state or
+ * whose tables have changed. */
+static uint32_t pass_stops(struct system_work *w, uint32_t lanes)
+{
+    FOR_LANES (k, lanes)
+        w->lane[k].cascade.time = NAN;
+    if (w->cycle != NULL)
+        return cycles_sample(w, lanes);
+    tables_advance(w, lanes);
+    return lanes;
+}
+
+/* Returns the lanes at whose initial time the right-hand side or a schedule has no value. */
+static uint32_t find_undefined_starts(const struct system_work *w)
+{
+    uint32_t lanes = 0;
+    FOR_LANES (k, w->starting)
+        if (w->span[k] > 0 && (!step_has_finite_rates(w, k) || find_invalid_schedule(w, k) != NULL))
+            lanes |= lane_bit(k);
+    return lanes;
+}
+
+static void inject_errors(struct system_work *w)
+{
+    cascade_save(w);
+    cycle_detach_image(w, w->in_trial & w->live);
+    const uint32_t large = w->tangent_kernel->inject(w);
+    cycle_attach_image(w, w->in_trial & w->live);
+    linearity_check(w, large);
+}
+
+void round_run(struct system_work *w)
+{
+    tape_run_full(w->program.tape);
+    uint32_t undefined = find_undefined_starts(w), changed;
+    w->starting = 0;
+    inject_errors(w);
+    choose_steps(w);
+    w->step_kernel->write_dense(w);
+    gaps_predict(w);
+    w->step_kernel->advance(w);
+    step_evaluate(w);
+    FOR_LANES (k, w->overflowing & ~w->unreliable)
+        w->grazed |= sides_have_missed(w, k) ? lane_bit(k) : 0;
+    sliding_switches_check(w);
+    w->correctable = w->live & ~(w->bridging | w->standing | w->stepping_implicitly) &
+                     ~(w->crosses | find_breakpoints(w) | w->untracked);
+    if (w->correctable != 0)
+        tape_run_second(w->program.tape);
+
+    uint32_t rejected = find_rejected(w), stuck = undefined | bridge_find_stuck(w) | w->pinned;
+    uint32_t accepted = w->live & ~(rejected | stuck);
+    uint32_t overflowed = w->defect_kernel->accept(w, accepted);
+    FOR_LANES (k, w->standing & accepted)
+        w->step_limit[k] /= 4; /* only a step that has moved may relax it */
+    FOR_LANES (k, w->touching & accepted)
+        surfaces_add_slip(w, k);
+    grazing_add_errors(w, accepted);
+    round_exchange_tangents(w, &w->next_tangent, w->live & (~accepted | w->keeps_tangents));
+    jump_resume(w, accepted);
+    FOR_LANES (k, w->crosses & accepted)
+        jump_measure(w, k);
+    uint32_t complete = dense_show(w, accepted) | find_final(w);
+
+    w->defect_kernel->correct(w, w->corrected & accepted);
+    changed = rejected | overflowed | stuck;
+    FOR_LANES (k, overflowed)
+        overflowed &= drop_unneeded_states(w, k) ? ~lane_bit(k) : overflowed;
+    FOR_LANES (k, rejected & ~stuck)
+        restore_lane(w, k);
+    FOR_LANES (k, w->pinned)
+        point_defer(w, k);
+    FOR_LANES (k, stuck & ~w->pinned)
+        give_up(w, k, (undefined & lane_bit(k)) != 0);
+    uint32_t ending = complete | overflowed | w->crosses, passing = w->stops & accepted & ~ending;
+    if (passing != 0)
+        changed |= pass_stops(w, passing);
+    FOR_LANES (k, (ending | w->bridging) & accepted & ~passing)
+        end_step(w, k, complete, overflowed);
+    FOR_LANES (k, w->scales_states ? accepted & w->live & ~(w->fresh | w->jumped) : 0)
+        changed |= rescale_states(w, k);
+    if (++w->rounds >= PROJECTION_STEPS || w->system->model->steps_max != 0) {
+        FOR_LANES (k, w->live)
+            if (needs_too_many_steps(w, k))
+                point_fail(w, k,
+                           "the integration needs more than %d steps, and stopped at t = %.9g; "
+                           "shorten the time span, or check for a singularity",
+                           find_steps_max(w), w->program.time[k]);
+    }
+    if (w->live != 0 && (changed | w->fresh | w->jumped) != 0)
+        round_prepare(w);
+    else if ((w->corrected & accepted) != 0)
+        tape_update_start(w->program.tape);
+}

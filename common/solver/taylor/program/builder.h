@@ -1,0 +1,61 @@
+#ifndef COMMON_SOLVER_TAYLOR_PROGRAM_BUILDER_H
+#define COMMON_SOLVER_TAYLOR_PROGRAM_BUILDER_H
+
+#include "common/solver/taylor/program/program.h"
+
+/* The series graph of a model: between translate.c, sliding*.c, jacobian.c and program.c. */
+
+/* The inputs of the graph, and the image of each node of the model. */
+struct translation {
+    const struct system *system;
+    struct graph *graph;
+    int *image; /* [model node] its graph node, or GRAPH_NONE */
+    int unit;
+    int unknown; /* an input that stays 0, for that number of model/smoothness.h; or GRAPH_NONE */
+    int *state, *coefficient, *table; /* GRAPH_NONE where the equations do not use one */
+};
+
+/* Returns an owned array of GRAPH_NONE. */
+int *allocate_nodes(size_t count);
+
+/* Borrows the system and the graph, which it initialises. */
+void translation_init(struct translation *t, const struct system *s, struct graph *g);
+void translation_fini(struct translation *t);
+
+int translate(struct translation *t, node_id n);
+
+/* Translates nodes in the limit from one side, -1 or 1, onto the surface of a switch; 0: on it. */
+void translate_on_surface(struct translation *t, int surface, int side, const node_id *node,
+                          size_t count, int *image);
+
+/* A surface along which the solution may slide. */
+struct surface {
+    int sign;      /* the switch */
+    int held;      /* an input: 1 while the solution slides, else 0 */
+    int weight;    /* of the upper side's right-hand side: within [0, 1] as long as it slides */
+    int push;      /* the jump of the surface's rate: negative if the surface attracts */
+    size_t state;  /* the one that it keeps constant, as x' = 0 does; or NO_INDEX */
+    int redundant; /* an input: 1 while others keep it on its level (redundancy.c); or GRAPH_NONE */
+    bool is_plane; /* it is flat, as that of the relative velocity of two bodies is */
+    struct graph_affine motion; /* with `redundant`: the time derivative of its function */
+};
+
+/* Adds the sliding motions to `function`, the translations of `node`: the right-hand sides, and
+ * after them the signals. Returns the number of surfaces. */
+size_t sliding_add(struct translation *t, const node_id *node, int *function,
+                   struct surface surface[SURFACES_MAX]);
+
+/* Replaces those of the translations `image` of `node` that contain a sign, a step or a condition
+ * of a surface. */
+void sliding_translate(struct translation *t, const struct surface *surface, size_t surface_count,
+                       const node_id *node, size_t count, int *image);
+
+/* Returns the argument by which a switch or a mark is monitored. On a surface g = 0, |g| is
+ * constant over a step. An argument with such a term is valid only while the solution slides there,
+ * and is replaced by a constant at other times. */
+int sliding_confine(struct graph *g, const struct surface *surface, size_t count, int argument);
+
+/* Sets `jacobian` and what belongs to it, once the functions and the monitors have their rows. */
+void jacobian_list_terms(struct program *p);
+
+#endif

@@ -1,0 +1,306 @@
+/* The shared part of program.h: finds what is constant for a point, and chooses the order. */
+#include "common/solver/taylor/program/program.h"
+
+#include "common/base/buf.h"
+#include "common/model/clipping.h"
+#include "common/model/homogeneous.h"
+#include "common/model/removable.h"
+#include "common/model/rest.h"
+#include "common/model/staircase.h"
+#include "common/model/switch_merge.h"
+#include "common/model/switch_scale.h"
+#include <math.h>
+
+/* With this many pieces, the breakpoints of a table limit the step size before accuracy does. */
+#define DENSE_TABLE_PIECES 100
+/* With this many, the run is so long that its small local tolerance needs a higher order. */
+#define LONG_TABLE_PIECES 8000
+
+static void add_node(node_id **list, size_t *count, node_id node)
+{
+    *list = mem_resize(*list, *count + 1, sizeof **list);
+    (*list)[(*count)++] = node;
+}
+
+/* Returns the owned list of the nodes that are functions of time and the states. */
+static node_id *list_functions(const struct system *s, size_t *count)
+{
+    const struct model *m = s->model;
+    node_id *list = NULL;
+    for (size_t i = 0; i < m->state_count; i++)
+        add_node(&list, count, m->state[i].rhs);
+    for (size_t i = 0; i < s->observers.signal_count; i++)
+        add_node(&list, count, s->signal[i]);
+    for (size_t e = 0; e < m->event_count; e++) {
+        add_node(&list, count, m->event[e].condition);
+        for (size_t i = 0; m->event[e].reset != NULL && i < m->state_count; i++)
+            add_node(&list, count, m->event[e].reset[i]);
+    }
+    for (size_t i = 0; i < s->surface_table_count; i++)
+        add_node(&list, count, s->surface_table[i].rate);
+    return list;
+}
+
+static bool varies(const struct expr_node *n)
+{
+    return (n->uses & (USES_TIME | USES_STATE)) != 0;
+}
+
+/* Makes a node that is constant for each point a coefficient. */
+static void add_coefficient(struct system *s, node_id n)
+{
+    if (n == NODE_NONE || s->point_index[n] != NO_INDEX)
+        return;
+    const struct expr_node *x = &s->model->graph.node[n];
+    if (varies(x) || x->op == NODE_CONSTANT)
+        return;
+    s->point_index[n] = s->point_node_count;
+    add_node(&s->point_node, &s->point_node_count, n);
+}
+
+/* Whether the pieces of a table differ by more than rounding where they meet. */
+static bool has_jumps(const struct model_table *t)
+{
+    for (size_t i = 0; i + 1 < t->pieces; i++) {
+        const double *c = t->coefficient + i * t->terms;
+        const double length = t->breakpoint[i + 1] - t->breakpoint[i];
+        double end = 0, size = 0;
+        for (size_t k = t->terms; k-- > 0;) {
+            end = end * length + c[k];
+            size = size * length + fabs(c[k]);
+        }
+        if (!(fabs(end - c[t->terms]) <= 0x1p-48 * size))
+            return true;
+    }
+    return false;
+}
+
+static void add_table(struct system *s, node_id n)
+{
+    struct expr_graph *g = &s->model->graph;
+    node_id time = node_variable(g, NODE_TIME, 0), zero = node_constant(g, 0), offset;
+    node_id argument = g->node[n].a;
+    const struct model_table *t = &s->model->table[g->node[n].index];
+    s->has_table_jumps =
+        s->has_table_jumps || g->node[n].order > 0 || t->period > 0 || has_jumps(t);
+    s->has_ripple |= t->ripple != NULL;
+    node_substitute(g, &argument, 1, &time, &zero, 1, &offset);
+    add_node(&s->table_node, &s->table_node_count, n);
+    add_node(&s->point_node, &s->point_node_count, node_derivative(g, argument, time));
+    add_node(&s->point_node, &s->point_node_count, offset);
+}
+
+static void find_point_nodes(struct system *s)
+{
+    struct expr_graph *g = &s->model->graph;
+    size_t count = 0, end = g->count;
+    node_id *function = list_functions(s, &count);
+    bool *is_used = node_reachable(g, function, count);
+    add_node(&s->point_node, &s->point_node_count, s->model->times.from);
+    for (size_t i = 0; i < s->model->state_count; i++) {
+        node_id initial = s->model->state[i].initial;
+        add_node(&s->point_node, &s->point_node_count,
+                 initial != NODE_NONE ? initial : node_constant(g, 0));
+    }
+    for (size_t n = 0; n < end; n++)
+        if (is_used[n] && g->node[n].op == NODE_TABLE && varies(&g->node[n]))
+            add_table(s, (node_id)n);
+
+    s->point_index = mem_alloc(end, sizeof *s->point_index);
+    for (size_t n = 0; n < end; n++)
+        s->point_index[n] = NO_INDEX;
+    for (size_t i = 0; i < count; i++)
+        add_coefficient(s, function[i]);
+    for (size_t n = 0; n < end; n++) {
+        const node_id operand[] = {g->node[n].a, g->node[n].b, g->node[n].c};
+        for (size_t i = 0; is_used[n] && varies(&g->node[n]) && i < 3; i++)
+            add_coefficient(s, operand[i]);
+    }
+    mem_free(is_used);
+    mem_free(function);
+}
+
+static void add_periods(struct system *s)
+{
+    for (size_t v = 0; v <= PERIODICITY_TIME; v++) {
+        const node_id period = s->periodicity.period[v];
+        s->period_slot[v] = period != NODE_NONE ? s->point_node_count : NO_INDEX;
+        if (period != NODE_NONE)
+            add_node(&s->point_node, &s->point_node_count, period);
+    }
+}
+
+static int choose_table_order(const struct model_table *t, double tolerance)
+{
+    int order = tolerance < 3e-11 ? 14 : tolerance < 3e-7 ? 12 : 10;
+    return t->pieces >= LONG_TABLE_PIECES ? order + 4 : order;
+}
+
+/* The order is even, because the tape computes products for two orders at a time. It is high even
+ * for a loose tolerance, because much of the cost of a step does not depend on it. A Lyapunov
+ * exponent alone is only as accurate as its tangent, whose order is lower. */
+static int choose_order(const struct system *s)
+{
+    double tolerance = s->model->tolerance;
+    for (size_t i = 0; i < s->table_node_count; i++) {
+        const struct model_table *t =
+            &s->model->table[s->model->graph.node[s->table_node[i]].index];
+        if (t->pieces >= DENSE_TABLE_PIECES && t->terms <= 6)
+            return choose_table_order(t, tolerance);
+    }
+    return s->observers.needs_errors ? 24 : 20;
+}
+
+static bool has_observable(const struct model *m, enum observable_kind kind)
+{
+    for (size_t i = 0; i < m->observable_count; i++)
+        if (m->observable[i].kind == kind)
+            return true;
+    return false;
+}
+
+/* Averaging leaves a small oscillation out of the states. Only their values, extrema and means have
+ * errors that cover it. */
+static bool allows_averaging(const struct system *s)
+{
+    const struct model *m = s->model;
+    bool allows = m->event_count == 0 && !m->state[m->state_count - 1].is_auxiliary &&
+                  m->parameter_count <= MODEL_PARAMETERS_MAX;
+    for (const struct observable *o = m->observable; o < m->observable + m->observable_count; o++) {
+        const enum observable_kind kind =
+            o->kind == OBSERVE_VALUE_AT ? m->observable[o->index].kind : o->kind;
+        allows &=
+            o->kind <= OBSERVE_MEAN || kind == OBSERVE_END || o->trigger.kind == TRIGGER_PERIODIC;
+    }
+    for (size_t i = 0; i < s->observers.signal_count; i++)
+        allows &= m->graph.node[s->signal[i]].op == NODE_STATE;
+    return allows;
+}
+
+/* Returns the owned places of the signals, the right-hand sides, the resets of the system's own
+ * states, and the conditions of the events, in this order. */
+static node_id **list_places(const struct system *s, size_t *count)
+{
+    struct model *m = s->model;
+    const size_t signals = s->observers.signal_count;
+    node_id **place =
+        mem_alloc(signals + (m->state_count + 1) * (m->event_count + 1), sizeof *place);
+    for (size_t i = 0; i < signals; i++)
+        place[(*count)++] = &s->signal[i];
+    for (size_t i = 0; i < m->state_count; i++)
+        place[(*count)++] = &m->state[i].rhs;
+    for (size_t e = 0; e < m->event_count; e++)
+        for (size_t i = 0; i < m->state_count && !m->state[i].is_auxiliary; i++)
+            if (model_find_reset(&m->event[e], i) != NODE_NONE)
+                place[(*count)++] = &m->event[e].reset[i];
+    for (size_t e = 0; e < m->event_count; e++)
+        place[(*count)++] = &m->event[e].condition;
+    return place;
+}
+
+/* All functions are rewritten together, so that they keep sharing their switches. */
+static void remove_singularities(struct system *s, bool holds_rest)
+{
+    struct model *m = s->model;
+    size_t count = 0;
+    node_id **place = list_places(s, &count), *root = mem_alloc(count + 1, sizeof *root);
+    for (size_t i = 0; i < count; i++)
+        root[i] = *place[i];
+    if (holds_rest) {
+        rest_rewrite(m, root, count);
+        staircase_rewrite(&m->graph, root, count - m->event_count);
+    }
+    removable_rewrite(&m->graph, root, count, NULL);
+    switch_merge_rewrite(&m->graph, root, count);
+    switch_scale_remove(&m->graph, root, count - m->event_count, m->event_count);
+    for (size_t i = 0; i < count; i++)
+        *place[i] = root[i];
+    mem_free(root);
+    mem_free(place);
+}
+
+static void list_surface_tables(struct system *s)
+{
+    struct expr_graph *g = &s->model->graph;
+    const node_id end = (node_id)g->count;
+    node_id *jump = NULL;
+    size_t jumps = 0;
+    for (size_t i = 0; s->model->table_count > 0 && i < s->model->state_count; i++) {
+        bool *is_used = node_reachable(g, &s->model->state[i].rhs, 1);
+        for (node_id n = 0; n < end; n++)
+            if (is_used[n] && node_op_jumps(g->node[n].op) && (g->node[n].uses & USES_STATE) != 0)
+                add_node(&jump, &jumps, n);
+        mem_free(is_used);
+    }
+    bool *is_used = node_reachable(g, jump, jumps);
+    for (node_id n = 0; n < end; n++) {
+        if (!is_used[n] || g->node[n].op != NODE_TABLE || !varies(&g->node[n]))
+            continue;
+        s->surface_table =
+            mem_resize(s->surface_table, s->surface_table_count + 1, sizeof *s->surface_table);
+        s->surface_table[s->surface_table_count++] =
+            (struct surface_table){n, node_derivative(g, n, node_variable(g, NODE_TIME, 0))};
+    }
+    mem_free(is_used);
+    mem_free(jump);
+}
+
+/* Whether the roots contain a periodic or staircase function of the states. */
+static bool oscillates(const struct expr_graph *g, const node_id *roots, size_t count)
+{
+    bool *is_used = node_reachable(g, roots, count), is_found = false;
+    for (size_t n = 0; n < g->count; n++) {
+        const enum node_op op = g->node[n].op;
+        is_found |= is_used[n] && (g->node[n].uses & USES_STATE) != 0 &&
+                    (op == NODE_SIN || op == NODE_COS || op == NODE_TAN || op == NODE_MOD ||
+                     op == NODE_FLOOR || op == NODE_CEIL || op == NODE_ROUND);
+    }
+    mem_free(is_used);
+    return is_found;
+}
+
+struct system *system_create(const struct model *model, bool holds_rest)
+{
+    struct system *s = mem_alloc(1, sizeof *s);
+    s->model = model_copy(model);
+    observer_plan_init(&s->observers, model);
+    for (struct model_state *x = s->model->state; x < s->model->state + model->state_count; x++)
+        x->rhs = clipping_remove(&s->model->graph, x->rhs);
+    periodicity_init(&s->periodicity, s->model);
+    const size_t signals = s->observers.signal_count;
+    s->signal = mem_alloc(signals + 1, sizeof *s->signal);
+    for (size_t i = 0; i < signals; i++)
+        s->signal[i] = s->observers.signal[i];
+    /* Sensitivities do not follow a sliding motion. */
+    holds_rest = holds_rest && !model->state[model->state_count - 1].is_auxiliary;
+    remove_singularities(s, holds_rest);
+    list_surface_tables(s);
+    s->has_oscillating_signal = oscillates(&s->model->graph, s->signal, signals);
+    find_point_nodes(s);
+    if (allows_averaging(s) && !s->has_table_jumps)
+        s->wave_count = rotation_list(s->model, s->wave);
+    add_periods(s);
+    s->order = choose_order(s);
+    if (has_observable(model, OBSERVE_LNABS))
+        s->is_scaled = homogeneous_find_block(s->model, s->signal, signals);
+    s->may_end_early = has_observable(model, OBSERVE_FIRST);
+    for (size_t e = 0; e < model->event_count; e++)
+        s->may_end_early |= model->event[e].stops;
+    return s;
+}
+
+void system_destroy(struct system *s)
+{
+    if (s == NULL)
+        return;
+    observer_plan_fini(&s->observers);
+    periodicity_fini(&s->periodicity);
+    model_destroy(s->model);
+    mem_free(s->is_scaled);
+    mem_free(s->surface_table);
+    mem_free(s->signal);
+    mem_free(s->point_node);
+    mem_free(s->table_node);
+    mem_free(s->point_index);
+    mem_free(s);
+}

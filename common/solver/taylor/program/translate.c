@@ -1,0 +1,126 @@
+/* Translates the model's nodes into the series graph. The traversal is depth first, so that the
+ * order of all operations follows from the expressions and not from the ids of their nodes. */
+#include "common/solver/taylor/program/builder.h"
+
+#include "common/base/buf.h"
+
+#include <math.h>
+
+int *allocate_nodes(size_t count)
+{
+    int *nodes = mem_alloc(count + 1, sizeof *nodes);
+    for (size_t i = 0; i < count; i++)
+        nodes[i] = GRAPH_NONE;
+    return nodes;
+}
+
+void translation_init(struct translation *t, const struct system *s, struct graph *g)
+{
+    graph_init(g);
+    *t = (struct translation){.system = s,
+                              .graph = g,
+                              .image = allocate_nodes(s->model->graph.count),
+                              .unit = graph_input(g, 0, false),
+                              .unknown = GRAPH_NONE,
+                              .state = allocate_nodes(s->model->state_count),
+                              .coefficient = allocate_nodes(s->point_node_count),
+                              .table = allocate_nodes(s->table_node_count)};
+    for (size_t i = 0; i < s->model->state_count; i++) {
+        t->state[i] = graph_input(g, GRAPH_ENDLESS, true);
+        g->node[t->state[i]].units = 1; /* a state is rounded when it is stored */
+    }
+}
+
+void translation_fini(struct translation *t)
+{
+    mem_free(t->image);
+    mem_free(t->state);
+    mem_free(t->coefficient);
+    mem_free(t->table);
+}
+
+static int add_uncertain_input(struct graph *g, int degree)
+{
+    int n = graph_input(g, degree, false), noise = graph_input(g, 0, false);
+    g->node[n].slope = noise;
+    return n;
+}
+
+static int translate_coefficient(struct translation *t, node_id n)
+{
+    bool is_exact = t->system->model->graph.node[n].op == NODE_PARAMETER;
+    int input = is_exact ? graph_input(t->graph, 0, false) : add_uncertain_input(t->graph, 0);
+    t->coefficient[t->system->point_index[n]] = input;
+    return input;
+}
+
+static int translate_table(struct translation *t, node_id n)
+{
+    const struct model *m = t->system->model;
+    size_t terms = m->table[m->graph.node[n].index].terms, order = m->graph.node[n].order, i = 0;
+    while (t->system->table_node[i] != n)
+        i++;
+    t->table[i] = add_uncertain_input(t->graph, terms > order ? (int)(terms - order) - 1 : 0);
+    return t->table[i];
+}
+
+/* A higher power of hypot underflows anyway, so its base needs no scaling. */
+static int translate_first_operand(struct translation *t, const struct expr_node *x)
+{
+    const struct expr_node *node = t->system->model->graph.node, *base = &node[x->a];
+    if (x->op != NODE_POWI || fabs(node[x->b].value) < 2 || base->op != NODE_HYPOT ||
+        t->system->point_index[x->a] != NO_INDEX)
+        return translate(t, x->a);
+    const int first = translate(t, base->a);
+    return graph_apply(t->graph, "norm", first, translate(t, base->b));
+}
+
+static int translate_operation(struct translation *t, const struct expr_node *x)
+{
+    int first = translate_first_operand(t, x),
+        second = x->b != NODE_NONE ? translate(t, x->b) : first;
+    if (x->op != NODE_WHERE)
+        return graph_apply(t->graph, node_op_name(x->op), first, second);
+    int third = translate(t, x->c);
+    if (t->graph->node[first].degree > 0)
+        first = graph_apply(t->graph, "sign", first, first);
+    return graph_hold(t->graph, first, third, second);
+}
+
+int translate(struct translation *t, node_id n)
+{
+    const struct expr_node *x = &t->system->model->graph.node[n];
+    if (t->image[n] != GRAPH_NONE)
+        return t->image[n];
+    if (x->op == NODE_CONSTANT && x->value == 0 && isinf(x->rounding))
+        t->image[n] = t->unknown =
+            t->unknown != GRAPH_NONE ? t->unknown : graph_input(t->graph, 0, false);
+    else if (x->op == NODE_CONSTANT)
+        t->image[n] = graph_rounded(t->graph, x->value, x->rounding);
+    else if (t->system->point_index[n] != NO_INDEX)
+        t->image[n] = translate_coefficient(t, n);
+    else if (x->op == NODE_TIME)
+        t->image[n] = GRAPH_T;
+    else if (x->op == NODE_STATE)
+        t->image[n] = t->state[x->index];
+    else
+        t->image[n] = x->op == NODE_TABLE ? translate_table(t, n) : translate_operation(t, x);
+    return t->image[n];
+}
+
+void translate_on_surface(struct translation *t, int surface, int side, const node_id *node,
+                          size_t count, int *image)
+{
+    const struct model *m = t->system->model;
+    struct translation limit = *t;
+    limit.image = allocate_nodes(m->graph.count);
+    for (size_t n = 0; n < m->graph.count; n++)
+        if ((m->graph.node[n].uses & USES_STATE) == 0)
+            limit.image[n] = t->image[n];
+    t->graph->surface = surface;
+    t->graph->side = side;
+    for (size_t i = 0; i < count; i++)
+        image[i] = translate(&limit, node[i]);
+    t->graph->surface = GRAPH_NONE;
+    mem_free(limit.image);
+}

@@ -1,0 +1,320 @@
+/* Locates the usual level crossings on vectors, and passes discontinuities. Compiled once per
+ * instruction set.
+ *
+ * A polynomial has no more roots in (0, 1) than its coefficients in the Bernstein basis have
+ * changes of sign (Descartes' rule). A single root is found by Newton's method, starting from the
+ * root of the control polygon. All other cases are left to the scalar search of margin.h. */
+#include "common/solver/taylor/step/lanes.h"
+
+#include <assert.h>
+
+#define NEWTON_STEPS     4
+#define NEWTON_CONVERGED 0x1p-28 /* the last relative correction; the error is about its square */
+
+static void convert_to_bernstein(const vector *power, int degree, vector *b)
+{
+    double binomial = 1; /* its reciprocal */
+    for (int k = 0; k <= degree; k++) {
+        b[k] = power[k] * binomial;
+        binomial *= (k + 1) * reciprocal[degree - k];
+    }
+    /* Pascal's triangle, two rows at a time: the loop is limited by its loads and stores. */
+    for (int first = 1; first <= degree; first += 2) {
+        vector before = b[first], sum_before = b[first] += b[first - 1];
+        for (int k = first + 1; k <= degree; k++) {
+            const vector own = b[k], sum = own + before;
+            b[k] = sum + sum_before;
+            before = own;
+            sum_before = sum;
+        }
+    }
+}
+
+struct sign_changes {
+    bits is_clear, is_single;
+    vector guess;
+};
+
+/* A margin that rises from about zero, as after a crossing, counts as positive at the start. */
+static struct sign_changes count_changes(const vector *b, int degree, vector clearance)
+{
+    bits is_regular = (b[0] > clearance) | (b[1] > 0x1p20 * absolute(b[0])), has_fallen = {0};
+    vector above = all(1), below = all(0), index = all(0);
+    for (int k = 1; k <= degree; k++) {
+        bits is_negative = b[k] < 0, falls = is_negative & ~has_fallen;
+        is_regular &= (absolute(b[k]) > clearance) & (is_negative | ~has_fallen);
+        has_fallen |= is_negative;
+        above = choose(falls, b[k - 1], above);
+        below = choose(falls, b[k], below);
+        index = choose(falls, all(k - 1), index);
+    }
+    return (struct sign_changes){is_regular & ~has_fallen, is_regular & has_fallen,
+                                 (index + above / (above - below)) * reciprocal[degree]};
+}
+
+/* Returns the lanes on which Newton's method has converged within the step. */
+static bits refine_root(const vector *c, int degree, vector *root_at, vector *slope)
+{
+    vector s = *root_at, correction = all(0);
+    for (int i = 0; i < NEWTON_STEPS; i++) {
+        vector value = c[degree];
+        *slope = all(0);
+        for (int k = degree - 1; k >= 0; k--) {
+            *slope = *slope * s + value;
+            value = value * s + c[k];
+        }
+        correction = value / *slope;
+        s -= correction;
+    }
+    *root_at = s;
+    return (absolute(correction) < NEWTON_CONVERGED * s) & (s <= 1) & (*slope < 0);
+}
+
+/* Returns the lanes of one vector that need the scalar search. */
+static uint32_t locate_roots(const vector *c, int degree, vector clearance, size_t at,
+                             struct level_search *search)
+{
+    vector b[TAPE_ORDER_MOST + 1], slope, bend = all(0);
+    assert(degree > 0 && degree <= TAPE_ORDER_MOST);
+    convert_to_bernstein(c, degree, b);
+    struct sign_changes signs = count_changes(b, degree, clearance);
+    if (find_lanes(signs.is_single) == 0)
+        return find_lanes(~signs.is_clear);
+    bits is_located = signs.is_single & refine_root(c, degree, &signs.guess, &slope);
+    for (int k = 2; k <= degree; k++)
+        bend = larger(bend, absolute(b[k] - 2 * b[k - 1] + b[k - 2]));
+    store(search->root, at, signs.guess);
+    store(search->slope, at, slope);
+    store(search->bend, at, bend * (double)(degree * (degree - 1)));
+    search->located |= find_lanes(is_located) << at;
+    return find_lanes(~(signs.is_clear | is_located));
+}
+
+/* The error of a switching function, with a margin for its growth during the step. */
+static vector find_clearance(const struct system_work *w, const struct function *f, size_t at)
+{
+    const vector tolerance = load(w->local_tolerance, at), step = load(w->step, at);
+    vector error = UNIT_ROUNDOFF * load_or_zero(f->noise, at);
+    for (const struct partial *d = f->partial; d < f->partial + f->partial_count; d++) {
+        const double *x = w->program.state[d->state];
+        vector local =
+            tolerance * (absolute(load(x, at)) + absolute(load(x, w->lanes + at)) * step);
+        error += absolute(load(d->value, at)) * (load(row_of(w, w->error, d->state), at) + local);
+    }
+    return keep((error < INFINITY) & ~lane_mask(w->unreliable, at), 3 * error);
+}
+
+/* Returns the lanes on which it matters whether the exact solution crosses a level for a moment. It
+ * does not at a kink, or on a surface that would hold the solution. */
+static inline bits find_sensitive(const struct system_work *w, const struct monitor *m, size_t at)
+{
+    if (m->event != NO_INDEX)
+        return ~(bits){0};
+    if (m->argument.partial_count == 0 || m->is_continuous || m->is_product || m->is_weight)
+        return (bits){0};
+    const bits is_tracked = ~lane_mask(w->untracked, at);
+    return m->held != NULL ? is_tracked & (load(m[1].push, at) * load(w->program.unit, at) > 0)
+                           : is_tracked;
+}
+
+static struct monitor_lanes classify_lanes(const struct system_work *w, const struct monitor *m)
+{
+    struct monitor_lanes lanes = {0};
+    FOR_VECTORS (at, w->live) {
+        const vector side = load_or_zero(m->side, at);
+        lanes.undefined |= find_lanes(~(absolute(load(m->argument.series, at)) <= INFINITY)) << at;
+        const vector slope = load(m->argument.series, row_length(w) + at);
+        lanes.flat |= find_lanes(slope == 0) << at;
+        lanes.overflowing |= find_lanes(absolute(slope) >= ARGUMENT_HUGE) << at;
+        lanes.above |= find_lanes(side > 0) << at;
+        lanes.on_level |= find_lanes(side == 0) << at;
+    }
+    return lanes;
+}
+
+/* Returns the lanes of `count` vectors on which the magnitudes of a mark's terms add up to less
+ * than its margin. That is the usual case. The last two terms also stand for the truncation error.
+ */
+SPECIALISED uint32_t find_distant(const struct system_work *w, const struct function *f,
+                                  const struct level_search *search, size_t at, int count)
+{
+    const size_t lanes = row_length(w);
+    const double *first = f->series + at, *row = first + (size_t)(f->terms - 2) * lanes;
+    vector step[GROUP_MAX], sum[GROUP_MAX];
+    uint32_t distant = 0;
+    FOR_EACH (g, count) {
+        step[g] = get(w->step + at, g);
+        sum[g] = 3 * (absolute(get(row + lanes, g)) * step[g] + absolute(get(row, g)));
+    }
+    while ((row -= lanes) > first)
+        for (int g = 0; g < count; g++)
+            sum[g] = sum[g] * step[g] + absolute(get(row, g));
+    FOR_EACH (g, count) {
+        const vector margin =
+            get(search->sign + at, g) * (get(first, g) - get(search->level + at, g));
+        distant |= find_lanes(sum[g] * step[g] < margin) << (at + (size_t)g * WIDTH);
+    }
+    return distant;
+}
+
+/* Returns the lanes of `count` vectors on which a margin may come within its clearance, which it
+ * sets. The lower bound is that of Horner's rule in interval arithmetic. The last two terms stand
+ * for the truncation error, as in margin_find_safe_step. */
+SPECIALISED uint32_t find_near(const struct system_work *w, const struct monitor *m,
+                               struct level_search *search, size_t at, int count)
+{
+    const struct function *f = &m->argument;
+    const size_t lanes = row_length(w);
+    const double *first = f->series + at, *row = first + (size_t)(f->terms - 1) * lanes;
+    vector step[GROUP_MAX], sign[GROUP_MAX], least[GROUP_MAX];
+    uint32_t near = 0;
+    FOR_EACH (g, count) {
+        step[g] = get(w->step + at, g);
+        sign[g] = get(search->sign + at, g);
+        least[g] = all(0);
+    }
+    for (int k = 0; k < 2 && f->terms >= w->program.order; k++, row -= lanes)
+        FOR_EACH (g, count)
+            least[g] = (least[g] - 3 * absolute(get(row, g))) * step[g];
+    for (; row > first; row -= lanes)
+        for (int g = 0; g < count; g++)
+            least[g] = smaller(least[g] + get(row, g) * sign[g], all(0)) * step[g];
+    FOR_EACH (g, count) {
+        const size_t own = at + (size_t)g * WIDTH;
+        const bits is_sensitive = find_sensitive(w, m, own);
+        const vector clearance =
+            any(is_sensitive) ? keep(is_sensitive, find_clearance(w, f, own)) : all(0);
+        least[g] += sign[g] * (get(first, g) - load(search->level, own));
+        store(search->clearance, own, clearance);
+        near |= find_lanes(least[g] <= clearance) << own;
+    }
+    return near;
+}
+
+static inline uint32_t find_candidates(const struct system_work *w, const struct monitor *m,
+                                       uint32_t lanes, struct level_search *search)
+{
+    const struct function *f = &m->argument;
+    search->located = search->undecided = 0;
+    FOR_VECTORS (at, lanes)
+        lanes &= ~(find_lanes(load(search->sign, at) == 0) << at);
+    FOR_GROUPS (at, w, m->side == NULL && f->terms > 2 ? lanes : 0)
+        lanes &= group_size(w) == GROUP_MAX ? ~find_distant(w, f, search, at, GROUP_MAX)
+                                            : ~find_distant(w, f, search, at, 1);
+    uint32_t near = 0;
+    FOR_GROUPS (at, w, lanes)
+        near |= group_size(w) == GROUP_MAX ? find_near(w, m, search, at, GROUP_MAX)
+                                           : find_near(w, m, search, at, 1);
+    return near & lanes;
+}
+
+/* The slope is bounded by Horner's rule in interval arithmetic. */
+static uint32_t screen_level(const struct system_work *w, const struct monitor *m, uint32_t lanes,
+                             struct level_search *search)
+{
+    const struct function *f = &m->argument;
+    const uint32_t near = find_candidates(w, m, lanes, search);
+    FOR_VECTORS (at, near) {
+        const vector step = load(w->step, at), sign = load(search->sign, at);
+        vector slope = all(0);
+        for (int k = f->terms - 1; k > 0; k--)
+            slope = larger(slope, all(0)) * step +
+                    integer[k] * sign * load(f->series, (size_t)k * w->lanes + at);
+        search->undecided |= find_lanes(slope > 0) << at & near;
+    }
+    return near;
+}
+
+static void search_level(const struct system_work *w, const struct monitor *m, uint32_t lanes,
+                         struct level_search *search)
+{
+    const struct function *f = &m->argument;
+    const uint32_t near = find_candidates(w, m, lanes, search);
+    FOR_VECTORS (at, near) {
+        vector c[TAPE_ORDER_MOST + 1], step = load(w->step, at), power = load(search->sign, at);
+        vector clearance = load(search->clearance, at);
+        c[0] = power * (load(f->series, at) - load(search->level, at));
+        for (int k = 1; k < f->terms; k++) {
+            power *= step;
+            c[k] = load(f->series, (size_t)k * w->lanes + at) * power;
+        }
+        if (f->terms >= w->program.order)
+            clearance += 2 * (absolute(c[f->terms - 1]) + absolute(c[f->terms - 2]));
+        search->undecided |= locate_roots(c, f->terms - 1, clearance, at, search) << at & near;
+    }
+    search->located &= near;
+}
+
+/* ---- discontinuities ---- */
+
+static inline vector find_rate(const struct system_work *w, size_t state, size_t at)
+{
+    const struct program *p = &w->program;
+    return load(p->state[state], w->lanes + at) * reciprocal_unit(load(p->unit, at));
+}
+
+/* A root may be undefined within rounding of its zero. The rate is then the slope of the step that
+ * has ended there, or else that of the last bridging step. */
+static inline vector find_rate_before(const struct system_work *w, size_t state, size_t at)
+{
+    const vector rate = find_rate(w, state, at);
+    if (!any(~is_finite(rate)))
+        return rate;
+    const vector length = load(w->step, at) * load(w->start_unit, at);
+    const vector slope = load(row_of(w, w->slope, state), at) / length;
+    return choose(is_finite(rate), rate,
+                  choose(length != 0, slope, load(row_of(w, w->rate_before, state), at)));
+}
+
+static void begin_jump(struct system_work *w, uint32_t lanes)
+{
+    FOR_VECTORS (at, lanes) {
+        bits mask = lane_mask(lanes, at);
+        for (size_t i = 0; i < w->state_count; i++)
+            store_lanes(row_of(w, w->rate_before, i), at, mask, find_rate_before(w, i, at));
+        for (size_t i = 0; i < w->program.monitor_count; i++)
+            store_lanes(row_of(w, w->old_argument, i), at, mask,
+                        load(w->program.monitor[i].argument.series, at));
+    }
+    w->jumped |= lanes;
+}
+
+static void fix_time(struct system_work *w, uint32_t lanes)
+{
+    FOR_VECTORS (at, lanes) {
+        bits mask = lane_mask(lanes, at);
+        for (size_t m = 0; m < w->tangent_count; m++)
+            store_lanes(row_of(w, w->time_shift, m), at, mask, all(0));
+        store_lanes(w->end_error, at, mask, load(w->time_error, at));
+    }
+}
+
+/* The jump of a rate that is undefined for that reason is left to a later call. */
+static void complete_jump(struct system_work *w, uint32_t lanes)
+{
+    const uint32_t crossing = (w->crosses | w->mid_jump) & ~w->fresh;
+    w->mid_jump &= ~lanes;
+    FOR_VECTORS (at, lanes)
+        for (size_t i = 0; i < w->state_count; i++) {
+            double *before = row_of(w, w->rate_before, i);
+            const vector rate = find_rate(w, i, at), jump = load(before, at) - rate;
+            bits mask = lane_mask(lanes, at) & (jump != 0) & is_finite(jump);
+            double *local = row_of(w, w->local, i);
+            for (size_t m = 0; m < w->tangent_count; m++) {
+                double *v = tangent_of(w, m, i);
+                vector shift = load(row_of(w, w->time_shift, m), at);
+                store_lanes(v, at, mask, load(v, at) + jump * shift);
+            }
+            store_lanes(local, at, mask,
+                        load(local, at) + absolute(jump) * load(w->time_error, at));
+            store_lanes(before, at, mask, rate);
+            w->mid_jump |= find_lanes(~is_finite(rate)) << at & lanes & crossing;
+        }
+}
+
+ISA_DEFINE(crossing_kernel) = {.classify = classify_lanes,
+                               .search = search_level,
+                               .screen = screen_level,
+                               .begin_jump = begin_jump,
+                               .fix_time = fix_time,
+                               .complete_jump = complete_jump};

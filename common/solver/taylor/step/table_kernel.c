@@ -1,0 +1,181 @@
+/* Moves the lanes through the pieces of the tables (table.c), and expands those pieces, on vectors.
+ * Compiled once per instruction set. */
+#include "common/solver/taylor/step/lanes.h"
+
+/* The argument of a table node is slope t + offset. */
+struct argument {
+    vector slope, offset, slope_error, offset_error;
+};
+
+static inline struct argument load_argument(const struct system_work *w, size_t node, size_t at)
+{
+    const size_t slope = point_table_slope(w->system, node) * row_length(w) + at;
+    const size_t offset = slope + row_length(w);
+    return (struct argument){load(w->point_value, slope), load(w->point_value, offset),
+                             load(w->point_error, slope), load(w->point_error, offset)};
+}
+
+/* ---- pieces ---- */
+
+/* Returns x, or -x on the lanes that go backward in time. */
+static inline vector orient(const struct system_work *w, size_t at, vector x)
+{
+    return (vector)((bits)x ^ ((bits)load(w->program.unit, at) & INT64_MIN));
+}
+
+static inline void load_piece(struct system_work *w, size_t node, const struct table_piece *p,
+                              size_t at, bits lanes)
+{
+    struct table_lanes *rows = &w->table[node];
+    const struct argument x = load_argument(w, node, at);
+    const bits rises = orient(w, at, x.slope) > 0;
+    const vector boundary = choose(rises, all(p->boundary[1]), all(p->boundary[0]));
+    const bits has_end = (absolute(x.slope) > 0) & (boundary <= INFINITY);
+    store_lanes(rows->end, at, lanes,
+                choose(has_end, (boundary - x.offset) / x.slope, orient(w, at, all(INFINITY))));
+    for (int j = 0; j < w->program.table[node].terms; j++)
+        store_lanes(rows->coefficient[j], at, lanes, all(p->coefficient[j]));
+    store_lanes(rows->piece, at, lanes, all(p->index));
+    store_lanes(rows->origin, at, lanes, all(p->origin));
+    store_lanes(rows->error, at, lanes, all(p->error));
+    if (!rows->has_ripple)
+        return;
+    store_lanes(rows->length, at, lanes, all(p->length));
+    store_lanes(rows->ripple[0], at, lanes, all(p->ripple[0]));
+    store_lanes(rows->ripple[1], at, lanes, all(p->ripple[1]));
+    store_lanes(rows->entry, at, lanes, all(INFINITY));
+}
+
+static void enter_piece(struct system_work *w, size_t node, const struct table_piece *p, size_t k)
+{
+    const size_t at = k - k % WIDTH;
+    load_piece(w, node, p, at, lane_mask(lane_bit(k), at));
+}
+
+static inline bits has_left_piece(const struct system_work *w, size_t node, size_t at)
+{
+    const vector end = load(w->table[node].end, at);
+    return is_finite(end) & ~(orient(w, at, end - load(w->program.time, at)) > 0);
+}
+
+/* Lanes often enter the same piece together, so *piece keeps the last one. Returns the errors of
+ * the ends that the lanes have passed. *skipping receives the lanes that pass more than one. */
+static inline vector skip_pieces(struct system_work *w, size_t node, size_t at, bits lanes,
+                                 struct table_piece *piece, uint32_t *skipping)
+{
+    const struct argument x = load_argument(w, node, at);
+    const vector time = absolute(load(w->program.time, at));
+    const vector direction = choose(orient(w, at, x.slope) > 0, all(1), all(-1));
+    const vector error =
+        2 * UNIT_ROUNDOFF * time + (x.slope_error * time + x.offset_error) / absolute(x.slope);
+    vector sum = all(0);
+    for (bits due = lanes & has_left_piece(w, node, at); any(due);) {
+        const vector next = load(w->table[node].piece, at) + direction;
+        sum += keep(due, error);
+        for (uint32_t left = find_lanes(due); left != 0;) {
+            const double index = next[__builtin_ctz(left)];
+            if (piece->index != index)
+                tables_describe_piece(w, node, (ptrdiff_t)index, piece);
+            load_piece(w, node, piece, at, due & (next == index));
+            left &= ~find_lanes(next == index);
+        }
+        due &= has_left_piece(w, node, at);
+        *skipping |= find_lanes(due) << at;
+    }
+    return sum;
+}
+
+static uint32_t find_stops(struct system_work *w, uint32_t lanes, double *error)
+{
+    uint32_t skipping = 0;
+    FOR_VECTORS (at, lanes) {
+        store_lanes(w->stop, at, lane_mask(lanes, at), load(w->final_time, at));
+        store_lanes(error, at, lane_mask(lanes, at), all(0));
+    }
+    w->has_last_stop |= lanes;
+    for (size_t node = 0; node < w->system->table_node_count; node++) {
+        struct table_piece piece = {.index = NAN};
+        FOR_VECTORS (at, lanes) {
+            const bits mask = lane_mask(lanes, at);
+            store(error, at, load(error, at) + skip_pieces(w, node, at, mask, &piece, &skipping));
+            const vector end = load(w->table[node].end, at);
+            const bits is_earlier = mask & (orient(w, at, load(w->stop, at) - end) > 0);
+            store_lanes(w->stop, at, is_earlier, end);
+            w->has_last_stop &= ~(find_lanes(is_earlier) << at);
+        }
+    }
+    return skipping;
+}
+
+/* ---- series ---- */
+
+/* Returns the constant error that has the same lasting effect as that of the table. An error that
+ * oscillates much faster than the solution acts only through its integral, the ripple: by partial
+ * integration, a few times per step. Integrating by parts again leaves the second integral, times
+ * the square of the radians in a step, and the ripple at both ends of the integration. That at the
+ * initial time needs the first bound; that at the current time is in find_ripple_error.
+ *
+ * An implicit step is long beside the decay time of the solution, which may then follow the error
+ * itself. */
+static vector find_table_error(const struct system_work *w, const struct table_lanes *rows,
+                               size_t at, vector slope)
+{
+    vector step = smaller(absolute(slope * load(w->program.unit, at)), load(rows->length, at));
+    vector error = load(rows->error, at), inverse = 1 / step;
+    vector once = smaller(4 * load(rows->ripple[0], at) * inverse, error);
+    vector twice = smaller(32 * load(rows->ripple[1], at) * inverse * inverse, once);
+    vector elapsed = absolute(load(w->program.time, at) - load(rows->entry, at));
+    bits has_just_started = elapsed <= 2 * absolute(load(w->program.unit, at));
+    return choose(lane_mask(w->implicit, at), error, choose(has_just_started, once, twice));
+}
+
+/* Shifts the polynomial of each piece to the lane's time, by Horner's rule. */
+SPECIALISED void expand_vector(struct system_work *w, size_t node, size_t at, int terms)
+{
+    const struct input *input = &w->program.table[node];
+    const struct table_lanes *rows = &w->table[node];
+    const struct argument a = load_argument(w, node, at);
+    const vector time = load(w->program.time, at), rate = a.slope * load(w->program.unit, at);
+    const vector x = a.slope * time + a.offset - load(rows->origin, at);
+    vector c[MODEL_TABLE_TERMS + 1], size = all(0), power = all(1);
+    c[1] = all(0);
+    for (int k = terms - 1; k >= 0; k--) {
+        c[k] = load(rows->coefficient[k], at);
+        size = size * absolute(x) + absolute(c[k]);
+    }
+    for (int k = 0; k < terms; k++) {
+        for (int j = terms - 2; j >= k; j--)
+            c[j] += x * c[j + 1];
+        store(input->series, (size_t)k * row_length(w) + at, c[k] * power);
+        power *= rate;
+    }
+    const vector x_error = a.slope_error * absolute(time) + a.offset_error +
+                           UNIT_ROUNDOFF * (2 * absolute(a.slope * time) + absolute(a.offset));
+    const vector error =
+        rows->has_ripple ? find_table_error(w, rows, at, a.slope) : load(rows->error, at);
+    const vector noise = 2 * size + (error + absolute(c[1]) * x_error) * (1 / UNIT_ROUNDOFF);
+    const vector gain =
+        rows->has_ripple ? load(rows->ripple[0], at) / (absolute(a.slope) * noise) : all(0);
+    store(input->noise, at, noise);
+    store(w->ripple_gain, at,
+          larger(keep(gain < INFINITY, gain), node > 0 ? load(w->ripple_gain, at) : all(0)));
+}
+
+/* Linear and cubic pieces stay in registers. */
+static void expand_tables(struct system_work *w)
+{
+    for (size_t node = 0; node < w->system->table_node_count; node++) {
+        const int terms = w->program.table[node].terms;
+        FOR_VECTORS (at, w->live) {
+            if (terms == 2)
+                expand_vector(w, node, at, 2);
+            else if (terms == 4)
+                expand_vector(w, node, at, 4);
+            else
+                expand_vector(w, node, at, terms);
+        }
+    }
+}
+
+ISA_DEFINE(table_kernel) = {
+    .enter = enter_piece, .find_stops = find_stops, .expand = expand_tables};

@@ -1,0 +1,116 @@
+/* A switching function *grazes* its level if it turns back within its error of it. The exact
+ * solution may then spend a moment on the other side. That moment gets a step of its own, whose
+ * errors include the jumps of the rates and of the signals. */
+#include "common/base/extremes.h"
+#include "common/solver/taylor/margin.h"
+#include "common/solver/taylor/switches/switches.h"
+
+#include <math.h>
+
+#define WIDTH_MAX 0.25 /* of the natural step: a flatter function rests on its level */
+
+double grazing_find_end(struct system_work *w, size_t index, const struct margin *m, double error,
+                        size_t k)
+{
+    const double turn =
+        (w->in_passage & lane_bit(k)) == 0 ? margin_find_minimum(m, error, w->step[k]) : -1;
+    if (turn < 0 || margin_value(m, turn) < -m->noise)
+        return -1;
+    const double width = sqrt(2 * error / margin_curvature(m, turn));
+    if (!(width < WIDTH_MAX * find_greater(w->natural_step[k], 1)))
+        return -1;
+    if (turn > 2 * width)
+        return turn - width;
+    w->grazing[index] |= lane_bit(k);
+    return w->step[k] > turn + 2 * width ? turn + width : -1;
+}
+
+static double find_other_side(const struct monitor *m, size_t k)
+{
+    if (m->kind == GRAPH_SIGN)
+        return -m->side[k];
+    return m->side[k] + (m->argument.series[k] - m->side[k] > 0.5 ? 1 : -1);
+}
+
+/* Returns how far jumps of the rates would move g within the step, to second order. */
+static double find_push(const struct system_work *w, const struct function *g, double *jump,
+                        size_t k)
+{
+    const double h = w->end_time[k] - w->start_time[k];
+    double sum = 0;
+    for (const struct partial *d = g->partial; d < g->partial + g->partial_count; d++) {
+        const double second = function_differentiate(w, &w->program.rhs[d->state], jump, k);
+        sum += d->value[k] * h * (row_of(w, jump, d->state)[k] + h / 2 * second);
+    }
+    return sum;
+}
+
+/* The values are the rates, the signals, and the sides of the events. */
+static double read_value(const struct system_work *w, size_t i, size_t k)
+{
+    const size_t functions = w->state_count + w->system->observers.signal_count;
+    if (i >= functions)
+        return sides_find(w, &w->program.monitor[i - functions], k);
+    return i < w->state_count ? rate_of(w, i, k) : w->program.rhs[i].series[k];
+}
+
+/* Sets other_value, with a switch on another side. The switches whose arguments jump then follow.
+ */
+static void read_other_side(struct system_work *w, size_t index, double side, size_t count,
+                            size_t k)
+{
+    const struct program *p = &w->program;
+    for (size_t i = index; i < p->monitor_count; i++) {
+        row_of(w, w->saved_side, i)[k] = p->monitor[i].side != NULL ? p->monitor[i].side[k] : 0;
+        row_of(w, w->old_argument, i)[k] = p->monitor[i].argument.series[k];
+    }
+    sides_evaluate(w, &p->monitor[index], lane_bit(k), side);
+    for (size_t i = index + 1; i < p->monitor_count; i++) {
+        const struct monitor *m = &p->monitor[i];
+        if (m->side != NULL && m->held == NULL &&
+            m->argument.series[k] != row_of(w, w->old_argument, i)[k] &&
+            sides_update_switch(w, m, k))
+            tape_run_start(p->tape);
+    }
+    for (size_t i = 0; i < count; i++)
+        row_of(w, w->other_value, i)[k] = read_value(w, i, k);
+    for (size_t i = index; i < p->monitor_count; i++)
+        if (p->monitor[i].side != NULL)
+            p->monitor[i].side[k] = row_of(w, w->saved_side, i)[k];
+    tape_run_start(p->tape);
+}
+
+/* The step covers at least half of the moment. If the jump would carry the solution further across,
+ * or decides an event, no small error describes its effect. */
+static void add_jumps(struct system_work *w, size_t index, size_t k)
+{
+    const struct monitor *m = &w->program.monitor[index];
+    const size_t n = w->state_count, functions = n + w->system->observers.signal_count;
+    const size_t count = functions + w->system->model->event_count;
+    const double side = m->side[k], other = find_other_side(m, k);
+    read_other_side(w, index, other, count, k);
+    w->lane[k].has_grazed |= (w->unreliable & lane_bit(k)) == 0;
+    for (size_t i = 0; i < count; i++) {
+        double *jump = &row_of(w, w->other_value, i)[k];
+        *jump = isfinite(*jump) ? *jump - read_value(w, i, k) : 0; /* a root ends at the level */
+        if (i < n)
+            row_of(w, w->local, i)[k] += 2 * fabs(*jump * (w->end_time[k] - w->start_time[k]));
+        else if (i < functions)
+            row_of(w, w->dense_error, i - n)[k] += 2 * fabs(*jump);
+        else if (*jump != 0)
+            w->grazed |= lane_bit(k);
+    }
+    const double level = m->kind == GRAPH_SIGN ? 0 : find_greater(side, other);
+    const double push = find_push(w, &m->argument, w->other_value, k) * copysign(1, other - side);
+    if (push > fabs(m->argument.series[k] - level))
+        w->grazed |= lane_bit(k);
+}
+
+void grazing_add_errors(struct system_work *w, uint32_t accepted)
+{
+    for (size_t i = 0; i < w->program.monitor_count; i++) {
+        FOR_LANES (k, w->grazing[i] & accepted)
+            add_jumps(w, i, k);
+        w->grazing[i] = 0;
+    }
+}

@@ -1,0 +1,306 @@
+/* Decides along which surfaces (sliding.c) the lanes slide, and keeps them on those surfaces. */
+#include "common/solver/taylor/switches/switches.h"
+
+#include "common/base/extremes.h"
+#include "common/solver/taylor/switches/normals.h"
+#include <math.h>
+
+#define WEIGHT_MARGIN   0x1p-20 /* within which a weight may be 0 or 1 but for a residual, ... */
+#define WEIGHT_ROUNDING 0x1p-40 /* ... or for rounding errors */
+#define SINGULAR_NOISE  0.25    /* a relative rounding error that leaves a weight no digits */
+
+void surfaces_release(struct system_work *w, size_t weight, size_t k, double side)
+{
+    const struct monitor *m = &w->program.monitor[weight - 1];
+    m->held[k] = 0;
+    m->side[k] = side;
+    row_of(w, w->release_time, weight - 1)[k] = w->program.time[k];
+    w->was_redundant[weight - 1] &= ~lane_bit(k);
+}
+
+bool surfaces_is_just_released(const struct system_work *w, size_t index, size_t k)
+{
+    return row_of(w, w->release_time, index)[k] == w->program.time[k];
+}
+
+bool surfaces_forget(struct system_work *w, size_t index, size_t k)
+{
+    row_of(w, w->release_time, index)[k] = NAN;
+    if ((w->redundant[index] & lane_bit(k)) == 0)
+        return false;
+    w->redundant[index] &= ~lane_bit(k);
+    w->program.monitor[index].plane.redundant[k] = 0;
+    return true;
+}
+
+static void move_state(struct system_work *w, size_t state, size_t k, double change)
+{
+    double *value = &w->program.state[state][k];
+    const double before = *value;
+    *value += change;
+    row_of(w, w->local, state)[k] += fabs(*value - before);
+}
+
+/* The switch of a surface has the side 0 while it holds, and so has that of a position at rest. */
+static uint32_t find_on_jump(const struct system_work *w, size_t state)
+{
+    uint32_t lanes = 0;
+    for (size_t i = 0; i < w->program.monitor_count; i++) {
+        const struct monitor *m = &w->program.monitor[i];
+        for (size_t j = 0; m->kind == GRAPH_SIGN && j < m->argument.partial_count; j++)
+            FOR_LANES (k, m->argument.partial[j].state == state ? w->observed : 0)
+                lanes |= m->side[k] == 0 && !m->is_continuous ? lane_bit(k) : 0;
+    }
+    return lanes;
+}
+
+/* Returns the lanes whose step ends on a surface that depends on this state alone. */
+static uint32_t find_arriving(const struct system_work *w, size_t state)
+{
+    uint32_t lanes = 0;
+    FOR_LANES (k, w->crosses & w->observed) {
+        const struct monitor *m = &w->program.monitor[w->lane[k].crossing.monitor];
+        if (m->held != NULL && !m->is_weight && m->argument.partial_count == 1 &&
+            m->argument.partial->state == state)
+            lanes |= lane_bit(k);
+    }
+    return lanes;
+}
+
+const uint32_t *surfaces_find_signals_on_jumps(struct system_work *w)
+{
+    if (w->program.surface_count == 0)
+        return NULL;
+    for (size_t s = 0; s < w->system->observers.signal_count; s++) {
+        w->on_jump[s] = find_on_jump(w, w->program.signal[s].state);
+        w->ends_on_jump[s] = find_arriving(w, w->program.signal[s].state);
+    }
+    return w->on_jump;
+}
+
+bool surfaces_constrain(const struct system_work *w, size_t state, size_t k)
+{
+    for (size_t i = 0; i < w->program.monitor_count; i++) {
+        const struct monitor *m = &w->program.monitor[i];
+        for (size_t j = 0; is_held(m, k) && !m->is_weight && j < m->argument.partial_count; j++)
+            if (m->argument.partial[j].state == state)
+                return true;
+    }
+    return false;
+}
+
+/* Moves the state that has approached a surface fastest exactly onto it. The states that other
+ * surfaces tie to it move along. Returns whether the lane has moved. */
+static bool project_on_surface(struct system_work *w, const struct function *g, size_t k)
+{
+    const struct partial *first = g->partial, *end = first + g->partial_count, *fastest = NULL;
+    const double residual = g->series[k];
+    double speed = 0;
+    for (const struct partial *d = first; d < end; d++) {
+        const double own = fabs(d->value[k] * row_of(w, w->rate_before, d->state)[k]);
+        fastest = own > speed ? d : fastest;
+        speed = find_greater(own, speed);
+    }
+    if (fastest == NULL || residual == 0 || !(fabs(residual) <= speed * w->time_error[k]))
+        return false;
+    const double change = -residual / fastest->value[k];
+    const double rate = row_of(w, w->rate_before, fastest->state)[k];
+    for (size_t i = 0; i < w->state_count; i++) {
+        bool is_own = false;
+        for (const struct partial *d = first; d < end; d++)
+            is_own |= d->state == i;
+        if (i == fastest->state || (!is_own && surfaces_constrain(w, i, k)))
+            move_state(w, i, k, change * (row_of(w, w->rate_before, i)[k] / rate));
+    }
+    return true;
+}
+
+/* Close to a bound the series of a weight decides (crossing.c), unless the weight is constant. */
+static bool is_admissible(const struct function *weight, size_t k)
+{
+    const double margin = weight->terms > 1 ? WEIGHT_ROUNDING : 0x1p-50;
+    return weight->series[k] > -margin && weight->series[k] < 1 + margin;
+}
+
+bool surfaces_keep_side(const struct system_work *w, size_t index, size_t k)
+{
+    const struct monitor *m = &w->program.monitor[index];
+    return (w->redundant[index] & lane_bit(k)) != 0 ||
+           (is_held(m, k) && (!m->is_weight || is_admissible(&m->argument, k)));
+}
+
+static bool attracts(const struct system_work *w, const struct monitor *weight, size_t k)
+{
+    return weight->push[k] * w->program.unit[k] < 0;
+}
+
+static bool is_on_trial(const struct system_work *w, size_t weight, size_t k)
+{
+    return (w->crosses & lane_bit(k)) != 0 && w->lane[k].crossing.monitor == weight - 1;
+}
+
+static bool is_nearly_admissible(const struct monitor *weight, size_t k)
+{
+    return fabs(weight->argument.series[k] - 0.5) < 0.5 + WEIGHT_MARGIN;
+}
+
+/* The weight of a surface that has been redundant starts from a bound, but for the residual of the
+ * release that has ended that. */
+static bool takes_over_load(const struct system_work *w, size_t weight, size_t k)
+{
+    return is_on_trial(w, weight, k) && (w->was_redundant[weight - 1] & lane_bit(k)) != 0 &&
+           w->lane[k].crossing.rate == 0 && is_nearly_admissible(&w->program.monitor[weight], k);
+}
+
+/* A sliding motion is tried at every crossing, and ends at once unless the surface attracts and the
+ * weight is within [0, 1]. Returns whether it has ended. */
+static bool release_if_unstable(struct system_work *w, size_t index, size_t k)
+{
+    const struct monitor *m = &w->program.monitor[index];
+    const double weight = m->argument.series[k];
+    if (attracts(w, m, k) && (is_admissible(&m->argument, k) || takes_over_load(w, index, k)))
+        return false;
+    surfaces_release(w, index, k, weight >= 1 ? 1 : -1);
+    return true;
+}
+
+/* Whether the gradients of the surfaces that hold a lane are linearly dependent. */
+static bool is_overdetermined(const struct system_work *w, size_t k)
+{
+    struct normals n;
+    size_t held = 0;
+    for (size_t i = 0; i < w->program.monitor_count; i++)
+        held += w->program.monitor[i].is_weight && is_held(&w->program.monitor[i], k);
+    if (held < 2)
+        return false;
+    normals_find(&n, &w->program, k, false);
+    return n.count < held;
+}
+
+/* A weight has no correct digits if a pivot of its linear system vanishes. That also happens
+ * with independent gradients, if the jumps are linearly dependent. */
+static bool has_digits(const struct function *weight, size_t k)
+{
+    const double noise = weight->noise != NULL ? UNIT_ROUNDOFF * weight->noise[k] : 0;
+    return isfinite(weight->series[k]) && !(noise > SINGULAR_NOISE * (1 + fabs(weight->series[k])));
+}
+
+/* The release of another surface may turn the solution back onto one that it has just left. Returns
+ * whether it has. */
+static bool hold_if_returning(struct system_work *w, size_t index, size_t k)
+{
+    const struct monitor *m = &w->program.monitor[index], *surface = m - 1;
+    if (!surfaces_is_just_released(w, index - 1, k) || !attracts(w, m, k) ||
+        (w->redundant[index - 1] & lane_bit(k)) != 0)
+        return false;
+    const double departure = surface->side[k] * surface->argument.series[w->lanes + k];
+    if (!(departure < WEIGHT_MARGIN * m->push[k] * w->program.unit[k]))
+        return false;
+    const double side = surface->side[k];
+    surface->side[k] = 0;
+    surface->held[k] = 1;
+    if (is_overdetermined(w, k)) /* the others carry the solution across it */
+        surfaces_release(w, index, k, -side);
+    return true;
+}
+
+/* The weight is 0 or 1 if the surface is invariant from one side, as x = 0 is for a reservoir that
+ * is drained while x > 0. The residual of the crossing must not decide that case. */
+uint32_t surfaces_project(struct system_work *w, uint32_t lanes)
+{
+    uint32_t moved = 0;
+    FOR_LANES (k, lanes & w->crosses & ~w->fresh) {
+        const struct monitor *m = &w->program.monitor[w->lane[k].crossing.monitor];
+        if (is_held(m, k) && !m->is_weight && is_nearly_admissible(m + 1, k))
+            moved |= project_on_surface(w, &m->argument, k) ? lane_bit(k) : 0;
+    }
+    return moved;
+}
+
+/* A trial leaves all weights undefined if its surface has no jump, as at a friction coefficient of
+ * 0, or if the other surfaces already determine the motion across it. The solution then passes it,
+ * before any weight is judged. Returns those lanes. */
+static uint32_t end_singular_trials(struct system_work *w, uint32_t lanes)
+{
+    uint32_t ended = 0;
+    FOR_LANES (k, lanes & w->crosses & ~w->fresh) {
+        const struct crossing *c = &w->lane[k].crossing;
+        const struct monitor *m = &w->program.monitor[c->monitor];
+        if (!is_held(m, k) || m->is_weight ||
+            (attracts(w, m + 1, k) && has_digits(&m[1].argument, k) && !is_overdetermined(w, k)))
+            continue;
+        surfaces_release(w, c->monitor + 1, k, c->side);
+        ended |= lane_bit(k);
+    }
+    return ended;
+}
+
+/* Which surfaces hold the solution is a linear complementarity problem. Each call changes the first
+ * surface of a lane that violates its condition (K. G. Murty, Opsearch 11 (1974) 123). */
+uint32_t surfaces_pivot(struct system_work *w, uint32_t lanes)
+{
+    const bool has_several = w->program.surface_count > 1 && lanes != 0;
+    uint32_t changed = end_singular_trials(w, lanes);
+    if (has_several) {
+        changed |= redundancy_update(w, lanes & ~changed);
+        tape_run_second(w->program.tape);
+    }
+    for (size_t i = 0; i < w->program.monitor_count; i++) {
+        const struct monitor *m = &w->program.monitor[i];
+        FOR_LANES (k, m->is_weight ? lanes & ~changed : 0)
+            if (is_held(m, k) ? release_if_unstable(w, i, k)
+                              : has_several && hold_if_returning(w, i, k))
+                changed |= lane_bit(k);
+    }
+    return changed;
+}
+
+void surfaces_clear_held_errors(struct system_work *w, uint32_t lanes)
+{
+    for (size_t i = 0; i < w->program.monitor_count; i++) {
+        const struct monitor *m = &w->program.monitor[i];
+        const bool fixes_state = m->held != NULL && !m->is_weight && m->argument.partial_count == 1;
+        FOR_LANES (k, fixes_state ? lanes : 0) {
+            const size_t state = m->argument.partial->state;
+            if (!is_held(m, k) || m->argument.series[k] != 0)
+                continue;
+            row_of(w, w->local, state)[k] = UNIT_ROUNDOFF * fabs(w->program.state[state][k]);
+            for (size_t j = 0; j < w->error_tangents; j++)
+                tangent_of(w, j, state)[k] = 0;
+        }
+    }
+}
+
+void surfaces_add_slip(struct system_work *w, size_t k)
+{
+    for (size_t i = 0; i < w->program.monitor_count; i++) {
+        const struct monitor *m = &w->program.monitor[i];
+        const struct partial *first = m->argument.partial, *end = first + m->argument.partial_count;
+        double square = 0;
+        for (const struct partial *d = first; is_held(m, k) && !m->is_weight && d < end; d++)
+            square += d->value[k] * d->value[k];
+        for (const struct partial *d = first; square > 0 && d < end; d++)
+            row_of(w, w->local, d->state)[k] += w->slip[k] * fabs(d->value[k]) / square;
+    }
+}
+
+void surfaces_confine_growth(struct system_work *w, uint32_t lanes)
+{
+    double *growth = tangent_of(w, w->error_tangents, 0);
+    FOR_LANES (k, w->program.surface_count > 0 ? lanes : 0) {
+        struct normals n;
+        double normal[SURFACES_MAX] = {0};
+        normals_find(&n, &w->program, k, false);
+        for (size_t i = 0; i < n.count; i++) {
+            const struct function *g = &n.surface[i]->argument;
+            for (const struct partial *d = g->partial; d < g->partial + g->partial_count; d++)
+                normal[i] += d->value[k] * row_of(w, growth, d->state)[k];
+        }
+        normals_solve(&n, normal);
+        for (size_t i = 0; i < n.count; i++) {
+            const struct function *g = &n.surface[i]->argument;
+            for (const struct partial *d = g->partial; d < g->partial + g->partial_count; d++)
+                row_of(w, growth, d->state)[k] -= d->value[k] * normal[i];
+        }
+    }
+}

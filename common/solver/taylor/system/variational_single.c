@@ -1,3 +1,0 @@
-/* variational_kernel.c in single precision. Compiled once per instruction set. */
-#define SINGLE_PRECISION
-#include "common/solver/taylor/system/variational_kernel.c" // NOLINT(bugprone-suspicious-include)
