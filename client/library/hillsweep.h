@@ -144,6 +144,7 @@ enum hillsweep_status {
     HILLSWEEP_POINT_FAILED = 2,   /* no solution: values are NaN */
     HILLSWEEP_POINT_OVERFLOW = 3, /* beyond the range of a double: values are infinite */
     HILLSWEEP_POINT_LIMITED = 4,  /* rounding decides the error, which is stated all the same */
+    HILLSWEEP_POINT_INTERPOLATED = 5, /* not solved; only with "solver": "refine" */
 };
 
 /* Called at the start, every few milliseconds and at the end, by the thread that called the

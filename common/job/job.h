@@ -65,6 +65,7 @@ enum job_method {
     JOB_POINT,
     JOB_TILE,
     JOB_GSL, /* the reference method: it states no errors, and its bits depend on the machine */
+    JOB_REFINE, /* adaptive interpolation above the methods (cells.h); it can miss a feature */
 };
 
 /* The values of an axis, or times: from/to/count or a list. Linear: exactly numpy.linspace, j*step
@@ -156,6 +157,7 @@ struct job {
     bool monodromy;     /* one asks for trace, mu, nu, stable, or for a time after that period */
 
     double tolerance; /* default 1e-9 */
+    const char *why_unrefined; /* static text if JOB_REFINE must solve every point; else NULL */
     enum job_method solver;
     bool errors; /* default true */
 

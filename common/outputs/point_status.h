@@ -11,6 +11,7 @@ enum point_status {
     POINT_FAILED = 2,
     POINT_OVERFLOW = 3, /* finite in the mathematics, not in a double: the field is +-inf */
     POINT_LIMITED = 4,  /* rounding, not the tolerance, decides the error: u kappa */
+    POINT_INTERPOLATED = 5, /* by "solver": "refine", between points that are done */
 };
 
 #endif
