@@ -159,7 +159,8 @@ struct job {
     double tolerance; /* default 1e-9 */
     const char *why_unrefined; /* static text if JOB_REFINE must solve every point; else NULL */
     enum job_method solver;
-    bool errors; /* default true */
+    bool errors;            /* whether they are stored; default true */
+    bool has_local_control; /* "error_control": "local", which implies that they are not */
 
     uint32_t row_blocks, column_blocks; /* the tile partition */
     bool names_tiles;                   /* it is the text's own; else job_cut_tiles has made it */

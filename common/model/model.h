@@ -142,6 +142,9 @@ struct model {
     /* The norm of the y/w/z form: the tolerance applies to the first two states, z and z', and is
      * relative to 1 plus the amplitude of z. */
     bool has_unit_norm;
+    /* The tolerance limits the error of a step. The errors of the observables may then omit those
+     * of earlier steps, and must not be shown. */
+    bool has_local_control;
 };
 
 /* Returns an empty model, owned, whose times are the single time 0. */
