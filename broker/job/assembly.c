@@ -46,8 +46,8 @@ struct whole {
     struct result_part parts[]; /* and then the bytes */
 };
 
-_Static_assert(sizeof(struct whole) + ASSEMBLY_PLANES_MAX * sizeof(struct result_part) +
-                       WIRE_WHOLE_MAX + sizeof(max_align_t) <=
+_Static_assert(sizeof(struct whole) + UINT8_MAX * sizeof(struct result_part) + WIRE_WHOLE_MAX +
+                       sizeof(max_align_t) <=
                    SLAB_BYTES,
                "any answer fits a slab");
 

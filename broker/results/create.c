@@ -39,7 +39,7 @@ static uint64_t count_bytes(const struct job *job)
     uint64_t bytes = parameter_table_bytes(job);
     for (size_t i = job->points ? 1 : 0; i < job->axis_count; i++)
         bytes += NPY_HEAD_BYTES + job->axis[i].values.count * sizeof(double);
-    if (job->series)
+    if (job->has_series)
         bytes += NPY_HEAD_BYTES + job_times_count(job) * sizeof(double);
     for (unsigned slot = 0; slot < folder_slot_count(job); slot++)
         if (folder_has_slot(job, slot))

@@ -29,7 +29,7 @@ bool expand_is_due(const struct job *job, const struct result *result)
 /* A lean job lacks what decides whether equations are Hill's, so make_decoder has the last word. */
 bool expand_is_possible(const struct job *job)
 {
-    bool is_long = job->series && job->times.count > LEAF_TIMES_MAX;
+    bool is_long = job->has_series && job->times.count > LEAF_TIMES_MAX;
     for (size_t i = 0; i < job->axis_count; i++)
         is_long = is_long || job->axis[i].values.count > AXIS_MAX;
     return (job_has_equations(job) || !job_is_general(job)) && !is_long && job_may_interpolate(job);

@@ -109,7 +109,7 @@ static void add_times(const struct job *job, struct buf *out)
 
 unsigned folder_constants(const struct job *job)
 {
-    return 1 + (unsigned)job->axis_count + (job->series != 0);
+    return 1 + (unsigned)job->axis_count + job->has_series;
 }
 
 const char *folder_format_constant(const struct job *job, unsigned which, char name[FILE_NAME_ROOM],

@@ -11,6 +11,7 @@
 #include <time.h>
 
 #define OPEN_JOBS 24 /* that keep their files open between groups */
+#define OUTPUTS_PER_JOB 16 /* a job with more outputs, and so more files, counts as several */
 
 /* --- submit ---------------------------------------------------------------------------------- */
 
@@ -212,7 +213,8 @@ void lifecycle_bound_files(struct storage *s)
 {
     size_t open = 0;
     for (size_t i = 0; i < s->job_count; i++)
-        open += folder_has_open_files(&s->jobs[i]->folder);
+        if (folder_has_open_files(&s->jobs[i]->folder))
+            open += 1 + s->jobs[i]->spec->output_count / OUTPUTS_PER_JOB;
     if (open <= OPEN_JOBS)
         return;
     pipeline_land(s, true);

@@ -448,7 +448,7 @@ int storage_find_file(const struct storage *s, uint32_t job, const struct job *s
                     (file_name_has_drive(spec) && strcmp(file, FILE_NAME_DRIVE) == 0);
     for (size_t i = 0; i < spec->axis_count; i++)
         constant |= strcmp(file, file_name_axis(spec, i, name)) == 0;
-    constant |= spec->series && strcmp(file, FILE_NAME_TIMES) == 0;
+    constant |= spec->has_series && strcmp(file, FILE_NAME_TIMES) == 0;
     *final = true;
     if (constant)
         return find_path(s, job, file, path, size) ? 0 : -1;

@@ -257,7 +257,7 @@ static void write_subtitle(const struct plot *p, size_t k)
     if (!has_legend && panel->raster.points[RASTER_FAILED] > 0)
         snprintf(failed, sizeof failed, "  ·  failed: %llu",
                  (unsigned long long)panel->raster.points[RASTER_FAILED]);
-    bool at_time = !p->view.over_time && !is_section(p, k) && points_series(&p->points) >> k & 1;
+    bool at_time = !p->view.over_time && !is_section(p, k) && points_is_series(&p->points, k);
     char time[48];
     buf_printf(&panel->subtitle, "%s%s", p->points.is_error[k] ? "error of " : "", output->name);
     if (strcmp(output->name, output->text) != 0 && strlen(output->text) <= FORMULA_MAX)

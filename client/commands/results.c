@@ -97,7 +97,7 @@ static void batch_fini(struct batch *b)
 static int write_text(struct export *x, struct batch *b, size_t count, struct err *err)
 {
     size_t most = TEXT_LINES;
-    if (points_series(&x->points))
+    if (points_count_series(&x->points) > 0)
         most = most / points_lines(&x->points) + 1;
     for (size_t i = 0, n; i < count; i += n) {
         const double *fields[JOB_OUTPUTS_MAX];
@@ -346,11 +346,14 @@ static int export(struct export *x, struct err *err)
     struct batch b = {0};
     const struct job *job = x->source.job;
     bool is_text = x->format != FORMAT_NPY && x->format != FORMAT_NC;
+    bool is_series[JOB_OUTPUTS_MAX] = {false};
+    for (size_t k = 0; k < x->points.count; k++)
+        is_series[k] = points_is_series(&x->points, k);
     if (is_text && points_section_length(&x->points) > 0)
-        row_writer_init_sections(&b.writer, x->format, job, x->points.count,
-                                 points_series(&x->points), points_lines(&x->points));
+        row_writer_init_sections(&b.writer, x->format, job, x->points.count, is_series,
+                                 points_lines(&x->points));
     else if (is_text)
-        row_writer_init(&b.writer, x->format, job, x->points.count, points_series(&x->points));
+        row_writer_init(&b.writer, x->format, job, x->points.count, is_series);
     if (x->grid.rank > 0) {
         b.writer.inner_stride = x->grid.stride[x->grid.rank - 1];
         b.writer.inner_length = x->grid.shape[x->grid.rank - 1];
@@ -407,7 +410,7 @@ static int choose_array(struct export *x, const char *to, struct err *err)
         return 0;
     if (strcmp(name, FILE_NAME_STATUS) == 0)
         x->array = ARRAY_STATUS;
-    if (strcmp(name, FILE_NAME_TIMES) == 0 && job->series)
+    if (strcmp(name, FILE_NAME_TIMES) == 0 && job->has_series)
         say_not_coordinate(x, name, "t");
     for (size_t i = 0; i < job->axis_count; i++)
         if (strcmp(name, file_name_axis(job, i, stored)) == 0)

@@ -346,7 +346,7 @@ static void say_unknown(const struct run *run)
         if (count == 0)
             continue;
         struct buf causes = {0};
-        infinite_error_explain(job, UINT64_C(1) << k, &causes);
+        infinite_error_explain(job, &k, 1, &causes);
         session_say(run->session,
                     "the output %s has an infinite error estimate at %s grid point%s, where it may "
                     "be completely wrong; %s",

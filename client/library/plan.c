@@ -51,7 +51,7 @@ static int read_job(void *arg, struct err *err)
         return -1;
     if (r->steps_max != 0 && r->job->model != NULL)
         r->job->model->steps_max = r->steps_max;
-    if (r->job->series) {
+    if (r->job->has_series) {
         r->times = mem_alloc(job_times_count(r->job), sizeof(double));
         job_times_write(r->job, r->times);
     }

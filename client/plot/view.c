@@ -71,7 +71,8 @@ static int choose_axes(struct view *v, const struct session *s, struct points *p
     place_names(job, names);
     names[axes] = "t";
     named[axes] = (double)NAN;
-    if (place_read(&args, names, axes + (most == 2 && points_series(points) != 0), named, err))
+    if (place_read(&args, names, axes + (most == 2 && points_count_series(points) != 0), named,
+                   err))
         return -1;
     *time = named[axes];
     for (size_t i = 0; i < axes; i++)
@@ -147,7 +148,7 @@ static void set_axis(struct view_axis *axis, const char *name, const struct job_
 /* Whether all series can have their times as an axis. */
 static bool is_over_time(const struct view *v, const struct points *points, double time)
 {
-    return isnan(time) && points_series(points) == UINT64_MAX >> (64 - points->count) &&
+    return isnan(time) && points_count_series(points) == points->count &&
            (v->q.values->count == 1 || v->a.values->count == 1) && !points->source->job->time_axes;
 }
 
@@ -189,7 +190,7 @@ static int choose_map(struct view *v, const struct session *s, struct points *po
         return err_hint(err, "select one section with --field, or omit a NAME=NUMBER argument to "
                              "draw both as bifurcation diagrams");
     }
-    if (points->count > 2 || points_series(points) != (1U << points->count) - 1) {
+    if (points->count > 2 || points_count_series(points) != points->count) {
         err_set(err, ERR_USAGE,
                 "all parameters are fixed at one value, and for a single point only one or two "
                 "Poincaré sections can be drawn");
@@ -270,7 +271,7 @@ int view_open(struct view *v, const struct session *session, struct points *poin
         return -1;
     if (!has_sections && v->table.count == 0 && is_over_time(v, points, time))
         take_times(v, points, &one);
-    else if (!has_sections && points_series(points))
+    else if (!has_sections && points_count_series(points) > 0)
         choose_time(session, points, time);
     if (job->axis_count == 0 && !v->over_time && !has_sections) {
         err_set(err, ERR_USAGE, "there is no chart to draw, because no parameter varies");

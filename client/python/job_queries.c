@@ -9,7 +9,8 @@
 struct query {
     const char *job, *folder;
     Py_ssize_t length;
-    unsigned long long outputs;
+    const char *is_infinite; /* [output_count] flags */
+    Py_ssize_t output_count;
     void (*answer)(struct query *q, const struct job *job);
     struct arena arena; /* holds the text */
     struct buf text;
@@ -42,13 +43,18 @@ static bool run_query(struct query *q)
 
 static void answer_infinite_errors(struct query *q, const struct job *job)
 {
-    infinite_error_explain(job, q->outputs, &q->text);
+    size_t outputs[JOB_OUTPUTS_MAX] = {0}, count = 0;
+    for (size_t k = 0; k < job->output_count && k < (size_t)q->output_count; k++)
+        if (q->is_infinite[k] != 0)
+            outputs[count++] = k;
+    infinite_error_explain(job, outputs, count, &q->text);
 }
 
 static PyObject *explain_infinite_errors(PyObject *Py_UNUSED(module), PyObject *args)
 {
     struct query q = {.answer = answer_infinite_errors};
-    if (!PyArg_ParseTuple(args, "s#sK", &q.job, &q.length, &q.folder, &q.outputs))
+    if (!PyArg_ParseTuple(args, "s#sy#", &q.job, &q.length, &q.folder, &q.is_infinite,
+                          &q.output_count))
         return NULL;
     const char *causes = run_query(&q) ? buf_text(&q.text) : "";
     PyObject *text = PyErr_Occurred() == NULL ? PyUnicode_FromString(causes) : NULL;

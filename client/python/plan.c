@@ -2,9 +2,15 @@
 #include "client/python/core.h"
 
 #include "client/library/plan.h"
+#include "common/job/job.h"
+#include "common/model/model.h"
 #include <string.h>
 
-enum { OUTPUTS_MAX = 64, PARAMETERS_MAX = 32, VARIABLES_MAX = 64 };
+enum {
+    OUTPUTS_MAX = JOB_OUTPUTS_MAX,
+    PARAMETERS_MAX = JOB_AXES_MAX,
+    VARIABLES_MAX = 2 * MODEL_STATES_MAX
+};
 
 /* What solved points leave behind: why some of them failed, or None. */
 static PyObject *tell_failures(const struct hillsweep_error *e)
@@ -24,7 +30,8 @@ static PyObject *raise_plan_error(struct hillsweep_error *e)
 
 /* ---- buffers ---- */
 
-/* The memory of arrays while the library works on it. */
+/* The memory of arrays while the library works on it. Only `count` is initialised, because
+ * clearing all views would slow down a call for a single point. */
 struct views {
     Py_buffer view[2 * OUTPUTS_MAX + PARAMETERS_MAX + 2];
     size_t count;
@@ -318,7 +325,8 @@ static PyObject *plan_solve(PyObject *self, PyObject *args)
     const struct plan *p = (const struct plan *)self;
     PyObject *values, *errors, *status, *progress;
     unsigned threads;
-    struct views views = {.count = 0};
+    struct views views;
+    views.count = 0;
     double *value[OUTPUTS_MAX];
     float *bound[OUTPUTS_MAX];
     struct hillsweep_error error;
@@ -364,7 +372,8 @@ static PyObject *plan_points(PyObject *self, PyObject *args)
     const struct plan *p = (const struct plan *)self;
     PyObject *coordinates, *values, *errors, *status, *progress;
     unsigned threads;
-    struct views views = {.count = 0};
+    struct views views;
+    views.count = 0;
     double *at[PARAMETERS_MAX], *value[OUTPUTS_MAX];
     float *bound[OUTPUTS_MAX];
     struct hillsweep_error error;
@@ -482,7 +491,8 @@ static PyObject *plan_point_series(PyObject *self, PyObject *args)
 {
     const struct plan *p = (const struct plan *)self;
     PyObject *parameters, *value_array, *error_array;
-    struct views views = {.count = 0};
+    struct views views;
+    views.count = 0;
     double at[PARAMETERS_MAX], *values[OUTPUTS_MAX];
     float *bounds[OUTPUTS_MAX];
     const double *coordinates[PARAMETERS_MAX];
@@ -523,7 +533,8 @@ static PyObject *plan_curve(PyObject *self, PyObject *args)
 {
     const struct plan *p = (const struct plan *)self;
     PyObject *parameters, *t, *z, *dz, *errors;
-    struct views views = {.count = 0};
+    struct views views;
+    views.count = 0;
     struct hillsweep_error error;
     double at[PARAMETERS_MAX];
     if (!PyArg_ParseTuple(args, "OOOOO", &parameters, &t, &z, &dz, &errors) ||
@@ -575,7 +586,8 @@ static PyObject *plan_trajectory(PyObject *self, PyObject *args)
 {
     const struct plan *p = (const struct plan *)self;
     PyObject *parameters, *t, *value_array, *error_array;
-    struct views views = {.count = 0};
+    struct views views;
+    views.count = 0;
     struct hillsweep_error error;
     double at[PARAMETERS_MAX], *values[VARIABLES_MAX];
     float *bounds[VARIABLES_MAX];

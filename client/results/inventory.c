@@ -229,7 +229,7 @@ static void survey_saved_chart(struct inventory *inventory, const struct job *jo
     char name[FILE_NAME_ROOM];
     bool complete = add_saved_file(inventory, FILE_NAME_JOB) &&
                     add_saved_file(inventory, FILE_NAME_STATUS) &&
-                    (!job->series || add_saved_file(inventory, FILE_NAME_TIMES));
+                    (!job->has_series || add_saved_file(inventory, FILE_NAME_TIMES));
     for (size_t i = 0; complete && i < job->axis_count; i++)
         complete = add_saved_file(inventory, file_name_axis(job, i, name));
     for (size_t i = 0; complete && i < job->output_count; i++)

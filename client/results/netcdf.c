@@ -183,7 +183,7 @@ static bool has_series(const struct netcdf *f)
 {
     bool any = false;
     for (size_t k = 0; k < f->about.field_count; k++)
-        any |= (f->about.job->series >> f->about.fields[k] & 1) != 0;
+        any |= f->about.job->outputs[f->about.fields[k]].is_series;
     return any;
 }
 
@@ -235,7 +235,7 @@ static void put_coordinates(struct netcdf *f, size_t k)
     char room[JOB_FIELD_MAX + 2];
     for (size_t i = 0; i < parameter_table_columns(job); i++)
         buf_printf(&names, " %s", job->points->name[i]);
-    if (job->series >> f->about.fields[k] & 1 && job->time_axes)
+    if (job->outputs[f->about.fields[k]].is_series && job->time_axes)
         buf_printf(&names, " %s", rows_find_free_name(job, "time", room));
     if (names.len > 0)
         put_text(f, f->fields[k], "coordinates", buf_text(&names) + 1);

@@ -30,12 +30,17 @@ static size_t count_values(const struct points *p, size_t k)
     return job_output_values(p->source->job, p->fields[k]);
 }
 
-uint64_t points_series(const struct points *p)
+bool points_is_series(const struct points *p, size_t k)
 {
-    uint64_t series = 0;
+    return count_values(p, k) > 1;
+}
+
+size_t points_count_series(const struct points *p)
+{
+    size_t count = 0;
     for (size_t k = 0; k < p->count; k++)
-        series |= (uint64_t)(count_values(p, k) > 1) << k;
-    return series;
+        count += points_is_series(p, k);
+    return count;
 }
 
 static size_t section_length(const struct points *p, size_t k)
@@ -55,7 +60,7 @@ size_t points_lines(const struct points *p)
 {
     if (points_section_length(p) > 0)
         return points_section_length(p);
-    return points_series(p) ? p->source->job->times.count : 1;
+    return points_count_series(p) > 0 ? p->source->job->times.count : 1;
 }
 
 int points_check_lines(const struct points *p, struct err *err)

@@ -37,8 +37,9 @@ const char *points_label(const struct points *p, size_t k, char out[POINTS_LABEL
 
 bool points_has_error_field(const struct points *p);
 
-/* Which of them are series or sections: bits. */
-uint64_t points_series(const struct points *p);
+/* Whether field k is a series or a section, and the number of such fields. */
+bool points_is_series(const struct points *p, size_t k);
+size_t points_count_series(const struct points *p);
 
 /* The length of the sections among them; 0 if there is none. */
 size_t points_section_length(const struct points *p);

@@ -53,10 +53,15 @@ static bool has_column_texts(const struct job *job)
 }
 
 void row_writer_init(struct row_writer *w, enum format format, const struct job *job,
-                     size_t field_count, uint64_t series)
+                     size_t field_count, const bool *is_series)
 {
-    *w = (struct row_writer){
-        .format = format, .job = job, .field_count = field_count, .series = series};
+    bool series = false;
+    for (size_t k = 0; is_series != NULL && k < field_count; k++)
+        series |= is_series[k];
+    *w = (struct row_writer){.format = format,
+                             .job = job,
+                             .field_count = field_count,
+                             .is_series = series ? is_series : NULL};
     w->columns = has_column_texts(job) ? write_texts(&job->axis[job->axis_count - 1].values)
                                        : mem_alloc(1, sizeof *w->columns);
     w->inner_stride = 1;
@@ -71,10 +76,10 @@ void row_writer_init(struct row_writer *w, enum format format, const struct job 
 }
 
 void row_writer_init_sections(struct row_writer *w, enum format format, const struct job *job,
-                              size_t field_count, uint64_t sections, size_t length)
+                              size_t field_count, const bool *is_section, size_t length)
 {
-    row_writer_init(w, format, job, field_count, 0);
-    w->series = sections;
+    row_writer_init(w, format, job, field_count, NULL);
+    w->is_series = is_section;
     w->are_sections = true;
     w->lines = length;
     w->times = mem_alloc(length, sizeof *w->times);
@@ -118,7 +123,7 @@ void row_writer_head(const struct row_writer *w, const char *const *fields, stru
     }
     size_t before = w->job->axis_count;
     char room[JOB_FIELD_MAX + 2];
-    if (w->series)
+    if (w->is_series != NULL)
         buf_printf(out, "%s%s", before++ > 0 ? "," : "",
                    w->are_sections ? rows_find_free_name(w->job, "crossing", room) : "t");
     for (size_t k = 0; k < w->field_count; k++)
@@ -161,7 +166,7 @@ static char *put_text(char *to, const char *text, size_t len)
 /* The place of time j of a point; of one without series nothing. */
 static char *put_time(const struct row_writer *w, const double *table, size_t j, char *to)
 {
-    if (!w->series)
+    if (w->is_series == NULL)
         return to;
     if (w->job->axis_count > 0)
         *to++ = w->format == FORMAT_CSV ? ',' : ' ';
@@ -186,8 +191,8 @@ static char *put_values(const struct row_writer *w, const double *const *fields,
 {
     const char separator = w->format == FORMAT_CSV ? ',' : ' ';
     for (size_t k = 0; k < w->field_count; k++) {
-        bool is_series = w->series >> k & 1;
-        if (k > 0 || w->job->axis_count > 0 || w->series)
+        bool is_series = w->is_series != NULL && w->is_series[k];
+        if (k > 0 || w->job->axis_count > 0 || w->is_series != NULL)
             *to++ = separator;
         to += number_format(known ? fields[k][is_series ? i * w->lines + j : i] : (double)NAN, to);
     }
@@ -220,7 +225,7 @@ void row_writer_points(const struct row_writer *w, uint64_t first, size_t count,
             *to++ = '\n';
         }
         if (w->format == FORMAT_DAT &&
-            (w->series || ((first + i) / w->inner_stride + 1) % w->inner_length == 0))
+            (w->is_series != NULL || ((first + i) / w->inner_stride + 1) % w->inner_length == 0))
             *to++ = '\n';
     }
     out->len -= room - (size_t)(to - start);

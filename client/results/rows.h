@@ -34,7 +34,7 @@ struct row_writer {
     const struct job *job;
     size_t field_count;
     struct row_text *columns;
-    uint64_t series; /* bits: fields that are series; then a point has a line for each time */
+    const bool *is_series; /* [field_count]; NULL if no field is a series */
     size_t lines;    /* of a point */
     bool are_sections; /* then the lines are numbered from 0, in place of the times */
     uint64_t inner_stride, inner_length; /* of the axis after whose end DAT has an empty line */
@@ -42,12 +42,13 @@ struct row_writer {
     double *table; /* instead, where they depend on axes (job_times_write) */
 };
 
-/* Of the job only the axes are looked at, and the times if there are series; it is borrowed. */
+/* Of the job only the axes are looked at, and the times if there are series; it is borrowed.
+ * So is is_series, which may be NULL. With series, a point has a line for each time. */
 void row_writer_init(struct row_writer *w, enum format format, const struct job *job,
-                     size_t field_count, uint64_t series);
+                     size_t field_count, const bool *is_series);
 /* The same where the long fields are sections of one length. */
 void row_writer_init_sections(struct row_writer *w, enum format format, const struct job *job,
-                              size_t field_count, uint64_t sections, size_t length);
+                              size_t field_count, const bool *is_section, size_t length);
 void row_writer_fini(struct row_writer *w);
 
 /* "q,a,F\n" for csv; nothing for txt. */

@@ -163,7 +163,7 @@ static bool finds_extrema(const struct plan *plan)
 /* No long series is interpolated, so "tile" is no reason to set up the propagator for one. */
 static bool requests_slices(const struct job *job)
 {
-    const bool is_long = job->series != 0 && job->times.count > HILL_SHORT_SERIES;
+    const bool is_long = job->has_series && job->times.count > HILL_SHORT_SERIES;
     return model_defers_drive(job->model) || (job->solver == JOB_TILE && !is_long);
 }
 

@@ -70,14 +70,14 @@ static unsigned find_for_output(const struct job *job, size_t output, unsigned o
     return causes != 0 ? causes : 1U << CAUSE_POLE;
 }
 
-void infinite_error_explain(const struct job *job, uint64_t outputs, struct buf *out)
+void infinite_error_explain(const struct job *job, const size_t *outputs, size_t count,
+                            struct buf *out)
 {
     const unsigned of_solution = (may_be_chaotic(job) ? 1U << CAUSE_CHAOS : 0) |
                                  (job->event_count > 0 ? 1U << CAUSE_EVENT : 0);
-    unsigned causes = outputs == 0 ? of_solution : 0;
-    for (size_t k = 0; k < job->output_count; k++)
-        if (outputs >> k & 1)
-            causes |= find_for_output(job, k, of_solution);
+    unsigned causes = count == 0 ? of_solution : 0;
+    for (size_t k = 0; k < count; k++)
+        causes |= find_for_output(job, outputs[k], of_solution);
     causes = causes != 0 ? causes : 1U << CAUSE_POLE;
     const char *before = (causes & (causes - 1)) != 0 ? "possible causes: " : "possible cause: ";
     for (size_t i = 0; i < sizeof PHRASES / sizeof *PHRASES; i++)

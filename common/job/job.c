@@ -126,7 +126,7 @@ size_t job_output_values(const struct job *job, size_t output)
 {
     if (job->outputs[output].section_length > 0)
         return job->outputs[output].section_length;
-    return job->series >> output & 1 ? job->times.count : 1;
+    return job->outputs[output].is_series ? job->times.count : 1;
 }
 
 size_t job_point_values(const struct job *job)

@@ -30,9 +30,9 @@
 #define JOB_JSON_VALUES_MAX  65536       /* JSON values, without the numbers of long lists */
 #define JOB_NAME_MAX         64
 #define JOB_FIELD_MAX        32 /* bytes of a field's name */
-#define JOB_OUTPUTS_MAX      64
+#define JOB_OUTPUTS_MAX      320 /* one for each state of the largest system, and 64 more */
 #define JOB_NAMES_OWN_MAX    64 /* of "let" */
-#define JOB_LET_MAX          8192 /* the same, with "equations" */
+#define JOB_LET_MAX          32768 /* the same, with "equations" */
 #define JOB_GRID_AXES_MAX    6
 #define JOB_AXES_MAX         32           /* of a plan (job_parse_plan) */
 #define JOB_VARIABLES_MAX    12           /* of a background */
@@ -101,6 +101,7 @@ struct job_output {
     char name[JOB_FIELD_MAX + 1];
     char *text;
     size_t section_length; /* values per point of a Poincaré section; 0 for other outputs */
+    bool is_series;        /* it has a value for each of the times */
 };
 
 struct job {
@@ -148,8 +149,8 @@ struct job {
     bool y_t_left_out, w_t_left_out; /* then they follow from what may depend on axes */
     struct job_output *outputs;
     size_t output_count;
-    uint64_t series;    /* bits: outputs that have a value for each of the times, ... */
-    uint32_t time_axes; /* ... and axes on which these depend then */
+    bool has_series;
+    uint32_t time_axes; /* bits: the axes on which the times of the series depend */
     double last_time;   /* the latest time that an output asks for (times[0] when none does) */
     size_t stop_count;  /* how many values at a time the outputs ask for */
     bool reduces;       /* one asks for what happens on the way: max(abs(z)), first(z > 1) */

@@ -324,7 +324,7 @@ static void take_output_lengths(struct job *job)
         if (output->is_section)
             job->outputs[i].section_length = output->length;
         else
-            job->series |= UINT64_C(1) << i;
+            job->has_series = job->outputs[i].is_series = true;
     }
 }
 
@@ -336,7 +336,7 @@ int job_build(struct job_reader *r, const struct json *output)
                             : job_build_response(r, root))
         return -1;
     take_output_lengths(job);
-    job->time_axes = job->series != 0 ? job_system_time_axes(job) : 0;
+    job->time_axes = job->has_series ? job_system_time_axes(job) : 0;
     if (job->system != NULL)
         job->system->point_cost_ns = job_system_cost_ns(job, r->last);
     return 0;

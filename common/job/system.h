@@ -12,7 +12,7 @@
  *   system_cost.c   the cost of a point
  *   data.c          data */
 
-#define JOB_EVENTS_MAX 32
+#define JOB_EVENTS_MAX 256
 
 /* A tabulated function: the rows of a table, or a piecewise polynomial. */
 struct job_data {

@@ -454,7 +454,7 @@ static bool cut_interleaved(struct job *job)
 static bool cut_as_hill(struct job *job)
 {
     struct hill_form *form =
-        job->model != NULL && job->series == 0 ? job_find_form(job, job->model, NULL) : NULL;
+        job->model != NULL && !job->has_series ? job_find_form(job, job->model, NULL) : NULL;
     struct job view = *job; /* borrows all that it points to */
     double last[JOB_AXES_MAX];
     if (form == NULL)

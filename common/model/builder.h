@@ -164,6 +164,9 @@ int observables_sample(struct builder *b, const char *at, struct node_pair *x);
 /* As observables_parse. */
 int spectrum_parse(struct builder *b, struct expr_word w, bool *is_found, struct expr_value *out);
 
+/* Fails, without a column, if the system is too large for its monodromy matrix. */
+int spectrum_check_size(struct builder *b);
+
 /* Sets b->period, which may become NODE_NONE. A failure has no column. */
 int spectrum_resolve_period(struct builder *b);
 

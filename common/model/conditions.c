@@ -59,8 +59,10 @@ static int start_periodic(struct builder *b, node_id *initial)
 {
     struct structure s;
     struct observable o = observable_of(OBSERVE_PERIODIC_STATE);
-    structure_init(&s, b->m);
     b->faulty = NULL;
+    if (spectrum_check_size(b))
+        return -1;
+    structure_init(&s, b->m);
     int status = 0;
     if (s.count == 0 || b->d->event_count > 0) {
         build_fail(b, NULL, "\"start\": \"periodic\" requires a linear system without events");

@@ -140,7 +140,8 @@ static int read_equation(struct builder *b, const struct model_text *text, struc
 }
 
 /* Writes the equations as M unknown = b, and solves them. */
-static bool solve_system(struct expr_graph *g, struct real_system *s, node_id *solution)
+static enum mass_matrix_status solve_system(struct expr_graph *g, struct real_system *s,
+                                            node_id *solution)
 {
     const size_t n = s->unknown_count;
     node_id residual[MODEL_STATES_MAX], column[MODEL_STATES_MAX], zero[MODEL_STATES_MAX];
@@ -159,9 +160,25 @@ static bool solve_system(struct expr_graph *g, struct real_system *s, node_id *s
         node_substitute(g, s->side[k], n, s->unknown, zero, n, s->side[k]);
     for (size_t i = 0; i < n; i++)
         system[i * (n + 1) + n] = node_sub(g, s->side[1][i], s->side[0][i]);
-    bool is_regular = mass_matrix_solve(g, system, n, solution);
+    const enum mass_matrix_status status = mass_matrix_solve(g, system, n, solution);
     mem_free(system);
-    return is_regular;
+    return status;
+}
+
+static int refuse_mass_matrix(struct builder *b, enum mass_matrix_status status)
+{
+    if (status == MASS_MATRIX_TOO_LARGE) {
+        build_fail(b, NULL,
+                   "the mass matrix couples more than %d highest derivatives; so large a matrix "
+                   "must be sparse and consist of numbers",
+                   MASS_BLOCK_MAX);
+        return err_hint(b->parser.err, "solve the equations for their highest derivatives");
+    }
+    build_fail(b, NULL,
+               "the equations cannot be solved for their highest derivatives, because the mass "
+               "matrix is singular");
+    return err_hint(b->parser.err, "check for a zero coefficient or a repeated equation, and "
+                                   "eliminate any algebraic constraints");
 }
 
 static void set_right_sides(struct builder *b, const node_id *solution)
@@ -222,13 +239,11 @@ int equations_read(struct builder *b)
             return -1;
     if (b->must_repeat)
         return 0;
-    if (s.equation_count != s.unknown_count || !solve_system(&b->m->graph, &s, solution)) {
-        build_fail(b, NULL,
-                   "the equations cannot be solved for their highest derivatives, because the mass "
-                   "matrix is singular");
-        return err_hint(b->parser.err, "check for a zero coefficient or a repeated equation, and "
-                                       "eliminate any algebraic constraints");
-    }
+    const enum mass_matrix_status status = s.equation_count == s.unknown_count
+                                               ? solve_system(&b->m->graph, &s, solution)
+                                               : MASS_MATRIX_SINGULAR;
+    if (status != MASS_MATRIX_SOLVED)
+        return refuse_mass_matrix(b, status);
     set_right_sides(b, solution);
     update_definitions(b, s.unknown, solution, s.unknown_count);
     return 0;

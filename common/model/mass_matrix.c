@@ -6,6 +6,7 @@
 #include "common/model/mass_matrix.h"
 
 #include "common/base/buf.h"
+#include "common/model/model.h"
 #include <math.h>
 
 #define SAMPLES 3
@@ -106,10 +107,12 @@ static void eliminate_column(struct elimination *e, size_t row, size_t column)
     }
 }
 
-/* Eliminates as long as there is a safe pivot. Returns false if the matrix is singular. */
+/* Eliminates as long as there is a safe pivot, and the graph has room for a large block. Returns
+ * false if the matrix is singular. */
 static bool eliminate(struct elimination *e)
 {
-    while (e->k < e->n) {
+    while (e->k < e->n &&
+           (e->n - e->k <= MASS_BLOCK_MAX || e->g->count <= 2 * (size_t)MODEL_NODES_MAX)) {
         size_t row = 0, column = 0;
         enum pivot pivot = find_pivot(e, &row, &column);
         if (pivot != PIVOT_FOUND)
@@ -162,6 +165,27 @@ static bool is_singular(const struct elimination *e)
     return true;
 }
 
+/* Whether the remaining rows connect more than MASS_BLOCK_MAX unknowns. */
+static bool has_large_block(const struct elimination *e)
+{
+    size_t *block = mem_alloc(e->n + 1, sizeof *block), size = 0; /* 1 + its latest row, or 0 */
+    for (size_t i = e->k; i < e->n && size <= MASS_BLOCK_MAX; i++) {
+        size = 0;
+        for (size_t j = e->k; j < e->n; j++) {
+            const size_t joined = block[j];
+            if (joined == i + 1 || is_zero(e->g, *entry(e, i, j)))
+                continue;
+            for (size_t c = e->k; c < e->n; c++)
+                if (c == j || (joined != 0 && block[c] == joined)) {
+                    block[c] = i + 1;
+                    size++;
+                }
+        }
+    }
+    mem_free(block);
+    return size > MASS_BLOCK_MAX;
+}
+
 /* The determinant of two columns in the last two rows. */
 static node_id find_minor(const struct elimination *e, size_t left, size_t right)
 {
@@ -181,7 +205,8 @@ static node_id multiply_columns(const struct elimination *e, size_t left, size_t
 {
     node_id sum = node_constant(e->g, 0);
     for (size_t i = e->k; i < e->n; i++)
-        sum = node_add(e->g, sum, node_mul(e->g, *entry(e, i, left), *entry(e, i, right)));
+        if (!node_is(e->g, *entry(e, i, left), 0))
+            sum = node_add(e->g, sum, node_mul(e->g, *entry(e, i, left), *entry(e, i, right)));
     return sum;
 }
 
@@ -194,7 +219,7 @@ static void solve_by_gram_schmidt(const struct elimination *e, node_id *y)
         node_id norm = multiply_columns(e, c, c);
         for (size_t j = c + 1; j <= n; j++) {
             node_id share = r[c * (n + 1) + j] = node_div(e->g, multiply_columns(e, c, j), norm);
-            for (size_t i = e->k; i < n; i++)
+            for (size_t i = e->k; i < n && !node_is(e->g, share, 0); i++)
                 *entry(e, i, j) = subtract_product(e->g, *entry(e, i, j), share, *entry(e, i, c));
         }
     }
@@ -216,15 +241,18 @@ static void substitute_backward(const struct elimination *e, node_id *y)
     }
 }
 
-bool mass_matrix_solve(struct expr_graph *g, node_id *system, size_t n, node_id *x)
+enum mass_matrix_status mass_matrix_solve(struct expr_graph *g, node_id *system, size_t n,
+                                          node_id *x)
 {
     struct elimination e = {.g = g, .unknown = mem_alloc(n + 1, sizeof(size_t)), .n = n};
     node_id *y = mem_alloc(n + 1, sizeof *y);
     e.a = system;
     for (size_t j = 0; j < n; j++)
         e.unknown[j] = j;
-    bool is_regular = !is_singular(&e) && eliminate(&e);
-    if (is_regular) {
+    enum mass_matrix_status status = MASS_MATRIX_SINGULAR;
+    if (!is_singular(&e) && eliminate(&e))
+        status = has_large_block(&e) ? MASS_MATRIX_TOO_LARGE : MASS_MATRIX_SOLVED;
+    if (status == MASS_MATRIX_SOLVED) {
         if (n - e.k == 2)
             solve_by_cramer(&e, y);
         else
@@ -235,5 +263,5 @@ bool mass_matrix_solve(struct expr_graph *g, node_id *system, size_t n, node_id 
     }
     mem_free(y);
     mem_free(e.unknown);
-    return is_regular;
+    return status;
 }

@@ -56,7 +56,7 @@ static bool is_member(const struct oscillator *o, size_t state)
 /* Returns false if a state of the background depends on the oscillator. */
 static bool find_background(const struct model *m, struct oscillator *o)
 {
-    node_id rhs[MODEL_STATES_MAX];
+    node_id rhs[OSCILLATOR_STATES_MAX];
     const node_id terms[] = {m->state[o->momentum[0]].rhs,
                              model_find_drive_value(m, DRIVE_FORMULA)};
     bool *is_needed = structure_find_dependencies(m, terms, 2);
@@ -144,7 +144,7 @@ static node_id find_linear_background(struct model *m, const struct oscillator *
 
 bool oscillator_find(struct model *m, struct oscillator *out)
 {
-    if (m->event_count > 0 || m->state_count > MODEL_STATES_MAX)
+    if (m->event_count > 0 || m->state_count > OSCILLATOR_STATES_MAX)
         return false;
     for (size_t i = 0; i < (m->drive != NULL ? 1 : m->state_count); i++) {
         *out = (struct oscillator){.copies = 1, .position = {i}};

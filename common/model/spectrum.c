@@ -5,6 +5,9 @@
 #include "common/model/structure.h"
 #include <math.h>
 
+/* A monodromy matrix takes one solution for each state, and its eigenvalues cubic time. */
+enum { FLOQUET_STATES_MAX = 32 };
+
 static const struct {
     const char *name;
     enum observable_kind kind;
@@ -92,6 +95,18 @@ static int parse_period(struct builder *b, struct expr_word w, struct expr_value
 
 /* ---- Floquet theory ---- */
 
+int spectrum_check_size(struct builder *b)
+{
+    if (b->own_states <= FLOQUET_STATES_MAX)
+        return 0;
+    build_fail(b, b->faulty,
+               "the system has %zu real state variables, but the limit for Floquet outputs and "
+               "periodic initial conditions is %d",
+               b->own_states, FLOQUET_STATES_MAX);
+    return err_hint(b->parser.err, "integrate from given initial conditions; the output lyapunov "
+                                   "gives the largest growth rate");
+}
+
 static int parse_multiplier_index(struct builder *b, struct expr_word w, size_t count,
                                   size_t *index)
 {
@@ -118,6 +133,8 @@ static int parse_floquet(struct builder *b, struct expr_word w, enum observable_
     struct expr_parser *p = &b->parser;
     struct observable o = observable_of(kind);
     struct structure s;
+    if (spectrum_check_size(b))
+        return build_place(b, w.at);
     const size_t all = hide_auxiliary_states(b);
     structure_init(&s, b->m);
     b->m->state_count = all;

@@ -222,7 +222,7 @@ bool tile_result_all_sent(const struct tile_result *p, struct tile_result_place 
 bool tile_result_whole(const struct tile_result *p, uint64_t room, struct buf *data,
                        uint8_t *codings, uint8_t *count)
 {
-    if (p->bytes > WIRE_WHOLE_MAX || p->bytes > room)
+    if (p->bytes > WIRE_WHOLE_MAX || p->bytes > room || p->count >= UINT8_MAX)
         return false;
     buf_clear(data);
     *count = 0;

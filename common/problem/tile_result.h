@@ -64,7 +64,8 @@ struct tile_result_place tile_result_after(const struct tile_result *p,
 bool tile_result_all_sent(const struct tile_result *p, struct tile_result_place at);
 
 /* All of it in one piece, for RESULTS: `data` is filled with the coded planes, codings (room for
- * 255) with those of the planes there are. False: it is longer than WIRE_WHOLE_MAX or `room`. */
+ * 255) with those of the planes there are. False: it is longer than WIRE_WHOLE_MAX or `room`, or
+ * the job has too many planes. */
 bool tile_result_whole(const struct tile_result *p, uint64_t room, struct buf *data,
                        uint8_t *codings, uint8_t *count);
 

@@ -22,7 +22,7 @@ void file_name_each(const struct job *job, file_name_fn *fn, void *arg)
     fn(arg, FILE_NAME_JOB);
     for (size_t i = 0; i < job->axis_count; i++)
         fn(arg, file_name_axis(job, i, name));
-    if (job->series)
+    if (job->has_series)
         fn(arg, FILE_NAME_TIMES);
     if (file_name_has_drive(job)) {
         fn(arg, FILE_NAME_DRIVE);

@@ -13,7 +13,7 @@ double folder_size_results(const struct job *job)
         bytes += NPY_HEAD_BYTES + (double)parameter_table_bytes(job);
     for (size_t i = job->points ? 1 : 0; i < job->axis_count; i++)
         bytes += NPY_HEAD_BYTES + sizeof(double) * (double)job->axis[i].values.count;
-    if (job->series)
+    if (job->has_series)
         bytes += NPY_HEAD_BYTES + sizeof(double) * (double)job_times_count(job);
     return bytes;
 }

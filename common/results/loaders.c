@@ -26,7 +26,7 @@ static void each_field(const struct job *job, bool series, const char *before, c
                        const char *separator, struct buf *out)
 {
     for (size_t i = 0, listed = 0; i < job->output_count; i++)
-        if ((job->series >> i & 1) == series && job->outputs[i].section_length == 0)
+        if (job->outputs[i].is_series == series && job->outputs[i].section_length == 0)
             buf_printf(out, "%s%s%s%s", listed++ ? separator : "", before, job->outputs[i].name,
                        after);
 }
@@ -50,7 +50,7 @@ static void explain_field(const struct job *job, const struct brackets *b, struc
     static const char letters[] = "ijklmno";
     _Static_assert(sizeof letters > JOB_GRID_AXES_MAX + 1, "one for each, and for the times");
     bool variables = job_has_hill_axes(job);
-    size_t axes = job->axis_count, times = job->series & 1;
+    size_t axes = job->axis_count, times = job->outputs[0].is_series;
     bool is_section = job->outputs[0].section_length > 0;
     buf_printf(out, "data%s%s%s", b->name[0], job->outputs[0].name, b->name[1]);
     for (size_t i = 0; i < axes + times; i++)
@@ -151,7 +151,7 @@ static void write_python(const struct job *job, struct buf *out)
 /* Adds the series, which have the times as one more dimension. */
 static void write_julia_series(const struct job *job, struct buf *out)
 {
-    if (!job->series)
+    if (!job->has_series)
         return;
     buf_str(out, "data[\"t\"] = ");
     if (job->time_axes) {
@@ -192,9 +192,9 @@ static void write_julia(const struct job *job, struct buf *out)
     if (job_has_hill_axes(job)) {
         buf_str(out, "q, a = npy(\"q\"), npy(\"a\")\n"
                      "data = Dict");
-        buf_str(out, job->series ? "{String, Array{Float64}}" : "");
+        buf_str(out, job->has_series ? "{String, Array{Float64}}" : "");
         buf_str(out, "(n => permutedims(reshape(npy(n), length(a), length(q))) for n in ");
-        buf_str(out, job->series ? "String[" : "[");
+        buf_str(out, job->has_series ? "String[" : "[");
         each_field(job, false, "\"", "\"", ", ", out);
         buf_str(out, "])\n");
         write_julia_series(job, out);
@@ -258,7 +258,7 @@ static void write_wolfram(const struct job *job, struct buf *out)
     each_field(job, false, "\"", "\"", ", ", out);
     buf_str(out, variables ? "}];\n" : "}]];\n");
     each_section(job, write_wolfram_section, out);
-    if (!job->series)
+    if (!job->has_series)
         return;
     buf_str(out, "data[\"t\"] = ArrayReshape[npy[\"t\"], {");
     list_times_shape(job, false, out);
@@ -306,7 +306,7 @@ static void write_octave_section(const struct job *job, size_t output, const cha
 /* The series, which come last of all names, after `others`. */
 static void reshape_octave_series(const struct job *job, size_t others, struct buf *out)
 {
-    if (!job->series || job->axis_count == 0)
+    if (!job->has_series || job->axis_count == 0)
         return;
     buf_printf(out,
                "for k = %zu:numel(names), data.(names{k}) = "
@@ -346,7 +346,7 @@ static void write_octave(const struct job *original, struct buf *out)
     size_t others = job->axis_count;
     for (size_t i = 0; i < job->output_count; i++)
         others += job_output_values(job, i) == 1;
-    if (job->series)
+    if (job->has_series)
         buf_str(out, others > 0 ? ", 't'" : "'t'");
     each_field(job, true, ", '", "'", "", out);
     buf_str(out, "}; data = struct();\n");
@@ -363,7 +363,7 @@ static void write_octave(const struct job *original, struct buf *out)
         if (job->outputs[i].section_length > 0)
             write_octave_section(job, i, original->outputs[i].name, out);
     char last[24] = "numel(names)";
-    if (job->series)
+    if (job->has_series)
         snprintf(last, sizeof last, "%zu", others);
     if (job_has_hill_axes(job)) {
         buf_printf(out, "for k = 3:%s, data.(names{k}) = ", last);

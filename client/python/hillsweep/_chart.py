@@ -102,8 +102,8 @@ class Chart(Points):
         """The text of a job that has the same equations and outputs, and needs no file."""
         return json.dumps(_table.with_first_row(self._complete_job(), self.points))
 
-    def _find_causes(self, outputs: int) -> str:
-        """Name the possible causes of infinite errors in the outputs with these bits."""
+    def _find_causes(self, outputs: bytes) -> str:
+        """Name the possible causes of infinite errors in the outputs whose byte is 1."""
         return _core.explain_infinite_errors(self._format_model(), ".", outputs)
 
     def _warn(self, reason: str | None) -> None:

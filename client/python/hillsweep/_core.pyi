@@ -112,8 +112,8 @@ def format_canonical(job: str, folder: str, /) -> str:
 def trace_decides(job: str, /) -> bool:
     """Return whether the job is one undamped oscillator, which is stable where |trace| < 2."""
 
-def explain_infinite_errors(job: str, folder: str, outputs: int, /) -> str:
-    """Name the possible causes for the outputs with these bits, or for the solution if 0.
+def explain_infinite_errors(job: str, folder: str, outputs: bytes, /) -> str:
+    """Name the possible causes for the outputs whose byte is 1; if none is, for the solution.
 
     Returns "" if the job cannot be read.
     """

@@ -15,7 +15,7 @@ from hillsweep._errors import job_error
 from hillsweep._job_text import format_job, parse_job
 from hillsweep._source import Source
 
-_OUTPUTS_MAX = 64  # of one job
+_OUTPUTS_MAX = 64  # solved together; each derivative may add states to the job
 
 
 @functools.lru_cache(maxsize=4)

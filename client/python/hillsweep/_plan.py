@@ -89,19 +89,19 @@ def _broadcast(parameters: dict[str, Any]) -> list[NDArray[np.float64]]:
 def warn_of_points(
     reason: str | None,
     errors: Iterable[Any],
-    find_causes: Callable[[int], str],
+    find_causes: Callable[[bytes], str],
     status: Any = _LIMITED,
 ) -> None:
     """Warn once: of failed points, and of values that are noise. Only limited points have any.
 
-    `find_causes` receives a bit for each array of `errors` that has an infinite element.
+    `find_causes` receives a byte for each array of `errors`: 1 if it has an infinite element.
     """
     is_limited = status == _LIMITED if isinstance(status, int) else _LIMITED in status.tobytes()
     counts = [int(np.count_nonzero(np.isinf(x))) for x in errors] if is_limited else []
     if count := sum(counts):
         values = "1 value has" if count == 1 else f"{count:,} values have"
         noise = f"{values} an infinite error estimate and may be completely wrong"
-        causes = find_causes(sum(1 << k for k, n in enumerate(counts) if n > 0))
+        causes = find_causes(bytes(n > 0 for n in counts))
         reason = "; ".join(part for part in (reason, noise, causes) if part)
     if reason:
         warn(reason, PointsWarning)
@@ -339,7 +339,7 @@ class Plan:
             reason = reason or failure
         if index is not None:
             curve._take(index)
-        warn_of_points(reason, [curve.error], lambda _: self._source.find_causes(0))
+        warn_of_points(reason, [curve.error], lambda _: self._source.find_causes(b""))
         return curve
 
 

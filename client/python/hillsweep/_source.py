@@ -41,8 +41,8 @@ class Source:
         with self.explaining():
             return Plan(self.text, self.folder, steps_max)
 
-    def find_causes(self, outputs: int) -> str:
-        """Name the possible causes of infinite errors in the outputs with these bits."""
+    def find_causes(self, outputs: bytes) -> str:
+        """Name the possible causes of infinite errors in the outputs whose byte is 1."""
         return _explain_infinite_errors(self.text, self.folder, outputs)
 
     @contextmanager

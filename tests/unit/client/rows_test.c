@@ -143,7 +143,7 @@ static void rows_keep_every_bit(void **state)
     for (int format = FORMAT_CSV; format <= FORMAT_TXT; format++) {
         struct row_writer w;
         struct buf out = {0};
-        row_writer_init(&w, (enum format)format, &job, 2, 0);
+        row_writer_init(&w, (enum format)format, &job, 2, NULL);
         row_writer_points(&w, N, N, fields, status, &out);
         const char *at = buf_text(&out);
         for (int i = 0; i < N; i++) {
@@ -173,7 +173,7 @@ static void what_is_not_known_is_nan(void **state)
     struct row_writer w;
     struct buf out = {0};
     (void)state;
-    row_writer_init(&w, FORMAT_CSV, &job, 1, 0);
+    row_writer_init(&w, FORMAT_CSV, &job, 1, NULL);
     row_writer_head(&w, names, &out);
     row_writer_points(&w, 0, 5, fields, status, &out);
     assert_string_equal(buf_text(&out),
@@ -193,7 +193,7 @@ static void lines_end_after_each_q(void **state)
     struct row_writer w;
     struct buf out = {0};
     (void)state;
-    row_writer_init(&w, FORMAT_DAT, &job, 1, 0);
+    row_writer_init(&w, FORMAT_DAT, &job, 1, NULL);
     row_writer_points(&w, 0, 2, fields, status, &out);
     fields[0] += 2;
     row_writer_points(&w, 2, 4, fields, status, &out);
@@ -216,14 +216,14 @@ static void lines_have_each_axis(void **state)
     struct row_writer w;
     struct buf out = {0};
     (void)state;
-    row_writer_init(&w, FORMAT_CSV, &job, 1, 0);
+    row_writer_init(&w, FORMAT_CSV, &job, 1, NULL);
     row_writer_head(&w, names, &out);
     row_writer_points(&w, 2, 2, fields, status, &out);
     assert_string_equal(buf_text(&out), "k,om,eps,F\n1,7,0.25,8\n2,5,0.25,9\n");
     row_writer_fini(&w);
     buf_clear(&out);
     job.axis_count = 0;
-    row_writer_init(&w, FORMAT_CSV, &job, 1, 0);
+    row_writer_init(&w, FORMAT_CSV, &job, 1, NULL);
     row_writer_head(&w, names, &out);
     row_writer_points(&w, 0, 1, fields, status, &out);
     assert_string_equal(buf_text(&out), "F\n8\n");
@@ -242,7 +242,7 @@ static void check_cuts(enum format format, struct points *p)
     char folder[] = "/tmp/hillsweep-cut-XXXXXX", path[64];
     struct buf head = {0}, whole = {0}, rest = {0};
     struct row_writer w;
-    row_writer_init(&w, format, p->source->job, 1, points_series(p));
+    row_writer_init(&w, format, p->source->job, 1, (bool[]){points_is_series(p, 0)});
     row_writer_head(&w, &name, &head);
     buf_add(&whole, head.data, head.len);
     row_writer_points(&w, 0, POINTS, fields, status, &whole);

@@ -453,11 +453,11 @@ static void long_expressions_are_refused(void **state)
     assert_non_null(strstr(err.text, "not counting lists of numbers; the limit is 1048576"));
 
     buf_clear(&deep);
-    for (int i = 0; i < 65; i++)
+    for (int i = 0; i < 321; i++)
         buf_printf(&deep, "%s\"f%d\": \"z(1)\"", i ? ", " : "", i);
     text = change(base, "\"F\": \"1 + z(t[157])\"", buf_text(&deep), NULL, NULL);
     assert_int_equal(job_parse(text, strlen(text), NULL, &job, &err), -1);
-    assert_non_null(strstr(err.text, "65 outputs; the limit is 64"));
+    assert_non_null(strstr(err.text, "321 outputs; the limit is 320"));
     free(text);
     buf_fini(&deep);
 }

@@ -29,7 +29,7 @@ from hillsweep._trace.stores import DO_NOT_RECORD, Store
 from hillsweep._trace.symbol import Symbol, find_symbols, has_symbols, look_up, to_traced
 
 _MISSING = types.SimpleNamespace()
-_SPARSE_MAX = 4096  # elements of a sparse matrix that is made dense
+_SPARSE_MAX = 256 * 256  # elements of a sparse matrix that is made dense
 # Methods of library objects that change them. Such objects cannot be copied or restored.
 _MODIFYING = {"append", "appendleft", "extend", "insert", "pop", "popleft", "put", "update"}
 _WRITING = {"write", "writelines", "writerow", "save", "savetxt"}

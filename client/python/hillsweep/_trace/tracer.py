@@ -22,7 +22,7 @@ from hillsweep._trace.sandbox import Sandbox
 from hillsweep._trace.stores import DO_NOT_RECORD, exists, preserving
 from hillsweep._trace.symbol import NUMBERS, Symbol, to_node, to_traced
 
-STATES_MAX = 32  # real ones; the job format's limit
+STATES_MAX = 256  # real ones; the job format's limit
 
 # Calls a function: invoke(function, t, y, constants, parameters). Both `constants`, any object, and
 # `parameters`, numbers by name, are replaced while tracing.

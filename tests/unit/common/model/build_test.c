@@ -250,12 +250,15 @@ static void test_state_limit(void **state)
     }
     buf_str(&line, "out: 1");
     assert_int_equal(count_states(buf_text(&line)), 32);
+    for (int i = 32; i < 256; i++)
+        buf_printf(&line, "; x%d' = 1", i);
+    assert_int_equal(count_states(buf_text(&line)), 256);
     buf_str(&line, "; start x5: i");
-    assert_refused(buf_text(&line), "equations", 0, "33 real state variables; the limit is 32",
+    assert_refused(buf_text(&line), "equations", 0, "257 real state variables; the limit is 256",
                    "complex");
     buf_str(&line, "; y' = 1");
-    assert_refused(buf_text(&line), "equation", 1, "more than 32 variables",
-                   "32 real state variables");
+    assert_refused(buf_text(&line), "equation", 1, "more than 256 variables",
+                   "256 real state variables");
     buf_fini(&line);
 }
 
