@@ -13,8 +13,9 @@ struct trajectory_call {
     uint8_t *status;
 };
 
-/* The times of a slice begin with the initial time. A formula is also defined beyond its span. */
-static struct model *derive_chunk(const struct model *from, struct trajectory_request chunk,
+/* The times of a slice begin with the initial time. The drive is continued beyond its span,
+ * unless it is interpolated or has a linear background. */
+static struct model *derive_chunk(const struct plan *plan, struct trajectory_request chunk,
                                   double start)
 {
     const size_t added = chunk.t[0] > start;
@@ -23,11 +24,14 @@ static struct model *derive_chunk(const struct model *from, struct trajectory_re
     memcpy(times + added, chunk.t, chunk.count * sizeof *times);
     chunk.t = times;
     chunk.count += added;
-    struct model *m = model_trajectory_derive(from, &chunk, start);
+    struct model *m = model_trajectory_derive(plan->model->model, &chunk, start);
     m->times.value = times;
-    for (size_t i = 0; i < m->drive->value_count && m->period == NODE_NONE; i++) {
+    const bool continues = m->period == NODE_NONE &&
+                           plan->form->background_coefficient == NODE_NONE &&
+                           table_rows_needed(m->drive->rows.interpolation) == 0;
+    for (size_t i = 0; continues && i < m->drive->value_count; i++) {
         struct drive_value *v = &m->drive->value[i];
-        if (v->role == DRIVE_TO && table_rows_needed(m->drive->rows.interpolation) == 0)
+        if (v->role == DRIVE_TO)
             v->node = node_apply(&m->graph, NODE_MAX, v->node, m->times.to);
     }
     return m;
@@ -76,7 +80,7 @@ static int solve_chunk(const struct trajectory_call *call, size_t first, double 
     struct trajectory_request chunk = *call->request;
     chunk.t += first;
     chunk.count = chunk.count - first < CHUNK_TIMES ? chunk.count - first : CHUNK_TIMES;
-    struct model *m = derive_chunk(plan->model->model, chunk, start);
+    struct model *m = derive_chunk(plan, chunk, start);
     struct hill_form *form = hill_form_create(m, plan->form->count, NULL);
     struct slice *s = slice_describe(plan->job, form, chunk.coordinates, plan->reference, err);
     const int rc = s != NULL ? plan_point(s, err) : -1;

@@ -294,7 +294,10 @@ static const char *build_form(struct hill_form *f, bool is_for_stability)
         read_outputs(&b);
     read_period(&b);
     const bool is_complex = b.oscillator.copies > 1;
-    if (!b.has_failed && !hill_axes_choose(f, is_complex))
+    const node_id z[] = {make_state(&b, HILL_STATE_Z), make_state(&b, HILL_STATE_DZ)};
+    if (b.has_failed
+            ? f->acceleration != NODE_NONE && !node_is_affine(b.graph, &f->acceleration, 1, z, 2)
+            : !hill_axes_choose(f, is_complex))
         return HILL_NOT_SEPARATED;
     if (!b.has_failed)
         settle_drive(&b);

@@ -1,6 +1,7 @@
 /* See builder.h. The job's names take precedence over built-in ones. An expression is a function of
  * time and states until a time argument or a reduction turns it into an observable. */
 #include "common/model/builder.h"
+#include <stdio.h>
 #include <math.h>
 
 #include <string.h>
@@ -184,6 +185,22 @@ static bool is_event(const struct builder *b, struct expr_word w)
     return false;
 }
 
+static void suggest_output(struct builder *b, struct expr_word w)
+{
+    static const char *const keywords[] = {
+        "trace", "stable", "period", "multiplier", "quasienergy", "lyapunov", "lnabs",
+        "mean",  "first",  "last",   "count",      "section",     NULL};
+    char word[32];
+    snprintf(word, sizeof word, "%.*s", EXPR_SHOW(w));
+    const char *meant = expr_nearest(word, keywords);
+    if (meant != NULL)
+        err_hint(b->parser.err, "did you mean %s?", meant);
+    else if (w.at[w.len] == '[' &&
+             strncmp(b->parser.err->hint, "the functions", strlen("the functions")) == 0)
+        err_hint(b->parser.err, "for the solution at the output time with index k, write %s(t[k])",
+                 b->variable[0].name);
+}
+
 static int refuse_unknown(struct builder *b, struct expr_word w)
 {
     struct expr_parser *p = &b->parser;
@@ -209,6 +226,8 @@ static int refuse_unknown(struct builder *b, struct expr_word w)
                         "time, as in %s(first(%.*s))",
                         EXPR_SHOW(w), EXPR_SHOW(w), EXPR_SHOW(w), b->variable[0].name,
                         EXPR_SHOW(w));
+    if (b->stage == STAGE_OUTPUTS && strncmp(p->err->hint, "did you", strlen("did you")) != 0)
+        suggest_output(b, w);
     struct expr_word rest = {w.at + 1, w.len - 1};
     if (w.at[0] == 'd' && (symbols_find_variable(b, rest) != NULL || expr_word_is(rest, "t")))
         return err_hint(p->err, "write derivatives with primes, as in %s'",

@@ -117,12 +117,13 @@ class Curve(House):
 
     def test_refused(self):
         job = self.write_job(JOB)
+        sampled = self.write_job({**JOB, "w": {**JOB["w"], "interpolation": "cspline", "knots": 99}}, "sampled.json")
         blows_up = self.write_job(DUFFING, "duffing.json")
         for code, words, *args in (
                 (2, 'no parameter "p"', job, "p=1"), (2, "q must be a number", job, "q=much"),
                 (2, "q must be a number", job, "q"), (2, "q is given twice", job, "q=1", "q=2"),
                 (2, "the requested time -1 is earlier than", job, "--t", "-1:5:7"),
-                (8, "the time 50 is outside", job, "--t", "0:50:2"),
+                (8, "does not cover the times", sampled, "--t", "0:50:2"),
                 (8, "too fast: it would need", job, "q=1e300"),
                 (3, "cannot be continued beyond t = 1.5", blows_up)):
             with self.subTest(words):

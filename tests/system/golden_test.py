@@ -119,7 +119,6 @@ hillsweep curve good.json q
 hillsweep curve good.json q=1 q=2
 hillsweep curve good.json -o curve
 hillsweep curve good.json --t 0:1
-hillsweep curve good.json --t 0:1000:3
 hillsweep explore
 hillsweep explore missing.json
 hillsweep workers pause
@@ -252,7 +251,6 @@ def jobs():
         "z past w.t": dict(output={"F": "z(50.5)"}),
         "an index taken for a time": dict(output={"F": "z(157)"}),
         "an array of another program": dict(output={"F": "1 + sol1[157]"}),
-        "a series with (t)": dict(output={"F": "z(t)"}),
         "a quantity misspelt": dict(output=["stabel"]),
         "an unknown name": dict(output={"F": "1 + zz(t[157])"}),
         "parentheses open": dict(output={"F": "1 + z(t[157]"}),

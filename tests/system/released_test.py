@@ -36,6 +36,7 @@ CHANGED = {  # job/file or job/answer: why
     **{f"*/{field}.npy": "short steps lose no digits" for field in ("F", "mu", "n", "nu", "trace", "after_100")},
     "expanding/growth.npy": "fast oscillations take a round more where one gains little",
     "modes/w.npy": "sech is computed by our own functions, not by libm",
+    "expanding/w.npy": "the drive is evaluated on the graph of the model, with other roundings",
     "fails/*": "an output that is NaN leaves the others of its point alone",
     **{f"{name}/*": "z.ddz and coupled drives are solved by Taylor series"
        for name in ("answer", "pendulum", "coupled")},

@@ -121,13 +121,17 @@ class Years(House):
             p.terminate()
             p.wait()
             return pages * os.sysconf("SC_PAGESIZE")
-        empty = memory()
-        p, jobs = self.broker(), 8
-        for _ in range(jobs):
-            self.client("submit", job)
-        p.terminate()
-        p.wait()
-        self.assertLess((memory() - empty) / jobs, 1.5 * 16 * rows)
+
+        def submit(jobs):
+            p = self.broker()
+            for _ in range(jobs):
+                self.client("submit", job)
+            p.terminate()
+            p.wait()
+        submit(2)  # the heap keeps the temporary memory for reading one job
+        before, jobs = memory(), 8
+        submit(jobs)
+        self.assertLess((memory() - before) / jobs, 1.5 * 16 * rows)
 
     def test_wrong_times_are_refused(self):
         for wrong in ("30", "x", "0d", "5 weeks", ""):

@@ -95,18 +95,21 @@ void flow_rescale(struct flow *f)
 {
     const bool *is_scaled = f->hybrid->is_scaled;
     const size_t n = is_scaled != NULL ? f->hybrid->model->state_count : 0;
-    double size = 0;
-    for (size_t i = 0; i < n; i++)
+    double size = 0, peak = 0;
+    for (size_t i = 0; i < n; i++) {
         size = is_scaled[i] ? fmax(size, fabs(f->now.y[i])) : size;
-    if (!isnormal(size) || (size > 0x1p-300 && size < 0x1p300))
+        peak = is_scaled[i] ? fmax(peak, f->amplitude[i]) : peak;
+    }
+    if (!isnormal(size) || (size > 0x1p-20 * peak && size < 0x1p300))
         return;
     const int exponent = ilogb(size);
+    const double decay = fmin(size / peak, 1); /* earlier errors decay with the solution */
     for (size_t i = 0; i < n; i++) {
         if (!is_scaled[i])
             continue;
         f->now.y[i] = ldexp(f->now.y[i], -exponent);
         f->amplitude[i] = fabs(f->now.y[i]);
-        f->now.error[i] = ldexp(f->now.error[i], -exponent);
+        f->now.error[i] = ldexp(f->now.error[i], -exponent) * decay;
     }
     f->exponent += exponent;
 }

@@ -127,6 +127,7 @@ static void only_a_force_moves_what_rests(void **state)
     free(job->z_start[0]);
     job->z_start[0] = mem_strdup("0");
     job->ddz = mem_strdup("-a*z - q*sin(z) + w");
+    job->linear = false;
     expect(job, &GOOD, NULL);
 }
 
