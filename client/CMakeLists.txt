@@ -42,12 +42,22 @@ foreach(program hillsweep hillsweep-broker hillsweep-worker)
     list(APPEND PAPERS ${page})
 endforeach()
 
-set(page ${SHARE}/man/man5/hillsweep-job.5)
-set(job_manual ${CMAKE_CURRENT_SOURCE_DIR}/job_manual.awk)
-set(job_chapters job.md second-order.md expressions.md data-files.md)
-list(TRANSFORM job_chapters PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/docs/)
-add_custom_command(OUTPUT ${page}
-    COMMAND ${CMAKE_COMMAND} -E make_directory ${SHARE}/man/man5
-    COMMAND awk -v version=${PROJECT_VERSION} -f ${job_manual} ${job_chapters} > ${page}
-    DEPENDS ${job_chapters} job_manual.awk VERBATIM)
-add_custom_target(papers ALL DEPENDS ${PAPERS} ${page})
+# Adds a manual page to PAPERS. The further arguments are the files in docs/ that it is made from.
+function(add_man_page name section summary)
+    set(folder ${SHARE}/man/man${section})
+    set(page ${folder}/${name}.${section})
+    list(TRANSFORM ARGN PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/docs/ OUTPUT_VARIABLE chapters)
+    add_custom_command(OUTPUT ${page}
+        COMMAND ${CMAKE_COMMAND} -E make_directory ${folder}
+        COMMAND awk -v name=${name} -v section=${section} -v summary=${summary}
+                -v version=${PROJECT_VERSION} -f ${CMAKE_CURRENT_SOURCE_DIR}/man_page.awk
+                ${chapters} > ${page}
+        DEPENDS ${chapters} man_page.awk VERBATIM)
+    set(PAPERS ${PAPERS} ${page} PARENT_SCOPE)
+endfunction()
+
+add_man_page(hillsweep-job 5 "the format of hillsweep's job files"
+             job.md expressions.md events.md data-files.md points.md second-order.md)
+add_man_page(hillsweep-rules 7 "how hillsweep selects jobs, replaces files and reads data"
+             man/hillsweep-rules.md)
+add_custom_target(papers ALL DEPENDS ${PAPERS})

@@ -281,7 +281,7 @@ static void print_page(const struct manual *m, FILE *out)
         roff_paragraphs(m->more, out);
     }
     fputs(".SH SEE ALSO\n.BR hillsweep (1),\n.BR hillsweep\\-broker (1),\n"
-          ".BR hillsweep\\-worker (1),\n.BR hillsweep\\-job (5)\n",
+          ".BR hillsweep\\-worker (1),\n.BR hillsweep\\-job (5),\n.BR hillsweep\\-rules (7)\n",
           out);
 }
 

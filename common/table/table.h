@@ -12,7 +12,7 @@
  * sampled record, or a .npy file. The layout of the whole file is decided first, from its
  * beginning, then every row is held to it. What has two readings is refused with both of them, what
  * is missing with its line: a table that is half understood is worse than none. The rules stand in
- * client/docs/data-files.md.
+ * client/docs/man/hillsweep-rules.md.
  *
  * Knows neither jobs nor the file system: it reads an open FILE, or bytes. A long file is read as a
  * stream; of its rows only those around [from, to] are kept. */

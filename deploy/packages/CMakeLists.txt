@@ -44,10 +44,15 @@ foreach(program libhillsweep-dev python3-hillsweep)
     install(FILES ${log} ${copyright}
             DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/${program} COMPONENT ${program} EXCLUDE_FROM_ALL)
 endforeach()
-set(page ${SHARE}/man/man5/hillsweep-job.5)
-add_custom_command(OUTPUT ${page}.gz COMMAND gzip -9nc ${page} > ${page}.gz DEPENDS papers VERBATIM)
-install(FILES ${page}.gz DESTINATION ${CMAKE_INSTALL_MANDIR}/man5 COMPONENT hillsweep)
-add_custom_target(packed ALL DEPENDS ${PACKED} ${page}.gz)
+foreach(path man5/hillsweep-job.5 man7/hillsweep-rules.7)
+    set(page ${SHARE}/man/${path})
+    cmake_path(GET path PARENT_PATH section)
+    add_custom_command(OUTPUT ${page}.gz COMMAND gzip -9nc ${page} > ${page}.gz
+        DEPENDS papers VERBATIM)
+    install(FILES ${page}.gz DESTINATION ${CMAKE_INSTALL_MANDIR}/${section} COMPONENT hillsweep)
+    list(APPEND PACKED ${page}.gz)
+endforeach()
+add_custom_target(packed ALL DEPENDS ${PACKED})
 
 install(DIRECTORY ${CMAKE_SOURCE_DIR}/client/examples
         DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/hillsweep COMPONENT hillsweep

@@ -42,7 +42,7 @@ class Installed(House):
     @unittest.skipUnless(shutil.which("man"), "man is not here")
     def test_manual_pages(self):
         pages = self.files("share/man/man?/*.gz")
-        self.assertEqual(len(pages), len(PROGRAMS) + 1)
+        self.assertEqual(len(pages), len(PROGRAMS) + 2)
         for page in pages:
             p = subprocess.run(["man", "-l", page], capture_output=True, text=True, env=self.env)
             self.assertEqual((p.returncode, p.stderr), (0, ""))

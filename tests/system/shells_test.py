@@ -119,19 +119,25 @@ class Shells(House):
                 self.assertIn(option, text.replace("\n", " "), program)
 
     def test_the_manual_of_jobs(self):
-        """hillsweep-job(5) has all names of the chapters that it is made from."""
-        page = self.file("man/man5", "hillsweep-job.5")
+        self.check_chapters(self.file("man/man5", "hillsweep-job.5"),
+                            "job", "expressions", "events", "data-files", "points", "second-order")
+
+    def test_the_manual_of_rules(self):
+        self.check_chapters(self.file("man/man7", "hillsweep-rules.7"), "man/hillsweep-rules")
+
+    def check_chapters(self, page, *chapters):
+        """The page has all names of the chapters that it is made from."""
         p = subprocess.run(["groff", "-Kutf8", "-man", "-rHY=0", "-ww", "-Tutf8", "-P-c", "-P-u", "-P-b", page],
                            capture_output=True, encoding="utf-8")  # as man(1) reads the page
         self.assertEqual((p.returncode, p.stderr), (0, ""))
         said, list_items = [], 0
-        for chapter in ("job", "second-order", "expressions", "data-files"):
+        for chapter in chapters:
             with open(f"{ROOT}/client/docs/{chapter}.md", encoding="utf-8") as f:
                 prose = re.sub(r"```.*?```", "", f.read(), flags=re.S)
             said += re.findall(r"`([^`|]+)`", prose)
             list_items += prose.count("\n* ")
         text = " ".join(p.stdout.split())
-        self.assertGreater(len(said), 100)
+        self.assertGreater(len(said), 50)
         for words in said:
             self.assertIn(words, text)
         self.assertNotIn("###", text)

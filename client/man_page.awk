@@ -1,6 +1,6 @@
-# Makes the manual page hillsweep-job(5) from the chapters of the manual that describe jobs:
+# Makes a manual page from chapters of the manual:
 #
-#   awk -v version=0.1.0 -f job_manual.awk docs/job.md docs/second-order.md > hillsweep-job.5
+#   awk -v name=hillsweep-job -v section=5 -v summary=TEXT -v version=0.1.0 -f man_page.awk docs/job.md
 #
 # Knows what those chapters use: headings, paragraphs, lists, code, tables; `code`, *emphasis*,
 # [links](to).
@@ -80,8 +80,8 @@ function row(    cell, n, i, between) {
 }
 
 BEGIN {
-    print ".TH HILLSWEEP\\-JOB 5 \"\" \"hillsweep " version "\" \"File Formats\""
-    print ".SH NAME\nhillsweep\\-job \\- the format of hillsweep's job files"
+    print ".TH " escaped(toupper(name)) " " section " \"\" \"hillsweep " version "\""
+    print ".SH NAME\n" escaped(name) " \\- " summary
 }
 
 /^```/ {
