@@ -1,5 +1,5 @@
 # FEWER_<test> holds the environment variables with which a test runs fewer cases than it does on its own.
-# tests/README.md ("Longer tests") describes them.
+# tests/README.md ("Longer tests") describes the main ones.
 
 option(HILLSWEEP_LONG_TESTS "Run all random cases without sanitizers, and all system suites with ASan" OFF)
 
@@ -8,7 +8,6 @@ if(HILLSWEEP_SANITIZE OR NOT HILLSWEEP_LONG_TESTS)
     set(FEWER_number_test NUMBER_COUNT=20000)
     set(FEWER_robustness_test RANDOM_JOBS=100 RANDOM_RESPONSE=10)
     set(FEWER_scheduler_test SCHEDULER_SEEDS=100)
-    set(FEWER_solver_drive_test DAMAGE_STRIDE=29)
     set(FEWER_solver_on_way_test ON_WAY_POINTS=4)
     set(FEWER_systemd_test HILLSWEEP_DEB_COMPRESSION=gzip)
     set(SIM_SEEDS 3000) # the fewest for which sim requires full coverage
@@ -29,7 +28,6 @@ if(HILLSWEEP_SANITIZE)
     set(FEWER_number_test NUMBER_COUNT=10000)
     set(FEWER_scheduler_test SCHEDULER_SEEDS=30)
     set(FEWER_slices_judge_test JUDGE_JOBS=6)
-    set(FEWER_solver_drive_test DAMAGE_STRIDE=211)
     set(FEWER_solver_floquet_random_test FLOQUET_SEEDS=20)
     set(FEWER_solver_judge_test JUDGE_JOBS=1)
     set(FEWER_solver_on_way_test ON_WAY_POINTS=2)
