@@ -309,7 +309,7 @@ bool tile_judge_statuses(uint8_t *status, size_t n, bool *changed)
             continue;
         all = false;
         for (size_t i = from; i < to; i++) {
-            if (status[i] - 1u <= POINT_LIMITED - 1u)
+            if (status[i] - 1u <= POINT_INTERPOLATED - 1u)
                 continue;
             status[i] = POINT_FAILED;
             *changed = true;
@@ -332,7 +332,8 @@ bool tile_judge_values(const struct job *job, const double *values, size_t each,
             if (size < INFINITE || (size > INFINITE && (job->reduces || job_has_equations(job))))
                 continue;
             uint8_t *of_point = &status[each > 1 ? i / each : i];
-            if (*of_point != POINT_DONE && *of_point != POINT_LIMITED)
+            if (*of_point != POINT_DONE && *of_point != POINT_LIMITED &&
+                *of_point != POINT_INTERPOLATED)
                 continue;
             *of_point = size == INFINITE ? POINT_OVERFLOW : POINT_FAILED;
             *changed = true;
@@ -458,7 +459,7 @@ void tile_count_statuses(const struct job_tile *at, const struct job_tile *band,
         for (size_t i = 0; i < width; i++) {
             r->failed += points[i] == POINT_FAILED;
             r->overflow += points[i] == POINT_OVERFLOW;
-            r->limited += points[i] == POINT_LIMITED;
+            r->limited += points[i] == POINT_LIMITED || points[i] == POINT_INTERPOLATED;
         }
     }
 }

@@ -13,8 +13,8 @@
  * order, one plane after the other.
  *
  * Workers are not trusted. What is stored obeys these rules, whatever came in:
- * - a status is 1 done, 2 failed, 3 overflow or 4 limited; anything else becomes 2;
- * - a point that is done or limited has finite values; one with an infinite value becomes 3, one
+ * - a status is 1 done, 2 failed, 3 overflow, 4 limited or 5 interpolated; any other becomes 2;
+ * - a point with status 1, 4 or 5 has finite values; one with an infinite value becomes 3, one
  * with a NaN becomes 2, unless the job asks for times at which there may be nothing (first(z > 1));
  * - there is one NaN: 0x7ff8000000000000, and 0x7fc00000 for errors.
  * The CRC-32C of a tile runs over its stored planes in plane order, each in the tile's C order. */

@@ -55,7 +55,7 @@ static const void *pack_status(struct storage *s, const struct run *run, const s
     const uint8_t *row = run->status + (at->column0 - run->band.column0);
     for (size_t i = 0; i < height; i++, row += run->band.column1 - run->band.column0)
         memcpy(out + i * width, row, width);
-    *bytes = r->failed == n || r->overflow == n || r->limited == n ? 1 : n;
+    *bytes = memcmp(out, out + 1, n - 1) == 0 ? 1 : n;
     return out;
 }
 

@@ -389,9 +389,23 @@ bool advice_starts_periodic(const struct job *job)
     return false;
 }
 
+static void advise_on_refinement(const struct job *job, const struct probe_samples *s,
+                                 struct advice *list)
+{
+    if (s->is_refined)
+        advice_add(list, "refine",
+                   "the solver \"refine\" interpolates, so " ADVICE_INTERPOLATED
+                   "; the estimated time is that of solving every point");
+    else if (job->solver == JOB_REFINE)
+        advice_add(list, "refine", "the solver \"refine\" has no effect, because %s",
+                   job->why_unrefined != NULL ? job->why_unrefined
+                                              : "the methods for Hill's equation are used");
+}
+
 void advice_of_samples(const struct job *job, const struct probe_samples *s, struct advice *list)
 {
     char text[TEXT_MAX];
+    advise_on_refinement(job, s, list);
     advise_on_knots(job, s, list);
     if (s->worst_error > 1 && !(s->exact_stated < s->worst_stated / 2))
         advice_add(

@@ -52,4 +52,7 @@ bool advice_starts_periodic(const struct job *job);
     "the periodic solution is unstable or inaccurate; no solution settles on an unstable one, so " \
     "add the output \"stable\" to find these points"
 
+/* The risk of "solver": "refine". */
+#define ADVICE_INTERPOLATED "a feature between solved points can be missed"
+
 #endif

@@ -1,6 +1,7 @@
 /* results: from a source (a broker's job or a folder) to a file or standard output. Rows go out as
  * they become durable; a file appears when it is whole. */
 #include "common/base/clock.h"
+#include "client/advice/advice.h"
 #include "client/results/folder_download.h"
 #include "common/base/npy.h"
 #include "common/job/parameter_table.h"
@@ -51,7 +52,7 @@ struct export
     struct points points;
     struct netcdf *nc;
     struct subgrid grid;   /* the points to export */
-    uint64_t done, failed; /* of these */
+    uint64_t done, failed, interpolated; /* of these */
 };
 
 /* Returns the number in the whole grid of the next point to export. */
@@ -73,8 +74,10 @@ static int read_status(struct export *x, uint64_t first, size_t count, struct bu
         return -1;
     const uint8_t *open = x->partial ? NULL : memchr(out->data, POINT_OPEN, count);
     *known = open ? (size_t)(open - out->data) : count;
-    for (size_t i = 0; i < *known; i++)
+    for (size_t i = 0; i < *known; i++) {
         x->failed += out->data[i] == POINT_FAILED;
+        x->interpolated += out->data[i] == POINT_INTERPOLATED;
+    }
     return 0;
 }
 
@@ -478,6 +481,9 @@ static void say_result(const struct export *x, const char *to)
     if (x->failed && *x->source.view.first_failure)
         session_say(x->session, "  reason for the first failed point: %s",
                     x->source.view.first_failure);
+    if (x->interpolated)
+        session_say(x->session, "%.1f%% of the points are interpolated; " ADVICE_INTERPOLATED,
+                    100 * (double)x->interpolated / (double)x->done);
     if (x->save.direct)
         return;
     static const char *const ARRAYS[] = {"", "the errors of ", "the status"};

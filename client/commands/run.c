@@ -311,22 +311,49 @@ static uint64_t count_unknown(struct source *from, size_t output)
     return found;
 }
 
-/* An unstable periodic solution looks like any other. */
-static void say_unstable(const struct run *run, struct source *from)
+static uint64_t count_status(struct source *from, enum point_status wanted)
 {
     struct points p = {.source = from, .count = 1};
     struct buf status = {0};
     uint64_t points = job_points(from->job), found = 0;
-    char text[TEXT_MAX];
     points_choose_time(&p, 0);
     int rc = points_open(&p, NULL, NULL);
     for (uint64_t at = 0; rc == 0 && at < points; at += LOOK_BYTES) {
         size_t n = points - at < LOOK_BYTES ? (size_t)(points - at) : LOOK_BYTES;
         rc = points_status(&p, at, n, &status, NULL);
         for (size_t i = 0; rc == 0 && i < n; i++)
-            found += status.data[i] == POINT_LIMITED;
+            found += status.data[i] == wanted;
     }
     buf_fini(&status);
+    return found;
+}
+
+static void say_interpolated(const struct run *run)
+{
+    const struct job *job = run->job.job;
+    struct source from;
+    char text[TEXT_MAX];
+    if (job->solver != JOB_REFINE || source_open_folder(run->folder.path, &from, NULL) != 0)
+        return;
+    const uint64_t found = count_status(&from, POINT_INTERPOLATED);
+    source_close(&from);
+    if (found > 0)
+        session_say(
+            run->session,
+            "%s points (%.1f%%) are interpolated and have the status 5; " ADVICE_INTERPOLATED,
+            count_format(found, text), 100 * (double)found / (double)job_points(job));
+    else if (job->why_unrefined != NULL)
+        session_say(run->session, "the solver \"refine\" interpolated no points, because %s",
+                    job->why_unrefined);
+    else
+        session_say(run->session, "the solver \"refine\" interpolated no points");
+}
+
+/* An unstable periodic solution looks like any other. */
+static void say_unstable(const struct run *run, struct source *from)
+{
+    const uint64_t found = count_status(from, POINT_LIMITED);
+    char text[TEXT_MAX];
     if (found > 0)
         session_say(run->session, "the status is limited at %s grid point%s: " ADVICE_UNSTABLE,
                     count_format(found, text), found == 1 ? "" : "s");
@@ -382,6 +409,7 @@ static int report_end(const struct run *run, struct err *err)
     }
     say_files(run);
     say_failed(run, run->view.points_failed);
+    say_interpolated(run);
     say_unknown(run);
     return status_exit_code(&run->view);
 }
@@ -421,6 +449,7 @@ static int already_done(const struct run *run)
     session_say(run->session, "the job in %s is already done; its results are in %s/%s.npy",
                 run->folder.path, run->folder.path, run->job.job->outputs[0].name);
     say_failed(run, run->folder.points_failed);
+    say_interpolated(run);
     return run->folder.points_failed ? ERR_POINTS_FAILED : 0;
 }
 

@@ -5,7 +5,8 @@
 
 #include "client/library/crew.h"
 #include "client/library/tally.h"
-#include "common/executor/job_block.h"
+#include "common/executor/refine.h"
+#include "common/job/cells.h"
 #include <stdatomic.h>
 #include <stdlib.h>
 
@@ -38,8 +39,8 @@ static int solve_piece(struct worker *w, size_t piece, struct err *err)
                          width * column / s->columns, width * (column + 1) / s->columns};
     size_t offset = (b.row0 - s->from) * width + b.column0, count = b.column1 - b.column0;
     struct arrays to = s->columns > 1 ? w->apart : arrays_from(&s->out, s->plan->job, offset);
-    if (job_block_solve(w->executor, s->plan->job, &b, &to, NULL,
-                        &(struct progress){.yield = tally_yield, .arg = &w->piece}, err) != 0)
+    if (refine_block(w->executor, s->plan->job, &b, &to, NULL,
+                     &(struct progress){.yield = tally_yield, .arg = &w->piece}, err) != 0)
         return -1;
     for (size_t row = 0; s->columns > 1 && row < b.row1 - b.row0; row++)
         arrays_copy(s->plan->job, &to, row * count, count, &s->out, offset + row * width);
@@ -115,8 +116,13 @@ int hillsweep_solve(const struct hillsweep_plan *plan, double *const *values, fl
                       .bands = job->row_blocks,
                       .columns = job->column_blocks};
     threads = threads ? threads : crew_cores();
-    if (job->points == NULL)
+    if (refine_applies(plan->core)) {
+        const struct cells cells = cells_divide(job);
+        s.bands = cells.row_blocks;
+        s.columns = cells.column_blocks;
+    } else if (job->points == NULL) {
         choose_pieces(&s, threads);
+    }
     tally_init(&s.tally, plan->layout.points, progress, arg);
     return run_solve(&s, threads, error);
 }

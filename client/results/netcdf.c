@@ -275,11 +275,12 @@ static void define_field(struct netcdf *f, size_t k, const int grid[JOB_AXES_MAX
 
 static void define_status(struct netcdf *f, const int dimensions[JOB_AXES_MAX])
 {
-    static const unsigned char VALUES[] = {0, 1, 2, 3, 4};
+    static const unsigned char VALUES[] = {0, 1, 2, 3, 4, 5};
     DO(f, def_var, "status", NC_UBYTE, (int)f->about.job->axis_count, dimensions, &f->status);
     put_text(f, f->status, "long_name", "status of the point");
     DO(f, put_att_ubyte, f->status, "flag_values", NC_UBYTE, sizeof VALUES, VALUES);
-    put_text(f, f->status, "flag_meanings", "not_done done failed overflow limited_by_rounding");
+    put_text(f, f->status, "flag_meanings",
+             "not_done done failed overflow limited_by_rounding interpolated");
 }
 
 static void define_drive(struct netcdf *f)

@@ -51,6 +51,7 @@ struct executor_cache {
     struct router *router;
     struct model_batch batch;
     struct model_trajectory *trajectory; /* of the last call */
+    struct refined_cell *cells;          /* refine.c */
 };
 
 /* Runs work under the executor's arena. Unlike arena_run, a failure of work keeps the cache. */
@@ -125,6 +126,9 @@ void model_batch_note_failure(struct executor *e, const struct point_table *t);
 int model_batch_block(struct executor *e, const struct job_tile *rectangle,
                       const struct arrays *out, struct progress *progress, struct err *err);
 int model_batch_points(struct executor *e, const struct point_set *points, bool is_alone,
+                       const struct arrays *out, struct progress *progress, struct err *err);
+/* The same for points of the grid, numbered in its C order. */
+int model_batch_subset(struct executor *e, const uint64_t *index, size_t count,
                        const struct arrays *out, struct progress *progress, struct err *err);
 
 /* ---- model_trajectory.c ---- */

@@ -112,17 +112,44 @@ static void load_grid_points(struct point_table *t, const struct job *job,
     }
 }
 
+static const struct model_plan *find_grid_plan(struct executor *e)
+{
+    return e->plan->grid_plan != NULL ? e->plan->grid_plan : executor_find_model_plan(e);
+}
+
 int model_batch_block(struct executor *e, const struct job_tile *rectangle,
                       const struct arrays *out, struct progress *progress, struct err *err)
 {
     const struct job *job = e->plan->job;
     size_t count = (rectangle->row1 - rectangle->row0) * (rectangle->column1 - rectangle->column0);
-    const struct model_plan *plan =
-        e->plan->grid_plan != NULL ? e->plan->grid_plan : executor_find_model_plan(e);
+    const struct model_plan *plan = find_grid_plan(e);
     for (size_t first = 0; first < count;) {
         struct point_table *t = model_batch_begin(&e->cache->batch, plan, count - first);
         const struct arrays to = arrays_from(out, job, first);
         load_grid_points(t, job, rectangle, first);
+        if (solve_batch(e, &to, progress, err) != 0)
+            return -1;
+        first += t->count;
+    }
+    return 0;
+}
+
+int model_batch_subset(struct executor *e, const uint64_t *index, size_t count,
+                       const struct arrays *out, struct progress *progress, struct err *err)
+{
+    const struct job *job = e->plan->job;
+    for (size_t first = 0; first < count;) {
+        struct point_table *t =
+            model_batch_begin(&e->cache->batch, find_grid_plan(e), count - first);
+        for (size_t i = 0; i < t->count; i++) {
+            uint64_t rest = index[first + i];
+            for (size_t axis = job->axis_count; axis-- > 0;) {
+                const struct job_values *v = &job->axis[axis].values;
+                t->parameter[axis][i] = v->values[rest % v->count];
+                rest /= v->count;
+            }
+        }
+        const struct arrays to = arrays_from(out, job, first);
         if (solve_batch(e, &to, progress, err) != 0)
             return -1;
         first += t->count;

@@ -19,6 +19,7 @@
 #include "common/json/json.h"
 #include "common/leaf/encoder.h"
 #include "common/executor/job_block.h"
+#include "common/executor/refine.h"
 #include "common/problem/tile_result.h"
 #include "common/reference/integrator.h"
 #include "common/solver/plan/model_plan.h"
@@ -407,6 +408,7 @@ static struct probe_samples report_samples(const struct estimate *s)
         .has_scattered = s->scattered_ns > 0,
         .w_turns = s->w_turns,
         .worst_error = known ? s->worst.error : (double)NAN,
+        .is_refined = refine_applies(s->plan),
         .covers_limited = s->covers_limited,
         .worst_field = known ? s->job->outputs[s->worst.field].name : "",
         .worst_q = find_worst_value(s, "q"),

@@ -74,7 +74,8 @@ struct slice *slice_describe(const struct job *job, const struct hill_form *form
     static const enum hill_method requested[] = {[JOB_AUTO] = HILL_AUTO,
                                                  [JOB_POINT] = HILL_POINTWISE,
                                                  [JOB_TILE] = HILL_TILE,
-                                                 [JOB_GSL] = HILL_INTEGRATOR};
+                                                 [JOB_GSL] = HILL_INTEGRATOR,
+                                                 [JOB_REFINE] = HILL_AUTO};
     static const double zero;
     struct slice *s = mem_alloc(1, sizeof *s);
     struct formulation *f = &s->formulation;

@@ -119,7 +119,7 @@ bool job_is_general(const struct job *job)
 
 bool job_may_interpolate(const struct job *job)
 {
-    return !job->points && (job->solver == JOB_AUTO || job->solver == JOB_TILE);
+    return !job->points && job->solver != JOB_POINT && job->solver != JOB_GSL;
 }
 
 size_t job_output_values(const struct job *job, size_t output)

@@ -3,6 +3,7 @@
  * before output. */
 #include "common/job/system.h"
 
+#include "common/job/cells.h"
 #include "common/job/parameter_table.h"
 #include <stdio.h>
 #include <stdlib.h>
@@ -53,7 +54,8 @@ static int read_tolerance(struct job_reader *r, const struct json *v)
 }
 
 const char *const job_method_names[] = {
-    [JOB_AUTO] = "auto", [JOB_POINT] = "point", [JOB_TILE] = "tile", [JOB_GSL] = "gsl", NULL};
+    [JOB_AUTO] = "auto", [JOB_POINT] = "point",   [JOB_TILE] = "tile",
+    [JOB_GSL] = "gsl",   [JOB_REFINE] = "refine", NULL};
 
 static int read_solver(struct job_reader *r, const struct json *v)
 {
@@ -273,6 +275,9 @@ static int read_all(struct job_reader *r, const struct json *root)
                           "the stored copy of the job is damaged: %zu of its %zu numbers belong to "
                           "no list or table",
                           r->data_count - r->data_used, r->data_count);
+    if (r->job->solver == JOB_REFINE)
+        r->job->why_unrefined =
+            r->points ? "the job has a table of points" : cells_find_obstacle(r->job);
     if (r->job->row_blocks == 0)
         job_cut_tiles(r->job);
     return r->fixed.count > 0 ? 0 : check_size(r, root);

@@ -24,9 +24,11 @@
  *      when a tile ends. Their tiles are therefore larger than rule 2 has them: a few may have as
  *      few points as there are lanes, more have several times as many, of each slice that they
  *      cross. More than the solver takes at once gain nothing.
- *   6. Never more than JOB_TILES_MAX; then tiles are larger than rule 1 would have them. */
+ *   6. Never more than JOB_TILES_MAX; then tiles are larger than rule 1 would have them.
+ *   7. The tiles of a job that is refined are its cells (cells.h), whatever they cost. */
 #include "common/job/system.h"
 
+#include "common/job/cells.h"
 #include "common/job/hill.h"
 #include "common/job/parameter_table.h"
 #include <math.h>
@@ -485,6 +487,12 @@ static bool has_outer_axis(const struct job *job)
 
 void job_cut_tiles(struct job *job)
 {
+    const struct cells cells = cells_apply(job) ? cells_divide(job) : (struct cells){0};
+    if (cells.row_blocks > 0) {
+        job->row_blocks = cells.row_blocks;
+        job->column_blocks = cells.column_blocks;
+        return;
+    }
     if (job->points) {
         cut_plain(job);
         return;

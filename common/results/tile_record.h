@@ -5,7 +5,8 @@
 #include <stdint.h>
 
 /* A tile's record in tiles.crc, at tile * TILE_RECORD_BYTES: u32 magic, tile, crc of the planes,
- * points failed, overflow, limited, commit sequence (low bits), CRC-32C of the first 28 bytes. */
+ * points failed, overflow, limited, commit sequence (low bits), CRC-32C of the first 28 bytes.
+ * Here and in the database, `limited` includes the interpolated points. */
 #define TILE_RECORD_BYTES 32
 struct tile_record {
     uint32_t tile, crc, failed, overflow, limited, seq;

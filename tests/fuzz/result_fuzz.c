@@ -100,8 +100,8 @@ static void store(const struct job *job, struct result *result)
     crc = tile_crc(crc, &band, &band, 1, status);
     assert(!tells || changed || told == crc);
     for (size_t i = 0; i < n; i++) {
-        assert(status[i] >= 1 && status[i] <= 4);
-        assert((status[i] != 1 && status[i] != 4) || isfinite(values[i]));
+        assert(status[i] >= 1 && status[i] <= 5);
+        assert(status[i] == 2 || status[i] == 3 || isfinite(values[i]));
     }
     free(values);
     free(errors);

@@ -1,7 +1,8 @@
 /* See job_solver.h. */
 #include "worker/compute/job_solver.h"
 
-#include "common/executor/job_block.h"
+#include "common/executor/refine.h"
+#include "common/job/parameter_table.h"
 #include "common/reference/integrator.h"
 #include "common/results/piece_rectangle.h"
 #include <assert.h>
@@ -130,8 +131,8 @@ int job_solver_solve(struct job_solver *s, unsigned thread, uint32_t tile, uint3
         struct job_tile b;
         piece_rectangle(s->job, tile, first + progress.done, count - progress.done, &b);
         const struct arrays to = arrays_from(&all, s->job, progress.done);
-        if (job_block_solve(&s->executors[thread], s->job, &b, &to, tile_result_leaves(out),
-                            &progress, &err) != 0)
+        if (refine_block(&s->executors[thread], s->job, &b, &to, tile_result_leaves(out), &progress,
+                         &err) != 0)
             return err.code == ERR_NO_MEMORY ? JOB_SOLVER_NO_MEMORY : JOB_SOLVER_STOPPED;
     }
     return 0;

@@ -2,6 +2,7 @@
 
 #include "common/base/crc32c.h"
 #include "common/executor/job_block.h"
+#include "common/executor/refine.h"
 #include "common/outputs/point_status.h"
 #include "common/results/piece_rectangle.h"
 #include <stdio.h>
@@ -41,7 +42,9 @@ static void copy_reused(const struct task *task, const uint8_t *status, size_t p
 {
     const struct job *job = job_solver_job(task->solver);
     const uint8_t *from = status + points;
-    memcpy(out->status, status + task->first, task->count);
+    for (size_t i = 0; i < task->count; i++)
+        if (status[task->first + i] != POINT_OPEN)
+            out->status[i] = status[task->first + i];
     for (size_t k = 0; k < job->output_count; k++) {
         const size_t values = job_output_values(job, k);
         from = copy_array(task, status, points, from, values * sizeof(double), out->value[k]);
@@ -78,6 +81,21 @@ static int retry_on_grid(const struct task *task, struct executor *e, const stru
     return 0;
 }
 
+/* Refinement chooses its own points, so the reused ones replace its results afterwards. */
+static int refine_and_reuse(struct task *task, unsigned thread, const uint8_t *status,
+                            struct progress progress)
+{
+    const struct job *job = job_solver_job(task->solver);
+    const struct arrays out = tile_result_arrays(task->result, job);
+    int rc = 0;
+    if (status == NULL || memchr(status + task->first, POINT_OPEN, task->count) != NULL)
+        rc = job_solver_solve(task->solver, thread, task->tile, task->first, task->count,
+                              task->result, progress);
+    if (rc == 0 && status != NULL)
+        copy_reused(task, status, job_tile_points(job, task->tile), &out);
+    return rc;
+}
+
 int tile_input_solve(struct task *task, unsigned thread, struct progress progress)
 {
     const struct job *job = job_solver_job(task->solver);
@@ -94,6 +112,8 @@ int tile_input_solve(struct task *task, unsigned thread, struct progress progres
         return JOB_SOLVER_STOPPED;
     const uint8_t *status =
         check_block(job, points, task->input.data + row_bytes, task->input.len - row_bytes);
+    if (refine_applies(e->plan))
+        return refine_and_reuse(task, thread, status, progress);
     if (status != NULL) {
         copy_reused(task, status, points, &out);
         block.is_known = status + task->first;

@@ -37,7 +37,8 @@ if TYPE_CHECKING:
     import xarray
     from matplotlib.axes import Axes
 
-_STATUS = "not_done done failed overflow limited_by_rounding"
+_STATUS = "not_done done failed overflow limited_by_rounding interpolated"
+_INTERPOLATED = 5  # a status
 
 
 class Chart(Points):
@@ -49,7 +50,7 @@ class Chart(Points):
         For each output, a bound or an estimate of the absolute error of each value.
     status : array
         For each point: 1 done, 2 failed (values are NaN), 3 overflow, 4 done, but limited by
-        round-off; 0 not yet computed, in a partial result.
+        round-off, 5 interpolated by ``solver="refine"``; 0 not yet computed, in a partial result.
     axes : dict of str to array
         The values of each parameter, in the order of the arrays' dimensions: the order given, but
         q before a in a job without equations. If an output is a time series, such as ``"z"``, the
@@ -128,7 +129,12 @@ class Chart(Points):
     def __repr__(self) -> str:
         axes = ", ".join(f"{n} = {x[0]:g} .. {x[-1]:g} ({x.size})" for n, x in self.axes.items())
         name = self.job.get("name")
-        return f"<Chart{f' {name!r}' if name else ''}: {', '.join(self)} over {axes or 'no axis'}>"
+        text = f"Chart{f' {name!r}' if name else ''}: {', '.join(self)} over {axes or 'no axis'}"
+        if self.job.get("solver") == "refine":
+            share = np.mean(self.status == _INTERPOLATED)
+            text += f"; {share:.1%} interpolated"
+            text += ", so a feature between solved points can be missed" if share else ""
+        return f"<{text}>"
 
     def _repr_html_(self) -> str | None:
         """What a notebook shows, if there is matplotlib: the picture and a line of what it is."""
@@ -223,7 +229,7 @@ class Chart(Points):
             dims_of[name] = (*dims[: self.status.ndim], crossing)
         data: dict[str, Any] = {name: (dims_of[name], x) for name, x in self._values.items()}
         data |= {f"{name}.error": (dims_of[name], x) for name, x in self.error.items()}
-        flags = {"flag_values": np.arange(5, dtype=np.uint8), "flag_meanings": _STATUS}
+        flags = {"flag_values": np.arange(6, dtype=np.uint8), "flag_meanings": _STATUS}
         data["status"] = (dims[: self.status.ndim], self.status, flags)
         coordinates: dict[str, Any] = dict(self.axes)
         coordinates |= {name: (_table.AXIS, x) for name, x in self.points.items()}

@@ -197,11 +197,11 @@ static inline uint32_t sent_error(const struct content *c, unsigned field, size_
 static inline uint8_t right_status(const struct content *c, unsigned fields, size_t q, size_t a)
 {
     uint8_t status = sent_status(c, q, a);
-    if (status < 1 || status > 4)
+    if (status < 1 || status > 5)
         status = 2;
     for (unsigned k = 0; k < fields; k++) {
         uint64_t size = sent_value(c, k, q, a) << 1;
-        if ((status == 1 || status == 4) && size >= 0xffe0000000000000u)
+        if ((status == 1 || status >= 4) && size >= 0xffe0000000000000u)
             status = size == 0xffe0000000000000u ? 3 : 2;
     }
     return status;

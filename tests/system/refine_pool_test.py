@@ -1,0 +1,95 @@
+"""The solver "refine" in a pool, and its status 5 in storage and in the commands."""
+
+import json
+import unittest
+from pathlib import Path
+
+import numpy as np
+from house import House
+from kinds import read_arrays
+
+INTERPOLATED = 5
+JOB = {
+    "equations": "x'' + c*x' + k*sin(x) = 0",
+    "start": {"x": 1, "x'": 0},
+    "t": 3,
+    "grid": {
+        "c": {"from": 0.01, "to": 1, "count": 130, "scale": "log"},
+        "k": {"from": 1, "to": 2, "count": 140},
+    },
+    "output": {"F": "x(3)"},
+    "tolerance": 1e-6,
+    "solver": "refine",
+}
+
+
+class Refinement(House):
+    def local(self, *words, code=0):
+        done = self.client(*words, broker=False, code=code)
+        return done.stdout + done.stderr
+
+    def solve(self, job, folder, *options, code=0):
+        return self.local("run", self.write_job(job, f"{folder}.json"), *options, code=code)
+
+    def load(self, folder, name):
+        return np.load(self.path(f"{folder}/{name}.npy"))
+
+    def assert_same_arrays(self, *folders):
+        np.testing.assert_equal(*(read_arrays(self.path(folder)) for folder in folders))
+
+    def test_commands_understand_interpolated_points(self):
+        summary = self.solve(JOB, "chart")
+        share = np.mean(self.load("chart", "status") == INTERPOLATED)
+        self.assertGreater(share, 0.9)
+        for text in summary, self.local("results", "chart", "-o", "chart.csv"):
+            self.assertRegex(text, f"{share:.1%}.* interpolated.* can be missed")
+        self.assertNotIn("nan", Path(self.path("chart.csv")).read_text())
+        self.assertIn("interpolates", self.local("check", "chart.json"))
+        figure = json.loads(self.local("plot", "chart", "-o", "chart.png", "--json", "--quiet"))
+        self.assertEqual((figure["points_failed"], figure["points_not_done"]), (0, 0))
+        self.local("crosscheck", "chart")
+
+    def test_commands_say_why_nothing_is_interpolated(self):
+        grid = {"k": JOB["grid"]["k"]}
+        for reason, changes in [
+            ("means", {"let": {"c": 1}, "output": {"F": "max(x)"}}),
+            ("table", {"points": {"c": [1, 2]}}),
+        ]:
+            summary = self.solve(JOB | changes | {"grid": grid}, "other", "--force")
+            self.assertRegex(summary, f"no points, because .*{reason}")
+            self.assertIn("has no effect", self.local("check", "other.json"))
+
+    def test_a_failed_point_is_explained(self):
+        job = JOB | {"output": {"F": "x(3)*sqrt(1.9 - k)"}}
+        self.assertIn("reason for the first failed point", self.solve(job, "chart", code=3))
+        self.assertEqual(set(self.load("chart", "status").flat), {1, 2, INTERPOLATED})
+
+    def test_a_pool_stores_the_same_bytes_and_recovers_them(self):
+        self.solve(JOB, "chart")
+        broker, workers = self.broker(), [self.worker(), self.worker(threads=2)]
+        self.client("wait", self.submit(JOB | {"tiles": [7, 3]}))
+        self.assert_same_arrays("chart", "data/jobs/1")
+        self.client("verify", "1")
+        for process in *workers, broker:
+            self.kill(process)
+        for file in Path(self.data).glob("hillsweep.db*"):
+            file.unlink()
+        self.broker()
+        self.client("verify", "1")
+        self.assertEqual(self.status("1")["state"], "done")
+        self.assert_same_arrays("chart", "data/jobs/1")
+
+    def test_only_solved_points_are_reused(self):
+        direct = JOB | {"solver": "auto"}
+        self.solve(JOB, "chart")
+        self.solve(direct, "direct")
+        status = json.loads(self.solve(direct, "filled", "--from", "chart", "--json", "--quiet"))
+        self.assertEqual(status["points_reused"], np.sum(self.load("chart", "status") == 1))
+        self.assert_same_arrays("filled", "direct")
+        for source in "chart", "direct":
+            self.solve(JOB, f"from_{source}", "--from", source)
+            self.assert_same_arrays(f"from_{source}", source)
+
+
+if __name__ == "__main__":
+    unittest.main()
