@@ -344,7 +344,11 @@ void advice_of_job(const struct job *job, struct advice *list)
         advise_on_z(job, list);
     advise_on_axes(job, list);
     advise_on_names(job, list);
-    if (!job->errors)
+    if (job->has_local_control)
+        advice_add(list, "no_errors",
+                   "the job sets \"error_control\": \"local\", so no errors are estimated, and "
+                   "those of the results may exceed the tolerance");
+    else if (!job->errors)
         advice_add(list, "no_errors",
                    "the job sets \"errors\": false, so no error bounds or estimates are stored");
     if (job->tolerance < TIGHTEST)

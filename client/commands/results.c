@@ -407,7 +407,8 @@ static int choose_array(struct export *x, const char *to, struct err *err)
         if (job->errors)
             return 0;
         err_set(err, ERR_USAGE, "%s has no stored errors to write to %s", x->source.label, name);
-        return err_hint(err, "remove \"errors\": false from the job, and solve it again");
+        return err_hint(err, "remove \"errors\": false from the job, and any \"error_control\"; "
+                             "then solve it again");
     }
     if (args_has(x->session->args, "field"))
         return 0;

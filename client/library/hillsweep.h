@@ -155,6 +155,7 @@ typedef int hillsweep_progress(void *arg, size_t done, size_t points);
 /* The whole grid. values[k] is the array of output k, its shape the counts of the axes, the last
  * one running fastest; a series has its times as one more dimension at the end. errors[k] bounds
  * the distance of each value from the true one; errors may be NULL. status has a number a point.
+ * With "error_control": "local", all errors are NaN, also those of points and curves.
  * threads: 0 takes every core that the process may use. progress may be NULL.
  *
  * Returns 0 also when points failed: error->code is then HILLSWEEP_POINTS_FAILED and its text says

@@ -165,6 +165,7 @@ int hillsweep_solve_points(const struct hillsweep_plan *plan, size_t count,
     entry_begin(&entry, tally_ask, &r.tally);
     int rc = point_set_check(&r.points, plan->job, &err);
     if (rc == 0) {
+        arrays_withhold_errors(&r.out, plan->job, count);
         tally_ask(&r.tally);
         rc = solve_request(&r, threads, &err);
     }

@@ -81,6 +81,7 @@ static void run_worker(void *arg, unsigned thread)
 
 static int run_solve(struct solve *s, unsigned threads, struct hillsweep_error *error)
 {
+    arrays_withhold_errors(&s->out, s->plan->job, (s->to - s->from) * job_columns(s->plan->job));
     tally_ask(&s->tally);
     crew_run(threads, run_worker, s, tally_ask, &s->tally);
     return tally_result(&s->tally, s->out.status, error);

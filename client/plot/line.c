@@ -87,7 +87,7 @@ void line_trace_errors(const struct line *l, size_t columns, size_t rows, struct
         double x = scale_at(&l->x_scale, l->x[i]), error = (double)l->error[i];
         double from = fmax(scale_at(&l->y_scale, l->y[i] - error), -FAR);
         double to = fmin(scale_at(&l->y_scale, l->y[i] + error), FAR);
-        if (!isfinite(l->y[i]) || !((to - from) * (double)rows > 1))
+        if (!isfinite(l->y[i]) || isnan(error) || !((to - from) * (double)rows > 1))
             continue;
         if (!(floor(x * (double)columns) == floor(low.x * (double)columns))) {
             if (!isnan(low.x))

@@ -108,7 +108,8 @@ static int choose_field(struct points *p, const char *name, struct err *err)
             strncmp(names[i], name, length) == 0 && strcmp(name + length, ".error") == 0;
         if (is_error && !job->errors) {
             err_set(err, ERR_USAGE, "%s has no stored errors", p->source->label);
-            return err_hint(err, "remove \"errors\": false from the job, and solve it again");
+            return err_hint(err, "remove \"errors\": false from the job, and any \"error_control\"; "
+                                 "then solve it again");
         }
         if (is_error || strcmp(names[i], name) == 0) {
             p->is_error[p->count] = is_error;

@@ -9,9 +9,10 @@ struct job_model *job_model_create(const struct job *job)
     const bool ignores_knots = model_find_drive_value(job->model, DRIVE_KNOTS) != NODE_NONE &&
                                (job->solver == JOB_GSL || job->knots == 0);
     struct model *own = NULL;
-    if (ignores_knots || job->tolerance != job->model->tolerance) {
+    if (ignores_knots || job->has_local_control || job->tolerance != job->model->tolerance) {
         own = model_copy(job->model);
         own->tolerance = job->tolerance;
+        own->has_local_control = job->has_local_control;
     }
     if (ignores_knots)
         own->drive->rows.interpolation = INTERPOLATION_EXACT;

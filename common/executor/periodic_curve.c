@@ -113,7 +113,7 @@ static void observe_period(struct model *m, node_id period, size_t chunk)
     m->times.count = chunk;
     m->times.to = node_add(&m->graph, m->times.from, period);
     m->tolerance = TOLERANCE;
-    m->has_unit_norm = false;
+    m->has_unit_norm = m->has_local_control = false;
     for (size_t j = 0; j < m->observable_count; j++)
         m->observable[j].length = chunk;
     for (size_t i = 0; i < m->state_count; i++) {

@@ -1,6 +1,7 @@
 /* One point over time. The curve is a model of its own, whose outputs are time series. The Hill
  * methods solve that if its drive is deferred, or if the planner prefers them. */
 #include "common/executor/internal.h"
+#include <math.h>
 
 #include <stdio.h>
 #include <string.h>
@@ -98,10 +99,23 @@ static int solve_by_model(void *arg, struct err *err)
     return model_trajectory_solve(call->executor, call->request, call->status, err);
 }
 
+/* Local error control gives no errors, so those of the request are set to NaN. */
+static int run_request(struct executor *e, arena_work *work, struct trajectory_request r,
+                       uint8_t *status, struct err *err)
+{
+    if (e->plan->job->has_local_control && r.error != NULL) {
+        for (size_t k = 0; k < r.variable_count; k++)
+            for (size_t i = 0; r.error[k] != NULL && i < r.count; i++)
+                r.error[k][i] = NAN;
+        r.error = NULL;
+    }
+    return executor_run(e, work, &(struct trajectory_call){e, &r, status}, err);
+}
+
 int executor_variables(struct executor *e, const struct trajectory_request *request,
                        uint8_t *status, struct err *err)
 {
-    return executor_run(e, solve_by_model, &(struct trajectory_call){e, request, status}, err);
+    return run_request(e, solve_by_model, *request, status, err);
 }
 
 /* Only with a drive are z and z' known to be the first two states. */
@@ -142,7 +156,7 @@ int executor_trajectory(struct executor *e, const double *coordinates, size_t co
         .variable = (const size_t[]){0, TRAJECTORY_FIRST_DERIVATIVE},
         .value = (double *const[]){out->z, out->dz},
         .error = out->error != NULL ? (float *const[]){out->error, out->dz_error} : NULL};
-    return executor_run(e, solve_curve, &(struct trajectory_call){e, &request, status}, err);
+    return run_request(e, solve_curve, request, status, err);
 }
 
 struct span_call {

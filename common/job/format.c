@@ -332,6 +332,7 @@ static struct json_out *make_document(const struct job *job, struct buf *data)
         json_put_string(output, job->outputs[i].name, job->outputs[i].text);
     json_put_number(out, "tolerance", job->tolerance);
     put_text(out, "solver", job->solver != JOB_AUTO ? job_method_names[job->solver] : NULL);
+    put_text(out, "error_control", job->has_local_control ? "local" : NULL);
     json_put_bool(out, "errors", job->errors);
     if (job->row_blocks > 0)
         json_put_numbers(out, "tiles", (double[]){job->row_blocks, job->column_blocks}, 2);

@@ -73,9 +73,25 @@ static int read_solver(struct job_reader *r, const struct json *v)
     return err_hint(r->err, "remove the key \"solver\"");
 }
 
+static int read_error_control(struct job_reader *r, const struct json *v)
+{
+    const int picked = job_pick(r, v, (const char *const[]){"global", "local", NULL});
+    if (picked <= 0)
+        return picked;
+    r->job->has_local_control = true;
+    r->job->errors = false;
+    return 0;
+}
+
 static int read_errors(struct job_reader *r, const struct json *v)
 {
     r->job->errors = json_bool(v);
+    if (r->job->errors && r->job->has_local_control) {
+        job_refuse(r, v,
+                   "\"errors\": true cannot be combined with \"error_control\": \"local\", which "
+                   "does not estimate errors");
+        return err_hint(r->err, "remove one of the two keys");
+    }
     if (!r->job->errors || r->job->solver != JOB_GSL)
         return 0;
     job_refuse(r, v,
@@ -172,6 +188,7 @@ static const struct job_key job_keys[] = {
     {"output", JOB_TYPE(OBJECT) | JOB_TYPE(ARRAY), job_read_output,
      "\"output\": {\"F\": \"max(abs(z))\"}", true},
     {"solver", JOB_TYPE(STRING), read_solver, "\"solver\": \"auto\"", false},
+    {"error_control", JOB_TYPE(STRING), read_error_control, "\"error_control\": \"local\"", false},
     {"errors", JOB_TYPE(BOOL), read_errors, "\"errors\": true", false},
     {"tiles", JOB_TYPE(ARRAY), read_tiles, "\"tiles\": [8, 8]", false},
 };
@@ -199,6 +216,7 @@ static const struct job_key system_keys[] = {
     {"output", JOB_TYPE(OBJECT) | JOB_TYPE(ARRAY) | JOB_TYPE(STRING), job_read_output,
      "\"output\": {\"F\": \"max(abs(x))\"}", true},
     {"solver", JOB_TYPE(STRING), read_solver, "\"solver\": \"auto\"", false},
+    {"error_control", JOB_TYPE(STRING), read_error_control, "\"error_control\": \"local\"", false},
     {"errors", JOB_TYPE(BOOL), read_errors, "\"errors\": true", false},
     {"tiles", JOB_TYPE(ARRAY), read_tiles, "\"tiles\": [8, 8]", false},
 };

@@ -37,6 +37,16 @@ struct arrays arrays_borrow(const struct job *job, double *const *values, float 
     return a;
 }
 
+void arrays_withhold_errors(struct arrays *a, const struct job *job, size_t count)
+{
+    for (size_t k = 0; job->has_local_control && k < job->output_count; k++) {
+        const size_t length = a->error[k] != NULL ? count * job_output_values(job, k) : 0;
+        for (size_t i = 0; i < length; i++)
+            a->error[k][i] = NAN;
+        a->error[k] = NULL;
+    }
+}
+
 struct arrays arrays_from(const struct arrays *a, const struct job *job, size_t point)
 {
     struct arrays b = {.status = a->status + point};

@@ -19,7 +19,11 @@ void arrays_fini(struct arrays *a);
 struct arrays arrays_borrow(const struct job *job, double *const *values, float *const *errors,
                             uint8_t *status);
 
-/* The same from a point on; borrowed. */
+/* Local error control gives no errors. For such a job, sets those of the first `count` points to
+ * NaN, and removes their arrays from *a, so that the solver does not write to them. */
+void arrays_withhold_errors(struct arrays *a, const struct job *job, size_t count);
+
+/* The arrays from a point on; borrowed. */
 struct arrays arrays_from(const struct arrays *a, const struct job *job, size_t point);
 
 /* Copies points [first, first + count) to where point `at` is and those after it. */

@@ -83,6 +83,10 @@ class Pool(unittest.TestCase):
         assert_equal([remote["y"], remote["info"]], [local["y"], local["info"]])
         self.assertEqual(self.broker.job("last").progress, (600, 600))
 
+    def test_local_error_control(self):
+        arguments = decay, [1, 2], T, (hs.axis([1, 2]),)
+        self.compare(hs.odeint, *arguments, error_control="local", full_output=True)
+
     def test_solve(self):
         def solve(**keywords):
             chart = hs.solve("x' = k*x^2", **DECAY, **keywords)

@@ -297,6 +297,8 @@ def solve(
         Any other keyword is a parameter: an array makes it an axis of the grid, and a number or an
         expression a constant. ``points`` is a table with one set of parameters in each row: a
         dictionary of arrays, a data frame or a file. Its rows form the first dimension.
+        With ``error_control="local"``, the tolerance limits the error of each step. That is faster,
+        but the chart has no errors.
 
     Notes
     -----
@@ -355,7 +357,7 @@ def _solve_locally(source: Source, core: _core.Plan, threads: int, progress: Pro
     axes = {name: np.frombuffer(values).copy() for name, values in core.axes}
     shape = tuple(x.size for x in axes.values())
     values, error = make_arrays(core, shape)
-    if not written.get("errors", True):
+    if not _storage.has_errors(written):
         error = {}
     status = np.empty(shape, dtype=np.uint8)
     errors = tuple(error.values()) if error else None

@@ -560,7 +560,7 @@ def _add_errors(chart: Chart, name: str) -> Chart:
     output = name.removesuffix(_ERROR)
     values = chart[output]
     if output not in chart.error:
-        hint = 'remove "errors": false from the job, and solve it again'
+        hint = 'remove "errors": false from the job, and any "error_control"; then solve it again'
         raise job_error("output", "the chart has no stored errors", hint)
     extended = copy.copy(chart)
     extended._values = {**chart, name: chart.error[output].astype(values.dtype)}

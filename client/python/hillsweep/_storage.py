@@ -173,11 +173,16 @@ def _find_sections(job: dict[str, Any]) -> list[str]:
         return []
 
 
+def has_errors(job: dict[str, Any]) -> bool:
+    """Whether the results of a job include errors."""
+    return bool(job.get("errors", job.get("error_control") != "local"))
+
+
 def read_arrays(job: dict[str, Any], read_array: Callable[[str], NDArray[Any]]) -> Contents:
     """Collect the arrays of a folder of results, whose files read_array reads."""
     values = {name: read_array(f"{name}.npy") for name in _list_outputs(job)}
     error = {}
-    if job.get("errors", True):
+    if has_errors(job):
         error = {name: read_array(f"{name}.error.npy") for name in values}
     axes = {name: np.array(read_array(f"{name}.npy")) for name in list_axes(job)}
     points = {}

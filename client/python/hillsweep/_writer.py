@@ -92,7 +92,8 @@ class Writer(abc.ABC):
         return False
 
     def _refuse_keyword(self, name: str, options: tuple[str, ...], unset: list[str]) -> JobError:
-        return _hints.unknown_keyword(name, (*self.keywords, "points", *options), unset)
+        known = *self.keywords, "points", "error_control", *options
+        return _hints.unknown_keyword(name, known, unset)
 
     def _write_names(self, given: dict[str, Any], options: tuple[str, ...]) -> None:
         """An array becomes an axis, and a number or an expression a constant."""
@@ -108,6 +109,8 @@ class Writer(abc.ABC):
         for name, value in given.items():
             if name not in used and name == "points":
                 self.points = _table.to_file(value) if _table.is_file(value) else value
+            elif name not in used and name == "error_control":
+                self.job[name] = value
             elif name not in used and name in options:
                 self.source.options[name] = value
             elif name not in used:

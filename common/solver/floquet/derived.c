@@ -15,6 +15,7 @@ void derived_init(struct derived *d, const struct model *m)
     view.times = (struct model_times){.count = 2, .from = m->times.from, .to = m->times.from};
     view.period = NODE_NONE;
     view.tolerance = TOLERANCE;
+    view.has_local_control = false;
     *d = (struct derived){.model = model_copy(&view)};
 }
 

@@ -91,6 +91,7 @@ static struct model *smooth_tables(const struct model *original)
     if (original->table_count == 0)
         return NULL;
     struct model *m = model_copy(original);
+    m->has_local_control = false; /* only the global error shows what smoothing has changed */
     bool *is_integrated = find_integrated_tables(m), has_changed = false;
     for (size_t i = 0; i < m->table_count; i++)
         has_changed |= is_integrated[i] && table_fit_runs(&m->table[i], m->tolerance);

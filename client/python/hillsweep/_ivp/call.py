@@ -34,6 +34,7 @@ class Form(NamedTuple):
     tolerance: float
     atol: tuple[float, ...]  # one number, or one per variable
     breaks: tuple[float, ...]
+    has_local_control: bool = False
 
     @property
     def is_odeint(self) -> bool:

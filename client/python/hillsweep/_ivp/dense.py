@@ -23,6 +23,7 @@ _TO_SERIES = np.linalg.inv(chebyshev.chebvander(_NODES, _DEGREE))
 _WIDEST_GAP = np.diff(_NODES).max() / 2  # between nodes, relative to the interval
 _ADDED_MAX = 40_000  # intervals that refinement may add
 _FIRST_INTERVALS = 7
+_ROUNDING = 1e-12  # of a variable's peak: stands for its error where none is estimated
 _SHORTEST = 1e-9  # of an interval, relative to the times; reached at a jump or a singularity
 _TRANSIENT = 1e-3  # of the time span
 _GRADING = 3.0 ** np.arange(-10, 0)
@@ -85,8 +86,12 @@ def _count_parts(problem: Problem, results: Results, ends: Floats, misfit: Any) 
     values = _by_interval(results.values)
     tail = np.maximum(np.abs(values @ _TO_SERIES[-2:].T).sum(axis=2), misfit)
     size = np.abs(values).max(axis=2)
+    if problem.form.has_local_control:
+        error = _ROUNDING * np.fmax.reduce(size, axis=1, keepdims=True)
+    else:
+        error = _by_interval(results.errors).max(axis=2)
     # The solver's own error is smooth within a step, so only part of it appears as noise.
-    noise = np.minimum(_by_interval(results.errors).max(axis=2), 1e-3 * size)
+    noise = np.minimum(error, 1e-3 * size)
     allowed = (
         max(problem.form.tolerance, 1e-14) * size + np.array(problem.form.atol)[:, None] + noise
     )

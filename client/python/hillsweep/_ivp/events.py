@@ -18,7 +18,7 @@ from numpy.typing import NDArray
 
 from hillsweep._convert import to_integer, to_number
 from hillsweep._errors import job_error
-from hillsweep._ivp.problem import FAILED, Floats, Problem, Results
+from hillsweep._ivp.problem import FAILED, LIMITED, Floats, Problem, Results
 from hillsweep._trace import graph
 
 # SciPy also counts a function that jumps to exactly 0, as in ``0 if y[0] < 0 else 1``. This level
@@ -135,13 +135,14 @@ class EventSolver:
         outputs = ["end", " + ".join(self._stops) or "0", *(f"count({name})" for name in names)]
         results, final = self._solve(span, outputs, "{part}({name}(end))")
         end, stops, *counts = results.values[..., 0]
+        is_local = self._problem.form.has_local_control
         return Survey(
             span,
             end,
             final,
             stops > 0,
             results.has_failed,
-            bool((results.errors[2:] > 0).any()),
+            bool(np.any(results.status == LIMITED if is_local else results.errors[2:] > 0)),
             {
                 x: int(np.where(np.isfinite(n), n, 0).max())
                 for x, n in zip(names, counts, strict=True)

@@ -27,6 +27,7 @@ from hillsweep._ivp.options import (
     check_order,
     describe_system,
     find_breaks,
+    set_error_control,
     to_flag,
     to_functions,
     to_span,
@@ -114,6 +115,7 @@ def odeint(
     printmessg: Any = 0,
     tfirst: bool = False,
     *,
+    error_control: str = "global",
     threads: int = 0,
     fallback: bool = True,
     broker: Broker | str | None = None,
@@ -142,6 +144,9 @@ def odeint(
     tcrit, hmax
         If a function of time must be sampled: the times of its jumps, and the largest gap between
         samples.
+    error_control : {"global", "local"}
+        With "local", `rtol` and `atol` limit the error of each step, as in SciPy. That is faster,
+        but the error estimates are NaN.
     threads, progress, broker
         As in `solve`. They apply only to a call with axes; a single solution is computed locally.
     fallback : bool
@@ -195,6 +200,7 @@ def odeint(
     atol = _ODEINT_TOLERANCE if atol is None else atol
     calling = "func", to_flag("tfirst", tfirst), False
     form, start = describe_system(y0, calling, rtol, atol, breaks)
+    form = set_error_control(form, error_control)
     control = to_threads(threads), to_flag("fallback", fallback), broker, progress
     call = Call(form, (func,), start, to_args(args), (first, last), *control)
     if isinstance(mxstep, _REALS) and 0 < mxstep < math.inf:
@@ -355,6 +361,7 @@ def solve_ivp(
     rtol: ArrayLike = 1e-3,
     atol: ArrayLike = 1e-6,
     max_step: float = math.inf,
+    error_control: str = "global",
     threads: int = 0,
     fallback: bool = True,
     broker: Broker | str | None = None,
@@ -388,6 +395,9 @@ def solve_ivp(
         Further arguments of `fun` and the event functions. Each may be an `axis`.
     rtol, atol : float or array
         Limits of the error of the whole integration, not of one step.
+    error_control : {"global", "local"}
+        With "local", `rtol` and `atol` limit the error of each step, as in SciPy. That is faster,
+        but the error estimates are NaN.
     threads, progress, broker
         As in `solve`. They apply only to a call with axes; a single solution is computed locally.
     fallback : bool
@@ -419,6 +429,7 @@ def solve_ivp(
     ends = _list_ends(first, last) if any(x.terminal for x in described) else [last]
     calling = "fun", True, to_flag("vectorized", vectorized)
     form, start = describe_system(y0, calling, rtol, atol, find_breaks(first, ends[-1], step))
+    form = set_error_control(form, error_control)
     if math.isinf(ends[-1]) and start:
         text = "an infinite time span needs a terminal event"
         raise job_error("t_span", text, "pass a finite final time")

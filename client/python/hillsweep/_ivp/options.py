@@ -82,6 +82,12 @@ def describe_system(
     return make(calling, is_complex, count, rtol, atol, breaks), start
 
 
+def set_error_control(form: Form, value: Any) -> Form:
+    if not isinstance(value, str) or value not in ("global", "local"):
+        raise job_error("error_control", f'the value must be "global" or "local", not {value!r}')
+    return form._replace(has_local_control=True) if value == "local" else form
+
+
 def to_times(path: str, t: Any) -> Floats:
     if type(t) is list and len(t) == 2 and isinstance(t[0], float) and isinstance(t[1], float):
         return np.array(t)  # a shortcut for loops that advance by one interval

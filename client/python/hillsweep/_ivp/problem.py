@@ -27,7 +27,7 @@ Changes = Mapping[str, Any]  # of a job: more "equations" and "start"; "events";
 
 TIMES_MAX = 10_000_000  # of a call
 _JOB_TIMES_MAX = 131_072
-DONE, FAILED, _LIMITED = 1, (2, 3), 4  # statuses of a point
+DONE, FAILED, LIMITED = 1, (2, 3), 4  # statuses of a point
 _EAGER_PLANS = 5  # after so many plans, times get their own only if two calls in a row have them
 _TABLE_BLOCK = 256  # pieces of a table that a plan keeps for nearby time spans
 _STEPS_MAX = 20_000_000  # the integrator's own limit
@@ -148,6 +148,8 @@ class Problem:
             "output": {f"out{k}": text for k, text in enumerate(outputs)},
             "tolerance": form.tolerance,
         }
+        if form.has_local_control:
+            job["error_control"] = "local"
         if "events" in changes:
             job["events"] = changes["events"]
         if any(atol := changes.get("atol", form.atol)):
@@ -224,7 +226,7 @@ class Problem:
         assert self.call.broker is not None
         source = Source("", ".", "")
         job = job | {"name": "odeint" if self.form.is_odeint else "solve_ivp"}
-        job["errors"] = out.errors.size > 0
+        job["errors"] = out.errors.size > 0 and not self.form.has_local_control
         if self._is_scattered():
             columns = dict(zip(job.pop("grid"), self._list_points(), strict=True))
             job["points"] = _table.store(columns, source)
@@ -234,7 +236,7 @@ class Problem:
         out.status[...] = chart.status.reshape(self.shape)
         for targets, arrays in (out.values, chart), (out.errors, chart.error):
             for target, name in zip(targets, job["output"], strict=False):
-                target[...] = arrays[name].reshape(target.shape)
+                target[...] = arrays[name].reshape(target.shape) if name in arrays else np.nan
         return reason
 
     def _sweep(self, job: dict[str, Any], tables: Any, has_errors: bool = True) -> Results:
@@ -315,9 +317,11 @@ class Problem:
         sizes = np.fmax(np.fmax.reduce(values, 1), -np.fmin.reduce(values, 1))
         if reason or np.inf in sizes:
             return Results(values, errors, FAILED[0 if reason else 1], reason)
+        if self.form.has_local_control:
+            return Results(values, errors, DONE, None)
         sizes, worst = (x.reshape(self.form.size, -1).max(1) for x in (sizes, errors))
         is_accurate = (worst <= self.form.tolerance * sizes + self.form.atol).all()
-        return Results(values, errors, DONE if is_accurate else _LIMITED, None)
+        return Results(values, errors, DONE if is_accurate else LIMITED, None)
 
     def solve_trajectory(self, times: Floats, changes: Changes) -> Results:
         """As solve_series for one point, without preparing a plan for these times."""

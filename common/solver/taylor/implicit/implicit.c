@@ -249,7 +249,7 @@ static void judge_step(struct system_work *w, size_t k, struct lane_step *s)
         excess = find_greater(write_function(w, k, s, f), excess);
     if (excess <= 1 && w->tangent_count > w->error_tangents)
         excess = find_greater(judge_growth(w, k, s), excess);
-    if (excess <= 1 && (w->untracked & lane_bit(k)) == 0)
+    if (excess <= 1 && ((w->untracked & lane_bit(k)) == 0 || w->system->model->has_local_control))
         excess = find_greater(judge_drives(w, k, s), excess);
     double factor = find_lesser(control_step(s, excess), growth_max), room = INFINITY;
     if (excess <= 1)

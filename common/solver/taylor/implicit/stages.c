@@ -140,9 +140,24 @@ static double apply_correction(const struct system_work *w, struct lane_step *s)
     return change;
 }
 
+/* Without a global error, the rounding error of a state is taken as that of its rate, accumulated
+ * over some explicit steps. */
+static double estimate_rounding(const struct system_work *w, size_t k, size_t state)
+{
+    const struct lane_step *s = w->stiff->lane[k];
+    const struct function *f = &w->program.rhs[state];
+    double noise = f->noise != NULL ? f->noise[k] : 0;
+    for (const struct partial *d = f->partial; d < f->partial + f->partial_count; d++)
+        noise += fabs(d->value[k] * s->start[d->state]);
+    const double time = find_lesser(STIFFNESS_INTERVAL * s->explicit_step, s->step);
+    return isfinite(noise) ? UNIT_ROUNDOFF * noise * time : 0;
+}
+
 double stages_find_noise_level(const struct system_work *w, size_t k, size_t state)
 {
     double error = row_of(w, w->error, state)[k], peak = row_of(w, w->peak, state)[k];
+    if (w->error_tangents == 0 && w->system->model->has_local_control)
+        error = estimate_rounding(w, k, state);
     bool has_had_digits = peak > error || (w->unreliable & lane_bit(k)) != 0;
     return has_had_digits ? find_lesser(error, ROUNDING_CHANGE * peak) : error;
 }

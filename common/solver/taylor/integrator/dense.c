@@ -267,12 +267,13 @@ uint32_t dense_hand_over(struct system_work *w)
 
 uint32_t dense_show(struct system_work *w, uint32_t accepted)
 {
+    const bool needs_errors = w->system->observers.needs_errors;
     bool needs_growth = w->tangent_count > w->error_tangents;
     if (needs_growth) {
         clear_auxiliary_growth(w);
         surfaces_confine_growth(w, accepted & ~(w->bridging | w->standing));
     }
-    FOR_LANES (k, w->error_tangents > 0 ? w->grazed & accepted & ~w->unreliable : 0) {
+    FOR_LANES (k, needs_errors ? w->grazed & accepted & ~w->unreliable : 0) {
         w->lane[k].has_grazed = true;
         w->unreliable |= lane_bit(k);
     }
@@ -284,7 +285,7 @@ uint32_t dense_show(struct system_work *w, uint32_t accepted)
     if (w->observed == 0)
         return 0;
     merge_crossings(w);
-    if (w->error_tangents + w->system->observers.signal_count > 0)
+    if (needs_errors || w->system->observers.signal_count > 0)
         w->step_kernel->write_dense_errors(w);
     add_time_errors(w);
     averaging_widen_errors(w);

@@ -6,6 +6,7 @@
 #include "common/solver/taylor/integrator/cycle.h"
 #include "common/solver/taylor/integrator/method.h"
 #include <math.h>
+#include <string.h>
 
 #define REJECTIONS_MAX   3       /* in a row in a first attempt; then the step is accepted */
 #define REGULAR_STEP_MIN 0x1p-60 /* time units; a shorter step means that there is no series */
@@ -105,6 +106,10 @@ uint32_t round_propagate_tangents(struct system_work *w, uint32_t among)
 /* Returns the lanes whose step the Taylor series of the tangents has shortened. */
 static uint32_t propagate_tangents(struct system_work *w)
 {
+    if (w->error_tangents == 0 && w->observed != 0)
+        memset(w->step_error, 0, w->state_count * w->lanes * sizeof *w->step_error);
+    if (w->tangent_count == 0)
+        return 0;
     w->step_size_kernel->choose_tangent_orders(w, w->live);
     tape_run_short(w->program.tape, w->tangent_order_max - 1);
     return round_propagate_tangents(w, w->live);
@@ -321,6 +326,17 @@ static uint32_t find_breakpoints(const struct system_work *w)
     return w->system->table_node_count > 0 ? w->stops & ~find_final(w) : 0;
 }
 
+/* Returns the lanes whose step may get a defect correction. That is of no use for a Lyapunov
+ * exponent, or once the global error has become infinite. */
+static uint32_t find_correctable(const struct system_work *w)
+{
+    const uint32_t regular = w->live & ~(w->bridging | w->standing | w->stepping_implicitly);
+    const uint32_t lanes = regular & ~(w->crosses | find_breakpoints(w));
+    if (w->system->propagates_errors)
+        return lanes & ~w->untracked;
+    return w->system->observers.needs_errors ? lanes : 0;
+}
+
 /* Handles the steps that end at a stop before the final time. Returns the lanes whose state or
  * whose tables have changed. */
 static uint32_t pass_stops(struct system_work *w, uint32_t lanes)
@@ -366,8 +382,7 @@ void round_run(struct system_work *w)
     FOR_LANES (k, w->overflowing & ~w->unreliable)
         w->grazed |= sides_have_missed(w, k) ? lane_bit(k) : 0;
     sliding_switches_check(w);
-    w->correctable = w->live & ~(w->bridging | w->standing | w->stepping_implicitly) &
-                     ~(w->crosses | find_breakpoints(w) | w->untracked);
+    w->correctable = find_correctable(w);
     if (w->correctable != 0)
         tape_run_second(w->program.tape);
 

@@ -34,7 +34,7 @@ static struct shooting *create_shooting(const struct system_work *w)
     struct shooting *s = mem_alloc_aligned(64, sizeof *s);
     s->predictor_system = s->wide_system = *w->system;
     s->predictor_system.order -= ORDER_REDUCTION;
-    s->predictor_system.observers.needs_errors = false;
+    s->predictor_system.observers.needs_errors = s->predictor_system.propagates_errors = false;
     s->predictor_system.is_predictor = true;
     s->wide_system.needs_all_tangents = true;
     s->predictor = system_work_create(&s->predictor_system, isa_for_one_lane(w->isa), true);

@@ -26,7 +26,7 @@ static void choose_tangents(struct system_work *w)
     size_t n = w->state_count;
     size_t max = p->is_linear && !p->has_state_crossings ? LINEAR_TANGENTS : NONLINEAR_TANGENTS;
     max = w->system->needs_all_tangents ? n : max;
-    w->error_tangents = !w->system->observers.needs_errors ? 0 : n < max ? n : max;
+    w->error_tangents = !w->system->propagates_errors ? 0 : n < max ? n : max;
     w->tangent_count = w->error_tangents + w->system->observers.needs_growth;
     w->error_factor = n <= max ? sqrt((double)n) : PROBE_SAFETY / (double)max;
     for (size_t k = 0; k < w->lanes; k++)

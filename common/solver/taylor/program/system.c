@@ -148,7 +148,11 @@ static int choose_order(const struct system *s)
         if (t->pieces >= DENSE_TABLE_PIECES && t->terms <= 6)
             return choose_table_order(t, tolerance);
     }
-    return s->observers.needs_errors ? 24 : 20;
+    if (!s->observers.needs_errors)
+        return 20;
+    if (s->propagates_errors)
+        return 24;
+    return tolerance < 3e-11 ? 24 : tolerance < 3e-7 ? 20 : tolerance < 3e-4 ? 16 : 12;
 }
 
 static bool has_observable(const struct model *m, enum observable_kind kind)
@@ -219,20 +223,27 @@ static void remove_singularities(struct system *s, bool holds_rest)
     mem_free(place);
 }
 
-static void list_surface_tables(struct system *s)
+/* Returns the owned list of the nodes at which the states make a right-hand side jump. */
+static node_id *list_jumps(const struct model *m, size_t *count)
+{
+    const struct expr_graph *g = &m->graph;
+    node_id *jump = NULL, *rhs = mem_alloc(m->state_count, sizeof *rhs);
+    for (size_t i = 0; i < m->state_count; i++)
+        rhs[i] = m->state[i].rhs;
+    bool *is_used = node_reachable(g, rhs, m->state_count);
+    for (node_id n = 0; n < (node_id)g->count; n++)
+        if (is_used[n] && node_op_jumps(g->node[n].op) && (g->node[n].uses & USES_STATE) != 0)
+            add_node(&jump, count, n);
+    mem_free(is_used);
+    mem_free(rhs);
+    return jump;
+}
+
+static void list_surface_tables(struct system *s, const node_id *jump, size_t jump_count)
 {
     struct expr_graph *g = &s->model->graph;
     const node_id end = (node_id)g->count;
-    node_id *jump = NULL;
-    size_t jumps = 0;
-    for (size_t i = 0; s->model->table_count > 0 && i < s->model->state_count; i++) {
-        bool *is_used = node_reachable(g, &s->model->state[i].rhs, 1);
-        for (node_id n = 0; n < end; n++)
-            if (is_used[n] && node_op_jumps(g->node[n].op) && (g->node[n].uses & USES_STATE) != 0)
-                add_node(&jump, &jumps, n);
-        mem_free(is_used);
-    }
-    bool *is_used = node_reachable(g, jump, jumps);
+    bool *is_used = node_reachable(g, jump, jump_count);
     for (node_id n = 0; n < end; n++) {
         if (!is_used[n] || g->node[n].op != NODE_TABLE || !varies(&g->node[n]))
             continue;
@@ -242,7 +253,6 @@ static void list_surface_tables(struct system *s)
             (struct surface_table){n, node_derivative(g, n, node_variable(g, NODE_TIME, 0))};
     }
     mem_free(is_used);
-    mem_free(jump);
 }
 
 /* Whether the roots contain a periodic or staircase function of the states. */
@@ -274,7 +284,13 @@ struct system *system_create(const struct model *model, bool holds_rest)
     /* Sensitivities do not follow a sliding motion. */
     holds_rest = holds_rest && !model->state[model->state_count - 1].is_auxiliary;
     remove_singularities(s, holds_rest);
-    list_surface_tables(s);
+    size_t jump_count = 0;
+    node_id *jump = list_jumps(s->model, &jump_count);
+    list_surface_tables(s, jump, jump_count);
+    mem_free(jump);
+    /* The global error decides whether a solution slides, rests or chatters on a jump. */
+    s->propagates_errors =
+        s->observers.needs_errors && (!model->has_local_control || jump_count > 0);
     s->has_oscillating_signal = oscillates(&s->model->graph, s->signal, signals);
     find_point_nodes(s);
     if (allows_averaging(s) && !s->has_table_jumps)

@@ -296,7 +296,7 @@ static uint32_t check_defect(struct system_work *w, uint32_t *undefined)
     const uint32_t large = f.large_defect | (f.large_diagonal & ~w->crosses);
     *undefined = f.undefined_state | (f.undefined_rate & ~(w->crosses | w->stops));
     w->corrected = w->correctable & f.worth_correcting & ~(f.undefined_rate | large);
-    FOR_GROUPS (at, w, w->error_tangents > 0 ? lanes : 0) {
+    FOR_GROUPS (at, w, w->system->observers.needs_errors ? lanes : 0) {
         if (group_size(w) == GROUP_MAX)
             find_local_errors(w, at, GROUP_MAX, e + at / WIDTH);
         else

@@ -161,7 +161,8 @@ static inline vector bound_partial(const struct system_work *w, const struct par
 SPECIALISED vector find_signal_error(const struct system_work *w, const struct function *f,
                                      size_t at, bool is_start)
 {
-    const uint32_t has_series = ~(w->bridging | w->standing | w->stepping_implicitly);
+    const uint32_t has_series =
+        w->tangent_count > 0 ? ~(w->bridging | w->standing | w->stepping_implicitly) : 0;
     const vector middle = keep(lane_mask(has_series, at), 0.5 * load(w->step, at));
     vector sum = UNIT_ROUNDOFF * finite_magnitude(f->noise, at);
     for (const struct partial *d = f->partial; d < f->partial + f->partial_count; d++) {
