@@ -10,13 +10,14 @@
 #include "common/base/arena.h"
 #include "common/base/buf.h"
 #include "common/model/one_sided.h"
+#include "common/model/proportion.h"
 #include "common/model/sign_quotient.h"
 #include "common/model/switch_reduce.h"
 #include "common/model/switch_scale.h"
 #include <math.h>
 #include <string.h>
 
-enum { TERMS_MAX = 16, VARIABLES_MAX = 16, VISITS_MAX = 128, JUMPS_MAX = 128 };
+enum { TERMS_MAX = 16, VARIABLES_MAX = 16, VISITS_MAX = 128 };
 
 #define RATIO_TOLERANCE 0x1p-50 /* for the rounding of products of numbers */
 
@@ -277,8 +278,9 @@ struct merger {
     struct expr_graph *graph;
     bool is_full; /* as in struct expansion */
     node_id end;
-    enum role *role;      /* [end] of the switching functions that have no surface yet */
-    node_id *replacement; /* [end] or NODE_NONE */
+    enum role *role;               /* [end] of the switching functions that have no surface yet */
+    node_id *replacement;          /* [end] or NODE_NONE */
+    struct proportion *proportion; /* [end]; NULL until there is a jump */
 };
 
 static bool is_switch(const struct expr_graph *g, node_id n)
@@ -313,10 +315,15 @@ static enum role *find_roles(const struct expr_graph *g, const node_id *roots, s
     return roles;
 }
 
+static bool may_be_spelling(const struct merger *m, node_id n, node_id jump)
+{
+    return m->role[n] != ROLE_NONE && proportion_may_hold(&m->proportion[n], &m->proportion[jump]);
+}
+
 static bool has_other_spelling(const struct merger *m, node_id jump)
 {
     for (node_id n = 0; n < m->end; n++)
-        if (m->role[n] != ROLE_NONE && one_sided_compare_signs(m->graph, n, jump) == 0 &&
+        if (may_be_spelling(m, n, jump) && one_sided_compare_signs(m->graph, n, jump) == 0 &&
             is_multiple(m->graph, jump, n, m->is_full))
             return true;
     return false;
@@ -333,9 +340,11 @@ static void merge_spellings(const struct merger *m, node_id jump)
     const bool is_primitive = have_same_powers(&p.content, &(struct term){0});
     const node_id common = is_primitive ? jump : build_sum(g, &shared, &p);
     for (node_id n = 0; n < m->end; n++) {
+        if (!may_be_spelling(m, n, jump))
+            continue;
         struct expansion e = shared;
         struct polynomial factor;
-        if (m->role[n] == ROLE_NONE || !find_factor(&e, n, &p, &factor))
+        if (!find_factor(&e, n, &p, &factor))
             continue;
         m->role[n] = ROLE_NONE;
         if (n != common)
@@ -345,14 +354,19 @@ static void merge_spellings(const struct merger *m, node_id jump)
 
 static void merge_multiples(struct expr_graph *g, node_id *roots, size_t count, bool is_full)
 {
-    const struct merger m = {g, is_full, (node_id)g->count, find_roles(g, roots, count),
-                             mem_alloc(g->count + 1, sizeof *m.replacement)};
+    struct merger m = {g,
+                       is_full,
+                       (node_id)g->count,
+                       find_roles(g, roots, count),
+                       mem_alloc(g->count + 1, sizeof *m.replacement),
+                       NULL};
     for (node_id n = 0; n < m.end; n++)
         m.replacement[n] = NODE_NONE;
-    for (node_id n = 0, left = JUMPS_MAX; n < m.end && left > 0; n++)
+    for (node_id n = 0; n < m.end; n++)
         if (m.role[n] == ROLE_JUMP) {
+            if (m.proportion == NULL)
+                m.proportion = proportion_evaluate(g);
             merge_spellings(&m, n);
-            left--;
             cancel_poll();
         }
     /* Outer nodes come first, so that inner ones keep their ids. */
@@ -360,6 +374,7 @@ static void merge_multiples(struct expr_graph *g, node_id *roots, size_t count, 
         if (m.replacement[n] != NODE_NONE)
             node_substitute(g, roots, count, &n, &m.replacement[n], 1, roots);
     mem_free(m.replacement);
+    mem_free(m.proportion);
     mem_free(m.role);
 }
 
@@ -367,11 +382,13 @@ static void merge_multiples(struct expr_graph *g, node_id *roots, size_t count, 
 
 /* Whether a jump is a multiple of another switch only after reduction. `reduced` has the reduced
  * argument of each switch, and NODE_NONE for other nodes. */
-static bool has_reduced_twin(const struct expr_graph *g, const node_id *reduced, node_id end,
-                             node_id jump)
+static bool has_reduced_twin(const struct expr_graph *g, const node_id *reduced,
+                             const struct proportion *proportion, node_id end, node_id jump)
 {
     for (node_id n = 0; n < end; n++)
-        if (reduced[n] != NODE_NONE && switch_merge_applies(g, reduced[n], reduced[jump]) &&
+        if (reduced[n] != NODE_NONE &&
+            proportion_may_hold(&proportion[reduced[n]], &proportion[reduced[jump]]) &&
+            switch_merge_applies(g, reduced[n], reduced[jump]) &&
             !switch_merge_applies(g, g->node[n].a, g->node[jump].a))
             return true;
     return false;
@@ -385,23 +402,26 @@ static void reduce_jumps(struct expr_graph *g, node_id *roots, size_t count)
         signed_roots[i] = sign_quotient_rewrite(g, roots[i]);
     const node_id end = (node_id)g->count;
     bool *is_used = node_reachable(g, signed_roots, count);
+    struct proportion *proportion = NULL;
     node_id *reduced = mem_alloc(g->count + 1, sizeof *reduced);
     for (node_id n = 0; n < end; n++) {
         const bool is_needed = is_used[n] && is_switch(g, n) && (g->node[n].uses & USES_STATE) != 0;
         reduced[n] = is_needed ? switch_reduce(g, g->node[n].a) : NODE_NONE;
     }
-    for (node_id n = end, left = JUMPS_MAX; n-- > 0 && left > 0;) { /* outer nodes first */
+    for (node_id n = end; n-- > 0;) { /* outer nodes first */
         if (reduced[n] == NODE_NONE || reduced[n] == g->node[n].a || g->node[n].op == NODE_ABS)
             continue;
-        left--;
         cancel_poll();
-        if (!has_reduced_twin(g, reduced, end, n))
+        if (proportion == NULL)
+            proportion = proportion_evaluate(g);
+        if (!has_reduced_twin(g, reduced, proportion, end, n))
             continue;
         const node_id plain = node_apply(g, g->node[n].op, reduced[n], NODE_NONE);
         node_substitute(g, signed_roots, count, &n, &plain, 1, signed_roots);
         memcpy(roots, signed_roots, count * sizeof *roots);
     }
     mem_free(reduced);
+    mem_free(proportion);
     mem_free(is_used);
     mem_free(signed_roots);
 }
