@@ -7,6 +7,7 @@
 #include "common/model/removable.h"
 #include "common/model/rest.h"
 #include "common/model/staircase.h"
+#include "common/model/step_table.h"
 #include "common/model/switch_merge.h"
 #include "common/model/switch_scale.h"
 #include <math.h>
@@ -269,6 +270,14 @@ static bool oscillates(const struct expr_graph *g, const node_id *roots, size_t 
     return is_found;
 }
 
+static bool has_timed_signal(const struct system *s)
+{
+    for (size_t i = 0; i < s->observers.signal_count; i++)
+        if ((s->model->graph.node[s->observers.signal[i]].uses & USES_TIME) != 0)
+            return true;
+    return false;
+}
+
 struct system *system_create(const struct model *model, bool holds_rest)
 {
     struct system *s = mem_alloc(1, sizeof *s);
@@ -276,6 +285,8 @@ struct system *system_create(const struct model *model, bool holds_rest)
     observer_plan_init(&s->observers, model);
     for (struct model_state *x = s->model->state; x < s->model->state + model->state_count; x++)
         x->rhs = clipping_remove(&s->model->graph, x->rhs);
+    if (!has_timed_signal(s)) /* it might share switches with the equations */
+        step_table_rewrite(s->model);
     periodicity_init(&s->periodicity, s->model);
     const size_t signals = s->observers.signal_count;
     s->signal = mem_alloc(signals + 1, sizeof *s->signal);
