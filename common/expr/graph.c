@@ -335,18 +335,29 @@ node_id node_table(struct expr_graph *g, size_t table, unsigned order, node_id a
 
 /* ---- traversal ---- */
 
+/* Pushes a node unless it has been reached before. Returns the new top of the stack. */
+static node_id *push_new(node_id *top, bool *reached, node_id n)
+{
+    if (n == NODE_NONE || reached[n])
+        return top;
+    reached[n] = true;
+    *top = n;
+    return top + 1;
+}
+
 bool *node_reachable(const struct expr_graph *g, const node_id *roots, size_t count)
 {
     bool *reached = mem_alloc(g->count + 1, sizeof *reached);
+    node_id *stack = mem_resize(NULL, g->count + 1, sizeof *stack), *top = stack;
     for (size_t i = 0; i < count; i++)
-        if (roots[i] != NODE_NONE)
-            reached[roots[i]] = true;
-    for (size_t n = g->count; n-- > 0;) {
-        const node_id operand[] = {g->node[n].a, g->node[n].b, g->node[n].c};
-        for (size_t i = 0; reached[n] && i < 3; i++)
-            if (operand[i] != NODE_NONE)
-                reached[operand[i]] = true;
+        top = push_new(top, reached, roots[i]);
+    while (top > stack) {
+        const struct expr_node *x = &g->node[*--top];
+        top = push_new(top, reached, x->a);
+        top = push_new(top, reached, x->b);
+        top = push_new(top, reached, x->c);
     }
+    mem_free(stack);
     return reached;
 }
 
@@ -472,14 +483,16 @@ bool node_is_affine(const struct expr_graph *g, const node_id *roots, size_t cou
                     const node_id *variable, size_t variables)
 {
     unsigned char *degree = mem_alloc(g->count + 1, sizeof *degree);
+    bool *reached = node_reachable(g, roots, count);
     for (size_t j = 0; j < variables; j++)
         degree[variable[j]] = DEGREE_AFFINE;
     for (size_t n = 0; n < g->count; n++)
-        if (g->node[n].op < NODE_CONSTANT)
+        if (reached[n] && g->node[n].op < NODE_CONSTANT)
             degree[n] = (unsigned char)find_degree(&g->node[n], degree);
     bool is_affine = true;
     for (size_t i = 0; i < count; i++)
         is_affine &= roots[i] == NODE_NONE || degree[roots[i]] <= DEGREE_AFFINE;
+    mem_free(reached);
     mem_free(degree);
     return is_affine;
 }

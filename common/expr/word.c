@@ -72,7 +72,10 @@ int expr_word_shown(struct expr_word w)
 
 bool expr_word_is(struct expr_word w, const char *name)
 {
-    return strncmp(name, w.at, w.len) == 0 && name[w.len] == '\0';
+    size_t i = 0;
+    while (i < w.len && name[i] == w.at[i])
+        i++;
+    return i == w.len && name[i] == '\0';
 }
 
 struct expr_word expr_word_at(const char *at)

@@ -3,22 +3,22 @@
 
 #include "common/base/buf.h"
 
-static bool is_reset_by(const struct model *m, const struct model_event *e, node_id g)
+static bool is_reset_by_another(const struct model *m, size_t state, const struct model_event *own)
 {
-    bool *reached = node_reachable(&m->graph, &g, 1), is_reset = false;
-    for (size_t n = 0; n < m->graph.count; n++)
-        if (reached[n] && m->graph.node[n].op == NODE_STATE)
-            is_reset |= model_find_reset(e, m->graph.node[n].index) != NODE_NONE;
-    mem_free(reached);
-    return is_reset;
+    for (const struct model_event *e = m->event; e < m->event + m->event_count; e++)
+        if (e != own && !e->stops && model_find_reset(e, state) != NODE_NONE)
+            return true;
+    return false;
 }
 
 bool cascade_may_change(const struct model *m, node_id condition, const struct model_event *own)
 {
-    for (const struct model_event *e = m->event; e < m->event + m->event_count; e++)
-        if (e != own && !e->stops && is_reset_by(m, e, condition))
-            return true;
-    return false;
+    bool *reached = node_reachable(&m->graph, &condition, 1), is_reset = false;
+    for (node_id n = 0; n <= condition && !is_reset; n++)
+        if (reached[n] && m->graph.node[n].op == NODE_STATE)
+            is_reset = is_reset_by_another(m, m->graph.node[n].index, own);
+    mem_free(reached);
+    return is_reset;
 }
 
 node_id cascade_add_clock(struct variational *v)

@@ -146,9 +146,16 @@ static enum mass_matrix_status solve_system(struct expr_graph *g, struct real_sy
     const size_t n = s->unknown_count;
     node_id residual[MODEL_STATES_MAX], column[MODEL_STATES_MAX], zero[MODEL_STATES_MAX];
     node_id *system = mem_alloc(n * (n + 1), sizeof *system), one = node_constant(g, 1);
-    for (size_t i = 0; i < n; i++) {
-        residual[i] = node_sub(g, s->side[0][i], s->side[1][i]);
-        zero[i] = node_constant(g, 0);
+    for (size_t i = 0; i < n; i++)
+        zero[i] = residual[i] = node_constant(g, 0);
+    for (int k = 0; k < 2; k++) { /* only the sides that have an unknown are differentiated */
+        node_substitute(g, s->side[k], n, s->unknown, zero, n, column);
+        for (size_t i = 0; i < n; i++) {
+            if (column[i] != s->side[k][i])
+                residual[i] =
+                    node_apply(g, k == 0 ? NODE_ADD : NODE_SUB, residual[i], s->side[k][i]);
+            s->side[k][i] = column[i];
+        }
     }
     for (size_t j = 0; j < n; j++) {
         node_differentiate(g, residual, n, &s->unknown[j], &one, 1, column);
@@ -156,8 +163,6 @@ static enum mass_matrix_status solve_system(struct expr_graph *g, struct real_sy
         for (size_t i = 0; i < n; i++)
             system[i * (n + 1) + j] = column[i];
     }
-    for (int k = 0; k < 2; k++)
-        node_substitute(g, s->side[k], n, s->unknown, zero, n, s->side[k]);
     for (size_t i = 0; i < n; i++)
         system[i * (n + 1) + n] = node_sub(g, s->side[1][i], s->side[0][i]);
     const enum mass_matrix_status status = mass_matrix_solve(g, system, n, solution);

@@ -236,7 +236,8 @@ static void substitute_backward(const struct elimination *e, node_id *y)
     for (size_t c = e->k; c-- > 0;) {
         node_id sum = *entry(e, c, e->n), pivot = *entry(e, c, c);
         for (size_t j = c + 1; j < e->n; j++)
-            sum = subtract_product(e->g, sum, *entry(e, c, j), y[j]);
+            if (!node_is(e->g, *entry(e, c, j), 0))
+                sum = subtract_product(e->g, sum, *entry(e, c, j), y[j]);
         y[c] = node_is(e->g, pivot, -1) ? node_neg(e->g, sum) : node_div(e->g, sum, pivot);
     }
 }

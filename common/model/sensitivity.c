@@ -149,12 +149,6 @@ static void check_crossing(struct variational *v, node_id condition, const struc
                 "first(impact)");
 }
 
-/* Returns the function whose zero gives the time of a user's event that resets. */
-static node_id find_reset_surface(struct variational *v, const struct model_event *e)
-{
-    return dependence_is_moved(v, e->condition) ? cascade_find_reset_surface(v, e) : e->condition;
-}
-
 /* Adds the two events of a moving jump, unless they exist. */
 static void add_jump_events(struct variational *v, node_id jump)
 {
@@ -227,6 +221,7 @@ static node_id divide_shift(struct expr_graph *g, node_id variation, node_id rat
 struct group {
     size_t *origin;
     size_t count, first;
+    bool *is_affected; /* by the parameter, for the nodes that precede these sensitivities */
 };
 
 /* Replaces the states in the roots by their values; value[i] may be NODE_NONE. */
@@ -343,18 +338,19 @@ static bool is_timed_reset(const struct model *m, const struct model_event *e)
 }
 
 /* Returns a guard for a timed event that the parameter moves past a fixed one. */
-static node_id guard_order(struct variational *v, const struct model_event *e)
+static node_id guard_order(struct variational *v, const bool *is_affected,
+                           const struct model_event *e)
 {
     struct model *m = v->model;
     struct expr_graph *g = &m->graph;
     const node_id span = node_sub(g, m->times.to, m->times.from);
     const node_id gap = node_mul(g, node_constant(g, COINCIDENCE), span);
     node_id sum = node_constant(g, 0);
-    if (!is_timed_reset(m, e) || !dependence_is_moved(v, e->condition))
+    if (!is_timed_reset(m, e) || !is_affected[e->condition])
         return sum;
     for (const struct model_event *other = m->event; other < m->event + m->event_count; other++) {
         const node_id c = other->condition;
-        if (!is_timed_reset(m, other) || dependence_is_moved(v, c) || are_additive(m, e, other))
+        if (!is_timed_reset(m, other) || is_affected[c] || are_additive(m, e, other))
             continue;
         const node_id width = node_mul(g, gap, model_find_rate(m, c));
         const node_id early = node_apply(g, NODE_SIGN, node_sub(g, c, width), NODE_NONE);
@@ -380,8 +376,9 @@ static void add_resets(struct variational *v, const struct group *s, const node_
     }
     const bool is_user_reset = !e->is_auxiliary && e->reset != NULL;
     const node_id guard = is_user_reset ? guard_landing(v, e) : node_constant(g, 0);
-    const node_id order_guard = guard_order(v, e);
-    varied[n] = is_user_reset ? find_reset_surface(v, e) : e->condition;
+    const node_id order_guard = guard_order(v, s->is_affected, e);
+    varied[n] = is_user_reset && s->is_affected[e->condition] ? cascade_find_reset_surface(v, e)
+                                                              : e->condition;
     before[n] = model_find_rate(v->model, varied[n]);
     vary_nodes(v, varied, n + 1, varied);
     if (e->is_auxiliary) {
@@ -408,14 +405,14 @@ static void add_resets(struct variational *v, const struct group *s, const node_
     mem_free(varied);
 }
 
-static void add_equations(struct variational *v, struct group *s, const bool *is_affected)
+static void add_equations(struct variational *v, struct group *s)
 {
     struct model *m = v->model;
     node_id *rhs = mem_alloc(2 * s->count, sizeof *rhs), *varied = rhs + s->count;
     struct buf jumps = {0};
     for (size_t j = 0; j < s->count; j++)
         rhs[j] = m->state[s->origin[j]].rhs;
-    list_jumps(v, rhs, s->count, is_affected, &jumps);
+    list_jumps(v, rhs, s->count, s->is_affected, &jumps);
     const node_id *jump = (const void *)jumps.data;
     for (size_t i = 0; v->fault == NULL && i < jumps.len / sizeof *jump; i++)
         add_jump_events(v, jump[i]);
@@ -430,7 +427,7 @@ static void add_equations(struct variational *v, struct group *s, const bool *is
     for (struct model_event *e = m->event; v->fault == NULL && e < m->event + m->event_count; e++) {
         if (e->stops)
             continue;
-        if (!e->is_auxiliary && e->reset != NULL && dependence_is_moved(v, e->condition))
+        if (!e->is_auxiliary && e->reset != NULL && s->is_affected[e->condition])
             check_crossing(v, e->condition, e);
         add_resets(v, s, rhs, e);
     }
@@ -443,12 +440,15 @@ static bool *find_needed_states(struct variational *v, node_id g)
 {
     const struct model *m = v->model;
     node_id *surface = mem_alloc(m->event_count + 1, sizeof *surface);
+    bool *is_affected = dependence_find_affected(v);
     for (size_t i = 0; i < m->event_count; i++) {
         const struct model_event *e = &m->event[i];
         const bool resets = e->reset != NULL && !e->is_auxiliary && !e->stops;
-        surface[i] = resets ? find_reset_surface(v, e) : e->condition;
+        surface[i] =
+            resets && is_affected[e->condition] ? cascade_find_reset_surface(v, e) : e->condition;
     }
     bool *is_needed = dependence_find_needed(m, g, surface);
+    mem_free(is_affected);
     mem_free(surface);
     return is_needed;
 }
@@ -458,7 +458,7 @@ static void add_sensitivities(struct variational *v, node_id g)
 {
     struct model *m = v->model;
     bool *is_needed = find_needed_states(v, g);
-    struct group s = {mem_alloc(m->state_count, sizeof *s.origin), 0, m->state_count};
+    struct group s = {mem_alloc(m->state_count, sizeof *s.origin), 0, m->state_count, NULL};
     for (size_t i = 0; i < s.first; i++)
         if (is_needed[i] && sensitivity_find_state(v, v->parameter, i) == NODE_NONE)
             s.origin[s.count++] = i;
@@ -468,10 +468,10 @@ static void add_sensitivities(struct variational *v, node_id g)
         *rhs = switch_merge_extract_factors(&m->graph, *rhs);
         removable_rewrite(&m->graph, rhs, 1, &v->seams);
     }
-    bool *is_affected = s.count > 0 ? dependence_find_affected(v) : NULL;
+    s.is_affected = s.count > 0 ? dependence_find_affected(v) : NULL;
     size_t kept = 0;
     for (size_t j = 0; j < s.count; j++)
-        if (dependence_is_state_affected(m, s.origin[j], is_affected))
+        if (dependence_is_state_affected(m, s.origin[j], s.is_affected))
             s.origin[kept++] = s.origin[j];
     s.count = kept;
     if (s.first + s.count > VARIATIONAL_STATES_MAX || m->graph.count > MODEL_NODES_MAX)
@@ -479,8 +479,8 @@ static void add_sensitivities(struct variational *v, node_id g)
             v, "the additional equations for the derivatives would make the system too large",
             "split the derivatives among several jobs");
     if (s.count > 0 && v->fault == NULL)
-        add_equations(v, &s, is_affected);
-    mem_free(is_affected);
+        add_equations(v, &s);
+    mem_free(s.is_affected);
     mem_free(is_needed);
     mem_free(s.origin);
 }

@@ -40,6 +40,8 @@ bool lu_factor(size_t n, double *a, size_t *pivot)
             return false;
         for (size_t i = k + 1; i < n; i++) {
             const double factor = a[i * n + k] /= a[k * n + k];
+            if (factor == 0)
+                continue;
             for (size_t j = k + 1; j < n; j++)
                 a[i * n + j] -= factor * a[k * n + j];
         }
