@@ -21,9 +21,19 @@
 #define SHORTEST_STEP  8   /* minimum steps (step_min_length) */
 #define MODE_SAFETY    0.9 /* the next step is this part of the longest that the modes allow */
 
+/* The latest eigenvalues of a lane's h J. A large system keeps them while J hardly changes. */
+struct modes {
+    struct disc *eigenvalue; /* [state] */
+    double *entry;           /* [entry] of h J */
+    double step;             /* h; 0: the eigenvalues are unknown */
+    bool are_enclosed;       /* they have radii */
+    size_t bounded_steps;    /* that a mere bound has limited since the eigenvalues were computed */
+};
+
 /* The implicit step of one lane. */
 struct lane_step {
     struct iteration_matrix matrix;
+    struct modes modes;
     double step, next_step;      /* lengths in time */
     double last_step;            /* of `polynomial` and `trend`; 0: they predict nothing */
     double last_reach;           /* the step that the last accepted error allowed; 0: unknown */
@@ -54,9 +64,8 @@ struct implicit {
     size_t response_count; /* the tangents, the patterns of noise, and the defect */
     struct lane_step *lane[LANES];
     struct eigen *eigen;
-    struct disc *eigenvalue;
     double *zeros; /* [state][state] */
-    double *dense; /* [state + 1][state]: room for a matrix and a vector */
+    double *dense; /* [state + 4][state]: room for a matrix and four vectors */
     size_t *pivot;
 };
 

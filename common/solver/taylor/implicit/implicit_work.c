@@ -24,14 +24,13 @@ struct implicit *implicit_work_find(struct system_work *w)
     s->function_count = w->program.monitor_count + w->system->observers.signal_count;
     s->response_count = w->tangent_count + NOISE_PATTERNS + 1;
     s->eigen = eigen_create(n);
-    s->eigenvalue = mem_alloc(n, sizeof *s->eigenvalue);
     s->zeros = mem_alloc(n * n, sizeof *s->zeros);
-    s->dense = mem_alloc(n * n + n, sizeof *s->dense);
+    s->dense = mem_alloc(n * n + 4 * n, sizeof *s->dense);
     s->pivot = mem_alloc(n, sizeof *s->pivot);
     return w->stiff = s;
 }
 
-/* `increment` and `start` own all arrays of their types. */
+/* `increment` and `start` own the arrays that follow them. */
 static struct lane_step *create_step(const struct implicit *shared, enum isa isa)
 {
     const size_t n = shared->sparsity.n, functions = shared->function_count;
@@ -45,6 +44,8 @@ static struct lane_step *create_step(const struct implicit *shared, enum isa isa
     s->value = s->jacobian + shared->sparsity.count;
     s->response = s->value + functions;
     s->start = mem_alloc((5 + STAGES + 1) * n + 2 * functions, sizeof *s->start);
+    s->modes.eigenvalue = mem_alloc(n, sizeof *s->modes.eigenvalue);
+    s->modes.entry = mem_alloc(shared->sparsity.count + 1, sizeof *s->modes.entry);
     s->size = s->start + n;
     s->trend = s->size + n;
     s->local = s->trend + n;
@@ -72,11 +73,13 @@ void implicit_work_destroy(struct implicit *s)
             mem_free(s->lane[k]->increment);
             iteration_matrix_fini(&s->lane[k]->matrix);
             mem_free(s->lane[k]->start);
+            mem_free(s->lane[k]->modes.eigenvalue);
+            mem_free(s->lane[k]->modes.entry);
             mem_free(s->lane[k]);
         }
     iteration_pattern_fini(&s->pattern);
     eigen_destroy(s->eigen);
-    void *const arrays[] = {s->sparsity.entry, s->eigenvalue, s->zeros, s->dense, s->pivot, s};
+    void *const arrays[] = {s->sparsity.entry, s->zeros, s->dense, s->pivot, s};
     for (size_t i = 0; i < sizeof arrays / sizeof *arrays; i++)
         mem_free(arrays[i]);
 }

@@ -20,7 +20,17 @@ struct elimination {
     double *value;     /* [state][state] at the last node */
     enum shape *shape; /* [state][state] */
     bool *is_done;     /* [state] */
+    size_t *below,
+        *beside; /* [state] the blocks that are left in its column and row, but for the pivot */
 };
+
+static void set_shape(const struct elimination *e, size_t row, size_t column, enum shape shape)
+{
+    const bool is_new = row != column && e->shape[row * e->n + column] == SHAPE_ZERO;
+    e->below[column] += is_new;
+    e->beside[row] += is_new;
+    e->shape[row * e->n + column] = shape;
+}
 
 static void start_elimination(const struct iteration_pattern *p,
                               const struct stage_values *jacobian)
@@ -30,9 +40,11 @@ static void start_elimination(const struct iteration_pattern *p,
     memset(e->value, 0, n * n * sizeof *e->value);
     memset(e->shape, 0, n * n * sizeof *e->shape);
     memset(e->is_done, 0, n * sizeof *e->is_done);
+    memset(e->below, 0, n * sizeof *e->below);
+    memset(e->beside, 0, n * sizeof *e->beside);
     for (size_t i = 0; i < p->sparsity->count; i++) {
         const size_t at = p->sparsity->entry[i].row * n + p->sparsity->entry[i].column;
-        e->shape[at] = SHAPE_DIAGONAL;
+        set_shape(e, p->sparsity->entry[i].row, p->sparsity->entry[i].column, SHAPE_DIAGONAL);
         e->value[at] = jacobian != NULL ? -jacobian[i].at[STAGES - 1] : 0;
     }
     for (size_t i = 0; i < n; i++)
@@ -46,14 +58,16 @@ static size_t eliminate(const struct elimination *e, size_t pivot)
     size_t products = 1;
     e->is_done[pivot] = true;
     for (size_t j = 0; j < n; j++) {
+        e->beside[j] -= !e->is_done[j] && e->shape[j * n + pivot] != SHAPE_ZERO;
         if (e->is_done[j] || e->shape[pivot * n + j] == SHAPE_ZERO)
             continue;
+        e->below[j]--;
         const double ratio = e->value[pivot * n + j] / e->value[pivot * n + pivot];
         products += e->shape[pivot * n + j] == SHAPE_FULL;
         for (size_t i = 0; i < n; i++)
             if (!e->is_done[i] && e->shape[i * n + pivot] != SHAPE_ZERO) {
                 products += e->shape[i * n + pivot] == SHAPE_FULL;
-                e->shape[i * n + j] = SHAPE_FULL;
+                set_shape(e, i, j, SHAPE_FULL);
                 e->value[i * n + j] -= e->value[i * n + pivot] * ratio;
             }
     }
@@ -63,13 +77,7 @@ static size_t eliminate(const struct elimination *e, size_t pivot)
 /* Returns the number of blocks that a pivot would update. */
 static size_t count_updates(const struct elimination *e, size_t pivot)
 {
-    size_t below = 0, beside = 0;
-    for (size_t i = 0; i < e->n; i++) {
-        const bool is_left = i != pivot && !e->is_done[i];
-        below += is_left && e->shape[i * e->n + pivot] != SHAPE_ZERO;
-        beside += is_left && e->shape[pivot * e->n + i] != SHAPE_ZERO;
-    }
-    return below * beside;
+    return e->below[pivot] * e->beside[pivot];
 }
 
 static double find_largest_pivot(const struct elimination *e)
@@ -129,8 +137,12 @@ void iteration_pattern_init(struct iteration_pattern *p, const struct sparsity *
 {
     const size_t n = sparsity->n;
     struct elimination *e = mem_alloc(1, sizeof *e);
-    *e = (struct elimination){n, mem_alloc(n * n, sizeof *e->value),
-                              mem_alloc(n * n, sizeof *e->shape), mem_alloc(n, sizeof *e->is_done)};
+    *e = (struct elimination){n,
+                              mem_alloc(n * n, sizeof *e->value),
+                              mem_alloc(n * n, sizeof *e->shape),
+                              mem_alloc(n, sizeof *e->is_done),
+                              mem_alloc(n, sizeof *e->below),
+                              mem_alloc(n, sizeof *e->beside)};
     *p = (struct iteration_pattern){.sparsity = sparsity,
                                     .row = mem_alloc(n, sizeof *p->row),
                                     .block = mem_alloc(n * n, sizeof *p->block),
@@ -149,7 +161,8 @@ void iteration_pattern_fini(struct iteration_pattern *p)
     struct elimination *e = p->scratch;
     if (e == NULL)
         return;
-    void *const arrays[] = {e->value, e->shape, e->is_done, e, p->row, p->block, p->place};
+    void *const arrays[] = {e->value, e->shape, e->is_done, e->below, e->beside,
+                            e,        p->row,   p->block,   p->place};
     for (size_t i = 0; i < sizeof arrays / sizeof *arrays; i++)
         mem_free(arrays[i]);
     *p = (struct iteration_pattern){0};

@@ -3,6 +3,7 @@
 #include "common/solver/taylor/implicit/implicit.h"
 
 #include "common/base/extremes.h"
+#include "common/solver/taylor/implicit/spectral_bound.h"
 #include <math.h>
 #include <string.h>
 
@@ -13,6 +14,10 @@
 #define SKIP_DELAY_MAX 128 /* ... which double up to this */
 #define TRUSTED_LIMITS 16  /* see stiffness_limit_step */
 #define LEAPS_MAX      512 /* shortest steps in a row: enough for a decay to STATE_NEGLIGIBLE */
+
+/* With more states, eigenvalues would take most of the time of a step, and are avoided. */
+#define SMALL_STATES_MAX 32
+#define MODE_DRIFT_MAX   0.5 /* change of h J up to which its eigenvalues are kept */
 
 /* Fitted to sweeps of 1 to 32 states. Costs are in those of a term of the Jacobian's series. */
 #define COST_RATIO_MIN 26
@@ -53,14 +58,21 @@ static bool is_slow(const struct system_work *w, size_t k, double units)
     return true;
 }
 
+static int count_trusted_limits(const struct system_work *w)
+{
+    return w->state_count > SMALL_STATES_MAX ? (int)w->state_count : TRUSTED_LIMITS;
+}
+
 static void make_implicit(struct system_work *w, size_t k, double step, double explicit_step)
 {
     struct lane_step *s = implicit_work_find_step(w, k);
     s->next_step = find_greater(step, 16 * step_min_length(w, k));
     s->explicit_step = explicit_step;
-    s->slow_steps = s->leaps = s->trusted_limits = 0;
+    s->slow_steps = s->leaps = 0;
+    s->trusted_limits = w->state_count > SMALL_STATES_MAX ? TRUSTED_LIMITS : 0;
     s->last_step = s->last_reach = 0;
-    s->skip_due = 0;
+    s->skip_due = s->modes.step = 0;
+    s->modes.bounded_steps = 0;
     s->skip_delay = SKIP_DELAY_MIN;
     s->is_repeated = false;
     iteration_matrix_restart(&s->matrix);
@@ -146,8 +158,8 @@ static bool is_in_gap(const struct disc *z, double factor)
 void stiffness_skip_gap(const struct system_work *w, size_t k)
 {
     struct lane_step *s = w->stiff->lane[k];
-    const struct disc *first = w->stiff->eigenvalue, *end = first + w->state_count;
-    if (w->steps[k] < s->skip_due)
+    const struct disc *first = s->modes.eigenvalue, *end = first + w->state_count;
+    if (w->steps[k] < s->skip_due || s->modes.step == 0)
         return;
     double factor = GROWTH_MAX;
     for (const struct disc *z = first; z < end;) {
@@ -173,7 +185,7 @@ void stiffness_skip_gap(const struct system_work *w, size_t k)
  * too. */
 static double limit_by_modes(const struct system_work *w, struct lane_step *s)
 {
-    const struct disc *first = w->stiff->eigenvalue;
+    const struct disc *first = s->modes.eigenvalue;
     double largest = 0, factor = INFINITY, slowest_decay = INFINITY, its_modulus = 0;
     for (const struct disc *z = first; z < first + w->state_count; z++) {
         double modulus = sqrt(z->re * z->re + z->im * z->im), certain = modulus - z->radius;
@@ -193,25 +205,96 @@ static double limit_by_modes(const struct system_work *w, struct lane_step *s)
     return factor;
 }
 
-/* An eigenvalue that may consist of rounding errors sets no limit. Bounds on those errors are
- * expensive, so they are found only if the limit matters, and then stand for the next few. */
-double stiffness_limit_step(const struct system_work *w, size_t k, double wanted)
+/* Scales the lane's eigenvalues to its present step. Returns whether they still stand for its
+ * Jacobian, whose change is measured between the peaks of the states. */
+static bool reuse_modes(const struct system_work *w, size_t k, struct lane_step *s)
 {
-    const struct implicit *shared = w->stiff;
-    struct lane_step *s = shared->lane[k];
-    const size_t n = w->state_count;
-    const struct uncertain_matrix jacobian = {n, shared->dense, NULL, shared->zeros};
+    const struct sparsity *sparsity = &w->stiff->sparsity;
+    struct modes *m = &s->modes;
+    if (m->step == 0)
+        return false;
+    const double ratio = s->step / m->step;
+    double sum = 0;
+    for (size_t i = 0; i < sparsity->count; i++) {
+        const struct jacobian_entry *e = &sparsity->entry[i];
+        m->entry[i] *= ratio;
+        const double change = fabs(s->jacobian[i].at[STAGES - 1] - m->entry[i]);
+        sum = i > 0 && e[-1].row == e->row ? sum : 0;
+        if (change > 0x1p-40 * fabs(m->entry[i])) /* a smaller one is due to the scaling */
+            sum += change * (row_of(w, w->peak, e->column)[k] / row_of(w, w->peak, e->row)[k]);
+        if (!(sum <= MODE_DRIFT_MAX))
+            return false;
+    }
+    for (struct disc *z = m->eigenvalue; z < m->eigenvalue + sparsity->n; z++)
+        *z = (struct disc){ratio * z->re, ratio * z->im, ratio * z->radius};
+    m->step = s->step;
+    return true;
+}
+
+/* Returns h J at the end of the step, borrowed until the shared room is used again. */
+static struct uncertain_matrix expand_jacobian(const struct implicit *shared,
+                                               const struct lane_step *s)
+{
+    const size_t n = shared->sparsity.n;
     memset(shared->dense, 0, n * n * sizeof *shared->dense);
     for (size_t i = 0; i < shared->sparsity.count; i++)
         shared->dense[shared->sparsity.entry[i].row * n + shared->sparsity.entry[i].column] =
             s->jacobian[i].at[STAGES - 1];
-    if (eigen_estimate(shared->eigen, &jacobian, shared->eigenvalue)) {
+    return (struct uncertain_matrix){n, shared->dense, NULL, shared->zeros};
+}
+
+static void compute_modes(const struct implicit *shared, struct lane_step *s, bool needs_radii)
+{
+    const struct uncertain_matrix jacobian = expand_jacobian(shared, s);
+    struct modes *m = &s->modes;
+    m->are_enclosed = needs_radii || !eigen_estimate(shared->eigen, &jacobian, m->eigenvalue);
+    if (m->are_enclosed)
+        eigen_enclose(shared->eigen, &jacobian, m->eigenvalue);
+    for (size_t i = 0; i < shared->sparsity.count; i++)
+        m->entry[i] = s->jacobian[i].at[STAGES - 1];
+    m->step = s->step;
+    m->bounded_steps = 0;
+}
+
+/* Returns at most the factor of limit_by_modes, or 0 if the eigenvalues should be computed. A bound
+ * may hold the steps back for about as long as that would take. A mode that sets a limit either
+ * grows, or lies within 30 degrees of the imaginary axis. */
+static double limit_by_bound(const struct system_work *w, struct lane_step *s, double wanted)
+{
+    const size_t n = w->state_count;
+    if (w->tangent_count > w->error_tangents)
+        return 0;
+    const struct spectral_bound b = spectral_bound_find(
+        &w->stiff->sparsity, expand_jacobian(w->stiff, s).re, w->stiff->dense + n * n);
+    const double factor = RESOLVED_REACH / sqrt(b.real * b.real + b.imaginary * b.imaginary / 0.75);
+    s->explicit_step = s->step * EXPLICIT_REACH / b.modulus;
+    if (factor >= wanted)
+        return factor;
+    const bool is_worthwhile =
+        factor >= 0.5 && factor * s->step > 2 * find_cost_ratio(w) * s->explicit_step;
+    return is_worthwhile && s->modes.bounded_steps++ < n / 8 ? factor : 0;
+}
+
+/* An eigenvalue that may consist of rounding errors sets no limit. Bounds on those errors are
+ * expensive, so they are found only if the limit matters, and then stand for the next few. */
+double stiffness_limit_step(const struct system_work *w, size_t k, double wanted)
+{
+    struct lane_step *s = w->stiff->lane[k];
+    const bool is_large = w->state_count > SMALL_STATES_MAX;
+    if (!is_large || !reuse_modes(w, k, s)) {
+        s->modes.step = 0;
+        const double bounded = is_large ? limit_by_bound(w, s, wanted) : 0;
+        if (bounded > 0)
+            return bounded;
+        compute_modes(w->stiff, s, false);
+    }
+    if (!s->modes.are_enclosed) {
         const double factor = limit_by_modes(w, s);
         if (factor >= wanted || s->trusted_limits-- > 0)
             return factor;
+        compute_modes(w->stiff, s, true);
     }
-    eigen_enclose(shared->eigen, &jacobian, shared->eigenvalue);
     const double factor = limit_by_modes(w, s);
-    s->trusted_limits = factor < wanted ? TRUSTED_LIMITS : 0;
+    s->trusted_limits = factor < wanted ? count_trusted_limits(w) : 0;
     return factor;
 }
