@@ -516,7 +516,7 @@ struct graph_range graph_find_range(const struct graph *g, int node)
     if (node == GRAPH_NONE || isfinite(wave.high))
         return wave;
     const struct graph_range range = bound_values(g, node, DEPTH_MAX);
-    if (isfinite(range.high) && is_analytic(g, node))
+    if (isfinite(range.high) && !g->node[node].may_slide && is_analytic(g, node))
         return range;
     return (struct graph_range){range.low, INFINITY};
 }
@@ -585,12 +585,21 @@ static int slope_of(struct graph *g, int n, const int *by)
     }
 }
 
+/* Returns the number after the largest of the nodes. */
+static int find_end(const int *nodes, size_t count)
+{
+    int end = 0;
+    for (size_t i = 0; i < count; i++)
+        end = find_largest(nodes[i] + 1, end);
+    return end;
+}
+
 int *graph_count_uses(const struct graph *g, const int *nodes, size_t count)
 {
     int *uses = mem_alloc((size_t)g->count, sizeof *uses);
     for (size_t i = 0; i < count; i++)
         uses[nodes[i]]++;
-    for (int n = g->count - 1; n >= 0; n--) {
+    for (int n = find_end(nodes, count) - 1; n >= 0; n--) {
         if (uses[n] > 0 && g->node[n].a >= 0)
             uses[g->node[n].a]++;
         if (uses[n] > 0 && g->node[n].b >= 0)
@@ -601,11 +610,17 @@ int *graph_count_uses(const struct graph *g, const int *nodes, size_t count)
 
 void graph_slopes(struct graph *g, const int *nodes, size_t count, int input, int *slopes)
 {
-    int end = g->count, *by = mem_alloc((size_t)end, sizeof *by);
+    const int end = find_end(nodes, count);
     int *uses = graph_count_uses(g, nodes, count);
-    for (int n = 0; n < end; n++)
-        if (uses[n] > 0)
-            by[n] = n == input ? graph_constant(g, 1) : slope_of(g, n, by);
+    int *by = mem_resize(NULL, (size_t)end + 1, sizeof *by);
+    const int zero = graph_constant(g, 0);
+    for (int n = 0; n < end; n++) {
+        if (uses[n] == 0)
+            continue;
+        const int a = g->node[n].a, b = g->node[n].b;
+        const bool varies = (a >= 0 && by[a] != zero) || (b >= 0 && by[b] != zero);
+        by[n] = n == input ? graph_constant(g, 1) : varies ? slope_of(g, n, by) : zero;
+    }
     for (size_t i = 0; i < count; i++)
         slopes[i] = by[nodes[i]];
     mem_free(uses);

@@ -24,8 +24,15 @@ static void require_series(struct tape *t, int n, uint64_t branches)
     const struct graph_node *x = node_of(t, n);
     if (x->degree == 0 && x->op != GRAPH_RATE) /* a constant rate is found at order 1 */
         return;
+    t->plan[n].branches &= branches;
+    tape_push_node(t, n);
+}
+
+static void require_operands(struct tape *t, int n)
+{
+    const struct graph_node *x = node_of(t, n);
     const bool selects = x->op == GRAPH_HELD && t->plan[n].read > TAPE_START;
-    branches = t->plan[n].branches &= branches;
+    const uint64_t branches = t->plan[n].branches;
     require_series(t, x->a, branches | (selects ? find_branch(t, x, false) : 0));
     require_series(t, x->b, branches | (selects ? find_branch(t, x, true) : 0));
     require_series(t, x->slope, branches);
@@ -42,6 +49,7 @@ void tape_plan_branches(struct tape *t)
     for (size_t i = 0; i < spec->want_count; i++)
         if (spec->want[i].need > TAPE_START)
             require_series(t, spec->want[i].node, 0);
+    tape_visit_pending(t, require_operands);
     for (int n = 0; n < t->graph->count; n++)
         t->plan[n].branches = t->plan[n].branches == UINT64_MAX ? 0 : t->plan[n].branches;
 }

@@ -40,10 +40,16 @@ static enum tape_need level_of(const struct tape *t, int n, enum tape_need level
 
 static void need_node(struct tape *t, int n, enum tape_need level)
 {
-    const struct graph_node *x = node_of(t, n);
     if (t->plan[n].need >= level)
         return;
     t->plan[n].need = level;
+    tape_push_node(t, n);
+}
+
+static void spread_need(struct tape *t, int n)
+{
+    const struct graph_node *x = node_of(t, n);
+    const enum tape_need level = t->plan[n].need;
     int factor = other_factor(t->graph, n);
     if (factor >= 0)
         need_node(t, factor, TAPE_START);
@@ -265,6 +271,7 @@ static void add_series_factors(struct tape *t)
     const int *factor = (const int *)(const void *)factors.data;
     for (size_t i = 0; i < factors.len / sizeof *factor; i++) {
         need_node(t, factor[i], TAPE_START);
+        tape_visit_pending(t, spread_need);
         place_node(t, factor[i]);
     }
     buf_fini(&factors);
@@ -354,10 +361,16 @@ static void read_sum_series(struct tape *t, int n, enum tape_need level)
 
 static void read_operands(struct tape *t, int n, enum tape_need level)
 {
-    const struct graph_node node = substitute_operands(t, n), *x = &node;
     if (t->plan[n].read >= level)
         return;
     t->plan[n].read = level;
+    tape_push_node(t, n);
+}
+
+static void spread_reading(struct tape *t, int n)
+{
+    const struct graph_node node = substitute_operands(t, n), *x = &node;
+    const enum tape_need level = t->plan[n].read;
     if (t->plan[n].is_affine_product) {
         read_node(t, t->plan[n].product.operand, TAPE_START);
         read_node(t, t->plan[n].product.part.by, TAPE_START);
@@ -571,6 +584,7 @@ static void find_needs(struct tape *t)
         need_node(t, spec->state[i].rhs, TAPE_ALL);
     for (size_t i = 0; i < spec->want_count; i++)
         need_node(t, spec->want[i].node, spec->want[i].need);
+    tape_visit_pending(t, spread_need);
 }
 
 void tape_plan(struct tape *t)
@@ -593,9 +607,11 @@ void tape_plan(struct tape *t)
         read_node(t, spec->want[i].node, spec->want[i].need);
     read_node(t, graph_constant(g, 0), TAPE_START);
     read_node(t, graph_constant(g, 1), TAPE_START);
+    tape_visit_pending(t, spread_reading);
     find_sweeps(t);
     find_nodes_ahead(t);
     find_stored_series(t);
     make_rows(t);
     tape_plan_branches(t);
+    buf_fini(&t->pending);
 }

@@ -59,6 +59,7 @@ struct tape {
     int order;
     struct plan *plan;
     int *sequence, sequence_count; /* nodes in the order of evaluation */
+    struct buf pending;            /* of int; see tape_push_node */
     double *rows;
     struct tape_code *code;
     size_t code_count, code_cap;
@@ -86,6 +87,22 @@ struct parts {
 static inline const struct graph_node *node_of(const struct tape *t, int n)
 {
     return &t->graph->node[n];
+}
+
+/* Demands spread from a node to its operands by way of a stack, because a long sum is too deep for
+ * recursion. A node is pushed whenever the demand on it has grown. */
+static inline void tape_push_node(struct tape *t, int n)
+{
+    buf_add(&t->pending, &n, sizeof n);
+}
+
+/* Empties that stack. `visit` may push further nodes. */
+static inline void tape_visit_pending(struct tape *t, void (*visit)(struct tape *t, int n))
+{
+    while (t->pending.len > 0) {
+        t->pending.len -= sizeof(int);
+        visit(t, *(const int *)(const void *)(t->pending.data + t->pending.len));
+    }
 }
 
 static inline bool is_sum(const struct graph_node *x)

@@ -9,11 +9,19 @@
 /* A monitored weight is scaled, so that it touches its upper bound if it has been rounded to 1. */
 #define WEIGHT_SCALE (1 + 0x1p-51)
 
+/* The graph nodes of a partial derivative that is not identically zero. */
+struct partial_nodes {
+    size_t state;
+    int value;
+    int factor, series; /* as in struct partial; GRAPH_NONE if it has only a value */
+};
+
 /* The graph nodes of a function. */
 struct function_nodes {
     int value, noise, by_time, guard;
     enum tape_need need;
-    int *partial; /* [state_count] */
+    struct partial_nodes *partial;
+    size_t partial_count;
 };
 
 struct builder {
@@ -27,9 +35,7 @@ struct builder {
     bool *is_in_rhs;                 /* [model node] */
     int *switch_node;                /* [monitor]; GRAPH_NONE for events and weights */
     struct function_nodes *function; /* right-hand sides, signals, resets, monitors */
-    size_t function_count;
-    struct graph_affine *gradient; /* [right-hand sides and signals][state_count] */
-    size_t gradient_count;
+    size_t function_count, function_capacity;
     struct tape_want *want;
     size_t want_count, want_capacity;
 };
@@ -39,9 +45,12 @@ struct builder {
 /* `value` is GRAPH_NONE for a state that an event does not reset. */
 static void add_function(struct builder *b, int value, enum tape_need need)
 {
-    b->function = mem_resize(b->function, b->function_count + 1, sizeof *b->function);
-    b->function[b->function_count] = (struct function_nodes){
-        value, GRAPH_NONE, GRAPH_NONE, GRAPH_NONE, need, allocate_nodes(b->program->state_count)};
+    if (b->function_count == b->function_capacity) {
+        b->function_capacity = 2 * b->function_capacity + 16;
+        b->function = mem_resize(b->function, b->function_capacity, sizeof *b->function);
+    }
+    b->function[b->function_count] =
+        (struct function_nodes){value, GRAPH_NONE, GRAPH_NONE, GRAPH_NONE, need, NULL, 0};
     b->function_count++;
 }
 
@@ -52,7 +61,7 @@ static int translate_for_event(struct builder *b, node_id node)
 {
     const struct expr_graph *g = &b->system->model->graph;
     int image = node != NODE_NONE ? translate(&b->translation, node) : GRAPH_NONE;
-    if (b->surface_count == 0)
+    if (b->surface_count == 0 || node == NODE_NONE)
         return image;
     bool *is_used = node_reachable(g, &node, 1), reads_force = false;
     for (node_id n = 0; n <= node; n++) {
@@ -141,6 +150,13 @@ static bool is_mark(enum graph_op kind)
     return kind >= GRAPH_RISE;
 }
 
+/* Returns the state that a node is, or NO_INDEX. The nodes of the states are consecutive. */
+static size_t find_state(const struct builder *b, int node)
+{
+    const size_t index = (size_t)(node - b->translation.state[0]);
+    return index < b->program->state_count ? index : NO_INDEX;
+}
+
 /* Marks have no errors, and a signal that is a state has those of the state. */
 static bool needs_errors(const struct builder *b, size_t f)
 {
@@ -148,10 +164,53 @@ static bool needs_errors(const struct builder *b, size_t f)
     const int value = b->function[f].value;
     if (f >= p->function_count)
         return !is_mark(p->monitor[f - p->function_count].kind);
-    for (size_t j = 0; b->function[f].need == TAPE_ALL && j < p->state_count; j++)
-        if (value == b->translation.state[j])
-            return false;
+    if (b->function[f].need == TAPE_ALL && find_state(b, value) != NO_INDEX)
+        return false;
     return value != GRAPH_NONE;
+}
+
+/* Bridging and implicit steps need the rounding errors of the marks of zeros. */
+static void add_mark_noises(struct builder *b)
+{
+    const struct program *p = b->program;
+    struct function_nodes *argument = &b->function[p->function_count];
+    int *node = allocate_nodes(p->monitor_count);
+    size_t count = 0;
+    for (size_t i = 0; i < p->monitor_count; i++)
+        if (graph_marks_zero(p->monitor[i].kind))
+            node[count++] = argument[i].value;
+    if (count > 0)
+        graph_noises(b->graph, node, count, node);
+    for (size_t i = p->monitor_count; i-- > 0;)
+        if (graph_marks_zero(p->monitor[i].kind))
+            argument[i].noise = node[--count];
+    mem_free(node);
+}
+
+/* Adds the partial derivatives of the functions that need errors. */
+static void add_partials(struct builder *b)
+{
+    int *root = allocate_nodes(3 * b->function_count), *slope = root + b->function_count;
+    int *owner = slope + b->function_count;
+    size_t count = 0;
+    for (size_t f = 0; f < b->function_count; f++)
+        if (needs_errors(b, f)) {
+            owner[count] = (int)f;
+            root[count++] = b->function[f].value;
+        }
+    for (size_t j = 0; j < b->program->state_count; j++) {
+        graph_slopes(b->graph, root, count, b->translation.state[j], slope);
+        for (size_t i = 0; i < count; i++) {
+            struct function_nodes *f = &b->function[owner[i]];
+            if (graph_is(b->graph, slope[i], 0))
+                continue;
+            f->partial = mem_resize(f->partial, f->partial_count + 1, sizeof *f->partial);
+            f->partial[f->partial_count++] =
+                (struct partial_nodes){j, slope[i], GRAPH_NONE, GRAPH_NONE};
+        }
+        cancel_poll();
+    }
+    mem_free(root);
 }
 
 /* Adds the rounding errors and the partial derivatives of the functions. */
@@ -165,11 +224,7 @@ static void differentiate_functions(struct builder *b)
     graph_noises(b->graph, root, count, result);
     for (size_t f = 0; f < count; f++)
         b->function[f].noise = result[f];
-    for (size_t i = 0; i < p->monitor_count; i++) { /* for bridging and implicit steps */
-        struct function_nodes *argument = &b->function[p->function_count + i];
-        if (graph_marks_zero(p->monitor[i].kind))
-            argument->noise = graph_noise(b->graph, argument->value);
-    }
+    add_mark_noises(b);
     if (p->has_guards)
         graph_slopes(b->graph, root, count, b->translation.unknown, result);
     for (size_t f = 0; p->has_guards && f < p->function_count; f++)
@@ -177,12 +232,7 @@ static void differentiate_functions(struct builder *b)
     graph_slopes(b->graph, root, count, GRAPH_T, result);
     for (size_t f = 0; f < count; f++)
         b->function[f].by_time = b->function[f].need == TAPE_START ? result[f] : GRAPH_NONE;
-    for (size_t j = 0; j < p->state_count; j++) {
-        graph_slopes(b->graph, root, count, b->translation.state[j], result);
-        for (size_t f = 0; f < count; f++)
-            b->function[f].partial[j] = graph_is(b->graph, result[f], 0) ? GRAPH_NONE : result[f];
-        cancel_poll();
-    }
+    add_partials(b);
     mem_free(result);
     mem_free(root);
 }
@@ -191,17 +241,17 @@ static void differentiate_functions(struct builder *b)
  * series of their own. */
 static void split_gradients(struct builder *b)
 {
-    const size_t n = b->program->state_count;
-    b->gradient_count = (n + b->system->observers.signal_count) * n;
-    b->gradient = mem_alloc(b->gradient_count + 1, sizeof *b->gradient);
-    for (size_t i = 0; i < b->gradient_count; i++) {
-        int *entry = &b->function[i / n].partial[i % n];
-        b->gradient[i] = (struct graph_affine){GRAPH_NONE, GRAPH_NONE, GRAPH_NONE};
-        if (*entry == GRAPH_NONE || b->graph->node[*entry].degree == 0)
-            continue;
-        const struct graph_affine a = b->gradient[i] = graph_split_affine(b->graph, *entry);
-        *entry = graph_add(b->graph, a.offset, graph_multiply(b->graph, a.factor, a.series));
-    }
+    const size_t count = b->program->state_count + b->system->observers.signal_count;
+    for (const struct function_nodes *f = b->function; f < b->function + count; f++)
+        for (size_t j = 0; j < f->partial_count; j++) {
+            struct partial_nodes *d = &f->partial[j];
+            if (b->graph->node[d->value].degree == 0)
+                continue;
+            const struct graph_affine a = graph_split_affine(b->graph, d->value);
+            d->value = graph_add(b->graph, a.offset, graph_multiply(b->graph, a.factor, a.series));
+            d->factor = a.factor;
+            d->series = a.series;
+        }
 }
 
 static void want_node(struct builder *b, int node, enum tape_need need)
@@ -255,8 +305,14 @@ static void want_function(struct builder *b, size_t f)
     want_node(b, nodes->noise, has_errors ? TAPE_START : TAPE_UNUSED);
     want_node(b, nodes->by_time, TAPE_START);
     want_node(b, nodes->guard, f < b->program->state_count ? TAPE_ALL : TAPE_START);
-    for (size_t j = 0; j < b->program->state_count; j++)
-        want_node(b, nodes->partial[j], has_errors || j == f ? TAPE_START : TAPE_UNUSED);
+    for (size_t j = 0; j < nodes->partial_count; j++) {
+        const struct partial_nodes *d = &nodes->partial[j];
+        want_node(b, d->value, has_errors || d->state == f ? TAPE_START : TAPE_UNUSED);
+        if (!b->system->is_predictor) {
+            want_node(b, d->factor, TAPE_START);
+            want_node(b, d->series, TAPE_SOME);
+        }
+    }
 }
 
 /* Returns the number of masks. There are none if two waves share a sine, as sin(u) and sin(-u) do.
@@ -297,10 +353,6 @@ static void build_tape(struct builder *b, const struct tape_kernel *kernel)
     }
     for (size_t f = 0; f < b->function_count; f++)
         want_function(b, f);
-    for (size_t i = 0; !b->system->is_predictor && i < b->gradient_count; i++) {
-        want_node(b, b->gradient[i].factor, TAPE_START);
-        want_node(b, b->gradient[i].series, TAPE_SOME);
-    }
     for (size_t i = 0; i < p->monitor_count; i++)
         want_node(b, b->switch_node[i], TAPE_START);
     for (size_t i = 0; b->system->surface_table_count > 0 && i < b->system->table_node_count; i++) {
@@ -348,23 +400,21 @@ static struct function locate_function(const struct builder *b, const struct fun
     struct function f = {.noise = find_row(b, nodes->noise),
                          .by_time = find_row(b, nodes->by_time),
                          .guard = find_row(b, nodes->guard),
-                         .partial = mem_alloc(p->state_count + 1, sizeof *f.partial),
-                         .state = NO_INDEX};
+                         .partial = mem_alloc(nodes->partial_count + 1, sizeof *f.partial),
+                         .partial_count = nodes->partial_count,
+                         .state = is_rhs ? NO_INDEX : find_state(b, nodes->value)};
     if (is_rhs && f.guard != NULL)
         f.guard_terms = count_terms(b, nodes->guard, p->order);
     if (!is_rhs && nodes->value != GRAPH_NONE) {
         f.series = find_row(b, nodes->value);
         f.terms = count_terms(b, nodes->value, nodes->need == TAPE_ALL ? p->order : 1);
     }
-    for (size_t j = 0; j < p->state_count; j++) {
-        int partial = nodes->partial[j];
-        if (partial != GRAPH_NONE)
-            f.partial[f.partial_count++] =
-                (struct partial){.state = j, .value = find_row(b, partial), .terms = 1};
-        if (!is_rhs && nodes->value == b->translation.state[j]) {
-            f.state = j;
-            f.terms = p->order + 1;
-        }
+    if (f.state != NO_INDEX)
+        f.terms = p->order + 1;
+    for (size_t j = 0; j < f.partial_count; j++) {
+        const struct partial_nodes *d = &nodes->partial[j];
+        f.partial[j] =
+            (struct partial){.state = d->state, .value = find_row(b, d->value), .terms = 1};
     }
     return f;
 }
@@ -548,7 +598,9 @@ static void locate_entries(const struct builder *b, size_t i, const bool *is_dri
     const struct program *p = b->program;
     struct function *f = &p->rhs[i];
     for (struct partial *d = f->partial; d < f->partial + f->partial_count; d++) {
-        const struct graph_affine *entry = &b->gradient[i * p->state_count + d->state];
+        const struct partial_nodes *entry = &b->function[i].partial[d - f->partial];
+        if (d->state == i)
+            f->diagonal = d->value;
         d->series = find_row(b, entry->series);
         d->factor = find_row(b, entry->factor);
         d->terms = d->series != NULL ? count_terms(b, entry->series, p->order - 2) : 1;
@@ -563,8 +615,6 @@ static void locate_gradients(const struct builder *b)
     for (size_t i = 0; i < p->state_count + b->system->observers.signal_count; i++)
         locate_entries(b, i, is_driven);
     mem_free(is_driven);
-    for (size_t i = 0; i < p->state_count; i++)
-        p->rhs[i].diagonal = find_row(b, b->function[i].partial[i]);
     jacobian_list_terms(p);
 }
 
@@ -573,11 +623,9 @@ static void locate_gradients(const struct builder *b)
 static bool has_constant_jacobian(const struct builder *b, size_t count)
 {
     for (size_t i = 0; i < count; i++)
-        for (size_t j = 0; j < b->program->state_count; j++) {
-            int partial = b->function[i].partial[j];
-            if (partial != GRAPH_NONE && b->graph->node[partial].may_slide)
+        for (size_t j = 0; j < b->function[i].partial_count; j++)
+            if (b->graph->node[b->function[i].partial[j].value].may_slide)
                 return false;
-        }
     return true;
 }
 
@@ -587,7 +635,6 @@ static void release_builder(struct builder *b)
         mem_free(b->function[f].partial);
     mem_free(b->switch_node);
     mem_free(b->is_in_rhs);
-    mem_free(b->gradient);
     mem_free(b->function);
     mem_free(b->want);
     translation_fini(&b->translation);

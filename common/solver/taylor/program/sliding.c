@@ -11,7 +11,8 @@
 #include "common/base/buf.h"
 #include <string.h>
 
-#define CANDIDATES_MAX 128 /* switches that are examined */
+/* So many switches are examined, and some more for each state. */
+enum { CANDIDATES_MIN = 128, CANDIDATES_PER_STATE = 4 };
 
 /* `gradient` has one node per state, the others one per function. */
 struct surface_nodes {
@@ -98,31 +99,69 @@ static bool is_plane(const struct sliding *s, const int *gradient)
     return true;
 }
 
+/* Translates the functions on both sides of a switch. Those that do not contain it stay the same.
+ */
+static void translate_sides(const struct sliding *s, int sign, int *lower, int *upper)
+{
+    const struct graph *g = s->graph;
+    bool *has_switch = mem_alloc((size_t)g->count, sizeof *has_switch);
+    for (int n = sign; n < g->count; n++) {
+        const struct graph_node *x = &g->node[n];
+        has_switch[n] = n == sign || (x->a >= 0 && has_switch[x->a]) ||
+                        (x->b >= 0 && has_switch[x->b]) ||
+                        (x->op == GRAPH_HELD && has_switch[(int)x->value]);
+    }
+    node_id *node = mem_alloc(s->function_count, sizeof *node);
+    size_t count = 0;
+    for (size_t i = 0; i < s->function_count; i++)
+        if (has_switch[s->translation->image[s->node[i]]])
+            node[count++] = s->node[i];
+    translate_on_surface(s->translation, sign, -1, node, count, lower);
+    translate_on_surface(s->translation, sign, 1, node, count, upper);
+    for (size_t i = s->function_count; i-- > 0;) {
+        const int image = s->translation->image[s->node[i]];
+        count -= has_switch[image];
+        lower[i] = has_switch[image] ? lower[count] : image;
+        upper[i] = has_switch[image] ? upper[count] : image;
+    }
+    mem_free(node);
+    mem_free(has_switch);
+}
+
+/* Differentiates by the states whose rates jump. The other entries are zero unless `is_complete`.
+ */
+static void find_gradient(const struct sliding *s, int argument, struct surface_nodes nodes,
+                          bool is_complete)
+{
+    for (size_t i = 0; i < s->state_count; i++)
+        nodes.gradient[i] = is_complete || !graph_is(s->graph, nodes.jump[i], 0)
+                                ? graph_slope(s->graph, argument, s->translation->state[i])
+                                : nodes.jump[i];
+}
+
 /* Adds the surface of a switch if the right-hand side has a jump across it, in the direction of its
  * normal. Otherwise the graph stays as it was, because every switch in it ends steps. */
 static void examine_switch(struct sliding *s, int sign)
 {
-    const int node_count = s->graph->count;
+    const int node_count = s->graph->count, argument = s->graph->node[sign].a;
     size_t n = s->function_count;
     int *room = allocate_nodes(3 * n);
     const struct surface_nodes nodes = {room, room + n, room + 2 * n};
-    translate_on_surface(s->translation, sign, -1, s->node, n, nodes.lower);
-    translate_on_surface(s->translation, sign, 1, s->node, n, nodes.jump);
+    translate_sides(s, sign, nodes.lower, nodes.jump);
     bool is_continuous = true;
     for (size_t i = 0; i < n; i++) {
         is_continuous &= nodes.jump[i] == nodes.lower[i];
         nodes.jump[i] = subtract(s->graph, nodes.jump[i], nodes.lower[i]);
     }
     s->graph->node[sign].is_continuous = is_continuous;
-    for (size_t i = 0; i < s->state_count; i++)
-        nodes.gradient[i] = graph_slope(s->graph, s->graph->node[sign].a, s->translation->state[i]);
+    find_gradient(s, argument, nodes, false);
     const int push = dot(s, nodes.gradient, nodes.jump);
     if (graph_is(s->graph, push, 0)) {
         graph_truncate(s->graph, node_count);
         mem_free(room);
         return;
     }
-    const int argument = s->graph->node[sign].a;
+    find_gradient(s, argument, nodes, true);
     s->surface[s->count] = (struct surface){.sign = sign,
                                             .held = graph_input(s->graph, 0, false),
                                             .weight = GRAPH_NONE,
@@ -255,7 +294,7 @@ size_t sliding_add(struct translation *t, const node_id *node, int *function,
     size_t states = t->system->model->state_count;
     struct sliding s = {
         t, g, states, states + t->system->observers.signal_count, .node = node, .surface = surface};
-    for (int n = 0, end = g->count, left = CANDIDATES_MAX;
+    for (int n = 0, end = g->count, left = CANDIDATES_MIN + CANDIDATES_PER_STATE * (int)states;
          n < end && left > 0 && s.count < SURFACES_MAX; n++)
         if (is_candidate(&s, n)) {
             examine_switch(&s, n);

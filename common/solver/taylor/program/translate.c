@@ -65,14 +65,19 @@ static int translate_table(struct translation *t, node_id n)
 }
 
 /* A higher power of hypot underflows anyway, so its base needs no scaling. */
+static bool is_power_of_norm(const struct translation *t, const struct expr_node *x)
+{
+    const struct expr_node *node = t->system->model->graph.node;
+    return x->op == NODE_POWI && fabs(node[x->b].value) >= 2 && node[x->a].op == NODE_HYPOT &&
+           t->system->point_index[x->a] == NO_INDEX;
+}
+
 static int translate_first_operand(struct translation *t, const struct expr_node *x)
 {
-    const struct expr_node *node = t->system->model->graph.node, *base = &node[x->a];
-    if (x->op != NODE_POWI || fabs(node[x->b].value) < 2 || base->op != NODE_HYPOT ||
-        t->system->point_index[x->a] != NO_INDEX)
-        return translate(t, x->a);
-    const int first = translate(t, base->a);
-    return graph_apply(t->graph, "norm", first, translate(t, base->b));
+    const struct expr_node *base = &t->system->model->graph.node[x->a];
+    if (!is_power_of_norm(t, x))
+        return t->image[x->a];
+    return graph_apply(t->graph, "norm", t->image[base->a], t->image[base->b]);
 }
 
 static int translate_operation(struct translation *t, const struct expr_node *x)
@@ -81,17 +86,16 @@ static int translate_operation(struct translation *t, const struct expr_node *x)
         second = x->b != NODE_NONE ? translate(t, x->b) : first;
     if (x->op != NODE_WHERE)
         return graph_apply(t->graph, node_op_name(x->op), first, second);
-    int third = translate(t, x->c);
+    int third = t->image[x->c];
     if (t->graph->node[first].degree > 0)
         first = graph_apply(t->graph, "sign", first, first);
     return graph_hold(t->graph, first, third, second);
 }
 
-int translate(struct translation *t, node_id n)
+/* Sets the image of a node that has no pending operand. */
+static void translate_node(struct translation *t, node_id n)
 {
     const struct expr_node *x = &t->system->model->graph.node[n];
-    if (t->image[n] != GRAPH_NONE)
-        return t->image[n];
     if (x->op == NODE_CONSTANT && x->value == 0 && isinf(x->rounding))
         t->image[n] = t->unknown =
             t->unknown != GRAPH_NONE ? t->unknown : graph_input(t->graph, 0, false);
@@ -105,6 +109,37 @@ int translate(struct translation *t, node_id n)
         t->image[n] = t->state[x->index];
     else
         t->image[n] = x->op == NODE_TABLE ? translate_table(t, n) : translate_operation(t, x);
+}
+
+/* Returns the first node that must still be translated before node n, or NODE_NONE. */
+static node_id find_pending_operand(const struct translation *t, node_id n)
+{
+    const struct expr_node *node = t->system->model->graph.node, *x = &node[n];
+    if (x->op >= NODE_TABLE || t->system->point_index[n] != NO_INDEX)
+        return NODE_NONE;
+    x = is_power_of_norm(t, x) ? &node[x->a] : x;
+    const node_id operand[] = {x->a, x->b, x->c};
+    for (size_t i = 0; i < 3; i++)
+        if (operand[i] != NODE_NONE && t->image[operand[i]] == GRAPH_NONE)
+            return operand[i];
+    return NODE_NONE;
+}
+
+/* The search has its own stack, because a long sum or chain of definitions is a deep expression. */
+int translate(struct translation *t, node_id n)
+{
+    if (t->image[n] != GRAPH_NONE)
+        return t->image[n];
+    node_id *path = mem_resize(NULL, (size_t)n + 1, sizeof *path);
+    path[0] = n;
+    for (size_t depth = 1; depth > 0;) {
+        const node_id operand = find_pending_operand(t, path[depth - 1]);
+        if (operand != NODE_NONE)
+            path[depth++] = operand;
+        else
+            translate_node(t, path[--depth]);
+    }
+    mem_free(path);
     return t->image[n];
 }
 
