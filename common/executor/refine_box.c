@@ -2,9 +2,10 @@
  * 2. Each pass adds one level of one axis. It interpolates the new points along that axis, and
  *    solves those whose estimated error is too large.
  * 3. A pseudorandom sample of the interpolated points is solved as a test.
- * 4. A solved point is an outlier if it contradicts an accepted interpolant, or that of its
- *    immediate neighbours. The interpolated points around outliers are solved, and may be outliers
- *    in turn. This follows a narrow feature through the box once any point has met it. */
+ * 4. A solved point is an outlier if it differs from an accepted interpolant, or from that of its
+ *    immediate neighbours, by more than both the allowed and the estimated error. The interpolated
+ *    points around outliers are solved, and may be outliers in turn. This follows a narrow feature
+ *    through the box once any point has met it. */
 #include "common/executor/refine_box.h"
 
 #include "common/base/arena.h"
@@ -123,8 +124,8 @@ static bool read_solution(struct refinement *r, size_t point)
             const double value = r->out->value[k][i];
             const double error = (double)r->out->error[k][i];
             const bool is_usable = r->out->status[point] == POINT_DONE && isfinite(value + error);
-            is_outlier |=
-                !is_usable || (r->is_test[point] && !(fabs(value - s->value) <= s->allowed));
+            const bool agrees = fabs(value - s->value) <= find_greater(s->allowed, s->error);
+            is_outlier |= !is_usable || (r->is_test[point] && !agrees);
             *s = (struct sample){is_usable ? value : (double)NAN, error,
                                  find_greater(r->tolerance * fabs(value), HEADROOM * error)};
         }

@@ -71,6 +71,12 @@ class Refinement(unittest.TestCase):
         self.assertEqual(solve(job, tiles=[7, 3]), chart)
         np.testing.assert_array_equal(solve(job, errors=False)["F"], chart["F"])
 
+    def test_local_error_control(self):
+        chart = solve(CHART, error_control="local")
+        self.assertGreater(np.mean(chart.status == INTERPOLATED), 0.9)
+        self.assertFalse(chart.error)
+        np.testing.assert_allclose(chart["F"], solve(CHART, solver="auto")["F"], rtol=1e-5)
+
     def test_other_jobs_are_solved_at_every_point(self):
         for changes in [
             {"output": {"F": "x(1)", "peak": "max(x)"}},
