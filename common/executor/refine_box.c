@@ -180,7 +180,9 @@ static bool interpolate_sample(struct sample *at, const struct stencil *s, ptrdi
         inherited += s->error_weight[j] * node->error;
     }
     const double own = SAFETY * find_greater(fabs(difference[0]), fabs(difference[1]));
-    const double allowed = find_greater(tolerance * fabs(value), inherit_allowed(at, s, stride));
+    /* An exact zero, such as an initial value in a time series, has no scale but its error. */
+    const double least = value == 0 && own == 0 ? inherited : tolerance * fabs(value);
+    const double allowed = find_greater(least, inherit_allowed(at, s, stride));
     *at = (struct sample){value, inherited + own, allowed};
     return HEADROOM * own <= allowed && at->error <= allowed && allowed < (double)FLT_MAX;
 }

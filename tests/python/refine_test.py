@@ -64,6 +64,11 @@ class Refinement(unittest.TestCase):
         job = CHART | {"t": [0, 0.3, 1], "output": {"m": "mean(x^2)", "x": "x", "F": "x(1) - a"}}
         self.assertGreater(self.compare(job, equations="x' = a*(t < 0.5) - b*x^2").mean(), 0.9)
 
+    def test_a_series_that_starts_at_zero(self):
+        job = {"equations": "x'' + a*sin(x) = b", "start": {"x": 1, "x'": 0}, "output": {"v": "x'"}}
+        grid = {"b": np.linspace(0, 1, 60), "a": np.linspace(1, 2, 70)}
+        self.assertGreater(self.compare(job | grid, t=np.linspace(0, 3, 20)).mean(), 0.9)
+
     def test_bytes_depend_neither_on_threads_nor_on_tiles(self):
         job = CHART | {"a": np.linspace(-9, 9, 150), "b": np.linspace(1, 2, 140)}
         chart = solve(job, threads=1)

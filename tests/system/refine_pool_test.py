@@ -59,6 +59,17 @@ class Refinement(House):
             self.assertRegex(summary, f"no points, because .*{reason}")
             self.assertIn("has no effect", self.local("check", "other.json"))
 
+    def test_local_error_control_stores_no_errors(self):
+        self.solve(JOB | {"error_control": "local"}, "chart")
+        self.assertIn(INTERPOLATED, self.load("chart", "status"))
+        self.assertEqual(list(Path(self.path("chart")).glob("*error*")), [])
+
+    def test_hills_equation_is_solved_as_usual(self):
+        job = JOB | {"equations": "x'' + (k + c*cos(t))*x = 0"}
+        self.assertIn("interpolated no points", self.solve(job, "chart"))
+        self.solve(job | {"solver": "auto"}, "direct")
+        self.assert_same_arrays("chart", "direct")
+
     def test_a_failed_point_is_explained(self):
         job = JOB | {"output": {"F": "x(3)*sqrt(1.9 - k)"}}
         self.assertIn("reason for the first failed point", self.solve(job, "chart", code=3))
