@@ -349,8 +349,8 @@ void advice_of_job(const struct job *job, struct advice *list)
                    "the job sets \"error_control\": \"local\", so no errors are estimated, and "
                    "those of the results may exceed the tolerance");
     else if (!job->errors)
-        advice_add(list, "no_errors",
-                   "the job sets \"errors\": false, so no error bounds or estimates are stored");
+        advice_add(list, "no_errors", "the job sets %s, so no error bounds or estimates are stored",
+                   job->solver == JOB_GSL ? "\"solver\": \"gsl\"" : "\"errors\": false");
     if (job->tolerance < TIGHTEST)
         advice_add(list, "tolerance",
                    "a tolerance below %.0e cannot be reached in double precision", TIGHTEST);

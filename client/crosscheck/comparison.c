@@ -1,6 +1,7 @@
 #include "client/crosscheck/comparison.h"
 
 #include "common/executor/job_block.h"
+#include "common/model/drive.h"
 #include "common/reference/integrator.h"
 #include <math.h>
 #include <stdio.h>
@@ -14,7 +15,8 @@ static const double tolerances[RUNS] = {[COARSE] = 1e-11, [FINE] = 1e-12, [THIRD
 
 /* The job as the reference method solves it at one tolerance. */
 struct reference_run {
-    struct job job; /* borrows all that it points to */
+    struct job job;     /* borrows all that it points to */
+    struct job *parsed; /* owns the model of `job`, or is NULL */
     struct plan *plan;
     struct executor executor;
     struct arrays result; /* of one point */
@@ -30,6 +32,17 @@ struct checker {
     size_t runs_solved;              /* for that point */
 };
 
+/* Whether a drive is deferred may depend on the solver, so the model is built again. */
+static void rebuild_model(struct reference_run *r)
+{
+    struct buf text = {0};
+    struct err ignored;
+    job_format(&r->job, &text);
+    if (job_parse((const char *)text.data, text.len, NULL, &r->parsed, &ignored) == 0)
+        r->job.model = r->parsed->model;
+    buf_fini(&text);
+}
+
 static int open_run(struct reference_run *r, const struct job *job, double tolerance,
                     struct err *err)
 {
@@ -37,6 +50,8 @@ static int open_run(struct reference_run *r, const struct job *job, double toler
     r->job = *parameter_table_base(job);
     r->job.solver = JOB_GSL;
     r->job.errors = false;
+    if (model_defers_drive(r->job.model))
+        rebuild_model(r);
     r->job.tolerance = tolerance;
     arrays_init(&r->result, job, 1, true);
     int rc = plan_create(&r->job, &options, &r->plan, err);
@@ -48,6 +63,7 @@ static void close_run(struct reference_run *r)
 {
     executor_fini(&r->executor);
     plan_destroy(r->plan);
+    job_destroy(r->parsed);
     arrays_fini(&r->result);
 }
 

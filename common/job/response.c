@@ -91,6 +91,13 @@ static int refuse_deferred(struct job_reader *r, const struct json *root, const 
     return err_hint(r->err, "rewrite the job with the key \"equations\"");
 }
 
+/* A period of z does not change the equation, and GSL needs it for Floquet outputs only. */
+static bool ignores_period(const struct job *job, const struct json *root, const struct model *m)
+{
+    return job->period_in_z && !observes(m, OBSERVE_PERIOD, OBSERVE_QUASIENERGY) &&
+           strcmp(json_get_string(root, "solver", ""), job_method_names[JOB_GSL]) == 0;
+}
+
 /* Sets job->model, and *form unless that has none. */
 static int build_model(struct job_reader *r, const struct json *root, struct hill_form **form)
 {
@@ -100,6 +107,11 @@ static int build_model(struct job_reader *r, const struct json *root, struct hil
                           job_names_find(job->names, "diff") == NULL;
     struct model *plain = job->model = obstacle == NULL ? job_to_model(r, root, false) : NULL;
     const struct err refusal = *r->err;
+    if (plain != NULL && ignores_period(job, root, plain) && !keeps_period(job, plain)) {
+        plain->period = NODE_NONE;
+        *form = job_find_form(job, plain, NULL);
+        return 0;
+    }
     const bool is_valid = plain != NULL && (!observes(plain, OBSERVE_VALUE, OBSERVE_VALUE_AT) ||
                                             keeps_period(job, plain));
     *form = is_valid ? job_find_form(job, plain, NULL) : NULL;
