@@ -2,7 +2,6 @@
 #define COMMON_EXECUTOR_PLAN_H
 
 #include "common/executor/slice.h"
-#include "common/solver/plan/route.h"
 #include "common/problem/slices.h"
 #include "common/solver/plan/route.h"
 

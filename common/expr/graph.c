@@ -404,13 +404,14 @@ struct expr_node node_evaluate(const struct expr_graph *g, node_id root, const d
     if (is_constant(g, root))
         return g->node[root];
     struct expr_graph folded = {.is_literal = true};
+    const node_id undefined = node_constant(&folded, NAN);
     node_id *image = mem_alloc(g->count, sizeof *image);
     for (size_t n = 0; n < g->count; n++)
         image[n] = g->node[n].op == NODE_PARAMETER && parameter != NULL
                        ? node_constant(&folded, parameter[g->node[n].index])
                        : NODE_NONE;
     node_transfer(&folded, g, &root, 1, image, &root);
-    root = is_constant(&folded, root) ? root : node_constant(&folded, NAN);
+    root = is_constant(&folded, root) ? root : undefined;
     const struct expr_node result = folded.node[root];
     expr_graph_fini(&folded);
     mem_free(image);

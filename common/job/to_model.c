@@ -254,11 +254,12 @@ static void describe_times(struct description *s)
     char path[32];
     s->d.times = (struct model_times_text){.count = t->count, .is_logarithmic = t->log};
     s->d.times.swept_count.text = job_number_text(s->job, "z.t.count");
-    s->d.times.value = has_varying(s->job, "z.t") ? NULL : t->values;
+    const bool is_swept = has_varying(s->job, "z.t");
+    s->d.times.value = is_swept ? NULL : t->values;
     if (!t->listed) {
         s->d.times.from = (struct model_text){.text = write_number(s, "z.t.from", t->from)};
         s->d.times.to = (struct model_text){.text = write_number(s, "z.t.to", t->to)};
-    } else if (s->d.times.value == NULL) {
+    } else if (is_swept) {
         s->d.times.list = s->time = mem_alloc(t->count, sizeof *s->time);
         for (size_t i = 0; i < t->count; i++) {
             snprintf(path, sizeof path, "z.t[%zu]", i);

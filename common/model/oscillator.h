@@ -12,7 +12,7 @@ enum { OSCILLATOR_COPIES_MAX = 2, OSCILLATOR_STATES_MAX = 32 /* of the whole mod
 struct oscillator {
     size_t copies;
     size_t position[OSCILLATOR_COPIES_MAX], momentum[OSCILLATOR_COPIES_MAX]; /* states */
-    double inverse_mass;                 /* position' = inverse_mass * momentum */
+    double inverse_mass;                      /* position' = inverse_mass * momentum */
     size_t background[OSCILLATOR_STATES_MAX]; /* states, ascending */
     size_t background_count;
     /* If the background is y'' + f(t) y = 0 with the states y and y', that f; else NODE_NONE. */

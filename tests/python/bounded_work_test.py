@@ -83,7 +83,7 @@ class Refusals(Bounded):
             self.assert_refused("more than 20000 jumps or poles near t", w=w)
         self.assert_refused("y.f: .* jumps or poles", y={"f": "mod(1, t)", "start": [1, 0]}, w="y")
         self.assert_refused(
-            "w.period: .* jumps or poles",
+            "w.period: no period was found",
             w={"is": "mod(t^2, 1e-20)", "period": "find"},
             output={"F": "mu"},
         )
@@ -100,7 +100,8 @@ class Refusals(Bounded):
         self.assert_refused(oscillations, y={"f": "2 + 0.1*cos(t)", "start": [1, 0]}, w="y", **long)
         breaks = np.linspace(0, 10, 30000)[1:-1].tolist()
         w = {"is": "cos(t)", "breaks": breaks}
-        self.assert_refused("too many jumps and kinks", w=w, solver="tile")
+        many, none = (hs.solve(JOB | {"w": x}, solver="tile")["F"].item() for x in (w, "cos(t)"))
+        self.assertAlmostEqual(many, none, 9)
 
     def test_reductions_beyond_the_step_limit(self):
         limit = "steps per grid point; the limit is 20000000"
@@ -120,20 +121,16 @@ class Refusals(Bounded):
         )
 
     def test_a_coefficient_whose_square_overflows(self):
-        self.assert_refused(
-            "coefficients of the equation are too large",
-            z={"t": 3, "damping": "1e308"},
-            output={"F": "z(1e-310)"},
-            solver="tile",
-        )
+        job = JOB | {"z": {"t": 3, "damping": "1e308"}, "output": {"F": "z(1e-310)"}}
+        self.assertEqual(hs.solve(job, solver="tile")["F"].item(), 1)
 
     def test_a_period_search_from_a_huge_time(self):
-        self.assert_refused(
-            "initial time is too large",
-            w={"is": "cos(t)", "period": "find"},
-            z={"t": [1e20, 2e20]},
-            output={"F": "mu"},
-        )
+        times, output = [1e20, 2e20], {"F": "trace"}
+        w = {"is": "cos(t)", "period": "find"}
+        self.assert_refused("does not cover the times", w=w, z={"t": times}, output=output)
+        job = {"equations": "z'' + (2 + cos(t))*z = 0", "t": times, "output": output}
+        with self.assertWarnsRegex(hs.PointsWarning, "initial time is too large"):
+            self.assertTrue(np.isnan(hs.solve(job)["F"]))
 
     def test_a_divisor_whose_series_overflows(self):
         self.assert_refused("w.is", w="t/(5e-324*t)")
@@ -156,8 +153,8 @@ class Refusals(Bounded):
             return [y[1], -sum(constants) * y[0]]
 
         axis, t = hs.axis(np.linspace(1, 2, 100_000)), np.linspace(0, 1, 100_000)
-        for count in 2, 4:
-            with self.assertRaisesRegex(hs.JobError, "more than the available memory"):
+        for count, reason in (2, "more than the available memory"), (4, "the grid is too large"):
+            with self.assertRaisesRegex(hs.JobError, reason):
                 hs.odeint(oscillator, [1, 0], t, args=(axis,) * count)
 
     def test_poles_that_have_a_solution(self):
@@ -239,7 +236,7 @@ class Interrupts(Bounded):
     def test_searching_for_a_period(self):
         w = " + ".join(f"abs(sin({math.sqrt(1e5 * k):.3f}*t))" for k in range(2, 50))
         job = JOB | {"w": {"is": w, "period": "find"}, "output": {"F": "mu"}}
-        self.assert_interrupted(lambda: hs.plan(job))
+        self.assertRaisesRegex(hs.JobError, "no common period", hs.plan, job)  # without a search
 
     def test_subdividing_towards_a_tiny_breakpoint(self):
         breaks = np.geomspace(1e-300, 0.5, 10_000).tolist()

@@ -13,7 +13,8 @@ class Causes(unittest.TestCase):
     def assert_causes(self, causes: str, *job: str, **keywords: Any) -> None:
         with self.assertWarnsRegex(hs.PointsWarning, f"completely wrong; possible {causes}$"):
             chart = hs.solve(*job, **keywords)
-        self.assertRegex(chart._find_causes(1), f"^possible {causes}$")  # for a broker's results
+        is_infinite = bytes(k == 0 for k in range(len(chart.error)))  # as for a broker's results
+        self.assertRegex(chart._find_causes(is_infinite), f"^possible {causes}$")
 
     def test_grazing(self) -> None:
         grazes = "cause: a solution that grazes the threshold"

@@ -114,7 +114,8 @@ void fundamental_work_init(struct fundamental_work *w, const struct fundamental 
     if (p->is_constant)
         init_constant_nodes(w);
     else if (p->model->period != NODE_NONE)
-        point_values_init(&w->nodes, p->model, &p->model->period, 1, capacity);
+        point_values_init(&w->nodes, p->model, (node_id[]){p->model->period, p->model->times.from},
+                          2, capacity);
     if (p->terms.has_background)
         w->return_time = return_time_create(&f->background, isa);
     if (f->column_count > 0)
@@ -147,6 +148,9 @@ static struct found_period check_period(const struct fundamental_work *w, size_t
     if (!(found.value > 0 && found.value < INFINITY))
         found.failure =
             "the period is not a positive finite number; remove this point from the grid";
+    else if (!p->is_constant && w->nodes.value[1][i] + found.value == w->nodes.value[1][i])
+        found.failure =
+            "the initial time is too large to resolve one period; start nearer to t = 0";
     if (found.failure == NULL && p->is_period_unverified) {
         found.error +=
             found.value * period_verify(p->model, p->terms.root, p->terms.count, p->model->period,

@@ -133,7 +133,8 @@ static void test_ddz(void **state)
     assert_memory_equal(own.error[0], plain.error[0], 6 * 40 * sizeof(float));
     own.spec.ddz = "-a*z";
     struct slice_plan *none;
-    assert_int_equal(text_plan_create(&own.spec, &own.source, &none, &err), -1);
+    struct text_slice source;
+    assert_int_equal(text_plan_create(&own.spec, &source, &none, &err), -1);
     assert_non_null(strstr(err.text, "unknown name \"a\""));
     job_fini(&own);
     job_fini(&plain);
