@@ -166,7 +166,8 @@ static bool are_equal(const struct observable *x, const struct observable *y)
     return x->kind == y->kind && x->node == y->node && x->time == y->time && x->from == y->from &&
            x->to == y->to && x->trigger.kind == y->trigger.kind &&
            x->trigger.node == y->trigger.node && x->trigger.event == y->trigger.event &&
-           x->index == y->index && x->length == y->length;
+           x->trigger.includes_zero == y->trigger.includes_zero && x->index == y->index &&
+           x->length == y->length;
 }
 
 node_id model_add_observable(struct model *m, const struct observable *o)

@@ -92,6 +92,7 @@ struct trigger {
     } kind;
     node_id node;
     size_t event;
+    bool includes_zero; /* a condition also holds while its node rests at 0: first(x <= 0) */
 };
 
 /* Members that a kind does not use are NODE_NONE or 0. */

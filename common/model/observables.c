@@ -283,7 +283,7 @@ static bool take_event(struct builder *b, struct trigger *trigger)
     bool is_alone = parse_peek(p) == ',' || *p->at == ')';
     for (size_t i = 0; is_alone && i < b->d->event_count; i++)
         if (expr_word_is(w, b->m->event[i].name)) {
-            *trigger = (struct trigger){TRIGGER_EVENT, NODE_NONE, i};
+            *trigger = (struct trigger){TRIGGER_EVENT, NODE_NONE, i, false};
             return true;
         }
     p->at = w.at;
@@ -294,7 +294,7 @@ static struct trigger trigger_of(const struct expr_value *condition)
 {
     return (struct trigger){condition->condition == CONDITION_ZERO ? TRIGGER_ZERO
                                                                    : TRIGGER_POSITIVE,
-                            condition->margin, 0};
+                            condition->margin, 0, condition->condition == CONDITION_NONNEGATIVE};
 }
 
 /* Adds an observable like o for each part of x. */
@@ -360,7 +360,7 @@ static int parse_section_trigger(struct builder *b, struct expr_word w, const ch
         return refuse_section(p, at,
                               "the second argument of \"section\" must be a condition, an event or "
                               "a positive period");
-    *trigger = (struct trigger){TRIGGER_PERIODIC, x.node.re, 0};
+    *trigger = (struct trigger){TRIGGER_PERIODIC, x.node.re, 0, false};
     return 0;
 }
 

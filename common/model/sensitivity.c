@@ -337,7 +337,22 @@ static bool is_timed_reset(const struct model *m, const struct model_event *e)
            (m->graph.node[e->condition].uses & USES_STATE) == 0;
 }
 
-/* Returns a guard for a timed event that the parameter moves past a fixed one. */
+/* Returns a node that is 1 where the parameter shifts the zeros of two timed conditions equally,
+ * and 0 elsewhere. */
+static node_id move_together(struct variational *v, node_id moving, node_id other)
+{
+    struct expr_graph *g = &v->model->graph;
+    const node_id own = node_mul(g, vary_node(v, moving), model_find_rate(v->model, other));
+    const node_id its = node_mul(g, vary_node(v, other), model_find_rate(v->model, moving));
+    const node_id gap = node_sub(g, own, its);
+    const node_id limit = node_mul(g, node_constant(g, COINCIDENCE), own);
+    if (fingerprint_vanishes(g, gap))
+        return node_constant(g, 1);
+    return node_apply(g, NODE_STEP, node_sub(g, node_mul(g, limit, limit), node_mul(g, gap, gap)),
+                      NODE_NONE);
+}
+
+/* Returns a guard for a timed event that the parameter moves past another one. */
 static node_id guard_order(struct variational *v, const bool *is_affected,
                            const struct model_event *e)
 {
@@ -350,12 +365,18 @@ static node_id guard_order(struct variational *v, const bool *is_affected,
         return sum;
     for (const struct model_event *other = m->event; other < m->event + m->event_count; other++) {
         const node_id c = other->condition;
-        if (!is_timed_reset(m, other) || is_affected[c] || are_additive(m, e, other))
+        if (!is_timed_reset(m, other) || are_additive(m, e, other))
+            continue;
+        const node_id together =
+            is_affected[c] ? move_together(v, e->condition, c) : node_constant(g, 0);
+        if (node_is(g, together, 1))
             continue;
         const node_id width = node_mul(g, gap, model_find_rate(m, c));
         const node_id early = node_apply(g, NODE_SIGN, node_sub(g, c, width), NODE_NONE);
         const node_id late = node_apply(g, NODE_SIGN, node_add(g, c, width), NODE_NONE);
-        sum = node_add(g, sum, smoothness_guard_zero(g, node_add(g, early, late)));
+        const node_id margin =
+            node_add(g, node_add(g, early, late), node_mul(g, node_constant(g, 4), together));
+        sum = node_add(g, sum, smoothness_guard_zero(g, margin));
     }
     return sum;
 }

@@ -217,6 +217,8 @@ node_id smoothness_guard_output(struct variational *v, node_id output,
         const bool is_needed =
             in_output[n] || (in_system[n] && (x.uses & ~USES_TABLE) == USES_PARAMETER);
         node_id margin = is_needed ? find_margin(g, n) : NODE_NONE;
+        if (in_system[n] && x.op == NODE_TABLE && node_varies(g, x.a)) /* it may rest on a knot */
+            margin = sensitivity_at_start(v, model_find_rate(m, x.a));
         if (margin != NODE_NONE)
             sum = node_add(g, sum, guard_margin(v, margin, vary(v, margin)));
     }

@@ -150,7 +150,7 @@ static node_id vary_end(struct variational *v, node_id end)
         struct observable count = observable_of(OBSERVE_COUNT);
         if (!m->event[i].stops)
             continue;
-        count.trigger = (struct trigger){TRIGGER_EVENT, NODE_NONE, i};
+        count.trigger = (struct trigger){TRIGGER_EVENT, NODE_NONE, i, false};
         node_id stopped = sample_at(m, vary_trigger(v, count.trigger), end);
         shift = node_add(g, shift, smoothness_guard_condition(v, m->event[i].condition, end));
         shift = node_where(g, model_add_observable(m, &count), stopped, shift);

@@ -33,6 +33,24 @@ class Derivatives(TrueValues):
         self.assert_covered(derivative("-y^2", 1, 1, events=events), 2 / 64, 6 / 64)
         self.assert_done(derivative("-y", 1, 1, events=events), math.exp(-2))
 
+    def test_coinciding_events_that_both_move_or_read_a_state(self):
+        events = {"a": event("t > k", y="y + 1"), "b": event("t > 2 - k", y="y + 1")}
+        self.assert_covered(derivative("-y^2", 1, 1, events=events), -1 / 18, 1 / 18)
+        events = {"a": event("c > k", y="y + 1"), "b": event("t > 1", y="y + 2")}
+        job = system(["y' = -y^2", "c' = 1"], {"y": 1, "c": 0}, 3, "diff(y(3), k)", events=events)
+        self.assert_covered(job | {"grid": {"k": [1]}}, 2 / 64, 6 / 64)
+
+    def test_coinciding_periodic_events(self):
+        def solve(interval):
+            double, add = {"set": {"y": "2*y"}}, {"set": {"y": "y + 1"}}
+            events = {"a": double | {"every": "k"}, "b": add | {"every": interval}}
+            return system(
+                "y' = -y", {"y": 1}, 2.5, "diff(y(2.5), k)", events=events, grid={"k": [1]}
+            )
+
+        self.assert_covered(solve("k^2"), -1e9, 1e9)  # the value jumps with their order
+        self.assert_done(solve("2*k"), 2 * math.exp(-0.5))
+
     def test_a_section_at_a_jump(self):
         job = system("y' = (t > k)", {"y": 1}, 1.5, "diff(section(y, 1, 1), k)", grid={"k": [1]})
         self.assert_covered(job, -1, 0)
@@ -40,6 +58,7 @@ class Derivatives(TrueValues):
     def test_a_knot_of_a_table(self):
         data = {"W": {"table": {"t": [0, 1, 2], "w": [0, 1, 0]}, "interpolation": "linear"}}
         self.assert_covered(derivative("W(k)", 1, data=data), -3, 3)
+        self.assert_covered(derivative("W(1 + k*t)", 0, data=data), -4.5, 4.5)
         self.assert_done(derivative("W(k)", 0.5, data=data), 3)
 
     def test_harmless_ties(self):

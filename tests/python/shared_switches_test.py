@@ -10,7 +10,35 @@ CAUGHT = math.acos(0.2 / math.sqrt(1.09)) - math.atan2(1, 0.3)
 FORCE = -(math.sqrt(1.05) - 1 + 0.2 * (2.5 - CAUGHT))
 
 
+class UndefinedEvents(TrueValues):
+    def make_job(self, when, **keys):
+        events = {"hit": {"when": when}}
+        return system("x'' = -x", {"x": 1, "x'": 0}, 20, "first(hit)", events=events, **keys)
+
+    def test_a_condition_that_regains_its_value(self):
+        levels = {"sqrt(x - 0.999) > 0.01": 0.9991, "log(x) > -1": 1 / math.e, "x^1.5 > 1/8": 0.25}
+        for when, level in levels.items():
+            self.assert_done(self.make_job(when), 2 * math.pi - math.acos(level))
+
+    def test_a_threshold_without_a_value(self):
+        chart = self.assert_covered(self.make_job("x > sqrt(p)", grid={"p": [0.25, -1]}))
+        self.assertEqual(list(chart.status), [1, 2])
+
+
 class Sliding(TrueValues):
+    def test_a_condition_that_includes_its_level(self):
+        for output, true in ("first(x <= 0)", 1 / 0.7), ("last(x <= 0)", 2), ("count(x <= 0)", 1):
+            self.assert_done(system("x' = -0.7*(x > 0)", {"x": 1}, 2, output), true)
+
+    def test_a_start_on_the_level_is_no_rest(self):
+        job = system("x'' = -max(x, 0)", {"x": 0, "x'": 1}, 5, "first(x <= 0)")
+        self.assert_done(job, math.pi)
+
+    def test_jumps_that_are_not_additive(self):
+        equations = ["x' = 0.3 - sign(x)", "y' = 0.5 - sign(y)", "u' = sign(x)*sign(y)"]
+        job = system(equations, {"x": 1, "y": 1, "u": 0}, 5, "u(5) - u(4)")
+        self.assert_covered(job, -0.2, 0.8)
+
     def test_another_spelling_in_an_output(self):
         for u in "dz^3 - 0.2^3", "sin(dz - 0.2)^3", "sin(dz - 0.2)*abs(dz - 0.2)":
             job = second_order("-z - sign(dz - 0.2)", [0, 0.3], 4, f"mean(2*({u} > 0) - 1, t > 1)")

@@ -33,7 +33,9 @@ static double find_side(const struct recorder *r)
     const double side = r->guard.sign * r->flow->mode[r->guard.index];
     if (side != 0 && !isnan(side))
         return side;
-    return is_condition(r) && r->now.side != 0 ? -1 : r->now.side;
+    if (!is_condition(r) || r->now.side == 0)
+        return r->now.side;
+    return side == 0 && r->timing->trigger.includes_zero ? 1 : -1;
 }
 
 static void follow_side(struct recorder *r)

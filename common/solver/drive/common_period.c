@@ -73,7 +73,7 @@ static bool observe_turning_point(const struct model *orbit, struct drive_spec *
     const double span = TURNING_RADIANS_MAX / sqrt(fabs(g->node[force[1]].value));
     *m->observable = observable_of(OBSERVE_FIRST);
     m->observable->trigger =
-        (struct trigger){TRIGGER_POSITIVE, push.value > 0 ? node_neg(g, dy) : dy, 0};
+        (struct trigger){TRIGGER_POSITIVE, push.value > 0 ? node_neg(g, dy) : dy, 0, false};
     m->times =
         (struct model_times){.count = 2, .from = m->times.from, .to = node_constant(g, span)};
     const bool is_found = m->state[0].rhs == dy && node_is(g, m->state[1].initial, 0) &&

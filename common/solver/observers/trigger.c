@@ -245,7 +245,7 @@ static void change_side(struct observer *ob, const struct probe *p, int side)
     if (p->knot == arcs->knot || p->is_held) { /* a jump, or the beginning of the window */
         t.time.value = step_time(arcs->step, arcs->lane, p->knot->s);
         t.time.error = p->knot->time_error +
-                       (fabs(p->d) <= p->error && !p->is_held ? find_reach(ob, p) : 0) +
+                       (fabs(p->d) <= p->error && p->error > 0 ? find_reach(ob, p) : 0) +
                        step_time_rounding(arcs->step, arcs->lane, p->knot->s);
     } else if (l->is_exact) {
         t.time.value = step_time(arcs->step, arcs->lane, p->knot[-1].s);
@@ -261,13 +261,24 @@ static void change_side(struct observer *ob, const struct probe *p, int side)
     report(ob, &t);
 }
 
+/* A condition such as x <= 0 also holds where the node rests on its level. */
+static int find_side(const struct observer *ob, const struct probe *p)
+{
+    if (p->d != 0 || !ob->timing->trigger.includes_zero)
+        return p->d > 0 ? 1 : -1;
+    const size_t lane = p->arcs->lane;
+    const double length = fabs(p->arcs->step->end[lane] - p->arcs->step->start[lane]);
+    return p->is_held || (p->arcs->slope == 0 && length > find_instant(ob, lane)) ? 1 : -1;
+}
+
 /* An exact zero, such as an initial condition on the level or a state at rest, is not undecided. */
 static void visit_exact_zero(struct observer *ob, const struct probe *p)
 {
     const size_t lane = p->arcs->lane;
     struct trigger_lane *l = &((struct trigger_follower *)ob->workspace)->lane[lane];
-    if (is_condition(ob) && l->computed >= 0)
-        change_side(ob, p, -1);
+    const int side = find_side(ob, p);
+    if (is_condition(ob) && l->computed != side)
+        change_side(ob, p, side);
     l->in_zone &= !p->is_held || l->turns > 0 || l->is_lost; /* it has only approached the level */
     if (!l->is_exact)
         leave_zone(ob, p->arcs->step, lane, 0);
@@ -281,7 +292,7 @@ static void visit_probe(struct observer *ob, const struct probe *p)
     const struct arcs *arcs = p->arcs;
     struct trigger_lane *l = &((struct trigger_follower *)ob->workspace)->lane[arcs->lane];
     const bool is_joint = p->knot == arcs->knot, is_decided = fabs(p->d) > p->error;
-    const int side = p->d > 0 ? 1 : -1;
+    const int side = find_side(ob, p);
     const int heading = is_joint ? 0 : (p->d > l->previous) - (p->d < l->previous);
     l->turns += heading * l->heading < 0;
     l->heading = heading != 0 ? heading : l->heading;

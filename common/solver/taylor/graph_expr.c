@@ -664,14 +664,17 @@ static int make_norm(struct graph *g, int x, int y)
     return add_root(g, graph_add(g, first, add_square(g, y)));
 }
 
-/* Returns a power of two, constant over a step, that keeps the squares of x and y from underflowing. */
+/* Returns a power of two, constant over a step, that keeps the squares of x and y within range. */
 static int find_hypot_scale(struct graph *g, int x, int y)
 {
     const int one = graph_constant(g, 1), first = graph_make(g, GRAPH_SIZE, x, GRAPH_NONE);
     const int size = graph_add(g, first, graph_make(g, GRAPH_SIZE, y, GRAPH_NONE));
     const int excess = graph_add(g, graph_hold(g, size, one, size), graph_constant(g, -0x1p-440));
     const int is_ordinary = graph_make(g, GRAPH_STEP, excess, GRAPH_NONE);
-    return graph_hold(g, is_ordinary, graph_constant(g, 0x1p-480), one);
+    const int is_huge =
+        graph_make(g, GRAPH_STEP, graph_add(g, size, graph_constant(g, -0x1p440)), GRAPH_NONE);
+    const int larger = graph_hold(g, is_huge, one, graph_constant(g, 0x1p560));
+    return graph_hold(g, is_ordinary, graph_constant(g, 0x1p-480), larger);
 }
 
 static int make_hypot(struct graph *g, int x, int y)
@@ -679,7 +682,7 @@ static int make_hypot(struct graph *g, int x, int y)
     const bool varies = g->node[x].degree > 0 && g->node[y].degree > 0;
     const int scale = varies ? find_hypot_scale(g, x, y) : graph_constant(g, 1);
     const int first = graph_divide(g, x, scale);
-return graph_multiply(g, scale, make_norm(g, first, graph_divide(g, y, scale)));
+    return graph_multiply(g, scale, make_norm(g, first, graph_divide(g, y, scale)));
 }
 
 /* ---- kinks and jumps ---- */

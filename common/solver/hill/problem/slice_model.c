@@ -156,8 +156,8 @@ static void add_reduction(struct builder *b, const struct reduction *r)
     struct observable o = observable_of(r->what->kind);
     const node_id node = insert_signal(b, r->what->signal);
     if (r->what->kind >= OBSERVE_FIRST)
-        o.trigger =
-            (struct trigger){r->what->is_passage ? TRIGGER_ZERO : TRIGGER_POSITIVE, node, 0};
+        o.trigger = (struct trigger){r->what->is_passage ? TRIGGER_ZERO : TRIGGER_POSITIVE, node, 0,
+                                     r->what->includes_zero};
     else
         o.node = node;
     if (r->what->from == r->from)
@@ -177,7 +177,7 @@ static void add_value(struct builder *b, size_t quantity)
     o.node = b->state[p->vector][p->row];
     if (outputs->quantity[quantity].kind == QUANTITY_ZEROS) {
         o.kind = OBSERVE_COUNT;
-        o.trigger = (struct trigger){TRIGGER_ZERO, o.node, 0};
+        o.trigger = (struct trigger){TRIGGER_ZERO, o.node, 0, false};
         o.node = NODE_NONE;
         o.to = node_constant(&b->model->graph, outputs->record[p->record]);
     } else if (outputs->probe_count <= SINGLE_VALUES_MAX || p->time_error > 0) {

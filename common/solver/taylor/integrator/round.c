@@ -182,13 +182,25 @@ static void repeat_implicitly(struct system_work *w, size_t k)
     w->step_limit[k] = INFINITY;
 }
 
-/* Returns a timed event whose times are not valid at the lane's point, or NULL. */
-static const struct model_event *find_invalid_schedule(const struct system_work *w, size_t k)
+static bool has_undefined_coefficient(const struct system_work *w, size_t k)
+{
+    for (size_t i = 0; i < w->system->point_node_count; i++)
+        if (w->program.coefficient[i].series != NULL && isnan(row_of(w, w->point_value, i)[k]))
+            return true;
+    return false;
+}
+
+/* Returns an event whose times or whose threshold are not valid at the lane's point, or NULL. */
+static const struct model_event *find_invalid_event(const struct system_work *w, size_t k)
 {
     const struct model *m = w->system->model;
-    for (size_t e = 0; e < m->event_count; e++)
-        if (m->event[e].is_scheduled && !isfinite(w->program.monitor[e].argument.series[k]))
+    for (size_t e = 0; e < m->event_count; e++) {
+        const double x = w->program.monitor[e].argument.series[k];
+        if (m->event[e].is_scheduled
+                ? !isfinite(x)
+                : isnan(x) && !m->event[e].is_auxiliary && has_undefined_coefficient(w, k))
             return &m->event[e];
+    }
     return NULL;
 }
 
@@ -196,7 +208,7 @@ static const struct model_event *find_invalid_schedule(const struct system_work 
 static void give_up(struct system_work *w, size_t k, bool is_undefined)
 {
     const struct model_table *table = tables_find_exceeded(w, k);
-    const struct model_event *event = find_invalid_schedule(w, k);
+    const struct model_event *event = find_invalid_event(w, k);
     bool is_huge = false;
     for (size_t i = 0; i < w->state_count; i++)
         is_huge |= row_of(w, w->peak, i)[k] > STATE_HUGE;
@@ -206,6 +218,8 @@ static void give_up(struct system_work *w, size_t k, bool is_undefined)
                    "the tabulated function %.40s is needed outside its time range when t = %.9g; "
                    "extend its table, or set \"outside\" (SciPy: fill_value)",
                    table->name, t);
+    else if (event != NULL && !event->is_scheduled)
+        point_fail(w, k, "the condition of the event %.40s is not a number", event->name);
     else if (event != NULL)
         point_fail(w, k, "the times of the event %.40s must be finite, and its interval positive",
                    event->name);
@@ -349,12 +363,12 @@ static uint32_t pass_stops(struct system_work *w, uint32_t lanes)
     return lanes;
 }
 
-/* Returns the lanes at whose initial time the right-hand side or a schedule has no value. */
+/* Returns the lanes at whose initial time the right-hand side or an event has no value. */
 static uint32_t find_undefined_starts(const struct system_work *w)
 {
     uint32_t lanes = 0;
     FOR_LANES (k, w->starting)
-        if (w->span[k] > 0 && (!step_has_finite_rates(w, k) || find_invalid_schedule(w, k) != NULL))
+        if (w->span[k] > 0 && (!step_has_finite_rates(w, k) || find_invalid_event(w, k) != NULL))
             lanes |= lane_bit(k);
     return lanes;
 }

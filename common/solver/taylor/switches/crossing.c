@@ -210,6 +210,16 @@ static bool is_stop(const struct system_work *w, size_t k)
     return crossing_fires_event(w, k) && w->system->model->event[w->lane[k].crossing.monitor].stops;
 }
 
+/* Such a condition has no series to search, and may regain its value at the zero of a root. */
+static bool has_undefined_event(const struct system_work *w, size_t k)
+{
+    for (size_t i = 0; (w->overflowing & lane_bit(k)) != 0 && i < w->system->model->event_count;
+         i++)
+        if ((w->undefined[i] & lane_bit(k)) != 0)
+            return true;
+    return false;
+}
+
 /* A step may pass a removable singularity, or end at a switch there. */
 static bool may_reach_zero(struct system_work *w, const struct monitor *m, const struct search *s,
                            size_t k, double fall)
@@ -223,7 +233,8 @@ static bool may_reach_zero(struct system_work *w, const struct monitor *m, const
         expect_landing(w, w->lane[k].crossing.monitor, k, 2 * zero.at);
         return false;
     }
-    return zero.kind == ZERO_CUT_OFF || (zero.kind == ZERO_PASSABLE && !may_be_pole(w, zero.at, k));
+    return zero.kind == ZERO_CUT_OFF || (zero.kind == ZERO_PASSABLE &&
+                                         !may_be_pole(w, zero.at, k) && !has_undefined_event(w, k));
 }
 
 /* Returns when the margin first passes a level after `from`, downward for the sign 1, or -1. */

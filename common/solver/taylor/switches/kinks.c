@@ -5,10 +5,8 @@
 
 #include <math.h>
 
-#define DIFFERENCE_MIN                                                                             \
-    0x1p-20            /* relative: smaller differences of two sides are numerical errors          \
-                        */
-#define ERROR_FACTOR 4 /* a function within so many errors of zero may be zero */
+#define DIFFERENCE_MIN 0x1p-20 /* relative: smaller differences of two sides are errors */
+#define ERROR_FACTOR   4       /* a function within so many errors of zero may be zero */
 
 static bool differ(double a, double b, double scale)
 {
@@ -74,12 +72,34 @@ static void compare_resets(struct system_work *w, const struct function *reset,
     }
 }
 
+/* Whether a reset meets one whose condition has reached zero on its own. A parameter may then
+ * change their order. The model guards pairs of timed resets (model/sensitivity.c). */
+static bool meets_other_reset(const struct system_work *w, size_t event, size_t k)
+{
+    const struct model *m = w->system->model;
+    const struct monitor *own = &w->program.monitor[event];
+    if (!m->state[m->state_count - 1].is_auxiliary || m->event[event].is_auxiliary ||
+        own->argument.terms < 2)
+        return false;
+    for (size_t i = 0; i < m->event_count; i++) {
+        const struct monitor *other = &w->program.monitor[i];
+        if (m->event[i].reset != NULL && !m->event[i].is_auxiliary && other->argument.terms > 1 &&
+            (other->uses_state || own->uses_state) &&
+            m->event[i].condition != m->event[event].condition && other->side[k] < 0 &&
+            is_crossed_now(w, other, k))
+            return is_crossed_now(w, own, k);
+    }
+    return false;
+}
+
 void kinks_check_reset(struct system_work *w, size_t event, size_t k)
 {
     const struct program *p = &w->program;
     const struct function *reset = p->reset + event * w->state_count;
+    const bool is_order_open = meets_other_reset(w, event, k);
     for (size_t i = 0; i < w->state_count; i++)
-        if (reset[i].guard != NULL && fabs(reset[i].guard[k]) > 0)
+        if ((reset[i].guard != NULL && fabs(reset[i].guard[k]) > 0) ||
+            (is_order_open && w->system->model->state[i].is_auxiliary))
             undecided_mark(w, i, k);
     for (size_t i = 0; i < p->monitor_count; i++) {
         const struct monitor *m = &p->monitor[i];

@@ -138,12 +138,13 @@ void sides_follow_reset(struct system_work *w, size_t k)
         tape_run_start(w->program.tape);
 }
 
-/* Whether the argument of a switch has had no value throughout a step that is not brief. */
+/* Whether, in a step that is not brief, the argument of a switch has had no value throughout, or
+ * the condition of an event has regained one at an unknown time. */
 static bool is_undefined(const struct system_work *w, size_t index, size_t k)
 {
     const struct monitor *m = &w->program.monitor[index];
-    return m->event == NO_INDEX && m->side != NULL && !m->is_weight &&
-           (w->undefined[index] & lane_bit(k)) != 0 && isnan(m->argument.series[k]) &&
+    return m->side != NULL && !m->is_weight && (w->undefined[index] & lane_bit(k)) != 0 &&
+           !isnan(m->argument.series[k]) == (m->event != NO_INDEX) &&
            fabs(w->end_time[k] - w->start_time[k]) > BRIEF_SHARE * w->span[k];
 }
 

@@ -253,6 +253,64 @@ static void compare_sides(struct system_work *w, const struct monitor *m, uint32
     sides_follow_change(w, lanes);
 }
 
+/* Gives one side to all surfaces that hold the lanes, and evaluates the tape. */
+static void set_held_sides(const struct system_work *w, uint32_t lanes, double side)
+{
+    const struct program *p = &w->program;
+    for (const struct monitor *m = p->monitor; m < p->monitor + p->monitor_count; m++)
+        FOR_LANES (k, m->is_weight ? 0 : lanes)
+            if (is_held(m, k))
+                m->side[k] = side;
+    tape_run_start(p->tape);
+}
+
+/* Returns the lanes that slide along several surfaces at once. */
+static uint32_t find_intersections(const struct system_work *w)
+{
+    const struct program *p = &w->program;
+    uint32_t once = 0, twice = 0;
+    for (const struct monitor *m = p->monitor; m < p->monitor + p->monitor_count; m++)
+        FOR_LANES (k, m->is_weight ? w->live & ~(w->bridging | w->standing | w->unreliable) : 0)
+            if (is_held(m, k) && w->step[k] > 0) {
+                twice |= once & lane_bit(k);
+                once |= lane_bit(k);
+            }
+    return twice;
+}
+
+/* The rates, and then the arguments of the monitors that are weights. */
+static struct estimate read_motion(const struct system_work *w, size_t index, size_t k)
+{
+    if (index < w->state_count)
+        return read_quantity(w, index, k);
+    const struct monitor *m = &w->program.monitor[index - w->state_count];
+    return m->is_weight ? make_estimate(w, &m->argument, m->argument.series[k], k)
+                        : (struct estimate){0};
+}
+
+/* Filippov's motion on several surfaces is unique only if their jumps are additive. It then does
+ * not depend on their sides, as it does for sign(x) sign(y). */
+static void check_additivity(struct system_work *w, uint32_t lanes)
+{
+    for (int side = -1; side <= 1; side++) {
+        set_held_sides(w, lanes, side);
+        for (size_t i = 0; i < w->state_count + w->program.monitor_count; i++)
+            FOR_LANES (k, lanes) {
+                const struct estimate now = read_motion(w, i, k);
+                double *value = &row_of(w, w->other_value, i)[k],
+                       *error = &row_of(w, w->other_error, i)[k];
+                const bool differs = side >= 0 && fabs(now.value - *value) > now.error + *error;
+                if (differs && i < w->state_count)
+                    undecided_mark(w, i, k);
+                else if (differs)
+                    w->grazed |= lane_bit(k);
+                *value = now.value;
+                *error = now.error;
+            }
+    }
+    set_held_sides(w, lanes, 0);
+}
+
 void sliding_switches_check(struct system_work *w)
 {
     const size_t count = w->program.surface_count > 0 ? w->program.monitor_count : 0;
@@ -265,4 +323,7 @@ void sliding_switches_check(struct system_work *w)
     for (size_t i = 0; i < count; i++)
         if (w->doubtful[i] != 0)
             w->grazed |= sliding_range_find_invalid(w, i, w->doubtful[i]);
+    const uint32_t intersections = w->program.surface_count > 1 ? find_intersections(w) : 0;
+    if (intersections != 0)
+        check_additivity(w, intersections);
 }

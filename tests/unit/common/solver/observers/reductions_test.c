@@ -16,7 +16,7 @@ static size_t watch(struct rig *r, enum observable_kind kind, enum trigger_kind 
                     node_id node)
 {
     struct observable o = observable_of(kind);
-    o.trigger = (struct trigger){trigger, node, 0};
+    o.trigger = (struct trigger){trigger, node, 0, false};
     if (kind == OBSERVE_SECTION) {
         o.node = r->y;
         o.length = 5;
