@@ -46,7 +46,7 @@ int executor_points(struct executor *e, const struct point_set *points, const st
 int executor_slice_points(struct executor *e, const struct point_set *points, size_t total,
                           const struct arrays *out, struct progress *progress, struct err *err);
 
-/* The same for a caller that has only one point, whose steps can then share the lanes. */
+/* The same for a caller that has only one point, for which implicit steps pay off sooner. */
 int executor_point(struct executor *e, const struct point_set *point, const struct arrays *out,
                    struct progress *progress, struct err *err);
 

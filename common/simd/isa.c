@@ -15,8 +15,8 @@ const char *isa_name(enum isa isa)
     return names[isa];
 }
 
-/* Bits beside 1 << isa. */
-enum { HAS_CRC32C = 1 << ISA_COUNT, SPLITS_VECTORS = 2 << ISA_COUNT };
+/* A bit beside 1 << isa. */
+enum { HAS_CRC32C = 1 << ISA_COUNT };
 
 /* Asks the processor itself: __builtin_cpu_supports needs a run-time library that not every
  * toolchain has. */
@@ -25,7 +25,6 @@ static unsigned detect_features(void)
     unsigned features = 1 << ISA_PORTABLE;
 #ifdef __x86_64__
     enum { SAVES_YMM = 0x06, SAVES_ZMM = 0xe6 }; /* in XCR0: the system preserves these registers */
-    enum { AMD_FP128 = 1 };                      /* the floating-point units are 128 bits wide */
     unsigned a = 0, b = 0, c = 0, d = 0, saved;
     __get_cpuid(1, &a, &b, &c, &d);
     features |= c & bit_SSE4_2 ? HAS_CRC32C : 0;
@@ -36,14 +35,9 @@ static unsigned detect_features(void)
         features |= 1 << ISA_AVX2;
     if ((saved & SAVES_ZMM) == SAVES_ZMM && (b & bit_AVX512F) && (b & bit_AVX512DQ))
         features |= 1 << ISA_AVX512;
-    if (__get_cpuid(0x8000001a, &a, &b, &c, &d) && (a & AMD_FP128))
-        features |= SPLITS_VECTORS;
 #endif
 #ifdef ISA_OMITS_AVX512
     features &= ~(1U << ISA_AVX512);
-#endif
-#ifdef ISA_PORTABLE_IS_SLOW
-    features &= ~(unsigned)SPLITS_VECTORS;
 #endif
     return features;
 }
@@ -67,11 +61,6 @@ bool isa_is_supported(enum isa isa)
 bool isa_has_crc32c(void)
 {
     return get_features() & HAS_CRC32C;
-}
-
-enum isa isa_for_one_lane(enum isa isa)
-{
-    return get_features() & SPLITS_VECTORS ? ISA_PORTABLE : isa;
 }
 
 static enum isa choose_isa(const char *requested)

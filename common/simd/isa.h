@@ -22,10 +22,6 @@ bool isa_is_supported(enum isa isa);
 /* Returns whether the processor has the CRC instruction of SSE4.2. */
 bool isa_has_crc32c(void);
 
-/* Returns `isa`, or the portable set on a processor that executes a 256-bit instruction in two
- * halves. Work on a single lane is then faster with 128 bits. */
-enum isa isa_for_one_lane(enum isa isa);
-
 /* Returns the instruction set that HILLSWEEP_ISA names if it is supported, else the widest
  * supported one. The variable is read once. */
 enum isa isa_default(void);

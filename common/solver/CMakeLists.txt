@@ -13,7 +13,7 @@ set_source_files_properties(floquet/characteristic.c floquet/fit.c floquet/kerne
     PROPERTIES COMPILE_OPTIONS "${OPTIMISE};-fno-math-errno;-fno-trapping-math")
 
 set(SYSTEM_KERNELS taylor/step/crossing_kernel.c taylor/step/defect_kernel.c
-    taylor/implicit/iteration_kernel.c taylor/integrator/shooting_kernel.c taylor/step/step_kernel.c taylor/step/step_size_kernel.c
+    taylor/implicit/iteration_kernel.c taylor/step/step_kernel.c taylor/step/step_size_kernel.c
     taylor/step/table_kernel.c taylor/step/tangent_kernel.c taylor/step/variational_kernel.c taylor/step/variational_single.c)
 set_source_files_properties(${SYSTEM_KERNELS} taylor/implicit/collocation.c taylor/implicit/implicit.c taylor/implicit/stages.c
     PROPERTIES COMPILE_OPTIONS "${OPTIMISE};-fno-math-errno;-fno-trapping-math")

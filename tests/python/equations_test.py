@@ -206,8 +206,7 @@ class Plans(unittest.TestCase):
         assert_array_equal(singles, [hs.solve(k=[k], **job)["F"][0] for k in K])
         batch = plan(k=K)
         assert_array_equal(batch["F"], hs.solve(k=K, **job)["F"])
-        self.assertTrue((batch["F"] != singles).any())  # single points use multiple shooting
-        self.assertTrue((abs(batch["F"] - singles) <= batch.error["F"]).all())
+        assert_array_equal(batch["F"], singles)
 
     def test_curves(self):
         plan = hs.plan("x'' + k*x = 0", start=START, t=3, output="x(3)")

@@ -10,8 +10,7 @@
 
 /* A sample wastes about half a step. The stride doubles while it has fewer steps than this, and
  * whenever the ring of samples has been filled again, so that a long search costs little. */
-#define STRIDE_STEPS_MIN   8
-#define SHOOTING_STEPS_MIN 128
+#define STRIDE_STEPS_MIN 8
 
 #define LIMIT_MARGIN 0x1p-6    /* periods between the end of a skip and the observers' limit */
 #define ERROR_MAX    1e-5      /* relative: up to here the variational equation needs no check */
@@ -142,8 +141,7 @@ static const struct cycle_sample *find_match(const struct system_work *w, size_t
 static void continue_search(struct system_work *w, size_t k)
 {
     struct cycle_lane *c = &w->cycle[k];
-    const double steps_min = w->points->is_alone ? SHOOTING_STEPS_MIN : STRIDE_STEPS_MIN;
-    if (w->steps[k] - c->steps < steps_min || c->sample_count % CYCLE_SAMPLES == 0)
+    if (w->steps[k] - c->steps < STRIDE_STEPS_MIN || c->sample_count % CYCLE_SAMPLES == 0)
         c->stride *= 2;
     await_sample(w, k, c->index + c->stride);
 }

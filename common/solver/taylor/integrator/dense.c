@@ -233,7 +233,8 @@ static void flatten_abandoned_signals(struct system_work *w)
             }
 }
 
-uint32_t dense_hand_over(struct system_work *w)
+/* Hands the finished dense output of the `observed` lanes to the observers. */
+static uint32_t dense_hand_over(struct system_work *w)
 {
     const bool needs_growth = w->tangent_count > w->error_tangents;
     _Alignas(64) tape_row end_error;

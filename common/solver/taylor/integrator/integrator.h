@@ -14,7 +14,6 @@
  *   dense.c      dense output for the observers
  *   linearity.c  detects errors that are too large for the variational equation
  *   accuracy.c   compares the errors of a point with the tolerance
- *   shooting*.c  consecutive steps of a single trajectory on the lanes
  *   cycle*.c     skips the repetitions of a limit cycle
  *   averaging.c  removes the effect of fast rotations */
 
@@ -35,8 +34,6 @@ int system_work_solve(struct system_work *w, struct point_table *points,
 void round_prepare(struct system_work *w);
 /* Attempts one step on every live lane. Requires and restores the state of round_prepare. */
 void round_run(struct system_work *w);
-/* Sets next_tangent on some lanes. Returns those whose step it has shortened. */
-uint32_t round_propagate_tangents(struct system_work *w, uint32_t among);
 /* Exchanges the tangents with other rows of their shape, but keeps those of some lanes. */
 void round_exchange_tangents(struct system_work *w, double **other, uint32_t kept);
 
@@ -71,8 +68,6 @@ bool cascade_continue(struct system_work *w, size_t k);
 uint32_t dense_check_signals(struct system_work *w);
 /* Shows the accepted steps to the observers. Returns the lanes whose observables are complete. */
 uint32_t dense_show(struct system_work *w, uint32_t accepted);
-/* Its last part: hands the finished dense output of the `observed` lanes to the observers. */
-uint32_t dense_hand_over(struct system_work *w);
 
 /* ---- linearity.c ---- */
 

@@ -9,14 +9,12 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#define LOG_LOCAL_SHARE    (-4) /* the first local tolerance is this power of 2 times the job's */
-#define ATTEMPTS_MAX       3
-#define RELAXED_GAIN       16   /* times the estimated gain, after steps with a relaxed tolerance */
-#define LAST_REDUCTION     1024 /* of the local tolerance in the last attempt, times the excess */
-#define SHOOTING_EXCESS    2    /* by which multiple shooting may enlarge an error */
-#define SHOOTING_ERROR_MAX 0.1  /* relative; a smaller one may be linear in ordinary steps */
-#define GRAZING_GAIN       16   /* of a repetition that may decide a grazed event */
-#define USEFUL_ERROR       1e-2 /* relative; an unreliable point is repeated if it can reach this */
+#define LOG_LOCAL_SHARE (-4) /* the first local tolerance is this power of 2 times the job's */
+#define ATTEMPTS_MAX    3
+#define RELAXED_GAIN    16   /* times the estimated gain, after steps with a relaxed tolerance */
+#define LAST_REDUCTION  1024 /* of the local tolerance in the last attempt, times the excess */
+#define GRAZING_GAIN    16   /* of a repetition that may decide a grazed event */
+#define USEFUL_ERROR    1e-2 /* relative; an unreliable point is repeated if it can reach this */
 
 static void set_lane(uint32_t *set, size_t k, bool value)
 {
@@ -221,10 +219,6 @@ static double plan_repetition(const struct system_work *w, size_t k, double exce
         return 0;
     if (l->has_unresolved_step && l->attempts == 1)
         return 1;
-    if (l->has_used_shooting &&
-        (is_unreliable ? largest < SHOOTING_ERROR_MAX || l->passage.has_occurred
-                       : excess <= SHOOTING_EXCESS))
-        return 1; /* further attempts take ordinary steps */
     bool is_relaxed = was_relaxed(w, k);
     if (!(gain > 2 || is_relaxed) || (w->untracked & lane_bit(k)) != 0 ||
         w->log_tolerance[k] == LOG_TOLERANCE_MIN)

@@ -92,7 +92,8 @@ static uint32_t find_implicit(struct system_work *w)
     return lanes;
 }
 
-uint32_t round_propagate_tangents(struct system_work *w, uint32_t among)
+/* Sets next_tangent on some lanes. Returns those whose step it has shortened. */
+static uint32_t round_propagate_tangents(struct system_work *w, uint32_t among)
 {
     w->keeps_tangents = (w->bridging | w->standing) & ~w->stepping_implicitly;
     const uint32_t lanes = among & ~w->stepping_implicitly;

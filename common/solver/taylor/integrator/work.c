@@ -5,7 +5,6 @@
 #include "common/base/buf.h"
 #include "common/solver/taylor/integrator/averaging.h"
 #include "common/solver/taylor/integrator/cycle.h"
-#include "common/solver/taylor/integrator/shooting.h"
 #include <math.h>
 
 /* The number of tangents. Systems up to that size carry the whole covariance. A linear system gets
@@ -25,7 +24,6 @@ static void choose_tangents(struct system_work *w)
     const struct program *p = &w->program;
     size_t n = w->state_count;
     size_t max = p->is_linear && !p->has_state_crossings ? LINEAR_TANGENTS : NONLINEAR_TANGENTS;
-    max = w->system->needs_all_tangents ? n : max;
     w->error_tangents = !w->system->propagates_errors ? 0 : n < max ? n : max;
     w->tangent_count = w->error_tangents + w->system->observers.needs_growth;
     w->error_factor = n <= max ? sqrt((double)n) : PROBE_SAFETY / (double)max;
@@ -165,7 +163,6 @@ void system_work_destroy(struct system_work *w)
         return;
     implicit_work_destroy(w->stiff);
     averaging_destroy(w->averaging);
-    shooting_destroy(w->shooting);
     evaluator_destroy(w->evaluator);
     observers_destroy(w->observers);
     program_fini(&w->program);
@@ -200,7 +197,6 @@ int system_work_solve(struct system_work *w, struct point_table *points,
                       const struct progress *progress)
 {
     size_t interval = 1 + YIELD_OPERATIONS / (tape_operations(w->program.tape) + 1000);
-    const bool may_shoot = points->is_alone && shooting_applies(w);
     w->points = points;
     w->next_point = w->finished_points = w->rounds = 0;
     w->chunk = NO_INDEX;
@@ -220,8 +216,7 @@ int system_work_solve(struct system_work *w, struct point_table *points,
         }
         if (w->averaging != NULL)
             averaging_update(w);
-        if (!may_shoot || (w->averaged & w->live) != 0 || shooting_run(w) == 0)
-            round_run(w);
+        round_run(w);
     }
     return 0;
 }

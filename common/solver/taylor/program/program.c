@@ -295,23 +295,18 @@ static void find_pairs(const struct builder *b)
             pair[p->pair_count++] = pair[i];
 }
 
-/* Unless it locates crossings, a predictor needs no errors, and only the diagonal of the Jacobian.
- */
 static void want_function(struct builder *b, size_t f)
 {
     const struct function_nodes *nodes = &b->function[f];
-    const bool has_errors = !b->system->is_predictor || b->program->monitor_count > 0;
     want_node(b, nodes->value, nodes->need);
-    want_node(b, nodes->noise, has_errors ? TAPE_START : TAPE_UNUSED);
+    want_node(b, nodes->noise, TAPE_START);
     want_node(b, nodes->by_time, TAPE_START);
     want_node(b, nodes->guard, f < b->program->state_count ? TAPE_ALL : TAPE_START);
     for (size_t j = 0; j < nodes->partial_count; j++) {
         const struct partial_nodes *d = &nodes->partial[j];
-        want_node(b, d->value, has_errors || d->state == f ? TAPE_START : TAPE_UNUSED);
-        if (!b->system->is_predictor) {
-            want_node(b, d->factor, TAPE_START);
-            want_node(b, d->series, TAPE_SOME);
-        }
+        want_node(b, d->value, TAPE_START);
+        want_node(b, d->factor, TAPE_START);
+        want_node(b, d->series, TAPE_SOME);
     }
 }
 

@@ -38,8 +38,6 @@ struct system {
     bool has_table_jumps, has_ripple; /* of any table node */
     bool has_oscillating_signal;      /* a periodic or staircase function of the states */
     bool propagates_errors;           /* otherwise there are no error tangents */
-    bool needs_all_tangents;          /* one for each state, even where probes would do */
-    bool is_predictor;                /* it only chooses and takes steps; see shooting.h */
     bool may_end_early;               /* by a stop event, or when all observables are known */
     /* [state] those that are scaled, to find a logarithm beyond overflow; or NULL */
     bool *is_scaled;

@@ -42,14 +42,6 @@ size_t gaps_count_functions(const struct system_work *w)
     return w->system->observers.signal_count + w->program.monitor_count;
 }
 
-bool gaps_are_possible(const struct system_work *w)
-{
-    for (size_t i = 0; find_doubtful(w) != 0 && i < gaps_count_functions(w); i++)
-        if (find_function(w, i) != NULL)
-            return true;
-    return false;
-}
-
 static void predict(struct system_work *w, size_t index, size_t k)
 {
     const struct function *f = find_function(w, index);

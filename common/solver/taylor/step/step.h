@@ -57,8 +57,6 @@ bool bridge_hides_jump(const struct system_work *w, size_t k);
 
 /* The number of rows in `predicted`. */
 size_t gaps_count_functions(const struct system_work *w);
-/* Whether any function is to be checked in this step. */
-bool gaps_are_possible(const struct system_work *w);
 
 /* Before advance: sums the series on the lanes in may_have_gaps. */
 void gaps_predict(struct system_work *w);

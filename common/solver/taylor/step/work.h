@@ -70,16 +70,14 @@ struct lane {
     size_t last_observed_monitor; /* of that crossing; NO_INDEX if its step was not observed */
     int attempts;
     int rejections, gap_rejections, bridges, instant_steps, triggered_events; /* in a row */
-    bool has_unresolved_step; /* one was accepted with a large defect */
-    bool has_grazed;          /* that was the first thing to make it unreliable */
-    bool has_used_shooting;
+    bool has_unresolved_step;           /* one was accepted with a large defect */
+    bool has_grazed;                    /* that was the first thing to make it unreliable */
     double checked_steps, checked_time; /* of the last extrapolation of the number of steps */
     double doubled_steps, doubled_time; /* when the number of steps last doubled; see dense.c */
     double stiffness_delay;             /* steps after implicit ones until the next check */
     double rescue_time;                 /* of the last stiffness_rescue */
     size_t landing_event;               /* a stop whose threshold it touches, ... */
     double landing_time;                /* ... and by when that must fire; NaN: there is none */
-    double next_block, block_delay;     /* of multiple shooting, in steps */
     struct crossing crossing;
     struct passage passage;
     struct cascade cascade;
@@ -240,7 +238,6 @@ struct system_work {
     const struct variational_kernel *single_kernel, *double_kernel;
     const struct crossing_kernel *crossing_kernel;
     struct implicit *stiff;      /* NULL until a lane is stiff */
-    struct shooting *shooting;   /* NULL until it is needed */
     struct cycle_lane *cycle;    /* [lanes]; NULL unless cycles_apply */
     struct averaging *averaging; /* NULL unless the program has angles */
     struct observers *observers;

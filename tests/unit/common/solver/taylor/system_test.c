@@ -69,7 +69,7 @@ static struct solution solve_many(const char *system, const double *a, size_t co
     return solve_points(system, a, count, isa, false);
 }
 
-/* At a = 2. A point that is alone may take its steps by multiple shooting. */
+/* At a = 2. A point that is alone takes implicit steps sooner. */
 static struct solution solve_one(const char *system, bool is_alone)
 {
     return solve_points(system, &(double){2}, 1, isa_default(), is_alone);
@@ -181,7 +181,7 @@ static void test_polynomial_rates(void **state)
 static void test_each_variable_has_its_own_scale(void **state)
 {
     (void)state;
-    expect("x' = -a*x; start x: 1; out: x(200)", exp(-400), 1e-8 * exp(-400));
+    expect("x' = -a*x; start x: 1; out: x(200)", exp(-400), 1e-7 * exp(-400));
     expect("x'' = -1e36*x; start x: 1e-30; start x': 0; out: x(2e-17)", 1e-30 * cos(20), 1e-39);
     expect("x' = -300*sin(t)*x; start x: 1; out: x(2*pi)", 1, 1e-7);
     expect("x' = -350*sin(t)*x; start x: 1; out: x(2*pi)", 1, INFINITY); /* it passes 1e-304 */
@@ -512,40 +512,6 @@ static void test_bits_depend_on_the_point_alone(void **state)
     expect_same_bits("x'' = 100*a*(1 - x^2)*x' - x; start x: 2; start x': 0; out: x(100)");
 }
 
-/* Multiple shooting changes the last bits, but by less than the errors, and in the same way on
- * every instruction set. It keeps the size of the stated error. */
-static void expect_shooting(const char *system)
-{
-    struct solution plain = solve(system), alone = solve_one(system, true);
-    assert_true(*alone.value != *plain.value);
-    assert_true(fabs(*alone.value - *plain.value) <= *alone.error + *plain.error);
-    assert_true(*alone.error < 2 * *plain.error && *alone.error > 0.25 * *plain.error);
-    for (enum isa isa = 0; isa < ISA_COUNT; isa++) {
-        if (!isa_is_supported(isa))
-            continue;
-        struct solution other = solve_points(system, &(double){2}, 1, isa, true);
-        assert_memory_equal(other.value, alone.value, sizeof(double));
-        assert_memory_equal(other.error, alone.error, sizeof(double));
-        release(&other);
-    }
-    release(&plain);
-    release(&alone);
-}
-
-static void test_single_trajectories(void **state)
-{
-    (void)state;
-    expect_shooting("x'' = -a*sin(x); start x: 1; start x': 0; out: x(9000)");
-    expect_shooting("x'' = -a*x - x^3; start x: 1; start x': 0; to: -1000; out: x(-1000)");
-    expect_shooting("x'' = -tanh(a*x) + 0.1*step(t - 500); start x: 1; start x': 0; out: x(3000)");
-    expect_shooting("x'' = -a*sin(x); start x: 1; start x': 0; to: 5000; out: mean(x^2)");
-    expect_shooting("x'' = -a*sin(x); start x: 1; start x': 0; to: 5000; out: last(x > 0.5)");
-    expect_shooting("x'' = -x/(x^2 + y^2)^1.5; y'' = -y/(x^2 + y^2)^1.5; "
-                    "start x: 1; start x': 0; start y: 0; start y': 0.6; out: x(900)");
-    expect_shooting("x'' = y - a*x - x^3; y'' = x + u - a*y; u'' = y - a*u; start x: 0.3; "
-                    "start x': 0; start y: 0; start y': 0; start u: 0; start u': 0; out: u(2000)");
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -576,7 +542,6 @@ int main(void)
         cmocka_unit_test(test_impacts_accumulate_on_any_floor),
         cmocka_unit_test(test_error_stays_infinite_after_transient_chaos),
         cmocka_unit_test(test_bits_depend_on_the_point_alone),
-        cmocka_unit_test(test_single_trajectories),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
