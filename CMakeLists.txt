@@ -27,7 +27,6 @@ option(HILLSWEEP_NATIVE "Optimise the kernels only for this processor, which bui
 set(HILLSWEEP_SANITIZE "" CACHE STRING "Value of -fsanitize=, e.g. address,undefined or thread")
 option(HILLSWEEP_COVERAGE "Count executed lines" OFF)
 option(HILLSWEEP_FUZZ "Build the fuzzers (clang)" OFF)
-option(HILLSWEEP_BENCH "Build what tests/bench/solver compares (C++, SUNDIALS, Boost)" OFF)
 option(HILLSWEEP_WERROR "Treat warnings as errors" OFF)
 
 # The stored numbers may not depend on the compiler: no contraction into fma, no fast-math, and
@@ -127,7 +126,4 @@ endif()
 if(HILLSWEEP_TESTS)
     enable_testing()
     add_subdirectory(tests)
-endif()
-if(HILLSWEEP_BENCH)
-    add_subdirectory(tests/bench/peers)
 endif()

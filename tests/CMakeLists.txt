@@ -144,25 +144,8 @@ foreach(source ${SYSTEM_TESTS})
     set_property(TEST system.${name} APPEND PROPERTY ENVIRONMENT ${fewer})
 endforeach()
 
-# Speed, one program per bench/*.c: build/release/bin/text_bench. Not run as tests.
+# Measures the real broker with simulated workers. It is not run as a test.
 if(HILLSWEEP_EXTENDED_TESTS AND NOT HILLSWEEP_SANITIZE)
-    add_executable(foreground bench/foreground.c)
-    target_link_libraries(foreground PRIVATE house Threads::Threads)
-
-    file(GLOB BENCHES CONFIGURE_DEPENDS bench/*.c)
-    list(FILTER BENCHES EXCLUDE REGEX "foreground") # a helper of others, above
-    foreach(source ${BENCHES})
-        get_filename_component(name ${source} NAME_WE)
-        add_executable(${name}_bench ${source})
-        target_link_libraries(${name}_bench PRIVATE client_lib worker_lib)
-    endforeach()
-
-    target_link_libraries(general_bench PRIVATE unit_helpers problem)
-    target_link_libraries(backgrounds_bench PRIVATE unit_helpers problem)
-    target_link_libraries(on_way_bench PRIVATE unit_helpers problem)
-    target_link_libraries(periods_bench PRIVATE unit_helpers problem)
-
-    # What the broker costs: simulated workers against the real program.
     file(GLOB DISPATCH_BENCH CONFIGURE_DEPENDS bench/dispatch/*.c)
     add_executable(dispatch_bench ${DISPATCH_BENCH})
     target_link_libraries(dispatch_bench PRIVATE common_net m)

@@ -13,6 +13,8 @@ import warnings
 
 import hillsweep as hs
 import numpy as np
+from blocks import Blocks, format_header, format_row
+from budget import Budget, Failure
 from scipy import integrate
 
 CALLS = 500
@@ -62,7 +64,7 @@ def measure(call, module, count):
     return (time.process_time() - start) / count, results
 
 
-def report(name, ours, theirs, goal):
+def print_row(name, ours, theirs, goal):
     remark = "" if ours <= goal * theirs else "misses the goal"
     print(f"{name:18}{1e6 * ours:12.0f}{1e6 * theirs:12.0f}{theirs / ours:10.1f}  {remark}")
 
@@ -80,9 +82,9 @@ def compare_pendulums():
 
     theirs, expected = measure(solve_point, integrate, len(points))
     ours, looped = measure(solve_point, hs, len(points))
-    report("pendulums, loop", ours, theirs, 1 / 10)
+    print_row("pendulums, loop", ours, theirs, 1 / 10)
     ours, (swept,) = measure(sweep, hs, 1)
-    report("pendulums, axis", ours / (a.size * q.size), theirs, 1 / 200)
+    print_row("pendulums, axis", ours / (a.size * q.size), theirs, 1 / 200)
     solved = [i for i, (_, info) in enumerate(expected) if "successful" in info["message"]]
     true = np.array([expected[i][0][157, 0] for i in solved])
     found = [[looped[i][0][157, 0] for i in solved], swept[..., 157, 0].ravel()[::47][solved]]
@@ -90,15 +92,33 @@ def compare_pendulums():
     print(f"SciPy solves {len(solved)} of {len(points)}; largest difference {difference:.1e}")
 
 
-def main():
+def forbid_fallback() -> None:
     warnings.simplefilter("ignore")
     warnings.simplefilter("error", hs.FallbackWarning)
+
+
+def compare_loop(name: str, count: int) -> tuple[float, float, float]:
+    forbid_fallback()
+    ours, theirs = (1e6 * measure(LOOPS[name], module, count)[0] for module in (hs, integrate))
+    return ours, theirs, ours / theirs
+
+
+def report(budget: Budget, is_smoke: bool) -> Blocks:
+    lines = format_header("loop", "hillsweep, µs per call", "SciPy", "ratio")
+    for name in LOOPS:
+        result = budget.call(compare_loop, name, 10 if is_smoke else CALLS)
+        lines.append(format_row(f"`{name}`", *(("-", "-", result) if isinstance(result, Failure) else result)))
+    return {"loops": lines}
+
+
+def main():
+    forbid_fallback()
     print(f"{'microseconds':18}{'hillsweep':>12}{'SciPy':>12}{'speed-up':>10}")
     for name in sys.argv[1:] or [*LOOPS, "pendulums"]:
         if name == "pendulums":
             compare_pendulums()
         else:
-            report(name, *(measure(LOOPS[name], m, CALLS)[0] for m in (hs, integrate)), 1.5)
+            print_row(name, *(measure(LOOPS[name], m, CALLS)[0] for m in (hs, integrate)), 1.5)
 
 
 if __name__ == "__main__":

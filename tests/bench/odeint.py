@@ -6,8 +6,7 @@
 
   tests/bench/run odeint [TOOL ...] [linear] [spline] [z] [sin]
 
-The first run installs the peers. A whole run takes about four minutes. A tool that is not installed,
-or that fails, is reported and skipped.
+A tool that fails is reported and skipped.
 
 Each tool runs in a process of its own, on one core; times are processor time. "first" is the first
 call for one point, with any compilation. hillsweep gets a new process for each case; the peers reuse
@@ -20,20 +19,32 @@ hillsweep and numba differ by less than a machine's speed varies, so both are me
 turns. The last lines compare the least times with the goals; the exit code is 1 if one is missed."""
 
 import importlib
-import multiprocessing
 import os
 import sys
 import time
 import warnings
-from concurrent.futures import ProcessPoolExecutor
-from pathlib import Path
 from typing import NamedTuple
+
+from blocks import Blocks, format_header, format_number, format_row
+from budget import Budget
+from peers import odeint_tools
 
 GOAL = 1e-6
 DRIVES, FORCES = ("linear", "spline"), ("z", "sin")
-TOOLS = ("hillsweep", "numba", "scipy", "cyrk", "numbalsoda", "jitcode", "diffrax", "heyoka")
+TOOLS = ("hillsweep", "numba", "scipy", "cyrk", "diffrax", "heyoka")
 CLOSEST, REPEATS = ("hillsweep", "numba"), 2
-sys.path.insert(0, str(Path(__file__).parent / "peers"))
+# The rows of the benchmark page: each has the fastest of a tool's methods whose labels begin like this.
+PAGE_ROWS = {
+    "**`hs.odeint`, one call with `axis`**": ("hillsweep", "one call"),
+    "**`hs.odeint` in a loop**": ("hillsweep", "loop"),
+    "SciPy's `odeint` in a loop": ("scipy", "odeint loop"),
+    "SciPy, all points as one system": ("scipy", "stacked"),
+    "RK4 written in Numba": ("numba", ""),
+    "CyRK in a compiled loop": ("cyrk", "compiled"),
+    "diffrax": ("diffrax", ""),
+    "heyoka": ("heyoka", ""),
+}
+PAGE_CASES = {"f = z, `interp1d`": ("z", "linear"), "f = sin z, spline": ("sin", "spline")}
 
 
 class Row(NamedTuple):
@@ -44,6 +55,7 @@ class Row(NamedTuple):
     first: float
     seconds: float
     error: float
+    is_extrapolated: bool
 
 
 def measure(method, sweep):
@@ -73,26 +85,23 @@ def measure(method, sweep):
 
 
 def time_tool(tool, sweeps):
-    """Prints and returns a row for each method and sweep."""
+    """Prints and yields a row for each method and sweep."""
+    os.environ["XLA_FLAGS"] = "--xla_cpu_multi_thread_eigen=false intra_op_parallelism_threads=1"
+    os.environ["JAX_PLATFORMS"] = "cpu"
+    os.sched_setaffinity(0, {max(os.sched_getaffinity(0))})
     warnings.simplefilter("ignore")
-    try:
-        importlib.import_module({"cyrk": "CyRK"}.get(tool, tool))
-    except ImportError:
-        print(f"{tool} is not installed", flush=True)
-        return []
-    rows = []
+    importlib.import_module({"cyrk": "CyRK"}.get(tool, tool))
     for (force, drive), sweep in sweeps.items():
         start = time.process_time()
-        for method in getattr(sys.modules["odeint_tools"], f"by_{tool}")(sweep):
+        for method in getattr(odeint_tools, f"by_{tool}")(sweep):
             method.solve(sweep.q[:1], sweep.a[:1], method.settings[0])
             first = time.process_time() - start
             setting, error, spent, is_extrapolated = measure(method, sweep)
             total = f"{'~' * is_extrapolated}{spent:.3g}"
             print(f"{force:4}{drive:7}{tool:11}{method.label:30} first {first:6.3f} s   10,000 points "
                   f"{total:>7} s   at {setting:<8.2g} error {error:.0e}", flush=True)
-            rows.append(Row(force, drive, tool, method.label, first, spent, error))
+            yield Row(force, drive, tool, method.label, first, spent, error, is_extrapolated)
             start = time.process_time()
-    return rows
 
 
 def keep_fastest(rows):
@@ -137,30 +146,46 @@ def compare(rows, force, drive):
     return all(verdicts)
 
 
+def time_tools(budget, tools, cases, repeats):
+    """Returns the rows, and the failure of each tool that did not finish."""
+    sweeps = {(force, drive): odeint_tools.Sweep(drive, force) for force, drive in cases}
+    rows, failures = [], {}
+    for tool in [*tools, *(repeats * [tool for tool in CLOSEST if tool in tools])]:
+        for group in [{case: sweeps[case]} for case in sweeps] if tool == "hillsweep" else [sweeps]:
+            results, failure = budget.collect(time_tool, tool, group)
+            if failure:  # the tool's fastest method may be missing
+                print(f"{tool}: {failure}", flush=True)
+                failures[tool] = failure
+            else:
+                rows += results
+    return keep_fastest(rows), failures
+
+
+def format_fastest(rows: list[Row]) -> str:
+    row = min(rows, key=lambda r: (not r.error <= GOAL, r.seconds))
+    return "≈" * row.is_extrapolated + format_number(row.seconds) + ("" if row.error <= GOAL else f" (error {row.error:.0e})")
+
+
+def report(budget: Budget, is_smoke: bool) -> Blocks:
+    tools = TOOLS[:1] if is_smoke else TOOLS
+    rows, failures = time_tools(budget, tools, PAGE_CASES.values(), 0)
+    lines = format_header("seconds", *PAGE_CASES)
+    for title, (tool, label) in PAGE_ROWS.items():
+        if tool in tools:
+            cells = [[r for r in rows if r[:3] == (*case, tool) and r.label.startswith(label)] for case in PAGE_CASES.values()]
+            lines.append(format_row(title, *(format_fastest(cell) if cell else failures[tool] for cell in cells)))
+    return {"odeint": lines}
+
+
 def main(words):
-    for name in "OMP", "OPENBLAS", "MKL", "NUMBA":
-        os.environ[f"{name}_NUM_THREADS"] = "1"
-    os.environ["XLA_FLAGS"] = "--xla_cpu_multi_thread_eigen=false intra_op_parallelism_threads=1"
-    os.environ["JAX_PLATFORMS"] = "cpu"
-    os.sched_setaffinity(0, {max(os.sched_getaffinity(0))})
     if unknown := set(words) - {*TOOLS, *DRIVES, *FORCES}:
         sys.exit(f"unknown argument {min(unknown)}\n\n{__doc__}")
     forces, drives, tools = ([x for x in xs if x in words] or xs for xs in (FORCES, DRIVES, TOOLS))
-    make_sweep = importlib.import_module("odeint_tools").Sweep
-    sweeps = {(force, drive): make_sweep(drive, force) for force in forces for drive in drives}
-    rows = []
-    for tool in [*tools, *(REPEATS * [tool for tool in CLOSEST if tool in tools])]:
-        for cases in [{case: sweeps[case]} for case in sweeps] if tool == "hillsweep" else [sweeps]:
-            with ProcessPoolExecutor(1, multiprocessing.get_context("spawn")) as process:
-                result = process.submit(time_tool, tool, cases)
-                if result.exception():
-                    print(f"{tool} failed: {result.exception()!r}", flush=True)
-                else:
-                    rows += result.result()
-    rows = keep_fastest(rows)
+    cases = [(force, drive) for force in forces for drive in drives]
+    rows, failures = time_tools(Budget(), tools, cases, REPEATS)
     print("\n~: extrapolated from a part of the grid. Goals, as our time over the peer's:")
-    verdicts = [compare(rows, *case) for case in sweeps]
-    return int(not all(verdicts))
+    verdicts = [compare(rows, *case) for case in cases]
+    return int(bool(failures) or not all(verdicts))
 
 
 if __name__ == "__main__":

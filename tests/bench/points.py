@@ -2,13 +2,11 @@
 """Measures tables of one and ten million points on a broker with two workers."""
 
 import resource
-import sys
 import time
-import unittest
 from pathlib import Path
 
-sys.path.append(str(Path(__file__).parents[1] / "system"))
-import points_test
+from points_test import LargeTable
+from programs import open_house
 
 
 def read_peak_mb(process):
@@ -20,27 +18,22 @@ def count_processor_s():
     return sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2])
 
 
-class Tables(points_test.LargeTable):
-    def measure(self, rows):
-        exact = self.write_table(rows)
-        programs = self.broker(), self.worker(), self.worker()
+def measure(rows: int) -> dict[str, str]:
+    with open_house(LargeTable) as house:
+        exact = house.write_table(rows)
+        programs = house.broker(), house.worker(), house.worker()
         start_s, start_processor_s = time.monotonic(), count_processor_s()
-        self.client("submit", "job.json", timeout=600)
-        self.check_results("1", exact)
+        house.client("submit", "job.json", timeout=600)
+        house.check_results("1", exact)
         wall_s, peaks = time.monotonic() - start_s, [read_peak_mb(p) for p in programs]
-        for process in programs:
-            self.kill(process)
-        print(
-            f"{rows:,} rows: {wall_s:.1f} s, {count_processor_s() - start_processor_s:.2f} s of "
-            f"processor time, broker {peaks[0]:.0f} MB, worker {max(peaks[1:]):.0f} MB"
-        )
-
-    def test_a_million(self):
-        self.measure(10**6)
-
-    def test_ten_million(self):
-        self.measure(10**7)
+    return {
+        f"a table of {rows:,} points of 8 parameters, from upload to download":
+            f"{wall_s:.1f} s ({count_processor_s() - start_processor_s:.1f} s of processor time)",
+        "peak memory for that table": f"broker {peaks[0]:.0f} MB, worker {max(peaks[1:]):.0f} MB",
+    }
 
 
 if __name__ == "__main__":
-    unittest.main()
+    for count in 10**6, 10**7:
+        for label, result in measure(count).items():
+            print(f"{label}: {result}", flush=True)

@@ -19,7 +19,7 @@ import tempfile
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-CURRENT = ROOT / "build" / "release"
+CURRENT = Path(os.environ.get("HILLSWEEP_BIN", ROOT / "build/release/bin")).parent
 RATIO_MAX = 1.05
 SAMPLE_SECONDS = 0.02  # a faster job is repeated within one sample
 # Memory layout biases all times of a process, and earlier jobs change when malloc returns pages.

@@ -67,19 +67,16 @@ class Runner(NamedTuple):
         return call_at(self.position, self.run, self.integrator, *arguments)
 
 
-def tune(
-    run: Callable[..., Any], integrators: Iterable[Any], *trial: Any, returns_seconds: bool = False
-) -> Runner:
+def tune(run: Callable[..., Any], integrators: Iterable[Any], *trial: Any) -> Runner:
     """Returns the integrator and the position at which run(integrator, *trial) is fastest.
 
     The trial and the measurement share one function, because another path to heyoka could move the
-    stack. With returns_seconds, the result of run is its time; otherwise the whole call is timed.
-    After the first rounds, each round drops the slower half of the candidates."""
+    stack. After the first rounds, each round drops the slower half of the candidates."""
 
     def time_trial(runner: Runner) -> float:
         begin = time.process_time()
-        result = runner(*trial)
-        return float(result) if returns_seconds else time.process_time() - begin
+        runner(*trial)
+        return time.process_time() - begin
 
     runners = [Runner(run, x, position) for x in integrators for position in POSITIONS]
     seconds = np.empty((0, len(runners)))  # by round and runner

@@ -1,13 +1,11 @@
 """The sweep of ../odeint.py, as the user of each tool would write it."""
 
-import contextlib
 import functools
 import math
-import tempfile
 from collections import namedtuple
 
 import numpy as np
-from heyoka_tuning import tune
+from peers.heyoka_tuning import tune
 from scipy.integrate import odeint, solve_ivp
 from scipy.interpolate import CubicSpline, UnivariateSpline, interp1d
 
@@ -167,53 +165,6 @@ def by_cyrk(sweep):
                            atol=tol).y[0].copy()
 
     yield Method("Python function, DOP853", loop(one_point), TOLERANCES[4:], 16)
-
-
-def by_numbalsoda(sweep):
-    import numba
-    from numbalsoda import dop853, lsoda_sig
-
-    w, f = sweep.compile_parts()
-
-    @numba.cfunc(lsoda_sig)
-    def rhs(t, y, dy, p):
-        dy[0] = y[1]
-        dy[1] = -(p[0] + p[1] * w(t)) * f(y[0])
-
-    address = rhs.address
-
-    @numba.njit
-    def solve(q, a, tol):
-        out = np.empty((q.size, T.size))
-        for i in range(q.size):
-            out[i] = dop853(address, START.copy(), T.copy(), np.array([a[i], q[i]]), tol, tol, 100000)[0][:, 0]
-        return out
-
-    yield Method("compiled, dop853", solve, TOLERANCES, 24 if sweep.is_linear else 200)
-
-
-def by_jitcode(sweep):
-    import symengine
-    from jitcode import jitcode, t, y
-
-    rows = sweep.pieces.tolist()
-
-    def drive(_, t):  # a table is possible only as a callback into Python
-        k = min(int(t * 100), 1999)
-        s, c = t - k * H, rows[k]
-        return c[0] + s * (c[1] + s * (c[2] + s * c[3]))
-
-    w, (q, a) = symengine.Function("W"), symengine.symbols("q a")
-    force = symengine.sin(y(0)) if sweep.has_sine else y(0)
-    ode = jitcode([y(1), -(a + q * w(t)) * force], control_pars=[q, a], callback_functions=[(w, drive, 1)], verbose=False)
-    with contextlib.chdir(tempfile.gettempdir()):  # its setuptools would read our pyproject.toml
-        ode.compile_C()
-
-    def one_point(q, a, tol):
-        ode.set_parameters(q, a)
-        return odeint(ode.f, START, T, tfirst=True, rtol=tol, atol=tol, mxstep=5000)[:, 0]
-
-    yield Method("its function in odeint", loop(one_point), TOLERANCES[6::2], 24)
 
 
 def by_diffrax(sweep):

@@ -1,0 +1,54 @@
+#!/usr/bin/python3
+"""Compares a Floquet chart of two coupled Mathieu oscillators with heyoka and NumPy."""
+
+from collections.abc import Callable
+from functools import partial
+
+import hillsweep as hs
+import numpy as np
+from blocks import Blocks, format_header, format_headline, format_number, format_row, print_blocks
+from budget import Budget, Failure
+from peers.model import Array, Model, list_points
+from peers.taylor import compile_heyoka
+from timing import find_least_times
+
+SIDE, STRIDE = 500, 16  # the peer solves every 16th value of each axis
+ORDER = 12  # which heyoka chooses for hillsweep's default tolerance, 1e-9
+# Each "site" is a column of the monodromy matrix.
+MONODROMY = {
+    "name": "two Mathieu oscillators", "sites": 4, "start": [f"4*s == {i}" for i in range(4)],
+    "equations": ["x{i}'' = -a*x{i} - b*cos(t)*(x{i} + y{i})", "y{i}'' = -(a + 0.25)*y{i} - b*cos(t)*(x{i} - 0.5*y{i})"],
+    "t": 2 * np.pi, "axes": {"a": [0.01, 1.5], "b": [0, 0.5]}, "shape": [SIDE, SIDE],
+}
+
+
+def compute_exponents(solve: Callable[[], Array]) -> Array:
+    return np.log(abs(np.linalg.eigvals(solve().reshape(-1, 4, 4))).max(1)) / (2 * np.pi)
+
+
+def measure(batches: list[int]) -> Blocks:
+    model = Model(MONODROMY)
+    model.points = list_points(values[::STRIDE] for values in model.axes.values())
+    reference = compute_exponents(compile_heyoka(model, 22, 4, compact_mode=True, fast_math=False))
+    ours = partial(hs.solve, model.equations[:2], output=["mu"], threads=1, **model.axes)
+    peers = [partial(compute_exponents, compile_heyoka(model, ORDER, batch)) for batch in batches]
+    times = find_least_times({solve: solve for solve in [ours, *peers]})
+    peer = min(peers, key=times.__getitem__)
+    peer_seconds = times[peer] * SIDE**2 / len(model.points)
+    errors = [f"{abs(mu - reference).max():.0e}" for mu in (ours()["mu"][::STRIDE, ::STRIDE].ravel(), peer())]
+    return {
+        "floquet": [*format_header("solver", "seconds", "points timed", "true error"),
+                    format_row("heyoka, with NumPy's eigenvalues", "≈" + format_number(peer_seconds), f"{len(model.points):,}", errors[1]),
+                    format_row("**`hs.solve`**", times[ours], f"{SIDE**2:,}", errors[0])],
+        "headlines": [format_headline(f"Floquet chart of two coupled oscillators, {SIDE} x {SIDE} points",
+                                      "heyoka with NumPy (extrapolated)", times[ours] / peer_seconds)],
+    }
+
+
+def report(budget: Budget, is_smoke: bool) -> Blocks:
+    result = budget.call(measure, [8] if is_smoke else [4, 8, 16])
+    return {"floquet": [f"Not measured ({result})."]} if isinstance(result, Failure) else result
+
+
+if __name__ == "__main__":
+    print_blocks(report(Budget(), is_smoke=False))

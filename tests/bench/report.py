@@ -1,0 +1,121 @@
+#!/usr/bin/python3
+"""Measures every figure of tests/bench/README.md and of the main README, and writes both pages.
+
+A page has blocks between the lines <!-- NAME --> and <!-- end -->, which are all replaced. A measurement
+that fails or exceeds its time limit is shown as such, and the exit status is then 1. HILLSWEEP_SLOW
+multiplies the limits. Naming parts repeats only those, and requires the build of the last run."""
+
+import argparse
+import datetime
+import hashlib
+import importlib.metadata
+import json
+import os
+import platform
+import re
+import subprocess
+import sys
+import textwrap
+import time
+import traceback
+from pathlib import Path
+
+import corpus
+import floquet
+import hillsweep as hs
+import loops
+import odeint
+import pool
+import two_stage
+from blocks import Blocks, format_row
+from budget import Budget
+from house import ROOT, SLOW
+from peers.cvode import SUNDIALS
+
+PAGES = ("README.md", "tests/bench/README.md")
+OUTPUT = Path(ROOT, "build/bench")
+# Each part's function, and the seconds after the start by which it must end.
+PARTS = {
+    "two_stage": (two_stage.report, 100),
+    "floquet": (floquet.report, 120),
+    "corpus": (corpus.report, 400),
+    "extended": (corpus.report_extended, 540),
+    "loops": (loops.report, 560),
+    "pool": (pool.report, 620),
+    "odeint": (odeint.report, 700),
+}
+MEASUREMENT_SECONDS = 60
+PACKAGES = ("SciPy", "heyoka", "Numba", "Cython", "CyRK", "diffrax")
+DEBIAN_PACKAGES = {"GCC": "gcc", "Boost": "libboost-dev"}
+HEADLINE_HEADER = [format_row("problem", "compared with", "hillsweep is"), "| --- | --- | --- |"]
+
+
+def describe_machine() -> str:
+    cpuinfo = Path("/proc/cpuinfo").read_text()
+    processor = (re.findall(r"model name\s*: (.*)", cpuinfo) or [platform.machine()])[0]
+    simd = " with AVX-512" if "avx512f" in cpuinfo else " with AVX2" if "avx2" in cpuinfo else ""
+    versions = [f"{name} {importlib.metadata.version(name)}" for name in PACKAGES]
+    versions.append("SUNDIALS " + (SUNDIALS / "versions").read_text().strip())
+    for name, package in DEBIAN_PACKAGES.items():
+        version = subprocess.check_output(["dpkg-query", "-W", "-f", "${Version}", package], text=True)
+        versions.append(name + " " + re.findall(r"\d+\.\d+", version)[0])
+    return (f"Measured on {datetime.date.today()} with hillsweep {hs.__version__}, on {len(os.sched_getaffinity(0))} "
+            f"{'virtual ' * ('hypervisor' in cpuinfo)}cores ({processor}{simd}) under "
+            f"{platform.freedesktop_os_release()['PRETTY_NAME']}. The load average at the start was {os.getloadavg()[0]:.1f}. "
+            f"Other software: Python {platform.python_version()}, {', '.join(versions)}.")
+
+
+def run_part(name: str, is_smoke: bool, start: float) -> tuple[Blocks, bool]:
+    """Returns the part's text, and whether it is complete."""
+    report, end_seconds = PARTS[name]
+    budget = Budget(MEASUREMENT_SECONDS * SLOW, start + end_seconds * SLOW)
+    try:
+        return report(budget, is_smoke), budget.failure_count == 0
+    except Exception:
+        traceback.print_exc()
+        return {name: ["Not measured (failed)."]}, False
+
+
+def write_pages(results: dict[str, Blocks], folder: Path) -> None:
+    def fill(match: re.Match[str]) -> str:
+        name = match[1]
+        lines = [line for part in ("machine", *PARTS) for line in results.get(part, {}).get(name, [])]
+        if lines and name == "headlines":
+            lines = HEADLINE_HEADER + lines
+        text = "\n".join(x if x.startswith("|") else textwrap.fill(x, 120, break_on_hyphens=False) for x in lines)
+        return f"<!-- {name} -->\n{text or 'Not measured for this version.'}\n<!-- end -->"
+
+    for page in PAGES:
+        text = re.sub(r"(?s)<!-- (\w+) -->\n.*?<!-- end -->", fill, Path(ROOT, page).read_text())
+        (folder / page).parent.mkdir(parents=True, exist_ok=True)
+        (folder / page).write_text(text)
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("parts", metavar="PART", nargs="*", help=", ".join(PARTS))
+    parser.add_argument("--smoke", action="store_true", help="run a few small cases, and write the pages to build/bench/smoke")
+    args = parser.parse_args()
+    if unknown := set(args.parts) - set(PARTS):
+        parser.error(f"unknown part {min(unknown)}; available: {', '.join(PARTS)}")
+    folder = OUTPUT / "smoke" if args.smoke else OUTPUT
+    saved = folder / f"{hashlib.sha256(Path(hs._core.__file__).read_bytes()).hexdigest()[:12]}.json"
+    if args.parts and not saved.exists():
+        parser.error("this build has not been measured yet; run all parts")
+    results = json.loads(saved.read_text()) if args.parts else {"machine": {"machine": [describe_machine()]}}
+    folder.mkdir(parents=True, exist_ok=True)
+    start, incomplete = time.monotonic(), []
+    for name in [name for name in PARTS if name in (args.parts or PARTS)]:
+        results[name], is_complete = run_part(name, args.smoke, start)
+        if not is_complete:
+            incomplete.append(name)
+        print(f"report: {name} ended at {time.monotonic() - start:.0f} s ({sum(os.times()[:4]):.0f} s of processor time)", flush=True)
+        saved.write_text(json.dumps(results, indent=1))
+        write_pages(results, folder if args.smoke else Path(ROOT))
+    if incomplete:
+        print(f"report: to repeat the incomplete parts, add the arguments: {' '.join(incomplete)}")
+    return int(bool(incomplete))
+
+
+if __name__ == "__main__":
+    sys.exit(main())
