@@ -379,7 +379,7 @@ def _solve_locally(source: Source, core: _core.Plan, threads: int, progress: Pro
 def load(path: str | os.PathLike[str]) -> Chart:
     """Read a chart from a folder of `hillsweep run`, or from a NetCDF file of `results`.
 
-    ``job.json`` means the results that `run` stored beside that file. The arrays of a folder are
+    ``job.json`` means the results that `run` stored beside that file. Large arrays of a folder are
     memory-mapped.
 
     >>> import tempfile

@@ -28,7 +28,9 @@ _SIGNS_OF_A_RUN = (
     *(f"{_manifest.STATE}/{name}" for name in ("hillsweep.db", "stashing", "stashed")),
 )
 _OTHER_FILES = (".csv", ".tsv", ".txt", ".dat", ".npy", ".npz", ".mat", ".json", ".h5", ".xlsx")
-_READ_BYTES_MAX = 1 << 26
+# Smaller arrays are read instead of mapped. Each mapping holds a file descriptor, and a job may
+# have hundreds of outputs. Windows also cannot replace a mapped file.
+_READ_BYTES_MAX = 1 << 26 if os.name == "nt" else 1 << 20
 _PICTURES = (".png", ".pdf", ".svg", ".jpg")
 
 
@@ -134,8 +136,8 @@ def _read_job(folder: Path) -> dict[str, Any]:
 
 
 def _map_array(folder: Path, name: str) -> NDArray[Any]:
-    """Open a read-only array. Windows cannot replace a mapped file, so small ones are read."""
-    is_read = os.name == "nt" and (folder / name).stat().st_size <= _READ_BYTES_MAX
+    """Open a read-only array, which is memory-mapped unless it is small."""
+    is_read = (folder / name).stat().st_size <= _READ_BYTES_MAX
     array: NDArray[Any] = np.load(folder / name, mmap_mode=None if is_read else "r")
     array.flags.writeable = False
     return array
