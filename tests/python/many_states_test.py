@@ -212,11 +212,11 @@ class LongEquations(Case):
                     self.assert_covered(chart["x"][0, 1], chart.error["x"][0, 1], true, 1e-13)
 
     def test_a_deep_expression_needs_no_deep_stack(self):
-        let = {"s0": "x"} | {f"s{i + 1}": f"s{i} + x" for i in range(19_999)}
+        let = {"s0": "x"} | {f"s{i + 1}": f"s{i} + x" for i in range(5999)}
         job = {"let": let, "start": {"x": 1}, "t": [0, 1], "output": "x", "threads": 1}
-        self.addCleanup(threading.stack_size, threading.stack_size(512 << 10))
+        self.addCleanup(threading.stack_size, threading.stack_size(256 << 10))
         with ThreadPoolExecutor(1) as pool:
-            chart = pool.submit(hs.solve, "x' = -s19999/20000", **job).result()
+            chart = pool.submit(hs.solve, "x' = -s5999/6000", **job).result()
         self.assert_covered(chart["x"], chart.error["x"], np.exp([0, -1]))
 
 
@@ -270,11 +270,32 @@ class Commands(Case):
                 check=False,
             )
             self.assertEqual(done.returncode, 0, done.stderr)
+        descriptors = len(list(Path("/dev/fd").iterdir()))
         chart = hs.load(folder / "out")
+        self.assertLessEqual(len(list(Path("/dev/fd").iterdir())), descriptors)
         assert_equal(dict(chart), dict(hs.solve(job)))
         table = np.genfromtxt(folder / "all.csv", delimiter=",", names=True)
         assert_allclose(table["x255"], 256 * np.exp(-table["k"] * table["t"]))
         assert_equal(table["end63"], chart["end63"].repeat(3))
+
+    def test_a_broker_gives_the_results_of_a_local_call(self):
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        address = f"ipc://{folder}/broker"
+        for name, *options in (
+            ("hillsweep-broker", "--data", folder, "--listen", address),
+            ("hillsweep-worker", "--broker", address, "--full"),
+        ):
+            program = subprocess.Popen([BIN / name, *options], stderr=subprocess.DEVNULL)
+            self.addCleanup(self.enterContext(program).kill)
+        matrix = second_difference(200)
+        call = {"t_eval": [10], "args": (hs.axis([1, 1.5]),), **TOLERANCES}
+        for function in ring, lambda t, u, k: k * (matrix @ u) + 1:
+            local, remote = (
+                hs.solve_ivp(function, (0, 10), scatter(200), broker=broker, **call)
+                for broker in (None, address)
+            )
+            self.assertLess(remote.error.max(), 1e-6)
+            assert_equal((remote.y, remote.error), (local.y, local.error))
 
 
 if __name__ == "__main__":

@@ -23,7 +23,7 @@ enum { STACK_BYTES = 2 << 20, EXAMPLE_STRIDE = 3 }; /* frames have red zones */
 enum { STACK_BYTES = 256 << 10, EXAMPLE_STRIDE = 1 };
 #endif
 
-enum { OUTPUTS_MAX = 64, AXES_MAX = 6, ROOM = 4096, POINTS_MAX = 2048 };
+enum { OUTPUTS_MAX = 320, AXES_MAX = 6, ROOM = 4096, POINTS_MAX = 2048 };
 enum { TRAPS = FE_INVALID | FE_DIVBYZERO | FE_OVERFLOW };
 
 /* A job, and a hash of all that the library computes for it. */
@@ -185,6 +185,29 @@ static void deep_subdivisions_need_little_stack(void **state)
         " \"z\": {\"ddz\": \"-(1e16 + w)*z\", \"t\": 2}}");
 }
 
+/* A stiff ring with the most states, each of which is an output. */
+static void many_states_need_little_stack(void **state)
+{
+    enum { STATES = 256 };
+    char *job;
+    size_t length;
+    FILE *text = open_memstream(&job, &length);
+    (void)state;
+    fputs("{\"t\": 1, \"equations\": [", text);
+    for (int i = 0; i < STATES; i++)
+        fprintf(text, "%s\"x%d' = x%d - 1e6*(x%d - 1)\"", i > 0 ? "," : "", i, (i + 1) % STATES, i);
+    fputs("], \"start\": {", text);
+    for (int i = 0; i < STATES; i++)
+        fprintf(text, "%s\"x%d\": 1", i > 0 ? "," : "", i);
+    fputs("}, \"output\": {", text);
+    for (int i = 0; i < STATES; i++)
+        fprintf(text, "%s\"end%d\": \"x%d(1)\"", i > 0 ? "," : "", i, i);
+    fputs("}}", text);
+    assert_int_equal(fclose(text), 0);
+    solve_on_small_stack(job);
+    free(job);
+}
+
 static int note_rounding(void *rounding, size_t done, size_t points)
 {
     (void)done, (void)points;
@@ -225,6 +248,7 @@ int main(void)
         cmocka_unit_test(examples_ignore_the_hosts_mode),
         cmocka_unit_test(examples_need_little_stack),
         cmocka_unit_test(deep_subdivisions_need_little_stack),
+        cmocka_unit_test(many_states_need_little_stack),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -12,7 +12,7 @@
 
 #include "common/model/build.h"
 
-#define RIG_ITEMS_MAX 64
+#define RIG_ITEMS_MAX (MODEL_STATES_MAX + 1)
 
 struct rig {
     struct model_description description;
