@@ -434,6 +434,10 @@ static int choose_fields(struct export *x, const char *to, struct err *err)
     if (x->format == FORMAT_NC && points_has_error_field(&x->points))
         return err_set(err, ERR_USAGE,
                        "a .nc file always includes the errors; name the output without .error");
+    if (x->format != FORMAT_NPY && x->format != FORMAT_NC && strstr(to, ".error.") != NULL &&
+        !points_has_error_field(&x->points))
+        session_say(x->session, "%s will hold values; for their errors, add --field %s.error", to,
+                    points_name(&x->points, 0));
     if (x->format != FORMAT_NPY)
         return x->format == FORMAT_NC ? 0 : points_check_lines(&x->points, err);
     points_choose_as_file(&x->points, x->session->args, to);

@@ -220,9 +220,10 @@ static void say_files(const struct run *run)
 {
     const struct job *job = run->job.job;
     char solved[TEXT_MAX], took[TEXT_MAX];
-    session_say(run->session, "%s %s points in %s; the results are in %s/%s.npy",
+    session_say(run->session, "%s %s point%s in %s; the results are in %s/%s.npy",
                 run->view.points_reused > 0 ? "solved or copied" : "solved",
                 count_format(run->view.points_total - run->points_before, solved),
+                run->view.points_total - run->points_before == 1 ? "" : "s",
                 duration_format((double)(clock_now_ms() - run->started_ms) / 1000, took),
                 run->folder.path, job->outputs[0].name);
     const char *here = strchr(run->folder.path, '/') ? "" : "./";

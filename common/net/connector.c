@@ -258,8 +258,10 @@ int connector_explain(const struct connector *d, enum connector_view view, struc
                              "trust the network");
     }
     err_set(err, ERR_NOT_AUTHORISED, "the broker at %s requires a key", d->endpoint);
-    return err_hint(err, "give your key file with --keys FILE; the broker's administrator can "
-                         "create one with `hillsweep keys new`");
+    return err_hint(
+        err,
+        "give your key file with --keys FILE or HILLSWEEP_KEYS; the broker's administrator can "
+        "create one with `hillsweep keys new`");
 }
 
 enum connector_view connector_try(void *zmq_ctx, const char *endpoint, const struct key *key)

@@ -171,6 +171,16 @@ static int find_header(struct reader *r)
 
 /* ---- the rows ---- */
 
+/* Whether a comment could also be a complete row with a label such as #3. */
+static bool may_be_labelled(struct reader *r, const struct line *line)
+{
+    if (line->len < 2 || line->at[0] != '#' || line->at[1] == ' ' || r->out->position[0] == 0)
+        return false;
+    cut_text(line, r->separator, &r->cells);
+    const struct cell first = get_cell(r, 0);
+    return r->cells.count == r->header_cells && cell_kind(&first) == CELL_NUMBER;
+}
+
 /* Visits the rows, whose cells are in r->cells, until a visit returns a value other than 0. */
 static int visit_rows(struct reader *r, int (*visit)(struct reader *r, size_t line))
 {
@@ -180,10 +190,16 @@ static int visit_rows(struct reader *r, int (*visit)(struct reader *r, size_t li
     lines_open(&lines, r->table.source);
     while (rc == 0 && lines_next(&lines, &line)) {
         cancel_poll();
-        if (line.number <= r->header_line || !has_content(&line))
+        if (line.number <= r->header_line)
             continue;
-        cut_row(r, &line);
-        rc = visit(r, line.number);
+        if (has_content(&line)) {
+            cut_row(r, &line);
+            rc = visit(r, line.number);
+        } else if (may_be_labelled(r, &line)) {
+            rc = table_refuse(&r->table, line.number,
+                              "remove the # from a label, or put a space after it for a comment",
+                              "this line could be a comment, or a row whose label begins with #");
+        }
     }
     lines_close(&lines);
     return rc;
@@ -200,7 +216,10 @@ static int seek_decimal_mark(struct reader *r, size_t line)
             r->decimal = fits_point ? '.' : ',';
             return 1;
         }
-        if (fits_point && r->doubtful_line == 0 && memchr(cell.at, ',', cell.len) != NULL)
+        const bool has_mark =
+            memchr(cell.at, ',', cell.len) != NULL ||
+            (r->separator == SEPARATOR_SEMICOLON && memchr(cell.at, '.', cell.len) != NULL);
+        if (fits_point && r->doubtful_line == 0 && has_mark)
             r->doubtful_line = line;
     }
     return 0;
@@ -260,9 +279,11 @@ static int read_text(struct reader *r)
         return -1;
     r->decimal = '.';
     if (visit_rows(r, seek_decimal_mark) == 0 && r->doubtful_line > 0)
-        return table_refuse(&r->table, r->doubtful_line, "save the file with decimal points",
-                            "the comma in a number such as 1,234 could be a decimal mark or a "
-                            "thousands separator");
+        return table_refuse(
+            &r->table, r->doubtful_line,
+            "save the file with decimal points, and with commas between the columns",
+            "the mark in a number such as 1,234 or 1.234 could be a decimal mark or a "
+            "thousands separator");
     return visit_rows(r, read_row);
 }
 

@@ -38,6 +38,8 @@ FAULTY_FILES = {
     "c,k\n0,5,2,5\n": "p.csv:2: this row has 4 columns(?s:.*)decimal commas",
     "n c k\n1 2 3\n2 3\n": "p.csv:3: this row has 2 columns",
     "c;k\n1,234;2\n": "p.csv:2: .*thousands separator",
+    "c;k\n1.250;900\n": "p.csv:2: .*thousands separator",
+    "id,c,k\n#1,1,2\nB,3,4\n": "p.csv:2: .*label begins with #",
     "c;k\n0,5;2\n0.5;2\n": "p.csv:3: .*decimal mark",
     "c,k,c\n1,2,3\n": 'two columns named "c"',
     "C,k\n1,2\n": 'unknown name "c"(?s:.*)unused columns of "points": "C"',
