@@ -81,6 +81,13 @@ class Crosscheck(House):
         largest = self.check(code=12)["outputs"][0]["largest"]
         self.assertAlmostEqual(largest["reference"], -1.90708635065)
 
+    def test_gsl_counts_the_time_at_rest(self):
+        job = {"equations": "x'' = -x - k*sign(x')", "start": {"x": 1, "x'": 0}, "t": 50}
+        grid, output = {"k": [0.001, 0.3, 1.1]}, {"F": "mean(x' == 0)"}
+        self.solve(job | {"grid": grid, "output": output, "solver": "gsl"})
+        true = [0, 1 - 2 * math.pi / 50, 1]
+        np.testing.assert_allclose(np.load(self.path("out/F.npy")), true, atol=1e-7)
+
     def test_chaos_and_missing_errors_are_no_agreement(self):
         chaos = {"ddz": "-0.5*dz - sin(z) + f*cos(2*t/3)", "start": [0, 0], "t": 600}
         self.solve({"z": chaos, "grid": {"f": [1.2]}, "output": {"x": "z(600)"}})

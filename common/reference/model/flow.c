@@ -161,10 +161,25 @@ static void evaluate_locked(struct flow *f, struct evaluator *code, size_t count
     }
 }
 
+/* The integrand of a mean such as that of v == 0 is equal on both sides of a sliding surface, but
+ * not on it. Follows evaluate_locked. */
+static void average_on_surface(struct flow *f, const struct flow_state *at, double *rate)
+{
+    const struct hybrid *h = f->hybrid;
+    const size_t first = h->model->state_count;
+    for (size_t i = first; i < h->dimension; i++)
+        rate[i] = rate[i] == f->scratch[i] ? NAN : rate[i];
+    flow_evaluate(f, f->rate_code, h->dimension, at, f->scratch, NULL);
+    for (size_t i = first; i < h->dimension; i++)
+        rate[i] = isnan(rate[i]) ? f->scratch[i] : rate[i];
+}
+
 bool flow_evaluate_rates(struct flow *f, const struct flow_state *at, double *rate, double *error)
 {
     bool is_finite = true;
     evaluate_locked(f, f->rate_code, f->hybrid->dimension, *at, rate, error);
+    if (f->sliding != NO_GUARD)
+        average_on_surface(f, at, rate);
     for (size_t i = 0; i < f->hybrid->dimension; i++) {
         rate[i] = f->is_paused[i] ? 0 : f->direction * rate[i];
         is_finite &= isfinite(rate[i]) != 0;

@@ -109,7 +109,7 @@ const struct recorder_kind extremum_recorder = {
 static void arrive_mean(struct recorder *r)
 {
     const double integral = r->flow->now.y[r->flow->hybrid->integral[r->index]];
-    if (!is_step_resolved(r))
+    if (!is_step_resolved(r) && r->now.step_start != r->flow->start) /* v == 0 may hold there */
         r->now.bound = fmax(r->now.bound, fabs(integral - r->now.departure.value));
 }
 
