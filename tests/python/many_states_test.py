@@ -58,6 +58,17 @@ class Case(unittest.TestCase):
         self.assert_covered(ours.y, ours.error, true, 1e-13 * abs(true).max())
 
 
+class DenseCoupling(Case):
+    def test_a_single_call_goes_to_scipy_unless_that_is_forbidden(self):
+        def mean_field(t, y):
+            return np.sin(y).mean() - y
+
+        with self.assertWarnsRegex(hs.FallbackWarning, "more than 32 variables"):
+            self.assertTrue(np.isnan(hs.solve_ivp(mean_field, (0, 1), scatter(40)).error).all())
+        self.compare(mean_field, scatter(40), 1)
+        self.assertTrue(np.isfinite(hs.solve_ivp(mean_field, (0, 1), scatter(32)).error).all())
+
+
 class Networks(Case):
     def test_a_ring_of_100_oscillators(self):
         for start in scatter(200), np.eye(200)[0]:

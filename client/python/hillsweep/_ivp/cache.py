@@ -27,10 +27,12 @@ from hillsweep._trace.errors import (
     find_definition,
     trace_error,
 )
+from hillsweep._trace.graph import count_jacobian_entries
 from hillsweep._trace.guards import Guards, Path
 from hillsweep._trace.sampling import Span
 
 _CACHED = 8
+_DENSE_ROW = 32  # entries in an average row of the Jacobian
 _ARGUMENTS_MAX = 256  # floats in args that become parameters before they have changed
 _RETRY_FACTOR = 16  # between the numbers of the calls at which a refused function is traced again
 
@@ -189,6 +191,20 @@ def _find_refusal(call: Call) -> _Refusal | None:
     return next(matches, None)
 
 
+def _refuse_dense(call: Call, entry: Entry) -> None:
+    """NumPy evaluates a large, densely coupled system much faster than a single lane does."""
+    size = call.form.size
+    if size <= _DENSE_ROW or not fallback.is_possible(call):
+        return
+    if count_jacobian_entries(entry.model.results[:size]) > _DENSE_ROW * size:
+        forget(entry)
+        raise trace_error(
+            f"SciPy is faster if each equation depends on more than {_DENSE_ROW} variables",
+            "to get error estimates, pass fallback=False",
+            find_definition(call.functions[0]),
+        )
+
+
 def _trace_unless_refused(call: Call) -> Entry:
     """A refusal may depend on the numbers or on the time span, so it is not final."""
     tracer.check_size(call.functions[0], len(call.start))
@@ -200,6 +216,7 @@ def _trace_unless_refused(call: Call) -> Entry:
         refusal.next_attempt *= _RETRY_FACTOR
     try:
         entry = _trace(call, guards)
+        _refuse_dense(call, entry)
     except TraceError as error:
         if not fallback.is_possible(call):
             call.make_system(Lift.NONE).call_at_start([])  # its own errors take precedence

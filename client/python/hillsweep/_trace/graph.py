@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 from collections import Counter
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any
 
 import numpy as np
@@ -211,6 +211,19 @@ def sort(roots: Iterable[Node]) -> list[Node]:
                 found.add(operand)
                 pending.append(operand)
     return sorted(found, key=lambda node: node.index)
+
+
+def count_jacobian_entries(roots: Sequence[Node]) -> int:
+    """The number of pairs of a root and a state on which it depends."""
+    states: dict[Node, int] = {}  # a bit for each state
+    count = 0
+    for node in sort(roots):
+        is_state = node.op == "variable" and bool(node.depends & STATE)
+        states[node] = is_state << count
+        count += is_state
+        for operand in node.operands:
+            states[node] |= states[operand]
+    return sum(states[root].bit_count() for root in roots)
 
 
 def evaluate(
