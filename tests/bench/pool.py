@@ -63,9 +63,9 @@ def measure_dispatch(tiles: int) -> dict[str, str]:
 
 
 def report(budget: Budget, is_smoke: bool) -> Blocks:
-    side, rounds, count = (50, 1, 10**4) if is_smoke else (300, 5, 10**6)
-    measurements = {"scaling": (measure_scaling, side), "effect on other programs": (measure_slowdown, rounds),
-                    "tiles per second": (measure_dispatch, count // 5), "a table of points": (points.measure, count)}
+    side, rounds, count = (50, 1, 10**4) if is_smoke else (250, 3, 10**6)
+    measurements = {"scaling": (measure_scaling, side), "tiles per second": (measure_dispatch, count // 5),
+                    "a table of points": (points.measure, count), "effect on other programs": (measure_slowdown, rounds)}
     figures = {}
     for label, (function, size) in measurements.items():
         result = budget.call(function, size)

@@ -36,15 +36,15 @@ PAGES = ("README.md", "tests/bench/README.md")
 OUTPUT = Path(ROOT, "build/bench")
 # Each part's function, and the seconds after the start by which it must end.
 PARTS = {
-    "two_stage": (two_stage.report, 100),
-    "floquet": (floquet.report, 120),
-    "corpus": (corpus.report, 400),
-    "extended": (corpus.report_extended, 540),
-    "loops": (loops.report, 560),
-    "pool": (pool.report, 620),
+    "two_stage": (two_stage.report, 120),
+    "floquet": (floquet.report, 150),
+    "corpus": (corpus.report, 440),
+    "extended": (corpus.report_extended, 520),
+    "loops": (loops.report, 540),
+    "pool": (pool.report, 600),
     "odeint": (odeint.report, 700),
 }
-MEASUREMENT_SECONDS = 60
+MEASUREMENT_SECONDS = 90
 PACKAGES = ("SciPy", "heyoka", "Numba", "Cython", "CyRK", "diffrax")
 DEBIAN_PACKAGES = {"GCC": "gcc", "Boost": "libboost-dev"}
 HEADLINE_HEADER = [format_row("problem", "compared with", "hillsweep is"), "| --- | --- | --- |"]

@@ -120,7 +120,7 @@ def report(budget: Budget, is_smoke: bool) -> Blocks:
         lines.append(format_row(program.label, "≈" * (program.side < SIDE) + format_number(seconds[program]),
                                 f"{program.side**2:,}", f"< {ERROR_MIN}" if error < ERROR_MIN else f"{error:.0e}"))
     headlines = {SPLINE: ("the two-stage problem above, 100 x 100 points", "a loop of SciPy's `odeint` (extrapolated)"),
-                 BOOST: ("the same", "a loop of Boost.odeint in C++")}
+                 BOOST: ("the same", "a serial loop of Boost.odeint in C++")}
     return {"two_stage": lines, "headlines": [format_headline(*texts, seconds[HILLSWEEP] / seconds[peer])
                                               for peer, texts in headlines.items()]}
 
