@@ -11,7 +11,8 @@
 
 #define LOG_LOCAL_SHARE (-4) /* the first local tolerance is this power of 2 times the job's */
 #define ATTEMPTS_MAX    3
-#define RELAXED_GAIN    16   /* times the estimated gain, after steps with a relaxed tolerance */
+#define SHORT_RUN       384  /* steps */
+#define SHORT_RUN_GAIN  16   /* times the estimated gain; see plan_repetition */
 #define LAST_REDUCTION  1024 /* of the local tolerance in the last attempt, times the excess */
 #define GRAZING_GAIN    16   /* of a repetition that may decide a grazed event */
 #define USEFUL_ERROR    1e-2 /* relative; an unreliable point is repeated if it can reach this */
@@ -117,9 +118,9 @@ static bool start_attempt(struct system_work *w, size_t k, size_t point, int att
     w->growth_exponent[k] = w->exponent[k] = 0;
     w->end_error[k] = w->time_error[k] = w->point_error[k];
     w->random[k] = make_seed(w, point);
-    uint32_t *const cleared[] = {&w->unreliable, &w->jumped,   &w->repeating, &w->has_bridged,
-                                 &w->implicit,   &w->relaxed,  &w->in_trial,  &w->mid_jump,
-                                 &w->shifted,    &w->abandoned};
+    uint32_t *const cleared[] = {&w->unreliable,  &w->jumped,   &w->repeating,
+                                 &w->has_bridged, &w->implicit, &w->in_trial,
+                                 &w->mid_jump,    &w->shifted,  &w->abandoned};
     for (size_t i = 0; i < sizeof cleared / sizeof *cleared; i++)
         set_lane(cleared[i], k, false);
     for (size_t i = 0; i < w->state_count; i++)
@@ -200,16 +201,10 @@ bool point_may_recover(const struct system_work *w, size_t k, double error)
     return error < USEFUL_ERROR * find_gain(w, k);
 }
 
-/* A much longer run than those that get a relaxed tolerance has had it in few of its steps. */
-static bool was_relaxed(const struct system_work *w, size_t k)
-{
-    return (w->relaxed & lane_bit(k)) != 0 && w->steps[k] < ldexp(1.5, w->log_relaxed_run);
-}
-
 /* Returns the factor by which another attempt should reduce the local tolerance, or 0 if that would
- * not help. The gain ignores that early errors grow most, so it is too low an estimate for a run
- * with a relaxed tolerance, which must not end worse than one without. A second attempt mostly
- * misses because the tolerance did not limit its steps, so the last one reduces it much further. */
+ * not help. The gain ignores that early errors grow most, so a short, smooth run is repeated even
+ * if its gain seems too small. A second attempt mostly misses because the tolerance did not limit
+ * its steps, so the last one reduces it much further. */
 static double plan_repetition(const struct system_work *w, size_t k, double excess)
 {
     const struct lane *l = &w->lane[k];
@@ -219,8 +214,8 @@ static double plan_repetition(const struct system_work *w, size_t k, double exce
         return 0;
     if (l->has_unresolved_step && l->attempts == 1)
         return 1;
-    bool is_relaxed = was_relaxed(w, k);
-    if (!(gain > 2 || is_relaxed) || (w->untracked & lane_bit(k)) != 0 ||
+    const bool is_short = w->program.is_smooth && w->steps[k] < SHORT_RUN;
+    if (!(gain > 2 || is_short) || (w->untracked & lane_bit(k)) != 0 ||
         w->log_tolerance[k] == LOG_TOLERANCE_MIN)
         return 0;
     if (l->has_grazed && l->attempts == 1 && gain > GRAZING_GAIN)
@@ -228,7 +223,7 @@ static double plan_repetition(const struct system_work *w, size_t k, double exce
     if (is_unreliable)
         return largest > 0 && point_may_recover(w, k, largest) ? 16 * gain : 0;
     /* Even if the tolerance is out of reach, the errors in a passage may be worth reducing. */
-    if (!(excess < (is_relaxed ? RELAXED_GAIN : 1) * gain))
+    if (!(excess < (is_short ? SHORT_RUN_GAIN : 1) * gain))
         return l->passage.has_occurred ? 16 * gain : 0;
     return (l->attempts + 1 < ATTEMPTS_MAX ? 8 : LAST_REDUCTION) * excess;
 }

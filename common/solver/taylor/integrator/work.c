@@ -13,10 +13,6 @@
 #define LINEAR_TANGENTS    COVARIANCE_MAX
 #define PROBE_SAFETY       5.0 /* times the mean magnitude of the probes */
 
-/* Runs of up to this log2 of steps get a relaxed local tolerance (step_size_kernel.c). More than
- * two tangents limit the steps sooner, so that it gains less, and is given to fewer runs. */
-#define LOG_RELAXED_RUN 8
-
 #define YIELD_OPERATIONS 200000 /* of one lane, between two calls of progress->yield */
 
 static void choose_tangents(struct system_work *w)
@@ -29,8 +25,6 @@ static void choose_tangents(struct system_work *w)
     w->error_factor = n <= max ? sqrt((double)n) : PROBE_SAFETY / (double)max;
     for (size_t k = 0; k < w->lanes; k++)
         w->error_weight[k] = w->error_factor;
-    if (p->is_smooth && w->error_tangents > 0)
-        w->log_relaxed_run = n <= 2 ? LOG_RELAXED_RUN : LOG_RELAXED_RUN - 2;
 }
 
 /* The Jacobian and the series of all tangents, for two vectors of at most 8 lanes. */
@@ -137,7 +131,6 @@ struct system_work *system_work_create(const struct system *s, enum isa isa, boo
     w->floor = mem_alloc(w->state_count, sizeof *w->floor);
     for (size_t i = 0; i < w->state_count; i++)
         w->floor[i] = s->model->state[i].atol / s->model->tolerance;
-    w->log_tolerance_min = LOG_TOLERANCE_MIN;
     w->isa = isa;
     w->step_size_kernel = step_size_kernel_for(isa);
     w->step_kernel = step_kernel_for(isa);

@@ -137,9 +137,10 @@ static int choose_table_order(const struct model_table *t, double tolerance)
     return t->pieces >= LONG_TABLE_PIECES ? order + 4 : order;
 }
 
-/* The order is even, because the tape computes products for two orders at a time. It is high even
- * for a loose tolerance, because much of the cost of a step does not depend on it. A Lyapunov
- * exponent alone is only as accurate as its tangent, whose order is lower. */
+/* The order is even, because the tape computes products for two orders at a time. With error
+ * tangents it is high even for a loose tolerance: a lower one saves little, and leaves more errors
+ * too large for the variational equation. A Lyapunov exponent alone is only as accurate as its
+ * tangent, whose order is lower. */
 static int choose_order(const struct system *s)
 {
     double tolerance = s->model->tolerance;

@@ -25,11 +25,6 @@
 
 #define SUDDEN_STEP 8.0 /* time units; a longer step is checked for gaps in its series */
 
-#define LOG_RELAXATION        3.0 /* the most that find_relaxation adds to log2 of the tolerance */
-#define LOG_SIGNAL_RELAXATION 2.0 /* more for a signal, whose errors are not propagated */
-#define LOG_RELAXATION_FOLDS  0.5 /* of the most e-folds in a relaxed step */
-#define LOG_RELAXATION_END    (-41.0) /* of a tolerance so small that rounding errors matter */
-
 #define TANGENT_ORDER_MIN 8
 #define ORDERS_PER_FOLD   3.0  /* of a decay or growth within a step */
 #define LOG_ORDER_GAIN    3.0  /* over the order: what two orders add to log2 of the step */
@@ -42,8 +37,6 @@
 struct order_policy {
     double log_cost;    /* over the order: what they add to log2 of the cost of a step */
     double log_matched; /* the loosest local tolerance whose steps the tangents keep up with */
-    double log_relaxed; /* the loosest one that find_relaxation may lead to */
-    double log_first;   /* relaxed first steps aim at a last term of at most this log2 */
     double log_loosest; /* no local tolerance exceeds 2^(log_loosest - order) */
 };
 
@@ -52,8 +45,8 @@ struct order_policy {
  * only the limit on the local tolerance provides such a margin. */
 static inline struct order_policy find_order_policy(const struct system_work *w)
 {
-    return w->error_tangents > 2 ? (struct order_policy){2.7, -34, -32, 0, 3}
-                                 : (struct order_policy){1.2, 0, 0, -14, 0};
+    return w->error_tangents > 2 ? (struct order_policy){2.7, -34, 3}
+                                 : (struct order_policy){1.2, 0, 0};
 }
 
 /* The logarithm of the step at which term `last` is 2^tolerance times term j, for the best j. */
@@ -217,10 +210,8 @@ static void limit_across_gaps(struct system_work *w, size_t at)
 static void find_log_steps(struct system_work *w)
 {
     const struct program *p = &w->program;
-    _Alignas(64) tape_row of_signals, of_marks, of_clocks;
+    _Alignas(64) tape_row of_marks, of_clocks;
     FOR_VECTORS (at, w->live) {
-        vector relaxation = keep(lane_mask(w->relaxed, at), all(LOG_SIGNAL_RELAXATION));
-        store(of_signals, at, load(w->log_tolerance, at) + relaxation);
         /* Crossings that depend only on the time must be exact, to be ordered (instant.h). */
         store(of_clocks, at, all(LOG_TOLERANCE_MIN - 2));
         store(of_marks, at, all(LOG_MARK_TOLERANCE));
@@ -234,7 +225,7 @@ static void find_log_steps(struct system_work *w)
             limit_by_state(w, s->integral);
     }
     for (size_t i = 0; i < w->system->observers.signal_count; i++)
-        limit_by_function(w, &p->signal[i], of_signals, w->abandoned);
+        limit_by_function(w, &p->signal[i], w->log_tolerance, w->abandoned);
     for (const struct monitor *m = p->monitor; m < p->monitor + p->monitor_count; m++) {
         const double *of_switch = m->uses_state || m->is_weight ? w->log_tolerance : of_clocks;
         limit_by_function(w, &m->argument, m->side != NULL ? of_switch : of_marks,
@@ -253,37 +244,19 @@ static inline vector estimate_run(const struct system_work *w, size_t at, vector
     return smaller(larger(rough_log2(span) - log_step, all(0)), all(LOG_RUN_MAX));
 }
 
-/* Returns the relaxation: log2 of the factor by which the local tolerance may be larger because
- * every step gets a defect correction. A long run gets none, because it may amplify its errors so
- * much that it would have to be repeated. Neither does a step of several e-folds, after which a
- * decaying state is far smaller than the terms by which the tolerance is measured. */
-static inline vector find_relaxation(struct system_work *w, size_t at, vector log_run,
-                                     vector log_folds, vector tolerance)
-{
-    vector room = smaller((double)w->log_relaxed_run - log_run, LOG_RELAXATION_FOLDS - log_folds);
-    vector relaxation = smaller(1 + 2 * room, all(LOG_RELAXATION));
-    relaxation = smaller(relaxation, find_order_policy(w).log_relaxed - tolerance);
-    relaxation = smaller(relaxation, tolerance - LOG_RELAXATION_END);
-    relaxation = keep(relaxation >= 1, relaxation);
-    w->relaxed |= find_lanes(relaxation > 0) << at;
-    return relaxation;
-}
-
 /* Reduces the local tolerance of a long run, and the logarithm in natural_step with it. That
  * serves the global error, so it is not done where this is not tracked. Short steps get the
  * smallest tolerance: a close encounter amplifies errors most. No tolerance is so loose that a step
  * spans more than about half of the radius of convergence. Returns its logarithm. */
-static inline vector adapt_to_run(struct system_work *w, size_t at, vector log_rate)
+static inline vector adapt_to_run(struct system_work *w, size_t at)
 {
     vector base = load(w->log_tolerance, at), log_step = load(w->natural_step, at);
     double log_short_run = w->program.is_linear ? LOG_SHORT_LINEAR_RUN : LOG_SHORT_RUN;
     vector log_run = estimate_run(w, at, log_step);
     vector tolerance = base - RUN_EXPONENT * larger(log_run - log_short_run, all(0));
-    if (w->log_relaxed_run > 0)
-        tolerance += find_relaxation(w, at, log_run, log_step + log_rate, tolerance);
     tolerance = choose(lane_mask(w->untracked, at), base, tolerance);
     tolerance = smaller(tolerance, all(find_order_policy(w).log_loosest - w->program.order));
-    tolerance = larger(tolerance, all(w->log_tolerance_min));
+    tolerance = larger(tolerance, all(LOG_TOLERANCE_MIN));
     store(w->natural_step, at, log_step + (tolerance - base) * reciprocal[w->program.order - 1]);
     store(w->local_tolerance, at, invert_rough_log2(tolerance));
     return tolerance;
@@ -306,16 +279,13 @@ static inline void limit_last_term(struct system_work *w, size_t at)
 }
 
 /* Returns the even order at which the tangents would meet that limit in about the step of the
- * states. The terms of both decrease geometrically, but in a linear system more slowly at first. A
- * run with a relaxed tolerance is too short to find a higher order by itself. The tangents also
- * contain fast modes that have died out in the states. */
+ * states. The terms of both decrease geometrically, but in a linear system more slowly at first.
+ * The tangents also contain fast modes that have died out in the states. */
 static inline vector predict_tangent_order(const struct system_work *w, size_t at, vector tolerance,
                                            vector log_rate)
 {
     const double to_even = 0x1.8p53; /* doubles of this size are even integers */
     vector log_last = load(w->log_last_term, at) - (w->program.is_linear ? 7.5 : 0.5);
-    log_last =
-        smaller(log_last, keep(lane_mask(w->relaxed, at), all(find_order_policy(w).log_first)));
     const vector folds = load(w->natural_step, at) * rough_exp2(log_rate);
     const vector order = w->program.order * log_last / tolerance;
     return larger(order, 2 + ORDERS_PER_FOLD * folds) + to_even - to_even;
@@ -436,7 +406,7 @@ static uint32_t choose_steps(struct system_work *w)
     FOR_VECTORS (at, w->live)
         store(w->log_rate, at, limit_by_diagonal(w, at));
     FOR_VECTORS (at, w->live)
-        match_tolerance(w, at, adapt_to_run(w, at, load(w->log_rate, at)));
+        match_tolerance(w, at, adapt_to_run(w, at));
     FOR_VECTORS (at, w->live)
         limit_last_term(w, at);
     FOR_VECTORS (at, w->live)

@@ -191,7 +191,6 @@ struct system_work {
     uint32_t abandoned;  /* its steps no longer resolve the signals that are not states */
     uint32_t in_passage; /* the errors of this step are large, but only a shift in time */
     uint32_t exact;      /* it is the first step, or a state has no error yet */
-    uint32_t relaxed;    /* a step of this attempt has had a relaxed local tolerance */
     uint32_t fit_single; /* the tangents may be propagated in single precision */
     uint32_t unchecked;  /* a check for stiffness is due */
     uint32_t brief;      /* the natural step is shorter than BRIEF_SHARE of the span */
@@ -225,10 +224,8 @@ struct system_work {
     size_t lanes, state_count;
     size_t error_tangents, tangent_count; /* the last tangent may be that of a Lyapunov exponent */
     int tangent_order_min, tangent_order_max; /* of the lanes in this step */
-    int log_relaxed_run;      /* log2 of the steps of the longest relaxed run; 0: there is none */
-    double error_factor;      /* the usual value of error_weight */
-    double log_tolerance_min; /* below which a long run does not go */
-    bool scales_states;       /* see `exponent` */
+    double error_factor;                      /* the usual value of error_weight */
+    bool scales_states;                       /* see `exponent` */
     enum isa isa, widest_isa; /* of its kernels; of a wide workspace on this machine */
     const struct step_size_kernel *step_size_kernel;
     const struct step_kernel *step_kernel;
