@@ -69,6 +69,13 @@ class Values(unittest.TestCase):
         self.assertEqual(hs.solve(**job, errors=False).status, 4)
         self.assertEqual(hs.solve(**job, **LOCAL).status, 1)
 
+    def test_refinement(self):
+        k = np.linspace(1, 2, 500)
+        job = LOGISTIC | {"output": {"a": "x(2)"}, "solver": "refine", "tolerance": 1e-6}
+        chart = hs.solve(**job, **LOCAL, k=k)
+        self.assertGreater(np.mean(chart.status == 5), 0.5)
+        assert_allclose(chart["a"], logistic(k, 2), 1e-6)
+
     def test_a_point_does_not_depend_on_the_others(self):
         plan = hs.plan(**SWING | JOBS["reset"] | {"output": {"a": "max(x*x')"}}, **LOCAL)
         assert_equal(plan(k=K)["a"][:2], plan(k=K[:2])["a"])
