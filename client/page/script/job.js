@@ -103,7 +103,8 @@ function jobOfValues({ job, facts, mode, output }, v, w, h, strips) {
   return JSON.stringify({
     ...withTimes(job, mode === "series" ? [facts.from, ...times()] : timesOf(job, output)),
     grid: gridOf(job, v, w, h), output: { [output]: job.output[output] },
-    errors: !facts.linear && job.errors !== false && job.error_control !== "local", tiles: mode === "series" ? undefined : [strips, 1],
+    errors: !facts.linear && job.errors !== false && job.error_control !== "local",
+    tiles: mode === "series" ? undefined : [strips, 1],
     solver: job.solver === "refine" ? undefined : job.solver, // strips are much narrower than the cells of refinement
   });
 }
