@@ -23,6 +23,7 @@
 #define PEAK_RATIO_MAX     100  /* of rates; beyond it, the Hill methods overstate their errors */
 #define LARGE_SLICE        2000 /* points */
 #define EXTREMA_POINTS_MIN 64
+#define EXPECTED_POINTS    320 /* that a cached slice serves: ten calls, each of 32 lanes */
 
 #define REFERENCE_PERIODS 32    /* that the reference integrator follows one by one */
 #define DECISIVE          1e300 /* a gain that outweighs all estimates */
@@ -263,7 +264,9 @@ bool route_is_affordable(const struct route *r, const struct model_axis *axis)
 
 bool router_prefers_model(const struct router *r, size_t i, bool shares_slice, size_t total)
 {
-    const struct work w = describe_work(r, i, (double)total, shares_slice);
+    struct work w = describe_work(r, i, (double)total, shares_slice);
+    if (shares_slice)
+        w.points = fmax(w.points, EXPECTED_POINTS);
     return find_gain(r->route, &w) < 0;
 }
 
