@@ -11,11 +11,12 @@
 
 #define LOG_LOCAL_SHARE (-4) /* the first local tolerance is this power of 2 times the job's */
 #define ATTEMPTS_MAX    3
-#define SHORT_RUN       384  /* steps */
-#define SHORT_RUN_GAIN  16   /* times the estimated gain; see plan_repetition */
-#define LAST_REDUCTION  1024 /* of the local tolerance in the last attempt, times the excess */
-#define GRAZING_GAIN    16   /* of a repetition that may decide a grazed event */
-#define USEFUL_ERROR    1e-2 /* relative; an unreliable point is repeated if it can reach this */
+#define SHORT_RUN       384   /* steps */
+#define SHORT_RUN_GAIN  16    /* times the estimated gain; see plan_repetition */
+#define LOG_TIGHT       (-41) /* of a local tolerance so small that rounding errors dominate */
+#define LAST_REDUCTION  1024  /* of the local tolerance in the last attempt, times the excess */
+#define GRAZING_GAIN    16    /* of a repetition that may decide a grazed event */
+#define USEFUL_ERROR    1e-2  /* relative; an unreliable point is repeated if it can reach this */
 
 static void set_lane(uint32_t *set, size_t k, bool value)
 {
@@ -203,8 +204,8 @@ bool point_may_recover(const struct system_work *w, size_t k, double error)
 
 /* Returns the factor by which another attempt should reduce the local tolerance, or 0 if that would
  * not help. The gain ignores that early errors grow most, so a short, smooth run is repeated even
- * if its gain seems too small. A second attempt mostly misses because the tolerance did not limit
- * its steps, so the last one reduces it much further. */
+ * if its gain seems too small, unless its tolerance is tight. A second attempt mostly misses
+ * because the tolerance did not limit its steps, so the last one reduces it much further. */
 static double plan_repetition(const struct system_work *w, size_t k, double excess)
 {
     const struct lane *l = &w->lane[k];
@@ -214,7 +215,8 @@ static double plan_repetition(const struct system_work *w, size_t k, double exce
         return 0;
     if (l->has_unresolved_step && l->attempts == 1)
         return 1;
-    const bool is_short = w->program.is_smooth && w->steps[k] < SHORT_RUN;
+    const bool is_short =
+        w->program.is_smooth && w->steps[k] < SHORT_RUN && w->log_tolerance[k] > LOG_TIGHT;
     if (!(gain > 2 || is_short) || (w->untracked & lane_bit(k)) != 0 ||
         w->log_tolerance[k] == LOG_TOLERANCE_MIN)
         return 0;
