@@ -31,7 +31,7 @@ DONE, FAILED, LIMITED = 1, (2, 3), 4  # statuses of a point
 _EAGER_PLANS = 5  # after so many plans, times get their own only if two calls in a row have them
 _TABLE_BLOCK = 256  # pieces of a table that a plan keeps for nearby time spans
 _STEPS_MAX = 20_000_000  # the integrator's own limit
-_WORK_MIN = 60_000_000  # steps times operations that mxstep always allows: about two seconds
+_WORK_MIN = 30_000_000  # steps times operations that mxstep always allows: about two seconds
 _VARIABLE_OPERATIONS = 15  # the cost of a variable and its error in a step
 _PREVIEW_STEPS = 2000
 
