@@ -22,6 +22,10 @@ def assert_agree(old, new):
         assert_within_errors(old[name], old.error[name], new[name], new.error[name], name)
 
 
+def solve_again(chart):
+    return hs.solve({**chart.job, "points": dict(chart.points)} if chart.points else chart.job, threads=1)
+
+
 class Released(unittest.TestCase):
     def setUp(self):
         self.enterContext(warnings.catch_warnings())
@@ -44,27 +48,35 @@ class Released(unittest.TestCase):
         for name in chart:
             assert_array_equal(chart[name], stored[name])
             assert_array_equal(chart.error[name], stored[f"{name}.error"])
-        for name in job["grid"]:
+        for name in job.get("grid", ()):
             assert_array_equal(chart.axes[name], stored[name])
+        for name, column in job.get("points", {}).items():
+            assert_array_equal(chart.points[name], column)
         assert_array_equal(chart.times, stored.get("t"))
 
     def check_saved_charts(self, folder, kind):
+        solved_job = solved = None
         for path in f"charts/{kind}.nc", f"runs/{kind}", f"charts/{kind}":
             chart = hs.load(folder / path)
             self.assert_whole(chart, folder, kind)
-            assert_agree(chart, hs.solve(chart.job, threads=1))
+            if chart.job != solved_job:
+                solved_job, solved = chart.job, solve_again(chart)
+            assert_agree(chart, solved)
         with self.assertRaises(FileNotFoundError):
             hs.load(folder / f"runs/{kind}-half")
 
     def check_pickles(self, folder, kind):
         old = pickle.loads((folder / f"pickles/{kind}.pickle").read_bytes())
-        chart, plan, curve = old["chart"], old["plan"], old["curve"]
+        chart = old["chart"]
         self.assert_whole(chart, folder, kind)
         chart.save(folder / f"again-{kind}")
         self.assert_whole(hs.load(folder / f"again-{kind}"), folder, kind)
         for value in old.values():
             self.assertIn(type(value).__name__, repr(value))
+        if "plan" not in old:
+            return
 
+        plan, curve = old["plan"], old["curve"]
         last = {name: chart.axes[name][-1] for name in plan.parameters}
         assert_agree(old["points"], plan(**last))
         new = plan.curve(**last, t=np.array(curve.t))

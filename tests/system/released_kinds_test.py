@@ -37,7 +37,9 @@ class Kinds(House):
         self.client("run", job, "-o", half, "-j", "1", code=code, broker=False)
         self.assert_continued(before, read_arrays(half), expected)
         self.assert_undamaged(half, broker=False)
-        self.assertEqual(read_folder(half)["revisions.txt"], b"solver revisions: 0 %d\n" % SOLVER)
+        released = int(files.get("revisions.txt", b"0").split()[-1])
+        revisions = " ".join(map(str, sorted({released, SOLVER})))
+        self.assertEqual(read_folder(half)["revisions.txt"].decode(), f"solver revisions: {revisions}\n")
 
     def test_run_folders(self):
         self.assertTrue(ARCHIVES)
