@@ -11,13 +11,13 @@ target_include_directories(own_math INTERFACE simd/include)
 # What the programs share. The pure part (no sockets, no threads) and the part that knows ZeroMQ and
 # libuv are two archives, so that the solver and the queue can link the first alone.
 file(GLOB COMMON_SOURCES CONFIGURE_DEPENDS
-     base/*.c cli/*.c expr/*.c hill_form/*.c host/*.c job/*.c json/*.c model/*.c numeric/*.c protocol/*.c results/*.c
-     simd/*.c table/*.c)
+     base/*.c cli/*.c expr/*.c job/*.c json/*.c model/*.c model/*/*.c numeric/*.c protocol/*.c results/*.c
+     simd/*.c system/load.c system/quota.c system/seat.c table/*.c)
 if(NOT HILLSWEEP_PROGRAMS)
     list(FILTER COMMON_SOURCES EXCLUDE REGEX "/common/(cli/[^/]*|base/disk\\.c|base/log\\.c)$")
 endif()
 if(NOT LINUX)
-    list(FILTER COMMON_SOURCES EXCLUDE REGEX "/common/(host/[^/]*|base/disk\\.c|cli/hangup\\.c)$")
+    list(FILTER COMMON_SOURCES EXCLUDE REGEX "/common/(system/[^/]*|base/disk\\.c|cli/hangup\\.c)$")
 endif()
 add_library(common STATIC ${COMMON_SOURCES} ${SYSTEM_SOURCES})
 # Nobody looks at errno or the exception flags of an expression; without them its loops vectorise.
@@ -26,7 +26,7 @@ set_source_files_properties(expr/enclosure.c expr/op.c numeric/lu.c numeric/real
     COMPILE_OPTIONS "${OPTIMISE};-fno-math-errno;-fno-trapping-math")
 # A sine is one long chain of dependent operations. GCC interleaves two of them only on request.
 set_property(SOURCE simd/trig.c APPEND PROPERTY COMPILE_OPTIONS "$<$<C_COMPILER_ID:GNU>:-fschedule-insns;-fsched-pressure>")
-optimise_moderately(cli hill_form job json model)
+optimise_moderately(cli job json model model/*)
 set_source_files_properties(model/evaluator.c model/table_value.c PROPERTIES COMPILE_OPTIONS "") # run at each point
 target_link_libraries(common PUBLIC house m)
 
@@ -39,44 +39,36 @@ if(HILLSWEEP_PROGRAMS)
     target_link_libraries(common_net PUBLIC common PkgConfig::ZMQ PkgConfig::UV)
 
     # The messages of the broker and the commands. The library does not link cJSON.
-    file(GLOB MESSAGE_SOURCES CONFIGURE_DEPENDS message/*.c)
+    file(GLOB MESSAGE_SOURCES CONFIGURE_DEPENDS protocol/message/*.c)
     add_library(common_message STATIC ${MESSAGE_SOURCES})
     target_link_libraries(common_message PUBLIC common PkgConfig::CJSON)
 endif()
 
 include(simd/variants.cmake)
-isa_variants(common expr/enclosure.c simd/exponential.c simd/trig.c)
+set_source_files_properties(numeric/chebyshev.c numeric/gauss.c numeric/gauss_kernel.c PROPERTIES COMPILE_OPTIONS "${OPTIMISE}")
+isa_variants(common expr/enclosure.c numeric/gauss_kernel.c simd/exponential.c simd/trig.c)
 
-# What a leaf of a chart is expanded by, and what outputs ask for: a pure archive (no sockets, no
-# files, no clock). The worker's solver and the broker have it in common.
-file(GLOB LEAF_SOURCES CONFIGURE_DEPENDS leaf/*.c outputs/*.c)
-add_library(leaf STATIC ${LEAF_SOURCES})
-target_link_libraries(leaf PUBLIC house common m)
-set_source_files_properties(leaf/chebyshev.c outputs/fields.c outputs/kernel.c PROPERTIES COMPILE_OPTIONS "${OPTIMISE}")
-# Nobody looks at errno: sqrt is one instruction.
-set_source_files_properties(outputs/end_step.c outputs/floquet.c outputs/monodromy.c
-    PROPERTIES COMPILE_OPTIONS "${OPTIMISE};-fno-math-errno;-fno-trapping-math")
-isa_variants(leaf outputs/kernel.c outputs/monodromy.c)
 add_subdirectory(solver)
+add_subdirectory(hill)
 
 # A job in the solver's terms, for all who solve one.
-file(GLOB PROBLEM_SOURCES CONFIGURE_DEPENDS executor/*.c problem/*.c)
-set(PROBE_SOURCES executor/failure.c executor/probe.c)
-list(FILTER PROBLEM_SOURCES EXCLUDE REGEX "/executor/(failure|probe)\\.c$")
-add_library(problem STATIC ${PROBLEM_SOURCES})
-set_source_files_properties(executor/model_batch.c problem/model_outputs.c PROPERTIES COMPILE_OPTIONS "${OPTIMISE}")
-target_link_libraries(problem PUBLIC common solver)
+file(GLOB SWEEP_SOURCES CONFIGURE_DEPENDS executor/*.c sweep/*.c)
+set(PROBE_SOURCES sweep/failure.c sweep/probe.c)
+list(FILTER SWEEP_SOURCES EXCLUDE REGEX "/sweep/(failure|probe)\\.c$")
+add_library(sweep STATIC ${SWEEP_SOURCES})
+set_source_files_properties(executor/model_batch.c executor/model_outputs.c PROPERTIES COMPILE_OPTIONS "${OPTIMISE}")
+target_link_libraries(sweep PUBLIC hill)
 
-foreach(archive common leaf solver problem)
+foreach(archive common leaf solver hill sweep)
     target_link_libraries(${archive} PRIVATE own_math)
 endforeach()
 
 # The reference method, and what must be able to run it; for programs only. A program with the property
 # PREFERS_STATIC_GSL links GSL's archives where they exist.
 if(HILLSWEEP_PROGRAMS)
-    file(GLOB REFERENCE_SOURCES CONFIGURE_DEPENDS reference/*.c reference/model/*.c)
+    file(GLOB REFERENCE_SOURCES CONFIGURE_DEPENDS solver/reference/*.c solver/reference/model/*.c)
     add_library(reference STATIC ${REFERENCE_SOURCES} ${PROBE_SOURCES})
-    target_link_libraries(reference PUBLIC problem Threads::Threads)
+    target_link_libraries(reference PUBLIC sweep Threads::Threads)
     target_include_directories(reference SYSTEM PRIVATE ${GSL_INCLUDE_DIRS})
     set(is_static 0)
     if(GSL_ARCHIVE AND GSL_CBLAS_ARCHIVE)

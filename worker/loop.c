@@ -14,7 +14,7 @@
 #include "common/system/system.h"
 #include "common/cli/hangup.h"
 #include "worker/host/sandbox.h"
-#include "common/host/seat.h"
+#include "common/system/seat.h"
 #include "common/base/log.h"
 #include "worker/selftest.h"
 #include "common/net/systemd.h"

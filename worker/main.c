@@ -1,19 +1,19 @@
 /* hillsweep-worker: command line and process. */
-#include "common/problem/boundaries.h"
+#include "common/hill/boundaries.h"
 #include "common/base/err.h"
 #include "common/net/key.h"
 #include "worker/host/priority.h"
 #include "worker/host/process.h"
 #include "common/system/system.h"
-#include "common/host/quota.h"
+#include "common/system/quota.h"
 #include "common/json/json.h"
 #include "common/base/log.h"
 #include "worker/loop.h"
 #include "common/cli/duration.h"
 #include "common/cli/manual.h"
 #include "common/base/number.h"
-#include "common/executor/probe.h"
-#include "common/problem/problem.h"
+#include "common/sweep/probe.h"
+#include "common/job/problem.h"
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>

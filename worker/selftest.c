@@ -1,7 +1,7 @@
 /* See selftest.h. */
 #include "worker/selftest.h"
 
-#include "common/base/crc32c.h"
+#include "common/simd/crc32c.h"
 #include "common/executor/executor.h"
 #include <math.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* See backup.h. */
 #include "broker/database/backup.h"
 
-#include "common/base/crc32c.h"
+#include "common/simd/crc32c.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -11,7 +11,7 @@
 
 #include "common/base/buf.h"
 #include "common/job/job.h"
-#include "common/outputs/point_status.h"
+#include "common/results/point_status.h"
 
 #include <math.h>
 #include <stdatomic.h>

@@ -2,7 +2,7 @@
 #define BROKER_NET_REPLY_H
 
 #include "broker/net/context.h"
-#include "common/message/message.h"
+#include "common/protocol/message/message.h"
 
 /* Answers to requests. See PROTOCOL.md section 5. */
 

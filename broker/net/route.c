@@ -2,7 +2,7 @@
 #include "broker/net/route.h"
 
 #include "common/base/buf.h"
-#include "common/base/crc32c.h"
+#include "common/simd/crc32c.h"
 #include <stdlib.h>
 #include <string.h>
 

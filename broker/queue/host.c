@@ -4,7 +4,7 @@
 #include "broker/queue/verify_list.h"
 #include "broker/queue/worker.h"
 #include "common/base/buf.h"
-#include "common/base/crc32c.h"
+#include "common/simd/crc32c.h"
 
 #include <stdarg.h>
 #include <stdio.h>

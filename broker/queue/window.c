@@ -11,7 +11,7 @@
 
 #include "broker/queue/action.h"
 
-/* A part is cut no shorter than this (common/problem/tile_result.h): what is left of a window below
+/* A part is cut no shorter than this (common/sweep/tile_result.h): what is left of a window below
  * it may be of no use. */
 enum { USEFUL_BYTES = 4096, RESULT_COSTS = 320 /* what a result takes beside its data */ };
 

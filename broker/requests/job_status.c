@@ -3,7 +3,7 @@
 #include "broker/requests/internal.h"
 
 #include "common/results/folder_size.h"
-#include "common/message/job_shape.h"
+#include "common/protocol/message/job_shape.h"
 #include <inttypes.h>
 #include <limits.h>
 #include <math.h>

@@ -1,7 +1,7 @@
 /* Makes jobs of uploaded documents, within the quotas. */
 #include "broker/requests/internal.h"
 
-#include "common/base/crc32c.h"
+#include "common/simd/crc32c.h"
 #include "common/job/parameter_table.h"
 #include "common/protocol/revision.h"
 #include <inttypes.h>

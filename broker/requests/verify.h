@@ -1,7 +1,7 @@
 #ifndef BROKER_REQUESTS_VERIFY_H
 #define BROKER_REQUESTS_VERIFY_H
 
-#include "common/message/message.h"
+#include "common/protocol/message/message.h"
 #include "broker/storage/storage.h"
 #include <stdbool.h>
 #include <stdint.h>

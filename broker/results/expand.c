@@ -3,9 +3,9 @@
 #include "broker/results/expand.h"
 
 #include "common/base/buf.h"
-#include "common/hill_form/layout.h"
+#include "common/model/hill_form/layout.h"
 #include "common/job/hill.h"
-#include "common/leaf/decoder.h"
+#include "common/hill/leaf/decoder.h"
 #include "common/protocol/wire.h"
 #include "broker/results/tile.h"
 

@@ -6,7 +6,7 @@
 #include "common/job/job.h"
 
 /* Expands results that came as leaves (PROTOCOL.md, section 6) into planes, by the solver's own
- * code (common/leaf). Workers are not trusted: leaves that do not expand are refused like any other
+ * code (common/hill/leaf). Workers are not trusted: leaves that do not expand are refused like any other
  * result that does not fit. */
 
 struct leaf_decoder;

@@ -1,6 +1,6 @@
 #include "broker/results/input_files.h"
 
-#include "common/base/crc32c.h"
+#include "common/simd/crc32c.h"
 #include "common/base/npy.h"
 #include "common/job/parameter_table.h"
 #include "common/protocol/wire.h"

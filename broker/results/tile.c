@@ -2,8 +2,8 @@
  * element. */
 #include "broker/results/tile.h"
 
-#include "common/base/crc32c.h"
-#include "common/outputs/point_status.h"
+#include "common/simd/crc32c.h"
+#include "common/results/point_status.h"
 #include "common/protocol/wire.h"
 
 #include "common/simd/isa.h"

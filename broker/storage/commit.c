@@ -6,7 +6,7 @@
 
 #include "common/base/clock.h"
 #include "broker/results/expand.h"
-#include "common/leaf/decoder.h"
+#include "common/hill/leaf/decoder.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -3,7 +3,7 @@
 
 #include "common/base/buf.h"
 #include "common/base/search.h"
-#include "common/leaf/decoder.h"
+#include "common/hill/leaf/decoder.h"
 #include "common/results/job_states.h"
 
 #include <assert.h>

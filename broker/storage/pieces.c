@@ -4,7 +4,7 @@
  * records, checksums and repairs know nothing of pieces. */
 #include "broker/storage/internal.h"
 
-#include "common/base/crc32c.h"
+#include "common/simd/crc32c.h"
 #include "common/results/job_states.h"
 
 #include <string.h>

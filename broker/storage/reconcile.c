@@ -6,7 +6,7 @@
 #include "broker/storage/internal.h"
 
 #include "common/base/buf.h"
-#include "common/outputs/point_status.h"
+#include "common/results/point_status.h"
 #include "common/base/log.h"
 
 #include <inttypes.h>

@@ -1,7 +1,7 @@
 /* Opens the failed points of a job again. Each tile with such points ceases to be durable as a
  * whole, and its other points become pieces (pieces.c), so that they are not solved twice. */
 #include "broker/storage/internal.h"
-#include "common/outputs/point_status.h"
+#include "common/results/point_status.h"
 #include "common/results/job_states.h"
 
 #include <string.h>

@@ -2,7 +2,7 @@
  * database as durable after that. Statuses in doubt are rewritten from the rows of the tiles. */
 #include "broker/storage/internal.h"
 
-#include "common/outputs/point_status.h"
+#include "common/results/point_status.h"
 
 #include <string.h>
 

@@ -8,7 +8,7 @@
 #include "broker/storage/internal.h"
 
 #include "common/base/buf.h"
-#include "common/outputs/point_status.h"
+#include "common/results/point_status.h"
 #include "common/results/job_states.h"
 
 #include <inttypes.h>

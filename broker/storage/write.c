@@ -11,7 +11,7 @@
 #include "broker/storage/internal.h"
 
 #include "common/base/buf.h"
-#include "common/base/crc32c.h"
+#include "common/simd/crc32c.h"
 #include "broker/results/expand.h"
 
 #include <assert.h>

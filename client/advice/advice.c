@@ -8,8 +8,8 @@
 #include "client/terminal/text.h"
 
 #include "common/model/model.h"
-#include "common/executor/slice.h"
-#include "common/solver/drive/period_span.h"
+#include "common/hill/slice.h"
+#include "common/hill/drive/period_span.h"
 #include <ctype.h>
 #include <math.h>
 #include <stdarg.h>

@@ -1,7 +1,7 @@
 #ifndef CLIENT_ADVICE_ADVICE_H
 #define CLIENT_ADVICE_ADVICE_H
 
-#include "common/executor/probe.h"
+#include "common/sweep/probe.h"
 #include <stddef.h>
 
 /* What a physicist would regret to find out after the run: said of a job that is right, before it

@@ -12,7 +12,7 @@
 #include "client/terminal/text.h"
 #include "common/base/number.h"
 #include "common/job/parameter_table.h"
-#include "common/message/message.h"
+#include "common/protocol/message/message.h"
 
 #include <math.h>
 #include <stdio.h>

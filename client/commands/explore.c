@@ -9,7 +9,7 @@
 #include "client/results/source.h"
 #include "common/job/parameter_table.h"
 #include "common/results/file_names.h"
-#include "common/message/message.h"
+#include "common/protocol/message/message.h"
 #include "common/executor/plan.h"
 
 #include <stdio.h>

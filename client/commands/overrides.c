@@ -4,7 +4,7 @@
 
 #include "client/results/place.h"
 #include "client/terminal/text.h"
-#include "common/message/message.h"
+#include "common/protocol/message/message.h"
 
 #include <stdio.h>
 #include <stdlib.h>

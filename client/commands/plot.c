@@ -8,7 +8,7 @@
 #include "client/plot/section.h"
 #include "client/plot/view.h"
 #include "client/commands/command.h"
-#include "common/message/message.h"
+#include "common/protocol/message/message.h"
 #include "common/base/number.h"
 #include "client/results/default_file.h"
 #include "client/results/points.h"

@@ -8,7 +8,7 @@
 #include "common/results/file_names.h"
 #include "client/commands/command.h"
 #include "client/results/rows.h"
-#include "common/message/message.h"
+#include "common/protocol/message/message.h"
 #include "client/results/netcdf.h"
 #include "client/connection/progress.h"
 #include "client/results/output_file.h"

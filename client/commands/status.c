@@ -4,7 +4,7 @@
 #include "client/connection/follow.h"
 #include "client/commands/command.h"
 #include "client/connection/lists.h"
-#include "common/message/message.h"
+#include "common/protocol/message/message.h"
 #include "client/connection/metrics.h"
 #include "common/cli/wrap.h"
 #include "client/results/folder_status.h"

@@ -4,7 +4,7 @@
 #include "client/connection/lists.h"
 #include "client/terminal/table.h"
 #include "client/terminal/text.h"
-#include "common/message/message.h"
+#include "common/protocol/message/message.h"
 
 #include <math.h>
 #include <stdio.h>

@@ -6,7 +6,7 @@
 #include "client/commands/command.h"
 #include "client/connection/follow.h"
 #include "client/local/processes.h"
-#include "common/message/message.h"
+#include "common/protocol/message/message.h"
 #include "client/connection/connection.h"
 #include "client/results/source.h"
 #include "client/local/signals.h"

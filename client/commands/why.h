@@ -2,7 +2,7 @@
 #define CLIENT_COMMANDS_WHY_H
 
 #include "client/connection/status.h"
-#include "common/message/message.h"
+#include "common/protocol/message/message.h"
 
 /* Why a job does not run, or not faster: sentences from the facts that a broker knows (PROTOCOL,
  * section 5, `why`). Pure. */

@@ -1,7 +1,7 @@
 /* workers: who is working, and the admin's wishes of one, of all of a host, or of all. */
 #include "client/connection/call.h"
 #include "client/commands/command.h"
-#include "common/message/message.h"
+#include "common/protocol/message/message.h"
 #include "client/connection/lists.h"
 #include "client/connection/status.h"
 #include "client/terminal/table.h"

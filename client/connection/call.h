@@ -2,7 +2,7 @@
 #define CLIENT_CONNECTION_CALL_H
 
 #include "client/connection/connection.h"
-#include "common/message/message.h"
+#include "common/protocol/message/message.h"
 
 /* The commands' requests and the broker's replies as cJSON trees (PROTOCOL.md, section 5). */
 

@@ -4,7 +4,7 @@
 
 #include "client/connection/shared_json.h"
 #include "common/base/clock.h"
-#include "common/base/crc32c.h"
+#include "common/simd/crc32c.h"
 #include "common/net/connector.h"
 #include "common/net/io_threads.h"
 #include "common/base/random.h"

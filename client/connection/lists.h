@@ -2,7 +2,7 @@
 #define CLIENT_CONNECTION_LISTS_H
 
 #include "client/connection/connection.h"
-#include "common/message/message.h"
+#include "common/protocol/message/message.h"
 
 /* All jobs and all workers of a broker: they are asked for in pages, since thousands do not fit one
  * answer, and nobody is to wait for a long one meanwhile. */

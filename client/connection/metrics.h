@@ -2,7 +2,7 @@
 #define CLIENT_CONNECTION_METRICS_H
 
 #include "common/base/buf.h"
-#include "common/message/message.h"
+#include "common/protocol/message/message.h"
 
 /* A broker's state as metrics in Prometheus' text format, version 0.0.4: jobs by state, each job
  * that is not over, workers by state, each worker. Names begin with hillsweep_, units are in the

@@ -4,7 +4,7 @@
 #include "common/cli/args.h"
 #include "common/base/buf.h"
 #include "common/base/err.h"
-#include "common/message/message.h"
+#include "common/protocol/message/message.h"
 #include "client/connection/connection.h"
 #include "client/connection/progress.h"
 #include "client/connection/status.h"

@@ -1,8 +1,8 @@
 #include "client/crosscheck/comparison.h"
 
-#include "common/executor/job_block.h"
+#include "common/sweep/job_block.h"
 #include "common/model/drive.h"
-#include "common/reference/integrator.h"
+#include "common/solver/reference/integrator.h"
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>

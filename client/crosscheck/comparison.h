@@ -3,7 +3,7 @@
 
 #include "client/crosscheck/selection.h"
 
-/* Compares stored numbers with those of the reference method (common/reference).
+/* Compares stored numbers with those of the reference method (common/solver/reference).
  *
  * The reference solves every point at two tolerances. Its uncertainty is twice their difference
  * plus a floor for rounding. A number disagrees if it differs from the reference by more than its

@@ -2,7 +2,7 @@
 #define CLIENT_CROSSCHECK_SELECTION_H
 
 #include "client/results/points.h"
-#include "common/problem/arrays.h"
+#include "common/results/arrays.h"
 
 /* The stored points that a cross-check solves again. Transparent. */
 

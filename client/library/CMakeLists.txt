@@ -2,7 +2,7 @@
 file(GLOB LIBRARY_SOURCES CONFIGURE_DEPENDS *.c)
 list(FILTER LIBRARY_SOURCES EXCLUDE REGEX "/(alone|broker|zmq)\\.c$")
 add_library(library STATIC ${LIBRARY_SOURCES})
-target_link_libraries(library PUBLIC problem Threads::Threads PRIVATE own_math)
+target_link_libraries(library PUBLIC sweep Threads::Threads PRIVATE own_math)
 file(STRINGS hillsweep.h HEADER_VERSION REGEX "^#define HILLSWEEP_VERSION_")
 if(NOT HEADER_VERSION MATCHES "MAJOR ${PROJECT_VERSION_MAJOR};.*MINOR ${PROJECT_VERSION_MINOR}$")
     message(FATAL_ERROR "The version macros of hillsweep.h must be those of ${PROJECT_VERSION}")
@@ -29,13 +29,13 @@ if(LINUX)
     # from outside, and by ASan its flag: a program with two has its variables registered twice.
     set(OBJECT ${CMAKE_CURRENT_BINARY_DIR}/hillsweep.o)
     set(JOIN ${CMAKE_C_COMPILER} -r -nostdlib -Wl,--whole-archive)
-    set(ARCHIVES $<TARGET_FILE:problem> $<TARGET_FILE:solver> $<TARGET_FILE:leaf> $<TARGET_FILE:common>)
+    set(ARCHIVES $<TARGET_FILE:sweep> $<TARGET_FILE:hill> $<TARGET_FILE:solver> $<TARGET_FILE:leaf> $<TARGET_FILE:common>)
     add_custom_command(OUTPUT ${OBJECT}
         COMMAND ${JOIN} -o ${OBJECT} $<TARGET_FILE:library>
                 $<TARGET_FILE:library_broker> -Wl,--no-whole-archive ${ARCHIVES}
         COMMAND ${CMAKE_OBJCOPY} --wildcard --keep-global-symbol=hillsweep_*
                 --keep-global-symbol=___asan_globals_registered ${OBJECT}
-        DEPENDS library library_broker problem solver leaf common VERBATIM)
+        DEPENDS library library_broker sweep hill solver leaf common VERBATIM)
     set_source_files_properties(${OBJECT} PROPERTIES EXTERNAL_OBJECT TRUE GENERATED TRUE)
     add_library(hillsweep_shared SHARED ${OBJECT})
     add_library(hillsweep_static STATIC ${OBJECT})
@@ -45,7 +45,7 @@ if(LINUX)
     set(LIBRARIES hillsweep_shared hillsweep_static)
 else() # a static library could not hide its internal symbols
     add_library(hillsweep_shared SHARED $<TARGET_OBJECTS:library> $<TARGET_OBJECTS:library_broker>)
-    target_link_libraries(hillsweep_shared PRIVATE problem Threads::Threads)
+    target_link_libraries(hillsweep_shared PRIVATE sweep Threads::Threads)
     set(LIBRARIES hillsweep_shared)
 endif()
 if(WIN32) # a DLL exports what a list names

@@ -3,7 +3,7 @@
 
 #include "client/library/entry.h"
 #include "common/base/buf.h"
-#include "common/problem/boundaries.h"
+#include "common/hill/boundaries.h"
 
 struct result {
     struct hillsweep_boundaries public; /* first, so that its address is that of the result */

@@ -9,7 +9,7 @@
 #include "client/terminal/config.h"
 #include "common/base/buf.h"
 #include "common/base/random.h"
-#include "common/problem/problem.h"
+#include "common/job/problem.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>

@@ -4,7 +4,7 @@
 #include "client/library/plan.h"
 #include "common/base/buf.h"
 #include "common/job/parameter_table.h"
-#include "common/problem/problem.h"
+#include "common/job/problem.h"
 #include <stdlib.h>
 
 const char *hillsweep_version(void)

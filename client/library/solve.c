@@ -5,7 +5,7 @@
 
 #include "client/library/crew.h"
 #include "client/library/tally.h"
-#include "common/executor/refine.h"
+#include "common/sweep/refine.h"
 #include "common/job/cells.h"
 #include <stdatomic.h>
 #include <stdlib.h>

@@ -2,7 +2,7 @@
 #include "client/plot/criterion.h"
 
 #include "common/job/job.h"
-#include "common/model/structure.h"
+#include "common/model/analysis/structure.h"
 
 #include <string.h>
 

@@ -1,7 +1,7 @@
 /* See heatmap.h. */
 #include "client/plot/heatmap.h"
 
-#include "common/outputs/point_status.h"
+#include "common/results/point_status.h"
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>

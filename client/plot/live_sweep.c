@@ -5,7 +5,7 @@
 #include "client/results/source.h"
 #include "client/terminal/text.h"
 #include "common/base/npy.h"
-#include "common/outputs/point_status.h"
+#include "common/results/point_status.h"
 #include "common/results/file_names.h"
 
 #include <math.h>

@@ -4,7 +4,7 @@
 
 #include "client/plot/shade.h"
 #include "common/base/buf.h"
-#include "common/outputs/point_status.h"
+#include "common/results/point_status.h"
 
 #include <math.h>
 #include <stdlib.h>

@@ -2,7 +2,7 @@
 #include "client/plot/stability.h"
 
 #include "client/results/place.h"
-#include "common/problem/boundaries.h"
+#include "common/hill/boundaries.h"
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>

@@ -13,7 +13,7 @@
 int stability_find(struct source *source, const struct axis *q, const struct axis *a,
                    struct contour *out, const char **label, struct err *err);
 
-/* The same as the solver traces it (common/problem/boundaries.h), exactly and up to the picture's
+/* The same as the solver traces it (common/hill/boundaries.h), exactly and up to the picture's
  * edges, whatever the outputs are. ERR_JOB_REFUSED for an equation that has no period. */
 int stability_trace(const struct job *job, const struct axis *q, const struct axis *a,
                     struct contour *out, const char **label, struct err *err);

@@ -2,7 +2,7 @@
 #include "client/results/edges.h"
 
 #include "common/base/number.h"
-#include "common/message/message.h"
+#include "common/protocol/message/message.h"
 
 #include <stdio.h>
 

@@ -2,8 +2,8 @@
 #define CLIENT_RESULTS_EDGES_H
 
 #include "common/base/buf.h"
-#include "common/message/message.h"
-#include "common/problem/boundaries.h"
+#include "common/protocol/message/message.h"
+#include "common/hill/boundaries.h"
 
 /* The edges of stability of a job's equation, as they are written. */
 

@@ -3,9 +3,9 @@
 
 #include "client/results/inventory.h"
 #include "client/results/points.h"
-#include "common/executor/failure.h"
-#include "common/message/job_shape.h"
-#include "common/message/message.h"
+#include "common/sweep/failure.h"
+#include "common/protocol/message/job_shape.h"
+#include "common/protocol/message/message.h"
 
 #include <stdio.h>
 

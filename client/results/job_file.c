@@ -4,7 +4,7 @@
 #include "client/results/nearest.h"
 #include "client/results/output_file.h"
 #include "client/reuse/matching.h"
-#include "common/base/crc32c.h"
+#include "common/simd/crc32c.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <stdbool.h>

@@ -2,7 +2,7 @@
 #define CLIENT_RESULTS_POINTS_H
 
 #include "common/cli/args.h"
-#include "common/outputs/point_status.h"
+#include "common/results/point_status.h"
 #include "client/results/source.h"
 
 /* The points of chosen fields of a source. They are numbered row by row (job.h), and read in

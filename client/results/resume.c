@@ -1,7 +1,7 @@
 /* See resume.h. */
 #include "client/results/resume.h"
 
-#include "common/base/crc32c.h"
+#include "common/simd/crc32c.h"
 #include "common/base/disk.h"
 
 #include <stdlib.h>

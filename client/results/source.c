@@ -4,9 +4,9 @@
 #include "client/terminal/shell_word.h"
 #include "client/connection/follow.h"
 
-#include "common/base/crc32c.h"
+#include "common/simd/crc32c.h"
 #include "common/job/parameter_table.h"
-#include "common/outputs/point_status.h"
+#include "common/results/point_status.h"
 #include "common/protocol/wire.h"
 #include "common/results/file_names.h"
 #include "common/base/npy.h"

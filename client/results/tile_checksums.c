@@ -4,7 +4,7 @@
 #include "client/results/tile_checksums.h"
 
 #include "client/results/folder_path.h"
-#include "common/base/crc32c.h"
+#include "common/simd/crc32c.h"
 #include "common/base/npy.h"
 #include "common/results/file_names.h"
 #include "common/results/tile_record.h"

@@ -4,7 +4,7 @@
 
 #include "common/base/search.h"
 #include "common/job/parameter_table.h"
-#include "common/model/fingerprint.h"
+#include "common/model/analysis/fingerprint.h"
 #include "common/simd/bits.h"
 #include <float.h>
 #include <math.h>

@@ -4,10 +4,10 @@
 
 #include "client/reuse/difference.h"
 #include "client/reuse/matching.h"
-#include "common/base/crc32c.h"
+#include "common/simd/crc32c.h"
 #include "common/base/npy.h"
 #include "common/job/parameter_table.h"
-#include "common/outputs/point_status.h"
+#include "common/results/point_status.h"
 #include "common/protocol/revision.h"
 #include "common/results/file_names.h"
 #include "common/results/reused.h"

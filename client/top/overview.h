@@ -3,7 +3,7 @@
 
 #include "client/connection/connection.h"
 #include "client/connection/status.h"
-#include "common/message/message.h"
+#include "common/protocol/message/message.h"
 
 /* A snapshot of a broker's jobs and workers, as `top` shows it. An overview of zeros is empty. */
 

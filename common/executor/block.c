@@ -2,7 +2,7 @@
  * solved in place, unless their points are small and far apart: those go through staging.h. */
 #include "common/executor/internal.h"
 
-#include "common/leaf/encoder.h"
+#include "common/hill/leaf/encoder.h"
 #include <string.h>
 
 struct block_call {

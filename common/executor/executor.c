@@ -1,7 +1,7 @@
 /* The executor's guard and cache. */
 #include "common/executor/internal.h"
 
-#include "common/outputs/reason.h"
+#include "common/results/reason.h"
 #include "common/simd/bits.h"
 #include <stdio.h>
 #include <string.h>

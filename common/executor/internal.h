@@ -4,7 +4,7 @@
 #include "common/executor/executor.h"
 #include "common/executor/job_model.h"
 #include "common/executor/staging.h"
-#include "common/problem/model_outputs.h"
+#include "common/executor/model_outputs.h"
 #include "common/solver/plan/model_plan.h"
 
 /* Between executor.c (the guard and the cache), block.c, points.c and trajectory.c, which solve

@@ -1,8 +1,8 @@
 /* Blocks and scattered points of a model plan. They go through a point table, batch by batch. */
 #include "common/executor/internal.h"
 
-#include "common/outputs/reason.h"
-#include "common/outputs/strip.h"
+#include "common/results/reason.h"
+#include "common/simd/lanes.h"
 #include <stdio.h>
 
 enum {

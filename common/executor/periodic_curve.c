@@ -5,7 +5,7 @@
 #include "common/base/arena.h"
 #include "common/base/buf.h"
 #include "common/base/extremes.h"
-#include "common/model/period.h"
+#include "common/model/analysis/period.h"
 #include "common/solver/plan/model_plan.h"
 #include <float.h>
 #include <math.h>

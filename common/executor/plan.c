@@ -3,9 +3,9 @@
 #include "common/base/arena.h"
 #include "common/executor/executor.h"
 #include "common/executor/job_model.h"
-#include "common/hill_form/layout.h"
+#include "common/model/hill_form/layout.h"
 #include "common/job/hill.h"
-#include "common/outputs/point_status.h"
+#include "common/results/point_status.h"
 #include "common/solver/plan/model_plan.h"
 #include "common/solver/plan/planner.h"
 #include <stdio.h>

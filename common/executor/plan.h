@@ -1,9 +1,9 @@
 #ifndef COMMON_EXECUTOR_PLAN_H
 #define COMMON_EXECUTOR_PLAN_H
 
-#include "common/executor/slice.h"
-#include "common/problem/slices.h"
-#include "common/solver/plan/route.h"
+#include "common/hill/slice.h"
+#include "common/hill/slices.h"
+#include "common/hill/route.h"
 
 /* A job that the solver has accepted, ready for executors (executor.h). Any number of threads may
  * share it. A job is solved by a model plan or slice by slice; if both can solve it, the planner

@@ -1,7 +1,7 @@
 #include "common/executor/point_set.h"
 
 #include "common/job/parameter_table.h"
-#include "common/model/fingerprint.h"
+#include "common/model/analysis/fingerprint.h"
 #include "common/simd/bits.h"
 #include <math.h>
 #include <stdlib.h>

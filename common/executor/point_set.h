@@ -2,7 +2,7 @@
 #define COMMON_EXECUTOR_POINT_SET_H
 
 #include "common/base/err.h"
-#include "common/problem/slices.h"
+#include "common/hill/slices.h"
 
 /* Points that need not lie on the job's grid: a selection from arrays of coordinates. Transparent.
  */

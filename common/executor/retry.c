@@ -2,7 +2,7 @@
  * some of its limits. Those that its shortcut leaves limited are solved over the whole span. */
 #include "common/executor/internal.h"
 
-#include "common/outputs/point_status.h"
+#include "common/results/point_status.h"
 #include <string.h>
 
 enum { RETRY_BYTES = 16 << 20, RETRY_POINTS_MAX = 4096 };

@@ -1,7 +1,7 @@
 /* See staging.h. */
 #include "common/executor/staging.h"
 
-#include "common/outputs/transpose.h"
+#include "common/hill/outputs/transpose.h"
 
 enum {
     BYTES_MAX = 16 << 20,

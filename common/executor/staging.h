@@ -1,8 +1,8 @@
 #ifndef COMMON_EXECUTOR_STAGING_H
 #define COMMON_EXECUTOR_STAGING_H
 
-#include "common/problem/arrays.h"
-#include "common/problem/slices.h"
+#include "common/results/arrays.h"
+#include "common/hill/slices.h"
 
 /* A buffer for parts of slices whose points are not adjacent in the results. Writing such points
  * one by one would fetch a cache line for each number. Parts that are interleaved point by point

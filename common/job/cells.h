@@ -4,7 +4,7 @@
 #include "common/job/job.h"
 
 /* Decides whether "solver": "refine" applies to a job, and divides its grid into cells, which are
- * refined independently (common/executor/refine.h). The cells depend only on the shape of the
+ * refined independently (common/sweep/refine.h). The cells depend only on the shape of the
  * results. They are blocks of rows and columns like tiles, and are the job's tiles by default. */
 
 #define CELLS_AXIS_MIN 24 /* values; nothing is interpolated along a shorter axis */

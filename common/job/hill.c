@@ -1,7 +1,7 @@
 /* See hill.h. */
 #include "common/job/hill.h"
 
-#include "common/hill_form/layout.h"
+#include "common/model/hill_form/layout.h"
 #include "common/job/internal.h"
 
 #define PERIOD_UNKNOWN 5.4321 /* stands for a period that the solver will find */

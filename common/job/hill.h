@@ -1,7 +1,7 @@
 #ifndef COMMON_JOB_HILL_H
 #define COMMON_JOB_HILL_H
 
-#include "common/hill_form/slice.h"
+#include "common/model/hill_form/slice.h"
 #include "common/job/job.h"
 
 /* Hill's form of a job's model, for the job's grid. */

@@ -3,7 +3,7 @@
 
 #include "common/expr/word.h"
 #include "common/model/sample.h"
-#include "common/model/structure.h"
+#include "common/model/analysis/structure.h"
 
 enum cause { CAUSE_WINDOW, CAUSE_CHAOS, CAUSE_EVENT, CAUSE_THRESHOLD, CAUSE_KINK, CAUSE_POLE };
 

@@ -9,7 +9,7 @@
  * "point", and the values of that axis are the row numbers (which job_decode does not write
  * out). Only the solver needs the parameters. It is given the *base* job, in
  * which each column is an axis with a single value, and solves scattered points of that job
- * (common/executor/job_block.h).
+ * (common/sweep/job_block.h).
  *
  * The canonical text and the document describe the table but do not contain it. A folder of results
  * has it in PARAMETER_TABLE_FILE, as an array of shape (rows, columns). */

@@ -4,7 +4,7 @@
 #include "common/job/internal.h"
 
 #include "common/base/arena.h"
-#include "common/base/crc32c.h"
+#include "common/simd/crc32c.h"
 #include "common/job/parameter_table.h"
 #include "common/table/named_columns.h"
 #include <string.h>

@@ -3,8 +3,8 @@
 #include "common/job/system.h"
 
 #include "common/job/hill.h"
-#include "common/model/period.h"
-#include "common/model/period_guess.h"
+#include "common/model/analysis/period.h"
+#include "common/model/analysis/period_guess.h"
 #include "common/model/sample.h"
 #include <math.h>
 #include <string.h>

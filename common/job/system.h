@@ -2,7 +2,7 @@
 #define COMMON_JOB_SYSTEM_H
 
 #include "common/job/internal.h"
-#include "common/model/build.h"
+#include "common/model/builder/build.h"
 
 /* The keys that only a job with "equations" has, as the user wrote them. The canonical text is
  * written from these, never from the model. Internal to the job module:

@@ -1,7 +1,7 @@
 /* See system.h. A job of the y/w/z form is described to the model's builder as equations and
  * definitions. */
 #include "common/job/system.h"
-#include "common/model/period.h"
+#include "common/model/analysis/period.h"
 #include <stdlib.h>
 
 #include <math.h>

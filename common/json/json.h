@@ -9,7 +9,7 @@
 
 /* JSON, strictly as RFC 8259 has it. Numbers are read and written by number.h, so that every double
  * keeps its bits. This module has no dependencies and serves the library and the page: job files
- * and their canonical text. The broker and the commands use common/message for their messages.
+ * and their canonical text. The broker and the commands use common/protocol/message for their messages.
  *
  * Reading gives a read-only tree. Each value knows its place in the text and its path, so that
  * every later complaint can name both. Pointers into the tree are borrowed until json_destroy. */

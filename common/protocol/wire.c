@@ -2,7 +2,7 @@
  * `walk_body`, which walks a message with a cursor that either writes or reads. */
 #include "common/protocol/wire.h"
 
-#include "common/base/crc32c.h"
+#include "common/simd/crc32c.h"
 #include <assert.h>
 #include <string.h>
 

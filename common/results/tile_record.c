@@ -1,7 +1,7 @@
 /* See tile_record.h. */
 #include "common/results/tile_record.h"
 
-#include "common/base/crc32c.h"
+#include "common/simd/crc32c.h"
 
 #include <stddef.h>
 

@@ -41,6 +41,7 @@ function(isa_variants archive)
         target_sources(${archive} PRIVATE $<TARGET_OBJECTS:${archive}_${isa}>)
     endforeach()
     if(PORTABLE_IS_SLOW)
-        set_property(SOURCE ${ARGN} APPEND PROPERTY COMPILE_OPTIONS $<$<STREQUAL:$<TARGET_PROPERTY:NAME>,solver>:-Og>)
+        set_property(SOURCE ${ARGN} APPEND PROPERTY COMPILE_OPTIONS
+                     $<$<IN_LIST:$<TARGET_PROPERTY:NAME>,solver$<SEMICOLON>hill>:-Og>)
     endif()
 endfunction()

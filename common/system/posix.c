@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #ifdef __linux__
-#include "common/host/quota.h"
+#include "common/system/quota.h"
 #include <sys/prctl.h>
 #endif
 

@@ -4,9 +4,9 @@
  * lies beside it. */
 #include "tests/fuzz/fuzz.h"
 
-#include "common/leaf/decoder.h"
+#include "common/hill/leaf/decoder.h"
 #include "tests/unit/text_spec.h"
-#include "common/outputs/point_status.h"
+#include "common/results/point_status.h"
 #include <assert.h>
 #include <math.h>
 #include <stdlib.h>

@@ -2,7 +2,7 @@
  * does, read the same values, and print a text that has those values again. */
 #include "tests/fuzz/fuzz.h"
 
-#include "common/message/message.h"
+#include "common/protocol/message/message.h"
 
 #include <assert.h>
 #include <math.h>

@@ -4,8 +4,8 @@
 #include "tests/fuzz/fuzz.h"
 
 #include "broker/job/assembly.h"
-#include "common/base/crc32c.h"
-#include "common/leaf/decoder.h"
+#include "common/simd/crc32c.h"
+#include "common/hill/leaf/decoder.h"
 #include "broker/results/tile.h"
 #include "broker/results/expand.h"
 #include <assert.h>

@@ -1,7 +1,7 @@
 /* Any bytes as a frame. What decodes must encode to the same bytes again. */
 #include "tests/fuzz/fuzz.h"
 
-#include "common/base/crc32c.h"
+#include "common/simd/crc32c.h"
 #include "common/protocol/wire.h"
 #include <assert.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 #ifndef TESTS_SIM_SIM_H
 #define TESTS_SIM_SIM_H
 
-#include "common/problem/tile_result.h"
+#include "common/sweep/tile_result.h"
 #include "broker/scheduler/internal.h"
 #include "broker/net/context.h"
 #include "worker/session/session.h"

@@ -9,7 +9,7 @@ import tempfile
 import unittest
 
 LAYERS = runpy.run_path(os.path.join(os.path.dirname(os.path.abspath(__file__)), "layers"))
-METHODS = ["hill", "hill/tile", "taylor/integrator", "floquet", "smoothing"]
+METHODS = ["taylor/integrator", "floquet", "smoothing"]
 
 
 def judge(files):
@@ -35,14 +35,14 @@ def call(user, definition):
 
 class Layers(unittest.TestCase):
     def test_parser_is_refused_in_the_solver(self):
-        for user in "solver/drive/x.c", "solver/taylor/integrator/x.c", "outputs/x.c", "leaf/x.c", "reference/x.c":
-            for header in "expr/scope.h", "expr/parser.h", "model/build.h", "job/job.h":
+        for user in "hill/drive/x.c", "solver/taylor/integrator/x.c", "hill/outputs/x.c", "hill/leaf/x.c", "solver/reference/x.c":
+            for header in "expr/scope.h", "expr/parser.h", "model/builder/build.h", "job/job.h":
                 self.assertRegex(*include(user, header), "may not parse")
             self.assertEqual(include(user, "expr/graph.h"), [])
 
     def test_parser_is_refused_by_its_symbols(self):
-        self.assertRegex(*call("solver/drive/x.c", "expr/scope.c"), "refers to f, but the solver may not parse")
-        self.assertEqual(call("solver/drive/x.c", "expr/graph.c"), [])
+        self.assertRegex(*call("hill/drive/x.c", "expr/scope.c"), "refers to f, but the solver may not parse")
+        self.assertEqual(call("hill/drive/x.c", "expr/graph.c"), [])
 
     def test_parser_is_refused_behind_another_header(self):
         files = {"solver/plan/x.c": '#include "common/model/x.h"', "model/x.h": '#include "common/expr/scope.h"'}
@@ -58,7 +58,7 @@ class Layers(unittest.TestCase):
 
     def test_planner_sees_only_the_top_of_a_method(self):
         for method in METHODS:
-            self.assertEqual(len(include("solver/plan/planner.c", f"solver/{method}/x.h")), method in ("hill/tile", "taylor"))
+            self.assertEqual(len(include("solver/plan/planner.c", f"solver/{method}/x.h")), method == "taylor")
 
 
 if __name__ == "__main__":

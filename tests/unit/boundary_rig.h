@@ -3,7 +3,7 @@
 
 /* Edges of stability for tests: an equation, a window, and the curves traced in it. */
 
-#include "common/solver/hill/stability/boundary.h"
+#include "common/hill/methods/stability/boundary.h"
 #include "tests/unit/solver_job.h"
 #include <gsl/gsl_errno.h>
 #include <math.h>

@@ -4,8 +4,8 @@
 /* Jobs for the solver's tests: a spec with everything filled in, to be changed by the test, and the
  * whole grid solved in one call. */
 
-#include "common/solver/hill/internal.h"
-#include "common/solver/hill/solver.h"
+#include "common/hill/methods/internal.h"
+#include "common/hill/methods/solver.h"
 #include "tests/unit/text_spec.h"
 #include <math.h>
 #include <stdio.h>

@@ -4,7 +4,7 @@
 /* A y/w/z job with two axes as a single slice, for tests and benchmarks that choose its method and
  * its tiles themselves. */
 
-#include "common/executor/slice.h"
+#include "common/hill/slice.h"
 #include <stdio.h>
 #include <string.h>
 

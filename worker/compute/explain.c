@@ -2,9 +2,9 @@
 #include "worker/compute/explain.h"
 
 #include "common/base/arena.h"
-#include "common/leaf/encoder.h"
-#include "common/outputs/point_status.h"
-#include "common/executor/failure.h"
+#include "common/hill/leaf/encoder.h"
+#include "common/results/point_status.h"
+#include "common/sweep/failure.h"
 #include <string.h>
 
 /* Returns the index in the task's piece of its first failed point, or SIZE_MAX. */

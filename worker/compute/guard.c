@@ -2,7 +2,7 @@
 #include "worker/compute/guard.h"
 
 #include "common/base/arena.h"
-#include "common/host/quota.h"
+#include "common/system/quota.h"
 #include "worker/host/watchdog.h"
 
 enum {

@@ -1,9 +1,9 @@
 /* See job_solver.h. */
 #include "worker/compute/job_solver.h"
 
-#include "common/executor/refine.h"
+#include "common/sweep/refine.h"
 #include "common/job/parameter_table.h"
-#include "common/reference/integrator.h"
+#include "common/solver/reference/integrator.h"
 #include "common/results/piece_rectangle.h"
 #include <assert.h>
 #include <stdlib.h>

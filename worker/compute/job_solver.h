@@ -4,8 +4,8 @@
 #include "common/base/buf.h"
 #include "common/base/err.h"
 #include "common/job/job.h"
-#include "common/problem/tile_result.h"
-#include "common/solver/hill/solver.h"
+#include "common/sweep/tile_result.h"
+#include "common/hill/methods/solver.h"
 #include <stdint.h>
 
 /* One job made ready for solving: its document, the job in it, its plan with the drive

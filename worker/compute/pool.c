@@ -16,7 +16,7 @@
 #include "worker/compute/tile_input.h"
 #include "worker/host/core_yield.h"
 #include "worker/host/priority.h"
-#include "common/host/load.h"
+#include "common/system/load.h"
 #include <assert.h>
 #include <math.h>
 #include <pthread.h>

@@ -3,7 +3,7 @@
 
 #include "common/base/buf.h"
 #include "common/base/err.h"
-#include "common/problem/tile_result.h"
+#include "common/sweep/tile_result.h"
 #include "common/results/point_failure.h"
 #include "worker/compute/job_solver.h"
 #include <stdatomic.h>

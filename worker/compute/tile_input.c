@@ -1,9 +1,9 @@
 #include "worker/compute/tile_input.h"
 
-#include "common/base/crc32c.h"
-#include "common/executor/job_block.h"
-#include "common/executor/refine.h"
-#include "common/outputs/point_status.h"
+#include "common/simd/crc32c.h"
+#include "common/sweep/job_block.h"
+#include "common/sweep/refine.h"
+#include "common/results/point_status.h"
 #include "common/results/piece_rectangle.h"
 #include <stdio.h>
 #include <string.h>

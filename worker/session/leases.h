@@ -2,7 +2,7 @@
 #define WORKER_SESSION_LEASES_H
 
 #include "common/job/job.h"
-#include "common/problem/tile_result.h"
+#include "common/sweep/tile_result.h"
 #include "common/protocol/wire.h"
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,7 +1,7 @@
 /* The messages of a worker (PROTOCOL.md, section 6). */
 #include "worker/session/internal.h"
 
-#include "common/base/crc32c.h"
+#include "common/simd/crc32c.h"
 #include "common/base/log.h"
 #include "common/protocol/revision.h"
 #include <stdlib.h>

@@ -3,8 +3,8 @@
 
 #include "client/plot/variable.h"
 #include "common/job/hill.h"
-#include "common/problem/boundaries.h"
-#include "common/problem/problem.h"
+#include "common/hill/boundaries.h"
+#include "common/job/problem.h"
 
 #include <math.h>
 #include <stdio.h>

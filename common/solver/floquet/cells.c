@@ -5,7 +5,7 @@
 
 #include "common/base/arena.h"
 #include "common/base/buf.h"
-#include "common/model/fingerprint.h"
+#include "common/model/analysis/fingerprint.h"
 #include "common/solver/floquet/kernel.h"
 #include <math.h>
 #include <string.h>

@@ -2,7 +2,7 @@
 #include "common/solver/floquet/chart_plan.h"
 
 #include "common/base/buf.h"
-#include "common/model/fingerprint.h"
+#include "common/model/analysis/fingerprint.h"
 #include "common/solver/floquet/characteristic.h"
 #include <math.h>
 

@@ -1,7 +1,7 @@
 #ifndef COMMON_SOLVER_FLOQUET_FIT_H
 #define COMMON_SOLVER_FLOQUET_FIT_H
 
-#include "common/leaf/chebyshev.h"
+#include "common/numeric/chebyshev.h"
 #include "common/solver/floquet/chart_plan.h"
 
 /* Chebyshev interpolation of the fields (chart_plan.h) over a rectangle of the two axes. */

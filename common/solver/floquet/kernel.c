@@ -1,7 +1,7 @@
 /* See kernel.h. */
 #include "common/solver/floquet/kernel.h"
 
-#include "common/leaf/chebyshev.h"
+#include "common/numeric/chebyshev.h"
 #include "common/simd/elementary.h"
 #include "common/simd/vector.h"
 #include "common/solver/floquet/multipliers.h"

@@ -1,7 +1,7 @@
 #ifndef COMMON_SOLVER_FLOQUET_KERNEL_H
 #define COMMON_SOLVER_FLOQUET_KERNEL_H
 
-#include "common/model/symmetry.h"
+#include "common/model/analysis/symmetry.h"
 #include "common/simd/isa.h"
 #include "common/solver/floquet/characteristic.h"
 

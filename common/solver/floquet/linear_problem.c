@@ -2,7 +2,7 @@
 #include "common/solver/floquet/linear_problem.h"
 
 #include "common/base/buf.h"
-#include "common/model/fingerprint.h"
+#include "common/model/analysis/fingerprint.h"
 
 /* ---- the observables ---- */
 

@@ -1,9 +1,9 @@
 #ifndef COMMON_SOLVER_FLOQUET_LINEAR_PROBLEM_H
 #define COMMON_SOLVER_FLOQUET_LINEAR_PROBLEM_H
 
-#include "common/model/period.h"
-#include "common/model/structure.h"
-#include "common/model/symmetry.h"
+#include "common/model/analysis/period.h"
+#include "common/model/analysis/structure.h"
+#include "common/model/analysis/symmetry.h"
 #include "common/solver/method/method.h"
 
 /* A model as a linear periodic system, and what is asked of it. Immutable; transparent. */

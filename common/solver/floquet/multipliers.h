@@ -1,7 +1,7 @@
 #ifndef COMMON_SOLVER_FLOQUET_MULTIPLIERS_H
 #define COMMON_SOLVER_FLOQUET_MULTIPLIERS_H
 
-#include "common/model/symmetry.h"
+#include "common/model/analysis/symmetry.h"
 #include "common/numeric/eigen.h"
 
 /* What follows from discs that contain the Floquet multipliers, one each. */

@@ -3,7 +3,7 @@
 #include "common/solver/floquet/reflection.h"
 
 #include "common/base/buf.h"
-#include "common/model/fingerprint.h"
+#include "common/model/analysis/fingerprint.h"
 #include <math.h>
 #include <string.h>
 

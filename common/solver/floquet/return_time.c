@@ -5,7 +5,7 @@
 #include "common/solver/floquet/return_time.h"
 
 #include "common/base/buf.h"
-#include "common/model/fingerprint.h"
+#include "common/model/analysis/fingerprint.h"
 #include "common/numeric/eigen.h"
 #include "common/simd/bits.h"
 #include "common/solver/floquet/point_values.h"

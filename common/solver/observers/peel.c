@@ -2,9 +2,9 @@
 #include "common/solver/observers/peel.h"
 
 #include "common/base/buf.h"
-#include "common/model/one_sided.h"
-#include "common/model/switch_merge.h"
-#include "common/model/switch_reduce.h"
+#include "common/model/rewrite/one_sided.h"
+#include "common/model/rewrite/switch_merge.h"
+#include "common/model/rewrite/switch_reduce.h"
 #include <math.h>
 
 enum { FACTOR_DEPTH_MAX = 6 };

@@ -1,8 +1,8 @@
 #ifndef COMMON_SOLVER_PLAN_PLANNER_H
 #define COMMON_SOLVER_PLAN_PLANNER_H
 
-#include "common/solver/drive/spec.h"
 #include "common/solver/method/method.h"
+#include "common/solver/method/slice_methods.h"
 
 /* The table of methods. route.h first decides whether the Hill methods take a problem; these take
  * all others. Every choice depends on the problem alone, so every machine makes the same one. */

@@ -6,7 +6,7 @@
 #include "common/base/buf.h"
 #include "common/base/extremes.h"
 #include "common/base/search.h"
-#include "common/solver/drive/gauss.h"
+#include "common/numeric/gauss.h"
 #include <assert.h>
 #include <float.h>
 #include <math.h>

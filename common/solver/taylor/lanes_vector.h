@@ -3,7 +3,7 @@
 
 /* Rows of lanes as vectors, for the files that are compiled once per instruction set. */
 
-#include "common/outputs/strip.h"
+#include "common/simd/lanes.h"
 #include "common/simd/vector.h"
 
 #ifndef ROW

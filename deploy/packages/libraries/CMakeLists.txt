@@ -66,7 +66,7 @@ target_compile_definitions(bundled_zmq PUBLIC ZMQ_STATIC)
 target_link_libraries(bundled_zmq PRIVATE bundled_sodium Threads::Threads "$<$<PLATFORM_ID:Windows>:ws2_32;iphlpapi>")
 add_library(PkgConfig::ZMQ ALIAS bundled_zmq)
 
-# --- GSL: the modules that common/reference needs ---
+# --- GSL: the modules that common/solver/reference needs ---
 
 set(folder ${sources}/gsl)
 file(GLOB headers ${folder}/gsl_*.h ${folder}/*/gsl_*.h)

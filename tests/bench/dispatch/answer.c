@@ -2,7 +2,7 @@
  */
 #include "tests/bench/dispatch/farm_private.h"
 
-#include "common/base/crc32c.h"
+#include "common/simd/crc32c.h"
 #include <string.h>
 
 enum {

@@ -1,6 +1,6 @@
 /* Parts become results: whole, in any number of parts, never mixed, never from a malformed part. */
 #include "broker/job/assembly.h"
-#include "common/base/crc32c.h"
+#include "common/simd/crc32c.h"
 #include "broker/job/uploads.h"
 #include "broker/net/route.h"
 

@@ -6,7 +6,7 @@
  * their writing. */
 #include "common/base/buf.h"
 #include "common/base/disk.h"
-#include "common/base/crc32c.h"
+#include "common/simd/crc32c.h"
 #include "broker/storage/storage.h"
 #include "common/results/job_states.h"
 

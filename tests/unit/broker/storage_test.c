@@ -4,7 +4,7 @@
 #include "tests/unit/broker/storage_rig.h"
 #include "tests/unit/skip.h"
 
-#include "common/leaf/encoder.h"
+#include "common/hill/leaf/encoder.h"
 
 static void check_small_files(const struct job *job, const char *folder)
 {

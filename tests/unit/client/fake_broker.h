@@ -4,7 +4,7 @@
 /* A broker that the test plays itself, on a thread of its own, for tests of the client's
  * connection. */
 #include "client/connection/status.h"
-#include "common/base/crc32c.h"
+#include "common/simd/crc32c.h"
 #include "common/net/endpoint.h"
 #include "client/connection/lists.h"
 #include "common/json/json.h"

@@ -1,6 +1,6 @@
 /* .npy heads, rows of text, files that appear whole, the progress line, statuses. */
 #include "client/connection/shared_json.h"
-#include "common/message/message.h"
+#include "common/protocol/message/message.h"
 #include "client/connection/status.h"
 #include "common/base/buf.h"
 #include "common/base/npy.h"

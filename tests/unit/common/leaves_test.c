@@ -1,11 +1,11 @@
 /* A tile that comes as leaves has the very bytes of its points, whatever the job asks for and
  * whichever instruction sets solve and expand it; and bytes that are no tile are refused. */
 #include "common/base/buf.h"
-#include "common/leaf/decoder.h"
-#include "common/executor/slice.h"
+#include "common/hill/leaf/decoder.h"
+#include "common/hill/slice.h"
 #include "common/job/hill.h"
-#include "common/leaf/encoder.h"
-#include "common/solver/hill/solver.h"
+#include "common/hill/leaf/encoder.h"
+#include "common/hill/methods/solver.h"
 
 #include <math.h>
 #include <setjmp.h>

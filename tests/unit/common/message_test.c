@@ -1,5 +1,5 @@
 /* What the wrapper adds to cJSON: exact numbers, the released spacing, strictness and limits. */
-#include "common/message/message.h"
+#include "common/protocol/message/message.h"
 
 #include <math.h>
 #include <setjmp.h>

@@ -1,7 +1,7 @@
 /* What a job would cost: a text and its document give the same answer, in bounded time, and a bad
  * job its reason. */
-#include "common/executor/probe.h"
-#include "common/problem/problem.h"
+#include "common/sweep/probe.h"
+#include "common/job/problem.h"
 
 #include <math.h>
 #include <setjmp.h>

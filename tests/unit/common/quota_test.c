@@ -1,5 +1,5 @@
 /* The processor time that control groups leave to a process, read from a machine made of files. */
-#include "common/host/quota.h"
+#include "common/system/quota.h"
 
 #include <math.h>
 #include <setjmp.h>

@@ -1,5 +1,5 @@
 /* The seat as systemd's own library sees it, in a /run of the test's own. */
-#include "common/host/seat.h"
+#include "common/system/seat.h"
 
 #include "worker/host/sandbox.h"
 

@@ -1,7 +1,7 @@
 /* An answer comes back bit for bit from its parts, and constant planes are one element. */
-#include "common/base/crc32c.h"
-#include "common/leaf/encoder.h"
-#include "common/problem/tile_result.h"
+#include "common/simd/crc32c.h"
+#include "common/hill/leaf/encoder.h"
+#include "common/sweep/tile_result.h"
 
 #include <math.h>
 #include <setjmp.h>

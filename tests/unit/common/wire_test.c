@@ -1,5 +1,5 @@
 /* Every message survives the wire, and no damaged frame gets through or does harm. */
-#include "common/base/crc32c.h"
+#include "common/simd/crc32c.h"
 #include "common/protocol/wire.h"
 
 #include <setjmp.h>

@@ -1,5 +1,5 @@
 /* How a solver thread shares its core, with the time and the others made up. */
-#include "common/host/load.h"
+#include "common/system/load.h"
 #include "worker/host/core_yield.h"
 
 #include <setjmp.h>

@@ -5,7 +5,7 @@
  * one message at a time. Nothing sleeps: every step waits for a message or for the child's end. */
 
 #include "common/base/clock.h"
-#include "common/base/crc32c.h"
+#include "common/simd/crc32c.h"
 #include "common/net/endpoint.h"
 #include "common/base/random.h"
 #include "worker/loop.h"

@@ -1,5 +1,5 @@
 /* A tile's input: how a worker asks for it, and how pieces of the tile use it. */
-#include "common/base/crc32c.h"
+#include "common/simd/crc32c.h"
 #include "worker/compute/tile_input.h"
 #include "worker/session/inputs.h"
 

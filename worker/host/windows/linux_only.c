@@ -1,7 +1,7 @@
 /* The facilities of Linux that Windows lacks. Each function answers as it does on a Linux machine
  * without that facility. */
 #include "common/cli/hangup.h"
-#include "common/host/load.h"
+#include "common/system/load.h"
 #include "common/net/systemd.h"
 #include "worker/host/process.h"
 #include "worker/host/sandbox.h"

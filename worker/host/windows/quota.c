@@ -1,7 +1,7 @@
-/* The functions of common/host/quota.h and seat.h that the worker uses. */
-#include "common/host/quota.h"
+/* The functions of common/system/quota.h and seat.h that the worker uses. */
+#include "common/system/quota.h"
 
-#include "common/host/seat.h"
+#include "common/system/seat.h"
 #include "common/system/system.h"
 #include <uv.h>
 

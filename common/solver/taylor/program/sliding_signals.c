@@ -5,7 +5,7 @@
 #include "common/solver/taylor/program/builder.h"
 
 #include "common/base/buf.h"
-#include "common/model/one_sided.h"
+#include "common/model/rewrite/one_sided.h"
 
 enum dependence {
     DEPENDS_NOT,    /* on any term */

@@ -1,8 +1,8 @@
 /* Parts of refined cells, as a pool or a caller of hillsweep_solve_rows asks for them. */
 #include "tests/unit/common/executor/rig.h"
 
-#include "common/executor/refine.h"
-#include "common/outputs/point_status.h"
+#include "common/sweep/refine.h"
+#include "common/results/point_status.h"
 
 enum { ROWS = 131 * 2, COLUMNS = 130, POINTS = ROWS * COLUMNS };
 

@@ -9,7 +9,7 @@
 #include <stdint.h>
 
 #include "common/executor/executor.h"
-#include "common/reference/integrator.h"
+#include "common/solver/reference/integrator.h"
 #include <cmocka.h>
 #include <string.h>
 

@@ -3,7 +3,7 @@
 
 #include "common/base/buf.h"
 #include "common/executor/internal.h"
-#include "common/outputs/point_status.h"
+#include "common/results/point_status.h"
 #include <math.h>
 #include <stdio.h>
 

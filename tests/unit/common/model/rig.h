@@ -10,7 +10,7 @@
  * "periodic" and "response". There are 11 times if "to" is given. The parameters are a and q. The
  * table W is x^2 on [0, 100], and the table J jumps at 1. */
 
-#include "common/model/build.h"
+#include "common/model/builder/build.h"
 
 #define RIG_ITEMS_MAX (MODEL_STATES_MAX + 1)
 

@@ -6,7 +6,7 @@
 #include <stdint.h>
 
 #include "common/expr/scope.h"
-#include "common/model/separation.h"
+#include "common/model/hill_form/separation.h"
 
 #include <cmocka.h>
 #include <math.h>

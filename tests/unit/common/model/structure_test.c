@@ -4,8 +4,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/model/structure.h"
-#include "common/model/symmetry.h"
+#include "common/model/analysis/structure.h"
+#include "common/model/analysis/symmetry.h"
 #include "tests/unit/common/model/rig.h"
 
 #include <cmocka.h>

@@ -7,7 +7,7 @@
 
 #include "common/numeric/eigen.h"
 
-#include "common/model/fingerprint.h"
+#include "common/model/analysis/fingerprint.h"
 #include <cmocka.h>
 #include <complex.h>
 #include <math.h>

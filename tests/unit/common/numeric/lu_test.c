@@ -6,7 +6,7 @@
 
 #include "common/numeric/lu.h"
 
-#include "common/model/fingerprint.h"
+#include "common/model/analysis/fingerprint.h"
 #include <cmocka.h>
 #include <math.h>
 

@@ -1,7 +1,7 @@
 /* See random_system.h. */
 #include "tests/unit/common/solver/floquet/random_system.h"
 
-#include "common/model/fingerprint.h"
+#include "common/model/analysis/fingerprint.h"
 #include <math.h>
 #include <string.h>
 

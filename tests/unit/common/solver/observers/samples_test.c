@@ -1,8 +1,8 @@
 /* Values, series, logarithms and the end time, and the outputs that are made of them. */
 #include "tests/unit/common/solver/observers/oscillator_rig.h"
 
-#include "common/outputs/point_status.h"
-#include "common/problem/model_outputs.h"
+#include "common/results/point_status.h"
+#include "common/executor/model_outputs.h"
 #include <string.h>
 
 static size_t observe(struct rig *r, enum observable_kind kind, node_id node, node_id time)

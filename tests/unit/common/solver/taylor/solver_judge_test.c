@@ -13,7 +13,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 
-#include "common/solver/drive/y_system.h"
+#include "common/hill/drive/y_system.h"
 #include "tests/unit/ode_reference.h"
 #include "tests/unit/solver_job.h"
 #include "tests/unit/setting.h"

@@ -1,0 +1,26 @@
+# Two pure archives (no sockets, no files, no clock). `leaf` expands the polynomials of a tile to outputs, and is
+# all that the broker links. `hill` has the methods. Loops over points are compiled once per instruction set.
+file(GLOB LEAF_SOURCES CONFIGURE_DEPENDS leaf/*.c outputs/*.c)
+add_library(leaf STATIC ${LEAF_SOURCES})
+target_link_libraries(leaf PUBLIC house common m)
+
+file(GLOB_RECURSE HILL_SOURCES CONFIGURE_DEPENDS *.c)
+list(REMOVE_ITEM HILL_SOURCES ${LEAF_SOURCES})
+add_library(hill STATIC ${HILL_SOURCES})
+target_link_libraries(hill PUBLIC leaf solver)
+
+set_source_files_properties(outputs/fields.c outputs/kernel.c methods/propagator/kernel.c methods/propagator/series.c
+    PROPERTIES COMPILE_OPTIONS "${OPTIMISE}")
+# Nobody looks at errno: sqrt is one instruction.
+set_source_files_properties(outputs/end_step.c outputs/floquet.c outputs/monodromy.c
+    methods/phase/coefficients.c methods/phase/coefficients_kernel.c methods/phase/kernel.c methods/phase/states_kernel.c
+    methods/propagator/dense_kernel.c methods/extrema/conditions.c methods/extrema/extremes.c methods/extrema/kernel.c
+    methods/extrema/places.c methods/extrema/work.c
+    PROPERTIES COMPILE_OPTIONS "${OPTIMISE};-fno-math-errno;-fno-trapping-math")
+isa_variants(leaf outputs/kernel.c outputs/monodromy.c)
+isa_variants(hill methods/phase/coefficients_kernel.c methods/phase/kernel.c methods/phase/states_kernel.c
+             methods/propagator/dense_kernel.c methods/propagator/kernel.c methods/propagator/series.c
+             methods/propagator/taylor_kernel.c methods/extrema/kernel.c)
+# On x86, GCC does not interleave the long chains of operations in these loops unless it is asked to.
+set_property(SOURCE methods/propagator/dense_kernel.c
+             APPEND PROPERTY COMPILE_OPTIONS $<$<C_COMPILER_ID:GNU>:-fschedule-insns>)

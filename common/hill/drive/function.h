@@ -1,0 +1,28 @@
+#ifndef COMMON_HILL_DRIVE_FUNCTION_H
+#define COMMON_HILL_DRIVE_FUNCTION_H
+
+#include "common/hill/drive/term.h"
+#include "common/hill/drive/y_solution.h"
+
+/* An expression of t and the variables of y as a function of time. Transparent. */
+
+struct function {
+    struct term *term;
+    const struct y_solution *solution; /* without variables when the job has no y */
+    size_t hint;
+    bool corrects_time; /* see function_eval_exact */
+};
+
+void function_fini(struct function *f);
+
+/* A curve_fn of a struct function. */
+int function_eval(void *arg, size_t n, const double *t, double *value, double *error, double *noise,
+                  struct err *err);
+
+/* A curve_exact_fn, for up to GAUSS_MAX times. The variables of y are read at the exact times
+ * wherever their rounding would matter. With `corrects_time`, the expression's own dependence on t
+ * is corrected to first order; its noise stays, because the expression rounds multiples of t. */
+int function_eval_exact(void *arg, size_t n, const double *t, const double *low, double *value,
+                        double *error, double *noise, struct err *err);
+
+#endif

@@ -1,0 +1,193 @@
+#ifndef COMMON_HILL_METHODS_INTERNAL_H
+#define COMMON_HILL_METHODS_INTERNAL_H
+
+#include "common/hill/outputs/floquet.h"
+#include "common/hill/methods/extrema/turns.h"
+#include "common/hill/methods/phase/phase.h"
+#include "common/hill/methods/propagator/lanes.h"
+#include "common/hill/methods/retry_list.h"
+#include "common/hill/methods/slice_plan.h"
+#include "common/hill/methods/tile/tile.h"
+#include "common/hill/leaf/encoder.h"
+#include "common/hill/methods/problem/slice_integrator.h"
+
+/* What the Hill methods share. They solve a strip at a time: up to STRIP points, as a rule of
+ * one row (one q). A strip is loaded, solved, reduced and stored.
+ *
+ *   methods.c    cost estimates and setup
+ *   workspace.c  the workspace; loading and storing a strip
+ *   strip.c      solving a strip at one accuracy level, or by the phase function
+ *   grid.c       a block: its tiles, their leaves, their rows
+ *   retry.c      the points of a block that need the fine accuracy level
+ *   reductions.c outputs such as max(z)
+ *   general.c     points that the integrator solves
+ *   pieces.c      long time series
+ *   scattered.c  points that lie on no grid */
+
+/* Costs are nanoseconds on a reference machine, computed from the problem alone, so that every
+ * machine chooses the same method. */
+struct estimate {
+    const char *declined; /* why the method does not apply (static text), or NULL */
+    double setup_ns, point_ns;
+};
+
+struct method_choice {
+    struct estimate estimate[HILL_TILE + 1];
+    enum hill_method chosen;
+    enum hill_method for_points; /* that interpolation leaves unsolved */
+};
+
+/* Where a method delivers the solution of a batch. */
+struct results {
+    struct fields *fields;       /* evaluates the outputs and stores them in the target */
+    struct target target;        /* arrays for the points of the batch */
+    struct leaf_encoder *leaves; /* accepts a whole tile as polynomials; NULL: points only */
+};
+
+struct slice_plan {
+    struct ivp ivp;
+    struct method_choice choice;
+    struct hill *hill; /* NULL until it is set up */
+    bool is_shortcut;  /* see slice_plan_create_shortcut */
+};
+
+struct solver {
+    const struct slice_plan *plan;
+    struct hill_workspace *workspace;
+    struct fields *fields;
+    enum isa isa;
+    char reason[FIELDS_REASON_BYTES]; /* see solver_reason; only for a series in pieces */
+};
+
+struct hill {
+    const struct ivp *ivp;
+    struct levels *levels;               /* the propagator at two accuracy levels, or NULL */
+    size_t strip_points;                 /* the capacity of a strip */
+    struct phase *phase;                 /* NULL: single points use the propagator */
+    double phase_point_ns;               /* on the reference machine */
+    struct cost_model *cost_model;       /* for dividing tiles; NULL: no tile interpolation */
+    struct slice_integrator *integrator; /* for reductions; NULL: there are none */
+    struct turns *extrema;               /* NULL: the integrator computes those of every point */
+};
+
+struct hill_workspace {
+    const struct hill *hill;
+    const struct ivp *ivp;
+    struct lanes_work *lanes;
+    struct phase_work *phase;   /* NULL as in struct hill */
+    struct tile *tile;          /* NULL without tile interpolation */
+    struct floquet *floquet;    /* NULL: no output is derived from the monodromy matrix */
+    struct turns_work *extrema; /* NULL as in struct hill */
+    struct slice_integrator_work *integrator; /* the same */
+    struct floquet_facts facts;
+    double point_ns; /* estimated; sets the interval between yields */
+
+    /* The current call. */
+    const struct results *results;
+    struct progress *progress;
+    struct leaf_encoder *leaves; /* NULL: this call stores points only */
+    bool may_have_gaps;          /* a coefficient may be undefined at some parameter values */
+    double unreported_ns;        /* estimated work since the last yield */
+    struct retry_list retries;
+
+    /* The current strip. */
+    struct strip strip;
+    void *strip_block; /* owns its values and errors */
+    const double *a;   /* its parameter values */
+    double q[STRIP];
+    double coefficient[2][STRIP + LANES]; /* q and a, where they are functions of the parameters */
+    double gathered_a[STRIP + LANES];     /* a, for points that are not adjacent on the axis */
+    char (*fault)[FAULT_BYTES];           /* [STRIP]; NULL until a point can fail */
+    double **retry_field;                 /* [output]: of a strip of retried points; or NULL */
+    float **retry_error;
+};
+
+/* Indices of points of the current strip. */
+struct point_list {
+    uint16_t index[STRIP];
+    size_t count;
+};
+
+/* ---- methods.c, general.c, pieces.c ---- */
+
+struct method_choice hill_choose(const struct ivp *ivp);
+
+/* Borrows the problem. Returns owned, or NULL if it exceeds a limit. */
+struct hill *hill_create(const struct ivp *ivp, const struct method_choice *choice,
+                         struct err *err);
+void hill_destroy(struct hill *h);
+
+/* The expected time per point on this machine, without reductions. No choice may depend on it. */
+double hill_point_cost_ns(const struct hill *h);
+
+/* These return -1 if progress->yield stopped them. */
+int hill_solve(struct hill_workspace *w, const struct batch *batch, const struct results *results,
+               struct progress *progress);
+int hill_solve_general(struct hill_workspace *w, const struct batch *batch);
+int pieces_solve(struct solver *s, const struct batch *batch, const struct target *to,
+                 struct progress progress);
+
+/* ---- workspace.c ---- */
+
+struct hill_workspace *hill_workspace_create(const struct hill *h, enum isa isa);
+void hill_workspace_destroy(struct hill_workspace *w);
+
+/* How many of `count` points the next strip takes. */
+static inline size_t hill_fit_strip(const struct hill_workspace *w, size_t count)
+{
+    return count < w->strip.stride ? count : w->strip.stride;
+}
+
+/* Loads `count` points of one row. LANES more values of a may be read. */
+void hill_load_row(struct hill_workspace *w, double q, const double *a, size_t count);
+/* The same with one q per point. */
+void hill_load_points(struct hill_workspace *w, const double *q, const double *a, size_t count);
+
+/* Lets the propagator store the loaded strip from point `offset` of the target on, if the outputs
+ * are plain time series that nothing else has to read or change. hill_store must still follow. */
+void hill_offer_target(struct hill_workspace *w, const struct target *to, size_t offset);
+
+/* Stores the strip from point `offset` of the target on. is_retried (may be NULL) marks points that
+ * will be stored again. */
+void hill_store(struct hill_workspace *w, const unsigned char *is_retried, const struct target *to,
+                size_t offset);
+
+/* Accounts for work and yields when it is time. Returns -1 if the caller wants to stop. */
+int hill_add_work(struct hill_workspace *w, double ns);
+
+/* ---- strip.c: each returns -1 if yield stopped it ---- */
+
+void hill_list_all(const struct hill_workspace *w, struct point_list *points);
+
+/* Solves the listed points at the level that the lanes are set to. Those that miss the tolerance
+ * stay in the list. */
+int hill_solve_lanes(struct hill_workspace *w, struct point_list *points);
+
+/* The same at the given level, for a strip of one row. If there is no such level, all stay. */
+int hill_solve_level(struct hill_workspace *w, enum level level, struct point_list *points);
+
+/* Evaluates the surface of the current leaf on the whole strip, and lists the inaccurate points. */
+int hill_solve_surface(struct hill_workspace *w, struct point_list *inaccurate);
+
+/* Solves the whole strip by the phase function, with retries at its own accuracy levels. */
+int hill_solve_phase(struct hill_workspace *w);
+
+/* ---- grid.c, retry.c, scattered.c: the same ---- */
+
+/* The block and parameter ranges of the tile that holds the point with indices (q, a). */
+struct leaf hill_find_tile(const struct ivp *ivp, size_t q, size_t a);
+
+int hill_solve_block(struct hill_workspace *w, const struct block *b);
+int hill_solve_retries(struct hill_workspace *w, const struct block *b);
+int hill_solve_scattered(struct hill_workspace *w, const struct batch *batch);
+
+/* ---- reductions.c ---- */
+
+int hill_set_up_reductions(struct hill *h, struct err *err);
+double hill_reduction_cost_ns(const struct hill *h);
+
+/* Computes the reductions of the strip, if any. q_coefficient is [strip.count], or NULL if all
+ * points have strip.q. Returns -1 if yield stopped it. */
+int hill_reduce(struct hill_workspace *w, const double *q_coefficient);
+
+#endif

@@ -1,0 +1,254 @@
+#include "common/hill/methods/problem/ivp.h"
+
+#include "common/base/buf.h"
+#include "common/hill/leaf/nodes.h"
+#include "common/hill/drive/period_span.h"
+#include "common/hill/methods/problem/input_errors.h"
+#include <math.h>
+#include <stdio.h>
+#include <string.h>
+
+/* The tightest tolerances that tile interpolation meets at moderate cost, for the monodromy matrix
+ * of a whole period and of half a period. */
+#define WHOLE_PERIOD_TOLERANCE_MIN 1e-12
+#define HALF_PERIOD_TOLERANCE_MIN  4e-13
+
+/* A quantity takes about 300 bytes in all. */
+#define UNCUT_QUANTITIES_MAX 120000
+
+/* Every piece of a series repeats all steps, so it has several times for each. */
+#define PIECE_TIMES_MIN      2048
+#define PIECE_TIMES_PER_STEP 3
+#define PIECE_STEPS_MAX      30000 /* the Hill methods never refuse so few */
+
+static int refuse_period(struct err *err, const char *text)
+{
+    err_set(err, ERR_JOB_REFUSED, "%s", text);
+    if (err != NULL)
+        snprintf(err->path, sizeof err->path, "w.period");
+    return -1;
+}
+
+static int init_grid(struct ivp *p, const struct formulation *f, struct err *err)
+{
+    if (parameter_init(&p->q_parameter, p->slice, HILL_Q, f->axis[HILL_Q], err) != 0 ||
+        parameter_init(&p->a_parameter, p->slice, HILL_A, f->axis[HILL_A], err) != 0)
+        return -1;
+    p->q = p->q_parameter.taken;
+    p->a = p->a_parameter.taken;
+    p->q_count = f->axis[HILL_Q].count;
+    p->a_count = f->axis[HILL_A].count;
+    p->q_blocks = f->axis[HILL_Q].blocks != 0 ? f->axis[HILL_Q].blocks : 1;
+    p->a_blocks = f->axis[HILL_A].blocks != 0 ? f->axis[HILL_A].blocks : 1;
+    p->grid.points = (double)f->axis[HILL_Q].count * (double)f->axis[HILL_A].count;
+    axis_range(p->q, 0, p->q_count, &p->grid.q_min, &p->grid.q_max);
+    axis_range(p->a, 0, p->a_count, &p->grid.a_min, &p->grid.a_max);
+    return 0;
+}
+
+static double largest_a(const struct ivp *p)
+{
+    return fmax(fabs(p->grid.a_min), fabs(p->grid.a_max));
+}
+
+static double largest_q(const struct ivp *p)
+{
+    return fmax(fabs(p->grid.q_min), fabs(p->grid.q_max));
+}
+
+/* Returns about how many steps the Hill methods take up to the time `to`, at most. */
+static double count_steps(const struct ivp *p, double to)
+{
+    const struct drive *d = p->drive;
+    double damping, unused;
+    size_t segments = d->w.count + d->u.count + d->v.count + d->damping.count;
+    for (int i = 0; i < FORCES; i++)
+        segments += d->force[i].count;
+    drive_bounds(&d->damping, p->from, to, 0, &damping, &unused);
+    const double rate = sqrt(drive_stiffness(d, largest_a(p), largest_q(p), p->from, to)) + damping;
+    return (to - p->from) * rate + (double)segments;
+}
+
+/* Only the Hill methods solve pieces. They write plain series straight into the results. */
+static size_t count_pieces(const struct ivp *p, const struct outputs_spec *spec)
+{
+    const struct outputs *o = &p->outputs;
+    const size_t per_time = outputs_count_per_time(o, spec);
+    if (per_time * spec->slice->time_count <= UNCUT_QUANTITIES_MAX || o->counts_zeros ||
+        p->slice->form->has_reductions || (per_time == o->count && outputs_are_plain_series(o)))
+        return 1;
+    const double steps = count_steps(p, o->has_monodromy ? p->cycle.to : o->latest);
+    if (!(steps <= PIECE_STEPS_MAX))
+        return 1;
+    const double times = fmax(PIECE_TIMES_MIN, PIECE_TIMES_PER_STEP * steps);
+    return (size_t)fmax(1, (double)spec->slice->time_count / times);
+}
+
+static struct outputs number_piece(const struct series_pieces *s, size_t k, int half)
+{
+    const size_t times = s->spec.slice->time_count, first = k * times / s->count;
+    struct outputs piece = outputs_cut(&s->whole, first, (k + 1) * times / s->count - first);
+    outputs_number(&piece, &s->spec, half, NULL, 0);
+    return piece;
+}
+
+static void cut_series(struct ivp *p, const struct outputs_spec *spec)
+{
+    struct series_pieces *s = &p->pieces;
+    s->whole = p->outputs;
+    s->spec = *spec;
+    p->outputs = number_piece(s, 0, cycle_measure(&p->cycle, p->drive) && !spec->is_forced);
+}
+
+/* nu needs extra output times, so close that the solution has at most one zero between two. */
+static int number_outputs(struct ivp *p, const struct outputs_spec *spec, struct err *err)
+{
+    struct outputs *o = &p->outputs;
+    double *nodes = NULL;
+    size_t node_count = 0;
+    bool is_symmetric = cycle_measure(&p->cycle, p->drive);
+    if (o->counts_zeros && p->requested != HILL_INTEGRATOR)
+        nodes = cycle_nodes(&p->cycle, p->drive, largest_a(p), largest_q(p), &node_count);
+    if (node_count < CYCLE_NODES_MAX)
+        outputs_number(o, spec, is_symmetric && !o->counts_zeros && !spec->is_forced, nodes,
+                       node_count);
+    mem_free(nodes);
+    if (node_count < CYCLE_NODES_MAX)
+        return 0;
+    refuse_period(err, "the output nu cannot be computed, because the solution oscillates too many "
+                       "times per period");
+    return err_hint(err, "reduce the range of a or q, or remove the output nu");
+}
+
+/* Powers of the monodromy matrix, and the product of two half periods, amplify the errors of its
+ * entries. Points for which this tolerance is not enough are solved again (outputs/floquet.h). */
+static double integration_tolerance(const struct ivp *p)
+{
+    const struct outputs *o = &p->outputs;
+    if (!o->has_monodromy)
+        return p->promised;
+    double amplification = (o->half ? 4 : 2) * fmax(1, (double)o->most_periods);
+    double tightest = o->half ? HALF_PERIOD_TOLERANCE_MIN : WHOLE_PERIOD_TOLERANCE_MIN;
+    return fmax(p->promised / amplification, fmin(p->promised, tightest));
+}
+
+static void measure_bounds(struct ivp *p)
+{
+    const struct drive *d = p->drive;
+    double a = largest_a(p), q = largest_q(p), bound, unused;
+    const double factor[] = {[FORCE_ALONE] = 1, [FORCE_BY_A] = a, [FORCE_BY_Q] = q};
+    drive_bounds(&d->w, p->from, p->last, 0, &p->w_bound, &unused);
+    drive_bounds(&d->u, p->from, p->last, 0, &p->u_bound, &unused);
+    drive_bounds(&d->v, p->from, p->last, 1, &p->v_bound, &unused);
+    p->has_inexact_drive = input_errors_may_dominate(d);
+    p->force_bound = 0;
+    for (int i = 0; i < FORCES; i++) {
+        drive_bounds(&d->force[i], p->from, p->last, 0, &bound, &unused);
+        p->force_bound += factor[i] * bound;
+    }
+    if (p->start.is_constant)
+        p->start_size = fmax(fabs(p->start.value[0]), fabs(p->start.value[1]) / ivp_omega(p, a, q));
+}
+
+static bool uses_monodromy(const struct outputs *o)
+{
+    for (size_t i = 0; i < o->demand_count; i++)
+        if (o->demand[i].kind >= OBSERVE_MU)
+            return true;
+    return false;
+}
+
+static int create_drive(struct ivp *p, const struct drive_spec *spec, struct err *err)
+{
+    struct drive_spec own = *spec;
+    const struct hill_demands use = hill_slice_survey(p->slice, spec->period);
+    const bool is_floquet = uses_monodromy(&p->outputs);
+    const double last = spec->slice->times[spec->slice->time_count - 1],
+                 end = p->from + spec->period;
+    if (!use.is_valid)
+        return refuse_period(
+            err, "the time or the time window of an output is outside the job's time span");
+    own.is_zero[HILL_Q] = largest_q(p) == 0;
+    own.is_zero[HILL_A] = largest_a(p) == 0;
+    own.period_used_to = is_floquet ? fmax(use.to, last) : use.to;
+    if (use.forced_to > end)
+        own.period_check = PERIOD_CHECK_ALL;
+    else if (is_floquet || use.to > end || spec->period_is_found)
+        own.period_check = PERIOD_CHECK_UNFORCED;
+    else
+        own.period_check = PERIOD_CHECK_FIRST;
+    if (drive_create(&own, &p->drive, err) != 0)
+        return -1;
+    if (spec->period > 0 && use.to > end) {
+        const struct grid *g = &p->grid;
+        const double stiffness = drive_stiffness(p->drive, fmax(-g->a_min, g->a_max),
+                                                 fmax(-g->q_min, g->q_max), p->from, end);
+        period_add_drift(p->drive, spec, sqrt(stiffness), use.to, use.reduced_to);
+    }
+    return 0;
+}
+
+int ivp_init(struct ivp *p, const struct formulation *f, struct err *err)
+{
+    const struct drive_spec *spec = &f->drive;
+    struct outputs_spec outputs = cycle_outputs(spec);
+    p->from = p->last = spec->slice->times[0];
+    p->slice = spec->slice;
+    p->integrator = spec->methods.integrator;
+    p->promised = spec->slice->tolerance;
+    p->requested = f->requested;
+    p->period_is_unstated = spec->period_is_unstated;
+    start_init(&p->start, p->slice);
+    p->has_orbit = drive_spec_has_orbit(spec);
+    if (init_grid(p, f, err) != 0 ||
+
+        outputs_init(&p->outputs, &outputs, err) != 0 || create_drive(p, spec, err) != 0)
+        return -1;
+    outputs.period_error = p->drive->period_error;
+    if (outputs.period_error > 0) { /* the constant `period` has this error */
+        outputs_fini(&p->outputs);
+        if (outputs_init(&p->outputs, &outputs, err) != 0)
+            return -1;
+    }
+    p->drive->q_error += p->q_parameter.error;
+    p->drive->a_error += p->a_parameter.error;
+    cycle_init(&p->cycle, spec);
+    if (p->outputs.has_monodromy && !p->slice->form->terms.is_separated)
+        return refuse_period(err, "only Hill's equation can be continued by its period");
+    p->has_start_error = input_errors_affect_start(p);
+    outputs.drift = p->drive->drift;
+    outputs.has_start_error = p->has_start_error && p->requested != HILL_INTEGRATOR;
+    p->pieces.count = p->requested != HILL_INTEGRATOR ? count_pieces(p, &outputs) : 1;
+    if (p->pieces.count > 1)
+        cut_series(p, &outputs);
+    else if (number_outputs(p, &outputs, err) != 0)
+        return -1;
+    if (p->outputs.record_count > 0)
+        p->last = p->outputs.record[p->outputs.record_count - 1];
+    p->slowest = p->last > p->from ? 1 / (p->last - p->from) : 1;
+    p->tolerance = integration_tolerance(p);
+    measure_bounds(p);
+    return 0;
+}
+
+void ivp_fini(struct ivp *p)
+{
+    outputs_fini(&p->outputs);
+    outputs_fini(&p->pieces.whole);
+    start_fini(&p->start);
+    drive_destroy(p->drive);
+    parameter_fini(&p->q_parameter);
+    parameter_fini(&p->a_parameter);
+}
+
+struct ivp ivp_cut(const struct ivp *p, size_t k)
+{
+    struct ivp piece = *p;
+    piece.outputs = number_piece(&p->pieces, k, p->outputs.half);
+    return piece;
+}
+
+double ivp_omega(const struct ivp *p, double a, double q)
+{
+    return fmax(p->slowest, sqrt(p->u_bound + fabs(a) * p->v_bound + fabs(q) * p->w_bound));
+}

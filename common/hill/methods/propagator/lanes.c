@@ -1,0 +1,574 @@
+/* The kernels do the work on all lanes at once; what follows here is per lane and per requested
+ * number, a few operations each.
+ *
+ * A point is carried as (z, p = z' / omega) times a power of two. With S = 1 + hypot(z, z' /
+ * omega_point) the contract is |error of z| <= tolerance S + 16 u kappa (README.md); `cross` is
+ * what the method and its rounding may have done, `weighted` what the error of w, u, v and the
+ * damping may have done. */
+#include "common/hill/methods/propagator/lanes.h"
+
+#include "common/base/buf.h"
+#include "common/hill/methods/propagator/dense.h"
+#include <float.h>
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define BOUNDS (STRIP + KERNEL_KNOT)
+
+/* Matrices and states take 1.5 kB for each part. Beyond this many parts, only those of one section
+ * are held. The backward passes compute each section again, from the state at which it begins. */
+enum { HELD_PARTS_MAX = 8192, SECTION_WINDOWS = 2 };
+
+/* The backward pass of a probe, where it is made in sections. */
+struct adjoint {
+    _Alignas(64) double state[2 * LANES]; /* at the probe's node */
+    double sum[3 * LANES], kappa[LANES], carry[KERNEL_CARRY * LANES];
+};
+
+struct lanes_work {
+    const struct ivp *ivp;
+    struct levels *levels;
+    const struct kernel *kernel;
+    struct workspace level[LEVELS], *now;
+    struct dense *dense[LEVELS]; /* of the levels with dense output */
+    const struct margin *margin; /* of LEVEL_LEAF */
+    double *stated, *doubt;      /* of it, [probe][BOUNDS] of the strip at hand, from ... */
+    size_t lead;                 /* ... this place on */
+    double *x, *sum;             /* [32], [3][32] */
+    double *value, *error;       /* [32] of a number */
+    double *size;                /* [32] */
+    int64_t *doubtful;           /* [32] */
+    int careful;                 /* starts differ, or may be too large or small for states */
+    size_t lanes;                /* of the chunk at hand */
+    const double *a;             /* of its points */
+    const double *q;             /* of the strip's points; NULL: all have that of the row */
+    double own_q[LANES];         /* of the lanes, then */
+    double *weight;              /* [PARTS_WEIGHTS][32], of these */
+    double gathered[LANES], start[2][LANES];
+    int exponent[LANES];
+    double *kappa; /* kappa^2 of the number at hand, [32], ... */
+    int has_kappa; /* ... once it was asked for */
+    int rescaled;  /* any of the states at hand */
+    const double *reached;     /* [2][32]: the state of the number at hand */
+    struct backward_pass pass; /* of that number */
+    struct adjoint *adjoint;   /* [probe]; NULL until a level has several sections */
+};
+
+static int is_extreme(double z, double s)
+{
+    double size = fabs(z) + fabs(s);
+    return !(size <= KERNEL_LARGE) || (size < KERNEL_SMALL && size > 0);
+}
+
+/* Whether all points start with the same numbers, of a size that needs no care. */
+static int starts_moderately(const struct ivp *ivp)
+{
+    double z = ivp->start.value[0], dz = ivp->start.value[1];
+    return ivp->start.is_constant && !is_extreme(z, 0) && !is_extreme(dz, 0) && fabs(dz) < 1e50 &&
+           (fabs(dz) > 1e-50 || dz == 0);
+}
+
+struct lanes_work *lanes_create(const struct ivp *ivp, struct levels *levels,
+                                const struct kernel *kernel)
+{
+    struct lanes_work *w = mem_alloc(1, sizeof *w);
+    w->ivp = ivp;
+    w->levels = levels;
+    w->kernel = kernel;
+    w->x = lanes_array(LANES);
+    w->sum = lanes_array(3 * LANES);
+    w->kappa = lanes_array(LANES);
+    w->weight = lanes_array(PARTS_WEIGHTS * LANES);
+    w->value = lanes_array(LANES);
+    w->error = lanes_array(LANES);
+    w->size = lanes_array(LANES);
+    w->doubtful = (int64_t *)(void *)lanes_array(LANES);
+    w->careful = !starts_moderately(ivp);
+    for (size_t k = 0; !w->careful && k < LANES; k++)
+        for (int c = 0; c < 2; c++)
+            w->start[c][k] = ivp->start.value[c];
+    return w;
+}
+
+void lanes_destroy(struct lanes_work *w)
+{
+    if (w == NULL)
+        return;
+    for (int l = 0; l < LEVELS; l++) {
+        workspace_fini(&w->level[l]);
+        dense_destroy(w->dense[l]);
+    }
+    mem_free(w->x);
+    mem_free(w->sum);
+    mem_free(w->kappa);
+    mem_free(w->weight);
+    mem_free(w->stated);
+    mem_free(w->doubt);
+    mem_free(w->value);
+    mem_free(w->error);
+    mem_free(w->size);
+    mem_free(w->doubtful);
+    mem_free(w->adjoint);
+    mem_free(w);
+}
+
+void lanes_take_leaf(struct lanes_work *w, const struct parts *parts, const struct margin *margin)
+{
+    workspace_set_parts(&w->level[LEVEL_LEAF], parts, parts->count);
+    workspace_reserve_matrices(&w->level[LEVEL_LEAF]);
+    w->margin = margin;
+}
+
+static void take_level(struct lanes_work *w, struct workspace *l, const struct parts *p)
+{
+    const struct outputs *o = &w->ivp->outputs;
+    const bool is_long = p->count > HELD_PARTS_MAX && !p->has_dense_output && !o->counts_zeros;
+    workspace_set_parts(l, p, is_long ? SECTION_WINDOWS * workspace_window(p) : p->count);
+    workspace_reserve_matrices(l);
+    if (is_long && w->adjoint == NULL)
+        w->adjoint = mem_alloc_aligned(64, o->probe_count * sizeof *w->adjoint);
+}
+
+static int has_level(struct lanes_work *w, enum level level)
+{
+    struct workspace *l = &w->level[level];
+    const struct parts *p = l->parts != NULL ? l->parts : levels_parts(w->levels, level);
+    if (p != NULL && l->parts == NULL)
+        take_level(w, l, p);
+    if (p != NULL && p->has_dense_output && w->dense[level] == NULL)
+        w->dense[level] = dense_create(w->ivp, p, w->kernel);
+    return p != NULL;
+}
+
+void lanes_ahead(struct lanes_work *w, enum level level, const double *q, size_t n)
+{
+    if (has_level(w, level))
+        workspace_make_rows(&w->level[level], w->kernel, q, n);
+}
+
+int lanes_row(struct lanes_work *w, enum level level, double q)
+{
+    if (!has_level(w, level))
+        return 0;
+    w->now = &w->level[level];
+    w->q = NULL;
+    workspace_turn(w->now, w->ivp, w->kernel, q);
+    return 1;
+}
+
+int lanes_each(struct lanes_work *w, enum level level, const double *q)
+{
+    if (!has_level(w, level))
+        return 0;
+    w->now = &w->level[level];
+    w->q = q;
+    workspace_turn_each(w->now, w->ivp);
+    return 1;
+}
+
+/* The points of a chunk, in lanes; the last one fills up, or what follows in a run. Starts that are
+ * the same for all stay. */
+static void gather(struct lanes_work *w, const struct strip *strip, const uint16_t *at, size_t n)
+{
+    int run = w->now == &w->level[LEVEL_LEAF];
+    w->a = run ? strip->a + at[0] : w->gathered;
+    for (size_t k = 0; !run && k < LANES; k++)
+        w->gathered[k] = strip->a[at[k < n ? k : n - 1]];
+    for (size_t k = 0; w->careful && k < LANES; k++) {
+        size_t i = at[k < n ? k : n - 1];
+        w->start[0][k] = strip->start[0][i];
+        w->start[1][k] = strip->start[1][i];
+    }
+}
+
+/* Brings states to a moderate size. */
+static void moderate(struct lanes_work *w)
+{
+    for (size_t k = 0; k < LANES; k++) {
+        double *z = &w->now->state[k], *s = &w->now->state[LANES + k], size = fabs(*z) + fabs(*s);
+        if (!isfinite(size) || !is_extreme(*z, *s))
+            continue;
+        frexp(size, &w->exponent[k]);
+        *z = ldexp(*z, -w->exponent[k]);
+        *s = ldexp(*s, -w->exponent[k]);
+    }
+}
+
+/* State 0 of each lane. */
+static void start(struct lanes_work *w, const struct parts *p, enum vector_kind vector)
+{
+    double *restrict z = w->now->state, *restrict s = z + LANES;
+    double inverse = 1 / p->omega; /* a power of two */
+    memset(w->exponent, 0, sizeof w->exponent);
+    for (size_t k = 0; k < LANES; k++)
+        z[k] = vector == VECTOR_ONE;
+    for (size_t k = 0; k < LANES; k++)
+        s[k] = vector == VECTOR_TWO ? inverse : 0;
+    if (vector != VECTOR_START)
+        return;
+    memcpy(z, w->start[0], sizeof w->start[0]);
+    for (size_t k = 0; k < LANES; k++)
+        s[k] = w->start[1][k] * inverse;
+    if (w->careful)
+        moderate(w);
+}
+
+/* The power of two that the state of a lane at a node must be multiplied by. */
+static int exponent_at(const struct lanes_work *w, const struct parts *p, size_t node, size_t lane)
+{
+    int e = w->exponent[lane];
+    for (size_t r = 1; r <= node / p->every; r++) {
+        double factor = w->now->scale[r * LANES + lane];
+        e += factor < 1 ? KERNEL_SHIFT : factor > 1 ? -KERNEL_SHIFT : 0;
+    }
+    return e;
+}
+
+/* Only for the few points where rounding may decide. All lanes are computed with the first. */
+static double find_kappa(struct lanes_work *w, const struct parts *p, size_t lane)
+{
+    if (!w->has_kappa)
+        w->kernel->conditioning(p, &w->pass, w->kappa);
+    w->has_kappa = 1;
+    return sqrt(w->kappa[lane]);
+}
+
+static int is_finest(const struct lanes_work *w)
+{
+    return w->now == &w->level[LEVEL_FINE] ||
+           (w->now == &w->level[LEVEL_COARSE] && w->levels->fine_is_coarse);
+}
+
+/* Looks closely at one lane: its exponent, whether its error is within the tolerance, and whether
+ * it is rounding that decides. */
+static void judge(struct lanes_work *w, const struct parts *p, const struct probe *probe,
+                  size_t lane, struct reading *r, unsigned char *coarse, unsigned char *limited)
+{
+    const struct ivp *ivp = w->ivp;
+    size_t node = p->record[probe->record];
+    const double *state = w->reached + lane;
+    double omega = ivp_omega(ivp, w->a[lane], w->q != NULL ? w->own_q[lane] : w->now->q);
+    double unit = probe->row == 0 ? 1 : p->omega, slope = state[LANES] * p->omega / omega;
+    int exponent = exponent_at(w, p, node, lane);
+    double size = ldexp(r->one, -exponent) + sqrt(state[0] * state[0] + slope * slope);
+    double allowed = ivp->tolerance * size * (probe->row == 0 ? 1 : omega);
+    double promised = ivp->promised * size * (probe->row == 0 ? 1 : omega);
+    double rounding = r->rounding * w->sum[2 * LANES + lane];
+    r->exponent[lane] = exponent;
+    if (isnan(r->error[lane]))
+        r->error[lane] = INFINITY;
+    int is_rough = !(w->sum[lane] * unit <= allowed);
+    if (is_rough || (r->doubt != NULL && !(r->doubt[lane] <= allowed)))
+        *coarse = 1;
+    /* In a leaf the margin knows. */
+    if (w->now != &w->level[LEVEL_LEAF] && !(rounding <= allowed) &&
+        !(8 * DBL_EPSILON * find_kappa(w, p, lane) <= promised))
+        *limited = 1;
+    /* Where forces cancel, kappa does not say what is lost. */
+    if (is_rough && parts_force(p, probe->vector) && is_finest(w))
+        *limited = 1;
+}
+
+static int was_rescaled(const struct lanes_work *w, const struct parts *p, size_t node, size_t lane)
+{
+    int any = w->exponent[lane] != 0;
+    for (size_t r = 1; r <= node / p->every; r++)
+        any |= w->now->scale[r * LANES + lane] != 1;
+    return any;
+}
+
+static int any_exponent(const struct lanes_work *w)
+{
+    int any = 0;
+    for (size_t k = 0; w->careful && k < LANES; k++)
+        any |= w->exponent[k];
+    return any != 0;
+}
+
+void lanes_take_strip(struct lanes_work *w, const struct strip *strip)
+{
+    w->lead = strip->column % KERNEL_KNOT;
+    if (w->stated == NULL) { /* only tiles need them */
+        w->stated = lanes_array(w->ivp->outputs.probe_count * BOUNDS);
+        w->doubt = lanes_array(w->ivp->outputs.probe_count * BOUNDS);
+    }
+    for (size_t i = 0; i < w->ivp->outputs.probe_count; i++) {
+        const struct margin_probe *p = &w->margin->probe[i];
+        size_t first = strip->column - w->lead, n = strip->count + w->lead;
+        w->kernel->leaf->spread(p->stated_knot, first, n, w->stated + i * BOUNDS);
+        w->kernel->leaf->spread(p->doubt_knot, first, n, w->doubt + i * BOUNDS);
+    }
+}
+
+/* How often z has changed its sign up to a node. No part has two zeros: cycle_nodes. */
+static void count_zeros(const struct lanes_work *w, size_t node, size_t j, struct strip *strip,
+                        const uint16_t *at, size_t n)
+{
+    double count[LANES] = {0};
+    for (size_t i = 1; i < node; i++) {
+        const double *before = w->now->state + i * 2 * LANES, *after = before + 2 * LANES;
+        for (size_t k = 0; k < LANES; k++)
+            count[k] += (before[k] < 0) != (after[k] < 0);
+    }
+    for (size_t k = 0; k < n; k++) {
+        strip->value[j * strip->stride + at[k]] = count[k];
+        strip->error[j * strip->stride + at[k]] = 0;
+    }
+}
+
+/* Says how a probe is read, and where to. Where the numbers can go straight to a quantity of the
+ * strip *straight is that one, else the count of all. */
+static struct reading aim_reading(struct lanes_work *w, size_t index, struct strip *strip,
+                                  const uint16_t *at, size_t *straight)
+{
+    const struct ivp *ivp = w->ivp;
+    const struct parts *p = w->now->parts;
+    const struct probe *probe = &ivp->outputs.probe[index];
+    /* The Floquet outputs allow for a short period themselves. */
+    double driven =
+        probe->vector == VECTOR_START ? parts_drive_factor(p->record[probe->record]) : 1;
+    struct reading r = {.row = probe->row,
+                        .unit = probe->row == 0 ? 1 : p->omega,
+                        .slope = p->omega / w->now->omega,
+                        .tolerance = ivp->tolerance,
+                        .one = parts_unit(ivp, p, probe),
+                        .driven = driven,
+                        .value = w->value,
+                        .error = w->error,
+                        .size = w->size,
+                        .doubtful = w->doubtful};
+    *straight = ivp->outputs.quantity_count;
+    if (w->now != &w->level[LEVEL_LEAF]) {
+        /* kappa <= omega / rate times the largest |row| |state|. */
+        r.rounding = 8 * DBL_EPSILON * (p->omega / p->rate) * r.unit;
+        return r;
+    }
+    /* Points of a leaf are a run: where it is to go is known. */
+    r.stated = w->stated + index * BOUNDS + w->lead + at[0];
+    r.doubt = w->doubt + index * BOUNDS + w->lead + at[0];
+    r.least = w->margin->probe[index].least;
+    *straight = outputs_only_quantity(&ivp->outputs, index);
+    if (*straight < ivp->outputs.quantity_count) {
+        r.value = strip->value + *straight * strip->stride + at[0];
+        r.error = strip->error + *straight * strip->stride + at[0];
+    }
+    return r;
+}
+
+static struct backward_pass plan_pass(const struct lanes_work *w, const struct probe *probe)
+{
+    const struct workspace *l = w->now;
+    return (struct backward_pass){.lanes = w->lanes,
+                                  .matrix = l->matrix,
+                                  .state = l->state,
+                                  .scale = l->scale,
+                                  .one = parts_force(l->parts, probe->vector) ? l->one : NULL,
+                                  .node = l->node,
+                                  .at = l->parts->record[probe->record],
+                                  .row = probe->row};
+}
+
+/* Makes a probe the number at hand. With several sections, its pass has been made already. */
+static void pass_back(struct lanes_work *w, size_t index)
+{
+    w->has_kappa = w->now->checkpoint != NULL;
+    if (w->has_kappa) {
+        const struct adjoint *a = &w->adjoint[index];
+        w->reached = a->state;
+        memcpy(w->sum, a->sum, sizeof a->sum);
+        memcpy(w->kappa, a->kappa, sizeof a->kappa);
+        return;
+    }
+    w->pass = plan_pass(w, &w->ivp->outputs.probe[index]);
+    w->reached = w->now->state + w->pass.at * 2 * LANES;
+    w->kernel->backward(w->now->parts, &w->pass, w->sum);
+}
+
+/* One probe on all lanes; marks the lanes whose error is too large for this level. Returns whether
+ * any lane called for a closer look. */
+static int read_probe(struct lanes_work *w, size_t index, struct strip *strip, const uint16_t *at,
+                      size_t n, unsigned char *coarse)
+{
+    const struct ivp *ivp = w->ivp;
+    const struct parts *p = w->now->parts;
+    const struct probe *probe = &ivp->outputs.probe[index];
+    size_t node = p->record[probe->record], straight;
+    int leaf = w->now == &w->level[LEVEL_LEAF];
+    struct reading r = aim_reading(w, index, strip, at, &straight);
+    pass_back(w, index);
+    int any = w->kernel->read(w->reached, w->sum, n, &r);
+    r.has_exponents = w->rescaled;
+    /* The margin knows nothing of powers of two; what other lanes needed must not matter. */
+    for (size_t k = 0; leaf && r.has_exponents && k < n; k++)
+        coarse[k] |= (unsigned char)was_rescaled(w, p, node, k);
+    for (size_t k = 0; (any || r.has_exponents) && k < n; k++)
+        if (r.has_exponents || r.doubtful[k])
+            judge(w, p, probe, k, &r, &coarse[k], &strip->limited[at[k]]);
+    const struct lane_values values = {r.value, r.error, r.has_exponents ? r.exponent : NULL};
+    for (size_t j = probe->first; j != NO_QUANTITY; j = ivp->outputs.quantity[j].next) {
+        enum quantity_kind kind = ivp->outputs.quantity[j].kind;
+        if (kind == QUANTITY_ZEROS)
+            count_zeros(w, node, j, strip, at, n);
+        else if (j != straight || r.has_exponents || strip->has_exponents)
+            workspace_store(strip, j, kind, at, n, &values);
+    }
+    return any || r.has_exponents;
+}
+
+/* Evaluates `count` parts from `first` on, whose polynomials at the row's q are `row`. */
+static void evaluate_parts(const struct lanes_work *w, const struct parts *all, const double *row,
+                           size_t first, size_t count, double *out)
+{
+    const struct parts some = {.part = all->part + first,
+                               .count = count,
+                               .coef = all->coef,
+                               .coef_count = all->coef_count};
+    if (w->q != NULL)
+        w->kernel->propagate_each(&some, w->weight, w->x, w->lanes, out);
+    else
+        w->kernel->propagate(&some, row, w->x, w->lanes, out);
+}
+
+/* Carries the states through the section that begins with part `from`, and returns whether any was
+ * rescaled. The matrices are evaluated window by window, so that they are still in the cache when
+ * they are first used. */
+static int carry(struct lanes_work *w, const struct parts *p, enum vector_kind vector, size_t from,
+                 bool has_matrices)
+{
+    struct workspace *to = w->now;
+    const bool is_forced = parts_force(p, vector);
+    const size_t window = workspace_window(p);
+    int any = 0;
+    for (size_t k = 0; is_forced && k < LANES; k++)
+        to->one[k] = ldexp(1, -w->exponent[k]);
+    for (size_t first = from; first < p->count && first - from < to->section; first += window) {
+        const size_t scaled = first / p->every * LANES;
+        const struct parts some = {.count = p->count - first < window ? p->count - first : window,
+                                   .every = p->every};
+        double *matrix = to->matrix + (first - from) * 4 * LANES;
+        double *state = to->state + (first - from) * 2 * LANES;
+        if (!has_matrices)
+            evaluate_parts(w, p, to->row, first, some.count, matrix);
+        if (!is_forced) {
+            any |= w->kernel->forward(&some, matrix, w->lanes, state, to->scale + scaled);
+            continue;
+        }
+        evaluate_parts(w, &p->force->pairs, to->force_row, first / 2, (some.count + 1) / 2,
+                       to->column);
+        any |= w->kernel->forward_forced(&some, matrix, to->column, w->lanes, state,
+                                         to->scale + scaled, to->one + scaled);
+    }
+    return any;
+}
+
+/* Takes the backward passes of a vector's probes through the section that begins at node `first`.
+ */
+static void pass_section(struct lanes_work *w, enum vector_kind vector, size_t first)
+{
+    const struct outputs *o = &w->ivp->outputs;
+    const size_t end = first + w->now->section;
+    for (size_t i = 0; i < o->probe_count; i++) {
+        struct adjoint *a = &w->adjoint[i];
+        struct backward_pass pass = plan_pass(w, &o->probe[i]);
+        if (o->probe[i].vector != vector || (pass.at <= first && first > 0))
+            continue;
+        pass.first = first;
+        pass.passed = pass.at > end ? pass.at - end : 0;
+        pass.carry = a->carry;
+        if (pass.passed == 0)
+            memcpy(a->state, pass.state + (pass.at - first) * 2 * LANES, sizeof a->state);
+        w->kernel->backward(w->now->parts, &pass, a->sum);
+        w->kernel->conditioning(w->now->parts, &pass, a->kappa);
+    }
+}
+
+/* Goes forwards and backwards through all sections. Returns as carry does. */
+static int cross_sections(struct lanes_work *w, const struct parts *p, enum vector_kind vector)
+{
+    enum { STATE = 2 * LANES };
+    struct workspace *l = w->now;
+    const size_t sections = (p->count - 1) / l->section + 1;
+    int any = 0;
+    for (size_t i = 0; i < sections; i++) {
+        if (i > 0)
+            memcpy(l->state, l->state + l->section * STATE, STATE * sizeof(double));
+        memcpy(l->checkpoint + i * STATE, l->state, STATE * sizeof(double));
+        any |= carry(w, p, vector, i * l->section, false);
+    }
+    for (size_t i = sections; i-- > 0;) {
+        memcpy(l->state, l->checkpoint + i * STATE, STATE * sizeof(double));
+        carry(w, p, vector, i * l->section, false);
+        pass_section(w, vector, i * l->section);
+    }
+    return any;
+}
+
+/* Solves the gathered points with one backward pass for each probe. Returns whether any may have
+ * been marked as coarse. */
+static int solve_with_adjoints(struct lanes_work *w, struct strip *strip, const uint16_t *at,
+                               size_t n, unsigned char *coarse)
+{
+    const struct outputs *o = &w->ivp->outputs;
+    const struct parts *p = w->now->parts;
+    int any = 0;
+    w->lanes = n;
+    for (size_t k = 0; k < n; k++)
+        strip->limited[at[k]] = 0;
+    bool has_matrices = false;
+    for (int v = 0; v < VECTOR_COUNT; v++) {
+        if (!o->uses[v])
+            continue;
+        start(w, p, (enum vector_kind)v);
+        w->rescaled = w->now->checkpoint != NULL
+                          ? cross_sections(w, p, (enum vector_kind)v)
+                          : carry(w, p, (enum vector_kind)v, 0, has_matrices);
+        w->rescaled |= any_exponent(w);
+        has_matrices = true;
+        for (size_t i = 0; i < o->probe_count; i++)
+            if ((int)o->probe[i].vector == v)
+                any |= read_probe(w, i, strip, at, n, coarse);
+    }
+    return any;
+}
+
+static void solve_in_one_pass(struct lanes_work *w, struct strip *strip, const uint16_t *at,
+                              size_t n, unsigned char *coarse)
+{
+    for (size_t k = 0; w->q == NULL && k < n; k++)
+        w->own_q[k] = w->now->q;
+    const struct dense_points points = {.strip = strip,
+                                        .at = at,
+                                        .count = n,
+                                        .a = w->a,
+                                        .q = w->own_q,
+                                        .x = w->x,
+                                        .weight = w->q != NULL ? w->weight : NULL,
+                                        .is_finest = is_finest(w)};
+    dense_solve(w->dense[w->now - w->level], w->now, &points, coarse);
+}
+
+size_t lanes_sweep(struct lanes_work *w, struct strip *strip, const uint16_t *at, size_t n,
+                   uint16_t *again)
+{
+    const struct parts *p = w->now->parts;
+    unsigned char coarse[LANES] = {0};
+    size_t count = 0;
+    double *restrict x = w->x, a0 = p->a0, a_inverse = p->a_inverse;
+    gather(w, strip, at, n);
+    for (size_t k = 0; k < LANES; k++)
+        x[k] = (w->a[k] - a0) * a_inverse;
+    if (w->q != NULL) {
+        for (size_t k = 0; k < LANES; k++)
+            w->own_q[k] = w->q[at[k < n ? k : n - 1]];
+        parts_weights_each(p, w->own_q, w->weight);
+    }
+    if (p->has_dense_output)
+        solve_in_one_pass(w, strip, at, n, coarse);
+    else if (!solve_with_adjoints(w, strip, at, n, coarse))
+        return 0;
+    for (size_t k = 0; k < n; k++)
+        if (coarse[k])
+            again[count++] = at[k];
+    return count;
+}

@@ -1,0 +1,120 @@
+#include "common/hill/methods/propagator/levels.h"
+
+#include "common/base/arena.h"
+#include "common/base/buf.h"
+#include "common/hill/methods/propagator/taylor_parts.h"
+#include <math.h>
+#include <stdatomic.h>
+#include <stdlib.h>
+
+/* Of the tolerance, for each part. Dense output has short steps, on which half a degree gains a
+ * factor of 30, and looser error bounds. Its fine level costs as much as thousands of points. */
+#define SHARE       3e-4
+#define DENSE_SHARE 1e-6
+
+/* The polynomials of an output time take about 1 kB, and their setup costs as much as FEW_POINTS
+ * points do without them. They are not made for more times than these. */
+#define FEW_POINTS        256
+#define FEW_POINTS_TIMES  1024
+#define MANY_POINTS_TIMES 24576
+
+/* Beyond this span, the polynomials of two levels take much memory, so there is only the fine one.
+ * On a larger grid, that would cost more time than the setup of the coarse one does. */
+#define LONG_SPAN_RADIANS 18000
+#define LONG_SPAN_POINTS  40000
+
+static void limit_memory(struct levels *l, struct subdivision coarse)
+{
+    const struct grid *g = &l->ivp->grid;
+    const double points = g->a_min < g->a_max || g->q_min < g->q_max ? g->points : 1;
+    const double times = points <= FEW_POINTS ? FEW_POINTS_TIMES : MANY_POINTS_TIMES;
+    const double steps = coarse.count - coarse.dense, radians = steps * l->reach;
+    const double dense = coarse.dense * (double)l->ivp->pieces.count; /* of the whole series */
+    l->prefers_taylor = l->has_dense_output && dense > fmax(times, steps);
+    if (radians > LONG_SPAN_RADIANS && radians < 0.9 * PARTS_REACH_FINE * PARTS_MAX &&
+        points <= LONG_SPAN_POINTS) {
+        l->reach = fmin(l->reach, PARTS_REACH_FINE);
+        l->target = fmin(l->target, 4 * PARTS_FINEST);
+    }
+}
+
+/* The coarse level has much less than the tolerance for each part, because an error made on the way
+ * can grow faster than the solution does; the fine one has what rounding leaves. */
+struct levels *levels_create(const struct ivp *p, struct subdivision coarse, bool has_tiles)
+{
+    const bool has_dense_output = !has_tiles && ivp_has_many_times(p);
+    struct levels *l = mem_alloc(1, sizeof *l);
+    l->ivp = p;
+    l->target = parts_target(p->tolerance, has_dense_output ? DENSE_SHARE : SHARE,
+                             coarse.count - coarse.dense);
+    l->reach = coarse.reach;
+    l->has_dense_output = has_dense_output;
+    if (!has_tiles)
+        limit_memory(l, coarse);
+    l->fine_is_coarse = !(l->reach > PARTS_REACH_FINE || l->target > 4 * PARTS_FINEST);
+    return l;
+}
+
+void levels_destroy(struct levels *l)
+{
+    if (l == NULL)
+        return;
+    for (int i = 0; i < LEVEL_LEAF; i++)
+        parts_destroy(atomic_load(&l->parts[i]));
+    mem_free(l);
+}
+
+static int create_parts(const struct levels *l, enum level level, struct parts **out,
+                        struct err *err)
+{
+    const struct ivp *p = l->ivp;
+    const struct outputs *o = &p->outputs;
+    int fine = level == LEVEL_FINE;
+    double reach = fine ? PARTS_REACH_FINE : l->reach, target = fine ? PARTS_FINEST : l->target;
+    *out = l->prefers_taylor && !fine ? taylor_parts_create(p) : NULL;
+    if (*out != NULL)
+        return 0;
+    if (l->has_dense_output)
+        return parts_create_dense(p, reach, target, out, err);
+    return parts_create(p->drive, &p->grid, p->from, o->record, o->record_count, reach, target, out,
+                        err);
+}
+
+int levels_make(struct levels *l, enum level level, struct err *err)
+{
+    struct parts *parts;
+    if (create_parts(l, level, &parts, err) != 0)
+        return -1;
+    atomic_store(&l->parts[level], parts);
+    l->fine_is_coarse |= parts->taylor_step != NULL;
+    return 0;
+}
+
+struct shared_level {
+    const struct levels *levels;
+    enum level level;
+    struct parts *parts;
+};
+
+static int create_shared_level(void *arg, struct err *err)
+{
+    struct shared_level *s = arg;
+    return create_parts(s->levels, s->level, &s->parts, err);
+}
+
+const struct parts *levels_parts(struct levels *l, enum level level)
+{
+    if (level >= LEVEL_LEAF)
+        return NULL;
+    _Atomic(struct parts *) *at = &l->parts[level];
+    struct parts *p = atomic_load(at);
+    if (p != NULL || (level == LEVEL_FINE && l->fine_is_coarse))
+        return p;
+    struct shared_level mine = {l, level, NULL};
+    if (arena_run_for(l, create_shared_level, &mine, NULL) != 0)
+        return NULL;
+    if (atomic_compare_exchange_strong(at, &p, mine.parts))
+        return mine.parts;
+    parts_destroy(mine.parts); /* another thread was faster */
+    return p;
+}

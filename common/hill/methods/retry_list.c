@@ -1,0 +1,67 @@
+#include "common/hill/methods/retry_list.h"
+
+#include "common/base/buf.h"
+#include <stdlib.h>
+#include <string.h>
+
+void retry_list_fini(struct retry_list *list)
+{
+    mem_free(list->points);
+    mem_free(list->sorted);
+    mem_free(list->row_start);
+    mem_free(list->offsets);
+}
+
+void retry_list_clear(struct retry_list *list)
+{
+    list->count = 0;
+}
+
+void retry_list_add(struct retry_list *list, size_t row, size_t column)
+{
+    if (list->count == list->capacity) {
+        list->capacity = list->capacity != 0 ? 2 * list->capacity : 1024;
+        list->points = mem_resize(list->points, list->capacity, sizeof *list->points);
+        list->sorted = mem_resize(list->sorted, list->capacity, sizeof *list->sorted);
+    }
+    list->points[list->count++] = (struct retry_point){(uint32_t)row, (uint32_t)column};
+}
+
+/* A counting sort. The counts start two places late, so that placing the points moves each row's
+ * start to its final index. */
+void retry_list_sort(struct retry_list *list, size_t rows)
+{
+    if (rows + 2 > list->row_capacity) {
+        list->row_capacity = rows + 2;
+        list->row_start = mem_resize(list->row_start, list->row_capacity, sizeof *list->row_start);
+    }
+    size_t *start = list->row_start;
+    memset(start, 0, (rows + 2) * sizeof *start);
+    for (size_t i = 0; i < list->count; i++)
+        start[list->points[i].row + 2]++;
+    for (size_t r = 2; r < rows + 2; r++)
+        start[r] += start[r - 1];
+    for (size_t i = 0; i < list->count; i++)
+        list->sorted[start[list->points[i].row + 1]++] = list->points[i];
+}
+
+static int compare_offsets(const void *left, const void *right)
+{
+    uint32_t x = *(const uint32_t *)left, y = *(const uint32_t *)right;
+    return (x > y) - (x < y);
+}
+
+uint32_t *retry_list_offsets(struct retry_list *list, size_t rows, size_t columns)
+{
+    if (list->count > list->offset_capacity) {
+        list->offset_capacity = list->capacity;
+        list->offsets = mem_resize(list->offsets, list->offset_capacity, sizeof *list->offsets);
+    }
+    for (size_t i = 0; i < list->count; i++)
+        list->offsets[i] = (uint32_t)(list->sorted[i].row * columns + list->sorted[i].column);
+    /* Within a row, the points of a leaf further to the right may come first. */
+    for (size_t r = 0; list->count > 0 && r < rows; r++)
+        qsort(list->offsets + list->row_start[r], list->row_start[r + 1] - list->row_start[r],
+              sizeof *list->offsets, compare_offsets);
+    return list->offsets;
+}

@@ -1,0 +1,180 @@
+/* See slice_plan.h. */
+#include "common/hill/methods/internal.h"
+
+#include "common/hill/drive/common_period.h"
+#include <math.h>
+
+static struct slice_plan *create_plan(const struct formulation *f, struct err *err)
+{
+    struct slice_plan *plan = mem_alloc(1, sizeof *plan);
+    if (ivp_init(&plan->ivp, f, err) == 0) {
+        plan->choice = hill_choose(&plan->ivp);
+        plan->hill = hill_create(&plan->ivp, &plan->choice, err);
+    }
+    if (plan->hill != NULL)
+        return plan;
+    slice_plan_destroy(plan);
+    return NULL;
+}
+
+/* No other method can take a deferred drive, so its slice falls back on the integrator itself. The
+ * error is that of the first attempt. */
+static int create_first(const struct formulation *wanted, bool allows_others,
+                        struct slice_plan **out, struct err *err)
+{
+    const struct hill_form *form = wanted->drive.slice->form;
+    struct formulation f = *wanted, periodic;
+    *out = NULL;
+    if (form->finds_period && common_period_find(&f.drive, err) != 0)
+        return -1;
+    *out = create_plan(&f, err);
+    if (*out == NULL && allows_others && formulation_allows_period(&f, &periodic))
+        *out = create_plan(&periodic, NULL);
+    if (*out == NULL && allows_others && model_defers_drive(form->source) &&
+        !form->source->drive->has_coefficients && f.drive.period == 0 &&
+        f.requested != HILL_INTEGRATOR) {
+        f.requested = HILL_INTEGRATOR;
+        *out = create_plan(&f, NULL);
+    }
+    return *out != NULL ? 0 : -1;
+}
+
+int slice_plan_create(const struct formulation *wanted, struct slice_plan **out, struct err *err)
+{
+    return create_first(wanted, true, out, err);
+}
+
+int slice_plan_create_whole(const struct formulation *wanted, struct slice_plan **out,
+                            struct err *err)
+{
+    return create_first(wanted, false, out, err);
+}
+
+int slice_plan_create_shortcut(const struct formulation *wanted, struct slice_plan **out,
+                               struct err *err)
+{
+    struct formulation other;
+    bool is_shortcut = formulation_prefers_period(wanted, &other);
+    *out =
+        is_shortcut || formulation_prefers_span(wanted, &other) ? create_plan(&other, NULL) : NULL;
+    if (*out == NULL && slice_plan_create(wanted, out, err) == 0)
+        return 0;
+    if (*out == NULL && formulation_has_late_orbit(wanted, &other)) {
+        *out = create_plan(&other, NULL);
+        is_shortcut = true;
+    }
+    if (*out == NULL)
+        return -1;
+    (*out)->is_shortcut = is_shortcut;
+    return 0;
+}
+
+bool slice_plan_is_shortcut(const struct slice_plan *plan)
+{
+    return plan->is_shortcut;
+}
+
+bool slice_plan_has_orbit(const struct slice_plan *plan)
+{
+    return plan->ivp.has_orbit;
+}
+
+void slice_plan_destroy(struct slice_plan *plan)
+{
+    if (plan == NULL)
+        return;
+    hill_destroy(plan->hill);
+    ivp_fini(&plan->ivp);
+    mem_free(plan);
+}
+
+size_t slice_plan_drive_samples(const struct slice_plan *plan, size_t max, double *t, double *w)
+{
+    const struct hill_slice *s = plan->ivp.slice;
+    const struct drive *d = plan->ivp.drive;
+    return drive_samples(d, s->w_from, s->form->finds_period ? d->t1 : s->w_to, max, t, w);
+}
+
+size_t slice_plan_sample_drive(const struct drive_spec *spec, size_t max, double *t, double *w)
+{
+    struct drive_spec own = *spec;
+    struct drive *drive;
+    own.period_check = PERIOD_CHECK_NONE;
+    if (spec->slice->form->finds_period && common_period_find(&own, NULL) != 0)
+        return 0;
+    drive_spec_omit_forces(&own);
+    if (drive_create(&own, &drive, NULL) != 0)
+        return 0;
+    size_t count = drive_samples(drive, own.w_from, own.w_to, max, t, w);
+    drive_destroy(drive);
+    return count;
+}
+
+void slice_plan_coefficients(const struct slice_plan *plan, size_t count,
+                             const double *const value[2], double *room,
+                             const double *coefficient[2])
+{
+    const struct ivp *ivp = &plan->ivp;
+    coefficient[0] = parameter_take(&ivp->q_parameter, value[0], count, room);
+    coefficient[1] = parameter_take(&ivp->a_parameter, value[1], count, room + count);
+}
+
+void slice_plan_range(const struct slice_plan *plan, double low[2], double high[2])
+{
+    const struct grid *g = &plan->ivp.grid;
+    bool is_unbounded = !slice_plan_is_hill(plan);
+    low[0] = is_unbounded ? -(double)INFINITY : g->q_min;
+    low[1] = is_unbounded ? -(double)INFINITY : g->a_min;
+    high[0] = is_unbounded ? (double)INFINITY : g->q_max;
+    high[1] = is_unbounded ? (double)INFINITY : g->a_max;
+}
+
+double slice_plan_period(const struct slice_plan *plan)
+{
+    const struct ivp *ivp = &plan->ivp;
+    return ivp->period_is_unstated ? 0 : ivp->cycle.period;
+}
+
+bool slice_plan_uses_monodromy(const struct slice_plan *plan)
+{
+    return plan->ivp.outputs.has_monodromy;
+}
+
+bool slice_plan_is_hill(const struct slice_plan *plan)
+{
+    return plan->choice.chosen != HILL_INTEGRATOR;
+}
+
+bool slice_plan_finds_extrema(const struct slice_plan *plan)
+{
+    return plan->hill->extrema != NULL;
+}
+
+double slice_plan_point_cost_ns(const struct slice_plan *plan)
+{
+    return (hill_point_cost_ns(plan->hill) + hill_reduction_cost_ns(plan->hill)) *
+           (double)plan->ivp.pieces.count;
+}
+
+/* Methods that come before the chosen one are slower, and are not listed. */
+struct plan_summary slice_plan_summary(const struct slice_plan *plan)
+{
+    const char *const name[] = {[HILL_INTEGRATOR] = plan->ivp.integrator->name,
+                                [HILL_PROPAGATOR] = "polynomial propagator",
+                                [HILL_PHASE] = "phase function",
+                                [HILL_TILE] = "tile interpolation"};
+    const char *why_general = hill_form_why_general(plan->ivp.slice->form);
+    struct plan_summary summary = {.method = name[plan->choice.chosen]};
+    if (!slice_plan_is_hill(plan) && why_general == NULL)
+        return summary;
+    if (plan->ivp.outputs.reduction_count > 0 && slice_plan_is_hill(plan))
+        summary.reducer = slice_plan_finds_extrema(plan) ? "turning points of the propagator"
+                                                         : name[HILL_INTEGRATOR];
+    for (size_t i = plan->choice.chosen + 1; i <= HILL_TILE; i++) {
+        const char *reason = why_general != NULL ? why_general : plan->choice.estimate[i].declined;
+        summary.rejected[summary.rejected_count].method = name[i];
+        summary.rejected[summary.rejected_count++].reason =
+            reason != NULL ? reason : "no time would be saved on this grid";
+    }
+    return summary;
+}

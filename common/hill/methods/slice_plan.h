@@ -1,0 +1,74 @@
+#ifndef COMMON_HILL_METHODS_SLICE_PLAN_H
+#define COMMON_HILL_METHODS_SLICE_PLAN_H
+
+#include "common/base/buf.h"
+#include "common/hill/methods/formulation.h"
+#include "common/solver/method/summary.h"
+
+/* Everything that the points of one slice share: the tabulated drive, the compiled outputs, and the
+ * method that the planner chose, set up. A slice is a grid of two parameters,
+ *
+ *   z'' + damping(t) z' + [u(t) + a v(t) + q w(t)] z = force(t)    or    z'' = ddz(t, z, z', a, q,
+ * w)
+ *
+ * A plan is immutable and may be read by any number of threads; solver.h solves its points. Nothing
+ * here opens a file or socket, prints or reads a clock. */
+
+struct slice_plan;
+
+/* Takes milliseconds as a rule. Errors are ERR_JOB_REFUSED, with the path of the offending key. */
+int slice_plan_create(const struct formulation *wanted, struct slice_plan **out, struct err *err);
+
+/* The same, but it refuses a span that is too long without an unstated period. */
+int slice_plan_create_whole(const struct formulation *wanted, struct slice_plan **out,
+                            struct err *err);
+
+/* As slice_plan_create, but takes a shortcut if there is one: a long span is reached by powers of
+ * the monodromy matrix, although the job states no period. These amplify errors near stability
+ * boundaries, so the caller must solve the `limited` points of a shortcut again without it.
+ * Conversely, a short span is integrated in full although the job states a period; that is no
+ * shortcut. */
+int slice_plan_create_shortcut(const struct formulation *wanted, struct slice_plan **out,
+                               struct err *err);
+bool slice_plan_is_shortcut(const struct slice_plan *plan);
+
+/* Whether the shortcut is the period of a nonlinear background. The error of such a background
+ * grows with time, so the whole span would give larger errors. */
+bool slice_plan_has_orbit(const struct slice_plan *plan);
+
+void slice_plan_destroy(struct slice_plan *plan);
+
+/* Writes up to `max` samples (t, w) of the drive: its knots if it has any, else equidistant ones.
+ * Returns their number. */
+size_t slice_plan_drive_samples(const struct slice_plan *plan, size_t max, double *t, double *w);
+
+/* The same without a plan. Returns 0 if the drive is refused. */
+size_t slice_plan_sample_drive(const struct drive_spec *spec, size_t max, double *t, double *w);
+
+/* Maps `count` parameter values (q, a) to the coefficients of Hill's form, such as a = k^2. The
+ * results are borrowed from value[] or from `room`, which holds 2 count numbers. */
+void slice_plan_coefficients(const struct slice_plan *plan, size_t count,
+                             const double *const value[2], double *room,
+                             const double *coefficient[2]);
+
+/* The ranges of the coefficients (q, a) in which scattered points may lie. */
+void slice_plan_range(const struct slice_plan *plan, double low[2], double high[2]);
+
+/* The period of the drive, declared or found; 0 if there is none. */
+double slice_plan_period(const struct slice_plan *plan);
+
+/* Whether an output is derived from the monodromy matrix. */
+bool slice_plan_uses_monodromy(const struct slice_plan *plan);
+
+/* Whether a method for Hill's form solves it. One that has that form may exceed their limits. */
+bool slice_plan_is_hill(const struct slice_plan *plan);
+
+/* Whether most points get their reductions without Taylor steps. */
+bool slice_plan_finds_extrema(const struct slice_plan *plan);
+
+/* The expected time per point on this machine, from operation counts. */
+double slice_plan_point_cost_ns(const struct slice_plan *plan);
+
+struct plan_summary slice_plan_summary(const struct slice_plan *plan);
+
+#endif

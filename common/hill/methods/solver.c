@@ -1,0 +1,69 @@
+/* See solver.h. */
+#include "common/hill/methods/solver.h"
+
+#include "common/hill/methods/internal.h"
+
+struct solver *solver_create(const struct slice_plan *plan, enum isa isa)
+{
+    struct solver *s = mem_alloc(1, sizeof *s);
+    *s = (struct solver){.plan = plan,
+                         .workspace = hill_workspace_create(plan->hill, isa),
+                         .fields = fields_create(&plan->ivp.outputs, isa),
+                         .isa = isa};
+    return s;
+}
+
+void solver_destroy(struct solver *s)
+{
+    if (s == NULL)
+        return;
+    hill_workspace_destroy(s->workspace);
+    fields_destroy(s->fields);
+    mem_free(s);
+}
+
+static int solve_batch(struct solver *s, const struct batch *batch, struct results results,
+                       struct progress progress)
+{
+    if (s->plan->ivp.pieces.count > 1)
+        return pieces_solve(s, batch, &results.target, progress);
+    results.fields = s->fields;
+    fields_begin(s->fields);
+    return hill_solve(s->workspace, batch, &results, &progress);
+}
+
+int solver_block(struct solver *s, const struct block *b, double *const *fields,
+                 float *const *errors, uint8_t *status, solver_yield_fn *yield, void *arg)
+{
+    const struct target to = {.fields = fields, .errors = errors, .status = status};
+    return solver_tile(s, b, &to, NULL, yield, arg);
+}
+
+int solver_tile(struct solver *s, const struct block *b, const struct target *to,
+                struct leaf_encoder *leaves, solver_yield_fn *yield, void *arg)
+{
+    const struct batch batch = {.count = (b->q1 - b->q0) * (b->a1 - b->a0), .block = b};
+    if (leaves != NULL) {
+        leaves->len = 0;
+        leaves->alone = false;
+    }
+    return solve_batch(
+        s, &batch,
+        (struct results){.target = *to, .leaves = layout_is_strided(&to->layout) ? NULL : leaves},
+        (struct progress){.yield = yield, .arg = arg});
+}
+
+int solver_points(struct solver *s, size_t count, const double *q, const double *a,
+                  double *const *fields, float *const *errors, uint8_t *status,
+                  solver_yield_fn *yield, void *arg)
+{
+    const struct batch batch = {.count = count, .q = q, .a = a};
+    const struct target to = {.fields = fields, .errors = errors, .status = status};
+    return solve_batch(s, &batch, (struct results){.target = to},
+                       (struct progress){.yield = yield, .arg = arg});
+}
+
+const char *solver_reason(const struct solver *s)
+{
+    return s->plan->ivp.pieces.count > 1 ? s->reason : fields_reason(s->fields);
+}

@@ -1,0 +1,211 @@
+/* One thread's workspace for the Hill methods; loading and storing a strip. */
+#include "common/hill/methods/internal.h"
+
+#include "common/base/buf.h"
+#include "common/hill/methods/problem/input_errors.h"
+#include <math.h>
+#include <stdio.h>
+#include <string.h>
+
+#define YIELD_INTERVAL_NS 2e5     /* of estimated work */
+#define ROUND_OFF         0x1p-49 /* 16 u of the error contract */
+
+/* The error of a nonlinear background must not make a point limited unless it reaches the size of
+ * the solution. The condition number amplifies it just as it does round-off, so the tolerance is
+ * scaled by the ratio of the two. */
+static double find_allowed_error(const struct ivp *ivp, double a, double q)
+{
+    if (!ivp->has_orbit)
+        return 0;
+    const double span = ivp->cycle.period * (double)ivp->outputs.most_periods;
+    const double drive_error = input_errors_of_drive(ivp->drive) * span * ivp_omega(ivp, a, q);
+    return fmin(1, ivp->promised * drive_error / ROUND_OFF);
+}
+
+static struct floquet_facts collect_floquet_facts(const struct ivp *ivp)
+{
+    const struct symmetry *asymmetry = &ivp->cycle.symmetry;
+    const struct grid *g = &ivp->grid;
+    const double a = fmax(fabs(g->a_min), fabs(g->a_max)), q = fmax(fabs(g->q_min), fabs(g->q_max));
+    return (struct floquet_facts){
+        .period = ivp->cycle.period,
+        .damping = ivp->cycle.damping,
+        .damping_error = ivp->cycle.damping_error,
+        .u_bound = ivp->u_bound,
+        .v_bound = ivp->v_bound,
+        .w_bound = ivp->w_bound,
+        .u_uneven = asymmetry->u,
+        .v_uneven = asymmetry->v,
+        .w_uneven = asymmetry->w,
+        .force = ivp->force_bound,
+        .promised = ivp->promised,
+        .allowed = find_allowed_error(ivp, a, q),
+        .a_most = a,
+        .q_most = q,
+        .damped = ivp->drive->damping.count != 0,
+        .refines = drive_is_exact(ivp->drive),
+        .end_step = cycle_end_step(&ivp->cycle, ivp->drive, ivp->outputs.half),
+    };
+}
+
+static void load_initial_conditions(struct hill_workspace *w, size_t count)
+{
+    start_evaluate(&w->ivp->start, count, w->q, w->a,
+                   (double *[]){w->strip.start[0], w->strip.start[1]}, NULL);
+}
+
+/* A long series may bypass the strip. Unlike lanes_array, mem_alloc leaves fresh pages untouched,
+ * so that they take no memory until they are used. */
+static void allocate_results(struct hill_workspace *w)
+{
+    enum { ALIGNMENT = 64 };
+    const struct outputs *o = &w->ivp->outputs;
+    const size_t stride = w->strip.stride = w->hill->strip_points;
+    const size_t count = (o->quantity_count + 1) * stride; /* dense.h needs a spare row */
+    char *block = w->strip_block =
+        mem_alloc(2 * count + ALIGNMENT / sizeof(double), sizeof(double));
+    w->strip.value = (double *)(void *)(block + -(uintptr_t)block % ALIGNMENT);
+    w->strip.error = w->strip.value + count;
+    if (o->derived_count > 0)
+        w->strip.exponent = mem_alloc(o->quantity_count * stride, sizeof(double));
+}
+
+struct hill_workspace *hill_workspace_create(const struct hill *h, enum isa isa)
+{
+    const struct ivp *ivp = h->ivp;
+    struct hill_workspace *w = mem_alloc(1, sizeof *w);
+    w->hill = h;
+    w->ivp = ivp;
+    w->point_ns = hill_point_cost_ns(h);
+    w->lanes = h->levels != NULL ? lanes_create(ivp, h->levels, kernel_for(isa)) : NULL;
+    w->extrema = h->extrema != NULL ? turns_work_create(h->extrema, isa) : NULL;
+    w->integrator = h->integrator != NULL ? slice_integrator_work_create(h->integrator, isa) : NULL;
+    if (h->cost_model != NULL)
+        w->tile =
+            tile_create(ivp, h->cost_model, levels_parts(h->levels, LEVEL_FINE), kernel_for(isa));
+    if (h->phase != NULL)
+        w->phase = phase_work_create(h->phase, isa);
+    if (ivp->outputs.derived_count > 0) {
+        w->facts = collect_floquet_facts(ivp);
+        w->floquet = floquet_create(&w->facts, &ivp->outputs, &ivp->start, isa);
+    }
+    allocate_results(w);
+    if (w->ivp->start.is_constant)
+        load_initial_conditions(w, STRIP);
+    return w;
+}
+
+void hill_workspace_destroy(struct hill_workspace *w)
+{
+    if (w->lanes != NULL)
+        lanes_destroy(w->lanes);
+    turns_work_destroy(w->extrema);
+    slice_integrator_work_destroy(w->integrator);
+    tile_destroy(w->tile);
+    phase_work_destroy(w->phase);
+    floquet_destroy(w->floquet);
+    retry_list_fini(&w->retries);
+    mem_free(w->strip_block);
+    mem_free(w->strip.exponent);
+    for (size_t k = 0; w->retry_field != NULL && k < w->ivp->outputs.count; k++) {
+        mem_free(w->retry_field[k]);
+        mem_free(w->retry_error[k]);
+    }
+    mem_free(w->retry_field);
+    mem_free(w->retry_error);
+    mem_free(w->fault);
+    mem_free(w);
+}
+
+/* The values of q are already loaded. */
+static void load_strip(struct hill_workspace *w, const double *a, size_t count)
+{
+    w->strip.count = count;
+    w->strip.each_q = NULL;
+    if (w->strip.has_exponents)
+        memset(w->strip.exponent, 0,
+               w->ivp->outputs.quantity_count * w->strip.stride * sizeof(double));
+    w->strip.has_exponents = 0;
+    w->strip.target = NULL;
+    w->strip.is_stored = false;
+    w->a = a;
+    w->strip.a = parameter_take(&w->ivp->a_parameter, a, count, w->coefficient[1]);
+    if (!w->ivp->start.is_constant)
+        load_initial_conditions(w, count);
+    if (w->fault == NULL && (w->may_have_gaps || w->integrator != NULL))
+        w->fault = mem_alloc(STRIP, sizeof *w->fault);
+    for (size_t i = 0; w->fault != NULL && i < count; i++)
+        w->fault[i][0] = '\0';
+}
+
+void hill_load_row(struct hill_workspace *w, double q, const double *a, size_t count)
+{
+    w->strip.q = *parameter_take(&w->ivp->q_parameter, &q, 1, w->coefficient[0]);
+    for (size_t i = 0; i < count; i++)
+        w->q[i] = q;
+    load_strip(w, a, count);
+}
+
+void hill_load_points(struct hill_workspace *w, const double *q, const double *a, size_t count)
+{
+    memcpy(w->q, q, count * sizeof *q);
+    load_strip(w, a, count);
+}
+
+void hill_offer_target(struct hill_workspace *w, const struct target *to, size_t offset)
+{
+    const struct ivp *ivp = w->ivp;
+    if (!w->hill->levels->has_dense_output || w->may_have_gaps || input_errors_apply(ivp) ||
+        ivp->outputs.record[0] != ivp->from)
+        return;
+    w->strip.target = fields_find_series(w->results->fields, to, offset, w->strip.count);
+}
+
+/* A point whose coefficient is undefined, such as 1/k at k = 0, was solved with a substitute. */
+static void fail_undefined_points(struct hill_workspace *w)
+{
+    struct strip *strip = &w->strip;
+    for (size_t i = 0; i < strip->count; i++) {
+        if (!parameter_is_gap(&w->ivp->a_parameter, w->a[i]) &&
+            !parameter_is_gap(&w->ivp->q_parameter, w->q[i]))
+            continue;
+        snprintf(w->fault[i], sizeof w->fault[i], "the coefficient of z is not finite");
+        for (size_t j = 0; j < w->ivp->outputs.quantity_count; j++)
+            strip->value[j * strip->stride + i] = strip->error[j * strip->stride + i] = (double)NAN;
+    }
+}
+
+void hill_store(struct hill_workspace *w, const unsigned char *is_retried, const struct target *to,
+                size_t offset)
+{
+    const struct strip *strip = &w->strip;
+    const struct points points = {.count = strip->count,
+                                  .q = w->q,
+                                  .a = w->a,
+                                  .start = {strip->start[0], strip->start[1]},
+                                  .starts_finite = w->ivp->start.is_constant &&
+                                                   isfinite(strip->start[0][0]) &&
+                                                   isfinite(strip->start[1][0]),
+                                  .value = strip->value,
+                                  .error = strip->error,
+                                  .stride = strip->stride,
+                                  .limited = strip->limited,
+                                  .fault = (const char(*)[FAULT_BYTES])w->fault,
+                                  .later = is_retried,
+                                  .is_stored = strip->is_stored};
+    if (w->lanes != NULL || w->floquet != NULL) /* the integrator propagates them itself */
+        input_errors_add(w->ivp, w->a, w->q, &w->strip);
+    if (w->may_have_gaps)
+        fail_undefined_points(w);
+    fields_put(w->results->fields, &points, to, offset);
+}
+
+int hill_add_work(struct hill_workspace *w, double ns)
+{
+    const struct progress *p = w->progress;
+    w->unreported_ns += ns;
+    if (w->unreported_ns < YIELD_INTERVAL_NS || p->yield == NULL)
+        return 0;
+    w->unreported_ns = 0;
+    return p->yield(p->arg, p->done) != 0 ? -1 : 0;
+}

@@ -1,0 +1,543 @@
+/* What the outputs ask of the solution: which vectors, at which times. Everything is numbered once,
+ * so that a time that three outputs use is solved and judged once. */
+#include "common/hill/outputs/outputs.h"
+
+#include "common/base/buf.h"
+#include "common/base/search.h"
+#include <float.h>
+#include <math.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* Outputs share the late values of series up to this length; the search is quadratic. */
+enum { SHARED_TIMES_MAX = 64 };
+
+/* Rounding errors of the methods cover this relative error of the time since the start. */
+#define TIME_ROUNDING (1.501 * DBL_EPSILON)
+
+double outputs_period_end(const struct outputs_spec *spec)
+{
+    return fmin(spec->slice->times[0] + spec->period, spec->w_to);
+}
+
+/* How many whole periods lie between times[0] and t. *within (may be NULL) is that much earlier
+ * than t: within the first period, and times[0] itself where the rest is no more than the times'
+ * roundings. The first period's end is within it; any time is where there is no period. */
+static uint64_t period_split(const struct outputs_spec *spec, double t, double *within)
+{
+    double from = spec->slice->times[0], slack = 4 * DBL_EPSILON * (fabs(t) + fabs(from)), unused;
+    within = within != NULL ? within : &unused;
+    *within = spec->period > 0 ? fmin(t, outputs_period_end(spec)) : t;
+    if (!(spec->period > 0) || t - from <= spec->period + slack)
+        return 0;
+    double rest = fmod(t - from, spec->period);
+    double periods = floor((t - from - rest) / spec->period + 0.5);
+    int late = rest >= spec->period - slack;
+    *within = rest <= slack || late ? from : from + rest;
+    return (uint64_t)periods + (uint64_t)late;
+}
+
+static void add_inexact_time(struct outputs *o, double time, double error)
+{
+    o->inexact_time =
+        mem_resize(o->inexact_time, o->inexact_time_count + 1, sizeof *o->inexact_time);
+    o->inexact_time[o->inexact_time_count++] = (struct inexact_time){time, error};
+}
+
+static double find_time_rounding(const struct outputs *o, double t)
+{
+    double error = 0;
+    for (size_t i = 0; i < o->inexact_time_count; i++)
+        error = o->inexact_time[i].time == t ? fmax(error, o->inexact_time[i].error) : error;
+    return error;
+}
+
+/* The same if the methods do not cover it; otherwise 0. */
+static double find_large_rounding(const struct outputs *o, const struct outputs_spec *spec,
+                                  double t)
+{
+    double error = find_time_rounding(o, t);
+    return error > TIME_ROUNDING * (t - spec->slice->times[0]) ? error : 0;
+}
+
+static bool is_exact_constant(const struct expr_node *n)
+{
+    return n->op == NODE_CONSTANT && n->rounding == 0;
+}
+
+/* The shift gives the bits that evaluating the node gives. */
+static struct shift find_shift(const struct expr_graph *g, node_id root)
+{
+    const struct expr_node *n = &g->node[root];
+    if (n->op != NODE_ADD && n->op != NODE_SUB)
+        return (struct shift){n->op == NODE_OBSERVABLE, -0.0}; /* x + -0.0 is x, even for -0.0 */
+    const struct expr_node *a = &g->node[n->a], *b = &g->node[n->b];
+    const double sign = n->op == NODE_SUB ? -1 : 1;
+    if (is_exact_constant(a) && b->op == NODE_OBSERVABLE)
+        return (struct shift){sign, a->value};
+    return (struct shift){is_exact_constant(b) && a->op == NODE_OBSERVABLE, sign * b->value};
+}
+
+static void compile_output(struct outputs *o, const struct hill_slice *s, size_t k, node_id period)
+{
+    const struct model_output *source = &s->form->model->output[k];
+    const node_id root = hill_slice_bind(s, source->node, &o->graph, period);
+    struct output *out = &o->output[k];
+    *out = (struct output){.name = mem_strdup(source->name),
+                           .evaluator = evaluator_create_for_graph(&o->graph, &root, 1),
+                           .shift = find_shift(&o->graph, root),
+                           .values = source->length,
+                           .observable = mem_alloc(o->demand_count + 1, sizeof *out->observable)};
+    bool *is_used = node_reachable(&o->graph, &root, 1);
+    for (size_t n = 0; n < o->graph.count; n++)
+        if (is_used[n] && o->graph.node[n].op == NODE_OBSERVABLE)
+            out->observable[out->quantity_count++] = o->graph.node[n].index;
+    mem_free(is_used);
+}
+
+static struct expr_node bind_time(struct outputs *o, const struct hill_slice *s, node_id time,
+                                  node_id period, double otherwise)
+{
+    time = hill_slice_bind(s, time, &o->graph, period);
+    return time != NODE_NONE ? node_evaluate(&o->graph, time, NULL)
+                             : (struct expr_node){.value = otherwise};
+}
+
+static struct demand read_demand(struct outputs *o, const struct hill_slice *s,
+                                 const struct observable *x, node_id period)
+{
+    const struct expr_node time = bind_time(o, s, x->time, period, 0);
+    struct demand d = {.kind = x->kind,
+                       .is_series = x->time == NODE_NONE && x->kind <= OBSERVE_LNABS,
+                       .t = time.value,
+                       .is_passage = x->trigger.kind == TRIGGER_ZERO,
+                       .includes_zero = x->trigger.includes_zero};
+    d.signal =
+        hill_slice_bind(s, x->node != NODE_NONE ? x->node : x->trigger.node, &o->graph, period);
+    d.from = bind_time(o, s, x->from, period, -INFINITY).value;
+    d.to = bind_time(o, s, x->to, period, INFINITY).value;
+    if (time.rounding > 0)
+        add_inexact_time(o, time.value, time.rounding);
+    if (x->kind <= OBSERVE_LNABS) {
+        const uint32_t state = o->graph.node[d.signal].index - HILL_STATE_Z;
+        d.vector = (enum vector_kind)(state / 2);
+        d.row = (int)(state % 2);
+    }
+    return d;
+}
+
+static int refuse_time(const struct output *o, double t, const struct outputs_spec *spec,
+                       struct err *err)
+{
+    err_set(err, ERR_JOB_REFUSED, "the time %.9g is outside the job's time span, [%.9g, %.9g]", t,
+            spec->slice->times[0], spec->w_to);
+    if (err != NULL)
+        snprintf(err->path, sizeof err->path, "output.%.100s", o->name);
+    return -1;
+}
+
+/* Observable i of an output, for time k of a series. */
+static struct demand demand_of(const struct outputs *o, const struct output *out, size_t k,
+                               size_t i)
+{
+    struct demand d = o->demand[out->observable[i]];
+    d.t = d.is_series ? o->times[k] : d.t;
+    return d;
+}
+
+/* A time just after the first period is read at its end. */
+static void note_moved_time(struct outputs *o, const struct outputs_spec *spec, double t)
+{
+    double within;
+    if (period_split(spec, t, &within) == 0 &&
+        t - within > TIME_ROUNDING * (t - spec->slice->times[0]))
+        add_inexact_time(o, t, t - within + find_time_rounding(o, t));
+}
+
+static int survey_output(struct outputs *o, const struct output *out,
+                         const struct outputs_spec *spec, struct err *err)
+{
+    int with_period = spec->period > 0;
+    for (size_t k = 0; k < out->values; k++)
+        for (size_t i = 0; i < out->quantity_count; i++) {
+            struct demand want = demand_of(o, out, k, i);
+            o->has_monodromy |= want.kind >= OBSERVE_MU;
+            o->counts_zeros |= want.kind == OBSERVE_NU;
+            if (want.kind > OBSERVE_LNABS)
+                continue;
+            if (!(want.t >= spec->slice->times[0] && (want.t <= spec->w_to || with_period)))
+                return refuse_time(out, want.t, spec, err);
+            note_moved_time(o, spec, want.t);
+
+            double within;
+            const uint64_t periods = period_split(spec, want.t, &within);
+            o->has_monodromy |= periods > 0;
+            o->most_periods = periods > o->most_periods ? periods : o->most_periods;
+            o->latest = fmax(o->latest, within);
+        }
+    return 0;
+}
+
+static int compare(const void *x, const void *y)
+{
+    double a = *(const double *)x, b = *(const double *)y;
+    return (a > b) - (a < b);
+}
+
+static double monodromy_time(const struct outputs *o, const struct outputs_spec *spec)
+{
+    double end = outputs_period_end(spec);
+    return o->half ? 0.5 * spec->slice->times[0] + 0.5 * end : end;
+}
+
+static bool may_be_sensitive(const struct outputs *o, const struct outputs_spec *spec)
+{
+    return spec->has_start_error || o->inexact_time_count > 0 ||
+           (spec->is_forced && spec->period > 0);
+}
+
+/* Collects the distinct times of all outputs, increasing. */
+static void collect_times(struct outputs *o, const struct outputs_spec *spec, const double *node,
+                          size_t nodes)
+{
+    size_t total = 0, distinct = 0;
+    for (size_t k = 0; k < o->count; k++)
+        total += o->output[k].values * o->output[k].quantity_count;
+    o->record = mem_alloc(total + nodes + 2, sizeof *o->record);
+    for (size_t k = 0; k < o->count; k++) {
+        const struct output *out = &o->output[k];
+        for (size_t i = 0; i < out->values * out->quantity_count; i++) {
+            double t;
+            struct demand want =
+                demand_of(o, out, o->first_time + i % out->values, i / out->values);
+            if (want.kind <= OBSERVE_LNABS &&
+                (period_split(spec, want.t, &t) == 0 || t > spec->slice->times[0]))
+                o->record[o->record_count++] = t;
+        }
+    }
+    if (o->has_monodromy)
+        o->record[o->record_count++] = monodromy_time(o, spec);
+    if (o->is_piece)
+        o->record[o->record_count++] = o->latest;
+    for (size_t i = 0; i < nodes; i++)
+        o->record[o->record_count++] = node[i];
+    qsort(o->record, o->record_count, sizeof *o->record, compare);
+    for (size_t i = 0; i < o->record_count; i++)
+        if (distinct == 0 || o->record[i] != o->record[distinct - 1])
+            o->record[distinct++] = o->record[i];
+    o->record_count = distinct;
+    o->of_record = mem_alloc(distinct, sizeof *o->of_record);
+    for (size_t i = 0; i < distinct; i++)
+        o->of_record[i] = NO_PROBE;
+    total *= may_be_sensitive(o, spec) ? 4 : 1;
+    o->sensitivity =
+        may_be_sensitive(o, spec) ? mem_alloc(4 * total + 11, sizeof *o->sensitivity) : NULL;
+    o->quantity = mem_alloc(4 * total + 11, sizeof *o->quantity);
+    o->probe = mem_alloc(3 * total + 7, sizeof *o->probe);
+    o->derived = mem_alloc(total + 4, sizeof *o->derived);
+    o->reduction = mem_alloc(total, sizeof *o->reduction);
+}
+
+static size_t find_record(const struct outputs *o, double t)
+{
+    return SEARCH_FIRST(0, o->record_count, i, o->record[i] < t);
+}
+
+static size_t find_probe(struct outputs *o, enum vector_kind vector, int row, size_t record)
+{
+    for (size_t i = o->of_record[record]; i != NO_PROBE; i = o->probe[i].next)
+        if (o->probe[i].vector == vector && o->probe[i].row == row)
+            return i;
+    double time_error = find_time_rounding(o, o->record[record]);
+    o->probe[o->probe_count] =
+        (struct probe){vector, row, record, NO_QUANTITY, o->of_record[record], time_error};
+    o->uses[vector] = 1;
+    return o->of_record[record] = o->probe_count++;
+}
+
+static size_t find_quantity(struct outputs *o, enum vector_kind vector, int row, double t,
+                            enum quantity_kind kind)
+{
+    size_t probe = find_probe(o, vector, row, find_record(o, t));
+    size_t *first = &o->probe[probe].first;
+    for (size_t i = *first; i != NO_QUANTITY; i = o->quantity[i].next)
+        if (o->quantity[i].kind == kind)
+            return i;
+    o->quantity[o->quantity_count] = (struct quantity){probe, kind, *first};
+    return *first = o->quantity_count++;
+}
+
+static struct derived *add_derived(struct outputs *o, enum derived_kind kind)
+{
+    struct derived *d = &o->derived[o->derived_count++];
+    *d = (struct derived){.kind = kind, .quantity = o->quantity_count};
+    o->quantity[o->quantity_count++] = (struct quantity){NO_PROBE, QUANTITY_DERIVED, NO_QUANTITY};
+    return d;
+}
+
+/* What is lost of a time that is whole periods after `within`. */
+static double time_error(const struct outputs_spec *spec, double t, double within)
+{
+    double from = spec->slice->times[0], rest = fmod(t - from, spec->period);
+    double slip = within == from ? fmin(rest, spec->period - rest) : 0;
+    return slip + (from != 0 ? DBL_EPSILON * (fabs(t) + fabs(from)) : 0);
+}
+
+/* z(T) after whole periods. */
+static size_t find_late(struct outputs *o, const struct outputs_spec *spec,
+                        const struct demand *want, uint64_t periods, double within)
+{
+    bool may_share = !want->is_series || spec->slice->time_count <= SHARED_TIMES_MAX;
+    for (size_t i = 0; may_share && i < o->derived_count; i++) {
+        const struct derived *d = &o->derived[i];
+        if (d->kind == DERIVED_LATE && d->time == want->t && d->vector == want->vector &&
+            d->row == want->row && d->is_log == (want->kind == OBSERVE_LNABS))
+            return d->quantity;
+    }
+    size_t entry[2] = {NO_QUANTITY, NO_QUANTITY};
+    size_t own = NO_QUANTITY, end[2] = {NO_QUANTITY, NO_QUANTITY};
+    int is_forced = spec->is_forced && want->vector == VECTOR_START,
+        has_rest = within > spec->slice->times[0];
+    for (int i = 0; has_rest && i < 2; i++)
+        entry[i] =
+            find_quantity(o, i == 0 ? VECTOR_ONE : VECTOR_TWO, want->row, within, QUANTITY_SCALED);
+    if (is_forced && has_rest)
+        own = find_quantity(o, VECTOR_START, want->row, within, QUANTITY_SCALED);
+    for (int i = 0; is_forced && i < 2; i++)
+        end[i] = find_quantity(o, VECTOR_START, i, outputs_period_end(spec), QUANTITY_SCALED);
+    struct derived *d = add_derived(o, DERIVED_LATE);
+    d->time = want->t;
+    d->vector = want->vector;
+    d->row = want->row;
+    d->is_log = want->kind == OBSERVE_LNABS;
+    d->periods = periods;
+    d->drift = spec->drift * (double)periods;
+    d->time_error = time_error(spec, want->t, within) + find_large_rounding(o, spec, want->t);
+    memcpy(d->entry, entry, sizeof entry);
+    memcpy(d->end, end, sizeof end);
+    d->own = own;
+    return d->quantity;
+}
+
+static size_t find_derived(struct outputs *o, enum derived_kind kind)
+{
+    for (size_t i = 0; i < o->derived_count; i++)
+        if (o->derived[i].kind == kind)
+            return o->derived[i].quantity;
+    return add_derived(o, kind)->quantity;
+}
+
+static size_t add_reduction(struct outputs *o, const struct outputs_spec *spec,
+                            const struct demand *what)
+{
+    for (size_t i = 0; i < o->reduction_count; i++)
+        if (o->reduction[i].what == what)
+            return o->reduction[i].quantity;
+    o->reduction[o->reduction_count++] = (struct reduction){
+        what, fmax(what->from, spec->slice->times[0]),
+        fmin(what->to, spec->slice->times[spec->slice->time_count - 1]), o->quantity_count};
+    o->quantity[o->quantity_count] = (struct quantity){NO_PROBE, QUANTITY_REDUCED, NO_QUANTITY};
+    return o->quantity_count++;
+}
+
+static size_t find_solution(struct outputs *o, const struct outputs_spec *spec,
+                            const struct demand *want)
+{
+    double within;
+    uint64_t periods = period_split(spec, want->t, &within);
+    if (periods > 0)
+        return find_late(o, spec, want, periods, within);
+    return find_quantity(o, want->vector, want->row, within,
+                         (want->kind == OBSERVE_LNABS) ? QUANTITY_LOG : QUANTITY_VALUE);
+}
+
+#define PERIOD_ROUNDING (2 * DBL_EPSILON) /* relative, of a period such as 2*pi/(2*pi*f) */
+
+/* A forced solution follows the phase of the forcing term, however much it is damped. The error of
+ * the period therefore adds up to an error of the output time. */
+static void add_sensitivity(struct outputs *o, const struct outputs_spec *spec,
+                            const struct demand *want, struct sensitivity *s)
+{
+    struct demand other = *want;
+    double within;
+    const uint64_t periods = period_split(spec, want->t, &within);
+    s->row = want->row;
+    s->is_log = want->kind == OBSERVE_LNABS;
+    s->has_start_error = spec->has_start_error && want->vector == VECTOR_START;
+    if (periods == 0) /* later ones have it in struct derived */
+        s->time_error = find_large_rounding(o, spec, want->t);
+    s->is_drift = periods > 0 && spec->is_forced && want->vector == VECTOR_START;
+    if (s->is_drift)
+        s->time_error = time_error(spec, want->t, within) + find_large_rounding(o, spec, want->t) +
+                        (double)periods * (spec->period_error + PERIOD_ROUNDING * spec->period);
+    for (int i = 0; s->has_start_error && i < 2; i++) {
+        other.vector = i == 0 ? VECTOR_ONE : VECTOR_TWO;
+        s->fundamental[i] = find_solution(o, spec, &other);
+    }
+    other.vector = want->vector;
+    other.row = 1 - want->row;
+    if (s->time_error > 0)
+        s->other_row = find_solution(o, spec, &other);
+    o->has_sensitivities |= s->has_start_error || s->time_error > 0;
+}
+
+static size_t find_demand(struct outputs *o, const struct outputs_spec *spec,
+                          const struct demand *want, size_t observable)
+{
+    static const enum derived_kind derived[] = {[OBSERVE_MU] = DERIVED_MU,
+                                                [OBSERVE_NU] = DERIVED_NU,
+                                                [OBSERVE_STABLE] = DERIVED_STABLE,
+                                                [OBSERVE_TRACE] = DERIVED_TRACE};
+    if (want->kind >= OBSERVE_MU)
+        return find_derived(o, derived[want->kind]);
+    if (want->kind > OBSERVE_LNABS)
+        return add_reduction(o, spec, &o->demand[observable]);
+    size_t quantity = find_solution(o, spec, want);
+    if (o->sensitivity != NULL)
+        add_sensitivity(o, spec, want, &o->sensitivity[quantity]);
+    return quantity;
+}
+
+static void number_monodromy(struct outputs *o, const struct outputs_spec *spec)
+{
+    double t = monodromy_time(o, spec);
+    for (int i = 0; i < 4; i++)
+        o->entry[i] = find_quantity(o, i < 2 ? VECTOR_ONE : VECTOR_TWO, i % 2, t, QUANTITY_SCALED);
+    o->zeros = NO_QUANTITY;
+    if (o->counts_zeros)
+        o->zeros = find_quantity(o, VECTOR_TWO, 0, t, QUANTITY_ZEROS);
+}
+
+/* Value k of an output. The first one has all that does not change from time to time. */
+static void number_value(struct outputs *o, const struct outputs_spec *spec, struct output *out,
+                         size_t k)
+{
+    size_t *quantity = out->quantity + k * out->quantity_count;
+    if (k > 0)
+        memcpy(quantity, out->quantity, out->quantity_count * sizeof *quantity);
+    for (size_t i = 0; i < out->quantity_count; i++) {
+        struct demand want = demand_of(o, out, o->first_time + k, i);
+        if (k == 0 || want.is_series)
+            quantity[i] = find_demand(o, spec, &want, out->observable[i]);
+    }
+}
+
+void outputs_number(struct outputs *o, const struct outputs_spec *spec, int half,
+                    const double *node, size_t nodes)
+{
+    o->half = half;
+    collect_times(o, spec, node, nodes);
+    if (o->has_monodromy)
+        number_monodromy(o, spec);
+    for (size_t k = 0; k < o->count; k++) {
+        struct output *out = &o->output[k];
+        out->quantity = mem_alloc(out->values * out->quantity_count + 1, sizeof *out->quantity);
+        for (size_t i = 0; i < out->values; i++)
+            number_value(o, spec, out, i);
+    }
+}
+
+int outputs_init(struct outputs *o, const struct outputs_spec *spec, struct err *err)
+{
+    const struct hill_slice *s = spec->slice;
+    const struct model *m = s->form->model;
+    *o = (struct outputs){.graph = {.is_literal = true},
+                          .demand = mem_alloc(m->observable_count + 1, sizeof *o->demand),
+                          .demand_count = m->observable_count,
+                          .times = mem_alloc(s->time_count, sizeof *o->times),
+                          .output = mem_alloc(m->output_count + 1, sizeof *o->output),
+                          .latest = s->times[0],
+                          .parameter = {mem_strdup(hill_slice_name(s, HILL_A)),
+                                        mem_strdup(hill_slice_name(s, HILL_Q))}};
+    memcpy(o->times, s->times, s->time_count * sizeof *o->times);
+    if (s->form->has_floquet && !(spec->period > 0))
+        return err_set(err, ERR_JOB_REFUSED, "Floquet outputs need a period");
+    const node_id period =
+        node_rounded(&o->graph, spec->period, fmax(spec->period_error, DBL_EPSILON * spec->period));
+    for (size_t i = 0; i < m->observable_count; i++)
+        o->demand[i] = read_demand(o, s, &m->observable[i], period);
+    for (size_t k = 0; k < m->output_count; k++) {
+        compile_output(o, s, o->count++, period);
+        if (survey_output(o, &o->output[k], spec, err) != 0)
+            return -1;
+    }
+    return 0;
+}
+
+/* Frees what pieces borrow. */
+static void destroy_compiled(struct outputs *o)
+{
+    for (size_t k = 0; k < o->count; k++) {
+        mem_free(o->output[k].name);
+        mem_free(o->output[k].observable);
+        evaluator_destroy(o->output[k].evaluator);
+    }
+    expr_graph_fini(&o->graph);
+    mem_free(o->demand);
+    mem_free(o->times);
+    mem_free(o->parameter[0]);
+    mem_free(o->parameter[1]);
+    mem_free(o->inexact_time);
+}
+
+void outputs_fini(struct outputs *o)
+{
+    if (!o->is_piece)
+        destroy_compiled(o);
+    for (size_t k = 0; k < o->count; k++)
+        mem_free(o->output[k].quantity);
+    mem_free(o->output);
+    mem_free(o->quantity);
+    mem_free(o->probe);
+    mem_free(o->record);
+    mem_free(o->of_record);
+    mem_free(o->derived);
+    mem_free(o->reduction);
+    mem_free(o->sensitivity);
+    memset(o, 0, sizeof *o);
+}
+
+size_t outputs_count_per_time(const struct outputs *o, const struct outputs_spec *spec)
+{
+    size_t count = 0;
+    for (const struct output *out = o->output; out < o->output + o->count; out++)
+        for (size_t i = 0; i < out->quantity_count; i++) {
+            const struct demand want = demand_of(o, out, 0, i);
+            count += want.is_series;
+        }
+    return count * (o->most_periods > 0 ? 3 : 1) * (may_be_sensitive(o, spec) ? 3 : 1);
+}
+
+bool outputs_are_plain_series(const struct outputs *o)
+{
+    for (const struct output *out = o->output; out < o->output + o->count; out++) {
+        const struct demand *d = &o->demand[out->observable[0]];
+        if (out->shift.sign == 0 || d->kind != OBSERVE_SERIES || d->vector != VECTOR_START)
+            return false;
+    }
+    return true;
+}
+
+struct outputs outputs_cut(const struct outputs *whole, size_t first, size_t count)
+{
+    struct outputs piece = *whole;
+    piece.is_piece = true;
+    piece.first_time = first;
+    piece.output = mem_alloc(whole->count, sizeof *piece.output);
+    for (size_t k = 0; k < whole->count; k++) {
+        piece.output[k] = whole->output[k];
+        piece.output[k].values = whole->output[k].values > 1 ? count : 1;
+    }
+    return piece;
+}
+
+size_t outputs_only_quantity(const struct outputs *o, size_t probe)
+{
+    size_t first = o->probe[probe].first;
+    int alone =
+        first != NO_QUANTITY && o->quantity[first].next == NO_QUANTITY &&
+        (o->quantity[first].kind == QUANTITY_VALUE || o->quantity[first].kind == QUANTITY_SCALED);
+    return alone ? first : o->quantity_count;
+}

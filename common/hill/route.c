@@ -1,0 +1,281 @@
+/* See route.h. The whole rule is find_gain. Its unit of cost is one Taylor step of one point. */
+#include "common/hill/route.h"
+
+#include "common/base/buf.h"
+#include "common/solver/method/method.h"
+#include "common/hill/methods/formulation.h"
+#include "common/hill/scales.h"
+#include <math.h>
+
+#define STEP_PHASE  1.2   /* radians per Taylor step, ... */
+#define STEP_DECAY  6.0   /* ... or e-folds of a decay that limits it */
+#define STIFF_STEPS 3000  /* what implicit steps cost instead */
+#define STEP_ERROR  5e-15 /* the least that a step adds to the stated relative error */
+#define STEPS_MAX   20e6  /* of the integrator */
+#define SAMPLE_COST 0.0625
+
+/* The setup of a slice, of each of its steps, and of each of its output times. */
+#define SLICE_COST      3000
+#define SLICE_STEP_COST 150
+#define SLICE_TIME_COST 40
+
+#define PHASE_SEPARATION   10   /* of frequencies, from which on the phase function applies */
+#define PEAK_RATIO_MAX     100  /* of rates; beyond it, the Hill methods overstate their errors */
+#define LARGE_SLICE        2000 /* points */
+#define EXTREMA_POINTS_MIN 64
+#define EXPECTED_POINTS    320 /* that a cached slice serves: ten calls, each of 32 lanes */
+
+#define REFERENCE_PERIODS 32    /* that the reference integrator follows one by one */
+#define DECISIVE          1e300 /* a gain that outweighs all estimates */
+
+enum { GRID_SAMPLES = 8 };
+
+struct route {
+    struct model *model; /* a copy, with the nodes of the scales */
+    node_id scale[SCALES];
+    struct slicing slicing;
+    double pieces; /* of all tables */
+};
+
+struct router {
+    const struct route *route;
+    struct evaluator *evaluator;
+    double scale[SCALES][ROUTER_POINTS]; /* of the loaded points */
+};
+
+/* Whether slices would also have to integrate every point step by step. */
+static bool needs_steps(const struct slicing *s, double points)
+{
+    return s->is_general ||
+           (s->has_reductions && (!s->finds_extrema || points < EXTREMA_POINTS_MIN));
+}
+
+bool route_needs_model(const struct slicing *s)
+{
+    return !s->is_requested && (s->has_outer_axes || route_needs_model_for(s, s->points));
+}
+
+bool route_needs_model_for(const struct slicing *s, double points)
+{
+    return s->is_reference || s->has_series || needs_steps(s, points) || points < LARGE_SLICE;
+}
+
+bool route_expects_extrema(const struct slicing *s)
+{
+    return s->has_reductions && !needs_steps(s, s->points / s->slices);
+}
+
+const char *route_explain(const struct slicing *s)
+{
+    if (s->is_reference)
+        return "the job sets \"solver\": \"gsl\"";
+    if (s->is_general)
+        return HILL_NOT_SEPARATED;
+    if (s->has_series)
+        return "those methods are slower for a long time series";
+    if (s->has_reductions && !s->finds_extrema)
+        return "the job's outputs, such as max(x), need step-by-step integration in any case";
+    return s->slices > 1 ? "the setup of those methods would have to be repeated for too many "
+                           "parameter values"
+                         : "on such a small grid, the setup of those methods would take more time "
+                           "than it saves";
+}
+
+/* A period that must be found numerically is found once per slice, but otherwise once per point. */
+struct route *route_create(const struct model *m, const struct slicing *s)
+{
+    for (size_t i = 0; i < m->observable_count; i++)
+        if ((m->observable[i].kind == OBSERVE_PERIOD && !s->is_reference) ||
+            m->observable[i].kind == OBSERVE_NU)
+            return NULL;
+    if (model_defers_drive(m))
+        return NULL;
+    struct route *r = mem_alloc(1, sizeof *r);
+    *r = (struct route){.model = model_copy(m), .slicing = *s};
+    for (size_t i = 0; i < m->table_count; i++)
+        r->pieces += (double)m->table[i].pieces;
+    scales_find(r->model, r->scale);
+    return r;
+}
+
+void route_destroy(struct route *r)
+{
+    if (r != NULL)
+        model_destroy(r->model);
+    mem_free(r);
+}
+
+struct router *router_create(const struct route *r)
+{
+    struct router *router = mem_alloc(1, sizeof *router);
+    router->route = r;
+    router->evaluator = evaluator_create(r->model, r->scale, SCALES);
+    return router;
+}
+
+void router_destroy(struct router *r)
+{
+    if (r != NULL)
+        evaluator_destroy(r->evaluator);
+    mem_free(r);
+}
+
+void router_load(struct router *r, const double *points, size_t stride, size_t count)
+{
+    struct variable_values parameter[MODEL_PARAMETERS_MAX];
+    double *place[SCALES];
+    for (size_t j = 0; j < r->route->model->parameter_count; j++)
+        parameter[j] = (struct variable_values){.value = &points[j], .stride = stride};
+    for (size_t j = 0; j < SCALES; j++)
+        place[j] = r->scale[j];
+    evaluator_run(r->evaluator, &(struct evaluator_inputs){.parameter = parameter}, count, place,
+                  NULL);
+}
+
+/* ---- the rule ---- */
+
+/* What is asked of the points of one slice. */
+struct work {
+    double scale[SCALES], span;
+    double points;
+    double times; /* of a series; 0 without */
+    bool is_only_slice, is_singular, needs_steps;
+};
+
+/* Describes loaded point i. A rate that is not a number counts as 0. */
+static struct work describe_work(const struct router *r, size_t i, double points,
+                                 bool is_only_slice)
+{
+    const struct slicing *s = &r->route->slicing;
+    struct work w = {.points = points,
+                     .times = s->has_series ? (double)r->route->model->times.count : 0,
+                     .is_only_slice = is_only_slice,
+                     .is_singular = s->has_drive && !isfinite(r->scale[SCALE_INITIAL_RATES][i]),
+                     .needs_steps = needs_steps(s, points)};
+    for (size_t j = 0; j < SCALES; j++)
+        w.scale[j] = isnan(r->scale[j][i]) ? 0 : r->scale[j][i];
+    w.span = fabs(w.scale[SCALE_END] - w.scale[SCALE_START]);
+    return w;
+}
+
+static double count_explicit_steps(const struct work *w, double span)
+{
+    const double frequency = fmax(w->scale[SCALE_FREQUENCY], w->scale[SCALE_DRIVE]);
+    return 4 + span * fmax(frequency / STEP_PHASE, w->scale[SCALE_DECAY] / STEP_DECAY);
+}
+
+static double count_steps(const struct route *r, const struct work *w)
+{
+    double steps = count_explicit_steps(w, w->span);
+    if (w->scale[SCALE_DECAY] > w->scale[SCALE_FREQUENCY])
+        steps = fmin(steps, STIFF_STEPS + w->span * w->scale[SCALE_DRIVE] / STEP_PHASE);
+    return steps + r->pieces;
+}
+
+/* A slice sets up one period at most, and the phase function only the steps of the drive. */
+static double count_slice_steps(const struct route *r, const struct work *w)
+{
+    const double period = r->slicing.has_reductions ? 0 : w->scale[SCALE_PERIOD];
+    const double span = period > 0 ? fmin(period, w->span) : w->span;
+    const double others = fmax(w->scale[SCALE_DRIVE], w->scale[SCALE_DECAY]);
+    if (!r->slicing.is_forced && w->scale[SCALE_FREQUENCY] > PHASE_SEPARATION * others)
+        return span * others + r->pieces;
+    return count_explicit_steps(w, span) + r->pieces;
+}
+
+static bool has_peak(const struct work *w)
+{
+    const double typical =
+        fmax(fmax(w->scale[SCALE_FREQUENCY], w->scale[SCALE_DECAY]), w->scale[SCALE_DRIVE]);
+    return w->scale[SCALE_PEAK] > PEAK_RATIO_MAX * fmax(typical, 1 / w->span);
+}
+
+static bool spans_many_periods(const struct route *r, const struct work *w)
+{
+    return r->model->period != NODE_NONE && w->span > REFERENCE_PERIODS * w->scale[SCALE_PERIOD];
+}
+
+/* Returns what a slice saves, less its setup. The slice is chosen if that is positive. */
+static double find_gain(const struct route *r, const struct work *w)
+{
+    const double steps = count_steps(r, w);
+    if (r->slicing.is_reference)
+        return w->is_singular || spans_many_periods(r, w) ? INFINITY : -1;
+    if (w->is_singular ||
+        (w->is_only_slice && r->slicing.has_background && w->times <= HILL_SHORT_SERIES))
+        return INFINITY;
+    if (w->needs_steps || (has_peak(w) && w->points < LARGE_SLICE))
+        return -GRID_SAMPLES * DECISIVE;
+    if (STEP_ERROR * steps > r->model->tolerance ||
+        (w->is_only_slice && w->times == 0 && !r->slicing.is_forced))
+        return DECISIVE;
+    return w->points * (steps + SAMPLE_COST * w->times) -
+           (SLICE_COST + SLICE_STEP_COST * count_slice_steps(r, w) + SLICE_TIME_COST * w->times);
+}
+
+/* ---- choices ---- */
+
+/* Describes the first and the last point, and others on a lattice with irrational steps. */
+static void sample_grid(const struct route *r, const struct model_axis *axis,
+                        struct work sample[GRID_SAMPLES])
+{
+    const struct slicing *s = &r->slicing;
+    struct router *router = router_create(r);
+    double point[GRID_SAMPLES * MODEL_PARAMETERS_MAX];
+    for (size_t i = 0; i < GRID_SAMPLES; i++)
+        for (size_t j = 0; j < r->model->parameter_count; j++) {
+            const double x = (double)i * sqrt(2.1 + (double)j), last = (double)(axis[j].count - 1);
+            point[i * MODEL_PARAMETERS_MAX + j] =
+                axis[j].value[(size_t)(i == 1 ? last : (x - floor(x)) * last + 0.5)];
+        }
+    router_load(router, point, MODEL_PARAMETERS_MAX, GRID_SAMPLES);
+    for (size_t i = 0; i < GRID_SAMPLES; i++)
+        sample[i] = describe_work(router, i, s->points / s->slices, s->slices == 1);
+    router_destroy(router);
+}
+
+enum plan_way route_choose(const struct route *r, const struct model_axis *axis)
+{
+    struct work sample[GRID_SAMPLES];
+    double gain = 0;
+    if (r == NULL)
+        return PLAN_SLICES;
+    sample_grid(r, axis, sample);
+    /* A singularity at only one corner, such as that of 1/k at k = 0, is not one in time. */
+    const bool is_singular = sample[2].is_singular && sample[3].is_singular;
+    for (size_t i = 0; i < GRID_SAMPLES; i++) {
+        sample[i].is_singular = is_singular;
+        gain += find_gain(r, &sample[i]);
+    }
+    if (gain < 0)
+        return PLAN_MODEL;
+    return r->slicing.has_outer_axes || r->slicing.has_series ? PLAN_EITHER : PLAN_SLICES;
+}
+
+bool route_is_affordable(const struct route *r, const struct model_axis *axis)
+{
+    struct work sample[GRID_SAMPLES];
+    sample_grid(r, axis, sample);
+    for (const struct work *w = sample; w < sample + GRID_SAMPLES; w++)
+        if (count_steps(r, w) > STEPS_MAX && w->scale[SCALE_DECAY] == 0) /* or it may settle */
+            return false;
+    return true;
+}
+
+bool router_prefers_model(const struct router *r, size_t i, bool shares_slice, size_t total)
+{
+    struct work w = describe_work(r, i, (double)total, shares_slice);
+    if (shares_slice)
+        w.points = fmax(w.points, EXPECTED_POINTS);
+    return find_gain(r->route, &w) < 0;
+}
+
+bool router_prefers_model_curve(struct router *r, const double *point, size_t count, double end)
+{
+    router_load(r, point, 0, 1);
+    struct work w = describe_work(r, 0, 1, false);
+    w.span = fabs(end - w.scale[SCALE_START]);
+    w.times = (double)count;
+    w.needs_steps = r->route->slicing.is_general;
+    return find_gain(r->route, &w) < 0;
+}

@@ -1,0 +1,74 @@
+#ifndef COMMON_HILL_ROUTE_H
+#define COMMON_HILL_ROUTE_H
+
+#include "common/model/model.h"
+
+struct model_axis;
+
+/* The planner's choice between slices (slice_plan.h) and a model plan (model_plan.h), for a problem
+ * that both can solve. Slices have the cheaper points, but each must be set up. The choice compares
+ * estimated times that follow from the problem alone, so every machine makes the same one. */
+
+enum plan_way {
+    PLAN_SLICES,
+    PLAN_MODEL,
+    PLAN_EITHER, /* chosen for each point */
+};
+
+/* How slices would solve the problem. Transparent. */
+struct slicing {
+    double slices, points; /* of the grid */
+    bool has_outer_axes;   /* scattered points may each need a slice */
+    bool is_requested;     /* the job names a method of slices, or its drive is deferred */
+    bool is_general;       /* the equation lacks Hill's form */
+    bool is_reference;     /* the job asks for the reference integrator */
+    bool is_forced;
+    bool has_drive;      /* it has coefficients that slices tabulate */
+    bool has_background; /* whose error must make no point limited, which only slices ensure */
+    bool has_series, has_reductions;
+    bool finds_extrema; /* the reductions need no Taylor steps */
+};
+
+/* Returns false if slices are known to be the better choice for the grid, without a model. */
+bool route_needs_model(const struct slicing *s);
+
+/* The same for that many scattered points of one slice. */
+bool route_needs_model_for(const struct slicing *s, double points);
+
+/* Whether the estimates for the grid count on hill/extrema. */
+bool route_expects_extrema(const struct slicing *s);
+
+/* Returns why the Hill methods were not chosen, as static text. */
+const char *route_explain(const struct slicing *s);
+
+struct route; /* immutable */
+
+/* Returns owned, or NULL if slices are always the better choice. Keeps no reference. */
+struct route *route_create(const struct model *m, const struct slicing *s);
+void route_destroy(struct route *r);
+
+/* Returns PLAN_MODEL if the model plan is to solve the grid, axis[parameter]. Otherwise
+ * slices solve the grid, and the result is the way of scattered points. `r` may be NULL. */
+enum plan_way route_choose(const struct route *r, const struct model_axis *axis);
+
+/* Returns whether the model plan can be expected to finish the points of the grid at all. */
+bool route_is_affordable(const struct route *r, const struct model_axis *axis);
+
+/* One thread's workspace for single points. It borrows the route, and is returned owned. */
+struct router;
+struct router *router_create(const struct route *r);
+void router_destroy(struct router *r);
+
+/* Loads count <= ROUTER_POINTS points, whose parameters are `stride` numbers apart. */
+enum { ROUTER_POINTS = 64 };
+void router_load(struct router *r, const double *points, size_t stride, size_t count);
+
+/* Returns whether the model plan solves loaded point i sooner. `shares_slice`: other points, also
+ * of later calls, are likely to lie in its slice. `total` points are known to. */
+bool router_prefers_model(const struct router *r, size_t i, bool shares_slice, size_t total);
+
+/* As router_prefers_model, for the trajectory of a point at `count` times up to `end`. It loads
+ * that point. */
+bool router_prefers_model_curve(struct router *r, const double *point, size_t count, double end);
+
+#endif

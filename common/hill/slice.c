@@ -1,0 +1,215 @@
+#include "common/hill/slice.h"
+
+#include "common/base/arena.h"
+#include "common/model/hill_form/layout.h"
+#include "common/job/hill.h"
+#include "common/simd/bits.h"
+#include "common/solver/plan/planner.h"
+#include <float.h>
+#include <math.h>
+#include <stdatomic.h>
+#include <string.h>
+
+enum {
+    INTERVALS = 1025,     /* of one coefficient: [-1, 1] and 512 on either side */
+    RANGE_AXIS_SIZE = 64, /* the planner weighs setup against a grid of this side */
+};
+
+struct range_plan {
+    struct range_plan *next;
+    unsigned range;
+    struct slice_plan *plan;
+};
+
+/* Whether each row of the results is a row of a slice, and those of one slice are adjacent. */
+static bool has_rows_of_slice(const struct job *job, const struct hill_form *form)
+{
+    const int q = form->terms.axis[HILL_Q], last = (int)job->axis_count - 1;
+    for (int i = q + 1; q >= 0 && i < last; i++)
+        if (job->axis[i].values.count > 1)
+            return false;
+    return form->terms.axis[HILL_A] == last;
+}
+
+/* Gives the slice of a chart the tiles of the job, if these are blocks of its two axes. If an axis
+ * with one value follows both, each tile must have whole values of the first axis. */
+static bool cut_chart(const struct job *job, const struct hill_form *form,
+                      struct parameter_axis axis[2])
+{
+    const int q = form->terms.axis[HILL_Q], a = form->terms.axis[HILL_A],
+              last = (int)job->axis_count - 1;
+    if (!hill_layout_is_chart(form) || job->row_blocks == 0)
+        return false;
+    const size_t first = q < a ? axis[HILL_Q].count : axis[HILL_A].count;
+    const size_t second = q < a ? axis[HILL_A].count : axis[HILL_Q].count;
+    if (q < last && a < last && second > 1 &&
+        (first % job->row_blocks != 0 || first / job->row_blocks > JOB_TILE_COLUMNS_MAX ||
+         second > JOB_TILE_COLUMNS_MAX))
+        return false;
+    axis[HILL_Q].blocks = q < a ? job->row_blocks : job->column_blocks;
+    axis[HILL_A].blocks = q < a ? job->column_blocks : job->row_blocks;
+    return true;
+}
+
+/* Tiles of the slice are those of the job, as far as these are cut along its parameters. Otherwise
+ * their sides are limited, because each visit to a part of one passes over them. */
+static void cut_slice(const struct job *job, const struct hill_form *form,
+                      struct parameter_axis axis[2])
+{
+    enum { SIDE_MAX = 4096 };
+    const uint32_t slices =
+        axis[HILL_Q].count > 0 ? (uint32_t)(job_rows(job) / axis[HILL_Q].count) : 1;
+    axis[HILL_Q].blocks = (uint32_t)((axis[HILL_Q].count + SIDE_MAX - 1) / SIDE_MAX);
+    axis[HILL_A].blocks = (uint32_t)((axis[HILL_A].count + SIDE_MAX - 1) / SIDE_MAX);
+    if (cut_chart(job, form, axis) || !has_rows_of_slice(job, form))
+        return;
+    axis[HILL_A].blocks = job->column_blocks;
+    if (job->row_blocks % slices == 0)
+        axis[HILL_Q].blocks = job->row_blocks / slices;
+}
+
+struct slice *slice_describe(const struct job *job, const struct hill_form *form, const double *at,
+                             const struct method *reference, struct err *err)
+{
+    static const enum hill_method requested[] = {[JOB_AUTO] = HILL_AUTO,
+                                                 [JOB_POINT] = HILL_POINTWISE,
+                                                 [JOB_TILE] = HILL_TILE,
+                                                 [JOB_GSL] = HILL_INTEGRATOR,
+                                                 [JOB_REFINE] = HILL_AUTO};
+    static const double zero;
+    struct slice *s = mem_alloc(1, sizeof *s);
+    struct formulation *f = &s->formulation;
+    if (job_slice_init(&s->numbers, job, form, at, err) != 0) {
+        slice_destroy(s);
+        return NULL;
+    }
+    f->drive = drive_spec_of(&s->numbers, planner_lend_methods(reference));
+    f->requested = hill_form_why_general(form) != NULL ? HILL_INTEGRATOR : requested[job->solver];
+    for (int k = 0; k < 2; k++) {
+        const int axis = form->terms.axis[k];
+        f->axis[k].value = axis >= 0 ? job->axis[axis].values.values : &zero;
+        f->axis[k].count = hill_form_count_values(form, axis);
+    }
+    cut_slice(job, form, f->axis);
+    return s;
+}
+
+struct slice *slice_create(const struct job *job, const struct hill_form *form, const double *at,
+                           const struct method *reference, struct err *err)
+{
+    struct slice *s = slice_describe(job, form, at, reference, err);
+    if (s == NULL)
+        return NULL;
+    s->formulation.drive.segments_max = formulation_limit_segments(&s->formulation);
+    if (slice_plan_create_shortcut(&s->formulation, &s->grid, err) != 0) {
+        slice_destroy(s);
+        return NULL;
+    }
+    slice_plan_range(s->grid, s->low, s->high);
+    return s;
+}
+
+void slice_destroy(struct slice *s)
+{
+    if (s == NULL)
+        return;
+    for (struct range_plan *r = atomic_load(&s->ranges), *next; r != NULL; r = next) {
+        next = r->next;
+        slice_plan_destroy(r->plan);
+        mem_free(r);
+    }
+    slice_plan_destroy(s->grid);
+    hill_slice_fini(&s->numbers);
+    mem_free(s);
+}
+
+/* Interval 0 is [-1, 1], interval 2n - 1 is [4^(n-1), 4^n], and interval 2n is its negative. There
+ * is no branch, because the intervals of scattered points cannot be predicted. */
+static unsigned find_interval(double x)
+{
+    uint64_t rounded_up = (bits_of(x) & INT64_MAX) + ((1ULL << 52) - 1);
+    int exponent = (int)(rounded_up >> 52) - 1023; /* the least with |x| <= 2^exponent */
+    return (exponent > 0) * ((unsigned)(exponent + 1) / 2 * 2 - (x > 0));
+}
+
+static void find_bounds(unsigned interval, double *low, double *high)
+{
+    int exponent = ((int)interval + 1) / 2 * 2;
+    double outer = fmin(ldexp(1, exponent), DBL_MAX);
+    double inner = interval > 0 ? ldexp(1, exponent - 2) : -1;
+    bool is_negative = interval > 0 && interval % 2 == 0;
+    *low = is_negative ? -outer : inner;
+    *high = is_negative ? -inner : outer;
+}
+
+void slice_find_ranges(const struct slice *s, size_t count, const double *const value[2],
+                       double *room, unsigned *range)
+{
+    const double *coefficient[2];
+    slice_plan_coefficients(s->grid, count, value, room, coefficient);
+    for (size_t i = 0; i < count; i++) {
+        double q = coefficient[0][i], a = coefficient[1][i];
+        bool is_inside = q >= s->low[0] && q <= s->high[0] && a >= s->low[1] && a <= s->high[1];
+        range[i] = is_inside ? 0 : 1 + INTERVALS * find_interval(q) + find_interval(a);
+    }
+}
+
+static void fill_axis(double low, double high, double axis[RANGE_AXIS_SIZE])
+{
+    for (int i = 0; i < RANGE_AXIS_SIZE; i++)
+        axis[i] = low + (high - low) * i / (RANGE_AXIS_SIZE - 1);
+    axis[RANGE_AXIS_SIZE - 1] = high;
+}
+
+static int create_plan(const struct slice *s, unsigned range, struct slice_plan **out,
+                       struct err *err)
+{
+    struct formulation own = s->formulation;
+    double low[2] = {s->low[0], s->low[1]}, high[2] = {s->high[0], s->high[1]};
+    double axis[2][RANGE_AXIS_SIZE];
+    const bool is_whole = (range & SLICE_WHOLE_SPAN) != 0;
+    range &= ~SLICE_WHOLE_SPAN;
+    if (range > 0) {
+        find_bounds((range - 1) / INTERVALS, &low[0], &high[0]);
+        find_bounds((range - 1) % INTERVALS, &low[1], &high[1]);
+    }
+    for (int k = 0; k < 2; k++) {
+        fill_axis(low[k], high[k], axis[k]);
+        own.axis[k] = (struct parameter_axis){axis[k], RANGE_AXIS_SIZE, .is_range = true};
+    }
+    own.requested = HILL_POINTWISE;
+    return (is_whole ? slice_plan_create_whole : slice_plan_create_shortcut)(&own, out, err);
+}
+
+struct range_request {
+    const struct slice *slice;
+    unsigned range;
+    struct range_plan *result;
+};
+
+static int create_range_plan(void *arg, struct err *err)
+{
+    struct range_request *r = arg;
+    r->result = mem_alloc(1, sizeof *r->result);
+    r->result->range = r->range;
+    const int rc = create_plan(r->slice, r->range, &r->result->plan, err);
+    return (r->range & SLICE_WHOLE_SPAN) != 0 ? 0 : rc;
+}
+
+/* Two threads may add a plan for the same range. Both plans give the same results. */
+const struct slice_plan *slice_find_plan(struct slice *s, unsigned range, struct err *err)
+{
+    struct range_request request = {s, range, NULL};
+    if (range == 0)
+        return s->grid;
+    for (const struct range_plan *r = atomic_load(&s->ranges); r != NULL; r = r->next)
+        if (r->range == range)
+            return r->plan;
+    if (arena_run_for(s, create_range_plan, &request, err) != 0)
+        return NULL;
+    struct range_plan *added = request.result;
+    added->next = atomic_load(&s->ranges);
+    while (!atomic_compare_exchange_weak(&s->ranges, &added->next, added))
+        continue;
+    return added->plan;
+}

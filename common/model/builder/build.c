@@ -1,0 +1,360 @@
+/* See build.h and builder.h. Whether a variable is complex depends on the meaning of its equation,
+ * which depends on which variables are complex. So the texts are read in passes, starting with all
+ * variables real, until a pass finds nothing new. A real system needs one pass.
+ *
+ * A complex variable may stay on the real axis, as in a' = (i*0 - 1)*a with a real initial value.
+ * It is then accepted wherever a real one is. Only perturbations have an imaginary part, so it gets
+ * states for that only if an output depends on them. */
+#include "common/model/builder/builder.h"
+
+#include "common/model/compact.h"
+#include <math.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+int build_fail(struct builder *b, const struct model_text *text, const char *format, ...)
+{
+    char fault[sizeof b->parser.err->text];
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(fault, sizeof fault, format, arguments);
+    va_end(arguments);
+    b->faulty = text;
+    return err_set(b->parser.err, ERR_JOB_REFUSED, "%s", fault);
+}
+
+int build_place(struct builder *b, const char *at)
+{
+    b->parser.err->column = (int)(at - b->parser.text) + 1;
+    return -1;
+}
+
+/* ---- texts ---- */
+
+static int read_definition(struct builder *b, size_t index)
+{
+    struct definition *definition = &b->definition[index];
+    struct expr_graph *g = &b->m->graph;
+    b->faulty = &b->d->let.list[index];
+    b->length = 1;
+    if (parse_text(&b->parser, b->faulty->text, &definition->value))
+        return -1;
+    definition->length = b->length;
+    if (definition->shift != NODE_NONE) {
+        const struct node_pair z = definition->value.node;
+        definition->value = value_of(pair_with(g, z, node_add(g, z.re, definition->shift), z.im));
+    }
+    return 0;
+}
+
+/* Parses the definitions that the text needs and that have not been parsed yet. */
+static int read_definitions(struct builder *b, const char *text)
+{
+    struct buf order = {0};
+    b->excluded = 0;
+    int status = symbols_order(b, text, &order);
+    const size_t *index = (const void *)order.data;
+    for (size_t i = 0; status == 0 && i < order.len / sizeof *index; i++)
+        status = read_definition(b, index[i]);
+    buf_fini(&order);
+    return status;
+}
+
+int build_prepare(struct builder *b, const struct model_text *text)
+{
+    if (read_definitions(b, text->text))
+        return -1;
+    b->faulty = text;
+    return 0;
+}
+
+int build_read(struct builder *b, const struct model_text *text, const char *what,
+               unsigned excluded, struct expr_value *out)
+{
+    if (build_prepare(b, text))
+        return -1;
+    b->length = 1;
+    b->what = what;
+    b->excluded = excluded;
+    return parse_text(&b->parser, text->text, out);
+}
+
+int build_read_real(struct builder *b, const struct model_text *text, const char *what,
+                    unsigned excluded, node_id *out)
+{
+    struct expr_value x;
+    if (build_read(b, text, what, excluded, &x))
+        return -1;
+    *out = x.node.re;
+    return parse_require_real(&b->parser, text->text, &x, what);
+}
+
+/* ---- times ---- */
+
+static int read_period(struct builder *b)
+{
+    const struct model_text *text = &b->d->period;
+    struct model *m = b->m;
+    if (text->text == NULL)
+        return 0;
+    if (build_read_real(b, text, "the period", USES_TIME | USES_STATE, &m->period))
+        return -1;
+    if (m->graph.node[m->period].op != NODE_CONSTANT || m->graph.node[m->period].value > 0)
+        return 0;
+    build_fail(b, text, "the period must be positive");
+    return err_hint(b->parser.err, "write a number, or an expression such as \"2*pi/omega\"");
+}
+
+static int read_time(struct builder *b, const struct model_text *text, node_id *out)
+{
+    return build_read_real(b, text, "a time", USES_TIME | USES_STATE, out);
+}
+
+/* Stores the times as numbers if none of them depends on the point. `given` may be NULL. */
+static void fix_times(struct model *m, const double *given)
+{
+    struct model_times *t = &m->times;
+    const node_id ends[] = {t->from, t->to}, *node = t->node != NULL ? t->node : ends;
+    for (size_t k = 0; k < (t->node != NULL ? t->count : 2); k++)
+        if (m->graph.node[node[k]].op != NODE_CONSTANT)
+            return;
+    double *value = mem_alloc(t->count, sizeof *value);
+    const double from = m->graph.node[t->from].value, to = m->graph.node[t->to].value;
+    const double steps = (double)(t->count - 1);
+    for (size_t k = 0; k < t->count; k++) {
+        if (given != NULL || t->node != NULL)
+            value[k] = given != NULL ? given[k] : m->graph.node[t->node[k]].value;
+        else if (k + 1 == t->count)
+            value[k] = to;
+        else if (t->is_logarithmic)
+            value[k] = from * pow(to / from, (double)k / steps);
+        else
+            value[k] = (double)k * ((to - from) / steps) + from;
+    }
+    mem_free(t->node);
+    mem_free(t->value);
+    t->node = NULL;
+    t->value = value;
+}
+
+static int read_times(struct builder *b)
+{
+    const struct model_times_text *text = &b->d->times;
+    struct model_times *t = &b->m->times;
+    t->count = text->count > 0 ? text->count : 1;
+    t->is_logarithmic = text->is_logarithmic;
+    b->time_count = node_constant(&b->m->graph, (double)t->count);
+    if (text->swept_count.text != NULL && read_time(b, &text->swept_count, &b->time_count))
+        return -1;
+    if (text->count > 0 && text->list != NULL) {
+        t->node = mem_alloc(t->count, sizeof *t->node);
+        for (size_t k = 0; k < t->count; k++)
+            if (read_time(b, &text->list[k], &t->node[k]))
+                return -1;
+        t->from = t->node[0];
+        t->to = t->node[t->count - 1];
+    } else if (text->count > 0 && text->from.text != NULL) {
+        if (read_time(b, &text->from, &t->from) ||
+            read_time(b, t->count > 1 ? &text->to : &text->from, &t->to))
+            return -1;
+    } else if (text->count > 0) {
+        t->from = node_constant(&b->m->graph, text->value[0]);
+        t->to = node_constant(&b->m->graph, text->value[t->count - 1]);
+    }
+    fix_times(b->m, text->count > 0 ? text->value : NULL);
+    return 0;
+}
+
+static int read_drive(struct builder *b)
+{
+    model_set_drive(b->m, b->d->drive);
+    for (size_t i = 0; b->m->drive != NULL && i < b->m->drive->value_count; i++)
+        if (build_read_real(b, &b->d->drive_text[i], "the drive", 0, &b->m->drive->value[i].node))
+            return -1;
+    return 0;
+}
+
+/* ---- outputs ---- */
+
+static int read_output(struct builder *b, const struct model_text *text)
+{
+    struct expr_value x;
+    if (build_read(b, text, NULL, 0, &x))
+        return -1;
+    if (x.node.im != NODE_NONE) {
+        build_fail(b, text, "this output is complex, but stored outputs must be real");
+        return err_hint(b->parser.err, "store its real part, imaginary part, modulus or phase: "
+                                       "re(...), im(...), abs(...) or arg(...)");
+    }
+    if (observables_sample(b, text->text, &x.node))
+        return -1;
+    bool is_series = b->length == LENGTH_SERIES;
+    model_add_output(b->m, text->name, x.node.re, is_series ? b->m->times.count : b->length);
+    b->m->output[b->m->output_count - 1].is_section = !is_series && b->length > 1;
+    return 0;
+}
+
+/* Definitions that nothing uses are checked too. */
+static int check_definitions(struct builder *b)
+{
+    for (size_t i = 0; i < b->d->let.count; i++)
+        if (!b->definition[i].is_ordered && read_definitions(b, b->d->let.list[i].name))
+            return -1;
+    return 0;
+}
+
+/* ---- passes ---- */
+
+static void begin_pass(struct builder *b)
+{
+    const struct model_description *d = b->d;
+    model_destroy(b->m);
+    struct model *m = b->m = model_create();
+    m->tolerance = d->tolerance;
+    for (size_t i = 0; i < d->parameter_count; i++)
+        model_add_parameter(m, d->parameter[i]);
+    for (size_t i = 0; i < d->table_count; i++)
+        model_add_table(m, &d->table[i]);
+    for (size_t i = 0; i < d->let.count; i++) {
+        bool is_varied = b->definition[i].is_varied;
+        b->definition[i] = (struct definition){
+            .value = value_real(NODE_NONE),
+            .is_varied = is_varied,
+            .shift = is_varied ? model_add_parameter(m, d->let.list[i].name) : NODE_NONE};
+    }
+    for (struct variable *v = b->variable; v < b->variable + b->variable_count; v++) {
+        v->type = v->next_type;
+        v->is_complex =
+            v->type >= (b->is_perturbed ? VARIABLE_TYPE_ON_AXIS : VARIABLE_TYPE_COMPLEX);
+    }
+    variational_fini(&b->variational);
+    b->variational = (struct variational){.model = m};
+    b->parser.graph = &m->graph;
+    b->parser.has_infinity = b->must_repeat = b->has_period = false;
+    b->stage = STAGE_EQUATIONS;
+    b->key = "equations";
+}
+
+static int read_system(struct builder *b)
+{
+    if (equations_add_states(b) || read_period(b) || equations_read(b))
+        return -1;
+    if (b->must_repeat)
+        return 0;
+    b->stage = STAGE_TIMES;
+    if (read_times(b))
+        return -1;
+    b->stage = STAGE_CONDITIONS;
+    if (read_drive(b) || conditions_read_start(b) || conditions_read_events(b) ||
+        conditions_read_atol(b))
+        return -1;
+    b->faulty = &b->d->period;
+    return b->d->period.text != NULL ? spectrum_resolve_period(b) : 0;
+}
+
+/* Also fails if the pass must be repeated. *out is owned in any case. */
+static int run_pass(struct builder *b, struct model **out)
+{
+    begin_pass(b);
+    if (read_system(b) || b->must_repeat)
+        return -1;
+    b->stage = STAGE_OUTPUTS;
+    equations_restrict_definitions(b);
+    for (size_t i = 0; i < b->d->outputs.count; i++)
+        if (read_output(b, &b->d->outputs.list[i]))
+            return -1;
+    if (b->must_repeat)
+        return -1;
+    struct model *m = *out = model_copy(b->m);
+    model_compact(m, b->d->parameter_count);
+    if (m->times.value == NULL)
+        fix_times(m, b->d->times.value);
+    return check_definitions(b) || conditions_check_start(b, m) ? -1 : 0;
+}
+
+/* A constant such as 1/im(c) may be infinite only because the pass is not the last. So a pass is
+ * strict only if a lenient one has met an infinite constant and needs no repetition otherwise. */
+static int run_passes(struct builder *b, struct model **out)
+{
+    for (struct variable *v = b->variable; v < b->variable + b->variable_count; v++)
+        v->next_type = VARIABLE_TYPE_REAL;
+    for (b->parser.is_lenient = true;; b->parser.is_lenient = b->must_repeat) {
+        int status = run_pass(b, out);
+        bool is_last = !b->must_repeat && !(b->parser.is_lenient && b->parser.has_infinity);
+        if (is_last && status == 0)
+            return 0;
+        model_destroy(*out);
+        *out = NULL;
+        if (is_last)
+            return -1;
+    }
+}
+
+static bool observes_perturbations(const struct model *m)
+{
+    bool observes = false;
+    for (const struct observable *o = m->observable; o < m->observable + m->observable_count; o++)
+        observes |= o->kind == OBSERVE_LYAPUNOV || o->kind >= OBSERVE_MU;
+    return observes;
+}
+
+/* Builds the model again with the imaginary parts of the variables on the real axis, if an output
+ * needs them. They remain real if the job needs that, for example to compare them in an equation.
+ */
+static void add_perturbations(struct builder *b, struct model **out)
+{
+    struct model *m = NULL;
+    for (struct variable *v = b->variable; v < b->variable + b->variable_count; v++) {
+        v->stays_real = !v->is_complex;
+        b->is_perturbed |= v->type == VARIABLE_TYPE_ON_AXIS;
+    }
+    if (b->is_perturbed && observes_perturbations(*out) && run_passes(b, &m) == 0) {
+        model_destroy(*out);
+        *out = m;
+    }
+}
+
+/* A job that needs sqrt(x + 0j) to be real, as an output for example, gets the real function. The
+ * first failure is the one to report. */
+static int build_model(struct builder *b, struct model **out)
+{
+    if (run_passes(b, out) != 0) {
+        const struct err first = *b->parser.err;
+        const struct model_text *faulty = b->faulty;
+        const char *key = b->key;
+        b->parser.keeps_real_domain = true;
+        if (run_passes(b, out) != 0) {
+            *b->parser.err = first;
+            b->faulty = faulty;
+            b->key = key;
+            return -1;
+        }
+    }
+    add_perturbations(b, out);
+    return 0;
+}
+
+int model_build(const struct model_description *d, struct model **out,
+                const struct model_text **faulty, struct err *err)
+{
+    struct err own = {0};
+    struct builder b = {.d = d, .key = "equations"};
+    b.parser = (struct expr_parser){.dialect = &model_dialect,
+                                    .context = &b,
+                                    .err = &own,
+                                    .allows_complex = d->response == NULL};
+    *out = NULL;
+    int status = symbols_init(&b) || build_model(&b, out) ? -1 : 0;
+    if (status != 0 && err != NULL) {
+        *err = own;
+        snprintf(err->path, sizeof err->path, "%s",
+                 b.faulty != NULL && b.faulty->path != NULL ? b.faulty->path : b.key);
+    }
+    if (faulty != NULL)
+        *faulty = status != 0 ? b.faulty : NULL;
+    model_destroy(b.m);
+    variational_fini(&b.variational);
+    symbols_fini(&b);
+    return status;
+}

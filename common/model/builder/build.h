@@ -1,0 +1,78 @@
+#ifndef COMMON_MODEL_BUILDER_BUILD_H
+#define COMMON_MODEL_BUILDER_BUILD_H
+
+#include "common/base/buf.h"
+#include "common/base/err.h"
+#include "common/model/drive.h"
+
+/* Builds a model from the texts of a job. The description is transparent and knows nothing of JSON.
+ * Everything in it is borrowed for the duration of the call. */
+
+/* An expression, an equation, or a number written as text. */
+struct model_text {
+    const char *name;   /* the key, where the text has one: "k", "x'", an output's name */
+    const char *text;   /* NULL: left out */
+    const char *path;   /* for messages: "let.k", "equations[1]"; may be NULL */
+    const void *origin; /* for the caller, to find the text in its source after a failure */
+};
+
+struct model_texts {
+    const struct model_text *list;
+    size_t count;
+};
+
+/* One of three forms: `value`, `list`, or `from` and `to`. With count 0, the only time is 0. */
+struct model_times_text {
+    size_t count;
+    const double *value;           /* [count] if no time depends on a parameter */
+    const struct model_text *list; /* [count] expressions of parameters */
+    struct model_text from, to;    /* expressions of parameters */
+    bool is_logarithmic;
+    struct model_text swept_count; /* replaces `count` in t[k], if it depends on parameters */
+};
+
+struct model_event_text {
+    struct model_text when; /* its name is that of the event; a timed event has no text */
+    struct model_texts at;  /* the times of such an event, or else ... */
+    struct model_text every, from, count; /* ... their interval; the last two are optional */
+    struct model_texts set;               /* by the name of a state, such as "x'" */
+    bool stops;
+};
+
+struct model_description {
+    struct model_texts equations; /* "x'' + c*x' + x = 0" */
+    struct model_texts let;       /* in any order; they may depend on variables */
+    struct model_texts start;     /* by the name of a state; expressions of parameters */
+    bool starts_periodic;
+    struct model_times_text times;
+    struct model_text period;        /* left out: it is found if an output needs it */
+    const char *const *parameter;    /* names, in the order of the model's parameters */
+    const struct model_table *table; /* copied into the model */
+    const struct model_event_text *event;
+    size_t parameter_count, table_count, event_count;
+    struct model_texts outputs;
+    struct model_texts atol; /* constants by the name of a state; without a name, for all states */
+    double tolerance;
+    /* For jobs of the y/w/z form, the name of the second-order variable, "z"; otherwise NULL. All
+     * values are then real, lnabs(T) is ln|z(T)|, and an output that uses z1, dz1, z2 or dz2 adds
+     * that fundamental solution to the states. Other aliases are definitions: "dz" for "z'". */
+    const char *response;
+    const struct model_drive *drive;     /* may be NULL; the nodes of its values come from ... */
+    const struct model_text *drive_text; /* ... these, [value_count] */
+};
+
+/* *out is returned owned. Its states are in the order in which the equations first show a
+ * derivative of each variable: x, x', y, y', with real parts before imaginary parts.
+ *
+ * On failure, err has the code ERR_JOB_REFUSED, the path of a text, the column within that text
+ * (in bytes from 1, or 0 if the fault has no place in it), the fault and a remedy. *faulty is then
+ * that text, or NULL if the fault lies in no single text; `faulty` may be NULL.
+ *
+ * Times that depend on parameters are not checked against the time span here. */
+int model_build(const struct model_description *d, struct model **out,
+                const struct model_text **faulty, struct err *err);
+
+/* Appends the first-order system, its initial conditions and its events as lines of text. */
+void model_format(const struct model *m, struct buf *out);
+
+#endif

@@ -1,0 +1,173 @@
+#ifndef COMMON_MODEL_BUILDER_BUILDER_H
+#define COMMON_MODEL_BUILDER_BUILDER_H
+
+#include "common/expr/parser.h"
+#include "common/model/builder/build.h"
+#include "common/model/builder/variational.h"
+
+/* What the files behind model_build share.
+ *
+ *   build.c        the passes; definitions, times and outputs
+ *   symbols.c      the job's names, its variables, and the order of its definitions
+ *   equations.c    states and right-hand sides
+ *   conditions.c   initial conditions, events and absolute tolerances
+ *   names.c        the meaning of a name in an expression
+ *   observables.c  values at a time, reductions, and other outputs from the trajectory
+ *   spectrum.c     the period, and outputs from the monodromy matrix
+ *
+ * Functions that return an int return 0, or -1 after filling the parser's err and `faulty`. */
+
+#define VARIABLE_ORDER_MAX 4
+#define LENGTH_SERIES      SIZE_MAX
+
+enum variable_type {
+    VARIABLE_TYPE_REAL,
+    VARIABLE_TYPE_ON_AXIS, /* complex as it is written, but nothing gives it an imaginary part */
+    VARIABLE_TYPE_COMPLEX,
+};
+
+struct variable {
+    char *name;
+    unsigned order;
+    enum variable_type type, next_type; /* in this pass; in the next */
+    bool is_complex;                    /* it has states for its imaginary part */
+    bool stays_real;                    /* any such states are 0 along the solution */
+    size_t state;                       /* the first of its states */
+    struct node_pair highest;           /* its highest derivative: unknowns, then their solution */
+};
+
+struct definition {
+    struct expr_value value;
+    size_t length;
+    bool is_open;    /* symbols_order is visiting what it needs */
+    bool is_ordered; /* it has been returned by symbols_order in this pass */
+    bool is_varied;  /* diff() is taken with respect to it, ... */
+    node_id shift;   /* ... by way of this temporary parameter, which is added to its value */
+};
+
+struct symbol {
+    const char *name;
+    enum symbol_kind { SYMBOL_PARAMETER, SYMBOL_DEFINITION, SYMBOL_TABLE } kind;
+    size_t index;
+};
+
+/* The texts are read in this order. */
+enum build_stage { STAGE_EQUATIONS, STAGE_TIMES, STAGE_CONDITIONS, STAGE_OUTPUTS };
+
+struct builder {
+    const struct model_description *d;
+    struct symbol *symbol; /* sorted by name */
+    struct definition *definition;
+    struct variable variable[MODEL_STATES_MAX];
+    size_t symbol_count, variable_count;
+
+    /* A pass that finds a variable to be complex, or a definition to be varied, is repeated. */
+    bool must_repeat;
+    bool is_perturbed; /* an output depends on perturbations, which may leave the real axis */
+    struct model *m;
+    struct expr_parser parser;
+    struct variational variational;
+    enum build_stage stage;
+    const struct model_text *faulty;
+    const char *key;   /* the path of a fault that lies in no single text */
+    const char *what;  /* the text that is being read, if it must not have ... */
+    unsigned excluded; /* ... these USES_ flags */
+    /* Values per point of what has been parsed, as it is written: 0*x is still a series. */
+    size_t length;
+    size_t own_states; /* those of the variables; outputs may add more */
+    bool has_period;
+    node_id period; /* what `period` stands for, once has_period is set */
+    node_id time_count;
+};
+
+/* ---- build.c ---- */
+
+/* Fails without a column; text may be NULL. */
+int build_fail(struct builder *b, const struct model_text *text, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+
+/* Gives a failure this place in the text that is being parsed; returns -1. */
+int build_place(struct builder *b, const char *at);
+
+/* Parses the definitions that the text needs, and makes it the text that a failure refers to. */
+int build_prepare(struct builder *b, const struct model_text *text);
+
+/* Parses a text, which must have none of the USES_ flags `excluded`. `what` is for the message. */
+int build_read(struct builder *b, const struct model_text *text, const char *what,
+               unsigned excluded, struct expr_value *out);
+int build_read_real(struct builder *b, const struct model_text *text, const char *what,
+                    unsigned excluded, node_id *out);
+
+/* ---- symbols.c ---- */
+
+/* Checks the names and finds the variables. */
+int symbols_init(struct builder *b);
+void symbols_fini(struct builder *b);
+
+/* These return NULL if there is none. */
+const struct symbol *symbols_find(const struct builder *b, struct expr_word w);
+struct variable *symbols_find_variable(struct builder *b, struct expr_word w);
+
+/* Appends to `order`, as size_t, the definitions that the text needs and that are not yet marked as
+ * ordered, each after those that it needs itself. Fails if they are circular. */
+int symbols_order(struct builder *b, const char *text, struct buf *order);
+
+/* ---- equations.c ---- */
+
+int equations_add_states(struct builder *b);
+
+/* Sets the right-hand sides, unless the pass must be repeated. */
+int equations_read(struct builder *b);
+
+/* The index of the (real part of the) state that is this derivative of the variable. */
+static inline size_t variable_state(const struct variable *v, unsigned order)
+{
+    return v->state + (size_t)order * (v->is_complex ? 2 : 1);
+}
+
+/* Makes the variable complex in the next pass if this value for it, or for a derivative, is. */
+void variable_promote(struct builder *b, struct variable *v, struct node_pair value);
+
+/* Removes the imaginary parts of the variables that stay real from the definitions. */
+void equations_restrict_definitions(struct builder *b);
+
+/* Any derivative up to the highest. */
+struct node_pair variable_value(struct builder *b, const struct variable *v, unsigned order);
+
+/* ---- conditions.c ---- */
+
+int conditions_read_start(struct builder *b);
+int conditions_read_events(struct builder *b);
+int conditions_read_atol(struct builder *b);
+
+/* Checks that the finished model has the initial conditions that its observables need. */
+int conditions_check_start(struct builder *b, struct model *m);
+
+/* ---- names.c ---- */
+
+extern const struct expr_dialect model_dialect;
+
+/* ---- observables.c ---- */
+
+/* Parses the time argument of the function of time *x, which becomes its value at that time. */
+int observables_parse_time(struct builder *b, struct expr_word w, struct expr_value *x);
+
+/* If w is a built-in output, parses it and sets *is_found. */
+int observables_parse(struct builder *b, struct expr_word w, bool *is_found,
+                      struct expr_value *out);
+
+/* Replaces the states in *x by their time series, and settles b->length. */
+int observables_sample(struct builder *b, const char *at, struct node_pair *x);
+
+/* ---- spectrum.c ---- */
+
+/* As observables_parse. */
+int spectrum_parse(struct builder *b, struct expr_word w, bool *is_found, struct expr_value *out);
+
+/* Fails, without a column, if the system is too large for its monodromy matrix. */
+int spectrum_check_size(struct builder *b);
+
+/* Sets b->period, which may become NODE_NONE. A failure has no column. */
+int spectrum_resolve_period(struct builder *b);
+
+#endif

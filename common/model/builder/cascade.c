@@ -1,0 +1,79 @@
+/* See cascade.h. */
+#include "common/model/builder/cascade.h"
+
+#include "common/base/buf.h"
+
+static bool is_reset_by_another(const struct model *m, size_t state, const struct model_event *own)
+{
+    for (const struct model_event *e = m->event; e < m->event + m->event_count; e++)
+        if (e != own && !e->stops && model_find_reset(e, state) != NODE_NONE)
+            return true;
+    return false;
+}
+
+bool cascade_may_change(const struct model *m, node_id condition, const struct model_event *own)
+{
+    bool *reached = node_reachable(&m->graph, &condition, 1), is_reset = false;
+    for (node_id n = 0; n <= condition && !is_reset; n++)
+        if (reached[n] && m->graph.node[n].op == NODE_STATE)
+            is_reset = is_reset_by_another(m, m->graph.node[n].index, own);
+    mem_free(reached);
+    return is_reset;
+}
+
+node_id cascade_add_clock(struct variational *v)
+{
+    struct model *m = v->model;
+    if (v->clock == 0) {
+        v->clock = m->state_count;
+        model_add_state(m, "time of the last reset");
+        m->state[v->clock].rhs = node_constant(&m->graph, 0);
+        m->state[v->clock].initial = m->times.from;
+        m->state[v->clock].is_auxiliary = true;
+        for (struct model_event *e = m->event; e < m->event + m->event_count; e++)
+            if (e->reset != NULL && !e->is_auxiliary)
+                e->reset[v->clock] = node_variable(&m->graph, NODE_TIME, 0);
+    }
+    return node_variable(&m->graph, NODE_STATE, v->clock);
+}
+
+static node_id find_time_since_reset(struct variational *v)
+{
+    const node_id clock = cascade_add_clock(v);
+    return node_sub(&v->model->graph, node_variable(&v->model->graph, NODE_TIME, 0), clock);
+}
+
+/* Positive if the zero of g, at the distance g / g', is nearer than the last reset. This is the
+ * sign of (elapsed g')^2 - g^2, in factors, because the squares may underflow or overflow. */
+static node_id compare_distances(struct variational *v, node_id g)
+{
+    struct expr_graph *graph = &v->model->graph;
+    const node_id elapsed = find_time_since_reset(v);
+    const node_id change = node_mul(graph, elapsed, model_find_rate(v->model, g));
+    return node_mul(graph, node_apply(graph, NODE_SIGN, node_sub(graph, change, g), NODE_NONE),
+                    node_apply(graph, NODE_SIGN, node_add(graph, change, g), NODE_NONE));
+}
+
+node_id cascade_find_surface(struct variational *v, node_id condition,
+                             const struct model_event *own)
+{
+    struct expr_graph *g = &v->model->graph;
+    if (!cascade_may_change(v->model, condition, own))
+        return condition;
+    const node_id margin = node_neg(g, compare_distances(v, condition));
+    const node_id is_cascade = node_apply(g, NODE_STEP, margin, NODE_NONE);
+    return node_where(g, is_cascade, find_time_since_reset(v), condition);
+}
+
+node_id cascade_find_reset_surface(struct variational *v, const struct model_event *e)
+{
+    for (const struct model_event *earlier = v->model->event; earlier < e; earlier++)
+        if (earlier->condition == e->condition && earlier->reset != NULL)
+            return find_time_since_reset(v);
+    return cascade_find_surface(v, e->condition, e);
+}
+
+node_id cascade_is_crossing(struct variational *v, node_id g)
+{
+    return node_apply(&v->model->graph, NODE_STEP, compare_distances(v, g), NODE_NONE);
+}

@@ -1,0 +1,224 @@
+/* See builder.h: the texts that are given for each state (initial conditions, resets, absolute
+ * tolerances), and events. */
+#include "common/model/builder/builder.h"
+
+#include "common/model/analysis/period.h"
+#include "common/model/builder/schedule.h"
+#include "common/model/analysis/structure.h"
+#include <math.h>
+
+/* Finds the state that a key such as "x'" names: its variable, and the index of its real part. */
+static struct variable *find_state(struct builder *b, const struct model_text *text, size_t *state)
+{
+    struct expr_word w = expr_word_at(text->name);
+    const char *end = w.at + w.len;
+    unsigned order = expr_take_primes(&end);
+    struct variable *v = *end == '\0' ? symbols_find_variable(b, w) : NULL;
+    if (v != NULL && order < v->order) {
+        *state = variable_state(v, order);
+        return v;
+    }
+    struct buf names = {0};
+    for (size_t i = 0; i < b->variable_count; i++)
+        for (unsigned k = 0; k < b->variable[i].order; k++)
+            buf_printf(&names, " %s%.*s", b->variable[i].name, (int)k, "'''");
+    build_fail(
+        b, text,
+        v != NULL
+            ? "the derivative %.64s is determined by the equations, so it cannot be given a value"
+            : "\"%.64s\" cannot be given a value, because it is not a variable of the equations",
+        text->name);
+    err_hint(b->parser.err, "only these can be given values:%s", buf_text(&names));
+    buf_fini(&names);
+    return NULL;
+}
+
+/* Reads a value for a state into node[state], and into the next if it is complex. */
+static int read_state_value(struct builder *b, const struct model_text *text, const char *what,
+                            unsigned excluded, node_id *node)
+{
+    struct expr_value x;
+    size_t state;
+    struct variable *v = find_state(b, text, &state);
+    if (v == NULL || build_read(b, text, what, excluded, &x))
+        return -1;
+    if (node[state] != NODE_NONE) {
+        build_fail(b, text, "the value of %.64s is given twice", text->name);
+        return err_hint(b->parser.err, "remove one of the two");
+    }
+    variable_promote(b, v, x.node);
+    node[state] = x.node.re;
+    if (v->is_complex)
+        node[state + 1] = pair_imaginary(&b->m->graph, x.node);
+    return 0;
+}
+
+/* ---- initial conditions ---- */
+
+static int start_periodic(struct builder *b, node_id *initial)
+{
+    struct structure s;
+    struct observable o = observable_of(OBSERVE_PERIODIC_STATE);
+    b->faulty = NULL;
+    if (spectrum_check_size(b))
+        return -1;
+    structure_init(&s, b->m);
+    int status = 0;
+    if (s.count == 0 || b->d->event_count > 0) {
+        build_fail(b, NULL, "\"start\": \"periodic\" requires a linear system without events");
+        status = err_hint(b->parser.err, "give initial conditions, and let the transient decay");
+    } else {
+        status = spectrum_resolve_period(b);
+    }
+    for (size_t i = 0; status == 0 && i < s.count; i++) {
+        o.index = s.state[i];
+        if (initial[o.index] == NODE_NONE)
+            initial[o.index] = model_add_observable(b->m, &o);
+    }
+    structure_fini(&s);
+    return status;
+}
+
+int conditions_read_start(struct builder *b)
+{
+    struct model *m = b->m;
+    node_id initial[MODEL_STATES_MAX], time = node_variable(&m->graph, NODE_TIME, 0);
+    for (size_t i = 0; i < MODEL_STATES_MAX; i++)
+        initial[i] = NODE_NONE;
+    b->key = "start";
+    for (size_t i = 0; i < b->d->start.count; i++)
+        if (read_state_value(b, &b->d->start.list[i], "an initial condition", USES_STATE, initial))
+            return -1;
+    if (b->d->starts_periodic && start_periodic(b, initial))
+        return -1;
+    node_substitute(&m->graph, initial, m->state_count, &time, &m->times.from, 1, initial);
+    for (size_t i = 0; i < m->state_count; i++)
+        m->state[i].initial = initial[i];
+    return 0;
+}
+
+static int refuse_missing(struct builder *b, size_t state)
+{
+    const struct variable *v = b->variable + b->variable_count - 1;
+    while (v->state > state)
+        v--;
+    int order = (int)(state - v->state) / (v->is_complex ? 2 : 1);
+    b->key = "start";
+    build_fail(b, NULL, "the initial condition of %s%.*s is missing", v->name, order, "'''");
+    return err_hint(b->parser.err, "add it, for example as \"start\": {\"%s%.*s\": 0}", v->name,
+                    order, "'''");
+}
+
+int conditions_check_start(struct builder *b, struct model *m)
+{
+    bool needs_all = false;
+    for (size_t i = 0; i < m->observable_count; i++)
+        needs_all |= observable_needs_trajectory(&m->observable[i]);
+    struct period_terms terms = {0};
+    if (!needs_all && m->observable_count > 0) {
+        model_remove_auxiliaries(m); /* of definitions that no output uses */
+        period_terms_init(&terms, m, b->d->starts_periodic);
+    }
+    int status = 0;
+    for (size_t i = 0; status == 0 && i < b->own_states; i++)
+        if (m->state[i].initial == NODE_NONE &&
+            (needs_all || (terms.has_background && terms.is_background[i])))
+            status = refuse_missing(b, i);
+    period_terms_fini(&terms);
+    return status;
+}
+
+/* ---- events ---- */
+
+static int refuse_found_period(struct builder *b, const struct model_text *text)
+{
+    build_fail(b, text,
+               "an event cannot use \"period\" when the period has to be found numerically");
+    return err_hint(
+        b->parser.err,
+        "state the period with the key \"period\", as a number or an expression in the parameters");
+}
+
+static int read_resets(struct builder *b, struct model_texts set, struct model_event *event)
+{
+    const size_t n = b->m->state_count;
+    if (set.count == 0)
+        return 0;
+    event->reset = mem_alloc(n, sizeof *event->reset);
+    for (size_t i = 0; i < n; i++)
+        event->reset[i] = NODE_NONE;
+    for (size_t k = 0; k < set.count; k++) {
+        if (read_state_value(b, &set.list[k], NULL, 0, event->reset))
+            return -1;
+        for (size_t i = 0; i < n; i++)
+            if (event->reset[i] != NODE_NONE &&
+                (b->m->graph.node[event->reset[i]].uses & USES_OBSERVABLE) != 0)
+                return refuse_found_period(b, &set.list[k]);
+    }
+    return 0;
+}
+
+static int refuse_condition(struct builder *b, const struct model_text *text)
+{
+    build_fail(b, text, "the condition of an event must be an inequality");
+    return err_hint(b->parser.err, "write an inequality such as x < 0; to detect crossings in both "
+                                   "directions, use two events");
+}
+
+static int read_event(struct builder *b, const struct model_event_text *text)
+{
+    struct expr_value when = {.condition = CONDITION_POSITIVE};
+    const bool is_scheduled = text->when.text == NULL;
+    if (is_scheduled && schedule_read(b, text, &when.margin) != 0)
+        return -1;
+    if (!is_scheduled && build_read(b, &text->when, NULL, 0, &when)) {
+        /* The parser stops at a single "=" and suggests "==", which an event cannot use either. */
+        const bool is_equation = b->parser.text == text->when.text && *b->parser.at == '=';
+        return is_equation ? refuse_condition(b, &text->when) : -1;
+    }
+    if (when.condition == CONDITION_NONE || when.condition == CONDITION_ZERO ||
+        when.margin == NODE_NONE)
+        return refuse_condition(b, &text->when);
+    if (b->m->graph.node[when.margin].uses & USES_OBSERVABLE)
+        return refuse_found_period(b, &text->when);
+    struct model_event *event = model_add_event(b->m, text->when.name, when.margin);
+    event->includes_zero = when.condition == CONDITION_NONNEGATIVE;
+    event->is_scheduled = is_scheduled;
+    event->stops = text->stops;
+    return read_resets(b, text->set, event);
+}
+
+int conditions_read_events(struct builder *b)
+{
+    for (size_t i = 0; i < b->d->event_count; i++)
+        if (read_event(b, &b->d->event[i]))
+            return -1;
+    return 0;
+}
+
+/* ---- absolute tolerances ---- */
+
+int conditions_read_atol(struct builder *b)
+{
+    struct model *m = b->m;
+    for (size_t k = 0; k < b->d->atol.count; k++) {
+        const struct model_text *text = &b->d->atol.list[k];
+        size_t first = 0, end = m->state_count;
+        node_id atol;
+        if (text->name != NULL) {
+            const struct variable *v = find_state(b, text, &first);
+            if (v == NULL)
+                return -1;
+            end = first + 1 + v->is_complex;
+        }
+        if (build_read_real(b, text, "atol", USES_TIME | USES_STATE | USES_PARAMETER, &atol))
+            return -1;
+        if (m->graph.node[atol].op != NODE_CONSTANT || !(m->graph.node[atol].value >= 0)) {
+            build_fail(b, text, "the absolute tolerance \"atol\" must be a non-negative constant");
+            return err_hint(b->parser.err, "write a number such as 1e-12");
+        }
+        for (size_t i = first; i < end; i++)
+            m->state[i].atol = m->graph.node[atol].value;
+    }
+    return 0;
+}

@@ -1,0 +1,255 @@
+/* See builder.h. The highest derivatives are unknowns while the equations are parsed: states beyond
+ * those of the model. Each complex equation gives two real ones. */
+#include "common/model/builder/builder.h"
+
+#include "common/model/builder/mass_matrix.h"
+#include <string.h>
+
+/* The real equations, left = right. */
+struct real_system {
+    node_id unknown[MODEL_STATES_MAX];
+    node_id side[2][2 * MODEL_STATES_MAX];
+    size_t unknown_count, equation_count;
+};
+
+static int check_count(struct builder *b)
+{
+    const struct model_texts equations = b->d->equations;
+    const size_t n = b->variable_count;
+    if (n == equations.count && n > 0)
+        return 0;
+    const struct model_text *text = equations.count > 0 ? equations.list : NULL;
+    if (n == 0) {
+        build_fail(b, text, "the equations contain no derivative");
+        return err_hint(b->parser.err, "write derivatives with primes, as in x'' + x = 0");
+    }
+    struct buf names = {0};
+    for (size_t i = 0; i < n; i++)
+        buf_printf(&names, "%s%s", i > 0 ? ", " : "", b->variable[i].name);
+    build_fail(b, NULL, "there %s %zu equation%s for %zu variable%s (%.300s)",
+               equations.count == 1 ? "is" : "are", equations.count,
+               equations.count == 1 ? "" : "s", n, n == 1 ? "" : "s", buf_text(&names));
+    buf_fini(&names);
+    return err_hint(b->parser.err, "write one equation for each name that has a prime%s",
+                    equations.count > n ? "; put algebraic relations into \"let\"" : "");
+}
+
+struct node_pair variable_value(struct builder *b, const struct variable *v, unsigned order)
+{
+    struct expr_graph *g = &b->m->graph;
+    struct node_pair z = v->highest;
+    if (order < v->order) {
+        z.re = node_variable(g, NODE_STATE, variable_state(v, order));
+        z.im = v->is_complex ? node_variable(g, NODE_STATE, variable_state(v, order) + 1) : z.im;
+    }
+    z.im = v->stays_real && b->stage == STAGE_OUTPUTS ? NODE_NONE : z.im;
+    z.type = v->type != VARIABLE_TYPE_REAL ? PAIR_COMPLEX : PAIR_REAL;
+    return z;
+}
+
+void variable_promote(struct builder *b, struct variable *v, struct node_pair value)
+{
+    const enum variable_type type = value.im != NODE_NONE        ? VARIABLE_TYPE_COMPLEX
+                                    : value.type == PAIR_COMPLEX ? VARIABLE_TYPE_ON_AXIS
+                                                                 : VARIABLE_TYPE_REAL;
+    if (type > v->next_type && !v->is_complex) {
+        v->next_type = type;
+        b->must_repeat = true;
+    }
+}
+
+static void add_state(struct model *m, const char *variable, unsigned order, enum state_part part)
+{
+    static const char *const opening[] = {"", "re(", "im("};
+    struct buf name = {0};
+    buf_printf(&name, "%s%s%.*s%s", opening[part], variable, (int)order, "'''",
+               part != STATE_REAL ? ")" : "");
+    model_add_state(m, buf_text(&name));
+    m->state[m->state_count - 1].part = part;
+    buf_fini(&name);
+}
+
+int equations_add_states(struct builder *b)
+{
+    struct model *m = b->m;
+    if (check_count(b))
+        return -1;
+    for (struct variable *v = b->variable; v < b->variable + b->variable_count; v++) {
+        v->state = m->state_count;
+        for (unsigned order = 0; order < v->order; order++) {
+            add_state(m, v->name, order, v->is_complex ? STATE_RE : STATE_REAL);
+            if (v->is_complex)
+                add_state(m, v->name, order, STATE_IM);
+        }
+    }
+    b->own_states = m->state_count;
+    if (m->state_count > MODEL_STATES_MAX) {
+        build_fail(b, NULL, "the system has at least %zu real state variables; the limit is %d",
+                   m->state_count, MODEL_STATES_MAX);
+        return err_hint(b->parser.err, "reduce the system: a variable of order n counts as n state "
+                                       "variables, or 2n if it is complex");
+    }
+    size_t unknown = m->state_count;
+    for (struct variable *v = b->variable; v < b->variable + b->variable_count; v++) {
+        v->highest.re = node_variable(&m->graph, NODE_STATE, unknown++);
+        v->highest.im = v->is_complex ? node_variable(&m->graph, NODE_STATE, unknown++) : NODE_NONE;
+    }
+    return 0;
+}
+
+/* A complex equation makes the variables complex whose highest derivatives it contains. */
+static int check_unknowns(struct builder *b, const struct model_text *text, const node_id *part,
+                          const struct expr_value side[2])
+{
+    bool *reached = node_reachable(&b->m->graph, part, 4), has_unknown = false;
+    for (struct variable *v = b->variable; v < b->variable + b->variable_count; v++) {
+        if (!reached[v->highest.re] && !(v->is_complex && reached[v->highest.im]))
+            continue;
+        has_unknown = true;
+        variable_promote(b, v, side[0].node);
+        variable_promote(b, v, side[1].node);
+    }
+    mem_free(reached);
+    if (has_unknown)
+        return 0;
+    build_fail(b, text, "this equation does not contain the highest derivative of any variable");
+    return err_hint(b->parser.err,
+                    "differentiate the equation, or solve it for one variable and define that "
+                    "variable in \"let\"; algebraic constraints are not supported");
+}
+
+static int read_equation(struct builder *b, const struct model_text *text, struct real_system *s)
+{
+    struct expr_graph *g = &b->m->graph;
+    struct expr_value side[2];
+    if (build_prepare(b, text) || parse_equation(&b->parser, text->text, side))
+        return -1;
+    const node_id part[] = {side[0].node.re, side[1].node.re, side[0].node.im, side[1].node.im};
+    bool is_complex = part[2] != NODE_NONE || part[3] != NODE_NONE;
+    if (check_unknowns(b, text, part, side))
+        return -1;
+    if (!node_is_affine(g, part, 4, s->unknown, s->unknown_count)) {
+        build_fail(b, text, "this equation is not linear in the highest derivatives");
+        return err_hint(b->parser.err, "solve the equation for its highest derivative");
+    }
+    for (int i = 0; i <= is_complex; i++, s->equation_count++)
+        for (int k = 0; k < 2; k++)
+            s->side[k][s->equation_count] =
+                i == 0 ? side[k].node.re : pair_imaginary(g, side[k].node);
+    return 0;
+}
+
+/* Writes the equations as M unknown = b, and solves them. */
+static enum mass_matrix_status solve_system(struct expr_graph *g, struct real_system *s,
+                                            node_id *solution)
+{
+    const size_t n = s->unknown_count;
+    node_id residual[MODEL_STATES_MAX], column[MODEL_STATES_MAX], zero[MODEL_STATES_MAX];
+    node_id *system = mem_alloc(n * (n + 1), sizeof *system), one = node_constant(g, 1);
+    for (size_t i = 0; i < n; i++)
+        zero[i] = residual[i] = node_constant(g, 0);
+    for (int k = 0; k < 2; k++) { /* only the sides that have an unknown are differentiated */
+        node_substitute(g, s->side[k], n, s->unknown, zero, n, column);
+        for (size_t i = 0; i < n; i++) {
+            if (column[i] != s->side[k][i])
+                residual[i] =
+                    node_apply(g, k == 0 ? NODE_ADD : NODE_SUB, residual[i], s->side[k][i]);
+            s->side[k][i] = column[i];
+        }
+    }
+    for (size_t j = 0; j < n; j++) {
+        node_differentiate(g, residual, n, &s->unknown[j], &one, 1, column);
+        node_substitute(g, column, n, s->unknown, zero, n, column);
+        for (size_t i = 0; i < n; i++)
+            system[i * (n + 1) + j] = column[i];
+    }
+    for (size_t i = 0; i < n; i++)
+        system[i * (n + 1) + n] = node_sub(g, s->side[1][i], s->side[0][i]);
+    const enum mass_matrix_status status = mass_matrix_solve(g, system, n, solution);
+    mem_free(system);
+    return status;
+}
+
+static int refuse_mass_matrix(struct builder *b, enum mass_matrix_status status)
+{
+    if (status == MASS_MATRIX_TOO_LARGE) {
+        build_fail(b, NULL,
+                   "the mass matrix couples more than %d highest derivatives; so large a matrix "
+                   "must be sparse and consist of numbers",
+                   MASS_BLOCK_MAX);
+        return err_hint(b->parser.err, "solve the equations for their highest derivatives");
+    }
+    build_fail(b, NULL,
+               "the equations cannot be solved for their highest derivatives, because the mass "
+               "matrix is singular");
+    return err_hint(b->parser.err, "check for a zero coefficient or a repeated equation, and "
+                                   "eliminate any algebraic constraints");
+}
+
+static void set_right_sides(struct builder *b, const node_id *solution)
+{
+    for (struct variable *v = b->variable; v < b->variable + b->variable_count; v++) {
+        v->highest.re = *solution++;
+        v->highest.im = v->is_complex ? *solution++ : NODE_NONE;
+        for (unsigned order = 0; order < v->order; order++) {
+            struct node_pair rate = variable_value(b, v, order + 1);
+            b->m->state[variable_state(v, order)].rhs = rate.re;
+            if (v->is_complex)
+                b->m->state[variable_state(v, order) + 1].rhs = rate.im;
+        }
+    }
+}
+
+/* Replaces nodes in the definitions that have been parsed. */
+static void update_definitions(struct builder *b, const node_id *from, const node_id *to,
+                               size_t count)
+{
+    const size_t n = b->d->let.count;
+    node_id *node = mem_alloc(3 * n + 1, sizeof *node);
+    for (size_t i = 0; i < n; i++) {
+        const struct expr_value *x = &b->definition[i].value;
+        memcpy(&node[3 * i], (node_id[]){x->node.re, x->node.im, x->margin}, 3 * sizeof *node);
+    }
+    node_substitute(&b->m->graph, node, 3 * n, from, to, count, node);
+    for (size_t i = 0; i < n; i++) {
+        struct expr_value *x = &b->definition[i].value;
+        x->node = pair_with(&b->m->graph, x->node, node[3 * i], node[3 * i + 1]);
+        x->margin = node[3 * i + 2];
+    }
+    mem_free(node);
+}
+
+void equations_restrict_definitions(struct builder *b)
+{
+    for (const struct variable *v = b->variable; v < b->variable + b->variable_count; v++)
+        for (unsigned order = 0; v->stays_real && order < v->order; order++) {
+            const node_id zero = node_constant(&b->m->graph, 0);
+            const node_id im =
+                node_variable(&b->m->graph, NODE_STATE, variable_state(v, order) + 1);
+            update_definitions(b, &im, &zero, 1);
+        }
+}
+
+int equations_read(struct builder *b)
+{
+    struct real_system s = {0};
+    node_id solution[MODEL_STATES_MAX] = {0};
+    for (const struct variable *v = b->variable; v < b->variable + b->variable_count; v++) {
+        s.unknown[s.unknown_count++] = v->highest.re;
+        if (v->is_complex)
+            s.unknown[s.unknown_count++] = v->highest.im;
+    }
+    for (size_t i = 0; i < b->d->equations.count; i++)
+        if (read_equation(b, &b->d->equations.list[i], &s))
+            return -1;
+    if (b->must_repeat)
+        return 0;
+    const enum mass_matrix_status status = s.equation_count == s.unknown_count
+                                               ? solve_system(&b->m->graph, &s, solution)
+                                               : MASS_MATRIX_SINGULAR;
+    if (status != MASS_MATRIX_SOLVED)
+        return refuse_mass_matrix(b, status);
+    set_right_sides(b, solution);
+    update_definitions(b, s.unknown, solution, s.unknown_count);
+    return 0;
+}

@@ -1,0 +1,193 @@
+/* model_format of build.h. A long subexpression that is shared gets a name, _1, _2, ..., so that
+ * the text is no larger than the graph. Very long ones get a name too, which bounds recursion. */
+#include "common/model/builder/build.h"
+
+#include "common/base/number.h"
+#include <math.h>
+#include <string.h>
+
+#define SHARED_SIZE_MAX 16 /* nodes */
+#define INLINE_SIZE_MAX 200
+
+enum precedence { LEVEL_SUM, LEVEL_PRODUCT, LEVEL_SIGN, LEVEL_POWER, LEVEL_ATOM };
+
+static const struct {
+    const char *text;
+    enum precedence level;
+} operators[NODE_POW + 1] = {[NODE_NEG] = {"-", LEVEL_PRODUCT}, [NODE_ADD] = {" + ", LEVEL_SUM},
+                             [NODE_SUB] = {" - ", LEVEL_SUM},   [NODE_MUL] = {"*", LEVEL_PRODUCT},
+                             [NODE_DIV] = {"/", LEVEL_PRODUCT}, [NODE_POWI] = {"^", LEVEL_POWER},
+                             [NODE_POW] = {"^", LEVEL_POWER}};
+
+struct printer {
+    const struct model *m;
+    size_t *name; /* [node] 0: it has none */
+    struct buf *out;
+};
+
+static void print_node(const struct printer *p, node_id n, enum precedence least);
+
+static void print_leaf(const struct printer *p, const struct expr_node *x)
+{
+    const struct model *m = p->m;
+    char number[NUMBER_TEXT];
+    if (x->op == NODE_CONSTANT) {
+        number_format(x->value, number);
+        buf_str(p->out, x->value == M_PI ? "pi" : number);
+    } else if (x->op == NODE_OBSERVABLE) {
+        buf_str(p->out, m->observable[x->index].kind == OBSERVE_PERIOD ? "period" : "periodic");
+    } else {
+        buf_str(p->out, x->op == NODE_TIME    ? "t"
+                        : x->op == NODE_STATE ? m->state[x->index].name
+                                              : m->parameter[x->index]);
+    }
+}
+
+static void print_call(const struct printer *p, const struct expr_node *x)
+{
+    const node_id operand[] = {x->a, x->b, x->c};
+    buf_str(p->out, x->op == NODE_TABLE   ? p->m->table[x->index].name
+                    : x->op == NODE_WHERE ? "where"
+                                          : node_op_name(x->op));
+    for (unsigned i = 0; i < x->order; i++)
+        buf_str(p->out, "'");
+    for (size_t i = 0; i < 3 && operand[i] != NODE_NONE; i++) {
+        buf_str(p->out, i == 0 ? "(" : ", ");
+        print_node(p, operand[i], LEVEL_SUM);
+    }
+    buf_str(p->out, ")");
+}
+
+static enum precedence find_level(const struct expr_node *x)
+{
+    if (x->op == NODE_CONSTANT)
+        return signbit(x->value) ? LEVEL_PRODUCT : LEVEL_ATOM;
+    return x->op <= NODE_POW && operators[x->op].text != NULL ? operators[x->op].level : LEVEL_ATOM;
+}
+
+static void print_operation(const struct printer *p, const struct expr_node *x)
+{
+    enum precedence level = find_level(x);
+    if (x->op >= NODE_CONSTANT) {
+        print_leaf(p, x);
+    } else if (level == LEVEL_ATOM) {
+        print_call(p, x);
+    } else if (x->op == NODE_NEG) {
+        buf_str(p->out, "-");
+        print_node(p, x->a, LEVEL_PRODUCT);
+    } else {
+        print_node(p, x->a, level == LEVEL_POWER ? LEVEL_ATOM : level);
+        buf_str(p->out, operators[x->op].text);
+        print_node(p, x->b, level + 1);
+    }
+}
+
+static void print_node(const struct printer *p, node_id n, enum precedence least)
+{
+    const struct expr_node *x = &p->m->graph.node[n];
+    if (p->name[n] != 0) {
+        buf_printf(p->out, "_%zu", p->name[n]);
+        return;
+    }
+    buf_str(p->out, find_level(x) < least ? "(" : "");
+    print_operation(p, x);
+    buf_str(p->out, find_level(x) < least ? ")" : "");
+}
+
+/* Returns owned counts: how often each node is an operand or a root of what is printed. */
+static size_t *count_uses(const struct model *m)
+{
+    const struct expr_graph *g = &m->graph;
+    size_t *uses = mem_alloc(g->count + 1, sizeof *uses), *of = uses + 1; /* of[NODE_NONE] exists */
+    of[m->times.from]++;
+    of[m->period]++;
+    for (size_t i = 0; i < m->state_count; i++) {
+        of[m->state[i].rhs]++;
+        of[m->state[i].initial]++;
+    }
+    for (const struct model_event *e = m->event; e < m->event + m->event_count; e++) {
+        of[e->condition]++;
+        for (size_t i = 0; e->reset != NULL && i < m->state_count; i++)
+            of[e->reset[i]]++;
+    }
+    for (size_t n = g->count; n-- > 0;) {
+        of[g->node[n].a] += of[n] > 0;
+        of[g->node[n].b] += of[n] > 0;
+        of[g->node[n].c] += of[n] > 0;
+    }
+    return memmove(uses, of, g->count * sizeof *uses);
+}
+
+static void print_definitions(struct printer *p)
+{
+    const struct expr_graph *g = &p->m->graph;
+    size_t *uses = count_uses(p->m), *size = mem_alloc(g->count, sizeof *size), count = 0;
+    for (size_t n = 0; n < g->count; n++) {
+        const node_id operand[] = {g->node[n].a, g->node[n].b, g->node[n].c};
+        size[n] = 1;
+        for (size_t i = 0; uses[n] > 0 && i < 3 && operand[i] != NODE_NONE; i++)
+            size[n] += size[operand[i]];
+        if (size[n] <= (uses[n] > 1 ? SHARED_SIZE_MAX : INLINE_SIZE_MAX))
+            continue;
+        buf_printf(p->out, "_%zu = ", ++count);
+        print_operation(p, &g->node[n]);
+        buf_str(p->out, "\n");
+        p->name[n] = count;
+        size[n] = 1;
+    }
+    mem_free(size);
+    mem_free(uses);
+}
+
+/* Whether the equation of the state only says that the derivative of x is x'. */
+static bool is_trivial(const struct model *m, const struct model_state *s)
+{
+    const struct expr_node *rhs = &m->graph.node[s->rhs];
+    size_t len = strlen(s->name) - (s->part != STATE_REAL);
+    return rhs->op == NODE_STATE && strncmp(m->state[rhs->index].name, s->name, len) == 0 &&
+           strncmp(m->state[rhs->index].name + len, "'", 1) == 0;
+}
+
+static void print_assignment(const struct printer *p, const char *before, const char *name,
+                             node_id n)
+{
+    if (n == NODE_NONE)
+        return;
+    buf_printf(p->out, "%s%s = ", before, name);
+    print_node(p, n, LEVEL_SUM);
+}
+
+static void print_event(const struct printer *p, const struct model_event *e)
+{
+    buf_printf(p->out, "%s: when ", e->name);
+    print_node(p, e->condition, LEVEL_SUM);
+    buf_printf(p->out, " %s 0%s", e->includes_zero ? ">=" : ">", e->stops ? ", stop" : "");
+    for (size_t i = 0; e->reset != NULL && i < p->m->state_count; i++)
+        print_assignment(p, ", ", p->m->state[i].name, e->reset[i]);
+    buf_str(p->out, "\n");
+}
+
+void model_format(const struct model *m, struct buf *out)
+{
+    struct printer p = {m, mem_alloc(m->graph.count, sizeof *p.name), out};
+    bool has_start = false;
+    print_definitions(&p);
+    for (const struct model_state *s = m->state; s < m->state + m->state_count; s++) {
+        has_start |= s->initial != NODE_NONE;
+        if (is_trivial(m, s))
+            continue;
+        print_assignment(&p, s->name, "'", s->rhs);
+        buf_str(out, "\n");
+    }
+    if (has_start) {
+        print_assignment(&p, "start: ", "t", m->times.from);
+        for (size_t i = 0; i < m->state_count; i++)
+            print_assignment(&p, ", ", m->state[i].name, m->state[i].initial);
+        buf_str(out, "\n");
+    }
+    print_assignment(&p, "", "period", m->period);
+    buf_str(out, m->period != NODE_NONE ? "\n" : "");
+    for (size_t i = 0; i < m->event_count; i++)
+        print_event(&p, &m->event[i]);
+    mem_free(p.name);
+}

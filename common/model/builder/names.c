@@ -1,0 +1,325 @@
+/* See builder.h. The job's names take precedence over built-in ones. An expression is a function of
+ * time and states until a time argument or a reduction turns it into an observable. */
+#include "common/model/builder/builder.h"
+#include <stdio.h>
+#include <math.h>
+
+#include <string.h>
+
+#define TEXT_MAX        (1U << 18)
+#define DEPTH_MAX       128
+#define NAMES_SHOWN_MAX 40
+
+static bool is_bracket(char c)
+{
+    return c == '(' || c == '[';
+}
+
+/* ---- the time ---- */
+
+static node_id interpolate_time(struct builder *b, node_id index)
+{
+    struct expr_graph *g = &b->m->graph;
+    const struct model_times t = b->m->times;
+    const node_id steps = node_sub(g, b->time_count, node_constant(g, 1));
+    if (!t.is_logarithmic) {
+        node_id step = node_div(g, node_sub(g, t.to, t.from), steps);
+        return node_add(g, node_mul(g, index, step), t.from);
+    }
+    node_id ratio = node_div(g, t.to, t.from);
+    return node_mul(g, t.from, node_apply(g, NODE_POW, ratio, node_div(g, index, steps)));
+}
+
+static node_id find_time(struct builder *b, size_t k)
+{
+    struct expr_graph *g = &b->m->graph;
+    const struct model_times t = b->m->times;
+    if (t.value != NULL || t.node != NULL)
+        return t.value != NULL ? node_constant(g, t.value[k]) : t.node[k];
+    if (k == 0 || k + 1 == t.count)
+        return k == 0 ? t.from : t.to;
+    return interpolate_time(b, node_constant(g, (double)k));
+}
+
+/* t[k], if k or the number of times depends on parameters. It is NaN where k is no index. */
+static node_id find_swept_time(struct builder *b, node_id k)
+{
+    struct expr_graph *g = &b->m->graph;
+    const node_id one = node_constant(g, 1), last = node_sub(g, b->time_count, one);
+    k = node_where(g, node_apply(g, NODE_STEP, k, NODE_NONE), k, node_add(g, k, b->time_count));
+    node_id time = node_constant(g, NAN);
+    if (b->d->times.from.text == NULL) {
+        for (size_t i = 0; i < b->m->times.count; i++) {
+            const node_id listed = find_time(b, i);
+            time = node_where(g, node_sub(g, k, node_constant(g, (double)i)), time, listed);
+        }
+        return time;
+    }
+    const node_id valid =
+        node_apply(g, NODE_MOD, node_apply(g, NODE_FLOOR, k, NODE_NONE), b->time_count);
+    const node_id inner = interpolate_time(b, k);
+    time = node_where(g, node_sub(g, k, valid), time, inner);
+    return node_where(g, node_sub(g, k, last), time, b->m->times.to);
+}
+
+static int parse_t(struct builder *b, struct expr_word w, struct expr_value *out)
+{
+    struct expr_parser *p = &b->parser;
+    struct expr_value index;
+    size_t k;
+    if (parse_peek(p) == '(') {
+        parse_fail(p, w.at, "\"t\" is the time, not a function");
+        return err_hint(p->err,
+                        "write t[k] for the output time with index k, or t*(...) for a product");
+    }
+    *out = value_real(node_variable(p->graph, NODE_TIME, 0));
+    if (*p->at != '[')
+        return 0;
+    if (b->stage <= STAGE_TIMES) {
+        parse_fail(p, w.at, "an output time t[k] cannot be used in this part of the job");
+        return err_hint(p->err, "use t[k] only in initial conditions, events and outputs");
+    }
+    if (parse_arguments(p, w, 1, &index))
+        return -1;
+    const struct expr_node *x = &p->graph->node[index.node.re];
+    if (b->d->response != NULL &&
+        (x->uses | p->graph->node[b->time_count].uses) == USES_PARAMETER) {
+        *out = value_real(find_swept_time(b, index.node.re));
+        return 0;
+    }
+    if (x->op != NODE_CONSTANT || index.node.im != NODE_NONE) {
+        parse_fail(p, w.at, "the index k in t[k] must be a constant");
+        return err_hint(p->err, "write an integer, as in t[0] or t[-1]");
+    }
+    if (parse_time_index(p, w.at, x->value, b->m->times.count, &k))
+        return -1;
+    *out = value_real(find_time(b, k));
+    return 0;
+}
+
+/* ---- the job's names ---- */
+
+static int parse_table(struct builder *b, struct expr_word w, size_t table, unsigned order,
+                       struct expr_value *out)
+{
+    struct expr_parser *p = &b->parser;
+    node_id time = node_variable(p->graph, NODE_TIME, 0);
+    struct expr_value x = value_real(time);
+    if (is_bracket(parse_peek(p)) && parse_arguments(p, w, 1, &x))
+        return -1;
+    if (x.node.im != NODE_NONE || (pair_uses(p->graph, x.node) & USES_STATE) != 0 ||
+        !node_is_affine(p->graph, &x.node.re, 1, &time, 1)) {
+        parse_fail(
+            p, w.at,
+            "the argument of the tabulated function \"%.*s\" must be a real linear function of t",
+            EXPR_SHOW(w));
+        return err_hint(p->err, "write %.*s(t) or %.*s(a*t + b)", EXPR_SHOW(w), EXPR_SHOW(w));
+    }
+    *out = value_real(node_table(p->graph, table, order, x.node.re));
+    return 0;
+}
+
+static int refuse_order(struct builder *b, struct expr_word w, const struct variable *v)
+{
+    struct expr_parser *p = &b->parser;
+    if (v == NULL) {
+        parse_fail(
+            p, w.at,
+            "\"%.*s\" has a prime, but only the variables of the equations can be differentiated",
+            EXPR_SHOW(w));
+        return err_hint(p->err, "write the derivative in terms of the variables, such as %s'",
+                        b->variable[0].name);
+    }
+    parse_fail(p, w.at, "the equations define the derivatives of \"%s\" up to order %u only",
+               v->name, v->order);
+    return err_hint(p->err, "write this derivative in terms of lower ones");
+}
+
+/* A definition or a parameter, which takes a time argument only if it depends on time. */
+static int parse_symbol(struct builder *b, struct expr_word w, const struct symbol *s,
+                        struct expr_value *out)
+{
+    struct expr_parser *p = &b->parser;
+    *out = s->kind == SYMBOL_DEFINITION
+               ? b->definition[s->index].value
+               : value_real(node_variable(p->graph, NODE_PARAMETER, s->index));
+    b->length = s->kind == SYMBOL_DEFINITION ? b->definition[s->index].length : 1;
+    if (!is_bracket(parse_peek(p)))
+        return 0;
+    if (b->length == LENGTH_SERIES)
+        return observables_parse_time(b, w, out);
+    const char *open = p->at++;
+    parse_peek(p);
+    if (s->kind == SYMBOL_DEFINITION && expr_word_is(expr_word_at(p->at), "t")) {
+        p->at++; /* k(t) may be constant */
+        if (parse_peek(p) == ')' || *p->at == ']')
+            return parse_close(p, open);
+    }
+    parse_fail(p, w.at, "\"%.*s\" does not depend on time, so it takes no argument", EXPR_SHOW(w));
+    return err_hint(p->err, "if you meant a product, write %.*s*(...)", EXPR_SHOW(w));
+}
+
+/* ---- unknown names ---- */
+
+/* Keyboards have the micro sign, U+00B5, which looks like the Greek letter mu, U+03BC. */
+static bool starts_with_mu(const char *s)
+{
+    return strncmp(s, "\xc2\xb5", 2) == 0 || strncmp(s, "\xce\xbc", 2) == 0;
+}
+
+/* Returns whether the unknown word is the name, but for the two kinds of mu. */
+static bool differs_in_mu(struct expr_word w, const char *name)
+{
+    size_t i = 0;
+    while (i < w.len &&
+           (w.at[i] == name[i] || (starts_with_mu(w.at + i) && starts_with_mu(name + i))))
+        i += w.at[i] == name[i] ? 1 : 2;
+    return i == w.len && name[i] == '\0';
+}
+
+static bool is_event(const struct builder *b, struct expr_word w)
+{
+    for (size_t i = 0; i < b->m->event_count; i++)
+        if (expr_word_is(w, b->m->event[i].name))
+            return true;
+    return false;
+}
+
+static void suggest_output(struct builder *b, struct expr_word w)
+{
+    static const char *const keywords[] = {
+        "trace", "stable", "period", "multiplier", "quasienergy", "lyapunov", "lnabs",
+        "mean",  "first",  "last",   "count",      "section",     NULL};
+    char word[32];
+    snprintf(word, sizeof word, "%.*s", EXPR_SHOW(w));
+    const char *meant = expr_nearest(word, keywords);
+    if (meant != NULL)
+        err_hint(b->parser.err, "did you mean %s?", meant);
+    else if (w.at[w.len] == '[' &&
+             strncmp(b->parser.err->hint, "the functions", strlen("the functions")) == 0)
+        err_hint(b->parser.err, "for the solution at the output time with index k, write %s(t[k])",
+                 b->variable[0].name);
+}
+
+static int refuse_unknown(struct builder *b, struct expr_word w)
+{
+    struct expr_parser *p = &b->parser;
+    const char **names = mem_alloc(b->variable_count + b->symbol_count + 2, sizeof *names);
+    size_t n = 0;
+    names[n++] = "t";
+    for (size_t i = 0; i < b->variable_count; i++)
+        names[n++] = b->variable[i].name;
+    for (size_t i = 0; i < b->symbol_count; i++)
+        names[n++] = b->symbol[i].name;
+    parse_unknown(p, w, &(struct expr_scope){.variables = names, .variable_count = n});
+    for (size_t i = 0; i < n; i++)
+        if (!expr_word_is(w, names[i]) && differs_in_mu(w, names[i]))
+            err_hint(
+                p->err,
+                "did you mean \"%s\"? The micro sign (U+00B5) and the Greek letter mu (U+03BC) "
+                "look alike, but are different characters",
+                names[i]);
+    mem_free((void *)names);
+    if (b->stage == STAGE_OUTPUTS && is_event(b, w))
+        return err_hint(p->err,
+                        "%.*s is an event, not a number; write first(%.*s) or last(%.*s) for its "
+                        "time, as in %s(first(%.*s))",
+                        EXPR_SHOW(w), EXPR_SHOW(w), EXPR_SHOW(w), b->variable[0].name,
+                        EXPR_SHOW(w));
+    if (b->stage == STAGE_OUTPUTS && strncmp(p->err->hint, "did you", strlen("did you")) != 0)
+        suggest_output(b, w);
+    struct expr_word rest = {w.at + 1, w.len - 1};
+    if (w.at[0] == 'd' && (symbols_find_variable(b, rest) != NULL || expr_word_is(rest, "t")))
+        return err_hint(p->err, "write derivatives with primes, as in %s'",
+                        expr_word_is(rest, "t") ? "x" : symbols_find_variable(b, rest)->name);
+    if (strncmp(p->err->hint, "the known names are", strlen("the known names are")) == 0 &&
+        (b->stage == STAGE_EQUATIONS || n > NAMES_SHOWN_MAX))
+        return err_hint(p->err,
+                        "if %.*s is a parameter, define it in \"let\" or \"grid\"; if it is a "
+                        "variable, add an equation for %.*s'",
+                        EXPR_SHOW(w), EXPR_SHOW(w));
+    return -1;
+}
+
+static int parse_builtin(struct builder *b, struct expr_word w, struct expr_value *out)
+{
+    struct expr_parser *p = &b->parser;
+    bool is_found;
+    double value;
+    if (expr_word_is(w, "t"))
+        return parse_t(b, w, out);
+    if (observables_parse(b, w, &is_found, out))
+        return -1;
+    if (is_found)
+        return 0;
+    if (is_bracket(parse_peek(p)) && parse_is_function(p, w))
+        return parse_function(p, w, out);
+    if (parse_find_constant(w, &value)) {
+        *out = value_real(node_constant(p->graph, value));
+    } else if (p->allows_complex && expr_word_is(w, "i")) {
+        *out = value_real(node_constant(p->graph, 0));
+        out->node.im = node_constant(p->graph, 1);
+    } else {
+        return refuse_unknown(b, w);
+    }
+    if (!is_bracket(*p->at))
+        return 0;
+    parse_fail(p, w.at, "\"%.*s\" is a number, not a function", EXPR_SHOW(w));
+    return err_hint(p->err, "if you meant a product, write %.*s*(...)", EXPR_SHOW(w));
+}
+
+static int resolve_name(struct builder *b, struct expr_word w, struct expr_value *out)
+{
+    unsigned order = expr_take_primes(&b->parser.at);
+    const struct variable *v = symbols_find_variable(b, w);
+    if (v != NULL && b->stage == STAGE_OUTPUTS && model_defers_drive(b->m)) {
+        bool is_found; /* outputs do not see the background, whose variable may be called mu */
+        const int status = spectrum_parse(b, w, &is_found, out);
+        if (status != 0 || is_found)
+            return status;
+    }
+    const struct symbol *s = v == NULL ? symbols_find(b, w) : NULL;
+    if (s != NULL && s->kind == SYMBOL_TABLE)
+        return parse_table(b, w, s->index, order, out);
+    if (order > (v != NULL ? v->order : 0))
+        return refuse_order(b, w, v);
+    if (v == NULL)
+        return s != NULL ? parse_symbol(b, w, s, out) : parse_builtin(b, w, out);
+    *out = value_of(variable_value(b, v, order));
+    return is_bracket(parse_peek(&b->parser)) ? observables_parse_time(b, w, out) : 0;
+}
+
+static int parse_name(struct expr_parser *p, struct expr_word w, struct expr_value *out)
+{
+    struct builder *b = p->context;
+    const size_t length = b->length;
+    b->length = 1;
+    if (resolve_name(b, w, out))
+        return -1;
+    if (pair_uses(p->graph, out->node) & (USES_TIME | USES_STATE))
+        b->length = LENGTH_SERIES;
+    b->length = length > b->length ? length : b->length;
+    if (p->graph->count > MODEL_NODES_MAX) {
+        parse_fail(p, w.at,
+                   "the job's expressions are too large: together they have more than %d distinct "
+                   "operations",
+                   MODEL_NODES_MAX);
+        return err_hint(p->err, "simplify the equations, or split the outputs among several jobs");
+    }
+    unsigned uses = pair_uses(p->graph, out->node) & b->excluded;
+    if (uses == 0)
+        return 0;
+    parse_fail(p, w.at, "%s must not depend on %s, so it cannot contain \"%.*s\"", b->what,
+               uses & USES_STATE  ? "the variables"
+               : uses & USES_TIME ? "time"
+                                  : "the parameters",
+               EXPR_SHOW(w));
+    return err_hint(p->err, "write a number%s",
+                    b->excluded & USES_PARAMETER ? "" : ", or an expression in the parameters");
+}
+
+const struct expr_dialect model_dialect = {.parse_name = parse_name,
+                                           .text_max = TEXT_MAX,
+                                           .depth_max = DEPTH_MAX,
+                                           .token_max = TEXT_MAX,
+                                           .has_primes = true};

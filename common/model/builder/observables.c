@@ -1,0 +1,522 @@
+/* See builder.h: what the trajectory provides. spectrum.c has the outputs of Floquet theory. */
+#include "common/model/builder/builder.h"
+
+#include "common/model/sample.h"
+#include <math.h>
+#include <string.h>
+
+#define SECTION_LENGTH_MAX (1 << 20)
+
+static int require_output(struct builder *b, struct expr_word w)
+{
+    if (b->stage == STAGE_OUTPUTS)
+        return 0;
+    parse_fail(&b->parser, w.at,
+               "\"%.*s\" is computed from the solution, so it can be used only in outputs",
+               EXPR_SHOW(w));
+    return err_hint(b->parser.err, "in equations, write variables without a time argument; if you "
+                                   "meant a constant with this name, define it in \"let\"");
+}
+
+static const struct expr_node *find_constant(const struct builder *b, node_id n)
+{
+    return n != NODE_NONE && b->m->graph.node[n].op == NODE_CONSTANT ? &b->m->graph.node[n] : NULL;
+}
+
+/* Finds the observable of more than one value that x uses; NULL if there is none. Fails if it uses
+ * several that do not match. */
+static int find_dimension(struct builder *b, const char *at, struct node_pair x,
+                          const struct observable **found)
+{
+    const struct model *m = b->m;
+    *found = NULL;
+    if ((pair_uses(&m->graph, x) & USES_OBSERVABLE) == 0)
+        return 0;
+    bool *is_used = sample_find_observables(m, (node_id[]){x.re, x.im}, 2), matches = true;
+    for (const struct observable *o = m->observable; o < m->observable + m->observable_count; o++) {
+        if (!is_used[o - m->observable] || o->length == 1)
+            continue;
+        matches &= *found == NULL || (o->kind == (*found)->kind && o->length == (*found)->length);
+        *found = o;
+    }
+    mem_free(is_used);
+    if (matches && (*found == NULL || (*found)->kind == OBSERVE_SERIES ||
+                    (pair_uses(&m->graph, x) & USES_TIME) == 0))
+        return 0;
+    parse_fail(&b->parser, at,
+               "one output cannot combine section(...) with a time series, or with a section that "
+               "has a different number of points");
+    return err_hint(b->parser.err,
+                    "write the whole expression as the first argument of a single section(...)");
+}
+
+int observables_sample(struct builder *b, const char *at, struct node_pair *x)
+{
+    struct model *m = b->m;
+    const struct observable *dimension;
+    bool is_series = b->length == LENGTH_SERIES;
+    if (is_series && m->times.count < 2) {
+        parse_fail(&b->parser, at, "a time series needs at least two times");
+        return err_hint(
+            b->parser.err,
+            "list at least two times in \"t\", or request the value at one time, as in %s(10)",
+            b->variable[0].name);
+    }
+    if (is_series) {
+        x->re = sample_series(m, x->re);
+        x->im = x->im != NODE_NONE ? sample_series(m, x->im) : NODE_NONE;
+    }
+    if (find_dimension(b, at, *x, &dimension))
+        return -1;
+    if (dimension != NULL && dimension->kind == OBSERVE_SECTION)
+        b->length = dimension->length;
+    return 0;
+}
+
+/* ---- values ---- */
+
+static int check_time(struct builder *b, struct expr_word w, node_id time)
+{
+    struct expr_parser *p = &b->parser;
+    const struct model *m = b->m;
+    if (m->graph.node[time].uses & (USES_TIME | USES_STATE)) {
+        parse_fail(p, w.at, "the argument of \"%.*s\" must be t or a fixed time", EXPR_SHOW(w));
+        return err_hint(p->err,
+                        "delayed arguments such as x(t - 1) are not supported; if you meant a "
+                        "product, write %.*s*(...)",
+                        EXPR_SHOW(w));
+    }
+    if (require_output(b, w))
+        return -1;
+    if (!sample_is_point_node(m, time) && !sample_is_found_time(m, time)) {
+        parse_fail(p, w.at,
+                   "the time argument of \"%.*s\" cannot be calculated from other results, as in "
+                   "x(first(y > 0) + 1)",
+                   EXPR_SHOW(w));
+        return err_hint(p->err, "use first(...), last(...) or end by itself as the time argument");
+    }
+    const struct expr_node *t = find_constant(b, time), *from = find_constant(b, m->times.from);
+    const struct expr_node *to = find_constant(b, m->times.to);
+    if (t == NULL || from == NULL || to == NULL || t->value == from->value ||
+        (t->value > from->value) == (to->value >= from->value))
+        return 0;
+    if (t->value > from->value) {
+        parse_fail(
+            p, w.at,
+            "the time %.15g is after the initial time, %.15g, but the job integrates backward",
+            t->value, from->value);
+        return err_hint(p->err, "use a time within the job's time span \"t\"");
+    }
+    parse_fail(p, w.at, "the time %.15g is before the initial time, %.15g", t->value, from->value);
+    if (b->d->response != NULL)
+        return err_hint(p->err, "use a time within the time span z.t");
+    return err_hint(p->err, "use a time within the job's time span \"t\"; to integrate backward, "
+                            "list the times in decreasing order");
+}
+
+/* f(a t + b), for a definition of time alone. */
+static bool is_time_change(struct expr_graph *g, struct node_pair f, node_id argument)
+{
+    node_id time = node_variable(g, NODE_TIME, 0);
+    return (pair_uses(g, f) & USES_STATE) == 0 && (g->node[argument].uses & USES_STATE) == 0 &&
+           node_is_affine(g, &argument, 1, &time, 1);
+}
+
+int observables_parse_time(struct builder *b, struct expr_word w, struct expr_value *x)
+{
+    struct expr_parser *p = &b->parser;
+    const struct observable *dimension;
+    struct expr_value time;
+    if (parse_arguments(p, w, 1, &time) || parse_require_real(p, w.at, &time, "the time argument"))
+        return -1;
+    const struct observable *found = sample_observable(b->m, time.node.re);
+    node_id t = found != NULL && found->kind == OBSERVE_END ? sample_end(b->m) : time.node.re;
+    if (p->graph->node[t].op == NODE_TIME)
+        return 0;
+    if (find_dimension(b, w.at, x->node, &dimension))
+        return -1;
+    if (dimension != NULL) {
+        parse_fail(
+            p, w.at,
+            "\"%.*s\" is already a time series or a Poincaré section, so it takes no time argument",
+            EXPR_SHOW(w));
+        return err_hint(p->err,
+                        "put the time argument into its definition instead, as in diff(x(10), k)");
+    }
+    if (!is_time_change(p->graph, x->node, t) && check_time(b, w, t))
+        return -1;
+    node_id re = sample_at(b->m, x->node.re, t);
+    node_id im = x->node.im != NODE_NONE ? sample_at(b->m, x->node.im, t) : NODE_NONE;
+    *x = value_of(pair_with(p->graph, x->node, re, im));
+    b->length = 1;
+    return 0;
+}
+
+/* ln|x|, which does not overflow if x is the value of a variable at a fixed time. */
+static int parse_lnabs(struct builder *b, struct expr_word w, struct expr_value *out)
+{
+    struct expr_parser *p = &b->parser;
+    if (b->d->response != NULL) {
+        const struct variable *z = symbols_find_variable(b, expr_word_at(b->d->response));
+        *out = value_of(variable_value(b, z, 0));
+        if (parse_peek(p) == '(' && (parse_check_lnabs(p, w) || observables_parse_time(b, w, out)))
+            return -1;
+    } else if (parse_arguments(p, w, 1, out)) {
+        return -1;
+    } else if ((p->graph->node[out->node.re].uses & (USES_STATE | USES_OBSERVABLE)) == 0 &&
+               out->node.im == NODE_NONE) {
+        parse_fail(p, w.at, "the argument of lnabs must be a value of the solution, not a time");
+        return err_hint(p->err, "name the variable, as in lnabs(x(10))");
+    }
+    const struct observable *re = sample_observable(b->m, out->node.re);
+    const struct observable *im =
+        out->node.im != NODE_NONE ? sample_observable(b->m, out->node.im) : re;
+    if (re == NULL || im == NULL || re->kind != OBSERVE_VALUE || im->kind != OBSERVE_VALUE ||
+        re->time != im->time)
+        return parse_apply(p, w.at, NODE_ABS, out, NULL, out) ||
+                       parse_apply(p, w.at, NODE_LOG, out, NULL, out)
+                   ? -1
+                   : 0;
+    struct observable o = *re;
+    o.kind = OBSERVE_LNABS;
+    if (out->node.im != NODE_NONE)
+        o.node = node_apply(p->graph, NODE_HYPOT, re->node, im->node);
+    *out = value_real(model_add_observable(b->m, &o));
+    return 0;
+}
+
+/* ---- reductions and sections ---- */
+
+static int require_span(struct builder *b, struct expr_word w)
+{
+    if (b->m->times.from != b->m->times.to)
+        return 0;
+    parse_fail(&b->parser, w.at,
+               "\"%.*s\" is computed over a time span, but the job has only one time",
+               EXPR_SHOW(w));
+    return err_hint(b->parser.err, "give a first and a last time, as in \"t\": [0, 100]");
+}
+
+/* Within an expression, only diff(...) of a function of time makes a series observable. */
+static bool has_derivative_series(const struct model *m, node_id n)
+{
+    bool *is_used = sample_find_observables(m, &n, 1), is_found = false;
+    for (size_t i = 0; i < m->observable_count; i++)
+        is_found |= is_used[i] && m->observable[i].kind == OBSERVE_SERIES;
+    mem_free(is_used);
+    return is_found;
+}
+
+/* With a deferred drive, the period is a constant by the time that a signal is needed. */
+static bool uses_results(const struct model *m, node_id n)
+{
+    bool *is_used = sample_find_observables(m, &n, 1), uses = false;
+    for (size_t i = 0; i < m->observable_count; i++)
+        uses |= is_used[i] && !(m->observable[i].kind == OBSERVE_PERIOD && model_defers_drive(m));
+    mem_free(is_used);
+    return uses;
+}
+
+static int refuse_derivative_series(struct builder *b, struct expr_word w)
+{
+    parse_fail(&b->parser, w.at, "the argument of \"%.*s\" cannot contain diff(...)", EXPR_SHOW(w));
+    return err_hint(b->parser.err,
+                    "store the derivative as a time series, and evaluate that afterwards; "
+                    "diff(%.*s(...), k) is in general a different quantity, the derivative of the "
+                    "result of \"%.*s\"",
+                    EXPR_SHOW(w), EXPR_SHOW(w));
+}
+
+/* A signal is a function of time, states and parameters. */
+static int check_signal(struct builder *b, struct expr_word w, node_id n)
+{
+    if (n == NODE_NONE || !uses_results(b->m, n))
+        return 0;
+    if (has_derivative_series(b->m, n))
+        return refuse_derivative_series(b, w);
+    parse_fail(&b->parser, w.at,
+               "\"%.*s\" is computed over all times, so its argument cannot contain another result "
+               "such as x(0) or mean(x)",
+               EXPR_SHOW(w));
+    return err_hint(b->parser.err,
+                    "move the other result outside the parentheses, as in max(x) - x(0)");
+}
+
+static int parse_bounds(struct builder *b, struct expr_word w, const char *open,
+                        struct observable *o)
+{
+    struct expr_parser *p = &b->parser;
+    node_id bound[2], time = node_variable(p->graph, NODE_TIME, 0);
+    if (parse_window(p, open, time, USES_TIME | USES_STATE, bound))
+        return -1;
+    o->from = bound[0];
+    o->to = bound[1];
+    for (int i = 0; i < 2; i++)
+        if (bound[i] != NODE_NONE && !sample_is_point_node(b->m, bound[i])) {
+            parse_fail(p, w.at, "the time window of \"%.*s\" must not depend on the solution",
+                       EXPR_SHOW(w));
+            return err_hint(
+                p->err,
+                "write the ends of the window as numbers, or as expressions in the parameters");
+        }
+    const struct expr_node *first = find_constant(b, b->m->times.from);
+    const struct expr_node *last = find_constant(b, b->m->times.to);
+    const struct expr_node *from = find_constant(b, o->from), *to = find_constant(b, o->to);
+    if (first == NULL || last == NULL)
+        return 0;
+    double low = fmin(first->value, last->value), high = fmax(first->value, last->value);
+    if (fmax(low, from != NULL ? from->value : low) < fmin(high, to != NULL ? to->value : high))
+        return 0;
+    parse_fail(p, w.at, "the time window of this output lies outside the job's time span %s",
+               b->d->response != NULL ? "z.t" : "\"t\"");
+    return err_hint(p->err, "choose a window that overlaps the times from %.15g to %.15g", low,
+                    high);
+}
+
+/* Takes the next argument if it is the name of an event. */
+static bool take_event(struct builder *b, struct trigger *trigger)
+{
+    struct expr_parser *p = &b->parser;
+    parse_peek(p);
+    struct expr_word w = expr_word_at(p->at);
+    p->at += w.len;
+    bool is_alone = parse_peek(p) == ',' || *p->at == ')';
+    for (size_t i = 0; is_alone && i < b->d->event_count; i++)
+        if (expr_word_is(w, b->m->event[i].name)) {
+            *trigger = (struct trigger){TRIGGER_EVENT, NODE_NONE, i, false};
+            return true;
+        }
+    p->at = w.at;
+    return false;
+}
+
+static struct trigger trigger_of(const struct expr_value *condition)
+{
+    return (struct trigger){condition->condition == CONDITION_ZERO ? TRIGGER_ZERO
+                                                                   : TRIGGER_POSITIVE,
+                            condition->margin, 0, condition->condition == CONDITION_NONNEGATIVE};
+}
+
+/* Adds an observable like o for each part of x. */
+static int observe_parts(struct builder *b, struct expr_word w, struct observable o,
+                         struct node_pair x, struct expr_value *out)
+{
+    if (check_signal(b, w, x.re) || check_signal(b, w, x.im) ||
+        (o.trigger.kind != TRIGGER_PERIODIC && check_signal(b, w, o.trigger.node)))
+        return -1;
+    b->length = o.length;
+    o.node = x.re;
+    *out = value_real(model_add_observable(b->m, &o));
+    o.node = x.im;
+    out->node.im = x.im != NODE_NONE ? model_add_observable(b->m, &o) : NODE_NONE;
+    out->node.type = x.type;
+    return 0;
+}
+
+/* `kind` says whether the argument is a real signal, any signal or a condition. */
+static int parse_reduction(struct builder *b, struct expr_word w, enum expr_reduction_kind kind,
+                           struct observable o, struct expr_value *out)
+{
+    struct expr_parser *p = &b->parser;
+    struct expr_value x;
+    const char *open = p->at++;
+    if (require_output(b, w) || require_span(b, w))
+        return -1;
+    if (kind < EXPR_FIRST || !take_event(b, &o.trigger)) {
+        if (parse_reduced(p, w, open, kind, &x))
+            return -1;
+        o.trigger = kind >= EXPR_FIRST ? trigger_of(&x) : o.trigger;
+    }
+    if ((parse_accept(p, ',') && parse_bounds(b, w, open, &o)) || parse_close(p, open))
+        return -1;
+    return observe_parts(b, w, o, kind < EXPR_FIRST ? x.node : pair_real(NODE_NONE), out);
+}
+
+static int refuse_section(struct expr_parser *p, const char *at, const char *fault)
+{
+    parse_fail(p, at, "%s", fault);
+    err_hint(p->err, "write section(x, x' < 0, 64) for the last 64 maxima of x, or section(x, "
+                     "period, 64) for x once per period");
+    return -1;
+}
+
+/* An event, a condition or a period. */
+static int parse_section_trigger(struct builder *b, struct expr_word w, const char *open,
+                                 struct trigger *trigger)
+{
+    struct expr_parser *p = &b->parser;
+    struct expr_value x;
+    if (take_event(b, trigger))
+        return 0;
+    const char *at = p->at;
+    if (parse_nested(p, open, BIND_ALL, &x))
+        return -1;
+    *trigger = trigger_of(&x);
+    if (x.condition != CONDITION_NONE)
+        return parse_trigger(p, w, &x);
+    const struct expr_node *constant = find_constant(b, x.node.re);
+    if (x.node.im != NODE_NONE || !sample_is_point_node(b->m, x.node.re) ||
+        (constant != NULL && !(constant->value > 0)))
+        return refuse_section(p, at,
+                              "the second argument of \"section\" must be a condition, an event or "
+                              "a positive period");
+    *trigger = (struct trigger){TRIGGER_PERIODIC, x.node.re, 0, false};
+    return 0;
+}
+
+static int parse_section(struct builder *b, struct expr_word w, struct observable o,
+                         struct expr_value *out)
+{
+    static const char arguments[] =
+        "\"section\" takes 3 arguments: a quantity, when to record it, and the number of points";
+    struct expr_parser *p = &b->parser;
+    struct expr_value x, count;
+    const char *open = p->at++;
+    if (require_span(b, w) || parse_nested(p, open, BIND_ALL, &x))
+        return -1;
+    if (!parse_accept(p, ','))
+        return refuse_section(p, w.at, arguments);
+    if (parse_section_trigger(b, w, open, &o.trigger))
+        return -1;
+    if (!parse_accept(p, ','))
+        return refuse_section(p, w.at, arguments);
+    parse_peek(p);
+    const char *at = p->at;
+    if (parse_nested(p, open, BIND_ALL, &count) || parse_close(p, open))
+        return -1;
+    const struct expr_node *n = count.node.im == NODE_NONE ? find_constant(b, count.node.re) : NULL;
+    if (n == NULL || !(n->value >= 1 && n->value <= SECTION_LENGTH_MAX) ||
+        n->value != floor(n->value))
+        return refuse_section(p, at,
+                              "the third argument of \"section\", the number of points, must be an "
+                              "integer from 1 to 2^20");
+    if (parse_peek(p) == '[') {
+        parse_fail(p, p->at, "a section cannot be indexed in an expression");
+        return err_hint(p->err, "for its last value, request one point, as in section(x, x' < 0, "
+                                "1); for other values, index the array of results");
+    }
+    o.length = (size_t)n->value;
+    return observe_parts(b, w, o, x.node, out);
+}
+
+static int parse_windowed(struct builder *b, struct expr_word w, struct observable o,
+                          struct expr_value *out)
+{
+    struct expr_parser *p = &b->parser;
+    if (require_span(b, w))
+        return -1;
+    const char *open = p->at;
+    if (parse_accept(p, '(') && (parse_bounds(b, w, open, &o) || parse_close(p, open)))
+        return -1;
+    if (o.kind == OBSERVE_LYAPUNOV && parse_peek(p) == '[') {
+        parse_fail(p, p->at, "\"lyapunov\" takes no index: only the largest exponent is computed");
+        return err_hint(p->err, "write lyapunov, or lyapunov(t > 100) to omit a transient");
+    }
+    return observe_parts(b, w, o, pair_real(NODE_NONE), out);
+}
+
+static int parse_keyword(struct builder *b, struct expr_word w, enum observable_syntax syntax,
+                         struct observable o, struct expr_value *out)
+{
+    switch (syntax) {
+    case SYNTAX_WINDOW:
+        return parse_windowed(b, w, o, out);
+    case SYNTAX_SIGNAL:
+        return parse_reduction(b, w, EXPR_MAX, o, out);
+    case SYNTAX_SECTION:
+        return parse_section(b, w, o, out);
+    default:
+        return observe_parts(b, w, o, pair_real(NODE_NONE), out);
+    }
+}
+
+/* ---- derivatives ---- */
+
+/* Finds the NODE_PARAMETER for the next name; NODE_NONE if the pass must be repeated to make one.
+ */
+static int parse_varied(struct builder *b, node_id *parameter)
+{
+    struct expr_parser *p = &b->parser;
+    parse_peek(p);
+    const struct expr_word w = expr_word_at(p->at);
+    const struct symbol *s = symbols_find(b, w);
+    p->at += w.len;
+    if (s != NULL && s->kind == SYMBOL_PARAMETER) {
+        *parameter = node_variable(p->graph, NODE_PARAMETER, s->index);
+        return 0;
+    }
+    struct definition *k =
+        s != NULL && s->kind == SYMBOL_DEFINITION ? &b->definition[s->index] : NULL;
+    if (k == NULL || k->value.node.im != NODE_NONE ||
+        (pair_uses(p->graph, k->value.node) & (USES_TIME | USES_STATE | USES_OBSERVABLE)) != 0) {
+        parse_fail(p, w.at,
+                   "the second argument of \"diff\" must be the name of a grid parameter, or of a "
+                   "real constant in \"let\"");
+        err_hint(p->err, "to differentiate with respect to an initial condition, make it a "
+                         "parameter, as in \"start\": {\"x\": \"x0\"}");
+        return -1;
+    }
+    *parameter = k->shift;
+    k->is_varied = true;
+    b->must_repeat |= k->shift == NODE_NONE;
+    return 0;
+}
+
+static int parse_diff(struct builder *b, struct expr_word w, struct expr_value *out)
+{
+    struct expr_parser *p = &b->parser;
+    const char *open = p->at++;
+    node_id parameter, part[2];
+    if (parse_nested(p, open, BIND_ALL, out))
+        return -1;
+    if (!parse_accept(p, ',')) {
+        parse_fail(p, w.at, "\"diff\" takes 2 arguments");
+        return err_hint(p->err, "write an output and a parameter, as in diff(x(10), k)");
+    }
+    if (parse_varied(b, &parameter))
+        return -1;
+    if (parse_peek(p) == ',') {
+        parse_fail(p, p->at, "\"diff\" takes 2 arguments");
+        return err_hint(p->err,
+                        "for a second derivative, nest the calls, as in diff(diff(x(10), k), k)");
+    }
+    if (parse_close(p, open) || observables_sample(b, w.at, &out->node))
+        return -1;
+    if (b->must_repeat)
+        return 0;
+    part[0] = out->node.re;
+    part[1] = out->node.im;
+    for (int i = 0; i < 2 && part[i] != NODE_NONE; i++)
+        if (variational_differentiate(&b->variational, part[i], parameter, &part[i], p->err))
+            return build_place(b, w.at);
+    *out = value_of(pair_with(p->graph, out->node, part[0], part[1]));
+    return 0;
+}
+
+#define KEYWORD_OF(kind, observer, keyword, syntax) {keyword, kind, syntax},
+
+int observables_parse(struct builder *b, struct expr_word w, bool *is_found, struct expr_value *out)
+{
+    static const enum observable_kind reductions[] = {OBSERVE_MAX,   OBSERVE_MIN,  OBSERVE_MEAN,
+                                                      OBSERVE_FIRST, OBSERVE_LAST, OBSERVE_COUNT};
+    static const struct {
+        const char *keyword;
+        enum observable_kind kind;
+        enum observable_syntax syntax;
+    } rows[] = {TRAJECTORY_OBSERVABLES(KEYWORD_OF)};
+    enum expr_reduction_kind kind;
+    bool has_bracket = parse_peek(&b->parser) == '(';
+    *is_found = true;
+    if (has_bracket && parse_is_reduction(&b->parser, w, &kind))
+        return parse_reduction(b, w, kind, observable_of(reductions[kind]), out);
+    if (expr_word_is(w, "lnabs") && (has_bracket || b->d->response != NULL))
+        return parse_lnabs(b, w, out);
+    /* Elsewhere these are unknown names, which may be meant as parameters. */
+    if (b->stage == STAGE_OUTPUTS && has_bracket && expr_word_is(w, "diff"))
+        return parse_diff(b, w, out);
+    for (size_t i = 0; b->stage == STAGE_OUTPUTS && i < sizeof rows / sizeof *rows; i++)
+        if (rows[i].keyword != NULL && expr_word_is(w, rows[i].keyword) &&
+            (has_bracket || rows[i].syntax == SYNTAX_WORD || rows[i].syntax == SYNTAX_WINDOW))
+            return parse_keyword(b, w, rows[i].syntax, observable_of(rows[i].kind), out);
+    return spectrum_parse(b, w, is_found, out);
+}

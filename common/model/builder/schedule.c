@@ -1,0 +1,116 @@
+/* See schedule.h. All times are multiplied by the direction of integration. */
+#include "common/model/builder/schedule.h"
+
+#include <math.h>
+
+enum { TIMES_MAX = 256 }; /* each adds a switch that every step must check */
+
+/* The sawtooth falls at this fraction of an interval, where no other event is likely to occur. */
+#define FALL 0.6180339887498949
+
+/* Leaves *out as it is if there is no text. */
+static int read_number(struct builder *b, const struct model_text *text, const char *what,
+                       node_id *out)
+{
+    if (text->text == NULL)
+        return 0;
+    if (build_read_real(b, text, what, USES_TIME | USES_STATE, out) != 0)
+        return -1;
+    if ((b->m->graph.node[*out].uses & USES_OBSERVABLE) == 0)
+        return 0;
+    build_fail(b, text, "%s cannot use a period that is found numerically", what);
+    return err_hint(b->parser.err, "state it with the key \"period\"");
+}
+
+static node_id is_at_least(struct expr_graph *g, node_id x, node_id y)
+{
+    return node_apply(g, NODE_STEP, node_sub(g, x, y), NODE_NONE);
+}
+
+/* An insertion sort by min and max, because the order may depend on the point. */
+static void insert_time(struct expr_graph *g, node_id *sorted, size_t count, node_id time)
+{
+    for (size_t i = 0; i < count; i++) {
+        const node_id earlier = node_apply(g, NODE_MIN, sorted[i], time);
+        time = node_apply(g, NODE_MAX, sorted[i], time);
+        sorted[i] = earlier;
+    }
+    sorted[count] = time;
+}
+
+static int read_list(struct builder *b, struct model_texts at, node_id direction, node_id now,
+                     node_id *condition)
+{
+    struct expr_graph *g = &b->m->graph;
+    node_id sorted[TIMES_MAX] = {0};
+    if (at.count > TIMES_MAX) {
+        build_fail(b, &at.list[TIMES_MAX], "the event has too many times; the limit is %d",
+                   TIMES_MAX);
+        return err_hint(b->parser.err, "use \"every\" for evenly spaced times, or several events");
+    }
+    for (size_t i = 0; i < at.count; i++) {
+        node_id time = NODE_NONE;
+        if (read_number(b, &at.list[i], "the time of an event", &time) != 0)
+            return -1;
+        insert_time(g, sorted, i, node_mul(g, direction, time));
+    }
+    node_id nearest = sorted[0];
+    for (size_t i = 1; i < at.count; i++) {
+        const node_id gap = node_sub(g, sorted[i], sorted[i - 1]);
+        const node_id middle = node_add(g, sorted[i - 1], node_mul(g, gap, node_constant(g, FALL)));
+        nearest = node_where(g, is_at_least(g, now, middle), sorted[i], nearest);
+    }
+    *condition = node_sub(g, now, nearest);
+    return 0;
+}
+
+static int check_constants(struct builder *b, const struct model_event_text *text, node_id interval,
+                           node_id count)
+{
+    const struct expr_node *node = b->m->graph.node;
+    if (node[interval].op == NODE_CONSTANT && !(node[interval].value > 0))
+        return build_fail(b, &text->every, "the interval of an event must be positive");
+    if (count != NODE_NONE && node[count].op == NODE_CONSTANT &&
+        node[count].value != fabs(floor(node[count].value)))
+        return build_fail(b, &text->count, "the count of an event must be a non-negative integer");
+    return 0;
+}
+
+static int read_interval(struct builder *b, const struct model_event_text *text, node_id direction,
+                         node_id now, node_id *condition)
+{
+    struct expr_graph *g = &b->m->graph;
+    node_id interval = NODE_NONE, origin = b->m->times.from, count = NODE_NONE;
+    if (read_number(b, &text->every, "the interval of an event", &interval) != 0 ||
+        read_number(b, &text->from, "the first time of an event", &origin) != 0 ||
+        read_number(b, &text->count, "the count of an event", &count) != 0 ||
+        check_constants(b, text, interval, count) != 0)
+        return -1;
+    const node_id zero = node_constant(g, 0), one = node_constant(g, 1);
+    const node_id first = text->from.text != NULL ? zero : one; /* index */
+    const node_id elapsed = node_sub(g, now, node_mul(g, direction, origin));
+    interval = node_where(g, is_at_least(g, zero, interval), node_constant(g, NAN), interval);
+    node_id index = node_add(g, node_div(g, elapsed, interval), node_constant(g, 1 - FALL));
+    const node_id lowest = node_add(g, first, node_constant(g, 0.5));
+    index = node_apply(g, NODE_MAX, index, lowest);
+    if (count != NODE_NONE) {
+        count = node_apply(g, NODE_ROUND, count, NODE_NONE);
+        index = node_apply(g, NODE_MIN, index, node_add(g, count, node_sub(g, lowest, one)));
+    }
+    index = node_apply(g, NODE_FLOOR, index, NODE_NONE);
+    *condition = node_sub(g, elapsed, node_mul(g, index, interval));
+    if (count != NODE_NONE)
+        *condition = node_where(g, is_at_least(g, count, one), *condition, node_neg(g, one));
+    return 0;
+}
+
+int schedule_read(struct builder *b, const struct model_event_text *text, node_id *condition)
+{
+    struct expr_graph *g = &b->m->graph;
+    const node_id forward = node_constant(g, 1), backward = node_constant(g, -1);
+    const node_id direction =
+        node_where(g, is_at_least(g, b->m->times.to, b->m->times.from), forward, backward);
+    const node_id now = node_mul(g, direction, node_variable(g, NODE_TIME, 0));
+    return text->at.count > 0 ? read_list(b, text->at, direction, now, condition)
+                              : read_interval(b, text, direction, now, condition);
+}

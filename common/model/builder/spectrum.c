@@ -1,0 +1,230 @@
+/* See builder.h: the period, the outputs of Floquet theory, and the fundamental solutions. */
+#include "common/model/builder/builder.h"
+
+#include "common/model/analysis/period.h"
+#include "common/model/analysis/structure.h"
+#include <math.h>
+
+/* A monodromy matrix takes one solution for each state, and its eigenvalues cubic time. */
+enum { FLOQUET_STATES_MAX = 32 };
+
+static const struct {
+    const char *name;
+    enum observable_kind kind;
+} floquet_outputs[] = {{"mu", OBSERVE_MU},
+                       {"nu", OBSERVE_NU},
+                       {"stable", OBSERVE_STABLE},
+                       {"trace", OBSERVE_TRACE},
+                       {"multiplier", OBSERVE_MULTIPLIER_RE},
+                       {"quasienergy", OBSERVE_QUASIENERGY}};
+enum { FLOQUET_OUTPUTS = sizeof floquet_outputs / sizeof *floquet_outputs };
+
+/* Returns the number of all states, which the caller must restore. */
+static size_t hide_auxiliary_states(struct builder *b)
+{
+    const size_t all = b->m->state_count;
+    b->m->state_count = b->own_states;
+    return all;
+}
+
+/* ---- the period ---- */
+
+/* Whether an output may use a built-in name. A user's name, such as a parameter mu, hides it. */
+static bool mentions(struct builder *b, const char *name)
+{
+    const struct model_texts texts[] = {b->d->outputs, b->d->let};
+    const struct expr_word w = expr_word_at(name);
+    if (symbols_find(b, w) != NULL || symbols_find_variable(b, w) != NULL)
+        return false;
+    for (size_t k = 0; k < sizeof texts / sizeof *texts; k++)
+        for (size_t i = 0; i < texts[k].count; i++)
+            if (expr_mentions(texts[k].list[i].text, name))
+                return true;
+    return false;
+}
+
+/* A job without times can only ask for the period of its background. In the y/w/z form, the period
+ * is always that of w. */
+static struct period_use find_period_use(struct builder *b)
+{
+    const struct model_description *d = b->d;
+    struct period_use use = {d->starts_periodic || mentions(b, "section"),
+                             d->starts_periodic || d->times.count == 0 || d->response != NULL};
+    for (size_t i = 0; i < FLOQUET_OUTPUTS; i++)
+        use.needs_background |= mentions(b, floquet_outputs[i].name);
+    return use;
+}
+
+int spectrum_resolve_period(struct builder *b)
+{
+    if (b->has_period)
+        return 0;
+    b->has_period = true;
+    if (model_defers_drive(b->m)) { /* each slice finds or verifies it */
+        const struct observable period = observable_of(OBSERVE_PERIOD);
+        b->period = model_add_observable(b->m, &period);
+        return 0;
+    }
+    const size_t all = hide_auxiliary_states(b);
+    const int status = period_resolve(b->m, find_period_use(b), &b->period, b->parser.err);
+    b->m->state_count = all;
+    return status;
+}
+
+/* Gives a failure of period_resolve the place of w. */
+static int resolve_period_at(struct builder *b, struct expr_word w)
+{
+    return spectrum_resolve_period(b) == 0 ? 0 : build_place(b, w.at);
+}
+
+static int refuse_no_period(struct builder *b, struct expr_word w)
+{
+    parse_fail(&b->parser, w.at,
+               "\"%.*s\" needs a period, but the equations have constant coefficients",
+               EXPR_SHOW(w));
+    return err_hint(b->parser.err, "state a period with the key \"period\"");
+}
+
+static int parse_period(struct builder *b, struct expr_word w, struct expr_value *out)
+{
+    if (b->stage > STAGE_EQUATIONS && resolve_period_at(b, w))
+        return -1;
+    *out = value_real(b->stage > STAGE_EQUATIONS ? b->period : b->m->period);
+    return out->node.re == NODE_NONE ? refuse_no_period(b, w) : 0;
+}
+
+/* ---- Floquet theory ---- */
+
+int spectrum_check_size(struct builder *b)
+{
+    if (b->own_states <= FLOQUET_STATES_MAX)
+        return 0;
+    build_fail(b, b->faulty,
+               "the system has %zu real state variables, but the limit for Floquet outputs and "
+               "periodic initial conditions is %d",
+               b->own_states, FLOQUET_STATES_MAX);
+    return err_hint(b->parser.err, "integrate from given initial conditions; the output lyapunov "
+                                   "gives the largest growth rate");
+}
+
+static int parse_multiplier_index(struct builder *b, struct expr_word w, size_t count,
+                                  size_t *index)
+{
+    struct expr_parser *p = &b->parser;
+    struct expr_value k = value_real(node_constant(p->graph, NAN));
+    if (parse_peek(p) == '[' && parse_arguments(p, w, 1, &k))
+        return -1;
+    const struct expr_node *x = &p->graph->node[k.node.re];
+    if (x->op == NODE_CONSTANT && k.node.im == NODE_NONE && x->value == floor(x->value) &&
+        x->value >= -(double)count && x->value < (double)count) {
+        *index = (size_t)(x->value < 0 ? x->value + (double)count : x->value);
+        return 0;
+    }
+    parse_fail(
+        p, w.at,
+        "the index of \"%.*s\" must be an integer below %zu, the number of Floquet multipliers",
+        EXPR_SHOW(w), count);
+    return err_hint(p->err, "indices start at 0, as in %.*s[0]", EXPR_SHOW(w));
+}
+
+static int parse_floquet(struct builder *b, struct expr_word w, enum observable_kind kind,
+                         struct expr_value *out)
+{
+    struct expr_parser *p = &b->parser;
+    struct observable o = observable_of(kind);
+    struct structure s;
+    if (spectrum_check_size(b))
+        return build_place(b, w.at);
+    const size_t all = hide_auxiliary_states(b);
+    structure_init(&s, b->m);
+    b->m->state_count = all;
+    const size_t count = structure_count_multipliers(&s);
+    const bool is_complex = s.is_complex;
+    structure_fini(&s);
+    if (count == 0 || b->d->event_count > 0) {
+        parse_fail(
+            p, w.at,
+            "the output \"%.*s\" requires a linear system without events, but this system %s",
+            EXPR_SHOW(w), count == 0 ? "is nonlinear" : "has events");
+        if (b->d->event_count == 0)
+            return err_hint(p->err, "linearise the equations, or request the Lyapunov exponent "
+                                    "(the output lyapunov) instead");
+        return err_hint(
+            p->err,
+            "remove the events%s, or request the Lyapunov exponent (the output lyapunov) instead",
+            count == 0 ? " and linearise the equations" : "");
+    }
+    if (resolve_period_at(b, w))
+        return -1;
+    if (b->period == NODE_NONE && kind != OBSERVE_MU && kind != OBSERVE_STABLE)
+        return refuse_no_period(b, w);
+    if (kind >= OBSERVE_MULTIPLIER_RE && parse_multiplier_index(b, w, count, &o.index))
+        return -1;
+    *out = value_real(model_add_observable(b->m, &o));
+    if (kind == OBSERVE_MULTIPLIER_RE)
+        o.kind = OBSERVE_MULTIPLIER_IM;
+    else if (kind == OBSERVE_TRACE && is_complex)
+        o.index = 1;
+    else
+        return 0;
+    out->node.im = model_add_observable(b->m, &o);
+    return 0;
+}
+
+/* ---- fundamental solutions ---- */
+
+/* Adds the states of z1 (k = 0) or z2, which solve the equation of z without its forcing. */
+static int add_fundamental(struct builder *b, struct expr_word w, int k)
+{
+    static const char *const names[2][2] = {{"z1", "z1'"}, {"z2", "z2'"}};
+    struct model *m = b->m;
+    const struct variable *z = symbols_find_variable(b, expr_word_at(b->d->response));
+    node_id own[2], added[2], rate;
+    for (unsigned i = 0; i < 2; i++)
+        own[i] = variable_value(b, z, i).re;
+    if (!node_is_affine(&m->graph, &z->highest.re, 1, own, 2) || m->event_count > 0) {
+        parse_fail(&b->parser, w.at,
+                   "the fundamental solution %.*s is available only for a linear equation",
+                   EXPR_SHOW(w));
+        return err_hint(b->parser.err,
+                        "request z and dz instead, and give their initial conditions in z.start");
+    }
+    b->m->fundamental[k] = m->state_count;
+    for (int i = 0; i < 2; i++) {
+        added[i] = model_add_state(m, names[k][i]);
+        m->state[m->state_count - 1].is_auxiliary = true;
+        m->state[m->state_count - 1].initial = node_constant(&m->graph, i == k);
+    }
+    node_differentiate(&m->graph, &z->highest.re, 1, own, added, 2, &rate);
+    m->state[b->m->fundamental[k]].rhs = added[1];
+    m->state[b->m->fundamental[k] + 1].rhs = rate;
+    return 0;
+}
+
+/* `number` counts z1, dz1, z2, dz2. */
+static int parse_fundamental(struct builder *b, struct expr_word w, int number,
+                             struct expr_value *out)
+{
+    const int k = number / 2;
+    if (b->m->fundamental[k] == 0 && add_fundamental(b, w, k))
+        return -1;
+    size_t state = b->m->fundamental[k] + (size_t)number % 2;
+    *out = value_real(node_variable(&b->m->graph, NODE_STATE, state));
+    return parse_peek(&b->parser) == '(' ? observables_parse_time(b, w, out) : 0;
+}
+
+int spectrum_parse(struct builder *b, struct expr_word w, bool *is_found, struct expr_value *out)
+{
+    static const char *const fundamentals[] = {"z1", "dz1", "z2", "dz2"};
+    *is_found = true;
+    if (expr_word_is(w, "period") && (b->stage > STAGE_EQUATIONS || b->m->period != NODE_NONE))
+        return parse_period(b, w, out);
+    for (size_t i = 0; b->stage == STAGE_OUTPUTS && i < FLOQUET_OUTPUTS; i++)
+        if (expr_word_is(w, floquet_outputs[i].name))
+            return parse_floquet(b, w, floquet_outputs[i].kind, out);
+    for (int i = 0; b->stage == STAGE_OUTPUTS && b->d->response != NULL && i < 4; i++)
+        if (expr_word_is(w, fundamentals[i]))
+            return parse_fundamental(b, w, i, out);
+    *is_found = false;
+    return 0;
+}

@@ -1,0 +1,197 @@
+/* See builder.h. Names are found by scanning the texts, before any of them is parsed. */
+#include "common/model/builder/builder.h"
+
+#include <string.h>
+
+static const char *const kind_names[] = {"a parameter", "a definition in \"let\"",
+                                         "a tabulated function"};
+
+static int compare_symbols(const void *x, const void *y)
+{
+    const struct symbol *a = x, *b = y;
+    int order = strcmp(a->name, b->name);
+    return order != 0 ? order : (int)a->kind - (int)b->kind;
+}
+
+static int compare_word(const void *word, const void *symbol)
+{
+    const struct expr_word *w = word;
+    const char *name = ((const struct symbol *)symbol)->name;
+    int order = strncmp(w->at, name, w->len);
+    return order != 0 ? order : -(name[w->len] != '\0');
+}
+
+const struct symbol *symbols_find(const struct builder *b, struct expr_word w)
+{
+    return bsearch(&w, b->symbol, b->symbol_count, sizeof *b->symbol, compare_word);
+}
+
+struct variable *symbols_find_variable(struct builder *b, struct expr_word w)
+{
+    for (size_t i = 0; i < b->variable_count; i++)
+        if (expr_word_is(w, b->variable[i].name))
+            return &b->variable[i];
+    return NULL;
+}
+
+static int list_symbols(struct builder *b)
+{
+    const struct model_description *d = b->d;
+    struct symbol *s = mem_alloc(d->parameter_count + d->let.count + d->table_count + 1, sizeof *s);
+    size_t n = 0;
+    for (size_t i = 0; i < d->parameter_count; i++)
+        s[n++] = (struct symbol){d->parameter[i], SYMBOL_PARAMETER, i};
+    for (size_t i = 0; i < d->let.count; i++)
+        s[n++] = (struct symbol){d->let.list[i].name, SYMBOL_DEFINITION, i};
+    for (size_t i = 0; i < d->table_count; i++)
+        s[n++] = (struct symbol){d->table[i].name, SYMBOL_TABLE, i};
+    qsort(s, n, sizeof *s, compare_symbols);
+    b->symbol = s;
+    b->symbol_count = n;
+    for (size_t i = 0; i < n; i++) {
+        const struct model_text *text =
+            s[i].kind == SYMBOL_DEFINITION ? &d->let.list[s[i].index] : NULL;
+        if (strcmp(s[i].name, "t") == 0)
+            build_fail(b, text, "\"t\" is reserved for the time, so it cannot be %s",
+                       kind_names[s[i].kind]);
+        else if (i > 0 && strcmp(s[i - 1].name, s[i].name) == 0)
+            build_fail(b, text, "the name \"%s\" is used both for %s and for %s", s[i].name,
+                       kind_names[s[i - 1].kind], kind_names[s[i].kind]);
+        else
+            continue;
+        return err_hint(b->parser.err, "choose another name");
+    }
+    return 0;
+}
+
+/* ---- the order of definitions ---- */
+
+/* A text whose names are being visited. */
+struct frame {
+    size_t definition;
+    const char *at;
+};
+
+static int fail_at(struct builder *b, const struct model_text *text, const char *at)
+{
+    b->faulty = text;
+    b->parser.err->column = (int)(at - text->text) + 1;
+    return -1;
+}
+
+static int refuse_cycle(struct builder *b, const struct model_text *text, struct expr_word w)
+{
+    build_fail(b, text, "the definition of \"%s\" is circular: it depends on \"%s\"", text->name,
+               text->name);
+    err_hint(b->parser.err, "break the cycle by defining one of these names as a number");
+    return fail_at(b, text, w.at);
+}
+
+/* Depth-first search with its own stack, since chains of definitions may be long. */
+int symbols_order(struct builder *b, const char *text, struct buf *order)
+{
+    const struct model_texts let = b->d->let;
+    struct buf stack = {0};
+    struct frame top = {let.count, text};
+    int status = 0;
+    while (status == 0) {
+        struct expr_word w = expr_word_next(top.at);
+        const struct symbol *s = w.len > 0 ? symbols_find(b, w) : NULL;
+        top.at = w.at + w.len;
+        if (w.len == 0 && stack.len == 0)
+            break;
+        if (w.len == 0) {
+            buf_add(order, &top.definition, sizeof top.definition);
+            b->definition[top.definition].is_open = false;
+            stack.len -= sizeof top;
+            memcpy(&top, stack.data + stack.len, sizeof top);
+        } else if (s != NULL && s->kind == SYMBOL_DEFINITION && b->definition[s->index].is_open) {
+            status = refuse_cycle(b, &let.list[top.definition], w);
+        } else if (s != NULL && s->kind == SYMBOL_DEFINITION &&
+                   !b->definition[s->index].is_ordered) {
+            buf_add(&stack, &top, sizeof top);
+            top = (struct frame){s->index, let.list[s->index].text};
+            b->definition[s->index].is_open = b->definition[s->index].is_ordered = true;
+        }
+    }
+    buf_fini(&stack);
+    return status;
+}
+
+/* ---- variables ---- */
+
+static int add_variable(struct builder *b, const struct model_text *text, struct expr_word w,
+                        unsigned order)
+{
+    const struct symbol *s = symbols_find(b, w);
+    struct variable *v = symbols_find_variable(b, w);
+    struct err *err = b->parser.err;
+    if (s != NULL || expr_word_is(w, "t")) {
+        build_fail(b, text, "\"%.*s\" has a prime, but it is %s, not a variable", EXPR_SHOW(w),
+                   s != NULL ? kind_names[s->kind] : "the time");
+        return err_hint(err, "give the variable and the parameter different names; if you meant an "
+                             "initial condition, put it into \"start\"");
+    }
+    if (order > VARIABLE_ORDER_MAX) {
+        build_fail(b, text, "this derivative of \"%.*s\" has order %u; the limit is %d",
+                   EXPR_SHOW(w), order, VARIABLE_ORDER_MAX);
+        return err_hint(
+            err, "introduce a new variable for one of the lower derivatives, such as u for x''");
+    }
+    if (v == NULL && b->variable_count == MODEL_STATES_MAX) {
+        build_fail(b, text, "the system has more than %d variables", MODEL_STATES_MAX);
+        return err_hint(err, "reduce the system to at most %d real state variables",
+                        MODEL_STATES_MAX);
+    }
+    if (v == NULL) {
+        v = &b->variable[b->variable_count];
+        v->name = mem_strndup(w.at, w.len);
+        b->variable_count++;
+    }
+    v->order = order > v->order ? order : v->order;
+    return 0;
+}
+
+static int scan_variables(struct builder *b, const struct model_text *text)
+{
+    const char *at = text->text;
+    for (struct expr_word w = expr_word_next(at); w.len > 0; w = expr_word_next(at)) {
+        at = w.at + w.len;
+        unsigned order = expr_take_primes(&at);
+        const struct symbol *s = order > 0 ? symbols_find(b, w) : NULL;
+        if (order > 0 && (s == NULL || s->kind != SYMBOL_TABLE) && add_variable(b, text, w, order))
+            return fail_at(b, text, w.at);
+    }
+    return 0;
+}
+
+/* The variables are the names with a prime in the equations, or in the definitions that they use.
+ */
+static int find_variables(struct builder *b)
+{
+    const struct model_texts equations = b->d->equations;
+    struct buf order = {0};
+    int status = 0;
+    for (size_t i = 0; status == 0 && i < equations.count; i++)
+        status = scan_variables(b, &equations.list[i]) ||
+                 symbols_order(b, equations.list[i].text, &order);
+    const size_t *used = (const void *)order.data;
+    for (size_t i = 0; status == 0 && i < order.len / sizeof *used; i++)
+        status = scan_variables(b, &b->d->let.list[used[i]]);
+    buf_fini(&order);
+    return status != 0 ? -1 : 0;
+}
+
+int symbols_init(struct builder *b)
+{
+    b->definition = mem_alloc(b->d->let.count + 1, sizeof *b->definition);
+    return list_symbols(b) || find_variables(b) ? -1 : 0;
+}
+
+void symbols_fini(struct builder *b)
+{
+    for (size_t i = 0; i < b->variable_count; i++)
+        mem_free(b->variable[i].name);
+    mem_free(b->definition);
+    mem_free(b->symbol);
+}

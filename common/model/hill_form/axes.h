@@ -1,0 +1,11 @@
+#ifndef COMMON_MODEL_HILL_FORM_AXES_H
+#define COMMON_MODEL_HILL_FORM_AXES_H
+
+#include "common/model/hill_form/form.h"
+
+/* Separates the equation of a form for each choice of two inner axes, and keeps the choice with
+ * the most points per slice. Sets `terms`, `is_linear` and `is_forced`. With `must_separate`, even
+ * very small slices are accepted. Returns false if the form has no use. */
+bool hill_axes_choose(struct hill_form *f, bool must_separate);
+
+#endif

@@ -1,0 +1,161 @@
+#include "common/model/hill_form/oscillator.h"
+
+#include "common/base/buf.h"
+#include "common/model/drive.h"
+#include "common/model/analysis/structure.h"
+
+static node_id state_node(struct model *m, size_t state)
+{
+    return node_variable(&m->graph, NODE_STATE, state);
+}
+
+/* Returns whether the derivative of the position is a constant multiple of another state. */
+static bool find_momentum(const struct model *m, size_t position, size_t *momentum, double *factor)
+{
+    const struct expr_node *all = m->graph.node, *n = &all[m->state[position].rhs];
+    *factor = 1;
+    while (n->op == NODE_NEG || n->op == NODE_MUL || n->op == NODE_DIV) {
+        bool is_first = n->op == NODE_MUL && all[n->a].op == NODE_CONSTANT;
+        const struct expr_node *by = n->op == NODE_NEG ? NULL : &all[is_first ? n->a : n->b];
+        if (by != NULL && (by->op != NODE_CONSTANT || by->value == 0))
+            return false;
+        *factor = by == NULL          ? -*factor
+                  : n->op == NODE_MUL ? *factor * by->value
+                                      : *factor / by->value;
+        n = &all[is_first ? n->b : n->a];
+    }
+    *momentum = n->index;
+    return n->op == NODE_STATE && n->index != position;
+}
+
+/* Adds the states that obey the same equation as the first copy, if there are any. */
+static void find_copy(struct model *m, struct oscillator *o)
+{
+    const node_id from[] = {state_node(m, o->position[0]), state_node(m, o->momentum[0])};
+    for (size_t i = o->position[0] + 1; i < m->state_count && o->copies == 1; i++) {
+        double factor;
+        node_id rhs;
+        if (!find_momentum(m, i, &o->momentum[1], &factor) || factor != o->inverse_mass ||
+            i == o->momentum[0] || o->momentum[1] == o->momentum[0])
+            continue;
+        const node_id to[] = {state_node(m, i), state_node(m, o->momentum[1])};
+        node_substitute(&m->graph, &m->state[o->momentum[0]].rhs, 1, from, to, 2, &rhs);
+        o->position[1] = i;
+        o->copies += rhs == m->state[o->momentum[1]].rhs;
+    }
+}
+
+static bool is_member(const struct oscillator *o, size_t state)
+{
+    for (size_t k = 0; k < o->copies; k++)
+        if (state == o->position[k] || state == o->momentum[k])
+            return true;
+    return false;
+}
+
+/* Returns false if a state of the background depends on the oscillator. */
+static bool find_background(const struct model *m, struct oscillator *o)
+{
+    node_id rhs[OSCILLATOR_STATES_MAX];
+    const node_id terms[] = {m->state[o->momentum[0]].rhs,
+                             model_find_drive_value(m, DRIVE_FORMULA)};
+    bool *is_needed = structure_find_dependencies(m, terms, 2);
+    for (size_t i = 0; i < m->state_count; i++)
+        if (is_needed[i] && !is_member(o, i)) {
+            rhs[o->background_count] = m->state[i].rhs;
+            o->background[o->background_count++] = i;
+        }
+    mem_free(is_needed);
+    is_needed = structure_find_dependencies(m, rhs, o->background_count);
+    bool is_closed = true;
+    for (size_t i = 0; i < m->state_count; i++)
+        is_closed = is_closed && !(is_needed[i] && is_member(o, i));
+    mem_free(is_needed);
+    return is_closed;
+}
+
+static bool is_fundamental(const struct model *m, size_t state)
+{
+    for (size_t k = 0; k < 2; k++)
+        if (m->fundamental[k] > 0 && (state == m->fundamental[k] || state == m->fundamental[k] + 1))
+            return true;
+    return false;
+}
+
+/* Whether the node uses no state outside the oscillator. */
+static bool observes_only(const struct model *m, const struct oscillator *o, node_id root)
+{
+    bool *is_used = node_reachable(&m->graph, &root, 1), is_own = true;
+    for (size_t n = 0; n < m->graph.count; n++)
+        if (is_used[n] && m->graph.node[n].op == NODE_STATE)
+            is_own = is_own && (is_member(o, m->graph.node[n].index) ||
+                                is_fundamental(m, m->graph.node[n].index));
+    mem_free(is_used);
+    return is_own;
+}
+
+/* Whether Floquet quantities of the model are those of the oscillator. */
+static bool is_whole_linear_part(struct model *m, const struct oscillator *o)
+{
+    struct structure s;
+    structure_init(&s, m);
+    bool is_whole = s.count == 2 * o->copies && (o->copies == 1 || s.is_complex);
+    for (size_t i = 0; i < s.count; i++)
+        is_whole = is_whole && is_member(o, s.state[i]);
+    structure_fini(&s);
+    return is_whole;
+}
+
+static bool explains_observables(struct model *m, const struct oscillator *o)
+{
+    bool has_floquet = false;
+    for (size_t i = 0; i < m->observable_count; i++) {
+        const struct observable *x = &m->observable[i];
+        has_floquet |= !observable_needs_trajectory(x);
+        if (!observes_only(m, o, x->node) || !observes_only(m, o, x->trigger.node))
+            return false;
+    }
+    return !has_floquet || m->drive != NULL || is_whole_linear_part(m, o);
+}
+
+/* Returns f if the node is -f y, up to the order of its factors and signs, and f uses no state. */
+static node_id find_coefficient(struct expr_graph *g, node_id root, node_id y)
+{
+    const struct expr_node *n = &g->node[root];
+    while (n->op == NODE_NEG || n->op == NODE_MUL || n->op == NODE_DIV) {
+        bool is_first = (g->node[n->a].uses & USES_STATE) != 0;
+        bool is_second = n->op != NODE_NEG && (g->node[n->b].uses & USES_STATE) != 0;
+        if (is_first == is_second || (is_second && n->op == NODE_DIV))
+            return NODE_NONE;
+        n = &g->node[is_first ? n->a : n->b];
+    }
+    return n == &g->node[y] ? node_neg(g, node_derivative(g, root, y)) : NODE_NONE;
+}
+
+static node_id find_linear_background(struct model *m, const struct oscillator *o)
+{
+    if (o->background_count != 2)
+        return NODE_NONE;
+    node_id y = state_node(m, o->background[0]), dy = state_node(m, o->background[1]);
+    return m->state[o->background[0]].rhs == dy
+               ? find_coefficient(&m->graph, m->state[o->background[1]].rhs, y)
+               : NODE_NONE;
+}
+
+bool oscillator_find(struct model *m, struct oscillator *out)
+{
+    if (m->event_count > 0 || m->state_count > OSCILLATOR_STATES_MAX)
+        return false;
+    for (size_t i = 0; i < (m->drive != NULL ? 1 : m->state_count); i++) {
+        *out = (struct oscillator){.copies = 1, .position = {i}};
+        if (!find_momentum(m, i, &out->momentum[0], &out->inverse_mass))
+            continue;
+        if (m->state[i].part == STATE_RE)
+            find_copy(m, out);
+        if (find_background(m, out) && explains_observables(m, out)) {
+            out->background_coefficient = find_linear_background(m, out);
+            return true;
+        }
+    }
+    return false;
+}

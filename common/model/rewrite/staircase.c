@@ -1,0 +1,108 @@
+/* See staircase.h. */
+#include "common/model/rewrite/staircase.h"
+
+#include "common/base/buf.h"
+#include <math.h>
+
+enum { RANGE_DEPTH = 8 };
+
+struct range {
+    double low, high;
+};
+
+static struct range scale_range(struct range r, double factor)
+{
+    return (struct range){fmin(r.low * factor, r.high * factor),
+                          fmax(r.low * factor, r.high * factor)};
+}
+
+/* Bounds a node that consists of waves, magnitudes and numbers. */
+static struct range find_range(const struct expr_graph *g, node_id n, int depth)
+{
+    const struct range all = {-INFINITY, INFINITY};
+    if (n == NODE_NONE || depth == 0)
+        return all;
+    const struct expr_node *x = &g->node[n];
+    const struct range a = find_range(g, x->a, depth - 1), b = find_range(g, x->b, depth - 1);
+    switch (x->op) {
+    case NODE_CONSTANT:
+        return (struct range){x->value, x->value};
+    case NODE_SIN:
+    case NODE_COS:
+        return (struct range){-1, 1};
+    case NODE_ABS:
+        return (struct range){0, fmax(-a.low, a.high)};
+    case NODE_POWI:
+        return fmod(b.low, 2) == 0 ? (struct range){0, INFINITY} : all;
+    case NODE_NEG:
+        return scale_range(a, -1);
+    case NODE_ADD:
+        return (struct range){a.low + b.low, a.high + b.high};
+    case NODE_SUB:
+        return (struct range){a.low - b.high, a.high - b.low};
+    case NODE_MUL:
+        return a.low == a.high   ? scale_range(b, a.low)
+               : b.low == b.high ? scale_range(a, b.low)
+                                 : all;
+    case NODE_DIV:
+        return b.low == b.high ? scale_range(a, 1 / b.low) : all;
+    default:
+        return all;
+    }
+}
+
+/* A level that x only touches, as sin(v) touches 1, must not become a jump that could hold it. */
+static node_id write_floor(struct expr_graph *g, node_id x)
+{
+    const struct range range = find_range(g, x, RANGE_DEPTH);
+    const double lowest = floor(range.low) + 1, highest = ceil(range.high) - 1;
+    if (lowest > highest)
+        return node_apply(g, NODE_FLOOR, x, NODE_NONE);
+    node_id nearest = node_apply(g, NODE_ROUND, x, NODE_NONE);
+    if (isfinite(lowest))
+        nearest = node_apply(g, NODE_MAX, nearest, node_constant(g, lowest));
+    if (isfinite(highest))
+        nearest = node_apply(g, NODE_MIN, nearest, node_constant(g, highest));
+    const node_id step = node_apply(g, NODE_STEP, node_sub(g, x, nearest), NODE_NONE);
+    return node_add(g, node_sub(g, nearest, node_constant(g, 1)), step);
+}
+
+/* The operands of x have been rewritten. */
+static node_id write_operation(struct expr_graph *g, struct expr_node x)
+{
+    switch (x.op) {
+    case NODE_FLOOR:
+        return write_floor(g, x.a);
+    case NODE_CEIL:
+        return node_neg(g, write_floor(g, node_neg(g, x.a)));
+    case NODE_ROUND:
+        return write_floor(g, node_add(g, x.a, node_constant(g, 0.5)));
+    case NODE_MOD:
+        return node_sub(g, x.a, node_mul(g, x.b, write_floor(g, node_div(g, x.a, x.b))));
+    case NODE_WHERE:
+        return node_where(g, x.a, x.b, x.c);
+    default:
+        return node_apply(g, x.op, x.a, x.b);
+    }
+}
+
+void staircase_rewrite(struct expr_graph *g, node_id *roots, size_t count)
+{
+    const node_id end = (node_id)g->count;
+    bool *is_used = node_reachable(g, roots, count);
+    node_id *image = mem_alloc(g->count, sizeof *image);
+    for (node_id n = 0; n < end; n++) {
+        struct expr_node x = g->node[n];
+        image[n] = n;
+        if (!is_used[n] || (x.uses & USES_STATE) == 0 || x.op > NODE_WHERE)
+            continue;
+        node_id *const operand[] = {&x.a, &x.b, &x.c};
+        for (size_t i = 0; i < 3; i++)
+            *operand[i] = *operand[i] != NODE_NONE ? image[*operand[i]] : NODE_NONE;
+        image[n] = write_operation(g, x);
+    }
+    for (size_t i = 0; i < count; i++)
+        roots[i] = image[roots[i]];
+    mem_free(image);
+    mem_free(is_used);
+}

@@ -1,0 +1,15 @@
+#ifndef COMMON_MODEL_REWRITE_SWITCH_SCALE_H
+#define COMMON_MODEL_REWRITE_SWITCH_SCALE_H
+
+#include "common/expr/graph.h"
+
+/* Returns a varying node without its sign and its outer factors and divisors that do not vary. */
+node_id switch_scale_strip(const struct expr_graph *g, node_id n);
+
+/* Where only the sign of a product or a quotient is used, as in sign(x / p), replaces the factor
+ * that depends on the parameters by its sign. The series of x / p overflows for a tiny p, which
+ * would hide its zeros. The roots are `values` expressions, followed by `conditions` of which only
+ * the sign is used. */
+void switch_scale_remove(struct expr_graph *g, node_id *roots, size_t values, size_t conditions);
+
+#endif

@@ -1,0 +1,10 @@
+#ifndef COMMON_SOLVER_METHOD_SLICE_METHODS_H
+#define COMMON_SOLVER_METHOD_SLICE_METHODS_H
+
+/* Methods that the planner lends to a slice. */
+struct slice_methods {
+    const struct method *integrator;
+    const struct method *periods; /* computes OBSERVE_PERIOD */
+};
+
+#endif

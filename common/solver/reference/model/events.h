@@ -1,0 +1,45 @@
+#ifndef COMMON_SOLVER_REFERENCE_MODEL_EVENTS_H
+#define COMMON_SOLVER_REFERENCE_MODEL_EVENTS_H
+
+#include "common/solver/reference/model/modes.h"
+
+/* The events of one instant. They fire in the order of the model, and those with the same condition
+ * form a *group* that fires together. Functions that return a text return NULL, or why the
+ * integration cannot go on. */
+
+struct event_state {
+    struct evaluator *reset; /* all new states; NULL if there are no resets */
+    bool holds;              /* its condition */
+    bool is_due, is_firing;
+    struct proximity arrival; /* of its condition, at the end of the last step */
+};
+
+struct events {
+    struct flow *flow; /* borrowed */
+    struct event_state *event;
+    size_t fired;      /* groups at this instant */
+    bool stops;        /* the firing group does */
+    double time_error; /* of this instant */
+    double last_until; /* the latest time that the last reset may really have */
+    double *scratch;
+};
+
+void events_init(struct events *e, struct flow *f);
+void events_fini(struct events *e);
+
+/* Finds the modes and the conditions at the initial time. */
+const char *events_start(struct events *e);
+
+/* Whether a reset or a stop may lie on either side of the current time. */
+bool events_is_order_open(const struct events *e);
+
+/* Begins an instant: updates the modes, and finds the events that are due. */
+const char *events_detect(struct events *e);
+
+/* Sets is_firing for the next group. Returns false if no event is due. */
+bool events_select(struct events *e);
+
+/* Applies the resets of that group, and finds the events that they trigger. */
+const char *events_fire(struct events *e);
+
+#endif

@@ -1,0 +1,133 @@
+#include "common/sweep/job_block.h"
+
+#include <stdio.h>
+#include <string.h>
+
+enum { BATCH_MAX = 8192 }; /* points whose coordinates are held at once */
+
+struct point_batch {
+    struct executor *executor;
+    const struct job_block *block;
+    double *coordinate[JOB_AXES_MAX]; /* [axis of the base job][point] */
+    int column[JOB_AXES_MAX];         /* of the table that has the values of such an axis, or -1 */
+    int axis[JOB_AXES_MAX];           /* of the job that has them otherwise */
+    size_t coordinate_count;
+    size_t *unknown; /* the points to solve */
+    struct arrays out;
+    struct progress *progress;
+    char reason[sizeof((struct executor *)0)->reason];
+};
+
+static void assign_arrays(struct point_batch *b, double *memory, size_t capacity)
+{
+    const struct job *job = b->block->job, *base = parameter_table_base(job);
+    b->coordinate_count = base->axis_count;
+    for (size_t i = 0; i < b->coordinate_count; i++) {
+        b->coordinate[i] = memory + i * capacity;
+        b->column[i] = parameter_table_find(job->points, base->axis[i].name);
+        b->axis[i] = job_find_axis(job, base->axis[i].name);
+    }
+}
+
+/* Writes the coordinates of point `index` of the rectangle to place `to` of the batch. */
+static void write_coordinates(const struct point_batch *b, size_t index, size_t to)
+{
+    const struct job_block *block = b->block;
+    const struct job *job = block->job;
+    const struct job_tile *r = &block->rectangle;
+    const size_t width = r->column1 - r->column0;
+    size_t place[JOB_AXES_MAX];
+    place[job->axis_count > 0 ? job->axis_count - 1 : 0] = r->column0 + index % width;
+    job_row_place(job, r->row0 + index / width, place);
+    const uint64_t row =
+        (uint64_t)place[0] * parameter_table_columns(job) - block->rows_offset / sizeof(double);
+    for (size_t i = 0; i < b->coordinate_count; i++)
+        b->coordinate[i][to] = b->column[i] >= 0
+                                   ? block->rows[row + (size_t)b->column[i]]
+                                   : job->axis[b->axis[i]].values.values[place[b->axis[i]]];
+}
+
+/* One invalid point makes the executor refuse a whole set. Bisection finds it, and it fails alone.
+ */
+static int solve_set(struct point_batch *b, struct point_set set, struct err *err)
+{
+    struct executor *e = b->executor;
+    struct progress progress = *b->progress;
+    const bool is_solved = point_set_check(&set, e->plan->job, err) == 0 &&
+                           executor_points(e, &set, &b->out, &progress, err) == 0;
+    if (!is_solved && (err->code == ERR_CANCELLED || err->code == ERR_NO_MEMORY))
+        return -1;
+    if (!is_solved && set.count > 1) {
+        struct point_set rest = set;
+        set.count /= 2;
+        rest.first += set.count;
+        rest.count -= set.count;
+        return solve_set(b, set, err) == 0 ? solve_set(b, rest, err) : -1;
+    }
+    if (!is_solved) {
+        const struct arrays failed = arrays_from(&b->out, e->plan->job, point_set_index(&set, 0));
+        arrays_fail(&failed, e->plan->job, 1);
+    }
+    if (b->reason[0] == '\0')
+        snprintf(b->reason, sizeof b->reason, "%.*s", (int)sizeof b->reason - 1,
+                 is_solved ? e->reason : err->text);
+    b->progress->done += set.count;
+    return 0;
+}
+
+static int solve_batch(struct point_batch *b, size_t first, size_t count, struct err *err)
+{
+    const uint8_t *is_known = b->block->is_known;
+    struct point_set set = {.coordinate = (const double *const *)b->coordinate};
+    for (size_t i = 0; i < count; i++) {
+        if (is_known != NULL && is_known[first + i] != 0)
+            continue;
+        write_coordinates(b, b->block->first + first + i, i);
+        b->unknown[set.count++] = i;
+    }
+    set.order = set.count < count ? b->unknown : NULL;
+    const int rc = set.count > 0 ? solve_set(b, set, err) : 0;
+    b->progress->done += count - set.count;
+    return rc;
+}
+
+int job_block_solve_scattered(struct executor *e, const struct job_block *block,
+                              const struct arrays *out, struct progress *progress, struct err *err)
+{
+    const size_t capacity = block->count < BATCH_MAX ? block->count : BATCH_MAX;
+    double *memory = calloc(capacity * e->plan->job->axis_count + 1, sizeof *memory);
+    struct point_batch b = {.executor = e, .block = block, .progress = progress};
+    b.unknown = calloc(capacity + 1, sizeof *b.unknown);
+    if (memory == NULL || b.unknown == NULL) {
+        mem_free(b.unknown);
+        mem_free(memory);
+        return arena_no_memory(err);
+    }
+    assign_arrays(&b, memory, capacity);
+    int rc = 0;
+    for (size_t first = 0; rc == 0 && first < block->count; first += capacity) {
+        const size_t left = block->count - first;
+        b.out = arrays_from(out, block->job, first);
+        rc = solve_batch(&b, first, left < capacity ? left : capacity, err);
+    }
+    memcpy(e->reason, b.reason, sizeof e->reason);
+    mem_free(b.unknown);
+    mem_free(memory);
+    return rc;
+}
+
+int job_block_solve(struct executor *e, const struct job *job, const struct job_tile *rectangle,
+                    const struct arrays *out, struct leaf_encoder *leaves,
+                    struct progress *progress, struct err *err)
+{
+    if (job->points == NULL)
+        return executor_block(e, rectangle, out, leaves, progress, err);
+    if (parameter_table_check_loaded(job, err) != 0)
+        return -1;
+    const struct job_block block = {.job = job,
+                                    .rectangle = *rectangle,
+                                    .count = (rectangle->row1 - rectangle->row0) *
+                                             (rectangle->column1 - rectangle->column0),
+                                    .rows = job->points->values};
+    return job_block_solve_scattered(e, &block, out, progress, err);
+}

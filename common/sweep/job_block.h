@@ -1,0 +1,29 @@
+#ifndef COMMON_SWEEP_JOB_BLOCK_H
+#define COMMON_SWEEP_JOB_BLOCK_H
+
+#include "common/executor/executor.h"
+#include "common/job/parameter_table.h"
+
+/* Solves blocks of results whose points do not form a grid of parameters: those of a job with
+ * "points", and those with gaps. The executor's plan must be that of parameter_table_base(job).
+ * Errors, progress and e->reason are as in executor_block. */
+
+struct job_block {
+    const struct job *job;
+    struct job_tile rectangle;
+    size_t first, count;     /* the points to solve, in the rectangle's C order */
+    const double *rows;      /* a part of the job's table that covers the rectangle */
+    uint64_t rows_offset;    /* of that part in the table, in bytes */
+    const uint8_t *is_known; /* [count]: points that are not 0 here are left out; may be NULL */
+};
+
+/* Solves the block as scattered points. Point `first` goes to the start of `out`. */
+int job_block_solve_scattered(struct executor *e, const struct job_block *block,
+                              const struct arrays *out, struct progress *progress, struct err *err);
+
+/* As executor_block, for any job. Refuses a job whose table has not been loaded. */
+int job_block_solve(struct executor *e, const struct job *job, const struct job_tile *rectangle,
+                    const struct arrays *out, struct leaf_encoder *leaves,
+                    struct progress *progress, struct err *err);
+
+#endif

@@ -1,0 +1,537 @@
+/* See probe.h.
+ *
+ * Nine tiles, spread evenly over the grid's, stand for it. Each is tried as it is; one that does
+ * not end within its share of the time is tried again as a sixteenth of its points (a quarter of
+ * the rows and columns in its middle), and so on down to one point. Time is processor time, so that
+ * a busy machine is told the same as an idle one, only later; but not for ever.
+ *
+ * Each tile stands for an equal area of the grid, so the mean cost of a point is the mean over the
+ * tiles, however few points of an expensive tile were solved. If points are integrated
+ * separately, the mean is instead measured on points scattered over the whole grid, which finds
+ * a cost that is concentrated in a few tiles.
+ *
+ * The cost of a tile need not follow its solved points. A few points with long series take as long
+ * as full lanes, and points that are solved again over the whole span come last. A tile that was
+ * stopped although it seems short is therefore solved to its end, within a further budget. */
+#include "common/sweep/probe.h"
+
+#include "common/base/clock.h"
+#include "common/json/json.h"
+#include "common/hill/leaf/encoder.h"
+#include "common/sweep/job_block.h"
+#include "common/sweep/refine.h"
+#include "common/sweep/tile_result.h"
+#include "common/solver/reference/integrator.h"
+#include "common/solver/plan/model_plan.h"
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { SAMPLES = 9, BUDGET_MS = 450, LONGEST_MS = 10000, PARTS = 4, FULL_LANES = 32 };
+enum { FURTHER_BUDGET_MS = 1500, SHORT_TILE_MS = 500 };
+
+struct estimate {
+    const struct job *job;
+    struct probe_clock clock;
+    struct plan *plan;
+    struct plan_report planned;
+    struct executor executor;
+    int64_t end_ns, sample_end_ns;  /* of processor time: of this tile, and of this try */
+    int64_t last_ns;                /* when all of it ends, done or not */
+    size_t points;                  /* of the tries that ended */
+    size_t try_points;              /* solved so far in this try */
+    size_t tile_points;             /* solved by the try that gives this tile's cost, */
+    double tile_point_ns;           /* and the cost of a point in that try */
+    double point_ns;                /* the mean over the tiles */
+    double scattered_ns;            /* a point, roughly; 0: not measured */
+    double finished_ns;             /* the part of the mean that the further budget gave */
+    double late_setup_ns;           /* of plans that were made for the sample tiles */
+    double sent_bytes, sent_points; /* answers to whole tiles, as another machine would send them */
+    size_t counts[POINT_LIMITED + 1];
+    struct worst {
+        double error; /* over tolerance (1 + |value|); negative: not known */
+        uint32_t field;
+        size_t row, column;
+        double stated, exact_stated; /* NaN: not known */
+    } worst, worst_limited; /* of points where rounding does not decide, and where it does */
+    bool covers_limited;    /* `worst` includes worst_limited */
+    bool is_statistical[JOB_OUTPUTS_MAX]; /* an output's error, which no tolerance limits */
+    int64_t w_turns;
+    char reason[256];
+};
+
+/* What a point costs is work, not waiting for a core that is taken. */
+static bool is_over(const struct estimate *s, int64_t end_ns)
+{
+    return s->clock.cpu_ns() >= end_ns || s->clock.now_ns() >= s->last_ns;
+}
+
+static int on_yield(void *arg, size_t points_done)
+{
+    struct estimate *s = arg;
+    s->try_points = points_done;
+    return is_over(s, s->sample_end_ns);
+}
+
+/* The stated error of field k at point i of a block. */
+static void judge_error(const struct estimate *s, struct worst *worst, const struct job_tile *b,
+                        struct tile_result *result, uint32_t k, size_t i)
+{
+    const size_t values = job_output_values(s->job, k);
+    const double *value = tile_result_field(result, k) + i * values;
+    const float *error = tile_result_errors(result, k) + i * values;
+    double stated = 0, share = -1;
+    for (size_t j = 0; j < values; j++) { /* of a series the worst time counts */
+        double one = (double)error[j] / (s->job->tolerance * (1 + fabs(value[j])));
+        stated = one > share ? (double)error[j] : stated;
+        share = one > share ? one : share;
+    }
+    if (!(share > worst->error))
+        return;
+    worst->error = share;
+    worst->field = k;
+    worst->row = b->row0 + i / (b->column1 - b->column0);
+    worst->column = b->column0 + i % (b->column1 - b->column0);
+    worst->stated = stated;
+}
+
+static void judge_sample(struct estimate *s, const struct job_tile *b, struct tile_result *result,
+                         size_t points)
+{
+    const uint8_t *status = tile_result_status(result);
+    for (size_t i = 0; i < points; i++) {
+        if (status[i] <= POINT_LIMITED)
+            s->counts[status[i]]++;
+        if (status[i] != POINT_DONE && status[i] != POINT_LIMITED)
+            continue;
+        for (uint32_t k = 0; s->job->errors && k < s->job->output_count; k++)
+            if (!s->is_statistical[k])
+                judge_error(s, status[i] == POINT_LIMITED ? &s->worst_limited : &s->worst, b,
+                            result, k, i);
+    }
+    if (s->counts[POINT_FAILED] > 0 && !*s->reason)
+        snprintf(s->reason, sizeof s->reason, "%s", s->executor.reason);
+}
+
+/* Codes the answer, which ends the raw arrays. */
+static void weigh_answer(struct estimate *s, struct tile_result *result, size_t points)
+{
+    tile_result_code(result, 0);
+    s->sent_bytes += (double)tile_result_bytes(result);
+    s->sent_points += (double)points;
+}
+
+/* Takes a tile's cost from its last, most central try that filled the solver's lanes, even if that
+ * try was stopped; failing that, from the try that solved the most points. If no try solves a
+ * point, the longest try is a lower bound. */
+static void note_cost(struct estimate *s, size_t points, int64_t ns)
+{
+    if (points >= FULL_LANES || points > s->tile_points) {
+        s->tile_points = points;
+        s->tile_point_ns = (double)ns / (double)points;
+    } else if (s->tile_points == 0) {
+        s->tile_point_ns = fmax(s->tile_point_ns, (double)ns);
+    }
+}
+
+static size_t count_points(const struct job_tile *b)
+{
+    return (b->row1 - b->row0) * (b->column1 - b->column0);
+}
+
+/* Returns whether the block was solved by the time end_ns. */
+static bool try_block(struct estimate *s, const struct job_tile *b, bool whole, int64_t end_ns)
+{
+    struct err err;
+    size_t points = count_points(b);
+    struct tile_result *result = tile_result_create(s->job, (uint32_t)points);
+    const struct arrays out = tile_result_arrays(result, s->job);
+    if (whole && s->job->points == NULL) {
+        tile_result_offer_leaves(result);
+        tile_result_leaves(result)->suffice = false; /* all points are looked at */
+    }
+    int64_t start = s->clock.cpu_ns();
+    s->sample_end_ns = end_ns;
+    s->try_points = 0;
+    bool solved = job_block_solve(&s->executor, s->job, b, &out, tile_result_leaves(result),
+                                  &(struct progress){.yield = on_yield, .arg = s}, &err) == 0;
+    note_cost(s, solved ? points : s->try_points, s->clock.cpu_ns() - start);
+    if (solved) {
+        s->points += points;
+        judge_sample(s, b, result, points);
+        if (whole)
+            weigh_answer(s, result, points);
+    }
+    tile_result_destroy(result);
+    return solved;
+}
+
+/* The middle part of a range, at least one value. */
+static void narrow_range(size_t *from, size_t *to)
+{
+    size_t width = (*to - *from + PARTS - 1) / PARTS;
+    *from += (*to - *from - width) / 2;
+    *to = *from + width;
+}
+
+/* Returns whether the tile was stopped although it seems short: no point has ended and the planner
+ * expects little, or its solved points suggest that it had nearly ended. */
+static bool solve_sample(struct estimate *s, uint32_t tile)
+{
+    struct job_tile b = job_tile(s->job, tile);
+    const double points = (double)count_points(&b);
+    const double share_ns = BUDGET_MS * (double)CLOCK_MS_NS / SAMPLES;
+    const int64_t start = s->clock.cpu_ns();
+    if (try_block(s, &b, true, start + (s->end_ns - start) / 2))
+        return false;
+    const int64_t stop = s->clock.cpu_ns();
+    for (bool is_solved = false; !is_solved && count_points(&b) > 1 && !is_over(s, s->end_ns);) {
+        narrow_range(&b.row0, &b.row1);
+        narrow_range(&b.column0, &b.column1);
+        const int64_t now = s->clock.cpu_ns();
+        is_solved = try_block(s, &b, false, now + (s->end_ns - now) / 2);
+    }
+    const bool is_short =
+        s->tile_points < FULL_LANES
+            ? points * s->planned.point_ns < SHORT_TILE_MS * (double)CLOCK_MS_NS
+            : points * s->tile_point_ns < fmax(1.5 * (double)(stop - start), share_ns);
+    if (is_short) /* only a setup does not stop in time */
+        s->late_setup_ns += fmax((double)(stop - start) - share_ns, 0);
+    return is_short;
+}
+
+/* Solves such tiles while the further budget lasts, and returns the cost of a point. The first
+ * tile may include a setup that later ones share, so it counts only if no other one ends. */
+static double finish_tiles(struct estimate *s, const uint32_t *tile, size_t count)
+{
+    const int64_t end_ns = s->clock.cpu_ns() + (int64_t)FURTHER_BUDGET_MS * CLOCK_MS_NS;
+    double first = 0, sum = 0;
+    size_t ended = 0;
+    for (; ended < count; ended++) {
+        const struct job_tile b = job_tile(s->job, tile[ended]);
+        const int64_t start = s->clock.cpu_ns();
+        const bool is_solved = try_block(s, &b, true, end_ns);
+        const double point_ns = (double)(s->clock.cpu_ns() - start) / (double)count_points(&b);
+        first = ended == 0 ? point_ns : first;
+        if (!is_solved)
+            break;
+        sum += point_ns;
+    }
+    return ended > 1 ? (sum - first) / (double)(ended - 1) : first;
+}
+
+/* Returns sample i of SAMPLES. The samples form a Latin hypercube: each has its own ninth of the
+ * tile rows and its own ninth of the tile columns. */
+static uint32_t choose_tile(const struct job *job, uint32_t i)
+{
+    enum { STRIDE = 4 }; /* coprime to SAMPLES */
+    if (job_tile_count(job) <= SAMPLES)
+        return i;
+    uint32_t k = (STRIDE * i + SAMPLES / 2) % SAMPLES;
+    uint32_t row = (2 * i + 1) * job->row_blocks / (2 * SAMPLES);
+    return row * job->column_blocks + (2 * k + 1) * job->column_blocks / (2 * SAMPLES);
+}
+
+/* Returns `count` values of an axis, owned. Together the axes form a Kronecker sequence. */
+static double *scatter_axis(const struct job *job, size_t axis, size_t count)
+{
+    static const double primes[] = {5, 2, 3, 7, 11, 13};
+    _Static_assert(sizeof primes / sizeof *primes >= JOB_GRID_AXES_MAX, "one for each axis");
+    const struct job_values *v = &job->axis[axis].values;
+    const double step = sqrt(primes[axis]);
+    double *values = mem_alloc(count, sizeof *values);
+    for (size_t k = 0; k < count; k++)
+        values[k] = v->values[(size_t)(fmod(0.5 + (double)k * step, 1) * (double)v->count)];
+    return values;
+}
+
+/* Replaces the mean cost, unless too few points are solved to keep the solver's lanes busy. If no
+ * tile has ended either, the points still on the lanes count as half solved. */
+static void time_scattered_points(struct estimate *s)
+{
+    enum { POINTS_MIN = 128, POINTS_MAX = 4096, RESULT_BYTES_MAX = 16 << 20 };
+    const struct job *job = s->job;
+    const size_t room = RESULT_BYTES_MAX / job_point_bytes(job);
+    const size_t count = room < POINTS_MAX ? room : POINTS_MAX;
+    if (count < POINTS_MIN || job->points != NULL)
+        return;
+    double *axes[JOB_AXES_MAX];
+    for (size_t axis = 0; axis < job->axis_count; axis++)
+        axes[axis] = scatter_axis(job, axis, count);
+    const struct point_set points = {.coordinate = (const double *const *)axes, .count = count};
+    struct arrays out;
+    struct err err;
+    arrays_init(&out, job, count, job->errors);
+    int64_t start = s->clock.cpu_ns();
+    s->sample_end_ns = start + (int64_t)BUDGET_MS * CLOCK_MS_NS;
+    s->try_points = 0;
+    if (executor_points(&s->executor, &points, &out,
+                        &(struct progress){.yield = on_yield, .arg = s}, &err) == 0)
+        s->try_points = count;
+    const double ns = (double)(s->clock.cpu_ns() - start);
+    if (s->try_points >= POINTS_MIN)
+        s->point_ns = s->scattered_ns = ns / (double)s->try_points;
+    else
+        s->scattered_ns = ns / ((double)s->try_points + FULL_LANES / 2.0);
+    arrays_fini(&out);
+    for (size_t axis = 0; axis < job->axis_count; axis++)
+        mem_free(axes[axis]);
+}
+
+/* A thread sets up interleaved slices once, not in every tile. Returns the milliseconds. */
+static double prepare_slices(struct estimate *s)
+{
+    struct err err;
+    int64_t start = s->clock.cpu_ns();
+    s->sample_end_ns = start + (int64_t)BUDGET_MS * CLOCK_MS_NS;
+    executor_prepare_slices(&s->executor, &(struct progress){.yield = on_yield, .arg = s}, &err);
+    return (double)(s->clock.cpu_ns() - start) * 1e-6;
+}
+
+/* The Floquet method interpolates the points of a grid, but integrates each scattered point. */
+static bool integrates_each_point(const struct plan *plan)
+{
+    if (plan->grid != PLAN_MODEL)
+        return plan->slicing.is_general && !plan->has_outer_axes;
+    const struct model *m = model_plan_problem(plan->model_plan)->model;
+    for (size_t i = 0; job_may_interpolate(plan->job) && i < m->observable_count; i++)
+        if (!observable_needs_trajectory(&m->observable[i]) &&
+            m->observable[i].kind != OBSERVE_PERIOD)
+            return false;
+    return true;
+}
+
+static void sample_all(struct estimate *s)
+{
+    int64_t start = s->clock.cpu_ns();
+    uint32_t tiles = job_tile_count(s->job);
+    uint32_t samples = tiles < SAMPLES ? tiles : SAMPLES;
+    uint32_t stopped[SAMPLES], count = 0;
+    for (uint32_t i = 0; i < samples; i++) {
+        s->end_ns = start + (int64_t)BUDGET_MS * CLOCK_MS_NS * (i + 1) / samples;
+        s->tile_points = 0;
+        s->tile_point_ns = 0;
+        if (solve_sample(s, choose_tile(s->job, i)))
+            stopped[count++] = choose_tile(s->job, i);
+        else
+            s->point_ns += s->tile_point_ns / samples;
+    }
+    if (count > 0) {
+        s->finished_ns = finish_tiles(s, stopped, count) * count / samples;
+        s->point_ns += s->finished_ns;
+    }
+    /* Scattered points would keep the terms that a reduced job leaves out. */
+    if (s->points < job_points(s->job) && s->plan->reduced_job == NULL &&
+        integrates_each_point(plan_of_grid(s->plan)))
+        time_scattered_points(s);
+}
+
+/* A few points that are limited, on edges of stability, say, are not what a job is like. */
+static void weigh_limited(struct estimate *s)
+{
+    s->covers_limited = s->worst.error < 0 || 2 * s->counts[POINT_LIMITED] > s->points;
+    if (s->covers_limited && s->worst_limited.error > s->worst.error)
+        s->worst = s->worst_limited;
+}
+
+/* How often w turns within w.t, so that somebody can judge the knots. */
+static int64_t turning_points(const struct plan *exact)
+{
+    enum { SAMPLES_MAX = 1 << 14 };
+    double *t = mem_alloc(SAMPLES_MAX, sizeof *t), *w = mem_alloc(SAMPLES_MAX, sizeof *w);
+    size_t n = plan_drive_samples(exact, SAMPLES_MAX, t, w);
+    int64_t turns = 0;
+    for (size_t i = 2; i < n; i++)
+        turns += (w[i - 1] - w[i - 2]) * (w[i] - w[i - 1]) < 0;
+    mem_free(t);
+    mem_free(w);
+    return turns;
+}
+
+/* The worst point once more, with the exact w. */
+static double exact_stated(const struct estimate *s, const struct plan *exact)
+{
+    const struct worst *w = &s->worst;
+    const struct job_tile point = {w->row, w->row + 1, w->column, w->column + 1};
+    struct executor e;
+    struct arrays out;
+    struct err err;
+    double stated = (double)NAN;
+    executor_init(&e, exact);
+    arrays_init(&out, s->job, 1, true);
+    if (executor_block(&e, &point, &out, NULL, &(struct progress){0}, &err) == 0)
+        for (size_t j = 0; j < job_output_values(s->job, w->field); j++)
+            stated = fmax(stated, (double)out.error[w->field][j]);
+    arrays_fini(&out);
+    executor_fini(&e);
+    return stated;
+}
+
+/* What an interpolated w has cost, seen from the exact one. */
+static void compare_with_exact(struct estimate *s)
+{
+    struct job twin = *s->job; /* borrows all that it points to */
+    struct plan *exact;
+    twin.interpolation = INTERPOLATION_EXACT;
+    twin.knots = 0;
+    twin.solver = JOB_POINT;
+    if (s->plan->shared == NULL || s->job->knots == 0 || plan_create(&twin, NULL, &exact, NULL))
+        return;
+    s->w_turns = turning_points(exact);
+    if (s->worst.error >= 0)
+        s->worst.exact_stated = exact_stated(s, exact);
+    plan_destroy(exact);
+}
+
+/* The value of an axis at the worst point; NaN where there is none of that name. */
+static double find_worst_value(const struct estimate *s, const char *name)
+{
+    const struct job *job = s->job;
+    int axis = job_find_axis(job, name);
+    if (axis < 0 || s->worst.error < 0 || job->points != NULL)
+        return (double)NAN;
+    const struct job_values *v = &job->axis[axis].values;
+    bool last = axis + 1 == (int)job->axis_count;
+    return v->values[last ? s->worst.column : s->worst.row / s->plan->slices.step[axis] % v->count];
+}
+
+static struct probe_samples report_samples(const struct estimate *s)
+{
+    bool known = s->worst.error >= 0;
+    struct probe_samples out = {
+        .points = (int64_t)s->points,
+        .done = (int64_t)s->counts[POINT_DONE],
+        .failed = (int64_t)s->counts[POINT_FAILED],
+        .overflow = (int64_t)s->counts[POINT_OVERFLOW],
+        .limited = (int64_t)s->counts[POINT_LIMITED],
+        .has_scattered = s->scattered_ns > 0,
+        .w_turns = s->w_turns,
+        .worst_error = known ? s->worst.error : (double)NAN,
+        .is_refined = refine_applies(s->plan),
+        .covers_limited = s->covers_limited,
+        .worst_field = known ? s->job->outputs[s->worst.field].name : "",
+        .worst_q = find_worst_value(s, "q"),
+        .worst_a = find_worst_value(s, "a"),
+        .worst_stated = s->worst.stated,
+        .exact_stated = s->worst.exact_stated,
+    };
+    memcpy(out.failed_reason, s->reason, sizeof out.failed_reason);
+    return out;
+}
+
+/* A worker holds the job's lists as a document, as a job and as a drive table, and results until
+ * the broker acknowledges them. */
+static uint64_t count_worker_bytes(const struct estimate *s)
+{
+    enum { PROGRAM_BYTES = 10 << 20, LIST_COPIES = 3, UNACKNOWLEDGED_BYTES = 16 << 20 };
+    uint64_t results = job_points(s->job) * job_point_bytes(s->job);
+    uint64_t lists = 2 * sizeof(double) * (s->job->table_count + s->job->knots);
+    return PROGRAM_BYTES + LIST_COPIES * lists + (s->plan->shared ? s->planned.peak_bytes : 0) +
+           (results < UNACKNOWLEDGED_BYTES ? results : UNACKNOWLEDGED_BYTES);
+}
+
+/* The planner assumes full lanes. Returns how much longer the points of a model plan's tile take.
+ */
+static double find_lane_factor(const struct estimate *s)
+{
+    enum { NARROW_POINTS_MAX = 8, NARROW_LANES = 4, NARROW_COST = 10 /* points on full lanes */ };
+    const struct job_tile tile = job_tile(s->job, 0);
+    const double points = (double)count_points(&tile);
+    if (plan_of_grid(s->plan)->grid != PLAN_MODEL)
+        return 1;
+    return points <= NARROW_POINTS_MAX ? NARROW_COST * ceil(points / NARROW_LANES) / points
+                                       : FULL_LANES * ceil(points / FULL_LANES) / points;
+}
+
+static struct probe_report report_estimate(const struct estimate *s, unsigned threads, double cores,
+                                           double setup_ms)
+{
+    uint64_t points = job_points(s->job);
+    double planned = s->planned.point_ns;
+    double cost = s->points > 0
+                      ? s->point_ns
+                      : fmax(fmax(planned * find_lane_factor(s), s->scattered_ns), s->finished_ns);
+    size_t point_bytes = job_point_bytes(s->job);
+    double sent = s->sent_points > 0 ? s->sent_bytes / s->sent_points : (double)point_bytes;
+    struct job_tile tile = job_tile(s->job, 0);
+    size_t tile_points = (tile.row1 - tile.row0) * (tile.column1 - tile.column0);
+    return (struct probe_report){
+        .isa = isa_name(isa_default()),
+        .plan = s->planned.summary,
+        .threads = threads,
+        .tiles = job_tile_count(s->job),
+        .points = points,
+        .result_bytes = points * point_bytes,
+        .wire_bytes = (uint64_t)((double)points * sent),
+        .local_bytes =
+            plan_uses_monodromy(s->plan) ? points * point_bytes : (uint64_t)((double)points * sent),
+        .setup_ms = setup_ms,
+        .planned_ns = planned,
+        .point_ns = cost,
+        .seconds = setup_ms * 1e-3 + (double)points * cost * 1e-9 / fmin(threads, cores),
+        .worker_bytes = count_worker_bytes(s),
+        .thread_bytes = s->executor.arena.peak_bytes + tile_points * point_bytes,
+        .samples = report_samples(s),
+    };
+}
+
+int probe_run(const struct job *job, unsigned threads, double cores,
+              const struct probe_clock *clock, struct probe_report *out, struct err *err)
+{
+    static const struct probe_clock system_clock = {clock_cpu_ns, clock_now_ns};
+    static const struct worst unknown = {
+        .error = -1, .stated = (double)NAN, .exact_stated = (double)NAN};
+    struct estimate s = {.job = job, .worst = unknown, .worst_limited = unknown, .w_turns = -1};
+    s.clock = clock != NULL ? *clock : system_clock;
+    int64_t start = s.clock.cpu_ns();
+    if (plan_create(parameter_table_base(job),
+                    &(struct plan_options){&reference_integrator, &s.planned}, &s.plan, err) != 0)
+        return -1;
+    executor_init(&s.executor, s.plan);
+    for (size_t k = 0; k < job->output_count; k++)
+        s.is_statistical[k] = expr_mentions(job->outputs[k].text, "lyapunov");
+    double setup_ms = (double)(s.clock.cpu_ns() - start) * 1e-6;
+    s.last_ns = s.clock.now_ns() + (int64_t)LONGEST_MS * CLOCK_MS_NS;
+    setup_ms += prepare_slices(&s);
+    sample_all(&s);
+    setup_ms += s.late_setup_ns * 1e-6;
+    weigh_limited(&s);
+    if (job->points == NULL)
+        compare_with_exact(&s);
+    *out = report_estimate(&s, threads, cores, setup_ms);
+    executor_fini(&s.executor);
+    plan_destroy(s.plan);
+    return 0;
+}
+
+void probe_format(const struct probe_report *p, struct buf *out)
+{
+    const struct probe_samples *s = &p->samples;
+    struct json_out *o = json_object();
+    json_put_string(o, "isa", p->isa);
+    json_put_integer(o, "threads", p->threads);
+    json_put_integer(o, "points", (int64_t)p->points);
+    json_put_integer(o, "tiles", p->tiles);
+    json_put_integer(o, "result_bytes", (int64_t)p->result_bytes);
+    json_put_integer(o, "wire_bytes", (int64_t)p->wire_bytes);
+    json_put_number(o, "setup_ms", p->setup_ms);
+    json_put_number(o, "planned_ns", p->planned_ns);
+    json_put_number(o, "point_cost_ns", s->points > 0 ? p->point_ns : (double)NAN);
+    json_put_number(o, "seconds", p->seconds);
+    json_put_integer(o, "sampled_points", s->points);
+    struct json_out *status = json_put_object(o, "status");
+    json_put_integer(status, "done", s->done);
+    json_put_integer(status, "failed", s->failed);
+    json_put_integer(status, "overflow", s->overflow);
+    json_put_integer(status, "limited", s->limited);
+    json_put_number(o, "worst_error", s->worst_error);
+    json_put_string(o, "worst_field", s->worst_field);
+    json_put_number(o, "worst_q", s->worst_q);
+    json_put_number(o, "worst_a", s->worst_a);
+    json_put_number(o, "worst_stated", s->worst_stated);
+    json_put_number(o, "exact_stated", s->exact_stated);
+    json_put_string(o, "failed_reason", s->failed_reason);
+    json_put_integer(o, "w_turns", s->w_turns);
+    json_print(o, true, out);
+}

@@ -1,0 +1,56 @@
+#ifndef COMMON_SWEEP_PROBE_H
+#define COMMON_SWEEP_PROBE_H
+
+#include "common/job/job.h"
+#include "common/hill/methods/slice_plan.h"
+#include <stdint.h>
+
+/* What a job would cost on this machine, found by building its sweep and solving a few sample
+ * blocks for two or three seconds of processor time at most, or ten seconds where that is not to be
+ * had: for `hillsweep check` and `hillsweep-worker --probe`. A number that is not known is NaN. */
+
+struct probe_samples {
+    int64_t points, done, failed, overflow, limited;
+    bool has_scattered;      /* points all over the grid were timed, besides those of tiles */
+    char failed_reason[256]; /* of the first one that failed, or "" */
+    int64_t w_turns;         /* turning points of the exact w, for an interpolated one; else -1 */
+    double worst_error;      /* the largest stated error, over tolerance * (1 + |value|) */
+    bool is_refined;         /* the job will be refined, unlike these samples */
+    bool covers_limited;     /* that maximum includes the limited points, not only those done */
+    /* Where that is: the output (borrowed from the job, or ""), the point, the stated error itself,
+     * and the same with the exact w, unless w is exact or a table. */
+    const char *worst_field;
+    double worst_q, worst_a, worst_stated, exact_stated;
+};
+
+struct probe_report {
+    const char *isa; /* the code path */
+    struct plan_summary plan;
+    unsigned threads;
+    uint32_t tiles;
+    uint64_t points, result_bytes; /* of the whole grid */
+    uint64_t wire_bytes;           /* as another machine's worker would send it: charts as leaves */
+    uint64_t local_bytes;          /* as a worker on the broker's machine would */
+    double setup_ms;               /* to build w(t), its segments and the outputs, once a worker */
+    double planned_ns;             /* a point, from the plan alone */
+    double point_ns;               /* a point, as measured; at least planned_ns if no sample ended */
+    double seconds;                /* the whole grid on these threads */
+    uint64_t worker_bytes;         /* memory of a worker without its solver threads, */
+    uint64_t thread_bytes;         /* and of each of them */
+    struct probe_samples samples;
+};
+
+struct probe_clock {
+    int64_t (*cpu_ns)(void); /* processor time of the calling thread */
+    int64_t (*now_ns)(void); /* monotonic time */
+};
+
+/* cores: whose time the threads may use (quota_cores). A NULL clock is that of the system.
+ * ERR_JOB_REFUSED and the like. */
+int probe_run(const struct job *job, unsigned threads, double cores,
+              const struct probe_clock *clock, struct probe_report *out, struct err *err);
+
+/* As JSON: {"isa", "threads", "points", ..., "status": {"done", "failed", ...}, ...}. */
+void probe_format(const struct probe_report *p, struct buf *out);
+
+#endif
