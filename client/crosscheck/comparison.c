@@ -1,6 +1,7 @@
 #include "client/crosscheck/comparison.h"
 
-#include "common/sweep/job_block.h"
+#include "common/job/parameter_table.h"
+#include "common/sweep/sweep.h"
 #include "common/model/drive.h"
 #include "common/solver/reference/integrator.h"
 #include <math.h>
@@ -76,7 +77,7 @@ static int solve_runs(struct checker *c, size_t count, struct err *err)
     char *failure = c->comparison->gsl_failure;
     for (; c->runs_solved < count; c->runs_solved++) {
         struct reference_run *r = &c->run[c->runs_solved];
-        if (job_block_solve(&r->executor, c->job, &one, &r->result, NULL, &(struct progress){0},
+        if (sweep_unrefined(&r->executor, c->job, &one, &r->result, NULL, &(struct progress){0},
                             err) != 0)
             return -1;
         if (failure[0] == '\0')

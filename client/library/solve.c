@@ -6,6 +6,7 @@
 #include "client/library/crew.h"
 #include "client/library/tally.h"
 #include "common/sweep/refine.h"
+#include "common/sweep/sweep.h"
 #include "common/job/cells.h"
 #include <stdatomic.h>
 #include <stdlib.h>
@@ -39,7 +40,7 @@ static int solve_piece(struct worker *w, size_t piece, struct err *err)
                          width * column / s->columns, width * (column + 1) / s->columns};
     size_t offset = (b.row0 - s->from) * width + b.column0, count = b.column1 - b.column0;
     struct arrays to = s->columns > 1 ? w->apart : arrays_from(&s->out, s->plan->job, offset);
-    if (refine_block(w->executor, s->plan->job, &b, &to, NULL,
+    if (sweep_tile(w->executor, s->plan->job, &b, &to, NULL,
                      &(struct progress){.yield = tally_yield, .arg = &w->piece}, err) != 0)
         return -1;
     for (size_t row = 0; s->columns > 1 && row < b.row1 - b.row0; row++)

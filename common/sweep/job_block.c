@@ -116,12 +116,10 @@ int job_block_solve_scattered(struct executor *e, const struct job_block *block,
     return rc;
 }
 
-int job_block_solve(struct executor *e, const struct job *job, const struct job_tile *rectangle,
-                    const struct arrays *out, struct leaf_encoder *leaves,
-                    struct progress *progress, struct err *err)
+int job_block_solve_table(struct executor *e, const struct job *job,
+                          const struct job_tile *rectangle, const struct arrays *out,
+                          struct progress *progress, struct err *err)
 {
-    if (job->points == NULL)
-        return executor_block(e, rectangle, out, leaves, progress, err);
     if (parameter_table_check_loaded(job, err) != 0)
         return -1;
     const struct job_block block = {.job = job,

@@ -21,9 +21,9 @@ struct job_block {
 int job_block_solve_scattered(struct executor *e, const struct job_block *block,
                               const struct arrays *out, struct progress *progress, struct err *err);
 
-/* As executor_block, for any job. Refuses a job whose table has not been loaded. */
-int job_block_solve(struct executor *e, const struct job *job, const struct job_tile *rectangle,
-                    const struct arrays *out, struct leaf_encoder *leaves,
-                    struct progress *progress, struct err *err);
+/* As sweep_tile, for a job with "points". */
+int job_block_solve_table(struct executor *e, const struct job *job,
+                          const struct job_tile *rectangle, const struct arrays *out,
+                          struct progress *progress, struct err *err);
 
 #endif

@@ -18,7 +18,8 @@
 #include "common/base/clock.h"
 #include "common/json/json.h"
 #include "common/hill/leaf/encoder.h"
-#include "common/sweep/job_block.h"
+#include "common/job/parameter_table.h"
+#include "common/sweep/sweep.h"
 #include "common/sweep/refine.h"
 #include "common/sweep/tile_result.h"
 #include "common/solver/reference/integrator.h"
@@ -154,7 +155,7 @@ static bool try_block(struct estimate *s, const struct job_tile *b, bool whole, 
     int64_t start = s->clock.cpu_ns();
     s->sample_end_ns = end_ns;
     s->try_points = 0;
-    bool solved = job_block_solve(&s->executor, s->job, b, &out, tile_result_leaves(result),
+    bool solved = sweep_unrefined(&s->executor, s->job, b, &out, tile_result_leaves(result),
                                   &(struct progress){.yield = on_yield, .arg = s}, &err) == 0;
     note_cost(s, solved ? points : s->try_points, s->clock.cpu_ns() - start);
     if (solved) {

@@ -2,10 +2,8 @@
 #include "common/sweep/refine.h"
 
 #include "common/executor/internal.h"
-#include "common/sweep/job_block.h"
 #include "common/sweep/refine_box.h"
 #include "common/job/cells.h"
-#include "common/hill/leaf/encoder.h"
 #include <string.h>
 
 /* Adjacent cells of which only a part was requested, for a caller that proceeds row by row. */
@@ -181,15 +179,8 @@ bool refine_applies(const struct plan *plan)
 }
 
 int refine_block(struct executor *e, const struct job *job, const struct job_tile *rectangle,
-                 const struct arrays *out, struct leaf_encoder *leaves, struct progress *progress,
-                 struct err *err)
+                 const struct arrays *out, struct progress *progress, struct err *err)
 {
-    if (!refine_applies(e->plan))
-        return job_block_solve(e, job, rectangle, out, leaves, progress, err);
-    if (leaves != NULL) {
-        leaves->len = 0;
-        leaves->alone = false;
-    }
     return executor_run_on_grid(e, visit_cells,
                                 &(struct refine_call){e, job, rectangle, out, progress}, err);
 }

@@ -13,9 +13,8 @@
 /* Returns false also if slices solve the grid, since they already share work between points. */
 bool refine_applies(const struct plan *plan);
 
-/* As job_block_solve, but with refinement if that applies. */
+/* As sweep_tile, for a plan to which refinement applies. */
 int refine_block(struct executor *e, const struct job *job, const struct job_tile *rectangle,
-                 const struct arrays *out, struct leaf_encoder *leaves, struct progress *progress,
-                 struct err *err);
+                 const struct arrays *out, struct progress *progress, struct err *err);
 
 #endif

@@ -1,7 +1,7 @@
 /* See job_solver.h. */
 #include "worker/compute/job_solver.h"
 
-#include "common/sweep/refine.h"
+#include "common/sweep/sweep.h"
 #include "common/job/parameter_table.h"
 #include "common/solver/reference/integrator.h"
 #include "common/results/piece_rectangle.h"
@@ -131,7 +131,7 @@ int job_solver_solve(struct job_solver *s, unsigned thread, uint32_t tile, uint3
         struct job_tile b;
         piece_rectangle(s->job, tile, first + progress.done, count - progress.done, &b);
         const struct arrays to = arrays_from(&all, s->job, progress.done);
-        if (refine_block(&s->executors[thread], s->job, &b, &to, tile_result_leaves(out), &progress,
+        if (sweep_tile(&s->executors[thread], s->job, &b, &to, tile_result_leaves(out), &progress,
                          &err) != 0)
             return err.code == ERR_NO_MEMORY ? JOB_SOLVER_NO_MEMORY : JOB_SOLVER_STOPPED;
     }

@@ -1,7 +1,7 @@
 /* Parts of refined cells, as a pool or a caller of hillsweep_solve_rows asks for them. */
 #include "tests/unit/common/executor/rig.h"
 
-#include "common/sweep/refine.h"
+#include "common/sweep/sweep.h"
 #include "common/results/point_status.h"
 
 enum { ROWS = 131 * 2, COLUMNS = 130, POINTS = ROWS * COLUMNS };
@@ -30,7 +30,7 @@ static int solve(struct rig *r, struct job_tile part, const struct arrays *all,
 {
     const struct arrays out = arrays_from(all, r->job, part.row0 * COLUMNS + part.column0);
     struct err err;
-    return refine_block(&r->executor, r->job, &part, &out, NULL, progress, &err);
+    return sweep_tile(&r->executor, r->job, &part, &out, NULL, progress, &err);
 }
 
 static void test_parts_have_the_bytes_and_the_cost_of_the_whole(void **state)
