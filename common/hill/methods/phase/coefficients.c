@@ -178,7 +178,6 @@ static void take_piece(const struct curve *c, double t, struct phase_atom *atom,
     out->n = (int)s->n;
     out->t0 = s->t0;
     out->t1 = s->t1;
-    out->error = s->error;
     if (c->count == 0 || atom->support == 0)
         return;
     atom->support = fmin(atom->support, s->t1 - s->t0);
@@ -188,20 +187,9 @@ static void take_piece(const struct curve *c, double t, struct phase_atom *atom,
 /* The pieces are large, so *out is not cleared. */
 void phase_coefficients_find_atom(const struct phase *p, double t, struct phase_atom *out)
 {
-    out->has_damping = p->has_damping;
-    out->gauss = &p->gauss;
-    out->legendre = p->legendre;
-    out->powers = p->powers;
-    out->rise = LEGENDRE_RISE;
-    out->fall = LEGENDRE_FALL;
-    out->a_most = p->a_most;
-    out->q_most = p->q_most;
-    out->slowest = p->ivp->slowest;
     out->support = p->has_short_atoms ? (double)INFINITY : 0;
-    for (int c = 0; c < PHASE_CURVES; c++) {
-        out->has[c] = p->has[c];
+    for (int c = 0; c < PHASE_CURVES; c++)
         take_piece(curve_of(p, (enum phase_curve)c), t, out, &out->curve[c]);
-    }
     take_piece(&p->drive->damping, t, out, &out->damping);
 }
 

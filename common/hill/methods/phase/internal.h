@@ -83,7 +83,6 @@ struct phase_work {
     const struct phase *p;
     const struct phase_kernel *kernel;
     const struct phase_states_kernel *states_kernel;
-    const struct phase_coefficients_kernel *coefficients_kernel;
     double q, target;
     size_t lanes;
     double *a; /* [STRIP] */
@@ -92,7 +91,6 @@ struct phase_work {
         *state)[3][LANES]; /* z, z' and exponent of a pack before each stretch, and at the end */
     size_t state_cap;
     struct phase_forward *forward;          /* [pack][vector], instead of the states, in one pass */
-    struct phase_lane *lane;                /* one for each lane of a strip */
     double phases, leaves, visits;          /* of lanes; visits are stretches that were tried */
     double limit;                           /* of visits: the walk is broken off */
     struct phase *look;                     /* p, in its first look; else NULL */
@@ -104,24 +102,6 @@ void phase_subdivide(struct phase_work *w);
 
 /* Empties the packs, and crosses the stretches that lead to one record. */
 void phase_subdivide_record(struct phase_work *w, size_t record);
-
-/* Appends a stretch to a lane. Its PHASE_ENTRIES numbers lie `stride` apart. */
-void phase_subdivide_append(struct phase_work *w, size_t lane, const double *entry, size_t stride,
-                            int64_t how);
-
-/* What is left of an atom for a lane that goes its own way: the stretch [t0, t1], then those that
- * end at end[count - 1], ..., end[0]. */
-#define PHASE_DEPTH 64 /* halvings of an atom; what is left then is a few ulps of time */
-struct phase_lane {
-    double t0, end[PHASE_DEPTH + 2];
-    uint8_t depth[PHASE_DEPTH + 2];
-    int count;
-};
-
-/* Lanes that are to cross [t0, t1] of an atom in stretches of their own, each a piece of it that
- * came of so many halvings (subdivide_lanes.c). The numbers are those of going together. */
-void phase_subdivide_lanes(struct phase_work *w, double t0, double t1, int depth,
-                           const uint16_t *lane, size_t n);
 
 /* The curves on the atom that holds t. */
 void phase_coefficients_find_atom(const struct phase *p, double t, struct phase_atom *out);

@@ -33,7 +33,6 @@
 
 /* One vector of lanes on its way through a stretch. m = |K|, r = G - m. */
 struct work {
-    size_t g; /* of the block's lanes, the first of this vector */
     vector a, sign, m[PHASE_POINTS], low[PHASE_POINTS], r[PHASE_POINTS];
     vector least, most; /* of m */
     vector slope[2];    /* G' at the ends */
@@ -43,9 +42,9 @@ struct work {
     bits done, failed;
 };
 
-#define OF(member) load(s->member, w->g)
+#define OF(member) all(s->member)
 
-static inline void take_k(const struct phase_block *s, struct work *w)
+static inline void take_k(const struct phase_stretch *s, struct work *w)
 {
     vector least = all(INFINITY), most = all(-INFINITY);
     for (int i = 0; i < PHASE_POINTS; i++) {
@@ -77,19 +76,19 @@ static inline vector correction(const struct work *w, vector g, vector first, ve
     return w->sign * (0.3125 * rate * rate - 0.25 * second * inverse);
 }
 
-static inline vector first_of(const struct phase_block *s, const struct work *w, int i)
+static inline vector first_of(const struct phase_stretch *s, const struct work *w, int i)
 {
     const vector first = s->has_v ? OF(k1[i]) + w->a * OF(v1[i]) : OF(k1[i]);
     return choose(w->varies, w->sign * first, all(0));
 }
 
-static inline vector second_of(const struct phase_block *s, const struct work *w, int i)
+static inline vector second_of(const struct phase_stretch *s, const struct work *w, int i)
 {
     const vector second = s->has_v ? OF(k2[i]) + w->a * OF(v2[i]) : OF(k2[i]);
     return choose(w->varies, w->sign * second, all(0));
 }
 
-static inline void start(const struct phase_block *s, struct work *w)
+static inline void start(const struct phase_stretch *s, struct work *w)
 {
     w->change = all(0);
     for (int i = 0; i < PHASE_POINTS; i++) {
@@ -99,7 +98,7 @@ static inline void start(const struct phase_block *s, struct work *w)
 }
 
 /* One round: r differentiated on the Gauss points. Returns its largest change. */
-static inline vector refine(const struct phase_tables *t, const struct phase_block *s,
+static inline vector refine(const struct phase_tables *t, const struct phase_stretch *s,
                             struct work *w)
 {
     vector even[8], odd[8], change = all(0);
@@ -144,7 +143,7 @@ static inline vector tail_of(const struct phase_tables *t, const vector *f)
 
 /* Rounds until what the next one would change is within the target, or rounding is all that is left
  * of it. */
-static inline void iterate(const struct phase_tables *t, const struct phase_block *s,
+static inline void iterate(const struct phase_tables *t, const struct phase_stretch *s,
                            struct work *w, double target)
 {
     vector psi = root(w->least), unit = OF(h) / psi, largest = w->change;
@@ -173,7 +172,7 @@ static inline void iterate(const struct phase_tables *t, const struct phase_bloc
 }
 
 /* psi = sqrt(G) at the Gauss points, and its integral in two doubles. */
-static inline struct two integrate(const struct phase_tables *t, const struct phase_block *s,
+static inline struct two integrate(const struct phase_tables *t, const struct phase_stretch *s,
                                    struct work *w, vector *psi)
 {
     struct two sum = {all(0), all(0)};
@@ -198,7 +197,7 @@ static inline struct two integrate(const struct phase_tables *t, const struct ph
 
 /* What 16 points leave of the integral of psi (twice as many terms are exact), and what K has
  * beside its polynomial: to first order orthogonal to it, to second order, and as reflections. */
-static inline void weigh_integral(const struct phase_tables *t, const struct phase_block *s,
+static inline void weigh_integral(const struct phase_tables *t, const struct phase_stretch *s,
                                   struct work *w, const vector *psi)
 {
     vector tail = tail_of(t, psi), least = psi[0], most = psi[0];
@@ -228,7 +227,7 @@ static inline void weigh_integral(const struct phase_tables *t, const struct pha
 }
 
 /* z and z' from zeta, which has no damping. */
-static inline void add_damping(const struct phase_block *s, const struct work *w, vector m[4])
+static inline void add_damping(const struct phase_stretch *s, vector m[4])
 {
     vector before = 0.5 * OF(d[0]), after = 0.5 * OF(d[1]);
     m[0] += m[1] * before;
@@ -256,9 +255,9 @@ static inline vector find_gain(const vector m[4], vector before, vector after)
 }
 
 /* Errors that do not depend on the way. s: the scale of z' / z within the stretch. */
-static inline void put_errors(const struct phase_block *s, const struct work *w, size_t at,
-                              bits mask, vector scale, vector roundings, double share,
-                              vector gain, double (*out)[LANES])
+static inline void put_errors(const struct phase_stretch *s, const struct work *w, size_t at,
+                              bits mask, vector scale, vector roundings, double share, vector gain,
+                              double (*out)[LANES])
 {
     vector size = absolute(w->a);
     vector noise = NOISE * (OF(noise[0]) + size * OF(noise[1])) * OF(h) / scale;
@@ -283,7 +282,7 @@ static inline void hyperbolic(struct two x, vector *sinh, vector *cosh, vector *
     *sinh = 0.5 * (e - rest);
 }
 
-static inline bits by_phase(const struct phase_tables *t, const struct phase_block *s,
+static inline bits by_phase(const struct phase_tables *t, const struct phase_stretch *s,
                             struct work *w, bits wanted, double target, size_t at,
                             double (*out)[LANES])
 {
@@ -317,7 +316,7 @@ static inline bits by_phase(const struct phase_tables *t, const struct phase_blo
     m[2] = up * beta0 * cosine - w->sign * mean * sine - beta1 * m[0];
     m[3] = up * cosine - beta1 * m[1];
     if (s->has_damping)
-        add_damping(s, w, m);
+        add_damping(s, m);
     for (int e = 0; e < 4; e++)
         put(out, (enum phase_entry)e, at, good, m[e]);
     put(out, PHASE_EXPONENT, at, good, exponent + OF(drag_exponent));
@@ -337,7 +336,7 @@ struct leaf_ends {
 };
 
 /* Two sums of every other term each: a chain of additions is what takes the time. */
-static inline struct leaf_ends expand(const struct phase_block *s, const vector *k)
+static inline struct leaf_ends expand(const struct phase_stretch *s, const vector *k)
 {
     vector z[2][TERMS + 1];
     struct leaf_ends out = {.tail = all(0)};
@@ -372,7 +371,7 @@ static inline struct leaf_ends expand(const struct phase_block *s, const vector 
 
 /* Returns the scale of z' / z in which the errors of a Taylor series are stated: 2 / h, unless the
  * stretch is far shorter than a radian. The error of z' then shrinks with h, as its change does. */
-static inline vector find_leaf_scale(const struct phase_block *s, const struct work *w)
+static inline vector find_leaf_scale(const struct phase_stretch *s, const struct work *w)
 {
     vector size = OF(noise[0]) + absolute(w->a) * (s->has_v ? OF(noise[1]) : all(1));
     vector frequency = root(size) + absolute(OF(d[0])) + s->slowest;
@@ -380,7 +379,7 @@ static inline vector find_leaf_scale(const struct phase_block *s, const struct w
 }
 
 /* From the end points to the propagator: Y(1) Y(-1)^-1, whose determinant is 1. */
-static inline bits by_series(const struct phase_block *s, struct work *w, bits wanted,
+static inline bits by_series(const struct phase_stretch *s, struct work *w, bits wanted,
                              double target, size_t at, double (*out)[LANES])
 {
     vector k[GAUSS_MAX], m[4], half = 0.5 * OF(h), per_half = 2 / OF(h);
@@ -392,7 +391,7 @@ static inline bits by_series(const struct phase_block *s, struct work *w, bits w
     m[2] = (y.slope[0][1] * y.slope[1][0] - y.slope[1][1] * y.slope[0][0]) * per_half;
     m[3] = y.slope[1][1] * y.z[0][0] - y.slope[0][1] * y.z[1][0];
     if (s->has_damping)
-        add_damping(s, w, m);
+        add_damping(s, m);
     vector off = OF(off[0]) + absolute(w->a) * OF(off[1]);
     vector scale = find_leaf_scale(s, w);
     w->method = (TERMS * y.tail + off * OF(h) * half) * (per_half / scale);
@@ -410,7 +409,7 @@ static inline bits by_series(const struct phase_block *s, struct work *w, bits w
 }
 
 /* One vector of lanes: what becomes of them. */
-static inline bits solve_vector(const struct phase_tables *t, const struct phase_block *s,
+static inline bits solve_vector(const struct phase_tables *t, const struct phase_stretch *s,
                                 struct work *w, double target, int force, size_t at,
                                 double (*out)[LANES])
 {
@@ -425,69 +424,13 @@ static inline bits solve_vector(const struct phase_tables *t, const struct phase
     return (by_phase_now & 1) | (by_series_now & 2);
 }
 
-/* The same stretch for all lanes of a block. */
-static void spread(const struct phase_stretch *s, struct phase_block *b)
-{
-#define SPREAD(member)                                                                             \
-    for (int l = 0; l < PHASE_BLOCK; l++)                                                          \
-    b->member[l] = s->member
-    for (int i = 0; i < PHASE_POINTS; i++) {
-        SPREAD(k[i]);
-        SPREAD(k_low[i]);
-        SPREAD(k1[i]);
-        SPREAD(k2[i]);
-        if (!s->has_v)
-            continue;
-        SPREAD(v[i]);
-        SPREAD(v1[i]);
-        SPREAD(v2[i]);
-    }
-    for (int side = 0; side < 2; side++) {
-        for (int i = 0; i < s->terms; i++)
-            SPREAD(taylor[i][side]);
-        for (int i = 0; i < 4; i++)
-            SPREAD(jump[i][side]);
-        SPREAD(off[side]);
-        SPREAD(sharp[side]);
-        SPREAD(bend[side]);
-        SPREAD(noise[side]);
-        SPREAD(drive[side]);
-        SPREAD(d[side]);
-    }
-    SPREAD(h);
-    SPREAD(h_low);
-    SPREAD(drag);
-    SPREAD(drag_exponent);
-    SPREAD(drag_noise);
-    SPREAD(damping_error);
-#undef SPREAD
-    b->slowest = s->slowest;
-    b->support = s->support;
-    b->terms = s->terms;
-    b->has_v = s->has_v;
-    b->has_damping = s->has_damping;
-    b->whole = s->whole;
-}
-
 static void solve(const struct phase_tables *t, const struct phase_stretch *s, size_t lanes,
                   const double *a, double target, int force, double (*out)[LANES], int64_t *solved)
 {
-    struct phase_block block;
-    spread(s, &block);
     for (size_t at = 0; at < lanes; at += WIDTH) {
         struct work w = {.a = load(a, at)};
-        *(bits *)(void *)(solved + at) = solve_vector(t, &block, &w, target, force, at, out);
+        *(bits *)(void *)(solved + at) = solve_vector(t, s, &w, target, force, at, out);
     }
 }
 
-static void solve_each(const struct phase_tables *t, const struct phase_block *block, size_t lanes,
-                       const double *a, double target, int force, double (*out)[LANES],
-                       int64_t *solved)
-{
-    for (size_t at = 0; at < lanes; at += WIDTH) {
-        struct work w = {.g = at, .a = load(a, at)};
-        *(bits *)(void *)(solved + at) = solve_vector(t, block, &w, target, force, at, out);
-    }
-}
-
-ISA_DEFINE(phase_kernel) = {solve, solve_each};
+ISA_DEFINE(phase_kernel) = {solve};

@@ -68,25 +68,6 @@ struct phase_stretch {
     double damping_error;       /* times h */
 };
 
-/* The same for lanes that are each on a stretch of its own, within one atom; nothing is off. */
-#define PHASE_BLOCK 8
-struct phase_block {
-    _Alignas(64) double h[PHASE_BLOCK];
-    double h_low[PHASE_BLOCK];
-    double k[PHASE_POINTS][PHASE_BLOCK], k_low[PHASE_POINTS][PHASE_BLOCK];
-    double k1[PHASE_POINTS][PHASE_BLOCK], k2[PHASE_POINTS][PHASE_BLOCK];
-    double v[PHASE_POINTS][PHASE_BLOCK], v1[PHASE_POINTS][PHASE_BLOCK];
-    double v2[PHASE_POINTS][PHASE_BLOCK];
-    double taylor[GAUSS_MAX][2][PHASE_BLOCK];
-    double off[2][PHASE_BLOCK], bend[2][PHASE_BLOCK], jump[4][2][PHASE_BLOCK],
-        noise[2][PHASE_BLOCK], sharp[2][PHASE_BLOCK];
-    double drive[2][PHASE_BLOCK], d[2][PHASE_BLOCK];
-    double drag[PHASE_BLOCK], drag_exponent[PHASE_BLOCK], drag_noise[PHASE_BLOCK];
-    double damping_error[PHASE_BLOCK];
-    double slowest, support;
-    int terms, has_v, has_damping, whole;
-};
-
 /* A propagator of (z, z'): matrix times 2^exponent. Errors are those of its entries in units in
  * which they are moderate, (z s, z' / s) with s at the beginning and at the end. */
 enum phase_entry {
@@ -108,10 +89,6 @@ struct phase_kernel {
      * solved[32] is 0, 1 (by phase) or 2 (by Taylor series). `force`: nothing may be refused. */
     void (*solve)(const struct phase_tables *t, const struct phase_stretch *s, size_t lanes,
                   const double *a, double target, int force, double (*out)[LANES], int64_t *solved);
-    /* The same for up to PHASE_BLOCK lanes. */
-    void (*solve_each)(const struct phase_tables *t, const struct phase_block *b, size_t lanes,
-                       const double *a, double target, int force, double (*out)[LANES],
-                       int64_t *solved);
 };
 
 /* What comes home of a number per lane: times 2^exponent. Before: row is (1, 0) or (0, 1), exponent
@@ -136,24 +113,18 @@ struct phase_states_kernel {
 };
 
 ISA_DECLARE(phase_states_kernel)
-/* Functions of time in an atom, each a Legendre series over a segment (coefficients_kernel.c). */
+/* Functions of time in an atom, each a Legendre series over a segment. */
 enum phase_curve { PHASE_W, PHASE_U, PHASE_V, PHASE_CURVES };
 
 struct phase_piece {
     const double *coef; /* n of them; 0: the function is 0 */
     int n;
-    double t0, t1, error;
+    double t0, t1;
     double derivative[3][GAUSS_MAX]; /* the series of the first three; see phase_atom.support */
 };
 
 struct phase_atom {
-    int has[PHASE_CURVES], has_damping;
     struct phase_piece curve[PHASE_CURVES], damping;
-    const struct gauss *gauss;
-    const double (*legendre)[GAUSS_MAX][PHASE_POINTS]; /* see struct phase */
-    const double (*powers)[GAUSS_MAX];
-    const double *rise, *fall; /* of Clenshaw's recurrence */
-    double a_most, q_most, slowest;
     /* If not 0, derivatives are read from the segments' own series, and this is the length of the
      * shortest segment. Otherwise the values on the stretch are differentiated, which is cheaper
      * but amplifies their rounding errors the more, the shorter the stretch is. */
@@ -163,13 +134,6 @@ struct phase_atom {
 /* A Taylor coefficient of K does not matter if its product with h and the time span is less. */
 #define PHASE_LEAST 4e-20
 
-struct phase_coefficients_kernel {
-    /* Stretches [t0, t1] of a block of lanes. */
-    void (*fill)(const struct phase_atom *p, double q, const double *t0, const double *t1,
-                 struct phase_block *b);
-};
-
-ISA_DECLARE(phase_coefficients_kernel)
 ISA_DECLARE(phase_kernel)
 
 #endif

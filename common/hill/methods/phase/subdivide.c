@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define TOGETHER 8 /* lanes that share a stretch pay for looking at it */
+#define PHASE_DEPTH 64 /* halvings of an atom; what is left then is a few ulps of time */
 
 /* Where a stretch is: in the tree, or a piece of an atom that is not. */
 struct place {
@@ -25,8 +25,6 @@ struct phase_work *phase_work_create(const struct phase *p, enum isa isa)
     w->p = p;
     w->kernel = phase_kernel_for(isa);
     w->states_kernel = phase_states_kernel_for(isa);
-    w->coefficients_kernel = phase_coefficients_kernel_for(isa);
-    w->lane = mem_alloc(STRIP, sizeof *w->lane);
     w->limit = INFINITY;
     w->a = lanes_array(STRIP);
     for (int i = 0; !ivp_has_many_times(p->ivp) && i < PHASE_PACKS; i++)
@@ -43,7 +41,6 @@ void phase_work_destroy(struct phase_work *w)
         mem_free(w->pack[i].entry);
     }
     mem_free(w->a);
-    mem_free(w->lane);
     mem_free(w->state);
     mem_free(w->forward);
     mem_free(w);
@@ -63,14 +60,14 @@ static void make_room(struct phase_pack *pack, size_t n)
     pack->cap = cap;
 }
 
-void phase_subdivide_append(struct phase_work *w, size_t lane, const double *entry, size_t stride,
-                            int64_t how)
+/* The PHASE_ENTRIES numbers of the stretch lie LANES apart. */
+static void append_stretch(struct phase_work *w, size_t lane, const double *entry, int64_t how)
 {
     struct phase_pack *pack = &w->pack[lane / LANES];
     size_t k = lane % LANES, at = pack->count[k]++;
     make_room(pack, at);
     for (int e = 0; e < PHASE_ENTRIES; e++)
-        pack->entry[at][e][k] = entry[(size_t)e * stride];
+        pack->entry[at][e][k] = entry[(size_t)e * LANES];
     w->phases += how == 1;
     w->leaves += how != 1;
 }
@@ -85,7 +82,7 @@ static size_t collect(struct phase_work *w, const uint16_t *lane, size_t n, doub
         if (solved[i] == 0)
             rest[left++] = lane[i];
         else
-            phase_subdivide_append(w, lane[i], &out[0][i], LANES, solved[i]);
+            append_stretch(w, lane[i], &out[0][i], solved[i]);
     }
     return left;
 }
@@ -179,18 +176,6 @@ __attribute__((noinline)) static size_t try_stretch(struct phase_work *w,
     return left;
 }
 
-/* Whether the lanes that are left had better go their own ways from here, because few would share a
- * stretch. The numbers are the same. */
-static int part_now(const struct phase_work *w, const struct place *p, size_t left)
-{
-    if (w->look != NULL || left > TOGETHER)
-        return 0;
-    if (p->span == PHASE_NONE)
-        return 1;
-    const struct phase_span *span = &w->p->span[p->span];
-    return span->last - span->first == 1 && !span->skip;
-}
-
 static void cross(struct phase_work *w, const struct place *p, const uint16_t *lane, size_t n)
 {
     uint16_t rest[STRIP];
@@ -203,10 +188,6 @@ static void cross(struct phase_work *w, const struct place *p, const uint16_t *l
         lane = rest;
         if (w->look != NULL && p->span != PHASE_NONE && can_halve)
             remember(w, p, n, left, half);
-    }
-    if (left > 0 && part_now(w, p, left)) {
-        phase_subdivide_lanes(w, p->t0, p->t1, p->depth, lane, left);
-        return;
     }
     for (int i = 0; i < 2 && left > 0 && !(w->visits > w->limit); i++)
         cross(w, &half[i], lane, left);
@@ -332,7 +313,6 @@ double phase_subdivide_samples(struct phase *p)
     w->look = p;
     double ns = walk_samples(w, &p->stretches);
     for (size_t k = 0; k < p->span_count; k++) {
-        /* Not pieces of atoms: who goes there alone knows nothing of the tree. */
         p->span[k].skip = p->span[k].tried > 0 && p->span[k].passed == 0 && p->span[k].depth == 0 &&
                           p->span[k].child[0] != PHASE_NONE;
     }
