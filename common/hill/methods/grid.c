@@ -31,22 +31,17 @@ struct leaf hill_find_tile(const struct ivp *ivp, size_t q, size_t a)
     return tile;
 }
 
-static enum level level_of_form(enum leaf_form form)
-{
-    return form == LEAF_PRODUCTS ? LEVEL_LEAF : LEVEL_COARSE;
-}
-
 static int solve_first_pass(struct hill_workspace *w, enum leaf_form form,
                             struct point_list *inaccurate)
 {
     if (form == LEAF_SURFACE)
         return hill_solve_surface(w, inaccurate);
-    if (form == LEAF_POINTS && w->phase != NULL) {
+    if (w->phase != NULL) {
         inaccurate->count = 0;
         return hill_solve_phase(w);
     }
     hill_list_all(w, inaccurate);
-    return hill_solve_level(w, level_of_form(form), inaccurate);
+    return hill_solve_level(w, LEVEL_COARSE, inaccurate);
 }
 
 /* Puts points of the strip, which begins at (row, column) of the block, on the retry list, and
@@ -95,15 +90,13 @@ static void prepare_row(struct hill_workspace *w, enum leaf_form form, size_t q,
     const double *value = w->ivp->q + q;
     size_t ahead = end - q < WORKSPACE_ROWS ? end - q : WORKSPACE_ROWS;
     bool starts_group = (q - first) % WORKSPACE_ROWS == 0;
-    bool uses_lanes = form == LEAF_PRODUCTS || (form == LEAF_POINTS && w->phase == NULL);
+    bool uses_lanes = form == LEAF_POINTS && w->phase == NULL;
     if (starts_group && w->extrema != NULL)
         turns_make_rows(w->extrema, value, ahead);
     if (starts_group && uses_lanes)
-        lanes_ahead(w->lanes, level_of_form(form), value, ahead);
+        lanes_ahead(w->lanes, LEVEL_COARSE, value, ahead);
     if (form == LEAF_SURFACE)
         surface_row(tile_surface(w->tile), *value);
-    if (form == LEAF_PRODUCTS)
-        products_row(tile_products(w->tile), *value);
 }
 
 /* Encodes a fitted leaf of the tile b. Returns whether the receiver needs none of its points,
@@ -143,16 +136,12 @@ static int solve_leaf(struct hill_workspace *w, const struct block *b, const str
     }
     if (form != LEAF_POINTS)
         tile_narrow(w->tile, part.a0 - leaf->a0, part.a1 - leaf->a0);
-    if (form == LEAF_PRODUCTS)
-        lanes_take_leaf(w->lanes, products_parts(tile_products(w->tile)), tile_margin(w->tile));
     for (size_t q = part.q0; q < part.q1; q++) {
         prepare_row(w, form, q, part.q0, part.q1);
         for (size_t a = part.a0; a < part.a1; a += w->strip.stride) {
             hill_load_row(w, w->ivp->q_parameter.axis[q], w->ivp->a_parameter.axis + a,
                           hill_fit_strip(w, part.a1 - a));
             w->strip.column = a - leaf->a0;
-            if (form == LEAF_PRODUCTS)
-                lanes_take_strip(w->lanes, &w->strip);
             if (solve_strip(w, b, q - b->q0, a - b->a0, form) != 0)
                 return -1;
         }

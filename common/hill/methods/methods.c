@@ -97,6 +97,13 @@ static struct estimate estimate_phase(const struct ivp *ivp)
     return (struct estimate){.point_ns = ns};
 }
 
+/* A surface has no place for the errors of input_errors.h. */
+static bool allows_surfaces(const struct ivp *ivp)
+{
+    return (ivp->start.is_constant || !ivp->outputs.uses[VECTOR_START]) &&
+           !ivp->outputs.has_sensitivities && ivp->drive->background_lost == INFINITY;
+}
+
 /* Interpolation needs the propagator at the fine level for its nodes. */
 static struct estimate estimate_tiles(const struct ivp *ivp, const struct estimate *best)
 {
@@ -115,6 +122,8 @@ static struct estimate estimate_tiles(const struct ivp *ivp, const struct estima
         return estimate_declined("no output needs the solution after the initial time");
     if (!(count < TILE_SUBINTERVALS_MAX))
         return estimate_declined("the solution has too many oscillations");
+    if (!allows_surfaces(ivp))
+        return estimate_declined("each point has its own initial conditions or input errors");
     return (struct estimate){.setup_ns = best->setup_ns + count * FINE_SETUP_NS,
                              .point_ns = TILE_FRACTION * best->point_ns};
 }
@@ -147,16 +156,6 @@ struct method_choice hill_choose(const struct ivp *ivp)
 
 /* ---- setup ---- */
 
-/* A surface has no place for the errors of input_errors.h. */
-static bool allows_surfaces(const struct ivp *ivp)
-{
-    return (ivp->start.is_constant || !ivp->outputs.uses[VECTOR_START]) &&
-           !ivp->outputs.has_sensitivities && ivp->drive->background_lost == INFINITY;
-}
-
-/* The nodes of a product fit resolve each interval, but not the combined effect of an error of w,
- * which peaks between the nodes. Rounding errors are small enough for that; an interpolation error
- * is not, so products need an exact drive. */
 static struct cost_model *create_cost_model(const struct hill *h, double point_ns)
 {
     const struct ivp *ivp = h->ivp;
@@ -167,10 +166,7 @@ static struct cost_model *create_cost_model(const struct hill *h, double point_n
                                    .record = fine->record,
                                    .record_count = o->record_count,
                                    .probes = o->probe_count,
-                                   .surfaces = allows_surfaces(ivp),
-                                   .products = drive_is_exact(ivp->drive),
                                    .always = ivp->requested == HILL_TILE,
-                                   .entries = drive_is_forced(ivp->drive) ? 6 : 4,
                                    .by_a = ivp->drive->force[FORCE_BY_A].count > 0,
                                    .by_q = ivp->drive->force[FORCE_BY_Q].count > 0,
                                    .tolerance = ivp->tolerance,

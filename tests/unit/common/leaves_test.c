@@ -326,7 +326,7 @@ static void test_series(void **state)
              40, 1);
 }
 
-/* What is solved by products or points has no leaves, nor has a piece of a tile. */
+/* What is solved point by point has no leaves, nor has a piece of a tile. */
 static void test_what_has_none(void **state)
 {
     (void)state;

@@ -380,26 +380,6 @@ static void backward(const struct parts *p, const struct backward_pass *pass, do
     }
 }
 
-static void multiply(const double *matrix, size_t n0, size_t n1, double *product)
-{
-    struct lanes *out = lanes_out(product);
-    for (int g = 0; g < GROUPS; g++) {
-        vector zero = {0}, m0 = zero + 1, m1 = zero, m2 = zero, m3 = zero + 1;
-        for (size_t n = n0; n < n1; n++) {
-            const struct lanes *m = lanes_in(matrix + n * 4 * LANES);
-            vector z0 = m0, z1 = m1, p0 = m2, p1 = m3;
-            m0 = m[0].v[g] * z0 + m[1].v[g] * p0;
-            m1 = m[0].v[g] * z1 + m[1].v[g] * p1;
-            m2 = m[2].v[g] * z0 + m[3].v[g] * p0;
-            m3 = m[2].v[g] * z1 + m[3].v[g] * p1;
-        }
-        out[0].v[g] = m0;
-        out[1].v[g] = m1;
-        out[2].v[g] = m2;
-        out[3].v[g] = m3;
-    }
-}
-
 INLINE void pass_conditioning(const struct parts *p, const struct backward_pass *pass,
                               double *kappa_squared, int g, int count)
 {
@@ -472,11 +452,6 @@ static int read(const double *state, const double *sum, size_t lanes, struct rea
         vector own = cross[0].v[g] * r->unit, rounding = cross[2].v[g] * r->rounding;
         bits doubt = ~((own <= allowed) & (rounding <= allowed));
         vector error = own + cross[1].v[g] * (r->unit * r->driven);
-        if (r->stated != NULL) {
-            error = error + *((const loose *)(const void *)r->stated + g);
-            allowed = larger(size, (vector){0} + r->least) * r->tolerance;
-            doubt |= ~(*((const loose *)(const void *)r->doubt + g) <= allowed);
-        }
         *((loose *)(void *)r->value + g) = z[r->row].v[g] * r->unit;
         *((loose *)(void *)r->error + g) = error;
         *((loose *)(void *)r->size + g) = size;
@@ -489,10 +464,6 @@ static int read(const double *state, const double *sum, size_t lanes, struct rea
     return found != 0;
 }
 
-ISA_DEFINE(kernel) = {ISA_COMPILED, &ISA_TABLE(leaf_kernel),
-                      contract,     contract_rows,
-                      propagate,    propagate_each,
-                      forward,      forward_forced,
-                      backward,
-                      multiply,     conditioning,
-                      accumulate,   read};
+ISA_DEFINE(kernel) = {
+    ISA_COMPILED, &ISA_TABLE(leaf_kernel), contract, contract_rows, propagate,  propagate_each,
+    forward,      forward_forced,          backward, conditioning,  accumulate, read};

@@ -19,9 +19,6 @@ struct reading {
     double unit, slope, tolerance, rounding; /* of the number; omega of p over that of the point */
     double one;                              /* of S: 1, or less where a force says what is small */
     double driven;                           /* times what comes of the drive's errors */
-    const double *stated;                    /* another error, to be added; NULL: none ... */
-    const double *doubt;                     /* ... and a bound to be judged, too, by an S of ... */
-    double least;                            /* ... at least this */
     double *value, *error;                   /* times 2^exponent */
     double *size;                            /* S */
     int64_t *doubtful;                       /* 0 or -1 */
@@ -48,7 +45,7 @@ enum { KERNEL_CARRY = 10 };
 struct kernel {
     enum isa isa;
     const struct leaf_kernel *leaf; /* of the same instruction set */
-    /* The polynomials in (a, q) at one q, whose powers or Chebyshev polynomials are `weight`
+    /* The polynomials in (a, q) at one q, whose powers are `weight`
      * (parts_weights): row[parts->row_count]. */
     void (*contract)(const struct parts *p, const double *weight, double *row);
     /* The same at KERNEL_ROWS values of q at once, which reads the coefficients once. */
@@ -75,8 +72,6 @@ struct kernel {
      * 1-norms, and everything is relative to the scale of the state at the node. A force adds
      * own[n] and drive[n] of its parts to sum[0] and sum[1]. */
     void (*backward)(const struct parts *p, const struct backward_pass *pass, double *sum);
-    /* The matrices of parts [n0, n1) multiplied: product[4][32]. */
-    void (*multiply)(const double *matrix, size_t n0, size_t n1, double *product);
     /* kappa^2 of the pass, a number for each lane, relative to the scale of the state at its node:
      * the largest |row of P(at, s)|^2 |(z, z')(s)|^2 over the nodes s, Euclidean norms of z and
      * z' / p->rate. */

@@ -14,8 +14,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define BOUNDS (STRIP + KERNEL_KNOT)
-
 /* Matrices and states take 1.5 kB for each part. Beyond this many parts, only those of one section
  * are held. The backward passes compute each section again, from the state at which it begins. */
 enum { HELD_PARTS_MAX = 8192, SECTION_WINDOWS = 2 };
@@ -32,20 +30,16 @@ struct lanes_work {
     const struct kernel *kernel;
     struct workspace level[LEVELS], *now;
     struct dense *dense[LEVELS]; /* of the levels with dense output */
-    const struct margin *margin; /* of LEVEL_LEAF */
-    double *stated, *doubt;      /* of it, [probe][BOUNDS] of the strip at hand, from ... */
-    size_t lead;                 /* ... this place on */
     double *x, *sum;             /* [32], [3][32] */
     double *value, *error;       /* [32] of a number */
     double *size;                /* [32] */
     int64_t *doubtful;           /* [32] */
     int careful;                 /* starts differ, or may be too large or small for states */
     size_t lanes;                /* of the chunk at hand */
-    const double *a;             /* of its points */
     const double *q;             /* of the strip's points; NULL: all have that of the row */
     double own_q[LANES];         /* of the lanes, then */
     double *weight;              /* [PARTS_WEIGHTS][32], of these */
-    double gathered[LANES], start[2][LANES];
+    double a[LANES], start[2][LANES];
     int exponent[LANES];
     double *kappa; /* kappa^2 of the number at hand, [32], ... */
     int has_kappa; /* ... once it was asked for */
@@ -103,21 +97,12 @@ void lanes_destroy(struct lanes_work *w)
     mem_free(w->sum);
     mem_free(w->kappa);
     mem_free(w->weight);
-    mem_free(w->stated);
-    mem_free(w->doubt);
     mem_free(w->value);
     mem_free(w->error);
     mem_free(w->size);
     mem_free(w->doubtful);
     mem_free(w->adjoint);
     mem_free(w);
-}
-
-void lanes_take_leaf(struct lanes_work *w, const struct parts *parts, const struct margin *margin)
-{
-    workspace_set_parts(&w->level[LEVEL_LEAF], parts, parts->count);
-    workspace_reserve_matrices(&w->level[LEVEL_LEAF]);
-    w->margin = margin;
 }
 
 static void take_level(struct lanes_work *w, struct workspace *l, const struct parts *p)
@@ -167,14 +152,12 @@ int lanes_each(struct lanes_work *w, enum level level, const double *q)
     return 1;
 }
 
-/* The points of a chunk, in lanes; the last one fills up, or what follows in a run. Starts that are
+/* The points of a chunk, in lanes; the last one fills up. Starts that are
  * the same for all stay. */
 static void gather(struct lanes_work *w, const struct strip *strip, const uint16_t *at, size_t n)
 {
-    int run = w->now == &w->level[LEVEL_LEAF];
-    w->a = run ? strip->a + at[0] : w->gathered;
-    for (size_t k = 0; !run && k < LANES; k++)
-        w->gathered[k] = strip->a[at[k < n ? k : n - 1]];
+    for (size_t k = 0; k < LANES; k++)
+        w->a[k] = strip->a[at[k < n ? k : n - 1]];
     for (size_t k = 0; w->careful && k < LANES; k++) {
         size_t i = at[k < n ? k : n - 1];
         w->start[0][k] = strip->start[0][i];
@@ -259,23 +242,13 @@ static void judge(struct lanes_work *w, const struct parts *p, const struct prob
     if (isnan(r->error[lane]))
         r->error[lane] = INFINITY;
     int is_rough = !(w->sum[lane] * unit <= allowed);
-    if (is_rough || (r->doubt != NULL && !(r->doubt[lane] <= allowed)))
+    if (is_rough)
         *coarse = 1;
-    /* In a leaf the margin knows. */
-    if (w->now != &w->level[LEVEL_LEAF] && !(rounding <= allowed) &&
-        !(8 * DBL_EPSILON * find_kappa(w, p, lane) <= promised))
+    if (!(rounding <= allowed) && !(8 * DBL_EPSILON * find_kappa(w, p, lane) <= promised))
         *limited = 1;
     /* Where forces cancel, kappa does not say what is lost. */
     if (is_rough && parts_force(p, probe->vector) && is_finest(w))
         *limited = 1;
-}
-
-static int was_rescaled(const struct lanes_work *w, const struct parts *p, size_t node, size_t lane)
-{
-    int any = w->exponent[lane] != 0;
-    for (size_t r = 1; r <= node / p->every; r++)
-        any |= w->now->scale[r * LANES + lane] != 1;
-    return any;
 }
 
 static int any_exponent(const struct lanes_work *w)
@@ -284,21 +257,6 @@ static int any_exponent(const struct lanes_work *w)
     for (size_t k = 0; w->careful && k < LANES; k++)
         any |= w->exponent[k];
     return any != 0;
-}
-
-void lanes_take_strip(struct lanes_work *w, const struct strip *strip)
-{
-    w->lead = strip->column % KERNEL_KNOT;
-    if (w->stated == NULL) { /* only tiles need them */
-        w->stated = lanes_array(w->ivp->outputs.probe_count * BOUNDS);
-        w->doubt = lanes_array(w->ivp->outputs.probe_count * BOUNDS);
-    }
-    for (size_t i = 0; i < w->ivp->outputs.probe_count; i++) {
-        const struct margin_probe *p = &w->margin->probe[i];
-        size_t first = strip->column - w->lead, n = strip->count + w->lead;
-        w->kernel->leaf->spread(p->stated_knot, first, n, w->stated + i * BOUNDS);
-        w->kernel->leaf->spread(p->doubt_knot, first, n, w->doubt + i * BOUNDS);
-    }
 }
 
 /* How often z has changed its sign up to a node. No part has two zeros: cycle_nodes. */
@@ -317,10 +275,8 @@ static void count_zeros(const struct lanes_work *w, size_t node, size_t j, struc
     }
 }
 
-/* Says how a probe is read, and where to. Where the numbers can go straight to a quantity of the
- * strip *straight is that one, else the count of all. */
-static struct reading aim_reading(struct lanes_work *w, size_t index, struct strip *strip,
-                                  const uint16_t *at, size_t *straight)
+/* Says how a probe is read, and where to. */
+static struct reading aim_reading(struct lanes_work *w, size_t index)
 {
     const struct ivp *ivp = w->ivp;
     const struct parts *p = w->now->parts;
@@ -338,21 +294,8 @@ static struct reading aim_reading(struct lanes_work *w, size_t index, struct str
                         .error = w->error,
                         .size = w->size,
                         .doubtful = w->doubtful};
-    *straight = ivp->outputs.quantity_count;
-    if (w->now != &w->level[LEVEL_LEAF]) {
-        /* kappa <= omega / rate times the largest |row| |state|. */
-        r.rounding = 8 * DBL_EPSILON * (p->omega / p->rate) * r.unit;
-        return r;
-    }
-    /* Points of a leaf are a run: where it is to go is known. */
-    r.stated = w->stated + index * BOUNDS + w->lead + at[0];
-    r.doubt = w->doubt + index * BOUNDS + w->lead + at[0];
-    r.least = w->margin->probe[index].least;
-    *straight = outputs_only_quantity(&ivp->outputs, index);
-    if (*straight < ivp->outputs.quantity_count) {
-        r.value = strip->value + *straight * strip->stride + at[0];
-        r.error = strip->error + *straight * strip->stride + at[0];
-    }
+    /* kappa <= omega / rate times the largest |row| |state|. */
+    r.rounding = 8 * DBL_EPSILON * (p->omega / p->rate) * r.unit;
     return r;
 }
 
@@ -393,15 +336,11 @@ static int read_probe(struct lanes_work *w, size_t index, struct strip *strip, c
     const struct ivp *ivp = w->ivp;
     const struct parts *p = w->now->parts;
     const struct probe *probe = &ivp->outputs.probe[index];
-    size_t node = p->record[probe->record], straight;
-    int leaf = w->now == &w->level[LEVEL_LEAF];
-    struct reading r = aim_reading(w, index, strip, at, &straight);
+    size_t node = p->record[probe->record];
+    struct reading r = aim_reading(w, index);
     pass_back(w, index);
     int any = w->kernel->read(w->reached, w->sum, n, &r);
     r.has_exponents = w->rescaled;
-    /* The margin knows nothing of powers of two; what other lanes needed must not matter. */
-    for (size_t k = 0; leaf && r.has_exponents && k < n; k++)
-        coarse[k] |= (unsigned char)was_rescaled(w, p, node, k);
     for (size_t k = 0; (any || r.has_exponents) && k < n; k++)
         if (r.has_exponents || r.doubtful[k])
             judge(w, p, probe, k, &r, &coarse[k], &strip->limited[at[k]]);
@@ -410,7 +349,7 @@ static int read_probe(struct lanes_work *w, size_t index, struct strip *strip, c
         enum quantity_kind kind = ivp->outputs.quantity[j].kind;
         if (kind == QUANTITY_ZEROS)
             count_zeros(w, node, j, strip, at, n);
-        else if (j != straight || r.has_exponents || strip->has_exponents)
+        else
             workspace_store(strip, j, kind, at, n, &values);
     }
     return any || r.has_exponents;

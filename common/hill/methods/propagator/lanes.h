@@ -3,7 +3,6 @@
 
 #include "common/hill/methods/propagator/workspace.h"
 #include "common/hill/methods/propagator/levels.h"
-#include "common/hill/leaf/margin.h"
 
 /* Solves up to 32 points of one row (one q) at one level, and judges the result. */
 
@@ -23,13 +22,6 @@ int lanes_each(struct lanes_work *w, enum level level, const double *q);
 
 /* Turns to a row at a level; 0 when there is no such level. */
 int lanes_row(struct lanes_work *w, enum level level, double q);
-
-/* The parts of LEVEL_LEAF, and what the errors of its nodes are, whose rows the caller turns:
- * borrowed until the next call. */
-void lanes_take_leaf(struct lanes_work *w, const struct parts *parts, const struct margin *margin);
-
-/* The strip that is to be solved at LEVEL_LEAF. */
-void lanes_take_strip(struct lanes_work *w, const struct strip *strip);
 
 /* Solves the points at[0..n), n <= 32, of the strip on the row and level at hand and stores their
  * quantities. Lists those whose error leaves the tolerance in again[] and returns their number: a

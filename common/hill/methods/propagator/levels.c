@@ -59,7 +59,7 @@ void levels_destroy(struct levels *l)
 {
     if (l == NULL)
         return;
-    for (int i = 0; i < LEVEL_LEAF; i++)
+    for (int i = 0; i < LEVELS; i++)
         parts_destroy(atomic_load(&l->parts[i]));
     mem_free(l);
 }
@@ -104,8 +104,6 @@ static int create_shared_level(void *arg, struct err *err)
 
 const struct parts *levels_parts(struct levels *l, enum level level)
 {
-    if (level >= LEVEL_LEAF)
-        return NULL;
     _Atomic(struct parts *) *at = &l->parts[level];
     struct parts *p = atomic_load(at);
     if (p != NULL || (level == LEVEL_FINE && l->fine_is_coarse))

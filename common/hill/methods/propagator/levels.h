@@ -5,12 +5,11 @@
 
 /* The parts of a job at two levels of precision. The coarse one meets the tolerance at almost all
  * points at least cost; the fine one has every digit there is, and solves the points whose error at
- * the other turns out too large, as well as the nodes of leaves. The third level is the leaf at
- * hand (tile/products.h), a thread's own.
+ * the other turns out too large, as well as the nodes of leaves.
  *
  * A level is made when it is first needed. Which thread makes it does not matter, for it is a
  * function of the job alone. */
-enum level { LEVEL_COARSE, LEVEL_FINE, LEVEL_LEAF, LEVELS };
+enum level { LEVEL_COARSE, LEVEL_FINE, LEVELS };
 
 struct levels {
     const struct ivp *ivp;
@@ -18,7 +17,7 @@ struct levels {
     bool has_dense_output;
     bool prefers_taylor; /* the coarse level is that of taylor_parts.h, where that applies */
     int fine_is_coarse;  /* the coarse level has every digit already */
-    _Atomic(struct parts *) parts[LEVEL_LEAF];
+    _Atomic(struct parts *) parts[LEVELS];
 };
 
 /* Tiles need polynomials without dense output. Borrows p; returns owned. */

@@ -2,7 +2,6 @@
 #include "common/hill/methods/propagator/propagator.h"
 
 #include "common/base/buf.h"
-#include "common/numeric/chebyshev.h"
 #include "common/hill/methods/propagator/internal.h"
 #include <float.h>
 #include <math.h>
@@ -277,10 +276,6 @@ double *parts_room(struct parts *p, struct part *part)
 void parts_weights(const struct parts *p, double q, double *weight)
 {
     double y = (q - p->q0) * p->q_inverse;
-    if (p->chebyshev) {
-        chebyshev_values(y, PARTS_WEIGHTS, weight);
-        return;
-    }
     weight[0] = 1;
     for (int j = 1; j < PARTS_WEIGHTS; j++)
         weight[j] = weight[j - 1] * y;
@@ -299,11 +294,9 @@ void parts_weights_each(const struct parts *p, const double *q, double *weight)
         weight[LANES + k] = y[k] = (q[k] - p->q0) * p->q_inverse;
     }
     for (int j = 2; j <= degree; j++) {
-        const double *last = weight + (j - 1) * LANES, *before = last - LANES;
+        const double *last = weight + (j - 1) * LANES;
         double *next = weight + j * LANES;
-        for (size_t k = 0; p->chebyshev && k < LANES; k++)
-            next[k] = 2 * y[k] * last[k] - before[k];
-        for (size_t k = 0; !p->chebyshev && k < LANES; k++)
+        for (size_t k = 0; k < LANES; k++)
             next[k] = last[k] * y[k];
     }
 }

@@ -56,7 +56,6 @@ static inline void part_find_offsets(const struct part *part, size_t *offset)
 }
 
 struct parts {
-    int chebyshev; /* coefficients are of Chebyshev polynomials in q, else of powers */
     double reach;  /* largest sqrt(max |K|) * length of a part */
     double target; /* of the truncation error of each entry */
     bool has_dense_output;

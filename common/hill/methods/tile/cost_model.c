@@ -1,4 +1,4 @@
-/* For each form the degrees that the a-priori bound of the Chebyshev coefficients asks for, and
+/* The degrees that the a-priori bound of the Chebyshev coefficients asks for, and
  * from them the cost. Costs were measured once on one core of a server and are literals: they
  * decide which way is taken, never what a number is worth. */
 #include "common/hill/methods/tile/cost_model.h"
@@ -6,7 +6,6 @@
 #include "common/base/buf.h"
 #include <math.h>
 #include <stdlib.h>
-#include <string.h>
 
 #define SAMPLES        4       /* of the curves in each fine part */
 #define DEGREE_MAX     47      /* in a; two blocks of lanes are the nodes then */
@@ -21,13 +20,10 @@
 /* Costs in ns. */
 #define NS_NODE_ROW   0.1   /* a fine coefficient, for each row of nodes */
 #define NS_NODE_BLOCK 50.0  /* a fine part, for each 32 nodes and solution, there and back */
-#define NS_NODE_PAIR  140.0 /* a fine part, for each 32 nodes, as products */
 #define NS_FIT        0.5   /* a coefficient, for each degree */
-#define ATTEMPTS      2.0   /* at products, on average: growth that the plan cannot see */
 #define NS_LEAF       20000 /* a leaf, whatever it is */
 #define NS_COEF       0.12  /* a coefficient, for each row of the piece */
 #define NS_DEGREE     0.05  /* a degree of one polynomial, for each point */
-#define NS_STRETCH    0.5   /* a stretch, for each point and solution, there and back */
 #define NS_READ       1.6   /* a number, for each point */
 #define NS_BASE       4.0   /* a point, whatever it is */
 
@@ -37,7 +33,6 @@ struct sample {
 
 struct cost_model {
     struct cost_model_spec spec;
-    size_t *record;
     struct sample *sample;                                     /* [fine part][SAMPLES] */
     double *w_most, *v_most;                                   /* [fine part] */
     double by_range[DEGREE_MAX + 2], by_phase[DEGREE_MAX + 2]; /* see needed_degree() */
@@ -53,8 +48,6 @@ struct cost_model *cost_model_create(const struct cost_model_spec *spec)
     struct cost_model *model = mem_alloc(1, sizeof *model);
     size_t n = spec->fine->count;
     model->spec = *spec;
-    model->record = mem_alloc(spec->record_count + 1, sizeof *model->record);
-    memcpy(model->record, spec->record, spec->record_count * sizeof *model->record);
     model->sample = mem_alloc(n * SAMPLES + 1, sizeof *model->sample);
     model->w_most = mem_alloc(n + 1, sizeof *model->w_most);
     model->v_most = mem_alloc(n + 1, sizeof *model->v_most);
@@ -81,7 +74,6 @@ void cost_model_destroy(struct cost_model *model)
 {
     if (model == NULL)
         return;
-    mem_free(model->record);
     mem_free(model->sample);
     mem_free(model->w_most);
     mem_free(model->v_most);
@@ -218,83 +210,18 @@ static double surface_cost(const struct cost_model *model, const struct leaf *l)
            points_of(l) * (NS_BASE + probes * (NS_READ + NS_DEGREE * na));
 }
 
-static double products_cost(const struct cost_model *model, const struct leaf *l)
-{
-    double na = l->na + 1, nq = l->nq + 1, entries = (double)(model->spec.entries * l->stretches);
-    double carried = (double)(model->spec.vectors + model->spec.probes);
-    return ATTEMPTS * (node_cost(model, l, NS_NODE_PAIR) + entries * na * nq * (na + nq) * NS_FIT) +
-           (double)(l->q1 - l->q0) * entries * na * nq * NS_COEF +
-           points_of(l) * (NS_BASE + (double)model->spec.probes * NS_READ +
-                           entries * NS_DEGREE * na + NS_STRETCH * (double)l->stretches * carried);
-}
-
-static void take_if_cheaper(struct leaf *best, const struct leaf *l)
-{
-    if (l->cost < best->cost)
-        *best = *l;
-}
-
 static void try_surface(const struct estimate *e, const struct leaf *piece, struct leaf *best)
 {
     const struct cost_model *model = e->model;
     struct leaf l = *piece;
-    size_t last = model->record[model->spec.record_count - 1];
+    size_t last = model->spec.record[model->spec.record_count - 1];
     l.form = LEAF_SURFACE;
     l.na = l.nq = 0;
-    if (!model->spec.surfaces || last == 0 || e->growth[last].most > SURFACE_GROWTH ||
-        !fit_stretch(e, &l, 0, last))
+    if (last == 0 || e->growth[last].most > SURFACE_GROWTH || !fit_stretch(e, &l, 0, last))
         return;
     l.cost = surface_cost(model, &l);
-    take_if_cheaper(best, &l);
-}
-
-/* About `m` stretches in all, at least one between two output times; 0 when that is too many. */
-static int cut_stretches(const struct cost_model *model, struct leaf *l, size_t m)
-{
-    size_t last = model->record[model->spec.record_count - 1], from = 0;
-    l->stretches = 0;
-    l->cut[0] = 0;
-    for (size_t r = 0; r < model->spec.record_count; r++) {
-        size_t to = model->record[r], parts = to - from;
-        if (parts == 0)
-            continue;
-        size_t n = (parts * m + last / 2) / last;
-        /* A stretch may not outgrow what states are rescaled by. */
-        size_t fewest = (parts + model->spec.fine->every - 1) / model->spec.fine->every;
-        n = n < fewest ? fewest : n > parts ? parts : n;
-        if (l->stretches + n > LEAF_STRETCHES_MAX)
-            return 0;
-        for (size_t k = 1; k <= n; k++)
-            l->cut[++l->stretches] = from + parts * k / n;
-        from = to;
-    }
-    return l->stretches > 0;
-}
-
-static int make_products(const struct estimate *e, const struct leaf *piece, size_t m,
-                         struct leaf *l)
-{
-    *l = *piece;
-    l->form = LEAF_PRODUCTS;
-    l->na = l->nq = 0;
-    if (!e->model->spec.products || !cut_stretches(e->model, l, m))
-        return -1;
-    for (size_t k = 0; k < l->stretches; k++)
-        if (!fit_stretch(e, l, l->cut[k], l->cut[k + 1]))
-            return -1;
-    l->cost = products_cost(e->model, l);
-    return 0;
-}
-
-/* Returns the cost, INFINITY when it is not possible. */
-static double try_products(const struct estimate *e, const struct leaf *piece, size_t m,
-                           struct leaf *best)
-{
-    struct leaf l;
-    if (make_products(e, piece, m, &l) != 0)
-        return INFINITY;
-    take_if_cheaper(best, &l);
-    return l.cost;
+    if (l.cost < best->cost)
+        *best = l;
 }
 
 /* A lower bound on the cost of interpolating the piece, which takes no time to compute. */
@@ -302,9 +229,7 @@ static double least_cost(const struct cost_model *model, const struct leaf *piec
 {
     struct leaf l = *piece;
     l.na = l.nq = 0;
-    l.stretches = 1;
-    return fmin(model->spec.surfaces ? surface_cost(model, &l) : (double)INFINITY,
-                products_cost(model, &l));
+    return surface_cost(model, &l);
 }
 
 void cost_model_choose(const struct cost_model *model, struct leaf *piece)
@@ -315,33 +240,9 @@ void cost_model_choose(const struct cost_model *model, struct leaf *piece)
     best.cost = points_of(piece) * spec->point_ns * (spec->always ? 1e6 : 1);
     if (spec->record_count > 0 && spec->fine->count > 0 && least_cost(model, piece) < best.cost) {
         struct estimate e;
-        size_t step = 1;
-        double dearer = INFINITY;
         begin_estimate(&e, model, piece);
         try_surface(&e, piece, &best);
-        for (size_t m = 1; m <= spec->fine->count && m <= LEAF_STRETCHES_MAX; m += step) {
-            double cost = try_products(&e, piece, m, &best);
-            if (cost > dearer)
-                break; /* and so are all with more stretches */
-            dearer = cost < INFINITY ? cost : dearer;
-            step = m < 6 ? 1 : m / 4;
-        }
         mem_free(e.growth);
     }
     *piece = best;
-}
-
-int cost_model_pays(const struct cost_model *model, const struct leaf *piece)
-{
-    return model->spec.always || piece->cost <= points_of(piece) * model->spec.point_ns;
-}
-
-int cost_model_products(const struct cost_model *model, const struct leaf *piece, size_t m,
-                        struct leaf *out)
-{
-    struct estimate e;
-    begin_estimate(&e, model, piece);
-    int rc = make_products(&e, piece, m, out);
-    mem_free(e.growth);
-    return rc;
 }

@@ -234,14 +234,9 @@ static double off_at_spots(const struct tile_nodes *nodes, const struct fit *f, 
     return most;
 }
 
-double fit_noise(const struct fit *f)
-{
-    return NOISE * 0.5 * DBL_EPSILON * f->terms;
-}
-
 double tile_nodes_off(const struct tile_nodes *nodes, const struct fit *f, const double *value)
 {
-    double off = off_at_spots(nodes, f, value), noise = fit_noise(f);
+    double off = off_at_spots(nodes, f, value), noise = NOISE * 0.5 * DBL_EPSILON * f->terms;
     double own = SPARE * f->dropped + OWN * 0.5 * DBL_EPSILON * f->terms;
     return fmax(own, off > noise ? off + ELSEWHERE * (off - noise) : off);
 }

@@ -67,7 +67,4 @@ double tile_nodes_quantile(const struct tile_nodes *nodes, const double *size, d
  * what the spots say. */
 double tile_nodes_off(const struct tile_nodes *nodes, const struct fit *f, const double *value);
 
-/* What of that may be roundings, which are independent of those of other fits. */
-double fit_noise(const struct fit *f);
-
 #endif

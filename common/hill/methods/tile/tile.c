@@ -4,15 +4,12 @@
 #include "common/hill/methods/tile/plan.h"
 #include <stdlib.h>
 
-#define ATTEMPTS 4 /* at fitting a leaf, with more and more stretches */
-
 struct tile {
     const struct ivp *ivp;
     const struct cost_model *cost_model;
     struct tile_nodes nodes;
     struct node_values node_values; /* of the leaf that was fitted last, too */
     struct surface *surface;
-    struct products *products;
     double *work;  /* TILE_NODES_WORK */
     size_t q0, a0; /* where the tile at hand begins */
     struct buf leaves;         /* struct leaf */
@@ -31,7 +28,6 @@ struct tile *tile_create(const struct ivp *ivp, const struct cost_model *cost_mo
     node_values_init(&t->node_values, ivp, fine, kernel);
     t->surface =
         surface_create(&ivp->outputs, kernel->leaf, &t->node_values.margin, ivp->tolerance);
-    t->products = products_create(ivp, kernel, &t->node_values);
     t->work = lanes_array(TILE_NODES_WORK);
     return t;
 }
@@ -41,7 +37,6 @@ void tile_destroy(struct tile *t)
     if (t == NULL)
         return;
     surface_destroy(t->surface);
-    products_destroy(t->products);
     node_values_fini(&t->node_values);
     tile_nodes_fini(&t->nodes);
     mem_free(t->work);
@@ -64,22 +59,7 @@ const struct leaf *tile_at(struct tile *t, const struct leaf *root, size_t *coun
 static int fit(struct tile *t)
 {
     tile_nodes_lay(&t->nodes, &t->leaf);
-    return t->leaf.form == LEAF_SURFACE
-               ? surface_fit(t->surface, &t->node_values, &t->nodes, t->work)
-               : products_fit(t->products, &t->nodes, t->work);
-}
-
-/* Growth that the plan did not see makes a fit too rough: shorter stretches see less of it. -1 when
- * points by themselves cost less. */
-static int shorten(const struct tile *t, struct leaf *l)
-{
-    size_t m = l->form == LEAF_SURFACE ? 2 : l->stretches + (l->stretches + 1) / 2;
-    struct leaf more;
-    if (cost_model_products(t->cost_model, l, m, &more) != 0 ||
-        !cost_model_pays(t->cost_model, &more))
-        return -1;
-    *l = more;
-    return 0;
+    return surface_fit(t->surface, &t->node_values, &t->nodes, t->work);
 }
 
 enum leaf_form tile_fit(struct tile *t, const struct leaf *leaf)
@@ -88,9 +68,8 @@ enum leaf_form tile_fit(struct tile *t, const struct leaf *leaf)
         return t->leaf.form;
     t->fitted = leaf;
     t->leaf = *leaf;
-    for (int i = 1; t->leaf.form != LEAF_POINTS && fit(t) != 0; i++)
-        if (i == ATTEMPTS || shorten(t, &t->leaf) != 0)
-            t->leaf.form = LEAF_POINTS;
+    if (t->leaf.form == LEAF_SURFACE && fit(t) != 0)
+        t->leaf.form = LEAF_POINTS;
     return t->leaf.form;
 }
 
@@ -102,14 +81,4 @@ void tile_narrow(struct tile *t, size_t first, size_t end)
 struct surface *tile_surface(struct tile *t)
 {
     return t->surface;
-}
-
-struct products *tile_products(struct tile *t)
-{
-    return t->products;
-}
-
-const struct margin *tile_margin(const struct tile *t)
-{
-    return &t->node_values.margin;
 }

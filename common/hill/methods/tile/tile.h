@@ -1,7 +1,6 @@
 #ifndef COMMON_HILL_METHODS_TILE_TILE_H
 #define COMMON_HILL_METHODS_TILE_TILE_H
 
-#include "common/hill/methods/tile/products.h"
 #include "common/hill/methods/tile/surface_fit.h"
 
 /* One thread's tile: its plan, and the leaf of it that was fitted last. Both are functions of the
@@ -25,9 +24,7 @@ enum leaf_form tile_fit(struct tile *t, const struct leaf *leaf);
 /* Only these columns of the fitted leaf, counted from its first, will be solved next. */
 void tile_narrow(struct tile *t, size_t first, size_t end);
 
-/* Of the leaf that was fitted last, according to its form. */
+/* Of the leaf that was fitted last. */
 struct surface *tile_surface(struct tile *t);
-struct products *tile_products(struct tile *t);
-const struct margin *tile_margin(const struct tile *t);
 
 #endif

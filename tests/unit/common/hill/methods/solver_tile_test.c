@@ -143,7 +143,7 @@ static void test_drives_at_random(void **state)
     assert_true((double)uncovered <= 1e-5 * 3 * (double)points);
 }
 
-/* A chart that has all forms of leaves: surfaces, products, points. */
+/* A chart that has all forms of leaves: surfaces and points. */
 static void rich(struct solver_job *j, double tolerance, double span)
 {
     job_init(j, 0, 4, 150, -2, 7, 300);
@@ -258,7 +258,7 @@ static void test_instruction_sets(void **state)
 }
 
 /* Every point of a tile is in one leaf, and ranges are those of the axes. */
-static void count_leaves(double span, size_t forms[3])
+static void count_leaves(double span, size_t forms[2])
 {
     struct solver_job j;
     rich(&j, 1e-12, span);
@@ -290,11 +290,11 @@ static void count_leaves(double span, size_t forms[3])
 static void test_leaves_cover_the_tile(void **state)
 {
     (void)state;
-    size_t brief[3] = {0}, lengthy[3] = {0};
+    size_t brief[2] = {0}, lengthy[2] = {0};
     count_leaves(4, brief);
     count_leaves(40, lengthy);
     assert_true(brief[LEAF_SURFACE] > 0);
-    assert_true(lengthy[LEAF_PRODUCTS] > 0);
+    assert_true(lengthy[LEAF_POINTS] > 0);
 }
 
 /* Axes as users write them: lists without order, repeated values, one value, logarithms; starts
