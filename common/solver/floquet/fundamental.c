@@ -2,7 +2,6 @@
 #include "common/solver/floquet/fundamental.h"
 
 #include "common/base/buf.h"
-#include "common/solver/floquet/reflection.h"
 #include <math.h>
 
 #define COLUMNS_PER_BATCH 512
@@ -17,8 +16,8 @@ enum { ADDED_PERIOD, ADDED_PERIOD_ERROR, ADDED_FORCING, ADDED_SHIFT, ADDED_INITI
 
 /* The directional derivative is the homogeneous part of the equations, in their written form. A
  * shifted model has the matrix A - shift I, and also observes the logarithms of its states. */
-static int derive_columns(struct derived *d, const struct linear_problem *p, double periods,
-                          bool is_shifted, struct err *err)
+static int derive_columns(struct derived *d, const struct linear_problem *p, bool is_shifted,
+                          struct err *err)
 {
     const struct structure *s = &p->structure;
     derived_init(d, p->model);
@@ -48,8 +47,7 @@ static int derive_columns(struct derived *d, const struct linear_problem *p, dou
     }
     derived_observe(d, OBSERVE_VALUE, x, s->count);
     derived_observe(d, OBSERVE_LNABS, x, is_shifted ? s->count : 0);
-    const node_id whole = node_add(g, period, node_mul(g, error, node_rounded(g, 0, 1)));
-    const node_id duration = node_mul(g, whole, node_constant(g, periods));
+    const node_id duration = node_add(g, period, node_mul(g, error, node_rounded(g, 0, 1)));
     const int status = derived_finish(d, &p->source, keep, duration, err);
     mem_free(keep);
     mem_free(x);
@@ -64,15 +62,13 @@ int fundamental_init(struct fundamental *f, const struct linear_problem *p, stru
     if (!p->needs_matrix || p->is_constant)
         return 0;
     f->column_count = p->is_special_unitary ? 1 : p->order + p->needs_periodic_state;
-    f->partner = reflection_find(p);
-    return derive_columns(&f->columns, p, f->partner != NULL ? 0.5 : 1, false, err);
+    return derive_columns(&f->columns, p, false, err);
 }
 
 void fundamental_fini(struct fundamental *f)
 {
     background_fini(&f->background);
     derived_fini(&f->columns);
-    mem_free(f->partner);
 }
 
 /* ---- the workspace ---- */
@@ -109,7 +105,6 @@ void fundamental_work_init(struct fundamental_work *w, const struct fundamental 
         .failure = mem_alloc(capacity, sizeof *w->failure),
         .log_scale = mem_alloc(capacity, sizeof *w->log_scale),
         .fundamental = f,
-        .scratch = mem_alloc(2 * p->record.length, sizeof *w->scratch),
         .isa = isa};
     if (p->is_constant)
         init_constant_nodes(w);
@@ -128,7 +123,6 @@ void fundamental_work_fini(struct fundamental_work *w)
     derived_work_fini(&w->shifted_columns);
     derived_fini(&w->shifted);
     mem_free(w->log_scale);
-    mem_free(w->scratch);
     return_time_destroy(w->return_time);
     point_values_fini(&w->nodes);
     mem_free(w->point);
@@ -250,7 +244,7 @@ static void copy_constant_nodes(struct fundamental_work *w, size_t count)
 int fundamental_solve(struct fundamental_work *w, size_t count, const struct progress *progress)
 {
     const struct fundamental *f = w->fundamental;
-    const size_t columns = f->column_count, length = f->problem->record.length;
+    const size_t columns = f->column_count;
     size_t used = 0;
     if (fundamental_find_periods(w, count, progress) != 0)
         return -1;
@@ -269,10 +263,6 @@ int fundamental_solve(struct fundamental_work *w, size_t count, const struct pro
     for (size_t i = 0, k = 0; i < count; i++)
         if (w->failure[i] == NULL)
             read_columns(w, i, &w->columns.table, columns * k++);
-    for (size_t i = 0; f->partner != NULL && i < count; i++)
-        if (w->failure[i] == NULL)
-            reflection_complete(f->problem, f->partner, &w->value[i * length],
-                                &w->error[i * length], w->scratch);
     return 0;
 }
 
@@ -320,7 +310,7 @@ int fundamental_rescale(struct fundamental_work *w, size_t count, const struct p
     for (size_t i = 0; i < count; i++) {
         if (w->failure[i] != NULL || !is_out_of_range(w, i))
             continue;
-        if (w->shifted.model == NULL && derive_columns(&w->shifted, f->problem, 1, true, NULL) == 0)
+        if (w->shifted.model == NULL && derive_columns(&w->shifted, f->problem, true, NULL) == 0)
             derived_work_init(&w->shifted_columns, &w->shifted, w->isa, f->column_count);
         if (w->shifted_columns.derived != NULL && solve_shifted(w, i, progress) != 0)
             return -1;

@@ -14,7 +14,6 @@ struct fundamental {
     struct background background;
     struct derived columns;
     size_t column_count; /* per point */
-    size_t *partner;     /* of reflection.h if the columns end after half a period, else NULL */
 };
 
 /* Borrows the problem. fundamental_fini must follow, even after a failure. */
@@ -33,7 +32,6 @@ struct fundamental_work {
     struct point_values nodes; /* the period; or a constant matrix and its forcing */
     struct return_time *return_time;
     struct derived_work columns;
-    double *scratch; /* two records */
     enum isa isa;
     struct derived shifted; /* built when it is first needed */
     struct derived_work shifted_columns;

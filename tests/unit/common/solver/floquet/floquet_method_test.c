@@ -7,7 +7,6 @@
 
 #include "common/base/buf.h"
 #include "common/solver/floquet/method.h"
-#include "common/solver/floquet/reflection.h"
 #include "common/solver/taylor/integrator/method.h"
 #include "tests/unit/common/model/rig.h"
 
@@ -72,30 +71,9 @@ static void special_matrices_have_their_exponents(void **state)
     check("x' = (cos(t) - sqrt(3 + a) + exp(-1e9*(q - 1)^2))*x; out: mu", -1);
 }
 
-static bool has_reflection(const char *line)
-{
-    struct model *m;
-    struct linear_problem p;
-    struct err err = {0};
-    if (rig_build(line, &m, &err) != 0 ||
-        linear_problem_init(&p, &(struct model_problem){m, NULL, &system_method}, &err) != 0)
-        fail_msg("%s: %s", line, err.text);
-    size_t *partner = reflection_find(&p);
-    const bool is_found = partner != NULL;
-    mem_free(partner);
-    linear_problem_fini(&p);
-    model_destroy(m);
-    return is_found;
-}
-
-static void symmetric_systems_need_half_a_period(void **state)
+static void extreme_rates_have_their_exponents(void **state)
 {
     (void)state;
-    assert_true(has_reflection("x'' = -a*x - q*cos(t)*y; y'' = -y - q*cos(t)*x; out: mu"));
-    assert_true(has_reflection("x' = -a*x + (q + sin(t))*y; y' = (q - sin(t))*x; out: mu"));
-    assert_false(has_reflection("x'' = -a*x - q*cos(t)*y; y'' = -y - 2*q*cos(t)*x; out: mu"));
-    assert_false(has_reflection("x'' + (a + q*cos(t) + 1e-20*sin(2*t))*x = 0; out: mu"));
-    assert_false(has_reflection("x'' + 1e-20*x' + (a + q*cos(t))*x = 0; out: mu"));
     check("x' = (400*a + cos(t))*x; y' = -q*y; out: mu", 400);
     check("x' = (cos(t) - 90*a)*x; y' = -100*q*y; out: mu", -90);
 }
@@ -104,6 +82,6 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(backgrounds_have_their_periods),
                                        cmocka_unit_test(special_matrices_have_their_exponents),
-                                       cmocka_unit_test(symmetric_systems_need_half_a_period)};
+                                       cmocka_unit_test(extreme_rates_have_their_exponents)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -96,7 +96,7 @@ static void draw_degenerate(struct random_system *s, uint64_t *state)
         s->matrix[TERM_ONE][k / 3 * 2 + 1][k % 3 * 2] += k % 4 == 0 ? -0.5 : 0.25;
 }
 
-/* Gives a system the symmetry of reflection.h, unless it is damped or gyroscopic. */
+/* Makes a system reversible in time, unless it is damped or gyroscopic. */
 static void make_symmetric(struct random_system *s)
 {
     if (s->family == RANDOM_HAMILTONIAN || s->family == RANDOM_DAMPED ||
