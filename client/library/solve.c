@@ -13,7 +13,7 @@
 
 enum { BANDS_EACH = 2 };   /* of a thread, at least, so that none waits long for the last one */
 enum { BANDS_ENOUGH = 8 }; /* of a thread, to balance the load */
-enum { SERIES_VALUES = 64 }; /* of a point; with more, it is solved in place (staging.h) */
+enum { SERIES_VALUES = 64 }; /* of a point; with more, a tile does not fill the lanes */
 
 struct solve {
     const struct hillsweep_plan *plan;
@@ -41,7 +41,7 @@ static int solve_piece(struct worker *w, size_t piece, struct err *err)
     size_t offset = (b.row0 - s->from) * width + b.column0, count = b.column1 - b.column0;
     struct arrays to = s->columns > 1 ? w->apart : arrays_from(&s->out, s->plan->job, offset);
     if (sweep_tile(w->executor, s->plan->job, &b, &to, NULL,
-                     &(struct progress){.yield = tally_yield, .arg = &w->piece}, err) != 0)
+                   &(struct progress){.yield = tally_yield, .arg = &w->piece}, err) != 0)
         return -1;
     for (size_t row = 0; s->columns > 1 && row < b.row1 - b.row0; row++)
         arrays_copy(s->plan->job, &to, row * count, count, &s->out, offset + row * width);

@@ -1,5 +1,5 @@
 /* A rectangle of rows and columns, cut into one part for each slice that it crosses. Parts are
- * solved in place, unless their points are small and far apart: those go through staging.h. */
+ * solved in place. */
 #include "common/executor/internal.h"
 
 #include "common/hill/leaf/encoder.h"
@@ -65,26 +65,10 @@ static int visit_part(void *arg, const struct slices_part *part)
     const struct layout own = {width, part->down, part->right};
     struct arrays to = arrays_from(call->out, job, part->place);
     const bool is_contiguous =
-        ((width == 1 || part->right == 1) && (rows == 1 || part->down == width)) ||
-        staging_add(&call->executor->cache->staging, part, &to);
+        (width == 1 || part->right == 1) && (rows == 1 || part->down == width);
     if (slices_part_points(part) < count_points(call->rectangle))
         call->leaves = NULL; /* they stand for a whole tile */
-    if (solve_part(call, part, &to, is_contiguous ? (struct layout){0} : own) != 0)
-        return -1;
-    if (call->leaves != NULL && call->leaves->alone && call->leaves->first_failed != SIZE_MAX)
-        call->leaves->first_failed = layout_place(&own, call->leaves->first_failed);
-    return 0;
-}
-
-static int solve_slices(struct block_call *call)
-{
-    struct executor *e = call->executor;
-    staging_begin(&e->cache->staging, e->plan->job, call->out);
-    if (slices_cut(&e->plan->slices, call->rectangle, visit_part, call) != 0)
-        return -1;
-    if (call->leaves == NULL || !call->leaves->alone)
-        staging_flush(&e->cache->staging);
-    return 0;
+    return solve_part(call, part, &to, is_contiguous ? (struct layout){0} : own);
 }
 
 static int solve_block(void *arg, struct err *err)
@@ -96,7 +80,7 @@ static int solve_block(void *arg, struct err *err)
         .rectangle = r, .count = count_points(r), .out = call->out};
     if (e->plan->grid == PLAN_MODEL)
         return model_batch_block(e, r, call->out, call->progress, err);
-    if (solve_slices(call) != 0)
+    if (slices_cut(&e->plan->slices, r, visit_part, call) != 0)
         return executor_stopped(err);
     return executor_retry(e, solved, call->progress, err);
 }

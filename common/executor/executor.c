@@ -111,7 +111,7 @@ static void make_room(struct executor *e, size_t capacity)
         while (c->slice_count >= capacity)
             destroy_cached(e, c->slices[--c->slice_count]);
     } else if (c->slice_count == CACHED_SLICES_MAX ||
-               (c->slice_count >= capacity && e->arena.bytes > CACHED_BYTES + c->staging.bytes)) {
+               (c->slice_count >= capacity && e->arena.bytes > CACHED_BYTES)) {
         destroy_cached(e, c->slices[0]);
         c->slices[0] = c->slices[--c->slice_count];
     }

@@ -3,7 +3,6 @@
 
 #include "common/executor/executor.h"
 #include "common/executor/job_model.h"
-#include "common/executor/staging.h"
 #include "common/executor/model_outputs.h"
 #include "common/solver/plan/model_plan.h"
 
@@ -42,7 +41,6 @@ struct executor_cache {
     struct cached_slice *slices[CACHED_SLICES_MAX]; /* the most recently used first */
     size_t slice_count;
     struct point_scratch *scratch; /* points.c */
-    struct staging staging;        /* block.c */
     bool has_refused_slice;        /* during this call */
     /* This is created when first needed, if the plan lacks it. */
     struct model_plan *model_plan;

@@ -60,6 +60,8 @@ SPELLED_LEAVES = {
     "a last axis with one value": dict(MATHIEU, grid=ONE_COLUMN, output={"F": "c*z(10)"}),
     "both": dict(TRANSPOSED, grid=ONE_COLUMN, output={"F": "c*z(20)"}, tiles=[4, 1]),
     "few columns": dict(MATHIEU, grid={"k": dict(K, count=40000), "b": dict(B, count=9)}),
+    "few columns, and points that are solved by themselves": dict(
+        LEAVES["period"], grid={"q": dict(K, count=20000), "a": dict(K, count=9)}, solver="tile", tiles=[20, 1]),
     "a first": MATHIEU,
     "a period that no output needs": dict(MATHIEU, z=dict(MATHIEU["z"], period="pi")),
     "equations with an axis of one value": EQUATIONS,

@@ -132,7 +132,7 @@ int job_solver_solve(struct job_solver *s, unsigned thread, uint32_t tile, uint3
         piece_rectangle(s->job, tile, first + progress.done, count - progress.done, &b);
         const struct arrays to = arrays_from(&all, s->job, progress.done);
         if (sweep_tile(&s->executors[thread], s->job, &b, &to, tile_result_leaves(out), &progress,
-                         &err) != 0)
+                       &err) != 0)
             return err.code == ERR_NO_MEMORY ? JOB_SOLVER_NO_MEMORY : JOB_SOLVER_STOPPED;
     }
     return 0;

@@ -122,22 +122,23 @@ void leaf_encoder_add(struct leaf_encoder *out, const struct leaf_block *b, cons
 }
 
 void leaf_encoder_end(struct leaf_encoder *out, const uint32_t *point, size_t count,
-                      const struct outputs *o, double *const *field, float *const *errors,
-                      const uint8_t *status)
+                      const struct outputs *o, const struct target *from)
 {
     for (size_t i = 0; i < count; i++)
         put32(out, point[i]);
     for (size_t k = 0; k < o->count; k++)
         for (size_t i = 0, n = o->output[k].values; i < count; i++)
-            put(out, &field[k][point[i] * n], n * sizeof(double));
-    for (size_t k = 0; errors != NULL && k < o->count; k++)
+            put(out, &from->fields[k][layout_place(&from->layout, point[i]) * n],
+                n * sizeof(double));
+    for (size_t k = 0; from->errors != NULL && k < o->count; k++)
         for (size_t i = 0, n = o->output[k].values; i < count; i++)
-            put(out, &errors[k][point[i] * n], n * sizeof(float));
+            put(out, &from->errors[k][layout_place(&from->layout, point[i]) * n],
+                n * sizeof(float));
     for (size_t i = 0; i < count; i++)
-        put8(out, status[point[i]]);
+        put8(out, from->status[layout_place(&from->layout, point[i])]);
     for (size_t i = count; i-- > 0;)
-        if (status[point[i]] == POINT_FAILED)
-            out->first_failed = point[i];
+        if (from->status[layout_place(&from->layout, point[i])] == POINT_FAILED)
+            out->first_failed = layout_place(&from->layout, point[i]);
     if (out->len == 0)
         return;
     uint16_t leaves = (uint16_t)out->leaves;

@@ -4,6 +4,7 @@
 #include "common/base/err.h"
 #include "common/hill/outputs/floquet.h"
 #include "common/hill/leaf/surface.h"
+#include "common/hill/outputs/target.h"
 #include <stdbool.h>
 
 /* A tile as the polynomials that it was solved by, instead of its points: a few kilobytes for any
@@ -78,9 +79,8 @@ void leaf_encoder_add(struct leaf_encoder *out, const struct leaf_block *b,
 void leaf_encoder_give_up(struct leaf_encoder *out);
 
 /* The exceptions, by their places in the tile, increasing; their numbers are taken from the arrays
- * of the whole tile (errors may be NULL). */
+ * of the whole tile. */
 void leaf_encoder_end(struct leaf_encoder *out, const uint32_t *point, size_t count,
-                      const struct outputs *o, double *const *field, float *const *errors,
-                      const uint8_t *status);
+                      const struct outputs *o, const struct target *from);
 
 #endif

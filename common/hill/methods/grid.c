@@ -204,8 +204,7 @@ static int encode_tile(struct hill_workspace *w, const struct block *b)
     if (solve_points(w, b) != 0)
         return -1;
     uint32_t *offsets = retry_list_offsets(&w->retries, b->q1 - b->q0, b->a1 - b->a0);
-    leaf_encoder_end(w->leaves, offsets, w->retries.count, &w->ivp->outputs, to->fields, to->errors,
-                     to->status);
+    leaf_encoder_end(w->leaves, offsets, w->retries.count, &w->ivp->outputs, to);
     if (w->leaves->len > 0 || !w->leaves->alone)
         return 0;
     /* The encoding failed after the points of some leaves had been skipped. */

@@ -47,10 +47,8 @@ int solver_tile(struct solver *s, const struct block *b, const struct target *to
         leaves->len = 0;
         leaves->alone = false;
     }
-    return solve_batch(
-        s, &batch,
-        (struct results){.target = *to, .leaves = layout_is_strided(&to->layout) ? NULL : leaves},
-        (struct progress){.yield = yield, .arg = arg});
+    return solve_batch(s, &batch, (struct results){.target = *to, .leaves = leaves},
+                       (struct progress){.yield = yield, .arg = arg});
 }
 
 int solver_points(struct solver *s, size_t count, const double *q, const double *a,

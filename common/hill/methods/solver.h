@@ -26,7 +26,7 @@ void solver_destroy(struct solver *s);
 int solver_block(struct solver *s, const struct block *b, double *const *fields,
                  float *const *errors, uint8_t *status, solver_yield_fn *yield, void *arg);
 
-/* As solver_block, into arrays of any layout. If they are not strided, it also encodes a whole tile
+/* As solver_block, into arrays of any layout. It also encodes a whole tile
  * as polynomials (leaf/encoder.h). leaves->len is 0 if that is not possible. If the caller set
  * leaves->suffice and the call sets leaves->alone, the arrays are undefined. */
 int solver_tile(struct solver *s, const struct block *b, const struct target *to,
