@@ -209,6 +209,8 @@ static double find_gain(const struct route *r, const struct work *w)
     if (STEP_ERROR * steps > r->model->tolerance ||
         (w->is_only_slice && w->times == 0 && !r->slicing.is_forced))
         return DECISIVE;
+    if (w->times > HILL_SHORT_SERIES)
+        return -1;
     return w->points * (steps + SAMPLE_COST * w->times) -
            (SLICE_COST + SLICE_STEP_COST * count_slice_steps(r, w) + SLICE_TIME_COST * w->times);
 }
