@@ -95,11 +95,6 @@ void legendre_eval_batch(const double *coef, int n, size_t count, const double *
     gauss_kernel_for(isa_default())->evaluate(coef, n, count, x, out);
 }
 
-int gauss_invert(double a[GAUSS_MAX][GAUSS_MAX], int n)
-{
-    return gauss_kernel_for(isa_default())->invert(a, n);
-}
-
 int step_init(struct step *s, const struct gauss *g, const double *k, const double *d)
 {
     return gauss_kernel_for(isa_default())->init_step(s, g, k, d);

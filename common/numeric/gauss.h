@@ -25,10 +25,6 @@ void gauss_init(struct gauss *g, int n);
 
 void gauss_series(const struct gauss *g, const double *f, double *coef);
 
-/* a := inverse of a, of n rows, by Gauss and Jordan with row pivots. Returns -1 when it is singular
- * to working precision. */
-int gauss_invert(double a[GAUSS_MAX][GAUSS_MAX], int n);
-
 /* sum_k coef[k] P_k(x), |x| <= 1 (Clenshaw). */
 double legendre_eval(const double *coef, int n, double x);
 /* The same at `count` places, with the same bits. */

@@ -62,9 +62,11 @@ SPECIALISED void eliminate_column(double a[GAUSS_MAX][GAUSS_MAX], int n, int k)
     a[k][k] = inverse;
 }
 
+/* Gauss-Jordan elimination with row pivots. Returns -1 if a is singular to working precision. */
 SPECIALISED int invert(double a[GAUSS_MAX][GAUSS_MAX], int n)
 {
     int pivot[GAUSS_MAX];
+    assert(n > 0 && n <= GAUSS_MAX);
     for (int k = 0; k < n; k++) {
         int best = k;
         for (int i = k + 1; i < n; i++)
@@ -88,12 +90,6 @@ SPECIALISED int invert(double a[GAUSS_MAX][GAUSS_MAX], int n)
         }
     }
     return 0;
-}
-
-static int invert_any(double a[GAUSS_MAX][GAUSS_MAX], int n)
-{
-    assert(n > 0 && n <= GAUSS_MAX);
-    return invert(a, n);
 }
 
 /* The unknowns are the accelerations f = z'' at the points: z = z0 + x z0' + twice f, z' = z0' +
@@ -165,4 +161,4 @@ static int init_step(struct step *s, const struct gauss *g, const double *k, con
                        : solve_step(s, g, GAUSS_MAX, k, d);
 }
 
-ISA_DEFINE(gauss_kernel) = {evaluate, invert_any, init_step};
+ISA_DEFINE(gauss_kernel) = {evaluate, init_step};

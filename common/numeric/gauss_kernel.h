@@ -4,10 +4,9 @@
 #include "common/simd/isa.h"
 #include "common/numeric/gauss.h"
 
-/* The loops of legendre_eval_batch, gauss_invert and step_init (gauss.h), which dispatch here. */
+/* The loops of legendre_eval_batch and step_init (gauss.h), which dispatch here. */
 struct gauss_kernel {
     void (*evaluate)(const double *coef, int n, size_t count, const double *x, double *out);
-    int (*invert)(double a[GAUSS_MAX][GAUSS_MAX], int n);
     int (*init_step)(struct step *s, const struct gauss *g, const double *k, const double *d);
 };
 ISA_DECLARE(gauss_kernel)

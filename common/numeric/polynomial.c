@@ -51,17 +51,6 @@ static void convert_to_bernstein(const double *c, int degree, double *b)
             b[j] += b[j - 1];
 }
 
-void polynomial_range(const double *c, int degree, double *low, double *high)
-{
-    double b[TERMS_MAX];
-    convert_to_bernstein(c, degree, b);
-    *low = *high = c[0];
-    for (int j = 1; j <= degree; j++) {
-        *low = find_lesser(*low, b[j]);
-        *high = find_greater(*high, b[j]);
-    }
-}
-
 struct polynomial {
     const double *c;
     int degree;
@@ -101,8 +90,7 @@ double polynomial_solve(const double *c, int degree, double low, double high)
 struct search {
     const double *c;
     int degree;
-    double noise;     /* a bound on the rounding errors of values */
-    bool only_rising; /* roots at which p falls are skipped */
+    double noise; /* a bound on the rounding errors of values */
     double *root;
     int count, capacity;
 };
@@ -144,7 +132,7 @@ static void isolate(struct search *search, double *b, double low, double high, i
         split_in_half(b, degree, left);
         isolate(search, left, low, middle, depth + 1);
         isolate(search, b, middle, high, depth + 1);
-    } else if (changes % 2 == 1 && !(search->only_rising && b[0] > 0)) {
+    } else if (changes % 2 == 1) {
         search->root[search->count++] = polynomial_solve(search->c, degree, low, high);
     }
 }
@@ -167,11 +155,4 @@ int polynomial_roots(const double *c, int degree, double *root)
     struct search search = {.c = c, .degree = degree, .capacity = degree};
     search.root = root;
     return search_roots(&search);
-}
-
-bool polynomial_first_positive(const double *c, int degree, double *s)
-{
-    struct search search = {.c = c, .degree = degree, .only_rising = true, .capacity = 1};
-    search.root = s;
-    return search_roots(&search) > 0;
 }

@@ -20,18 +20,11 @@ void polynomial_differentiate(const double *c, int degree, double *derivative);
 /* Replaces p(s) by p(from + s (to - from)). */
 void polynomial_restrict(double *c, int degree, double from, double to);
 
-/* Bounds on p over [0, 1], apart from rounding: the extreme Bernstein coefficients. */
-void polynomial_range(const double *c, int degree, double *low, double *high);
-
 /* Returns a root in [low, high], at whose ends p should lie on different sides of zero. If it does
  * not, returns the end at which |p| is smaller. */
 double polynomial_solve(const double *c, int degree, double low, double high);
 
 /* Writes the roots in [0, 1] in ascending order, and returns their number, at most `degree`. */
 int polynomial_roots(const double *c, int degree, double *root);
-
-/* Finds the first s at which p changes from p <= 0 to p > 0. If p(0) > 0, p must first fall to zero
- * or below. Returns whether there is such an s. */
-bool polynomial_first_positive(const double *c, int degree, double *s);
 
 #endif

@@ -146,9 +146,8 @@ struct graph_range graph_find_wave_range(const struct graph *g, int node);
  * bound, because resting there does not change their floor. Bounds may be infinite. */
 struct graph_range graph_find_range(const struct graph *g, int node);
 
-/* Returns a first-order bound on the rounding error of the node where the step begins, in units of
+/* Writes a first-order bound on the rounding error of each node where the step begins, in units of
  * 2^-53, or GRAPH_NONE for zero. It omits the rounding of the last operation (graph_noise.c). */
-int graph_noise(struct graph *g, int node);
 void graph_noises(struct graph *g, const int *nodes, size_t count, int *noises);
 
 /* Returns an owned array with the number of times that each node is among the given ones, or is an

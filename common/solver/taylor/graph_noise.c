@@ -272,9 +272,3 @@ void graph_noises(struct graph *g, const int *nodes, size_t count, int *noises)
     mem_free(is_last);
     mem_free(uses);
 }
-
-int graph_noise(struct graph *g, int node)
-{
-    graph_noises(g, &node, 1, &node);
-    return node;
-}

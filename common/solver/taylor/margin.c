@@ -36,8 +36,6 @@
 #define TANGENCY   16.0 /* a crossing is unclear if it may turn back within so many remainders */
 #define SAFE_SHARE 0.7  /* of the time to an unclear crossing; the next series is accurate there */
 
-#define SLOPE_CHANGE_MAX 1e-3 /* relative, within the rounding error of a simple zero */
-
 #define SIMPLE_RATIO 8.0     /* see nears_simple_zero */
 #define DOUBLE_ZERO  0x1p-30 /* of the value at the start: a lower minimum counts as zero */
 

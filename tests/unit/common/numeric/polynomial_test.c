@@ -22,16 +22,12 @@ static void multiply_out(const double *root, int count, double *c)
 static void close_roots_are_separated(void **state)
 {
     const double root[] = {0.001, 0.3, 0.300001, 0.5, 0.75, 0.999, -0.2, 1.001};
-    double c[9], found[8], s;
+    double c[9], found[8];
     (void)state;
     multiply_out(root, 8, c);
     assert_int_equal(polynomial_roots(c, 8, found), 6);
     for (int i = 0; i < 6; i++)
         assert_true(fabs(found[i] - root[i]) < 1e-8);
-    assert_true(polynomial_first_positive(c, 8, &s) && s == found[0]);
-    for (int k = 0; k <= 8; k++)
-        c[k] = -c[k];
-    assert_true(polynomial_first_positive(c, 8, &s) && s == found[1]);
 }
 
 /* The search halves [0, 1], so these roots lie on the ends of its intervals. */
@@ -52,31 +48,28 @@ static void a_zero_at_the_start(void **state)
 {
     const double rises[] = {0, 0, 1}, returns[] = {0, -0.25, 1}, arch[] = {0, 1, -2};
     const double falls[] = {0, -1, 0.5}, zero[] = {0, 0, 0}, invalid[] = {NAN, 1, 1};
-    double s, root[2];
+    double root[2];
     (void)state;
-    assert_true(polynomial_first_positive(rises, 2, &s) && s == 0);
-    assert_true(polynomial_first_positive(returns, 2, &s) && fabs(s - 0.25) < 1e-15);
+    assert_true(polynomial_roots(rises, 2, root) == 1 && root[0] == 0);
+    assert_true(polynomial_roots(returns, 2, root) == 1 && fabs(root[0] - 0.25) < 1e-15);
     assert_int_equal(polynomial_roots(arch, 2, root), 2);
     assert_true(root[0] == 0 && fabs(root[1] - 0.5) < 1e-15);
-    assert_false(polynomial_first_positive(falls, 2, &s));
-    assert_false(polynomial_first_positive(zero, 2, &s));
-    assert_false(polynomial_first_positive(invalid, 2, &s));
+    assert_int_equal(polynomial_roots(falls, 2, root), 0);
+    assert_int_equal(polynomial_roots(zero, 2, root), 0);
+    assert_int_equal(polynomial_roots(invalid, 2, root), 0);
 }
 
-static void the_range_encloses_a_part(void **state)
+static void a_restriction_keeps_the_values(void **state)
 {
     const double root[] = {0.1, 0.45, 0.8};
-    double c[4], part[4], low, high;
+    double c[4], part[4];
     (void)state;
     multiply_out(root, 3, c);
     multiply_out(root, 3, part);
     polynomial_restrict(part, 3, 0.6, 0.2);
-    polynomial_range(part, 3, &low, &high);
-    assert_true(high - low < 0.1);
     for (int i = 0; i <= 20; i++) {
         const double value = polynomial_value(c, 3, 0.6 - 0.02 * i);
         assert_true(fabs(polynomial_value(part, 3, 0.05 * i) - value) < 1e-15);
-        assert_true(low <= value + 1e-15 && value <= high + 1e-15);
     }
 }
 
@@ -86,7 +79,7 @@ int main(void)
         cmocka_unit_test(close_roots_are_separated),
         cmocka_unit_test(roots_at_points_of_subdivision),
         cmocka_unit_test(a_zero_at_the_start),
-        cmocka_unit_test(the_range_encloses_a_part),
+        cmocka_unit_test(a_restriction_keeps_the_values),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
