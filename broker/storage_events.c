@@ -9,7 +9,7 @@
 #include "broker/workers/stored_pieces.h"
 #include "common/base/log.h"
 #include "common/job/cells.h"
-#include "common/hill/outputs/strip.h"
+#include "common/simd/lanes.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -27,7 +27,7 @@ set_source_files_properties(expr/enclosure.c expr/op.c numeric/lu.c numeric/real
 # A sine is one long chain of dependent operations. GCC interleaves two of them only on request.
 set_property(SOURCE simd/trig.c APPEND PROPERTY COMPILE_OPTIONS "$<$<C_COMPILER_ID:GNU>:-fschedule-insns;-fsched-pressure>")
 optimise_moderately(cli job json model model/*)
-set_source_files_properties(model/evaluator.c model/table_value.c PROPERTIES COMPILE_OPTIONS "") # run at each point
+set_source_files_properties(job/point_set.c model/evaluator.c model/table_value.c PROPERTIES COMPILE_OPTIONS "") # run at each point
 target_link_libraries(common PUBLIC house m)
 
 if(HILLSWEEP_PROGRAMS)
@@ -45,8 +45,8 @@ if(HILLSWEEP_PROGRAMS)
 endif()
 
 include(simd/variants.cmake)
-set_source_files_properties(numeric/chebyshev.c numeric/gauss.c numeric/gauss_kernel.c PROPERTIES COMPILE_OPTIONS "${OPTIMISE}")
-isa_variants(common expr/enclosure.c numeric/gauss_kernel.c simd/exponential.c simd/trig.c)
+set_source_files_properties(numeric/chebyshev.c numeric/gauss.c numeric/gauss_kernel.c simd/store.c PROPERTIES COMPILE_OPTIONS "${OPTIMISE}")
+isa_variants(common expr/enclosure.c numeric/gauss_kernel.c simd/exponential.c simd/store.c simd/trig.c)
 
 add_subdirectory(solver)
 add_subdirectory(hill)

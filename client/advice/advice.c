@@ -1,15 +1,14 @@
 /* See advice.h. */
 #include "client/advice/advice.h"
 
-#include "common/job/hill.h"
 #include "common/job/parameter_table.h"
 #include "common/base/number.h"
 #include "common/expr/scope.h"
 #include "client/terminal/text.h"
 
+#include "common/model/drive.h"
 #include "common/model/model.h"
-#include "common/hill/slice.h"
-#include "common/hill/drive/period_span.h"
+#include "common/hill/hill.h"
 #include <ctype.h>
 #include <math.h>
 #include <stdarg.h>
@@ -248,18 +247,13 @@ static void advise_on_period(const struct job *job, struct advice *list)
 {
     if (!(job->period > 0) || job->period_in_z || !job->w_is || !model_defers_drive(job->model))
         return;
-    job = parameter_table_base(job);
-    struct hill_form *form = job_find_form(job, job->model, NULL);
-    form->terms.axis[HILL_Q] = form->terms.axis[HILL_A] = -1;
-    struct slice *s = slice_describe(job, form, NULL, NULL, NULL);
-    if (s != NULL && !period_fits_formula(&s->formulation.drive))
+    double period;
+    if (hill_drive_lacks_period(parameter_table_base(job), &period))
         advice_add(list, "period",
                    "the formula for w does not have the stated period %.9g, so hillsweep repeats "
                    "the formula's values from the first period; to use the formula at all times, "
                    "remove w.period",
-                   s->numbers.period);
-    slice_destroy(s);
-    hill_form_destroy(form);
+                   period);
 }
 
 void advice_of_lists(const struct job *job, struct advice *list)

@@ -107,18 +107,18 @@ static int prepare_for_threads(const struct request *r, struct err *err)
  * returned owned. Returns false if memory runs out. */
 static bool find_runs(struct request *r, size_t least, size_t **order)
 {
-    const struct slices *slices = &r->plan->core->slices;
+    const struct axis_list *keys = &r->plan->core->traits.setup_axes;
     const size_t count = r->points.count;
-    if (point_set_next_run(&r->points, slices, 0, count).count < count) {
-        if (!point_set_may_share(r->points.coordinate, count, slices, least))
+    if (point_set_next_run(&r->points, keys, 0, count).count < count) {
+        if (!point_set_may_share(r->points.coordinate, count, keys, least))
             return true;
-        r->points.order = *order = point_set_sort(r->points.coordinate, count, slices);
+        r->points.order = *order = point_set_sort(r->points.coordinate, count, keys);
         if (*order == NULL)
             return false;
     }
     r->runs = calloc(*order != NULL ? count / least : 1, sizeof *r->runs);
     for (size_t first = 0; r->runs != NULL && first < count;) {
-        size_t length = point_set_next_run(&r->points, slices, first, count).count;
+        size_t length = point_set_next_run(&r->points, keys, first, count).count;
         if (length >= least)
             r->runs[r->run_count++] = (struct run){first, length};
         first += length;

@@ -94,11 +94,13 @@ static int run_solve(struct solve *s, unsigned threads, struct hillsweep_error *
 static void choose_pieces(struct solve *s, unsigned threads)
 {
     const struct plan *plan = s->plan->core;
-    bool is_pointwise = plan->grid == PLAN_MODEL || plan->slicing.is_general ||
+    const struct axis_list *setup = &plan->traits.setup_axes;
+    bool is_pointwise = plan->grid == PLAN_MODEL || plan->traits.is_general ||
                         job_point_values(plan->job) > SERIES_VALUES || job_columns(plan->job) == 1;
-    bool is_interleaved = plan->grid == PLAN_SLICES && plan->slices.are_interleaved;
+    bool is_interleaved = plan->grid == PLAN_SLICES && plan->traits.is_interleaved;
     size_t enough = threads == 1 || is_interleaved ? threads : (size_t)threads * BANDS_ENOUGH;
-    if (is_interleaved && threads > 1 && plan->slices.outer[plan->job->axis_count - 1] &&
+    if (is_interleaved && threads > 1 &&
+        setup->axis[setup->count - 1] == plan->job->axis_count - 1 &&
         s->columns / BANDS_EACH >= threads)
         return; /* the columns divide the slices among the threads */
     if (threads == 1 || s->bands / BANDS_EACH >= threads)

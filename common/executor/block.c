@@ -1,5 +1,4 @@
-/* A rectangle of rows and columns, cut into one part for each slice that it crosses. Parts are
- * solved in place. */
+/* A rectangle of the grid, solved in the way that the plan has chosen. */
 #include "common/executor/internal.h"
 
 #include "common/hill/leaf/encoder.h"
@@ -13,62 +12,9 @@ struct block_call {
     struct progress *progress;
 };
 
-static void fail_points(const struct job *job, const struct arrays *to, const struct layout *layout,
-                        size_t count)
-{
-    const size_t together = layout_is_strided(layout) ? 1 : count;
-    for (size_t i = 0; i < count; i += together) {
-        const struct arrays from = arrays_from(to, job, layout_place(layout, i));
-        arrays_fail(&from, job, together);
-    }
-}
-
-/* Tiles come in no useful order, so only the current slice is kept. */
-static int solve_part(const struct block_call *call, const struct slices_part *part,
-                      const struct arrays *to, struct layout layout)
-{
-    struct executor *e = call->executor;
-    const struct block b = {part->q0, part->q1, part->a0, part->a1};
-    const size_t count = slices_part_points(part);
-    double at[JOB_AXES_MAX];
-    slices_values(&e->plan->slices, part->slice, at);
-    struct cached_slice *c = executor_find_slice(e, at, 1);
-    if (c->slice == NULL) {
-        fail_points(e->plan->job, to, &layout, count);
-        executor_note_failure(e, c, c->refusal.text);
-    } else {
-        struct solver *solver = executor_find_solver(c, 0, NULL);
-        const struct target target = {to->value, to->error[0] != NULL ? to->error : NULL,
-                                      to->status, layout};
-        if (solver_tile(solver, &b, &target, call->leaves, executor_yield, call->progress) != 0)
-            return -1;
-        executor_note_failure(e, c, solver_reason(solver));
-        const struct solved_part solved = {c, .block = &b, .count = count, .out = to,
-                                           .layout = layout};
-        if (executor_retry_limited(e, &solved, call->progress) != 0)
-            return -1;
-    }
-    call->progress->done += count;
-    return 0;
-}
-
 static size_t count_points(const struct job_tile *r)
 {
     return (r->row1 - r->row0) * (r->column1 - r->column0);
-}
-
-static int visit_part(void *arg, const struct slices_part *part)
-{
-    struct block_call *call = arg;
-    const struct job *job = call->executor->plan->job;
-    const size_t rows = part->q1 - part->q0, width = part->a1 - part->a0;
-    const struct layout own = {width, part->down, part->right};
-    struct arrays to = arrays_from(call->out, job, part->place);
-    const bool is_contiguous =
-        (width == 1 || part->right == 1) && (rows == 1 || part->down == width);
-    if (slices_part_points(part) < count_points(call->rectangle))
-        call->leaves = NULL; /* they stand for a whole tile */
-    return solve_part(call, part, &to, is_contiguous ? (struct layout){0} : own);
 }
 
 static int solve_block(void *arg, struct err *err)
@@ -80,8 +26,9 @@ static int solve_block(void *arg, struct err *err)
         .rectangle = r, .count = count_points(r), .out = call->out};
     if (e->plan->grid == PLAN_MODEL)
         return model_batch_block(e, r, call->out, call->progress, err);
-    if (slices_cut(&e->plan->slices, r, visit_part, call) != 0)
-        return executor_stopped(err);
+    if (hill_block_solve(executor_find_hill(e), r, call->out, call->leaves, call->progress, err) !=
+        0)
+        return -1;
     return executor_retry(e, solved, call->progress, err);
 }
 
@@ -112,9 +59,9 @@ static int solve_column(void *arg, struct err *err)
 int executor_block(struct executor *e, const struct job_tile *rectangle, const struct arrays *out,
                    struct leaf_encoder *leaves, struct progress *progress, struct err *err)
 {
-    const bool has_leaves = e->plan->has_leaves && e->plan->reduced == NULL;
     const bool is_reshaped = job_columns(plan_of_grid(e->plan)->job) != job_columns(e->plan->job);
-    struct block_call call = {e, rectangle, out, has_leaves ? leaves : NULL, progress};
+    struct block_call call = {e, rectangle, out, e->plan->reduced == NULL ? leaves : NULL,
+                              progress};
     if (leaves != NULL) {
         leaves->len = 0;
         leaves->alone = false;

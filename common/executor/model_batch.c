@@ -75,7 +75,7 @@ static int solve_batch(struct executor *e, const struct arrays *to, struct progr
 {
     struct model_batch *b = &e->cache->batch;
     if (model_solver_run(b->solver, &b->table, progress) != 0)
-        return executor_stopped(err);
+        return progress_stopped(err);
     if (b->outputs == NULL)
         b->outputs = model_outputs_create(b->table.model, isa_default());
     model_outputs_evaluate(b->outputs, &b->table, to);
@@ -134,8 +134,8 @@ int model_batch_block(struct executor *e, const struct job_tile *rectangle,
     return 0;
 }
 
-int model_batch_subset(struct executor *e, const uint64_t *index, size_t count,
-                       const struct arrays *out, struct progress *progress, struct err *err)
+int executor_subset(struct executor *e, const uint64_t *index, size_t count,
+                    const struct arrays *out, struct progress *progress, struct err *err)
 {
     const struct job *job = e->plan->job;
     for (size_t first = 0; first < count;) {

@@ -4,7 +4,7 @@
 
 #include "common/base/arena.h"
 #include "common/base/buf.h"
-#include "common/hill/outputs/kernel.h"
+#include "common/simd/store.h"
 #include "common/results/point_status.h"
 #include "common/solver/method/point_times.h"
 #include <math.h>
@@ -19,7 +19,7 @@ struct compiled_output {
 
 struct model_outputs {
     const struct model *model;
-    const struct leaf_kernel *kernel;
+    const struct store_kernel *kernel;
     struct compiled_output *output;
     struct point_times *times;
     double value[CHUNK], error[CHUNK];
@@ -45,7 +45,7 @@ struct model_outputs *model_outputs_create(const struct model *m, enum isa isa)
 {
     struct model_outputs *o = mem_alloc(1, sizeof *o);
     o->model = m;
-    o->kernel = leaf_kernel_for(isa);
+    o->kernel = store_kernel_for(isa);
     o->times = point_times_create(m, 1);
     o->output = mem_alloc(m->output_count + 1, sizeof *o->output);
     for (size_t k = 0; k < m->output_count; k++)

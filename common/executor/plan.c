@@ -3,55 +3,15 @@
 #include "common/base/arena.h"
 #include "common/executor/executor.h"
 #include "common/executor/job_model.h"
-#include "common/model/hill_form/layout.h"
-#include "common/job/hill.h"
 #include "common/results/point_status.h"
 #include "common/solver/plan/model_plan.h"
-#include "common/solver/plan/planner.h"
 #include <stdio.h>
-
-enum { FURTHER_TRIALS = 4 }; /* slices that are tried if the first one is refused */
 
 struct plan_request {
     const struct job *job;
     struct plan_options options;
     struct plan *result;
 };
-
-static int create_slice(const struct plan_request *r, size_t number, struct slice **out,
-                        struct err *err)
-{
-    double at[JOB_AXES_MAX];
-    slices_values(&r->result->slices, number, at);
-    *out = slice_create(r->job, r->result->form, at, r->result->reference, err);
-    return *out != NULL ? 0 : -1;
-}
-
-/* If every trial is refused, the error is that of the first slice. */
-static int try_slices(const struct plan_request *r, struct slice **out, struct err *err)
-{
-    size_t last = r->result->slices.count - 1;
-    size_t trials = last < FURTHER_TRIALS ? last : FURTHER_TRIALS;
-    int rc = create_slice(r, 0, out, err);
-    for (size_t i = 1; rc != 0 && i <= trials; i++)
-        rc = create_slice(r, last / trials * i + last % trials * i / trials, out, NULL);
-    return rc;
-}
-
-/* A refusal must name the terms as the job has them. */
-static int find_accepted_slice(const struct plan_request *r, struct slice **out, struct err *err)
-{
-    struct plan *plan = r->result;
-    if (plan->is_rearranged) {
-        if (try_slices(r, out, NULL) == 0)
-            return 0;
-        hill_form_destroy(plan->form);
-        plan->form = job_find_form(plan->job, plan->model->model, NULL);
-        slices_init(&plan->slices, plan->job, plan->form->terms.axis);
-        plan->is_rearranged = plan->has_leaves = false;
-    }
-    return try_slices(r, out, err);
-}
 
 static int check_solver(const struct plan_request *r, struct err *err)
 {
@@ -83,8 +43,7 @@ static void report_model(const struct plan *plan, struct plan_report *report)
                                    .point_ns = model_plan_point_cost_ns(own)};
     struct plan_summary *summary = &report->summary;
     summary->rejected[0].method = "the methods for Hill's equation";
-    summary->rejected[0].reason =
-        plan->has_slices ? route_explain(&plan->slicing) : plan->why_no_slices;
+    summary->rejected[0].reason = plan->why_no_slices;
     summary->rejected_count = 1;
 }
 
@@ -135,128 +94,38 @@ static int replace_slices(const struct plan_request *r, struct err *err)
     if (plan_model(plan, NULL) != 0)
         return -1;
     const struct job_model *m = plan->model;
-    plan->has_slices = plan->has_outer_axes = false;
     plan->grid = PLAN_MODEL;
     plan_without_zero_axes(r); /* the refusal may be due to a term that vanishes on the grid */
-    plan->route = plan->route != NULL ? plan->route : route_create(m->model, &plan->slicing);
     if (m->model->drive != NULL && plan->reduced == NULL &&
-        (plan->route == NULL || !route_is_affordable(plan->route, m->axis) ||
-         !solves_corners(plan)))
+        (!hill_plan_allows_fallback(plan->hill) || !solves_corners(plan)))
         return -1;
     if (err != NULL)
         *err = (struct err){0};
     return choose_model(r);
 }
 
-/* ---- slices ---- */
-
-static bool finds_extrema(const struct plan *plan)
-{
-    struct slice *s = plan->form->has_reductions
-                          ? slice_describe(plan->job, plan->form, NULL, plan->reference, NULL)
-                          : NULL;
-    const bool is_fast = s != NULL && formulation_expects_extrema(&s->formulation);
-    slice_destroy(s);
-    return is_fast;
-}
-
-/* No long series is interpolated, so "tile" is no reason to set up the propagator for one. */
-static bool requests_slices(const struct job *job)
-{
-    const bool is_long = job->has_series && job->times.count > HILL_SHORT_SERIES;
-    return model_defers_drive(job->model) || (job->solver == JOB_TILE && !is_long);
-}
-
-static void describe_slices(struct plan *plan)
-{
-    const struct job *job = plan->job;
-    const struct model_drive *drive = plan->model->model->drive;
-    struct hill_form *f = plan->form = job_find_form(job, plan->model->model, &plan->why_no_slices);
-    plan->has_slices = f != NULL;
-    plan->is_rearranged = f != NULL && plan->reference == NULL && hill_layout_arrange(f);
-    slices_init(&plan->slices, job, f != NULL ? f->terms.axis : (int[]){-1, -1});
-    if (f == NULL)
-        return;
-    plan->has_leaves = hill_layout_has_leaves(f);
-    for (size_t i = 0; i < job->axis_count; i++)
-        plan->has_outer_axes |= plan->slices.outer[i];
-    const bool has_drive =
-        f->terms.is_separated || hill_form_uses_state(f, f->acceleration, HILL_STATE_DRIVE);
-    plan->slicing =
-        (struct slicing){.slices = (double)plan->slices.count,
-                         .points = (double)job_points(job),
-                         .has_outer_axes = plan->has_outer_axes,
-                         .is_requested = requests_slices(job),
-                         .is_general = hill_form_why_general(f) != NULL,
-                         .is_reference = plan->reference != NULL,
-                         .is_forced = f->is_forced,
-                         .has_drive = has_drive,
-                         .has_background = has_drive && f->background_count > 0 && drive != NULL &&
-                                           drive->rows.interpolation != INTERPOLATION_COUPLED,
-                         .has_series = f->has_series,
-                         .has_reductions = f->has_reductions,
-                         .finds_extrema = finds_extrema(plan)};
-}
-
-static int choose_ways(const struct plan_request *r, struct err *err);
-
-/* Only its setup shows that a span or a table is too long for hill/extrema. */
-static int choose_without_extrema(const struct plan_request *r, struct err *err)
-{
-    r->result->slicing.finds_extrema = false;
-    route_destroy(r->result->route);
-    r->result->route = NULL;
-    return choose_ways(r, err);
-}
-
-static void report_slice(const struct slice *slice, struct plan_report *report)
-{
-    if (report != NULL)
-        *report = (struct plan_report){.summary = slice_plan_summary(slice->grid),
-                                       .point_ns = slice_plan_point_cost_ns(slice->grid)};
-}
-
-static int choose_slices(const struct plan_request *r, struct err *err)
-{
-    struct plan *plan = r->result;
-    struct slice *slice;
-    if (find_accepted_slice(r, &slice, err) != 0)
-        return replace_slices(r, err);
-    if (route_expects_extrema(&plan->slicing) && !slice_plan_finds_extrema(slice->grid)) {
-        slice_destroy(slice);
-        return choose_without_extrema(r, err);
-    }
-    report_slice(slice, r->options.report);
-    if (plan->slices.count == 1)
-        plan->shared = slice;
-    else
-        slice_destroy(slice);
-    return 0;
-}
-
 /* ---- the plan ---- */
 
-/* Slices refuse a job whose w has a pole or jumps too densely. The model plan would only fail its
- * points, after many steps. */
-static bool has_refused_drive(const struct plan *plan)
-{
-    double t, w;
-    return plan->slicing.has_drive && plan->model->model->drive != NULL &&
-           plan->slices.count == 1 && plan_drive_samples(plan, 1, &t, &w) == 0;
-}
-
+/* The Hill methods must also take a grid that they declined, if no model plan accepts it. */
 static int choose_ways(const struct plan_request *r, struct err *err)
 {
     struct plan *plan = r->result;
-    if (!plan->has_slices)
+    if (plan->hill == NULL)
         return plan_model(plan, err) == 0 ? choose_model(r) : -1;
-    if (route_needs_model(&plan->slicing))
-        plan->route = route_create(plan->model->model, &plan->slicing);
-    const enum plan_way way = route_choose(plan->route, plan->model->axis);
-    if (way == PLAN_MODEL && !has_refused_drive(plan) && plan_model(plan, NULL) == 0)
+    enum hill_verdict verdict = hill_plan_offer_grid(plan->hill, true, r->options.report, err);
+    if (verdict == HILL_DECLINED && plan_model(plan, NULL) != 0)
+        verdict = hill_plan_offer_grid(plan->hill, false, r->options.report, err);
+    if (verdict == HILL_REFUSED)
+        return replace_slices(r, err);
+    plan->has_slices = true;
+    plan->traits = hill_plan_describe(plan->hill);
+    if (verdict == HILL_DECLINED) {
+        plan->why_no_slices = hill_plan_explain(plan->hill);
         return choose_model(r);
-    plan->points = way == PLAN_EITHER ? PLAN_EITHER : PLAN_SLICES;
-    return choose_slices(r, err);
+    }
+    plan->grid = PLAN_SLICES;
+    plan->points = plan->traits.may_decline_points ? PLAN_EITHER : PLAN_SLICES;
+    return 0;
 }
 
 static int plan_job(struct plan_request *r, struct err *err)
@@ -267,14 +136,14 @@ static int plan_job(struct plan_request *r, struct err *err)
     plan->job = r->job;
     plan->reference = r->job->solver == JOB_GSL ? r->options.reference : NULL;
     plan->model = job_model_create(r->job);
-    describe_slices(plan);
+    plan->hill = hill_plan_create(r->job, plan->model->model, plan->model->axis, plan->reference,
+                                  &plan->why_no_slices);
     return choose_ways(r, err);
 }
 
 static bool has_hill_grid(const struct plan *plan)
 {
-    return plan->grid == PLAN_SLICES && !plan->slicing.is_general &&
-           (plan->shared == NULL || slice_plan_is_hill(plan->shared->grid));
+    return plan->grid == PLAN_SLICES && !plan->traits.is_general && !plan->traits.exceeds_limits;
 }
 
 /* A term with an amplitude of 0 still counts for the period. */
@@ -342,10 +211,8 @@ void plan_destroy(struct plan *plan)
     model_plan_destroy(plan->grid_plan);
     model_destroy(plan->grid_model);
     model_plan_destroy(plan->model_plan);
+    hill_plan_destroy(plan->hill);
     job_model_destroy(plan->model);
-    slice_destroy(plan->shared);
-    hill_form_destroy(plan->form);
-    route_destroy(plan->route);
     mem_free(plan);
 }
 
@@ -359,17 +226,5 @@ int plan_check(const struct job *job, struct err *err)
 
 size_t plan_drive_samples(const struct plan *plan, size_t max, double *t, double *w)
 {
-    if (plan->form == NULL || plan->model->model->drive == NULL || plan->slices.count > 1)
-        return 0;
-    if (plan->shared != NULL && !plan->is_rearranged && plan->form->terms.term[TERM_W] != NODE_NONE)
-        return slice_plan_drive_samples(plan->shared->grid, max, t, w);
-    struct hill_form *form = job_find_form(plan->job, plan->model->model, NULL);
-    if (form->terms.term[TERM_W] == NODE_NONE &&
-        node_find_variables(&form->model->graph, &form->formula, 1, NODE_PARAMETER) == 0)
-        form->terms.term[TERM_W] = form->drive;
-    struct slice *s = slice_describe(plan->job, form, NULL, NULL, NULL);
-    const size_t count = s != NULL ? slice_plan_sample_drive(&s->formulation.drive, max, t, w) : 0;
-    slice_destroy(s);
-    hill_form_destroy(form);
-    return count;
+    return plan->hill != NULL ? hill_plan_sample_drive(plan->hill, max, t, w) : 0;
 }

@@ -1,22 +1,23 @@
 #ifndef COMMON_EXECUTOR_PLAN_H
 #define COMMON_EXECUTOR_PLAN_H
 
-#include "common/hill/slice.h"
-#include "common/hill/slices.h"
-#include "common/hill/route.h"
+#include "common/hill/hill.h"
 
 /* A job that the solver has accepted, ready for executors (executor.h). Any number of threads may
- * share it. A job is solved by a model plan or slice by slice; if both can solve it, the planner
- * chooses (route.h), and points that slices leave unfinished go to the model plan. What the grid
- * needs is set up here, once; executors set up further slices as they need them. Transparent and
- * read-only. */
+ * share it. Work is first offered to the Hill methods, and what they decline or fail goes to a
+ * model plan. What the grid needs is set up here, once. Transparent and read-only. */
+
+enum plan_way {
+    PLAN_SLICES, /* the Hill methods */
+    PLAN_MODEL,
+    PLAN_EITHER, /* chosen for each point */
+};
 
 struct plan {
     const struct job *job;          /* borrowed */
     const struct method *reference; /* if the job asks for it, else NULL */
     enum plan_way grid, points;     /* how the grid, and scattered points, are solved */
     struct job_model *model;
-    struct route *route;           /* NULL unless the choice needed estimates */
     struct model_plan *model_plan; /* NULL unless it solves the grid, or was tried for that */
     struct model *grid_model;      /* of job_model_fix_exponents, or NULL */
     struct model_plan *grid_plan;  /* if not NULL, it replaces model_plan for blocks */
@@ -25,22 +26,10 @@ struct plan {
     struct plan *reduced;
     struct job *reduced_job; /* in which the axes whose only value is 0 are constants, or NULL */
 
-    bool has_slices;
-    bool has_leaves;           /* tiles may be sent as polynomials */
-    const char *why_no_slices; /* static text */
-    struct hill_form *form;    /* NULL if the model has none */
-    bool is_rearranged;        /* see hill_layout_arrange */
-    struct slices slices;
-    struct slicing slicing;
-    bool has_outer_axes;  /* even one with a single value: scattered points may have others */
-    struct slice *shared; /* the only slice of a grid that is solved by slices; else NULL */
-};
-
-/* The planner's decision for the grid. */
-struct plan_report {
-    struct plan_summary summary;
-    double point_ns;   /* expected on this machine */
-    size_t peak_bytes; /* of memory, while the plan was made */
+    struct hill_plan *hill;    /* NULL if those methods do not apply to the model */
+    bool has_slices;           /* they apply, and have not refused the job */
+    struct hill_traits traits; /* zeros without has_slices */
+    const char *why_no_slices; /* static text: why they do not solve the grid */
 };
 
 /* Every member may be NULL. */
@@ -49,8 +38,7 @@ struct plan_options {
     struct plan_report *report;     /* is filled in */
 };
 
-/* A job with several slices is accepted if one of a few, spread over the job, can be set up.
- * `options` may be NULL. Errors include ERR_NO_MEMORY and ERR_CANCELLED (common/base/arena.h). *out
+/* `options` may be NULL. Errors include ERR_NO_MEMORY and ERR_CANCELLED (common/base/arena.h). *out
  * is returned owned. */
 int plan_create(const struct job *job, const struct plan_options *options, struct plan **out,
                 struct err *err);
@@ -68,16 +56,16 @@ static inline const struct plan *plan_of_grid(const struct plan *plan)
 /* Whether scattered points are solved sooner if those of one slice are adjacent. */
 static inline bool plan_sorts_points(const struct plan *plan)
 {
-    return plan->has_outer_axes && plan->points == PLAN_SLICES;
+    return plan->traits.setup_axes.count > 0 && plan->points == PLAN_SLICES;
 }
 
 /* Whether the grid is one slice, with outputs that are derived from its monodromy matrix. */
 static inline bool plan_uses_monodromy(const struct plan *plan)
 {
-    return plan->shared != NULL && slice_plan_uses_monodromy(plan->shared->grid);
+    return plan->traits.uses_monodromy;
 }
 
-/* As slice_plan_drive_samples. Returns 0 unless all points share one drive w. */
+/* As hill_plan_sample_drive, for any plan. */
 size_t plan_drive_samples(const struct plan *plan, size_t max, double *t, double *w);
 
 #endif

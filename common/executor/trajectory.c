@@ -3,7 +3,6 @@
 #include "common/executor/internal.h"
 #include <math.h>
 
-#include <stdio.h>
 #include <string.h>
 
 enum { CHUNK_TIMES = 32768 }; /* bounds the memory of the Hill methods */
@@ -14,8 +13,7 @@ struct trajectory_call {
     uint8_t *status;
 };
 
-/* The times of a slice begin with the initial time. The drive is continued beyond its span,
- * unless it is interpolated or has a linear background. */
+/* The Hill methods need times that begin with the initial time. */
 static struct model *derive_chunk(const struct plan *plan, struct trajectory_request chunk,
                                   double start)
 {
@@ -27,51 +25,28 @@ static struct model *derive_chunk(const struct plan *plan, struct trajectory_req
     chunk.count += added;
     struct model *m = model_trajectory_derive(plan->model->model, &chunk, start);
     m->times.value = times;
-    const bool continues = m->period == NODE_NONE &&
-                           plan->form->background_coefficient == NODE_NONE &&
-                           table_rows_needed(m->drive->rows.interpolation) == 0;
-    for (size_t i = 0; continues && i < m->drive->value_count; i++) {
-        struct drive_value *v = &m->drive->value[i];
-        if (v->role == DRIVE_TO)
-            v->node = node_apply(&m->graph, NODE_MAX, v->node, m->times.to);
-    }
     return m;
 }
 
-/* Solves the series of the slice, and stores its last `count` values from place `first` on. */
-static void store_chunk(const struct trajectory_call *call, const struct slice *s, size_t first,
-                        size_t count)
+/* Solves the series of the model, and stores their last `count` values from place `first` on. */
+static int store_chunk(const struct trajectory_call *call, struct model *m, size_t first,
+                       size_t count, struct err *err)
 {
     const struct trajectory_request *r = call->request;
-    const struct parameter_axis *axis = s->formulation.axis;
-    const size_t length = s->numbers.time_count;
-    struct solver *solver = solver_create(s->grid, isa_default());
+    const size_t length = m->times.count;
     double *value = mem_alloc(2 * length, sizeof *value);
     float *error = mem_alloc(2 * length, sizeof *error);
-    solver_points(solver, 1, axis[HILL_Q].value, axis[HILL_A].value,
-                  (double *[]){value, value + length}, (float *[]){error, error + length},
-                  call->status, executor_poll, NULL);
-    for (size_t k = 0; k < r->variable_count; k++) {
+    const struct arrays out = {{value, value + length}, {error, error + length}, call->status};
+    const int rc = hill_curve_solve(executor_find_hill(call->executor), m, r->coordinates, &out,
+                                    &(struct progress){.yield = executor_poll}, err);
+    for (size_t k = 0; rc == 0 && k < r->variable_count; k++) {
         memcpy(r->value[k] + first, value + (k + 1) * length - count, count * sizeof *value);
         if (r->error != NULL)
             memcpy(r->error[k] + first, error + (k + 1) * length - count, count * sizeof *error);
     }
-    snprintf(call->executor->reason, sizeof call->executor->reason, "%s", solver_reason(solver));
-    solver_destroy(solver);
     mem_free(value);
     mem_free(error);
-}
-
-static int plan_point(struct slice *s, struct err *err)
-{
-    struct formulation *f = &s->formulation;
-    for (int k = 0; k < 2; k++) {
-        const int axis = s->numbers.form->terms.axis[k];
-        if (axis >= 0)
-            f->axis[k] = (struct parameter_axis){.value = &s->numbers.at[axis], .count = 1};
-    }
-    f->requested = f->requested == HILL_INTEGRATOR ? HILL_INTEGRATOR : HILL_POINTWISE;
-    return slice_plan_create(f, &s->grid, err);
+    return rc;
 }
 
 static int solve_chunk(const struct trajectory_call *call, size_t first, double start,
@@ -82,13 +57,7 @@ static int solve_chunk(const struct trajectory_call *call, size_t first, double 
     chunk.t += first;
     chunk.count = chunk.count - first < CHUNK_TIMES ? chunk.count - first : CHUNK_TIMES;
     struct model *m = derive_chunk(plan, chunk, start);
-    struct hill_form *form = hill_form_create(m, plan->form->count, NULL);
-    struct slice *s = slice_describe(plan->job, form, chunk.coordinates, plan->reference, err);
-    const int rc = s != NULL ? plan_point(s, err) : -1;
-    if (rc == 0)
-        store_chunk(call, s, first, chunk.count);
-    slice_destroy(s);
-    hill_form_destroy(form);
+    const int rc = store_chunk(call, m, first, chunk.count, err);
     model_destroy(m);
     return rc;
 }
@@ -125,9 +94,7 @@ static bool prefers_slice(struct executor *e, const struct trajectory_request *r
     if (!e->plan->has_slices || m->drive == NULL ||
         (r->t[r->count - 1] == start && !m->drive->is_deferred))
         return false;
-    struct router *router = executor_find_router(e);
-    return router == NULL ||
-           !router_prefers_model_curve(router, r->coordinates, r->count, r->t[r->count - 1]);
+    return !hill_curve_decline(executor_find_hill(e), r->coordinates, r->count, r->t[r->count - 1]);
 }
 
 /* A chunk that fails makes all later ones fail, so the status is that of the last. */
@@ -177,10 +144,11 @@ static int find_span(void *arg, struct err *err)
     if (span[1] != span[0])
         return 0;
     if (model_defers_drive(e->plan->model->model)) {
-        const struct cached_slice *c = executor_find_slice(e, call->coordinates, CACHED_SLICES);
-        *err = c->refusal;
-        span[1] += c->slice != NULL ? PERIODS * slice_plan_period(c->slice->grid) : 0;
-        return c->slice != NULL ? 0 : -1;
+        double period;
+        const int rc =
+            hill_cache_find_period(executor_find_hill(e), call->coordinates, &period, err);
+        span[1] += PERIODS * period;
+        return rc;
     }
     const double period = model_trajectory_period(e, call->coordinates);
     int n = PERIODS;

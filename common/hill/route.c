@@ -236,12 +236,10 @@ static void sample_grid(const struct route *r, const struct model_axis *axis,
     router_destroy(router);
 }
 
-enum plan_way route_choose(const struct route *r, const struct model_axis *axis)
+bool route_prefers_model(const struct route *r, const struct model_axis *axis)
 {
     struct work sample[GRID_SAMPLES];
     double gain = 0;
-    if (r == NULL)
-        return PLAN_SLICES;
     sample_grid(r, axis, sample);
     /* A singularity at only one corner, such as that of 1/k at k = 0, is not one in time. */
     const bool is_singular = sample[2].is_singular && sample[3].is_singular;
@@ -249,9 +247,7 @@ enum plan_way route_choose(const struct route *r, const struct model_axis *axis)
         sample[i].is_singular = is_singular;
         gain += find_gain(r, &sample[i]);
     }
-    if (gain < 0)
-        return PLAN_MODEL;
-    return r->slicing.has_outer_axes || r->slicing.has_series ? PLAN_EITHER : PLAN_SLICES;
+    return gain < 0;
 }
 
 bool route_is_affordable(const struct route *r, const struct model_axis *axis)

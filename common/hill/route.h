@@ -9,12 +9,6 @@ struct model_axis;
  * that both can solve. Slices have the cheaper points, but each must be set up. The choice compares
  * estimated times that follow from the problem alone, so every machine makes the same one. */
 
-enum plan_way {
-    PLAN_SLICES,
-    PLAN_MODEL,
-    PLAN_EITHER, /* chosen for each point */
-};
-
 /* How slices would solve the problem. Transparent. */
 struct slicing {
     double slices, points; /* of the grid */
@@ -47,9 +41,8 @@ struct route; /* immutable */
 struct route *route_create(const struct model *m, const struct slicing *s);
 void route_destroy(struct route *r);
 
-/* Returns PLAN_MODEL if the model plan is to solve the grid, axis[parameter]. Otherwise
- * slices solve the grid, and the result is the way of scattered points. `r` may be NULL. */
-enum plan_way route_choose(const struct route *r, const struct model_axis *axis);
+/* Returns whether the model plan solves the grid, axis[parameter], sooner. */
+bool route_prefers_model(const struct route *r, const struct model_axis *axis);
 
 /* Returns whether the model plan can be expected to finish the points of the grid at all. */
 bool route_is_affordable(const struct route *r, const struct model_axis *axis);

@@ -27,6 +27,13 @@ void arrays_fini(struct arrays *a)
     *a = (struct arrays){0};
 }
 
+size_t arrays_count_batch(const struct job *job)
+{
+    enum { BYTES = 16 << 20, POINTS_MAX = 4096 };
+    const size_t fitting = 1 + BYTES / job_point_bytes(job);
+    return fitting < POINTS_MAX ? fitting : POINTS_MAX;
+}
+
 struct arrays arrays_borrow(const struct job *job, double *const *values, float *const *errors,
                             uint8_t *status)
 {

@@ -15,6 +15,9 @@ struct arrays {
 void arrays_init(struct arrays *a, const struct job *job, size_t points, bool errors);
 void arrays_fini(struct arrays *a);
 
+/* Returns how many points temporary arrays may have, so that they take about 16 MB at most. */
+size_t arrays_count_batch(const struct job *job);
+
 /* The caller's arrays; errors may be NULL. */
 struct arrays arrays_borrow(const struct job *job, double *const *values, float *const *errors,
                             uint8_t *status);

@@ -294,7 +294,7 @@ static double prepare_slices(struct estimate *s)
 static bool integrates_each_point(const struct plan *plan)
 {
     if (plan->grid != PLAN_MODEL)
-        return plan->slicing.is_general && !plan->has_outer_axes;
+        return plan->traits.is_general && plan->traits.setup_axes.count == 0;
     const struct model *m = model_plan_problem(plan->model_plan)->model;
     for (size_t i = 0; job_may_interpolate(plan->job) && i < m->observable_count; i++)
         if (!observable_needs_trajectory(&m->observable[i]) &&
@@ -377,7 +377,8 @@ static void compare_with_exact(struct estimate *s)
     twin.interpolation = INTERPOLATION_EXACT;
     twin.knots = 0;
     twin.solver = JOB_POINT;
-    if (s->plan->shared == NULL || s->job->knots == 0 || plan_create(&twin, NULL, &exact, NULL))
+    if (!s->plan->traits.has_shared_setup || s->job->knots == 0 ||
+        plan_create(&twin, NULL, &exact, NULL))
         return;
     s->w_turns = turning_points(exact);
     if (s->worst.error >= 0)
@@ -392,9 +393,10 @@ static double find_worst_value(const struct estimate *s, const char *name)
     int axis = job_find_axis(job, name);
     if (axis < 0 || s->worst.error < 0 || job->points != NULL)
         return (double)NAN;
-    const struct job_values *v = &job->axis[axis].values;
-    bool last = axis + 1 == (int)job->axis_count;
-    return v->values[last ? s->worst.column : s->worst.row / s->plan->slices.step[axis] % v->count];
+    size_t place[JOB_AXES_MAX];
+    job_row_place(job, s->worst.row, place);
+    place[job->axis_count - 1] = s->worst.column;
+    return job->axis[axis].values.values[place[axis]];
 }
 
 static struct probe_samples report_samples(const struct estimate *s)
@@ -428,7 +430,8 @@ static uint64_t count_worker_bytes(const struct estimate *s)
     enum { PROGRAM_BYTES = 10 << 20, LIST_COPIES = 3, UNACKNOWLEDGED_BYTES = 16 << 20 };
     uint64_t results = job_points(s->job) * job_point_bytes(s->job);
     uint64_t lists = 2 * sizeof(double) * (s->job->table_count + s->job->knots);
-    return PROGRAM_BYTES + LIST_COPIES * lists + (s->plan->shared ? s->planned.peak_bytes : 0) +
+    return PROGRAM_BYTES + LIST_COPIES * lists +
+           (s->plan->traits.has_shared_setup ? s->planned.peak_bytes : 0) +
            (results < UNACKNOWLEDGED_BYTES ? results : UNACKNOWLEDGED_BYTES);
 }
 

@@ -2,7 +2,7 @@
 #define COMMON_SWEEP_PROBE_H
 
 #include "common/job/job.h"
-#include "common/hill/methods/slice_plan.h"
+#include "common/solver/method/summary.h"
 #include <stdint.h>
 
 /* What a job would cost on this machine, found by building its sweep and solving a few sample

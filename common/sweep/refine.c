@@ -1,7 +1,8 @@
 /* Refines the cells that a rectangle overlaps, and copies their points to it. */
 #include "common/sweep/refine.h"
 
-#include "common/executor/internal.h"
+#include "common/executor/subset.h"
+#include "common/solver/method/progress.h"
 #include "common/sweep/refine_box.h"
 #include "common/job/cells.h"
 #include <string.h>
@@ -79,8 +80,8 @@ static struct job_tile enclose_cell(const struct job_tile *cell, struct refine_b
 static int report_progress(void *arg, size_t solved)
 {
     const struct cell_call *c = arg;
-    return executor_yield(c->call->progress,
-                          (size_t)((uint64_t)solved * c->wanted / count_points(&c->bounds)));
+    return progress_forward(c->call->progress,
+                            (size_t)((uint64_t)solved * c->wanted / count_points(&c->bounds)));
 }
 
 static int solve_points(void *arg, const size_t *points, size_t count, const struct arrays *out)
@@ -89,12 +90,12 @@ static int solve_points(void *arg, const size_t *points, size_t count, const str
     const size_t width = count_columns(&c->bounds);
     const uint64_t columns = job_columns(c->call->job);
     if (report_progress(c, c->progress.done) != 0)
-        return executor_stopped(c->err);
+        return progress_stopped(c->err);
     uint64_t *index = mem_alloc(count, sizeof *index);
     for (size_t i = 0; i < count; i++)
         index[i] =
             (c->bounds.row0 + points[i] / width) * columns + c->bounds.column0 + points[i] % width;
-    const int rc = model_batch_subset(c->call->executor, index, count, out, &c->progress, c->err);
+    const int rc = executor_subset(c->call->executor, index, count, out, &c->progress, c->err);
     mem_free(index);
     return rc;
 }
@@ -155,14 +156,13 @@ static int visit_cells(void *arg, struct err *err)
     const struct cells cells = cells_divide(call->job);
     char reason[sizeof e->reason] = "";
     struct job_tile cell;
-    if (e->cache->cells == NULL)
-        e->cache->cells = mem_alloc(CACHED_CELLS, sizeof *e->cache->cells);
+    struct refined_cell *slots = executor_sweep_memory(e, CACHED_CELLS * sizeof *slots);
     for (size_t row = r->row0; row < r->row1; row = cell.row1) {
         find_block(row, job_rows(call->job), cells.row_blocks, &cell.row0, &cell.row1);
         for (size_t column = r->column0; column < r->column1; column = cell.column1) {
             const size_t block = find_block(column, job_columns(call->job), cells.column_blocks,
                                             &cell.column0, &cell.column1);
-            struct refined_cell *slot = &e->cache->cells[block % CACHED_CELLS];
+            struct refined_cell *slot = &slots[block % CACHED_CELLS];
             if (copy_cell(call, &cell, slot, err) != 0)
                 return -1;
             if (reason[0] == '\0')

@@ -5,7 +5,8 @@
 #include "common/base/err.h"
 #include "common/job/job.h"
 #include "common/sweep/tile_result.h"
-#include "common/hill/methods/solver.h"
+#include "common/results/point_status.h"
+#include "common/solver/method/batch.h"
 #include <stdint.h>
 
 /* One job made ready for solving: its document, the job in it, its plan with the drive

@@ -39,9 +39,6 @@ struct leaf_kernel {
                    double *field, float *errors);
     /* The same for a series. Returns whether all values and errors are finite. */
     bool (*deliver_series)(const struct series_delivery *d);
-    /* Copies n values, and their errors as floats that are not smaller. Returns whether all of both
-     * are finite. */
-    bool (*store)(const double *value, const double *error, size_t n, double *field, float *errors);
 };
 
 ISA_DECLARE(leaf_kernel)

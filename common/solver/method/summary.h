@@ -15,4 +15,11 @@ struct plan_summary {
     size_t rejected_count;
 };
 
+/* The planner's decision for the grid. */
+struct plan_report {
+    struct plan_summary summary;
+    double point_ns;   /* expected on this machine */
+    size_t peak_bytes; /* of memory, while the plan was made */
+};
+
 #endif

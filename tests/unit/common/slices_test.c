@@ -5,6 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "common/hill/internal.h"
 #include "common/base/buf.h"
 #include "common/executor/executor.h"
 
@@ -156,7 +157,7 @@ static void test_points_are_those_of_constants(void **state)
     (void)state;
     for (size_t k = 0; k < KINDS; k++) {
         struct solved all = parse_kind(&kinds[k]);
-        assert_int_equal(all.plan->slices.count, kinds[k].slices);
+        assert_int_equal(all.plan->hill->slices.count, kinds[k].slices);
         solve_whole(&all);
         for (size_t i = 0; i < job_points(all.job); i++) {
             struct solved one = parse_point(&kinds[k], &all, i);

@@ -1,6 +1,7 @@
 /* Jobs that differ only in spelling or axis order get the same methods and the same results. */
 #include "tests/unit/common/executor/rig.h"
 
+#include "common/hill/internal.h"
 #include "common/executor/internal.h"
 #include <math.h>
 #include <stdio.h>
@@ -76,7 +77,7 @@ static void test_the_last_axis_is_on_the_lanes(void **state)
         solve(&bk, cases[c].z, LARGE_B ", " LARGE_K, cases[c].output);
         solve(&kb, cases[c].z, LARGE_K ", " LARGE_B, cases[c].output);
         assert_int_equal(kb.rig.job->hill.inner[HILL_A], 0);
-        assert_int_equal(kb.rig.plan->slices.inner[HILL_A], 1);
+        assert_int_equal(kb.rig.plan->hill->slices.inner[HILL_A], 1);
         for (size_t i = 0; i < job_points(bk.rig.job); i++)
             assert_point_agrees(&bk, i, &kb, i % LARGE * LARGE + i / LARGE);
         solved_fini(&bk);
@@ -96,7 +97,7 @@ static void test_a_short_axis_is_not_on_the_lanes(void **state)
     solve_text(&s,
                "{\"w\": \"1\", \"z\": {\"t\": 3, \"v\": \"2\"}, \"output\": {\"x\": \"z(3)\"},"
                "\"grid\": {\"q\": {\"from\": 0, \"to\": 4, \"count\": 1001}, \"a\": [1, 2, 3]}}");
-    assert_int_equal(s.rig.plan->slices.inner[HILL_A], 0);
+    assert_int_equal(s.rig.plan->hill->slices.inner[HILL_A], 0);
     for (size_t i = 0; i < job_points(s.rig.job); i++) {
         const double q = s.rig.job->axis[0].values.values[i / 3], a = (double)(1 + i % 3);
         assert_true(fabs(s.out.value[0][i] - cos(3 * sqrt(2 * a + q))) <=
@@ -201,7 +202,7 @@ static void test_a_period_that_no_output_needs_is_ignored(void **state)
     (void)state;
     solve(&without, MATHIEU, B ", " K, "z(10)");
     solve(&with, MATHIEU ", \"period\": \"pi\"", B ", " K, "z(10)");
-    assert_true(slice_plan_period(with.rig.plan->shared->grid) == 0);
+    assert_true(slice_plan_period(with.rig.plan->hill->shared->grid) == 0);
     for (size_t i = 0; i < POINTS; i++)
         assert_point_agrees(&without, i, &with, i);
     solved_fini(&without);
@@ -223,7 +224,7 @@ static void test_interleaved_slices_stay_cached(void **state)
     assert_int_equal(executor_block(&r.executor, &(struct job_tile){0, SLICES, 0, SIDE}, &out, NULL,
                                     &(struct progress){0}, &err),
                      0);
-    assert_int_equal(r.executor.cache->slice_count, SLICES);
+    assert_int_equal(r.executor.cache->hill->slice_count, SLICES);
     arrays_fini(&out);
     rig_fini(&r);
 }

@@ -1,6 +1,7 @@
 /* The executor's three entries agree, and its cache survives evictions and interruptions. */
 #include "tests/unit/common/executor/rig.h"
 
+#include "common/hill/internal.h"
 #include "common/job/hill.h"
 #include <math.h>
 
@@ -49,7 +50,7 @@ static void test_points_equal_the_grid_in_any_order(void **state)
     double coordinate[3][POINTS];
     (void)state;
     rig_init(&r, sliced);
-    assert_int_equal(r.plan->slices.count, 11);
+    assert_int_equal(r.plan->hill->slices.count, 11);
     list_grid_points(r.job, coordinate);
     struct point_set points = {(const double *const[]){coordinate[0], coordinate[1], coordinate[2]},
                                NULL, 0, POINTS};
@@ -58,12 +59,13 @@ static void test_points_equal_the_grid_in_any_order(void **state)
     assert_int_equal(solve_grid(&r, &grid, progress, &err), 0);
     assert_int_equal(executor_points(&r.executor, &points, &out, &progress, &err), 0);
     assert_int_equal(progress.done, POINTS);
-    assert_true(point_set_may_share(points.coordinate, POINTS, &r.plan->slices, 6));
-    assert_false(point_set_may_share(points.coordinate, POINTS, &r.plan->slices, POINTS / 2));
-    size_t *order = point_set_sort(points.coordinate, POINTS, &r.plan->slices);
+    assert_true(point_set_may_share(points.coordinate, POINTS, &r.plan->traits.setup_axes, 6));
+    assert_false(
+        point_set_may_share(points.coordinate, POINTS, &r.plan->traits.setup_axes, POINTS / 2));
+    size_t *order = point_set_sort(points.coordinate, POINTS, &r.plan->traits.setup_axes);
     points.order = order;
     out = arrays_of(&sorted);
-    assert_int_equal(point_set_next_run(&points, &r.plan->slices, 0, POINTS).count, 6);
+    assert_int_equal(point_set_next_run(&points, &r.plan->traits.setup_axes, 0, POINTS).count, 6);
     assert_int_equal(executor_points(&r.executor, &points, &out, &progress, &err), 0);
     assert_memory_equal(unsorted.value, sorted.value, sizeof sorted.value);
     for (size_t i = 0; i < POINTS; i++) {

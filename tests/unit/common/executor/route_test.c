@@ -1,6 +1,7 @@
 /* Which way the planner solves a job, and that slices and the model agree wherever both apply. */
 #include "tests/unit/common/executor/rig.h"
 
+#include "common/hill/internal.h"
 #include "common/base/buf.h"
 #include "common/executor/internal.h"
 #include "common/results/point_status.h"
@@ -283,7 +284,7 @@ static void test_constant_coefficients_keep_the_search_for_extrema(void **state)
             equations[i]);
         rig_init_members(&r, job);
         assert_int_equal(r.plan->grid, PLAN_SLICES);
-        assert_true(slice_plan_finds_extrema(r.plan->shared->grid));
+        assert_true(slice_plan_finds_extrema(r.plan->hill->shared->grid));
         compare_ways(&r, job);
         rig_fini(&r);
     }
@@ -298,7 +299,7 @@ static void test_a_factor_on_an_axis_keeps_the_search_for_extrema(void **state)
     (void)state;
     rig_init_members(&r, job);
     assert_int_equal(r.plan->grid, PLAN_SLICES);
-    assert_true(slice_plan_finds_extrema(r.plan->shared->grid));
+    assert_true(slice_plan_finds_extrema(r.plan->hill->shared->grid));
     compare_ways(&r, job);
     rig_fini(&r);
 }
@@ -312,7 +313,7 @@ static void test_a_long_span_keeps_the_search_for_extrema(void **state)
     (void)state;
     rig_init_members(&r, job);
     assert_int_equal(r.plan->grid, PLAN_SLICES);
-    assert_true(slice_plan_finds_extrema(r.plan->shared->grid));
+    assert_true(slice_plan_finds_extrema(r.plan->hill->shared->grid));
     assert_in_range(r.report.peak_bytes, 1, 32 << 20);
     rig_fini(&r);
 }

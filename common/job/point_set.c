@@ -1,4 +1,4 @@
-#include "common/executor/point_set.h"
+#include "common/job/point_set.h"
 
 #include "common/job/parameter_table.h"
 #include "common/model/analysis/fingerprint.h"
@@ -21,18 +21,18 @@ int point_set_check(const struct point_set *p, const struct job *job, struct err
     return 0;
 }
 
-/* Counts the points by a hash of their outer values. */
-bool point_set_may_share(const double *const *coordinate, size_t count, const struct slices *slices,
-                         size_t least)
+/* Counts the points by a hash of their keys. */
+bool point_set_may_share(const double *const *coordinate, size_t count,
+                         const struct axis_list *keys, size_t least)
 {
     const size_t buckets = count / 4 + 1;
     size_t *members = calloc(buckets, sizeof *members);
     bool is_reached = members == NULL;
     for (size_t i = 0; i < count && !is_reached; i++) {
         uint64_t hash = 0;
-        for (size_t axis = 0; axis < slices->job->axis_count; axis++)
-            if (slices->outer[axis] && coordinate[axis][i] != 0) /* of either sign */
-                hash = fingerprint_mix(hash + axis, bits_of(coordinate[axis][i]));
+        for (const size_t *axis = keys->axis; axis < keys->axis + keys->count; axis++)
+            if (coordinate[*axis][i] != 0) /* of either sign */
+                hash = fingerprint_mix(hash + *axis, bits_of(coordinate[*axis][i]));
         is_reached = ++members[hash % buckets] >= least;
     }
     mem_free(members);
@@ -41,7 +41,7 @@ bool point_set_may_share(const double *const *coordinate, size_t count, const st
 
 struct sort_context {
     const double *const *coordinate;
-    const struct slices *slices;
+    const struct axis_list *keys;
 };
 
 /* qsort has no context argument, so every element carries it. */
@@ -50,11 +50,11 @@ struct sort_element {
     size_t point;
 };
 
-static int compare_slices(const struct sort_context *c, size_t left, size_t right)
+static int compare_keys(const struct sort_context *c, size_t left, size_t right)
 {
-    for (size_t axis = 0; axis < c->slices->job->axis_count; axis++) {
-        const double *x = c->coordinate[axis];
-        if (c->slices->outer[axis] && x[left] != x[right])
+    for (size_t k = 0; k < c->keys->count; k++) {
+        const double *x = c->coordinate[c->keys->axis[k]];
+        if (x[left] != x[right])
             return x[left] < x[right] ? -1 : 1;
     }
     return 0;
@@ -63,13 +63,13 @@ static int compare_slices(const struct sort_context *c, size_t left, size_t righ
 static int compare_elements(const void *left, const void *right)
 {
     const struct sort_element *x = left, *y = right;
-    int order = compare_slices(x->context, x->point, y->point);
+    int order = compare_keys(x->context, x->point, y->point);
     return order != 0 ? order : (x->point > y->point) - (x->point < y->point);
 }
 
-size_t *point_set_sort(const double *const *coordinate, size_t count, const struct slices *slices)
+size_t *point_set_sort(const double *const *coordinate, size_t count, const struct axis_list *keys)
 {
-    const struct sort_context context = {coordinate, slices};
+    const struct sort_context context = {coordinate, keys};
     struct sort_element *elements = calloc(count + 1, sizeof *elements);
     size_t *order = elements != NULL ? calloc(count + 1, sizeof *order) : NULL;
     if (order != NULL) {
@@ -83,17 +83,14 @@ size_t *point_set_sort(const double *const *coordinate, size_t count, const stru
     return order;
 }
 
-struct point_set point_set_next_run(const struct point_set *p, const struct slices *slices,
+struct point_set point_set_next_run(const struct point_set *p, const struct axis_list *keys,
                                     size_t i, size_t max)
 {
-    const struct sort_context context = {p->coordinate, slices};
+    const struct sort_context context = {p->coordinate, keys};
     struct point_set run = {p->coordinate, p->order, p->first + i, p->count - i};
-    bool has_outer_axes = false;
-    for (size_t axis = 0; axis < slices->job->axis_count; axis++)
-        has_outer_axes |= slices->outer[axis];
     run.count = run.count < max ? run.count : max;
-    for (size_t n = 1; has_outer_axes && n < run.count; n++)
-        if (compare_slices(&context, point_set_index(&run, 0), point_set_index(&run, n)) != 0)
+    for (size_t n = 1; keys->count > 0 && n < run.count; n++)
+        if (compare_keys(&context, point_set_index(&run, 0), point_set_index(&run, n)) != 0)
             run.count = n;
     return run;
 }

@@ -1,0 +1,220 @@
+/* Divides a job into slices, and decides whether they solve its grid. */
+#include "common/hill/internal.h"
+
+#include "common/hill/drive/period_span.h"
+#include "common/job/hill.h"
+#include "common/model/hill_form/layout.h"
+
+enum { FURTHER_TRIALS = 4 }; /* slices that are tried if the first one is refused */
+
+static bool finds_extrema(const struct hill_plan *plan)
+{
+    struct slice *s = plan->form->has_reductions
+                          ? slice_describe(plan->job, plan->form, NULL, plan->reference, NULL)
+                          : NULL;
+    const bool is_fast = s != NULL && formulation_expects_extrema(&s->formulation);
+    slice_destroy(s);
+    return is_fast;
+}
+
+/* No long series is interpolated, so "tile" is no reason to set up the propagator for one. */
+static bool requests_slices(const struct job *job)
+{
+    const bool is_long = job->has_series && job->times.count > HILL_SHORT_SERIES;
+    return model_defers_drive(job->model) || (job->solver == JOB_TILE && !is_long);
+}
+
+static void divide_grid(struct hill_plan *plan)
+{
+    slices_init(&plan->slices, plan->job, plan->form->terms.axis);
+    plan->outer_axes.count = 0;
+    for (size_t i = 0; i < plan->job->axis_count; i++)
+        if (plan->slices.outer[i])
+            plan->outer_axes.axis[plan->outer_axes.count++] = i;
+}
+
+static struct slicing describe_slices(const struct hill_plan *plan)
+{
+    const struct job *job = plan->job;
+    const struct model_drive *drive = plan->model->drive;
+    const struct hill_form *f = plan->form;
+    const bool has_drive =
+        f->terms.is_separated || hill_form_uses_state(f, f->acceleration, HILL_STATE_DRIVE);
+    return (struct slicing){.slices = (double)plan->slices.count,
+                            .points = (double)job_points(job),
+                            .has_outer_axes = plan->outer_axes.count > 0,
+                            .is_requested = requests_slices(job),
+                            .is_general = hill_form_why_general(f) != NULL,
+                            .is_reference = plan->reference != NULL,
+                            .is_forced = f->is_forced,
+                            .has_drive = has_drive,
+                            .has_background = has_drive && f->background_count > 0 &&
+                                              drive != NULL &&
+                                              drive->rows.interpolation != INTERPOLATION_COUPLED,
+                            .has_series = f->has_series,
+                            .has_reductions = f->has_reductions,
+                            .finds_extrema = finds_extrema(plan)};
+}
+
+struct hill_plan *hill_plan_create(const struct job *job, const struct model *model,
+                                   const struct model_axis *axis, const struct method *reference,
+                                   const char **why_not)
+{
+    struct hill_form *form = job_find_form(job, model, why_not);
+    if (form == NULL)
+        return NULL;
+    struct hill_plan *plan = mem_alloc(1, sizeof *plan);
+    *plan = (struct hill_plan){job, model, axis, reference, .form = form};
+    plan->is_rearranged = reference == NULL && hill_layout_arrange(form);
+    plan->has_leaves = hill_layout_has_leaves(form);
+    divide_grid(plan);
+    plan->slicing = describe_slices(plan);
+    return plan;
+}
+
+void hill_plan_destroy(struct hill_plan *plan)
+{
+    if (plan == NULL)
+        return;
+    slice_destroy(plan->shared);
+    hill_form_destroy(plan->form);
+    route_destroy(plan->route);
+    mem_free(plan);
+}
+
+/* ---- the grid ---- */
+
+static int create_slice(const struct hill_plan *plan, size_t number, struct slice **out,
+                        struct err *err)
+{
+    double at[JOB_AXES_MAX];
+    slices_values(&plan->slices, number, at);
+    *out = slice_create(plan->job, plan->form, at, plan->reference, err);
+    return *out != NULL ? 0 : -1;
+}
+
+/* If every trial is refused, the error is that of the first slice. */
+static int try_slices(const struct hill_plan *plan, struct slice **out, struct err *err)
+{
+    size_t last = plan->slices.count - 1;
+    size_t trials = last < FURTHER_TRIALS ? last : FURTHER_TRIALS;
+    int rc = create_slice(plan, 0, out, err);
+    for (size_t i = 1; rc != 0 && i <= trials; i++)
+        rc = create_slice(plan, last / trials * i + last % trials * i / trials, out, NULL);
+    return rc;
+}
+
+/* A refusal must name the terms as the job has them. */
+static int find_accepted_slice(struct hill_plan *plan, struct slice **out, struct err *err)
+{
+    if (plan->is_rearranged) {
+        if (try_slices(plan, out, NULL) == 0)
+            return 0;
+        hill_form_destroy(plan->form);
+        plan->form = job_find_form(plan->job, plan->model, NULL);
+        divide_grid(plan);
+        plan->is_rearranged = plan->has_leaves = false;
+    }
+    return try_slices(plan, out, err);
+}
+
+static void report_slice(const struct slice *slice, struct plan_report *report)
+{
+    if (report != NULL)
+        *report = (struct plan_report){.summary = slice_plan_summary(slice->grid),
+                                       .point_ns = slice_plan_point_cost_ns(slice->grid)};
+}
+
+/* Slices refuse a job whose w has a pole or jumps too densely. The model plan would only fail its
+ * points, after many steps. */
+static bool has_refused_drive(const struct hill_plan *plan)
+{
+    double t, w;
+    return plan->slicing.has_drive && plan->model->drive != NULL && plan->slices.count == 1 &&
+           hill_plan_sample_drive(plan, 1, &t, &w) == 0;
+}
+
+enum hill_verdict hill_plan_offer_grid(struct hill_plan *plan, bool may_decline,
+                                       struct plan_report *report, struct err *err)
+{
+    struct slicing *s = &plan->slicing;
+    struct slice *slice;
+    route_destroy(plan->route);
+    plan->route = route_needs_model(s) ? route_create(plan->model, s) : NULL;
+    const bool is_slower = plan->route != NULL && route_prefers_model(plan->route, plan->axis);
+    if (may_decline && is_slower && !has_refused_drive(plan))
+        return HILL_DECLINED;
+    if (find_accepted_slice(plan, &slice, err) != 0)
+        return HILL_REFUSED;
+    /* Only the setup shows that a span or a table is too long for methods/extrema. */
+    if (route_expects_extrema(s) && !slice_plan_finds_extrema(slice->grid)) {
+        slice_destroy(slice);
+        s->finds_extrema = false;
+        return hill_plan_offer_grid(plan, may_decline, report, err);
+    }
+    plan->may_decline_points =
+        plan->route != NULL && !is_slower && (s->has_outer_axes || s->has_series);
+    report_slice(slice, report);
+    if (plan->slices.count == 1)
+        plan->shared = slice;
+    else
+        slice_destroy(slice);
+    return HILL_ACCEPTED;
+}
+
+const char *hill_plan_explain(const struct hill_plan *plan)
+{
+    return route_explain(&plan->slicing);
+}
+
+bool hill_plan_allows_fallback(struct hill_plan *plan)
+{
+    if (plan->route == NULL)
+        plan->route = route_create(plan->model, &plan->slicing);
+    return plan->route != NULL && route_is_affordable(plan->route, plan->axis);
+}
+
+struct hill_traits hill_plan_describe(const struct hill_plan *plan)
+{
+    const struct slice_plan *shared = plan->shared != NULL ? plan->shared->grid : NULL;
+    return (struct hill_traits){.setup_axes = plan->outer_axes,
+                                .has_shared_setup = shared != NULL,
+                                .is_interleaved = plan->slices.are_interleaved,
+                                .is_general = plan->slicing.is_general,
+                                .exceeds_limits = shared != NULL && !slice_plan_is_hill(shared),
+                                .uses_monodromy =
+                                    shared != NULL && slice_plan_uses_monodromy(shared),
+                                .may_decline_points = plan->may_decline_points};
+}
+
+/* ---- the drive ---- */
+
+size_t hill_plan_sample_drive(const struct hill_plan *plan, size_t max, double *t, double *w)
+{
+    if (plan->model->drive == NULL || plan->slices.count > 1)
+        return 0;
+    if (plan->shared != NULL && !plan->is_rearranged && plan->form->terms.term[TERM_W] != NODE_NONE)
+        return slice_plan_drive_samples(plan->shared->grid, max, t, w);
+    struct hill_form *form = job_find_form(plan->job, plan->model, NULL);
+    if (form->terms.term[TERM_W] == NODE_NONE &&
+        node_find_variables(&form->model->graph, &form->formula, 1, NODE_PARAMETER) == 0)
+        form->terms.term[TERM_W] = form->drive;
+    struct slice *s = slice_describe(plan->job, form, NULL, NULL, NULL);
+    const size_t count = s != NULL ? slice_plan_sample_drive(&s->formulation.drive, max, t, w) : 0;
+    slice_destroy(s);
+    hill_form_destroy(form);
+    return count;
+}
+
+bool hill_drive_lacks_period(const struct job *job, double *period)
+{
+    struct hill_form *form = job_find_form(job, job->model, NULL);
+    form->terms.axis[HILL_Q] = form->terms.axis[HILL_A] = -1;
+    struct slice *s = slice_describe(job, form, NULL, NULL, NULL);
+    const bool lacks_period = s != NULL && !period_fits_formula(&s->formulation.drive);
+    if (lacks_period)
+        *period = s->numbers.period;
+    slice_destroy(s);
+    hill_form_destroy(form);
+    return lacks_period;
+}
