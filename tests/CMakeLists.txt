@@ -127,11 +127,12 @@ foreach(source ${SYSTEM_TESTS})
        "^(chaos|doors|folder|guest|json|leases|limits|metrics|path|rerun|service|upgrade|verify|years)_test$")
         continue()
     endif()
-    if(HILLSWEEP_SANITIZE MATCHES address AND NOT HILLSWEEP_LONG_TESTS AND NOT name IN_LIST SHORT_ASAN_SUITES)
+    # With ASan, these suites spend most of their time starting programs.
+    if(HILLSWEEP_SANITIZE MATCHES address AND NOT HILLSWEEP_LONG_TESTS)
         continue()
     endif()
     set(fewer ${FEWER_${name}})
-    if(name MATCHES "^(hosts|htcondor|slurm|ssh|systemd)_test$") # half a minute each, most of it waiting: ctest -E slow
+    if(name MATCHES "^(hosts|htcondor|slurm|ssh|systemd)_test$") # see extended.cmake
         set(name slow.${name})
     endif()
     set(cost 0)

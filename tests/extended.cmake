@@ -1,4 +1,5 @@
 # The suites that tests/run leaves to tests/run --all. They get the label "extended". Every other suite is quick.
+# Those named system.slow.* test the deployment, which rarely changes. They are left to tests/run --long.
 set(EXTENDED_SUITES
     # These need root, browsers, linters, cluster engines, Octave or other shells.
     system.deploy_test
@@ -51,7 +52,7 @@ foreach(suite ${EXTENDED_SUITES})
         continue()
     endif()
     set_property(TEST ${suite} APPEND PROPERTY LABELS extended)
-    if(NOT HILLSWEEP_EXTENDED_TESTS)
+    if(NOT HILLSWEEP_EXTENDED_TESTS OR (suite MATCHES "^system\\.slow\\." AND NOT HILLSWEEP_LONG_TESTS))
         set_tests_properties(${suite} PROPERTIES DISABLED TRUE)
         if(suite MATCHES "^unit\\.(.*_test)$")
             set_target_properties(${CMAKE_MATCH_1} PROPERTIES EXCLUDE_FROM_ALL TRUE)

@@ -1,7 +1,7 @@
 # FEWER_<test> holds the environment variables with which a test runs fewer cases than it does on its own.
 # tests/README.md ("Longer tests") describes the main ones.
 
-option(HILLSWEEP_LONG_TESTS "Run all random cases without sanitizers, and all system suites with ASan" OFF)
+option(HILLSWEEP_LONG_TESTS "Run all random cases without sanitizers, the slow suites, and the system suites with ASan" OFF)
 
 if(HILLSWEEP_SANITIZE OR NOT HILLSWEEP_LONG_TESTS)
     set(FEWER_arguments_test ARGUMENT_SEEDS=700)
@@ -41,12 +41,6 @@ if(HILLSWEEP_SANITIZE)
     set(SHARING_SEEDS 2 1)
     set(MODEL --tiles 2 --workers 100 --seconds 1)
 endif()
-
-# With ASan, the system suites spend most of their time starting programs. These run every command,
-# kill the programs, and give them damaged input.
-set(SHORT_ASAN_SUITES chaos crosscheck_equations data_file doors equations everyday figure folder golden json leases limits
-                      metrics points refused reuse service trust unreadable_job upgrade verify)
-list(TRANSFORM SHORT_ASAN_SUITES APPEND _test)
 
 # TSan slows the solver down tens of times, so small jobs keep the workers busy.
 if(UNDER_TSAN)

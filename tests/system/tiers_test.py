@@ -48,6 +48,7 @@ class Tiers(unittest.TestCase):
                               env=os.environ | {"CALLS": str(record), "FAILING": failing})
         self.assertEqual(done.returncode, status, done.stdout + done.stderr)
         self.assertCountEqual(record.read_text().splitlines(), calls)
+        self.output = done.stdout
         return done.stdout.rstrip().rpartition("\n")[2]
 
     def test_the_quick_tier_needs_no_installer_and_all_adds_the_rest(self) -> None:
@@ -57,6 +58,19 @@ class Tiers(unittest.TestCase):
 
     def test_ci_runs_everything_once(self) -> None:
         self.assertEqual(self.check(".ci/run", [*ALL, "install-deps"]), "suites: 4 passed, 0 failed, 0 skipped")
+
+    def test_times_of_both_parts_are_printed(self) -> None:
+        self.check(".ci/run", [*ALL, "install-deps"])
+        summary = self.output.rpartition("== summary")[2]
+        for stage in "lint", "release: test -LE extended", "release: test -L extended", "debug: build", "total":
+            self.assertRegex(summary, rf"(?m)^stage +\d+ s  {stage}$")
+        self.assertRegex(summary, r"(?m)^slowest +\d+ s  debug/unit.err_test$")
+
+    def test_slow_suites_are_left_to_long(self) -> None:
+        (self.tree / "CMakeLists.txt").write_text(PROJECT.replace("system.page_test", "system.slow.ssh_test"))
+        self.assertEqual(self.check("tests/run release", RELEASE[:2]), "suites: 1 passed, 0 failed, 1 skipped")
+        self.assertIn("system.slow.ssh_test: left to tests/run --long", self.output)
+        self.check("tests/run --long release", RELEASE)
 
     def test_ci_continues_after_a_failure_and_reports_it(self) -> None:
         for failing in ALL[1:]:
