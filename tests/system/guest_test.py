@@ -40,6 +40,10 @@ class Guest(House):
     def state(self, i=0):
         return self.workers()[i]["state"]
 
+    def wait_for_return(self, state):
+        """A worker is shown as resting or paused while it still keeps unfinished work."""
+        until(lambda: [(w["state"], w["leases"]) for w in self.workers()] == [(state, 0)], "it has given its work back")
+
     def at_work(self, *more, **kw):
         self.broker()
         worker = self.worker(*more, **kw)
@@ -62,7 +66,7 @@ class Guest(House):
         began = time.monotonic()
         out = self.client("workers", "pause", host, "--json").stdout
         self.assertTrue(json.loads(out)["workers"][0]["paused"])
-        until(lambda: self.state() == "paused", "it has given its work back")
+        self.wait_for_return("paused")
         print(f"paused after {time.monotonic() - began:.2f} s")
         self.assert_at_rest(worker.pid)
         self.assertIn("no worker accepts work", self.status()["reason"])
@@ -112,7 +116,7 @@ class Guest(House):
         self.assertEqual(self.workers()[0]["reason"], "")
         power("Discharging")
         began = time.monotonic()
-        until(lambda: self.state() == "resting", "it has given its work back")
+        self.wait_for_return("resting")
         print(f"rests after {time.monotonic() - began:.2f} s")
         self.assertEqual(self.workers()[0]["leases"], 0)
         self.assert_at_rest(worker.pid)
@@ -175,7 +179,7 @@ class Guest(House):
             worker = self.worker(threads=3, yields=None if full else "none")
             count = 0 if full else 3
             until(lambda: sum(p in guests for p in policies(worker.pid).values()) == count and
-                  self.workers(), "the threads are there")
+                  worker.pid in [w["pid"] for w in self.workers()], "the threads are there")
             self.assertEqual(policies(worker.pid)[worker.pid], (other, os.nice(0)))
             with open(f"/proc/{worker.pid}/oom_score_adj") as f:
                 self.assertEqual(int(f.read()), 0 if full else 800)
