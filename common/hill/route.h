@@ -29,7 +29,7 @@ bool route_needs_model(const struct slicing *s);
 /* The same for that many scattered points of one slice. */
 bool route_needs_model_for(const struct slicing *s, double points);
 
-/* Whether the estimates for the grid count on hill/extrema. */
+/* Whether the estimates for the grid count on methods/extrema. */
 bool route_expects_extrema(const struct slicing *s);
 
 /* Returns why the Hill methods were not chosen, as static text. */

@@ -3,8 +3,9 @@
 
 #include "common/hill/drive/spec.h"
 
-/* The terms of a slice and the rates of their background in one model, so that model/period.h can
- * derive their period, and the method for periods can find that of the background. Transparent. */
+/* The terms of a slice and the rates of their background in one model, so that analysis/period.h
+ * can derive their period, and the method for periods can find that of the background. Transparent.
+ */
 struct terms {
     struct model *model; /* has only a graph; owned by the caller of terms_collect */
     node_id root[HILL_TERMS + HILL_BACKGROUND_MAX + 1];

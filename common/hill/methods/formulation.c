@@ -23,7 +23,7 @@
 #define BACKGROUND_POINTS 1000 /* cost as much as the background over the same time */
 
 #define PERIOD_ROUNDING     1e-15 /* relative, of a stated period such as 2*pi/Om */
-#define REDUCED_PERIODS_MAX 256   /* for which hill/extrema surely has enough nodes */
+#define REDUCED_PERIODS_MAX 256   /* for which extrema/ surely has enough nodes */
 
 /* A segment of the drive costs about as much as a Taylor step of 64 points. It also takes 168
  * bytes, so more than 44 MB are spent only where the model plan would take minutes. */

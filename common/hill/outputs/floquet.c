@@ -51,7 +51,7 @@ static const double ZEROS[LANES];
 static const double ONES[LANES] = {1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1,
                                    1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1};
 
-/* omega of the error contract (common/solver/README.md) at a point. */
+/* omega of the error contract (common/hill/README.md) at a point. */
 static double omega_at(const struct floquet_facts *f, double a, double q)
 {
     return fmax(1 / f->period, sqrt(f->u_bound + fabs(a) * f->v_bound + fabs(q) * f->w_bound));

@@ -93,7 +93,7 @@ struct reduction {
 };
 
 /* The quantities through which rounding errors of the inputs reach a value of the solution
- * (solver/hill/problem/input_errors.h). They are logarithms if the value is one. */
+ * (methods/problem/input_errors.h). They are logarithms if the value is one. */
 struct sensitivity {
     int row;
     bool is_log, has_start_error;

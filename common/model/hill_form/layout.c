@@ -47,8 +47,8 @@ static bool is_unrounded(const struct expr_graph *g, node_id id)
     return n->op == NODE_PARAMETER || (n->op == NODE_CONSTANT && n->rounding == 0);
 }
 
-/* hill/extrema takes only z'' + (a + q w) z = 0. The solver takes the rounding error of a as
- * relative, so rounded terms, which may cancel, are not added. */
+/* hill/methods/extrema takes only z'' + (a + q w) z = 0. The solver takes the rounding error of a
+ * as relative, so rounded terms, which may cancel, are not added. */
 static bool join_constants(struct hill_form *f)
 {
     struct expr_graph *g = &f->model->graph;
@@ -78,7 +78,7 @@ bool hill_layout_arrange(struct hill_form *f)
     return (f->has_reductions && join_constants(f)) || exchanges;
 }
 
-/* Only w can be interpolated, and only a constant v suits hill/extrema. */
+/* Only w can be interpolated, and only a constant v suits hill/methods/extrema. */
 int hill_layout_lane_axis(const struct hill_form *f)
 {
     const int q = f->terms.axis[HILL_Q], a = f->terms.axis[HILL_A];

@@ -6,8 +6,8 @@
 /* Following an angle that turns faster and faster, as that of an antidamped pendulum does, would
  * take millions of steps. Once the oscillation that it causes is below the tolerance, a lane
  * subtracts that oscillation, and continues without the sine and the cosine of the angle
- * (model/rotation.h). The neglected terms count as errors. If the rotation slows down again, or its
- * effect grows, the point is solved again without averaging. */
+ * (analysis/rotation.h). The neglected terms count as errors. If the rotation slows down again, or
+ * its effect grows, the point is solved again without averaging. */
 
 /* Returns owned, or NULL if the system has no such angle. */
 struct averaging *averaging_create(const struct system_work *w);

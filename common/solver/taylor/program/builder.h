@@ -11,7 +11,7 @@ struct translation {
     struct graph *graph;
     int *image; /* [model node] its graph node, or GRAPH_NONE */
     int unit;
-    int unknown; /* an input that stays 0, for that number of model/smoothness.h; or GRAPH_NONE */
+    int unknown; /* an input that stays 0, for that number of builder/smoothness.h; or GRAPH_NONE */
     int *state, *coefficient, *table; /* GRAPH_NONE where the equations do not use one */
 };
 

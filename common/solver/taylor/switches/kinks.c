@@ -73,7 +73,7 @@ static void compare_resets(struct system_work *w, const struct function *reset,
 }
 
 /* Whether a reset meets one whose condition has reached zero on its own. A parameter may then
- * change their order. The model guards pairs of timed resets (model/sensitivity.c). */
+ * change their order. The model guards pairs of timed resets (builder/sensitivity.c). */
 static bool meets_other_reset(const struct system_work *w, size_t event, size_t k)
 {
     const struct model *m = w->system->model;

@@ -1,4 +1,4 @@
-/* common/model/structure and symmetry: what is found does not depend on the spelling. */
+/* common/model/analysis/structure and symmetry: what is found does not depend on the spelling. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
