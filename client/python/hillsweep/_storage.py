@@ -169,6 +169,8 @@ def _find_sections(job: dict[str, Any]) -> list[str]:
     """List the outputs that are Poincaré sections; their shape may be that of a time series."""
     if "section" not in json.dumps([job["output"], job.get("let")]):
         return []  # a shortcut, since preparing a job can take longer than loading its results
+    if job.get("solver") == "gsl":  # the library cannot plan for that solver
+        job = {key: value for key, value in job.items() if key != "solver"}
     try:
         return _core.Plan(format_job(job)).sections
     except _core.JobError:  # jobs saved by 0.2.0 may name a data file, but have no sections
