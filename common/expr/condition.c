@@ -1,5 +1,4 @@
-/* Comparisons, "and", "or" and where(). A condition has the value 0 or 1, made of step functions,
- * and a continuous margin whose zeros are the times at which it changes. */
+/* Comparisons, "and", "or", "not" and where(). A condition becomes its truth value (truth.h). */
 #include "common/expr/parser.h"
 
 #include <string.h>
@@ -38,9 +37,9 @@ enum expr_relation parse_relation(struct expr_parser *p)
     return take_relation(&p->at);
 }
 
-static node_id call(struct expr_graph *g, enum node_op op, node_id x)
+static node_id is_at_least(struct expr_graph *g, node_id x, node_id y)
 {
-    return node_apply(g, op, x, NODE_NONE);
+    return node_apply(g, NODE_STEP, node_sub(g, x, y), NODE_NONE);
 }
 
 /* 1 - truth. */
@@ -52,48 +51,50 @@ static node_id negate_truth(struct expr_graph *g, node_id truth)
 static struct expr_value compare(struct expr_graph *g, node_id x, enum expr_relation relation,
                                  node_id y)
 {
-    bool is_less = relation == RELATION_LESS || relation == RELATION_LESS_EQUAL;
-    node_id high = is_less ? y : x, low = is_less ? x : y, margin = node_sub(g, high, low);
-    if (relation == RELATION_LESS_EQUAL || relation == RELATION_GREATER_EQUAL)
-        return (struct expr_value){pair_real(call(g, NODE_STEP, margin)), CONDITION_NONNEGATIVE,
-                                   margin};
-    if (relation == RELATION_LESS || relation == RELATION_GREATER) {
-        node_id truth = negate_truth(g, call(g, NODE_STEP, node_sub(g, low, high)));
-        return (struct expr_value){pair_real(truth), CONDITION_POSITIVE, margin};
-    }
-    /* Both steps switch with the margin itself, so an equality ends as soon as it moves. */
-    node_id above = call(g, NODE_STEP, margin);
-    node_id equals = node_mul(g, above, call(g, NODE_STEP, node_sub(g, low, high)));
-    if (relation == RELATION_EQUAL)
-        return (struct expr_value){pair_real(equals), CONDITION_ZERO, margin};
-    node_id differs = negate_truth(g, equals);
-    return (struct expr_value){pair_real(differs), CONDITION_POSITIVE, call(g, NODE_ABS, margin)};
-}
-
-/* Whether the condition holds on one side of a margin. */
-static bool has_margin(const struct expr_value *x)
-{
-    return x->condition != CONDITION_ZERO && x->margin != NODE_NONE;
+    const bool is_reversed = relation == RELATION_LESS_EQUAL || relation == RELATION_GREATER;
+    const bool has_equality = relation == RELATION_EQUAL || relation == RELATION_UNEQUAL;
+    node_id truth = is_reversed ? is_at_least(g, y, x) : is_at_least(g, x, y);
+    if (has_equality) /* both steps switch with x - y, so an equality ends as soon as that moves */
+        truth = node_mul(g, truth, is_at_least(g, y, x));
+    if (relation == RELATION_LESS || relation == RELATION_GREATER || relation == RELATION_UNEQUAL)
+        truth = negate_truth(g, truth);
+    return (struct expr_value){pair_real(truth), true, has_equality};
 }
 
 int parse_join(struct expr_parser *p, const char *at, bool is_and, struct expr_value *x,
                const struct expr_value *y)
 {
     struct expr_graph *g = p->graph;
-    if (x->condition == CONDITION_NONE || y->condition == CONDITION_NONE) {
+    if (!x->is_condition || !y->is_condition) {
         parse_fail(p, at, "the operator \"%s\" needs a condition on each side",
                    is_and ? "and" : "or");
         return err_hint(p->err, "put a comparison on each side, as in \"x > 0 and x < 1\"");
     }
     node_id a = is_and ? x->node.re : negate_truth(g, x->node.re);
     node_id both = node_mul(g, a, is_and ? y->node.re : negate_truth(g, y->node.re));
-    struct expr_value joined = value_real(is_and ? both : negate_truth(g, both));
-    joined.condition = CONDITION_POSITIVE;
-    if (has_margin(x) && has_margin(y)) {
-        joined.condition = x->condition == y->condition ? x->condition : CONDITION_POSITIVE;
-        joined.margin = node_apply(g, is_and ? NODE_MIN : NODE_MAX, x->margin, y->margin);
+    x->node = pair_real(is_and ? both : negate_truth(g, both));
+    x->has_equality |= y->has_equality;
+    return 0;
+}
+
+bool parse_is_negation(struct expr_parser *p, struct expr_word w)
+{
+    if (!expr_word_is(w, "not"))
+        return false;
+    const char next = parse_peek(p);
+    return expr_word_at(p->at).len > 0 || (next != '\0' && strchr("(.0123456789", next) != NULL) ||
+           (next == '-' && p->at[1] != ' ');
+}
+
+int parse_negation(struct expr_parser *p, struct expr_word w, struct expr_value *out)
+{
+    if (parse_nested(p, w.at, BIND_COMPARISON, out))
+        return -1;
+    if (!out->is_condition) {
+        parse_fail(p, w.at, "the operator \"not\" needs a condition");
+        return err_hint(p->err, "put a comparison after it, as in \"not x > 0\"");
     }
-    *x = joined;
+    out->node = pair_real(negate_truth(p->graph, out->node.re));
     return 0;
 }
 

@@ -20,7 +20,6 @@ enum {
     BIND_IF = 2,
     BIND_OR = 4,
     BIND_AND = 6,
-    BIND_COMPARISON = 8,
     BIND_PRODUCT = 20,
     BIND_SIGN = 25, /* -x^2 = -(x^2), -x*y = (-x)*y */
     BIND_POWER = 30,
@@ -206,7 +205,7 @@ int parse_close(struct expr_parser *p, const char *open)
 
 struct expr_value value_of(struct node_pair node)
 {
-    return (struct expr_value){node, CONDITION_NONE, NODE_NONE};
+    return (struct expr_value){.node = node};
 }
 
 struct expr_value value_real(node_id node)

@@ -12,16 +12,11 @@
  * Functions that return an int return 0, or -1 after filling the parser's err with the code
  * ERR_JOB_REFUSED and a column. */
 
-/* The value of an expression. That of a condition is 0 or 1. */
+/* The value of an expression. That of a condition is its truth value (truth.h). */
 struct expr_value {
     struct node_pair node;
-    enum expr_condition {
-        CONDITION_NONE,
-        CONDITION_POSITIVE,    /* it holds where margin > 0, ... */
-        CONDITION_NONNEGATIVE, /* ... margin >= 0, ... */
-        CONDITION_ZERO,        /* ... or margin = 0 */
-    } condition;
-    node_id margin; /* NODE_NONE if an equality is combined with another condition */
+    bool is_condition;
+    bool has_equality; /* the condition is written with == or != */
 };
 
 struct expr_parser;
@@ -53,7 +48,8 @@ struct expr_parser {
 /* Binding powers: an expression parsed with one of these ends before operators that bind less. */
 enum {
     BIND_ALL = 0,
-    BIND_SUM = 10, /* ends before a comparison */
+    BIND_COMPARISON = 8, /* ends before "and" */
+    BIND_SUM = 10,       /* ends before a comparison */
 };
 
 /* ---- parse.c: the grammar ---- */
@@ -106,6 +102,10 @@ int parse_comparisons(struct expr_parser *p, struct expr_value *x);
 /* *x becomes "x and y" or "x or y". */
 int parse_join(struct expr_parser *p, const char *at, bool is_and, struct expr_value *x,
                const struct expr_value *y);
+/* Whether w, which the job does not define, is the operator "not" before an operand. */
+bool parse_is_negation(struct expr_parser *p, struct expr_word w);
+/* Parses that operand. */
+int parse_negation(struct expr_parser *p, struct expr_word w, struct expr_value *out);
 /* where(condition, yes, no), from the opening bracket on. */
 int parse_where(struct expr_parser *p, struct expr_word w, struct expr_value *out);
 /* "*x if condition else no", after the "if". */
@@ -136,14 +136,12 @@ int parse_unknown(struct expr_parser *p, struct expr_word w, const struct expr_s
 
 /* Whether the call of w, whose bracket comes next, is a reduction; max(x, y) is not. */
 bool parse_is_reduction(struct expr_parser *p, struct expr_word w, enum expr_reduction_kind *kind);
-/* Refuses an argument x of w that is not a condition with a margin. */
-int parse_trigger(struct expr_parser *p, struct expr_word w, const struct expr_value *x);
 /* Parses the first argument of a reduction: a condition if its kind needs one, else a function. */
 int parse_reduced(struct expr_parser *p, struct expr_word w, const char *open,
                   enum expr_reduction_kind kind, struct expr_value *out);
 /* Parses a time window, such as "10 < t < 20". Its bounds must have none of the USES_ flags
- * `excluded`; a missing one is NODE_NONE. */
+ * `excluded`; a missing one is NODE_NONE. A bound is closed if it is written with <= or >=. */
 int parse_window(struct expr_parser *p, const char *open, node_id time, unsigned excluded,
-                 node_id bound[2]);
+                 node_id bound[2], bool is_closed[2]);
 
 #endif

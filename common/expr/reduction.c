@@ -34,19 +34,13 @@ bool parse_is_reduction(struct expr_parser *p, struct expr_word w, enum expr_red
     return false;
 }
 
-int parse_trigger(struct expr_parser *p, struct expr_word w, const struct expr_value *x)
+static int require_condition(struct expr_parser *p, struct expr_word w, const struct expr_value *x)
 {
-    if (x->condition == CONDITION_NONE) {
-        parse_fail(p, w.at, "the argument of \"%.*s\" must be a condition", EXPR_SHOW(w));
-        return err_hint(p->err, "for example, write %.*s(%s > 1)", EXPR_SHOW(w),
-                        p->dialect->has_primes ? "x" : "z");
-    }
-    if (x->margin != NODE_NONE)
+    if (x->is_condition)
         return 0;
-    parse_fail(p, w.at,
-               "the condition in \"%.*s\" cannot combine an equality with another comparison",
-               EXPR_SHOW(w));
-    return err_hint(p->err, "use only inequalities, or a single equality");
+    parse_fail(p, w.at, "the argument of \"%.*s\" must be a condition", EXPR_SHOW(w));
+    return err_hint(p->err, "for example, write %.*s(%s > 1)", EXPR_SHOW(w),
+                    p->dialect->has_primes ? "x" : "z");
 }
 
 int parse_reduced(struct expr_parser *p, struct expr_word w, const char *open,
@@ -55,14 +49,14 @@ int parse_reduced(struct expr_parser *p, struct expr_word w, const char *open,
     if (parse_nested(p, open, BIND_ALL, out))
         return -1;
     if (kind >= EXPR_FIRST)
-        return parse_trigger(p, w, out);
+        return require_condition(p, w, out);
     return kind == EXPR_MEAN ? 0 : parse_require_real(p, w.at, out, "the argument of max or min");
 }
 
 /* Narrows the window by "x relation y", if one side is the time and the other a bound. */
 static bool narrow_window(struct expr_graph *g, const struct expr_value side[2],
                           enum expr_relation relation, node_id time, unsigned excluded,
-                          node_id bound[2])
+                          node_id bound[2], bool is_closed[2])
 {
     bool is_reversed = side[1].node.re == time;
     struct node_pair t = side[is_reversed].node, limit = side[!is_reversed].node;
@@ -71,16 +65,19 @@ static bool narrow_window(struct expr_graph *g, const struct expr_value side[2],
         return false;
     bool is_upper = (relation <= RELATION_LESS_EQUAL) != is_reversed;
     node_id old = bound[is_upper];
+    is_closed[is_upper] = (old == NODE_NONE || is_closed[is_upper]) &&
+                          (relation == RELATION_LESS_EQUAL || relation == RELATION_GREATER_EQUAL);
     bound[is_upper] =
         old == NODE_NONE ? limit.re : node_apply(g, is_upper ? NODE_MIN : NODE_MAX, old, limit.re);
     return true;
 }
 
 int parse_window(struct expr_parser *p, const char *open, node_id time, unsigned excluded,
-                 node_id bound[2])
+                 node_id bound[2], bool is_closed[2])
 {
     struct expr_value side[2];
     bound[0] = bound[1] = NODE_NONE;
+    is_closed[0] = is_closed[1] = false;
     parse_peek(p);
     const char *at = p->at;
     if (parse_nested(p, open, BIND_SUM, &side[1]))
@@ -89,7 +86,7 @@ int parse_window(struct expr_parser *p, const char *open, node_id time, unsigned
         side[0] = side[1];
         if (parse_nested(p, open, BIND_SUM, &side[1]))
             return -1;
-        if (!narrow_window(p->graph, side, relation, time, excluded, bound))
+        if (!narrow_window(p->graph, side, relation, time, excluded, bound, is_closed))
             break;
         relation = parse_relation(p);
         if (relation == RELATION_NONE)

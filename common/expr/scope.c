@@ -52,6 +52,8 @@ static int parse_plain(struct expr_parser *p, struct expr_word w, struct expr_va
         *out = value_real(node_variable(p->graph, NODE_PARAMETER, index));
     else if (own != NULL || parse_find_constant(w, &value))
         *out = value_real(node_constant(p->graph, value));
+    else if (parse_is_negation(p, w))
+        return parse_negation(p, w, out);
     else
         return parse_unknown(p, w, p->context);
     return 0;
@@ -95,6 +97,8 @@ static int parse_call(struct expr_parser *p, struct expr_word w, struct expr_val
         parse_fail(p, w.at, "an output time t[k] cannot be used in this expression");
         return err_hint(p->err, "use t[k] only in outputs");
     }
+    if (number == NULL && parse_is_negation(p, w))
+        return parse_negation(p, w, out);
     if (number == NULL)
         return parse_is_function(p, w) ? parse_function(p, w, out)
                                        : parse_unknown(p, w, p->context);

@@ -5,13 +5,22 @@
 #include "common/model/sample.h"
 #include "common/model/analysis/structure.h"
 
-enum cause { CAUSE_WINDOW, CAUSE_CHAOS, CAUSE_EVENT, CAUSE_THRESHOLD, CAUSE_KINK, CAUSE_POLE };
+enum cause {
+    CAUSE_WINDOW,
+    CAUSE_CHAOS,
+    CAUSE_EVENT,
+    CAUSE_THRESHOLD,
+    CAUSE_TIE,
+    CAUSE_KINK,
+    CAUSE_POLE
+};
 
 static const char *const PHRASES[] = {
     [CAUSE_WINDOW] = "a time window that is too short for lyapunov",
     [CAUSE_CHAOS] = "chaotic or very abrupt motion",
     [CAUSE_EVENT] = "a solution that grazes the threshold of an event",
     [CAUSE_THRESHOLD] = "a solution that grazes the threshold in an output's condition",
+    [CAUSE_TIE] = "equal extrema in argmax or argmin (select one with a time window)",
     [CAUSE_KINK] = "a derivative at a jump or kink",
     [CAUSE_POLE] = "an expression that is singular within the error of the solution",
 };
@@ -60,6 +69,8 @@ static unsigned find_for_output(const struct job *job, size_t output, unsigned o
 {
     const char *text = job->outputs[output].text;
     unsigned causes = expr_mentions(text, "diff") ? 1U << CAUSE_KINK : 0;
+    if (expr_mentions(text, "argmax") || expr_mentions(text, "argmin"))
+        causes |= 1U << CAUSE_TIE;
     if (job->model != NULL)
         causes |= find_in_model(job->model, output, of_solution);
     else if (expr_mentions(text, "first") || expr_mentions(text, "last") ||

@@ -145,9 +145,31 @@ void model_add_table(struct model *m, const struct model_table *table)
 struct model_event *model_add_event(struct model *m, const char *name, node_id condition)
 {
     m->event = mem_resize(m->event, m->event_count + 1, sizeof *m->event);
-    m->event[m->event_count] =
-        (struct model_event){.name = copy_name(name), .condition = condition};
+    m->event[m->event_count] = (struct model_event){.name = copy_name(name),
+                                                    .condition = condition,
+                                                    .first = m->event_count,
+                                                    .end = m->event_count + 1,
+                                                    .next = {TRUTH_FALSE, TRUTH_TRUE},
+                                                    .whole = NODE_NONE};
     return &m->event[m->event_count++];
+}
+
+void model_join_events(struct model *m, size_t first, node_id whole)
+{
+    for (size_t e = first; e < m->event_count; e++) {
+        m->event[e].first = first;
+        m->event[e].end = m->event_count;
+        m->event[e].whole = m->event_count > first + 1 ? whole : NODE_NONE;
+    }
+}
+
+bool model_evaluate_condition(const struct model *m, size_t part,
+                              bool (*holds)(const void *context, size_t part), const void *context)
+{
+    size_t at = m->event[part].first;
+    while (at < m->event_count)
+        at = m->event[at].next[holds(context, at)];
+    return at == TRUTH_TRUE;
 }
 
 struct observable observable_of(enum observable_kind kind)
@@ -167,7 +189,8 @@ static bool are_equal(const struct observable *x, const struct observable *y)
            x->to == y->to && x->trigger.kind == y->trigger.kind &&
            x->trigger.node == y->trigger.node && x->trigger.event == y->trigger.event &&
            x->trigger.includes_zero == y->trigger.includes_zero && x->index == y->index &&
-           x->length == y->length;
+           x->length == y->length && x->is_closed[0] == y->is_closed[0] &&
+           x->is_closed[1] == y->is_closed[1] && x->is_logical == y->is_logical;
 }
 
 node_id model_add_observable(struct model *m, const struct observable *o)

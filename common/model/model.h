@@ -1,7 +1,7 @@
 #ifndef COMMON_MODEL_MODEL_H
 #define COMMON_MODEL_MODEL_H
 
-#include "common/expr/graph.h"
+#include "common/expr/truth.h"
 #include "common/model/observable_list.h"
 
 /* The mathematical content of a job: a real first-order system x' = f(t, x, p), its initial
@@ -46,16 +46,35 @@ struct model_table {
     enum table_outside { TABLE_ERROR, TABLE_CONSTANT, TABLE_EXTRAPOLATE } outside;
 };
 
-/* An event fires when `condition` becomes positive. All resets use the state before the event. */
+/* An event fires when `condition` becomes positive. All resets use the state before the event.
+ *
+ * An event of the job may consist of several consecutive entries, its *parts*, each with the
+ * resets. A list of times has a part for each time. A *compound* condition has one for each
+ * comparison (expr/truth.h), which fires only if it makes the whole condition true. */
 struct model_event {
     char *name;
     node_id condition;
-    bool includes_zero; /* the condition also holds at 0, which matters at the initial time only */
+    bool includes_zero; /* the condition also holds if it starts or rests at 0 */
     bool stops;
     bool is_scheduled; /* the condition is the time since the nearest of its times, or NaN */
     bool is_auxiliary; /* it resets auxiliary states only; such events come last */
     node_id *reset; /* [state_count] new values, NODE_NONE for unchanged states; NULL: no resets */
+    size_t first, end; /* the parts of the same event; outputs refer to the first */
+    size_t next[2];    /* as in struct truth_comparison */
+    /* Identifies the truth value or the list of times; NODE_NONE if there is only one part. */
+    node_id whole;
 };
+
+static inline bool model_is_compound(const struct model_event *e)
+{
+    return e->whole != NODE_NONE && !e->is_scheduled;
+}
+
+/* Whether these are corresponding parts of two events with the same condition or schedule. */
+static inline bool model_is_same_trigger(const struct model_event *a, const struct model_event *b)
+{
+    return a->condition == b->condition && a->whole == b->whole && a->first != b->first;
+}
 
 /* The new value of a state, or NODE_NONE if the event leaves it unchanged. */
 static inline node_id model_find_reset(const struct model_event *e, size_t state)
@@ -101,6 +120,9 @@ struct observable {
     node_id node;
     node_id time, from, to; /* point nodes; a window's end that is NODE_NONE is that of the times */
     struct trigger trigger;
+    bool is_closed[2]; /* the events at `from` and at `to` lie in the window */
+    /* The trigger's node is where(truth value, u, -u), and is meaningful only between instants. */
+    bool is_logical;
     size_t index;
     size_t length; /* values per point: 1, the number of times, or the length of a section */
 };
@@ -171,6 +193,11 @@ void model_set_drive(struct model *m, const struct model_drive *drive);
 void model_add_table(struct model *m, const struct model_table *table);
 /* Copies the name. Returns the new event, without resets, borrowed until the next one is added. */
 struct model_event *model_add_event(struct model *m, const char *name, node_id condition);
+/* Makes the events from `first` on the parts of one event. */
+void model_join_events(struct model *m, size_t first, node_id whole);
+/* Returns the truth value of the compound condition that has this part. */
+bool model_evaluate_condition(const struct model *m, size_t part,
+                              bool (*holds)(const void *context, size_t part), const void *context);
 
 /* Returns an observable of the kind, of length 1, whose other members are unused. */
 struct observable observable_of(enum observable_kind kind);

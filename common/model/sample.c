@@ -34,7 +34,9 @@ node_id sample_at(struct model *m, node_id node, node_id time)
 {
     bool is_found = sample_is_found_time(m, time);
     struct observable o = observable_of(is_found ? OBSERVE_VALUE_AT : OBSERVE_VALUE);
-    if (is_found)
+    if (is_found && sample_observable(m, time)->kind == OBSERVE_VALUE_AT)
+        o.index = sample_observable(m, time)->index;
+    else if (is_found)
         o.index = m->graph.node[time].index;
     else
         o.time = time;
@@ -74,6 +76,8 @@ const struct observable *sample_observable(const struct model *m, node_id node)
 bool sample_is_found_time(const struct model *m, node_id node)
 {
     const struct observable *o = sample_observable(m, node);
+    if (o != NULL && o->kind == OBSERVE_VALUE_AT) /* argmax or argmin */
+        return m->graph.node[o->node].op == NODE_TIME;
     return o != NULL &&
            (o->kind == OBSERVE_FIRST || o->kind == OBSERVE_LAST || o->kind == OBSERVE_END);
 }

@@ -113,6 +113,7 @@ static struct demand read_demand(struct outputs *o, const struct hill_slice *s,
                        .is_series = x->time == NODE_NONE && x->kind <= OBSERVE_LNABS,
                        .t = time.value,
                        .is_passage = x->trigger.kind == TRIGGER_ZERO,
+                       .is_logical = x->is_logical,
                        .includes_zero = x->trigger.includes_zero};
     d.signal =
         hill_slice_bind(s, x->node != NODE_NONE ? x->node : x->trigger.node, &o->graph, period);

@@ -48,6 +48,7 @@ struct demand {
     node_id signal;  /* of a reduction, in outputs.graph; a condition holds where it is positive, */
     bool is_passage; /* or where it passes 0 */
     bool includes_zero; /* see struct trigger */
+    bool is_logical;    /* see struct observable */
     double from, to; /* the window as it was given; infinite where it is open */
 };
 

@@ -11,6 +11,7 @@
  *   symbols.c      the job's names, its variables, and the order of its definitions
  *   equations.c    states and right-hand sides
  *   conditions.c   initial conditions, events and absolute tolerances
+ *   logic.c        the conditions of events and outputs; schedule.c has timed events
  *   names.c        the meaning of a name in an expression
  *   observables.c  values at a time, reductions, and other outputs from the trajectory
  *   spectrum.c     the period, and outputs from the monodromy matrix

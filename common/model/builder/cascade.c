@@ -2,6 +2,7 @@
 #include "common/model/builder/cascade.h"
 
 #include "common/base/buf.h"
+#include "common/model/analysis/discrete.h"
 
 static bool is_reset_by_another(const struct model *m, size_t state, const struct model_event *own)
 {
@@ -60,6 +61,8 @@ node_id cascade_find_surface(struct variational *v, node_id condition,
     struct expr_graph *g = &v->model->graph;
     if (!cascade_may_change(v->model, condition, own))
         return condition;
+    if (discrete_is_node(v->model, condition))
+        return find_time_since_reset(v);
     const node_id margin = node_neg(g, compare_distances(v, condition));
     const node_id is_cascade = node_apply(g, NODE_STEP, margin, NODE_NONE);
     return node_where(g, is_cascade, find_time_since_reset(v), condition);
@@ -68,7 +71,7 @@ node_id cascade_find_surface(struct variational *v, node_id condition,
 node_id cascade_find_reset_surface(struct variational *v, const struct model_event *e)
 {
     for (const struct model_event *earlier = v->model->event; earlier < e; earlier++)
-        if (earlier->condition == e->condition && earlier->reset != NULL)
+        if (model_is_same_trigger(earlier, e) && earlier->reset != NULL)
             return find_time_since_reset(v);
     return cascade_find_surface(v, e->condition, e);
 }

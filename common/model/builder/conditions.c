@@ -3,8 +3,10 @@
 #include "common/model/builder/builder.h"
 
 #include "common/model/analysis/period.h"
+#include "common/model/builder/logic.h"
 #include "common/model/builder/schedule.h"
 #include "common/model/analysis/structure.h"
+#include "common/model/rewrite/scheduled_time.h"
 #include <math.h>
 
 /* Finds the state that a key such as "x'" names: its variable, and the index of its real part. */
@@ -158,34 +160,26 @@ static int read_resets(struct builder *b, struct model_texts set, struct model_e
     return 0;
 }
 
-static int refuse_condition(struct builder *b, const struct model_text *text)
-{
-    build_fail(b, text, "the condition of an event must be an inequality");
-    return err_hint(b->parser.err, "write an inequality such as x < 0; to detect crossings in both "
-                                   "directions, use two events");
-}
-
 static int read_event(struct builder *b, const struct model_event_text *text)
 {
-    struct expr_value when = {.condition = CONDITION_POSITIVE};
-    const bool is_scheduled = text->when.text == NULL;
-    if (is_scheduled && schedule_read(b, text, &when.margin) != 0)
+    struct model *m = b->m;
+    struct schedule schedule = {0};
+    const size_t first = m->event_count;
+    if (text->when.text != NULL ? logic_read_event(b, &text->when)
+                                : schedule_read(b, text, &schedule))
         return -1;
-    if (!is_scheduled && build_read(b, &text->when, NULL, 0, &when)) {
-        /* The parser stops at a single "=" and suggests "==", which an event cannot use either. */
-        const bool is_equation = b->parser.text == text->when.text && *b->parser.at == '=';
-        return is_equation ? refuse_condition(b, &text->when) : -1;
+    for (size_t part = first; part < m->event_count; part++) {
+        struct model_event *e = &m->event[part];
+        e->stops = text->stops;
+        if (m->graph.node[e->condition].uses & USES_OBSERVABLE)
+            return refuse_found_period(b, &text->when);
+        if (read_resets(b, text->set, e))
+            return -1;
+        if (e->is_scheduled && e->reset != NULL)
+            scheduled_time_substitute(&m->graph, e->reset, m->state_count,
+                                      schedule.time[part - first], schedule.origin);
     }
-    if (when.condition == CONDITION_NONE || when.condition == CONDITION_ZERO ||
-        when.margin == NODE_NONE)
-        return refuse_condition(b, &text->when);
-    if (b->m->graph.node[when.margin].uses & USES_OBSERVABLE)
-        return refuse_found_period(b, &text->when);
-    struct model_event *event = model_add_event(b->m, text->when.name, when.margin);
-    event->includes_zero = when.condition == CONDITION_NONNEGATIVE;
-    event->is_scheduled = is_scheduled;
-    event->stops = text->stops;
-    return read_resets(b, text->set, event);
+    return 0;
 }
 
 int conditions_read_events(struct builder *b)

@@ -205,16 +205,15 @@ static void update_definitions(struct builder *b, const node_id *from, const nod
                                size_t count)
 {
     const size_t n = b->d->let.count;
-    node_id *node = mem_alloc(3 * n + 1, sizeof *node);
+    node_id *node = mem_alloc(2 * n + 1, sizeof *node);
     for (size_t i = 0; i < n; i++) {
         const struct expr_value *x = &b->definition[i].value;
-        memcpy(&node[3 * i], (node_id[]){x->node.re, x->node.im, x->margin}, 3 * sizeof *node);
+        memcpy(&node[2 * i], (node_id[]){x->node.re, x->node.im}, 2 * sizeof *node);
     }
-    node_substitute(&b->m->graph, node, 3 * n, from, to, count, node);
+    node_substitute(&b->m->graph, node, 2 * n, from, to, count, node);
     for (size_t i = 0; i < n; i++) {
         struct expr_value *x = &b->definition[i].value;
-        x->node = pair_with(&b->m->graph, x->node, node[3 * i], node[3 * i + 1]);
-        x->margin = node[3 * i + 2];
+        x->node = pair_with(&b->m->graph, x->node, node[2 * i], node[2 * i + 1]);
     }
     mem_free(node);
 }

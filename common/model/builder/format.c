@@ -94,6 +94,12 @@ static void print_node(const struct printer *p, node_id n, enum precedence least
     buf_str(p->out, find_level(x) < least ? ")" : "");
 }
 
+/* A compound condition is printed once, as its truth value. */
+static bool is_printed(const struct model *m, const struct model_event *e)
+{
+    return !model_is_compound(e) || e == &m->event[e->first];
+}
+
 /* Returns owned counts: how often each node is an operand or a root of what is printed. */
 static size_t *count_uses(const struct model *m)
 {
@@ -106,7 +112,9 @@ static size_t *count_uses(const struct model *m)
         of[m->state[i].initial]++;
     }
     for (const struct model_event *e = m->event; e < m->event + m->event_count; e++) {
-        of[e->condition]++;
+        if (!is_printed(m, e))
+            continue;
+        of[model_is_compound(e) ? e->whole : e->condition]++;
         for (size_t i = 0; e->reset != NULL && i < m->state_count; i++)
             of[e->reset[i]]++;
     }
@@ -160,8 +168,9 @@ static void print_assignment(const struct printer *p, const char *before, const 
 static void print_event(const struct printer *p, const struct model_event *e)
 {
     buf_printf(p->out, "%s: when ", e->name);
-    print_node(p, e->condition, LEVEL_SUM);
-    buf_printf(p->out, " %s 0%s", e->includes_zero ? ">=" : ">", e->stops ? ", stop" : "");
+    print_node(p, model_is_compound(e) ? e->whole : e->condition, LEVEL_SUM);
+    buf_printf(p->out, " %s 0%s", e->includes_zero && !model_is_compound(e) ? ">=" : ">",
+               e->stops ? ", stop" : "");
     for (size_t i = 0; e->reset != NULL && i < p->m->state_count; i++)
         print_assignment(p, ", ", p->m->state[i].name, e->reset[i]);
     buf_str(p->out, "\n");
@@ -188,6 +197,7 @@ void model_format(const struct model *m, struct buf *out)
     print_assignment(&p, "", "period", m->period);
     buf_str(out, m->period != NODE_NONE ? "\n" : "");
     for (size_t i = 0; i < m->event_count; i++)
-        print_event(&p, &m->event[i]);
+        if (is_printed(m, &m->event[i]))
+            print_event(&p, &m->event[i]);
     mem_free(p.name);
 }

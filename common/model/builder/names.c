@@ -248,6 +248,8 @@ static int parse_builtin(struct builder *b, struct expr_word w, struct expr_valu
     double value;
     if (expr_word_is(w, "t"))
         return parse_t(b, w, out);
+    if (parse_is_negation(p, w))
+        return parse_negation(p, w, out);
     if (observables_parse(b, w, &is_found, out))
         return -1;
     if (is_found)

@@ -1,6 +1,7 @@
 /* See builder.h: what the trajectory provides. spectrum.c has the outputs of Floquet theory. */
 #include "common/model/builder/builder.h"
 
+#include "common/model/builder/logic.h"
 #include "common/model/sample.h"
 #include <math.h>
 #include <string.h>
@@ -247,8 +248,10 @@ static int parse_bounds(struct builder *b, struct expr_word w, const char *open,
 {
     struct expr_parser *p = &b->parser;
     node_id bound[2], time = node_variable(p->graph, NODE_TIME, 0);
-    if (parse_window(p, open, time, USES_TIME | USES_STATE, bound))
+    if (parse_window(p, open, time, USES_TIME | USES_STATE, bound, o->is_closed))
         return -1;
+    if (o->trigger.kind != TRIGGER_EVENT)
+        o->is_closed[0] = o->is_closed[1] = false;
     o->from = bound[0];
     o->to = bound[1];
     for (int i = 0; i < 2; i++)
@@ -281,20 +284,13 @@ static bool take_event(struct builder *b, struct trigger *trigger)
     struct expr_word w = expr_word_at(p->at);
     p->at += w.len;
     bool is_alone = parse_peek(p) == ',' || *p->at == ')';
-    for (size_t i = 0; is_alone && i < b->d->event_count; i++)
+    for (size_t i = 0; is_alone && i < b->m->event_count; i++)
         if (expr_word_is(w, b->m->event[i].name)) {
             *trigger = (struct trigger){TRIGGER_EVENT, NODE_NONE, i, false};
             return true;
         }
     p->at = w.at;
     return false;
-}
-
-static struct trigger trigger_of(const struct expr_value *condition)
-{
-    return (struct trigger){condition->condition == CONDITION_ZERO ? TRIGGER_ZERO
-                                                                   : TRIGGER_POSITIVE,
-                            condition->margin, 0, condition->condition == CONDITION_NONNEGATIVE};
 }
 
 /* Adds an observable like o for each part of x. */
@@ -323,13 +319,24 @@ static int parse_reduction(struct builder *b, struct expr_word w, enum expr_redu
     if (require_output(b, w) || require_span(b, w))
         return -1;
     if (kind < EXPR_FIRST || !take_event(b, &o.trigger)) {
-        if (parse_reduced(p, w, open, kind, &x))
+        if (parse_reduced(p, w, open, kind, &x) ||
+            (kind >= EXPR_FIRST && logic_set_trigger(b, w, &x, &o)))
             return -1;
-        o.trigger = kind >= EXPR_FIRST ? trigger_of(&x) : o.trigger;
     }
     if ((parse_accept(p, ',') && parse_bounds(b, w, open, &o)) || parse_close(p, open))
         return -1;
     return observe_parts(b, w, o, kind < EXPR_FIRST ? x.node : pair_real(NODE_NONE), out);
+}
+
+/* argmax and argmin are the value of t at an extremum. */
+static int parse_extremum_time(struct builder *b, struct expr_word w, struct expr_value *out)
+{
+    const enum observable_kind kind = expr_word_is(w, "argmax") ? OBSERVE_MAX : OBSERVE_MIN;
+    struct observable time = observable_of(OBSERVE_VALUE_AT);
+    if (parse_reduction(b, w, EXPR_MAX, observable_of(kind), out))
+        return -1;
+    time.index = b->m->graph.node[out->node.re].index;
+    return observe_parts(b, w, time, pair_real(node_variable(&b->m->graph, NODE_TIME, 0)), out);
 }
 
 static int refuse_section(struct expr_parser *p, const char *at, const char *fault)
@@ -342,25 +349,24 @@ static int refuse_section(struct expr_parser *p, const char *at, const char *fau
 
 /* An event, a condition or a period. */
 static int parse_section_trigger(struct builder *b, struct expr_word w, const char *open,
-                                 struct trigger *trigger)
+                                 struct observable *o)
 {
     struct expr_parser *p = &b->parser;
     struct expr_value x;
-    if (take_event(b, trigger))
+    if (take_event(b, &o->trigger))
         return 0;
     const char *at = p->at;
     if (parse_nested(p, open, BIND_ALL, &x))
         return -1;
-    *trigger = trigger_of(&x);
-    if (x.condition != CONDITION_NONE)
-        return parse_trigger(p, w, &x);
+    if (x.is_condition)
+        return logic_set_trigger(b, w, &x, o);
     const struct expr_node *constant = find_constant(b, x.node.re);
     if (x.node.im != NODE_NONE || !sample_is_point_node(b->m, x.node.re) ||
         (constant != NULL && !(constant->value > 0)))
         return refuse_section(p, at,
                               "the second argument of \"section\" must be a condition, an event or "
                               "a positive period");
-    *trigger = (struct trigger){TRIGGER_PERIODIC, x.node.re, 0, false};
+    o->trigger = (struct trigger){TRIGGER_PERIODIC, x.node.re, 0, false};
     return 0;
 }
 
@@ -376,7 +382,7 @@ static int parse_section(struct builder *b, struct expr_word w, struct observabl
         return -1;
     if (!parse_accept(p, ','))
         return refuse_section(p, w.at, arguments);
-    if (parse_section_trigger(b, w, open, &o.trigger))
+    if (parse_section_trigger(b, w, open, &o))
         return -1;
     if (!parse_accept(p, ','))
         return refuse_section(p, w.at, arguments);
@@ -509,6 +515,8 @@ int observables_parse(struct builder *b, struct expr_word w, bool *is_found, str
     *is_found = true;
     if (has_bracket && parse_is_reduction(&b->parser, w, &kind))
         return parse_reduction(b, w, kind, observable_of(reductions[kind]), out);
+    if (has_bracket && (expr_word_is(w, "argmax") || expr_word_is(w, "argmin")))
+        return parse_extremum_time(b, w, out);
     if (expr_word_is(w, "lnabs") && (has_bracket || b->d->response != NULL))
         return parse_lnabs(b, w, out);
     /* Elsewhere these are unknown names, which may be meant as parameters. */

@@ -3,8 +3,6 @@
 
 #include <math.h>
 
-enum { TIMES_MAX = 256 }; /* each adds a switch that every step must check */
-
 /* The sawtooth falls at this fraction of an interval, where no other event is likely to occur. */
 #define FALL 0.6180339887498949
 
@@ -27,40 +25,27 @@ static node_id is_at_least(struct expr_graph *g, node_id x, node_id y)
     return node_apply(g, NODE_STEP, node_sub(g, x, y), NODE_NONE);
 }
 
-/* An insertion sort by min and max, because the order may depend on the point. */
-static void insert_time(struct expr_graph *g, node_id *sorted, size_t count, node_id time)
-{
-    for (size_t i = 0; i < count; i++) {
-        const node_id earlier = node_apply(g, NODE_MIN, sorted[i], time);
-        time = node_apply(g, NODE_MAX, sorted[i], time);
-        sorted[i] = earlier;
-    }
-    sorted[count] = time;
-}
-
-static int read_list(struct builder *b, struct model_texts at, node_id direction, node_id now,
-                     node_id *condition)
+static int read_list(struct builder *b, const struct model_event_text *text, node_id direction,
+                     node_id now, struct schedule *out)
 {
     struct expr_graph *g = &b->m->graph;
-    node_id sorted[TIMES_MAX] = {0};
-    if (at.count > TIMES_MAX) {
-        build_fail(b, &at.list[TIMES_MAX], "the event has too many times; the limit is %d",
-                   TIMES_MAX);
+    const struct model_texts at = text->at;
+    const size_t first = b->m->event_count;
+    node_id whole = node_constant(g, 0);
+    if (at.count > SCHEDULE_TIMES_MAX) {
+        build_fail(b, &at.list[SCHEDULE_TIMES_MAX], "the event has too many times; the limit is %d",
+                   SCHEDULE_TIMES_MAX);
         return err_hint(b->parser.err, "use \"every\" for evenly spaced times, or several events");
     }
     for (size_t i = 0; i < at.count; i++) {
-        node_id time = NODE_NONE;
-        if (read_number(b, &at.list[i], "the time of an event", &time) != 0)
+        if (read_number(b, &at.list[i], "the time of an event", &out->time[i]) != 0)
             return -1;
-        insert_time(g, sorted, i, node_mul(g, direction, time));
+        const node_id condition = node_sub(g, now, node_mul(g, direction, out->time[i]));
+        model_add_event(b->m, text->when.name, condition)->is_scheduled = true;
+        whole = node_add(g, whole, condition);
     }
-    node_id nearest = sorted[0];
-    for (size_t i = 1; i < at.count; i++) {
-        const node_id gap = node_sub(g, sorted[i], sorted[i - 1]);
-        const node_id middle = node_add(g, sorted[i - 1], node_mul(g, gap, node_constant(g, FALL)));
-        nearest = node_where(g, is_at_least(g, now, middle), sorted[i], nearest);
-    }
-    *condition = node_sub(g, now, nearest);
+    model_join_events(b->m, first, whole);
+    out->origin = b->m->times.from;
     return 0;
 }
 
@@ -77,7 +62,7 @@ static int check_constants(struct builder *b, const struct model_event_text *tex
 }
 
 static int read_interval(struct builder *b, const struct model_event_text *text, node_id direction,
-                         node_id now, node_id *condition)
+                         node_id now, struct schedule *out)
 {
     struct expr_graph *g = &b->m->graph;
     node_id interval = NODE_NONE, origin = b->m->times.from, count = NODE_NONE;
@@ -98,19 +83,23 @@ static int read_interval(struct builder *b, const struct model_event_text *text,
         index = node_apply(g, NODE_MIN, index, node_add(g, count, node_sub(g, lowest, one)));
     }
     index = node_apply(g, NODE_FLOOR, index, NODE_NONE);
-    *condition = node_sub(g, elapsed, node_mul(g, index, interval));
+    const node_id offset = node_mul(g, index, interval);
+    node_id condition = node_sub(g, elapsed, offset);
     if (count != NODE_NONE)
-        *condition = node_where(g, is_at_least(g, count, one), *condition, node_neg(g, one));
+        condition = node_where(g, is_at_least(g, count, one), condition, node_neg(g, one));
+    model_add_event(b->m, text->when.name, condition)->is_scheduled = true;
+    out->time[0] = node_add(g, origin, node_mul(g, direction, offset));
+    out->origin = origin;
     return 0;
 }
 
-int schedule_read(struct builder *b, const struct model_event_text *text, node_id *condition)
+int schedule_read(struct builder *b, const struct model_event_text *text, struct schedule *out)
 {
     struct expr_graph *g = &b->m->graph;
     const node_id forward = node_constant(g, 1), backward = node_constant(g, -1);
     const node_id direction =
         node_where(g, is_at_least(g, b->m->times.to, b->m->times.from), forward, backward);
     const node_id now = node_mul(g, direction, node_variable(g, NODE_TIME, 0));
-    return text->at.count > 0 ? read_list(b, text->at, direction, now, condition)
-                              : read_interval(b, text, direction, now, condition);
+    return text->at.count > 0 ? read_list(b, text, direction, now, out)
+                              : read_interval(b, text, direction, now, out);
 }

@@ -134,6 +134,8 @@ static void check_crossing(struct variational *v, node_id condition, const struc
     struct model *m = v->model;
     if (own != NULL && own->is_scheduled)
         return; /* its condition jumps only between two firings */
+    if (dependence_is_discrete(v, condition))
+        return; /* it changes only in a cascade */
     if (clipping_is_found(&m->graph, condition))
         sensitivity_refuse(v, "it depends on a condition that compares min or max with its bound",
                            "compare the operands instead: write x > k for max(x - k, 0) > 0");
@@ -334,7 +336,16 @@ static bool are_additive(struct model *m, const struct model_event *a, const str
 static bool is_timed_reset(const struct model *m, const struct model_event *e)
 {
     return e->reset != NULL && !e->is_auxiliary &&
-           (m->graph.node[e->condition].uses & USES_STATE) == 0;
+           (m->graph.node[e->condition].uses & (USES_STATE | USES_TIME)) == USES_TIME;
+}
+
+/* Whether a listed time has the same resets as the one before it. */
+static bool repeats_resets(const struct model *m, const struct model_event *e)
+{
+    bool repeats = e->is_scheduled && e != &m->event[e->first];
+    for (size_t i = 0; repeats && i < m->state_count && !m->state[i].is_auxiliary; i++)
+        repeats = e->reset[i] == e[-1].reset[i];
+    return repeats;
 }
 
 /* Returns a node that is 1 where the parameter shifts the zeros of two timed conditions equally,
@@ -363,9 +374,13 @@ static node_id guard_order(struct variational *v, const bool *is_affected,
     node_id sum = node_constant(g, 0);
     if (!is_timed_reset(m, e) || !is_affected[e->condition])
         return sum;
+    bool commutes = false;
     for (const struct model_event *other = m->event; other < m->event + m->event_count; other++) {
         const node_id c = other->condition;
-        if (!is_timed_reset(m, other) || are_additive(m, e, other))
+        if (!is_timed_reset(m, other))
+            continue;
+        commutes = repeats_resets(m, other) ? commutes : are_additive(m, e, other);
+        if (commutes)
             continue;
         const node_id together =
             is_affected[c] ? move_together(v, e->condition, c) : node_constant(g, 0);

@@ -2,6 +2,7 @@
  * zero, so a guard is where(margin, 0, a zero with an infinite error). */
 #include "common/model/builder/smoothness.h"
 
+#include "common/model/builder/dependence.h"
 #include "common/model/sample.h"
 #include "common/model/builder/sensitivity.h"
 #include <math.h>
@@ -43,6 +44,8 @@ static node_id sample(struct model *m, node_id n, node_id time)
 node_id smoothness_guard_condition(struct variational *v, node_id condition, node_id time)
 {
     struct model *m = v->model;
+    if (dependence_is_discrete(v, condition))
+        return node_constant(&m->graph, 0);
     node_id pair[] = {condition, sensitivity_vary(v, condition)};
     if (node_is(&m->graph, pair[1], 0))
         return pair[1];
@@ -175,7 +178,7 @@ node_id smoothness_guard_section(struct variational *v, const struct observable 
     node_id sum = node_constant(&m->graph, 0);
     for (size_t e = 0; e < m->event_count; e++) {
         const node_id margin = m->event[e].condition;
-        if (m->event[e].reset != NULL)
+        if (m->event[e].reset != NULL && !dependence_is_discrete(v, margin))
             sum = node_add(&m->graph, sum, guard_margin(v, margin, sensitivity_vary(v, margin)));
     }
     return node_is(&m->graph, sum, 0) ? sum : sample_like(m, sum, *section);

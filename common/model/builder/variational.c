@@ -5,6 +5,7 @@
 #include "common/model/sample.h"
 #include "common/model/builder/sensitivity.h"
 #include "common/model/builder/smoothness.h"
+#include "common/model/builder/trigger_shift.h"
 
 #define TIME_ROUNDING 0x1p-48
 
@@ -100,19 +101,17 @@ static void find_window(struct variational *v, const struct observable *o, node_
 }
 
 /* The derivative of a time at which the trigger fires, as a function of time and states. */
-static node_id vary_trigger(struct variational *v, struct trigger trigger)
+static node_id vary_trigger(struct variational *v, const struct observable *o)
 {
     struct model *m = v->model;
-    if (trigger.kind == TRIGGER_PERIODIC) {
-        const node_id at[] = {m->times.from, node_add(&m->graph, m->times.from, trigger.node)};
+    if (o->trigger.kind == TRIGGER_PERIODIC) {
+        const node_id at[] = {m->times.from, node_add(&m->graph, m->times.from, o->trigger.node)};
         node_id ends[2];
         for (int i = 0; i < 2; i++)
             ends[i] = vary_output(v, at[i]);
         return interpolate(v, at, ends, false);
     }
-    const struct model_event *e = trigger.kind == TRIGGER_EVENT ? &m->event[trigger.event] : NULL;
-    const node_id condition = e != NULL ? e->condition : trigger.node;
-    return sensitivity_shift(v, condition, e);
+    return trigger_shift_find(v, o);
 }
 
 /* The derivative of a found time: that of the bound plus `guard` if it is the bound, otherwise
@@ -131,7 +130,7 @@ static node_id vary_at_bound(struct variational *v, node_id time, node_id bound,
 /* A condition that holds at an end of the window gives that end as its first or last time. */
 static node_id vary_found_time(struct variational *v, const struct observable *o, node_id time)
 {
-    node_id bound[2], shift = sample_at(v->model, vary_trigger(v, o->trigger), time);
+    node_id bound[2], shift = sample_at(v->model, vary_trigger(v, o), time);
     if (o->trigger.kind != TRIGGER_POSITIVE)
         return shift;
     find_window(v, o, bound);
@@ -146,13 +145,15 @@ static node_id vary_end(struct variational *v, node_id end)
     struct model *m = v->model;
     struct expr_graph *g = &m->graph;
     node_id shift = vary_output(v, m->times.to);
-    for (size_t i = 0; i < m->event_count; i++) {
+    for (size_t i = 0; i < m->event_count; i = m->event[i].end) {
         struct observable count = observable_of(OBSERVE_COUNT);
         if (!m->event[i].stops)
             continue;
         count.trigger = (struct trigger){TRIGGER_EVENT, NODE_NONE, i, false};
-        node_id stopped = sample_at(m, vary_trigger(v, count.trigger), end);
-        shift = node_add(g, shift, smoothness_guard_condition(v, m->event[i].condition, end));
+        node_id stopped = sample_at(m, vary_trigger(v, &count), end);
+        for (size_t part = i; part < m->event[i].end; part++)
+            shift =
+                node_add(g, shift, smoothness_guard_condition(v, m->event[part].condition, end));
         shift = node_where(g, model_add_observable(m, &count), stopped, shift);
     }
     return vary_at_bound(v, end, m->times.from, make_zero(v), shift);
@@ -237,7 +238,7 @@ static node_id vary_value(struct variational *v, node_id g, node_id time)
 static node_id vary_section(struct variational *v, const struct observable *o)
 {
     struct expr_graph *g = &v->model->graph;
-    const node_id shift = vary_trigger(v, o->trigger);
+    const node_id shift = vary_trigger(v, o);
     const node_id varied = sample_like(v->model, vary_moving(v, o->node, shift), *o);
     return node_is(g, shift, 0) ? node_add(g, varied, smoothness_guard_section(v, o)) : varied;
 }
@@ -258,7 +259,10 @@ static node_id vary_observable(struct variational *v, size_t index)
     case OBSERVE_VALUE_AT:
         if (sample_is_found_time(m, node_variable(g, NODE_OBSERVABLE, o.index)))
             return vary_value(v, o.node, node_variable(g, NODE_OBSERVABLE, o.index));
-        sensitivity_refuse(v, "second derivatives of max and min are not supported", NULL);
+        sensitivity_refuse(v,
+                           "second derivatives of max and min are not supported, nor are "
+                           "derivatives of argmax and argmin",
+                           NULL);
         return self;
     case OBSERVE_SERIES:
         return vary_value(v, o.node, NODE_NONE);

@@ -9,6 +9,9 @@
 #include "common/solver/observers/sampler.h"
 #include "common/solver/observers/scanner.h"
 
+#define POLE_STEP   0x1p-60 /* of the window: within so short a step, only a pole ... */
+#define POLE_CHANGE 1e-6    /* ... lowers a positive function by this fraction */
+
 struct extremum_setup {
     struct peeled f;
     size_t signal, sign; /* the slot of a further sign of f, or NO_SLOT */
@@ -187,10 +190,23 @@ static void narrow_band(struct extremum_workspace *w, const struct peeled *f,
     w->scanner.band.error_weight[lane] = !isinf(w->lane[lane].high);
 }
 
+/* The window t > 0 opens just after 0, where 1/t is finite. Its supremum is not. */
+static bool starts_at_pole(const struct window *w, const struct peeled *f, const struct arcs *arcs)
+{
+    const double start = arcs->step->start[arcs->lane], end = arcs->step->end[arcs->lane];
+    const double first = arcs->knot[0].value, last = arcs->knot[arcs->knot_count - 1].value;
+    return arcs->part.is_first && w->begin.value == 0 && start != 0 &&
+           fabs(end) < POLE_STEP * fabs(w->end.value) &&
+           f->sign * (f->is_absolute ? 1 : first) > 0 &&
+           fabs(last) < (1 - POLE_CHANGE) * fabs(first);
+}
+
 static void visit_arcs(struct observer *ob, const struct arcs *arcs)
 {
-    const struct peeled *f =
-        &((const struct extremum_workspace *)ob->workspace)->lane[arcs->lane].f;
+    struct extremum_workspace *w = ob->workspace;
+    const struct peeled *f = &w->lane[arcs->lane].f;
+    if (starts_at_pole(&w->scanner.window[arcs->lane], f, arcs))
+        w->lane[arcs->lane].high = INFINITY;
     const bool seeks_zero = f->is_absolute && f->sign < 0;
     for (int i = 0; i < arcs->knot_count; i++) {
         const struct knot *k = &arcs->knot[i];

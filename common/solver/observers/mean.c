@@ -127,6 +127,7 @@ static void step_mean(struct observer *ob, const struct dense_step *step, uint32
     struct mean_workspace *w = ob->workspace;
     const uint32_t at_edge =
         w->waiting | o->kernel->reached(step->end, o->direction, w->due, o->lanes);
+    lanes &= ~step_find_undefined_starts(o, step, setup->signal);
     o->kernel->average(&signal, &w->share);
     for (size_t lane = 0; lane < o->lanes; lane++) {
         w->share.end[lane] = step->end[lane];

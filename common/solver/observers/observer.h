@@ -237,6 +237,19 @@ static inline const double *step_rows(const struct observers *o, const struct de
     return step->coefficient + signal * (size_t)(step->order + 1) * o->lanes;
 }
 
+/* Returns the lanes on which a signal is 0/0 at the initial instant. The next step has its limit.
+ */
+static inline uint32_t step_find_undefined_starts(const struct observers *o,
+                                                  const struct dense_step *step, size_t signal)
+{
+    uint32_t lanes = 0;
+    for (uint32_t left = step->at_start; left != 0;) {
+        const size_t lane = take_lane(&left);
+        lanes |= isnan(step_rows(o, step, signal)[lane]) ? (uint32_t)1 << lane : 0;
+    }
+    return lanes;
+}
+
 static inline struct signal_rows step_signal(const struct observers *o,
                                              const struct dense_step *step, size_t signal)
 {

@@ -27,6 +27,7 @@ struct dense_step {
     /* Lanes whose linearisation has failed, or that have grazed an event: all that is observed from
      * now on has an infinite error, also the counts of events. */
     uint32_t unreliable;
+    uint32_t at_start; /* lanes whose step has the length 0, at the initial time */
     int order;
     const double *start, *end; /* rows */
     const double *coefficient; /* [signal][order + 1] rows: powers of s */

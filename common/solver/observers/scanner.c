@@ -165,6 +165,7 @@ void scanner_step(struct scanner *s, struct observer *ob, const struct dense_ste
 {
     const struct observers *o = ob->owner;
     const struct signal_rows signal = step_signal(o, step, s->signal);
+    lanes &= ~step_find_undefined_starts(o, step, s->signal);
     uint32_t wanted = lanes & ~find_quiet_lanes(s, o, step, &signal);
     if (wanted != 0)
         o->kernel->find_turns(&signal, wanted, &s->summary);

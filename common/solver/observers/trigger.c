@@ -268,7 +268,9 @@ static int find_side(const struct observer *ob, const struct probe *p)
         return p->d > 0 ? 1 : -1;
     const size_t lane = p->arcs->lane;
     const double length = fabs(p->arcs->step->end[lane] - p->arcs->step->start[lane]);
-    return p->is_held || (p->arcs->slope == 0 && length > find_instant(ob, lane)) ? 1 : -1;
+    const struct trigger_lane *l = &((const struct trigger_follower *)ob->workspace)->lane[lane];
+    const bool lasts = length > find_instant(ob, lane) || l->computed > 0;
+    return p->is_held || (p->arcs->slope == 0 && lasts) ? 1 : -1;
 }
 
 /* An exact zero, such as an initial condition on the level or a state at rest, is not undecided. */
@@ -394,11 +396,41 @@ static void visit_arcs(struct observer *ob, const struct arcs *arcs)
         set_band(ob, arcs, level);
 }
 
+/* Returns the lanes whose step lies within one instant, and does not end the window. The
+ * comparisons of an instant change one by one, so a truth value between them has no meaning. */
+static uint32_t find_instant_steps(const struct observer *ob, const struct dense_step *step,
+                                   uint32_t lanes)
+{
+    const struct trigger_follower *w = ob->workspace;
+    uint32_t found = 0;
+    while (ob->timing->is_logical && lanes != 0) {
+        const size_t lane = take_lane(&lanes);
+        const double length = fabs(step->end[lane] - step->start[lane]);
+        const double radius = observer_instant(ob, lane, (struct uncertain){step->end[lane], 0});
+        if (length <= radius + find_instant(ob, lane) &&
+            observer_precedes(ob, lane, step->end[lane], w->scanner.window[lane].closes))
+            found |= (uint32_t)1 << lane;
+    }
+    return found;
+}
+
+/* The state before the first event at the initial time counts, and so does the state at a stop. */
+static void visit_outer_instant(struct observer *ob, const struct dense_step *step, size_t lane,
+                                bool stops)
+{
+    struct trigger_follower *w = ob->workspace;
+    if ((stops || w->lane[lane].computed == 0) &&
+        find_instant_steps(ob, step, (uint32_t)1 << lane) != 0 &&
+        !observer_precedes(ob, lane, step->end[lane], w->scanner.window[lane].opens))
+        scanner_step(&w->scanner, ob, step, (uint32_t)1 << lane, visit_arcs);
+}
+
 void trigger_step(struct observer *ob, const struct dense_step *step, uint32_t lanes)
 {
     struct trigger_follower *w = ob->workspace;
     if (ob->timing->trigger.kind != TRIGGER_EVENT) {
-        scanner_step(&w->scanner, ob, step, lanes, visit_arcs);
+        scanner_step(&w->scanner, ob, step, lanes & ~find_instant_steps(ob, step, lanes),
+                     visit_arcs);
         return;
     }
     while (lanes != 0) {
@@ -412,7 +444,9 @@ void trigger_event(struct observer *ob, const struct dense_step *step, size_t la
     struct trigger_follower *w = ob->workspace;
     const struct window *window = &w->scanner.window[lane];
     const struct uncertain time = step_end(step, lane);
-    if (ob->timing->trigger.kind == TRIGGER_EVENT && ob->timing->trigger.event == event) {
+    const struct model_event *e = &ob->owner->plan->model->event[event];
+    visit_outer_instant(ob, step, lane, e->stops);
+    if (ob->timing->trigger.kind == TRIGGER_EVENT && ob->timing->trigger.event == e->first) {
         const bool may_precede = window->begin.value != ob->owner->lane[lane].initial.value;
         const double gap = find_lesser(
             may_precede ? fabs(time.value - window->begin.value) - window->begin.error : INFINITY,
@@ -420,11 +454,12 @@ void trigger_event(struct observer *ob, const struct dense_step *step, size_t la
         if (!observer_precedes(ob, lane, time.value, window->opens))
             report_time(ob, step, lane, TRANSITION_FIRES, time);
         const bool is_ordered = observer_is_timed_event(ob, event) && isfinite(time.error) &&
-                                observer_is_at(ob, step, lane, window->begin);
+                                (observer_is_at(ob, step, lane, window->begin) ||
+                                 observer_is_at(ob, step, lane, window->end));
         if (gap < time.error && !is_ordered)
             report_doubt(ob, step, lane, time.value, isinf(time.error) ? INFINITY : 1);
         w->lane[lane].zone++;
     }
-    if (ob->owner->plan->model->event[event].stops)
+    if (e->stops)
         end_window(ob, step, lane, time);
 }

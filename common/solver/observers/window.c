@@ -38,8 +38,13 @@ bool window_start(struct window *w, struct observer *ob, size_t lane)
                          w->end.value);
         return false;
     }
-    w->opens = w->begin.value + (has_begin ? find_inset(w, ob, lane, w->begin) : 0);
-    w->closes = w->end.value - find_inset(w, ob, lane, w->end);
+    const double lead = has_begin ? find_inset(w, ob, lane, w->begin) : 0;
+    const double lag = find_inset(w, ob, lane, w->end);
+    w->opens = w->begin.value + (ob->timing->is_closed[!is_forward] ? -lead : lead);
+    /* No event occurs at the final time. */
+    const bool closes_late = ob->timing->is_closed[is_forward] &&
+                             observer_precedes(ob, lane, w->end.value + 2 * lag, l->final.value);
+    w->closes = w->end.value + (closes_late ? lag : -lag);
     observer_wait(ob, lane, w->opens);
-    return observer_extend(ob, lane, &w->end);
+    return observer_extend(ob, lane, closes_late ? &(struct uncertain){w->closes, 0} : &w->end);
 }

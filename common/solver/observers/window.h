@@ -8,7 +8,8 @@
 struct window {
     struct uncertain begin, end; /* in the direction of integration */
     /* Its first and its last step are the first ones to reach these times. They lie just inside the
-     * window, which so excludes the jumps at its bounds (instant.h). */
+     * window, which so excludes the jumps at its bounds (instant.h), or just outside a closed end.
+     */
     double opens, closes;
     bool includes_end; /* that is the final time, and not a bound */
 };

@@ -160,6 +160,7 @@ static void add_reduction(struct builder *b, const struct reduction *r)
                                      r->what->includes_zero};
     else
         o.node = node;
+    o.is_logical = r->what->is_logical;
     if (r->what->from == r->from)
         o.from = node_constant(&b->model->graph, r->from);
     if (r->what->to == r->to || !node_is(&b->model->graph, b->model->times.to, r->to))

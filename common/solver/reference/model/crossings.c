@@ -72,7 +72,19 @@ static void note_crossing_events(struct recorder *r)
     r->now.is_undecided |=
         r->events->stops && (r->now.arrival.is_near || find_side(r) != r->now.side);
     r->now.is_undecided |= r->signal != NULL && is_near(r); /* before or after the reset */
-    follow_side(r);
+    if (!r->timing->is_logical || r->events->stops || r->now.side == 0)
+        follow_side(r);
+}
+
+/* Whether a guard is exactly zero, and is about to leave that value. The next step is an instant.
+ */
+static bool has_pending_mode(const struct flow *f)
+{
+    for (size_t i = 0; i < f->hybrid->guard_count; i++)
+        if (f->hybrid->guard[i].op == NODE_SIGN && f->mode[i] == 0 && i != f->sliding &&
+            fabs(f->guards.rate[i]) > 0)
+            return true;
+    return false;
 }
 
 static void depart_crossing(struct recorder *r)
@@ -87,7 +99,8 @@ static void depart_crossing(struct recorder *r)
     /* A zero that lasts for a while has no definite time. */
     s->is_undecided |=
         !is_condition(r) && s->side != 0 && f->mode[r->guard.index] == 0 && !p.is_near;
-    follow_side(r);
+    if (!r->timing->is_logical || !has_pending_mode(f))
+        follow_side(r);
 }
 
 static void close_crossing(struct recorder *r)
@@ -105,10 +118,19 @@ const struct recorder_kind crossing_recorder = {.arrive = arrive_crossing,
 
 /* ---- events ---- */
 
+static bool is_part_near(const struct recorder *r, size_t k)
+{
+    return modes_proximity(r->flow, r->flow->hybrid->event[k].index).is_near &&
+           events_depend_on(r->events, k);
+}
+
 /* Only a timed event has a definite order relative to a bound of the window. */
 static void check_window_bound(struct recorder *r)
 {
-    r->now.is_undecided |= is_near(r) && !r->flow->hybrid->guard[r->guard.index].is_timed;
+    const struct hybrid *h = r->flow->hybrid;
+    const size_t first = r->timing->trigger.event;
+    for (size_t k = first; k < h->model->event[first].end; k++)
+        r->now.is_undecided |= is_part_near(r, k) && !h->guard[h->event[k].index].is_timed;
 }
 
 static void note_firing(struct recorder *r)
@@ -116,13 +138,20 @@ static void note_firing(struct recorder *r)
     const struct model *m = r->flow->hybrid->model;
     const struct event_state *state = r->events->event;
     const size_t own = r->timing->trigger.event;
-    if (!state[own].is_firing) {
-        r->now.is_undecided |= r->events->stops && (state[own].is_due || is_near(r));
+    size_t firings = 0;
+    bool is_close = false;
+    for (size_t k = own; k < m->event[own].end; k++) {
+        firings += state[k].is_firing;
+        is_close |= state[k].is_due || is_part_near(r, k);
+    }
+    if (firings == 0) {
+        r->now.is_undecided |= r->events->stops && is_close;
         return;
     }
     for (size_t k = 0; k < own; k++) /* a stop in the same group may or may not preempt it */
         r->now.is_undecided |= state[k].is_firing && m->event[k].stops;
-    record_firing(r, r->events->time_error);
+    while (firings-- > 0)
+        record_firing(r, r->events->time_error);
     if (r->timing->kind == OBSERVE_FIRST)
         recorder_finish(r);
 }

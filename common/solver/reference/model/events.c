@@ -56,14 +56,67 @@ static bool condition_holds(const struct flow *f, size_t k)
     return side > 0 || (side == 0 && f->hybrid->model->event[k].includes_zero);
 }
 
-/* Returns whether the event has become due. */
-static bool update_condition(struct events *e, size_t k)
+static void update_condition(struct events *e, size_t k)
 {
     struct event_state *s = &e->event[k];
-    const bool holds = condition_holds(e->flow, k), rises = holds && !s->holds;
-    s->is_due = rises || (s->is_due && (holds || is_timed(e->flow->hybrid, k)));
+    const bool holds = condition_holds(e->flow, k);
+    s->has_risen |= holds && !s->holds;
+    s->is_due &= holds || is_timed(e->flow->hybrid, k) ||
+                 model_is_compound(&e->flow->hybrid->model->event[k]);
     s->holds = holds;
-    return rises;
+}
+
+/* The evaluation of a compound condition, in which one part may be given a value. */
+struct assumption {
+    const struct event_state *state;
+    size_t part;
+    bool value;
+};
+
+static bool read_part(const void *assumption, size_t k)
+{
+    const struct assumption *a = assumption;
+    return k == a->part ? a->value : a->state[k].holds || a->state[k].has_risen;
+}
+
+bool events_depend_on(const struct events *e, size_t part)
+{
+    const struct model *m = e->flow->hybrid->model;
+    const struct assumption low = {e->event, part, false}, high = {e->event, part, true};
+    return !model_is_compound(&m->event[part]) ||
+           model_evaluate_condition(m, part, read_part, &low) !=
+               model_evaluate_condition(m, part, read_part, &high);
+}
+
+/* Leaves has_risen on one part if the whole condition has become true, and otherwise on none. */
+static void update_compound(struct events *e, size_t first)
+{
+    const struct model *m = e->flow->hybrid->model;
+    const struct assumption none = {.state = e->event, .part = SIZE_MAX};
+    const bool holds = model_evaluate_condition(m, first, read_part, &none);
+    bool rises = holds && !e->event[first].whole_holds;
+    e->event[first].whole_holds = holds;
+    for (struct event_state *s = e->event + first; s < e->event + m->event[first].end; s++) {
+        s->is_due &= holds;
+        s->has_risen &= rises;
+        rises &= !s->has_risen;
+    }
+}
+
+/* Follows an update of all parts. Returns whether an event has become due. */
+static bool find_due(struct events *e)
+{
+    const struct model *m = e->flow->hybrid->model;
+    bool has_any = false;
+    for (size_t k = 0; k < m->event_count; k++) {
+        struct event_state *s = &e->event[k];
+        if (model_is_compound(&m->event[k]) && m->event[k].first == k)
+            update_compound(e, k);
+        has_any |= s->has_risen;
+        s->is_due |= s->has_risen;
+        s->has_risen = false;
+    }
+    return has_any;
 }
 
 const char *events_start(struct events *e)
@@ -80,8 +133,10 @@ const char *events_start(struct events *e)
         struct event_state *s = &e->event[k];
         const bool is_now = is_timed(h, k) && modes_proximity(f, h->event[k].index).is_near;
         s->holds = is_now ? event->includes_zero : condition_holds(f, k);
-        s->is_due = s->holds && event->stops && !event->is_scheduled;
+        s->has_risen = s->holds && event->stops && !event->is_scheduled;
+        s->is_due = s->whole_holds = false;
     }
+    find_due(e);
     return failure;
 }
 
@@ -91,7 +146,7 @@ static bool is_imminent(const struct events *e, size_t k)
     const struct flow *f = e->flow;
     const size_t guard = f->hybrid->event[k].index;
     const struct proximity p = modes_proximity(f, guard);
-    if (!has_effect(&f->hybrid->model->event[k]) || !p.is_near)
+    if (!has_effect(&f->hybrid->model->event[k]) || !p.is_near || !events_depend_on(e, k))
         return false;
     return !is_timed(f->hybrid, k) || fabs(f->guards.value[guard]) > fabs(p.rate) * flow_instant(f);
 }
@@ -125,23 +180,31 @@ static double find_jump_time_error(const struct flow *f)
     return error;
 }
 
-static const char *detect_event(struct events *e, size_t k)
+/* A condition such as mod(t, 1) <= 0 may have jumped onto its boundary. */
+static void detect_landing(struct events *e, size_t k)
+{
+    const struct hybrid *h = e->flow->hybrid;
+    struct event_state *s = &e->event[k];
+    if (is_timed(h, k) && modes_proximity(e->flow, h->event[k].index).is_near &&
+        !s->arrival.is_near) {
+        s->has_risen = h->model->event[k].includes_zero && !s->holds;
+        s->holds = h->model->event[k].includes_zero;
+        if (!s->holds && events_depend_on(e, k))
+            e->event[h->model->event[k].first].whole_holds = false;
+    }
+}
+
+static const char *check_event(struct events *e, size_t k)
 {
     struct flow *f = e->flow;
-    const struct model_event *event = &f->hybrid->model->event[k];
     const size_t guard = f->hybrid->event[k].index;
     const struct proximity p = modes_proximity(f, guard);
-    struct event_state *s = &e->event[k];
+    const struct event_state *s = &e->event[k];
     if (isnan(f->guards.value[guard]))
         return "the condition or the time of an event is undefined";
-    if (is_timed(f->hybrid, k) && p.is_near && !s->arrival.is_near) {
-        /* A condition such as mod(t, 1) <= 0 has jumped onto its boundary. */
-        s->is_due = event->includes_zero && !s->holds;
-        s->holds = event->includes_zero;
-    }
-    update_condition(e, k);
-    f->is_undecided |= modes_is_grazing(f, guard) || modes_is_deflected(s->arrival, p) ||
-                       (p.is_near && !s->arrival.is_near && !is_timed(f->hybrid, k));
+    if (events_depend_on(e, k))
+        f->is_undecided |= modes_is_grazing(f, guard) || modes_is_deflected(s->arrival, p) ||
+                           (p.is_near && !s->arrival.is_near && !is_timed(f->hybrid, k));
     if (!s->is_due)
         return NULL;
     e->time_error = fmax(e->time_error, s->arrival.time_error);
@@ -159,26 +222,44 @@ const char *events_detect(struct events *e)
     if (flow_pass_knot(f))
         flow_evaluate_guards(f, &f->now, f->guards.value, f->guards.error);
     const char *failure = modes_update(f);
+    for (size_t k = 0; k < h->model->event_count; k++) {
+        detect_landing(e, k);
+        update_condition(e, k);
+    }
+    find_due(e);
     for (size_t k = 0; failure == NULL && k < h->model->event_count; k++)
-        failure = detect_event(e, k);
+        failure = check_event(e, k);
     return failure;
 }
 
 /* ---- firing ---- */
 
+/* Whether the due part k fires together with the first one. It waits while that event has further
+ * listed times at this instant. */
+static bool joins_group(const struct events *e, size_t leader, size_t k)
+{
+    const struct model_event *event = e->flow->hybrid->model->event;
+    if (!is_timed(e->flow->hybrid, k) && e->event[k].arrival.is_near)
+        return event[k].condition == event[leader].condition;
+    for (size_t j = leader; j < event[leader].end; j++)
+        if (e->event[j].is_due)
+            return false;
+    return model_is_same_trigger(&event[k], &event[leader]);
+}
+
 bool events_select(struct events *e)
 {
     const struct model *m = e->flow->hybrid->model;
-    node_id condition = NODE_NONE;
+    size_t leader = 0;
+    while (leader < m->event_count && !e->event[leader].is_due)
+        leader++;
     for (size_t k = 0; k < m->event_count; k++) {
         struct event_state *s = &e->event[k];
-        if (s->is_due && condition == NODE_NONE)
-            condition = m->event[k].condition;
-        s->is_firing = s->is_due && m->event[k].condition == condition;
+        s->is_firing = s->is_due && (k == leader || joins_group(e, leader, k));
         s->is_due &= !s->is_firing;
         e->stops |= s->is_firing && m->event[k].stops;
     }
-    return condition != NODE_NONE;
+    return leader < m->event_count;
 }
 
 /* The formulas see only the errors of this instant. Bounds on the accumulated errors would grow
@@ -209,7 +290,7 @@ const char *events_fire(struct events *e)
 {
     struct flow *f = e->flow;
     const struct hybrid *h = f->hybrid;
-    bool is_waiting = false, has_triggered = false;
+    bool is_waiting = false;
     if (++e->fired > CASCADE_MAX)
         return "events trigger each other without end";
     for (size_t k = 0; k < h->model->event_count; k++)
@@ -220,11 +301,11 @@ const char *events_fire(struct events *e)
     for (size_t k = 0; k < h->model->event_count; k++) {
         const size_t guard = h->event[k].index;
         is_waiting |= e->event[k].is_due;
-        has_triggered |= update_condition(e, k);
+        update_condition(e, k);
         /* Rounding decides the side of a condition that a reset has put on its boundary. */
         f->is_undecided |=
             is_imminent(e, k) && !e->event[k].arrival.is_near && f->guards.value[guard] != 0;
     }
-    f->is_undecided |= is_waiting && has_triggered; /* either of them could come first */
+    f->is_undecided |= find_due(e) && is_waiting; /* either of them could come first */
     return failure;
 }

@@ -10,7 +10,9 @@
 struct event_state {
     struct evaluator *reset; /* all new states; NULL if there are no resets */
     bool holds;              /* its condition */
+    bool whole_holds;        /* of a first part: its compound condition */
     bool is_due, is_firing;
+    bool has_risen;           /* it has become due in the last update */
     struct proximity arrival; /* of its condition, at the end of the last step */
 };
 
@@ -29,6 +31,9 @@ void events_fini(struct events *e);
 
 /* Finds the modes and the conditions at the initial time. */
 const char *events_start(struct events *e);
+
+/* Whether the truth value of an event's condition now depends on this part. */
+bool events_depend_on(const struct events *e, size_t part);
 
 /* Whether a reset or a stop may lie on either side of the current time. */
 bool events_is_order_open(const struct events *e);

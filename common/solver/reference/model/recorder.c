@@ -2,6 +2,7 @@
 #include "common/solver/reference/model/recorder.h"
 
 #include "common/base/buf.h"
+#include "common/solver/observers/instant.h"
 
 static const struct recorder_kind *choose_kind(const struct observable *o)
 {
@@ -169,6 +170,8 @@ static void find_window(struct recorder *r)
     if (to != NULL) {
         struct measurement bound = recorder_evaluate_constant(r, to);
         bound.value *= f->direction;
+        s->closes_late = r->timing->is_closed[f->direction > 0] &&
+                         bound.value < s->to.value - 2 * instant_radius(bound.value, f->start);
         s->to = bound.value > s->to.value && s->to.value != f->start ? s->to : bound;
     }
 }
@@ -227,7 +230,10 @@ void recorder_arrive(struct recorder *r)
     call_if_open(r, r->kind->arrive);
     if (recorder_has_reached(r, s->phase == RECORDING_WAITS ? s->from.value : s->to.value))
         s->is_undecided |= events_is_order_open(r->events);
-    if (recorder_has_reached(r, s->to.value)) {
+    if (s->phase == RECORDING_WAITS && r->timing->is_closed[r->flow->direction < 0] &&
+        recorder_has_reached(r, s->from.value))
+        s->phase = RECORDING_OPEN;
+    if (recorder_has_reached(r, s->to.value) && !s->closes_late) {
         s->is_undecided |= s->phase == RECORDING_WAITS;
         close_window(r);
     }
@@ -252,4 +258,6 @@ void recorder_depart(struct recorder *r)
         r->now.phase = RECORDING_OPEN;
     call_if_open(r, r->kind->depart);
     r->now.step_start = r->now.phase == RECORDING_OPEN ? r->flow->now.t : NAN;
+    if (r->now.closes_late && recorder_has_reached(r, r->now.to.value))
+        close_window(r);
 }

@@ -17,7 +17,8 @@ struct measurement {
 struct recording {
     enum { RECORDING_WAITS, RECORDING_OPEN, RECORDING_DONE } phase;
     struct measurement from, to; /* the window */
-    bool opens_late;             /* after the events at `from` */
+    bool opens_late;             /* after the events at `from`, unless that end is closed */
+    bool closes_late;            /* after the events at `to` */
     bool is_undecided;
     struct measurement result;
     size_t count; /* of the entries so far */

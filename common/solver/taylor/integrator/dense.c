@@ -4,6 +4,7 @@
 #include "common/base/extremes.h"
 #include "common/simd/bits.h"
 #include "common/solver/taylor/integrator/averaging.h"
+#include "common/solver/taylor/integrator/initial_limit.h"
 #include "common/solver/taylor/integrator/method.h"
 #include <math.h>
 #include <string.h>
@@ -100,11 +101,13 @@ static void orient_pole(struct system_work *w, const struct function *f, double 
 uint32_t dense_check_signals(struct system_work *w)
 {
     size_t terms = (size_t)w->program.order + 1;
-    uint32_t too_long = w->repeats_signal = 0;
+    w->repeats_signal = 0;
+    uint32_t too_long = initial_limit_check(w);
     for (size_t s = 0; w->observed != 0 && s < w->system->observers.signal_count; s++) {
         double *rows = row_of(w, w->dense, s * terms);
         FOR_LANES (k, w->program.signal[s].state == NO_INDEX ? find_not_finite(w, rows) : 0) {
-            too_long |= pass_undefined_signal(w, s, k) ? 0 : lane_bit(k);
+            if ((w->seeks_limit & lane_bit(k)) == 0 || !isnan(rows[k]))
+                too_long |= pass_undefined_signal(w, s, k) ? 0 : lane_bit(k);
             make_signal_constant(w, s, k);
             rows[k] = is_false_overflow(w, s, k) ? NAN : rows[k];
             orient_pole(w, &w->program.signal[s], &rows[k], k);
@@ -244,8 +247,12 @@ static uint32_t dense_hand_over(struct system_work *w)
     uint32_t kinks = 0;
     FOR_LANES (k, w->crosses & ~w->repeats_signal & ~w->unreliable & w->observed)
         kinks |= w->program.monitor[w->lane[k].crossing.monitor].is_continuous ? lane_bit(k) : 0;
+    uint32_t at_start = 0;
+    FOR_LANES (k, w->crosses & w->at_start)
+        at_start |= w->end_time[k] == w->lane[k].initial_time ? lane_bit(k) : 0;
     const struct dense_step step = {.active = w->observed,
                                     .unreliable = w->unreliable & w->observed,
+                                    .at_start = at_start,
                                     .order = w->program.order,
                                     .start = w->start_time,
                                     .end = w->end_time,
@@ -261,7 +268,7 @@ static uint32_t dense_hand_over(struct system_work *w)
     uint32_t complete = observers_step(w->observers, &step);
     FOR_LANES (k, w->crosses & w->observed)
         for (size_t e = 0; crossing_fires_event(w, k) && e < w->system->model->event_count; e++)
-            if (jump_fires_also(w, k, e))
+            if ((w->firing[e] & lane_bit(k)) != 0)
                 observers_event(w->observers, &step, k, e);
     return complete & w->observed;
 }

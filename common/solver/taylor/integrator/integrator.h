@@ -41,8 +41,6 @@ void round_exchange_tangents(struct system_work *w, double **other, uint32_t kep
 
 /* The time by which the lane's step has passed its crossing, to first order. */
 double jump_find_overshoot(const struct system_work *w, size_t k);
-/* Whether an event fires at such a crossing: all armed events with its condition do. */
-bool jump_fires_also(const struct system_work *w, size_t k, size_t event);
 /* Finds the error of the time of the crossing at the end of a lane's step. */
 void jump_measure(struct system_work *w, size_t k);
 /* Completes discontinuities, once the right-hand side after them has been evaluated. */

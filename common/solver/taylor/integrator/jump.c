@@ -27,14 +27,6 @@
 #define KINK_JUMP_MAX 1e-4 /* of a state's peak, in a usual step */
 #define GRAZING_MAX   0.2  /* relative change of the rate of a condition within its time's error */
 
-/* The monitors of the events come first, in the model's order. */
-bool jump_fires_also(const struct system_work *w, size_t k, size_t event)
-{
-    const struct model_event *e = w->system->model->event;
-    size_t crossed = w->lane[k].crossing.monitor;
-    return e[event].condition == e[crossed].condition && w->program.monitor[event].side[k] < 0;
-}
-
 /* The error of a function from its own rounding and the local errors of the states. */
 static double find_local_error(const struct system_work *w, const struct function *f, size_t k)
 {
@@ -96,7 +88,7 @@ void jump_measure(struct system_work *w, size_t k)
         w->end_error[k] = w->time_error[k] + inherited / fabs(c->rate);
     }
     if (crossing_fires_event(w, k) && delay * c->bend > GRAZING_MAX * fabs(c->rate) &&
-        w->step[k] > 0)
+        w->step[k] > 0 && firing_depends_on(w, c->monitor, k))
         w->grazed |= lane_bit(k);
     w->time_error[k] = find_lesser(rests ? w->end_error[k] : w->time_error[k], w->span[k]);
     w->end_error[k] = find_lesser(w->end_error[k], w->span[k]);
@@ -149,7 +141,7 @@ static bool leaves_event_undecided(const struct system_work *w, size_t k)
         for (const struct partial *d = g->partial; d < g->partial + g->partial_count; d++)
             after += d->value[k] * rate_of(w, d->state, k);
         if (before * after < 0 && after * w->program.unit[k] > 0 &&
-            fabs(g->series[k]) <= fabs(before) * w->time_error[k])
+            fabs(g->series[k]) <= fabs(before) * w->time_error[k] && firing_depends_on(w, e, k))
             return true;
     }
     return false;
@@ -278,7 +270,7 @@ static bool fire_event(struct system_work *w, size_t event, size_t k)
 static void fire_events(struct system_work *w, size_t k)
 {
     for (size_t event = 0; event < w->system->model->event_count; event++)
-        if (jump_fires_also(w, k, event) && !fire_event(w, event, k))
+        if ((w->firing[event] & lane_bit(k)) != 0 && !fire_event(w, event, k))
             return;
 }
 

@@ -50,6 +50,12 @@ struct crossing {
     double curvature;  /* the magnitude of that second derivative; 0: unknown */
 };
 
+/* The last crossing that a search has found, unlike one that a jump has caused. */
+struct located {
+    double time;
+    double residual, overshoot; /* its distance from the level, and that distance in time */
+};
+
 /* See passage.c. */
 struct passage {
     double shift;            /* in time, when it was last small; 0 if it has changed since then */
@@ -79,6 +85,7 @@ struct lane {
     size_t landing_event;               /* a stop whose threshold it touches, ... */
     double landing_time;                /* ... and by when that must fire; NaN: there is none */
     struct crossing crossing;
+    struct located located;
     struct passage passage;
     struct cascade cascade;
 };
@@ -170,6 +177,7 @@ struct system_work {
     double *predicted, *predicted_size, *rejected_size;      /* [signal, monitor] see gaps.c */
     double *other_value, *other_error;         /* [quantity] on another side of a switch */
     double *saved_state, *normal, *saved_side; /* [state], [state], [monitor] for sliding_range.c */
+    double *approach;                          /* [signal, monitor] see initial_limit.h */
     double *tangent_scratch;
     struct table_lanes *table; /* [table node] */
     uint32_t *redundant;       /* [monitor] lanes that other surfaces keep on its surface, ... */
@@ -182,6 +190,9 @@ struct system_work {
     uint32_t *due;       /* [monitor] lanes on which it changes its side before the next step */
     uint32_t *bridged;   /* [monitor] those on which a bridging step has caused that */
     uint32_t *undefined; /* [monitor] those on which its argument had no value when last seen */
+    uint32_t *firing;    /* [event] lanes on which it fires at the end of this step (firing.h) */
+    uint32_t *changed;   /* [event] lanes on which its argument has just jumped */
+    uint32_t *holding;   /* [first part of an event] lanes on which its compound condition holds */
 
     /* ---- sets of lanes ---- */
     uint32_t live;
@@ -211,6 +222,8 @@ struct system_work {
     uint32_t observed;               /* the observers see it */
     uint32_t coincides; /* the step lies between two simultaneous switches: all signals repeat */
     uint32_t repeats_signal; /* a signal without a value repeats its last one */
+    uint32_t at_start;       /* the step starts at the initial time */
+    uint32_t seeks_limit;    /* of a signal that has no value at the initial time */
     uint32_t jumped;         /* the right-hand side has changed at its end */
     uint32_t mid_jump;       /* and has no value until a bridging step has been taken */
     uint32_t shifted;        /* the step has ended at a crossing whose time_shift is not 0 */

@@ -207,7 +207,9 @@ static bool may_be_pole(const struct system_work *w, double zero, size_t k)
 
 static bool is_stop(const struct system_work *w, size_t k)
 {
-    return crossing_fires_event(w, k) && w->system->model->event[w->lane[k].crossing.monitor].stops;
+    return crossing_fires_event(w, k) &&
+           w->system->model->event[w->lane[k].crossing.monitor].stops &&
+           firing_depends_on(w, w->lane[k].crossing.monitor, k);
 }
 
 /* Such a condition has no series to search, and may regain its value at the zero of a root. */
@@ -302,7 +304,8 @@ static void search_lane(struct system_work *w, size_t index, struct search *s, s
     else if (at >= 0)
         note_exit(w, index, s, k, at, margin_slope(&margin, at), margin.bend,
                   margin_curvature(&margin, at));
-    else if (m->event != NO_INDEX && grazes(w, &m->argument, margin, clearance, k))
+    else if (m->event != NO_INDEX && grazes(w, &m->argument, margin, clearance, k) &&
+             firing_depends_on(w, m->event, k))
         note_graze(w, m->event, &margin, clearance, k);
     if (m->event != NO_INDEX || clearance == 0 || follows_release(w, &m->argument, k))
         return;
@@ -324,12 +327,16 @@ static bool rebounds(const struct system_work *w, const struct monitor *m, size_
 }
 
 /* An event whose condition is about to become false, as after an impact, needs no step for that. */
-static void rearm_event(const struct system_work *w, const struct monitor *m, size_t k)
+static void rearm_event(struct system_work *w, const struct monitor *m, size_t k)
 {
     double value = m->argument.series[k], rate = m->argument.series[w->lanes + k];
     double soon = REARM_STEPS * step_min_length(w, k) / fabs(w->program.unit[k]);
-    if ((rate < 0 && value + soon * rate <= 0) || rebounds(w, m, k))
+    if (m->rank != NO_INDEX && model_is_compound(&w->system->model->event[m->event]))
+        return; /* it must wait for the switches of this instant */
+    if ((rate < 0 && value + soon * rate <= 0) || rebounds(w, m, k)) {
         m->side[k] = -1;
+        firing_note_fall(w, m->event, k);
+    }
 }
 
 /* Returns the sign of the first nonzero term of a series, or 0. */

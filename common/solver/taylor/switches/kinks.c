@@ -86,7 +86,7 @@ static bool meets_other_reset(const struct system_work *w, size_t event, size_t 
         if (m->event[i].reset != NULL && !m->event[i].is_auxiliary && other->argument.terms > 1 &&
             (other->uses_state || own->uses_state) &&
             m->event[i].condition != m->event[event].condition && other->side[k] < 0 &&
-            is_crossed_now(w, other, k))
+            firing_depends_on(w, i, k) && is_crossed_now(w, other, k))
             return is_crossed_now(w, own, k);
     }
     return false;

@@ -26,7 +26,7 @@ static double find_event_side(const struct system_work *w, const struct monitor 
 {
     const struct program *p = &w->program;
     if (m->rank == NO_INDEX || m->argument.terms < 2)
-        return sides_find(w, m, k);
+        return firing_is_residual(w, &m->argument, k) ? -1 : sides_find(w, m, k);
     tape_run_second(p->tape);
     const double rate = fabs(m->argument.series[w->lanes + k] / p->unit[k]);
     const double rounding = rate * instant_radius(p->time[k], w->lane[k].initial_time);
@@ -116,7 +116,8 @@ void sides_update(struct system_work *w)
 {
     uint32_t projected = 0, has_projected = 0;
     for (int i = 0; i < UPDATES_MAX; i++) {
-        const uint32_t switched = update_switches(w, w->fresh | w->jumped, projected);
+        uint32_t switched = update_switches(w, w->fresh | w->jumped, projected);
+        switched |= firing_pass_switches(w, w->jumped & ~switched);
         const uint32_t settled =
             w->program.surface_count > 0 ? (w->fresh | w->jumped) & ~switched : 0;
         projected = surfaces_project(w, settled & ~has_projected);
@@ -125,9 +126,12 @@ void sides_update(struct system_work *w)
             break;
         tape_run_start(w->program.tape);
     }
-    for (size_t i = 0; i < w->system->model->event_count; i++)
-        FOR_LANES (k, take_jumped(w, i, w->fresh | w->jumped))
+    for (size_t i = 0; i < w->system->model->event_count; i++) {
+        w->changed[i] = take_jumped(w, i, w->fresh | w->jumped);
+        FOR_LANES (k, w->changed[i])
             update_event(w, i, k);
+    }
+    firing_follow_jumps(w);
     sliding_events_check_jumps(w, w->jumped);
 }
 

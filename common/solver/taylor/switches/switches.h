@@ -2,11 +2,13 @@
 #define COMMON_SOLVER_TAYLOR_SWITCHES_SWITCHES_H
 
 #include "common/solver/taylor/implicit/stiffness.h"
+#include "common/solver/taylor/switches/firing.h"
 
 /* The switches and events of the lanes.
  *
  *   crossing.c    locates them within a step
  *   sides.c       follows those that a step has not located
+ *   firing.c      decides which events fire
  *   surfaces.c    sliding motions, with normals.c, redundancy.c and sliding_*.c
  *   grazing.c     the errors of switches that the exact solution may cross for a moment
  *   kinks.c       linearisations that depend on the side of a switch, with undecided.c
@@ -17,7 +19,7 @@
 /* Ends the steps at the first crossing. */
 void crossings_find(struct system_work *w);
 
-/* Whether the lane's crossing is the firing of an event. */
+/* Whether the lane's crossing makes a part of an event true, which may fire it. */
 bool crossing_fires_event(const struct system_work *w, size_t k);
 
 /* ---- sides.c ---- */

@@ -1,0 +1,97 @@
+/* See discrete.h. */
+#include "common/model/analysis/discrete.h"
+
+#include "common/base/buf.h"
+
+static bool *find_discrete_states(const struct model *m)
+{
+    bool *is_discrete = mem_alloc(m->state_count + 1, sizeof *is_discrete);
+    for (size_t i = 0; i < m->state_count; i++)
+        is_discrete[i] = m->state[i].rhs != NODE_NONE && node_is(&m->graph, m->state[i].rhs, 0);
+    return is_discrete;
+}
+
+static bool uses_only(const struct expr_graph *g, node_id node, const bool *is_allowed_state)
+{
+    bool *is_used = node_reachable(g, &node, 1), result = (g->node[node].uses & USES_TIME) == 0;
+    for (node_id n = 0; n <= node; n++)
+        result &= !is_used[n] || g->node[n].op != NODE_STATE || is_allowed_state[g->node[n].index];
+    mem_free(is_used);
+    return result;
+}
+
+/* Arithmetic with a constant such as 0.1 rounds. */
+static bool is_exact_operand(const struct expr_graph *g, node_id n, const bool *is_exact)
+{
+    return n == NODE_NONE || (is_exact[n] && g->node[n].value == (float)g->node[n].value);
+}
+
+static bool is_exact_operation(const struct expr_graph *g, const struct expr_node *x,
+                               const bool *is_exact)
+{
+    const bool has_exact_operands =
+        is_exact_operand(g, x->a, is_exact) && is_exact_operand(g, x->b, is_exact);
+    switch (x->op) {
+    case NODE_CONSTANT:
+        return x->rounding == 0;
+    case NODE_PARAMETER:
+    case NODE_SIGN:
+    case NODE_STEP:
+    case NODE_FLOOR:
+    case NODE_CEIL:
+    case NODE_ROUND:
+        return true;
+    case NODE_WHERE:
+        return is_exact[x->b] && is_exact[x->c];
+    case NODE_MUL: /* repeated products with a parameter soon run out of digits */
+        return has_exact_operands &&
+               (x->uses & (USES_STATE | USES_PARAMETER)) != (USES_STATE | USES_PARAMETER);
+    case NODE_NEG:
+    case NODE_ABS:
+    case NODE_ADD:
+    case NODE_SUB:
+    case NODE_MIN:
+    case NODE_MAX:
+    case NODE_MOD:
+        return has_exact_operands;
+    default:
+        return false;
+    }
+}
+
+/* Clears the flags of the states that are given a rounded value. Returns whether there were any. */
+static bool remove_rounded_states(const struct model *m, bool *is_exact_state)
+{
+    const struct expr_graph *g = &m->graph;
+    bool *is_exact = mem_alloc(g->count, sizeof *is_exact), has_removed = false;
+    for (const struct expr_node *x = g->node; x < g->node + g->count; x++)
+        is_exact[x - g->node] = x->op == NODE_STATE
+                                    ? x->index < m->state_count && is_exact_state[x->index]
+                                    : is_exact_operation(g, x, is_exact);
+    for (size_t i = 0; i < m->state_count; i++)
+        for (size_t e = 0; is_exact_state[i] && e <= m->event_count; e++) {
+            const node_id value =
+                e < m->event_count ? model_find_reset(&m->event[e], i) : m->state[i].initial;
+            is_exact_state[i] = value == NODE_NONE || is_exact[value];
+            has_removed |= !is_exact_state[i];
+        }
+    mem_free(is_exact);
+    return has_removed;
+}
+
+bool discrete_is_node(const struct model *m, node_id node)
+{
+    bool *is_discrete = find_discrete_states(m);
+    const bool result = uses_only(&m->graph, node, is_discrete);
+    mem_free(is_discrete);
+    return result;
+}
+
+bool discrete_is_exact(const struct model *m, node_id node)
+{
+    bool *is_exact = find_discrete_states(m), result = uses_only(&m->graph, node, is_exact);
+    while (result && remove_rounded_states(m, is_exact))
+        result = uses_only(&m->graph, node, is_exact);
+    mem_free(is_exact);
+    return result;
+}

@@ -1,0 +1,143 @@
+/* See logic.h. */
+#include "common/model/builder/logic.h"
+
+#include "common/model/analysis/discrete.h"
+
+struct condition {
+    node_id truth;
+    struct truth_comparison *comparison; /* owned */
+    size_t count;
+    bool is_lone_pair;        /* it is x == y, or x != y */
+    bool has_moving_equality; /* which holds only for an instant */
+};
+
+static int split_condition(struct builder *b, const struct expr_value *x, struct condition *c)
+{
+    struct expr_graph *g = &b->m->graph;
+    *c = (struct condition){.truth = x->node.re};
+    struct truth_comparison *list = c->comparison = truth_list_comparisons(g, c->truth, &c->count);
+    if (list == NULL) {
+        build_fail(b, b->faulty, "the condition has too many comparisons; the limit is %d",
+                   TRUTH_COMPARISONS_MAX);
+        err_hint(b->parser.err, "describe a periodic schedule with mod, as in mod(t, 24) < 8");
+        return -1;
+    }
+    for (size_t i = 0; x->has_equality && i < c->count; i++)
+        c->has_moving_equality |=
+            list[i].is_paired && list[i].includes_zero && !discrete_is_node(b->m, list[i].margin);
+    c->is_lone_pair = x->has_equality && c->count == 2 && list->is_paired;
+    if (c->is_lone_pair && !list->includes_zero && !discrete_is_node(b->m, list->margin)) {
+        list->margin = node_apply(g, NODE_ABS, list[1].margin, NODE_NONE);
+        c->count = 1;
+    }
+    return 0;
+}
+
+/* ---- events ---- */
+
+static int refuse_event(struct builder *b, const struct model_text *when)
+{
+    build_fail(b, when, "the condition of an event must be an inequality");
+    return err_hint(b->parser.err, "write an inequality such as x < 0; to detect crossings in both "
+                                   "directions, use two events");
+}
+
+static void add_parts(struct model *m, const char *name, const struct condition *c)
+{
+    const size_t first = m->event_count;
+    for (size_t i = 0; i < c->count; i++) {
+        struct model_event *e = model_add_event(m, name, c->comparison[i].margin);
+        e->includes_zero = c->comparison[i].includes_zero;
+        for (size_t holds = 0; c->count > 1 && holds < 2; holds++) {
+            const size_t next = c->comparison[i].next[holds];
+            e->next[holds] = next < c->count ? first + next : next;
+        }
+    }
+    model_join_events(m, first, c->truth);
+}
+
+int logic_read_event(struct builder *b, const struct model_text *when)
+{
+    struct expr_value x;
+    struct condition c;
+    if (build_read(b, when, NULL, 0, &x)) {
+        /* The parser stops at a single "=" and suggests "==", which few events can use. */
+        const bool is_equation = b->parser.text == when->text && *b->parser.at == '=';
+        return is_equation ? refuse_event(b, when) : -1;
+    }
+    if (!x.is_condition)
+        return refuse_event(b, when);
+    if (split_condition(b, &x, &c))
+        return -1;
+    add_parts(b->m, when->name, &c);
+    mem_free(c.comparison);
+    if (!c.has_moving_equality)
+        return 0;
+    if (c.is_lone_pair)
+        return refuse_event(b, when);
+    build_fail(b, when, "an event can use == only for parameters and variables with the rate 0");
+    return err_hint(b->parser.err, "for other quantities, write an inequality such as t >= 5");
+}
+
+/* ---- outputs ---- */
+
+/* Returns a node that is 0 unless the truth value depends on the sign of the margin. */
+static node_id find_influence(struct model *m, node_id truth, node_id margin)
+{
+    struct expr_graph *g = &m->graph;
+    const node_id below = truth_assume_sign(g, truth, margin, -1);
+    const node_id above = truth_assume_sign(g, truth, margin, 1);
+    if (!discrete_is_node(m, margin))
+        return below != above ? node_sub(g, above, below) : node_constant(g, 0);
+    const node_id on = truth_assume_sign(g, truth, margin, 0), rise = node_sub(g, above, on);
+    return node_add(g, rise, node_sub(g, below, on)); /* the two never have opposite signs */
+}
+
+/* Returns the truth value as a sign, times the distances from the thresholds that could change it.
+ * An observer thus sees when the error of a state leaves the condition undecided. A comparison that
+ * is exactly on its threshold is decided by its strictness, and contributes no factor. */
+static node_id make_signal(struct model *m, const struct condition *c)
+{
+    struct expr_graph *g = &m->graph;
+    const node_id one = node_constant(g, 1);
+    node_id size = one;
+    for (size_t i = 0; i < c->count; i++) {
+        const node_id margin = c->comparison[i].margin;
+        bool is_needed = (g->node[margin].uses & USES_STATE) != 0;
+        for (size_t j = 0; is_needed && j < i; j++)
+            is_needed = !truth_share_threshold(g, margin, c->comparison[j].margin);
+        if (!is_needed)
+            continue;
+        const node_id side = node_apply(g, NODE_SIGN, margin, NODE_NONE);
+        const node_id distance = node_where(g, side, node_mul(g, side, margin), one);
+        size = node_mul(g, size, node_where(g, find_influence(m, c->truth, margin), distance, one));
+    }
+    const node_id positive = node_mul(g, c->truth, size); /* NaN if the truth value is */
+    return node_where(g, c->truth, positive, node_neg(g, size));
+}
+
+int logic_set_trigger(struct builder *b, struct expr_word w, const struct expr_value *condition,
+                      struct observable *o)
+{
+    struct condition c;
+    if (split_condition(b, condition, &c))
+        return build_place(b, w.at);
+    const struct truth_comparison first = c.comparison[0];
+    const bool is_discrete =
+        b->m->graph.node[c.truth].op != NODE_CONSTANT && discrete_is_node(b->m, c.truth);
+    if (c.is_lone_pair && first.includes_zero && !discrete_is_exact(b->m, first.margin)) {
+        o->trigger = (struct trigger){TRIGGER_ZERO, first.margin, 0, false};
+    } else if (c.count == 1 && !is_discrete) {
+        o->trigger = (struct trigger){TRIGGER_POSITIVE, first.margin, 0, first.includes_zero};
+    } else {
+        o->trigger = (struct trigger){TRIGGER_POSITIVE, make_signal(b->m, &c), 0, false};
+        o->is_logical = true;
+    }
+    mem_free(c.comparison);
+    if (!c.has_moving_equality || c.is_lone_pair)
+        return 0;
+    parse_fail(&b->parser, w.at,
+               "the condition in \"%.*s\" cannot combine an equality with another comparison",
+               EXPR_SHOW(w));
+    return err_hint(b->parser.err, "use only inequalities, or a single equality");
+}
