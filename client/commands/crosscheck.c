@@ -22,14 +22,17 @@ static const struct {
 } reasons[UNCHECKED_REASONS] = {
     [UNCHECKED_UNSOLVED] = {"unsolved", "those grid points are unsolved or have failed"},
     [UNCHECKED_NO_ERRORS] = {"no_errors", "the results have no error estimates"},
-    [UNCHECKED_INFINITE] =
-        {"infinite", "hillsweep's error estimate is infinite, as after an overflow or in chaos"},
+    [UNCHECKED_INFINITE] = {"infinite", "hillsweep's error estimate is infinite"},
     [UNCHECKED_GSL_FAILED] = {"gsl_failed",
                               "the reference solver (GSL) failed at those grid points"},
     [UNCHECKED_GSL_INACCURATE] = {"gsl_inaccurate",
                                   "the reference solver (GSL) has fewer than six certain digits "
-                                  "there, as in chaos or after a grazing contact"},
+                                  "there, as in chaos"},
 };
+
+static const char undecided_reason[] =
+    "the reference solver (GSL) cannot decide a condition there: a threshold is met within its "
+    "error, or two events coincide";
 
 struct report {
     const struct job *job;
@@ -90,8 +93,19 @@ static void print_table(const struct report *r)
         else
             printf("%11.1e %13.1e %12.1e", o->largest.difference, o->largest.stated,
                    o->largest.uncertainty);
-        printf("  %s\n", verdicts[judge_output(o)].name);
+        const size_t all = r->sample->count * job_output_values(r->job, k);
+        printf("  %s", verdicts[judge_output(o)].name);
+        if (judge_output(o) == VERDICT_AGREES && o->agreeing < all)
+            printf(" in part: %zu of %zu values not checked", all - o->agreeing, all);
+        printf("\n");
     }
+}
+
+static void print_unchecked(const char *output, size_t count, const char *reason)
+{
+    if (count > 0)
+        printf("Not checked: %zu value%s of the output %s, because %s.\n", count,
+               count == 1 ? "" : "s", output, reason);
 }
 
 static void print_plain(const struct session *s, const struct report *r)
@@ -101,12 +115,16 @@ static void print_plain(const struct session *s, const struct report *r)
                 "points with the largest errors",
                 r->sample->count - r->sample->by_error, r->sample->by_error);
     print_table(r);
+    if (r->comparison.unchecked_points > 0)
+        printf("The check is incomplete at %zu of %zu points.\n", r->comparison.unchecked_points,
+               r->sample->count);
     for (size_t k = 0; k < r->job->output_count; k++) {
         const struct output_comparison *o = &r->comparison.output[k];
         for (size_t i = 0; i < UNCHECKED_REASONS; i++)
-            if (o->unchecked[i] > 0)
-                printf("Not checked: %zu value%s of the output %s, because %s.\n", o->unchecked[i],
-                       o->unchecked[i] == 1 ? "" : "s", r->job->outputs[k].name, reasons[i].text);
+            print_unchecked(r->job->outputs[k].name,
+                            o->unchecked[i] - (i == UNCHECKED_GSL_INACCURATE ? o->undecided : 0),
+                            reasons[i].text);
+        print_unchecked(r->job->outputs[k].name, o->undecided, undecided_reason);
         if (o->disagreeing > 0)
             print_disagreement(r->job, k, o);
     }
@@ -134,6 +152,7 @@ static void print_json(const struct session *s, const struct report *r)
     cJSON *answer = cJSON_CreateObject();
     message_put_string(answer, "verdict", verdicts[judge_all(r)].name);
     message_put_integer(answer, "points", (int64_t)r->sample->count);
+    message_put_integer(answer, "unchecked_points", (int64_t)r->comparison.unchecked_points);
     message_put_string(answer, "gsl_failure", r->comparison.gsl_failure);
     cJSON *outputs = message_put_array(answer, "outputs");
     for (size_t k = 0; k < r->job->output_count; k++) {
@@ -143,6 +162,7 @@ static void print_json(const struct session *s, const struct report *r)
         message_put_string(out, "verdict", verdicts[judge_output(o)].name);
         message_put_integer(out, "agreeing", (int64_t)o->agreeing);
         message_put_integer(out, "disagreeing", (int64_t)o->disagreeing);
+        message_put_integer(out, "gsl_undecided", (int64_t)o->undecided);
         cJSON *unchecked = message_put_object(out, "unchecked");
         for (size_t i = 0; i < UNCHECKED_REASONS; i++)
             message_put_integer(unchecked, reasons[i].key, (int64_t)o->unchecked[i]);

@@ -153,6 +153,7 @@ static void count_number(struct output_comparison *o, const struct compared_numb
             o->largest = *n;
     } else if (!(n->uncertainty <= USEFUL * (typical + (isnan(n->stored) ? 0 : fabs(n->stored))))) {
         o->unchecked[UNCHECKED_GSL_INACCURATE]++;
+        o->undecided += isinf(n->uncertainty) != 0;
     } else if ((o->agreeing++ == 0 || n->difference > o->largest.difference) &&
                o->disagreeing == 0) {
         o->largest = *n;
@@ -193,13 +194,24 @@ static int check_number(struct checker *c, size_t k, size_t j, struct err *err)
     return 0;
 }
 
+static size_t count_unchecked(const struct checker *c)
+{
+    size_t count = 0;
+    for (size_t k = 0; k < c->job->output_count; k++)
+        for (size_t i = 0; i < UNCHECKED_REASONS; i++)
+            count += c->comparison->output[k].unchecked[i];
+    return count;
+}
+
 static int check_point(struct checker *c, struct err *err)
 {
+    const size_t unchecked = count_unchecked(c);
     c->runs_solved = 0;
     for (size_t k = 0; k < c->job->output_count; k++)
         for (size_t j = 0; j < job_output_values(c->job, k); j++)
             if (check_number(c, k, j, err) != 0)
                 return -1;
+    c->comparison->unchecked_points += count_unchecked(c) > unchecked;
     return 0;
 }
 

@@ -28,13 +28,16 @@ struct compared_number {
 
 struct output_comparison {
     size_t agreeing, disagreeing, unchecked[UNCHECKED_REASONS]; /* numbers */
+    /* Those of UNCHECKED_GSL_INACCURATE that depend on a decision within GSL's error. */
+    size_t undecided;
     /* The largest difference: among the disagreeing numbers if there are any, else the agreeing. */
     struct compared_number largest;
 };
 
 struct comparison {
     struct output_comparison output[JOB_OUTPUTS_MAX];
-    char gsl_failure[400]; /* the reason for the first point that GSL did not solve, or "" */
+    size_t unchecked_points; /* with at least one number that is not checked */
+    char gsl_failure[400];   /* the reason for the first point that GSL did not solve, or "" */
 };
 
 int comparison_run(struct comparison *c, const struct job *job, const struct selection *sample,

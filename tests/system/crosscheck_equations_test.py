@@ -162,6 +162,26 @@ class Systems(House):
         for output in self.check(code=13)["outputs"]:
             self.assertEqual(output["unchecked"]["gsl_inaccurate"], 1, output)
 
+    def test_skipped_points_qualify_the_verdict(self):
+        """Only for r = 0.5 does the rebound graze the threshold."""
+        self.solve(BALL | {"grid": {"r": [0.5, 0.8]}, "output": {"touch": "count(x > 1/8)"}})
+        answer = self.check()
+        self.assertEqual((answer["unchecked_points"], answer["outputs"][0]["gsl_undecided"]), (1, 1))
+        text = self.client("crosscheck", "out", broker=False).stdout
+        self.assertIn("agrees in part: 1 of 2 values not checked", text)
+        self.assertIn("incomplete at 1 of 2 points", text)
+        self.assertIn("cannot decide a condition", text)
+        self.assertNotIn("chaos", text)
+
+    def test_control_arm_and_loading_dose_are_checked(self):
+        events = {
+            "dose": {"when": "t > 1.1 and treated > 0", "set": {"c": "c + 10"}},
+            "load": {"every": 0.5, "from": 0, "set": {"c": "c + where(t == 0, 2, 1)"}},
+        }
+        job = {"equations": "c' = -c", "start": {"c": 1}, "t": 2, "output": "c(2)"}
+        self.solve(job | {"events": events, "grid": {"treated": [0, 1]}})
+        self.assertEqual(self.check()["unchecked_points"], 0)
+
     def test_examples_with_events_sections_and_means_agree(self):
         points = {
             "systems/dosing": {"τ": [7.3], "dose": [200]},
