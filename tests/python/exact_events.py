@@ -197,7 +197,10 @@ class Solution:
                 if self.evaluate(self.case.condition):
                     self.add_interval(Fraction(0))
                 return False
+            untriggered = set(due) - self.find_true(-TINY)
             self.apply_reset(self.events[name]["set"])
+            if len(due) > 1 and untriggered & self.find_true(-TINY):
+                raise AmbiguousError  # a due event that a reset also triggers may come next
             after = self.find_true(TINY)
             if len(after - held) > 1 or (due and after != held) or (after - held) & before:
                 raise AmbiguousError
