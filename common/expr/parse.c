@@ -203,7 +203,8 @@ int parse_close(struct expr_parser *p, const char *open)
 
 /* ---- values ---- */
 
-struct expr_value value_of(struct node_pair node)
+/* Not inlined: its temporaries would enlarge the stack frames of the recursion. */
+__attribute__((noinline)) struct expr_value value_of(struct node_pair node)
 {
     return (struct expr_value){.node = node};
 }
