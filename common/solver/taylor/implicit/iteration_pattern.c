@@ -7,29 +7,28 @@
 #include <stdint.h>
 #include <string.h>
 
-#define DERIVATIVE_SIZE 12.0 /* stands for the block D: about the modulus of its eigenvalues */
-
 /* A pivot may be this much smaller than the largest entry left on the diagonal. Those entries do
  * not depend on the units of the states. The factors lose about as many digits. */
 #define PIVOT_RATIO_MAX 0x1p16
 
-enum shape { SHAPE_ZERO, SHAPE_DIAGONAL, SHAPE_FULL };
+#define ZERO (-2) /* instead of an entry: the element is zero */
 
 struct elimination {
     size_t n;
-    double *value;     /* [state][state] at the last node */
-    enum shape *shape; /* [state][state] */
-    bool *is_done;     /* [state] */
+    double *value; /* [state][state] at the last node */
+    int *entry;    /* [state][state] as in struct iteration_element, or ZERO */
+    bool *is_done; /* [state] */
     size_t *below,
-        *beside; /* [state] the blocks that are left in its column and row, but for the pivot */
+        *beside; /* [state] the elements that are left in its column and row, but for the pivot */
 };
 
-static void set_shape(const struct elimination *e, size_t row, size_t column, enum shape shape)
+static void fill_in(const struct elimination *e, size_t row, size_t column, int entry)
 {
-    const bool is_new = row != column && e->shape[row * e->n + column] == SHAPE_ZERO;
-    e->below[column] += is_new;
-    e->beside[row] += is_new;
-    e->shape[row * e->n + column] = shape;
+    if (e->entry[row * e->n + column] != ZERO)
+        return;
+    e->below[column] += row != column;
+    e->beside[row] += row != column;
+    e->entry[row * e->n + column] = entry;
 }
 
 static void start_elimination(const struct iteration_pattern *p,
@@ -38,43 +37,46 @@ static void start_elimination(const struct iteration_pattern *p,
     const struct elimination *e = p->scratch;
     const size_t n = e->n;
     memset(e->value, 0, n * n * sizeof *e->value);
-    memset(e->shape, 0, n * n * sizeof *e->shape);
+    for (size_t at = 0; at < n * n; at++)
+        e->entry[at] = ZERO;
     memset(e->is_done, 0, n * sizeof *e->is_done);
     memset(e->below, 0, n * sizeof *e->below);
     memset(e->beside, 0, n * sizeof *e->beside);
     for (size_t i = 0; i < p->sparsity->count; i++) {
         const size_t at = p->sparsity->entry[i].row * n + p->sparsity->entry[i].column;
-        set_shape(e, p->sparsity->entry[i].row, p->sparsity->entry[i].column, SHAPE_DIAGONAL);
+        fill_in(e, p->sparsity->entry[i].row, p->sparsity->entry[i].column, (int)i);
         e->value[at] = jacobian != NULL ? -jacobian[i].at[STAGES - 1] : 0;
     }
-    for (size_t i = 0; i < n; i++)
-        e->value[i * n + i] += DERIVATIVE_SIZE;
+    for (size_t i = 0; i < n; i++) {
+        fill_in(e, i, i, NO_ENTRY);
+        e->value[i * n + i] += SHIFT_SIZE;
+    }
 }
 
-/* Returns the number of products of full blocks. The inversion of the pivot counts as one. */
+/* Returns the number of products. The inversion of the pivot counts as one. */
 static size_t eliminate(const struct elimination *e, size_t pivot)
 {
     const size_t n = e->n;
     size_t products = 1;
     e->is_done[pivot] = true;
     for (size_t j = 0; j < n; j++) {
-        e->beside[j] -= !e->is_done[j] && e->shape[j * n + pivot] != SHAPE_ZERO;
-        if (e->is_done[j] || e->shape[pivot * n + j] == SHAPE_ZERO)
+        e->beside[j] -= !e->is_done[j] && e->entry[j * n + pivot] != ZERO;
+        if (e->is_done[j] || e->entry[pivot * n + j] == ZERO)
             continue;
         e->below[j]--;
         const double ratio = e->value[pivot * n + j] / e->value[pivot * n + pivot];
-        products += e->shape[pivot * n + j] == SHAPE_FULL;
+        products++;
         for (size_t i = 0; i < n; i++)
-            if (!e->is_done[i] && e->shape[i * n + pivot] != SHAPE_ZERO) {
-                products += e->shape[i * n + pivot] == SHAPE_FULL;
-                set_shape(e, i, j, SHAPE_FULL);
+            if (!e->is_done[i] && e->entry[i * n + pivot] != ZERO) {
+                products++;
+                fill_in(e, i, j, NO_ENTRY);
                 e->value[i * n + j] -= e->value[i * n + pivot] * ratio;
             }
     }
     return products;
 }
 
-/* Returns the number of blocks that a pivot would update. */
+/* Returns the number of elements that a pivot would update. */
 static size_t count_updates(const struct elimination *e, size_t pivot)
 {
     return e->below[pivot] * e->beside[pivot];
@@ -107,28 +109,19 @@ static size_t choose_pivot(const struct elimination *e)
     return pivot;
 }
 
-/* `place` holds the indices of the Jacobian's entries until it gets those of the blocks. */
-static void list_blocks(struct iteration_pattern *p)
+static void list_elements(struct iteration_pattern *p)
 {
-    const struct sparsity *s = p->sparsity;
-    const struct iteration_row *end = p->row + s->n;
-    for (size_t at = 0; at < s->n * s->n; at++)
-        p->place[at] = NO_BLOCK;
-    for (size_t i = 0; i < s->count; i++)
-        p->place[s->entry[i].row * s->n + s->entry[i].column] = (int)i;
+    const struct iteration_row *end = p->row + p->sparsity->n;
     for (struct iteration_row *r = p->row; r < end; r++) {
-        r->first = p->block_count;
+        r->first = p->element_count;
         for (const struct iteration_row *c = p->row; c < end; c++) {
-            const size_t at = r->state * s->n + c->state;
-            const enum shape shape = p->scratch->shape[at];
-            r->pivot = c == r ? p->block_count : r->pivot;
-            if (c != r && shape == SHAPE_ZERO)
-                continue;
-            p->block[p->block_count] =
-                (struct iteration_block){c->state, p->place[at], shape == SHAPE_FULL};
-            p->place[at] = (int)p->block_count++;
+            const int entry = p->scratch->entry[r->state * p->sparsity->n + c->state];
+            r->pivot = c == r ? p->element_count : r->pivot;
+            if (entry != ZERO)
+                p->element[p->element_count++] =
+                    (struct iteration_element){(unsigned)c->state, entry};
         }
-        r->end = p->block_count;
+        r->end = p->element_count;
     }
 }
 
@@ -139,21 +132,22 @@ void iteration_pattern_init(struct iteration_pattern *p, const struct sparsity *
     struct elimination *e = mem_alloc(1, sizeof *e);
     *e = (struct elimination){n,
                               mem_alloc(n * n, sizeof *e->value),
-                              mem_alloc(n * n, sizeof *e->shape),
+                              mem_alloc(n * n, sizeof *e->entry),
                               mem_alloc(n, sizeof *e->is_done),
                               mem_alloc(n, sizeof *e->below),
                               mem_alloc(n, sizeof *e->beside)};
     *p = (struct iteration_pattern){.sparsity = sparsity,
                                     .row = mem_alloc(n, sizeof *p->row),
-                                    .block = mem_alloc(n * n, sizeof *p->block),
-                                    .place = mem_alloc(n * n, sizeof *p->place),
+                                    .element = mem_alloc(n * n, sizeof *p->element),
+                                    .rank = mem_alloc(n, sizeof *p->rank),
                                     .scratch = e};
     start_elimination(p, jacobian);
     for (size_t i = 0; i < n; i++) {
         p->row[i].state = choose_pivot(e);
+        p->rank[p->row[i].state] = i;
         p->product_count += eliminate(e, p->row[i].state);
     }
-    list_blocks(p);
+    list_elements(p);
 }
 
 void iteration_pattern_fini(struct iteration_pattern *p)
@@ -161,8 +155,8 @@ void iteration_pattern_fini(struct iteration_pattern *p)
     struct elimination *e = p->scratch;
     if (e == NULL)
         return;
-    void *const arrays[] = {e->value, e->shape, e->is_done, e->below, e->beside,
-                            e,        p->row,   p->block,   p->place};
+    void *const arrays[] = {e->value, e->entry, e->is_done, e->below, e->beside,
+                            e,        p->row,   p->element, p->rank};
     for (size_t i = 0; i < sizeof arrays / sizeof *arrays; i++)
         mem_free(arrays[i]);
     *p = (struct iteration_pattern){0};
@@ -172,8 +166,8 @@ static bool has_large_diagonal(const struct iteration_pattern *p,
                                const struct stage_values *jacobian)
 {
     for (const struct iteration_row *r = p->row; r < p->row + p->sparsity->n; r++) {
-        const int entry = p->block[r->pivot].entry;
-        if (entry != NO_BLOCK && fabs(jacobian[entry].at[STAGES - 1]) > PIVOT_RATIO_MAX)
+        const int entry = p->element[r->pivot].entry;
+        if (entry != NO_ENTRY && fabs(jacobian[entry].at[STAGES - 1]) > PIVOT_RATIO_MAX)
             return true;
     }
     return false;

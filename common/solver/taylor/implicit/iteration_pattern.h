@@ -4,12 +4,12 @@
 #include "common/solver/taylor/implicit/collocation.h"
 #include <stdbool.h>
 
-/* The order of elimination for an iteration matrix (iteration_matrix.h), and the blocks of its
- * factors. The pivots are blocks on the diagonal. They are chosen by Markowitz's rule with a
+/* The order of elimination for an iteration matrix (iteration_matrix.h), and the nonzero elements
+ * of its factors. The pivots are on the diagonal. They are chosen by Markowitz's rule with a
  * threshold (I. S. Duff, A. M. Erisman, J. K. Reid, Direct Methods for Sparse Matrices, 1986,
- * chapter 7), on a matrix that has one number in place of each block. */
+ * chapter 7), on a matrix with a real shift. */
 
-#define NO_BLOCK (-1)
+#define NO_ENTRY (-1)
 
 struct jacobian_entry {
     size_t row, column;
@@ -21,13 +21,13 @@ struct sparsity {
     struct jacobian_entry *entry;
 };
 
-struct iteration_block {
-    size_t column;
-    int entry;    /* of the Jacobian, or NO_BLOCK if the block is only fill-in */
-    bool is_full; /* the elimination changes it; otherwise it is diagonal */
+struct iteration_element {
+    unsigned column;
+    int entry; /* of the Jacobian, or NO_ENTRY for fill-in */
 };
 
-/* The blocks of a state's row are those of L from `first`, the pivot, and those of U before `end`.
+/* The elements of a state's row are those of L from `first`, the pivot, and those of U before
+ * `end`.
  */
 struct iteration_row {
     size_t state, first, pivot, end;
@@ -35,11 +35,11 @@ struct iteration_row {
 
 struct iteration_pattern {
     const struct sparsity *sparsity;
-    size_t block_count;
-    size_t product_count;          /* of two full blocks, in a factorisation */
-    struct iteration_row *row;     /* [n] in the order of elimination */
-    struct iteration_block *block; /* [block_count] within a row in the same order */
-    int *place;                    /* [state][state] the index of a block, or NO_BLOCK */
+    size_t element_count;
+    size_t product_count;              /* in a factorisation */
+    struct iteration_row *row;         /* [n] in the order of elimination */
+    struct iteration_element *element; /* [element_count] within a row in the same order */
+    size_t *rank;                      /* [state] its place in that order */
     struct elimination *scratch;
 };
 

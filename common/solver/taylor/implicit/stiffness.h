@@ -5,6 +5,9 @@
 
 /* What other folders use of the implicit steps. implicit.h describes the method. */
 
+#define STIFFNESS_FIRST 3 /* steps before the first check */
+#define STIFFNESS_DELAY 8 /* explicit steps after a first attempt in vain */
+
 /* ---- stiffness.c ---- */
 
 /* Makes those of the lanes implicit whose step size is limited by a fast decay. */
@@ -15,6 +18,8 @@ bool stiffness_rescue(struct system_work *w, size_t k);
 
 /* ---- implicit.c, implicit_work.c ---- */
 
+/* Computes the series of the monitors and signals that are polynomials in time. */
+void implicit_expand_clocks(const struct system_work *w);
 /* Attempts an implicit step on the lanes. Where it fails, the lane stands still. */
 void implicit_step(struct system_work *w, uint32_t lanes);
 /* Abandons a lane's implicit step, to try one that is shorter than `step` time units. */

@@ -70,6 +70,9 @@ uint32_t dense_show(struct system_work *w, uint32_t accepted);
 /* ---- linearity.c ---- */
 
 void linearity_check(struct system_work *w, uint32_t lanes);
+/* At the end of an attempt: whether the linearisation failed only for errors that are negligible
+ * beside the later peaks of the states. If so, makes those peaks the scales of the next attempt. */
+bool linearity_adopt_peaks(struct system_work *w, size_t k);
 
 /* ---- accuracy.c ---- */
 
@@ -84,6 +87,8 @@ bool accuracy_holds_for_observables(const struct system_work *w, size_t k);
 
 /* Puts the next point on a lane, or leaves the lane idle. */
 void point_take_next(struct system_work *w, size_t k);
+/* Gives points to the waiting lanes, if it is time for that. */
+void point_fill_waiting(struct system_work *w);
 /* Whether the smallest local tolerance would make an error, relative to its state, useful. */
 bool point_may_recover(const struct system_work *w, size_t k, double error);
 /* Ends the lane's attempt: repeats it with a smaller tolerance, or takes the next point. */

@@ -1,6 +1,11 @@
 /* The variational equation describes only small errors. Once an error is so large that the
  * nonlinear terms matter, the exact solution may be anywhere, even if the computed one later
- * settles on an attractor and its tangents shrink. The lane then stays unreliable. */
+ * settles on an attractor and its tangents shrink. The lane then stays unreliable.
+ *
+ * Errors are compared with the peaks of the states so far. A state that starts from 1e-25 may have
+ * no correct digits until something raises it. Such a point is repeated, with the peaks of the
+ * first attempt as its scales. The nonlinear terms of errors far below those scales are then added
+ * to the errors, so that an instability still amplifies them. */
 #include "common/solver/taylor/integrator/integrator.h"
 
 #include "common/base/extremes.h"
@@ -11,7 +16,14 @@
 #define REMAINDER_SAFETY 8.0  /* a step may be two time units, and only one tangent is tried */
 #define SWITCHING_MAX    0.05 /* relative error of a state that decides a switch or an event */
 #define REST_ROUNDINGS   64   /* of its rate, over a time unit: a smaller state is at rest */
+#define RISE_SHARE       1e-3 /* of its scale: a state with a lower peak has yet to rise */
 #define TRACKED_MAX      1e4 /* a larger relative error is followed only if a repetition can help */
+
+static double find_scale(const struct system_work *w, size_t state, size_t k)
+{
+    return find_greater(w->lane[k].has_scales ? row_of(w, w->scale, state)[k] : 0,
+                        row_of(w, w->peak, state)[k]);
+}
 
 /* Returns NaN if an error is not a number. */
 static double find_relative_error(const struct system_work *w, size_t k)
@@ -103,7 +115,10 @@ static bool is_passive(const struct system_work *w, size_t state)
 static bool absorbs_remainder(const struct system_work *w, size_t state, size_t k)
 {
     const double elapsed = fabs(w->program.time[k] - w->lane[k].initial_time);
-    return is_passive(w, state) ||
+    const bool is_tiny =
+        row_of(w, w->error, state)[k] < REMAINDER_FLOOR * find_scale(w, state, k) &&
+        row_of(w, w->peak, state)[k] < RISE_SHARE * find_scale(w, state, k);
+    return is_tiny || is_passive(w, state) ||
            (is_rising_from_zero(w, state, k) && elapsed < BRIEF_SHARE * w->span[k]);
 }
 
@@ -158,6 +173,17 @@ static bool has_large_remainder(struct system_work *w, size_t k)
     return !is_damped || has_large_change(w, k, remainder);
 }
 
+static void lose_linearity(struct system_work *w, size_t k)
+{
+    w->unreliable |= lane_bit(k);
+    w->lane[k].has_lost_errors = true;
+    for (size_t i = 0; i < w->state_count; i++)
+        row_of(w, w->lost_error, i)[k] =
+            is_large_change(w, i, k, w->slope)
+                ? row_of(w, w->error, i)[k] + fabs(row_of(w, w->slope, i)[k])
+                : 0;
+}
+
 static void check_remainders(struct system_work *w, uint32_t lanes)
 {
     FOR_LANES (k, lanes)
@@ -165,7 +191,8 @@ static void check_remainders(struct system_work *w, uint32_t lanes)
     tape_select_lanes(w->program.tape, lanes);
     tape_update_start(w->program.tape);
     FOR_LANES (k, lanes) {
-        w->unreliable |= has_large_remainder(w, k) ? lane_bit(k) : 0;
+        if (has_large_remainder(w, k))
+            lose_linearity(w, k);
         add_remainders(w, k, w->slope);
     }
     for (size_t i = 0; i < w->state_count; i++)
@@ -201,4 +228,16 @@ void linearity_check(struct system_work *w, uint32_t lanes)
     lanes &= ~w->unreliable;
     if (lanes != 0 && !w->program.is_linear)
         check_remainders(w, lanes);
+}
+
+bool linearity_adopt_peaks(struct system_work *w, size_t k)
+{
+    if (!w->lane[k].has_lost_errors || w->lane[k].has_scales)
+        return false;
+    for (size_t i = 0; i < w->state_count; i++) {
+        const double peak = row_of(w, w->scale, i)[k] = row_of(w, w->peak, i)[k];
+        if (!(row_of(w, w->lost_error, i)[k] <= REMAINDER_FLOOR * peak))
+            return false;
+    }
+    return w->lane[k].has_scales = true;
 }

@@ -55,6 +55,9 @@ void sliding_translate(struct translation *t, const struct surface *surface, siz
  * and is replaced by a constant at other times. */
 int sliding_confine(struct graph *g, const struct surface *surface, size_t count, int argument);
 
+/* Sets `selector` and selected_side of the marks, once all monitors have their rows. */
+void branches_assign_marks(struct program *p);
+
 /* Sets `jacobian` and what belongs to it, once the functions and the monitors have their rows. */
 void jacobian_list_terms(struct program *p);
 

@@ -77,6 +77,8 @@ struct lane {
     int attempts;
     int rejections, gap_rejections, bridges, instant_steps, triggered_events; /* in a row */
     bool has_unresolved_step;           /* one was accepted with a large defect */
+    bool has_lost_errors, has_scales;   /* its rows of lost_error and of `scale` are set */
+    bool was_stiff;                     /* it has tried implicit steps */
     bool has_grazed;                    /* that was the first thing to make it unreliable */
     double checked_steps, checked_time; /* of the last extrapolation of the number of steps */
     double doubled_steps, doubled_time; /* when the number of steps last doubled; see dense.c */
@@ -157,6 +159,8 @@ struct system_work {
     double *step_error;     /* ... over the whole step, ... */
     double *observed_error; /* ... and its maximum over all observed steps */
     double *peak;           /* the largest magnitude so far */
+    double *scale;          /* the peak in an earlier attempt, or 0; see linearity.c */
+    double *lost_error;     /* the global error when the linearisation failed */
     double *weight;         /* proportional to 1 / (peak + error) */
     double *rate_before;    /* the derivative before a discontinuity */
     double *scratch;
@@ -205,6 +209,8 @@ struct system_work {
     uint32_t fit_single; /* the tangents may be propagated in single precision */
     uint32_t unchecked;  /* a check for stiffness is due */
     uint32_t brief;      /* the natural step is shorter than BRIEF_SHARE of the span */
+    uint32_t expanded;   /* it has Taylor series in this round */
+    uint32_t waiting;    /* it is idle until other lanes need series too; see point.c */
     uint32_t implicit, stepping_implicitly; /* the lane is stiff; this step is an implicit one */
     uint32_t bridging;       /* this step is an Euler step across a singularity of the series */
     uint32_t standing;       /* this step has length 0, and uses no series */

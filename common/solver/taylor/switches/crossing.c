@@ -506,6 +506,8 @@ static void search_monitor(struct system_work *w, size_t index, int upper, struc
     const struct monitor *m = &w->program.monitor[index];
     uint32_t lanes = w->live & ~(w->bridging | w->standing | w->redundant[index]);
     lanes &= m->is_in_signal ? ~w->abandoned : lanes;
+    FOR_LANES (k, m->selector != NULL ? lanes & w->stepping_implicitly : 0)
+        lanes &= is_deselected(m, k) ? ~lane_bit(k) : lanes;
     FOR_LANES (k, m->kind == GRAPH_BASE ? lanes : 0)
         lanes &= fabs(m->exponent[k]) > GRAPH_POWER_SEEN ? lanes : ~lane_bit(k);
     if (m->has_peaks && lanes != 0)

@@ -1,0 +1,188 @@
+/* Limits an implicit step so that each mode of the Jacobian is either resolved or strongly damped.
+ * The eigenvalues are computed only where the test of winding.h does not show that. See implicit.h.
+ */
+#include "common/solver/taylor/implicit/implicit.h"
+
+#include "common/base/buf.h"
+#include "common/base/extremes.h"
+#include "common/solver/taylor/implicit/winding.h"
+#include <math.h>
+
+#define SKIP_DELAY_MIN 8   /* steps between two attempts of modes_skip_gap, ... */
+#define SKIP_DELAY_MAX 128 /* ... which double up to this */
+#define TRUSTED_LIMITS 16  /* see modes_limit_step */
+
+#define WINDING_STATES_MIN 4   /* with fewer, the eigenvalues are as cheap */
+#define SMALL_STATES_MAX   32  /* with more, they would take most of the time of a step */
+#define MODE_DRIFT_MAX     0.5 /* change of h J up to which they are then kept */
+
+void modes_restart(struct modes *m, size_t state_count)
+{
+    m->trusted_limits = state_count > SMALL_STATES_MAX ? TRUSTED_LIMITS : 0;
+    m->skip_due = m->step = 0;
+    m->skip_delay = SKIP_DELAY_MIN;
+}
+
+/* Whether a mode is too fast to resolve and decays too little, in a step of that multiple. */
+static bool is_in_gap(const struct disc *z, double factor)
+{
+    const double modulus = sqrt(z->re * z->re + z->im * z->im);
+    return factor * (modulus - z->radius) > RESOLVED_REACH && factor * -z->re < RESOLVED_REACH &&
+           z->re > -0.5 * modulus;
+}
+
+/* A weakly damped mode forbids a range of step sizes. Once its oscillation has died out, the steps
+ * beyond that range are accurate, but gradual growth never reaches them. If the oscillation is
+ * still there, the long step is rejected. */
+void modes_skip_gap(const struct system_work *w, size_t k)
+{
+    struct lane_step *s = w->stiff->lane[k];
+    const struct disc *first = s->modes.eigenvalue, *end = first + w->state_count;
+    if (w->steps[k] < s->modes.skip_due || s->modes.step == 0)
+        return;
+    double factor = GROWTH_MAX;
+    for (const struct disc *z = first; z < end;) {
+        if (!is_in_gap(z, factor)) {
+            z++;
+            continue;
+        }
+        if (!(z->re < 0))
+            return;
+        factor = 2 * RESOLVED_REACH / -z->re;
+        z = first;
+    }
+    const double step = factor * s->step;
+    if (!(4 * step < fabs(w->stop[k] - w->start_time[k])))
+        return;
+    s->next_step = step;
+    s->modes.skip_due = w->steps[k] + s->modes.skip_delay;
+    s->modes.skip_delay = find_lesser(2 * s->modes.skip_delay, SKIP_DELAY_MAX);
+}
+
+/* Returns the factor by which the step could grow. Collocation damps every mode that it does not
+ * resolve, which is right only for modes that decay. A Lyapunov exponent needs the slowest decay
+ * too. */
+static double limit_by_modes(const struct system_work *w, struct lane_step *s)
+{
+    const struct disc *first = s->modes.eigenvalue;
+    double largest = 0, factor = INFINITY, slowest_decay = INFINITY, its_modulus = 0;
+    for (const struct disc *z = first; z < first + w->state_count; z++) {
+        double modulus = sqrt(z->re * z->re + z->im * z->im), certain = modulus - z->radius;
+        largest = find_greater(modulus, largest);
+        /* The next step may skip the sizes at which the mode is neither resolved nor damped. */
+        double decay = -z->re * (certain <= RESOLVED_REACH ? MODE_SAFETY * GROWTH_MAX : 1);
+        if (certain > 0 && decay < RESOLVED_REACH && z->re > -0.5 * modulus)
+            factor = find_lesser(factor, RESOLVED_REACH / certain);
+        if (-z->re < slowest_decay) {
+            slowest_decay = -z->re;
+            its_modulus = certain;
+        }
+    }
+    if (w->tangent_count > w->error_tangents && its_modulus > 0)
+        factor = find_lesser(factor, EXPLICIT_REACH / its_modulus);
+    s->explicit_step = s->step * EXPLICIT_REACH / largest;
+    return factor;
+}
+
+/* Scales the lane's eigenvalues to its present step. Returns whether they still stand for its
+ * Jacobian, whose change is measured between the peaks of the states. */
+static bool reuse_modes(const struct system_work *w, size_t k, struct lane_step *s)
+{
+    const struct sparsity *sparsity = &w->stiff->sparsity;
+    struct modes *m = &s->modes;
+    if (m->step == 0)
+        return false;
+    const double ratio = s->step / m->step;
+    double sum = 0;
+    for (size_t i = 0; i < sparsity->count; i++) {
+        const struct jacobian_entry *e = &sparsity->entry[i];
+        m->entry[i] *= ratio;
+        const double change = fabs(w->stiff->jacobian[i].at[STAGES - 1] - m->entry[i]);
+        sum = i > 0 && e[-1].row == e->row ? sum : 0;
+        if (change > 0x1p-40 * fabs(m->entry[i])) /* a smaller one is due to the scaling */
+            sum += change * (row_of(w, w->peak, e->column)[k] / row_of(w, w->peak, e->row)[k]);
+        if (!(sum <= MODE_DRIFT_MAX))
+            return false;
+    }
+    for (struct disc *z = m->eigenvalue; z < m->eigenvalue + sparsity->n; z++)
+        *z = (struct disc){ratio * z->re, ratio * z->im, ratio * z->radius};
+    m->step = s->step;
+    return true;
+}
+
+static void compute_modes(struct implicit *shared, struct lane_step *s, bool needs_radii)
+{
+    const size_t n = shared->sparsity.n;
+    if (shared->eigen == NULL) {
+        shared->eigen = eigen_create(n);
+        shared->dense = mem_alloc(2 * n * n, sizeof *shared->dense);
+    }
+    for (size_t i = 0; i < shared->sparsity.count; i++) {
+        const struct jacobian_entry e = shared->sparsity.entry[i];
+        shared->dense[e.row * n + e.column] = s->modes.entry[i] =
+            shared->jacobian[i].at[STAGES - 1];
+    }
+    const struct uncertain_matrix jacobian = {n, shared->dense, NULL, shared->dense + n * n};
+    struct modes *m = &s->modes;
+    m->are_enclosed = needs_radii || !eigen_estimate(shared->eigen, &jacobian, m->eigenvalue);
+    if (m->are_enclosed)
+        eigen_enclose(shared->eigen, &jacobian, m->eigenvalue);
+    m->step = s->step;
+}
+
+/* Whether all modes of this step can be shown to be resolved or damped, without eigenvalues. */
+static bool has_harmless_modes(const struct system_work *w, struct lane_step *s)
+{
+    struct implicit *shared = w->stiff;
+    const struct iteration_pattern *p = &shared->pattern;
+    if (w->state_count < WINDING_STATES_MIN || w->tangent_count > w->error_tangents ||
+        !winding_excludes_modes(&shared->matrix, shared->jacobian, RESOLVED_REACH, shared->scratch))
+        return false;
+    double decay = 0;
+    for (size_t i = 0; i < w->state_count; i++) {
+        const int entry = p->element[p->row[i].pivot].entry;
+        if (entry != NO_ENTRY)
+            decay = find_greater(fabs(shared->jacobian[entry].at[STAGES - 1]), decay);
+    }
+    s->explicit_step = s->step * EXPLICIT_REACH / decay;
+    return true;
+}
+
+/* A state that is exactly zero and has no error excites no mode, even if it could grow. */
+static void omit_absent_states(const struct system_work *w, size_t k, struct lane_step *s)
+{
+    const struct sparsity *sparsity = &w->stiff->sparsity;
+    for (size_t i = 0; i < sparsity->count; i++) {
+        const size_t row = sparsity->entry[i].row, j = sparsity->entry[i].column;
+        double *entry = &w->stiff->jacobian[i].at[STAGES - 1];
+        if (s->local[j] == 0 && w->stiff->start[j] == 0 && row_of(w, w->error, j)[k] == 0)
+            *entry = row == j ? find_lesser(*entry, 0) : 0;
+    }
+}
+
+/* An eigenvalue that may consist of rounding errors sets no limit. Bounds on those errors are
+ * expensive, so they are found only if the limit matters, and then stand for the next few. */
+double modes_limit_step(const struct system_work *w, size_t k, double wanted)
+{
+    struct lane_step *s = w->stiff->lane[k];
+    const bool is_large = w->state_count > SMALL_STATES_MAX;
+    if (w->tangent_count == w->error_tangents)
+        omit_absent_states(w, k, s);
+    if (!is_large || !reuse_modes(w, k, s)) {
+        s->modes.step = 0;
+        if (has_harmless_modes(w, s))
+            return wanted;
+        compute_modes(w->stiff, s, false);
+    }
+    if (!s->modes.are_enclosed) {
+        const double factor = limit_by_modes(w, s);
+        if (factor >= wanted || s->modes.trusted_limits-- > 0)
+            return factor;
+        compute_modes(w->stiff, s, true);
+    }
+    const double factor = limit_by_modes(w, s);
+    s->modes.trusted_limits = factor >= wanted ? 0
+                              : is_large       ? (int)w->state_count
+                                               : TRUSTED_LIMITS;
+    return factor;
+}

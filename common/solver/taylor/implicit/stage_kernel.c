@@ -1,0 +1,339 @@
+/* The loops of an implicit step over its states, on vectors of stages. Compiled once per
+ * instruction set.
+ *
+ * The iteration matrix has the Jacobian of one node. In the eigenvectors of D it splits into
+ * complex systems (Hairer and Wanner, section IV.8). Steps of this order are so long that a fast
+ * decay rate may change severalfold within one. The solution for each state is therefore scaled by
+ * the ratio of the frozen diagonal entry to the true one at each node. */
+#include "common/base/extremes.h"
+#include "common/simd/exact.h"
+#include "common/solver/taylor/implicit/implicit.h"
+#include "common/solver/taylor/step/lanes.h"
+
+#define PARTS (STAGES / WIDTH)
+
+/* The product of a matrix, given by its columns, and x. Two partial sums halve the latency. */
+ALWAYS_INLINE void multiply(const struct stage_values *matrix, const double *x, vector *product)
+{
+    vector sum[2][PARTS];
+    KEEP_ADDRESS(x); /* broadcasts from memory are cheaper than shuffles */
+    FOR_EACH (j, STAGES)
+        FOR_EACH (g, PARTS) {
+            const vector term = get(matrix[j].at, g) * x[j];
+            sum[j % 2][g] = j < 2 ? term : sum[j % 2][g] + term;
+        }
+    FOR_EACH (g, PARTS)
+        product[g] = sum[0][g] + sum[1][g];
+}
+
+static inline double find_largest(vector x)
+{
+    double largest = x[0];
+    for (int i = 1; i < WIDTH; i++)
+        largest = find_greater(x[i], largest);
+    return largest;
+}
+
+static void read_rows(double *const *row, size_t count, double factor, struct stage_values *to)
+{
+    for (size_t i = 0; i < count; i++)
+        for (int g = 0; g < PARTS; g++) {
+            const vector x = row[i] != NULL ? get(row[i], g) : all(0);
+            put(to[i].at, g, keep(is_finite(x), factor * x));
+        }
+}
+
+/* ---- linear systems ---- */
+
+static double find_scaling(const struct implicit *shared)
+{
+    const struct iteration_pattern *p = &shared->pattern;
+    vector highest = all(1), lowest = all(1);
+    for (const struct iteration_row *r = p->row; r < p->row + shared->sparsity.n; r++) {
+        static const struct stage_values zeros;
+        const int entry = p->element[r->pivot].entry;
+        const double *diagonal = entry != NO_ENTRY ? shared->jacobian[entry].at : zeros.at;
+        const double frozen = SHIFT_SIZE - find_lesser(diagonal[FROZEN_NODE], 0);
+        for (int g = 0; g < PARTS; g++) {
+            const vector ratio = frozen / (SHIFT_SIZE - smaller(get(diagonal, g), all(0)));
+            put(shared->scaling[r->state].at, g, ratio);
+            highest = larger(ratio, highest);
+            lowest = smaller(ratio, lowest);
+        }
+    }
+    return find_largest(larger(highest, 1 / lowest));
+}
+
+/* Transforms response[state][count] to the eigenvectors of D, and solves the complex systems. */
+static void solve_transformed(const struct implicit *shared, size_t count)
+{
+    struct stage_values *const end = shared->response + shared->sparsity.n * count;
+    for (struct stage_values *x = shared->response; x < end; x++) {
+        vector product[PARTS];
+        multiply(shared->collocation.to_eigenvectors, x->at, product);
+        for (int g = 0; g < PARTS; g++)
+            put(x->at, g, product[g]);
+    }
+    shared->matrix.kernel->solve(&shared->matrix, shared->response, count);
+}
+
+/* Turns such a solution for a state into its values at the nodes. */
+ALWAYS_INLINE void transform_back(const struct implicit *shared, size_t state,
+                                  const struct stage_values *x, vector *to)
+{
+    multiply(collocation_eigenvectors, x->at, to);
+    FOR_EACH (g, PARTS)
+        to[g] *= get(shared->scaling[state].at, g);
+}
+
+static void respond(const struct implicit *shared)
+{
+    solve_transformed(shared, RESPONSES);
+    for (size_t i = 0; i < shared->sparsity.n * RESPONSES; i++) {
+        vector x[PARTS];
+        transform_back(shared, i / RESPONSES, &shared->response[i], x);
+        for (int g = 0; g < PARTS; g++)
+            put(shared->response[i].at, g, x[g]);
+    }
+}
+
+/* ---- states ---- */
+
+/* Far beyond its step a polynomial behaves like an asymptotic series, so it is cut off at its
+ * smallest pair of terms. */
+static inline void cut_at_smallest(double *term)
+{
+    size_t kept = 1;
+    double least = INFINITY;
+    for (size_t j = 1; j < STAGES; j++) {
+        const double size = fabs(term[j - 1]) + fabs(term[j]);
+        kept = size < least ? j : kept;
+        least = find_lesser(size, least);
+    }
+    for (size_t j = 0; j < STAGES; j++)
+        term[j] = j < kept || kept == STAGES - 1 ? term[j] : 0;
+}
+
+/* The polynomial of a rejected step covers this one. */
+static void predict(const struct implicit *shared, const struct lane_step *s)
+{
+    struct stage_values power, term = {0};
+    const bool has_polynomial = s->last_step > 0;
+    power.at[0] = has_polynomial ? s->step / s->last_step : 0;
+    for (size_t j = 1; j < STAGES; j++)
+        power.at[j] = power.at[j - 1] * power.at[0];
+    for (size_t i = 0; i < shared->sparsity.n; i++) {
+        vector x[PARTS];
+        multiply(shared->collocation.taylor_shift, s->polynomial[i].at, x);
+        for (int g = 0; has_polynomial && g < PARTS; g++)
+            put(term.at, g,
+                (s->is_repeated ? get(s->polynomial[i].at, g) : x[g]) * get(power.at, g));
+        if (!s->is_repeated)
+            cut_at_smallest(term.at);
+        multiply(shared->collocation.powers, term.at, x);
+        for (int g = 0; g < PARTS; g++) {
+            put(shared->increment[i].at, g, x[g]);
+            put(shared->nodes.state[i], g, shared->start[i] + x[g]);
+        }
+    }
+}
+
+/* Writes response[state] = h f - derivative Z. */
+static void find_defect(const struct implicit *shared, const struct stage_values *derivative,
+                        double step)
+{
+    for (size_t i = 0; i < shared->sparsity.n; i++) {
+        vector slope[PARTS];
+        multiply(derivative, shared->increment[i].at, slope);
+        for (int g = 0; g < PARTS; g++)
+            put(shared->response[i].at, g, get(shared->nodes.rate[i], g) * step - slope[g]);
+    }
+}
+
+/* Every node depends on all complex systems, so a NaN shows at the last node. */
+static double correct_states(const struct implicit *shared, double step)
+{
+    vector largest = all(0);
+    double sum = 0;
+    find_defect(shared, shared->collocation.derivative, step);
+    solve_transformed(shared, 1);
+    for (size_t i = 0; i < shared->sparsity.n; i++) {
+        double *increment = shared->increment[i].at, *x = shared->nodes.state[i];
+        const double start = shared->start[i];
+        vector change[PARTS];
+        transform_back(shared, i, &shared->response[i], change);
+        FOR_EACH (g, PARTS) {
+            put(increment, g, get(increment, g) + change[g]);
+            put(x, g, start + get(increment, g));
+        }
+        const double later = find_greater(fabs(x[STAGES / 2 - 1]), fabs(x[STAGES - 1]));
+        const double size = shared->slack[i] * find_greater(fabs(start), later) + shared->floor[i];
+        FOR_EACH (g, PARTS)
+            largest = larger(absolute(change[g]) * (1 / size), largest);
+        shared->size[i] = size;
+        sum += shared->correction[i] = fabs(change[PARTS - 1][WIDTH - 1]);
+    }
+    return isfinite(sum) ? find_largest(largest) : NAN;
+}
+
+static void place_midpoints(const struct implicit *shared)
+{
+    for (size_t i = 0; i < shared->sparsity.n; i++) {
+        vector x[PARTS];
+        multiply(shared->collocation.midpoint_value, shared->increment[i].at, x);
+        for (int g = 0; g < PARTS; g++)
+            put(shared->nodes.state[i], g, shared->start[i] + x[g]);
+    }
+}
+
+/* The error e solves e' - h J e = defect. The defect vanishes at the nodes, so it oscillates a
+ * little faster than the moduli of the shifts. Solving the complex systems for its samples thus
+ * estimates the amplitude of e, in stiff and non-stiff modes alike. */
+static void filter_defect(const struct implicit *shared, double step, double *error)
+{
+    find_defect(shared, shared->collocation.midpoint_slope, step);
+    shared->matrix.kernel->solve(&shared->matrix, shared->response, 1);
+    for (size_t i = 0; i < shared->sparsity.n; i++) {
+        vector largest = all(0);
+        FOR_EACH (g, PARTS) {
+            const vector x =
+                absolute(get(shared->response[i].at, g)) * get(shared->scaling[i].at, g);
+            largest = larger(smaller(x, all(INFINITY)), largest); /* NaN becomes infinite */
+        }
+        error[i] = find_largest(largest);
+    }
+}
+
+/* ---- tangents ---- */
+
+/* Writes the residuals h J (v + V) - D V of `count` tangents from `first` on. */
+ALWAYS_INLINE void find_tangent_residuals(const struct system_work *w, const struct lane_step *s,
+                                          size_t first, int count)
+{
+    const struct implicit *shared = w->stiff;
+    const size_t stride = w->tangent_count;
+    for (size_t i = 0, e = 0; i < w->state_count; i++) {
+        vector sum[4][PARTS], slope[PARTS];
+        FOR_EACH (m, count)
+            FOR_EACH (g, PARTS)
+                sum[m][g] = all(0);
+        for (const size_t end = e + w->program.rhs[i].partial_count; e < end; e++) {
+            const struct stage_values *v =
+                shared->tangent + shared->sparsity.entry[e].column * stride + first;
+            for (int m = 0; m < count; m++)
+                for (int g = 0; g < PARTS; g++)
+                    sum[m][g] += get(shared->jacobian[e].at, g) * get(v[m].at, g);
+        }
+        for (int m = 0; m < count; m++) {
+            multiply(shared->collocation.derivative, s->tangent[i * stride + first + m].at, slope);
+            for (int g = 0; g < PARTS; g++)
+                put(shared->response[i * stride + first + m].at, g, sum[m][g] - slope[g]);
+        }
+    }
+}
+
+/* The iteration starts from the values 0, which suit the fast modes and need no Jacobian. */
+static void solve_tangent_corrections(const struct system_work *w, const struct lane_step *s,
+                                      bool is_first)
+{
+    const struct implicit *shared = w->stiff;
+    size_t m = 0;
+    if (is_first) {
+        for (size_t i = 0; i < w->state_count * w->tangent_count; i++)
+            for (int g = 0; g < PARTS; g++) {
+                put(shared->response[i].at, g,
+                    get(shared->collocation.initial_term.at, g) * shared->tangent_start[i]);
+                put(shared->tangent[i].at, g, all(0));
+            }
+        shared->matrix.kernel->solve(&shared->matrix, shared->response, w->tangent_count);
+        return;
+    }
+    for (; m + 4 <= w->tangent_count; m += 4)
+        find_tangent_residuals(w, s, m, 4);
+    for (; m < w->tangent_count; m++)
+        find_tangent_residuals(w, s, m, 1);
+    solve_transformed(shared, w->tangent_count);
+}
+
+/* Changes are measured at the end of the step: for each state beside its error, and for the growth
+ * tangent as a whole. */
+static void correct_tangents(const struct system_work *w, const struct lane_step *s, bool is_first,
+                             double change[2])
+{
+    const struct implicit *shared = w->stiff;
+    double growth_change = 0, growth_size = STATE_NEGLIGIBLE, largest = 0;
+    solve_tangent_corrections(w, s, is_first);
+    for (size_t i = 0, at = 0; i < w->state_count; i++) {
+        vector sum = all(0), size = all(s->local[i] + STATE_NEGLIGIBLE);
+        for (size_t m = 0; m < w->tangent_count; m++, at++) {
+            const vector start = all(shared->tangent_start[at]);
+            vector x[PARTS], value = start;
+            transform_back(shared, i, &shared->response[at], x);
+            FOR_EACH (g, PARTS) {
+                value = get(shared->tangent[at].at, g) + x[g];
+                put(shared->tangent[at].at, g, value);
+                put(s->tangent[at].at, g, value - start);
+            }
+            if (m < w->error_tangents) {
+                sum += absolute(x[PARTS - 1]);
+                size += larger(absolute(value), absolute(start));
+            } else {
+                growth_change += fabs(x[PARTS - 1][WIDTH - 1]);
+                growth_size += fabs(value[WIDTH - 1]);
+            }
+        }
+        largest = find_greater(sum[WIDTH - 1] / size[WIDTH - 1], largest);
+    }
+    change[0] = largest;
+    change[1] = growth_change / growth_size;
+}
+
+/* ---- polynomials ---- */
+
+/* Newton's divided differences keep the digits that a matrix to the monomials would lose. Here the
+ * vectors hold different polynomials. */
+static void interpolate(const struct stage_values *increment, size_t count, struct stage_values *to)
+{
+    for (size_t first = 0; first < count; first += WIDTH) {
+        const size_t used = count - first < WIDTH ? count - first : WIDTH;
+        _Alignas(64) double transposed[STAGES][WIDTH] = {0};
+        vector c[STAGES + 1] = {0};
+        for (size_t i = 0; i < used; i++)
+            for (size_t j = 0; j < STAGES; j++)
+                transposed[j][i] = increment[first + i].at[j];
+        FOR_EACH (j, STAGES)
+            c[j + 1] = get(transposed[j], 0);
+        FOR_EACH (order, STAGES)
+            FOR_EACH (back, STAGES - order) {
+                const int j = STAGES - 1 - back;
+                const double earlier = j > order ? collocation_node[j - order - 1] : 0;
+                c[j + 1] = (c[j + 1] - c[j]) * (1 / (collocation_node[j] - earlier));
+            }
+        FOR_EACH (back, STAGES - 1)
+            for (int j = STAGES - 1 - back; j < STAGES; j++)
+                c[j] -= collocation_node[STAGES - 2 - back] * c[j + 1];
+        FOR_EACH (j, STAGES)
+            put(transposed[j], 0, c[j + 1]);
+        for (size_t i = 0; i < used; i++)
+            for (size_t j = 0; j < STAGES; j++)
+                to[first + i].at[j] = transposed[j][i];
+    }
+}
+
+static void truncate_series(const struct system_work *w, double *series, int terms, uint32_t lanes)
+{
+    FOR_VECTORS (at, lanes)
+        for (size_t order = STAGES + 1; order < (size_t)terms; order++)
+            store_lanes(series, order * row_length(w) + at, lane_mask(lanes, at), all(0));
+}
+
+ISA_DEFINE(stage_kernel) = {.read_rows = read_rows,
+                            .predict = predict,
+                            .find_scaling = find_scaling,
+                            .correct_states = correct_states,
+                            .correct_tangents = correct_tangents,
+                            .respond = respond,
+                            .place_midpoints = place_midpoints,
+                            .filter_defect = filter_defect,
+                            .interpolate = interpolate,
+                            .truncate = truncate_series};
