@@ -33,6 +33,7 @@ static void add_to_queue(struct server *s, const struct catalogue_job *job,
     if (cells_apply(j))
         q.lanes = 0; /* each piece of a tile would refine the whole cell again */
     q.bits_vary = j->solver == JOB_GSL;
+    q.reuses = job->points_reused > 0;
     q.cost_is_guess = job_is_general(j) || job->points_reused > 0;
     if (recovered) {
         q.recovered = true;

@@ -14,10 +14,10 @@ file(GLOB COMMON_SOURCES CONFIGURE_DEPENDS
      base/*.c cli/*.c expr/*.c job/*.c json/*.c model/*.c model/*/*.c numeric/*.c protocol/*.c results/*.c
      simd/*.c system/load.c system/quota.c system/seat.c table/*.c)
 if(NOT HILLSWEEP_PROGRAMS)
-    list(FILTER COMMON_SOURCES EXCLUDE REGEX "/common/(cli/[^/]*|base/disk\\.c|base/log\\.c)$")
+    list(FILTER COMMON_SOURCES EXCLUDE REGEX "/common/(cli/[^/]*|base/disk\\.c|base/log\\.c|results/tile_checksums\\.c)$")
 endif()
 if(NOT LINUX)
-    list(FILTER COMMON_SOURCES EXCLUDE REGEX "/common/(system/[^/]*|base/disk\\.c|cli/hangup\\.c)$")
+    list(FILTER COMMON_SOURCES EXCLUDE REGEX "/common/(system/[^/]*|base/disk\\.c|cli/hangup\\.c|results/tile_checksums\\.c)$")
 endif()
 add_library(common STATIC ${COMMON_SOURCES} ${SYSTEM_SOURCES})
 # Nobody looks at errno or the exception flags of an expression; without them its loops vectorise.

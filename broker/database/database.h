@@ -97,16 +97,13 @@ int database_read_tile(struct database *d, uint32_t job, uint32_t tile, struct d
 /* Reads the job's drive table. Returns 1, 0 when there is none yet, or -1. */
 int database_read_drive(struct database *d, uint32_t job, struct buf *out, struct err *err);
 
-/* The results of a part of an unfinished tile. Adding and deleting need a transaction. */
+/* The results of a part of an unfinished tile, as release 0.4 stored them. */
 struct database_piece {
     uint32_t tile, first, count, crc;
     const void *data;
     size_t bytes;
 };
-#define DATABASE_ALL_TILES UINT32_MAX
-int database_add_piece(struct database *d, uint32_t job, const struct database_piece *piece,
-                       struct err *err);
-int database_delete_pieces(struct database *d, uint32_t job, uint32_t tile, struct err *err);
+int database_delete_pieces(struct database *d, uint32_t job, struct err *err);
 /* Calls fn for each piece of a job in ascending order; fn borrows the piece for the call. */
 typedef void database_piece_fn(void *arg, const struct database_piece *piece);
 int database_read_pieces(struct database *d, uint32_t job, database_piece_fn *fn, void *arg,

@@ -74,7 +74,7 @@ int database_delete_job(struct database *d, uint32_t job, struct err *err)
     for (size_t i = 0; i < sizeof all / sizeof *all; i++)
         if (run_with_integers(d, all[i], job, 0, 0, err) != 0)
             return -1;
-    return database_delete_pieces(d, job, DATABASE_ALL_TILES, err);
+    return database_delete_pieces(d, job, err);
 }
 
 int database_set_drive(struct database *d, uint32_t job, const void *table, size_t bytes,

@@ -60,6 +60,7 @@ struct job_entry *job_add(struct queue *q, const struct queue_job *spec)
     j->point_bytes = spec->point_bytes;
     j->point_cost_ns = spec->point_cost_ns;
     j->bits_vary = spec->bits_vary;
+    j->reuses = spec->reuses;
     j->lanes = spec->lanes;
     j->cost_is_guess = spec->cost_is_guess;
     j->points_total = (uint64_t)spec->row_count * spec->column_count;

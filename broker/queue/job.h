@@ -17,7 +17,7 @@ struct job_entry {
     uint32_t row_count, column_count, row_blocks, column_blocks;
     uint32_t point_bytes;
     double point_cost_ns; /* as estimated from the job */
-    bool bits_vary;       /* see struct queue_job */
+    bool bits_vary, reuses; /* see struct queue_job */
     bool cost_is_guess;   /* likewise */
     uint32_t lanes;       /* likewise */
     struct tile_table tiles;

@@ -59,6 +59,7 @@ struct queue_job {
     double point_cost_ns;     /* job_point_cost_ns, before anything is learnt */
     uint32_t lanes;           /* points that a thread solves together; 0: slow tiles stay whole */
     bool cost_is_guess;       /* point_cost_ns may be too low by orders of magnitude */
+    bool reuses;              /* results of another job, which are discarded when it is done */
     bool bits_vary;           /* between machines, so that spot checks cannot compare them */
     bool recovered;           /* known from before a restart of the broker */
     uint32_t frontier;        /* as persisted; 0 for a new job */

@@ -134,7 +134,7 @@ static int append_chunk(struct request *r, struct attachment *a, uint64_t key, u
     if (a && a->bytes + len > ATTACHMENT_BYTES_MAX)
         return err_set(&r->err, ERR_JOB_REFUSED, "the job's data exceed the limit of %u GiB",
                        (unsigned)(ATTACHMENT_BYTES_MAX >> 30));
-    if (!a || read_begin(r->s, &a->reading, r->from, &r->err) != 0) {
+    if (!a || read_begin(r->s, &a->reading, r->from, r->tag, &r->err) != 0) {
         err_set(&r->err, ERR_OTHER, "the broker is receiving too many jobs at once");
         return err_hint(&r->err, "try again in a moment");
     }

@@ -61,11 +61,16 @@ void watch_add(struct server *s, const struct route *route, uint64_t tag, uint32
 struct reading {
     struct reading *next;
     struct route route;
+    uint64_t tag;
 };
-/* Enters a request. Returns 0; 1 when there are too many now, and the client is to ask again; or -1
- * with err when this client has too many. */
-int read_begin(struct server *s, struct reading *r, const struct route *from, struct err *err);
+/* Enters a request. Returns 0; 1 when it is in progress already, or there are too many now and the
+ * client is to ask again; or -1 with err when this client has too many. */
+int read_begin(struct server *s, struct reading *r, const struct route *from, uint64_t tag,
+               struct err *err);
 void read_end(struct server *s, struct reading *r);
+
+/* Carries out the operation "check", whose answer comes when the tiles have been read. */
+int check_run(struct request *r, const struct catalogue_job *job);
 
 /* Carries out the operation "usage", whose answer comes when DATA has been measured. */
 int usage_run(struct request *r);

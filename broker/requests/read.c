@@ -18,10 +18,13 @@
 /* Requests at a time, of all clients and of one: each may hold 256 KiB, so all hold 64 MiB. */
 enum { READINGS_MAX = 256, READINGS_OF_ONE = 8 };
 
-int read_begin(struct server *s, struct reading *r, const struct route *from, struct err *err)
+int read_begin(struct server *s, struct reading *r, const struct route *from, uint64_t tag,
+               struct err *err)
 {
     size_t all = 0, own = 0;
     for (const struct reading *x = s->readings; x; x = x->next) {
+        if (x->tag == tag && route_equals(&x->route, from))
+            return 1;
         all++;
         own += route_equals(&x->route, from);
     }
@@ -36,7 +39,7 @@ int read_begin(struct server *s, struct reading *r, const struct route *from, st
     if (!s->pool_runs && io_threads_check(IO_THREADS_UV, err))
         return -1;
     s->pool_runs = true;
-    *r = (struct reading){s->readings, *from};
+    *r = (struct reading){s->readings, *from, tag};
     s->readings = r;
     return 0;
 }
@@ -173,7 +176,7 @@ void read_page(struct server *s, const struct route *from, const struct wire_msg
                uint32_t count, uint64_t apart)
 {
     struct page *p = mem_alloc(1, sizeof *p);
-    int full = read_begin(s, &p->reading, from, &p->err);
+    int full = read_begin(s, &p->reading, from, msg->tag, &p->err);
     if (full) {
         if (full < 0)
             reply_error(s, from, msg->tag, &p->err);
@@ -321,7 +324,7 @@ int read_snapshot(struct server *s, const struct route *from, uint64_t tag,
     char file[FILE_NAME_ROOM];
     bool final;
     struct snapshot *p = mem_alloc(1, sizeof *p);
-    int full = read_begin(s, &p->reading, from, err);
+    int full = read_begin(s, &p->reading, from, tag, err);
     if (full) {
         free(p);
         return full < 0 ? -1 : 0; /* it asks again */

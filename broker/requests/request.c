@@ -79,6 +79,8 @@ static int op_ping(struct request *r)
     char id[24];
     message_put_string(o, "version", HILLSWEEP_VERSION);
     message_put_string(o, "revisions", REVISION_TAG);
+    cJSON *features = message_put_object(o, "features");
+    message_put_bool(features, "check", true);
     snprintf(id, sizeof id, "%016" PRIx64, r->s->boot);
     message_put_string(o, "boot", id);
     snprintf(id, sizeof id, "%016" PRIx64, r->s->store);
@@ -328,6 +330,12 @@ static int op_pick(struct request *r)
     return 0;
 }
 
+static int op_check(struct request *r)
+{
+    const struct catalogue_job *job = find_named_job(r);
+    return job ? check_run(r, job) : -1;
+}
+
 /* Starts a verification at the first request of a key, and reports on it at all. */
 static int op_verify(struct request *r)
 {
@@ -382,6 +390,7 @@ static const struct {
     {"workers", op_workers},
     {"usage", usage_run},
     {"watch", op_watch},
+    {"check", op_check},
     {"verify", op_verify},
     {"why", op_why},
     {"snapshot", op_snapshot},

@@ -162,7 +162,7 @@ int usage_run(struct request *r)
     if (is_under_way(r))
         return 0;
     struct measurement *m = mem_alloc(1, sizeof *m);
-    int full = read_begin(r->s, &m->reading, r->from, &r->err);
+    int full = read_begin(r->s, &m->reading, r->from, r->tag, &r->err);
     if (full) {
         free(m);
         return full < 0 ? -1 : 0; /* the client asks again */

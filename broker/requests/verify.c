@@ -152,7 +152,8 @@ static void note_repaired(struct verification *v, const struct storage_event *e)
 {
     size_t at = find_damage(v, e->tile);
     if (at < v->damage_count && v->damage[at].tile == e->tile && v->damage[at].fate == WAITING)
-        v->damage[at].fate = v->damage[at].crc == e->crc ? REPAIRED : DIFFERENT;
+        v->damage[at].fate =
+            v->damage[at].crc == e->crc || v->damage[at].crc == 0 ? REPAIRED : DIFFERENT;
 }
 
 static void take_event(struct verification *v, const struct storage_event *e)

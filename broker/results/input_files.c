@@ -1,10 +1,12 @@
 #include "broker/results/input_files.h"
 
 #include "common/simd/crc32c.h"
+#include "common/base/log.h"
 #include "common/base/npy.h"
 #include "common/job/parameter_table.h"
 #include "common/protocol/wire.h"
 #include "common/results/reused.h"
+#include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <string.h>
@@ -58,6 +60,14 @@ uint64_t input_files_count_reused(const struct result_folder *f, uint64_t uid)
                           header.magic == REUSED_MAGIC && header.uid == uid &&
                           header.points <= job_points(f->job);
     return is_valid ? header.points : 0;
+}
+
+void input_files_discard_reused(const struct result_folder *f, uint64_t uid)
+{
+    char path[PATH_MAX];
+    snprintf(path, sizeof path, "%s/" REUSED_FILE, f->path);
+    if (input_files_count_reused(f, uid) > 0 && truncate(path, sizeof(struct reused_header)) != 0)
+        log_warnx("cannot free the space of %s: %s", path, disk_words(errno));
 }
 
 /* Extends the input by a range of a file, and reads what falls into the requested part. */

@@ -4,14 +4,17 @@
 #include "broker/results/folder.h"
 
 /* The files of a job that come from its client: the table of points
- * (common/job/parameter_table.h) and the reused results (common/results/reused.h). They never
- * change and are never held in memory as a whole. Errors are ERR_STORAGE. */
+ * (common/job/parameter_table.h) and the reused results (common/results/reused.h). They are
+ * never held in memory as a whole. Errors are ERR_STORAGE. */
 
 /* Compares the table, if the job has one, with its checksum. Sets f->lost if they differ. */
 int input_files_check_table(struct result_folder *f, struct err *err);
 
 /* Returns the number of reused points of the job with this uid. */
 uint64_t input_files_count_reused(const struct result_folder *f, uint64_t uid);
+
+/* Frees the space of the reused results of a finished job. Their number stays in the file. */
+void input_files_discard_reused(const struct result_folder *f, uint64_t uid);
 
 /* A part of a tile's input (PROTOCOL.md, section 7). */
 struct input_part {

@@ -81,12 +81,12 @@ static bool walk_on(struct walk *w, const struct piece_data *piece, const struct
     return true;
 }
 
-int piece_data_read(struct piece_data *piece, struct result_folder *f, unsigned plane,
-                    struct err *err)
+int piece_data_read_values(struct piece_data *piece, struct result_folder *f, struct err *err)
 {
-    for (struct walk w = {0}; walk_on(&w, piece, f->job, plane);)
-        if (folder_read(f, plane, &w.rectangle, piece->data + w.offset, err) != 0)
-            return -1;
+    for (unsigned plane = 0; plane < tile_status_plane(f->job); plane++)
+        for (struct walk w = {0}; walk_on(&w, piece, f->job, plane);)
+            if (folder_read(f, plane, &w.rectangle, piece->data + w.offset, err) != 0)
+                return -1;
     return 0;
 }
 

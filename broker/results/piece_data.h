@@ -24,9 +24,9 @@ void piece_data_destroy_list(struct piece_data *first);
 /* Returns where a plane begins in the data of `count` points. */
 size_t piece_data_offset(const struct job *job, uint32_t count, unsigned plane);
 
-/* Copy one plane of the piece from or to the result files. */
-int piece_data_read(struct piece_data *piece, struct result_folder *f, unsigned plane,
-                    struct err *err);
+/* Reads the values and the errors of the piece from the result files. */
+int piece_data_read_values(struct piece_data *piece, struct result_folder *f, struct err *err);
+/* Writes one plane of the piece to the result files. */
 int piece_data_write(const struct piece_data *piece, struct result_folder *f, unsigned plane,
                      struct err *err);
 

@@ -4,6 +4,7 @@
  * The values themselves are not read, since that could take hours. */
 #include "broker/results/internal.h"
 
+#include "broker/results/piece_list.h"
 #include "common/base/buf.h"
 #include "common/base/log.h"
 #include "common/job/parameter_table.h"
@@ -142,6 +143,7 @@ void folder_remove(struct result_folder *f, enum folder_stage stage)
     for (unsigned loader = 0; loader < LOADERS; loader++)
         remove_script(&r, loader);
     remove_revisions(&r);
+    piece_list_delete_file(f);
     const uint64_t magic = REUSED_MAGIC;
     remove_if_expected(&r, &(struct expected_file){REUSED_FILE, &magic, sizeof magic, UINT64_MAX});
     if (rmdir(f->path) != 0 && access(f->path, F_OK) == 0)

@@ -131,6 +131,8 @@ void scheduler_job_finished(struct queue *q, int64_t now_ms, uint32_t job)
 {
     q->now_ms = now_ms;
     struct job_entry *j = job_find(q, job);
+    if (j)
+        j->bits_vary |= j->reuses; /* a spot check would now solve the points that were reused */
     if (j && job_can(j, JOB_EV_FILED))
         job_event(q, j, JOB_EV_FILED, "");
 }

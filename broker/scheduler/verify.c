@@ -125,6 +125,10 @@ void scheduler_verify_compare(struct queue *q, struct job_entry *j, uint32_t til
         verify_list_assign(q, v, 0);
     else if (v && (!may_check(w, v) || same))
         return; /* a straggler of the same host, or one that adds nothing */
+    if (j->bits_vary) {
+        verify_list_remove_tile(q, j, tile);
+        return;
+    }
     if (!same)
         action_alarm(q,
                      "a repeated computation of job %u (tile %u) by worker %u (%s) gave a result "

@@ -101,8 +101,6 @@ static int commit_group(struct storage *s, const struct group *g, struct err *er
     for (const struct order *o = g->orders; o; o = o->next)
         if (commit_order(s, o, err) != 0)
             return -1;
-    if (pieces_commit(s, g, err) != 0)
-        return -1;
     return g->run_count > 0 ? database_set_seq(s->database, g->seq, err) : 0;
 }
 

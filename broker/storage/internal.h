@@ -4,6 +4,7 @@
 #include "broker/database/backup.h"
 #include "broker/database/database.h"
 #include "broker/results/folder.h"
+#include "broker/results/piece_list.h"
 #include "broker/results/writer.h"
 #include "broker/storage/storage.h"
 #include <pthread.h>
@@ -68,6 +69,7 @@ struct storage_job {
     struct job *spec; /* owned */
     struct job_record record;
     struct result_folder folder;
+    struct piece_list pieces;
     struct leaf_decoder *decoder; /* of results that come as leaves; NULL before the first */
     uint8_t *durable;             /* by tile; NULL when over */
     uint32_t open_tiles;          /* not durable */
@@ -76,7 +78,6 @@ struct storage_job {
     bool deleted; /* its files are removed, its rows will be; jobs_find passes it over */
     bool touched; /* files written in this attempt */
     bool has_table;
-    bool has_pieces;     /* the database has or had pieces of its tiles */
     bool from_backup;    /* at the start: it has a backup, but no row */
     bool record_changed; /* and is not yet in the backup (at the start: in the database) */
     bool was_corrected;  /* some of its last result broke the rules of tile.h */
@@ -274,18 +275,16 @@ void retry_run(struct storage *s, uint32_t job);
 
 /* --- pieces.c: durable parts of unfinished tiles --------------------------------------------- */
 
-/* The steps of a group: before its sync, in its transaction, and after its commit. */
+/* The steps of a group: before its sync, and after its commit. */
 int pieces_write(struct storage *s, const struct group *g, struct err *err);
-int pieces_commit(struct storage *s, const struct group *g, struct err *err);
 void pieces_report(struct storage *s, struct group *g);
-/* Adds a piece to the database, inside a transaction. */
-int pieces_add_row(struct storage *s, const struct storage_job *j, const struct piece_data *piece,
-                   struct err *err);
-/* Writes committed pieces into the result files. */
-int pieces_publish(struct storage_job *j, const struct piece_data *list, struct err *err);
-/* Reads a job's pieces, and publishes them unless it is over. *list is owned, also after -1. */
-int pieces_load(struct storage *s, struct storage_job *j, struct piece_data **list,
-                struct err *err);
+/* Writes the statuses of durable pieces. */
+void pieces_publish(struct storage_job *j, const struct piece_data *list);
+/* As piece_list_read. Also rewrites the statuses: those of a damaged piece become "unsolved". */
+struct piece_data *pieces_check(struct storage_job *j, const struct piece_record *record);
+/* Reads the intact pieces of the tiles that are not durable. *list is owned. */
+int pieces_load(struct storage *s, struct storage_job *j, const uint8_t *is_durable,
+                struct piece_data **list, struct err *err);
 
 /* --- band.c ---------------------------------------------------------------------------------- */
 

@@ -1,20 +1,14 @@
-/* Makes the pieces of a slow tile durable before the tile is complete. A piece is a row of the
- * database until its tile is committed. It is also copied into the result files, values before
- * statuses, for readers of an unfinished job. The complete tile is then stored like any other, so
- * records, checksums and repairs know nothing of pieces. */
+/* Makes the pieces of a slow tile durable before the tile is complete. The values of a piece go to
+ * their place in the result files, and its checksum to the job's list of pieces. Its statuses are
+ * written last, for readers of an unfinished job. The complete tile is then stored like any other,
+ * and its pieces leave the list. */
 #include "broker/storage/internal.h"
 
-#include "common/simd/crc32c.h"
+#include "common/base/log.h"
 #include "common/results/job_states.h"
+#include "common/simd/crc32c.h"
 
 #include <string.h>
-
-/* The checksum also binds the piece to its job and its place. */
-static uint32_t compute_crc(const struct storage_job *j, const struct piece_data *piece)
-{
-    const uint64_t identity[] = {j->record.key, piece->tile, piece->first, piece->count};
-    return crc32c(crc32c(0, identity, sizeof identity), piece->data, piece->bytes);
-}
 
 static int write_values(struct storage_job *j, const struct piece_data *piece, struct err *err)
 {
@@ -30,12 +24,10 @@ static void write_statuses(struct storage_job *j, const struct piece_data *piece
     piece_data_write(piece, &j->folder, tile_status_plane(j->spec), NULL);
 }
 
-int pieces_add_row(struct storage *s, const struct storage_job *j, const struct piece_data *piece,
-                   struct err *err)
+void pieces_publish(struct storage_job *j, const struct piece_data *list)
 {
-    const struct database_piece row = {piece->tile,           piece->first, piece->count,
-                                       compute_crc(j, piece), piece->data,  piece->bytes};
-    return database_add_piece(s->database, j->id, &row, err);
+    for (const struct piece_data *piece = list; piece; piece = piece->next)
+        write_statuses(j, piece);
 }
 
 /* --- in a group ------------------------------------------------------------------------------ */
@@ -58,25 +50,26 @@ int pieces_write(struct storage *s, const struct group *g, struct err *err)
             continue;
         if (write_values(j, o->piece, err) != 0 || jobs_record_revision(j, err) != 0)
             return -1;
-        j->touched = j->has_pieces = true;
+        piece_list_add(&j->pieces, j->record.key, o->piece);
+        j->touched = true;
+    }
+    for (const struct order *o = g->orders; o; o = o->next) {
+        struct storage_job *j = find_job(s, g, o);
+        if (j && piece_list_save(&j->pieces, err) != 0)
+            return -1;
     }
     return 0;
 }
 
-int pieces_commit(struct storage *s, const struct group *g, struct err *err)
+/* If the list cannot be saved, its file keeps records of durable tiles, which are ignored. */
+static void remove_completed(const struct group *g)
 {
-    for (const struct order *o = g->orders; o; o = o->next) {
-        const struct storage_job *j = find_job(s, g, o);
-        if (j && pieces_add_row(s, j, o->piece, err) != 0)
-            return -1;
-    }
-    for (size_t i = 0; i < g->entry_count; i++) {
-        const struct entry *e = &g->entries[i];
-        if (e->fate == FATE_STORE && e->job->has_pieces &&
-            database_delete_pieces(s->database, e->job->id, e->record.tile, err) != 0)
-            return -1;
-    }
-    return 0;
+    for (size_t i = 0; i < g->entry_count; i++)
+        if (g->entries[i].fate == FATE_STORE)
+            piece_list_remove(&g->entries[i].job->pieces, g->entries[i].record.tile, 0, UINT32_MAX);
+    for (size_t i = 0; i < g->entry_count; i++)
+        if (g->entries[i].fate == FATE_STORE)
+            piece_list_save(&g->entries[i].job->pieces, NULL);
 }
 
 void pieces_report(struct storage *s, struct group *g)
@@ -91,54 +84,100 @@ void pieces_report(struct storage *s, struct group *g)
             s, &(struct storage_event){.type = STORAGE_PIECE, .job = o->job, .pieces = o->piece});
         o->piece = NULL;
     }
+    remove_completed(g);
 }
 
-/* --- when a job is opened again -------------------------------------------------------------- */
+/* --- pieces that release 0.4 stored in the database ------------------------------------------ */
 
-int pieces_publish(struct storage_job *j, const struct piece_data *list, struct err *err)
-{
-    for (const struct piece_data *piece = list; piece; piece = piece->next)
-        if (write_values(j, piece, err) != 0)
-            return -1;
-    for (unsigned plane = 0; list && plane < tile_status_plane(j->spec); plane++)
-        if (folder_sync(&j->folder, plane, err) != 0)
-            return -1;
-    for (const struct piece_data *piece = list; piece; piece = piece->next)
-        write_statuses(j, piece);
-    return 0;
-}
-
-struct loading {
+struct migration {
     struct storage_job *job;
-    struct piece_data **end;
+    const uint8_t *is_durable; /* by tile */
+    bool has_rows, has_failed;
 };
 
 /* A damaged row is left out, and its points are solved again. */
-static void load_row(void *arg, const struct database_piece *row)
+static void migrate_row(void *arg, const struct database_piece *row)
 {
-    struct loading *l = arg;
-    struct storage_job *j = l->job;
-    j->has_pieces = true;
-    if (row->tile >= job_tile_count(j->spec) || (!j->over && j->durable[row->tile]) ||
-        row->count == 0 || (uint64_t)row->first + row->count > job_tile_points(j->spec, row->tile))
+    struct migration *m = arg;
+    struct storage_job *j = m->job;
+    const uint64_t identity[] = {j->record.key, row->tile, row->first, row->count};
+    m->has_rows = true;
+    if (row->tile >= job_tile_count(j->spec) || m->is_durable[row->tile] || row->count == 0 ||
+        (uint64_t)row->first + row->count > job_tile_points(j->spec, row->tile))
         return;
     struct piece_data *piece = piece_data_create(j->spec, row->tile, row->first, row->count);
-    if (row->bytes == piece->bytes)
+    if (row->bytes == piece->bytes &&
+        crc32c(crc32c(0, identity, sizeof identity), row->data, row->bytes) == row->crc) {
         memcpy(piece->data, row->data, row->bytes);
-    if (compute_crc(j, piece) != row->crc) {
-        piece_data_destroy_list(piece);
-        return;
+        m->has_failed |= write_values(j, piece, NULL) != 0;
+        piece_list_add(&j->pieces, j->record.key, piece);
     }
-    *l->end = piece;
-    l->end = &piece->next;
+    piece_data_destroy_list(piece);
 }
 
-int pieces_load(struct storage *s, struct storage_job *j, struct piece_data **list, struct err *err)
+/* If the disk is full, the rows stay until the next start. */
+static int migrate_rows(struct storage *s, struct migration *m, struct err *err)
+{
+    struct storage_job *j = m->job;
+    if (database_read_pieces(s->database, j->id, migrate_row, m, err) != 0)
+        return -1;
+    for (unsigned plane = 0; m->has_rows && plane < tile_status_plane(j->spec); plane++)
+        m->has_failed |= folder_sync(&j->folder, plane, NULL) != 0;
+    if (m->has_rows && !m->has_failed && piece_list_save(&j->pieces, NULL) == 0)
+        database_delete_pieces(s->database, j->id, &(struct err){0});
+    return 0;
+}
+
+/* --- checking and loading -------------------------------------------------------------------- */
+
+struct piece_data *pieces_check(struct storage_job *j, const struct piece_record *record)
+{
+    struct piece_data *piece = piece_list_read(&j->pieces, record);
+    if (piece) {
+        write_statuses(j, piece);
+        return piece;
+    }
+    log_warnx("stored points are damaged on disk job=%u tile=%u first=%u points=%u", j->id,
+              record->tile, record->first, record->count);
+    piece = piece_data_create(j->spec, record->tile, record->first, record->count);
+    write_statuses(j, piece); /* zeros: unsolved */
+    piece_data_destroy_list(piece);
+    return NULL;
+}
+
+static void remove_durable(struct storage_job *j, const uint8_t *is_durable)
+{
+    struct piece_record record;
+    size_t offset = PIECE_RECORD_START;
+    while (piece_record_next(&j->pieces.file, j->spec, &offset, &record)) {
+        if (!is_durable[record.tile])
+            continue;
+        piece_list_remove(&j->pieces, record.tile, 0, UINT32_MAX);
+        offset = PIECE_RECORD_START;
+    }
+}
+
+/* The record of a damaged piece stays until its points are solved again, so `verify` reports it. */
+int pieces_load(struct storage *s, struct storage_job *j, const uint8_t *is_durable,
+                struct piece_data **list, struct err *err)
 {
     *list = NULL;
-    if (j->record.state == JOB_DONE || j->tiles_changed)
+    if (j->record.state == JOB_DONE || j->tiles_changed || j->folder.lost)
         return 0;
-    if (database_read_pieces(s->database, j->id, load_row, &(struct loading){j, list}, err) != 0)
+    piece_list_load(&j->pieces, j->record.key);
+    remove_durable(j, is_durable);
+    if (migrate_rows(s, &(struct migration){.job = j, .is_durable = is_durable}, err) != 0)
         return -1;
-    return j->over ? 0 : pieces_publish(j, *list, err);
+    struct piece_record record;
+    size_t offset = PIECE_RECORD_START;
+    while (piece_record_next(&j->pieces.file, j->spec, &offset, &record)) {
+        *list = pieces_check(j, &record);
+        if (*list)
+            list = &(*list)->next;
+    }
+    if (j->over) {
+        folder_close_files(&j->folder);
+        j->folder.lost = false; /* missing files are reported when the job is resumed */
+    }
+    return 0;
 }

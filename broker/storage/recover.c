@@ -416,7 +416,7 @@ int recover_jobs(struct storage *s, struct err *err)
             return -1;
         recover_describe(j, &s->recovered[i]);
         if (read_ended_tiles(s, j, &s->recovered[i], err) != 0 ||
-            pieces_load(s, j, &s->recovered[i].pieces, err) != 0)
+            pieces_load(s, j, s->recovered[i].tile_done, &s->recovered[i].pieces, err) != 0)
             return -1;
         s->recovered[i].failure = backup_read_failure(s->disk, s->data, j->id);
         s->recovered[i].cpu_us = backup_read_cpu_time(s->disk, s->data, j->id);

@@ -57,7 +57,7 @@ static int try_reopen(struct storage *s, struct storage_job *j, int32_t priority
     j->over = j->folder.lost = false;
     if (folder_check(&j->folder, err) == 0 && reconcile_tiles(s, j, err) == 0 &&
         status_rewrite(s, j, err) == 0 && restore_drive(s, j, err) == 0 &&
-        pieces_load(s, j, pieces, err) == 0 && queue_again(s, j, priority, err) == 0)
+        pieces_load(s, j, j->durable, pieces, err) == 0 && queue_again(s, j, priority, err) == 0)
         return 0;
     j->points_failed = points_failed;
     jobs_end(j);

@@ -30,9 +30,8 @@ static int read_piece(struct storage_job *j, struct piece_data *piece, const uin
                       struct err *err)
 {
     const unsigned status_plane = tile_status_plane(j->spec);
-    for (unsigned plane = 0; plane < status_plane; plane++)
-        if (piece_data_read(piece, &j->folder, plane, err) != 0)
-            return -1;
+    if (piece_data_read_values(piece, &j->folder, err) != 0)
+        return -1;
     memcpy(piece->data + piece_data_offset(j->spec, piece->count, status_plane),
            statuses + piece->first, piece->count);
     return 0;
@@ -66,20 +65,14 @@ static int read_solved_runs(struct retry *r, const struct database_tile *row,
     return 0;
 }
 
-static int commit_pieces(struct retry *r, const struct piece_data *list, struct err *err)
+static int record_pieces(struct storage_job *j, const struct piece_data *list, struct err *err)
 {
-    struct database *d = r->storage->database;
-    int rc = database_begin(d, err);
-    r->job->has_pieces = true;
-    for (const struct piece_data *piece = list; piece && rc == 0; piece = piece->next)
-        rc = pieces_add_row(r->storage, r->job, piece, err);
-    if (rc == 0 && database_commit(d, err) == 0)
-        return 0;
-    database_rollback(d);
-    return -1;
+    for (const struct piece_data *piece = list; piece; piece = piece->next)
+        piece_list_add(&j->pieces, j->record.key, piece);
+    return piece_list_save(&j->pieces, err);
 }
 
-/* The pieces are committed first: after a crash, they are ignored while the tile is durable. */
+/* The pieces are recorded first: after a crash, they are ignored while the tile is durable. */
 static int retry_tile(struct retry *r, uint32_t tile, struct err *err)
 {
     struct storage *s = r->storage;
@@ -91,17 +84,18 @@ static int retry_tile(struct retry *r, uint32_t tile, struct err *err)
         rc = read_solved_runs(r, &row, &event.pieces, err);
     buf_fini(&statuses);
     if (rc == 0)
-        rc = commit_pieces(r, event.pieces, err);
+        rc = record_pieces(r->job, event.pieces, err);
     if (rc == 0 && !verify_drop_tile(s, r->job, tile, &(struct storage_event){0}))
         rc = err_set(err, ERR_STORAGE, "its result files cannot be written");
     if (rc != 0) {
+        piece_list_remove(&r->job->pieces, tile, 0, UINT32_MAX);
         piece_data_destroy_list(event.pieces);
         return -1;
     }
-    rc = pieces_publish(r->job, event.pieces, err);
+    pieces_publish(r->job, event.pieces);
     event.points_failed = row.failed;
     mailbox_add_event(s, &event);
-    return rc;
+    return 0;
 }
 
 static int retry_job(struct storage *s, struct storage_job *j, struct err *err)

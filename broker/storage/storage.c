@@ -449,8 +449,8 @@ int storage_find_file(const struct storage *s, uint32_t job, const struct job *s
     for (size_t i = 0; i < spec->axis_count; i++)
         constant |= strcmp(file, file_name_axis(spec, i, name)) == 0;
     constant |= spec->has_series && strcmp(file, FILE_NAME_TIMES) == 0;
-    *final = true;
-    if (constant)
+    *final = constant;
+    if (constant || strcmp(file, PIECE_RECORD_FILE) == 0)
         return find_path(s, job, file, path, size) ? 0 : -1;
     for (unsigned slot = 0; slot <= status + 1; slot++) {
         folder_slot_name(spec, slot, FOLDER_FINAL, name);

@@ -132,7 +132,7 @@ enum storage_event_type {
     STORAGE_DROPPED,
     STORAGE_MENDED,   /* bytes that had changed: err.text names the file, err.hint its backup or "";
                        * tile, or UINT32_MAX */
-    STORAGE_DAMAGED,  /* tile; crc is what its bytes should have */
+    STORAGE_DAMAGED,  /* tile; crc is what its bytes should have, or 0 if that is unknown */
     STORAGE_CHECKED,  /* tile: those before it are verified */
     STORAGE_VERIFIED, /* all are, or (err) could not be */
     STORAGE_LOST,     /* files of the job are missing (err): it cannot go on until a restart */

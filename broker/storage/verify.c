@@ -7,6 +7,7 @@
  * computed anew. */
 #include "broker/storage/internal.h"
 
+#include "broker/results/input_files.h"
 #include "common/base/buf.h"
 #include "common/results/point_status.h"
 #include "common/results/job_states.h"
@@ -134,7 +135,8 @@ static int verify_tile(struct storage *s, struct verify *v, uint32_t tile)
     if (found && readable && crc == row.crc && status_matches(j, &row, statuses))
         return verify_status(s, v, &row) != 0 ? -1 : verify_record(v, &row);
     struct storage_event *e = add_finding(v, STORAGE_DAMAGED, tile);
-    e->crc = row.crc;
+    /* Points that were reused may now be solved, which can change their last bits. */
+    e->crc = input_files_count_reused(&j->folder, j->record.key) > 0 ? 0 : row.crc;
     e->points_failed = row.failed;
     return 0;
 }
@@ -270,6 +272,22 @@ static int verify_step(struct storage *s, void *arg, struct err *err)
     return 0;
 }
 
+/* A running job holds its intact pieces in memory too, and rewrites them with their tile. */
+static void verify_pieces(struct storage *s, struct storage_job *j)
+{
+    struct piece_record record;
+    size_t offset = PIECE_RECORD_START;
+    while (piece_record_next(&j->pieces.file, j->spec, &offset, &record)) {
+        struct piece_data *piece = pieces_check(j, &record);
+        if (!piece)
+            mailbox_add_event(s, &(struct storage_event){
+                                     .type = STORAGE_DAMAGED, .job = j->id, .tile = record.tile});
+        piece_data_destroy_list(piece);
+        j->pieces.has_changed = true; /* the file itself may be damaged */
+    }
+    piece_list_save(&j->pieces, NULL);
+}
+
 static uint32_t find_slice_end(const struct storage_job *j, uint32_t from)
 {
     uint64_t points = 0;
@@ -298,6 +316,8 @@ bool verify_slice(struct storage *s, uint32_t job, uint32_t *tile)
     if (!done) {
         *tile = v.to;
         done = v.to == job_tile_count(j->spec);
+        if (done)
+            verify_pieces(s, j);
         end.type = done ? STORAGE_VERIFIED : STORAGE_CHECKED;
         end.tile = v.to;
         mailbox_add_event(s, &end);

@@ -4,6 +4,7 @@
 #include "client/reuse/reuse.h"
 #include "client/terminal/text.h"
 #include "common/results/reused.h"
+#include <string.h>
 #include <sys/stat.h>
 
 static int read_source(void *source, const char *file, uint64_t offset, size_t length,
@@ -22,6 +23,17 @@ static int check_destination(const struct source *source, const char *destinatio
     return err_hint(err, "name another folder with -o");
 }
 
+static int check_one_source(const struct args *args, struct err *err)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < args->option_count; i++)
+        count += strcmp(args->options[i].spec->name, "from") == 0;
+    if (count <= 1)
+        return 0;
+    err_set(err, ERR_USAGE, "--from is given %zu times, but a job can have only one source", count);
+    return err_hint(err, "name the source that has the most points in common with the job");
+}
+
 int from_collect(struct session *s, struct job_file *file, const char *destination,
                  struct buf *reused, struct err *err)
 {
@@ -30,6 +42,8 @@ int from_collect(struct session *s, struct job_file *file, const char *destinati
     struct source source = {0};
     if (word == NULL)
         return 0;
+    if (check_one_source(s->args, err) != 0)
+        return -1;
     int rc = source_open(s, word, &source, &connection, err);
     s->job = 0; /* the command is not about the source */
     if (rc == 0)

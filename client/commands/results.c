@@ -344,6 +344,12 @@ static int watch_ends(struct export *x, struct err *err)
     return 0;
 }
 
+/* Whether the export has every value of the job. */
+static bool is_complete(const struct export *x)
+{
+    return !x->partial && is_whole_grid(x) && x->points.count >= x->source.job->output_count;
+}
+
 static int export(struct export *x, struct err *err)
 {
     struct batch b = {0};
@@ -366,6 +372,8 @@ static int export(struct export *x, struct err *err)
         rc = write_head(x, &b, err);
     if (rc == 0)
         rc = write_body(x, &b, err);
+    if (rc == 0 && is_complete(x))
+        rc = source_check(&x->source, err);
     progress_clear(&x->progress);
     if (end_nc(x, rc == 0 ? err : NULL))
         rc = -1;
@@ -401,6 +409,10 @@ static int choose_array(struct export *x, const char *to, struct err *err)
     const struct job *job = x->source.job;
     const char *slash = strrchr(to, '/'), *name = slash ? slash + 1 : to;
     char stored[FILE_NAME_ROOM];
+    if (x->points.is_status[0]) {
+        x->array = ARRAY_STATUS;
+        return 0;
+    }
     if (x->points.is_error[0] ||
         strcmp(name, file_name_output(job, x->points.fields[0], FILE_NAME_ERRORS, stored)) == 0) {
         x->array = ARRAY_ERRORS;
@@ -426,11 +438,13 @@ static int choose_array(struct export *x, const char *to, struct err *err)
 static int choose_fields(struct export *x, const char *to, struct err *err)
 {
     size_t all = x->format == FORMAT_NPY ? 1 : JOB_OUTPUTS_MAX;
-    if (points_choose(&x->points, &x->source, x->session->args, all, err))
+    if (points_choose_columns(&x->points, &x->source, x->session->args, all, err))
         return -1;
     if (x->points.count > 1 && x->format == FORMAT_NPY)
         return err_set(err, ERR_USAGE,
                        "a .npy file can hold only one output; select one with --field");
+    if (x->format == FORMAT_NC && points_has_status_field(&x->points))
+        return err_set(err, ERR_USAGE, "a .nc file always includes the status; omit --field status");
     if (x->format == FORMAT_NC && points_has_error_field(&x->points))
         return err_set(err, ERR_USAGE,
                        "a .nc file always includes the errors; name the output without .error");
@@ -511,7 +525,8 @@ static int open_file(struct export *x, const char *to, struct err *err)
     struct stat st;
     bool plain = strcmp(to, "-") != 0 && (stat(to, &st) != 0 || S_ISREG(st.st_mode));
     x->resumable = plain && !x->partial && x->format != FORMAT_NC && x->array == ARRAY_VALUES &&
-                   is_whole_grid(x) && !points_has_error_field(&x->points);
+                   is_whole_grid(x) && !points_has_error_field(&x->points) &&
+                   !points_has_status_field(&x->points);
     if (x->resumable &&
         output_file_resume(&x->save, to, resume_identity(&x->points, x->format), err))
         return -1;

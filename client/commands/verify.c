@@ -4,6 +4,7 @@
 #include "common/base/random.h"
 #include "client/connection/call.h"
 #include "client/commands/command.h"
+#include "client/commands/verify_copy.h"
 #include "client/connection/follow.h"
 #include "client/local/processes.h"
 #include "common/protocol/message/message.h"
@@ -309,6 +310,8 @@ int command_verify(struct session *s, struct err *err)
     char beside[RUN_FOLDER_PATH_MAX];
     if (source_has_results(word, beside))
         word = beside;
+    if (verify_copy_applies(word))
+        return verify_copy_run(s, word, err);
     bool folder = word == beside || run_folder_is(word);
     int rc = folder ? verify_folder(&v, word, err) : verify_job(&v, word, err);
     if (rc && !folder)

@@ -2,7 +2,7 @@
 
 #include "client/results/folder_path.h"
 #include "client/results/inventory.h"
-#include "client/results/tile_checksums.h"
+#include "common/results/tile_checksums.h"
 #include "common/base/disk.h"
 #include "common/results/loaders.h"
 #include <fcntl.h>
@@ -90,7 +90,6 @@ static int stage_files(const struct download *d, struct err *err)
         if (rc != 0)
             return -1;
     }
-    /* A broker does not disclose the tiles of some jobs (PROTOCOL.md, 5.5). */
     if (!d->source->job->names_tiles || tile_checksums_match(d->staging, d->source->job))
         return 0;
     err_set(err, ERR_STORAGE, "the results of %s are damaged", d->source->label);
@@ -115,7 +114,9 @@ int folder_download_run(struct source *source, const char *folder, struct err *e
 {
     struct download d = {.source = source, .folder = folder};
     struct revisions revisions;
-    if (source_revisions(source, &revisions, err) != 0 ||
+    /* The job.json of some jobs lacks their tiles (PROTOCOL.md, 5.5), so the broker checks them. */
+    if ((!source->job->names_tiles && source_check(source, err) != 0) ||
+        source_revisions(source, &revisions, err) != 0 ||
         run_folder_create(folder_path_join(folder, STAGING, d.staging), &(bool){false}, err) != 0)
         return -1;
     file_name_each(source->job, list_file, &d);

@@ -3,10 +3,11 @@
 
 #include "client/results/folder_path.h"
 #include "client/results/job_file.h"
-#include "client/results/tile_checksums.h"
+#include "common/results/tile_checksums.h"
 #include "common/base/npy.h"
 #include "common/job/parameter_table.h"
 #include "common/results/loaders.h"
+#include "common/results/piece_record.h"
 #include "common/results/reused.h"
 #include "common/results/revisions.h"
 #include "common/results/tile_record.h"
@@ -183,6 +184,15 @@ static void survey_revisions(struct survey *s)
     buf_fini(&text);
 }
 
+static void survey_pieces(struct survey *s)
+{
+    struct buf start = {0};
+    if (folder_path_read(s->inventory->folder, PIECE_RECORD_FILE, PIECE_RECORD_START, &start) &&
+        piece_record_is_file(&start))
+        add_file(s->inventory, PIECE_RECORD_FILE, FILE_OURS);
+    buf_fini(&start);
+}
+
 uint64_t inventory_count_reused(const char *folder)
 {
     struct buf start = {0};
@@ -196,6 +206,7 @@ static void survey_run(struct survey *s)
 {
     file_name_each(s->job, survey_run_file, s);
     survey_revisions(s);
+    survey_pieces(s);
     if (inventory_count_reused(s->inventory->folder) > 0)
         add_file(s->inventory, REUSED_FILE, FILE_OURS);
     for (unsigned i = 0; i < LOADERS; i++)
@@ -318,6 +329,25 @@ bool inventory_find_conflict(const struct inventory *inventory, const struct job
     return *name != '\0';
 }
 
+static void check_array(void *arg, const char *name)
+{
+    struct survey *s = arg;
+    const bool is_final_array =
+        strstr(name, FILE_NAME_VALUES) && !strstr(name, FILE_NAME_PARTIAL) && !strstr(name, ".tmp");
+    if (is_final_array && !matches_layout(s, name))
+        add_file(s->inventory, name, FILE_FOREIGN);
+}
+
+bool inventory_find_damage(const char *folder, const struct job *job, char name[FILE_NAME_ROOM])
+{
+    struct inventory damaged = {.folder = folder};
+    file_name_each(job, check_array,
+                   &(struct survey){.inventory = &damaged, .job = job, .tiles = TILES_MATCH});
+    snprintf(name, FILE_NAME_ROOM, "%s", damaged.count > 0 ? damaged.files[0].name : "");
+    inventory_fini(&damaged);
+    return *name != '\0';
+}
+
 uint64_t inventory_reclaimed_bytes(const struct inventory *inventory)
 {
     uint64_t bytes = 0;
@@ -340,7 +370,7 @@ void inventory_record(const char *folder, const struct job *job, bool finished)
     survey_run(&s);
     for (size_t i = 0; i < inventory.count; i++) {
         const char *name = inventory.files[i].name;
-        bool may_change = strstr(name, FILE_NAME_VALUES) || strcmp(name, FILE_NAME_RECORDS) == 0;
+        bool may_change = strstr(name, FILE_NAME_VALUES) || strstr(name, ".crc");
         if (finished || !may_change)
             manifest_add(&entries, folder, name);
     }

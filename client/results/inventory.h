@@ -46,4 +46,8 @@ void inventory_record(const char *folder, const struct job *job, bool finished);
 /* Returns how many points the job in a folder has taken from another job. */
 uint64_t inventory_count_reused(const char *folder);
 
+/* Finds an array of a finished job that is missing, has a wrong header or size, or has wrong
+ * coordinates. Returns whether there is one. The results themselves are not read. */
+bool inventory_find_damage(const char *folder, const struct job *job, char name[FILE_NAME_ROOM]);
+
 #endif

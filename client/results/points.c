@@ -10,7 +10,7 @@
 
 const char *points_name(const struct points *p, size_t k)
 {
-    return p->source->job->outputs[p->fields[k]].name;
+    return p->is_status[k] ? "status" : p->source->job->outputs[p->fields[k]].name;
 }
 
 const char *points_label(const struct points *p, size_t k, char out[POINTS_LABEL_MAX])
@@ -24,10 +24,15 @@ bool points_has_error_field(const struct points *p)
     return memchr(p->is_error, true, p->count) != NULL;
 }
 
+bool points_has_status_field(const struct points *p)
+{
+    return memchr(p->is_status, true, p->count) != NULL;
+}
+
 /* In the files. */
 static size_t count_values(const struct points *p, size_t k)
 {
-    return job_output_values(p->source->job, p->fields[k]);
+    return p->is_status[k] ? 1 : job_output_values(p->source->job, p->fields[k]);
 }
 
 bool points_is_series(const struct points *p, size_t k)
@@ -45,7 +50,7 @@ size_t points_count_series(const struct points *p)
 
 static size_t section_length(const struct points *p, size_t k)
 {
-    return p->source->job->outputs[p->fields[k]].section_length;
+    return p->is_status[k] ? 0 : p->source->job->outputs[p->fields[k]].section_length;
 }
 
 size_t points_section_length(const struct points *p)
@@ -117,16 +122,18 @@ static int choose_field(struct points *p, const char *name, struct err *err)
             return 0;
         }
     }
+    if (p->allows_status && strcmp(name, "status") == 0) {
+        p->is_status[p->count++] = true;
+        return 0;
+    }
     names[job->output_count] = NULL;
     err_set(err, ERR_USAGE, "%s has no output \"%.40s\"", p->source->label, name);
     const char *near = expr_nearest(name, names);
     return err_hint(err, "did you mean %s?", near ? near : names[0]);
 }
 
-int points_choose(struct points *p, struct source *source, const struct args *args, size_t all,
-                  struct err *err)
+static int choose_fields(struct points *p, const struct args *args, size_t all, struct err *err)
 {
-    *p = (struct points){.source = source};
     for (size_t o = 0; o < args->option_count; o++) {
         if (strcmp(args->options[o].spec->name, "field") != 0)
             continue;
@@ -135,11 +142,25 @@ int points_choose(struct points *p, struct source *source, const struct args *ar
         if (choose_field(p, args->options[o].value, err))
             return -1;
     }
-    for (size_t i = 0; p->count == i && i < all && i < source->job->output_count; i++)
+    for (size_t i = 0; p->count == i && i < all && i < p->source->job->output_count; i++)
         p->fields[p->count++] = i;
     for (size_t k = 0; k < p->count; k++)
         p->values[k] = count_values(p, k);
     return 0;
+}
+
+int points_choose(struct points *p, struct source *source, const struct args *args, size_t all,
+                  struct err *err)
+{
+    *p = (struct points){.source = source};
+    return choose_fields(p, args, all, err);
+}
+
+int points_choose_columns(struct points *p, struct source *source, const struct args *args,
+                          size_t all, struct err *err)
+{
+    *p = (struct points){.source = source, .allows_status = true};
+    return choose_fields(p, args, all, err);
 }
 
 /* A field's file of values or errors: its name and where its points begin. */
@@ -155,6 +176,8 @@ int points_open(struct points *p, struct buf *head, struct err *err)
     char file[FILE_NAME_ROOM];
     int rc = source_head(p->source, FILE_NAME_STATUS, 'u', 1, 1, &p->status_offset, NULL, err);
     for (size_t k = 0; k < p->count && rc == 0; k++) {
+        if (p->is_status[k])
+            continue;
         find_file(p, k, false, file);
         rc = source_head(p->source, file, 'f', sizeof(double), count_values(p, k), &p->offsets[k],
                          k == p->count - 1 ? head : NULL, err);
@@ -244,6 +267,12 @@ int points_values(const struct points *p, size_t k, uint64_t first, size_t count
                   const uint8_t *status, struct buf *out, struct err *err)
 {
     const double nothing = (double)NAN;
+    if (p->is_status[k]) {
+        buf_clear(out);
+        for (size_t i = 0; i < count; i++)
+            buf_add(out, &(double){status[i]}, sizeof(double));
+        return 0;
+    }
     if (!p->is_error[k])
         return read_field(p, k, false, sizeof nothing, &nothing, first, count, status, out, err);
     struct buf errors = {0};

@@ -16,6 +16,8 @@ struct points {
     size_t fields[JOB_OUTPUTS_MAX]; /* indices of the job's outputs */
     size_t values[JOB_OUTPUTS_MAX]; /* to read of a point: 1, or the times of a series */
     bool is_error[JOB_OUTPUTS_MAX]; /* the field is "NAME.error", the errors of that output */
+    bool is_status[JOB_OUTPUTS_MAX]; /* the field is "status", and its index means nothing */
+    bool allows_status;
     size_t time;                    /* the one that is read of series where values is 1 */
     uint64_t offsets[JOB_OUTPUTS_MAX], error_offsets[JOB_OUTPUTS_MAX], status_offset;
 };
@@ -24,6 +26,9 @@ struct points {
  * SIZE_MAX). ERR_USAGE with a suggestion when there is none of that name. */
 int points_choose(struct points *p, struct source *source, const struct args *args, size_t all,
                   struct err *err);
+/* The same, but "status" is a field too. It has no errors. */
+int points_choose_columns(struct points *p, struct source *source, const struct args *args,
+                          size_t all, struct err *err);
 
 /* The output alone that a file is called after, "out/mu.npy", if --field names none. */
 void points_choose_as_file(struct points *p, const struct args *args, const char *file);
@@ -36,6 +41,7 @@ const char *points_label(const struct points *p, size_t k, char out[POINTS_LABEL
 #define POINTS_LABEL(p, k) points_label(p, k, (char[POINTS_LABEL_MAX]){0})
 
 bool points_has_error_field(const struct points *p);
+bool points_has_status_field(const struct points *p);
 
 /* Whether field k is a series or a section, and the number of such fields. */
 bool points_is_series(const struct points *p, size_t k);

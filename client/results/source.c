@@ -235,6 +235,30 @@ int source_load_table(struct source *s, struct err *err)
     return rc;
 }
 
+int source_check(struct source *s, struct err *err)
+{
+    if (!s->connection || !s->final)
+        return 0;
+    int64_t tile = 0, damaged;
+    do {
+        cJSON *args = status_request_args(&s->view), *answer = NULL;
+        message_put_integer(args, "tile", tile);
+        if (call_broker(s->connection, "check", args, &answer, err))
+            return err->code == ERR_VERSION ? 0 : -1;
+        tile = message_get_integer(answer, "next", 0);
+        damaged = message_get_integer(answer, "damaged", 0);
+        if (!s->job->names_tiles) {
+            s->job->row_blocks = (uint32_t)message_get_integer(answer, "row_blocks", 1);
+            s->job->column_blocks = (uint32_t)message_get_integer(answer, "column_blocks", 1);
+        }
+        cJSON_Delete(answer);
+    } while (tile > 0 && damaged == 0);
+    if (damaged == 0)
+        return 0;
+    err_set(err, ERR_STORAGE, "the results of %s are damaged", s->label);
+    return err_hint(err, "repair them with `hillsweep verify %u`", s->view.id);
+}
+
 int source_version(struct source *s, char out[32], struct err *err)
 {
     cJSON *root = NULL;

@@ -108,6 +108,10 @@ int source_head(struct source *s, const char *file, char kind, size_t item_bytes
 /* Loads the values of the job's table of points, if it has one, and checks them. */
 int source_load_table(struct source *s, struct err *err);
 
+/* Has the broker compare a finished job with its checksums: ERR_STORAGE if it is damaged. This also
+ * sets the job's true tiles. Folders, and jobs on brokers before release 0.5, are not checked. */
+int source_check(struct source *s, struct err *err);
+
 /* The version of the broker that has the results; "" for a folder, or when it does not say. */
 int source_version(struct source *s, char out[32], struct err *err);
 

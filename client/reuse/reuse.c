@@ -10,6 +10,8 @@
 #include "common/results/point_status.h"
 #include "common/protocol/revision.h"
 #include "common/results/file_names.h"
+#include "common/results/piece_record.h"
+#include "common/results/piece_rectangle.h"
 #include "common/results/reused.h"
 #include "common/results/revisions.h"
 #include "common/results/tile_record.h"
@@ -27,7 +29,7 @@ struct plane {
 struct loaded_source {
     const struct reuse_source *files;
     struct job *job;
-    struct buf records, status;
+    struct buf pieces, records, status;
     struct plane plane[2 * JOB_OUTPUTS_MAX]; /* in the order of a tile's checksum */
     size_t plane_count;
 };
@@ -46,6 +48,14 @@ static int read_file(const struct loaded_source *s, const char *file, uint64_t o
     return 0;
 }
 
+/* A missing file counts as empty. */
+static int read_optional(const struct loaded_source *s, const char *file, uint64_t most,
+                         struct buf *out, struct err *err)
+{
+    const int rc = read_file(s, file, 0, most, out, err);
+    return rc != 0 && err->code != ERR_STORAGE && err->code != ERR_USAGE ? -1 : 0;
+}
+
 static int read_array(const struct loaded_source *s, const char *file, uint64_t bytes,
                       struct buf *out, struct err *err)
 {
@@ -59,10 +69,10 @@ static int check_revision(const struct loaded_source *s, struct err *err)
 {
     struct buf text = {0};
     struct revisions found;
-    const int rc = read_file(s, REVISIONS_FILE, 0, REVISIONS_BYTES_MAX, &text, err);
+    const int rc = read_optional(s, REVISIONS_FILE, REVISIONS_BYTES_MAX, &text, err);
     revisions_parse(buf_text(&text), &found);
     buf_fini(&text);
-    if (rc != 0 && err->code != ERR_STORAGE && err->code != ERR_USAGE)
+    if (rc != 0)
         return -1;
     if (found.count == 0) {
         err_set(err, ERR_JOB_REFUSED, "its solver revision is not recorded");
@@ -118,7 +128,8 @@ static int load_results(struct loaded_source *s, struct err *err)
     if (job_points(job) * job_point_bytes(job) > (uint64_t)SOURCE_GIB_MAX << 30)
         return err_set(err, ERR_JOB_REFUSED, "its results exceed the limit of %d GiB",
                        SOURCE_GIB_MAX);
-    if (read_file(s, FILE_NAME_RECORDS, 0, (uint64_t)JOB_TILES_MAX * TILE_RECORD_BYTES, &s->records,
+    if (read_optional(s, PIECE_RECORD_FILE, UINT32_MAX, &s->pieces, err) != 0 ||
+        read_file(s, FILE_NAME_RECORDS, 0, (uint64_t)JOB_TILES_MAX * TILE_RECORD_BYTES, &s->records,
                   err) != 0 ||
         read_array(s, FILE_NAME_STATUS, job_points(job), &s->status, err) != 0)
         return -1;
@@ -131,32 +142,59 @@ static int load_results(struct loaded_source *s, struct err *err)
 
 /* ---- damage ---- */
 
-static uint32_t continue_crc(uint32_t crc, const struct job *job, const struct job_tile *tile,
+static uint32_t continue_crc(uint32_t crc, const struct job *job, const struct piece_record *piece,
                              const struct buf *array, size_t point_bytes)
 {
-    for (size_t row = tile->row0; row < tile->row1; row++)
-        crc = crc32c(crc, array->data + (row * job_columns(job) + tile->column0) * point_bytes,
-                     (tile->column1 - tile->column0) * point_bytes);
+    struct job_tile r;
+    for (size_t done = 0; done < piece->count;) {
+        done += piece_rectangle(job, piece->tile, piece->first + done, piece->count - done, &r);
+        for (size_t row = r.row0; row < r.row1; row++)
+            crc = crc32c(crc, array->data + (row * job_columns(job) + r.column0) * point_bytes,
+                         (r.column1 - r.column0) * point_bytes);
+    }
     return crc;
 }
 
-/* A copy gets a new checksum, which would hide the damage. An unfinished tile has no record. */
-static void discard_if_damaged(struct loaded_source *s, uint32_t number)
+/* Copies the statuses of a piece, or of a whole tile, to `status` if its checksum matches. */
+static void accept_if_intact(const struct loaded_source *s, const struct piece_record *piece,
+                             uint32_t seed, uint8_t *status)
 {
-    const struct job_tile tile = job_tile(s->job, number);
-    const size_t offset = (size_t)number * TILE_RECORD_BYTES;
-    struct tile_record record;
-    if (offset + TILE_RECORD_BYTES > s->records.len ||
-        !tile_record_decode(s->records.data + offset, &record))
-        return;
-    uint32_t crc = 0;
+    uint32_t crc = seed;
     for (size_t k = 0; k < s->plane_count; k++)
-        crc = continue_crc(crc, s->job, &tile, &s->plane[k].data, s->plane[k].point_bytes);
-    if (continue_crc(crc, s->job, &tile, &s->status, 1) == record.crc)
+        crc = continue_crc(crc, s->job, piece, &s->plane[k].data, s->plane[k].point_bytes);
+    if (continue_crc(crc, s->job, piece, &s->status, 1) != piece->crc)
         return;
-    for (size_t row = tile.row0; row < tile.row1; row++)
-        memset(s->status.data + row * job_columns(s->job) + tile.column0, POINT_OPEN,
-               tile.column1 - tile.column0);
+    struct job_tile r;
+    for (size_t done = 0; done < piece->count;) {
+        done += piece_rectangle(s->job, piece->tile, piece->first + done, piece->count - done, &r);
+        for (size_t row = r.row0; row < r.row1; row++) {
+            const size_t point = row * job_columns(s->job) + r.column0;
+            memcpy(status + point, s->status.data + point, r.column1 - r.column0);
+        }
+    }
+}
+
+/* A copy gets a new checksum, which would hide damage. So a point counts as unsolved unless a
+ * checksum confirms it. */
+static void discard_unconfirmed(struct loaded_source *s)
+{
+    struct buf status = {0};
+    struct tile_record record;
+    struct piece_record piece;
+    memset(buf_grow(&status, s->status.len), POINT_OPEN, s->status.len);
+    const size_t records = s->records.len / TILE_RECORD_BYTES;
+    for (uint32_t tile = 0; tile < job_tile_count(s->job) && tile < records; tile++) {
+        if (!tile_record_decode(s->records.data + (size_t)tile * TILE_RECORD_BYTES, &record))
+            continue;
+        piece = (struct piece_record){
+            .tile = tile, .count = (uint32_t)job_tile_points(s->job, tile), .crc = record.crc};
+        accept_if_intact(s, &piece, 0, status.data);
+    }
+    for (size_t at = PIECE_RECORD_START; piece_record_next(&s->pieces, s->job, &at, &piece);)
+        accept_if_intact(s, &piece, piece_record_seed(piece.tile, piece.first, piece.count),
+                         status.data);
+    buf_fini(&s->status);
+    s->status = status;
 }
 
 /* ---- writing ---- */
@@ -234,8 +272,7 @@ static int collect(struct loaded_source *s, struct job *job, struct buf *out, st
         load_job(s, err) != 0 || difference_check(job, s->job, err) != 0 ||
         load_table(s, err) != 0 || load_results(s, err) != 0)
         return -1;
-    for (uint32_t tile = 0; tile < job_tile_count(s->job); tile++)
-        discard_if_damaged(s, tile);
+    discard_unconfirmed(s);
     matching_adopt_values(job, s->job);
     write_file(s, job, out);
     return 0;
@@ -250,6 +287,7 @@ int reuse_collect(struct job *job, const struct reuse_source *source, struct buf
         err_prefix(err, "cannot reuse %s", source->label);
     for (size_t k = 0; k < s.plane_count; k++)
         buf_fini(&s.plane[k].data);
+    buf_fini(&s.pieces);
     buf_fini(&s.records);
     buf_fini(&s.status);
     job_destroy(s.job);

@@ -7,6 +7,7 @@
 
 /* The file with the results that a job takes over from another one (PROTOCOL.md, section 7). The
  * client writes it, the broker stores it, and a worker merges one block of it into each tile.
+ * A finished job keeps only the header.
  *
  *   file:   header, u64 offset of each tile's block, u64 size of the file, blocks
  *   block:  empty, or: u32 CRC-32C of the rest, u8 status of each point of the tile (0: not

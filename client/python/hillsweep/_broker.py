@@ -94,7 +94,7 @@ class Job(Future[Any]):
         """Wait until the job is done and return its chart, which the first call downloads.
 
         Raises TimeoutError after `timeout` seconds, unless the download is making progress. A
-        later call continues the download.
+        later call continues the download. Raises OSError if the stored results are damaged.
         """
         is_first = self._chart is None
         chart = self._wait_for_chart(_to_timeout(timeout))
@@ -162,6 +162,20 @@ class Job(Future[Any]):
         chart = self._broker._read_chart(self.id)
         self._ask("status")
         return chart
+
+    def _check_integrity(self) -> None:
+        """Have the broker compare the results of a finished job with their checksums."""
+        if "check" not in self._broker._request("ping").get("features", ()):
+            return
+        tile = 0
+        while (answer := self._ask("check", tile=tile))["damaged"] == 0:
+            if (tile := answer["next"]) == 0:
+                return
+        self._ask("status")  # the files may be missing because the job was just deleted
+        raise OSError(
+            f"the results of job {self.id} are damaged; repair them with "
+            f"`hillsweep verify {self.id}`"
+        )
 
     def _check_changeable(self) -> None:
         if self._refusal is not None:
@@ -430,6 +444,7 @@ class Broker:
         while True:
             try:
                 chart = job._read_chart()
+                job._check_integrity()
             except ConnectionError:
                 if self._closed:
                     raise

@@ -1,0 +1,63 @@
+#include "common/results/piece_record.h"
+
+#include "common/results/point_status.h"
+#include "common/simd/crc32c.h"
+#include <string.h>
+
+struct record_header {
+    uint32_t tile, first, count, crc, status_count;
+};
+
+bool piece_record_is_file(const struct buf *file)
+{
+    return file->len >= PIECE_RECORD_START &&
+           memcmp(file->data, PIECE_RECORD_MAGIC, PIECE_RECORD_MAGIC_BYTES) == 0;
+}
+
+void piece_record_begin(struct buf *file, uint64_t uid)
+{
+    buf_add(file, PIECE_RECORD_MAGIC, PIECE_RECORD_MAGIC_BYTES);
+    buf_add(file, &uid, sizeof uid);
+}
+
+static bool are_all_done(const struct piece_record *record)
+{
+    for (size_t i = 0; record->status != NULL && i < record->count; i++)
+        if (record->status[i] != POINT_DONE)
+            return false;
+    return true;
+}
+
+void piece_record_append(struct buf *file, const struct piece_record *record)
+{
+    const struct record_header header = {record->tile, record->first, record->count, record->crc,
+                                         are_all_done(record) ? 0 : record->count};
+    buf_add(file, &header, sizeof header);
+    if (header.status_count > 0)
+        buf_add(file, record->status, header.status_count);
+}
+
+bool piece_record_next(const struct buf *file, const struct job *job, size_t *offset,
+                       struct piece_record *out)
+{
+    struct record_header h;
+    const size_t status_offset = *offset + sizeof h;
+    if (status_offset > file->len)
+        return false;
+    memcpy(&h, file->data + *offset, sizeof h);
+    if (h.tile >= job_tile_count(job) || h.count == 0 ||
+        (uint64_t)h.first + h.count > job_tile_points(job, h.tile) ||
+        (h.status_count != 0 && h.status_count != h.count) ||
+        h.status_count > file->len - status_offset)
+        return false;
+    *out = (struct piece_record){h.tile, h.first, h.count, h.crc,
+                                 h.status_count > 0 ? file->data + status_offset : NULL};
+    *offset = status_offset + h.status_count;
+    return true;
+}
+
+uint32_t piece_record_seed(uint32_t tile, uint32_t first, uint32_t count)
+{
+    const uint32_t position[] = {tile, first, count};
+    return crc32c(0, position, sizeof position);
+}

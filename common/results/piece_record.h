@@ -1,0 +1,41 @@
+#ifndef COMMON_RESULTS_PIECE_RECORD_H
+#define COMMON_RESULTS_PIECE_RECORD_H
+
+#include "common/base/buf.h"
+#include "common/job/job.h"
+
+/* The file that lists the stored pieces of a job's unfinished tiles, with their checksums. The
+ * values of the pieces are in the result files. The file exists only while there are such pieces.
+ *
+ *   file:    u64 magic, u64 uid of the job, records
+ *   record:  u32 tile, first, count, crc, status_count; then status_count u8 statuses
+ *
+ * status_count is `count`, or 0 if all points are POINT_DONE. The checksum continues
+ * piece_record_seed over the values and the errors of each output, and then over all statuses. */
+
+#define PIECE_RECORD_FILE  "pieces.crc"
+#define PIECE_RECORD_MAGIC "HSPiece1"
+
+enum { PIECE_RECORD_MAGIC_BYTES = 8, PIECE_RECORD_START = 16 };
+
+struct piece_record {
+    uint32_t tile, first, count, crc;
+    const uint8_t *status; /* [count], borrowed; NULL if all points are POINT_DONE */
+};
+
+/* Whether the bytes begin with the magic number. */
+bool piece_record_is_file(const struct buf *file);
+
+/* Appends the beginning of a file. */
+void piece_record_begin(struct buf *file, uint64_t uid);
+void piece_record_append(struct buf *file, const struct piece_record *record);
+
+/* Reads the record at *offset, which starts as PIECE_RECORD_START, and advances *offset. Returns
+ * false at the end of the file, and at a record that does not fit the job. */
+bool piece_record_next(const struct buf *file, const struct job *job, size_t *offset,
+                       struct piece_record *out);
+
+/* Returns the checksum of a piece's position. */
+uint32_t piece_record_seed(uint32_t tile, uint32_t first, uint32_t count);
+
+#endif
