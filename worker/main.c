@@ -113,7 +113,7 @@ static int read_settings(const struct args *args, struct settings *s, struct err
 static const struct option_spec OPTIONS[] = {
     {"broker", 0, "ENDPOINT",
      "the broker's address: tcp://host:port or ipc://path (default $HILLSWEEP_BROKER, else the "
-     "address in the key file)"},
+     "address in the key file, else $HILLSWEEP_FALLBACK_BROKER)"},
     {"keys", 0, "FILE|DIR",
      "this worker's key file (default $HILLSWEEP_KEYS, else /etc/hillsweep/keys)"},
     {"threads", 'j', "N",
@@ -256,23 +256,41 @@ static int probe(const struct settings *s, struct err *err)
     return rc;
 }
 
+/* Where the broker is, and where the key for it is. */
+struct destination {
+    const char *endpoint, *keys;
+    char address[KEY_ADDRESS_ROOM], folder[KEY_FOLDER_ROOM];
+};
+
+static int find_destination(const struct settings *s, struct destination *to, struct err *err)
+{
+    *to = (struct destination){.endpoint = s->broker, .keys = s->keys};
+    if (s->broker && *s->broker)
+        return 0;
+    if ((!s->keys || !*s->keys) && key_find_default_folder(ROLE_WORKER, to->folder))
+        to->keys = to->folder;
+    if (key_find_address(to->keys, ROLE_WORKER, to->address, err))
+        return -1;
+    to->endpoint = *to->address ? to->address : getenv("HILLSWEEP_FALLBACK_BROKER");
+    if (to->endpoint && *to->endpoint)
+        return 0;
+    err_set(err, ERR_USAGE, "the required option --broker is missing");
+    return err_hint(err, "give the broker's address, as in --broker tcp://127.0.0.1:7117");
+}
+
 static int work(const struct settings *s, struct err *err)
 {
-    char host[UV_MAXHOSTNAMESIZE] = "", address[KEY_ADDRESS_ROOM];
+    char host[UV_MAXHOSTNAMESIZE] = "";
+    struct destination to;
     uv_os_gethostname(host, &(size_t){sizeof host});
     host[NAME_CHARS_MAX] = '\0';
-    const char *endpoint = s->broker && *s->broker ? s->broker : address;
-    if (endpoint == address && key_find_address(s->keys, ROLE_WORKER, address, err))
+    if (find_destination(s, &to, err))
         return -1;
-    if (!*endpoint) {
-        err_set(err, ERR_USAGE, "the required option --broker is missing");
-        return err_hint(err, "give the broker's address, as in --broker tcp://127.0.0.1:7117");
-    }
     if (!s->full)
         priority_lower_process(yield_policy_core_share(&s->rules), s->threads);
     struct loop_config config = {
-        .endpoint = endpoint,
-        .keys = s->keys,
+        .endpoint = to.endpoint,
+        .keys = to.keys,
         .host = s->name ? s->name : host,
         .threads = s->threads,
         .share = s->share,

@@ -129,6 +129,10 @@ int config_read(const struct config_places *p, struct config *out, struct err *e
             return -1;
         take_key_address(out);
     }
+    char folder[KEY_FOLDER_ROOM];
+    if (!is_said(out, BROKER) && !is_said(out, KEYS) &&
+        key_find_default_folder(ROLE_CLIENT | ROLE_ADMIN, folder) && take(out, KEYS, folder, folder))
+        take_key_address(out);
     return read_word(CONFIG_DEFAULT_BROKER, BROKER, "the default setting", false, out, err);
 }
 

@@ -6,7 +6,7 @@
 /* Where the broker is and which key opens it: the flag, else HILLSWEEP_BROKER and HILLSWEEP_KEYS,
  * else the user's file, else the machine's, else the default. A file has lines "name = value" of
  * the names broker and keys; "#" begins a comment. The address in a key file ranks just below the
- * place that names that key. */
+ * place that names that key. That of a key in a default folder ranks just above the default. */
 
 #define CONFIG_DEFAULT_BROKER "tcp://127.0.0.1:7117"
 #define CONFIG_VALUE_MAX      256

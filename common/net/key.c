@@ -304,20 +304,34 @@ int key_find_address(const char *place, unsigned roles, char address[KEY_ADDRESS
     return rc;
 }
 
-static int search_defaults(unsigned roles, struct key *key, bool *have, struct err *err)
+/* If a key is found, `folder` says where. */
+static int search_defaults(unsigned roles, struct key *key, bool *have,
+                           char folder[KEY_FOLDER_ROOM], struct err *err)
 {
-    char mine[4096] = "";
+    char mine[KEY_FOLDER_ROOM] = "";
     const char *xdg = getenv("XDG_CONFIG_HOME"), *home = getenv("HOME");
     if (xdg && *xdg)
         snprintf(mine, sizeof mine, "%s/hillsweep/keys", xdg);
     else if (home && *home)
         snprintf(mine, sizeof mine, "%s/.config/hillsweep/keys", home);
     const char *const places[] = {mine, "/etc/hillsweep/keys"};
-    for (size_t i = 0; i < 2 && !*have; i++)
-        if (is_folder(places[i]) && access(places[i], R_OK | X_OK) == 0 &&
-            search(places[i], roles, key, have, err))
+    for (size_t i = 0; i < 2 && !*have; i++) {
+        snprintf(folder, KEY_FOLDER_ROOM, "%s", places[i]);
+        if (is_folder(folder) && access(folder, R_OK | X_OK) == 0 &&
+            search(folder, roles, key, have, err))
             return -1;
+    }
     return 0;
+}
+
+bool key_find_default_folder(unsigned roles, char folder[KEY_FOLDER_ROOM])
+{
+    struct key key = {0};
+    bool have = false;
+    const bool has_address =
+        search_defaults(roles, &key, &have, folder, &(struct err){0}) == 0 && *key.address != '\0';
+    key_wipe(&key);
+    return has_address;
 }
 
 int key_for(const char *endpoint, const char *place, unsigned roles, struct key *key, bool *have,
@@ -335,5 +349,6 @@ int key_for(const char *endpoint, const char *place, unsigned roles, struct key 
         *have = true;
         return key_find(place, roles, key, err);
     }
-    return kind == ENDPOINT_NETWORK ? search_defaults(roles, key, have, err) : 0;
+    char folder[KEY_FOLDER_ROOM];
+    return kind == ENDPOINT_NETWORK ? search_defaults(roles, key, have, folder, err) : 0;
 }

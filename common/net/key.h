@@ -51,6 +51,9 @@ int key_find(const char *place, unsigned roles, struct key *key, struct err *err
 
 /* ERR_USAGE unless a key file can hold this address, and other machines can connect to it. */
 int key_check_address(const char *address, struct err *err);
+/* Whether the default folders hold one suitable key, which has an address. Names that folder. */
+enum { KEY_FOLDER_ROOM = 1024 };
+bool key_find_default_folder(unsigned roles, char folder[KEY_FOLDER_ROOM]);
 /* Copies the address of the key at `place`, which is as for key_for; "" if there is none. */
 int key_find_address(const char *place, unsigned roles, char address[KEY_ADDRESS_ROOM],
                      struct err *err);

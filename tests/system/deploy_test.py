@@ -85,16 +85,29 @@ class Deploy(House):
         self.assertIn("dpkg-shlibdeps is not here", p.stderr)
         self.assertFalse(os.path.exists(self.path("packages")))
 
+    def expand_submit_file(self, **macros):
+        """Returns the settings of worker.sub as HTCondor's own parser expands them."""
+        cache = os.environ.get("XDG_CACHE_HOME") or os.path.expanduser("~/.cache")
+        python = f"{cache}/hillsweep/htcondor/bin/python"
+        if not os.path.exists(python):
+            self.skipTest("HTCondor's parser is not installed; run deploy/install-deps")
+        script = ("import htcondor2, json, sys; s = htcondor2.Submit(sys.stdin.read());"
+                  "print(json.dumps({key: s.expand(key) for key in s}))")
+        text = "".join(f"{name} = {value}\n" for name, value in macros.items()) + read("htcondor/worker.sub")
+        return json.loads(subprocess.run([python, "-I", "-c", script], input=text, text=True, check=True,
+                                         stdout=subprocess.PIPE, env={"CONDOR_CONFIG": os.devnull}).stdout)
+
     def test_htcondor(self):
-        text = read("htcondor/worker.sub")
-        settings = dict(re.findall(r"^(\w+)\s*=\s*(.*)$", text, re.M))
-        self.assertEqual(settings["executable"], "$(worker:/usr/bin/hillsweep-worker)")
-        self.assert_runs(["hillsweep-worker"] + shlex.split(settings["arguments"].strip('"')))
-        asked = set(re.findall(r"\$\((\w+)\)|\$F\w+\((\w+)\)", text))
-        asked = {a or b for a, b in asked} - {"ClusterId", "ProcId", "Cpus", "idle_exit", "idle_option", "broker_option"}
-        told = set(re.findall(r"(\w+)=", re.search(r"condor_submit (.*)", text).group(1)))
-        self.assertEqual(asked, told)
-        self.assertRegex(text, r"(?m)^queue \$\(workers\)$")
+        required = {"key": "/home/me/pool.key", "workers": 2}
+        plain = self.expand_submit_file(**required)
+        full = self.expand_submit_file(**required, worker="./my-worker", broker=self.endpoint, idle_exit="10min")
+        self.assertEqual((plain["executable"], full["executable"]), ("/usr/bin/hillsweep-worker", "./my-worker"))
+        self.assertEqual(plain["on_exit_remove"], "false")
+        self.assertNotIn("--broker", plain["arguments"])
+        self.assertRegex(full["arguments"], f"--broker {self.endpoint} --keys pool.key .* --idle-exit 10min")
+        for settings in plain, full:
+            self.assert_runs(["hillsweep-worker", *shlex.split(settings["arguments"].strip('"'))])
+            self.assertNotRegex(" ".join(settings.values()), r"(?<!\$)\$\(", "a macro is not expanded")
 
     def test_slurm(self):
         text = read("slurm/worker.sbatch")

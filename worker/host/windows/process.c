@@ -3,13 +3,33 @@
 
 #include "common/base/buf.h"
 #include "common/base/err.h"
+#include <stdlib.h>
 #include <windows.h>
 
 #include <shellapi.h>
 
+static DWORD console_mode;
+
+static void restore_console(void)
+{
+    SetConsoleMode(GetStdHandle(STD_INPUT_HANDLE), console_mode);
+}
+
+/* In QuickEdit mode, a click in the console blocks the next log line, and so the event loop. */
+static void disable_quick_edit(void)
+{
+    HANDLE input = GetStdHandle(STD_INPUT_HANDLE);
+    if (!GetConsoleMode(input, &console_mode))
+        return;
+    console_mode |= ENABLE_EXTENDED_FLAGS;
+    if (SetConsoleMode(input, console_mode & ~(DWORD)ENABLE_QUICK_EDIT_MODE))
+        atexit(restore_console);
+}
+
 /* The C library's arguments are in the ANSI code page, which cannot hold every file name. */
 int process_init(int argc, char ***argv)
 {
+    disable_quick_edit();
     wchar_t **wide = CommandLineToArgvW(GetCommandLineW(), &argc);
     if (!wide)
         abort(); /* out of memory */
