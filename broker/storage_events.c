@@ -56,6 +56,7 @@ static void note_submitted(struct server *s, const struct storage_event *e)
     }
     job->stage = CATALOGUE_READY;
     job->points_reused = e->data_bytes;
+    job->has_current_revision = true;
     log_info("job submitted job=%u name=\"%s\" owner=%s points=%" PRIu64 " tiles=%u", job->id,
              job->job->name, *job->owner ? job->owner : "-", job_points(job->job),
              job_tile_count(job->job));
@@ -209,6 +210,7 @@ void storage_events_recover(struct server *s)
         job->submitted_s = known->submitted_s;
         job->finished_s = known->finished_s;
         job->points_reused = known->points_reused;
+        job->has_current_revision = known->has_current_revision;
         job->saved_cpu_us = known->cpu_us;
         job->stage = CATALOGUE_READY;
         job->table_bytes = known->table_bytes;

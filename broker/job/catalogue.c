@@ -3,6 +3,7 @@
 
 #include "common/base/search.h"
 
+#include "common/simd/crc32c.h"
 #include <stdlib.h>
 #include <string.h>
 
@@ -56,6 +57,7 @@ struct catalogue_job *catalogue_add(struct catalogue *c, uint32_t id, struct job
     e->job = job;
     e->shape.job = job;
     e->document_bytes = catalogue_document(e)->len;
+    e->document_crc = crc32c(0, e->document.data, e->document.len);
     catalogue_end(e); /* until a worker asks */
     c->jobs = mem_resize(c->jobs, c->count + 1, sizeof *c->jobs);
     size_t at = c->count++;
@@ -63,6 +65,19 @@ struct catalogue_job *catalogue_add(struct catalogue *c, uint32_t id, struct job
         c->jobs[at] = c->jobs[at - 1];
     c->jobs[at] = e;
     return e;
+}
+
+struct catalogue_usage catalogue_measure(const struct catalogue *c, const char *user)
+{
+    struct catalogue_usage usage = {0};
+    for (size_t i = 0; i < c->count; i++) {
+        const struct catalogue_job *e = c->jobs[i];
+        if (e->finished_s != 0 && strcmp(e->owner, user) != 0)
+            continue;
+        usage.jobs++;
+        usage.bytes += e->document_bytes + e->table_bytes;
+    }
+    return usage;
 }
 
 void catalogue_remove(struct catalogue *c, uint32_t id)

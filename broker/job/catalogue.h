@@ -28,6 +28,8 @@ struct catalogue_job {
     uint64_t saved_cpu_us; /* the processor time that storage was last given */
     struct buf document; /* empty until a worker asks */
     size_t document_bytes;
+    uint32_t document_crc;
+    bool has_current_revision; /* no other revision of the solver has contributed results */
     size_t table_bytes; /* of the drive table that storage was given; 0: none */
     bool table_is_durable;
     uint32_t table_sender;    /* the worker that may send the table, until its turn is over */
@@ -60,6 +62,14 @@ struct catalogue_job *catalogue_get_by_key(const struct catalogue *c,
 struct catalogue_job *catalogue_at(const struct catalogue *c, size_t i); /* NULL: past the end */
 size_t catalogue_count_before(const struct catalogue *c, int64_t id); /* jobs with lower numbers */
 size_t catalogue_count(const struct catalogue *c);
+
+/* What counts towards the limits when this user submits a job: the user's own jobs, and the
+ * unfinished jobs of all others. */
+struct catalogue_usage {
+    size_t jobs;
+    uint64_t bytes; /* of their documents and drive tables */
+};
+struct catalogue_usage catalogue_measure(const struct catalogue *c, const char *user);
 
 struct deleted_jobs *catalogue_deleted(struct catalogue *c); /* borrowed */
 /* As deleted_jobs_find. */

@@ -54,6 +54,11 @@ enum workers_order { WORKERS_PAUSE, WORKERS_RESUME, WORKERS_LIMIT, WORKERS_STOP 
 cJSON *workers_control(struct server *s, enum workers_order order, const cJSON *args,
                        struct err *err);
 
+/* Returns the user's identical job of the current solver revision, if that is queued or running, or
+ * if it has succeeded and is the user's newest job. Otherwise returns NULL. */
+const struct catalogue_job *identical_find(struct server *s, const char *user,
+                                           const struct job *job);
+
 /* Sends NOTICEs about a job to the client from now on. */
 void watch_add(struct server *s, const struct route *route, uint64_t tag, uint32_t job);
 

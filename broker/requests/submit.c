@@ -33,7 +33,7 @@ static struct job *uploaded_job(struct request *r, uint64_t key)
 }
 
 /* Checks what one job may take, and all jobs together. */
-static int check_quota(struct request *r, const struct job *job)
+static int check_quota(struct request *r, const char *user, const struct job *job)
 {
     enum { JOBS_MAX = 10000 };
     static const uint64_t documents_max = (uint64_t)1 << 30;
@@ -48,17 +48,13 @@ static int check_quota(struct request *r, const struct job *job)
             &r->err,
             "use fewer points or a shorter time span, or restart the broker with a larger --quota");
     }
-    uint64_t bytes = 0;
-    size_t count = 0;
-    const struct catalogue_job *e;
-    for (; (e = catalogue_at(r->s->catalogue, count)); count++)
-        bytes += e->document_bytes + e->table_bytes;
-    if (count < JOBS_MAX && bytes < documents_max)
+    const struct catalogue_usage used = catalogue_measure(r->s->catalogue, user);
+    if (used.jobs < JOBS_MAX && used.bytes < documents_max)
         return 0;
     err_set(&r->err, ERR_JOB_REFUSED,
-            "the broker has no room for another job: it already holds %zu jobs, whose definitions "
-            "take %" PRIu64 " MiB",
-            count, bytes >> 20);
+            "the broker has no room for another job: it already holds %zu jobs that are yours or "
+            "unfinished, whose definitions take %" PRIu64 " MiB",
+            used.jobs, used.bytes >> 20);
     return err_hint(&r->err, "delete old jobs with `hillsweep delete JOB`");
 }
 
@@ -80,11 +76,17 @@ static int store_job(struct request *r, uint64_t key, int32_t priority, struct j
     const uint64_t bytes =
         parameter_table_bytes(job) + (uint64_t)(reused_bytes > 0 ? reused_bytes : 0);
     FILE *attachment = bytes > 0 ? attach_take(r, key, bytes) : NULL;
-    if ((bytes > 0 && !attachment) || check_revision(r) || check_quota(r, job)) {
+    char user[KEY_NAME_MAX + 1];
+    auth_name(s->auth, r->from->user, user);
+    const struct catalogue_job *identical =
+        message_get_bool(r->args, "continue", false) ? identical_find(s, user, job) : NULL;
+    if (identical)
+        reply_json(s, r->from, r->tag, job_status_format(s, identical));
+    if (identical || (bytes > 0 && !attachment) || check_revision(r) || check_quota(r, user, job)) {
         if (attachment)
             fclose(attachment);
         job_destroy(job);
-        return -1;
+        return identical ? 0 : -1;
     }
     struct catalogue_job *e = catalogue_add(s->catalogue, storage_next_job(s->storage), job);
     e->key = key;

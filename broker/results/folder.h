@@ -75,6 +75,7 @@ bool folder_has_open_files(const struct result_folder *f);
  * broker's solver revision, before results are committed; and its removal. */
 void provenance_format_new(struct buf *out);
 int provenance_record(struct result_folder *f, bool has_results, struct err *err);
+bool provenance_is_current(const struct result_folder *f); /* it names only this revision */
 void provenance_remove(const struct result_folder *f);
 
 /* Writes w.npy from a drive table (PROTOCOL.md, section 7). */

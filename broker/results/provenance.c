@@ -48,6 +48,14 @@ int provenance_record(struct result_folder *f, bool has_results, struct err *err
     return rc;
 }
 
+bool provenance_is_current(const struct result_folder *f)
+{
+    char path[PATH_MAX];
+    struct revisions found;
+    folder_path(f, REVISIONS_FILE, path);
+    return read_revisions(path, &found) && found.count == 1 && found.list[0] == REVISION_SOLVER;
+}
+
 void provenance_remove(const struct result_folder *f)
 {
     char path[PATH_MAX];

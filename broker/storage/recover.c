@@ -365,6 +365,7 @@ void recover_describe(const struct storage_job *j, struct recovered_job *job)
     job->finished_s = j->record.finished_s;
     job->points_failed = j->points_failed;
     job->points_reused = input_files_count_reused(&j->folder, j->record.key);
+    job->has_current_revision = provenance_is_current(&j->folder);
     memcpy(job->reason, j->record.reason, sizeof job->reason);
     memcpy(job->owner, j->record.owner, sizeof job->owner);
     if (j->over)

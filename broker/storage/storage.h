@@ -58,6 +58,7 @@ struct recovered_job {
     int64_t submitted_s, finished_s; /* Unix time; 0: not yet */
     uint32_t frontier;
     uint64_t points_failed, points_reused, cpu_us;
+    bool has_current_revision; /* of the solver, and no other */
 
     /* The caller may take these (and set NULL here); else they are freed by storage_close. */
     struct job *job;

@@ -117,7 +117,7 @@ static int find_or_submit(struct run *run, struct connection *connection, struct
     if (read_source(run, run->folder.path, err))
         return -1;
     const struct submission submission = {run->job.job, submission_key(&run->job.canonical), 0,
-                                          run->reused};
+                                          run->reused, false};
     if (submission_send(connection, &submission, &run->view.id, &run->status, err))
         return -1;
     buf_fini(&run->reused);

@@ -47,7 +47,7 @@ static int load_job(struct session *s, size_t index, size_t count, struct loaded
     const char *text = args_value(s->args, "priority");
     if (text && integer_parse(text, -1000, 1000, "the priority", &priority, err))
         return -1;
-    out->submission = (struct submission){job, random_u64() | 1, (int)priority, {0}};
+    out->submission = (struct submission){job, random_u64() | 1, (int)priority, {0}, false};
     return from_collect(s, &out->file, NULL, &out->submission.reused, err);
 }
 

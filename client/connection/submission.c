@@ -88,6 +88,8 @@ static int send_job(struct connection *connection, const struct submission *s, u
     job_encode(s->job, &document);
     struct json_out *object = describe_upload(s->key, document.data, document.len);
     json_put_integer(object, "priority", s->priority);
+    if (s->may_continue)
+        json_put_bool(object, "continue", true);
     if (s->reused.len > 0) {
         json_put_integer(object, "reused_bytes", (int64_t)s->reused.len);
         json_put_integer(object, "reused_revision", REVISION_SOLVER);
@@ -123,6 +125,7 @@ int submission_send(struct connection *connection, const struct submission *subm
     struct job flat = *job; /* borrows all that it points to */
     flat.row_blocks = (uint32_t)((job_rows(job) + JOB_TILE_ROWS_MAX - 1) / JOB_TILE_ROWS_MAX);
     *err = (struct err){0};
-    const struct submission again = {&flat, submission->key ^ 2, submission->priority, {0}};
+    const struct submission again = {
+        .job = &flat, .key = submission->key ^ 2, .priority = submission->priority};
     return send_job(connection, &again, id, json, err);
 }

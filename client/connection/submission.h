@@ -11,6 +11,7 @@ struct submission {
     uint64_t key;
     int priority;
     struct buf reused; /* the file of common/results/reused.h, or empty; it gets the key as uid */
+    bool may_continue; /* the broker may answer with an identical job (PROTOCOL.md, `submit`) */
 };
 
 /* Sends a job to the broker; *json gets its status as text, *id its number. */

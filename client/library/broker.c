@@ -3,6 +3,7 @@
 
 #include "client/connection/change.h"
 #include "client/connection/submission.h"
+#include "client/library/broker.h"
 #include "client/library/entry.h"
 #include "client/library/zmq.h"
 #include "client/reuse/reuse.h"
@@ -35,8 +36,8 @@ struct call {
     void (*work)(void *arg);
     const char *first, *second;
     size_t length;
-    int priority;
-    unsigned job, source;
+    struct broker_options options;
+    unsigned job;
     unsigned boot_count; /* of the connection, when the source was first read; 0 before that */
     uint64_t offset;
     void *out;
@@ -164,7 +165,7 @@ static int read_source(void *arg, const char *file, uint64_t offset, size_t leng
     struct call *c = arg;
     struct connection *connection = c->broker->connection;
     struct connection_page page;
-    if (connection_fetch(connection, c->source, file, offset, length, out, &page, err) != 0)
+    if (connection_fetch(connection, c->options.source, file, offset, length, out, &page, err) != 0)
         return -1;
     if (c->boot_count == 0)
         c->boot_count = connection_count_boots(connection);
@@ -182,15 +183,17 @@ static void submit_job(void *arg)
     if (c->rc != 0)
         return;
     c->rc = connect_broker(c->broker, &c->err);
-    struct submission submission = {job, random_u64() | 1, c->priority, {0}};
+    struct submission submission = {
+        job, c->options.uid, c->options.priority, {0}, c->options.may_continue};
     char label[24];
-    snprintf(label, sizeof label, "job %u", c->source);
-    if (c->rc == 0 && c->source != 0)
+    snprintf(label, sizeof label, "job %u", c->options.source);
+    if (c->rc == 0 && c->options.source != 0)
         c->rc = reuse_collect(job, &(struct reuse_source){label, read_source, c},
                               &submission.reused, &c->err);
     if (c->rc == 0)
         c->rc = submission_send(c->broker->connection, &submission, &c->job, &c->broker->answer,
                                 &c->err);
+    buf_text(&c->broker->answer);
     buf_fini(&submission.reused);
     job_destroy(job);
 }
@@ -216,10 +219,20 @@ int hillsweep_broker_submit_from(struct hillsweep_broker *broker, const char *jo
                      .first = job,
                      .second = folder,
                      .length = length,
-                     .priority = priority,
-                     .source = source};
+                     .options = {priority, source, random_u64() | 1, false}};
     int rc = run_call(&c, submit_job, error);
     *id = c.job;
+    return rc;
+}
+
+int broker_submit_with(struct hillsweep_broker *broker, const char *job, size_t length,
+                       const char *folder, const struct broker_options *options,
+                       const char **status, struct hillsweep_error *error)
+{
+    struct call c = {
+        .broker = broker, .first = job, .second = folder, .length = length, .options = *options};
+    int rc = run_call(&c, submit_job, error);
+    *status = (const char *)broker->answer.data;
     return rc;
 }
 

@@ -1,6 +1,7 @@
 /* See core.h: connections to brokers. */
 #include "client/python/core.h"
 
+#include "client/library/broker.h"
 #include <stdbool.h>
 
 struct broker {
@@ -54,18 +55,20 @@ static bool has_succeeded(struct hillsweep_broker *broker, int rc)
 static PyObject *broker_submit(PyObject *self, PyObject *args)
 {
     struct hillsweep_broker *broker = ((struct broker *)self)->broker;
-    const char *job, *folder;
+    const char *job, *folder, *status;
     struct hillsweep_error error;
     Py_ssize_t length;
-    unsigned id, source;
-    int priority, rc;
-    if (!PyArg_ParseTuple(args, "s#ziI", &job, &length, &folder, &priority, &source))
+    unsigned source;
+    unsigned long long uid;
+    int priority, may_continue, rc;
+    if (!PyArg_ParseTuple(args, "s#ziIKp", &job, &length, &folder, &priority, &source, &uid,
+                          &may_continue))
         return NULL;
+    const struct broker_options options = {priority, source, uid, may_continue != 0};
     Py_BEGIN_ALLOW_THREADS
-    rc = hillsweep_broker_submit_from(broker, job, (size_t)length, folder, priority, source, &id,
-                                      &error);
+    rc = broker_submit_with(broker, job, (size_t)length, folder, &options, &status, &error);
     Py_END_ALLOW_THREADS
-    return has_succeeded(broker, rc) ? PyLong_FromUnsignedLong(id) : raise_error(&error);
+    return has_succeeded(broker, rc) ? PyUnicode_FromString(status) : raise_error(&error);
 }
 
 static PyObject *broker_ask(PyObject *self, PyObject *args)

@@ -1,13 +1,17 @@
 /* The canonical texts are compared, so defaults are filled in, and any future key counts too. */
 #include "client/reuse/difference.h"
 
+#include "client/reuse/matching.h"
 #include "common/job/parameter_table.h"
 #include "common/json/json.h"
+#include <math.h>
 #include <string.h>
 
+/* "let" is compared by check_names. */
 static bool may_differ(const struct json *member)
 {
-    static const char *const keys[] = {"name", "grid", "points", "tiles", "solver"};
+    static const char *const keys[] = {"name",   "grid",      "points", "tiles",
+ "solver", "max_steps", "let"};
     const bool is_top_level = json_parent(json_parent(member)) == NULL;
     for (size_t i = 0; is_top_level && i < sizeof keys / sizeof *keys; i++)
         if (strcmp(json_key(member), keys[i]) == 0)
@@ -72,28 +76,51 @@ static int parse_canonical(const struct job *job, struct json **out, struct err 
     return rc;
 }
 
+static int refuse_key(const char *prefix, const char *key, struct err *err)
+{
+    err_set(err, ERR_JOB_REFUSED, "the jobs differ in \"%s%s\"", prefix, key);
+    return err_hint(err, "only \"name\", \"grid\", \"points\", \"tiles\", \"solver\" and "
+                         "\"max_steps\" may differ");
+}
+
 static int check_keys(const struct job *job, const struct job *source, struct err *err)
 {
     struct json *a = NULL, *b = NULL;
     char path[sizeof err->path];
     int rc = parse_canonical(job, &a, err) == 0 ? parse_canonical(source, &b, err) : -1;
     const struct json *found = rc == 0 ? find_difference(a, b) : NULL;
-    if (found != NULL) {
-        err_set(err, ERR_JOB_REFUSED, "the jobs differ in \"%s\"",
-                json_path(found, JSON_SELF, path, sizeof path));
-        rc = err_hint(err,
-                      "only \"name\", \"grid\", \"points\", \"tiles\" and \"solver\" may differ");
-    }
+    if (found != NULL)
+        rc = refuse_key("", json_path(found, JSON_SELF, path, sizeof path), err);
     json_destroy(a);
     json_destroy(b);
     return rc;
+}
+
+static bool has_definition(const struct job *job, const struct expr_name *name)
+{
+    for (size_t i = 0; i < job->names.count; i++)
+        if (strcmp(job->names.list[i].name, name->name) == 0)
+            return strcmp(job->names.list[i].text, name->text) == 0;
+    return false;
+}
+
+static int check_names(const struct job *job, const struct job *other, struct err *err)
+{
+    for (size_t i = 0; i < job->names.count; i++) {
+        const struct expr_name *name = &job->names.list[i];
+        const bool is_swept = job_find_axis(parameter_table_base(other), name->name) >= 0;
+        if (is_swept ? isnan(matching_find_constant(job, name->name)) : !has_definition(other, name))
+            return refuse_key("let.", name->name, err);
+    }
+    return 0;
 }
 
 static int check_parameters(const struct job *job, const struct job *other, struct err *err)
 {
     const struct job *base = parameter_table_base(job);
     for (size_t i = 0; i < base->axis_count; i++)
-        if (job_find_axis(parameter_table_base(other), base->axis[i].name) < 0)
+        if (job_find_axis(parameter_table_base(other), base->axis[i].name) < 0 &&
+            isnan(matching_find_constant(other, base->axis[i].name)))
             return err_set(err, ERR_JOB_REFUSED,
                            "only one of the jobs has \"%s\" in its \"grid\" or \"points\"",
                            base->axis[i].name);
@@ -104,7 +131,8 @@ int difference_check(const struct job *job, const struct job *source, struct err
 {
     if ((job->solver == JOB_GSL) != (source->solver == JOB_GSL))
         return err_set(err, ERR_JOB_REFUSED, "only one of the jobs uses the solver \"gsl\"");
-    if (check_keys(job, source, err) != 0 || check_parameters(job, source, err) != 0)
+    if (check_keys(job, source, err) != 0 || check_names(job, source, err) != 0 ||
+        check_names(source, job, err) != 0 || check_parameters(job, source, err) != 0)
         return -1;
     return check_parameters(source, job, err);
 }

@@ -4,8 +4,9 @@
 #include "common/job/job.h"
 
 /* Checks that two jobs compute the same quantities at any point that they share. They may differ
- * only in "name", "grid", "points", "tiles" and "solver", must have the same parameters, and must
- * both use GSL or neither. Otherwise ERR_JOB_REFUSED names the first difference. */
+ * only in "name", "grid", "points", "tiles", "solver" and "max_steps", and must both use GSL or
+ * neither. Each parameter of one job must be a parameter or a constant of the other. Otherwise
+ * ERR_JOB_REFUSED names the first difference. */
 int difference_check(const struct job *job, const struct job *source, struct err *err);
 
 #endif

@@ -2,6 +2,7 @@
  * treated as a table with one column. */
 #include "client/reuse/matching.h"
 
+#include "common/base/number.h"
 #include "common/base/search.h"
 #include "common/job/parameter_table.h"
 #include "common/model/analysis/fingerprint.h"
@@ -16,17 +17,40 @@
 
 /* The values of a parameter along its dimension of the results. */
 struct coordinate {
-    const double *values;
+    const double *values; /* NULL for a constant */
     size_t stride, dimension;
+    double constant;
 };
+
+double matching_find_constant(const struct job *job, const char *name)
+{
+    for (size_t i = 0; i < job->names.count; i++) {
+        const char *text = job->names.list[i].text;
+        if (strcmp(job->names.list[i].name, name) != 0)
+            continue;
+        const char *digits = *text == '-' ? text + 1 : text;
+        double value;
+        const size_t length = number_parse(digits, strlen(digits), true, &value);
+        if (length > 0 && digits[length] == '\0')
+            return digits == text ? value : -value;
+    }
+    return (double)NAN;
+}
 
 static struct coordinate find_coordinate(const struct job *job, const char *name)
 {
     const int column = parameter_table_find(job->points, name);
     if (column >= 0)
-        return (struct coordinate){job->points->values + column, job->points->column_count, 0};
+        return (struct coordinate){job->points->values + column, job->points->column_count, 0, 0};
+    if (job_find_axis(parameter_table_base(job), name) < 0)
+        return (struct coordinate){.constant = matching_find_constant(job, name)};
     const size_t axis = (size_t)job_find_axis(job, name);
-    return (struct coordinate){job->axis[axis].values.values, 1, axis};
+    return (struct coordinate){job->axis[axis].values.values, 1, axis, 0};
+}
+
+static double get_value(const struct coordinate *c, size_t index)
+{
+    return c->values != NULL ? c->values[index * c->stride] : c->constant;
 }
 
 /* ---- rounding ---- */
@@ -56,11 +80,12 @@ static int compare_doubles(const void *left, const void *right)
 static void adopt_range(struct job_values *range, const struct job *source, const char *name)
 {
     const struct coordinate c = find_coordinate(source, name);
-    const struct job_values *axis = &source->axis[c.dimension].values;
+    const struct job_values constant = {.count = 1, .listed = true};
+    const struct job_values *axis = c.values != NULL ? &source->axis[c.dimension].values : &constant;
     const bool is_linear = c.values == axis->values && !axis->listed && !axis->log;
     double *sorted = mem_alloc(axis->count, sizeof *sorted);
     for (size_t i = 0; i < axis->count; i++)
-        sorted[i] = c.values[i * c.stride];
+        sorted[i] = get_value(&c, i);
     qsort(sorted, axis->count, sizeof *sorted, compare_doubles);
     for (size_t i = 0; i < range->count; i++) {
         const double x = range->values[i];
@@ -123,6 +148,11 @@ struct matching {
     const struct job *job;
     size_t dimension_count;
     struct dimension dimension[JOB_AXES_MAX];
+    size_t fixed_count;
+    struct fixed_parameter { /* a parameter of the job that is a constant of the source */
+        struct coordinate in_job;
+        double value;
+    } fixed[JOB_AXES_MAX];
 };
 
 static bool has_row(const struct dimension *d, size_t row, const double *key)
@@ -145,10 +175,22 @@ static uint32_t *find_slot(const struct dimension *d, const double *key)
     return &d->slots[at];
 }
 
+static void list_fixed_parameters(struct matching *m, const struct job *source)
+{
+    const struct job *base = parameter_table_base(m->job);
+    for (size_t i = 0; i < base->axis_count; i++) {
+        const struct coordinate in_source = find_coordinate(source, base->axis[i].name);
+        if (in_source.values == NULL)
+            m->fixed[m->fixed_count++] = (struct fixed_parameter){
+                find_coordinate(m->job, base->axis[i].name), in_source.constant};
+    }
+}
+
 struct matching *matching_create(const struct job *job, const struct job *source)
 {
     struct matching *m = mem_alloc(1, sizeof *m);
     m->job = job;
+    list_fixed_parameters(m, source);
     m->dimension_count = source->axis_count;
     for (size_t i = 0; i < source->axis_count; i++) {
         const struct parameter_table *table = i == 0 ? source->points : NULL;
@@ -179,10 +221,13 @@ bool matching_find(const struct matching *m, size_t row, size_t column, uint64_t
     place[m->job->axis_count > 0 ? m->job->axis_count - 1 : 0] = column;
     job_row_place(m->job, row, place);
     *point = 0;
+    for (const struct fixed_parameter *f = m->fixed; f < m->fixed + m->fixed_count; f++)
+        if (get_value(&f->in_job, place[f->in_job.dimension]) != f->value)
+            return false;
     for (const struct dimension *d = m->dimension; d < m->dimension + m->dimension_count; d++) {
         double key[JOB_AXES_MAX];
         for (size_t k = 0; k < d->width; k++)
-            key[k] = d->in_job[k].values[place[d->in_job[k].dimension] * d->in_job[k].stride];
+            key[k] = get_value(&d->in_job[k], place[d->in_job[k].dimension]);
         const uint32_t slot = *find_slot(d, key);
         if (slot == 0)
             return false;

@@ -4,7 +4,11 @@
 #include "common/job/job.h"
 
 /* Finds the points of a job in a source job that has the same parameters, whether these are axes or
- * columns, and in any order. Tables of points must be loaded. Pure. */
+ * columns, and in any order. A constant counts as an axis with one value. Tables of points must be
+ * loaded. Pure. */
+
+/* Returns the value of a name that "let" defines as a plain number, and otherwise NaN. */
+double matching_find_constant(const struct job *job, const char *name);
 
 /* Gives each value of the job's ranges the source's value if the two differ only by rounding. A
  * range that changes becomes a list, so a range that is too long for a list is left as it is. */

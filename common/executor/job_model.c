@@ -9,11 +9,14 @@ struct job_model *job_model_create(const struct job *job)
     const bool ignores_knots = model_find_drive_value(job->model, DRIVE_KNOTS) != NODE_NONE &&
                                (job->solver == JOB_GSL || job->knots == 0);
     struct model *own = NULL;
-    if (ignores_knots || job->has_local_control || job->tolerance != job->model->tolerance) {
+    if (ignores_knots || job->has_local_control || job->max_steps > 0 ||
+        job->tolerance != job->model->tolerance) {
         own = model_copy(job->model);
         own->tolerance = job->tolerance;
         own->has_local_control = job->has_local_control;
     }
+    if (job->max_steps > 0)
+        own->steps_max = job->max_steps;
     if (ignores_knots)
         own->drive->rows.interpolation = INTERPOLATION_EXACT;
     struct job_model *m = mem_alloc(1, sizeof *m);

@@ -8,7 +8,6 @@
 #include <stdio.h>
 
 enum { DRIVE_SAMPLES = 1024 };
-enum { MODEL_STEPS_MAX = 20000000 }; /* the solver's SYSTEM_STEPS_MAX */
 
 #define GOLDEN_RATIO   0.6180339887498949 /* its multiples modulo 1 alias with no period */
 #define STEP_PHASE_MAX 10.0 /* radians; no Taylor step covers as many, at any tolerance */
@@ -59,7 +58,7 @@ int job_check_cost(const struct job *job, struct err *err)
     double span = job->reduced_to - job->times.values[0];
     double periods = job->period > 0 ? span / job->period : 0;
     double steps = fmax(periods, span * slowest_frequency(job) / STEP_PHASE_MAX);
-    int limit = job->solver != JOB_GSL ? MODEL_STEPS_MAX : JOB_STEPS_MAX;
+    int limit = job->solver != JOB_GSL ? JOB_MAX_STEPS_DEFAULT : JOB_STEPS_MAX;
     if (!(steps > limit))
         return 0;
     err_set(err, ERR_JOB_REFUSED,

@@ -333,6 +333,8 @@ static struct json_out *make_document(const struct job *job, struct buf *data)
     json_put_number(out, "tolerance", job->tolerance);
     put_text(out, "solver", job->solver != JOB_AUTO ? job_method_names[job->solver] : NULL);
     put_text(out, "error_control", job->has_local_control ? "local" : NULL);
+    if (job->max_steps > 0)
+        json_put_integer(out, "max_steps", job->max_steps);
     json_put_bool(out, "errors", job->errors);
     if (job->row_blocks > 0)
         json_put_numbers(out, "tiles", (double[]){job->row_blocks, job->column_blocks}, 2);

@@ -80,6 +80,8 @@ struct job_values {
     double from, to;
 };
 
+#define JOB_MAX_STEPS_DEFAULT 20000000 /* also the maximum; the solver's SYSTEM_STEPS_MAX */
+
 struct job_axis {
     char name[JOB_FIELD_MAX + 1];
     struct job_values values;
@@ -160,6 +162,7 @@ struct job {
     double tolerance; /* default 1e-9 */
     const char *why_unrefined; /* static text if JOB_REFINE must solve every point; else NULL */
     enum job_method solver;
+    uint32_t max_steps;     /* of the general integrator at one point; 0: JOB_MAX_STEPS_DEFAULT */
     bool errors;            /* whether they are stored; default true */
     bool has_local_control; /* "error_control": "local", which implies that they are not */
 

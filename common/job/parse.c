@@ -83,6 +83,23 @@ static int read_error_control(struct job_reader *r, const struct json *v)
     return 0;
 }
 
+static int read_max_steps(struct job_reader *r, const struct json *v)
+{
+    double x;
+    if (job_read_number(r, v, &x))
+        return -1;
+    if (!(x >= 1 && x <= JOB_MAX_STEPS_DEFAULT && x == (double)(uint32_t)x)) {
+        job_refuse(r, v, "%s is not a valid limit for the number of steps", JOB_SHOW(x));
+        return err_hint(r->err, "use an integer from 1 to %d, which is the default",
+                        JOB_MAX_STEPS_DEFAULT);
+    }
+    r->job->max_steps = x < JOB_MAX_STEPS_DEFAULT ? (uint32_t)x : 0;
+    if (r->job->solver != JOB_GSL)
+        return 0;
+    job_refuse(r, v, "\"max_steps\" does not apply to the solver \"gsl\"");
+    return err_hint(r->err, "remove one of the two keys");
+}
+
 static int read_errors(struct job_reader *r, const struct json *v)
 {
     r->job->errors = json_bool(v);
@@ -189,6 +206,7 @@ static const struct job_key job_keys[] = {
      "\"output\": {\"F\": \"max(abs(z))\"}", true},
     {"solver", JOB_TYPE(STRING), read_solver, "\"solver\": \"auto\"", false},
     {"error_control", JOB_TYPE(STRING), read_error_control, "\"error_control\": \"local\"", false},
+    {"max_steps", JOB_EXPRESSION, read_max_steps, "\"max_steps\": 100000", false},
     {"errors", JOB_TYPE(BOOL), read_errors, "\"errors\": true", false},
     {"tiles", JOB_TYPE(ARRAY), read_tiles, "\"tiles\": [8, 8]", false},
 };
@@ -217,6 +235,7 @@ static const struct job_key system_keys[] = {
      "\"output\": {\"F\": \"max(abs(x))\"}", true},
     {"solver", JOB_TYPE(STRING), read_solver, "\"solver\": \"auto\"", false},
     {"error_control", JOB_TYPE(STRING), read_error_control, "\"error_control\": \"local\"", false},
+    {"max_steps", JOB_EXPRESSION, read_max_steps, "\"max_steps\": 100000", false},
     {"errors", JOB_TYPE(BOOL), read_errors, "\"errors\": true", false},
     {"tiles", JOB_TYPE(ARRAY), read_tiles, "\"tiles\": [8, 8]", false},
 };

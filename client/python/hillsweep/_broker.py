@@ -23,6 +23,7 @@ from numpy.typing import NDArray
 from hillsweep import _core, _zmq
 from hillsweep._chart import Chart, make_chart
 from hillsweep._convert import to_integer, to_number, to_path, to_text
+from hillsweep._errors import type_error
 from hillsweep._hints import extra_arguments
 from hillsweep._job import JobLike, Source, read
 from hillsweep._job_text import parse_job
@@ -58,6 +59,7 @@ class Job(Future[Any]):
         self._download: _Download | None = None
         self._lock = threading.RLock()
         self._refusal: str | None = None  # why the word that found the job does not permit changes
+        self._is_attached = False  # a submission has found this job instead of creating it
         self.status = status
         self.id: int = status["id"]
         self._uid: str = status.get("uid", "")  # brokers before release 0.4 have none
@@ -159,7 +161,13 @@ class Job(Future[Any]):
     def _read_chart(self) -> Chart:
         """Files are fetched by the job's number, so its identity is checked before and after."""
         self._ask("status")
-        chart = self._broker._read_chart(self.id)
+        try:
+            chart = self._broker._read_chart(self.id)
+        except ConnectionError:
+            raise
+        except (OSError, RuntimeError):
+            self._ask("status")  # a file may be missing because the job was just deleted
+            raise
         self._ask("status")
         return chart
 
@@ -263,7 +271,8 @@ class _Download:
 class Broker:
     """A connection to a broker, made by `connect`. Threads and forked processes may share it."""
 
-    def __init__(self, core: _core.Broker) -> None:
+    def __init__(self, core: _core.Broker, keep: bool = True) -> None:
+        self._keep = keep
         self._core = core
         self._closed = False
         self._is_unreachable = False
@@ -317,18 +326,26 @@ class Broker:
                 "hs.plan, with values for all parameters"
             )
         source = read(job, keywords, options=("priority", "reuse"))
-        priority = _to_priority(source.options.get("priority", 0))
         if '"file"' in source.text or '"points"' in source.text:
             with suppress(_core.JobError):  # the submission reports faults
                 prepare(source)  # for its warning
-        return self._submit(source, priority)
+        return self._submit(source)
 
-    def _submit(self, source: Source, priority: int = 0) -> Job:
+    def _submit(self, source: Source, *, attach: bool = False) -> Job:
+        """With `attach`, the result may be an identical job that the user has submitted before."""
+        given = source.options.get("priority")
+        priority = 0 if given is None else _to_priority(given)
         self._check_open()
         reused = self._find_number(source.options.get("reuse"))
+        uid = int.from_bytes(os.urandom(8), "little") | 1
         with self._connection() as core, source.explaining():
-            number = core.submit(source.text, source.folder, priority, reused)
-        return self._follow(self._ask("status", number))
+            status = core.submit(source.text, source.folder, priority, reused, uid, attach)
+        job = self._follow(json.loads(status))
+        job._is_attached = job._uid not in ("", f"{uid:016x}")
+        if job._is_attached and given is not None:
+            with suppress(ValueError, LookupError):  # it has ended, or was deleted
+                job.set_priority(priority)
+        return job
 
     def job(self, name: int | str) -> Job:
         """Find a job that was submitted before, by its number, its name, or "last".
@@ -521,7 +538,9 @@ def _to_priority(value: object) -> int:
     return to_integer("priority", value, -_PRIORITY_MAX, _PRIORITY_MAX)
 
 
-def connect(endpoint: str | None = None, keys: str | os.PathLike[str] | None = None) -> Broker:
+def connect(
+    endpoint: str | None = None, keys: str | os.PathLike[str] | None = None, *, keep: bool = True
+) -> Broker:
     """Connect to a broker, whose workers then solve jobs.
 
     Parameters
@@ -532,6 +551,9 @@ def connect(endpoint: str | None = None, keys: str | os.PathLike[str] | None = N
     keys : path, optional
         Your key file, or the folder that contains it. The default is HILLSWEEP_KEYS, or the
         settings file.
+    keep : bool
+        If False, a call with ``broker=`` deletes the job that it submitted once its result has
+        arrived. Use this in loops. The jobs of `Broker.submit` always stay.
 
     Examples
     --------
@@ -545,5 +567,7 @@ def connect(endpoint: str | None = None, keys: str | os.PathLike[str] | None = N
     if endpoint is not None:
         to_text("endpoint", endpoint, 'text such as "tcp://host:7117"')
     path = None if keys is None else to_path("keys", keys)
+    if not isinstance(keep, bool | np.bool_):
+        raise type_error("keep", "True or False", keep)
     _zmq.load()
-    return Broker(_core.Broker(endpoint, path))
+    return Broker(_core.Broker(endpoint, path), keep)

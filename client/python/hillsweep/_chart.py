@@ -17,7 +17,7 @@ from numpy.typing import NDArray
 from hillsweep import _core, _storage, _table
 from hillsweep._errors import warn
 from hillsweep._files import Samples, copy_samples, embed_samples
-from hillsweep._hints import extra_arguments
+from hillsweep._hints import check_broker_options, extra_arguments
 from hillsweep._job import JobLike, Source, read
 from hillsweep._job_text import format_job, parse_job
 from hillsweep._page import Page, make_page
@@ -288,7 +288,9 @@ def solve(
     broker : Broker or str, optional
         A connection from `connect`, or a broker's address. Its workers then solve the job, and a
         progress bar is shown unless `progress` is False or a function. After Ctrl-C, the job
-        continues there, and its number is printed.
+        continues there, and repeating the call attaches to it.
+    priority, reuse : optional
+        With `broker`, as for `Broker.submit`.
     **keywords
         Keys of the job (``equations``, ``start``, ``t``, ``output``, ``tolerance``, ...). A
         function in the equations, such as ``W`` for ``W(t)``, is a pair of arrays (t, values), a
@@ -298,7 +300,7 @@ def solve(
         expression a constant. ``points`` is a table with one set of parameters in each row: a
         dictionary of arrays, a data frame or a file. Its rows form the first dimension.
         With ``error_control="local"``, the tolerance limits the error of each step. That is faster,
-        but the chart has no errors.
+        but the chart has no errors. ``max_steps`` fails a point after that many integration steps.
 
     Notes
     -----
@@ -335,7 +337,8 @@ def solve(
     """
     if args:
         raise extra_arguments()
-    source = read(job, keywords, options=("broker",))
+    source = read(job, keywords, options=("broker", "priority", "reuse"))
+    check_broker_options(source.options.get("broker"), source.options)
     core = prepare(source)
     lengths = dict(zip(core.outputs, core.values, strict=True))
     if source.has_end_time and any(lengths[x] == 2 for x in lengths.keys() - core.sections):

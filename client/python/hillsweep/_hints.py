@@ -113,3 +113,9 @@ def warn_if_range(name: str, values: object) -> None:
         f"{name} has only the three values {first}, {last} and {third}; for a range, write "
         f"np.linspace({first}, {last}, {count}); to keep the three values, pass a NumPy array"
     )
+
+
+def check_broker_options(broker: object, options: dict[str, Any]) -> None:
+    for name in "priority", "reuse":
+        if broker is None and options.get(name) is not None:
+            raise job_error(name, "this keyword applies only on a broker", "add broker=...")

@@ -24,21 +24,41 @@ def _format_bar(job: Job) -> str:
 
 
 def _wait(job: Job, progress: Progress) -> None:
-    shown = ""
+    shown = explained = ""
     try:
         while True:
             is_done = job.done()
             if callable(progress):
                 progress(*job.progress)
-            elif (progress or progress is None) and (bar := _format_bar(job)) != shown:
-                print(f"\r{bar}", end="", file=sys.stderr, flush=True)
-                shown = bar
+            elif progress or progress is None:
+                if not is_done and (reason := job.status["reason"]) not in ("", explained):
+                    print(f"\rjob {job.id}: {reason}".ljust(len(shown) + 1), file=sys.stderr)
+                    shown, explained = "", reason
+                if (bar := _format_bar(job)) != shown:
+                    print(f"\r{bar}", end="", file=sys.stderr, flush=True)
+                    shown = bar
             if is_done:
                 return
             wait([job], _REFRESH_S)
     finally:
         if shown:
             print(file=sys.stderr)
+
+
+def _receive(job: Job, progress: Progress) -> Chart | None:
+    """The chart, or None if the call has attached to a job that someone then deleted."""
+    try:
+        _wait(job, progress)
+        with contextlib.suppress(LookupError) if job._is_attached else contextlib.nullcontext():
+            return job._wait_for_chart(None)
+    except KeyboardInterrupt:
+        print(
+            f"job {job.id} continues on the broker; get its results with "
+            f"broker.job({job.id}).result(), or stop it with broker.job({job.id}).cancel()",
+            file=sys.stderr,
+        )
+        raise
+    return None
 
 
 def solve(source: Source, broker: Broker | str, progress: Progress) -> tuple[Chart, str | None]:
@@ -48,14 +68,11 @@ def solve(source: Source, broker: Broker | str, progress: Progress) -> tuple[Cha
         raise type_error("broker", expected, broker)
     follow(progress)  # refuses an invalid value before the job is queued
     with connect(broker) if isinstance(broker, str) else contextlib.nullcontext(broker) as pool:
-        job = pool._submit(source)
-        try:
-            _wait(job, progress)
-            return job._wait_for_chart(None), job._describe_failures()
-        except KeyboardInterrupt:
-            print(
-                f"job {job.id} continues on the broker; get its results with "
-                f"broker.job({job.id}).result(), or stop it with broker.job({job.id}).cancel()",
-                file=sys.stderr,
-            )
-            raise
+        chart = None
+        while chart is None:
+            job = pool._submit(source, attach=True)
+            chart = _receive(job, progress)
+        if not pool._keep and not job._is_attached:
+            with contextlib.suppress(LookupError, ConnectionError):  # the result matters more
+                job.delete()
+        return chart, job._describe_failures()

@@ -88,6 +88,8 @@ class Call:
     broker: Broker | str | None
     progress: Progress
     steps_max: int = 0  # the number of steps that SciPy may take; 0: no limit was given
+    priority: int | None = None  # on a broker
+    reuse: Any = None
 
     @property
     def span(self) -> Span:

@@ -10,7 +10,7 @@ from typing import Any, NamedTuple
 import numpy as np
 from numpy.typing import ArrayLike
 
-from hillsweep._broker import Broker
+from hillsweep._broker import Broker, Job
 from hillsweep._convert import to_floats
 from hillsweep._errors import job_error, warn
 from hillsweep._ivp import dense
@@ -120,6 +120,8 @@ def odeint(
     fallback: bool = True,
     broker: Broker | str | None = None,
     progress: Progress = None,
+    priority: int | None = None,
+    reuse: Job | int | str | None = None,
 ) -> Any:
     """Integrate a system of ordinary differential equations, like `scipy.integrate.odeint`.
 
@@ -147,7 +149,7 @@ def odeint(
     error_control : {"global", "local"}
         With "local", `rtol` and `atol` limit the error of each step, as in SciPy. That is faster,
         but the error estimates are NaN.
-    threads, progress, broker
+    threads, progress, broker, priority, reuse
         As in `solve`. They apply only to a call with axes; a single solution is computed locally.
     fallback : bool
         Whether SciPy solves a call without axes that hillsweep cannot, with a `FallbackWarning`.
@@ -203,6 +205,7 @@ def odeint(
     form = set_error_control(form, error_control)
     control = to_threads(threads), to_flag("fallback", fallback), broker, progress
     call = Call(form, (func,), start, to_args(args), (first, last), *control)
+    call.priority, call.reuse = priority, reuse
     if isinstance(mxstep, _REALS) and 0 < mxstep < math.inf:
         call.steps_max = int(mxstep) * (times.size - 1)
     full_output = to_flag("full_output", full_output)
@@ -366,6 +369,8 @@ def solve_ivp(
     fallback: bool = True,
     broker: Broker | str | None = None,
     progress: Progress = None,
+    priority: int | None = None,
+    reuse: Job | int | str | None = None,
     **options: Any,
 ) -> OdeResult:
     """Solve an initial value problem, like `scipy.integrate.solve_ivp`.
@@ -398,7 +403,7 @@ def solve_ivp(
     error_control : {"global", "local"}
         With "local", `rtol` and `atol` limit the error of each step, as in SciPy. That is faster,
         but the error estimates are NaN.
-    threads, progress, broker
+    threads, progress, broker, priority, reuse
         As in `solve`. They apply only to a call with axes; a single solution is computed locally.
     fallback : bool
         Whether SciPy solves a call without axes that hillsweep cannot, with a `FallbackWarning`.
@@ -435,6 +440,7 @@ def solve_ivp(
         raise job_error("t_span", text, "pass a finite final time")
     control = to_threads(threads), to_flag("fallback", fallback), broker, progress
     call = Call(form, (fun, *functions), start, to_args(args), (first, ends[-1]), *control)
+    call.priority, call.reuse = priority, reuse
     dense_output = to_flag("dense_output", dense_output)
     if (t_eval is None or dense_output) and call.has_axes():
         text = "a sweep with hs.axis requires t_eval, and does not support dense_output"

@@ -232,6 +232,7 @@ class Problem:
             job["points"] = _table.store(columns, source)
             job["let"]["column"] = next(iter(columns))  # a job must use at least one
         source.text = self._format(job, tables)
+        source.options = {"priority": self.call.priority, "reuse": self.call.reuse}
         chart, reason = _remote.solve(source, self.call.broker, self.call.progress)
         out.status[...] = chart.status.reshape(self.shape)
         for targets, arrays in (out.values, chart), (out.errors, chart.error):

@@ -210,6 +210,7 @@ void slice_model_init(struct slice_model *s, const struct ivp *ivp, bool has_exa
                                   mem_alloc(ivp->outputs.quantity_count + 1, sizeof *s->source)};
     struct builder b = {s, s->model, ivp, .span.is_exact = has_exact_drive};
     s->model->tolerance = ivp->tolerance;
+    s->model->steps_max = ivp->slice->form->source->steps_max;
     s->model->has_unit_norm = true;
     set_times(&b);
     add_equation(&b);
