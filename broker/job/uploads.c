@@ -2,6 +2,7 @@
  * the map of its parts. */
 #include "broker/job/uploads.h"
 
+#include "common/protocol/link.h"
 #include <stdlib.h>
 #include <string.h>
 
@@ -83,8 +84,24 @@ static struct upload *make_set(struct uploads *u, uint32_t user, uint64_t key, u
     struct upload *set = &u->set[u->count++];
     *set = (struct upload){.user = user, .key = key, .total = total};
     u->bytes += total;
-    set->parts = mem_alloc(total / WIRE_PART_MAX + 1, 1);
+    set->parts = mem_alloc(total / LINK_PART_BYTES + 1, 1);
     return set;
+}
+
+/* Clients before release 0.5 send several parts in one message. */
+static void copy_parts(struct upload *set, size_t offset, struct wire_span data)
+{
+    if (set->bytes.len < offset + data.len)
+        buf_grow(&set->bytes, offset + data.len - set->bytes.len);
+    for (size_t at = 0; at < data.len; at += LINK_PART_BYTES) {
+        unsigned char *is_there = &set->parts[(offset + at) / LINK_PART_BYTES];
+        const size_t len = data.len - at < LINK_PART_BYTES ? data.len - at : LINK_PART_BYTES;
+        if (*is_there)
+            continue;
+        memcpy(set->bytes.data + offset + at, (const char *)data.data + at, len);
+        *is_there = 1;
+        set->have += (uint32_t)len;
+    }
 }
 
 int uploads_add(struct uploads *u, int64_t now_ms, uint32_t user, uint64_t key, uint32_t total,
@@ -95,8 +112,8 @@ int uploads_add(struct uploads *u, int64_t now_ms, uint32_t user, uint64_t key, 
         return err_set(err, ERR_OTHER,
                        "the data sent to the broker have %u bytes, but the limit is %u", total,
                        WIRE_BLOB_MAX);
-    uint32_t expected = total - offset < WIRE_PART_MAX ? total - offset : WIRE_PART_MAX;
-    if (offset >= total || offset % WIRE_PART_MAX || data.len != expected)
+    if (offset >= total || offset % LINK_PART_BYTES || data.len == 0 || data.len > total - offset ||
+        (data.len % LINK_PART_BYTES && data.len != total - offset))
         return err_set(err, ERR_OTHER,
                        "the data sent to the broker are inconsistent: a part of %zu bytes at "
                        "position %u lies beyond the total size of %u bytes",
@@ -112,14 +129,7 @@ int uploads_add(struct uploads *u, int64_t now_ms, uint32_t user, uint64_t key, 
         return err_hint(err, "try again in a moment");
     }
     set->touched_ms = now_ms;
-    unsigned char *part = &set->parts[offset / WIRE_PART_MAX];
-    if (!*part) {
-        if (set->bytes.len < offset + data.len)
-            buf_grow(&set->bytes, offset + data.len - set->bytes.len);
-        memcpy(set->bytes.data + offset, data.data, data.len);
-        *part = 1;
-        set->have += (uint32_t)data.len;
-    }
+    copy_parts(set, offset, data);
     *complete = set->have == total;
     return 0;
 }

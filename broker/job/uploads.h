@@ -4,7 +4,7 @@
 #include "common/base/err.h"
 #include "common/protocol/wire.h"
 
-/* Documents and drive tables that arrive in parts of at most WIRE_PART_MAX bytes, in any order,
+/* Documents and drive tables that arrive in multiples of LINK_PART_BYTES, in any order,
  * perhaps repeatedly. Bounded: UPLOADS_MAX sets at a time with UPLOADS_BYTES_MAX in all,
  * WIRE_BLOB_MAX bytes each; a set that gets no part for 30 s is dropped. When a new set needs room,
  * the oldest one of the user with the most sets goes (the new one counts already), so that no user

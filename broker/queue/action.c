@@ -2,6 +2,7 @@
 
 #include "broker/queue/worker.h"
 #include "common/base/buf.h"
+#include "common/protocol/link.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -89,6 +90,8 @@ struct queue_action *action_pong(struct queue *q, const struct worker *w, uint64
     a->window = window;
     a->paused = w->paused;
     a->suspended = w->is_suspended;
+    a->stopping = w->is_stopping;
+    a->receiving = link_is_busy(w->inbound_ms, q->now_ms);
     a->limit_percent = w->limit_percent;
     return a;
 }

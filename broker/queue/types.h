@@ -125,7 +125,7 @@ struct queue_action {
     struct token token;    /* LEASE, RELEASE */
     uint16_t flags;        /* LEASE: WIRE_LEASE_* */
     uint64_t window;       /* ACK, PONG, PROBE */
-    bool paused, suspended; /* PONG, PROBE */
+    bool paused, suspended, stopping, receiving; /* PONG, PROBE */
     uint8_t limit_percent; /* PONG, PROBE */
     uint32_t retry_ms;     /* REFUSE */
     uint32_t frontier;     /* FRONTIER */

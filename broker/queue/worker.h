@@ -42,6 +42,7 @@ struct worker {
     int64_t part_ms;    /* when it last sent a part that was taken */
     int64_t who_ms;     /* when it was last asked for another HELLO; 0: it has answered */
     int64_t heard_ms, doubted_ms, probed_ms;
+    int64_t inbound_ms, outbound_ms; /* until when bulk data may occupy its link (link_occupy) */
     int64_t told_ms, pong_ms; /* when anything was put out for it, and a PONG */
 
     struct lease *first, *last; /* active leases, oldest first */

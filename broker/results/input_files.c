@@ -4,7 +4,7 @@
 #include "common/base/log.h"
 #include "common/base/npy.h"
 #include "common/job/parameter_table.h"
-#include "common/protocol/wire.h"
+#include "common/protocol/link.h"
 #include "common/results/reused.h"
 #include <errno.h>
 #include <fcntl.h>
@@ -75,7 +75,7 @@ static bool append_range(const char *folder, const char *name, uint64_t start, s
                          struct input_part *part)
 {
     const uint64_t next = (uint64_t)part->offset + part->data.len, before = part->total;
-    const size_t room = WIRE_PART_MAX - part->data.len;
+    const size_t room = LINK_PART_BYTES - part->data.len;
     part->total += (uint32_t)bytes;
     if (next >= part->total || room == 0)
         return true;

@@ -22,7 +22,7 @@ struct input_part {
     bool has_reused;
     uint32_t tile, offset;
     uint32_t total;  /* the size of the whole input */
-    struct buf data; /* at most WIRE_PART_MAX bytes */
+    struct buf data; /* at most LINK_PART_BYTES bytes */
 };
 
 /* Fills in `total` and `data`, on any thread. Reused results that cannot be found are left out. */

@@ -203,6 +203,7 @@ int scheduler_worker_pause(struct queue *q, int64_t now_ms, uint32_t worker, boo
     if (!w)
         return -1;
     w->paused = paused;
+    w->is_stopping &= paused; /* resuming also revokes a stop */
     action_pong(q, w, w->granted);
     ready_add_worker(q, w); /* on resume it has room at once */
     ready_note_work(q);     /* what it gives back is for others */
@@ -228,6 +229,7 @@ void scheduler_worker_stop(struct queue *q, int64_t now_ms, uint32_t worker)
         return;
     w->is_stopping = true;
     w->hold_bytes = 0;
+    action_pong(q, w, w->granted);
     ready_note_work(q); /* others may bisect its tile now */
 }
 

@@ -51,6 +51,9 @@ bool scheduler_worker_greeted(const struct queue *q, uint64_t session, uint64_t 
 void scheduler_worker_heartbeat(struct queue *q, int64_t now_ms, uint32_t worker,
                                 const struct wire_msg *heartbeat);
 void scheduler_worker_heard(struct queue *q, int64_t now_ms, uint32_t worker); /* other messages */
+/* Bulk data have arrived from the worker, or were sent to it (common/protocol/link.h). */
+void scheduler_data_received(struct queue *q, int64_t now_ms, uint32_t worker, size_t bytes);
+void scheduler_data_sent(struct queue *q, int64_t now_ms, uint32_t worker, size_t bytes);
 void scheduler_worker_unreachable(struct queue *q, int64_t now_ms,
                                   uint32_t worker); /* sending to it failed */
 void scheduler_worker_return(struct queue *q, int64_t now_ms, uint32_t worker,

@@ -4,6 +4,7 @@
  * names, finds lost and hung ones, and is answered by PONG. RETURN and JOB_FAIL give work back. */
 #include "broker/scheduler/internal.h"
 
+#include "common/protocol/link.h"
 #include <stdio.h>
 #include <string.h>
 
@@ -37,6 +38,28 @@ void scheduler_worker_heard(struct queue *q, int64_t now_ms, uint32_t worker)
     worker_event(q, w, WORKER_HEARD, "");
 }
 
+/* The worker's heartbeats may be queued behind its data, so the data get a PONG in their place. */
+void scheduler_data_received(struct queue *q, int64_t now_ms, uint32_t worker, size_t bytes)
+{
+    q->now_ms = now_ms;
+    struct worker *w = worker_find(q, worker);
+    if (!w || w->state == WORKER_GONE)
+        return;
+    w->inbound_ms = link_occupy(w->inbound_ms, now_ms, bytes, LINK_REPEAT_MS);
+    if (!link_is_busy(w->inbound_ms, now_ms) || now_ms - w->pong_ms < TOLD_MS)
+        return;
+    w->pong_ms = now_ms;
+    action_pong(q, w, w->granted);
+}
+
+void scheduler_data_sent(struct queue *q, int64_t now_ms, uint32_t worker, size_t bytes)
+{
+    enum { BACKLOG_MS = 30000 }; /* for all the parts that a worker requests at once */
+    struct worker *w = worker_find(q, worker);
+    if (w)
+        w->outbound_ms = link_occupy(w->outbound_ms, now_ms, bytes, BACKLOG_MS);
+}
+
 void scheduler_worker_unreachable(struct queue *q, int64_t now_ms, uint32_t worker)
 {
     q->now_ms = now_ms;
@@ -57,12 +80,13 @@ void scheduler_worker_bye(struct queue *q, int64_t now_ms, uint32_t worker)
 
 /* --- HELLO ----------------------------------------------------------------------------------- */
 
-/* Whether the broker wants this tile from a worker that was not leased it since the broker started.
- */
-static bool is_tile_wanted(const struct job_entry *j, uint32_t tile, const struct wire_holding *h)
+/* Whether the broker wants this tile from a worker that was not leased it since the broker started,
+ * or that has lost its lease. If another worker has the tile by now, both keep it, as stragglers do:
+ * the returning worker may be far ahead. */
+static bool is_tile_wanted(const struct job_entry *j, uint32_t tile)
 {
     enum tile_state state = tile_get(&j->tiles, tile);
-    return state == TILE_OPEN || state == TILE_HELD || (state == TILE_LEASED && h->solved);
+    return state == TILE_OPEN || state == TILE_HELD || state == TILE_LEASED;
 }
 
 /* Whether the worker's result of this tile is in storage already; it keeps the tile until that is
@@ -84,7 +108,7 @@ static uint32_t wanted_run(const struct worker *w, const struct job_entry *j,
             l->first_tile < end)
             end = l->first_tile;
     uint32_t n = 1;
-    while (at + n < end && is_tile_wanted(j, at + n, h))
+    while (at + n < end && is_tile_wanted(j, at + n))
         n++;
     return n;
 }
@@ -148,7 +172,7 @@ static void take_holding(struct queue *q, struct worker *w, const struct wire_ho
             continue;
         }
         uint32_t n = 1;
-        if (is_tile_wanted(j, at, h)) {
+        if (is_tile_wanted(j, at)) {
             n = wanted_run(w, j, h, at, end);
             note_adopted(q, w, j, lease_add(q, h->token, w, j, at, n));
         } else if (tile_get(&j->tiles, at) != TILE_ARRIVED || !has_sent(q, w, h, at)) {
@@ -219,6 +243,7 @@ bool scheduler_worker_greeted(const struct queue *q, uint64_t session, uint64_t 
 static void recall_orders(struct worker *w, const struct wire_msg *hello)
 {
     w->paused = hello->hello.paused;
+    w->is_stopping = hello->hello.stopping;
     uint8_t percent = hello->hello.limit_percent;
     w->limit_percent = percent > 0 && percent < 100 ? percent : 100;
 }
@@ -387,13 +412,17 @@ static void read_progress(struct queue *q, struct worker *w, const struct wire_l
         if (!renew_named(q, w, &p))
             unknown = p.token;
     }
-    check_unknown_token(q, w, list, unknown);
+    /* On a busy link, the heartbeat may have been sent long before a LEASE or an ACK arrived. */
+    const bool is_current =
+        !link_is_busy(w->inbound_ms, q->now_ms) && !link_is_busy(w->outbound_ms, q->now_ms);
+    if (is_current)
+        check_unknown_token(q, w, list, unknown);
     struct lease *next;
     for (struct lease *l = w->first; l; l = next) {
         next = l->next;
         bool named = !(l->unnamed & 0x80);
         l->unnamed &= 0x7f;
-        if (!named && is_lost(q, l))
+        if (!named && is_current && is_lost(q, l))
             lease_end(q, l);
     }
 }

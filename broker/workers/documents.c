@@ -4,6 +4,7 @@
 #include "broker/net/send.h"
 
 #include "common/base/log.h"
+#include "common/protocol/link.h"
 #include <string.h>
 
 void documents_get_job(struct server *s, uint32_t worker, const struct wire_msg *msg)
@@ -16,7 +17,8 @@ void documents_get_job(struct server *s, uint32_t worker, const struct wire_msg 
         m.part.offset = msg->get.offset < m.part.total ? msg->get.offset : m.part.total;
         const size_t left = m.part.total - m.part.offset;
         m.part.data.data = document->data + m.part.offset;
-        m.part.data.len = left < WIRE_PART_MAX ? left : WIRE_PART_MAX;
+        m.part.data.len = left < LINK_PART_BYTES ? left : LINK_PART_BYTES;
+        scheduler_data_sent(s->queue, s->now_ms, worker, m.part.data.len);
     }
     send_to_worker(s, worker, &m);
 }

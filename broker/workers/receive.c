@@ -55,7 +55,7 @@ static void on_hello(struct server *s, const struct route *from, const struct wi
     struct wire_msg hello = *msg;
     if (hello.hello.store != s->store) {
         hello.hello.holdings.count = 0; /* of other jobs with the same numbers: WELCOME ends them */
-        hello.hello.paused = false;     /* by another broker's admin */
+        hello.hello.paused = hello.hello.stopping = false; /* by another broker's admin */
         hello.hello.limit_percent = 0;
     }
     worker = scheduler_worker_hello(s->queue, s->now_ms, session, &hello, &retry_ms, &err);
@@ -202,6 +202,8 @@ void receive_message(struct server *s, const struct route *from, const struct wi
         send_message(s, from, &(struct wire_msg){.type = WIRE_WHO});
         return;
     }
+    if (msg->type == WIRE_RESULT || msg->type == WIRE_RESULTS || msg->type == WIRE_PUT_TABLE)
+        scheduler_data_received(s->queue, s->now_ms, worker, zmq_msg_size(frame));
     switch (msg->type) {
     case WIRE_HEARTBEAT:
         on_heartbeat(s, worker, msg);

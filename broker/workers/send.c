@@ -67,6 +67,8 @@ static void send_pong(struct server *s, const struct queue_action *a)
     m.pong.window = a->window;
     m.pong.paused = a->paused;
     m.pong.suspended = a->suspended;
+    m.pong.stopping = a->stopping;
+    m.pong.receiving = a->receiving;
     m.pong.limit_percent = a->limit_percent;
     send_to_worker(s, a->worker, &m);
 }

@@ -5,7 +5,7 @@
 #include "common/net/io_threads.h"
 #include <limits.h>
 
-enum { READS_MAX = 256 }; /* they hold at most 64 MiB; further requests are dropped and repeated */
+enum { READS_MAX = 256 }; /* they hold at most 16 MiB; further requests are dropped and repeated */
 
 struct input_read {
     uv_work_t work;
@@ -32,10 +32,13 @@ static void send_part(uv_work_t *work, int status)
     r->message.type = WIRE_INPUT_PART;
     r->message.input.total = r->part.total;
     r->message.input.data = (struct wire_span){r->part.data.data, r->part.data.len};
-    if (!s->stopping && r->err.code != ERR_NONE)
+    if (!s->stopping && r->err.code != ERR_NONE) {
         scheduler_job_fail(s->queue, s->now_ms, r->message.input.job, r->err.text);
-    else if (!s->stopping)
+    } else if (!s->stopping) {
+        scheduler_data_sent(s->queue, s->now_ms, routes_worker(s->routes, &r->to),
+                            r->part.data.len);
         send_message(s, &r->to, &r->message);
+    }
     s->input_reads--;
     job_destroy(r->job);
     buf_fini(&r->part.data);

@@ -8,7 +8,7 @@
 #include "common/net/connector.h"
 #include "common/net/io_threads.h"
 #include "common/base/random.h"
-#include "common/protocol/wire.h"
+#include "common/protocol/link.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -242,8 +242,9 @@ int connection_transmit(struct connection *connection, const struct wire_msg *ms
     return 0;
 }
 
-int connection_receive(struct connection *connection, int64_t until, struct wire_msg *msg,
-                       struct err *err)
+/* The next well-formed message. 1, 0 at `until`, -1; a broker of another version is ERR_VERSION. */
+static int connection_receive(struct connection *connection, int64_t until, struct wire_msg *msg,
+                              struct err *err)
 {
     for (;;) {
         zmq_msg_close(&connection->message);
@@ -289,15 +290,52 @@ static int ask_for_life(struct connection *connection, int64_t deadline, struct 
     return connection_transmit(connection, &ping, deadline, err);
 }
 
-static int upload_data(struct connection *connection, uint64_t key, const unsigned char *data,
-                       size_t len, int64_t deadline, struct err *err)
+struct connection_wait connection_begin_wait(const struct connection *connection)
 {
-    for (size_t at = 0; at < len; at += WIRE_PART_MAX) {
-        size_t n = len - at < WIRE_PART_MAX ? len - at : WIRE_PART_MAX;
-        struct wire_msg part = {.type = WIRE_UPLOAD, .sender = connection->sender, .tag = key};
-        part.part.total = (uint32_t)len;
+    return (struct connection_wait){clock_now_ms() + CONNECTION_REPEAT_MS,
+                                    connection_deadline(connection)};
+}
+
+int connection_await(struct connection *connection, struct connection_wait *wait,
+                     struct wire_msg *msg, struct err *err)
+{
+    for (;;) {
+        const int64_t until = wait->ping_ms < wait->deadline ? wait->ping_ms : wait->deadline;
+        const int got = connection_receive(connection, until, msg, err);
+        if (got != 0) {
+            wait->deadline = connection_deadline(connection);
+            return got > 0 ? 0 : -1;
+        }
+        if (clock_now_ms() >= wait->deadline)
+            return connection_unreachable(connection, err);
+        if (ask_for_life(connection, wait->deadline, err))
+            return -1;
+        wait->ping_ms = clock_now_ms() + CONNECTION_REPEAT_MS;
+    }
+}
+
+bool connection_is_overtaken(const struct connection *connection, const struct wire_msg *msg,
+                             uint64_t mark)
+{
+    return msg->type == WIRE_REPLY && msg->tag - mark < connection->next_tag - mark;
+}
+
+struct request {
+    const char *op, *json;
+    uint64_t key; /* of the document */
+    const unsigned char *document;
+    size_t len, part_bytes;
+};
+
+static int upload_data(struct connection *connection, const struct request *r, struct err *err)
+{
+    const int64_t deadline = connection_deadline(connection);
+    for (size_t at = 0; at < r->len; at += r->part_bytes) {
+        size_t n = r->len - at < r->part_bytes ? r->len - at : r->part_bytes;
+        struct wire_msg part = {.type = WIRE_UPLOAD, .sender = connection->sender, .tag = r->key};
+        part.part.total = (uint32_t)r->len;
         part.part.offset = (uint32_t)at;
-        part.part.data = (struct wire_span){data + at, n};
+        part.part.data = (struct wire_span){r->document + at, n};
         if (connection_transmit(connection, &part, deadline, err) ||
             ask_for_life(connection, deadline, err))
             return -1;
@@ -325,13 +363,6 @@ static int take_reply(const struct wire_msg *msg, uint64_t tag, struct buf *answ
     return 1;
 }
 
-struct request {
-    const char *op, *json;
-    uint64_t key; /* of the document */
-    const void *document;
-    size_t len;
-};
-
 static int exchange_once(struct connection *connection, const struct request *request,
                          struct buf *answer, struct err *err)
 {
@@ -339,31 +370,22 @@ static int exchange_once(struct connection *connection, const struct request *re
     ask.tag = connection->next_tag++;
     ask.request.op = wire_str(request->op);
     ask.request.json = wire_str(request->json);
-    int64_t deadline = connection_deadline(connection);
     connection->answered = false;
     connection->sent = 0;
-    if (request->document) {
-        if (upload_data(connection, request->key, request->document, request->len, deadline, err))
-            return -1;
-        deadline = connection_deadline(connection);
-    }
-    for (bool waits = request->document;; waits = true) {
-        if ((waits && ask_for_life(connection, deadline, err)) ||
-            connection_transmit(connection, &ask, deadline, err))
+    if (request->document && upload_data(connection, request, err))
+        return -1;
+    for (struct connection_wait wait = connection_begin_wait(connection);;) {
+        const uint64_t mark = connection->next_tag;
+        if (connection_transmit(connection, &ask, wait.deadline, err))
             return -1;
         connection->sent++;
-        int64_t repeat = connection_later(clock_now_ms(), CONNECTION_REPEAT_MS);
-        int got;
-        while ((got = connection_receive(connection, repeat < deadline ? repeat : deadline, &msg,
-                                         err)) == 1) {
+        wait.ping_ms = clock_now_ms() + CONNECTION_REPEAT_MS;
+        do {
+            if (connection_await(connection, &wait, &msg, err))
+                return -1;
             if ((connection->answered = take_reply(&msg, ask.tag, answer, err)))
                 return err->code == ERR_NONE ? 0 : -1;
-            deadline = connection_deadline(connection);
-        }
-        if (got < 0)
-            return -1;
-        if (clock_now_ms() >= deadline)
-            return connection_unreachable(connection, err);
+        } while (!connection_is_overtaken(connection, &msg, mark));
     }
 }
 
@@ -388,7 +410,13 @@ int connection_upload(struct connection *connection, const char *op, uint64_t ke
                       const void *document, size_t len, const char *json, struct buf *answer,
                       struct err *err)
 {
-    struct request request = {op, json, key, document, len};
+    struct request request = {op, json, key, document, len, LINK_PART_BYTES};
+    if (len > LINK_PART_BYTES) { /* brokers before release 0.5 accept only the largest parts */
+        if (connection_call(connection, "ping", "{}", answer, err))
+            return -1;
+        if (!shared_json_has_feature(answer, "small_parts"))
+            request.part_bytes = WIRE_PART_MAX;
+    }
     struct err last;
     struct buf notice = {0};
     int64_t most_ms = UPLOAD_FIRST_MS;

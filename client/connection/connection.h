@@ -9,8 +9,11 @@
 #include <stdint.h>
 
 /* The client's conversation with a broker: requests and replies over one DEALER (PROTOCOL, section
- * 5). A request that is not answered within a second is sent again with the same tag, and the
- * broker is asked whether it lives: it may be busy with its disk. One that has never answered is
+ * 5). If a request is not answered within a second, a ping follows it. Once the ping is answered, the
+ * request is sent again with the same tag: it was lost, or the broker is busy with its disk. So
+ * nothing is repeated while data are still on their way.
+ *
+ * A broker that has never answered is
  * given up after the connect time-out, one that has after ten seconds, or when the caller says. */
 
 struct connection;

@@ -8,7 +8,7 @@
 
 /* What the files of the connection share. */
 
-enum { CONNECTION_REPEAT_MS = 1000 /* a request without an answer is sent again */ };
+enum { CONNECTION_REPEAT_MS = 1000 /* between two pings while an answer is missing */ };
 
 struct connection {
     void *context, *socket; /* the socket is the connector's */
@@ -25,6 +25,7 @@ struct connection {
     unsigned sent;      /* how often that was sent */
     int64_t asked_ms;   /* since when the request has had no answer; 0: there is none */
     bool silent;        /* somebody was told that there is none */
+    bool is_fast;       /* the last page of a file arrived soon enough for larger pages */
     connection_silence_fn *silence;
     void *silence_arg;
     int watch_fd;
@@ -43,8 +44,18 @@ int connection_unreachable(const struct connection *connection, struct err *err)
 /* Sends, waiting for room until the deadline. */
 int connection_transmit(struct connection *connection, const struct wire_msg *msg, int64_t deadline,
                         struct err *err);
-/* The next well-formed message. 1, 0 at `until`, -1; a broker of another version is ERR_VERSION. */
-int connection_receive(struct connection *connection, int64_t until, struct wire_msg *msg,
-                       struct err *err);
+
+/* The wait for the answers to some requests. */
+struct connection_wait {
+    int64_t ping_ms, deadline;
+};
+struct connection_wait connection_begin_wait(const struct connection *connection);
+/* Receives the next message, and sends a ping whenever that is due. */
+int connection_await(struct connection *connection, struct connection_wait *wait,
+                     struct wire_msg *msg, struct err *err);
+/* Whether the message answers a ping that was sent after next_tag was `mark`. Messages keep their
+ * order, so the answer to a request from before that ping is then not on its way. */
+bool connection_is_overtaken(const struct connection *connection, const struct wire_msg *msg,
+                             uint64_t mark);
 
 #endif

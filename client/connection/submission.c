@@ -12,7 +12,7 @@
 #include <string.h>
 
 enum {
-    CHUNK_BYTES = 4 << 20,
+    CHUNK_BYTES = 2 << 20, /* on a slow link, it must arrive before the broker drops the others */
     RESTARTS_MAX = 5, /* of an attachment, which a broker loses when it is restarted */
 };
 

@@ -7,7 +7,7 @@
 #include "common/simd/crc32c.h"
 #include "common/job/parameter_table.h"
 #include "common/results/point_status.h"
-#include "common/protocol/wire.h"
+#include "common/protocol/link.h"
 #include "common/results/file_names.h"
 #include "common/base/npy.h"
 #include "client/results/job_file.h"
@@ -162,8 +162,8 @@ int source_read_apart(struct source *s, const char *file, uint64_t offset, uint6
                       size_t length, size_t count, struct buf *out, struct err *err)
 {
     const size_t near = (size_t)(BETWEEN_BYTES / apart) + 1,
-                 picks = length * WIRE_PICKS_MAX < WIRE_PART_MAX ? WIRE_PICKS_MAX
-                                                                 : WIRE_PART_MAX / length;
+                 picks = length * WIRE_PICKS_MAX < LINK_PART_BYTES ? WIRE_PICKS_MAX
+                                                                   : LINK_PART_BYTES / length;
     struct err last;
     for (size_t i = 0, n; i < count; i += n) {
         bool is_pick = s->connection && !s->is_old && picks > near;

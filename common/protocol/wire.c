@@ -193,9 +193,10 @@ static void walk_hello(struct cursor *c, struct wire_msg *m)
     cursor_u32(c, &m->hello.hold_bytes);
     cursor_u32(c, &m->hello.self_test);
     cursor_u32(c, &m->hello.pid);
-    uint8_t paused = m->hello.paused;
-    cursor_u8(c, &paused);
-    m->hello.paused = paused != 0;
+    uint8_t orders = (uint8_t)(m->hello.paused | m->hello.stopping << 1);
+    cursor_u8(c, &orders);
+    m->hello.paused = (orders & 1) != 0;
+    m->hello.stopping = (orders & 2) != 0;
     cursor_u8(c, &m->hello.limit_percent);
     cursor_str(c, &m->hello.version);
     cursor_str(c, &m->hello.host);
@@ -334,6 +335,8 @@ static bool walk_work(struct cursor *c, struct wire_msg *m)
         cursor_u8(c, &m->pong.paused);
         cursor_u8(c, &m->pong.limit_percent);
         cursor_u8(c, &m->pong.suspended);
+        cursor_u8(c, &m->pong.stopping);
+        cursor_u8(c, &m->pong.receiving);
         return true;
     case WIRE_BYE:
         cursor_str(c, &m->bye.reason);

@@ -128,7 +128,7 @@ struct wire_msg {
             uint64_t store;
             uint16_t threads;
             uint32_t hold_bytes, self_test, pid;
-            bool paused;           /* the admin's wish, as the newest PONG had it */
+            bool paused, stopping; /* the admin's orders, as the newest PONG had them */
             uint8_t limit_percent; /* 0: none was said */
             struct wire_span version, host, isa;
             struct wire_list holdings;
@@ -204,7 +204,7 @@ struct wire_msg {
         } tiles;
         struct {
             uint64_t window;
-            uint8_t paused, limit_percent, suspended;
+            uint8_t paused, limit_percent, suspended, stopping, receiving;
         } pong;
         struct token release;
         struct {

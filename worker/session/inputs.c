@@ -1,11 +1,9 @@
 #include "worker/session/inputs.h"
 
+#include "common/protocol/link.h"
 #include <string.h>
 
-enum {
-    WINDOW = 16, /* only so many tasks ask at once, which bounds the data in flight to 4 MiB */
-    REPEAT_MS = 1000,
-};
+enum { WINDOW = 16 }; /* only so many tasks ask at once, which bounds the data in flight to 1 MiB */
 
 void inputs_fini(struct inputs *queue)
 {
@@ -40,7 +38,7 @@ bool inputs_next_request(struct inputs *queue, int64_t now_ms, struct wire_msg *
         const struct task *task = request->task;
         if (request->ask_ms > now_ms)
             continue;
-        request->ask_ms = now_ms + REPEAT_MS;
+        request->ask_ms = now_ms + LINK_REPEAT_MS;
         *out = (struct wire_msg){
             .type = WIRE_GET_INPUT,
             .tag = request->uid,
@@ -59,9 +57,8 @@ int64_t inputs_deadline(const struct inputs *queue)
     return first_ms;
 }
 
-/* Several pieces of a tile may wait for the same part. Any part shows that the link is busy rather
- * than broken, so it postpones the repetition of other requests. */
-void inputs_receive(struct inputs *queue, const struct wire_msg *msg, int64_t now_ms)
+/* Several pieces of a tile may wait for the same part. */
+void inputs_receive(struct inputs *queue, const struct wire_msg *msg)
 {
     for (size_t i = 0; i < queue->count && msg->input.total <= WIRE_INPUT_MAX; i++) {
         struct input_request *request = &queue->list[i];
@@ -72,8 +69,13 @@ void inputs_receive(struct inputs *queue, const struct wire_msg *msg, int64_t no
             task->tile == msg->input.tile && task->input.len == msg->input.offset) {
             buf_add(&task->input, msg->input.data.data, msg->input.data.len);
             request->ask_ms = task->input.len >= msg->input.total ? INT64_MAX : 0;
-        } else if (request->ask_ms != 0) {
-            request->ask_ms = now_ms + REPEAT_MS;
         }
     }
+}
+
+void inputs_postpone(struct inputs *queue, int64_t until_ms)
+{
+    for (size_t i = 0; i < queue->count; i++)
+        if (queue->list[i].ask_ms != 0 && queue->list[i].ask_ms < until_ms)
+            queue->list[i].ask_ms = until_ms;
 }

@@ -33,6 +33,9 @@ bool inputs_next_request(struct inputs *queue, int64_t now_ms, struct wire_msg *
 int64_t inputs_deadline(const struct inputs *queue); /* of the next one; INT64_MAX: none */
 
 /* Handles an INPUT_PART. */
-void inputs_receive(struct inputs *queue, const struct wire_msg *msg, int64_t now_ms);
+void inputs_receive(struct inputs *queue, const struct wire_msg *msg);
+
+/* No request that has been sent is repeated before this time. */
+void inputs_postpone(struct inputs *queue, int64_t until_ms);
 
 #endif

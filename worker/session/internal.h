@@ -38,7 +38,10 @@ struct session {
     int64_t period_ms, heartbeat_ms;
     uint64_t window, sent;   /* bytes of results since WELCOME: allowed, sent */
     int64_t gather_ms;       /* until then short answers gather; an ACK ends it */
+    int64_t inbound_ms;      /* until when parts from the broker may occupy the link */
+    int64_t repeat_ms;       /* nothing is sent again before this time, because data are arriving */
     bool paused;             /* by the broker */
+    bool is_stopping;        /* by the admin; remembered for a broker that is restarted */
     bool is_suspended;       /* by the broker: the threads sleep, and keep their work */
     char rest[128];          /* why it takes no work by its own rules; "" when it does */
     int64_t return_ms; /* until when a resting worker keeps its unsolved work; 0: it keeps none */

@@ -315,6 +315,17 @@ void jobs_ask_at_once(struct jobs *s)
     }
 }
 
+void jobs_postpone(struct jobs *s, int64_t until_ms)
+{
+    for (size_t i = 0; i < s->count; i++) {
+        struct entry *e = s->entries[i];
+        if (e->document.ask_ms != 0)
+            e->document.ask_ms = until_ms;
+        if (e->table_ms != 0)
+            e->table_ms = until_ms;
+    }
+}
+
 static int64_t document_deadline(const struct entry *e)
 {
     return e->state == ENTRY_FETCHING ? e->document.ask_ms : INT64_MAX;

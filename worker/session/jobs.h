@@ -3,6 +3,7 @@
 
 #include "common/base/buf.h"
 #include "common/base/err.h"
+#include "common/protocol/link.h"
 #include "common/results/point_failure.h"
 #include "worker/compute/job_solver.h"
 #include <stdatomic.h>
@@ -21,8 +22,8 @@
  * so a finished job always has the file. To save a round trip, the worker asks whether the broker
  * has a table when it asks for the document. */
 
-#define JOBS_KEPT     6    /* solvers kept while no lease needs them, the latest used */
-#define JOBS_AGAIN_MS 1000 /* a question is asked again after this long */
+#define JOBS_KEPT     6              /* solvers kept while no lease needs them, the latest used */
+#define JOBS_AGAIN_MS LINK_REPEAT_MS /* a question is asked again after this long */
 
 struct jobs;
 
@@ -74,6 +75,8 @@ bool jobs_may_cancel(const struct jobs *s, const struct job_solver *solver);
 
 /* Asks for everything that is missing at once (after HELLO). */
 void jobs_ask_at_once(struct jobs *s);
+/* No request that has been sent is repeated before this time. */
+void jobs_postpone(struct jobs *s, int64_t until_ms);
 
 enum jobs_action_type {
     JOBS_ASK_DOCUMENT, /* send GET_JOB offset */

@@ -218,10 +218,10 @@ bool leases_take(struct leases *all, struct lease_piece *pick)
 {
     for (size_t i = 0; i < all->count; i++) {
         struct lease *l = &all->items[i];
-        struct piece *p = l->open ? next_waiting(l) : NULL;
+        struct piece *p = next_waiting(l);
         if (!p)
             continue;
-        if (all->bytes - all->kept + p->raw_bytes > hold_bytes(all))
+        if (!l->open || all->bytes - all->kept + p->raw_bytes > hold_bytes(all))
             return false;
         *pick = (struct lease_piece){
             .id = make_id(l, l->first_waiting),

@@ -47,8 +47,8 @@ struct lease_piece {
     uint16_t flags; /* those of the LEASE for a whole tile, else only WIRE_LEASE_INPUT */
 };
 
-/* The next piece to solve, oldest lease first; it is then SOLVING. False: nothing waits in an open
- * lease, or there is no room for its answer. */
+/* The next piece to solve, oldest lease first; it is then SOLVING. False: nothing waits, that lease
+ * is not open yet, or there is no room for its answer. The broker relies on this order. */
 bool leases_take(struct leases *all, struct lease_piece *pick);
 bool leases_is_solving(const struct leases *all, uint64_t id);
 

@@ -3,6 +3,7 @@
 
 #include "common/simd/crc32c.h"
 #include "common/base/log.h"
+#include "common/protocol/link.h"
 #include "common/protocol/revision.h"
 #include "common/simd/isa.h"
 #include <stdlib.h>
@@ -10,7 +11,7 @@
 enum {
     HELLO_AGAIN_MS = 1000,
     NUDGE_MS = 5000,         /* an answer that is not acknowledged after this long is sent again */
-    PARTS_PER_TURN = 16,     /* 4 MiB; then the loop reads what has arrived */
+    PARTS_PER_TURN = 64,     /* 4 MiB; then the loop reads what has arrived */
     WHOLES_BYTES = 32 << 10, /* of short answers in one message, and */
     WHOLES_MAX = 256,        /*   as many */
     HOLDINGS_MAX = (WIRE_PART_MAX - 1024) / 37,
@@ -45,6 +46,7 @@ void send_hello(struct session *s, int64_t now_ms)
                   .self_test = s->config.self_test,
                   .pid = s->config.pid,
                   .paused = s->paused,
+                  .stopping = s->is_stopping,
                   .limit_percent = s->limit_percent,
                   .version = wire_str(REVISION_HELLO),
                   .host = wire_str(s->config.host),
@@ -101,7 +103,8 @@ void send_heartbeat(struct session *s, int64_t now_ms)
     send_message(s, &msg);
     s->told_bytes = msg.heartbeat.hold_bytes;
     s->heartbeat_ms = now_ms + s->period_ms;
-    leases_nudge(s->leases, now_ms - NUDGE_MS);
+    if (now_ms >= s->repeat_ms)
+        leases_nudge(s->leases, now_ms - NUDGE_MS);
     free(progress);
     free(ids);
 }
@@ -195,7 +198,8 @@ bool send_results(struct session *s, int64_t now_ms)
             return false; /* the loop wakes when it is not */
         if (rc > 0)
             continue;
-        if (!leases_part(s->leases, room_left(s), &p))
+        const uint64_t room = room_left(s);
+        if (!leases_part(s->leases, room < LINK_PART_BYTES ? room : LINK_PART_BYTES, &p))
             return false;
         struct wire_msg msg = {
             .type = WIRE_RESULT,
@@ -223,7 +227,7 @@ bool send_results(struct session *s, int64_t now_ms)
 void send_table(struct session *s, uint32_t job, const struct buf *table)
 {
     for (size_t at = 0, n; at < table->len; at += n) {
-        n = table->len - at < WIRE_PART_MAX ? table->len - at : WIRE_PART_MAX;
+        n = table->len - at < LINK_PART_BYTES ? table->len - at : LINK_PART_BYTES;
         struct wire_msg msg = {
             .type = WIRE_PUT_TABLE,
             .tag = jobs_uid(s->jobs, job),

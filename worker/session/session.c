@@ -192,6 +192,21 @@ static void on_who(struct session *s, const struct wire_msg *msg, int64_t now_ms
         end_session(s, ERR_NONE, "", 0); /* the broker does not know what is left in hand */
 }
 
+/* Data are arriving in one direction, so a request or its answer may be queued behind them. */
+static void postpone_repeats(struct session *s, int64_t now_ms)
+{
+    s->repeat_ms = now_ms + LINK_REPEAT_MS;
+    jobs_postpone(s->jobs, s->repeat_ms);
+    inputs_postpone(&s->inputs, s->repeat_ms);
+}
+
+static void note_inbound(struct session *s, size_t bytes, int64_t now_ms)
+{
+    s->inbound_ms = link_occupy(s->inbound_ms, now_ms, bytes, LINK_REPEAT_MS);
+    if (link_is_busy(s->inbound_ms, now_ms))
+        postpone_repeats(s, now_ms);
+}
+
 static struct jobs_part read_part(const struct wire_msg *msg)
 {
     return (struct jobs_part){msg->part.job, msg->part.total, msg->part.offset, msg->part.data.data,
@@ -200,7 +215,7 @@ static struct jobs_part read_part(const struct wire_msg *msg)
 
 static void on_job_part(struct session *s, const struct wire_msg *msg, int64_t now_ms)
 {
-    (void)now_ms;
+    note_inbound(s, msg->part.data.len, now_ms);
     struct jobs_part part = read_part(msg);
     if (msg->tag == jobs_uid(s->jobs, part.job))
         jobs_document_part(s->jobs, &part);
@@ -216,7 +231,8 @@ static void on_table_part(struct session *s, const struct wire_msg *msg, int64_t
 
 static void on_input_part(struct session *s, const struct wire_msg *msg, int64_t now_ms)
 {
-    inputs_receive(&s->inputs, msg, now_ms);
+    note_inbound(s, msg->input.data.len, now_ms);
+    inputs_receive(&s->inputs, msg);
 }
 
 static bool job_is_used(void *arg, uint32_t job)
@@ -292,12 +308,15 @@ static void on_bye(struct session *s, const struct wire_msg *msg, int64_t now_ms
 
 static void on_pong(struct session *s, const struct wire_msg *msg, int64_t now_ms)
 {
-    (void)now_ms;
+    if (msg->pong.receiving)
+        postpone_repeats(s, now_ms);
     widen_window(s, msg->pong.window);
     s->limit_percent = msg->pong.limit_percent;
     s->is_suspended = msg->pong.suspended;
-    if (s->state == SESSION_JOINED)
-        set_paused(s, msg->pong.paused);
+    if (s->state != SESSION_JOINED)
+        return;
+    s->is_stopping = msg->pong.stopping;
+    set_paused(s, msg->pong.paused);
 }
 
 typedef void handler_fn(struct session *s, const struct wire_msg *msg, int64_t now_ms);
