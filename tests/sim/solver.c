@@ -66,6 +66,11 @@ void job_solver_destroy(struct job_solver *p)
     free(p);
 }
 
+void job_solver_free_workspaces(struct job_solver *s)
+{
+    (void)s;
+}
+
 const struct job *job_solver_job(const struct job_solver *p)
 {
     return p->job ? &p->job->shape : NULL;
@@ -337,6 +342,12 @@ size_t pool_out(const struct pool *c)
 struct task *pool_task(const struct pool *c, size_t i)
 {
     return c->out[i];
+}
+
+void pool_release_memory(const struct pool *c)
+{
+    if (c->out_count > 0)
+        sim_fail(c->s, "a worker trims its heap while tasks are running");
 }
 
 void pool_limit(struct pool *c, double share)

@@ -101,5 +101,5 @@ int guard_explain_memory(struct err *err)
 {
     err_set(err, ERR_NO_MEMORY, "the worker has run out of memory; its limit is %.0f MB",
             (double)guard.limits.memory_bytes / 1e6);
-    return err_hint(err, "use fewer output times or threads, or a worker with more memory");
+    return err_hint(err, "use fewer output times or variables, or a worker with more memory");
 }

@@ -120,6 +120,14 @@ struct executor *job_solver_executor(struct job_solver *s, unsigned thread)
     return &s->executors[thread];
 }
 
+void job_solver_free_workspaces(struct job_solver *s)
+{
+    for (unsigned i = 0; i < s->threads; i++) {
+        executor_fini(&s->executors[i]);
+        executor_init(&s->executors[i], s->plan);
+    }
+}
+
 /* A piece that begins or ends within a row of its tile is up to three rectangles. */
 int job_solver_solve(struct job_solver *s, unsigned thread, uint32_t tile, uint32_t first,
                      uint32_t count, struct tile_result *out, struct progress progress)

@@ -32,6 +32,8 @@ const struct buf *
 job_solver_table(const struct job_solver *s); /* the drive table of PROTOCOL.md, section 7 */
 
 struct executor *job_solver_executor(struct job_solver *s, unsigned thread); /* borrowed */
+/* Frees the memory of all executors, which stay usable. No thread may be in the solver. */
+void job_solver_free_workspaces(struct job_solver *s);
 
 enum { JOB_SOLVER_STOPPED = -1, JOB_SOLVER_NO_MEMORY = -2 };
 

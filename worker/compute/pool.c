@@ -16,6 +16,7 @@
 #include "worker/compute/tile_input.h"
 #include "worker/host/core_yield.h"
 #include "worker/host/priority.h"
+#include "worker/host/process.h"
 #include "common/system/load.h"
 #include <assert.h>
 #include <math.h>
@@ -161,10 +162,11 @@ static void solve_piece(struct running *s)
 {
     struct task *t = s->task;
     const struct progress progress = {.yield = on_yield, .arg = s, .partial = &s->partial};
+    const unsigned workspace = t->thread_limit > 0 ? t->workspace : s->member->number;
     if (t->input.len > 0)
-        t->failed = tile_input_solve(t, s->member->number, progress);
+        t->failed = tile_input_solve(t, workspace, progress);
     else
-        t->failed = job_solver_solve(t->solver, s->member->number, t->tile, t->first, t->count,
+        t->failed = job_solver_solve(t->solver, workspace, t->tile, t->first, t->count,
                                      t->result, progress);
     if (t->failed == JOB_SOLVER_NO_MEMORY)
         t->err.code = ERR_NO_MEMORY;
@@ -422,6 +424,12 @@ struct pool_use pool_use(const struct pool *c)
         use.had_ns += atomic_load_explicit(&c->members[i].had_ns, memory_order_relaxed);
     }
     return use;
+}
+
+void pool_release_memory(const struct pool *c)
+{
+    assert(c->out_count == 0);
+    process_release_memory();
 }
 
 void pool_limit(struct pool *c, double share)

@@ -20,6 +20,8 @@ struct task {
     struct job_solver *solver; /* borrowed until the task is collected */
     uint64_t id;               /* SOLVE: the piece, see leases.h */
     uint32_t tile, first, count;
+    unsigned thread_limit; /* SOLVE: of a job that is short of memory; else 0 */
+    unsigned workspace;    /* with a thread_limit: the one to use instead of the thread's own */
     struct buf input;               /* SOLVE: of the whole tile (tile_input.h); mostly empty */
     struct tile_result *result;     /* SOLVE: the answer, coded unless failed; owned */
     _Atomic uint64_t *first_failed; /* SOLVE: the job's, see explain.h; borrowed like the solver */

@@ -9,6 +9,9 @@
  * their number. */
 int process_init(int argc, char ***argv);
 
+/* Returns the free memory of the heap to the system. */
+void process_release_memory(void);
+
 /* Kills the process if it has not exited after this many seconds. */
 void process_end_within(unsigned seconds);
 

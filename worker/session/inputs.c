@@ -15,7 +15,10 @@ void inputs_fini(struct inputs *queue)
 void inputs_add(struct inputs *queue, struct task *task, uint64_t uid, bool needs_input)
 {
     queue->list = mem_resize(queue->list, queue->count + 1, sizeof *queue->list);
-    queue->list[queue->count++] = (struct input_request){task, uid, needs_input ? 0 : INT64_MAX};
+    size_t at = queue->count++;
+    for (; at > 0 && queue->list[at - 1].task->id > task->id; at--)
+        queue->list[at] = queue->list[at - 1];
+    queue->list[at] = (struct input_request){task, uid, needs_input ? 0 : INT64_MAX};
 }
 
 struct task *inputs_remove(struct inputs *queue, size_t index)
@@ -26,9 +29,9 @@ struct task *inputs_remove(struct inputs *queue, size_t index)
     return task;
 }
 
-struct task *inputs_take_ready(struct inputs *queue)
+struct task *inputs_peek_ready(const struct inputs *queue)
 {
-    return queue->count > 0 && queue->list[0].ask_ms == INT64_MAX ? inputs_remove(queue, 0) : NULL;
+    return queue->count > 0 && queue->list[0].ask_ms == INT64_MAX ? queue->list[0].task : NULL;
 }
 
 bool inputs_next_request(struct inputs *queue, int64_t now_ms, struct wire_msg *out)

@@ -19,14 +19,14 @@ struct inputs {
 
 void inputs_fini(struct inputs *queue); /* destroys the tasks */
 
-/* Takes the task. */
+/* Takes the task. The queue is sorted by id, which is the order of the leases. */
 void inputs_add(struct inputs *queue, struct task *task, uint64_t uid, bool needs_input);
 
 /* Removes the task at that place, and returns it owned. */
 struct task *inputs_remove(struct inputs *queue, size_t index);
 
-/* Removes the first task if its input is complete. Returns it owned, or NULL. */
-struct task *inputs_take_ready(struct inputs *queue);
+/* Returns the first task if its input is complete, borrowed; else NULL. */
+struct task *inputs_peek_ready(const struct inputs *queue);
 
 /* Fills in a GET_INPUT that is due, or returns false. */
 bool inputs_next_request(struct inputs *queue, int64_t now_ms, struct wire_msg *out);

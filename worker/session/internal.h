@@ -5,6 +5,7 @@
 #include "worker/session/leases.h"
 #include "worker/session/jobs.h"
 #include "worker/session/session.h"
+#include "worker/session/workspaces.h"
 #include "common/protocol/wire.h"
 
 /* The state behind session.h, shared by session.c (what happens when) and send.c (the messages). */
@@ -23,6 +24,7 @@ struct session {
     struct leases *leases;
     struct jobs *jobs;
     struct inputs inputs;
+    struct workspaces workspaces;
     session_send_fn *send;
     void *arg;
     struct buf frame, wholes; /* the message being sent, and the answers in it */

@@ -7,6 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* For how long a job without tasks keeps its memory. A plan may take long to build again. */
+enum { KEEP_WORKSPACES_MS = 3000, KEEP_PLAN_MS = 30000 };
+
 enum entry_state {
     ENTRY_FETCHING,
     ENTRY_BUILDING,
@@ -39,7 +42,9 @@ struct entry {
     enum table_state table;
     int64_t table_ms; /* when to ask about the table, or to send it */
     struct job_solver *solver;
-    unsigned lent;
+    unsigned lent, thread_limit;
+    bool has_workspaces;
+    int64_t idle_ms; /* since when nothing is lent; 0: not yet noted */
     bool retired;  /* not to be found; freed when nothing is lent */
     bool is_retry; /* an earlier solver of the job was discarded */
     _Atomic uint64_t first_failed;
@@ -54,6 +59,7 @@ struct jobs {
     struct entry **entries;
     size_t count, room;
     uint64_t clock; /* of uses */
+    bool has_freed;
 };
 
 struct jobs *jobs_create(unsigned threads)
@@ -110,6 +116,7 @@ static void free_retired(struct jobs *s)
         else
             s->entries[kept++] = s->entries[i];
     }
+    s->has_freed |= kept < s->count;
     s->count = kept;
 }
 
@@ -182,6 +189,65 @@ void jobs_trim(struct jobs *s, jobs_used_fn *used, void *arg)
     free_retired(s);
 }
 
+static void free_workspaces(struct jobs *s, struct entry *e)
+{
+    if (e->has_workspaces)
+        job_solver_free_workspaces(e->solver);
+    s->has_freed |= e->has_workspaces;
+    e->has_workspaces = e->has_workspaces && e->lent > 0; /* a waiting task will need them */
+}
+
+int64_t jobs_expire(struct jobs *s, int64_t now_ms, jobs_used_fn *used, void *arg)
+{
+    int64_t next_ms = INT64_MAX;
+    for (size_t i = 0; i < s->count; i++) {
+        struct entry *e = s->entries[i];
+        if (e->lent > 0 || !e->solver)
+            continue;
+        if (e->idle_ms == 0)
+            e->idle_ms = now_ms;
+        if (now_ms >= e->idle_ms + KEEP_WORKSPACES_MS)
+            free_workspaces(s, e);
+        const int64_t due_ms = e->idle_ms + (e->has_workspaces ? KEEP_WORKSPACES_MS : KEEP_PLAN_MS);
+        if (now_ms >= due_ms)
+            e->retired |= !used(arg, e->job);
+        else if (due_ms < next_ms)
+            next_ms = due_ms;
+    }
+    free_retired(s);
+    return next_ms;
+}
+
+void jobs_forget_unused(struct jobs *s, jobs_used_fn *used, void *arg)
+{
+    for (size_t i = 0; i < s->count; i++)
+        s->entries[i]->retired |= !used(arg, s->entries[i]->job);
+    free_retired(s);
+}
+
+void jobs_free_workspaces(struct jobs *s)
+{
+    for (size_t i = 0; i < s->count; i++)
+        free_workspaces(s, s->entries[i]);
+}
+
+bool jobs_take_freed(struct jobs *s)
+{
+    const bool has_freed = s->has_freed;
+    s->has_freed = false;
+    return has_freed;
+}
+
+unsigned jobs_thread_limit(const struct jobs *s, const struct job_solver *solver)
+{
+    return find_lent(s, solver)->thread_limit;
+}
+
+void jobs_limit_threads(struct jobs *s, const struct job_solver *solver, unsigned threads)
+{
+    find_lent(s, solver)->thread_limit = threads;
+}
+
 struct job_solver *jobs_solver(const struct jobs *s, uint32_t job)
 {
     const struct entry *e = find_entry(s, job);
@@ -242,7 +308,10 @@ void jobs_table_part(struct jobs *s, const struct jobs_part *part)
 
 void jobs_lend(struct jobs *s, struct job_solver *solver)
 {
-    find_lent(s, solver)->lent++;
+    struct entry *e = find_lent(s, solver);
+    e->lent++;
+    e->has_workspaces = true;
+    e->idle_ms = 0;
 }
 
 void jobs_return(struct jobs *s, struct job_solver *solver)

@@ -41,6 +41,20 @@ void jobs_clear(struct jobs *s);
 typedef bool jobs_used_fn(void *arg, uint32_t job);
 void jobs_trim(struct jobs *s, jobs_used_fn *used, void *arg);
 
+/* Frees the workspaces of jobs that have had no task for a few seconds, and later forgets those
+ * that `used` does not keep. Returns when to call it again; INT64_MAX: not before the next task. */
+int64_t jobs_expire(struct jobs *s, int64_t now_ms, jobs_used_fn *used, void *arg);
+/* Forgets at once all jobs that `used` does not keep. */
+void jobs_forget_unused(struct jobs *s, jobs_used_fn *used, void *arg);
+/* Frees the workspaces of all jobs. No task may be running. */
+void jobs_free_workspaces(struct jobs *s);
+/* Whether a workspace or a job has been freed since the last call. */
+bool jobs_take_freed(struct jobs *s);
+
+/* The number of threads to which a lack of memory has limited a lent solver; 0: no limit. */
+unsigned jobs_thread_limit(const struct jobs *s, const struct job_solver *solver);
+void jobs_limit_threads(struct jobs *s, const struct job_solver *solver, unsigned threads);
+
 /* The solver of a ready job, else NULL. */
 struct job_solver *jobs_solver(const struct jobs *s, uint32_t job);
 

@@ -106,7 +106,7 @@ static uint64_t count_kept(const struct lease *l, const struct piece *p)
 static void set_state(struct leases *all, struct lease *l, struct piece *p, enum piece_state to,
                       struct tile_result *result)
 {
-    assert((to == PIECE_SOLVED) == (result != NULL) && p->state < to);
+    assert((to == PIECE_SOLVED) == (result != NULL) && (p->state < to || p->state == PIECE_SOLVING));
     all->bytes -= count_bytes(p);
     all->kept -= count_kept(l, p);
     all->counts[p->state]--;
@@ -242,6 +242,17 @@ bool leases_is_solving(const struct leases *all, uint64_t id)
     struct lease *l;
     const struct piece *p = find_piece(all, id, &l);
     return p && p->state == PIECE_SOLVING;
+}
+
+void leases_put_back(struct leases *all, uint64_t id)
+{
+    struct lease *l;
+    struct piece *p = find_piece(all, id, &l);
+    if (!p || p->state != PIECE_SOLVING)
+        return;
+    set_state(all, l, p, PIECE_WAITING, NULL);
+    if ((uint32_t)id < l->first_waiting)
+        l->first_waiting = (uint32_t)id;
 }
 
 static void enqueue_piece(struct leases *all, struct piece *p, uint64_t id)

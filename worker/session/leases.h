@@ -15,8 +15,8 @@
  * for each other, and the last one must find room. Pure: no threads, no sockets, no clock. Pieces
  * have ids that are never used again; an id whose piece is gone changes nothing.
  *
- *              take             put
- *   WAITING ---------> SOLVING -----> SOLVED
+ *         take, put back        put
+ *   WAITING <--------> SOLVING -----> SOLVED
  *      |                  |             |
  *      +------------------+-------------+--> GONE     (ack, drop, give back)
  */
@@ -51,6 +51,8 @@ struct lease_piece {
  * is not open yet, or there is no room for its answer. The broker relies on this order. */
 bool leases_take(struct leases *all, struct lease_piece *pick);
 bool leases_is_solving(const struct leases *all, uint64_t id);
+/* Makes a piece that is SOLVING wait again. */
+void leases_put_back(struct leases *all, uint64_t id);
 
 /* The answer to a piece, and the solver's CPU time; takes the result. False when it is not wanted
  * (and destroyed). */

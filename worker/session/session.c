@@ -387,12 +387,25 @@ static void drop_cancelled_build(struct session *s, const struct task *task)
         jobs_want(s->jobs, task->job, jobs_uid(s->jobs, task->job));
 }
 
+static void retry_with_more_memory(struct session *s, struct task *task)
+{
+    if (!workspaces_note_shortage(&s->workspaces, s->jobs, s->pool, task))
+        drop_excessive_job(s, task);
+    else if (task->kind == TASK_BUILD)
+        drop_cancelled_build(s, task);
+    else
+        leases_put_back(s->leases, task->id);
+    jobs_forget_unused(s->jobs, job_is_used, s->leases);
+}
+
 static void collect_tasks(struct session *s)
 {
     for (struct task *task; (task = pool_collect(s->pool));) {
         const struct err *failure = task->failed ? &task->err : NULL;
         uint64_t cpu_us = atomic_load(&task->cpu_ns) / 1000;
-        if (failure && (failure->code == ERR_TIMED_OUT || failure->code == ERR_NO_MEMORY))
+        if (failure && failure->code == ERR_NO_MEMORY)
+            retry_with_more_memory(s, task);
+        else if (failure && failure->code == ERR_TIMED_OUT)
             drop_excessive_job(s, task);
         else if (failure && task->kind == TASK_BUILD && atomic_load(&task->cancel))
             drop_cancelled_build(s, task);
@@ -480,6 +493,19 @@ static void cancel_unwanted(struct session *s)
     }
 }
 
+/* Frees memory where that is due. Returns false if the next task must wait for the running ones. */
+static bool prepare_memory(struct session *s, const struct task *next)
+{
+    const bool needs_reset = workspaces_need_reset(&s->workspaces, s->jobs, next);
+    if (pool_out(s->pool) > 0)
+        return !needs_reset;
+    if (needs_reset)
+        workspaces_reset(&s->workspaces, s->jobs, next);
+    if (jobs_take_freed(s->jobs))
+        pool_release_memory(s->pool);
+    return true;
+}
+
 /* Makes tasks of the pieces that wait, and submits those that have their input. */
 static void feed_pool(struct session *s)
 {
@@ -502,8 +528,10 @@ static void feed_pool(struct session *s)
         jobs_lend(s->jobs, solver);
         inputs_add(&s->inputs, task, jobs_uid(s->jobs, pick.job), pick.flags & WIRE_LEASE_INPUT);
     }
-    for (struct task *task; pool_room(s->pool) > 0 && (task = inputs_take_ready(&s->inputs));)
-        pool_submit(s->pool, task);
+    struct task *next;
+    while (pool_room(s->pool) > 0 && (next = inputs_peek_ready(&s->inputs)) &&
+           prepare_memory(s, next) && workspaces_assign(s->jobs, s->pool, next))
+        pool_submit(s->pool, inputs_remove(&s->inputs, 0));
 }
 
 /* Whether the broker has to know something before the next heartbeat is due: less or more room, or
@@ -571,7 +599,9 @@ int64_t session_tick(struct session *s, int64_t now_ms)
         return INT64_MAX;
     review_rest(s, now_ms);
     limit_threads(s);
-    while (s->state == SESSION_JOINED && pool_room(s->pool) > 0 &&
+    const int64_t expiry_ms = jobs_expire(s->jobs, now_ms, job_is_used, s->leases);
+    const bool has_memory = prepare_memory(s, NULL);
+    while (s->state == SESSION_JOINED && has_memory && pool_room(s->pool) > 0 &&
            jobs_next(s->jobs, now_ms, &action))
         perform_action(s, &action);
     cancel_unwanted(s);
@@ -589,7 +619,7 @@ int64_t session_tick(struct session *s, int64_t now_ms)
     }
     if (more)
         return now_ms;
-    int64_t at = next_deadline(s, now_ms);
+    int64_t at = find_earlier(next_deadline(s, now_ms), expiry_ms);
     if (s->state == SESSION_JOINED)
         at = find_earlier(at, inputs_deadline(&s->inputs));
     if (s->return_ms > 0)

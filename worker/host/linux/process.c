@@ -1,6 +1,7 @@
 /* See process.h. */
 #include "worker/host/process.h"
 
+#include <malloc.h>
 #include <signal.h>
 #include <stddef.h>
 #include <sys/prctl.h>
@@ -19,6 +20,11 @@ int process_init(int argc, char ***argv)
     __nss_configure_lookup("hosts", "files dns");
 #endif
     return argc;
+}
+
+void process_release_memory(void)
+{
+    malloc_trim(0);
 }
 
 void process_end_within(unsigned seconds)

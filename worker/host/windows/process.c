@@ -44,6 +44,11 @@ int process_init(int argc, char ***argv)
     return argc;
 }
 
+void process_release_memory(void)
+{
+    HeapCompact(GetProcessHeap(), 0);
+}
+
 static void CALLBACK on_deadline(void *arg, BOOLEAN has_expired)
 {
     (void)arg, (void)has_expired;
