@@ -144,8 +144,10 @@ static void ask_broker(struct check *c, struct session *s)
         f->asked = true;
         count_fleet(f, answer);
         bool near = strncmp(f->broker, "ipc:", 4) == 0;
+        /* The tiles of a refined job are never split, so each occupies one thread. */
+        double share = c->probe.samples.is_refined ? fmin(f->share, c->probe.tiles) : f->share;
         double solver_s =
-            f->share > 0 ? c->probe.setup_ms * 1e-3 + c->points * c->point_ns * 1e-9 / f->share : 0;
+            share > 0 ? c->probe.setup_ms * 1e-3 + c->points * c->point_ns * 1e-9 / share : 0;
         f->binds = slowest(solver_s, near ? 0 : wire_s(c), disk_s(c), &f->seconds);
     } else {
         snprintf(f->why_not, sizeof f->why_not, "%.390s", why.text);

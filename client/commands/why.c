@@ -225,7 +225,7 @@ static void judge_end(const struct facts *f)
              "work for other jobs");
     else if (tile_fact(f, "open") + tile_fact(f, "split") == 0 && leased > 0)
         find(f, "stragglers",
-             "the job is almost done: its last %lld block%s of the grid %s being solved%s", leased,
+             "the job's last %lld block%s of the grid %s being solved%s", leased,
              plural(leased), leased == 1 ? "is" : "are",
              oldest > LATE_S ? ", and idle workers may duplicate the slowest" : "");
     if (oldest > LATE_S)

@@ -234,16 +234,23 @@ static uint32_t choose_tile(const struct job *job, uint32_t i)
     return row * job->column_blocks + (2 * k + 1) * job->column_blocks / (2 * SAMPLES);
 }
 
-/* Returns `count` values of an axis, owned. Together the axes form a Kronecker sequence. */
-static double *scatter_axis(const struct job *job, size_t axis, size_t count)
+/* Returns `count` values of a parameter, owned. Together the axes form a Kronecker sequence. All
+ * columns of a table share the first axis, so they take their values from the same rows. */
+static double *scatter_parameter(const struct job *job, const char *name, size_t count)
 {
-    static const double primes[] = {5, 2, 3, 7, 11, 13};
-    _Static_assert(sizeof primes / sizeof *primes >= JOB_GRID_AXES_MAX, "one for each axis");
+    static const double primes[] = {5, 2, 3, 7, 11, 13, 17};
+    _Static_assert(sizeof primes / sizeof *primes > JOB_GRID_AXES_MAX, "one for each axis");
+    const int column = parameter_table_find(job->points, name);
+    const int axis = column >= 0 ? 0 : job_find_axis(job, name);
     const struct job_values *v = &job->axis[axis].values;
     const double step = sqrt(primes[axis]);
     double *values = mem_alloc(count, sizeof *values);
-    for (size_t k = 0; k < count; k++)
-        values[k] = v->values[(size_t)(fmod(0.5 + (double)k * step, 1) * (double)v->count)];
+    for (size_t k = 0; k < count; k++) {
+        const size_t i = (size_t)(fmod(0.5 + (double)k * step, 1) * (double)v->count);
+        values[k] = column >= 0
+                        ? job->points->values[i * job->points->column_count + (size_t)column]
+                        : v->values[i];
+    }
     return values;
 }
 
@@ -252,14 +259,14 @@ static double *scatter_axis(const struct job *job, size_t axis, size_t count)
 static void time_scattered_points(struct estimate *s)
 {
     enum { POINTS_MIN = 128, POINTS_MAX = 4096, RESULT_BYTES_MAX = 16 << 20 };
-    const struct job *job = s->job;
+    const struct job *job = parameter_table_base(s->job);
     const size_t room = RESULT_BYTES_MAX / job_point_bytes(job);
     const size_t count = room < POINTS_MAX ? room : POINTS_MAX;
-    if (count < POINTS_MIN || job->points != NULL)
+    if (count < POINTS_MIN || parameter_table_check_loaded(s->job, NULL) != 0)
         return;
     double *axes[JOB_AXES_MAX];
     for (size_t axis = 0; axis < job->axis_count; axis++)
-        axes[axis] = scatter_axis(job, axis, count);
+        axes[axis] = scatter_parameter(s->job, job->axis[axis].name, count);
     const struct point_set points = {.coordinate = (const double *const *)axes, .count = count};
     struct arrays out;
     struct err err;
@@ -267,7 +274,8 @@ static void time_scattered_points(struct estimate *s)
     int64_t start = s->clock.cpu_ns();
     s->sample_end_ns = start + (int64_t)BUDGET_MS * CLOCK_MS_NS;
     s->try_points = 0;
-    if (executor_points(&s->executor, &points, &out,
+    if ((s->job->points == NULL || point_set_check(&points, job, &err) == 0) &&
+        executor_points(&s->executor, &points, &out,
                         &(struct progress){.yield = on_yield, .arg = s}, &err) == 0)
         s->try_points = count;
     const double ns = (double)(s->clock.cpu_ns() - start);
@@ -323,8 +331,9 @@ static void sample_all(struct estimate *s)
         s->point_ns += s->finished_ns;
     }
     /* Scattered points would keep the terms that a reduced job leaves out. */
-    if (s->points < job_points(s->job) && s->plan->reduced_job == NULL &&
-        integrates_each_point(plan_of_grid(s->plan)))
+    const bool is_table = s->job->points != NULL;
+    if (s->points < job_points(s->job) && (is_table || s->plan->reduced_job == NULL) &&
+        integrates_each_point(is_table ? s->plan : plan_of_grid(s->plan)))
         time_scattered_points(s);
 }
 
@@ -460,6 +469,8 @@ static struct probe_report report_estimate(const struct estimate *s, unsigned th
     double sent = s->sent_points > 0 ? s->sent_bytes / s->sent_points : (double)point_bytes;
     struct job_tile tile = job_tile(s->job, 0);
     size_t tile_points = (tile.row1 - tile.row0) * (tile.column1 - tile.column0);
+    if (refine_applies(s->plan)) /* a cell is solved by one thread */
+        cores = fmin(cores, job_tile_count(s->job));
     return (struct probe_report){
         .isa = isa_name(isa_default()),
         .plan = s->planned.summary,
