@@ -20,8 +20,6 @@ import linux_programs
 
 NEEDS_LINUX = {
     "robustness_test": "forks and limits its memory",
-    "killed_worker_test": "tests the Linux programs, with the tools of tests/system",
-    "round_trip_test": "runs the Linux programs, with the tools of tests/system",
     "pyzmq_test": "repeats cases of broker_test, which here run through pyzmq anyway",
     "test_close_releases_descriptors_and_threads": "reads /proc",
     "test_running_out_of_descriptors_is_an_error": "limits its descriptors",
@@ -29,7 +27,6 @@ NEEDS_LINUX = {
     "test_plans_are_shared_and_sent": "forks",
     "test_result_times_out_while_the_broker_is_stopped": "waits for a process to stop",
     "test_run_reads_the_same_manifest": "compares file times to the nanosecond",
-    "test_a_submission_gives_it_too": "uses ipc://",
     "test_a_decimal_comma": "runs localedef; portability_test has a case for Windows",
 }
 LINUX_SIGNALS = {"SIGKILL": 9, "SIGCONT": 18, "SIGSTOP": 19}  # for the Linux programs

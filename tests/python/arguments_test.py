@@ -8,8 +8,6 @@ import contextlib
 import io
 import os
 import random
-import socket
-import subprocess
 import tempfile
 import traceback
 import unittest
@@ -23,11 +21,12 @@ import hillsweep as hs
 import numpy as np
 import pandas as pd
 import sympy
+from local_pool import BIN, LocalPool
 from matplotlib import pyplot
 
 pyplot.switch_backend("agg")
 
-BIN = Path(os.environ.get("HILLSWEEP_BIN", Path(__file__).parents[2] / "build/release/bin"))
+
 FIRST = int(os.environ.get("ARGUMENT_FIRST", "0"))
 SEEDS = int(os.environ.get("ARGUMENT_SEEDS", "2000"))
 
@@ -158,22 +157,14 @@ class WrongArguments(unittest.TestCase):
         self.assertFalse(foreign, "".join(f"\n{key} {text}" for key, text in foreign.items()))
         self.assertGreater(refused, count // 2)
 
-    def start(self, program, *arguments):
-        process = subprocess.Popen([BIN / program, *arguments], stderr=subprocess.DEVNULL)
-        self.addCleanup(process.wait)
-        self.addCleanup(process.kill)
-
     def start_broker(self):
         """Returns its endpoint, which also becomes the default."""
-        with socket.socket() as probe:
-            probe.bind(("127.0.0.1", 0))
-            endpoint = f"tcp://127.0.0.1:{probe.getsockname()[1]}"
+        self.pool = self.enterContext(LocalPool())
         settings = {k: v for k, v in os.environ.items() if not k.startswith(("HILLSWEEP_", "XDG_"))}
         settings |= {"HOME": self.folder, "PATH": f"{BIN}{os.pathsep}{os.environ['PATH']}"}
         self.enterContext(mock.patch.dict(os.environ, settings, clear=True))
-        self.start("hillsweep-broker", "--data", "data", "--listen", endpoint)
-        os.environ["HILLSWEEP_BROKER"] = endpoint
-        return endpoint
+        os.environ["HILLSWEEP_BROKER"] = self.pool.address
+        return self.pool.address
 
     def test_local_calls(self):
         self.check_calls(lambda chance, seed: chance.choice(CALLS) if seed % 50 else PLOT, SEEDS)
@@ -191,7 +182,7 @@ class WrongArguments(unittest.TestCase):
     def test_calls_of_a_broker(self):
         endpoint = self.start_broker()
         broker = self.enterContext(hs.connect(endpoint))
-        self.start("hillsweep-worker", "--broker", endpoint, "--threads", "1", "--full")
+        self.pool.start_worker("--threads", "1")
         finished = broker.submit(**HILL)
         page = finished.result(600).explore()
         calls = [

@@ -6,10 +6,8 @@ import itertools
 import json
 import os
 import signal
-import socket
 import subprocess
 import sys
-import tempfile
 import textwrap
 import threading
 import time
@@ -22,9 +20,9 @@ from unittest import mock
 
 import hillsweep as hs
 import numpy as np
+from local_pool import LocalPool, free_port
 
 ROOT = Path(__file__).parents[2]
-BIN = Path(os.environ.get("HILLSWEEP_BIN", ROOT / "build/release/bin"))
 DRIVEN = ROOT / "client/examples/driven.json"
 ENDLESS: dict[str, Any] = {
     "ddz": "-a*dz - q*sin(z) + cos(t)",
@@ -34,13 +32,6 @@ ENDLESS: dict[str, Any] = {
     "a": np.linspace(0.1, 1, 2000),
     "output": {"F": "z(20000)"},
 }
-
-
-def free_port() -> int:
-    with socket.socket() as s:
-        s.bind(("127.0.0.1", 0))
-        port: int = s.getsockname()[1]
-        return port
 
 
 def read_notebook(path: Path) -> str:
@@ -56,8 +47,8 @@ class Core:
         self.away = away
         self.asked = 0
 
-    def submit(self, *_: object) -> int:
-        return 1
+    def submit(self, *_: object) -> str:
+        return self.ask()
 
     def disconnect(self) -> None:
         pass
@@ -90,51 +81,22 @@ class Away(unittest.TestCase):
 
 class Brokers(unittest.TestCase):
     def setUp(self) -> None:
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.folder = Path(folder.name)
-        self.endpoint = f"tcp://127.0.0.1:{free_port()}"
-        for role, name in (("admin", "me"), ("client", "ann"), ("worker", "lab")):
-            self.run_program("hillsweep", "keys", "new", role, name, "--keys", "keys").wait(60)
-        self.broker = self.start_broker()
-
-    def run_program(self, name: str, *args: str) -> subprocess.Popen[bytes]:
-        env = {**os.environ, "HOME": str(self.folder)}
-        program = subprocess.Popen(
-            [BIN / name, *args],
-            cwd=self.folder,
-            env=env,
-            stdout=subprocess.DEVNULL,
-            stderr=subprocess.DEVNULL,
-        )
-        self.addCleanup(program.wait)
-        self.addCleanup(program.kill)
-        return program
-
-    def start_broker(self) -> subprocess.Popen[bytes]:
-        return self.run_program(
-            "hillsweep-broker", "--data", "data", "--listen", self.endpoint, "--keys", "keys"
-        )
-
-    def start_worker(self) -> subprocess.Popen[bytes]:
-        return self.run_program(
-            "hillsweep-worker", "--broker", self.endpoint, "--keys", "keys/lab.key", "--full"
-        )
+        self.pool = self.enterContext(LocalPool(me="admin", ann="client"))
+        self.folder, self.endpoint = self.pool.folder, self.pool.address
+        self.broker = self.pool.broker
 
     def connect(self) -> hs.Broker:
-        broker = hs.connect(self.endpoint, keys=self.folder / "keys/me.key")
-        self.addCleanup(broker.close)
-        return broker
+        return self.pool.connect("me")
 
     def test_a_job_is_not_replaced_by_another_of_its_number(self) -> None:
-        self.start_worker()
+        self.pool.start_worker()
         broker = self.connect()
         old = broker.submit(DRIVEN)
         self.assertIsNone(old.exception(60))
         self.broker.kill()
         self.broker.wait()
         (self.folder / "data").rename(self.folder / "lost")
-        self.start_broker()
+        self.pool.start_broker()
         new = broker.submit(DRIVEN, tolerance=1e-6)
         self.assertIsNone(new.exception(60))
         self.assertEqual(new.id, old.id)
@@ -146,7 +108,7 @@ class Brokers(unittest.TestCase):
             self.connect().submit(hs.plan(DRIVEN))
 
     def test_results_are_those_of_this_machine(self) -> None:
-        self.start_worker()
+        self.pool.start_worker()
         broker = self.connect()
         jobs = {broker.submit(DRIVEN, tolerance=t): t for t in (1e-6, 1e-9)}
         for job in as_completed(jobs, timeout=60):
@@ -185,7 +147,7 @@ class Brokers(unittest.TestCase):
         def smoothed(y: Any, t: Any, a: Any, q: Any) -> Any:
             return hill([np.sin(y[0]), y[1]], t, a, q)
 
-        self.start_worker()
+        self.pool.start_worker()
         job: dict[str, Any] = {"start": [1, 0], "t": fine[::10], "q": knots[:9], "a": knots}
         job |= {"output": {"series": "y0", "peak": "max(y1)"}, "tolerance": 1e-4}
         for f, changes in (fun, {}), (hill, {"output": "y0"}), (smoothed, {}):
@@ -196,7 +158,7 @@ class Brokers(unittest.TestCase):
                 self.assertEqual(chart.error[name].tobytes(), wanted.error[name].tobytes())
 
     def test_workers_solve_a_sampled_function(self) -> None:
-        self.start_worker()
+        self.pool.start_worker()
         job: dict[str, Any] = {"w": lambda t: abs(np.cos(t)), "q": [1, 2], "a": 3, "t": 10}
         chart = self.connect().submit(**job, output="z(10)").result(60)
         wanted = hs.solve(**job, output="z(10)")
@@ -213,7 +175,7 @@ class Brokers(unittest.TestCase):
             job.result()
 
     def test_what_has_ended_is_not_cancelled(self) -> None:
-        self.start_worker()
+        self.pool.start_worker()
         broker = self.connect()
         job = broker.submit(DRIVEN)
         before = dict(job.status)
@@ -227,8 +189,8 @@ class Brokers(unittest.TestCase):
         job = broker.submit(DRIVEN)
         self.broker.send_signal(signal.SIGKILL)
         self.broker.wait()
-        self.broker = self.start_broker()
-        self.start_worker()
+        self.broker = self.pool.start_broker()
+        self.pool.start_worker()
         self.assertEqual(job.result(60)["F"].shape, (100, 100))
 
     def wait_until(self, condition: Callable[[], object]) -> None:
@@ -249,7 +211,7 @@ class Brokers(unittest.TestCase):
         def count_resources() -> list[int]:
             return [len(os.listdir(f"/proc/self/{kind}")) for kind in ("fd", "task")]
 
-        self.start_worker()
+        self.pool.start_worker()
         before = count_resources()
         with self.connect() as broker:
             job = broker.submit(DRIVEN)
@@ -301,7 +263,7 @@ class Brokers(unittest.TestCase):
             self.connect().job("last")
 
     def test_result_times_out_while_the_broker_is_stopped(self) -> None:
-        self.start_worker()
+        self.pool.start_worker()
         job = self.connect().submit(DRIVEN)
         wait([job], 60)
         self.broker.send_signal(signal.SIGSTOP)
@@ -312,7 +274,7 @@ class Brokers(unittest.TestCase):
         self.assertEqual(job.result(60)["F"].shape, (100, 100))
 
     def test_failed_points_warn(self) -> None:
-        self.start_worker()
+        self.pool.start_worker()
         job = self.connect().submit(ddz="-z*sqrt(a - t)", a=[15, 5], t=10, output="z(10)")
         with self.assertWarnsRegex(hs.PointsWarning, "1 of 2 points failed: ."):
             job.result(60)
@@ -339,7 +301,7 @@ class Brokers(unittest.TestCase):
     def test_running_follows_the_state(self) -> None:
         job = self.connect().submit(**ENDLESS)
         self.assertFalse(job.running())
-        self.start_worker()
+        self.pool.start_worker()
         self.wait_until(lambda: job.status["state"] == "running")
         self.assertTrue(job.running())
         self.assertTrue(job.cancel())
@@ -350,7 +312,7 @@ class Brokers(unittest.TestCase):
         job = self.connect().submit(**slow, tiles=[2000, 8])
         self.assertFalse(job.running())
         self.assertTrue(np.isnan(job.partial()["F"]).all())
-        self.start_worker()
+        self.pool.start_worker()
         self.wait_until(lambda: job.running() and job.partial().status.any())
         self.assertTrue(job.cancel())
         self.assertFalse(job.running())

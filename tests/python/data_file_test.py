@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import os
-import subprocess
 import tempfile
 import unittest
 import warnings
@@ -11,8 +9,8 @@ from pathlib import Path
 from typing import Any
 
 import hillsweep as hs
+from local_pool import LocalPool
 
-BIN = Path(os.environ.get("HILLSWEEP_BIN", Path(__file__).parents[2] / "build/release/bin"))
 CHANNELS = "x-axis,1,2\nsecond,Volt,Volt\n0,1,11\n0.5,3,13\n1,2,12\n"
 AREA = 2.25  # below channel 1; channel 2 is higher by 10
 
@@ -42,15 +40,8 @@ class DataFile(unittest.TestCase):
 
     def test_a_submission_gives_it_too(self) -> None:
         job = self.job(CHANNELS, columns=["x-axis", 2])
-        folder = Path(job["w"]["file"]).parent
-        endpoint = f"ipc://{folder}/socket"
-        options = ["--listen", endpoint, "--data", str(folder / "data"), "--log", "warn"]
-        command = [str(BIN / "hillsweep-broker"), *options, "--ready-fd", "1"]
-        process = self.enterContext(subprocess.Popen(command, stdout=subprocess.PIPE))
-        self.addCleanup(process.terminate)
-        assert process.stdout is not None
-        self.assertEqual(process.stdout.readline(), b"ready\n")
-        with hs.connect(endpoint) as broker, self.assertWarnsRegex(hs.JobWarning, "ambiguous"):
+        broker = self.enterContext(LocalPool()).connect()
+        with self.assertWarnsRegex(hs.JobWarning, "ambiguous"):
             broker.submit(job).cancel()
 
     def test_a_stated_position_gives_none(self) -> None:

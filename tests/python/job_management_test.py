@@ -1,44 +1,39 @@
 """Listing, resuming, deleting and reusing the jobs of a broker."""
 
-import sys
 import unittest
-from pathlib import Path
 
 import hillsweep as hs
 import numpy as np
-
-sys.path.append(str(Path(__file__).parents[1] / "system"))
-from house import HANGS_S
-from users import Users
+from local_pool import HANGS_S, LocalPool
 
 DECAY = {"equations": "x' = -c*x", "start": {"x": 1}, "t": 1, "output": {"F": "x(1)"}}
 
 
-class Jobs(Users):
-    def connect(self, user):
-        return self.enterContext(hs.connect(self.endpoint, keys=self.path(f"keys/{user}.key")))
+class Jobs(unittest.TestCase):
+    def setUp(self):
+        self.pool = self.enterContext(LocalPool(ann="client", bob="client"))
 
     def test_only_the_owner_resumes_and_deletes(self):
-        ann, bob = self.connect("ann"), self.connect("bob")
+        ann, bob = self.pool.connect("ann"), self.pool.connect("bob")
         job = ann.submit(DECAY, c=[1, 2])
         self.assertRaisesRegex(ValueError, "cancel it first", job.delete)
         job.cancel()
         (foreign,) = bob.jobs()
         self.assertRaises(PermissionError, foreign.resume)
         self.assertRaises(PermissionError, foreign.delete)
-        self.work()
+        self.pool.start_worker()
         np.testing.assert_allclose(job.resume().result(HANGS_S)["F"], np.exp([-1, -2]))
         job.delete()
         self.assertEqual(ann.jobs(), [])
 
     def test_a_list_of_several_pages(self):
-        ann = self.connect("ann")
+        ann = self.pool.connect("ann")
         numbers = [ann.submit(DECAY, c=1).id for _ in range(90)]
         self.assertEqual([job.id for job in ann.jobs()], numbers)
 
     def test_reuse(self):
-        ann = self.connect("ann")
-        self.work()
+        ann = self.pool.connect("ann")
+        self.pool.start_worker()
         c = np.random.default_rng(0).uniform(size=3000)
         first = ann.submit(DECAY, points={"c": c[::-3]}, name="first")
         first.result(HANGS_S)

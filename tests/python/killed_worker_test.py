@@ -1,14 +1,11 @@
 """Systems on a broker whose worker is killed half-way have the bytes of `run` and of hs.solve."""
 
-import sys
+import json
 import unittest
-from pathlib import Path
 
 import hillsweep as hs
 import numpy as np
-
-sys.path.append(str(Path(__file__).parents[1] / "system"))
-from house import HANGS_S, House, until
+from local_pool import HANGS_S, LocalPool, until
 
 FLOQUET = {
     "equations": ["x'' + 0.01*x' + (1 + q*cos(Ω*t))*x = 0.3*y", "y'' + 2*y = 0.3*x"],
@@ -31,25 +28,28 @@ def list_arrays(chart):
     return {name: np.asarray(x).tobytes() for name, x in {**arrays, "status": chart.status}.items()}
 
 
-class KilledWorker(House):
+class KilledWorker(unittest.TestCase):
     def check(self, job):
-        self.client("run", self.write_job(job), "-o", "out", broker=False)
-        self.broker()
-        victim = self.worker("--limit", "3%")
-        self.worker("--limit", "3%")
-        number = self.submit(job)
+        pool = self.enterContext(LocalPool())
+        (pool.folder / "job.json").write_text(json.dumps(job))
+        pool.run("run", "job.json", "-o", "out", "--full")
+        victim, _ = (pool.start_worker("--threads", "1", "--limit", "3%") for _ in range(2))
+        broker = pool.connect()
+        number = broker.submit(job).id
 
         def both_work():
-            status = self.status(number)
+            status = broker.job(number).status
             return status["points_done"] > 0 and status["workers"] == 2
 
-        until(both_work, "both workers solve the job", 2 * HANGS_S)
-        self.kill(victim)
-        self.assertNotEqual(self.status(number)["state"], "done", "it ended before the kill")
-        self.worker()
-        self.client("wait", number)
+        until(both_work, "both workers solve the job")
+        victim.kill()
+        victim.wait()
+        self.assertFalse(broker.job(number).done(), "it ended before the kill")
+        pool.start_worker("--threads", "1")
+        self.assertIsNone(broker.job(number).exception(HANGS_S))
+        self.assertEqual(broker.job(number).status["points_failed"], 0)
         expected = list_arrays(hs.solve(job))
-        for folder in self.path("out"), Path(self.data, "jobs", number):
+        for folder in pool.folder / "out", pool.folder / f"data/jobs/{number}":
             found = list_arrays(hs.load(folder))
             self.assertEqual([name for name in expected if found[name] != expected[name]], [])
 

@@ -1,7 +1,6 @@
 """Systems of up to 256 states, and long equations, against SciPy and closed forms."""
 
 import json
-import os
 import subprocess
 import tempfile
 import threading
@@ -12,13 +11,13 @@ from pathlib import Path
 import hillsweep as hs
 import numpy as np
 import sympy
+from local_pool import BIN, LocalPool
 from numpy.testing import assert_allclose, assert_array_less, assert_equal
 from scipy import sparse
 from scipy.integrate import solve_ivp
 from scipy.linalg import expm
 from scipy.special import jv
 
-BIN = Path(os.environ.get("HILLSWEEP_BIN", Path(__file__).parents[2] / "build/release/bin"))
 TOLERANCES = {"rtol": 1e-7, "atol": 1e-9, "fallback": False}
 
 
@@ -290,20 +289,14 @@ class Commands(Case):
         assert_equal(table["end63"], chart["end63"].repeat(3))
 
     def test_a_broker_gives_the_results_of_a_local_call(self):
-        folder = self.enterContext(tempfile.TemporaryDirectory())
-        address = f"ipc://{folder}/broker"
-        for name, *options in (
-            ("hillsweep-broker", "--data", folder, "--listen", address),
-            ("hillsweep-worker", "--broker", address, "--full"),
-        ):
-            program = subprocess.Popen([BIN / name, *options], stderr=subprocess.DEVNULL)
-            self.addCleanup(self.enterContext(program).kill)
+        pool = self.enterContext(LocalPool())
+        pool.start_worker()
         matrix = second_difference(200)
         call = {"t_eval": [10], "args": (hs.axis([1, 1.5]),), **TOLERANCES}
         for function in ring, lambda t, u, k: k * (matrix @ u) + 1:
             local, remote = (
                 hs.solve_ivp(function, (0, 10), scatter(200), broker=broker, **call)
-                for broker in (None, address)
+                for broker in (None, pool.address)
             )
             self.assertLess(remote.error.max(), 1e-6)
             assert_equal((remote.y, remote.error), (local.y, local.error))

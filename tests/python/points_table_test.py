@@ -2,24 +2,27 @@
 
 import pickle
 import runpy
-import sys
 import unittest
 from pathlib import Path
 
 import hillsweep as hs
 import numpy as np
 import pandas as pd
+from local_pool import HANGS_S, LocalPool
 from matplotlib.figure import Figure
-
-sys.path.append(str(Path(__file__).parents[1] / "system"))
-from house import HANGS_S, House
 
 TABLE = dict(zip("ck", np.random.default_rng(0).uniform(1, 2, (2, 500)), strict=True))
 EXACT = TABLE["k"] * np.exp(-TABLE["c"])
 DECAY = {"equations": "x' = -c*x", "start": {"x": "k"}, "t": 1, "output": {"F": "x(1)"}}
 
 
-class Points(House):
+class Points(unittest.TestCase):
+    def setUp(self):
+        self.pool = self.enterContext(LocalPool())
+
+    def path(self, name):
+        return str(self.pool.folder / name)
+
     def test_forms_of_a_table(self):
         chart = hs.solve(DECAY, points=TABLE)
         np.testing.assert_allclose(chart["F"], EXACT, rtol=1e-8)
@@ -65,14 +68,13 @@ class Points(House):
     def test_a_broker_and_all_files_give_the_same_chart(self):
         job = DECAY | {"t": [0, 0.5, 1], "output": {"F": "g*x(1)", "x": "x"}}
         chart = hs.solve(job, points=TABLE, g=[1, 2])
-        self.broker()
-        self.worker()
-        with hs.connect(self.endpoint) as broker:
+        self.pool.start_worker()
+        with self.pool.connect() as broker:
             self.assertEqual(broker.submit(job, points=TABLE, g=[1, 2]).result(HANGS_S), chart)
         chart.save(self.path("saved"))
         chart.save(self.path("saved.nc"))
-        self.client("results", "1", "-o", "1.nc")
-        self.client("results", "saved", "-o", "2.nc")
+        self.pool.run("results", "1", "-o", "1.nc", "--broker", self.pool.address)
+        self.pool.run("results", "saved", "-o", "2.nc")
         for name in "saved", "saved.nc", "1.nc", "2.nc", "data/jobs/1":
             self.assertEqual(hs.load(self.path(name)), chart, name)
         self.assertEqual(chart.to_xarray()["F"].coords["c"].dims, ("point",))

@@ -2,20 +2,17 @@
 
 import contextlib
 import io
-import os
 import re
-import subprocess
-import tempfile
 import unittest
 import warnings
 from pathlib import Path
 
 import hillsweep as hs
 import numpy as np
+from local_pool import LocalPool
 from numpy.testing import assert_allclose, assert_equal
 
 ROOT = Path(__file__).parents[2]
-BIN = Path(os.environ.get("HILLSWEEP_BIN", ROOT / "build/release/bin"))
 T = np.linspace(0, 2, 9)
 ROWS = np.array([[1, 2], [0.5, -1], [3, 0.25]])
 DECAY = {"start": {"x": 1}, "t": T, "output": "x"}
@@ -48,16 +45,9 @@ class Rows(unittest.TestCase):
 class Pool(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        folder = cls.enterClassContext(tempfile.TemporaryDirectory())
-        cls.address = f"ipc://{folder}/broker"
-        for command in (
-            [BIN / "hillsweep-broker", "--data", "data", "--listen", cls.address],
-            [BIN / "hillsweep-worker", "--broker", cls.address, "--full"],
-        ):
-            program = subprocess.Popen(command, cwd=folder, stderr=subprocess.DEVNULL)
-            cls.addClassCleanup(program.wait)
-            cls.addClassCleanup(program.kill)
-        cls.broker = cls.enterClassContext(hs.connect(cls.address))
+        pool = cls.enterClassContext(LocalPool())
+        pool.start_worker()
+        cls.address, cls.broker = pool.address, pool.connect()
 
     def setUp(self):
         self.shown = self.enterContext(contextlib.redirect_stderr(io.StringIO()))

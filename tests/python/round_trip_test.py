@@ -6,18 +6,14 @@ With HILLSWEEP_ROUTES=all, every job takes every route; otherwise only the broad
 import json
 import os
 import pickle
-import sys
 import unittest
 import warnings
-from pathlib import Path
 
 import hillsweep as hs
 import numpy as np
 import xarray
+from local_pool import LocalPool
 from matplotlib.figure import Figure
-
-sys.path.append(str(Path(__file__).parents[1] / "system"))
-from house import House
 
 TIMES = {"from": 0, "to": 20, "count": 5}
 A_THEN_Q = {"a": [1, 2, 3], "q": {"from": 0.1, "to": 0.4, "count": 2}}
@@ -123,11 +119,18 @@ def describe_layout(data):
     return {name: x.dims for name, x in data.variables.items() if name not in drive}
 
 
-class RoundTrip(House):
+class RoundTrip(unittest.TestCase):
     def setUp(self):
-        super().setUp()
+        self.pool = self.enterContext(LocalPool())
         self.enterContext(warnings.catch_warnings())
         warnings.simplefilter("ignore", hs.PointsWarning)
+
+    def path(self, name):
+        return str(self.pool.folder / name)
+
+    def run_job(self, job, file):
+        (self.pool.folder / file).write_text(json.dumps(job))
+        self.pool.run("run", file, "-j1", "--full")
 
     def assert_same(self, chart, wanted):
         self.assertEqual(list(chart), list(wanted))
@@ -140,9 +143,8 @@ class RoundTrip(House):
         xarray.testing.assert_equal(chart.to_xarray(), wanted.to_xarray())
 
     def test_every_route_gives_the_same_chart(self):
-        self.broker()
-        self.worker()
-        broker = self.enterContext(hs.connect(self.endpoint))
+        self.pool.start_worker()
+        broker = self.pool.connect()
         for name, (job, axes, sections) in JOBS.items():
             with self.subTest(name):
                 chart = hs.solve(json.dumps(job), threads=1)
@@ -156,8 +158,8 @@ class RoundTrip(House):
                 queued = broker.submit(json.dumps(job))
                 self.assert_same(queued.result(120), chart)
                 self.assert_same(queued.partial(), chart)
-                self.client("run", self.write_job(job, f"{name}.json"), "-j1", broker=False)
-                self.client("results", f"{name}/", "-o", f"{name}.nc", broker=False)
+                self.run_job(job, f"{name}.json")
+                self.pool.run("results", f"{name}/", "-o", f"{name}.nc")
                 hs.load(self.path(name)).save(self.path("saved.nc"))
                 for path in name, f"{name}.nc", "saved.nc":
                     with self.subTest(name, path=path):
@@ -168,8 +170,8 @@ class RoundTrip(House):
                     self.assertEqual(describe_layout(chart.to_xarray()), describe_layout(exported))
 
     def test_an_export_of_some_outputs_is_loaded(self):
-        self.client("run", self.write_job(JOBS["equations"][0]), "-j1", broker=False)
-        self.client("results", "job/", "-f", "longer", "-f", "first", "-o", "x.nc", broker=False)
+        self.run_job(JOBS["equations"][0], "job.json")
+        self.pool.run("results", "job/", "-f", "longer", "-f", "first", "-o", "x.nc")
         part, whole = hs.load(self.path("x.nc")), hs.load(self.path("job"))
         self.assertEqual(part, {name: whole[name] for name in ("first", "longer")})
         part.save(self.path("part"))
