@@ -43,6 +43,7 @@ struct worker {
     int64_t who_ms;     /* when it was last asked for another HELLO; 0: it has answered */
     int64_t heard_ms, doubted_ms, probed_ms;
     int64_t inbound_ms, outbound_ms; /* until when bulk data may occupy its link (link_occupy) */
+    int64_t heartbeat_sent_ms; /* the latest time at which its last heartbeat can have left */
     int64_t told_ms, pong_ms; /* when anything was put out for it, and a PONG */
 
     struct lease *first, *last; /* active leases, oldest first */

@@ -135,16 +135,41 @@ static bool claim_tile(struct queue *q, struct worker *w, const struct wire_hold
     return true;
 }
 
+/* A piece has only one holder. If a returning worker was further along with it than the worker that
+ * has replaced it, the latter's lease is recalled. */
+static void recall_replacement(struct queue *q, const struct worker *w, const struct job_entry *j,
+                               const struct wire_holding *h)
+{
+    const struct lease *lost = lease_find(q, h->token, w->number, h->job, h->first_tile);
+    for (struct lease *l = j->leases; lost && l; l = l->job_next) {
+        if (l->worker != w->number && l->first_tile == h->first_tile && l->first == h->first &&
+            l->count == h->count && l->pending > 0 && !l->is_suspect && l->cpu_ms < lost->cpu_ms) {
+            lease_recall_tile(q, l, l->first_tile);
+            return;
+        }
+    }
+}
+
 static void take_piece(struct queue *q, struct worker *w, struct job_entry *j,
                        const struct wire_holding *h)
 {
     if (claim_tile(q, w, h, h->first_tile))
         return;
+    recall_replacement(q, w, j, h);
     struct lease *l = split_adopt(q, w, j, h);
     if (l)
         note_adopted(q, w, j, l);
     else
         action_release(q, w, h->token);
+}
+
+/* If another worker has only a copy of one of these tiles, its progress must not count twice. */
+static void mark_copies(const struct job_entry *j, const struct lease *adopted)
+{
+    for (struct lease *l = j->leases; l; l = l->job_next)
+        if (l != adopted && l->tile_count == 1 && !(l->flags & WIRE_LEASE_VERIFY) &&
+            lease_has(adopted, j->id, l->first_tile))
+            l->flags |= WIRE_LEASE_STRAGGLER;
 }
 
 static void take_holding(struct queue *q, struct worker *w, const struct wire_holding *h)
@@ -174,7 +199,10 @@ static void take_holding(struct queue *q, struct worker *w, const struct wire_ho
         uint32_t n = 1;
         if (is_tile_wanted(j, at)) {
             n = wanted_run(w, j, h, at, end);
-            note_adopted(q, w, j, lease_add(q, h->token, w, j, at, n));
+            struct lease *l = lease_add(q, h->token, w, j, at, n);
+            note_adopted(q, w, j, l);
+            if (tile_is_shared(&j->tiles, at))
+                mark_copies(j, l);
         } else if (tile_get(&j->tiles, at) != TILE_ARRIVED || !has_sent(q, w, h, at)) {
             action_drop(q, w, h->job, at, n);
         }
@@ -299,7 +327,7 @@ uint32_t scheduler_worker_hello(struct queue *q, int64_t now_ms, uint64_t sessio
     }
     w->hello_tag = hello->tag;
     w->who_ms = 0;
-    w->heard_ms = w->probed_ms = now_ms;
+    w->heard_ms = w->probed_ms = w->heartbeat_sent_ms = now_ms;
     w->told_ms = w->pong_ms = now_ms - PONG_EVERY_MS;
     timer_set(q, w, now_ms + q->config.silence_ms);
     window_reset(q, w);
@@ -427,6 +455,17 @@ static void read_progress(struct queue *q, struct worker *w, const struct wire_l
     }
 }
 
+/* Returns whether the heartbeat has waited behind bulk data. The tiles that it reports as running
+ * may then be solved and on their way, so that it would be wasteful to take them back. */
+static bool note_delay(const struct queue *q, struct worker *w)
+{
+    enum { INTERVAL_MAX_MS = 1050 }; /* at which a worker sends heartbeats */
+    w->heartbeat_sent_ms += INTERVAL_MAX_MS;
+    if (w->heartbeat_sent_ms > q->now_ms || !link_is_busy(w->inbound_ms, q->now_ms))
+        w->heartbeat_sent_ms = q->now_ms;
+    return q->now_ms - w->heartbeat_sent_ms > INTERVAL_MAX_MS;
+}
+
 static bool is_to_hear(const struct queue *q, const struct worker *w)
 {
     return q->now_ms - w->told_ms >= TOLD_MS || q->now_ms - w->pong_ms >= PONG_EVERY_MS ||
@@ -457,8 +496,10 @@ void scheduler_worker_heartbeat(struct queue *q, int64_t now_ms, uint32_t worker
         ask_who(q, w);
     read_progress(q, w, &heartbeat->heartbeat.progress);
     account_heartbeat(q, w);
-    split_review(q, w);
-    recall_excess(q, w);
+    if (!note_delay(q, w)) {
+        split_review(q, w);
+        recall_excess(q, w);
+    }
     ack_review(q, w);
     if (w->is_stopping && w->lease_count == 0)
         action_add(q, ACTION_BYE)->worker = w->number;

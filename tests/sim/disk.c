@@ -235,7 +235,8 @@ static void lay_out(const struct sim_job *j, const struct result *r, unsigned ch
 /* What is stored of a tile: its content, how many points failed, whether all others are right. */
 static struct disk_tile weigh(const struct sim_job *j, const struct result *r)
 {
-    unsigned char bytes[SIM_TILE_BYTES_MAX] = {0}, truth[SIM_TILE_BYTES_MAX];
+    unsigned char bytes[SIM_TILE_BYTES_MAX], truth[SIM_TILE_BYTES_MAX];
+    memset(bytes, 0, job_tile_points(&j->shape, r->tile) * job_point_bytes(&j->shape));
     size_t len;
     uint32_t n = (uint32_t)job_tile_points(&j->shape, r->tile);
     disk_truth(j, j->uid, r->tile, truth, &len);

@@ -101,6 +101,26 @@ MUTANTS = {
         "broker/scheduler/session.c",
         " || p->milestones != l->milestones",
         ""),
+    "slow: a job that is short of memory is not tried on fewer threads": (
+        "worker/session/workspaces.c",
+        "task->thread_limit / 2",
+        "0"),
+    "figures: a worker skips a lease whose job is not prepared": (
+        "worker/session/leases.c",
+        "struct piece *p = next_waiting(l);",
+        "struct piece *p = l->open ? next_waiting(l) : NULL;"),
+    "figures: a returning worker loses its tile": (
+        "broker/scheduler/session.c",
+        " || state == TILE_LEASED;",
+        ";"),
+    "figures: a returning worker loses its piece": (
+        "broker/scheduler/session.c",
+        "    recall_replacement(q, w, j, h);\n",
+        ""),
+    "figures: delays on a slow link are taken for losses": (
+        "broker/scheduler/session.c",
+        "w->inbound_ms = link_occupy(w->inbound_ms, now_ms, bytes, LINK_REPEAT_MS);",
+        ""),
     "killers among stragglers are never cut": (
         "broker/scheduler/failure.c",
         "if (++s->deaths < DEATHS_TO_CUT || !tile_can(&j->tiles, tile, TILE_SPLIT))",
@@ -161,11 +181,20 @@ def find(sim):
     return None, ""
 
 
+def misses_a_figure(sim, name):
+    lines = re.findall(r"(?m)^.*MISSED$", run(sim, "figures", "1").stdout)
+    print(f"{name}: {lines[0] if lines else 'NOT FOUND'}", flush=True)
+    return bool(lines)
+
+
 def main():
     names = sys.argv[1:] or list(MUTANTS)
     missed = 0
     for name in names:
         with tempfile.TemporaryDirectory(prefix="hs-mutant-") as folder:
+            if name.startswith("figures:"):
+                missed += not misses_a_figure(mutate(folder, name), name)
+                continue
             mode = ["slow"] if name.startswith("slow:") else []
             sim = [mutate(folder, name), *mode]
             seed, says = find(sim)

@@ -28,6 +28,7 @@ void net_connect(struct sim *s, uint32_t worker)
     }
     w->link.id = ++s->links;
     w->link.last_up_ms = w->link.last_down_ms = s->now_ms;
+    w->link.free_us[0] = w->link.free_us[1] = 0;
     w->next_ms = s->now_ms;
     sim_trace(s, "%s connects as %u", w->host, w->link.id);
 }
@@ -40,11 +41,23 @@ void net_disconnect(struct sim *s, uint32_t worker, bool reconnects)
         sim_at(s, s->now_ms + dice_between(s, 50, 1000), EV_CONNECT, worker, w->life);
 }
 
-static void send_one(struct sim *s, bool up, uint32_t link, int64_t *last, const void *frame,
-                     size_t len)
+/* Returns when a frame has crossed a link of limited bandwidth, whose buffer is unlimited. */
+static int64_t cross_link(struct sim *s, int64_t *free_us, size_t len)
+{
+    s->bytes_sent += len;
+    if (s->knobs.link_bytes_per_s == 0)
+        return s->now_ms;
+    if (*free_us < s->now_ms * 1000)
+        *free_us = s->now_ms * 1000;
+    *free_us += (int64_t)len * 1000000 / s->knobs.link_bytes_per_s;
+    return *free_us / 1000 + s->knobs.link_delay_ms;
+}
+
+static void send_one(struct sim *s, bool up, struct sim_link *l, const void *frame, size_t len)
 {
     const struct sim_knobs *k = &s->knobs;
-    int64_t at = s->now_ms + dice_between(s, 0, s->calm ? 1 : k->delay_ms);
+    int64_t *last = up ? &l->last_up_ms : &l->last_down_ms;
+    int64_t at = cross_link(s, &l->free_us[up], len) + dice_between(s, 0, s->calm ? 1 : k->delay_ms);
     if (!s->calm && dice_ppm(s, k->spike_ppm))
         at += dice_between(s, 0, k->spike_ms);
     if (s->calm || !dice_ppm(s, k->reorder_ppm)) {
@@ -52,7 +65,7 @@ static void send_one(struct sim *s, bool up, uint32_t link, int64_t *last, const
             at = *last;
         *last = at;
     }
-    struct event *e = sim_at(s, at, up ? EV_TO_BROKER : EV_TO_WORKER, link, 0);
+    struct event *e = sim_at(s, at, up ? EV_TO_BROKER : EV_TO_WORKER, l->id, 0);
     e->frame = mem_alloc(len, 1);
     e->len = len;
     memcpy(e->frame, frame, len);
@@ -70,12 +83,11 @@ static bool is_doomed(struct sim *s, const void *frame, size_t len)
 
 static void send_some(struct sim *s, bool up, struct sim_link *l, const void *frame, size_t len)
 {
-    int64_t *last = up ? &l->last_up_ms : &l->last_down_ms;
     if (!s->calm && (dice_ppm(s, s->knobs.loss_ppm) || is_doomed(s, frame, len)))
         return;
-    send_one(s, up, l->id, last, frame, len);
+    send_one(s, up, l, frame, len);
     if (!s->calm && dice_ppm(s, s->knobs.twice_ppm))
-        send_one(s, up, l->id, last, frame, len);
+        send_one(s, up, l, frame, len);
 }
 
 int net_to_broker(struct sim *s, uint32_t worker, const void *frame, size_t len)

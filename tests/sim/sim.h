@@ -22,7 +22,7 @@ enum {
     SIM_THREADS = 4,
     SIM_TASKS = 4 * SIM_THREADS + 12,
     SIM_TILE_BYTES = SIM_TILE_POINTS * (SIM_FIELDS * 12 + 1),
-    SIM_TILE_BYTES_MAX = 64 * SIM_TILE_BYTES, /* of the large tiles of slow.c */
+    SIM_TILE_BYTES_MAX = 1250 * SIM_TILE_BYTES, /* of the large tiles of slow.c */
 };
 
 struct sim;
@@ -42,6 +42,7 @@ struct sim_knobs {
     uint32_t loss_ppm, twice_ppm, reorder_ppm, spike_ppm; /* of each message */
     enum wire_type doomed; /* messages of this type are lost much more often; 0: none are */
     int64_t delay_ms, spike_ms;
+    int64_t link_bytes_per_s, link_delay_ms; /* of each link, in each direction; 0: no limit */
     int64_t group_ms;       /* of a commit */
     uint64_t storage_bytes; /* of the queue's configuration */
     uint32_t lease_bytes, hold_bytes;
@@ -92,6 +93,8 @@ struct sim_job {
     uint32_t lanes;
     double misjudged; /* its estimated cost over its true cost */
     int64_t setup_us; /* before the first point of each tile or piece */
+    int64_t build_ms; /* for a worker to prepare the job, beyond the usual time */
+    uint32_t memory_percent; /* of a worker's memory, for each workspace */
     int32_t priority;
     int64_t point_us; /* what a point costs on a good machine */
     bool refused;     /* no worker can build it */
@@ -169,6 +172,7 @@ struct sim_link {
     bool cut_up, cut_down;
     int64_t cut_ms;
     int64_t last_up_ms, last_down_ms; /* nothing overtakes, unless the seed wants it */
+    int64_t free_us[2];               /* down, up: when all that was sent so far has left */
 };
 
 void net_connect(struct sim *s, uint32_t worker);
@@ -196,6 +200,7 @@ struct sim_worker {
     bool odd;                               /* fails to build any job */
     bool weak;                              /* fails the self-test */
     uint32_t starved;                       /* gets 1/starved of a processor; 0, 1: all */
+    uint32_t memory_percent;                /* in use */
     uint32_t life;                          /* 0: was never started */
     bool on, stopped;
     bool rests;    /* its process was paused by the admin, and not resumed */
@@ -293,6 +298,7 @@ struct sim {
     uint64_t store;
     bool calm; /* no fault is left */
     uint64_t events, faults, deaths, alarms;
+    uint64_t bytes_sent; /* on all links */
     uint32_t leases_sent, tiles_solved;
     uint32_t uids, pieces_stored;
     uint32_t hangs, hangs_reported; /* tasks that hung; leases that the broker declared hung */

@@ -1,5 +1,6 @@
-/* Slow jobs whose cost is misjudged. A seed adds evictions and the restore of a snapshot to the
- * faults of script.c; the figures show how well such jobs use the pool. */
+/* Slow jobs whose cost is misjudged. A seed adds evictions, the restore of a snapshot, slow links,
+ * long preparations and a shortage of memory to the faults of script.c.
+ * The figures show how well the pool copes. */
 #include "tests/sim/sim.h"
 
 #include "broker/job/lookup.h"
@@ -13,6 +14,21 @@ static void run_for(struct sim *s, int64_t ms)
     sim_run(s, s->now_ms + ms, NULL);
 }
 
+/* 0.5 Mbit/s, with a round trip of 300 ms. */
+static void slow_down_links(struct sim *s)
+{
+    s->knobs.link_bytes_per_s = 62500;
+    s->knobs.link_delay_ms = 150;
+}
+
+/* Returns a job of five tiles. Each row of a tile takes 40 ms on such a link. */
+static struct sim_job *create_bulky_job(struct sim *s, uint32_t rows, int64_t point_us)
+{
+    struct sim_job *j = sim_job_new(s, 5, 1, rows, 100, 2, true);
+    j->point_us = point_us;
+    return j;
+}
+
 /* --- seeds ----------------------------------------------------------------------------------- */
 
 static void make_slow(struct sim *s, struct sim_job *j)
@@ -21,6 +37,8 @@ static void make_slow(struct sim *s, struct sim_job *j)
     j->point_us = dice_between(s, 10, 200) * 1000000 / (int64_t)job_points(&j->shape);
     j->misjudged = factors[dice_below(s, 3)];
     j->lanes = dice_below(s, 2) ? 1 : 4;
+    j->build_ms = dice_below(s, 2) ? 0 : dice_between(s, 100, 8000);
+    j->memory_percent = dice_below(s, 4) ? 0 : (uint32_t)dice_between(s, 20, 100);
     j->poison_count = 0;
     j->refused = false;
 }
@@ -80,6 +98,9 @@ bool slow_play(struct sim *s)
     uint64_t awaited[SIM_JOBS + 1] = {0};
     s->knobs.has_slow_jobs = true;
     script_draw(s);
+    const bool has_slow_links = dice_below(s, 3) == 0;
+    if (has_slow_links)
+        slow_down_links(s);
     for (uint32_t id = 1; id <= s->job_count; id++)
         make_slow(s, &s->jobs[id]);
     for (uint32_t i = 0; i < s->worker_count; i++)
@@ -91,7 +112,10 @@ bool slow_play(struct sim *s)
         if (s->disk.jobs[id].there)
             disk_copy_job(&snapshot[id], &s->disk.jobs[id]);
     if (s->job_count < SIM_JOBS && !s->failed) {
-        make_slow(s, sim_job_new(s, 2, 1, 4, 4, 1, true));
+        if (has_slow_links)
+            create_bulky_job(s, 40, 20);
+        else
+            make_slow(s, sim_job_new(s, 2, 1, 4, 4, 1, true));
         disk_submit(s, s->job_count);
     }
     run_for(s, dice_between(s, 100, 15000));
@@ -105,6 +129,8 @@ bool slow_play(struct sim *s)
             judge_client(s, id, awaited[id]);
         if (s->disk.jobs[id].points_failed > s->jobs[id].poison_count)
             sim_fail(s, "a healthy point of job %u has failed", id);
+        if (strstr(s->disk.jobs[id].reason, "memory"))
+            sim_fail(s, "job %u fits on one thread, but has run out of memory", id);
         disk_clear_job(&snapshot[id]);
     }
     free(snapshot);
@@ -281,6 +307,73 @@ static double measure_hang_s(struct sim *s)
     return (double)(s->now_ms - s->first_lease_ms[1]) / 1000;
 }
 
+static bool is_last_job_done(struct sim *s)
+{
+    return s->disk.jobs[s->job_count].state == JOB_DONE;
+}
+
+static double count_traffic(struct sim *s, int64_t point_us)
+{
+    const uint64_t before = s->bytes_sent;
+    disk_submit(s, create_bulky_job(s, 200, point_us)->id);
+    if (!sim_run(s, NEVER_MS, is_last_job_done))
+        sim_fail(s, "the job does not end");
+    return (double)(s->bytes_sent - before);
+}
+
+/* The cost of a point varies with the seed, so the link is 2 to 100 times too slow. */
+static double measure_traffic(struct sim *s)
+{
+    const int64_t point_us = 256 >> (3 * (s->seed - 1) % 7);
+    const double on_fast_link = count_traffic(s, point_us);
+    slow_down_links(s);
+    return count_traffic(s, point_us) / on_fast_link;
+}
+
+/* One owner has points of 100 s. The other submits a short job when the first point has run for too
+ * long to be interrupted. Returns the time from the end of that point to the end of the job. */
+static double measure_newcomer_s(struct sim *s)
+{
+    s->knobs.two_owners = s->knobs.has_slow_jobs = true;
+    sim_job_new(s, 4, 1, 1, 1, 1, true)->point_us = 100000000;
+    disk_submit(s, 1);
+    run_for(s, 80000);
+    struct sim_job *j = sim_job_new(s, 1, 1, 1, 1, 1, true);
+    j->point_us = 1000;
+    j->build_ms = 2000;
+    disk_submit(s, j->id);
+    sim_run(s, NEVER_MS, is_last_job_done);
+    return (double)(s->now_ms - s->first_lease_ms[1]) / 1000 - 100;
+}
+
+/* The first worker sleeps in the middle of the last of some points of 100 s. The second one joins
+ * meanwhile, and is given that point. Returns the time lost besides the sleep. */
+static double sleep_in_last_point(struct sim *s, int64_t points)
+{
+    const int64_t awake_ms = 100000 * points - 50000;
+    run_for(s, 1000);
+    farm_kill(s, 1, awake_ms + 1000);
+    struct sim_job *j = sim_job_new(s, 1, 1, 1, (uint32_t)points, 1, true);
+    j->point_us = 100000000;
+    disk_submit(s, j->id);
+    run_for(s, awake_ms);
+    farm_stop(s, 0, true);
+    run_for(s, 6000);
+    farm_stop(s, 0, false);
+    const double woken_s = (double)s->now_ms / 1000;
+    return finish_s(s) - woken_s - 50;
+}
+
+static double measure_sleep_in_tile_s(struct sim *s)
+{
+    return sleep_in_last_point(s, 1);
+}
+
+static double measure_sleep_in_piece_s(struct sim *s)
+{
+    return sleep_in_last_point(s, 3);
+}
+
 static const struct figure {
     const char *what, *unit;
     double bound;
@@ -304,6 +397,13 @@ static const struct figure {
      measure_restart_loss_s},
     {"a point hangs, and was overestimated by 10^4: until it is noticed", "s", 6, 1, 1,
      measure_hang_s},
+    {"2 MB of results at 0.5 Mbit/s: traffic over that on a fast link", "x", 1.2, 1, 2,
+     measure_traffic},
+    {"a short job, 2 s to prepare, between long points: until it is done", "s", 3, 1, 1,
+     measure_newcomer_s},
+    {"a worker sleeps for 6 s, 50 s into a point: time lost", "s", 3, 2, 1,
+     measure_sleep_in_tile_s},
+    {"the same if that point is a piece of a tile", "s", 6, 2, 1, measure_sleep_in_piece_s},
 };
 
 int slow_print_figures(uint64_t seeds)

@@ -9,7 +9,7 @@
 
 enum { YIELD_MS = 5, BUILD_MS = 30 };
 
-enum fate { FATE_WELL, FATE_CRASH, FATE_HANG, FATE_CANCELLED };
+enum fate { FATE_WELL, FATE_CRASH, FATE_HANG, FATE_CANCELLED, FATE_NO_MEMORY };
 
 struct thread {
     struct task *task;
@@ -34,6 +34,8 @@ struct job_solver {
     struct buf document, table;
     const struct sim_job *job; /* NULL: not built */
     uint64_t uid;              /* as the document has it; the job may have been replaced since */
+    struct sim_worker *worker;
+    uint32_t memory_percent[SIM_THREADS]; /* of each workspace */
 };
 
 /* Job solvers are made without their worker: it is set around every call of a session. */
@@ -52,6 +54,7 @@ struct job_solver *job_solver_create(struct buf *document, unsigned threads)
 {
     struct job_solver *p = mem_alloc(1, sizeof *p);
     (void)threads;
+    p->worker = &now_sim->workers[now_worker];
     p->document = *document;
     *document = (struct buf){0};
     return p;
@@ -61,6 +64,7 @@ void job_solver_destroy(struct job_solver *p)
 {
     if (!p)
         return;
+    job_solver_free_workspaces(p);
     buf_fini(&p->document);
     buf_fini(&p->table);
     free(p);
@@ -68,7 +72,20 @@ void job_solver_destroy(struct job_solver *p)
 
 void job_solver_free_workspaces(struct job_solver *s)
 {
-    (void)s;
+    for (int i = 0; i < SIM_THREADS; i++) {
+        s->worker->memory_percent -= s->memory_percent[i];
+        s->memory_percent[i] = 0;
+    }
+}
+
+static bool allocate_workspace(struct job_solver *s, size_t workspace)
+{
+    const uint32_t more = s->job->memory_percent - s->memory_percent[workspace];
+    if (s->worker->memory_percent + more > 100)
+        return false;
+    s->worker->memory_percent += more;
+    s->memory_percent[workspace] += more;
+    return true;
 }
 
 const struct job *job_solver_job(const struct job_solver *p)
@@ -87,19 +104,28 @@ const struct buf *job_solver_table(const struct job_solver *p)
     return &p->table;
 }
 
-/* The table has no samples, but names its job. */
-static void build(struct job_solver *p, struct task *t)
+/* Returns the job that the document names, and reads its uid. NULL: there is no such job. */
+static const struct sim_job *find_job(const struct sim *s, struct job_solver *p)
 {
     static const char key[] = "\"job "; /* its name */
     const char *at = memmem(p->document.data, p->document.len, key, sizeof key - 1);
     char *end = NULL;
-    uint32_t id = at ? (uint32_t)strtoul(at + sizeof key - 1, &end, 10) : 0, none = 0;
-    if (id == 0 || id > now_sim->job_count) {
+    uint32_t id = at ? (uint32_t)strtoul(at + sizeof key - 1, &end, 10) : 0;
+    if (id == 0 || id > s->job_count)
+        return NULL;
+    p->uid = strtoull(end, NULL, 10);
+    return &s->jobs[id];
+}
+
+/* The table has no samples, but names its job. */
+static void build(struct job_solver *p, struct task *t)
+{
+    const uint32_t none = 0;
+    p->job = find_job(now_sim, p);
+    if (!p->job) {
         t->failed = err_set(&t->err, ERR_OTHER, "not a job of this simulation");
         return;
     }
-    p->job = &now_sim->jobs[id];
-    p->uid = strtoull(end, NULL, 10);
     if (p->job->refused)
         t->failed = err_set(&t->err, ERR_JOB_REFUSED, "f(t) has no solution");
     else if (now_sim->workers[now_worker].odd)
@@ -171,8 +197,16 @@ static void start_thread(struct pool *c, struct thread *th, struct task *t, int6
         th->fate = FATE_CANCELLED;
         return;
     }
-    if (t->kind != TASK_SOLVE)
+    if (t->kind != TASK_SOLVE) {
+        const struct sim_job *j = find_job(c->s, t->solver);
+        th->end_ms += j ? j->build_ms : 0;
         return;
+    }
+    if (!allocate_workspace(t->solver,
+                            t->thread_limit > 0 ? t->workspace : (size_t)(th - c->threads))) {
+        th->fate = FATE_NO_MEMORY;
+        return;
+    }
     sim_trace(c->s, "%s begins job %u tile %u points %u+%u", w->host, t->solver->job->id, t->tile,
               t->first, t->count);
     th->end_ms = at_ms + stretch(w, c, cost_us(t) / 1000);
@@ -202,6 +236,8 @@ static void finish(struct pool *c, struct thread *th)
     const struct sim_worker *w = &c->s->workers[c->worker];
     if (th->fate == FATE_CANCELLED)
         t->failed = -1;
+    else if (th->fate == FATE_NO_MEMORY)
+        t->failed = err_set(&t->err, ERR_NO_MEMORY, "out of memory");
     else if (t->kind == TASK_BUILD)
         build(t->solver, t);
     else
@@ -238,7 +274,7 @@ static void progress(struct pool *c, int64_t now_ms)
             continue;
         double ran = (double)(now_ms - th->start_ms);
         th->task->cpu_ns = (uint64_t)(ran * c->share * 1e6 / (w->starved > 1 ? w->starved : 1));
-        if (th->fate == FATE_HANG)
+        if (th->fate == FATE_HANG || th->fate == FATE_NO_MEMORY)
             continue;
         const struct sim_job *j = th->task->solver->job;
         const double done_us =
