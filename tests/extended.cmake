@@ -35,7 +35,9 @@ set(EXTENDED_SUITES
     system.runaway_test
     system.sim_mutants
     system.slow_jobs_test
+    system.slow_link_test
     system.tiers_test
+    system.worker_memory_test
     unit.floquet_judge_test
     unit.model
     unit.sharing

@@ -114,8 +114,8 @@ static const struct option_spec RESULTS[] = {
     {"format", 0, "FORMAT",
      "the file format: npy, csv, txt, dat or nc (default: from the file extension, else txt)"},
     {"field", 'f', "NAME",
-     "export only this output, or its errors as NAME.error; repeat the option for several "
-     "outputs (a .npy file holds only one)"},
+     "export only this output, its errors as NAME.error, or the status; repeat the option for "
+     "several (a .npy file holds only one)"},
     {"partial", 0, NULL,
      "export at once, even if the job is unfinished; unsolved points are written as nan"},
     {NULL, 0, NULL, NULL},

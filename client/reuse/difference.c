@@ -11,7 +11,7 @@
 static bool may_differ(const struct json *member)
 {
     static const char *const keys[] = {"name",   "grid",      "points", "tiles",
- "solver", "max_steps", "let"};
+                                       "solver", "max_steps", "let"};
     const bool is_top_level = json_parent(json_parent(member)) == NULL;
     for (size_t i = 0; is_top_level && i < sizeof keys / sizeof *keys; i++)
         if (strcmp(json_key(member), keys[i]) == 0)
@@ -109,7 +109,8 @@ static int check_names(const struct job *job, const struct job *other, struct er
     for (size_t i = 0; i < job->names.count; i++) {
         const struct expr_name *name = &job->names.list[i];
         const bool is_swept = job_find_axis(parameter_table_base(other), name->name) >= 0;
-        if (is_swept ? isnan(matching_find_constant(job, name->name)) : !has_definition(other, name))
+        if (is_swept ? isnan(matching_find_constant(job, name->name))
+                     : !has_definition(other, name))
             return refuse_key("let.", name->name, err);
     }
     return 0;

@@ -81,7 +81,8 @@ static void adopt_range(struct job_values *range, const struct job *source, cons
 {
     const struct coordinate c = find_coordinate(source, name);
     const struct job_values constant = {.count = 1, .listed = true};
-    const struct job_values *axis = c.values != NULL ? &source->axis[c.dimension].values : &constant;
+    const struct job_values *axis =
+        c.values != NULL ? &source->axis[c.dimension].values : &constant;
     const bool is_linear = c.values == axis->values && !axis->listed && !axis->log;
     double *sorted = mem_alloc(axis->count, sizeof *sorted);
     for (size_t i = 0; i < axis->count; i++)

@@ -240,7 +240,7 @@ static double *scatter_parameter(const struct job *job, const char *name, size_t
 {
     static const double primes[] = {5, 2, 3, 7, 11, 13, 17};
     _Static_assert(sizeof primes / sizeof *primes > JOB_GRID_AXES_MAX, "one for each axis");
-    const int column = parameter_table_find(job->points, name);
+    const int column = job->points != NULL ? parameter_table_find(job->points, name) : -1;
     const int axis = column >= 0 ? 0 : job_find_axis(job, name);
     const struct job_values *v = &job->axis[axis].values;
     const double step = sqrt(primes[axis]);

@@ -6,7 +6,7 @@ import re
 import unittest
 from pathlib import Path
 
-from house import SLOW, House
+from house import SLOW, House, said_by, until
 
 ONE_POINT = {"q": [1], "a": [2]}
 TOO_LONG = {
@@ -45,6 +45,23 @@ class Cost(House):
                 answer = self.client(command, job, code=8, broker=command != "run")
                 self.assertIn("the limit is 20000000", answer.stderr)
         self.assertFalse(Path(self.path("job")).exists())
+
+    def test_a_table_with_a_cheap_first_row_costs_as_much_as_the_same_axis(self):
+        job = {"equations": "x'' = -k*sin(x)", "start": {"x": 1, "x'": 0}, "t": 100, "output": "x(100)"}
+        values = {"k": [i / 2 for i in range(20000)]}
+        table, grid = (json.loads(self.client("check", self.write_job(job | {key: values}), "--json", broker=False).stdout)
+                       for key in ("points", "grid"))
+        self.assertGreater(table["point_ns"], grid["point_ns"] / 5)
+
+    def test_a_refined_cell_uses_one_thread(self):
+        broker = self.broker()
+        self.worker(threads=8)
+        until(lambda: "joined" in said_by(broker), "the worker has joined")
+        axis = {"from": 1, "to": 2, "count": 60}
+        job = {"equations": "x'' = -k*x^3", "start": {"x": 0, "x'": "v"}, "t": 30, "output": "x(30)",
+               "solver": "refine", "grid": {"k": axis, "v": axis}}
+        report = json.loads(self.client("check", self.write_job(job), "--json").stdout)
+        self.assertGreaterEqual(report["fleet"]["seconds"], report["points"] * report["point_ns"] * 1e-9)
 
     def test_predicted_memory_follows_the_job(self):
         self.broker()

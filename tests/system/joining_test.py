@@ -71,6 +71,20 @@ class Joining(House):
         self.assertEqual(status["state"], "running")
         self.assertGreaterEqual(status["tiles_done"], leased - recalled)
 
+    def test_a_stop_survives_a_restart_and_resume_revokes_it(self):
+        self.endpoint = f"ipc://{self.folder}/broker"
+        broker, worker = self.broker(), self.worker("--limit", "5%")
+        job = self.submit({"equations": "x'' = -x^3", "start": {"x": 0, "x'": 1}, "t": 5e6, "output": "mean(x^4)"})
+        until(lambda: self.status(job)["workers"], "it is working")
+        self.client("workers", "stop", "all")
+        self.assertNotIn("stopping", self.client("workers", "resume", "all").stdout)
+        self.client("workers", "stop", "all")
+        self.client("status", job)  # the order has been sent before this answer
+        self.kill(broker)
+        self.broker()
+        self.client("cancel", job)
+        self.assertEqual(worker.wait(HANGS_S), 0)
+
 
 if __name__ == "__main__":
     unittest.main()

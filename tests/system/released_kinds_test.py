@@ -79,6 +79,21 @@ class Kinds(House):
         for archive in ARCHIVES:
             self.check_data(*unpack(archive, self.folder))
 
+    def test_pieces_move_from_the_database_to_their_job(self):
+        data = unpack(next(a for a in ARCHIVES if "0.4.1" in a.name), self.folder)[0] / "data"
+        self.data = str(data)
+        broker = self.broker()
+        before = self.status("pieces-half")
+        self.assertEqual((before["points_done"] > 0, before["tiles_done"]), (True, 0))
+        self.kill(broker)
+        for file in data.glob("hillsweep.db*"):
+            file.unlink()
+        self.broker()
+        self.assertEqual(self.status("pieces-half")["points_done"], before["points_done"])
+        self.client("cancel", "pieces-half")
+        self.client("delete", "pieces-half")
+        self.assertFalse((data / f"jobs/{before['id']}/pieces.crc").exists())
+
     def test_a_damaged_tile_is_recomputed_within_its_errors(self):
         """The new bits of that tile are reported once, and the other tiles keep theirs."""
         run = unpack(next(a for a in ARCHIVES if a.name == "kinds-0.2.0.tar.xz"), self.folder)[0] / "runs/phase"

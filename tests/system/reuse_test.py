@@ -2,12 +2,14 @@
 
 import json
 import shutil
+import struct
 import unittest
 from pathlib import Path
 
 import numpy as np
 from crashes import Crashes
 from house import HANGS_S, House, read_folder
+from peer import crc32c
 from users import Users
 
 PENDULUM = {
@@ -38,10 +40,14 @@ class Folders(House):
         return np.load(self.path(f"{folder}/{name}.npy"), mmap_mode=mode)
 
     def mark(self, folder):
-        """Give F a value that no solver would, and blank the checksums that would reveal it."""
+        """Give F of COARSE a value that no solver would, with checksums that confirm it."""
         self.load(folder, "F", "r+")[...] = MARK
-        records = Path(self.path(folder), "tiles.crc")
-        records.write_bytes(bytes(records.stat().st_size))
+        arrays = [self.load(folder, name) for name in ("F", "F.error", "x", "x.error", "status")]
+        records = np.memmap(Path(self.path(folder), "tiles.crc")).reshape(4, 32)
+        tiles = np.s_[:3, :5], np.s_[:3, 5:], np.s_[3:, :5], np.s_[3:, 5:]
+        for record, tile in zip(records, tiles, strict=True):
+            struct.pack_into("<I", record, 8, crc32c(b"".join(x[tile].tobytes() for x in arrays)))
+            struct.pack_into("<I", record, 28, crc32c(record[:28].tobytes()))
 
     def assert_agrees_with_fresh_run(self, job, folder, name):
         self.solve(job, "fresh", "--force")
@@ -80,6 +86,7 @@ class Run(Folders):
         self.solve(COARSE, "old")
         self.solve(EXTENDED, "new", "--from", "old")
         shutil.rmtree(self.path("old"))
+        self.assertEqual(Path(self.path("new/reused.bin")).stat().st_size, 24, "only its header")
         values = self.load("new", "F")
         self.load("new", "F", "r+")[4, 0] = 0
         self.client("verify", "new", broker=False)
@@ -112,6 +119,20 @@ class Run(Folders):
         self.assertEqual(self.solve(job, "new", "--from", "old", code=3)["points_reused"], 1)
         np.testing.assert_array_equal(self.load("new", "F"), values)
 
+    def test_a_constant_is_an_axis_with_one_value(self):
+        line = PENDULUM | {"let": {"c": -0.1}, "grid": {"k": span(1, 2, 11)}}
+        self.solve(line, "old")
+        self.assertEqual(self.solve(EXTENDED, "wide", "--from", "old")["points_reused"], 11)
+        self.assert_agrees_with_fresh_run(EXTENDED, "wide", "x")
+        for c, reused in (-0.1, 11), (0.15, 0):
+            job = line | {"let": {"c": c}}
+            status = self.solve(job, "line", "--from", "wide", "--force")
+            self.assertEqual(status["points_reused"], reused)
+            self.assert_agrees_with_fresh_run(job, "line", "x")
+        self.assertIn('"let.c"', self.refuse(line | {"let": {"c": 0.1}}))
+        self.solve(line | {"let": {"c": "0.1*k"}}, "old", "--force")
+        self.assertIn('"let.c"', self.refuse(EXTENDED))
+
     def refuse(self, job, *options, code=8):
         words = "run", self.write_job(job, "new.json"), "--from", "old", *options
         said = self.client(*words, broker=False, code=code).stderr
@@ -136,6 +157,7 @@ class Run(Folders):
         ]:
             self.assertIn(f'"{named}"', self.refuse(job | change))
         self.assertIn("replace their source", self.refuse(job, "-o", "old", "--force", code=2))
+        self.assertIn("only one source", self.refuse(job, "--from", "old", code=2))
         revisions = Path(self.path("old/revisions.txt"))
         revisions.write_text(revisions.read_text().replace(": ", ": 0 "))
         self.assertIn("solver revision 0", self.refuse(job))

@@ -3,12 +3,11 @@
 
 import contextlib
 import os
-import sqlite3
 import unittest
 from pathlib import Path
 
 import numpy
-from house import SLOW, House, said_by, threads, until
+from house import HANGS_S, SLOW, House, said_by, threads, until
 from kinds import read_arrays
 from peer import REVISIONS, Peer
 
@@ -120,8 +119,7 @@ class SlowJobs(House):
             broker = self.broker()
 
         self.kill(broker)
-        with contextlib.closing(sqlite3.connect(f"{self.data}/hillsweep.db")) as database, database:
-            self.assertEqual(database.execute("UPDATE pieces SET data = zeroblob(length(data))").rowcount, 1)
+        numpy.load(f"{self.data}/jobs/{job}/m.npy", mmap_mode="r+")[1] = 7
         self.broker()
         self.assertEqual(self.status(job)["points_done"], 0, "a damaged piece is discarded")
         self.worker()
@@ -129,6 +127,40 @@ class SlowJobs(House):
         self.client("wait", job, reference)
         self.assert_same_bytes(job, reference)
         self.client("resume", job, code=2)
+
+    def test_a_piece_survives_the_database_and_is_checked(self):
+        broker = self.broker()
+        job = self.fail_one_point()
+        self.client("resume", job)
+        self.client("cancel", job)
+        self.kill(broker)
+        for file in Path(self.data).glob("hillsweep.db*"):
+            file.unlink()
+        self.broker()
+        self.assertEqual((self.status(job)["points_done"], self.arrays(job)["status"].tolist()), (1, [0, 1]))
+        self.client("verify", job)
+        self.assertIn("reusing 1 of 2", self.client("submit", "job.json", "--from", job).stderr)
+
+        numpy.load(f"{self.data}/jobs/{job}/m.npy", mmap_mode="r+")[1] = 7
+        self.assertIn("reusing 0 of 2", self.client("submit", "job.json", "--from", job).stderr)
+        self.assertIn("damaged: tile 0", self.client("verify", job, code=11).stdout)
+        self.assertEqual(self.arrays(job)["status"].tolist(), [0, 0])
+        self.client("resume", job)
+        self.worker()
+        self.client("wait", "--all")
+        self.assert_same_bytes(job, 3)
+        self.assertNotIn("pieces.crc", self.results(job))
+
+    def test_verify_waits_until_the_damaged_piece_of_a_running_job_is_repaired(self):
+        broker = self.broker()
+        job = self.fail_one_point()
+        self.client("resume", job)
+        value = self.arrays(job)["m"][1]
+        numpy.load(f"{self.data}/jobs/{job}/m.npy", mmap_mode="r+")[1] = 7
+        verify = self.start(*self.command("verify", job))
+        until(lambda: "damaged" in said_by(broker), "the damage is found")
+        self.worker()
+        self.assertEqual((verify.wait(HANGS_S), self.arrays(job)["m"][1]), (0, value))
 
     def test_run_retries_such_points_in_a_finished_folder(self):
         self.data = self.path("out/.hillsweep")

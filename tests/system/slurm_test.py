@@ -135,6 +135,9 @@ class Slurm(House):
             with open(self.path(f"here/{name}.npy"), "rb") as a, \
                     open(self.path(f"out/{name}.npy"), "rb") as b:
                 self.assertEqual(a.read(), b.read(), name)
+        self.client("verify", "out", broker=False)
+        again = self.client("run", "job.json", "-o", "again", "--from", "out", broker=False)
+        self.assertRegex(again.stderr, r"reusing (\S+) of \1 points")
 
     def test_a_sweep_outlives_its_allocations(self):
         """Two workers at a time; allocations end, the array's next tasks carry on."""

@@ -101,6 +101,17 @@ class Ssh(House):
         until(lambda: [w["pid"] != old["pid"] for w in self.workers()] == [True], "only the new one is there")
         self.assertIn("already running", self.deploy(*start).stdout)
 
+    def test_new_options_or_a_new_key_replace_the_worker(self):
+        """The machine prints a greeting, and the list of machines was written on Windows."""
+        self.broker("--keys", self.keys)
+        self.client("keys", "new", "worker", "other", "--keys", self.keys, broker=False)
+        self.ssh = "sh " + self.write_job(f'echo Welcome\nexec {self.ssh} "$@"\n', "greeting")
+        start = ["--broker", self.endpoint, "--hosts", self.write_job("127.0.0.1\r\n", "hosts")]
+        self.deploy(*start, "--keys", f"{self.keys}/lab.key")
+        for key in "lab", "other":
+            self.assertIn("replaced", self.deploy(*start, "--keys", f"{self.keys}/{key}.key", "--", "--name", "new").stdout)
+        until(lambda: [w["host"] for w in self.workers()] == ["new"], "only the new one is there")
+
     def test_machines_with_one_home(self):
         """Two names of this machine, which ssh would reach; their files and processes are the same."""
         self.broker("--keys", self.keys)

@@ -20,7 +20,8 @@ struct workspaces {
 bool workspaces_note_shortage(struct workspaces *w, struct jobs *jobs, const struct pool *pool,
                               const struct task *task);
 
-/* Whether the pool must run empty and all workspaces be freed before this task, which may be NULL. */
+/* Whether the pool must run empty and all workspaces be freed before this task, which may be NULL.
+ */
 bool workspaces_need_reset(const struct workspaces *w, const struct jobs *jobs,
                            const struct task *next);
 /* Frees all workspaces. The pool must be empty. */

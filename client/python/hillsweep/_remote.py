@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import re
 import sys
 from concurrent.futures import wait
 
@@ -24,16 +25,19 @@ def _format_bar(job: Job) -> str:
 
 
 def _wait(job: Job, progress: Progress) -> None:
-    shown = explained = ""
+    shown = ""
+    explained = {""}  # the reasons for waiting that were printed, without their changing numbers
     try:
         while True:
             is_done = job.done()
             if callable(progress):
                 progress(*job.progress)
             elif progress or progress is None:
-                if not is_done and (reason := job.status["reason"]) not in ("", explained):
+                reason = "" if is_done else job.status["reason"]
+                if (kind := re.sub(r"\d", "", reason)) not in explained:
                     print(f"\rjob {job.id}: {reason}".ljust(len(shown) + 1), file=sys.stderr)
-                    shown, explained = "", reason
+                    explained.add(kind)
+                    shown = ""
                 if (bar := _format_bar(job)) != shown:
                     print(f"\r{bar}", end="", file=sys.stderr, flush=True)
                     shown = bar

@@ -211,6 +211,20 @@ static void test_the_oldest_deleted_names_are_forgotten(void **state)
     deleted_jobs_fini(&d);
 }
 
+static void test_finished_jobs_count_only_against_their_owner(void **state)
+{
+    (void)state;
+    struct catalogue *c = catalogue_create();
+    for (uint32_t id = 1; id <= 3; id++) {
+        add_for(c, id, "ann", "fit");
+        catalogue_get(c, id)->finished_s = id < 3 ? 1000 : 0;
+    }
+    assert_int_equal(catalogue_measure(c, "ann").jobs, 3);
+    assert_int_equal(catalogue_measure(c, "bob").jobs, 1);
+    assert_int_equal(catalogue_measure(c, "bob").bytes, catalogue_get(c, 3)->document_bytes);
+    catalogue_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -221,6 +235,7 @@ int main(void)
         cmocka_unit_test(test_own_jobs_come_first),
         cmocka_unit_test(test_a_repeated_deletion_finds_no_other_job),
         cmocka_unit_test(test_the_oldest_deleted_names_are_forgotten),
+        cmocka_unit_test(test_finished_jobs_count_only_against_their_owner),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

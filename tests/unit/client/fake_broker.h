@@ -154,13 +154,13 @@ static inline void on_request(struct broker *b, zmq_msg_t *route, const struct w
     b->last_tag = ping ? b->last_tag : m->tag;
     switch (b->manner) {
     case ANSWER_LATE:
-        if (b->asked < 2)
+        if (b->asked < 2 && !ping)
             return;
         answer(b, route, m);
         answer(b, route, m);
         return;
     case AWAY:
-        if (b->asked < 2 || b->asked > 4)
+        if (b->asked < 2 || b->pings > 2)
             answer(b, route, m);
         return;
     case GARBAGE:

@@ -82,6 +82,11 @@ struct task *pool_task(const struct pool *c, size_t i)
     return c->out[i];
 }
 
+void pool_release_memory(const struct pool *c)
+{
+    assert_int_equal(pool_out(c), 0);
+}
+
 void pool_limit(struct pool *c, double share)
 {
     (void)c;
