@@ -80,9 +80,9 @@ void scheduler_worker_bye(struct queue *q, int64_t now_ms, uint32_t worker)
 
 /* --- HELLO ----------------------------------------------------------------------------------- */
 
-/* Whether the broker wants this tile from a worker that was not leased it since the broker started,
- * or that has lost its lease. If another worker has the tile by now, both keep it, as stragglers do:
- * the returning worker may be far ahead. */
+/* Whether the broker wants this tile from a worker that has no lease of it, after a restart or an
+ * absence. If another worker has the tile by now, both keep it, as stragglers do: the returning
+ * worker may be far ahead. */
 static bool is_tile_wanted(const struct job_entry *j, uint32_t tile)
 {
     enum tile_state state = tile_get(&j->tiles, tile);

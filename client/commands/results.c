@@ -444,7 +444,7 @@ static int choose_fields(struct export *x, const char *to, struct err *err)
         return err_set(err, ERR_USAGE,
                        "a .npy file can hold only one output; select one with --field");
     if (x->format == FORMAT_NC && points_has_status_field(&x->points))
-        return err_set(err, ERR_USAGE, "a .nc file always includes the status; omit --field status");
+        return err_set(err, ERR_USAGE, "a .nc file always has the status; omit --field status");
     if (x->format == FORMAT_NC && points_has_error_field(&x->points))
         return err_set(err, ERR_USAGE,
                        "a .nc file always includes the errors; name the output without .error");

@@ -9,7 +9,7 @@
 #include <stdint.h>
 
 /* The client's conversation with a broker: requests and replies over one DEALER (PROTOCOL, section
- * 5). If a request is not answered within a second, a ping follows it. Once the ping is answered, the
+ * 5). If a request is not answered within a second, a ping follows it. Once that is answered, the
  * request is sent again with the same tag: it was lost, or the broker is busy with its disk. So
  * nothing is repeated while data are still on their way.
  *

@@ -131,7 +131,8 @@ int config_read(const struct config_places *p, struct config *out, struct err *e
     }
     char folder[KEY_FOLDER_ROOM];
     if (!is_said(out, BROKER) && !is_said(out, KEYS) &&
-        key_find_default_folder(ROLE_CLIENT | ROLE_ADMIN, folder) && take(out, KEYS, folder, folder))
+        key_find_default_folder(ROLE_CLIENT | ROLE_ADMIN, folder) &&
+        take(out, KEYS, folder, folder))
         take_key_address(out);
     return read_word(CONFIG_DEFAULT_BROKER, BROKER, "the default setting", false, out, err);
 }

@@ -57,7 +57,8 @@ static void send_one(struct sim *s, bool up, struct sim_link *l, const void *fra
 {
     const struct sim_knobs *k = &s->knobs;
     int64_t *last = up ? &l->last_up_ms : &l->last_down_ms;
-    int64_t at = cross_link(s, &l->free_us[up], len) + dice_between(s, 0, s->calm ? 1 : k->delay_ms);
+    int64_t at =
+        cross_link(s, &l->free_us[up], len) + dice_between(s, 0, s->calm ? 1 : k->delay_ms);
     if (!s->calm && dice_ppm(s, k->spike_ppm))
         at += dice_between(s, 0, k->spike_ms);
     if (s->calm || !dice_ppm(s, k->reorder_ppm)) {

@@ -58,7 +58,7 @@ struct pool_use {
 };
 struct pool_use pool_use(const struct pool *c);
 
-/* Returns freed memory to the system. No task may be out, because this takes the locks of malloc. */
+/* Returns freed memory to the system. No task may be out: this takes the locks of malloc. */
 void pool_release_memory(const struct pool *c);
 
 /* CPU time over wall time of each thread, in [0, 1]; 1 is no limit, and 0 suspends them. */

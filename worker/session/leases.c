@@ -106,7 +106,8 @@ static uint64_t count_kept(const struct lease *l, const struct piece *p)
 static void set_state(struct leases *all, struct lease *l, struct piece *p, enum piece_state to,
                       struct tile_result *result)
 {
-    assert((to == PIECE_SOLVED) == (result != NULL) && (p->state < to || p->state == PIECE_SOLVING));
+    assert((to == PIECE_SOLVED) == (result != NULL));
+    assert(p->state < to || (p->state == PIECE_SOLVING && to == PIECE_WAITING));
     all->bytes -= count_bytes(p);
     all->kept -= count_kept(l, p);
     all->counts[p->state]--;
