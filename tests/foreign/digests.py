@@ -1,6 +1,7 @@
 """Prints, as JSON, a hash of the results of each shipped example and of each elementary function.
 
-With --coarse, evenly spaced axes have at most 12 values, which suits an emulator.
+With --coarse, evenly spaced axes have at most 12 values, which suits an emulator. The examples in
+systems/ take long, so they are always coarse.
 """
 
 import hashlib
@@ -25,7 +26,7 @@ def digest(chart):
 
 
 def solve_example(file):
-    if "--coarse" not in sys.argv:
+    if "--coarse" not in sys.argv and file.parent.name != "systems":
         return hs.solve(file)
     grid = json.loads(file.read_text(encoding="utf-8")).get("grid", {})
     for axis in grid.values():
@@ -42,6 +43,7 @@ def solve_function(text):
 
 
 warnings.simplefilter("ignore")
-digests = {file.name: digest(solve_example(file)) for file in sorted(EXAMPLES.glob("*.json"))}
+files = sorted(file.relative_to(EXAMPLES).as_posix() for file in EXAMPLES.rglob("*.json"))
+digests = {file: digest(solve_example(EXAMPLES / file)) for file in files}
 digests |= {text: digest(solve_function(text)) for text in FUNCTIONS.split()}
 print(json.dumps(digests, indent=1))
