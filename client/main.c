@@ -1,12 +1,14 @@
 /* hillsweep: the command line and the process. */
 #include "client/commands/command.h"
 #include "common/base/log.h"
+#include "common/base/out_of_memory.h"
 
 #include <errno.h>
 #include <signal.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 /* The command's name is the first word; options may stand before and after it. */
 static int find_command(int argc, char **argv, const struct command **command, int *at,
@@ -104,11 +106,31 @@ static bool wants_json(int argc, char **argv)
     return false;
 }
 
+#define NO_MEMORY      "the command has run out of memory"
+#define NO_MEMORY_HINT "use a smaller table or grid, or a machine with more memory"
+
+/* The reports of session_report, for the one error in which it could not allocate them. */
+static void exit_without_memory(void)
+{
+    fputs("hillsweep: " NO_MEMORY "\n  hint: " NO_MEMORY_HINT "\n", stderr);
+    _exit(ERR_OTHER);
+}
+
+static void exit_without_memory_as_json(void)
+{
+    fprintf(stderr,
+            "{\"code\":%d,\"name\":\"%s\",\"message\":\"%s\",\"hint\":\"%s\",\"line\":0,"
+            "\"column\":0,\"path\":\"\"}\n",
+            ERR_OTHER, err_code_name(ERR_OTHER), NO_MEMORY, NO_MEMORY_HINT);
+    _exit(ERR_OTHER);
+}
+
 int main(int argc, char **argv)
 {
     struct err err = {0};
     struct session s = {.terminal = terminal_of(2), .json = wants_json(argc, argv)};
     signal(SIGPIPE, SIG_IGN);
+    out_of_memory_set_handler(s.json ? exit_without_memory_as_json : exit_without_memory);
     log_open("hillsweep", LOG_WARN);
     int rc = finish_output(run(&s, argc - 1, argv + 1, &err), &err);
     if (rc < 0)

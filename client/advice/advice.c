@@ -77,6 +77,31 @@ const char *advice_error_name(enum advice_error error)
     return NAMES[error];
 }
 
+static const char *name_error_cause(const struct job *job, const struct probe_samples *s)
+{
+    const enum advice_error leading = advice_leading_error(job, s);
+    const bool is_excessive = s->worst_error > 1;
+    if (leading == ERROR_INTERPOLATION)
+        return "the interpolation of w";
+    if (leading != ERROR_ROUNDING && !is_excessive)
+        return "truncation";
+    if (advice_has_uncertain_table(job))
+        return ADVICE_TABLE_ERROR;
+    if (leading == ERROR_ROUNDING && !(is_excessive && job_has_equations(job)))
+        return "round-off";
+    return "the sensitivity of the solution or the output to small errors";
+}
+
+const char *advice_describe_error(const struct job *job, const struct probe_samples *samples,
+                                  char out[ADVICE_ERROR_MAX])
+{
+    if (isinf(samples->worst_error))
+        return "infinite, so a value may be completely wrong";
+    snprintf(out, ADVICE_ERROR_MAX, "%.3g times the tolerance, mainly due to %s",
+             samples->worst_error, name_error_cause(job, samples));
+    return out;
+}
+
 /* Of sin(2 pi x) on knots 1/N apart, the classical bounds: linear h^2/8 max|f''|; cubic splines
  * 5/384 h^4 max|f''''| (Hall and Meyer 1976, J. Approx. Theory 16, 105); Akima's and Steffen's
  * slopes are of second order, so that the cubic between them errs by about h^3/24 max|f'''|. */
@@ -406,17 +431,8 @@ void advice_of_samples(const struct job *job, const struct probe_samples *s, str
     advise_on_refinement(job, s, list);
     advise_on_knots(job, s, list);
     if (s->worst_error > 1 && !(s->exact_stated < s->worst_stated / 2))
-        advice_add(
-            list, "error",
-            "in a trial run on a few grid points, the error reached %.3g times the tolerance, "
-            "mainly due to %s",
-            s->worst_error,
-            advice_has_uncertain_table(job) ? ADVICE_TABLE_ERROR
-            : job_has_equations(job)
-                ? "the sensitivity of the solution or the output to small errors"
-            : 2 * s->limited > s->points ? "round-off"
-            : is_interpolated(job)       ? "the interpolation of w"
-                                   : "the sensitivity of the output to the errors of z and z'");
+        advice_add(list, "error", "in a trial run on a few grid points, the largest error is %s",
+                   advice_describe_error(job, s, (char[ADVICE_ERROR_MAX]){0}));
     if (s->failed)
         advice_add(list, "failed", "in a trial run, %s of %lld grid points failed: %s",
                    count_format((uint64_t)s->failed, text), (long long)s->points, s->failed_reason);

@@ -32,6 +32,12 @@ const char *advice_error_name(enum advice_error error); /* "method", ... */
 bool advice_has_uncertain_table(const struct job *job);
 #define ADVICE_TABLE_ERROR "the stated error of a tabulated function"
 
+/* Returns the size and the cause of the samples' largest error: "3 times the tolerance, mainly due
+ * to round-off". */
+enum { ADVICE_ERROR_MAX = 160 };
+const char *advice_describe_error(const struct job *job, const struct probe_samples *samples,
+                                  char out[ADVICE_ERROR_MAX]);
+
 /* Each appends to the list; what exceeds ADVICE_MAX is left out. */
 void advice_add(struct advice *list, const char *kind, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));

@@ -218,24 +218,16 @@ static void print_fleet(const struct fleet *f)
 
 static void print_error(const struct check *c)
 {
-    static const char *const LED[] = {
-        [ERROR_METHOD] = "truncation",
-        [ERROR_INTERPOLATION] = "the interpolation of w",
-        [ERROR_ROUNDING] = "round-off",
-    };
     if (c->error == ERROR_UNKNOWN)
         return;
-    bool is_table = c->error == ERROR_ROUNDING && advice_has_uncertain_table(c->job);
     const struct probe_samples *s = &c->probe.samples;
     long long covered = s->done + (s->covers_limited ? s->limited : 0);
     char which[96] = "";
     if (covered < s->points)
         snprintf(which, sizeof which, " that have the status done%s, out of %lld",
                  s->covers_limited ? " or limited" : "", (long long)s->points);
-    line("error",
-         "at the %lld trial points%s, the largest error of an output is %.3g times the tolerance, "
-         "mainly due to %s",
-         covered, which, s->worst_error, is_table ? ADVICE_TABLE_ERROR : LED[c->error]);
+    line("error", "at the %lld trial points%s, the largest error of an output is %s", covered, which,
+         advice_describe_error(c->job, s, (char[ADVICE_ERROR_MAX]){0}));
 }
 
 static void print_fields(const struct job *job)
@@ -399,8 +391,9 @@ static void print_plain(const struct session *s, const struct check *c)
              c->binds, duration_format(wire_s(c), a));
     if (verbose || is_slow || c->fleet.asked || args_has(s->args, "broker"))
         print_fleet(&c->fleet);
-    for (size_t i = 0; i < c->advice.count; i++)
-        line(i ? "" : "advice", "%s", c->advice.items[i].text);
+    for (size_t i = 0, shown = 0; i < c->advice.count; i++)
+        if (strcmp(c->advice.items[i].kind, "error") != 0) /* print_error has said it */
+            line(shown++ ? "" : "advice", "%s", c->advice.items[i].text);
     const char *file = OVERRIDES_FORMAT(s->args);
     session_say(s, "to solve the job on this machine: hillsweep run %s", file);
     if (is_slow || c->fleet.asked)

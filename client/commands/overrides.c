@@ -60,13 +60,29 @@ static int refuse_name(const struct job *job, const char *name, struct err *err)
     return -1;
 }
 
+/* Sets one of the job's own keys, if no parameter has its name. */
+static int set_key(cJSON *root, const struct job *job, const char *name, const char *text,
+                   struct err *err)
+{
+    if (strcmp(name, "tolerance") != 0 && strcmp(name, "atol") != 0)
+        return refuse_name(job, name, err);
+    double number;
+    if (!real_parse(text, strlen(text), &number)) {
+        err_set(err, ERR_USAGE, "%s must be one number, not \"%.60s\"", name, text);
+        return err_hint(err, "for example, write %s=1e-6", name);
+    }
+    cJSON_DeleteItemFromObjectCaseSensitive(root, name);
+    message_put_number(root, name, number);
+    return 0;
+}
+
 static int set_parameter(cJSON *root, const struct job *job, const char *name, const char *text,
                          struct err *err)
 {
     cJSON *grid = message_get(root, "grid"), *let = message_get(root, "let");
     const cJSON *axis = message_get(grid, name);
     if (axis == NULL && message_get(let, name) == NULL)
-        return refuse_name(job, name, err);
+        return set_key(root, job, name, text, err);
     cJSON *values = parse_values(text, axis);
     if (values == NULL) {
         err_set(err, ERR_USAGE, "\"%.60s\" is not a valid range, list or value for %s", text, name);

@@ -350,14 +350,18 @@ static void say_interpolated(const struct run *run)
         session_say(run->session, "the solver \"refine\" interpolated no points");
 }
 
-/* An unstable periodic solution looks like any other. */
-static void say_unstable(const struct run *run, struct source *from)
+/* A point that has missed the tolerance, or is unstable, looks like any other. */
+static void say_limited(const struct run *run, struct source *from)
 {
     const uint64_t found = count_status(from, POINT_LIMITED);
+    const char *meaning = run->job.job->errors
+                              ? "the tolerance was not reached there, but the stored errors hold"
+                              : "the values there may be inaccurate, and the job stores no errors";
     char text[TEXT_MAX];
     if (found > 0)
-        session_say(run->session, "the status is limited at %s grid point%s: " ADVICE_UNSTABLE,
-                    count_format(found, text), found == 1 ? "" : "s");
+        session_say(run->session, "the status is limited at %s grid point%s: %s",
+                    count_format(found, text), found == 1 ? "" : "s",
+                    advice_starts_periodic(run->job.job) ? ADVICE_UNSTABLE : meaning);
 }
 
 /* The values alone do not show which of them are noise. */
@@ -366,10 +370,9 @@ static void say_unknown(const struct run *run)
     const struct job *job = run->job.job;
     struct source from;
     char text[TEXT_MAX];
-    if (!job->errors || run->session->quiet ||
-        source_open_folder(run->folder.path, &from, NULL) != 0)
+    if (run->session->quiet || source_open_folder(run->folder.path, &from, NULL) != 0)
         return;
-    for (size_t k = 0; k < job->output_count; k++) {
+    for (size_t k = 0; job->errors && k < job->output_count; k++) {
         uint64_t count = count_unknown(&from, k);
         if (count == 0)
             continue;
@@ -382,8 +385,7 @@ static void say_unknown(const struct run *run)
                     buf_text(&causes));
         buf_fini(&causes);
     }
-    if (advice_starts_periodic(job))
-        say_unstable(run, &from);
+    say_limited(run, &from);
     source_close(&from);
 }
 

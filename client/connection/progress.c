@@ -80,6 +80,23 @@ void progress_line(const struct job_status *view, const struct pace *pace, bool 
         out->len = start + end_clause(out->data + start, fits);
 }
 
+void progress_add_long_reason(struct progress *p, const struct job_status *view, int width,
+                              struct buf *out)
+{
+    struct buf line = {0}, topic = {0};
+    progress_line(view, &p->pace, p->terminal.unicode, width, &line);
+    for (const char *c = view->reason; !strchr(",;", *c); c++)
+        if (*c < '0' || *c > '9')
+            buf_add(&topic, c, 1);
+    if (!status_ended(view) && !strstr(buf_text(&line), view->reason) &&
+        strcmp(buf_text(&topic), p->shown_reason) != 0) {
+        buf_printf(out, "\x1b[J%s\n", view->reason);
+        snprintf(p->shown_reason, sizeof p->shown_reason, "%s", buf_text(&topic));
+    }
+    buf_fini(&line);
+    buf_fini(&topic);
+}
+
 static void show_plain(struct progress *p, const struct job_status *view, int64_t now_ms)
 {
     bool news = view->state != p->shown_state || strcmp(view->reason, p->shown_reason) != 0;
@@ -107,6 +124,7 @@ static void show_redrawn(struct progress *p, const struct job_status *view, int6
     if (now_ms < p->next_ms)
         return;
     struct buf line = {0};
+    progress_add_long_reason(p, view, p->terminal.width - MARGIN, &line);
     progress_line(view, &p->pace, p->terminal.unicode, p->terminal.width - MARGIN, &line);
     fprintf(p->out, "\r%s\x1b[K", buf_text(&line));
     fflush(p->out);

@@ -42,4 +42,9 @@ void progress_clear(struct progress *p);
 void progress_line(const struct job_status *view, const struct pace *pace, bool unicode, int width,
                    struct buf *out);
 
+/* Appends the job's reason as a line of its own, if a progress line of `width` columns would cut
+ * it. A reason is not repeated when only its numbers or its later clauses change. */
+void progress_add_long_reason(struct progress *p, const struct job_status *view, int width,
+                              struct buf *out);
+
 #endif

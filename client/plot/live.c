@@ -209,6 +209,7 @@ static void show(struct live_picture *w, struct buf *frame, int lines,
     buf_str(&out, "\r");
     if (w->drawn_lines > 0)
         buf_printf(&out, "\x1b[%dA", w->drawn_lines);
+    progress_add_long_reason(w->progress, view, w->terminal.width - 1, &out);
     for (size_t i = 0; i < frame->len; i++) {
         if (frame->data[i] == '\n')
             buf_str(&out, "\x1b[K");

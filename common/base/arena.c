@@ -1,6 +1,7 @@
 /* See arena.h. Blocks are ordinary blocks of malloc, without a header, so that they can outlive
  * their arena. The arena lists them in a hash table with linear probing. */
 #include "common/base/arena.h"
+#include "common/base/out_of_memory.h"
 
 #include <setjmp.h>
 #include <stdatomic.h>
@@ -107,10 +108,19 @@ static struct arena *find_owner(const void *block, struct arena_block **slot)
 
 /* ---- guards ---- */
 
+static void (*out_of_memory_handler)(void);
+
+void out_of_memory_set_handler(void (*handler)(void))
+{
+    out_of_memory_handler = handler;
+}
+
 /* A program's durable state makes it safe to abort. write needs no memory. */
 static _Noreturn void abort_without_memory(void)
 {
     static const char message[] = "hillsweep: out of memory\n";
+    if (out_of_memory_handler)
+        out_of_memory_handler();
     ssize_t ignored = write(STDERR_FILENO, message, sizeof message - 1);
     (void)ignored;
     abort();

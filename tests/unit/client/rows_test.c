@@ -478,6 +478,25 @@ static void progress_knows_its_stream(void **state)
     free(text);
 }
 
+static void a_reason_that_does_not_fit_is_printed_once(void **state)
+{
+    struct job_status v = {.id = 1, .state = JOB_RUNNING, .points_total = 10, .eta_s = -1};
+    struct progress p;
+    char *text = NULL;
+    size_t size = 0;
+    (void)state;
+    FILE *out = open_memstream(&text, &size);
+    progress_init(&p, out, (struct terminal){.redraw = true, .width = 40});
+    for (int percent = 9; percent < 12; percent++) {
+        snprintf(v.reason, sizeof v.reason, "only %d%% CPU, as others are running; use --full", percent);
+        progress_show(&p, &v, 1000 * percent);
+    }
+    fclose(out);
+    assert_non_null(strstr(text, "only 9% CPU, as others are running; use --full\n"));
+    assert_ptr_equal(strchr(text, '\n'), strrchr(text, '\n'));
+    free(text);
+}
+
 /* A night's log has two lines of it, and none of a broker that was only busy. */
 static void a_broker_that_is_away_is_told_of_once(void **state)
 {
@@ -514,6 +533,7 @@ int main(void)
         cmocka_unit_test(errors_travel_as_json),
         cmocka_unit_test(the_line_says_all),
         cmocka_unit_test(progress_knows_its_stream),
+        cmocka_unit_test(a_reason_that_does_not_fit_is_printed_once),
         cmocka_unit_test(a_broker_that_is_away_is_told_of_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,56 @@
+#!/usr/bin/python3
+"""What `check` and `run` say about schedules, large errors and a lack of memory."""
+
+import json
+import resource
+import subprocess
+import unittest
+from pathlib import Path
+
+import numpy as np
+from house import HANGS_S, SLOW, House, program
+
+DECAY = {"equations": "x' = -k*x", "start": {"x": 1}, "t": 48, "output": "x(48)"}
+CHAOS = {
+    "equations": ["x' = 10*(y - x)", "y' = x*(r - z) - y", "z' = x*y - 8/3*z"],
+    "start": {"x": 1, "y": 1, "z": 1},
+    "t": 100,
+    "grid": {"r": [28, 30]},
+    "output": "x(100)",
+}
+
+
+class Reports(House):
+    def test_check_reports_an_infinite_error_once(self):
+        said = self.client("check", self.write_job(CHAOS), broker=False).stdout
+        self.assertEqual((said.count("is infinite"), said.count("inf times")), (1, 0))
+
+    def test_run_counts_limited_points_and_takes_a_tolerance(self):
+        job = self.write_job(CHAOS | {"errors": False, "tolerance": 1e-8})
+        said = self.client("run", job, "tolerance=1e-6", "-o", "out", broker=False).stderr
+        self.assertIn("the status is limited at 2 grid points", said)
+        self.assertEqual(json.loads(Path(self.path("out/job.json")).read_text())["tolerance"], 1e-6)
+        self.client("check", job, "tolerance=1e-6,1e-9", code=2, broker=False)
+        self.client("check", job, "tolerance=5", code=8, broker=False)
+
+    def test_a_table_that_exceeds_the_memory(self):
+        if SLOW > 1:
+            self.skipTest("the sanitizers need an unlimited address space")
+        np.lib.format.open_memmap(self.path("k.npy"), "w+", float, (10_000_000, 1))
+        job = self.write_job(DECAY | {"points": {"file": "k.npy", "columns": ["k"]}})
+
+        def check(*options):
+            done = subprocess.run(
+                [program("hillsweep"), "check", job, *options],
+                preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_DATA, (50 << 20, 50 << 20)),
+                capture_output=True, text=True, cwd=self.folder, env=self.env, timeout=HANGS_S, check=False,
+            )
+            self.assertEqual(done.returncode, 1, done.stderr)
+            return done.stderr
+
+        self.assertRegex(check(), "out of memory\n  hint: ")
+        self.assertIn("out of memory", json.loads(check("--json"))["message"])
+
+
+if __name__ == "__main__":
+    unittest.main()
