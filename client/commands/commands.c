@@ -127,6 +127,8 @@ static const struct option_spec PLOT[] = {
     {"field", 'f', "NAME",
      "the output to draw (default: the first), or its errors as NAME.error; repeat the option for "
      "several panels"},
+    {"kind", 0, "KIND",
+     "the kind of figure: map, curves (one for each value of a short second axis) or histogram"},
     {"log", 0, NULL,
      "use a logarithmic scale for the colour bar, or for the vertical axis of a curve or section"},
     {"linear", 0, NULL, "use a linear scale (by default, the scale is chosen from the values)"},

@@ -2,7 +2,9 @@
  * still running. */
 #include "client/plot/stability.h"
 #include "client/plot/chart.h"
+#include "client/plot/family.h"
 #include "client/plot/figure.h"
+#include "client/plot/histogram.h"
 #include "client/plot/label.h"
 #include "client/plot/line.h"
 #include "client/plot/section.h"
@@ -26,9 +28,11 @@
 /* The picture of one field. */
 struct panel {
     struct frame_page page;
-    double *values; /* of a sweep of one parameter, which is drawn as a line; else NULL */
+    double *values; /* of all points, for lines or a histogram; else NULL */
     float *errors;  /* of these; NULL where there are none */
     struct line line;
+    struct family family;
+    struct histogram histogram;
     struct section_figure section; /* if the field is one */
     struct raster raster;
     struct criterion criterion;
@@ -107,6 +111,13 @@ static int read_wishes(struct plot *p, struct err *err)
 static bool is_section(const struct plot *p, size_t k)
 {
     return p->source.job->outputs[p->points.fields[k]].section_length > 0;
+}
+
+/* Whether lines or bars show the values, instead of colours. */
+static bool has_value_axis(const struct plot *p)
+{
+    return view_only_axis(&p->view) || p->view.kind == PLOT_CURVES ||
+           p->view.kind == PLOT_HISTOGRAM;
 }
 
 /* --- reading --------------------------------------------------------------------------------- */
@@ -209,6 +220,17 @@ static void make_line(const struct plot *p, struct panel *panel)
 static void choose_shade(const struct plot *p, struct panel *panel)
 {
     const struct raster *r = &panel->raster;
+    if (p->view.kind == PLOT_HISTOGRAM) {
+        histogram_init(&panel->histogram, panel->values, panel->errors, view_count(&p->view),
+                       &panel->wish);
+        panel->shade.scale = panel->histogram.bins.scale;
+        return;
+    }
+    if (p->view.kind == PLOT_CURVES) {
+        family_init(&panel->family, &p->view, panel->values, panel->errors, &panel->wish,
+                    &panel->shade);
+        return;
+    }
     if (panel->values) {
         make_line(p, panel);
         return;
@@ -323,12 +345,16 @@ static void name_map_axes(const struct plot *p, struct panel *panel, const char 
 static struct frame_names name_axes(const struct plot *p, size_t k)
 {
     const struct args *args = p->session->args;
-    const struct view_axis *only = view_only_axis(&p->view);
+    const struct view_axis *only = has_value_axis(p) ? view_longer_axis(&p->view) : NULL;
     struct panel *panel = &p->panels[k];
     const char *x = label_of_name(only ? only->name : p->view.q.name, panel->names[0]);
     const char *y = only ? name_output(p, k) : label_of_name(p->view.a.name, panel->names[1]);
     if (!only && is_section(p, k))
         name_map_axes(p, panel, &x, &y);
+    if (p->view.kind == PLOT_HISTOGRAM) {
+        x = y;
+        y = "number of points";
+    }
     return (struct frame_names){
         .title = buf_text(&panel->title),
         .subtitle = buf_text(&panel->subtitle),
@@ -356,6 +382,11 @@ static void draw_field(const struct plot *p, size_t k)
     };
     if (is_section(p, k))
         scatter_draw(&panel->section.scatter, p->canvas, &names);
+    else if (p->view.kind == PLOT_HISTOGRAM)
+        histogram_draw(&panel->histogram, p->view.transposed, p->canvas, &panel->page, &names);
+    else if (p->view.kind == PLOT_CURVES)
+        line_draw_family(panel->family.curves, &panel->family.legend, p->canvas, &panel->page,
+                         &names);
     else if (panel->values)
         line_draw(&panel->line, p->canvas, &panel->page, &names);
     else
@@ -413,7 +444,7 @@ static void say_what(const struct plot *p)
 static void say_unused_colours(const struct plot *p)
 {
     static const char *const OPTIONS[] = {"colours", "clabel"};
-    if (!view_only_axis(&p->view) && !is_section(p, 0))
+    if (!has_value_axis(p) && !is_section(p, 0))
         return;
     for (size_t i = 0; i < sizeof OPTIONS / sizeof *OPTIONS; i++)
         if (args_has(p->session->args, OPTIONS[i]))
@@ -421,11 +452,26 @@ static void say_unused_colours(const struct plot *p)
                         OPTIONS[i]);
 }
 
+static void say_unsupported_formulas(const struct plot *p)
+{
+    static const char *const OPTIONS[] = {"title", "xlabel", "ylabel", "clabel"};
+    for (size_t i = 0; i < sizeof OPTIONS / sizeof *OPTIONS; i++) {
+        struct label label;
+        label_parse(or_else(args_value(p->session->args, OPTIONS[i]), ""), &label);
+        if (label.has_unsupported_formula)
+            session_say(p->session,
+                        "a formula in --%s cannot be typeset, and is printed as written; use only "
+                        "Greek letters, common symbols, accents, \\mathrm, _ and ^",
+                        OPTIONS[i]);
+        label_fini(&label);
+    }
+}
+
 static int find_frontier(struct plot *p, struct err *err)
 {
     const struct axis *q = &p->view.q.cells, *a = &p->view.a.cells;
     bool wanted = args_has(p->session->args, "boundaries");
-    if (view_only_axis(&p->view) || p->view.over_time || is_section(p, 0) ||
+    if (has_value_axis(p) || p->view.over_time || is_section(p, 0) ||
         p->view.table.count > 0) {
         if (wanted)
             session_say(p->session, "--boundaries has no effect, because it applies only to charts "
@@ -471,7 +517,7 @@ static void open_panel(struct plot *p, size_t k)
     size_t up = (size_t)(area.h * canvas_sharpness(p->canvas));
     raster_init(&panel->raster, q, a, transposed ? up : across, transposed ? across : up);
     panel->raster.is_scattered = p->view.table.count == 2;
-    if (view_only_axis(&p->view))
+    if (has_value_axis(p))
         panel->values = mem_alloc(view_count(&p->view), sizeof *panel->values);
     if (panel->values && p->source.job->errors && !p->points.is_error[k])
         panel->errors = mem_alloc(view_count(&p->view), sizeof *panel->errors);
@@ -488,6 +534,7 @@ static int plot_fields(struct plot *p, struct err *err)
     for (size_t k = 0; k < p->points.count; k++)
         open_panel(p, k);
     say_unused_colours(p);
+    say_unsupported_formulas(p);
     say_much(p);
     if (read_points(p, err) || read_sections(p, err) || find_frontier(p, err))
         return -1;
@@ -513,6 +560,7 @@ static void free_panels(struct plot *p)
 {
     for (size_t k = 0; p->panels && k < p->points.count; k++) {
         raster_fini(&p->panels[k].raster);
+        family_fini(&p->panels[k].family);
         section_fini(&p->panels[k].section);
         free(p->panels[k].values);
         free(p->panels[k].errors);

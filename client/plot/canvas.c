@@ -180,7 +180,8 @@ void canvas_polygon(struct canvas *c, const struct contour_point *points, size_t
                     struct rgb colour)
 {
     set_colour(c, colour, 1);
-    for (size_t i = 0; i < count; i++)
+    libcairo.move_to(c->cairo, points[0].x, points[0].y);
+    for (size_t i = 1; i < count; i++)
         libcairo.line_to(c->cairo, points[i].x, points[i].y);
     libcairo.close_path(c->cairo);
     libcairo.fill(c->cairo);
@@ -299,6 +300,8 @@ static double typeset(struct canvas *c, const struct canvas_font *font, const ch
         const struct label_run *run = &label.runs[i];
         struct canvas_font own = *font;
         double shift = 0;
+        if (run->is_upright && own.style == CANVAS_ITALIC)
+            own.style = CANVAS_PLAIN;
         if (run->level != LABEL_BASELINE) {
             own.size *= SCRIPT_SIZE;
             shift = font->size * (run->level == LABEL_SUBSCRIPT ? SUBSCRIPT : SUPERSCRIPT);

@@ -18,6 +18,11 @@ struct symbol {
     const char *name, *text;
 };
 
+struct style {
+    enum label_level level;
+    bool is_upright;
+};
+
 /* clang-format off */
 static const struct symbol GREEK[] = {
     {"alpha", "α"}, {"beta", "β"}, {"gamma", "γ"}, {"delta", "δ"}, {"epsilon", "ε"}, {"zeta", "ζ"},
@@ -29,7 +34,7 @@ static const struct symbol GREEK[] = {
     {"varphi", "φ"}, {"eps", "ε"}, {"om", "ω"}, {"Om", "Ω"}, {NULL, NULL},
 };
 
-/* \mathrm and its relatives produce nothing: the group that follows is set in the label's font. */
+/* \mathrm and its relatives produce nothing: read_style has chosen the font. */
 static const struct symbol COMMANDS[] = {
     {"cdot", "·"}, {"times", "×"}, {"pm", "±"}, {"infty", "∞"}, {"partial", "∂"}, {"hbar", "ħ"},
     {"ell", "ℓ"}, {"le", "≤"}, {"leq", "≤"}, {"ge", "≥"}, {"geq", "≥"}, {"approx", "≈"},
@@ -39,6 +44,11 @@ static const struct symbol COMMANDS[] = {
     {"Im", "Im"}, {"mathrm", ""}, {"mathit", ""}, {"text", ""}, {"rm", ""}, {"left", ""},
     {"right", ""}, {",", " "}, {";", " "}, {" ", " "}, {"%", "%"}, {"_", "_"}, {"{", "{"},
     {"}", "}"}, {NULL, NULL},
+};
+
+static const struct symbol ACCENTS[] = { /* Unicode's combining characters */
+    {"hat", "\u0302"}, {"tilde", "\u0303"}, {"bar", "\u0304"}, {"dot", "\u0307"},
+    {"ddot", "\u0308"}, {NULL, NULL},
 };
 /* clang-format on */
 
@@ -59,14 +69,15 @@ static size_t measure_character(const char *text)
     return len;
 }
 
-/* Extends the last run if it has the same level. A null label discards the text. */
-static void append_text(struct label *l, enum label_level level, const char *text, size_t len)
+/* Extends the last run if it has the same style. A null label discards the text. */
+static void append_text(struct label *l, struct style style, const char *text, size_t len)
 {
     if (!l || len == 0)
         return;
-    if (l->count == 0 || l->runs[l->count - 1].level != level) {
+    const struct label_run *last = l->count > 0 ? &l->runs[l->count - 1] : NULL;
+    if (!last || last->level != style.level || last->is_upright != style.is_upright) {
         l->runs = mem_resize(l->runs, l->count + 1, sizeof *l->runs);
-        l->runs[l->count++] = (struct label_run){mem_strdup(""), level};
+        l->runs[l->count++] = (struct label_run){mem_strdup(""), style.level, style.is_upright};
     }
     char **run = &l->runs[l->count - 1].text;
     size_t old = strlen(*run);
@@ -76,12 +87,12 @@ static void append_text(struct label *l, enum label_level level, const char *tex
 }
 
 /* Appends the character or command at `at`. Returns its end, or NULL for an unknown command. */
-static const char *append_atom(struct label *l, enum label_level level, const char *at)
+static const char *append_atom(struct label *l, struct style style, const char *at)
 {
     if (*at != '\\') {
         size_t len = measure_character(at);
         const char *sign = *at == '-' ? "−" : *at == '\'' ? "′" : NULL;
-        append_text(l, level, sign ? sign : at, sign ? strlen(sign) : len);
+        append_text(l, style, sign ? sign : at, sign ? strlen(sign) : len);
         return at + len;
     }
     size_t letters = strspn(++at, LETTERS), len = letters > 0 ? letters : 1;
@@ -89,44 +100,68 @@ static const char *append_atom(struct label *l, enum label_level level, const ch
     text = text ? text : find_symbol(COMMANDS, at, len);
     if (!text)
         return NULL;
-    append_text(l, level, text, strlen(text));
+    style.is_upright |= strspn(text, LETTERS) > 0; /* the name of a function */
+    append_text(l, style, text, strlen(text));
     return at + len + (*text ? 0 : strspn(at + len, " "));
 }
 
-/* Skips the _ or ^ that may precede an atom or group, and sets the level accordingly. Returns NULL
- * for a nested script. */
-static const char *read_script(const char *at, enum label_level *level)
+/* As append_atom, but the atom may have an accent, as in \bar{A} or \dot x. */
+static const char *append_accented(struct label *l, struct style style, const char *at)
 {
-    static const char FONT[] = "\\mathrm"; /* x_\mathrm{max}: the group is the subscript */
-    if (*at != '_' && *at != '^')
-        return at;
-    if (*level != LABEL_BASELINE)
+    size_t len = *at == '\\' ? strspn(at + 1, LETTERS) : 0;
+    const char *accent = find_symbol(ACCENTS, at + 1, len);
+    if (!accent)
+        return append_atom(l, style, at);
+    at += 1 + len + strspn(at + 1 + len, " ");
+    bool has_braces = *at == '{';
+    at = append_atom(l, style, at + has_braces);
+    if (!at || (has_braces && *at != '}'))
         return NULL;
-    *level = *at++ == '_' ? LABEL_SUBSCRIPT : LABEL_SUPERSCRIPT;
-    return strncmp(at, FONT, strlen(FONT)) == 0 ? at + strlen(FONT) : at;
+    append_text(l, style, accent, strlen(accent));
+    return at + has_braces;
+}
+
+static bool starts_with(const char *text, const char *prefix)
+{
+    return strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
+/* Skips the _ or ^ and the \mathrm that may precede an atom or group, and sets the style
+ * accordingly. Returns NULL for a nested script. */
+static const char *read_style(const char *at, struct style *style)
+{
+    if (*at == '_' || *at == '^') {
+        if (style->level != LABEL_BASELINE)
+            return NULL;
+        style->level = *at++ == '_' ? LABEL_SUBSCRIPT : LABEL_SUPERSCRIPT;
+    }
+    bool has_font = starts_with(at, "\\mathrm") || starts_with(at, "\\text{");
+    style->is_upright |= has_font || starts_with(at, "{\\rm");
+    at += has_font ? 1 + strspn(at + 1, LETTERS) : 0;
+    return has_font ? at + strspn(at, " ") : at;
 }
 
 /* Appends the formula [at, end). Returns false if it is outside the supported subset. */
 static bool append_formula(struct label *l, const char *at, const char *end)
 {
-    enum label_level groups[DEPTH_MAX] = {LABEL_BASELINE};
+    struct style groups[DEPTH_MAX] = {{LABEL_BASELINE, false}};
     int depth = 0;
     while (at && at < end) {
-        enum label_level level = groups[depth];
-        at = read_script(at, &level);
+        struct style style = groups[depth];
+        at = read_style(at, &style);
         if (!at || at == end)
             return false;
         depth += (*at == '{') - (*at == '}');
         if (depth < 0 || depth == DEPTH_MAX)
             return false;
         if (*at == '{')
-            groups[depth] = level;
-        at = *at == '{' || *at == '}' ? at + 1 : append_atom(l, level, at);
+            groups[depth] = style;
+        at = *at == '{' || *at == '}' ? at + 1 : append_accented(l, style, at);
     }
     return at == end && depth == 0;
 }
 
-/* Returns the closing dollar sign of a valid formula that opens at `open`, or NULL. As in Pandoc,
+/* Returns the closing dollar sign of a formula that opens at `open`, or NULL. As in Pandoc,
  * "$5 and $6" is no formula. */
 static const char *find_closing(const char *open)
 {
@@ -134,19 +169,22 @@ static const char *find_closing(const char *open)
     if (!close || close == open + 1 || open[1] == ' ' || close[-1] == ' ' ||
         strspn(close + 1, DIGITS) > 0)
         return NULL;
-    return append_formula(NULL, open + 1, close) ? close : NULL;
+    return close;
 }
 
 void label_parse(const char *text, struct label *out)
 {
+    const struct style plain = {LABEL_BASELINE, .is_upright = strpbrk(text, " $") != NULL};
     *out = (struct label){0};
     while (*text) {
         const char *close = find_closing(text);
-        size_t len = close ? (size_t)(close + 1 - text) : 1 + strcspn(text + 1, "$");
-        if (close)
+        bool is_formula = close && append_formula(NULL, text + 1, close);
+        size_t len = is_formula ? (size_t)(close + 1 - text) : 1 + strcspn(text + 1, "$");
+        if (is_formula)
             append_formula(out, text + 1, close);
         else
-            append_text(out, LABEL_BASELINE, text, len);
+            append_text(out, plain, text, len);
+        out->has_unsupported_formula |= close && !is_formula;
         text += len;
     }
 }
@@ -165,7 +203,7 @@ const char *label_of_name(const char *name, char out[LABEL_NAME_MAX])
         return name;
     if (len == 0)
         return greek ? greek : name;
-    snprintf(out, LABEL_NAME_MAX, "%.*s$_{%s}$", (int)(greek ? strlen(greek) : base),
+    snprintf(out, LABEL_NAME_MAX, "$%.*s_{%s}$", (int)(greek ? strlen(greek) : base),
              greek ? greek : name, index);
     return out;
 }

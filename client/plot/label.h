@@ -1,6 +1,7 @@
 #ifndef CLIENT_PLOT_LABEL_H
 #define CLIENT_PLOT_LABEL_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 /* Typesetting of labels: Greek letters, subscripts and superscripts. A label is split into runs of
@@ -11,16 +12,19 @@ enum label_level { LABEL_SUBSCRIPT = -1, LABEL_BASELINE = 0, LABEL_SUPERSCRIPT =
 struct label_run {
     char *text;
     enum label_level level;
+    bool is_upright; /* words and units, also in a label whose symbols are italic */
 };
 
 struct label {
     struct label_run *runs; /* owned */
     size_t count;
+    bool has_unsupported_formula;
 };
 
 /* Parses a text in which $...$ encloses a subset of TeX: Greek letters, common symbols, function
- * names, \mathrm{...}, _ and ^. A formula with anything else, and a dollar sign that encloses no
- * formula, are kept as written. */
+ * names, accents, \mathrm{...}, _ and ^. A formula with anything else, and a dollar sign that
+ * encloses no formula, are kept as written. Text outside formulas is upright, unless the label is a
+ * single word, such as the name of a parameter. */
 void label_parse(const char *text, struct label *out);
 
 #define LABEL_NAME_MAX 96

@@ -111,3 +111,11 @@ void legend_draw(const struct legend *l, const struct frame *f, const struct leg
         y += ROW * f->u;
     }
 }
+
+void legend_attach(const struct legend *l, struct frame *f, double right, const char *x_name)
+{
+    const struct legend_place place = legend_find_place(l, f, x_name);
+    f->page.footer = place.footer;
+    f->area = frame_area(&f->page, right, f->y);
+    legend_draw(l, f, &place);
+}

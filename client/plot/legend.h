@@ -47,4 +47,7 @@ struct legend_place legend_find_place(const struct legend *l, const struct frame
 /* The frame's page must have the footer of the place. */
 void legend_draw(const struct legend *l, const struct frame *f, const struct legend_place *place);
 
+/* Draws the legend, and shrinks the frame to make room for it. `right` is as in frame_init. */
+void legend_attach(const struct legend *l, struct frame *f, double right, const char *x_name);
+
 #endif

@@ -144,3 +144,31 @@ void line_draw(const struct line *l, struct canvas *canvas, const struct frame_p
     draw_pieces(l, &f, &pieces, BLUE);
     frame_draw(&f, names);
 }
+
+static struct rgb lighten(struct rgb c)
+{
+    return (struct rgb){(uint8_t)(170 + c.r / 3), (uint8_t)(170 + c.g / 3), (uint8_t)(170 + c.b / 3)};
+}
+
+void line_draw_family(const struct line *lines, const struct legend *legend, struct canvas *canvas,
+                      const struct frame_page *page, const struct frame_names *names)
+{
+    const bool turn = lines->transposed;
+    struct contour pieces = {0};
+    struct frame f;
+    frame_init(&f, canvas, page, RIGHT, turn ? &lines->y_scale : &lines->x_scale,
+               turn ? &lines->x_scale : &lines->y_scale);
+    legend_attach(legend, &f, RIGHT, names->x);
+    size_t columns = (size_t)((turn ? f.area.h : f.area.w) * canvas_sharpness(canvas)),
+           rows = (size_t)((turn ? f.area.w : f.area.h) * canvas_sharpness(canvas));
+    draw_zero(lines, &f);
+    for (size_t k = 0; k < legend->count; k++) {
+        line_trace_errors(&lines[k], columns, rows, &pieces);
+        draw_pieces(&lines[k], &f, &pieces, lighten(legend->entries[k].colour));
+    }
+    for (size_t k = 0; k < legend->count; k++) {
+        line_trace(&lines[k], columns, &pieces);
+        draw_pieces(&lines[k], &f, &pieces, legend->entries[k].colour);
+    }
+    frame_draw(&f, names);
+}

@@ -3,6 +3,7 @@
 
 #include "client/plot/contour.h"
 #include "client/plot/frame.h"
+#include "client/plot/legend.h"
 #include "client/plot/shade.h"
 
 /* One quantity over another as a line: a point over time, a sweep of one parameter. */
@@ -30,5 +31,9 @@ void line_trace_errors(const struct line *l, size_t columns, size_t rows, struct
 /* The line, on top of its errors. */
 void line_draw(const struct line *l, struct canvas *canvas, const struct frame_page *page,
                const struct frame_names *names);
+
+/* The same for lines with equal scales: one for each entry of the legend, in its colour. */
+void line_draw_family(const struct line *lines, const struct legend *legend, struct canvas *canvas,
+                      const struct frame_page *page, const struct frame_names *names);
 
 #endif

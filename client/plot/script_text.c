@@ -38,11 +38,12 @@ struct script_text {
 };
 
 /* Up to Armenian, and from accented Latin to symbols (U+1E00 to U+2DFF), one font has all letters,
- * each by itself. */
+ * each by itself. Combining accents (from U+0300) must be placed on their letters. */
 bool script_text_is(const char *text)
 {
     for (const unsigned char *p = (const unsigned char *)text; *p; p++)
-        if (*p >= 0xD6 && !(*p == 0xE1 && p[1] >= 0xB8) && !(*p == 0xE2 && p[1] < 0xB8))
+        if (*p == 0xCC ||
+            (*p >= 0xD6 && !(*p == 0xE1 && p[1] >= 0xB8) && !(*p == 0xE2 && p[1] < 0xB8)))
             return true;
     return false;
 }

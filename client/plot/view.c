@@ -148,7 +148,8 @@ static void set_axis(struct view_axis *axis, const char *name, const struct job_
 /* Whether all series can have their times as an axis. */
 static bool is_over_time(const struct view *v, const struct points *points, double time)
 {
-    return isnan(time) && points_count_series(points) == points->count &&
+    return isnan(time) && v->kind != PLOT_HISTOGRAM &&
+           points_count_series(points) == points->count &&
            (v->q.values->count == 1 || v->a.values->count == 1) && !points->source->job->time_axes;
 }
 
@@ -238,6 +239,16 @@ const struct view_axis *view_only_axis(const struct view *v)
     return v->q.cells.count > 1 ? &v->q : &v->a;
 }
 
+const struct view_axis *view_longer_axis(const struct view *v)
+{
+    return v->q.cells.count >= v->a.cells.count ? &v->q : &v->a;
+}
+
+const struct view_axis *view_shorter_axis(const struct view *v)
+{
+    return view_longer_axis(v) == &v->q ? &v->a : &v->q;
+}
+
 /* The value of the axis beside a sweep's belongs to its place, too. */
 static void complete_place(struct view *v)
 {
@@ -257,7 +268,7 @@ int view_open(struct view *v, const struct session *session, struct points *poin
     static const struct job_values one = {.values = &nothing, .count = 1};
     double time;
     v->transposed = args_has(session->args, "transpose");
-    if (choose_axes(v, session, points, &time, err))
+    if (kind_parse(session->args, &v->kind, err) || choose_axes(v, session, points, &time, err))
         return -1;
     const struct job *job = points->source->job;
     const struct job_axis *last = job->axis_count > 0 ? &job->axis[job->axis_count - 1] : NULL;
@@ -286,7 +297,7 @@ int view_open(struct view *v, const struct session *session, struct points *poin
     }
     if (job->axis_count == 2)
         complete_place(v);
-    return 0;
+    return kind_choose(v, session, points, err);
 }
 
 void view_fini(struct view *v)

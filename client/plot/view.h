@@ -3,6 +3,7 @@
 
 #include "client/connection/session.h"
 #include "client/plot/axis.h"
+#include "client/plot/kind.h"
 #include "client/plot/table_view.h"
 #include "client/results/points.h"
 
@@ -17,6 +18,7 @@ struct view_axis {
 };
 
 struct view {
+    enum plot_kind kind;
     struct view_axis q, a; /* to the right and upwards; of one value where the job has less */
     bool transposed;       /* q is upwards and a to the right */
     bool over_time;        /* series of a sweep of one parameter: a is t; of a single point: q is */
@@ -34,6 +36,10 @@ uint64_t view_count(const struct view *v); /* points */
 
 /* The parameter that a sweep is of; NULL where it is of two. */
 const struct view_axis *view_only_axis(const struct view *v);
+
+/* Of q and a, the one with more values, or q; and the other one. */
+const struct view_axis *view_longer_axis(const struct view *v);
+const struct view_axis *view_shorter_axis(const struct view *v);
 
 /* At what time series are drawn: "t = 10", or "t[200]" where that is another time at each point. */
 const char *view_time(const struct points *points, char out[48]);

@@ -3,6 +3,7 @@
 #include "client/python/core.h"
 
 #include "client/plot/axis.h"
+#include "client/plot/bins.h"
 #include "client/plot/contour.h"
 #include "client/plot/label.h"
 #include "client/plot/shade.h"
@@ -46,6 +47,15 @@ static PyObject *build_shade(const struct shade *s)
                          s->criterion.level);
 }
 
+/* Both arguments may be None. Returns false after raising an exception. */
+static bool read_scale(PyObject *log, PyObject *range, struct shade_wish *wish)
+{
+    wish->has_scale = log != Py_None;
+    wish->scale = log == Py_True ? SCALE_SYMLOG : SCALE_LINEAR;
+    wish->has_range = range != Py_None;
+    return !wish->has_range || PyArg_ParseTuple(range, "dd", &wish->low, &wish->high);
+}
+
 static PyObject *choose_shade(PyObject *Py_UNUSED(module), PyObject *args)
 {
     PyObject *bytes, *log, *range;
@@ -55,14 +65,11 @@ static PyObject *choose_shade(PyObject *Py_UNUSED(module), PyObject *args)
     struct err err;
     if (!PyArg_ParseTuple(args, "SspzOO", &bytes, &expression, &damped, &map, &log, &range))
         return NULL;
-    wish.has_range = range != Py_None;
-    if (wish.has_range && !PyArg_ParseTuple(range, "dd", &wish.low, &wish.high))
+    if (!read_scale(log, range, &wish))
         return NULL;
     wish.has_map = map != NULL;
     if (map && colour_parse_map(map, &wish.map, &err) != 0)
         return PyErr_Format(PyExc_ValueError, "%s\nhint: %s", err.text, err.hint);
-    wish.has_scale = log != Py_None;
-    wish.scale = log == Py_True ? SCALE_SYMLOG : SCALE_LINEAR;
     wish.criterion = criterion_of(expression, damped);
     struct shade shade;
     size_t count;
@@ -70,6 +77,23 @@ static PyObject *choose_shade(PyObject *Py_UNUSED(module), PyObject *args)
     shade_choose(values, count, &wish, &shade);
     free(values);
     return build_shade(&shade);
+}
+
+static PyObject *choose_bins(PyObject *Py_UNUSED(module), PyObject *args)
+{
+    PyObject *bytes, *log, *range;
+    struct shade_wish wish = {0};
+    if (!PyArg_ParseTuple(args, "SOO", &bytes, &log, &range) || !read_scale(log, range, &wish))
+        return NULL;
+    struct bins bins;
+    size_t count;
+    double *values = copy_doubles(bytes, &count);
+    bins_choose(values, count, &wish, &bins);
+    free(values);
+    PyObject *edges = PyList_New(0);
+    for (size_t i = 0; edges && i <= bins.count; i++)
+        edges = append_item(edges, PyFloat_FromDouble(bins.edges[i]));
+    return edges;
 }
 
 static PyObject *get_colours(PyObject *Py_UNUSED(module), PyObject *Py_UNUSED(args))
@@ -174,6 +198,7 @@ static PyObject *typeset(PyObject *Py_UNUSED(module), PyObject *args)
 /* _core.pyi documents them. */
 PyMethodDef figure_methods[] = {
     {"choose_shade", choose_shade, METH_VARARGS, NULL},
+    {"choose_bins", choose_bins, METH_VARARGS, NULL},
     {"get_colours", get_colours, METH_NOARGS, NULL},
     {"make_ticks", make_ticks, METH_VARARGS, NULL},
     {"is_logarithmic", is_logarithmic, METH_VARARGS, NULL},

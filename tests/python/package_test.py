@@ -241,7 +241,7 @@ class Keywords(unittest.TestCase):
         x, values = np.arange(5000.0), np.arange(15000.0).reshape(5000, 3)
         axes = {"a": x, "b": np.array([3.0, 1, 2])}
         chart = hs.Chart({"F": values}, {}, np.ones(values.shape, np.uint8), axes, {})
-        shown = np.reshape(chart.plot().collections[0].get_array(), (3, 2000))
+        shown = np.reshape(chart.plot(kind="map").collections[0].get_array(), (3, 2000))
         np.testing.assert_array_equal(shown[:, 0], values[:3].mean(axis=0)[[1, 2, 0]])
 
     def test_series_have_their_times(self) -> None:

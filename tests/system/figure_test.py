@@ -44,6 +44,34 @@ class Figures(House):
         np.testing.assert_array_equal(self.draw(*paper, "--clabel", r"$\mu$"), self.draw(*paper))
         self.assertTrue(pixels.has_clear_edges(self.draw(*paper, "--range", "-2.5e-7:3e-7")))
 
+    def test_an_unsupported_formula_is_reported(self):
+        self.solve(pixels.mathieu())
+        labels = "--xlabel", r"$\frac{a}{b}$", "--ylabel", r"$\bar{A}$ costs $5"
+        said = self.client("plot", "out", *labels, broker=False).stderr
+        self.assertIn("--xlabel cannot be typeset", said)
+        self.assertNotIn("--ylabel", said)
+
+    def test_a_short_axis_gives_curves(self):
+        """The blue curve rises and the red one falls, whichever axis comes first."""
+        axes = [("c", [1, -1]), ("k", {"from": 1, "to": 0, "count": 20})]
+        for grid in axes, axes[::-1]:
+            self.solve({"equations": "x' = c*k", "start": {"x": 0}, "t": 1, "grid": dict(grid), "output": "x(1)"})
+            plot = pixels.find_plot(self.draw())
+            for sign in 1, -1:
+                curve = np.nonzero(sign * (plot[..., 2] - plot[..., 0]) > 60)
+                self.assertLess(sign * np.corrcoef(curve)[0, 1], -0.999)
+        np.testing.assert_array_equal(self.draw("--ylabel", "c"), self.draw("--kind", "map"))
+        for wrong in ("--kind", "pie"), ("--kind", "map", "c=1"):
+            self.client("plot", "out", *wrong, code=2, broker=False)
+
+    def test_a_histogram(self):
+        """The last point has no value, so the figure has a legend."""
+        points, output = {"k": [1, 1, 1, 2, 3, 3, 9]}, "round(first(x > k))"
+        self.solve({"equations": "x' = 1", "start": {"x": 0}, "t": 5, "points": points, "output": output})
+        plot = pixels.find_plot(self.draw("--kind", "histogram"))
+        areas = np.array([x.sum() for x in np.array_split(plot[..., 2] - plot[..., 0] > 60, 3, axis=1)])
+        np.testing.assert_allclose(6 * areas / areas.sum(), [3, 1, 2], 0.02)
+
     def test_infinite_errors_are_marked(self):
         self.solve({**pixels.mathieu(), "output": {"F": "q"}})
         plain = pixels.find_plot(self.draw())

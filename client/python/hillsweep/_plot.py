@@ -20,7 +20,7 @@ from matplotlib.path import Path
 from matplotlib.transforms import ScaledTranslation
 from numpy.typing import NDArray
 
-from hillsweep import _core, _section_plot, _table
+from hillsweep import _core, _plot_kind, _section_plot, _table
 from hillsweep._colours import LEGEND, Shade
 from hillsweep._convert import is_array, to_floats, to_number, to_text
 from hillsweep._errors import job_error, type_error, warn
@@ -256,22 +256,61 @@ def _set_value_scale(ax: Axes, direction: str, values: Array, options: _Options)
         getattr(ax, f"set_{direction}ticks")(*shade.make_ticks(8))
 
 
-def _draw_curve(
+def _draw_line(
     ax: Axes, chart: Chart, name: str, view: View, options: _Options, style: dict[str, Any]
-) -> None:
-    ((axis, x),) = view.axes.items()
+) -> Line2D:
+    (x,) = view.axes.values()
     order = np.argsort(x)
     x, values = x[order], chart[name][view.place][order]
-    (line,) = ax.plot(*((values, x) if options.transpose else (x, values)), **style)
+    return ax.plot(*((values, x) if options.transpose else (x, values)), **style)[0]
+
+
+def _draw_curves(
+    ax: Axes, chart: Chart, name: str, view: View, options: _Options, style: dict[str, Any]
+) -> None:
+    """Draw one curve, or one for each value of the view's shorter axis."""
+    axis, *others = _plot_kind.sort_axes(view)
+    x, curves = view.axes[axis], [(view, style)]
+    if others:
+        curves = [
+            (part, {"label": f"{_typeset(others[0])} = {value:g}"} | style)
+            for value, part in _plot_kind.split(view)
+        ]
+    lines = [_draw_line(ax, chart, name, part, options, own) for part, own in curves]
     along, across = ("y", "x") if options.transpose else ("x", "y")
-    if _is_logarithmic(chart, axis, x):
+    if _is_logarithmic(chart, axis, np.sort(x)):
         ax.set(**{f"{along}scale": "log"})
-    _set_value_scale(ax, across, values, options)
+    _set_value_scale(ax, across, chart[name][view.place], options)
     if options.range is not None:
         ax.set(**{f"{across}lim": options.range})
-    if name in chart.error:
-        error = chart.error[name][view.place][order]
-        _draw_errors(ax, x, values, error, line.get_color(), options.transpose)
+    for (part, _), line in zip(curves, lines, strict=True):
+        if name in chart.error:
+            values, error = chart[name][part.place], chart.error[name][part.place]
+            _draw_errors(ax, x, values, error, line.get_color(), options.transpose)
+    if others:
+        _draw_legend(ax, lines)
+
+
+# ---- histograms
+
+
+def _find_unreliable(chart: Chart, name: str, view: View) -> Any:
+    """Return the mask of the values with an infinite error, as shade_is_unreliable defines them."""
+    error = chart.error[name][view.place] if name in chart.error else 0
+    return np.isinf(error) & (np.abs(chart[name][view.place]) < np.finfo(np.float32).max)
+
+
+def _draw_histogram(
+    ax: Axes, chart: Chart, name: str, view: View, options: _Options, style: dict[str, Any]
+) -> None:
+    values = chart[name][view.place]
+    log = None if options.log is None else bool(options.log)
+    edges = _core.choose_bins(values.astype(float).tobytes(), log, options.range)
+    style = style | {"orientation": "horizontal" if options.transpose else "vertical"}
+    handles = _plot_kind.draw_bars(ax, values, _find_unreliable(chart, name, view), edges, style)
+    _set_value_scale(ax, "y" if options.transpose else "x", values, options)
+    if handles:
+        _draw_legend(ax, handles)
 
 
 # ---- sections
@@ -445,9 +484,7 @@ class _Map:
                 self.add_entry(kind, int(mask.sum()))
 
     def draw_unreliable(self, name: str) -> None:
-        """Stipple the values with an infinite error, as shade_is_unreliable defines them."""
-        values, error = self.chart[name][self.view.place], self.chart.error[name][self.view.place]
-        mask = np.isinf(error) & (np.abs(values) < np.finfo(np.float32).max)
+        mask = _find_unreliable(self.chart, name, self.view)
         if mask.any():
             self.stipple(mask, f"infinite error: {np.count_nonzero(mask):,}")
 
@@ -569,6 +606,25 @@ def _add_errors(chart: Chart, name: str) -> Chart:
     return extended
 
 
+def _choose_view(chart: Chart, name: str, given: dict[str, Any]) -> tuple[View, str, bool]:
+    """Return the view, the kind of figure, and whether the axes are columns of a table."""
+    kind = _plot_kind.take_kind(given, chart.axes)
+    is_scatter, is_section = bool(chart.points) and _table.AXIS not in given, name in chart.sections
+    if kind == "histogram" and not is_section and chart[name].ndim > chart.status.ndim:
+        given.setdefault("t", chart.axes["t"][-1])
+    if is_scatter:
+        view = select_columns(chart, name, given)
+    elif is_section:
+        view = select_section(chart, given)
+    else:
+        view = select(chart, chart[name].ndim, given)
+    _plot_kind.check_kind(kind, view, is_section=is_section, is_scatter=is_scatter)
+    if kind is None and len(view.axes) == 2:
+        needs_map = is_scatter or _get_expression(chart, name) == "stable"
+        kind = "map" if needs_map or not _plot_kind.prefers_curves(view, given) else None
+    return view, kind or "curves", is_scatter
+
+
 def plot(chart: Chart, output: Any, ax: Axes | None, given: dict[str, Any]) -> Axes:
     """Implement `Chart.plot`."""
     import matplotlib
@@ -579,18 +635,18 @@ def plot(chart: Chart, output: Any, ax: Axes | None, given: dict[str, Any]) -> A
     name, dots = names[0], None
     if name.endswith(_ERROR):
         chart = _add_errors(chart, name)
-    is_scatter = bool(chart.points) and _table.AXIS not in given
-    if is_scatter:
-        view = select_columns(chart, name, given)
-    elif name in chart.sections:
-        view = select_section(chart, given)
-    else:
-        view = select(chart, chart[name].ndim, given)
+    view, kind, is_scatter = _choose_view(chart, name, given)
+    artist: type = Line2D
     if name in chart.sections:
         dots = _section_plot.collect(chart, names, view, may_pair=output is None)
-    labels = [*view.axes, name][:2] if dots is None else [dots.x_name, dots.y_name]
-    cells = PathCollection if is_scatter else QuadMesh
-    options = _take_options(given, Line2D if len(view.axes) < 2 else cells)
+        labels = [dots.x_name, dots.y_name]
+    elif kind == "map":
+        labels, artist = list(view.axes), PathCollection if is_scatter else QuadMesh
+    elif kind == "histogram":
+        labels, artist = [name, "number of points"], Patch
+    else:
+        labels = [_plot_kind.sort_axes(view)[0], name]
+    options = _take_options(given, artist)
     if name.endswith(_ERROR) and options.log is None:
         options.log = True
     if ax is not None and (options.size or options.figsize or options.dpi):
@@ -598,7 +654,7 @@ def plot(chart: Chart, output: Any, ax: Axes | None, given: dict[str, Any]) -> A
             "size, figsize and dpi cannot be combined with ax, which already belongs to a "
             "figure; omit them, or omit ax"
         )
-    if len(view.axes) < 2:
+    if kind != "map":
         _warn_of_unused(options)
     heading = "" if options.is_paper else _typeset(chart.job.get("name", ""), is_name=False)
     title = "\n".join(line for line in (heading, view.caption) if line)
@@ -608,9 +664,11 @@ def plot(chart: Chart, output: Any, ax: Axes | None, given: dict[str, Any]) -> A
         _set_labels(ax, options, title, *labels)
         if dots is not None:
             _draw_section(ax, chart, view, dots, options, given)
-        elif len(view.axes) == 1:
+        elif kind == "histogram":
+            _draw_histogram(ax, chart, name, view, options, given)
+        elif kind == "curves":
             marks = {"linestyle": "", "marker": "."} if is_scatter else {}
-            _draw_curve(ax, chart, name, view, options, marks | given)
+            _draw_curves(ax, chart, name, view, options, marks | given)
         else:
             (_Scatter if is_scatter else _Map)(ax, chart, view, options).draw(name, given)
         if options.is_paper:  # ticks are created when the figure is drawn, outside this context

@@ -37,6 +37,26 @@ static void formulas_are_typeset(void **state)
     assert_typeset("$10^{-3}k_\\perp^2$ and $x_\\mathrm{max}$", "10<−3>k[⊥]<2> and x[max]");
     assert_typeset("$z_{\\rm rms}'\\,\\ln a$", "z[rms]′ ln a");
     assert_typeset("$é_é$", "é[é]");
+    assert_typeset("$\\bar{A}\\dot x_\\hat\\omega$", "A\u0304x\u0307[ω\u0302]");
+}
+
+static void only_symbols_are_italic(void **state)
+{
+    static const char *const CASES[][2] = {{"$f$ (Hz)", "f"},
+                                           {"time (s)", ""},
+                                           {"q", "q"},
+                                           {"$x_\\mathrm{max}\\ln{y}{\\rm m}$", "xy"}};
+    (void)state;
+    for (size_t i = 0; i < sizeof CASES / sizeof *CASES; i++) {
+        struct label label;
+        struct buf italic = {0};
+        label_parse(CASES[i][0], &label);
+        for (size_t k = 0; k < label.count; k++)
+            buf_str(&italic, label.runs[k].is_upright ? "" : label.runs[k].text);
+        assert_string_equal(buf_text(&italic), CASES[i][1]);
+        buf_fini(&italic);
+        label_fini(&label);
+    }
 }
 
 static void other_text_is_kept(void **state)
@@ -50,6 +70,9 @@ static void other_text_is_kept(void **state)
         "a$",
         "$\\frac{a}{b}$",
         "$x_$",
+        "$\\bar$",
+        "$\\bar{$",
+        "$\\bar{ab}$",
         "$x_{a$",
         "$x}$",
         "$x_{a_b}$",
@@ -123,6 +146,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(formulas_are_typeset),
+        cmocka_unit_test(only_symbols_are_italic),
         cmocka_unit_test(other_text_is_kept),
         cmocka_unit_test(names_are_typeset),
         cmocka_unit_test(the_stable_range_is_exact),

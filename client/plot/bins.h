@@ -1,0 +1,24 @@
+#ifndef CLIENT_PLOT_BINS_H
+#define CLIENT_PLOT_BINS_H
+
+#include "client/plot/shade.h"
+
+/* The bins of a histogram, for the command and the Python package. Pure. */
+
+enum { BINS_MAX = 100 };
+
+struct bins {
+    struct scale scale; /* from the first edge to the last; on it, all bins are equally wide */
+    size_t count;
+    double edges[BINS_MAX + 1];
+};
+
+/* Chooses about 2 n^(1/3) bins (Rice's rule) for the finite values. The scale is chosen as that of
+ * a colour bar. Whole numbers, such as counts, get bins that hold equally many of them. */
+void bins_choose(const double *values, size_t count, const struct shade_wish *wish,
+                 struct bins *out);
+
+/* Returns the bin of a value, or bins->count if it has none. The last bin includes both edges. */
+size_t bins_find(const struct bins *bins, double value);
+
+#endif

@@ -1,0 +1,80 @@
+/* See kind.h. Chart.plot follows the same rules, in _plot_kind.py. */
+#include "client/plot/kind.h"
+
+#include "client/plot/family.h"
+#include "client/plot/view.h"
+
+#include <string.h>
+
+enum { CURVE_POINTS_MIN = 20 }; /* by default, a smaller grid is a map */
+
+static const char *const NAMES[] = {
+    [PLOT_MAP] = "map", [PLOT_CURVES] = "curves", [PLOT_HISTOGRAM] = "histogram"};
+
+int kind_parse(const struct args *args, enum plot_kind *out, struct err *err)
+{
+    const char *name = args_value(args, "kind");
+    *out = PLOT_DEFAULT;
+    for (enum plot_kind kind = PLOT_MAP; name && kind <= PLOT_HISTOGRAM; kind++)
+        if (strcmp(name, NAMES[kind]) == 0)
+            *out = kind;
+    if (name && *out == PLOT_DEFAULT)
+        return err_set(err, ERR_USAGE, "--kind must be map, curves or histogram, not \"%.60s\"",
+                       name);
+    return 0;
+}
+
+/* Returns an option that would lose or change its meaning if a map became curves, or NULL. */
+static const char *find_map_option(const struct args *args)
+{
+    static const char *const OPTIONS[] = {"colours", "clabel", "boundaries",
+                                          "xlabel",  "ylabel", "transpose"};
+    for (size_t i = 0; i < sizeof OPTIONS / sizeof *OPTIONS; i++)
+        if (args_has(args, OPTIONS[i]))
+            return OPTIONS[i];
+    return NULL;
+}
+
+static bool prefers_curves(const struct view *view, const struct session *session,
+                           const struct points *points)
+{
+    if (view_longer_axis(view)->cells.count < CURVE_POINTS_MIN)
+        return false;
+    for (size_t k = 0; k < points->count; k++)
+        if (criterion_of_output(points->source->job, points->fields[k]).kind == CRITERION_FLAG)
+            return false; /* curves of +1 and -1 would hide each other */
+    const char *option = find_map_option(session->args);
+    if (option)
+        session_say(session,
+                    "with --%s, the figure is a colour map; for a curve for each value of %s, add "
+                    "--kind curves",
+                    option, view_shorter_axis(view)->name);
+    return option == NULL;
+}
+
+static int refuse_kind(enum plot_kind kind, const char *reason, struct err *err)
+{
+    err_set(err, ERR_USAGE, "--kind %s %s", NAMES[kind], reason);
+    return err_hint(err, "omit --kind, or select another part of the results");
+}
+
+int kind_choose(struct view *view, const struct session *session, const struct points *points,
+                struct err *err)
+{
+    const size_t curves = view_shorter_axis(view)->cells.count;
+    const bool allows_curves = view->table.count == 0 && curves <= FAMILY_CURVES_MAX;
+    if (view->kind != PLOT_DEFAULT && points_section_length(points) > 0)
+        return refuse_kind(view->kind, "does not apply to a Poincaré section", err);
+    if (view->kind == PLOT_MAP && view_only_axis(view))
+        return refuse_kind(view->kind, "needs two axes", err);
+    if (view->kind == PLOT_CURVES && !allows_curves)
+        return refuse_kind(view->kind, "needs a grid whose second axis has at most 8 values", err);
+    if (view->kind == PLOT_CURVES && curves == 1)
+        view->kind = PLOT_DEFAULT;
+    if (view->kind == PLOT_DEFAULT && allows_curves && curves > 1 &&
+        prefers_curves(view, session, points))
+        view->kind = PLOT_CURVES;
+    if (view->kind == PLOT_CURVES)
+        view->transposed = args_has(session->args, "transpose");
+    return 0;
+}
