@@ -19,9 +19,10 @@
 #define SLICE_STEP_COST 150
 #define SLICE_TIME_COST 40
 
-#define PHASE_SEPARATION   10   /* of frequencies, from which on the phase function applies */
-#define PEAK_RATIO_MAX     100  /* of rates; beyond it, the Hill methods overstate their errors */
-#define LARGE_SLICE        2000 /* points */
+#define PHASE_SEPARATION   10     /* of frequencies, from which on the phase function applies */
+#define PEAK_RATIO_MAX     100    /* of rates; beyond it, the Hill methods overstate their errors */
+#define TIMES_MAX          131072 /* of a series; a slice needs 400 bytes for each */
+#define LARGE_SLICE        2000   /* points */
 #define EXTREMA_POINTS_MIN 64
 #define EXPECTED_POINTS    320 /* that a cached slice serves: ten calls, each of 32 lanes */
 
@@ -204,7 +205,7 @@ static double find_gain(const struct route *r, const struct work *w)
     if (w->is_singular ||
         (w->is_only_slice && r->slicing.has_background && w->times <= HILL_SHORT_SERIES))
         return INFINITY;
-    if (w->needs_steps || (has_peak(w) && w->points < LARGE_SLICE))
+    if (w->needs_steps || w->times > TIMES_MAX || (has_peak(w) && w->points < LARGE_SLICE))
         return -GRID_SAMPLES * DECISIVE;
     if (STEP_ERROR * steps > r->model->tolerance ||
         (w->is_only_slice && w->times == 0 && !r->slicing.is_forced))

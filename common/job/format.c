@@ -395,7 +395,7 @@ static int refuse_document(struct err *err, const char *text)
 static int decode_json(struct job_reader *r, const char *json, size_t len, struct job **out)
 {
     static const struct json_limits limits = {
-        .bytes = JOB_JSON_MAX, .values = JOB_JSON_VALUES_MAX, .numbers = JOB_JSON_MAX};
+        .bytes = JOB_DATA_MAX, .values = JOB_JSON_VALUES_MAX, .numbers = JOB_JSON_MAX};
     struct json *root;
     if (json_parse(json, len, &limits, &root, r->err)) {
         if (r->err)
@@ -407,15 +407,16 @@ static int decode_json(struct job_reader *r, const char *json, size_t len, struc
     return rc;
 }
 
-static int decode_document(const void *document, size_t len, bool lean, struct expr_names fixed,
-                           struct job **out, struct err *err)
+static int decode_document(struct job_reader r, const void *document, size_t len, struct job **out)
 {
+    struct err *err = r.err;
     const unsigned char *bytes = document;
     *out = NULL;
     if (len < DOCUMENT_HEADER)
         return refuse_document(err, "its header is incomplete");
     size_t json_len = get_u32(bytes), count = get_u32(bytes + 4);
-    if (json_len > JOB_JSON_MAX || count > JOB_LISTED_MAX)
+    if (json_len > (r.is_plan ? JOB_DATA_MAX : JOB_JSON_MAX) ||
+        count > (r.is_plan ? JOB_PLAN_TIMES_MAX : JOB_LISTED_MAX))
         return refuse_document(err, "its header states a size above the limit");
     if (len != DOCUMENT_HEADER + json_len + count * sizeof(double))
         return refuse_document(err, "its data have the wrong length");
@@ -426,12 +427,8 @@ static int decode_document(const void *document, size_t len, bool lean, struct e
         data[i] = get_f64(from + i * sizeof(double));
         bad += !isfinite(data[i]);
     }
-    struct job_reader r = {.err = err,
-                           .data = data,
-                           .data_count = count,
-                           .is_plan = fixed.count > 0, /* the whole job has passed its limits */
-                           .lean = lean,
-                           .fixed = fixed};
+    r.data = data;
+    r.data_count = count;
     int rc = bad ? refuse_document(err, "one of its numbers is not finite")
                  : decode_json(&r, (const char *)bytes + DOCUMENT_HEADER, json_len, out);
     free(data);
@@ -440,13 +437,20 @@ static int decode_document(const void *document, size_t len, bool lean, struct e
 
 int job_decode(const void *document, size_t len, struct job **out, struct err *err)
 {
-    return decode_document(document, len, false, (struct expr_names){0}, out, err);
+    return decode_document((struct job_reader){.err = err}, document, len, out);
+}
+
+int job_decode_plan(const void *document, size_t len, struct job **out, struct err *err)
+{
+    return decode_document((struct job_reader){.err = err, .is_plan = true}, document, len, out);
 }
 
 int job_decode_at(const void *document, size_t len, struct expr_names fixed, struct job **out,
                   struct err *err)
 {
-    return decode_document(document, len, false, fixed, out, err);
+    /* The whole job has passed its limits. */
+    const struct job_reader r = {.err = err, .is_plan = fixed.count > 0, .fixed = fixed};
+    return decode_document(r, document, len, out);
 }
 
 struct job *job_without_zero_axes(const struct job *job)
@@ -478,5 +482,5 @@ struct job *job_without_zero_axes(const struct job *job)
 
 int job_decode_lean(const void *document, size_t len, struct job **out, struct err *err)
 {
-    return decode_document(document, len, true, (struct expr_names){0}, out, err);
+    return decode_document((struct job_reader){.err = err, .lean = true}, document, len, out);
 }

@@ -166,6 +166,12 @@ int job_read_list(struct job_reader *r, const struct json *v, double **values, s
 /* Reads the numbers and constant expressions of a JSON array into out[0..json_length). */
 int job_read_elements(struct job_reader *r, const struct json *list, double *out);
 bool job_is_placeholder(const struct job_reader *r, const struct json *v);
+#define JOB_PLAN_TIMES_MAX 10000001 /* output times of a plan with "equations", and its final time */
+
+/* As job_decode, with the limits of job_parse_plan. The document's lists are exempt from
+ * JOB_LISTED_MAX, because a plan is never written as text. */
+int job_decode_plan(const void *document, size_t len, struct job **out, struct err *err);
+
 /* Adds to the numbers in all lists, and refuses more than JOB_LISTED_MAX. */
 int job_count_listed(struct job_reader *r, const struct json *v, size_t count);
 /* The keys count and scale of r->values. */

@@ -6,11 +6,17 @@
 #include <string.h>
 #include <strings.h>
 
+/* Returns the name of a single unnamed expression, which must differ from those of the axes. */
+static const char *choose_default_name(const struct job *job)
+{
+    return job_find_axis(job, "F") >= 0 || job_find_axis(job, "f") >= 0 ? "F_out" : "F";
+}
+
 /* In a list an output is called what it is: ["mu"] is {"mu": "mu"}. */
-static const char *field_name(const struct json *v)
+static const char *field_name(const struct job *job, const struct json *v)
 {
     if (json_parent(json_parent(v)) == NULL) /* "output": "mu", or "output": "x(10)" */
-        return job_is_name(json_string(v)) ? json_string(v) : "F";
+        return job_is_name(json_string(v)) ? json_string(v) : choose_default_name(job);
     return json_key(v) ? json_key(v) : json_string(v) ? json_string(v) : "";
 }
 
@@ -43,7 +49,7 @@ static int check_capitals(struct job_reader *r, const struct json *v, const char
 
 static int check_field_name(struct job_reader *r, const struct json *v)
 {
-    const char *name = field_name(v);
+    const char *name = field_name(r->job, v);
     for (size_t i = 0; !json_key(v) && i < r->job->output_count; i++)
         if (strcmp(name, r->job->outputs[i].name) == 0) {
             job_refuse(r, v, "the output \"%s\" is listed twice", name);
@@ -95,7 +101,7 @@ static int read_field(struct job_reader *r, const struct json *v)
     struct model_text text;
     if (check_field_name(r, v) || job_read_text(r, v, NULL, &text))
         return -1;
-    snprintf(out->name, sizeof out->name, "%s", field_name(v));
+    snprintf(out->name, sizeof out->name, "%s", field_name(r->job, v));
     out->text = (char *)text.text;
     r->job->output_count++;
     return 0;

@@ -27,10 +27,15 @@ static const struct job_key range_keys[] = {
 };
 static const struct job_level range_level = JOB_LEVEL("t", range_keys);
 
+static size_t find_times_max(const struct job_reader *r)
+{
+    return r->is_plan ? JOB_PLAN_TIMES_MAX : JOB_TIMES_MAX;
+}
+
 static int read_range(struct job_reader *r, const struct json *v)
 {
     r->values = &r->job->times;
-    r->most = JOB_TIMES_MAX;
+    r->most = find_times_max(r);
     if (job_read_keys(r, v, &range_level) != 0)
         return -1;
     if (json_get(v, "to") != NULL)
@@ -57,7 +62,7 @@ int job_read_system_times(struct job_reader *r, const struct json *v)
     if (JOB_EXPRESSION & (1U << json_type(v)))
         return read_span(r, v);
     if (json_type(v) == JSON_OBJECT || json_numbers(v) != NULL || json_length(v) == 0)
-        return job_read_values(r, v, JOB_TIMES_MAX, &job->times);
+        return job_read_values(r, v, find_times_max(r), &job->times);
     job->times = (struct job_values){.count = json_length(v), .listed = true};
     return job_read_texts(r, v, &job->system->times);
 }

@@ -169,7 +169,9 @@ static int read_any_list(struct job_reader *r, const struct json *v, double **va
 
 int job_read_list(struct job_reader *r, const struct json *v, double **values, size_t *count)
 {
-    return read_any_list(r, v, values, count) ? -1 : job_count_listed(r, v, *count);
+    if (read_any_list(r, v, values, count))
+        return -1;
+    return r->is_plan && job_is_placeholder(r, v) ? 0 : job_count_listed(r, v, *count);
 }
 
 int job_count_listed(struct job_reader *r, const struct json *v, size_t count)

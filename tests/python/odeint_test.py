@@ -259,7 +259,7 @@ class Axes(unittest.TestCase):
         for call, words in (
             (lambda: axis([1, complex(0, np.inf)]), "must be finite"),
             (lambda: hs.odeint(lambda y, t, k: k * y, 1, T, (axis([1j]),)), "complex initial"),
-            (lambda: 2 * axis([1]), "calculate inside the parentheses: write"),
+            (lambda: 2 * axis([1]), "make the parameter an argument"),
             (lambda: axis(np.ones((2, 2, 2))), "numbers or rows"),
             (lambda: hs.odeint(oscillator, [1, 0], T, axis([1])), "needs a comma"),
             (lambda: hs.solve_ivp(falling, (0, 1), [axis([1]), 0]), "^t_eval"),

@@ -49,8 +49,8 @@ class Chart(Points):
     error : dict of str to array
         For each output, a bound or an estimate of the absolute error of each value.
     status : array
-        For each point: 1 done, 2 failed (values are NaN), 3 overflow, 4 done, but limited by
-        round-off, 5 interpolated by ``solver="refine"``; 0 not yet computed, in a partial result.
+        For each point: 1 done, 2 failed (values are NaN), 3 overflow, 4 limited (the
+        tolerance was missed), 5 interpolated by ``solver="refine"``, 0 not yet computed.
     axes : dict of str to array
         The values of each parameter, in the order of the arrays' dimensions: the order given, but
         q before a in a job without equations. If an output is a time series, such as ``"z"``, the
@@ -157,8 +157,6 @@ class Chart(Points):
         """Draw an output with matplotlib, as ``hillsweep plot`` draws it.
 
         The figure shows the two longest axes, or a curve with its error bars if there is only one.
-        The outputs ``stable``, ``mu`` and ``trace`` are light where the solution is stable and dark
-        where it is unstable. Values with an infinite error are stippled.
 
         A job with ``points`` gives a scatter plot over its first two columns, or over the one or
         two that the option ``columns`` names. ``point=3`` draws that row alone.
@@ -180,6 +178,8 @@ class Chart(Points):
             time. The following options are those of the command. Any other is passed to
             ``pcolormesh``, or to ``plot`` for a curve or a section.
 
+            kind : {"map", "curves", "histogram"}
+                The kind of figure; by default, a short second axis gives a family of curves.
             title, xlabel, ylabel, clabel : str
                 The title and the labels of the axes and of the colour bar.
             colours : {"viridis", "cividis", "blues-reds", "stability", "chaos"}
@@ -192,7 +192,7 @@ class Chart(Points):
                 section.
             boundaries : bool
                 True solves for the stability boundaries, and False omits them. By default they
-                are drawn if the chart has one of the three outputs above.
+                are drawn if the chart has the output ``stable``, ``mu`` or ``trace``.
             transpose : bool
                 Whether to exchange the axes.
             size : str
@@ -248,17 +248,7 @@ class Chart(Points):
 
         In a folder, only files that `save` wrote and that are unchanged are replaced. If any other
         file is in the way, or the folder holds the results of a run, `FileExistsError` is raised
-        and nothing is changed. The files of a chart saved by version 0.2.0 are renamed to NAME.bak,
-        with a warning.
-
-        >>> import tempfile
-        >>> import hillsweep as hs
-        >>> chart = hs.solve("z'' + (a + q*cos(2*t))*z = 0", start={"z": 1, "z'": 0}, t=10,
-        ...                  q=[0, 1], a=[2, 3], output={"F": "z(10)"})
-        >>> with tempfile.TemporaryDirectory() as folder:
-        ...     chart.save(folder + "/driven")
-        ...     bool((hs.load(folder + "/driven")["F"] == chart["F"]).all())
-        True
+        and nothing is changed.
         """
         _storage.save(self, path)
 
@@ -356,7 +346,7 @@ def solve(
 
 
 def _solve_locally(source: Source, core: _core.Plan, threads: int, progress: Progress) -> Chart:
-    written = parse_job(source.text)
+    written = parse_job(source.text, core.outputs[0])
     axes = {name: np.frombuffer(values).copy() for name, values in core.axes}
     shape = tuple(x.size for x in axes.values())
     values, error = make_arrays(core, shape)

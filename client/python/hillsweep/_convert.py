@@ -37,7 +37,7 @@ def is_array(value: Any) -> bool:
     """Whether the value is an ordered collection with at least one dimension."""
     if type(value) in (list, tuple):  # a shortcut for loops
         return True
-    if isinstance(value, str | bytes | Mapping | set | frozenset):
+    if type(value) in (int, float) or isinstance(value, str | bytes | Mapping | set | frozenset):
         return False
     if hasattr(value, "__array__"):
         return np.ndim(value) > 0
@@ -103,6 +103,18 @@ def _from_sympy(path: str, value: Any) -> float | str:
     return write_expression(path, value)
 
 
+def _is_flat_json(container: list[Any] | dict[Any, Any]) -> bool:
+    """Whether all keys are text, and all elements are text or finite numbers."""
+    keys, elements = (
+        (container, container.values()) if isinstance(container, dict) else ((), container)
+    )
+    return (
+        {str}.issuperset(map(type, keys))
+        and {str, int, float}.issuperset(map(type, elements))
+        and math.isfinite(sum([x for x in elements if type(x) is float]))
+    )
+
+
 def to_json(path: str, value: Any, depth: int = 0) -> Any:
     """The value in terms of dict, list, str, int, float, bool and None."""
     if value is None or isinstance(value, str | int):
@@ -115,6 +127,8 @@ def to_json(path: str, value: Any, depth: int = 0) -> Any:
         return value  # a shortcut for long tables
     if depth > _DEPTH_MAX:
         raise job_error(path, f"lists and dictionaries are nested more than {_DEPTH_MAX} deep")
+    if type(value) in (list, dict) and _is_flat_json(value):
+        return value.copy()  # a shortcut for large models
     if isinstance(value, (dict, Mapping)):  # the abstract class alone is slow
         prefix = f"{path}." if path else ""
         return {str(key): to_json(f"{prefix}{key}", x, depth + 1) for key, x in value.items()}
@@ -192,7 +206,8 @@ def respell(keywords: Mapping[str, Any], names: Iterable[str]) -> dict[str, Any]
     Python normalises identifiers (PEP 3131): the micro sign, for example, arrives as a Greek mu.
     """
     names = set(names)
-    spellings = {unicodedata.normalize("NFKC", x): x for x in sorted(names - keywords.keys())}
+    others = sorted(x for x in names - keywords.keys() if not x.isascii())
+    spellings = {unicodedata.normalize("NFKC", x): x for x in others}
     return {key if key in names else spellings.get(key, key): x for key, x in keywords.items()}
 
 
@@ -230,6 +245,9 @@ def to_path(path: str, value: object, expected: str = "a path") -> str:
 
 def check_signature(path: str, function: Any, *arguments: str) -> None:
     """Raise an error if the function cannot be called with the arguments, given by their names."""
+    code = function.__code__ if inspect.isfunction(function) else None
+    if code and code.co_argcount == len(arguments) and not code.co_kwonlyargcount:
+        return  # a shortcut, because inspect.signature is slow
     try:
         signature = inspect.signature(function, follow_wrapped=False)
     except (TypeError, ValueError):  # compiled functions may have none

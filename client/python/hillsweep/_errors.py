@@ -42,7 +42,10 @@ def type_error(path: str, expected: str, value: object, hint: str = "") -> JobEr
 def memory_error(count: int) -> JobError:
     """The error for results of `count` values, each with its error, that cannot be allocated."""
     text = f"the results need {12e-9 * count:.3g} GB, which is more than the available memory"
-    hint = "use fewer points or times, or write them to disk with hillsweep run"
+    hint = (
+        'store only the numbers that you need, as in hs.solve(f, ..., output="max(x)"); or use '
+        "fewer points or times, or write them to disk with hillsweep run"
+    )
     return job_error("", text, hint, JobMemoryError)
 
 

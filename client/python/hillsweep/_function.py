@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import inspect
 import numbers
+import re
 from collections.abc import Collection, Mapping
 from typing import Any
 
@@ -12,10 +13,11 @@ import numpy as np
 from hillsweep._convert import is_array, is_function, is_symbolic, to_floats
 from hillsweep._errors import JobTypeError, job_error
 from hillsweep._trace import tracer
-from hillsweep._trace.errors import TraceError
+from hillsweep._trace.errors import TraceError, trace_error
 from hillsweep._trace.sampling import Span
 
 _TIME_NAMES = ("t", "time")
+_USED_AS_SEQUENCE = re.compile("non-iterable Symbol|'Symbol' object is not (iter|subscript)able")
 _TYPICAL = 0.7  # stands for a value that is free or an expression, when the trace is verified
 
 
@@ -94,6 +96,11 @@ class RightHandSide:
         self.names = [x.name for x in named[2:]]
         self.required = [x.name for x in named[2:] if x.default is x.empty]
 
+    def reads_outer_variable(self, name: str) -> bool:
+        """Whether the function's own code uses the name as a global or in its closure."""
+        code = getattr(self._function, "__code__", None)
+        return code is not None and name in code.co_names + code.co_freevars
+
     def take_constants(self, keywords: dict[str, Any]) -> dict[str, Any]:
         """Removes the arguments that are not numbers or axes, such as matrices and functions."""
         names = [x for x in self.names if x in keywords and not _is_parameter(keywords[x])]
@@ -140,4 +147,14 @@ class RightHandSide:
             times=(span.first, span.last) if span else (0, 1),
             span=span,
         )
-        return tracer.trace(system)
+        try:
+            return tracer.trace(system)
+        except TraceError as error:
+            axes = [name for name, x in parameters.items() if isinstance(x, list | dict)]
+            if not axes or not _USED_AS_SEQUENCE.search(error.text):
+                raise
+            hint = (
+                f"a list is swept, so the function receives one number for {', '.join(axes)}; to "
+                "pass a whole list, wrap the function, as in lambda y, t, k: f(y, t, [k, 2, 3])"
+            )
+            raise trace_error(error.text, hint, (error.file, error.line)) from error

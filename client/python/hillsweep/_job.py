@@ -11,7 +11,7 @@ from typing import Any
 from hillsweep._convert import to_dict, to_path
 from hillsweep._equations import EquationsWriter, is_equations
 from hillsweep._errors import job_error
-from hillsweep._job_text import parse_job
+from hillsweep._job_text import parse_json
 from hillsweep._response import ResponseWriter
 from hillsweep._source import Source as Source  # plans pickled by 0.2.0 name it here
 from hillsweep._writer import find_names
@@ -49,7 +49,7 @@ def read(
         if not keywords:
             return source
         source.create()  # reports faults in the text with their line and column
-        written = parse_job(source.text)
+        written = parse_json(source.text)
         source.label = ""
     source.has_keywords = bool(keywords)
     writer = EquationsWriter if _has_equations(written, keywords) else ResponseWriter
@@ -61,9 +61,11 @@ def _has_equations(job: dict[str, Any], keywords: Mapping[str, Any]) -> bool:
     """The keyword `equations` is a parameter if an expression uses that name."""
     if "equations" in job:
         return True
+    if keywords.get("equations") is None:
+        return False
     others = [job, *(x for name, x in keywords.items() if name != "equations")]
     texts = [x for x in others if isinstance(x, str | dict)]
-    return keywords.get("equations") is not None and "equations" not in find_names(texts)
+    return "equations" not in find_names(texts)
 
 
 def _find(job: object) -> Source:

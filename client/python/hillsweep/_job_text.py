@@ -7,8 +7,12 @@ table that a job may have.
 from __future__ import annotations
 
 import json
+import struct
 from collections.abc import Iterator
 from typing import Any
+
+import numpy as np
+from numpy.typing import NDArray
 
 from hillsweep._core import JobError, listed_max
 from hillsweep._errors import job_error
@@ -65,20 +69,37 @@ def format_job(job: dict[str, Any]) -> str:
     return _format_in_steps(job)
 
 
+def make_document(text: str, numbers: NDArray[np.float64]) -> bytes:
+    """Return a job in the binary form of common/job/job.h.
+
+    In the text, {"data": [0, count]} stands for the list of these numbers.
+    """
+    encoded = text.encode()
+    return (
+        struct.pack("<II", len(encoded), numbers.size) + encoded + numbers.astype("<f8").tobytes()
+    )
+
+
 def _parse_float(text: str) -> float:
     """Unlike float itself, a Python function lets the interpreter run signal handlers."""
     return float(text)
 
 
-def parse_job(text: str | bytes) -> dict[str, Any]:
-    """Return the result of json.loads, with a single output written as a list or a dictionary."""
+def parse_json(text: str | bytes) -> dict[str, Any]:
+    """Return the result of json.loads."""
     is_long = len(text) > _SHORT_TEXT
     job: dict[str, Any] = json.loads(text, parse_float=_parse_float if is_long else None)
-    if isinstance(job, dict) and isinstance(job.get("output"), str):
-        job["output"] = expand_output(job["output"])
     return job
 
 
-def expand_output(text: str) -> list[str] | dict[str, str]:
+def parse_job(text: str | bytes, output_name: str = "F") -> dict[str, Any]:
+    """Return the job, with a single output written as a list or a dictionary."""
+    job = parse_json(text)
+    if isinstance(job, dict) and isinstance(job.get("output"), str):
+        job["output"] = expand_output(job["output"], output_name)
+    return job
+
+
+def expand_output(text: str, name: str = "F") -> list[str] | dict[str, str]:
     """Return the outputs that a single name or expression stands for."""
-    return [text] if text.isidentifier() else {"F": text}
+    return [text] if text.isidentifier() else {name: text}

@@ -19,6 +19,12 @@ static int check_count(struct builder *b)
     if (n == equations.count && n > 0)
         return 0;
     const struct model_text *text = equations.count > 0 ? equations.list : NULL;
+    for (size_t i = 0; i < equations.count; i++)
+        if (strstr(text[i].text, "]'") != NULL) {
+            build_fail(b, &text[i], "a variable cannot have an index");
+            return err_hint(b->parser.err, "write x1' instead of x[1]'; a script can generate the "
+                                           "equations of a long chain");
+        }
     if (n == 0) {
         build_fail(b, text, "the equations contain no derivative");
         return err_hint(b->parser.err, "write derivatives with primes, as in x'' + x = 0");

@@ -33,12 +33,12 @@ class Axis:
             "hs.axis(...) is allowed only as an element of y0 or args, and cannot be used in a "
             "calculation"
         )
-        raise job_error(
-            "axis",
-            text,
-            "calculate inside the parentheses: write axis(2*x) instead of 2*axis(x)",
-            JobTypeError,
+        hint = (
+            "make the parameter an argument of your function, and calculate there; hs.solve also "
+            'derives initial conditions, as in hs.solve(f, start={"x": 0, "v": "cos(a)"}, t=10, '
+            'a=values, output="max(x)")'
         )
+        raise job_error("axis", text, hint, JobTypeError)
 
     __add__ = __radd__ = __sub__ = __rsub__ = __mul__ = __rmul__ = __neg__ = _refuse
     __truediv__ = __rtruediv__ = __pow__ = __rpow__ = __float__ = __array__ = _refuse
@@ -58,7 +58,8 @@ def axis(values: ArrayLike) -> Axis:
     """Mark an argument or an initial condition of `odeint` or `solve_ivp` as swept.
 
     Each axis adds a leading dimension to the result: first those in ``y0``, then those in ``args``.
-    All combinations are solved. The values may be complex.
+    All combinations are solved. The values may be complex. `solve` is faster if you need only a few
+    numbers of each solution.
 
     A two-dimensional array is swept row by row. Each row is then the whole of ``y0``, or one array
     argument. Use rows for sets of parameters that form no grid, such as random samples.

@@ -4,6 +4,7 @@
 2. If only numbers have changed, the function is traced again, with those numbers as parameters.
 3. If that is impossible, it is traced at each call, but equal graphs share a model and its plans.
 4. A function that was refused is traced ever more rarely, provided that SciPy can solve the call.
+   All these attempts share one budget of operations.
 """
 
 from __future__ import annotations
@@ -20,6 +21,7 @@ from hillsweep._ivp.arguments import Lift, lift
 from hillsweep._ivp.call import Call, Form
 from hillsweep._ivp.model import Model, find_pattern
 from hillsweep._trace import tracer
+from hillsweep._trace.budget import Budget
 from hillsweep._trace.errors import (
     USE_OPERATORS,
     TraceError,
@@ -36,6 +38,8 @@ _DENSE_ROW = 32  # entries in an average row of the Jacobian
 _ARGUMENTS_MAX = 256  # floats in args that become parameters before they have changed
 _RETRY_FACTOR = 16  # between the numbers of the calls at which a refused function is traced again
 
+_Attempt = tuple[Lift, Guards]  # a choice of parameters
+
 
 @dataclass(eq=False)
 class Entry:
@@ -51,8 +55,10 @@ class Entry:
 @dataclass(eq=False)
 class _Refusal:
     form: Form
+    level: Lift
     guards: Guards
     error: TraceError
+    budget: Budget
     calls: int = 1
     next_attempt: int = 2
 
@@ -128,10 +134,12 @@ def _make_model(
     return model, constants
 
 
-def _make_entry(call: Call, level: Lift, guards: Guards, earlier: Entry | None) -> Entry:
+def _make_entry(
+    call: Call, level: Lift, guards: Guards, earlier: Entry | None, budget: Budget
+) -> Entry:
     system = call.make_system(level)
     try:
-        trace = tracer.record(system, guards)
+        trace = tracer.record(system, guards, budget)
         model, constants = _make_model(system, trace, earlier.model if earlier else None)
     except (TraceError, MemoryError):
         raise
@@ -144,9 +152,7 @@ def _make_entry(call: Call, level: Lift, guards: Guards, earlier: Entry | None) 
     return Entry(call.form, level, trace, span, model, constants)
 
 
-def _list_attempts(
-    call: Call, earlier: Entry | None, changes: set[Path]
-) -> Iterator[tuple[Lift, Guards]]:
+def _list_attempts(call: Call, earlier: Entry | None, changes: set[Path]) -> Iterator[_Attempt]:
     """Choices of parameters, the largest first: the function may need some of them as numbers."""
     if earlier is not None and earlier.trace.guards.is_complete:
         varying = earlier.trace.guards.varying
@@ -162,18 +168,20 @@ def _list_attempts(
         yield level, Guards()
 
 
-def _trace(call: Call, guards: Guards) -> Entry:
-    """`guards` are for the last attempt, in which only axes are parameters."""
+def _trace(call: Call, budget: Budget, attempted: list[_Attempt]) -> Entry:
+    """Appends each attempt to `attempted`. In the last, only axes are parameters."""
     earlier, changes = (None, set()) if call.has_axes() else _find_predecessor(call)
     if earlier is None:
         call.check_functions()
     for attempt in _list_attempts(call, earlier, changes):
+        attempted.append(attempt)
         with contextlib.suppress(TraceError):
-            entry = _make_entry(call, *attempt, earlier)
+            entry = _make_entry(call, *attempt, earlier, budget)
             if entry.trace.guards.is_complete or not entry.trace.guards.varying:
                 break
     else:
-        entry = _make_entry(call, Lift.NONE, guards, earlier)
+        attempted.append((Lift.NONE, Guards()))
+        entry = _make_entry(call, *attempted[-1], earlier, budget)
     if earlier is not None:
         varying = entry.trace.guards.varying
         entry.fixed = (earlier.fixed | changes) - varying
@@ -186,17 +194,22 @@ def _trace(call: Call, guards: Guards) -> Entry:
 
 
 def _find_refusal(call: Call) -> _Refusal | None:
-    root = call.functions, call.args
-    matches = (x for x in tuple(_refusals) if x.form == call.form and x.guards.has_same_code(root))
-    return next(matches, None)
+    for refusal in tuple(_refusals):
+        root = call.functions, lift(call.args, refusal.level, [])
+        if refusal.form == call.form and refusal.guards.has_same_code(root):
+            return refusal
+    return None
 
 
 def _refuse_dense(call: Call, entry: Entry) -> None:
     """NumPy evaluates a large, densely coupled system much faster than a single lane does."""
     size = call.form.size
-    if size <= _DENSE_ROW or not fallback.is_possible(call):
+    if (
+        size <= _DENSE_ROW
+        or count_jacobian_entries(entry.model.results[:size]) <= _DENSE_ROW * size
+    ):
         return
-    if count_jacobian_entries(entry.model.results[:size]) > _DENSE_ROW * size:
+    if fallback.is_possible(call):
         forget(entry)
         raise trace_error(
             f"SciPy is faster if each equation depends on more than {_DENSE_ROW} variables",
@@ -208,20 +221,23 @@ def _refuse_dense(call: Call, entry: Entry) -> None:
 def _trace_unless_refused(call: Call) -> Entry:
     """A refusal may depend on the numbers or on the time span, so it is not final."""
     tracer.check_size(call.functions[0], len(call.start))
-    refusal, guards = _find_refusal(call), Guards()
+    refusal = _find_refusal(call)
     if refusal is not None and fallback.is_possible(call):
         refusal.calls += 1
         if refusal.calls < refusal.next_attempt:
             raise refusal.error.with_traceback(None)
         refusal.next_attempt *= _RETRY_FACTOR
+    budget = refusal.budget if refusal else Budget()
+    attempted: list[_Attempt] = []
     try:
-        entry = _trace(call, guards)
+        with budget.enforce(lambda: fallback.is_possible(call)):
+            entry = _trace(call, budget, attempted)
         _refuse_dense(call, entry)
     except TraceError as error:
         if not fallback.is_possible(call):
             call.make_system(Lift.NONE).call_at_start([])  # its own errors take precedence
         elif refusal is None:
-            _refusals.appendleft(_Refusal(call.form, guards, error))
+            _refusals.appendleft(_Refusal(call.form, *attempted[-1], error, budget))
         raise
     _discard(_refusals, refusal)
     return entry

@@ -49,6 +49,8 @@ def _invoke(
     # Unlike odeint, SciPy's solve_ivp continues from a y that the function has changed.
     state = np.asarray(y).copy() if not form.is_odeint and type(t) is Symbol else None
     result = function(t, y, *arguments) if form.is_time_first else function(y, t, *arguments)
+    if type(t) is not Symbol:
+        return result
     if state is not None and any(map(operator.is_not, state.flat, np.asarray(y).flat)):
         raise trace_error(
             "the function assigns to y, which changes the solution in SciPy's solve_ivp",
@@ -56,7 +58,7 @@ def _invoke(
             find_definition(None),
         )
     pairs = zip(arguments, template, strict=True)
-    if type(t) is Symbol and not all(is_unchanged(*pair, parameters) for pair in pairs):
+    if not all(is_unchanged(*pair, parameters) for pair in pairs):
         hint = "copy the argument before changing it"
         raise trace_error(
             "the function must not modify the objects passed to it in args",

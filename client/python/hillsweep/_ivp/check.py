@@ -46,9 +46,10 @@ def _compare(problem: Problem, times: Floats, states: NDArray[Any], points: Any)
     system = call.make_system(problem.binding.entry.level)
     values = problem.find_coordinates(points)[len(call.start) :]
     parameters = dict(zip(model.parameters, values, strict=True))
+    swept = [name for name, x in parameters.items() if type(x) is np.ndarray]
 
     def evaluate(i: int, t: float, y: NDArray[Any]) -> NDArray[Any]:
-        own = {name: x[i] if type(x) is np.ndarray else x for name, x in parameters.items()}
+        own = parameters | {name: parameters[name][i] for name in swept} if swept else parameters
         return np.array(system.evaluate(call.functions, t, y, system.constants, own))
 
     reference = verify.Reference(evaluate, model.names, parameters)

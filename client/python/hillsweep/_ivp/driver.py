@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import dataclasses
 import math
 import re
 from collections.abc import Callable
@@ -20,7 +21,7 @@ from hillsweep._ivp.fallback import (
     rescue,
 )
 from hillsweep._ivp.options import check_order
-from hillsweep._ivp.problem import TIMES_MAX, Floats, Problem, Results
+from hillsweep._ivp.problem import STEPS_MAX, TIMES_MAX, Floats, Problem, Results, TooManyStepsError
 from hillsweep._trace.errors import TraceError, find_definition, trace_error
 from hillsweep._trace.stores import preserving
 
@@ -69,24 +70,39 @@ def _solve_and_check(call: Call, solve: Callable[[Problem], Solution]) -> tuple[
     return problem, solution
 
 
+def _offer_to_scipy(problem: Problem, call_scipy: SciPyCall, cause: str, hint: str) -> Any:
+    """SciPy's result, with a warning that gives the cause; None if SciPy cannot solve the call."""
+    call = problem.call
+    if not is_possible(call):
+        return None
+    with preserving(problem.binding.written):
+        answer = rescue(call, call_scipy)
+    if answer is not None:
+        report(trace_error(cause, hint, find_definition(call.functions[0])))
+    return answer
+
+
 def run(call: Call, solve: Callable[[Problem], Solution], call_scipy: SciPyCall) -> Any:
     """The result of a call: hillsweep's if possible, and otherwise SciPy's."""
     cause = None
     try:
         call.check_numbers()
         problem, (times, results, finish) = _solve_and_check(call, solve)
+    except TooManyStepsError as error:
+        hint = "SciPy may have stepped over fast motion; to resolve it, pass fallback=False"
+        if (answer := _offer_to_scipy(error.problem, call_scipy, str(error), hint)) is not None:
+            return answer
+        error.problem.model.defeats_scipy = True
+        return run(dataclasses.replace(call, steps_max=STEPS_MAX), solve, call_scipy)
     except TraceError as error:
         if not is_possible(call):
             raise
         cause = error
     if cause is not None:
         return delegate(call, call_scipy, cause)
-    if results.reason and is_possible(call):
-        with preserving(problem.binding.written):
-            answer = rescue(call, call_scipy)
-        if answer is not None:
-            text = f"hillsweep's integration failed: {POINT_NAMES.sub('', results.reason)}"
-            hint = "check the result, because SciPy may have stepped over a singularity"
-            report(trace_error(text, hint, find_definition(call.functions[0])))
+    if results.reason:
+        text = f"hillsweep's integration failed: {POINT_NAMES.sub('', results.reason)}"
+        hint = "check the result, because SciPy may have stepped over a singularity"
+        if (answer := _offer_to_scipy(problem, call_scipy, text, hint)) is not None:
             return answer
     return finish(times, results)

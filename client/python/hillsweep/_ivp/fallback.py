@@ -40,8 +40,8 @@ class FallbackWarning(JobWarning):
     """A call of `odeint` or `solve_ivp` was solved by SciPy, and has no error estimates.
 
     After two failures to trace a function, further calls go straight to SciPy, and tracing is
-    retried only rarely. After a failed integration, SciPy may evaluate the function 200,000 times;
-    if it fails too, hillsweep reports its own failure.
+    retried only rarely. After a failed or very long integration, SciPy may evaluate the function
+    200,000 times; if that does not suffice, the result is hillsweep's.
     """
 
     __module__ = "hillsweep"

@@ -134,8 +134,7 @@ def odeint(
     y0 : array
         The initial conditions, at ``t[0]``. They may be complex, and an element may be an `axis`.
     t : array
-        Up to 10 million increasing or decreasing times. A sweep with more than 131,072 times runs
-        on one core, and not on a broker.
+        Up to 10 million increasing or decreasing times, or 131,072 on a broker.
     args : tuple
         Further arguments of `func`. Each may be an `axis`.
     full_output : bool
@@ -375,8 +374,7 @@ def solve_ivp(
 ) -> OdeResult:
     """Solve an initial value problem, like `scipy.integrate.solve_ivp`.
 
-    `fun` and the event functions are traced: they are called with symbolic arguments, and the
-    recorded equations are solved.
+    `fun` and the event functions are traced, as by `odeint`.
 
     Parameters
     ----------
@@ -398,15 +396,8 @@ def solve_ivp(
         `PointsWarning` says that the event is undecided.
     args : tuple, optional
         Further arguments of `fun` and the event functions. Each may be an `axis`.
-    rtol, atol : float or array
-        Limits of the error of the whole integration, not of one step.
-    error_control : {"global", "local"}
-        With "local", `rtol` and `atol` limit the error of each step, as in SciPy. That is faster,
-        but the error estimates are NaN.
-    threads, progress, broker, priority, reuse
-        As in `solve`. They apply only to a call with axes; a single solution is computed locally.
-    fallback : bool
-        Whether SciPy solves a call without axes that hillsweep cannot, with a `FallbackWarning`.
+    rtol, atol, error_control, threads, progress, broker, priority, reuse, fallback
+        As in `odeint`.
     method, first_step, min_step, jac, jac_sparsity, lband, uband
         These apply only if SciPy solves the call, as it does if `method` is your own class.
 

@@ -72,6 +72,7 @@ class Model:
         self.created_plans = 0
         self.latest_times = b""  # that had no plan of their own
         self.checks = 0  # solutions along which the function has been compared
+        self.defeats_scipy = False  # SciPy could not take over a call that needed many steps
         self._first: Sequence[float] = ()
         self._free: set[int] = set()
 

@@ -17,7 +17,7 @@ from hillsweep._ivp import cache
 from hillsweep._ivp.arguments import Axis, TiedAxis
 from hillsweep._ivp.call import Call, find_middle
 from hillsweep._ivp.model import FREE_MAX, PARAMETERS_MAX
-from hillsweep._job_text import format_job
+from hillsweep._job_text import format_job, make_document
 from hillsweep._plan import follow
 from hillsweep._source import Source
 from hillsweep._trace.errors import find_definition, trace_error
@@ -26,14 +26,25 @@ Floats = NDArray[np.float64]
 Changes = Mapping[str, Any]  # of a job: more "equations" and "start"; "events"; another "atol"
 
 TIMES_MAX = 10_000_000  # of a call
-_JOB_TIMES_MAX = 131_072
+_JOB_TIMES_MAX = 131_072  # on a broker; a single point with more times gets no plan for them
 DONE, FAILED, LIMITED = 1, (2, 3), 4  # statuses of a point
 _EAGER_PLANS = 5  # after so many plans, times get their own only if two calls in a row have them
 _TABLE_BLOCK = 256  # pieces of a table that a plan keeps for nearby time spans
-_STEPS_MAX = 20_000_000  # the integrator's own limit
+STEPS_MAX = 20_000_000  # the integrator's own limit
 _WORK_MIN = 30_000_000  # steps times operations that mxstep always allows: about two seconds
 _VARIABLE_OPERATIONS = 15  # the cost of a variable and its error in a step
 _PREVIEW_STEPS = 2000
+# A single call is offered to SciPy once it has exceeded both of these.
+_TRIAL_STEPS = 100_000  # 200 times what SciPy's odeint allows between two output times
+_TRIAL_WORK = _WORK_MIN // 4
+
+
+class TooManyStepsError(Exception):
+    """A single call has taken so many steps that it should be offered to SciPy."""
+
+    def __init__(self, problem: Problem, steps: int) -> None:
+        super().__init__(f"hillsweep needs more than {steps:,} steps")
+        self.problem = problem
 
 
 class Results(NamedTuple):
@@ -79,11 +90,12 @@ class Problem:
         self.form = call.form
         self.binding = cache.bind(call)
         self.model = self.binding.entry.model
-        self._steps_max = 0
-        if call.steps_max > 0:
-            operations = self.model.operation_count + _VARIABLE_OPERATIONS * len(call.start)
-            self._steps_max = min(max(call.steps_max, _WORK_MIN // operations), _STEPS_MAX)
         self._set_coordinates((*call.start, *self.binding.parameters))
+        operations = self.model.operation_count + _VARIABLE_OPERATIONS * len(call.start)
+        may_fall_back = call.allows_fallback and not (self.shape or self.model.defeats_scipy)
+        self._is_trial = may_fall_back and call.steps_max == 0
+        steps, work = (_TRIAL_STEPS, _TRIAL_WORK) if self._is_trial else (call.steps_max, _WORK_MIN)
+        self._steps_max = min(max(steps, work // operations), STEPS_MAX) if steps > 0 else 0
 
     # ---- points ----
 
@@ -110,14 +122,11 @@ class Problem:
             coordinates.append(x.values[indices[dimension]] if isinstance(x, Axis) else x)
         return coordinates
 
-    def _select(self, coordinates: list[Any]) -> Problem:
-        point = copy.copy(self)
-        point._set_coordinates(tuple(coordinates))
-        return point
-
     def select_middle(self) -> Problem:
         """The problem for the point in the middle of the grid."""
-        return self._select(find_middle(self._coordinates))
+        point = copy.copy(self)
+        point._set_coordinates(tuple(find_middle(self._coordinates)))
+        return point
 
     def _is_scattered(self) -> bool:
         """Whether the points form no grid, because several numbers of an axis vary together."""
@@ -162,6 +171,9 @@ class Problem:
         return text if data is None else f'{text[:-1]}, "data": {{{data.format(tables)}}}}}'
 
     def _create_plan(self, job: dict[str, Any], tables: Any) -> _core.Plan:
+        if isinstance(times := job["t"], np.ndarray):
+            text = self._format(job | {"t": {"data": [0, times.size]}}, tables)
+            return _core.Plan(make_document(text, times), ".", self._steps_max)
         try:
             return Source(self._format(job, tables), ".", "").create(self._steps_max)
         except _core.JobError as error:
@@ -173,8 +185,9 @@ class Problem:
     def _write_fixed_job(
         self, times: Floats, outputs: list[str], changes: Changes
     ) -> tuple[dict[str, Any], Any]:
-        """The job for these times, and its tables."""
-        job = self._write_job(to_values("t", times), outputs, changes)
+        """The job for these times, and its tables. Too many times for its text stay an array."""
+        t = times if times.size > _JOB_TIMES_MAX else to_values("t", times)
+        job = self._write_job(t, outputs, changes)
         return job, self.model.data and self.model.data.select(*times[[0, -1]])
 
     def _get_span_plan(
@@ -260,9 +273,15 @@ class Problem:
             return self._solve_point(plan, (len(outputs), plan.values[0]), span)
         return self._sweep(*self._write_fixed_job(np.array(span), outputs, changes))
 
+    def _check_steps(self, reason: str | None) -> None:
+        if reason and self._is_trial and f"more than {self._steps_max} steps" in reason:
+            raise TooManyStepsError(self, self._steps_max)
+
     def _solve_point(self, plan: _core.Plan, shape: tuple[int, int], span: Any = ()) -> Results:
         values, errors = np.empty(shape), np.empty(shape, np.float32)
-        return Results(values, errors, *plan.point_series(self._point + span, values, errors))
+        status, reason = plan.point_series(self._point + span, values, errors)
+        self._check_steps(reason)
+        return Results(values, errors, status, reason)
 
     def solve_series(self, times: Floats, changes: Changes, has_errors: bool = True) -> Results:
         """All variables at two or more strictly monotonic times, starting with the initial one."""
@@ -270,8 +289,9 @@ class Problem:
             if changes or times.size > _JOB_TIMES_MAX:
                 return self.solve_trajectory(times, changes)
             return self.solve_again(times) or self._solve_new_times(times)
-        if times.size > _JOB_TIMES_MAX:
-            return self.join_states(self._sweep_trajectories(times, changes, has_errors))
+        if times.size > _JOB_TIMES_MAX and self.call.broker is not None:
+            text = f"there are {times.size:,} times, but a broker accepts {_JOB_TIMES_MAX:,}"
+            raise job_error("broker", text, "use fewer times, or omit broker")
         job, tables = self._write_fixed_job(times, self.list_states(), changes)
         return self.join_states(self._sweep(job, tables, has_errors))
 
@@ -312,6 +332,7 @@ class Problem:
         plan = self._get_span_plan(span, 2, (), changes)
         values, errors = _allocate((count + len(changes.get("start", ())), times.size))
         reason = plan.trajectory(self._point + span, np.ascontiguousarray(times), values, errors)
+        self._check_steps(reason)
         values, errors = values[:count], errors[:count]
         if not reason and errors.max() <= min(self.form.atol):  # a shortcut for loops
             return Results(values, errors, DONE, None)
@@ -328,24 +349,8 @@ class Problem:
         """As solve_series for one point, without preparing a plan for these times."""
         return self.join_states(self._integrate(times, changes))
 
-    def _sweep_trajectories(self, times: Floats, changes: Changes, has_errors: bool) -> Results:
-        """As _sweep, for more times than a job may have."""
-        if self.call.broker is not None:
-            text = f"there are {times.size:,} times, but a broker accepts {_JOB_TIMES_MAX:,}"
-            raise job_error("broker", text, "use fewer times, or omit broker")
-        values, errors = _allocate((len(self.call.start), *self.shape, times.size), has_errors)
-        status, reason = np.empty(self.shape, np.uint8), None
-        for k, index in enumerate(np.ndindex(self.shape)):
-            point = self._select(self.find_coordinates(k))._integrate(times, changes)
-            values[:, *index], status[index] = point.values, point.status
-            if errors.size:
-                errors[:, *index] = point.errors
-            reason = reason or point.reason
-        count = f"{np.count_nonzero(status == FAILED[0])} of {status.size}"
-        return Results(values, errors, status, reason and reason.replace("1 of 1", count, 1))
-
     def preview(self, times: Floats) -> Results:
         """As solve_trajectory, but the values are NaN after a few milliseconds of work."""
         limited = copy.copy(self)
-        limited._steps_max = _PREVIEW_STEPS
+        limited._steps_max, limited._is_trial = _PREVIEW_STEPS, False
         return limited.solve_trajectory(times, {})

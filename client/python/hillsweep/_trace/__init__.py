@@ -5,6 +5,7 @@
 | tracer | runs the steps below for one function |
 | sandbox, stores | copy the function and what it uses; detect state |
 | symbol, graph, branches | record operations, on every path through the function |
+| budget | limits the work of tracing, if SciPy can take over |
 | calls, functions, tables, sampling | library functions, interpolants, other functions of time |
 | handlers, domains | detect exceptions that only symbols cause, and those that only numbers cause |
 | staircase | finds the jumps of piecewise constant functions of time |

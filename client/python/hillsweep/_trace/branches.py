@@ -8,7 +8,9 @@ from typing import NoReturn
 
 from hillsweep._core import JobError
 from hillsweep._trace import domains
+from hillsweep._trace.budget import Budget
 from hillsweep._trace.errors import (
+    AVOID_BRANCHES,
     USE_OPERATORS,
     TraceError,
     explain_exception,
@@ -30,7 +32,8 @@ class Recorder:
     `failure` is kept until the path ends, since the function or NumPy may catch the exception.
     """
 
-    def __init__(self) -> None:
+    def __init__(self, budget: Budget) -> None:
+        self.budget = budget
         self.graph = Graph()
         self.time = self.graph.variable("t", TIME)
         self.failure: TraceError | None = None
@@ -58,7 +61,9 @@ class Recorder:
         if self.failure is not None:
             raise self.failure.with_traceback(None) from None
 
-    def check_size(self) -> None:
+    def count_operation(self) -> None:
+        if self._paths > 1:
+            self.budget.spend(1)
         if len(self.graph) > _NODES_MAX:
             text = f"the function performs more than {_NODES_MAX:,} operations"
             self.fail(text, "simplify it")
@@ -112,13 +117,9 @@ class Recorder:
             self._bounds[larger] = bound, self.get_bounds(larger)[1]
 
     def _refuse_paths(self) -> NoReturn:
-        text = (
-            f"the function has more than {PATHS_MAX} possible paths through its if and while "
-            "statements"
-        )
-        hint = "replace some of the if statements with np.where, min, max, abs or %"
+        text = f"the function has more than {PATHS_MAX} possible paths through its conditions"
         self.has_too_many_paths = True
-        self.failure = trace_error(text, hint, self._place)
+        self.failure = trace_error(text, AVOID_BRANCHES, self._place)
         raise self.failure
 
     def explore(self, run: Callable[[], list[Node]]) -> list[Node]:
@@ -153,6 +154,7 @@ class Recorder:
             if self.failure is None and not is_deliberate(error):
                 raise explain_exception(error) from error
             self._rejection = error
+        self.count_operation()  # a bare except statement may have hidden the end of the budget
         self.raise_failure()
         return results
 

@@ -18,6 +18,10 @@ _LIBRARIES = {"hillsweep", "numpy", "scipy", "pandas", "xarray", "sympy", "mpmat
 _LIBRARIES |= {"jax", "jaxlib", "torch", "astropy", "pint"}
 
 USE_OPERATORS = "rewrite the code with arithmetic and the elementary functions of NumPy or math"
+AVOID_BRANCHES = (
+    "look up a time with np.searchsorted or np.interp; replace if statements with np.where, min, "
+    "max, abs or %"
+)
 
 
 class TraceError(JobError):

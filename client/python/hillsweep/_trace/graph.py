@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+import operator
 from collections import Counter
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any
@@ -135,7 +136,7 @@ class Graph:
         return node
 
     def _derive(self, op: str, operands: tuple[Node, ...]) -> Node:
-        if all(x.op == "constant" for x in operands):
+        if not operands[-1].depends and all(x.op == "constant" for x in operands):
             return self.constant(np.asarray(OPERATIONS[op](*(x.value for x in operands))).item())
         if has_cut(op, operands) and operands[0].is_mirrored():
             image = self.apply(op, *(self.apply("conj", x) for x in operands))
@@ -210,7 +211,7 @@ def sort(roots: Iterable[Node]) -> list[Node]:
             if operand not in found:
                 found.add(operand)
                 pending.append(operand)
-    return sorted(found, key=lambda node: node.index)
+    return sorted(found, key=operator.attrgetter("index"))
 
 
 def count_jacobian_entries(roots: Sequence[Node]) -> int:
@@ -240,7 +241,7 @@ def evaluate(
             else:
                 function = node.value if node.op == "data" else operations[node.op]
                 operands = [values[x] for x in node.operands]
-                if has_cut(node.op, node.operands):
+                if node.op in _CUT and has_cut(node.op, node.operands):
                     operands[0] = operands[0] + 0j  # as in the job, which has no -0
                 values[node] = function(*operands)
     return values

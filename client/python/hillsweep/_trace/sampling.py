@@ -20,6 +20,7 @@ from hillsweep._core import JobError
 from hillsweep._sample import PROBES
 from hillsweep._trace import graph, staircase
 from hillsweep._trace.branches import Recorder
+from hillsweep._trace.budget import Budget
 from hillsweep._trace.errors import find_running_place, trace_error
 from hillsweep._trace.symbol import Symbol, find_symbols, has_symbols, to_traced
 from hillsweep._trace.tables import Table
@@ -27,6 +28,9 @@ from hillsweep._trace.tables import Table
 _SEARCHES = (np.searchsorted, np.digitize, bisect.bisect_left, bisect.bisect_right)
 _SPECIAL_WIDTH = 2  # the range of its argument over which one polynomial fits a Bessel function
 _SPECIAL_PROBES = 64  # for each such piece
+_FREE_NODES = (
+    24  # in the arguments of a sampled call; more are charged to the budget at each sample
+)
 INTERPOLATE = "compute the values beforehand, and interpolate them"
 FILL_GAPS = "remove those samples, or replace them with finite numbers"
 
@@ -172,8 +176,8 @@ class SamplingRecorder(Recorder):
     whose code is in `opaque` are sampled instead of traced.
     """
 
-    def __init__(self, span: Span | None, opaque: Collection[Any]) -> None:
-        super().__init__()
+    def __init__(self, span: Span | None, opaque: Collection[Any], budget: Budget) -> None:
+        super().__init__(budget)
         self.opaque = opaque
         self.branching: set[Any] = set()
         self.has_used_range = False
@@ -231,6 +235,8 @@ class SamplingRecorder(Recorder):
         nodes = graph.sort(symbol.node for symbol in find_symbols((arguments, options)))
 
         def call(t: Any) -> Any:
+            if len(nodes) > _FREE_NODES:
+                self.budget.spend(len(nodes))
             values = graph.evaluate(nodes, {"t": t})
             result = function(*_substitute(arguments, values), **_substitute(options, values))
             return np.asarray(result) + 0.0

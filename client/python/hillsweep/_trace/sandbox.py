@@ -29,6 +29,7 @@ from hillsweep._trace.stores import DO_NOT_RECORD, Store
 from hillsweep._trace.symbol import Symbol, find_symbols, has_symbols, look_up, to_traced
 
 _MISSING = types.SimpleNamespace()
+_LAZY_IMPORT: Any = getattr(types, "LazyImportType", None)  # from Python 3.15 on (PEP 810)
 _SPARSE_MAX = 256 * 256  # elements of a sparse matrix that is made dense
 # Methods of library objects that change them. Such objects cannot be copied or restored.
 _MODIFYING = {"append", "appendleft", "extend", "insert", "pop", "popleft", "put", "update"}
@@ -57,7 +58,13 @@ def _find_globals(code: types.CodeType) -> tuple[str, ...]:
 
 
 def _get_global(namespace: dict[str, Any], name: str) -> Any:
-    return namespace.get(name, _MISSING)
+    value = namespace.get(name, _MISSING)
+    if type(value) is not _LAZY_IMPORT:
+        return value
+    try:
+        return value.resolve()
+    except ImportError:  # it matters only if the function reaches this name
+        return _MISSING
 
 
 def _get_attribute(value: object, name: str) -> Any:

@@ -31,7 +31,7 @@ def apply(op: str, *operands: Any) -> Any:
             is_numpy = True
     if recorder is None:
         return np.asarray(OPERATIONS[op](*(x + 0.0 for x in operands))).item()
-    recorder.check_size()
+    recorder.count_operation()
     node = recorder.graph.apply(op, *[to_node(recorder, x) for x in operands])
     if node.op == "constant":
         if op == "eq":  # x != x is a test for NaN

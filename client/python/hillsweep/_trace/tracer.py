@@ -13,6 +13,7 @@ from numpy.typing import NDArray
 
 from hillsweep._errors import JobRuntimeError, JobTypeError, job_error, warn
 from hillsweep._trace import graph, handlers, text, verify
+from hillsweep._trace.budget import Budget, Exhausted
 from hillsweep._trace.errors import TraceError, explain_exception, find_definition, trace_error
 from hillsweep._trace.graph import Node
 from hillsweep._trace.guards import Guards, Read
@@ -23,6 +24,7 @@ from hillsweep._trace.stores import DO_NOT_RECORD, exists, preserving
 from hillsweep._trace.symbol import NUMBERS, Symbol, to_node, to_traced
 
 STATES_MAX = 256  # real ones; the job format's limit
+_PLAIN = frozenset({int, float, np.float64, Symbol})
 
 # Calls a function: invoke(function, t, y, constants, parameters). Both `constants`, any object, and
 # `parameters`, numbers by name, are replaced while tracing.
@@ -69,6 +71,13 @@ class System:
 
 
 def _check_result(path: str, result: Any, count: int) -> list[Any]:
+    values = result.tolist() if type(result) is np.ndarray else result
+    if (
+        type(values) in (list, tuple)
+        and len(values) == count
+        and _PLAIN.issuperset(map(type, values))
+    ):
+        return list(values)  # a shortcut for the comparisons, which call the function often
     values = _flatten(result)
     for x in values:
         if not isinstance(x, (Symbol, *NUMBERS)):
@@ -141,9 +150,11 @@ class Trace:
 
 
 class _Tracer:
-    def __init__(self, system: System, guards: Guards, opaque: Collection[Any] = ()) -> None:
+    def __init__(
+        self, system: System, guards: Guards, budget: Budget, opaque: Collection[Any] = ()
+    ) -> None:
         self.system = system
-        self.recorder = SamplingRecorder(system.span, opaque)
+        self.recorder = SamplingRecorder(system.span, opaque, budget)
         self.sandbox = Sandbox(self.recorder, guards)
         root = Read((system.functions, system.constants), 0)
         self.functions, self.constants = (
@@ -258,19 +269,23 @@ def check_size(function: Any, count: int) -> None:
         raise trace_error(message, "use fewer variables", find_definition(function))
 
 
-def record(system: System, guards: Guards) -> Trace:
+def record(system: System, guards: Guards, budget: Budget) -> Trace:
     """Traces a function, without calling it with numbers. Raises TraceError if that fails.
 
     What the function reads is added to `guards`, even after a failure.
     """
     with np.errstate(all="ignore"):
-        tracer = _Tracer(system, guards)
+        tracer = _Tracer(system, guards, budget)
         try:
             return tracer.trace()
         except TraceError:
             if not (tracer.recorder.has_too_many_paths and tracer.recorder.branching):
                 raise
-        return _Tracer(system, guards, tracer.recorder.branching).trace()
+        except Exhausted:
+            if not tracer.recorder.branching:
+                raise
+        budget.renew()
+        return _Tracer(system, guards, budget, tracer.recorder.branching).trace()
 
 
 def compare(system: System, traced: Trace) -> None:
@@ -297,7 +312,7 @@ def compare(system: System, traced: Trace) -> None:
 def trace(system: System) -> Trace:
     """Records and compares a function whose solutions will not be checked afterwards."""
     check_size(system.functions[0], len(system.names) * (2 if np.iscomplexobj(system.start) else 1))
-    traced = record(system, Guards())
+    traced = record(system, Guards(), Budget())
     compare(system, traced)
     if traced.gap is not None:
         raise mismatch_error(system.functions[0], traced.gap)

@@ -105,11 +105,15 @@ def _compare(
     nodes = graph.sort(results)
     variables = dict(zip(reference.names, states, strict=True), t=times)
     values = graph.evaluate(nodes, {**variables, **reference.parameters}, reference.operations)
-    sizes = _measure_terms(nodes, values)
     true = _call(reference, times, states, len(results))
     traced, allowed = np.empty_like(true), np.empty(true.shape)
     for k, node in enumerate(results):
-        traced[k], allowed[k] = values[node], _TOLERANCE * sizes[node] + _UNDERFLOW
+        traced[k] = values[node]
+    if (np.abs(traced - true) < _TOLERANCE * np.abs(traced) + _UNDERFLOW).all():
+        return []  # without any allowance for cancellation
+    sizes = _measure_terms(nodes, values)
+    for k, node in enumerate(results):
+        allowed[k] = _TOLERANCE * sizes[node] + _UNDERFLOW
     agrees = (traced == true) | (np.isfinite(traced) & (np.abs(traced - true) <= allowed))
     # Python's negative**fraction is complex, where NumPy's and the job's are NaN.
     differs = ~agrees & np.isfinite(true) & ~(np.isnan(traced) & (true.imag != 0))
@@ -140,6 +144,8 @@ def compare_near_start(
     after = _call(reference, times[:1], states, len(results))
     if not np.array_equal(before, after, equal_nan=True):
         return [Mismatch(0, False, "the function returns different values for the same arguments")]
+    if not mismatches:
+        return []
     # Data may jump at the initial time, and the initial state may lie on a branch cut.
     may_jump = any(x.op == "data" or graph.has_cut(x.op, x.operands) for x in graph.sort(results))
     return [x for x in mismatches if x.sample > 0 or not may_jump]
