@@ -20,8 +20,8 @@ COMMAND = re.compile(r"(?<![\w/.-])(?<!-[unt] )(hillsweep(?:-broker|-worker)?)(?
 # The README's replacement of odeint agrees with SciPy's.
 AGREEMENT = """
 import scipy.integrate
-expected = scipy.integrate.odeint(fun, [1, 0], [0, 10], args=(7, 4))
-np.testing.assert_allclose(y[-1, -1], expected, atol=1e-5)"""
+expected = scipy.integrate.odeint(fun, [1, 0], np.linspace(0, 10, 20001), args=(7, 4))
+np.testing.assert_allclose(values[-1, -1], abs(expected[10000:, 0]).max(), atol=1e-5)"""
 
 # Reference chapters whose later blocks are fragments, or need a broker or a compiler. test_jobs, package_test and
 # library_test run them.
