@@ -280,7 +280,7 @@ static const char *name_equation(const struct job *job)
 static char *format_system(const struct job *job)
 {
     struct buf text = {0};
-    model_format(job->model, &text);
+    model_format(job->model, job->events, job->event_count, &text);
     return buf_take(&text);
 }
 

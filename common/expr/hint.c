@@ -196,7 +196,7 @@ static void list_names(struct err *err, const struct expr_scope *scope, const ch
     struct buf text = {0};
     const char **names = all_names(scope);
     size_t own = count_own(scope);
-    buf_str(&text, functions ? "the functions are:" : "the known names are:");
+    buf_str(&text, functions ? "the functions are: where" : "the known names are:");
     for (size_t i = functions ? own : 0; names[i]; i++) {
         if (!functions && i == own + 2)
             break;

@@ -65,7 +65,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct buf text = {0};
     if (model_build(&r->description, &m, &faulty, &err) == 0) {
         check_model(m);
-        model_format(m, &text);
+        model_format(m, NULL, 0, &text);
     } else {
         assert(err.code == ERR_JOB_REFUSED && err.text[0] != '\0');
         assert(err.column == 0 || (size_t)err.column <= strlen(faulty->text) + 1);

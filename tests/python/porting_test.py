@@ -172,6 +172,10 @@ class Hints(unittest.TestCase):
             with self.assertRaisesRegex(hs.TraceError, "one number for p; .* wrap"):
                 hs.solve(f, start=[1], t=1, p=[1, 2], output="y0(1)")
 
+    def test_an_unknown_reduction(self):
+        with self.assertRaisesRegex(hs.JobError, "argmax, argmin, mean, first"):
+            hs.solve("y' = 1", start={"y": 0}, t=1, output="peaktime(y)")
+
     def test_an_index(self):
         with self.assertRaisesRegex(hs.JobError, "cannot have an index"):
             hs.solve(["y' = 1", "x[1]' = -x[1]"], t=1, output="y(1)")

@@ -21,6 +21,12 @@ CHAOS = {
 
 
 class Reports(House):
+    def test_check_prints_schedules_as_written(self):
+        dose = {"every": "k", "from": 0, "count": 5, "set": {"x": "x + (t == 0)"}}
+        job = DECAY | {"grid": {"k": [6, 8]}, "events": {"dose": dose, "off": {"at": [50, "9*k"], "stop": True}}}
+        lines = json.loads(self.client("check", self.write_job(job), "--json", broker=False).stdout)["system"]
+        self.assertEqual(lines.splitlines()[2:], ["dose: every k from 0, 5 times, x = x + (t == 0)", "off: at 50 and 9*k, stop"])
+
     def test_check_reports_an_infinite_error_once(self):
         said = self.client("check", self.write_job(CHAOS), broker=False).stdout
         self.assertEqual((said.count("is infinite"), said.count("inf times")), (1, 0))

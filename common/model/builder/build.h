@@ -72,7 +72,9 @@ struct model_description {
 int model_build(const struct model_description *d, struct model **out,
                 const struct model_text **faulty, struct err *err);
 
-/* Appends the first-order system, its initial conditions and its events as lines of text. */
-void model_format(const struct model *m, struct buf *out);
+/* Appends the first-order system, its initial conditions and its events as lines of text. Timed
+ * events are shown as written, if they are among these texts. */
+void model_format(const struct model *m, const struct model_event_text *events, size_t event_count,
+                  struct buf *out);
 
 #endif

@@ -23,6 +23,8 @@ struct printer {
     const struct model *m;
     size_t *name; /* [node] 0: it has none */
     struct buf *out;
+    const struct model_event_text *events;
+    size_t event_count;
 };
 
 static void print_node(const struct printer *p, node_id n, enum precedence least);
@@ -94,15 +96,26 @@ static void print_node(const struct printer *p, node_id n, enum precedence least
     buf_str(p->out, find_level(x) < least ? ")" : "");
 }
 
-/* A compound condition is printed once, as its truth value. */
-static bool is_printed(const struct model *m, const struct model_event *e)
+/* Returns the text of a timed event, whose nodes would show a sawtooth of t; or NULL. */
+static const struct model_event_text *find_timed_text(const struct printer *p,
+                                                      const struct model_event *e)
 {
-    return !model_is_compound(e) || e == &m->event[e->first];
+    for (size_t i = 0; e->is_scheduled && i < p->event_count; i++)
+        if (strcmp(p->events[i].when.name, e->name) == 0)
+            return &p->events[i];
+    return NULL;
+}
+
+/* A compound condition is printed once, as its truth value, and so is a list of times. */
+static bool is_printed(const struct printer *p, const struct model_event *e)
+{
+    return e == &p->m->event[e->first] || !(model_is_compound(e) || find_timed_text(p, e));
 }
 
 /* Returns owned counts: how often each node is an operand or a root of what is printed. */
-static size_t *count_uses(const struct model *m)
+static size_t *count_uses(const struct printer *p)
 {
+    const struct model *m = p->m;
     const struct expr_graph *g = &m->graph;
     size_t *uses = mem_alloc(g->count + 1, sizeof *uses), *of = uses + 1; /* of[NODE_NONE] exists */
     of[m->times.from]++;
@@ -112,7 +125,7 @@ static size_t *count_uses(const struct model *m)
         of[m->state[i].initial]++;
     }
     for (const struct model_event *e = m->event; e < m->event + m->event_count; e++) {
-        if (!is_printed(m, e))
+        if (!is_printed(p, e) || find_timed_text(p, e) != NULL)
             continue;
         of[model_is_compound(e) ? e->whole : e->condition]++;
         for (size_t i = 0; e->reset != NULL && i < m->state_count; i++)
@@ -129,7 +142,7 @@ static size_t *count_uses(const struct model *m)
 static void print_definitions(struct printer *p)
 {
     const struct expr_graph *g = &p->m->graph;
-    size_t *uses = count_uses(p->m), *size = mem_alloc(g->count, sizeof *size), count = 0;
+    size_t *uses = count_uses(p), *size = mem_alloc(g->count, sizeof *size), count = 0;
     for (size_t n = 0; n < g->count; n++) {
         const node_id operand[] = {g->node[n].a, g->node[n].b, g->node[n].c};
         size[n] = 1;
@@ -165,8 +178,30 @@ static void print_assignment(const struct printer *p, const char *before, const 
     print_node(p, n, LEVEL_SUM);
 }
 
+static void print_timed_event(const struct model_event_text *e, struct buf *out)
+{
+    buf_printf(out, "%s:", e->when.name);
+    for (size_t i = 0; i < e->at.count; i++)
+        buf_printf(out, "%s %s", i == 0 ? " at" : " and", e->at.list[i].text);
+    if (e->every.text != NULL)
+        buf_printf(out, " every %s", e->every.text);
+    if (e->from.text != NULL)
+        buf_printf(out, " from %s", e->from.text);
+    if (e->count.text != NULL)
+        buf_printf(out, ", %s times", e->count.text);
+    buf_str(out, e->stops ? ", stop" : "");
+    for (size_t i = 0; i < e->set.count; i++)
+        buf_printf(out, ", %s = %s", e->set.list[i].name, e->set.list[i].text);
+    buf_str(out, "\n");
+}
+
 static void print_event(const struct printer *p, const struct model_event *e)
 {
+    const struct model_event_text *text = find_timed_text(p, e);
+    if (text != NULL) {
+        print_timed_event(text, p->out);
+        return;
+    }
     buf_printf(p->out, "%s: when ", e->name);
     print_node(p, model_is_compound(e) ? e->whole : e->condition, LEVEL_SUM);
     buf_printf(p->out, " %s 0%s", e->includes_zero && !model_is_compound(e) ? ">=" : ">",
@@ -176,9 +211,10 @@ static void print_event(const struct printer *p, const struct model_event *e)
     buf_str(p->out, "\n");
 }
 
-void model_format(const struct model *m, struct buf *out)
+void model_format(const struct model *m, const struct model_event_text *events, size_t event_count,
+                  struct buf *out)
 {
-    struct printer p = {m, mem_alloc(m->graph.count, sizeof *p.name), out};
+    struct printer p = {m, mem_alloc(m->graph.count, sizeof *p.name), out, events, event_count};
     bool has_start = false;
     print_definitions(&p);
     for (const struct model_state *s = m->state; s < m->state + m->state_count; s++) {
@@ -197,7 +233,7 @@ void model_format(const struct model *m, struct buf *out)
     print_assignment(&p, "", "period", m->period);
     buf_str(out, m->period != NODE_NONE ? "\n" : "");
     for (size_t i = 0; i < m->event_count; i++)
-        if (is_printed(m, &m->event[i]))
+        if (is_printed(&p, &m->event[i]))
             print_event(&p, &m->event[i]);
     mem_free(p.name);
 }

@@ -188,17 +188,22 @@ static bool is_event(const struct builder *b, struct expr_word w)
 static void suggest_output(struct builder *b, struct expr_word w)
 {
     static const char *const keywords[] = {
-        "trace", "stable", "period", "multiplier", "quasienergy", "lyapunov", "lnabs",
-        "mean",  "first",  "last",   "count",      "section",     NULL};
+        "trace", "stable", "period", "multiplier", "quasienergy", "lyapunov", "lnabs", "mean",
+        "first", "last",   "count",  "section",    "argmax",      "argmin",   NULL};
     char word[32];
     snprintf(word, sizeof word, "%.*s", EXPR_SHOW(w));
     const char *meant = expr_nearest(word, keywords);
+    const bool lists_functions =
+        strncmp(b->parser.err->hint, "the functions", strlen("the functions")) == 0;
     if (meant != NULL)
         err_hint(b->parser.err, "did you mean %s?", meant);
-    else if (w.at[w.len] == '[' &&
-             strncmp(b->parser.err->hint, "the functions", strlen("the functions")) == 0)
+    else if (lists_functions && w.at[w.len] == '[')
         err_hint(b->parser.err, "for the solution at the output time with index k, write %s(t[k])",
                  b->variable[0].name);
+    else if (lists_functions)
+        err_hint(b->parser.err, "an output may use max, min, argmax, argmin, mean, first, last, "
+                                "count, section, lyapunov, diff, lnabs, where, and elementary "
+                                "functions such as sqrt; see `man hillsweep-job`");
 }
 
 static int refuse_unknown(struct builder *b, struct expr_word w)

@@ -41,7 +41,8 @@ static void test_unknown_names(void **state)
     assert_error("ArcTan[a, q]", 1, "the function \"ArcTan\" takes 1 argument, not 2", "");
     check_error(
         &bare, "z(1)", 1, "unknown function \"z\"",
-        "the functions are: sqrt pow abs sign step floor ceil round min max mod hypot cbrt exp "
+        "the functions are: where "
+        "sqrt pow abs sign step floor ceil round min max mod hypot cbrt exp "
         "exp2 expm1 log log2 log10 log1p sin cos tan asin acos atan atan2 sinh cosh tanh "
         "sech asinh acosh atanh erf erfc");
 }

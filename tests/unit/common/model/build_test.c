@@ -24,7 +24,7 @@ static void assert_formatted(const char *line, const char *text)
 {
     struct model *m = build(line);
     struct buf out = {0};
-    model_format(m, &out);
+    model_format(m, NULL, 0, &out);
     assert_string_equal(buf_text(&out), text);
     buf_fini(&out);
     model_destroy(m);
@@ -279,7 +279,7 @@ static bool build_chain(void)
     r->description.let = (struct model_texts){let, CHAIN};
     bool is_built = model_build(&r->description, &m, NULL, NULL) == 0;
     if (is_built)
-        model_format(m, &out);
+        model_format(m, NULL, 0, &out);
     is_built &= out.len < (size_t)CHAIN * 200;
     buf_fini(&out);
     model_destroy(m);
