@@ -594,9 +594,10 @@ static int find_end(const int *nodes, size_t count)
     return end;
 }
 
-int *graph_count_uses(const struct graph *g, const int *nodes, size_t count)
+/* Returns an owned array of that size, which must cover the nodes. */
+static int *count_uses(const struct graph *g, const int *nodes, size_t count, int size)
 {
-    int *uses = mem_alloc((size_t)g->count, sizeof *uses);
+    int *uses = mem_alloc((size_t)size, sizeof *uses);
     for (size_t i = 0; i < count; i++)
         uses[nodes[i]]++;
     for (int n = find_end(nodes, count) - 1; n >= 0; n--) {
@@ -608,10 +609,15 @@ int *graph_count_uses(const struct graph *g, const int *nodes, size_t count)
     return uses;
 }
 
+int *graph_count_uses(const struct graph *g, const int *nodes, size_t count)
+{
+    return count_uses(g, nodes, count, g->count);
+}
+
 void graph_slopes(struct graph *g, const int *nodes, size_t count, int input, int *slopes)
 {
     const int end = find_end(nodes, count);
-    int *uses = graph_count_uses(g, nodes, count);
+    int *uses = count_uses(g, nodes, count, end + 1);
     int *by = mem_resize(NULL, (size_t)end + 1, sizeof *by);
     const int zero = graph_constant(g, 0);
     for (int n = 0; n < end; n++) {
