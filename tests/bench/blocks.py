@@ -1,9 +1,10 @@
 """The Markdown that benchmarks contribute to the documentation; see report.py."""
 
 import math
+from typing import Any
 
-# Lines of text, by the name of the block to which they are added.
-Blocks = dict[str, list[str]]
+# Lines of text, by the name of the block to which they are added. The block "headlines" takes headlines.Ratio.
+Blocks = dict[str, list[Any]]
 
 
 def format_number(value: float, digits: int = 2) -> str:
@@ -22,13 +23,6 @@ def format_row(*cells: object) -> str:
 
 def format_header(*titles: str) -> list[str]:
     return [format_row(*titles), "| --- |" + " ---: |" * (len(titles) - 1)]
-
-
-def format_headline(problem: str, peer: str, ratio: float) -> str:
-    """Returns a row of the main README. The ratio is hillsweep's time divided by the peer's."""
-    factor = format_number(max(ratio, 1 / ratio))
-    verdict = f"{factor} times {'slower' if ratio > 1 else 'faster'}"
-    return format_row(problem, peer, {"1.0": "equally fast", "-": "not measured"}.get(factor, verdict))
 
 
 def print_blocks(blocks: Blocks) -> None:

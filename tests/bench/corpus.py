@@ -18,23 +18,24 @@ from statistics import geometric_mean
 
 import numpy as np
 import refine
-from blocks import Blocks, format_header, format_headline, format_number, format_row, print_blocks
+from blocks import Blocks, format_header, format_number, format_row, print_blocks
 from budget import Budget, Failure
+from headlines import Ratio
 from peers.comparison import Comparison
-from peers.model import Entry, Model
-from timing import find_least_times
+from peers.model import SETUP_SPAN, SOLVED, Entry, Model
+from timing import find_least_times, time_briefly
 
 CORPUS, EXTENDED = (Path(__file__).parent / "models" / name for name in ("corpus.json", "extended.json"))
 TARGETS = LOOSE, TIGHT = 1e-4, 1e-9
 TOLERANCES = [10.0**-k for k in (2, 3, 4, 6, 7, 8, 9, 10, 11)]
 LOCAL_TOLERANCES = [10.0**-k for k in range(5, 15)]
-SOLVED = (1, 4)  # the statuses "done" and "limited by round-off"
 
 
 @dataclass
 class Row:
     name: str
     states: int | str
+    setup_ms: float = math.nan
     microseconds: float = math.nan  # of hillsweep per point, at TIGHT
     peer: str = "-"  # the fastest at TIGHT
     ratios: dict[str, float] = field(default_factory=dict)  # by column
@@ -46,7 +47,8 @@ class Row:
 
     def format(self, columns: list[str]) -> str:
         missing = self.failure or "-"
-        return format_row(self.name, self.states, self.microseconds, self.peer, *(self.ratios.get(c, missing) for c in columns))
+        return format_row(self.name, self.states, self.setup_ms, self.microseconds, self.peer,
+                          *(self.ratios.get(c, missing) for c in columns))
 
 
 def compare_times(comparison: Comparison, row: Row) -> None:
@@ -79,7 +81,8 @@ def measure_stages(entry: Entry, cells: list[tuple[int, int]]) -> Iterator[Row]:
     """Yields the row again whenever it has gained results. Refines the given cells of a large chart."""
     warnings.simplefilter("ignore")  # about limited and failed points
     model = Model(entry)
-    row = Row(model.name, model.size)
+    instant = Model(entry | {"t": SETUP_SPAN * model.end, "shape": (2, 2)})
+    row = Row(model.name, model.size, 1e3 * time_briefly(instant.solve, TIGHT)[0])
     yield row
     comparison = Comparison(model)
     check_errors(comparison, row)
@@ -114,9 +117,9 @@ def average(rows: list[Row], column: str) -> tuple[float, str]:
 def tabulate(rows: list[Row], cells: list[tuple[int, int]]) -> list[str]:
     columns = list_columns(cells)
     means = [f"**{format_number(mean, 3)}**{remark}" for mean, remark in (average(rows, column) for column in columns)]
-    lines = format_header("model", "states", "µs per point", "best peer", *columns)
+    lines = format_header("model", "states", "setup, ms", "µs per point", "best peer", *columns)
     lines += [row.format(columns) for row in rows]
-    lines += [format_row("**geometric mean**", "", "", "", *means), ""]
+    lines += [format_row("**geometric mean**", "", "", "", "", *means), ""]
     lines += [f"At the tolerances 1e-4 and 1e-9, {sum(r.failed for r in rows):,} points fail, and "
               f"{sum(r.understated for r in rows):,} of {sum(r.checked for r in rows):,} values have a true error above "
               "their estimate."]
@@ -125,18 +128,8 @@ def tabulate(rows: list[Row], cells: list[tuple[int, int]]) -> list[str]:
     return lines
 
 
-def format_mean(rows: list[Row], column: str, problem: str, peers: str = "the same") -> str:
-    mean, remark = average(rows, column)
-    return format_headline(problem + remark, peers, mean)
-
-
-def format_worst(rows: list[Row]) -> str:
-    """A failed measurement may hide the largest loss, so it counts as the worst."""
-    if unknown := [row for row in rows if row.failure and not row.ratios]:
-        return format_row(f"the worst of these: {unknown[0].name}", "the same", f"not measured ({unknown[0].failure})")
-    cases = [(row.ratios[c], f"{row.name} at {c}") for row in rows for c in ("1e-9", "1e-4") if c in row.ratios]
-    ratio, case = max(cases, default=(math.nan, "unknown"))
-    return format_headline(f"the worst of these: {case}", "the same", ratio)
+def list_nonstiff_ratios(rows: list[Row]) -> list[Ratio]:
+    return [Ratio("nonstiff", f"{row.name} at {c}", row.ratios.get(c, math.nan)) for row in rows for c in ("1e-9", "1e-4")]
 
 
 def load(path: Path, texts: list[str]) -> list[Entry]:
@@ -147,19 +140,15 @@ def load(path: Path, texts: list[str]) -> list[Entry]:
 def report(budget: Budget, is_smoke: bool) -> Blocks:
     cells = refine.SAMPLE[:1] if is_smoke else refine.SAMPLE
     rows = [measure(budget, entry, cells) for entry in load(CORPUS, ["Brusselator"] if is_smoke else [])]
-    return {"corpus": tabulate(rows, cells), "headlines": [
-        format_mean(rows, "1e-9", f"{len(rows)} nonlinear models at an error of 1e-9", "the faster of heyoka and DOP853"),
-        format_mean(rows, "local", "the same without error estimates"),
-        format_mean(rows, "1e-4", "the same at 1e-4, with estimates"),
-        format_worst(rows),
-    ]}
+    refined = [Ratio("refine", row.name, row.ratios.get("refine", math.nan)) for row in rows]
+    return {"corpus": tabulate(rows, cells), "headlines": list_nonstiff_ratios(rows) + refined}
 
 
 def report_extended(budget: Budget, is_smoke: bool) -> Blocks:
-    rows = [measure(budget, entry, []) for entry in load(EXTENDED, ["Robertson"] if is_smoke else [])]
-    problem = f"{len(rows)} models with time series, events, stiffness or many states, at 1e-9"
-    return {"extended": tabulate(rows, []),
-            "headlines": [format_mean(rows, "1e-9", problem, "the best of heyoka, DOP853 and CVODE"), format_worst(rows)]}
+    entries = load(EXTENDED, ["Robertson"] if is_smoke else [])
+    rows = [measure(budget, entry, []) for entry in entries]
+    nonstiff = [row for row, entry in zip(rows, entries, strict=True) if not entry.get("stiff")]
+    return {"extended": tabulate(rows, []), "headlines": list_nonstiff_ratios(nonstiff)}
 
 
 def main() -> int:

@@ -6,8 +6,9 @@ from functools import partial
 
 import hillsweep as hs
 import numpy as np
-from blocks import Blocks, format_header, format_headline, format_number, format_row, print_blocks
+from blocks import Blocks, format_header, format_number, format_row, print_blocks
 from budget import Budget, Failure
+from headlines import Ratio
 from peers.model import Array, Model, list_points
 from peers.taylor import compile_heyoka
 from timing import find_least_times
@@ -40,14 +41,15 @@ def measure(batches: list[int]) -> Blocks:
         "floquet": [*format_header("solver", "seconds", "points timed", "true error"),
                     format_row("heyoka, with NumPy's eigenvalues", "≈" + format_number(peer_seconds), f"{len(model.points):,}", errors[1]),
                     format_row("**`hs.solve`**", times[ours], f"{SIDE**2:,}", errors[0])],
-        "headlines": [format_headline(f"Floquet chart of two coupled oscillators, {SIDE} x {SIDE} points",
-                                      "heyoka with NumPy (extrapolated)", times[ours] / peer_seconds)],
+        "headlines": [Ratio("linear", "a Floquet chart", times[ours] / peer_seconds)],
     }
 
 
 def report(budget: Budget, is_smoke: bool) -> Blocks:
     result = budget.call(measure, [8] if is_smoke else [4, 8, 16])
-    return {"floquet": [f"Not measured ({result})."]} if isinstance(result, Failure) else result
+    if isinstance(result, Failure):
+        return {"floquet": [f"Not measured ({result})."], "headlines": [Ratio("linear", "a Floquet chart", np.nan)]}
+    return result
 
 
 if __name__ == "__main__":

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """Measures a broker and its workers on this machine."""
 
+import math
 import os
 import re
 import statistics
@@ -10,10 +11,12 @@ import hillsweep as hs
 import points
 from blocks import Blocks, format_header, format_number, format_row, print_blocks
 from budget import Budget, Failure
+from headlines import Ratio
 from house import House, until
 from programs import measure_wall_time, open_house
 
 CORES = len(os.sched_getaffinity(0))
+SMALL_SIDE = 10  # of a job whose time is mostly the pool's overhead
 
 
 def make_job(side: int) -> dict[str, object]:
@@ -22,7 +25,7 @@ def make_job(side: int) -> dict[str, object]:
             "output": {"end": "x(100)"}}
 
 
-def measure_scaling(side: int) -> dict[str, str]:
+def measure_scaling(side: int) -> dict[str, float]:
     job = make_job(side)
     times = {f"{side} x {side} driven pendulums: `hs.solve` on one thread": measure_wall_time(hs.solve, job, threads=1)}
     with open_house() as house:
@@ -30,7 +33,18 @@ def measure_scaling(side: int) -> dict[str, str]:
         for workers in "one worker", "two workers":
             house.worker()
             times[f"the same through a broker and {workers}"] = measure_wall_time(house.client, "submit", "--wait", house.write_job(job))
-    return {label: f"{format_number(seconds)} s" for label, seconds in times.items()}
+    return times
+
+
+def report_scaling(budget: Budget, side: int) -> tuple[list[str], Ratio]:
+    """Returns rows of the table, and the ratio of two workers to a local thread."""
+    times = budget.call(measure_scaling, side)
+    if isinstance(times, Failure):
+        rows, ratio = [format_row(f"{side} x {side} driven pendulums", times)], math.nan
+    else:
+        local, _, pooled = times.values()
+        rows, ratio = [format_row(label, f"{format_number(seconds)} s") for label, seconds in times.items()], pooled / local
+    return rows, Ratio("pool", f"a job of {side**2:,} points", ratio, is_typical=side != SMALL_SIDE)
 
 
 def run_busy_loops(house: House) -> None:
@@ -64,13 +78,15 @@ def measure_dispatch(tiles: int) -> dict[str, str]:
 
 def report(budget: Budget, is_smoke: bool) -> Blocks:
     side, rounds, count = (50, 1, 10**4) if is_smoke else (250, 3, 10**6)
-    measurements = {"scaling": (measure_scaling, side), "tiles per second": (measure_dispatch, count // 5),
+    (large_rows, large), (small_rows, small) = (report_scaling(budget, n) for n in (side, SMALL_SIDE))
+    measurements = {"tiles per second": (measure_dispatch, count // 5),
                     "a table of points": (points.measure, count), "effect on other programs": (measure_slowdown, rounds)}
     figures = {}
     for label, (function, size) in measurements.items():
         result = budget.call(function, size)
         figures |= {label: result} if isinstance(result, Failure) else result
-    return {"pool": [*format_header("measurement", "result"), *(format_row(*item) for item in figures.items())]}
+    rows = [*large_rows, *small_rows, *(format_row(*item) for item in figures.items())]
+    return {"pool": format_header("measurement", "result") + rows, "headlines": [large, small]}
 
 
 if __name__ == "__main__":

@@ -18,19 +18,24 @@ import sys
 import textwrap
 import time
 import traceback
+from functools import partial
 from pathlib import Path
 
 import corpus
 import floquet
+import headlines
 import hillsweep as hs
 import loops
 import odeint
 import pool
+import published
 import two_stage
-from blocks import Blocks, format_row
+from blocks import Blocks
 from budget import Budget
 from house import ROOT, SLOW
 from peers.cvode import SUNDIALS
+from peers.model import Entry
+from peers.published_model import load
 
 PAGES = ("README.md", "tests/bench/README.md")
 OUTPUT = Path(ROOT, "build/bench")
@@ -39,15 +44,15 @@ PARTS = {
     "two_stage": (two_stage.report, 120),
     "floquet": (floquet.report, 150),
     "corpus": (corpus.report, 440),
-    "extended": (corpus.report_extended, 520),
-    "loops": (loops.report, 540),
-    "pool": (pool.report, 600),
-    "odeint": (odeint.report, 700),
+    "extended": (corpus.report_extended, 640),
+    "loops": (loops.report, 660),
+    "pool": (pool.report, 720),
+    "odeint": (odeint.report, 820),
+    "published": (published.report, 1200),
 }
 MEASUREMENT_SECONDS = 90
 PACKAGES = ("SciPy", "heyoka", "Numba", "Cython", "CyRK", "diffrax")
 DEBIAN_PACKAGES = {"GCC": "gcc", "Boost": "libboost-dev"}
-HEADLINE_HEADER = [format_row("problem", "compared with", "hillsweep is"), "| --- | --- | --- |"]
 
 
 def describe_machine() -> str:
@@ -65,9 +70,11 @@ def describe_machine() -> str:
             f"Other software: Python {platform.python_version()}, {', '.join(versions)}.")
 
 
-def run_part(name: str, is_smoke: bool, start: float) -> tuple[Blocks, bool]:
+def run_part(name: str, is_smoke: bool, start: float, models: list[Entry]) -> tuple[Blocks, bool]:
     """Returns the part's text, and whether it is complete."""
     report, end_seconds = PARTS[name]
+    if name == "published":
+        report = partial(report, entries=models)
     budget = Budget(MEASUREMENT_SECONDS * SLOW, start + end_seconds * SLOW)
     try:
         return report(budget, is_smoke), budget.failure_count == 0
@@ -80,8 +87,8 @@ def write_pages(results: dict[str, Blocks], folder: Path) -> None:
     def fill(match: re.Match[str]) -> str:
         name = match[1]
         lines = [line for part in ("machine", *PARTS) for line in results.get(part, {}).get(name, [])]
-        if lines and name == "headlines":
-            lines = HEADLINE_HEADER + lines
+        if name == "headlines":
+            lines = headlines.tabulate([headlines.Ratio(*fields) for fields in lines])
         text = "\n".join(x if x.startswith("|") else textwrap.fill(x, 120, break_on_hyphens=False) for x in lines)
         return f"<!-- {name} -->\n{text or 'Not measured for this version.'}\n<!-- end -->"
 
@@ -95,9 +102,13 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("parts", metavar="PART", nargs="*", help=", ".join(PARTS))
     parser.add_argument("--smoke", action="store_true", help="run a few small cases, and write the pages to build/bench/smoke")
+    parser.add_argument("--published", metavar="FILE", type=Path, help="the corpus of published models; without it, they are not measured")
     args = parser.parse_args()
     if unknown := set(args.parts) - set(PARTS):
         parser.error(f"unknown part {min(unknown)}; available: {', '.join(PARTS)}")
+    if "published" in args.parts and not args.published:
+        parser.error("the part published needs --published FILE")
+    models = load(args.published, []) if args.published else []
     folder = OUTPUT / "smoke" if args.smoke else OUTPUT
     saved = folder / f"{hashlib.sha256(Path(hs._core.__file__).read_bytes()).hexdigest()[:12]}.json"
     if args.parts and not saved.exists():
@@ -106,7 +117,7 @@ def main() -> int:
     folder.mkdir(parents=True, exist_ok=True)
     start, incomplete = time.monotonic(), []
     for name in [name for name in PARTS if name in (args.parts or PARTS)]:
-        results[name], is_complete = run_part(name, args.smoke, start)
+        results[name], is_complete = run_part(name, args.smoke, start, models)
         if not is_complete:
             incomplete.append(name)
         print(f"report: {name} ended at {time.monotonic() - start:.0f} s ({sum(os.times()[:4]):.0f} s of processor time)", flush=True)

@@ -11,8 +11,9 @@ from pathlib import Path
 from typing import NamedTuple
 
 import numpy as np
-from blocks import Blocks, format_header, format_headline, format_number, format_row, print_blocks
+from blocks import Blocks, format_header, format_number, format_row, print_blocks
 from budget import Budget, Failure
+from headlines import Ratio
 from house import ROOT, House
 from programs import measure_wall_time, open_house
 from scipy.integrate import solve_ivp
@@ -119,10 +120,7 @@ def report(budget: Budget, is_smoke: bool) -> Blocks:
         seconds[program], error = result
         lines.append(format_row(program.label, "≈" * (program.side < SIDE) + format_number(seconds[program]),
                                 f"{program.side**2:,}", f"< {ERROR_MIN}" if error < ERROR_MIN else f"{error:.0e}"))
-    headlines = {SPLINE: ("the two-stage problem above, 100 x 100 points", "a loop of SciPy's `odeint` (extrapolated)"),
-                 BOOST: ("the same", "a serial loop of Boost.odeint in C++")}
-    return {"two_stage": lines, "headlines": [format_headline(*texts, seconds[HILLSWEEP] / seconds[peer])
-                                              for peer, texts in headlines.items()]}
+    return {"two_stage": lines, "headlines": [Ratio("linear", "the two-stage problem", seconds[HILLSWEEP] / seconds[BOOST])]}
 
 
 if __name__ == "__main__":

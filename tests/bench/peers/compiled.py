@@ -1,9 +1,13 @@
 """Translates a model to C, and compiles it together with a solver's loop."""
 
 import ctypes
+import hashlib
+import resource
 import subprocess
-import tempfile
+import sys
 from collections.abc import Callable, Iterable
+from functools import cache
+from pathlib import Path
 from typing import Any
 
 import numpy as np
@@ -11,6 +15,7 @@ import sympy
 from peers.model import Model
 
 COMPILER = ("gcc", "-O3", "-march=native", "-fno-math-errno", "-shared", "-fPIC")
+CACHE = Path(sys.prefix, "compiled")  # in the environment that deploy/install-deps creates
 MACROS = """
 #include <math.h>
 #define EACH for (int i = 0; i < N; i++)
@@ -38,15 +43,31 @@ def write_function(name: str, expressions: list[Any]) -> str:
     return f"static inline void {name}(double t, const double *y, const double *p, double *restrict f) {{{body}}}\n"
 
 
+@cache
+def describe_compiler() -> bytes:
+    """Returns the predefined macros, which identify the compiler's version and the instruction set."""
+    return subprocess.check_output([*COMPILER, "-dM", "-E", "-xc", "/dev/null"])
+
+
+def compile_library(source: str, *flags: str) -> tuple[ctypes.CDLL, float]:
+    """Returns the library, which is cached, and the processor time that its compilation took."""
+    key = hashlib.sha256(repr([describe_compiler(), COMPILER, flags, source]).encode()).hexdigest()
+    library, record = CACHE / f"{key}.so", CACHE / f"{key}.seconds"
+    if not record.exists():
+        CACHE.mkdir(exist_ok=True)
+        before = resource.getrusage(resource.RUSAGE_CHILDREN)
+        subprocess.run([*COMPILER, "-xc", "-", "-o", library, *flags, "-lm"], input=source, text=True, check=True)
+        after = resource.getrusage(resource.RUSAGE_CHILDREN)
+        record.write_text(str(after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime))
+    return ctypes.CDLL(str(library)), float(record.read_text())
+
+
 def compile_solver(functions: dict[str, list[Any]], loop: str, size: int, macros: dict[str, object],
                    *flags: str) -> Callable[..., None]:
     """Returns the loop's function `solve`, which takes integers, floats and contiguous arrays."""
     definitions = "".join(f"#define {name} {value}\n" for name, value in macros.items())
     source = f"{MACROS}{definitions}enum {{ N = {size} }};\n"
     source += "".join(write_function(*item) for item in functions.items()) + loop
-    with tempfile.TemporaryDirectory() as folder:
-        command = [*COMPILER, "-xc", "-", "-o", f"{folder}/solver.so", *flags, "-lm"]
-        subprocess.run(command, input=source, text=True, check=True)
-        library = ctypes.CDLL(f"{folder}/solver.so")
+    library, _ = compile_library(source, *flags)
     convert = {int: ctypes.c_long, float: ctypes.c_double, np.ndarray: lambda x: ctypes.c_void_p(x.ctypes.data)}
     return lambda *arguments: library.solve(*(convert[type(x)](x) for x in arguments))

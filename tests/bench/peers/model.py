@@ -27,6 +27,8 @@ Array = NDArray[Any]
 Entry = dict[str, Any]
 
 SHAPE = (24, 16)
+SOLVED = (1, 4)  # the statuses "done" and "limited by round-off"
+SETUP_SPAN = 1e-12  # the time of a run over this fraction of the span counts as setup
 FUNCTIONS = ("sin", "cos", "exp", "log", "tanh", "cosh", "sqrt")
 
 

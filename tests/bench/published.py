@@ -1,0 +1,186 @@
+#!/usr/bin/python3
+"""Compares hillsweep with CVODE on published models, by their size.
+
+README.md describes the method, and peers/published_model.py the format of the corpus file.
+The exit status is 1 if a measurement or a point fails, or an error is understated."""
+
+import argparse
+import math
+import sys
+import warnings
+from collections.abc import Iterator
+from dataclasses import dataclass, field, replace
+from functools import partial
+from pathlib import Path
+from statistics import geometric_mean
+
+import hillsweep as hs
+import numpy as np
+from blocks import Blocks, format_header, format_number, format_row, print_blocks
+from budget import Budget, Failure
+from headlines import Ratio
+from peers.job_cvode import JobCvode
+from peers.model import SOLVED, Entry
+from peers.published_model import (
+    SCAN,
+    TOLERANCE,
+    Problem,
+    load,
+    make_instant,
+    make_long_run,
+    make_point,
+    make_scan,
+)
+from timing import time_briefly, time_call
+
+CASES = ONE_POINT, WHOLE_SCAN, LONG_RUN = "one point", f"{len(SCAN)} points", "long run"
+PEERS = DENSE, KLU = "dense", "KLU"
+SIZES = {"up to 8": range(9), "9 to 19": range(9, 20), "20 or more": range(20, sys.maxsize)}
+PEER_TOLERANCES = [TOLERANCE * 10 ** (-k / 2) for k in range(-2, 17)]
+SAMPLE_SECONDS, SAMPLE_MIN = 0.05, 4  # a slower peer is timed on a sample of at least so many points
+FAULTS = FAILED, INFINITE, INACCURATE, UNDERSTATED = (
+    "a failed point", "an infinite error estimate", "a true error above the tolerance", "a true error above its estimate")
+
+
+@dataclass
+class Run:
+    ratios: dict[str, float] = field(default_factory=dict)  # of hillsweep's time to each peer's
+    seconds: float = math.nan  # of hillsweep
+    sampled: set[str] = field(default_factory=set)  # the peers whose times are extrapolated
+    faults: list[str] = field(default_factory=list)  # of hillsweep's result
+
+    def format(self) -> str:
+        ratios = [f"{'≈' * (peer in self.sampled)}{format_number(x)} x {peer}" for peer, x in self.ratios.items()]
+        return ", ".join([f"{format_number(1e3 * self.seconds)} ms", *ratios, *self.faults])
+
+
+@dataclass
+class Row:
+    name: str
+    states: int
+    setup_seconds: list[float] = field(default_factory=list)  # of hillsweep, and of each peer's compilation
+    runs: dict[str, Run] = field(default_factory=lambda: {case: Run() for case in CASES})
+    failure: Failure | None = None  # of the measurement
+
+    def format(self) -> str:
+        cells = [f"{case}: {run.format()}" for case, run in self.runs.items()]
+        return format_row(self.name, f"{self.states} states", *cells, self.failure or "done")
+
+
+def find_faults(problem: Problem, result: hs.Points) -> list[str]:
+    if not np.isin(result.status, SOLVED).all():
+        return [FAILED]
+    values, errors = (np.stack(list(arrays.values()), -1) for arrays in (result, result.error))
+    values, stated = values[problem.checked], problem.select_times(errors[problem.checked])
+    found = {INFINITE: np.isinf(errors).any(), INACCURATE: not problem.is_accurate(values),
+             UNDERSTATED: np.any(problem.find_distances(values) > stated)}
+    return [fault for fault in found if found[fault]]
+
+
+def tune_peer(problem: Problem, peer: JobCvode) -> tuple[float, int] | None:
+    """Returns the seconds for all points at the loosest sufficient tolerance, and the number of points timed."""
+    total = len(problem.points)
+    for tolerance in PEER_TOLERANCES:
+        solve = partial(peer, times=problem.times, tolerance=tolerance)
+        seconds, solution = time_call(solve, problem.points[problem.checked])
+        if not problem.is_accurate(solution):
+            continue
+        count = min(total, max(SAMPLE_MIN, int(SAMPLE_SECONDS * len(solution) / seconds)))
+        sample = problem.points[(2 * np.arange(count) + 1) * total // (2 * count)]
+        seconds, solution = time_briefly(solve, sample)
+        if np.isfinite(solution).all():
+            return seconds * total / count, count
+    return None
+
+
+def compare(problem: Problem, peers: dict[str, JobCvode]) -> Run:
+    seconds, result = time_briefly(problem.prepare())
+    run = Run(seconds=seconds, faults=find_faults(problem, result))
+    for name, peer in peers.items():
+        if FAILED not in run.faults and (tuned := tune_peer(problem, peer)):
+            peer_seconds, count = tuned
+            run.ratios[name] = seconds / peer_seconds
+            if count < len(problem.points):
+                run.sampled.add(name)
+    return run
+
+
+def measure_stages(entry: Entry, row: Row) -> Iterator[Row]:
+    """Yields the row again whenever it has gained results."""
+    warnings.simplefilter("ignore")  # about limited and failed points
+    peers = {name: JobCvode(entry, is_sparse=name == KLU) for name in PEERS}
+    scan = make_scan(entry)
+    point = make_point(scan)
+    instant = make_instant(point)
+    row.setup_seconds = [time_briefly(lambda: instant.prepare()())[0], *(peer.compile_seconds for peer in peers.values())]
+    for case, problem in (ONE_POINT, point), (WHOLE_SCAN, scan):
+        row.runs[case] = compare(problem, peers)
+        yield row
+    if long_run := make_long_run(point, peers[KLU]):
+        row.runs[LONG_RUN] = compare(long_run, peers)
+    else:
+        del row.runs[LONG_RUN]
+    yield row
+
+
+def measure(budget: Budget, entry: Entry) -> Row:
+    row = Row(entry["id"], len(entry["job"]["start"]))
+    stages, failure = budget.collect(measure_stages, entry, row)
+    row = replace(stages[-1] if stages else row, failure=failure)
+    print(row.format(), file=sys.stderr, flush=True)
+    return row
+
+
+def summarize(runs: list[Run], peer: str) -> tuple[str, str]:
+    """Returns the cells of the geometric mean and of the worst case."""
+    ratios = [run.ratios[peer] for run in runs if peer in run.ratios]
+    if not ratios:
+        return "-", "-"
+    mark = "≈" * any(peer in run.sampled for run in runs)
+    remark = f" ({len(ratios)} of {len(runs)})" * (len(ratios) < len(runs))
+    return f"**{mark}{format_number(geometric_mean(ratios))}**{remark}", mark + format_number(max(ratios))
+
+
+def tabulate(rows: list[Row]) -> list[str]:
+    groups = {label: [row for row in rows if row.states in sizes] for label, sizes in SIZES.items()}
+    lines = format_header("case", "states", "models", DENSE, "worst", KLU, "worst")
+    for case in CASES:
+        for label, group in groups.items():
+            if runs := [row.runs[case] for row in group if case in row.runs]:
+                lines.append(format_row(case, label, len(runs), *summarize(runs, DENSE), *summarize(runs, KLU)))
+    lines += ["", *format_header("states", "hillsweep's setup, ms", *(f"compilation for {peer}, ms" for peer in PEERS))]
+    for label, group in groups.items():
+        if seconds := [row.setup_seconds for row in group if row.setup_seconds]:
+            lines.append(format_row(label, *(1e3 * geometric_mean(column) for column in zip(*seconds, strict=True))))
+    counts = ", ".join(f"{count_models(rows, fault)} with {fault}" for fault in FAULTS)
+    failures = "".join(f" {row.name} is incomplete ({row.failure})." for row in rows if row.failure)
+    return [*lines, "", f"Among the {len(rows)} models, hillsweep has {counts}.{failures}"]
+
+
+def count_models(rows: list[Row], fault: str) -> int:
+    return sum(any(fault in run.faults for run in row.runs.values()) for row in rows)
+
+
+def report(budget: Budget, is_smoke: bool, entries: list[Entry]) -> Blocks:
+    if not entries:
+        return {"published": ["Not measured, because no corpus was given."]}
+    rows = [measure(budget, entry) for entry in (entries[:2] if is_smoke else entries)]
+    ratios = [Ratio("published", f"{row.states} states, {case}", max(run.ratios.values(), default=math.nan), case == WHOLE_SCAN)
+              for row in rows for case, run in row.runs.items()]
+    return {"published": tabulate(rows), "headlines": ratios}
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("corpus", metavar="FILE", type=Path)
+    parser.add_argument("--only", metavar="TEXT", nargs="+", default=[], help="the models whose identifiers end in a TEXT")
+    parser.add_argument("--seconds", type=float, default=90, help="the wall time allowed for each model")
+    args = parser.parse_args()
+    budget = Budget(args.seconds)
+    rows = [measure(budget, entry) for entry in load(args.corpus, args.only)]
+    print_blocks({"published": tabulate(rows)})
+    return int(budget.failure_count + count_models(rows, FAILED) + count_models(rows, UNDERSTATED) > 0)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
