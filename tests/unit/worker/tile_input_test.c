@@ -1,4 +1,5 @@
 /* A tile's input: how a worker asks for it, and how pieces of the tile use it. */
+#include "common/protocol/link.h"
 #include "common/simd/crc32c.h"
 #include "worker/compute/tile_input.h"
 #include "worker/session/inputs.h"
@@ -70,7 +71,7 @@ static void receive_byte(struct inputs *queue, uint64_t uid, uint32_t offset, co
 {
     const struct wire_msg part = {.tag = uid,
                                   .input = {.offset = offset, .total = 2, .data = {byte, 1}}};
-    inputs_receive(queue, &part, 0);
+    inputs_receive(queue, &part);
 }
 
 static void test_lost_and_repeated_parts_keep_the_order_of_tasks(void **state)
@@ -82,18 +83,18 @@ static void test_lost_and_repeated_parts_keep_the_order_of_tasks(void **state)
     inputs_add(&queue, task, 7, true);
     inputs_add(&queue, task_create(TASK_SOLVE, NULL), 8, false);
     assert_true(inputs_next_request(&queue, 0, &request));
-    assert_false(inputs_next_request(&queue, 999, &request));
-    assert_true(inputs_next_request(&queue, 1000, &request));
+    assert_false(inputs_next_request(&queue, LINK_REPEAT_MS - 1, &request));
+    assert_true(inputs_next_request(&queue, LINK_REPEAT_MS, &request));
     receive_byte(&queue, 8, 0, "x"); /* of another job with the same number */
     receive_byte(&queue, 7, 0, "a");
     receive_byte(&queue, 7, 0, "a");
-    assert_null(inputs_take_ready(&queue));
-    assert_true(inputs_next_request(&queue, 1000, &request));
+    assert_null(inputs_peek_ready(&queue));
+    assert_true(inputs_next_request(&queue, LINK_REPEAT_MS, &request));
     assert_int_equal(request.input.offset, 1);
     receive_byte(&queue, 7, 1, "b");
-    assert_ptr_equal(inputs_take_ready(&queue), task);
+    assert_ptr_equal(inputs_peek_ready(&queue), task);
     assert_string_equal(buf_text(&task->input), "ab");
-    task_destroy(task);
+    task_destroy(inputs_remove(&queue, 0));
     inputs_fini(&queue);
 }
 
