@@ -1,6 +1,7 @@
 /* See line.h. */
 #include "client/plot/line.h"
 
+#include "client/plot/scatter.h"
 #include "common/base/buf.h"
 #include <math.h>
 #include <stdlib.h>
@@ -9,7 +10,7 @@
 static const struct rgb BLUE = {0x1f, 0x5f, 0xa8}, PALE = {0xa9, 0xc6, 0xe3},
                         GREY = {0xcc, 0xcc, 0xcc};
 
-enum { RIGHT = 30 };
+enum { RIGHT = 30, STROKED_DOTS_MAX = 20000 }; /* cairo takes 1.7 kB for each dot */
 #define MARGIN 0.04 /* of the height, above and below the line */
 #define FAR    1e3 /* heights: a line may leave the picture, but not the range of cairo's numbers */
 
@@ -127,11 +128,38 @@ static void draw_pieces(const struct line *l, const struct frame *f, struct cont
     contour_fini(pieces);
 }
 
+/* Draws many dots as an image. */
+static void draw_cloud(const struct line *l, struct canvas *canvas, const struct frame_page *page,
+                       const struct frame_names *names)
+{
+    const bool swaps = l->transposed;
+    struct contour bars = {0};
+    struct scatter s;
+    scatter_init(&s, page, swaps ? &l->y_scale : &l->x_scale, swaps ? &l->x_scale : &l->y_scale,
+                 canvas_sharpness(canvas), l->count);
+    for (size_t i = 0; i < l->count; i++)
+        scatter_add(&s, swaps ? l->y[i] : l->x[i], swaps ? l->x[i] : l->y[i]);
+    line_trace_errors(l, swaps ? s.height : s.width, swaps ? s.width : s.height, &bars);
+    if (swaps)
+        contour_transpose(&bars);
+    for (size_t i = 0; i + 1 < bars.count; i += 2) {
+        const struct contour_point *end = &bars.points[i];
+        scatter_add_bar(&s, end[0].x, end[0].y, end[1].x, end[1].y);
+    }
+    scatter_draw(&s, canvas, names);
+    contour_fini(&bars);
+    scatter_fini(&s);
+}
+
 void line_draw(const struct line *l, struct canvas *canvas, const struct frame_page *page,
                const struct frame_names *names)
 {
     struct contour pieces = {0};
     struct frame f;
+    if (l->is_dotted && l->count > STROKED_DOTS_MAX) {
+        draw_cloud(l, canvas, page, names);
+        return;
+    }
     frame_init(&f, canvas, page, RIGHT, l->transposed ? &l->y_scale : &l->x_scale,
                l->transposed ? &l->x_scale : &l->y_scale);
     double across = f.area.w * canvas_sharpness(canvas), up = f.area.h * canvas_sharpness(canvas);

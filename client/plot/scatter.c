@@ -5,7 +5,8 @@
 
 #include <math.h>
 
-static const struct rgb INK = {0x0b, 0x2a, 0x55}, PAPER = {0xff, 0xff, 0xff};
+static const struct rgb INK = {0x0b, 0x2a, 0x55}, PAPER = {0xff, 0xff, 0xff},
+                        BAR = {0xa9, 0xc6, 0xe3};
 
 enum { RIGHT = 30, FEW_DOTS = 3000 };
 #define SMALL_DOT   1.0 /* units */
@@ -24,6 +25,7 @@ void scatter_init(struct scatter *s, const struct frame_page *page, const struct
                           .height = (size_t)fmax(1, area.h * sharpness),
                           .dot = (size_t)fmax(1, round(size))};
     s->count = mem_alloc(s->width * s->height, sizeof *s->count);
+    s->has_bar = mem_alloc(s->width * s->height, sizeof *s->has_bar);
     s->column_gap = mem_alloc(s->width, sizeof *s->column_gap);
     s->row_gap = mem_alloc(s->height, sizeof *s->row_gap);
 }
@@ -31,6 +33,7 @@ void scatter_init(struct scatter *s, const struct frame_page *page, const struct
 void scatter_fini(struct scatter *s)
 {
     mem_free(s->count);
+    mem_free(s->has_bar);
     mem_free(s->column_gap);
     mem_free(s->row_gap);
     *s = (struct scatter){0};
@@ -53,6 +56,15 @@ void scatter_add(struct scatter *s, double x, double y)
             s->count[row * s->width + column] += s->count[row * s->width + column] < UINT32_MAX;
 }
 
+void scatter_add_bar(struct scatter *s, double left, double bottom, double right, double top)
+{
+    const size_t last_row = first_pixel(1 - bottom, s->height, 1);
+    const size_t last_column = first_pixel(right, s->width, 1);
+    for (size_t row = first_pixel(1 - top, s->height, 1); row <= last_row; row++)
+        for (size_t column = first_pixel(left, s->width, 1); column <= last_column; column++)
+            s->has_bar[row * s->width + column] = true;
+}
+
 void scatter_add_gap(struct scatter *s, enum scatter_gap gap, double low, double high,
                      bool transposed)
 {
@@ -71,7 +83,7 @@ static struct rgb choose_background(const struct scatter *s, size_t column, size
         return COLOUR_FAILED;
     if (s->column_gap[column] == SCATTER_NOT_DONE || s->row_gap[row] == SCATTER_NOT_DONE)
         return legend_pattern(LEGEND_NOT_DONE, COLOUR_NOT_DONE, column, s->height - 1 - row, unit);
-    return PAPER;
+    return s->has_bar[row * s->width + column] ? BAR : PAPER;
 }
 
 static uint8_t blend(uint8_t paper, uint8_t ink, double opacity)

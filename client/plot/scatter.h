@@ -15,6 +15,7 @@ struct scatter {
     struct scale x, y;
     size_t width, height, dot;     /* in pixels */
     uint32_t *count;               /* [height][width], the first row on top */
+    bool *has_bar;                 /* [height][width] an error bar covers the pixel */
     uint8_t *column_gap, *row_gap; /* [width], [height] of enum scatter_gap */
     uint64_t gaps[SCATTER_GAPS];   /* grid points, for the legend */
 };
@@ -26,6 +27,9 @@ void scatter_fini(struct scatter *s);
 
 /* Ignores a dot that is outside the scales or not a number. */
 void scatter_add(struct scatter *s, double x, double y);
+
+/* Adds a horizontal or vertical error bar behind the dots. Its ends are fractions of the axes. */
+void scatter_add_bar(struct scatter *s, double left, double bottom, double right, double top);
 
 /* Marks a grid point by a band across the figure, at least one pixel wide. [low, high] is its part
  * of [0, 1] along the horizontal axis, or along the vertical one if `transposed`. */

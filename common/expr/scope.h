@@ -32,11 +32,11 @@ node_id scope_parse(const char *text, const struct expr_scope *scope, struct exp
                     struct err *err);
 
 struct expr_summary {
-    uint64_t uses; /* bit i: variable i appears */
+    uint64_t uses; /* bit i: variable i appears, for i < 64 */
     double value;  /* NaN if it needs values that were not given */
 };
 
-/* Parses a text of at most 64 variables and evaluates it. `values` may be NULL. */
+/* Parses a text and evaluates it. `values` may be NULL. */
 int scope_evaluate(const char *text, const struct expr_scope *scope, const double *values,
                    struct expr_summary *out, struct err *err);
 

@@ -137,3 +137,13 @@ bool expr_mentions(const char *text, const char *name)
             return true;
     return false;
 }
+
+bool expr_mentions_as(const char *text, const char *name, bool is_call)
+{
+    for (struct expr_word w = expr_word_next(text); w.len > 0; w = expr_word_next(w.at + w.len)) {
+        const char *next = w.at + w.len;
+        if (expr_word_is(w, name) && (next[strspn(next, " \t\r\n")] == '(') == is_call)
+            return true;
+    }
+    return false;
+}

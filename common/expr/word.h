@@ -33,4 +33,7 @@ bool expr_is_name(const char *text);
 /* Whether the text contains the name as a whole word. */
 bool expr_mentions(const char *text, const char *name);
 
+/* The same, but counts only the places where "(" follows, or only the others. */
+bool expr_mentions_as(const char *text, const char *name, bool is_call);
+
 #endif

@@ -111,14 +111,8 @@ static int read_rows(struct job_reader *r, const struct json *v)
     int rc = job_read_table(r, v, &(struct job_key)OUTSIDE_KEY);
     r->job = job;
     rows->names = (struct expr_names){0};
-    if (rc == 0 && rows->drive_warning != NULL) {
-        struct buf all = {0};
-        if (job->drive_warning != NULL)
-            buf_printf(&all, "%s. ", job->drive_warning);
-        buf_str(&all, rows->drive_warning);
-        mem_free(job->drive_warning);
-        job->drive_warning = buf_take(&all);
-    }
+    if (rc == 0 && rows->drive_warning != NULL)
+        job_add_warning(job, rows->drive_warning);
     return rc;
 }
 

@@ -73,7 +73,8 @@ static int load_table(const char *folder, const struct table_request *request, s
     buf_printf(&text, "%s, ", request->name);
     table_describe(&table, &text);
     job->drive_file = buf_take(&text);
-    job->drive_warning = table.warning.len > 0 ? buf_take(&table.warning) : NULL;
+    if (table.warning.len > 0)
+        job_add_warning(job, buf_text(&table.warning));
     job->table_t = table.t;
     job->table_w = table.w;
     job->table_count = table.count;

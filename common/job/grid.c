@@ -188,7 +188,11 @@ int job_find_axes(struct job_reader *r, const struct json *root)
         if (job_is_remark(v))
             continue;
         if (axes++ == limit) {
-            job_refuse_key(r, v, "the grid has too many axes; the limit is %zu", limit);
+            if (r->points && limit < JOB_GRID_AXES_MAX - 1)
+                job_refuse_key(r, v, "the job has more than %d axes and columns of \"points\"",
+                               JOB_AXES_MAX);
+            else
+                job_refuse_key(r, v, "the grid has too many axes; the limit is %zu", limit);
             return err_hint(r->err, "give some parameters a fixed value in \"let\" instead");
         }
         if (is_fixed(r, json_key(v)))

@@ -37,6 +37,7 @@ struct job_reader {
     struct err *err;
     struct parameter_table *points;   /* owned until job_settle_points */
     struct buf ignored_columns;       /* of "points": their names, for a message */
+    bool has_given_points;            /* `points` was set beforehand, and the key is not read */
     const char *folder;               /* of w.file, or NULL */
     double step;                      /* of w.file; 0: not given */
     const double *data;               /* the doubles of a document; NULL when a text is read */
@@ -124,6 +125,18 @@ const char *job_show(double x, char out[NUMBER_TEXT]);
 int job_read_points(struct job_reader *r, const struct json *v); /* fills r->points */
 /* Replaces r->job, the complete base job, with the job that has the points. */
 int job_settle_points(struct job_reader *r, const struct json *v);
+
+/* ---- hidden_names.c ---- */
+
+/* Returns what a name means unless the job defines it, such as "the imaginary unit", or NULL. */
+const char *hidden_names_describe(const char *name);
+/* Warns of each column of r->points that has such a name, if the job is also valid without it. */
+void hidden_names_warn(struct job_reader *r, const struct json *root);
+
+/* ---- job.c ---- */
+
+/* Appends a sentence to drive_warning. */
+void job_add_warning(struct job *job, const char *text);
 
 /* ---- grid.c ---- */
 

@@ -166,3 +166,13 @@ size_t job_tile_points(const struct job *job, uint32_t tile)
     struct job_tile t = job_tile(job, tile);
     return (t.row1 - t.row0) * (t.column1 - t.column0);
 }
+
+void job_add_warning(struct job *job, const char *text)
+{
+    struct buf all = {0};
+    if (job->drive_warning != NULL)
+        buf_printf(&all, "%s. ", job->drive_warning);
+    buf_str(&all, text);
+    mem_free(job->drive_warning);
+    job->drive_warning = buf_take(&all);
+}

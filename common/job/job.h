@@ -34,7 +34,7 @@
 #define JOB_NAMES_OWN_MAX    64 /* of "let" */
 #define JOB_LET_MAX          32768 /* the same, with "equations" */
 #define JOB_GRID_AXES_MAX    6
-#define JOB_AXES_MAX         32           /* of a plan (job_parse_plan) */
+#define JOB_AXES_MAX         64           /* of a plan, or with the columns of "points" */
 #define JOB_VARIABLES_MAX    12           /* of a background */
 #define JOB_AXIS_MAX         (1u << 22)   /* values of one axis */
 #define JOB_TIMES_MAX        (1u << 17)   /* times of z */
@@ -147,12 +147,12 @@ struct job {
     struct job_number
         *numbers;        /* these have the values here that they take at the last values of */
     size_t number_count; /* all axes, for checks and sizes; the model has the others */
-    uint32_t outer;      /* bits: axes on which a number depends */
+    uint64_t outer;      /* bits: axes on which a number depends */
     bool y_t_left_out, w_t_left_out; /* then they follow from what may depend on axes */
     struct job_output *outputs;
     size_t output_count;
     bool has_series;
-    uint32_t time_axes; /* bits: the axes on which the times of the series depend */
+    uint64_t time_axes; /* bits: the axes on which the times of the series depend */
     double last_time;   /* the latest time that an output asks for (times[0] when none does) */
     size_t stop_count;  /* how many values at a time the outputs ask for */
     bool reduces;       /* one asks for what happens on the way: max(abs(z)), first(z > 1) */

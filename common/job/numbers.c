@@ -67,7 +67,7 @@ int job_read_number(struct job_reader *r, const struct json *v, double *out)
     }
     scope_evaluate(text, &scope, r->last, &e, NULL);
     *out = e.value;
-    r->job->outer |= (uint32_t)e.uses;
+    r->job->outer |= e.uses;
     for (size_t axis = r->job->axis_count; axis-- > 0;)
         if (e.uses >> axis & 1)
             return take_varying(r, v, axis, *out, text);

@@ -1,6 +1,7 @@
 /* See internal.h: the outputs of a job. */
 #include "common/job/system.h"
 
+#include "common/job/parameter_table.h"
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
@@ -35,7 +36,8 @@ static int check_capitals(struct job_reader *r, const struct json *v, const char
     const struct job *job = r->job;
     const char *same = NULL;
     for (size_t i = 0; i < job->axis_count; i++)
-        same = strcasecmp(name, job->axis[i].name) == 0 ? job->axis[i].name : same;
+        if (parameter_table_find(r->points, job->axis[i].name) < 0) /* a column has no file */
+            same = strcasecmp(name, job->axis[i].name) == 0 ? job->axis[i].name : same;
     for (size_t i = 0; i < job->output_count; i++)
         same = strcasecmp(name, job->outputs[i].name) == 0 ? job->outputs[i].name : same;
     if (!same || job_has_hill_axes(job))
@@ -55,6 +57,11 @@ static int check_field_name(struct job_reader *r, const struct json *v)
             job_refuse(r, v, "the output \"%s\" is listed twice", name);
             return err_hint(r->err, "remove one of the two");
         }
+    if (parameter_table_find(r->points, name) >= 0 && hidden_names_describe(name)) {
+        job_refuse_key(r, v, "the column \"%s\" of \"points\" hides %s", name,
+                       hidden_names_describe(name));
+        return err_hint(r->err, "remove that column from the table, or rename it");
+    }
     if (is_taken(r->job, name)) {
         job_refuse_key(r, v, "the name \"%s\" is reserved and cannot be used for an output", name);
         return err_hint(r->err, "choose another name, such as \"%s_out\"", name);

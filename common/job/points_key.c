@@ -1,5 +1,5 @@
 /* Reads the key "points" (parameter_table.h) in its three forms: lists by name, the name of a text
- * file, or a .npy file with the names of its columns. The canonical text has the third form, with
+ * file, or a file with the names of its columns. The canonical text has the third form, with
  * further keys that let it be parsed without the file. */
 #include "common/job/internal.h"
 
@@ -29,27 +29,33 @@ static bool holds_expressions(const struct json *member)
 static bool mentions(const struct json *v, const char *name)
 {
     if (json_string(v) != NULL)
-        return expr_mentions(json_string(v), name);
+        return expr_mentions_as(json_string(v), name, false);
     for (const struct json *member = json_first(v); member != NULL; member = json_next(member))
         if (holds_expressions(member) && mentions(member, name))
             return true;
     return false;
 }
 
-/* Decides from the text alone, because an unused column may hold anything and have any name. */
+/* Decides from the text alone, because an unused column may hold anything and have any name.
+ * A call such as step(t) is no use of a column. */
 static bool is_used(const void *root, const char *name)
 {
     const struct json *z = json_get(root, "z");
     const bool is_hill = z != NULL && json_get(z, "ddz") == NULL;
     if (is_hill && (strcmp(name, "q") == 0 || strcmp(name, "a") == 0))
         return true;
-    return job_is_name(name) && mentions(root, name);
+    return expr_is_name(name) && mentions(root, name);
 }
 
 /* v is the place of the name in the job. */
 static int add_column(struct job_reader *r, const struct json *v, const char *name)
 {
     struct parameter_table *table = r->points;
+    if (strlen(name) > JOB_FIELD_MAX) {
+        job_refuse_key(r, v, "the name of the column \"%s\" has %zu bytes; the limit is %d", name,
+                       strlen(name), JOB_FIELD_MAX);
+        return err_hint(r->err, "shorten it in the table and in the job");
+    }
     if (job_check_name_text(r, v, name) != 0)
         return -1;
     if (job_names_find(r->job->names, name) != NULL) {
@@ -147,29 +153,51 @@ static int load_file(const char *folder, const struct named_columns_request *req
     return rc;
 }
 
-/* v is the key "points". `names` are those of the columns of a .npy file, or NULL. */
+struct file_context {
+    struct job_reader *reader;
+    const struct json *points;
+    bool has_refused; /* a name, with the error in the reader */
+};
+
+static bool is_wanted(void *context, const char *name)
+{
+    const struct file_context *c = context;
+    return is_used(json_parent(c->points), name);
+}
+
+static bool accept_column(void *context, const char *name)
+{
+    struct file_context *c = context;
+    c->has_refused = add_column(c->reader, c->points, name) != 0;
+    return !c->has_refused;
+}
+
+/* v is the key "points". `names` are those of the columns of a file without a header, or NULL. */
 static int read_file(struct job_reader *r, const struct json *v, const struct json *file,
                      const struct json *names)
 {
+    struct file_context context = {.reader = r, .points = v};
     struct named_columns_request request = {.file_name = json_string(file),
-                                            .is_wanted = is_used,
-                                            .arg = json_parent(v),
-                                            .rows_max = PARAMETER_TABLE_ROWS_MAX};
+                                            .is_wanted = is_wanted,
+                                            .accept = accept_column,
+                                            .context = &context,
+                                            .rows_max = PARAMETER_TABLE_ROWS_MAX,
+                                            .numbers_max = PARAMETER_TABLE_SIZE_MAX};
     struct named_columns found = {0};
     struct err err = {0};
     for (const struct json *m = names ? json_first(names) : NULL; m != NULL; m = json_next(m))
-        request.array_names[request.array_columns++] = json_string(m);
-    int rc = load_file(r->folder, &request, &found, &err);
+        request.names[request.name_count++] = json_string(m);
+    const int rc = load_file(r->folder, &request, &found, &err);
     r->points->values = (double *)(void *)found.values.data;
     r->points->row_count = found.row_count;
     r->ignored_columns = found.ignored;
-    if (rc != 0) {
-        job_refuse(r, file, "%s", err.text);
-        return err_hint(r->err, "%s", err.hint);
-    }
-    for (size_t i = 0; rc == 0 && i < found.column_count; i++)
-        rc = add_column(r, v, found.name[i]);
-    return rc;
+    if (found.warning.len > 0)
+        job_add_warning(r->job, buf_text(&found.warning));
+    buf_fini(&found.warning);
+    if (rc == 0 || context.has_refused)
+        return rc;
+    job_refuse(r, file, "%s", err.text);
+    return err_hint(r->err, "%s", err.hint);
 }
 
 /* ---- the object that names a file ---- */
@@ -188,7 +216,7 @@ static int check_names(struct job_reader *r, const struct json *v)
     if (names == json_length(v) && names > 0 && names <= NAMED_COLUMNS_MAX)
         return 0;
     job_refuse(r, v, "\"columns\" must be a list of 1 to %d names", NAMED_COLUMNS_MAX);
-    return err_hint(r->err, "name each column of the array, as in [\"c\", \"k\"]");
+    return err_hint(r->err, "name each column of the file, as in [\"c\", \"k\"]");
 }
 
 static const struct job_key file_keys[] = {
@@ -208,7 +236,9 @@ static int read_description(struct job_reader *r, const struct json *v)
     const struct json *names = json_get(v, "columns"), *first = json_get(v, "first_row");
     const int64_t rows = json_get_integer(v, "rows", 0), crc = json_get_integer(v, "crc32c", -1);
     if (names == NULL || first == NULL || json_length(first) != json_length(names) || rows < 1 ||
-        rows > PARAMETER_TABLE_ROWS_MAX || crc < 0 || crc > UINT32_MAX)
+        rows > PARAMETER_TABLE_ROWS_MAX ||
+        (uint64_t)rows * json_length(names) > PARAMETER_TABLE_SIZE_MAX || crc < 0 ||
+        crc > UINT32_MAX)
         return job_refuse(r, v, "the stored description of the table is damaged");
     table->row_count = (size_t)rows;
     table->crc = (uint32_t)crc;
@@ -236,6 +266,8 @@ static int describe_values(struct job_reader *r, const struct json *v)
 int job_read_points(struct job_reader *r, const struct json *v)
 {
     const bool names_file = json_get_string(v, "file", NULL) != NULL;
+    if (r->has_given_points)
+        return 0;
     r->points = mem_alloc(1, sizeof *r->points);
     if (names_file && job_read_keys(r, v, &file_level) != 0)
         return -1;
@@ -262,12 +294,10 @@ static bool uses_axis_name(const struct job *job)
 static void warn_of_ignored(struct job_reader *r)
 {
     struct buf text = {0};
-    if (r->job->drive_warning != NULL)
-        buf_printf(&text, "%s. ", r->job->drive_warning);
     buf_printf(&text, "the job does not use these columns of \"points\", so they are ignored: %s",
                buf_text(&r->ignored_columns));
-    mem_free(r->job->drive_warning);
-    r->job->drive_warning = buf_take(&text);
+    job_add_warning(r->job, buf_text(&text));
+    buf_fini(&text);
 }
 
 int job_settle_points(struct job_reader *r, const struct json *v)
@@ -286,6 +316,8 @@ int job_settle_points(struct job_reader *r, const struct json *v)
             return err_hint(r->err, "rescale time in the equations, or request values at single "
                                     "times, which may depend on columns");
         }
+    if (r->points->values != NULL) /* the table is not just described */
+        hidden_names_warn(r, json_parent(v));
     if (r->ignored_columns.len > 0)
         warn_of_ignored(r);
     r->job = parameter_table_create_job(r->points, r->job);

@@ -300,6 +300,7 @@ static int build_model(struct job_reader *r, const struct json *output)
                                         .period = s->period,
                                         .parameter = parameters,
                                         .parameter_count = job->axis_count,
+                                        .fixed_count = r->fixed.count,
                                         .table = tables,
                                         .table_count = s->data_count,
                                         .event = job->events,

@@ -81,7 +81,7 @@ struct model_times_text job_describe_times(const struct job *job);
 /* Sets job->times to the model's times at the last values of the axes, and checks their order. */
 int job_settle_times(struct job_reader *r, const struct json *t);
 /* Returns the axes on which the model's times depend, as bits. */
-uint32_t job_system_time_axes(const struct job *job);
+uint64_t job_system_time_axes(const struct job *job);
 /* As job_times_write, for a job whose times depend on axes. */
 void job_system_times_write(const struct job *job, double *out);
 

@@ -185,14 +185,14 @@ int job_settle_times(struct job_reader *r, const struct json *t)
     return job_system_time_axes(r->job) == 0 ? check_order(r, t) : 0; /* else point by point */
 }
 
-uint32_t job_system_time_axes(const struct job *job)
+uint64_t job_system_time_axes(const struct job *job)
 {
     const struct expr_graph *g = &job->model->graph;
     bool *is_used = find_time_nodes(job->model);
-    uint32_t axes = 0;
+    uint64_t axes = 0;
     for (size_t n = 0; n < g->count; n++)
         if (is_used[n] && g->node[n].op == NODE_PARAMETER && g->node[n].index < job->axis_count)
-            axes |= 1U << g->node[n].index;
+            axes |= UINT64_C(1) << g->node[n].index;
     mem_free(is_used);
     return axes;
 }

@@ -175,6 +175,14 @@ void cells_cut_head(const struct line *line, enum separator separator, struct ce
 
 /* ---- what is in them ---- */
 
+size_t cells_count_used(const struct cells *cells)
+{
+    size_t count = cells->count;
+    while (count > 0 && cells->all[count - 1].len == 0)
+        count--;
+    return count;
+}
+
 bool cell_is(const struct cell *c, const char *word)
 {
     return strlen(word) == c->len && strncasecmp(c->at, word, c->len) == 0;

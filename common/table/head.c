@@ -3,6 +3,7 @@
 #include "common/table/internal.h"
 #include "common/base/number.h"
 #include "common/base/shortest.h"
+#include "common/table/names.h"
 
 #include <ctype.h>
 #include <math.h>
@@ -28,26 +29,6 @@ static void copy_text(char out[TABLE_NAME], const char *at, size_t len)
     out[len] = '\0';
 }
 
-static bool is_bracketed(const struct cell *c)
-{
-    return c->len > 1 && ((c->at[0] == '(' && c->at[c->len - 1] == ')') ||
-                          (c->at[0] == '[' && c->at[c->len - 1] == ']'));
-}
-
-static bool is_unit(const struct cell *c)
-{
-    static const char *const units[] = {
-        "s",   "sec", "second", "seconds",  "ms",     "us",    "\xC2\xB5s", "\xCE\xBCs", "ns",
-        "min", "h",   "hz",     "v",        "volt",   "volts", "mv",        "uv",        "kv",
-        "a",   "ma",  "ua",     "amp",      "ampere", "ohm",   "w",         "mw",        "k",
-        "db",  "rad", "deg",    "m",        "mm",     "um",    "nm",        "cm",        "m/s",
-        "g",   "n",   "pa",     "sequence", "-",      "a.u.",  "au",        "1",         "unknown"};
-    for (size_t i = 0; i < sizeof units / sizeof units[0]; i++)
-        if (cell_is(c, units[i]))
-            return true;
-    return is_bracketed(c);
-}
-
 static size_t count_used(const struct layout *l)
 {
     size_t used = l->column_count;
@@ -56,79 +37,12 @@ static size_t count_used(const struct layout *l)
     return used;
 }
 
-/* R and pandas count rows in a first column that has no name. */
-static void shift_names(struct cells *cells, const struct layout *l)
-{
-    size_t used = count_used(l);
-    if (used < 3 || cells->count != used - 1 || !l->columns[0].counts)
-        return;
-    memmove(&cells->all[1], &cells->all[0], cells->count * sizeof cells->all[0]);
-    cells->all[0].len = 0;
-    cells->count++;
-}
-
-size_t head_number_length(const struct cell *text, size_t number)
-{
-    static const char *const forms[][2] = {
-        {"", ":"}, {"[", "]="}, {"[", "]:"}, {"[", "]"}, {"(", ")"}};
-    for (size_t i = 0; i < sizeof forms / sizeof *forms; i++) {
-        char prefix[32];
-        size_t len =
-            (size_t)snprintf(prefix, sizeof prefix, "%s%zu%s", forms[i][0], number, forms[i][1]);
-        if (len >= text->len || memcmp(text->at, prefix, len) != 0)
-            continue;
-        while (len < text->len && text->at[len] == ' ')
-            len++;
-        return len < text->len && !isdigit((unsigned char)text->at[len]) ? len : 0; /* not 1:30 */
-    }
-    return 0;
-}
-
-/* Cuts a line that numbers its names, which may then contain spaces: "# 1:z  2:conf. time [Mpc]" */
-static bool cut_numbered_names(const struct line *line, const struct layout *l, struct cells *out)
-{
-    const char *end = line->at + line->len;
-    out->count = 0;
-    for (const char *p = line->at; p < end && out->count < CELLS_MAX; p++) {
-        bool starts_word = p == line->at || strchr(" \t,;|#%!\"", p[-1]);
-        struct cell rest = {p, (size_t)(end - p)};
-        size_t len = starts_word ? head_number_length(&rest, out->count + 1) : 0;
-        if (len == 0)
-            continue;
-        if (out->count > 0)
-            out->all[out->count - 1].len -= rest.len;
-        out->all[out->count++] = (struct cell){p + len, rest.len - len};
-        p += len;
-    }
-    for (size_t i = 0; i < out->count; i++)
-        while (out->all[i].len > 0 && strchr(" \t,;|\"", out->all[i].at[out->all[i].len - 1]))
-            out->all[i].len--;
-    return out->count > 1 && out->count == count_used(l);
-}
-
-/* A line as one cell for each column: "Time (s)  CH1 (V)" has two where blanks separate. */
 static bool cut_names(const struct line *line, const struct layout *l, struct cells *out)
 {
-    bool blank = l->separator >= SEPARATOR_BLANK;
-    if (cut_numbered_names(line, l, out))
-        return true;
-    if (!blank) {
-        cells_cut_head(line, l->separator, out);
-        shift_names(out, l);
-        if (out->count > 1 || l->column_count < 2)
-            return out->count > 0;
-    }
-    cells_cut_head(line, SEPARATOR_BLANK, out);
-    size_t count = 0;
-    for (size_t i = 0; i < out->count; i++)
-        if (i > 0 && is_bracketed(&out->all[i]))
-            out->all[count - 1].len =
-                (size_t)(out->all[i].at + out->all[i].len - out->all[count - 1].at);
-        else
-            out->all[count++] = out->all[i];
-    out->count = count;
-    shift_names(out, l);
-    return out->count == count_used(l);
+    const size_t width = count_used(l);
+    const struct names_rows rows = {l->separator, width, l->column_count < 2,
+                                    width > 2 && l->columns[0].counts};
+    return names_cut(line, &rows, out);
 }
 
 /* Names stand above at least two columns of values, or above the only one. They are texts, but a
@@ -154,7 +68,7 @@ static bool are_names(const struct cells *cells, const struct layout *l, bool nu
 static bool are_units(const struct cells *cells)
 {
     for (size_t c = 0; c < cells->count; c++)
-        if (cells->all[c].len > 0 && !is_unit(&cells->all[c]) &&
+        if (cells->all[c].len > 0 && !names_is_unit(&cells->all[c]) &&
             cell_kind(&cells->all[c]) == CELL_TEXT)
             return false;
     return true;
@@ -166,8 +80,7 @@ static void set_name(struct column_use *use, const struct cell *c)
     const char *end = c->at + c->len, *at = end;
     copy_text(use->name, c->at, c->len);
     if (c->len > 2 && (end[-1] == ')' || end[-1] == ']'))
-        for (at = end - 1; at > c->at && *at != '(' && *at != '['; at--)
-            ;
+        at = names_find_bracket(c);
     else
         for (size_t i = 1; i + 1 < c->len && at == end; i++) {
             struct cell unit = {c->at + i + 1, c->len - i - 1};
@@ -175,7 +88,7 @@ static void set_name(struct column_use *use, const struct cell *c)
                 unit.at++;
                 unit.len--;
             }
-            if (c->at[i] == '/' && is_unit(&unit))
+            if (c->at[i] == '/' && names_is_unit(&unit))
                 at = c->at + i;
         }
     if (at == end || at == c->at)
@@ -186,7 +99,7 @@ static void set_name(struct column_use *use, const struct cell *c)
 
 static void set_unit(struct column_use *use, const struct cell *c)
 {
-    size_t bracket = is_bracketed(c);
+    size_t bracket = names_is_bracketed(c);
     copy_text(use->unit, c->at + bracket, c->len - 2 * bracket);
 }
 

@@ -16,6 +16,7 @@
  *   moment.c    a cell as a date or time of day
  *   layout.c    separator, decimal mark, first row: decided once
  *   head.c      names, units and time steps above the rows
+ *   names.c     a line of names or units (names.h)
  *   column.c    which column is t, which is w
  *   selector.c  columns that the job selects
  *   first.c     a first row that may be none
@@ -24,7 +25,7 @@
  *   empty_lines.c     empty lines between evenly spaced samples
  *   rows.c      all rows
  *   series.c    rows to a table in order
- *   named_columns.c   any columns, by their names
+ *   named_*.c   any columns, by their names (named_columns.h)
  */
 
 /* ---- lines.c ---- */
@@ -85,6 +86,9 @@ enum cell_kind { CELL_EMPTY, CELL_NUMBER, CELL_MOMENT, CELL_MISSING, CELL_ERROR,
 void cells_cut(const struct line *line, enum separator separator, struct cells *out);
 /* Cuts a line above the data: a comment sign at its beginning is skipped, whatever sign it is. */
 void cells_cut_head(const struct line *line, enum separator separator, struct cells *out);
+
+/* The number of cells without the empty ones at the end. */
+size_t cells_count_used(const struct cells *cells);
 
 /* Whether a comment begins at p, which is before `end`. */
 bool cells_start_comment(const char *p, const char *end);
@@ -222,8 +226,6 @@ struct steps head_find_steps(const struct sample *s, size_t lines);
 /* Refuses a step of the request that contradicts the one that the file states, and a first time
  * in another unit than the step. */
 int head_check_step(struct table_reader *r, const struct steps *stated);
-/* The length of a column's number in front of its name ("2:", "[2]=", "(2) "), or 0. */
-size_t head_number_length(const struct cell *text, size_t number);
 /* start + count step, correctly rounded. */
 double head_time(const struct steps *steps, double count);
 

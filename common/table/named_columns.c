@@ -4,21 +4,28 @@
 
 #include "common/base/arena.h"
 #include "common/base/npy.h"
-#include "common/table/internal.h"
+#include "common/table/named_header.h"
+#include <ctype.h>
 #include <math.h>
 #include <string.h>
 
-enum { HEADER_LINES_MAX = 1000, ARRAY_BATCH = 4096 };
+enum { ARRAY_BATCH = 4096 };
 
 struct reader {
-    struct table_reader table; /* the source, its first lines and the error */
+    struct table_reader table; /* the source, its first lines, the warning and the error */
     const struct named_columns_request *request;
     struct named_columns *out;
-    enum separator separator;
-    size_t header_line, header_cells;
+    struct named_header header;
+    size_t rows_max;
     char decimal;
-    size_t doubtful_line; /* the first one with a number like 1,234; 0: none */
-    struct cells cells;
+    struct cells cells; /* of the current row */
+    /* The numbers of some lines, or 0: */
+    size_t doubtful_line;    /* the first with a number like 1,234 */
+    size_t shifted_line;     /* the first whose cells may not be below their names */
+    size_t quote_line;       /* the latest that leaves a quotation mark open */
+    size_t summary_line;     /* the latest row, if it is labelled like a total */
+    bool has_unnamed_column; /* a row has more values than the header has names */
+    size_t numbered_rows;    /* that begin with their number, and have a cell too many */
 };
 
 void named_columns_note(struct buf *list, const char *name)
@@ -26,160 +33,150 @@ void named_columns_note(struct buf *list, const char *name)
     buf_printf(list, "%s\"%s\"", list->len > 0 ? ", " : "", name);
 }
 
-static void add_column(struct reader *r, const char *name, size_t position)
+static int accept_columns(struct reader *r)
 {
-    struct named_columns *out = r->out;
-    if (out->column_count < NAMED_COLUMNS_MAX && r->request->is_wanted(r->request->arg, name)) {
-        snprintf(out->name[out->column_count], TABLE_NAME, "%s", name);
-        out->position[out->column_count++] = position;
-    } else if (name[0] != '\0') {
-        named_columns_note(&out->ignored, name);
-    }
+    const size_t count = r->out->column_count;
+    for (size_t i = 0; i < count; i++)
+        if (!r->request->accept(r->request->context, r->out->name[i]))
+            return -1;
+    r->rows_max = r->request->rows_max;
+    if (count > 0 && r->rows_max > r->request->numbers_max / count)
+        r->rows_max = r->request->numbers_max / count;
+    return 0;
 }
 
 static int refuse_length(struct reader *r, size_t line)
 {
     return table_refuse(&r->table, line, "split the table among several jobs",
-                        "the table has too many rows; the limit is %zu", r->request->rows_max);
-}
-
-/* ---- lines ---- */
-
-/* Whether a line is neither empty nor a comment. Spreadsheets save an empty row as separators. */
-static bool has_content(const struct line *line)
-{
-    const char *at = line->at, *end = at + line->len;
-    while (at < end && *at == ' ')
-        at++;
-    if (at < end && cells_start_comment(at, end))
-        return false;
-    while (at < end && strchr(" \t,;|\"", *at) != NULL)
-        at++;
-    return at < end;
-}
-
-/* Cuts a line in which # may be part of a cell. Unlike cells_cut_head, it keeps the empty cells
- * before leading semicolons. */
-static void cut_text(const struct line *line, enum separator separator, struct cells *out)
-{
-    size_t empty = 0;
-    cells_cut_head(line, separator, out);
-    for (const char *at = line->at; out->count > 0 && at < out->all[0].at; at++)
-        empty += *at == ';' && separator == SEPARATOR_SEMICOLON && out->count + empty < CELLS_MAX;
-    memmove(out->all + empty, out->all, out->count * sizeof *out->all);
-    out->count += empty;
-    for (size_t i = 0; i < empty; i++)
-        out->all[i] = (struct cell){line->at, 0};
-}
-
-/* In a row that would otherwise be too short, # belongs to a label such as "device #3". */
-static void cut_row(struct reader *r, const struct line *line)
-{
-    cells_cut(line, r->separator, &r->cells);
-    if (r->cells.count < r->header_cells && r->separator != SEPARATOR_BLANK)
-        cut_text(line, r->separator, &r->cells);
+                        "the table has too many rows; the limit for %zu columns is %zu",
+                        r->out->column_count, r->rows_max);
 }
 
 static struct cell get_cell(const struct reader *r, size_t column)
 {
-    const size_t position = r->out->position[column];
-    return position < r->cells.count ? r->cells.all[position] : (struct cell){"", 0};
+    return *named_header_get_cell(&r->header, &r->cells, column);
 }
 
-/* ---- the header ---- */
+/* ---- rows that may be misread ---- */
 
-/* Copies a column's name without a unit in brackets, as in "k (N/m)". */
-static void copy_name(const struct cell *cell, char name[TABLE_NAME])
+/* Whether a comment could also be a row with a label such as "#3" or "% change". */
+static bool may_be_labelled(struct reader *r, const struct line *line)
 {
-    size_t len = cell->len < TABLE_NAME ? cell->len : TABLE_NAME - 1;
-    while (len > 0 && len < cell->len && (cell->at[len] & 0xC0) == 0x80)
-        len--; /* to the start of a UTF-8 character */
-    snprintf(name, TABLE_NAME, "%.*s", (int)len, cell->at);
-    if (len > 0 && strcspn(name, ")]") == len - 1)
-        len = strcspn(name, "([");
-    while (len > 0 && name[len - 1] == ' ')
-        len--;
-    name[len] = '\0';
+    const struct named_header *h = &r->header;
+    const bool is_spaced = h->separator == SEPARATOR_BLANK;
+    const char *at = line->at, *end = at + line->len;
+    while (at < end && *at == ' ')
+        at++;
+    if (end - at < 3 || !cells_start_comment(at, end) || r->out->position[0] == 0)
+        return false;
+    if (at[*at == '/' ? 2 : 1] == ' ' && (is_spaced || *at == '#' || *at == '/'))
+        return false;
+    named_header_cut_row(h, line, &r->cells);
+    const size_t numbers = named_header_count_numbers(h, &r->cells);
+    if (r->cells.count == h->width)
+        return numbers > 0;
+    return !is_spaced && cells_count_used(&r->cells) <= h->width && numbers == r->out->column_count;
 }
 
-static void take_header(struct reader *r, const struct line *line, enum separator separator)
+static size_t count_filled(const struct cells *cells)
 {
-    cut_text(line, separator, &r->cells);
-    r->separator = separator;
-    r->header_line = line->number;
-    r->header_cells = r->cells.count;
-    r->out->column_count = 0;
-    buf_clear(&r->out->ignored);
-    for (size_t i = 0; i < r->cells.count; i++) {
-        char name[TABLE_NAME];
-        copy_name(&r->cells.all[i], name);
-        add_column(r, name, i);
+    size_t count = 0;
+    for (size_t i = 0; i < cells->count; i++)
+        count += cells->all[i].len > 0;
+    return count;
+}
+
+/* An empty header cell belongs to a column without a name, such as the index of pandas, or it only
+ * aligns the names. In the second case, a value below it belongs to the next name. */
+static void note_shift(struct reader *r, size_t line)
+{
+    const struct named_header *h = &r->header;
+    const size_t last = r->out->position[r->out->column_count - 1];
+    const bool has_tabs = h->separator == SEPARATOR_TAB;
+    for (size_t i = 0; h->line > 0 && !h->has_row_names && i < last && i < r->cells.count; i++) {
+        if (h->names.all[i].len > 0 || r->cells.all[i].len == 0)
+            continue;
+        const bool is_short = r->cells.count < h->width;
+        const bool is_doubtful =
+            i > 0 ? is_short || has_tabs : is_short && (has_tabs || h->is_comment);
+        r->has_unnamed_column |=
+            count_filled(&r->cells) > count_filled(&h->names) || (i == 0 && !is_short);
+        if (is_doubtful && r->shifted_line == 0)
+            r->shifted_line = line;
     }
 }
 
-enum { SCORE_NO_COMMENT = 2 * NAMED_COLUMNS_MAX, SCORE_ABOVE_NUMBERS = 2 * SCORE_NO_COMMENT };
-
-/* Rates a line of the sample as the header. A title may name parameters too, so it matters most
- * that the next row has a number below a wanted name. */
-static size_t score_header(struct reader *r, size_t index, enum separator separator)
+/* Row names from R without quotes and an empty last column look like a separator after each row. */
+static bool is_numbered(const struct reader *r)
 {
-    const struct sample *s = &r->table.sample;
-    take_header(r, &s->lines[index], separator);
-    if (r->out->column_count == 0)
+    double value;
+    return r->header.line > 0 && r->cells.count == r->header.width + 1 &&
+           r->out->position[r->out->column_count - 1] + 1 < r->header.width &&
+           numeral_read(&r->cells.all[0], '.', &value) && value == (double)r->out->row_count;
+}
+
+static bool is_summary(const struct cells *cells)
+{
+    static const char *const labels[] = {"total", "totals",  "grand total", "sum",
+                                         "mean",  "average", "avg",         "median",
+                                         "std",   "stdev",   "sd"};
+    for (size_t i = 0; i < cells->count; i++) {
+        struct cell c = cells->all[i];
+        if (c.len == 0 || !isalpha((unsigned char)c.at[0]))
+            continue;
+        c.len -= c.at[c.len - 1] == ':';
+        for (size_t k = 0; k < sizeof labels / sizeof *labels; k++)
+            if (cell_is(&c, labels[k]))
+                return true;
+    }
+    return false;
+}
+
+/* Quotation marks that are closed have been removed from the cells. */
+static bool has_open_quote(const struct cells *cells)
+{
+    for (const struct cell *c = cells->all; c < cells->all + cells->count; c++)
+        if (c->len > 0 && c->at[0] == '"' && memchr(c->at + 1, '"', c->len - 1) == NULL)
+            return true;
+    return false;
+}
+
+static int check_shift(struct reader *r)
+{
+    if (r->shifted_line == 0 || r->has_unnamed_column)
         return 0;
-    const size_t score =
-        r->out->column_count + (has_content(&s->lines[index]) ? SCORE_NO_COMMENT : 0);
-    size_t next = index + 1;
-    while (next < s->count && !has_content(&s->lines[next]))
-        next++;
-    if (next == s->count)
-        return score;
-    cut_row(r, &s->lines[next]);
-    for (size_t i = 0; i < r->out->column_count; i++) {
-        const struct cell cell = get_cell(r, i);
-        if (cell_kind(&cell) == CELL_NUMBER)
-            return score + SCORE_ABOVE_NUMBERS;
-    }
-    return score;
+    return table_refuse(&r->table, r->shifted_line,
+                        "name every column, and put exactly one separator between two cells",
+                        "the values of this row cannot be matched with their names, because the "
+                        "header in line %zu has an empty cell",
+                        r->header.line);
 }
 
-/* Of equally good lines the last one wins. The search ends at the first row of the best header. */
-static int find_header(struct reader *r)
+/* Replaces the refusal of a row if it is only a symptom. */
+static int explain_refusal(struct reader *r, size_t line)
 {
-    const struct sample *s = &r->table.sample;
-    size_t best = 0, best_line = 0;
-    enum separator best_separator = SEPARATOR_TAB;
-    sample_take(&r->table.sample, r->table.source, SAMPLE_BYTES);
-    for (size_t i = 0; i < s->count && i < HEADER_LINES_MAX; i++) {
-        if (best >= SCORE_ABOVE_NUMBERS && has_content(&s->lines[i]))
-            break;
-        for (enum separator each = SEPARATOR_TAB; each <= SEPARATOR_BLANK; each++) {
-            const size_t score = score_header(r, i, each);
-            if (score > best || (score == best && i > best_line)) {
-                best = score;
-                best_line = i;
-                best_separator = each;
-            }
-        }
-    }
-    if (best == 0)
-        return table_refuse(&r->table, 0, "put the names of the parameters above their columns",
-                            "the file has no header that names a parameter of the job");
-    take_header(r, &s->lines[best_line], best_separator);
-    return 0;
+    if (r->quote_line > 0 && r->quote_line + 1 >= line)
+        return table_refuse(&r->table, r->quote_line, "remove the line break from that cell",
+                            "a quoted cell does not end in this line");
+    if (r->shifted_line == line)
+        check_shift(r);
+    return -1;
+}
+
+static void warn_of_rows(struct reader *r)
+{
+    if (r->summary_line > 0)
+        table_warn(&r->table,
+                   "the last row, in line %zu, is labelled like a Total or Mean of the others, but "
+                   "is solved as a point; if it is such a summary, remove it",
+                   r->summary_line);
+    if (r->numbered_rows > 1 && r->numbered_rows == r->out->row_count)
+        table_warn(&r->table,
+                   "the rows are numbered and have one cell more than the header; if the first "
+                   "column has no name, give it one, or else all columns are shifted");
 }
 
 /* ---- the rows ---- */
-
-/* Whether a comment could also be a complete row with a label such as #3. */
-static bool may_be_labelled(struct reader *r, const struct line *line)
-{
-    if (line->len < 2 || line->at[0] != '#' || line->at[1] == ' ' || r->out->position[0] == 0)
-        return false;
-    cut_text(line, r->separator, &r->cells);
-    const struct cell first = get_cell(r, 0);
-    return r->cells.count == r->header_cells && cell_kind(&first) == CELL_NUMBER;
-}
 
 /* Visits the rows, whose cells are in r->cells, until a visit returns a value other than 0. */
 static int visit_rows(struct reader *r, int (*visit)(struct reader *r, size_t line))
@@ -190,15 +187,16 @@ static int visit_rows(struct reader *r, int (*visit)(struct reader *r, size_t li
     lines_open(&lines, r->table.source);
     while (rc == 0 && lines_next(&lines, &line)) {
         cancel_poll();
-        if (line.number <= r->header_line)
+        if (line.number <= r->header.last_line)
             continue;
-        if (has_content(&line)) {
-            cut_row(r, &line);
+        if (named_header_has_content(&line)) {
+            named_header_cut_row(&r->header, &line, &r->cells);
             rc = visit(r, line.number);
         } else if (may_be_labelled(r, &line)) {
             rc = table_refuse(&r->table, line.number,
-                              "remove the # from a label, or put a space after it for a comment",
-                              "this line could be a comment, or a row whose label begins with #");
+                              "put a label in double quotes, or begin a comment with # and a space",
+                              "this line could be a comment, or a row whose label begins with %c",
+                              line.at[strspn(line.at, " ")]);
         }
     }
     lines_close(&lines);
@@ -218,7 +216,7 @@ static int seek_decimal_mark(struct reader *r, size_t line)
         }
         const bool has_mark =
             memchr(cell.at, ',', cell.len) != NULL ||
-            (r->separator == SEPARATOR_SEMICOLON && memchr(cell.at, '.', cell.len) != NULL);
+            (r->header.separator == SEPARATOR_SEMICOLON && memchr(cell.at, '.', cell.len) != NULL);
         if (fits_point && r->doubtful_line == 0 && has_mark)
             r->doubtful_line = line;
     }
@@ -240,43 +238,56 @@ static int read_cell(struct reader *r, size_t line, size_t column, double *value
         return table_refuse(&r->table, line, "use the same decimal mark in all rows",
                             "the value of \"%s\" is %.*s, but the file's decimal mark is \"%c\"",
                             name, CELL_SHOW(&cell), r->decimal);
-    return table_refuse(&r->table, line, "correct the value, or remove the row",
-                        "the value of \"%s\" is \"%.*s\", which is not a finite number", name,
-                        CELL_SHOW(&cell));
+    return table_refuse(
+        &r->table, line, "write one number, without a unit or an uncertainty, or remove the row",
+        "the value of \"%s\" is \"%.*s\", which is not a finite number", name, CELL_SHOW(&cell));
 }
 
-/* With spaces as separators, a missing cell would shift the following ones. */
+/* A row may lack trailing notes, unless a missing cell could also have shifted the others. */
+static int check_width(struct reader *r, size_t line)
+{
+    const struct named_header *h = &r->header;
+    const bool may_be_short = h->separator != SEPARATOR_BLANK && h->line > 0 && !h->has_row_names;
+    const size_t count = cells_count_used(&r->cells);
+    if (count <= h->width && (may_be_short || r->cells.count >= h->width))
+        return 0;
+    const char *hint = h->separator == SEPARATOR_COMMA && count > h->width
+                           ? "give each column a name; if the numbers have decimal commas, "
+                             "separate the columns by \";\""
+                           : "give each column one name, and one value in every row";
+    if (h->line == 0)
+        return table_refuse(&r->table, line, hint,
+                            "this row has %zu columns, but the job names %zu", count, h->width);
+    return table_refuse(&r->table, line, hint,
+                        "this row has %zu columns, but the header in line %zu has %zu", count,
+                        h->line, h->width);
+}
+
 static int read_row(struct reader *r, size_t line)
 {
-    size_t count = r->cells.count;
-    while (count > 0 && r->cells.all[count - 1].len == 0)
-        count--;
-    if (count > r->header_cells || (count < r->header_cells && r->separator == SEPARATOR_BLANK))
-        return table_refuse(
-            &r->table, line,
-            r->separator == SEPARATOR_COMMA
-                ? "if the numbers have decimal commas, separate the columns by \";\""
-                : "give each column one name, and one value in every row",
-            "this row has %zu columns, but the header in line %zu has %zu", count, r->header_line,
-            r->header_cells);
-    if (r->out->row_count++ == r->request->rows_max)
+    if (r->out->row_count++ == r->rows_max)
         return refuse_length(r, line);
+    note_shift(r, line);
+    r->quote_line = has_open_quote(&r->cells) ? line : r->quote_line;
+    r->summary_line = is_summary(&r->cells) ? line : 0;
+    r->numbered_rows += is_numbered(r);
     double *row = buf_grow(&r->out->values, r->out->column_count * sizeof *row);
-    for (size_t i = 0; i < r->out->column_count; i++)
-        if (read_cell(r, line, i, &row[i]) != 0)
-            return -1;
-    return 0;
+    int rc = check_width(r, line);
+    for (size_t i = 0; rc == 0 && i < r->out->column_count; i++)
+        rc = read_cell(r, line, i, &row[i]);
+    return rc == 0 ? 0 : explain_refusal(r, line);
 }
 
 static int read_text(struct reader *r)
 {
     if (format_check(&r->table) != 0)
         return err_hint(r->table.err, "save the table as CSV");
-    if (r->request->array_columns > 0)
-        return table_refuse(&r->table, 0, "remove the key \"columns\"",
-                            "the columns of a text file are named by its header");
-    if (find_header(r) != 0)
+    sample_take(&r->table.sample, r->table.source, SAMPLE_BYTES);
+    if (named_header_find(&r->header, &r->table) != 0 || accept_columns(r) != 0)
         return -1;
+    if (r->out->column_count == 0)
+        return 0;
+    r->quote_line = has_open_quote(&r->header.names) ? r->header.line : 0;
     r->decimal = '.';
     if (visit_rows(r, seek_decimal_mark) == 0 && r->doubtful_line > 0)
         return table_refuse(
@@ -284,7 +295,10 @@ static int read_text(struct reader *r)
             "save the file with decimal points, and with commas between the columns",
             "the mark in a number such as 1,234 or 1.234 could be a decimal mark or a "
             "thousands separator");
-    return visit_rows(r, read_row);
+    if (visit_rows(r, read_row) != 0 || check_shift(r) != 0)
+        return -1;
+    warn_of_rows(r);
+    return 0;
 }
 
 /* ---- .npy ---- */
@@ -293,7 +307,7 @@ static int read_text(struct reader *r)
 static int store_numbers(struct reader *r, const struct npy_head *head, const size_t *column_of,
                          size_t first, const double *numbers, size_t count)
 {
-    const size_t rows = r->out->row_count, width = r->request->array_columns;
+    const size_t rows = r->out->row_count, width = r->request->name_count;
     double *values = (double *)(void *)r->out->values.data;
     for (size_t i = 0, at = first; i < count; i++, at++) {
         const size_t row = head->columns_first ? at % rows : at / width;
@@ -311,7 +325,7 @@ static int store_numbers(struct reader *r, const struct npy_head *head, const si
 
 static int read_numbers(struct reader *r, const struct npy_head *head)
 {
-    const size_t total = r->out->row_count * r->request->array_columns;
+    const size_t total = r->out->row_count * r->request->name_count;
     size_t column_of[NAMED_COLUMNS_MAX];
     double numbers[ARRAY_BATCH];
     for (size_t i = 0; i < NAMED_COLUMNS_MAX; i++)
@@ -340,15 +354,16 @@ static int read_array(struct reader *r)
         head.item_bytes != sizeof(double) || head.dimensions > 2)
         return table_refuse(&r->table, 0, "save it with numpy.save(file, rows.astype(float))",
                             "the array must have the type float64 and the shape (rows, columns)");
-    if (head.shape[1] != r->request->array_columns)
+    if (head.shape[1] != r->request->name_count)
         return table_refuse(&r->table, 0,
                             "write {\"file\": ..., \"columns\": [...]} with a name for each column",
                             "the array has %zu columns, but the job names %zu",
-                            (size_t)head.shape[1], r->request->array_columns);
-    if (head.shape[0] > r->request->rows_max)
+                            (size_t)head.shape[1], r->request->name_count);
+    named_header_take_names(&r->header);
+    if (accept_columns(r) != 0)
+        return -1;
+    if (head.shape[0] > r->rows_max)
         return refuse_length(r, 0);
-    for (size_t i = 0; i < r->request->array_columns; i++)
-        add_column(r, r->request->array_names[i], i);
     r->out->row_count = (size_t)head.shape[0];
     return r->out->row_count * r->out->column_count > 0 ? read_numbers(r, &head) : 0;
 }
@@ -358,11 +373,15 @@ int named_columns_read(const struct table_source *source,
                        struct err *err)
 {
     const struct table_request file = {.name = request->file_name};
-    struct reader r = {
-        .table = {.source = source, .request = &file, .err = err}, .request = request, .out = out};
+    struct table warnings = {0};
+    struct reader r = {.table = {.source = source, .request = &file, .out = &warnings, .err = err},
+                       .request = request,
+                       .out = out,
+                       .header = {.request = request, .out = out}};
     int rc = array_is(source) ? read_array(&r) : read_text(&r);
-    if (rc == 0 && out->row_count == 0)
+    if (rc == 0 && out->row_count == 0 && out->column_count > 0)
         rc = table_refuse(&r.table, 0, "add one row for each point", "the table has no rows");
+    out->warning = warnings.warning;
     sample_fini(&r.table.sample);
     return rc;
 }

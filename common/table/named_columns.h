@@ -3,27 +3,32 @@
 
 #include "common/table/table.h"
 
-/* Reads columns of numbers by their names, from a text file with a header or from a .npy file.
+/* Reads columns of numbers by their names, from a text file or from a .npy file.
  * Encodings, cells and numbers are understood as in table.h. Every row must have a finite number in
  * each wanted column; the other columns may hold anything. */
 
-#define NAMED_COLUMNS_MAX 128
+#define NAMED_COLUMNS_MAX  128
+#define NAMED_COLUMNS_NAME 128 /* bytes of a name, NUL included */
 
 struct named_columns_request {
     const char *file_name; /* for messages */
-    bool (*is_wanted)(const void *arg, const char *name);
-    const void *arg;
-    const char *array_names[NAMED_COLUMNS_MAX]; /* of all columns of a .npy file */
-    size_t array_columns;                       /* 0 for a text file */
-    size_t rows_max;
+    bool (*is_wanted)(void *context, const char *name);
+    /* Receives each wanted column before the rows are read. If it returns false, the reading fails
+     * without setting the error. */
+    bool (*accept)(void *context, const char *name);
+    void *context;
+    const char *names[NAMED_COLUMNS_MAX]; /* of all columns of a file without a header */
+    size_t name_count;
+    size_t rows_max, numbers_max;
 };
 
 struct named_columns {
     size_t row_count, column_count;
-    char name[NAMED_COLUMNS_MAX][TABLE_NAME];
+    char name[NAMED_COLUMNS_MAX][NAMED_COLUMNS_NAME];
     size_t position[NAMED_COLUMNS_MAX]; /* in the file, from 0 */
     struct buf values;                  /* doubles, [row][column] */
     struct buf ignored;                 /* the names of the other columns, for a message */
+    struct buf warning;                 /* as that of struct table */
 };
 
 /* `out` must be zeroed; its buffers are returned owned, also after a failure. Errors are those of

@@ -1,6 +1,6 @@
 /* See internal.h: the columns that a job selects by name or position, and how a hint must write a
  * column so that it selects the intended one. */
-#include "common/table/internal.h"
+#include "common/table/names.h"
 
 #include <math.h>
 #include <string.h>
@@ -30,7 +30,7 @@ static size_t find_by_name(const struct layout *l, const char *text)
     size_t found = COLUMN_NONE;
     enum likeness best = UNLIKE;
     for (size_t i = 0; i < l->column_count; i++) {
-        size_t prefix = head_number_length(&(struct cell){text, strlen(text)}, i + 1);
+        size_t prefix = names_number_length(&(struct cell){text, strlen(text)}, i + 1);
         enum likeness likeness = compare_name(&l->columns[i], text);
         if (likeness == UNLIKE && prefix > 0) /* "2:time", as the header writes it */
             likeness = compare_name(&l->columns[i], text + prefix);

@@ -105,9 +105,9 @@ class Loops(unittest.TestCase):
             self.run_loop(lambda k: np.array([k]), lambda x: x[0])
 
     def test_more_parameters_than_a_plan_has(self):
-        self.run_loop(lambda k: np.append(np.zeros(50), k), lambda x: x.sum())
+        self.run_loop(lambda k: np.append(np.zeros(80), k), lambda x: x.sum())
         self.assertEqual(self.plans.call_count, 3)
-        self.run_loop(lambda k: np.full(50, k), lambda x: x.mean())
+        self.run_loop(lambda k: np.full(80, k), lambda x: x.mean())
         self.assertEqual(self.traces.call_count, 2)
 
     def test_changing_times(self):

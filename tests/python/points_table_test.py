@@ -42,12 +42,41 @@ class Points(unittest.TestCase):
         second = hs.solve(ddz="c^2*z", start=["k", "-c*k"], output="z(1)", **keys)
         np.testing.assert_allclose(second["F"], EXACT, rtol=1e-7)
 
-    def test_32_columns(self):
-        table = {f"p{i}": [i, 2 * i] for i in range(32)}
-        chart = hs.solve(
-            f"x' = {'+'.join(table)}", start={"x": 0}, t=1, output="x(1)", points=table
-        )
-        np.testing.assert_allclose(chart["F"], [496, 992])
+    def test_64_parameters(self):
+        table = {f"p{i}": [i, 2 * i] for i in range(64)}
+        job = {"equations": f"x' = {'+'.join(table)}", "start": {"x": 0}, "t": 1, "output": "x(1)"}
+        np.testing.assert_allclose(hs.solve(job, points=table)["F"], [2016, 4032])
+        np.testing.assert_allclose(hs.plan(job)(**table)["F"], [2016, 4032])
+        slope = hs.solve(job, points=table, g=2, output="diff(g*x(1), p63) + diff(g*x(1), g)")
+        np.testing.assert_allclose(slope["F"], [2018, 4034])
+        rows = hs.axis(np.transpose(list(table.values())))
+        traced = hs.odeint(lambda y, t, p: [sum(p)], [0], [0, 1], (rows,))
+        np.testing.assert_allclose(traced[:, 1, 0], [2016, 4032])
+        with self.assertRaisesRegex(hs.JobError, 'cannot depend on the column "p63"'):
+            hs.solve(job, points=table, t=[0, "p63"], output="x")
+        with self.assertRaisesRegex(hs.JobError, "more than 64 axes and columns"):
+            hs.solve(job, points=table, g=[1, 2], output="g*x(1)")
+
+    def test_the_64th_column_in_hills_equation(self):
+        table = {f"p{i}": [1 / 32, 1 / 16] for i in range(63)}
+        ddz = f"-c*dz - ({'+'.join(table)} + 0.01*cos(3*t))*z"
+        for keys in {"ddz": ddz, "t": 1}, {"equations": "z'' = " + ddz.replace("dz", "z'")}:
+            chart = hs.solve(points=table | {"c": [0, 0.2]}, output="mu", **keys)
+            np.testing.assert_allclose(chart["mu"], [0, -0.1], atol=1e-8)
+
+    def test_the_keyword_replaces_constants(self):
+        job = DECAY | {"let": {"c": 5, "k": 5}}
+        pd.DataFrame(TABLE).to_csv(self.path("p.csv"))
+        for points in TABLE, self.path("p.csv"):
+            np.testing.assert_allclose(hs.solve(job, points=points)["F"], EXACT, rtol=1e-8)
+            self.assertRaisesRegex(hs.JobError, "twice", hs.solve, job, points=points, c=1)
+
+    def test_the_job_of_a_chart_can_be_solved(self):
+        chart = hs.solve(DECAY, points=TABLE)
+        chart.save(self.path("saved"))
+        for copy in chart, pickle.loads(pickle.dumps(chart)), hs.load(self.path("saved")):
+            self.assertEqual(copy.job["points"], {"file": "point.npy", "columns": ["c", "k"]})
+            self.assertEqual(hs.solve(copy.job), chart)
 
     def test_a_parameter_may_still_be_named_points(self):
         chart = hs.solve("x' = points", start={"x": 0}, t=1, output="x(1)", points=[1, 2])

@@ -38,8 +38,8 @@ class Rows(unittest.TestCase):
     def test_refusals(self):
         with self.assertRaisesRegex(hs.JobError, "the whole of y0"):
             hs.odeint(decay, [hs.axis(ROWS)], T, (1,))
-        with self.assertRaisesRegex(hs.JobError, "33 real numbers"):
-            hs.odeint(lambda y, t, p: p.sum(), 0, T, (hs.axis(np.ones((2, 33))),))
+        with self.assertRaisesRegex(hs.JobError, "65 real numbers"):
+            hs.odeint(lambda y, t, p: p.sum(), 0, T, (hs.axis(np.ones((2, 65))),))
 
 
 class Pool(unittest.TestCase):

@@ -172,6 +172,16 @@ class LargeTable(House):
         np.testing.assert_allclose(np.load(self.path("F.npy")), exact, rtol=1e-8)
 
 
+class Figures(LargeTable):
+    def test_many_rows_are_drawn_as_an_image(self):
+        self.write_table(30_000)
+        self.client("run", "job.json", "-o", "out", "--full", broker=False)
+        self.client("plot", "./out", "k", "-o", "F.svg", broker=False)
+        figure = Path(self.path("F.svg")).read_text()
+        self.assertIn("<image", figure)
+        self.assertLess(figure.count("M "), 3000)
+
+
 class Pool(Crashes, LargeTable):
     def test_a_million_rows_with_a_worker_and_the_broker_killed(self):
         exact = self.write_table(10**6)

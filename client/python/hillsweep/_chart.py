@@ -92,7 +92,9 @@ class Chart(Points):
         if times is not None:
             self.axes["t"] = times if times.ndim == 1 else np.arange(times.shape[-1], dtype=float)
         self.points = points or {}
-        self.job: dict[str, Any] = job | {"points": _table.describe(points)} if points else job
+        self.job: dict[str, Any] = (
+            job | {"points": _table.Description.of(points)} if points else job
+        )
         self.sections = tuple(sections)
 
     def _complete_job(self) -> dict[str, Any]:
@@ -288,7 +290,8 @@ def solve(
         the time span can be missed unless ``breaks`` lists its edges.
         Any other keyword is a parameter: an array makes it an axis of the grid, and a number or an
         expression a constant. ``points`` is a table with one set of parameters in each row: a
-        dictionary of arrays, a data frame or a file. Its rows form the first dimension.
+        dictionary of arrays, a data frame or a file. Its rows form the first dimension, and its
+        columns replace entries of ``let``.
         With ``error_control="local"``, the tolerance limits the error of each step. That is faster,
         but the chart has no errors. ``max_steps`` fails a point after that many integration steps.
 

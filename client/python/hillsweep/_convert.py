@@ -55,6 +55,18 @@ def _complex_error(path: str) -> Exception:
     return job_error(path, "this argument must be real, not complex", hint, JobTypeError)
 
 
+def _count_time_units(path: str, times: NDArray[Any]) -> NDArray[np.float64]:
+    """Dates or time differences in their own unit. Fractions of a second are refused: they are the
+    resolution in which pandas stores times, and not a unit that the user chose."""
+    unit = np.datetime_data(times.dtype)[0]
+    if unit in ("ms", "us", "ns", "ps", "fs", "as"):
+        what, x = ("time differences", "x") if times.dtype.kind == "m" else ("dates", "(x - x[0])")
+        text = f"these {what} would be read as numbers of {unit}"
+        hint = f'divide by the unit of time of the equations, as in {x} / np.timedelta64(1, "s")'
+        raise job_error(path, text, hint, JobTypeError)
+    return np.where(np.isnat(times), np.nan, times.astype(np.float64))
+
+
 def to_floats(path: str, value: Any) -> NDArray[np.float64]:
     """A number or an array of any shape as float64. Masked elements become NaN."""
     if type(value) is float or (type(value) is np.ndarray and value.dtype == np.float64):
@@ -62,7 +74,7 @@ def to_floats(path: str, value: Any) -> NDArray[np.float64]:
     try:
         is_iterable = is_array(value) and not hasattr(value, "__array__")
         array = np.asarray(list(value) if is_iterable else value)
-        if array.dtype.kind != "c":
+        if array.dtype.kind not in "cmM":
             if value is None:
                 raise TypeError
             floats = array.astype(np.float64, copy=False)
@@ -72,6 +84,8 @@ def to_floats(path: str, value: Any) -> NDArray[np.float64]:
             text = "this argument must be an array of real numbers whose rows have equal length"
             raise job_error(path, text, kind=JobTypeError) from None
         raise type_error(path, "a real number or an array", value) from None
+    if array.dtype.kind in "mM":
+        return _count_time_units(path, array)
     if array.imag.any():
         raise _complex_error(path)
     return np.asarray(array.real, dtype=np.float64)

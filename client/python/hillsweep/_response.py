@@ -73,8 +73,8 @@ class ResponseWriter(Writer):
     def _default_output(self) -> list[str]:
         return ["z"]
 
-    def _find_used(self) -> set[str]:
-        return super()._find_used() | set(() if "ddz" in self.z else _HILL)
+    def _find_used(self, has_calls: bool = True) -> set[str]:
+        return super()._find_used(has_calls) | set(() if "ddz" in self.z else _HILL)
 
     def _write_option(self, name: str, value: Any) -> bool:
         if name in _W_KEYS:

@@ -44,6 +44,8 @@ class _Printer(sympy.StrPrinter):  # type: ignore[misc]
             return self._print_name(x.name)
         if isinstance(x, sympy.Float):
             return repr(float(x))
+        if x is sympy.pi:
+            return "sympy.pi"  # a symbol may be named pi
         if x is sympy.I or x is sympy.E:
             return "1j" if x is sympy.I else "exp(1)"
         if isinstance(x, sympy.Derivative) and {v.name for v in x.variables} == {self._time}:

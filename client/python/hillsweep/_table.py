@@ -26,10 +26,31 @@ FILE = f"{AXIS}.npy"
 Columns = dict[str, NDArray[np.float64]]
 
 
+_SUMMARIES = ("total", "totals", "grand total", "sum", "mean", "average", "avg", "median")
+
+
+class Description(dict[str, Any]):
+    """The value of "points" in a chart's job. It names the file that saving the chart writes, and
+    keeps the columns so that the job can be solved without that file."""
+
+    columns: Columns
+
+    @classmethod
+    def of(cls, columns: Columns) -> Description:
+        description = cls(describe(columns))
+        description.columns = columns
+        return description
+
+
+def _has_columns(points: Any) -> bool:
+    """Whether this is a description that the user has not changed."""
+    return isinstance(points, Description) and points == describe(points.columns)
+
+
 def is_file(points: Any) -> bool:
     """Whether the value of "points" names a file, which the library reads."""
     file = points.get("file") if isinstance(points, Mapping) else points
-    return isinstance(file, str | os.PathLike)
+    return isinstance(file, str | os.PathLike) and not _has_columns(points)
 
 
 def to_file(points: Any) -> Any:
@@ -41,12 +62,25 @@ def to_file(points: Any) -> Any:
 
 def to_mapping(points: Any) -> dict[str, Any]:
     """The columns of a dictionary, a data frame or a structured array, not yet converted."""
+    if _has_columns(points):
+        return dict(points.columns)
     names = getattr(getattr(points, "dtype", None), "names", None)
     names = points if isinstance(points, Mapping) else getattr(points, "columns", names)
     if names is None:
         expected = "a dictionary of arrays, a data frame or a path"
         raise type_error("points", expected, points, 'write points={"c": [1, 2], "k": [3, 4]}')
     return {str(name): points[name] for name in names if not str(name).startswith(("//", "#"))}
+
+
+def _warn_of_summary(table: Mapping[str, Any]) -> None:
+    """Warn if the last row is labelled as a total, in a column or in the index of a data frame."""
+    labels = [*table.values(), getattr(next(iter(table.values())), "index", None)]
+    for x in labels:
+        last = np.asarray(x).ravel()[-1:] if hasattr(x, "__array__") else x
+        label = str(last[-1]) if isinstance(last, list | tuple | np.ndarray) and len(last) else ""
+        if label.lower().strip(" :") in _SUMMARIES:
+            warn(f'the last row of "points" is labelled "{label}", but is solved as a point')
+            return
 
 
 def select(table: Mapping[str, Any], used: Collection[str]) -> Columns:
@@ -71,6 +105,7 @@ def select(table: Mapping[str, Any], used: Collection[str]) -> Columns:
             raise job_error(f"points.{name}", text, "give one value for each point")
     if ignored:
         warn(f'the job does not use these columns of "points", so they are ignored: {ignored}')
+    _warn_of_summary(table)
     return columns
 
 

@@ -94,7 +94,7 @@ static uint64_t evaluate_variable(const struct expr_node *n, struct fingerprint_
 {
     if (n->op == NODE_TIME)
         return s.is_reversed ? negate(hash(s.instant, NODE_TIME)) : hash(s.instant, NODE_TIME);
-    if (n->op == NODE_PARAMETER && n->index < 32 && s.zeros >> n->index & 1)
+    if (n->op == NODE_PARAMETER && n->index < 64 && s.zeros >> n->index & 1)
         return 0;
     uint64_t seed = n->op == NODE_STATE ? fingerprint_mix(s.instant, s.is_reversed) : s.point;
     return hash(fingerprint_mix(seed, n->op), n->index);

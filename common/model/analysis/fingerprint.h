@@ -19,7 +19,7 @@ struct fingerprint_sample {
     uint64_t point;   /* seed of the parameters and observables */
     uint64_t instant; /* seed of the time and the states */
     bool is_reversed; /* the time is negated, and the states are unrelated */
-    uint32_t zeros;   /* bit j: parameter j is 0 */
+    uint64_t zeros;   /* bit j: parameter j is 0 */
 };
 
 /* Writes the fingerprints of the roots to out[count]. */

@@ -95,7 +95,7 @@ static size_t find_minimal_degree(size_t n, const uint64_t *a, bool is_complex, 
 }
 
 enum symmetry symmetry_classify(const struct expr_graph *g, const node_id *matrix, size_t n,
-                                bool is_complex, uint32_t zeros, size_t *degree)
+                                bool is_complex, uint64_t zeros, size_t *degree)
 {
     const size_t size = n * n;
     uint64_t *a = mem_alloc((2 + PRODUCT_COUNT) * size, sizeof *a), *next = a + size;

@@ -24,6 +24,6 @@ enum symmetry {
  * number of multipliers if a reciprocal system has a symmetry that makes some of them multiple. If
  * that many multipliers are distinct, there are no others, and no Jordan blocks. */
 enum symmetry symmetry_classify(const struct expr_graph *g, const node_id *matrix, size_t n,
-                                bool is_complex, uint32_t zeros, size_t *degree);
+                                bool is_complex, uint64_t zeros, size_t *degree);
 
 #endif

@@ -50,6 +50,7 @@ struct model_description {
     const struct model_table *table; /* copied into the model */
     const struct model_event_text *event;
     size_t parameter_count, table_count, event_count;
+    size_t fixed_count; /* the last entries of `let` are parameters that were given one value */
     struct model_texts outputs;
     struct model_texts atol; /* constants by the name of a state; without a name, for all states */
     double tolerance;

@@ -107,6 +107,7 @@ void symbols_fini(struct builder *b);
 
 /* These return NULL if there is none. */
 const struct symbol *symbols_find(const struct builder *b, struct expr_word w);
+bool symbols_is_parameter(const struct builder *b, const struct symbol *s); /* also a fixed one */
 struct variable *symbols_find_variable(struct builder *b, struct expr_word w);
 
 /* Appends to `order`, as size_t, the definitions that the text needs and that are not yet marked as

@@ -275,6 +275,26 @@ static int parse_builtin(struct builder *b, struct expr_word w, struct expr_valu
     return err_hint(p->err, "if you meant a product, write %.*s*(...)", EXPR_SHOW(w));
 }
 
+/* A column of "points" may be named like a function that the job calls. Capitalised names are
+ * excluded, because Re(1 + x) is more likely a product without its operator. */
+static bool may_call_builtin(struct builder *b, struct expr_word w, const struct symbol *s)
+{
+    return symbols_is_parameter(b, s) && b->d->response == NULL && w.at[0] >= 'a' &&
+           w.at[0] <= 'z' && parse_peek(&b->parser) == '(';
+}
+
+static int parse_symbol_or_call(struct builder *b, struct expr_word w, const struct symbol *s,
+                                struct expr_value *out)
+{
+    if (may_call_builtin(b, w, s)) {
+        const char *bracket = b->parser.at;
+        const int status = parse_builtin(b, w, out);
+        if (b->parser.at != bracket) /* a function has taken the arguments */
+            return status;
+    }
+    return parse_symbol(b, w, s, out);
+}
+
 static int resolve_name(struct builder *b, struct expr_word w, struct expr_value *out)
 {
     unsigned order = expr_take_primes(&b->parser.at);
@@ -291,7 +311,7 @@ static int resolve_name(struct builder *b, struct expr_word w, struct expr_value
     if (order > (v != NULL ? v->order : 0))
         return refuse_order(b, w, v);
     if (v == NULL)
-        return s != NULL ? parse_symbol(b, w, s, out) : parse_builtin(b, w, out);
+        return s != NULL ? parse_symbol_or_call(b, w, s, out) : parse_builtin(b, w, out);
     *out = value_of(variable_value(b, v, order));
     return is_bracket(parse_peek(&b->parser)) ? observables_parse_time(b, w, out) : 0;
 }

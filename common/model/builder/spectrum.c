@@ -29,16 +29,19 @@ static size_t hide_auxiliary_states(struct builder *b)
 
 /* ---- the period ---- */
 
-/* Whether an output may use a built-in name. A user's name, such as a parameter mu, hides it. */
+/* Whether an output may use a built-in name. A user's name hides it, but a parameter does not
+ * hide a call. */
 static bool mentions(struct builder *b, const char *name)
 {
     const struct model_texts texts[] = {b->d->outputs, b->d->let};
     const struct expr_word w = expr_word_at(name);
-    if (symbols_find(b, w) != NULL || symbols_find_variable(b, w) != NULL)
+    const struct symbol *s = symbols_find(b, w);
+    if ((s != NULL && !symbols_is_parameter(b, s)) || symbols_find_variable(b, w) != NULL)
         return false;
     for (size_t k = 0; k < sizeof texts / sizeof *texts; k++)
         for (size_t i = 0; i < texts[k].count; i++)
-            if (expr_mentions(texts[k].list[i].text, name))
+            if (s != NULL ? expr_mentions_as(texts[k].list[i].text, name, true)
+                          : expr_mentions(texts[k].list[i].text, name))
                 return true;
     return false;
 }

@@ -26,6 +26,12 @@ const struct symbol *symbols_find(const struct builder *b, struct expr_word w)
     return bsearch(&w, b->symbol, b->symbol_count, sizeof *b->symbol, compare_word);
 }
 
+bool symbols_is_parameter(const struct builder *b, const struct symbol *s)
+{
+    return s->kind == SYMBOL_PARAMETER ||
+           (s->kind == SYMBOL_DEFINITION && s->index + b->d->fixed_count >= b->d->let.count);
+}
+
 struct variable *symbols_find_variable(struct builder *b, struct expr_word w)
 {
     for (size_t i = 0; i < b->variable_count; i++)

@@ -87,9 +87,9 @@ static const struct subsystem *find_special_subsystems(struct findings *f,
                                                        const struct point_table *t, size_t point)
 {
     const struct linear_problem *p = f->problem;
-    uint32_t zeros = 0;
+    uint64_t zeros = 0;
     for (size_t j = 0; j < p->model->parameter_count; j++)
-        zeros |= (uint32_t)(t->parameter[j][point] == 0) << j;
+        zeros |= (uint64_t)(t->parameter[j][point] == 0) << j;
     if (zeros == 0)
         return p->subsystem;
     struct subsystem *special = &f->special[zeros % ZERO_SETS * p->subsystem_count];

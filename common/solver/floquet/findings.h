@@ -24,7 +24,7 @@ struct findings {
     struct disc *disc;
     double *scratch;
     /* A cache of the subsystems at points where some parameters are 0. */
-    uint32_t zeros[ZERO_SETS];
+    uint64_t zeros[ZERO_SETS];
     struct subsystem *special; /* [ZERO_SETS][subsystem_count] */
 };
 

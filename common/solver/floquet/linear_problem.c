@@ -184,7 +184,7 @@ static bool are_coupled(const struct linear_problem *p, size_t i, size_t j)
     return false;
 }
 
-void linear_problem_find_symmetry(const struct linear_problem *p, uint32_t zeros,
+void linear_problem_find_symmetry(const struct linear_problem *p, uint64_t zeros,
                                   struct subsystem *s)
 {
     const size_t width = p->structure.count / p->order, n = width * s->count;

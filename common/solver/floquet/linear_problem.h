@@ -57,7 +57,7 @@ int linear_problem_init(struct linear_problem *p, const struct model_problem *so
 void linear_problem_fini(struct linear_problem *p);
 
 /* Sets the symmetry and the degree of s for points at which the parameters in the bit set are 0. */
-void linear_problem_find_symmetry(const struct linear_problem *p, uint32_t zeros,
+void linear_problem_find_symmetry(const struct linear_problem *p, uint64_t zeros,
                                   struct subsystem *s);
 
 #endif

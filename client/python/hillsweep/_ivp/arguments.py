@@ -65,7 +65,7 @@ def axis(values: ArrayLike) -> Axis:
     argument. Use rows for sets of parameters that form no grid, such as random samples.
 
     An axis may also be an element of a tuple, list or dictionary in ``args``. A call may have six
-    axes, and their rows may hold 32 real numbers in all. For a coefficient such as ``a + q*W(t)``,
+    axes, and their rows may hold 64 real numbers in all. For a coefficient such as ``a + q*W(t)``,
     a sweep is fastest if q comes before a.
 
     >>> import numpy as np

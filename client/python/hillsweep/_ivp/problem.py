@@ -330,9 +330,13 @@ class Problem:
         """The real variables at any number of times, in one pass."""
         span, count = (times.item(0), times.item(-1)), len(self.call.start)
         plan = self._get_span_plan(span, 2, (), changes)
-        values, errors = _allocate((count + len(changes.get("start", ())), times.size))
+        values, errors = _allocate((len(plan.variables), times.size))
         reason = plan.trajectory(self._point + span, np.ascontiguousarray(times), values, errors)
         self._check_steps(reason)
+        if self.form.is_complex:  # the plan omits an imaginary part that always remains 0
+            omitted = [k + 1 for k, name in enumerate(plan.variables) if "(" not in name]
+            if omitted:
+                values, errors = np.insert(values, omitted, 0, 0), np.insert(errors, omitted, 0, 0)
         values, errors = values[:count], errors[:count]
         if not reason and errors.max() <= min(self.form.atol):  # a shortcut for loops
             return Results(values, errors, DONE, None)
