@@ -17,8 +17,8 @@ import importlib.util, sys
 assert sys.version_info >= (3, 11)
 for name in sys.argv[1:]:
     if not importlib.util.find_spec(name):
-        print(f"  the Python module {name} (package python3-{name.lower()})")
-]] jsonschema matplotlib netCDF4 numpy pandas pyte scipy sympy xarray yaml zmq
+        print(f"  the Python module {name} (package python3-{name.lower().replace('libsbml', 'sbml5')})")
+]] jsonschema libsbml matplotlib netCDF4 numpy pandas pyte scipy sympy xarray yaml zmq
         OUTPUT_VARIABLE lines RESULT_VARIABLE failed ERROR_QUIET)
     if(failed)
         set(lines "  Python 3.11 or later (package python3)\n")

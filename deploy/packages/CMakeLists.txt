@@ -149,7 +149,7 @@ set(CPACK_DEBIAN_PYTHON3-HILLSWEEP_PACKAGE_NAME python3-hillsweep)
 set(CPACK_DEBIAN_PYTHON3-HILLSWEEP_PACKAGE_SECTION python)
 set(CPACK_DEBIAN_PYTHON3-HILLSWEEP_PACKAGE_DEPENDS "python3 (>= 3.11), python3-numpy")
 set(CPACK_DEBIAN_PYTHON3-HILLSWEEP_PACKAGE_RECOMMENDS libzmq5)
-set(CPACK_DEBIAN_PYTHON3-HILLSWEEP_PACKAGE_SUGGESTS "python3-matplotlib, python3-xarray")
+set(CPACK_DEBIAN_PYTHON3-HILLSWEEP_PACKAGE_SUGGESTS "python3-matplotlib, python3-sbml5, python3-xarray")
 set(CPACK_COMPONENT_LIBHILLSWEEP-DEV_DESCRIPTION
     "The solver of hillsweep for C, C++ and languages that can call them. It solves
 whole grids, single points and curves over time, each number with its error.

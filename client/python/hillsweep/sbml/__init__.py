@@ -1,0 +1,71 @@
+"""Translates SBML models into jobs. libSBML is imported only when a model is read."""
+
+from __future__ import annotations
+
+import importlib.util
+import os
+from collections.abc import Sequence
+from typing import Any
+
+from hillsweep._convert import is_array, to_path, to_text, to_values
+from hillsweep._core import JobError
+from hillsweep._errors import job_error, type_error
+from hillsweep._job_text import format_job
+from hillsweep._source import Source
+
+__all__ = ["read_sbml"]
+
+_TIME_COUNT = 101
+
+
+def _check_job(job: dict[str, Any]) -> None:
+    """Let the library check its limits, and evaluate the guards against simultaneous events."""
+    try:
+        Source(format_job(job), ".", "").create()
+    except JobError as error:
+        if ".set." not in error.path or "evaluates to nan" not in error.text:
+            raise
+        text = "this value is undefined, or depends on the order of events at the same instant"
+        raise job_error(error.path, text, "combine such events into one") from None
+
+
+def read_sbml(
+    path: str | os.PathLike[str], t: Any, output: str | Sequence[str] | None = None
+) -> dict[str, Any]:
+    """Translate an SBML model into a job for `solve` or `plan`. Requires python-libsbml.
+
+    The model's constants become entries of ``let``, so any of them can be swept. A `JobError`
+    names the element that cannot be translated faithfully, such as a delay.
+
+    Parameters
+    ----------
+    path : str or path
+        A file in SBML Level 1, 2 or 3.
+    t : number, array or dict
+        The output times, as in a job, except that a number gives 101 times from 0 to that number.
+    output : list of str, optional
+        The identifiers whose time series are stored; by default all species that change.
+    """
+    if importlib.util.find_spec("libsbml") is None:
+        raise ModuleNotFoundError(
+            "reading SBML requires libSBML; install the Python package python-libsbml, or Debian's "
+            "python3-sbml5",
+            name="libsbml",
+        )
+    from hillsweep.sbml._document import read_document
+    from hillsweep.sbml._job import write_job
+
+    if t is None:
+        raise type_error("t", "a final time or an array of times", t)
+    times = to_values("t", t)
+    if not isinstance(times, list | dict):
+        times = {"from": 0, "to": times, "count": _TIME_COUNT}
+    if output is not None:
+        output = [to_text("output", x) for x in (output if is_array(output) else [output])]
+    document = read_document(to_path("path", path))  # it owns the model
+    try:
+        job = write_job(document.getModel(), times, output)
+    except RecursionError:
+        raise job_error("", "the model's formulas are circular or nested too deeply") from None
+    _check_job(job)
+    return job

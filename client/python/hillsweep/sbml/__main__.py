@@ -1,0 +1,35 @@
+"""Translate an SBML model into a job file for hillsweep run, submit or explore."""
+
+from __future__ import annotations
+
+import argparse
+import json
+import sys
+from pathlib import Path
+
+from hillsweep._core import JobError
+from hillsweep.sbml import read_sbml
+
+_JOB_REFUSED = 8  # the exit code of the command hillsweep
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser("python -m hillsweep.sbml", description=__doc__)
+    parser.add_argument("model", type=Path, help="the SBML file")
+    parser.add_argument("-t", type=float, required=True, help="the last of 101 output times")
+    parser.add_argument("-o", type=Path, metavar="FILE", help="the job (default: standard output)")
+    args = parser.parse_args()
+    try:
+        if args.o is not None and args.o.exists() and args.o.samefile(args.model):
+            parser.error("the job would overwrite the model; give -o another file")
+        text = json.dumps(read_sbml(args.model, args.t), indent=2) + "\n"
+        if args.o is None:
+            sys.stdout.write(text)
+        else:
+            args.o.write_text(text, encoding="utf-8")
+    except (JobError, ImportError, OSError) as error:
+        parser.exit(_JOB_REFUSED if isinstance(error, JobError) else 1, f"error: {error}\n")
+
+
+if __name__ == "__main__":
+    main()

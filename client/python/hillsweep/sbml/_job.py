@@ -1,0 +1,76 @@
+"""Assembles the job of an SBML model."""
+
+from __future__ import annotations
+
+import difflib
+from collections.abc import Sequence
+from typing import Any
+
+from hillsweep._errors import job_error
+from hillsweep.sbml._events import read_events, to_number, write_events
+from hillsweep.sbml._formula import refuse
+from hillsweep.sbml._system import InitialValues, System, find_names
+
+
+def _find_initial_time(times: Any) -> str:
+    first = str(times.get("from", 0) if isinstance(times, dict) else times[0])
+    return first if first.replace(".", "").isdigit() else f"({first})"
+
+
+def _choose_outputs(system: System) -> list[str]:
+    """The species that change; failing that, whatever changes, or else the constants."""
+    changing = [key for key, name in system.names.items() if system.find_inputs(name)]
+    species = [key for key in changing if system.model.getSpecies(key) is not None]
+    return species or changing or [key for key, x in system.names.items() if x in system.values]
+
+
+def _write_outputs(system: System, identifiers: Sequence[str]) -> dict[str, str]:
+    """Each output has a file, so names that differ only in letter case are changed."""
+    outputs: dict[str, str] = {}
+    for identifier in dict.fromkeys(identifiers):
+        name = system.names.get(identifier, "")
+        if name not in system.elements:
+            similar = difflib.get_close_matches(identifier, system.names, 1)
+            hint = f"did you mean {similar[0]}?" if similar else "pass expressions to hs.solve"
+            raise job_error("output", f"the model has no quantity {identifier!r}", hint)
+        key = system.make_name(name) if name.lower() in map(str.lower, outputs) else name
+        outputs[key] = name if system.find_inputs(name) else f"{name} + 0*t"
+    return outputs
+
+
+def _remove_undefined(system: System, let: dict[str, str], needed: list[str]) -> dict[str, str]:
+    """A quantity without a value is an error only if the needed expressions depend on it."""
+    undefined = system.elements.keys() - let.keys() - system.rates.keys()
+    if missing := undefined & find_names(needed, let):
+        raise refuse(system.elements[min(missing)], "the model gives it no finite value")
+    return {k: x for k, x in let.items() if not undefined or not undefined & find_names([x], let)}
+
+
+def write_job(model: Any, times: Any, identifiers: Sequence[str] | None) -> dict[str, Any]:
+    system = System(model, _find_initial_time(times))
+    unordered = read_events(system)
+    system.define_rates()
+    initial = InitialValues(system)
+    rates = {name: system.rates[name] for name in system.elements if name in system.rates}
+    start = {name: initial.write(name) for name in rates}
+    constants = {k: initial.write(x) for k, x in system.values.items() if k not in rates}
+    events = write_events(system, unordered, initial)
+    outputs = _write_outputs(
+        system, _choose_outputs(system) if identifiers is None else identifiers
+    )
+    needed = [*rates.values(), *start.values(), *outputs.values()]
+    needed += [
+        x for event in events.values() for x in (event.get("when", ""), *event["set"].values())
+    ]
+    let = _remove_undefined(system, constants | initial.let | system.definitions, needed)
+    if not rates:  # a job needs an equation
+        rates = start = {system.make_name("unused"): "0"}
+    job = {
+        "// renamed": {key: name for key, name in system.names.items() if key != name},
+        "equations": [f"{name}' = {rate}" for name, rate in rates.items()],
+        "let": {name: x if to_number(x) is None else float(x) for name, x in let.items()},
+        "start": start,
+        "events": events,
+        "t": times,
+    }
+    return {key: x for key, x in job.items() if x} | {"output": outputs}

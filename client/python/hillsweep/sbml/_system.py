@@ -1,0 +1,270 @@
+"""The differential equations of an SBML model.
+
+Each quantity has a definition (an assignment rule or a kinetic law), or else an initial value. One
+with an initial value is a variable if it has a rate, and a constant otherwise.
+"""
+
+from __future__ import annotations
+
+import itertools
+import math
+import re
+from collections.abc import Iterable
+from typing import Any
+
+from hillsweep.sbml._formula import POWER, PRODUCT, WORDS, FormulaWriter, refuse, write_number
+
+_NAME = re.compile(r"(?<![\w.])[A-Za-z]\w*(?![\w.(])")
+_NAME_MAX = 32
+_RESERVED = WORDS | {"status", "job", "point", "not", "if", "else"}
+
+
+def has_math(element: Any) -> bool:
+    return element is not None and element.isSetMath()
+
+
+def _is_usable(name: str) -> bool:
+    is_name = name.isascii() and bool(_NAME.fullmatch(name))
+    return is_name and len(name) <= _NAME_MAX and name not in _RESERVED
+
+
+def _list_participants(reaction: Any) -> list[tuple[str, Any]]:
+    sides = ("-", reaction.getListOfReactants()), ("+", reaction.getListOfProducts())
+    return [(sign, reference) for sign, side in sides for reference in side]
+
+
+class System:
+    """All dictionaries except `names` are indexed by the job's names."""
+
+    def __init__(self, model: Any, initial_time: str) -> None:
+        self.model = model
+        self.initial_time = initial_time
+        self.names: dict[str, str] = {}  # by identifier
+        self.elements: dict[str, Any] = {}
+        self.definitions: dict[str, str] = {}
+        self.values: dict[str, str] = {}  # evaluated at the initial time
+        self.rates: dict[str, str] = {}
+        self.volumes: dict[str, str] = {}  # the compartment of each concentration
+        self.amounts: dict[str, str] = {}  # that replace concentrations in a changing compartment
+        self._rate_names: dict[str, str] = {}
+        self._taken: set[str] = set()
+        self._name_elements()
+        self.formulas = FormulaWriter(model, self.names, self._name_rate)
+        self._read_values()
+        self._read_rules()
+        self._read_dynamics()
+
+    # ---- names ----
+
+    def make_name(self, stem: str, suffix: str = "") -> str:
+        """A new name, which differs from all others by more than letter case."""
+        stem = re.sub(r"^[\d_]+", "", re.sub(r"\W", "_", stem, flags=re.ASCII)) or "x"
+        endings = (f"{suffix}_{k}" if k else suffix for k in itertools.count())
+        names = (stem[: _NAME_MAX - len(ending)] + ending for ending in endings)
+        name = next(x for x in names if _is_usable(x) and x.lower() not in self._taken)
+        self._taken.add(name.lower())
+        return name
+
+    def name_element(self, element: Any) -> str:
+        key: str = element.getId()
+        if key in self.names:
+            raise refuse(element, "another element has the same identifier")
+        self.names[key] = key if _is_usable(key) else self.make_name(key)
+        return self.names[key]
+
+    def _name_elements(self) -> None:
+        m = self.model
+        elements = [*m.getListOfCompartments(), *m.getListOfParameters(), *m.getListOfSpecies()]
+        for reaction in m.getListOfReactions():
+            references = _list_participants(reaction) if m.getLevel() > 2 else []
+            elements += [reaction, *(x for _, x in references if x.isSetId())]
+        self._taken = {"pi", *(x.getId().lower() for x in [*elements, *m.getListOfEvents()])}
+        self.elements = {self.name_element(x): x for x in elements}
+
+    def get_name(self, identifier: str, element: Any) -> str:
+        """The name of a quantity to which the element refers."""
+        if self.names.get(identifier) not in self.elements:
+            raise refuse(element, f"the identifier {identifier!r} is not defined")
+        return self.names[identifier]
+
+    def _name_rate(self, name: str) -> str:
+        if name not in self._rate_names:
+            self._rate_names[name] = self.make_name(name, "_rate")
+        return self._rate_names[name]
+
+    # ---- dependencies ----
+
+    def find_inputs(self, *texts: str) -> set[str]:
+        """The variables on which the expressions depend, and "t" if they contain the time."""
+        return {x for x in find_names(texts, self.definitions) if x in self.rates or x == "t"}
+
+    # ---- values and rules ----
+
+    def _set_value(self, name: str, value: float, is_set: bool, factor: str = "") -> None:
+        if is_set and math.isfinite(value):
+            self.values[name] = write_number(value).text + (factor if value else "")
+
+    def _read_species(self, name: str, species: Any) -> None:
+        volume = self.get_name(species.getCompartment(), species)
+        if self.elements[volume].getElementName() != "compartment":
+            raise refuse(species, f"{species.getCompartment()!r} is not a compartment")
+        has_size = self.elements[volume].getSpatialDimensionsAsDouble() != 0
+        if has_size and not species.getHasOnlySubstanceUnits():
+            self.volumes[name] = volume
+        per_volume, times_volume = (
+            (f"/{volume}", "") if name in self.volumes else ("", f"*{volume}")
+        )
+        self._set_value(name, species.getInitialAmount(), species.isSetInitialAmount(), per_volume)
+        is_set = species.isSetInitialConcentration()
+        self._set_value(name, species.getInitialConcentration(), is_set, times_volume)
+
+    def _read_values(self) -> None:
+        for name, x in self.elements.items():
+            kind = x.getElementName()
+            if kind == "compartment":
+                self._set_value(name, x.getVolume(), x.isSetVolume())
+            elif kind == "parameter":
+                self._set_value(name, x.getValue(), x.isSetValue())
+            elif kind == "speciesReference":
+                self._set_value(name, x.getStoichiometry(), x.isSetStoichiometry())
+            elif kind != "reaction":
+                self._read_species(name, x)
+        for x in filter(has_math, self.model.getListOfInitialAssignments()):
+            self.values[self.get_name(x.getSymbol(), x)] = self.formulas.write(x).text
+
+    def _read_rules(self) -> None:
+        for rule in filter(has_math, self.model.getListOfRules()):
+            if rule.isAlgebraic():
+                hint = "solve it for one variable, and write an assignment rule"
+                raise refuse(rule, "algebraic rules are not supported", hint)
+            name = self.get_name(rule.getVariable(), rule)
+            if name in self.rates or name in self.definitions:
+                raise refuse(rule, "another rule has the same variable")
+            if rule.isRate():
+                self.rates[name] = self.formulas.write(rule).text
+            else:
+                self.definitions[name] = self.formulas.write(rule).text
+                self.values.pop(name, None)
+
+    # ---- reactions ----
+
+    def _write_stoichiometry(self, reference: Any, reaction: Any) -> str:
+        if self.model.getLevel() > 2 and reference.isSetId():
+            return self.names[reference.getId()]
+        if has_math(reference.getStoichiometryMath()):
+            return self.formulas.write(reference.getStoichiometryMath(), reaction).wrap(PRODUCT)
+        if not math.isfinite(reference.getStoichiometry()):
+            raise refuse(reaction, f"the stoichiometry of {reference.getSpecies()!r} has no value")
+        return write_number(reference.getStoichiometry() / reference.getDenominator()).wrap(POWER)
+
+    def _read_reactions(self) -> dict[str, list[str]]:
+        """Define the reaction rates, and return the signed terms of each species' amount."""
+        terms: dict[str, list[str]] = {}
+        for reaction in self.model.getListOfReactions():
+            if reaction.isSetFast() and reaction.getFast():
+                hint = 'set fast="false", and give it large rate constants'
+                raise refuse(reaction, "fast reactions are not supported", hint)
+            if not has_math(reaction.getKineticLaw()):
+                raise refuse(reaction, "the reaction has no kinetic law")
+            rate = self.names[reaction.getId()]
+            self.definitions[rate] = self.formulas.write(reaction.getKineticLaw(), reaction).text
+            for sign, reference in _list_participants(reaction):
+                if (species := self.model.getSpecies(reference.getSpecies())) is None:
+                    raise refuse(reaction, f"{reference.getSpecies()!r} is not a species")
+                if not species.getBoundaryCondition():
+                    factor = self._write_stoichiometry(reference, reaction)
+                    term = f"{sign} {rate}" if factor == "1" else f"{sign} {factor}*{rate}"
+                    terms.setdefault(self.names[species.getId()], []).append(term)
+        return terms
+
+    def _write_balance(self, name: str, terms: list[str]) -> str:
+        species = self.elements[name]
+        text = re.sub(r"^\+ |(?<=^-) ", "", " ".join(terms))
+        factor = species.getConversionFactor() or self.model.getConversionFactor()
+        scale = f"*{self.get_name(factor, species)}" if factor else ""
+        if name in self.volumes and name not in self.amounts:
+            scale += f"/{self.volumes[name]}"
+        return f"({text}){scale}" if scale and len(terms) > 1 else text + scale
+
+    def _replace_by_amount(self, name: str) -> None:
+        """A change of a compartment's size conserves the amounts in it."""
+        volume, amount = self.volumes[name], self.make_name(name, "_amount")
+        self.amounts[name], self.elements[amount] = amount, self.elements[name]
+        self.definitions[name] = f"{amount}/{volume}"
+        if (value := self.values.pop(name, None)) is not None:
+            given = re.fullmatch(rf"(-?[\d.]+(e.?\d+)?)/{volume}", value)
+            self.values[amount] = given[1] if given else f"({value})*{volume}"
+        if name in self.rates:
+            self.rates[amount] = self.rates.pop(name)
+
+    def _read_dynamics(self) -> None:
+        terms = self._read_reactions()
+        ruled = {*self.rates, *self.definitions}
+        for name in terms:
+            if name in ruled or self.elements[name].getConstant():
+                text = "reactions change this species, but it has a rule or is constant"
+                raise refuse(self.elements[name], text, 'set boundaryCondition="true"')
+            self.rates[name] = "0"
+        for event in self.model.getListOfEvents():
+            for x in filter(has_math, event.getListOfEventAssignments()):
+                if (name := self.get_name(x.getVariable(), event)) in self.definitions:
+                    raise refuse(event, f"{x.getVariable()!r} also has an assignment rule")
+                self.rates.setdefault(name, "0")
+        while diluted := [
+            name
+            for name, volume in self.volumes.items()
+            if name not in ruled and name not in self.amounts and self.find_inputs(volume)
+        ]:
+            for name in diluted:
+                self._replace_by_amount(name)
+        for name in terms:
+            self.rates[self.amounts.get(name, name)] = self._write_balance(name, terms[name])
+
+    # ---- rateOf ----
+
+    def _write_rate(self, name: str) -> str:
+        if name in self.amounts:
+            amount, volume = self.amounts[name], self.volumes[name]
+            return f"(({self._write_rate(amount)}) - {name}*({self._write_rate(volume)}))/{volume}"
+        if name in self.definitions:
+            raise refuse(self.elements[name], "rateOf cannot be applied to an assignment rule")
+        return self.rates.get(name, "0")
+
+    def define_rates(self) -> None:
+        """Define the names that stand for rateOf. Call this after all formulas are written."""
+        for name, rate in self._rate_names.items():
+            self.definitions[rate] = self._write_rate(name)
+        for name, volume in self.volumes.items():
+            if find_names([volume], self.definitions) & {*self._rate_names.values()}:
+                raise refuse(self.elements[name], "the size of its compartment depends on rateOf")
+
+
+class InitialValues:
+    """Evaluates expressions at the initial time. `let` receives a constant x_0 for each x used."""
+
+    def __init__(self, system: System) -> None:
+        self._system = system
+        self._names = {"t": system.initial_time}
+        self.let: dict[str, str] = {}
+
+    def write(self, text: str) -> str:
+        return _NAME.sub(lambda match: self._name_value(match[0]), text)
+
+    def _name_value(self, name: str) -> str:
+        system = self._system
+        if name not in self._names and system.find_inputs(name):
+            text = system.definitions.get(name) or system.values.get(name)
+            if text is None:
+                raise refuse(system.elements[name], "the model gives it no finite initial value")
+            self._names[name] = system.make_name(name, "_0")
+            self.let[self._names[name]] = self.write(text)
+        return self._names.get(name, name)
+
+
+def find_names(texts: Iterable[str], definitions: dict[str, str]) -> set[str]:
+    """The names in the expressions, and in the definitions that they use."""
+    found: set[str] = set()
+    while new := set(_NAME.findall(" ".join(texts))) - found:
+        found |= new
+        texts = [definitions[name] for name in new if name in definitions]
+    return found

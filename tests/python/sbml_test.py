@@ -1,0 +1,264 @@
+"""SBML models against closed forms, and the elements that are refused."""
+
+import json
+import math
+import os
+import subprocess
+import sys
+import unittest
+from pathlib import Path
+
+import hillsweep as hs
+import libsbml
+import numpy as np
+from numpy.testing import assert_allclose
+
+sys.path.append(str(Path(__file__).parents[1] / "system"))
+from house import HANGS_S, ROOT, House
+
+ENZYME = Path(ROOT, "client/examples/systems/enzyme.xml")
+COMP = 'xmlns:comp="http://www.sbml.org/sbml/level3/version1/comp/version1" comp:required="true"'
+T = np.linspace(0, 2, 101)
+
+
+def fill(element, **attributes):
+    for key, x in attributes.items():
+        assert getattr(element, f"set{key}")(libsbml.parseL3Formula(x) if key == "Math" else x) == 0
+    return element
+
+
+class Models(House):
+    def begin(self, **parameters):
+        self.document = libsbml.SBMLDocument(3, 2)
+        self.model = self.document.createModel()
+        fill(self.model.createCompartment(), Id="V", Size=2, Constant=False)
+        for name, value in parameters.items():
+            fill(self.model.createParameter(), Id=name, Value=value, Constant=False)
+
+    def add_species(self, name, **attributes):
+        flags = dict.fromkeys(["HasOnlySubstanceUnits", "BoundaryCondition", "Constant"], False)
+        fill(self.model.createSpecies(), Id=name, Compartment="V", **flags | attributes)
+
+    def add_reaction(self, name, law, **stoichiometry):
+        reaction = fill(self.model.createReaction(), Id=name, Reversible=False)
+        fill(reaction.createKineticLaw(), Math=law)
+        for species, n in stoichiometry.items():
+            reference = reaction.createProduct() if n > 0 else reaction.createReactant()
+            fill(reference, Species=species, Stoichiometry=abs(n), Constant=True)
+
+    def add_rate(self, name, formula):
+        fill(self.model.createRateRule(), Variable=name, Math=formula)
+
+    def add_event(self, trigger, was_true=True, **resets):
+        name = f"E{self.model.getNumEvents()}"
+        event = fill(self.model.createEvent(), Id=name, UseValuesFromTriggerTime=True)
+        fill(event.createTrigger(), Math=trigger, InitialValue=was_true, Persistent=True)
+        for variable, formula in resets.items():
+            fill(event.createEventAssignment(), Variable=variable, Math=formula)
+        return event
+
+    def read(self, text=None, **keys):
+        file = Path(self.path("model.xml"))
+        file.write_text(text or libsbml.writeSBMLToString(self.document))
+        return hs.read_sbml(file, t=2, **keys)
+
+    def find_final(self, name, **keys):
+        return hs.solve(self.read(), output=f"{name}(2)", **keys)["F"]
+
+    def check_refusal(self, message, text=None):
+        self.assertRaisesRegex(hs.JobError, message, self.read, text)
+
+
+class Equations(Models):
+    def test_amounts_and_concentrations(self):
+        self.begin(k=3, f=5)
+        self.add_species("A", InitialAmount=8)
+        self.add_species("B", InitialConcentration=1, HasOnlySubstanceUnits=True)
+        self.add_species("C", InitialAmount=0, ConversionFactor="f")
+        self.add_species("E", InitialConcentration=1, BoundaryCondition=True)
+        self.add_reaction("R", "k*A*E", A=-2, E=-1, B=1, C=1)
+        chart, extent = hs.solve(self.read()), 4 * (1 - np.exp(-3 * T))
+        self.assertEqual(list(chart), ["A", "B", "C"])
+        assert_allclose(list(chart.values()), [4 - extent, 2 + extent, 2.5 * extent], atol=1e-8)
+        chart = hs.solve(self.read(output=["k", "R"]))
+        assert_allclose(list(chart.values()), [3 + 0 * T, 3 * (4 - extent)], atol=1e-7)
+
+    def test_a_growing_compartment_dilutes(self):
+        self.begin(x=0)
+        self.add_species("A", InitialConcentration=3)
+        self.add_reaction("R", "1", A=1)
+        self.add_rate("V", "1")
+        self.add_rate("x", "rateOf(A)")
+        self.add_event("time > 1", V="2*V")
+        assert_allclose(self.find_final("A"), 8 / 7)
+        assert_allclose(self.find_final("x"), 7 / 3 - 3 + 8 / 7 - 7 / 6)
+
+    def test_initial_assignments_follow_a_sweep(self):
+        self.begin(k=1, x=0, y=0, c=0)
+        fill(self.model.createAssignmentRule(), Variable="y", Math="x + time")
+        fill(self.model.createInitialAssignment(), Symbol="x", Math="2*k")
+        fill(self.model.createInitialAssignment(), Symbol="c", Math="y + 1")
+        self.add_rate("x", "c")
+        assert_allclose(self.find_final("y", k=[1, 2]), [10, 16])
+
+    def test_formulas(self):
+        for formula, value in {
+            "f(b, a) + 10*f(f(a, b), a)": -29,
+            "a - (b - a)/(a/b) + (-a)^a - -b": 7.5,
+            "(a^b)^a + a^(b - 1)": 68,
+            "log(a, 8) + log10(100) + root(3, 27) + ln(exponentiale)": 9,
+            "quotient(-7, a) + rem(-7, b) + factorial(4)": 20,
+            "max(a, b, 1) + min(b, a > 1)": 4,
+            "piecewise(5, xor(a > 1, b > 1), 6, !(a < 1 || b != 3)) + implies(false, a)": 7,
+            "arcsec(a) + coth(b) + pi": 4 * math.pi / 3 + 1 / math.tanh(3),
+            "+".join(600 * "a"): 1200,
+        }.items():
+            self.begin(a=2, b=3, y=0)
+            fill(self.model.createFunctionDefinition(), Id="f", Math="lambda(a, b, a - b)")
+            fill(self.model.createAssignmentRule(), Variable="y", Math=formula)
+            chart = hs.solve(self.read(output="y"), a=[2])
+            assert_allclose(chart["y"], value, err_msg=formula)
+
+    def test_identifiers(self):
+        long = 40 * "k"
+        self.begin(t=1, _a=2, where=3, e=4, x=0, X=0, x_0=5, **{long: 6, long + "2": 7})
+        self.add_rate("x", f"piecewise(t + _a + where + e + x_0 + {long}/{long}2, true)")
+        self.add_rate("X", "time")
+        job = self.read()
+        self.assertEqual(set(job["// renamed"]), {"t", "_a", "where", long, long + "2"})
+        assert_allclose(list(hs.solve(job).values()), [(15 + 6 / 7) * T, T**2 / 2])
+        self.assertRaisesRegex(hs.JobError, "no quantity 'z'", self.read, output=["z"])
+
+    def test_all_levels_agree(self):
+        expected = hs.solve(hs.read_sbml(ENZYME, 2), decay_k=0)
+        assert_allclose(expected["S"] + 0.5 * np.log(expected["S"] / 10), 10 - T)
+        for level in (1, 2), (2, 1), (3, 1):
+            self.document = libsbml.readSBMLFromFile(str(ENZYME))
+            self.assertTrue(self.document.setLevelAndVersion(*level, False))
+            assert_allclose(hs.solve(self.read(), decay_k=0)["P"], 10 - expected["S"], atol=1e-8)
+
+
+class Events(Models):
+    def test_the_initial_time(self):
+        for trigger, was_true, count in [
+            ("time >= 0", True, 0),
+            ("time >= 0", False, 1),
+            ("time > 0", True, 1),
+            ("time > 0", False, 1),
+            ("time == 0", True, 0),
+            ("time == 0", False, 1),
+            ("1 == time && V > 1", False, 1),
+            ("time <= 0", False, 1),
+            ("V > 1", False, 1),
+            ("V > 2", False, 0),
+        ]:
+            self.begin(n=0)
+            self.add_event(trigger, was_true, n="n + 1")
+            self.assertEqual(self.find_final("n"), count, (trigger, was_true))
+
+    def test_events_with_one_trigger_use_the_old_values(self):
+        self.begin(x=1, y=2, z=0)
+        fill(self.add_event("time > 1", x="y", z="3").createPriority(), Math="1")
+        fill(self.add_event("time > 1", y="x", z="4").createPriority(), Math="2")
+        self.assertEqual([self.find_final(name) for name in "xyz"], [2, 1, 3])
+        self.model.getEvent(0).setUseValuesFromTriggerTime(False)
+        self.check_refusal('event "E0": .* same instant as the event "E1"')
+
+    def test_a_point_fails_where_swept_events_coincide(self):
+        self.begin(x=1, T=0.5)
+        self.add_event("time > T", x="x + 1")
+        self.add_event("time > 1", x="3*x")
+        with self.assertWarns(hs.PointsWarning):
+            assert_allclose(self.find_final("x", T=[0.5, 1, 1.5]), [6, np.nan, 4])
+
+    def test_coinciding_crossings_are_not_silently_ordered(self):
+        self.begin(x=0, y=0, a=1, b=2)
+        self.add_rate("x", "1")
+        self.add_rate("y", "2")
+        self.add_event("x > 1", a="b")
+        self.add_event("y > 2", b="a")
+        with self.assertWarns(hs.PointsWarning):
+            assert_allclose(self.find_final("a", y_0=[-0.5, 0, 0.5]), [2, np.nan, 1])
+
+    def test_a_strict_trigger_comes_later(self):
+        self.begin(x=0)
+        self.add_event("time > 1", x="1")
+        self.add_event("time >= 1", x="2")
+        self.assertEqual(self.find_final("x"), 1)
+        self.add_event("time >= 1.5 && time <= 1.5", x="3")
+        self.check_refusal("only an instant")
+
+    def test_conflicting_initial_events(self):
+        self.begin(x=1)
+        self.add_event("V > 1", False, x="x + 1")
+        self.add_event("V > 0", False, x="3*x")
+        self.check_refusal("same instant")
+
+
+class Files(Models):
+    def test_unsupported_elements(self):
+        for message, add in {
+            'rateRule "x": .*"delay"': lambda: self.add_rate("x", "delay(x, 1)"),
+            "algebraicRule in line": lambda: fill(self.model.createAlgebraicRule(), Math="x"),
+            '"E0": .*delay': lambda: fill(self.add_event("x > 1", x="0").createDelay(), Math="1"),
+            'species "A": .*no finite': lambda: (self.add_species("A"), self.add_rate("x", "A")),
+        }.items():
+            self.begin(x=1)
+            add()
+            self.check_refusal(message)
+
+    def test_faulty_text(self):
+        for old, new, message in [
+            ('id="decay"', 'id="decay" fast="true"', 'reaction "decay": fast'),
+            ("<ci>Km</ci>", "<ci>Km + 1</ci>", "'Km . 1' is not defined"),
+            ("Km", "K+m", "libSBML rejects"),
+            ('id="Km"', 'id="S"', "same identifier"),
+            ("<sbml", "<!DOCTYPE sbml><sbml", "DOCTYPE"),
+            ("</sbml>", "", "not valid XML"),
+            ("<ci>k</ci>", 2000 * "<apply><abs/>" + 2000 * "</apply>", "nested"),
+        ]:
+            self.check_refusal(message, ENZYME.read_text().replace(old, new))
+
+    def test_submodels_come_from_local_files_only(self):
+        self.begin(x=1)
+        self.add_rate("x", "-x")
+        self.model.setId("m")
+        self.document.setLevelAndVersion(3, 1, False)
+        libsbml.writeSBMLToFile(self.document, self.path("part.xml"))
+        text = f"""<?xml version="1.0" encoding="UTF-8"?>
+          <sbml xmlns="http://www.sbml.org/sbml/level3/version1/core" level="3" version="1" {COMP}>
+          <model><comp:listOfSubmodels><comp:submodel comp:id="A" comp:modelRef="part"/>
+          </comp:listOfSubmodels></model><comp:listOfExternalModelDefinitions>
+          <comp:externalModelDefinition comp:id="part" comp:source="part.xml" comp:modelRef="m"/>
+          </comp:listOfExternalModelDefinitions></sbml>"""
+        assert_allclose(hs.solve(self.read(text))["A__x"], np.exp(-T))
+        Path(self.path("part.xml")).write_text(text.replace("part.xml", "urn:example:part"))
+        self.check_refusal("not a local file", text)
+
+    def test_the_command_writes_a_job(self):
+        command = [sys.executable, "-m", "hillsweep.sbml", "-t", "2", "-o", self.path("job.json")]
+        subprocess.run([*command, ENZYME], check=True, timeout=HANGS_S)
+        refused = subprocess.run([*command, os.devnull], capture_output=True, timeout=HANGS_S)
+        self.assertEqual(refused.returncode, 8)
+        job = json.loads(Path(self.path("job.json")).read_text())
+        self.assertEqual(job, hs.read_sbml(ENZYME, 2))
+        self.client("check", "job.json", broker=False)
+
+    def test_sixty_constants_vary_on_a_pool(self):
+        rates = np.random.default_rng(0).uniform(0, 0.03, (60, 3000))
+        table = {f"k{n}": x for n, x in enumerate(rates)}
+        self.begin(**dict.fromkeys(table, 1))
+        self.add_species("A", InitialConcentration=1)
+        for n, name in enumerate(table):
+            self.add_reaction(f"R{n}", f"{name}*A", A=-(n + 1) / 60)
+        self.broker()
+        self.worker()
+        found = self.find_final("A", points=table, broker=self.endpoint, progress=False)
+        assert_allclose(found, np.exp(-np.arange(1, 61) @ rates / 60))
+        self.client("results", "1", "-o", "F.csv")
+        assert_allclose(np.loadtxt(self.path("F.csv"), delimiter=",", skiprows=1).T[1:-1], rates)
+        self.assertIn("agrees", self.client("crosscheck", "1", "--points", "2").stdout)
+
+
+if __name__ == "__main__":
+    unittest.main()
