@@ -175,6 +175,17 @@ class NeedlessAlarms(Case):
         )
         self.check(rates, [0, 1e-25, 1e-25, 0], 5, true[-1, -1])
 
+    def test_relaxation_oscillations_keep_finite_errors(self):
+        """In a jump, the error of the phase exceeds the amplitude. That is no rounding noise."""
+        rates, k = {"x": "v", "v": "k*(1 - x^2)*v - x"}, np.linspace(1000, 10000, 32)
+        true = make_plan(rates, [2, 0], "3*k", "x(3*k)", tolerance=1e-10)(k=k)["F"]
+        for count, points in (0, np.s_[:]), (6, np.s_[:]), (6, -1):
+            filters = {f"y{i}": f"x - y{i}" for i in range(count)}
+            plan = make_plan(rates | filters, [2, 0] + count * [0], "3*k", "x(3*k)", tolerance=1e-5)
+            result = plan(k=k[points])
+            assert_array_less(abs(result["F"] - true[points]), result.error["F"])
+            assert_array_less(result.error["F"], 1e-4)
+
 
 class Batches(Case):
     def test_bytes_do_not_depend_on_the_other_lanes(self):
