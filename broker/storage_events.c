@@ -9,6 +9,7 @@
 #include "broker/workers/stored_pieces.h"
 #include "common/base/log.h"
 #include "common/job/cells.h"
+#include "common/job/search_keys.h"
 #include "common/simd/lanes.h"
 
 #include <inttypes.h>
@@ -30,8 +31,8 @@ static void add_to_queue(struct server *s, const struct catalogue_job *job,
     q.point_bytes = (uint32_t)job_point_bytes(j);
     q.point_cost_ns = job_point_cost_ns(j);
     q.lanes = j->solver == JOB_GSL ? 1 : LANES;
-    if (cells_apply(j))
-        q.lanes = 0; /* each piece of a tile would refine the whole cell again */
+    if (cells_apply(j) || job_has_carry(j))
+        q.lanes = 0; /* each piece of a tile would solve its whole cell, or line, again */
     q.bits_vary = j->solver == JOB_GSL;
     q.reuses = job->points_reused > 0;
     q.cost_is_guess = job_is_general(j) || job->points_reused > 0;

@@ -1,11 +1,13 @@
 /* See advice.h. */
 #include "client/advice/advice.h"
 
+#include "client/advice/carry.h"
 #include "common/job/parameter_table.h"
 #include "common/base/number.h"
 #include "common/expr/scope.h"
 #include "client/terminal/text.h"
 
+#include "common/job/search_keys.h"
 #include "common/model/drive.h"
 #include "common/model/model.h"
 #include "common/hill/hill.h"
@@ -363,6 +365,11 @@ void advice_of_job(const struct job *job, struct advice *list)
         advise_on_z(job, list);
     advise_on_axes(job, list);
     advise_on_names(job, list);
+    if (carry_shifts_phase(job))
+        advice_add(
+            list, "carry",
+            "the time span is not a multiple of the drive's period, so the phase of the drive "
+            "jumps between the points of \"carry\"; write, for example, \"t\": \"50*period\"");
     if (job->has_local_control)
         advice_add(list, "no_errors",
                    "the job sets \"error_control\": \"local\", so no errors are estimated, and "
@@ -445,6 +452,11 @@ void advice_of_samples(const struct job *job, const struct probe_samples *s, str
         advice_add(list, "limited",
                    "in a trial run, %s of %lld grid points had the status limited: "
                    ADVICE_UNSTABLE,
+                   count_format((uint64_t)s->limited, text), (long long)s->points);
+    else if (s->limited && job_has_unknowns(job))
+        advice_add(list, "limited",
+                   "in a trial run, %s of %lld grid points had the status limited: no solution was "
+                   "found there, or its error exceeded the tolerance",
                    count_format((uint64_t)s->limited, text), (long long)s->points);
     else if (s->limited && job_has_equations(job))
         advice_add(list, "limited",

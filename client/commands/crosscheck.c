@@ -28,6 +28,7 @@ static const struct {
     [UNCHECKED_GSL_INACCURATE] = {"gsl_inaccurate",
                                   "the reference solver (GSL) has fewer than six certain digits "
                                   "there, as in chaos"},
+    [UNCHECKED_CARRIED] = {"carried", "each point of a job with \"carry\" depends on earlier ones"},
 };
 
 static const char undecided_reason[] =

@@ -12,6 +12,7 @@
 #include "client/terminal/text.h"
 #include "common/base/number.h"
 #include "common/job/parameter_table.h"
+#include "common/job/search_keys.h"
 #include "common/protocol/message/message.h"
 
 #include <math.h>
@@ -180,6 +181,8 @@ static void fill_times(struct curve *c, size_t count)
 static int take_times(struct curve *c, struct err *err)
 {
     struct job *placed = NULL;
+    if (job_refuse_carry(c->job, "solving single points", err))
+        return -1;
     if (job_has_equations(c->job) && place_job(c->job, c->at, &placed, err))
         return -1;
     const struct job_values *t = placed ? &placed->times : &c->job->times;
@@ -194,7 +197,7 @@ static int take_times(struct curve *c, struct err *err)
 static int choose_times(struct curve *c, struct err *err)
 {
     const char *text = args_value(c->session->args, "t");
-    c->listed = text || c->job->times.count > 2;
+    c->listed = text || (c->job->times.count > 2 && !job_has_index_times(c->job));
     if (text)
         return range_parse("t", text, JOB_TIMES_MAX, &c->t, err);
     if (c->listed)

@@ -8,6 +8,7 @@
 #include "client/results/run_folder.h"
 #include "client/results/source.h"
 #include "common/job/parameter_table.h"
+#include "common/job/search_keys.h"
 #include "common/results/file_names.h"
 #include "common/protocol/message/message.h"
 #include "common/executor/plan.h"
@@ -119,7 +120,8 @@ static void report_page(const struct session *s, const char *path, bool opened)
 /* The page needs an axis; a number of "let" may become one. */
 static int check_parameters(const struct job *job, struct err *err)
 {
-    if (parameter_table_refuse(job, "the web page", err))
+    if (parameter_table_refuse(job, "the web page", err) ||
+        job_refuse_carry(job, "the web page", err))
         return -1;
     size_t count = job->axis_count;
     for (size_t i = 0; i < job->names.count; i++) {

@@ -8,6 +8,7 @@
 #include "client/plot/label.h"
 #include "client/plot/line.h"
 #include "client/plot/section.h"
+#include "client/plot/unstable.h"
 #include "client/plot/view.h"
 #include "client/commands/command.h"
 #include "common/protocol/message/message.h"
@@ -30,6 +31,7 @@ struct panel {
     struct frame_page page;
     double *values; /* of all points, for lines or a histogram; else NULL */
     float *errors;  /* of these; NULL where there are none */
+    bool *is_unstable; /* of the points of its lines; may be NULL */
     struct line line;
     struct family family;
     struct histogram histogram;
@@ -243,6 +245,15 @@ static void choose_shade(const struct plot *p, struct panel *panel)
     wish.criterion = panel->criterion;
     shade_choose(means, r->width * r->height, &wish, &panel->shade);
     free(means);
+}
+
+static int dash_unstable(struct plot *p, size_t k, struct err *err)
+{
+    struct panel *panel = &p->panels[k];
+    if (panel->values == NULL || p->view.kind == PLOT_HISTOGRAM)
+        return 0;
+    return unstable_mark_lines(p->view.kind == PLOT_CURVES ? panel->family.curves : &panel->line,
+                               &p->view, &p->points, k, &panel->is_unstable, err);
 }
 
 /* --- drawing --------------------------------------------------------------------------------- */
@@ -540,6 +551,8 @@ static int plot_fields(struct plot *p, struct err *err)
         return -1;
     for (size_t k = 0; k < p->points.count; k++) {
         choose_shade(p, &p->panels[k]);
+        if (dash_unstable(p, k, err))
+            return -1;
         write_title(p, k);
         write_subtitle(p, k);
         draw_field(p, k);
@@ -564,6 +577,7 @@ static void free_panels(struct plot *p)
         section_fini(&p->panels[k].section);
         free(p->panels[k].values);
         free(p->panels[k].errors);
+        free(p->panels[k].is_unstable);
         buf_fini(&p->panels[k].title);
         buf_fini(&p->panels[k].subtitle);
     }

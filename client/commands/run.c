@@ -12,6 +12,7 @@
 #include "client/results/folder_path.h"
 #include "client/results/inventory.h"
 #include "client/results/job_file.h"
+#include "client/results/missing.h"
 #include "client/terminal/shell_word.h"
 #include "common/protocol/message/message.h"
 #include "common/base/number.h"
@@ -351,9 +352,9 @@ static void say_interpolated(const struct run *run)
 }
 
 /* A point that has missed the tolerance, or is unstable, looks like any other. */
-static void say_limited(const struct run *run, struct source *from)
+static void say_limited(const struct run *run, struct source *from, uint64_t missing)
 {
-    const uint64_t found = count_status(from, POINT_LIMITED);
+    const uint64_t found = count_status(from, POINT_LIMITED) - missing;
     const char *meaning = run->job.job->errors
                               ? "the tolerance was not reached there, but the stored errors hold"
                               : "the values there may be inaccurate, and the job stores no errors";
@@ -364,6 +365,20 @@ static void say_limited(const struct run *run, struct source *from)
                     advice_starts_periodic(run->job.job) ? ADVICE_UNSTABLE : meaning);
 }
 
+/* Returns the number of points at which a search has found no solution. */
+static uint64_t say_missing(const struct run *run, struct source *from)
+{
+    struct buf reason = {0};
+    char text[TEXT_MAX];
+    const uint64_t count = missing_count_points(from, &reason);
+    if (count > 0)
+        session_say(run->session,
+                    "no solution was found at %s grid point%s, whose values are NaN: %s",
+                    count_format(count, text), count == 1 ? "" : "s", buf_text(&reason));
+    buf_fini(&reason);
+    return count;
+}
+
 /* The values alone do not show which of them are noise. */
 static void say_unknown(const struct run *run)
 {
@@ -372,10 +387,12 @@ static void say_unknown(const struct run *run)
     char text[TEXT_MAX];
     if (run->session->quiet || source_open_folder(run->folder.path, &from, NULL) != 0)
         return;
+    const uint64_t missing = say_missing(run, &from);
     for (size_t k = 0; job->errors && k < job->output_count; k++) {
         uint64_t count = count_unknown(&from, k);
-        if (count == 0)
+        if (count <= missing)
             continue;
+        count -= missing;
         struct buf causes = {0};
         infinite_error_explain(job, &k, 1, &causes);
         session_say(run->session,
@@ -385,7 +402,7 @@ static void say_unknown(const struct run *run)
                     buf_text(&causes));
         buf_fini(&causes);
     }
-    say_limited(run, &from);
+    say_limited(run, &from, missing);
     source_close(&from);
 }
 

@@ -1,6 +1,7 @@
 #include "client/crosscheck/comparison.h"
 
 #include "common/job/parameter_table.h"
+#include "common/job/search_keys.h"
 #include "common/sweep/sweep.h"
 #include "common/model/drive.h"
 #include "common/solver/reference/integrator.h"
@@ -165,6 +166,8 @@ static enum unchecked_reason judge_stored(const struct checker *c, size_t k, siz
 {
     const struct arrays *stored = &c->sample->stored;
     size_t at = c->index * job_output_values(c->job, k) + j;
+    if (job_has_carry(c->job))
+        return UNCHECKED_CARRIED;
     if (!c->job->errors)
         return UNCHECKED_NO_ERRORS;
     if (isnan(stored->error[k][at]))

@@ -16,6 +16,7 @@ enum unchecked_reason {
     UNCHECKED_INFINITE,  /* the stored value or its error */
     UNCHECKED_GSL_FAILED,
     UNCHECKED_GSL_INACCURATE,
+    UNCHECKED_CARRIED,
     UNCHECKED_REASONS
 };
 

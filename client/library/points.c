@@ -54,7 +54,7 @@ static bool take_piece(struct request *r, struct point_set *piece, size_t *total
         *total = run.first <= first ? run.count : 0;
         size_t left = run.first + *total - first;
         *piece = (struct point_set){r->points.coordinate, r->points.order, first,
-                                    left < r->piece_size ? left : r->piece_size};
+                                    left < r->piece_size ? left : r->piece_size, NULL};
     } while (!atomic_compare_exchange_strong(&r->next, &first, first + piece->count));
     return true;
 }

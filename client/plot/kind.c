@@ -3,6 +3,7 @@
 
 #include "client/plot/family.h"
 #include "client/plot/view.h"
+#include "common/job/search_keys.h"
 
 #include <string.h>
 
@@ -38,7 +39,8 @@ static const char *find_map_option(const struct args *args)
 static bool prefers_curves(const struct view *view, const struct session *session,
                            const struct points *points)
 {
-    if (view_longer_axis(view)->cells.count < CURVE_POINTS_MIN)
+    if (view_longer_axis(view)->cells.count < CURVE_POINTS_MIN &&
+        !job_has_carry(points->source->job))
         return false;
     for (size_t k = 0; k < points->count; k++)
         if (criterion_of_output(points->source->job, points->fields[k]).kind == CRITERION_FLAG)

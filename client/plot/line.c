@@ -14,6 +14,9 @@ enum { RIGHT = 30, STROKED_DOTS_MAX = 20000 }; /* cairo takes 1.7 kB for each do
 #define MARGIN 0.04 /* of the height, above and below the line */
 #define FAR    1e3 /* heights: a line may leave the picture, but not the range of cairo's numbers */
 
+#define DASH_PERIOD 0.025 /* of the picture's size */
+#define DASHED_MAX  4     /* the same: a longer piece has longer dashes */
+
 void line_fit(struct line *l, const struct shade_wish *wish, struct shade *shade)
 {
     double *values = mem_alloc(l->count, sizeof *values);
@@ -55,10 +58,26 @@ static size_t end_of_column(const struct contour_point *p, size_t i, size_t coun
     return i;
 }
 
+/* Adds the visible parts of a dashed piece. *phase is the position within a dash and its gap. */
+static void add_dashes(struct contour *out, struct contour_point a, struct contour_point b,
+                       double *phase)
+{
+    const double dx = b.x - a.x, dy = b.y - a.y;
+    const double length = fmin(hypot(dx, dy), DASHED_MAX) / DASH_PERIOD, start = *phase;
+    for (int k = 0; length > 0 && k < start + length; k++) {
+        const double from = fmax((k - start) / length, 0), to = fmin((k + 0.5 - start) / length, 1);
+        if (from < to)
+            contour_add_piece(out, (struct contour_point){a.x + from * dx, a.y + from * dy},
+                              (struct contour_point){a.x + to * dx, a.y + to * dy});
+    }
+    *phase = fmod(start + length, 1);
+}
+
 void line_trace(const struct line *l, size_t columns, struct contour *out)
 {
     struct contour_point *p = find_places(l);
     const struct contour_point *pen = NULL; /* up */
+    double phase = 0;
     for (size_t i = 0, end, low, high; i < l->count; i = end) {
         end = i + 1;
         if (isnan(p[i].x)) {
@@ -73,7 +92,9 @@ void line_trace(const struct line *l, size_t columns, struct contour *out)
         size_t outline[] = {i, low < high ? low : high, low < high ? high : low, end - 1};
         for (size_t k = 0; k < 4; k++) {
             const struct contour_point *to = &p[outline[k]];
-            if (pen != to) /* one that stands alone is a dot */
+            if (pen != NULL && l->is_unstable != NULL && l->is_unstable[outline[k]])
+                add_dashes(out, *pen, *to, &phase);
+            else if (pen != to) /* one that stands alone is a dot */
                 contour_add_piece(out, pen ? *pen : *to, *to);
             pen = to;
         }

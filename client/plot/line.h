@@ -11,6 +11,7 @@ struct line {
     size_t count;
     const double *x, *y; /* x increasing; a y that is not finite leaves a gap */
     const float *error;  /* bounds of the errors of y; may be NULL */
+    const bool *is_unstable; /* the line is dashed up to such a point; may be NULL */
     struct scale x_scale, y_scale;
     bool is_dotted;  /* the points are not joined, and x may have any order */
     bool transposed; /* x goes upwards in the picture, and y to the right */

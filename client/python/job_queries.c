@@ -4,7 +4,9 @@
 #include "client/library/entry.h"
 #include "client/plot/criterion.h"
 #include "common/base/buf.h"
+#include "common/executor/search_query.h"
 #include "common/job/infinite_error.h"
+#include "common/job/search_keys.h"
 
 struct query {
     const char *job, *folder;
@@ -41,6 +43,14 @@ static bool run_query(struct query *q)
     return rc == 0;
 }
 
+static PyObject *run_text_query(struct query *q)
+{
+    const char *answer = run_query(q) && q->text.len > 0 ? buf_text(&q->text) : "";
+    PyObject *text = PyErr_Occurred() == NULL ? PyUnicode_FromString(answer) : NULL;
+    arena_fini(&q->arena);
+    return text;
+}
+
 static void answer_infinite_errors(struct query *q, const struct job *job)
 {
     size_t outputs[JOB_OUTPUTS_MAX] = {0}, count = 0;
@@ -56,10 +66,25 @@ static PyObject *explain_infinite_errors(PyObject *Py_UNUSED(module), PyObject *
     if (!PyArg_ParseTuple(args, "s#sy#", &q.job, &q.length, &q.folder, &q.is_infinite,
                           &q.output_count))
         return NULL;
-    const char *causes = run_query(&q) ? buf_text(&q.text) : "";
-    PyObject *text = PyErr_Occurred() == NULL ? PyUnicode_FromString(causes) : NULL;
-    arena_fini(&q.arena);
-    return text;
+    return run_text_query(&q);
+}
+
+static void answer_missing(struct query *q, const struct job *job)
+{
+    double coordinates[JOB_AXES_MAX];
+    if (!job_has_unknowns(job) || job->points != NULL)
+        return;
+    for (size_t i = 0; i < job->axis_count; i++)
+        coordinates[i] = job->axis[i].values.values[0];
+    search_query_explain(job, coordinates, &q->text);
+}
+
+static PyObject *explain_missing(PyObject *Py_UNUSED(module), PyObject *args)
+{
+    struct query q = {.answer = answer_missing};
+    if (!PyArg_ParseTuple(args, "s#s", &q.job, &q.length, &q.folder))
+        return NULL;
+    return run_text_query(&q);
 }
 
 static void answer_trace(struct query *q, const struct job *job)
@@ -80,6 +105,7 @@ static PyObject *trace_decides(PyObject *Py_UNUSED(module), PyObject *args)
 /* _core.pyi documents them. */
 PyMethodDef job_query_methods[] = {
     {"explain_infinite_errors", explain_infinite_errors, METH_VARARGS, NULL},
+    {"explain_missing", explain_missing, METH_VARARGS, NULL},
     {"trace_decides", trace_decides, METH_VARARGS, NULL},
     {NULL, NULL, 0, NULL},
 };

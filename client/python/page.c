@@ -6,6 +6,7 @@
 #include "common/base/buf.h"
 #include "common/job/job.h"
 #include "common/job/parameter_table.h"
+#include "common/job/search_keys.h"
 
 struct formatting {
     const struct job *job;
@@ -49,7 +50,8 @@ static PyObject *format_canonical(PyObject *module, PyObject *args)
     int rc = hillsweep_plan_create(job, (size_t)length, folder, &plan, &error);
     PyEval_RestoreThread(state);
     struct err err;
-    if (rc == 0 && parameter_table_refuse(plan->job, "the web page", &err) != 0)
+    if (rc == 0 && (parameter_table_refuse(plan->job, "the web page", &err) != 0 ||
+                    job_refuse_carry(plan->job, "the web page", &err) != 0))
         rc = result_give(-1, &err, &error);
     PyObject *text = rc == 0 ? make_canonical(plan->job) : raise_error(&error);
     hillsweep_plan_destroy(plan);

@@ -3,6 +3,7 @@
 
 #include "client/reuse/matching.h"
 #include "common/job/parameter_table.h"
+#include "common/job/search_keys.h"
 #include "common/json/json.h"
 #include <math.h>
 #include <string.h>
@@ -130,6 +131,10 @@ static int check_parameters(const struct job *job, const struct job *other, stru
 
 int difference_check(const struct job *job, const struct job *source, struct err *err)
 {
+    if (job_refuse_carry(job, "reusing results", err) != 0)
+        return -1;
+    if (job_has_unknowns(job) && job->max_steps != source->max_steps) /* it changes a search */
+        return err_set(err, ERR_JOB_REFUSED, "the searches differ in \"max_steps\"");
     if ((job->solver == JOB_GSL) != (source->solver == JOB_GSL))
         return err_set(err, ERR_JOB_REFUSED, "only one of the jobs uses the solver \"gsl\"");
     if (check_keys(job, source, err) != 0 || check_names(job, source, err) != 0 ||

@@ -1,6 +1,7 @@
 /* Blocks and scattered points of a model plan. They go through a point table, batch by batch. */
 #include "common/executor/internal.h"
 
+#include "common/model/search.h"
 #include "common/results/reason.h"
 #include "common/simd/lanes.h"
 #include <stdio.h>
@@ -20,6 +21,9 @@ static size_t batch_points_max(const struct model *m)
     for (size_t i = 0; i < m->observable_count; i++)
         bytes += 2 * sizeof(double) * m->observable[i].length;
     size_t points = BATCH_BYTES / bytes;
+    const size_t line = m->search != NULL ? m->search->carry.length : 0;
+    if (line > 0) /* a divided line would be solved twice */
+        return line * (1 + (points < BATCH_POINTS ? points : BATCH_POINTS) / line);
     points -= points > LANES ? points % LANES : 0;
     return points < 1 ? 1 : points < BATCH_POINTS ? points : BATCH_POINTS;
 }
@@ -184,6 +188,8 @@ int model_batch_points(struct executor *e, const struct point_set *points, bool 
             for (size_t i = 0; i < t->count; i++)
                 t->parameter[axis][i] =
                     points->coordinate[axis][point_set_index(points, first + i)];
+        for (size_t i = 0; points->grid_index != NULL && i < t->count; i++)
+            t->grid_index[i] = points->grid_index[point_set_index(points, first + i)];
         t->is_alone = is_alone;
         const struct arrays to = arrays_from(out, job, points->first + first);
         if ((points->order != NULL

@@ -100,6 +100,8 @@ static float classify(const struct transfer *t, size_t at, double error, float r
             *status = POINT_LIMITED;
         return isfinite(error) ? rounded : INFINITY;
     }
+    if (isinf(*value) && error == 0 && t->outputs->model->search != NULL)
+        return 0; /* mu of a steady state without any direction to perturb */
     if (isinf(*value)) {
         *status = *status == POINT_FAILED ? POINT_FAILED : POINT_OVERFLOW;
         return INFINITY;

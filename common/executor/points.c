@@ -74,8 +74,8 @@ static int solve_either_way(const struct points_call *call, struct err *err)
             order[i - others] = point_set_index(all, i);
         else
             other[others++] = point_set_index(all, i);
-    const struct point_set by_model = {all->coordinate, order, 0, all->count - others};
-    const struct point_set by_slices = {all->coordinate, other, 0, others};
+    const struct point_set by_model = {all->coordinate, order, 0, all->count - others, NULL};
+    const struct point_set by_slices = {all->coordinate, other, 0, others, NULL};
     int rc = solve_one_way(call, &by_model, PLAN_MODEL, err);
     rc = rc != 0 ? -1 : solve_one_way(call, &by_slices, PLAN_SLICES, err);
     mem_free(order);

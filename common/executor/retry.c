@@ -30,7 +30,7 @@ static int solve_again(struct executor *e, const struct solved_points *s, const 
                        struct progress *progress, struct err *err)
 {
     const struct job *job = e->plan->job;
-    const struct point_set points = {(const double *const *)f->coordinate, NULL, 0, f->count};
+    const struct point_set points = {(const double *const *)f->coordinate, NULL, 0, f->count, NULL};
     struct progress waiting = progress_waiting(progress);
     struct arrays again;
     arrays_init(&again, job, f->count, s->out->error[0] != NULL);

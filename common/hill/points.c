@@ -192,7 +192,7 @@ int hill_points_solve(struct hill_cache *cache, struct hill_points request, stru
     struct point_set points = *request.points;
     size_t *order = request.needs_sorting ? sort_by_slice(&points, cache->plan) : NULL;
     if (order != NULL)
-        points = (struct point_set){points.coordinate, order, 0, points.count};
+        points = (struct point_set){points.coordinate, order, 0, points.count, NULL};
     const struct points_call call = {cache, &points, request.out, request.progress,
                                      request.may_refuse};
     cache->has_refused_slice = false;

@@ -3,6 +3,7 @@
 #include "common/job/system.h"
 
 #include "common/job/parameter_table.h"
+#include "common/job/search_keys.h"
 #include <assert.h>
 #include <math.h>
 #include <stdio.h>
@@ -321,6 +322,7 @@ static struct json_out *make_document(const struct job *job, struct buf *data)
     struct json_out *events = job->event_count > 0 ? json_put_object(out, "events") : NULL;
     for (size_t i = 0; i < job->event_count; i++)
         put_event(events, &job->events[i]);
+    job_format_search(job, out);
     if (job->points)
         parameter_table_format(job->points, json_put_object(out, "points"));
     const size_t first = job->points ? 1 : 0; /* axis of the key "grid" */

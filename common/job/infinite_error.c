@@ -4,6 +4,7 @@
 #include "common/expr/word.h"
 #include "common/model/sample.h"
 #include "common/model/analysis/structure.h"
+#include "common/model/search.h"
 
 enum cause {
     CAUSE_WINDOW,
@@ -12,7 +13,9 @@ enum cause {
     CAUSE_THRESHOLD,
     CAUSE_TIE,
     CAUSE_KINK,
-    CAUSE_POLE
+    CAUSE_POLE,
+    CAUSE_MULTIPLIER,
+    CAUSE_SEARCH
 };
 
 static const char *const PHRASES[] = {
@@ -23,6 +26,8 @@ static const char *const PHRASES[] = {
     [CAUSE_TIE] = "equal extrema in argmax or argmin (select one with a time window)",
     [CAUSE_KINK] = "a derivative at a jump or kink",
     [CAUSE_POLE] = "an expression that is singular within the error of the solution",
+    [CAUSE_MULTIPLIER] = "an orbit so stable that its multipliers are below the rounding errors",
+    [CAUSE_SEARCH] = "an output that is not defined on both sides of the solution of \"find\"",
 };
 
 /* Chaos needs a reset, or a nonlinear system of more than one state. */
@@ -65,13 +70,23 @@ static unsigned find_in_model(const struct model *m, size_t output, unsigned of_
     return causes;
 }
 
+static unsigned find_in_search(const struct model_search *s, size_t output, unsigned of_solution)
+{
+    const unsigned causes = find_in_model(s->stage[SEARCH_RESULTS], output, of_solution);
+    if (causes == 0 && s->steady.uses_spectrum && s->steady.kind != STEADY_EQUILIBRIUM)
+        return 1U << CAUSE_MULTIPLIER;
+    return causes | (s->find.count > 0 ? 1U << CAUSE_SEARCH : 0);
+}
+
 static unsigned find_for_output(const struct job *job, size_t output, unsigned of_solution)
 {
     const char *text = job->outputs[output].text;
     unsigned causes = expr_mentions(text, "diff") ? 1U << CAUSE_KINK : 0;
     if (expr_mentions(text, "argmax") || expr_mentions(text, "argmin"))
         causes |= 1U << CAUSE_TIE;
-    if (job->model != NULL)
+    if (job->model != NULL && job->model->search != NULL)
+        causes |= find_in_search(job->model->search, output, of_solution);
+    else if (job->model != NULL)
         causes |= find_in_model(job->model, output, of_solution);
     else if (expr_mentions(text, "first") || expr_mentions(text, "last") ||
              expr_mentions(text, "count"))

@@ -79,7 +79,7 @@ struct job_level {
 #define JOB_EXPRESSION  (JOB_TYPE(STRING) | JOB_TYPE(NUMBER))
 #define JOB_VALUES      (JOB_TYPE(ARRAY) | JOB_TYPE(OBJECT))
 #define JOB_SPAN        (JOB_TYPE(ARRAY) | JOB_EXPRESSION)
-#define JOB_NAMES_MAX   16
+#define JOB_NAMES_MAX   24
 #define JOB_LEVEL(p, k) {p, k, sizeof(k) / sizeof(k)[0]}
 
 /* Reads the members of an object: first all keys are judged, in the order of the text, then each

@@ -3,6 +3,7 @@
 #include "common/job/system.h"
 
 #include "common/job/parameter_table.h"
+#include "common/job/search_keys.h"
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -26,6 +27,7 @@ void job_destroy(struct job *job)
     }
     job_names_free(job->names);
     job_system_destroy(job->system);
+    job_search_destroy(job->search);
     job_events_destroy(job);
     model_destroy(job->model);
     free(job->y_f);

@@ -111,6 +111,7 @@ struct job {
     struct expr_names names;     /* "let": known in all expressions */
 
     struct job_system *system; /* NULL unless the job has "equations" */
+    struct job_search *search; /* NULL unless it has "steady", "find" or "carry" */
     struct model *model;       /* a lean job may lack it */
     struct model_event_text *events;
     size_t event_count;

@@ -5,6 +5,7 @@
 
 #include "common/job/cells.h"
 #include "common/job/parameter_table.h"
+#include "common/job/search_keys.h"
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -229,6 +230,11 @@ static const struct job_key system_keys[] = {
      "\"events\": {\"lost\": {\"when\": \"x > 1\", \"stop\": true}}", false},
     {"grid", JOB_TYPE(OBJECT), job_read_grid,
      "\"grid\": {\"a\": {\"from\": 0, \"to\": 4, \"count\": 100}}", false},
+    {"steady", JOB_TYPE(BOOL) | JOB_TYPE(OBJECT), job_read_steady, "\"steady\": true", false},
+    {"find", JOB_TYPE(OBJECT), job_read_find, "\"find\": {\"c\": {\"from\": 0, \"to\": 1}}", false},
+    {"such_that", JOB_TYPE(STRING) | JOB_TYPE(ARRAY), job_read_such_that,
+     "\"such_that\": \"max(x) > 1\"", false},
+    {"carry", JOB_TYPE(STRING) | JOB_TYPE(OBJECT), job_read_carry, "\"carry\": \"w\"", false},
     {"tolerance", JOB_EXPRESSION, read_tolerance, "\"tolerance\": 1e-9", false},
     {"atol", JOB_TYPE(OBJECT) | JOB_EXPRESSION, job_read_atol, "\"atol\": 1e-12", false},
     {"output", JOB_TYPE(OBJECT) | JOB_TYPE(ARRAY) | JOB_TYPE(STRING), job_read_output,
@@ -371,6 +377,8 @@ int job_read(struct job_reader *r, const struct json *root, struct job **out)
         r->job->model = NULL;
     }
     if (r->points && finish_points(r, root))
+        return abandon_job(r);
+    if (r->job->search && job_check_search(r, root))
         return abandon_job(r);
     buf_fini(&r->ignored_columns);
     *out = r->job;

@@ -1,6 +1,7 @@
 #include "common/job/point_set.h"
 
 #include "common/job/parameter_table.h"
+#include "common/job/search_keys.h"
 #include "common/model/analysis/fingerprint.h"
 #include "common/simd/bits.h"
 #include <math.h>
@@ -8,7 +9,8 @@
 
 int point_set_check(const struct point_set *p, const struct job *job, struct err *err)
 {
-    if (parameter_table_refuse(job, "solving at other coordinates", err) != 0)
+    if (parameter_table_refuse(job, "solving at other coordinates", err) != 0 ||
+        (p->grid_index == NULL && job_refuse_carry(job, "solving single points", err) != 0))
         return -1;
     for (size_t i = 0; i < p->count; i++) {
         size_t point = point_set_index(p, i);
@@ -87,7 +89,7 @@ struct point_set point_set_next_run(const struct point_set *p, const struct axis
                                     size_t i, size_t max)
 {
     const struct sort_context context = {p->coordinate, keys};
-    struct point_set run = {p->coordinate, p->order, p->first + i, p->count - i};
+    struct point_set run = {p->coordinate, p->order, p->first + i, p->count - i, NULL};
     run.count = run.count < max ? run.count : max;
     for (size_t n = 1; keys->count > 0 && n < run.count; n++)
         if (compare_keys(&context, point_set_index(&run, 0), point_set_index(&run, n)) != 0)

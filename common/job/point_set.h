@@ -11,6 +11,7 @@ struct point_set {
     const double *const *coordinate; /* [axis][point] */
     const size_t *order;             /* a permutation of the points; NULL: their own order */
     size_t first, count;             /* the selection, in that order */
+    const uint64_t *grid_index;      /* [point] in the job's results, for "carry"; may be NULL */
 };
 
 /* Returns the number of the i-th selected point in the coordinate arrays. */

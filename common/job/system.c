@@ -2,6 +2,7 @@
  * the keys; common/model checks what the texts mean. */
 #include "common/job/system.h"
 
+#include "common/job/search_keys.h"
 #include <stdio.h>
 #include <string.h>
 
@@ -35,8 +36,7 @@ int job_read_texts(struct job_reader *r, const struct json *v, struct model_text
     return 0;
 }
 
-/* Reads several texts, or one that stands alone. */
-static int read_one_or_more(struct job_reader *r, const struct json *v, struct model_texts *out)
+int job_read_one_or_more(struct job_reader *r, const struct json *v, struct model_texts *out)
 {
     if (JOB_VALUES & (1U << json_type(v)))
         return job_read_texts(r, v, out);
@@ -45,28 +45,28 @@ static int read_one_or_more(struct job_reader *r, const struct json *v, struct m
     return job_read_text(r, v, NULL, one);
 }
 
-static void free_text(const struct model_text *text)
+void job_free_text(const struct model_text *text)
 {
     mem_free((char *)text->name);
     mem_free((char *)text->text);
 }
 
-static void free_texts(struct model_texts texts)
+void job_free_texts(struct model_texts texts)
 {
     for (size_t i = 0; i < texts.count; i++)
-        free_text(&texts.list[i]);
+        job_free_text(&texts.list[i]);
     mem_free((struct model_text *)texts.list);
 }
 
 void job_events_destroy(struct job *job)
 {
     for (size_t i = 0; i < job->event_count; i++) {
-        free_text(&job->events[i].when);
-        free_texts(job->events[i].at);
-        free_text(&job->events[i].every);
-        free_text(&job->events[i].from);
-        free_text(&job->events[i].count);
-        free_texts(job->events[i].set);
+        job_free_text(&job->events[i].when);
+        job_free_texts(job->events[i].at);
+        job_free_text(&job->events[i].every);
+        job_free_text(&job->events[i].from);
+        job_free_text(&job->events[i].count);
+        job_free_texts(job->events[i].set);
     }
     mem_free(job->events);
 }
@@ -75,13 +75,13 @@ void job_system_destroy(struct job_system *s)
 {
     if (s == NULL)
         return;
-    free_texts(s->equations);
-    free_texts(s->start);
-    free_texts(s->atol);
-    free_texts(s->times);
-    free_text(&s->period);
-    free_text(&s->from);
-    free_text(&s->to);
+    job_free_texts(s->equations);
+    job_free_texts(s->start);
+    job_free_texts(s->atol);
+    job_free_texts(s->times);
+    job_free_text(&s->period);
+    job_free_text(&s->from);
+    job_free_text(&s->to);
     for (size_t i = 0; i < s->data_count; i++)
         job_data_fini(&s->data[i]);
     mem_free(s);
@@ -92,7 +92,7 @@ void job_system_destroy(struct job_system *s)
 int job_read_equations(struct job_reader *r, const struct json *v)
 {
     struct job_system *s = r->job->system;
-    if (read_one_or_more(r, v, &s->equations) != 0)
+    if (job_read_one_or_more(r, v, &s->equations) != 0)
         return -1;
     if (s->equations.count > 0)
         return 0;
@@ -125,7 +125,7 @@ int job_read_system_period(struct job_reader *r, const struct json *v)
 
 int job_read_atol(struct job_reader *r, const struct json *v)
 {
-    return read_one_or_more(r, v, &r->job->system->atol);
+    return job_read_one_or_more(r, v, &r->job->system->atol);
 }
 
 static struct model_event_text *current_event(const struct job_reader *r)
@@ -142,7 +142,7 @@ static int read_at(struct job_reader *r, const struct json *v)
 {
     const double *number = json_numbers(v);
     if (number == NULL)
-        return read_one_or_more(r, v, &current_event(r)->at);
+        return job_read_one_or_more(r, v, &current_event(r)->at);
     struct model_text *list = mem_alloc(json_length(v) + 1, sizeof *list);
     current_event(r)->at = (struct model_texts){list, json_length(v)};
     for (size_t i = 0; i < json_length(v); i++)
@@ -282,12 +282,16 @@ static int build_model(struct job_reader *r, const struct json *output)
     const struct json *root = json_parent(output);
     const struct json *v = json_string(output) ? output : skip_comments(json_first(output));
     const struct model_text *faulty = NULL;
-    const char *parameters[JOB_AXES_MAX];
+    const struct search_text *search = job->search != NULL ? &job->search->text : NULL;
+    const size_t count = job->axis_count + (search != NULL ? search->find.count : 0);
+    const char *parameters[JOB_AXES_MAX + FIND_UNKNOWNS_MAX];
     char numbers[JOB_AXES_MAX][NUMBER_TEXT];
     struct model_text outputs[JOB_OUTPUTS_MAX];
     struct model_table tables[MODEL_TABLES_MAX];
     for (size_t i = 0; i < job->axis_count; i++)
         parameters[i] = job->axis[i].name;
+    for (size_t j = 0; search != NULL && j < search->find.count; j++)
+        parameters[job->axis_count + j] = search->guess[j].name;
     for (size_t i = 0; i < job->output_count; i++, v = skip_comments(json_next(v)))
         outputs[i] = (struct model_text){job->outputs[i].name, job->outputs[i].text, NULL, v};
     for (size_t i = 0; i < s->data_count; i++)
@@ -299,8 +303,9 @@ static int build_model(struct job_reader *r, const struct json *output)
                                         .times = job_describe_times(job),
                                         .period = s->period,
                                         .parameter = parameters,
-                                        .parameter_count = job->axis_count,
+                                        .parameter_count = count,
                                         .fixed_count = r->fixed.count,
+                                        .search = search,
                                         .table = tables,
                                         .table_count = s->data_count,
                                         .event = job->events,
@@ -340,6 +345,8 @@ int job_build(struct job_reader *r, const struct json *output)
     job->time_axes = job->has_series ? job_system_time_axes(job) : 0;
     if (job->system != NULL)
         job->system->point_cost_ns = job_system_cost_ns(job, r->last);
+    if (job->search != NULL)
+        job_settle_search(r);
     return 0;
 }
 
@@ -372,7 +379,7 @@ bool job_system_uses(const struct job *job, const char *word)
     bool uses = any_has_word(none, s->equations, word) || any_has_word(none, s->start, word) ||
                 any_has_word(none, s->times, word) ||
                 any_has_word(none, (struct model_texts){single, 3}, word) ||
-                job_events_use(job, word);
+                job_events_use(job, word) || job_search_uses(job, word);
     for (size_t i = 0; i < job->names.count; i++)
         uses |= job_names_use(none, job->names.list[i].text, word);
     for (size_t i = 0; i < job->output_count; i++)

@@ -48,6 +48,10 @@ int job_read_text(struct job_reader *r, const struct json *v, const char *name,
                   struct model_text *out);
 /* Reads the members of an object, or the elements of a list, as job_read_text does. */
 int job_read_texts(struct job_reader *r, const struct json *v, struct model_texts *out);
+/* The same, or one text that stands alone. */
+int job_read_one_or_more(struct job_reader *r, const struct json *v, struct model_texts *out);
+void job_free_text(const struct model_text *text);
+void job_free_texts(struct model_texts texts);
 
 /* Builds job->model after the outputs have been read, and derives their lengths from it. */
 int job_build(struct job_reader *r, const struct json *output);

@@ -129,7 +129,7 @@ double job_system_cost_ns(const struct job *job, const double *last)
     for (size_t i = 0; i < m->state_count; i++)
         rhs[i] = m->state[i].rhs;
     for (size_t i = 0; i < m->observable_count; i++) {
-        has_trajectory |= observable_needs_trajectory(&m->observable[i]);
+        has_trajectory |= m->search != NULL || observable_needs_trajectory(&m->observable[i]);
         has_monodromy |= m->observable[i].kind > OBSERVE_PERIOD;
     }
     sample_init(&s, job, last);

@@ -166,7 +166,7 @@ int job_settle_times(struct job_reader *r, const struct json *t)
     struct job_values *times = &r->job->times;
     const struct model *m = r->job->model;
     if (t == NULL)
-        *times = (struct job_values){.count = 1};
+        *times = (struct job_values){.count = m->times.count};
     if (check_known(r, t) != 0)
         return -1;
     if (times->values == NULL)

@@ -31,6 +31,7 @@
 #include "common/job/cells.h"
 #include "common/job/hill.h"
 #include "common/job/parameter_table.h"
+#include "common/job/search_keys.h"
 #include <math.h>
 #include <string.h>
 
@@ -485,8 +486,26 @@ static bool has_outer_axis(const struct job *job)
            (job_points(job) > count_slice_points(job) || !is_inner(job, job->axis_count - 1));
 }
 
+/* A tile has whole lines, and enough of them to fill the lanes. */
+static void cut_lines(struct job *job)
+{
+    const double columns = (double)job_columns(job), rows = (double)job_rows(job);
+    const double fitting =
+        fmin((double)(JOB_TILE_BYTES / job_point_bytes(job)), JOB_TILE_POINTS_MAX) / columns;
+    const double full = job_has_unknowns(job) ? SERIES_LANES : SERIES_LANES / CARRY_COPIES;
+    const double by_time = TILE_NS / job_point_cost_ns(job) / columns;
+    const double wanted = full * ceil(fmax(fmin(by_time, rows / SHARE_TILES) / full, 1));
+    const double lines = fmax(floor(fmin(wanted, fmin(fitting, JOB_TILE_ROWS_MAX))), 1);
+    job->row_blocks = (uint32_t)fmin(ceil(rows / lines), JOB_TILES_MAX);
+    job->column_blocks = 1;
+}
+
 void job_cut_tiles(struct job *job)
 {
+    if (job_has_carry(job)) {
+        cut_lines(job);
+        return;
+    }
     const struct cells cells = cells_apply(job) ? cells_divide(job) : (struct cells){0};
     if (cells.row_blocks > 0) {
         job->row_blocks = cells.row_blocks;

@@ -2,6 +2,7 @@
 #include "common/job/system.h"
 
 #include "common/job/parameter_table.h"
+#include "common/job/search_keys.h"
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -53,7 +54,10 @@ void job_times_point(const struct job *job, size_t slice, double *const *values,
 void job_times_write(const struct job *job, double *out)
 {
     job = parameter_table_base(job);
-    if (job->time_axes)
+    if (job_has_index_times(job))
+        for (size_t k = 0; k < job->times.count; k++)
+            out[k] = (double)k;
+    else if (job->time_axes)
         job_system_times_write(job, out);
     else
         job_values_write(&job->times, out);

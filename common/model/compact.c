@@ -113,3 +113,15 @@ void model_compact(struct model *m, size_t parameter_count)
     buf_fini(&r.places);
     buf_fini(&r.nodes);
 }
+
+void model_substitute(struct model *m, const node_id *from, const node_id *to, size_t pairs)
+{
+    struct roots r = {0};
+    list_roots(&r, m);
+    node_id *node = (void *)r.nodes.data, *const *place = (node_id *const *)(void *)r.places.data;
+    node_substitute(&m->graph, node, r.count, from, to, pairs, node);
+    for (size_t i = 0; i < r.count; i++)
+        *place[i] = node[i];
+    buf_fini(&r.places);
+    buf_fini(&r.nodes);
+}

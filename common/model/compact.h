@@ -7,4 +7,7 @@
  * `parameter_count` on, which take the value 0. All node ids change. */
 void model_compact(struct model *m, size_t parameter_count);
 
+/* Replaces each node from[j] by to[j] everywhere in the model, except within observables. */
+void model_substitute(struct model *m, const node_id *from, const node_id *to, size_t pairs);
+
 #endif

@@ -3,6 +3,7 @@
 
 #include "common/base/buf.h"
 #include "common/model/drive.h"
+#include "common/model/search.h"
 #include <string.h>
 
 /* Returns an owned copy of an array, or NULL for NULL. */
@@ -39,6 +40,7 @@ struct model *model_copy(const struct model *from)
     struct model *m = copy_array(from, 1, sizeof *m);
     expr_graph_copy(&m->graph, &from->graph);
     model_set_drive(m, from->drive);
+    m->search = search_copy(from->search);
     m->state = copy_array(m->state, m->state_count, sizeof *m->state);
     m->parameter = copy_array(m->parameter, m->parameter_count, sizeof *m->parameter);
     m->table = copy_array(m->table, m->table_count, sizeof *m->table);
@@ -78,8 +80,8 @@ void model_destroy(struct model *m)
         mem_free(m->event[i].name);
         mem_free(m->event[i].reset);
     }
-    for (size_t i = 0; i < m->output_count; i++)
-        mem_free(m->output[i].name);
+    model_remove_outputs(m);
+    search_destroy(m->search);
     void *const arrays[] = {m->state,  m->parameter,   m->table,      m->event, m->observable,
                             m->output, m->times.value, m->times.node, m->drive};
     for (size_t i = 0; i < sizeof arrays / sizeof *arrays; i++)
@@ -96,6 +98,12 @@ void model_remove_auxiliaries(struct model *m)
         mem_free(m->event[--m->event_count].name);
         mem_free(m->event[m->event_count].reset);
     }
+}
+
+void model_remove_outputs(struct model *m)
+{
+    while (m->output_count > 0)
+        mem_free(m->output[--m->output_count].name);
 }
 
 node_id model_add_state(struct model *m, const char *name)

@@ -99,6 +99,7 @@ enum observable_kind {
     OBSERVE_MULTIPLIER_RE, /* of multiplier `index` */
     OBSERVE_MULTIPLIER_IM,
     OBSERVE_QUASIENERGY, /* number `index` */
+    OBSERVE_SEARCHED,    /* result `index` of the model's search */
 };
 
 struct trigger {
@@ -168,6 +169,7 @@ struct model {
     /* The tolerance limits the error of a step. The errors of the observables may then omit those
      * of earlier steps, and must not be shown. */
     bool has_local_control;
+    struct model_search *search; /* see search.h; may be NULL */
 };
 
 /* Returns an empty model, owned, whose times are the single time 0. */
@@ -177,6 +179,7 @@ struct model *model_copy(const struct model *from);
 void model_destroy(struct model *m);
 /* Observables and outputs that use the removed states stay, and must not be evaluated. */
 void model_remove_auxiliaries(struct model *m);
+void model_remove_outputs(struct model *m);
 
 /* These copy the name and return the node of the new variable. A new state has no right-hand side
  * and no initial condition yet. */

@@ -13,6 +13,7 @@ struct point_batch {
     int axis[JOB_AXES_MAX];           /* of the job that has them otherwise */
     size_t coordinate_count;
     size_t *unknown; /* the points to solve */
+    uint64_t *grid_index;
     struct arrays out;
     struct progress *progress;
     char reason[sizeof((struct executor *)0)->reason];
@@ -39,6 +40,8 @@ static void write_coordinates(const struct point_batch *b, size_t index, size_t 
     size_t place[JOB_AXES_MAX];
     place[job->axis_count > 0 ? job->axis_count - 1 : 0] = r->column0 + index % width;
     job_row_place(job, r->row0 + index / width, place);
+    b->grid_index[to] =
+        (uint64_t)(r->row0 + index / width) * job_columns(job) + r->column0 + index % width;
     const uint64_t row =
         (uint64_t)place[0] * parameter_table_columns(job) - block->rows_offset / sizeof(double);
     for (size_t i = 0; i < b->coordinate_count; i++)
@@ -78,7 +81,8 @@ static int solve_set(struct point_batch *b, struct point_set set, struct err *er
 static int solve_batch(struct point_batch *b, size_t first, size_t count, struct err *err)
 {
     const uint8_t *is_known = b->block->is_known;
-    struct point_set set = {.coordinate = (const double *const *)b->coordinate};
+    struct point_set set = {.coordinate = (const double *const *)b->coordinate,
+                            .grid_index = b->grid_index};
     for (size_t i = 0; i < count; i++) {
         if (is_known != NULL && is_known[first + i] != 0)
             continue;
@@ -98,7 +102,9 @@ int job_block_solve_scattered(struct executor *e, const struct job_block *block,
     double *memory = calloc(capacity * e->plan->job->axis_count + 1, sizeof *memory);
     struct point_batch b = {.executor = e, .block = block, .progress = progress};
     b.unknown = calloc(capacity + 1, sizeof *b.unknown);
-    if (memory == NULL || b.unknown == NULL) {
+    b.grid_index = calloc(capacity + 1, sizeof *b.grid_index);
+    if (memory == NULL || b.unknown == NULL || b.grid_index == NULL) {
+        mem_free(b.grid_index);
         mem_free(b.unknown);
         mem_free(memory);
         return arena_no_memory(err);
@@ -111,6 +117,7 @@ int job_block_solve_scattered(struct executor *e, const struct job_block *block,
         rc = solve_batch(&b, first, left < capacity ? left : capacity, err);
     }
     memcpy(e->reason, b.reason, sizeof e->reason);
+    mem_free(b.grid_index);
     mem_free(b.unknown);
     mem_free(memory);
     return rc;

@@ -16,6 +16,7 @@
 #include "common/sweep/probe.h"
 
 #include "common/base/clock.h"
+#include "common/job/search_keys.h"
 #include "common/json/json.h"
 #include "common/hill/leaf/encoder.h"
 #include "common/job/parameter_table.h"
@@ -186,6 +187,8 @@ static bool solve_sample(struct estimate *s, uint32_t tile)
     const int64_t start = s->clock.cpu_ns();
     if (try_block(s, &b, true, start + (s->end_ns - start) / 2))
         return false;
+    if (job_has_carry(s->job)) /* a part of a line would not cost less */
+        return s->tile_points == 0;
     const int64_t stop = s->clock.cpu_ns();
     for (bool is_solved = false; !is_solved && count_points(&b) > 1 && !is_over(s, s->end_ns);) {
         narrow_range(&b.row0, &b.row1);
@@ -304,6 +307,8 @@ static bool integrates_each_point(const struct plan *plan)
     if (plan->grid != PLAN_MODEL)
         return plan->traits.is_general && plan->traits.setup_axes.count == 0;
     const struct model *m = model_plan_problem(plan->model_plan)->model;
+    if (m->search != NULL)
+        return !job_has_carry(plan->job);
     for (size_t i = 0; job_may_interpolate(plan->job) && i < m->observable_count; i++)
         if (!observable_needs_trajectory(&m->observable[i]) &&
             m->observable[i].kind != OBSERVE_PERIOD)

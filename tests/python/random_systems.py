@@ -345,6 +345,31 @@ def options(d):
     d.job |= d.choice([{"solver": "point"}, {"errors": False}, {"tiles": tiles}])
 
 
+@feature(0.1)
+def steady(d):
+    keys = d.choice([{}, {"after": d.positive()}, {"cycle": d.positive()}])
+    if d.frequency or d.chance(0.5):
+        keys["section"] = "period" if d.frequency else d.condition()
+    if d.is_wild():
+        keys["conserved"] = [d.of_state(1)]
+    d.job["steady"] = keys
+    d.add_output(d.choice(["mu", "stable", "cycle", "returns", "abs(multiplier[0])"]))
+
+
+@feature(0.1)
+def find(d):
+    if isinstance(d.job.get("start"), dict) and d.job["start"]:
+        d.job["start"][d.choice(list(d.job["start"]))] = "unknown"
+    d.job["find"] = {"unknown": d.choice([d.number(), {"from": d.number(), "to": d.number()}])}
+    d.job["such_that"] = f"{d.choice(list(d.job['output'].values()))} {d.choice('==<')} 0.5"
+
+
+@feature(0.05)
+def carry(d):
+    axes = list(d.job["grid"]) or ["none"]
+    d.job["carry"] = d.choice([axes[-1], {"along": axes[-1], "direction": axes[0]}])
+
+
 def generate(seed):
     """The System of a seed: its `job` is complete, and it can make further random choices."""
     return feature.apply(System(seed))

@@ -230,6 +230,9 @@ class Drawing(Page):
         self.addCleanup(self.browser.open, "about:blank")
         for path in glob.glob(f"{ROOT}/client/examples/**/*.json", recursive=True):
             name = os.path.basename(path) + ".html"
+            if name == "hysteresis.json.html":  # its points depend on one another
+                self.assertIn('"carry"', self.client("explore", path, "--no-open", broker=False, code=8).stderr)
+                continue
             with self.subTest(name):
                 self.client("explore", path, "-o", name, "--no-open", broker=False)
                 with open(self.path(name), "rb") as f:

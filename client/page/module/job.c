@@ -5,6 +5,7 @@
 #include "common/job/hill.h"
 #include "common/hill/boundaries.h"
 #include "common/job/problem.h"
+#include "common/job/search_keys.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -98,7 +99,8 @@ static void put_outputs(struct json_out *o, const struct job *job)
                          : c.decisive ? (int)c.kind
                                       : CRITERION_NONE);
         json_put_number(criterion, "level", c.level);
-        json_add_number(series, job->outputs[k].is_series && job->time_axes == 0 && is_forward);
+        json_add_number(series, job->outputs[k].is_series && job->time_axes == 0 && is_forward &&
+                                    !job_has_index_times(job));
         json_add_number(sections, (double)job->outputs[k].section_length);
     }
     json_put_bool(o, "linear", !job_has_equations(job) && (!job->ddz || job->hill.is_separated));

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any
 import numpy as np
 from numpy.typing import NDArray
 
-from hillsweep import _core, _storage, _table
+from hillsweep import _core, _search, _storage, _table
 from hillsweep._errors import warn
 from hillsweep._files import Samples, copy_samples, embed_samples
 from hillsweep._hints import check_broker_options, extra_arguments
@@ -109,9 +109,19 @@ class Chart(Points):
         """Name the possible causes of infinite errors in the outputs whose byte is 1."""
         return _core.explain_infinite_errors(self._format_model(), ".", outputs)
 
-    def _warn(self, reason: str | None) -> None:
+    def _explain(self, index: tuple[int, ...]) -> str:
+        """Why a search has found no solution at the point with this index."""
+        axes = [(name, x[i]) for (name, x), i in zip(self.axes.items(), index, strict=False)]
+        point = dict(axes[bool(self.points) :]) | {k: x[index[0]] for k, x in self.points.items()}
+        return _search.explain_point(self._complete_job(), ".", point)
+
+    def _warn(self, reason: str | None, find_causes: Callable[[bytes], str] | None = None) -> None:
         """Warn of failed points and of infinite errors."""
-        warn_of_points(reason, self.error.values(), self._find_causes, self.status)
+        errors: Iterable[Any] = self.error.values()
+        if _search.has_unknowns(self.job):
+            missing, errors = _search.set_aside_missing(self, errors, self.status, self._explain)
+            reason = "; ".join(filter(None, (reason, missing)))
+        warn_of_points(reason, errors, find_causes or self._find_causes, self.status)
         warn_of_instability(self.status, lambda: self.job)
 
     def __getitem__(self, name: str) -> Any:
@@ -294,6 +304,8 @@ def solve(
         columns replace entries of ``let``.
         With ``error_control="local"``, the tolerance limits the error of each step. That is faster,
         but the chart has no errors. ``max_steps`` fails a point after that many integration steps.
+        ``steady``, ``find``, ``such_that`` and ``carry`` select steady states, unknown parameters
+        and hysteresis sweeps, as in a job file.
 
     Notes
     -----
@@ -359,8 +371,6 @@ def _solve_locally(source: Source, core: _core.Plan, threads: int, progress: Pro
     errors = tuple(error.values()) if error else None
     control = to_threads(threads), follow(progress)
     reason = core.solve(tuple(values.values()), errors, status, *control)
-    warn_of_points(reason, error.values(), source.find_causes, status)
-    warn_of_instability(status, lambda: written)
     times = None
     if core.series_times:
         shape, numbers = core.series_times
@@ -369,6 +379,7 @@ def _solve_locally(source: Source, core: _core.Plan, threads: int, progress: Pro
         values, error, status, axes, written, times, core.sections, _table.from_plan(core)
     )
     chart._samples = copy_samples(written, core)
+    chart._warn(reason, source.find_causes)
     return chart
 
 

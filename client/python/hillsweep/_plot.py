@@ -262,7 +262,22 @@ def _draw_line(
     (x,) = view.axes.values()
     order = np.argsort(x)
     x, values = x[order], chart[name][view.place][order]
-    return ax.plot(*((values, x) if options.transpose else (x, values)), **style)[0]
+
+    def draw(y: Array, own: dict[str, Any]) -> Line2D:
+        return ax.plot(*((y, x) if options.transpose else (x, y)), **own)[0]
+
+    flag = next((key for key in chart if _get_expression(chart, key) == "stable"), name)
+    if flag == name or chart[flag].shape != chart[name].shape or {"ls", "linestyle"} & {*style}:
+        return draw(values, style)
+    is_unstable = chart[flag][view.place][order] < 0
+    line = draw(np.where(is_unstable, np.nan, values), style)
+    if is_unstable.any():  # the dashes extend to the neighbouring stable points
+        dashed = draw(
+            np.where(np.convolve(is_unstable, [1, 1, 1])[1:-1], values, np.nan), {"c": "k"}
+        )
+        dashed.update_from(line)
+        dashed.set(linestyle="--", label="_unstable")
+    return line
 
 
 def _draw_curves(
@@ -621,7 +636,8 @@ def _choose_view(chart: Chart, name: str, given: dict[str, Any]) -> tuple[View, 
     _plot_kind.check_kind(kind, view, is_section=is_section, is_scatter=is_scatter)
     if kind is None and len(view.axes) == 2:
         needs_map = is_scatter or _get_expression(chart, name) == "stable"
-        kind = "map" if needs_map or not _plot_kind.prefers_curves(view, given) else None
+        prefers_curves = _plot_kind.prefers_curves(view, given, "carry" in chart.job)
+        kind = "map" if needs_map or not prefers_curves else None
     return view, kind or "curves", is_scatter
 
 

@@ -48,10 +48,10 @@ def check_kind(kind: str | None, view: View, *, is_section: bool, is_scatter: bo
         raise job_error("kind", text, hint)
 
 
-def prefers_curves(view: View, options: Collection[str]) -> bool:
+def prefers_curves(view: View, options: Collection[str], has_carry: bool) -> bool:
     """Whether a view with two axes is drawn as curves by default."""
     shorter, longer = sorted(x.size for x in view.axes.values())
-    is_narrow = shorter <= _CURVES_MAX and longer >= _CURVE_POINTS_MIN
+    is_narrow = shorter <= _CURVES_MAX and (has_carry or longer >= _CURVE_POINTS_MIN)
     return is_narrow and _NEUTRAL_OPTIONS.issuperset(options)
 
 

@@ -7,6 +7,7 @@
  * states for that only if an output depends on them. */
 #include "common/model/builder/builder.h"
 
+#include "common/model/builder/stages.h"
 #include "common/model/compact.h"
 #include <math.h>
 #include <stdarg.h>
@@ -143,6 +144,10 @@ static int read_times(struct builder *b)
     const struct model_times_text *text = &b->d->times;
     struct model_times *t = &b->m->times;
     t->count = text->count > 0 ? text->count : 1;
+    if (text->count == 0 && b->search != NULL && b->search->cycle != NODE_NONE) {
+        t->count = 2;
+        t->to = b->search->cycle;
+    }
     t->is_logarithmic = text->is_logarithmic;
     b->time_count = node_constant(&b->m->graph, (double)t->count);
     if (text->swept_count.text != NULL && read_time(b, &text->swept_count, &b->time_count))
@@ -228,6 +233,8 @@ static void begin_pass(struct builder *b)
         v->is_complex =
             v->type >= (b->is_perturbed ? VARIABLE_TYPE_ON_AXIS : VARIABLE_TYPE_COMPLEX);
     }
+    stages_destroy(b->search);
+    b->search = NULL;
     variational_fini(&b->variational);
     b->variational = (struct variational){.model = m};
     b->parser.graph = &m->graph;
@@ -243,7 +250,7 @@ static int read_system(struct builder *b)
     if (b->must_repeat)
         return 0;
     b->stage = STAGE_TIMES;
-    if (read_times(b))
+    if ((b->d->search != NULL && stages_begin(b)) || read_times(b))
         return -1;
     b->stage = STAGE_CONDITIONS;
     if (read_drive(b) || conditions_read_start(b) || conditions_read_events(b) ||
@@ -264,13 +271,13 @@ static int run_pass(struct builder *b, struct model **out)
     for (size_t i = 0; i < b->d->outputs.count; i++)
         if (read_output(b, &b->d->outputs.list[i]))
             return -1;
-    if (b->must_repeat)
+    if (b->must_repeat || (b->search != NULL && stages_finish(b, out)))
         return -1;
-    struct model *m = *out = model_copy(b->m);
+    struct model *m = *out = b->search != NULL ? *out : model_copy(b->m);
     model_compact(m, b->d->parameter_count);
     if (m->times.value == NULL)
         fix_times(m, b->d->times.value);
-    return check_definitions(b) || conditions_check_start(b, m) ? -1 : 0;
+    return check_definitions(b) || (b->search == NULL && conditions_check_start(b, m)) ? -1 : 0;
 }
 
 /* A constant such as 1/im(c) may be infinite only because the pass is not the last. So a pass is
@@ -293,9 +300,14 @@ static int run_passes(struct builder *b, struct model **out)
 
 static bool observes_perturbations(const struct model *m)
 {
+    const struct model_search *s = m->search;
+    if (s != NULL)
+        return s->steady.uses_spectrum || observes_perturbations(s->stage[SEARCH_RESULTS]) ||
+               (s->find.count > 0 && observes_perturbations(s->stage[SEARCH_CONDITIONS]));
     bool observes = false;
-    for (const struct observable *o = m->observable; o < m->observable + m->observable_count; o++)
-        observes |= o->kind == OBSERVE_LYAPUNOV || o->kind >= OBSERVE_MU;
+    for (size_t i = 0; i < m->observable_count; i++)
+        observes |=
+            m->observable[i].kind == OBSERVE_LYAPUNOV || m->observable[i].kind >= OBSERVE_MU;
     return observes;
 }
 
@@ -354,6 +366,7 @@ int model_build(const struct model_description *d, struct model **out,
     if (faulty != NULL)
         *faulty = status != 0 ? b.faulty : NULL;
     model_destroy(b.m);
+    stages_destroy(b.search);
     variational_fini(&b.variational);
     symbols_fini(&b);
     return status;

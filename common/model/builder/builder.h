@@ -15,6 +15,7 @@
  *   names.c        the meaning of a name in an expression
  *   observables.c  values at a time, reductions, and other outputs from the trajectory
  *   spectrum.c     the period, and outputs from the monodromy matrix
+ *   stages.h       the models of a search
  *
  * Functions that return an int return 0, or -1 after filling the parser's err and `faulty`. */
 
@@ -79,6 +80,7 @@ struct builder {
     bool has_period;
     node_id period; /* what `period` stands for, once has_period is set */
     node_id time_count;
+    struct search_builder *search; /* see stages.h; NULL until a search has begun */
 };
 
 /* ---- build.c ---- */
@@ -165,6 +167,9 @@ int observables_sample(struct builder *b, const char *at, struct node_pair *x);
 
 /* As observables_parse. */
 int spectrum_parse(struct builder *b, struct expr_word w, bool *is_found, struct expr_value *out);
+
+/* Parses the index after w, which selects one of `count` multipliers. */
+int spectrum_parse_index(struct builder *b, struct expr_word w, size_t count, size_t *index);
 
 /* Fails, without a column, if the system is too large for its monodromy matrix. */
 int spectrum_check_size(struct builder *b);

@@ -31,6 +31,9 @@ static struct variable *find_state(struct builder *b, const struct model_text *t
             : "\"%.64s\" cannot be given a value, because it is not a variable of the equations",
         text->name);
     err_hint(b->parser.err, "only these can be given values:%s", buf_text(&names));
+    if (*end == '(' && b->m->event_count == 0)
+        err_hint(b->parser.err, "omit the time from an initial condition; for a condition at "
+                                "another time, use the keys \"find\" and \"such_that\"");
     buf_fini(&names);
     return NULL;
 }

@@ -3,6 +3,7 @@
 #include "common/model/builder/build.h"
 
 #include "common/base/number.h"
+#include "common/model/search.h"
 #include <math.h>
 #include <string.h>
 
@@ -214,6 +215,7 @@ static void print_event(const struct printer *p, const struct model_event *e)
 void model_format(const struct model *m, const struct model_event_text *events, size_t event_count,
                   struct buf *out)
 {
+    m = m->search != NULL ? m->search->stage[SEARCH_SETUP] : m; /* which names the unknowns */
     struct printer p = {m, mem_alloc(m->graph.count, sizeof *p.name), out, events, event_count};
     bool has_start = false;
     print_definitions(&p);

@@ -3,6 +3,7 @@
 
 #include "common/model/analysis/period.h"
 #include "common/model/analysis/structure.h"
+#include "common/model/builder/stages.h"
 #include <math.h>
 
 /* A monodromy matrix takes one solution for each state, and its eigenvalues cubic time. */
@@ -33,7 +34,9 @@ static size_t hide_auxiliary_states(struct builder *b)
  * hide a call. */
 static bool mentions(struct builder *b, const char *name)
 {
-    const struct model_texts texts[] = {b->d->outputs, b->d->let};
+    const struct model_texts texts[] = {b->d->outputs, b->d->let,
+                                        b->d->search != NULL ? b->d->search->conditions
+                                                             : (struct model_texts){0}};
     const struct expr_word w = expr_word_at(name);
     const struct symbol *s = symbols_find(b, w);
     if ((s != NULL && !symbols_is_parameter(b, s)) || symbols_find_variable(b, w) != NULL)
@@ -110,8 +113,7 @@ int spectrum_check_size(struct builder *b)
                                    "gives the largest growth rate");
 }
 
-static int parse_multiplier_index(struct builder *b, struct expr_word w, size_t count,
-                                  size_t *index)
+int spectrum_parse_index(struct builder *b, struct expr_word w, size_t count, size_t *index)
 {
     struct expr_parser *p = &b->parser;
     struct expr_value k = value_real(node_constant(p->graph, NAN));
@@ -149,6 +151,11 @@ static int parse_floquet(struct builder *b, struct expr_word w, enum observable_
             p, w.at,
             "the output \"%.*s\" requires a linear system without events, but this system %s",
             EXPR_SHOW(w), count == 0 ? "is nonlinear" : "has events");
+        if (b->d->response == NULL && b->d->event_count == 0 &&
+            (kind == OBSERVE_MU || kind == OBSERVE_STABLE || kind == OBSERVE_MULTIPLIER_RE))
+            return err_hint(
+                p->err, "add the key \"steady\" to linearise about an equilibrium or a periodic "
+                        "orbit, or request the Lyapunov exponent (the output lyapunov) instead");
         if (b->d->event_count == 0)
             return err_hint(p->err, "linearise the equations, or request the Lyapunov exponent "
                                     "(the output lyapunov) instead");
@@ -161,7 +168,7 @@ static int parse_floquet(struct builder *b, struct expr_word w, enum observable_
         return -1;
     if (b->period == NODE_NONE && kind != OBSERVE_MU && kind != OBSERVE_STABLE)
         return refuse_no_period(b, w);
-    if (kind >= OBSERVE_MULTIPLIER_RE && parse_multiplier_index(b, w, count, &o.index))
+    if (kind >= OBSERVE_MULTIPLIER_RE && spectrum_parse_index(b, w, count, &o.index))
         return -1;
     *out = value_real(model_add_observable(b->m, &o));
     if (kind == OBSERVE_MULTIPLIER_RE)
@@ -219,6 +226,11 @@ static int parse_fundamental(struct builder *b, struct expr_word w, int number,
 int spectrum_parse(struct builder *b, struct expr_word w, bool *is_found, struct expr_value *out)
 {
     static const char *const fundamentals[] = {"z1", "dz1", "z2", "dz2"};
+    if (b->search != NULL && b->d->search->is_steady) {
+        const int status = steady_parse(b, w, is_found, out);
+        if (*is_found)
+            return status;
+    }
     *is_found = true;
     if (expr_word_is(w, "period") && (b->stage > STAGE_EQUATIONS || b->m->period != NODE_NONE))
         return parse_period(b, w, out);

@@ -24,6 +24,12 @@ struct variational {
     const char *fault, *remedy; /* the first reason to refuse it */
 };
 
+/* Whether a derivative has been taken. Node 0 of a model is a constant, never a parameter. */
+static inline bool variational_is_used(const struct variational *v)
+{
+    return v->parameter != 0;
+}
+
 /* Keeps the model. */
 void variational_fini(struct variational *v);
 

@@ -282,6 +282,8 @@ static const char *build_form(struct hill_form *f, bool is_for_stability)
 {
     static const char unsupported[] = "those methods cannot compute this job's outputs or events";
     struct builder b = {.form = f, .graph = &f->model->graph};
+    if (f->source->search != NULL)
+        return "the job has the key \"steady\", \"find\" or \"carry\"";
     if (f->source->event_count > 0)
         return unsupported;
     if (f->source->state_count > STATES_MAX || !find_oscillator(&b, is_for_stability))

@@ -1,7 +1,7 @@
 #ifndef COMMON_SOLVER_FLOQUET_FINDINGS_H
 #define COMMON_SOLVER_FLOQUET_FINDINGS_H
 
-#include "common/solver/floquet/multipliers.h"
+#include "common/solver/method/multipliers.h"
 #include "common/solver/floquet/periodic_state.h"
 
 #define ZERO_SETS 13

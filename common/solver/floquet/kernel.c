@@ -4,7 +4,7 @@
 #include "common/numeric/chebyshev.h"
 #include "common/simd/elementary.h"
 #include "common/simd/vector.h"
-#include "common/solver/floquet/multipliers.h"
+#include "common/solver/method/multipliers.h"
 #include <string.h>
 
 #define UNIT_ROUNDOFF 0x1p-53

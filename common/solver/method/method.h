@@ -24,6 +24,9 @@ struct model_problem {
     const struct model_axis *axis; /* [parameter_count] the grid; scattered points may leave it */
     /* The method for trajectories, for a method that integrates models derived from this one. */
     const struct method *integrator;
+    const struct method *reference; /* the same if it is the reference method; otherwise NULL */
+    /* All methods as one, for derived models with any observables. Its setup copies the problem. */
+    const struct method *planner;
 };
 
 struct method {

@@ -30,7 +30,8 @@ struct slice_integrator_work {
 static int set_up_pass(struct slice_integrator *s, enum pass pass, struct err *err)
 {
     slice_model_init(&s->model[pass], s->ivp, pass == PASS_STATUS);
-    s->problem[pass] = (struct model_problem){s->model[pass].model, s->axis, s->ivp->integrator};
+    s->problem[pass] =
+        (struct model_problem){s->model[pass].model, s->axis, s->ivp->integrator, NULL, NULL};
     return s->ivp->integrator->setup(&s->problem[pass], &s->shared[pass], err);
 }
 

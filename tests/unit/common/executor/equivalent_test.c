@@ -187,8 +187,8 @@ static void test_an_exponent_with_one_value_is_constant(void **state)
     solve_power(&fifth, "5");
     assert_memory_equal(general.out.value[0], cube.out.value[0], SIDE * sizeof(double));
     assert_int_equal(executor_points(&general.rig.executor,
-                                     &(struct point_set){coordinates, NULL, 0, 1}, &general.out,
-                                     &(struct progress){0}, &err),
+                                     &(struct point_set){coordinates, NULL, 0, 1, NULL},
+                                     &general.out, &(struct progress){0}, &err),
                      0);
     assert_point_agrees(&general, 0, &fifth, 0);
     solved_fini(&general);

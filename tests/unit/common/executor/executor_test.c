@@ -53,7 +53,7 @@ static void test_points_equal_the_grid_in_any_order(void **state)
     assert_int_equal(r.plan->hill->slices.count, 11);
     list_grid_points(r.job, coordinate);
     struct point_set points = {(const double *const[]){coordinate[0], coordinate[1], coordinate[2]},
-                               NULL, 0, POINTS};
+                               NULL, 0, POINTS, NULL};
     struct progress progress = {0};
     struct arrays out = arrays_of(&unsorted);
     assert_int_equal(solve_grid(&r, &grid, progress, &err), 0);
@@ -90,7 +90,7 @@ static void test_points_and_trajectories_off_the_grid(void **state)
     for (double a = 0.3; a < 1e3; a *= 7) {
         const double point[] = {0, 7.5, a};
         const struct point_set one = {(const double *const[]){point, point + 1, point + 2}, NULL, 0,
-                                      1};
+                                      1, NULL};
         const struct arrays out = arrays_of(&s);
         const struct curve_values curve = {z, NULL, error, dz_error};
         assert_int_equal(executor_points(&r.executor, &one, &out, &(struct progress){0}, &err), 0);

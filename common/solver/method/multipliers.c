@@ -1,5 +1,5 @@
 /* See multipliers.h. */
-#include "common/solver/floquet/multipliers.h"
+#include "common/solver/method/multipliers.h"
 
 #include "common/base/extremes.h"
 #include <math.h>

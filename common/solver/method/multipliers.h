@@ -1,5 +1,5 @@
-#ifndef COMMON_SOLVER_FLOQUET_MULTIPLIERS_H
-#define COMMON_SOLVER_FLOQUET_MULTIPLIERS_H
+#ifndef COMMON_SOLVER_METHOD_MULTIPLIERS_H
+#define COMMON_SOLVER_METHOD_MULTIPLIERS_H
 
 #include "common/model/analysis/symmetry.h"
 #include "common/numeric/eigen.h"

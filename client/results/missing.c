@@ -1,0 +1,66 @@
+/* See missing.h. Such a point is limited, and all its outputs are NaN. */
+#include "client/results/missing.h"
+
+#include "client/results/points.h"
+#include "common/executor/search_query.h"
+#include "common/job/parameter_table.h"
+#include "common/job/search_keys.h"
+#include <math.h>
+#include <string.h>
+
+/* Reads statuses, and leaves only the points without a solution limited. */
+static int read_missing(const struct points *p, uint64_t first, size_t count, struct buf *status)
+{
+    struct buf values = {0};
+    int rc = points_status(p, first, count, status, NULL);
+    for (size_t k = 0; rc == 0 && k < p->count && memchr(status->data, POINT_LIMITED, count); k++) {
+        rc = points_values(p, k, first, count, status->data, &values, NULL);
+        const double *value = (const void *)values.data;
+        for (size_t i = 0; rc == 0 && i < count; i++)
+            status->data[i] = isnan(value[i]) ? status->data[i] : POINT_DONE;
+    }
+    buf_fini(&values);
+    return rc;
+}
+
+static void explain_point(const struct job *job, uint64_t point, struct buf *reason)
+{
+    const struct job *base = parameter_table_base(job);
+    size_t place[JOB_AXES_MAX] = {0};
+    double coordinate[JOB_AXES_MAX];
+    for (size_t i = job->axis_count; i-- > 0; point /= job->axis[i].values.count)
+        place[i] = (size_t)(point % job->axis[i].values.count);
+    for (size_t i = 0; i < base->axis_count; i++) {
+        const struct job_axis *axis = &base->axis[i];
+        const int column = parameter_table_find(job->points, axis->name);
+        coordinate[i] =
+            job->points != NULL && column >= 0
+                ? job->points->values[place[0] * job->points->column_count + (size_t)column]
+                : axis->values.values[place[job_find_axis(job, axis->name)]];
+    }
+    search_query_explain(base, coordinate, reason);
+}
+
+uint64_t missing_count_points(struct source *source, struct buf *reason)
+{
+    const struct job *job = source->job;
+    struct points p = {.source = source};
+    struct buf status = {0};
+    uint64_t count = 0, first = 0;
+    for (; p.count < job->output_count; p.count++)
+        p.fields[p.count] = p.count;
+    points_choose_time(&p, 0);
+    int rc = job_has_unknowns(job) ? points_open(&p, NULL, NULL) : -1;
+    for (uint64_t at = 0; rc == 0 && at < job_points(job); at += points_batch(&p)) {
+        const uint64_t left = job_points(job) - at;
+        const size_t n = left < points_batch(&p) ? (size_t)left : points_batch(&p);
+        rc = read_missing(&p, at, n, &status);
+        for (size_t i = 0; rc == 0 && i < n; i++)
+            if (status.data[i] == POINT_LIMITED && count++ == 0)
+                first = at + i;
+    }
+    buf_fini(&status);
+    if (rc == 0 && count > 0 && source_load_table(source, NULL) == 0)
+        explain_point(job, first, reason);
+    return reason->len > 0 ? count : 0;
+}

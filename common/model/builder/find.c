@@ -1,0 +1,158 @@
+/* See stages.h: the keys "find" and "such_that". */
+#include "common/model/builder/stages.h"
+
+#include <string.h>
+
+/* ---- comparisons ---- */
+
+/* Returns the first comparison operator outside all brackets, or NULL. */
+static const char *locate_relation(const char *at)
+{
+    for (int depth = 0; *at != '\0'; at++) {
+        depth += (*at == '(' || *at == '[') - (*at == ')' || *at == ']');
+        if (depth == 0 && parse_is_relation(at))
+            return at;
+    }
+    return NULL;
+}
+
+bool find_has_relation(const char *text)
+{
+    return locate_relation(text) != NULL;
+}
+
+/* Reads the part [from, to) of a text. Spaces replace what precedes it, to keep the columns. */
+static int read_side(struct builder *b, const struct model_text *text, const char *from,
+                     const char *to, node_id *out)
+{
+    char *part = mem_strndup(text->text, (size_t)(to - text->text));
+    const struct model_text side = {.text = memset(part, ' ', (size_t)(from - text->text))};
+    const int status = build_read_real(b, &side, "each side of a comparison", 0, out);
+    b->faulty = b->faulty == &side ? text : b->faulty;
+    mem_free(part);
+    if (status != 0 || b->stage != STAGE_OUTPUTS || b->length == 1)
+        return status;
+    return stages_refuse(b, text,
+                         "each side of a condition must be a single number, not a series; use a "
+                         "value or a reduction, as in x(10) or max(x)");
+}
+
+int find_read_comparison(struct builder *b, const struct model_text *text, node_id *margin,
+                         enum find_relation *relation)
+{
+    const char *symbol = locate_relation(text->text);
+    struct expr_parser rest = {.text = text->text, .at = symbol};
+    const enum expr_relation r = symbol != NULL ? parse_relation(&rest) : RELATION_NONE;
+    node_id left, right;
+    if (r == RELATION_NONE || r == RELATION_UNEQUAL || find_has_relation(rest.at))
+        return stages_refuse(b, text,
+                             "this condition must be a single equation or inequality; write two "
+                             "expressions with one of =, <, <=, > and >= between them");
+    if (read_side(b, text, text->text, symbol, &left) != 0 ||
+        read_side(b, text, rest.at, rest.at + strlen(rest.at), &right) != 0)
+        return -1;
+    const bool is_less = r == RELATION_LESS || r == RELATION_LESS_EQUAL;
+    const bool is_strict = r == RELATION_LESS || r == RELATION_GREATER;
+    *margin = node_sub(&b->m->graph, is_less ? right : left, is_less ? left : right);
+    *relation = r == RELATION_EQUAL ? FIND_ZERO : is_strict ? FIND_POSITIVE : FIND_NONNEGATIVE;
+    return 0;
+}
+
+/* ---- unknowns ---- */
+
+static int read_guess(struct builder *b, const struct model_text *text, node_id *out)
+{
+    if (stages_read_constant(b, text, "a value in \"find\"", out) != 0)
+        return -1;
+    if (!stages_use_parameters(b->m, out, 1, b->search->search->at.unknown, b->d->parameter_count))
+        return 0;
+    return stages_refuse(b, text,
+                         "a guess or a range must not depend on an unknown; write a number, or an "
+                         "expression in the parameters");
+}
+
+static int read_range(struct builder *b)
+{
+    const struct search_text *text = b->d->search;
+    struct search_layout *at = &b->search->search->at;
+    struct expr_graph *g = &b->m->graph;
+    node_id from, to;
+    if (read_guess(b, &text->guess[0], &from) != 0 || read_guess(b, &text->range_end, &to) != 0)
+        return -1;
+    at->range = stages_add_parameter(b, "from", 0);
+    stages_set_first_value(b, at->range, from);
+    stages_set_first_value(b, stages_add_parameter(b, "to", 0), to);
+    stages_set_first_value(b, at->unknown, node_is(g, to, 0) ? from : to);
+    const node_id width = node_apply(g, NODE_ABS, node_sub(g, to, from), NODE_NONE);
+    if (!text->find.is_logarithmic)
+        return stages_require(b, &text->range_end, width,
+                              "the range in \"find\" is empty; give two different, finite ends");
+    return stages_require(b, &text->range_end, node_mul(g, width, node_mul(g, from, to)),
+                          "the logarithmic range in \"find\" is empty or contains 0; give two "
+                          "different ends of the same sign");
+}
+
+int find_read_unknowns(struct builder *b)
+{
+    const struct search_text *text = b->d->search;
+    if (text->find.scan_count > 0)
+        return read_range(b);
+    for (size_t j = 0; j < text->find.count; j++) {
+        node_id guess;
+        if (read_guess(b, &text->guess[j], &guess) != 0)
+            return -1;
+        stages_set_first_value(b, b->search->search->at.unknown + j, guess);
+    }
+    return 0;
+}
+
+/* ---- conditions ---- */
+
+static int suggest_range(struct builder *b)
+{
+    return err_hint(b->parser.err,
+                    "give a range for a single unknown, as in \"find\": {\"%s\": {\"from\": 0, "
+                    "\"to\": 1}}",
+                    b->d->search->guess[0].name);
+}
+
+/* Writes a row of the Jacobian. */
+static int differentiate_condition(struct builder *b, const struct model_text *text, node_id margin,
+                                   node_id *row)
+{
+    const struct model_search *s = b->search->search;
+    if (s->find.relation != FIND_ZERO) {
+        build_fail(b, text, "an inequality cannot be solved from a guess");
+        return suggest_range(b);
+    }
+    for (size_t j = 0; j < s->find.count; j++) {
+        const node_id unknown = node_variable(&b->m->graph, NODE_PARAMETER, s->at.unknown + j);
+        if (variational_differentiate(&b->variational, margin, unknown, &row[j], b->parser.err)) {
+            stages_refuse_derivative(b, text, &b->variational, "a search from a guess");
+            return suggest_range(b);
+        }
+    }
+    return 0;
+}
+
+int find_read_conditions(struct builder *b)
+{
+    struct find_search *find = &b->search->search->find;
+    const size_t n = find->count, count = find->scan_count > 0 ? n : n + n * n;
+    node_id output[FIND_UNKNOWNS_MAX * (FIND_UNKNOWNS_MAX + 1)] = {0};
+    for (size_t i = 0; i < n; i++) {
+        const struct model_text *text = &b->d->search->conditions.list[i];
+        if (find_read_comparison(b, text, &output[i], &find->relation) != 0 || b->must_repeat)
+            return -1;
+        if (b->d->search->is_steady && variational_is_used(&b->variational))
+            return stages_refuse(b, text,
+                                 "a condition cannot use diff in a job with \"steady\"; sweep the "
+                                 "parameter, and compare neighbouring grid points");
+        if (count > n && differentiate_condition(b, text, output[i], &output[n + i * n]) != 0)
+            return -1;
+    }
+    struct model *m = stages_add(b, SEARCH_CONDITIONS);
+    for (size_t k = 0; k < count; k++)
+        model_add_output(m, "such_that", output[k], 1);
+    return 0;
+}

@@ -1,0 +1,297 @@
+/* See stages.h. The builder's model keeps the job's initial conditions. In the stages of a steady
+ * or a carried state, hidden parameters replace them. */
+#include "common/model/builder/stages.h"
+
+#include "common/model/compact.h"
+#include "common/model/sample.h"
+#include <string.h>
+
+/* A carried state is also sampled at this fraction of the span, because it may vanish at both ends.
+ */
+#define INTERMEDIATE_TIME 0.3819660112501051
+
+struct requirement {
+    node_id node;
+    const char *reason;
+};
+
+/* ---- hidden parameters and requirements ---- */
+
+static node_id *get_first_values(const struct builder *b)
+{
+    return (void *)b->search->first_values.data;
+}
+
+static bool frees_initial_state(const struct builder *b)
+{
+    return b->d->search->is_steady || b->d->search->find.count == 0;
+}
+
+size_t stages_add_parameter(struct builder *b, const char *name, double first_value)
+{
+    const node_id value = node_constant(&b->m->graph, first_value);
+    buf_add(&b->search->first_values, &value, sizeof value);
+    model_add_parameter(b->m, name);
+    return b->m->parameter_count - 1;
+}
+
+void stages_set_first_value(struct builder *b, size_t parameter, node_id value)
+{
+    get_first_values(b)[parameter - b->search->search->at.unknown] = value;
+}
+
+int stages_refuse(struct builder *b, const struct model_text *text, const char *reason)
+{
+    const size_t length = strcspn(reason, ";");
+    build_fail(b, text, "%.*s", (int)length, reason);
+    return err_hint(b->parser.err, "%s", reason + length + strlen("; "));
+}
+
+int stages_refuse_derivative(struct builder *b, const struct model_text *text,
+                             const struct variational *v, const char *feature)
+{
+    build_fail(b, text, "%s needs a derivative that cannot be computed, because %s", feature,
+               v->fault);
+    return -1;
+}
+
+int stages_read_constant(struct builder *b, const struct model_text *text, const char *what,
+                         node_id *out)
+{
+    if (build_read_real(b, text, what, USES_TIME | USES_STATE, out) != 0)
+        return -1;
+    if ((b->m->graph.node[*out].uses & USES_OBSERVABLE) == 0)
+        return 0;
+    build_fail(b, text, "%s cannot use a period that is found numerically", what);
+    return err_hint(b->parser.err, "write a number, or an expression in the parameters");
+}
+
+int stages_require(struct builder *b, const struct model_text *text, node_id node,
+                   const char *reason)
+{
+    const struct expr_node x = b->m->graph.node[node];
+    if (x.op == NODE_CONSTANT && !(x.value > 0))
+        return stages_refuse(b, text, reason);
+    const struct requirement r = {node, reason};
+    buf_add(&b->search->requirements, &r, sizeof r);
+    return 0;
+}
+
+bool stages_use_parameters(const struct model *m, const node_id *roots, size_t count, size_t first,
+                           size_t end)
+{
+    bool *is_used = node_reachable(&m->graph, roots, count), uses = false;
+    for (size_t n = 0; n < m->graph.count; n++) {
+        const struct expr_node *x = &m->graph.node[n];
+        uses |= is_used[n] && x->op == NODE_PARAMETER && x->index >= first && x->index < end;
+    }
+    mem_free(is_used);
+    return uses;
+}
+
+void stages_destroy(struct search_builder *s)
+{
+    if (s == NULL)
+        return;
+    search_destroy(s->search);
+    buf_fini(&s->first_values);
+    buf_fini(&s->requirements);
+    mem_free(s);
+}
+
+int stages_begin(struct builder *b)
+{
+    const struct search_text *text = b->d->search;
+    b->search = mem_alloc(1, sizeof *b->search);
+    b->search->section = b->search->cycle = NODE_NONE;
+    struct model_search *s = b->search->search = mem_alloc(1, sizeof *s);
+    *s = (struct model_search){.state_count = b->own_states,
+                               .at.unknown = b->d->parameter_count - text->find.count,
+                               .find = text->find,
+                               .carry = text->carry};
+    const node_id zero = node_constant(&b->m->graph, 0);
+    for (size_t j = s->at.unknown; j < b->m->parameter_count; j++)
+        buf_add(&b->search->first_values, &zero, sizeof zero);
+    if ((text->is_steady && steady_resolve_period(b) != 0) || find_read_unknowns(b) != 0)
+        return -1;
+    s->at.state = b->m->parameter_count;
+    for (size_t i = 0; frees_initial_state(b) && i < s->state_count; i++)
+        stages_add_parameter(b, b->m->state[i].name, 0);
+    return text->is_steady ? steady_read_keys(b) : 0;
+}
+
+/* ---- the stages ---- */
+
+struct model *stages_add(struct builder *b, enum search_stage stage)
+{
+    struct model_search *s = b->search->search;
+    struct model *m = s->stage[stage] = model_copy(b->m);
+    model_remove_outputs(m);
+    for (size_t i = 0; stage != SEARCH_SETUP && frees_initial_state(b) && i < s->state_count; i++)
+        m->state[i].initial = node_variable(&m->graph, NODE_PARAMETER, s->at.state + i);
+    return m;
+}
+
+static int take_initial_state(struct builder *b)
+{
+    const struct model *m = b->m;
+    b->key = "start";
+    for (size_t i = 0; i < b->own_states; i++) {
+        const node_id initial = m->state[i].initial;
+        if (initial == NODE_NONE || (m->graph.node[initial].uses & USES_OBSERVABLE) != 0) {
+            build_fail(b, NULL, "\"%s\" needs an explicit initial value of %s",
+                       b->d->search->is_steady ? "steady" : "carry", m->state[i].name);
+            return err_hint(b->parser.err, "give a value for each variable in \"start\"");
+        }
+        stages_set_first_value(b, b->search->search->at.state + i, initial);
+    }
+    return 0;
+}
+
+static void add_setup(struct builder *b)
+{
+    const struct search_builder *s = b->search;
+    const struct requirement *r = (const void *)s->requirements.data;
+    struct model *m = stages_add(b, SEARCH_SETUP);
+    for (size_t j = s->search->at.unknown; j < m->parameter_count; j++)
+        model_add_output(m, m->parameter[j], get_first_values(b)[j - s->search->at.unknown], 1);
+    for (size_t k = 0; k < s->requirements.len / sizeof *r; k++)
+        model_add_output(m, r[k].reason, r[k].node, 1);
+    for (struct model_state *x = m->state; x < m->state + m->state_count; x++)
+        if (x->initial != NODE_NONE && (m->graph.node[x->initial].uses & USES_OBSERVABLE) != 0)
+            x->initial = NODE_NONE; /* the setup must not compute a periodic start */
+    if (s->search->steady.is_period_unverified)
+        m->period = s->section;
+}
+
+static void add_carried_state(struct model *m)
+{
+    struct expr_graph *g = &m->graph;
+    const node_id span = node_sub(g, m->times.to, m->times.from);
+    const node_id elapsed = node_mul(g, node_constant(g, INTERMEDIATE_TIME), span);
+    const node_id intermediate = node_add(g, m->times.from, elapsed);
+    const node_id time[] = {sample_end(m), intermediate};
+    for (size_t k = 0; k < 2; k++)
+        for (size_t i = 0; i < m->state_count; i++)
+            model_add_output(m, m->state[i].name,
+                             sample_at(m, node_variable(g, NODE_STATE, i), time[k]), 1);
+}
+
+static int add_results(struct builder *b)
+{
+    b->key = "output";
+    if (variational_is_used(&b->variational))
+        return stages_refuse(b, NULL,
+                             "an output cannot use diff in a job with \"steady\", \"find\" or "
+                             "\"carry\"; estimate the derivative from neighbouring grid points");
+    struct model *m = stages_add(b, SEARCH_RESULTS);
+    for (size_t k = 0; k < b->m->output_count; k++) {
+        const struct model_output *o = &b->m->output[k];
+        model_add_output(m, o->name, o->node, o->length);
+        m->output[k].is_section = o->is_section;
+    }
+    if (!search_carries_state(b->search->search))
+        return 0;
+    b->key = "carry";
+    if (m->times.from == m->times.to)
+        return stages_refuse(b, NULL,
+                             "\"carry\" needs a time span; give a final time, as in \"t\": 100");
+    add_carried_state(m);
+    return 0;
+}
+
+/* A value at the initial time is a hidden parameter, so an equilibrium needs no integration. */
+static void replace_initial_samples(struct model *m)
+{
+    for (size_t k = 0; k < m->observable_count; k++) {
+        const struct observable *o = &m->observable[k];
+        if (o->kind != OBSERVE_VALUE || o->time != m->times.from ||
+            m->graph.node[o->node].op != NODE_STATE)
+            continue;
+        const node_id initial = m->state[m->graph.node[o->node].index].initial;
+        const node_id sample = node_variable(&m->graph, NODE_OBSERVABLE, k);
+        model_substitute(m, &sample, &initial, 1);
+    }
+}
+
+static int check_observables(struct builder *b, const struct model *m)
+{
+    const struct model_search *s = b->search->search;
+    b->key = "output";
+    for (size_t k = 0; k < m->observable_count; k++) {
+        const struct observable *o = &m->observable[k];
+        const node_id root[] = {o->node, o->time, o->from, o->to, o->trigger.node};
+        if (o->kind == OBSERVE_NU)
+            return stages_refuse(b, NULL,
+                                 "nu is not available in a job with \"find\" or \"carry\"; use "
+                                 "trace or quasienergy[k] instead");
+        if (!observable_needs_trajectory(o) && m->parameter_count > MODEL_PARAMETERS_MAX)
+            return stages_refuse(b, NULL,
+                                 "the job has too many parameters, unknowns and carried variables "
+                                 "for Floquet outputs; move some parameters to \"let\"");
+        if (s->steady.uses_spectrum &&
+            stages_use_parameters(m, root, sizeof root / sizeof *root, s->at.mu, SIZE_MAX))
+            return stages_refuse(b, NULL,
+                                 "mu, stable and multiplier cannot be part of a time, a reduction "
+                                 "or a section; move them outside, as in mu*max(x)");
+    }
+    return 0;
+}
+
+static int finish_stage(struct builder *b, struct model *m)
+{
+    if (b->d->search->is_steady)
+        replace_initial_samples(m);
+    model_compact(m, m->parameter_count);
+    return check_observables(b, m) != 0 ? -1 : conditions_check_start(b, m);
+}
+
+/* ---- the owner ---- */
+
+static bool has_unknown_times(const struct model *m, const struct model_search *s)
+{
+    const node_id ends[] = {m->times.from, m->times.to};
+    const node_id *time = m->times.node != NULL ? m->times.node : ends;
+    const size_t count = m->times.node != NULL ? m->times.count : 2;
+    return stages_use_parameters(m, time, count, s->at.unknown, s->at.unknown + s->find.count) ||
+           stages_use_parameters(m, time, count, s->at.state, SIZE_MAX);
+}
+
+/* Takes the search. */
+static struct model *create_owner(struct model_search *s, size_t output_count)
+{
+    struct model *m = model_copy(s->stage[SEARCH_SETUP]);
+    const size_t count = s->parameter_count - s->at.unknown;
+    node_id *hidden = mem_alloc(2 * count, sizeof *hidden), *guess = hidden + count;
+    for (size_t j = 0; j < count; j++) {
+        hidden[j] = node_variable(&m->graph, NODE_PARAMETER, s->at.unknown + j);
+        guess[j] = m->output[j].node;
+    }
+    for (int pass = 0; pass < 2; pass++) /* a first value may depend on an unknown */
+        model_substitute(m, hidden, guess, count);
+    mem_free(hidden);
+    m->search = s;
+    search_link_outputs(m, output_count);
+    return m;
+}
+
+int stages_finish(struct builder *b, struct model **out)
+{
+    struct model_search *s = b->search->search;
+    s->parameter_count = b->m->parameter_count;
+    s->has_unknown_times = has_unknown_times(b->m, s);
+    s->has_unknown_start =
+        stages_use_parameters(b->m, &b->m->times.from, 1, s->at.unknown, b->d->parameter_count);
+    if ((frees_initial_state(b) && take_initial_state(b) != 0) || add_results(b) != 0)
+        return -1;
+    if (b->d->search->is_steady && (steady_check_system(b) != 0 || steady_stages_add(b) != 0))
+        return -1;
+    add_setup(b);
+    if (s->find.count > 0 && find_read_conditions(b) != 0)
+        return -1;
+    for (size_t k = 0; k < SEARCH_STAGES; k++)
+        if (s->stage[k] != NULL && finish_stage(b, s->stage[k]) != 0)
+            return -1;
+    *out = create_owner(search_copy(s), b->m->output_count);
+    return 0;
+}

@@ -1,0 +1,68 @@
+/* See search.h. */
+#include "common/model/search.h"
+
+#include "common/base/buf.h"
+#include "common/model/compact.h"
+#include <math.h>
+
+struct model_search *search_copy(const struct model_search *from)
+{
+    if (from == NULL)
+        return NULL;
+    struct model_search *s = mem_alloc(1, sizeof *s);
+    *s = *from;
+    for (size_t k = 0; k < SEARCH_STAGES; k++)
+        s->stage[k] = from->stage[k] != NULL ? model_copy(from->stage[k]) : NULL;
+    return s;
+}
+
+void search_destroy(struct model_search *s)
+{
+    for (size_t k = 0; s != NULL && k < SEARCH_STAGES; k++)
+        model_destroy(s->stage[k]);
+    mem_free(s);
+}
+
+void search_link_outputs(struct model *owner, size_t count)
+{
+    const struct model_output *result = owner->search->stage[SEARCH_RESULTS]->output;
+    model_remove_outputs(owner);
+    model_compact(owner, owner->search->at.unknown);
+    for (size_t k = 0; k < count; k++) {
+        struct observable o = observable_of(OBSERVE_SEARCHED);
+        o.index = k;
+        o.length = result[k].length;
+        model_add_output(owner, result[k].name, model_add_observable(owner, &o), o.length);
+        owner->output[k].is_section = result[k].is_section;
+    }
+}
+
+node_id *search_list_flow(const struct model *m, size_t extra, size_t *count)
+{
+    node_id *root = mem_alloc((m->state_count + 1) * (m->event_count + 1) + extra, sizeof *root);
+    size_t n = 0;
+    for (size_t i = 0; i < m->state_count; i++)
+        root[n++] = m->state[i].rhs;
+    for (size_t k = 0; k < m->event_count; k++) {
+        const struct model_event *e = &m->event[k];
+        if (!e->is_scheduled)
+            root[n++] = e->condition;
+        for (size_t i = 0; i < m->state_count; i++)
+            if (model_find_reset(e, i) != NODE_NONE)
+                root[n++] = e->reset[i];
+    }
+    *count = n;
+    return root;
+}
+
+void search_guess_parameters(const struct model_search *s, double *parameter)
+{
+    const struct model *setup = s->stage[SEARCH_SETUP];
+    for (size_t j = s->at.unknown; j < s->parameter_count; j++)
+        parameter[j] = 0;
+    for (size_t j = s->at.unknown; j < s->parameter_count; j++) {
+        const node_id guess = setup->output[j - s->at.unknown].node;
+        const double value = node_evaluate(&setup->graph, guess, parameter).value;
+        parameter[j] = isfinite(value) ? value : 1;
+    }
+}

@@ -1,0 +1,169 @@
+/* See bracket.h. Chandrupatla's method refines the bracket: inverse quadratic interpolation where
+ * three values look smooth, and bisection otherwise. From an undecided value, the search walks
+ * outward in growing steps until it has decided values on both sides. */
+#include "common/solver/search/bracket.h"
+
+#include <float.h>
+#include <math.h>
+
+#define EQUATION_ACCURACY 1e-10 /* at least, to tell a root from a small jump */
+#define SCALE_MIN         1e-3  /* of the first width: the scale of a solution near 0 */
+#define GOAL_MAX          1e-4  /* of the first width */
+#define UNDECIDED_MAX     1e-2  /* of the first width: a wider result is not isolated */
+#define NARROWING         256   /* between the two brackets that the test for a jump compares */
+
+enum { REFINEMENTS_MAX = 200 };
+
+static void plan_scan(struct bracket *b)
+{
+    const size_t last = b->find->scan_count - 1;
+    const double share = (double)b->scanned / (double)last;
+    b->status = b->scanned > last ? BRACKET_NONE : BRACKET_SCANNING;
+    if (b->scanned++ == last)
+        b->next = b->to;
+    else if (b->find->is_logarithmic)
+        b->next = b->from * pow(b->to / b->from, share);
+    else
+        b->next = b->from + share * (b->to - b->from);
+}
+
+void bracket_start(struct bracket *b, const struct find_search *find, double from, double to,
+                   double accuracy)
+{
+    *b = (struct bracket){.find = find, .from = from, .to = to, .accuracy = accuracy};
+    if (find->relation == FIND_ZERO)
+        b->accuracy = fmin(accuracy, EQUATION_ACCURACY);
+    plan_scan(b);
+}
+
+double bracket_find_scale(const struct bracket *b)
+{
+    const double least = b->find->is_logarithmic ? 0 : SCALE_MIN * b->interval;
+    return fmax(fmin(fabs(b->a.x), fabs(b->b.x)), least);
+}
+
+/* Half of the width at which the refinement ends. */
+static double find_goal(const struct bracket *b)
+{
+    const double scale = bracket_find_scale(b);
+    return fmax(fmin(b->accuracy * scale / 2, GOAL_MAX * b->interval), 2 * DBL_EPSILON * scale);
+}
+
+static struct bracket_size measure_size(const struct bracket *b)
+{
+    return (struct bracket_size){fabs(b->a.x - b->b.x), fabs(b->a.margin - b->b.margin)};
+}
+
+static int decide_side(enum find_relation relation, struct ball margin)
+{
+    const double low = margin.value - margin.error, high = margin.value + margin.error;
+    if (isnan(margin.value))
+        return margin.error == 0 && relation != FIND_ZERO ? -1 : 0;
+    if (low > 0 || (low == 0 && relation == FIND_NONNEGATIVE))
+        return 1;
+    return high < 0 || (high == 0 && relation == FIND_POSITIVE) ? -1 : 0;
+}
+
+/* At a root, the rise shrinks with the width. The fourth root allows for an infinite slope. */
+static void finish_refinement(struct bracket *b)
+{
+    const struct bracket_size now = measure_size(b), before = b->earlier[0];
+    if (now.width > UNDECIDED_MAX * b->interval) {
+        b->status = BRACKET_NONE;
+        b->failure = "the condition is undecided or undefined over a wide interval; store both of "
+                     "its sides on a grid to see why";
+    } else if (b->find->relation == FIND_ZERO &&
+               !(now.rise <= before.rise * sqrt(sqrt(now.width / before.width)))) {
+        b->failure = "the equation changes its sign only at a pole or a jump; to locate a jump, "
+                     "write an inequality";
+        plan_scan(b);
+    } else {
+        b->status = BRACKET_FOUND;
+    }
+}
+
+static void plan_walk(struct bracket *b)
+{
+    const double low = b->undecided[0], high = b->undecided[1];
+    const double reach = fmax(find_goal(b) / 2, 2 * (high - low));
+    if (low - fmin(b->a.x, b->b.x) > 2 * reach)
+        b->next = low - reach;
+    else if (fmax(b->a.x, b->b.x) - high > 2 * reach)
+        b->next = high + reach;
+    else
+        finish_refinement(b);
+}
+
+/* c is the end that a has replaced. */
+static void plan_interpolation(struct bracket *bracket, struct bracket_end c)
+{
+    const struct bracket_end a = bracket->a, b = bracket->b;
+    const double fa = a.margin, fb = b.margin, fc = c.margin;
+    const double xi = (a.x - b.x) / (c.x - b.x), phi = (fa - fb) / (fc - fb);
+    const double least = find_goal(bracket) / fabs(b.x - a.x);
+    double share = 0.5;
+    if (phi * phi < xi && (1 - phi) * (1 - phi) < 1 - xi && fa != 0 && fb != 0)
+        share = fa / (fb - fa) * fc / (fb - fc) +
+                (c.x - a.x) / (b.x - a.x) * fa / (fc - fa) * fb / (fc - fb);
+    bracket->next = a.x + fmin(fmax(share, least), 1 - least) * (b.x - a.x);
+    if (least >= 0.5)
+        finish_refinement(bracket);
+}
+
+/* Returns the end that has been replaced. */
+static struct bracket_end replace_end(struct bracket *b, struct bracket_end end)
+{
+    const struct bracket_end replaced = end.side == b->a.side ? b->a : b->b;
+    b->b = end.side == b->a.side ? b->b : b->a;
+    b->a = end;
+    if ((b->undecided[0] < b->a.x) == (b->undecided[0] < b->b.x))
+        b->undecided[0] = b->undecided[1] = NAN;
+    if (NARROWING * measure_size(b).width <= b->earlier[1].width) {
+        b->earlier[0] = b->earlier[1];
+        b->earlier[1] = measure_size(b);
+    }
+    return replaced;
+}
+
+static void refine(struct bracket *b, struct bracket_end end)
+{
+    if (end.side != 0) {
+        end = replace_end(b, end);
+    } else {
+        b->undecided[0] = fmin(b->undecided[0], end.x);
+        b->undecided[1] = fmax(b->undecided[1], end.x);
+    }
+    if (++b->refinements == REFINEMENTS_MAX)
+        finish_refinement(b);
+    else if (isnan(b->undecided[0]))
+        plan_interpolation(b, end);
+    else
+        plan_walk(b);
+}
+
+static void scan(struct bracket *b, struct bracket_end end)
+{
+    b->a = end;
+    b->b = b->last_scanned;
+    if (end.side != 0)
+        b->last_scanned = end;
+    if (b->failure == NULL && (end.side != 0 || !isnan(end.margin)))
+        b->failure = "the condition does not change between the scanned values; widen the range, "
+                     "or increase its \"count\"";
+    if (b->a.side * b->b.side >= 0) {
+        plan_scan(b);
+        return;
+    }
+    b->status = BRACKET_REFINING;
+    b->refinements = 0;
+    b->earlier[0] = b->earlier[1] = measure_size(b);
+    b->interval = b->earlier[0].width;
+    b->undecided[0] = b->undecided[1] = NAN;
+    b->next = b->a.x + (b->b.x - b->a.x) / 2;
+}
+
+void bracket_update(struct bracket *b, struct ball margin)
+{
+    const struct bracket_end end = {b->next, margin.value, decide_side(b->find->relation, margin)};
+    (b->status == BRACKET_SCANNING ? scan : refine)(b, end);
+}

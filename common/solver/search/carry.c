@@ -1,0 +1,202 @@
+/* See carry.h. An error estimate has a safety factor, which would compound along the line if it
+ * became the next initial error. Instead, *shadows* accompany each line. After every point they are
+ * displaced by the errors of that point, and their distance from the line estimates what it has
+ * inherited. Each displacement points away from the line, because errors may add up coherently. */
+#include "common/solver/search/carry.h"
+
+#include "common/base/buf.h"
+#include "common/model/analysis/discrete.h"
+#include "common/model/analysis/fingerprint.h"
+#include <float.h>
+#include <math.h>
+#include <stdio.h>
+
+#define SAFETY 4 /* times the largest distance of a shadow */
+/* Shadows measure an error only while it is small. The line is lost if an error exceeds both this
+ * fraction of its state's magnitude, and this multiple of the errors that were added. */
+#define LOST_SHARE  0.01
+#define LOST_GROWTH (8 * SAFETY)
+
+#define SAMPLE_ROUNDING 0x1p-44 /* relative; even a constant is sampled with such an error */
+
+struct carried_state {
+    double value[CARRY_COPIES]; /* of the line itself, then of its shadows */
+    double added, total_added;  /* errors: of the last point, and of all points */
+    double magnitude;
+};
+
+struct line {
+    struct carried_state *state; /* [state_count] */
+    bool is_lost;
+    char failure[POINT_REASON_BYTES]; /* of an earlier point, or "" */
+};
+
+struct carry {
+    const struct model_search *search;
+    struct search_points *points;
+    struct stage *stage;
+    size_t values, final; /* of the stage's outputs: their number, and the first final state */
+    struct line *line;    /* [capacity] */
+    bool is_exact[MODEL_STATES_MAX];
+};
+
+/* Flags and counters are compared exactly, so they must not be displaced. */
+static void find_exact_states(struct carry *c)
+{
+    struct model *m = model_copy(c->search->stage[SEARCH_SETUP]);
+    for (size_t i = 0; i < c->search->state_count; i++)
+        c->is_exact[i] = discrete_is_exact(m, node_variable(&m->graph, NODE_STATE, i));
+    model_destroy(m);
+}
+
+struct carry *carry_create(struct search_points *points)
+{
+    const struct search_context *context = points->context;
+    const size_t n = context->search->state_count;
+    struct carry *c = mem_alloc(1, sizeof *c);
+    c->search = context->search;
+    c->points = points;
+    c->stage = context->stage[SEARCH_RESULTS];
+    c->values = stage_count_values(c->stage);
+    c->final = c->values - 2 * n;
+    c->line = mem_alloc(context->capacity, sizeof *c->line);
+    c->line->state = mem_alloc(context->capacity * n, sizeof *c->line->state);
+    for (size_t i = 1; i < context->capacity; i++)
+        c->line[i].state = c->line->state + i * n;
+    find_exact_states(c);
+    return c;
+}
+
+void carry_destroy(struct carry *c)
+{
+    if (c == NULL)
+        return;
+    mem_free(c->line->state);
+    mem_free(c->line);
+    mem_free(c);
+}
+
+static void start_line(const struct carry *c, struct line *line, const struct ball *start)
+{
+    line->is_lost = false;
+    line->failure[0] = '\0';
+    for (size_t i = 0; i < c->search->state_count; i++) {
+        struct carried_state *x = &line->state[i];
+        *x = (struct carried_state){.added = start[i].error, .magnitude = fabs(start[i].value)};
+        for (size_t copy = 0; copy < CARRY_COPIES; copy++)
+            x->value[copy] = start[i].value;
+    }
+}
+
+/* Returns a pseudo-random number whose magnitude lies between 1 and 2. */
+static double draw_factor(size_t position, size_t copy, size_t state)
+{
+    const uint64_t bits = fingerprint_mix(fingerprint_mix(position, copy), state);
+    return ((bits & 1) != 0 ? 1 : -1) * (1 + 0x1p-53 * (double)(bits >> 11));
+}
+
+/* The first displacements of the shadows go to alternate sides. */
+static void displace_shadow(const struct carry *c, struct line *line, size_t copy, size_t position)
+{
+    const size_t n = c->search->state_count;
+    double overlap = 0;
+    for (size_t i = 0; i < n; i++) {
+        const struct carried_state *x = &line->state[i];
+        if (x->added > 0)
+            overlap += draw_factor(position, copy, i) * (x->value[copy] - x->value[0]) / x->added;
+    }
+    if (overlap == 0)
+        overlap = (copy % 2 == 0 ? 1 : -1) * draw_factor(position, copy, 0);
+    for (size_t i = 0; i < n; i++) {
+        struct carried_state *x = &line->state[i];
+        const double size = x->added > 0 ? x->added + DBL_EPSILON * fabs(x->value[copy]) : 0;
+        x->value[copy] += (overlap < 0 ? -size : size) * draw_factor(position, copy, i);
+    }
+}
+
+static bool load_copy(void *arg, size_t trial, struct ball *parameter)
+{
+    const struct carry *c = arg;
+    const struct search_point *point = &c->points->point[trial / CARRY_COPIES];
+    const struct line *line = &c->line[trial / CARRY_COPIES];
+    const size_t copy = trial % CARRY_COPIES;
+    if (point->status != SEARCH_ACTIVE ||
+        (copy > 0 && (line->is_lost || c->points->context->has_local_control)))
+        return false;
+    search_point_load(c->points->context, point, parameter);
+    for (size_t i = 0; i < c->search->state_count; i++)
+        parameter[c->search->at.state + i].value = line->state[i].value[copy];
+    return true;
+}
+
+static void store_copy(void *arg, size_t trial, const struct trial_result *result)
+{
+    const struct carry *c = arg;
+    struct search_point *point = &c->points->point[trial / CARRY_COPIES];
+    struct line *line = &c->line[trial / CARRY_COPIES];
+    const size_t copy = trial % CARRY_COPIES;
+    if (copy == 0 && result->failure != NULL) {
+        search_point_end(point, SEARCH_FAILED, result->failure);
+        snprintf(line->failure, sizeof line->failure, "earlier in the line, %.130s",
+                 result->failure);
+    }
+    if (copy == 0)
+        point->is_limited = result->is_limited;
+    for (size_t i = 0; i < c->values; i++) {
+        struct ball *x = &point->result[i];
+        const double error =
+            result->output[i].error + SAFETY * search_find_distance(*x, result->output[i]);
+        if (copy == 0)
+            *x = result->output[i];
+        else if (!isnan(x->error))
+            x->error = fmax(x->error, fmin(error, INFINITY));
+    }
+    for (size_t i = 0; i < c->search->state_count; i++) {
+        struct carried_state *x = &line->state[i];
+        const struct ball end = result->output[c->final + i];
+        const bool is_exact = c->is_exact[i] && end.value == round(end.value) &&
+                              end.error <= SAMPLE_ROUNDING * (1 + fabs(end.value));
+        x->value[copy] = end.value;
+        x->added = fmax(copy > 0 ? x->added : 0, is_exact ? 0 : end.error);
+    }
+}
+
+/* The stage has a tighter tolerance than the job, so the status is decided here. The first point
+ * inherits nothing, and keeps its errors even if the line is lost. */
+static void judge_point(const struct carry *c, struct search_point *point, struct line *line,
+                        size_t position)
+{
+    const size_t n = c->search->state_count;
+    const struct ball *final = point->result + c->final, *intermediate = final + n;
+    point->is_limited = false;
+    for (size_t i = 0; i < n; i++) {
+        struct carried_state *x = &line->state[i];
+        const double error = final[i].error;
+        const double atol = c->search->stage[SEARCH_RESULTS]->state[i].atol;
+        x->magnitude = fmax(x->magnitude, fmax(fabs(final[i].value), fabs(intermediate[i].value)));
+        x->total_added += x->added;
+        line->is_lost |=
+            !isfinite(error) || error > LOST_SHARE * x->magnitude + LOST_GROWTH * x->total_added;
+        point->is_limited |= !search_is_accurate(c->points->context, error - atol, x->magnitude);
+    }
+    point->is_limited |= line->is_lost;
+    for (size_t i = 0; line->is_lost && position > 0 && i < c->final; i++)
+        point->result[i].error += INFINITY;
+}
+
+void carry_solve(struct carry *c, size_t position)
+{
+    struct search_point *point = c->points->point;
+    for (size_t i = 0; i < c->points->count; i++) {
+        if (position == 0)
+            start_line(c, &c->line[i], point[i].parameter + c->search->at.state);
+        if (point[i].status == SEARCH_ACTIVE && c->line[i].failure[0] != '\0')
+            search_point_end(&point[i], SEARCH_FAILED, c->line[i].failure);
+        for (size_t copy = 1; copy < CARRY_COPIES; copy++)
+            displace_shadow(c, &c->line[i], copy, position);
+    }
+    stage_solve(c->stage, c->points->count * CARRY_COPIES, load_copy, store_copy, c);
+    for (size_t i = 0; !c->points->context->has_local_control && i < c->points->count; i++)
+        if (point[i].status == SEARCH_ACTIVE)
+            judge_point(c, &point[i], &c->line[i], position);
+}

@@ -1,0 +1,19 @@
+#ifndef COMMON_SOLVER_SEARCH_GUESS_H
+#define COMMON_SOLVER_SEARCH_GUESS_H
+
+#include "common/solver/search/points.h"
+
+/* The searches that start from a guess: "steady", and "find" without a range. Along a line of
+ * "carry", the last solution is tried before the job's own guess. One thread's workspace. */
+
+struct guess_search;
+
+/* Borrows the points; returns owned. */
+struct guess_search *guess_search_create(struct search_points *points);
+void guess_search_destroy(struct guess_search *g);
+
+/* Computes the results of the active points, which must have been prepared. `position` counts the
+ * earlier points of their lines. */
+void guess_search_solve(struct guess_search *g, size_t position);
+
+#endif

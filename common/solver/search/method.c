@@ -1,0 +1,318 @@
+/* See method.h. Without "carry", each point is a line of its own. */
+#include "common/solver/search/method.h"
+
+#include "common/base/buf.h"
+#include "common/solver/search/carry.h"
+#include "common/solver/search/guess.h"
+#include "common/solver/search/range.h"
+#include <math.h>
+
+#define ACCURACY_MAX        1e-6 /* larger errors of the unknowns may not act linearly */
+#define TRIAL_SHARE         0.01 /* of the accuracy: the tolerance of a trial */
+#define TOLERANCE_MIN       1e-14
+#define TRANSIENT_TOLERANCE 1e-8 /* at most; local */
+
+enum {
+    GROUP_LINES = 256,      /* keep the lanes full while some of them need more iterations */
+    GROUP_BYTES = 16 << 20, /* of their results */
+    TRIAL_STEPS = 200000,   /* of each trial of Newton's method, unless the job has a limit */
+};
+
+struct shared {
+    const struct model_problem *problem;
+    double *guess;           /* [parameter_count] typical values */
+    struct model_axis *axis; /* [parameter_count] */
+    struct model *model[SEARCH_STAGES];
+    void *plan[SEARCH_STAGES];
+};
+
+/* Consecutive points of the table that lie on one line. */
+struct line {
+    size_t first, end; /* those that have not been stored yet */
+    bool is_backward;
+};
+
+struct workspace {
+    const struct shared *shared;
+    struct search_context context;
+    struct search_points points;
+    struct line line[GROUP_LINES];
+    struct range_search *range; /* exactly one of these three exists */
+    struct guess_search *guess;
+    struct carry *carry;
+};
+
+static bool computes(const struct observable *o)
+{
+    return o->kind == OBSERVE_SEARCHED;
+}
+
+/* ---- the stages ---- */
+
+static size_t limit_trial_steps(const struct model *m)
+{
+    size_t steps = TRIAL_STEPS;
+    for (size_t i = 0; i < m->table_count; i++)
+        steps += 4 * m->table[i].pieces;
+    return steps;
+}
+
+/* A check by the reference method keeps the job's own transient, to reach the same attractor. */
+static struct model *configure_stage(const struct model_problem *problem, enum search_stage stage)
+{
+    const struct model *owner = problem->model;
+    const struct model_search *s = owner->search;
+    struct model *m = model_copy(s->stage[stage]);
+    const bool is_newton =
+        stage == SEARCH_SHOOTING || (stage == SEARCH_CONDITIONS && s->find.scan_count == 0);
+    const bool is_trial = is_newton || (stage == SEARCH_TRANSIENT && !s->steady.has_transient);
+    m->steps_max = owner->steps_max == 0 && is_trial ? limit_trial_steps(m) : owner->steps_max;
+    m->has_local_control = owner->has_local_control || stage == SEARCH_TRANSIENT;
+    if (stage == SEARCH_TRANSIENT)
+        m->tolerance = fmin(m->tolerance, TRANSIENT_TOLERANCE);
+    else if (problem->reference != NULL || m->has_local_control ||
+             (stage == SEARCH_RESULTS && !search_carries_state(s)))
+        m->tolerance = owner->tolerance;
+    else
+        m->tolerance = fmax(TRIAL_SHARE * fmin(owner->tolerance, ACCURACY_MAX), TOLERANCE_MIN);
+    return m;
+}
+
+/* A hidden parameter has one typical value, for the estimates of the other methods. */
+static void extend_axes(struct shared *s)
+{
+    const struct model_search *search = s->problem->model->search;
+    const struct model_axis *axis = s->problem->axis;
+    s->guess = mem_alloc(search->parameter_count, sizeof *s->guess);
+    s->axis = mem_alloc(search->parameter_count, sizeof *s->axis);
+    for (size_t j = 0; j < search->at.unknown; j++)
+        s->guess[j] = axis[j].value[axis[j].count / 2];
+    search_guess_parameters(search, s->guess);
+    if (search->steady.has_transient)
+        s->guess[search->at.span] = s->guess[search->at.after];
+    for (size_t j = 0; j < search->parameter_count; j++)
+        s->axis[j] = j < search->at.unknown ? axis[j] : (struct model_axis){&s->guess[j], 1};
+}
+
+static void destroy(void *shared)
+{
+    struct shared *s = shared;
+    for (size_t k = 0; k < SEARCH_STAGES; k++) {
+        s->problem->planner->destroy(s->plan[k]);
+        model_destroy(s->model[k]);
+    }
+    mem_free(s->guess);
+    mem_free(s->axis);
+    mem_free(s);
+}
+
+static int set_up(const struct model_problem *problem, void **shared, struct err *err)
+{
+    struct shared *s = mem_alloc(1, sizeof *s);
+    s->problem = problem;
+    extend_axes(s);
+    for (enum search_stage k = 0; k < SEARCH_STAGES; k++) {
+        if (problem->model->search->stage[k] == NULL)
+            continue;
+        s->model[k] = configure_stage(problem, k);
+        const struct model_problem stage = {.model = s->model[k],
+                                            .axis = s->axis,
+                                            .reference =
+                                                k != SEARCH_TRANSIENT ? problem->reference : NULL};
+        if (problem->planner->setup(&stage, &s->plan[k], err) != 0) {
+            destroy(s);
+            return -1;
+        }
+    }
+    *shared = s;
+    return 0;
+}
+
+/* Assumes typical numbers of iterations. */
+static double predict_cost_ns(const void *shared)
+{
+    enum { NEWTON_STEPS = 6, REFINEMENTS = 15, TRIAL_NS = 300 };
+    const struct shared *s = shared;
+    const struct model_search *search = s->problem->model->search;
+    double ns[SEARCH_STAGES];
+    for (size_t k = 0; k < SEARCH_STAGES; k++)
+        ns[k] = s->plan[k] != NULL ? TRIAL_NS + s->problem->planner->point_cost_ns(s->plan[k]) : 0;
+    if (search_carries_state(search))
+        return CARRY_COPIES * ns[SEARCH_RESULTS];
+    const bool is_steady = search->steady.kind != STEADY_NONE;
+    const double unknowns = (double)(is_steady ? search->state_count : search->find.count);
+    const double steady = ns[SEARCH_TRANSIENT] + (NEWTON_STEPS + unknowns) * ns[SEARCH_SHOOTING];
+    const double results = steady + (1 + 2 * unknowns) * ns[SEARCH_RESULTS];
+    if (search->find.scan_count == 0)
+        return results + (NEWTON_STEPS + unknowns) * ns[SEARCH_CONDITIONS];
+    return results +
+           (REFINEMENTS + (double)search->find.scan_count / 2) * (steady + ns[SEARCH_CONDITIONS]);
+}
+
+/* ---- a workspace ---- */
+
+static void *create_workspace(const void *shared, enum isa isa)
+{
+    struct workspace *w = mem_alloc(1, sizeof *w);
+    const struct shared *s = w->shared = shared;
+    const struct model *owner = s->problem->model;
+    struct search_context *c = &w->context;
+    *c = (struct search_context){.search = owner->search,
+                                 .tolerance = owner->tolerance,
+                                 .accuracy = fmin(owner->tolerance, ACCURACY_MAX),
+                                 .has_local_control = owner->has_local_control};
+    for (size_t k = 0; k < SEARCH_STAGES; k++)
+        if (s->model[k] != NULL)
+            c->stage[k] =
+                stage_create(s->model[k], s->problem->planner, s->plan[k], isa, &c->progress);
+    const size_t fitting =
+        1 + GROUP_BYTES / sizeof(struct ball) / stage_count_values(c->stage[SEARCH_RESULTS]);
+    c->capacity = fitting < GROUP_LINES ? fitting : GROUP_LINES;
+    search_points_init(&w->points, c);
+    if (c->search->find.scan_count > 0)
+        w->range = range_search_create(&w->points);
+    else if (search_carries_state(c->search))
+        w->carry = carry_create(&w->points);
+    else
+        w->guess = guess_search_create(&w->points);
+    return w;
+}
+
+static void destroy_workspace(void *workspace)
+{
+    struct workspace *w = workspace;
+    range_search_destroy(w->range);
+    guess_search_destroy(w->guess);
+    carry_destroy(w->carry);
+    search_points_fini(&w->points);
+    for (size_t k = 0; k < SEARCH_STAGES; k++)
+        stage_destroy(w->context.stage[k]);
+    mem_free(w);
+}
+
+/* ---- lines ---- */
+
+static struct line find_line(const struct carry_search *carry, const struct point_table *t,
+                             size_t first)
+{
+    struct line line = {first, first + 1, false};
+    if (carry->length == 0)
+        return line;
+    const uint64_t *index = t->grid_index;
+    while (line.end < t->count && index[line.end] > index[line.end - 1] &&
+           index[line.end] / carry->length == index[first] / carry->length)
+        line.end++;
+    line.is_backward = carry->direction >= 0 && t->parameter[carry->direction][first] < 0;
+    return line;
+}
+
+static size_t find_column(const struct carry_search *carry, const struct line *line,
+                          size_t position)
+{
+    return line->is_backward ? carry->length - 1 - position : position;
+}
+
+/* Returns false if all lines have ended. */
+static bool load_points(struct workspace *w, const struct point_table *t, size_t position)
+{
+    const struct carry_search *carry = &w->context.search->carry;
+    bool has_points = false;
+    for (size_t i = 0; i < w->points.count; i++) {
+        const struct line *line = &w->line[i];
+        struct search_point *point = &w->points.point[i];
+        point->status = line->first < line->end ? SEARCH_ACTIVE : SEARCH_IDLE;
+        if (point->status == SEARCH_IDLE)
+            continue;
+        has_points = true;
+        for (size_t j = 0; j < t->model->parameter_count; j++)
+            point->parameter[j] = (struct ball){t->parameter[j][line->first], 0};
+        if (carry->length > 0)
+            point->parameter[carry->axis].value =
+                w->shared->axis[carry->axis].value[find_column(carry, line, position)];
+    }
+    return has_points;
+}
+
+/* If the reference method finds no solution, it has failed to confirm one. */
+static void store_point(const struct shared *s, const struct search_point *point,
+                        struct point_table *t, size_t place)
+{
+    const bool is_solved = point->status == SEARCH_ACTIVE;
+    const bool has_failed = point->status == SEARCH_FAILED ||
+                            (point->status == SEARCH_MISSING &&
+                             (t->model->search->is_strict || s->problem->reference != NULL));
+    const struct ball *result = point->result, none = {NAN, has_failed ? NAN : INFINITY};
+    t->is_limited[place] = point->is_limited || !is_solved;
+    if (has_failed)
+        point_table_fail(t, place, "%s", point->reason);
+    for (size_t k = 0; k < t->model->observable_count; k++) {
+        const size_t length = t->model->observable[k].length;
+        for (size_t i = place * length; i < (place + 1) * length; i++) {
+            const struct ball x = is_solved ? *result++ : none;
+            t->observed[k].value[i] = x.value;
+            t->observed[k].error[i] = x.error;
+        }
+    }
+}
+
+static void store_points(struct workspace *w, struct point_table *t, size_t position)
+{
+    const struct carry_search *carry = &w->context.search->carry;
+    for (size_t i = 0; i < w->points.count; i++) {
+        struct line *line = &w->line[i];
+        const size_t place = line->is_backward ? line->end - 1 : line->first;
+        if (line->first == line->end ||
+            (carry->length > 0 &&
+             t->grid_index[place] % carry->length != find_column(carry, line, position)))
+            continue;
+        store_point(w->shared, &w->points.point[i], t, place);
+        line->first += !line->is_backward;
+        line->end -= line->is_backward;
+        w->context.progress.progress.done++;
+    }
+}
+
+static int solve_lines(struct workspace *w, struct point_table *t)
+{
+    for (size_t position = 0; load_points(w, t, position); position++) {
+        search_points_prepare(&w->points, w->context.search->at.unknown);
+        if (w->context.progress.is_stopped)
+            return -1;
+        if (w->range != NULL)
+            range_search_solve(w->range);
+        else if (w->guess != NULL)
+            guess_search_solve(w->guess, position);
+        else
+            carry_solve(w->carry, position);
+        if (w->context.progress.is_stopped)
+            return -1;
+        store_points(w, t, position);
+    }
+    return 0;
+}
+
+static int solve(void *workspace, struct point_table *points, const struct progress *progress)
+{
+    struct workspace *w = workspace;
+    w->context.progress = (struct stage_progress){*progress, false};
+    for (size_t first = 0; first < points->count;) {
+        for (w->points.count = 0; first < points->count && w->points.count < w->context.capacity;) {
+            w->line[w->points.count] = find_line(&w->context.search->carry, points, first);
+            first = w->line[w->points.count++].end;
+        }
+        if (solve_lines(w, points) != 0)
+            return -1;
+    }
+    return 0;
+}
+
+const struct method search_method = {
+    .name = "search",
+    .computes = computes,
+    .setup = set_up,
+    .destroy = destroy,
+    .point_cost_ns = predict_cost_ns,
+    .workspace_create = create_workspace,
+    .workspace_destroy = destroy_workspace,
+    .solve = solve,
+};

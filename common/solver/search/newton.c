@@ -1,0 +1,361 @@
+/* See newton.h. Steps are damped by Deuflhard's natural monotonicity test, which no change of units
+ * affects. With the inverse X of the Jacobian J, the matrix B = |I - X J| + |X| error(J) bounds the
+ * derivative of Newton's map. */
+#include "common/solver/search/newton.h"
+
+#include "common/base/buf.h"
+#include "common/numeric/lu.h"
+#include <float.h>
+#include <math.h>
+#include <string.h>
+
+#define CONTRACTION_MAX 0.25     /* of the spectral radius of B at a solution */
+#define STEP_SHARE      0.01     /* of the accuracy: a smaller step ends the iteration */
+#define WIDENING        16       /* see reject_trial */
+#define WIDTH_MIN       0x1p-500 /* of an enclosure, so that it contains both sides of a kink */
+
+/* Algebraic trials are cheap, so there may be more of them. */
+enum {
+    TRIALS_MAX = 50,
+    ALGEBRAIC_TRIALS_MAX = 200,
+    HALVINGS_MAX = 10,
+    ALGEBRAIC_HALVINGS_MAX = 30
+};
+
+/* A wild iterate may approach a singularity for millions of steps. So a trial may take only this
+ * many steps, plus a multiple of those at the guess. */
+enum { STEPS_FREE = 1000, STEPS_FACTOR = 32 };
+
+static const char DIVERGES[] =
+    "Newton's method does not converge; if a solution exists, give a better guess";
+static const char UNDEFINED[] = "the integration fails or stops, or a value is not finite, at the "
+                                "guess; give a better guess";
+static const char NOT_SMOOTH[] = "the Jacobian is uncertain, as on a discontinuity or in chaos; "
+                                 "move the guess, the section or the condition away from it";
+
+void newton_init(struct newton *n)
+{
+    const size_t capacity = n->context->capacity, values = stage_count_values(n->stage);
+    struct newton_iteration *it = n->iteration = mem_alloc(capacity, sizeof *it);
+    it->unknown = mem_alloc(capacity * n->count, sizeof *it->unknown);
+    it->output = mem_alloc(capacity * values, sizeof *it->output);
+    it->inverse = mem_alloc(capacity * n->count * n->count, sizeof *it->inverse);
+    for (size_t i = 1; i < capacity; i++) {
+        it[i].unknown = it->unknown + i * n->count;
+        it[i].output = it->output + i * values;
+        it[i].inverse = it->inverse + i * n->count * n->count;
+    }
+    n->scratch = mem_alloc(2 * n->count * n->count, sizeof *n->scratch);
+}
+
+void newton_fini(struct newton *n)
+{
+    if (n->iteration == NULL)
+        return;
+    mem_free(n->iteration->unknown);
+    mem_free(n->iteration->output);
+    mem_free(n->iteration->inverse);
+    mem_free(n->iteration);
+    mem_free(n->scratch);
+}
+
+struct newton_iteration *newton_start(struct newton *n, size_t index, struct search_point *point)
+{
+    struct newton_iteration *it = &n->iteration[index];
+    it->status = NEWTON_RUNNING;
+    it->failure = DIVERGES;
+    it->point = point;
+    it->damping = 1;
+    it->trials = 0;
+    it->trials_max = stage_is_algebraic(n->stage) ? ALGEBRAIC_TRIALS_MAX : TRIALS_MAX;
+    for (size_t j = 0; j < n->count; j++) {
+        const double guess = j < n->measured ? point->parameter[n->first + j].value : 0;
+        it->unknown[j] = (struct newton_unknown){.value = guess,
+                                                 .guess = guess,
+                                                 .low = -INFINITY,
+                                                 .high = INFINITY,
+                                                 .scale = fabs(guess)};
+    }
+    return it;
+}
+
+/* ---- linear algebra ---- */
+
+static bool invert(const struct newton *n, const struct ball *jacobian, double *inverse)
+{
+    const size_t size = n->count;
+    size_t pivot[NEWTON_UNKNOWNS_MAX];
+    double column[NEWTON_UNKNOWNS_MAX];
+    for (size_t i = 0; i < size * size; i++)
+        n->scratch[i] = jacobian[i].value;
+    if (!lu_factor(size, n->scratch, pivot))
+        return false;
+    for (size_t j = 0; j < size; j++) {
+        for (size_t i = 0; i < size; i++)
+            column[i] = i == j;
+        lu_solve(size, n->scratch, pivot, column);
+        for (size_t i = 0; i < size; i++)
+            inverse[i * size + j] = column[i];
+    }
+    return true;
+}
+
+/* Returns component i of the Newton correction -X F. */
+static struct ball find_correction(size_t size, const double *inverse, const struct ball *residual,
+                                   size_t i)
+{
+    struct ball sum = {0, 0};
+    for (size_t j = 0; j < size; j++) {
+        const double x = inverse[i * size + j];
+        sum.value -= x * residual[j].value;
+        sum.error += fabs(x) * (residual[j].error + DBL_EPSILON * fabs(residual[j].value));
+    }
+    return sum;
+}
+
+/* Returns whether the spectral radius of B is below the limit. Exactly then, limit I - B is an
+ * M-matrix, whose elimination has positive pivots. Leaves its LU factors in the scratch. */
+static bool is_contraction(const struct newton *n, const struct ball *jacobian,
+                           const double *inverse, double limit)
+{
+    const size_t size = n->count;
+    double *a = n->scratch;
+    for (size_t i = 0; i < size; i++)
+        for (size_t j = 0; j < size; j++) {
+            double defect = i == j, spread = 0;
+            for (size_t k = 0; k < size; k++) {
+                const struct ball x = jacobian[k * size + j];
+                defect -= inverse[i * size + k] * x.value;
+                spread += fabs(inverse[i * size + k]) * (x.error + DBL_EPSILON * fabs(x.value));
+            }
+            a[i * size + j] = (i == j ? limit : 0) - fabs(defect) - spread;
+        }
+    for (size_t k = 0; k < size; k++) {
+        if (!(a[k * size + k] > 0))
+            return false;
+        for (size_t i = k + 1; i < size; i++) {
+            a[i * size + k] /= a[k * size + k];
+            for (size_t j = k + 1; j < size; j++)
+                a[i * size + j] -= a[i * size + k] * a[k * size + j];
+        }
+    }
+    return true;
+}
+
+static double square_ratio(double x, double unit)
+{
+    return unit > 0 && x > 0 ? (x / unit) * (x / unit) : 0;
+}
+
+/* ---- the iteration ---- */
+
+static const char *explain_singularity(const struct newton *n, const struct ball *output)
+{
+    for (size_t i = 0; i < n->count + n->count * n->count; i++)
+        if (!isfinite(output[i].value + output[i].error))
+            return isfinite(output[i].value) ? NOT_SMOOTH : UNDEFINED;
+    if (n->context->search->steady.kind == STEADY_NONE)
+        return "the Jacobian is singular; check that the conditions determine every unknown, or "
+               "give another guess";
+    if (n->context->search->steady.kind == STEADY_AUTONOMOUS)
+        return "the Jacobian is singular, as if the orbit were an equilibrium or one of a family; "
+               "if the equations conserve a quantity, list it in \"conserved\"";
+    return "the Jacobian is singular; if the equations conserve a quantity, list it in "
+           "\"conserved\", or else try another start";
+}
+
+static void give_up(struct newton_iteration *it, const char *failure)
+{
+    it->status = NEWTON_IDLE;
+    it->failure = failure;
+}
+
+static bool reduces_correction(const struct newton *n, const struct newton_iteration *it,
+                               const struct ball *residual)
+{
+    double before = 0, after = 0;
+    for (size_t i = 0; it->trials > 1 && i < n->measured; i++) {
+        const struct ball correction = find_correction(n->count, it->inverse, residual, i);
+        before += square_ratio(fabs(it->unknown[i].step), it->unknown[i].unit);
+        after += square_ratio(fabs(correction.value) - correction.error, it->unknown[i].unit);
+    }
+    return sqrt(after) <= (1 - it->damping / 4) * sqrt(before);
+}
+
+/* An unknown that has been nearly zero has too small a unit, and would forbid every step. So after
+ * some halvings, the units are widened to the corrections that they measure. */
+static void reject_trial(const struct newton *n, struct newton_iteration *it,
+                         const struct ball *residual)
+{
+    for (size_t i = 0; it->damping * WIDENING == 1 && i < n->measured; i++) {
+        const double correction = find_correction(n->count, it->inverse, residual, i).value;
+        if (isfinite(correction))
+            it->unknown[i].unit = fmax(it->unknown[i].unit, WIDENING * fabs(correction));
+    }
+    it->damping /= 2;
+    if (-ilogb(it->damping) >
+        (stage_is_algebraic(n->stage) ? ALGEBRAIC_HALVINGS_MAX : HALVINGS_MAX))
+        give_up(it, DIVERGES);
+}
+
+/* Writes the unknowns at the trial, and returns whether their next step is negligible. */
+static bool plan_step(const struct newton *n, const struct newton_iteration *it,
+                      const double *inverse, const struct ball *residual,
+                      struct newton_unknown *next)
+{
+    const double share = stage_is_algebraic(n->stage) ? 0 : STEP_SHARE * n->context->accuracy;
+    bool is_negligible = true;
+    for (size_t i = 0; i < n->count; i++) {
+        const struct ball step = find_correction(n->count, inverse, residual, i);
+        struct newton_unknown *u = &next[i];
+        *u = it->unknown[i];
+        u->value += it->damping * u->step;
+        const double noise = step.error + 2 * DBL_EPSILON * fabs(u->value);
+        u->step = step.value;
+        u->first_step = it->trials == 1 ? u->step : u->first_step;
+        u->error = 2 * (fabs(u->step) + noise);
+        u->scale = fmax(u->scale, fabs(u->value));
+        u->unit = u->scale + u->error / 2;
+        const bool vanishes = fabs(u->value + u->step) <= fabs(u->step) / WIDENING &&
+                              fabs(u->step) <= DBL_EPSILON * u->scale;
+        is_negligible &= vanishes || fabs(u->step) <= noise + share * fabs(u->value);
+    }
+    return is_negligible;
+}
+
+int newton_allow_steps(const struct newton_iteration *it)
+{
+    return STEPS_FREE + STEPS_FACTOR * it->first_steps;
+}
+
+static bool load_step(void *arg, size_t trial, struct ball *parameter)
+{
+    const struct newton *n = arg;
+    struct newton_iteration *it = &n->iteration[trial];
+    if (it->status != NEWTON_RUNNING)
+        return false;
+    for (const struct newton_unknown *u = it->unknown; u < it->unknown + n->count; u++)
+        while (u->value + it->damping * u->step < u->low ||
+               u->value + it->damping * u->step > u->high)
+            it->damping /= 2;
+    if (it->trials++ == it->trials_max || it->damping < ldexp(1, -ALGEBRAIC_HALVINGS_MAX)) {
+        give_up(it, DIVERGES);
+        return false;
+    }
+    if (it->trials > 1 && it->first_steps > 0)
+        stage_limit_steps(n->stage, newton_allow_steps(it));
+    search_point_load(n->context, it->point, parameter);
+    for (size_t j = 0; j < n->count; j++)
+        parameter[n->first + j].value = it->unknown[j].value + it->damping * it->unknown[j].step;
+    return true;
+}
+
+static void store_step(void *arg, size_t trial, const struct trial_result *result)
+{
+    const struct newton *n = arg;
+    struct newton_iteration *it = &n->iteration[trial];
+    const struct ball *residual = result->output, *jacobian = residual + n->count;
+    double *inverse = n->scratch + n->count * n->count;
+    struct newton_unknown next[NEWTON_UNKNOWNS_MAX];
+    it->first_steps = it->trials == 1 ? result->steps : it->first_steps;
+    bool is_regular = invert(n, jacobian, inverse) && is_contraction(n, jacobian, inverse, 1);
+    const bool has_converged = is_regular && plan_step(n, it, inverse, residual, next);
+    for (size_t i = 0; is_regular && i < n->count; i++)
+        is_regular = isfinite(next[i].error);
+    if (!is_regular && it->trials == 1) {
+        give_up(it, explain_singularity(n, residual));
+    } else if (!is_regular || !(has_converged || reduces_correction(n, it, residual))) {
+        reject_trial(n, it, residual);
+    } else {
+        memcpy(it->unknown, next, n->count * sizeof *next);
+        memcpy(it->inverse, inverse, n->count * n->count * sizeof *inverse);
+        memcpy(it->output, result->output, stage_count_values(n->stage) * sizeof *it->output);
+        it->damping = fmin(2 * it->damping, 1);
+        it->status = has_converged ? NEWTON_CONVERGED : NEWTON_RUNNING;
+    }
+}
+
+/* ---- the test of a solution ---- */
+
+static size_t count_samples(const struct newton *n)
+{
+    return stage_is_algebraic(n->stage) ? 1 : n->count;
+}
+
+static bool load_sample(void *arg, size_t trial, struct ball *parameter)
+{
+    const struct newton *n = arg;
+    const struct newton_iteration *it = &n->iteration[trial / count_samples(n)];
+    if (it->status != NEWTON_CONVERGED)
+        return false;
+    search_point_load(n->context, it->point, parameter);
+    for (size_t j = 0; j < n->count; j++) {
+        const struct newton_unknown *u = &it->unknown[j];
+        struct ball *x = &parameter[n->first + j];
+        x->value = u->value;
+        if (stage_is_algebraic(n->stage))
+            x->error = u->error + WIDTH_MIN;
+        else if (j == trial % n->count)
+            x->value += copysign(u->error, u->step);
+    }
+    return true;
+}
+
+static void store_sample(void *arg, size_t trial, const struct trial_result *result)
+{
+    const struct newton *n = arg;
+    struct newton_iteration *it = &n->iteration[trial / count_samples(n)];
+    for (size_t i = n->count; i < stage_count_values(n->stage); i++) {
+        struct ball *x = &it->output[i];
+        const struct ball sample = result->output[i];
+        x->error = (sample.error <= x->error ? x->error : x->error + sample.error) +
+                   search_find_distance(*x, sample);
+    }
+}
+
+/* The errors r of the unknowns affect one another, and become (I - B)^-1 r. */
+static void finish_iteration(const struct newton *n, struct newton_iteration *it)
+{
+    const struct ball *jacobian = it->output + n->count;
+    size_t pivot[NEWTON_UNKNOWNS_MAX];
+    double error[NEWTON_UNKNOWNS_MAX];
+    if (!is_contraction(n, jacobian, it->inverse, CONTRACTION_MAX) ||
+        !is_contraction(n, jacobian, it->inverse, 1)) {
+        give_up(it, explain_singularity(n, it->output));
+        return;
+    }
+    for (size_t j = 0; j < n->count; j++) {
+        pivot[j] = j;
+        error[j] = it->unknown[j].error;
+    }
+    lu_solve(n->count, n->scratch, pivot, error);
+    for (size_t j = 0; j < n->count; j++)
+        it->point->parameter[n->first + j] =
+            (struct ball){it->unknown[j].value + it->unknown[j].step, error[j]};
+    it->status = NEWTON_FOUND;
+}
+
+void newton_solve(struct newton *n, size_t count)
+{
+    while (stage_solve(n->stage, count, load_step, store_step, n) > 0)
+        continue;
+    stage_solve(n->stage, count * count_samples(n), load_sample, store_sample, n);
+    for (struct newton_iteration *it = n->iteration; it < n->iteration + count; it++)
+        if (it->status == NEWTON_CONVERGED)
+            finish_iteration(n, it);
+        else if (it->status == NEWTON_RUNNING) /* the call was stopped */
+            give_up(it, DIVERGES);
+}
+
+double newton_measure_miss(const struct newton *n, const struct newton_iteration *it)
+{
+    enum { NOISE = 100 }; /* times the error: a smaller miss does not count */
+    double miss = 0, way = 0;
+    for (size_t j = 0; j < n->measured; j++) {
+        const struct newton_unknown *u = &it->unknown[j];
+        const struct ball x = it->point->parameter[n->first + j];
+        miss += square_ratio(fabs(u->guess + u->first_step - x.value) - NOISE * x.error, u->scale);
+        way += square_ratio(fabs(u->guess - x.value) - NOISE * x.error, u->scale);
+    }
+    return miss > 0 ? sqrt(miss / way) : 0;
+}

@@ -1,0 +1,157 @@
+/* See points.h. */
+#include "common/solver/search/points.h"
+
+#include "common/base/buf.h"
+#include "common/model/analysis/period.h"
+#include <math.h>
+#include <stdio.h>
+#include <string.h>
+
+void search_points_init(struct search_points *p, struct search_context *context)
+{
+    const size_t parameters = context->search->parameter_count;
+    const size_t width = parameters + stage_count_values(context->stage[SEARCH_RESULTS]);
+    *p = (struct search_points){context, mem_alloc(context->capacity, sizeof *p->point), 0};
+    p->point[0].parameter = mem_alloc(context->capacity * width, sizeof(struct ball));
+    for (size_t i = 0; i < context->capacity; i++) {
+        p->point[i].parameter = p->point[0].parameter + i * width;
+        p->point[i].result = p->point[i].parameter + parameters;
+    }
+}
+
+void search_points_fini(struct search_points *p)
+{
+    mem_free(p->point[0].parameter);
+    mem_free(p->point);
+}
+
+void search_point_end(struct search_point *point, enum search_status status, const char *reason)
+{
+    point->status = status;
+    snprintf(point->reason, sizeof point->reason, "%s", reason);
+}
+
+void search_point_load(const struct search_context *c, const struct search_point *point,
+                       struct ball *parameter)
+{
+    for (size_t j = 0; j < c->search->parameter_count; j++)
+        parameter[j] = (struct ball){point->parameter[j].value, 0};
+}
+
+double search_find_distance(struct ball x, struct ball y)
+{
+    if (x.value == y.value || (isnan(x.value) && isnan(y.value)))
+        return 0;
+    return isnan(x.value - y.value) ? INFINITY : fabs(x.value - y.value);
+}
+
+/* ---- the setup ---- */
+
+struct preparation {
+    struct search_points *points;
+    size_t first;
+};
+
+static bool has_period(const struct model *setup, const struct search_point *point)
+{
+    size_t count;
+    node_id *root = search_list_flow(setup, 0, &count);
+    double *parameter = mem_alloc(setup->parameter_count, sizeof *parameter);
+    for (size_t j = 0; j < setup->parameter_count; j++)
+        parameter[j] = point->parameter[j].value;
+    const double mismatch = period_verify(setup, root, count, setup->period, parameter);
+    mem_free(parameter);
+    mem_free(root);
+    return isfinite(mismatch);
+}
+
+static bool load_setup(void *arg, size_t trial, struct ball *parameter)
+{
+    const struct preparation *p = arg;
+    const struct search_point *point = &p->points->point[trial];
+    for (size_t j = 0; j < p->points->context->search->parameter_count; j++)
+        parameter[j] = (struct ball){j < p->first ? point->parameter[j].value : 0, 0};
+    return point->status == SEARCH_ACTIVE;
+}
+
+static void store_setup(void *arg, size_t trial, const struct trial_result *result)
+{
+    const struct preparation *p = arg;
+    const struct model_search *s = p->points->context->search;
+    const struct model *setup = s->stage[SEARCH_SETUP];
+    struct search_point *point = &p->points->point[trial];
+    const size_t hidden = s->parameter_count - s->at.unknown;
+    const bool is_range_only = s->find.scan_count > 0 && p->first == s->at.unknown;
+    point->is_limited = false;
+    for (size_t j = p->first; j < s->parameter_count; j++)
+        point->parameter[j] = result->output[j - s->at.unknown];
+    for (size_t k = is_range_only ? hidden + 1 : setup->output_count; k-- > hidden;)
+        if (!(result->output[k].value > 0) || isinf(result->output[k].value))
+            search_point_end(point, SEARCH_FAILED, setup->output[k].name);
+    if (!is_range_only && s->steady.is_period_unverified && !has_period(setup, point))
+        search_point_end(point, SEARCH_FAILED,
+                         "the section is not a period of the equations; give one that holds at "
+                         "all grid points");
+}
+
+void search_points_prepare(struct search_points *p, size_t first)
+{
+    stage_solve(p->context->stage[SEARCH_SETUP], p->count, load_setup, store_setup,
+                &(struct preparation){p, first});
+}
+
+/* ---- results ---- */
+
+/* The first trial of a point is its solution. In the others, one unknown is displaced by its error,
+ * to either side, because an output may jump there. */
+struct evaluation {
+    struct search_points *points;
+    size_t first_unknown, trials, values; /* the last two per point */
+};
+
+static bool load_displaced(void *arg, size_t trial, struct ball *parameter)
+{
+    const struct evaluation *e = arg;
+    const struct search_point *point = &e->points->point[trial / e->trials];
+    const size_t k = trial % e->trials;
+    if (point->status != SEARCH_ACTIVE)
+        return false;
+    memcpy(parameter, point->parameter,
+           e->points->context->search->parameter_count * sizeof *parameter);
+    if (k > 0) {
+        struct ball *unknown = &parameter[e->first_unknown + (k - 1) / 2];
+        unknown->value += k % 2 == 0 ? unknown->error : -unknown->error;
+        return unknown->error > 0;
+    }
+    return true;
+}
+
+static void store_displaced(void *arg, size_t trial, const struct trial_result *result)
+{
+    const struct evaluation *e = arg;
+    struct search_point *point = &e->points->point[trial / e->trials];
+    if (trial % e->trials == 0) {
+        memcpy(point->result, result->output, e->values * sizeof *point->result);
+        point->is_limited |= result->is_limited;
+        if (result->failure != NULL)
+            search_point_end(point, SEARCH_FAILED, result->failure);
+        return;
+    }
+    for (size_t i = 0; i < e->values; i++)
+        point->result[i].error += isfinite(result->output[i].error)
+                                      ? search_find_distance(point->result[i], result->output[i])
+                                      : INFINITY;
+}
+
+void search_points_evaluate(struct search_points *p, enum search_stage stage)
+{
+    const struct model_search *s = p->context->search;
+    struct stage *solver = p->context->stage[stage];
+    const bool is_steady = s->steady.kind != STEADY_NONE;
+    const size_t unknowns = is_steady ? s->at.slack - s->at.state : s->find.count;
+    struct evaluation e = {.points = p,
+                           .first_unknown = is_steady ? s->at.state : s->at.unknown,
+                           .trials = stage_is_algebraic(solver) ? 1 : 1 + 2 * unknowns,
+                           .values = stage_count_values(solver)};
+    stage_solve(solver, p->count * e.trials, load_displaced, store_displaced, &e);
+}

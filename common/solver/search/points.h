@@ -1,0 +1,67 @@
+#ifndef COMMON_SOLVER_SEARCH_POINTS_H
+#define COMMON_SOLVER_SEARCH_POINTS_H
+
+#include "common/model/search.h"
+#include "common/solver/search/stage.h"
+
+/* The points that are searched together, and the steps that all searches share. Each step applies
+ * to the active points, and every decision about a point reads only that point. Transparent. */
+
+/* Shared by all parts of one thread's workspace. */
+struct search_context {
+    const struct model_search *search;
+    struct stage *stage[SEARCH_STAGES];
+    struct stage_progress progress;
+    double tolerance; /* the job's, which decides the status */
+    double accuracy;  /* the relative accuracy at which an iteration aims */
+    bool has_local_control;
+    size_t capacity; /* points */
+};
+
+struct search_point {
+    enum search_status {
+        SEARCH_IDLE,
+        SEARCH_ACTIVE,
+        SEARCH_MISSING, /* no solution was found */
+        SEARCH_FAILED,
+    } status;
+    bool is_limited;
+    struct ball *parameter; /* the axes and the hidden parameters */
+    struct ball *result;    /* the outputs of the stage that was evaluated last */
+    char reason[POINT_REASON_BYTES];
+};
+
+struct search_points {
+    struct search_context *context;
+    struct search_point *point;
+    size_t count;
+};
+
+void search_points_init(struct search_points *p, struct search_context *context);
+void search_points_fini(struct search_points *p);
+
+/* Ends the search of a point, and copies the reason. */
+void search_point_end(struct search_point *point, enum search_status status, const char *reason);
+
+/* Copies the parameters of a point for a trial, without their errors. */
+void search_point_load(const struct search_context *c, const struct search_point *point,
+                       struct ball *parameter);
+
+/* Gives the hidden parameters from number `first` on their first values. Points that miss a
+ * requirement fail. Until the unknown of a range has a value, only the range itself is checked. */
+void search_points_prepare(struct search_points *p, size_t first);
+
+/* Computes the results of a stage. Their errors include the effects of the errors of the unknowns.
+ */
+void search_points_evaluate(struct search_points *p, enum search_stage stage);
+
+/* Returns the distance of two results, which is infinite if only one of them exists. */
+double search_find_distance(struct ball x, struct ball y);
+
+/* Whether an unknown of this size meets the tolerance. One that vanishes has no relative error. */
+static inline bool search_is_accurate(const struct search_context *c, double error, double size)
+{
+    return error <= c->tolerance * size || size <= error;
+}
+
+#endif

@@ -1,0 +1,166 @@
+/* See range.h. */
+#include "common/solver/search/range.h"
+
+#include "common/base/buf.h"
+#include "common/solver/search/bracket.h"
+#include "common/solver/search/steady.h"
+#include <math.h>
+#include <string.h>
+
+#define BRANCH_GAP 1e-2 /* of a state's magnitude: more separates two branches of steady states */
+
+/* A point's progress. */
+struct range_point {
+    struct bracket bracket;
+    bool has_result;
+    double magnitude[STEADY_STATES_MAX]; /* the largest of each steady state so far */
+};
+
+struct range_search {
+    const struct model_search *search;
+    struct search_points *points;
+    struct search_points trials; /* the same points, at one value of the unknown */
+    struct steady *steady;       /* of the trials; may be NULL */
+    struct range_point *state;   /* [capacity] */
+};
+
+struct range_search *range_search_create(struct search_points *points)
+{
+    struct range_search *r = mem_alloc(1, sizeof *r);
+    r->search = points->context->search;
+    r->points = points;
+    search_points_init(&r->trials, points->context);
+    r->steady = steady_create(&r->trials);
+    r->state = mem_alloc(points->context->capacity, sizeof *r->state);
+    return r;
+}
+
+void range_search_destroy(struct range_search *r)
+{
+    if (r == NULL)
+        return;
+    steady_destroy(r->steady);
+    search_points_fini(&r->trials);
+    mem_free(r->state);
+    mem_free(r);
+}
+
+/* Solves the active points whose bracket has at most this status, at its next value. Returns false
+ * if there are none. */
+static bool solve_trials(struct range_search *r, enum bracket_status last, enum search_stage stage)
+{
+    bool has_trials = false;
+    r->trials.count = r->points->count;
+    for (size_t i = 0; i < r->trials.count; i++) {
+        const struct search_point *point = &r->points->point[i];
+        struct search_point *trial = &r->trials.point[i];
+        const bool is_needed = point->status == SEARCH_ACTIVE && r->state[i].bracket.status <= last;
+        trial->status = is_needed ? SEARCH_ACTIVE : SEARCH_IDLE;
+        trial->is_limited = false;
+        search_point_load(r->points->context, point, trial->parameter);
+        trial->parameter[r->search->at.unknown].value = r->state[i].bracket.next;
+        has_trials |= is_needed;
+    }
+    if (r->steady != NULL) {
+        search_points_prepare(&r->trials, r->search->at.state);
+        steady_solve(r->steady);
+    }
+    search_points_evaluate(&r->trials, stage);
+    return has_trials && !r->points->context->progress.is_stopped;
+}
+
+static void update_bracket(struct range_search *r, size_t index)
+{
+    const struct search_point *trial = &r->trials.point[index];
+    struct range_point *p = &r->state[index];
+    const bool is_solved = trial->status == SEARCH_ACTIVE;
+    for (size_t i = 0; is_solved && r->steady != NULL && i < r->search->state_count; i++)
+        p->magnitude[i] =
+            fmax(p->magnitude[i], fabs(trial->parameter[r->search->at.state + i].value));
+    bracket_update(&p->bracket, is_solved ? trial->result[0] : (struct ball){NAN, NAN});
+    if (p->bracket.status != BRACKET_NONE)
+        return;
+    const char *cause =
+        is_solved ? "a side of the condition is NaN in the whole range" : trial->reason;
+    search_point_end(&r->points->point[index], SEARCH_MISSING,
+                     p->bracket.failure != NULL ? p->bracket.failure : cause);
+}
+
+/* A transient may truly jump to another attractor. If Newton's method alone jumps to another
+ * branch, that says nothing about the system. */
+static bool changes_branch(const struct range_search *r, size_t index)
+{
+    const struct ball *x = r->points->point[index].parameter + r->search->at.state;
+    const struct ball *y = r->trials.point[index].parameter + r->search->at.state;
+    if (r->steady == NULL || r->search->steady.has_transient)
+        return false;
+    for (size_t i = 0; i < r->search->state_count; i++)
+        if (fabs(x[i].value - y[i].value) >
+            BRANCH_GAP * r->state[index].magnitude[i] + x[i].error + y[i].error)
+            return true;
+    return false;
+}
+
+/* The first trial that succeeds gives the values, and the later ones widen the errors. */
+static void merge_result(struct range_search *r, size_t index)
+{
+    const struct search_context *c = r->points->context;
+    const size_t values = stage_count_values(c->stage[SEARCH_RESULTS]);
+    const struct search_point *trial = &r->trials.point[index];
+    struct search_point *point = &r->points->point[index];
+    const struct bracket *b = &r->state[index].bracket;
+    if (!r->state[index].has_result) {
+        r->state[index].has_result = true;
+        memcpy(point->parameter, trial->parameter,
+               c->search->parameter_count * sizeof(struct ball));
+        memcpy(point->result, trial->result, values * sizeof(struct ball));
+        point->is_limited =
+            trial->is_limited || fabs(b->a.x - b->b.x) > 2 * c->tolerance * bracket_find_scale(b);
+        return;
+    }
+    for (size_t i = 0; i < values; i++) {
+        struct ball *x = &point->result[i];
+        const double error = search_find_distance(*x, trial->result[i]) + trial->result[i].error;
+        x->error = isnan(error) && isnan(x->error) ? NAN : fmax(x->error, fmin(error, INFINITY));
+    }
+    if (changes_branch(r, index))
+        search_point_end(point, SEARCH_MISSING,
+                         "the condition changes where Newton's method jumps to another steady "
+                         "state; give a start that stays near one branch");
+}
+
+/* Solves the middle of each bracket, and then its ends. The middle may have no steady state,
+ * because the Jacobian is singular at some bifurcations. */
+static void solve_results(struct range_search *r)
+{
+    for (int place = 0; place < 3; place++) {
+        for (size_t i = 0; i < r->points->count; i++) {
+            struct bracket *b = &r->state[i].bracket;
+            b->next = (double[]){b->a.x + (b->b.x - b->a.x) / 2, b->a.x, b->b.x}[place];
+        }
+        if (!solve_trials(r, BRACKET_FOUND, SEARCH_RESULTS))
+            return;
+        for (size_t i = 0; i < r->points->count; i++) {
+            const struct search_point *trial = &r->trials.point[i];
+            if (trial->status == SEARCH_ACTIVE)
+                merge_result(r, i);
+            else if (trial->status != SEARCH_IDLE && place > 0)
+                search_point_end(&r->points->point[i], trial->status, trial->reason);
+        }
+    }
+}
+
+void range_search_solve(struct range_search *r)
+{
+    for (size_t i = 0; i < r->points->count; i++) {
+        const struct ball *end = r->points->point[i].parameter + r->search->at.range;
+        r->state[i] = (struct range_point){.has_result = false};
+        bracket_start(&r->state[i].bracket, &r->search->find, end[0].value, end[1].value,
+                      r->points->context->accuracy);
+    }
+    while (solve_trials(r, BRACKET_REFINING, SEARCH_CONDITIONS))
+        for (size_t i = 0; i < r->points->count; i++)
+            if (r->trials.point[i].status != SEARCH_IDLE)
+                update_bracket(r, i);
+    solve_results(r);
+}

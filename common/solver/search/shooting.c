@@ -1,0 +1,234 @@
+/* See shooting.h. */
+#include "common/solver/search/shooting.h"
+
+#include "common/base/buf.h"
+#include "common/solver/search/stability.h"
+#include <math.h>
+
+/* After a transient, Newton's first step may miss the solution by this fraction of the way. */
+#define MISS_MAX 0.1
+/* A crossing within this fraction of the cycle from its ends is the one at which it starts. */
+#define END_ZONE 1e-5
+
+enum { TRIALS_AFTER_TRANSIENT = 10, PASSES_MAX = 5 };
+
+static const size_t PRIMES[] = {2, 3, 5, 7, 11, 13}; /* up to STEADY_RETURNS_MAX */
+enum { PRIME_COUNT = sizeof PRIMES / sizeof *PRIMES };
+
+static const struct model_search *get_search(const struct shooting *s)
+{
+    return s->points->context->search;
+}
+
+/* The parameter to which the length of an orbit is proportional. */
+static size_t get_length_parameter(const struct model_search *search)
+{
+    return search->steady.kind == STEADY_FORCED ? search->at.returns : search->at.cycle;
+}
+
+void shooting_init(struct shooting *s, struct search_points *points)
+{
+    const struct search_context *c = points->context;
+    s->points = points;
+    s->newton = (struct newton){.context = c,
+                                .stage = c->stage[SEARCH_SHOOTING],
+                                .first = c->search->at.state,
+                                .count = c->search->state_count + search_count_neutral(c->search),
+                                .measured = c->search->at.slack - c->search->at.state};
+    newton_init(&s->newton);
+    s->stability = stability_create(c->search);
+    s->shot = mem_alloc(c->capacity, sizeof *s->shot);
+}
+
+void shooting_fini(struct shooting *s)
+{
+    newton_fini(&s->newton);
+    stability_destroy(s->stability);
+    mem_free(s->shot);
+}
+
+void shooting_start(struct shooting *s, size_t index, const struct ball *amplitude)
+{
+    const struct model_search *search = get_search(s);
+    struct newton_iteration *it = newton_start(&s->newton, index, &s->points->point[index]);
+    s->shot[index] = (struct shot){SHOT_RUNNING, it->failure, 1, 1};
+    for (size_t i = 0; amplitude != NULL && i < search->state_count; i++)
+        it->unknown[i].scale = fmax(it->unknown[i].scale, amplitude[i].value);
+    if (search->steady.has_transient && search->steady.kind != STEADY_EQUILIBRIUM)
+        it->trials_max = TRIALS_AFTER_TRANSIENT;
+    if (search->steady.kind == STEADY_AUTONOMOUS) { /* the period 0 solves the equations too */
+        struct newton_unknown *cycle = &it->unknown[search->state_count];
+        cycle->low = cycle->guess / 2;
+        cycle->high = 2 * cycle->guess;
+    }
+}
+
+/* ---- the solutions of Newton's method ---- */
+
+/* `size` has the amplitude of each state, or at least one of its values. */
+static void judge_accuracy(const struct shooting *s, struct search_point *point,
+                           const struct ball *size)
+{
+    const struct model_search *search = get_search(s);
+    const struct ball *x = point->parameter + search->at.state;
+    point->is_limited = false;
+    for (size_t i = 0; i < s->newton.measured; i++) {
+        const bool is_state = i < search->state_count;
+        const double atol = is_state ? search->stage[SEARCH_SETUP]->state[i].atol : 0;
+        point->is_limited |= !search_is_accurate(s->points->context, x[i].error - atol,
+                                                 fabs(is_state ? size[i].value : x[i].value));
+    }
+}
+
+/* Returns NULL, or why a solution is rejected. */
+static const char *judge_solution(struct shooting *s, size_t index)
+{
+    const struct model_search *search = get_search(s);
+    const struct steady_search *steady = &search->steady;
+    const struct newton_iteration *it = &s->newton.iteration[index];
+    const struct ball *jacobian = it->output + s->newton.count;
+    const struct ball *admissible = jacobian + s->newton.count * s->newton.count;
+    struct ball *parameter = it->point->parameter;
+    for (size_t k = search->at.slack; k < search->at.slack + steady->law_count; k++)
+        if (fabs(parameter[k].value) > 2 * parameter[k].error)
+            return "Newton's method does not reach a steady state with the values of "
+                   "\"conserved\"; give a better guess";
+    if (!(admissible->value > admissible->error) && steady->kind == STEADY_EQUILIBRIUM)
+        return "the condition of an event holds at the equilibrium; for a periodic orbit, give a "
+               "section";
+    if (!(admissible->value > admissible->error)) {
+        s->shot[index].status = SHOT_REVERSED;
+        return "the orbit crosses the section in the other direction; reverse the inequality";
+    }
+    if (steady->has_transient && !(newton_measure_miss(&s->newton, it) < MISS_MAX))
+        return STEADY_UNSETTLED;
+    if (steady->has_transient || steady->uses_spectrum)
+        stability_analyse(s->stability, jacobian, admissible[1], parameter);
+    if (steady->has_transient && parameter[search->at.stable].value <= 0)
+        return "the transient does not approach a stable solution; omit \"after\" to find an "
+               "unstable or neutral one";
+    s->shot[index].crossings = (size_t)parameter[search->at.returns].value;
+    judge_accuracy(s, it->point, parameter + search->at.state);
+    return NULL;
+}
+
+static void judge_shot(struct shooting *s, size_t index)
+{
+    struct shot *shot = &s->shot[index];
+    const struct newton_iteration *it = &s->newton.iteration[index];
+    const bool is_unsettled = get_search(s)->steady.has_transient && it->failure == shot->failure;
+    shot->failure = it->status == NEWTON_FOUND ? judge_solution(s, index)
+                    : is_unsettled             ? STEADY_UNSETTLED
+                                               : it->failure;
+    if (shot->failure != NULL && shot->status == SHOT_RUNNING)
+        shot->status = SHOT_IDLE;
+}
+
+/* ---- the amplitudes and crossings of one cycle ---- */
+
+static bool load_cycle(void *arg, size_t trial, struct ball *parameter)
+{
+    const struct shooting *s = arg;
+    const struct model_search *search = get_search(s);
+    const struct search_point *point = &s->points->point[trial];
+    search_point_load(s->points->context, point, parameter);
+    parameter[search->at.span] = parameter[get_length_parameter(search)];
+    return s->shot[trial].status == SHOT_RUNNING &&
+           (point->is_limited || search->steady.kind == STEADY_AUTONOMOUS);
+}
+
+static void store_cycle(void *arg, size_t trial, const struct trial_result *result)
+{
+    const struct shooting *s = arg;
+    const struct model_search *search = get_search(s);
+    struct search_point *point = &s->points->point[trial];
+    struct shot *shot = &s->shot[trial];
+    judge_accuracy(s, point, transient_amplitude(result->output, search->state_count));
+    if (search->steady.kind != STEADY_AUTONOMOUS)
+        return;
+    const struct ball *time = transient_samples(result->output, search->state_count);
+    shot->crossings = 1;
+    for (size_t k = 0; k < STEADY_SAMPLES; k++) {
+        const double phase = time[k].value / point->parameter[search->at.cycle].value;
+        shot->crossings += phase > END_ZONE && phase < 1 - END_ZONE;
+    }
+    if (search->steady.has_transient)
+        point->parameter[search->at.returns].value = (double)shot->crossings;
+}
+
+/* ---- orbits that are traversed several times ---- */
+
+/* A guessed period is less than 4 times the true one, but a rotation may cross its section once. */
+static bool may_repeat(const struct steady_search *steady, const struct shot *shot, size_t times)
+{
+    if (steady->kind == STEADY_AUTONOMOUS && !steady->has_transient)
+        return times <= shot->crossings || (steady->angles != 0 && times < 4);
+    return shot->crossings % times == 0;
+}
+
+static bool load_fraction(void *arg, size_t trial, struct ball *parameter)
+{
+    const struct shooting *s = arg;
+    const size_t index = trial / PRIME_COUNT, prime = PRIMES[trial % PRIME_COUNT];
+    if (s->shot[index].status != SHOT_RUNNING ||
+        !may_repeat(&get_search(s)->steady, &s->shot[index], prime))
+        return false;
+    search_point_load(s->points->context, &s->points->point[index], parameter);
+    parameter[get_length_parameter(get_search(s))].value /= (double)prime;
+    return true;
+}
+
+static void store_fraction(void *arg, size_t trial, const struct trial_result *result)
+{
+    const struct shooting *s = arg;
+    const size_t index = trial / PRIME_COUNT, size = s->newton.count;
+    const struct ball *unknown = s->points->point[index].parameter + s->newton.first;
+    for (size_t i = 0; i < get_search(s)->state_count; i++) {
+        double error = result->output[i].error;
+        for (size_t j = 0; j < size; j++)
+            error += fabs(result->output[size + i * size + j].value) * unknown[j].error;
+        if (fabs(result->output[i].value) > 4 * error)
+            return;
+    }
+    s->shot[index].traversals = PRIMES[trial % PRIME_COUNT];
+}
+
+/* Accepts a shot, or starts it again with a shorter period. */
+static void finish_pass(struct shooting *s, size_t index, bool is_last)
+{
+    struct shot *shot = &s->shot[index];
+    if (shot->traversals == 1) {
+        shot->status = SHOT_FOUND;
+    } else if (is_last) {
+        *shot =
+            (struct shot){.failure = "the period is far shorter than its guess; reduce \"cycle\""};
+    } else {
+        s->points->point[index].parameter[get_length_parameter(get_search(s))].value /=
+            (double)shot->traversals;
+        shooting_start(s, index, NULL);
+    }
+}
+
+void shooting_solve(struct shooting *s)
+{
+    struct stage *const *stage = s->points->context->stage;
+    const size_t count = s->points->count;
+    bool is_running = true;
+    for (size_t pass = 1; is_running; pass++) {
+        newton_solve(&s->newton, count);
+        for (size_t i = 0; i < count; i++)
+            if (s->shot[i].status == SHOT_RUNNING)
+                judge_shot(s, i);
+        if (get_search(s)->steady.kind != STEADY_EQUILIBRIUM) {
+            stage_solve(stage[SEARCH_TRANSIENT], count, load_cycle, store_cycle, s);
+            stage_solve(stage[SEARCH_SHOOTING], count * PRIME_COUNT, load_fraction, store_fraction,
+                        s);
+        }
+        is_running = false;
+        for (size_t i = 0; i < count; i++) {
+            if (s->shot[i].status == SHOT_RUNNING)
+                finish_pass(s, i, pass == PASSES_MAX);
+            is_running |= s->shot[i].status == SHOT_RUNNING;
+        }
+    }
+}

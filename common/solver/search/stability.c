@@ -1,0 +1,162 @@
+/* See stability.h. The Jacobian has the linearisation A in its first rows and columns. Below it are
+ * the normals of the section and of the level sets, and for an autonomous orbit the next column is
+ * the direction of the flow. The neutral directions are removed by elimination, with errors. */
+#include "common/solver/search/stability.h"
+
+#include "common/base/buf.h"
+#include "common/solver/method/multipliers.h"
+#include <float.h>
+#include <math.h>
+
+enum { STATES = STEADY_STATES_MAX };
+
+struct stability {
+    const struct model_search *search;
+    struct eigen *eigen;
+    struct ball row[2 * STATES][STATES + 1];
+    bool is_eliminated[STATES];
+    double value[STATES * STATES], error[STATES * STATES];
+    struct disc disc[STATES];
+    struct multiplier multiplier[STATES];
+};
+
+struct stability *stability_create(const struct model_search *search)
+{
+    struct stability *s = mem_alloc(1, sizeof *s);
+    s->search = search;
+    s->eigen = eigen_create(search->state_count);
+    return s;
+}
+
+void stability_destroy(struct stability *s)
+{
+    eigen_destroy(s->eigen);
+    mem_free(s);
+}
+
+/* Returns x - y z. */
+static struct ball subtract_product(struct ball x, struct ball y, struct ball z)
+{
+    const double product = y.value * z.value;
+    const double spread = fabs(y.value) * z.error + y.error * (fabs(z.value) + z.error);
+    return (struct ball){x.value - product,
+                         x.error + spread + DBL_EPSILON * (fabs(x.value) + fabs(product))};
+}
+
+static struct ball divide(struct ball x, struct ball y)
+{
+    const double quotient = x.value / y.value, least = fabs(y.value) - y.error;
+    const double spread = least > 0 ? (x.error + fabs(quotient) * y.error) / least : INFINITY;
+    return (struct ball){quotient, spread + DBL_EPSILON * fabs(quotient)};
+}
+
+/* Turns the monodromy matrix into the derivative of the Poincaré map, A - f g'A / g'f. */
+static void project_along_flow(struct stability *s, size_t n)
+{
+    struct ball normal[STATES + 1] = {{0, 0}}; /* -g'A, then -g'f */
+    for (size_t j = 0; j <= n; j++)
+        for (size_t i = 0; i < n; i++)
+            normal[j] = subtract_product(normal[j], s->row[n][i], s->row[i][j]);
+    for (size_t j = 0; j < n; j++) {
+        const struct ball delay = divide(normal[j], normal[n]);
+        for (size_t i = 0; i < n; i++)
+            s->row[i][j] = subtract_product(s->row[i][j], s->row[i][n], delay);
+    }
+}
+
+/* Restricts the rows above a normal to its plane, in which one state follows from the others. */
+static void eliminate_state(struct stability *s, size_t n, size_t normal_row)
+{
+    const struct ball *normal = s->row[normal_row];
+    size_t pivot = 0;
+    for (size_t j = 1; j < n; j++)
+        if (s->is_eliminated[pivot] ||
+            (!s->is_eliminated[j] && fabs(normal[j].value) > fabs(normal[pivot].value)))
+            pivot = j;
+    s->is_eliminated[pivot] = true;
+    for (size_t j = 0; j < n; j++) {
+        const struct ball slope = divide(normal[j], normal[pivot]);
+        for (size_t i = 0; !s->is_eliminated[j] && i < normal_row; i++)
+            s->row[i][j] = subtract_product(s->row[i][j], s->row[i][pivot], slope);
+    }
+}
+
+/* Writes the matrix without its neutral directions. */
+static void reduce_matrix(struct stability *s, const struct ball *jacobian)
+{
+    const enum steady_kind kind = s->search->steady.kind;
+    const size_t n = s->search->state_count, size = n + search_count_neutral(s->search);
+    for (size_t i = 0; i < size; i++)
+        for (size_t j = 0; j < n + (kind == STEADY_AUTONOMOUS); j++)
+            s->row[i][j] = jacobian[i * size + j];
+    for (size_t i = 0; i < n; i++) {
+        s->is_eliminated[i] = false;
+        if (kind != STEADY_EQUILIBRIUM) /* the residual has A - I */
+            s->row[i][i] =
+                subtract_product(s->row[i][i], (struct ball){-1, 0}, (struct ball){1, 0});
+    }
+    if (kind == STEADY_AUTONOMOUS)
+        project_along_flow(s, n);
+    for (size_t k = size; k-- > n;)
+        eliminate_state(s, n, k);
+    for (size_t k = 0, entries = 0; k < n * n; k++)
+        if (!s->is_eliminated[k / n] && !s->is_eliminated[k % n]) {
+            s->value[entries] = s->row[k / n][k % n].value;
+            s->error[entries++] = s->row[k / n][k % n].error;
+        }
+}
+
+static void write_multipliers(struct stability *s, size_t count, struct ball *to)
+{
+    double re_error[STATES], im_error[STATES];
+    multipliers_classify(s->disc, count, count, true, SYMMETRY_NONE, s->multiplier);
+    multipliers_find_arguments(s->multiplier, count);
+    multipliers_sort(s->multiplier, count, re_error, im_error);
+    for (size_t k = 0; k < count; k++) {
+        to[2 * k] = (struct ball){s->multiplier[k].disc.re, re_error[k]};
+        to[2 * k + 1] = (struct ball){s->multiplier[k].disc.im, im_error[k]};
+    }
+}
+
+/* The largest real part of the eigenvalues, or the logarithm of their largest modulus. */
+struct growth_bounds {
+    double low, value, high;
+};
+
+static struct growth_bounds bound_growth(const struct disc *disc, size_t count, bool is_orbit)
+{
+    struct growth_bounds g = {-INFINITY, -INFINITY, -INFINITY};
+    for (const struct disc *d = disc; d < disc + count; d++) {
+        const double centre = is_orbit ? hypot(d->re, d->im) : d->re;
+        const double radius = d->radius + 2 * DBL_EPSILON * fabs(centre);
+        if (!isfinite(centre + radius))
+            return (struct growth_bounds){-INFINITY, 0, INFINITY};
+        g.low = fmax(g.low, centre - radius);
+        g.value =
+            fmax(g.value, is_orbit ? fmax(centre, radius / 2) : centre); /* it may round to 0 */
+        g.high = fmax(g.high, centre + radius);
+    }
+    return is_orbit ? (struct growth_bounds){log(fmax(g.low, 0)), log(g.value), log(g.high)} : g;
+}
+
+void stability_analyse(struct stability *s, const struct ball *jacobian, struct ball cycle,
+                       struct ball *parameter)
+{
+    const struct search_layout *at = &s->search->at;
+    const size_t count = s->search->state_count - search_count_neutral(s->search);
+    const bool is_orbit = s->search->steady.kind != STEADY_EQUILIBRIUM;
+    if (count == 0) {
+        parameter[at->mu] = (struct ball){-INFINITY, 0};
+        parameter[at->stable] = (struct ball){1, 0};
+        return;
+    }
+    reduce_matrix(s, jacobian);
+    eigen_enclose(s->eigen, &(struct uncertain_matrix){count, s->value, NULL, s->error}, s->disc);
+    const struct growth_bounds g = bound_growth(s->disc, count, is_orbit);
+    const struct ball growth = {g.value, fmax(g.high - g.value, g.value - g.low)};
+    const int verdict = (g.high < 0) - (g.low > 0);
+    parameter[at->mu] = is_orbit ? divide(growth, cycle) : growth;
+    parameter[at->stable] = (struct ball){verdict, verdict == 0};
+    if (is_orbit)
+        write_multipliers(s, count, parameter + at->multiplier);
+}

@@ -1,0 +1,19 @@
+#ifndef COMMON_SOLVER_SEARCH_STABILITY_H
+#define COMMON_SOLVER_SEARCH_STABILITY_H
+
+#include "common/solver/search/points.h"
+
+/* The linear stability of a steady state. One thread's workspace. */
+
+struct stability;
+
+/* Borrows the search; returns owned. */
+struct stability *stability_create(const struct model_search *search);
+void stability_destroy(struct stability *s);
+
+/* Writes mu, stable and the multipliers to a point's parameters. `jacobian` is that of
+ * SEARCH_SHOOTING, and `cycle` the period of an orbit. */
+void stability_analyse(struct stability *s, const struct ball *jacobian, struct ball cycle,
+                       struct ball *parameter);
+
+#endif

@@ -1,0 +1,227 @@
+/* See stage.h. Scalar outputs are evaluated across a batch, and the others trial by trial. */
+#include "common/solver/search/stage.h"
+
+#include "common/base/buf.h"
+#include "common/model/sample.h"
+#include "common/solver/method/point_times.h"
+#include <math.h>
+
+enum { BATCH_TRIALS = 512, BATCH_BYTES = 8 << 20 };
+
+struct stage_output {
+    struct evaluator *series; /* NULL for a scalar */
+    bool *uses;               /* [observable_count]; NULL until it is needed */
+};
+
+struct stage {
+    const struct model *model;
+    const struct method *method;
+    void *workspace;
+    struct stage_progress *progress;
+    struct point_table table;
+    struct point_times *times;
+    struct stage_output *output;
+    struct evaluator *scalars;
+    size_t scalar_count, value_count;
+    size_t loaded;              /* trials of the batch, and ... */
+    size_t trial[BATCH_TRIALS]; /* ... their numbers */
+    int steps[BATCH_TRIALS], steps_max[BATCH_TRIALS];
+    struct ball *parameter;  /* [parameter_count] of one trial */
+    double *parameter_error; /* [parameter_count][capacity] */
+    double *scalar;          /* [2][scalar_count][capacity] values, then errors, ... */
+    double **scalar_row;     /* ... and its rows */
+    double *series;          /* [2][value_count] */
+    struct ball *result;     /* [value_count] */
+};
+
+static void compile_outputs(struct stage *s)
+{
+    const struct model *m = s->model;
+    node_id *scalar = mem_alloc(m->output_count, sizeof *scalar);
+    s->output = mem_alloc(m->output_count, sizeof *s->output);
+    for (size_t k = 0; k < m->output_count; k++) {
+        s->value_count += m->output[k].length;
+        if (m->output[k].length == 1)
+            scalar[s->scalar_count++] = m->output[k].node;
+        else
+            s->output[k].series = evaluator_create(m, &m->output[k].node, 1);
+    }
+    s->scalars = evaluator_create(m, scalar, s->scalar_count);
+    mem_free(scalar);
+}
+
+static size_t choose_capacity(const struct stage *s)
+{
+    size_t values = s->scalar_count + s->model->parameter_count;
+    for (size_t i = 0; i < s->model->observable_count; i++)
+        values += s->model->observable[i].length;
+    const size_t fitting = 1 + BATCH_BYTES / sizeof(struct ball) / values;
+    return fitting < BATCH_TRIALS ? fitting : BATCH_TRIALS;
+}
+
+struct stage *stage_create(const struct model *m, const struct method *method, const void *shared,
+                           enum isa isa, struct stage_progress *progress)
+{
+    struct stage *s = mem_alloc(1, sizeof *s);
+    *s = (struct stage){.model = m, .method = method, .progress = progress};
+    s->workspace = method->workspace_create(shared, isa);
+    s->times = point_times_create(m, 1);
+    compile_outputs(s);
+    const size_t capacity = choose_capacity(s);
+    point_table_init(&s->table, m, capacity);
+    s->table.steps = s->steps;
+    s->table.steps_max = s->steps_max;
+    s->parameter = mem_alloc(m->parameter_count, sizeof *s->parameter);
+    s->parameter_error = mem_alloc(m->parameter_count * capacity, sizeof *s->parameter_error);
+    s->scalar = mem_alloc(2 * s->scalar_count * capacity + 1, sizeof *s->scalar);
+    s->scalar_row = mem_alloc(2 * s->scalar_count + 1, sizeof *s->scalar_row);
+    for (size_t j = 0; j < 2 * s->scalar_count; j++)
+        s->scalar_row[j] = s->scalar + j * capacity;
+    s->series = mem_alloc(2 * s->value_count, sizeof *s->series);
+    s->result = mem_alloc(s->value_count, sizeof *s->result);
+    return s;
+}
+
+void stage_destroy(struct stage *s)
+{
+    if (s == NULL)
+        return;
+    for (size_t k = 0; k < s->model->output_count; k++) {
+        evaluator_destroy(s->output[k].series);
+        mem_free(s->output[k].uses);
+    }
+    s->method->workspace_destroy(s->workspace);
+    point_table_fini(&s->table);
+    point_times_destroy(s->times);
+    evaluator_destroy(s->scalars);
+    void *const arrays[] = {s->output,     s->parameter, s->parameter_error, s->scalar,
+                            s->scalar_row, s->series,    s->result,          s};
+    for (size_t i = 0; i < sizeof arrays / sizeof *arrays; i++)
+        mem_free(arrays[i]);
+}
+
+size_t stage_count_values(const struct stage *s)
+{
+    return s->value_count;
+}
+
+bool stage_is_algebraic(const struct stage *s)
+{
+    return s->model->observable_count == 0 && s->scalar_count == s->value_count;
+}
+
+/* ---- outputs ---- */
+
+/* Adds the errors of the parameters to the table's current inputs, which begin at this point. */
+static void attach_errors(struct stage *s, size_t point)
+{
+    for (size_t j = 0; j < s->model->parameter_count; j++)
+        s->table.inputs[j].error = s->parameter_error + j * s->table.capacity + point;
+}
+
+static void evaluate_series(struct stage *s, size_t output, size_t point, struct ball *to)
+{
+    const struct model_output *o = &s->model->output[output];
+    double *value = s->series, *error = value + o->length;
+    struct variable_values time = {0};
+    if ((s->model->graph.node[o->node].uses & USES_TIME) != 0)
+        time = point_times_get(s->times, 0, &s->table, point);
+    struct evaluator_inputs in = point_table_inputs_of(&s->table, point, 0);
+    in.time = time;
+    attach_errors(s, point);
+    evaluator_run(s->output[output].series, &in, o->length, &value, &error);
+    for (size_t i = 0; i < o->length; i++)
+        to[i] = (struct ball){value[i], error[i]};
+}
+
+/* Returns the error of value k of an output, which is NaN. */
+static double find_absence(struct stage *s, size_t output, size_t point, size_t k)
+{
+    const struct model *m = s->model;
+    if (s->output[output].uses == NULL)
+        s->output[output].uses = sample_find_observables(m, &m->output[output].node, 1);
+    for (size_t j = 0; j < m->observable_count; j++) {
+        const size_t length = m->observable[j].length, at = point * length + (length > 1 ? k : 0);
+        if (s->output[output].uses[j] && isnan(s->table.observed[j].value[at]))
+            return s->table.observed[j].error[at];
+    }
+    return NAN;
+}
+
+static struct trial_result collect_result(struct stage *s, size_t point)
+{
+    const struct point_table *t = &s->table;
+    struct trial_result r = {s->result, NULL, t->is_limited[point], s->steps[point]};
+    if (t->has_failed[point]) {
+        r.failure = t->first_failure == point ? t->reason : "the integration failed";
+        for (size_t i = 0; i < s->value_count; i++)
+            s->result[i] = (struct ball){NAN, NAN};
+        return r;
+    }
+    struct ball *to = s->result;
+    double *const *row = s->scalar_row;
+    for (size_t k = 0; k < s->model->output_count; k++) {
+        if (s->output[k].series != NULL) {
+            evaluate_series(s, k, point, to);
+        } else {
+            *to = (struct ball){row[0][point], row[s->scalar_count][point]};
+            row++;
+        }
+        for (size_t i = 0; i < s->model->output[k].length; i++, to++)
+            if (isnan(to->value))
+                to->error = find_absence(s, k, point, i);
+    }
+    return r;
+}
+
+/* ---- batches ---- */
+
+static void solve_batch(struct stage *s, size_t count, trial_store_fn *store, void *arg)
+{
+    struct stage_progress *p = s->progress;
+    const struct progress waiting = progress_waiting(&p->progress);
+    point_table_reset(&s->table, count);
+    p->is_stopped = progress_repeat(&p->progress, 0) != 0 ||
+                    s->method->solve(s->workspace, &s->table, &waiting) != 0;
+    if (p->is_stopped)
+        return;
+    const struct evaluator_inputs in = point_table_inputs(&s->table, 0);
+    attach_errors(s, 0);
+    evaluator_run(s->scalars, &in, count, s->scalar_row, s->scalar_row + s->scalar_count);
+    for (size_t i = 0; i < count; i++) {
+        const struct trial_result result = collect_result(s, i);
+        store(arg, s->trial[i], &result);
+    }
+}
+
+void stage_limit_steps(struct stage *s, int steps)
+{
+    s->steps_max[s->loaded] = steps;
+}
+
+static void add_trial(struct stage *s, size_t trial, trial_load_fn *load, void *arg)
+{
+    s->steps[s->loaded] = s->steps_max[s->loaded] = 0;
+    if (!load(arg, trial, s->parameter))
+        return;
+    const size_t point = s->loaded++;
+    s->trial[point] = trial;
+    for (size_t j = 0; j < s->model->parameter_count; j++) {
+        s->table.parameter[j][point] = s->parameter[j].value;
+        s->parameter_error[j * s->table.capacity + point] = s->parameter[j].error;
+    }
+}
+
+size_t stage_solve(struct stage *s, size_t count, trial_load_fn *load, trial_store_fn *store,
+                   void *arg)
+{
+    size_t solved = 0;
+    for (size_t trial = 0; trial < count && !s->progress->is_stopped;) {
+        for (s->loaded = 0; trial < count && s->loaded < s->table.capacity; trial++)
+            add_trial(s, trial, load, arg);
+        if (s->loaded > 0)
+            solve_batch(s, s->loaded, store, arg);
+        solved += s->loaded;
+    }
+    return s->progress->is_stopped ? 0 : solved;
+}

@@ -1,0 +1,18 @@
+#ifndef COMMON_SOLVER_SEARCH_STEADY_H
+#define COMMON_SOLVER_SEARCH_STEADY_H
+
+#include "common/solver/search/points.h"
+
+/* Finds equilibria and periodic orbits. This module chooses the guesses, from the start or from a
+ * transient, and shooting.h solves for them. One thread's workspace. */
+
+struct steady;
+
+/* Borrows the points; returns owned, or NULL if the search has no steady state. */
+struct steady *steady_create(struct search_points *points);
+void steady_destroy(struct steady *s);
+
+/* Replaces the start in the parameters of each active point by its steady state. */
+void steady_solve(struct steady *s);
+
+#endif

@@ -1,0 +1,110 @@
+"""The keys steady, find and carry in the commands, and in a pool that loses its programs."""
+
+import json
+import unittest
+from pathlib import Path
+
+import numpy as np
+from house import HANGS_S, ROOT, House, until
+from kinds import read_arrays
+
+CASES = json.loads(Path(ROOT, "tests/truth/searches.json").read_text())
+REFUSED, UNCHECKED = 8, 13
+
+
+def change(name, **keys):
+    return CASES[name]["job"] | keys
+
+
+def spread(first, last, count):
+    return {"from": first, "to": last, "count": count}
+
+
+class Searches(House):
+    def local(self, *words, code=0):
+        done = self.client(*words, broker=False, code=code)
+        return done.stdout + done.stderr
+
+    def solve(self, job, folder, *options, code=0):
+        return self.local("run", self.write_job(job, f"{folder}.json"), *options, code=code)
+
+    def wait_for_progress(self, job, points):
+        until(lambda: self.status(job)["points_done"] > points, "tiles are stored", 10 * HANGS_S)
+        return self.status(job)["points_done"]
+
+    def survive_kills(self, job, tiles):
+        self.solve(job, "calm")
+        broker, victim = self.broker(), self.worker("--limit", "1%")
+        number = self.submit(job | {"tiles": tiles})
+        done = self.wait_for_progress(number, 0)
+        self.kill(victim)
+        self.worker("--limit", "1%")
+        self.wait_for_progress(number, done)
+        self.kill(broker)
+        self.broker()
+        status = self.status(number)
+        self.assertLess(status["points_done"], status["points_total"])
+        self.worker(threads=2)
+        self.client("wait", number, timeout=20 * HANGS_S)
+        np.testing.assert_equal(*(read_arrays(self.path(x)) for x in ("calm", "data/jobs/1")))
+
+    def test_steady_survives_kills(self):
+        job = change("steady_limit_cycle", grid={"p": spread(-0.1, 2, 800)}, output=["x", "mu"])
+        self.survive_kills(job | {"t": spread(0, "cycle", 5)}, [1, 80])
+
+    def test_find_survives_kills(self):
+        grid = {"over": spread(0.01, 1.1, 2400)}
+        self.survive_kills(change("find_least_damping", grid=grid), [1, 80])
+
+    def test_carry_survives_kills(self):
+        job = change("carry_hysteresis", grid={"p": spread(1, 2, 8)}, start={"x": "d", "x'": 0})
+        self.survive_kills(job | {"points": {"d": list(np.linspace(-1, 1, 80))}}, [80, 1])
+
+    def test_missing_solutions_are_explained_and_reused(self):
+        job = change("steady_two_branches_and_none")
+        summary = self.solve(job, "chart")
+        self.assertRegex(summary, "no solution was found at 4 grid points.*p = -1, Newton")
+        self.assertNotIn("infinite error", summary)
+        self.assertIn("no solution was found", self.local("check", "chart.json"))
+        status = json.loads(self.solve(job, "again", "--from", "chart", "--json", "--quiet"))
+        self.assertEqual(status["points_reused"], 8)
+        other = job | {"steady": {"after": 1}}
+        self.assertIn("steady.after", self.solve(other, "other", "--from", "chart", code=REFUSED))
+
+    def test_gsl_repeats_the_search(self):
+        names = "steady_rotation", "find_unknown_length", "find_least_damping"
+        for name in names:
+            self.solve(change(name), name)
+            for output in json.loads(self.local("crosscheck", name, "--json"))["outputs"]:
+                self.assertEqual(sum(output["unchecked"].values()), 0, name)
+        values = np.load(self.path("find_least_damping/c.npy"), mmap_mode="r+")
+        values += 1e-6
+        values.flush()
+        self.assertIn("c disagrees", self.local("crosscheck", "find_least_damping", code=12))
+
+    def test_commands_that_need_independent_points_refuse_carry(self):
+        job = change("carry_hysteresis")
+        self.solve(job, "chart")
+        for text in (
+            self.local("crosscheck", "chart", code=UNCHECKED),
+            self.local("curve", "chart.json", "-o", "curve.csv", code=REFUSED),
+            self.solve(job, "again", "--from", "chart", code=REFUSED),
+        ):
+            self.assertIn('"carry"', text)
+
+    def test_check_warns_of_a_jump_in_the_phase(self):
+        for t, is_shifted in ("20*period", False), (100, True):
+            report = self.local("check", self.write_job(change("carry_hysteresis", t=t)))
+            self.assertEqual("not a multiple" in report, is_shifted)
+
+    def test_unstable_parts_are_dashed(self):
+        strokes = []
+        for output in ["mu"], ["mu", "stable"]:
+            self.solve(change("steady_equilibrium", output=output), "chart", "--force")
+            self.local("plot", "chart", "-o", f"{len(output)}.svg")
+            strokes.append(Path(self.path(f"{len(output)}.svg")).read_text().count("M "))
+        self.assertGreater(strokes[1], strokes[0] + 20)
+
+
+if __name__ == "__main__":
+    unittest.main()
