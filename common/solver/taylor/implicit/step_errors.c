@@ -137,11 +137,15 @@ static double judge_function(const struct system_work *w, size_t k, const struct
                                    : s->tolerance * size / 8;
     /* An error that consists of noise does not grow with the step, and must not hold it back. */
     double noise = find_rounding(start, polynomial, fabs(w->end_time[k]) / s->step);
+    double inherited = 0;
     noise += f->noise != NULL ? UNIT_ROUNDOFF * f->noise[k] : 0;
-    for (const struct partial *d = f->partial; d < f->partial + f->partial_count; d++)
-        noise += fabs(d->value[k]) * (s->local[d->state] + s->error[d->state]);
+    for (const struct partial *d = f->partial; d < f->partial + f->partial_count; d++) {
+        noise += fabs(d->value[k]) * s->local[d->state];
+        inherited += fabs(d->value[k]) * s->error[d->state];
+    }
+    inherited = isfinite(inherited) ? 2 * inherited : 0;
     noise = isfinite(noise) ? 2 * noise : 0;
-    const double excess = (error - noise) / (allowed + noise);
+    const double excess = (error - noise) / (allowed + inherited + noise);
     return isnan(excess) ? INFINITY : excess;
 }
 
