@@ -151,7 +151,7 @@ class Steady(SearchCase):
 
     def test_a_warning_has_the_count_and_the_first_reason(self):
         job = change("steady_continuum_is_not_a_result")
-        with self.assertWarnsRegex(hs.PointsWarning, '3 of 3 .* k = 0.1, .*"conserved"'):
+        with self.assertWarnsRegex(hs.PointsWarning, '3 of 3 .* k = 0.1, .*"conserved"[^;]*$'):
             hs.solve(job)
         with self.assertWarnsRegex(hs.PointsWarning, "1 of 2 .* p = -2, Newton[^;]*;[^;]*$"):
             hs.plan(change("steady_two_branches_and_none"))(g=1, p=[1, -2])
