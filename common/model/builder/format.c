@@ -107,7 +107,7 @@ static const struct model_event_text *find_timed_text(const struct printer *p,
     return NULL;
 }
 
-/* A compound condition is printed once, as its truth value, and so is a list of times. */
+/* A compound condition is printed once, with its first part, and so is a list of times. */
 static bool is_printed(const struct printer *p, const struct model_event *e)
 {
     return e == &p->m->event[e->first] || !(model_is_compound(e) || find_timed_text(p, e));
@@ -126,9 +126,11 @@ static size_t *count_uses(const struct printer *p)
         of[m->state[i].initial]++;
     }
     for (const struct model_event *e = m->event; e < m->event + m->event_count; e++) {
-        if (!is_printed(p, e) || find_timed_text(p, e) != NULL)
+        if (find_timed_text(p, e) != NULL)
             continue;
-        of[model_is_compound(e) ? e->whole : e->condition]++;
+        of[e->condition]++;
+        if (!is_printed(p, e))
+            continue;
         for (size_t i = 0; e->reset != NULL && i < m->state_count; i++)
             of[e->reset[i]]++;
     }
@@ -196,6 +198,40 @@ static void print_timed_event(const struct model_event_text *e, struct buf *out)
     buf_str(out, "\n");
 }
 
+/* The parts from..end - 1 form an "and" or an "or". Returns the start of its second operand: the
+ * first part that short-circuit evaluation cannot skip on its way to a later one. */
+static size_t find_second_operand(const struct model_event *part, size_t from, size_t end)
+{
+    size_t second = from + 1;
+    for (size_t i = from; i < second; i++)
+        for (const size_t *next = part[i].next; next < part[i].next + 2; next++)
+            second = *next > second && *next < end ? *next : second;
+    return second;
+}
+
+/* Prints the condition that consists of the parts from..end - 1. */
+static void print_condition(const struct printer *p, size_t from, size_t end, bool is_within_and)
+{
+    const struct model_event *part = p->m->event;
+    size_t open_brackets = 0;
+    while (from + 1 < end) {
+        const size_t second = find_second_operand(part, from, end);
+        const bool is_and = part[second - 1].next[true] == second;
+        if (is_within_and && !is_and) {
+            buf_str(p->out, "(");
+            open_brackets++;
+        }
+        print_condition(p, from, second, is_and);
+        buf_str(p->out, is_and ? " and " : " or ");
+        is_within_and = is_and;
+        from = second;
+    }
+    print_node(p, part[from].condition, LEVEL_SUM);
+    buf_str(p->out, part[from].includes_zero ? " >= 0" : " > 0");
+    for (; open_brackets > 0; open_brackets--)
+        buf_str(p->out, ")");
+}
+
 static void print_event(const struct printer *p, const struct model_event *e)
 {
     const struct model_event_text *text = find_timed_text(p, e);
@@ -204,9 +240,9 @@ static void print_event(const struct printer *p, const struct model_event *e)
         return;
     }
     buf_printf(p->out, "%s: when ", e->name);
-    print_node(p, model_is_compound(e) ? e->whole : e->condition, LEVEL_SUM);
-    buf_printf(p->out, " %s 0%s", e->includes_zero && !model_is_compound(e) ? ">=" : ">",
-               e->stops ? ", stop" : "");
+    const size_t part = (size_t)(e - p->m->event);
+    print_condition(p, part, model_is_compound(e) ? e->end : part + 1, false);
+    buf_str(p->out, e->stops ? ", stop" : "");
     for (size_t i = 0; e->reset != NULL && i < p->m->state_count; i++)
         print_assignment(p, ", ", p->m->state[i].name, e->reset[i]);
     buf_str(p->out, "\n");

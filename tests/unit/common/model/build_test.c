@@ -162,6 +162,12 @@ static void test_model(void **state)
                      "x'' = ((a - q)^(-2)*W'(t) - 0.25*x')/2\n"
                      "start: t = 0, x = pi, x' = -a\n"
                      "hit: when -x > 0, x' = -x'\n");
+    assert_formatted("x' = 1; start x: 0; "
+                     "stop e: (x > 1 or a >= 0) and not (t < 2 and q > 0) or 3 < x <= 4",
+                     "x' = 1\n"
+                     "start: t = 0, x = 0\n"
+                     "e: when (x - 1 > 0 or a >= 0) and (t - 2 >= 0 or -q >= 0) or "
+                     "x - 3 > 0 and 4 - x >= 0, stop\n");
 }
 
 static void test_refusals(void **state)
