@@ -182,6 +182,12 @@ class Systems(House):
         self.solve(job | {"events": events, "grid": {"treated": [0, 1]}})
         self.assertEqual(self.check()["unchecked_points"], 0)
 
+    def test_launch_from_rest_is_undecided_for_gsl(self):
+        job = {"equations": "x'' = a - t", "start": {"x": 0, "x'": 0}, "t": 5, "output": "end"}
+        events = {"landing": {"when": "t > 0 and x <= 0", "stop": True}}
+        self.solve(job | {"events": events, "grid": {"a": [1]}})
+        self.assertEqual(self.check(code=13)["outputs"][0]["gsl_undecided"], 1)
+
     def test_examples_with_events_sections_and_means_agree(self):
         points = {
             "systems/dosing": {"τ": [7.3], "dose": [200]},

@@ -2,6 +2,7 @@
 #include "common/solver/reference/model/events.h"
 
 #include "common/base/buf.h"
+#include "common/model/analysis/discrete.h"
 #include <float.h>
 
 enum { CASCADE_MAX = 2000 }; /* groups at one instant */
@@ -194,6 +195,21 @@ static void detect_landing(struct events *e, size_t k)
     }
 }
 
+/* Whether the due part k relies on a comparison that starts at rest on its threshold. Values and
+ * rates do not show whether that still holds after the initial time. */
+static bool relies_on_initial_rest(const struct events *e, size_t k)
+{
+    const struct flow *f = e->flow;
+    const struct model *m = f->hybrid->model;
+    if (f->now.t != f->start || !model_is_compound(&m->event[k]))
+        return false;
+    for (size_t j = m->event[k].first; j < m->event[k].end; j++)
+        if (f->mode[f->hybrid->event[j].index] == 0 && events_depend_on(e, j) &&
+            !discrete_is_node(m, m->event[j].condition))
+            return true;
+    return false;
+}
+
 static const char *check_event(struct events *e, size_t k)
 {
     struct flow *f = e->flow;
@@ -207,6 +223,7 @@ static const char *check_event(struct events *e, size_t k)
                            (p.is_near && !s->arrival.is_near && !is_timed(f->hybrid, k));
     if (!s->is_due)
         return NULL;
+    f->is_undecided |= relies_on_initial_rest(e, k);
     e->time_error = fmax(e->time_error, s->arrival.time_error);
     return coincides(e, k) ? "events are too close for GSL to determine their order" : NULL;
 }

@@ -326,19 +326,6 @@ static bool rebounds(const struct system_work *w, const struct monitor *m, size_
            c[2 * w->lanes] > REBOUND_CURVATURE * fabs(c[0]);
 }
 
-/* An event whose condition is about to become false, as after an impact, needs no step for that. */
-static void rearm_event(struct system_work *w, const struct monitor *m, size_t k)
-{
-    double value = m->argument.series[k], rate = m->argument.series[w->lanes + k];
-    double soon = REARM_STEPS * step_min_length(w, k) / fabs(w->program.unit[k]);
-    if (m->rank != NO_INDEX && model_is_compound(&w->system->model->event[m->event]))
-        return; /* it must wait for the switches of this instant */
-    if ((rate < 0 && value + soon * rate <= 0) || rebounds(w, m, k)) {
-        m->side[k] = -1;
-        firing_note_fall(w, m->event, k);
-    }
-}
-
 /* Returns the sign of the first nonzero term of a series, or 0. */
 static double find_leading_sign(const struct system_work *w, const struct function *f, size_t k)
 {
@@ -348,6 +335,22 @@ static double find_leading_sign(const struct system_work *w, const struct functi
             return c > 0 ? 1 : -1;
     }
     return 0;
+}
+
+/* An event whose condition is about to become false, as after an impact, needs no step for that. */
+static void rearm_event(struct system_work *w, const struct monitor *m, size_t k)
+{
+    double value = m->argument.series[k], rate = m->argument.series[w->lanes + k];
+    double soon = REARM_STEPS * step_min_length(w, k) / fabs(w->program.unit[k]);
+    const bool is_compound = model_is_compound(&w->system->model->event[m->event]);
+    if (m->rank != NO_INDEX && is_compound)
+        return; /* it must wait for the switches of this instant */
+    const bool falls_from_rest = is_compound && (w->at_start & lane_bit(k)) != 0 && value == 0 &&
+                                 find_leading_sign(w, &m->argument, k) < 0;
+    if ((rate < 0 && value + soon * rate <= 0) || falls_from_rest || rebounds(w, m, k)) {
+        m->side[k] = -1;
+        firing_note_fall(w, m->event, k);
+    }
 }
 
 /* An argument that starts from exactly 0 takes the side of its first nonzero term, unless that is a

@@ -76,6 +76,8 @@ static bool read_after_instant(const void *query, size_t part)
     const double rate = find_rate(w, g, k);
     if (crosses_now(w, g, k))
         return rate > 0;
+    if (g->series[k] == 0 && w->program.time[k] == w->lane[k].initial_time)
+        return holds;
     if (g->series[k] == 0) /* it rests there, perhaps after a sliding motion has caught it */
         return holds == w->system->model->event[part].includes_zero ? holds : q->if_unknown;
     const double error = find_error(w, g, k) + fabs(rate) * w->end_error[k];
@@ -252,14 +254,19 @@ static bool rests_within_error(const struct system_work *w, const struct functio
     return find_rate(w, g, k) == 0;
 }
 
-/* A stop whose condition holds at the start has yet to fire. */
+/* A stop whose condition holds at the start has yet to fire. Otherwise none of its parts is due:
+ * "x <= 0 and t > 0" must not combine x at the start with t just after it. */
 static void start_condition(struct system_work *w, size_t first, size_t k)
 {
     const struct model *m = w->system->model;
     const struct query q = {.work = w, .lane = k, .part = NO_INDEX};
-    const bool holds =
-        !m->event[first].stops && model_evaluate_condition(m, first, read_present, &q);
-    w->holding[first] = (w->holding[first] & ~lane_bit(k)) | (holds ? lane_bit(k) : 0);
+    const bool holds = model_evaluate_condition(m, first, read_present, &q);
+    w->holding[first] &= ~lane_bit(k);
+    w->holding[first] |= holds && !m->event[first].stops ? lane_bit(k) : 0;
+    for (size_t part = first; !holds && part < m->event[first].end; part++) {
+        w->program.monitor[part].side[k] = holds_now(w, part, k) ? 1 : -1;
+        w->due[part] &= ~lane_bit(k);
+    }
 }
 
 void firing_follow_jumps(struct system_work *w)
