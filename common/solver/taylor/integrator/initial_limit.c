@@ -6,6 +6,7 @@
 
 #define LENGTH_MIN  0x1p-64  /* of the span; the step must still reach the window t > 0 */
 #define STATE_MIN   0x1p-300 /* the derivatives of a quotient of smaller states may overflow */
+#define MOTION_MIN  0x1p-42  /* relative; a difference such as 1 - x soon rounds to 0 */
 #define RATIO_MAX   0.9      /* of consecutive changes that converge */
 #define TAIL_FACTOR 10 /* 1 / (1 - RATIO_MAX): the sum of all further changes over the last one */
 
@@ -88,7 +89,10 @@ static bool record_value(const struct system_work *w, size_t index, const struct
     bool is_exhausted = *noise > 2 * old_noise && *noise > *change;
     for (const struct partial *d = f->partial; d < f->partial + f->partial_count; d++) {
         const double state = fabs(w->program.state[d->state][k]);
-        is_exhausted |= state > 0 && state < STATE_MIN && row_of(w, w->start, d->state)[k] == 0;
+        const double start = fabs(row_of(w, w->start, d->state)[k]);
+        is_exhausted |= state > 0 && state < STATE_MIN && start == 0;
+        /* A numerator that rests at 0 hides the noise of its divisor. */
+        is_exhausted |= *value == 0 && state != start && fabs(state - start) < MOTION_MIN * start;
     }
     return is_exhausted && isfinite(old_change);
 }
