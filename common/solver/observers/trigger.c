@@ -206,6 +206,8 @@ static void stay_in_zone(struct observer *ob, const struct probe *p)
     if (!l->in_zone) {
         l->zone_from = l->zone_to;
         l->turns = 0;
+        if (ob->timing->is_logical && p->knot == p->arcs->knot)
+            l->heading = 0; /* it was that of the distance from another threshold */
     }
     l->in_zone = true;
     if (!l->is_lost && (l->turns > 1 || isinf(p->error))) {
