@@ -93,14 +93,33 @@ static node_id find_influence(struct model *m, node_id truth, node_id margin)
     return node_add(g, rise, node_sub(g, below, on)); /* the two never have opposite signs */
 }
 
-/* Returns the truth value as a sign, times the distances from the thresholds that could change it.
+/* The distance from a threshold. It is ignored wherever `matters` is 0. */
+struct distance {
+    node_id value, matters;
+};
+
+/* Unless both distances matter, min gets constants, so that its kink ends no step. */
+static struct distance find_nearer(struct expr_graph *g, struct distance a, struct distance b)
+{
+    if (node_is(g, a.matters, 0))
+        return b;
+    const node_id both = node_mul(g, a.matters, b.matters);
+    const node_id first = node_where(g, both, a.value, node_constant(g, 1));
+    const node_id second = node_where(g, both, b.value, node_constant(g, 2));
+    const node_id least = node_apply(g, NODE_MIN, first, second);
+    const node_id only = node_where(g, a.matters, a.value, b.value);
+    const node_id value = node_where(g, both, least, only);
+    return (struct distance){value, node_where(g, a.matters, a.matters, b.matters)};
+}
+
+/* Returns the truth value as a sign, times the least distance to a threshold that could change it.
  * An observer thus sees when the error of a state leaves the condition undecided. A comparison that
- * is exactly on its threshold is decided by its strictness, and contributes no factor. */
+ * is exactly on its threshold is decided by its strictness, and is left out. */
 static node_id make_signal(struct model *m, const struct condition *c)
 {
     struct expr_graph *g = &m->graph;
     const node_id one = node_constant(g, 1);
-    node_id size = one;
+    struct distance nearest = {one, node_constant(g, 0)};
     for (size_t i = 0; i < c->count; i++) {
         const node_id margin = c->comparison[i].margin;
         bool is_needed = (g->node[margin].uses & USES_STATE) != 0;
@@ -109,9 +128,10 @@ static node_id make_signal(struct model *m, const struct condition *c)
         if (!is_needed)
             continue;
         const node_id side = node_apply(g, NODE_SIGN, margin, NODE_NONE);
-        const node_id distance = node_where(g, side, node_mul(g, side, margin), one);
-        size = node_mul(g, size, node_where(g, find_influence(m, c->truth, margin), distance, one));
+        const node_id matters = node_mul(g, side, find_influence(m, c->truth, margin));
+        nearest = find_nearer(g, nearest, (struct distance){node_mul(g, side, margin), matters});
     }
+    const node_id size = node_where(g, nearest.matters, nearest.value, one);
     const node_id positive = node_mul(g, c->truth, size); /* NaN if the truth value is */
     return node_where(g, c->truth, positive, node_neg(g, size));
 }
