@@ -88,6 +88,13 @@ class EventTest(Case):
         for condition in "t > 1 and h < 0", "h > 3 or h < 0":
             self.check(2, tank, "end", 1e-3, events=when(condition))
 
+    def test_launch_from_the_ground(self):
+        for force, speed, landing in ("-2", 1, 1), ("1 - t", 0, 3):
+            job = {"equations": f"x'' = {force}", "start": {"x": 0, "x'": speed}, "t": 5}
+            for condition in "x <= 0 and t > 0", "t > 0 and x <= 0", "x < 0 and t >= 0":
+                self.check(landing, job, "end", events=when(condition))
+            self.check(0, job, "end", events=when("x <= 0 and t >= 0"))
+
     def test_grazing_matters_only_if_it_could_fire_the_event(self):
         self.check(20, WAVE, "end", events=when("x > 1 and t > 30"))
         self.assertEqual(solve(WAVE, "end", events=when("x > 1 and t > 3"))[1], np.inf)
@@ -187,6 +194,21 @@ class OutputTest(Case):
         value, _ = solve(WAVE, "section(t, x > 0 and x' > 0, 4)")
         np.testing.assert_allclose(value, [np.nan, 2 * pi, 4 * pi, 6 * pi])
 
+    def test_very_small_and_large_distances(self):
+        job = {"equations": ["x' = k*x", "y' = 1.5*k*y"], "start": {"x": 1, "y": 1}, "t": 400}
+        self.check(400, job, "last(x > 0 and y > 0)", grid={"k": [-1, 1]})
+        self.check(0, job, "count(x < 0 or y < 0)", grid={"k": [-1, 1]})
+
+    def test_small_distance_hides_no_other(self):
+        job = WAVE | {"equations": ["x'' = -x", "y' = -y"], "start": {"x": 0, "x'": 1, "y": 1e-30}}
+        self.check(4, job, "count(x > 0.5 and y > 0)")
+        self.check(6.5 * pi - pi / 3, job, "last(x < 0.5 and y > 0)")
+        grazed = {"k": [1, 1 + 1e-15]}
+        self.assertGreaterEqual(min(solve(job, "count(x < k and y > 0)", grid=grazed)[1]), 3)
+
+    def test_thresholds_coincide_at_one_point(self):
+        self.check(4, WAVE, "count(x > 0.5 and x > k)", grid={"k": [0, 0.5, 0.75]})
+
     def test_sliding_on_a_threshold(self):
         tank = {"equations": "x' = -(x > 0)", "start": {"x": 1}, "t": 5}
         self.check(2, tank, "first(x <= 0 and t > 2)", np.inf)
@@ -235,6 +257,7 @@ class InitialLimitTest(Case):
     def test_cancellation(self):
         self.check(self.SELECTIVITY, CHAIN, "mean(B/(1 - A))")
         self.check(2, CHAIN, "max((1 - A)/t)", 1e-4)
+        self.check([0, 1], CHAIN, "max(k*B/(1 - A))", 1e-4, grid={"k": [0, 1]})
 
     def test_switches_and_events(self):
         self.check(log(3) / 10, CHAIN, "mean(B/(B + P) > 0.5)")
