@@ -3,16 +3,15 @@
  * there are at most two for each digit, and one more. */
 #include "common/hill/slices.h"
 
+#include "common/base/buf.h"
 #include <string.h>
 
 struct box {
     size_t from[JOB_AXES_MAX], to[JOB_AXES_MAX];
 };
 
-enum { BOXES_MOST = 2 * JOB_AXES_MAX };
-
 struct boxes {
-    struct box box[BOXES_MOST];
+    struct box *box;
     size_t count;
 };
 
@@ -145,7 +144,8 @@ int slices_cut(const struct slices *s, const struct job_tile *rectangle,
                int (*take)(void *arg, const struct slices_part *part), void *arg)
 {
     size_t axes = s->job->axis_count, digit[JOB_AXES_MAX];
-    struct boxes b = {0};
+    struct boxes b = {.box = mem_alloc(2 * axes + 1, sizeof *b.box)};
+    int rc = 0;
     cut_rows(&b, s, rectangle->row0, rectangle->row1);
     for (size_t k = 0; k < b.count && axes > 0; k++) {
         b.box[k].from[axes - 1] = rectangle->column0;
@@ -159,14 +159,13 @@ int slices_cut(const struct slices *s, const struct job_tile *rectangle,
         }
     memcpy(digit, all.from, sizeof digit);
     do {
-        for (size_t k = 0; k < b.count; k++) {
+        for (size_t k = 0; k < b.count && rc == 0; k++) {
             if (!has_digits(s, &b.box[k], digit))
                 continue;
             struct slices_part part = make_part(s, rectangle, &b.box[k], digit);
-            int rc = take(arg, &part);
-            if (rc != 0)
-                return rc;
+            rc = take(arg, &part);
         }
-    } while (count_on(s, &all, digit));
-    return 0;
+    } while (rc == 0 && count_on(s, &all, digit));
+    mem_free(b.box);
+    return rc;
 }
