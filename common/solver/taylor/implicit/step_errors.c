@@ -75,11 +75,14 @@ double step_errors_judge_states(struct system_work *w, size_t k)
     s->last_step = s->step;
     s->is_repeated = false;
     for (size_t i = 0; i < w->state_count; i++) {
-        const double error = s->error[i], size = shared->size[i], peak = row_of(w, w->peak, i)[k];
+        const double size = shared->size[i], peak = row_of(w, w->peak, i)[k];
         const double noise =
             nodes_sum_noise(shared, i) + find_rounding(shared->start[i], &s->polynomial[i], 0);
         const double fast = fabs(shared->response[i * RESPONSES + NOISE_PATTERNS].at[STAGES - 1]);
-        const double at_end = find_lesser(fast + END_SHARE * error, error) + s->local[i];
+        /* The velocity of a stiff oscillator is the derivative of the position's polynomial, whose
+         * error peaks at the end of the step. */
+        const double error = s->error[i] = find_greater(fast, s->error[i]);
+        const double at_end = fast + END_SHARE * error + s->local[i];
         const double unresolved = 2 * (noise + s->local[i]);
         const double own = (error - unresolved) / (s->tolerance * size + unresolved);
         const double weight = 1 / find_greater(size, peak);
