@@ -161,7 +161,7 @@ class Steady(SearchCase):
 
         ax = solve(change("steady_equilibrium")).plot("Y", ax=Figure().subplots())
         drawn = {line.get_linestyle(): list(np.isfinite(line.get_ydata())) for line in ax.lines}
-        self.assertEqual(drawn, {"-": [1, 1, 0, 0], "--": [0, 1, 1, 1]})
+        self.assertEqual(drawn, {"-": [1, 1, 0, 0], "--": [1, 1, 1, 1]})
 
 
 class Find(SearchCase):

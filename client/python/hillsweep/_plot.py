@@ -270,14 +270,13 @@ def _draw_line(
     if flag == name or chart[flag].shape != chart[name].shape or {"ls", "linestyle"} & {*style}:
         return draw(values, style)
     is_unstable = chart[flag][view.place][order] < 0
-    line = draw(np.where(is_unstable, np.nan, values), style)
-    if is_unstable.any():  # the dashes extend to the neighbouring stable points
-        dashed = draw(
-            np.where(np.convolve(is_unstable, [1, 1, 1])[1:-1], values, np.nan), {"c": "k"}
-        )
-        dashed.update_from(line)
-        dashed.set(linestyle="--", label="_unstable")
-    return line
+    whole = draw(values, style)
+    if not is_unstable.any():
+        return whole
+    solid = draw(np.where(is_unstable, np.nan, values), {"c": "k"})  # it covers the dashes
+    solid.update_from(whole)
+    whole.set(linestyle="--", label="_unstable")
+    return solid
 
 
 def _draw_curves(

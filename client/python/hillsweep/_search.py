@@ -48,4 +48,4 @@ def set_aside_missing(
         return "", errors
     count = f"{np.count_nonzero(is_missing):,} of {is_missing.size:,}"
     text = f"no solution was found at {count} points, whose values are NaN: {reason}"
-    return text, [np.asarray(x)[~is_missing] for x in errors]
+    return text, [np.asarray(x)[~is_missing] for x in errors if not is_missing.all()]
