@@ -64,13 +64,13 @@ class Pool(unittest.TestCase):
 
     def test_the_sweep_of_the_readme(self):
         readme = (ROOT / "README.md").read_text()
-        (code,) = (x for x in re.findall(r"```python\n(.*?)```", readme, re.S) if "odeint(" in x)
+        (code,) = (x for x in re.findall(r"```python\n(.*?)```", readme, re.S) if "hs.solve(fun" in x)
         keyword = re.search(r'broker="tcp://[\w:]+"', readme)[0]
         keyword = keyword.replace("tcp://broker:7117", self.address)
         local, remote = {}, {}
         exec(code, local)
-        exec(code.replace("full_output", f"{keyword}, full_output"), remote)
-        assert_equal([remote["y"], remote["info"]], [local["y"], local["info"]])
+        exec(code.replace("output=", f"{keyword}, output="), remote)
+        assert_equal([remote["values"], remote["errors"]], [local["values"], local["errors"]])
         self.assertEqual(self.broker.job("last").progress, (600, 600))
 
     def test_local_error_control(self):

@@ -141,11 +141,11 @@ class Curve(House):
 
     def test_a_sweep_of_one_parameter_is_a_curve(self):
         """Its picture has a line and no image of coloured points; each name of one's own is in it."""
-        for name, count in (("one", 1), ("two", 2)):
+        for name, count in (("one", 1), ("two", 9)):
             job = driven(grid__q__count=count, grid__a__count=50)
             self.client("run", self.write_job(job), "-o", name, broker=False)
             picture = self.draw(name)
-            self.assertEqual("<image" in picture, count == 2)
+            self.assertEqual("<image" in picture, count > 1)
             for option in ("--title", "--xlabel", "--ylabel"):
                 self.assertNotEqual(self.draw(name, option, "of one's own"), picture)
 

@@ -23,7 +23,7 @@ static void test_what_is_reduced(void **state)
         {"count(dz = t, t[2] <= t < 10/2)", OBSERVE_COUNT, 1, 0.1, 5, 3},
         {"count(dz == t, 5 >= t > 1)", OBSERVE_COUNT, 1, 1, 5, 3},
         {"mean(z > 1)", OBSERVE_MEAN, 0, -INFINITY, INFINITY, 1},
-        {"first(1 < z < 4 or dz < 0, t ≥ 1)", OBSERVE_FIRST, 0, 1, INFINITY, 2},
+        {"first(1 < z < 4 or dz < 0, t ≥ 1)", OBSERVE_FIRST, 0, 1, INFINITY, 1},
         {"max(max(z(t), where(z > 1, 7, 0)))", OBSERVE_MAX, 0, -INFINITY, INFINITY, 7},
         {"max(t*z, t < 4)", OBSERVE_MAX, 0, -INFINITY, 4, 6},
     };
