@@ -156,12 +156,55 @@ class Steady(SearchCase):
         with self.assertWarnsRegex(hs.PointsWarning, "1 of 2 .* p = -2, Newton[^;]*;[^;]*$"):
             hs.plan(change("steady_two_branches_and_none"))(g=1, p=[1, -2])
 
+    def test_the_hints_for_a_singular_jacobian(self):
+        job = {"equations": "x' = s - x^2", "start": {"x": 0}, "output": "x(0)"}
+        with self.assertWarnsRegex(hs.PointsWarning, 'at the start.*"after".*"conserved"$'):
+            hs.solve(job, steady=True, s=[1])
+        with self.assertWarnsRegex(hs.PointsWarning, "degenerate, as at a bifurcation point"):
+            hs.solve(job, steady={"after": 1}, s=[0])
+
     def test_unstable_parts_are_dashed(self):
         from matplotlib.figure import Figure
 
         ax = solve(change("steady_equilibrium")).plot("Y", ax=Figure().subplots())
         drawn = {line.get_linestyle(): list(np.isfinite(line.get_ydata())) for line in ax.lines}
         self.assertEqual(drawn, {"-": [1, 1, 0, 0], "--": [1, 1, 1, 1]})
+
+
+class RootsAtScannedValues(SearchCase):
+    def assert_roots(self, equation, start, condition, rows, scale="linear", **keys):
+        """A row has the two ends of a range of k, and the root to be found."""
+        a, b, true = map(list, zip(*rows, strict=True))
+        keys |= {"find": {"k": {"from": "a", "to": "b", "scale": scale}}, "such_that": condition}
+        chart = solve(equation, start=start, t="pi", points={"a": a, "b": b}, output="k", **keys)
+        self.assert_covered(chart, "k", true)
+
+    def test_the_ends_belong_to_the_range(self):
+        rows = [(1, 9, 1), (9, 1, 9), (2, 4, 4), (1.0001, 9, 4), (2, 3.9999, None)]
+        for condition in "u(pi) = 0", "u(pi) > 0":
+            for scale in "linear", "log":
+                self.assert_roots("u'' = -k*u", {"u": 0, "u'": 1}, condition, rows, scale)
+
+    def test_every_scanned_value_is_a_root(self):
+        rows = [(0, 8, 1), (1, 9, 1), (10, 2, 10)]
+        self.assert_roots("u'' = -k^2*u", {"u": 0, "u'": 1}, "u(pi) = 0", rows)
+
+    def test_a_root_at_zero_comes_last(self):
+        rows = [(0, 3, 2), (0, 30, 2), (0, 1, 0), (0, -1, 0), (1, 0, 0)]
+        self.assert_roots("x' = k*(k - 2)", {"x": 0}, "x(pi) = 0", rows)
+
+    def test_no_root_is_invented(self):
+        for factor in "k^2", "sqrt(k)", "1/k", "sign(k)", "(k - 1)^2":
+            with self.subTest(factor):
+                rows = [(0, 3, 2), (0, 1, None)]
+                self.assert_roots(f"x' = {factor}*(k - 2)", {"x": 0}, "x(pi) = 0", rows)
+        self.assert_roots("x' = 1/k", {"x": 0}, "x(pi) > pi", [(0, 3, 1), (0, 0.5, None)])
+        self.assert_roots("x' = (k - 1)^2*(k - 1.001)", {"x": 0}, "x(pi) = 0", [(0, 1, None)])
+
+    def test_a_bifurcation_at_an_end(self):
+        rows = [(1, 2, 1), (0, 1, 1)]
+        self.assert_roots("x' = (k - 1)*x - x^2", {"x": 0}, "mu > 0", rows, steady=True)
+        self.assert_roots("x'' = (k - 1)*x' - x", REST, "mu > 0", rows, steady=True)
 
 
 class Find(SearchCase):

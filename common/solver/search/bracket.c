@@ -6,25 +6,57 @@
 #include <float.h>
 #include <math.h>
 
-#define EQUATION_ACCURACY 1e-10 /* at least, to tell a root from a small jump */
-#define SCALE_MIN         1e-3  /* of the first width: the scale of a solution near 0 */
-#define GOAL_MAX          1e-4  /* of the first width */
-#define UNDECIDED_MAX     1e-2  /* of the first width: a wider result is not isolated */
-#define NARROWING         256   /* between the two brackets that the test for a jump compares */
+#define EQUATION_ACCURACY 1e-10  /* at least, to tell a root from a small jump */
+#define SCALE_MIN         1e-3   /* of the first width: the scale of a solution near 0 */
+#define GOAL_MAX          1e-4   /* of the first width */
+#define UNDECIDED_MAX     1e-2   /* of the first width: a wider result is not isolated */
+#define NARROWING         256    /* between the two brackets that the test for a jump compares */
+#define PROBE_DISTANCE    0x1p-6 /* of the spacing of the scan */
 
 enum { REFINEMENTS_MAX = 200 };
 
+/* The index of a probe is fractional. */
+static double find_scan_value(const struct bracket *b, double index)
+{
+    const double share = index / (double)(b->find->scan_count - 1);
+    if (share == 1)
+        return b->to;
+    return b->find->is_logarithmic ? b->from * pow(b->to / b->from, share)
+                                   : b->from + share * (b->to - b->from);
+}
+
+static bool overlaps_range(const struct bracket *b, double x, double y)
+{
+    return fmax(x, y) >= fmin(b->from, b->to) && fmin(x, y) <= fmax(b->from, b->to);
+}
+
+/* A probe beyond an end keeps the sign of that end, since many parameters must be positive. */
+static void plan_probe(struct bracket *b, int direction)
+{
+    const double x = find_scan_value(b, (double)b->index);
+    b->probe = direction;
+    b->next = find_scan_value(b, (double)b->index + direction * PROBE_DISTANCE);
+    if (x != 0 && b->next / x <= 0 && !overlaps_range(b, b->next, b->next))
+        b->next = x / 2;
+}
+
 static void plan_scan(struct bracket *b)
 {
-    const size_t last = b->find->scan_count - 1;
-    const double share = (double)b->scanned / (double)last;
-    b->status = b->scanned > last ? BRACKET_NONE : BRACKET_SCANNING;
-    if (b->scanned++ == last)
-        b->next = b->to;
-    else if (b->find->is_logarithmic)
-        b->next = b->from * pow(b->to / b->from, share);
-    else
-        b->next = b->from + share * (b->to - b->from);
+    b->status = BRACKET_SCANNING;
+    if (b->probe < 0) {
+        plan_probe(b, 1);
+    } else if (b->scanned < b->find->scan_count) {
+        b->probe = 0;
+        b->index = b->scanned++;
+        b->next = find_scan_value(b, (double)b->index);
+    } else if (b->is_zero_deferred) {
+        b->is_zero_deferred = false;
+        b->index = 0;
+        b->last_scanned.side = 0;
+        plan_probe(b, -1);
+    } else {
+        b->status = BRACKET_NONE;
+    }
 }
 
 void bracket_start(struct bracket *b, const struct find_search *find, double from, double to,
@@ -68,7 +100,9 @@ static int decide_side(enum find_relation relation, struct ball margin)
 static void finish_refinement(struct bracket *b)
 {
     const struct bracket_size now = measure_size(b), before = b->earlier[0];
-    if (now.width > UNDECIDED_MAX * b->interval) {
+    if (!overlaps_range(b, b->a.x, b->b.x)) {
+        plan_scan(b);
+    } else if (now.width > UNDECIDED_MAX * b->interval) {
         b->status = BRACKET_NONE;
         b->failure = "the condition is undecided or undefined over a wide interval; store both of "
                      "its sides on a grid to see why";
@@ -141,6 +175,13 @@ static void refine(struct bracket *b, struct bracket_end end)
         plan_walk(b);
 }
 
+/* Between the current scanned value and the one before it, if there is one. */
+static double measure_spacing(const struct bracket *b)
+{
+    const double index = fmax((double)b->index, 1);
+    return fabs(find_scan_value(b, index) - find_scan_value(b, index - 1));
+}
+
 static void scan(struct bracket *b, struct bracket_end end)
 {
     b->a = end;
@@ -157,13 +198,32 @@ static void scan(struct bracket *b, struct bracket_end end)
     b->status = BRACKET_REFINING;
     b->refinements = 0;
     b->earlier[0] = b->earlier[1] = measure_size(b);
-    b->interval = b->earlier[0].width;
+    b->interval = fmax(b->earlier[0].width, measure_spacing(b));
     b->undecided[0] = b->undecided[1] = NAN;
     b->next = b->a.x + (b->b.x - b->a.x) / 2;
 }
 
+/* Whether an undecided scanned value needs probes. One without a margin may be a bifurcation point,
+ * which the scan brackets unless it is an end. At 0, it is more likely a division by zero. */
+static bool needs_probes(const struct bracket *b, struct ball margin)
+{
+    const bool is_end = b->next == b->from || b->next == b->to;
+    return isfinite(margin.value + margin.error) || (is_end && b->next != 0);
+}
+
 void bracket_update(struct bracket *b, struct ball margin)
 {
-    const struct bracket_end end = {b->next, margin.value, decide_side(b->find->relation, margin)};
-    (b->status == BRACKET_SCANNING ? scan : refine)(b, end);
+    struct bracket_end end = {b->next, margin.value, decide_side(b->find->relation, margin)};
+    if (isnan(margin.value) && !overlaps_range(b, end.x, end.x))
+        end.side = 0; /* the job need not be defined there */
+    if (b->status == BRACKET_REFINING) {
+        refine(b, end);
+    } else if (end.side != 0 || b->probe != 0 || !needs_probes(b, margin)) {
+        scan(b, end);
+    } else if (b->index == 0 && b->from == 0) {
+        b->is_zero_deferred = true;
+        plan_probe(b, 1);
+    } else {
+        plan_probe(b, -1);
+    }
 }

@@ -6,7 +6,9 @@
 
 /* Locates the first change of a condition within a range. The caller evaluates the condition's
  * margin at `next` until the search has ended. A margin within its error of zero is *undecided*,
- * and never becomes an end of the bracket. Transparent. */
+ * and never becomes an end of the bracket. The scan replaces such a value by a *probe* on each
+ * side, even at an end of the range. If the range begins at 0, where a root is often trivial, the
+ * probe beyond that end is deferred until nothing else has been found. Transparent. */
 
 struct bracket_end {
     double x, margin;
@@ -27,8 +29,11 @@ struct bracket {
     const struct find_search *find;
     double from, to, accuracy;
     size_t scanned, refinements;
+    size_t index; /* of the current scanned value */
+    int probe;    /* -1 before that value, 1 after it, 0 at it */
+    bool is_zero_deferred;
     struct bracket_end last_scanned; /* of the decided ones */
-    double interval;                 /* the first width */
+    double interval;                 /* the first width, at least the spacing of the scan */
     double undecided[2];             /* the span of such values within the bracket, or NaN */
     struct bracket_size earlier[2];  /* the first is much wider than the second */
 };

@@ -149,19 +149,24 @@ static double square_ratio(double x, double unit)
 
 /* ---- the iteration ---- */
 
-static const char *explain_singularity(const struct newton *n, const struct ball *output)
+static const char *explain_singularity(const struct newton *n, const struct ball *output,
+                                       bool is_at_guess)
 {
+    const struct steady_search *steady = &n->context->search->steady;
     for (size_t i = 0; i < n->count + n->count * n->count; i++)
         if (!isfinite(output[i].value + output[i].error))
             return isfinite(output[i].value) ? NOT_SMOOTH : UNDEFINED;
-    if (n->context->search->steady.kind == STEADY_NONE)
+    if (steady->kind == STEADY_NONE)
         return "the Jacobian is singular; check that the conditions determine every unknown, or "
                "give another guess";
-    if (n->context->search->steady.kind == STEADY_AUTONOMOUS)
+    if (steady->kind == STEADY_AUTONOMOUS)
         return "the Jacobian is singular, as if the orbit were an equilibrium or one of a family; "
                "if the equations conserve a quantity, list it in \"conserved\"";
-    return "the Jacobian is singular; if the equations conserve a quantity, list it in "
-           "\"conserved\", or else try another start";
+    if (is_at_guess && !steady->has_transient)
+        return "the Jacobian is singular at the start; try another start or \"after\", unless this "
+               "is a bifurcation point or a quantity is missing from \"conserved\"";
+    return "the Jacobian is singular; the solution is degenerate, as at a bifurcation point, or a "
+           "quantity is missing from \"conserved\"";
 }
 
 static void give_up(struct newton_iteration *it, const char *failure)
@@ -263,7 +268,7 @@ static void store_step(void *arg, size_t trial, const struct trial_result *resul
     for (size_t i = 0; is_regular && i < n->count; i++)
         is_regular = isfinite(next[i].error);
     if (!is_regular && it->trials == 1) {
-        give_up(it, explain_singularity(n, residual));
+        give_up(it, explain_singularity(n, residual, true));
     } else if (!is_regular || !(has_converged || reduces_correction(n, it, residual))) {
         reject_trial(n, it, residual);
     } else {
@@ -321,7 +326,7 @@ static void finish_iteration(const struct newton *n, struct newton_iteration *it
     double error[NEWTON_UNKNOWNS_MAX];
     if (!is_contraction(n, jacobian, it->inverse, CONTRACTION_MAX) ||
         !is_contraction(n, jacobian, it->inverse, 1)) {
-        give_up(it, explain_singularity(n, it->output));
+        give_up(it, explain_singularity(n, it->output, false));
         return;
     }
     for (size_t j = 0; j < n->count; j++) {
