@@ -22,10 +22,6 @@ def assert_agree(old, new):
         assert_within_errors(old[name], old.error[name], new[name], new.error[name], name)
 
 
-def solve_again(chart):
-    return hs.solve({**chart.job, "points": dict(chart.points)} if chart.points else chart.job, threads=1)
-
-
 class Released(unittest.TestCase):
     def setUp(self):
         self.enterContext(warnings.catch_warnings())
@@ -60,7 +56,7 @@ class Released(unittest.TestCase):
             chart = hs.load(folder / path)
             self.assert_whole(chart, folder, kind)
             if chart.job != solved_job:
-                solved_job, solved = chart.job, solve_again(chart)
+                solved_job, solved = chart.job, hs.solve(chart.job, threads=1)
             assert_agree(chart, solved)
         with self.assertRaises(FileNotFoundError):
             hs.load(folder / f"runs/{kind}-half")
