@@ -33,7 +33,7 @@ def set_aside_missing(
     status: Any,
     explain: Callable[[tuple[int, ...]], str],
 ) -> tuple[str, Iterable[Any]]:
-    """Describe the points without a solution, and return the errors of the other points.
+    """Describe the points without a solution, and return the errors with zeros in their place.
 
     `explain` gives the reason for the point with an index, or "" if it has a solution.
     """
@@ -48,4 +48,4 @@ def set_aside_missing(
         return "", errors
     count = f"{np.count_nonzero(is_missing):,} of {is_missing.size:,}"
     text = f"no solution was found at {count} points, whose values are NaN: {reason}"
-    return text, [np.asarray(x)[~is_missing] for x in errors if not is_missing.all()]
+    return text, [np.where(is_missing.T, 0, np.transpose(x)) for x in errors]
