@@ -64,7 +64,7 @@ static void compare_ways(struct rig *r, const char *members)
         struct plan plan = *r->plan;
         struct executor e;
         plan.points = i == 0 ? PLAN_SLICES : PLAN_MODEL;
-        s[i] = (struct one_way){.job = r->job, .points = {coordinate, NULL, 0, SAMPLES}};
+        s[i] = (struct one_way){.job = r->job, .points = {coordinate, NULL, 0, SAMPLES, NULL}};
         arrays_init(&s[i].out, r->job, SAMPLES, true);
         executor_init(&e, &plan);
         assert_int_equal(executor_points(&e, &s[i].points, &s[i].out, &(struct progress){0}, &err),
