@@ -175,6 +175,18 @@ class NeedlessAlarms(Case):
         )
         self.check(rates, [0, 1e-25, 1e-25, 0], 5, true[-1, -1])
 
+    def test_a_voltage_passes_the_removable_singularity_of_a_current(self):
+        gates = {f"m{i}": f"{100 + i}*(1 - m{i})" for i in range(12)}
+        current = "m0^3*((x - 100)/13)*(0.1*exp((x - 100)/13) - 1)/(exp((x - 100)/13) - 1)"
+        rates = gates | {"x": f"k*(15 - x) - {current}"}
+
+        def rate(x, _):
+            z = (x - 100) / 13
+            return 15 - x - z * (0.1 * np.exp(z) - 1) / np.expm1(z)
+
+        true = odeint(rate, 130, [0, 5], rtol=1e-13, atol=1e-13)[-1, 0]
+        self.check(rates, [1] * 12 + [130], 5, true, tolerance=1e-6)
+
     def test_relaxation_oscillations_keep_finite_errors(self):
         """In a jump, the error of the phase exceeds the amplitude. That is no rounding noise."""
         rates, k = {"x": "v", "v": "k*(1 - x^2)*v - x"}, np.linspace(1000, 10000, 32)
