@@ -126,7 +126,7 @@ static bool is_large_change(const struct system_work *w, size_t i, size_t k, dou
 {
     double size = fabs(row_of(w, change, i)[k]), peak = row_of(w, w->peak, i)[k];
     return size > REMAINDER_MAX * row_of(w, w->variation, i)[k] && size > REMAINDER_FLOOR * peak &&
-           has_scale(w, i, k);
+           size > STATE_NEGLIGIBLE && has_scale(w, i, k);
 }
 
 static bool has_large_change(const struct system_work *w, size_t k, double *change)
