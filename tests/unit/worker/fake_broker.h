@@ -157,7 +157,7 @@ static inline void say(struct bench *b, struct wire_msg *msg)
 
 static inline void pong(struct bench *b)
 {
-    say(b, &(struct wire_msg){.type = WIRE_PONG, .pong = {b->window, b->paused, 100, 0, 0}});
+    say(b, &(struct wire_msg){.type = WIRE_PONG, .pong = {b->window, b->paused, 100, 0, 0, 0}});
 }
 
 /* The next message into b->msg; false when none comes in time. */
