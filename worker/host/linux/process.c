@@ -13,6 +13,10 @@
 
 int process_init(int argc, char ***argv)
 {
+    /* malloc_trim does not reach the top of a thread's heap. By default, glibc raises its threshold
+     * for that part up to 64 MB for each thread. The results of a tile stay below these limits. */
+    mallopt(M_MMAP_THRESHOLD, 6 << 20);
+    mallopt(M_TRIM_THRESHOLD, 8 << 20);
     (void)argv;
 #ifdef HILLSWEEP_STATIC_WORKER
     /* A static program cannot use the modules that /etc/nsswitch.conf names. */
