@@ -7,8 +7,8 @@ from pathlib import Path
 import numpy as np
 from house import SLOW, House, program, said_by, until
 
-PHASES = 100  # they take about 200 MB on each thread
-ADDRESS_SPACE = 900_000 << 10
+PHASES = 100  # they take about 150 MB on each thread
+ADDRESS_SPACE = 650_000 << 10
 
 
 def network(end, tiles):
