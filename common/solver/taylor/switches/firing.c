@@ -7,6 +7,8 @@
 
 #define ERROR_SAFETY 3 /* times the error of a margin, which may have grown during the step */
 
+#define COMMUTATOR_ROUNDINGS 32 /* by which two resets that commute may differ in either order */
+
 /* ---- one comparison ---- */
 
 /* In the direction of integration. */
@@ -111,6 +113,71 @@ static bool follow_change(struct system_work *w, size_t part, size_t k, bool val
     return holds == value;
 }
 
+/* ---- the order of two events ---- */
+
+static double find_change(const struct system_work *w, const struct function *reset, size_t state,
+                          size_t k)
+{
+    return reset[state].series != NULL ? reset[state].series[k] - w->program.state[state][k] : 0;
+}
+
+/* The change of a state by two successive resets, of which the second is linearised. */
+static double compose_resets(const struct system_work *w, const struct function *first,
+                             const struct function *second, size_t state, size_t k)
+{
+    const struct function *f = &second[state];
+    double change = find_change(w, f->series != NULL ? second : first, state, k);
+    for (size_t j = 0; f->series != NULL && j < f->partial_count; j++)
+        change += f->partial[j].value[k] * find_change(w, first, f->partial[j].state, k);
+    return change;
+}
+
+static bool resets_commute(const struct system_work *w, size_t event, size_t other, size_t k)
+{
+    const size_t n = w->state_count;
+    const struct function *a = w->program.reset + event * n, *b = w->program.reset + other * n;
+    for (size_t i = 0; i < n; i++) {
+        const double ab = compose_resets(w, a, b, i, k), ba = compose_resets(w, b, a, i, k);
+        const double size = fabs(w->program.state[i][k]) + fabs(find_change(w, a, i, k)) +
+                            fabs(find_change(w, b, i, k));
+        if (fabs(ab - ba) > COMMUTATOR_ROUNDINGS * UNIT_ROUNDOFF * size)
+            return false;
+    }
+    return true;
+}
+
+static bool is_state_reset(const struct system_work *w, size_t part)
+{
+    const struct model_event *e = &w->system->model->event[part];
+    return e->reset != NULL && !e->is_auxiliary && w->program.monitor[part].uses_state;
+}
+
+/* Whether the states reach the threshold of a part within the error of the present crossing. */
+static bool is_imminent(const struct system_work *w, size_t part, size_t k)
+{
+    const struct function *g = &w->program.monitor[part].argument;
+    double rate = g->by_time != NULL ? g->by_time[k] : 0;
+    for (const struct partial *d = g->partial; d < g->partial + g->partial_count; d++)
+        rate += d->value[k] * rate_of(w, d->state, k);
+    return w->program.monitor[part].side[k] < 0 && rate * w->program.unit[k] > 0 &&
+           fabs(g->series[k]) <= find_error(w, g, k) + fabs(rate) * w->end_error[k];
+}
+
+/* Marks the lane if another event may precede the one that fires, with a different result. Events
+ * of one instant are accepted in the listed order. */
+static void check_order(struct system_work *w, size_t event, size_t k)
+{
+    const struct model *m = w->system->model;
+    for (size_t e = 0; e < m->event_count; e++) {
+        if ((w->firing[e] & lane_bit(k)) != 0 || !is_state_reset(w, e) || !is_imminent(w, e, k) ||
+            !firing_depends_on(w, e, k) || resets_commute(w, event, e, k))
+            continue;
+        tape_run_second(w->program.tape);
+        if (e < event || !crosses_now(w, &w->program.monitor[e].argument, k))
+            mark_unreliable(w, k);
+    }
+}
+
 /* ---- crossings ---- */
 
 /* Whether a later entry of the same list of times belongs to this instant. Other events wait for
@@ -166,6 +233,9 @@ void firing_select(struct system_work *w, size_t k)
             w->due[e] &= ~lane_bit(k);
         }
     }
+    for (size_t e = 0; c->rate != 0 && c->monitor < m->event_count && e < m->event_count; e++)
+        if ((w->firing[e] & lane_bit(k)) != 0 && is_state_reset(w, e))
+            check_order(w, e, k);
 }
 
 bool firing_depends_on(const struct system_work *w, size_t part, size_t k)
