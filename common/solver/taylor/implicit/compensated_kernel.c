@@ -1,6 +1,6 @@
 /* The arithmetic of compensated.h. Compiled once per instruction set. */
+#include "common/simd/double_double.h"
 #include "common/simd/elementary.h"
-#include "common/simd/exact.h"
 #include "common/solver/taylor/implicit/compensated.h"
 #include "common/solver/taylor/step/lanes.h"
 
@@ -54,21 +54,9 @@ static inline void find_value(struct compensated_node *x, size_t lane)
             put(x->value.at, g, apply_operation(x, g, lane));
 }
 
-/* Knuth's two-sum. */
-static inline vector find_sum_error(vector a, vector b)
-{
-    const vector sum = a + b, part = sum - a;
-    return (a - (sum - part)) + (b - part);
-}
-
-/* Dekker's product. */
 static inline vector find_product_error(vector a, vector b)
 {
-    const vector a_scaled = a * (0x1p27 + 1), a_high = a_scaled - (a_scaled - a),
-                 a_low = a - a_high;
-    const vector b_scaled = b * (0x1p27 + 1), b_high = b_scaled - (b_scaled - b),
-                 b_low = b - b_high;
-    return (a_high * b_high - a * b) + a_high * b_low + a_low * b_high + a_low * b_low;
+    return product_error(a * b, halves(a), halves(b));
 }
 
 /* Returns the change of a node for small changes of its operands, and optionally its own rounding
@@ -79,9 +67,9 @@ ALWAYS_INLINE vector propagate(const struct compensated_node *x, int g, vector d
     const vector a = get(x->a->value.at, g), b = get(x->b->value.at, g), own = get(x->value.at, g);
     switch (x->source->op) {
     case GRAPH_ADD:
-        return da + db + (adds_rounding ? find_sum_error(a, b) : all(0));
+        return da + db + (adds_rounding ? two_sum(a, b).low : all(0));
     case GRAPH_SUBTRACT:
-        return da - db + (adds_rounding ? find_sum_error(a, -b) : all(0));
+        return da - db + (adds_rounding ? two_sum(a, -b).low : all(0));
     case GRAPH_NEGATE:
         return -da;
     case GRAPH_MULTIPLY:
