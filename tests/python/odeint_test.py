@@ -311,6 +311,8 @@ class SolveIvp(unittest.TestCase):
                 hs.solve_ivp(
                     function, (0, 2), [1.0, 0.0], vectorized=function is wrap, fallback=False
                 )
+        with self.assertRaisesRegex(hs.TraceError, "def clamp"):
+            hs.solve_ivp(lambda _, y: -y, (0, 2), [1.0], events=clamp, fallback=False)
         copied = hs.solve_ivp(lambda t, y: clamp(t, y.copy()), (0, 2), [1.0, 0.0], **TIGHT)
         assert_allclose(copied.y[:, -1], [math.exp(-2), 0])
         assert_allclose(hs.odeint(clamp, [1.0, 0.0], [0, 2], tfirst=True)[-1], copied.y[:, -1])

@@ -38,8 +38,9 @@ static int split_condition(struct builder *b, const struct expr_value *x, struct
 static int refuse_event(struct builder *b, const struct model_text *when)
 {
     build_fail(b, when, "the condition of an event must be an inequality");
-    return err_hint(b->parser.err, "write an inequality such as x < 0; to detect crossings in both "
-                                   "directions, use two events");
+    return err_hint(b->parser.err,
+                    "write an inequality such as x < 0; to detect crossings in both "
+                    "directions, use two events; for fixed times, use \"at\" or \"every\"");
 }
 
 static void add_parts(struct model *m, const char *name, const struct condition *c)

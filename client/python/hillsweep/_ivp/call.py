@@ -55,7 +55,7 @@ def _invoke(
         raise trace_error(
             "the function assigns to y, which changes the solution in SciPy's solve_ivp",
             "to change the solution, use an event; otherwise begin the function with y = y.copy()",
-            find_definition(None),
+            find_definition(function),
         )
     pairs = zip(arguments, template, strict=True)
     if not all(is_unchanged(*pair, parameters) for pair in pairs):
@@ -63,7 +63,7 @@ def _invoke(
         raise trace_error(
             "the function must not modify the objects passed to it in args",
             hint,
-            find_definition(None),
+            find_definition(function),
         )
     return result
 
