@@ -10,7 +10,9 @@ enum cause {
     CAUSE_WINDOW,
     CAUSE_CHAOS,
     CAUSE_EVENT,
+    CAUSE_ORDER,
     CAUSE_THRESHOLD,
+    CAUSE_REPEATED,
     CAUSE_TIE,
     CAUSE_KINK,
     CAUSE_POLE,
@@ -22,7 +24,9 @@ static const char *const PHRASES[] = {
     [CAUSE_WINDOW] = "a time window that is too short for lyapunov",
     [CAUSE_CHAOS] = "chaotic or very abrupt motion",
     [CAUSE_EVENT] = "a solution that grazes the threshold of an event",
+    [CAUSE_ORDER] = "two events at nearly the same time",
     [CAUSE_THRESHOLD] = "a solution that grazes the threshold in an output's condition",
+    [CAUSE_REPEATED] = "an output that repeats an event's condition (use the event's name)",
     [CAUSE_TIE] = "equal extrema in argmax or argmin (select one with a time window)",
     [CAUSE_KINK] = "a derivative at a jump or kink",
     [CAUSE_POLE] = "an expression that is singular within the error of the solution",
@@ -47,6 +51,14 @@ static bool may_be_chaotic(const struct job *job)
     return may_be;
 }
 
+static bool is_event_condition(const struct model *m, node_id node)
+{
+    for (size_t i = 0; i < m->event_count; i++)
+        if (m->event[i].condition == node && !m->event[i].is_auxiliary)
+            return true;
+    return false;
+}
+
 /* These functions return a bit for each cause. `of_solution` has the causes that affect the states.
  */
 static unsigned find_in_model(const struct model *m, size_t output, unsigned of_solution)
@@ -60,11 +72,12 @@ static unsigned find_in_model(const struct model *m, size_t output, unsigned of_
         if (o->kind == OBSERVE_VALUE_AT)
             o = &m->observable[o->index];
         if (o->kind == OBSERVE_LYAPUNOV) /* chaos leaves its statistical error finite */
-            causes |= 1U << CAUSE_WINDOW | (of_solution & 1U << CAUSE_EVENT);
+            causes |= 1U << CAUSE_WINDOW | (of_solution & ~(1U << CAUSE_CHAOS));
         else
             causes |= of_solution;
         if (o->trigger.kind == TRIGGER_POSITIVE || o->trigger.kind == TRIGGER_ZERO)
-            causes |= 1U << CAUSE_THRESHOLD;
+            causes |=
+                1U << (is_event_condition(m, o->trigger.node) ? CAUSE_REPEATED : CAUSE_THRESHOLD);
     }
     mem_free(is_used);
     return causes;
@@ -100,7 +113,8 @@ void infinite_error_explain(const struct job *job, const size_t *outputs, size_t
                             struct buf *out)
 {
     const unsigned of_solution = (may_be_chaotic(job) ? 1U << CAUSE_CHAOS : 0) |
-                                 (job->event_count > 0 ? 1U << CAUSE_EVENT : 0);
+                                 (job->event_count > 0 ? 1U << CAUSE_EVENT : 0) |
+                                 (job->event_count > 1 ? 1U << CAUSE_ORDER : 0);
     unsigned causes = count == 0 ? of_solution : 0;
     for (size_t k = 0; k < count; k++)
         causes |= find_for_output(job, outputs[k], of_solution);

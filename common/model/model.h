@@ -211,6 +211,13 @@ void model_add_output(struct model *m, const char *name, node_id node, size_t le
 /* Returns the derivative of g along a solution. States without a right-hand side are constant. */
 node_id model_find_rate(struct model *m, node_id g);
 
+/* Returns the observable that finds the time of an OBSERVE_VALUE_AT, or else `what` itself. */
+static inline const struct observable *observable_timing(const struct model *m,
+                                                         const struct observable *what)
+{
+    return what->kind == OBSERVE_VALUE_AT ? &m->observable[what->index] : what;
+}
+
 static inline bool observable_needs_trajectory(const struct observable *o)
 {
     return o->kind < OBSERVE_PERIOD;

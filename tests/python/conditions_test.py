@@ -39,33 +39,6 @@ class Case(unittest.TestCase):
             self.assertTrue(np.all(is_right), f"{value} +- {error}, true {true}")
 
 
-class OrderTest(Case):
-    """The event p follows q after the time `delay`."""
-
-    def make_job(self, reset, delays):
-        return {
-            "equations": ["x' = x", "y' = 1/y", "s' = 0"],
-            "start": {"x": 1, "y": 1, "s": 1},
-            "t": 6,
-            "events": {
-                "p": {"when": "x > exp(4 + delay)", "set": {"s": "s + 1"}},
-                "q": {"when": "y > 3", "set": {"s": reset}},
-            },
-            "grid": {"delay": delays},
-        }
-
-    def test_separate_events(self):
-        self.check([6, 4], self.make_job("3*s", [-1e-3, 1e-3]), "s(6)")
-
-    def test_errors_cover_an_uncertain_order(self):
-        self.check(
-            [6, 6, 4], self.make_job("3*s", [-1e-13, 0, 1e-13]), "s(6)", np.inf, tolerance=1e-5
-        )
-
-    def test_resets_that_commute(self):
-        self.check(5, self.make_job("s + 3", [-1e-13, 0, 1e-13]), "s(6)", tolerance=1e-5)
-
-
 class EventTest(Case):
     def test_control_arm_gets_no_dose(self):
         events = when("t > 1 and treated > 0", c="c + 10")

@@ -25,6 +25,11 @@ class Causes(unittest.TestCase):
         output = "first(x > 1)"
         self.assert_causes(f"{grazes} in an output's condition", "x'' = -x", output=output, **SWING)
 
+    def test_an_output_that_repeats_a_stop(self) -> None:
+        events = {"hit": {"when": "x > 0.5", "stop": True}}
+        with self.assertWarnsRegex(hs.PointsWarning, "use the event's name"):
+            hs.solve("x'' = -x", events=events, output="first(x > 0.5)", **SWING)
+
     def test_a_short_window(self) -> None:
         self.assert_causes(
             "cause: a time window that is too short for lyapunov",

@@ -71,13 +71,6 @@ size_t observer_plan_signal(struct observer_plan *plan, node_id node);
 /* Returns the slot of a point node of the view, or NO_SLOT for NODE_NONE. */
 size_t observer_plan_point_node(struct observer_plan *plan, node_id node);
 
-/* Returns the observable that finds the time of an OBSERVE_VALUE_AT, or else `what` itself. */
-static inline const struct observable *observable_timing(const struct model *m,
-                                                         const struct observable *what)
-{
-    return what->kind == OBSERVE_VALUE_AT ? &m->observable[what->index] : what;
-}
-
 /* ---- the workspace ---- */
 
 struct lane {
@@ -94,8 +87,9 @@ struct observer {
     const struct observable *what;
     const struct observable *timing; /* for a value at a computed time, that time; else `what` */
     const struct observer_setup *setup;
-    uint32_t repeats; /* the lanes on which begin_cycle has accepted the last cycle */
-    void *workspace;  /* aligned for vectors */
+    uint32_t repeats;   /* the lanes on which begin_cycle has accepted the last cycle */
+    uint32_t undecided; /* the lanes on which its errors are infinite */
+    void *workspace;    /* aligned for vectors */
 };
 
 struct observers {

@@ -121,9 +121,11 @@ static bool start_observers(struct observers *o, size_t lane)
         return false;
     }
     o->direction[lane] = find_direction(o, lane);
-    for (size_t i = 0; i < o->plan->shared->setup_count; i++)
+    for (size_t i = 0; i < o->plan->shared->setup_count; i++) {
+        o->observer[i].undecided &= ~((uint32_t)1 << lane);
         if (!o->observer[i].setup->kind->start(&o->observer[i], lane))
             return false;
+    }
     return true;
 }
 
@@ -185,6 +187,13 @@ void observers_event(struct observers *o, const struct dense_step *step, size_t 
     update_lane(o, lane);
 }
 
+void observers_mark_undecided(struct observers *o, size_t lane, size_t observable)
+{
+    for (struct observer *ob = o->observer; ob < o->observer + o->plan->shared->setup_count; ob++)
+        if (ob->setup->observable == observable && !observer_is_complete(ob, lane))
+            ob->undecided |= (uint32_t)1 << lane;
+}
+
 static bool is_near(const struct observers *o, size_t slot, size_t lane, struct uncertain time)
 {
     return slot != NO_SLOT &&
@@ -236,6 +245,10 @@ bool observers_skip_cycles(struct observers *o, size_t lane, const struct cycle_
 
 void observers_finish(struct observers *o, size_t lane, enum trajectory_end end)
 {
-    for (size_t i = 0; o->lane[lane].has_started && i < o->plan->shared->setup_count; i++)
-        o->observer[i].setup->kind->finish(&o->observer[i], lane, end);
+    for (size_t i = 0; o->lane[lane].has_started && i < o->plan->shared->setup_count; i++) {
+        struct observer *ob = &o->observer[i];
+        ob->setup->kind->finish(ob, lane, end);
+        for (size_t k = 0; (ob->undecided >> lane & 1) != 0 && k < ob->what->length; k++)
+            observer_result(ob, lane).error[k] = INFINITY;
+    }
 }

@@ -81,6 +81,9 @@ uint32_t observers_step(struct observers *o, const struct dense_step *step);
 /* Reports an event at the end of a step, right after observers_step has seen that step. */
 void observers_event(struct observers *o, const struct dense_step *step, size_t lane, size_t event);
 
+/* Gives an observable infinite errors, unless it is already complete. */
+void observers_mark_undecided(struct observers *o, size_t lane, size_t observable);
+
 /* Whether the observables keep valid errors if the trajectory is shifted in time, around the given
  * time, by more than the errors of its steps describe. */
 bool observers_allow_shift(const struct observers *o, size_t lane, struct uncertain time);

@@ -19,7 +19,7 @@ bool stiffness_rescue(struct system_work *w, size_t k);
 /* ---- implicit.c, implicit_work.c ---- */
 
 /* Computes the series of the monitors and signals that are polynomials in time. */
-void implicit_expand_clocks(const struct system_work *w);
+void implicit_expand_time_polynomials(const struct system_work *w);
 /* Attempts an implicit step on the lanes. Where it fails, the lane stands still. */
 void implicit_step(struct system_work *w, uint32_t lanes);
 /* Abandons a lane's implicit step, to try one that is shorter than `step` time units. */

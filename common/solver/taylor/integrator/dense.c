@@ -268,8 +268,10 @@ static uint32_t dense_hand_over(struct system_work *w)
     uint32_t complete = observers_step(w->observers, &step);
     FOR_LANES (k, w->crosses & w->observed)
         for (size_t e = 0; crossing_fires_event(w, k) && e < w->system->model->event_count; e++)
-            if ((w->firing[e] & lane_bit(k)) != 0)
+            if ((w->firing[e] & lane_bit(k)) != 0) {
+                coincidence_mark_observables(w, e, k);
                 observers_event(w->observers, &step, k, e);
+            }
     return complete & w->observed;
 }
 

@@ -91,27 +91,38 @@ static uint32_t find_missed_landings(const struct system_work *w)
     return lanes;
 }
 
-/* Whether a crossing and the first one so far depend only on the time, and share an instant. */
-static bool is_simultaneous(const struct system_work *w, const struct search *s, size_t k,
-                            double at, const struct monitor *m)
+static bool is_rise_of_event(const struct system_work *w, const struct crossing *c)
 {
-    if (m->rank == NO_INDEX || (s->found & ~s->unclear & lane_bit(k)) == 0 ||
-        w->program.monitor[w->lane[k].crossing.monitor].rank == NO_INDEX)
+    const struct model *m = w->system->model;
+    return c->monitor < m->event_count && !m->event[c->monitor].is_auxiliary && c->side > 0;
+}
+
+/* Whether a crossing shares an instant with the first one so far. */
+static bool is_simultaneous(const struct system_work *w, const struct search *s, size_t k,
+                            double at)
+{
+    if ((s->found & ~s->unclear & lane_bit(k)) == 0)
         return false;
     const double unit = w->program.unit[k], time = w->program.time[k] + at * unit;
     return fabs((at - s->first[k]) * unit) <=
            instant_radius(time, w->lane[k].initial_time) + step_min_length(w, k);
 }
 
+/* Within an instant, crossings that depend only on the time are ordered by their ranks. Other
+ * events keep the listed order, in which their monitors are searched. */
 static void note_crossing(struct system_work *w, struct search *s, size_t k, double at,
                           struct crossing crossing)
 {
     const struct monitor *m = w->program.monitor;
     struct crossing *first = &w->lane[k].crossing;
-    if (is_simultaneous(w, s, k, at, &m[crossing.monitor])) {
+    const bool is_tie = is_simultaneous(w, s, k, at);
+    if (is_tie && m[crossing.monitor].rank != NO_INDEX && m[first->monitor].rank != NO_INDEX) {
         s->first[k] = find_lesser(at, s->first[k]);
         if (m[crossing.monitor].rank < m[first->monitor].rank)
             *first = crossing;
+    } else if (is_tie && is_rise_of_event(w, first) && is_rise_of_event(w, &crossing)) {
+        if (!m[crossing.monitor].uses_state) /* its time has no accumulated rounding errors */
+            s->first[k] = at;
     } else if (note_end(s, k, at, false)) {
         *first = crossing;
     }

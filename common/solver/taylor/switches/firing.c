@@ -7,23 +7,19 @@
 
 #define ERROR_SAFETY 3 /* times the error of a margin, which may have grown during the step */
 
-#define COMMUTATOR_ROUNDINGS 32 /* by which two resets that commute may differ in either order */
-
 /* ---- one comparison ---- */
 
-/* In the direction of integration. */
-static double find_rate(const struct system_work *w, const struct function *g, size_t k)
+double firing_find_rate(const struct system_work *w, const struct function *g, size_t k)
 {
     return g->terms > 1 ? g->series[w->lanes + k] / fabs(w->program.unit[k]) : 0;
 }
 
-static double find_radius(const struct system_work *w, size_t k)
+double firing_find_radius(const struct system_work *w, size_t k)
 {
     return instant_radius(w->program.time[k], w->lane[k].initial_time) + step_min_length(w, k);
 }
 
-/* The error that a margin inherits from the states. */
-static double find_error(const struct system_work *w, const struct function *g, size_t k)
+double firing_find_error(const struct system_work *w, const struct function *g, size_t k)
 {
     double sum = 0;
     for (const struct partial *d = g->partial; d < g->partial + g->partial_count; d++)
@@ -32,14 +28,13 @@ static double find_error(const struct system_work *w, const struct function *g, 
     return ERROR_SAFETY * sum;
 }
 
-/* Whether a margin passes through zero in this instant. If it has the threshold that has just been
- * located, it also has the residual of that search. */
-static bool crosses_now(const struct system_work *w, const struct function *g, size_t k)
+/* A margin with the threshold that has just been located also has the residual of that search. */
+bool firing_crosses_now(const struct system_work *w, const struct function *g, size_t k)
 {
     const struct located *last = &w->lane[k].located;
     const bool is_located = last->time == w->program.time[k] && g->partial_count > 0;
-    const double distance = fabs(g->series[k]), speed = fabs(find_rate(w, g, k));
-    const double radius = find_radius(w, k) + (is_located ? last->overshoot : 0);
+    const double distance = fabs(g->series[k]), speed = fabs(firing_find_rate(w, g, k));
+    const double radius = firing_find_radius(w, k) + (is_located ? last->overshoot : 0);
     return speed > 0 && isfinite(speed) &&
            (distance <= speed * radius || (is_located && distance == last->residual));
 }
@@ -75,20 +70,20 @@ static bool read_after_instant(const void *query, size_t part)
     const bool holds = read_present(q, part);
     if (part == q->part || (w->due[part] & lane_bit(k)) != 0)
         return holds;
-    const double rate = find_rate(w, g, k);
-    if (crosses_now(w, g, k))
+    const double rate = firing_find_rate(w, g, k);
+    if (firing_crosses_now(w, g, k))
         return rate > 0;
     if (g->series[k] == 0 && w->program.time[k] == w->lane[k].initial_time)
         return holds;
     if (g->series[k] == 0) /* it rests there, perhaps after a sliding motion has caught it */
         return holds == w->system->model->event[part].includes_zero ? holds : q->if_unknown;
-    const double error = find_error(w, g, k) + fabs(rate) * w->end_error[k];
+    const double error = firing_find_error(w, g, k) + fabs(rate) * w->end_error[k];
     /* The order of two changes in the same direction does not matter. */
     const bool follows = (rate > 0) == q->value && error < BRIEF_SHARE * w->span[k] * fabs(rate);
     return fabs(g->series[k]) <= error && !follows ? q->if_unknown : holds;
 }
 
-static void mark_unreliable(struct system_work *w, size_t k)
+void firing_mark_unreliable(struct system_work *w, size_t k)
 {
     if (w->error_tangents == 0)
         return;
@@ -106,76 +101,11 @@ static bool follow_change(struct system_work *w, size_t part, size_t k, bool val
     const struct query low = {w, k, part, value, false}, high = {w, k, part, value, true};
     bool holds = model_evaluate_condition(m, part, read_after_instant, &low);
     if (holds != model_evaluate_condition(m, part, read_after_instant, &high)) {
-        mark_unreliable(w, k);
+        firing_mark_unreliable(w, k);
         holds = model_evaluate_condition(m, part, read_present, &low);
     }
     *holding ^= holds == value ? lane_bit(k) : 0;
     return holds == value;
-}
-
-/* ---- the order of two events ---- */
-
-static double find_change(const struct system_work *w, const struct function *reset, size_t state,
-                          size_t k)
-{
-    return reset[state].series != NULL ? reset[state].series[k] - w->program.state[state][k] : 0;
-}
-
-/* The change of a state by two successive resets, of which the second is linearised. */
-static double compose_resets(const struct system_work *w, const struct function *first,
-                             const struct function *second, size_t state, size_t k)
-{
-    const struct function *f = &second[state];
-    double change = find_change(w, f->series != NULL ? second : first, state, k);
-    for (size_t j = 0; f->series != NULL && j < f->partial_count; j++)
-        change += f->partial[j].value[k] * find_change(w, first, f->partial[j].state, k);
-    return change;
-}
-
-static bool resets_commute(const struct system_work *w, size_t event, size_t other, size_t k)
-{
-    const size_t n = w->state_count;
-    const struct function *a = w->program.reset + event * n, *b = w->program.reset + other * n;
-    for (size_t i = 0; i < n; i++) {
-        const double ab = compose_resets(w, a, b, i, k), ba = compose_resets(w, b, a, i, k);
-        const double size = fabs(w->program.state[i][k]) + fabs(find_change(w, a, i, k)) +
-                            fabs(find_change(w, b, i, k));
-        if (fabs(ab - ba) > COMMUTATOR_ROUNDINGS * UNIT_ROUNDOFF * size)
-            return false;
-    }
-    return true;
-}
-
-static bool is_state_reset(const struct system_work *w, size_t part)
-{
-    const struct model_event *e = &w->system->model->event[part];
-    return e->reset != NULL && !e->is_auxiliary && w->program.monitor[part].uses_state;
-}
-
-/* Whether the states reach the threshold of a part within the error of the present crossing. */
-static bool is_imminent(const struct system_work *w, size_t part, size_t k)
-{
-    const struct function *g = &w->program.monitor[part].argument;
-    double rate = g->by_time != NULL ? g->by_time[k] : 0;
-    for (const struct partial *d = g->partial; d < g->partial + g->partial_count; d++)
-        rate += d->value[k] * rate_of(w, d->state, k);
-    return w->program.monitor[part].side[k] < 0 && rate * w->program.unit[k] > 0 &&
-           fabs(g->series[k]) <= find_error(w, g, k) + fabs(rate) * w->end_error[k];
-}
-
-/* Marks the lane if another event may precede the one that fires, with a different result. Events
- * of one instant are accepted in the listed order. */
-static void check_order(struct system_work *w, size_t event, size_t k)
-{
-    const struct model *m = w->system->model;
-    for (size_t e = 0; e < m->event_count; e++) {
-        if ((w->firing[e] & lane_bit(k)) != 0 || !is_state_reset(w, e) || !is_imminent(w, e, k) ||
-            !firing_depends_on(w, e, k) || resets_commute(w, event, e, k))
-            continue;
-        tape_run_second(w->program.tape);
-        if (e < event || !crosses_now(w, &w->program.monitor[e].argument, k))
-            mark_unreliable(w, k);
-    }
 }
 
 /* ---- crossings ---- */
@@ -187,7 +117,7 @@ static bool is_repeated(const struct system_work *w, size_t part, size_t k)
     const struct model_event *e = &w->system->model->event[part];
     for (size_t i = part + 1; e->is_scheduled && i < e->end; i++) {
         const struct monitor *m = &w->program.monitor[i];
-        if (m->side[k] < 0 && fabs(m->argument.series[k]) <= find_radius(w, k))
+        if (m->side[k] < 0 && fabs(m->argument.series[k]) <= firing_find_radius(w, k))
             return true;
     }
     return false;
@@ -233,9 +163,6 @@ void firing_select(struct system_work *w, size_t k)
             w->due[e] &= ~lane_bit(k);
         }
     }
-    for (size_t e = 0; c->rate != 0 && c->monitor < m->event_count && e < m->event_count; e++)
-        if ((w->firing[e] & lane_bit(k)) != 0 && is_state_reset(w, e))
-            check_order(w, e, k);
 }
 
 bool firing_depends_on(const struct system_work *w, size_t part, size_t k)
@@ -261,7 +188,7 @@ bool firing_is_residual(const struct system_work *w, const struct function *g, s
     if (last->time != w->program.time[k] || g->series[k] != last->residual || last->residual == 0)
         return false;
     tape_run_second(w->program.tape);
-    return find_rate(w, g, k) < 0;
+    return firing_find_rate(w, g, k) < 0;
 }
 
 /* Whether a jump has changed a compound condition, from the given event on. */
@@ -281,8 +208,8 @@ static void call_earlier_events(struct system_work *w, size_t event, size_t k)
 {
     for (size_t e = 0; e < event; e++) {
         const struct monitor *m = &w->program.monitor[e];
-        if (m->rank != NO_INDEX && m->side[k] < 0 && crosses_now(w, &m->argument, k) &&
-            find_rate(w, &m->argument, k) > 0)
+        if (m->rank != NO_INDEX && m->side[k] < 0 && firing_crosses_now(w, &m->argument, k) &&
+            firing_find_rate(w, &m->argument, k) > 0)
             w->due[e] |= lane_bit(k);
     }
 }
@@ -299,8 +226,8 @@ uint32_t firing_pass_switches(struct system_work *w, uint32_t lanes)
             if (!has_slopes)
                 tape_run_second(w->program.tape);
             has_slopes = true;
-            const double rate = find_rate(w, &m->argument, k);
-            const double x = m->argument.series[k] + rate * find_radius(w, k);
+            const double rate = firing_find_rate(w, &m->argument, k);
+            const double x = m->argument.series[k] + rate * firing_find_radius(w, k);
             const double side = m->kind == GRAPH_FLOOR ? floor(x) : (x > 0) - (x < 0);
             if ((side - m->side[k]) * rate > 0 && x > m->range.low && x < m->range.high) {
                 call_earlier_events(w, m->first_event, k);
@@ -315,13 +242,13 @@ uint32_t firing_pass_switches(struct system_work *w, uint32_t lanes)
 /* Whether a margin rests so near zero that rounding decides its sign, as for a sum of tenths. */
 static bool rests_within_error(const struct system_work *w, const struct function *g, size_t k)
 {
-    if (g->series[k] == 0 || !(fabs(g->series[k]) <= find_error(w, g, k)))
+    if (g->series[k] == 0 || !(fabs(g->series[k]) <= firing_find_error(w, g, k)))
         return false;
     for (const struct partial *d = g->partial; d < g->partial + g->partial_count; d++)
         if (!node_is(&w->system->model->graph, w->system->model->state[d->state].rhs, 0))
             return false;
     tape_run_second(w->program.tape);
-    return find_rate(w, g, k) == 0;
+    return firing_find_rate(w, g, k) == 0;
 }
 
 /* A stop whose condition holds at the start has yet to fire. Otherwise none of its parts is due:
@@ -352,7 +279,7 @@ void firing_follow_jumps(struct system_work *w)
         FOR_LANES (k, jumped) {
             if (rests_within_error(w, &w->program.monitor[e].argument, k) &&
                 firing_depends_on(w, e, k))
-                mark_unreliable(w, k);
+                firing_mark_unreliable(w, k);
             if (!holds_now(w, e, k))
                 firing_note_fall(w, e, k);
         }

@@ -8,6 +8,21 @@
  * its comparisons will have at the end of the instant. If the errors of the states leave the result
  * open, the lane becomes unreliable. */
 
+/* The rate of a margin in the direction of integration, after tape_run_second. */
+double firing_find_rate(const struct system_work *w, const struct function *g, size_t k);
+
+/* The distance within which a time belongs to the present instant. */
+double firing_find_radius(const struct system_work *w, size_t k);
+
+/* The error that a margin inherits from the states. */
+double firing_find_error(const struct system_work *w, const struct function *g, size_t k);
+
+/* Whether a margin passes through zero in this instant, after tape_run_second. */
+bool firing_crosses_now(const struct system_work *w, const struct function *g, size_t k);
+
+/* Makes the lane unreliable, in a way that a tighter tolerance may remedy. */
+void firing_mark_unreliable(struct system_work *w, size_t k);
+
 /* Sets `firing` for the crossing at the end of a step, after jump_measure. */
 void firing_select(struct system_work *w, size_t k);
 

@@ -2,13 +2,14 @@
 #define COMMON_SOLVER_TAYLOR_SWITCHES_SWITCHES_H
 
 #include "common/solver/taylor/implicit/stiffness.h"
+#include "common/solver/taylor/switches/coincidence.h"
 #include "common/solver/taylor/switches/firing.h"
 
 /* The switches and events of the lanes.
  *
  *   crossing.c    locates them within a step
  *   sides.c       follows those that a step has not located
- *   firing.c      decides which events fire
+ *   firing.c      decides which events fire; coincidence.c checks their order
  *   surfaces.c    sliding motions, with normals.c, redundancy.c and sliding_*.c
  *   grazing.c     the errors of switches that the exact solution may cross for a moment
  *   kinks.c       linearisations that depend on the side of a switch, with undecided.c
