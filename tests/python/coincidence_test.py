@@ -105,6 +105,19 @@ class CoincidenceTest(unittest.TestCase):
             self.check(20.05, job | {"events": events}, ["c(end)"])
             self.check(count, job | {"events": events}, ["count(off)"])
 
+    def test_doses_at_the_jumps_of_a_table(self):
+        for tenths, rate in itertools.product((1, 3, 7, 10), ("0", "1e6*(D(t) - y)")):
+            times = np.arange(31) * tenths / 10
+            job = {
+                "equations": ["x' = 0", f"y' = {rate}"],
+                "start": {"x": 0, "y": 0},
+                "t": times,
+                "data": {"D": {"breakpoints": times, "coefficients": np.arange(30.0)[:, None]}},
+                "events": {"dose": {"every": tenths / 10, "set": {"x": "x + D(t)"}}},
+            }
+            with self.subTest(tenths=tenths, rate=rate):
+                self.check(np.cumsum([0, *range(30)]), job, ["x"])
+
 
 if __name__ == "__main__":
     unittest.main()

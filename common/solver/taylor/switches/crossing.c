@@ -561,6 +561,16 @@ static void search_monitor(struct system_work *w, size_t index, int upper, struc
         search_lane(w, index, s, k);
 }
 
+/* Whether a table may jump at the instant of a scheduled event. The step then ends at the
+ * breakpoint, so that the reset reads the new piece however the two times were rounded. */
+static bool awaits_breakpoint(const struct system_work *w, const struct search *s, size_t k)
+{
+    const struct crossing *c = &w->lane[k].crossing;
+    return w->system->has_table_jumps && (w->has_last_stop & lane_bit(k)) == 0 &&
+           is_simultaneous(w, s, k, (w->stop[k] - w->program.time[k]) / w->program.unit[k]) &&
+           is_rise_of_event(w, c) && w->system->model->event[c->monitor].is_scheduled;
+}
+
 void crossings_find(struct system_work *w)
 {
     w->grazed = w->touching = w->overflowing = w->pinned = 0;
@@ -583,6 +593,10 @@ void crossings_find(struct system_work *w)
             w->program.monitor[i].argument.terms > 1)
             search_monitor(w, i, 0, &s);
     FOR_LANES (k, s.found) {
+        if (awaits_breakpoint(w, &s, k)) {
+            step_end_at(w, k, INFINITY);
+            continue;
+        }
         bool is_mark = (s.unclear & lane_bit(k)) != 0 ||
                        w->program.monitor[w->lane[k].crossing.monitor].side == NULL;
         double min = step_min_length(w, k) / fabs(w->program.unit[k]);
