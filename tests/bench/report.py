@@ -48,7 +48,7 @@ PARTS = {
     "loops": (loops.report, 660),
     "pool": (pool.report, 720),
     "odeint": (odeint.report, 820),
-    "published": (published.report, 1200),
+    "published": (published.report, 1800),
 }
 MEASUREMENT_SECONDS = 90
 PACKAGES = ("SciPy", "heyoka", "Numba", "Cython", "CyRK", "diffrax")
