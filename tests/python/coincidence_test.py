@@ -118,6 +118,29 @@ class CoincidenceTest(unittest.TestCase):
             with self.subTest(tenths=tenths, rate=rate):
                 self.check(np.cumsum([0, *range(30)]), job, ["x"])
 
+    def test_pump_that_stops_just_as_the_tank_is_full(self):
+        rates = np.linspace(0.1, 1, 10)
+        for flow, trigger in (
+            ("p*u", {"when": "x <= 0"}),
+            ("p*u", {"at": "2/p"}),
+            ("p*(t < 2/p)", {"at": 24}),
+        ):
+            job = {
+                "equations": [f"x' = -{flow}", f"y' = {flow}", "u' = 0"],
+                "start": {"x": 2, "y": 0, "u": 1},
+                "t": 25,
+                "events": {"off": trigger | {"set": {"u": 0}}, "full": {"when": "y >= 2"} | STOP},
+            }
+            with self.subTest(flow=flow, trigger=trigger):
+                self.check(2 / rates, job, ["end"], p=rates)
+
+    def test_converter_whose_current_peaks_at_a_tick(self):
+        events = {"off": {"when": "x > 1", "set": {"u": 0}}, "on": {"every": 1, "set": {"u": 1}}}
+        job = {"equations": ["x' = p*u - (1 - u)/2", "u' = 0"], "start": {"x": 0, "u": 1}, "t": 5.5}
+        for order in 1, -1:
+            job["events"] = dict(list(events.items())[::order])
+            self.check([0.75, 0.625, 0.75], job, ["x(end)"], p=[0.2, 0.25, 0.5])
+
 
 if __name__ == "__main__":
     unittest.main()

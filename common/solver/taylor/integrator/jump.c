@@ -149,8 +149,10 @@ static bool leaves_event_undecided(const struct system_work *w, size_t k)
 
 void jump_complete(struct system_work *w, uint32_t lanes)
 {
-    FOR_LANES (k, lanes & (w->crosses | w->mid_jump) & ~w->fresh)
+    FOR_LANES (k, lanes & (w->crosses | w->mid_jump) & ~w->fresh) {
         w->unreliable |= is_unexpected(w, k) || leaves_event_undecided(w, k) ? lane_bit(k) : 0;
+        coincidence_catch_arrivals(w, k);
+    }
     w->crossing_kernel->complete_jump(w, lanes);
 }
 
@@ -219,6 +221,8 @@ static void apply_reset(struct system_work *w, size_t event, size_t k)
  * units in the last place of the condition's terms, so that the gaps stop shrinking. */
 static bool accumulates(const struct system_work *w, size_t event, size_t k)
 {
+    if ((w->interrupted[event] & lane_bit(k)) != 0)
+        return false;
     const struct function *g = &w->program.monitor[event].argument;
     double time = w->program.time[k], gap = fabs(time - row_of(w, w->last_firing, event)[k]);
     double scale = find_greater(fabs(time), fabs(time - w->lane[k].initial_time));
@@ -234,6 +238,16 @@ static bool is_triggered(const struct system_work *w, size_t k)
 {
     return crossing_fires_event(w, k) && (w->standing & lane_bit(k)) != 0 &&
            w->lane[k].crossing.rate == 0;
+}
+
+/* A timed reset may drive the states back across a threshold that they have just left, as the clock
+ * of a converter does. That second firing is no sign of accumulation. */
+static void note_interruption(struct system_work *w, size_t event, size_t k)
+{
+    const struct monitor *m = w->program.monitor;
+    w->interrupted[event] &= ~lane_bit(k);
+    for (size_t e = 0; !m[event].uses_state && e < w->system->model->event_count; e++)
+        w->interrupted[e] |= m[e].uses_state ? lane_bit(k) : 0;
 }
 
 /* Returns false if that has ended the point. */
@@ -262,6 +276,7 @@ static bool fire_event(struct system_work *w, size_t event, size_t k)
     row_of(w, w->firing_residual, event)[k] = fabs(w->program.monitor[event].argument.series[k]);
     w->program.monitor[event].side[k] = 1;
     w->due[event] &= ~lane_bit(k);
+    note_interruption(w, event, k);
     if (e->reset != NULL)
         apply_reset(w, event, k);
     return true;

@@ -191,13 +191,14 @@ struct system_work {
     uint32_t *doubtful;  /* [monitor] lanes on which its weight depends on an arbitrary side */
     uint32_t *undecided; /* [state] lanes on which its value depends on an arbitrary side */
     uint32_t *on_jump, *ends_on_jump; /* [signal] see struct dense_step */
-    uint32_t *due;        /* [monitor] lanes on which it changes its side before the next step */
-    uint32_t *bridged;    /* [monitor] those on which a bridging step has caused that */
-    uint32_t *undefined;  /* [monitor] those on which its argument had no value when last seen */
-    uint32_t *firing;     /* [event] lanes on which it fires at the end of this step (firing.h) */
-    uint32_t *coincident; /* [event] lanes on which it may precede those (coincidence.h) */
-    uint32_t *changed;    /* [event] lanes on which its argument has just jumped */
-    uint32_t *holding;    /* [first part of an event] lanes on which its compound condition holds */
+    uint32_t *due;         /* [monitor] lanes on which it changes its side before the next step */
+    uint32_t *bridged;     /* [monitor] those on which a bridging step has caused that */
+    uint32_t *undefined;   /* [monitor] those on which its argument had no value when last seen */
+    uint32_t *firing;      /* [event] lanes on which it fires at the end of this step (firing.h) */
+    uint32_t *coincident;  /* [event] lanes on which it may precede those (coincidence.h) */
+    uint32_t *interrupted; /* [event] lanes on which a timed event has followed its last firing */
+    uint32_t *changed;     /* [event] lanes on which its argument has just jumped */
+    uint32_t *holding; /* [first part of an event] lanes on which its compound condition holds */
 
     /* ---- sets of lanes ---- */
     uint32_t live;

@@ -209,3 +209,21 @@ void coincidence_mark_observables(struct system_work *w, size_t event, size_t k)
             if (shows_order(w, i, event, other, k) || shows_order(w, i, other, event, k))
                 observers_mark_undecided(w->observers, k, i);
 }
+
+void coincidence_catch_arrivals(struct system_work *w, size_t k)
+{
+    const struct model *m = w->system->model;
+    const double time = w->program.time[k];
+    const struct located *last = &w->lane[k].located;
+    for (size_t e = 0; e < m->event_count; e++) {
+        const struct function *g = &w->program.monitor[e].argument;
+        if (m->event[e].is_auxiliary || w->program.monitor[e].side[k] >= 0 ||
+            (w->changed[e] & lane_bit(k)) != 0 || row_of(w, w->last_firing, e)[k] == time)
+            continue;
+        const double before = function_differentiate(w, g, w->rate_before, k);
+        const double radius = firing_find_radius(w, k) + (last->time == time ? last->overshoot : 0);
+        if (before * w->program.unit[k] > 0 && fabs(g->series[k]) <= fabs(before) * radius &&
+            find_approach(w, e, k) == 0)
+            w->due[e] |= lane_bit(k);
+    }
+}

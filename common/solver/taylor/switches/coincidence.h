@@ -15,4 +15,8 @@ void coincidence_check(struct system_work *w, size_t k);
  * trajectory does not. */
 void coincidence_mark_observables(struct system_work *w, size_t event, size_t k);
 
+/* After a jump, once the new rates are known: makes the events due whose thresholds the states have
+ * reached in this instant, and on which they now rest. No later step would find those crossings. */
+void coincidence_catch_arrivals(struct system_work *w, size_t k);
+
 #endif
