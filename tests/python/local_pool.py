@@ -64,24 +64,25 @@ class LocalPool(ExitStack):
             raise
         return self
 
-    def start(self, program, *arguments, stderr=subprocess.DEVNULL):
+    def start(self, program, *arguments, output=subprocess.DEVNULL):
         env = {k: v for k, v in os.environ.items() if not k.startswith(("HILLSWEEP_", "XDG_"))}
         process = subprocess.Popen(
             [BIN / program, *arguments],
             cwd=self.folder,
             env=env | {"HOME": str(self.folder)},
-            stdout=subprocess.DEVNULL,
-            stderr=stderr,
+            stdout=output,
+            stderr=output,
         )
         self.callback(process.wait)
         self.callback(process.kill)
         return process
 
     def run(self, *arguments):
-        """Run a hillsweep command, which must succeed."""
-        process = self.start("hillsweep", *arguments, stderr=subprocess.PIPE)
-        messages = process.communicate(timeout=HANGS_S)[1]
+        """Run a hillsweep command, which must succeed, and return its standard output."""
+        process = self.start("hillsweep", *arguments, output=subprocess.PIPE)
+        output, messages = process.communicate(timeout=HANGS_S)
         assert process.returncode == 0, messages.decode()
+        return output.decode()
 
     def start_broker(self):
         keys = ("--keys", "keys") if self.roles else ()

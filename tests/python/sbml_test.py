@@ -5,18 +5,17 @@ import math
 import os
 import subprocess
 import sys
+import tempfile
 import unittest
 from pathlib import Path
 
 import hillsweep as hs
 import libsbml
 import numpy as np
+from local_pool import BIN, HANGS_S, LocalPool
 from numpy.testing import assert_allclose
 
-sys.path.append(str(Path(__file__).parents[1] / "system"))
-from house import HANGS_S, ROOT, House
-
-ENZYME = Path(ROOT, "client/examples/systems/enzyme.xml")
+ENZYME = Path(__file__).resolve().parents[2] / "client/examples/systems/enzyme.xml"
 COMP = 'xmlns:comp="http://www.sbml.org/sbml/level3/version1/comp/version1" comp:required="true"'
 T = np.linspace(0, 2, 101)
 
@@ -27,7 +26,13 @@ def fill(element, **attributes):
     return element
 
 
-class Models(House):
+class Models(unittest.TestCase):
+    def setUp(self):
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def path(self, name):
+        return str(self.folder / name)
+
     def begin(self, **parameters):
         self.document = libsbml.SBMLDocument(3, 2)
         self.model = self.document.createModel()
@@ -242,7 +247,8 @@ class Files(Models):
         self.assertEqual(refused.returncode, 8)
         job = json.loads(Path(self.path("job.json")).read_text())
         self.assertEqual(job, hs.read_sbml(ENZYME, 2))
-        self.client("check", "job.json", broker=False)
+        check = [BIN / "hillsweep", "check", "job.json"]
+        subprocess.run(check, cwd=self.folder, check=True, capture_output=True, timeout=HANGS_S)
 
     def test_sixty_constants_vary_on_a_pool(self):
         rates = np.random.default_rng(0).uniform(0, 0.03, (60, 3000))
@@ -251,13 +257,15 @@ class Files(Models):
         self.add_species("A", InitialConcentration=1)
         for n, name in enumerate(table):
             self.add_reaction(f"R{n}", f"{name}*A", A=-(n + 1) / 60)
-        self.broker()
-        self.worker()
-        found = self.find_final("A", points=table, broker=self.endpoint, progress=False)
+        pool = self.enterContext(LocalPool())
+        pool.start_worker()
+        found = self.find_final("A", points=table, broker=pool.connect(), progress=False)
         assert_allclose(found, np.exp(-np.arange(1, 61) @ rates / 60))
-        self.client("results", "1", "-o", "F.csv")
-        assert_allclose(np.loadtxt(self.path("F.csv"), delimiter=",", skiprows=1).T[1:-1], rates)
-        self.assertIn("agrees", self.client("crosscheck", "1", "--points", "2").stdout)
+        pool.run("results", "1", "--broker", pool.address, "-o", "F.csv")
+        assert_allclose(np.loadtxt(pool.folder / "F.csv", delimiter=",", skiprows=1).T[1:-1], rates)
+        self.assertIn(
+            "agrees", pool.run("crosscheck", "1", "--broker", pool.address, "--points", "2")
+        )
 
 
 if __name__ == "__main__":
