@@ -185,13 +185,14 @@ class Released(House):
 
     @unittest.skipUnless(RELEASED, "HILLSWEEP_RELEASED has the released programs")
     def test_released_broker_takes_a_narrow_chart(self):
-        """It refuses tiles of more than 512 rows, so the client submits the job again with fewer."""
+        """Before 0.3 it refuses tiles of more than 512 rows, so the client submits the job again with fewer."""
+        refuses = self.released("--version").split()[1].startswith(("0.1.", "0.2."))
         self.start(os.path.join(RELEASED, "hillsweep-broker"), "--listen", self.endpoint, "--data", self.data)
         self.start(os.path.join(RELEASED, "hillsweep-worker"), "--broker", self.endpoint, "--full")
         job = self.write_job(driven(grid__q__count=2048, grid__a__count=4, tiles=[2, 1]))
         number = self.client("submit", job, "--wait").stdout.split()[0]
         with open(os.path.join(self.data, "jobs", number, "job.json")) as f:
-            self.assertEqual(json.load(f)["tiles"], [4, 1])
+            self.assertEqual(json.load(f)["tiles"], [4, 1] if refuses else [2, 1])
         self.assertEqual(json.loads(self.client("status", number, "--json").stdout)["points_done"], 2048 * 4)
 
     def test_begun(self):
