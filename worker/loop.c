@@ -310,6 +310,9 @@ static int open_session(struct loop *l, struct err *err)
         .share = c->share,
         .silence_ms = c->silence_ms,
     };
+    /* A lack of memory is no fault of the arithmetic, so it must not put the host in quarantine. */
+    if (session.self_test == 0 && failure.code == ERR_NO_MEMORY)
+        return err_set(err, ERR_OTHER, "out of memory while solving the test problems");
     if (session.self_test == 0)
         log_warnx("this machine computed a wrong result for a test problem: %s", failure.text);
     /* On Windows, idle priority is strict, so a thread need not vacate its core. */

@@ -9,7 +9,7 @@
  *
  * The return value is the CRC-32C of the answers to the equation with w = t, which needs no libm,
  * so that it is the same on every sound machine of one version; 0 with err when an answer, of it or
- * of Mathieu's equation, is off by more than it may be. */
+ * of Mathieu's equation, is off by more than it may be, or with ERR_NO_MEMORY. */
 uint32_t selftest_run(struct err *err);
 
 #endif

@@ -1,7 +1,8 @@
 /* Linked into a worker in front of its solver (the linker's --wrap). A job named FAULT-PHASE
  * misbehaves in the phase "build" or "solve": "stall" loops without polling, "loop" loops and
  * polls, "grow" allocates without bound. All other jobs are solved as usual. With
- * FAULTY_SELF_TEST in its environment the worker fails its self-test. */
+ * FAULTY_SELF_TEST in its environment the worker fails its self-test: for lack of memory if the
+ * value is "memory", and otherwise with a wrong answer. */
 #include "common/base/arena.h"
 #include "worker/compute/job_solver.h"
 #include "worker/selftest.h"
@@ -64,8 +65,12 @@ int faulty_solve(struct job_solver *s, unsigned thread, uint32_t tile, uint32_t 
 
 uint32_t faulty_self_test(struct err *err)
 {
-    if (!getenv("FAULTY_SELF_TEST"))
+    const char *fault = getenv("FAULTY_SELF_TEST");
+    if (!fault)
         return real_self_test(err);
-    err_set(err, ERR_OTHER, "a wrong answer");
+    if (strcmp(fault, "memory") == 0)
+        arena_no_memory(err);
+    else
+        err_set(err, ERR_OTHER, "a wrong answer");
     return 0;
 }

@@ -33,6 +33,10 @@ class LoneWorker(House):
         self.env["FAULTY_SELF_TEST"] = "1"
         self.assert_ends(self.run_with(program("faulty_worker")), 1, "wrong result for a test problem")
 
+    def test_a_lack_of_memory_in_the_self_test_is_not_a_wrong_result(self):
+        self.env["FAULTY_SELF_TEST"] = "memory"
+        self.assert_ends(self.run_with(program("faulty_worker")), 1, "out of memory")
+
 
 if __name__ == "__main__":
     unittest.main()
