@@ -176,6 +176,13 @@ class Pages(House):
                     if fragment:
                         self.assertIn(fragment, anchors(texts[target]))
 
+    def test_table_rows_have_equally_many_cells(self):
+        for page, text in pages().items():
+            for table in re.findall(r"(?m)(?:^\|.*\n)+", text):
+                rows = table.replace(r"\|", "").splitlines()
+                with self.subTest(page, header=rows[0]):
+                    self.assertEqual([row for row in rows if row.count("|") != rows[0].count("|")], [])
+
     def test_the_index_lists_every_chapter(self):
         linked = set(re.findall(r"\]\(([\w-]+\.md)\)", pages()["client/docs/README.md"]))
         chapters = {os.path.basename(path) for path in glob.glob(ROOT + "/client/docs/*.md")}
