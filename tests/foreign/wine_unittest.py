@@ -78,7 +78,8 @@ def main():
     if file.stem in NEEDS_LINUX:
         print(f"SKIPPED {file.stem}: {NEEDS_LINUX[file.stem]}\npassed 0, skipped 1, failed 0")
         return
-    sys.path[:0] = [str(file.parent), str(Path(__file__).parents[1] / "system")]
+    tests = Path(__file__).parents[1]
+    sys.path[:0] = [str(file.parent), str(tests / "python"), str(tests / "system")]
     tempfile.tempdir = os.path.abspath(os.environ["SHARED_TMPDIR"])  # the Linux programs see it too
     del _winapi.CopyFile2  # Wine 8 lacks it, and shutil can do without
     linux_programs.install()

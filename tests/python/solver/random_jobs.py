@@ -74,7 +74,7 @@ FUNCTIONS = (  # Python drives of t and a number
     "np.sin(np.float64({c})/t)",
     "np.round(np.cos(t), 7)",
 )
-DATA_FILE = Path(__file__).resolve().parents[2] / "client/examples/measured.txt"  # t = 0 to 12
+DATA_FILE = Path(__file__).resolve().parents[3] / "client/examples/measured.txt"  # t = 0 to 12
 
 
 class Function:

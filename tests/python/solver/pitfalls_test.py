@@ -18,7 +18,7 @@ import warnings
 import hillsweep as hs
 import numpy as np
 
-CASES = json.loads((pathlib.Path(__file__).parents[1] / "truth/pitfalls.json").read_text())
+CASES = json.loads((pathlib.Path(__file__).parents[2] / "truth/pitfalls.json").read_text())
 LIMITED = 4
 
 
