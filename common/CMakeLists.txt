@@ -11,8 +11,8 @@ target_include_directories(own_math INTERFACE simd/include)
 # What the programs share. The pure part (no sockets, no threads) and the part that knows ZeroMQ and
 # libuv are two archives, so that the solver and the queue can link the first alone.
 file(GLOB COMMON_SOURCES CONFIGURE_DEPENDS
-     base/*.c cli/*.c expr/*.c job/*.c json/*.c model/*.c model/*/*.c numeric/*.c protocol/*.c results/*.c
-     simd/*.c system/load.c system/quota.c system/seat.c table/*.c)
+     base/*.c cli/*.c expr/*.c job/*.c job/*/*.c json/*.c model/*.c model/*/*.c model/builder/*/*.c
+     numeric/*.c protocol/*.c results/*.c simd/*.c system/load.c system/quota.c system/seat.c table/*.c)
 if(NOT HILLSWEEP_PROGRAMS)
     list(FILTER COMMON_SOURCES EXCLUDE REGEX "/common/(cli/[^/]*|base/disk\\.c|base/log\\.c|results/tile_checksums\\.c)$")
 endif()
@@ -26,7 +26,7 @@ set_source_files_properties(expr/enclosure.c expr/op.c numeric/lu.c numeric/real
     COMPILE_OPTIONS "${OPTIMISE};-fno-math-errno;-fno-trapping-math")
 # A sine is one long chain of dependent operations. GCC interleaves two of them only on request.
 set_property(SOURCE simd/trig.c APPEND PROPERTY COMPILE_OPTIONS "$<$<C_COMPILER_ID:GNU>:-fschedule-insns;-fsched-pressure>")
-optimise_moderately(cli job json model model/*)
+optimise_moderately(cli job job/* json model model/* model/builder/*)
 set_source_files_properties(job/point_set.c model/evaluator.c model/table_value.c PROPERTIES COMPILE_OPTIONS "") # run at each point
 target_link_libraries(common PUBLIC house m)
 

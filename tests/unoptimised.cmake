@@ -9,7 +9,7 @@ list(TRANSFORM pixel_loops PREPEND ${PROJECT_SOURCE_DIR}/client/plot/)
 set_property(SOURCE ${pixel_loops} TARGET_DIRECTORY client_lib APPEND PROPERTY COMPILE_OPTIONS -O1)
 set(common ${PROJECT_SOURCE_DIR}/common)
 file(GLOB parsers ${common}/cli/*.c ${common}/job/*.c ${common}/model/*.c ${common}/model/*/*.c
-     ${common}/protocol/*.c)
+     ${common}/job/*/*.c ${common}/model/builder/*/*.c ${common}/protocol/*.c)
 set_property(SOURCE ${parsers} TARGET_DIRECTORY common APPEND PROPERTY COMPILE_OPTIONS -O0)
 
 # Of the variants of a kernel (isa_variants), nearly all tests run the widest that the processor supports.

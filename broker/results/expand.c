@@ -4,7 +4,7 @@
 
 #include "common/base/buf.h"
 #include "common/model/hill_form/layout.h"
-#include "common/job/hill.h"
+#include "common/job/second_order/hill.h"
 #include "common/hill/leaf/decoder.h"
 #include "common/protocol/wire.h"
 #include "broker/results/tile.h"

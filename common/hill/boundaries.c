@@ -1,7 +1,7 @@
 /* See boundaries.h. */
 #include "common/hill/boundaries.h"
 
-#include "common/job/hill.h"
+#include "common/job/second_order/hill.h"
 #include "common/job/parameter_table.h"
 #include "common/json/json.h"
 #include "common/numeric/root.h"

@@ -2,7 +2,7 @@
 #include "common/hill/internal.h"
 
 #include "common/hill/drive/period_span.h"
-#include "common/job/hill.h"
+#include "common/job/second_order/hill.h"
 #include "common/model/hill_form/layout.h"
 
 enum { FURTHER_TRIALS = 4 }; /* slices that are tried if the first one is refused */

@@ -2,7 +2,7 @@
 
 #include "common/base/arena.h"
 #include "common/model/hill_form/layout.h"
-#include "common/job/hill.h"
+#include "common/job/second_order/hill.h"
 #include "common/simd/bits.h"
 #include "common/solver/plan/planner.h"
 #include <float.h>

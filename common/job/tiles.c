@@ -29,7 +29,7 @@
 #include "common/job/system.h"
 
 #include "common/job/cells.h"
-#include "common/job/hill.h"
+#include "common/job/second_order/hill.h"
 #include "common/job/parameter_table.h"
 #include "common/job/search_keys.h"
 #include <math.h>

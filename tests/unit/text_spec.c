@@ -1,7 +1,7 @@
 /* See text_spec.h. */
 #include "tests/unit/text_spec.h"
 
-#include "common/job/hill.h"
+#include "common/job/second_order/hill.h"
 #include <math.h>
 
 static const char *text_or(const char *text, const char *otherwise)

@@ -2,7 +2,7 @@
 #include "client/page/module/page.h"
 
 #include "client/plot/variable.h"
-#include "common/job/hill.h"
+#include "common/job/second_order/hill.h"
 #include "common/hill/boundaries.h"
 #include "common/job/problem.h"
 #include "common/job/search_keys.h"

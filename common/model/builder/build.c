@@ -7,7 +7,7 @@
  * states for that only if an output depends on them. */
 #include "common/model/builder/builder.h"
 
-#include "common/model/builder/stages.h"
+#include "common/model/builder/search/stages.h"
 #include "common/model/compact.h"
 #include <math.h>
 #include <stdarg.h>

@@ -3,7 +3,7 @@
 
 #include "common/model/analysis/period.h"
 #include "common/model/analysis/structure.h"
-#include "common/model/builder/stages.h"
+#include "common/model/builder/search/stages.h"
 #include <math.h>
 
 /* A monodromy matrix takes one solution for each state, and its eigenvalues cubic time. */

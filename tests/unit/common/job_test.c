@@ -1,5 +1,5 @@
 /* common/job: what is read; that the canonical text and the document say the same as the job. */
-#include "common/job/hill.h"
+#include "common/job/second_order/hill.h"
 #include "tests/unit/common/job_rig.h"
 #include "tests/unit/setting.h"
 

@@ -3,7 +3,7 @@
 #include "common/base/buf.h"
 #include "common/hill/leaf/decoder.h"
 #include "common/hill/slice.h"
-#include "common/job/hill.h"
+#include "common/job/second_order/hill.h"
 #include "common/hill/leaf/encoder.h"
 #include "common/hill/methods/solver.h"
 

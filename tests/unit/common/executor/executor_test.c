@@ -2,7 +2,7 @@
 #include "tests/unit/common/executor/rig.h"
 
 #include "common/hill/internal.h"
-#include "common/job/hill.h"
+#include "common/job/second_order/hill.h"
 #include <math.h>
 
 /* z = cos(sqrt(k) t) at q = 0, whatever the drive. The frequency of the drive is an outer axis. */

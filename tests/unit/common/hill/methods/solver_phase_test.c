@@ -6,7 +6,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/job/hill.h"
+#include "common/job/second_order/hill.h"
 #include "tests/unit/setting.h"
 #include "tests/unit/solver_job.h"
 #include "tests/unit/truth.h"

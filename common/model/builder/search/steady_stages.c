@@ -5,7 +5,7 @@
  *
  * For an equilibrium, the right-hand side f(x) replaces F(T, x) - x. The slack variables s make the
  * system square, and vanish at a true solution. */
-#include "common/model/builder/stages.h"
+#include "common/model/builder/search/stages.h"
 
 #include "common/model/builder/smoothness.h"
 #include "common/model/rewrite/one_sided.h"

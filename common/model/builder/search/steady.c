@@ -1,5 +1,5 @@
 /* See stages.h: the key "steady", the outputs that it defines, and the systems that it refuses. */
-#include "common/model/builder/stages.h"
+#include "common/model/builder/search/stages.h"
 
 #include "common/model/analysis/fingerprint.h"
 #include "common/model/analysis/period.h"

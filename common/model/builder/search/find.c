@@ -1,5 +1,5 @@
 /* See stages.h: the keys "find" and "such_that". */
-#include "common/model/builder/stages.h"
+#include "common/model/builder/search/stages.h"
 
 #include <string.h>
 

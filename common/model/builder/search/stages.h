@@ -1,5 +1,5 @@
-#ifndef COMMON_MODEL_BUILDER_STAGES_H
-#define COMMON_MODEL_BUILDER_STAGES_H
+#ifndef COMMON_MODEL_BUILDER_SEARCH_STAGES_H
+#define COMMON_MODEL_BUILDER_SEARCH_STAGES_H
 
 #include "common/model/builder/builder.h"
 #include "common/model/builder/search_text.h"

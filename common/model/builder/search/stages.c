@@ -1,6 +1,6 @@
 /* See stages.h. The builder's model keeps the job's initial conditions. In the stages of a steady
  * or a carried state, hidden parameters replace them. */
-#include "common/model/builder/stages.h"
+#include "common/model/builder/search/stages.h"
 
 #include "common/model/compact.h"
 #include "common/model/sample.h"

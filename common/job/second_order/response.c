@@ -2,7 +2,7 @@
  * rules that only this form has. */
 #include "common/job/system.h"
 
-#include "common/job/hill.h"
+#include "common/job/second_order/hill.h"
 #include "common/model/analysis/period.h"
 #include "common/model/analysis/period_guess.h"
 #include "common/model/sample.h"

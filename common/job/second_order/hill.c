@@ -1,5 +1,5 @@
 /* See hill.h. */
-#include "common/job/hill.h"
+#include "common/job/second_order/hill.h"
 
 #include "common/model/hill_form/layout.h"
 #include "common/job/internal.h"
