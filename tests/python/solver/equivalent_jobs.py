@@ -1,0 +1,130 @@
+"""Small random jobs, and extensions that change their numerical method but not their solution."""
+
+END = 12
+SYSTEMS = [  # each has the parameter p and the input u
+    ({"x": "y", "y": "-p*x - 0.2*y + u"}, {"x": 1, "y": 0}),
+    ({"x": "-p*x + y", "y": "-0.5*y + u"}, {"x": 0, "y": 1}),
+    ({"x": "x - x^3/3 - y + u", "y": "0.1*p*(x + 0.7 - 0.8*y)"}, {"x": -1, "y": 1}),
+    ({"x": "x*(p - y)", "y": "y*(x - 1) + u"}, {"x": 2, "y": 0.5}),
+    # x decays by many digits, and returns.
+    ({"x": "4*p*(T - 6)*x*(1 - x)", "y": "x - y + u"}, {"x": 0.5, "y": 0}),
+    ({"x": "y^2/(1 + y^2) - p*x", "y": "1 - y + u"}, {"x": 0, "y": 0}),
+    ({"x": "y", "y": "-p*sin(x) - 0.3*y + u"}, {"x": 2.5, "y": 0}),
+    ({"x": "y", "y": "p*(1 - x^2)*y - x + u"}, {"x": 0.1, "y": 0}),
+    ({"x": "1/(1 + exp(-8*p*(y - 0.5))) - x", "y": "0.8 - x*y + u"}, {"x": 0.1, "y": 0.1}),
+    (
+        {"x": "re(z) - x", "y": "im(z) - 0.5*y + u", "z": "(1 + p*i)*z - z^2*conj(z) + 0.1*y"},
+        {"x": 0, "y": 0, "z": "0.2 + 0.1*i"},
+    ),
+]
+# T is the time since the start, also in a backward integration.
+INPUTS = [
+    "0",
+    "sin(3*T)",
+    "step(T - 3)",
+    "(T < 4)",
+    "(T > 2*p)*(T < 2*p + 0.5)",
+    "50*exp(-((T - 5)/0.01)^2)",
+    "300/(1 + ((T - 7)/0.001)^2)",
+    "where(T > 2, 1000*exp(-1000*(T - 2)), 0)",
+    "where(T > 4, 1e6*(T - 4)*exp(-1000*(T - 4)), 0)",
+    "(mod(T, 3) < 1)",
+    "(sin(2*T) > 0.9)",
+    "5*sin(T/2)^200",
+    "max(T - 5, 0)/5",
+    "abs(sin(T))",
+    "max(x - 0.4, 0)/4",
+    "1 + tanh((T - 6)/0.001)",
+    "W(t)",
+]
+TABLE = {
+    "table": {"t": [0, 3, 3.001, 3.002, 8, END], "w": [0, 0, 200, 0, 1, 0]},
+    "interpolation": "linear",
+}
+EVENTS = [
+    {"dose": {"every": 2.5, "set": {"y": "y + 0.5"}}},
+    {"kick": {"at": [1, 6], "set": {"y": "y/2 + 0.2*p"}}},
+    {"drop": {"when": "x > 0.6", "set": {"x": "x/2"}}},
+    {"halt": {"when": "y > 1.3", "stop": True}},
+]
+OUTPUTS = [
+    "x(end)",
+    "y(end)",
+    "x(6)",
+    "log(abs(x(6)))",
+    "y",
+    "x*y",
+    "max(y)",
+    "max(x^2 + y^2)",
+    "min(x, t > 1)",
+    "mean(x*y)",
+    "mean(y, 2 < t < 9)",
+    "first(y > 1.1)",
+    "last(x > 0.3)",
+    "count(x > 0.3)",
+    "argmax(y)",
+    "section(y, x > 0.3, 2)",
+]
+TOLERANCES = [1e-3, 1e-4, 1e-5, 1e-6, 1e-7, 1e-9, 1e-10]
+
+FAST_RATES = [1e6, 1e7, 1e9]
+# An explicit step is stable up to a rate times step size of about 10, so it would need over a
+# million steps. A stiff extension that finishes within this limit has taken implicit steps.
+STIFF_STEPS_MAX = 50_000
+
+
+def write_equations(rates, is_backward):
+    return [f"{x}' = -({f})" if is_backward else f"{x}' = {f}" for x, f in rates.items()]
+
+
+def draw_job(rng):
+    (rates, start), u = rng.choice(SYSTEMS), rng.choice(INPUTS)
+    is_backward = rng.random() < 0.2
+    first, last = (END, 0) if is_backward else (0, END)
+    job = {
+        "equations": write_equations(rates, is_backward),
+        "start": start,
+        "let": {"u": u, "T": f"{END} - t" if is_backward else "t"},
+        "t": {"from": first, "to": last, "count": rng.choice([7, 7, 50])},
+        "grid": {"p": [0.5, 1, rng.choice([2, round(rng.uniform(1.1, 2), 3)])]},
+        "output": {f"o{k}": text for k, text in enumerate(rng.sample(OUTPUTS, rng.randint(1, 2)))},
+    }
+    if rng.random() < 0.4:
+        job["events"] = rng.choice(EVENTS)
+    if u == "W(t)":
+        job["data"] = {"W": TABLE}
+    return job
+
+
+def extend(job, rates, start):
+    """Adds variables, and an output that reads the first of them."""
+    name = next(iter(rates))
+    return job | {
+        "equations": job["equations"] + write_equations(rates, job["t"]["to"] == 0),
+        "start": job["start"] | start,
+        "output": job["output"] | {f"extra_{name}": f"{name}(end)"},
+    }
+
+
+def add_follower(job, rng):
+    rates = {"s": f"{rng.choice(FAST_RATES)}*(1 + x^2 - s)"}
+    return extend(job, rates, {"s": 1}) | {"max_steps": STIFF_STEPS_MAX}
+
+
+def add_ring(job, rng, sizes=(8, 12, 20, 30, 62, 62, 120, 298)):
+    size = rng.choice(sizes)
+    rates = {f"r{j}": f"r{(j - 1) % size} - r{j} - 0.01*r{j}^3" for j in range(size)}
+    return extend(job, rates, {f"r{j}": 1 + j % 3 for j in range(size)})
+
+
+def add_dense_network(job, rng):
+    size = rng.choice([8, 16, 24])
+    rates = {}
+    for j in range(size):
+        row = " + ".join(f"{rng.uniform(-1, 1) / size:.4f}*n{k}" for k in range(size))
+        rates[f"n{j}"] = f"tanh(0.5 + {row}) - n{j}"
+    return extend(job, rates, {f"n{j}": 0.1 * (1 + j % 5) for j in range(size)})
+
+
+def add_stiff_ring(job, rng):
+    return add_follower(add_ring(job, rng, sizes=(10, 20, 40)), rng)
