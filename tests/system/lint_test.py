@@ -9,7 +9,7 @@ import unittest
 from pathlib import Path
 
 ROOT = Path(__file__).parents[2]
-COPIED = ["tests/lint", ".clang-format", ".clang-tidy", "pyproject.toml", "CMakePresets.json",
+COPIED = ["tests/lint", "tests/lint_cache.py", ".clang-format", ".clang-tidy", "pyproject.toml", "CMakePresets.json",
           "client/page/.eslintrc.json", "client/page/jsconfig.json"]
 GOOD_C = "int main(void)\n{\n    return 0;\n}\n"
 BAD_HEADER = "static inline int same(int x)\n{\n    return x - x;\n}\n"
@@ -27,7 +27,7 @@ class Lint(unittest.TestCase):
         self.write("old.c", "int main(void){return 0;}\n")
         self.write("old.h", BAD_HEADER)
         self.write("old.sh", BAD_SHELL)
-        self.write("tests/lint-exempt", "# comment\nold.c\nold.h\nold.sh\ntests/lint\n")
+        self.write("tests/lint-exempt", "# comment\nold.c\nold.h\nold.sh\ntests/lint\ntests/lint_cache.py\n")
 
     def write(self, name, text):
         (self.tree / name).parent.mkdir(parents=True, exist_ok=True)
@@ -87,6 +87,61 @@ class Lint(unittest.TestCase):
                                      "target_compile_definitions(v${width} PRIVATE WIDTH=${width})\nendforeach()\n")
         self.write("kernel.c", f"#if WIDTH == 2\n{BAD_HEADER}#endif\n")
         self.assertIn("misc-redundant-expression", self.lint(status=1))
+
+    def prepare_cache(self):
+        """Returns the environment of an empty cache, for a tree in which src/new.c passes."""
+        self.write("CMakeLists.txt", "project(small C)\nset(CMAKE_EXPORT_COMPILE_COMMANDS ON)\n"
+                                     "include_directories(.)\nadd_executable(new src/new.c)\n")
+        self.write("old.h", '#include "divisor.h"\n')
+        self.write("divisor.h", "#ifndef DIVISOR\n#define DIVISOR 1\n#endif\n")
+        self.write("src/new.c", '#include "old.h"\n\nint __count; // NOLINT\n\n' + GOOD_C.replace("0", "77 / DIVISOR"))
+        self.write("src/alone.h", '#include "old.h"\n\nextern int numbers[DIVISOR - 1];\n')
+        return {"XDG_CACHE_HOME": self.enterContext(tempfile.TemporaryDirectory())}
+
+    def test_the_cache_passes_no_changed_file(self):
+        cache = self.prepare_cache()
+        files = "src/new.c", "src/alone.h"
+        self.lint(*files, status=0, **cache)
+        both = ["DivideZero", "negative size"]
+        changes = [
+            ("src/new.c", " // NOLINT", "", ["reserved-identifier"]),
+            ("divisor.h", "1", "0", both),
+            ("src/old.h", "", "#define DIVISOR 0\n", both),  # hides the other old.h
+            ("CMakeLists.txt", "add_exe", "add_compile_definitions(DIVISOR=0)\nadd_exe", both),
+            ("old.h", "divisor.h", "absent.h", ["file not found"]),
+            (".clang-tidy", "-readability-magic", "readability-magic", ["magic-numbers"]),
+            ("src/.clang-tidy", "", "InheritParentConfig: true\nChecks: '*-magic-numbers'\n", ["magic-numbers"]),
+        ]
+        for name, old, new, findings in changes:
+            original = (self.tree / name).read_text() if old else ""
+            self.write(name, original.replace(old, new))
+            with self.subTest(name):
+                output = self.lint(*files, status=1, **cache)
+                self.assertEqual([x for x in findings if x in output], findings)
+            if old:
+                self.write(name, original)
+            else:
+                (self.tree / name).unlink()
+        self.assertEqual(len(list(Path(cache["XDG_CACHE_HOME"]).glob("*/*/*"))), 4)  # alone.h passed twice more
+
+    def test_the_cache_serves_other_clones_but_not_other_linters(self):
+        env = self.prepare_cache()
+        tools, real = Path(env["XDG_CACHE_HOME"]), Path(shutil.which("clang-tidy-19")).resolve()
+        for name in "clang", "clang-scan-deps":
+            (tools / name).symlink_to(real.with_name(name))
+        linter = tools / "clang-tidy-19"
+        linter.write_text(f'#!/bin/sh\necho "$@" >>"{tools}/calls"\nexec {real} "$@"\n')
+        linter.chmod(0o755)
+
+        def count_runs():
+            self.lint("src/new.c", "src/alone.h", status=0, PATH=f"{tools}:{os.environ['PATH']}", **env)
+            return (tools / "calls").read_text().count(" src/")
+
+        self.assertEqual(count_runs(), 2)
+        self.tree = shutil.copytree(self.tree, tools / "clone", ignore=shutil.ignore_patterns("build"))
+        self.assertEqual(count_runs(), 2)
+        linter.write_text(linter.read_text() + "# another version\n")
+        self.assertEqual(count_runs(), 4)
 
     def test_exempt_files_and_untyped_tests_pass(self):
         self.write("new.c", '#include "old.h"\n\n' + GOOD_C)
