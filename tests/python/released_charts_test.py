@@ -16,10 +16,11 @@ sys.path.insert(0, str(Path(__file__).parents[1] / "system"))
 from kinds import ARCHIVES, assert_within_errors, read_arrays, unpack
 
 
-def assert_agree(old, new):
+def assert_agree(old, new, part=...):
     assert list(old) == list(new)
     for name in old:
-        assert_within_errors(old[name], old.error[name], new[name], new.error[name], name)
+        values, errors = np.asarray(old[name])[part], np.asarray(old.error[name])[part]
+        assert_within_errors(values, errors, new[name], new.error[name], name)
 
 
 class Released(unittest.TestCase):
@@ -52,12 +53,15 @@ class Released(unittest.TestCase):
 
     def check_saved_charts(self, folder, kind):
         solved_job = solved = None
+        # The points of "pieces" are slow by design. system/released_kinds_test.py solves them all.
+        part = [0, 200, 447, -1] if kind == "pieces" else ...
         for path in f"charts/{kind}.nc", f"runs/{kind}", f"charts/{kind}":
             chart = hs.load(folder / path)
             self.assert_whole(chart, folder, kind)
             if chart.job != solved_job:
-                solved_job, solved = chart.job, hs.solve(chart.job, threads=1)
-            assert_agree(chart, solved)
+                axes = {} if part is ... else {"v": chart.axes["v"][part]}
+                solved_job, solved = chart.job, hs.solve(chart.job, threads=1, **axes)
+            assert_agree(chart, solved, part)
         with self.assertRaises(FileNotFoundError):
             hs.load(folder / f"runs/{kind}-half")
 
