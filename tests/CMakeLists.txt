@@ -8,6 +8,7 @@ endif()
 include(suites.cmake)
 include(libraries.cmake)
 include(fewer.cmake)
+include(sanitized_python.cmake)
 if(HILLSWEEP_SANITIZE AND NOT HILLSWEEP_FUZZ)
     include(unoptimised.cmake)
 endif()
@@ -105,13 +106,15 @@ target_link_options(faulty_worker PRIVATE
 file(GLOB_RECURSE PYTHON_TESTS CONFIGURE_DEPENDS python/*_test.py)
 foreach(source ${PYTHON_TESTS})
     name_test(name ${source} "${PYTHON_TESTS}")
-    if(HILLSWEEP_SANITIZE) # python itself has none
+    select_python_suite(is_selected ${name} ${source})
+    if(NOT is_selected)
         continue()
     endif()
-    add_python_suite(system.python.${name} ${source})
+    add_python_suite(system.python.${name} ${source} ${PRELOAD_OPTIONS})
     set_tests_properties(system.python.${name} PROPERTIES ENVIRONMENT
         "PYTHONPATH=${CMAKE_BINARY_DIR}/python;HILLSWEEP_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
-    set_property(TEST system.python.${name} APPEND PROPERTY ENVIRONMENT ${FEWER_${name}})
+    set_property(TEST system.python.${name} APPEND PROPERTY ENVIRONMENT
+                 "${LEAKS}" HILLSWEEP_SLOW=${SLOW} ${FEWER_${name}})
 endforeach()
 
 file(GLOB_RECURSE SYSTEM_TESTS CONFIGURE_DEPENDS system/*_test.py)

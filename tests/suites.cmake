@@ -17,8 +17,9 @@ function(name_test result source all_sources)
     set(${result} ${name} PARENT_SCOPE)
 endfunction()
 
+# Further arguments are options of run_unittest.
 function(add_python_suite name source)
-    add_test(NAME ${name} COMMAND ${HILLSWEEP_TEST_PYTHON} ${RUN_UNITTEST} ${source})
+    add_test(NAME ${name} COMMAND ${HILLSWEEP_TEST_PYTHON} ${RUN_UNITTEST} ${ARGN} ${source})
     set_tests_properties(${name} PROPERTIES SKIP_RETURN_CODE 77)
 endfunction()
 

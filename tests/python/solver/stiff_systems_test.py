@@ -3,6 +3,7 @@
 Steps that stall would take minutes in all of them.
 """
 
+import os
 import signal
 import unittest
 import warnings
@@ -12,7 +13,8 @@ import numpy as np
 from numpy.testing import assert_array_equal, assert_array_less
 
 K = np.linspace(0.5, 2, 8)
-KILL_AFTER_S = 30  # of processor time: SIGVTALRM has no handler, so it ends a test that hangs
+# Processor time. SIGVTALRM has no handler, so it ends a test that hangs.
+KILL_AFTER_S = 30 * int(os.environ.get("HILLSWEEP_SLOW", "1"))
 
 
 def solve(equations, start, end, output, k=K, **keys):
