@@ -11,7 +11,7 @@
 
 struct milestone_counter {
     uint64_t count;
-    double partial; /* as in struct progress, at the last yield; 0 if it was not reported */
+    double partial; /* as in struct progress, as last reported for these points_done; or 0 */
     size_t points_done;
     uint64_t repeats; /* consecutive yields that reported the same position */
 };

@@ -37,6 +37,7 @@ struct workspace {
     struct search_context context;
     struct search_points points;
     struct line line[GROUP_LINES];
+    double weight[SEARCH_STAGES];
     struct range_search *range; /* exactly one of these three exists */
     struct guess_search *guess;
     struct carry *carry;
@@ -128,17 +129,14 @@ static int set_up(const struct model_problem *problem, void **shared, struct err
     return 0;
 }
 
-/* Assumes typical numbers of iterations. */
-static double predict_cost_ns(const void *shared)
+/* Returns the cost of a point, given that of a trial of each stage in any unit. Assumes typical
+ * numbers of iterations. */
+static double sum_trials(const struct model *owner, const double ns[SEARCH_STAGES])
 {
-    enum { NEWTON_STEPS = 6, REFINEMENTS = 15, TRIAL_NS = 300 };
-    const struct shared *s = shared;
-    const struct model_search *search = s->problem->model->search;
-    double ns[SEARCH_STAGES];
-    for (size_t k = 0; k < SEARCH_STAGES; k++)
-        ns[k] = s->plan[k] != NULL ? TRIAL_NS + s->problem->planner->point_cost_ns(s->plan[k]) : 0;
+    enum { NEWTON_STEPS = 6, REFINEMENTS = 15 };
+    const struct model_search *search = owner->search;
     if (search_carries_state(search))
-        return CARRY_COPIES * ns[SEARCH_RESULTS];
+        return (owner->has_local_control ? 1 : CARRY_COPIES) * ns[SEARCH_RESULTS];
     const bool is_steady = search->steady.kind != STEADY_NONE;
     const double unknowns = (double)(is_steady ? search->state_count : search->find.count);
     const double steady = ns[SEARCH_TRANSIENT] + (NEWTON_STEPS + unknowns) * ns[SEARCH_SHOOTING];
@@ -147,6 +145,28 @@ static double predict_cost_ns(const void *shared)
         return results + (NEWTON_STEPS + unknowns) * ns[SEARCH_CONDITIONS];
     return results +
            (REFINEMENTS + (double)search->find.scan_count / 2) * (steady + ns[SEARCH_CONDITIONS]);
+}
+
+static double predict_cost_ns(const void *shared)
+{
+    enum { TRIAL_NS = 300 };
+    const struct shared *s = shared;
+    double ns[SEARCH_STAGES];
+    for (size_t k = 0; k < SEARCH_STAGES; k++)
+        ns[k] = s->plan[k] != NULL ? TRIAL_NS + s->problem->planner->point_cost_ns(s->plan[k]) : 0;
+    return sum_trials(s->problem->model, ns);
+}
+
+/* Returns the rough cost of a trial relative to one integration, for reports of progress. The
+ * planner's estimate would solve trial points. */
+static double weigh_trial(const struct shared *s, enum search_stage stage)
+{
+    const double algebraic = 1e-3, transient = 30;
+    if (s->model[stage] == NULL)
+        return 0;
+    if (stage == SEARCH_TRANSIENT && s->problem->model->search->steady.has_transient)
+        return transient;
+    return s->model[stage]->observable_count == 0 ? algebraic : 1;
 }
 
 /* ---- a workspace ---- */
@@ -161,10 +181,12 @@ static void *create_workspace(const void *shared, enum isa isa)
                                  .tolerance = owner->tolerance,
                                  .accuracy = fmin(owner->tolerance, ACCURACY_MAX),
                                  .has_local_control = owner->has_local_control};
-    for (size_t k = 0; k < SEARCH_STAGES; k++)
+    for (enum search_stage k = 0; k < SEARCH_STAGES; k++) {
+        w->weight[k] = weigh_trial(s, k);
         if (s->model[k] != NULL)
-            c->stage[k] =
-                stage_create(s->model[k], s->problem->planner, s->plan[k], isa, &c->progress);
+            c->stage[k] = stage_create(s->model[k], s->problem->planner, s->plan[k], isa,
+                                       &c->progress, w->weight[k]);
+    }
     const size_t fitting =
         1 + GROUP_BYTES / sizeof(struct ball) / stage_count_values(c->stage[SEARCH_RESULTS]);
     c->capacity = fitting < GROUP_LINES ? fitting : GROUP_LINES;
@@ -274,7 +296,11 @@ static void store_points(struct workspace *w, struct point_table *t, size_t posi
 
 static int solve_lines(struct workspace *w, struct point_table *t)
 {
+    struct stage_progress *progress = &w->context.progress;
+    progress->points = (double)w->points.count;
+    progress->expected_work = progress->points * sum_trials(t->model, w->weight);
     for (size_t position = 0; load_points(w, t, position); position++) {
+        progress->work = 0;
         search_points_prepare(&w->points, w->context.search->at.unknown);
         if (w->context.progress.is_stopped)
             return -1;
@@ -294,7 +320,7 @@ static int solve_lines(struct workspace *w, struct point_table *t)
 static int solve(void *workspace, struct point_table *points, const struct progress *progress)
 {
     struct workspace *w = workspace;
-    w->context.progress = (struct stage_progress){*progress, false};
+    w->context.progress = (struct stage_progress){.progress = *progress};
     for (size_t first = 0; first < points->count;) {
         for (w->points.count = 0; first < points->count && w->points.count < w->context.capacity;) {
             w->line[w->points.count] = find_line(&w->context.search->carry, points, first);

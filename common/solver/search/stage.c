@@ -18,6 +18,8 @@ struct stage {
     const struct method *method;
     void *workspace;
     struct stage_progress *progress;
+    double weight;
+    double partial; /* of the batch, as in struct progress; NaN if the method has not reported it */
     struct point_table table;
     struct point_times *times;
     struct stage_output *output;
@@ -60,10 +62,10 @@ static size_t choose_capacity(const struct stage *s)
 }
 
 struct stage *stage_create(const struct model *m, const struct method *method, const void *shared,
-                           enum isa isa, struct stage_progress *progress)
+                           enum isa isa, struct stage_progress *progress, double weight)
 {
     struct stage *s = mem_alloc(1, sizeof *s);
-    *s = (struct stage){.model = m, .method = method, .progress = progress};
+    *s = (struct stage){.model = m, .method = method, .progress = progress, .weight = weight};
     s->workspace = method->workspace_create(shared, isa);
     s->times = point_times_create(m, 1);
     compile_outputs(s);
@@ -176,13 +178,33 @@ static struct trial_result collect_result(struct stage *s, size_t point)
 
 /* ---- batches ---- */
 
+/* Returns the finished fraction of a search that has done x times its expected work. A hyperbola
+ * continues the straight line, so that a longer search still advances but never reaches 1. */
+static double estimate_fraction(double x)
+{
+    return x < 0.75 ? x : 1 - 0.0625 / (x - 0.5);
+}
+
+static int report_progress(void *arg, size_t trials_done)
+{
+    struct stage *s = arg;
+    struct stage_progress *p = s->progress;
+    const double work = p->work + s->weight * ((double)trials_done + s->partial);
+    if (p->progress.partial != NULL && !isnan(work))
+        *p->progress.partial = p->points * estimate_fraction(work / p->expected_work);
+    s->partial = NAN;
+    return progress_repeat(&p->progress, 0);
+}
+
 static void solve_batch(struct stage *s, size_t count, trial_store_fn *store, void *arg)
 {
     struct stage_progress *p = s->progress;
-    const struct progress waiting = progress_waiting(&p->progress);
+    const struct progress trials = {.yield = report_progress, .arg = s, .partial = &s->partial};
     point_table_reset(&s->table, count);
-    p->is_stopped = progress_repeat(&p->progress, 0) != 0 ||
-                    s->method->solve(s->workspace, &s->table, &waiting) != 0;
+    s->partial = 0;
+    p->is_stopped =
+        report_progress(s, 0) != 0 || s->method->solve(s->workspace, &s->table, &trials) != 0;
+    p->work += s->weight * (double)count;
     if (p->is_stopped)
         return;
     const struct evaluator_inputs in = point_table_inputs(&s->table, 0);

@@ -16,6 +16,9 @@ struct ball {
 struct stage_progress {
     struct progress progress;
     bool is_stopped;
+    /* The points of a group finish together, so their progress is estimated from their trials. */
+    double points;
+    double work, expected_work; /* sums of the weights of trials */
 };
 
 /* Borrowed for the duration of the callback. */
@@ -33,9 +36,10 @@ typedef void trial_store_fn(void *arg, size_t trial, const struct trial_result *
 
 struct stage;
 
-/* Borrows all arguments; `shared` is the method's setup of the model. Returns owned. */
+/* Borrows all arguments; `shared` is the method's setup of the model, and `weight` the relative
+ * cost of a trial. Returns owned. */
 struct stage *stage_create(const struct model *m, const struct method *method, const void *shared,
-                           enum isa isa, struct stage_progress *progress);
+                           enum isa isa, struct stage_progress *progress, double weight);
 void stage_destroy(struct stage *s);
 
 /* The number of values of all outputs. */
