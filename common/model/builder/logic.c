@@ -82,6 +82,34 @@ int logic_read_event(struct builder *b, const struct model_text *when)
 
 /* ---- outputs ---- */
 
+static node_id multiply_pairwise(struct expr_graph *g, const node_id *factor, size_t count)
+{
+    if (count == 1)
+        return *factor;
+    const node_id earlier = multiply_pairwise(g, factor + count / 2, count - count / 2);
+    return node_mul(g, earlier, multiply_pairwise(g, factor, count / 2));
+}
+
+/* Returns the same truth value with each chain of "and" or "or" as a balanced tree. A comparison
+ * then enters a logarithmic number of nodes, which find_influence must copy. */
+static node_id balance_truth(struct expr_graph *g, node_id truth)
+{
+    struct expr_node x = g->node[truth];
+    if (x.op != NODE_MUL)
+        return x.op == NODE_SUB ? node_sub(g, x.a, balance_truth(g, x.b)) : truth;
+    struct buf factors = {0}; /* from the last to the first */
+    for (; x.op == NODE_MUL; x = g->node[truth]) {
+        buf_add(&factors, &(node_id){balance_truth(g, x.b)}, sizeof truth);
+        truth = x.a;
+        while (g->node[truth].op == NODE_SUB && g->node[g->node[truth].b].op == NODE_SUB)
+            truth = g->node[g->node[truth].b].b; /* a double negation */
+    }
+    buf_add(&factors, &(node_id){balance_truth(g, truth)}, sizeof truth);
+    truth = multiply_pairwise(g, (const void *)factors.data, factors.len / sizeof truth);
+    buf_fini(&factors);
+    return truth;
+}
+
 /* Returns a node that is 0 unless the truth value depends on the sign of the margin. */
 static node_id find_influence(struct model *m, node_id truth, node_id margin)
 {
@@ -119,7 +147,7 @@ static struct distance find_nearer(struct expr_graph *g, struct distance a, stru
 static node_id make_signal(struct model *m, const struct condition *c)
 {
     struct expr_graph *g = &m->graph;
-    const node_id one = node_constant(g, 1);
+    const node_id one = node_constant(g, 1), balanced = balance_truth(g, c->truth);
     struct distance nearest = {one, node_constant(g, 0)};
     for (size_t i = 0; i < c->count; i++) {
         const node_id margin = c->comparison[i].margin;
@@ -129,7 +157,7 @@ static node_id make_signal(struct model *m, const struct condition *c)
         if (!is_needed)
             continue;
         const node_id side = node_apply(g, NODE_SIGN, margin, NODE_NONE);
-        const node_id matters = node_mul(g, side, find_influence(m, c->truth, margin));
+        const node_id matters = node_mul(g, side, find_influence(m, balanced, margin));
         nearest = find_nearer(g, nearest, (struct distance){node_mul(g, side, margin), matters});
     }
     const node_id size = node_where(g, nearest.matters, nearest.value, one);
