@@ -156,12 +156,13 @@ static bool fits_units(const struct cell *c)
 }
 
 /* A known unit must stand above a number. Below a comment, which may be a title, a single letter is
- * more likely a name. */
+ * more likely a name. Dashes below all of several names mean that no column has a unit. */
 static bool has_units(const struct named_header *h, const struct sample *s, const struct line *line)
 {
     const struct line *next = find_row(s, line->number);
     struct cells cells, row;
     bool has_unit = false;
+    size_t dashes = 0;
     cut_text(line, h->separator, &cells);
     if (next == NULL || cells_count_used(&cells) > cells_count_used(&h->names) ||
         (h->separator == SEPARATOR_BLANK && cells.count != h->width) ||
@@ -172,11 +173,12 @@ static bool has_units(const struct named_header *h, const struct sample *s, cons
         const struct cell *c = &cells.all[i];
         if (!fits_units(c))
             return false;
+        dashes += cell_is(c, "-");
         has_unit |= i < row.count && cell_kind(&row.all[i]) == CELL_NUMBER &&
                     cell_kind(c) == CELL_TEXT && names_may_be_unit(c) &&
                     (c->len > 1 || !h->is_comment);
     }
-    return has_unit;
+    return has_unit || (dashes > 1 && dashes == cells_count_used(&h->names));
 }
 
 /* ---- the search ---- */

@@ -22,6 +22,8 @@ READABLE = [
     "c [W/(m K)] m (kg)\n0.5 3\n0.25 7\n",
     "# 1:c 2:m\n0.5 3\n0.25 7\n",
     "c,m,k\n-,-,cells/mL\n0.5,3,1\n0.25,7,1\n",
+    "c,m\n-,-\n0.5,3\n0.25,7\n",
+    "c m\n- -\n0.5 3\n0.25 7\n",
     "c,m,c/m\n0.5,3,1\n0.25,7,1\n",
     '"c" "m"\n"1" 0.5 3\n"2" 0.25 7\n',  # R
     '"c"\t"m"\t"note"\n"1"\t0.5\t3\t""\n"2"\t0.25\t7\t""\n',
@@ -43,6 +45,8 @@ REFUSED = {
     "id,c,m,note\n!x,1,2\nB,3,4\n": "2: .*label begins with !",
     "id c m\nA 1 2\n%B 3 4\n": "3: .*label begins with %",
     "c,m\nn/a,n/a\n1,2\n": "2: .*missing",
+    "c,m\n1,2\n-,-\n3,4\n": "3: .*missing",
+    "c,m\n-,1\n3,4\n": "2: .*missing",
     "id,c,m\nA,-,-\nB,1,2\n": "2: .*missing",
     "c,m\n5 s,2 kg\n1,2\n": "2: .*not a finite number",
     "c,m\nn.d.,not a number\n1,2\n": "2: .*not a finite number",
