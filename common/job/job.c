@@ -172,6 +172,8 @@ size_t job_tile_points(const struct job *job, uint32_t tile)
 void job_add_warning(struct job *job, const char *text)
 {
     struct buf all = {0};
+    if (job->drive_warning != NULL && strstr(job->drive_warning, text) != NULL)
+        return;
     if (job->drive_warning != NULL)
         buf_printf(&all, "%s. ", job->drive_warning);
     buf_str(&all, text);

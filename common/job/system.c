@@ -281,7 +281,6 @@ static int build_model(struct job_reader *r, const struct json *output)
     const struct job_system *s = job->system;
     const struct json *root = json_parent(output);
     const struct json *v = json_string(output) ? output : skip_comments(json_first(output));
-    const struct model_text *faulty = NULL;
     const struct search_text *search = job->search != NULL ? &job->search->text : NULL;
     const size_t count = job->axis_count + (search != NULL ? search->find.count : 0);
     const char *parameters[JOB_AXES_MAX + FIND_UNKNOWNS_MAX];
@@ -313,11 +312,23 @@ static int build_model(struct job_reader *r, const struct json *output)
                                         .outputs = {outputs, job->output_count},
                                         .atol = s->atol,
                                         .tolerance = job->tolerance};
-    int rc =
-        model_build(&d, &job->model, &faulty, r->err) ? job_locate_refusal(r, root, faulty) : 0;
+    int rc = job_build_model(r, root, d, &job->model);
     for (size_t i = 0; i < s->data_count; i++)
         model_table_fini(&tables[i]);
     mem_free((struct model_text *)d.let.list);
+    return rc;
+}
+
+int job_build_model(struct job_reader *r, const struct json *root, struct model_description d,
+                    struct model **out)
+{
+    const struct model_text *faulty;
+    struct buf warning = {0};
+    d.warning = &warning;
+    const int rc = model_build(&d, out, &faulty, r->err) ? job_locate_refusal(r, root, faulty) : 0;
+    if (warning.len > 0)
+        job_add_warning(r->job, buf_text(&warning));
+    buf_fini(&warning);
     return rc;
 }
 

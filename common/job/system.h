@@ -55,6 +55,9 @@ void job_free_texts(struct model_texts texts);
 
 /* Builds job->model after the outputs have been read, and derives their lengths from it. */
 int job_build(struct job_reader *r, const struct json *output);
+/* Calls model_build, locates its refusal, and adds its warning to the job. */
+int job_build_model(struct job_reader *r, const struct json *root, struct model_description d,
+                    struct model **out);
 /* Moves the place of a refusal from within a text to the job's JSON. Returns -1. */
 int job_locate_refusal(struct job_reader *r, const struct json *root,
                        const struct model_text *faulty);

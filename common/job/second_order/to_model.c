@@ -338,16 +338,13 @@ static void description_fini(struct description *s)
 struct model *job_to_model(struct job_reader *r, const struct json *root, bool is_deferred)
 {
     struct description s = {.job = r->job};
-    const struct model_text *faulty;
     struct model *m;
     describe_job(&s);
     describe_drive(&s, root, is_deferred);
     set_origins(s.d.let, json_get(root, "let"));
     set_origins(s.d.outputs, json_get(root, "output"));
-    if (model_build(&s.d, &m, &faulty, r->err) == 0)
+    if (job_build_model(r, root, s.d, &m) == 0)
         m->has_unit_norm = true;
-    else
-        job_locate_refusal(r, root, faulty);
     description_fini(&s);
     return m;
 }

@@ -1,5 +1,6 @@
 /* See builder.h: what the trajectory provides. spectrum.c has the outputs of Floquet theory. */
 #include "common/model/builder/builder.h"
+#include "common/model/builder/brackets.h"
 
 #include "common/model/builder/logic.h"
 #include "common/model/sample.h"
@@ -128,8 +129,10 @@ int observables_parse_time(struct builder *b, struct expr_word w, struct expr_va
     struct expr_parser *p = &b->parser;
     const struct observable *dimension;
     struct expr_value time;
+    const char *open = p->at;
     if (parse_arguments(p, w, 1, &time) || parse_require_real(p, w.at, &time, "the time argument"))
         return -1;
+    brackets_warn(b, w, open, time.node.re);
     const struct observable *found = sample_observable(b->m, time.node.re);
     node_id t = found != NULL && found->kind == OBSERVE_END ? sample_end(b->m) : time.node.re;
     if (p->graph->node[t].op == NODE_TIME)
