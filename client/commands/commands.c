@@ -128,7 +128,8 @@ static const struct option_spec PLOT[] = {
      "the output to draw (default: the first), or its errors as NAME.error; repeat the option for "
      "several panels"},
     {"kind", 0, "KIND",
-     "the kind of figure: map, curves (one for each value of a short second axis) or histogram"},
+     "the kind of figure: map, curves (one for each value of a second axis, with all outputs in "
+     "one plot), band (the median and percentiles of these curves) or histogram"},
     {"log", 0, NULL,
      "use a logarithmic scale for the colour bar, or for the vertical axis of a curve or section"},
     {"linear", 0, NULL, "use a linear scale (by default, the scale is chosen from the values)"},
@@ -348,7 +349,8 @@ static const struct command COMMANDS[] = {
      "its last time, or at the time that you give as t=NUMBER.\n\nA --size in mm, cm or in makes a "
      "figure for print, with an 8-point font and no title unless --title is given. --title '' "
      "removes the title from any figure.\n\nA job with \"points\" gives a scatter plot over its "
-     "first two columns, or over the one or two columns whose names you give as arguments.\n",
+     "first two columns, or over the one or two columns whose names you give as arguments. Its "
+     "time series are drawn against time, unless you name a column or a time.\n",
      PLOT, 1, 2 + JOB_GRID_AXES_MAX, command_plot},
     {"explore", "JOB.json|DIR", "write an interactive web page that solves the job in a browser",
      "  hillsweep explore strutt.json             write strutt.html and open it\n  hillsweep "

@@ -1,6 +1,7 @@
 /* plot: fields of a job or of a folder as a picture. It shows what there is, also of a job that is
  * still running. */
 #include "client/plot/stability.h"
+#include "client/plot/band.h"
 #include "client/plot/chart.h"
 #include "client/plot/family.h"
 #include "client/plot/figure.h"
@@ -29,11 +30,11 @@
 /* The picture of one field. */
 struct panel {
     struct frame_page page;
-    double *values; /* of all points, for lines or a histogram; else NULL */
+    double *values; /* of all points, for a single line or a histogram; else NULL */
     float *errors;  /* of these; NULL where there are none */
     bool *is_unstable; /* of the points of its lines; may be NULL */
     struct line line;
-    struct family family;
+    struct band band;
     struct histogram histogram;
     struct section_figure section; /* if the field is one */
     struct raster raster;
@@ -56,6 +57,7 @@ struct plot {
     struct shade_wish wish;
     struct view view;
     struct panel *panels; /* one for each field of points */
+    struct family *families; /* the same; used if the view has a family */
     struct contour boundary;
     const char *boundary_label;
 };
@@ -118,8 +120,17 @@ static bool is_section(const struct plot *p, size_t k)
 /* Whether lines or bars show the values, instead of colours. */
 static bool has_value_axis(const struct plot *p)
 {
-    return view_only_axis(&p->view) || p->view.kind == PLOT_CURVES ||
-           p->view.kind == PLOT_HISTOGRAM;
+    return view_only_axis(&p->view) || view_has_family(&p->view) || p->view.kind == PLOT_HISTOGRAM;
+}
+
+static size_t count_plots(const struct plot *p)
+{
+    return p->view.is_overlay ? 1 : p->points.count;
+}
+
+static size_t count_fields_per_plot(const struct plot *p)
+{
+    return p->view.is_overlay ? p->points.count : 1;
 }
 
 /* --- reading --------------------------------------------------------------------------------- */
@@ -149,6 +160,9 @@ static int read_field(struct plot *p, size_t k, uint64_t first, size_t count, co
         return -1;
     raster_add(&panel->raster, all, (const double *)values->data,
                has_errors ? (const float *)errors->data : NULL, status, each);
+    if (view_has_family(&p->view))
+        family_add(&p->families[k], first * each, all, (const double *)values->data,
+                   (const float *)errors->data);
     if (panel->values)
         memcpy(panel->values + first * each, values->data, all * sizeof *panel->values);
     if (panel->errors)
@@ -219,8 +233,9 @@ static void make_line(const struct plot *p, struct panel *panel)
     line_fit(&panel->line, &panel->wish, &panel->shade);
 }
 
-static void choose_shade(const struct plot *p, struct panel *panel)
+static void choose_shade(const struct plot *p, size_t k)
 {
+    struct panel *panel = &p->panels[k];
     const struct raster *r = &panel->raster;
     if (p->view.kind == PLOT_HISTOGRAM) {
         histogram_init(&panel->histogram, panel->values, panel->errors, view_count(&p->view),
@@ -229,8 +244,14 @@ static void choose_shade(const struct plot *p, struct panel *panel)
         return;
     }
     if (p->view.kind == PLOT_CURVES) {
-        family_init(&panel->family, &p->view, panel->values, panel->errors, &panel->wish,
-                    &panel->shade);
+        if (k < count_plots(p))
+            family_fit(&p->families[k], count_fields_per_plot(p), &panel->wish, &panel->shade);
+        else
+            panel->shade = p->panels[0].shade;
+        return;
+    }
+    if (p->view.kind == PLOT_BAND) {
+        band_init(&panel->band, &p->families[k], &panel->wish, &panel->shade);
         return;
     }
     if (panel->values) {
@@ -250,9 +271,9 @@ static void choose_shade(const struct plot *p, struct panel *panel)
 static int dash_unstable(struct plot *p, size_t k, struct err *err)
 {
     struct panel *panel = &p->panels[k];
-    if (panel->values == NULL || p->view.kind == PLOT_HISTOGRAM)
+    if (!has_value_axis(p) || p->view.kind == PLOT_HISTOGRAM || p->view.kind == PLOT_BAND)
         return 0;
-    return unstable_mark_lines(p->view.kind == PLOT_CURVES ? panel->family.curves : &panel->line,
+    return unstable_mark_lines(p->view.kind == PLOT_CURVES ? p->families[k].curves : &panel->line,
                                &p->view, &p->points, k, &panel->is_unstable, err);
 }
 
@@ -267,6 +288,11 @@ static void write_size(const struct plot *p, char *out, size_t size)
     if (view_count(v) == 1 && is_section(p, 0))
         snprintf(out + len, size - (size_t)len, "%s crossings",
                  count_format(points_section_length(&p->points), a));
+    else if (p->families[0].stride > 1)
+        snprintf(out + len, size - (size_t)len, "%s of %s curves",
+                 count_format(p->families[0].count, a), count_format(v->q.cells.count, q));
+    else if (v->has_time_curves)
+        snprintf(out + len, size - (size_t)len, "%s curves", count_format(v->q.cells.count, q));
     else if (view_only_axis(v) || v->table.count > 0)
         snprintf(out + len, size - (size_t)len, "%s points", count_format(view_count(v), a));
     else
@@ -279,21 +305,25 @@ static void write_subtitle(const struct plot *p, size_t k)
     const struct job *job = p->source.job;
     struct panel *panel = &p->panels[k];
     const struct job_output *output = &job->outputs[p->points.fields[k]];
-    char points[5 * TEXT_MAX], tolerance[32], done[32] = "", failed[32] = "";
+    char points[5 * TEXT_MAX], tolerance[32], done[32] = "", failed[48] = "";
     uint64_t open = panel->raster.points[RASTER_NOT_DONE], all = view_count(&p->view);
     scale_label(job->tolerance, tolerance);
     write_size(p, points, sizeof points);
     if (open > 0) /* never "100 %" while a point is missing */
         snprintf(done, sizeof done, "  ·  %.0f %% done",
                  floor(100 * ((double)(all - open) / (double)all)));
-    bool has_legend = !panel->values || is_section(p, k);
+    bool has_legend = !has_value_axis(p) || is_section(p, k);
     if (!has_legend && panel->raster.points[RASTER_FAILED] > 0)
-        snprintf(failed, sizeof failed, "  ·  failed: %llu",
+        snprintf(failed, sizeof failed, "  ·  failed%s: %llu",
+                 p->view.has_time_curves ? " values" : "",
                  (unsigned long long)panel->raster.points[RASTER_FAILED]);
     bool at_time = !p->view.over_time && !is_section(p, k) && points_is_series(&p->points, k);
     char time[48];
     buf_printf(&panel->subtitle, "%s%s", p->points.is_error[k] ? "error of " : "", output->name);
-    if (strcmp(output->name, output->text) != 0 && strlen(output->text) <= FORMULA_MAX)
+    for (size_t i = 1; i < count_fields_per_plot(p); i++)
+        buf_printf(&panel->subtitle, ", %s", POINTS_LABEL(&p->points, i));
+    if (!p->view.is_overlay && strcmp(output->name, output->text) != 0 &&
+        strlen(output->text) <= FORMULA_MAX)
         buf_printf(&panel->subtitle, " = %s", output->text);
     if (at_time)
         buf_printf(&panel->subtitle, ", %s", view_time(&p->points, time));
@@ -312,7 +342,7 @@ static void write_title(const struct plot *p, size_t k)
     struct panel *panel = &p->panels[k];
     const char *usual = p->figure.paper ? "" : *job->name ? job->name : p->source.label;
     const char *title = k == 0 ? or_else(args_value(p->session->args, "title"), usual) : "";
-    if (p->figure.paper && p->points.count > 1)
+    if (p->figure.paper && count_plots(p) > 1)
         buf_printf(&panel->title, "(%c) ", (char)('a' + k % 26));
     buf_str(&panel->title, title);
 }
@@ -322,7 +352,7 @@ static size_t count_lines(const struct plot *p)
 {
     const char *title = args_value(p->session->args, "title");
     if (p->figure.paper)
-        return (title && *title) || p->points.count > 1;
+        return (title && *title) || count_plots(p) > 1;
     return title && !*title ? 0 : 2;
 }
 
@@ -356,12 +386,14 @@ static void name_map_axes(const struct plot *p, struct panel *panel, const char 
 static struct frame_names name_axes(const struct plot *p, size_t k)
 {
     const struct args *args = p->session->args;
-    const struct view_axis *only = has_value_axis(p) ? view_longer_axis(&p->view) : NULL;
+    const struct view_axis *only = has_value_axis(p) ? view_curve_axis(&p->view) : NULL;
     struct panel *panel = &p->panels[k];
     const char *x = label_of_name(only ? only->name : p->view.q.name, panel->names[0]);
     const char *y = only ? name_output(p, k) : label_of_name(p->view.a.name, panel->names[1]);
     if (!only && is_section(p, k))
         name_map_axes(p, panel, &x, &y);
+    if (p->view.is_overlay)
+        y = "value";
     if (p->view.kind == PLOT_HISTOGRAM) {
         x = y;
         y = "number of points";
@@ -396,8 +428,9 @@ static void draw_field(const struct plot *p, size_t k)
     else if (p->view.kind == PLOT_HISTOGRAM)
         histogram_draw(&panel->histogram, p->view.transposed, p->canvas, &panel->page, &names);
     else if (p->view.kind == PLOT_CURVES)
-        line_draw_family(panel->family.curves, &panel->family.legend, p->canvas, &panel->page,
-                         &names);
+        family_draw(&p->families[k], count_fields_per_plot(p), p->canvas, &panel->page, &names);
+    else if (p->view.kind == PLOT_BAND)
+        band_draw(&panel->band, p->canvas, &panel->page, &names);
     else if (panel->values)
         line_draw(&panel->line, p->canvas, &panel->page, &names);
     else
@@ -499,7 +532,7 @@ static int find_frontier(struct plot *p, struct err *err)
 static int open_canvas(struct plot *p, struct err *err)
 {
     const struct args *args = p->session->args;
-    return figure_parse(args_value(args, "size"), args_value(args, "dpi"), p->points.count,
+    return figure_parse(args_value(args, "size"), args_value(args, "dpi"), count_plots(p),
                         &p->figure, err) ||
                    canvas_open(p->kind, &p->figure.size, p->source.job->name, &p->picture,
                                &p->canvas, err)
@@ -512,7 +545,7 @@ static void open_panel(struct plot *p, size_t k)
     struct panel *panel = &p->panels[k];
     const struct axis *q = &p->view.q.cells, *a = &p->view.a.cells;
     bool transposed = p->view.transposed;
-    panel->page = figure_page(&p->figure, k);
+    panel->page = figure_page(&p->figure, p->view.is_overlay ? 0 : k);
     panel->page.lines = count_lines(p);
     panel->wish = p->wish;
     if (!p->points.is_error[k]) {
@@ -528,9 +561,12 @@ static void open_panel(struct plot *p, size_t k)
     size_t up = (size_t)(area.h * canvas_sharpness(p->canvas));
     raster_init(&panel->raster, q, a, transposed ? up : across, transposed ? across : up);
     panel->raster.is_scattered = p->view.table.count == 2;
-    if (has_value_axis(p))
+    bool has_errors = p->source.job->errors && !p->points.is_error[k];
+    if (view_has_family(&p->view))
+        family_init(&p->families[k], &p->view, name_output(p, k), has_errors);
+    else if (has_value_axis(p))
         panel->values = mem_alloc(view_count(&p->view), sizeof *panel->values);
-    if (panel->values && p->source.job->errors && !p->points.is_error[k])
+    if (panel->values && has_errors)
         panel->errors = mem_alloc(view_count(&p->view), sizeof *panel->errors);
 }
 
@@ -542,6 +578,7 @@ static int plot_fields(struct plot *p, struct err *err)
     if (view_open(&p->view, p->session, &p->points, err) || open_canvas(p, err))
         return -1;
     p->panels = mem_alloc(p->points.count, sizeof *p->panels);
+    p->families = mem_alloc(p->points.count, sizeof *p->families);
     for (size_t k = 0; k < p->points.count; k++)
         open_panel(p, k);
     say_unused_colours(p);
@@ -550,9 +587,11 @@ static int plot_fields(struct plot *p, struct err *err)
     if (read_points(p, err) || read_sections(p, err) || find_frontier(p, err))
         return -1;
     for (size_t k = 0; k < p->points.count; k++) {
-        choose_shade(p, &p->panels[k]);
+        choose_shade(p, k);
         if (dash_unstable(p, k, err))
             return -1;
+    }
+    for (size_t k = 0; k < count_plots(p); k++) {
         write_title(p, k);
         write_subtitle(p, k);
         draw_field(p, k);
@@ -573,7 +612,8 @@ static void free_panels(struct plot *p)
 {
     for (size_t k = 0; p->panels && k < p->points.count; k++) {
         raster_fini(&p->panels[k].raster);
-        family_fini(&p->panels[k].family);
+        family_fini(&p->families[k]);
+        band_fini(&p->panels[k].band);
         section_fini(&p->panels[k].section);
         free(p->panels[k].values);
         free(p->panels[k].errors);
@@ -582,6 +622,7 @@ static void free_panels(struct plot *p)
         buf_fini(&p->panels[k].subtitle);
     }
     free(p->panels);
+    free(p->families);
 }
 
 int command_plot(struct session *s, struct err *err)

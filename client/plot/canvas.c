@@ -187,6 +187,16 @@ void canvas_polygon(struct canvas *c, const struct contour_point *points, size_t
     libcairo.fill(c->cairo);
 }
 
+void canvas_clipped_polygon(struct canvas *c, const struct contour_point *points, size_t count,
+                            double x, double y, double w, double h, struct rgb colour)
+{
+    libcairo.save(c->cairo);
+    libcairo.rectangle(c->cairo, x, y, w, h);
+    libcairo.clip(c->cairo);
+    canvas_polygon(c, points, count, colour);
+    libcairo.restore(c->cairo);
+}
+
 void canvas_image(struct canvas *c, const struct rgb *pixels, size_t columns, size_t rows, double x,
                   double y, double w, double h)
 {

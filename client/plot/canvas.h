@@ -40,6 +40,8 @@ void canvas_frame(struct canvas *c, double x, double y, double w, double h, doub
                   struct rgb colour);
 void canvas_polygon(struct canvas *c, const struct contour_point *points, size_t count,
                     struct rgb colour);
+void canvas_clipped_polygon(struct canvas *c, const struct contour_point *points, size_t count,
+                            double x, double y, double w, double h, struct rgb colour);
 
 /* columns x rows pixels, the first row on top, stretched over the rectangle with hard edges. */
 void canvas_image(struct canvas *c, const struct rgb *pixels, size_t columns, size_t rows, double x,

@@ -1,71 +1,146 @@
-/* See family.h. */
+/* See family.h. Consecutive curves form groups, each of which has one colour. */
 #include "client/plot/family.h"
 
 #include "client/plot/label.h"
 #include "common/base/buf.h"
 
+#include <math.h>
+#include <string.h>
+
 /* The colour-blind safe palette of Okabe and Ito, with grey instead of its pale yellow. */
-static const struct rgb COLOURS[FAMILY_CURVES_MAX] = {
+static const struct rgb COLOURS[FAMILY_COLOURS] = {
     {0x00, 0x72, 0xb2}, {0xd5, 0x5e, 0x00}, {0x00, 0x9e, 0x73}, {0xcc, 0x79, 0xa7},
     {0xe6, 0x9f, 0x00}, {0x56, 0xb4, 0xe9}, {0x00, 0x00, 0x00}, {0x99, 0x99, 0x99},
 };
 
-/* Stores the curves one after another, each in the order of increasing x. */
-static void sort_points(struct family *family, const struct view *view, const double *values,
-                        const float *errors)
+/* More groups take their colours from a gradient. */
+enum { GRADIENT_ENTRIES = 5 }; /* in the legend */
+#define GRADIENT_END 0.9       /* the end of viridis is too pale for lines */
+
+void family_init(struct family *family, const struct view *view, const char *name, bool has_errors)
 {
-    const struct view_axis *along = view_longer_axis(view);
-    const size_t length = along->cells.count, curves = view_shorter_axis(view)->cells.count;
-    family->x = mem_alloc(length, sizeof *family->x);
-    family->y = mem_alloc(curves * length, sizeof *family->y);
-    family->errors = errors ? mem_alloc(curves * length, sizeof *errors) : NULL;
+    const struct view_axis *along = view_curve_axis(view);
+    const size_t members = view_member_axis(view)->cells.count, length = along->cells.count;
+    const bool is_sampled = view->has_time_curves && view->kind == PLOT_CURVES;
+    const size_t stride = is_sampled ? (members - 1) / FAMILY_SERIES_MAX + 1 : 1;
+    const size_t count = (members - 1) / stride + 1;
+    *family = (struct family){
+        .view = view,
+        .name = name,
+        .count = count,
+        .length = length,
+        .stride = stride,
+        .curves = mem_alloc(count, sizeof *family->curves),
+        .x = mem_alloc(length, sizeof *family->x),
+        .y = mem_alloc(count * length, sizeof *family->y),
+        .errors = has_errors ? mem_alloc(count * length, sizeof *family->errors) : NULL,
+        .rank = mem_alloc(length, sizeof *family->rank),
+    };
     for (size_t i = 0; i < length; i++) {
-        const size_t index = along->cells.order[i];
-        family->x[i] = along->values->values[index];
-        for (size_t k = 0; k < curves; k++) {
-            const size_t point = along == &view->q ? index * curves + k : k * length + index;
-            family->y[k * length + i] = values[point];
-            if (errors)
-                family->errors[k * length + i] = errors[point];
-        }
+        family->x[i] = along->values->values[along->cells.order[i]];
+        family->rank[along->cells.order[i]] = i;
     }
-}
-
-static void add_legend_entry(struct legend *legend, const struct view_axis *axis, size_t k)
-{
-    char name[LABEL_NAME_MAX];
-    struct buf text = {0};
-    buf_printf(&text, "%s = %.6g", label_of_name(axis->name, name), axis->values->values[k]);
-    legend_add(legend, LEGEND_LINE, COLOURS[k], buf_text(&text));
-    buf_fini(&text);
-}
-
-void family_init(struct family *family, const struct view *view, const double *values,
-                 const float *errors, const struct shade_wish *wish, struct shade *shade)
-{
-    const struct axis *along = &view_longer_axis(view)->cells;
-    const struct view_axis *members = view_shorter_axis(view);
-    *family = (struct family){0};
-    sort_points(family, view, values, errors);
-    struct line all = {.count = view_count(view), .y = values};
-    line_fit(&all, wish, shade);
-    for (size_t k = 0; k < members->cells.count; k++) {
+    for (size_t k = 0; k < count; k++)
         family->curves[k] = (struct line){
-            .count = along->count,
+            .count = length,
             .x = family->x,
-            .y = family->y + k * along->count,
-            .error = errors ? family->errors + k * along->count : NULL,
-            .x_scale = along->scale,
-            .y_scale = all.y_scale,
+            .y = family->y + k * length,
+            .error = has_errors ? family->errors + k * length : NULL,
+            .x_scale = along->cells.scale,
             .transposed = view->transposed,
         };
-        add_legend_entry(&family->legend, members, k);
-    }
 }
 
 void family_fini(struct family *family)
 {
+    mem_free(family->curves);
     mem_free(family->x);
     mem_free(family->y);
     mem_free(family->errors);
+    mem_free(family->rank);
+}
+
+void family_add(struct family *family, uint64_t first, size_t count, const double *values,
+                const float *errors)
+{
+    const size_t columns = family->view->a.cells.count;
+    const bool is_along_q = view_curve_axis(family->view) == &family->view->q;
+    for (size_t i = 0; i < count; i++) {
+        const size_t q = (size_t)((first + i) / columns), a = (size_t)((first + i) % columns);
+        const size_t member = is_along_q ? a : q, index = is_along_q ? q : a;
+        if (member % family->stride != 0)
+            continue;
+        const size_t at = member / family->stride * family->length + family->rank[index];
+        family->y[at] = values[i];
+        if (family->errors)
+            family->errors[at] = errors[i];
+    }
+}
+
+void family_fit(struct family *families, size_t count, const struct shade_wish *wish,
+                struct shade *shade)
+{
+    const size_t size = families->count * families->length;
+    double *values = mem_alloc(count * size, sizeof *values);
+    for (size_t i = 0; i < count; i++)
+        memcpy(values + i * size, families[i].y, size * sizeof *values);
+    struct line all = {.count = count * size, .y = values};
+    line_fit(&all, wish, shade);
+    mem_free(values);
+    for (size_t i = 0; i < count; i++)
+        for (size_t k = 0; k < families->count; k++)
+            families[i].curves[k].y_scale = all.y_scale;
+}
+
+/* A group is one curve or one family. The rows of a table have no order for a gradient to show. */
+static size_t choose_group_size(const struct family *families, size_t count)
+{
+    const bool are_many = count * families->count > FAMILY_COLOURS;
+    return are_many && (count > 1 || families->view->is_population) ? families->count : 1;
+}
+
+static struct rgb choose_colour(size_t group, size_t groups)
+{
+    if (groups <= FAMILY_COLOURS)
+        return COLOURS[group];
+    return colour_at(COLOUR_VIRIDIS, GRADIENT_END * (double)group / (double)(groups - 1));
+}
+
+static void fill_legend(struct legend *legend, const struct family *families, size_t count)
+{
+    const struct view_axis *axis = view_member_axis(families->view);
+    const size_t members = families->count, size = choose_group_size(families, count);
+    const size_t groups = count * members / size;
+    const size_t entries = groups <= FAMILY_COLOURS ? groups : GRADIENT_ENTRIES;
+    for (size_t i = 0; entries > 1 && i < entries; i++) {
+        const size_t group = i * (groups - 1) / (entries - 1), curve = group * size;
+        char name[LABEL_NAME_MAX];
+        struct buf text = {0};
+        if (count > 1)
+            buf_str(&text, families[curve / members].name);
+        if (size < members)
+            buf_printf(&text, "%s%s = %.6g", count > 1 ? ", " : "", label_of_name(axis->name, name),
+                       axis->values->values[curve % members * families->stride]);
+        legend_add(legend, LEGEND_LINE, choose_colour(group, groups), buf_text(&text));
+        buf_fini(&text);
+    }
+}
+
+void family_draw(const struct family *families, size_t count, struct canvas *canvas,
+                 const struct frame_page *page, const struct frame_names *names)
+{
+    const size_t members = families->count, curves = count * members;
+    const size_t size = choose_group_size(families, count);
+    const double opacity = fmin(1, 2 / sqrt((double)size)); /* shows the density of the curves */
+    struct legend legend = {0};
+    struct frame frame;
+    fill_legend(&legend, families, count);
+    line_open_frame(families->curves, &legend, canvas, page, names, &frame);
+    for (size_t k = 0; k < curves; k++)
+        line_stroke_errors(&families[k / members].curves[k % members], &frame,
+                           choose_colour(k / size, curves / size));
+    for (size_t k = 0; k < curves; k++)
+        line_stroke(&families[k / members].curves[k % members], &frame,
+                    choose_colour(k / size, curves / size), opacity);
+    frame_draw(&frame, names);
 }

@@ -5,12 +5,15 @@
 #include "client/plot/view.h"
 #include "common/job/search_keys.h"
 
+#include <math.h>
 #include <string.h>
 
 enum { CURVE_POINTS_MIN = 20 }; /* by default, a smaller grid is a map */
 
-static const char *const NAMES[] = {
-    [PLOT_MAP] = "map", [PLOT_CURVES] = "curves", [PLOT_HISTOGRAM] = "histogram"};
+static const char *const NAMES[] = {[PLOT_MAP] = "map",
+                                    [PLOT_CURVES] = "curves",
+                                    [PLOT_BAND] = "band",
+                                    [PLOT_HISTOGRAM] = "histogram"};
 
 int kind_parse(const struct args *args, enum plot_kind *out, struct err *err)
 {
@@ -20,9 +23,21 @@ int kind_parse(const struct args *args, enum plot_kind *out, struct err *err)
         if (strcmp(name, NAMES[kind]) == 0)
             *out = kind;
     if (name && *out == PLOT_DEFAULT)
-        return err_set(err, ERR_USAGE, "--kind must be map, curves or histogram, not \"%.60s\"",
-                       name);
+        return err_set(err, ERR_USAGE,
+                       "--kind must be map, curves, band or histogram, not \"%.60s\"", name);
     return 0;
+}
+
+bool kind_shows_population(const struct view *view, const struct args *args,
+                           const struct points *points, double time)
+{
+    if (view->table.count == 0 || view->table.is_named || !isnan(time) ||
+        points_section_length(points) > 0 || points_count_series(points) < points->count ||
+        points->source->job->time_axes != 0)
+        return false;
+    if (view->kind == PLOT_DEFAULT)
+        return !args_has(args, "colours") && !args_has(args, "clabel");
+    return view_has_family(view);
 }
 
 /* Returns an option that would lose or change its meaning if a map became curves, or NULL. */
@@ -60,23 +75,35 @@ static int refuse_kind(enum plot_kind kind, const char *reason, struct err *err)
     return err_hint(err, "omit --kind, or select another part of the results");
 }
 
+static int check_kind(const struct view *view, const struct points *points, struct err *err)
+{
+    if (view->kind != PLOT_DEFAULT && points_section_length(points) > 0)
+        return refuse_kind(view->kind, "does not apply to a Poincaré section", err);
+    if (view_has_family(view) && view->table.count > 0)
+        return refuse_kind(view->kind, "needs a grid, or time series that are drawn against time",
+                           err);
+    if ((view->kind == PLOT_MAP || view->kind == PLOT_BAND) && view_only_axis(view))
+        return refuse_kind(view->kind, "needs two axes", err);
+    return 0;
+}
+
 int kind_choose(struct view *view, const struct session *session, const struct points *points,
                 struct err *err)
 {
-    const size_t curves = view_shorter_axis(view)->cells.count;
-    const bool allows_curves = view->table.count == 0 && curves <= FAMILY_CURVES_MAX;
-    if (view->kind != PLOT_DEFAULT && points_section_length(points) > 0)
-        return refuse_kind(view->kind, "does not apply to a Poincaré section", err);
-    if (view->kind == PLOT_MAP && view_only_axis(view))
-        return refuse_kind(view->kind, "needs two axes", err);
-    if (view->kind == PLOT_CURVES && !allows_curves)
-        return refuse_kind(view->kind, "needs a grid whose second axis has at most 8 values", err);
-    if (view->kind == PLOT_CURVES && curves == 1)
+    const size_t shorter = view_shorter_axis(view)->cells.count;
+    const bool is_narrow = view->table.count == 0 && shorter <= FAMILY_COLOURS;
+    if (check_kind(view, points, err))
+        return -1;
+    view->is_overlay = view->kind == PLOT_CURVES && points->count > 1;
+    if (view->kind == PLOT_CURVES && shorter == 1 && !view->is_overlay)
         view->kind = PLOT_DEFAULT;
-    if (view->kind == PLOT_DEFAULT && allows_curves && curves > 1 &&
-        prefers_curves(view, session, points))
+    if (view->kind == PLOT_DEFAULT && shorter > 1 &&
+        (view->is_population || (is_narrow && prefers_curves(view, session, points))))
         view->kind = PLOT_CURVES;
-    if (view->kind == PLOT_CURVES)
-        view->transposed = args_has(session->args, "transpose");
+    if (!view_has_family(view))
+        return 0;
+    view->transposed = args_has(session->args, "transpose");
+    view->has_time_curves = view->over_time && shorter > 1 &&
+                            (view->is_population || view->kind == PLOT_BAND || !is_narrow);
     return 0;
 }

@@ -9,7 +9,8 @@
 enum plot_kind {
     PLOT_DEFAULT, /* whatever the view gives: a curve, a map, a scatter plot or a section */
     PLOT_MAP,
-    PLOT_CURVES, /* one for each value of the shorter of two axes */
+    PLOT_CURVES, /* along one axis, for each value of the other */
+    PLOT_BAND,   /* the percentiles of these curves */
     PLOT_HISTOGRAM,
 };
 
@@ -17,8 +18,13 @@ struct view;
 
 int kind_parse(const struct args *args, enum plot_kind *out, struct err *err);
 
+/* Returns whether the time series of a table of points are drawn against time, instead of as a
+ * scatter plot. `time` is the value that an argument gives t, or NaN. */
+bool kind_shows_population(const struct view *view, const struct args *args,
+                           const struct points *points, double time);
+
 /* Checks that the view can be drawn in the kind that was requested. Without a request, it chooses
- * PLOT_CURVES for a short second axis. */
+ * PLOT_CURVES for a short second axis, and for the time series of a table of points. */
 int kind_choose(struct view *view, const struct session *session, const struct points *points,
                 struct err *err);
 

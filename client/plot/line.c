@@ -139,13 +139,13 @@ static void draw_zero(const struct line *l, const struct frame *f)
 
 /* Draws the pieces, if there are some, and empties them. */
 static void draw_pieces(const struct line *l, const struct frame *f, struct contour *pieces,
-                        struct rgb colour)
+                        struct rgb colour, double opacity)
 {
     const struct frame_rect *a = &f->area;
     if (l->transposed)
         contour_transpose(pieces);
     if (pieces->count > 0)
-        canvas_pieces(f->canvas, pieces, a->x, a->y, a->w, a->h, 1.6 * f->u, colour, 1);
+        canvas_pieces(f->canvas, pieces, a->x, a->y, a->w, a->h, 1.6 * f->u, colour, opacity);
     contour_fini(pieces);
 }
 
@@ -188,9 +188,9 @@ void line_draw(const struct line *l, struct canvas *canvas, const struct frame_p
            rows = (size_t)(l->transposed ? across : up);
     draw_zero(l, &f);
     line_trace_errors(l, columns, rows, &pieces);
-    draw_pieces(l, &f, &pieces, PALE);
+    draw_pieces(l, &f, &pieces, PALE, 1);
     line_trace(l, columns, &pieces);
-    draw_pieces(l, &f, &pieces, BLUE);
+    draw_pieces(l, &f, &pieces, BLUE, 1);
     frame_draw(&f, names);
 }
 
@@ -199,25 +199,57 @@ static struct rgb lighten(struct rgb c)
     return (struct rgb){(uint8_t)(170 + c.r / 3), (uint8_t)(170 + c.g / 3), (uint8_t)(170 + c.b / 3)};
 }
 
-void line_draw_family(const struct line *lines, const struct legend *legend, struct canvas *canvas,
-                      const struct frame_page *page, const struct frame_names *names)
+void line_open_frame(const struct line *l, const struct legend *legend, struct canvas *canvas,
+                     const struct frame_page *page, const struct frame_names *names,
+                     struct frame *f)
 {
-    const bool turn = lines->transposed;
+    frame_init(f, canvas, page, RIGHT, l->transposed ? &l->y_scale : &l->x_scale,
+               l->transposed ? &l->x_scale : &l->y_scale);
+    legend_attach(legend, f, RIGHT, names->x);
+    draw_zero(l, f);
+}
+
+static size_t count_pixels(const struct frame *f, bool is_vertical)
+{
+    return (size_t)((is_vertical ? f->area.h : f->area.w) * canvas_sharpness(f->canvas));
+}
+
+void line_stroke_errors(const struct line *l, const struct frame *f, struct rgb colour)
+{
     struct contour pieces = {0};
-    struct frame f;
-    frame_init(&f, canvas, page, RIGHT, turn ? &lines->y_scale : &lines->x_scale,
-               turn ? &lines->x_scale : &lines->y_scale);
-    legend_attach(legend, &f, RIGHT, names->x);
-    size_t columns = (size_t)((turn ? f.area.h : f.area.w) * canvas_sharpness(canvas)),
-           rows = (size_t)((turn ? f.area.w : f.area.h) * canvas_sharpness(canvas));
-    draw_zero(lines, &f);
-    for (size_t k = 0; k < legend->count; k++) {
-        line_trace_errors(&lines[k], columns, rows, &pieces);
-        draw_pieces(&lines[k], &f, &pieces, lighten(legend->entries[k].colour));
+    line_trace_errors(l, count_pixels(f, l->transposed), count_pixels(f, !l->transposed), &pieces);
+    draw_pieces(l, f, &pieces, lighten(colour), 1);
+}
+
+void line_stroke(const struct line *l, const struct frame *f, struct rgb colour, double opacity)
+{
+    struct contour pieces = {0};
+    line_trace(l, count_pixels(f, l->transposed), &pieces);
+    draw_pieces(l, f, &pieces, colour, opacity);
+}
+
+static struct contour_point find_corner(const struct line *l, const struct frame_rect *area,
+                                        double x, double y)
+{
+    const double along = scale_at(&l->x_scale, x);
+    const double height = fmin(fmax(scale_at(&l->y_scale, y), -FAR), FAR);
+    return (struct contour_point){area->x + area->w * (l->transposed ? height : along),
+                                  area->y + area->h * (1 - (l->transposed ? along : height))};
+}
+
+void line_fill_between(const struct line *l, const double *low, const double *high,
+                       const struct frame *f, struct rgb colour)
+{
+    const struct frame_rect *a = &f->area;
+    struct contour_point *corners = mem_alloc(2 * l->count, sizeof *corners);
+    for (size_t first = 0, end; first < l->count; first = end + 1) {
+        size_t count = 0;
+        for (end = first; end < l->count && isfinite(low[end]) && isfinite(high[end]); end++)
+            corners[count++] = find_corner(l, a, l->x[end], low[end]);
+        for (size_t i = end; i-- > first;)
+            corners[count++] = find_corner(l, a, l->x[i], high[i]);
+        if (count > 0)
+            canvas_clipped_polygon(f->canvas, corners, count, a->x, a->y, a->w, a->h, colour);
     }
-    for (size_t k = 0; k < legend->count; k++) {
-        line_trace(&lines[k], columns, &pieces);
-        draw_pieces(&lines[k], &f, &pieces, legend->entries[k].colour);
-    }
-    frame_draw(&f, names);
+    mem_free(corners);
 }

@@ -33,8 +33,16 @@ void line_trace_errors(const struct line *l, size_t columns, size_t rows, struct
 void line_draw(const struct line *l, struct canvas *canvas, const struct frame_page *page,
                const struct frame_names *names);
 
-/* The same for lines with equal scales: one for each entry of the legend, in its colour. */
-void line_draw_family(const struct line *lines, const struct legend *legend, struct canvas *canvas,
-                      const struct frame_page *page, const struct frame_names *names);
+/* The steps of a figure of several lines with equal scales; frame_draw completes it. The frame
+ * borrows the scales of the line. Errors are drawn in a paler shade of the colour. */
+void line_open_frame(const struct line *l, const struct legend *legend, struct canvas *canvas,
+                     const struct frame_page *page, const struct frame_names *names,
+                     struct frame *f);
+void line_stroke_errors(const struct line *l, const struct frame *f, struct rgb colour);
+void line_stroke(const struct line *l, const struct frame *f, struct rgb colour, double opacity);
+
+/* Fills the area between two curves over the line's x, wherever both are finite. */
+void line_fill_between(const struct line *l, const double *low, const double *high,
+                       const struct frame *f, struct rgb colour);
 
 #endif

@@ -39,7 +39,8 @@ int table_view_init(struct table_view *view, const struct parameter_table *table
             args->words[kept++] = args->words[i];
         else if (add_named_column(view, table, most, args->words[i], err) != 0)
             return -1;
-    for (size_t i = 0; kept == args->word_count && i < most && i < table->column_count; i++)
+    view->is_named = kept < args->word_count;
+    for (size_t i = 0; !view->is_named && i < most && i < table->column_count; i++)
         add_column(view, table, i);
     args->word_count = kept;
     return 0;
@@ -49,6 +50,7 @@ void table_view_fini(struct table_view *view)
 {
     for (size_t i = 0; i < view->count; i++)
         mem_free(view->values[i].values);
+    view->count = 0;
 }
 
 void table_view_add_margin(struct axis *axis)

@@ -9,7 +9,8 @@
  * dot gives the output. Over one column, its height does. */
 
 struct table_view {
-    size_t count; /* 0: the figure is not a scatter plot */
+    size_t count;  /* 0: the figure is not a scatter plot */
+    bool is_named; /* arguments have chosen the columns */
     const char *name[2];
     struct job_values values[2];
 };

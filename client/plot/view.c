@@ -249,6 +249,21 @@ const struct view_axis *view_shorter_axis(const struct view *v)
     return view_longer_axis(v) == &v->q ? &v->a : &v->q;
 }
 
+bool view_has_family(const struct view *v)
+{
+    return v->kind == PLOT_CURVES || v->kind == PLOT_BAND;
+}
+
+const struct view_axis *view_curve_axis(const struct view *v)
+{
+    return v->has_time_curves ? &v->a : view_longer_axis(v);
+}
+
+const struct view_axis *view_member_axis(const struct view *v)
+{
+    return view_curve_axis(v) == &v->q ? &v->a : &v->q;
+}
+
 /* The value of the axis beside a sweep's belongs to its place, too. */
 static void complete_place(struct view *v)
 {
@@ -270,6 +285,9 @@ int view_open(struct view *v, const struct session *session, struct points *poin
     v->transposed = args_has(session->args, "transpose");
     if (kind_parse(session->args, &v->kind, err) || choose_axes(v, session, points, &time, err))
         return -1;
+    v->is_population = kind_shows_population(v, session->args, points, time);
+    if (v->is_population)
+        table_view_fini(&v->table);
     const struct job *job = points->source->job;
     const struct job_axis *last = job->axis_count > 0 ? &job->axis[job->axis_count - 1] : NULL;
     set_axis(&v->q, last ? job->axis[0].name : "",

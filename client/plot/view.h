@@ -22,6 +22,9 @@ struct view {
     struct view_axis q, a; /* to the right and upwards; of one value where the job has less */
     bool transposed;       /* q is upwards and a to the right */
     bool over_time;        /* series of a sweep of one parameter: a is t; of a single point: q is */
+    bool is_population;    /* over_time, with a series for each row of a table of points */
+    bool has_time_curves;  /* curves run along a, which is t, even if q has more values */
+    bool is_overlay;       /* the curves of all outputs share one plot */
     bool is_poincare_map;  /* of one point: field 0 is drawn, against the section in fields[1] */
     struct table_view table; /* its columns replace the axis "point" */
     char place[112];       /* what the other axes are: "eps = 0.3" */
@@ -40,6 +43,12 @@ const struct view_axis *view_only_axis(const struct view *v);
 /* Of q and a, the one with more values, or q; and the other one. */
 const struct view_axis *view_longer_axis(const struct view *v);
 const struct view_axis *view_shorter_axis(const struct view *v);
+
+/* Whether the figure shows a family of curves or its percentiles; the axis along which these curves
+ * run; and the axis that has a curve for each value. */
+bool view_has_family(const struct view *v);
+const struct view_axis *view_curve_axis(const struct view *v);
+const struct view_axis *view_member_axis(const struct view *v);
 
 /* At what time series are drawn: "t = 10", or "t[200]" where that is another time at each point. */
 const char *view_time(const struct points *points, char out[48]);

@@ -64,6 +64,31 @@ class Figures(House):
         for wrong in ("--kind", "pie"), ("--kind", "map", "c=1"):
             self.client("plot", "out", *wrong, code=2, broker=False)
 
+    def solve_population(self, k):
+        self.solve({"equations": "x' = c*k", "start": {"x": 0}, "t": [0, 0.5, 1], "points": {"k": list(k)},
+                    "grid": {"c": [1, 2]}, "output": {"x": "x", "y": "-x"}})
+
+    def test_a_population_is_drawn_against_time(self):
+        """Both outputs share one plot, in which the blue curves rise and the red ones fall."""
+        for rows in 1, 30, 1001:
+            self.solve_population([1] * rows)
+            plot = pixels.find_plot(self.draw("--kind", "curves", "-f", "x", "-f", "y"))
+            for sign in 1, -1:
+                curve = np.nonzero(sign * (plot[..., 2] - plot[..., 0]) > 60)
+                self.assertLess(sign * np.corrcoef(curve)[0, 1], -0.999)
+        for words, times in ((), 3), (("c=2",), 3), (("k",), 1), (("t=1",), 1):
+            self.draw(*words)
+            self.assertEqual(self.answer["points"], rows * times)
+        self.client("plot", "out", "k", "--kind", "band", code=2, broker=False)
+
+    def test_bands_are_percentiles(self):
+        k = np.linspace(1, 0, 12) ** 2
+        self.solve_population(k)
+        red = pixels.find_plot(self.draw("--kind", "band", "--range", "0:1"))[::-1, :, 0]
+        red = red[:, np.flatnonzero((red < 230).sum(axis=0) > 100)[-2]]  # at the last time
+        for limit, levels in (230, (5, 95)), (180, (25, 75)), (100, (50, 50)):
+            np.testing.assert_allclose(np.flatnonzero(red < limit)[[0, -1]] / red.size, np.percentile(k, levels), atol=0.012)
+
     def test_a_histogram(self):
         """The last point has no value, so the figure has a legend."""
         points, output = {"k": [1, 1, 1, 2, 3, 3, 9]}, "round(first(x > k))"
