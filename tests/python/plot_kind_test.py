@@ -1,4 +1,4 @@
-"""Chart.plot draws families of curves and histograms."""
+"""Chart.plot draws families of curves, percentile bands and histograms."""
 
 import unittest
 
@@ -53,8 +53,54 @@ class Kinds(unittest.TestCase):
             self.assertEqual(heights.sum(), 20)
             self.assertGreater(np.diff(edges).min(), 0)
 
+    def test_a_population_is_drawn_against_time(self):
+        for rows, drawn in (1, 1), (3, 3), (30, 30), (1001, 501):
+            chart = solve(c=[2, 4], points={"k": np.arange(rows)}, t=[0, 0.5, 1], output="x")
+            ax = chart.plot(c=4)
+            self.assertEqual((ax.get_xlabel(), len(ax.lines)), ("t", drawn))
+            assert_allclose(ax.lines[-1].get_ydata(), 4 + (rows - 1) * chart.times)
+        self.assertIn("501 of 1,001 curves", ax.get_title())
+
+    def test_the_options_of_a_scatter_plot_keep_it(self):
+        chart = solve(points={"k": K, "c": K}, t=[0, 0.5, 1], output="x")
+        for options in {"t": 1}, {"columns": "k"}, {"kind": "map"}, {"cmap": "gray"}, {"vmin": 0}:
+            self.assertEqual(chart.plot(**options).get_xlabel(), "k")
+        self.assertRaisesRegex(hs.JobError, "against time", chart.plot, kind="band", t=1)
+
+    def test_bands_are_percentiles(self):
+        chart = solve(c=0, points={"k": K**2}, t=[0, 0.5, 1], output="x")
+        chart["x"][:2, -1], chart.error["x"][5] = np.nan, np.inf
+        ax = chart.plot(kind="band")
+        assert_allclose(ax.lines[0].get_ydata(), np.nanmedian(chart["x"], axis=0))
+        for band, levels in zip(ax.collections, [(5, 95), (25, 75)], strict=True):
+            t, x = band.get_paths()[0].vertices.T
+            assert_allclose(np.unique(x[t == 1]), np.nanpercentile(chart["x"][:, -1], levels))
+        self.assertEqual(legend(ax)[3:], ["incomplete curves: 2", "infinite error: 1"])
+
+    def test_many_curves_take_a_gradient(self):
+        ax = solve(c=range(9), k=K).plot(kind="curves")
+        self.assertEqual(len({x.get_color() for x in ax.lines}), 9)
+        self.assertEqual(legend(ax), [f"c = {c}" for c in (0, 2, 4, 6, 8)])
+
+    def test_several_outputs(self):
+        chart = solve(c=0, k=[1, 2], t=K[::-1], output={"S": "x", "P": "-x", "F": "x(1)"})
+        ax = chart.plot(["S", "P"], k=2)
+        self.assertEqual(legend(ax), ["S", "P"])
+        assert_allclose([x.get_ydata()[-1] for x in ax.lines], [2, -2])
+        self.assertEqual(legend(chart.plot(["S", "P"]))[1:3], ["S, k = 2", "P, k = 1"])
+        self.assertEqual([x.get_ylabel() for x in chart.plot(["S", "F"])], ["S", "F"])
+        for options in {"kind": "curves"}, {"ax": ax}:
+            self.assertRaises(hs.JobError, chart.plot, ["S", "F"], **options)
+
+    def test_the_curve_of_a_plan(self):
+        curve = hs.plan(["u' = i*u", "x' = 1"], start={"u": 1, "x": 0}, t=1, output="x(1)").curve()
+        ax = curve.plot()
+        self.assertEqual(legend(ax), ["re(u)", "im(u)", "x"])
+        assert_allclose(ax.lines[1].get_ydata(), np.sin(curve.t), atol=1e-8)
+        self.assertEqual(curve.plot("x").get_ylabel(), "x")
+
     def test_refusals(self):
-        for kind, c in ("pie", K), ("curves", K), ("map", 1):
+        for kind, c in ("pie", K), ("band", 1), ("map", 1):
             self.assertRaisesRegex(hs.JobError, "^kind: ", solve(c=c, k=K).plot, kind=kind)
 
 

@@ -21,12 +21,14 @@ import numpy as np
 from numpy.typing import NDArray
 
 from hillsweep import _core, _zmq
+from hillsweep._brackets import SUBSCRIPT
 from hillsweep._chart import Chart, make_chart
 from hillsweep._convert import to_integer, to_number, to_path, to_text
 from hillsweep._errors import type_error
 from hillsweep._hints import extra_arguments
 from hillsweep._job import JobLike, Source, read
 from hillsweep._job_text import parse_job
+from hillsweep._labels import Labels
 from hillsweep._plan import Plan, prepare
 
 _POLL_S = 0.2
@@ -56,6 +58,7 @@ class Job(Future[Any]):
         super().__init__()
         self._broker = broker
         self._chart: Chart | None = None
+        self._labels: Labels | None = None  # of the submitted points; the broker does not have them
         self._download: _Download | None = None
         self._lock = threading.RLock()
         self._refusal: str | None = None  # why the word that found the job does not permit changes
@@ -147,7 +150,9 @@ class Job(Future[Any]):
         """
         self._check_changeable()
         self._broker._check_open()
-        return self._broker._follow(self._ask("resume"))
+        job = self._broker._follow(self._ask("resume"))
+        job._labels = self._labels
+        return job
 
     def delete(self) -> None:
         """Delete a job that has ended, and its results on the broker."""
@@ -169,6 +174,7 @@ class Job(Future[Any]):
             self._ask("status")  # a file may be missing because the job was just deleted
             raise
         self._ask("status")
+        chart._set_labels(self._labels)
         return chart
 
     def _check_integrity(self) -> None:
@@ -326,7 +332,7 @@ class Broker:
                 "hs.plan, with values for all parameters"
             )
         source = read(job, keywords, options=("priority", "reuse"))
-        if '"file"' in source.text or '"points"' in source.text:
+        if '"file"' in source.text or '"points"' in source.text or SUBSCRIPT.search(source.text):
             with suppress(_core.JobError):  # the submission reports faults
                 prepare(source)  # for its warning
         return self._submit(source)
@@ -341,6 +347,7 @@ class Broker:
         with self._connection() as core, source.explaining():
             status = core.submit(source.text, source.folder, priority, reused, uid, attach)
         job = self._follow(json.loads(status))
+        job._labels = source.labels
         job._is_attached = job._uid not in ("", f"{uid:016x}")
         if job._is_attached and given is not None:
             with suppress(ValueError, LookupError):  # it has ended, or was deleted

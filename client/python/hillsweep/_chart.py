@@ -9,17 +9,19 @@ import json
 import os
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from types import MappingProxyType
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, overload
 
 import numpy as np
 from numpy.typing import NDArray
 
-from hillsweep import _core, _search, _storage, _table
+from hillsweep import _core, _labels, _search, _storage, _table
+from hillsweep._convert import to_text_list
 from hillsweep._errors import warn
 from hillsweep._files import Samples, copy_samples, embed_samples
 from hillsweep._hints import check_broker_options, extra_arguments
-from hillsweep._job import JobLike, Source, read
+from hillsweep._job import JobLike, Source, add_keywords, read
 from hillsweep._job_text import format_job, parse_job
+from hillsweep._labels import Labels
 from hillsweep._page import Page, make_page
 from hillsweep._plan import (
     Points,
@@ -34,6 +36,7 @@ from hillsweep._plan import (
 )
 
 if TYPE_CHECKING:
+    import pandas
     import xarray
     from matplotlib.axes import Axes
 
@@ -72,6 +75,7 @@ class Chart(Points):
     sections: tuple[str, ...] = ()  # charts pickled by 0.2.0 lack the attribute
     points: Mapping[str, NDArray[np.float64]] = MappingProxyType({})
     _samples: Samples = MappingProxyType({})
+    _labels: Labels | None = None
 
     def __init__(
         self,
@@ -83,6 +87,7 @@ class Chart(Points):
         times: NDArray[np.float64] | None = None,
         sections: Iterable[str] = (),
         points: _table.Columns | None = None,
+        labels: Labels | None = None,
     ) -> None:
         super().__init__(values, error, status)
         if times is not None and times.size == times.shape[-1]:  # the same at all points
@@ -92,10 +97,15 @@ class Chart(Points):
         if times is not None:
             self.axes["t"] = times if times.ndim == 1 else np.arange(times.shape[-1], dtype=float)
         self.points = points or {}
-        self.job: dict[str, Any] = (
-            job | {"points": _table.Description.of(points)} if points else job
-        )
+        self.job = job
+        self._set_labels(labels)
         self.sections = tuple(sections)
+
+    def _set_labels(self, labels: Labels | None) -> None:
+        """Label the rows of the table of points, also for a later call with this chart's job."""
+        if self.points:
+            self._labels = labels
+            self.job = self.job | {"points": _table.Description.of(dict(self.points), labels)}
 
     def _complete_job(self) -> dict[str, Any]:
         """The job with the contents of its data files."""
@@ -163,25 +173,32 @@ class Chart(Points):
         picture = base64.b64encode(out.getvalue()).decode()
         return f'<img src="data:image/png;base64,{picture}"><br>{html.escape(repr(self)[1:-1])}'
 
+    @overload
+    def plot(self, output: str | None = None, ax: Axes | None = None, **options: Any) -> Axes: ...
+    @overload
+    def plot(self, output: Sequence[str], ax: Axes | None = None, **options: Any) -> Any: ...
     def plot(
         self, output: str | Sequence[str] | None = None, ax: Axes | None = None, **options: Any
-    ) -> Axes:
+    ) -> Any:
         """Draw an output with matplotlib, as ``hillsweep plot`` draws it.
 
         The figure shows the two longest axes, or a curve with its error bars if there is only one.
 
         A job with ``points`` gives a scatter plot over its first two columns, or over the one or
-        two that the option ``columns`` names. ``point=3`` draws that row alone.
+        two that the option ``columns`` names. Its time series are drawn against time, unless a
+        column or a time is named. ``point=3`` draws that row alone.
 
         A Poincaré section is drawn over the longest axis, as a bifurcation diagram. At a single
         point, two sections give a Poincaré map, and one section gives its return map.
 
         Parameters
         ----------
-        output : str or pair of str, optional
+        output : str or list of str, optional
             The output to draw, or the two sections of a Poincaré map. The default is the first
             output; at a single point, a section is paired with the next one of the same length.
-            ``"mu.error"`` draws the errors of ``mu``, by default on a logarithmic scale.
+            ``"mu.error"`` draws the errors of ``mu``, by default on a logarithmic scale. Several
+            time series share one plot. Other outputs get a panel each, and an array of axes is
+            returned.
         ax : matplotlib.axes.Axes, optional
             The axes to draw in; by default those of a new figure.
         **options
@@ -190,8 +207,9 @@ class Chart(Points):
             time. The following options are those of the command. Any other is passed to
             ``pcolormesh``, or to ``plot`` for a curve or a section.
 
-            kind : {"map", "curves", "histogram"}
+            kind : {"map", "curves", "band", "histogram"}
                 The kind of figure; by default, a short second axis gives a family of curves.
+                ``"band"`` draws their median and percentiles.
             title, xlabel, ylabel, clabel : str
                 The title and the labels of the axes and of the colour bar.
             colours : {"viridis", "cividis", "blues-reds", "stability", "chaos"}
@@ -228,11 +246,30 @@ class Chart(Points):
         """Return the chart as an xarray.Dataset, with the layout of a NetCDF export.
 
         The last dimension of a Poincaré section is named ``crossing``. If its length differs from
-        that of the first section, it is appended, as in ``crossing.32``. For a pandas table, call
-        ``chart.to_xarray().to_dataframe()``.
+        that of the first section, it is appended, as in ``crossing.32``. If ``points`` was a data
+        frame, its index is a further coordinate.
         """
         import xarray
 
+        data, coordinates = self._list_variables()
+        if self._labels is not None:
+            taken = {*data, *coordinates, *(name for x in data.values() for name in x[0])}
+            taken.add(_storage.find_free_name("time", {*self.axes, *self, *self.points}))
+            coordinates |= _labels.to_coordinates(self._labels, taken)
+        return xarray.Dataset(data, coordinates, {"job": format_job(self._complete_job())})
+
+    def to_pandas(self, output: str | Sequence[str] | None = None) -> pandas.DataFrame:
+        """Return a data frame of the named outputs, or of all, with their errors and the status.
+
+        The index has a level for each dimension of these outputs. An output that lacks a dimension
+        is repeated along it. A table of ``points`` keeps its columns, and a data frame its index.
+        """
+        from hillsweep._frame import make_frame
+
+        return make_frame(self, list(self) if output is None else to_text_list("output", output))
+
+    def _list_variables(self) -> tuple[dict[str, Any], dict[str, Any]]:
+        """The data and the coordinates with the names of their dimensions, as xarray takes them."""
         dims = tuple(self.axes)
         taken = {*dims, *self, *self.points}
         dims_of = {name: dims[: x.ndim] for name, x in self._values.items()}
@@ -244,14 +281,14 @@ class Chart(Points):
         flags = {"flag_values": np.arange(6, dtype=np.uint8), "flag_meanings": _STATUS}
         data["status"] = (dims[: self.status.ndim], self.status, flags)
         coordinates: dict[str, Any] = dict(self.axes)
-        coordinates |= {name: (_table.AXIS, x) for name, x in self.points.items()}
+        coordinates |= {name: ((_table.AXIS,), x) for name, x in self.points.items()}
         if self.times is not None and self.times.ndim > 1:
             del coordinates["t"]
             sizes = dict(zip(dims, self.times.shape, strict=True))
             of = tuple(name for name in dims if sizes[name] > 1)
             times = self.times.reshape([sizes[name] for name in of])
             coordinates[_storage.find_free_name("time", taken)] = (of, times)
-        return xarray.Dataset(data, coordinates, {"job": format_job(self._complete_job())})
+        return data, coordinates
 
     def save(self, path: str | os.PathLike[str]) -> None:
         """Write a NetCDF file (a name that ends in .nc), or a folder like that of `hillsweep run`.
@@ -269,6 +306,9 @@ def solve(
     job: JobLike = None,
     /,
     *args: object,
+    start: Any = None,
+    t: Any = None,
+    output: Any = None,
     threads: int = 0,
     progress: Progress = None,
     **keywords: Any,
@@ -283,6 +323,8 @@ def solve(
         equations, or a function ``f(y, t, ...)`` that returns the derivatives. The function is
         traced, as by `odeint`. Of its first two arguments, the time is the one called t or time, or
         else the one that ``tfirst`` selects; the others are given as keywords.
+    start, t, output : optional
+        The initial conditions, the final time or an array of times, and the quantities to store.
     threads : int
         The default, 0, uses every core that is available to the process.
     progress : callable or True, optional
@@ -294,7 +336,7 @@ def solve(
     priority, reuse : optional
         With `broker`, as for `Broker.submit`.
     **keywords
-        Keys of the job (``equations``, ``start``, ``t``, ``output``, ``tolerance``, ...). A
+        Other keys of the job (``equations``, ``let``, ``events``, ``tolerance``, ...). A
         function in the equations, such as ``W`` for ``W(t)``, is a pair of arrays (t, values), a
         file path, or a function of t. A feature of a function that is narrower than 1/20,000 of
         the time span can be missed unless ``breaks`` lists its edges.
@@ -342,6 +384,7 @@ def solve(
     """
     if args:
         raise extra_arguments()
+    keywords = add_keywords(keywords, start=start, t=t, output=output)
     source = read(job, keywords, options=("broker", "priority", "reuse"))
     check_broker_options(source.options.get("broker"), source.options)
     core = prepare(source)
@@ -378,6 +421,7 @@ def _solve_locally(source: Source, core: _core.Plan, threads: int, progress: Pro
     chart = Chart(
         values, error, status, axes, written, times, core.sections, _table.from_plan(core)
     )
+    chart._set_labels(source.labels)
     chart._samples = copy_samples(written, core)
     chart._warn(reason, source.find_causes)
     return chart

@@ -244,6 +244,14 @@ def to_text(path: str, value: object, expected: str = "text") -> str:
     return value
 
 
+def to_text_list(path: str, value: Any) -> list[str]:
+    """One name or several, as a list that is not empty."""
+    items = list(value) if is_array(value) else [value]
+    if not items:
+        raise job_error(path, "the list of names is empty", "name at least one")
+    return [to_text(path, x, "a name or a list of names") for x in items]
+
+
 def to_key(value: Any) -> Any:
     """A name to be looked up. Any hashable value passes, since mappings answer it with KeyError."""
     try:

@@ -26,6 +26,11 @@ _EQUATION_HINT = (
 )
 
 
+def add_keywords(keywords: dict[str, Any], **named: Any) -> dict[str, Any]:
+    """Add the keywords that a signature names for the sake of editors, if they were given."""
+    return {name: x for name, x in named.items() if x is not None} | keywords
+
+
 def read(
     job: JobLike, keywords: Mapping[str, Any], free: bool = False, options: tuple[str, ...] = ()
 ) -> Source:

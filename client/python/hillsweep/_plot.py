@@ -8,10 +8,12 @@ from __future__ import annotations
 
 import copy
 import dataclasses
+import math
 import re
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
+from matplotlib.cbook import normalize_kwargs
 from matplotlib.collections import LineCollection, PathCollection, PolyCollection, QuadMesh
 from matplotlib.colors import ListedColormap, to_rgb
 from matplotlib.lines import Line2D
@@ -20,11 +22,11 @@ from matplotlib.path import Path
 from matplotlib.transforms import ScaledTranslation
 from numpy.typing import NDArray
 
-from hillsweep import _core, _plot_kind, _section_plot, _table
+from hillsweep import _core, _plot_family, _plot_kind, _section_plot, _table
 from hillsweep._colours import LEGEND, Shade
-from hillsweep._convert import is_array, to_floats, to_number, to_text
+from hillsweep._convert import is_array, to_floats, to_number, to_text, to_text_list
 from hillsweep._errors import job_error, type_error, warn
-from hillsweep._view import View, select, select_columns, select_section
+from hillsweep._view import View, select, select_columns, select_population, select_section
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -129,14 +131,19 @@ def _parse_size(size: str) -> tuple[float, float]:
     return float(match[1]) / _PER_INCH[match[3]], float(match[2]) / _PER_INCH[match[3]]
 
 
-def _make_axes(options: _Options) -> Axes:
+def _make_axes(options: _Options, count: int) -> list[Axes]:
+    """Create a figure with so many panels."""
     import matplotlib.pyplot as plt
 
-    size, dpi = options.figsize, options.dpi
+    columns = math.ceil(math.sqrt(count))
+    rows = math.ceil(count / columns)
+    width, height = plt.rcParams["figure.figsize"]
+    size, dpi = options.figsize or (columns * width, rows * height), options.dpi
     if options.size is not None:
         size = _parse_size(str(options.size))
         dpi = dpi or (_PAPER_DPI if options.is_paper else _PER_INCH[""])
-    return plt.figure(figsize=size, dpi=dpi, layout="constrained").add_subplot()
+    figure = plt.figure(figsize=size, dpi=dpi, layout="constrained")
+    return [figure.add_subplot(rows, columns, k + 1) for k in range(count)]
 
 
 # ---- labels
@@ -279,30 +286,54 @@ def _draw_line(
     return solid
 
 
-def _draw_curves(
-    ax: Axes, chart: Chart, name: str, view: View, options: _Options, style: dict[str, Any]
-) -> None:
-    """Draw one curve, or one for each value of the view's shorter axis."""
-    axis, *others = _plot_kind.sort_axes(view)
-    x, curves = view.axes[axis], [(view, style)]
-    if others:
-        curves = [
-            (part, {"label": f"{_typeset(others[0])} = {value:g}"} | style)
-            for value, part in _plot_kind.split(view)
-        ]
-    lines = [_draw_line(ax, chart, name, part, options, own) for part, own in curves]
+def _set_curve_scales(ax: Axes, chart: Chart, view: View, values: Array, options: _Options) -> None:
+    axis = _plot_family.sort_axes(view)[0]
     along, across = ("y", "x") if options.transpose else ("x", "y")
-    if _is_logarithmic(chart, axis, np.sort(x)):
+    if _is_logarithmic(chart, axis, np.sort(view.axes[axis])):
         ax.set(**{f"{along}scale": "log"})
-    _set_value_scale(ax, across, chart[name][view.place], options)
+    _set_value_scale(ax, across, values, options)
     if options.range is not None:
         ax.set(**{f"{across}lim": options.range})
-    for (part, _), line in zip(curves, lines, strict=True):
+
+
+def _draw_curves(
+    ax: Axes, chart: Chart, names: list[str], view: View, options: _Options, style: dict[str, Any]
+) -> None:
+    """Draw a curve for each output, and for each value of the view's second axis."""
+    curves = list(_plot_family.list_curves(names, view, _typeset))
+    style = normalize_kwargs(style, Line2D)
+    lines = [_draw_line(ax, chart, name, part, options, own | style) for name, part, own in curves]
+    values = np.array([chart[name][part.place] for name, part, _ in curves])
+    _set_curve_scales(ax, chart, view, values, options)
+    handles = []
+    for (name, part, own), y, line in zip(curves, values, lines, strict=True):
         if name in chart.error:
-            values, error = chart[name][part.place], chart.error[name][part.place]
-            _draw_errors(ax, x, values, error, line.get_color(), options.transpose)
-    if others:
-        _draw_legend(ax, lines)
+            (x,), error = part.axes.values(), chart.error[name][part.place]
+            _draw_errors(ax, x, y, error, line.get_color(), options.transpose)
+        if "label" in own:
+            handles.append(Line2D([], []))
+            handles[-1].update_from(line)
+            handles[-1].set_alpha(style.get("alpha"))
+    if handles:
+        _draw_legend(ax, handles)
+
+
+def _draw_bands(
+    ax: Axes, chart: Chart, name: str, view: View, options: _Options, style: dict[str, Any]
+) -> None:
+    along = _plot_family.sort_axes(view)[0]
+    curves, unreliable = (
+        np.moveaxis(x, list(view.axes).index(along), 1)
+        for x in (chart[name][view.place], _find_unreliable(chart, name, view))
+    )
+    percentiles = _plot_family.find_percentiles(curves)
+    handles = _plot_family.draw_bands(ax, view.axes[along], percentiles, options.transpose, style)
+    _set_curve_scales(ax, chart, view, percentiles, options)
+    handles += _plot_kind.list_counts(
+        ("incomplete curves", np.isnan(curves).any(axis=1).sum(), "white"),
+        ("infinite error", unreliable.any(axis=1).sum(), "white"),
+    )
+    _draw_legend(ax, handles)
 
 
 # ---- histograms
@@ -591,19 +622,19 @@ def _warn_of_unused(options: _Options) -> None:
 
 
 def _choose_outputs(chart: Chart, output: Any) -> list[str]:
-    """Return the name of the output to draw, or those of two sections."""
+    """Return the names of the outputs to draw."""
     if output is None:  # in a chart without axes, only series and sections can be drawn
         return [next((name for name in chart if chart[name].ndim > 0), next(iter(chart)))]
-    if isinstance(output, list | tuple) and chart.sections:
-        if len(output) != 2 or not all(isinstance(x, str) and x in chart.sections for x in output):
-            hint = f"the sections are: {', '.join(chart.sections)}"
-            raise job_error(
-                "output",
-                f"this argument must name one output or two Poincaré sections, not {output!r}",
-                hint,
-            )
-        return list(output)
-    return [to_text("output", output, "an output's name")]
+    names = to_text_list("output", output)
+    sections = sum(name.removesuffix(_ERROR) in chart.sections for name in names)
+    if sections and is_array(output) and not sections == len(names) == 2:
+        text = f"this argument must name one output or two Poincaré sections, not {output!r}"
+        raise job_error("output", text, f"the sections are: {', '.join(chart.sections)}")
+    return names
+
+
+def _is_series(chart: Chart, name: str) -> bool:
+    return name not in chart.sections and chart[name].ndim > chart.status.ndim
 
 
 def _add_errors(chart: Chart, name: str) -> Chart:
@@ -624,9 +655,11 @@ def _choose_view(chart: Chart, name: str, given: dict[str, Any]) -> tuple[View, 
     """Return the view, the kind of figure, and whether the axes are columns of a table."""
     kind = _plot_kind.take_kind(given, chart.axes)
     is_scatter, is_section = bool(chart.points) and _table.AXIS not in given, name in chart.sections
-    if kind == "histogram" and not is_section and chart[name].ndim > chart.status.ndim:
+    if kind == "histogram" and _is_series(chart, name):
         given.setdefault("t", chart.axes["t"][-1])
-    if is_scatter:
+    if is_scatter and _is_series(chart, name) and _plot_kind.shows_population(kind, given):
+        view, kind, is_scatter = select_population(chart, name, given), kind or "curves", False
+    elif is_scatter:
         view = select_columns(chart, name, given)
     elif is_section:
         view = select_section(chart, given)
@@ -637,56 +670,100 @@ def _choose_view(chart: Chart, name: str, given: dict[str, Any]) -> tuple[View, 
         needs_map = is_scatter or _get_expression(chart, name) == "stable"
         prefers_curves = _plot_kind.prefers_curves(view, given, "carry" in chart.job)
         kind = "map" if needs_map or not prefers_curves else None
-    return view, kind or "curves", is_scatter
+    kind = kind or "curves"
+    return view._replace(has_time_curves=_plot_kind.has_time_curves(kind, view)), kind, is_scatter
 
 
-def plot(chart: Chart, output: Any, ax: Axes | None, given: dict[str, Any]) -> Axes:
+class _Panel:
+    """One plot of a figure. Its options are checked before anything is drawn."""
+
+    def __init__(
+        self, chart: Chart, names: list[str], given: dict[str, Any], may_pair: bool
+    ) -> None:
+        self.chart, self.names, self.style = chart, names, dict(given)
+        name = names[0]
+        self.view, self.kind, self.is_scatter = _choose_view(chart, name, self.style)
+        self.dots = None
+        artist: type = Line2D
+        if name in chart.sections:
+            self.dots = _section_plot.collect(chart, names, self.view, may_pair=may_pair)
+            self.labels = [self.dots.x_name, self.dots.y_name]
+        elif self.kind == "map":
+            self.labels = list(self.view.axes)
+            artist = PathCollection if self.is_scatter else QuadMesh
+        elif self.kind == "histogram":
+            self.labels, artist = [name, "number of points"], Patch
+        else:
+            self.labels = [_plot_family.sort_axes(self.view)[0], "value" if names[1:] else name]
+        self.options = _take_options(self.style, artist)
+        if name.endswith(_ERROR) and self.options.log is None:
+            self.options.log = True
+        if self.kind != "map":
+            _warn_of_unused(self.options)
+
+    def make_title(self) -> str:
+        name = "" if self.options.is_paper else self.chart.job.get("name", "")
+        lines = [_typeset(name, is_name=False), self.view.caption]
+        if self.kind == "curves" and self.view.has_time_curves:
+            members = _plot_family.select_members(self.view)
+            if members.step > 1:
+                lines.append(f"{len(members):,} of {members.stop:,} curves")
+        return "\n".join(filter(None, lines))
+
+    def draw(self, ax: Axes) -> None:
+        chart, name, view, options = self.chart, self.names[0], self.view, self.options
+        _set_labels(ax, options, self.make_title(), *self.labels)
+        if self.dots is not None:
+            _draw_section(ax, chart, view, self.dots, options, self.style)
+        elif self.kind == "histogram":
+            _draw_histogram(ax, chart, name, view, options, self.style)
+        elif self.kind == "band":
+            _draw_bands(ax, chart, name, view, options, self.style)
+        elif self.kind == "curves":
+            marks = {"linestyle": "", "marker": "."} if self.is_scatter else {}
+            _draw_curves(ax, chart, self.names, view, options, marks | self.style)
+        else:
+            (_Scatter if self.is_scatter else _Map)(ax, chart, view, options).draw(name, self.style)
+
+
+def _make_panels(chart: Chart, output: Any, given: dict[str, Any]) -> list[_Panel]:
+    names = _choose_outputs(chart, output)
+    for name in names:
+        chart = _add_errors(chart, name) if name.endswith(_ERROR) else chart
+    if len(names) == 1 or names[0] in chart.sections:
+        return [_Panel(chart, names, given, may_pair=output is None)]
+    kind = _plot_kind.take_kind(dict(given), chart.axes)
+    are_series = all(_is_series(chart, name) for name in names)
+    if kind == "curves" or (kind is None and are_series and not {"t", "columns"} & {*given}):
+        if len({chart[name].shape for name in names}) > 1:
+            text = "these outputs cannot share one plot, because their dimensions differ"
+            raise job_error("output", text, "draw them separately")
+        return [_Panel(chart, names, given | {"kind": "curves"}, may_pair=False)]
+    return [_Panel(chart, [name], given, may_pair=False) for name in names]
+
+
+def plot(chart: Chart, output: Any, ax: Axes | None, given: dict[str, Any]) -> Any:
     """Implement `Chart.plot`."""
     import matplotlib
 
     if ax is not None and not hasattr(ax, "pcolormesh"):
         raise type_error("ax", "matplotlib axes", ax)
-    names = _choose_outputs(chart, output)
-    name, dots = names[0], None
-    if name.endswith(_ERROR):
-        chart = _add_errors(chart, name)
-    view, kind, is_scatter = _choose_view(chart, name, given)
-    artist: type = Line2D
-    if name in chart.sections:
-        dots = _section_plot.collect(chart, names, view, may_pair=output is None)
-        labels = [dots.x_name, dots.y_name]
-    elif kind == "map":
-        labels, artist = list(view.axes), PathCollection if is_scatter else QuadMesh
-    elif kind == "histogram":
-        labels, artist = [name, "number of points"], Patch
-    else:
-        labels = [_plot_kind.sort_axes(view)[0], name]
-    options = _take_options(given, artist)
-    if name.endswith(_ERROR) and options.log is None:
-        options.log = True
+    panels = _make_panels(chart, output, given)
+    options = panels[0].options
+    if ax is not None and len(panels) > 1:
+        hint = 'omit ax, or pass kind="curves" to draw them in one plot'
+        raise job_error("ax", "each of these outputs needs a panel of its own", hint)
     if ax is not None and (options.size or options.figsize or options.dpi):
         raise ValueError(
             "size, figsize and dpi cannot be combined with ax, which already belongs to a "
             "figure; omit them, or omit ax"
         )
-    if kind != "map":
-        _warn_of_unused(options)
-    heading = "" if options.is_paper else _typeset(chart.job.get("name", ""), is_name=False)
-    title = "\n".join(line for line in (heading, view.caption) if line)
     fonts = ("font.size", "axes.titlesize") if options.is_paper else ()
     with matplotlib.rc_context(dict.fromkeys(fonts, _PAPER_POINTS)):
-        ax = _make_axes(options) if ax is None else ax
-        _set_labels(ax, options, title, *labels)
-        if dots is not None:
-            _draw_section(ax, chart, view, dots, options, given)
-        elif kind == "histogram":
-            _draw_histogram(ax, chart, name, view, options, given)
-        elif kind == "curves":
-            marks = {"linestyle": "", "marker": "."} if is_scatter else {}
-            _draw_curves(ax, chart, name, view, options, marks | given)
-        else:
-            (_Scatter if is_scatter else _Map)(ax, chart, view, options).draw(name, given)
+        axes = _make_axes(options, len(panels)) if ax is None else [ax]
+        for panel, each in zip(panels, axes, strict=True):
+            panel.draw(each)
         if options.is_paper:  # ticks are created when the figure is drawn, outside this context
-            for each in ax.figure.axes if ax.figure else ():
+            for each in axes[0].figure.axes if axes[0].figure else ():
                 each.tick_params(labelsize=_PAPER_POINTS)
-    return ax
+    return axes[0] if len(axes) == 1 else np.array(axes)

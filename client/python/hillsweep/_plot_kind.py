@@ -1,27 +1,30 @@
-"""The option `kind` of Chart.plot: families of curves, and histograms.
+"""The option `kind` of Chart.plot: the choice of the figure, and histograms.
 
 The rules are those of the command, in client/plot/kind.c.
 """
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator
+from collections.abc import Collection
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
+from matplotlib.collections import PathCollection
+from matplotlib.lines import Line2D
 from matplotlib.patches import Patch
 
 from hillsweep._errors import job_error
+from hillsweep._plot_family import COLOURS
 from hillsweep._view import View
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
 
-_KINDS = ("map", "curves", "histogram")
-_CURVES_MAX = 8
+_KINDS = ("map", "curves", "band", "histogram")
 _CURVE_POINTS_MIN = 20  # by default, a smaller grid is a map
 # Any other option would lose or change its meaning if a map became curves.
 _NEUTRAL_OPTIONS = {"title", "log", "linear", "range", "size", "figsize", "dpi"}
+_COLOUR_OPTIONS = {"colours", "colors", "clabel", "vmin", "vmax"}
 _PALE = "#a9c6e3"
 
 
@@ -32,42 +35,56 @@ def take_kind(options: dict[str, Any], axes: Collection[str]) -> str | None:
     kind = options.pop("kind", None)
     if kind is None or (isinstance(kind, str) and kind in _KINDS):
         return kind
-    raise job_error("kind", f'the value must be "map", "curves" or "histogram", not {kind!r}')
+    raise job_error(
+        "kind", f'the value must be "map", "curves", "band" or "histogram", not {kind!r}'
+    )
 
 
 def check_kind(kind: str | None, view: View, *, is_section: bool, is_scatter: bool) -> None:
     """Refuse a kind in which the view cannot be drawn."""
     hint = "omit kind, or select another part of the chart"
-    sizes = [x.size for x in view.axes.values()]
     if kind is not None and is_section:
         raise job_error("kind", "this option does not apply to a Poincaré section", hint)
-    if kind == "map" and len(sizes) < 2:
-        raise job_error("kind", "a map needs two axes", hint)
-    if kind == "curves" and (is_scatter or (len(sizes) == 2 and min(sizes) > _CURVES_MAX)):
-        text = f"curves need a grid whose second axis has at most {_CURVES_MAX} values"
+    if kind in ("curves", "band") and is_scatter:
+        text = f'"{kind}" needs a grid, or time series that are drawn against time'
         raise job_error("kind", text, hint)
+    if kind in ("map", "band") and len(view.axes) < 2:
+        raise job_error("kind", f"a {kind} needs two axes", hint)
 
 
 def prefers_curves(view: View, options: Collection[str], has_carry: bool) -> bool:
     """Whether a view with two axes is drawn as curves by default."""
     shorter, longer = sorted(x.size for x in view.axes.values())
-    is_narrow = shorter <= _CURVES_MAX and (has_carry or longer >= _CURVE_POINTS_MIN)
+    is_narrow = shorter <= COLOURS and (has_carry or longer >= _CURVE_POINTS_MIN)
     return is_narrow and _NEUTRAL_OPTIONS.issuperset(options)
 
 
-def sort_axes(view: View) -> list[str]:
-    """The names of the view's axes, the longer first."""
-    return sorted(view.axes, key=lambda name: -view.axes[name].size)
+def shows_population(kind: str | None, options: Collection[str]) -> bool:
+    """Whether the time series of a table of points are drawn against time, instead of as dots."""
+    if "columns" in options or "t" in options:
+        return False
+    needs_dots = any(
+        x in _COLOUR_OPTIONS
+        or (hasattr(PathCollection, f"set_{x}") and not hasattr(Line2D, f"set_{x}"))
+        for x in options
+    )
+    return kind in ("curves", "band") or (kind is None and not needs_dots)
 
 
-def split(view: View) -> Iterator[tuple[float, View]]:
-    """Yield each value of the shorter of two axes, and the view of its curve."""
-    along, across = sort_axes(view)
-    drawn = [k for k, place in enumerate(view.place) if isinstance(place, slice)]
-    k = drawn[list(view.axes).index(across)]
-    for index, value in enumerate(view.axes[across].tolist()):
-        place = (*view.place[:k], index, *view.place[k + 1 :])
-        yield value, view._replace(axes={along: view.axes[along]}, place=place)
+def has_time_curves(kind: str, view: View) -> bool:
+    """Whether curves run along the time, even if the view's other axis is longer."""
+    if kind not in ("curves", "band") or list(view.axes)[1:] not in (["t"], ["k of t[k]"]):
+        return False
+    return view.is_population or kind == "band" or min(x.size for x in view.axes.values()) > COLOURS
+
+
+def list_counts(*entries: tuple[str, Any, str]) -> list[Patch]:
+    """The legend's entries for each (text, count, colour) whose count is not 0."""
+    return [
+        Patch(facecolor=colour, edgecolor="0.4", lw=0.6, label=f"{text}: {count:,}")
+        for text, count, colour in entries
+        if count > 0
+    ]
 
 
 def draw_bars(
@@ -82,13 +99,8 @@ def draw_bars(
     if pale.any():
         ax.stairs(pale, edges, fill=True, color=_PALE, orientation=style["orientation"])
     missing = np.count_nonzero(np.isnan(values))
-    entries = (
+    return list_counts(
         ("infinite error", pale.sum(), _PALE),
         ("no value", missing, "white"),
         ("out of range", values.size - missing - total.sum(), "white"),
     )
-    return [
-        Patch(facecolor=colour, edgecolor="0.4", lw=0.6, label=f"{text}: {count:,}")
-        for text, count, colour in entries
-        if count > 0
-    ]

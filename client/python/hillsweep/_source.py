@@ -10,6 +10,7 @@ from typing import Any
 from hillsweep import _hints
 from hillsweep._core import JobError, Plan, explain_infinite_errors
 from hillsweep._job_text import parse_job
+from hillsweep._labels import Labels
 
 # A sampler may be warned at every call of a plan.
 _explain_infinite_errors = functools.lru_cache(maxsize=4)(explain_infinite_errors)
@@ -24,6 +25,7 @@ class Source:
 
     # A text and its plan, which create() takes. Sources pickled by 0.2.0 lack the attribute.
     prepared: tuple[str, Plan] | None = None
+    labels: Labels | None = None  # of the rows of "points"
 
     def __init__(self, text: str, folder: str, label: str) -> None:
         self.text = text

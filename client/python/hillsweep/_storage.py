@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import copy
 import errno
 import functools
 import json
@@ -13,7 +14,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 import numpy as np
 from numpy.typing import NDArray
 
-from hillsweep import _core, _folder, _manifest, _table
+from hillsweep import _core, _folder, _labels, _manifest, _table
 from hillsweep._convert import to_path
 from hillsweep._errors import warn
 from hillsweep._folder import JOB_FILE
@@ -45,11 +46,15 @@ class Contents(NamedTuple):
     times: NDArray[np.float64] | None
     sections: list[str]
     points: _table.Columns
+    labels: _labels.Labels | None = None
 
 
 def save(chart: Chart, path: str | os.PathLike[str]) -> None:
     """Write a chart; see `Chart.save`."""
     file = to_path("path", path)
+    if (labels := chart._labels) is not None:
+        chart = copy.copy(chart)
+        chart._set_labels(_labels.to_storable(labels))
     if file.endswith(".nc"):
         _save_netcdf(chart, file)
     elif file.endswith(_PICTURES):
@@ -57,7 +62,7 @@ def save(chart: Chart, path: str | os.PathLike[str]) -> None:
     elif file.endswith(_OTHER_FILES):
         raise ValueError(
             "a chart is saved as NetCDF (F.nc) or as a folder; for other formats use "
-            'np.save("F.npy", chart["F"]) or chart.to_xarray().to_dataframe().to_csv("F.csv")'
+            'np.save("F.npy", chart["F"]) or chart.to_pandas().to_csv("F.csv")'
         )
     else:
         _save_folder(chart, file)
@@ -89,6 +94,8 @@ def _save_folder(chart: Chart, path: str) -> None:
     writers: dict[str, _folder.Writer] = {
         f"{name}.npy": functools.partial(np.save, arr=array) for name, array in arrays.items()
     }
+    if (labels := chart._labels) is not None:
+        writers[_labels.FILE] = lambda f: f.write(_labels.encode(labels, chart.points))
     writers[JOB_FILE] = lambda f: f.write(json.dumps(chart._complete_job(), indent=2).encode())
     if backups := _folder.replace_files(folder, writers, _list_unrecorded_chart):
         message = (
@@ -126,9 +133,10 @@ def load(path: str | os.PathLike[str]) -> Contents:
         return _load_netcdf(file)
     job = _read_job(folder)
     try:
-        return read_arrays(job, functools.partial(_map_array, folder))
+        contents = read_arrays(job, functools.partial(_map_array, folder))
     except FileNotFoundError as e:
         raise FileNotFoundError(f"the run in {folder} is not finished: {e}") from None
+    return contents._replace(labels=_labels.read(folder, contents.points))
 
 
 def _read_job(folder: Path) -> dict[str, Any]:
@@ -247,4 +255,7 @@ def _load_netcdf(file: str) -> Contents:
         times = data[varying].values.reshape([sizes.get(name, 1) for name in (*axes, "t")])
     elif len(sections) < len(long):
         times = data["t"].values
-    return Contents(values, error, data["status"].values, axes, job, times, sections, points)
+    labels = _labels.from_coordinates(data.coords.values())
+    return Contents(
+        values, error, data["status"].values, axes, job, times, sections, points, labels
+    )

@@ -34,11 +34,12 @@ class Description(dict[str, Any]):
     keeps the columns so that the job can be solved without that file."""
 
     columns: Columns
+    labels: Any = None  # see _labels.py
 
     @classmethod
-    def of(cls, columns: Columns) -> Description:
+    def of(cls, columns: Columns, labels: Any) -> Description:
         description = cls(describe(columns))
-        description.columns = columns
+        description.columns, description.labels = columns, labels
         return description
 
 

@@ -23,6 +23,8 @@ class View(NamedTuple):
     place: tuple[Any, ...]  # selects the view from an output
     fixed: dict[str, float]  # the values of the other axes
     caption: str  # the same as text
+    is_population: bool = False  # the axes are the rows of a table of points, and the time
+    has_time_curves: bool = False  # curves run along the time, even if the other axis is longer
 
 
 def _hold(
@@ -65,6 +67,16 @@ def select_columns(chart: Chart, name: str, options: dict[str, Any]) -> View:
     return view._replace(axes={column: chart.points[column] for column in columns})
 
 
+def select_population(chart: Chart, name: str, options: dict[str, Any]) -> View:
+    """Choose the view of the time series of all rows of a table of points.
+
+    Removes the options that give the value of an axis.
+    """
+    for axis, x in list(chart.axes.items())[1:-1]:
+        options.setdefault(axis, x[0])
+    return select(chart, chart[name].ndim, options)._replace(is_population=True)
+
+
 def select_section(chart: Chart, options: dict[str, Any]) -> View:
     """Choose the view of a section: over the longest axis without a value, or at a single point.
 
@@ -95,7 +107,7 @@ def select(chart: Chart, dimensions: int, options: dict[str, Any]) -> View:
             "every axis is fixed at one value, so there is nothing to plot against; "
             f"omit one of these keywords: {', '.join(given)}"
         )
-    shown, places, fixed, caption = _hold(axes, given, free[:2])
+    shown, places, fixed, caption, *_ = _hold(axes, given, free[:2])
     if "t" in axes and chart.times is not None and chart.times.ndim > 1:
         sizes = zip(chart.times.shape, places, strict=True)
         times = chart.times[tuple(0 if n == 1 else place for n, place in sizes)]

@@ -1,0 +1,29 @@
+"""Warns of x[3] in the outputs of a Python function, where it looks like an index but is a time."""
+
+from __future__ import annotations
+
+import json
+import re
+from typing import Any
+
+from hillsweep._errors import warn
+
+SUBSCRIPT = re.compile(r"\b(\w+)('*)\s*\[\s*(-?\d+)\s*\]")
+
+
+def warn_of_subscripts(job: dict[str, Any]) -> None:
+    """With over two times, the library warns instead (common/model/builder/brackets.c)."""
+    t = job.get("t")
+    if (isinstance(t, list) and len(t) > 2) or (isinstance(t, dict) and t.get("count", 2) != 2):
+        return
+    first = t.get("from", 0) if isinstance(t, dict) else t[0] if isinstance(t, list) and t else 0
+    variables = {text.partition("'")[0] for text in job["equations"]}
+    texts = [job.get(key) for key in ("output", "such_that", "let")]
+    for name, primes, k in SUBSCRIPT.findall(json.dumps(texts, ensure_ascii=False)):
+        if name in variables and not int(k) == first == 0:
+            x = name + primes
+            warn(
+                f"{x}[{k}] is the value at the time t = {k}, not an element of an array; write "
+                f"{x}(t[{k}]) for the output time with this index, or {x}({k}) for that time"
+            )
+            return
