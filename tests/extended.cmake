@@ -1,11 +1,12 @@
 # The suites that tests/run leaves to tests/run --all. They get the label "extended". Every other suite is quick.
 # Those named system.slow.* test the deployment, which rarely changes. They are left to tests/run --long.
 set(EXTENDED_SUITES
-    # These need root, browsers, linters, cluster engines, Octave or other shells.
+    # These need root, browsers, linters, cluster engines, Octave, other shells or packages from PyPI.
     system.deploy_test
     system.explorer_test
     system.lint_test
     system.page_test
+    system.recipes_test
     system.requirements_test
     system.results_test
     system.shells_test

@@ -84,7 +84,7 @@ HILLSWEEP_API int hillsweep_plan_create(const char *job, size_t length, const ch
                                         struct hillsweep_error *error);
 HILLSWEEP_API void hillsweep_plan_destroy(struct hillsweep_plan *plan);
 
-/* A warning for the user if the job's data file has a second plausible reading, or else NULL. The
+/* A warning for the user if the job or its data has a second plausible reading, or else NULL. The
  * text lives as long as the plan. */
 HILLSWEEP_API const char *hillsweep_plan_warning(const struct hillsweep_plan *plan);
 

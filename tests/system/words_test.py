@@ -26,6 +26,8 @@ np.testing.assert_allclose(values[-1, -1], abs(expected[10000:, 0]).max(), atol=
 # Reference chapters whose later blocks are fragments, or need a broker or a compiler. test_jobs, package_test and
 # library_test run them.
 FRAGMENTARY = [f"client/docs/{name}.md" for name in ("second-order", "commands", "python", "library")]
+# recipes_test runs the blocks after this heading.
+OTHER_PACKAGES = "## With other packages\n"
 
 
 def pages():
@@ -67,7 +69,7 @@ class Pages(House):
         for page in sorted(texts):
             self.env = dict(env)
             whole = page == "README.md" or page.startswith("client/docs/") and page not in FRAGMENTARY
-            blocks = examples(texts[page])[:None if whole else 1]
+            blocks = examples(texts[page].partition(OTHER_PACKAGES)[0])[:None if whole else 1]
             for language, text in blocks:
                 with self.subTest(page, text=text):
                     if language == "json":

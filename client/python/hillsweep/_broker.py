@@ -567,9 +567,7 @@ def connect(
     ::
 
         with hs.connect("tcp://broker:7117", keys="me.key") as broker:
-            jobs = [broker.submit("job.json", tolerance=t) for t in (1e-6, 1e-9)]
-            for job in concurrent.futures.as_completed(jobs):
-                print(job.id, job.result()["F"].max())
+            chart = hs.solve("job.json", broker=broker)
     """
     if endpoint is not None:
         to_text("endpoint", endpoint, 'text such as "tcp://host:7117"')
