@@ -1,0 +1,152 @@
+/* See output_check.h. Outputs of the same length share an evaluator. */
+#include "common/solver/method/output_check.h"
+
+#include "common/base/buf.h"
+#include "common/base/extremes.h"
+#include "common/model/sample.h"
+#include "common/solver/method/point_times.h"
+#include <math.h>
+
+#define TOLERANCES_MAX 1000
+#define CHUNK          ((size_t)64)
+
+struct group {
+    size_t length, count;
+    node_id *node;
+    struct evaluator *evaluator;
+    bool uses_time;
+};
+
+struct extent {
+    double magnitude, error;
+};
+
+struct output_check {
+    const struct model *model;
+    struct point_times *times;
+    struct group *group;
+    size_t group_count;
+    double *numbers, **value, **error; /* [output][CHUNK] */
+    struct extent *extent;             /* [output] */
+};
+
+static bool is_plain_state(const struct model *m, node_id node)
+{
+    const struct observable *o = sample_observable(m, node);
+    return o != NULL &&
+           (o->kind == OBSERVE_VALUE || o->kind == OBSERVE_SERIES || o->kind == OBSERVE_MEAN) &&
+           m->graph.node[o->node].op == NODE_STATE;
+}
+
+static void add_output(struct output_check *c, node_id node, size_t length)
+{
+    size_t i = 0;
+    while (i < c->group_count && c->group[i].length != length)
+        i++;
+    if (i == c->group_count) {
+        c->group = mem_resize(c->group, ++c->group_count, sizeof *c->group);
+        c->group[i] = (struct group){.length = length};
+    }
+    struct group *g = &c->group[i];
+    g->node = mem_resize(g->node, g->count + 1, sizeof *g->node);
+    g->node[g->count++] = node;
+    g->uses_time |= (c->model->graph.node[node].uses & USES_TIME) != 0;
+}
+
+struct output_check *output_check_create(const struct model *m)
+{
+    struct output_check *c = mem_alloc(1, sizeof *c);
+    size_t most = 1;
+    c->model = m;
+    c->times = point_times_create(m, 1);
+    for (size_t k = 0; k < m->output_count; k++)
+        if (!is_plain_state(m, m->output[k].node))
+            add_output(c, m->output[k].node, m->output[k].length);
+    for (size_t i = 0; i < c->group_count; i++) {
+        struct group *g = &c->group[i];
+        g->evaluator = evaluator_create(m, g->node, g->count);
+        most = g->count > most ? g->count : most;
+    }
+    c->numbers = mem_alloc(2 * most, CHUNK * sizeof *c->numbers);
+    c->value = mem_alloc(2 * most, sizeof *c->value);
+    c->error = c->value + most;
+    c->extent = mem_alloc(most, sizeof *c->extent);
+    for (size_t j = 0; j < 2 * most; j++)
+        c->value[j] = c->numbers + j * CHUNK;
+    return c;
+}
+
+void output_check_destroy(struct output_check *c)
+{
+    if (c == NULL)
+        return;
+    for (size_t i = 0; i < c->group_count; i++) {
+        evaluator_destroy(c->group[i].evaluator);
+        mem_free(c->group[i].node);
+    }
+    point_times_destroy(c->times);
+    mem_free(c->group);
+    mem_free(c->numbers);
+    mem_free(c->value);
+    mem_free(c->extent);
+    mem_free(c);
+}
+
+/* An observable that certainly does not exist explains why an output is NaN (point_table.h). */
+static bool explains_nan(const struct point_table *points, size_t point)
+{
+    bool is_absent = false, is_undecided = false;
+    for (size_t j = 0; j < points->model->observable_count; j++) {
+        const struct observed *o = &points->observed[j];
+        const size_t length = points->model->observable[j].length;
+        for (size_t i = point * length; i < (point + 1) * length; i++) {
+            is_absent |= isnan(o->value[i]) && o->error[i] == 0;
+            is_undecided |= isnan(o->value[i]) && o->error[i] != 0;
+        }
+    }
+    return is_absent && !is_undecided;
+}
+
+/* Sets c->extent, and returns whether a value is NaN. */
+static bool measure_group(struct output_check *c, const struct group *g,
+                          const struct point_table *points, size_t point)
+{
+    struct variable_values time = {0};
+    bool has_nan = false;
+    if (g->uses_time)
+        time = point_times_get(c->times, 0, points, point);
+    for (size_t j = 0; j < g->count; j++)
+        c->extent[j] = (struct extent){0, 0};
+    for (size_t first = 0; first < g->length; first += CHUNK) {
+        const size_t count = g->length - first < CHUNK ? g->length - first : CHUNK;
+        struct evaluator_inputs in = point_table_inputs_of(points, point, first);
+        if (g->uses_time)
+            in.time = (struct variable_values){time.value + first, NULL, 1};
+        evaluator_run(g->evaluator, &in, count, c->value, c->error);
+        for (size_t j = 0; j < g->count; j++)
+            for (size_t i = 0; i < count; i++) {
+                struct extent *e = &c->extent[j];
+                has_nan |= isnan(c->value[j][i]);
+                e->magnitude = find_greater(fabs(c->value[j][i]), e->magnitude);
+                e->error = find_greater(c->error[j][i], e->error);
+            }
+    }
+    return has_nan;
+}
+
+enum output_quality output_check_point(struct output_check *c, const struct point_table *points,
+                                       size_t point)
+{
+    enum output_quality quality = OUTPUTS_ACCURATE;
+    for (size_t i = 0; points->series == NULL && i < c->group_count; i++) {
+        if (measure_group(c, &c->group[i], points, point) && !explains_nan(points, point))
+            return OUTPUTS_UNKNOWN;
+        for (const struct extent *e = c->extent; e < c->extent + c->group[i].count; e++) {
+            if (isinf(e->error))
+                return OUTPUTS_UNKNOWN;
+            if (e->error > TOLERANCES_MAX * c->model->tolerance * e->magnitude)
+                quality = OUTPUTS_INACCURATE;
+        }
+    }
+    return quality;
+}

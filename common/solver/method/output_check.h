@@ -1,0 +1,27 @@
+#ifndef COMMON_SOLVER_METHOD_OUTPUT_CHECK_H
+#define COMMON_SOLVER_METHOD_OUTPUT_CHECK_H
+
+#include "common/solver/method/point_table.h"
+
+/* A shortcut may leave few digits in a value that is far below the peak of its variable. That is
+ * within the tolerance, and suffices for an output that is a plain state. Any other output, such as
+ * a logarithm or a ratio, may need those digits. This check tells a method whether to solve a point
+ * again without its shortcut. One thread's workspace. */
+
+enum output_quality {
+    OUTPUTS_ACCURATE,
+    OUTPUTS_INACCURATE, /* an error exceeds 1,000 tolerances of its output's largest magnitude */
+    OUTPUTS_UNKNOWN,    /* an error is infinite, or an expression is undefined */
+};
+
+struct output_check;
+
+/* Borrows the model; returns owned. */
+struct output_check *output_check_create(const struct model *m);
+void output_check_destroy(struct output_check *c);
+
+/* Judges the outputs of a point whose observables are complete. */
+enum output_quality output_check_point(struct output_check *c, const struct point_table *points,
+                                       size_t point);
+
+#endif
