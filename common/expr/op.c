@@ -4,6 +4,7 @@
  * Where a function has a kink its slope is the one to the right (abs at 0: 1), not the mean: slopes
  * carry errors, and a zero would hide them. Where it jumps (step, floor) the slope is 0. */
 #include "common/expr/internal.h"
+#include "common/expr/operation.h"
 #include "common/simd/elementary.h"
 
 #include <math.h>
@@ -297,4 +298,10 @@ void expr_op_rounding(const struct expr_op *op, size_t n, const double *b, const
         add_absolute_terms(n, fa, ra, out);
     if (rb)
         add_absolute_terms(n, fb, rb, out);
+}
+
+void node_op_evaluate(enum node_op op, size_t n, const double *a, const double *b,
+                      double *restrict f)
+{
+    node_op_row(op)->value(n, a, b, f);
 }

@@ -1,0 +1,410 @@
+/* The compiler; see code.h and instruction.h. It walks each root depth first, and extends the last
+ * instruction by a further operation or a store wherever the instruction set allows that. */
+#include "common/solver/interpreter/code.h"
+
+#include "common/base/buf.h"
+#include "common/solver/interpreter/instruction.h"
+#include "common/solver/interpreter/lowering.h"
+#include <assert.h>
+#include <math.h>
+
+#define DOT_TERMS_MIN 8
+#define CALL_COST     12
+/* A constant with a larger relative error is an input, so that the caller can account for it. */
+#define IMMEDIATE_ERROR_MAX 0x1p-48
+
+struct value {
+    uint32_t uses; /* that are still to be compiled */
+    uint32_t address;
+    uint32_t range; /* 1 + the number of the range that tracks it as soon as it is computed */
+    bool is_ready, has_row, is_temporary;
+};
+
+struct compiler {
+    const struct expr_graph *graph;
+    struct row_map *map;
+    struct buf instructions;
+    struct value *value; /* [node] */
+    node_id *stack;
+    uint32_t *spare; /* the addresses of free temporary rows */
+    size_t spare_count, result_count, range_count;
+    node_id held; /* in the accumulator */
+};
+
+/* ---- rows ---- */
+
+static uint32_t to_address(size_t row)
+{
+    return (uint32_t)(row * ADDRESS_STEP);
+}
+
+static bool is_immediate(const struct compiler *c, node_id n)
+{
+    const struct expr_node *x = &c->graph->node[n];
+    return x->op == NODE_CONSTANT && x->rounding <= IMMEDIATE_ERROR_MAX * fabs(x->value);
+}
+
+static bool takes_immediate(enum node_op op)
+{
+    return (op >= NODE_ADD && op <= NODE_DIV) || op == NODE_MAX;
+}
+
+/* Operands have smaller ids, so one backward pass suffices. Returns the number of inputs. */
+static size_t count_uses(struct compiler *c)
+{
+    size_t inputs = 0;
+    for (node_id n = (node_id)c->graph->count; n-- > 0;) {
+        const struct expr_node *x = &c->graph->node[n];
+        const node_id operand[] = {x->a, x->b, x->c};
+        struct value *v = &c->value[n];
+        v->is_ready = lowering_is_input(c->graph, n) || x->op == NODE_STATE;
+        inputs += v->uses > 0 && lowering_is_input(c->graph, n);
+        for (size_t k = 0; k < 3 && v->uses > 0 && !v->is_ready && operand[k] != NODE_NONE; k++)
+            c->value[operand[k]].uses += !(takes_immediate(x->op) && is_immediate(c, operand[k]));
+    }
+    return inputs;
+}
+
+static void set_row(struct value *v, size_t row)
+{
+    v->has_row = true;
+    v->address = to_address(row);
+}
+
+static void place_states_and_inputs(struct compiler *c, size_t inputs)
+{
+    struct row_map *map = c->map;
+    const size_t capacity = map->input_count + inputs + 1;
+    map->input = mem_resize(map->input, capacity, sizeof *map->input);
+    map->input_row = mem_resize(map->input_row, capacity, sizeof *map->input_row);
+    for (size_t i = 0; i < map->input_count; i++)
+        set_row(&c->value[map->input[i]], map->input_row[i]);
+    for (node_id n = 0; n < (node_id)c->graph->count; n++) {
+        struct value *v = &c->value[n];
+        if (c->graph->node[n].op == NODE_STATE) {
+            set_row(v, c->graph->node[n].index);
+        } else if (v->is_ready && v->uses > 0 && !v->has_row) {
+            map->input[map->input_count] = n;
+            map->input_row[map->input_count++] = (uint32_t)map->count;
+            set_row(v, map->count++);
+        }
+    }
+}
+
+/* Returns the address of a node, whose row is free after its last use. */
+static uint32_t use_row(struct compiler *c, node_id n)
+{
+    if (--c->value[n].uses == 0 && c->value[n].is_temporary)
+        c->spare[c->spare_count++] = c->value[n].address;
+    return c->value[n].address;
+}
+
+/* ---- instructions ---- */
+
+static struct code_instruction *append(struct compiler *c, enum code_op op)
+{
+    struct code_instruction *i = buf_grow(&c->instructions, sizeof *i);
+    *i = (struct code_instruction){.opcode = op * FORMS};
+    return i;
+}
+
+/* Returns the last instruction if it is arithmetic and stores nothing, and otherwise a new one. */
+static struct code_instruction *find_extensible(struct compiler *c)
+{
+    assert(c->instructions.data != NULL);
+    struct code_instruction *end = (void *)(c->instructions.data + c->instructions.len);
+    const uint32_t opcode = end[-1].opcode;
+    return opcode % FORM_LOADS == 0 && opcode < CODE_CALL * FORMS ? end - 1 : append(c, CODE_COPY);
+}
+
+static void emit(struct compiler *c, enum code_op op, uint32_t x, uint32_t y, double constant)
+{
+    static const uint8_t fused[CODE_CALL][CODE_CALL] = {
+        [CODE_MUL][CODE_ADD] = CODE_MUL_ADD,   [CODE_MUL][CODE_SUB] = CODE_MUL_SUB,
+        [CODE_MUL][CODE_RSUB] = CODE_MUL_RSUB, [CODE_MULC][CODE_ADD] = CODE_MULC_ADD,
+        [CODE_MULC][CODE_SUB] = CODE_MULC_SUB,
+    };
+    struct code_instruction *i = find_extensible(c);
+    const uint32_t first = i->opcode / FORMS;
+    if (fused[first][op] != CODE_COPY) {
+        i->opcode += (fused[first][op] - first) * FORMS;
+        i->y = x;
+        return;
+    }
+    i = first == CODE_COPY ? i : append(c, CODE_COPY);
+    i->opcode += op * FORMS;
+    i->x = x;
+    i->y = y;
+    i->c = constant;
+}
+
+static void emit_store(struct compiler *c, uint32_t form, uint32_t address)
+{
+    struct code_instruction *i = find_extensible(c);
+    i->opcode += form;
+    i->store = address;
+}
+
+/* Stores the accumulator as node n, unless that has a row already. Returns its address. */
+static uint32_t spill(struct compiler *c, node_id n)
+{
+    struct value *v = &c->value[n];
+    if (!v->has_row) {
+        v->has_row = v->is_temporary = true;
+        v->address = c->spare_count > 0 ? c->spare[--c->spare_count] : to_address(c->map->count++);
+        emit_store(c, FORM_STORES, v->address);
+    }
+    return v->address;
+}
+
+/* Brings a ready node into the accumulator, which counts as one use. */
+static void load(struct compiler *c, node_id n)
+{
+    if (c->held != NODE_NONE && c->value[c->held].uses > (c->held == n))
+        spill(c, c->held);
+    if (c->held != n)
+        *append(c, CODE_COPY) =
+            (struct code_instruction){.opcode = FORM_LOADS, .load = c->value[n].address};
+    c->held = n;
+    use_row(c, n);
+}
+
+static void emit_tracking(struct compiler *c, node_id n, size_t range)
+{
+    if (c->held == n)
+        use_row(c, n);
+    else
+        load(c, n);
+    append(c, CODE_TRACK)->x = to_address(2 * range);
+}
+
+/* ---- nodes ---- */
+
+/* Whether the node is a product that can be a part of the instruction that adds it. */
+static bool is_simple_product(const struct compiler *c, node_id n)
+{
+    const struct expr_node *x = &c->graph->node[n];
+    return !c->value[n].is_ready && x->op == NODE_MUL && c->value[n].uses == 1 &&
+           c->value[x->a].is_ready && c->value[x->b].is_ready;
+}
+
+static void add_product(struct compiler *c, node_id a, double sign, const struct expr_node *product)
+{
+    const bool is_swapped = is_immediate(c, product->a);
+    const node_id p = is_swapped ? product->b : product->a;
+    const node_id q = is_swapped ? product->a : product->b;
+    load(c, a);
+    const uint32_t x = use_row(c, p);
+    if (is_immediate(c, q))
+        emit(c, CODE_ADD_XC, x, 0, sign * c->graph->node[q].value);
+    else
+        emit(c, sign > 0 ? CODE_ADD_XY : CODE_SUB_XY, x, use_row(c, q), 0);
+}
+
+static void compile_binary(struct compiler *c, enum node_op op, node_id a, node_id b)
+{
+    /* [operation][the other operand is immediate][the accumulator holds the second operand] */
+    static const enum code_op table[][2][2] = {
+        [NODE_ADD] = {{CODE_ADD, CODE_ADD}, {CODE_ADDC, CODE_ADDC}},
+        [NODE_SUB] = {{CODE_SUB, CODE_RSUB}, {CODE_ADDC, CODE_RSUBC}},
+        [NODE_MUL] = {{CODE_MUL, CODE_MUL}, {CODE_MULC, CODE_MULC}},
+        [NODE_DIV] = {{CODE_DIV, CODE_RDIV}, {[true] = CODE_RDIVC}},
+        [NODE_MAX] = {{CODE_MAX, CODE_MAX}, {CODE_MAXC, CODE_MAXC}},
+    };
+    const bool is_reversed = is_immediate(c, a) || (b == c->held && !is_immediate(c, b));
+    const node_id other = is_reversed ? a : b;
+    const double sign = op == NODE_SUB && !is_reversed ? -1 : 1;
+    load(c, is_reversed ? b : a);
+    if (is_immediate(c, other))
+        emit(c, table[op][true][is_reversed], 0, 0, sign * c->graph->node[other].value);
+    else
+        emit(c, table[op][false][is_reversed], use_row(c, other), 0, 0);
+}
+
+/* All operands are ready. */
+static void compile_operation(struct compiler *c, node_id n)
+{
+    const struct expr_node *x = &c->graph->node[n];
+    const bool is_square = x->op == NODE_MUL && x->a == x->b;
+    if (takes_immediate(x->op) && !is_square) {
+        compile_binary(c, x->op, x->a, x->b);
+        return;
+    }
+    static const enum code_op unary[NODE_TABLE] = {
+        [NODE_MUL] = CODE_SQUARE, [NODE_NEG] = CODE_MULC,  [NODE_SQRT] = CODE_ROOT,
+        [NODE_ABS] = CODE_ABS,    [NODE_STEP] = CODE_STEP,
+    };
+    c->value[x->a].uses -= is_square;
+    load(c, x->a);
+    if (unary[x->op] != CODE_COPY) {
+        emit(c, unary[x->op], 0, 0, -1);
+    } else if (x->op == NODE_WHERE) {
+        const uint32_t yes = use_row(c, x->b);
+        emit(c, CODE_WHERE, yes, use_row(c, x->c), 0);
+    } else {
+        const uint32_t own = spill(c, n), second = x->b != NODE_NONE ? use_row(c, x->b) : own;
+        struct code_instruction *call = append(c, CODE_CALL);
+        call->function = x->op;
+        call->x = own;
+        call->y = second;
+    }
+}
+
+/* Compiles a node and returns NODE_NONE, or returns the operand that must be compiled first. */
+static node_id try_node(struct compiler *c, node_id n)
+{
+    const struct expr_node *x = &c->graph->node[n];
+    const bool is_sum = x->op == NODE_ADD || x->op == NODE_SUB;
+    const bool is_swapped = x->op == NODE_ADD && is_simple_product(c, x->a) &&
+                            !is_immediate(c, x->b) && !is_simple_product(c, x->b);
+    const node_id a = is_swapped ? x->b : x->a, b = is_swapped ? x->a : x->b;
+    if (!c->value[a].is_ready)
+        return a;
+    if (is_sum && is_simple_product(c, b) && !is_immediate(c, a))
+        add_product(c, a, x->op == NODE_ADD ? 1 : -1, &c->graph->node[b]);
+    else if (b != NODE_NONE && !c->value[b].is_ready)
+        return b;
+    else if (x->c != NODE_NONE && !c->value[x->c].is_ready)
+        return x->c;
+    else
+        compile_operation(c, n);
+    c->held = n;
+    c->value[n].is_ready = true;
+    if (c->value[n].range != 0)
+        emit_tracking(c, n, c->value[n].range - 1);
+    return NODE_NONE;
+}
+
+/* A long sum is too deep for recursion. */
+static void compile_node(struct compiler *c, node_id root)
+{
+    c->stack[0] = root;
+    for (size_t depth = !c->value[root].is_ready; depth > 0;) {
+        c->stack[depth] = try_node(c, c->stack[depth - 1]);
+        depth = c->stack[depth] != NODE_NONE ? depth + 1 : depth - 1;
+    }
+}
+
+/* `root` has the lowered results of the part, and then its tracked nodes. */
+static void compile_part(struct compiler *c, const struct code_part *part, const node_id *root)
+{
+    const node_id *tracked = root + part->result_count;
+    for (size_t j = 0; j < part->tracked_count; j++)
+        if (!c->value[tracked[j]].is_ready)
+            c->value[tracked[j]].range = (uint32_t)(1 + c->range_count + j);
+    for (size_t j = 0; j < part->result_count; j++) {
+        compile_node(c, root[j]);
+        load(c, root[j]);
+        emit_store(c, FORM_OUTPUTS, to_address(c->result_count++));
+    }
+    for (size_t j = 0; j < part->tracked_count; j++, c->range_count++) {
+        compile_node(c, tracked[j]);
+        if (c->value[tracked[j]].range != 1 + c->range_count)
+            emit_tracking(c, tracked[j], c->range_count);
+    }
+    append(c, CODE_END);
+}
+
+/* Replaces each long run of CODE_ADD_XC, such as a row of a matrix, by one instruction. */
+static void join_terms(struct code *code)
+{
+    struct code_instruction *to = code->instruction, *const last = to + code->length;
+    code->term_factor = mem_resize(NULL, code->length, sizeof *code->term_factor);
+    code->term_row = mem_resize(NULL, code->length, sizeof *code->term_row);
+    for (const struct code_instruction *i = to; i < last;) {
+        size_t count = 0;
+        while (i[count].opcode == CODE_ADD_XC * FORMS)
+            count++;
+        if (count < DOT_TERMS_MIN) {
+            *to++ = *i++;
+            continue;
+        }
+        const uint32_t first = (uint32_t)code->term_count;
+        for (count -= count % 2; count > 0; count--, i++) {
+            code->term_factor[code->term_count] = i->c;
+            code->term_row[code->term_count++] = i->x;
+        }
+        *to++ = (struct code_instruction){
+            .opcode = CODE_DOT * FORMS, .x = first, .y = (uint32_t)code->term_count};
+    }
+    code->length = (size_t)(to - code->instruction);
+    code->instruction = mem_resize(code->instruction, code->length, sizeof *to);
+}
+
+/* Returns owned: the results and the tracked nodes of each part in turn. */
+static node_id *list_roots(const struct code_part *parts, size_t part_count, size_t *count)
+{
+    node_id *roots = NULL;
+    *count = 0;
+    for (const struct code_part *p = parts; p < parts + part_count; p++) {
+        roots = mem_resize(roots, *count + p->result_count + p->tracked_count + 1, sizeof *roots);
+        for (size_t j = 0; j < p->result_count; j++)
+            roots[(*count)++] = p->result[j];
+        for (size_t j = 0; j < p->tracked_count; j++)
+            roots[(*count)++] = p->tracked[j];
+    }
+    return roots;
+}
+
+void row_map_fini(struct row_map *map)
+{
+    mem_free(map->input);
+    mem_free(map->input_row);
+    *map = (struct row_map){0};
+}
+
+struct code *code_create(struct expr_graph *g, struct row_map *map, const struct code_part *parts,
+                         size_t part_count)
+{
+    size_t count;
+    assert(part_count > 0);
+    node_id *roots = list_roots(parts, part_count, &count);
+    lowering_rewrite(g, roots, count);
+    struct compiler c = {.graph = g, .map = map, .held = NODE_NONE};
+    c.value = mem_alloc(g->count + 1, sizeof *c.value);
+    c.stack = mem_alloc(g->count + 1, sizeof *c.stack);
+    c.spare = mem_alloc(g->count + 1, sizeof *c.spare);
+    for (size_t j = 0; j < count; j++)
+        c.value[roots[j]].uses++;
+    place_states_and_inputs(&c, count_uses(&c));
+    for (size_t p = 0, first = 0; p < part_count; p++) {
+        compile_part(&c, &parts[p], roots + first);
+        first += parts[p].result_count + parts[p].tracked_count;
+    }
+    struct code *code = mem_alloc(1, sizeof *code);
+    code->instruction = (void *)c.instructions.data;
+    code->length = c.instructions.len / sizeof *code->instruction;
+    join_terms(code);
+    mem_free(c.value);
+    mem_free(c.stack);
+    mem_free(c.spare);
+    mem_free(roots);
+    return code;
+}
+
+void code_destroy(struct code *code)
+{
+    if (code == NULL)
+        return;
+    mem_free(code->instruction);
+    mem_free(code->term_factor);
+    mem_free(code->term_row);
+    mem_free(code);
+}
+
+double code_cost(const struct code *code)
+{
+    double cost = 0.5 * (double)code->term_count;
+    for (size_t i = 0; i < code->length; i++)
+        cost += code->instruction[i].opcode == CODE_CALL * FORMS ? CALL_COST : 1;
+    return cost;
+}
+
+code_runner *code_find_runner(enum isa isa, size_t lanes)
+{
+    assert(lanes == 4 || lanes == 8 || lanes == 16 || lanes == 64);
+    return lanes == 4    ? machine_4_for(isa)->run
+           : lanes == 8  ? machine_8_for(isa)->run
+           : lanes == 16 ? machine_16_for(isa)->run
+                         : machine_64_for(isa)->run;
+}
