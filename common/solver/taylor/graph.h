@@ -129,8 +129,7 @@ struct graph_affine {
  * result may round differently. */
 struct graph_affine graph_split_affine(struct graph *g, int node);
 
-/* Whether a node is 1 - step(x), as t > 10 is. In a longer sum it stays one term, because its two
- * parts would bring rounding errors where it is exactly 0. */
+/* Whether a node is 1 - step(x), as t > 10 is. That difference is exact. */
 bool graph_is_complement(const struct graph *g, int node);
 
 struct graph_range {

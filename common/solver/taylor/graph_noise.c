@@ -74,7 +74,7 @@ static bool is_exact_factor(const struct graph_node *x)
 
 /* Adds the error of a term to `sum`, with its part in the errors of the partial sums that contain
  * it. A product p x with a coefficient p is bounded by |x| times a bound that depends on p alone.
- */
+ * A sum that is constant over a step stays one term, because switches often make it exactly 0. */
 static int add_term(const struct analysis *s, int sum, int n, int additions)
 {
     struct graph *g = s->graph;
@@ -82,7 +82,7 @@ static int add_term(const struct analysis *s, int sum, int n, int additions)
     const bool is_sum = x.op == GRAPH_ADD || x.op == GRAPH_SUBTRACT;
     if (x.op == GRAPH_NEGATE && s->cut[n] == GRAPH_NONE)
         return add_term(s, sum, x.a, additions);
-    if (is_sum && !graph_is_complement(g, n) && s->uses[n] == 1 && additions < ADDITIONS_MAX)
+    if (is_sum && x.degree > 0 && s->uses[n] == 1 && additions < ADDITIONS_MAX)
         return add_term(s, add_term(s, sum, x.a, additions + 1), x.b, additions + 1);
     if (x.op != GRAPH_MULTIPLY || x.degree == 0 || g->node[x.a].degree > 0 ||
         s->cut[n] != GRAPH_NONE)
@@ -238,7 +238,8 @@ static bool *analyse_nodes(const struct analysis *s, int end, const bool *is_las
         if (s->uses[n] == 0)
             continue;
         const struct graph_node x = s->graph->node[n];
-        s->noise[n] = find_noise(s, n, is_last[n] ? 0 : fmax(x.units, 1));
+        s->noise[n] =
+            find_noise(s, n, is_last[n] || graph_is_complement(s->graph, n) ? 0 : fmax(x.units, 1));
         paths[n] = count_paths(&x, paths);
         const bool is_cut = paths[n] > PATHS_MAX && s->uses[n] > 1;
         has_cut[n] = is_cut || (x.a >= 0 && has_cut[x.a]) || (x.b >= 0 && has_cut[x.b]);
@@ -252,15 +253,35 @@ static bool *analyse_nodes(const struct analysis *s, int end, const bool *is_las
     return has_cut;
 }
 
+/* Returns owned flags for the last operations of the results, unless they are operands too. */
+static bool *find_last_operations(const struct graph *g, const int *uses, const int *nodes,
+                                  size_t count)
+{
+    bool *is_last = mem_alloc((size_t)g->count, sizeof *is_last);
+    for (size_t i = 0; i < count; i++) {
+        is_last[nodes[i]] = true;
+        if (g->node[nodes[i]].op == GRAPH_NEGATE)
+            is_last[g->node[nodes[i]].a] = true;
+    }
+    for (int n = g->count; n-- > 0;) {
+        const struct graph_node *x = &g->node[n];
+        if (uses[n] == 0 || x->op >= GRAPH_SIGN || (x->op == GRAPH_NEGATE && is_last[n]))
+            continue;
+        if (x->a >= 0)
+            is_last[x->a] = false;
+        if (x->b >= 0)
+            is_last[x->b] = false;
+    }
+    return is_last;
+}
+
 void graph_noises(struct graph *g, const int *nodes, size_t count, int *noises)
 {
     const size_t end = (size_t)g->count;
     int *uses = graph_count_uses(g, nodes, count);
-    bool *is_last = mem_alloc(end, sizeof *is_last);
+    bool *is_last = find_last_operations(g, uses, nodes, count);
     const struct analysis s = {g, mem_alloc(end, sizeof *s.noise), uses,
                                mem_alloc(end, sizeof *s.cut)};
-    for (size_t i = 0; i < count; i++)
-        is_last[g->node[nodes[i]].op == GRAPH_NEGATE ? g->node[nodes[i]].a : nodes[i]] = true;
     bool *has_cut = analyse_nodes(&s, (int)end, is_last);
     for (size_t i = 0; i < count; i++) {
         const int inherited = has_cut[nodes[i]] ? sum_cuts(&s, has_cut, nodes[i]) : GRAPH_NONE;
