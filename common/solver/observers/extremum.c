@@ -2,7 +2,8 @@
  *
  * The observer maximises the peeled function f (peel.h) over the knots of its arcs, and applies the
  * removed operations to the result. The true maximum lies between the largest f - error and the
- * largest f + error. Its time is unknown if another peak reaches that interval. */
+ * largest f + error. Its time is unknown if another peak reaches that interval, and may lie
+ * anywhere on the arcs that stay within it. */
 #include "common/base/extremes.h"
 #include "common/numeric/polynomial.h"
 #include "common/solver/observers/peel.h"
@@ -25,11 +26,19 @@ struct hills {
     bool is_falling, is_winning;   /* of the current hill */
 };
 
+/* The arcs on which f equals its maximum within their errors. */
+struct plateau {
+    double height;    /* the lower end of the highest arc, including the error */
+    double low, high; /* bounds on the sampled node over these arcs */
+};
+
 struct extremum_lane {
     struct peeled f; /* with the sign at this point */
     double best, low, high;
     struct hills hills;
     struct uncertain sample; /* at the best knot */
+    struct plateau plateau;
+    bool is_corner; /* f has a slope at the best knot */
 };
 
 struct extremum_workspace {
@@ -83,8 +92,12 @@ static bool start_extremum(struct observer *ob, size_t lane)
     const struct extremum_setup *setup = ob->setup->own;
     struct extremum_workspace *w = ob->workspace;
     const double none = -INFINITY;
-    w->lane[lane] = (struct extremum_lane){setup->f, .best = none, .low = none, .high = none,
-                                           .hills = {none, none, none, none, false, false}};
+    w->lane[lane] = (struct extremum_lane){setup->f,
+                                           .best = none,
+                                           .low = none,
+                                           .high = none,
+                                           .hills = {none, none, none, none, false, false},
+                                           .plateau.height = NAN};
     if (setup->sign != NO_SLOT && observer_point_value(ob->owner, setup->sign, lane).value < 0)
         w->lane[lane].f.sign *= -1;
     return scanner_start(&w->scanner, ob, lane);
@@ -114,7 +127,7 @@ static void climb_hills(struct hills *h, struct uncertain f, bool is_best)
 /* Where the slope may vanish, its error moves the extremum. That error is taken to be at most the
  * degree times the signal's error; a shift beyond the parabola's width would change the value. */
 static struct uncertain find_peak_time(const struct observer *ob, const struct arcs *arcs,
-                                       const struct knot *k)
+                                       const struct knot *k, bool *is_corner)
 {
     const struct extremum_workspace *w = ob->workspace;
     double c[DENSE_ORDER_MAX + 1] = {0}, first[DENSE_ORDER_MAX] = {0}, second[DENSE_ORDER_MAX];
@@ -122,6 +135,7 @@ static struct uncertain find_peak_time(const struct observer *ob, const struct a
     const double length = fabs(arcs->step->end[arcs->lane] - arcs->step->start[arcs->lane]);
     struct uncertain time = {step_time(arcs->step, arcs->lane, k->s), k->time_error};
     time.error += step_time_rounding(arcs->step, arcs->lane, k->s);
+    *is_corner = true;
     if (degree < 2 || length == 0)
         return time;
     polynomial_differentiate(c, degree, first);
@@ -132,8 +146,54 @@ static struct uncertain find_peak_time(const struct observer *ob, const struct a
         const double shift = find_lesser((slope + degree * arcs->error) / curvature,
                                          4 * sqrt(arcs->error / curvature));
         time.error += isnan(shift) ? INFINITY : shift * length;
+        *is_corner = false;
     }
     return time;
+}
+
+static struct uncertain read_knot(const struct peeled *peeled, const struct arcs *arcs,
+                                  const struct knot *k)
+{
+    const double value = peeled->sign * (peeled->is_absolute ? fabs(k->value) : k->value);
+    if (arcs->exponent == 0)
+        return (struct uncertain){value, k->error};
+    return (struct uncertain){ldexp(value, arcs->exponent), ldexp(k->error, arcs->exponent)};
+}
+
+/* Adds the arc after a knot to the plateau, if it belongs there. A function that is exactly
+ * constant after a corner, as min(x, 1) is, has its extremum at that corner. */
+static void extend_plateau(struct observer *ob, const struct arcs *arcs, const struct knot *from)
+{
+    struct extremum_workspace *w = ob->workspace;
+    struct extremum_lane *l = &w->lane[arcs->lane];
+    const struct uncertain a = read_knot(&l->f, arcs, from), b = read_knot(&l->f, arcs, from + 1);
+    const double height = find_lesser(a.value + a.error, b.value + b.error);
+    const double start = step_time(arcs->step, arcs->lane, from[0].s);
+    const double length = step_time(arcs->step, arcs->lane, from[1].s) - start;
+    if (!(height >= l->low) || length == 0 || (arcs->slope == 0 && l->is_corner))
+        return;
+    /* The margin of half an arc stands for the adjacent parts of its neighbours. */
+    const struct uncertain time = {start + length / 2, fabs(length)};
+    const struct uncertain x =
+        sampler_read_one(&w->sampler, ob->owner, arcs->step, arcs->lane, time);
+    struct plateau *p = &l->plateau;
+    if (!(p->height >= l->low))
+        *p = (struct plateau){height, INFINITY, -INFINITY};
+    p->height = find_greater(height, p->height);
+    p->low = find_lesser(x.value - x.error, p->low);
+    p->high = find_greater(x.value + x.error, p->high);
+}
+
+/* Returns the error of the sample at the best knot. */
+static double find_sample_error(const struct extremum_lane *l)
+{
+    const double rival =
+        find_greater(l->hills.rival, l->hills.is_winning ? -INFINITY : l->hills.current);
+    if (rival >= l->low || isinf(l->high))
+        return INFINITY;
+    const struct plateau *p = &l->plateau;
+    const double spread = find_greater(p->high - l->sample.value, l->sample.value - p->low);
+    return p->height >= l->low ? find_greater(spread, l->sample.error) : l->sample.error;
 }
 
 /* ---- steps ---- */
@@ -142,11 +202,7 @@ static void add_candidate(struct observer *ob, const struct arcs *arcs, const st
 {
     struct extremum_workspace *w = ob->workspace;
     struct extremum_lane *l = &w->lane[arcs->lane];
-    const struct peeled *peeled = &l->f;
-    struct uncertain f = {peeled->sign * (peeled->is_absolute ? fabs(k->value) : k->value),
-                          k->error};
-    if (arcs->exponent != 0)
-        f = (struct uncertain){ldexp(f.value, arcs->exponent), ldexp(f.error, arcs->exponent)};
+    const struct uncertain f = read_knot(&l->f, arcs, k);
     const bool is_best = f.value > l->best;
     l->best = is_best || isnan(f.value) ? f.value : l->best;
     l->low = find_greater(f.value - f.error, l->low);
@@ -156,7 +212,7 @@ static void add_candidate(struct observer *ob, const struct arcs *arcs, const st
     climb_hills(&l->hills, f, is_best);
     if (is_best)
         l->sample = sampler_read_one(&w->sampler, ob->owner, arcs->step, arcs->lane,
-                                     find_peak_time(ob, arcs, k));
+                                     find_peak_time(ob, arcs, k, &l->is_corner));
 }
 
 /* The minimum of |core| is 0 where the core changes sign. */
@@ -214,6 +270,8 @@ static void visit_arcs(struct observer *ob, const struct arcs *arcs)
             add_zero(ob, arcs, k - 1);
         add_candidate(ob, arcs, k);
     }
+    for (int i = 0; ob->what->kind == OBSERVE_VALUE_AT && i + 1 < arcs->knot_count; i++)
+        extend_plateau(ob, arcs, &arcs->knot[i]);
     if (arcs->part.is_last)
         observer_complete(ob, arcs->lane);
     else if (ob->what->kind != OBSERVE_VALUE_AT)
@@ -259,12 +317,8 @@ static struct uncertain read_extremum(const struct observer *ob, size_t lane)
     const struct extremum_lane *l = &w->lane[lane];
     if (isnan(l->best))
         return (struct uncertain){NAN, NAN};
-    if (ob->what->kind == OBSERVE_VALUE_AT) {
-        const double rival =
-            find_greater(l->hills.rival, l->hills.is_winning ? -INFINITY : l->hills.current);
-        const bool is_ambiguous = rival >= l->low || isinf(l->high);
-        return (struct uncertain){l->sample.value, is_ambiguous ? INFINITY : l->sample.error};
-    }
+    if (ob->what->kind == OBSERVE_VALUE_AT)
+        return (struct uncertain){l->sample.value, find_sample_error(l)};
     const double error = find_greater(l->high - l->best, l->best - l->low);
     const struct uncertain core = {l->f.sign * l->best, isinf(l->best) ? INFINITY
                                                         : error > 0
