@@ -8,6 +8,7 @@
 #include "common/model/builder/builder.h"
 
 #include "common/model/builder/search/stages.h"
+#include "common/model/builder/singular_parameters.h"
 #include "common/model/compact.h"
 #include <math.h>
 #include <stdarg.h>
@@ -266,11 +267,15 @@ static int run_pass(struct builder *b, struct model **out)
     begin_pass(b);
     if (read_system(b) || b->must_repeat)
         return -1;
+    if (b->d->response == NULL) /* the y/w/z form must keep the nodes of its drive */
+        singular_parameters_rewrite_system(b->m, &b->variational.seams);
     b->stage = STAGE_OUTPUTS;
     equations_restrict_definitions(b);
     for (size_t i = 0; i < b->d->outputs.count; i++)
         if (read_output(b, &b->d->outputs.list[i]))
             return -1;
+    if (b->d->response == NULL)
+        singular_parameters_rewrite_outputs(b->m, &b->variational.seams);
     if (b->must_repeat || (b->search != NULL && stages_finish(b, out)))
         return -1;
     struct model *m = *out = b->search != NULL ? *out : model_copy(b->m);
@@ -327,6 +332,34 @@ static void add_perturbations(struct builder *b, struct model **out)
     }
 }
 
+/* Also removes the branches that folding has left unused. */
+static bool has_finite_constants(struct model *m)
+{
+    const struct expr_graph *g = &m->graph;
+    model_compact(m, m->parameter_count);
+    for (size_t n = 0; n < g->count; n++)
+        if (g->node[n].op == NODE_CONSTANT && !isfinite(g->node[n].value))
+            return false;
+    return true;
+}
+
+/* A constant on a removable singularity has made a text 0/0. As a temporary parameter it gets the
+ * limit (singular_parameters.h), so each definition in that text is tried as one. */
+static int take_limit(struct builder *b, const char *text, struct model **out)
+{
+    for (size_t i = 0; i < b->d->let.count; i++) {
+        if (b->definition[i].is_varied || !expr_mentions(text, b->d->let.list[i].name))
+            continue;
+        b->definition[i].is_varied = true;
+        if (run_passes(b, out) == 0 && b->variational.seams.len > 0 && has_finite_constants(*out))
+            return 0;
+        b->definition[i].is_varied = false;
+        model_destroy(*out);
+        *out = NULL;
+    }
+    return -1;
+}
+
 /* A job that needs sqrt(x + 0j) to be real, as an output for example, gets the real function. The
  * first failure is the one to report. */
 static int build_model(struct builder *b, struct model **out)
@@ -335,8 +368,10 @@ static int build_model(struct builder *b, struct model **out)
         const struct err first = *b->parser.err;
         const struct model_text *faulty = b->faulty;
         const char *key = b->key;
-        b->parser.keeps_real_domain = true;
-        if (run_passes(b, out) != 0) {
+        const bool has_limit = b->parser.has_infinity && faulty != NULL && faulty->text != NULL &&
+                               take_limit(b, faulty->text, out) == 0;
+        b->parser.keeps_real_domain = !has_limit;
+        if (!has_limit && run_passes(b, out) != 0) {
             *b->parser.err = first;
             b->faulty = faulty;
             b->key = key;

@@ -12,4 +12,8 @@
  * are appended to `seams` as node_id, unless that is NULL. */
 void removable_rewrite(struct expr_graph *g, node_id *roots, size_t count, struct buf *seams);
 
+/* The same for singularities at a value of a parameter, instead of the time or a state. */
+void removable_rewrite_parameters(struct expr_graph *g, node_id *roots, size_t count,
+                                  struct buf *seams);
+
 #endif
