@@ -39,8 +39,28 @@ class Causes(unittest.TestCase):
             **SWING,
         )
 
+    def test_the_true_cause_is_among_several(self) -> None:
+        pendulum, top = "x'' = -sin(x)", {"x": "pi", "x'": 0}
+        product = ["x' = -sign(x)", "y' = -sign(y)", "z' = sign(x)*sign(y)"]
+        for cause, equations, start, output in [
+            (
+                "cause is unknown.*expression that is singular",
+                pendulum,
+                {"x": 1, "x'": 0},
+                "max(1/x)",
+            ),
+            ("unstable equilibrium", pendulum, top, "x(100)"),
+            ("unstable equilibrium", "x' = -sin(x)", {"x": "pi"}, "x(100)"),
+            ("slides on several", product, {"x": 1, "y": 2, "z": 0}, "z(100)"),
+            ("rests on a kink", "x' = -x - abs(x)/2", {"x": 0}, "lyapunov"),
+        ]:
+            with self.assertWarnsRegex(hs.PointsWarning, cause) as caught:
+                hs.solve(equations, start=start, t=100, output=output, threads=1)
+            if equations is not product:
+                self.assertNotIn("chao", str(caught.warning))
+
     def test_chaos(self) -> None:
-        chaos = "cause: chaotic or very abrupt motion"
+        chaos = "cause: chaotic, unstable or very abrupt motion"
         self.assert_causes(chaos, PENDULUM, output="x(900)", **SWING | {"t": 900})
         ddz = "1.2*sin(2/3*t) - 0.5*dz - sin(z)"
         self.assert_causes(chaos, ddz=ddz, start=[0, 1], t=900, output="z(900)", threads=1)

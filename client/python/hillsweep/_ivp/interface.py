@@ -70,7 +70,7 @@ def _make_infodict(results: Results, times: Floats) -> dict[str, Any]:
 def _warn_of_results(results: Results, *, has_events: bool) -> None:
     if type(results.status) is int and results.status == DONE:
         return
-    causes = "possible cause: chaotic or very abrupt motion"
+    causes = "possible cause: chaotic, unstable or very abrupt motion"
     if has_events:
         causes += ", or a solution that grazes the threshold of an event"
     warn_of_points(results.reason, [results.errors], lambda _: causes, results.status)
