@@ -21,8 +21,9 @@
 
 #define CASCADE_MAX 1000 /* events that trigger each other at one instant */
 
-#define CHATTER_STEPS   32  /* instant ones in a row, beyond two for each monitor */
-#define NOISE_STEPS_MAX 1e5 /* that an oscillation of rounding errors may take */
+#define CHATTER_STEPS   32   /* instant ones in a row, beyond two for each monitor */
+#define KINK_STEPS      4096 /* the same at a kink, where only rounding can cause them */
+#define NOISE_STEPS_MAX 1e5  /* that an oscillation of rounding errors may take */
 
 #define KINK_JUMP_MAX 1e-4 /* of a state's peak, in a usual step */
 #define GRAZING_MAX   0.2  /* relative change of the rate of a condition within its time's error */
@@ -51,6 +52,33 @@ double jump_find_overshoot(const struct system_work *w, size_t k)
     return c->rate != 0 ? residual / c->rate : 0;
 }
 
+/* Returns the rate that turns a perturbation into a shift of the crossing. Where a tank runs dry,
+ * the rate of the polynomial may be far below that at the rounded end of the step. The saltation
+ * matrix would then multiply the error by their ratio, although no rate jumps. */
+static double find_shift_rate(const struct system_work *w, size_t k)
+{
+    const struct crossing *c = &w->lane[k].crossing;
+    const struct monitor *m = &w->program.monitor[c->monitor];
+    if (!m->is_continuous || m->argument.state == NO_INDEX)
+        return c->rate;
+    const double rate = rate_of(w, m->argument.state, k);
+    return fabs(rate) > 2 * fabs(c->rate) ? rate : c->rate;
+}
+
+/* Whether the lane crosses a kink at a rate that consists of rounding errors. So does the jump of
+ * the rates then, and the saltation matrix would have the quotient of the two. */
+static bool rests_on_kink(const struct system_work *w, size_t k)
+{
+    const struct crossing *c = &w->lane[k].crossing;
+    const struct monitor *m = &w->program.monitor[c->monitor];
+    double error = 0;
+    for (size_t j = 0; m->is_continuous && j < m->argument.partial_count; j++) {
+        const struct partial *d = &m->argument.partial[j];
+        error += fabs(d->value[k]) * find_local_error(w, &w->program.rhs[d->state], k);
+    }
+    return fabs(c->rate) <= error && isfinite(error);
+}
+
 /* A crossing without a rate was caused by the discontinuity before it, and has its time
  * (cascade.c). The distance from the level counts twice, because the rate is only that of a
  * polynomial. */
@@ -72,13 +100,15 @@ void jump_measure(struct system_work *w, size_t k)
     /* An argument that rests on its level may cross it by rounding, with almost no rate. That time
      * is no differentiable function of the state. */
     const bool rests = fabs(c->rate) * w->span[k] <= residual;
+    const bool shifts = !rests && !rests_on_kink(w, k);
+    const double rate = find_shift_rate(w, k);
     for (size_t m = 0; m < w->tangent_count; m++) {
-        double shift = -function_differentiate(w, g, tangent_of(w, m, 0), k) / c->rate;
-        row_of(w, w->time_shift, m)[k] = rests ? 0 : shift;
-        w->shifted |= !rests && shift != 0 ? lane_bit(k) : 0;
+        double shift = -function_differentiate(w, g, tangent_of(w, m, 0), k) / rate;
+        row_of(w, w->time_shift, m)[k] = shifts ? shift : 0;
+        w->shifted |= shifts && shift != 0 ? lane_bit(k) : 0;
         sum += m < w->error_tangents ? fabs(shift) : 0;
     }
-    const double inherited = w->error_weight[k] * sqrt(w->steps[k]) * sum * fabs(c->rate);
+    const double inherited = w->error_weight[k] * sqrt(w->steps[k]) * sum * fabs(rate);
     const double rounding = UNIT_ROUNDOFF * fabs(w->program.time[k]);
     w->time_error[k] = find_delay(c, residual) + rounding;
     w->end_error[k] = find_delay(c, residual + inherited) + rounding;
@@ -311,8 +341,11 @@ static void count_instant_steps(struct system_work *w, size_t k)
 {
     struct lane *l = &w->lane[k];
     const double time = w->program.time[k], gap = fabs(time - l->last_crossing);
-    const bool is_noise = gap <= w->end_error[k] && (w->unreliable & lane_bit(k)) == 0 &&
-                          gap * NOISE_STEPS_MAX < fabs(w->final_time[k] - time);
+    const bool is_within_error = gap <= w->end_error[k] && (w->unreliable & lane_bit(k)) == 0;
+    const bool has_chattered = /* on a kink, or else it would have failed */
+        (size_t)l->instant_steps > 2 * w->program.monitor_count + CHATTER_STEPS;
+    const bool is_noise =
+        (is_within_error || has_chattered) && gap * NOISE_STEPS_MAX < fabs(w->final_time[k] - time);
     const bool is_instant = is_noise || gap <= INSTANT_STEPS * step_min_length(w, k);
     if (!is_instant)
         l->instant_steps = l->triggered_events = 0;
@@ -320,6 +353,15 @@ static void count_instant_steps(struct system_work *w, size_t k)
         l->triggered_events++;
     else
         l->instant_steps++;
+}
+
+/* Chattering on a kink may end by itself, provided that the time advances. */
+static size_t find_chatter_limit(const struct system_work *w, const struct monitor *m, size_t k)
+{
+    const double gap = fabs(w->program.time[k] - w->lane[k].last_crossing);
+    const bool is_harmless = m->is_continuous || !(m->uses_state || m->is_weight);
+    const bool advances = gap > INSTANT_STEPS * step_min_length(w, k);
+    return 2 * w->program.monitor_count + (is_harmless && advances ? KINK_STEPS : CHATTER_STEPS);
 }
 
 static bool has_staircase(const struct program *p)
@@ -334,6 +376,7 @@ void jump_cross(struct system_work *w, size_t k)
 {
     struct lane *l = &w->lane[k];
     const struct monitor *m = &w->program.monitor[l->crossing.monitor];
+    const size_t allowed = find_chatter_limit(w, m, k);
     count_instant_steps(w, k);
     l->last_crossing = w->program.time[k];
     l->last_overshoot = jump_find_overshoot(w, k);
@@ -348,7 +391,7 @@ void jump_cross(struct system_work *w, size_t k)
         return;
     }
     change_side(w, k);
-    if ((size_t)l->instant_steps <= 2 * w->program.monitor_count + CHATTER_STEPS)
+    if ((size_t)l->instant_steps <= allowed)
         return;
     if (w->is_deferred != NULL && has_staircase(&w->program))
         point_defer(w, k);
