@@ -28,6 +28,9 @@ INPUTS = [
     "300/(1 + ((T - 7)/0.001)^2)",
     "where(T > 2, 1000*exp(-1000*(T - 2)), 0)",
     "where(T > 4, 1e6*(T - 4)*exp(-1000*(T - 4)), 0)",
+    "where(T > 3, 1e-4*exp(-3000*p*(T - 3)), 0)",
+    "where(T > 5, 500/(1 + 500*(T - 5))^4, 0)",
+    "sqrt(max(T - 3, 0))/3",
     "(mod(T, 3) < 1)",
     "(sin(2*T) > 0.9)",
     "5*sin(T/2)^200",
@@ -44,7 +47,8 @@ TABLE = {
 EVENTS = [
     {"dose": {"every": 2.5, "set": {"y": "y + 0.5"}}},
     {"kick": {"at": [1, 6], "set": {"y": "y/2 + 0.2*p"}}},
-    {"drop": {"when": "x > 0.6", "set": {"x": "x/2"}}},
+    # If y were kept, van der Pol's negative damping would cause exponentially many drops.
+    {"drop": {"when": "x > 0.6", "set": {"x": "x/2", "y": "y/2"}}},
     {"halt": {"when": "y > 1.3", "stop": True}},
 ]
 OUTPUTS = [
@@ -91,6 +95,8 @@ def draw_job(rng):
     }
     if rng.random() < 0.4:
         job["events"] = rng.choice(EVENTS)
+    if rng.random() < 0.2:  # a single point takes implicit steps sooner
+        job["grid"] = {"p": job["grid"]["p"][-1:]}
     if u == "W(t)":
         job["data"] = {"W": TABLE}
     return job
@@ -124,6 +130,19 @@ def add_dense_network(job, rng):
         row = " + ".join(f"{rng.uniform(-1, 1) / size:.4f}*n{k}" for k in range(size))
         rates[f"n{j}"] = f"tanh(0.5 + {row}) - n{j}"
     return extend(job, rates, {f"n{j}": 0.1 * (1 + j % 5) for j in range(size)})
+
+
+def add_idle_event(job):
+    """Only the Taylor method locates events of the states, so it takes the job at any size."""
+    return job | {"events": job.get("events", {}) | {"idle": {"when": "x > 1e30", "stop": True}}}
+
+
+def add_ring_with_event(job, rng):
+    return add_idle_event(add_ring(job, rng))
+
+
+def add_dense_network_with_event(job, rng):
+    return add_idle_event(add_dense_network(job, rng))
 
 
 def add_stiff_ring(job, rng):

@@ -70,13 +70,19 @@ class Methods(unittest.TestCase):
                 print("   ", json.dumps(job), flush=True)
         print(extension.__name__, dict(counts))
         self.assertEqual(counts["wrong"], 0)
-        self.assertLessEqual(counts["lost"], 2 + 0.02 * JOBS)
+        self.assertLessEqual(counts["lost"], 1 + 0.01 * JOBS)
 
     def test_implicit_steps(self):
         self.judge(equivalent_jobs.add_follower)
 
     def test_implicit_steps_of_many_states(self):
         self.judge(equivalent_jobs.add_stiff_ring)
+
+    def test_taylor_steps_of_sparse_systems(self):
+        self.judge(equivalent_jobs.add_ring_with_event)
+
+    def test_taylor_steps_of_dense_systems(self):
+        self.judge(equivalent_jobs.add_dense_network_with_event)
 
     def test_sparse_systems(self):
         self.judge(equivalent_jobs.add_ring)
