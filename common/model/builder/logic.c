@@ -132,6 +132,8 @@ static struct distance find_nearer(struct expr_graph *g, struct distance a, stru
 {
     if (node_is(g, a.matters, 0))
         return b;
+    if (node_is(g, b.matters, 0))
+        return a;
     const node_id both = node_mul(g, a.matters, b.matters);
     const node_id first = node_where(g, both, a.value, node_constant(g, 1));
     const node_id second = node_where(g, both, b.value, node_constant(g, 2));
@@ -141,25 +143,41 @@ static struct distance find_nearer(struct expr_graph *g, struct distance a, stru
     return (struct distance){value, node_where(g, a.matters, a.matters, b.matters)};
 }
 
+/* A comparison that is exactly on its threshold is decided by its strictness, and is left out. */
+static struct distance find_distance(struct model *m, const struct condition *c, size_t i)
+{
+    struct expr_graph *g = &m->graph;
+    const node_id margin = c->comparison[i].margin;
+    bool is_needed = (g->node[margin].uses & USES_STATE) != 0;
+    for (size_t j = 0; is_needed && j < i; j++)
+        is_needed = !truth_share_threshold(g, margin, c->comparison[j].margin);
+    if (!is_needed)
+        return (struct distance){node_constant(g, 1), node_constant(g, 0)};
+    const node_id side = node_apply(g, NODE_SIGN, margin, NODE_NONE);
+    const node_id matters = node_mul(g, side, find_influence(m, c->truth, margin));
+    return (struct distance){node_mul(g, side, margin), matters};
+}
+
+/* The minima form a balanced tree, because nested switches settle one after the other. */
+static struct distance find_nearest(struct model *m, const struct condition *c, size_t first,
+                                    size_t count)
+{
+    if (count == 1)
+        return find_distance(m, c, first);
+    const size_t half = (count + 1) / 2;
+    const struct distance earlier = find_nearest(m, c, first, half);
+    return find_nearer(&m->graph, earlier, find_nearest(m, c, first + half, count - half));
+}
+
 /* Returns the truth value as a sign, times the least distance to a threshold that could change it.
- * An observer thus sees when the error of a state leaves the condition undecided. A comparison that
- * is exactly on its threshold is decided by its strictness, and is left out. */
+ * An observer thus sees when the error of a state leaves the condition undecided. */
 static node_id make_signal(struct model *m, const struct condition *c)
 {
     struct expr_graph *g = &m->graph;
-    const node_id one = node_constant(g, 1), balanced = balance_truth(g, c->truth);
-    struct distance nearest = {one, node_constant(g, 0)};
-    for (size_t i = 0; i < c->count; i++) {
-        const node_id margin = c->comparison[i].margin;
-        bool is_needed = (g->node[margin].uses & USES_STATE) != 0;
-        for (size_t j = 0; is_needed && j < i; j++)
-            is_needed = !truth_share_threshold(g, margin, c->comparison[j].margin);
-        if (!is_needed)
-            continue;
-        const node_id side = node_apply(g, NODE_SIGN, margin, NODE_NONE);
-        const node_id matters = node_mul(g, side, find_influence(m, balanced, margin));
-        nearest = find_nearer(g, nearest, (struct distance){node_mul(g, side, margin), matters});
-    }
+    const node_id one = node_constant(g, 1);
+    struct condition balanced = *c;
+    balanced.truth = balance_truth(g, c->truth);
+    const struct distance nearest = find_nearest(m, &balanced, 0, c->count);
     const node_id size = node_where(g, nearest.matters, nearest.value, one);
     const node_id positive = node_mul(g, c->truth, size); /* NaN if the truth value is */
     return node_where(g, c->truth, positive, node_neg(g, size));

@@ -289,5 +289,13 @@ class InitialLimitTest(Case):
         self.check(sqrt(2), ramp, "mean(sqrt(x)/t)")
 
 
+class ManyComparisons(Case):
+    def test_windows(self):
+        ramp = {"equations": "x' = 1", "start": {"x": 0}, "t": 21}
+        windows = " or ".join(f"{i + 0.25} < x < {i + 0.5}" for i in range(21))
+        self.check(21, ramp, f"count({windows})")
+        self.check(7.5, ramp, f"first(x > 7.3 and t > 1 and not ({windows}))")
+
+
 if __name__ == "__main__":
     unittest.main()

@@ -332,6 +332,26 @@ static void test_small_stack(void **state)
     assert_true(is_right);
 }
 
+static size_t count_window_nodes(int windows)
+{
+    struct buf line = {0};
+    buf_str(&line, "x' = 1; start x: 0; to: 100; out: count(x < -1");
+    for (int i = 0; i < windows; i++)
+        buf_printf(&line, " or %d.25 < x < %d.5", i, i);
+    buf_str(&line, ")");
+    struct model *m = build(buf_text(&line));
+    const size_t count = m->graph.count;
+    model_destroy(m);
+    buf_fini(&line);
+    return count;
+}
+
+static void test_long_condition(void **state)
+{
+    (void)state;
+    assert_in_range(count_window_nodes(80), 1, 5 * count_window_nodes(20));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -339,7 +359,7 @@ int main(void)
         cmocka_unit_test(test_complex_functions), cmocka_unit_test(test_complex_variables),
         cmocka_unit_test(test_mass_matrices),     cmocka_unit_test(test_model),
         cmocka_unit_test(test_refusals),          cmocka_unit_test(test_state_limit),
-        cmocka_unit_test(test_small_stack),
+        cmocka_unit_test(test_small_stack),       cmocka_unit_test(test_long_condition),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
