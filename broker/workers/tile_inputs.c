@@ -5,7 +5,7 @@
 #include "common/net/io_threads.h"
 #include <limits.h>
 
-enum { READS_MAX = 256 }; /* they hold at most 16 MiB; further requests are dropped and repeated */
+enum { READS_MAX = 1024 }; /* they hold at most 64 MiB; further requests are dropped and repeated */
 
 struct input_read {
     uv_work_t work;

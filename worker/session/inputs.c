@@ -3,7 +3,10 @@
 #include "common/protocol/link.h"
 #include <string.h>
 
-enum { WINDOW = 16 }; /* only so many tasks ask at once, which bounds the data in flight to 1 MiB */
+enum {
+    WINDOW = 16,     /* parts in flight, which bounds their data to 1 MiB */
+    TASK_WINDOW = 8, /* of those, for one task; the next task can then learn its size meanwhile */
+};
 
 void inputs_fini(struct inputs *queue)
 {
@@ -18,7 +21,7 @@ void inputs_add(struct inputs *queue, struct task *task, uint64_t uid, bool need
     size_t at = queue->count++;
     for (; at > 0 && queue->list[at - 1].task->id > task->id; at--)
         queue->list[at] = queue->list[at - 1];
-    queue->list[at] = (struct input_request){task, uid, needs_input ? 0 : INT64_MAX};
+    queue->list[at] = (struct input_request){task, uid, .is_complete = !needs_input};
 }
 
 struct task *inputs_remove(struct inputs *queue, size_t index)
@@ -31,54 +34,102 @@ struct task *inputs_remove(struct inputs *queue, size_t index)
 
 struct task *inputs_peek_ready(const struct inputs *queue)
 {
-    return queue->count > 0 && queue->list[0].ask_ms == INT64_MAX ? queue->list[0].task : NULL;
+    return queue->count > 0 && queue->list[0].is_complete ? queue->list[0].task : NULL;
+}
+
+static bool wants_part(const struct input_request *r)
+{
+    const uint64_t next = (uint64_t)(r->received + r->in_flight) * r->part_bytes;
+    return !r->is_complete &&
+           (r->in_flight == 0 || (r->in_flight < TASK_WINDOW && next < r->task->input.len));
+}
+
+/* Returns the first request that may ask for another part, or NULL. */
+static struct input_request *find_next(const struct inputs *queue)
+{
+    size_t in_flight = 0;
+    for (size_t i = 0; i < queue->count; i++)
+        in_flight += queue->list[i].in_flight;
+    for (size_t i = 0; in_flight < WINDOW && i < queue->count && i < WINDOW; i++)
+        if (wants_part(&queue->list[i]))
+            return &queue->list[i];
+    return NULL;
 }
 
 bool inputs_next_request(struct inputs *queue, int64_t now_ms, struct wire_msg *out)
 {
-    for (size_t i = 0; i < queue->count && i < WINDOW; i++) {
-        struct input_request *request = &queue->list[i];
-        const struct task *task = request->task;
-        if (request->ask_ms > now_ms)
-            continue;
-        request->ask_ms = now_ms + LINK_REPEAT_MS;
-        *out = (struct wire_msg){
-            .type = WIRE_GET_INPUT,
-            .tag = request->uid,
-            .input = {.job = task->job, .tile = task->tile, .offset = (uint32_t)task->input.len}};
-        return true;
-    }
-    return false;
+    for (size_t i = 0; i < queue->count; i++)
+        if (queue->list[i].repeat_ms <= now_ms)
+            queue->list[i].in_flight = 0;
+    struct input_request *r = find_next(queue);
+    if (r == NULL)
+        return false;
+    r->repeat_ms = now_ms + LINK_REPEAT_MS;
+    const uint32_t offset = (r->received + r->in_flight++) * r->part_bytes;
+    *out =
+        (struct wire_msg){.type = WIRE_GET_INPUT,
+                          .tag = r->uid,
+                          .input = {.job = r->task->job, .tile = r->task->tile, .offset = offset}};
+    return true;
 }
 
 int64_t inputs_deadline(const struct inputs *queue)
 {
-    int64_t first_ms = INT64_MAX;
-    for (size_t i = 0; i < queue->count && i < WINDOW; i++)
-        if (queue->list[i].ask_ms < first_ms)
-            first_ms = queue->list[i].ask_ms;
+    int64_t first_ms = find_next(queue) != NULL ? 0 : INT64_MAX;
+    for (size_t i = 0; i < queue->count; i++)
+        if (queue->list[i].in_flight > 0 && queue->list[i].repeat_ms < first_ms)
+            first_ms = queue->list[i].repeat_ms;
     return first_ms;
+}
+
+/* The broker reads parts on several threads, so they may arrive in any order. */
+static void store_part(struct input_request *r, uint32_t offset, struct wire_span data)
+{
+    struct buf *input = &r->task->input;
+    const uint32_t ahead = offset / r->part_bytes - r->received;
+    const size_t left = input->len - offset;
+    if (offset >= input->len || offset % r->part_bytes != 0 || ahead >= TASK_WINDOW ||
+        data.len != (left < r->part_bytes ? left : r->part_bytes))
+        return;
+    memcpy(input->data + offset, data.data, data.len);
+    for (r->early |= 1U << ahead; r->early & 1; r->early >>= 1) {
+        r->received++;
+        r->in_flight -= r->in_flight > 0;
+    }
+    r->is_complete = (uint64_t)r->received * r->part_bytes >= input->len;
+}
+
+/* An input shrinks if the broker loses its reused results. It is then fetched again. */
+static void receive_part(struct input_request *r, const struct wire_msg *msg)
+{
+    struct buf *input = &r->task->input;
+    if (msg->input.total == 0 || (r->part_bytes > 0 && msg->input.total != input->len)) {
+        *r = (struct input_request){r->task, r->uid, .is_complete = msg->input.total == 0};
+        buf_clear(input);
+        return;
+    }
+    if (r->part_bytes == 0 && msg->input.offset == 0 && msg->input.data.len > 0) {
+        r->part_bytes = (uint32_t)msg->input.data.len;
+        buf_grow(input, msg->input.total);
+    }
+    if (r->part_bytes > 0)
+        store_part(r, msg->input.offset, msg->input.data);
 }
 
 /* Several pieces of a tile may wait for the same part. */
 void inputs_receive(struct inputs *queue, const struct wire_msg *msg)
 {
     for (size_t i = 0; i < queue->count && msg->input.total <= WIRE_INPUT_MAX; i++) {
-        struct input_request *request = &queue->list[i];
-        struct task *task = request->task;
-        if (request->ask_ms == INT64_MAX)
-            continue;
-        if (request->uid == msg->tag && task->job == msg->input.job &&
-            task->tile == msg->input.tile && task->input.len == msg->input.offset) {
-            buf_add(&task->input, msg->input.data.data, msg->input.data.len);
-            request->ask_ms = task->input.len >= msg->input.total ? INT64_MAX : 0;
-        }
+        struct input_request *r = &queue->list[i];
+        if (!r->is_complete && r->uid == msg->tag && r->task->job == msg->input.job &&
+            r->task->tile == msg->input.tile)
+            receive_part(r, msg);
     }
 }
 
 void inputs_postpone(struct inputs *queue, int64_t until_ms)
 {
     for (size_t i = 0; i < queue->count; i++)
-        if (queue->list[i].ask_ms != 0 && queue->list[i].ask_ms < until_ms)
-            queue->list[i].ask_ms = until_ms;
+        if (queue->list[i].repeat_ms < until_ms)
+            queue->list[i].repeat_ms = until_ms;
 }

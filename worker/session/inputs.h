@@ -11,8 +11,13 @@
 struct inputs {
     struct input_request {
         struct task *task;
-        uint64_t uid;   /* of its job */
-        int64_t ask_ms; /* when to ask for the next part; INT64_MAX: the input is complete */
+        uint64_t uid; /* of its job */
+        bool is_complete;
+        uint32_t part_bytes; /* of all parts but the last; 0 until the first one has arrived */
+        uint32_t received;   /* leading parts */
+        uint32_t in_flight;  /* parts after those that have been requested */
+        uint32_t early;      /* bit k: part `received` + k has overtaken an earlier one */
+        int64_t repeat_ms;   /* when the parts in flight count as lost */
     } *list;
     size_t count;
 };

@@ -98,11 +98,50 @@ static void test_lost_and_repeated_parts_keep_the_order_of_tasks(void **state)
     inputs_fini(&queue);
 }
 
+/* Answers the requests of one round trip in reverse order, with one byte each, and counts them. */
+static size_t answer_backward(struct inputs *queue, int64_t now_ms, const char *text, uint32_t lost)
+{
+    struct wire_msg part[17];
+    size_t count = 0;
+    while (inputs_next_request(queue, now_ms, &part[count]))
+        assert_in_range(++count, 1, 16);
+    assert_true(inputs_deadline(queue) > now_ms);
+    for (size_t i = count; i-- > 0;) {
+        part[i].input.total = (uint32_t)strlen(text);
+        part[i].input.data = (struct wire_span){text + part[i].input.offset, 1};
+        if (part[i].input.offset != lost)
+            inputs_receive(queue, &part[i]);
+    }
+    return count;
+}
+
+static void test_several_parts_are_in_flight(void **state)
+{
+    (void)state;
+    static const char text[] = "abcdefghijklmnopq";
+    struct inputs queue = {0};
+    for (uint64_t uid = 0; uid < 3; uid++)
+        inputs_add(&queue, task_create(TASK_SOLVE, NULL), uid, true);
+    assert_int_equal(answer_backward(&queue, 0, text, UINT32_MAX), 3);
+    assert_int_equal(answer_backward(&queue, 0, text, UINT32_MAX), 16);
+    assert_int_equal(answer_backward(&queue, 0, text, 12), 16);
+    assert_null(inputs_peek_ready(&queue));
+    for (int trip = 0; trip < 3; trip++)
+        answer_backward(&queue, LINK_REPEAT_MS, text, UINT32_MAX);
+    while (queue.count > 0) {
+        assert_non_null(inputs_peek_ready(&queue));
+        assert_string_equal(buf_text(&inputs_peek_ready(&queue)->input), text);
+        task_destroy(inputs_remove(&queue, 0));
+    }
+    inputs_fini(&queue);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_every_piece_gets_its_rows_and_reused_points),
         cmocka_unit_test(test_lost_and_repeated_parts_keep_the_order_of_tasks),
+        cmocka_unit_test(test_several_parts_are_in_flight),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
