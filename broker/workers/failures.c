@@ -1,6 +1,7 @@
 /* See failures.h. */
 #include "broker/workers/failures.h"
 
+#include "common/base/printable.h"
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -23,17 +24,6 @@ static void keep_first(struct server *s, struct catalogue_job *job,
     storage_set_failure(s->storage, job->id, failure);
 }
 
-/* Replaces control characters (C0, DEL and, as UTF-8 has them, C1): the text goes to terminals. */
-static void make_printable(char *text)
-{
-    for (unsigned char *c = (unsigned char *)text; *c; c++) {
-        if (c[0] == 0xc2 && c[1] >= 0x80 && c[1] < 0xa0)
-            c[0] = c[1] = '?';
-        else if (*c < ' ' || *c == 0x7f)
-            *c = '?';
-    }
-}
-
 void failures_note(struct server *s, uint32_t id, uint64_t point, struct wire_span reason)
 {
     struct catalogue_job *job = catalogue_get(s->catalogue, id);
@@ -42,7 +32,7 @@ void failures_note(struct server *s, uint32_t id, uint64_t point, struct wire_sp
         return;
     snprintf(failure.reason, sizeof failure.reason, "%.*s", (int)reason.len,
              (const char *)reason.data);
-    make_printable(failure.reason);
+    printable_replace(failure.reason);
     keep_first(s, job, &failure);
 }
 

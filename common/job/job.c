@@ -4,6 +4,7 @@
 
 #include "common/job/parameter_table.h"
 #include "common/job/search_keys.h"
+#include "common/base/printable.h"
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -179,4 +180,5 @@ void job_add_warning(struct job *job, const char *text)
     buf_str(&all, text);
     mem_free(job->drive_warning);
     job->drive_warning = buf_take(&all);
+    printable_replace(job->drive_warning);
 }

@@ -6,6 +6,7 @@
 #include "common/job/cells.h"
 #include "common/job/parameter_table.h"
 #include "common/job/search_keys.h"
+#include "common/base/printable.h"
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -351,6 +352,9 @@ static int finish_points(struct job_reader *r, const struct json *root)
 /* A name is often unknown because its column is misspelt. */
 static int abandon_job(struct job_reader *r)
 {
+    printable_replace(r->err->path); /* these may quote keys and the names of columns */
+    printable_replace(r->err->text);
+    printable_replace(r->err->hint);
     if (r->ignored_columns.len > 0 && strstr(r->err->text, "unknown name"))
         err_hint(r->err, "define it, or rename one of the unused columns of \"points\": %s",
                  buf_text(&r->ignored_columns));

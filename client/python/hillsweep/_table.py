@@ -90,6 +90,7 @@ def select(table: Mapping[str, Any], used: Collection[str]) -> Columns:
         name: to_finite_floats(f"points.{name}", table[name]) for name in table if name in used
     }
     ignored = ", ".join(f'"{name}"' for name in table if name not in used)
+    ignored = "".join(x if x.isprintable() else "?" for x in ignored)
     if not columns:
         hint = f"name the columns after parameters of the job; they are: {ignored or 'none'}"
         raise job_error("points", "the job uses no column of this table", hint)

@@ -4,6 +4,7 @@
 #include "common/system/system.h"
 #include "common/table/table.h"
 
+#include "common/base/printable.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <math.h>
@@ -73,6 +74,7 @@ static int load_table(const char *folder, const struct table_request *request, s
     buf_printf(&text, "%s, ", request->name);
     table_describe(&table, &text);
     job->drive_file = buf_take(&text);
+    printable_replace(job->drive_file);
     if (table.warning.len > 0)
         job_add_warning(job, buf_text(&table.warning));
     job->table_t = table.t;
