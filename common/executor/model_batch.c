@@ -146,7 +146,7 @@ int executor_subset(struct executor *e, const uint64_t *index, size_t count,
         struct point_table *t =
             model_batch_begin(&e->cache->batch, find_grid_plan(e), count - first);
         for (size_t i = 0; i < t->count; i++) {
-            uint64_t rest = index[first + i];
+            uint64_t rest = t->grid_index[i] = index[first + i];
             for (size_t axis = job->axis_count; axis-- > 0;) {
                 const struct job_values *v = &job->axis[axis].values;
                 t->parameter[axis][i] = v->values[rest % v->count];

@@ -30,20 +30,24 @@ static void assign_arrays(struct point_batch *b, double *memory, size_t capacity
     }
 }
 
-/* Writes the coordinates of point `index` of the rectangle to place `to` of the batch. */
+/* Writes the coordinates of point `index` of the block to place `to` of the batch. */
 static void write_coordinates(const struct point_batch *b, size_t index, size_t to)
 {
     const struct job_block *block = b->block;
     const struct job *job = block->job;
-    const struct job_tile *r = &block->rectangle;
-    const size_t width = r->column1 - r->column0;
+    const struct job_tile r =
+        block->index != NULL ? (struct job_tile){.column1 = job_columns(job)} : block->rectangle;
+    const uint64_t at = block->index != NULL ? block->index[index] : index;
+    const size_t width = r.column1 - r.column0;
+    const size_t grid_row = r.row0 + (size_t)(at / width),
+                 column = r.column0 + (size_t)(at % width);
     size_t place[JOB_AXES_MAX];
-    place[job->axis_count > 0 ? job->axis_count - 1 : 0] = r->column0 + index % width;
-    job_row_place(job, r->row0 + index / width, place);
-    b->grid_index[to] =
-        (uint64_t)(r->row0 + index / width) * job_columns(job) + r->column0 + index % width;
+    place[job->axis_count > 0 ? job->axis_count - 1 : 0] = column;
+    job_row_place(job, grid_row, place);
+    b->grid_index[to] = (uint64_t)grid_row * job_columns(job) + column;
+    const uint64_t table_row = block->has_row_per_point ? index : place[0];
     const uint64_t row =
-        (uint64_t)place[0] * parameter_table_columns(job) - block->rows_offset / sizeof(double);
+        table_row * parameter_table_columns(job) - block->rows_offset / sizeof(double);
     for (size_t i = 0; i < b->coordinate_count; i++)
         b->coordinate[i][to] = b->column[i] >= 0
                                    ? block->rows[row + (size_t)b->column[i]]

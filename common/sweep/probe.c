@@ -20,11 +20,12 @@
 #include "common/json/json.h"
 #include "common/hill/leaf/encoder.h"
 #include "common/job/parameter_table.h"
+#include "common/sweep/carry_cost.h"
+#include "common/sweep/part.h"
 #include "common/sweep/sweep.h"
 #include "common/sweep/refine.h"
 #include "common/sweep/tile_result.h"
 #include "common/solver/reference/integrator.h"
-#include "common/solver/plan/model_plan.h"
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -48,6 +49,8 @@ struct estimate {
     double point_ns;                /* the mean over the tiles */
     double scattered_ns;            /* a point, roughly; 0: not measured */
     double finished_ns;             /* the part of the mean that the further budget gave */
+    bool has_long_line;             /* of "carry": a sample has not ended */
+    double carried_ns;              /* a point of such a job; 0: not measured */
     double late_setup_ns;           /* of plans that were made for the sample tiles */
     double sent_bytes, sent_points; /* answers to whole tiles, as another machine would send them */
     size_t counts[POINT_LIMITED + 1];
@@ -187,7 +190,8 @@ static bool solve_sample(struct estimate *s, uint32_t tile)
     const int64_t start = s->clock.cpu_ns();
     if (try_block(s, &b, true, start + (s->end_ns - start) / 2))
         return false;
-    if (job_has_carry(s->job)) /* a part of a line would not cost less */
+    s->has_long_line = job_has_carry(s->job);
+    if (s->has_long_line) /* a part of a line would not cost less */
         return s->tile_points == 0;
     const int64_t stop = s->clock.cpu_ns();
     for (bool is_solved = false; !is_solved && count_points(&b) > 1 && !is_over(s, s->end_ns);) {
@@ -301,21 +305,6 @@ static double prepare_slices(struct estimate *s)
     return (double)(s->clock.cpu_ns() - start) * 1e-6;
 }
 
-/* The Floquet method interpolates the points of a grid, but integrates each scattered point. */
-static bool integrates_each_point(const struct plan *plan)
-{
-    if (plan->grid != PLAN_MODEL)
-        return plan->traits.is_general && plan->traits.setup_axes.count == 0;
-    const struct model *m = model_plan_problem(plan->model_plan)->model;
-    if (m->search != NULL)
-        return !job_has_carry(plan->job);
-    for (size_t i = 0; job_may_interpolate(plan->job) && i < m->observable_count; i++)
-        if (!observable_needs_trajectory(&m->observable[i]) &&
-            m->observable[i].kind != OBSERVE_PERIOD)
-            return false;
-    return true;
-}
-
 static void sample_all(struct estimate *s)
 {
     int64_t start = s->clock.cpu_ns();
@@ -331,6 +320,8 @@ static void sample_all(struct estimate *s)
         else
             s->point_ns += s->tile_point_ns / samples;
     }
+    if (s->has_long_line)
+        s->carried_ns = carry_cost_measure(s->job, &s->clock, s->last_ns);
     if (count > 0) {
         s->finished_ns = finish_tiles(s, stopped, count) * count / samples;
         s->point_ns += s->finished_ns;
@@ -338,7 +329,7 @@ static void sample_all(struct estimate *s)
     /* Scattered points would keep the terms that a reduced job leaves out. */
     const bool is_table = s->job->points != NULL;
     if (s->points < job_points(s->job) && (is_table || s->plan->reduced_job == NULL) &&
-        integrates_each_point(is_table ? s->plan : plan_of_grid(s->plan)))
+        !job_has_carry(s->job) && part_is_pointwise(s->job, s->plan))
         time_scattered_points(s);
 }
 
@@ -470,11 +461,12 @@ static struct probe_report report_estimate(const struct estimate *s, unsigned th
     double cost = s->points > 0
                       ? s->point_ns
                       : fmax(fmax(planned * find_lane_factor(s), s->scattered_ns), s->finished_ns);
+    cost = s->carried_ns > 0 ? s->carried_ns : cost;
     size_t point_bytes = job_point_bytes(s->job);
     double sent = s->sent_points > 0 ? s->sent_bytes / s->sent_points : (double)point_bytes;
     struct job_tile tile = job_tile(s->job, 0);
     size_t tile_points = (tile.row1 - tile.row0) * (tile.column1 - tile.column0);
-    if (refine_applies(s->plan)) /* a cell is solved by one thread */
+    if (refine_applies(s->plan) || job_has_carry(s->job)) /* their tiles are never split */
         cores = fmin(cores, job_tile_count(s->job));
     return (struct probe_report){
         .isa = isa_name(isa_default()),

@@ -224,6 +224,40 @@ static void an_interpolation_is_priced(void **state)
     job_destroy(job);
 }
 
+static int64_t count_slow_readings(void)
+{
+    return 10 * count_readings();
+}
+
+/* The cost of a point falls a hundredfold along the line. */
+static struct probe_report probe_line(int direction)
+{
+    struct buf text = {0};
+    buf_printf(&text,
+               "{\"equations\": \"x'' + 0.1*x' + x + x^3 = 0.1*cos(t)\", \"t\": \"100/w\","
+               " \"start\": {\"x\": 0, \"x'\": 0}, \"output\": \"x(100/w)\","
+               " \"carry\": {\"along\": \"w\", \"direction\": \"d\"}, \"grid\": {\"d\": [%d],"
+               " \"w\": {\"from\": 0.01, \"to\": 1, \"count\": 8000}}}",
+               direction);
+    struct job *job = read_job(text.data, text.len);
+    struct probe_report report;
+    assert_int_equal(
+        probe_run(job, 2, 2, &(struct probe_clock){count_slow_readings, stand_still}, &report, NULL),
+        0);
+    job_destroy(job);
+    buf_fini(&text);
+    return report;
+}
+
+static void a_long_line_is_sampled_all_along(void **state)
+{
+    (void)state;
+    const struct probe_report up = probe_line(1), down = probe_line(-1);
+    assert_int_equal(up.samples.points, 0);
+    assert_true(up.point_ns < 2 * down.point_ns && down.point_ns < 2 * up.point_ns);
+    assert_true(up.seconds >= 8000 * up.point_ns * 1e-9); /* the second thread cannot help */
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -233,6 +267,7 @@ int main(void)
         cmocka_unit_test(a_cost_between_the_sample_tiles_is_found),
         cmocka_unit_test(a_short_tile_is_solved_to_its_end),
         cmocka_unit_test(an_interpolated_chart_is_timed_by_tiles),
+        cmocka_unit_test(a_long_line_is_sampled_all_along),
         cmocka_unit_test(a_quota_makes_it_longer),
         cmocka_unit_test(a_bad_job_is_refused),
         cmocka_unit_test(an_interpolation_is_priced),
