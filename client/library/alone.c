@@ -15,6 +15,11 @@ unsigned crew_cores(void)
     return 1;
 }
 
+int64_t crew_cpu_ns(void)
+{
+    return 0;
+}
+
 void entry_begin(struct entry *entry, bool (*must_stop)(void *arg), void *arg)
 {
     (void)entry, (void)must_stop, (void)arg;

@@ -123,3 +123,8 @@ unsigned crew_cores(void)
 {
     return system_count_cores();
 }
+
+int64_t crew_cpu_ns(void)
+{
+    return clock_cpu_ns();
+}

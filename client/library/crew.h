@@ -2,6 +2,7 @@
 #define CLIENT_LIBRARY_CREW_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 /* The one file of the library that knows threads. alone.c stands in for it where there are
  * none. */
@@ -14,5 +15,8 @@ void crew_run(unsigned threads, void (*work)(void *arg, unsigned thread), void *
 
 /* The cores that this process may use. */
 unsigned crew_cores(void);
+
+/* The processor time of the calling thread. */
+int64_t crew_cpu_ns(void);
 
 #endif

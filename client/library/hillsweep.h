@@ -131,8 +131,8 @@ HILLSWEEP_API int hillsweep_plan_is_section(const struct hillsweep_plan *plan, s
 
 /* A job with the key "points" has the first axis "point", whose values number the rows of that
  * table. These functions return the name of a column, or NULL beyond the last one, and the values
- * as [row][column], or NULL for other jobs. Both live as long as the plan. Such a plan is solved by
- * hillsweep_solve or hillsweep_solve_rows; functions that take coordinates refuse it. */
+ * as [row][column], or NULL for other jobs. Both live as long as the plan. Such a plan is solved as
+ * a whole, by rows or by tiles; functions that take coordinates refuse it. */
 HILLSWEEP_API const char *hillsweep_plan_column(const struct hillsweep_plan *plan, size_t column);
 HILLSWEEP_API const double *hillsweep_plan_table(const struct hillsweep_plan *plan);
 
@@ -148,8 +148,8 @@ enum hillsweep_status {
 };
 
 /* Called at the start, every few milliseconds and at the end, by the thread that called the
- * library, with the points done so far. A result other than 0 ends the work with
- * HILLSWEEP_CANCELLED, and is the last call. */
+ * library, with the points done so far, including the fractions of unfinished ones. A result other
+ * than 0 ends the work with HILLSWEEP_CANCELLED, and is the last call. */
 typedef int hillsweep_progress(void *arg, size_t done, size_t points);
 
 /* The whole grid. values[k] is the array of output k, its shape the counts of the axes, the last
@@ -174,6 +174,33 @@ HILLSWEEP_API int hillsweep_solve_rows(const struct hillsweep_plan *plan, size_t
                                        double *const *values, float *const *errors, uint8_t *status,
                                        hillsweep_progress *progress, void *arg,
                                        struct hillsweep_error *error);
+
+/* A piece of the grid for your own scheduler: a rectangle, or one of several interleaved parts of
+ * it. Rows are as above, and columns are the values of the last axis. */
+struct hillsweep_tile {
+    size_t rows[2], columns[2]; /* [first, end) */
+    size_t part, parts, run;    /* as set by hillsweep_plan_tiles; zeros: the whole rectangle */
+};
+
+/* Divides the grid among so many workers with one thread each. Returns the number of tiles, and
+ * writes the first `capacity` of them. They are valid for every plan of the same job. */
+HILLSWEEP_API size_t hillsweep_plan_tiles(const struct hillsweep_plan *plan, size_t workers,
+                                          struct hillsweep_tile *tiles, size_t capacity);
+
+/* Returns the number of points of a tile, or 0 if it is invalid. Unless `indices` is NULL, it
+ * receives their increasing positions in the C order of the grid. */
+HILLSWEEP_API size_t hillsweep_tile_points(const struct hillsweep_plan *plan,
+                                           const struct hillsweep_tile *tile, uint64_t *indices);
+
+/* As hillsweep_solve_rows, for the points of a tile in that order. */
+HILLSWEEP_API int hillsweep_solve_tile(const struct hillsweep_plan *plan,
+                                       const struct hillsweep_tile *tile, double *const *values,
+                                       float *const *errors, uint8_t *status,
+                                       hillsweep_progress *progress, void *arg,
+                                       struct hillsweep_error *error);
+
+/* Libraries with the same revision compute the same bytes, so their tiles may be combined. */
+HILLSWEEP_API unsigned hillsweep_solver_revision(void);
 
 /* Any points, on the grid or not: coordinates[i][n] is parameter i of point n. Every array has
  * `count` elements, that of a series as many for each of its times. Otherwise as hillsweep_solve.

@@ -5,11 +5,17 @@
 #include "common/base/buf.h"
 #include "common/job/parameter_table.h"
 #include "common/job/problem.h"
+#include "common/protocol/revision.h"
 #include <stdlib.h>
 
 const char *hillsweep_version(void)
 {
     return HILLSWEEP_VERSION;
+}
+
+unsigned hillsweep_solver_revision(void)
+{
+    return REVISION_SOLVER;
 }
 
 static void fill_layout(struct hillsweep_plan *p)
@@ -96,6 +102,33 @@ int hillsweep_plan_create(const char *job, size_t length, const char *folder,
                           struct hillsweep_plan **plan, struct hillsweep_error *error)
 {
     return plan_create_limited(job, length, folder, 0, plan, error);
+}
+
+struct encoding {
+    const struct job *job;
+    struct buf document;
+};
+
+static int encode_job(void *arg, struct err *err)
+{
+    struct encoding *e = arg;
+    (void)err;
+    job_encode(e->job, &e->document);
+    return 0;
+}
+
+int plan_encode(const struct hillsweep_plan *plan, struct buf *out, struct hillsweep_error *error)
+{
+    struct encoding encoding = {.job = plan->job};
+    struct arena arena = {0};
+    struct entry entry;
+    struct err err;
+    entry_begin(&entry, NULL, NULL);
+    const int rc = arena_run(&arena, encode_job, &encoding, &err);
+    entry_end(&entry);
+    arena_release(&arena);
+    *out = rc == 0 ? encoding.document : (struct buf){0};
+    return result_give(rc, &err, error);
 }
 
 void hillsweep_plan_destroy(struct hillsweep_plan *plan)

@@ -9,4 +9,17 @@
 int plan_create_limited(const char *job, size_t length, const char *folder, size_t steps_max,
                         struct hillsweep_plan **plan, struct hillsweep_error *error);
 
+/* The next two serve Python's executors. */
+
+/* Returns an owned document from which plan_create_limited makes the same plan without any file.
+ * Only the values of a table of points are left out. */
+struct buf;
+int plan_encode(const struct hillsweep_plan *plan, struct buf *out, struct hillsweep_error *error);
+
+/* As hillsweep_solve_tile. Unless it is NULL, `rows` has the table's row for each point. */
+int plan_solve_tile(const struct hillsweep_plan *plan, const struct hillsweep_tile *tile,
+                    const double *rows, double *const *values, float *const *errors,
+                    uint8_t *status, hillsweep_progress *progress, void *arg,
+                    struct hillsweep_error *error);
+
 #endif

@@ -5,6 +5,7 @@
 #include "client/library/crew.h"
 #include "client/library/entry.h"
 #include "client/library/tally.h"
+#include "common/sweep/part.h"
 #include <stdlib.h>
 
 enum {
@@ -14,7 +15,7 @@ enum {
     RUN_MIN = 32, /* fewer points never repay the setup of a slice, if a model can solve them */
 };
 
-/* Points of one slice, in the order of the request. */
+/* Points of one slice, or of one interleaved part, in the order of the request. */
 struct run {
     size_t first, count;
 };
@@ -70,14 +71,18 @@ static int solve_piece(const struct request *r, struct executor *e, const struct
 
 static int solve_pieces(struct request *r, struct executor *e, unsigned thread, struct err *err)
 {
-    struct tally_piece counter = {&r->tally, thread, 0};
+    struct tally_piece counter = {.tally = &r->tally, .thread = thread};
     struct point_set piece;
     size_t total;
     while (take_piece(r, &piece, &total)) {
-        struct progress progress = {.yield = tally_yield, .arg = &counter};
+        struct progress progress = tally_begin(&counter, piece.count);
         if (solve_piece(r, e, &piece, total, &progress, err) != 0)
             return -1;
-        tally_end(&counter, point_set_index(&piece, 0), piece.count, e->reason);
+        size_t failed = 0;
+        while (e->reason[0] != '\0' && failed + 1 < piece.count &&
+               r->out.status[point_set_index(&piece, failed)] != POINT_FAILED)
+            failed++;
+        tally_end(&counter, point_set_index(&piece, failed), e->reason);
     }
     return 0;
 }
@@ -128,15 +133,55 @@ static bool find_runs(struct request *r, size_t least, size_t **order)
     return r->runs != NULL;
 }
 
+/* Makes a run of an interleaved part (common/sweep/part.h) for each thread. */
+static void interleave_points(struct request *r, size_t threads, size_t *order)
+{
+    struct part part = {{0, 1, 0, r->points.count}, 0, threads, 1};
+    for (size_t first = 0; part.number < threads; part.number++) {
+        const size_t count = part_count_points(&part);
+        r->runs[r->run_count++] = (struct run){first, count};
+        for (size_t i = 0; i < count; i++)
+            order[first++] = (size_t)part_find_point(&part, r->points.count, i);
+    }
+    r->points.order = order;
+}
+
+/* For points that share no setup, and are too few for a piece of PIECE_MIN for each thread. */
+static int solve_few_points(struct request *r, unsigned threads, struct err *err)
+{
+    const size_t count = r->piece_size = r->points.count;
+    if (count <= PIECE_MIN &&
+        tally_begin_trial(&r->tally, threads, job_point_cost_ns(r->plan->job))) {
+        crew_run(1, run_thread, r, tally_ask, &r->tally);
+        if (tally_end_trial(&r->tally))
+            return 0;
+        atomic_store(&r->next, 0);
+    }
+    threads = threads ? threads : crew_cores();
+    threads = threads < count ? threads : (unsigned)count;
+    size_t *order = calloc(count, sizeof *order);
+    r->runs = calloc(threads, sizeof *r->runs);
+    const bool has_memory = order != NULL && r->runs != NULL;
+    if (has_memory) {
+        interleave_points(r, threads, order);
+        crew_run(threads, run_thread, r, tally_ask, &r->tally);
+    }
+    mem_free(r->runs);
+    mem_free(order);
+    return has_memory ? 0 : arena_no_memory(err);
+}
+
 /* With outer axes every point may need a slice of its own, which is worth a thread. */
 static int solve_request(struct request *r, unsigned threads, struct err *err)
 {
     const struct plan *core = r->plan->core;
     size_t count = r->points.count, *order = NULL;
     size_t pieces = plan_sorts_points(core) ? count : (count + PIECE_MIN - 1) / PIECE_MIN;
-    if (threads == 0)
-        threads = pieces > 1 ? crew_cores() : 1;
-    if (threads > pieces)
+    if (threads == 0 && pieces > 1)
+        threads = crew_cores();
+    if (!core->has_slices && count > 1 && threads != 1 && (pieces == 1 || pieces < threads))
+        return solve_few_points(r, threads, err);
+    if (threads == 0 || threads > pieces)
         threads = pieces > 0 ? (unsigned)pieces : 1;
     size_t share = count / PIECES_PER_THREAD / threads;
     r->piece_size = share < PIECE_MIN ? PIECE_MIN : share < PIECE_MAX ? share : PIECE_MAX;

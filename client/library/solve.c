@@ -1,26 +1,21 @@
-/* The whole grid, or some rows of it, in pieces that threads take one after the other. A piece is a
- * band of tiles: its results lie in one stretch of the caller's arrays and are written there. For
- * more threads than bands it is a tile, which is solved apart and copied. */
+/* Solves the whole grid, in pieces that threads take one after the other (division.h), or a single
+ * piece that the caller has chosen. */
 #include "client/library/internal.h"
 
 #include "client/library/crew.h"
+#include "client/library/division.h"
+#include "client/library/plan.h"
 #include "client/library/tally.h"
-#include "common/sweep/refine.h"
-#include "common/sweep/sweep.h"
-#include "common/job/cells.h"
 #include <stdatomic.h>
-#include <stdlib.h>
-
-enum { BANDS_EACH = 2 };   /* of a thread, at least, so that none waits long for the last one */
-enum { BANDS_ENOUGH = 8 }; /* of a thread, to balance the load */
-enum { SERIES_VALUES = 64 }; /* of a point; with more, a tile does not fill the lanes */
+#include <string.h>
 
 struct solve {
     const struct hillsweep_plan *plan;
     struct arrays out;
-    size_t from, to;       /* rows */
-    size_t bands, columns; /* pieces along q and along a */
-    atomic_size_t next;    /* piece */
+    struct division division;
+    atomic_size_t next;      /* piece */
+    const struct part *only; /* if not NULL, it replaces the division, and `out` has only it */
+    const double *rows;      /* of that part, as in part_solve */
     struct tally tally;
 };
 
@@ -28,24 +23,45 @@ struct worker {
     struct solve *solve;
     struct executor *executor;
     struct tally_piece piece;
-    struct arrays apart;
+    struct arrays temporary;
+    size_t capacity; /* of those, in points */
 };
 
+static int solve_part(struct worker *w, const struct part *part, const struct arrays *to,
+                      struct err *err)
+{
+    const struct job *job = w->solve->plan->job;
+    const size_t count = part_count_points(part);
+    struct progress progress = tally_begin(&w->piece, count);
+    if (part_solve(w->executor, job, part, w->solve->rows, to, &progress, err) != 0)
+        return -1;
+    const char *reason = w->executor->reason;
+    const uint8_t *failed = *reason != '\0' ? memchr(to->status, POINT_FAILED, count) : NULL;
+    const size_t first = failed != NULL ? (size_t)(failed - to->status) : 0;
+    tally_end(&w->piece, (size_t)part_find_point(part, job_columns(job), first), reason);
+    return 0;
+}
+
+/* A piece whose results are contiguous in the caller's arrays is solved in place. */
 static int solve_piece(struct worker *w, size_t piece, struct err *err)
 {
-    struct solve *s = w->solve;
-    size_t rows = s->to - s->from, width = job_columns(s->plan->job);
-    size_t band = piece / s->columns, column = piece % s->columns;
-    struct job_tile b = {s->from + rows * band / s->bands, s->from + rows * (band + 1) / s->bands,
-                         width * column / s->columns, width * (column + 1) / s->columns};
-    size_t offset = (b.row0 - s->from) * width + b.column0, count = b.column1 - b.column0;
-    struct arrays to = s->columns > 1 ? w->apart : arrays_from(&s->out, s->plan->job, offset);
-    if (sweep_tile(w->executor, s->plan->job, &b, &to, NULL,
-                   &(struct progress){.yield = tally_yield, .arg = &w->piece}, err) != 0)
+    const struct solve *s = w->solve;
+    const struct job *job = s->plan->job;
+    const struct part part = division_get(&s->division, job, piece);
+    const size_t count = part_count_points(&part);
+    const uint64_t first = part_find_point(&part, job_columns(job), 0);
+    if (part_find_point(&part, job_columns(job), count - 1) == first + count - 1) {
+        const struct arrays to = arrays_from(&s->out, job, (size_t)first);
+        return solve_part(w, &part, &to, err);
+    }
+    if (count > w->capacity) {
+        arrays_fini(&w->temporary);
+        w->capacity = count + count / 8; /* other pieces may have one more row or run */
+        arrays_init(&w->temporary, job, w->capacity, s->out.error[0] != NULL);
+    }
+    if (solve_part(w, &part, &w->temporary, err) != 0)
         return -1;
-    for (size_t row = 0; s->columns > 1 && row < b.row1 - b.row0; row++)
-        arrays_copy(s->plan->job, &to, row * count, count, &s->out, offset + row * width);
-    tally_end(&w->piece, piece, (b.row1 - b.row0) * count, w->executor->reason);
+    part_scatter(&part, job, &w->temporary, &s->out);
     return 0;
 }
 
@@ -53,13 +69,11 @@ static int solve_pieces(void *arg, struct err *err)
 {
     struct worker *w = arg;
     struct solve *s = w->solve;
-    const struct job *job = s->plan->job;
-    size_t piece,
-        longest = ((s->to - s->from) / s->bands + 1) * (job_columns(job) / s->columns + 1);
-    if (s->columns > 1)
-        arrays_init(&w->apart, job, longest, s->out.error[0] != NULL);
+    size_t piece;
+    if (s->only != NULL)
+        return solve_part(w, s->only, &s->out, err);
     while (!atomic_load(&s->tally.stop) &&
-           (piece = atomic_fetch_add(&s->next, 1)) < s->bands * s->columns)
+           (piece = atomic_fetch_add(&s->next, 1)) < division_count(&s->division))
         if (solve_piece(w, piece, err) != 0)
             return -1;
     return 0;
@@ -72,7 +86,7 @@ static void run_worker(void *arg, unsigned thread)
     struct err err;
     struct worker w = {.solve = s,
                        .executor = executors_take(s->plan->executors, s->plan->core, &err),
-                       .piece = {&s->tally, thread, 0}};
+                       .piece = {.tally = &s->tally, .thread = thread}};
     if (!w.executor || arena_run(&arena, solve_pieces, &w, &err) != 0)
         tally_fail(&s->tally, &err);
     arena_fini(&arena);
@@ -80,71 +94,122 @@ static void run_worker(void *arg, unsigned thread)
         executors_put(s->plan->executors, w.executor);
 }
 
-static int run_solve(struct solve *s, unsigned threads, struct hillsweep_error *error)
+static void begin_solve(struct solve *s, size_t points, hillsweep_progress *progress, void *arg)
 {
-    arrays_withhold_errors(&s->out, s->plan->job, (s->to - s->from) * job_columns(s->plan->job));
+    tally_init(&s->tally, points, progress, arg);
+    arrays_withhold_errors(&s->out, s->plan->job, points);
     tally_ask(&s->tally);
-    crew_run(threads, run_worker, s, tally_ask, &s->tally);
-    return tally_result(&s->tally, s->out.status, error);
 }
 
-/* Joins tiles where each piece has a cost of its own: lanes that integrate point by point idle at
- * its end, and it visits every slice that is interleaved with others. The tiles of a time series are
- * too small to fill the lanes, and those of a single column would each fit the same leaves. */
-static void choose_pieces(struct solve *s, unsigned threads)
+/* ---- the whole grid ---- */
+
+static void solve_grid(struct solve *s, struct division division, unsigned threads)
 {
-    const struct plan *plan = s->plan->core;
-    const struct axis_list *setup = &plan->traits.setup_axes;
-    bool is_pointwise = plan->grid == PLAN_MODEL || plan->traits.is_general ||
-                        job_point_values(plan->job) > SERIES_VALUES || job_columns(plan->job) == 1;
-    bool is_interleaved = plan->grid == PLAN_SLICES && plan->traits.is_interleaved;
-    size_t enough = threads == 1 || is_interleaved ? threads : (size_t)threads * BANDS_ENOUGH;
-    if (is_interleaved && threads > 1 &&
-        setup->axis[setup->count - 1] == plan->job->axis_count - 1 &&
-        s->columns / BANDS_EACH >= threads)
-        return; /* the columns divide the slices among the threads */
-    if (threads == 1 || s->bands / BANDS_EACH >= threads)
-        s->columns = 1;
-    if ((is_pointwise || is_interleaved) && s->bands > enough)
-        s->bands = enough;
+    const size_t pieces = division_count(&division);
+    s->division = division;
+    atomic_store(&s->next, 0);
+    crew_run(pieces < threads ? (unsigned)pieces : threads, run_worker, s, tally_ask, &s->tally);
 }
 
 int hillsweep_solve(const struct hillsweep_plan *plan, double *const *values, float *const *errors,
                     uint8_t *status, unsigned threads, hillsweep_progress *progress, void *arg,
                     struct hillsweep_error *error)
 {
-    const struct job *job = plan->job;
-    struct solve s = {.plan = plan,
-                      .out = arrays_borrow(job, values, errors, status),
-                      .to = job_rows(job),
-                      .bands = job->row_blocks,
-                      .columns = job->column_blocks};
+    struct solve s = {.plan = plan, .out = arrays_borrow(plan->job, values, errors, status)};
     threads = threads ? threads : crew_cores();
-    if (refine_applies(plan->core)) {
-        const struct cells cells = cells_divide(job);
-        s.bands = cells.row_blocks;
-        s.columns = cells.column_blocks;
-    } else if (job->points == NULL) {
-        choose_pieces(&s, threads);
+    const struct division division = division_for_threads(plan, threads);
+    begin_solve(&s, plan->layout.points, progress, arg);
+    if (division_count(&division) > 1 && job_tile_count(plan->job) == 1 &&
+        tally_begin_trial(&s.tally, threads, job_point_cost_ns(plan->job))) {
+        solve_grid(&s, division_for_threads(plan, 1), 1);
+        if (tally_end_trial(&s.tally))
+            return tally_result(&s.tally, status, error);
     }
-    tally_init(&s.tally, plan->layout.points, progress, arg);
-    return run_solve(&s, threads, error);
+    solve_grid(&s, division, threads);
+    return tally_result(&s.tally, status, error);
+}
+
+/* ---- tiles ---- */
+
+size_t hillsweep_plan_tiles(const struct hillsweep_plan *plan, size_t workers,
+                            struct hillsweep_tile *tiles, size_t capacity)
+{
+    const struct division division = division_for_workers(plan, workers);
+    for (size_t i = 0; i < capacity && i < division_count(&division); i++) {
+        const struct part p = division_get(&division, plan->job, i);
+        tiles[i] = (struct hillsweep_tile){.rows = {p.rectangle.row0, p.rectangle.row1},
+                                           .columns = {p.rectangle.column0, p.rectangle.column1},
+                                           .part = p.number,
+                                           .parts = p.count,
+                                           .run = p.run};
+    }
+    return division_count(&division);
+}
+
+/* Returns false if the tile is empty or invalid. */
+static bool read_tile(const struct hillsweep_plan *plan, const struct hillsweep_tile *tile,
+                      struct part *out)
+{
+    const struct job_tile r = {tile->rows[0], tile->rows[1], tile->columns[0], tile->columns[1]};
+    if (r.row0 >= r.row1 || r.row1 > job_rows(plan->job) || r.column0 >= r.column1 ||
+        r.column1 > job_columns(plan->job))
+        return false;
+    *out = (struct part){r, 0, 1, 1};
+    if (tile->parts <= 1)
+        return tile->part == 0;
+    const size_t points = part_count_points(out);
+    *out = (struct part){r, tile->part, tile->parts, tile->run};
+    return tile->part < tile->parts && tile->run > 0 && tile->run <= points / tile->parts &&
+           part_may_interleave(plan->job, plan->core);
+}
+
+size_t hillsweep_tile_points(const struct hillsweep_plan *plan, const struct hillsweep_tile *tile,
+                             uint64_t *indices)
+{
+    struct part part;
+    if (!read_tile(plan, tile, &part))
+        return 0;
+    if (indices != NULL)
+        part_list_points(&part, job_columns(plan->job), indices);
+    return part_count_points(&part);
+}
+
+int plan_solve_tile(const struct hillsweep_plan *plan, const struct hillsweep_tile *tile,
+                    const double *rows, double *const *values, float *const *errors,
+                    uint8_t *status, hillsweep_progress *progress, void *arg,
+                    struct hillsweep_error *error)
+{
+    struct part part;
+    struct err err;
+    if (!read_tile(plan, tile, &part)) {
+        err_set(&err, ERR_USAGE, "the tile is empty, or does not fit this plan");
+        err_hint(&err, "use the tiles that hillsweep_plan_tiles lists for the same job");
+        return result_give(-1, &err, error);
+    }
+    struct solve s = {.plan = plan,
+                      .out = arrays_borrow(plan->job, values, errors, status),
+                      .only = &part,
+                      .rows = rows};
+    begin_solve(&s, part_count_points(&part), progress, arg);
+    crew_run(1, run_worker, &s, tally_ask, &s.tally);
+    return tally_result(&s.tally, status, error);
+}
+
+int hillsweep_solve_tile(const struct hillsweep_plan *plan, const struct hillsweep_tile *tile,
+                         double *const *values, float *const *errors, uint8_t *status,
+                         hillsweep_progress *progress, void *arg, struct hillsweep_error *error)
+{
+    return plan_solve_tile(plan, tile, NULL, values, errors, status, progress, arg, error);
 }
 
 int hillsweep_solve_rows(const struct hillsweep_plan *plan, size_t from, size_t to,
                          double *const *values, float *const *errors, uint8_t *status,
                          hillsweep_progress *progress, void *arg, struct hillsweep_error *error)
 {
-    struct solve s = {.plan = plan,
-                      .out = arrays_borrow(plan->job, values, errors, status),
-                      .from = from,
-                      .to = to,
-                      .bands = 1,
-                      .columns = 1};
+    const struct hillsweep_tile tile = {.rows = {from, to}, .columns = {0, job_columns(plan->job)}};
     struct err err;
-    tally_init(&s.tally, (to - from) * job_columns(plan->job), progress, arg);
     if (from < to && to <= job_rows(plan->job))
-        return run_solve(&s, 1, error);
+        return hillsweep_solve_tile(plan, &tile, values, errors, status, progress, arg, error);
     err_set(
         &err, ERR_USAGE,
         "the range of grid rows from %zu to %zu is empty or out of bounds; the grid has %zu rows",

@@ -1,8 +1,15 @@
 #include "client/library/tally.h"
 
+#include "client/library/crew.h"
 #include "client/library/entry.h"
 #include "client/library/internal.h"
+#include <math.h>
 #include <stdio.h>
+
+/* A trial is abandoned after the first time unless a quarter of it is done, and after the second
+ * time in any case. */
+#define TRIAL_MIN_NS 2e6
+#define TRIAL_MAX_NS 30e6
 
 void tally_init(struct tally *t, size_t points, hillsweep_progress *progress, void *arg)
 {
@@ -16,41 +23,86 @@ void tally_init(struct tally *t, size_t points, hillsweep_progress *progress, vo
 bool tally_ask(void *arg)
 {
     struct tally *t = arg;
+    const size_t done = atomic_load(&t->done);
+    t->reported = done > t->reported ? done : t->reported;
     if (!atomic_load(&t->stop) &&
-        ((t->progress && entry_report(t->progress, t->arg, atomic_load(&t->done), t->points)) ||
+        ((t->progress && entry_report(t->progress, t->arg, t->reported, t->points)) ||
          entry_is_interrupted()))
         atomic_store(&t->stop, true);
     return atomic_load(&t->stop);
 }
 
-int tally_yield(void *arg, size_t points_done)
+static void count_points(struct tally_piece *p, size_t done)
 {
-    struct tally_piece *p = arg;
-    atomic_fetch_add(&p->tally->done, points_done - p->counted);
-    p->counted = points_done;
+    atomic_fetch_add(&p->tally->done, done - p->counted);
+    p->counted = done;
     if (p->thread == 0)
         tally_ask(p->tally);
-    return atomic_load(&p->tally->stop);
 }
 
-void tally_end(struct tally_piece *p, size_t piece, size_t points, const char *reason)
+/* Counting the cores reads files, which a short call must not do. */
+static void review_trial(struct tally_trial *trial, double fraction)
+{
+    if ((double)(crew_cpu_ns() - trial->start_ns) > (fraction < 0.25 ? TRIAL_MIN_NS : TRIAL_MAX_NS))
+        trial->state = trial->threads > 1 || crew_cores() > 1 ? TRIAL_ABANDONED : TRIAL_NONE;
+}
+
+/* Only the end of a piece counts its last point. */
+static int on_yield(void *arg, size_t points_done)
+{
+    struct tally_piece *p = arg;
+    struct tally *t = p->tally;
+    const double position = (double)points_done + fmax(p->partial, 0);
+    p->partial = 0;
+    count_points(p, (size_t)fmin(position, (double)(p->points - 1)));
+    if (t->trial.state == TRIAL_RUNNING)
+        review_trial(&t->trial, position / (double)p->points);
+    return atomic_load(&t->stop) || t->trial.state == TRIAL_ABANDONED;
+}
+
+struct progress tally_begin(struct tally_piece *p, size_t points)
+{
+    p->counted = 0;
+    p->points = points;
+    return (struct progress){.yield = on_yield, .arg = p, .partial = &p->partial};
+}
+
+void tally_end(struct tally_piece *p, size_t point, const char *reason)
 {
     struct tally *t = p->tally;
-    tally_yield(p, points);
-    p->counted = 0;
+    count_points(p, p->points);
     if (!*reason)
         return;
     while (atomic_flag_test_and_set(&t->has_reason))
         ;
-    if (!*t->reason || piece < t->reason_piece) {
+    if (!*t->reason || point < t->reason_point) {
         snprintf(t->reason, sizeof t->reason, "%s", reason);
-        t->reason_piece = piece;
+        t->reason_point = point;
     }
     atomic_flag_clear(&t->has_reason);
 }
 
+bool tally_begin_trial(struct tally *t, unsigned threads, double point_ns)
+{
+    if (threads == 1 || (double)t->points * point_ns > TRIAL_MAX_NS)
+        return false;
+    t->trial = (struct tally_trial){TRIAL_RUNNING, threads, crew_cpu_ns()};
+    return true;
+}
+
+bool tally_end_trial(struct tally *t)
+{
+    const bool is_abandoned = t->trial.state == TRIAL_ABANDONED;
+    t->trial.state = TRIAL_NONE;
+    if (is_abandoned)
+        atomic_store(&t->done, 0);
+    return !is_abandoned;
+}
+
 void tally_fail(struct tally *t, const struct err *err)
 {
+    if (err->code == ERR_CANCELLED && t->trial.state == TRIAL_ABANDONED)
+        return;
     if (err->code != ERR_CANCELLED && !atomic_flag_test_and_set(&t->has_failure))
         t->failure = *err;
     atomic_store(&t->stop, true);

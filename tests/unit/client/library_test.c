@@ -149,6 +149,40 @@ static void rows_are_the_grids(void **state)
     chart_destroy(&part);
 }
 
+static void check_tiles(const char *job, size_t workers)
+{
+    struct chart c = chart_create(job), part = chart_create(job);
+    const size_t count = hillsweep_plan_tiles(c.plan, workers, NULL, 0);
+    struct hillsweep_tile *tiles = mem_alloc(count, sizeof *tiles);
+    uint64_t *index = mem_alloc(c.layout->points, sizeof *index);
+    size_t total = 0;
+    solve(&c, 1);
+    assert_true(count >= workers);
+    hillsweep_plan_tiles(c.plan, workers, tiles, count);
+    for (const struct hillsweep_tile *t = tiles; t < tiles + count; t++) {
+        assert_int_equal(
+            hillsweep_solve_tile(part.plan, t, part.value, NULL, part.status, NULL, NULL, NULL), 0);
+        for (size_t i = hillsweep_tile_points(c.plan, t, index); i-- > 0; total++) {
+            assert_memory_equal(&part.value[0][i], &c.value[0][index[i]], sizeof(double));
+            assert_int_equal(part.status[i], c.status[index[i]]);
+            c.status[index[i]] = 0; /* no other tile may have this point */
+        }
+    }
+    assert_int_equal(total, c.layout->points);
+    free(index);
+    free(tiles);
+    chart_destroy(&c);
+    chart_destroy(&part);
+}
+
+static void tiles_cover_the_grid_once(void **state)
+{
+    (void)state;
+    check_tiles(hill, 1);
+    for (size_t workers = 1; workers < 300; workers *= 3)
+        check_tiles(pendulum, workers);
+}
+
 /* Both state errors, so that they may differ by no more than their sum. */
 static void assert_same(double x, double x_error, double y, double y_error)
 {
@@ -419,6 +453,7 @@ int main(void)
         cmocka_unit_test(curves_end_somewhere),      cmocka_unit_test(many_times_are_as_few),
         cmocka_unit_test(callback_cancels),          cmocka_unit_test(errors_have_place_and_hint),
         cmocka_unit_test(failed_points_are_counted),
+        cmocka_unit_test(tiles_cover_the_grid_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
