@@ -7,6 +7,7 @@ set(EXTENDED_SUITES
     system.lint_test
     system.page_test
     system.recipes_test
+    system.python.dask_test
     system.requirements_test
     system.results_test
     system.shells_test

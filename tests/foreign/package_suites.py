@@ -8,7 +8,9 @@ import sys
 from pathlib import Path
 
 TESTS = Path(__file__).resolve().parents[1]
-NEEDS_LINUX = re.compile(r"HILLSWEEP_BIN|setitimer|(import|from) (local_pool|broker_test)\b")
+NEEDS_LINUX = re.compile(
+    r"HILLSWEEP_BIN|setitimer|SIGKILL|(import|from) (local_pool|broker_test)\b"
+)
 VERDICTS = {0: "passed", 77: "skipped"}  # by the exit status of run_unittest
 
 

@@ -24,14 +24,16 @@ from hillsweep import _core, _zmq
 from hillsweep._brackets import SUBSCRIPT
 from hillsweep._chart import Chart, make_chart
 from hillsweep._convert import to_integer, to_number, to_path, to_text
-from hillsweep._errors import type_error
+from hillsweep._errors import type_error, warn
 from hillsweep._hints import extra_arguments
 from hillsweep._job import JobLike, Source, read
 from hillsweep._job_text import parse_job
 from hillsweep._labels import Labels
 from hillsweep._plan import Plan, prepare
 
-_POLL_S = 0.2
+_POLL_S = 0.2  # the longest interval between polls
+_POLL_MIN_S = 0.005  # for each pending job
+_POLL_SHARE = 0.2  # of the age of the newest job, which bounds the relative delay
 _STALL_S = 0.5  # a download outlasts a timeout as long as the broker answers this often
 _HEAD = 8192  # bytes; longer than the header of any result file
 _PART = 1 << 18
@@ -63,6 +65,8 @@ class Job(Future[Any]):
         self._lock = threading.RLock()
         self._refusal: str | None = None  # why the word that found the job does not permit changes
         self._is_attached = False  # a submission has found this job instead of creating it
+        self._revision = _core.revision  # the oldest one of the solver in the downloaded results
+        self._has_warned = False  # of that
         self.status = status
         self.id: int = status["id"]
         self._uid: str = status.get("uid", "")  # brokers before release 0.4 have none
@@ -115,7 +119,17 @@ class Job(Future[Any]):
                 if self._download is None or self._download.has_failed():
                     self._download = _Download(self._broker, self)
             self._chart = self._download.wait(deadline)
+            self._warn_of_revision()
         return self._chart
+
+    def _warn_of_revision(self) -> None:
+        if self._revision < _core.revision and not self._has_warned:
+            self._has_warned = True
+            warn(
+                f"job {self.id} has results of solver revision {self._revision}, which may have "
+                f"faults that revision {_core.revision} corrects; to solve them again, submit the "
+                f"job to a broker of release {_core.version}, or solve it locally"
+            )
 
     def exception(self, timeout: float | None = None) -> BaseException | None:
         """Wait until the job has ended, and return why it failed, or None."""
@@ -127,6 +141,7 @@ class Job(Future[Any]):
         The other points have status 0, and NaN as their values and errors.
         """
         chart = self._read_chart()
+        self._warn_of_revision()
         for array in (*chart.values(), *chart.error.values()):
             array[chart.status == 0] = np.nan
         return chart
@@ -168,6 +183,7 @@ class Job(Future[Any]):
         self._ask("status")
         try:
             chart = self._broker._read_chart(self.id)
+            self._revision = self._broker._read_revision(self.id)
         except ConnectionError:
             raise
         except (OSError, RuntimeError):
@@ -288,8 +304,9 @@ class Broker:
 
     def _reset(self) -> None:
         self._core_lock = threading.Lock()  # the core takes one call at a time
-        self._changed = threading.Condition()  # guards the following two, and _closed
+        self._changed = threading.Condition()  # guards the following three, and _closed
         self._pending: set[Job] = set()
+        self._newest_s = 0.0  # when the last of those was added
         self._poller: threading.Thread | None = None  # runs while there are pending jobs
 
     def __enter__(self) -> Broker:
@@ -418,16 +435,27 @@ class Broker:
             return job
         with self._changed:
             self._pending.add(job)
+            self._newest_s = time.monotonic()
+            self._changed.notify_all()
             if self._poller is None:
                 self._poller = threading.Thread(target=self._poll, daemon=True)
                 self._poller.start()
         return job
 
+    def _await_poll(self) -> None:
+        """Wait until a poll is due, which a new job brings forward. The caller holds the lock."""
+        start = time.monotonic()
+        while not self._closed:
+            interval = max(_POLL_SHARE * (start - self._newest_s), _POLL_MIN_S * len(self._pending))
+            if (left := start + min(interval, _POLL_S) - time.monotonic()) <= 0:
+                return
+            self._changed.wait(left)
+
     def _poll(self) -> None:
         """Update the pending jobs until none is left."""
         while True:
             with self._changed:
-                self._changed.wait_for(lambda: self._closed, _POLL_S)
+                self._await_poll()
                 self._pending = {job for job in self._pending if not job.done()}
                 jobs = sorted(self._pending, key=lambda job: job.id)
                 if not jobs:
@@ -501,6 +529,15 @@ class Broker:
                 )
             at += length
         return array
+
+    def _read_revision(self, job: int) -> int:
+        """The oldest solver revision in a job's results. Releases before 0.4 recorded none."""
+        text = bytearray(_HEAD)
+        try:
+            length = self._read(job, "revisions.txt", 0, text)
+        except (ValueError, RuntimeError):
+            return 0
+        return min((int(x) for x in text[:length].split() if x.isdigit()), default=0)
 
     def _read_chart(self, job: int) -> Chart:
         text, part, length = b"", bytearray(_PART), _PART

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any, overload
 import numpy as np
 from numpy.typing import NDArray
 
-from hillsweep import _core, _labels, _search, _storage, _table
+from hillsweep import _core, _executor, _labels, _search, _storage, _table
 from hillsweep._convert import to_text_list
 from hillsweep._errors import warn
 from hillsweep._files import Samples, copy_samples, embed_samples
@@ -333,6 +333,8 @@ def solve(
         A connection from `connect`, or a broker's address. Its workers then solve the job, and a
         progress bar is shown unless `progress` is False or a function. After Ctrl-C, the job
         continues there, and repeating the call attaches to it.
+    executor : concurrent.futures.Executor or dask.distributed.Client, optional
+        Its workers then solve the job. It is divided for at least `threads` of them.
     priority, reuse : optional
         With `broker`, as for `Broker.submit`.
     **keywords
@@ -385,8 +387,9 @@ def solve(
     if args:
         raise extra_arguments()
     keywords = add_keywords(keywords, start=start, t=t, output=output)
-    source = read(job, keywords, options=("broker", "priority", "reuse"))
+    source = read(job, keywords, options=("broker", "executor", "priority", "reuse"))
     check_broker_options(source.options.get("broker"), source.options)
+    _executor.check_executor(source.options.get("executor"), source.options.get("broker"))
     core = prepare(source)
     lengths = dict(zip(core.outputs, core.values, strict=True))
     if source.has_end_time and any(lengths[x] == 2 for x in lengths.keys() - core.sections):
@@ -413,7 +416,11 @@ def _solve_locally(source: Source, core: _core.Plan, threads: int, progress: Pro
     status = np.empty(shape, dtype=np.uint8)
     errors = tuple(error.values()) if error else None
     control = to_threads(threads), follow(progress)
-    reason = core.solve(tuple(values.values()), errors, status, *control)
+    out = tuple(values.values()), errors, status
+    if (executor := source.options.get("executor")) is None:
+        reason = core.solve(*out, *control)
+    else:
+        reason = _executor.solve(executor, core, out, *control)
     times = None
     if core.series_times:
         shape, numbers = core.series_times

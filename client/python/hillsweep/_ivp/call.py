@@ -15,6 +15,7 @@ from numpy.typing import NDArray
 from hillsweep._broker import Broker
 from hillsweep._convert import check_signature
 from hillsweep._errors import job_error, type_error
+from hillsweep._executor import Executor
 from hillsweep._ivp.arguments import Axis, Lift, fill, is_unchanged, lift
 from hillsweep._plan import Progress
 from hillsweep._trace import tracer
@@ -92,6 +93,7 @@ class Call:
     steps_max: int = 0  # the number of steps that SciPy may take; 0: no limit was given
     priority: int | None = None  # on a broker
     reuse: Any = None
+    executor: Executor | None = None
 
     @property
     def span(self) -> Span:

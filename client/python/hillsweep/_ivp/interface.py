@@ -13,6 +13,7 @@ from numpy.typing import ArrayLike
 from hillsweep._broker import Broker, Job
 from hillsweep._convert import to_floats
 from hillsweep._errors import job_error, warn
+from hillsweep._executor import Executor, check_executor
 from hillsweep._ivp import dense
 from hillsweep._ivp.arguments import to_args
 from hillsweep._ivp.call import Call, argument_error
@@ -119,6 +120,7 @@ def odeint(
     threads: int = 0,
     fallback: bool = True,
     broker: Broker | str | None = None,
+    executor: Executor | None = None,
     progress: Progress = None,
     priority: int | None = None,
     reuse: Job | int | str | None = None,
@@ -134,7 +136,7 @@ def odeint(
     y0 : array
         The initial conditions, at ``t[0]``. They may be complex, and an element may be an `axis`.
     t : array
-        Up to 10 million increasing or decreasing times, or 131,072 on a broker.
+        Up to 10 million increasing or decreasing times, or 131,072 on a broker or an executor.
     args : tuple
         Further arguments of `func`. Each may be an `axis`.
     full_output : bool
@@ -148,7 +150,7 @@ def odeint(
     error_control : {"global", "local"}
         With "local", `rtol` and `atol` limit the error of each step, as in SciPy. That is faster,
         but the error estimates are NaN.
-    threads, progress, broker, priority, reuse
+    threads, progress, broker, executor, priority, reuse
         As in `solve`. They apply only to a call with axes; a single solution is computed locally.
     fallback : bool
         Whether SciPy solves a call without axes that hillsweep cannot, with a `FallbackWarning`.
@@ -204,7 +206,8 @@ def odeint(
     form = set_error_control(form, error_control)
     control = to_threads(threads), to_flag("fallback", fallback), broker, progress
     call = Call(form, (func,), start, to_args(args), (first, last), *control)
-    call.priority, call.reuse = priority, reuse
+    check_executor(executor, broker)
+    call.priority, call.reuse, call.executor = priority, reuse, executor
     if isinstance(mxstep, _REALS) and 0 < mxstep < math.inf:
         call.steps_max = int(mxstep) * (times.size - 1)
     full_output = to_flag("full_output", full_output)
@@ -367,6 +370,7 @@ def solve_ivp(
     threads: int = 0,
     fallback: bool = True,
     broker: Broker | str | None = None,
+    executor: Executor | None = None,
     progress: Progress = None,
     priority: int | None = None,
     reuse: Job | int | str | None = None,
@@ -396,7 +400,7 @@ def solve_ivp(
         `PointsWarning` says that the event is undecided.
     args : tuple, optional
         Further arguments of `fun` and the event functions. Each may be an `axis`.
-    rtol, atol, error_control, threads, progress, broker, priority, reuse, fallback
+    rtol, atol, error_control, threads, progress, broker, executor, priority, reuse, fallback
         As in `odeint`.
     method, first_step, min_step, jac, jac_sparsity, lband, uband
         These apply only if SciPy solves the call, as it does if `method` is your own class.
@@ -431,7 +435,8 @@ def solve_ivp(
         raise job_error("t_span", text, "pass a finite final time")
     control = to_threads(threads), to_flag("fallback", fallback), broker, progress
     call = Call(form, (fun, *functions), start, to_args(args), (first, ends[-1]), *control)
-    call.priority, call.reuse = priority, reuse
+    check_executor(executor, broker)
+    call.priority, call.reuse, call.executor = priority, reuse, executor
     dense_output = to_flag("dense_output", dense_output)
     if (t_eval is None or dense_output) and call.has_axes():
         text = "a sweep with hs.axis requires t_eval, and does not support dense_output"

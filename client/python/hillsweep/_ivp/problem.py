@@ -10,7 +10,7 @@ from typing import Any, NamedTuple
 import numpy as np
 from numpy.typing import NDArray
 
-from hillsweep import _core, _remote, _table
+from hillsweep import _core, _executor, _remote, _table
 from hillsweep._convert import to_values
 from hillsweep._errors import job_error, memory_error
 from hillsweep._ivp import cache
@@ -235,16 +235,28 @@ class Problem:
             return plan.points(self._list_points(), *arrays, out.status.ravel(), *control)
         return plan.solve(*arrays, out.status, *control)
 
-    def _sweep_remotely(self, job: dict[str, Any], tables: Any, out: Results) -> str | None:
-        assert self.call.broker is not None
-        source = Source("", ".", "")
-        job = job | {"name": "odeint" if self.form.is_odeint else "solve_ivp"}
-        job["errors"] = out.errors.size > 0 and not self.form.has_local_control
+    def _write_source(self, job: dict[str, Any], tables: Any) -> Source:
+        """The job for other machines, which receive scattered points as a table."""
+        source, job = Source("", ".", ""), dict(job)
         if self._is_scattered():
             columns = dict(zip(job.pop("grid"), self._list_points(), strict=True))
             job["points"] = _table.store(columns, source)
             job["let"]["column"] = next(iter(columns))  # a job must use at least one
         source.text = self._format(job, tables)
+        return source
+
+    def _sweep_on_executor(self, plan: _core.Plan, out: Results) -> str | None:
+        assert self.call.executor is not None
+        status = out.status.ravel() if self._is_scattered() else out.status
+        arrays = tuple(out.values), tuple(out.errors) or None, status
+        control = self.call.threads, follow(self.call.progress), self._steps_max
+        return _executor.solve(self.call.executor, plan, arrays, *control)
+
+    def _sweep_remotely(self, job: dict[str, Any], tables: Any, out: Results) -> str | None:
+        assert self.call.broker is not None
+        job = job | {"name": "odeint" if self.form.is_odeint else "solve_ivp"}
+        job["errors"] = out.errors.size > 0 and not self.form.has_local_control
+        source = self._write_source(job, tables)
         source.options = {"priority": self.call.priority, "reuse": self.call.reuse}
         chart, reason = _remote.solve(source, self.call.broker, self.call.progress)
         out.status[...] = chart.status.reshape(self.shape)
@@ -262,6 +274,10 @@ class Problem:
         plan = self._create_plan(job, tables)
         arrays = _allocate((len(plan.outputs), *self.shape, plan.values[0]), has_errors)
         out = Results(*arrays, np.empty(self.shape, np.uint8), None)
+        if self.call.executor is not None:
+            if self._is_scattered():
+                plan = self._write_source(job, tables).create(self._steps_max)
+            return out._replace(reason=self._sweep_on_executor(plan, out))
         if self.call.broker is None:
             return out._replace(reason=self._sweep_locally(plan, out))
         return out._replace(reason=self._sweep_remotely(job, tables, out))
@@ -289,9 +305,11 @@ class Problem:
             if changes or times.size > _JOB_TIMES_MAX:
                 return self.solve_trajectory(times, changes)
             return self.solve_again(times) or self._solve_new_times(times)
-        if times.size > _JOB_TIMES_MAX and self.call.broker is not None:
-            text = f"there are {times.size:,} times, but a broker accepts {_JOB_TIMES_MAX:,}"
-            raise job_error("broker", text, "use fewer times, or omit broker")
+        for name, engine in ("broker", self.call.broker), ("executor", self.call.executor):
+            if times.size > _JOB_TIMES_MAX and engine is not None:
+                noun = "a broker" if name == "broker" else "an executor"
+                text = f"there are {times.size:,} times, but {noun} accepts {_JOB_TIMES_MAX:,}"
+                raise job_error(name, text, f"use fewer times, or omit {name}")
         job, tables = self._write_fixed_job(times, self.list_states(), changes)
         return self.join_states(self._sweep(job, tables, has_errors))
 

@@ -1,0 +1,200 @@
+"""Threads, executors and brokers divide a job in their own ways, with the same results."""
+
+import multiprocessing
+import tempfile
+import time
+import unittest
+from concurrent.futures import Future, ProcessPoolExecutor
+from pathlib import Path
+
+import hillsweep as hs
+import numpy as np
+from engine_jobs import GRID, JOBS, PENDULUM, check_jobs, record, spread
+from local_pool import LocalPool, until
+
+SLOW_STIFF = JOBS["stiff"] | {"t": 5000, "output": "max(x)"}
+SLOW_SEARCH = {
+    "equations": "x'' = -x^3 - c*x'",
+    "start": {"x": 0, "x'": "v"},
+    "t": 300,
+    "grid": {"v": spread(5, 10, 16)},
+    "find": {"c": {"from": 0.001, "to": 0.1}},
+    "such_that": "x'(300)^2/2 + x(300)^4/4 < 0.01",
+    "output": ["c"],
+}
+
+
+class Inline:
+    """An executor that runs its first `limit` tasks at once, and never the others."""
+
+    def __init__(self, workers=3, limit=np.inf, change=lambda task: None):
+        self.num_workers, self.limit, self.change = workers, limit, change
+        self.tasks, self.futures = [], []
+
+    def submit(self, function, task):
+        self.change(task)
+        self.tasks.append(task)
+        self.futures.append(future := Future())
+        if len(self.tasks) <= self.limit:
+            try:
+                future.set_result(function(task))
+            except RuntimeError as error:
+                future.set_exception(error)
+        return future
+
+
+def swing(y, t, k):
+    return [y[1], -k * np.sin(y[0])]
+
+
+class SameBytes(unittest.TestCase):
+    def test_threads(self):
+        check_jobs(self, threads=3)
+
+    def test_more_workers_than_points(self):
+        check_jobs(self, executor=Inline(100))
+
+    def check_processes(self, method):
+        if method not in multiprocessing.get_all_start_methods():
+            self.skipTest(f"this system has no {method}")
+        with ProcessPoolExecutor(2, multiprocessing.get_context(method)) as pool:
+            check_jobs(self, executor=pool)
+
+    def test_fork(self):
+        self.check_processes("fork")
+
+    def test_spawn(self):
+        self.check_processes("spawn")
+
+    def test_broker(self):
+        with LocalPool() as pool:
+            pool.start_worker("--threads", "2")
+            check_jobs(self, broker=pool.connect(), progress=False)
+
+    def test_results_too_large_for_interleaved_parts(self):
+        job = PENDULUM | {"grid": GRID, "t": spread(0, 5, 20000), "output": "x"}
+        self.assertTrue(record(job, threads=1) == record(job, threads=2))
+        self.assertTrue(record(job, threads=1) == record(job, executor=Inline()))
+
+    def test_odeint_and_solve_ivp(self):
+        t, k = np.linspace(0, 3, 7), (hs.axis([1.0, 2, 3, 4]),)
+        for start in [1, 0], hs.axis([[1, 0], [0.5, 0.2], [0.1, 1]]):
+            found = hs.odeint(swing, start, t, k, executor=(pool := Inline()))
+            np.testing.assert_array_equal(found, hs.odeint(swing, start, t, k))
+            self.assertEqual(len(pool.tasks), 3)
+        problem = lambda t, y, k: swing(y, t, k), (0, 3), [1, 0]
+        found = hs.solve_ivp(*problem, t_eval=t, args=k, executor=(pool := Inline()))
+        np.testing.assert_array_equal(found.y, hs.solve_ivp(*problem, t_eval=t, args=k).y)
+        self.assertEqual(len(pool.tasks), 3)
+
+
+class Threads(unittest.TestCase):
+    def check_shared(self, solve):
+        """Compares processor times within one call, which the load of the machine does not bias."""
+        own, total = time.thread_time(), time.process_time()
+        found = solve(threads=2)
+        self.assertLess(time.thread_time() - own, 0.85 * (time.process_time() - total))
+        self.assertEqual(found, solve(threads=1))
+
+    def test_few_slow_points_are_shared(self):
+        self.check_shared(lambda threads: hs.solve(SLOW_STIFF, threads=threads))
+        self.check_shared(lambda threads: hs.solve(SLOW_SEARCH, threads=threads))
+
+    def test_a_cluster_of_slow_points_is_shared(self):
+        p = np.r_[np.full(16, 100), np.full(300, 1e5)]
+        self.check_shared(lambda threads: hs.solve(SLOW_STIFF, p=p, threads=threads))
+
+    def test_slow_points_of_a_plan_are_shared(self):
+        plan = hs.plan(SLOW_STIFF)
+        self.check_shared(lambda threads: plan(p=np.linspace(100, 200, 9), threads=threads))
+
+    def test_a_search_reports_progress(self):
+        seen = []
+        hs.solve(SLOW_SEARCH, threads=1, progress=lambda done, _: seen.append(done))
+        self.assertEqual(seen, sorted(seen))
+        self.assertEqual((seen[0], seen[-1]), (0, 16))
+        self.assertGreater(len(set(seen)), 5)
+
+
+class Executors(unittest.TestCase):
+    def test_each_worker_gets_an_equal_part(self):
+        seen = []
+        hs.solve(JOBS["stiff"], executor=Inline(4), progress=lambda done, _: seen.append(done))
+        self.assertEqual(seen, [0, 4, 8, 12, 16])
+        hs.solve(JOBS["stiff"], executor=(pool := Inline(4)), threads=8)
+        self.assertEqual(len(pool.tasks), 8)
+
+    def test_a_task_has_only_its_rows(self):
+        hs.solve(JOBS["table"], executor=(pool := Inline()))
+        self.assertEqual(sorted(len(task.rows) for task in pool.tasks), [100, 100, 101])
+        self.assertLess(len(pool.tasks[0].document), 1000)
+
+    def test_tasks_need_no_files(self):
+        with tempfile.TemporaryDirectory() as folder:
+            (path := Path(folder, "drive.csv")).write_text("t,w\n0,1\n1,2\n2,0\n3,1\n")
+            job = {"equations": "x' = W(t) - k*x^2", "start": {"x": 0}, "t": 3, "output": "x(3)"}
+            expected = record(job, W=path, k=[1, 2])
+            pool = Inline(change=lambda _: path.unlink(missing_ok=True))
+            self.assertEqual(record(job, W=path, k=[1, 2], executor=pool), expected)
+
+    def test_another_revision_fails_and_cancels_the_rest(self):
+        pool = Inline(limit=1, change=lambda task: setattr(task, "revision", 2))
+        with self.assertRaisesRegex(RuntimeError, "the caller has revision 2"):
+            hs.solve(JOBS["table"], executor=pool)
+        self.assertEqual([x.cancelled() for x in pool.futures], [False, True, True])
+
+    def test_an_interrupt_cancels_the_rest(self):
+        def interrupt(done, _):
+            if done:
+                raise KeyboardInterrupt
+
+        with self.assertRaises(KeyboardInterrupt):
+            hs.solve(JOBS["table"], executor=(pool := Inline(limit=1)), progress=interrupt)
+        self.assertEqual([x.cancelled() for x in pool.futures], [False, True, True])
+
+    def test_invalid_tiles_are_refused(self):
+        for fault in {"rows": (0, 2)}, {"columns": (3, 3)}, {"part": 3}, {"run": 0}, {"run": 6}:
+            pool = Inline(
+                change=lambda x, fault=fault: setattr(x, "tile", x.tile._replace(**fault))
+            )
+            with self.assertRaisesRegex(hs.JobError, "does not fit"):
+                hs.solve(JOBS["stiff"], executor=pool)
+
+    def test_invalid_keywords(self):
+        for executor in 4, ProcessPoolExecutor:
+            with self.assertRaisesRegex(hs.JobError, "method submit"):
+                hs.solve(JOBS["table"], executor=executor)
+        with self.assertRaisesRegex(hs.JobError, "both"):
+            hs.solve(JOBS["table"], executor=Inline(), broker="unused")
+
+    def test_executor_may_name_a_parameter(self):
+        chart = hs.solve("x' = executor", start={"x": 0}, t=1, output="x(1)", executor=[1, 2])
+        np.testing.assert_allclose(chart["F"], [1, 2])
+
+
+class Brokers(unittest.TestCase):
+    def test_results_of_an_older_solver_give_one_warning(self):
+        with LocalPool() as pool:
+            pool.start_worker()
+            broker, path = pool.connect(), pool.folder / "data/jobs/1/revisions.txt"
+            expected, _ = record(JOBS["series"], broker=broker, progress=False)
+            path.write_text("solver revisions: 3 2\n")
+            found, [warning] = record(JOBS["series"], broker=broker, progress=False)
+            self.assertEqual(found, expected)
+            self.assertRegex(warning, "solver revision 2.*to solve them again")
+            path.unlink()
+            with self.assertWarnsRegex(hs.JobWarning, "solver revision 0"):
+                broker.job(1).result()
+
+    def test_a_new_job_is_polled_sooner_than_an_old_one(self):
+        with LocalPool() as pool:
+            broker, waits = pool.connect(), []
+            wait = broker._changed.wait
+            broker._changed.wait = lambda seconds: waits.append(seconds) or wait(seconds)
+            broker.submit(JOBS["series"])
+            until(lambda: waits and waits[-1] > 0.15, "the polls slow down")
+            self.assertLess(waits[0], 0.1)
+
+
+if __name__ == "__main__":
+    unittest.main()
