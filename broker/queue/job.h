@@ -45,6 +45,7 @@ struct job_entry {
     struct service service;
     bool is_served;         /* it has used processor time, or has interrupted a tile to get some */
     double lost_ns;         /* in tiles that new jobs have interrupted, since its last result */
+    struct queue_interruptions interruptions;
     int64_t paused_ms;      /* when it was last paused or resumed */
     bool is_cost_known;     /* from a result, or from a measured rate of progress */
     struct cost_map *costs; /* NULL before its first lease, and when it is over */

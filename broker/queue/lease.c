@@ -10,6 +10,7 @@
 #include "broker/queue/window.h"
 #include "common/base/buf.h"
 
+#include <math.h>
 #include <stdlib.h>
 
 static struct lease **find_bucket(const struct queue *q, struct token t)
@@ -272,9 +273,27 @@ bool lease_elsewhere(const struct job_entry *j, const struct lease *but, uint32_
     return false;
 }
 
+/* One tile of a job is followed until it is done. */
+static void note_interruption(struct job_entry *j, const struct lease *l, uint32_t tile,
+                              uint32_t threads)
+{
+    struct queue_interruptions *x = &j->interruptions;
+    if (j->lanes > 0 || lease_started_ns(l) <= 0 || l->tile[tile - l->first_tile] != LEASE_PENDING ||
+        tile != lease_first_pending(l) || lease_elsewhere(j, l, tile))
+        return;
+    if (x->count == 0 || tile_get(&j->tiles, x->tile) == TILE_DONE)
+        *x = (struct queue_interruptions){.tile = tile};
+    if (x->tile != tile)
+        return;
+    x->count++;
+    x->longest_ns = fmax(x->longest_ns, lease_started_ns(l) / fmin(l->pending, threads));
+    x->needed_ns = fmax(x->needed_ns, l->tile_ns);
+}
+
 static void release_tile(struct queue *q, struct job_entry *j, const struct lease *l, uint32_t tile)
 {
     ready_note_work(q);
+    note_interruption(j, l, tile, worker_find(q, l->worker)->threads);
     if (l->flags & WIRE_LEASE_VERIFY) {
         verify_list_release(q, j, tile, l->worker);
     } else if (l->count) {

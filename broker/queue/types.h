@@ -165,6 +165,12 @@ struct queue_worker_info {
 };
 
 /* The facts about a job that does not run, or not faster. */
+/* Attempts at a tile that cannot be split, whose work was lost. */
+struct queue_interruptions {
+    uint32_t tile, count;
+    double longest_ns, needed_ns; /* processor time of an attempt; estimated for the tile */
+};
+
 struct queue_why {
     uint32_t tiles[TILE_CUT + 1];    /* of the job, by enum tile_state */
     uint32_t tiles_suspect;          /* cut tiles in which a point is sought that kills workers */
@@ -191,6 +197,7 @@ struct queue_why {
     double cpu_threads;           /* how many threads' worth of processor time those use */
     uint64_t points_on_their_way; /* solved there, not here yet, as of the last heartbeats */
     int64_t oldest_lease_ms;      /* how long the oldest unfinished lease is out */
+    struct queue_interruptions interruptions; /* of one unfinished tile */
     uint32_t jobs_before, jobs_beside; /* that want workers: of higher and of the same priority */
     uint32_t own_jobs_beside;          /* of the latter, those of the same owner */
     uint32_t owners_beside;            /* the owners of the others */

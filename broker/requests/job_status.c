@@ -2,6 +2,7 @@
  * or not faster. See PROTOCOL.md section 5. */
 #include "broker/requests/internal.h"
 
+#include "common/job/search_keys.h"
 #include "common/results/folder_size.h"
 #include "common/protocol/message/job_shape.h"
 #include <inttypes.h>
@@ -43,6 +44,8 @@ cJSON *job_status_format(struct server *s, const struct catalogue_job *job)
     message_put_number(o, "processor_s", cpu_s > 0 || info.points_done == 0 ? cpu_s : (double)NAN);
     if (job->failure && job->failure->reason[0] && info.points_failed > 0)
         message_put_string(o, "first_failure", job->failure->reason);
+    if (job_has_unknowns(job->job))
+        message_put_bool(o, "has_unknowns", true);
     message_put_integer(o, "rows_done", info.rows_done);
     message_put_integer(o, "tiles_total", info.tiles_total);
     message_put_integer(o, "tiles_done", info.tiles_done);
@@ -88,6 +91,26 @@ static void put_why_workers(cJSON *o, const struct queue_why *why)
     message_put_string(w, "refusal", why->refusal);
 }
 
+/* Names the first line of the tile. The axis that numbers the rows of a table has no values. */
+static void put_interrupted_line(cJSON *to, const struct job *job,
+                                 const struct queue_interruptions *x)
+{
+    size_t place[JOB_AXES_MAX];
+    struct buf at = {0};
+    job_row_place(job, job_tile(job, x->tile).row0, place);
+    for (size_t i = 0; i + 1 < job->axis_count; i++) {
+        const double *values = job->axis[i].values.values;
+        buf_printf(&at, "%s%s = %.10g", i > 0 ? ", " : "", job->axis[i].name,
+                   values != NULL ? values[place[i]] : (double)place[i]);
+    }
+    cJSON *o = message_put_object(to, "interrupted_line");
+    message_put_string(o, "at", buf_text(&at));
+    message_put_integer(o, "count", x->count);
+    message_put_number(o, "longest_s", x->longest_ns / 1e9);
+    message_put_number(o, "needed_s", x->needed_ns / 1e9);
+    buf_fini(&at);
+}
+
 cJSON *job_status_explain(struct server *s, const struct catalogue_job *job)
 {
     cJSON *o = cJSON_CreateObject();
@@ -109,6 +132,8 @@ cJSON *job_status_explain(struct server *s, const struct catalogue_job *job)
     message_put_number(o, "sink_share", why.storage_share);
     message_put_integer(o, "points_on_their_way", (int64_t)why.points_on_their_way);
     message_put_number(o, "oldest_lease_s", (double)why.oldest_lease_ms / 1000);
+    if (why.interruptions.count > 0 && job_has_carry(job->job))
+        put_interrupted_line(o, job->job, &why.interruptions);
     message_put_integer(o, "jobs_before", why.jobs_before);
     message_put_integer(o, "job_before", why.job_before);
     message_put_integer(o, "priority_before", why.priority_before);

@@ -140,7 +140,7 @@ static bool review_lease(struct queue *q, const struct worker *w, struct lease *
         set_size(q, j, s, wanted);
     }
     if ((points - solved) * l->point_ns < fmax(SLOW_NS, LEFT_TIMES * used_ns) ||
-        choose_size(q, j, wanted) > points / 2)
+        choose_size(q, j, wanted) > ceil(points / 2) || points < 2)
         return false;
     if (l->count)
         interrupt_piece(q, j, l);

@@ -354,6 +354,8 @@ int scheduler_job_why(struct queue *q, int64_t now_ms, uint32_t job, struct queu
         why->tiles[state] = j->tiles.in_state[state];
     for (size_t i = 0; i < j->split_count; i++)
         why->tiles_suspect += has_suspect(&j->split_tiles[i]);
+    if (!job_state_is_over(j->state) && tile_get(&j->tiles, j->interruptions.tile) != TILE_DONE)
+        why->interruptions = j->interruptions;
     why->hold_ms = j->hold_until_ms > now_ms ? j->hold_until_ms - now_ms : 0;
     if (q->stalled)
         snprintf(why->stall_reason, sizeof why->stall_reason, "%s", q->stall_reason);

@@ -3,6 +3,7 @@
 #include "client/commands/command.h"
 #include "client/connection/call.h"
 #include "client/connection/change.h"
+#include "client/results/caveats.h"
 #include "client/terminal/text.h"
 
 #include <stdio.h>
@@ -13,6 +14,7 @@ struct control {
     bool (*in_all)(const struct job_status *job);                        /* see batch_choice */
     void (*say)(const struct session *s, const struct job_status *job);  /* after the change */
     bool (*confirm)(const struct session *s, const struct batch *batch); /* NULL: never asks */
+    bool continues; /* the job adds to its stored results */
     const long *priority; /* NULL: every word selects jobs; else this is the last word */
 };
 
@@ -40,6 +42,8 @@ static void change_jobs(const struct session *s, struct connection *connection,
         struct batch_job *job = &batch->jobs[i];
         if (change_job(connection, c, job) == 0) {
             c->say(s, &job->view);
+            if (c->continues)
+                caveats_say_job(s, connection, &job->view, CAVEATS_COUNT);
         } else if (!connection_answered(connection)) {
             batch_abandon(batch, job);
             return;
@@ -111,7 +115,8 @@ static void say_resumed(const struct session *s, const struct job_status *job)
 
 int command_resume(struct session *s, struct err *err)
 {
-    const struct control c = {.op = "resume", .in_all = is_paused, .say = say_resumed};
+    const struct control c = {
+        .op = "resume", .in_all = is_paused, .say = say_resumed, .continues = true};
     return control_jobs(s, &c, err);
 }
 

@@ -14,6 +14,7 @@
 #include "client/commands/command.h"
 #include "common/protocol/message/message.h"
 #include "common/base/number.h"
+#include "client/results/caveats.h"
 #include "client/results/default_file.h"
 #include "client/results/points.h"
 #include "client/results/output_file.h"
@@ -635,6 +636,8 @@ int command_plot(struct session *s, struct err *err)
         rc = source_open(s, s->args->words[0], &p->source, &connection, err);
     if (rc == 0)
         rc = plot_fields(p, err);
+    if (rc == 0)
+        caveats_say_revision(s, &p->source);
     source_close(&p->source);
     contour_fini(&p->boundary);
     free_panels(p);

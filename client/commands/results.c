@@ -2,6 +2,7 @@
  * they become durable; a file appears when it is whole. */
 #include "common/base/clock.h"
 #include "client/advice/advice.h"
+#include "client/results/caveats.h"
 #include "client/results/folder_download.h"
 #include "common/base/npy.h"
 #include "common/job/parameter_table.h"
@@ -389,6 +390,7 @@ static int export(struct export *x, struct err *err)
     }
     output_file_abort(&x->save);
     batch_fini(&b);
+    source_watch(&x->source, -1, NULL, NULL);
     signals_close(&x->signals);
     if (x->wake_fd >= 0)
         close(x->wake_fd);
@@ -491,7 +493,7 @@ static int choose_format(const struct session *s, const char *to, enum format *f
     return strcmp(to, "-") == 0 || device ? 0 : format_of_file(to, format, err);
 }
 
-static void say_result(const struct export *x, const char *to)
+static void say_result(struct export *x, const char *to)
 {
     char points[TEXT_MAX], failed[TEXT_MAX];
     if (x->failed)
@@ -500,6 +502,8 @@ static void say_result(const struct export *x, const char *to)
     if (x->failed && *x->source.view.first_failure)
         session_say(x->session, "  reason for the first failed point: %s",
                     x->source.view.first_failure);
+    caveats_say_revision(x->session, &x->source);
+    caveats_say_missing(x->session, &x->source, CAVEATS_COUNT);
     if (x->interpolated)
         session_say(x->session, "%.1f%% of the points are interpolated; " ADVICE_INTERPOLATED,
                     100 * (double)x->interpolated / (double)x->done);

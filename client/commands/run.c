@@ -9,10 +9,10 @@
 #include "client/local/processes.h"
 #include "client/connection/change.h"
 #include "client/connection/follow.h"
+#include "client/results/caveats.h"
 #include "client/results/folder_path.h"
 #include "client/results/inventory.h"
 #include "client/results/job_file.h"
-#include "client/results/missing.h"
 #include "client/terminal/shell_word.h"
 #include "common/protocol/message/message.h"
 #include "common/base/number.h"
@@ -156,6 +156,18 @@ static void on_silence(void *arg, const struct job_status *view)
         live_silent(&run->watch, view);
 }
 
+/* Reports on the results of earlier runs. */
+static void say_caveats(const struct run *run)
+{
+    struct source from;
+    if (source_open_folder(run->folder.path, &from, NULL) != 0)
+        return;
+    caveats_say_revision(run->session, &from);
+    if (run->folder.state == RUN_FOLDER_DONE)
+        caveats_say_missing(run->session, &from, CAVEATS_COUNT);
+    source_close(&from);
+}
+
 static int solve_over(struct run *run, struct connection *connection, struct err *err)
 {
     char percent[8];
@@ -170,6 +182,8 @@ static int solve_over(struct run *run, struct connection *connection, struct err
         session_say(run->session, "resuming the unfinished job in %s at %s", run->folder.path,
                     percent);
     }
+    if (run->points_before)
+        say_caveats(run);
     struct follow follow = {.connection = connection,
                             .progress = &run->progress,
                             .seen = on_status,
@@ -365,20 +379,6 @@ static void say_limited(const struct run *run, struct source *from, uint64_t mis
                     advice_starts_periodic(run->job.job) ? ADVICE_UNSTABLE : meaning);
 }
 
-/* Returns the number of points at which a search has found no solution. */
-static uint64_t say_missing(const struct run *run, struct source *from)
-{
-    struct buf reason = {0};
-    char text[TEXT_MAX];
-    const uint64_t count = missing_count_points(from, &reason);
-    if (count > 0)
-        session_say(run->session,
-                    "no solution was found at %s grid point%s, whose values are NaN: %s",
-                    count_format(count, text), count == 1 ? "" : "s", buf_text(&reason));
-    buf_fini(&reason);
-    return count;
-}
-
 /* The values alone do not show which of them are noise. */
 static void say_unknown(const struct run *run)
 {
@@ -387,7 +387,7 @@ static void say_unknown(const struct run *run)
     char text[TEXT_MAX];
     if (run->session->quiet || source_open_folder(run->folder.path, &from, NULL) != 0)
         return;
-    const uint64_t missing = say_missing(run, &from);
+    const uint64_t missing = caveats_say_missing(run->session, &from, CAVEATS_EXPLAIN);
     for (size_t k = 0; job->errors && k < job->output_count; k++) {
         uint64_t count = count_unknown(&from, k);
         if (count <= missing)
@@ -468,6 +468,7 @@ static int already_done(const struct run *run)
         print_done(run);
     session_say(run->session, "the job in %s is already done; its results are in %s/%s.npy",
                 run->folder.path, run->folder.path, run->job.job->outputs[0].name);
+    say_caveats(run);
     say_failed(run, run->folder.points_failed);
     say_interpolated(run);
     return run->folder.points_failed ? ERR_POINTS_FAILED : 0;

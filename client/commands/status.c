@@ -7,6 +7,7 @@
 #include "common/protocol/message/message.h"
 #include "client/connection/metrics.h"
 #include "common/cli/wrap.h"
+#include "client/results/caveats.h"
 #include "client/results/folder_status.h"
 #include "client/results/output_file.h"
 #include "client/results/source.h"
@@ -167,8 +168,10 @@ int command_status(struct session *s, struct err *err)
         session_print_json(&json);
     else if (rc == 0)
         print_status(&view);
-    if (rc == 0)
+    if (rc == 0) {
+        caveats_say_job(s, connection, &view, CAVEATS_COUNT);
         say_next(s, &view);
+    }
     buf_fini(&json);
     connection_close(connection);
     return rc;

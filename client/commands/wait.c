@@ -9,6 +9,7 @@
 #include "client/local/signals.h"
 #include "client/terminal/text.h"
 #include "client/plot/live.h"
+#include "client/results/caveats.h"
 #include "client/results/source.h"
 #include "common/results/point_failure.h"
 
@@ -16,7 +17,8 @@
 
 enum { AGAIN_MS = 2000 };
 
-static void say_end(const struct session *s, const struct job_status *view)
+static void say_end(const struct session *s, struct connection *connection,
+                    const struct job_status *view, int64_t until_ms)
 {
     char total[TEXT_MAX], failed[TEXT_MAX];
     if (view->state == JOB_DONE && view->points_failed == 0)
@@ -34,6 +36,8 @@ static void say_end(const struct session *s, const struct job_status *view)
         session_say(s, "  reason for the first failed point: %s", view->first_failure);
     if (view->state == JOB_DONE && point_failure_is_abandoned(view->first_failure))
         session_say(s, "  to try the failed points again, run: hillsweep resume %u", view->id);
+    caveats_say_job(s, connection, view,
+                    until_ms == CONNECTION_FOREVER ? CAVEATS_EXPLAIN : CAVEATS_COUNT);
 }
 
 static void add_hint(const struct job_status *view, const char *verb, struct err *err)
@@ -99,7 +103,7 @@ int wait_for_job(struct session *s, struct connection *connection, const struct 
     if (rc == 0) {
         if (s->json)
             session_print_json(&json);
-        say_end(s, &view);
+        say_end(s, connection, &view, until_ms);
         rc = status_exit_code(&view);
     }
     buf_fini(&json);
@@ -118,7 +122,7 @@ static void follow_batch(struct session *s, struct connection *connection, int64
         if (json.len > 0)
             batch_update(job, &json, NULL); /* follow_job has read this text already */
         if (rc == 0) {
-            say_end(s, &job->view);
+            say_end(s, connection, &job->view, until_ms);
         } else if (job->err.code == ERR_INTERRUPTED || !connection_answered(connection)) {
             batch_abandon(batch, job);
             break;

@@ -3,6 +3,7 @@
 
 #include "client/connection/call.h"
 #include "client/commands/command.h"
+#include "client/results/caveats.h"
 #include "common/cli/wrap.h"
 #include "client/terminal/text.h"
 #include "common/results/point_failure.h"
@@ -207,6 +208,23 @@ static void judge_restart(const struct facts *f)
              held, plural(held), duration_format(message_get_number(f->all, "hold_s", 0), text));
 }
 
+static void judge_line(const struct facts *f)
+{
+    const cJSON *line = message_get(f->all, "interrupted_line");
+    char longest[TEXT_MAX], needed[TEXT_MAX];
+    if (line == NULL)
+        return;
+    const char *at = message_get_string(line, "at", "");
+    const long long count = (long long)message_get_integer(line, "count", 0);
+    advise(find(f, "long_line",
+                "the line of \"carry\"%s%.150s was interrupted %lld time%s, and always restarts "
+                "from its first point; it needs about %s, but its longest attempt lasted %s",
+                *at ? " at " : "", at, count, plural(count),
+                duration_format(message_get_number(line, "needed_s", 0), needed),
+                duration_format(message_get_number(line, "longest_s", 0), longest)),
+           "let a worker run that long without interruption, or shorten the carried axis");
+}
+
 /* Towards the end there is less to hand out than there are hands. */
 static void judge_end(const struct facts *f)
 {
@@ -281,6 +299,7 @@ static void judge_live(const struct facts *f)
     if (v->state == JOB_PAUSED)
         advise(find(f, "paused", "the job was paused by a user"), "hillsweep resume %u", v->id);
     judge_storage(f);
+    judge_line(f);
     judge_workers(f);
     if (v->state != JOB_PAUSED) {
         judge_others(f);
@@ -364,27 +383,31 @@ static void print_why_json(const struct session *s, const cJSON *facts, const st
     session_answer(s, out);
 }
 
-static int ask(struct session *s, cJSON **facts, struct err *err)
+static void judge_solutions(struct connection *connection, struct why *why)
 {
-    struct connection *connection;
-    if (session_link(s, &connection, err))
-        return -1;
-    cJSON *args = call_args_for_word(s->args->word_count ? s->args->words[0] : "last");
-    int rc = call_broker(connection, "why", args, facts, err);
-    connection_close(connection);
-    return rc;
+    struct buf text = {0};
+    if (caveats_describe_job(connection, &why->view, CAVEATS_EXPLAIN, &text) > 0)
+        find(&(struct facts){.why = why}, "no_solution", "%s", buf_text(&text));
+    buf_fini(&text);
 }
 
 int command_why(struct session *s, struct err *err)
 {
+    struct connection *connection;
     cJSON *facts = NULL;
     char options[SESSION_OPTIONS_MAX];
     struct why why;
-    int rc = ask(s, &facts, err);
+    if (session_link(s, &connection, err))
+        return -1;
+    cJSON *args = call_args_for_word(s->args->word_count ? s->args->words[0] : "last");
+    int rc = call_broker(connection, "why", args, &facts, err);
     if (rc == 0)
         rc = session_worker_options(s, options, err);
     if (rc == 0)
         rc = why_judge(facts, options, &why, err);
+    if (rc == 0)
+        judge_solutions(connection, &why);
+    connection_close(connection);
     if (rc == 0 && s->json)
         print_why_json(s, facts, &why);
     else if (rc == 0)

@@ -111,6 +111,22 @@ static int send_job(struct connection *connection, const struct submission *s, u
     return rc;
 }
 
+/* This release has accepted the job, so the hint of another one would mislead. */
+static void blame_release(struct connection *connection, struct err *err)
+{
+    static const struct json_limits limits = {.bytes = 1 << 16, .values = 1024, .numbers = 1024};
+    struct buf answer = {0};
+    struct json *root = NULL;
+    struct err ignored;
+    if (connection_call(connection, "ping", "{}", &answer, &ignored) == 0 &&
+        json_parse(buf_text(&answer), answer.len, &limits, &root, &ignored) == 0 &&
+        strcmp(json_get_string(root, "revisions", ""), REVISION_TAG) != 0)
+        err_hint(err, "the broker has release %.20s; the job is valid in release %s",
+                 json_get_string(root, "version", "?"), HILLSWEEP_VERSION);
+    json_destroy(root);
+    buf_fini(&answer);
+}
+
 /* Brokers up to release 0.3.5 may refuse tiles of more than JOB_TILE_ROWS_MAX rows. Another
  * document needs another key. */
 int submission_send(struct connection *connection, const struct submission *submission,
@@ -120,8 +136,12 @@ int submission_send(struct connection *connection, const struct submission *subm
     if (job_check_cost(parameter_table_base(job), err) != 0)
         return -1;
     const int rc = send_job(connection, submission, id, json, err);
-    if (rc == 0 || err->code != ERR_JOB_REFUSED || strcmp(err->path, "tiles[0]") != 0)
+    if (rc == 0 || err->code != ERR_JOB_REFUSED || err->path[0] == '\0')
         return rc;
+    if (strcmp(err->path, "tiles[0]") != 0) {
+        blame_release(connection, err);
+        return rc;
+    }
     struct job flat = *job; /* borrows all that it points to */
     flat.row_blocks = (uint32_t)((job_rows(job) + JOB_TILE_ROWS_MAX - 1) / JOB_TILE_ROWS_MAX);
     *err = (struct err){0};

@@ -60,6 +60,8 @@ uint64_t missing_count_points(struct source *source, struct buf *reason)
                 first = at + i;
     }
     buf_fini(&status);
+    if (reason == NULL)
+        return rc == 0 ? count : 0;
     if (rc == 0 && count > 0 && source_load_table(source, NULL) == 0)
         explain_point(job, first, reason);
     return reason->len > 0 ? count : 0;

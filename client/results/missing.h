@@ -4,7 +4,8 @@
 #include "client/results/source.h"
 
 /* Counts the stored points at which "steady" or "find" has found no solution, and appends the
- * reason for the first of them. Returns 0 for other jobs, and if the results cannot be read. */
+ * reason for the first of them unless `reason` is NULL. Returns 0 for other jobs, and if the
+ * results cannot be read. */
 uint64_t missing_count_points(struct source *source, struct buf *reason);
 
 #endif

@@ -269,7 +269,7 @@ static int recover(struct run_folder *f, struct err *err)
 }
 
 /* Whether a run has worked in the folder. A chart saved from Python has only a manifest. */
-static bool has_run_state(const char *path)
+bool run_folder_has_state(const char *path)
 {
     return has_file(path, DATA_NAME, "/") &&
            (!has_file(path, DATA_NAME, "/" MANIFEST_NAME) ||
@@ -337,7 +337,7 @@ int run_folder_open_whole(const char *path, struct run_folder *out, struct err *
         run_folder_close(out);
         return -1;
     }
-    if (has_run_state(out->path) && access(out->data, W_OK)) {
+    if (run_folder_has_state(out->path) && access(out->data, W_OK)) {
         err_errno(err, ERR_OTHER,
                   "`hillsweep verify` needs write access to the folder %s in order to repair it",
                   out->path);
@@ -345,7 +345,7 @@ int run_folder_open_whole(const char *path, struct run_folder *out, struct err *
                         "run the command as the folder's owner, or verify a copy: cp -r %s copy",
                         out->path);
     }
-    if (has_run_state(out->path))
+    if (run_folder_has_state(out->path))
         return lock_folder(out, err);
     run_folder_close(out);
     err_set(err, ERR_USAGE,

@@ -75,4 +75,7 @@ int run_folder_open_whole(const char *path, struct run_folder *out, struct err *
 /* Whether a run is at work in the folder at this moment. */
 int run_folder_busy(const char *path);
 
+/* Whether `run` has written to this folder. */
+bool run_folder_has_state(const char *path);
+
 #endif

@@ -1,0 +1,99 @@
+/* See caveats.h. */
+#include "client/results/caveats.h"
+
+#include "client/results/missing.h"
+#include "client/terminal/text.h"
+#include "common/protocol/revision.h"
+#include <stdio.h>
+
+static bool is_silent(const struct session *s)
+{
+    return s->quiet || s->json;
+}
+
+/* Brokers and runs without a record are older than release 0.4. A chart that Python has saved has
+ * no record either, whatever its age. */
+static unsigned find_oldest_revision(struct source *source)
+{
+    struct revisions found;
+    unsigned oldest = REVISION_SOLVER;
+    if (source_revisions(source, &found, NULL) != 0)
+        return oldest;
+    if (found.count == 0 && (source->connection != NULL || run_folder_has_state(source->folder)))
+        return 0;
+    for (size_t i = 0; i < found.count; i++)
+        oldest = found.list[i] < oldest ? found.list[i] : oldest;
+    return oldest;
+}
+
+void caveats_say_revision(const struct session *s, struct source *source)
+{
+    if (is_silent(s) || (source->connection != NULL && source->view.points_done == 0))
+        return;
+    const unsigned oldest = find_oldest_revision(source);
+    if (oldest < REVISION_SOLVER)
+        session_say(s,
+                    "warning: %s has results of solver revision %u, which may have faults that "
+                    "revision %d corrects; to solve them again, %s",
+                    source->label, oldest, REVISION_SOLVER,
+                    source->connection != NULL
+                        ? "submit the job to a broker of release " HILLSWEEP_VERSION
+                        : "use `hillsweep run` with a new folder after -o");
+}
+
+static uint64_t describe_missing(struct source *source, enum caveats_detail detail, struct buf *out)
+{
+    struct buf reason = {0};
+    char text[TEXT_MAX];
+    const uint64_t count = missing_count_points(source, detail == CAVEATS_EXPLAIN ? &reason : NULL);
+    if (count == 0)
+        return 0;
+    buf_printf(out, "no solution was found at %s grid point%s, whose values are NaN",
+               count_format(count, text), count == 1 ? "" : "s");
+    if (detail == CAVEATS_EXPLAIN)
+        buf_printf(out, ": %s", buf_text(&reason));
+    else if (source->connection != NULL && source->final)
+        buf_printf(out, "; for the reason, run: hillsweep why %u", source->view.id);
+    buf_fini(&reason);
+    return count;
+}
+
+uint64_t caveats_say_missing(const struct session *s, struct source *source,
+                             enum caveats_detail detail)
+{
+    struct buf text = {0};
+    const uint64_t count = is_silent(s) ? 0 : describe_missing(source, detail, &text);
+    if (count > 0)
+        session_say(s, "%s", buf_text(&text));
+    buf_fini(&text);
+    return count;
+}
+
+/* The record of revisions is read without the job, which may be large. */
+void caveats_say_job(const struct session *s, struct connection *connection,
+                     const struct job_status *job, enum caveats_detail detail)
+{
+    struct source files = {
+        .connection = connection, .view = *job, .boot_count = connection_count_boots(connection)};
+    struct buf text = {0};
+    status_label(job, files.label);
+    caveats_say_revision(s, &files);
+    if (!is_silent(s) && caveats_describe_job(connection, job, detail, &text) > 0)
+        session_say(s, "%s", buf_text(&text));
+    buf_fini(&text);
+}
+
+uint64_t caveats_describe_job(struct connection *connection, const struct job_status *job,
+                              enum caveats_detail detail, struct buf *out)
+{
+    struct source source;
+    struct err err;
+    char number[TEXT_MAX];
+    snprintf(number, sizeof number, "%u", job->id);
+    if (job->state != JOB_DONE || !job->has_unknowns ||
+        source_open_job(connection, number, &source, &err) != 0)
+        return 0;
+    const uint64_t count = describe_missing(&source, detail, out);
+    source_close(&source);
+    return count;
+}

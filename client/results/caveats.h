@@ -1,0 +1,28 @@
+#ifndef CLIENT_RESULTS_CAVEATS_H
+#define CLIENT_RESULTS_CAVEATS_H
+
+#include "client/connection/session.h"
+#include "client/results/source.h"
+
+/* Tells the user what the state "done" conceals: results of an older solver, and points at which a
+ * search has found no solution. Nothing here fails; what cannot be read is not reported. */
+
+/* Explaining a missing solution repeats the search at one point, which may take long. */
+enum caveats_detail { CAVEATS_COUNT, CAVEATS_EXPLAIN };
+
+/* Warns if stored results come from an older solver revision, and says how to solve them again. */
+void caveats_say_revision(const struct session *s, struct source *source);
+
+/* Reports the points without a solution, and returns their number; 0 in a silent session. */
+uint64_t caveats_say_missing(const struct session *s, struct source *source,
+                             enum caveats_detail detail);
+
+/* Does both for a job on a broker. Solutions are counted only if it is done. */
+void caveats_say_job(const struct session *s, struct connection *connection,
+                     const struct job_status *job, enum caveats_detail detail);
+
+/* Appends the report of such a job's missing solutions instead, and returns their number. */
+uint64_t caveats_describe_job(struct connection *connection, const struct job_status *job,
+                              enum caveats_detail detail, struct buf *out);
+
+#endif
