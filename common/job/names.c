@@ -125,9 +125,11 @@ int job_read_let(struct job_reader *r, const struct json *v)
         return err_hint(r->err, "write some of the expressions directly where they are used");
     }
     struct expr_name *list = mem_alloc(json_length(v), sizeof *list);
+    const struct json *find = r->job->system ? json_get(json_parent(v), "find") : NULL;
     r->job->names.list = list;
     for (const struct json *m = json_first(v); m; m = json_next(m)) {
-        if (job_is_comment(m))
+        const bool is_unknown = find != NULL && json_get(find, json_key(m)) != NULL;
+        if (job_is_comment(m) || is_unknown)
             continue;
         if (job_check_name(r, m) || read_name_text(r, m, &list[r->job->names.count]))
             return -1;

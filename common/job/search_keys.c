@@ -107,9 +107,8 @@ static int check_unknown(struct job_reader *r, const struct json *v)
 {
     const struct find_search *find = &get_text(r)->find;
     const char *name = json_key(v);
-    if (job_find_axis(r->job, name) >= 0 || job_names_find(r->job->names, name) != NULL) {
-        job_refuse_key(
-            r, v, "the unknown \"%s\" also has a value in \"grid\", \"points\" or \"let\"", name);
+    if (job_find_axis(r->job, name) >= 0) {
+        job_refuse_key(r, v, "the unknown \"%s\" also has a value in \"grid\" or \"points\"", name);
         return err_hint(r->err, "remove one of the two");
     }
     if (find->count == FIND_UNKNOWNS_MAX) {
@@ -133,9 +132,7 @@ static int read_unknown(struct job_reader *r, const struct json *v)
         s->find.scan_count = SCAN_COUNT;
         return job_read_keys(r, v, &range_level);
     }
-    if (s->is_steady)
-        job_refuse(r, v, "a guess in \"find\" cannot be combined with \"steady\"");
-    else if (job_read_text(r, v, json_key(v), &s->guess[s->find.count - 1]) == 0)
+    if (job_read_text(r, v, json_key(v), &s->guess[s->find.count - 1]) == 0)
         return 0;
     return err_hint(r->err, "for a range, write \"%s\": {\"from\": 0, \"to\": 1}", json_key(v));
 }
@@ -178,7 +175,8 @@ static int read_along(struct job_reader *r, const struct json *v)
         job_refuse(r, v, "\"%.64s\" is not the last axis of the grid", json_string(v));
         return err_hint(r->err, "list the axis along which the state is carried last in \"grid\"");
     }
-    get_text(r)->carry = (struct carry_search){job->axis[last].values.count, last, -1};
+    get_text(r)->carry = (struct carry_search){
+        .length = job->axis[last].values.count, .axis = last, .direction = -1};
     return 0;
 }
 

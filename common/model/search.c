@@ -13,12 +13,16 @@ struct model_search *search_copy(const struct model_search *from)
     *s = *from;
     for (size_t k = 0; k < SEARCH_STAGES; k++)
         s->stage[k] = from->stage[k] != NULL ? model_copy(from->stage[k]) : NULL;
+    s->laws = from->laws != NULL ? model_copy(from->laws) : NULL;
     return s;
 }
 
 void search_destroy(struct model_search *s)
 {
-    for (size_t k = 0; s != NULL && k < SEARCH_STAGES; k++)
+    if (s == NULL)
+        return;
+    model_destroy(s->laws);
+    for (size_t k = 0; k < SEARCH_STAGES; k++)
         model_destroy(s->stage[k]);
     mem_free(s);
 }
@@ -65,4 +69,26 @@ void search_guess_parameters(const struct model_search *s, double *parameter)
         const double value = node_evaluate(&setup->graph, guess, parameter).value;
         parameter[j] = isfinite(value) ? value : 1;
     }
+}
+
+size_t search_count_unknowns(const struct model_search *s)
+{
+    const size_t states = s->steady.kind != STEADY_NONE ? s->state_count : 0;
+    return states + (s->steady.kind == STEADY_AUTONOMOUS) + search_count_guesses(s);
+}
+
+size_t search_count_equations(const struct model_search *s)
+{
+    return search_count_unknowns(s) + s->steady.law_count;
+}
+
+size_t search_locate_unknown(const struct model_search *s, size_t index)
+{
+    const size_t first_slack = search_count_unknowns(s);
+    const size_t first_guess = first_slack - search_count_guesses(s);
+    if (index >= first_slack)
+        return s->at.slack + index - first_slack;
+    if (index >= first_guess)
+        return s->at.unknown + index - first_guess;
+    return index < s->state_count ? s->at.state + index : s->at.cycle;
 }

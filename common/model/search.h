@@ -14,22 +14,29 @@
 #define STEADY_STATES_MAX  32
 #define STEADY_RETURNS_MAX 16
 #define STEADY_SAMPLES     (STEADY_RETURNS_MAX + 1)
+#define STEADY_CHECKPOINTS 24
 #define FIND_UNKNOWNS_MAX  8
 #define CARRY_COPIES       4 /* of a carried state: itself, and those that estimate its error */
+
+#define SEARCH_EQUATIONS_MAX (2 * STEADY_STATES_MAX + FIND_UNKNOWNS_MAX)
 
 /* The stages, and their outputs for n states. A Jacobian is stored by rows. */
 enum search_stage {
     /* The first value of each hidden parameter, and then the *requirements*. A requirement must be
      * positive, and its name is the reason for a failure. That of a range comes first. */
     SEARCH_SETUP,
-    /* STEADY_SAMPLES values of each state and of the elapsed time: on the section, or evenly spaced
-     * for an equilibrium. Then the n final states, and for an orbit the n amplitudes within the
-     * window. */
+    /* The n final states; the values of each state at the *checkpoints*, whose times grow
+     * geometrically; and the n amplitudes. For an orbit, these are taken within the window, and the
+     * last STEADY_SAMPLES values of each state and of the elapsed time on the section follow. */
     SEARCH_TRANSIENT,
-    /* The residuals of the n states, of the phase condition and of the conservation laws; their
-     * Jacobian; a number that is positive if the solution is admissible; and the period. */
+    /* The final states and the checkpoints of the same transient, at a coarser tolerance. */
+    SEARCH_COARSE,
+    /* The residuals of the n states, of the phase condition, of the conservation laws and of the
+     * conditions for guesses; their Jacobian; a number that is positive if the solution is
+     * admissible; the period; and the rates of the `reported` states. */
     SEARCH_SHOOTING,
-    /* The differences of the two sides of "such_that", and for guesses their Jacobian. */
+    /* The differences of the two sides of "such_that", and for guesses their Jacobian. It does not
+     * exist if the shooting has these conditions. */
     SEARCH_CONDITIONS,
     /* The job's outputs. A carried state adds the n final states and n intermediate ones. */
     SEARCH_RESULTS,
@@ -38,23 +45,30 @@ enum search_stage {
 
 /* Indices of hidden parameters. Those that the search does not need are undefined. */
 struct search_layout {
-    size_t unknown; /* those of "find"; the first hidden parameter */
-    size_t range;   /* the two ends of a range */
-    /* The unknowns of a steady state are consecutive: the initial state, the period of an
-     * autonomous orbit, and a slack variable for each conservation law. */
+    size_t unknown;  /* those of "find"; the first hidden parameter */
+    size_t range;    /* the two ends of a range */
+    size_t previous; /* the carried axis at the previous point of the line */
+    /* The unknowns of a steady state: the initial state, the period of an autonomous orbit, and a
+     * slack variable for each conservation law. */
     size_t state, cycle, slack;
     size_t returns;
     size_t after, span, window; /* times of a transient; for a forced orbit, numbers of sections */
-    size_t mu, stable, multiplier; /* each multiplier has a real and an imaginary part */
+    size_t mu, stable;
+    size_t eigenvalue; /* of the Jacobian or the monodromy matrix: real and imaginary parts */
 };
 
 struct steady_search {
     enum steady_kind { STEADY_NONE, STEADY_EQUILIBRIUM, STEADY_FORCED, STEADY_AUTONOMOUS } kind;
     bool has_transient;
-    bool uses_spectrum;
-    bool is_period_unverified; /* each point must verify the period of SEARCH_SETUP */
-    size_t law_count;
-    uint32_t angles; /* a bit for each state in which the system has the period 2 pi */
+    bool is_linear;                       /* so a stable solution attracts every transient */
+    bool uses_spectrum, uses_eigenvalues; /* any output of the linearisation; an indexed one */
+    bool is_period_unverified;            /* each point must verify the period of SEARCH_SETUP */
+    size_t law_count; /* including one for each omitted state, which keeps it at its start */
+    /* Sets of states, with a bit for each. */
+    uint32_t angles;   /* the system has the period 2 pi in them */
+    uint32_t omitted;  /* nothing reads or determines them, so they are not searched */
+    uint32_t reported; /* omitted from an equilibrium, but used by an output */
+    uint32_t products; /* omitted, and a law ties their sum to the other states */
 };
 
 enum find_relation { FIND_ZERO, FIND_POSITIVE, FIND_NONNEGATIVE };
@@ -69,10 +83,12 @@ struct find_search {
 struct carry_search {
     size_t length;       /* of a line; 0 if nothing is carried */
     int axis, direction; /* parameters; the second may be -1 */
+    bool has_previous;   /* that hidden parameter exists */
 };
 
 struct model_search {
     struct model *stage[SEARCH_STAGES]; /* NULL where it is not needed */
+    struct model *laws; /* for display: its outputs are the conserved quantities; may be NULL */
     size_t state_count, parameter_count;
     struct search_layout at;
     struct steady_search steady;
@@ -103,6 +119,28 @@ static inline size_t search_count_neutral(const struct model_search *s)
 {
     return (s->steady.kind == STEADY_AUTONOMOUS) + s->steady.law_count;
 }
+
+static inline bool search_omits(const struct model_search *s, size_t state)
+{
+    return (s->steady.omitted >> state & 1) != 0;
+}
+
+static inline size_t search_count_checkpoints(const struct model_search *s)
+{
+    return s->steady.has_transient && !s->steady.is_linear ? STEADY_CHECKPOINTS : 0;
+}
+
+static inline size_t search_count_guesses(const struct model_search *s)
+{
+    return s->find.scan_count == 0 ? s->find.count : 0;
+}
+
+/* Newton's method solves for the initial state, the period of an autonomous orbit, the unknowns of
+ * "find" that have guesses, and the slack variables, in this order. The first count excludes the
+ * slack variables. The last function returns the index of a parameter. */
+size_t search_count_unknowns(const struct model_search *s);
+size_t search_count_equations(const struct model_search *s);
+size_t search_locate_unknown(const struct model_search *s, size_t index);
 
 /* Whether a line carries the final state, rather than a solution as the next guess. */
 static inline bool search_carries_state(const struct model_search *s)

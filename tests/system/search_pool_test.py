@@ -97,6 +97,13 @@ class Searches(House):
             report = self.local("check", self.write_job(change("carry_hysteresis", t=t)))
             self.assertEqual("not a multiple" in report, is_shifted)
 
+    def test_check_prints_the_laws(self):
+        equations = ["A' = (B - k*A)/V", "B' = (k*A - B)/W", "q' = A^2"]
+        job = {"equations": equations, "start": {"A": 1, "B": 0, "q": 0}, "steady": True}
+        job |= {"grid": {name: [1, 2] for name in "kVW"}, "output": "A(0)"}
+        report = self.local("check", self.write_job(job))
+        self.assertRegex(report, r"conserved: V\*A \+ W\*B\s+not searched: q\n")
+
     def test_unstable_parts_are_dashed(self):
         strokes = []
         for output in ["mu"], ["mu", "stable"]:

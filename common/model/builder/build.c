@@ -267,6 +267,8 @@ static int run_pass(struct builder *b, struct model **out)
     begin_pass(b);
     if (read_system(b) || b->must_repeat)
         return -1;
+    if (stages_are_steady(b))
+        steady_complete_system(b);
     if (b->d->response == NULL) /* the y/w/z form must keep the nodes of its drive */
         singular_parameters_rewrite_system(b->m, &b->variational.seams);
     b->stage = STAGE_OUTPUTS;
@@ -308,7 +310,8 @@ static bool observes_perturbations(const struct model *m)
     const struct model_search *s = m->search;
     if (s != NULL)
         return s->steady.uses_spectrum || observes_perturbations(s->stage[SEARCH_RESULTS]) ||
-               (s->find.count > 0 && observes_perturbations(s->stage[SEARCH_CONDITIONS]));
+               (s->stage[SEARCH_CONDITIONS] != NULL &&
+                observes_perturbations(s->stage[SEARCH_CONDITIONS]));
     bool observes = false;
     for (size_t i = 0; i < m->observable_count; i++)
         observes |=

@@ -5,6 +5,7 @@
 #include "common/model/analysis/period.h"
 #include "common/model/builder/logic.h"
 #include "common/model/builder/schedule.h"
+#include "common/model/builder/search/stages.h"
 #include "common/model/analysis/structure.h"
 #include "common/model/rewrite/scheduled_time.h"
 #include <math.h>
@@ -178,7 +179,11 @@ static int read_event(struct builder *b, const struct model_event_text *text)
             return refuse_found_period(b, &text->when);
         if (read_resets(b, text->set, e))
             return -1;
-        if (e->is_scheduled && e->reset != NULL)
+        if (!e->is_scheduled || e->reset == NULL)
+            continue;
+        if (stages_are_steady(b))
+            stages_defer_reset(b, part, schedule.time[part - first], schedule.origin);
+        else
             scheduled_time_substitute(&m->graph, e->reset, m->state_count,
                                       schedule.time[part - first], schedule.origin);
     }

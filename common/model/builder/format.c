@@ -113,6 +113,18 @@ static bool is_printed(const struct printer *p, const struct model_event *e)
     return e == &p->m->event[e->first] || !(model_is_compound(e) || find_timed_text(p, e));
 }
 
+/* Takes uses[1 + node], which counts the roots. Returns it as uses[node], with the operands. */
+static size_t *count_operands(const struct expr_graph *g, size_t *uses)
+{
+    size_t *of = uses + 1; /* of[NODE_NONE] exists */
+    for (size_t n = g->count; n-- > 0;) {
+        of[g->node[n].a] += of[n] > 0;
+        of[g->node[n].b] += of[n] > 0;
+        of[g->node[n].c] += of[n] > 0;
+    }
+    return memmove(uses, of, g->count * sizeof *uses);
+}
+
 /* Returns owned counts: how often each node is an operand or a root of what is printed. */
 static size_t *count_uses(const struct printer *p)
 {
@@ -134,18 +146,14 @@ static size_t *count_uses(const struct printer *p)
         for (size_t i = 0; e->reset != NULL && i < m->state_count; i++)
             of[e->reset[i]]++;
     }
-    for (size_t n = g->count; n-- > 0;) {
-        of[g->node[n].a] += of[n] > 0;
-        of[g->node[n].b] += of[n] > 0;
-        of[g->node[n].c] += of[n] > 0;
-    }
-    return memmove(uses, of, g->count * sizeof *uses);
+    return count_operands(g, uses);
 }
 
-static void print_definitions(struct printer *p)
+/* Takes `uses`. `count` names exist already; returns their new number. */
+static size_t print_definitions(struct printer *p, size_t *uses, size_t count)
 {
     const struct expr_graph *g = &p->m->graph;
-    size_t *uses = count_uses(p), *size = mem_alloc(g->count, sizeof *size), count = 0;
+    size_t *size = mem_alloc(g->count, sizeof *size);
     for (size_t n = 0; n < g->count; n++) {
         const node_id operand[] = {g->node[n].a, g->node[n].b, g->node[n].c};
         size[n] = 1;
@@ -161,6 +169,7 @@ static void print_definitions(struct printer *p)
     }
     mem_free(size);
     mem_free(uses);
+    return count;
 }
 
 /* Whether the equation of the state only says that the derivative of x is x'. */
@@ -248,13 +257,31 @@ static void print_event(const struct printer *p, const struct model_event *e)
     buf_str(p->out, "\n");
 }
 
+/* Prints the conserved quantities of a steady state, and the states that it omits. */
+static void print_laws(const struct model_search *s, size_t name_count, struct buf *out)
+{
+    const struct model *m = s->laws;
+    struct printer p = {.m = m, .name = mem_alloc(m->graph.count, sizeof *p.name), .out = out};
+    size_t *uses = mem_alloc(m->graph.count + 1, sizeof *uses);
+    for (size_t k = 0; k < m->output_count; k++)
+        uses[1 + m->output[k].node]++;
+    print_definitions(&p, count_operands(&m->graph, uses), name_count);
+    for (size_t k = 0; k < m->output_count; k++) {
+        buf_printf(out, "%s: ", m->output[k].name);
+        print_node(&p, m->output[k].node, LEVEL_SUM);
+        buf_str(out, "\n");
+    }
+    mem_free(p.name);
+}
+
 void model_format(const struct model *m, const struct model_event_text *events, size_t event_count,
                   struct buf *out)
 {
-    m = m->search != NULL ? m->search->stage[SEARCH_SETUP] : m; /* which names the unknowns */
+    const struct model_search *search = m->search;
+    m = search != NULL ? search->stage[SEARCH_SETUP] : m; /* which names the unknowns */
     struct printer p = {m, mem_alloc(m->graph.count, sizeof *p.name), out, events, event_count};
     bool has_start = false;
-    print_definitions(&p);
+    const size_t name_count = print_definitions(&p, count_uses(&p), 0);
     for (const struct model_state *s = m->state; s < m->state + m->state_count; s++) {
         has_start |= s->initial != NODE_NONE;
         if (is_trivial(m, s))
@@ -273,5 +300,7 @@ void model_format(const struct model *m, const struct model_event_text *events, 
     for (size_t i = 0; i < m->event_count; i++)
         if (is_printed(&p, &m->event[i]))
             print_event(&p, &m->event[i]);
+    if (search != NULL && search->laws != NULL)
+        print_laws(search, name_count, out);
     mem_free(p.name);
 }

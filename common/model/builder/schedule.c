@@ -1,6 +1,7 @@
 /* See schedule.h. All times are multiplied by the direction of integration. */
 #include "common/model/builder/schedule.h"
 
+#include "common/model/builder/search/stages.h"
 #include <math.h>
 
 /* The sawtooth falls at this fraction of an interval, where no other event is likely to occur. */
@@ -97,8 +98,11 @@ int schedule_read(struct builder *b, const struct model_event_text *text, struct
 {
     struct expr_graph *g = &b->m->graph;
     const node_id forward = node_constant(g, 1), backward = node_constant(g, -1);
+    /* The stages of a steady state have other final times, and always run forward. */
     const node_id direction =
-        node_where(g, is_at_least(g, b->m->times.to, b->m->times.from), forward, backward);
+        stages_are_steady(b)
+            ? forward
+            : node_where(g, is_at_least(g, b->m->times.to, b->m->times.from), forward, backward);
     const node_id now = node_mul(g, direction, node_variable(g, NODE_TIME, 0));
     return text->at.count > 0 ? read_list(b, text, direction, now, out)
                               : read_interval(b, text, direction, now, out);

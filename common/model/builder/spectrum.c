@@ -125,10 +125,9 @@ int spectrum_parse_index(struct builder *b, struct expr_word w, size_t count, si
         *index = (size_t)(x->value < 0 ? x->value + (double)count : x->value);
         return 0;
     }
-    parse_fail(
-        p, w.at,
-        "the index of \"%.*s\" must be an integer below %zu, the number of Floquet multipliers",
-        EXPR_SHOW(w), count);
+    parse_fail(p, w.at, "the index of \"%.*s\" must be an integer below %zu, the number of %s",
+               EXPR_SHOW(w), count,
+               expr_word_is(w, "eigenvalue") ? "eigenvalues" : "Floquet multipliers");
     return err_hint(p->err, "indices start at 0, as in %.*s[0]", EXPR_SHOW(w));
 }
 
@@ -226,7 +225,7 @@ static int parse_fundamental(struct builder *b, struct expr_word w, int number,
 int spectrum_parse(struct builder *b, struct expr_word w, bool *is_found, struct expr_value *out)
 {
     static const char *const fundamentals[] = {"z1", "dz1", "z2", "dz2"};
-    if (b->search != NULL && b->d->search->is_steady) {
+    if (stages_are_steady(b)) {
         const int status = steady_parse(b, w, is_found, out);
         if (*is_found)
             return status;

@@ -112,6 +112,15 @@ void multipliers_find_arguments(struct multiplier *m, size_t n)
     }
 }
 
+void multipliers_treat_as_exponents(struct multiplier *m, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        m[i].modulus = m[i].disc.re;
+        m[i].argument = m[i].disc.im;
+        m[i].argument_error = m[i].is_real ? 0 : m[i].disc.radius;
+    }
+}
+
 /* ---- order ---- */
 
 static bool may_have_equal_moduli(const struct multiplier *x, const struct multiplier *y)
@@ -124,7 +133,8 @@ static bool is_certainly_before(const struct multiplier *x, const struct multipl
     if (!may_have_equal_moduli(x, y))
         return x->modulus > y->modulus;
     const struct disc mirror = {y->disc.re, -y->disc.im, y->disc.radius};
-    const bool is_tie = get_modulus_error(x) + get_modulus_error(y) <= TIE_MAX * x->modulus ||
+    const double size = fmax(fabs(x->modulus), fabs(x->disc.im)); /* also of an exponent */
+    const bool is_tie = get_modulus_error(x) + get_modulus_error(y) <= TIE_MAX * size ||
                         (x->is_paired && y->is_paired &&
                          find_distance(&x->disc, &mirror) <= x->disc.radius + mirror.radius);
     return is_tie && x->argument - x->argument_error > y->argument + y->argument_error;

@@ -40,8 +40,12 @@ void multipliers_classify(const struct disc *disc, size_t n, size_t degree, bool
 /* is_reciprocal: the spectral radius is known to be at least 1. */
 struct growth multipliers_find_growth(const struct multiplier *m, size_t n, bool is_reciprocal);
 
-/* The next two need the arguments. */
+/* Sorting and phases need the arguments. */
 void multipliers_find_arguments(struct multiplier *m, size_t n);
+
+/* Replaces each modulus and argument by the real and the imaginary part, so that multipliers_sort
+ * orders the eigenvalues of a Jacobian. */
+void multipliers_treat_as_exponents(struct multiplier *m, size_t n);
 
 /* Sorts by decreasing modulus and then, where moduli are equal within small errors, by decreasing
  * argument. Writes the errors of the real and imaginary parts, which cover any uncertain order. */

@@ -27,6 +27,7 @@ struct carried_state {
 
 struct line {
     struct carried_state *state; /* [state_count] */
+    double previous;             /* the value of the axis at the last point */
     bool is_lost;
     char failure[POINT_REASON_BYTES]; /* of an earlier point, or "" */
 };
@@ -76,8 +77,10 @@ void carry_destroy(struct carry *c)
     mem_free(c);
 }
 
-static void start_line(const struct carry *c, struct line *line, const struct ball *start)
+static void start_line(const struct carry *c, struct line *line, const struct ball *parameter)
 {
+    const struct ball *start = parameter + c->search->at.state;
+    line->previous = parameter[c->search->carry.axis].value;
     line->is_lost = false;
     line->failure[0] = '\0';
     for (size_t i = 0; i < c->search->state_count; i++) {
@@ -126,6 +129,8 @@ static bool load_copy(void *arg, size_t trial, struct ball *parameter)
     search_point_load(c->points->context, point, parameter);
     for (size_t i = 0; i < c->search->state_count; i++)
         parameter[c->search->at.state + i].value = line->state[i].value[copy];
+    if (c->search->carry.has_previous)
+        parameter[c->search->at.previous].value = line->previous;
     return true;
 }
 
@@ -189,14 +194,16 @@ void carry_solve(struct carry *c, size_t position)
     struct search_point *point = c->points->point;
     for (size_t i = 0; i < c->points->count; i++) {
         if (position == 0)
-            start_line(c, &c->line[i], point[i].parameter + c->search->at.state);
+            start_line(c, &c->line[i], point[i].parameter);
         if (point[i].status == SEARCH_ACTIVE && c->line[i].failure[0] != '\0')
             search_point_end(&point[i], SEARCH_FAILED, c->line[i].failure);
         for (size_t copy = 1; copy < CARRY_COPIES; copy++)
             displace_shadow(c, &c->line[i], copy, position);
     }
     stage_solve(c->stage, c->points->count * CARRY_COPIES, load_copy, store_copy, c);
-    for (size_t i = 0; !c->points->context->has_local_control && i < c->points->count; i++)
-        if (point[i].status == SEARCH_ACTIVE)
+    for (size_t i = 0; i < c->points->count; i++) {
+        c->line[i].previous = point[i].parameter[c->search->carry.axis].value;
+        if (point[i].status == SEARCH_ACTIVE && !c->points->context->has_local_control)
             judge_point(c, &point[i], &c->line[i], position);
+    }
 }

@@ -2,6 +2,7 @@
 #include "common/solver/search/guess.h"
 
 #include "common/base/buf.h"
+#include "common/solver/search/level_set.h"
 #include "common/solver/search/newton.h"
 #include "common/solver/search/steady.h"
 #include <math.h>
@@ -9,35 +10,30 @@
 
 struct line {
     bool has_solution;
-    struct ball solution[STEADY_STATES_MAX + 1]; /* the last one */
-    bool is_waiting;                             /* for the second attempts of other points */
+    struct ball solution[SEARCH_EQUATIONS_MAX]; /* the unknowns of the last one, and ... */
+    struct ball axis;                           /* ... its value of the carried axis */
+    struct ball found[FIND_UNKNOWNS_MAX];       /* see confirm_attractors */
+    bool is_waiting;                            /* for the second attempts of other points */
 };
 
 struct guess_search {
+    const struct model_search *search;
     struct search_points *points;
-    struct steady *steady; /* NULL for "find", which uses ... */
+    struct steady *steady; /* NULL for "find" alone, which uses ... */
     struct newton newton;  /* ... this */
-    size_t first, count;   /* the unknowns */
     struct line *line;     /* [capacity] */
 };
 
 struct guess_search *guess_search_create(struct search_points *points)
 {
     const struct search_context *c = points->context;
-    const struct search_layout *at = &c->search->at;
     struct guess_search *g = mem_alloc(1, sizeof *g);
+    g->search = c->search;
     g->points = points;
     g->steady = steady_create(points);
-    g->first = g->steady != NULL ? at->state : at->unknown;
-    g->count = g->steady != NULL ? at->slack - at->state : c->search->find.count;
     g->line = mem_alloc(c->capacity, sizeof *g->line);
-    g->newton = (struct newton){.context = c,
-                                .stage = c->stage[SEARCH_CONDITIONS],
-                                .first = g->first,
-                                .count = g->count,
-                                .measured = g->count};
     if (g->steady == NULL)
-        newton_init(&g->newton);
+        newton_init(&g->newton, c, c->stage[SEARCH_CONDITIONS]);
     return g;
 }
 
@@ -51,24 +47,89 @@ void guess_search_destroy(struct guess_search *g)
     mem_free(g);
 }
 
-static void find_unknowns(struct guess_search *g)
+static void solve_conditions(struct guess_search *g)
 {
     struct search_point *point = g->points->point;
-    if (g->steady != NULL) {
-        steady_solve(g->steady);
-        return;
-    }
     for (size_t i = 0; i < g->points->count; i++)
         if (point[i].status == SEARCH_ACTIVE)
             newton_start(&g->newton, i, &point[i]);
     newton_solve(&g->newton, g->points->count);
     for (size_t i = 0; i < g->points->count; i++) {
-        const struct ball *x = point[i].parameter + g->first;
+        const struct ball *x = point[i].parameter + g->search->at.unknown;
         if (point[i].status == SEARCH_ACTIVE && g->newton.iteration[i].status != NEWTON_FOUND)
             search_point_end(&point[i], SEARCH_MISSING, g->newton.iteration[i].failure);
-        for (size_t j = 0; point[i].status == SEARCH_ACTIVE && j < g->count; j++)
+        for (size_t j = 0; point[i].status == SEARCH_ACTIVE && j < g->search->find.count; j++)
             point[i].is_limited |=
                 !search_is_accurate(g->points->context, x[j].error, fabs(x[j].value));
+    }
+}
+
+/* Gives the first `count` unknowns their values in the last solution of each line. */
+static void load_solutions(struct guess_search *g, size_t count)
+{
+    const struct model_search *s = g->search;
+    for (size_t i = 0; i < g->points->count; i++) {
+        struct search_point *point = &g->points->point[i];
+        if (!g->line[i].has_solution)
+            continue;
+        for (size_t j = 0; j < count; j++)
+            point->parameter[search_locate_unknown(s, j)] = g->line[i].solution[j];
+        if (s->carry.has_previous)
+            point->parameter[s->at.previous] = g->line[i].axis;
+    }
+    if (s->steady.has_transient)
+        level_set_project(g->points);
+}
+
+static void keep_solution(struct guess_search *g, size_t index)
+{
+    const struct ball *parameter = g->points->point[index].parameter;
+    struct line *line = &g->line[index];
+    line->has_solution = true;
+    line->axis = parameter[g->search->carry.axis];
+    for (size_t j = 0; j < search_count_unknowns(g->search); j++)
+        line->solution[j] = parameter[search_locate_unknown(g->search, j)];
+}
+
+/* The first transient had the guesses of "find" as its parameters. A second one, with the values
+ * that were found, must approach a solution with the same values. */
+static void confirm_attractors(struct guess_search *g, bool is_carried)
+{
+    const struct model_search *s = g->search;
+    struct search_point *point = g->points->point;
+    for (size_t i = 0; i < g->points->count; i++)
+        memcpy(g->line[i].found, point[i].parameter + s->at.unknown,
+               s->find.count * sizeof(struct ball));
+    search_points_prepare(g->points, s->at.state);
+    if (is_carried)
+        load_solutions(g, s->state_count);
+    steady_solve(g->steady);
+    for (size_t i = 0; i < g->points->count; i++)
+        for (size_t j = 0; point[i].status == SEARCH_ACTIVE && j < s->find.count; j++) {
+            const struct ball x = point[i].parameter[s->at.unknown + j], y = g->line[i].found[j];
+            if (search_find_distance(x, y) > x.error + y.error)
+                search_point_end(&point[i], SEARCH_MISSING,
+                                 "the transient does not approach the solution that meets the "
+                                 "conditions; omit \"after\", or give another start");
+        }
+}
+
+static void find_unknowns(struct guess_search *g, bool is_carried)
+{
+    const struct model_search *s = g->search;
+    if (g->steady != NULL && s->find.count > 0) /* the start may depend on the guesses */
+        search_points_prepare(g->points, s->at.state);
+    if (is_carried)
+        load_solutions(g, search_count_unknowns(s));
+    if (g->steady == NULL) {
+        solve_conditions(g);
+    } else if (s->find.count == 0) {
+        steady_solve(g->steady);
+    } else {
+        steady_solve_any(g->steady);
+        search_points_check(g->points);
+        if (s->steady.has_transient)
+            confirm_attractors(g, is_carried);
     }
 }
 
@@ -83,8 +144,8 @@ static void retry_missing(struct guess_search *g)
         else if (point[i].status == SEARCH_MISSING && g->line[i].has_solution)
             point[i].status = SEARCH_ACTIVE;
     }
-    search_points_prepare(g->points, g->points->context->search->at.unknown);
-    find_unknowns(g);
+    search_points_prepare(g->points, g->search->at.unknown);
+    find_unknowns(g, false);
     for (size_t i = 0; i < g->points->count; i++)
         if (g->line[i].is_waiting)
             point[i].status = SEARCH_ACTIVE;
@@ -92,20 +153,13 @@ static void retry_missing(struct guess_search *g)
 
 void guess_search_solve(struct guess_search *g, size_t position)
 {
-    const struct search_point *point = g->points->point;
-    const size_t bytes = g->count * sizeof(struct ball);
-    for (size_t i = 0; i < g->points->count; i++) {
+    for (size_t i = 0; i < g->points->count; i++)
         g->line[i].has_solution &= position > 0;
-        if (g->line[i].has_solution)
-            memcpy(point[i].parameter + g->first, g->line[i].solution, bytes);
-    }
-    find_unknowns(g);
+    find_unknowns(g, position > 0);
     if (position > 0)
         retry_missing(g);
-    for (size_t i = 0; i < g->points->count; i++)
-        if (point[i].status == SEARCH_ACTIVE) {
-            g->line[i].has_solution = true;
-            memcpy(g->line[i].solution, point[i].parameter + g->first, bytes);
-        }
+    for (size_t i = 0; g->search->carry.length > 0 && i < g->points->count; i++)
+        if (g->points->point[i].status == SEARCH_ACTIVE)
+            keep_solution(g, i);
     search_points_evaluate(g->points, SEARCH_RESULTS);
 }

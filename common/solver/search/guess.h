@@ -3,8 +3,8 @@
 
 #include "common/solver/search/points.h"
 
-/* The searches that start from a guess: "steady", and "find" without a range. Along a line of
- * "carry", the last solution is tried before the job's own guess. One thread's workspace. */
+/* The searches that start from a guess: "steady", "find" without a range, or both. Along a line
+ * of "carry", the last solution is tried before the job's own guess. One thread's workspace. */
 
 struct guess_search;
 

@@ -11,6 +11,7 @@
 #define TRIAL_SHARE         0.01 /* of the accuracy: the tolerance of a trial */
 #define TOLERANCE_MIN       1e-14
 #define TRANSIENT_TOLERANCE 1e-8 /* at most; local */
+#define COARSENING          100  /* of that tolerance, for the coarse copy */
 
 enum {
     GROUP_LINES = 256,      /* keep the lanes full while some of them need more iterations */
@@ -50,6 +51,11 @@ static bool computes(const struct observable *o)
 
 /* ---- the stages ---- */
 
+static bool is_transient(enum search_stage stage)
+{
+    return stage == SEARCH_TRANSIENT || stage == SEARCH_COARSE;
+}
+
 static size_t limit_trial_steps(const struct model *m)
 {
     size_t steps = TRIAL_STEPS;
@@ -68,9 +74,10 @@ static struct model *configure_stage(const struct model_problem *problem, enum s
         stage == SEARCH_SHOOTING || (stage == SEARCH_CONDITIONS && s->find.scan_count == 0);
     const bool is_trial = is_newton || (stage == SEARCH_TRANSIENT && !s->steady.has_transient);
     m->steps_max = owner->steps_max == 0 && is_trial ? limit_trial_steps(m) : owner->steps_max;
-    m->has_local_control = owner->has_local_control || stage == SEARCH_TRANSIENT;
-    if (stage == SEARCH_TRANSIENT)
-        m->tolerance = fmin(m->tolerance, TRANSIENT_TOLERANCE);
+    m->has_local_control = owner->has_local_control || is_transient(stage);
+    if (is_transient(stage))
+        m->tolerance =
+            fmin(m->tolerance, TRANSIENT_TOLERANCE) * (stage == SEARCH_COARSE ? COARSENING : 1);
     else if (problem->reference != NULL || m->has_local_control ||
              (stage == SEARCH_RESULTS && !search_carries_state(s)))
         m->tolerance = owner->tolerance;
@@ -119,7 +126,7 @@ static int set_up(const struct model_problem *problem, void **shared, struct err
         const struct model_problem stage = {.model = s->model[k],
                                             .axis = s->axis,
                                             .reference =
-                                                k != SEARCH_TRANSIENT ? problem->reference : NULL};
+                                                !is_transient(k) ? problem->reference : NULL};
         if (problem->planner->setup(&stage, &s->plan[k], err) != 0) {
             destroy(s);
             return -1;
@@ -139,7 +146,8 @@ static double sum_trials(const struct model *owner, const double ns[SEARCH_STAGE
         return (owner->has_local_control ? 1 : CARRY_COPIES) * ns[SEARCH_RESULTS];
     const bool is_steady = search->steady.kind != STEADY_NONE;
     const double unknowns = (double)(is_steady ? search->state_count : search->find.count);
-    const double steady = ns[SEARCH_TRANSIENT] + (NEWTON_STEPS + unknowns) * ns[SEARCH_SHOOTING];
+    const double steady =
+        ns[SEARCH_TRANSIENT] + ns[SEARCH_COARSE] + (NEWTON_STEPS + unknowns) * ns[SEARCH_SHOOTING];
     const double results = steady + (1 + 2 * unknowns) * ns[SEARCH_RESULTS];
     if (search->find.scan_count == 0)
         return results + (NEWTON_STEPS + unknowns) * ns[SEARCH_CONDITIONS];
@@ -164,7 +172,7 @@ static double weigh_trial(const struct shared *s, enum search_stage stage)
     const double algebraic = 1e-3, transient = 30;
     if (s->model[stage] == NULL)
         return 0;
-    if (stage == SEARCH_TRANSIENT && s->problem->model->search->steady.has_transient)
+    if (is_transient(stage) && s->problem->model->search->steady.has_transient)
         return transient;
     return s->model[stage]->observable_count == 0 ? algebraic : 1;
 }

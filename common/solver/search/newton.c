@@ -33,8 +33,14 @@ static const char UNDEFINED[] = "the integration fails or stops, or a value is n
 static const char NOT_SMOOTH[] = "the Jacobian is uncertain, as on a discontinuity or in chaos; "
                                  "move the guess, the section or the condition away from it";
 
-void newton_init(struct newton *n)
+void newton_init(struct newton *n, const struct search_context *context, struct stage *stage)
 {
+    *n = (struct newton){.context = context,
+                         .stage = stage,
+                         .count = search_count_equations(context->search),
+                         .measured = search_count_unknowns(context->search)};
+    for (size_t j = 0; j < n->count; j++)
+        n->parameter[j] = search_locate_unknown(context->search, j);
     const size_t capacity = n->context->capacity, values = stage_count_values(n->stage);
     struct newton_iteration *it = n->iteration = mem_alloc(capacity, sizeof *it);
     it->unknown = mem_alloc(capacity * n->count, sizeof *it->unknown);
@@ -69,7 +75,7 @@ struct newton_iteration *newton_start(struct newton *n, size_t index, struct sea
     it->trials = 0;
     it->trials_max = stage_is_algebraic(n->stage) ? ALGEBRAIC_TRIALS_MAX : TRIALS_MAX;
     for (size_t j = 0; j < n->count; j++) {
-        const double guess = j < n->measured ? point->parameter[n->first + j].value : 0;
+        const double guess = j < n->measured ? point->parameter[n->parameter[j]].value : 0;
         it->unknown[j] = (struct newton_unknown){.value = guess,
                                                  .guess = guess,
                                                  .low = -INFINITY,
@@ -111,6 +117,29 @@ static struct ball find_correction(size_t size, const double *inverse, const str
         sum.error += fabs(x) * (residual[j].error + DBL_EPSILON * fabs(residual[j].value));
     }
     return sum;
+}
+
+/* Writes the Newton step, and a bound on its error from solving the linear system. That error leaks
+ * from the large unknowns into those that vanish, such as an exhausted reactant. */
+static void solve_step(size_t size, const double *inverse, const struct ball *residual,
+                       struct ball *step, double *leak)
+{
+    const struct ball *jacobian = residual + size;
+    struct ball defect[NEWTON_UNKNOWNS_MAX];
+    for (size_t i = 0; i < size; i++)
+        step[i] = find_correction(size, inverse, residual, i);
+    for (size_t i = 0; i < size; i++) {
+        defect[i] = (struct ball){residual[i].value, 0};
+        for (size_t j = 0; j < size; j++) {
+            const double term = jacobian[i * size + j].value * step[j].value;
+            defect[i].value += term;
+            defect[i].error += DBL_EPSILON * fabs(term);
+        }
+    }
+    for (size_t i = 0; i < size; i++) {
+        const struct ball refinement = find_correction(size, inverse, defect, i);
+        leak[i] = 2 * (fabs(refinement.value) + refinement.error);
+    }
 }
 
 /* Returns whether the spectral radius of B is below the limit. Exactly then, limit I - B is an
@@ -156,7 +185,7 @@ static const char *explain_singularity(const struct newton *n, const struct ball
     for (size_t i = 0; i < n->count + n->count * n->count; i++)
         if (!isfinite(output[i].value + output[i].error))
             return isfinite(output[i].value) ? NOT_SMOOTH : UNDEFINED;
-    if (steady->kind == STEADY_NONE)
+    if (steady->kind == STEADY_NONE || search_count_guesses(n->context->search) > 0)
         return "the Jacobian is singular; check that the conditions determine every unknown, or "
                "give another guess";
     if (steady->kind == STEADY_AUTONOMOUS)
@@ -165,8 +194,8 @@ static const char *explain_singularity(const struct newton *n, const struct ball
     if (is_at_guess && !steady->has_transient)
         return "the Jacobian is singular at the start; try another start or \"after\", unless this "
                "is a bifurcation point or a quantity is missing from \"conserved\"";
-    return "the Jacobian is singular; the solution is degenerate, as at a bifurcation point, or a "
-           "quantity is missing from \"conserved\"";
+    return "the solution is degenerate, as at a bifurcation point or in a continuum; list any "
+           "nonlinear law in \"conserved\", or integrate for a long time instead";
 }
 
 static void give_up(struct newton_iteration *it, const char *failure)
@@ -209,18 +238,20 @@ static bool plan_step(const struct newton *n, const struct newton_iteration *it,
                       struct newton_unknown *next)
 {
     const double share = stage_is_algebraic(n->stage) ? 0 : STEP_SHARE * n->context->accuracy;
+    struct ball step[NEWTON_UNKNOWNS_MAX];
+    double leak[NEWTON_UNKNOWNS_MAX];
+    solve_step(n->count, inverse, residual, step, leak);
     bool is_negligible = true;
     for (size_t i = 0; i < n->count; i++) {
-        const struct ball step = find_correction(n->count, inverse, residual, i);
         struct newton_unknown *u = &next[i];
         *u = it->unknown[i];
         u->value += it->damping * u->step;
-        const double noise = step.error + 2 * DBL_EPSILON * fabs(u->value);
-        u->step = step.value;
-        u->first_step = it->trials == 1 ? u->step : u->first_step;
+        const double noise = step[i].error + leak[i] + 2 * DBL_EPSILON * fabs(u->value);
+        u->step = step[i].value;
+        u->first_step = it->trials == 1 ? (struct ball){u->step, leak[i]} : u->first_step;
         u->error = 2 * (fabs(u->step) + noise);
         u->scale = fmax(u->scale, fabs(u->value));
-        u->unit = u->scale + u->error / 2;
+        u->unit = u->scale + u->error / 2 + WIDENING * leak[i];
         const bool vanishes = fabs(u->value + u->step) <= fabs(u->step) / WIDENING &&
                               fabs(u->step) <= DBL_EPSILON * u->scale;
         is_negligible &= vanishes || fabs(u->step) <= noise + share * fabs(u->value);
@@ -251,7 +282,7 @@ static bool load_step(void *arg, size_t trial, struct ball *parameter)
         stage_limit_steps(n->stage, newton_allow_steps(it));
     search_point_load(n->context, it->point, parameter);
     for (size_t j = 0; j < n->count; j++)
-        parameter[n->first + j].value = it->unknown[j].value + it->damping * it->unknown[j].step;
+        parameter[n->parameter[j]].value = it->unknown[j].value + it->damping * it->unknown[j].step;
     return true;
 }
 
@@ -296,7 +327,7 @@ static bool load_sample(void *arg, size_t trial, struct ball *parameter)
     search_point_load(n->context, it->point, parameter);
     for (size_t j = 0; j < n->count; j++) {
         const struct newton_unknown *u = &it->unknown[j];
-        struct ball *x = &parameter[n->first + j];
+        struct ball *x = &parameter[n->parameter[j]];
         x->value = u->value;
         if (stage_is_algebraic(n->stage))
             x->error = u->error + WIDTH_MIN;
@@ -335,7 +366,7 @@ static void finish_iteration(const struct newton *n, struct newton_iteration *it
     }
     lu_solve(n->count, n->scratch, pivot, error);
     for (size_t j = 0; j < n->count; j++)
-        it->point->parameter[n->first + j] =
+        it->point->parameter[n->parameter[j]] =
             (struct ball){it->unknown[j].value + it->unknown[j].step, error[j]};
     it->status = NEWTON_FOUND;
 }
@@ -358,8 +389,9 @@ double newton_measure_miss(const struct newton *n, const struct newton_iteration
     double miss = 0, way = 0;
     for (size_t j = 0; j < n->measured; j++) {
         const struct newton_unknown *u = &it->unknown[j];
-        const struct ball x = it->point->parameter[n->first + j];
-        miss += square_ratio(fabs(u->guess + u->first_step - x.value) - NOISE * x.error, u->scale);
+        const struct ball x = it->point->parameter[n->parameter[j]];
+        const double noise = NOISE * (x.error + u->first_step.error);
+        miss += square_ratio(fabs(u->guess + u->first_step.value - x.value) - noise, u->scale);
         way += square_ratio(fabs(u->guess - x.value) - NOISE * x.error, u->scale);
     }
     return miss > 0 ? sqrt(miss / way) : 0;

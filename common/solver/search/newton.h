@@ -3,21 +3,22 @@
 
 #include "common/solver/search/points.h"
 
-/* A damped Newton iteration for many points at once. The unknowns are consecutive parameters, and
+/* A damped Newton iteration for many points at once. The unknowns are hidden parameters, and
  * the outputs of a stage begin with the residuals and their Jacobian.
  *
  * A small step proves nothing near a bifurcation. A solution is therefore accepted only if Newton's
  * map is a contraction within the errors of the unknowns, as in Krawczyk's test. The variation of
  * the Jacobian there is enclosed if the stage is algebraic, and otherwise sampled. Transparent. */
 
-enum { NEWTON_UNKNOWNS_MAX = 2 * STEADY_STATES_MAX };
+enum { NEWTON_UNKNOWNS_MAX = SEARCH_EQUATIONS_MAX };
 
 struct newton_unknown {
     double value, step, error;
-    double guess, first_step;
-    double low, high; /* bounds, which contain the guess */
-    double scale;     /* its largest magnitude so far */
-    double unit;      /* in which the current step is measured */
+    double guess;
+    struct ball first_step; /* with the error of the linear solve */
+    double low, high;       /* bounds, which contain the guess */
+    double scale;           /* its largest magnitude so far */
+    double unit;            /* in which the current step is measured */
 };
 
 struct newton_iteration {
@@ -36,14 +37,14 @@ struct newton_iteration {
 struct newton {
     const struct search_context *context;
     struct stage *stage;
-    size_t first, count;                /* the unknowns */
+    size_t parameter[NEWTON_UNKNOWNS_MAX], count; /* the unknowns */
     size_t measured;                    /* the others are slack variables, which norms omit */
     struct newton_iteration *iteration; /* [capacity] */
     double *scratch;
 };
 
-/* The caller has set the members up to `measured`. */
-void newton_init(struct newton *n);
+/* Borrows the context and the stage. */
+void newton_init(struct newton *n, const struct search_context *context, struct stage *stage);
 void newton_fini(struct newton *n);
 
 /* Starts an iteration from the parameters of a point. The caller may then raise the scales of the

@@ -81,14 +81,15 @@ static void store_setup(void *arg, size_t trial, const struct trial_result *resu
     const struct model *setup = s->stage[SEARCH_SETUP];
     struct search_point *point = &p->points->point[trial];
     const size_t hidden = s->parameter_count - s->at.unknown;
-    const bool is_range_only = s->find.scan_count > 0 && p->first == s->at.unknown;
-    point->is_limited = false;
+    const bool lacks_unknowns = s->find.count > 0 && p->first == s->at.unknown;
+    const size_t end = lacks_unknowns ? hidden + (s->find.scan_count > 0) : setup->output_count;
+    point->is_limited &= p->first == s->parameter_count;
     for (size_t j = p->first; j < s->parameter_count; j++)
         point->parameter[j] = result->output[j - s->at.unknown];
-    for (size_t k = is_range_only ? hidden + 1 : setup->output_count; k-- > hidden;)
+    for (size_t k = end; k-- > hidden;)
         if (!(result->output[k].value > 0) || isinf(result->output[k].value))
             search_point_end(point, SEARCH_FAILED, setup->output[k].name);
-    if (!is_range_only && s->steady.is_period_unverified && !has_period(setup, point))
+    if (!lacks_unknowns && s->steady.is_period_unverified && !has_period(setup, point))
         search_point_end(point, SEARCH_FAILED,
                          "the section is not a period of the equations; give one that holds at "
                          "all grid points");
@@ -100,13 +101,18 @@ void search_points_prepare(struct search_points *p, size_t first)
                 &(struct preparation){p, first});
 }
 
+void search_points_check(struct search_points *p)
+{
+    search_points_prepare(p, p->context->search->parameter_count);
+}
+
 /* ---- results ---- */
 
 /* The first trial of a point is its solution. In the others, one unknown is displaced by its error,
  * to either side, because an output may jump there. */
 struct evaluation {
     struct search_points *points;
-    size_t first_unknown, trials, values; /* the last two per point */
+    size_t trials, values; /* per point */
 };
 
 static bool load_displaced(void *arg, size_t trial, struct ball *parameter)
@@ -119,7 +125,8 @@ static bool load_displaced(void *arg, size_t trial, struct ball *parameter)
     memcpy(parameter, point->parameter,
            e->points->context->search->parameter_count * sizeof *parameter);
     if (k > 0) {
-        struct ball *unknown = &parameter[e->first_unknown + (k - 1) / 2];
+        struct ball *unknown =
+            &parameter[search_locate_unknown(e->points->context->search, (k - 1) / 2)];
         unknown->value += k % 2 == 0 ? unknown->error : -unknown->error;
         return unknown->error > 0;
     }
@@ -147,10 +154,8 @@ void search_points_evaluate(struct search_points *p, enum search_stage stage)
 {
     const struct model_search *s = p->context->search;
     struct stage *solver = p->context->stage[stage];
-    const bool is_steady = s->steady.kind != STEADY_NONE;
-    const size_t unknowns = is_steady ? s->at.slack - s->at.state : s->find.count;
+    const size_t unknowns = search_count_unknowns(s);
     struct evaluation e = {.points = p,
-                           .first_unknown = is_steady ? s->at.state : s->at.unknown,
                            .trials = stage_is_algebraic(solver) ? 1 : 1 + 2 * unknowns,
                            .values = stage_count_values(solver)};
     stage_solve(solver, p->count * e.trials, load_displaced, store_displaced, &e);

@@ -48,8 +48,10 @@ void search_point_load(const struct search_context *c, const struct search_point
                        struct ball *parameter);
 
 /* Gives the hidden parameters from number `first` on their first values. Points that miss a
- * requirement fail. Until the unknown of a range has a value, only the range itself is checked. */
+ * requirement fail. Until the unknowns of "find" have values, only a range is checked. */
 void search_points_prepare(struct search_points *p, size_t first);
+/* Only checks the requirements, for the present values of all parameters. */
+void search_points_check(struct search_points *p);
 
 /* Computes the results of a stage. Their errors include the effects of the errors of the unknowns.
  */

@@ -3,6 +3,7 @@
 
 #include "common/base/buf.h"
 #include "common/solver/search/stability.h"
+#include "common/solver/search/transient.h"
 #include <math.h>
 
 /* After a transient, Newton's first step may miss the solution by this fraction of the way. */
@@ -30,12 +31,7 @@ void shooting_init(struct shooting *s, struct search_points *points)
 {
     const struct search_context *c = points->context;
     s->points = points;
-    s->newton = (struct newton){.context = c,
-                                .stage = c->stage[SEARCH_SHOOTING],
-                                .first = c->search->at.state,
-                                .count = c->search->state_count + search_count_neutral(c->search),
-                                .measured = c->search->at.slack - c->search->at.state};
-    newton_init(&s->newton);
+    newton_init(&s->newton, c, c->stage[SEARCH_SHOOTING]);
     s->stability = stability_create(c->search);
     s->shot = mem_alloc(c->capacity, sizeof *s->shot);
 }
@@ -47,14 +43,15 @@ void shooting_fini(struct shooting *s)
     mem_free(s->shot);
 }
 
-void shooting_start(struct shooting *s, size_t index, const struct ball *amplitude)
+void shooting_start(struct shooting *s, size_t index, const struct ball *transient)
 {
     const struct model_search *search = get_search(s);
     struct newton_iteration *it = newton_start(&s->newton, index, &s->points->point[index]);
     s->shot[index] = (struct shot){SHOT_RUNNING, it->failure, 1, 1};
-    for (size_t i = 0; amplitude != NULL && i < search->state_count; i++)
-        it->unknown[i].scale = fmax(it->unknown[i].scale, amplitude[i].value);
-    if (search->steady.has_transient && search->steady.kind != STEADY_EQUILIBRIUM)
+    for (size_t i = 0; transient != NULL && i < search->state_count; i++)
+        it->unknown[i].scale =
+            fmax(it->unknown[i].scale, transient_get_amplitude(search, transient, i));
+    if (s->needs_attractor && search->steady.kind != STEADY_EQUILIBRIUM)
         it->trials_max = TRIALS_AFTER_TRANSIENT;
     if (search->steady.kind == STEADY_AUTONOMOUS) { /* the period 0 solves the equations too */
         struct newton_unknown *cycle = &it->unknown[search->state_count];
@@ -65,18 +62,43 @@ void shooting_start(struct shooting *s, size_t index, const struct ball *amplitu
 
 /* ---- the solutions of Newton's method ---- */
 
-/* `size` has the amplitude of each state, or at least one of its values. */
+/* Returns the outputs of SEARCH_SHOOTING that follow the Jacobian. */
+static const struct ball *get_properties(const struct shooting *s, size_t index)
+{
+    return s->newton.iteration[index].output + s->newton.count * (1 + s->newton.count);
+}
+
+struct ball shooting_get_cycle(const struct shooting *s, size_t index)
+{
+    return get_properties(s, index)[1];
+}
+
+uint32_t shooting_find_resting(const struct shooting *s, size_t index)
+{
+    const struct ball *rate = get_properties(s, index) + 2;
+    uint32_t resting = 0;
+    for (size_t i = 0; i < get_search(s)->state_count; i++)
+        if ((get_search(s)->steady.reported >> i & 1) != 0) {
+            resting |= (uint32_t)!(fabs(rate->value) > rate->error) << i;
+            rate++;
+        }
+    return resting;
+}
+
+/* `transient` is as in shooting_start. */
 static void judge_accuracy(const struct shooting *s, struct search_point *point,
-                           const struct ball *size)
+                           const struct ball *transient)
 {
     const struct model_search *search = get_search(s);
-    const struct ball *x = point->parameter + search->at.state;
     point->is_limited = false;
     for (size_t i = 0; i < s->newton.measured; i++) {
+        const struct ball x = point->parameter[s->newton.parameter[i]];
         const bool is_state = i < search->state_count;
         const double atol = is_state ? search->stage[SEARCH_SETUP]->state[i].atol : 0;
-        point->is_limited |= !search_is_accurate(s->points->context, x[i].error - atol,
-                                                 fabs(is_state ? size[i].value : x[i].value));
+        const double amplitude =
+            is_state && transient != NULL ? transient_get_amplitude(search, transient, i) : 0;
+        point->is_limited |=
+            !search_is_accurate(s->points->context, x.error - atol, fmax(amplitude, fabs(x.value)));
     }
 }
 
@@ -87,12 +109,12 @@ static const char *judge_solution(struct shooting *s, size_t index)
     const struct steady_search *steady = &search->steady;
     const struct newton_iteration *it = &s->newton.iteration[index];
     const struct ball *jacobian = it->output + s->newton.count;
-    const struct ball *admissible = jacobian + s->newton.count * s->newton.count;
+    const struct ball *admissible = get_properties(s, index);
     struct ball *parameter = it->point->parameter;
     for (size_t k = search->at.slack; k < search->at.slack + steady->law_count; k++)
         if (fabs(parameter[k].value) > 2 * parameter[k].error)
-            return "Newton's method does not reach a steady state with the values of "
-                   "\"conserved\"; give a better guess";
+            return "Newton's method does not reach a steady state with the initial values of "
+                   "the conserved quantities; give a better guess";
     if (!(admissible->value > admissible->error) && steady->kind == STEADY_EQUILIBRIUM)
         return "the condition of an event holds at the equilibrium; for a periodic orbit, give a "
                "section";
@@ -100,15 +122,19 @@ static const char *judge_solution(struct shooting *s, size_t index)
         s->shot[index].status = SHOT_REVERSED;
         return "the orbit crosses the section in the other direction; reverse the inequality";
     }
-    if (steady->has_transient && !(newton_measure_miss(&s->newton, it) < MISS_MAX))
+    if (!steady->has_transient && (shooting_find_resting(s, index) & steady->products) != 0)
+        return "the final amounts of several products depend on the transient; remove "
+               "\"steady\", and integrate for a long time";
+    if (s->needs_attractor && !steady->is_linear &&
+        !(newton_measure_miss(&s->newton, it) < MISS_MAX))
         return STEADY_UNSETTLED;
-    if (steady->has_transient || steady->uses_spectrum)
-        stability_analyse(s->stability, jacobian, admissible[1], parameter);
-    if (steady->has_transient && parameter[search->at.stable].value <= 0)
+    if (s->needs_attractor || steady->uses_spectrum)
+        stability_analyse(s->stability, jacobian, shooting_get_cycle(s, index), parameter);
+    if (s->needs_attractor && parameter[search->at.stable].value <= 0)
         return "the transient does not approach a stable solution; omit \"after\" to find an "
                "unstable or neutral one";
     s->shot[index].crossings = (size_t)parameter[search->at.returns].value;
-    judge_accuracy(s, it->point, parameter + search->at.state);
+    judge_accuracy(s, it->point, NULL);
     return NULL;
 }
 
@@ -116,7 +142,7 @@ static void judge_shot(struct shooting *s, size_t index)
 {
     struct shot *shot = &s->shot[index];
     const struct newton_iteration *it = &s->newton.iteration[index];
-    const bool is_unsettled = get_search(s)->steady.has_transient && it->failure == shot->failure;
+    const bool is_unsettled = s->needs_attractor && it->failure == shot->failure;
     shot->failure = it->status == NEWTON_FOUND ? judge_solution(s, index)
                     : is_unsettled             ? STEADY_UNSETTLED
                                                : it->failure;
@@ -143,13 +169,14 @@ static void store_cycle(void *arg, size_t trial, const struct trial_result *resu
     const struct model_search *search = get_search(s);
     struct search_point *point = &s->points->point[trial];
     struct shot *shot = &s->shot[trial];
-    judge_accuracy(s, point, transient_amplitude(result->output, search->state_count));
+    judge_accuracy(s, point, result->output);
     if (search->steady.kind != STEADY_AUTONOMOUS)
         return;
-    const struct ball *time = transient_samples(result->output, search->state_count);
     shot->crossings = 1;
     for (size_t k = 0; k < STEADY_SAMPLES; k++) {
-        const double phase = time[k].value / point->parameter[search->at.cycle].value;
+        const struct ball time =
+            transient_get_sample(search, result->output, search->state_count, k);
+        const double phase = time.value / point->parameter[search->at.cycle].value;
         shot->crossings += phase > END_ZONE && phase < 1 - END_ZONE;
     }
     if (search->steady.has_transient)
@@ -182,11 +209,12 @@ static void store_fraction(void *arg, size_t trial, const struct trial_result *r
 {
     const struct shooting *s = arg;
     const size_t index = trial / PRIME_COUNT, size = s->newton.count;
-    const struct ball *unknown = s->points->point[index].parameter + s->newton.first;
+    const struct ball *parameter = s->points->point[index].parameter;
     for (size_t i = 0; i < get_search(s)->state_count; i++) {
         double error = result->output[i].error;
         for (size_t j = 0; j < size; j++)
-            error += fabs(result->output[size + i * size + j].value) * unknown[j].error;
+            error += fabs(result->output[size + i * size + j].value) *
+                     parameter[s->newton.parameter[j]].error;
         if (fabs(result->output[i].value) > 4 * error)
             return;
     }

@@ -8,8 +8,8 @@
  * the stability. One thread's workspace; transparent. */
 
 #define STEADY_UNSETTLED                                                                           \
-    "the transient does not settle on a solution of this kind, as in chaos; if it is only slow, "  \
-    "increase \"after\""
+    "the transient does not settle on a solution of this kind, as in chaos; if it is slow, "       \
+    "increase \"after\", or integrate for a long time instead"
 
 struct shot {
     enum shot_status {
@@ -27,32 +27,23 @@ struct shooting {
     struct search_points *points;
     struct newton newton;
     struct stability *stability;
-    struct shot *shot; /* [capacity] */
+    struct shot *shot;    /* [capacity] */
+    bool needs_attractor; /* set by the caller: a solution must be stable and near its guess */
 };
 
 /* Borrows the points. */
 void shooting_init(struct shooting *s, struct search_points *points);
 void shooting_fini(struct shooting *s);
 
-/* Starts from the parameters of a point. `amplitude` has a scale for each state, or is NULL. */
-void shooting_start(struct shooting *s, size_t index, const struct ball *amplitude);
-/* Finishes the running shots. After a transient, a solution must be stable and near the guess. */
+/* Starts from the parameters of a point. `transient` has the outputs of SEARCH_TRANSIENT, whose
+ * amplitudes become the scales of the states, or is NULL. */
+void shooting_start(struct shooting *s, size_t index, const struct ball *transient);
+/* Finishes the running shots. */
 void shooting_solve(struct shooting *s);
 
-/* Parts of the outputs of SEARCH_TRANSIENT. The time is the signal after the last state. */
-static inline const struct ball *transient_samples(const struct ball *output, size_t signal)
-{
-    return output + signal * STEADY_SAMPLES;
-}
-
-static inline const struct ball *transient_end(const struct ball *output, size_t states)
-{
-    return transient_samples(output, states + 1);
-}
-
-static inline const struct ball *transient_amplitude(const struct ball *output, size_t states)
-{
-    return transient_end(output, states) + states;
-}
+/* These describe a solution. The period of an equilibrium is 0. */
+struct ball shooting_get_cycle(const struct shooting *s, size_t index);
+/* Returns a bit for each of the `reported` states (steady_search) whose rate vanishes. */
+uint32_t shooting_find_resting(const struct shooting *s, size_t index);
 
 #endif

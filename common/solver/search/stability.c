@@ -86,9 +86,10 @@ static void reduce_matrix(struct stability *s, const struct ball *jacobian)
 {
     const enum steady_kind kind = s->search->steady.kind;
     const size_t n = s->search->state_count, size = n + search_count_neutral(s->search);
+    const size_t stride = search_count_equations(s->search);
     for (size_t i = 0; i < size; i++)
         for (size_t j = 0; j < n + (kind == STEADY_AUTONOMOUS); j++)
-            s->row[i][j] = jacobian[i * size + j];
+            s->row[i][j] = jacobian[i * stride + j];
     for (size_t i = 0; i < n; i++) {
         s->is_eliminated[i] = false;
         if (kind != STEADY_EQUILIBRIUM) /* the residual has A - I */
@@ -106,11 +107,14 @@ static void reduce_matrix(struct stability *s, const struct ball *jacobian)
         }
 }
 
-static void write_multipliers(struct stability *s, size_t count, struct ball *to)
+static void write_spectrum(struct stability *s, size_t count, struct ball *to)
 {
     double re_error[STATES], im_error[STATES];
     multipliers_classify(s->disc, count, count, true, SYMMETRY_NONE, s->multiplier);
-    multipliers_find_arguments(s->multiplier, count);
+    if (s->search->steady.kind == STEADY_EQUILIBRIUM)
+        multipliers_treat_as_exponents(s->multiplier, count);
+    else
+        multipliers_find_arguments(s->multiplier, count);
     multipliers_sort(s->multiplier, count, re_error, im_error);
     for (size_t k = 0; k < count; k++) {
         to[2 * k] = (struct ball){s->multiplier[k].disc.re, re_error[k]};
@@ -157,6 +161,6 @@ void stability_analyse(struct stability *s, const struct ball *jacobian, struct 
     const int verdict = (g.high < 0) - (g.low > 0);
     parameter[at->mu] = is_orbit ? divide(growth, cycle) : growth;
     parameter[at->stable] = (struct ball){verdict, verdict == 0};
-    if (is_orbit)
-        write_multipliers(s, count, parameter + at->multiplier);
+    if (s->search->steady.uses_eigenvalues)
+        write_spectrum(s, count, parameter + at->eigenvalue);
 }

@@ -14,5 +14,7 @@ void steady_destroy(struct steady *s);
 
 /* Replaces the start in the parameters of each active point by its steady state. */
 void steady_solve(struct steady *s);
+/* The same, but a transient only supplies the guess, and need not approach the solution. */
+void steady_solve_any(struct steady *s);
 
 #endif

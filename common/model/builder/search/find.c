@@ -116,43 +116,62 @@ static int suggest_range(struct builder *b)
                     b->d->search->guess[0].name);
 }
 
-/* Writes a row of the Jacobian. */
-static int differentiate_condition(struct builder *b, const struct model_text *text, node_id margin,
-                                   node_id *row)
+static int read_condition(struct builder *b, const struct model_text *text, node_id *margin)
+{
+    struct model_search *s = b->search->search;
+    if (find_read_comparison(b, text, margin, &s->find.relation) != 0 || b->must_repeat)
+        return -1;
+    if (b->d->search->is_steady && variational_is_used(&b->variational))
+        return stages_refuse(b, text,
+                             "a condition cannot use diff in a job with \"steady\"; sweep the "
+                             "parameter, and compare neighbouring grid points");
+    if (s->find.scan_count > 0)
+        return 0;
+    if (s->find.relation != FIND_ZERO)
+        build_fail(b, text, "an inequality cannot be solved from a guess");
+    else if (s->steady.uses_spectrum && stages_use_parameters(b->m, margin, 1, s->at.mu, SIZE_MAX))
+        build_fail(b, text, "a condition on the stability cannot be solved from a guess");
+    else
+        return 0;
+    return suggest_range(b);
+}
+
+int find_read_conditions(struct builder *b)
+{
+    for (size_t i = 0; i < b->search->search->find.count; i++)
+        if (read_condition(b, &b->d->search->conditions.list[i], &b->search->condition[i]) != 0)
+            return -1;
+    return 0;
+}
+
+int find_differentiate(struct builder *b, struct variational *v, size_t index, node_id margin,
+                       node_id *row)
 {
     const struct model_search *s = b->search->search;
-    if (s->find.relation != FIND_ZERO) {
-        build_fail(b, text, "an inequality cannot be solved from a guess");
-        return suggest_range(b);
-    }
-    for (size_t j = 0; j < s->find.count; j++) {
-        const node_id unknown = node_variable(&b->m->graph, NODE_PARAMETER, s->at.unknown + j);
-        if (variational_differentiate(&b->variational, margin, unknown, &row[j], b->parser.err)) {
-            stages_refuse_derivative(b, text, &b->variational, "a search from a guess");
+    for (size_t j = 0; j < search_count_unknowns(s); j++) {
+        const node_id unknown =
+            node_variable(&v->model->graph, NODE_PARAMETER, search_locate_unknown(s, j));
+        if (variational_differentiate(v, margin, unknown, &row[j], b->parser.err)) {
+            stages_refuse_derivative(b, &b->d->search->conditions.list[index], v,
+                                     "a search from a guess");
             return suggest_range(b);
         }
     }
     return 0;
 }
 
-int find_read_conditions(struct builder *b)
+int find_add_stage(struct builder *b)
 {
-    struct find_search *find = &b->search->search->find;
-    const size_t n = find->count, count = find->scan_count > 0 ? n : n + n * n;
-    node_id output[FIND_UNKNOWNS_MAX * (FIND_UNKNOWNS_MAX + 1)] = {0};
-    for (size_t i = 0; i < n; i++) {
-        const struct model_text *text = &b->d->search->conditions.list[i];
-        if (find_read_comparison(b, text, &output[i], &find->relation) != 0 || b->must_repeat)
+    const struct search_builder *s = b->search;
+    const size_t n = search_count_guesses(s->search);
+    node_id jacobian[FIND_UNKNOWNS_MAX * FIND_UNKNOWNS_MAX] = {0};
+    for (size_t i = 0; i < n; i++)
+        if (find_differentiate(b, &b->variational, i, s->condition[i], &jacobian[i * n]) != 0)
             return -1;
-        if (b->d->search->is_steady && variational_is_used(&b->variational))
-            return stages_refuse(b, text,
-                                 "a condition cannot use diff in a job with \"steady\"; sweep the "
-                                 "parameter, and compare neighbouring grid points");
-        if (count > n && differentiate_condition(b, text, output[i], &output[n + i * n]) != 0)
-            return -1;
-    }
     struct model *m = stages_add(b, SEARCH_CONDITIONS);
-    for (size_t k = 0; k < count; k++)
-        model_add_output(m, "such_that", output[k], 1);
+    for (size_t i = 0; i < s->search->find.count; i++)
+        model_add_output(m, "such_that", s->condition[i], 1);
+    for (size_t k = 0; k < n * n; k++)
+        model_add_output(m, "Jacobian", jacobian[k], 1);
     return 0;
 }

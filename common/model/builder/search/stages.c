@@ -3,6 +3,7 @@
 #include "common/model/builder/search/stages.h"
 
 #include "common/model/compact.h"
+#include "common/model/rewrite/scheduled_time.h"
 #include "common/model/sample.h"
 #include <string.h>
 
@@ -13,6 +14,11 @@
 struct requirement {
     node_id node;
     const char *reason;
+};
+
+struct timed_reset {
+    size_t event;
+    node_id time, origin;
 };
 
 /* ---- hidden parameters and requirements ---- */
@@ -96,6 +102,7 @@ void stages_destroy(struct search_builder *s)
     search_destroy(s->search);
     buf_fini(&s->first_values);
     buf_fini(&s->requirements);
+    buf_fini(&s->timed_resets);
     mem_free(s);
 }
 
@@ -117,17 +124,35 @@ int stages_begin(struct builder *b)
     s->at.state = b->m->parameter_count;
     for (size_t i = 0; frees_initial_state(b) && i < s->state_count; i++)
         stages_add_parameter(b, b->m->state[i].name, 0);
+    s->carry.has_previous = s->carry.length > 0 && b->d->event_count > 0 && frees_initial_state(b);
+    if (s->carry.has_previous) {
+        s->at.previous = stages_add_parameter(b, "previous", 0);
+        stages_set_first_value(b, s->at.previous,
+                               node_variable(&b->m->graph, NODE_PARAMETER, (size_t)s->carry.axis));
+    }
     return text->is_steady ? steady_read_keys(b) : 0;
 }
 
 /* ---- the stages ---- */
+
+void stages_defer_reset(struct builder *b, size_t event, node_id time, node_id origin)
+{
+    const struct timed_reset r = {event, time, origin};
+    buf_add(&b->search->timed_resets, &r, sizeof r);
+}
 
 struct model *stages_add(struct builder *b, enum search_stage stage)
 {
     struct model_search *s = b->search->search;
     struct model *m = s->stage[stage] = model_copy(b->m);
     model_remove_outputs(m);
-    for (size_t i = 0; stage != SEARCH_SETUP && frees_initial_state(b) && i < s->state_count; i++)
+    if (stage == SEARCH_SETUP)
+        return m;
+    const struct timed_reset *r = (const void *)b->search->timed_resets.data;
+    for (size_t k = 0; k < b->search->timed_resets.len / sizeof *r; k++)
+        scheduled_time_substitute(&m->graph, m->event[r[k].event].reset, m->state_count, r[k].time,
+                                  r[k].origin);
+    for (size_t i = 0; frees_initial_state(b) && i < s->state_count; i++)
         m->state[i].initial = node_variable(&m->graph, NODE_PARAMETER, s->at.state + i);
     return m;
 }
@@ -197,11 +222,11 @@ static int add_results(struct builder *b)
         return stages_refuse(b, NULL,
                              "\"carry\" needs a time span; give a final time, as in \"t\": 100");
     add_carried_state(m);
+    carried_events_arm(m, b->search->search);
     return 0;
 }
 
-/* A value at the initial time is a hidden parameter, so an equilibrium needs no integration. */
-static void replace_initial_samples(struct model *m)
+void stages_replace_initial_samples(struct model *m)
 {
     for (size_t k = 0; k < m->observable_count; k++) {
         const struct observable *o = &m->observable[k];
@@ -231,9 +256,10 @@ static int check_observables(struct builder *b, const struct model *m)
                                  "for Floquet outputs; move some parameters to \"let\"");
         if (s->steady.uses_spectrum &&
             stages_use_parameters(m, root, sizeof root / sizeof *root, s->at.mu, SIZE_MAX))
-            return stages_refuse(b, NULL,
-                                 "mu, stable and multiplier cannot be part of a time, a reduction "
-                                 "or a section; move them outside, as in mu*max(x)");
+            return stages_refuse(
+                b, NULL,
+                "mu, stable, multiplier and eigenvalue cannot be part of a "
+                "time, a reduction or a section; move them outside, as in mu*max(x)");
     }
     return 0;
 }
@@ -241,7 +267,7 @@ static int check_observables(struct builder *b, const struct model *m)
 static int finish_stage(struct builder *b, struct model *m)
 {
     if (b->d->search->is_steady)
-        replace_initial_samples(m);
+        stages_replace_initial_samples(m);
     model_compact(m, m->parameter_count);
     return check_observables(b, m) != 0 ? -1 : conditions_check_start(b, m);
 }
@@ -284,10 +310,13 @@ int stages_finish(struct builder *b, struct model **out)
         stages_use_parameters(b->m, &b->m->times.from, 1, s->at.unknown, b->d->parameter_count);
     if ((frees_initial_state(b) && take_initial_state(b) != 0) || add_results(b) != 0)
         return -1;
-    if (b->d->search->is_steady && (steady_check_system(b) != 0 || steady_stages_add(b) != 0))
+    if (b->d->search->is_steady && steady_check_system(b) != 0)
         return -1;
     add_setup(b);
-    if (s->find.count > 0 && find_read_conditions(b) != 0)
+    if (find_read_conditions(b) != 0 || (b->d->search->is_steady && steady_stages_add(b) != 0))
+        return -1;
+    const bool is_joint = b->d->search->is_steady && search_count_guesses(s) > 0;
+    if (s->find.count > 0 && !is_joint && find_add_stage(b) != 0)
         return -1;
     for (size_t k = 0; k < SEARCH_STAGES; k++)
         if (s->stage[k] != NULL && finish_stage(b, s->stage[k]) != 0)

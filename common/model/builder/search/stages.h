@@ -9,17 +9,26 @@
  *   stages.c         hidden parameters, the setup, the results, and the model that owns them
  *   find.c           the unknowns and conditions of "find"
  *   steady.c         the key "steady", its refusals and its outputs
- *   steady_stages.c  the shooting and the transient */
+ *   steady_stages.c  the shooting and the transient
+ *   laws.c           the conserved quantities and the omitted states of a steady state
+ *   carried_events.c the events that a step along the axis of "carry" triggers */
 
 /* The state of one pass. Its nodes are those of the builder's model. */
 struct search_builder {
     struct model_search *search;
     struct buf first_values; /* of node_id, for each hidden parameter */
     struct buf requirements; /* of struct requirement (stages.c) */
+    struct buf timed_resets; /* of struct timed_reset (stages.c) */
     node_id section;         /* a period, or a function that becomes positive on the section */
     node_id cycle;
-    node_id law[STEADY_STATES_MAX];
+    node_id law[STEADY_STATES_MAX];       /* those of "conserved" come first */
+    node_id condition[FIND_UNKNOWNS_MAX]; /* the margins of "such_that" */
 };
+
+static inline bool stages_are_steady(const struct builder *b)
+{
+    return b->search != NULL && b->d->search->is_steady;
+}
 
 /* ---- stages.c ---- */
 
@@ -50,6 +59,13 @@ int stages_refuse_derivative(struct builder *b, const struct model_text *text,
 bool stages_use_parameters(const struct model *m, const node_id *roots, size_t count, size_t first,
                            size_t end);
 
+/* Postpones scheduled_time_substitute for an event until the stages are created, because the period
+ * of its resets can be verified only as they are written. */
+void stages_defer_reset(struct builder *b, size_t event, node_id time, node_id origin);
+
+/* Replaces the values at the initial time by the initial conditions, which need no integration. */
+void stages_replace_initial_samples(struct model *m);
+
 /* Creates a stage as a copy of the builder's model without outputs, and returns it, borrowed. */
 struct model *stages_add(struct builder *b, enum search_stage stage);
 
@@ -63,16 +79,36 @@ int find_read_comparison(struct builder *b, const struct model_text *text, node_
 
 int find_read_unknowns(struct builder *b);
 int find_read_conditions(struct builder *b);
+/* Writes the derivatives of condition number `index`, whose node in v->model is `margin`, by the
+ * unknowns of Newton's method. */
+int find_differentiate(struct builder *b, struct variational *v, size_t index, node_id margin,
+                       node_id *row);
+int find_add_stage(struct builder *b);
 
 /* ---- steady.c and steady_stages.c ---- */
 
 /* Settles `period` as that of the right-hand sides, if they have one. */
 int steady_resolve_period(struct builder *b);
 int steady_read_keys(struct builder *b);
+/* Adds the laws and the remaining hidden parameters, once the events have been read. */
+void steady_complete_system(struct builder *b);
 /* As observables_parse, for the names whose meaning a search changes. */
 int steady_parse(struct builder *b, struct expr_word w, bool *is_found, struct expr_value *out);
 /* Checks the complete system, and finds its angles. */
 int steady_check_system(struct builder *b);
 int steady_stages_add(struct builder *b);
+
+/* ---- laws.c ---- */
+
+/* Adds the linear laws that do not follow from "conserved", and those of the omitted states. */
+void laws_complete(struct builder *b);
+/* Verifies the laws of "conserved", and stores all laws for display. */
+int laws_finish(struct builder *b);
+
+/* ---- carried_events.c ---- */
+
+/* Makes an event of the stage fire at the initial time if its condition holds there, but would not
+ * hold with the previous value of the carried axis. */
+void carried_events_arm(struct model *m, const struct model_search *s);
 
 #endif

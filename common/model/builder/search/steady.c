@@ -1,15 +1,11 @@
 /* See stages.h: the key "steady", the outputs that it defines, and the systems that it refuses. */
 #include "common/model/builder/search/stages.h"
 
-#include "common/model/analysis/fingerprint.h"
 #include "common/model/analysis/period.h"
-#include "common/model/evaluator.h"
 #include "common/model/rewrite/switch_merge.h"
 #include <math.h>
 
 #define SCHEDULE_ROUNDING 0x1p-48 /* relative; of a ratio of two times */
-
-enum { LAW_SAMPLES = 16 };
 
 static node_id get_parameter(struct builder *b, size_t index)
 {
@@ -93,7 +89,7 @@ static int check_keys(struct builder *b)
         build_fail(b, NULL,
                    "the system has %zu real state variables, but the limit for \"steady\" is %d",
                    s->state_count, STEADY_STATES_MAX);
-        return err_hint(b->parser.err, "remove \"steady\", and let the transient decay");
+        return err_hint(b->parser.err, "remove \"steady\", and integrate for a long time");
     }
     if (search_count_neutral(s) > s->state_count)
         return stages_refuse(b, NULL,
@@ -126,9 +122,9 @@ static int read_duration(struct builder *b, const struct model_text *text, node_
                           "finite time");
 }
 
-static size_t count_multipliers(const struct model_search *s)
+static size_t count_eigenvalues(const struct model_search *s)
 {
-    return s->steady.kind != STEADY_EQUILIBRIUM ? s->state_count - search_count_neutral(s) : 0;
+    return s->state_count - search_count_neutral(s);
 }
 
 static void add_parameters(struct builder *b)
@@ -136,18 +132,10 @@ static void add_parameters(struct builder *b)
     struct model_search *s = b->search->search;
     if (s->steady.kind == STEADY_AUTONOMOUS)
         s->at.cycle = stages_add_parameter(b, "cycle", 1);
-    s->at.slack = b->m->parameter_count;
-    for (size_t k = 0; k < s->steady.law_count; k++)
-        stages_add_parameter(b, "slack", 0);
     s->at.returns = stages_add_parameter(b, "returns", 1);
     s->at.after = stages_add_parameter(b, "after", 0);
     s->at.span = stages_add_parameter(b, "span", 1);
     s->at.window = stages_add_parameter(b, "window", 0);
-    s->at.mu = stages_add_parameter(b, "mu", 0);
-    s->at.stable = stages_add_parameter(b, "stable", 0);
-    s->at.multiplier = b->m->parameter_count;
-    for (size_t k = 0; k < 2 * count_multipliers(s); k++)
-        stages_add_parameter(b, "multiplier", 0);
 }
 
 int steady_read_keys(struct builder *b)
@@ -179,6 +167,20 @@ int steady_read_keys(struct builder *b)
     return 0;
 }
 
+void steady_complete_system(struct builder *b)
+{
+    struct model_search *s = b->search->search;
+    laws_complete(b);
+    s->at.slack = b->m->parameter_count;
+    for (size_t k = 0; k < s->steady.law_count; k++)
+        stages_add_parameter(b, "slack", 0);
+    s->at.mu = stages_add_parameter(b, "mu", 0);
+    s->at.stable = stages_add_parameter(b, "stable", 0);
+    s->at.eigenvalue = b->m->parameter_count;
+    for (size_t k = 0; k < 2 * count_eigenvalues(s); k++)
+        stages_add_parameter(b, "eigenvalue", 0);
+}
+
 /* ---- outputs ---- */
 
 static int refuse_name(struct builder *b, struct expr_word w, const char *context, const char *hint)
@@ -187,26 +189,31 @@ static int refuse_name(struct builder *b, struct expr_word w, const char *contex
     return err_hint(b->parser.err, "%s", hint);
 }
 
-static int parse_orbit_output(struct builder *b, struct expr_word w, struct expr_value *out)
+static int parse_eigenvalue(struct builder *b, struct expr_word w, struct expr_value *out)
 {
     struct model_search *s = b->search->search;
     size_t k;
+    if (spectrum_parse_index(b, w, count_eigenvalues(s), &k) != 0)
+        return -1;
+    s->steady.uses_spectrum = s->steady.uses_eigenvalues = true;
+    *out = value_real(get_parameter(b, s->at.eigenvalue + 2 * k));
+    out->node.im = get_parameter(b, s->at.eigenvalue + 2 * k + 1);
+    return 0;
+}
+
+static int parse_orbit_output(struct builder *b, struct expr_word w, struct expr_value *out)
+{
+    const struct model_search *s = b->search->search;
     if (s->steady.kind == STEADY_EQUILIBRIUM)
         return refuse_name(b, w, "for an equilibrium",
                            "for a periodic orbit, add the key \"section\" to \"steady\"");
     if (b->search->cycle == NODE_NONE)
         return refuse_name(b, w, "before the orbit is found",
                            "use it only in \"t\" and in outputs");
-    if (!expr_word_is(w, "multiplier")) {
-        const bool is_cycle = expr_word_is(w, "cycle");
-        *out = value_real(is_cycle ? b->search->cycle : get_parameter(b, s->at.returns));
-        return 0;
-    }
-    if (spectrum_parse_index(b, w, count_multipliers(s), &k) != 0)
-        return -1;
-    s->steady.uses_spectrum = true;
-    *out = value_real(get_parameter(b, s->at.multiplier + 2 * k));
-    out->node.im = get_parameter(b, s->at.multiplier + 2 * k + 1);
+    if (expr_word_is(w, "multiplier"))
+        return parse_eigenvalue(b, w, out);
+    *out =
+        value_real(expr_word_is(w, "cycle") ? b->search->cycle : get_parameter(b, s->at.returns));
     return 0;
 }
 
@@ -222,9 +229,14 @@ int steady_parse(struct builder *b, struct expr_word w, bool *is_found, struct e
     if (expr_word_is(w, "cycle") || expr_word_is(w, "returns") ||
         (is_output && expr_word_is(w, "multiplier")))
         return parse_orbit_output(b, w, out);
+    if (is_output && expr_word_is(w, "eigenvalue") && parse_peek(&b->parser) == '[')
+        return s->steady.kind == STEADY_EQUILIBRIUM
+                   ? parse_eigenvalue(b, w, out)
+                   : refuse_name(b, w, "for a periodic orbit", "use multiplier[k]");
     if (is_output &&
         (expr_word_is(w, "trace") || expr_word_is(w, "quasienergy") || expr_word_is(w, "nu")))
-        return refuse_name(b, w, "in a job with \"steady\"", "use mu, stable or multiplier[k]");
+        return refuse_name(b, w, "in a job with \"steady\"",
+                           "use mu, stable, eigenvalue[k] or multiplier[k]");
     *is_found = is_output && (expr_word_is(w, "mu") || expr_word_is(w, "stable"));
     if (*is_found)
         *out = value_real(get_parameter(b, expr_word_is(w, "mu") ? s->at.mu : s->at.stable));
@@ -287,60 +299,29 @@ static int check_time_dependence(struct builder *b, const struct period_terms *t
         return t->uses_time ? verify_section(b) : 0;
     if (is_driven)
         return stages_refuse(b, NULL,
-                             "the system depends on time, so its section must be a period; write "
-                             "\"steady\": {\"section\": \"period\"}");
+                             "the system depends on time, so its section must be a period; for a "
+                             "periodic input, write \"steady\": {\"section\": \"period\"}; "
+                             "otherwise remove \"steady\", and integrate for a long time");
     return stages_refuse(b, &b->d->search->section,
                          "the section is a period, but the system does not depend on time; omit "
                          "it for an equilibrium, or give an inequality such as \"x' < 0\"");
 }
 
-/* ---- conservation laws and angles ---- */
+/* ---- the structure of the system ---- */
 
-/* Whether a node is zero within its rounding errors at pseudo-random values of all variables. This
- * covers the identities of roots and exponentials, which fingerprints do not know. */
-static bool vanishes_at_samples(const struct model *m, node_id node)
+static bool is_linear(struct model *m)
 {
-    const size_t count = 1 + m->state_count + m->parameter_count;
-    struct variable_values *variable = mem_alloc(count, sizeof *variable);
-    double *sample = mem_alloc(count * LAW_SAMPLES, sizeof *sample);
-    double value[LAW_SAMPLES], error[LAW_SAMPLES];
-    for (size_t i = 0; i < count * LAW_SAMPLES; i++)
-        sample[i] = 0x1p-52 * (double)(fingerprint_mix(1, i) >> 11);
-    for (size_t j = 0; j < count; j++)
-        variable[j] = (struct variable_values){&sample[j * LAW_SAMPLES], NULL, 1};
-    const struct evaluator_inputs in = {variable[0], variable + 1, variable + 1 + m->state_count,
-                                        NULL};
-    struct evaluator *e = evaluator_create(m, &node, 1);
-    evaluator_run(e, &in, LAW_SAMPLES, (double *[]){value}, (double *[]){error});
-    bool is_defined = false, differs = false;
-    for (size_t i = 0; i < LAW_SAMPLES; i++) {
-        is_defined |= isfinite(value[i] + error[i]) != 0;
-        differs |= fabs(value[i]) > 4 * error[i];
-    }
-    evaluator_destroy(e);
-    mem_free(sample);
-    mem_free(variable);
-    return is_defined && !differs;
-}
-
-static bool vanishes(const struct model *m, node_id node)
-{
-    return fingerprint_vanishes(&m->graph, node) || vanishes_at_samples(m, node);
-}
-
-static bool is_conserved(struct model *m, node_id law)
-{
-    node_id state[STEADY_STATES_MAX], after;
+    node_id state[STEADY_STATES_MAX];
     for (size_t i = 0; i < m->state_count; i++)
         state[i] = node_variable(&m->graph, NODE_STATE, i);
-    for (size_t k = 0; k < m->event_count; k++) {
-        if (m->event[k].reset == NULL)
-            continue;
-        node_substitute(&m->graph, &law, 1, state, m->event[k].reset, m->state_count, &after);
-        if (!vanishes(m, node_sub(&m->graph, after, law)))
+    for (size_t k = 0; k < m->event_count; k++)
+        if ((m->graph.node[m->event[k].condition].uses & USES_STATE) != 0)
             return false;
-    }
-    return node_varies(&m->graph, law) && vanishes(m, model_find_rate(m, law));
+    size_t count;
+    node_id *root = search_list_flow(m, 0, &count);
+    const bool is_affine = node_is_affine(&m->graph, root, count, state, m->state_count);
+    mem_free(root);
+    return is_affine;
 }
 
 /* The period in a state is the period in time after the two have been exchanged. A transient must
@@ -395,12 +376,8 @@ int steady_check_system(struct builder *b)
         return stages_refuse(b, &b->d->search->section,
                              "the section lies on the threshold of a reset; choose a section that "
                              "the orbit crosses between its resets");
-    for (size_t k = 0; k < steady->law_count; k++)
-        if (!is_conserved(m, b->search->law[k]))
-            return stages_refuse(b, &b->d->search->conserved.list[k],
-                                 "the system does not conserve this quantity; give a function of "
-                                 "the variables that neither the equations nor the events change");
+    steady->is_linear = is_linear(m);
     for (size_t i = 0; steady->kind != STEADY_EQUILIBRIUM && i < m->state_count; i++)
         steady->angles |= (uint32_t)is_angle(b, i) << i;
-    return 0;
+    return laws_finish(b);
 }

@@ -4,22 +4,27 @@
  *     F(T, x) - x + H'(x)^T s = 0,    g(x) = 0,    H(x) = H(start).
  *
  * For an equilibrium, the right-hand side f(x) replaces F(T, x) - x. The slack variables s make the
- * system square, and vanish at a true solution. */
+ * system square, and vanish at a true solution. Guesses in "find" add their unknowns and
+ * conditions. */
 #include "common/model/builder/search/stages.h"
 
 #include "common/model/builder/smoothness.h"
 #include "common/model/rewrite/one_sided.h"
+#include "common/model/rewrite/removable.h"
 #include "common/model/sample.h"
 #include <math.h>
 
-enum { EQUATIONS_MAX = 2 * STEADY_STATES_MAX };
+/* Of the times of two checkpoints. Its powers avoid the simple fractions at which events occur. */
+#define CHECKPOINT_RATIO 0.6931471805599453
 
-static void set_span(struct model *m, node_id span, size_t count)
+#define WINDOW_SHIFT 0.1180339887498949 /* of a cycle; see shift_windows */
+
+static void set_span(struct model *m, node_id span)
 {
     mem_free(m->times.value);
     mem_free(m->times.node);
     m->times = (struct model_times){
-        .count = count, .from = m->times.from, .to = node_add(&m->graph, m->times.from, span)};
+        .count = 2, .from = m->times.from, .to = node_add(&m->graph, m->times.from, span)};
 }
 
 /* Returns a hidden parameter as a time. That of a forced orbit counts periods. */
@@ -45,6 +50,18 @@ static node_id insert_start(struct model *m, const struct model *source, node_id
 
 /* ---- shooting ---- */
 
+/* Returns a rate at the initial state, which may lie on a removable singularity. */
+static node_id evaluate_rate(struct model *m, node_id rate)
+{
+    removable_rewrite(&m->graph, &rate, 1, NULL);
+    return insert_start(m, m, rate);
+}
+
+static node_id get_unknown(const struct model_search *s, struct model *m, size_t index)
+{
+    return node_variable(&m->graph, NODE_PARAMETER, search_locate_unknown(s, index));
+}
+
 /* Writes the residuals without the terms F(T, x). */
 static void write_algebraic_terms(const struct builder *b, struct model *m, node_id *residual)
 {
@@ -53,7 +70,10 @@ static void write_algebraic_terms(const struct builder *b, struct model *m, node
     struct expr_graph *g = &m->graph;
     for (size_t i = 0; i < m->state_count; i++) {
         const node_id x = node_variable(g, NODE_STATE, i);
-        node_id sum = steady->kind == STEADY_EQUILIBRIUM ? m->state[i].rhs : node_neg(g, x);
+        node_id sum =
+            steady->kind == STEADY_EQUILIBRIUM ? evaluate_rate(m, m->state[i].rhs) : node_neg(g, x);
+        if (steady->kind == STEADY_EQUILIBRIUM && search_omits(s->search, i))
+            sum = node_constant(g, 0);
         for (size_t k = 0; k < steady->law_count; k++) {
             const node_id slack = node_variable(g, NODE_PARAMETER, s->search->at.slack + k);
             sum = node_add(g, sum, node_mul(g, slack, node_derivative(g, s->law[k], x)));
@@ -66,6 +86,8 @@ static void write_algebraic_terms(const struct builder *b, struct model *m, node
         const node_id level = insert_start(m, b->m, s->law[k]);
         *residual++ = node_sub(g, insert_start(m, m, s->law[k]), level);
     }
+    for (size_t k = 0; k < search_count_guesses(s->search); k++)
+        *residual++ = s->condition[k];
 }
 
 static node_id remove_turns(struct expr_graph *g, node_id angle)
@@ -76,41 +98,42 @@ static node_id remove_turns(struct expr_graph *g, node_id angle)
 }
 
 /* Adds the terms F(T, x) to the outputs. */
-static int add_flow(struct builder *b, struct model *m, node_id cycle)
+static int add_flow(struct builder *b, struct variational *v, node_id cycle)
 {
     const struct model_search *s = b->search->search;
-    const size_t size = s->state_count + search_count_neutral(s);
+    const size_t size = search_count_equations(s);
+    struct model *m = v->model;
     struct expr_graph *g = &m->graph;
-    struct variational v = {.model = m};
+    const node_id time = node_add(g, m->times.from, cycle);
     int status = 0;
-    set_span(m, cycle, 2);
     for (size_t i = 0; status == 0 && i < s->state_count; i++) {
-        const node_id end = sample_at(m, node_variable(g, NODE_STATE, i), m->times.to);
+        const node_id end = search_omits(s, i)
+                                ? m->state[i].initial
+                                : sample_at(m, node_variable(g, NODE_STATE, i), time);
         const node_id residual = node_add(g, end, m->output[i].node);
         m->output[i].node = (s->steady.angles >> i & 1) != 0 ? remove_turns(g, residual) : residual;
-        for (size_t j = 0; status == 0 && s->at.state + j < s->at.slack; j++) {
+        for (size_t j = 0; status == 0 && j < search_count_unknowns(s); j++) {
             node_id derivative, *entry = &m->output[size + i * size + j].node;
-            const node_id unknown = node_variable(g, NODE_PARAMETER, s->at.state + j);
-            status = variational_differentiate(&v, end, unknown, &derivative, b->parser.err);
+            status =
+                variational_differentiate(v, end, get_unknown(s, m, j), &derivative, b->parser.err);
             *entry = node_add(g, derivative, *entry);
         }
     }
-    variational_fini(&v);
     if (status == 0)
         return 0;
-    stages_refuse_derivative(b, NULL, &v, "\"steady\"");
+    stages_refuse_derivative(b, NULL, v, "\"steady\"");
     return err_hint(b->parser.err,
                     "make the equations continuous, for example with tanh(x'/0.001) "
-                    "for sign(x'); or remove \"steady\", and let the transient decay");
+                    "for sign(x'); or remove \"steady\", and integrate for a long time");
 }
 
 /* Returns a guard (smoothness.h) for a state that lies on a jump of the right-hand side. */
-static node_id guard_jumps(struct model *m)
+static node_id guard_jumps(const struct model_search *s, struct model *m)
 {
     struct expr_graph *g = &m->graph;
     node_id rhs[STEADY_STATES_MAX], sum = node_constant(g, 0);
     for (size_t i = 0; i < m->state_count; i++)
-        rhs[i] = m->state[i].rhs;
+        rhs[i] = search_omits(s, i) ? node_constant(g, 0) : m->state[i].rhs;
     const node_id end = (node_id)g->count;
     bool *is_used = node_reachable(g, rhs, m->state_count);
     for (node_id n = 0; n < end; n++) {
@@ -129,12 +152,16 @@ static node_id guard_jumps(struct model *m)
  * dry friction, are refused, because the solution may rest anywhere on them. */
 static int exclude_jumps(struct builder *b, struct model *m, size_t first_derivative)
 {
-    const node_id guard = guard_jumps(m);
+    const node_id guard = guard_jumps(b->search->search, m);
     if (node_is(&m->graph, guard, 0))
         return 0;
     m->output[first_derivative].node = node_add(&m->graph, m->output[first_derivative].node, guard);
     struct model *trial = model_copy(m);
-    const int status = add_flow(b, trial, node_constant(&trial->graph, 1));
+    struct variational v = {.model = trial};
+    const node_id span = node_constant(&trial->graph, 1);
+    set_span(trial, span);
+    const int status = add_flow(b, &v, span);
+    variational_fini(&v);
     model_destroy(trial);
     return status;
 }
@@ -145,7 +172,7 @@ static node_id find_admissibility(const struct search_builder *s, struct model *
 {
     struct expr_graph *g = &m->graph;
     if (s->search->steady.kind == STEADY_AUTONOMOUS)
-        return model_find_rate(m, s->section);
+        return evaluate_rate(m, model_find_rate(m, s->section));
     node_id least = node_constant(g, 1);
     for (size_t k = 0; s->search->steady.kind == STEADY_EQUILIBRIUM && k < m->event_count; k++) {
         const struct model_event *e = &m->event[k];
@@ -157,65 +184,171 @@ static node_id find_admissibility(const struct search_builder *s, struct model *
     return least;
 }
 
+/* Adds the outputs that follow the Jacobian. */
+static void add_properties(const struct search_builder *s, struct model *m)
+{
+    struct steady_search *steady = &s->search->steady;
+    const bool is_orbit = steady->kind != STEADY_EQUILIBRIUM;
+    model_add_output(m, "admissible", insert_start(m, m, find_admissibility(s, m)), 1);
+    model_add_output(m, "cycle", is_orbit ? s->cycle : node_constant(&m->graph, 0), 1);
+    for (size_t k = 0; !is_orbit && steady->omitted != 0 && k < m->observable_count; k++) {
+        const node_id root[] = {m->observable[k].node, m->observable[k].trigger.node};
+        steady->reported |=
+            steady->omitted & (uint32_t)node_find_variables(&m->graph, root, 2, NODE_STATE);
+    }
+    for (size_t i = 0; i < m->state_count; i++)
+        if ((steady->reported >> i & 1) != 0)
+            model_add_output(m, "rate", evaluate_rate(m, m->state[i].rhs), 1);
+}
+
+/* Whether an observable is a reduction that has the same value over any whole cycle. */
+static bool is_shiftable(const struct steady_search *steady, const struct model *m,
+                         const struct observable *o)
+{
+    if (o->kind != OBSERVE_MAX && o->kind != OBSERVE_MIN && o->kind != OBSERVE_MEAN)
+        return false;
+    const uint64_t states = node_find_variables(&m->graph, &o->node, 1, NODE_STATE);
+    return o->from == NODE_NONE && o->to == NODE_NONE && (states & steady->omitted) == 0 &&
+           (m->graph.node[o->node].uses & USES_TIME) == 0 && (states & steady->angles) == 0;
+}
+
+/* The section x' < 0 puts the maximum of x at both ends of the cycle, where it has no derivative.
+ * The conditions therefore take their reductions over a slightly later cycle, if they all allow it.
+ */
+static void shift_windows(const struct search_builder *s, struct model *m)
+{
+    const struct steady_search *steady = &s->search->steady;
+    struct expr_graph *g = &m->graph;
+    bool *is_used = sample_find_observables(m, s->condition, s->search->find.count);
+    bool is_allowed = m->times.to == node_add(g, m->times.from, s->cycle);
+    for (size_t k = 0; k < m->observable_count; k++)
+        is_allowed &= !is_used[k] || m->observable[k].kind == OBSERVE_VALUE ||
+                      is_shiftable(steady, m, &m->observable[k]);
+    const node_id shift = node_mul(g, node_constant(g, WINDOW_SHIFT), s->cycle);
+    for (size_t k = 0; is_allowed && k < m->observable_count; k++)
+        if (is_used[k] && m->observable[k].kind != OBSERVE_VALUE) {
+            m->observable[k].from = node_add(g, m->times.from, shift);
+            set_span(m, node_add(g, s->cycle, shift));
+        }
+    mem_free(is_used);
+}
+
+/* Writes the last rows of the Jacobian, which belong to "such_that". */
+static int differentiate_conditions(struct builder *b, struct variational *v)
+{
+    const struct model_search *s = b->search->search;
+    const size_t size = search_count_equations(s), first = size - search_count_guesses(s);
+    struct model_output *output = v->model->output;
+    node_id row[SEARCH_EQUATIONS_MAX];
+    for (size_t i = first; i < size; i++) {
+        if (find_differentiate(b, v, i - first, output[i].node, row) != 0)
+            return -1;
+        for (size_t j = 0; j < search_count_unknowns(s); j++)
+            output[size + i * size + j].node = row[j];
+    }
+    return 0;
+}
+
 static int add_shooting(struct builder *b)
 {
     const struct model_search *s = b->search->search;
-    const size_t size = s->state_count + search_count_neutral(s);
+    const size_t size = search_count_equations(s);
+    const bool is_orbit = s->steady.kind != STEADY_EQUILIBRIUM;
     struct model *m = stages_add(b, SEARCH_SHOOTING);
-    node_id residual[EQUATIONS_MAX] = {0};
+    node_id residual[SEARCH_EQUATIONS_MAX] = {0};
     write_algebraic_terms(b, m, residual);
     for (size_t i = 0; i < size; i++)
         model_add_output(m, "residual", residual[i], 1);
     for (size_t i = 0; i < size; i++)
-        for (size_t j = 0; j < size; j++) {
-            const node_id unknown = node_variable(&m->graph, NODE_PARAMETER, s->at.state + j);
-            model_add_output(m, "Jacobian", node_derivative(&m->graph, residual[i], unknown), 1);
-        }
-    model_add_output(m, "admissible", insert_start(m, m, find_admissibility(b->search, m)), 1);
-    const bool is_orbit = s->steady.kind != STEADY_EQUILIBRIUM;
-    model_add_output(m, "cycle", is_orbit ? b->search->cycle : node_constant(&m->graph, 0), 1);
-    return is_orbit ? add_flow(b, m, b->search->cycle) : exclude_jumps(b, m, size);
+        for (size_t j = 0; j < size; j++)
+            model_add_output(m, "Jacobian",
+                             node_derivative(&m->graph, residual[i], get_unknown(s, m, j)), 1);
+    add_properties(b->search, m);
+    if (search_count_guesses(s) > 0) /* the conditions refer to the job's own times */
+        stages_replace_initial_samples(m);
+    else if (is_orbit)
+        set_span(m, b->search->cycle);
+    if (search_count_guesses(s) > 0 && s->steady.kind == STEADY_AUTONOMOUS)
+        shift_windows(b->search, m);
+    struct variational v = {.model = m};
+    int status = is_orbit ? add_flow(b, &v, b->search->cycle) : exclude_jumps(b, m, size);
+    if (status == 0)
+        status = differentiate_conditions(b, &v);
+    variational_fini(&v);
+    return status;
 }
 
 /* ---- the transient ---- */
 
+static void add_checkpoints(struct model *m, node_id span)
+{
+    struct expr_graph *g = &m->graph;
+    struct model_times *t = &m->times;
+    double share = 1;
+    t->count = STEADY_CHECKPOINTS;
+    t->node = mem_alloc(t->count, sizeof *t->node);
+    t->node[0] = t->from;
+    for (size_t k = t->count - 1; k > 0; k--) {
+        t->node[k] = node_add(g, t->from, node_mul(g, node_constant(g, share), span));
+        share *= CHECKPOINT_RATIO;
+    }
+    for (size_t i = 0; i < m->state_count; i++)
+        model_add_output(m, "checkpoints", sample_series(m, node_variable(g, NODE_STATE, i)),
+                         t->count);
+}
+
+/* Adds a stage with the outputs that both transients have. */
+static struct model *add_trajectory(struct builder *b, enum search_stage stage)
+{
+    const struct model_search *s = b->search->search;
+    struct model *m = stages_add(b, stage);
+    const node_id span = convert_to_time(b->search, m, s->at.span);
+    set_span(m, span);
+    carried_events_arm(m, s);
+    for (size_t i = 0; i < m->state_count; i++)
+        model_add_output(m, "end",
+                         sample_at(m, node_variable(&m->graph, NODE_STATE, i), m->times.to), 1);
+    if (search_count_checkpoints(s) > 0)
+        add_checkpoints(m, span);
+    return m;
+}
+
 static void add_samples(const struct search_builder *s, struct model *m, node_id signal)
 {
-    const enum steady_kind kind = s->search->steady.kind;
     struct observable o = observable_of(OBSERVE_SECTION);
     o.node = signal;
     o.length = STEADY_SAMPLES;
-    o.trigger.kind = kind == STEADY_FORCED ? TRIGGER_PERIODIC : TRIGGER_POSITIVE;
+    o.trigger.kind = s->search->steady.kind == STEADY_FORCED ? TRIGGER_PERIODIC : TRIGGER_POSITIVE;
     o.trigger.node = s->section;
-    const node_id samples =
-        kind == STEADY_EQUILIBRIUM ? sample_series(m, signal) : model_add_observable(m, &o);
-    model_add_output(m, "samples", samples, STEADY_SAMPLES);
+    model_add_output(m, "samples", model_add_observable(m, &o), STEADY_SAMPLES);
 }
 
 static void add_transient(struct builder *b)
 {
     const struct search_builder *s = b->search;
     const bool is_orbit = s->search->steady.kind != STEADY_EQUILIBRIUM;
-    struct model *m = stages_add(b, SEARCH_TRANSIENT);
+    struct model *m = add_trajectory(b, SEARCH_TRANSIENT);
     struct expr_graph *g = &m->graph;
-    set_span(m, convert_to_time(s, m, s->search->at.span), is_orbit ? 2 : STEADY_SAMPLES);
+    for (size_t i = 0; i < m->state_count; i++) {
+        struct observable o = observable_of(OBSERVE_MAX);
+        o.node = node_apply(g, NODE_ABS, node_variable(g, NODE_STATE, i), NODE_NONE);
+        if (is_orbit)
+            o.from = node_add(g, m->times.from, convert_to_time(s, m, s->search->at.window));
+        model_add_output(m, "amplitude", model_add_observable(m, &o), 1);
+    }
+    if (!is_orbit)
+        return;
     for (size_t i = 0; i < m->state_count; i++)
         add_samples(s, m, node_variable(g, NODE_STATE, i));
     add_samples(s, m, node_sub(g, node_variable(g, NODE_TIME, 0), m->times.from));
-    for (size_t i = 0; i < m->state_count; i++)
-        model_add_output(m, "end", sample_at(m, node_variable(g, NODE_STATE, i), m->times.to), 1);
-    for (size_t i = 0; is_orbit && i < m->state_count; i++) {
-        struct observable o = observable_of(OBSERVE_MAX);
-        o.node = node_apply(g, NODE_ABS, node_variable(g, NODE_STATE, i), NODE_NONE);
-        o.from = node_add(g, m->times.from, convert_to_time(s, m, s->search->at.window));
-        model_add_output(m, "amplitude", model_add_observable(m, &o), 1);
-    }
 }
 
 int steady_stages_add(struct builder *b)
 {
-    const struct steady_search *steady = &b->search->search->steady;
-    if (steady->has_transient || steady->kind != STEADY_EQUILIBRIUM)
+    const struct model_search *s = b->search->search;
+    if (s->steady.has_transient || s->steady.kind != STEADY_EQUILIBRIUM)
         add_transient(b);
+    if (search_count_checkpoints(s) > 0)
+        add_trajectory(b, SEARCH_COARSE);
     return add_shooting(b);
 }

@@ -1,0 +1,210 @@
+/* See transient.h. */
+#include "common/solver/search/transient.h"
+
+#include "common/base/buf.h"
+#include <math.h>
+#include <string.h>
+
+#define WINDOW_START 0.8 /* of a part: the amplitudes of an orbit are those of the rest */
+
+/* The coarse copy is far away if its distance exceeds these shares of a state's range and peak. */
+#define FAR_RANGE 0.05
+#define FAR_PEAK  1e-4
+
+#define NOISE_ERRORS 1e3   /* times the error of a sample, which covers only its last step, ... */
+#define NOISE_MAX    1e-6  /* ... but at most this share of the largest peak of all states */
+#define NOISE_MIN    1e-12 /* of the state's own peak */
+
+/* A single separation may be a tiny shift in the time of a spike or a reset. */
+enum { SEPARATIONS_MAX = 1 };
+
+void transients_init(struct transients *all, struct search_points *points)
+{
+    const struct search_context *c = points->context;
+    const struct stage *stage = c->stage[SEARCH_TRANSIENT];
+    const size_t values = stage != NULL ? stage_count_values(stage) : 1;
+    *all = (struct transients){points, mem_alloc(c->capacity, sizeof *all->of)};
+    all->of->output = mem_alloc(c->capacity * values, sizeof *all->of->output);
+    for (size_t i = 1; i < c->capacity; i++)
+        all->of[i].output = all->of->output + i * values;
+}
+
+void transients_fini(struct transients *all)
+{
+    mem_free(all->of->output);
+    mem_free(all->of);
+}
+
+void transients_start(struct transients *all, size_t index)
+{
+    const struct model_search *s = all->points->context->search;
+    struct ball *parameter = all->points->point[index].parameter;
+    struct transient *t = &all->of[index];
+    t->has_failed = false;
+    t->elapsed = 0;
+    t->separations = 0;
+    for (size_t i = 0; i < s->state_count; i++) {
+        const double x = parameter[s->at.state + i].value;
+        t->state[i] = (struct transient_state){x, x, x, x, fabs(x)};
+    }
+    if (s->carry.has_previous) {
+        t->previous = parameter[s->at.previous].value;
+        parameter[s->at.previous] = parameter[s->carry.axis];
+    }
+}
+
+/* ---- one part ---- */
+
+static bool load_part(void *arg, size_t trial, struct ball *parameter)
+{
+    const struct transients *all = arg;
+    const struct search_context *c = all->points->context;
+    const struct search_layout *at = &c->search->at;
+    const struct transient *t = &all->of[trial];
+    if (!t->is_running)
+        return false;
+    search_point_load(c, &all->points->point[trial], parameter);
+    for (size_t i = 0; i < c->search->state_count; i++)
+        parameter[at->state + i].value = t->state[i].value;
+    if (c->search->carry.has_previous)
+        parameter[at->previous].value = t->previous;
+    const bool is_forced = c->search->steady.kind == STEADY_FORCED;
+    const double span = is_forced ? ceil(t->span * (1 - 0x1p-40)) : t->span;
+    parameter[at->span].value = span;
+    parameter[at->window].value = is_forced ? floor(WINDOW_START * span) : WINDOW_START * span;
+    return true;
+}
+
+static bool load_fine(void *arg, size_t trial, struct ball *parameter)
+{
+    const struct transients *all = arg;
+    stage_limit_steps(all->points->context->stage[SEARCH_TRANSIENT], all->of[trial].steps_max);
+    return load_part(arg, trial, parameter);
+}
+
+static const struct ball *get_checkpoints(const struct model_search *s, const struct ball *output,
+                                          size_t state)
+{
+    return output + s->state_count + state * search_count_checkpoints(s);
+}
+
+static void store_fine(void *arg, size_t trial, const struct trial_result *result)
+{
+    const struct transients *all = arg;
+    const struct search_context *c = all->points->context;
+    const struct model_search *s = c->search;
+    struct transient *t = &all->of[trial];
+    memcpy(t->output, result->output,
+           stage_count_values(c->stage[SEARCH_TRANSIENT]) * sizeof *t->output);
+    t->elapsed += t->span;
+    t->steps = result->steps;
+    for (size_t i = 0; i < s->state_count; i++) {
+        const struct ball *checkpoint = get_checkpoints(s, t->output, i);
+        struct transient_state *x = &t->state[i];
+        x->value = transient_wrap(s, i, t->output[i].value);
+        x->peak = fmax(x->peak, transient_get_amplitude(s, t->output, i));
+        for (size_t k = 0; k < search_count_checkpoints(s); k++) {
+            const double value = transient_wrap(s, i, checkpoint[k].value);
+            x->low = fmin(x->low, value);
+            x->high = fmax(x->high, value);
+        }
+        t->has_failed |= !isfinite(x->value);
+    }
+    t->is_running = !t->has_failed;
+}
+
+static bool load_coarse(void *arg, size_t trial, struct ball *parameter)
+{
+    const struct transients *all = arg;
+    const struct search_context *c = all->points->context;
+    const struct transient *t = &all->of[trial];
+    if (transient_is_sensitive(t) || !load_part(arg, trial, parameter))
+        return false;
+    for (size_t i = 0; i < c->search->state_count; i++)
+        parameter[c->search->at.state + i].value = t->state[i].coarse;
+    stage_limit_steps(c->stage[SEARCH_COARSE], 2 * t->steps_max);
+    return true;
+}
+
+static bool is_separated(const struct model_search *s, const struct transient *t,
+                         const struct ball *coarse, size_t checkpoint)
+{
+    for (size_t i = 0; i < s->state_count; i++) {
+        const struct transient_state *x = &t->state[i];
+        const struct ball own = get_checkpoints(s, t->output, i)[checkpoint];
+        const struct ball other = get_checkpoints(s, coarse, i)[checkpoint];
+        const double gap = fabs(transient_wrap(s, i, own.value - other.value));
+        const bool is_near = gap <= FAR_RANGE * (x->high - x->low) + FAR_PEAK * x->peak ||
+                             gap <= transient_find_noise(s, t, i, other);
+        if (!is_near && !search_omits(s, i))
+            return true;
+    }
+    return false;
+}
+
+static void store_coarse(void *arg, size_t trial, const struct trial_result *result)
+{
+    const struct transients *all = arg;
+    const struct model_search *s = all->points->context->search;
+    struct transient *t = &all->of[trial];
+    for (size_t k = 1; k < STEADY_CHECKPOINTS; k++) /* the first is the end of the last part */
+        t->separations += is_separated(s, t, result->output, k);
+    for (size_t i = 0; i < s->state_count; i++)
+        t->state[i].coarse = transient_wrap(s, i, result->output[i].value);
+}
+
+bool transients_advance(struct transients *all)
+{
+    const struct search_context *c = all->points->context;
+    const size_t count = all->points->count;
+    if (stage_solve(c->stage[SEARCH_TRANSIENT], count, load_fine, store_fine, all) == 0)
+        return false;
+    if (c->stage[SEARCH_COARSE] != NULL)
+        stage_solve(c->stage[SEARCH_COARSE], count, load_coarse, store_coarse, all);
+    for (size_t i = 0; c->search->carry.has_previous && i < count; i++)
+        all->of[i].previous = all->points->point[i].parameter[c->search->carry.axis].value;
+    return true;
+}
+
+/* ---- the results ---- */
+
+bool transient_is_sensitive(const struct transient *t)
+{
+    return t->separations > SEPARATIONS_MAX;
+}
+
+static bool is_angle(const struct model_search *s, size_t state)
+{
+    return (s->steady.angles >> state & 1) != 0;
+}
+
+double transient_wrap(const struct model_search *s, size_t state, double x)
+{
+    return is_angle(s, state) ? x - 2 * M_PI * round(x / (2 * M_PI)) : x;
+}
+
+double transient_find_noise(const struct model_search *s, const struct transient *t, size_t state,
+                            struct ball sample)
+{
+    double largest = 0;
+    for (size_t i = 0; i < s->state_count; i++)
+        largest = search_omits(s, i) ? largest : fmax(largest, t->state[i].peak);
+    const double error = isfinite(sample.error) ? sample.error : 0;
+    return fmin(NOISE_ERRORS * error, NOISE_MAX * largest) + NOISE_MIN * t->state[state].peak;
+}
+
+double transient_get_amplitude(const struct model_search *s, const struct ball *output,
+                               size_t state)
+{
+    const double amplitude = get_checkpoints(s, output, s->state_count)[state].value;
+    return is_angle(s, state) ? fmin(amplitude, M_PI) : amplitude;
+}
+
+struct ball transient_get_sample(const struct model_search *s, const struct ball *output,
+                                 size_t signal, size_t age)
+{
+    if (s->steady.kind == STEADY_EQUILIBRIUM)
+        return output[signal];
+    const struct ball *samples = get_checkpoints(s, output, s->state_count) + s->state_count;
+    return samples[(signal + 1) * STEADY_SAMPLES - 1 - age];
+}

@@ -1,0 +1,65 @@
+#ifndef COMMON_SOLVER_SEARCH_TRANSIENT_H
+#define COMMON_SOLVER_SEARCH_TRANSIENT_H
+
+#include "common/solver/search/points.h"
+
+/* The trajectories from which steady states are guessed, integrated in consecutive parts.
+ *
+ * They have only local error control. After transient chaos, or on the boundary of a basin, the
+ * integration errors decide which attractor is reached. Each trajectory is therefore compared with
+ * a copy that has a coarser tolerance. One thread's workspace; transparent. */
+
+struct transient_state {
+    double value, coarse; /* at the end of the last part */
+    double low, high;     /* of all checkpoints so far */
+    double peak;          /* the largest magnitude so far */
+};
+
+struct transient {
+    /* The caller sets these three for the next part. A part that fails clears is_running. */
+    bool is_running;
+    double span;   /* a time; for a forced orbit, a number of periods */
+    int steps_max; /* 0: the limit of the job */
+
+    bool has_failed;
+    double elapsed;      /* the sum of the spans */
+    int steps;           /* of the last part */
+    struct ball *output; /* of the last part */
+    double previous;     /* the value of that parameter (search_layout) in the next part */
+    size_t separations;  /* checkpoints at which the coarse copy was far away */
+    struct transient_state state[STEADY_STATES_MAX];
+};
+
+struct transients {
+    struct search_points *points;
+    struct transient *of; /* [capacity] */
+};
+
+/* Borrows the points. */
+void transients_init(struct transients *all, struct search_points *points);
+void transients_fini(struct transients *all);
+
+/* Starts a trajectory from the parameters of its point. */
+void transients_start(struct transients *all, size_t index);
+/* Integrates the next part of the running trajectories. Returns false if there were none. */
+bool transients_advance(struct transients *all);
+
+/* Whether the course of the trajectory depends on the integration errors. */
+bool transient_is_sensitive(const struct transient *t);
+
+/* Reduces a value or a difference of a state to [-pi, pi], if that state is an angle. */
+double transient_wrap(const struct model_search *s, size_t state, double x);
+
+/* Returns the distance within which a sample cannot be told from its rounding errors. */
+double transient_find_noise(const struct model_search *s, const struct transient *t, size_t state,
+                            struct ball sample);
+
+/* These read the outputs of SEARCH_TRANSIENT. The amplitude of an angle is at most pi. A sample is
+ * counted backward from the last one, and the time is the signal after the last state. The only
+ * sample of an equilibrium's transient is its end. */
+double transient_get_amplitude(const struct model_search *s, const struct ball *output,
+                               size_t state);
+struct ball transient_get_sample(const struct model_search *s, const struct ball *output,
+                                 size_t signal, size_t age);
+
+#endif
