@@ -2,6 +2,7 @@
 #include "client/python/core.h"
 
 #include "common/job/job.h"
+#include "common/job/system.h"
 
 static PyObject *job_error; /* hillsweep.JobError */
 
@@ -95,6 +96,9 @@ PyMODINIT_FUNC PyInit__core(void)
         PyModule_AddObjectRef(m, "JobError", job_error) != 0 ||
         PyModule_AddIntConstant(m, "listed_max", JOB_LISTED_MAX) != 0 ||
         PyModule_AddIntConstant(m, "revision", (long)hillsweep_solver_revision()) != 0 ||
+        PyModule_AddIntConstant(m, "states_max", MODEL_STATES_MAX) != 0 ||
+        PyModule_AddIntConstant(m, "events_max", JOB_EVENTS_MAX) != 0 ||
+        PyModule_AddIntConstant(m, "outputs_max", JOB_OUTPUTS_MAX) != 0 ||
         PyModule_AddStringConstant(m, "version", hillsweep_version()) != 0)
         Py_CLEAR(m);
 #ifdef Py_GIL_DISABLED

@@ -36,6 +36,16 @@ static bool mentions(const struct json *v, const char *name)
     return false;
 }
 
+/* Returns the job's name for an imported identifier that is no valid name, or NULL. v is any part
+ * of the job. */
+static const char *find_new_name(const struct json *v, const char *identifier)
+{
+    while (json_parent(v) != NULL)
+        v = json_parent(v);
+    const char *name = json_get_string(json_get(v, "// renamed"), identifier, NULL);
+    return job_is_name(identifier) ? NULL : name;
+}
+
 /* Decides from the text alone, because an unused column may hold anything and have any name.
  * A call such as step(t) is no use of a column. */
 static bool is_used(const void *root, const char *name)
@@ -44,13 +54,18 @@ static bool is_used(const void *root, const char *name)
     const bool is_hill = z != NULL && json_get(z, "ddz") == NULL;
     if (is_hill && (strcmp(name, "q") == 0 || strcmp(name, "a") == 0))
         return true;
-    return expr_is_name(name) && mentions(root, name);
+    return (expr_is_name(name) && mentions(root, name)) || find_new_name(root, name) != NULL;
 }
 
 /* v is the place of the name in the job. */
 static int add_column(struct job_reader *r, const struct json *v, const char *name)
 {
     struct parameter_table *table = r->points;
+    if (find_new_name(v, name) != NULL) {
+        job_refuse_key(r, v, "the identifier \"%.100s\" was renamed when the model was imported",
+                       name);
+        return err_hint(r->err, "name the column \"%.64s\"", find_new_name(v, name));
+    }
     if (strlen(name) > JOB_FIELD_MAX) {
         job_refuse_key(r, v, "the name of the column \"%s\" has %zu bytes; the limit is %d", name,
                        strlen(name), JOB_FIELD_MAX);

@@ -134,6 +134,38 @@ class Equations(Models):
         assert_allclose(list(hs.solve(job).values()), [(15 + 6 / 7) * T, T**2 / 2])
         self.assertRaisesRegex(hs.JobError, "no quantity 'z'", self.read, output=["z"])
 
+    def test_long_identifiers_remain_usable(self):
+        long, true = 40 * "k", np.exp([-1, -2])
+        self.begin(x=1, q=1, **{long: 5})
+        self.add_rate("x", f"-q*{long}*x/2")
+        job = self.read() | {"output": "x(2)"}
+        assert_allclose(hs.solve(job, points={long: [1, 2], "q": [1, 1]})["F"], true)
+        assert_allclose(hs.solve(job, **{long: [1, 2]})["F"], true)
+        assert_allclose(hs.plan(job, **{long: [1]})(**{long: [1, 2]})["F"], true)
+        found = hs.solve(job, find={long: 1}, such_that="x(2) = 0.5", output={"k": long})
+        assert_allclose(found["k"], math.log(2))
+        Path(self.path("points.csv")).write_text(f"{long},q\n1,1\n")
+        with self.assertRaisesRegex(hs.JobError, f'renamed.*\n.*"{long[:32]}"'):
+            hs.solve(job, points=self.path("points.csv"))
+        self.assertRaisesRegex(hs.JobError, r"hs.plan\(job, q=\[1\]\)", hs.plan(job), q=3)
+
+    def test_local_parameters_stay_distinct(self):
+        self.begin(k=7, v_c=3)
+        self.add_species("A", InitialConcentration=1)
+        self.add_reaction("v", "k*A/v_k*v_c/c", A=-1)
+        law = self.model.getReaction(0).getKineticLaw()
+        for name, value in {"v_k": 4, "k": 2, "c": 5}.items():
+            fill(law.createLocalParameter(), Id=name, Value=value)
+        assert_allclose(self.find_final("A"), math.exp(-0.3))
+        assert_allclose(self.find_final("A", v_k=4, v_v_k=2, v_c_1=3), math.exp(-2))
+
+    def test_a_long_piecewise(self):
+        rates = np.arange(365) % 7
+        pieces = ", ".join(f"{x}, time < {(k + 1) / 256}" for k, x in enumerate(rates))
+        self.begin(x=0)
+        self.add_rate("x", f"piecewise({pieces}, 0)")
+        assert_allclose(self.find_final("x"), rates.sum() / 256)
+
     def test_all_levels_agree(self):
         expected = hs.solve(hs.read_sbml(ENZYME, 2), decay_k=0)
         assert_allclose(expected["S"] + 0.5 * np.log(expected["S"] / 10), 10 - T)
@@ -223,6 +255,47 @@ class Files(Models):
             ("<ci>k</ci>", 2000 * "<apply><abs/>" + 2000 * "</apply>", "nested"),
         ]:
             self.check_refusal(message, ENZYME.read_text().replace(old, new))
+
+    def test_faults_outside_the_equations_are_ignored(self):
+        text, place = ENZYME.read_text(), "<listOfCompartments>"
+        unit = '<unitDefinition id="u"><listOfUnits><unit kind="foot"/></listOfUnits></unitDefinition>'
+        for old, new in [
+            (place, "<notes><p>A decay.</p></notes>" + place),
+            (place, "<annotation><a/><a/></annotation><notes>text</notes><notes/>" + place),
+            (place, f"<listOfUnitDefinitions>{unit}</listOfUnitDefinitions>{place}"),
+            ('id="Km"', 'id="Km" units="1/s" metaid="1" sboTerm="x"'),
+            (' encoding="UTF-8"', ""),
+            ("UTF-8", "ISO-8859-1"),
+            (text[: text.index("<sbml")], ""),
+        ]:
+            with self.subTest(new):
+                self.assertIn(old, text)
+                self.assertEqual(self.read(text.replace(old, new)), self.read(text))
+
+    def test_limits(self):
+        self.begin(x=0)
+        for k in range(257):
+            self.add_event(f"time >= {k + 1}", x="x + 1")
+        self.check_refusal("the model has 257 events")
+        self.begin(**{f"x{k}": 0 for k in range(4097)})
+        for k in range(4097):
+            self.add_rate(f"x{k}", "1")
+        self.check_refusal("the model has 4,097 variables")
+        self.begin(**{f"x{k}": 0 for k in range(400)})
+        for k in range(400):
+            self.add_rate(f"x{k}", "1")
+        with self.assertWarnsRegex(UserWarning, "first 320 of 400"):
+            assert_allclose(self.find_final("x399"), 2)
+
+    def test_the_command_keeps_an_edited_job(self):
+        file, job = Path(self.path("job.json")), hs.read_sbml(ENZYME, 2)
+        command = [sys.executable, "-m", "hillsweep.sbml", ENZYME, "-t", "2", "-o", file]
+        edited = job | {"tolerance": 1e-6}
+        for before, options, code in (job, [], 0), (edited, [], 1), (edited, ["--force"], 0):
+            file.write_text(json.dumps(before))
+            done = subprocess.run(command + options, capture_output=True, timeout=HANGS_S)
+            self.assertEqual(done.returncode, code)
+            self.assertEqual(json.loads(file.read_text()), edited if code else job)
 
     def test_submodels_come_from_local_files_only(self):
         self.begin(x=1)

@@ -13,24 +13,31 @@ from hillsweep._convert import is_array, to_text
 from hillsweep._curve import Floats
 from hillsweep._errors import job_error
 from hillsweep._job_text import format_job, parse_job
+from hillsweep._renamed import find_aliases
 from hillsweep._source import Source
 
 _OUTPUTS_MAX = 64  # solved together; each derivative may add states to the job
 
 
 @functools.lru_cache(maxsize=4)
-def _list_definitions(source: Source) -> tuple[str, ...]:
+def list_definitions(source: Source) -> tuple[str, ...]:
     return tuple(parse_job(source.text).get("let", ()))
+
+
+@functools.lru_cache(maxsize=4)
+def list_aliases(source: Source) -> dict[str, str]:
+    return find_aliases(parse_job(source.text))
 
 
 def to_names(wrt: object, parameters: tuple[str, ...], source: Source) -> list[str]:
     """The argument wrt as a list of the plan's parameters and of names in its `let`."""
     items: list[object] = list(wrt) if is_array(wrt) else [wrt]  # type: ignore[call-overload]
     names = [to_text("wrt", x, "a name or a list of names") for x in items]
+    names = [x if x in parameters else list_aliases(source).get(x, x) for x in names]
     for name in names:
-        if name not in parameters and name not in _list_definitions(source):
+        if name not in parameters and name not in list_definitions(source):
             hint = f"the plan's parameters are: {', '.join(parameters) or 'none'}"
-            if _list_definitions(source):
+            if list_definitions(source):
                 hint += "; a constant in let is also allowed"
             raise job_error("wrt", f"the plan has no parameter {name!r}", hint)
     return names

@@ -12,6 +12,7 @@ from hillsweep._convert import to_dict, to_path
 from hillsweep._equations import EquationsWriter, is_equations
 from hillsweep._errors import job_error
 from hillsweep._job_text import parse_json
+from hillsweep._renamed import find_aliases, translate
 from hillsweep._response import ResponseWriter
 from hillsweep._source import Source as Source  # plans pickled by 0.2.0 name it here
 from hillsweep._writer import find_names
@@ -58,7 +59,7 @@ def read(
         source.label = ""
     source.has_keywords = bool(keywords)
     writer = EquationsWriter if _has_equations(written, keywords) else ResponseWriter
-    writer(written, source, free).write(dict(keywords), options)
+    writer(written, source, free).write(translate(dict(keywords), find_aliases(written)), options)
     return source
 
 

@@ -13,11 +13,22 @@ from hillsweep.sbml import read_sbml
 _JOB_REFUSED = 8  # the exit code of the command hillsweep
 
 
+def _holds_other_job(path: Path, text: str) -> bool:
+    """Whether writing the text would lose anything but the layout of a file."""
+    if not path.is_file() or path.stat().st_size == 0:
+        return False
+    try:
+        return bool(json.loads(path.read_bytes()) != json.loads(text))
+    except ValueError:
+        return True
+
+
 def main() -> None:
     parser = argparse.ArgumentParser("python -m hillsweep.sbml", description=__doc__)
     parser.add_argument("model", type=Path, help="the SBML file")
     parser.add_argument("-t", type=float, required=True, help="the last of 101 output times")
     parser.add_argument("-o", type=Path, metavar="FILE", help="the job (default: standard output)")
+    parser.add_argument("--force", action="store_true", help="replace a different job in FILE")
     args = parser.parse_args()
     try:
         if args.o is not None and args.o.exists() and args.o.samefile(args.model):
@@ -25,6 +36,11 @@ def main() -> None:
         text = json.dumps(read_sbml(args.model, args.t), indent=2) + "\n"
         if args.o is None:
             sys.stdout.write(text)
+        elif not args.force and _holds_other_job(args.o, text):
+            raise FileExistsError(
+                f"{args.o} differs from this translation, and may have been edited; give -o "
+                "another file, or add --force to replace it"
+            )
         else:
             args.o.write_text(text, encoding="utf-8")
     except (JobError, ImportError, OSError) as error:

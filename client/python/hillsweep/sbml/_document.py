@@ -1,4 +1,4 @@
-"""Reads an SBML file, and removes its submodels and local parameters with libSBML's converters."""
+"""Reads an SBML file, and removes its submodels with libSBML's converter."""
 
 from __future__ import annotations
 
@@ -14,6 +14,16 @@ from hillsweep._errors import job_error
 _DEPTH_MAX = 1000  # of XML elements; libSBML recurses without a limit
 _DRAWING = re.compile("[Pp]ackage '?(layout|render)")
 _SUPPORTED_PACKAGES = ("comp", "l3v2extendedmath")
+# libSBML's errors about parts that do not affect the equations, selected by their symbolic names.
+_IGNORED_PART = re.compile(
+    "Notes|Annotation|RDF|ModelHistory|Metaid|SBOTerm|Unit|Celsius|Constraint|Encoding|NotUTF8"
+)
+_IGNORED_ERRORS = {
+    x
+    for name, x in vars(libsbml).items()
+    if isinstance(x, int) and _IGNORED_PART.search(name) and not re.search("OnlySubs|Check", name)
+}
+_IGNORED_ELEMENT = re.compile("<(notes|annotation)>")
 
 
 def _check_xml(path: Path, checked: set[Path]) -> None:
@@ -55,11 +65,18 @@ def _check_xml(path: Path, checked: set[Path]) -> None:
         raise job_error(str(path), f"the file is not valid XML: {error}", hint) from None
 
 
+def _is_harmless(error: Any, text: str) -> bool:
+    if error.getPackage() in ("layout", "render") or _DRAWING.search(text):
+        return True
+    if error.getErrorId() == libsbml.NotSchemaConformant:
+        return bool(_IGNORED_ELEMENT.search(text))
+    return error.getErrorId() in _IGNORED_ERRORS and not error.isFatal()
+
+
 def _check_log(document: Any, path: str) -> None:
     for error in map(document.getError, range(document.getNumErrors())):
         text = " ".join(error.getMessage().split())
-        is_about_drawing = error.getPackage() in ("layout", "render") or _DRAWING.search(text)
-        if (error.isError() or error.isFatal()) and not is_about_drawing:
+        if (error.isError() or error.isFatal()) and not _is_harmless(error, text):
             raise job_error(f"{path}:{error.getLine()}", f"libSBML rejects the model: {text}")
 
 
@@ -92,5 +109,4 @@ def read_document(path: str) -> Any:
     _check_packages(document, path)
     if document.isPackageEnabled("comp"):
         _convert(document, path, "flatten comp")
-    _convert(document, path, "promoteLocalParameters")
     return document

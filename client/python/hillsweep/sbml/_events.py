@@ -13,7 +13,8 @@ import itertools
 import re
 from typing import Any, NamedTuple
 
-from hillsweep._core import JobError
+from hillsweep._core import JobError, events_max
+from hillsweep._errors import job_error
 from hillsweep.sbml._formula import AND, COMPARISON, Comparison, Formula, refuse, restrict
 from hillsweep.sbml._system import InitialValues, System, find_names, has_math
 
@@ -125,6 +126,7 @@ class _Order:
         self._events = events
         self._watched = {x: system.find_inputs(x.trigger.text) for x in events}
         self._used = {x: system.find_inputs(*x.resets.values()) for x in events}
+        self._causes = {x: {y for y in events if self._may_trigger(y, x)} for x in events}
         self._cascades = {x: self._find_cascade(x) for x in events}
         self._crossings = {
             x: [c for y in x.trigger.list_comparisons() if (c := _find_crossing(system, y))]
@@ -158,7 +160,7 @@ class _Order:
 
     def find_guards(self, a: _Event, b: _Event) -> list[str]:
         """Conditions, evaluated when `a` occurs, under which `b` does not occur with it."""
-        if any(self._may_trigger(x, a) and self._may_trigger(x, b) for x in self._events):
+        if not self._causes[a].isdisjoint(self._causes[b]):
             raise _refuse_order(a, b)
         guards = []
         for x, y in itertools.product(self._crossings[a], self._crossings[b]):
@@ -252,6 +254,9 @@ def _write_start(events: list[_Event], order: _Order, initial: InitialValues) ->
 def write_events(system: System, events: list[_Event], initial: InitialValues) -> dict[str, Any]:
     """The job's key "events"."""
     events = _merge(system, events)
+    if (count := sum(bool(system.find_inputs(x.trigger.text)) for x in events)) > events_max:
+        text = f"the model has {count:,} events, but the limit is {events_max}"
+        raise job_error("", text, 'remove repeated doses, and add them to the job with "every"')
     events.sort(key=lambda x: x.trigger.parts[1] in ("<", ">"))  # t >= 1 comes before t > 1
     order, written = _Order(system, events), {}
     starting = [x for x in events if x.may_start and not _is_later(x.trigger, system.initial_time)]

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import decimal
+import functools
 import itertools
 import math
 import re
+from collections import ChainMap
 from collections.abc import Callable, Mapping
 from typing import Any, NamedTuple
 
@@ -17,6 +19,7 @@ from hillsweep._errors import job_error
 OR, AND, COMPARISON, SUM, PRODUCT, POWER, ATOM = range(7)  # precedences
 
 _TEXT_MAX = 1 << 18  # of an expression in a job
+_CHOICES_MAX = 50  # in one expression, since a job limits the depth of its brackets
 _KINDS = {x: name[4:].lower() for name, x in vars(libsbml).items() if name.startswith("AST_")}
 _CONSTANTS = {
     "constant_e": "exp(1)",
@@ -120,7 +123,7 @@ def _write_logic(kind: str, x: list[Formula]) -> Formula:
 
 def _write_operation(kind: str, x: list[Formula]) -> Formula | None:
     """Return None for an operation that expressions do not have."""
-    if kind in ("plus", "times", "min", "max", "piecewise") and len(x) == 1:
+    if kind in ("plus", "times", "min", "max") and len(x) == 1:
         return x[0]
     if kind in ("plus", "times") and not x:
         return Formula("0" if kind == "plus" else "1")
@@ -138,10 +141,6 @@ def _write_operation(kind: str, x: list[Formula]) -> Formula | None:
         return _write_logic(kind, [y.to_condition() for y in x])
     if kind in ("min", "max") and x and (rest := _write_operation(kind, x[1:])):
         return Formula(f"{kind}({x[0].wrap(SUM)}, {rest.wrap(SUM)})")
-    if kind == "piecewise" and x:
-        if (rest := _write_operation(kind, x[2:])) is None:
-            return Formula(restrict(x[0].text, x[1].to_condition().text))
-        return Formula(f"where({x[1].text}, {x[0].text}, {rest.text})")
     if kind == "factorial" and re.fullmatch(r"\d\d?", x[0].text):
         return write_number(math.factorial(int(x[0].text)))
     if kind in ("log", "root") and len(x) == 1:
@@ -161,18 +160,30 @@ def _list_operands(node: Any) -> list[Any]:
 
 
 class FormulaWriter:
-    """`names` has the job's name for each identifier, and `name_rate` names a rate of change."""
+    """`names` has the job's name for each identifier, and `name_rate` names a rate of change.
+    `define` makes an expression a definition of the job, and returns its name."""
 
-    def __init__(self, model: Any, names: Mapping[str, str], name_rate: Callable[[str], str]):
+    def __init__(
+        self,
+        model: Any,
+        names: Mapping[str, str],
+        name_rate: Callable[[str], str],
+        define: Callable[[str], str],
+    ):
         self._model = model
         self._symbols = {key: Formula(name) for key, name in names.items()}
         self._constants = _CONSTANTS | {"constant_pi": "math.pi" if "pi" in names else "pi"}
         self._name_rate = name_rate
+        self._define = functools.cache(define)
 
-    def write(self, part: Any, element: Any = None) -> Formula:
-        """The math of a part of the model. Errors name `element`, or else that part."""
+    def write(
+        self, part: Any, element: Any = None, local: Mapping[str, str] | None = None
+    ) -> Formula:
+        """The math of a part of the model, with the job's names of its `local` parameters. Errors
+        name `element`, or else that part."""
+        scope = ChainMap({key: Formula(name) for key, name in (local or {}).items()}, self._symbols)
         try:
-            return self._write_node(part.getMath(), self._symbols)
+            return self._write_node(part.getMath(), scope)
         except JobError as error:
             raise refuse(part if element is None else element, error.text) from None
 
@@ -198,9 +209,20 @@ class FormulaWriter:
             raise job_error("", f'"{kind}" cannot have {len(x)} arguments')
         if kind == "rate_of" and x[0] in self._symbols.values():
             return Formula(self._name_rate(x[0].text))
+        if kind == "piecewise" and x:
+            return self._write_piecewise(x)
         if (formula := _write_operation(kind, x)) is None:
             raise job_error("", f'the function "{kind}" is not supported')
         return formula
+
+    def _write_piecewise(self, x: list[Formula]) -> Formula:
+        """The operands are values and their conditions in turn, and perhaps a last value."""
+        rest = x[-1] if len(x) % 2 else Formula(restrict(x[-2].text, x[-1].to_condition().text))
+        for k in reversed(range(0, len(x) - 2, 2)):
+            if rest.text.count("where(") >= _CHOICES_MAX:
+                rest = Formula(self._define(rest.text))
+            rest = Formula(f"where({x[k + 1].text}, {x[k].text}, {rest.text})")
+        return rest
 
     def _write_call(self, name: str, arguments: list[Formula]) -> Formula:
         """Inline a function. The converter of libSBML 5.19 substitutes one argument after the

@@ -6,7 +6,9 @@ import difflib
 from collections.abc import Sequence
 from typing import Any
 
-from hillsweep._errors import job_error
+from hillsweep import _renamed
+from hillsweep._core import outputs_max
+from hillsweep._errors import job_error, warn
 from hillsweep.sbml._events import read_events, to_number, write_events
 from hillsweep.sbml._formula import refuse
 from hillsweep.sbml._system import InitialValues, System, find_names
@@ -21,7 +23,13 @@ def _choose_outputs(system: System) -> list[str]:
     """The species that change; failing that, whatever changes, or else the constants."""
     changing = [key for key, name in system.names.items() if system.find_inputs(name)]
     species = [key for key in changing if system.model.getSpecies(key) is not None]
-    return species or changing or [key for key, x in system.names.items() if x in system.values]
+    chosen = species or changing or [key for key, x in system.names.items() if x in system.values]
+    if len(chosen) > outputs_max:
+        warn(
+            f"the job stores only the first {outputs_max} of {len(chosen):,} quantities, which is "
+            'the limit; select others with "output"'
+        )
+    return chosen[:outputs_max]
 
 
 def _write_outputs(system: System, identifiers: Sequence[str]) -> dict[str, str]:
@@ -66,7 +74,7 @@ def write_job(model: Any, times: Any, identifiers: Sequence[str] | None) -> dict
     if not rates:  # a job needs an equation
         rates = start = {system.make_name("unused"): "0"}
     job = {
-        "// renamed": {key: name for key, name in system.names.items() if key != name},
+        _renamed.KEY: {key: name for key, name in system.names.items() if key != name},
         "equations": [f"{name}' = {rate}" for name, rate in rates.items()],
         "let": {name: x if to_number(x) is None else float(x) for name, x in let.items()},
         "start": start,

@@ -9,13 +9,15 @@ from __future__ import annotations
 import itertools
 import math
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from typing import Any
 
+from hillsweep._core import states_max
+from hillsweep._errors import job_error
+from hillsweep._renamed import NAME_MAX
 from hillsweep.sbml._formula import POWER, PRODUCT, WORDS, FormulaWriter, refuse, write_number
 
 _NAME = re.compile(r"(?<![\w.])[A-Za-z]\w*(?![\w.(])")
-_NAME_MAX = 32
 _RESERVED = WORDS | {"status", "job", "point", "not", "if", "else"}
 
 
@@ -25,7 +27,7 @@ def has_math(element: Any) -> bool:
 
 def _is_usable(name: str) -> bool:
     is_name = name.isascii() and bool(_NAME.fullmatch(name))
-    return is_name and len(name) <= _NAME_MAX and name not in _RESERVED
+    return is_name and len(name) <= NAME_MAX and name not in _RESERVED
 
 
 def _list_participants(reaction: Any) -> list[tuple[str, Any]]:
@@ -33,10 +35,36 @@ def _list_participants(reaction: Any) -> list[tuple[str, Any]]:
     return [(sign, reference) for sign, side in sides for reference in side]
 
 
+def _check_size(model: Any) -> None:
+    """Refuse a model with too many variables before its formulas are translated."""
+    changed = {x.getSpecies() for r in model.getListOfReactions() for _, x in _list_participants(r)}
+    changed -= {x.getId() for x in model.getListOfSpecies() if x.getBoundaryCondition()}
+    changed |= {x.getVariable() for x in model.getListOfRules() if x.isRate() and has_math(x)}
+    if len(changed) > states_max:
+        text = f"the model has {len(changed):,} variables, but the limit is {states_max:,}"
+        raise job_error("", text, "reduce the model")
+
+
+def _list_local_parameters(model: Any, taken: set[str]) -> Iterator[tuple[str, str, Any]]:
+    """Yield the reaction of each local parameter, a new global identifier, and the element.
+
+    The order is that of libSBML's converter, which would merge k and v_k in a reaction v.
+    """
+    for reaction in model.getListOfReactions():
+        law = reaction.getKineticLaw()
+        for index in reversed(range(law.getNumParameters() if law is not None else 0)):
+            x = law.getParameter(index)
+            stem = f"{reaction.getId()}_{x.getId()}"
+            keys = (f"{stem}_{k}" if k else stem for k in itertools.count())
+            taken.add(key := next(key for key in keys if key not in taken))
+            yield reaction.getId(), key, x
+
+
 class System:
     """All dictionaries except `names` are indexed by the job's names."""
 
     def __init__(self, model: Any, initial_time: str) -> None:
+        _check_size(model)
         self.model = model
         self.initial_time = initial_time
         self.names: dict[str, str] = {}  # by identifier
@@ -47,9 +75,10 @@ class System:
         self.volumes: dict[str, str] = {}  # the compartment of each concentration
         self.amounts: dict[str, str] = {}  # that replace concentrations in a changing compartment
         self._rate_names: dict[str, str] = {}
+        self._local_names: dict[str, dict[str, str]] = {}  # by reaction and local identifier
         self._taken: set[str] = set()
         self._name_elements()
-        self.formulas = FormulaWriter(model, self.names, self._name_rate)
+        self.formulas = FormulaWriter(model, self.names, self._name_rate, self._define_pieces)
         self._read_values()
         self._read_rules()
         self._read_dynamics()
@@ -60,13 +89,13 @@ class System:
         """A new name, which differs from all others by more than letter case."""
         stem = re.sub(r"^[\d_]+", "", re.sub(r"\W", "_", stem, flags=re.ASCII)) or "x"
         endings = (f"{suffix}_{k}" if k else suffix for k in itertools.count())
-        names = (stem[: _NAME_MAX - len(ending)] + ending for ending in endings)
+        names = (stem[: NAME_MAX - len(ending)] + ending for ending in endings)
         name = next(x for x in names if _is_usable(x) and x.lower() not in self._taken)
         self._taken.add(name.lower())
         return name
 
-    def name_element(self, element: Any) -> str:
-        key: str = element.getId()
+    def name_element(self, element: Any, key: str = "") -> str:
+        key = key or element.getId()
         if key in self.names:
             raise refuse(element, "another element has the same identifier")
         self.names[key] = key if _is_usable(key) else self.make_name(key)
@@ -74,12 +103,20 @@ class System:
 
     def _name_elements(self) -> None:
         m = self.model
-        elements = [*m.getListOfCompartments(), *m.getListOfParameters(), *m.getListOfSpecies()]
+        elements = [*m.getListOfCompartments(), *m.getListOfParameters()]
+        place = len(elements)  # of the local parameters; the order decides shortened names
+        elements += m.getListOfSpecies()
         for reaction in m.getListOfReactions():
             references = _list_participants(reaction) if m.getLevel() > 2 else []
             elements += [reaction, *(x for _, x in references if x.isSetId())]
-        self._taken = {"pi", *(x.getId().lower() for x in [*elements, *m.getListOfEvents()])}
-        self.elements = {self.name_element(x): x for x in elements}
+        identifiers = {x.getId() for x in [*elements, *m.getListOfEvents()]}
+        local = list(_list_local_parameters(m, identifiers))
+        self._taken = {"pi", *map(str.lower, identifiers)}
+        keyed = [(x.getId(), x) for x in elements]
+        keyed[place:place] = [(key, x) for _, key, x in local]
+        self.elements = {self.name_element(x, key): x for key, x in keyed}
+        for reaction, key, x in local:
+            self._local_names.setdefault(reaction, {}).setdefault(x.getId(), self.names[key])
 
     def get_name(self, identifier: str, element: Any) -> str:
         """The name of a quantity to which the element refers."""
@@ -91,6 +128,11 @@ class System:
         if name not in self._rate_names:
             self._rate_names[name] = self.make_name(name, "_rate")
         return self._rate_names[name]
+
+    def _define_pieces(self, text: str) -> str:
+        name = self.make_name("pieces")
+        self.definitions[name] = text
+        return name
 
     # ---- dependencies ----
 
@@ -123,7 +165,7 @@ class System:
             kind = x.getElementName()
             if kind == "compartment":
                 self._set_value(name, x.getVolume(), x.isSetVolume())
-            elif kind == "parameter":
+            elif kind in ("parameter", "localParameter"):
                 self._set_value(name, x.getValue(), x.isSetValue())
             elif kind == "speciesReference":
                 self._set_value(name, x.getStoichiometry(), x.isSetStoichiometry())
@@ -167,7 +209,8 @@ class System:
             if not has_math(reaction.getKineticLaw()):
                 raise refuse(reaction, "the reaction has no kinetic law")
             rate = self.names[reaction.getId()]
-            self.definitions[rate] = self.formulas.write(reaction.getKineticLaw(), reaction).text
+            law, local = reaction.getKineticLaw(), self._local_names.get(reaction.getId())
+            self.definitions[rate] = self.formulas.write(law, reaction, local).text
             for sign, reference in _list_participants(reaction):
                 if (species := self.model.getSpecies(reference.getSpecies())) is None:
                     raise refuse(reaction, f"{reference.getSpecies()!r} is not a species")
