@@ -67,10 +67,13 @@ static void judge_part(struct approaches *all, size_t index, const struct transi
 {
     struct approach *a = &all->of[index];
     struct transient *next = &all->transients.of[index];
-    const double before = a->excess;
+    const double before = a->excess, steps_per_span = last->steps / last->span;
     a->excess = measure_excess(all, index, last);
     next->span = predict_span(all, index);
-    if (last->has_failed)
+    /* Near an equilibrium the steps may grow, but not along an orbit. */
+    const bool is_too_long = a->cycle > 0 && a->excess > 1 && isfinite(next->span) &&
+                             steps_per_span * next->span > next->steps_max;
+    if (last->has_failed || is_too_long)
         a->status = APPROACH_UNFINISHED;
     else if (a->excess <= 1)
         a->status = APPROACH_CONFIRMED;

@@ -14,9 +14,10 @@
 #define COARSENING          100  /* of that tolerance, for the coarse copy */
 
 enum {
-    GROUP_LINES = 256,      /* keep the lanes full while some of them need more iterations */
-    GROUP_BYTES = 16 << 20, /* of their results */
-    TRIAL_STEPS = 200000,   /* of each trial of Newton's method, unless the job has a limit */
+    GROUP_LINES = 256,          /* keep the lanes full while some of them need more iterations */
+    GROUP_BYTES = 16 << 20,     /* of their results */
+    TRIAL_STEPS = 200000,       /* of each trial of Newton's method, unless the job has a limit */
+    TRANSIENT_STEPS = 20000000, /* stage_limit_steps applies only to a stage that has a limit */
 };
 
 struct shared {
@@ -74,6 +75,8 @@ static struct model *configure_stage(const struct model_problem *problem, enum s
         stage == SEARCH_SHOOTING || (stage == SEARCH_CONDITIONS && s->find.scan_count == 0);
     const bool is_trial = is_newton || (stage == SEARCH_TRANSIENT && !s->steady.has_transient);
     m->steps_max = owner->steps_max == 0 && is_trial ? limit_trial_steps(m) : owner->steps_max;
+    if (m->steps_max == 0 && is_transient(stage))
+        m->steps_max = TRANSIENT_STEPS;
     m->has_local_control = owner->has_local_control || is_transient(stage);
     if (is_transient(stage))
         m->tolerance =

@@ -52,6 +52,12 @@ class Attractors(SearchCase):
         self.assert_covered(chart, "X", 3 * [keys["F"]])
         np.testing.assert_equal(chart.status, DONE)
 
+    def test_a_very_slow_decay_is_not_followed(self):
+        job = {"equations": "x'' + 1e-6*x' + x + x^3 = F", "start": REST, "output": {"X": "x(0)"}}
+        for force, section in (0.01, {}), ("0.01*cos(2*t)", {"section": "period"}):
+            with self.assertWarnsRegex(hs.PointsWarning, "too slowly"):
+                hs.solve(job, F=force, steady={"after": 100} | section)
+
     def test_a_linear_system_needs_no_decay(self):
         chart = solve("x'' + 1e-9*x' + x = 1", start=REST, steady={"after": 1}, output="x(0)")
         self.assert_covered(chart, "F", 1)
