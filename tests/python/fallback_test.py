@@ -230,7 +230,7 @@ class Fallback(unittest.TestCase):
     def test_options_reach_scipy(self):
         call = lambda t, y, k: np.roll(y, 1) - k * y, (0, 4), np.arange(300), "RK23", T, True
         options = {"events": lambda t, y, k: y[9] - 1, "args": (2,), "rtol": 1e-5, "first_step": 1}
-        with self.assertWarnsRegex(hs.FallbackWarning, "300 real variables"):
+        with self.assertWarnsRegex(hs.FallbackWarning, "more than 256 variables"):
             ours = hs.solve_ivp(*call, **options)
         theirs = integrate.solve_ivp(*call, **options)
         for key in "y", "t_events", "nfev":
@@ -250,7 +250,7 @@ class Fallback(unittest.TestCase):
 
     def test_without_scipy(self):
         with mock.patch.dict(sys.modules, {"scipy.integrate": None}):
-            self.assertRaises(hs.TraceError, hs.odeint, lambda y, t: -y, np.ones(300), T)
+            self.assertRaises(hs.TraceError, hs.odeint, lambda y, t: -y, np.ones(5000), T)
 
     def test_mxstep_limits_the_work(self):
         def pendulum(y, t, k):

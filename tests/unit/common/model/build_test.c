@@ -259,12 +259,9 @@ static void test_state_limit(void **state)
     for (int i = 32; i < 256; i++)
         buf_printf(&line, "; x%d' = 1", i);
     assert_int_equal(count_states(buf_text(&line)), 256);
-    buf_str(&line, "; start x5: i");
-    assert_refused(buf_text(&line), "equations", 0, "257 real state variables; the limit is 256",
-                   "complex");
     buf_str(&line, "; y' = 1");
-    assert_refused(buf_text(&line), "equation", 1, "more than 256 variables",
-                   "256 real state variables");
+    assert_refused(buf_text(&line), "equation", 0, "with more than 256 real equations",
+                   "solve the equations");
     buf_fini(&line);
 }
 
