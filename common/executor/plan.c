@@ -42,9 +42,8 @@ static void report_model(const struct plan *plan, struct plan_report *report)
     *report = (struct plan_report){.summary = model_plan_summary(own),
                                    .point_ns = model_plan_point_cost_ns(own)};
     struct plan_summary *summary = &report->summary;
-    summary->rejected[0].method = "the methods for Hill's equation";
-    summary->rejected[0].reason = plan->why_no_slices;
-    summary->rejected_count = 1;
+    summary->rejected[summary->rejected_count].method = "the methods for Hill's equation";
+    summary->rejected[summary->rejected_count++].reason = plan->why_no_slices;
 }
 
 /* Returns 0. */

@@ -89,3 +89,27 @@ double table_value_error(const struct model_table *t, unsigned order, double x, 
     }
     return isnan(error) ? INFINITY : error;
 }
+
+struct table_piece table_value_piece(const struct model_table *t, double x)
+{
+    const double inside = clamp_argument(t, x);
+    const size_t i = find_piece(t, inside);
+    const double shift = t->period > 0 ? t->period * round((x - inside) / t->period) : 0;
+    struct table_piece p = {.from = shift + t->breakpoint[i],
+                            .to = shift + t->breakpoint[i + 1],
+                            .origin = shift + t->breakpoint[i],
+                            .error = t->error != NULL ? t->error[i] : 0};
+    if (t->period <= 0 && x != inside) {
+        p.from = x < inside ? -INFINITY : inside;
+        p.to = x < inside ? inside : INFINITY;
+        p.coefficient[0] = t->outside == TABLE_ERROR ? NAN : table_value(t, 0, inside);
+        return p;
+    }
+    if (t->period <= 0 && t->outside == TABLE_EXTRAPOLATE) {
+        p.from = i == 0 ? -INFINITY : p.from;
+        p.to = i + 1 == t->pieces ? INFINITY : p.to;
+    }
+    for (size_t k = 0; k < t->terms; k++)
+        p.coefficient[k] = t->coefficient[i * t->terms + k];
+    return p;
+}

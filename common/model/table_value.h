@@ -14,4 +14,13 @@ double table_value(const struct model_table *t, unsigned order, double x);
 double table_value_error(const struct model_table *t, unsigned order, double x, double x_error,
                          double value);
 
+/* The polynomial in x - origin that a table equals for `from` <= x < `to`. */
+struct table_piece {
+    double from, to, origin, error;
+    double coefficient[MODEL_TABLE_TERMS];
+};
+
+/* Returns the piece that contains x. Outside a table with TABLE_ERROR, it is the constant NaN. */
+struct table_piece table_value_piece(const struct model_table *t, double x);
+
 #endif

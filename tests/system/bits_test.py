@@ -31,6 +31,11 @@ JOBS = {
                  tiles=[6, 2], output={"F": "z(9)"}),
 }
 
+# For Runge-Kutta steps, with dense output.
+NETWORK = {"equations": [f"x{j}' = k*tanh(x{(j + 1) % 40}) - sin(x{j}) + (t > k)/(1 + exp(x{j}))" for j in range(40)],
+           "start": {f"x{j}": j % 7 - 3 for j in range(40)}, "t": {"from": 0, "to": 8, "count": 20}, "tolerance": 1e-6,
+           "grid": {"k": {"from": 0.1, "to": 2, "count": 21}},
+           "output": {"F": "x0", "G": "max(hypot(x1, x2) + log(1 + x3^2))"}}
 
 # Instruction set and threads; jobs and ways of solving.
 WAYS = (("portable", 1), ("avx2", 2), ("avx512", 1), ("avx512", 2)) if SLOW == 1 else (("portable", 2),)
@@ -106,6 +111,12 @@ class Bits(Runs):
             for isa, threads in WAYS:
                 with self.subTest(name, solver=method, isa=isa, threads=threads):
                     self.assertEqual(self.run_job(job, threads, {"HILLSWEEP_ISA": isa}), first)
+
+    def test_a_network(self):
+        self.assertIn("Runge-Kutta", self.client("check", self.write_job(NETWORK), "--json").stdout)
+        first = self.run_job(NETWORK)
+        for isa, threads in WAYS:
+            self.assertEqual(self.run_job(NETWORK, threads, {"HILLSWEEP_ISA": isa}), first)
 
     def test_workers_and_leases(self):
         """A fresh worker's first lease is a tile for each thread; a slow one's stay so, a fast one gets all
@@ -189,6 +200,7 @@ class Bits(Runs):
             with self.subTest(name, solver=method):
                 job = driven(solver=method, **JOBS[name])
                 self.assertEqual(self.run_job(job, programs=OTHER), self.run_job(job))
+        self.assertEqual(self.run_job(NETWORK, programs=OTHER), self.run_job(NETWORK))
 
 
 @unittest.skipIf(SLOW > 1, "libm is the same in every build")

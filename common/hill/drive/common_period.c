@@ -40,7 +40,7 @@ static int observe_period(const struct method *method, const struct model *m,
 {
     static const double unused;
     const struct model_problem problem = {m, &(struct model_axis){&unused, 1},
-                                          spec->methods.integrator, NULL, NULL};
+                                          .integrator = spec->methods.integrator};
     struct point_table point;
     void *shared;
     if (method->setup(&problem, &shared, err) != 0)

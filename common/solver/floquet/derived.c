@@ -82,7 +82,7 @@ int derived_finish(struct derived *d, const struct model_problem *source, const 
     for (size_t j = 0; j < m->parameter_count; j++)
         d->axis[j] =
             j < source->model->parameter_count ? source->axis[j] : (struct model_axis){&one, 1};
-    d->problem = (struct model_problem){m, d->axis, source->integrator, NULL, NULL};
+    d->problem = (struct model_problem){m, d->axis, .integrator = source->integrator};
     return source->integrator->setup(&d->problem, &d->shared, err);
 }
 

@@ -17,7 +17,7 @@
 enum { GROUP = MACHINE_LANES < 4 * WIDTH ? MACHINE_LANES / WIDTH : 4, GROUP_LANES = GROUP * WIDTH };
 
 #define UNROLLED              _Pragma("GCC unroll 16")
-#define FOR_VECTORS(v, count) UNROLLED for (int v = 0; (v) < (count); (v)++)
+#define FOR_VECTORS(v, count) UNROLLED for (int(v) = 0; (v) < (count); (v)++)
 
 #define ROUNDING_SHIFT 0x1.8p52                /* adding and subtracting it rounds to an integer */
 #define EXPONENT_SHIFT (ROUNDING_SHIFT + 1023) /* the low bits are then a biased exponent */

@@ -2,11 +2,11 @@
 #include "common/solver/smoothing/method.h"
 
 #include "common/base/buf.h"
+#include "common/solver/method/point_subset.h"
 #include "common/solver/smoothing/table_fit.h"
 #include <string.h>
 
 enum { SMOOTHED, ORIGINAL, VARIANTS };
-enum { RETRY_POINTS = 256, RETRY_VALUES = 1 << 19 }; /* limits of a batch */
 
 struct shared {
     const struct method *integrator;
@@ -18,9 +18,8 @@ struct shared {
 struct workspace {
     const struct shared *shared;
     enum isa isa;
-    void *integrator[VARIANTS]; /* the second, like the table, is created for the first retry */
-    struct point_table retried;
-    size_t place[RETRY_POINTS]; /* of those points in the batch */
+    void *integrator[VARIANTS]; /* the second is created for the first retry */
+    bool *is_retried;           /* [point] */
 };
 
 /* ---- setup ---- */
@@ -156,49 +155,8 @@ static void destroy_workspace(void *workspace)
     for (size_t i = 0; i < VARIANTS; i++)
         if (w->integrator[i] != NULL)
             w->shared->integrator->workspace_destroy(w->integrator[i]);
-    point_table_fini(&w->retried);
+    mem_free(w->is_retried);
     mem_free(w);
-}
-
-static void prepare_retries(struct workspace *w)
-{
-    const struct model *m = w->shared->problem[ORIGINAL].model;
-    size_t values = 1;
-    for (size_t j = 0; j < m->observable_count; j++)
-        values += m->observable[j].length;
-    size_t fitting = 1 + RETRY_VALUES / values;
-    point_table_init(&w->retried, m, fitting < RETRY_POINTS ? fitting : RETRY_POINTS);
-    w->integrator[ORIGINAL] =
-        w->shared->integrator->workspace_create(w->shared->shared[ORIGINAL], w->isa);
-}
-
-static void copy_results(const struct point_table *from, size_t i, struct point_table *to, size_t k)
-{
-    to->is_limited[k] = from->is_limited[i];
-    to->has_failed[k] = from->has_failed[i];
-    for (size_t j = 0; j < from->model->observable_count; j++) {
-        const size_t n = from->model->observable[j].length, bytes = n * sizeof(double);
-        memcpy(to->observed[j].value + k * n, from->observed[j].value + i * n, bytes);
-        memcpy(to->observed[j].error + k * n, from->observed[j].error + i * n, bytes);
-    }
-}
-
-/* Solves the points w->place[0..count) with the original tables. */
-static int retry_points(struct workspace *w, struct point_table *points, size_t count,
-                        const struct progress *progress)
-{
-    struct point_table *t = &w->retried;
-    point_table_reset(t, count);
-    for (size_t k = 0; k < count; k++)
-        for (size_t j = 0; j < t->model->parameter_count; j++)
-            t->parameter[j][k] = points->parameter[j][w->place[k]];
-    if (w->shared->integrator->solve(w->integrator[ORIGINAL], t, progress) != 0)
-        return -1;
-    for (size_t k = 0; k < count; k++)
-        copy_results(t, k, points, w->place[k]);
-    if (t->reason[0] != '\0')
-        point_table_fail(points, w->place[t->first_failure], "%s", t->reason);
-    return 0;
 }
 
 static int solve_points(void *workspace, struct point_table *points,
@@ -210,18 +168,18 @@ static int solve_points(void *workspace, struct point_table *points,
     if (w->shared->integrator->solve(w->integrator[SMOOTHED], points, &waiting) != 0)
         return -1;
     points->reason[0] = '\0';
+    w->is_retried = mem_resize(w->is_retried, points->count + 1, sizeof *w->is_retried);
     for (size_t i = 0; i < points->count; i++) {
-        if (points->is_limited[i] || points->has_failed[i])
-            w->place[count++] = i;
-        if (count > 0 && w->integrator[ORIGINAL] == NULL)
-            prepare_retries(w);
-        if (count == 0 || (count < w->retried.capacity && i + 1 < points->count))
-            continue;
-        if (retry_points(w, points, count, &waiting) != 0)
-            return -1;
-        count = 0;
+        w->is_retried[i] = points->is_limited[i] || points->has_failed[i];
+        count += w->is_retried[i];
+        points->is_limited[i] = points->has_failed[i] = false;
     }
-    return 0;
+    if (count == 0)
+        return 0;
+    const struct method *integrator = w->shared->integrator;
+    if (w->integrator[ORIGINAL] == NULL)
+        w->integrator[ORIGINAL] = integrator->workspace_create(w->shared->shared[ORIGINAL], w->isa);
+    return point_subset_solve(integrator, w->integrator[ORIGINAL], points, w->is_retried, &waiting);
 }
 
 const struct method smoothing_method = {

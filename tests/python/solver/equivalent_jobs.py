@@ -132,6 +132,22 @@ def add_dense_network(job, rng):
     return extend(job, rates, {f"n{j}": 0.1 * (1 + j % 5) for j in range(size)})
 
 
+def add_mean_field(job, rng):
+    """Its Jacobian is too large for Taylor series, so only Runge-Kutta steps can solve the job."""
+    size = rng.choice([257, 298])
+    field = {"field": "(" + " + ".join(f"m{j}" for j in range(size)) + f")/{size}"}
+    rates = {f"m{j}": f"0.2*(1 - field*m{j})" for j in range(size)}
+    return extend(
+        job | {"let": job["let"] | field}, rates, {f"m{j}": 1 + j % 3 for j in range(size)}
+    )
+
+
+def needs_taylor_series(job):
+    """Whether the job has a switch or an event of the states, or one that decays and returns."""
+    has_event = any("when" in event for event in job.get("events", {}).values())
+    return has_event or "(x " in job["let"]["u"] or "(T - 6)*x" in job["equations"][0]
+
+
 def add_idle_event(job):
     """Only the Taylor method locates events of the states, so it takes the job at any size."""
     return job | {"events": job.get("events", {}) | {"idle": {"when": "x > 1e30", "stop": True}}}

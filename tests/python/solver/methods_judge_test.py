@@ -55,12 +55,14 @@ class Methods(unittest.TestCase):
         warnings.simplefilter("ignore")
         self.addCleanup(signal.setitimer, signal.ITIMER_VIRTUAL, 0)
 
-    def judge(self, extension):
+    def judge(self, extension, excludes=lambda job: False):
         counts = collections.Counter()
         for number in range(JOBS):
             signal.setitimer(signal.ITIMER_VIRTUAL, KILL_AFTER_S)
             rng = random.Random(f"{extension.__name__} {SEED} {number}")
             job, tolerance = equivalent_jobs.draw_job(rng), rng.choice(equivalent_jobs.TOLERANCES)
+            while excludes(job):
+                job = equivalent_jobs.draw_job(rng)
             extended = extension(job, rng)
             verdict, note = compare(job, solve(extended, tolerance), tolerance)
             counts[verdict] += 1
@@ -83,6 +85,9 @@ class Methods(unittest.TestCase):
 
     def test_taylor_steps_of_dense_systems(self):
         self.judge(equivalent_jobs.add_dense_network_with_event)
+
+    def test_runge_kutta_steps(self):
+        self.judge(equivalent_jobs.add_mean_field, excludes=equivalent_jobs.needs_taylor_series)
 
     def test_sparse_systems(self):
         self.judge(equivalent_jobs.add_ring)

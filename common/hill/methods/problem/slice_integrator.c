@@ -31,7 +31,7 @@ static int set_up_pass(struct slice_integrator *s, enum pass pass, struct err *e
 {
     slice_model_init(&s->model[pass], s->ivp, pass == PASS_STATUS);
     s->problem[pass] =
-        (struct model_problem){s->model[pass].model, s->axis, s->ivp->integrator, NULL, NULL};
+        (struct model_problem){s->model[pass].model, s->axis, .integrator = s->ivp->integrator};
     return s->ivp->integrator->setup(&s->problem[pass], &s->shared[pass], err);
 }
 

@@ -45,7 +45,7 @@ static struct solution solve_points(const char *system, const double *a, size_t 
 {
     struct solution s = {.model = build_model(system)};
     const struct model_axis axis[] = {{a, count}, {a, count}};
-    const struct model_problem problem = {s.model, axis, &system_method, NULL, NULL};
+    const struct model_problem problem = {s.model, axis, .integrator = &system_method};
     void *shared;
     assert_int_equal(system_method.setup(&problem, &shared, NULL), 0);
     void *workspace = system_method.workspace_create(shared, isa);

@@ -1,0 +1,80 @@
+/* See point_subset.h. */
+#include "common/solver/method/point_subset.h"
+
+#include "common/base/buf.h"
+#include <math.h>
+#include <string.h>
+
+#define TRIAL_VALUES_MAX 20000
+
+static void copy_results(const struct point_table *from, size_t i, struct point_table *to, size_t k)
+{
+    to->is_limited[k] = from->is_limited[i];
+    to->has_failed[k] = from->has_failed[i];
+    if (from->steps != NULL && to->steps != NULL)
+        to->steps[k] = from->steps[i];
+    for (size_t j = 0; j < from->model->observable_count; j++) {
+        const size_t n = from->model->observable[j].length, bytes = n * sizeof(double);
+        memcpy(to->observed[j].value + k * n, from->observed[j].value + i * n, bytes);
+        memcpy(to->observed[j].error + k * n, from->observed[j].error + i * n, bytes);
+    }
+}
+
+static int solve_copies(const struct method *method, void *workspace, struct point_table *points,
+                        const size_t *place, size_t count, const struct progress *progress)
+{
+    struct point_table t;
+    int *steps = mem_alloc(2 * count, sizeof *steps), *steps_max = steps + count;
+    point_table_init(&t, points->model, count);
+    point_table_reset(&t, count);
+    t.steps = points->steps != NULL ? steps : NULL;
+    t.steps_max = points->steps_max != NULL ? steps_max : NULL;
+    for (size_t k = 0; k < count; k++) {
+        for (size_t j = 0; j < t.model->parameter_count; j++)
+            t.parameter[j][k] = points->parameter[j][place[k]];
+        t.grid_index[k] = points->grid_index[place[k]];
+        steps_max[k] = points->steps_max != NULL ? points->steps_max[place[k]] : 0;
+        copy_results(points, place[k], &t, k);
+    }
+    const int status = method->solve(workspace, &t, progress);
+    for (size_t k = 0; k < count; k++)
+        copy_results(&t, k, points, place[k]);
+    if (t.reason[0] != '\0')
+        point_table_fail(points, place[t.first_failure], "%s", t.reason);
+    point_table_fini(&t);
+    mem_free(steps);
+    return status;
+}
+
+int point_subset_solve(const struct method *method, void *workspace, struct point_table *points,
+                       const bool *is_selected, const struct progress *progress)
+{
+    size_t *place = mem_alloc(points->count + 1, sizeof *place), count = 0;
+    for (size_t i = 0; i < points->count; i++)
+        if (is_selected[i])
+            place[count++] = i;
+    int status = 0;
+    if (count == points->count) /* as for a borrowed series, which cannot be copied */
+        status = method->solve(workspace, points, progress);
+    else if (count > 0)
+        status = solve_copies(method, workspace, points, place, count, progress);
+    mem_free(place);
+    return status;
+}
+
+/* The points form a lattice with irrational steps. */
+size_t point_subset_init_trial(struct point_table *t, const struct model *m,
+                               const struct model_axis *axis, size_t count)
+{
+    size_t values = 1;
+    for (size_t j = 0; j < m->observable_count; j++)
+        values += m->observable[j].length;
+    point_table_init(t, m, values < TRIAL_VALUES_MAX ? count : 1);
+    point_table_reset(t, t->capacity);
+    for (size_t j = 0; j < m->parameter_count; j++)
+        for (size_t i = 0; i < t->count; i++) {
+            const double x = ((double)i + 0.5) * sqrt(2.1 + (double)j);
+            t->parameter[j][i] = axis[j].value[(size_t)((x - floor(x)) * (double)axis[j].count)];
+        }
+    return values;
+}

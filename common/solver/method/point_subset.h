@@ -1,0 +1,18 @@
+#ifndef COMMON_SOLVER_METHOD_POINT_SUBSET_H
+#define COMMON_SOLVER_METHOD_POINT_SUBSET_H
+
+#include "common/solver/method/method.h"
+
+/* Some points of a batch or of the grid, as a table of their own. */
+
+/* Solves the selected points with the method, as its `solve` would. They keep the observables and
+ * the flags that earlier methods have set. */
+int point_subset_solve(const struct method *method, void *workspace, struct point_table *points,
+                       const bool *is_selected, const struct progress *progress);
+
+/* Initialises a table with `count` points that are spread over the grid, or with one point if its
+ * observables are long. Returns their number of values per point. */
+size_t point_subset_init_trial(struct point_table *t, const struct model *m,
+                               const struct model_axis *axis, size_t count);
+
+#endif

@@ -1,0 +1,318 @@
+/* The life of a point on a lane. An attempt that misses the tolerance is repeated with a smaller
+ * local tolerance. A point that this method cannot solve is deferred to the Taylor method. */
+#include "common/base/extremes.h"
+#include "common/solver/runge_kutta/integrator.h"
+#include <math.h>
+
+#define ATTEMPTS_MAX 3
+#define STEPS_MAX    2e7
+#define STEPS_GROWTH 32 /* the most that a repetition may take, relative to a whole attempt */
+
+/* Local tolerances. Above the largest, the error of a step does not follow its order. */
+#define FIRST_SHARE      0.25 /* of the job's tolerance */
+#define TOLERANCE_MAX    1e-4
+#define TOLERANCE_MIN    0x1p-46
+#define REPETITION_SHARE 0.2  /* of the tolerance that would just suffice */
+#define LINEAR_ERROR     1e-2 /* the relative error at which a lane diverges */
+#define LATE_DIVERGENCE  0.6  /* of the span: smaller rounding errors might reach the end */
+
+/* See struct rk_scales. Without global errors, nothing would show that a decayed state matters. */
+#define PEAK_SHARE       0.1
+#define LOCAL_PEAK_SHARE 1e-6
+#define FLOOR_SHARE      1e-6
+#define NOISE            0x1p-47 /* of the largest state: the error estimate of a state at rest */
+#define LOCAL_EXCESS_MAX 16      /* of an observed state that lies below the floor */
+
+static bool is_local(const struct rk_integrator *w)
+{
+    return w->program->model->has_local_control;
+}
+
+static double find_first_tolerance(const struct rk_integrator *w)
+{
+    const double tolerance = w->program->model->tolerance;
+    return find_greater(is_local(w) ? tolerance
+                                    : find_lesser(FIRST_SHARE * tolerance, TOLERANCE_MAX),
+                        TOLERANCE_MIN);
+}
+
+static void set_tolerance(struct rk_integrator *w, size_t k, double tolerance)
+{
+    struct rk_scales *s = &w->rows.scales;
+    s->tolerance[k] = tolerance;
+    s->floor_share[k] = find_greater(FLOOR_SHARE, NOISE / tolerance);
+    s->peak_share[k] = find_greater(is_local(w) ? LOCAL_PEAK_SHARE : PEAK_SHARE, s->floor_share[k]);
+}
+
+/* ---- starting ---- */
+
+/* Takes the results of the evaluator program->start. */
+static void load_rows(struct rk_integrator *w, size_t k)
+{
+    const struct rk_program *p = w->program;
+    struct rk_rows *r = &w->rows;
+    r->scales.largest[k] = 0;
+    for (size_t i = 0, place = k; i < p->states; i++, place += r->lanes) {
+        const double x = w->value[i];
+        r->state[FINE][place] = r->low[place] = r->high[place] = x;
+        r->state[COARSE][place] = rk_displace(r, i, k, x, w->error[i] + 0x1p-52 * fabs(x));
+        r->error[place] = w->error[i];
+        r->scales.largest[k] = find_greater(fabs(x), r->scales.largest[k]);
+        r->extinct[i] &= ~rk_lane_bit(k);
+    }
+    for (size_t place = p->states * r->lanes + k; place < p->results * r->lanes; place += r->lanes)
+        r->low[place] = r->high[place] = r->error[place] = r->integrand_floor[place] = 0;
+    for (size_t j = 0; j < p->observers->signal_count; j++)
+        r->worst_error[j * r->lanes + k] = 0;
+    for (size_t j = 0, i = p->states; j < p->map.input_count; j++, i++) {
+        const size_t place = p->map.input_row[j] * r->lanes + k;
+        w->code_rows[FINE][place] = w->value[i];
+        w->code_rows[COARSE][place] = rk_displace(r, i, k, w->value[i], w->error[i]);
+    }
+}
+
+/* A tiny initial value may be the seed of an instability, whose relative error persists. */
+static void mark_seeds(struct rk_integrator *w, size_t k)
+{
+    struct rk_rows *r = &w->rows;
+    for (size_t i = 0; i < w->program->states; i++) {
+        const double x = fabs(w->value[i]);
+        if (x > 0 && x + w->program->atol_scale[i] < FLOOR_SHARE * r->scales.largest[k])
+            r->extinct[i] |= rk_lane_bit(k);
+    }
+}
+
+static void clear_lane(struct rk_integrator *w, size_t k)
+{
+    struct rk_rows *r = &w->rows;
+    uint32_t *const sets[] = {&w->live,    &w->unreliable, &r->checked,
+                              &r->tracked, &r->decayed,    &r->regrown};
+    for (size_t i = 0; i < sizeof sets / sizeof *sets; i++)
+        *sets[i] &= ~rk_lane_bit(k);
+    r->length[k] = 0;
+    w->lane[k].obstacle = RK_NO_OBSTACLE;
+}
+
+/* The lane stays idle if the observers have marked the point as failed. */
+static void start_attempt(struct rk_integrator *w, size_t k, struct rk_attempt attempt)
+{
+    const struct rk_program *p = w->program;
+    struct rk_lane *l = &w->lane[k];
+    clear_lane(w, k);
+    l->previous = l->attempt;
+    l->attempt = attempt;
+    l->horizon = observers_start(w->observers, k, l->point);
+    if (isnan(l->horizon))
+        return;
+    w->live |= rk_lane_bit(k);
+    w->rows.checked |= is_local(w) ? 0 : rk_lane_bit(k);
+    w->rows.scales.largest_max[k] = attempt.largest_max;
+    set_tolerance(w, k, attempt.tolerance);
+    rk_integrator_evaluate(w, k, p->start, 0, NULL, NULL);
+    load_rows(w, k);
+    mark_seeds(w, k);
+
+    const size_t first_time = p->states + p->map.input_count;
+    const double *time = w->value + first_time;
+    l->time = l->initial_time = time[0];
+    l->direction = l->horizon < time[0] || time[1] < time[0] ? -1 : 1;
+    l->final_time = rk_precedes(l, time[1], l->horizon) ? l->horizon : time[1];
+    for (size_t j = 0; j < p->stop_count; j++)
+        l->stop[j] = time[2 + j];
+    rk_control_start(l);
+    rk_jump_start(w, k);
+    l->start_error = w->error[first_time];
+}
+
+static double find_steps_max(const struct rk_integrator *w, size_t point)
+{
+    const size_t limit = w->program->model->steps_max;
+    const int own = w->points->steps_max != NULL ? w->points->steps_max[point] : 0;
+    return limit == 0 ? STEPS_MAX : own > 0 ? find_lesser(own, (double)limit) : (double)limit;
+}
+
+void rk_attempt_take_point(struct rk_integrator *w, size_t k)
+{
+    clear_lane(w, k);
+    while (w->next_point < w->points->count) {
+        const size_t point = w->lane[k].point = w->next_point++;
+        start_attempt(w, k,
+                      (struct rk_attempt){.tolerance = find_first_tolerance(w),
+                                          .largest_max = INFINITY,
+                                          .steps_max = find_steps_max(w, point),
+                                          .number = 1});
+        if ((w->live & rk_lane_bit(k)) != 0)
+            return;
+        w->solved_points++;
+    }
+}
+
+/* ---- ending ---- */
+
+static void defer(struct rk_integrator *w, size_t k)
+{
+    w->is_deferred[w->lane[k].point] = true;
+    w->deferred_points++;
+    rk_attempt_take_point(w, k);
+}
+
+/* Starts the next attempt, unless it would be hardly more accurate. */
+static bool repeat(struct rk_integrator *w, size_t k, struct rk_attempt next)
+{
+    const struct rk_attempt *last = &w->lane[k].attempt;
+    next.tolerance = find_greater(next.tolerance, TOLERANCE_MIN);
+    next.number++;
+    if (next.number > ATTEMPTS_MAX ||
+        (next.tolerance > last->tolerance / 2 && next.largest_max >= last->largest_max))
+        return false;
+    start_attempt(w, k, next);
+    return true;
+}
+
+/* Both parts of a complex variable have one scale. */
+static double find_state_scale(const struct rk_integrator *w, size_t i, size_t k)
+{
+    const enum state_part part = w->program->model->state[i].part;
+    const size_t other = part == STATE_RE ? i + 1 : part == STATE_IM ? i - 1 : i;
+    return find_greater(rk_find_peak(&w->rows, i, k), rk_find_peak(&w->rows, other, k)) +
+           w->program->atol_scale[i];
+}
+
+/* The largest errors relative to the tolerance, and the scale of the smallest state that misses it.
+ * A state below the floor needs a lower floor rather than a smaller tolerance. */
+struct accuracy {
+    double excess, excess_above_floor, smallest;
+};
+
+static void include_state(const struct rk_integrator *w, size_t k, size_t i, double error,
+                          struct accuracy *a)
+{
+    const double scale = find_state_scale(w, i, k), floor = w->rows.scales.floor[k];
+    error /= w->program->model->tolerance * (is_local(w) ? LOCAL_EXCESS_MAX : 1);
+    if (scale == 0 || error <= scale)
+        return;
+    a->excess = find_greater(error / scale, a->excess);
+    a->excess_above_floor = find_greater(error / (scale + floor), a->excess_above_floor);
+    a->smallest = find_lesser(scale, a->smallest);
+}
+
+/* An integrand must meet the tolerance by itself, unless all states do. */
+static struct accuracy measure_accuracy(const struct rk_integrator *w, size_t k)
+{
+    const struct rk_program *p = w->program;
+    const struct rk_rows *r = &w->rows;
+    struct accuracy a = {0, 0, INFINITY}, states = a;
+    double integrands = 0;
+    for (size_t j = 0; j < p->observers->signal_count; j++) {
+        const double error = r->worst_error[j * r->lanes + k];
+        if (p->signal[j].state != NO_ROW)
+            include_state(w, k, p->signal[j].state, error, &a);
+        else
+            integrands =
+                find_greater(error / rk_find_peak(r, p->signal[j].integrand, k), integrands);
+    }
+    integrands /= p->model->tolerance;
+    for (size_t i = 0; integrands > 1 && !is_local(w) && i < p->states; i++)
+        include_state(w, k, i, r->error[i * r->lanes + k], &states);
+    integrands = find_lesser(integrands, states.excess);
+    a.excess = find_greater(integrands, a.excess);
+    a.excess_above_floor = find_greater(integrands, a.excess_above_floor);
+    return a;
+}
+
+static bool improve_accuracy(struct rk_integrator *w, size_t k, const struct accuracy *a)
+{
+    struct rk_attempt next = w->lane[k].attempt;
+    if (a->excess_above_floor > REPETITION_SHARE)
+        next.tolerance *= REPETITION_SHARE / a->excess_above_floor;
+    const double floor_share = find_greater(FLOOR_SHARE, find_lesser(NOISE / next.tolerance, 1));
+    if (a->smallest < floor_share * w->rows.scales.largest[k])
+        next.largest_max = find_lesser(PEAK_SHARE * a->smallest / floor_share, next.largest_max);
+    next.steps_max = find_lesser(STEPS_GROWTH * (w->lane[k].control.steps + 32), next.steps_max);
+    return repeat(w, k, next);
+}
+
+/* Whether the Taylor method is likely to give an output many more digits. It follows decayed states
+ * with relative accuracy, and its smaller errors decide more conditions. */
+static bool lacks_digits(struct rk_integrator *w, size_t k)
+{
+    bool has_decayed = (w->rows.decayed & rk_lane_bit(k)) != 0;
+    for (size_t i = 0; i < w->program->states; i++) {
+        const double scale = find_state_scale(w, i, k);
+        has_decayed |= (w->rows.extinct[i] & rk_lane_bit(k)) != 0 ||
+                       (scale > 0 && scale < w->rows.scales.floor[k]);
+    }
+    if (!has_decayed && !w->choice->defers_for_accuracy)
+        return false;
+    return output_check_point(w->output_check, w->points, w->lane[k].point) >=
+           (has_decayed ? OUTPUTS_INACCURATE : OUTPUTS_UNKNOWN);
+}
+
+void rk_attempt_finish(struct rk_integrator *w, size_t k)
+{
+    const struct rk_lane *l = &w->lane[k];
+    const bool is_reliable = (w->unreliable & rk_lane_bit(k)) == 0;
+    const struct accuracy a = is_reliable ? measure_accuracy(w, k) : (struct accuracy){0};
+    if (a.excess > 1 && improve_accuracy(w, k, &a))
+        return;
+    observers_finish(w->observers, k, TRAJECTORY_COMPLETE);
+    const bool is_doubtful = is_local(w) && (w->rows.regrown & rk_lane_bit(k)) != 0;
+    const bool needs_digits = is_reliable && lacks_digits(w, k);
+    if (((a.excess > 1 || is_doubtful) && w->choice->defers_for_accuracy) ||
+        (needs_digits && w->choice->may_defer)) {
+        defer(w, k);
+        return;
+    }
+    w->points->is_limited[l->point] |=
+        !is_reliable || needs_digits || (a.excess > 1 && !is_local(w));
+    if (w->points->steps != NULL)
+        w->points->steps[l->point] = (int)l->control.steps;
+    w->solved_points++;
+    rk_attempt_take_point(w, k);
+}
+
+void rk_attempt_abandon(struct rk_integrator *w, size_t k)
+{
+    static const char *const reasons[] = {
+        [RK_SINGULAR] = "the equations are singular or undefined, or the solution overflows,",
+        [RK_TOO_MANY_STEPS] = "too many steps (the system is too dense for implicit steps)",
+        [RK_IRREGULAR_SWITCH] = "the time of a jump or an event cannot be located",
+    };
+    const struct rk_lane *l = &w->lane[k];
+    const bool was_too_strict =
+        l->attempt.number > 1 && l->attempt.number <= ATTEMPTS_MAX && l->obstacle != RK_STIFF;
+    if (was_too_strict && !w->choice->defers_for_accuracy) {
+        struct rk_attempt last = l->previous;
+        last.number = ATTEMPTS_MAX + 1;
+        start_attempt(w, k, last);
+    } else if (w->choice->may_defer) {
+        defer(w, k);
+    } else {
+        point_table_fail(w->points, l->point, "%s near t = %g", reasons[l->obstacle], l->time);
+        observers_finish(w->observers, k, TRAJECTORY_FAILED);
+        w->solved_points++;
+        rk_attempt_take_point(w, k);
+    }
+}
+
+/* The errors are assumed to grow exponentially, as in chaos. If no tolerance makes up for that, the
+ * lane continues with infinite errors, and needs only one solution. */
+bool rk_attempt_survive_divergence(struct rk_integrator *w, size_t k)
+{
+    const struct rk_lane *l = &w->lane[k];
+    const double covered = (l->time - l->initial_time) / (l->horizon - l->initial_time);
+    struct rk_attempt next = l->attempt;
+    next.tolerance =
+        next.number > 1 ? TOLERANCE_MIN
+                        : find_first_tolerance(w) * pow(next.tolerance / LINEAR_ERROR, 1 / covered);
+    if (repeat(w, k, next))
+        return false;
+    const bool has_regrown = (w->rows.regrown & rk_lane_bit(k)) != 0;
+    if (w->choice->defers_for_accuracy && (has_regrown || !(covered < LATE_DIVERGENCE))) {
+        defer(w, k);
+        return false;
+    }
+    w->unreliable |= rk_lane_bit(k);
+    set_tolerance(w, k, find_first_tolerance(w));
+    return true;
+}

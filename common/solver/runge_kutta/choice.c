@@ -1,0 +1,170 @@
+/* See choice.h. */
+#include "common/solver/runge_kutta/choice.h"
+
+#include "common/base/buf.h"
+#include "common/model/search.h"
+#include "common/solver/method/jacobian_size.h"
+#include "common/solver/observers/observers.h"
+#include "common/solver/runge_kutta/time_switches.h"
+#include <math.h>
+
+#define STATES_MIN      12    /* smaller systems gain little, and only at loose tolerances */
+#define TOLERANCE_MIN   5e-12 /* rounding errors would defer many points */
+#define GAIN_MIN        1.8   /* deferred points cost both methods' time */
+#define PIECES_PER_GAIN 200   /* the Taylor method can join the pieces of a smooth table */
+
+/* The operations of the rates and the signals. */
+struct census {
+    double linear, products, functions, switches;
+    bool is_nonlinear, has_state_jump, has_state_kink;
+};
+
+static bool is_nonlinear(const struct expr_graph *g, const struct expr_node *x)
+{
+    if (x->op == NODE_MUL)
+        return (g->node[x->a].uses & g->node[x->b].uses & USES_STATE) != 0;
+    const unsigned uses = x->op == NODE_DIV ? g->node[x->b].uses : x->uses;
+    return x->op > NODE_SUB && x->op != NODE_WHERE && (uses & USES_STATE) != 0;
+}
+
+static struct census take_census(const struct expr_graph *g, const node_id *roots, size_t count)
+{
+    bool *is_used = node_reachable(g, roots, count);
+    struct census c = {0};
+    for (node_id n = 0; n < (node_id)g->count; n++) {
+        const struct expr_node *x = &g->node[n];
+        if (!is_used[n] || !node_varies(g, n) || x->a == NODE_NONE)
+            continue;
+        const bool is_scaled = (x->op == NODE_MUL && !node_varies(g, x->a)) ||
+                               ((x->op == NODE_MUL || x->op == NODE_DIV) && !node_varies(g, x->b));
+        const bool is_untimed = (x->uses & USES_STATE) != 0 || x->op == NODE_ATAN2;
+        c.is_nonlinear |= is_nonlinear(g, x);
+        c.has_state_jump |= is_untimed && node_op_jumps(x->op);
+        c.has_state_kink |= is_untimed && time_switches_handle(x->op);
+        if (time_switches_handle(x->op))
+            c.switches++;
+        else if (x->op <= NODE_SUB || x->op == NODE_WHERE || is_scaled)
+            c.linear++;
+        else if (x->op <= NODE_SQRT)
+            c.products++;
+        else
+            c.functions++;
+    }
+    mem_free(is_used);
+    return c;
+}
+
+static const char *check_events(const struct model *m)
+{
+    struct buf resets = {0}, conditions = {0};
+    const char *objection = NULL;
+    for (const struct model_event *e = m->event; e < m->event + m->event_count; e++) {
+        if ((m->graph.node[e->condition].uses & USES_STATE) != 0)
+            objection = "an event depends on the variables";
+        else if (e->stops || model_is_compound(e))
+            objection = "an event stops the integration or has a compound condition";
+        else if (m->state[m->state_count - 1].is_auxiliary)
+            objection = "diff is combined with an event or a jump";
+        if (e->reset != NULL)
+            buf_add(&resets, e->reset, m->state_count * sizeof *e->reset);
+        if (!e->is_scheduled)
+            buf_add(&conditions, &e->condition, sizeof e->condition);
+    }
+    const struct census of_resets =
+        take_census(&m->graph, (void *)resets.data, resets.len / sizeof(node_id));
+    const struct census of_conditions =
+        take_census(&m->graph, (void *)conditions.data, conditions.len / sizeof(node_id));
+    if (objection == NULL && (of_resets.has_state_jump || of_conditions.switches > 0))
+        objection = "the condition or the reset of an event has a jump";
+    buf_fini(&resets);
+    buf_fini(&conditions);
+    return objection;
+}
+
+static const char *check_features(const struct model_problem *problem)
+{
+    const struct model *m = problem->model;
+    size_t own_states = 0;
+    for (size_t i = 0; i < m->state_count; i++)
+        own_states += !m->state[i].is_auxiliary && m->state[i].initial != NODE_NONE;
+    if (own_states < STATES_MIN || m->drive != NULL ||
+        (problem->is_search_stage && own_states <= STEADY_STATES_MAX))
+        return "the system is small";
+    for (size_t j = 0; j < m->observable_count; j++) {
+        const struct observable *o = &m->observable[j];
+        if (o->kind == OBSERVE_LYAPUNOV || o->kind == OBSERVE_LNABS)
+            return "an output uses lyapunov or lnabs";
+        if (!observable_needs_trajectory(o) && o->kind != OBSERVE_PERIOD)
+            return "the job has Floquet quantities";
+    }
+    return m->event_count > 0 ? check_events(m) : NULL;
+}
+
+/* The times of a step, in nanoseconds per point with AVX2. Only their ratio matters. */
+static double estimate_own_step(const struct model *m, const struct census *c)
+{
+    const double stage =
+        1.0 * (double)m->state_count + 0.06 * c->linear + 0.15 * c->products + 1.5 * c->functions;
+    return 100 + 5 * c->switches + stage * (m->has_local_control ? 14 : 38);
+}
+
+static double estimate_taylor_step(const struct model *m, const struct census *c, size_t entries)
+{
+    const double series = 20 * (double)m->state_count + 3 * c->linear + 40 * c->products +
+                          300 * c->functions + 30 * c->switches;
+    const double cache_misses = fmin(0.8 + (double)m->state_count / 128, 2.5);
+    return 150 + cache_misses * (series + (double)entries * (m->has_local_control ? 12 : 40));
+}
+
+/* The order 8 needs more steps than the order 24. That is most so for a linear system, whose series
+ * converge everywhere, and whose small fast modes must be resolved unless there is an atol. */
+static double estimate_step_count_ratio(const struct model *m, const struct census *rates)
+{
+    const double ratio = pow(1e-3 / fmin(m->tolerance, 1e-3), 1.0 / 8 - 1.0 / 24);
+    return ratio * (rates->is_nonlinear ? 1 : m->state[0].atol > 0 ? 1.5 : 3);
+}
+
+static const char *compare_costs(const struct model *m, const struct census *rates,
+                                 const struct rk_choice *choice)
+{
+    const double gain = choice->step_ratio / estimate_step_count_ratio(m, rates);
+    if (choice->defers_for_accuracy && m->tolerance < TOLERANCE_MIN)
+        return "the tolerance is close to the rounding errors";
+    for (size_t i = 0; i < m->table_count; i++)
+        if ((double)m->table[i].pieces > PIECES_PER_GAIN * gain && choice->defers_for_accuracy)
+            return "a table is finely sampled";
+    return gain < GAIN_MIN && choice->defers_for_accuracy
+               ? "Taylor series are about as fast at this size and tolerance"
+               : NULL;
+}
+
+struct rk_choice rk_choice_make(const struct model_problem *problem)
+{
+    const struct model *m = problem->model;
+    struct rk_choice choice = {.objection = check_features(problem)};
+    if (choice.objection != NULL)
+        return choice;
+    struct observer_plan plan;
+    observer_plan_init(&plan, m);
+    const size_t count = m->state_count + plan.signal_count;
+    node_id *roots = mem_alloc(count, sizeof *roots);
+    for (size_t i = 0; i < count; i++)
+        roots[i] = i < m->state_count ? m->state[i].rhs : plan.signal[i - m->state_count];
+    const struct census census = take_census(&m->graph, roots, count);
+    const struct census rates = take_census(&m->graph, roots, m->state_count);
+    if (census.has_state_kink) {
+        choice.objection = rates.has_state_kink
+                               ? "an equation has a jump or a kink in the variables"
+                               : "a reduction has a jump or a kink in the variables";
+    } else {
+        const struct jacobian_size size = jacobian_size_measure(m);
+        choice.may_defer = size.fits;
+        choice.defers_for_accuracy = size.states <= JACOBIAN_DENSE_STATES;
+        choice.step_ratio =
+            estimate_taylor_step(m, &census, size.entries) / estimate_own_step(m, &census);
+        choice.objection = compare_costs(m, &rates, &choice);
+    }
+    mem_free(roots);
+    observer_plan_fini(&plan);
+    return choice;
+}

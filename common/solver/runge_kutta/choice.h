@@ -1,0 +1,18 @@
+#ifndef COMMON_SOLVER_RUNGE_KUTTA_CHOICE_H
+#define COMMON_SOLVER_RUNGE_KUTTA_CHOICE_H
+
+#include "common/solver/method/method.h"
+
+/* Decides between Runge-Kutta steps and Taylor series, from the problem alone. */
+
+struct rk_choice {
+    const char *objection; /* why this method does not take the problem, or NULL; static */
+    bool may_defer;        /* the Taylor method can take a point that this one cannot solve */
+    /* The system is small enough that a point which only misses the tolerance is deferred too. */
+    bool defers_for_accuracy;
+    double step_ratio; /* the time of an implicit step over that of a Runge-Kutta step */
+};
+
+struct rk_choice rk_choice_make(const struct model_problem *problem);
+
+#endif

@@ -1,0 +1,163 @@
+/* The polynomials of the signals, and their errors; see kernel.h. Compiled once per instruction
+ * set. */
+#include "common/simd/vector.h"
+#include "common/solver/runge_kutta/kernel.h"
+
+#define ROUNDING 0x1p-46 /* of the peak; the weights of the method add up to 96 in magnitude */
+#define TINY     0x1p-600
+/* The fine interpolants have 1/128 of the error of the coarse one at most, if the step is short. */
+#define INTERPOLATION_SHARE 0.25
+#define UNRESOLVED          0x1p-6 /* of its peak: a larger error of a state is no estimate */
+/* If one mode dominates the error, its amplitude in the coarse solution may vanish by accident. An
+ * error far below the tolerance is therefore multiplied by up to this factor. */
+#define MARGIN       16
+#define MARGIN_LIMIT 0.25 /* of the tolerance */
+
+enum { TERMS = INTERPOLANT_ORDER + 1, SAMPLES = 4 /* intervals in each half step */ };
+
+/* The sum of the differences from the first stage, which has smaller rounding errors. */
+static inline vector sum_differences(const struct rk_rows *r, const struct stage_sum *s,
+                                     size_t place)
+{
+    const vector first = load(r->rate[0], place);
+    vector sum = all(0);
+    for (size_t j = 0; j < s->count; j++)
+        sum += s->weight[j] * (load(r->rate[s->stage[j]], place) - first);
+    return sum;
+}
+
+/* Sets c[1] to c[7], the coefficients of (y(t + s h) - y(t)) / h in powers of s (tableau.h). */
+static inline void expand_interpolant(const struct rk_rows *r, size_t place, vector *c)
+{
+    const vector mean = sum_differences(r, &tableau_stages[STAGE_RESULT], place);
+    const vector last = load(r->rate[STAGE_RESULT], place) - load(r->rate[0], place);
+    vector q[INTERPOLANT_SUMS];
+    for (size_t k = 0; k < INTERPOLANT_SUMS; k++)
+        q[k] = sum_differences(r, &tableau_interpolant[k], place);
+    for (size_t j = 0; j + 1 < INTERPOLANT_SUMS; j++) /* from powers of s - 1/2 to those of s */
+        for (size_t k = INTERPOLANT_SUMS - 1; k-- > j;)
+            q[k] -= 0.5 * q[k + 1];
+    c[1] = load(r->rate[0], place);
+    c[2] = 3 * mean - last + q[0];
+    c[3] = last - 2 * mean + (q[1] - 2 * q[0]);
+    c[4] = q[2] - 2 * q[1] + q[0];
+    c[5] = q[3] - 2 * q[2] + q[1];
+    c[6] = q[2] - 2 * q[3];
+    c[7] = q[3];
+}
+
+static inline void write_interpolant(const struct rk_rows *r, const struct rk_signal *signal,
+                                     size_t at, vector h, const double *from, double *to)
+{
+    const size_t lanes = r->lanes;
+    const bool is_state = signal->state != NO_ROW;
+    const size_t place = (is_state ? signal->state : signal->integrand) * lanes + at;
+    vector c[TERMS + 1];
+    expand_interpolant(r, place, c);
+    c[TERMS] = all(0);
+    store(to, at, is_state ? load(from, place) : c[1]);
+    for (size_t k = 1; k < TERMS; k++)
+        store(to, k * lanes + at, is_state ? h * c[k] : (double)(k + 1) * c[k + 1]);
+}
+
+static inline void write_parabola(const struct rk_rows *r, const struct rk_signal *signal,
+                                  size_t at, vector h, const double *from, const double *average,
+                                  double *to)
+{
+    const size_t lanes = r->lanes;
+    vector first, change = all(0), bend = all(0);
+    if (signal->state == NO_ROW) {
+        first = load(average, signal->integrand * lanes + at);
+    } else {
+        const size_t place = signal->state * lanes + at;
+        first = load(from, place);
+        change = h * (load(r->rate[0], place) +
+                      sum_differences(r, &tableau_stages[STAGE_RESULT], place));
+        if (signal->integrand != NO_ROW)
+            bend = 6 * (load(average, signal->integrand * lanes + at) - first - change / 2);
+    }
+    store(to, at, first);
+    store(to, lanes + at, change + bend);
+    store(to, 2 * lanes + at, -bend);
+}
+
+static void interpolate(const struct rk_rows *r, size_t substep, const double *length,
+                        const double *from)
+{
+    const struct rk_program *p = r->program;
+    for (size_t j = 0; j < p->observers->signal_count; j++) {
+        double *to = r->polynomial[substep] + j * (p->order + 1) * r->lanes;
+        for (size_t at = 0; at < r->lanes; at += WIDTH)
+            if (p->interpolates)
+                write_interpolant(r, &p->signal[j], at, load(length, at), from, to);
+            else
+                write_parabola(r, &p->signal[j], at, load(length, at), from, r->average[substep],
+                               to);
+    }
+}
+
+static inline vector evaluate(const struct rk_rows *r, size_t substep, size_t first, double s)
+{
+    vector sum = all(0);
+    for (size_t k = TERMS; k-- > 0;)
+        sum = sum * s + load(r->polynomial[substep], first + k * r->lanes);
+    return sum;
+}
+
+/* The largest differences of the coarse and the fine interpolants. */
+struct differences {
+    vector at_ends, inside;
+};
+
+static inline struct differences compare_interpolants(const struct rk_rows *r, size_t first)
+{
+    struct differences d = {all(0), all(0)};
+    for (int k = 0; k <= 2 * SAMPLES; k++) {
+        const double s = (double)k / SAMPLES;
+        const vector fine = k < SAMPLES ? evaluate(r, FIRST_HALF, first, s)
+                                        : evaluate(r, SECOND_HALF, first, s - 1);
+        const vector x =
+            smaller(absolute(evaluate(r, WHOLE_STEP, first, s / 2) - fine), all(INFINITY));
+        vector *largest = k == 0 || k == 2 * SAMPLES ? &d.at_ends : &d.inside;
+        *largest = larger(x, *largest);
+    }
+    return d;
+}
+
+static inline vector estimate_error(const struct rk_rows *r, size_t j, size_t at)
+{
+    const struct rk_program *p = r->program;
+    const struct rk_signal *signal = &p->signal[j];
+    const bool is_state = signal->state != NO_ROW;
+    const size_t place = (is_state ? signal->state : signal->integrand) * r->lanes + at;
+    const bits is_checked = lane_mask(r->shown & r->checked, at);
+    const vector peak = larger(load(r->high, place), -load(r->low, place));
+    vector error = load(r->error, place);
+    if (p->interpolates && any(is_checked)) {
+        const struct differences d = compare_interpolants(r, j * TERMS * r->lanes + at);
+        error = choose(is_checked, larger(d.at_ends, error), error);
+        store(r->error, place, error);
+        error += choose(is_checked, INTERPOLATION_SHARE * d.inside, all(0));
+    }
+    if (signal->integrand != NO_ROW)
+        error = larger(load(r->error, signal->integrand * r->lanes + at), error);
+    const vector floor = is_state ? load(r->scales.tolerance, at) *
+                                        (load(r->scales.floor, at) + p->atol_scale[signal->state])
+                                  : all(TINY);
+    const vector wide = smaller(MARGIN * error, MARGIN_LIMIT * p->model->tolerance * peak);
+    return choose(is_checked, larger(wide, error), error) + ROUNDING * peak +
+           choose(error >= UNRESOLVED * peak, floor, all(0));
+}
+
+static void estimate_errors(const struct rk_rows *r)
+{
+    for (size_t j = 0; j < r->program->observers->signal_count; j++)
+        for (size_t at = 0; at < r->lanes; at += WIDTH) {
+            const size_t place = j * r->lanes + at;
+            const vector error = choose(lane_mask(r->shown, at), estimate_error(r, j, at), all(0));
+            store(r->signal_error, place, error);
+            store(r->worst_error, place, larger(error, load(r->worst_error, place)));
+        }
+}
+
+ISA_DEFINE(rk_dense_kernel) = {interpolate, estimate_errors};

@@ -1,0 +1,254 @@
+/* See guards.h. Requests pass from each node to its operands, in one backward pass. */
+#include "common/solver/runge_kutta/guards.h"
+
+#include "common/base/buf.h"
+#include "common/base/extremes.h"
+#include <math.h>
+
+#define SMOOTH_POWER_MAX 8       /* a higher power may be a narrow pulse */
+#define SQUARED_BASE_MIN 0x1p-20 /* below which such a power is negligible */
+
+/* The widest gap between stages is 0.44 steps. If the vertex of a parabola lies in it, the values
+ * at the stages span a factor of at least 9.8, and those of 1 - cos over three radians a factor of
+ * 6.8. The rules allow a factor of 5. */
+const struct guard_rule guard_rules[GUARD_KINDS] = {
+    [GUARD_EXPONENT] = {5, 4, 0},    [GUARD_SIGMOID] = {3, 4, 4}, [GUARD_LOGISTIC] = {6, 4, 4},
+    [GUARD_DIVISOR] = {0, 4, 4},     [GUARD_ROOT] = {0, 4, 4},    [GUARD_PHASE] = {6, 0, 0},
+    [GUARD_PULSE_PHASE] = {3, 0, 0},
+};
+
+enum {
+    NONZERO = 1 << GUARD_DIVISOR | 1 << GUARD_ROOT,
+    MAY_PULSE = 1 << GUARD_EXPONENT | 1 << GUARD_SIGMOID | 1 << GUARD_LOGISTIC | 1 << GUARD_DIVISOR,
+};
+
+/* The node matters only where `condition` has this truth value; NODE_NONE: everywhere. */
+struct branch {
+    node_id condition;
+    bool truth;
+};
+
+struct request {
+    unsigned kinds; /* a bit for each guard_kind */
+    bool is_used, feeds_pulse;
+    bool is_logistic; /* it is the exponential in a divisor such as 1 + exp(u) */
+    struct branch branch;
+};
+
+struct walk {
+    struct expr_graph *graph;
+    struct guards *list;
+    struct request *request; /* [node] */
+};
+
+/* Outside its branch, a guard has the value NaN, which no range includes. */
+static void add_guard(struct walk *w, node_id node, enum guard_kind kind, struct branch branch)
+{
+    struct guards *list = w->list;
+    if (branch.condition != NODE_NONE) {
+        const node_id nan = node_constant(w->graph, NAN);
+        node = node_where(w->graph, branch.condition, branch.truth ? node : nan,
+                          branch.truth ? nan : node);
+    }
+    if ((list->count & (list->count + 1)) == 0) {
+        list->node = mem_resize(list->node, 2 * list->count + 1, sizeof *list->node);
+        list->kind = mem_resize(list->kind, 2 * list->count + 1, sizeof *list->kind);
+    }
+    list->node[list->count] = node;
+    list->kind[list->count++] = kind;
+}
+
+/* Returns the exponential in c + exp(u) with a positive number c, or else NODE_NONE. */
+static node_id find_logistic(const struct expr_graph *g, const struct expr_node *x)
+{
+    if (x->op != NODE_ADD)
+        return NODE_NONE;
+    const bool is_first = g->node[x->a].op == NODE_EXP;
+    const struct expr_node *c = &g->node[is_first ? x->b : x->a];
+    const node_id e = is_first ? x->a : x->b;
+    return g->node[e].op == NODE_EXP && c->op == NODE_CONSTANT && c->value > 0 ? e : NODE_NONE;
+}
+
+/* Moves the guards against a zero from a product to its factors, and drops them where the node is
+ * evidently positive. */
+static void pass_on_zeros(struct walk *w, const struct expr_node *x, struct request *r)
+{
+    const unsigned kinds = r->kinds & NONZERO;
+    const node_id logistic = find_logistic(w->graph, x);
+    if (kinds == 0)
+        return;
+    if (x->op == NODE_MUL)
+        w->request[x->b].kinds |= kinds;
+    if (x->op == NODE_MUL || x->op == NODE_NEG || x->op == NODE_DIV || x->op == NODE_POWI)
+        w->request[x->a].kinds |= kinds;
+    else if (logistic != NODE_NONE)
+        w->request[logistic].is_logistic = true;
+    else if (x->op != NODE_EXP && x->op != NODE_COSH)
+        return;
+    r->kinds &= ~kinds;
+}
+
+static unsigned guard_power(struct walk *w, const struct expr_node *x, struct request *r)
+{
+    struct expr_graph *g = w->graph;
+    const double p = g->node[x->b].op == NODE_CONSTANT ? g->node[x->b].value : NAN;
+    if (!(fabs(p) <= SMOOTH_POWER_MAX)) {
+        node_id size = node_mul(g, x->a, x->a);
+        size = node_add(g, size, node_constant(g, SQUARED_BASE_MIN));
+        size = node_apply(g, NODE_LOG, size, NODE_NONE);
+        size = node_mul(g, size, node_mul(g, x->b, node_constant(g, 0.5)));
+        add_guard(w, size, GUARD_EXPONENT, r->branch);
+        r->feeds_pulse = true;
+    }
+    if (p < 0)
+        return 1 << GUARD_DIVISOR;
+    return x->op == NODE_POW && !(p > SMOOTH_POWER_MAX) ? 1 << GUARD_ROOT : 0;
+}
+
+/* Returns the node whose zeros are the branch points of x, unless that is its operand. */
+static node_id find_radicand(struct expr_graph *g, const struct expr_node *x)
+{
+    if (x->op == NODE_LOG1P)
+        return node_add(g, x->a, node_constant(g, 1));
+    const node_id square = node_mul(g, x->a, x->a);
+    if (x->op == NODE_HYPOT)
+        return node_add(g, square, node_mul(g, x->b, x->b));
+    return node_sub(g, square, node_constant(g, 1));
+}
+
+/* Whether the condition is step(c - u u), which selects the polynomial near a removable singularity
+ * (model/rewrite/removable.h). The divisor in the other branch may change its sign. */
+static bool is_seam(const struct expr_graph *g, node_id condition)
+{
+    if (condition == NODE_NONE || g->node[condition].op != NODE_STEP)
+        return false;
+    const struct expr_node *margin = &g->node[g->node[condition].a];
+    return margin->op == NODE_SUB && g->node[margin->b].op == NODE_MUL &&
+           g->node[margin->b].a == g->node[margin->b].b;
+}
+
+/* Returns the kinds of guards that the first operand needs, and requests or adds all others. */
+static unsigned guard_operation(struct walk *w, const struct expr_node *x, struct request *r)
+{
+    // clang-format off
+    switch (x->op) {
+    case NODE_DIV:
+        w->request[x->b].kinds |= is_seam(w->graph, r->branch.condition) ? 0 : 1 << GUARD_DIVISOR;
+        return 0;
+    case NODE_POWI: case NODE_POW:
+        return guard_power(w, x, r);
+    case NODE_SQRT: case NODE_CBRT: case NODE_LOG: case NODE_LOG2: case NODE_LOG10:
+        return 1 << GUARD_ROOT;
+    case NODE_HYPOT: case NODE_LOG1P: case NODE_ASIN: case NODE_ACOS: case NODE_ACOSH:
+    case NODE_ATANH:
+        add_guard(w, find_radicand(w->graph, x), GUARD_ROOT, r->branch);
+        return 0;
+    case NODE_EXP: case NODE_EXP2: case NODE_EXPM1:
+        return 1U << (r->is_logistic ? GUARD_LOGISTIC : GUARD_EXPONENT);
+    case NODE_TANH: case NODE_SECH: case NODE_SINH: case NODE_COSH: case NODE_ATAN:
+    case NODE_ASINH: case NODE_ERF: case NODE_ERFC:
+        return 1 << GUARD_SIGMOID;
+    case NODE_TAN:
+        add_guard(w, node_apply(w->graph, NODE_COS, x->a, NODE_NONE), GUARD_DIVISOR, r->branch);
+        return 1 << GUARD_PULSE_PHASE;
+    case NODE_SIN: case NODE_COS:
+        return r->feeds_pulse ? 1 << GUARD_PULSE_PHASE : x->uses & USES_TIME ? 1 << GUARD_PHASE : 0;
+    default:
+        return 0;
+    }
+    // clang-format on
+}
+
+static void use_operand(struct request *operand, bool feeds_pulse, struct branch branch)
+{
+    const bool is_shared = operand->is_used && (operand->branch.condition != branch.condition ||
+                                                operand->branch.truth != branch.truth);
+    operand->branch = is_shared ? (struct branch){NODE_NONE, false} : branch;
+    operand->feeds_pulse |= feeds_pulse;
+    operand->is_used = true;
+}
+
+static void visit(struct walk *w, node_id n)
+{
+    const struct expr_node x = w->graph->node[n];
+    const node_id operand[] = {x.a, x.b, x.c};
+    struct request *r = &w->request[n];
+    pass_on_zeros(w, &x, r);
+    for (enum guard_kind kind = 0; kind < GUARD_KINDS; kind++)
+        if (r->kinds >> kind & 1)
+            add_guard(w, n, kind, r->branch);
+    r->feeds_pulse |= (r->kinds & MAY_PULSE) != 0;
+    if (x.a != NODE_NONE) {
+        const unsigned kinds = guard_operation(w, &x, r);
+        w->request[x.a].kinds |= kinds;
+    }
+    for (size_t k = 0; k < 3 && operand[k] != NODE_NONE; k++)
+        use_operand(&w->request[operand[k]], r->feeds_pulse,
+                    x.op == NODE_WHERE && k > 0 ? (struct branch){x.a, k == 1} : r->branch);
+}
+
+void guards_add(struct guards *list, struct expr_graph *g, const node_id *roots, size_t count)
+{
+    struct walk w = {g, list, mem_alloc(g->count, sizeof *w.request)};
+    for (size_t i = 0; i < count; i++)
+        use_operand(&w.request[roots[i]], false, (struct branch){NODE_NONE, false});
+    for (node_id n = (node_id)g->count; n-- > 0;)
+        if (w.request[n].is_used && node_varies(g, n))
+            visit(&w, n);
+    mem_free(w.request);
+}
+
+void guards_fini(struct guards *list)
+{
+    mem_free(list->node);
+    mem_free(list->kind);
+}
+
+bool guards_find_pole(const struct expr_graph *g, const node_id *roots, size_t count)
+{
+    bool *is_used = node_reachable(g, roots, count), has_pole = false;
+    for (size_t n = 0; n < g->count; n++) {
+        const struct expr_node *x = &g->node[n];
+        has_pole |= is_used[n] && x->op == NODE_DIV && node_varies(g, x->b) &&
+                    find_logistic(g, &g->node[x->b]) == NODE_NONE;
+    }
+    mem_free(is_used);
+    return has_pole;
+}
+
+/* A parameter counts as 1, and a factor that varies makes the argument nonlinear. */
+static double measure_factor(const struct expr_graph *g, node_id n)
+{
+    return node_varies(g, n) ? NAN : g->node[n].op == NODE_CONSTANT ? fabs(g->node[n].value) : 1;
+}
+
+void guards_find_angles(const struct expr_graph *g, const node_id *rates, size_t count,
+                        double *radian)
+{
+    bool *is_used = node_reachable(g, rates, count);
+    double *slope = mem_alloc(g->count, sizeof *slope); /* of the steepest argument by the node */
+    for (size_t i = 0; i < count; i++)
+        radian[i] = INFINITY;
+    for (size_t n = g->count; n-- > 0;) {
+        const struct expr_node *x = &g->node[n];
+        double by_a = 0, by_b = 0;
+        if (is_used[n] && (x->op == NODE_SIN || x->op == NODE_COS)) {
+            by_a = 1;
+        } else if (x->op == NODE_NEG || x->op == NODE_ADD || x->op == NODE_SUB) {
+            by_a = by_b = slope[n];
+        } else if (x->op == NODE_MUL) {
+            by_a = slope[n] * measure_factor(g, x->b);
+            by_b = slope[n] * measure_factor(g, x->a);
+        } else if (x->op == NODE_DIV) {
+            by_a = slope[n] / measure_factor(g, x->b);
+        } else if (x->op == NODE_STATE && x->index < count && slope[n] > 0) {
+            radian[x->index] = 1 / slope[n];
+        }
+        if (x->a != NODE_NONE)
+            slope[x->a] = find_greater(by_a, slope[x->a]);
+        if (x->b != NODE_NONE)
+            slope[x->b] = find_greater(by_b, slope[x->b]);
+    }
+    mem_free(slope);
+    mem_free(is_used);
+}

@@ -1,0 +1,47 @@
+#ifndef COMMON_SOLVER_RUNGE_KUTTA_GUARDS_H
+#define COMMON_SOLVER_RUNGE_KUTTA_GUARDS_H
+
+#include "common/expr/graph.h"
+
+/* No error estimate sees a pulse or a pole that lies between two stages. The argument of the
+ * function that causes it does change across the step, however. A *guard* limits the range that
+ * such an argument may cover in one step. */
+
+enum guard_kind {
+    GUARD_EXPONENT, /* exp, which is negligible far below 0 */
+    GUARD_SIGMOID,  /* functions that are flat far from 0 on both sides */
+    GUARD_LOGISTIC, /* the same, but twice as wide */
+    GUARD_DIVISOR,
+    GUARD_ROOT,        /* branch points, at which a solution may start */
+    GUARD_PHASE,       /* an oscillation in the time */
+    GUARD_PULSE_PHASE, /* an oscillation within the argument of another guard */
+    GUARD_KINDS,
+};
+
+/* The allowed range is `width`, plus a multiple of its distance from 0 if it lies on one side. */
+struct guard_rule {
+    double width, below, above;
+};
+
+extern const struct guard_rule guard_rules[GUARD_KINDS];
+
+/* Zeros are an empty list. */
+struct guards {
+    node_id *node;
+    enum guard_kind *kind;
+    size_t count;
+};
+
+/* Appends the guards that the roots need. It adds nodes to the graph. */
+void guards_add(struct guards *list, struct expr_graph *g, const node_id *roots, size_t count);
+void guards_fini(struct guards *list);
+
+/* Whether the roots divide by anything that may be 0. */
+bool guards_find_pole(const struct expr_graph *g, const node_id *roots, size_t count);
+
+/* Sets radian[i] for the `count` states whose rates are given: the change of state i that turns the
+ * argument of a sine or cosine by 1, or infinity if the state is no angle. */
+void guards_find_angles(const struct expr_graph *g, const node_id *rates, size_t count,
+                        double *radian);
+
+#endif

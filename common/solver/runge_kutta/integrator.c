@@ -1,0 +1,171 @@
+/* See integrator.h. */
+#include "common/solver/runge_kutta/integrator.h"
+
+#include "common/base/arena.h"
+#include "common/simd/lanes.h"
+#include <math.h>
+#include <string.h>
+
+#define YIELD_COST                                                                                 \
+    10000 /* in the unit of code_cost, summed over the steps: about a millisecond                  \
+           */
+
+/* An odd number of rows keeps equal rows of different arrays in different sets of the cache. */
+static double *take_rows(const struct rk_integrator *w, size_t *used, size_t count)
+{
+    double *rows = w->storage != NULL ? w->storage + *used : NULL;
+    *used += (count | 1) * w->rows.lanes;
+    return rows;
+}
+
+/* Returns how many numbers the rows need, and places them if w->storage exists. */
+static size_t place_rows(struct rk_integrator *w)
+{
+    const struct rk_program *p = w->program;
+    const size_t signals = p->observers->signal_count;
+    struct rk_rows *r = &w->rows;
+    size_t used = 0;
+    for (size_t s = 0; s < (p->interpolates ? STAGES_DENSE : STAGE_RESULT); s++)
+        r->rate[s] = take_rows(w, &used, p->results);
+    for (size_t i = 0; i < SOLUTIONS; i++) {
+        r->state[i] = take_rows(w, &used, p->states);
+        w->code_rows[i] = take_rows(w, &used, p->map.count);
+    }
+    double **const by_result[] = {&r->trial,       &r->low,   &r->high,
+                                  &r->local_error, &r->error, &r->integrand_floor};
+    for (size_t i = 0; i < sizeof by_result / sizeof *by_result; i++)
+        *by_result[i] = take_rows(w, &used, p->results);
+    for (size_t i = 0; i < SUBSTEPS; i++) {
+        r->average[i] = take_rows(w, &used, p->results);
+        r->polynomial[i] = take_rows(w, &used, signals * (p->order + 1));
+    }
+    r->range = take_rows(w, &used, 2 * p->guards.count);
+    r->signal_error = take_rows(w, &used, signals);
+    r->worst_error = take_rows(w, &used, signals);
+    return used;
+}
+
+static void allocate_scalars(struct rk_integrator *w)
+{
+    const struct rk_program *p = w->program;
+    const size_t count = p->start_count + p->results;
+    w->arguments = mem_alloc(p->states, sizeof *w->arguments);
+    w->argument_numbers = mem_alloc(2 * p->states, sizeof *w->argument_numbers);
+    w->value = mem_alloc(2 * count, sizeof *w->value);
+    w->error = w->value + count;
+    w->value_places = mem_alloc(2 * count, sizeof *w->value_places);
+    w->error_places = w->value_places + count;
+    for (size_t j = 0; j < 2 * count; j++)
+        w->value_places[j] = w->value + j;
+    for (struct rk_lane *l = w->lane; l < w->lane + w->rows.lanes; l++) {
+        l->stop = mem_alloc(p->stop_count + 1, sizeof *l->stop);
+        l->is_pending = mem_alloc(p->model->event_count + 1, sizeof *l->is_pending);
+    }
+}
+
+struct rk_integrator *rk_integrator_create(const struct rk_program *program,
+                                           const struct rk_choice *choice, enum isa isa,
+                                           size_t lanes)
+{
+    struct rk_integrator *w = mem_alloc_aligned(_Alignof(struct rk_integrator), sizeof *w);
+    isa = isa == ISA_AVX512 && lanes < 8 ? ISA_AVX2 : isa;
+    w->program = w->rows.program = program;
+    w->choice = choice;
+    w->kernel = rk_kernel_for(isa);
+    w->dense_kernel = rk_dense_kernel_for(isa);
+    w->run = code_find_runner(isa, lanes);
+    w->rows.lanes = lanes;
+    w->rows.extinct = mem_alloc(program->states, sizeof *w->rows.extinct);
+    w->storage = lanes_array(place_rows(w));
+    place_rows(w);
+    for (size_t i = 0; i < 2 * program->guards.count * lanes; i++)
+        w->rows.range[i] = i / lanes % 2 == 0 ? INFINITY : -INFINITY;
+    allocate_scalars(w);
+    w->observers = observers_create(program->observers, isa, lanes);
+    w->output_check = output_check_create(program->observers->model);
+    segment_finder_init(&w->finder, &program->switches);
+    return w;
+}
+
+void rk_integrator_destroy(struct rk_integrator *w)
+{
+    if (w == NULL)
+        return;
+    for (size_t k = 0; k < w->rows.lanes; k++) {
+        mem_free(w->lane[k].stop);
+        mem_free(w->lane[k].is_pending);
+    }
+    segment_finder_fini(&w->finder);
+    output_check_destroy(w->output_check);
+    observers_destroy(w->observers);
+    void *const arrays[] = {w->storage, w->rows.extinct, w->arguments,   w->argument_numbers,
+                            w->value,   w->value_places, w->is_deferred, w};
+    for (size_t i = 0; i < sizeof arrays / sizeof *arrays; i++)
+        mem_free(arrays[i]);
+}
+
+static void stop_checking(struct rk_rows *r, size_t k)
+{
+    for (size_t place = k; place < r->program->states * r->lanes; place += r->lanes)
+        r->state[COARSE][place] = r->state[FINE][place];
+    r->checked &= ~rk_lane_bit(k);
+}
+
+static void advance_lanes(struct rk_integrator *w)
+{
+    rk_step_take(w);
+    uint32_t advanced = w->rows.accepted;
+    FOR_EACH (k, advanced & w->rows.diverged)
+        advanced &= rk_attempt_survive_divergence(w, k) ? UINT32_MAX : ~rk_lane_bit(k);
+    FOR_EACH (k, advanced)
+        if (w->lane[k].time == w->lane[k].segment.end)
+            rk_jump_cross(w, k);
+    const uint32_t complete = rk_step_show(w, advanced & w->rows.shown);
+    FOR_EACH (k, w->unreliable & w->rows.checked)
+        stop_checking(&w->rows, k);
+    FOR_EACH (k, advanced) {
+        const struct rk_lane *l = &w->lane[k];
+        const bool has_arrived = l->time == l->horizon && l->pending_count == 0;
+        if (l->obstacle == RK_NO_OBSTACLE && (has_arrived || (complete & rk_lane_bit(k)) != 0))
+            rk_attempt_finish(w, k);
+    }
+}
+
+int rk_integrator_solve(struct rk_integrator *w, struct point_table *points,
+                        const struct progress *progress)
+{
+    const size_t interval = 1 + (size_t)(YIELD_COST / code_cost(w->program->code));
+    w->points = points;
+    w->is_deferred = mem_resize(w->is_deferred, points->count + 1, sizeof *w->is_deferred);
+    memset(w->is_deferred, 0, points->count * sizeof *w->is_deferred);
+    w->next_point = w->solved_points = w->deferred_points = 0;
+    w->total_steps = 0;
+    observers_begin(w->observers, points);
+    for (size_t k = 0; k < w->rows.lanes; k++)
+        rk_attempt_take_point(w, k);
+    for (size_t round = 1;; round++) {
+        FOR_EACH (k, w->live)
+            while (w->lane[k].obstacle != RK_NO_OBSTACLE)
+                rk_attempt_abandon(w, k);
+        if (w->live == 0)
+            return 0;
+        advance_lanes(w);
+        if (round % interval != 0)
+            continue;
+        cancel_poll();
+        if (progress->yield != NULL &&
+            progress->yield(progress->arg, progress->done + w->solved_points) != 0)
+            return -1;
+    }
+}
+
+void rk_integrator_evaluate(struct rk_integrator *w, size_t k, const struct evaluator *e,
+                            double time, const double *state, const double *error)
+{
+    struct evaluator_inputs in = point_table_inputs(w->points, w->lane[k].point);
+    for (size_t i = 0; state != NULL && i < w->program->states; i++)
+        w->arguments[i] = (struct variable_values){state + i, error != NULL ? error + i : NULL, 1};
+    in.time.value = &time;
+    in.state = w->arguments;
+    evaluator_run(e, &in, 1, w->value_places, w->error_places);
+}

@@ -1,0 +1,127 @@
+/* One step of all lanes; see integrator.h and kernel.h. Work that only some lanes need is done for
+ * all of them, but is used only by those, so that no result depends on the batch. */
+#include "common/solver/runge_kutta/integrator.h"
+
+#include <math.h>
+#include <string.h>
+
+struct substep {
+    size_t number, solution;
+    const double *start, *length; /* rows */
+};
+
+static void run_stages(struct rk_integrator *w, const struct substep *s, size_t first, size_t end)
+{
+    const struct rk_program *p = w->program;
+    const struct rk_rows *r = &w->rows;
+    double *rows = w->code_rows[s->solution], *time = rows + p->states * r->lanes;
+    double *range = s->solution == COARSE && first == 0 ? r->range : NULL;
+    for (size_t stage = first; stage < end; stage++) {
+        const bool is_weighted = stage == 0 || stage >= STAGE_FIRST_WEIGHTED;
+        if (stage == 0)
+            memcpy(rows, r->state[s->solution], p->states * r->lanes * sizeof *rows);
+        else
+            w->kernel->combine(r, &tableau_stages[stage], s->length, r->state[s->solution], rows);
+        for (size_t k = 0; k < r->lanes; k++)
+            time[k] = s->start[k] + tableau_nodes[stage] * s->length[k];
+        w->run(p->code, is_weighted && r->tracked != 0 ? PART_INTEGRANDS : PART_RATES, rows,
+               r->rate[stage], range);
+    }
+}
+
+static void interpolate(struct rk_integrator *w, const struct substep *s)
+{
+    if (w->program->interpolates)
+        run_stages(w, s, STAGE_RESULT, STAGES_DENSE);
+    w->dense_kernel->interpolate(&w->rows, s->number, s->length, w->rows.state[s->solution]);
+}
+
+/* A rejected step has the length 0 here. */
+static void take_half_step(struct rk_integrator *w, size_t number, const double *start,
+                           const double *end)
+{
+    struct rk_rows *r = &w->rows;
+    _Alignas(64) rk_row length;
+    const struct substep half = {number, FINE, start, length};
+    for (size_t k = 0; k < r->lanes; k++)
+        length[k] = (r->checked & rk_lane_bit(k)) != 0 ? end[k] - start[k] : 0;
+    run_stages(w, &half, 0, STAGE_ERROR);
+    w->kernel->average_integrands(r, number);
+    if ((r->shown & r->checked) != 0)
+        interpolate(w, &half);
+    w->kernel->combine(r, &tableau_stages[STAGE_RESULT], length, r->state[FINE], r->state[FINE]);
+}
+
+void rk_step_take(struct rk_integrator *w)
+{
+    struct rk_rows *r = &w->rows;
+    const struct substep whole = {WHOLE_STEP, COARSE, r->start, r->length};
+    uint32_t examined = 0;
+    r->accepted = r->shown = 0;
+    FOR_EACH (k, w->live)
+        examined |= rk_control_plan_step(w, k) ? rk_lane_bit(k) : 0;
+    run_stages(w, &whole, 0, STAGE_RESULT);
+    w->kernel->average_integrands(r, WHOLE_STEP);
+    w->kernel->measure_errors(r);
+    if (examined != 0)
+        w->kernel->measure_stiffness(r);
+    FOR_EACH (k, w->live) {
+        if (rk_control_judge_step(w, k, (examined & rk_lane_bit(k)) != 0))
+            r->accepted |= rk_lane_bit(k);
+        else
+            r->middle[k] = r->end[k] = r->start[k];
+        w->lane[k].time = r->end[k];
+        w->total_steps++;
+    }
+    r->shown &= r->accepted;
+    if ((w->program->interpolates ? r->shown : r->shown & ~r->checked) != 0)
+        interpolate(w, &whole);
+    if ((r->accepted & r->checked) != 0) {
+        take_half_step(w, FIRST_HALF, r->start, r->middle);
+        take_half_step(w, SECOND_HALF, r->middle, r->end);
+    }
+    w->kernel->commit(r);
+}
+
+static uint32_t show_substep(struct rk_integrator *w, size_t number, uint32_t lanes)
+{
+    const struct rk_rows *r = &w->rows;
+    _Alignas(64) rk_row end_error = {0};
+    struct dense_step step = {.active = lanes,
+                              .unreliable = w->unreliable & lanes,
+                              .order = (int)w->program->order,
+                              .start = number == SECOND_HALF ? r->middle : r->start,
+                              .end = number == FIRST_HALF ? r->middle : r->end,
+                              .coefficient = r->polynomial[number],
+                              .error = r->signal_error,
+                              .end_error = number != FIRST_HALF ? end_error : NULL};
+    if (lanes == 0)
+        return 0;
+    FOR_EACH (k, lanes) {
+        end_error[k] = w->lane[k].start_error;
+        step.at_start |= r->end[k] == w->lane[k].initial_time ? rk_lane_bit(k) : 0;
+    }
+    const uint32_t complete = observers_step(w->observers, &step);
+    FOR_EACH (k, number != FIRST_HALF ? lanes : 0)
+        if (w->lane[k].pending_count > 0)
+            rk_jump_fire(w, k, &step);
+    return complete;
+}
+
+uint32_t rk_step_show(struct rk_integrator *w, uint32_t lanes)
+{
+    struct rk_rows *r = &w->rows;
+    uint32_t halved = 0;
+    r->shown = lanes;
+    if (lanes == 0)
+        return 0;
+    w->dense_kernel->estimate_errors(r);
+    FOR_EACH (k, lanes & w->unreliable)
+        for (size_t j = 0; j < w->program->observers->signal_count; j++)
+            r->signal_error[j * r->lanes + k] = INFINITY;
+    FOR_EACH (k, lanes & r->checked)
+        halved |= r->middle[k] != r->start[k] ? rk_lane_bit(k) : 0;
+    show_substep(w, FIRST_HALF, halved);
+    const uint32_t complete = show_substep(w, SECOND_HALF, lanes & r->checked);
+    return complete | show_substep(w, WHOLE_STEP, lanes & ~r->checked);
+}

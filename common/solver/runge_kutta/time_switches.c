@@ -1,0 +1,143 @@
+/* See time_switches.h. */
+#include "common/solver/runge_kutta/time_switches.h"
+
+#include "common/base/buf.h"
+#include <string.h>
+
+/* Returns the first discrete variable of the new switch. */
+static node_id add_switch(struct time_switches *s, struct expr_graph *g, enum switch_kind kind,
+                          node_id argument)
+{
+    s->list = mem_resize(s->list, s->count + 1, sizeof *s->list);
+    s->list[s->count++] = (struct time_switch){kind, argument, s->variable_count, NULL};
+    return node_variable(g, NODE_STATE, s->first_state + s->variable_count++);
+}
+
+static node_id replace_table(struct time_switches *s, struct model *m, const struct expr_node *x)
+{
+    struct expr_graph *g = &m->graph;
+    const struct model_table *table = &m->table[x->index];
+    const node_id offset = node_sub(g, x->a, add_switch(s, g, SWITCH_TABLE, x->a));
+    node_id sum = node_constant(g, 0);
+    s->list[s->count - 1].table = table;
+    for (size_t k = table->terms; k-- > x->order;) {
+        node_id term = node_variable(g, NODE_STATE, s->first_state + s->variable_count + k);
+        for (size_t j = 0; j < x->order; j++)
+            term = node_mul(g, term, node_constant(g, (double)(k - j)));
+        sum = node_add(g, node_mul(g, sum, offset), term);
+    }
+    s->variable_count += table->terms;
+    return sum;
+}
+
+static node_id make_step(struct time_switches *s, struct expr_graph *g, node_id a)
+{
+    return node_apply(g, NODE_STEP, add_switch(s, g, SWITCH_SIGN, a), NODE_NONE);
+}
+
+static node_id replace_switch(struct time_switches *s, struct expr_graph *g, enum node_op op,
+                              node_id a, node_id b)
+{
+    switch (op) {
+    case NODE_SIGN:
+        return add_switch(s, g, SWITCH_SIGN, a);
+    case NODE_STEP:
+        return make_step(s, g, a);
+    case NODE_ABS:
+        return node_mul(g, add_switch(s, g, SWITCH_SIGN, a), a);
+    case NODE_MAX:
+        return node_where(g, make_step(s, g, node_sub(g, a, b)), a, b);
+    case NODE_MIN:
+        return node_where(g, make_step(s, g, node_sub(g, a, b)), b, a);
+    case NODE_FLOOR:
+        return add_switch(s, g, SWITCH_FLOOR, a);
+    case NODE_CEIL:
+        return node_neg(g, add_switch(s, g, SWITCH_FLOOR, node_neg(g, a)));
+    case NODE_ROUND:
+        return add_switch(s, g, SWITCH_FLOOR, node_add(g, a, node_constant(g, 0.5)));
+    case NODE_MOD:
+        return node_sub(g, a, node_mul(g, b, add_switch(s, g, SWITCH_FLOOR, node_div(g, a, b))));
+    default:
+        return node_apply(g, op, a, b);
+    }
+}
+
+static bool uses_time(const struct expr_graph *g, node_id n)
+{
+    return n != NODE_NONE && (g->node[n].uses & USES_TIME) != 0;
+}
+
+/* x has the replaced operands. A switch of discrete variables alone is constant, and stays. */
+static node_id replace_node(struct time_switches *s, struct model *m, const struct expr_node *x)
+{
+    struct expr_graph *g = &m->graph;
+    if (x->op == NODE_WHERE)
+        return node_where(g, x->a, x->b, x->c);
+    if (x->op == NODE_TABLE)
+        return replace_table(s, m, x);
+    if ((x->uses & USES_STATE) == 0 && (uses_time(g, x->a) || uses_time(g, x->b)))
+        return replace_switch(s, g, x->op, x->a, x->b);
+    return node_apply(g, x->op, x->a, x->b);
+}
+
+static void replace_roots(struct time_switches *s, struct model *m, node_id *roots, size_t count)
+{
+    const node_id end = (node_id)m->graph.count;
+    node_id *storage = mem_alloc((size_t)end + 1, sizeof *storage), *image = storage + 1;
+    bool *is_used = node_reachable(&m->graph, roots, count);
+    image[NODE_NONE] = NODE_NONE;
+    for (node_id n = 0; n < end; n++) {
+        struct expr_node x = m->graph.node[n];
+        x.a = image[x.a];
+        x.b = image[x.b];
+        x.c = image[x.c];
+        const bool stays = !is_used[n] || !uses_time(&m->graph, n) || x.op == NODE_TIME;
+        image[n] = stays ? n : replace_node(s, m, &x);
+    }
+    for (size_t i = 0; i < count; i++)
+        roots[i] = image[roots[i]];
+    mem_free(is_used);
+    mem_free(storage);
+}
+
+static void compile_arguments(struct time_switches *s, struct model *m)
+{
+    struct expr_graph *g = &m->graph;
+    const node_id time = node_variable(g, NODE_TIME, 0), one = node_constant(g, 1);
+    node_id *argument = mem_alloc(3 * s->count, sizeof *argument);
+    node_id *slope = argument + s->count, *curvature = slope + s->count;
+    bool is_linear = true;
+    for (size_t j = 0; j < s->count; j++)
+        argument[j] = s->list[j].argument;
+    node_differentiate(g, argument, s->count, &time, &one, 1, slope);
+    node_differentiate(g, slope, s->count, &time, &one, 1, curvature);
+    for (size_t j = 0; j < s->count; j++)
+        is_linear &= !uses_time(g, slope[j]);
+    s->arguments = evaluator_create(m, argument, 2 * s->count);
+    s->curvatures = is_linear ? NULL : evaluator_create(m, curvature, s->count);
+    mem_free(argument);
+}
+
+void time_switches_init(struct time_switches *s, struct model *m, size_t first_state,
+                        node_id *roots, size_t count)
+{
+    node_id *all = mem_alloc(count + m->event_count, sizeof *all), *condition = all + count;
+    *s = (struct time_switches){.first_state = first_state};
+    memcpy(all, roots, count * sizeof *all);
+    for (size_t e = 0; e < m->event_count; e++)
+        condition[e] = m->event[e].condition;
+    replace_roots(s, m, all, count + m->event_count);
+    memcpy(roots, all, count * sizeof *all);
+    for (size_t e = 0; e < m->event_count; e++)
+        add_switch(s, &m->graph, SWITCH_SIGN, condition[e]);
+    if (s->count > 0)
+        compile_arguments(s, m);
+    mem_free(all);
+}
+
+void time_switches_fini(struct time_switches *s)
+{
+    evaluator_destroy(s->arguments);
+    evaluator_destroy(s->curvatures);
+    mem_free(s->list);
+}

@@ -1,0 +1,39 @@
+#ifndef COMMON_SOLVER_RUNGE_KUTTA_TIME_SWITCHES_H
+#define COMMON_SOLVER_RUNGE_KUTTA_TIME_SWITCHES_H
+
+#include "common/model/evaluator.h"
+
+/* Discontinuities whose times do not depend on the states: jumps and kinks of functions of t, the
+ * breakpoints of tables, and timed events. Between them, each is described by *discrete variables*,
+ * such as a sign or the coefficients of a table's piece. With those held constant, an expression is
+ * smooth, also beyond the next discontinuity. segment.h finds their values. Immutable. */
+
+struct time_switch {
+    enum switch_kind { SWITCH_SIGN, SWITCH_FLOOR, SWITCH_TABLE } kind;
+    node_id argument; /* of the time and of earlier discrete variables */
+    size_t variable;  /* a table has several: the origin of its piece, and the coefficients */
+    const struct model_table *table;
+};
+
+struct time_switches {
+    struct time_switch *list; /* the last ones are the signs of the events' conditions */
+    size_t count, variable_count;
+    size_t first_state;           /* discrete variable j is NODE_STATE number first_state + j */
+    struct evaluator *arguments;  /* of all switches, and then their derivatives by the time */
+    struct evaluator *curvatures; /* their second derivatives; NULL if all are 0 */
+};
+
+/* Whether an operation has a jump or a kink. */
+static inline bool time_switches_handle(enum node_op op)
+{
+    return node_op_jumps(op) || op == NODE_ABS || op == NODE_MIN || op == NODE_MAX ||
+           op == NODE_TABLE;
+}
+
+/* Replaces the roots by nodes of discrete variables. They must not contain atan2 of the time.
+ * Borrows the model, and adds nodes to its graph. */
+void time_switches_init(struct time_switches *s, struct model *m, size_t first_state,
+                        node_id *roots, size_t count);
+void time_switches_fini(struct time_switches *s);
+
+#endif

@@ -1,0 +1,86 @@
+/* Butcher's order conditions, for every rooted tree of up to eight vertices. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "common/solver/runge_kutta/tableau.h"
+#include <math.h>
+
+enum { ORDER = 8, TREES = 200 };
+
+struct tree {
+    int order;
+    size_t last_child;
+    double density, weight[STAGES_DENSE];
+};
+
+static double weigh(const struct stage_sum *s, const struct tree *t, double offset)
+{
+    double sum = 0;
+    for (size_t j = 0; j < s->count; j++)
+        sum += s->weight[j] * (t->weight[s->stage[j]] - offset);
+    return sum;
+}
+
+/* Each tree is a smaller one with one more child, which comes no earlier than its others. */
+static void list_trees(struct tree *tree)
+{
+    size_t count = 1;
+    tree[0] = (struct tree){.order = 1, .density = 1};
+    for (size_t s = 0; s < STAGES_DENSE; s++)
+        tree[0].weight[s] = 1;
+    for (int order = 2; order <= ORDER; order++)
+        for (size_t a = 0; a < count; a++)
+            for (size_t b = tree[a].last_child; b < count; b++) {
+                if (tree[a].order + tree[b].order != order)
+                    continue;
+                const double density = tree[a].density / tree[a].order * tree[b].density * order;
+                tree[count] = (struct tree){order, b, .density = density};
+                for (size_t s = 0; s < STAGES_DENSE; s++)
+                    tree[count].weight[s] =
+                        tree[a].weight[s] * weigh(&tableau_stages[s], &tree[b], 0);
+                count++;
+            }
+    assert_int_equal(count, TREES);
+}
+
+static double interpolate(const struct tree *t, double s)
+{
+    double q = 0;
+    for (size_t k = INTERPOLANT_SUMS; k-- > 0;)
+        q = q * (s - 0.5) + weigh(&tableau_interpolant[k], t, t->weight[0]);
+    return s * s * (3 - 2 * s) * weigh(&tableau_stages[STAGE_RESULT], t, 0) +
+           s * (1 - s) * ((1 - s) * t->weight[0] - s * t->weight[STAGE_RESULT] + s * (1 - s) * q);
+}
+
+static void assert_near(double a, double b)
+{
+    if (!(fabs(a - b) < 2e-12))
+        fail_msg("%.17g instead of %.17g", a, b);
+}
+
+static void test_order_conditions(void **state)
+{
+    static struct tree tree[TREES];
+    (void)state;
+    list_trees(tree);
+    for (size_t s = 0; s < STAGES_DENSE; s++)
+        assert_near(weigh(&tableau_stages[s], &tree[0], 0), tableau_nodes[s]);
+    for (const struct tree *t = tree; t < tree + TREES; t++) {
+        assert_near(weigh(&tableau_stages[STAGE_RESULT], t, 0), 1 / t->density);
+        if (t->order == ORDER)
+            continue;
+        assert_near(weigh(&tableau_error, t, 0), 0);
+        for (int k = 0; k <= 8; k++)
+            assert_near(interpolate(t, k / 8.0), pow(k / 8.0, t->order) / t->density);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_order_conditions)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
