@@ -258,7 +258,9 @@ class Files(Models):
 
     def test_faults_outside_the_equations_are_ignored(self):
         text, place = ENZYME.read_text(), "<listOfCompartments>"
-        unit = '<unitDefinition id="u"><listOfUnits><unit kind="foot"/></listOfUnits></unitDefinition>'
+        unit = (
+            '<unitDefinition id="u"><listOfUnits><unit kind="foot"/></listOfUnits></unitDefinition>'
+        )
         for old, new in [
             (place, "<notes><p>A decay.</p></notes>" + place),
             (place, "<annotation><a/><a/></annotation><notes>text</notes><notes/>" + place),

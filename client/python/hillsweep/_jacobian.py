@@ -7,6 +7,7 @@ import json
 import re
 
 import numpy as np
+from numpy.typing import NDArray
 
 from hillsweep import _core
 from hillsweep._convert import is_array, to_text
@@ -43,13 +44,14 @@ def to_names(wrt: object, parameters: tuple[str, ...], source: Source) -> list[s
     return names
 
 
-@functools.lru_cache(maxsize=4)
+@functools.lru_cache(maxsize=16)
 def _prepare(source: Source, outputs: tuple[str, ...], later_times: bytes) -> _core.Plan:
     """The plan of a job with other outputs and times. Cached, because a fit repeats the call."""
     job = parse_job(source.text)
     if re.search(r"\bt\s*\[", json.dumps([job.get(key) for key in ("let", "start", "events")])):
         text = (
-            "derivatives are not available if an output time t[k] appears in let, start or events"
+            "derivatives are not available if an output time t[k] appears in let, start or "
+            "events; nor are definitions"
         )
         raise job_error("wrt", text, "write that time as a number")
     t = job.get("t", 0)
@@ -67,6 +69,23 @@ def _prepare(source: Source, outputs: tuple[str, ...], later_times: bytes) -> _c
         raise job_error("wrt", text, "name a parameter, or a real constant in let") from None
 
 
+def solve_series(
+    source: Source, at: tuple[float, ...], span: tuple[float, float], t: Floats, outputs: list[str]
+) -> tuple[Floats, NDArray[np.float32], str | None]:
+    """The values and errors of series, of shape (outputs, times), and why they failed, if so."""
+    skipped = int(t[0] != span[0])  # a series begins at the initial time, and has at least two
+    later = t[1 - skipped :] if skipped or t.size > 1 else np.array([span[1]])
+    values = np.empty((len(outputs), later.size + 1))
+    errors = np.empty(values.shape, np.float32)
+    reason = None
+    for k in range(0, len(outputs), _OUTPUTS_MAX):
+        batch = slice(k, k + _OUTPUTS_MAX)
+        plan = _prepare(source, tuple(outputs[batch]), later.tobytes())
+        reason = plan.point_series(at, values[batch], errors[batch])[1] or reason
+    wanted = slice(skipped, skipped + t.size)
+    return values[:, wanted], errors[:, wanted], reason
+
+
 def solve_derivatives(
     source: Source, core: _core.Plan, at: tuple[float, ...], t: Floats, wrt: list[str]
 ) -> tuple[Floats, str | None]:
@@ -77,15 +96,6 @@ def solve_derivatives(
         raise job_error(
             "wrt", "derivatives are available only for a job that is given as equations", hint
         )
-    first, last = core.span(at)
-    skipped = int(t[0] != first)  # a series begins at the initial time, and has at least two
-    later = t[1 - skipped :] if skipped or t.size > 1 else np.array([last])
-    outputs = tuple(f"diff({state}, {name})" for state in states for name in wrt)
-    values = np.empty((len(outputs), later.size + 1))
-    reason = None
-    for k in range(0, len(outputs), _OUTPUTS_MAX):
-        batch = slice(k, k + _OUTPUTS_MAX)
-        plan = _prepare(source, outputs[batch], later.tobytes())
-        reason = plan.point_series(at, values[batch], None)[1] or reason
-    series = values.reshape(len(states), len(wrt), later.size + 1)
-    return series[..., skipped : skipped + t.size].swapaxes(1, 2), reason
+    outputs = [f"diff({state}, {name})" for state in states for name in wrt]
+    values, _, reason = solve_series(source, at, core.span(at), t, outputs)
+    return values.reshape(len(states), len(wrt), t.size).swapaxes(1, 2), reason

@@ -354,6 +354,8 @@ def steady(d):
         keys["conserved"] = [d.of_state(1)]
     d.job["steady"] = keys
     d.add_output(d.choice(["mu", "stable", "cycle", "returns", "abs(multiplier[0])"]))
+    if "section" not in keys:
+        d.add_output("im(eigenvalue[-1])")
 
 
 @feature(0.1)

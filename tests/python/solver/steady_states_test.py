@@ -97,6 +97,25 @@ class Laws(SearchCase):
         start, true = {f"p{i}": 1 / 32 for i in range(32)}, null_space(rates)[:, 0]
         self.assert_equilibrium(equations, start, "p0(0)", true[0] / true.sum())
 
+    def test_random_reversible_networks(self):
+        """Detailed balance makes the equilibrium unique for given totals."""
+        for random in map(np.random.default_rng, range(12)):
+            n = random.integers(4, 10)
+            weight, rates = random.uniform(0.3, 3, n), n * ["0"]
+            for _ in range(random.integers(2, n + 2)):
+                a, b, c = random.integers(0, n, 3)
+                speed = random.choice(["k", "1.7", "(k + V)", f"k/(1 + x{a})"])
+                v = f"{speed}*({weight[a] * weight[b]}*x{a}*x{b} - {weight[c]}*x{c})"
+                for sign, i in ("-", a), ("-", b), ("+", c):
+                    rates[i] += f" {sign} {v}"
+            volumes = random.choice(["1", "V", "0.37", "(1 + V)", "pi"], n)
+            job = {"equations": [f"x{i}' = ({rates[i]})/{volumes[i]}" for i in range(n)]}
+            job |= {"start": {f"x{i}": 1 for i in range(n)}, "grid": {"k": [2], "V": [0.1, 3]}}
+            job["output"] = " + ".join(f"x{i}(end)^2" for i in range(n))
+            with self.subTest(**job):
+                true = solve(job, t=1e5)["F"]
+                self.assert_covered(solve(job, steady={"after": 100}), "F", true, slack=1e-8)
+
     def test_a_hidden_leak_is_no_law(self):
         for leak in "1e-20*n", "(n > 5)", "max(n - 5, 0)/n":
             equations = [f"A' = B - A - {leak}*A", "B' = A - B"]
@@ -184,11 +203,11 @@ class Branches(SearchCase):
     def test_a_whole_s_curve(self):
         job = {"equations": "x' = r*x*(1 - x/10) - x^2/(1 + x^2)", "let": {"r": 5}, "steady": True}
         job |= {"find": {"r": 0.4}, "such_that": "x(0) = A", "output": ["r", "mu"]}
-        A = np.linspace(0.2, 8.5, 84)
-        r = A / (1 + A**2) / (1 - A / 10)
-        mu = r * (1 - A / 5) - 2 * A / (1 + A**2) ** 2
+        a = np.linspace(0.2, 8.5, 84)
+        r = a / (1 + a**2) / (1 - a / 10)
+        mu = r * (1 - a / 5) - 2 * a / (1 + a**2) ** 2
         for keys in {"start": {"x": "A"}}, {"start": {"x": "r/2"}, "carry": "A"}:
-            chart = solve(job, A=A, **keys)
+            chart = solve(job, A=a, **keys)
             self.assert_covered(chart, "r", r)
             self.assert_covered(chart, "mu", mu)
 
@@ -199,20 +218,20 @@ class Branches(SearchCase):
 
     def test_the_period_of_a_drive_is_unknown(self):
         job = {"equations": "x' = cos(w*t) - x", "start": {"x": 0.5}, "find": {"w": 1}}
-        A = np.array([0.4, 0.6, 0.8])
-        chart = solve(job, steady={"section": "period"}, such_that="max(x) = A", A=A, output="w")
-        self.assert_covered(chart, "w", np.sqrt(A**-2 - 1))
+        a = np.array([0.4, 0.6, 0.8])
+        chart = solve(job, steady={"section": "period"}, such_that="max(x) = A", A=a, output="w")
+        self.assert_covered(chart, "w", np.sqrt(a**-2 - 1))
 
     def test_a_fold_of_limit_cycles(self):
         job = {"equations": ["x' = g*x - y", "y' = g*y + x"], "start": {"x": "A", "y": 0}}
         job |= {"let": {"g": "(p + 2*s - s^2)/10", "s": "x^2 + y^2"}, "find": {"p": -0.8}}
         job |= {"steady": {"section": "y > 0", "cycle": 6}, "output": ["p", "mu"]}
-        A = np.array([0.6, 0.9, 1, 1.2])
+        a = np.array([0.6, 0.9, 1, 1.2])
         for condition in "x(0) = A", "max(y) = A", "max(x) = A", "mean(s) = A^2":
             with self.subTest(condition):
-                chart = solve(job, such_that=condition, A=A)
-                self.assert_covered(chart, "p", A**4 - 2 * A**2)
-                self.assert_covered(chart, "mu", 0.4 * A**2 * (1 - A**2))
+                chart = solve(job, such_that=condition, A=a)
+                self.assert_covered(chart, "p", a**4 - 2 * a**2)
+                self.assert_covered(chart, "mu", 0.4 * a**2 * (1 - a**2))
 
     def test_a_conserved_total_is_unknown(self):
         job = {"equations": ["A' = B - k*A^2", "B' = k*A^2 - B"], "start": {"A": "n", "B": 0}}

@@ -224,7 +224,7 @@ static bool eliminate(struct elimination *e, const node_id *weight, size_t first
 
 static void find_null_space(struct elimination *e)
 {
-    node_id weight[STATES];
+    node_id weight[STATES] = {0};
     double size;
     for (size_t r = 0; r < e->row_count; r++)
         for (size_t i = 0; i < e->state_count; i++)
@@ -242,7 +242,7 @@ static void find_null_space(struct elimination *e)
 
 static void reduce_to_echelon_form(struct elimination *e)
 {
-    node_id weight[STATES];
+    node_id weight[STATES] = {0};
     for (size_t k = 0, done = 0; k < 2 * e->state_count; k++) {
         const size_t state = k % e->state_count;
         if (((e->leading >> state & 1) != 0) != (k < e->state_count))

@@ -1,0 +1,87 @@
+"""The definitions of `let` along a curve. There may be thousands, so each is solved on demand."""
+
+from __future__ import annotations
+
+import dataclasses
+from collections.abc import Callable
+from typing import Any
+
+import numpy as np
+from numpy.typing import NDArray
+
+from hillsweep._core import JobError
+from hillsweep._curve import Curve, Floats
+from hillsweep._errors import job_error
+from hillsweep._jacobian import list_aliases, list_definitions, solve_series
+from hillsweep._job_text import parse_job
+from hillsweep._source import Source
+
+
+class _OnDemand(dict[str, Any]):
+    """The arrays of a curve's variables. Any other name is computed when it is first used."""
+
+    def __init__(self, variables: dict[str, Any], compute: Callable[[str], Any]) -> None:
+        super().__init__(variables)
+        self._known = variables
+        self._compute = compute
+
+    def __missing__(self, name: str) -> Any:
+        try:
+            return self._known[name]
+        except KeyError:
+            pass
+        return self._known.setdefault(name, self._compute(name))
+
+
+@dataclasses.dataclass
+class Definitions:
+    """Solves the definitions at the point and the times of one curve."""
+
+    source: Source
+    at: tuple[float, ...]
+    span: tuple[float, float]  # of the job
+    times: Floats  # in the order of integration
+    index: NDArray[np.intp] | None  # of the curve's own times among them
+    wrt: list[str] | None
+    warn: Callable[..., None]  # as warn_of_points
+
+    def attach(self, curve: Curve) -> None:
+        curve._values = _OnDemand(curve._values, self.solve_values)
+        curve.errors = _OnDemand(curve.errors, self.solve_errors)
+        if self.wrt:
+            curve.jacobian = _OnDemand(curve.jacobian, self.solve_jacobian)
+
+    def solve_values(self, name: str) -> Any:
+        return self._solve([self._write_series(name)])[0][0]
+
+    def solve_errors(self, name: str) -> Any:
+        return self._solve([self._write_series(name)])[1][0]
+
+    def solve_jacobian(self, name: str) -> Any:
+        series = self._write_series(name)
+        return self._solve([f"diff({series}, {x})" for x in self.wrt or ()])[0].T
+
+    def _write_series(self, name: str) -> str:
+        own_name = list_aliases(self.source).get(name, name)
+        if own_name not in list_definitions(self.source):
+            raise KeyError(name)
+        if '"find"' in self.source.text and "find" in parse_job(self.source.text):
+            text = 'the curve of a job with "find" has only its variables'
+            raise job_error(name, text, "make this definition an output, and call the plan")
+        return f"{own_name} + 0*t"  # also a constant becomes a series
+
+    def _solve(self, outputs: list[str]) -> tuple[Any, Any]:
+        """The values and errors of real or complex series."""
+        try:
+            return self._solve_real(outputs)
+        except JobError as error:
+            if not error.text.startswith("this output is complex"):
+                raise
+        values, errors = self._solve_real([f"{f}({x})" for x in outputs for f in ("re", "im")])
+        return values[::2] + 1j * values[1::2], np.hypot(errors[::2], errors[1::2])
+
+    def _solve_real(self, outputs: list[str]) -> tuple[Any, Any]:
+        values, errors, reason = solve_series(self.source, self.at, self.span, self.times, outputs)
+        self.warn(reason, [errors], lambda _: self.source.find_causes(b""))
+        order = slice(None) if self.index is None else self.index
+        return values[:, order], errors[:, order]
