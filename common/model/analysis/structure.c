@@ -6,6 +6,9 @@
 #include "common/model/analysis/fingerprint.h"
 #include <string.h>
 
+/* The search for a linear part takes cubic time. Larger systems have no Floquet outputs anyway. */
+enum { SEARCHED_STATES_MAX = 256 };
+
 /* Whether the right-hand sides of the states outside the background are affine in those states. */
 static bool is_rest_linear(struct model *m, const bool *is_background)
 {
@@ -68,8 +71,10 @@ static void find_background(struct model *m, bool *is_background)
     const size_t n = m->state_count;
     if (is_rest_linear(m, is_background))
         return;
-    bool *depends = find_closure(m), *smaller = mem_alloc(n, sizeof *smaller);
     memset(is_background, true, n);
+    if (n > SEARCHED_STATES_MAX && !m->state[SEARCHED_STATES_MAX].is_auxiliary)
+        return;
+    bool *depends = find_closure(m), *smaller = mem_alloc(n, sizeof *smaller);
     for (size_t most = 1; most > 0;) {
         size_t best = 0;
         most = 0;

@@ -489,6 +489,31 @@ static bool *find_needed_states(struct variational *v, node_id g)
     return is_needed;
 }
 
+/* Gives the rates forms that can be differentiated. Each rewrite of a switch takes a pass over the
+ * graph, so only the rates that may have one get them. */
+static void rewrite_rates(struct variational *v, const size_t *state, size_t count)
+{
+    struct expr_graph *g = &v->model->graph;
+    node_id *rate = mem_alloc(count + 1, sizeof *rate);
+    bool *storage = mem_alloc(g->count + 1, sizeof *storage), *may_switch = storage + 1;
+    for (size_t n = 0; n < g->count; n++) {
+        const struct expr_node *x = &g->node[n];
+        may_switch[n] = may_switch[x->a] || may_switch[x->b] || node_op_jumps(x->op) ||
+                        x->op == NODE_WHERE || (x->op >= NODE_SQRT && x->op <= NODE_HYPOT);
+    }
+    for (size_t j = 0; j < count; j++) {
+        rate[j] = v->model->state[state[j]].rhs;
+        if (may_switch[rate[j]])
+            rate[j] = switch_merge_extract_factors(
+                g, clipping_remove(g, sign_quotient_rewrite(g, rate[j])));
+    }
+    removable_rewrite(g, rate, count, &v->seams);
+    for (size_t j = 0; j < count; j++)
+        v->model->state[state[j]].rhs = rate[j];
+    mem_free(storage);
+    mem_free(rate);
+}
+
 /* Adds the sensitivities of the states on which g depends, unless they vanish or exist. */
 static void add_sensitivities(struct variational *v, node_id g)
 {
@@ -498,12 +523,7 @@ static void add_sensitivities(struct variational *v, node_id g)
     for (size_t i = 0; i < s.first; i++)
         if (is_needed[i] && sensitivity_find_state(v, v->parameter, i) == NODE_NONE)
             s.origin[s.count++] = i;
-    for (size_t j = 0; j < s.count; j++) {
-        node_id *rhs = &m->state[s.origin[j]].rhs;
-        *rhs = clipping_remove(&m->graph, sign_quotient_rewrite(&m->graph, *rhs));
-        *rhs = switch_merge_extract_factors(&m->graph, *rhs);
-        removable_rewrite(&m->graph, rhs, 1, &v->seams);
-    }
+    rewrite_rates(v, s.origin, s.count);
     s.is_affected = s.count > 0 ? dependence_find_affected(v) : NULL;
     size_t kept = 0;
     for (size_t j = 0; j < s.count; j++)
