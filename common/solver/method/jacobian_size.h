@@ -13,6 +13,7 @@ struct jacobian_size {
     size_t states;  /* without the auxiliary ones */
     size_t entries; /* that are not evidently zero */
     bool fits;
+    double products; /* an estimate for its LU factorisation, if it fits */
 };
 
 struct jacobian_size jacobian_size_measure(const struct model *m);

@@ -11,6 +11,7 @@
 #define STATES_MIN      12    /* smaller systems gain little, and only at loose tolerances */
 #define TOLERANCE_MIN   5e-12 /* rounding errors would defer many points */
 #define GAIN_MIN        1.8   /* deferred points cost both methods' time */
+#define PRODUCT_NS      2     /* in the factorisations of an implicit step */
 #define PIECES_PER_GAIN 200   /* the Taylor method can join the pieces of a smooth table */
 
 /* The operations of the rates and the signals. */
@@ -163,6 +164,7 @@ struct rk_choice rk_choice_make(const struct model_problem *problem)
         choice.step_ratio =
             estimate_taylor_step(m, &census, size.entries) / estimate_own_step(m, &census);
         choice.objection = compare_costs(m, &rates, &choice);
+        choice.step_ratio += PRODUCT_NS * size.products / estimate_own_step(m, &census);
     }
     mem_free(roots);
     observer_plan_fini(&plan);

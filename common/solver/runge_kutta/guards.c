@@ -204,18 +204,6 @@ void guards_fini(struct guards *list)
     mem_free(list->kind);
 }
 
-bool guards_find_pole(const struct expr_graph *g, const node_id *roots, size_t count)
-{
-    bool *is_used = node_reachable(g, roots, count), has_pole = false;
-    for (size_t n = 0; n < g->count; n++) {
-        const struct expr_node *x = &g->node[n];
-        has_pole |= is_used[n] && x->op == NODE_DIV && node_varies(g, x->b) &&
-                    find_logistic(g, &g->node[x->b]) == NODE_NONE;
-    }
-    mem_free(is_used);
-    return has_pole;
-}
-
 /* A parameter counts as 1, and a factor that varies makes the argument nonlinear. */
 static double measure_factor(const struct expr_graph *g, node_id n)
 {

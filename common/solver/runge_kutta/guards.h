@@ -36,9 +36,6 @@ struct guards {
 void guards_add(struct guards *list, struct expr_graph *g, const node_id *roots, size_t count);
 void guards_fini(struct guards *list);
 
-/* Whether the roots divide by anything that may be 0. */
-bool guards_find_pole(const struct expr_graph *g, const node_id *roots, size_t count);
-
 /* Sets radian[i] for the `count` states whose rates are given: the change of state i that turns the
  * argument of a sine or cosine by 1, or infinity if the state is no angle. */
 void guards_find_angles(const struct expr_graph *g, const node_id *rates, size_t count,

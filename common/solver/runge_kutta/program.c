@@ -70,8 +70,7 @@ static void compile_code(struct rk_program *p, node_id *result)
     node_id *integrand = result + p->states;
     p->integrands = evaluator_create(p->model, integrand, integrands);
     guards_find_angles(g, result, p->states, p->radian);
-    if (guards_find_pole(g, result, p->results))
-        removable_rewrite(g, result, p->results, NULL);
+    removable_rewrite(g, result, p->results, NULL);
 
     node_id *original = mem_alloc(integrands + 1, sizeof *original);
     memcpy(original, integrand, integrands * sizeof *original);
