@@ -7,6 +7,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
+import dask
 from distributed import Client, LocalCluster
 from engine_jobs import JOBS, check_jobs, record
 
@@ -34,6 +35,8 @@ class Dask(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.folder = cls.enterClassContext(tempfile.TemporaryDirectory())
+        # Otherwise the cluster discards a worker that is absent again 15 s after an earlier death.
+        cls.enterClassContext(dask.config.set({"distributed.deploy.lost-worker-timeout": "1h"}))
         cluster = LocalCluster(
             n_workers=2,
             threads_per_worker=1,
@@ -55,7 +58,7 @@ class Dask(unittest.TestCase):
                 pool = Killing(self.client, Path(self.folder, "token"))
                 self.assertTrue(record(JOBS[name], executor=pool) == record(JOBS[name], threads=1))
                 self.assertFalse(pool.token.exists())
-                self.client.wait_for_workers(2)
+                self.client.wait_for_workers(2, timeout=120)
 
 
 if __name__ == "__main__":
