@@ -44,11 +44,15 @@ static struct division cut_rectangles(const struct job *job, size_t wanted)
     return (struct division){bands, job_has_carry(job) ? 1 : columns, 1, 1};
 }
 
-/* Returns the number of pieces for a worker with so many lines. Lanes idle at the end of each
- * piece, and workers idle during the last one; the square root balances the two losses. */
-static size_t count_rounds(size_t lines)
+/* Returns the number of pieces for each worker. Lanes idle at the end of each piece, and workers
+ * idle during the last one; the square root balances the two losses. A job whose own tiles are
+ * tiny, although its results are not large, needs no more points to fill the lanes. */
+static size_t count_rounds(const struct job *job, size_t lines, size_t workers)
 {
-    return (size_t)fmax(fmin(sqrt((double)lines / (2 * LANES)), ROUNDS_MAX), 1);
+    double rounds = sqrt((double)lines / (double)workers / (2 * LANES));
+    if (job_tile_points(job, 0) < LANES / 2 && job_point_bytes(job) < JOB_TILE_BYTES / LANES)
+        rounds = fmax(rounds, job_tile_count(job) / (double)workers);
+    return (size_t)fmax(fmin(rounds, ROUNDS_MAX), 1);
 }
 
 /* Returns false if the job's own tiles are better. Interleaved parts need temporary arrays, so
@@ -58,7 +62,7 @@ static bool divide_points(const struct hillsweep_plan *plan, size_t workers, siz
 {
     const struct job *job = plan->job;
     const size_t points = plan->layout.points, length = job_has_carry(job) ? job_columns(job) : 1;
-    const size_t lines = points / length, rounds = count_rounds(lines / workers);
+    const size_t lines = points / length, rounds = count_rounds(job, lines, workers);
     const size_t pieces = find_min(find_max(workers * rounds, pieces_min), lines);
     if (!part_may_interleave(job, plan->core)) {
         *out = cut_rectangles(job, find_max(workers, pieces_min));

@@ -124,6 +124,10 @@ class Executors(unittest.TestCase):
         hs.solve(JOBS["stiff"], executor=(pool := Inline(4)), threads=8)
         self.assertEqual(len(pool.tasks), 8)
 
+    def test_tiny_tiles_give_more_tasks(self):
+        hs.solve(JOBS["stiff"] | {"tiles": [1, 16]}, executor=(pool := Inline(2)))
+        self.assertEqual(len(pool.tasks), 16)
+
     def test_a_task_has_only_its_rows(self):
         hs.solve(JOBS["table"], executor=(pool := Inline()))
         self.assertEqual(sorted(len(task.rows) for task in pool.tasks), [100, 100, 101])
