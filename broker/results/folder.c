@@ -140,8 +140,8 @@ size_t folder_format_head(const struct job *job, unsigned slot, char head[NPY_HE
     if (slot > tile_status_plane(job))
         return 0;
     unsigned dimensions = job_shape(job, shape);
-    if (slot < tile_status_plane(job) && job_output_values(job, slot / 2) > 1)
-        shape[dimensions++] = job_output_values(job, slot / 2);
+    if (slot < tile_status_plane(job))
+        dimensions += job_output_shape(job, slot / 2, shape + dimensions);
     npy_format_head(head, dtypes[tile_element(job, slot) / 4], dimensions, shape);
     return NPY_HEAD_BYTES;
 }

@@ -338,10 +338,14 @@ static void advise_on_names(const struct job *job, struct advice *list)
 
 static void advise_on_model(const struct model *m, struct advice *list)
 {
-    for (size_t i = 0; i < m->output_count; i++)
-        if ((m->graph.node[m->output[i].node].uses & USES_OBSERVABLE) == 0)
-            advice_add(list, "output", "the output %s does not depend on the solution",
-                       m->output[i].name);
+    unsigned uses = 0; /* by the elements of one output */
+    for (const struct model_output *o = m->output; o < m->output + m->output_count; o++) {
+        uses = (o->element > 0 ? uses : 0) | m->graph.node[o->node].uses;
+        const bool is_last = o + 1 == m->output + m->output_count || o[1].element == 0;
+        if (is_last && (uses & USES_OBSERVABLE) == 0)
+            advice_add(list, "output", "the output %.*s does not depend on the solution",
+                       (int)strcspn(o->name, "["), o->name);
+    }
 }
 
 static void advise_on_z(const struct job *job, struct advice *list)

@@ -7,6 +7,7 @@
 #include "client/connection/status.h"
 #include "client/commands/command.h"
 #include "client/commands/overrides.h"
+#include "common/job/arrays.h"
 #include "common/results/folder_size.h"
 #include "common/protocol/message/job_shape.h"
 #include "client/terminal/config.h"
@@ -280,7 +281,10 @@ static const char *name_equation(const struct job *job)
 static char *format_system(const struct job *job)
 {
     struct buf text = {0};
-    model_format(job->model, job->events, job->event_count, &text);
+    if (job_has_arrays(job))
+        job_format_as_written(job, &text);
+    else
+        model_format(job->model, job->events, job->event_count, &text);
     return buf_take(&text);
 }
 

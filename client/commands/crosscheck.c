@@ -77,8 +77,13 @@ static void print_disagreement(const struct job *job, size_t k, const struct out
         number_format(find_coordinate(job, n->point, i), text);
         printf("%s %s = %s", i == 0 ? " at" : ",", job->axis[i].name, text);
     }
-    if (job_output_values(job, k) > 1)
-        printf("%s t[%zu]", job->axis_count == 0 ? " at" : ",", n->time);
+    const struct array_shape *indices = &job->outputs[k].indices;
+    const size_t length = job_output_length(job, k);
+    for (unsigned d = 0; d < indices->rank; d++)
+        printf("%s %s = %zu", job->axis_count + d == 0 ? " at" : ",", indices->index[d],
+               array_find_subscript(indices, n->time / length, d));
+    if (length > 1)
+        printf("%s t[%zu]", job->axis_count + indices->rank == 0 ? " at" : ",", n->time % length);
     printf(".\n");
 }
 
@@ -139,8 +144,13 @@ static void put_largest(cJSON *out, const struct job *job, size_t k,
     cJSON *point = message_put_object(out, "point");
     for (size_t i = 0; i < job->axis_count; i++)
         message_put_number(point, job->axis[i].name, find_coordinate(job, n->point, i));
-    if (job_output_values(job, k) > 1)
-        message_put_integer(out, "time_index", (int64_t)n->time);
+    const struct array_shape *indices = &job->outputs[k].indices;
+    const size_t length = job_output_length(job, k);
+    for (unsigned d = 0; d < indices->rank; d++)
+        message_put_integer(point, indices->index[d],
+                            (int64_t)array_find_subscript(indices, n->time / length, d));
+    if (length > 1)
+        message_put_integer(out, "time_index", (int64_t)(n->time % length));
     message_put_number(out, "stored", n->stored);
     message_put_number(out, "reference", n->reference);
     message_put_number(out, "difference", n->difference);

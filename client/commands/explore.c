@@ -7,6 +7,7 @@
 #include "client/results/output_file.h"
 #include "client/results/run_folder.h"
 #include "client/results/source.h"
+#include "common/job/arrays.h"
 #include "common/job/parameter_table.h"
 #include "common/job/search_keys.h"
 #include "common/results/file_names.h"
@@ -24,7 +25,7 @@ static const struct buf *choose_text(const struct job_file *file)
 {
     const struct job *job = file->job;
     size_t tables = job_has_equations(job) ? job->model->table_count : job->table_count;
-    return tables > 0 ? &file->canonical : &file->text;
+    return tables > 0 || job_has_arrays(job) ? &file->canonical : &file->text;
 }
 
 /* In a page "</script>" would end the job, whatever string it stands in. */
@@ -121,7 +122,8 @@ static void report_page(const struct session *s, const char *path, bool opened)
 static int check_parameters(const struct job *job, struct err *err)
 {
     if (parameter_table_refuse(job, "the web page", err) ||
-        job_refuse_carry(job, "the web page", err))
+        job_refuse_carry(job, "the web page", err) ||
+        job_refuse_indexed_outputs(job, "the web page", err))
         return -1;
     size_t count = job->axis_count;
     for (size_t i = 0; i < job->names.count; i++) {

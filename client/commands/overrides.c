@@ -120,8 +120,8 @@ static int check_arguments(const struct args *args, struct err *err)
 
 static int edit_text(const struct args *args, struct job_file *file, struct err *err)
 {
-    static const struct json_limits limits = {JOB_DATA_MAX + JOB_JSON_MAX,
-                                              JOB_JSON_VALUES_MAX + JOB_LISTED_MAX, JOB_LISTED_MAX};
+    static const struct json_limits limits = {JOB_DATA_MAX + JOB_JSON_MAX, JOB_TEXT_VALUES_MAX,
+                                              JOB_LISTED_MAX};
     const char *text = strchr(buf_text(&file->text), '{'); /* skips a byte order mark */
     cJSON *root;
     if (message_parse(text, strlen(text), &limits, &root, err) != 0)

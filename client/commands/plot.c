@@ -517,7 +517,7 @@ static int find_frontier(struct plot *p, struct err *err)
     const struct axis *q = &p->view.q.cells, *a = &p->view.a.cells;
     bool wanted = args_has(p->session->args, "boundaries");
     if (has_value_axis(p) || p->view.over_time || is_section(p, 0) ||
-        p->view.table.count > 0) {
+        p->view.table.count > 0 || p->source.elements > 0) {
         if (wanted)
             session_say(p->session, "--boundaries has no effect, because it applies only to charts "
                                     "over two parameters");

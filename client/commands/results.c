@@ -101,7 +101,7 @@ static void batch_fini(struct batch *b)
 static int write_text(struct export *x, struct batch *b, size_t count, struct err *err)
 {
     size_t most = TEXT_LINES;
-    if (points_count_series(&x->points) > 0)
+    if (points_lines(&x->points) > 1)
         most = most / points_lines(&x->points) + 1;
     for (size_t i = 0, n; i < count; i += n) {
         const double *fields[JOB_OUTPUTS_MAX];
@@ -292,8 +292,8 @@ static void begin_npy(const struct export *x, struct buf *out)
     uint64_t shape[JOB_AXES_MAX + 1];
     unsigned rank = x->grid.rank;
     memcpy(shape, x->grid.shape, sizeof x->grid.shape);
-    if (x->array != ARRAY_STATUS && x->points.values[0] > 1)
-        shape[rank++] = x->points.values[0];
+    if (x->array != ARRAY_STATUS)
+        rank += job_output_shape(x->source.job, x->points.fields[0], shape + rank);
     npy_format_head(buf_grow(out, NPY_HEAD_BYTES), TYPES[x->array], rank, shape);
 }
 
@@ -356,14 +356,18 @@ static int export(struct export *x, struct err *err)
     struct batch b = {0};
     const struct job *job = x->source.job;
     bool is_text = x->format != FORMAT_NPY && x->format != FORMAT_NC;
-    bool is_series[JOB_OUTPUTS_MAX] = {false};
-    for (size_t k = 0; k < x->points.count; k++)
+    bool is_series[JOB_OUTPUTS_MAX] = {false}, is_indexed[JOB_OUTPUTS_MAX] = {false};
+    for (size_t k = 0; k < x->points.count; k++) {
         is_series[k] = points_is_series(&x->points, k);
+        is_indexed[k] = points_indices(&x->points, k)->rank > 0;
+    }
     if (is_text && points_section_length(&x->points) > 0)
         row_writer_init_sections(&b.writer, x->format, job, x->points.count, is_series,
-                                 points_lines(&x->points));
+                                 points_section_length(&x->points));
     else if (is_text)
         row_writer_init(&b.writer, x->format, job, x->points.count, is_series);
+    b.writer.indices = *points_first_indices(&x->points);
+    b.writer.is_indexed = is_indexed;
     if (x->grid.rank > 0) {
         b.writer.inner_stride = x->grid.stride[x->grid.rank - 1];
         b.writer.inner_length = x->grid.shape[x->grid.rank - 1];

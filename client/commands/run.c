@@ -310,17 +310,24 @@ static uint64_t count_unknown(struct source *from, size_t output)
     struct points p = {.source = from, .count = 1, .fields = {output}};
     struct buf status = {0}, errors = {0};
     uint64_t points = job_points(from->job), found = 0;
-    points_choose_time(&p, job_output_values(from->job, output) - 1);
+    const size_t length = job_output_length(from->job, output);
+    points_choose_time(&p, length - 1);
+    const size_t each = p.values[0] = job_output_values(from->job, output) - (length - 1);
+    const size_t most = (LOOK_BYTES + each - 1) / each;
     int rc = points_open(&p, NULL, NULL);
-    for (uint64_t at = 0; rc == 0 && at < points; at += LOOK_BYTES) {
-        size_t n = points - at < LOOK_BYTES ? (size_t)(points - at) : LOOK_BYTES;
+    for (uint64_t at = 0; rc == 0 && at < points; at += most) {
+        size_t n = points - at < most ? (size_t)(points - at) : most;
         rc = points_status(&p, at, n, &status, NULL);
         if (rc == 0 && memchr(status.data, POINT_LIMITED, n) == NULL)
             continue; /* errors may be a hundred times as long */
         rc = rc || points_errors(&p, 0, at, n, (uint8_t *)status.data, &errors, NULL);
         const float *error = (const void *)errors.data;
-        for (size_t i = 0; rc == 0 && i < n; i++)
-            found += status.data[i] == POINT_LIMITED && isinf(error[i]);
+        for (size_t i = 0; rc == 0 && i < n; i++) {
+            bool is_unknown = false;
+            for (size_t k = 0; k < each; k += length)
+                is_unknown |= isinf(error[i * each + k]) != 0;
+            found += status.data[i] == POINT_LIMITED && is_unknown;
+        }
     }
     buf_fini(&status);
     buf_fini(&errors);

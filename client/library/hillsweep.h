@@ -103,7 +103,7 @@ struct hillsweep_axis {
 struct hillsweep_output {
     const char *name;
     size_t values; /* of a point: 1; of a series, such as "z", one for each of the times; of a
-                      Poincaré section, its length */
+                      Poincaré section, its length; with indices, that many for each element */
 };
 
 struct hillsweep_layout {
@@ -128,6 +128,12 @@ hillsweep_plan_layout(const struct hillsweep_plan *plan);
 /* Returns 1 if that output of the layout is a Poincaré section of more than one value, and
  * otherwise 0. The number of values alone does not distinguish a section from a time series. */
 HILLSWEEP_API int hillsweep_plan_is_section(const struct hillsweep_plan *plan, size_t output);
+
+/* Returns the name of an index of that output and sets *count to its number of values, or returns
+ * NULL beyond its last index. The values of a point are ordered as [index 0][index 1][time]. The
+ * name lives as long as the plan. */
+HILLSWEEP_API const char *hillsweep_plan_index(const struct hillsweep_plan *plan, size_t output,
+                                               size_t index, size_t *count);
 
 /* A job with the key "points" has the first axis "point", whose values number the rows of that
  * table. These functions return the name of a column, or NULL beyond the last one, and the values

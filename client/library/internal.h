@@ -9,11 +9,11 @@
 struct hillsweep_plan {
     struct job *job;
     double *times; /* of series */
-    size_t time_shape[JOB_AXES_MAX];
+    size_t time_shape[JOB_PLAN_AXES_MAX];
     struct plan *core;
     struct executors *executors;
     struct hillsweep_layout layout;
-    struct hillsweep_axis axis[JOB_AXES_MAX];
+    struct hillsweep_axis axis[JOB_PLAN_AXES_MAX];
     struct hillsweep_output output[JOB_OUTPUTS_MAX];
 };
 

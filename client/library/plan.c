@@ -5,8 +5,10 @@
 #include "common/base/buf.h"
 #include "common/job/parameter_table.h"
 #include "common/job/problem.h"
+#include "common/job/system.h"
 #include "common/protocol/revision.h"
 #include <stdlib.h>
+#include <string.h>
 
 const char *hillsweep_version(void)
 {
@@ -22,7 +24,7 @@ static void fill_layout(struct hillsweep_plan *p)
 {
     const struct job *job = p->job;
     for (size_t i = 0; i < job->axis_count; i++)
-        p->time_shape[i] = job->time_axes >> i & 1 ? job->axis[i].values.count : 1;
+        p->time_shape[i] = job_times_use_axis(job, i) ? job->axis[i].values.count : 1;
     for (size_t i = 0; i < job->axis_count; i++)
         p->axis[i] = (struct hillsweep_axis){job->axis[i].name, job->axis[i].values.count,
                                              job->axis[i].values.values};
@@ -162,4 +164,25 @@ const double *hillsweep_plan_table(const struct hillsweep_plan *plan)
 int hillsweep_plan_is_section(const struct hillsweep_plan *plan, size_t output)
 {
     return output < plan->job->output_count && plan->job->outputs[output].section_length > 0;
+}
+
+const char *hillsweep_plan_index(const struct hillsweep_plan *plan, size_t output, size_t index,
+                                 size_t *count)
+{
+    if (output >= plan->job->output_count || index >= plan->job->outputs[output].indices.rank)
+        return NULL;
+    *count = plan->job->outputs[output].indices.size[index];
+    return plan->job->outputs[output].indices.index[index];
+}
+
+const struct number_array *plan_find_array(const struct hillsweep_plan *plan, const char *name)
+{
+    const struct job_system *s = plan->job->system;
+    for (size_t i = 0; s != NULL && i < s->arrays.count + s->start.count; i++) {
+        const struct model_text *entry =
+            i < s->arrays.count ? &s->arrays.list[i] : &s->start.list[i - s->arrays.count];
+        if (strcmp(entry->name, name) == 0)
+            return entry->numbers;
+    }
+    return NULL;
 }

@@ -114,7 +114,7 @@ static void add_title(const struct live_picture *w, int width, struct buf *out)
     const struct job_output *o = &w->job->outputs[w->field];
     if (*w->job->name)
         buf_printf(&text, "%s:  ", w->job->name);
-    buf_printf(&text, "%s = %s", o->name, o->text);
+    buf_printf(&text, "%s%s = %s", o->indices.rank ? "last element of " : "", o->name, o->text);
     buf_add(out, buf_text(&text), text_cut(buf_text(&text), (size_t)width));
     buf_str(out, "\n");
     buf_fini(&text);

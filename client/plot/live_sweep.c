@@ -37,8 +37,9 @@ static int fetch_sample(const struct live_picture *live, uint32_t job, struct sa
     s->stride = (points - 1) / POINTS_MAX + 1;
     s->points = (points - 1) / s->stride + 1;
     s->crossings = 1;
-    if (live->job->outputs[live->field].section_length > 0)
-        s->crossings = length < CROSSINGS_MAX ? length : CROSSINGS_MAX;
+    const size_t crossings = live->job->outputs[live->field].section_length;
+    if (crossings > 0)
+        s->crossings = crossings < CROSSINGS_MAX ? crossings : CROSSINGS_MAX;
     if (source_pick(&source, FILE_NAME_STATUS, NPY_HEAD_BYTES, s->stride, 1, s->points, &s->status,
                     err) != 0)
         return -1;
@@ -77,9 +78,10 @@ static void draw_sample(const struct live_picture *live, struct sample *s, int h
     struct shade shade;
     line_fit(&line, &(struct shade_wish){.has_scale = s->crossings > 1, .scale = SCALE_LINEAR},
              &shade);
-    char title[3 * JOB_FIELD_MAX];
-    snprintf(title, sizeof title, "%s against %s", live->job->outputs[live->field].name,
-             axis->name);
+    char title[4 * JOB_FIELD_MAX];
+    snprintf(title, sizeof title, "%s%s against %s",
+             live->job->outputs[live->field].indices.rank ? "last element of " : "",
+             live->job->outputs[live->field].name, axis->name);
     title[text_cut(title, (size_t)live->terminal.width / 2)] = '\0';
     line_text_print(&line, title, &live->terminal, height, out);
     free(x);

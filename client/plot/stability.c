@@ -115,6 +115,7 @@ static int trace_range(const struct job *job, const struct axis *q, const struct
                        bool to_edges, struct contour *out, struct err *err)
 {
     struct job wanted = *job, *part;
+    wanted.axis = (struct job_axis[]){job->axis[0], job->axis[1]};
     struct boundaries edges;
     /* Only the ends of the axis y matter, but it must be the longer one to remain y. */
     bool turned = boundaries_find_axis(job) == 0;

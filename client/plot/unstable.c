@@ -11,7 +11,7 @@ int unstable_mark_lines(struct line *lines, const struct view *view, const struc
     while (output < job->output_count && criterion_of_output(job, output).kind != CRITERION_FLAG)
         output++;
     if (output == job->output_count || output == points->fields[k] || points->values[k] > 1 ||
-        view->table.count > 0)
+        view->table.count > 0 || points->source->elements > 0)
         return 0;
     struct points stable = {.source = points->source, .count = 1, .fields = {output}};
     struct buf status = {0}, values = {0};

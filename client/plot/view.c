@@ -1,6 +1,7 @@
 /* See view.h. */
 #include "client/plot/view.h"
 
+#include "client/plot/index_view.h"
 #include "client/results/place.h"
 
 #include <math.h>
@@ -51,6 +52,19 @@ static void say_place(const struct session *s, const struct job *job, const doub
     buf_fini(&nearest);
 }
 
+static int narrow_points(struct points *points, const size_t *index,
+                         const struct index_view *indexed, struct err *err)
+{
+    if (source_narrow(points->source, index, err))
+        return -1;
+    if (indexed->indices.rank == 0)
+        return 0;
+    source_unfold(points->source, &indexed->indices, indexed->subscript);
+    for (size_t k = 0; k < points->count; k++)
+        points->values[k] /= points->source->elements;
+    return 0;
+}
+
 /* Two axes are drawn, or one for sections: the longest ones that no word gives a value. *time is
  * the value of t, by which series have one more; NaN: none. */
 static int choose_axes(struct view *v, const struct session *s, struct points *points, double *time,
@@ -63,11 +77,14 @@ static int choose_axes(struct view *v, const struct session *s, struct points *p
     struct buf place = {0};
     size_t most = points_section_length(points) > 0 ? 1 : 2;
     struct args args = *s->args;
+    struct index_view indexed;
+    if (index_view_init(&indexed, points, most, &args, err))
+        return -1;
     if (job->points &&
         (place_check_columns(&args, job, err) || source_load_table(points->source, err) ||
-         table_view_init(&v->table, job->points, most, &args, err)))
+         table_view_init(&v->table, job->points, indexed.drawn_count ? 0 : most, &args, err)))
         return -1;
-    bool all = axes <= (v->table.count > 0 ? 1 : most);
+    bool all = indexed.indices.rank == 0 && axes <= (v->table.count > 0 ? 1 : most);
     place_names(job, names);
     names[axes] = "t";
     named[axes] = (double)NAN;
@@ -79,6 +96,9 @@ static int choose_axes(struct view *v, const struct session *s, struct points *p
         all &= isnan(named[i]);
     if (all)
         return 0;
+    most -= indexed.drawn_count;
+    if (indexed.drawn_count > 0 && isnan(*time) && points_count_series(points) > 0)
+        most = 0;
     if (v->table.count > 0)
         index[0] = SIZE_MAX;
     for (size_t drawn = 0; drawn < most && v->table.count == 0; drawn++) {
@@ -92,10 +112,13 @@ static int choose_axes(struct view *v, const struct session *s, struct points *p
         index[i] = isnan(named[i]) ? 0 : place_nearest(&job->axis[i].values, named[i]);
         add_value(&place, names[i], job->axis[i].values.values[index[i]]);
     }
+    for (unsigned d = 0; d < indexed.indices.rank; d++)
+        if (indexed.subscript[d] != SIZE_MAX)
+            add_value(&place, indexed.indices.index[d], (double)indexed.subscript[d]);
     snprintf(v->place, sizeof v->place, "%s", buf_text(&place));
     buf_fini(&place);
     say_place(s, job, named, index);
-    return source_narrow(points->source, index, err);
+    return narrow_points(points, index, &indexed, err);
 }
 
 /* --- which times ----------------------------------------------------------------------------- */
@@ -178,9 +201,12 @@ static int choose_map(struct view *v, const struct session *s, struct points *po
 {
     const struct job *job = points->source->job;
     size_t length = points_section_length(points);
+    const struct job_output *stored =
+        (points->source->whole ? points->source->whole : job)->outputs;
     for (size_t i = points->fields[0] + 1; i < job->output_count; i++)
         if (points->count == 1 && !args_has(s->args, "field") &&
-            job->outputs[i].section_length == length)
+            job->outputs[i].section_length == length &&
+            points_have_same_indices(&stored[i].indices, &stored[points->fields[0]].indices))
             points->fields[points->count++] = i;
     if (points->count == 2 && points_check_lines(points, NULL) != 0) {
         err_set(err, ERR_USAGE,

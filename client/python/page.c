@@ -4,7 +4,7 @@
 #include "client/library/entry.h"
 #include "client/library/internal.h"
 #include "common/base/buf.h"
-#include "common/job/job.h"
+#include "common/job/arrays.h"
 #include "common/job/parameter_table.h"
 #include "common/job/search_keys.h"
 
@@ -51,7 +51,8 @@ static PyObject *format_canonical(PyObject *module, PyObject *args)
     PyEval_RestoreThread(state);
     struct err err;
     if (rc == 0 && (parameter_table_refuse(plan->job, "the web page", &err) != 0 ||
-                    job_refuse_carry(plan->job, "the web page", &err) != 0))
+                    job_refuse_carry(plan->job, "the web page", &err) != 0 ||
+                    job_refuse_indexed_outputs(plan->job, "the web page", &err) != 0))
         rc = result_give(-1, &err, &error);
     PyObject *text = rc == 0 ? make_canonical(plan->job) : raise_error(&error);
     hillsweep_plan_destroy(plan);

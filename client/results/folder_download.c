@@ -12,7 +12,7 @@
 
 #define STAGING "download.part" /* a subfolder */
 
-enum { READ_BYTES = 4 << 20, FILES_MAX = 2 * JOB_OUTPUTS_MAX + JOB_AXES_MAX + LOADERS };
+enum { READ_BYTES = 4 << 20, FILES_MAX = 2 * JOB_OUTPUTS_MAX + JOB_PLAN_AXES_MAX + LOADERS };
 
 struct download {
     struct source *source;

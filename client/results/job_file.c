@@ -130,6 +130,8 @@ static void copy_tiles(struct job *to, const struct job *from)
 bool job_file_matches(struct job_file *f, const struct job *stored)
 {
     struct job there = *stored;
+    struct job_axis axes[JOB_GRID_AXES_MAX];
+    there.axis = memcpy(axes, stored->axis, stored->axis_count * sizeof *axes);
     struct buf text = {0};
     if (!f->job->names_tiles)
         copy_tiles(&there, f->job);

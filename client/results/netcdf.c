@@ -122,6 +122,12 @@ struct netcdf {
     int drive[2];           /* t, w */
     int fields[JOB_OUTPUTS_MAX], errors[JOB_OUTPUTS_MAX];
     int crossings[JOB_OUTPUTS_MAX]; /* the last dimension of a section */
+    struct netcdf_index {
+        const char *name;
+        size_t size;
+        int dimension, variable;
+    } indices[ARRAY_RANK_MAX * JOB_OUTPUTS_MAX];
+    size_t index_count;
     int calls, defined; /* dimensions, variables and attributes: one by each call until nc_enddef */
     int rc;             /* of the first call that failed */
 };
@@ -198,7 +204,7 @@ static void define_times(struct netcdf *f, int dimensions[JOB_AXES_MAX + 1])
         return;
     DO(f, def_dim, "t", job->times.count, &dimensions[job->axis_count]);
     for (size_t i = 0; i < job->axis_count; i++)
-        if (job->time_axes >> i & 1)
+        if (job_times_use_axis(job, i))
             of_time[count++] = dimensions[i];
     of_time[count++] = dimensions[job->axis_count];
     DO(f, def_var, count > 1 ? rows_find_free_name(job, "time", room) : "t", NC_DOUBLE, count,
@@ -212,7 +218,7 @@ static int define_crossings(struct netcdf *f, size_t k)
 {
     const struct job *job = f->about.job;
     char room[JOB_FIELD_MAX + 2];
-    size_t length = count_values(f, k);
+    size_t length = job_output_length(job, f->about.fields[k]);
     bool is_first = true;
     for (size_t i = 0; i < k; i++) {
         if (job->outputs[f->about.fields[i]].section_length == length)
@@ -225,6 +231,31 @@ static int define_crossings(struct netcdf *f, size_t k)
         snprintf(room, sizeof room, "crossing.%zu", length);
     DO(f, def_dim, room, length, &f->crossings[k]);
     return f->crossings[k];
+}
+
+/* Returns the dimension of an index, which outputs share. */
+static int define_index(struct netcdf *f, const char *name, size_t size)
+{
+    struct netcdf_index *index = f->indices;
+    for (; index < f->indices + f->index_count; index++)
+        if (strcmp(index->name, name) == 0)
+            return index->dimension;
+    f->indices[f->index_count++] = (struct netcdf_index){.name = name, .size = size};
+    DO(f, def_dim, name, size, &index->dimension);
+    DO(f, def_var, name, NC_INT, 1, &index->dimension, &index->variable);
+    put_text(f, index->variable, "long_name", "index");
+    return index->dimension;
+}
+
+static void write_indices(struct netcdf *f)
+{
+    for (size_t k = 0; k < f->index_count; k++) {
+        double *values = mem_alloc(f->indices[k].size, sizeof *values);
+        for (size_t i = 0; i < f->indices[k].size; i++)
+            values[i] = (double)i;
+        DO(f, put_var_double, f->indices[k].variable, values);
+        free(values);
+    }
 }
 
 /* Names the auxiliary coordinates of a field: the columns of points, and times that vary. */
@@ -246,12 +277,16 @@ static void define_field(struct netcdf *f, size_t k, const int grid[JOB_AXES_MAX
 {
     const struct job_output *output = &f->about.job->outputs[f->about.fields[k]];
     const double nothing = (double)NAN;
-    const int axes = (int)f->about.job->axis_count + (count_values(f, k) > 1);
+    int axes = (int)f->about.job->axis_count;
     char error[JOB_FIELD_MAX + 8], beside[JOB_FIELD_MAX + 16], label[JOB_FIELD_MAX + 64];
     int dimensions[JOB_AXES_MAX + 1];
     memcpy(dimensions, grid, sizeof dimensions);
+    for (unsigned d = 0; d < output->indices.rank; d++)
+        dimensions[axes++] = define_index(f, output->indices.index[d], output->indices.size[d]);
+    if (output->is_series)
+        dimensions[axes++] = grid[f->about.job->axis_count];
     if (output->section_length > 0)
-        dimensions[axes - 1] = define_crossings(f, k);
+        dimensions[axes++] = define_crossings(f, k);
     snprintf(error, sizeof error, "%s.error", output->name);
     snprintf(beside, sizeof beside, "%s%sstatus", f->about.job->errors ? error : "",
              f->about.job->errors ? " " : "");
@@ -418,6 +453,7 @@ int netcdf_create(const struct output_file *to, const struct netcdf_about *about
                            : "The equation is in the attribute job. F.error bounds |F - true "
                              "value| point by point.");
     write_axes(f);
+    write_indices(f);
     f->about.drive = NULL; /* it was borrowed for this call */
     if (tell_outcome(f, err)) {
         netcdf_close(f, NULL);
@@ -455,7 +491,9 @@ int netcdf_points(struct netcdf *f, uint64_t first, size_t count, const double *
         n = find_block(job, first + at, count - at, from, extent);
         for (size_t k = 0; k < f->about.field_count; k++) {
             size_t value = at * count_values(f, k);
-            extent[job->axis_count] = count_values(f, k); /* looked at for series and sections */
+            uint64_t shape[JOB_OUTPUT_RANK_MAX];
+            for (unsigned d = job_output_shape(job, f->about.fields[k], shape); d-- > 0;)
+                extent[job->axis_count + d] = (size_t)shape[d];
             DO(f, put_vara_double, f->fields[k], from, extent, fields[k] + value);
             if (job->errors)
                 DO(f, put_vara_float, f->errors[k], from, extent, errors[k] + value);

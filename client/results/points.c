@@ -37,7 +37,7 @@ static size_t count_values(const struct points *p, size_t k)
 
 bool points_is_series(const struct points *p, size_t k)
 {
-    return count_values(p, k) > 1;
+    return !p->is_status[k] && job_output_length(p->source->job, p->fields[k]) > 1;
 }
 
 size_t points_count_series(const struct points *p)
@@ -61,17 +61,47 @@ size_t points_section_length(const struct points *p)
     return 0;
 }
 
+static const struct array_shape no_indices;
+
+const struct array_shape *points_indices(const struct points *p, size_t k)
+{
+    return p->is_status[k] ? &no_indices : &p->source->job->outputs[p->fields[k]].indices;
+}
+
+const struct array_shape *points_first_indices(const struct points *p)
+{
+    for (size_t k = 0; k < p->count; k++)
+        if (points_indices(p, k)->rank > 0)
+            return points_indices(p, k);
+    return &no_indices;
+}
+
+bool points_have_same_indices(const struct array_shape *a, const struct array_shape *b)
+{
+    return strcmp(a->index[0], b->index[0]) == 0 && strcmp(a->index[1], b->index[1]) == 0;
+}
+
 size_t points_lines(const struct points *p)
 {
+    const size_t elements = array_count_elements(points_first_indices(p));
     if (points_section_length(p) > 0)
-        return points_section_length(p);
-    return points_count_series(p) > 0 ? p->source->job->times.count : 1;
+        return elements * points_section_length(p);
+    return elements * (points_count_series(p) > 0 ? p->source->job->times.count : 1);
 }
 
 int points_check_lines(const struct points *p, struct err *err)
 {
+    const struct array_shape *first = points_first_indices(p);
+    for (size_t k = 0; k < p->count; k++) {
+        const struct array_shape *own = points_indices(p, k);
+        if (own->rank == 0 || points_have_same_indices(own, first))
+            continue;
+        err_set(err, ERR_USAGE, "the output %s cannot share a table with outputs of other indices",
+                points_name(p, k));
+        return err_hint(err, "export the outputs separately with --field, or write a .nc file");
+    }
     for (size_t k = 0; k < p->count; k++)
-        if (count_values(p, k) > 1 && section_length(p, k) != points_section_length(p)) {
+        if (points_is_series(p, k) && section_length(p, k) != points_section_length(p)) {
             err_set(err, ERR_USAGE,
                     "the output %s cannot share a table with the other outputs, which are Poincaré "
                     "sections with %zu values per point",
@@ -171,6 +201,12 @@ static uint64_t find_file(const struct points *p, size_t k, bool errors, char na
     return errors ? p->error_offsets[k] : p->offsets[k];
 }
 
+/* Points of the source for each point in the files; see source_unfold. */
+static size_t count_elements(const struct points *p)
+{
+    return p->source->elements > 0 ? p->source->elements : 1;
+}
+
 int points_open(struct points *p, struct buf *head, struct err *err)
 {
     char file[FILE_NAME_ROOM];
@@ -178,12 +214,13 @@ int points_open(struct points *p, struct buf *head, struct err *err)
     for (size_t k = 0; k < p->count && rc == 0; k++) {
         if (p->is_status[k])
             continue;
+        size_t stored = count_values(p, k) * count_elements(p);
         find_file(p, k, false, file);
-        rc = source_head(p->source, file, 'f', sizeof(double), count_values(p, k), &p->offsets[k],
+        rc = source_head(p->source, file, 'f', sizeof(double), stored, &p->offsets[k],
                          k == p->count - 1 ? head : NULL, err);
         if (rc == 0 && p->source->job->errors) {
             find_file(p, k, true, file);
-            rc = source_head(p->source, file, 'f', sizeof(float), count_values(p, k),
+            rc = source_head(p->source, file, 'f', sizeof(float), stored,
                              &p->error_offsets[k], NULL, err);
         }
     }
@@ -207,6 +244,7 @@ struct items {
     const char *file;
     uint64_t offset; /* of those of the first point */
     size_t point_bytes, wanted;
+    size_t sharing; /* so many points of the source share an item of the file */
 };
 
 /* Every step-th point. */
@@ -226,23 +264,43 @@ static int read_points(const struct points *p, const struct items *f, uint64_t f
 {
     struct source *s = p->source;
     size_t width = job_columns(s->job);
-    uint64_t step = s->step[1] > 0 ? s->step[1] : 1;
+    uint64_t step = s->step[1] > 0 ? s->step[1] / f->sharing : 1;
+    uint64_t origin = s->first / f->sharing, row_step = s->step[0] / f->sharing;
     buf_clear(out);
-    if (!s->whole || job_rows(s->job) == 1 || s->step[0] == width * step)
-        return read_run(s, f, s->first + first * step, step, count, out, err);
+    if (!s->whole || job_rows(s->job) == 1 || row_step == width * step)
+        return read_run(s, f, origin + first * step, step, count, out, err);
     for (size_t i = 0, n; i < count; i += n) {
         uint64_t row = (first + i) / width, column = (first + i) % width;
         n = count - i < width - column ? count - i : (size_t)(width - column);
-        if (read_run(s, f, s->first + row * s->step[0] + column * step, step, n, out, err))
+        if (read_run(s, f, origin + row * row_step + column * step, step, n, out, err))
             return -1;
     }
     return 0;
 }
 
+/* The elements of a point of the whole share its status. */
+static int repeat_status(const struct points *p, const struct items *f, uint64_t first,
+                         size_t count, struct buf *out, struct err *err)
+{
+    struct source *s = p->source;
+    const uint64_t shared = s->index_axes == 2 ? job_points(s->job) : job_columns(s->job);
+    const uint64_t from = first / shared, step = s->index_axes == 2 ? 0 : s->step[0] / s->elements;
+    struct buf own = {0};
+    int rc = read_run(s, f, s->first / s->elements + from * step, step > 0 ? step : 1,
+                      (size_t)((first + count - 1) / shared - from + 1), &own, err);
+    buf_clear(out);
+    for (size_t i = 0; rc == 0 && i < count; i++)
+        buf_add(out, &own.data[(first + i) / shared - from], 1);
+    buf_fini(&own);
+    return rc;
+}
+
 int points_status(const struct points *p, uint64_t first, size_t count, struct buf *out,
                   struct err *err)
 {
-    const struct items f = {FILE_NAME_STATUS, p->status_offset, 1, 1};
+    const struct items f = {FILE_NAME_STATUS, p->status_offset, 1, 1, count_elements(p)};
+    if (p->source->index_axes > 0)
+        return repeat_status(p, &f, first, count, out, err);
     return read_points(p, &f, first, count, out, err);
 }
 
@@ -254,7 +312,7 @@ static int read_field(const struct points *p, size_t k, bool errors, size_t size
     char file[FILE_NAME_ROOM];
     size_t each = p->values[k], all = count_values(p, k);
     uint64_t offset = find_file(p, k, errors, file) + (all > 1 ? p->time * size : 0);
-    const struct items items = {file, offset, all * size, each * size};
+    const struct items items = {file, offset, all * size, each * size, 1};
     if (read_points(p, &items, first, count, out, err))
         return -1;
     for (size_t i = 0; i < count; i++)

@@ -50,11 +50,16 @@ size_t points_count_series(const struct points *p);
 /* The length of the sections among them; 0 if there is none. */
 size_t points_section_length(const struct points *p);
 
-/* How many lines of text a point has: 1, or the length of its series or sections. */
+/* The indices of field k, and of the first field that has any. Both have the rank 0 otherwise. */
+const struct array_shape *points_indices(const struct points *p, size_t k);
+const struct array_shape *points_first_indices(const struct points *p);
+bool points_have_same_indices(const struct array_shape *a, const struct array_shape *b);
+
+/* How many lines of text a point has: one for each element, and each time or crossing. */
 size_t points_lines(const struct points *p);
 
-/* Refuses (ERR_USAGE) fields that do not fit one table: series with sections, or sections of
- * different lengths. */
+/* Refuses (ERR_USAGE) fields that do not fit one table: series with sections, sections of
+ * different lengths, or different indices. */
 int points_check_lines(const struct points *p, struct err *err);
 
 /* From now on series have one value a point: that of the time. */

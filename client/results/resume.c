@@ -64,7 +64,7 @@ static uint64_t end_of_points(const struct output_file *s, const struct points *
                               uint64_t at, uint64_t *done)
 {
     const struct job *job = p->source->job;
-    size_t series = points_count_series(p) != 0, points = dat && !series ? job_columns(job) : 1;
+    size_t series = points_lines(p) > 1, points = dat && !series ? job_columns(job) : 1;
     uint64_t end = end_of_lines(s, at, (series ? points_lines(p) : points) + dat,
                                 job_points(job) / points, done);
     *done *= points;

@@ -119,10 +119,13 @@ void row_writer_head(const struct row_writer *w, const char *const *fields, stru
     for (size_t i = 0; i < w->job->axis_count; i++) {
         buf_printf(out, "%s%s", i ? "," : "", w->job->axis[i].name);
         for (size_t k = 0; i == 0 && k < parameter_table_columns(w->job); k++)
-            buf_printf(out, ",%s", w->job->points->name[k]);
+            buf_printf(out, strchr(w->job->points->name[k], ',') ? ",\"%s\"" : ",%s",
+                       w->job->points->name[k]);
     }
     size_t before = w->job->axis_count;
     char room[JOB_FIELD_MAX + 2];
+    for (unsigned d = 0; d < w->indices.rank; d++)
+        buf_printf(out, "%s%s", before++ > 0 ? "," : "", w->indices.index[d]);
     if (w->is_series != NULL)
         buf_printf(out, "%s%s", before++ > 0 ? "," : "",
                    w->are_sections ? rows_find_free_name(w->job, "crossing", room) : "t");
@@ -163,12 +166,22 @@ static char *put_text(char *to, const char *text, size_t len)
     return to + len;
 }
 
+static char *put_subscripts(const struct row_writer *w, size_t element, char *to)
+{
+    for (unsigned d = 0; d < w->indices.rank; d++) {
+        if (w->job->axis_count + d > 0)
+            *to++ = w->format == FORMAT_CSV ? ',' : ' ';
+        to += number_format((double)array_find_subscript(&w->indices, element, d), to);
+    }
+    return to;
+}
+
 /* The place of time j of a point; of one without series nothing. */
 static char *put_time(const struct row_writer *w, const double *table, size_t j, char *to)
 {
     if (w->is_series == NULL)
         return to;
-    if (w->job->axis_count > 0)
+    if (w->job->axis_count + w->indices.rank > 0)
         *to++ = w->format == FORMAT_CSV ? ',' : ' ';
     return table ? to + number_format(table[j], to)
                  : put_text(to, w->times[j].text, w->times[j].len);
@@ -177,7 +190,7 @@ static char *put_time(const struct row_writer *w, const double *table, size_t j,
 /* The times of a point, where they depend on axes; else NULL. */
 static const double *find_times(const struct row_writer *w, size_t row, size_t column)
 {
-    size_t place[JOB_AXES_MAX] = {0};
+    size_t place[JOB_AXES_MAX];
     if (!w->table)
         return NULL;
     job_row_place(w->job, row, place);
@@ -185,16 +198,19 @@ static const double *find_times(const struct row_writer *w, size_t row, size_t c
     return w->table + job_times_find(w->job, place);
 }
 
-/* Values of all fields: of point i, of series at time j. */
-static char *put_values(const struct row_writer *w, const double *const *fields, size_t i, size_t j,
-                        bool known, char *to)
+/* Values of all fields: of point i, of one element, of series at time j. */
+static char *put_values(const struct row_writer *w, const double *const *fields, size_t i,
+                        size_t element, size_t j, bool known, char *to)
 {
     const char separator = w->format == FORMAT_CSV ? ',' : ' ';
     for (size_t k = 0; k < w->field_count; k++) {
         bool is_series = w->is_series != NULL && w->is_series[k];
-        if (k > 0 || w->job->axis_count > 0 || w->is_series != NULL)
+        bool is_indexed = w->indices.rank > 0 && w->is_indexed[k];
+        size_t at = is_indexed ? i * array_count_elements(&w->indices) + element : i;
+        if (k > 0 || w->job->axis_count + w->indices.rank > 0 || w->is_series != NULL)
             *to++ = separator;
-        to += number_format(known ? fields[k][is_series ? i * w->lines + j : i] : (double)NAN, to);
+        at = is_series ? at * w->lines + j : at;
+        to += number_format(known ? fields[k][at] : (double)NAN, to);
     }
     return to;
 }
@@ -203,9 +219,9 @@ void row_writer_points(const struct row_writer *w, uint64_t first, size_t count,
                        const double *const *fields, const uint8_t *status, struct buf *out)
 {
     const size_t numbers =
-        w->job->axis_count + parameter_table_columns(w->job) + 1 + w->field_count;
-    const size_t width = job_columns(w->job),
-                 lines = w->lines, room = (count * lines * numbers + 1) * NUMBER_TEXT + count;
+        w->job->axis_count + parameter_table_columns(w->job) + w->indices.rank + 1 + w->field_count;
+    const size_t width = job_columns(w->job), lines = array_count_elements(&w->indices) * w->lines;
+    const size_t room = (count * lines * numbers + 1) * NUMBER_TEXT + count;
     char place[(JOB_AXES_MAX + 1) * NUMBER_TEXT] = "";
     size_t row = (size_t)(first / width), column = (size_t)(first % width),
            place_len = write_row_place(w, row, place);
@@ -219,13 +235,16 @@ void row_writer_points(const struct row_writer *w, uint64_t first, size_t count,
             place_len = write_coordinate(w, 0, column, place);
         const struct row_text *last = &w->columns[has_column_texts(w->job) ? column : 0];
         const double *table = find_times(w, row, column);
-        for (size_t j = 0; j < lines; j++) {
+        for (size_t line = 0, element = 0, j = 0; line < lines; line++) {
             to = put_text(put_text(to, place, place_len), last->text, last->len);
-            to = put_values(w, fields, i, j, status[i] != POINT_OPEN, put_time(w, table, j, to));
+            to = put_time(w, table, j, put_subscripts(w, element, to));
+            to = put_values(w, fields, i, element, j, status[i] != POINT_OPEN, to);
             *to++ = '\n';
+            j = j + 1 < w->lines ? j + 1 : 0;
+            element += j == 0;
         }
         if (w->format == FORMAT_DAT &&
-            (w->is_series != NULL || ((first + i) / w->inner_stride + 1) % w->inner_length == 0))
+            (lines > 1 || ((first + i) / w->inner_stride + 1) % w->inner_length == 0))
             *to++ = '\n';
     }
     out->len -= room - (size_t)(to - start);

@@ -35,7 +35,9 @@ struct row_writer {
     size_t field_count;
     struct row_text *columns;
     const bool *is_series; /* [field_count]; NULL if no field is a series */
-    size_t lines;    /* of a point */
+    size_t lines;    /* of a point, or of each of its elements */
+    struct array_shape indices; /* the caller may set these two after initialisation */
+    const bool *is_indexed;     /* [field_count], borrowed */
     bool are_sections; /* then the lines are numbered from 0, in place of the times */
     uint64_t inner_stride, inner_length; /* of the axis after whose end DAT has an empty line */
     struct row_text *times;

@@ -183,14 +183,14 @@ int source_read_apart(struct source *s, const char *file, uint64_t offset, uint6
     return 0;
 }
 
-/* A series has its values as one more dimension. */
+/* The values of a point, such as a series, may have further dimensions. */
 static bool has_shape(const struct npy_head *npy, const struct job *job, size_t values)
 {
-    uint64_t shape[JOB_AXES_MAX + 1];
-    unsigned dimensions = job_shape(job, shape);
-    if (values > 1)
-        shape[dimensions++] = values;
-    return npy->dimensions == dimensions &&
+    uint64_t shape[JOB_AXES_MAX], of_point = 1;
+    const unsigned dimensions = job_shape(job, shape);
+    for (unsigned i = dimensions; i < npy->dimensions; i++)
+        of_point *= npy->shape[i];
+    return npy->dimensions >= dimensions && of_point == values &&
            memcmp(npy->shape, shape, dimensions * sizeof *shape) == 0;
 }
 
@@ -514,8 +514,44 @@ int source_narrow(struct source *s, const size_t index[JOB_AXES_MAX], struct err
     return 0;
 }
 
+static void number_values(struct job_values *v, size_t count)
+{
+    double *values = mem_alloc(count, sizeof *values);
+    *v = (struct job_values){.count = count, .to = (double)count - 1};
+    job_values_write(v, values);
+    v->values = values;
+}
+
+void source_unfold(struct source *s, const struct array_shape *indices, const size_t *subscript)
+{
+    struct job *job = s->job;
+    size_t stride = s->elements = array_count_elements(indices);
+    if (job->points && !job->axis[0].values.values)
+        number_values(&job->axis[0].values, job->points->row_count);
+    s->first *= stride;
+    s->step[0] *= stride;
+    s->step[1] *= stride;
+    for (unsigned d = 0; d < indices->rank; d++) {
+        stride /= indices->size[d];
+        if (subscript[d] != SIZE_MAX) {
+            s->first += subscript[d] * stride;
+            continue;
+        }
+        struct job_axis *axis = &job->axis[job->axis_count++];
+        memcpy(axis->name, indices->index[d], sizeof axis->name);
+        number_values(&axis->values, indices->size[d]);
+        s->index_axes++;
+        s->step[0] = s->step[1];
+        s->step[1] = stride;
+    }
+    for (size_t k = 0; k < job->output_count; k++)
+        job->outputs[k].indices = (struct array_shape){0};
+}
+
 void source_close(struct source *s)
 {
+    for (; s->index_axes > 0; s->index_axes--)
+        free(s->job->axis[--s->job->axis_count].values.values);
     job_destroy(s->job);
     job_destroy(s->whole);
     if (s->connection)

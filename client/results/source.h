@@ -27,6 +27,8 @@ struct source {
      * + row * step[0] + column * step[1] of the whole; NULL: job is all there is. */
     struct job *whole;
     uint64_t first, step[2];
+    /* After source_unfold, each element counts as a point. Otherwise these are 0. */
+    size_t elements, index_axes;
 
     /* one of them */
     struct connection *connection;
@@ -66,6 +68,10 @@ void source_explain(const char *word, struct err *err);
 /* From now on the source is the part where axes have the value of this index; at most two of them
  * have SIZE_MAX: these stay. To be called once, and only to read points. */
 int source_narrow(struct source *s, const size_t index[JOB_AXES_MAX], struct err *err);
+
+/* After source_narrow: selects elements of the outputs with these indices; no others can be read.
+ * An index with the subscript SIZE_MAX becomes a further axis. At most two axes may result. */
+void source_unfold(struct source *s, const struct array_shape *indices, const size_t *subscript);
 
 void source_close(struct source *s);
 

@@ -7,10 +7,10 @@
  * them. The points keep the numbers that they have in the whole grid (job.h). */
 
 struct subgrid {
-    unsigned rank;                 /* number of free axes */
-    uint64_t shape[JOB_AXES_MAX];  /* their lengths */
-    uint64_t stride[JOB_AXES_MAX]; /* their strides in the whole grid */
-    uint64_t first, points;        /* the number of the first point, and the count of points */
+    unsigned rank;                      /* number of free axes */
+    uint64_t shape[JOB_PLAN_AXES_MAX];  /* their lengths */
+    uint64_t stride[JOB_PLAN_AXES_MAX]; /* their strides in the whole grid */
+    uint64_t first, points;             /* the number of the first point, and the count of points */
 };
 
 /* Whether an argument has the form NAME=NUMBER. */

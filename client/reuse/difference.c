@@ -2,13 +2,14 @@
 #include "client/reuse/difference.h"
 
 #include "client/reuse/matching.h"
+#include "common/job/arrays.h"
 #include "common/job/parameter_table.h"
 #include "common/job/search_keys.h"
 #include "common/json/json.h"
 #include <math.h>
 #include <string.h>
 
-/* "let" is compared by check_names. */
+/* The scalars of "let" are compared by check_names. */
 static bool may_differ(const struct json *member)
 {
     static const char *const keys[] = {"name",   "grid",      "points", "tiles",
@@ -47,15 +48,24 @@ static const struct json *compare_in_order(const struct json *a, const struct js
     return found;
 }
 
-/* Returns the first value that differs, or NULL. b may be NULL. Events fire in their order. */
+static bool has_subscripts(const struct json *object)
+{
+    for (const struct json *m = json_first(object); m != NULL; m = json_next(m))
+        if (strchr(json_key(m), '[') != NULL)
+            return true;
+    return false;
+}
+
+/* Returns the first value that differs, or NULL. b may be NULL. Events fire in their order, and
+ * entries with subscripts may override earlier ones. */
 static const struct json *find_difference(const struct json *a, const struct json *b)
 {
     if (b == NULL || json_type(a) != json_type(b))
         return a;
     switch (json_type(a)) {
     case JSON_OBJECT:
-        return a == json_get(json_parent(a), "events") ? compare_in_order(a, b)
-                                                       : compare_by_key(a, b);
+        return a == json_get(json_parent(a), "events") || has_subscripts(a) ? compare_in_order(a, b)
+                                                                            : compare_by_key(a, b);
     case JSON_ARRAY:
         return compare_in_order(a, b);
     case JSON_STRING:
@@ -84,12 +94,33 @@ static int refuse_key(const char *prefix, const char *key, struct err *err)
                          "\"max_steps\" may differ");
 }
 
+/* Returns the first entry from v on that defines an array, or NULL. */
+static const struct json *find_array(const struct json *v)
+{
+    while (v != NULL && !job_is_array_definition(v))
+        v = json_next(v);
+    return v;
+}
+
+/* Compares the arrays of "let" in their order, since a later entry may override an earlier one. */
+static const struct json *compare_arrays(const struct json *a, const struct json *b)
+{
+    a = a != NULL ? find_array(json_first(a)) : NULL;
+    b = b != NULL ? find_array(json_first(b)) : NULL;
+    for (; a != NULL && b != NULL; a = find_array(json_next(a)), b = find_array(json_next(b)))
+        if (strcmp(json_key(a), json_key(b)) != 0 || find_difference(a, b) != NULL)
+            break;
+    return a != NULL ? a : b;
+}
+
 static int check_keys(const struct job *job, const struct job *source, struct err *err)
 {
     struct json *a = NULL, *b = NULL;
     char path[sizeof err->path];
     int rc = parse_canonical(job, &a, err) == 0 ? parse_canonical(source, &b, err) : -1;
     const struct json *found = rc == 0 ? find_difference(a, b) : NULL;
+    if (rc == 0 && found == NULL)
+        found = compare_arrays(json_get(a, "let"), json_get(b, "let"));
     if (found != NULL)
         rc = refuse_key("", json_path(found, JSON_SELF, path, sizeof path), err);
     json_destroy(a);

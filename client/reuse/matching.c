@@ -148,7 +148,7 @@ struct dimension {
 struct matching {
     const struct job *job;
     size_t dimension_count;
-    struct dimension dimension[JOB_AXES_MAX];
+    struct dimension dimension[JOB_GRID_AXES_MAX];
     size_t fixed_count;
     struct fixed_parameter { /* a parameter of the job that is a constant of the source */
         struct coordinate in_job;

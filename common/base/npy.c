@@ -58,9 +58,9 @@ static const char *find_value(const char *dict, const char *key)
 static int parse_type(const char *dict, struct npy_head *out, struct err *err)
 {
     const char *d = find_value(dict, "'descr'");
-    if (!d || d[0] != '\'' || !strchr("<|>", d[1]) || d[1] == '\0' || !strchr("fui", d[2]))
+    if (!d || d[0] != '\'' || !strchr("<|>", d[1]) || d[1] == '\0' || !strchr("fuib", d[2]))
         return refuse_head(err, "its data type is not supported");
-    out->kind = d[2];
+    out->kind = (char)(d[2] == 'b' ? 'u' : d[2]); /* a Boolean is 0 or 1 */
     if (d[3] < '1' || d[3] > '8' || d[4] != '\'')
         return refuse_head(err, "its numbers have a size in bytes that is not supported");
     out->item_bytes = (size_t)(d[3] - '0');

@@ -7,13 +7,13 @@
 #include <stdint.h>
 
 /* Heads of NumPy's .npy files (numpy.lib.format) as result files have them: little-endian, C order,
- * up to eight dimensions. Ours are of version 1.0 and padded to a page, so that the data that
+ * up to nine dimensions. Ours are of version 1.0 and padded to a page, so that the data that
  * follow are aligned, and a mapping of them too; versions 1 to 3 of any length are read. Pure. */
 
 #define NPY_HEAD_BYTES 4096 /* of a head that is written; scripts beside the results rely on it */
 #define NPY_HEAD_MAX   8192 /* of one that is read */
 
-#define NPY_DIMENSIONS_MAX 8
+#define NPY_DIMENSIONS_MAX 9
 
 /* dtype as in numpy: "<f8", "<f4", "|u1". No dimensions: a single item. */
 void npy_format_head(char out[NPY_HEAD_BYTES], const char *dtype, unsigned dimensions,

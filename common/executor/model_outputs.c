@@ -1,5 +1,6 @@
 /* See model_outputs.h. An output is evaluated in chunks of consecutive values: across points if it
- * has one value per point, otherwise along the series of each point. */
+ * has one value per point, otherwise along the series of each point. The elements of an indexed
+ * output are evaluated together, since they may share most of their nodes. */
 #include "common/executor/model_outputs.h"
 
 #include "common/base/arena.h"
@@ -9,47 +10,75 @@
 #include "common/solver/method/point_times.h"
 #include <math.h>
 
-#define CHUNK 512
+enum { CHUNK = 512, ARRAY_CHUNK_VALUES = 1 << 16 };
 
+/* An output of the job. */
 struct compiled_output {
-    struct evaluator *evaluator; /* NULL if the output is observable[0] itself */
-    size_t *observable;          /* those that it uses */
-    size_t observable_count;
+    const struct model_output *element;
+    size_t element_count;
+    size_t chunk;                /* values of each element that are evaluated at once */
+    struct evaluator *evaluator; /* NULL if the output is one observable */
+    struct buf nodes;            /* the ids of its nodes that use observables, in ascending order */
+    bool uses_time;
 };
 
 struct model_outputs {
     const struct model *model;
     const struct store_kernel *kernel;
     struct compiled_output *output;
+    size_t output_count;
     struct point_times *times;
-    double value[CHUNK], error[CHUNK];
+    double *chunk;      /* [2][element_count][chunk] values, then errors, ... */
+    double **row;       /* ... and its rows */
+    float *absence;     /* [node] see find_absence; it holds for ... */
+    size_t absence_for; /* ... this position in the current output, or SIZE_MAX */
     float unwanted_error[CHUNK];
 };
 
-static void compile_output(struct compiled_output *c, const struct model *m, size_t k)
+static void compile_output(struct compiled_output *c, const struct model *m)
 {
-    const struct model_output *output = &m->output[k];
     const struct expr_node *node = m->graph.node;
-    bool *is_used = node_reachable(&m->graph, &output->node, 1);
-    c->observable = mem_alloc(m->observable_count + 1, sizeof *c->observable);
-    for (size_t i = 0; i < m->graph.count; i++)
-        if (is_used[i] && node[i].op == NODE_OBSERVABLE)
-            c->observable[c->observable_count++] = node[i].index;
+    node_id *root = mem_alloc(c->element_count, sizeof *root);
+    for (size_t e = 0; e < c->element_count; e++) {
+        root[e] = c->element[e].node;
+        c->uses_time |= (node[root[e]].uses & USES_TIME) != 0;
+    }
+    bool *is_used = node_reachable(&m->graph, root, c->element_count);
+    for (node_id n = 0; (size_t)n < m->graph.count; n++)
+        if (is_used[n] && (node[n].uses & USES_OBSERVABLE) != 0)
+            buf_add(&c->nodes, &n, sizeof n);
+    if (c->element_count > 1 || node[*root].op != NODE_OBSERVABLE ||
+        m->observable[node[*root].index].length != c->element->length)
+        c->evaluator = evaluator_create(m, root, c->element_count);
+    c->chunk = CHUNK;
+    while (c->chunk > 1 && c->chunk * c->element_count > ARRAY_CHUNK_VALUES)
+        c->chunk /= 2;
     mem_free(is_used);
-    if (node[output->node].op != NODE_OBSERVABLE ||
-        m->observable[c->observable[0]].length != output->length)
-        c->evaluator = evaluator_create(m, &output->node, 1);
+    mem_free(root);
 }
 
 struct model_outputs *model_outputs_create(const struct model *m, enum isa isa)
 {
     struct model_outputs *o = mem_alloc(1, sizeof *o);
+    size_t values = 0;
     o->model = m;
     o->kernel = store_kernel_for(isa);
     o->times = point_times_create(m, 1);
     o->output = mem_alloc(m->output_count + 1, sizeof *o->output);
-    for (size_t k = 0; k < m->output_count; k++)
-        compile_output(&o->output[k], m, k);
+    for (size_t k = 0; k < m->output_count; k++) {
+        if (m->output[k].element == 0)
+            o->output[o->output_count++].element = &m->output[k];
+        o->output[o->output_count - 1].element_count++;
+    }
+    for (struct compiled_output *c = o->output; c < o->output + o->output_count; c++) {
+        compile_output(c, m);
+        values = c->chunk * c->element_count > values ? c->chunk * c->element_count : values;
+    }
+    o->chunk = mem_alloc(2 * values, sizeof *o->chunk);
+    o->row = mem_alloc(2 * m->output_count, sizeof *o->row);
+    o->absence = mem_alloc(m->graph.count, sizeof *o->absence);
+    for (size_t n = 0; n < m->graph.count; n++)
+        o->absence[n] = NAN;
     return o;
 }
 
@@ -57,43 +86,69 @@ void model_outputs_destroy(struct model_outputs *o)
 {
     if (o == NULL)
         return;
-    for (size_t k = 0; k < o->model->output_count; k++) {
+    for (size_t k = 0; k < o->output_count; k++) {
         evaluator_destroy(o->output[k].evaluator);
-        mem_free(o->output[k].observable);
+        buf_fini(&o->output[k].nodes);
     }
     point_times_destroy(o->times);
+    mem_free(o->chunk);
+    mem_free(o->row);
+    mem_free(o->absence);
     mem_free(o->output);
     mem_free(o);
 }
 
-/* One output on its way from the table to the arrays. */
+/* One output on its way from the table to the arrays. A *position* counts the values of one element
+ * through all points. */
 struct transfer {
     struct model_outputs *outputs;
+    const struct compiled_output *compiled;
     struct point_table *points;
     const struct arrays *to;
     size_t output, length;
 };
 
-/* If value k of the point uses an observable that does not exist, returns the error of that
- * observable: 0, or infinity if it may exist after all. Otherwise returns NaN. */
-static float find_absence(const struct transfer *t, size_t point, size_t k)
+static float find_own_absence(const struct transfer *t, size_t observable, size_t position)
 {
-    const struct compiled_output *c = &t->outputs->output[t->output];
-    for (size_t j = 0; j < c->observable_count; j++) {
-        const struct observed *observed = &t->points->observed[c->observable[j]];
-        const size_t length = t->outputs->model->observable[c->observable[j]].length;
-        const size_t at = point * length + (length > 1 ? k : 0);
-        if (isnan(observed->value[at]) && (observed->error[at] == 0 || isinf(observed->error[at])))
-            return (float)observed->error[at];
-    }
-    return NAN;
+    const struct observed *observed = &t->points->observed[observable];
+    const bool is_single = t->outputs->model->observable[observable].length == 1;
+    const size_t at = is_single ? position / t->length : position;
+    const double error = observed->error[at];
+    return isnan(observed->value[at]) && (error == 0 || isinf(error)) ? (float)error : NAN;
 }
 
-/* Applies the header's table to value number `at` of the output. Returns its stored error. */
-static float classify(const struct transfer *t, size_t at, double error, float rounded)
+/* If the element uses an observable that does not exist, returns 0. If it uses one that may or may
+ * not exist, returns infinity, which takes precedence. Otherwise returns NaN. */
+static float find_absence(const struct transfer *t, size_t element, size_t position)
 {
-    const size_t point = at / t->length;
-    double *value = &t->to->value[t->output][at];
+    struct model_outputs *o = t->outputs;
+    const node_id *id = (const void *)t->compiled->nodes.data;
+    for (size_t i = 0; o->absence_for != position && i < t->compiled->nodes.len / sizeof *id; i++) {
+        const struct expr_node *x = &o->model->graph.node[id[i]];
+        const node_id operand[] = {x->a, x->b, x->c};
+        float absence = x->op == NODE_OBSERVABLE ? find_own_absence(t, x->index, position) : NAN;
+        for (size_t k = 0; k < 3 && operand[k] != NODE_NONE; k++)
+            if (isnan(absence) || isinf(o->absence[operand[k]]))
+                absence = o->absence[operand[k]];
+        o->absence[id[i]] = absence;
+    }
+    o->absence_for = position;
+    return o->absence[t->compiled->element[element].node];
+}
+
+/* Returns the place of a value in the output's array. */
+static size_t locate_value(const struct transfer *t, size_t element, size_t position)
+{
+    const size_t point = position / t->length;
+    return (point * t->compiled->element_count + element) * t->length + position % t->length;
+}
+
+/* Applies the header's table to a stored value. Returns its stored error. */
+static float classify(const struct transfer *t, size_t element, size_t position, double error,
+                      float rounded)
+{
+    const size_t point = position / t->length;
+    double *value = &t->to->value[t->output][locate_value(t, element, position)];
     uint8_t *status = &t->to->status[point];
     if (isfinite(*value)) {
         if (!isfinite(error) && *status == POINT_DONE)
@@ -107,19 +162,19 @@ static float classify(const struct transfer *t, size_t at, double error, float r
         return INFINITY;
     }
     *value = NAN;
-    const float absence = find_absence(t, point, at % t->length);
+    const float absence = find_absence(t, element, position);
     if (isinf(absence) && *status == POINT_DONE)
         *status = POINT_LIMITED;
     if (!isnan(absence))
         return absence;
     if (*status != POINT_FAILED)
         point_table_fail(t->points, point, "the output %.64s evaluates to NaN",
-                         t->outputs->model->output[t->output].name);
+                         t->compiled->element[element].name);
     *status = POINT_FAILED;
     return NAN;
 }
 
-/* Stores the values [first, first + count) of the output, counted through all points. */
+/* Stores the positions [first, first + count) of an output without indices. */
 static void store_chunk(const struct transfer *t, size_t first, size_t count, const double *value,
                         const double *error)
 {
@@ -128,41 +183,72 @@ static void store_chunk(const struct transfer *t, size_t first, size_t count, co
     if (t->outputs->kernel->store(value, error, count, t->to->value[t->output] + first, stored))
         return;
     for (size_t i = 0; i < count; i++)
-        stored[i] = classify(t, first + i, error[i], stored[i]);
+        stored[i] = classify(t, 0, first + i, error[i], stored[i]);
 }
 
-static size_t chunk_length(size_t first, size_t count)
+/* Stores a column of the evaluated chunk: all elements at one position. */
+static void store_elements(const struct transfer *t, size_t position, size_t column)
 {
-    return count - first < CHUNK ? count - first : CHUNK;
+    const size_t elements = t->compiled->element_count, start = locate_value(t, 0, position);
+    double value[CHUNK], error[CHUNK], stored[CHUNK];
+    float rounded[CHUNK], *errors = t->to->error[t->output];
+    for (size_t first = 0; first < elements; first += CHUNK) {
+        const size_t count = elements - first < CHUNK ? elements - first : CHUNK;
+        for (size_t i = 0; i < count; i++) {
+            value[i] = t->outputs->row[first + i][column];
+            error[i] = t->outputs->row[elements + first + i][column];
+        }
+        const bool is_finite = t->outputs->kernel->store(value, error, count, stored, rounded);
+        for (size_t i = 0; i < count; i++) {
+            const size_t at = start + (first + i) * t->length;
+            t->to->value[t->output][at] = stored[i];
+            if (!is_finite)
+                rounded[i] = classify(t, first + i, position, error[i], rounded[i]);
+            if (errors != NULL)
+                errors[at] = rounded[i];
+        }
+    }
+}
+
+static size_t chunk_length(const struct transfer *t, size_t first, size_t count)
+{
+    return count - first < t->compiled->chunk ? count - first : t->compiled->chunk;
 }
 
 static void copy_observable(const struct transfer *t, const struct observed *from)
 {
     const size_t count = t->points->count * t->length;
     for (size_t first = 0; first < count; first += CHUNK)
-        store_chunk(t, first, chunk_length(first, count), from->value + first, from->error + first);
+        store_chunk(t, first, chunk_length(t, first, count), from->value + first,
+                    from->error + first);
 }
 
 static void evaluate_chunk(const struct transfer *t, const struct evaluator_inputs *in,
                            size_t first, size_t count)
 {
-    double *value = t->outputs->value, *error = t->outputs->error;
-    evaluator_run(t->outputs->output[t->output].evaluator, in, count, &value, &error);
-    store_chunk(t, first, count, value, error);
+    const struct compiled_output *c = t->compiled;
+    double **row = t->outputs->row;
+    for (size_t i = 0; i < 2 * c->element_count; i++)
+        row[i] = t->outputs->chunk + i * c->chunk;
+    evaluator_run(c->evaluator, in, count, row, row + c->element_count);
+    if (c->element_count == 1)
+        store_chunk(t, first, count, row[0], row[1]);
+    for (size_t i = 0; c->element_count > 1 && i < count; i++)
+        store_elements(t, first + i, i);
     cancel_poll();
 }
 
 static void evaluate_scalars(const struct transfer *t, bool uses_time)
 {
     /* A series of one time has the length 1, too, and its time may depend on the point. */
-    const size_t count = t->points->count, stride = uses_time ? 1 : CHUNK;
+    const size_t count = t->points->count, stride = uses_time ? 1 : t->compiled->chunk;
     for (size_t first = 0; first < count; first += stride) {
         struct variable_values time = {0};
         if (uses_time)
             time = point_times_get(t->outputs->times, 0, t->points, first);
         struct evaluator_inputs in = point_table_inputs(t->points, first);
         in.time = time;
-        evaluate_chunk(t, &in, first, uses_time ? 1 : chunk_length(first, count));
+        evaluate_chunk(t, &in, first, uses_time ? 1 : chunk_length(t, first, count));
     }
 }
 
@@ -171,12 +257,12 @@ static void evaluate_series(const struct transfer *t, size_t point, bool uses_ti
     struct variable_values time = {0};
     if (uses_time)
         time = point_times_get(t->outputs->times, 0, t->points, point);
-    for (size_t first = 0; first < t->length; first += CHUNK) {
+    for (size_t first = 0; first < t->length; first += t->compiled->chunk) {
         struct evaluator_inputs in = point_table_inputs_of(t->points, point, first);
         if (uses_time)
             in.time = (struct variable_values){time.value + first,
                                                time.error != NULL ? time.error + first : NULL, 1};
-        evaluate_chunk(t, &in, point * t->length + first, chunk_length(first, t->length));
+        evaluate_chunk(t, &in, point * t->length + first, chunk_length(t, first, t->length));
     }
 }
 
@@ -195,15 +281,16 @@ void model_outputs_evaluate(struct model_outputs *o, struct point_table *points,
 {
     const struct model *m = o->model;
     write_statuses(points, to->status);
-    for (size_t k = 0; k < m->output_count; k++) {
-        const struct transfer t = {o, points, to, k, m->output[k].length};
-        const bool uses_time = m->graph.node[m->output[k].node].uses & USES_TIME;
-        if (o->output[k].evaluator == NULL)
-            copy_observable(&t, &points->observed[o->output[k].observable[0]]);
+    for (size_t k = 0; k < o->output_count; k++) {
+        const struct compiled_output *c = &o->output[k];
+        const struct transfer t = {o, c, points, to, k, c->element->length};
+        o->absence_for = SIZE_MAX;
+        if (c->evaluator == NULL)
+            copy_observable(&t, &points->observed[m->graph.node[c->element->node].index]);
         else if (t.length == 1)
-            evaluate_scalars(&t, uses_time);
+            evaluate_scalars(&t, c->uses_time);
         else
             for (size_t i = 0; i < points->count; i++)
-                evaluate_series(&t, i, uses_time);
+                evaluate_series(&t, i, c->uses_time);
     }
 }

@@ -137,6 +137,11 @@ static int parse_branch(struct expr_parser *p, const char *open, node_id conditi
     const struct expr_node c = p->graph->node[condition];
     if (c.op != NODE_CONSTANT || (c.value != 0) == is_yes)
         return parse_nested(p, open, BIND_ALL, out);
+    if (p->skips_unselected) {
+        p->at = expr_skip_argument(p->at);
+        *out = value_real(node_constant(p->graph, 0));
+        return 0;
+    }
     bool is_lenient = p->is_lenient, has_infinity = p->has_infinity;
     p->is_lenient = true;
     int failed = parse_nested(p, open, BIND_ALL, out);

@@ -14,7 +14,6 @@
 #include <string.h>
 
 #define NUMBER_BYTES_MAX 4096
-#define NO_BREAK_SPACE   "\xc2\xa0"
 
 enum {
     BIND_IF = 2,
@@ -76,12 +75,8 @@ static const char *show_character(const char *at, char out[8])
 
 char parse_peek(struct expr_parser *p)
 {
-    for (;;) {
-        p->at += strspn(p->at, " \t\n\r");
-        if (strncmp(p->at, NO_BREAK_SPACE, 2) != 0)
-            return *p->at;
-        p->at += 2;
-    }
+    p->at = expr_skip_spaces(p->at);
+    return *p->at;
 }
 
 bool parse_accept(struct expr_parser *p, char c)
@@ -265,6 +260,12 @@ static int parse_number(struct expr_parser *p, struct expr_value *out)
     }
     *out = value_real(node_constant(p->graph, value));
     if (p->allows_complex && expr_word_is(expr_word_at(p->at), "j")) {
+        if (p->has_index_j && !expr_word_is(w, "1")) {
+            parse_fail(p, w.at, "%.*sj is ambiguous, because j is an index", EXPR_SHOW(w));
+            return err_hint(p->err,
+                            "write %.*s*j for a product, or %.*s*1j for an imaginary number",
+                            EXPR_SHOW(w), EXPR_SHOW(w));
+        }
         p->at++;
         out->node.type = PAIR_COMPLEX;
         out->node = pair_with(p->graph, out->node, node_constant(p->graph, 0), out->node.re);

@@ -39,6 +39,8 @@ struct expr_parser {
     bool allows_complex;
     bool keeps_real_domain; /* see pair_apply */
     bool is_lenient;        /* constants that are not finite are no error, but set has_infinity */
+    bool has_index_j;       /* 2j may then mean 2*j, and is refused */
+    bool skips_unselected;  /* a branch that a constant condition rules out is not parsed */
 
     bool has_infinity;
     const char *text, *at;
@@ -50,6 +52,7 @@ enum {
     BIND_ALL = 0,
     BIND_COMPARISON = 8, /* ends before "and" */
     BIND_SUM = 10,       /* ends before a comparison */
+    BIND_OPERAND = 40,   /* ends before any operator */
 };
 
 /* ---- parse.c: the grammar ---- */

@@ -32,7 +32,7 @@ node_id scope_parse(const char *text, const struct expr_scope *scope, struct exp
                     struct err *err);
 
 struct expr_summary {
-    uint64_t uses; /* bit i: variable i appears, for i < 64 */
+    uint64_t uses; /* as node_find_variables returns it */
     double value;  /* NaN if it needs values that were not given */
 };
 

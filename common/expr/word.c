@@ -5,7 +5,8 @@
 #include <stdint.h>
 #include <string.h>
 
-#define SHOWN_MAX 40
+#define SHOWN_MAX      40
+#define NO_BREAK_SPACE "\xc2\xa0"
 
 static const struct block {
     uint32_t first, last;
@@ -146,4 +147,24 @@ bool expr_mentions_as(const char *text, const char *name, bool is_call)
             return true;
     }
     return false;
+}
+
+const char *expr_skip_spaces(const char *at)
+{
+    for (;;) {
+        at += strspn(at, " \t\n\r");
+        if (strncmp(at, NO_BREAK_SPACE, 2) != 0)
+            return at;
+        at += 2;
+    }
+}
+
+const char *expr_skip_argument(const char *at)
+{
+    for (int depth = 0; *at != '\0' && (depth > 0 || *at != ','); at++) {
+        depth += (*at == '(' || *at == '[') - (*at == ')' || *at == ']');
+        if (depth < 0)
+            break;
+    }
+    return at;
 }

@@ -36,4 +36,10 @@ bool expr_mentions(const char *text, const char *name);
 /* The same, but counts only the places where "(" follows, or only the others. */
 bool expr_mentions_as(const char *text, const char *name, bool is_call);
 
+/* Returns the first character at or after `at` that is not white space. */
+const char *expr_skip_spaces(const char *at);
+
+/* Returns the first comma or closing bracket outside any inner brackets, or the end of the text. */
+const char *expr_skip_argument(const char *at);
+
 #endif

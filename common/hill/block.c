@@ -27,7 +27,7 @@ static int solve_part(const struct block_call *call, const struct slices_part *p
     struct hill_cache *cache = call->cache;
     const struct block b = {part->q0, part->q1, part->a0, part->a1};
     const size_t count = slices_part_points(part);
-    double at[JOB_AXES_MAX];
+    double at[MODEL_PARAMETERS_MAX];
     slices_values(&cache->plan->slices, part->slice, at);
     struct cached_slice *c = hill_cache_find_slice(cache, at, 1);
     if (c->slice == NULL) {

@@ -144,7 +144,7 @@ int hill_cache_prepare(struct hill_cache *cache, struct progress *progress, stru
     for (size_t i = 0; i < cache->plan->slices.count && i < CACHED_SLICES_MAX &&
                        cache->arena->bytes <= CACHED_BYTES;
          i++) {
-        double at[JOB_AXES_MAX];
+        double at[MODEL_PARAMETERS_MAX];
         if (progress_forward(progress, 0) != 0)
             return progress_stopped(err);
         slices_values(&cache->plan->slices, i, at);

@@ -44,7 +44,7 @@ struct range_solver {
 };
 
 struct cached_slice {
-    double at[JOB_AXES_MAX];
+    double at[MODEL_PARAMETERS_MAX];
     struct slice *slice; /* the plan's shared one, or owned; NULL if it was refused */
     struct err refusal;
     struct range_solver *solvers;

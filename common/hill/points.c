@@ -31,7 +31,7 @@ struct points_call {
 static struct cached_slice *load_run(struct hill_cache *cache, const struct point_set *run)
 {
     const struct job *job = cache->plan->slices.job;
-    double point[JOB_AXES_MAX];
+    double point[MODEL_PARAMETERS_MAX];
     if (cache->scratch == NULL)
         cache->scratch = mem_alloc(1, sizeof *cache->scratch);
     struct point_scratch *s = cache->scratch;
@@ -170,7 +170,7 @@ static int visit_runs(const struct points_call *call, struct err *err)
 /* Returns the points in an order that has those of one slice adjacent, owned. */
 static size_t *sort_by_slice(const struct point_set *points, const struct hill_plan *plan)
 {
-    double *coordinate[JOB_AXES_MAX];
+    double *coordinate[MODEL_PARAMETERS_MAX];
     for (size_t axis = 0; axis < plan->job->axis_count; axis++) {
         coordinate[axis] = mem_alloc(points->count, sizeof *coordinate[axis]);
         for (size_t i = 0; i < points->count; i++)
@@ -217,11 +217,12 @@ static void load_router(struct router *router, const struct job *job, const stru
                         size_t first)
 {
     const size_t count = p->count - first < ROUTER_POINTS ? p->count - first : ROUTER_POINTS;
-    double point[ROUTER_POINTS * JOB_AXES_MAX];
+    double point[ROUTER_POINTS * MODEL_PARAMETERS_MAX];
     for (size_t axis = 0; axis < job->axis_count; axis++)
         for (size_t i = 0; i < count; i++)
-            point[i * JOB_AXES_MAX + axis] = p->coordinate[axis][point_set_index(p, first + i)];
-    router_load(router, point, JOB_AXES_MAX, count);
+            point[i * MODEL_PARAMETERS_MAX + axis] =
+                p->coordinate[axis][point_set_index(p, first + i)];
+    router_load(router, point, MODEL_PARAMETERS_MAX, count);
 }
 
 /* A point is taken to share its slice if that is the job's only one. */

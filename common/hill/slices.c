@@ -7,7 +7,7 @@
 #include <string.h>
 
 struct box {
-    size_t from[JOB_AXES_MAX], to[JOB_AXES_MAX];
+    size_t from[MODEL_PARAMETERS_MAX], to[MODEL_PARAMETERS_MAX];
 };
 
 struct boxes {
@@ -34,7 +34,7 @@ void slices_init(struct slices *s, const struct job *job, const int inner[2])
 
 /* ---- slices by number: the last outer axis counts fastest ---- */
 
-static void find_digits(const struct slices *s, size_t slice, size_t digit[JOB_AXES_MAX])
+static void find_digits(const struct slices *s, size_t slice, size_t digit[MODEL_PARAMETERS_MAX])
 {
     for (size_t i = s->job->axis_count; i-- > 0;) {
         size_t count = s->job->axis[i].values.count;
@@ -43,9 +43,9 @@ static void find_digits(const struct slices *s, size_t slice, size_t digit[JOB_A
     }
 }
 
-void slices_values(const struct slices *s, size_t slice, double at[JOB_AXES_MAX])
+void slices_values(const struct slices *s, size_t slice, double at[MODEL_PARAMETERS_MAX])
 {
-    size_t digit[JOB_AXES_MAX];
+    size_t digit[MODEL_PARAMETERS_MAX];
     find_digits(s, slice, digit);
     for (size_t i = 0; i < s->job->axis_count; i++)
         at[i] = s->job->axis[i].values.values[digit[i]];
@@ -143,7 +143,7 @@ static bool count_on(const struct slices *s, const struct box *range, size_t *di
 int slices_cut(const struct slices *s, const struct job_tile *rectangle,
                int (*take)(void *arg, const struct slices_part *part), void *arg)
 {
-    size_t axes = s->job->axis_count, digit[JOB_AXES_MAX];
+    size_t axes = s->job->axis_count, digit[MODEL_PARAMETERS_MAX];
     struct boxes b = {.box = mem_alloc(2 * axes + 1, sizeof *b.box)};
     int rc = 0;
     cut_rows(&b, s, rectangle->row0, rectangle->row1);

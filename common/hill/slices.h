@@ -14,8 +14,8 @@
 struct slices {
     const struct job *job;
     int inner[2];              /* the axes of q and a, or -1 */
-    size_t step[JOB_AXES_MAX]; /* rows from one value of an axis to the next; of the last one 0 */
-    bool outer[JOB_AXES_MAX];
+    size_t step[MODEL_PARAMETERS_MAX]; /* rows between two values of an axis; 0 for the last */
+    bool outer[MODEL_PARAMETERS_MAX];
     size_t count;
     bool are_interleaved; /* an outer axis varies faster than an inner one */
 };
@@ -23,7 +23,7 @@ struct slices {
 void slices_init(struct slices *s, const struct job *job, const int inner[2]);
 
 /* The values of all axes in a slice, of an inner one its first. */
-void slices_values(const struct slices *s, size_t slice, double at[JOB_AXES_MAX]);
+void slices_values(const struct slices *s, size_t slice, double at[MODEL_PARAMETERS_MAX]);
 
 /* Points of one slice: a block of its sweep, and the place of its first point in the rectangle's
  * arrays. Its next row lies `down` elements further on, its next column `right`. */

@@ -138,14 +138,47 @@ static void put_number_or_text(struct json_out *object, const char *key, const c
         json_put_string(object, key, text);
 }
 
-static void put_names(struct json_out *out, struct expr_names names)
+static void put_array(struct json_out *out, const struct job *job, const char *key,
+                      const struct number_array *a, struct buf *data)
 {
-    struct json_out *let = names.count > 0 ? json_put_object(out, "let") : NULL;
+    if (a->shape.rank == 1) {
+        put_list(out, job, key, a->value, a->value_count, data);
+        return;
+    }
+    out = json_put_object(out, key);
+    if (!a->is_unbounded)
+        put_pair(out, job, "shape", (double)a->shape.size[0], (double)a->shape.size[1]);
+    if (a->is_sparse) {
+        put_list(out, job, "rows", a->subscript[0], a->entry_count, data);
+        put_list(out, job, "columns", a->subscript[1], a->entry_count, data);
+    }
+    if (a->is_sparse && a->value_count == 1)
+        json_put_number(out, "values", a->value[0]);
+    else
+        put_list(out, job, "values", a->value, a->value_count, data);
+}
+
+static void put_entries(struct json_out *out, const struct job *job, struct model_texts texts,
+                        struct buf *data)
+{
+    for (size_t i = 0; i < texts.count; i++)
+        if (texts.list[i].numbers)
+            put_array(out, job, texts.list[i].name, texts.list[i].numbers, data);
+        else
+            put_number_or_text(out, texts.list[i].name, texts.list[i].text);
+}
+
+static void put_names(struct json_out *out, const struct job *job, struct buf *data)
+{
+    const struct expr_names names = job->names;
+    const struct model_texts arrays = job->system ? job->system->arrays : (struct model_texts){0};
+    struct json_out *let = names.count + arrays.count > 0 ? json_put_object(out, "let") : NULL;
     for (size_t i = 0; i < names.count; i++)
         if (names.list[i].text)
             put_number_or_text(let, names.list[i].name, names.list[i].text);
         else
             json_put_number(let, names.list[i].name, names.list[i].value);
+    put_entries(let, job, arrays, data);
 }
 
 static void put_named_start(struct json_out *out, const struct job *job)
@@ -289,6 +322,7 @@ static void put_event(struct json_out *events, const struct model_event_text *ev
 static void put_system(struct json_out *out, const struct job *job, struct buf *data)
 {
     const struct job_system *s = job->system;
+    put_named_texts(out, "index", s->indices);
     struct json_out *equations = json_put_array(out, "equations");
     for (size_t i = 0; i < s->equations.count; i++)
         json_add_string(equations, s->equations.list[i].text);
@@ -296,7 +330,8 @@ static void put_system(struct json_out *out, const struct job *job, struct buf *
     for (size_t i = 0; i < s->data_count; i++)
         put_function(json_put_object(functions, s->data[i].name), job, &s->data[i], data);
     put_text(out, "start", s->starts_periodic ? "periodic" : NULL);
-    put_named_texts(out, "start", s->start);
+    if (s->start.count > 0)
+        put_entries(json_put_object(out, "start"), job, s->start, data);
     put_system_times(out, job, data);
     if (s->period.text)
         put_number_or_text(out, "period", s->period.text);
@@ -310,7 +345,7 @@ static struct json_out *make_document(const struct job *job, struct buf *data)
 {
     struct json_out *out = json_object();
     put_text(out, "name", job->name[0] ? job->name : NULL);
-    put_names(out, job->names);
+    put_names(out, job, data);
     if (job->system) {
         put_system(out, job, data);
     } else {
@@ -330,7 +365,10 @@ static struct json_out *make_document(const struct job *job, struct buf *data)
     for (size_t i = first; i < job->axis_count; i++)
         put_axis(grid, job, &job->axis[i], data);
     struct json_out *output = json_put_object(out, "output");
-    for (size_t i = 0; i < job->output_count; i++)
+    const struct model_texts *entries = job->system ? &job->system->outputs : NULL;
+    for (size_t i = 0; entries && i < entries->count; i++)
+        json_put_string(output, entries->list[i].name, entries->list[i].text);
+    for (size_t i = 0; !entries && i < job->output_count; i++)
         json_put_string(output, job->outputs[i].name, job->outputs[i].text);
     json_put_number(out, "tolerance", job->tolerance);
     put_text(out, "solver", job->solver != JOB_AUTO ? job_method_names[job->solver] : NULL);

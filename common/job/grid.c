@@ -165,11 +165,16 @@ static void add_columns(struct job_reader *r, bool is_q)
     }
 }
 
+size_t job_limit_parameters(const struct job *job)
+{
+    return job->system ? JOB_AXES_MAX : JOB_PLAN_AXES_MAX;
+}
+
 static size_t count_allowed_axes(const struct job_reader *r)
 {
     if (!r->points)
-        return r->is_plan ? JOB_AXES_MAX : JOB_GRID_AXES_MAX;
-    const size_t left = JOB_AXES_MAX - r->points->column_count;
+        return r->is_plan ? JOB_PLAN_AXES_MAX : JOB_GRID_AXES_MAX;
+    const size_t left = job_limit_parameters(r->job) - r->points->column_count;
     return left < JOB_GRID_AXES_MAX - 1 ? left : JOB_GRID_AXES_MAX - 1;
 }
 
@@ -178,6 +183,7 @@ int job_find_axes(struct job_reader *r, const struct json *root)
     struct job *job = r->job;
     const struct json *grid = json_get(root, "grid");
     size_t axes = 0, limit = count_allowed_axes(r);
+    job->axis = mem_alloc(limit + (r->points ? r->points->column_count : 0), sizeof *job->axis);
     if (r->fixed.count > 0)
         add_fixed(r);
     if (grid && json_type(grid) != JSON_OBJECT)
@@ -189,8 +195,8 @@ int job_find_axes(struct job_reader *r, const struct json *root)
             continue;
         if (axes++ == limit) {
             if (r->points && limit < JOB_GRID_AXES_MAX - 1)
-                job_refuse_key(r, v, "the job has more than %d axes and columns of \"points\"",
-                               JOB_AXES_MAX);
+                job_refuse_key(r, v, "the job has more than %zu axes and columns of \"points\"",
+                               job_limit_parameters(job));
             else
                 job_refuse_key(r, v, "the grid has too many axes; the limit is %zu", limit);
             return err_hint(r->err, "give some parameters a fixed value in \"let\" instead");
@@ -222,8 +228,8 @@ static int read_axis(struct job_reader *r, const struct json *v)
 /* The keys of a grid are the user's. */
 static int read_axes(struct job_reader *r, const struct json *v)
 {
-    struct job_key keys[JOB_AXES_MAX];
-    char examples[JOB_AXES_MAX][EXAMPLE_MAX];
+    struct job_key keys[JOB_PLAN_AXES_MAX];
+    char examples[JOB_PLAN_AXES_MAX][EXAMPLE_MAX];
     struct job_level level = {"grid", keys, 0};
     for (const struct json *m = json_first(v); m; m = json_next(m)) {
         char *example = examples[level.count];
@@ -297,8 +303,8 @@ bool job_equation_uses(const struct job *job, size_t axis)
 
 bool job_uses_axis(const struct job *job, size_t axis)
 {
-    if (job->system)
-        return job_system_uses(job, job->axis[axis].name);
+    if (job->system) /* a column such as A[0,1] is read only if the job uses its array */
+        return strchr(job->axis[axis].name, '[') || job_system_uses(job, job->axis[axis].name);
     const char *name = job->axis[axis].name;
     bool uses =
         (job->outer >> axis & 1) != 0 || job_equation_uses(job, axis) || job_events_use(job, name);

@@ -39,12 +39,9 @@ static bool is_valid_without(const struct job_reader *r, const struct json *root
 {
     struct parameter_table *others = mem_alloc(1, sizeof *others);
     others->row_count = r->points->row_count;
-    for (size_t i = 0; i < r->points->column_count; i++) {
-        if (i == column)
-            continue;
-        memcpy(others->name[others->column_count], r->points->name[i], sizeof *others->name);
-        others->first_row[others->column_count++] = r->points->first_row[i];
-    }
+    for (size_t i = 0; i < r->points->column_count; i++)
+        if (i != column)
+            parameter_table_add_column(others, r->points->name[i], r->points->first_row[i]);
     struct job_reader trial = {
         .points = others, .has_given_points = true, .folder = r->folder, .is_plan = r->is_plan};
     struct job *job = NULL;

@@ -176,10 +176,13 @@ static unsigned find_for_output(const struct job *job, size_t output, unsigned o
     unsigned causes = expr_mentions(text, "diff") ? 1U << CAUSE_KINK : 0;
     if (expr_mentions(text, "argmax") || expr_mentions(text, "argmin"))
         causes |= 1U << CAUSE_TIE;
+    size_t element = 0; /* the first one stands for an indexed output */
+    for (size_t k = 0; k < output; k++)
+        element += array_count_elements(&job->outputs[k].indices);
     if (job->model != NULL && job->model->search != NULL)
-        causes |= find_in_search(job->model->search, output, of_solution);
+        causes |= find_in_search(job->model->search, element, of_solution);
     else if (job->model != NULL)
-        causes |= find_in_model(job->model, output, of_solution);
+        causes |= find_in_model(job->model, element, of_solution);
     else if (expr_mentions(text, "first") || expr_mentions(text, "last") ||
              expr_mentions(text, "count"))
         causes |= of_solution | 1U << CAUSE_THRESHOLD;

@@ -25,6 +25,7 @@
  *   values.c   lists of numbers, from/to/count
  *   file.c     w.file
  *   system.h   the keys of a job with "equations"
+ *   arrays.h   indices and arrays
  *   tiles.c    cost of a point, the tile partition
  *   format.c   canonical text, documents
  *   job.c      lifecycle
@@ -47,6 +48,7 @@ struct job_reader {
     struct job_values *values;        /* which from/to/count is being read, */
     size_t most;                      /* and how many values it may have */
     struct job_data *function;        /* which member of "data" is being read */
+    struct number_array *array;       /* which array is being read */
     bool is_plan;                     /* the limits are those of job_parse_plan */
     bool lean;                        /* values of ranges are not written out */
     struct expr_names fixed;          /* axes that are numbers */
@@ -79,7 +81,7 @@ struct job_level {
 #define JOB_EXPRESSION  (JOB_TYPE(STRING) | JOB_TYPE(NUMBER))
 #define JOB_VALUES      (JOB_TYPE(ARRAY) | JOB_TYPE(OBJECT))
 #define JOB_SPAN        (JOB_TYPE(ARRAY) | JOB_EXPRESSION)
-#define JOB_NAMES_MAX   24
+#define JOB_NAMES_MAX   32
 #define JOB_LEVEL(p, k) {p, k, sizeof(k) / sizeof(k)[0]}
 
 /* Reads the members of an object: first all keys are judged, in the order of the text, then each
@@ -142,6 +144,7 @@ void job_add_warning(struct job *job, const char *text);
 
 /* Finds the names of the axes, which everything else may use; the job has its names. */
 int job_find_axes(struct job_reader *r, const struct json *root);
+size_t job_limit_parameters(const struct job *job); /* axes and columns together */
 int job_check_grid_size(struct job_reader *r, const struct json *v);
 int job_read_grid(struct job_reader *r, const struct json *v);
 bool job_equation_uses(const struct job *job, size_t axis); /* beyond where z starts */

@@ -23,6 +23,7 @@ void job_destroy(struct job *job)
     if (job->points) { /* all else belongs to its base */
         parameter_table_destroy(job->points);
         free(job->axis[0].values.values);
+        free(job->axis);
         free(job);
         return;
     }
@@ -50,8 +51,9 @@ void job_destroy(struct job *job)
     free(job->z_start[0]);
     free(job->z_start[1]);
     free(job->times.values);
-    for (size_t i = 0; i < JOB_AXES_MAX; i++)
+    for (size_t i = 0; i < job->axis_count; i++)
         free(job->axis[i].values.values);
+    free(job->axis);
     for (size_t i = 0; i < job->number_count; i++) {
         free(job->numbers[i].path);
         free(job->numbers[i].text);
@@ -125,11 +127,26 @@ bool job_may_interpolate(const struct job *job)
     return !job->points && job->solver != JOB_POINT && job->solver != JOB_GSL;
 }
 
-size_t job_output_values(const struct job *job, size_t output)
+size_t job_output_length(const struct job *job, size_t output)
 {
     if (job->outputs[output].section_length > 0)
         return job->outputs[output].section_length;
     return job->outputs[output].is_series ? job->times.count : 1;
+}
+
+unsigned job_output_shape(const struct job *job, size_t output, uint64_t *shape)
+{
+    unsigned rank = 0;
+    for (; rank < job->outputs[output].indices.rank; rank++)
+        shape[rank] = job->outputs[output].indices.size[rank];
+    if (job_output_length(job, output) > 1)
+        shape[rank++] = job_output_length(job, output);
+    return rank;
+}
+
+size_t job_output_values(const struct job *job, size_t output)
+{
+    return array_count_elements(&job->outputs[output].indices) * job_output_length(job, output);
 }
 
 size_t job_point_values(const struct job *job)

@@ -1,6 +1,7 @@
 /* See internal.h: names of one's own, the job's "let". */
 #include "common/job/internal.h"
 
+#include "common/job/arrays.h"
 #include <assert.h>
 #include <math.h>
 #include <stdio.h>
@@ -129,12 +130,17 @@ int job_read_let(struct job_reader *r, const struct json *v)
     r->job->names.list = list;
     for (const struct json *m = json_first(v); m; m = json_next(m)) {
         const bool is_unknown = find != NULL && json_get(find, json_key(m)) != NULL;
-        if (job_is_comment(m) || is_unknown)
+        if (job_is_comment(m) || is_unknown || (r->job->system && job_is_array_definition(m)))
             continue;
         if (job_check_name(r, m) || read_name_text(r, m, &list[r->job->names.count]))
             return -1;
         r->job->names.count++;
     }
+    for (const struct json *m = json_first(v); m && r->job->system; m = json_next(m))
+        if (!job_is_comment(m) && job_is_array_definition(m) &&
+            (job_check_indexed_name(r, m, json_key(m)) ||
+             job_append_entry(r, m, &r->job->system->arrays)))
+            return -1;
     return r->job->system ? 0 : check_circles(r, v); /* the model's builder finds cycles */
 }
 

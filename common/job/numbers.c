@@ -68,7 +68,7 @@ int job_read_number(struct job_reader *r, const struct json *v, double *out)
     scope_evaluate(text, &scope, r->last, &e, NULL);
     *out = e.value;
     r->job->outer |= e.uses;
-    for (size_t axis = r->job->axis_count; axis-- > 0;)
+    for (size_t axis = 64; axis-- > 0;)
         if (e.uses >> axis & 1)
             return take_varying(r, v, axis, *out, text);
     mem_free(text);

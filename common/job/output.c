@@ -1,6 +1,7 @@
 /* See internal.h: the outputs of a job. */
 #include "common/job/system.h"
 
+#include "common/job/arrays.h"
 #include "common/job/parameter_table.h"
 #include <math.h>
 #include <stdio.h>
@@ -27,6 +28,9 @@ static bool is_taken(const struct job *job, const char *name)
     for (size_t i = job->system ? 1 : 0; i < sizeof taken / sizeof taken[0]; i++)
         if (strcmp(name, taken[i]) == 0)
             return true;
+    for (size_t i = 0; job->system && i < job->system->indices.count; i++)
+        if (strcmp(name, job->system->indices.list[i].name) == 0)
+            return true;
     return job_find_axis(job, name) >= 0;
 }
 
@@ -49,10 +53,9 @@ static int check_capitals(struct job_reader *r, const struct json *v, const char
     return err_hint(r->err, "choose another name, such as \"%s_out\"", name);
 }
 
-static int check_field_name(struct job_reader *r, const struct json *v)
+static int check_field_name(struct job_reader *r, const struct json *v, const char *name)
 {
-    const char *name = field_name(r->job, v);
-    for (size_t i = 0; !json_key(v) && i < r->job->output_count; i++)
+    for (size_t i = 0; i < r->job->output_count; i++)
         if (strcmp(name, r->job->outputs[i].name) == 0) {
             job_refuse(r, v, "the output \"%s\" is listed twice", name);
             return err_hint(r->err, "remove one of the two");
@@ -101,17 +104,32 @@ static int check_values(struct job_reader *r, const struct json *v)
     return err_hint(r->err, "use fewer times, or split the outputs among several jobs");
 }
 
-/* The model's builder reads the expression. */
-static int read_field(struct job_reader *r, const struct json *v)
+static int add_output(struct job_reader *r, const struct json *v, const char *name)
 {
     struct job_output *out = &r->job->outputs[r->job->output_count];
     struct model_text text;
-    if (check_field_name(r, v) || job_read_text(r, v, NULL, &text))
+    if (check_field_name(r, v, name) || job_read_text(r, v, NULL, &text))
         return -1;
-    snprintf(out->name, sizeof out->name, "%s", field_name(r->job, v));
+    snprintf(out->name, sizeof out->name, "%s", name);
     out->text = (char *)text.text;
     r->job->output_count++;
     return 0;
+}
+
+/* The model's builder reads the expression. Entries such as F[j] and F[0] form one output. */
+static int read_field(struct job_reader *r, const struct json *v)
+{
+    const char *key = field_name(r->job, v);
+    if (!r->job->system)
+        return add_output(r, v, key);
+    struct model_texts *entries = &r->job->system->outputs;
+    char *name = mem_strndup(key, job_measure_base_name(key));
+    bool is_new = true;
+    for (size_t i = 0; json_key(v) && i < entries->count; i++)
+        is_new &= strncmp(entries->list[i].name, key, strlen(name) + 1) != 0;
+    const int rc = is_new ? add_output(r, v, name) : 0;
+    mem_free(name);
+    return rc ? -1 : job_read_text(r, v, key, job_append_text(entries));
 }
 
 static int refuse_no_output(struct job_reader *r, const struct json *v)

@@ -1,7 +1,17 @@
 #include "common/job/parameter_table.h"
 
 #include "common/json/json.h"
+#include <stdio.h>
 #include <string.h>
+
+void parameter_table_add_column(struct parameter_table *table, const char *name, double first_value)
+{
+    const size_t column = table->column_count++;
+    table->name = mem_resize(table->name, column + 1, sizeof *table->name);
+    table->first_row = mem_resize(table->first_row, column + 1, sizeof *table->first_row);
+    snprintf(table->name[column], sizeof *table->name, "%s", name);
+    table->first_row[column] = first_value;
+}
 
 int parameter_table_find(const struct parameter_table *table, const char *name)
 {
@@ -62,13 +72,14 @@ struct job *parameter_table_create_job(struct parameter_table *table, struct job
     job->points = table;
     job->row_blocks = job->column_blocks = 0;
     job->time_axes = 0;
+    job->axis = mem_alloc(JOB_GRID_AXES_MAX, sizeof *job->axis);
     job->axis[0] = (struct job_axis){
         PARAMETER_TABLE_AXIS, {.count = table->row_count, .to = (double)table->row_count - 1}};
     job->axis_count = 1;
     for (size_t i = 0; i < base->axis_count; i++) {
         if (parameter_table_find(table, base->axis[i].name) >= 0)
             continue;
-        job->time_axes |= (base->time_axes >> i & 1) << job->axis_count;
+        job->time_axes |= (uint64_t)job_times_use_axis(base, i) << job->axis_count;
         job->axis[job->axis_count++] = base->axis[i];
     }
     return job;
@@ -80,6 +91,8 @@ void parameter_table_destroy(struct parameter_table *table)
         return;
     job_destroy(table->base);
     mem_free(table->values);
+    mem_free(table->name);
+    mem_free(table->first_row);
     mem_free(table);
 }
 

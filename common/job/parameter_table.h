@@ -21,11 +21,11 @@
 
 struct parameter_table {
     size_t row_count, column_count;
-    char name[JOB_AXES_MAX][JOB_FIELD_MAX + 1];
-    double first_row[JOB_AXES_MAX]; /* the values of the base job's axes */
-    uint32_t crc;                   /* CRC-32C of the values */
-    double *values;                 /* [row][column]; NULL if they have not been loaded */
-    struct job *base;               /* the job borrows all its other members from this one */
+    char (*name)[JOB_FIELD_MAX + 1]; /* an element of an array is named like "A[0,1]" */
+    double *first_row;               /* the values of the base job's axes */
+    uint32_t crc;                    /* CRC-32C of the values */
+    double *values;                  /* [row][column]; NULL if they have not been loaded */
+    struct job *base;                /* the job borrows all its other members from this one */
 };
 
 /* Returns the job to plan: the base of a job with points, and otherwise the job itself. */
@@ -39,6 +39,9 @@ static inline size_t parameter_table_columns(const struct job *job)
 {
     return job->points != NULL ? job->points->column_count : 0;
 }
+
+void parameter_table_add_column(struct parameter_table *table, const char *name,
+                                double first_value);
 
 /* Returns the column with this name, or -1. The table may be NULL. */
 int parameter_table_find(const struct parameter_table *table, const char *name);

@@ -3,6 +3,7 @@
  * before output. */
 #include "common/job/system.h"
 
+#include "common/job/arrays.h"
 #include "common/job/cells.h"
 #include "common/job/parameter_table.h"
 #include "common/job/search_keys.h"
@@ -168,6 +169,13 @@ static int read_tiles(struct job_reader *r, const struct json *v)
             job_largest_tile(job), JOB_TILE_POINTS_MAX);
         return err_hint(r->err, "increase the numbers in \"tiles\", or remove that key");
     }
+    const size_t table_rows =
+        job->axis_count > 1 ? job_rows(job) / job->row_blocks : job_largest_tile(job);
+    if (parameter_table_columns(job) * table_rows > JOB_PLAN_AXES_MAX * JOB_TILE_POINTS_MAX) {
+        job_refuse(r, v, "a block of %zu points has too many numbers from \"points\"",
+                   job_largest_tile(job));
+        return err_hint(r->err, "increase the numbers in \"tiles\", or remove that key");
+    }
     if (job_largest_tile(job) > 1 &&
         job_largest_tile(job) * job_point_bytes(job) > JOB_TILE_BYTES) {
         job_refuse(r, v,
@@ -218,6 +226,7 @@ static const struct job_key system_keys[] = {
     {"name", JOB_TYPE(STRING), read_name, "\"name\": \"driven mode\"", false},
     {"let", JOB_TYPE(OBJECT), job_read_let, "\"let\": {\"c\": 0.01, \"k\": \"2*c\"}", false},
     {"points", JOB_TYPE(OBJECT) | JOB_TYPE(STRING), job_read_points, POINTS_EXAMPLE, false},
+    {"index", JOB_TYPE(OBJECT), job_read_indices, "\"index\": {\"j\": 100}", false},
     {"equations", JOB_TYPE(STRING) | JOB_TYPE(ARRAY), job_read_equations,
      "\"equations\": [\"x'' + (a + q*cos(t))*x = 0\"]", true},
     {"data", JOB_TYPE(OBJECT), job_read_data, "\"data\": {\"W\": {\"file\": \"scope.csv\"}}",
@@ -434,7 +443,7 @@ static void explain_expression(const char *text, size_t len, struct err *err)
 static int parse_text(struct job_reader *r, const char *text, size_t len, struct job **out)
 {
     static const struct json_limits limits = {.bytes = JOB_DATA_MAX + JOB_JSON_MAX,
-                                              .values = JOB_JSON_VALUES_MAX,
+                                              .values = JOB_TEXT_VALUES_MAX,
                                               .numbers = JOB_LISTED_MAX + 4096};
     struct err *err = r->err;
     struct json *root;

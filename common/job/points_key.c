@@ -5,6 +5,7 @@
 
 #include "common/base/arena.h"
 #include "common/simd/crc32c.h"
+#include "common/job/arrays.h"
 #include "common/job/parameter_table.h"
 #include "common/table/named_columns.h"
 #include <string.h>
@@ -26,14 +27,68 @@ static bool holds_expressions(const struct json *member)
     return !job_is_remark(member);
 }
 
-static bool mentions(const struct json *v, const char *name)
+static bool has_subscripts(const char *text, const char *name)
 {
-    if (json_string(v) != NULL)
-        return expr_mentions_as(json_string(v), name, false);
-    for (const struct json *member = json_first(v); member != NULL; member = json_next(member))
-        if (holds_expressions(member) && mentions(member, name))
+    for (struct expr_word w = expr_word_next(text); w.len > 0; w = expr_word_next(w.at + w.len))
+        if (expr_word_is(w, name) && *expr_skip_spaces(w.at + w.len) == '[')
             return true;
     return false;
+}
+
+static bool has_name(const char *text, const char *name)
+{
+    return expr_mentions_as(text, name, false);
+}
+
+static bool has_part(const char *text, const char *part)
+{
+    return strstr(text, part) != NULL;
+}
+
+/* Whether any expression in v, which may be NULL, passes the test. */
+static bool any_text(const struct json *v, bool (*test)(const char *, const char *),
+                     const char *name)
+{
+    if (v == NULL || json_string(v) != NULL)
+        return v != NULL && test(json_string(v), name);
+    for (const struct json *member = json_first(v); member != NULL; member = json_next(member))
+        if (holds_expressions(member) && any_text(member, test, name))
+            return true;
+    return false;
+}
+
+/* Copies a name such as "A[0, 1]" without spaces and leading zeros. Returns false unless it has
+ * literal subscripts. */
+static bool copy_element(const char *name, char out[NAMED_COLUMNS_NAME])
+{
+    const size_t base = expr_word_at(name).len;
+    const char *at = expr_skip_spaces(name + base);
+    if (base == 0 || *at != '[' || strlen(name) >= NAMED_COLUMNS_NAME)
+        return false;
+    out = (char *)memcpy(out, name, base) + base;
+    do {
+        *out++ = *at;
+        at = expr_skip_spaces(at + 1);
+        size_t digits = strspn(at, "0123456789");
+        if (digits == 0)
+            return false;
+        for (; digits > 1 && *at == '0'; digits--)
+            at++;
+        out = (char *)memcpy(out, at, digits) + digits;
+        at = expr_skip_spaces(at + digits);
+    } while (*at == ',');
+    memcpy(out, "]", *at == ']' ? sizeof "]" : 0);
+    return strcmp(at, "]") == 0;
+}
+
+/* Outside equations and definitions, an array needs no subscripts, as in "start": {"x": "x0"}. */
+static bool is_used_as_array(const struct json *root, const char *name)
+{
+    const struct json *equations = json_get(root, "equations");
+    if (equations == NULL || any_text(root, has_subscripts, name))
+        return equations != NULL;
+    return any_text(equations, has_part, "]'") && any_text(root, has_name, name) &&
+           !any_text(equations, has_name, name) && !any_text(json_get(root, "let"), has_name, name);
 }
 
 /* Returns the job's name for an imported identifier that is no valid name, or NULL. v is any part
@@ -54,7 +109,13 @@ static bool is_used(const void *root, const char *name)
     const bool is_hill = z != NULL && json_get(z, "ddz") == NULL;
     if (is_hill && (strcmp(name, "q") == 0 || strcmp(name, "a") == 0))
         return true;
-    return (expr_is_name(name) && mentions(root, name)) || find_new_name(root, name) != NULL;
+    if (find_new_name(root, name) != NULL)
+        return true;
+    char base[NAMED_COLUMNS_NAME];
+    if (!copy_element(name, base))
+        return expr_is_name(name) && any_text(root, has_name, name);
+    base[strcspn(base, "[")] = '\0';
+    return is_used_as_array(root, base);
 }
 
 /* v is the place of the name in the job. */
@@ -66,12 +127,15 @@ static int add_column(struct job_reader *r, const struct json *v, const char *na
                        name);
         return err_hint(r->err, "name the column \"%.64s\"", find_new_name(v, name));
     }
+    char element[NAMED_COLUMNS_NAME];
+    const bool is_element = copy_element(name, element);
+    name = is_element ? element : name;
     if (strlen(name) > JOB_FIELD_MAX) {
         job_refuse_key(r, v, "the name of the column \"%s\" has %zu bytes; the limit is %d", name,
                        strlen(name), JOB_FIELD_MAX);
         return err_hint(r->err, "shorten it in the table and in the job");
     }
-    if (job_check_name_text(r, v, name) != 0)
+    if ((is_element ? job_check_indexed_name : job_check_name_text)(r, v, name) != 0)
         return -1;
     if (job_names_find(r->job->names, name) != NULL) {
         job_refuse_key(r, v, "\"%s\" is defined twice, in \"let\" and in \"points\"", name);
@@ -81,11 +145,12 @@ static int add_column(struct job_reader *r, const struct json *v, const char *na
         job_refuse_key(r, v, "the table has two columns named \"%s\"", name);
         return err_hint(r->err, "remove or rename one of them");
     }
-    if (table->column_count == JOB_AXES_MAX) {
-        job_refuse_key(r, v, "the job uses too many columns; the limit is %d", JOB_AXES_MAX);
+    if (table->column_count == job_limit_parameters(r->job)) {
+        job_refuse_key(r, v, "the job uses too many columns; the limit is %zu",
+                       table->column_count);
         return err_hint(r->err, "give some parameters a fixed value in \"let\" instead");
     }
-    snprintf(table->name[table->column_count++], sizeof *table->name, "%s", name);
+    parameter_table_add_column(table, name, 0);
     return 0;
 }
 
@@ -137,8 +202,10 @@ static int read_lists(struct job_reader *r, const struct json *v)
         else if (add_column(r, m, json_key(m)) != 0)
             return -1;
     }
-    for (size_t i = 0; i < r->points->column_count; i++)
-        if (read_list(r, json_get(v, r->points->name[i]), i) != 0)
+    size_t column = 0;
+    for (const struct json *m = json_first(v); m != NULL; m = json_next(m))
+        if (!job_is_remark(m) && is_used(json_parent(v), json_key(m)) &&
+            read_list(r, m, column++) != 0)
             return -1;
     return 0;
 }
@@ -198,17 +265,18 @@ static int read_file(struct job_reader *r, const struct json *v, const struct js
                                             .context = &context,
                                             .rows_max = PARAMETER_TABLE_ROWS_MAX,
                                             .numbers_max = PARAMETER_TABLE_SIZE_MAX};
-    struct named_columns found = {0};
+    struct named_columns *found = mem_alloc(1, sizeof *found);
     struct err err = {0};
     for (const struct json *m = names ? json_first(names) : NULL; m != NULL; m = json_next(m))
         request.names[request.name_count++] = json_string(m);
-    const int rc = load_file(r->folder, &request, &found, &err);
-    r->points->values = (double *)(void *)found.values.data;
-    r->points->row_count = found.row_count;
-    r->ignored_columns = found.ignored;
-    if (found.warning.len > 0)
-        job_add_warning(r->job, buf_text(&found.warning));
-    buf_fini(&found.warning);
+    const int rc = load_file(r->folder, &request, found, &err);
+    r->points->values = (double *)(void *)found->values.data;
+    r->points->row_count = found->row_count;
+    r->ignored_columns = found->ignored;
+    if (found->warning.len > 0)
+        job_add_warning(r->job, buf_text(&found->warning));
+    buf_fini(&found->warning);
+    mem_free(found);
     if (rc == 0 || context.has_refused)
         return rc;
     job_refuse(r, file, "%s", err.text);
@@ -325,9 +393,9 @@ int job_settle_points(struct job_reader *r, const struct json *v)
         return err_hint(r->err, "choose another name");
     }
     for (size_t i = 0; i < job->axis_count; i++)
-        if (job->time_axes >> i & 1 && parameter_table_find(r->points, job->axis[i].name) >= 0) {
-            job_refuse_key(r, v, "the times of a time series cannot depend on the column \"%s\"",
-                           job->axis[i].name);
+        if (job_times_use_axis(job, i) && parameter_table_find(r->points, job->axis[i].name) >= 0) {
+            job_refuse_key(r, v, "the times of a time series cannot depend on the column \"%s\"%s",
+                           job->axis[i].name, i < 63 ? "" : " or a later one");
             return err_hint(r->err, "rescale time in the equations, or request values at single "
                                     "times, which may depend on columns");
         }

@@ -2,6 +2,7 @@
  * the keys; common/model checks what the texts mean. */
 #include "common/job/system.h"
 
+#include "common/job/arrays.h"
 #include "common/job/search_keys.h"
 #include <stdio.h>
 #include <string.h>
@@ -49,6 +50,7 @@ void job_free_text(const struct model_text *text)
 {
     mem_free((char *)text->name);
     mem_free((char *)text->text);
+    number_array_destroy((struct number_array *)text->numbers);
 }
 
 void job_free_texts(struct model_texts texts)
@@ -75,6 +77,9 @@ void job_system_destroy(struct job_system *s)
 {
     if (s == NULL)
         return;
+    job_free_texts(s->indices);
+    job_free_texts(s->arrays);
+    job_free_texts(s->outputs);
     job_free_texts(s->equations);
     job_free_texts(s->start);
     job_free_texts(s->atol);
@@ -103,8 +108,11 @@ int job_read_equations(struct job_reader *r, const struct json *v)
 int job_read_start(struct job_reader *r, const struct json *v)
 {
     struct job_system *s = r->job->system;
+    for (const struct json *m = json_first(v); m != NULL; m = json_next(m))
+        if (!job_is_comment(m) && job_append_entry(r, m, &s->start) != 0)
+            return -1;
     if (json_string(v) == NULL)
-        return job_read_texts(r, v, &s->start);
+        return 0;
     s->starts_periodic = strcmp(json_string(v), "periodic") == 0;
     if (s->starts_periodic)
         return 0;
@@ -203,7 +211,7 @@ static int check_timing(struct job_reader *r, const struct json *v)
 
 static int read_event(struct job_reader *r, const struct json *v)
 {
-    if (job_check_name(r, v) != 0)
+    if (job_check_indexed_name(r, v, json_key(v)) != 0)
         return -1;
     if (r->job->event_count == JOB_EVENTS_MAX) {
         job_refuse_key(r, v, "the job has too many events; the limit is %d", JOB_EVENTS_MAX);
@@ -233,10 +241,10 @@ int job_read_events(struct job_reader *r, const struct json *v)
 
 /* ---- the model ---- */
 
-/* Returns the member or element from v on that is not a comment, or NULL. */
-static const struct json *skip_comments(const struct json *v)
+/* Returns the member from v on that has this key, or NULL. */
+static const struct json *seek_member(const struct json *v, const char *key)
 {
-    while (v != NULL && json_key(v) != NULL && job_is_comment(v))
+    while (v != NULL && strcmp(json_key(v), key) != 0)
         v = json_next(v);
     return v;
 }
@@ -247,12 +255,12 @@ static struct model_texts list_let(const struct job *job, const struct json *let
                                    char numbers[JOB_AXES_MAX][NUMBER_TEXT])
 {
     struct model_text *list = mem_alloc(job->names.count, sizeof *list);
-    const struct json *v = let != NULL ? skip_comments(json_first(let)) : NULL;
+    const struct json *v = let != NULL ? json_first(let) : NULL;
     for (size_t i = 0, fixed = 0; i < job->names.count; i++) {
         const struct expr_name *name = &job->names.list[i];
         const char *text = name->text ? name->text : job_show(name->value, numbers[fixed++]);
+        v = seek_member(v, name->name);
         list[i] = (struct model_text){.name = name->name, .text = text, .origin = v};
-        v = v != NULL ? skip_comments(json_next(v)) : NULL;
     }
     return (struct model_texts){list, job->names.count};
 }
@@ -280,24 +288,23 @@ static int build_model(struct job_reader *r, const struct json *output)
     struct job *job = r->job;
     const struct job_system *s = job->system;
     const struct json *root = json_parent(output);
-    const struct json *v = json_string(output) ? output : skip_comments(json_first(output));
     const struct search_text *search = job->search != NULL ? &job->search->text : NULL;
     const size_t count = job->axis_count + (search != NULL ? search->find.count : 0);
     const char *parameters[JOB_AXES_MAX + FIND_UNKNOWNS_MAX];
     char numbers[JOB_AXES_MAX][NUMBER_TEXT];
-    struct model_text outputs[JOB_OUTPUTS_MAX];
+    struct array_shape *shapes = mem_alloc(job->output_count, sizeof *shapes);
     struct model_table tables[MODEL_TABLES_MAX];
     for (size_t i = 0; i < job->axis_count; i++)
         parameters[i] = job->axis[i].name;
     for (size_t j = 0; search != NULL && j < search->find.count; j++)
         parameters[job->axis_count + j] = search->guess[j].name;
-    for (size_t i = 0; i < job->output_count; i++, v = skip_comments(json_next(v)))
-        outputs[i] = (struct model_text){job->outputs[i].name, job->outputs[i].text, NULL, v};
     for (size_t i = 0; i < s->data_count; i++)
         tables[i] = job_data_convert(&s->data[i]);
     const struct model_description d = {.equations = s->equations,
                                         .let = list_let(job, json_get(root, "let"), numbers),
                                         .start = s->start,
+                                        .indices = s->indices,
+                                        .arrays = s->arrays,
                                         .starts_periodic = s->starts_periodic,
                                         .times = job_describe_times(job),
                                         .period = s->period,
@@ -309,12 +316,16 @@ static int build_model(struct job_reader *r, const struct json *output)
                                         .table_count = s->data_count,
                                         .event = job->events,
                                         .event_count = job->event_count,
-                                        .outputs = {outputs, job->output_count},
+                                        .outputs = s->outputs,
+                                        .output_shape = shapes,
                                         .atol = s->atol,
                                         .tolerance = job->tolerance};
     int rc = job_build_model(r, root, d, &job->model);
     for (size_t i = 0; i < s->data_count; i++)
         model_table_fini(&tables[i]);
+    for (size_t i = 0; i < job->output_count; i++)
+        job->outputs[i].indices = shapes[i];
+    mem_free(shapes);
     mem_free((struct model_text *)d.let.list);
     return rc;
 }
@@ -334,8 +345,9 @@ int job_build_model(struct job_reader *r, const struct json *root, struct model_
 
 static void take_output_lengths(struct job *job)
 {
-    for (size_t i = 0; i < job->output_count; i++) {
-        const struct model_output *output = &job->model->output[i];
+    for (size_t i = 0, first = 0; i < job->output_count; i++) {
+        const struct model_output *output = &job->model->output[first];
+        first += array_count_elements(&job->outputs[i].indices);
         if (output->length == 1)
             continue;
         if (output->is_section)
@@ -393,7 +405,5 @@ bool job_system_uses(const struct job *job, const char *word)
                 job_events_use(job, word) || job_search_uses(job, word);
     for (size_t i = 0; i < job->names.count; i++)
         uses |= job_names_use(none, job->names.list[i].text, word);
-    for (size_t i = 0; i < job->output_count; i++)
-        uses |= job_names_use(none, job->outputs[i].text, word);
-    return uses;
+    return uses || any_has_word(none, s->arrays, word) || any_has_word(none, s->outputs, word);
 }

@@ -12,7 +12,7 @@
  *   system_cost.c   the cost of a point
  *   data.c          data */
 
-#define JOB_EVENTS_MAX 256
+#define JOB_EVENTS_MAX BUILD_EVENTS_MAX
 
 /* A tabulated function: the rows of a table, or a piecewise polynomial. */
 struct job_data {
@@ -26,6 +26,9 @@ struct job_data {
 /* Owns all texts. Their origins are JSON values, and are valid only while the job is read. */
 struct job_system {
     struct model_texts equations, start, atol;
+    struct model_texts indices;
+    struct model_texts arrays;  /* the entries of "let" that are not among the job's names */
+    struct model_texts outputs; /* with any subscripts, so several may form one output */
     bool starts_periodic;
     struct model_text period;
     struct model_text from, to; /* of t, unless it is a list */

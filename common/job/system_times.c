@@ -192,7 +192,7 @@ uint64_t job_system_time_axes(const struct job *job)
     uint64_t axes = 0;
     for (size_t n = 0; n < g->count; n++)
         if (is_used[n] && g->node[n].op == NODE_PARAMETER && g->node[n].index < job->axis_count)
-            axes |= UINT64_C(1) << g->node[n].index;
+            axes |= UINT64_C(1) << (g->node[n].index < 63 ? g->node[n].index : 63);
     mem_free(is_used);
     return axes;
 }

@@ -29,6 +29,7 @@
 #include "common/job/system.h"
 
 #include "common/job/cells.h"
+#include "common/job/parameter_table.h"
 #include "common/job/second_order/hill.h"
 #include "common/job/parameter_table.h"
 #include "common/job/search_keys.h"
@@ -228,6 +229,8 @@ static double points_at_most(const struct job *job, double woven)
 {
     double by_time = TILE_NS / job_point_cost_ns(job);
     double by_bytes = (double)(JOB_TILE_BYTES / job_point_bytes(job));
+    if (parameter_table_columns(job) > JOB_PLAN_AXES_MAX) /* the rows travel with the tile */
+        by_bytes = fmin(by_bytes, JOB_TILE_BYTES / (8 * (double)job->points->column_count));
     if (job_is_general(job))
         by_time = fmin(fmax(by_time / SERIES_LONGER, SERIES_FULL * woven),
                        job->system ? JOB_TILE_POINTS_MAX : SERIES_AT_ONCE);

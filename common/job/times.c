@@ -11,7 +11,7 @@ unsigned job_times_shape(const struct job *job, uint64_t shape[JOB_AXES_MAX + 1]
 {
     unsigned dimensions = job->time_axes ? (unsigned)job->axis_count : 0;
     for (size_t i = 0; i < dimensions; i++)
-        shape[i] = job->time_axes >> i & 1 ? job->axis[i].values.count : 1;
+        shape[i] = job_times_use_axis(job, i) ? job->axis[i].values.count : 1;
     shape[dimensions] = job->times.count;
     return dimensions + 1;
 }
@@ -28,7 +28,7 @@ size_t job_times_find(const struct job *job, const size_t place[JOB_AXES_MAX])
 {
     size_t at = 0;
     for (size_t i = 0; job->time_axes && i < job->axis_count; i++)
-        if (job->time_axes >> i & 1)
+        if (job_times_use_axis(job, i))
             at = at * job->axis[i].values.count + place[i];
     return at * job->times.count;
 }
@@ -45,7 +45,7 @@ void job_axes_write(const struct job *job, double *values[JOB_AXES_MAX])
 void job_times_point(const struct job *job, size_t slice, double *const *values, double *at)
 {
     for (size_t i = job->axis_count; i-- > 0;) {
-        size_t count = job->time_axes >> i & 1 ? job->axis[i].values.count : 1;
+        size_t count = job_times_use_axis(job, i) ? job->axis[i].values.count : 1;
         at[i] = values[i][slice % count];
         slice /= count;
     }

@@ -106,6 +106,7 @@ void model_compact(struct model *m, size_t parameter_count)
             m->observable[renumbered[i]] = o;
     }
     m->observable_count = renumbered[m->observable_count];
+    m->lookup.capacity = 0; /* the nodes have new numbers */
     while (m->parameter_count > parameter_count)
         mem_free(m->parameter[--m->parameter_count]);
     mem_free(renumbered);

@@ -39,6 +39,7 @@ struct model *model_copy(const struct model *from)
 {
     struct model *m = copy_array(from, 1, sizeof *m);
     expr_graph_copy(&m->graph, &from->graph);
+    m->lookup = (struct observable_lookup){0};
     model_set_drive(m, from->drive);
     m->search = search_copy(from->search);
     m->state = copy_array(m->state, m->state_count, sizeof *m->state);
@@ -82,6 +83,7 @@ void model_destroy(struct model *m)
     }
     model_remove_outputs(m);
     search_destroy(m->search);
+    mem_free(m->lookup.slot);
     void *const arrays[] = {m->state,  m->parameter,   m->table,      m->event, m->observable,
                             m->output, m->times.value, m->times.node, m->drive};
     for (size_t i = 0; i < sizeof arrays / sizeof *arrays; i++)
@@ -201,15 +203,46 @@ static bool are_equal(const struct observable *x, const struct observable *y)
            x->is_closed[1] == y->is_closed[1] && x->is_logical == y->is_logical;
 }
 
+/* Returns the slot that holds an equal observable, or the empty slot where it belongs. */
+static size_t *find_slot(const struct model *m, const struct observable *o)
+{
+    const node_id key[] = {o->node,          o->time,
+                           o->from,          o->to,
+                           o->trigger.node,  (node_id)o->trigger.event,
+                           (node_id)o->kind, (node_id)o->index};
+    uint64_t hash = 0;
+    for (size_t i = 0; i < sizeof key / sizeof *key; i++)
+        hash = (hash + (uint32_t)key[i]) * 0x9e3779b97f4a7c15;
+    for (size_t i = (size_t)(hash >> 32);; i++) {
+        size_t *slot = &m->lookup.slot[i % m->lookup.capacity];
+        if (*slot == 0 || are_equal(&m->observable[*slot - 1], o))
+            return slot;
+    }
+}
+
+/* Rebuilds the table if it is half full, or if observables have been removed. */
+static void update_lookup(struct model *m)
+{
+    const size_t count = m->observable_count, capacity = 4 * (count + 1);
+    if (m->lookup.count == count && 2 * count < m->lookup.capacity)
+        return;
+    size_t *slot = mem_alloc(capacity, sizeof *slot);
+    mem_free(m->lookup.slot);
+    m->lookup = (struct observable_lookup){slot, count, capacity};
+    for (size_t i = count; i > 0; i--)
+        *find_slot(m, &m->observable[i - 1]) = i;
+}
+
 node_id model_add_observable(struct model *m, const struct observable *o)
 {
-    size_t index = 0;
-    while (index < m->observable_count && !are_equal(&m->observable[index], o))
-        index++;
+    update_lookup(m);
+    size_t *slot = find_slot(m, o);
+    const size_t index = *slot > 0 ? *slot - 1 : m->observable_count;
     if (index == m->observable_count) {
         const struct observable added = *o; /* o may point into the array */
         m->observable = mem_resize(m->observable, index + 1, sizeof *m->observable);
         m->observable[m->observable_count++] = added;
+        *slot = m->lookup.count = m->observable_count;
     }
     return node_variable(&m->graph, NODE_OBSERVABLE, index);
 }
@@ -217,7 +250,8 @@ node_id model_add_observable(struct model *m, const struct observable *o)
 void model_add_output(struct model *m, const char *name, node_id node, size_t length)
 {
     m->output = mem_resize(m->output, m->output_count + 1, sizeof *m->output);
-    m->output[m->output_count] = (struct model_output){copy_name(name), node, length, false};
+    m->output[m->output_count] =
+        (struct model_output){.name = copy_name(name), .node = node, .length = length};
     m->output_count++;
 }
 

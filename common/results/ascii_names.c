@@ -13,7 +13,9 @@ static const char *const GREEK[LETTERS] = {
 
 static void spell_character(unsigned code, struct buf *out)
 {
-    if (code < 0x80) {
+    if (code == '[' || code == ',' || code == ']') {
+        buf_str(out, code == ']' ? "" : "_");
+    } else if (code < 0x80) {
         buf_printf(out, "%c", (char)code);
     } else if (code >= SMALL_ALPHA && code < SMALL_ALPHA + LETTERS) {
         buf_str(out, GREEK[code - SMALL_ALPHA]);
@@ -68,7 +70,8 @@ static void add_name(struct ascii_names *names, const char *original, char *copy
 struct ascii_names *ascii_names_create(const struct job *job)
 {
     struct ascii_names *names = mem_alloc(1, sizeof *names);
-    *names = (struct ascii_names){.job = *job};
+    names->job = *job;
+    names->job.axis = memcpy(names->axes, job->axis, job->axis_count * sizeof *job->axis);
     memcpy(names->outputs, job->outputs, job->output_count * sizeof *job->outputs);
     names->job.outputs = names->outputs;
     for (size_t i = 0; i < job->axis_count; i++)
@@ -77,6 +80,8 @@ struct ascii_names *ascii_names_create(const struct job *job)
         add_name(names, job->outputs[i].name, names->job.outputs[i].name);
     if (job->points != NULL) {
         names->table = *job->points;
+        names->table.name = memcpy(names->columns, job->points->name,
+                                   job->points->column_count * sizeof *names->columns);
         names->job.points = &names->table;
         for (size_t i = 0; i < job->points->column_count; i++)
             add_name(names, job->points->name[i], names->table.name[i]);

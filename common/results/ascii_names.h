@@ -5,17 +5,20 @@
 
 /* A job whose axes, columns and outputs are renamed for languages without Unicode identifiers. A
  * Greek letter is spelled out ("Omega"), and another character is given by its code ("u044F"). A
- * name that is taken gets a number ("Omega_2"). Names that are ASCII already stay as they are. */
+ * name that is taken gets a number ("Omega_2"). A column A[0,1] becomes A_0_1. Other ASCII names
+ * stay as they are. */
 struct ascii_names {
     struct job job; /* borrows everything but its names from the original */
     struct job_output outputs[JOB_OUTPUTS_MAX];
+    struct job_axis axes[JOB_PLAN_AXES_MAX];
     struct parameter_table table;
+    char columns[JOB_AXES_MAX][JOB_FIELD_MAX + 1];
     bool has_changes;
     size_t count;
     struct {
         const char *original;
         char *ascii;
-    } name[2 * JOB_AXES_MAX + JOB_OUTPUTS_MAX];
+    } name[JOB_PLAN_AXES_MAX + JOB_AXES_MAX + JOB_OUTPUTS_MAX];
 };
 
 /* Returns owned memory, for mem_free. Borrows the job. */

@@ -21,12 +21,18 @@ const char *loader_name(unsigned i)
     return NAMES[i];
 }
 
+/* Sections and indexed outputs each have a shape of their own. */
+static bool is_array(const struct job *job, size_t output)
+{
+    return job->outputs[output].section_length > 0 || job->outputs[output].indices.rank > 0;
+}
+
 /* The names of fields, separated: of series, or of those with one value per point. */
 static void each_field(const struct job *job, bool series, const char *before, const char *after,
                        const char *separator, struct buf *out)
 {
     for (size_t i = 0, listed = 0; i < job->output_count; i++)
-        if (job->outputs[i].is_series == series && job->outputs[i].section_length == 0)
+        if (job->outputs[i].is_series == series && !is_array(job, i))
             buf_printf(out, "%s%s%s%s", listed++ ? separator : "", before, job->outputs[i].name,
                        after);
 }
@@ -53,6 +59,14 @@ static void explain_field(const struct job *job, const struct brackets *b, struc
     size_t axes = job->axis_count, times = job->outputs[0].is_series;
     bool is_section = job->outputs[0].section_length > 0;
     buf_printf(out, "data%s%s%s", b->name[0], job->outputs[0].name, b->name[1]);
+    if (job->outputs[0].indices.rank > 0) {
+        buf_str(out, " has the dimensions ");
+        each_axis(job, "", ", ", "", out);
+        for (unsigned d = 0; d < job->outputs[0].indices.rank; d++)
+            buf_printf(out, "%s%s", d ? ", " : "", job->outputs[0].indices.index[d]);
+        buf_str(out, times ? ", t" : is_section ? ", crossing" : "");
+        return;
+    }
     for (size_t i = 0; i < axes + times; i++)
         buf_printf(out, "%s%c", i ? ", " : b->index[0], letters[i]);
     if (is_section && axes > 0)
@@ -67,7 +81,7 @@ static void explain_field(const struct job *job, const struct brackets *b, struc
                        b->name[1]);
         buf_str(out, b->index[0]);
         for (size_t k = 0; i == axes && job->time_axes && k < axes; k++)
-            buf_printf(out, "%c, ", job->time_axes >> k & 1 ? letters[k] : b->first);
+            buf_printf(out, "%c, ", job_times_use_axis(job, k) ? letters[k] : b->first);
         buf_printf(out, "%c%s", letters[i], b->index[1]);
     }
 }
@@ -82,23 +96,26 @@ static void list_times_shape(const struct job *job, bool reversed, struct buf *o
                    (unsigned long long)shape[reversed ? n - 1 - i : i]);
 }
 
-/* The dimensions of a section, in the order of numpy or the other way round. */
-static void list_section_shape(const struct job *job, size_t output, bool reversed, struct buf *out)
+/* The dimensions of an output, in the order of numpy or the other way round. Returns their number.
+ */
+static unsigned list_array_shape(const struct job *job, size_t output, bool reversed,
+                                 struct buf *out)
 {
-    size_t n = job->axis_count;
-    for (size_t i = 0; i <= n; i++) {
-        size_t k = reversed ? n - i : i;
-        buf_printf(out, "%s%zu", i ? ", " : "",
-                   k < n ? job->axis[k].values.count : job->outputs[output].section_length);
-    }
+    uint64_t shape[JOB_AXES_MAX];
+    unsigned n = job_shape(job, shape);
+    n += job_output_shape(job, output, shape + n);
+    for (unsigned i = 0; i < n; i++)
+        buf_printf(out, "%s%llu", i ? ", " : "",
+                   (unsigned long long)shape[reversed ? n - 1 - i : i]);
+    return n;
 }
 
-/* Appends a statement for each section. */
-static void each_section(const struct job *job,
+/* Appends a statement for each output that has a shape of its own. */
+static void each_array(const struct job *job,
                          void (*write)(const struct job *, size_t, struct buf *), struct buf *out)
 {
     for (size_t i = 0; i < job->output_count; i++)
-        if (job->outputs[i].section_length > 0)
+        if (is_array(job, i))
             write(job, i, out);
 }
 
@@ -171,15 +188,15 @@ static void write_julia_series(const struct job *job, struct buf *out)
                job->axis_count + 1);
 }
 
-static void write_julia_section(const struct job *job, size_t output, struct buf *out)
+static void write_julia_array(const struct job *job, size_t output, struct buf *out)
 {
     const char *name = job->outputs[output].name;
     buf_printf(out,
                "data = merge(Dict{String, Array{Float64}}(data), Dict(\"%s\" => "
                "permutedims(reshape(npy(\"%s\"), ",
                name, name);
-    list_section_shape(job, output, true, out);
-    buf_printf(out, "), %zu:-1:1)))\n", job->axis_count + 1);
+    const unsigned rank = list_array_shape(job, output, true, out);
+    buf_printf(out, "), %u:-1:1)))\n", rank);
 }
 
 static void write_julia(const struct job *job, struct buf *out)
@@ -198,7 +215,7 @@ static void write_julia(const struct job *job, struct buf *out)
         each_field(job, false, "\"", "\"", ", ", out);
         buf_str(out, "])\n");
         write_julia_series(job, out);
-        each_section(job, write_julia_section, out);
+        each_array(job, write_julia_array, out);
         return;
     }
     buf_str(out, "data = Dict{String, Array{Float64}}(n => npy(n) for n in String[");
@@ -214,14 +231,14 @@ static void write_julia(const struct job *job, struct buf *out)
     each_field(job, false, "\"", "\"", ", ", out);
     buf_str(out, "]))\n");
     write_julia_series(job, out);
-    each_section(job, write_julia_section, out);
+    each_array(job, write_julia_array, out);
 }
 
-static void write_wolfram_section(const struct job *job, size_t output, struct buf *out)
+static void write_wolfram_array(const struct job *job, size_t output, struct buf *out)
 {
     const char *name = job->outputs[output].name;
     buf_printf(out, "data[\"%s\"] = ArrayReshape[npy[\"%s\"], {", name, name);
-    list_section_shape(job, output, false, out);
+    list_array_shape(job, output, false, out);
     buf_str(out, "}];\n");
 }
 
@@ -257,7 +274,7 @@ static void write_wolfram(const struct job *job, struct buf *out)
     }
     each_field(job, false, "\"", "\"", ", ", out);
     buf_str(out, variables ? "}];\n" : "}]];\n");
-    each_section(job, write_wolfram_section, out);
+    each_array(job, write_wolfram_array, out);
     if (!job->has_series)
         return;
     buf_str(out, "data[\"t\"] = ArrayReshape[npy[\"t\"], {");
@@ -288,7 +305,7 @@ static void write_octave_aliases(const struct ascii_names *names, struct buf *ou
                        names->name[i].original, names->name[i].ascii);
 }
 
-static void write_octave_section(const struct job *job, size_t output, const char *file,
+static void write_octave_array(const struct job *job, size_t output, const char *file,
                                  struct buf *out)
 {
     const char *name = job->outputs[output].name;
@@ -296,11 +313,11 @@ static void write_octave_section(const struct job *job, size_t output, const cha
                "f = fopen(fullfile(fileparts(mfilename('fullpath')), '%s.npy'), 'r', 'ieee-le'); "
                "fseek(f, 4096, 'bof'); data.('%s') = fread(f, Inf, 'double'); fclose(f);\n",
                file, name);
-    if (job->axis_count == 0)
+    if (job->axis_count + job_output_shape(job, output, (uint64_t[JOB_OUTPUT_RANK_MAX]){0}) < 2)
         return;
     buf_printf(out, "data.('%s') = permute(reshape(data.('%s'), [", name, name);
-    list_section_shape(job, output, true, out);
-    buf_printf(out, "]), %zu:-1:1);\n", job->axis_count + 1);
+    const unsigned rank = list_array_shape(job, output, true, out);
+    buf_printf(out, "]), %u:-1:1);\n", rank);
 }
 
 /* The series, which come last of all names, after `others`. */
@@ -345,7 +362,7 @@ static void write_octave(const struct job *original, struct buf *out)
                out);
     size_t others = job->axis_count;
     for (size_t i = 0; i < job->output_count; i++)
-        others += job_output_values(job, i) == 1;
+        others += !job->outputs[i].is_series && !is_array(job, i);
     if (job->has_series)
         buf_str(out, others > 0 ? ", 't'" : "'t'");
     each_field(job, true, ", '", "'", "", out);
@@ -360,8 +377,8 @@ static void write_octave(const struct job *original, struct buf *out)
     split_table(job, OCTAVE, out);
     reshape_octave_series(job, others, out);
     for (size_t i = 0; i < job->output_count; i++)
-        if (job->outputs[i].section_length > 0)
-            write_octave_section(job, i, original->outputs[i].name, out);
+        if (is_array(job, i))
+            write_octave_array(job, i, original->outputs[i].name, out);
     char last[24] = "numel(names)";
     if (job->has_series)
         snprintf(last, sizeof last, "%zu", others);

@@ -8,6 +8,7 @@
 #include "common/solver/reference/integrator.h"
 #include "common/sweep/sweep.h"
 #include <math.h>
+#include <string.h>
 
 #define GOLDEN_RATIO 1.618033988749895
 
@@ -60,7 +61,9 @@ static double time_tiles(const struct plan *plan, const struct job *job, struct 
 
 double carry_cost_measure(const struct job *job, const struct probe_clock *clock, int64_t last_ns)
 {
-    struct job copy = *parameter_table_base(job); /* borrows all that it points to */
+    struct job copy = *parameter_table_base(job); /* borrows all but its axes */
+    copy.axis = memcpy(mem_alloc(copy.axis_count, sizeof *copy.axis), copy.axis,
+                       copy.axis_count * sizeof *copy.axis);
     const int axis = job_find_axis(&copy, job->axis[job->axis_count - 1].name);
     struct job_values *carried = &copy.axis[axis].values;
     double *values = mem_alloc(carried->count, sizeof *values), ns = 0;
@@ -76,5 +79,6 @@ double carry_cost_measure(const struct job *job, const struct probe_clock *clock
         plan_destroy(plan);
     }
     mem_free(values);
+    mem_free(copy.axis);
     return ns;
 }

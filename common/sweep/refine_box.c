@@ -43,8 +43,8 @@ struct refinement {
     const struct arrays *out;
     double tolerance;
     size_t axes, points, values; /* the last per point */
-    size_t stride[JOB_AXES_MAX];
-    struct stencil *stencils[JOB_AXES_MAX];
+    size_t stride[JOB_PLAN_AXES_MAX];
+    struct stencil *stencils[JOB_PLAN_AXES_MAX];
     struct sample *sample; /* [point][value] */
     uint8_t *pass;         /* [point] */
     bool *is_test;         /* [point]: it is an outlier if it differs from its samples */

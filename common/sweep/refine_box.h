@@ -8,7 +8,7 @@
 
 struct refine_box {
     const struct job *job;
-    size_t first[JOB_AXES_MAX], count[JOB_AXES_MAX]; /* the range of each axis */
+    size_t first[JOB_PLAN_AXES_MAX], count[JOB_PLAN_AXES_MAX]; /* the range of each axis */
     /* Solves points, numbered in the box's C order, into consecutive places. Returns 0 or -1. */
     int (*solve)(void *arg, const size_t *points, size_t count, const struct arrays *out);
     void *arg;

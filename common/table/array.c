@@ -24,7 +24,7 @@ bool array_is(const struct table_source *source)
            memcmp(head, "\x93NUMPY", sizeof head) == 0;
 }
 
-static double read_item(const struct npy_head *head, const unsigned char *p)
+double array_read_item(const struct npy_head *head, const unsigned char *p)
 {
     uint64_t bits = 0;
     for (size_t i = 0; i < head->item_bytes; i++)
@@ -43,22 +43,29 @@ static double read_item(const struct npy_head *head, const unsigned char *p)
     return head->item_bytes == 4 ? (double)narrow : value;
 }
 
-static int read_head(struct table_reader *r, struct array *a)
+int array_read_head(struct table_reader *r, const char *hint, struct npy_head *out)
 {
     unsigned char head[NPY_HEAD_MAX];
     struct err why;
     size_t len = lines_read_bytes(r->source, 0, head, sizeof head);
-    if (npy_parse_any_head(head, len, &a->head, &why))
-        return table_refuse(r, 0, SAVE_HINT, "this .npy file cannot be read%s",
+    if (npy_parse_any_head(head, len, out, &why))
+        return table_refuse(r, 0, hint, "this .npy file cannot be read%s",
                             strchr(why.text, ':'));
-    if (a->head.kind == 'f' && a->head.item_bytes != 4 && a->head.item_bytes != 8)
+    if (out->kind == 'f' && out->item_bytes != 4 && out->item_bytes != 8)
         return table_refuse(r, 0, "convert the array with .astype(float) before saving it",
                             "%zu-byte floating-point numbers are not supported",
-                            a->head.item_bytes);
-    if (a->head.dimensions > 2)
-        return table_refuse(r, 0, SAVE_HINT,
+                            out->item_bytes);
+    if (out->dimensions > 2)
+        return table_refuse(r, 0, hint,
                             "this .npy file has %u dimensions, but at most 2 are supported",
-                            a->head.dimensions);
+                            out->dimensions);
+    return 0;
+}
+
+static int read_head(struct table_reader *r, struct array *a)
+{
+    if (array_read_head(r, SAVE_HINT, &a->head))
+        return -1;
     uint64_t n = a->head.shape[0], m = a->head.shape[1];
     bool turned = (n == 2 || (n == 1 && r->request->step > 0)) && m > 2; /* numpy.array([t, w]) */
     a->rows = turned ? m : n;
@@ -114,7 +121,7 @@ static size_t read_items(const struct table_reader *r, const struct array *a, ui
                  size;
     got = got > 0 ? (got - 1) / a->row_step + 1 : 0;
     for (size_t i = 0; i < got; i++)
-        out[i] = read_item(&a->head, bytes + i * a->row_step * size);
+        out[i] = array_read_item(&a->head, bytes + i * a->row_step * size);
     return got;
 }
 

@@ -67,6 +67,15 @@ static const char *quoted_end(const char *p, const char *end)
     return p;
 }
 
+/* Returns the closing bracket of the subscripts in a name such as A[0, 1], or else `open`. */
+static const char *skip_subscripts(const char *open, const char *end)
+{
+    const char *at = open + 1;
+    while (at < end && (isdigit((unsigned char)*at) || *at == ',' || *at == ' '))
+        at++;
+    return at < end && *at == ']' ? at : open;
+}
+
 /* The cell at *at, up to its separator, the line's end or a comment; *end is then where that is. */
 static struct cell take_cell(const char **at, const char **end, enum separator separator, bool head)
 {
@@ -88,6 +97,8 @@ static struct cell take_cell(const char **at, const char **end, enum separator s
         if (*stop == '#' && !head) {
             *end = stop;
             break;
+        } else if (*stop == '[' && head && stop > p) {
+            stop = skip_subscripts(stop, *end);
         }
     *at = stop;
     while (stop > p && is_blank(stop[-1]))
@@ -130,27 +141,30 @@ static void unpack_vectors(struct cells *cells)
         cells->all[i] = strip_brackets(cells->all[i]);
 }
 
-static void cut_line(const char *at, const char *end, enum separator separator, bool head,
-                     struct cells *out)
+/* Returns the number of cells, which is at most `most`. */
+static size_t cut_line(const char *at, const char *end, enum separator separator, bool head,
+                       struct cell *out, size_t most)
 {
     bool single = separator < SEPARATOR_BLANK; /* two of them have an empty cell between */
-    out->count = 0;
-    while (out->count < CELLS_MAX) {
+    size_t count = 0;
+    while (count < most) {
         while (!single && at < end && is_separator(separator, *at))
             at++;
         if (!single && at == end)
-            return;
+            break;
         struct cell c = take_cell(&at, &end, separator, head);
-        if (at >= end && c.len == 0 && (!single || out->count == 0))
-            return;
-        out->all[out->count++] = c;
+        if (at >= end && c.len == 0 && (!single || count == 0))
+            break;
+        out[count++] = c;
         if (at >= end)
-            return;
+            break;
         at++;
     }
+    return count;
 }
 
-void cells_cut(const struct line *line, enum separator separator, struct cells *out)
+static size_t cut_data(const struct line *line, enum separator separator, struct cell *out,
+                       size_t most)
 {
     const char *p = line->at, *end = p + line->len;
     while (p < end && *p == ' ')
@@ -161,8 +175,20 @@ void cells_cut(const struct line *line, enum separator separator, struct cells *
         while (end > p && strchr("]}, ;", end[-1]))
             end--;
     }
-    cut_line(p, end, separator, false, out);
+    return cut_line(p, end, separator, false, out, most);
+}
+
+void cells_cut(const struct line *line, enum separator separator, struct cells *out)
+{
+    out->count = cut_data(line, separator, out->all, CELLS_MAX);
     unpack_vectors(out);
+}
+
+size_t cells_cut_all(const struct line *line, enum separator separator, struct buf *cells)
+{
+    const size_t most = line->len + 1;
+    buf_clear(cells);
+    return cut_data(line, separator, buf_grow(cells, most * sizeof(struct cell)), most);
 }
 
 void cells_cut_head(const struct line *line, enum separator separator, struct cells *out)
@@ -170,7 +196,7 @@ void cells_cut_head(const struct line *line, enum separator separator, struct ce
     const char *p = line->at, *end = p + line->len;
     while (p < end && (*p == ' ' || strchr("#%!/*;'", *p)) && error_length(p, end) == 0)
         p++;
-    cut_line(p, end, separator, true, out);
+    out->count = cut_line(p, end, separator, true, out->all, CELLS_MAX);
 }
 
 /* ---- what is in them ---- */

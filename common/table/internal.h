@@ -25,6 +25,7 @@
  *   empty_lines.c     empty lines between evenly spaced samples
  *   rows.c      all rows
  *   series.c    rows to a table in order
+ *   matrix.c    a vector or a matrix (matrix.h)
  *   named_*.c   any columns, by their names (named_columns.h)
  */
 
@@ -58,7 +59,7 @@ void lines_close(struct lines *l);
 
 /* ---- cells.c ---- */
 
-#define CELLS_MAX 512
+#define CELLS_MAX 1280
 
 enum separator {
     SEPARATOR_TAB,
@@ -84,6 +85,8 @@ enum cell_kind { CELL_EMPTY, CELL_NUMBER, CELL_MOMENT, CELL_MISSING, CELL_ERROR,
 
 /* Cuts a line of data: a comment ends it. */
 void cells_cut(const struct line *line, enum separator separator, struct cells *out);
+/* The same for any number of cells, which replace the contents of `cells`. Returns their number. */
+size_t cells_cut_all(const struct line *line, enum separator separator, struct buf *cells);
 /* Cuts a line above the data: a comment sign at its beginning is skipped, whatever sign it is. */
 void cells_cut_head(const struct line *line, enum separator separator, struct cells *out);
 
@@ -115,6 +118,12 @@ bool cell_is_failure(const struct cell *c);
 
 /* All of the cell as a number with that decimal mark, '.' or ','. It may be infinite. */
 bool numeral_read(const struct cell *c, char decimal, double *value);
+/* Returns the only decimal mark with which the cell is a number, or 0. Sets *is_doubtful if both
+ * marks fit but give different numbers, as in 1,234. */
+char numeral_find_mark(const struct cell *c, enum separator separator, bool *is_doubtful);
+/* Refuses a file whose only marks are doubtful ones. */
+struct table_reader;
+int numeral_refuse_mark(struct table_reader *r, size_t line);
 
 /* ---- moment.c ---- */
 
@@ -254,6 +263,10 @@ int rows_read(struct table_reader *r);
 
 bool array_is(const struct table_source *source);
 int array_read(struct table_reader *r);
+/* Reads the head of an array with at most two dimensions; the hint says how to save one. */
+struct npy_head;
+int array_read_head(struct table_reader *r, const char *hint, struct npy_head *out);
+double array_read_item(const struct npy_head *head, const unsigned char *p);
 
 /* Refuses what is no text, with how to export it; 0 for text. */
 int format_check(struct table_reader *r);

@@ -208,16 +208,13 @@ static int seek_decimal_mark(struct reader *r, size_t line)
 {
     for (size_t i = 0; i < r->out->column_count; i++) {
         const struct cell cell = get_cell(r, i);
-        double value;
-        const bool fits_point = numeral_read(&cell, '.', &value);
-        if (fits_point != numeral_read(&cell, ',', &value)) {
-            r->decimal = fits_point ? '.' : ',';
+        bool is_doubtful = false;
+        const char mark = numeral_find_mark(&cell, r->header.separator, &is_doubtful);
+        if (mark != '\0') {
+            r->decimal = mark;
             return 1;
         }
-        const bool has_mark =
-            memchr(cell.at, ',', cell.len) != NULL ||
-            (r->header.separator == SEPARATOR_SEMICOLON && memchr(cell.at, '.', cell.len) != NULL);
-        if (fits_point && r->doubtful_line == 0 && has_mark)
+        if (is_doubtful && r->doubtful_line == 0)
             r->doubtful_line = line;
     }
     return 0;
@@ -290,11 +287,7 @@ static int read_text(struct reader *r)
     r->quote_line = has_open_quote(&r->header.names) ? r->header.line : 0;
     r->decimal = '.';
     if (visit_rows(r, seek_decimal_mark) == 0 && r->doubtful_line > 0)
-        return table_refuse(
-            &r->table, r->doubtful_line,
-            "save the file with decimal points, and with commas between the columns",
-            "the mark in a number such as 1,234 or 1.234 could be a decimal mark or a "
-            "thousands separator");
+        return numeral_refuse_mark(&r->table, r->doubtful_line);
     if (visit_rows(r, read_row) != 0 || check_shift(r) != 0)
         return -1;
     warn_of_rows(r);

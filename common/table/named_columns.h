@@ -7,7 +7,7 @@
  * Encodings, cells and numbers are understood as in table.h. Every row must have a finite number in
  * each wanted column; the other columns may hold anything. */
 
-#define NAMED_COLUMNS_MAX  128
+#define NAMED_COLUMNS_MAX  1152
 #define NAMED_COLUMNS_NAME 128 /* bytes of a name, NUL included */
 
 struct named_columns_request {

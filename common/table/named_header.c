@@ -110,7 +110,10 @@ static void select_columns(struct named_header *h)
     buf_clear(&h->out->ignored);
     for (size_t i = 0; i < h->width; i++) {
         char name[NAMED_COLUMNS_NAME];
-        copy_name(&h->names.all[i], name);
+        const struct cell *cell = &h->names.all[i];
+        snprintf(name, sizeof name, "%.*s", (int)cell->len, cell->at);
+        if (strchr(name, '[') == NULL || !h->request->is_wanted(h->request->context, name))
+            copy_name(cell, name);
         add_column(h, name, i);
     }
 }

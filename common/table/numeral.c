@@ -131,3 +131,22 @@ bool numeral_read(const struct cell *c, char decimal, double *value)
     *value = n.minus ? -*value : *value;
     return true;
 }
+
+char numeral_find_mark(const struct cell *c, enum separator separator, bool *is_doubtful)
+{
+    double value;
+    const bool fits_point = numeral_read(c, '.', &value);
+    if (fits_point != numeral_read(c, ',', &value))
+        return fits_point ? '.' : ',';
+    *is_doubtful = fits_point && (memchr(c->at, ',', c->len) != NULL ||
+                                  (separator == SEPARATOR_SEMICOLON && memchr(c->at, '.', c->len)));
+    return '\0';
+}
+
+int numeral_refuse_mark(struct table_reader *r, size_t line)
+{
+    return table_refuse(r, line,
+                        "save the file with decimal points, and with commas between the columns",
+                        "the mark in a number such as 1,234 or 1.234 could be a decimal mark or a "
+                        "thousands separator");
+}

@@ -21,6 +21,15 @@ NONLINEAR = {
     "output": {"x": "x", "peak": "max(y)"},
     "tiles": [20, 2],
 }
+RING = {
+    "index": {"j": 12},
+    "equations": "x[j]' = (x[(j + 1) % 12] - x[(j - 2) % 12])*x[(j - 1) % 12] - x[j] + F",
+    "start": {"x[j]": "sin(j)"},
+    "t": {"from": 0, "to": 20, "count": 3},
+    "grid": {"F": {"from": 0, "to": 2, "count": 1200}},
+    "output": {"x": "x", "peak[j]": "max(x[j])"},
+    "tiles": [1, 40],
+}
 
 
 def list_arrays(chart):
@@ -58,6 +67,9 @@ class KilledWorker(unittest.TestCase):
 
     def test_a_nonlinear_system(self):
         self.check(NONLINEAR)
+
+    def test_indexed_outputs(self):
+        self.check(RING)
 
 
 if __name__ == "__main__":

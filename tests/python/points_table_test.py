@@ -54,8 +54,8 @@ class Points(unittest.TestCase):
         np.testing.assert_allclose(traced[:, 1, 0], [2016, 4032])
         with self.assertRaisesRegex(hs.JobError, 'cannot depend on the column "p63"'):
             hs.solve(job, points=table, t=[0, "p63"], output="x")
-        with self.assertRaisesRegex(hs.JobError, "more than 64 axes and columns"):
-            hs.solve(job, points=table, g=[1, 2], output="g*x(1)")
+        wider = hs.solve(job, points=table, g=[1, 2], output="g*x(1)")
+        np.testing.assert_allclose(wider["F"], [[2016, 4032], [4032, 8064]])
 
     def test_the_64th_column_in_hills_equation(self):
         table = {f"p{i}": [1 / 32, 1 / 16] for i in range(63)}

@@ -177,7 +177,7 @@ class Hints(unittest.TestCase):
             hs.solve("y' = 1", start={"y": 0}, t=1, output="peaktime(y)")
 
     def test_an_index(self):
-        with self.assertRaisesRegex(hs.JobError, "cannot have an index"):
+        with self.assertRaisesRegex(hs.JobError, r"3 variables \(y, x\[0\], x\[1\]\)"):
             hs.solve(["y' = 1", "x[1]' = -x[1]"], t=1, output="y(1)")
 
 

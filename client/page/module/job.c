@@ -47,7 +47,7 @@ EXPORT const char *page_error(struct page *p)
 /* The same JSON in short lines. */
 EXPORT const char *page_format(struct page *p, const char *text, size_t length)
 {
-    static const struct json_limits LIMITS = {JOB_DATA_MAX + JOB_JSON_MAX, JOB_JSON_VALUES_MAX,
+    static const struct json_limits LIMITS = {JOB_DATA_MAX + JOB_JSON_MAX, JOB_TEXT_VALUES_MAX,
                                               JOB_LISTED_MAX};
     struct json *json;
     if (json_parse(text, length, &LIMITS, &json, NULL) != 0)

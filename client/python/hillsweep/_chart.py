@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any, overload
 import numpy as np
 from numpy.typing import NDArray
 
-from hillsweep import _core, _executor, _labels, _search, _storage, _table
+from hillsweep import _arrays, _core, _executor, _labels, _search, _storage, _table
 from hillsweep._convert import to_text_list
 from hillsweep._errors import warn
 from hillsweep._files import Samples, copy_samples, embed_samples
@@ -67,6 +67,8 @@ class Chart(Points):
     sections : tuple of str
         The names of the outputs that are Poincaré sections. Each has an additional last dimension
         of its own length, which is not in `axes`. A section of length 1 is an ordinary value.
+    indices : dict of str to tuple of str
+        For each indexed output, the names of its dimensions between the grid and the times.
     job : dict
         The job, in the format of a job file. Where it names a data file, `save` and `to_xarray`
         store the samples that were read.
@@ -74,6 +76,7 @@ class Chart(Points):
 
     sections: tuple[str, ...] = ()  # charts pickled by 0.2.0 lack the attribute
     points: Mapping[str, NDArray[np.float64]] = MappingProxyType({})
+    indices: Mapping[str, tuple[str, ...]] = MappingProxyType({})
     _samples: Samples = MappingProxyType({})
     _labels: Labels | None = None
 
@@ -88,6 +91,7 @@ class Chart(Points):
         sections: Iterable[str] = (),
         points: _table.Columns | None = None,
         labels: Labels | None = None,
+        indices: _arrays.Indices | None = None,
     ) -> None:
         super().__init__(values, error, status)
         if times is not None and times.size == times.shape[-1]:  # the same at all points
@@ -100,6 +104,7 @@ class Chart(Points):
         self.job = job
         self._set_labels(labels)
         self.sections = tuple(sections)
+        self.indices = indices or {}
 
     def _set_labels(self, labels: Labels | None) -> None:
         """Label the rows of the table of points, also for a later call with this chart's job."""
@@ -164,7 +169,7 @@ class Chart(Points):
             from matplotlib.figure import Figure
         except ImportError:
             return None
-        if not self.axes and not self.sections:
+        if not (self.axes or self.sections or self.indices):
             return None
         figure = Figure(layout="constrained")
         self.plot(ax=figure.add_subplot())
@@ -187,6 +192,8 @@ class Chart(Points):
         A job with ``points`` gives a scatter plot over its first two columns, or over the one or
         two that the option ``columns`` names. Its time series are drawn against time, unless a
         column or a time is named. ``point=3`` draws that row alone.
+
+        An indexed output is drawn against its indices; ``j=3`` selects one element.
 
         A Poincaré section is drawn over the longest axis, as a bifurcation diagram. At a single
         point, two sections give a Poincaré map, and one section gives its return map.
@@ -272,15 +279,19 @@ class Chart(Points):
         """The data and the coordinates with the names of their dimensions, as xarray takes them."""
         dims = tuple(self.axes)
         taken = {*dims, *self, *self.points}
-        dims_of = {name: dims[: x.ndim] for name, x in self._values.items()}
+        grid = dims[: self.status.ndim]
+        dims_of = {x: (*grid, *self.indices.get(x, ()), "t")[: self[x].ndim] for x in self}
         lengths = {name: self[name].shape[-1] for name in self.sections}
         for name, crossing in _storage.name_crossings(lengths, taken).items():
-            dims_of[name] = (*dims[: self.status.ndim], crossing)
+            dims_of[name] = (*dims_of[name][:-1], crossing)
         data: dict[str, Any] = {name: (dims_of[name], x) for name, x in self._values.items()}
         data |= {f"{name}.error": (dims_of[name], x) for name, x in self.error.items()}
         flags = {"flag_values": np.arange(6, dtype=np.uint8), "flag_meanings": _STATUS}
         data["status"] = (dims[: self.status.ndim], self.status, flags)
         coordinates: dict[str, Any] = dict(self.axes)
+        for name, indices in self.indices.items():
+            sizes = dict(zip(dims_of[name], self[name].shape, strict=True))
+            coordinates |= {index: np.arange(sizes[index]) for index in indices}
         coordinates |= {name: ((_table.AXIS,), x) for name, x in self.points.items()}
         if self.times is not None and self.times.ndim > 1:
             del coordinates["t"]
@@ -391,7 +402,7 @@ def solve(
     check_broker_options(source.options.get("broker"), source.options)
     _executor.check_executor(source.options.get("executor"), source.options.get("broker"))
     core = prepare(source)
-    lengths = dict(zip(core.outputs, core.values, strict=True))
+    lengths = _arrays.count_lengths(core)
     if source.has_end_time and any(lengths[x] == 2 for x in lengths.keys() - core.sections):
         warn(
             "t is a single number, so the time series has only two times; pass "
@@ -429,6 +440,7 @@ def _solve_locally(source: Source, core: _core.Plan, threads: int, progress: Pro
         values, error, status, axes, written, times, core.sections, _table.from_plan(core)
     )
     chart._set_labels(source.labels)
+    chart.indices = _arrays.name_indices(core)
     chart._samples = copy_samples(written, core)
     chart._warn(reason, source.find_causes)
     return chart

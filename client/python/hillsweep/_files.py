@@ -9,8 +9,9 @@ import numpy as np
 
 from hillsweep import _core
 
-# Times and values as doubles, by the name of a function of `data`; None stands for `w`.
-Samples = Mapping[str | None, tuple[bytes, bytes]]
+# Times and values as doubles, by the name of a function of `data`; None stands for `w`. An array
+# has its numbers and the count of its columns.
+Samples = Mapping[str | None, tuple[bytes, Any]]
 
 _KEYS_OF_A_FILE = ("file", "columns", "step")
 
@@ -20,14 +21,31 @@ def _find_files(job: dict[str, Any]) -> dict[str | None, dict[str, Any]]:
     return {name: x for name, x in entries.items() if isinstance(x, dict) and "file" in x}
 
 
+def _find_arrays(job: dict[str, Any]) -> dict[str, str]:
+    """The names of the arrays that are read from files, each with its key of the job."""
+    parts = {key: job[key] for key in ("let", "start") if isinstance(job.get(key), dict)}
+    return {
+        name: key
+        for key, part in parts.items()
+        for name, x in part.items()
+        if isinstance(x, dict) and "file" in x and name[0].isalpha()
+    }
+
+
 def copy_samples(job: dict[str, Any], core: _core.Plan) -> Samples:
     """The samples that the plan of this job has read from files."""
-    return {name: core.samples(name) for name in _find_files(job)}
+    arrays: Samples = {name: core.array(name) for name in _find_arrays(job)}
+    return {**arrays, **{name: core.samples(name) for name in _find_files(job)}}
 
 
 def embed_samples(job: dict[str, Any], samples: Samples) -> dict[str, Any]:
     """A copy of the job with tables in place of files, as `hillsweep run` stores it."""
     job = dict(job)
+    for array, part in _find_arrays(job).items():
+        if array in samples:
+            numbers, columns = samples[array]
+            shape = (-1, columns) if columns else (-1,)
+            job[part] = job[part] | {array: np.frombuffer(numbers).reshape(shape).tolist()}
     for name, entry in _find_files(job).items():
         t, w = (np.frombuffer(x).tolist() for x in samples.get(name, (b"", b"")))
         if not t:

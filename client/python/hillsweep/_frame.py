@@ -47,6 +47,8 @@ def make_frame(chart: Chart, outputs: list[str]) -> pandas.DataFrame:
     sizes = dict(zip(data["status"][0], chart.status.shape, strict=True))
     for name in sorted(outputs, key=lambda name: -chart[name].ndim):
         sizes.update(zip(data[name][0], chart[name].shape, strict=True))
+    if "t" in sizes and chart.indices:
+        sizes["t"] = sizes.pop("t")  # after all indices
     errors = [f"{name}.error" for name in outputs if name in chart.error]
     variables = {
         name: x for name, x in coordinates.items() if type(x) is tuple and sizes.keys() >= {*x[0]}

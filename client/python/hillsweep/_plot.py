@@ -22,7 +22,7 @@ from matplotlib.path import Path
 from matplotlib.transforms import ScaledTranslation
 from numpy.typing import NDArray
 
-from hillsweep import _core, _plot_family, _plot_kind, _section_plot, _table
+from hillsweep import _core, _plot_family, _plot_indices, _plot_kind, _section_plot, _table
 from hillsweep._colours import LEGEND, Shade
 from hillsweep._convert import is_array, to_floats, to_number, to_text, to_text_list
 from hillsweep._errors import job_error, type_error, warn
@@ -728,6 +728,7 @@ class _Panel:
 
 def _make_panels(chart: Chart, output: Any, given: dict[str, Any]) -> list[_Panel]:
     names = _choose_outputs(chart, output)
+    chart = _plot_indices.unfold(chart, [name.removesuffix(_ERROR) for name in names], given)
     for name in names:
         chart = _add_errors(chart, name) if name.endswith(_ERROR) else chart
     if len(names) == 1 or names[0] in chart.sections:

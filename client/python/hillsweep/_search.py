@@ -12,6 +12,7 @@ from hillsweep import _core
 
 KEYS = ("steady", "find", "such_that", "carry")
 
+_AXES_MAX = 64  # of a plan
 _LIMITED = 4  # a status
 
 
@@ -23,7 +24,9 @@ def has_unknowns(job: Mapping[str, Any]) -> bool:
 def explain_point(job: Mapping[str, Any], folder: str, point: Mapping[str, Any]) -> str:
     """Why the search finds no solution at these parameters, or "" if it finds one."""
     single = {key: x for key, x in job.items() if key not in ("points", "tiles", "carry")}
-    single["grid"] = {name: [float(x)] for name, x in point.items()}
+    swept = [name for name in point if "[" not in name][:_AXES_MAX]
+    single["grid"] = {name: [float(point[name])] for name in swept}
+    single["let"] = job.get("let", {}) | {k: float(x) for k, x in point.items() if k not in swept}
     return _core.explain_missing(json.dumps(single), folder)
 
 

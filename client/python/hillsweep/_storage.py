@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 import numpy as np
 from numpy.typing import NDArray
 
-from hillsweep import _core, _folder, _labels, _manifest, _table
+from hillsweep import _arrays, _core, _folder, _labels, _manifest, _table
 from hillsweep._convert import to_path
 from hillsweep._errors import warn
 from hillsweep._folder import JOB_FILE
@@ -47,6 +47,7 @@ class Contents(NamedTuple):
     sections: list[str]
     points: _table.Columns
     labels: _labels.Labels | None = None
+    indices: _arrays.Indices | None = None
 
 
 def save(chart: Chart, path: str | os.PathLike[str]) -> None:
@@ -153,7 +154,8 @@ def _map_array(folder: Path, name: str) -> NDArray[Any]:
 
 def _list_outputs(job: dict[str, Any]) -> list[str]:
     """List the names of a job's outputs, which are the keys or items that are not comments."""
-    return [name for name in job["output"] if not name.startswith(_COMMENT_PREFIXES)]
+    keys = (key for key in job["output"] if not key.startswith(_COMMENT_PREFIXES))
+    return list(dict.fromkeys(key.partition("[")[0] for key in keys))
 
 
 def list_axes(job: dict[str, Any]) -> list[str]:
@@ -173,16 +175,18 @@ def list_axes(job: dict[str, Any]) -> list[str]:
     return names
 
 
-def _find_sections(job: dict[str, Any]) -> list[str]:
-    """List the outputs that are Poincaré sections; their shape may be that of a time series."""
-    if "section" not in json.dumps([job["output"], job.get("let")]):
-        return []  # a shortcut, since preparing a job can take longer than loading its results
+def _find_dimensions(job: dict[str, Any]) -> tuple[list[str], _arrays.Indices]:
+    """List the Poincaré sections and the indices, which may both look like times in an array."""
+    texts = [job["output"], job.get("let")]
+    if not _arrays.may_have_indices(job) and "section" not in json.dumps(texts):
+        return [], {}  # a shortcut, since preparing a job can take longer than loading its results
     if job.get("solver") == "gsl":  # the library cannot plan for that solver
         job = {key: value for key, value in job.items() if key != "solver"}
     try:
-        return _core.Plan(format_job(job)).sections
+        core = _core.Plan(format_job(job))
     except _core.JobError:  # jobs saved by 0.2.0 may name a data file, but have no sections
-        return []
+        return [], {}
+    return core.sections, _arrays.name_indices(core)
 
 
 def has_errors(job: dict[str, Any]) -> bool:
@@ -202,10 +206,14 @@ def read_arrays(job: dict[str, Any], read_array: Callable[[str], NDArray[Any]]) 
         rows = read_array(_table.FILE)
         points = _table.split(job["points"]["columns"], rows)
         axes = {_table.AXIS: np.arange(len(rows), dtype=float), **axes}
-    sections = _find_sections(_table.with_first_row(job, points))
-    has_series = any(x.ndim > len(axes) and name not in sections for name, x in values.items())
+    sections, indices = _find_dimensions(_table.with_first_row(job, points))
+    has_series = any(
+        x.ndim > len(axes) + len(indices.get(name, ())) and name not in sections
+        for name, x in values.items()
+    )
     times = np.array(read_array("t.npy")) if has_series else None
-    return Contents(values, error, read_array("status.npy"), axes, job, times, sections, points)
+    status = read_array("status.npy")
+    return Contents(values, error, status, axes, job, times, sections, points, indices=indices)
 
 
 def find_free_name(name: str, taken: Collection[str]) -> str:
@@ -242,10 +250,14 @@ def _load_netcdf(file: str) -> Contents:
     outputs = _list_outputs(job)
     values = {name: data[name].values for name in outputs if name in data}
     if len(values) < len(outputs):  # `results --field` has selected some
-        job["output"] = {name: job["output"][name] for name in values}
+        job["output"] = {k: x for k, x in job["output"].items() if k.partition("[")[0] in values}
     error = {name: data[f"{name}.error"].values for name in values if f"{name}.error" in data}
     axes = {str(name): data[name].values for name in data["status"].dims}
-    long = [name for name, x in values.items() if x.ndim > len(axes)]
+    indices = {}
+    for name in values:  # unlike crossings, indices have coordinates
+        if own := [str(x) for x in data[name].dims[len(axes) :] if x in data.coords and x != "t"]:
+            indices[name] = tuple(own)
+    long = [name for name, x in values.items() if x.ndim > len(axes) + len(indices.get(name, ()))]
     sections = [name for name in long if data[name].dims[-1] != "t"]
     points = {name: data[name].values for name in job.get("points", {}).get("columns", ())}
     times = None
@@ -257,5 +269,5 @@ def _load_netcdf(file: str) -> Contents:
         times = data["t"].values
     labels = _labels.from_coordinates(data.coords.values())
     return Contents(
-        values, error, data["status"].values, axes, job, times, sections, points, labels
+        values, error, data["status"].values, axes, job, times, sections, points, labels, indices
     )

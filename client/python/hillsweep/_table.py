@@ -16,7 +16,7 @@ from typing import Any
 import numpy as np
 from numpy.typing import NDArray
 
-from hillsweep import _core
+from hillsweep import _arrays, _core
 from hillsweep._convert import to_finite_floats, to_path
 from hillsweep._errors import job_error, type_error, warn
 
@@ -26,6 +26,7 @@ FILE = f"{AXIS}.npy"
 Columns = dict[str, NDArray[np.float64]]
 
 
+_COLUMNS_MAX = 1024
 _SUMMARIES = ("total", "totals", "grand total", "sum", "mean", "average", "avg", "median")
 
 
@@ -84,12 +85,28 @@ def _warn_of_summary(table: Mapping[str, Any]) -> None:
             return
 
 
+def _is_used(name: str, table: Collection[str], used: Collection[str]) -> bool:
+    array = _arrays.split_element(name)[0]
+    return name in used or (array in used and array not in table)
+
+
+def _split_entry(name: str, x: NDArray[np.float64]) -> Columns:
+    """An entry with one or two further dimensions has a column for each element."""
+    if x.ndim not in (2, 3) or x.size == 0:
+        return {_arrays.name_element(*_arrays.split_element(name)): x}
+    if x[0].size > _COLUMNS_MAX:
+        text = f"this entry has {x[0].size:,} numbers per point, but the limit is {_COLUMNS_MAX:,}"
+        raise job_error(f"points.{name}", text, "the first dimension must number the points")
+    return dict(zip(_arrays.list_elements(name, x.shape[1:]), x.reshape(len(x), -1).T, strict=True))
+
+
 def select(table: Mapping[str, Any], used: Collection[str]) -> Columns:
     """Convert and check the columns that the job uses, and warn of the others."""
-    columns = {
-        name: to_finite_floats(f"points.{name}", table[name]) for name in table if name in used
-    }
-    ignored = ", ".join(f'"{name}"' for name in table if name not in used)
+    names = [name for name in table if _is_used(name, table, used)]
+    columns: Columns = {}
+    for name in names:
+        columns |= _split_entry(name, to_finite_floats(f"points.{name}", table[name]))
+    ignored = ", ".join(f'"{name}"' for name in table if name not in names)
     ignored = "".join(x if x.isprintable() else "?" for x in ignored)
     if not columns:
         hint = f"name the columns after parameters of the job; they are: {ignored or 'none'}"
@@ -98,7 +115,7 @@ def select(table: Mapping[str, Any], used: Collection[str]) -> Columns:
     for name, x in columns.items():
         if x.ndim != 1 or x.size == 0:
             text = f"a column must be a non-empty one-dimensional array, but has shape {x.shape}"
-            raise job_error(f"points.{name}", text)
+            raise job_error(f"points.{name}", text, "an array may add one or two dimensions")
         if x.size != columns[first].size:
             text = (
                 f'the columns differ in length: "{name}" has {x.size} values, but "{first}" has '

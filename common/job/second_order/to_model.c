@@ -11,10 +11,10 @@
 struct description {
     const struct job *job;
     struct model_text equation[1 + JOB_VARIABLES_MAX], start[2 + JOB_VARIABLES_MAX];
-    struct model_text let[JOB_NAMES_OWN_MAX + JOB_AXES_MAX + 2], output[JOB_OUTPUTS_MAX];
+    struct model_text let[JOB_NAMES_OWN_MAX + JOB_PLAN_AXES_MAX + 2], output[JOB_OUTPUTS_MAX];
     struct model_text *time, *reset;
     struct model_event_text event[JOB_EVENTS_MAX];
-    const char *parameter[JOB_AXES_MAX];
+    const char *parameter[JOB_PLAN_AXES_MAX];
     struct model_table table;
     struct model_drive *drive;
     struct model_text *drive_text;
@@ -51,7 +51,8 @@ static const char *write_number(struct description *s, const char *path, double 
 
 static void add_text(struct model_texts *to, const char *name, const char *text, const char *path)
 {
-    ((struct model_text *)to->list)[to->count++] = (struct model_text){name, text, path, NULL};
+    ((struct model_text *)to->list)[to->count++] =
+        (struct model_text){.name = name, .text = text, .path = path};
 }
 
 /* ---- what equations cannot express ---- */
@@ -188,7 +189,7 @@ static double derive_written_period(const struct job *job)
 {
     enum { TEXTS = 5, FIXED = 4 };
     const char *const text[TEXTS] = {job->w_is, job->ddz, job->u, job->v, job->damping};
-    const char *name[FIXED + JOB_AXES_MAX] = {"t", "z", "dz", "w"};
+    const char *name[FIXED + JOB_PLAN_AXES_MAX] = {"t", "z", "dz", "w"};
     const struct expr_scope scope = {name, FIXED + job->axis_count, job->names};
     struct model *m = model_create();
     struct expr_graph *g = &m->graph;

@@ -3,11 +3,16 @@
 
 #include "common/base/buf.h"
 
+static bool is_discrete_state(const struct model *m, size_t i)
+{
+    return m->state[i].rhs != NODE_NONE && node_is(&m->graph, m->state[i].rhs, 0);
+}
+
 static bool *find_discrete_states(const struct model *m)
 {
     bool *is_discrete = mem_alloc(m->state_count + 1, sizeof *is_discrete);
     for (size_t i = 0; i < m->state_count; i++)
-        is_discrete[i] = m->state[i].rhs != NODE_NONE && node_is(&m->graph, m->state[i].rhs, 0);
+        is_discrete[i] = is_discrete_state(m, i);
     return is_discrete;
 }
 
@@ -79,8 +84,24 @@ static bool remove_rounded_states(const struct model *m, bool *is_exact_state)
     return has_removed;
 }
 
+/* Follows one path to a state or the time. That decides most cases without a pass over the graph.
+ */
+static bool evidently_moves(const struct model *m, node_id n)
+{
+    const struct expr_graph *g = &m->graph;
+    if (!node_varies(g, n))
+        return false;
+    while (g->node[n].op < NODE_CONSTANT) {
+        const struct expr_node *x = &g->node[n];
+        n = x->b != NODE_NONE && node_varies(g, x->b) ? x->b : node_varies(g, x->a) ? x->a : x->c;
+    }
+    return g->node[n].op == NODE_TIME || !is_discrete_state(m, g->node[n].index);
+}
+
 bool discrete_is_node(const struct model *m, node_id node)
 {
+    if (evidently_moves(m, node))
+        return false;
     bool *is_discrete = find_discrete_states(m);
     const bool result = uses_only(&m->graph, node, is_discrete);
     mem_free(is_discrete);
@@ -89,6 +110,8 @@ bool discrete_is_node(const struct model *m, node_id node)
 
 bool discrete_is_exact(const struct model *m, node_id node)
 {
+    if (evidently_moves(m, node))
+        return false;
     bool *is_exact = find_discrete_states(m), result = uses_only(&m->graph, node, is_exact);
     while (result && remove_rounded_states(m, is_exact))
         result = uses_only(&m->graph, node, is_exact);

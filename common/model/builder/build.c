@@ -7,6 +7,7 @@
  * states for that only if an output depends on them. */
 #include "common/model/builder/builder.h"
 
+#include "common/model/builder/arrays/arrays.h"
 #include "common/model/builder/search/stages.h"
 #include "common/model/builder/singular_parameters.h"
 #include "common/model/compact.h"
@@ -39,6 +40,7 @@ static int read_definition(struct builder *b, size_t index)
     struct definition *definition = &b->definition[index];
     struct expr_graph *g = &b->m->graph;
     b->faulty = &b->d->let.list[index];
+    subscripts_bind(b, b->faulty);
     b->length = 1;
     if (parse_text(&b->parser, b->faulty->text, &definition->value))
         return -1;
@@ -68,6 +70,7 @@ int build_prepare(struct builder *b, const struct model_text *text)
     if (read_definitions(b, text->text))
         return -1;
     b->faulty = text;
+    subscripts_bind(b, text);
     return 0;
 }
 
@@ -234,6 +237,11 @@ static void begin_pass(struct builder *b)
         v->is_complex =
             v->type >= (b->is_perturbed ? VARIABLE_TYPE_ON_AXIS : VARIABLE_TYPE_COMPLEX);
     }
+    if (b->arrays != NULL) {
+        b->arrays->text = NULL;
+        b->arrays->sum_bytes = 0;
+    }
+    memo_fini(&b->memo);
     stages_destroy(b->search);
     b->search = NULL;
     variational_fini(&b->variational);
@@ -278,10 +286,13 @@ static int run_pass(struct builder *b, struct model **out)
             return -1;
     if (b->d->response == NULL)
         singular_parameters_rewrite_outputs(b->m, &b->variational.seams);
-    if (b->must_repeat || (b->search != NULL && stages_finish(b, out)))
+    if (b->must_repeat || expansion_match_outputs(b) ||
+        (b->search != NULL && stages_finish(b, out)))
         return -1;
     struct model *m = *out = b->search != NULL ? *out : model_copy(b->m);
     model_compact(m, b->d->parameter_count);
+    for (size_t k = 0; b->arrays != NULL && k < m->output_count; k++)
+        m->output[k].element = b->d->outputs.list[k].instance->element;
     if (m->times.value == NULL)
         fix_times(m, b->d->times.value);
     return check_definitions(b) || (b->search == NULL && conditions_check_start(b, m)) ? -1 : 0;
@@ -368,6 +379,9 @@ static int take_limit(struct builder *b, const char *text, struct model **out)
 static int build_model(struct builder *b, struct model **out)
 {
     if (run_passes(b, out) != 0) {
+        if (b->arrays != NULL && b->faulty != NULL &&
+            (b->faulty == b->arrays->text || b->arrays->sum_depth > 0))
+            indices_explain(b, &b->arrays->values);
         const struct err first = *b->parser.err;
         const struct model_text *faulty = b->faulty;
         const char *key = b->key;
@@ -382,7 +396,11 @@ static int build_model(struct builder *b, struct model **out)
         }
     }
     add_perturbations(b, out);
-    return 0;
+    if (arrays_check_sizes(b) == 0)
+        return 0;
+    model_destroy(*out);
+    *out = NULL;
+    return -1;
 }
 
 int model_build(const struct model_description *d, struct model **out,
@@ -395,7 +413,9 @@ int model_build(const struct model_description *d, struct model **out,
                                     .err = &own,
                                     .allows_complex = d->response == NULL};
     *out = NULL;
-    int status = symbols_init(&b) || build_model(&b, out) ? -1 : 0;
+    int status = expansion_begin(&b) || symbols_init(&b) || build_model(&b, out) ? -1 : 0;
+    if (status != 0 && b.arrays != NULL)
+        b.faulty = expansion_find_source(b.arrays, b.faulty);
     if (status != 0 && err != NULL) {
         *err = own;
         snprintf(err->path, sizeof err->path, "%s",
@@ -407,5 +427,7 @@ int model_build(const struct model_description *d, struct model **out,
     stages_destroy(b.search);
     variational_fini(&b.variational);
     symbols_fini(&b);
+    memo_fini(&b.memo);
+    arrays_destroy(b.arrays);
     return status;
 }

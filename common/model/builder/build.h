@@ -3,10 +3,13 @@
 
 #include "common/base/buf.h"
 #include "common/base/err.h"
+#include "common/model/array.h"
 #include "common/model/drive.h"
 
 /* Builds a model from the texts of a job. The description is transparent and knows nothing of JSON.
  * Everything in it is borrowed for the duration of the call. */
+
+#define BUILD_EVENTS_MAX 256
 
 /* An expression, an equation, or a number written as text. */
 struct model_text {
@@ -14,6 +17,8 @@ struct model_text {
     const char *text;   /* NULL: left out */
     const char *path;   /* for messages: "let.k", "equations[1]"; may be NULL */
     const void *origin; /* for the caller, to find the text in its source after a failure */
+    const struct number_array *numbers; /* of an array in "let" or "start", whose text is "" */
+    const struct instance *instance;    /* the builder's own; see arrays/arrays.h */
 };
 
 struct model_texts {
@@ -43,6 +48,8 @@ struct model_description {
     struct model_texts equations; /* "x'' + c*x' + x = 0" */
     struct model_texts let;       /* in any order; they may depend on variables */
     struct model_texts start;     /* by the name of a state; expressions of parameters */
+    struct model_texts indices;   /* their sizes */
+    struct model_texts arrays;    /* definitions with subscripts in their names, or with numbers */
     bool starts_periodic;
     struct model_times_text times;
     struct model_text period;        /* left out: it is found if an output needs it */
@@ -52,6 +59,9 @@ struct model_description {
     size_t parameter_count, table_count, event_count;
     size_t fixed_count; /* the last entries of `let` are parameters that were given one value */
     struct model_texts outputs;
+    /* Receives the shape of each indexed output. Entries such as F[j] and F[0] count as one output.
+     * May be NULL. */
+    struct array_shape *output_shape;
     struct model_texts atol; /* constants by the name of a state; without a name, for all states */
     double tolerance;
     /* For jobs of the y/w/z form, the name of the second-order variable, "z"; otherwise NULL. All
@@ -79,5 +89,8 @@ int model_build(const struct model_description *d, struct model **out,
  * events are shown as written, if they are among these texts. */
 void model_format(const struct model *m, const struct model_event_text *events, size_t event_count,
                   struct buf *out);
+
+/* Appends an event as it is written, in one line. */
+void model_format_event_text(const struct model_event_text *e, struct buf *out);
 
 #endif

@@ -9,11 +9,14 @@
 #include "common/model/analysis/structure.h"
 #include "common/model/rewrite/scheduled_time.h"
 #include <math.h>
+#include <string.h>
 
 /* Finds the state that a key such as "x'" names: its variable, and the index of its real part. */
 static struct variable *find_state(struct builder *b, const struct model_text *text, size_t *state)
 {
     struct expr_word w = expr_word_at(text->name);
+    if (w.at[w.len] == '[' && strchr(w.at, ']') != NULL)
+        w.len = strcspn(w.at, "]") + 1;
     const char *end = w.at + w.len;
     unsigned order = expr_take_primes(&end);
     struct variable *v = *end == '\0' ? symbols_find_variable(b, w) : NULL;
@@ -156,9 +159,10 @@ static int read_resets(struct builder *b, struct model_texts set, struct model_e
     for (size_t k = 0; k < set.count; k++) {
         if (read_state_value(b, &set.list[k], NULL, 0, event->reset))
             return -1;
-        for (size_t i = 0; i < n; i++)
-            if (event->reset[i] != NODE_NONE &&
-                (b->m->graph.node[event->reset[i]].uses & USES_OBSERVABLE) != 0)
+        size_t first = 0;
+        const size_t parts = 1 + find_state(b, &set.list[k], &first)->is_complex;
+        for (size_t i = first; i < first + parts; i++)
+            if (b->m->graph.node[event->reset[i]].uses & USES_OBSERVABLE)
                 return refuse_found_period(b, &set.list[k]);
     }
     return 0;

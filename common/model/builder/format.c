@@ -190,9 +190,11 @@ static void print_assignment(const struct printer *p, const char *before, const 
     print_node(p, n, LEVEL_SUM);
 }
 
-static void print_timed_event(const struct model_event_text *e, struct buf *out)
+void model_format_event_text(const struct model_event_text *e, struct buf *out)
 {
     buf_printf(out, "%s:", e->when.name);
+    if (e->when.text != NULL)
+        buf_printf(out, " when %s", e->when.text);
     for (size_t i = 0; i < e->at.count; i++)
         buf_printf(out, "%s %s", i == 0 ? " at" : " and", e->at.list[i].text);
     if (e->every.text != NULL)
@@ -245,7 +247,7 @@ static void print_event(const struct printer *p, const struct model_event *e)
 {
     const struct model_event_text *text = find_timed_text(p, e);
     if (text != NULL) {
-        print_timed_event(text, p->out);
+        model_format_event_text(text, p->out);
         return;
     }
     buf_printf(p->out, "%s: when ", e->name);

@@ -1,9 +1,10 @@
 /* See builder.h. The job's names take precedence over built-in ones. An expression is a function of
  * time and states until a time argument or a reduction turns it into an observable. */
 #include "common/model/builder/builder.h"
-#include <stdio.h>
-#include <math.h>
 
+#include "common/model/builder/arrays/arrays.h"
+#include <math.h>
+#include <stdio.h>
 #include <string.h>
 
 #define TEXT_MAX        (1U << 18)
@@ -108,7 +109,7 @@ static int parse_table(struct builder *b, struct expr_word w, size_t table, unsi
     if (is_bracket(parse_peek(p)) && parse_arguments(p, w, 1, &x))
         return -1;
     if (x.node.im != NODE_NONE || (pair_uses(p->graph, x.node) & USES_STATE) != 0 ||
-        !node_is_affine(p->graph, &x.node.re, 1, &time, 1)) {
+        memo_examine(&b->memo, b->m, x.node.re, NODE_NONE).time_degree > 1) {
         parse_fail(
             p, w.at,
             "the argument of the tabulated function \"%.*s\" must be a real linear function of t",
@@ -179,6 +180,9 @@ static bool differs_in_mu(struct expr_word w, const char *name)
 
 static bool is_event(const struct builder *b, struct expr_word w)
 {
+    const struct array *array = arrays_find(b->arrays, expr_word_at(w.at));
+    if (array != NULL)
+        return array->kind == ARRAY_EVENT;
     for (size_t i = 0; i < b->m->event_count; i++)
         if (expr_word_is(w, b->m->event[i].name))
             return true;
@@ -206,16 +210,30 @@ static void suggest_output(struct builder *b, struct expr_word w)
                                 "functions such as sqrt; see `man hillsweep-job`");
 }
 
+/* Returns an owned list of the job's names, with arrays in place of their elements. */
+static const char **list_names(const struct builder *b, size_t *count)
+{
+    const size_t arrays = b->arrays != NULL ? b->arrays->array_count : 0;
+    const char **names = mem_alloc(b->variable_count + b->symbol_count + arrays + 2, sizeof *names);
+    size_t n = 0;
+    names[n++] = "t";
+    for (size_t i = 0; i < b->variable_count + b->symbol_count; i++) {
+        names[n] =
+            i < b->variable_count ? b->variable[i].name : b->symbol[i - b->variable_count].name;
+        n += strchr(names[n], '[') == NULL;
+    }
+    for (size_t i = 0; i < arrays; i++)
+        if (b->arrays->array[i]->kind <= ARRAY_VALUES)
+            names[n++] = b->arrays->array[i]->name;
+    *count = n;
+    return names;
+}
+
 static int refuse_unknown(struct builder *b, struct expr_word w)
 {
     struct expr_parser *p = &b->parser;
-    const char **names = mem_alloc(b->variable_count + b->symbol_count + 2, sizeof *names);
-    size_t n = 0;
-    names[n++] = "t";
-    for (size_t i = 0; i < b->variable_count; i++)
-        names[n++] = b->variable[i].name;
-    for (size_t i = 0; i < b->symbol_count; i++)
-        names[n++] = b->symbol[i].name;
+    size_t n;
+    const char **names = list_names(b, &n);
     parse_unknown(p, w, &(struct expr_scope){.variables = names, .variable_count = n});
     for (size_t i = 0; i < n; i++)
         if (!expr_word_is(w, names[i]) && differs_in_mu(w, names[i]))
@@ -253,6 +271,8 @@ static int parse_builtin(struct builder *b, struct expr_word w, struct expr_valu
     double value;
     if (expr_word_is(w, "t"))
         return parse_t(b, w, out);
+    if (b->arrays != NULL && expr_word_is(w, "sum") && parse_peek(p) == '(')
+        return sum_parse(b, w, out);
     if (parse_is_negation(p, w))
         return parse_negation(p, w, out);
     if (observables_parse(b, w, &is_found, out))
@@ -297,15 +317,22 @@ static int parse_symbol_or_call(struct builder *b, struct expr_word w, const str
 
 static int resolve_name(struct builder *b, struct expr_word w, struct expr_value *out)
 {
+    struct expr_word name;
+    if (indices_find(b->arrays, w) != INDEX_NONE)
+        return subscripts_parse_index(b, w, out);
+    if (subscripts_parse(b, &w, &name, out))
+        return -1;
+    if (name.len == 0)
+        return 0;
     unsigned order = expr_take_primes(&b->parser.at);
-    const struct variable *v = symbols_find_variable(b, w);
+    const struct variable *v = symbols_find_variable(b, name);
     if (v != NULL && b->stage == STAGE_OUTPUTS && model_defers_drive(b->m)) {
         bool is_found; /* outputs do not see the background, whose variable may be called mu */
         const int status = spectrum_parse(b, w, &is_found, out);
         if (status != 0 || is_found)
             return status;
     }
-    const struct symbol *s = v == NULL ? symbols_find(b, w) : NULL;
+    const struct symbol *s = v == NULL ? symbols_find(b, name) : NULL;
     if (s != NULL && s->kind == SYMBOL_TABLE)
         return parse_table(b, w, s->index, order, out);
     if (order > (v != NULL ? v->order : 0))

@@ -2,6 +2,7 @@
 #include "common/model/builder/builder.h"
 #include "common/model/builder/brackets.h"
 
+#include "common/model/builder/arrays/arrays.h"
 #include "common/model/builder/logic.h"
 #include "common/model/sample.h"
 #include <math.h>
@@ -34,14 +35,9 @@ static int find_dimension(struct builder *b, const char *at, struct node_pair x,
     *found = NULL;
     if ((pair_uses(&m->graph, x) & USES_OBSERVABLE) == 0)
         return 0;
-    bool *is_used = sample_find_observables(m, (node_id[]){x.re, x.im}, 2), matches = true;
-    for (const struct observable *o = m->observable; o < m->observable + m->observable_count; o++) {
-        if (!is_used[o - m->observable] || o->length == 1)
-            continue;
-        matches &= *found == NULL || (o->kind == (*found)->kind && o->length == (*found)->length);
-        *found = o;
-    }
-    mem_free(is_used);
+    const struct node_facts facts = memo_examine(&b->memo, m, x.re, x.im);
+    const bool matches = !facts.has_mixed_dimensions;
+    *found = facts.dimension != NODE_NONE ? sample_observable(m, facts.dimension) : NULL;
     if (matches && (*found == NULL || (*found)->kind == OBSERVE_SERIES ||
                     (pair_uses(&m->graph, x) & USES_TIME) == 0))
         return 0;
@@ -65,8 +61,9 @@ int observables_sample(struct builder *b, const char *at, struct node_pair *x)
             b->variable[0].name);
     }
     if (is_series) {
-        x->re = sample_series(m, x->re);
-        x->im = x->im != NODE_NONE ? sample_series(m, x->im) : NODE_NONE;
+        const node_id time = node_variable(&m->graph, NODE_TIME, 0);
+        x->re = memo_sample(&b->memo, m, x->re, time);
+        x->im = memo_sample(&b->memo, m, x->im, time);
     }
     if (find_dimension(b, at, *x, &dimension))
         return -1;
@@ -117,11 +114,11 @@ static int check_time(struct builder *b, struct expr_word w, node_id time)
 }
 
 /* f(a t + b), for a definition of time alone. */
-static bool is_time_change(struct expr_graph *g, struct node_pair f, node_id argument)
+static bool is_time_change(struct builder *b, struct node_pair f, node_id argument)
 {
-    node_id time = node_variable(g, NODE_TIME, 0);
+    const struct expr_graph *g = &b->m->graph;
     return (pair_uses(g, f) & USES_STATE) == 0 && (g->node[argument].uses & USES_STATE) == 0 &&
-           node_is_affine(g, &argument, 1, &time, 1);
+           memo_examine(&b->memo, b->m, argument, NODE_NONE).time_degree <= 1;
 }
 
 int observables_parse_time(struct builder *b, struct expr_word w, struct expr_value *x)
@@ -147,10 +144,10 @@ int observables_parse_time(struct builder *b, struct expr_word w, struct expr_va
         return err_hint(p->err,
                         "put the time argument into its definition instead, as in diff(x(10), k)");
     }
-    if (!is_time_change(p->graph, x->node, t) && check_time(b, w, t))
+    if (!is_time_change(b, x->node, t) && check_time(b, w, t))
         return -1;
-    node_id re = sample_at(b->m, x->node.re, t);
-    node_id im = x->node.im != NODE_NONE ? sample_at(b->m, x->node.im, t) : NODE_NONE;
+    node_id re = memo_sample(&b->memo, b->m, x->node.re, t);
+    node_id im = memo_sample(&b->memo, b->m, x->node.im, t);
     *x = value_of(pair_with(p->graph, x->node, re, im));
     b->length = 1;
     return 0;
@@ -234,7 +231,8 @@ static int refuse_derivative_series(struct builder *b, struct expr_word w)
 /* A signal is a function of time, states and parameters. */
 static int check_signal(struct builder *b, struct expr_word w, node_id n)
 {
-    if (n == NODE_NONE || !uses_results(b->m, n))
+    if (n == NODE_NONE || (b->m->graph.node[n].uses & USES_OBSERVABLE) == 0 ||
+        !uses_results(b->m, n))
         return 0;
     if (has_derivative_series(b->m, n))
         return refuse_derivative_series(b, w);
@@ -284,11 +282,15 @@ static bool take_event(struct builder *b, struct trigger *trigger)
 {
     struct expr_parser *p = &b->parser;
     parse_peek(p);
-    struct expr_word w = expr_word_at(p->at);
+    struct expr_word w = expr_word_at(p->at), name = w;
+    const struct array *array = arrays_find(b->arrays, w);
     p->at += w.len;
-    bool is_alone = parse_peek(p) == ',' || *p->at == ')';
+    /* After a wrong subscript, the caller parses the argument again and reports that. */
+    const bool is_valid = array == NULL || array->kind != ARRAY_EVENT ||
+                          subscripts_parse(b, &w, &name, &(struct expr_value){0}) == 0;
+    const bool is_alone = is_valid && (parse_peek(p) == ',' || *p->at == ')');
     for (size_t i = 0; is_alone && i < b->m->event_count; i++)
-        if (expr_word_is(w, b->m->event[i].name)) {
+        if (expr_word_is(name, b->m->event[i].name)) {
             *trigger = (struct trigger){TRIGGER_EVENT, NODE_NONE, i, false};
             return true;
         }
@@ -447,9 +449,11 @@ static int parse_varied(struct builder *b, node_id *parameter)
 {
     struct expr_parser *p = &b->parser;
     parse_peek(p);
-    const struct expr_word w = expr_word_at(p->at);
-    const struct symbol *s = symbols_find(b, w);
+    struct expr_word w = expr_word_at(p->at), name;
     p->at += w.len;
+    if (subscripts_parse(b, &w, &name, &(struct expr_value){0}))
+        return -1;
+    const struct symbol *s = symbols_find(b, name);
     if (s != NULL && s->kind == SYMBOL_PARAMETER) {
         *parameter = node_variable(p->graph, NODE_PARAMETER, s->index);
         return 0;

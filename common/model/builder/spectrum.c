@@ -1,6 +1,7 @@
 /* See builder.h: the period, the outputs of Floquet theory, and the fundamental solutions. */
 #include "common/model/builder/builder.h"
 
+#include "common/model/builder/arrays/arrays.h"
 #include "common/model/analysis/period.h"
 #include "common/model/analysis/structure.h"
 #include "common/model/builder/search/stages.h"
@@ -39,7 +40,8 @@ static bool mentions(struct builder *b, const char *name)
                                                              : (struct model_texts){0}};
     const struct expr_word w = expr_word_at(name);
     const struct symbol *s = symbols_find(b, w);
-    if ((s != NULL && !symbols_is_parameter(b, s)) || symbols_find_variable(b, w) != NULL)
+    if ((s != NULL && !symbols_is_parameter(b, s)) || symbols_find_variable(b, w) != NULL ||
+        arrays_find(b->arrays, w) != NULL || indices_find(b->arrays, w) != INDEX_NONE)
         return false;
     for (size_t k = 0; k < sizeof texts / sizeof *texts; k++)
         for (size_t i = 0; i < texts[k].count; i++)

@@ -284,6 +284,11 @@ static const char *build_form(struct hill_form *f, bool is_for_stability)
     struct builder b = {.form = f, .graph = &f->model->graph};
     if (f->source->search != NULL)
         return "the job has the key \"steady\", \"find\" or \"carry\"";
+    for (size_t k = 0; !is_for_stability && k < f->source->output_count; k++)
+        if (f->source->output[k].element > 0)
+            return "an output has indices";
+    if (f->source->parameter_count > MODEL_PARAMETERS_MAX)
+        return "the job has too many parameters";
     if (f->source->event_count > 0)
         return unsupported;
     if (f->source->state_count > STATES_MAX || !find_oscillator(&b, is_for_stability))
@@ -313,7 +318,8 @@ static struct hill_form *create_form(const struct model *m, const size_t *count,
 {
     struct hill_form *f = mem_alloc(1, sizeof *f);
     *f = (struct hill_form){.source = m, .model = model_create()};
-    memcpy(f->count, count, m->parameter_count * sizeof *count);
+    if (m->parameter_count <= MODEL_PARAMETERS_MAX) /* otherwise build_form fails */
+        memcpy(f->count, count, m->parameter_count * sizeof *count);
     const char *failure = build_form(f, is_for_stability);
     if (failure == NULL)
         return f;

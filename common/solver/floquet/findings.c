@@ -88,7 +88,7 @@ static const struct subsystem *find_special_subsystems(struct findings *f,
 {
     const struct linear_problem *p = f->problem;
     uint64_t zeros = 0;
-    for (size_t j = 0; j < p->model->parameter_count; j++)
+    for (size_t j = 0; j < p->model->parameter_count && j < MODEL_PARAMETERS_MAX; j++)
         zeros |= (uint64_t)(t->parameter[j][point] == 0) << j;
     if (zeros == 0)
         return p->subsystem;

@@ -115,9 +115,10 @@ static void formats_are_found(void **state)
 
 static struct job grid_of(double *q, size_t q_count, double *a, size_t a_count)
 {
-    return (struct job){
-        .axis = {{"q", {.values = q, .count = q_count}}, {"a", {.values = a, .count = a_count}}},
-        .axis_count = 2};
+    static struct job_axis axis[2];
+    axis[0] = (struct job_axis){"q", {.values = q, .count = q_count}};
+    axis[1] = (struct job_axis){"a", {.values = a, .count = a_count}};
+    return (struct job){.axis = axis, .axis_count = 2};
 }
 
 /* Every number of a row reads back as the same double, whatever the double. */
@@ -209,7 +210,7 @@ static void lines_have_each_axis(void **state)
     static const uint8_t status[] = {1, 1, 1};
     static const char *const names[] = {"F"};
     const double *fields[] = {f};
-    struct job job = {.axis = {{"k", {.values = k, .count = 2}},
+    struct job job = {.axis = (struct job_axis[]){{"k", {.values = k, .count = 2}},
                                {"om", {.values = om, .count = 3}},
                                {"eps", {.values = eps, .count = 1}}},
                       .axis_count = 3};

@@ -15,7 +15,7 @@ enum { TILES = 12, TILE_POINTS = 100, TILE_BYTES = TILE_POINTS * 13, JOB = 7 };
 
 static struct job_output output;
 static struct job shape = {
-    .axis = {{"q", {.count = 40}}, {"a", {.count = 30}}},
+    .axis = (struct job_axis[]){{"q", {.count = 40}}, {"a", {.count = 30}}},
     .axis_count = 2,
     .outputs = &output,
     .output_count = 1,

@@ -10,7 +10,7 @@ from typing import Any, NamedTuple
 import numpy as np
 from numpy.typing import NDArray
 
-from hillsweep import _core, _executor, _remote, _table
+from hillsweep import _arrays, _core, _executor, _remote, _table
 from hillsweep._convert import to_values
 from hillsweep._errors import job_error, memory_error
 from hillsweep._ivp import cache
@@ -27,6 +27,7 @@ Changes = Mapping[str, Any]  # of a job: more "equations" and "start"; "events";
 
 TIMES_MAX = 10_000_000  # of a call
 _JOB_TIMES_MAX = 131_072  # on a broker; a single point with more times gets no plan for them
+_OUTPUTS_MAX = 320  # of a job; more become the elements of one indexed output
 DONE, FAILED, LIMITED = 1, (2, 3), 4  # statuses of a point
 _EAGER_PLANS = 5  # after so many plans, times get their own only if two calls in a row have them
 _TABLE_BLOCK = 256  # pieces of a table that a plan keeps for nearby time spans
@@ -73,6 +74,11 @@ def _allocate(
         return np.empty(shape), np.empty(shape if has_errors else 0, np.float32)
     except (MemoryError, ValueError):  # ValueError: the size overflows
         raise memory_error(math.prod(shape)) from None
+
+
+def _count_length(plan: _core.Plan) -> int:
+    """The values of each quantity at one point."""
+    return _arrays.count_lengths(plan)["out0"] if plan.indices else plan.values[0]
 
 
 def _is_range(times: Floats) -> bool:
@@ -157,6 +163,8 @@ class Problem:
             "output": {f"out{k}": text for k, text in enumerate(outputs)},
             "tolerance": form.tolerance,
         }
+        if len(outputs) > _OUTPUTS_MAX:
+            let["out"], job["output"] = outputs, {"out0": "out"}
         if form.has_local_control:
             job["error_control"] = "local"
         if "events" in changes:
@@ -272,21 +280,25 @@ class Problem:
             )
             raise job_error("axis", text, "pass the constant columns as a separate argument")
         plan = self._create_plan(job, tables)
-        arrays = _allocate((len(plan.outputs), *self.shape, plan.values[0]), has_errors)
-        out = Results(*arrays, np.empty(self.shape, np.uint8), None)
+        elements = [size for _, _, size in plan.indices]
+        shape = len(plan.outputs), *self.shape, *elements, _count_length(plan)
+        out = Results(*_allocate(shape, has_errors), np.empty(self.shape, np.uint8), None)
         if self.call.executor is not None:
             if self._is_scattered():
                 plan = self._write_source(job, tables).create(self._steps_max)
-            return out._replace(reason=self._sweep_on_executor(plan, out))
-        if self.call.broker is None:
-            return out._replace(reason=self._sweep_locally(plan, out))
-        return out._replace(reason=self._sweep_remotely(job, tables, out))
+            reason = self._sweep_on_executor(plan, out)
+        elif self.call.broker is None:
+            reason = self._sweep_locally(plan, out)
+        else:
+            reason = self._sweep_remotely(job, tables, out)
+        values, errors = (np.moveaxis(x[0], -2, 0) if elements and x.size else x for x in out[:2])
+        return Results(values, errors, out.status, reason)
 
     def solve(self, span: tuple[float, float], outputs: list[str], changes: Changes) -> Results:
         """Outputs of equal length that are not time series."""
         if not self.shape:
             plan = self._get_span_plan(span, 2, outputs, changes)
-            return self._solve_point(plan, (len(outputs), plan.values[0]), span)
+            return self._solve_point(plan, (len(outputs), _count_length(plan)), span)
         return self._sweep(*self._write_fixed_job(np.array(span), outputs, changes))
 
     def _check_steps(self, reason: str | None) -> None:

@@ -249,6 +249,25 @@ class SamplingRecorder(Recorder):
         self.note_fallible(result)
         return to_traced(result.copy()) if result.ndim else result.item()
 
+    def look_up(self, values: Any, indices: tuple[Any, ...]) -> Any:
+        """An element such as u[int(t/dt)], where dt is a parameter. The array becomes a table."""
+        places = [k for k, x in enumerate(indices) if isinstance(x, Symbol)]
+        others = tuple(x for x in indices if isinstance(x, int | np.integer | slice))
+        found = None
+        if len(places) == 1 == len(indices) - len(others):
+            values = np.moveaxis(values, places[0], 0)[:, *others]
+            found = staircase.split_index(indices[places[0]].node, len(values))
+        if found is None or not np.isfinite(values).all():
+            self.fail(
+                "an index that depends on a parameter must be a rounded linear function of t, "
+                "and its array must be finite",
+                "write u[int(a*t + b)], or use np.interp",
+            )
+        table = Table(found[1], values[:, None], "error")
+        result = self._sampled.setdefault(table.summarise(), table).apply(Symbol(self, found[0]))
+        self.note_fallible(result)
+        return result
+
     def _tabulate(
         self, call: Callable[[Any], Any], span: Span, name: str, has_gaps: bool, jumps: Any
     ) -> Any:

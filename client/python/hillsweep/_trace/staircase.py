@@ -61,3 +61,21 @@ def find_jumps(roots: list[Node], span: Floats) -> Floats | None:
             else:
                 jumps.append(own)
     return np.unique(np.concatenate(jumps)) if continuous.isdisjoint(roots) else None
+
+
+def split_index(index: Node, count: int) -> tuple[Node, Floats] | None:
+    """If an index is a rounded affine function of time, returns that function, and its values at
+    which the elements 0 to count - 1 begin and end."""
+    edges = np.arange(count + 1.0)
+    if index.op == "where":  # int(x) is where(x < 0, ceil(x), floor(x))
+        test, below, index = index.operands
+        if (test.op, below.op, index.op) != ("lt", "ceil", "floor"):
+            return None
+        x, zero = test.operands
+        if zero.value != 0 or not x is below.operands[0] is index.operands[0]:
+            return None
+        edges[0] = -1
+    if index.op not in _OFFSETS or not index.depends & graph.TIME:
+        return None
+    shift = 1 if index.op == "ceil" else _OFFSETS[index.op]
+    return (index.operands[0], edges - shift) if index.operands[0].is_affine_in_time() else None

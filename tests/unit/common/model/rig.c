@@ -9,6 +9,12 @@ static double jump_breaks[] = {0, 1, 100}, jump_terms[] = {0, 1};
 static const struct model_table tables[] = {
     {(char *)"W", 1, 3, square_breaks, square_terms, NULL, NULL, 0, TABLE_ERROR},
     {(char *)"J", 2, 1, jump_breaks, jump_terms, NULL, NULL, 0, TABLE_ERROR}};
+static double values[] = {1, 0, 3}, rows[] = {0, 2, 2}, columns[] = {1, 0, 2};
+static const struct number_array numbers[] = {
+    {.shape = {.rank = 1, .size = {3}}, .value_count = 3, .value = values},
+    {{.rank = 2, .size = {3, 3}}, 3, values, {rows, columns}, 3, true, true}};
+static const struct model_text arrays[] = {{.name = "V", .text = "", .numbers = &numbers[0]},
+                                           {.name = "S", .text = "", .numbers = &numbers[1]}};
 
 static void append(struct model_texts *texts, struct model_text *room, struct model_text text)
 {
@@ -33,7 +39,7 @@ static void add_item(struct rig *r, const char *kind, struct model_text text)
 {
     struct model_description *d = &r->description;
     if (strcmp(kind, "out") == 0) {
-        text.name = "out";
+        text.name = text.name != NULL ? text.name : "out";
         append(&d->outputs, r->output, text);
     } else if (strcmp(kind, "atol") == 0) {
         append(&d->atol, r->atol, text);
@@ -44,9 +50,13 @@ static void add_item(struct rig *r, const char *kind, struct model_text text)
         d->times.count = 11;
     } else if (strcmp(kind, "period") == 0) {
         d->period = text;
+    } else if (strcmp(kind, "numbers") == 0) {
+        d->arrays = (struct model_texts){arrays, 2};
     } else if (text.name == NULL) {
         d->starts_periodic |= strcmp(kind, "periodic") == 0;
         d->response = strcmp(kind, "response") == 0 ? "z" : d->response;
+    } else if (strcmp(kind, "index") == 0) {
+        append(&d->indices, r->index, text);
     } else if (strcmp(kind, "let") == 0) {
         append(&d->let, r->let, text);
     } else if (strcmp(kind, "start") == 0) {
@@ -84,7 +94,8 @@ struct rig *rig_create(const char *line)
             append(&r->description.equations, r->equation,
                    (struct model_text){.text = item, .path = "equation"});
         else
-            add_item(r, item, (struct model_text){split(item, ' '), text, item, NULL});
+            add_item(r, item,
+                     (struct model_text){.name = split(item, ' '), .text = text, .path = item});
     }
     return r;
 }

@@ -1,0 +1,206 @@
+/* See arrays.h. The canonical text has a vector as a list, and a matrix as an object. */
+#include "common/job/arrays.h"
+
+#include "common/base/arena.h"
+#include "common/table/matrix.h"
+#include <math.h>
+#include <string.h>
+
+static int count_numbers(struct job_reader *r, const struct json *v, size_t count)
+{
+    if (job_count_listed(r, v, count) == 0)
+        return 0;
+    return err_hint(r->err, "write a sparse array, with \"rows\", \"columns\" and \"values\", or a "
+                            "formula such as \"A[j,k]\": \"exp(-abs(j - k))\"");
+}
+
+/* Expressions are refused, because diff() would not see the constants in them. */
+static int read_numbers(struct job_reader *r, const struct json *v, double **values, size_t *count)
+{
+    if (json_type(v) == JSON_ARRAY && json_length(v) > 0 && json_numbers(v) == NULL) {
+        job_refuse(r, v, "this list must contain only numbers");
+        return err_hint(r->err, "for example, write [0, 1, 2]");
+    }
+    return job_read_list(r, v, values, count);
+}
+
+static int read_rows(struct job_reader *r, const struct json *v, struct number_array *out)
+{
+    const size_t rows = json_length(v), columns = json_length(json_first(v));
+    for (const struct json *row = json_first(v); row != NULL; row = json_next(row))
+        if (json_numbers(row) == NULL || json_length(row) != columns) {
+            job_refuse(r, row, "each row of this matrix must be a list of %zu numbers", columns);
+            return err_hint(r->err, "give all rows the same length; an array has at most two "
+                                    "dimensions");
+        }
+    if (count_numbers(r, v, rows * columns) != 0)
+        return -1;
+    out->shape = (struct array_shape){.rank = 2, .size = {rows, columns}};
+    out->value = mem_alloc(rows * columns, sizeof *out->value);
+    for (const struct json *row = json_first(v); row != NULL; row = json_next(row)) {
+        memcpy(out->value + out->value_count, json_numbers(row), columns * sizeof *out->value);
+        out->value_count += columns;
+    }
+    return 0;
+}
+
+/* ---- files ---- */
+
+static void close_file(void *file)
+{
+    fclose(file);
+}
+
+static int load_file(const char *folder, const char *name, struct matrix_file *out, struct err *err)
+{
+    if (folder == NULL) {
+        err_set(err, ERR_JOB_REFUSED, "the file %.100s cannot be read here", name);
+        return err_hint(err, "use `hillsweep submit` or `hillsweep run`, or list the values");
+    }
+    FILE *file = job_file_open(folder, name, err);
+    if (file == NULL)
+        return -1;
+    struct arena_cleanup cleanup;
+    arena_cleanup_push(&cleanup, close_file, file);
+    const int rc =
+        matrix_read(&(struct table_source){.file = file}, name, JOB_LISTED_MAX, out, err);
+    arena_cleanup_pop(&cleanup);
+    fclose(file);
+    return rc;
+}
+
+static int read_file(struct job_reader *r, const struct json *v)
+{
+    struct number_array *out = r->array;
+    struct matrix_file m = {0};
+    struct err err = {0};
+    const int rc = load_file(r->folder, json_string(v), &m, &err);
+    out->value = (void *)m.values.data;
+    out->value_count = m.row_count * m.column_count;
+    out->shape = m.is_vector
+                     ? (struct array_shape){.rank = 1, .size = {out->value_count}}
+                     : (struct array_shape){.rank = 2, .size = {m.row_count, m.column_count}};
+    if (m.warning.len > 0)
+        job_add_warning(r->job, buf_text(&m.warning));
+    buf_fini(&m.warning);
+    if (rc == 0)
+        return count_numbers(r, v, out->value_count);
+    job_refuse(r, v, "%s", err.text);
+    return err_hint(r->err, "%s", err.hint);
+}
+
+/* ---- a matrix as an object ---- */
+
+static int read_shape(struct job_reader *r, const struct json *v)
+{
+    if (json_length(v) != 2) {
+        job_refuse(r, v, "\"shape\" must list the number of rows and the number of columns");
+        return err_hint(r->err, "write \"shape\": [100, 100]");
+    }
+    for (unsigned d = 0; d < ARRAY_RANK_MAX; d++) {
+        int64_t size;
+        if (job_read_integer(r, json_at(v, d), 1, JOB_LISTED_MAX, &size) != 0)
+            return -1;
+        r->array->shape.size[d] = (size_t)size;
+    }
+    return 0;
+}
+
+static int read_subscripts(struct job_reader *r, const struct json *v)
+{
+    struct number_array *a = r->array;
+    const unsigned d = strcmp(json_key(v), "columns") == 0;
+    const size_t limit = a->is_unbounded ? ARRAY_ELEMENTS_MAX : a->shape.size[d];
+    const size_t row_count = a->entry_count;
+    if (read_numbers(r, v, &a->subscript[d], &a->entry_count) != 0)
+        return -1;
+    if (d > 0 && a->entry_count != row_count) {
+        job_refuse(r, v, "\"rows\" has %zu numbers, but \"columns\" has %zu", row_count,
+                   a->entry_count);
+        return err_hint(r->err, "list the row and the column of each entry");
+    }
+    for (size_t i = 0; i < a->entry_count; i++) {
+        const double x = a->subscript[d][i];
+        if (!(x >= 0 && x < (double)limit && x == floor(x))) {
+            job_refuse_at(r, v, i, "%s is not one of the %s of this matrix", JOB_SHOW(x),
+                          json_key(v));
+            return err_hint(r->err, "write an integer from 0 to %zu", limit - 1);
+        }
+        a->shape.size[d] = (size_t)x < a->shape.size[d] ? a->shape.size[d] : (size_t)x + 1;
+    }
+    return 0;
+}
+
+static int read_values(struct job_reader *r, const struct json *v)
+{
+    struct number_array *a = r->array;
+    const double wanted =
+        a->is_sparse ? (double)a->entry_count : (double)a->shape.size[0] * (double)a->shape.size[1];
+    if (json_type(v) == JSON_NUMBER) {
+        a->value = mem_alloc(1, sizeof *a->value);
+        a->value[a->value_count++] = json_number(v);
+        return 0;
+    }
+    if (read_numbers(r, v, &a->value, &a->value_count) != 0)
+        return -1;
+    if ((double)a->value_count == wanted)
+        return 0;
+    job_refuse(r, v, "\"values\" has %zu numbers, but the matrix has %.0f entries", a->value_count,
+               wanted);
+    return err_hint(r->err, "list one value for each entry");
+}
+
+static const struct job_key file_keys[] = {
+    {"file", JOB_TYPE(STRING), read_file, "\"file\": \"matrix.csv\"", true},
+};
+static const struct job_key dense_keys[] = {
+    {"shape", JOB_TYPE(ARRAY), read_shape, "\"shape\": [2, 2]", true},
+    {"values", JOB_VALUES, read_values, "\"values\": [1, 0, 0, 1]", true},
+};
+static const struct job_key sparse_keys[] = {
+    {"shape", JOB_TYPE(ARRAY), read_shape, "\"shape\": [2, 2]", false},
+    {"rows", JOB_VALUES, read_subscripts, "\"rows\": [0, 1]", true},
+    {"columns", JOB_VALUES, read_subscripts, "\"columns\": [1, 0]", true},
+    {"values", JOB_VALUES | JOB_TYPE(NUMBER), read_values, "\"values\": 1", true},
+};
+
+static int read_object(struct job_reader *r, const struct json *v, struct number_array *out)
+{
+    static const struct job_level file = JOB_LEVEL("an array", file_keys),
+                                  dense = JOB_LEVEL("an array", dense_keys),
+                                  sparse = JOB_LEVEL("an array", sparse_keys);
+    r->array = out;
+    if (json_get(v, "file") != NULL)
+        return job_read_keys(r, v, &file);
+    out->shape = (struct array_shape){.rank = 2, .size = {1, 1}};
+    out->is_sparse = json_get(v, "rows") != NULL || json_get(v, "columns") != NULL;
+    out->is_unbounded = json_get(v, "shape") == NULL;
+    return job_read_keys(r, v, out->is_sparse ? &sparse : &dense);
+}
+
+int number_array_read(struct job_reader *r, const struct json *v, struct number_array *out)
+{
+    if (json_type(v) == JSON_OBJECT && !job_is_placeholder(r, v))
+        return read_object(r, v, out);
+    const struct json *first = json_type(v) == JSON_ARRAY ? json_first(v) : NULL;
+    const bool has_rows = first != NULL && json_type(first) == JSON_ARRAY;
+    if (json_length(has_rows ? first : v) == 0) {
+        job_refuse(r, v, "the array is empty");
+        return err_hint(r->err, "list at least one number");
+    }
+    if (has_rows)
+        return read_rows(r, v, out);
+    const int status = read_numbers(r, v, &out->value, &out->value_count);
+    out->shape = (struct array_shape){.rank = 1, .size = {out->value_count}};
+    return status;
+}
+
+void number_array_destroy(struct number_array *array)
+{
+    if (array == NULL)
+        return;
+    mem_free(array->value);
+    mem_free(array->subscript[0]);
+    mem_free(array->subscript[1]);
+    mem_free(array);
+}

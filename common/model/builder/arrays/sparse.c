@@ -1,0 +1,66 @@
+/* See sparse.h. */
+#include "common/model/builder/arrays/sparse.h"
+
+#include "common/base/buf.h"
+#include <stdint.h>
+
+static int compare_places(const struct sparse_entry *a, const struct sparse_entry *b)
+{
+    if (a->line != b->line)
+        return a->line < b->line ? -1 : 1;
+    return (a->position > b->position) - (a->position < b->position);
+}
+
+/* Repeated entries are ordered by value, so that their sum does not depend on the C library. */
+static int compare_entries(const void *x, const void *y)
+{
+    const struct sparse_entry *a = x, *b = y;
+    const int order = compare_places(a, b);
+    return order != 0 ? order : (a->value > b->value) - (a->value < b->value);
+}
+
+void sparse_init(struct sparse_matrix *m, const struct number_array *from)
+{
+    for (unsigned d = 0; d < ARRAY_RANK_MAX; d++) {
+        struct sparse_entry *entry = m->sorted[d] = mem_alloc(from->entry_count + 1, sizeof *entry);
+        for (size_t i = 0; i < from->entry_count; i++)
+            entry[i] = (struct sparse_entry){(size_t)from->subscript[d][i],
+                                             (size_t)from->subscript[1 - d][i],
+                                             from->value[from->value_count > 1 ? i : 0]};
+        qsort(entry, from->entry_count, sizeof *entry, compare_entries);
+        m->count = 0;
+        for (size_t i = 0; i < from->entry_count; i++)
+            if (m->count > 0 && compare_places(&entry[m->count - 1], &entry[i]) == 0)
+                entry[m->count - 1].value += entry[i].value;
+            else
+                entry[m->count++] = entry[i];
+        entry[m->count].line = SIZE_MAX;
+    }
+}
+
+void sparse_fini(struct sparse_matrix *m)
+{
+    mem_free(m->sorted[0]);
+    mem_free(m->sorted[1]);
+}
+
+const struct sparse_entry *sparse_seek(const struct sparse_matrix *m, unsigned dimension,
+                                       size_t line, size_t position)
+{
+    const struct sparse_entry wanted = {line, position, 0};
+    const struct sparse_entry *low = m->sorted[dimension], *high = low + m->count;
+    while (low < high) {
+        const struct sparse_entry *middle = low + (high - low) / 2;
+        if (compare_places(middle, &wanted) < 0)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+double sparse_get(const struct sparse_matrix *m, size_t row, size_t column)
+{
+    const struct sparse_entry *entry = sparse_seek(m, 0, row, column);
+    return entry->line == row && entry->position == column ? entry->value : 0;
+}

@@ -1,0 +1,28 @@
+#ifndef COMMON_MODEL_BUILDER_ARRAYS_SPARSE_H
+#define COMMON_MODEL_BUILDER_ARRAYS_SPARSE_H
+
+#include "common/model/array.h"
+
+/* A sparse matrix whose entries are sorted both by rows and by columns. A *line* is a row in the
+ * first order, and a column in the second. */
+
+struct sparse_entry {
+    size_t line, position;
+    double value;
+};
+
+struct sparse_matrix {
+    struct sparse_entry *sorted[ARRAY_RANK_MAX]; /* each ends with an entry in the line SIZE_MAX */
+    size_t count;
+};
+
+void sparse_init(struct sparse_matrix *m, const struct number_array *from);
+void sparse_fini(struct sparse_matrix *m);
+
+/* Returns the first entry at or after this position of a row (dimension 0) or a column (1). It may
+ * belong to a later line. */
+const struct sparse_entry *sparse_seek(const struct sparse_matrix *m, unsigned dimension,
+                                       size_t line, size_t position);
+double sparse_get(const struct sparse_matrix *m, size_t row, size_t column);
+
+#endif

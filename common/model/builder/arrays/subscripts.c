@@ -1,0 +1,186 @@
+/* See arrays.h. An index is a constant, so the graph folds a subscript into a number. */
+#include "common/model/builder/arrays/arrays.h"
+
+#include <math.h>
+#include <stdio.h>
+
+void subscripts_bind(struct builder *b, const struct model_text *text)
+{
+    struct arrays_builder *a = b->arrays;
+    if (a == NULL)
+        return;
+    const struct instance *instance = text->instance;
+    if (instance == NULL || a->text == NULL || a->text->instance->source != instance->source)
+        buf_clear(&a->sums);
+    a->text = instance != NULL ? text : NULL;
+    a->values = instance != NULL ? instance->values : indices_without_values();
+    a->sum_depth = 0;
+    b->parser.skips_unselected = false;
+    for (size_t i = 0; i < a->index_count; i++)
+        b->parser.skips_unselected |= a->values.of[i] != INDEX_NONE;
+}
+
+static int refuse_rank(struct builder *b, const struct array *array)
+{
+    const bool is_vector = array->shape.rank == 1;
+    build_fail(b, b->faulty, "the array %s needs %s here", array->name,
+               is_vector ? "one subscript" : "two subscripts");
+    return err_hint(b->parser.err, "write %s[%s]%s", array->name, is_vector ? "j" : "j,k",
+                    array->kind == ARRAY_VARIABLE ? ", followed by any primes or a time" : "");
+}
+
+int subscripts_check(struct builder *b, const struct array *array, struct expr_word written,
+                     unsigned rank, const double *subscript)
+{
+    if (rank != array->shape.rank)
+        return refuse_rank(b, array);
+    for (unsigned d = 0; d < rank; d++) {
+        const bool is_unbounded = array->numbers != NULL && array->numbers->is_unbounded;
+        const size_t size = is_unbounded ? ARRAY_ELEMENTS_MAX : array->shape.size[d];
+        const char *part = rank == 1 ? "element" : d == 0 ? "row" : "column";
+        if (subscript[d] != floor(subscript[d])) {
+            build_fail(b, b->faulty, "%.*s has the subscript %.17g, which is not an integer",
+                       EXPR_SHOW(written), subscript[d]);
+            return err_hint(b->parser.err, "round it, as in floor(N/2)");
+        }
+        if (subscript[d] >= 0 && subscript[d] < (double)size)
+            continue;
+        build_fail(b, b->faulty, "%.*s is %s%s %.15g, but %s has the %ss 0 to %zu",
+                   EXPR_SHOW(written), rank > 1 ? "in " : "", part, subscript[d], array->name, part,
+                   array->shape.size[d] - 1);
+        return err_hint(b->parser.err,
+                        "subscripts start at 0 and do not wrap; write x[(j - 1) %% N] for a ring, "
+                        "or where(j > 0, x[j - 1], 0) for a fixed end");
+    }
+    return 0;
+}
+
+struct expr_word subscripts_name(struct arrays_builder *a, const struct array *array,
+                                 size_t element)
+{
+    const struct array_shape *s = &array->shape;
+    char *name = a->element_name;
+    const int length = s->rank == 1
+                           ? snprintf(name, ELEMENT_NAME_BYTES, "%s[%zu]", array->name, element)
+                           : snprintf(name, ELEMENT_NAME_BYTES, "%s[%zu,%zu]", array->name,
+                                      element / s->size[1], element % s->size[1]);
+    return (struct expr_word){name, (size_t)length};
+}
+
+static int parse_subscript(struct builder *b, const char *open, double *value, size_t *reach)
+{
+    struct expr_parser *p = &b->parser;
+    struct expr_value x;
+    parse_peek(p);
+    const struct expr_word first = expr_word_at(p->at);
+    if (parse_nested(p, open, BIND_ALL, &x) != 0)
+        return -1;
+    if (x.node.im != NODE_NONE || p->graph->node[x.node.re].op != NODE_CONSTANT) {
+        parse_fail(p, first.at, "a subscript must be a constant integer");
+        return err_hint(p->err, "use names from \"index\" and constants; to sweep the choice of an "
+                                "element, write sum((k == m)*x[k], k)");
+    }
+    *value = p->graph->node[x.node.re].value;
+    const int index = indices_find(b->arrays, first);
+    const bool is_index = index != INDEX_NONE && expr_skip_spaces(first.at + first.len) == p->at;
+    const size_t size = is_index ? b->arrays->index_size[index] : SIZE_MAX;
+    *reach = size > *reach ? size : *reach;
+    return 0;
+}
+
+static int parse_brackets(struct builder *b, struct array *array, struct expr_word *w,
+                          double subscript[ARRAY_RANK_MAX])
+{
+    struct expr_parser *p = &b->parser;
+    const char *open = p->at++;
+    unsigned rank = 0;
+    do {
+        if (rank == ARRAY_RANK_MAX) {
+            refuse_rank(b, array);
+            return build_place(b, w->at);
+        }
+        if (parse_subscript(b, open, &subscript[rank], &array->reach[rank]) != 0)
+            return -1;
+        rank++;
+    } while (parse_accept(p, ','));
+    if (parse_close(p, open) != 0)
+        return -1;
+    w->len = (size_t)(p->at - w->at);
+    return subscripts_check(b, array, *w, rank, subscript) != 0 ? build_place(b, w->at) : 0;
+}
+
+/* An array without subscripts has those of the element that is being defined. */
+static int imply_subscripts(struct builder *b, const struct array *array, struct expr_word w,
+                            double subscript[ARRAY_RANK_MAX])
+{
+    const struct arrays_builder *a = b->arrays;
+    const struct array *whole = a->text != NULL ? a->text->instance->whole : NULL;
+    const char *next = b->parser.at;
+    expr_take_primes(&next);
+    if (whole == NULL || a->sum_depth > 0 || *expr_skip_spaces(next) == '[') {
+        refuse_rank(b, array);
+        return build_place(b, w.at);
+    }
+    if (!array_has_same_sizes(&array->shape, &whole->shape)) {
+        parse_fail(&b->parser, w.at, "%s and %s differ in shape: they have %zu and %zu elements",
+                   array->name, whole->name, array_count_elements(&array->shape),
+                   array_count_elements(&whole->shape));
+        return err_hint(b->parser.err, "give them the same shape, or write their subscripts");
+    }
+    for (unsigned d = 0; d < whole->shape.rank; d++)
+        subscript[d] = (double)array_find_subscript(&whole->shape, a->text->instance->element, d);
+    return 0;
+}
+
+static int check_symbol(struct builder *b, const struct symbol *s, struct expr_word w,
+                        struct expr_word name)
+{
+    if (s == NULL) {
+        parse_fail(&b->parser, w.at, "the element %s has no value", name.at);
+        return err_hint(b->parser.err, "define it in \"let\", or add its column to \"points\"");
+    }
+    if (s->kind != SYMBOL_DEFINITION || b->definition[s->index].value.node.re != NODE_NONE)
+        return 0;
+    parse_fail(&b->parser, w.at, "the element %s is used before it is defined", name.at);
+    return err_hint(b->parser.err, "an element may depend only on earlier elements of its array");
+}
+
+int subscripts_parse(struct builder *b, struct expr_word *w, struct expr_word *name,
+                     struct expr_value *out)
+{
+    struct array *array = arrays_find(b->arrays, *w);
+    double subscript[ARRAY_RANK_MAX] = {0};
+    *name = *w;
+    if (array == NULL)
+        return 0;
+    if (parse_peek(&b->parser) == '[' ? parse_brackets(b, array, w, subscript)
+                                      : imply_subscripts(b, array, *w, subscript))
+        return -1;
+    const size_t row = (size_t)subscript[0], column = (size_t)subscript[1];
+    const size_t element = array->shape.rank > 1 ? row * array->shape.size[1] + column : row;
+    if (array->numbers == NULL || array->has_symbols) {
+        *name = subscripts_name(b->arrays, array, element);
+        if (array->kind != ARRAY_VALUES)
+            return 0;
+        const struct symbol *s = symbols_find(b, *name);
+        if (s != NULL || array->numbers == NULL)
+            return check_symbol(b, s, *w, *name);
+    }
+    const double value = array->numbers->is_sparse ? sparse_get(&array->sparse, row, column)
+                                                   : array->numbers->value[element];
+    *out = value_real(node_constant(b->parser.graph, value));
+    name->len = 0;
+    return 0;
+}
+
+int subscripts_parse_index(struct builder *b, struct expr_word w, struct expr_value *out)
+{
+    const int32_t value = b->arrays->values.of[indices_find(b->arrays, w)];
+    *out = value_real(node_constant(b->parser.graph, value));
+    if (value != INDEX_NONE)
+        return 0;
+    parse_fail(&b->parser, w.at, "the index %.*s has no value here", EXPR_SHOW(w));
+    return err_hint(b->parser.err,
+                    "write sum(..., %.*s), or add [%.*s] to the name that is defined", EXPR_SHOW(w),
+                    EXPR_SHOW(w));
+}

@@ -1,0 +1,229 @@
+/* See arrays.h. The term is parsed once for each value of the index. Two things keep that work
+ * proportional to the resulting graph: terms with a zero coefficient are skipped, and a sum is
+ * reused while its own indices keep their values, as a mean field is by all equations. */
+#include "common/model/builder/arrays/arrays.h"
+
+#include "common/base/arena.h"
+#include "common/base/number.h"
+#include <string.h>
+
+struct sum {
+    const char *open;
+    struct expr_word term;
+    int index;
+    struct index_values outer; /* of the other indices in the term */
+    index_set outer_indices;
+    struct expr_word coefficient; /* the name of an array that is a factor of the term, or empty */
+    struct expr_value value;
+    size_t length;
+};
+
+int sum_find_index(const struct arrays_builder *a, const char *open, const char **end)
+{
+    const char *comma = *open == '(' ? expr_skip_argument(open + 1) : "";
+    if (*comma != ',')
+        return INDEX_NONE;
+    const struct expr_word w = expr_word_at(expr_skip_spaces(comma + 1));
+    *end = expr_skip_spaces(w.at + w.len);
+    return **end == ')' ? indices_find(a, w) : INDEX_NONE;
+}
+
+/* ---- the coefficient ---- */
+
+/* Skips a number, a name or a parenthesis, with any subscripts, primes and arguments. */
+static const char *skip_operand(const char *at, const char *end)
+{
+    double number;
+    const size_t letters = expr_word_at(at).len;
+    at += letters > 0 ? letters : number_parse(at, (size_t)(end - at), 1, &number);
+    for (;;) {
+        expr_take_primes(&at);
+        at = expr_skip_spaces(at);
+        if (*at != '(' && *at != '[')
+            return at;
+        do
+            at = expr_skip_argument(at + 1);
+        while (*at == ',');
+        at += *at != '\0';
+    }
+}
+
+/* Takes an operator of a product and returns *, / or ^. Returns 0 for anything else. */
+static char take_operator(const char **at)
+{
+    static const char *const spellings[][2] = {{"**", "^"}, {"^", "^"}, {"²", "^"},
+                                               {"³", "^"},  {"/", "/"}, {"*", "*"},
+                                               {"·", "*"},  {"⋅", "*"}, {"×", "*"}};
+    for (size_t i = 0; i < sizeof spellings / sizeof *spellings; i++)
+        if (strncmp(*at, spellings[i][0], strlen(spellings[i][0])) == 0) {
+            *at += strlen(spellings[i][0]);
+            return spellings[i][1][0];
+        }
+    return 0;
+}
+
+static bool is_sparse(const struct array *array)
+{
+    return array != NULL && array->numbers != NULL && array->numbers->is_sparse;
+}
+
+/* If the term is a product, returns its sparse factor, or else its first array of values. */
+static struct expr_word find_coefficient(const struct arrays_builder *a, struct expr_word term)
+{
+    const struct expr_word none = {term.at, 0};
+    const char *at = term.at, *end = at + term.len;
+    struct expr_word found = none;
+    for (char before = '*', after = '*'; at < end; before = after) {
+        at = expr_skip_spaces(at);
+        const struct expr_word w = expr_word_at(at + (*at == '-' && before != '^'));
+        const struct array *array = arrays_find(a, w);
+        at = skip_operand(w.at, end);
+        after = '*';
+        if (at < end)
+            after = take_operator(&at);
+        if (after == 0)
+            return none;
+        if (before == '*' && after != '^' && array != NULL && array->kind == ARRAY_VALUES &&
+            (found.len == 0 || is_sparse(array)))
+            found = w;
+    }
+    return found;
+}
+
+/* ---- terms ---- */
+
+static int refuse_size(struct builder *b, const struct sum *s)
+{
+    parse_fail(&b->parser, s->open, "written out, the job's sums would have too many terms");
+    return err_hint(b->parser.err,
+                    "multiply the term by a sparse array, or move the factors that "
+                    "do not depend on %s out of the sum",
+                    b->arrays->index_name[s->index]);
+}
+
+/* Parses a part of the term again. Repetitions do not count towards the length of the text. */
+static int parse_part(struct builder *b, const struct sum *s, const char *at, int bind,
+                      struct expr_value *out)
+{
+    struct expr_parser *p = &b->parser;
+    const size_t tokens = p->tokens;
+    cancel_poll();
+    p->at = at;
+    if (parse_nested(p, s->open, bind, out) != 0)
+        return -1;
+    p->tokens = tokens;
+    b->arrays->sum_bytes += (size_t)(p->at - at);
+    return b->arrays->sum_bytes > EXPANDED_TEXT_MAX ? refuse_size(b, s) : 0;
+}
+
+static int add_term(struct builder *b, struct sum *s, size_t k)
+{
+    struct expr_parser *p = &b->parser;
+    struct expr_value x;
+    b->arrays->values.of[s->index] = (int32_t)k;
+    if (s->coefficient.len > 0) {
+        if (parse_part(b, s, s->coefficient.at, BIND_OPERAND, &x) != 0)
+            return -1;
+        if (node_is(p->graph, x.node.re, 0) && x.node.im == NODE_NONE)
+            return 0;
+    }
+    if (parse_part(b, s, s->term.at, BIND_ALL, &x) != 0)
+        return -1;
+    if (parse_peek(p) != ',')
+        return parse_close(p, s->open); /* which reports the unexpected character */
+    return parse_apply(p, s->open, NODE_ADD, &s->value, &x, &s->value);
+}
+
+/* Adds the terms along a row or a column of a sparse coefficient. */
+static int add_line(struct builder *b, struct sum *s, const struct pattern *p, unsigned dimension)
+{
+    const size_t size = b->arrays->index_size[s->index];
+    struct expr_value x;
+    b->arrays->values.of[s->index] = (int32_t)size - 1; /* to check the range of the subscripts */
+    if (parse_part(b, s, p->name.at, BIND_OPERAND, &x) != 0 ||
+        parse_part(b, s, p->subscript[dimension].text.at, BIND_ALL, &x) != 0)
+        return -1;
+    const size_t line = (size_t)b->m->graph.node[x.node.re].value;
+    const struct sparse_entry *entry =
+        sparse_seek(&arrays_find(b->arrays, p->name)->sparse, dimension, line, 0);
+    for (; entry->line == line && entry->position < size; entry++)
+        if (add_term(b, s, entry->position) != 0)
+            return -1;
+    return 0;
+}
+
+static int add_terms(struct builder *b, struct sum *s)
+{
+    const struct arrays_builder *a = b->arrays;
+    if (is_sparse(arrays_find(a, s->coefficient))) {
+        const struct pattern p = pattern_read(a, s->coefficient);
+        for (unsigned d = 0; p.rank == 2 && d < 2; d++)
+            if (p.subscript[1 - d].index == s->index && !(p.subscript[d].indices >> s->index & 1))
+                return add_line(b, s, &p, d);
+    }
+    const double terms = indices_count(a, s->outer_indices | 1U << s->index);
+    if (a->sum_depth == 1 && s->coefficient.len == 0 &&
+        terms * (double)s->term.len > EXPANDED_TEXT_MAX)
+        return refuse_size(b, s);
+    for (size_t k = 0; k < a->index_size[s->index]; k++)
+        if (add_term(b, s, k) != 0)
+            return -1;
+    return 0;
+}
+
+/* After a failure the index keeps its value, for the message. */
+static int evaluate_sum(struct builder *b, struct sum *s)
+{
+    struct arrays_builder *a = b->arrays;
+    const int32_t hidden = a->values.of[s->index];
+    const bool skips_unselected = b->parser.skips_unselected;
+    s->coefficient = find_coefficient(a, s->term);
+    s->value = value_real(node_constant(&b->m->graph, 0));
+    b->parser.skips_unselected = true;
+    a->sum_depth++;
+    if (add_terms(b, s) != 0)
+        return -1;
+    a->sum_depth--;
+    b->parser.skips_unselected = skips_unselected;
+    a->values.of[s->index] = hidden;
+    s->length = b->length;
+    return 0;
+}
+
+/* Returns the latest value of the sum at this place, borrowed until the next call. A new record has
+ * the length 0. */
+static struct sum *find_latest(struct arrays_builder *a, const char *open)
+{
+    struct sum *sum = (void *)a->sums.data;
+    for (size_t i = 0; i < a->sums.len / sizeof *sum; i++)
+        if (sum[i].open == open)
+            return &sum[i];
+    sum = buf_grow(&a->sums, sizeof *sum);
+    *sum = (struct sum){.open = open};
+    return sum;
+}
+
+int sum_parse(struct builder *b, struct expr_word w, struct expr_value *out)
+{
+    struct arrays_builder *a = b->arrays;
+    const char *open = b->parser.at, *end = NULL;
+    struct sum s = {.open = open, .index = sum_find_index(a, open, &end)};
+    if (s.index == INDEX_NONE) {
+        parse_fail(&b->parser, w.at, "\"sum\" takes 2 arguments: a term and an index");
+        return err_hint(b->parser.err, "write sum(x[k], k), and declare k in \"index\"");
+    }
+    s.term = (struct expr_word){open + 1, (size_t)(expr_skip_argument(open + 1) - open - 1)};
+    s.outer_indices = indices_find_free(a, s.term) & ~(1U << s.index);
+    for (size_t i = 0; i < a->index_count; i++)
+        s.outer.of[i] = s.outer_indices >> i & 1 ? a->values.of[i] : INDEX_NONE;
+    const struct sum *latest = find_latest(a, open);
+    if (latest->length > 0 && memcmp(&latest->outer, &s.outer, sizeof s.outer) == 0)
+        s = *latest;
+    else if (evaluate_sum(b, &s) != 0)
+        return -1;
+    *find_latest(a, open) = s;
+    *out = s.value;
+    b->length = s.length;
+    b->parser.at = end + 1;
+    return 0;
+}

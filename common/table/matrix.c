@@ -1,0 +1,265 @@
+/* See matrix.h. The last row of a text file gives the number of columns and of labels before them,
+ * since the first lines may be titles or a header. */
+#include "common/table/matrix.h"
+
+#include "common/base/arena.h"
+#include "common/base/npy.h"
+#include "common/table/named_header.h"
+#include <math.h>
+#include <string.h>
+
+enum { NUMBER_BYTES_MAX = 64, VOTING_LINES = 100, NUMBERING_MIN = 3 };
+
+/* A line that has been cut into cells. Missing values count as values. */
+struct row {
+    const struct cell *cell; /* borrowed until the next line is cut */
+    size_t count;            /* without empty cells at the end */
+    size_t labels, values;   /* the labels are the cells before the first value */
+    bool is_split;
+};
+
+struct reader {
+    struct table_reader table;
+    struct matrix_file *out;
+    size_t numbers_max;
+    struct buf cells;
+    enum separator separator;
+    size_t first, end;    /* the lines of the sample that hold the rows */
+    size_t width, labels; /* of each row */
+    char decimal;
+    size_t doubtful_line; /* the first with a number like 1,234, or 0 */
+};
+
+static int refuse_size(struct reader *r)
+{
+    return table_refuse(&r->table, 0, "list its nonzero entries as a sparse array instead",
+                        "the array has more than %zu numbers", r->numbers_max);
+}
+
+/* ---- the layout of a text file ---- */
+
+/* A cell such as "1 2" is no label, but shows that the separator is wrong. */
+static bool is_label(const struct cell *c)
+{
+    for (size_t i = 0; i < c->len; i++)
+        if (strchr("0123456789.,; \t", c->at[i]) == NULL && (i > 0 || c->at[0] != '-'))
+            return true;
+    return c->len == 0;
+}
+
+static struct row cut_row(struct reader *r, size_t index, enum separator separator)
+{
+    const struct line *line = &r->table.sample.lines[index];
+    cancel_poll();
+    if (!named_header_has_content(line))
+        return (struct row){0};
+    const size_t count = cells_cut_all(line, separator, &r->cells);
+    struct row row = {(const void *)r->cells.data, count, 0, 0, count > 1};
+    while (row.count > 0 && row.cell[row.count - 1].len == 0)
+        row.count--;
+    for (size_t i = 0; i < row.count; i++) {
+        const enum cell_kind kind = cell_kind(&row.cell[i]);
+        const bool is_value = kind == CELL_NUMBER || kind == CELL_MISSING || kind == CELL_ERROR;
+        row.values += is_value;
+        row.labels += row.labels == i && !is_value && is_label(&row.cell[i]);
+    }
+    return row;
+}
+
+/* The separator that makes rows of the most lines wins. Spaces are the last choice. */
+static void choose_separator(struct reader *r)
+{
+    size_t best = 0;
+    r->separator = SEPARATOR_COMMA;
+    for (enum separator each = SEPARATOR_TAB; each <= SEPARATOR_BLANK; each++) {
+        size_t votes = 0;
+        for (size_t i = 0, seen = 0; i < r->table.sample.count && seen < VOTING_LINES; i++) {
+            const struct row row = cut_row(r, i, each);
+            const bool is_blank = each == SEPARATOR_BLANK;
+            seen += row.count > 0;
+            votes += row.values > 0 && row.labels + row.values == row.count &&
+                     (is_blank ? best == 0 || row.labels == 0 : row.is_split);
+        }
+        r->separator = votes > best ? each : r->separator;
+        best = votes > best ? votes : best;
+    }
+}
+
+/* Whether a line above the rows shows that their first value is a label. pandas leaves the corner
+ * of its header empty, and R omits it. */
+static bool has_empty_corner(struct reader *r, size_t header)
+{
+    const struct line *lines = r->table.sample.lines;
+    const struct row row = cut_row(r, header, r->separator);
+    if (row.count == r->width)
+        return row.cell[r->labels].len == 0;
+    return r->labels == 0 && row.count + 1 == r->width && lines[header].at[0] == '"' &&
+           lines[r->end - 1].at[0] == '"' && lines[r->end - 1].at[lines[r->end - 1].len - 1] != '"';
+}
+
+static void find_rows(struct reader *r)
+{
+    struct row last = {0};
+    for (r->end = r->table.sample.count; r->end > 0; r->end--) {
+        last = cut_row(r, r->end - 1, r->separator);
+        if (last.values > 0)
+            break;
+    }
+    if (r->end == 0)
+        return;
+    r->width = last.count;
+    r->labels = last.labels;
+    const bool has_text_labels = last.labels > 0 && last.cell[last.labels - 1].len > 0;
+    bool has_numbered_rows = false;
+    for (; r->first + 1 < r->end; r->first++) {
+        const struct row row = cut_row(r, r->first, r->separator);
+        const bool is_full = row.count == r->width;
+        if (row.values > 0 && row.labels <= r->labels && (is_full || row.labels == 0) &&
+            !(has_text_labels && is_full && row.cell[r->labels - 1].len == 0))
+            break;
+        if (row.count > 0)
+            has_numbered_rows = (is_full && row.values > 0 && row.labels == r->labels + 1) ||
+                                has_empty_corner(r, r->first);
+    }
+    r->labels += has_numbered_rows && r->labels + 1 < r->width;
+}
+
+/* ---- its numbers ---- */
+
+/* Visits the cells of the matrix until a visit returns a value other than 0. */
+static int visit_cells(struct reader *r,
+                       int (*visit)(struct reader *r, const struct cell *c, size_t line))
+{
+    int status = 0;
+    for (size_t i = r->first; status == 0 && i < r->end; i++) {
+        const struct row row = cut_row(r, i, r->separator);
+        if (r->table.sample.lines[i].len >= TABLE_LINE_MAX)
+            return table_refuse(&r->table, i + 1, "write one number per line, or use a .npy file",
+                                "this line is too long");
+        if (row.count > 0 && row.count != r->width)
+            return table_refuse(
+                &r->table, i + 1, "fill in every cell, also with zeros, and remove any notes",
+                "this line has %zu cells, but line %zu has %zu", row.count, r->end, r->width);
+        for (size_t k = r->labels; status == 0 && k < row.count; k++)
+            status = visit(r, &row.cell[k], i + 1);
+    }
+    return status;
+}
+
+static int seek_decimal_mark(struct reader *r, const struct cell *c, size_t line)
+{
+    bool is_doubtful = false;
+    r->decimal = numeral_find_mark(c, r->separator, &is_doubtful);
+    if (is_doubtful && r->doubtful_line == 0)
+        r->doubtful_line = line;
+    return r->decimal != '\0';
+}
+
+static int read_cell(struct reader *r, const struct cell *c, size_t line)
+{
+    if (r->out->values.len / sizeof(double) == r->numbers_max)
+        return refuse_size(r);
+    double *value = buf_grow(&r->out->values, sizeof *value);
+    if (numeral_read(c, r->decimal == ',' ? ',' : '.', value) && isfinite(*value) &&
+        *value != NUMERAL_SCPI_NAN)
+        return 0;
+    return table_refuse(&r->table, line,
+                        "write a number in every cell, with the same decimal mark and no unit",
+                        "the cell \"%.*s\" is not a finite number", CELL_SHOW(c));
+}
+
+static bool is_numbering(const double *x, size_t count, size_t stride)
+{
+    for (size_t i = 1; i < count; i++)
+        if (x[i * stride] != x[0] + (double)i)
+            return false;
+    return count >= NUMBERING_MIN && (x[0] == 0 || x[0] == 1);
+}
+
+/* Removes a first row or column 0, 1, 2, ... that stands beside a square matrix. */
+static void remove_numbering(struct reader *r)
+{
+    struct matrix_file *m = r->out;
+    double *x = (void *)m->values.data;
+    const size_t width = m->column_count;
+    const bool is_row = m->row_count == width + 1 && is_numbering(x, width, 1);
+    if (!is_row && !(m->row_count + 1 == width && is_numbering(x, m->row_count, width)))
+        return;
+    const size_t n = m->row_count = m->column_count = is_row ? width : width - 1;
+    for (size_t i = 0; i < n; i++)
+        memmove(x + i * n, x + i * width + (is_row ? width : 1), n * sizeof *x);
+    table_warn(&r->table,
+               "the first %s holds consecutive integers, so it is read as the labels of a square "
+               "matrix; if these are values, use a .npy file",
+               is_row ? "row" : "column");
+}
+
+static int read_text(struct reader *r)
+{
+    struct matrix_file *m = r->out;
+    if (format_check(&r->table) != 0)
+        return err_hint(r->table.err, "save the array as CSV, or with numpy.save");
+    sample_take(&r->table.sample, r->table.source, r->numbers_max * NUMBER_BYTES_MAX);
+    if (!r->table.sample.whole)
+        return refuse_size(r);
+    choose_separator(r);
+    find_rows(r);
+    if (r->end == 0)
+        return 0;
+    if (visit_cells(r, seek_decimal_mark) == 0 && r->doubtful_line > 0)
+        return numeral_refuse_mark(&r->table, r->doubtful_line);
+    if (visit_cells(r, read_cell) != 0)
+        return -1;
+    m->column_count = r->width - r->labels;
+    m->row_count = m->values.len / sizeof(double) / m->column_count;
+    m->is_vector = m->row_count == 1 || m->column_count == 1;
+    remove_numbering(r);
+    return 0;
+}
+
+/* ---- .npy ---- */
+
+static int read_binary(struct reader *r)
+{
+    struct matrix_file *m = r->out;
+    struct npy_head head;
+    if (array_read_head(&r->table, "save real numbers with numpy.save", &head) != 0)
+        return -1;
+    if (head.data_bytes / head.item_bytes > r->numbers_max)
+        return refuse_size(r);
+    if (head.data_bytes == 0)
+        return 0;
+    const size_t rows = m->row_count = (size_t)head.shape[0], bytes = (size_t)head.data_bytes;
+    const size_t columns = m->column_count = (size_t)head.shape[1];
+    m->is_vector = head.dimensions < 2;
+    unsigned char *items = buf_grow(&r->cells, bytes);
+    if (lines_read_bytes(r->table.source, head.data_offset, items, bytes) != bytes)
+        return table_refuse(&r->table, 0, "save the array again", "the file is truncated");
+    double *value = buf_grow(&m->values, rows * columns * sizeof *value);
+    for (size_t i = 0; i < rows * columns; i++) {
+        const size_t at = head.columns_first ? i % columns * rows + i / columns : i;
+        value[i] = array_read_item(&head, items + at * head.item_bytes);
+        if (!isfinite(value[i]))
+            return table_refuse(&r->table, 0, "replace it with a number",
+                                "a value in row %zu (from 0) is not finite", i / columns);
+    }
+    return 0;
+}
+
+int matrix_read(const struct table_source *source, const char *name, size_t numbers_max,
+                struct matrix_file *out, struct err *err)
+{
+    const struct table_request file = {.name = name};
+    struct table warnings = {0};
+    struct reader r = {.table = {.source = source, .request = &file, .out = &warnings, .err = err},
+                       .out = out,
+                       .numbers_max = numbers_max};
+    int status = array_is(source) ? read_binary(&r) : read_text(&r);
+    if (status == 0 && out->values.len == 0)
+        status = table_refuse(&r.table, 0, "write one row of numbers per line",
+                              "the file contains no numbers");
+    out->warning = warnings.warning;
+    sample_fini(&r.table.sample);
+    buf_fini(&r.cells);
+    return status;
+}

@@ -1,0 +1,368 @@
+"""Indices and arrays: the notation, its refusals, and arrays in Python's interface."""
+
+import pickle
+import tempfile
+import unittest
+import warnings
+from pathlib import Path
+
+import hillsweep as hs
+import numpy as np
+import pandas
+import scipy.sparse
+from matplotlib.figure import Figure
+from numpy.testing import assert_allclose, assert_array_equal
+from scipy.integrate import solve_ivp
+from scipy.linalg import expm
+
+A = np.array([[-1, 0.5, 0], [0, -2, 0.25], [1.5, 0, -3]])
+X0 = np.array([1.0, 2, 3])
+RATES = np.array([0.5, 1, 2])
+INDEX = {"j": 3, "k": 3}
+LINEAR = "x[j]' = sum(A[j,k]*x[k], k)"
+
+
+def solve(equations="x[j]' = -c[j]*x[j]", **keywords):
+    job = {"index": INDEX, "start": {"x": X0}, "t": 1, "output": "x(end)"} | keywords
+    job["let"] = {"A": A, "c": RATES} | job.get("let", {})
+    return hs.solve(equations, threads=1, **job)
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        self.enterContext(warnings.catch_warnings())
+        warnings.simplefilter("error", hs.PointsWarning)
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def check(self, chart, true, name="F"):
+        self.assertEqual(chart[name].shape, np.shape(true))
+        self.assertLess(chart.error[name].max(), 1e-6)
+        np.testing.assert_array_less(np.abs(chart[name] - true), chart.error[name] + 1e-12)
+
+
+class Notation(Case):
+    def test_every_form_of_a_matrix(self):
+        np.save(self.folder / "A.npy", np.asfortranarray(A, np.float32))
+        rows, columns = A.nonzero()
+        halves = {"rows": [*rows] * 2, "columns": [*columns] * 2, "values": [*A[A != 0] / 2] * 2}
+        texts = [[str(x) for x in row] for row in A]
+        for form in A, A.tolist(), scipy.sparse.csr_matrix(A), halves, texts, self.folder / "A.npy":
+            self.check(solve(LINEAR, let={"A": form}), expm(A) @ X0)
+            self.check(solve("x[j]' = sum(-x[k]*A[k,j], k)", let={"A": form}), expm(-A.T) @ X0)
+
+    def test_zeros_are_skipped_only_in_products(self):
+        terms = {
+            "A[j,k]*2 + 1": 2 * A + 1,
+            "A[j,k]^0": A**0,
+            "2^A[j,k]": 2**A,
+            "2^-A[j,k]": 2**-A,
+            "A[j,k]*2 < 1": 2 * A < 1,
+            "A[j,k] if k == 1 else 7": np.where(np.arange(3) == 1, A, 7),
+            "1e-1*A[j,k]/A[j,k]": 0.1 * (A != 0),
+            "cos(A[j,k])*c[k]": np.cos(A) * RATES,
+            "(j + 1) % 3 == k": np.roll(np.eye(3), 1, 1),
+        }
+        output = {f"F{n}[j]": f"sum({term}, k)" for n, term in enumerate(terms)}
+        for form in A, scipy.sparse.coo_matrix(A):
+            chart = solve(let={"A": form}, output=output)
+            for n, true in enumerate(terms.values()):
+                self.check(chart, true.sum(1), f"F{n}")
+
+    def test_boundaries(self):
+        shift = np.eye(3, k=-1)
+        for equations, matrix in (
+            ("x[j]' = x[(j - 1) % 3]", shift + np.eye(3, k=2)),
+            ("x[j]' = where(j > 0, x[j - 1], 0)", shift),
+            ("x[j]' = x[max(j - 1, 0)]", shift + np.diag([1, 0, 0])),
+            (["x[0]' = 0", "2*x[j]' = 2*x[j - 1]"], shift),
+            ("x[j]' = sum(x[j], j) - x[j]", 1 - np.eye(3)),
+            ("sum(A[j,k]*x[k]', k) = x[j]", np.linalg.inv(A)),
+        ):
+            self.check(solve(equations), expm(matrix) @ X0)
+
+    def test_literals_override_general_entries(self):
+        chart = solve(
+            let={"c[1]": "r", "N": 3, "s[j]": "s[j - 1] + x[j]", "s[0]": "x[0]"},
+            start={"x[N - 1]": 5, "x[j]": "j + 1"},
+            atol={"x[j]": 1e-14, "x[0]": 0},
+            output={"F[0]": "-1", "G": "s(end)", "F[j]": "x[j](end)"},
+            r=[7],
+        )
+        x = np.array([1, 2, 5]) * np.exp([-0.5, -7, -2])
+        self.check(chart, [[-1, *x[1:]]])
+        self.check(chart, [x.cumsum()], "G")
+
+    def test_the_later_edge_has_the_corner(self):
+        chart = solve(["x[j,k]' = 1", "x[0,k]' = 2", "x[j,0]' = 3"], start={"x": 0})
+        self.check(chart, [[3, 2, 2], [3, 1, 1], [3, 1, 1]])
+
+    def test_complex_and_second_order_variables(self):
+        chart = solve(LINEAR, let={"A": 2j * A}, start={"x": X0 + 3j}, output="im(x(end))")
+        self.check(chart, (expm(2j * A) @ (X0 + 3j)).imag)
+        chart = solve("x[j]'' = -c[j]^2*x[j]", start={"x": 0, "x'": X0}, output="x'(end)")
+        self.check(chart, X0 * np.cos(RATES))
+
+    def test_series_and_sums_of_outputs(self):
+        t, g = np.linspace(0, 2, 700), np.array([1, 2])
+        output = {
+            "x": "x",
+            "left[j]": "where(j > 0, x[j - 1], 0)",
+            "outer[k,j]": "t*x[k]*c[j]",
+            "misfit": "sum((x[0](c[k]) - k)^2, k)",
+        }
+        chart = solve("x[j]' = -g*c[j]*x[j]", t=t, g=g, output=output)
+        x = X0[:, None] * np.exp(-np.outer(g, RATES)[..., None] * t)
+        self.check(chart, x, "x")
+        self.check(chart, np.concatenate([0 * x[:, :1], x[:, :2]], 1), "left")
+        self.check(chart, t * x[:, :, None] * RATES[:, None], "outer")
+        self.check(chart, ((np.exp(-np.outer(g, RATES) / 2) - range(3)) ** 2).sum(1), "misfit")
+        self.assertEqual(chart.indices, {"x": ("j",), "left": ("j",), "outer": ("k", "j")})
+
+    def test_an_event_for_each_element(self):
+        chart = solve(
+            ["x[j]' = sqrt(c[j])", "n[j]' = 0"],
+            start={"x": 0, "n": 0},
+            events={"spike[j]": {"when": "x[j] > 1", "set": {"x[j]": 0, "n[k]": "n[k] + A[k,j]"}}},
+            t=1.2,
+            output={"F": "count(spike)", "G": "n(end)", "H[j]": "2*first(spike[j])"},
+        )
+        self.check(chart, [0, 1, 1])
+        self.check(chart, A @ [0, 1, 1], "G")
+        assert_allclose(chart["H"], [np.nan, 2, np.sqrt(2)])
+        self.assertEqual((chart.status, chart.error["H"][0]), (1, 0))
+
+    def test_derivatives_and_searches(self):
+        chart = solve(output={"F[j,k]": "diff(x[j](1), c[k])"})
+        self.check(chart, np.diag(-X0 * np.exp(-RATES)))
+        chart = solve(f"{LINEAR} + g", steady=True, g=[1, 2], output={"F": "x(0)", "mu": "mu"})
+        self.check(chart, -np.outer([1, 2], np.linalg.solve(A, np.ones(3))))
+        chart = solve("x[j]' = g*c[j]", find={"g": 1}, such_that="sum(x[k](1), k) = 13")
+        self.check(chart, X0 + 2 * RATES)
+
+    def test_an_indexed_output_of_hills_equation(self):
+        a = np.linspace(1, 4, 100)
+        chart = solve("x'' + a*x = 0", start={"x": 1, "x'": 0}, a=a, t=2, output="x(c)")
+        self.check(chart, np.cos(np.outer(np.sqrt(a), RATES)))
+
+    def test_released_brackets_keep_their_meaning(self):
+        (self.folder / "p.csv").write_text("r[1],index [m]\n2,3\n")
+        job = {"start": {"y": "index"}, "t": 2, "points": self.folder / "p.csv"}
+        chart = hs.solve("y'[t] = -r*y[t]*Cos[0]", output={"F": "y[2] + t[1]"}, **job)
+        self.check(chart, [3 * np.exp(-4) + 2])
+        self.check(
+            hs.solve("y' = index*sum", start={"y": 0}, t=1, index=2, sum=3, output="y(1)"), 6
+        )
+        chart = solve(
+            ["x[j]' = 0", "y' = 1"], start={"x": X0, "y": 0}, t=2, output="x[2]  (1) + y[2]"
+        )
+        self.check(chart, 5)
+
+    def test_refusals(self):
+        large = {"index": {"j": 4000, "k": 4000}, "start": {"x": 0}}
+        edges = {"rows": [1, 3], "columns": [2, 1], "values": 1}
+        for equations, keywords, message in (
+            ("x[j]' = x[j - 1]", {}, "for j = 0, x[j - 1] is element -1, but x has the elements 0"),
+            ("x[j]' = sum(A[j,k + 1], k)", {}, "for j = 0 and k = 2, A[j,k + 1] is in column 3"),
+            ("x[j]' = x[j/2]", {}, "for j = 1, x[j/2] has the subscript 0.5"),
+            ("x[j]' = x[m]", {"m": [0, 1]}, "must be a constant integer"),
+            ("x[j]' = x[k]", {}, "the index k has no value"),
+            ("x[j]' = x", {}, "needs one subscript"),
+            ("x[j]' = A[j][0]", {}, "needs two subscripts"),
+            ("x[j]' = sum(x)", {}, "a term and an index"),
+            ("x[j]' = 2j", {}, "2*j"),
+            ("x'[j] = 1", {"start": {"x": 0}}, "x[j]'"),
+            ("x[m]' = 1", {}, 'the subscript "m" of x'),
+            ("x[j]' = w[j]", {"w": X0}, 'let={"w"'),
+            (["x[j]' = 1", "x[3]' = 0"], {}, "is element 3"),
+            (["x[j]' = 1", "x[k]' = 0"], {}, "6 equations for 3 variables"),
+            (LINEAR, {"let": {"A": np.eye(4)}}, "A has 4 rows, but its index has only 3"),
+            (LINEAR, {"let": {"A": edges}}, "count rows and columns from 0"),
+            (LINEAR, {"let": {"u[j]": "u[j]"}}, "used before it is defined"),
+            (LINEAR, {"let": {"u[j]": "v[j]", "v[j]": "u[0]"}}, "circular"),
+            (LINEAR, {"let": {"j": 1}}, "both for an index"),
+            (LINEAR, {"start": {"x": [1, 2]}}, "list 3 numbers"),
+            (LINEAR, {"start": {"x[0]": 1}}, "x[1] is missing"),
+            (LINEAR, {"start": {"x[j]": 1, "x[k]": 2}}, "x[0] is given twice"),
+            (LINEAR, {"output": {"F[2]": "1"}}, "only 1 of the 3 elements"),
+            (LINEAR, {"output": "x(1)*A"}, "differ in shape"),
+            (LINEAR, {"index": {"j": "N", "k": 3}, "N": [2, 3]}, "cannot be swept"),
+            ("x[j,k]' = 1", large, "16000000 elements"),
+            ("x[j]' = sum(sin(x[k] - x[j]), k)", large, "too many terms"),
+            ("x[j]' = 1", large | {"events": {"e[j]": {"at": 1}}}, "4000 events"),
+        ):
+            with self.subTest(message), self.assertRaises(hs.JobError) as caught:
+                solve(equations, **keywords)
+            with self.subTest(message):
+                self.assertIn(message, str(caught.exception))
+
+
+class Files(Case):
+    def read(self, text):
+        (self.folder / "B.csv").write_text(text, newline="")
+        return solve(let={"B": self.folder / "B.csv"}, output="1*B")["F"]
+
+    def test_matrices_as_people_save_them(self):
+        for text in (
+            "1.5,0\n-2,3\n",
+            "# savetxt\n1.5e0   0\n-2 3",
+            "\ufeff1,5;0\r\n-2;3\r\n;\r\n",
+            "1,5 0\n-2 3\n",
+            '"1,5",0\n-2,3\n',
+            "Contacts in 2020\n\nage,0-4,5-9\n0-4,1.5,0\n5-9,-2,3\nSource: a survey\n",
+            ",0,1\n0,1.5,0\n1,-2,3\n",
+            ",0,1\na,1.5,0\nb,-2,3\n",
+            "\tarea 1\tarea 2\narea 1\t1.5\t0\narea 2\t-2\t3\n",
+            '"V1" "V2"\n"1" 1.5 0\n"2" -2 3\n',
+        ):
+            assert_array_equal(self.read(text), [[1.5, 0], [-2, 3]], text)
+        for text in "omega\n1\n2.5\n", "1;2,5", "a,1\nb,2.5\n", ",0\n0,1\n1,2.5\n":
+            assert_array_equal(self.read(text), [1, 2.5], text)
+        with self.assertWarnsRegex(Warning, "labels"):
+            assert_array_equal(self.read("0,1,2\n1,0,0\n0,1,0\n0,0,1\n"), np.eye(3))
+
+    def test_damaged_files(self):
+        for text, message in (
+            ("1;2\n3\n4;5\n", "B.csv:2: this line has 1 cells"),
+            ("NaN,2\n3,4\n", 'B.csv:1: the cell "NaN"'),
+            ("1,x\n3,4\n", 'B.csv:1: the cell "x"'),
+            ("1,234;2\n3;4\n", "thousands"),
+            ("a,b\n", "no numbers"),
+        ):
+            with self.assertRaisesRegex(hs.JobError, message):
+                self.read(text)
+
+
+class Results(Case):
+    def setUp(self):
+        super().setUp()
+        np.save(self.folder / "A.npy", A != 0)
+        output = {
+            "F": "x(1)",
+            "x": "x",
+            "M[j,k]": "x[j](1)*k",
+            "S": "section(x, 0.4, 2)",
+            "y": "x[0]",
+        }
+        job = {"t": [0, 0.5, 1], "let": {"A": self.folder / "A.npy"}, "output": output}
+        self.chart = solve(f"g*{LINEAR}", g=[1, 2], **job)
+        (self.folder / "A.npy").unlink()
+
+    def test_storage(self):
+        copies = [pickle.loads(pickle.dumps(self.chart))]
+        for name in "chart", "chart.nc":
+            self.chart.save(self.folder / name)
+            copies.append(hs.load(self.folder / name))
+        for copy in *copies, hs.solve(copies[-1].job):
+            self.assertEqual(copy, self.chart)
+            self.assertEqual((copy.indices, copy.sections), (self.chart.indices, ("S",)))
+
+    def test_frames(self):
+        data = self.chart.to_xarray()
+        self.assertEqual(
+            [data[x].dims[1:] for x in "xMS"], [("j", "t"), ("j", "k"), ("j", "crossing")]
+        )
+        frame = self.chart.to_pandas(["y", "F"])
+        self.assertEqual(frame.index.names, ["g", "j", "t"])
+        self.assertEqual(frame["F"][2, 1, 0.5], self.chart["F"][1, 1])
+
+    def test_figures(self):
+        def plot(name, **options):
+            return self.chart.plot(name, Figure().add_subplot(), **options)
+
+        assert_array_equal(plot("F", g=2).lines[0].get_xydata().T, [range(3), self.chart["F"][1]])
+        assert_array_equal(plot("F", j=1).lines[0].get_ydata(), self.chart["F"][:, 1])
+        for name, labels in ("x", "jt"), ("M.error", "jk"), ("S", "jS"):
+            ax = plot(name)
+            self.assertEqual({ax.get_xlabel().strip("$"), ax.get_ylabel().strip("$")}, {*labels})
+        self.assertRaisesRegex(hs.JobError, "0 to 2", plot, "F", j=3)
+
+    def test_plans_and_curves(self):
+        plan = hs.plan("x[j]' = -g*x[j]", index=INDEX, start={"x[j]": "j + 1"}, t=[0, 0.5, 1])
+        true = np.outer(X0, np.exp([0, -1, -2]))
+        self.check(plan(g=2), true, "x")
+        curve = plan.curve(g=2, wrt="g")
+        assert_allclose(curve["x"], true)
+        assert_allclose(curve.jacobian["x"][..., 0], -curve.t * true)
+        assert_array_equal(curve.to_pandas("x")["x[1]"], curve["x[1]"])
+
+
+def compete(x, t, A):
+    return x * (1 - A @ x)
+
+
+class FunctionsAndPoints(Case):
+    def test_a_function_receives_the_joined_arrays(self):
+        def rates(y, t, A):
+            return [*(2j * A @ y[:3]), 1]
+
+        chart = solve(rates, start={"x": X0 + 0j, "s": 0}, output={"F[j]": "re(x[j](1) + s(1))"})
+        self.check(chart, (expm(2j * A) @ X0).real + 1)
+
+    def test_a_matrix_for_each_point(self):
+        random = np.random.default_rng(1)
+        points = {"A": random.random((5, 10, 10)), "x0": random.random((5, 10))}
+        true = [
+            solve_ivp(
+                lambda t, x, A=A: compete(x, t, A), (0, 2), x, "DOP853", rtol=1e-13, atol=1e-15
+            ).y[:, -1]
+            for A, x in zip(*points.values(), strict=True)
+        ]
+        job = {"start": {"x": "x0"}, "t": 2, "output": "x(end)"}
+        chart = hs.solve(compete, points=points, **job)
+        self.check(chart, true)
+        frame = pandas.DataFrame(chart.points).iloc[:, ::-1]
+        self.check(hs.solve(compete, points=frame, **job), true)
+        np.savetxt(self.folder / "p.csv", frame, delimiter=",", header=",".join(frame))
+        job |= {"equations": "x[j]' = x[j]*(1 - sum(A[j,k]*x[k], k))", "index": {"j": 10, "k": 10}}
+        for table in points, frame, self.folder / "p.csv":
+            self.check(hs.solve(points=table, **job), true)
+        with self.assertRaisesRegex(hs.JobError, r"A\[2,3\] has no value"):
+            hs.solve(points=frame.drop(columns="A[2,3]"), **job)
+
+    def test_a_column_overrides_one_element(self):
+        self.check(solve(points={"c[1]": [0, 4]}), X0 * np.exp([[-0.5, 0, -2], [-0.5, -4, -2]]))
+
+    def test_the_most_numbers_per_point(self):
+        w = np.random.default_rng(2).random((3, 1024))
+        job = {"index": {"k": 1024}, "start": {"x": 1, "x'": 0}, "period": 1, "points": {"w": w}}
+        job |= {"equations": "x'' = -x*sum(w[k], k)/1024", "output": {"F": "x(1)", "T": "trace"}}
+        chart = hs.solve(**job)
+        self.check(chart, np.cos(np.sqrt(w.mean(1))))
+        self.check(chart, 2 * np.cos(np.sqrt(w.mean(1))), "T")
+        with self.assertRaisesRegex(hs.JobError, "more than 1024"):
+            hs.solve(**job | {"output": "g*x(1)"}, g=[1, 2])
+        with self.assertRaisesRegex(hs.JobError, "cannot depend on the column"):
+            hs.solve(**job | {"output": "x"}, t=[0, "w[900]"])
+
+    def test_odeint_with_more_states_than_outputs(self):
+        y0, t = np.arange(1.0, 331), np.array([0, 0.1, 0.2])
+        true = np.exp(-np.outer([1, 2], t))[..., None] * y0
+        for k, expected in (1, true[0]), (hs.axis([1, 2]), true):
+            assert_allclose(
+                hs.odeint(lambda y, t, k: -k * y, y0, t, (k,), fallback=False), expected, 1e-6
+            )
+
+
+class LongTables(Case):
+    def integrate(self, equations, **keywords):
+        return hs.solve(equations, start={"x": 0}, output="x(end)", **keywords)
+
+    def test_a_list_for_each_of_many_pieces(self):
+        table = {"breakpoints": range(60001), "coefficients": [[2.0, 0.0, 0.0, 0.0]] * 60000}
+        self.check(self.integrate("x' = W(t)", data={"W": table}, t=3), 6)
+
+    def test_an_index_with_a_parameter(self):
+        u = np.arange(1.0, 41)
+        for function, true in (
+            (lambda y, t, k: u[int(t + 10 * k)], [29.5, 54.5]),
+            (lambda y, t, k: u[round(t / k)], [5.5, 4]),
+            (lambda y, t, k: A[int(t // k), 0], [-0.25, -2]),
+        ):
+            self.check(self.integrate(function, t=2.5, k=[1, 2]), true)
+        with self.assertWarns(hs.PointsWarning):
+            chart = self.integrate(lambda y, t, k: u[int(t + k)], t=2, k=[0, 1, 39])
+        assert_array_equal(chart.status, [1, 1, 2])
+
+
+if __name__ == "__main__":
+    unittest.main()
