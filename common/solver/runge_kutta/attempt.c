@@ -300,7 +300,7 @@ void rk_attempt_abandon(struct rk_integrator *w, size_t k)
 bool rk_attempt_survive_divergence(struct rk_integrator *w, size_t k)
 {
     const struct rk_lane *l = &w->lane[k];
-    const double covered = (l->time - l->initial_time) / (l->horizon - l->initial_time);
+    const double covered = rk_find_covered_share(l);
     struct rk_attempt next = l->attempt;
     next.tolerance =
         next.number > 1 ? TOLERANCE_MIN

@@ -131,6 +131,14 @@ static void advance_lanes(struct rk_integrator *w)
     }
 }
 
+static double sum_covered_shares(const struct rk_integrator *w)
+{
+    double sum = 0;
+    FOR_EACH (k, w->live)
+        sum += rk_find_covered_share(&w->lane[k]);
+    return sum;
+}
+
 int rk_integrator_solve(struct rk_integrator *w, struct point_table *points,
                         const struct progress *progress)
 {
@@ -153,6 +161,8 @@ int rk_integrator_solve(struct rk_integrator *w, struct point_table *points,
         if (round % interval != 0)
             continue;
         cancel_poll();
+        if (progress->partial != NULL)
+            *progress->partial = sum_covered_shares(w);
         if (progress->yield != NULL &&
             progress->yield(progress->arg, progress->done + w->solved_points) != 0)
             return -1;

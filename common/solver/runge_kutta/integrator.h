@@ -130,6 +130,11 @@ static inline bool rk_precedes(const struct rk_lane *l, double a, double b)
     return l->direction * a < l->direction * b;
 }
 
+static inline double rk_find_covered_share(const struct rk_lane *l)
+{
+    return l->time != l->horizon ? (l->time - l->initial_time) / (l->horizon - l->initial_time) : 1;
+}
+
 /* The largest magnitude of a state or an integrand so far. */
 static inline double rk_find_peak(const struct rk_rows *r, size_t row, size_t k)
 {

@@ -175,6 +175,15 @@ class Deferral(Case):
                 hs.solve(enlarge(job))
 
 
+class Progress(Case):
+    def test_unfinished_points_count(self):
+        """The points take the same steps, so that none is finished before the others."""
+        job = enlarge(make_job(["x'' = -x"], {"x": 1, "x'": 0}, ["p*x(end)"], end=300))
+        reports = set()
+        hs.solve(job, threads=1, progress=lambda done, _: reports.add(done))
+        self.assertTrue(reports & {1, 2})
+
+
 class Bytes(Case):
     """The points differ in their steps, repetitions, windows, chaos and stiffness."""
 
