@@ -3,6 +3,7 @@
 
 Models are drawn until --sample of them are accepted by "steady" and *settle*: their species are the same at the
 times 1e6 and 1e7. A value *contradicts* that limit if they differ by more than its error plus the reference's.
+A trace species may decay too slowly to show by then, so a contradiction is checked again at the time 1e14.
 """
 
 import os
@@ -20,10 +21,10 @@ from outside_models import limit_time, make_parser, print_counts
 FILE_BYTES_MAX = 400_000  # larger models have too many species
 
 
-def find_limit(file, job):
+def find_limit(file, job, time=1e7):
     """Returns the final values and their uncertainty, or None if the model does not settle."""
     peer = roadrunner.RoadRunner(str(file))
-    series = simulate(peer, np.linspace(0, 1e7, 11), list(list_selections(file, job)), 1e-10, 1e-16)
+    series = simulate(peer, np.linspace(0, time, 11), list(list_selections(file, job)), 1e-10, 1e-16)
     uncertainty = 1e-5 * abs(series[:, -1]) + 1e-9 * abs(series).max()
     return (series[:, -1], uncertainty) if (np.ptp(series[:, 1:], axis=1) <= uncertainty / 10).all() else None
 
@@ -55,6 +56,9 @@ def judge(file, options):
     elif (distance > errors).any():
         k = np.argmax(distance > errors)
         yield "contradicts", f"{list(result)[k]} = {values[k]:.9g} +- {errors[k]:.1g}, not {limit[0][k]:.9g}"
+        later = find_limit(file, job, 1e14)
+        if later is not None and (abs(values - later[0]) <= later[1]).all():
+            yield "found", "the reference agrees only at the time 1e14"
     else:
         yield "found in part" if (distance > 0).any() else "found", STATUS[int(result.status)]
 
