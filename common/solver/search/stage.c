@@ -71,6 +71,7 @@ struct stage *stage_create(const struct model *m, const struct method *method, c
     compile_outputs(s);
     const size_t capacity = choose_capacity(s);
     point_table_init(&s->table, m, capacity);
+    s->table.needs_small_values = true;
     s->table.steps = s->steps;
     s->table.steps_max = s->steps_max;
     s->parameter = mem_alloc(m->parameter_count, sizeof *s->parameter);

@@ -7,15 +7,27 @@
 #define PARTS    (TAPE_BLOCK_LANES / WIDTH)
 #define TOGETHER 8 /* rows in one call of an elementary function, which hides its latency */
 
-ALWAYS_INLINE void run_arithmetic(double *rows, const struct value_code *c, size_t count,
+ALWAYS_INLINE vector apply_operation(const double *rows, struct value_code c, enum value_op op,
+                                     int g)
+{
+    const vector a = get(rows + c.a, g), b = get(rows + c.b, g);
+    if (op == VALUE_QUOTIENT)
+        return a / b;
+    if (op == VALUE_CHOICE)
+        return choose(get(rows + c.c, g) == 0, a, b);
+    const vector sum = op == VALUE_TERM || op == VALUE_TERMS ? get(rows + c.to, g) + a * b : a * b;
+    return op == VALUE_PAIR || op == VALUE_TERMS ? sum + get(rows + c.c, g) * get(rows + c.d, g)
+                                                 : sum;
+}
+
+ALWAYS_INLINE void run_arithmetic(double *rows, const struct value_code *code, size_t count,
                                   enum value_op op)
 {
-    for (const struct value_code *end = c + count; c < end; c++)
-        for (int g = 0; g < PARTS; g++) {
-            const vector a = get(rows + c->a, g), b = get(rows + c->b, g);
-            const vector x = op == VALUE_QUOTIENT ? a / b : a * b;
-            put(rows + c->to, g, op == VALUE_TERM ? get(rows + c->to, g) + x : x);
-        }
+    for (size_t i = 0; i < count; i++) {
+        const struct value_code c = code[i];
+        for (int g = 0; g < PARTS; g++)
+            put(rows + c.to, g, apply_operation(rows, c, op, g));
+    }
 }
 
 static inline void copy_row(double *to, const double *from)
@@ -56,6 +68,12 @@ static void run(const struct value_program *p, size_t batch_count)
             run_arithmetic(p->rows, c, b.count, VALUE_PRODUCT);
         else if (b.op == VALUE_TERM)
             run_arithmetic(p->rows, c, b.count, VALUE_TERM);
+        else if (b.op == VALUE_PAIR)
+            run_arithmetic(p->rows, c, b.count, VALUE_PAIR);
+        else if (b.op == VALUE_TERMS)
+            run_arithmetic(p->rows, c, b.count, VALUE_TERMS);
+        else if (b.op == VALUE_CHOICE)
+            run_arithmetic(p->rows, c, b.count, VALUE_CHOICE);
         else if (b.op == VALUE_QUOTIENT)
             run_arithmetic(p->rows, c, b.count, VALUE_QUOTIENT);
         else if (b.op == VALUE_OTHER)

@@ -25,7 +25,7 @@ SHAPES = {  # a function of u >= 0, and its integral
 
 class Pulses(TrueValues):
     def check(self, gate, age, is_backward=False, offset=0, error=1e-5, **keys):
-        """q integrates each shape, beside a clock c and a follower s that makes the system stiff."""
+        """q integrates each shape, beside a clock c and a stiff follower s."""
         sign, span = (-1, [5, 0]) if is_backward else (1, [0, 5])
         for (shape, area), decay in itertools.product(SHAPES.items(), [1e3, 1e6]):
             rates = {"q": f"r*{gate}*({shape})", "c": "1", "a": "0", "s": f"{decay}*(1 + q - s)"}

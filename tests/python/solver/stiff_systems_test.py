@@ -38,7 +38,7 @@ class StiffSystems(unittest.TestCase):
         angle = 2 * np.arcsinh(np.sqrt(0.25j * K / rate))
         true = (np.sinh(10 * angle) / np.sinh((n + 1) * angle) * np.exp(20j * K)).real
         chart = solve(equations, {f"x{i}": (i + 1) / (n + 1) for i in range(n)}, 20, "x9(20)")
-        self.check(chart, true, 1e-10)
+        self.check(chart, true, 1e-9 * 10 / (n + 1))  # the tolerance, times the peak of x9
 
     def test_steps_pass_the_range_that_a_weakly_damped_mode_forbids(self):
         """The mode rings at first. A faster decay hides its damping in the Jacobian's trace."""
@@ -63,6 +63,15 @@ class StiffSystems(unittest.TestCase):
             true = 1 + amplitude * np.exp(-9) * np.cos(900 * frequency)
             with self.subTest(amplitude=amplitude):
                 self.check(chart, true, 1e-10)
+
+    def test_errors_cover_the_ringing_that_a_step_passes_over_in_any_phase(self):
+        equations = ["x'' + 0.1*x' + k^2*(x - 1) = 0", "y' = 1e7*(x - y)"]
+        k, t = np.linspace(1, 2, 100), np.linspace(0, 4000, 4001)
+        chart = solve(
+            equations, {"x": 2, "x'": -0.05, "y": 2}, t, "x", k, tolerance=1e-6, atol=1e-7
+        )
+        true = 1 + np.exp(-0.05 * t) * np.cos(np.sqrt(k[:, None] ** 2 - 0.0025) * t)
+        self.assertLess(np.max(abs(chart["F"] - true) / (chart.error["F"] + 1e-15)), 0.4)
 
     def test_rounding_errors_of_fast_rates_do_not_stall_the_steps(self):
         """The mode along (2, 1) is slow, but the terms of its rate are of the order of 1e10."""

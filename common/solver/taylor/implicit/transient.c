@@ -14,12 +14,9 @@
 #define EXP_RANGE  745 /* beyond it, exp has underflowed or overflowed */
 #define TANH_RANGE 20  /* beyond it, tanh rounds to 1 */
 
-/* Returns the change of a monitor's argument from the start of the step to its first node. */
-static double find_early_change(const struct system_work *w, size_t monitor, size_t k)
+/* Returns the change of a polynomial in time from the start of the step to its first node. */
+static double find_early_change(const struct system_work *w, const struct function *f, size_t k)
 {
-    const struct function *f = &w->program.monitor[monitor].argument;
-    if (w->stiff->nodes.value[monitor] != NULL)
-        return w->stiff->value[monitor].at[0];
     double change = 0;
     for (size_t j = (size_t)f->terms; j-- > 1;)
         change = (change + f->series[j * w->lanes + k]) * collocation_node[0] * w->step[k];
@@ -41,20 +38,24 @@ static double find_scale(const struct monitor *m, size_t k, double change)
     return find_greater(start, end) < -range || find_lesser(start, end) > range ? INFINITY : 1;
 }
 
+static double judge_mark(const struct monitor *m, size_t k, double change)
+{
+    const double allowed = CHANGE_MAX * find_scale(m, k, change);
+    return fabs(change) > allowed && !is_deselected(m, k) ? fabs(change) / allowed : 0;
+}
+
 double transient_find_excess(const struct system_work *w, size_t k)
 {
     const struct lane_step *s = w->stiff->lane[k];
     if (w->program.time[k] != w->lane[k].last_crossing && s->step < 2 * GROWTH_MAX * s->smooth_step)
         return 0;
+    const struct program *p = &w->program;
+    const struct step_functions *f = &w->stiff->functions;
     double excess = 0;
-    for (size_t i = 0; i < w->program.monitor_count; i++) {
-        const struct monitor *m = &w->program.monitor[i];
-        if (m->side != NULL || is_deselected(m, k))
-            continue;
-        const double change = find_early_change(w, i, k);
-        const double allowed = CHANGE_MAX * find_scale(m, k, change);
-        if (fabs(change) > allowed)
-            excess = find_greater(fabs(change) / allowed, excess);
-    }
+    for (size_t i = f->mark_begin; i < f->count; i++)
+        excess = find_greater(judge_mark(f->list[i].monitor, k, f->increment[i].at[0]), excess);
+    for (const struct monitor *m = p->monitor; m < p->monitor + p->monitor_count; m++)
+        if (m->side == NULL && m->argument.terms != p->order)
+            excess = find_greater(judge_mark(m, k, find_early_change(w, &m->argument, k)), excess);
     return excess;
 }

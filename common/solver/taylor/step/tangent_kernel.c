@@ -296,10 +296,11 @@ static bits add_seeds(struct system_work *w, size_t at, bits lanes)
 
 /* The tangents keep a step short enough for the variational equation, which the estimate of the
  * local error needs: a solution may be much smoother than its perturbations. They also carry the
- * rounding error of a rate along a chain of states. Both need tangents that are not zero. */
+ * rounding error of a rate along a chain of states. Both need tangents that are not zero. An
+ * implicit step does both by itself, and its seeds would ignore the damping of the fast modes. */
 static void seed_errors(struct system_work *w)
 {
-    const uint32_t lanes = w->exact & w->live & ~w->untracked;
+    const uint32_t lanes = w->exact & w->live & ~(w->untracked | w->stepping_implicitly);
     FOR_VECTORS (at, lanes) {
         bits is_seeded = add_seeds(w, at, lane_mask(lanes, at)), is_large;
         if (!any(is_seeded))

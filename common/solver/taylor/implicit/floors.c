@@ -1,0 +1,61 @@
+/* See floors.h. */
+#include "common/solver/taylor/implicit/floors.h"
+
+#include "common/base/extremes.h"
+#include "common/solver/taylor/implicit/implicit.h"
+#include <math.h>
+
+#define PEAK_SHARE 1e-3  /* of a state's peak: its floor */
+#define RISE_DEPTH 1e-5  /* of the largest state: what one that starts from zero may reach */
+#define RISE_LEAST 1e-9  /* of that depth: its floor in any case */
+#define RISE_TIME  3e-3  /* of the span: until when it is expected to rise */
+#define GATE_DEPTH 1e-12 /* of the largest state: the least floor in a gated system */
+
+enum floor_kind floors_choose(const struct system_work *w, size_t k)
+{
+    const struct floor_policy *policy = &w->system->floors;
+    if (w->lane[k].bars_floors || w->lane[k].has_scales)
+        return FLOORS_NONE;
+    if (policy->allows_gates && w->lane[k].is_very_stiff)
+        return FLOORS_GATES;
+    return policy->allows_species && !w->program.has_state_crossings ? FLOORS_SPECIES : FLOORS_NONE;
+}
+
+/* A state that starts from zero is expected to rise as the cube of the time since the last
+ * discontinuity. */
+static void apply_to_species(struct system_work *w, size_t k, double largest)
+{
+    const struct implicit *shared = w->stiff;
+    const struct lane *l = &w->lane[k];
+    const double time = w->end_time[k], depth = RISE_DEPTH * largest;
+    const double elapsed = find_lesser(fabs(time - l->initial_time), fabs(time - l->last_crossing));
+    const double ratio = find_lesser(RISE_TIME * w->span[k] / elapsed, 0x1p100);
+    for (size_t i = 0; i < w->state_count; i++) {
+        const double peak = row_of(w, w->peak, i)[k];
+        const bool rises = peak < depth && row_of(w, w->point_value, POINT_STATE + i)[k] == 0;
+        row_of(w, w->scale, i)[k] = rises ? depth : 0;
+        shared->floor[i] += PEAK_SHARE * peak + (rises ? RISE_LEAST * depth : 0);
+        shared->slack[i] += rises ? ratio * ratio * ratio : 0;
+        shared->ceiling[i] = depth;
+    }
+}
+
+/* A gate may start so far closed that its peak is no scale until it first opens. */
+static void apply_to_gates(struct system_work *w, size_t k, double largest)
+{
+    for (size_t i = 0; i < w->state_count; i++) {
+        row_of(w, w->scale, i)[k] = GATE_DEPTH * largest;
+        w->stiff->floor[i] += PEAK_SHARE * row_of(w, w->peak, i)[k] + GATE_DEPTH * largest;
+    }
+}
+
+/* Local error control could not verify floors, so it has only those of the job's `atol`. */
+void floors_apply(struct system_work *w, size_t k, double largest)
+{
+    const enum floor_kind kind = floors_choose(w, k);
+    w->lane[k].has_floors |= kind != FLOORS_NONE;
+    if (kind == FLOORS_GATES)
+        apply_to_gates(w, k, largest);
+    else if (kind == FLOORS_SPECIES && !w->system->model->has_local_control)
+        apply_to_species(w, k, largest);
+}
