@@ -31,9 +31,13 @@ from peers.published_model import (
     make_point,
     make_scan,
 )
+from peers.published_outputs import make_duration, make_maximum
 from timing import time_briefly, time_call
 
-CASES = ONE_POINT, WHOLE_SCAN, LONG_RUN = "one point", f"{len(SCAN)} points", "long run"
+ONE_POINT, WHOLE_SCAN, LONG_RUN = "one point", f"{len(SCAN)} points", "long run"
+MAXIMUM, DURATION = f"{WHOLE_SCAN}, maximum", f"{WHOLE_SCAN}, duration"
+CASES = ONE_POINT, WHOLE_SCAN, MAXIMUM, DURATION, LONG_RUN
+CELLS = "paced cells"
 PEERS = DENSE, KLU = "dense", "KLU"
 SIZES = {"up to 8": range(9), "9 to 19": range(9, 20), "20 or more": range(20, sys.maxsize)}
 PEER_TOLERANCES = [TOLERANCE * 10 ** (-k / 2) for k in range(-2, 17)]
@@ -58,8 +62,9 @@ class Run:
 class Row:
     name: str
     states: int
+    group: str  # a key of SIZES, or CELLS
+    runs: dict[str, Run]
     setup_seconds: list[float] = field(default_factory=list)  # of hillsweep, and of each peer's compilation
-    runs: dict[str, Run] = field(default_factory=lambda: {case: Run() for case in CASES})
     failure: Failure | None = None  # of the measurement
 
     def format(self) -> str:
@@ -70,7 +75,8 @@ class Row:
 def find_faults(problem: Problem, result: hs.Points) -> list[str]:
     if not np.isin(result.status, SOLVED).all():
         return [FAILED]
-    values, errors = (np.stack(list(arrays.values()), -1) for arrays in (result, result.error))
+    values, errors = (np.stack([x.reshape(len(problem.points), -1) for x in arrays.values()], -1)
+                      for arrays in (result, result.error))
     values, stated = values[problem.checked], problem.select_times(errors[problem.checked])
     found = {INFINITE: np.isinf(errors).any(), INACCURATE: not problem.is_accurate(values),
              UNDERSTATED: np.any(problem.find_distances(values) > stated)}
@@ -93,15 +99,16 @@ def tune_peer(problem: Problem, peer: JobCvode) -> tuple[float, int] | None:
     return None
 
 
-def compare(problem: Problem, peers: dict[str, JobCvode]) -> Run:
+def tune_peers(problem: Problem, peers: dict[str, JobCvode]) -> dict[str, tuple[float, int]]:
+    return {name: tuned for name, peer in peers.items() if (tuned := tune_peer(problem, peer))}
+
+
+def compare(problem: Problem, peer_times: dict[str, tuple[float, int]]) -> Run:
     seconds, result = time_briefly(problem.prepare())
     run = Run(seconds=seconds, faults=find_faults(problem, result))
-    for name, peer in peers.items():
-        if FAILED not in run.faults and (tuned := tune_peer(problem, peer)):
-            peer_seconds, count = tuned
-            run.ratios[name] = seconds / peer_seconds
-            if count < len(problem.points):
-                run.sampled.add(name)
+    if FAILED not in run.faults:
+        run.ratios = {name: seconds / peer_seconds for name, (peer_seconds, _) in peer_times.items()}
+        run.sampled = {name for name, (_, count) in peer_times.items() if count < len(problem.points)}
     return run
 
 
@@ -113,18 +120,30 @@ def measure_stages(entry: Entry, row: Row) -> Iterator[Row]:
     point = make_point(scan)
     instant = make_instant(point)
     row.setup_seconds = [time_briefly(lambda: instant.prepare()())[0], *(peer.compile_seconds for peer in peers.values())]
-    for case, problem in (ONE_POINT, point), (WHOLE_SCAN, scan):
-        row.runs[case] = compare(problem, peers)
+    row.runs[ONE_POINT] = compare(point, tune_peers(point, peers))
+    yield row
+    peer_times = tune_peers(scan, peers)  # a peer would reduce the time series of this scan
+    if row.group == CELLS:
+        row.runs[DURATION] = compare(make_duration(scan, peers[KLU]), peer_times)
+        yield row
+        return
+    row.runs[WHOLE_SCAN] = compare(scan, peer_times)
+    yield row
+    if maximum := make_maximum(scan, peers[KLU]):
+        row.runs[MAXIMUM] = compare(maximum, peer_times)
         yield row
     if long_run := make_long_run(point, peers[KLU]):
-        row.runs[LONG_RUN] = compare(long_run, peers)
+        row.runs[LONG_RUN] = compare(long_run, tune_peers(long_run, peers))
     else:
         del row.runs[LONG_RUN]
     yield row
 
 
 def measure(budget: Budget, entry: Entry) -> Row:
-    row = Row(entry["id"], len(entry["job"]["start"]))
+    states = len(entry["job"]["start"])
+    group = CELLS if "action_potential" in entry else next(label for label in SIZES if states in SIZES[label])
+    cases = [ONE_POINT, DURATION] if group == CELLS else [ONE_POINT, WHOLE_SCAN, MAXIMUM, LONG_RUN]
+    row = Row(entry["id"], states, group, {case: Run() for case in cases})
     stages, failure = budget.collect(measure_stages, entry, row)
     row = replace(stages[-1] if stages else row, failure=failure)
     print(row.format(), file=sys.stderr, flush=True)
@@ -142,7 +161,7 @@ def summarize(runs: list[Run], peer: str) -> tuple[str, str]:
 
 
 def tabulate(rows: list[Row]) -> list[str]:
-    groups = {label: [row for row in rows if row.states in sizes] for label, sizes in SIZES.items()}
+    groups = {label: [row for row in rows if row.group == label] for label in [*SIZES, CELLS]}
     lines = format_header("case", "states", "models", DENSE, "worst", KLU, "worst")
     for case in CASES:
         for label, group in groups.items():
@@ -166,7 +185,7 @@ def report(budget: Budget, is_smoke: bool, entries: list[Entry]) -> Blocks:
         return {"published": ["Not measured, because no corpus was given."]}
     rows = [measure(budget, entry) for entry in (entries[:2] if is_smoke else entries)]
     ratios = [Ratio("published", f"{row.states} states, {case}", max(run.ratios.values(), default=math.nan), case == WHOLE_SCAN)
-              for row in rows for case, run in row.runs.items()]
+              for row in rows for case, run in row.runs.items() if row.group != CELLS and case != MAXIMUM]
     return {"published": tabulate(rows), "headlines": ratios}
 
 

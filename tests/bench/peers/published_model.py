@@ -10,6 +10,8 @@ time_indices      the output times that have reference values
 reference         [point][time][state], at 2^(-1/2), 1 and 2^(31/64) times the parameter's value
 reference_error   [point][state]
 scale             [point][state]: the peak magnitude, which must be positive
+action_potential  only for a paced cell: the "state" of its voltage, the "level" at which the duration is measured, and
+                  the time "after" which the last beat starts
 """
 
 import json
@@ -97,7 +99,7 @@ def make_long_run(point: Problem, peer: JobCvode) -> Problem | None:
 def load(path: Path, texts: list[str]) -> list[Entry]:
     """Returns the models whose identifiers end in one of the texts, or the random ones if there are no texts."""
     try:
-        entries = [{key: entry[key] for key in KEYS} for entry in json.loads(path.read_text())["models"]]
+        entries = [entry | {key: entry[key] for key in KEYS} for entry in json.loads(path.read_text())["models"]]
     except (OSError, ValueError) as error:
         raise SystemExit(f"cannot read {path}: {error}") from None
     except (KeyError, TypeError):
