@@ -30,6 +30,12 @@ class Definitions(unittest.TestCase):
         assert_allclose(pickle.loads(pickle.dumps(curve))["C"], curve["A"] / 2)
         self.assertRaisesRegex(KeyError, "unknown variable 'D'", curve.__getitem__, "D")
 
+    def test_elements_of_an_array(self):
+        job = DECAY | {"index": {"j": 3}, "let": {"c[j]": "j*A"}}
+        curve = hs.plan(job).curve(k=1, t=[1], wrt="k")
+        assert_allclose([curve["c[2]"], -curve.jacobian["c[2]"][0]], 2 / np.e)
+        self.assertRaisesRegex(hs.JobError, "single elements", curve.__getitem__, "c")
+
     def test_searches(self):
         plan = hs.plan(DECAY, equations="A' = k - A", let=LET, steady=True)
         assert_allclose(plan.curve(k=3)["C"], 1.5)

@@ -81,6 +81,9 @@ def solve_series(
     for k in range(0, len(outputs), _OUTPUTS_MAX):
         batch = slice(k, k + _OUTPUTS_MAX)
         plan = _prepare(source, tuple(outputs[batch]), later.tobytes())
+        if plan.indices:
+            text = "a curve has only single elements of an array in let"
+            raise job_error("", text, 'add an index, as in curve["c[0]"]')
         reason = plan.point_series(at, values[batch], errors[batch])[1] or reason
     wanted = slice(skipped, skipped + t.size)
     return values[:, wanted], errors[:, wanted], reason
