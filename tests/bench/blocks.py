@@ -1,6 +1,7 @@
 """The Markdown that benchmarks contribute to the documentation; see report.py."""
 
 import math
+from statistics import geometric_mean
 from typing import Any
 
 # Lines of text, by the name of the block to which they are added. The block "headlines" takes headlines.Ratio.
@@ -23,6 +24,16 @@ def format_row(*cells: object) -> str:
 
 def format_header(*titles: str) -> list[str]:
     return [format_row(*titles), "| --- |" + " ---: |" * (len(titles) - 1)]
+
+
+def format_means(models: list[dict[str, float]], columns: list[str]) -> list[str]:
+    """Returns the geometric mean of each column's ratios, with a remark if it leaves out any model."""
+    cells = []
+    for column in columns:
+        known = [ratios[column] for ratios in models if column in ratios]
+        remark = f" ({len(known)} of {len(models)} models)" if len(known) < len(models) else ""
+        cells.append(f"**{format_number(geometric_mean(known or [math.nan]), 3)}**{remark}")
+    return cells
 
 
 def print_blocks(blocks: Blocks) -> None:

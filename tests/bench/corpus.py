@@ -14,11 +14,10 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
-from statistics import geometric_mean
 
 import numpy as np
 import refine
-from blocks import Blocks, format_header, format_number, format_row, print_blocks
+from blocks import Blocks, format_header, format_means, format_row, print_blocks
 from budget import Budget, Failure
 from headlines import Ratio
 from peers.comparison import Comparison
@@ -108,15 +107,9 @@ def list_columns(cells: list[tuple[int, int]]) -> list[str]:
     return ["1e-9", "1e-4", "local", *(["refine"] if cells else [])]
 
 
-def average(rows: list[Row], column: str) -> tuple[float, str]:
-    """Returns the geometric mean, and a remark if it leaves out any row."""
-    ratios = [row.ratios[column] for row in rows if column in row.ratios]
-    return geometric_mean(ratios or [math.nan]), f" ({len(ratios)} of {len(rows)} models)" if len(ratios) < len(rows) else ""
-
-
 def tabulate(rows: list[Row], cells: list[tuple[int, int]]) -> list[str]:
     columns = list_columns(cells)
-    means = [f"**{format_number(mean, 3)}**{remark}" for mean, remark in (average(rows, column) for column in columns)]
+    means = format_means([row.ratios for row in rows], columns)
     lines = format_header("model", "states", "setup, ms", "µs per point", "best peer", *columns)
     lines += [row.format(columns) for row in rows]
     lines += [format_row("**geometric mean**", "", "", "", "", *means), ""]
@@ -168,7 +161,7 @@ def main() -> int:
         parser.error("no model matches")
     all_rows = []
     for path, entries in files.items():
-        is_extended = any(entry.keys() & {"samples", "event", "stiff", "sites"} for entry in entries)
+        is_extended = any(entry.keys() & {"samples", "event", "stiff"} for entry in entries)
         cells = [] if args.no_refine or is_extended else refine.SAMPLE
         rows = [measure(Budget(), entry, cells) for entry in entries]
         print_blocks({"corpus": [f"{path.name}: hillsweep's time divided by the best peer's", "", *tabulate(rows, cells)]})

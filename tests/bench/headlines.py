@@ -11,6 +11,7 @@ TOPICS = {
     "linear": ("two charts of linear equations", "Boost.odeint or heyoka"),
     "published": ("published models, mostly stiff, at 128 points", "the faster of dense and sparse CVODE"),
     "nonstiff": ("non-stiff nonlinear systems, at errors of 1e-9 and 1e-4", "the faster of heyoka and DOP853"),
+    "networks": ("networks of 24 to 1,000 states, at errors of 1e-8 and 1e-4", "the faster of Tsit5 and DOP853, or CVODE"),
     "refine": ("nonlinear charts of a million points with `refine`", "the same, solving every point"),
     "pool": ("a pool of two workers", "hillsweep on one thread"),
 }

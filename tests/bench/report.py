@@ -26,6 +26,7 @@ import floquet
 import headlines
 import hillsweep as hs
 import loops
+import networks
 import odeint
 import pool
 import published
@@ -48,6 +49,7 @@ PARTS = {
     "loops": (loops.report, 660),
     "pool": (pool.report, 720),
     "odeint": (odeint.report, 820),
+    "networks": (networks.report, 1020),
     "published": (published.report, 1800),
 }
 MEASUREMENT_SECONDS = 90

@@ -69,11 +69,11 @@ class Comparison:
 
     def choose_order(self, target: float) -> Runs:
         """Returns heyoka at the lowest order that reaches the target, in the promising batch sizes."""
-        model, is_large = self.model, self.model.size > 32  # a large system compiles slowly
-        batches = [8] if is_large else [8, 16 if model.size < 6 else 4]
+        model = self.model
+        batches = [8, 16 if model.size < 6 else 4]
         order = int(0.5 - math.log(target) / 2)  # below heyoka's own choice for this tolerance
         while order <= REFERENCE_ORDER:
-            excess = self.find_error(compile_heyoka(model, order, 8, compact_mode=is_large)()) / target
+            excess = self.find_error(compile_heyoka(model, order, 8)()) / target
             if excess <= 1:
                 return {("heyoka", batch, target): compile_heyoka(model, order, batch) for batch in batches}
             order += max(1, int(math.log10(min(excess, 1e3))))  # each order gains almost a digit

@@ -78,6 +78,12 @@ void solve(long count, const double *points, const double *start, const double *
 """
 
 
+def make_macros(times: Array, pattern: list[tuple[int, int]]) -> dict[str, object]:
+    """Returns the macros of LOOP. The pattern has the row and the column of each entry of the Jacobian."""
+    return {"TIMES": len(times), "PATTERN": ", ".join(f"{{{i}, {j}}}" for i, j in pattern),
+            "BANDWIDTH": max(abs(i - j) for i, j in pattern)}
+
+
 class Cvode:
     """`peaks` holds the largest magnitude of each state in the last call.
 
@@ -91,8 +97,7 @@ class Cvode:
         jacobian = {(i, columns[y]): rate.diff(y) for i, rate in enumerate(rates)
                     for y in sorted(rate.free_symbols & columns.keys(), key=str)}
         functions = {"rates": rates, "jacobian": list(jacobian.values())}
-        macros = {"TIMES": len(model.times), "PATTERN": ", ".join(f"{{{i}, {j}}}" for i, j in jacobian),
-                  "BANDWIDTH": max(abs(i - j) for i, j in jacobian)}
+        macros = make_macros(model.times, list(jacobian))
         self.model, self.solve = model, compile_solver(functions, LOOP, model.size, macros, *FLAGS)
         self.scales = np.full((len(model.points), 1, model.size), 1e-6)
         self(1e-6)

@@ -9,12 +9,8 @@ shape       optional: the number of values of each parameter; heyoka needs a mul
 samples     optional: the outputs are time series of this length, not final states
 event       optional: {"when": "... < 0", "set": {state: expression}}
 stiff       optional: if true, only CVODE is compared
-sites       optional: the equations are repeated for each site {i}, with neighbours {l} and {r}.
-            Initial values may be expressions of the position s in [0, 1)
-ring        optional: if true, the first and last sites are neighbours; otherwise the ends reflect
 """
 
-import math
 import re
 from collections.abc import Iterable, Sequence
 from typing import Any
@@ -32,16 +28,6 @@ SETUP_SPAN = 1e-12  # the time of a run over this fraction of the span counts as
 FUNCTIONS = ("sin", "cos", "exp", "log", "tanh", "cosh", "sqrt")
 
 
-def expand_sites(entry: Entry) -> tuple[list[str], list[float]]:
-    """Returns all equations and initial values."""
-    count, equations, start = entry.get("sites", 1), [], []
-    for i in range(count):
-        left, right = (j % count if entry.get("ring") or 0 <= j < count else i for j in (i - 1, i + 1))
-        equations += [text.format(i=i, l=left, r=right) for text in entry["equations"]]
-        start += [float(eval(str(value), vars(math) | {"s": i / count})) for value in entry["start"]]
-    return equations, start
-
-
 def list_points(axes: Iterable[Array]) -> Array:
     return np.stack(np.meshgrid(*axes, indexing="ij"), -1).reshape(-1, 2)
 
@@ -51,14 +37,14 @@ class Model:
 
     def __init__(self, entry: Entry) -> None:
         self.entry, self.name, self.end = entry, entry["name"], float(entry["t"])
-        self.equations, start = expand_sites(entry)
+        self.equations = entry["equations"]
         self.rates: dict[str, str] = {}  # in first-order form
         for equation in self.equations:
             left, right = equation.split(" = ")
             if left.endswith("''"):
                 self.rates[left[:-2]] = left[:-1]
             self.rates[left[:-1]] = right
-        self.start, self.size = np.array(start), len(self.rates)
+        self.start, self.size = np.array(entry["start"], float), len(self.rates)
         self.axes = self.make_axes(entry.get("shape", SHAPE))
         self.points = list_points(self.axes.values())
         self.is_series, self.is_stiff = "samples" in entry, entry.get("stiff", False)

@@ -9,7 +9,6 @@ import numpy as np
 from peers.model import Array, Model
 
 STEPS_MAX = 100_000
-UNROLLED_STATES_MAX = 64  # larger systems use compact mode, which is slower but compiles in seconds
 
 
 def make_event(model: Model, symbols: list[Any]) -> Any:
@@ -32,7 +31,7 @@ def compile_heyoka(model: Model, order: int, batch: int, **options: Any) -> Call
     states = [hy.expression(f"s{i}") for i in range(model.size)]
     symbols = [*states, hy.par[0], hy.par[1], hy.time]
     system = list(zip(states, model.evaluate(model.rates.values(), hy, symbols), strict=True))
-    options = {"fast_math": True, "compact_mode": model.size > UNROLLED_STATES_MAX} | options
+    options = {"fast_math": True} | options
     if model.event:
         options["t_events"] = [make_event(model, symbols)]
     start, grid = (np.repeat(x[:, None], batch, 1) for x in (model.start, model.times))
