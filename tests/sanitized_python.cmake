@@ -5,6 +5,7 @@
 set(SANITIZED_SUITES
     coincidence_test
     conditions_test
+    noise_events_test
     runge_kutta_test
     search_test
     stiff_systems_test

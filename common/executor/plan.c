@@ -161,7 +161,7 @@ static void plan_without_zero_axes(const struct plan_request *r)
     struct err refusal;
     struct plan_request reduced = {.options.report = r->options.report != NULL ? &report : NULL};
     if (has_hill_grid(plan) || plan->reduced != NULL || plan->reference != NULL ||
-        has_period(r->job))
+        has_period(r->job) || plan->model->model->noise != NULL)
         return;
     struct job *job = job_without_zero_axes(r->job);
     reduced.job = job;

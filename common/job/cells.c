@@ -134,6 +134,8 @@ static bool is_smooth(const struct model *m)
 const char *cells_find_obstacle(const struct job *job)
 {
     const struct model *m = job->model;
+    if (m->noise != NULL)
+        return "the job has noise";
     if (m->event_count > 0)
         return "the job has events";
     for (size_t i = 0; i < m->observable_count; i++) {

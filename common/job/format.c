@@ -3,6 +3,7 @@
 #include "common/job/system.h"
 
 #include "common/job/parameter_table.h"
+#include "common/job/noise_key.h"
 #include "common/job/search_keys.h"
 #include <assert.h>
 #include <math.h>
@@ -336,6 +337,7 @@ static void put_system(struct json_out *out, const struct job *job, struct buf *
     if (s->period.text)
         put_number_or_text(out, "period", s->period.text);
     put_named_texts(out, "atol", s->atol);
+    job_format_noise(s->noise, out);
 }
 
 /* ---- the whole job ---- */

@@ -2,6 +2,7 @@
 #include "common/job/infinite_error.h"
 
 #include "common/expr/word.h"
+#include "common/job/noise_key.h"
 #include "common/model/sample.h"
 #include "common/model/analysis/structure.h"
 #include "common/model/search.h"
@@ -22,13 +23,23 @@ enum cause {
     CAUSE_POLE,
     CAUSE_MULTIPLIER,
     CAUSE_SEARCH,
-    CAUSE_GROWTH
+    CAUSE_GROWTH,
+    CAUSE_RARE_PATHS,
+    CAUSE_BOUNDARY_LAYER,
+    CAUSE_BIAS,
+    CAUSE_NOISELESS
 };
 
 /* The causes that remain if the form of the job suggests none. */
 #define ANY_JOB (1U << CAUSE_POLE | 1U << CAUSE_GROWTH)
+#define ANY_NOISE                                                                                  \
+    (1U << CAUSE_RARE_PATHS | 1U << CAUSE_BOUNDARY_LAYER | 1U << CAUSE_BIAS | 1U << CAUSE_NOISELESS)
 
 static const char *const PHRASES[] = {
+    [CAUSE_RARE_PATHS] = "a quantity or divisor that too few paths determine",
+    [CAUSE_BOUNDARY_LAYER] = "a threshold or singularity at the zero of a root in the noise",
+    [CAUSE_BIAS] = "a statistic that stays biased or undefined, as near a pole of the equations",
+    [CAUSE_NOISELESS] = "chaos at a point without noise",
     [CAUSE_WINDOW] = "a time window that is too short for lyapunov",
     [CAUSE_CHAOS] = "chaotic, unstable or very abrupt motion",
     [CAUSE_INSTABILITY] = "motion that is near an unstable equilibrium or very abrupt",
@@ -200,7 +211,7 @@ void infinite_error_explain(const struct job *job, const size_t *outputs, size_t
     unsigned causes = count == 0 ? of_solution & ~(1U << CAUSE_REST) : 0;
     for (size_t k = 0; k < count; k++)
         causes |= find_for_output(job, outputs[k], of_solution);
-    causes = causes != 0 ? causes : ANY_JOB;
+    causes = job_has_noise(job) ? ANY_NOISE : causes != 0 ? causes : ANY_JOB;
     const char *before = (causes & (causes - 1)) != 0 ? "the cause is unknown; possible causes: "
                                                       : "possible cause: ";
     for (size_t i = 0; i < sizeof PHRASES / sizeof *PHRASES; i++)

@@ -6,6 +6,7 @@
 #include "common/job/arrays.h"
 #include "common/job/cells.h"
 #include "common/job/parameter_table.h"
+#include "common/job/noise_key.h"
 #include "common/job/search_keys.h"
 #include "common/base/printable.h"
 #include <stdio.h>
@@ -65,6 +66,10 @@ static int read_solver(struct job_reader *r, const struct json *v)
     int picked = job_pick(r, v, job_method_names);
     if (picked < 0)
         return -1;
+    if (picked == JOB_GSL && job_has_noise(r->job)) {
+        job_refuse(r, v, "the solver \"gsl\" cannot solve a job with noise");
+        return err_hint(r->err, "remove the key \"solver\"");
+    }
     r->job->solver = (enum job_method)picked;
     r->job->errors = r->job->solver != JOB_GSL;
     if (!r->job->hill.has_slices || !job_is_general(r->job) || r->job->solver != JOB_TILE)
@@ -240,6 +245,8 @@ static const struct job_key system_keys[] = {
      "\"events\": {\"lost\": {\"when\": \"x > 1\", \"stop\": true}}", false},
     {"grid", JOB_TYPE(OBJECT), job_read_grid,
      "\"grid\": {\"a\": {\"from\": 0, \"to\": 4, \"count\": 100}}", false},
+    {"noise", JOB_TYPE(STRING) | JOB_TYPE(ARRAY) | JOB_TYPE(OBJECT), job_read_noise,
+     "\"noise\": {\"white\": \"xi\", \"paths\": 10000}", false},
     {"steady", JOB_TYPE(BOOL) | JOB_TYPE(OBJECT), job_read_steady, "\"steady\": true", false},
     {"find", JOB_TYPE(OBJECT), job_read_find, "\"find\": {\"c\": {\"from\": 0, \"to\": 1}}", false},
     {"such_that", JOB_TYPE(STRING) | JOB_TYPE(ARRAY), job_read_such_that,

@@ -3,7 +3,9 @@
 #include "common/job/system.h"
 
 #include "common/job/arrays.h"
+#include "common/job/noise_key.h"
 #include "common/job/search_keys.h"
+#include "common/model/builder/noise_text.h"
 #include <stdio.h>
 #include <string.h>
 
@@ -87,6 +89,7 @@ void job_system_destroy(struct job_system *s)
     job_free_text(&s->period);
     job_free_text(&s->from);
     job_free_text(&s->to);
+    job_noise_destroy(s->noise);
     for (size_t i = 0; i < s->data_count; i++)
         job_data_fini(&s->data[i]);
     mem_free(s);
@@ -312,6 +315,7 @@ static int build_model(struct job_reader *r, const struct json *output)
                                         .parameter_count = count,
                                         .fixed_count = r->fixed.count,
                                         .search = search,
+                                        .noise = s->noise,
                                         .table = tables,
                                         .table_count = s->data_count,
                                         .event = job->events,
@@ -402,7 +406,8 @@ bool job_system_uses(const struct job *job, const char *word)
     bool uses = any_has_word(none, s->equations, word) || any_has_word(none, s->start, word) ||
                 any_has_word(none, s->times, word) ||
                 any_has_word(none, (struct model_texts){single, 3}, word) ||
-                job_events_use(job, word) || job_search_uses(job, word);
+                job_events_use(job, word) || job_search_uses(job, word) ||
+                (s->noise != NULL && job_names_use(none, s->noise->seed.text, word));
     for (size_t i = 0; i < job->names.count; i++)
         uses |= job_names_use(none, job->names.list[i].text, word);
     return uses || any_has_word(none, s->arrays, word) || any_has_word(none, s->outputs, word);

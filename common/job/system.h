@@ -35,6 +35,7 @@ struct job_system {
     struct model_texts times;   /* t, if it is a list with expressions */
     struct job_data data[MODEL_TABLES_MAX];
     size_t data_count;
+    struct noise_text *noise; /* see noise_key.h; may be NULL */
     double point_cost_ns;
 };
 

@@ -23,7 +23,8 @@
  *   5. Points that are integrated one by one go through the solver's lanes, some of which idle
  *      when a tile ends. Their tiles are therefore larger than rule 2 has them: a few may have as
  *      few points as there are lanes, more have several times as many, of each slice that they
- *      cross. More than the solver takes at once gain nothing.
+ *      cross. More than the solver takes at once gain nothing. With noise, the paths of one point
+ *      fill the lanes, so this rule does not apply.
  *   6. Never more than JOB_TILES_MAX; then tiles are larger than rule 1 would have them.
  *   7. The tiles of a job that is refined are its cells (cells.h), whatever they cost. */
 #include "common/job/system.h"
@@ -31,7 +32,7 @@
 #include "common/job/cells.h"
 #include "common/job/parameter_table.h"
 #include "common/job/second_order/hill.h"
-#include "common/job/parameter_table.h"
+#include "common/job/noise_key.h"
 #include "common/job/search_keys.h"
 #include <math.h>
 #include <string.h>
@@ -231,7 +232,9 @@ static double points_at_most(const struct job *job, double woven)
     double by_bytes = (double)(JOB_TILE_BYTES / job_point_bytes(job));
     if (parameter_table_columns(job) > JOB_PLAN_AXES_MAX) /* the rows travel with the tile */
         by_bytes = fmin(by_bytes, JOB_TILE_BYTES / (8 * (double)job->points->column_count));
-    if (job_is_general(job))
+    if (job_has_noise(job))
+        by_time /= SERIES_LONGER;
+    else if (job_is_general(job))
         by_time = fmin(fmax(by_time / SERIES_LONGER, SERIES_FULL * woven),
                        job->system ? JOB_TILE_POINTS_MAX : SERIES_AT_ONCE);
     else if (job->reduces)
@@ -244,6 +247,8 @@ static double points_at_most(const struct job *job, double woven)
 static double tiles_to_share(const struct job *job, double ns, double woven)
 {
     double points = (double)job_points(job) / woven;
+    if (job_has_noise(job))
+        return fmin(ns / SHARE_NS, SHARE_TILES);
     if (!job_is_general(job))
         return fmin(ns / SHARE_NS,
                     job->reduces ? fmin(points / SERIES_LANES, SHARE_TILES) : SHARE_TILES);

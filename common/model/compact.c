@@ -3,6 +3,7 @@
 
 #include "common/base/buf.h"
 #include "common/model/drive.h"
+#include "common/model/noise.h"
 #include "common/model/sample.h"
 
 /* The members of a model that hold a node, and their values. */
@@ -38,6 +39,26 @@ static void list_roots(struct roots *r, struct model *m)
     }
     for (size_t i = 0; i < m->output_count; i++)
         add_roots(r, &m->output[i].node, 1);
+    if (m->noise == NULL)
+        return;
+    add_roots(r, &m->noise->seed, 1);
+    for (size_t k = 0; k < m->noise->term_count; k++)
+        add_roots(r, &m->noise->term[k].factor, 1);
+}
+
+/* Also flags the observables in the arguments of the flagged statistics. */
+static void flag_arguments(const struct model *m, bool *is_used)
+{
+    node_id *argument = mem_alloc(m->observable_count, sizeof *argument);
+    size_t count = 0;
+    for (size_t i = 0; i < m->observable_count; i++)
+        if (is_used[i] && observable_is_statistic(&m->observable[i]))
+            argument[count++] = m->observable[i].node;
+    bool *is_in_argument = sample_find_observables(m, argument, count);
+    for (size_t i = 0; i < m->observable_count; i++)
+        is_used[i] |= is_in_argument[i];
+    mem_free(is_in_argument);
+    mem_free(argument);
 }
 
 /* Returns owned flags, and adds the nodes of the used observables to the roots. An observable uses
@@ -46,9 +67,11 @@ static bool *find_used(struct roots *r, struct model *m)
 {
     bool *is_used = sample_find_observables(m, (const void *)r->nodes.data, r->count);
     bool uses_monodromy = false;
+    if (m->noise != NULL)
+        flag_arguments(m, is_used);
     for (size_t i = m->observable_count; i-- > 0;) {
         struct observable *o = &m->observable[i];
-        is_used[i] |= o->kind == OBSERVE_PERIOD && uses_monodromy;
+        is_used[i] |= o->kind == OBSERVE_PERIOD && uses_monodromy && m->noise == NULL;
         if (!is_used[i])
             continue;
         if (o->kind == OBSERVE_VALUE_AT)

@@ -3,6 +3,7 @@
 
 #include "common/base/buf.h"
 #include "common/model/drive.h"
+#include "common/model/noise.h"
 #include "common/model/search.h"
 #include <string.h>
 
@@ -42,6 +43,7 @@ struct model *model_copy(const struct model *from)
     m->lookup = (struct observable_lookup){0};
     model_set_drive(m, from->drive);
     m->search = search_copy(from->search);
+    m->noise = noise_copy(from->noise);
     m->state = copy_array(m->state, m->state_count, sizeof *m->state);
     m->parameter = copy_array(m->parameter, m->parameter_count, sizeof *m->parameter);
     m->table = copy_array(m->table, m->table_count, sizeof *m->table);
@@ -84,6 +86,7 @@ void model_destroy(struct model *m)
     model_remove_outputs(m);
     search_destroy(m->search);
     mem_free(m->lookup.slot);
+    noise_destroy(m->noise);
     void *const arrays[] = {m->state,  m->parameter,   m->table,      m->event, m->observable,
                             m->output, m->times.value, m->times.node, m->drive};
     for (size_t i = 0; i < sizeof arrays / sizeof *arrays; i++)

@@ -16,6 +16,7 @@
 #include "common/sweep/probe.h"
 
 #include "common/base/clock.h"
+#include "common/job/noise_key.h"
 #include "common/job/search_keys.h"
 #include "common/json/json.h"
 #include "common/hill/leaf/encoder.h"
@@ -286,7 +287,7 @@ static void time_scattered_points(struct estimate *s)
                         &(struct progress){.yield = on_yield, .arg = s}, &err) == 0)
         s->try_points = count;
     const double ns = (double)(s->clock.cpu_ns() - start);
-    if (s->try_points >= POINTS_MIN)
+    if (s->try_points >= (job_has_noise(job) ? SAMPLES : POINTS_MIN))
         s->point_ns = s->scattered_ns = ns / (double)s->try_points;
     else
         s->scattered_ns = ns / ((double)s->try_points + FULL_LANES / 2.0);
@@ -314,7 +315,8 @@ static void sample_all(struct estimate *s)
     for (uint32_t i = 0; i < samples; i++) {
         s->end_ns = start + (int64_t)BUDGET_MS * CLOCK_MS_NS * (i + 1) / samples;
         s->tile_points = 0;
-        s->tile_point_ns = 0;
+        /* With noise, the planner's own trial projects the cost of a point that does not end. */
+        s->tile_point_ns = job_has_noise(s->job) ? s->planned.point_ns : 0;
         if (solve_sample(s, choose_tile(s->job, i)))
             stopped[count++] = choose_tile(s->job, i);
         else
@@ -447,7 +449,7 @@ static double find_lane_factor(const struct estimate *s)
     enum { NARROW_POINTS_MAX = 8, NARROW_LANES = 4, NARROW_COST = 10 /* points on full lanes */ };
     const struct job_tile tile = job_tile(s->job, 0);
     const double points = (double)count_points(&tile);
-    if (plan_of_grid(s->plan)->grid != PLAN_MODEL)
+    if (plan_of_grid(s->plan)->grid != PLAN_MODEL || job_has_noise(s->job))
         return 1;
     return points <= NARROW_POINTS_MAX ? NARROW_COST * ceil(points / NARROW_LANES) / points
                                        : FULL_LANES * ceil(points / FULL_LANES) / points;
@@ -502,7 +504,7 @@ int probe_run(const struct job *job, unsigned threads, double cores,
         return -1;
     executor_init(&s.executor, s.plan);
     for (size_t k = 0; k < job->output_count; k++)
-        s.is_statistical[k] = expr_mentions(job->outputs[k].text, "lyapunov");
+        s.is_statistical[k] = job_has_noise(job) || expr_mentions(job->outputs[k].text, "lyapunov");
     double setup_ms = (double)(s.clock.cpu_ns() - start) * 1e-6;
     s.last_ns = s.clock.now_ns() + (int64_t)LONGEST_MS * CLOCK_MS_NS;
     setup_ms += prepare_slices(&s);

@@ -8,8 +8,10 @@
 #include "common/model/builder/builder.h"
 
 #include "common/model/builder/arrays/arrays.h"
+#include "common/model/builder/diffusion.h"
 #include "common/model/builder/search/stages.h"
 #include "common/model/builder/singular_parameters.h"
+#include "common/model/builder/statistics.h"
 #include "common/model/compact.h"
 #include <math.h>
 #include <stdarg.h>
@@ -82,7 +84,9 @@ int build_read(struct builder *b, const struct model_text *text, const char *wha
     b->length = 1;
     b->what = what;
     b->excluded = excluded;
-    return parse_text(&b->parser, text->text, out);
+    if (parse_text(&b->parser, text->text, out))
+        return -1;
+    return diffusion_forbid(b, out->node.re, out->node.im);
 }
 
 int build_read_real(struct builder *b, const struct model_text *text, const char *what,
@@ -196,7 +200,7 @@ static int read_output(struct builder *b, const struct model_text *text)
         return err_hint(b->parser.err, "store its real part, imaginary part, modulus or phase: "
                                        "re(...), im(...), abs(...) or arg(...)");
     }
-    if (observables_sample(b, text->text, &x.node))
+    if (observables_sample(b, text->text, &x.node) || statistics_check_output(b, x.node.re))
         return -1;
     bool is_series = b->length == LENGTH_SERIES;
     model_add_output(b->m, text->name, x.node.re, is_series ? b->m->times.count : b->length);
@@ -223,6 +227,7 @@ static void begin_pass(struct builder *b)
     m->tolerance = d->tolerance;
     for (size_t i = 0; i < d->parameter_count; i++)
         model_add_parameter(m, d->parameter[i]);
+    diffusion_declare(b);
     for (size_t i = 0; i < d->table_count; i++)
         model_add_table(m, &d->table[i]);
     for (size_t i = 0; i < d->let.count; i++) {
@@ -259,7 +264,7 @@ static int read_system(struct builder *b)
     if (b->must_repeat)
         return 0;
     b->stage = STAGE_TIMES;
-    if ((b->d->search != NULL && stages_begin(b)) || read_times(b))
+    if (diffusion_read(b) || (b->d->search != NULL && stages_begin(b)) || read_times(b))
         return -1;
     b->stage = STAGE_CONDITIONS;
     if (read_drive(b) || conditions_read_start(b) || conditions_read_events(b) ||
@@ -324,7 +329,7 @@ static bool observes_perturbations(const struct model *m)
                (s->stage[SEARCH_CONDITIONS] != NULL &&
                 observes_perturbations(s->stage[SEARCH_CONDITIONS]));
     bool observes = false;
-    for (size_t i = 0; i < m->observable_count; i++)
+    for (size_t i = 0; m->noise == NULL && i < m->observable_count; i++)
         observes |=
             m->observable[i].kind == OBSERVE_LYAPUNOV || m->observable[i].kind >= OBSERVE_MU;
     return observes;

@@ -72,6 +72,7 @@ struct model_description {
     const struct model_text *drive_text; /* ... these, [value_count] */
     const struct search_text *search;    /* see search_text.h; may be NULL */
     struct buf *warning; /* receives the first doubt about a valid text; may be NULL */
+    const struct noise_text *noise;      /* see noise_text.h; may be NULL */
 };
 
 /* *out is returned owned. Its states are in the order in which the equations first show a

@@ -120,7 +120,7 @@ static int refuse_missing(struct builder *b, size_t state)
 
 int conditions_check_start(struct builder *b, struct model *m)
 {
-    bool needs_all = false;
+    bool needs_all = m->noise != NULL;
     for (size_t i = 0; i < m->observable_count; i++)
         needs_all |= observable_needs_trajectory(&m->observable[i]);
     struct period_terms terms = {0};

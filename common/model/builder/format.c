@@ -3,6 +3,7 @@
 #include "common/model/builder/build.h"
 
 #include "common/base/number.h"
+#include "common/model/noise.h"
 #include "common/model/search.h"
 #include <math.h>
 #include <string.h>
@@ -133,10 +134,13 @@ static size_t *count_uses(const struct printer *p)
     size_t *uses = mem_alloc(g->count + 1, sizeof *uses), *of = uses + 1; /* of[NODE_NONE] exists */
     of[m->times.from]++;
     of[m->period]++;
+    of[m->noise != NULL ? m->noise->seed : NODE_NONE]++;
     for (size_t i = 0; i < m->state_count; i++) {
         of[m->state[i].rhs]++;
         of[m->state[i].initial]++;
     }
+    for (size_t k = 0; m->noise != NULL && k < m->noise->term_count; k++)
+        of[m->noise->term[k].factor]++;
     for (const struct model_event *e = m->event; e < m->event + m->event_count; e++) {
         if (find_timed_text(p, e) != NULL)
             continue;
@@ -188,6 +192,22 @@ static void print_assignment(const struct printer *p, const char *before, const 
         return;
     buf_printf(p->out, "%s%s = ", before, name);
     print_node(p, n, LEVEL_SUM);
+}
+
+static void print_noise_terms(const struct printer *p, size_t state)
+{
+    const struct model_noise *noise = p->m->noise;
+    for (size_t k = 0; noise != NULL && k < noise->term_count; k++) {
+        const struct noise_term *term = &noise->term[k];
+        if (term->state != state)
+            continue;
+        buf_str(p->out, " + ");
+        if (!node_is(&p->m->graph, term->factor, 1)) {
+            print_node(p, term->factor, LEVEL_PRODUCT);
+            buf_str(p->out, "*");
+        }
+        buf_str(p->out, noise->name[term->noise]);
+    }
 }
 
 void model_format_event_text(const struct model_event_text *e, struct buf *out)
@@ -289,6 +309,13 @@ void model_format(const struct model *m, const struct model_event_text *events, 
         if (is_trivial(m, s))
             continue;
         print_assignment(&p, s->name, "'", s->rhs);
+        print_noise_terms(&p, (size_t)(s - m->state));
+        buf_str(out, "\n");
+    }
+    if (m->noise != NULL) {
+        buf_printf(out, "noise: %s calculus, %zu paths",
+                   m->noise->is_stratonovich ? "Stratonovich" : "Ito", m->noise->paths);
+        print_assignment(&p, ", ", "seed", m->noise->seed);
         buf_str(out, "\n");
     }
     if (has_start) {

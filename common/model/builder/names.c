@@ -3,6 +3,8 @@
 #include "common/model/builder/builder.h"
 
 #include "common/model/builder/arrays/arrays.h"
+#include "common/model/builder/diffusion.h"
+#include "common/model/builder/statistics.h"
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
@@ -199,7 +201,9 @@ static void suggest_output(struct builder *b, struct expr_word w)
     const char *meant = expr_nearest(word, keywords);
     const bool lists_functions =
         strncmp(b->parser.err->hint, "the functions", strlen("the functions")) == 0;
-    if (meant != NULL)
+    if (expr_word_is(w, "expect") || expr_word_is(w, "variance") || expr_word_is(w, "sample"))
+        err_hint(b->parser.err, "%s(...) is a statistic over paths, in a job with \"noise\"", word);
+    else if (meant != NULL)
         err_hint(b->parser.err, "did you mean %s?", meant);
     else if (lists_functions && w.at[w.len] == '[')
         err_hint(b->parser.err, "for the solution at the output time with index k, write %s(t[k])",
@@ -275,7 +279,8 @@ static int parse_builtin(struct builder *b, struct expr_word w, struct expr_valu
         return sum_parse(b, w, out);
     if (parse_is_negation(p, w))
         return parse_negation(p, w, out);
-    if (observables_parse(b, w, &is_found, out))
+    if (b->m->noise != NULL ? statistics_parse(b, w, &is_found, out)
+                            : observables_parse(b, w, &is_found, out))
         return -1;
     if (is_found)
         return 0;
@@ -337,6 +342,8 @@ static int resolve_name(struct builder *b, struct expr_word w, struct expr_value
         return parse_table(b, w, s->index, order, out);
     if (order > (v != NULL ? v->order : 0))
         return refuse_order(b, w, v);
+    if (s != NULL && s->kind == SYMBOL_NOISE)
+        return diffusion_parse_noise(b, w, s->index, out);
     if (v == NULL)
         return s != NULL ? parse_symbol_or_call(b, w, s, out) : parse_builtin(b, w, out);
     *out = value_of(variable_value(b, v, order));

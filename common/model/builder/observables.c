@@ -3,6 +3,7 @@
 #include "common/model/builder/brackets.h"
 
 #include "common/model/builder/arrays/arrays.h"
+#include "common/model/builder/diffusion.h"
 #include "common/model/builder/logic.h"
 #include "common/model/sample.h"
 #include <math.h>
@@ -38,9 +39,15 @@ static int find_dimension(struct builder *b, const char *at, struct node_pair x,
     const struct node_facts facts = memo_examine(&b->memo, m, x.re, x.im);
     const bool matches = !facts.has_mixed_dimensions;
     *found = facts.dimension != NODE_NONE ? sample_observable(m, facts.dimension) : NULL;
-    if (matches && (*found == NULL || (*found)->kind == OBSERVE_SERIES ||
+    if (matches && (*found == NULL || !observable_is_section(*found) ||
                     (pair_uses(&m->graph, x) & USES_TIME) == 0))
         return 0;
+    if (m->noise != NULL) {
+        parse_fail(&b->parser, at,
+                   "one output cannot combine sample(F, n) with a time series, or with another "
+                   "number of samples");
+        return err_hint(b->parser.err, "store them as separate outputs");
+    }
     parse_fail(&b->parser, at,
                "one output cannot combine section(...) with a time series, or with a section that "
                "has a different number of points");
@@ -67,7 +74,7 @@ int observables_sample(struct builder *b, const char *at, struct node_pair *x)
     }
     if (find_dimension(b, at, *x, &dimension))
         return -1;
-    if (dimension != NULL && dimension->kind == OBSERVE_SECTION)
+    if (dimension != NULL && observable_is_section(dimension))
         b->length = dimension->length;
     return 0;
 }
@@ -87,6 +94,8 @@ static int check_time(struct builder *b, struct expr_word w, node_id time)
     }
     if (require_output(b, w))
         return -1;
+    if (diffusion_forbid(b, time, NODE_NONE))
+        return build_place(b, w.at);
     if (!sample_is_point_node(m, time) && !sample_is_found_time(m, time)) {
         parse_fail(p, w.at,
                    "the time argument of \"%.*s\" cannot be calculated from other results, as in "
@@ -173,7 +182,7 @@ static int parse_lnabs(struct builder *b, struct expr_word w, struct expr_value 
     const struct observable *im =
         out->node.im != NODE_NONE ? sample_observable(b->m, out->node.im) : re;
     if (re == NULL || im == NULL || re->kind != OBSERVE_VALUE || im->kind != OBSERVE_VALUE ||
-        re->time != im->time)
+        re->time != im->time || b->m->noise != NULL)
         return parse_apply(p, w.at, NODE_ABS, out, NULL, out) ||
                        parse_apply(p, w.at, NODE_LOG, out, NULL, out)
                    ? -1

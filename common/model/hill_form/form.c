@@ -289,6 +289,8 @@ static const char *build_form(struct hill_form *f, bool is_for_stability)
             return "an output has indices";
     if (f->source->parameter_count > MODEL_PARAMETERS_MAX)
         return "the job has too many parameters";
+    if (f->source->noise != NULL)
+        return "the job has noise";
     if (f->source->event_count > 0)
         return unsupported;
     if (f->source->state_count > STATES_MAX || !find_oscillator(&b, is_for_stability))

@@ -50,10 +50,11 @@ static node_id make_multiple(struct expr_graph *g, node_id input, node_id x)
 static bool is_state_difference(const struct expr_graph *g, node_id n)
 {
     const struct expr_node *x = &g->node[n];
-    return x->op == NODE_SUB && g->node[x->a].op == NODE_STATE && g->node[x->b].op == NODE_STATE;
+    return x->op == NODE_SUB && !lowering_is_input(g, x->a) && !lowering_is_input(g, x->b);
 }
 
-/* Whether the node is the difference of two states, or that plus or minus a phase lag. */
+/* Whether the node is the difference of two phases, or that plus or minus a phase lag. A phase is a
+ * state, or a function of states, such as a stage of a step. */
 static bool is_phase_difference(const struct expr_graph *g, node_id n)
 {
     const struct expr_node *x = &g->node[n];
@@ -100,14 +101,20 @@ static node_id lower_operation(struct expr_graph *g, enum node_op op, node_id a,
 
 static bool has_many_phase_differences(const struct expr_graph *g, const bool *is_used)
 {
-    size_t differences = 0, states = 0;
-    for (size_t i = 0; i < g->count; i++) {
+    size_t differences = 0, phases = 0;
+    bool *is_phase = mem_alloc(g->count, sizeof *is_phase);
+    for (size_t i = g->count; i-- > 0;) {
         const struct expr_node *x = &g->node[i];
-        const bool is_wave = x->op == NODE_SIN || x->op == NODE_COS;
-        differences += is_used[i] && is_wave && is_phase_difference(g, x->a);
-        states += is_used[i] && x->op == NODE_STATE;
+        phases += is_phase[i];
+        if (!is_used[i] || (x->op != NODE_SIN && x->op != NODE_COS) ||
+            !is_phase_difference(g, x->a))
+            continue;
+        x = &g->node[is_state_difference(g, x->a) ? x->a : g->node[x->a].a];
+        is_phase[x->a] = is_phase[x->b] = true;
+        differences++;
     }
-    return differences > 2 * states;
+    mem_free(is_phase);
+    return differences > 2 * phases;
 }
 
 void lowering_rewrite(struct expr_graph *g, node_id *roots, size_t count)

@@ -27,7 +27,7 @@ struct model_problem {
     const struct method *reference; /* the same if it is the reference method; otherwise NULL */
     /* All methods as one, for derived models with any observables. Its setup copies the problem. */
     const struct method *planner;
-    bool is_search_stage; /* the model came through that method */
+    bool is_search_stage; /* the model is a stage of a search */
 };
 
 struct method {

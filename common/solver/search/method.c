@@ -128,6 +128,7 @@ static int set_up(const struct model_problem *problem, void **shared, struct err
         s->model[k] = configure_stage(problem, k);
         const struct model_problem stage = {.model = s->model[k],
                                             .axis = s->axis,
+                                            .is_search_stage = true,
                                             .reference =
                                                 !is_transient(k) ? problem->reference : NULL};
         if (problem->planner->setup(&stage, &s->plan[k], err) != 0) {

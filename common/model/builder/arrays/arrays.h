@@ -29,7 +29,7 @@ struct index_values {
     int32_t of[INDICES_MAX]; /* INDEX_NONE: the index has no value */
 };
 
-enum array_kind { ARRAY_VARIABLE, ARRAY_VALUES, ARRAY_EVENT, ARRAY_OUTPUT };
+enum array_kind { ARRAY_VARIABLE, ARRAY_VALUES, ARRAY_EVENT, ARRAY_NOISE, ARRAY_OUTPUT };
 
 struct array {
     char name[ARRAY_NAME_MAX + 1];

@@ -2,6 +2,7 @@
  * Without such an index, it reaches to the largest subscript. */
 #include "common/model/builder/arrays/arrays.h"
 
+#include "common/model/builder/noise_text.h"
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
@@ -9,7 +10,7 @@
 #define ARRAYS_MAX 1024
 
 static const char *const kind_names[] = {"an array of variables", "an array of values",
-                                         "an array of events", "an output"};
+                                         "an array of events", "an array of noises", "an output"};
 
 void *arrays_allocate(struct arrays_builder *a, size_t count, size_t size)
 {
@@ -281,6 +282,10 @@ int arrays_declare(struct builder *b)
                 return -1;
     for (size_t i = 0; i < d->event_count; i++)
         if (declare_entry(b, &d->event[i].when, d->event[i].when.name, ARRAY_EVENT) != 0)
+            return -1;
+    const struct model_texts noises = d->noise != NULL ? d->noise->names : (struct model_texts){0};
+    for (size_t i = 0; i < noises.count; i++)
+        if (declare_entry(b, &noises.list[i], noises.list[i].name, ARRAY_NOISE) != 0)
             return -1;
     for (size_t i = 0; i < d->outputs.count; i++)
         if (declare_output(b, &d->outputs.list[i]) != 0)

@@ -4,6 +4,7 @@
 #include "common/model/builder/arrays/arrays.h"
 
 #include "common/base/number.h"
+#include "common/model/builder/noise_text.h"
 #include <stdio.h>
 #include <string.h>
 
@@ -271,7 +272,8 @@ static int finish_key(struct expansion *x, int status, struct model_texts *out)
             c->array->has_symbols = true;
         if (c->text->text == NULL) /* a parameter */
             continue;
-        if (c->array != NULL && c->array->kind != ARRAY_VARIABLE && c->array->count++ == 0)
+        if (c->array != NULL && c->array->kind != ARRAY_VARIABLE && c->array->kind != ARRAY_NOISE &&
+            c->array->count++ == 0)
             c->array->first = out->count;
         list[out->count++] = instantiate(a, c, c->text);
     }
@@ -375,6 +377,16 @@ static int expand_events(struct builder *b, struct model_description *d)
     return status;
 }
 
+static int expand_noises(struct builder *b, struct model_description *d)
+{
+    if (d->noise == NULL)
+        return 0;
+    struct noise_text *noise = arrays_allocate(b->arrays, 1, sizeof *noise);
+    *noise = *d->noise;
+    d->noise = noise;
+    return expand_entries(b, ARRAY_NOISE, &noise->names);
+}
+
 static int expand_outputs(struct builder *b, struct model_description *d)
 {
     if (expand_entries(b, ARRAY_OUTPUT, &d->outputs) != 0)
@@ -412,7 +424,7 @@ int expansion_begin(struct builder *b)
     }
     struct model_description *d = &b->arrays->expanded;
     *d = *b->d;
-    if (expand_equations(b, &d->equations) || expand_definitions(b, d) ||
+    if (expand_equations(b, &d->equations) || expand_definitions(b, d) || expand_noises(b, d) ||
         expand_entries(b, ARRAY_VARIABLE, &d->start) ||
         expand_entries(b, ARRAY_VARIABLE, &d->atol) || expand_events(b, d) || expand_outputs(b, d))
         return -1;

@@ -30,7 +30,8 @@ static struct node_facts join_facts(const struct model *m, struct node_facts x, 
     if (x.dimension != NODE_NONE && y.dimension != NODE_NONE) {
         const struct observable *a = sample_observable(m, x.dimension);
         const struct observable *b = sample_observable(m, y.dimension);
-        x.has_mixed_dimensions |= a->kind != b->kind || a->length != b->length;
+        x.has_mixed_dimensions |=
+            observable_is_section(a) != observable_is_section(b) || a->length != b->length;
     }
     x.dimension = x.dimension != NODE_NONE ? x.dimension : y.dimension;
     x.has_mixed_dimensions |= y.has_mixed_dimensions;

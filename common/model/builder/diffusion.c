@@ -1,0 +1,231 @@
+/* See diffusion.h. */
+#include "common/model/builder/diffusion.h"
+
+#include "common/model/noise.h"
+
+/* The noises in a node have numbers in [first, end). */
+struct noise_range {
+    size_t first, end;
+};
+
+static bool is_noise(const struct builder *b, const struct expr_node *x)
+{
+    return x->op == NODE_PARAMETER && x->index >= b->d->parameter_count &&
+           x->index < b->d->parameter_count + b->m->noise->count;
+}
+
+static node_id find_noise(struct builder *b, size_t number)
+{
+    return node_variable(&b->m->graph, NODE_PARAMETER, b->d->parameter_count + number);
+}
+
+/* ---- the matrix ---- */
+
+static int check_linearity(struct builder *b)
+{
+    const struct model *m = b->m;
+    node_id *rhs = mem_alloc(m->state_count + m->noise->count, sizeof *rhs);
+    node_id *noise = rhs + m->state_count;
+    for (size_t i = 0; i < m->state_count; i++)
+        rhs[i] = m->state[i].rhs;
+    for (size_t j = 0; j < m->noise->count; j++)
+        noise[j] = find_noise(b, j);
+    const bool is_linear = node_is_affine(&m->graph, rhs, m->state_count, noise, m->noise->count);
+    mem_free(rhs);
+    if (is_linear)
+        return 0;
+    build_fail(b, NULL, "the equations are not linear in the white noise");
+    return err_hint(b->parser.err, "use coloured noise u, with the equation tau*u' = -u + %s",
+                    m->noise->name[0]);
+}
+
+/* Returns an owned range for each node. In a network, these ranges save differentiating every
+ * equation by every noise. */
+static struct noise_range *find_ranges(const struct builder *b)
+{
+    const struct expr_graph *g = &b->m->graph;
+    struct noise_range *range = mem_alloc(g->count, sizeof *range);
+    for (size_t n = 0; n < g->count; n++) {
+        const struct expr_node *x = &g->node[n];
+        const node_id operand[] = {x->a, x->b, x->c};
+        const size_t number = x->index - b->d->parameter_count;
+        range[n] = is_noise(b, x) ? (struct noise_range){number, number + 1}
+                                  : (struct noise_range){SIZE_MAX, 0};
+        for (size_t k = 0; k < 3 && operand[k] != NODE_NONE; k++) {
+            const struct noise_range part = range[operand[k]];
+            range[n].first = part.first < range[n].first ? part.first : range[n].first;
+            range[n].end = part.end > range[n].end ? part.end : range[n].end;
+        }
+    }
+    return range;
+}
+
+static void find_terms(struct builder *b)
+{
+    struct model *m = b->m;
+    struct noise_range *range = find_ranges(b);
+    struct buf terms = {0};
+    node_id *column = mem_alloc(m->state_count, sizeof *column);
+    const node_id one = node_constant(&m->graph, 1);
+    for (size_t j = 0; j < m->noise->count; j++) {
+        const node_id noise = find_noise(b, j);
+        for (size_t i = 0; i < m->state_count; i++) {
+            const node_id rhs = m->state[i].rhs;
+            column[i] = range[rhs].first <= j && j < range[rhs].end ? rhs : NODE_NONE;
+        }
+        node_differentiate(&m->graph, column, m->state_count, &noise, &one, 1, column);
+        for (size_t i = 0; i < m->state_count; i++)
+            if (column[i] != NODE_NONE && !node_is(&m->graph, column[i], 0))
+                buf_add(&terms, &(struct noise_term){j, i, column[i]}, sizeof(struct noise_term));
+    }
+    m->noise->term = (void *)terms.data;
+    m->noise->term_count = terms.len / sizeof(struct noise_term);
+    mem_free(column);
+    mem_free(range);
+}
+
+/* ---- the calculus ---- */
+
+static bool are_all_zero(const struct expr_graph *g, const node_id *node, size_t count)
+{
+    for (size_t k = 0; k < count; k++)
+        if (!node_is(g, node[k], 0))
+            return false;
+    return true;
+}
+
+/* Whether the noise of a term drives the solution across a jump of its factor. The two calculi then
+ * differ by a local time, which no derivative shows. */
+static bool drives_own_jump(struct model *m, size_t column, node_id factor)
+{
+    if ((m->graph.node[factor].uses & USES_STATE) == 0)
+        return false;
+    bool *is_used = node_reachable(&m->graph, &factor, 1);
+    node_id *argument = mem_alloc((size_t)factor + 1, sizeof *argument);
+    size_t count = 0;
+    for (node_id n = 0; n <= factor; n++)
+        if (is_used[n] && node_op_jumps(m->graph.node[n].op) && m->graph.node[n].op != NODE_ATAN2)
+            argument[count++] = m->graph.node[n].a;
+    if (count > 0)
+        noise_differentiate(m, column, argument, count, argument);
+    const bool drives = !are_all_zero(&m->graph, argument, count);
+    mem_free(argument);
+    mem_free(is_used);
+    return drives;
+}
+
+static int check_calculus(struct builder *b)
+{
+    struct model *m = b->m;
+    const struct noise_term *term = m->noise->term;
+    const char *name = b->d->noise->names.list[0].text;
+    if (b->d->noise->calculus == NOISE_ITO)
+        return 0;
+    for (size_t k = 0, column = 0; k < m->noise->term_count; k++) {
+        column = term[k].noise == term[column].noise ? column : k;
+        if (drives_own_jump(m, column, term[k].factor)) {
+            build_fail(b, NULL, "the factor of the noise jumps, which requires Ito's calculus");
+            return err_hint(b->parser.err,
+                            "write \"noise\": {\"ito\": \"%s\"}, or smooth the jump with tanh",
+                            name);
+        }
+    }
+    if (b->d->noise->calculus == NOISE_STRATONOVICH)
+        return 0;
+    node_id *correction = noise_find_corrections(m);
+    const bool is_unambiguous = are_all_zero(&m->graph, correction, m->noise->term_count);
+    mem_free(correction);
+    if (is_unambiguous)
+        return 0;
+    build_fail(b, NULL, "the noise is multiplicative, so its meaning depends on the calculus");
+    return err_hint(b->parser.err,
+                    "write \"noise\": {\"ito\": \"%s\"} or {\"stratonovich\": \"%s\"}", name, name);
+}
+
+/* ---- the interface ---- */
+
+void diffusion_declare(struct builder *b)
+{
+    const struct noise_text *text = b->d->noise;
+    if (text == NULL)
+        return;
+    struct model_noise *noise = b->m->noise = mem_alloc(1, sizeof *noise);
+    *noise = (struct model_noise){.name = mem_alloc(text->names.count, sizeof *noise->name),
+                                  .paths = text->paths,
+                                  .seed = node_constant(&b->m->graph, 0),
+                                  .is_stratonovich = text->calculus == NOISE_STRATONOVICH};
+    for (size_t j = 0; j < text->names.count; j++) {
+        noise->name[noise->count++] = mem_strdup(text->names.list[j].name);
+        model_add_parameter(b->m, noise->name[j]);
+    }
+}
+
+int diffusion_parse_noise(struct builder *b, struct expr_word w, size_t index,
+                          struct expr_value *out)
+{
+    struct expr_parser *p = &b->parser;
+    struct expr_value time;
+    *out = value_real(find_noise(b, index));
+    if (parse_peek(p) != '(' && *p->at != '[')
+        return 0;
+    if (parse_arguments(p, w, 1, &time))
+        return -1;
+    if (p->graph->node[time.node.re].op == NODE_TIME && time.node.im == NODE_NONE)
+        return 0;
+    parse_fail(p, w.at, "the argument of the white noise \"%.*s\" must be t", EXPR_SHOW(w));
+    return err_hint(p->err, "for a product, write xi*(...); for a noise for each element of an "
+                            "array, write \"noise\": \"xi[j]\"");
+}
+
+int diffusion_read(struct builder *b)
+{
+    const struct noise_text *text = b->d->noise;
+    if (text == NULL)
+        return 0;
+    b->key = "noise";
+    if (b->d->search != NULL || b->d->starts_periodic) {
+        build_fail(b, NULL,
+                   "noise cannot be combined with \"steady\", \"find\", \"carry\" or a periodic "
+                   "start");
+        return err_hint(b->parser.err, "average after a transient, as in expect(mean(%s, t > 50))",
+                        b->variable[0].name);
+    }
+    if (text->names.count > NOISES_MAX) {
+        build_fail(b, NULL, "the job has %zu noises; the limit is %d", text->names.count,
+                   NOISES_MAX);
+        return err_hint(b->parser.err, "replace the noises of each equation by their sum");
+    }
+    if (check_linearity(b) != 0)
+        return -1;
+    find_terms(b);
+    if (check_calculus(b) != 0)
+        return -1;
+    if (text->seed.text == NULL)
+        return 0;
+    return build_read_real(b, &text->seed, "the seed", USES_TIME | USES_STATE, &b->m->noise->seed);
+}
+
+int diffusion_forbid(struct builder *b, node_id first, node_id second)
+{
+    const struct expr_graph *g = &b->m->graph;
+    const unsigned uses = (first != NODE_NONE ? g->node[first].uses : 0) |
+                          (second != NODE_NONE ? g->node[second].uses : 0);
+    if (b->m->noise == NULL || (uses & USES_PARAMETER) == 0)
+        return 0;
+    bool *is_used = node_reachable(g, (node_id[]){first, second}, 2);
+    const char *name = NULL;
+    for (size_t n = 0; n < g->count && name == NULL; n++)
+        if (is_used[n] && is_noise(b, &g->node[n]))
+            name = b->m->parameter[g->node[n].index];
+    mem_free(is_used);
+    if (name == NULL)
+        return 0;
+    build_fail(b, b->faulty,
+               "this expression depends on the white noise %s, which has no values and can appear "
+               "only in the equations",
+               name);
+    return err_hint(b->parser.err,
+                    "instead of a noisy derivative, use a difference of two values; for the "
+                    "integral of the noise, add the equation W' = %s",
+                    name);
+}

@@ -1,0 +1,15 @@
+#ifndef COMMON_MODEL_BUILDER_NOISE_TEXT_H
+#define COMMON_MODEL_BUILDER_NOISE_TEXT_H
+
+#include "common/model/builder/build.h"
+
+/* The key "noise", as the user wrote it. */
+struct noise_text {
+    struct model_texts names; /* each entry has the name also as its text */
+    /* NOISE_WHITE is accepted only if the other two have the same solution. */
+    enum noise_calculus { NOISE_WHITE, NOISE_ITO, NOISE_STRATONOVICH } calculus;
+    struct model_text seed; /* its text may be NULL */
+    size_t paths;
+};
+
+#endif

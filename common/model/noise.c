@@ -1,0 +1,71 @@
+/* See noise.h. */
+#include "common/model/noise.h"
+
+#include "common/base/buf.h"
+
+struct model_noise *noise_copy(const struct model_noise *from)
+{
+    if (from == NULL)
+        return NULL;
+    struct model_noise *noise = mem_alloc(1, sizeof *noise);
+    *noise = *from;
+    noise->name = mem_alloc(from->count, sizeof *noise->name);
+    noise->term = mem_alloc(from->term_count, sizeof *noise->term);
+    for (size_t j = 0; j < from->count; j++)
+        noise->name[j] = mem_strdup(from->name[j]);
+    for (size_t k = 0; k < from->term_count; k++)
+        noise->term[k] = from->term[k];
+    return noise;
+}
+
+void noise_destroy(struct model_noise *noise)
+{
+    if (noise == NULL)
+        return;
+    for (size_t j = 0; j < noise->count; j++)
+        mem_free(noise->name[j]);
+    mem_free(noise->name);
+    mem_free(noise->term);
+    mem_free(noise);
+}
+
+size_t noise_find_column_end(const struct model_noise *noise, size_t first)
+{
+    size_t end = first + 1;
+    while (end < noise->term_count && noise->term[end].noise == noise->term[first].noise)
+        end++;
+    return end;
+}
+
+void noise_differentiate(struct model *m, size_t first, const node_id *roots, size_t count,
+                         node_id *out)
+{
+    const struct noise_term *column = m->noise->term + first;
+    const size_t length = noise_find_column_end(m->noise, first) - first;
+    node_id *state = mem_alloc(2 * length, sizeof *state), *direction = state + length;
+    for (size_t k = 0; k < length; k++) {
+        state[k] = node_variable(&m->graph, NODE_STATE, column[k].state);
+        direction[k] = column[k].factor;
+    }
+    node_differentiate(&m->graph, roots, count, state, direction, length, out);
+    mem_free(state);
+}
+
+node_id *noise_find_corrections(struct model *m)
+{
+    const struct model_noise *noise = m->noise;
+    const node_id zero = node_constant(&m->graph, 0);
+    node_id *correction = mem_alloc(noise->term_count, sizeof *correction);
+    for (size_t first = 0, end; first < noise->term_count; first = end) {
+        bool is_additive = true;
+        end = noise_find_column_end(noise, first);
+        for (size_t k = first; k < end; k++) {
+            const node_id factor = noise->term[k].factor;
+            correction[k] = m->graph.node[factor].uses & USES_STATE ? factor : zero;
+            is_additive &= correction[k] == zero;
+        }
+        if (!is_additive)
+            noise_differentiate(m, first, correction + first, end - first, correction + first);
+    }
+    return correction;
+}

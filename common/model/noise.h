@@ -1,0 +1,43 @@
+#ifndef COMMON_MODEL_NOISE_H
+#define COMMON_MODEL_NOISE_H
+
+#include "common/model/model.h"
+
+/* The white noise of a model: dx = f dt + B dW, where the drift f is the right-hand side of the
+ * states, and W has `count` independent Wiener processes. Transparent. */
+
+#define NOISES_MAX        16384
+#define NOISE_BLOCK_PATHS 64 /* the number of paths is a multiple of this */
+
+/* A nonzero entry of the diffusion matrix B. */
+struct noise_term {
+    size_t noise, state;
+    node_id factor; /* of time, states and parameters */
+};
+
+struct model_noise {
+    char **name;             /* [count] */
+    struct noise_term *term; /* [term_count] sorted by noise, and then by state */
+    size_t count, term_count;
+    size_t paths;
+    node_id seed; /* a point node */
+    bool is_stratonovich;
+    bool is_replica; /* for a check of results: other random numbers, and half the step size */
+};
+
+/* Both accept NULL. The copy is returned owned. */
+struct model_noise *noise_copy(const struct model_noise *from);
+void noise_destroy(struct model_noise *noise);
+
+/* Returns the end of the column of B that begins with term number `first`. */
+size_t noise_find_column_end(const struct model_noise *noise, size_t first);
+
+/* out[i] is the derivative of roots[i] along that column. out may be roots. */
+void noise_differentiate(struct model *m, size_t first, const node_id *roots, size_t count,
+                         node_id *out);
+
+/* Returns owned [term_count] nodes: the derivative of each factor along its own column. Half of
+ * each, added to the drift, converts Stratonovich's form to Ito's. */
+node_id *noise_find_corrections(struct model *m);
+
+#endif

@@ -1,0 +1,33 @@
+#ifndef COMMON_SOLVER_NOISE_ESTIMATES_H
+#define COMMON_SOLVER_NOISE_ESTIMATES_H
+
+#include "common/solver/noise/quantities.h"
+
+/* The statistics of one point, with their errors. One thread's workspace.
+ *
+ * The value is the mean F over the fine paths, and C is that over the coarse ones. If the bias
+ * falls at least like a known power of the step size, the true mean lies between the expectations
+ * of F and of F + share (F - C). The error covers the confidence intervals of both. It adds the
+ * effect of a few more paths like the most extreme one, for skewed distributions and rare events.
+ *
+ * A quantity whose bias cannot be removed at a reasonable cost is *abandoned*: it no longer asks
+ * for smaller steps. Its error is infinite, unless its bias was seen to fall fast enough. */
+
+struct estimates;
+
+/* Borrows both; returns owned. */
+struct estimates *estimates_create(const struct quantities *q, const struct ensemble *ensemble);
+void estimates_destroy(struct estimates *e);
+
+void estimates_begin_point(struct estimates *e);
+
+/* Adds the ensemble's last group. Path 0 starts new sums. */
+void estimates_add(struct estimates *e, size_t first_path, size_t paths);
+
+/* Returns the factor by which the steps should be multiplied. It is 1 unless a bias is significant,
+ * and exceeds the sampling error that all the job's paths will have. */
+double estimates_judge(struct estimates *e);
+
+void estimates_store(struct estimates *e, struct point_table *points, size_t point);
+
+#endif

@@ -1,0 +1,147 @@
+/* See struct event_codes in scheme.h. All events share the codes that involve every state, so the
+ * size of the codes grows only linearly with that of a network. */
+#include "common/solver/noise/scheme.h"
+
+static void write_reset(struct scheme *s, const struct model_event *event, struct reset_code *out)
+{
+    const struct sde *e = &s->sde;
+    struct node_list values = {0};
+    struct buf states = {0};
+    if (event == NULL || event->reset == NULL)
+        return;
+    for (size_t i = 0; i < e->model->state_count; i++)
+        if (event->reset[i] != NODE_NONE) {
+            buf_add(&states, &i, sizeof i);
+            node_list_add(&values, event->reset[i]);
+        }
+    if (e->edge_count > 0)
+        sde_evaluate(e, values.node, values.count, e->bounded, e->time, values.node);
+    out->state = (void *)states.data;
+    out->count = values.count;
+    out->code = scheme_compile(s, &s->events.inputs, values);
+}
+
+static struct node_list write_measure(struct scheme *s)
+{
+    const struct sde *e = &s->sde;
+    const struct watches *w = &s->watches;
+    struct expr_graph *g = e->graph;
+    struct node_list results = {0};
+    node_id *rate = mem_alloc(w->moving_count, sizeof *rate);
+    sde_find_rates(e, w->distance.node, w->moving_count, e->drift, rate);
+    node_list_append(&results, w->distance.node, w->distance.count);
+    for (size_t k = 0; k < e->peak.count; k++)
+        node_list_add(&results, LARGER(e->peak.node[k], e->variable[e->size - e->peak.count + k]));
+    for (size_t c = 0; c < w->moving_count; c++)
+        node_list_add(&results, w->variate[c] == 0 ? rate[c] : NUMBER(0));
+    mem_free(rate);
+    return results;
+}
+
+/* Of all changes of the increments that remove a miss, the smallest is the most likely one. */
+static struct node_list write_locate(struct scheme *s)
+{
+    const struct sde *e = &s->sde;
+    const struct watches *w = &s->watches;
+    const struct model_noise *noise = e->model->noise;
+    struct expr_graph *g = e->graph;
+    const node_id advance = ROW(s->row.advance);
+    struct node_list results = {0};
+    node_id *shift = mem_alloc(noise->count, sizeof *shift);
+    for (size_t j = 0; j < noise->count; j++)
+        shift[j] = NUMBER(0);
+    for (size_t k = 0; k < w->slope_count; k++) {
+        const struct distance_slope *slope = &w->slope[k];
+        const node_id miss = ROW(s->row.miss + slope->threshold);
+        const node_id gain = DIV(slope->factor, ADD(w->intensity[slope->threshold], NUMBER(TINY)));
+        shift[slope->noise] = ADD(shift[slope->noise], MUL(miss, gain));
+    }
+    node_list_append(&results, e->variable, e->size);
+    for (size_t i = 0; i < e->size - e->peak.count; i++)
+        results.node[i] = ADD(ROW(i), MUL(advance, SUB(ROW(s->row.end_state + i), ROW(i))));
+    for (size_t k = 0; k < noise->term_count; k++) {
+        node_id *x = &results.node[noise->term[k].state];
+        *x = SUB(*x, MUL(e->factor[k], shift[noise->term[k].noise]));
+    }
+    for (size_t j = 0; j < noise->count; j++)
+        node_list_add(&results,
+                      ADD(MUL(SUB(NUMBER(1), advance), ROW(s->row.increment + j)), shift[j]));
+    mem_free(shift);
+    return results;
+}
+
+/* Returns the owned changes of the states in an Euler-Maruyama step over the rest of the step. */
+static node_id *find_euler_changes(struct scheme *s)
+{
+    const struct sde *e = &s->sde;
+    const struct model_noise *noise = e->model->noise;
+    struct expr_graph *g = e->graph;
+    node_id *change = mem_alloc(e->size, sizeof *change);
+    for (size_t i = 0; i < e->size; i++)
+        change[i] = MUL(ROW(s->row.duration), e->drift[i]);
+    for (size_t k = 0; k < noise->term_count; k++) {
+        node_id *x = &change[noise->term[k].state];
+        *x = ADD(*x, MUL(e->factor[k], ROW(s->row.increment + noise->term[k].noise)));
+    }
+    return change;
+}
+
+/* The bridge of an extremum starts again if the resets have changed its signal at the end. */
+static void resume_peaks(struct scheme *s, node_id *end, node_id end_time)
+{
+    const struct sde *e = &s->sde;
+    struct expr_graph *g = e->graph;
+    const size_t count = e->peak.count;
+    node_id *old_end = mem_alloc(e->size + 2 * count, sizeof *old_end);
+    node_id *last = old_end + e->size, *old_last = last + count;
+    for (size_t i = 0; i < e->size; i++)
+        old_end[i] = ROW(s->row.end_state + i);
+    sde_evaluate(e, e->peak.node, count, end, end_time, last);
+    sde_evaluate(e, e->peak.node, count, old_end, end_time, old_last);
+    for (size_t k = 0, i = e->size - count; k < count; k++, i++) {
+        const node_id variance =
+            MUL(ROW(s->row.duration), s->watches.intensity[s->watches.moving_count + k]);
+        const node_id peak = scheme_find_peak(s, k, e->peak.node[k], last[k], variance);
+        end[i] = LARGER(WHERE(SUB(last[k], old_last[k]), peak, old_end[i]), ROW(i));
+    }
+    mem_free(old_end);
+}
+
+/* A state that was reset takes an Euler-Maruyama step. The others keep their more accurate result,
+ * corrected by the effect of the resets on such a step. */
+static struct node_list write_resume(struct scheme *s)
+{
+    const struct sde *e = &s->sde;
+    struct expr_graph *g = e->graph;
+    const size_t moving = s->watches.moving_count;
+    const node_id end_time = ADD(e->time, e->offset);
+    struct node_list results = {0};
+    node_id *change = find_euler_changes(s), *old = mem_alloc(2 * e->size + moving, sizeof *old);
+    node_id *old_change = old + e->size, *distance = old_change + e->size;
+    for (size_t i = 0; i < e->size; i++)
+        old[i] = ROW(s->row.old_state + i);
+    sde_evaluate(e, change, e->size, old, e->time, old_change);
+    for (size_t i = 0; i < e->size; i++) {
+        const node_id corrected = ADD(ROW(s->row.end_state + i), SUB(change[i], old_change[i]));
+        node_list_add(&results, WHERE(SUB(ROW(i), old[i]), ADD(ROW(i), change[i]), corrected));
+    }
+    resume_peaks(s, results.node, end_time);
+    sde_evaluate(e, s->watches.distance.node, moving, results.node, end_time, distance);
+    node_list_append(&results, distance, moving);
+    mem_free(old);
+    mem_free(change);
+    return results;
+}
+
+void event_code_write(struct scheme *s)
+{
+    struct event_codes *codes = &s->events;
+    codes->reset = mem_alloc(s->watches.count, sizeof *codes->reset);
+    for (size_t w = 0; w < s->watches.count; w++)
+        write_reset(s, s->watches.watch[w].event, &codes->reset[w]);
+    codes->measure = scheme_compile(s, &codes->inputs, write_measure(s));
+    if (s->watches.moving_count == 0)
+        return;
+    codes->locate = scheme_compile(s, &codes->inputs, write_locate(s));
+    codes->resume = scheme_compile(s, &codes->inputs, write_resume(s));
+}

@@ -1,0 +1,202 @@
+/* See method.h. */
+#include "common/solver/noise/method.h"
+
+#include "common/solver/method/progress.h"
+#include "common/solver/noise/noiseless.h"
+#include "common/solver/noise/refinement.h"
+
+#define RECORDS_MAX  (1 << 20) /* of a path; a block of paths then takes 1 GiB */
+#define POINT_NS     2e4
+#define TRIAL_POINTS 4
+#define TRIAL_NS     1e8 /* for each */
+
+static const char *const failures[] = {
+    [PATHS_INVALID_TIMES] = "with noise, the times must increase, and no time window may be empty",
+    [PATHS_UNDEFINED_START] = "an initial value, a condition, a schedule or the seed is undefined",
+    [PATHS_ENDLESS_EVENT] =
+        "an event occurs infinitely often; its reset must move a noisy variable "
+        "off the threshold, or clear a flag in its condition",
+    [PATHS_TOO_MANY_STEPS] =
+        "the paths need more steps than max_steps allows; the equations may be "
+        "stiff or undefined",
+    [PATHS_DIVERGED] = "a path becomes infinite or undefined; stop it with an event, or set "
+                       "max_steps to try smaller steps",
+};
+
+struct shared {
+    const struct model_problem *problem;
+    struct scheme scheme;
+    struct time_functions functions;
+    struct quantities quantities;
+};
+
+struct workspace {
+    struct pace pace;
+    struct mesh mesh;
+    struct ensemble ensemble;
+    struct refinement refinement;
+    struct noiseless *noiseless;
+};
+
+/* ---- setup ---- */
+
+static int check_size(const struct model_problem *problem, struct err *err)
+{
+    const size_t records = ensemble_count_records(problem->model);
+    if (records <= RECORDS_MAX)
+        return 0;
+    err_set(err, ERR_JOB_REFUSED,
+            "with noise, the outputs may read at most %d values of a path, but they read %zu",
+            RECORDS_MAX, records);
+    return err_hint(err, "use fewer times in \"t\"");
+}
+
+static void destroy_shared(void *shared)
+{
+    struct shared *s = shared;
+    quantities_fini(&s->quantities);
+    time_functions_fini(&s->functions);
+    scheme_fini(&s->scheme);
+    mem_free(s);
+}
+
+static int set_up(const struct model_problem *problem, void **shared, struct err *err)
+{
+    if (check_size(problem, err) != 0)
+        return -1;
+    struct shared *s = mem_alloc(1, sizeof *s);
+    s->problem = problem;
+    if (scheme_init(&s->scheme, problem->model, err) != 0) {
+        destroy_shared(s);
+        return -1;
+    }
+    time_functions_init(&s->functions, &s->scheme.sde, &s->scheme.watches);
+    quantities_init(&s->quantities, &s->scheme);
+    *shared = s;
+    return 0;
+}
+
+static void *create_workspace(const void *shared, enum isa isa)
+{
+    const struct shared *s = shared;
+    struct workspace *w = mem_alloc(1, sizeof *w);
+    mesh_init(&w->mesh, s->problem->model, &s->scheme, &s->functions, &w->pace);
+    ensemble_init(&w->ensemble, &w->mesh, isa);
+    w->refinement =
+        (struct refinement){.mesh = &w->mesh,
+                            .ensemble = &w->ensemble,
+                            .estimates = estimates_create(&s->quantities, &w->ensemble)};
+    w->noiseless = noiseless_create(s->problem, isa);
+    return w;
+}
+
+static void destroy_workspace(void *workspace)
+{
+    struct workspace *w = workspace;
+    noiseless_destroy(w->noiseless);
+    estimates_destroy(w->refinement.estimates);
+    ensemble_fini(&w->ensemble);
+    mesh_fini(&w->mesh);
+    mem_free(w);
+}
+
+/* ---- points ---- */
+
+static void fail_point(struct point_table *points, size_t point, enum path_outcome outcome)
+{
+    const struct model *m = points->model;
+    for (size_t i = 0; i < m->observable_count; i++)
+        for (size_t n = m->observable[i].length, k = point * n; k < (point + 1) * n; k++)
+            points->observed[i].value[k] = points->observed[i].error[k] = NAN;
+    point_table_fail(points, point, "%s", failures[outcome]);
+}
+
+static int solve_point(struct workspace *w, struct point_table *points, size_t point)
+{
+    enum path_outcome outcome = mesh_load_point(&w->mesh, points, point);
+    const bool has_span = w->mesh.scan.to > w->mesh.scan.from;
+    if (outcome == PATHS_DONE && noiseless_applies(w->noiseless, w->mesh.parameter, has_span))
+        return noiseless_solve(w->noiseless, points, point, w->mesh.times, &w->pace.progress);
+    if (outcome == PATHS_DONE)
+        outcome = refinement_solve(&w->refinement, points, point);
+    if (outcome != PATHS_DONE && outcome != PATHS_CANCELLED)
+        fail_point(points, point, outcome);
+    return outcome == PATHS_CANCELLED ? -1 : 0;
+}
+
+static int solve_points(void *workspace, struct point_table *points,
+                        const struct progress *progress)
+{
+    struct workspace *w = workspace;
+    for (size_t point = 0; point < points->count; point++) {
+        w->pace = (struct pace){.progress = *progress, .work_ns = POINT_NS};
+        w->pace.progress.done += point;
+        if (solve_point(w, points, point) != 0 || progress_forward(&w->pace.progress, 1) != 0)
+            return -1;
+    }
+    return 0;
+}
+
+/* ---- cost ---- */
+
+struct trial {
+    const struct workspace *workspace;
+    double projected_ns;
+    int yields;
+};
+
+/* Projects the work of the current attempt to all paths. */
+static int limit_trial(void *arg, size_t points_done)
+{
+    struct trial *t = arg;
+    const struct pace *pace = &t->workspace->pace;
+    const double began = t->workspace->refinement.attempt_began_ns;
+    (void)points_done;
+    if (pace->fraction > 0)
+        t->projected_ns = began + (pace->work_ns - began) / pace->fraction;
+    return ++t->yields * PACE_YIELD_NS > TRIAL_NS || pace->work_ns > 4 * TRIAL_NS;
+}
+
+/* Solves the beginning of a few points, which a lattice with irrational steps spreads over the
+ * grid. A bias that only later paths reveal makes a point take longer. */
+static double predict_cost_ns(const void *shared)
+{
+    const struct model_problem *problem = ((const struct shared *)shared)->problem;
+    const size_t count = problem->model->parameter_count > 0 ? TRIAL_POINTS : 1;
+    struct workspace *w = create_workspace(shared, isa_default());
+    struct point_table points;
+    double sum = 0;
+    point_table_init(&points, problem->model, 1);
+    for (size_t i = 0; i < count; i++) {
+        struct trial trial = {.workspace = w};
+        point_table_reset(&points, 1);
+        for (size_t j = 0; j < problem->model->parameter_count; j++) {
+            const double place = fmod(((double)i + 0.5) * sqrt(1.6 + (double)j), 1);
+            points.parameter[j][0] =
+                problem->axis[j].value[(size_t)(place * (double)problem->axis[j].count)];
+        }
+        const bool is_cut_short =
+            solve_points(w, &points, &(struct progress){.yield = limit_trial, .arg = &trial}) != 0;
+        sum += fmax(w->pace.work_ns, is_cut_short ? trial.projected_ns : 0);
+    }
+    point_table_fini(&points);
+    destroy_workspace(w);
+    const enum isa isa = isa_default();
+    return sum / (double)count * (isa == ISA_AVX512 ? 0.7 : isa == ISA_AVX2 ? 1 : 2);
+}
+
+static bool computes(const struct observable *o)
+{
+    return observable_is_statistic(o) || observable_needs_trajectory(o);
+}
+
+const struct method noise_method = {
+    .name = "stochastic Runge-Kutta steps of two sizes",
+    .computes = computes,
+    .setup = set_up,
+    .destroy = destroy_shared,
+    .point_cost_ns = predict_cost_ns,
+    .workspace_create = create_workspace,
+    .workspace_destroy = destroy_workspace,
+    .solve = solve_points,
+};

@@ -1,0 +1,236 @@
+/* See scheme.h: one step of dx = f dt + B dW.
+ *
+ * The drift takes a classical Runge-Kutta step whose last two stages include B dW. The diffusion
+ * has the terms of Platen's explicit scheme (Kloeden and Platen 1992, section 15.1). The weak order
+ * is 2, and the order is 4 without noise, which keeps the steps long for weakly damped systems. */
+#include "common/solver/noise/scheme.h"
+
+#include <string.h>
+
+#define STEP_NODES_MAX (8 * (size_t)MODEL_NODES_MAX)
+
+enum { STAGES = 4 };
+
+struct step_writer {
+    struct scheme *scheme;
+    const struct sde *sde;
+    node_id begin, middle, end; /* times */
+    node_id *slope[STAGES];     /* [size] the drift at each stage */
+    node_id *kicked;            /* [size] x + B dW */
+    node_id *result, *scratch;  /* [size] */
+    node_id *factor;            /* [term_count] B at the beginning */
+};
+
+/* Sets w->scratch to x + length * slope. */
+static void advance_states(const struct step_writer *w, const node_id *x, node_id length,
+                           const node_id *slope)
+{
+    struct expr_graph *g = w->sde->graph;
+    for (size_t i = 0; i < w->sde->size; i++)
+        w->scratch[i] = ADD(x[i], MUL(length, slope[i]));
+}
+
+static void add_stages(const struct step_writer *w)
+{
+    const struct sde *e = w->sde;
+    struct expr_graph *g = e->graph;
+    node_id *const *k = w->slope;
+    for (size_t stage = 1; stage < STAGES; stage++) {
+        const bool is_last = stage + 1 == STAGES;
+        advance_states(w, stage == 1 ? e->variable : w->kicked, SCALE(is_last ? 1 : 0.5, e->step),
+                       k[stage - 1]);
+        sde_evaluate(e, e->drift, e->size, w->scratch, is_last ? w->end : w->middle, k[stage]);
+    }
+    for (size_t i = 0; i < e->size; i++) {
+        const node_id sum = ADD(ADD(SCALE(2, ADD(k[1][i], k[2][i])), k[0][i]), k[3][i]);
+        w->result[i] = ADD(w->kicked[i], MUL(DIV(e->step, NUMBER(6)), sum));
+    }
+}
+
+/* ---- Platen's terms ---- */
+
+/* Returns twice the iterated Ito integral of two noises. For different noises, a product with a
+ * further normal variate stands in for the Levy area, whose first three moments it has. */
+static node_id find_double_integral(const struct step_writer *w, size_t j, size_t r)
+{
+    struct scheme *s = w->scheme;
+    struct expr_graph *g = w->sde->graph;
+    const size_t low = j < r ? j : r, high = j < r ? r : j;
+    const size_t further = w->sde->model->noise->count + low;
+    const node_id first = ROW(s->row.increment + low), second = ROW(s->row.increment + high);
+    if (j == r)
+        return SUB(MUL(first, first), w->sde->step);
+    const node_id extra = ROW(s->row.increment + further);
+    s->normal_count = further < s->normal_count ? s->normal_count : further + 1;
+    return MUL(second, j < r ? ADD(first, extra) : SUB(first, extra));
+}
+
+/* Adds the terms for factor k, whose values are `plus` and `minus` along the column of noise r. */
+static void add_differences(const struct step_writer *w, size_t k, size_t r, node_id plus,
+                            node_id minus)
+{
+    struct expr_graph *g = w->sde->graph;
+    const struct noise_term *term = &w->sde->model->noise->term[k];
+    node_id *sum = &w->result[term->state];
+    if (plus != w->factor[k]) {
+        const node_id curvature = SUB(ADD(plus, minus), SCALE(2, w->factor[k]));
+        *sum = ADD(*sum, MUL(curvature, SCALE(0.25, ROW(w->scheme->row.increment + term->noise))));
+    }
+    if (plus != minus) {
+        const node_id weight = DIV(NUMBER(0.25), CALL(NODE_SQRT, w->sde->step));
+        *sum =
+            ADD(*sum, MUL(SUB(plus, minus), MUL(find_double_integral(w, term->noise, r), weight)));
+    }
+}
+
+/* Evaluates the factors at x +- sqrt(h) times the column that begins with term `first`, and adds
+ * their terms. Entries of `factor` that are NODE_NONE are left out. */
+static void probe_column(const struct step_writer *w, size_t first, const node_id *factor,
+                         const node_id *x, node_id time)
+{
+    const struct sde *e = w->sde;
+    const struct model_noise *noise = e->model->noise;
+    struct expr_graph *g = e->graph;
+    const size_t count = noise->term_count;
+    node_id *value = mem_alloc(2 * count + e->size, sizeof *value), *moved = value + 2 * count;
+    memcpy(moved, x, e->size * sizeof *moved);
+    for (size_t side = 0; side < 2; side++) {
+        for (size_t k = first, end = noise_find_column_end(noise, first); k < end; k++) {
+            const size_t i = noise->term[k].state;
+            const node_id shift = MUL(CALL(NODE_SQRT, e->step), w->factor[k]);
+            moved[i] = side == 0 ? ADD(x[i], shift) : SUB(x[i], shift);
+        }
+        sde_evaluate(e, factor, count, moved, time, value + side * count);
+    }
+    for (size_t k = 0; k < count; k++)
+        if (factor[k] != NODE_NONE)
+            add_differences(w, k, noise->term[first].noise, value[k], value[count + k]);
+    mem_free(value);
+}
+
+/* A column probes its own factors after an Euler step, and the others at the beginning. */
+static bool add_platen_terms(const struct step_writer *w)
+{
+    const struct sde *e = w->sde;
+    const struct model_noise *noise = e->model->noise;
+    const size_t count = noise->term_count;
+    node_id *own = mem_alloc(2 * count, sizeof *own), *other = own + count;
+    advance_states(w, e->variable, e->step, w->slope[0]);
+    for (size_t first = 0; first < count && e->graph->count <= STEP_NODES_MAX;
+         first = noise_find_column_end(noise, first)) {
+        bool has_own = false, has_other = false;
+        for (size_t k = 0; k < count; k++) {
+            const bool is_own = noise->term[k].noise == noise->term[first].noise;
+            own[k] = is_own && node_varies(e->graph, e->factor[k]) ? e->factor[k] : NODE_NONE;
+            other[k] = !is_own && uses_states(e->graph, e->factor[k]) ? e->factor[k] : NODE_NONE;
+            has_own |= own[k] != NODE_NONE;
+            has_other |= other[k] != NODE_NONE;
+        }
+        if (has_own)
+            probe_column(w, first, own, w->scratch, w->end);
+        if (has_other)
+            probe_column(w, first, other, e->variable, w->begin);
+    }
+    mem_free(own);
+    return e->graph->count <= STEP_NODES_MAX;
+}
+
+/* ---- bridges ---- */
+
+/* Returns owned nodes: the roots at the beginning of the step, and then at its end. */
+static node_id *evaluate_at_ends(const struct step_writer *w, const node_id *roots, size_t count)
+{
+    node_id *value = mem_alloc(2 * count, sizeof *value);
+    sde_evaluate(w->sde, roots, count, w->sde->variable, w->begin, value);
+    sde_evaluate(w->sde, roots, count, w->result, w->end, value + count);
+    return value;
+}
+
+/* Returns the owned variances of all bridges, by the trapezoidal rule. */
+static node_id *find_variances(const struct step_writer *w)
+{
+    struct expr_graph *g = w->sde->graph;
+    const size_t count = w->scheme->watches.moving_count + w->sde->peak.count;
+    node_id *v = evaluate_at_ends(w, w->scheme->watches.intensity, count);
+    for (size_t c = 0; c < count; c++)
+        v[c] = MUL(SCALE(0.5, w->sde->step), ADD(v[c], v[count + c]));
+    return v;
+}
+
+/* With weak noise, a maximum lies between two steps because the signal is curved. The parabola with
+ * the mean curvature of the step exceeds both ends by (bulge - |rise|)^2 / (4 bulge). */
+static void update_peaks(const struct step_writer *w, const node_id *variance)
+{
+    const struct sde *e = w->sde;
+    struct expr_graph *g = e->graph;
+    const size_t count = e->peak.count;
+    sde_find_rates(e, e->peak.node, count, e->drift, w->scratch);
+    node_id *value = evaluate_at_ends(w, e->peak.node, count);
+    node_id *rate = evaluate_at_ends(w, w->scratch, count);
+    for (size_t k = 0, i = e->size - count; k < count; k++, i++) {
+        const node_id first = value[k], last = value[count + k];
+        const node_id bulge = MUL(SCALE(0.5, e->step), SUB(rate[k], rate[count + k]));
+        const node_id excess = LARGER(SUB(bulge, CALL(NODE_ABS, SUB(last, first))), NUMBER(0));
+        const node_id cap = DIV(MUL(excess, excess), SCALE(4, LARGER(bulge, NUMBER(TINY))));
+        const node_id peak = scheme_find_peak(w->scheme, k, first, last, variance[k]);
+        w->result[i] = LARGER(ADD(peak, cap), e->variable[i]);
+    }
+    mem_free(value);
+    mem_free(rate);
+}
+
+/* ---- the step ---- */
+
+static void write_first_stage(const struct step_writer *w)
+{
+    const struct sde *e = w->sde;
+    const struct model_noise *noise = e->model->noise;
+    struct expr_graph *g = e->graph;
+    sde_evaluate(e, e->drift, e->size, e->variable, w->begin, w->slope[0]);
+    sde_evaluate(e, e->factor, noise->term_count, e->variable, w->begin, w->factor);
+    memcpy(w->kicked, e->variable, e->size * sizeof *w->kicked);
+    for (size_t k = 0; k < noise->term_count; k++) {
+        node_id *x = &w->kicked[noise->term[k].state];
+        *x = ADD(*x, MUL(w->factor[k], ROW(w->scheme->row.increment + noise->term[k].noise)));
+    }
+}
+
+static struct node_list list_results(const struct step_writer *w)
+{
+    const struct watches *watches = &w->scheme->watches;
+    const size_t moving = watches->moving_count;
+    struct node_list results = {0};
+    node_id *variance = find_variances(w);
+    node_id *distance = evaluate_at_ends(w, watches->distance.node, moving);
+    update_peaks(w, variance + moving);
+    node_list_append(&results, w->result, w->sde->size);
+    node_list_append(&results, distance + moving, moving);
+    node_list_append(&results, variance, moving);
+    mem_free(distance);
+    mem_free(variance);
+    return results;
+}
+
+bool step_code_write(struct scheme *s)
+{
+    const struct sde *e = &s->sde;
+    struct expr_graph *g = e->graph;
+    const size_t n = e->size;
+    node_id *room = mem_alloc((STAGES + 3) * n + e->model->noise->term_count, sizeof *room);
+    const struct step_writer w = {.scheme = s,
+                                  .sde = e,
+                                  .begin = ADD(e->time, e->offset),
+                                  .middle = ADD(e->time, SCALE(0.5, e->step)),
+                                  .end = ADD(e->time, SUB(e->step, e->offset)),
+                                  .slope = {room, room + n, room + 2 * n, room + 3 * n},
+                                  .kicked = room + 4 * n,
+                                  .result = room + 5 * n,
+                                  .scratch = room + 6 * n,
+                                  .factor = room + 7 * n};
+    write_first_stage(&w);
+    add_stages(&w);
+    if (add_platen_terms(&w))
+        s->step = scheme_compile(s, &s->step_inputs, list_results(&w));
+    mem_free(room);
+    return s->step != NULL;
+}

@@ -1,0 +1,246 @@
+/* See struct survey_codes in scheme.h, and survey.h. */
+#include "common/solver/noise/scheme.h"
+
+#include "common/model/rewrite/removable.h"
+#include <string.h>
+
+/* A state is in the boundary layer if its edge is within so many standard deviations of a step. */
+#define LAYER_DEVIATIONS 2.0
+
+static bool is_sign_test(enum node_op op)
+{
+    return op == NODE_STEP || op == NODE_SIGN;
+}
+
+/* ---- rates ---- */
+
+static struct node_list list_switches(const struct scheme *s)
+{
+    const struct expr_graph *g = s->sde.graph;
+    struct node_list switches = {0}, parts = node_list_expand(g, s->sde.drift, s->sde.size);
+    node_list_append(&switches, s->watches.distance.node, s->watches.moving_count);
+    for (size_t k = 0; k < parts.count; k++)
+        if (is_sign_test(g->node[parts.node[k]].op) && uses_states(g, parts.node[k]))
+            node_list_add(&switches, g->node[parts.node[k]].a);
+    mem_free(parts.node);
+    return switches;
+}
+
+static struct node_list write_rates(struct scheme *s)
+{
+    const struct sde *e = &s->sde;
+    struct expr_graph *g = e->graph;
+    struct node_list results = {0}, switches = list_switches(s);
+    node_id *probe = mem_alloc(e->size, sizeof *probe);
+    for (size_t i = 0; i < e->size; i++)
+        probe[i] = ADD(ROW(i), MUL(ROW(s->row.duration), e->drift[i]));
+    sde_evaluate(e, e->drift, e->size, probe, ADD(e->time, e->offset), probe);
+    node_list_append(&results, e->drift, e->size);
+    node_list_append(&results, probe, e->size);
+    node_list_append(&results, switches.node, switches.count);
+    sde_find_rates(e, switches.node, switches.count, e->drift, switches.node);
+    node_list_append(&results, switches.node, switches.count);
+    s->survey.switch_count = switches.count;
+    mem_free(switches.node);
+    mem_free(probe);
+    return results;
+}
+
+/* ---- boundary layers ---- */
+
+static node_id is_in_layer(const struct sde *e, const struct sde_edge *edge)
+{
+    struct expr_graph *g = e->graph;
+    const node_id gap = SUB(e->bounded[edge->state], edge->level);
+    node_id intensity = NUMBER(0);
+    for (size_t k = 0; k < e->model->noise->term_count; k++)
+        if (e->model->noise->term[k].state == edge->state)
+            intensity = ADD(intensity, MUL(e->factor[k], e->factor[k]));
+    return AT_LEAST(MUL(SCALE(LAYER_DEVIATIONS * LAYER_DEVIATIONS, e->step), intensity),
+                    MUL(gap, gap));
+}
+
+/* Returns the owned states, each moved onto its edge if it is in the layer. An edge that absorbs
+ * is left out, because the probability of absorption converges. */
+static node_id *move_to_edges(const struct sde *e)
+{
+    struct expr_graph *g = e->graph;
+    node_id *x = mem_alloc(e->size, sizeof *x);
+    memcpy(x, e->bounded, e->size * sizeof *x);
+    for (const struct sde_edge *edge = e->edge; edge < e->edge + e->edge_count; edge++) {
+        const size_t i = edge->state;
+        node_id drift;
+        node_substitute(g, &e->drift[i], 1, &e->variable[i], &edge->level, 1, &drift);
+        const node_id returns =
+            WHERE(edge->side, EXCEEDS(MUL(edge->side, drift), NUMBER(0)), NUMBER(1));
+        x[i] = WHERE(MUL(returns, is_in_layer(e, edge)), edge->level, x[i]);
+    }
+    return x;
+}
+
+/* Returns the operand at whose zero the node jumps or is steeper than a square root, if any. */
+static node_id find_singular_operand(const struct expr_graph *g, const struct expr_node *x)
+{
+    if (x->op == NODE_POW || x->op == NODE_POWI)
+        return g->node[x->b].op == NODE_CONSTANT && g->node[x->b].value >= 0.5 ? NODE_NONE : x->a;
+    if (is_sign_test(x->op) || x->op == NODE_LOG || x->op == NODE_LOG2 || x->op == NODE_LOG10)
+        return x->a;
+    return x->op == NODE_DIV ? x->b : NODE_NONE;
+}
+
+/* Adds the functions of the states at whose zeros the node is singular. */
+static void add_singularities(const struct sde *e, node_id node, struct node_list *zeros)
+{
+    const struct expr_graph *g = e->graph;
+    struct node_list parts = node_list_expand(g, &node, 1);
+    for (size_t k = 0; k < parts.count; k++) {
+        const node_id operand = find_singular_operand(g, &g->node[parts.node[k]]);
+        if (operand == NODE_NONE || !uses_states(g, operand) ||
+            (g->node[operand].uses & USES_OBSERVABLE) != 0)
+            continue;
+        /* A comparison of one state at two times has ties at the edge. */
+        const struct expr_node *x = &g->node[operand];
+        node_list_include(zeros, x->op == NODE_SUB && x->a == x->b ? x->a : operand);
+    }
+    mem_free(parts.node);
+}
+
+/* Returns the owned functions of the states whose signs affect a statistic. */
+static struct node_list list_zeros(const struct scheme *s, node_id argument)
+{
+    const struct sde *e = &s->sde;
+    const struct watches *w = &s->watches;
+    struct node_list parts = node_list_expand(e->graph, &argument, 1);
+    struct node_list zeros = {0}, from = {0}, to = {0};
+    bool has_passage = false;
+    for (size_t k = 0; k < parts.count; k++) {
+        if (e->graph->node[parts.node[k]].op != NODE_OBSERVABLE)
+            continue;
+        const struct observable *o = &e->model->observable[e->graph->node[parts.node[k]].index];
+        has_passage |= observable_timing(e->model, o)->trigger.kind == TRIGGER_POSITIVE;
+        if (o->kind == OBSERVE_MEAN) {
+            add_singularities(e, o->node, &zeros);
+        } else if (o->node != NODE_NONE) {
+            node_list_add(&from, parts.node[k]);
+            node_list_add(&to, o->node);
+        }
+    }
+    node_substitute(e->graph, &argument, 1, from.node, to.node, from.count, &argument);
+    add_singularities(e, argument, &zeros);
+    for (const struct watch *watch = w->watch; watch < w->watch + w->count; watch++)
+        for (size_t k = watch->first_clause; k < watch->end_clause; k++)
+            if ((watch->event != NULL || has_passage) && w->clause[k].threshold < w->moving_count)
+                node_list_add(&zeros, w->distance.node[w->clause[k].threshold]);
+    mem_free(parts.node);
+    mem_free(from.node);
+    mem_free(to.node);
+    return zeros;
+}
+
+static node_id count_sign_changes(const struct sde *e, struct node_list zeros, const node_id *moved)
+{
+    struct expr_graph *g = e->graph;
+    node_id *here = mem_alloc(2 * zeros.count, sizeof *here), *there = here + zeros.count;
+    node_id sum = NUMBER(0);
+    sde_evaluate(e, zeros.node, zeros.count, e->bounded, e->time, here);
+    sde_evaluate(e, zeros.node, zeros.count, moved, e->time, there);
+    for (size_t k = 0; k < zeros.count; k++)
+        if (here[k] != there[k])
+            sum =
+                ADD(sum, CALL(NODE_ABS, SUB(CALL(NODE_SIGN, here[k]), CALL(NODE_SIGN, there[k]))));
+    mem_free(here);
+    return sum;
+}
+
+static struct node_list write_layers(struct scheme *s)
+{
+    const struct model *m = s->sde.model;
+    struct node_list results = {0};
+    node_id *moved = move_to_edges(&s->sde);
+    s->survey.statistic = mem_alloc(m->observable_count, sizeof *s->survey.statistic);
+    for (size_t i = 0; i < m->observable_count; i++) {
+        if (!observable_is_statistic(&m->observable[i]))
+            continue;
+        const struct node_list zeros = list_zeros(s, m->observable[i].node);
+        const node_id changes = count_sign_changes(&s->sde, zeros, moved);
+        if (!node_is(&m->graph, changes, 0)) {
+            s->survey.statistic[s->survey.statistic_count++] = i;
+            node_list_add(&results, changes);
+        }
+        mem_free(zeros.node);
+    }
+    mem_free(moved);
+    return results;
+}
+
+/* ---- poles ---- */
+
+static node_id find_divisor(struct expr_graph *g, struct expr_node x)
+{
+    if (x.op == NODE_TAN)
+        return CALL(NODE_COS, x.a);
+    if (x.op == NODE_POWI)
+        return g->node[x.b].value < 0 ? x.a : NODE_NONE;
+    if (x.op != NODE_DIV)
+        return NODE_NONE;
+    return g->node[x.b].op == NODE_POWI ? g->node[x.b].a : x.b;
+}
+
+/* Returns the owned divisors of the drift, except those within a function or a `where`. The
+ * rewriting puts removable singularities within one. */
+static struct node_list list_divisors(const struct sde *e)
+{
+    struct expr_graph *g = e->graph;
+    struct node_list open = {0}, divisors = {0};
+    for (size_t i = 0; i < e->model->state_count; i++)
+        node_list_add(&open, e->model->state[i].rhs);
+    removable_rewrite(g, open.node, open.count, NULL);
+    bool *is_visited = mem_alloc(g->count, sizeof *is_visited);
+    for (size_t k = 0; k < open.count; k++) {
+        const node_id n = open.node[k];
+        if (n == NODE_NONE || is_visited[n] || !uses_states(g, n))
+            continue;
+        const struct expr_node x = g->node[n];
+        const node_id divisor = find_divisor(g, x);
+        is_visited[n] = true;
+        if (divisor != NODE_NONE && uses_states(g, divisor))
+            node_list_add(&divisors, divisor);
+        if (x.op <= NODE_POWI)
+            node_list_append(&open, (node_id[]){x.a, x.op == NODE_DIV ? NODE_NONE : x.b}, 2);
+    }
+    mem_free(is_visited);
+    mem_free(open.node);
+    return divisors;
+}
+
+static struct node_list write_poles(const struct sde *e)
+{
+    struct expr_graph *g = e->graph;
+    struct node_list results = {0}, now = list_divisors(e);
+    node_id *first = mem_alloc(now.count, sizeof *first), count = NUMBER(0);
+    sde_evaluate(e, now.node, now.count, e->initial, e->model->times.from, first);
+    sde_evaluate(e, now.node, now.count, e->bounded, e->time, now.node);
+    for (size_t k = 0; k < now.count; k++)
+        count = ADD(count, EXCEEDS(NUMBER(0), MUL(now.node[k], first[k])));
+    if (now.count > 0)
+        node_list_add(&results, count);
+    mem_free(first);
+    mem_free(now.node);
+    return results;
+}
+
+void survey_code_write(struct scheme *s)
+{
+    const struct sde *e = &s->sde;
+    struct survey_codes *codes = &s->survey;
+    /* The mean of a condition converges without resolving each brief visit. */
+    codes->is_exempt = mem_alloc(e->size, sizeof *codes->is_exempt);
+    for (size_t i = e->model->state_count; i < e->size; i++)
+        codes->is_exempt[i] =
+            i >= e->size - e->peak.count ||
+            contains_operation(e->graph, &e->drift[i], 1, has_plateaus, USES_STATE);
+    if (e->edge_count > 0)
+        codes->layers = scheme_compile(s, &codes->inputs, write_layers(s));
+    codes->poles = scheme_compile(s, &codes->inputs, write_poles(e));
+    codes->rates = scheme_compile(s, &codes->inputs, write_rates(s));
+}

@@ -1,0 +1,159 @@
+"""Thresholds, events and extrema of noisy paths. NOISE_SEEDS repeats each job."""
+
+import unittest
+
+import numpy as np
+from noisy_jobs import SPIKE, Statistics, escape_time, noisy, quad, solve, spike_interval
+from scipy import special, stats
+
+
+def stop(**conditions):
+    return {name: {"when": text, "stop": True} for name, text in conditions.items()}
+
+
+class Passages(Statistics):
+    def test_first_passage_with_drift(self):
+        job = noisy("x' = 1 + s*xi", {"x": 0}, 200, 16384, grid={"s": [0.01, 1]})
+        truths = {"expect(first(x > 1.3))": (1.3, [1e-3, 0.12]), "variance(first(x > 1.3))": ([1.3e-4, 1.3], [2e-5, 0.6])}
+        self.assert_covered(job, truths)
+
+    def test_kramers_escape(self):
+        truth = escape_time(0.15, 0)
+        for t in 1e4, 1e9:
+            job = noisy("x' = x - x^3 + sqrt(0.3)*xi", {"x": -1}, t, events=stop(escape="x > 0"))
+            self.assert_covered(job, {"expect(end)": (truth, 0.2 * truth)})
+
+    def test_a_path_keeps_its_state_when_it_changes_lanes(self):
+        job = noisy(["x' = 1 + xi", "c' = cos(t)"], {"x": 0, "c": 0}, 100, events=stop(far="x > 2"))
+        outputs = ["end", "c(end)", "mean(t)", "first(x > 1)"]
+        end, c, mean, half = solve(job, [f"sample({x}, 4096)" for x in outputs])[0]
+        np.testing.assert_allclose(c, np.sin(end), atol=0.01)
+        np.testing.assert_allclose(mean, end / 2, atol=0.02)
+        self.assertTrue(np.all(half <= end))
+        self.assertGreater(stats.kstest(end, stats.invgauss(0.5, scale=4).cdf).pvalue, 1e-4)
+
+    def test_two_barriers(self):
+        truths = {"expect(x(end) >= 1)": (special.expit(1), 0.04), "expect(end)": (2 * np.tanh(0.5), 0.07)}
+        for events in stop(yes="x > 1", no="x < -1"), stop(a="x > 1 or x < -1"), stop(a="x^2 > 1"):
+            with self.subTest(events):
+                self.assert_covered(noisy("x' = 0.5 + xi", {"x": 0}, 100, 16384, events=events), truths)
+
+    def test_exit_from_a_disc_and_entry_into_a_narrow_band(self):
+        job = noisy(["x' = a", "y' = b"], {"x": 0, "y": 0}, 50, white=["a", "b"])
+        self.assert_covered(job, {"expect(first(hypot(x, y) > 1))": (0.5, 0.06)})
+        job = noisy("x' = 1 + 0.01*xi", {"x": 0}, 10, 256)
+        for condition in "4.99 < x < 5.01", "abs(x - 5) < 0.01":
+            self.assert_covered(job, {f"expect(first({condition}))": (4.99, 0.02)})
+
+    def test_a_condition_with_a_time(self):
+        truth = 1 + 1 / np.sqrt(2 * np.pi)
+        job = noisy("x' = 1 + xi", {"x": 0}, 100, 16384)
+        for text in "first(x > 1 and t > 1)", "first(x > 1, t > 1)":
+            self.assert_covered(job, {f"expect({text})": (truth, 0.08)})
+
+    def test_extrema(self):
+        job = noisy("x' = xi", {"x": 0}, 1, 65536)
+        hit = special.erfc(0.5**0.5)
+        self.assert_covered(job, {"expect(max(x))": (np.sqrt(2 / np.pi), 0.03), "expect(min(x) < -1)": (hit, 0.02)})
+        truth = quad(lambda a: special.erfc(a / 2**0.5), 0, 1)
+        truths = {"expect(max(x))": (truth, 0.02), "expect(max(x) >= 1)": (hit, 0.02)}
+        self.assert_covered(job | {"events": stop(top="x > 1")}, truths)
+
+    def test_a_time_that_some_paths_lack(self):
+        values, errors, said = solve(noisy("x' = xi", {"x": 0}, 1), ["expect(first(x > 1))"])
+        self.assertTrue(np.isnan(values[0]))
+        self.assertEqual((errors, said), ([0], ""))
+
+    def test_a_stop_at_the_start(self):
+        job = noisy("x' = xi", {"x": "a"}, 1, events=stop(top="x > 1"), grid={"a": [1, 2]})
+        self.assert_covered(job, {"expect(end)": (0, 1e-9), "expect(max(x))": ([1, 2], 1e-5)})
+
+
+class Resets(Statistics):
+    def test_integrate_and_fire(self):
+        rate = [1 / spike_interval(m, 0.5) for m in (0.6, 1.5)]
+        job = noisy("v' = m - v + 0.5*xi", {"v": 0}, 60, 2048, grid={"m": [0.6, 1.5]}, events=SPIKE)
+        self.assert_covered(job, {"expect(count(spike, t > 10))/50": (rate, 0.02), "expect(max(v))": (1, 0.01)})
+
+    def test_refractory_period(self):
+        events = {"spike": {"when": "v > 1", "set": {"v": 0, "free": "t + 0.3"}}}
+        equations = ["v' = (t > free)*(1.2 - v + 0.5*xi)", "free' = 0"]
+        job = noisy(equations, {"v": 0, "free": -1}, 40, 1024, events=events)
+        rate = 1 / (0.3 + spike_interval(1.2, 0.5))
+        self.assert_covered(job, {"expect(count(spike, t > 10))/30": (rate, 0.03)})
+
+    def test_transitions_are_counted_with_a_flag(self):
+        events = {
+            "up": {"when": "x > 1 and side == 0", "set": {"side": 1}},
+            "down": {"when": "x < -1 and side == 1", "set": {"side": 0}},
+        }
+        job = noisy(["x' = x - x^3 + xi", "side' = 0"], {"x": -1, "side": 0}, 120, 1024, events=events)
+        self.assert_covered(job, {"expect(count(up, t > 20))": (50 / escape_time(0.5, 1), 0.6)})
+
+    def test_many_neurons_fire_in_one_step(self):
+        cells = range(20)
+        keys = {
+            "white": [f"xi{j}" for j in cells],
+            "events": {f"s{j}": {"when": f"v{j} > 1", "set": {f"v{j}": 0}} for j in cells},
+        }
+        equations = [f"v{j}' = 1.2 - v{j} + 0.5*xi{j}" for j in cells]
+        job = noisy(equations, {f"v{j}": 0 for j in cells}, 15, 256, **keys)
+        total = " + ".join(f"count(s{j}, t > 5)" for j in cells)
+        self.assert_covered(job, {f"expect({total})/200": (1 / spike_interval(1.2, 0.5), 0.03)})
+
+    def test_a_reset_triggers_another_event(self):
+        events = {
+            "third": {"when": "n >= 3", "stop": True},
+            "spike": {"when": "v > 1", "set": {"v": 0, "n": "n + 1"}},
+        }
+        job = noisy(["v' = 1 + xi", "n' = 0"], {"v": 0, "n": 0}, 200, events=events)
+        truths = {"expect(end)": (3, 0.3), "sample(v(end))": (0, 0), "sample(end - last(spike))": (0, 0)}
+        self.assert_covered(job, truths)
+
+    def test_rices_rate_of_crossings(self):
+        job = noisy("x'' + x' + x = sqrt(2)*xi", {"x": 0, "x'": 0}, 60, 1024, events={"up": {"when": "x > 1"}})
+        self.assert_covered(job, {"expect(count(up, t > 10))": (25 / np.pi * np.exp(-0.5), 0.6)})
+
+    def test_no_particle_passes_an_elastic_wall(self):
+        """Its height has Boltzmann's distribution."""
+        events = {"impact": {"when": "x < 0", "set": {"x'": "-x'"}}}
+        job = noisy("x'' + x' + 1 = xi", {"x": 0.5, "x'": 0}, 60, 1024, events=events)
+        self.assert_covered(job, {"expect(mean(x, t > 15))": (0.5, 0.05)})
+
+    def test_an_event_that_would_never_end(self):
+        for reset in {}, {"set": {"x": "2 - x"}}, {"set": {"x": 1}}:
+            job = noisy("x' = xi", {"x": 0}, 1, events={"wall": {"when": "x > 1", **reset}})
+            self.assert_fails(job, "expect(count(wall))", "infinitely often")
+
+
+class Schedules(Statistics):
+    def test_doses_and_a_pulse(self):
+        truth = np.exp(-0.3 * np.array([6, 4.5, 3, 1.5])).sum() + np.exp(-0.3 * 3.7) * np.expm1(3e-4) / 3e-4
+        events = {"dose": {"every": 1.5, "from": 0, "set": {"c": "c + 1"}}}
+        job = noisy("c' = -0.3*c + 1000*(2.3 < t < 2.301) + 0.1*xi", {"c": 0}, 6, events=events)
+        self.assert_covered(job, {"expect(c(6))": (truth, 0.02)})
+
+    def test_an_instant_has_the_same_order_as_without_noise(self):
+        outputs = ["c(0)", "c(0.3)", "c(1)", "c(1.25)", "count(d)", "count(d, t > 0)", "last(d)"]
+        outputs += ["count(d, 0.3 <= t < 0.6)", "count(d, 0.3 < t <= 0.7)", "c(last(d))", "end"]
+        outputs += ["min(c)", "min(c, t > 0)", "max(c, t < 0.3)", "mean(c)", "first(c > 1.5)"]
+        for timing in [
+            {"every": 0.1, "from": 0},
+            {"every": 0.1, "count": 7},
+            {"every": 0.01},
+            {"at": [-1, 0.3, 0.3, 0.7, 1]},
+            {"when": "t > 0"},
+            {"when": "sin(40*t) > 0.9999"},
+        ]:
+            with self.subTest(timing):
+                events = {"d": {**timing, "set": {"c": "c + where(t == 0, 2, 1)"}}}
+                if "when" in timing:
+                    events["d"]["set"] = {"c": "c + 2"}
+                job = noisy("c' = -c + 1e-9*xi", {"c": 1}, 1, 64, events=events)
+                plain = {"equations": "c' = -c", "start": {"c": 1}, "t": 1, "events": events}
+                pairs = zip(outputs, solve(plain, outputs)[0], strict=True)
+                self.assert_covered(job, {f"sample({x})": (truth, 1e-3) for x, truth in pairs})
+
+
+if __name__ == "__main__":
+    unittest.main()
