@@ -8,6 +8,7 @@
 #include "client/commands/command.h"
 #include "client/commands/overrides.h"
 #include "common/job/arrays.h"
+#include "common/job/noise_key.h"
 #include "common/results/folder_size.h"
 #include "common/protocol/message/job_shape.h"
 #include "client/terminal/config.h"
@@ -238,8 +239,12 @@ static void print_fields(const struct job *job)
     for (size_t i = 0; i < job->output_count; i++)
         buf_printf(&names, "%s%s", i ? " " : "", job->outputs[i].name);
     number_format(job->tolerance, number);
-    line("outputs", "%s%s, tolerance %s", buf_text(&names),
-         job->errors ? ", each with its error" : "", number);
+    if (job_has_noise(job))
+        line("outputs", "%s%s", buf_text(&names),
+             job->errors ? ", each with its statistical error" : "");
+    else
+        line("outputs", "%s%s, tolerance %s", buf_text(&names),
+             job->errors ? ", each with its error" : "", number);
     buf_fini(&names);
 }
 

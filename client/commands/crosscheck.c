@@ -3,6 +3,7 @@
 
 #include "client/crosscheck/comparison.h"
 #include "common/base/number.h"
+#include "common/job/noise_key.h"
 #include <limits.h>
 #include <math.h>
 
@@ -29,6 +30,8 @@ static const struct {
                                   "the reference solver (GSL) has fewer than six certain digits "
                                   "there, as in chaos"},
     [UNCHECKED_CARRIED] = {"carried", "each point of a job with \"carry\" depends on earlier ones"},
+    [UNCHECKED_SAMPLED] = {"sampled", "a single path cannot be repeated with other random numbers"},
+    [UNCHECKED_REPLICA] = {"replica_failed", "the replica has no value with a finite error there"},
 };
 
 static const char undecided_reason[] =
@@ -65,14 +68,19 @@ static double find_coordinate(const struct job *job, uint64_t point, size_t axis
     return job->axis[axis].values.values[place[axis]];
 }
 
+static const char *name_reference(const struct job *job)
+{
+    return job_has_noise(job) ? "the replica" : "GSL";
+}
+
 static void print_disagreement(const struct job *job, size_t k, const struct output_comparison *o)
 {
     const struct compared_number *n = &o->largest;
     char text[NUMBER_TEXT];
-    printf("The output %s disagrees with GSL in %zu of %zu numbers. In the worst case, hillsweep "
-           "gives %.17g, but GSL gives %.17g",
-           job->outputs[k].name, o->disagreeing, o->disagreeing + o->agreeing, n->stored,
-           n->reference);
+    printf("The output %s disagrees with %s in %zu of %zu numbers. In the worst case, hillsweep "
+           "gives %.17g, but %s gives %.17g",
+           job->outputs[k].name, name_reference(job), o->disagreeing, o->disagreeing + o->agreeing,
+           n->stored, name_reference(job), n->reference);
     for (size_t i = 0; i < job->axis_count; i++) {
         number_format(find_coordinate(job, n->point, i), text);
         printf("%s %s = %s", i == 0 ? " at" : ",", job->axis[i].name, text);
@@ -90,7 +98,7 @@ static void print_disagreement(const struct job *job, size_t k, const struct out
 static void print_table(const struct report *r)
 {
     printf("%-16s %8s %11s %13s %12s  %s\n", "OUTPUT", "CHECKED", "DIFFERENCE", "STATED ERROR",
-           "GSL'S ERROR", "VERDICT");
+           job_has_noise(r->job) ? "OTHER ERROR" : "GSL'S ERROR", "VERDICT");
     for (size_t k = 0; k < r->job->output_count; k++) {
         const struct output_comparison *o = &r->comparison.output[k];
         printf("%-16s %8zu ", r->job->outputs[k].name, o->agreeing + o->disagreeing);
@@ -117,8 +125,9 @@ static void print_unchecked(const char *output, size_t count, const char *reason
 static void print_plain(const struct session *s, const struct report *r)
 {
     session_say(s,
-                "compared with the GNU Scientific Library (GSL): %zu random points, and the %zu "
-                "points with the largest errors",
+                "compared with %s: %zu random points, and the %zu points with the largest errors",
+                job_has_noise(r->job) ? "a replica with other random numbers and half the step size"
+                                      : "the GNU Scientific Library (GSL)",
                 r->sample->count - r->sample->by_error, r->sample->by_error);
     print_table(r);
     if (r->comparison.unchecked_points > 0)
@@ -135,7 +144,8 @@ static void print_plain(const struct session *s, const struct report *r)
             print_disagreement(r->job, k, o);
     }
     if (r->comparison.gsl_failure[0] != '\0')
-        printf("The first point that GSL could not solve: %s\n", r->comparison.gsl_failure);
+        printf("The first point that %s could not solve: %s\n", name_reference(r->job),
+               r->comparison.gsl_failure);
 }
 
 static void put_largest(cJSON *out, const struct job *job, size_t k,

@@ -8,6 +8,7 @@
 #include "client/results/run_folder.h"
 #include "client/results/source.h"
 #include "common/job/arrays.h"
+#include "common/job/noise_key.h"
 #include "common/job/parameter_table.h"
 #include "common/job/search_keys.h"
 #include "common/results/file_names.h"
@@ -125,6 +126,10 @@ static int check_parameters(const struct job *job, struct err *err)
         job_refuse_carry(job, "the web page", err) ||
         job_refuse_indexed_outputs(job, "the web page", err))
         return -1;
+    if (job_has_noise(job)) {
+        err_set(err, ERR_JOB_REFUSED, "a job with noise is too slow for the web page");
+        return err_hint(err, "use `hillsweep run` and `hillsweep plot`");
+    }
     size_t count = job->axis_count;
     for (size_t i = 0; i < job->names.count; i++) {
         char *end = "";

@@ -12,6 +12,7 @@
 #include "client/plot/unstable.h"
 #include "client/plot/view.h"
 #include "client/commands/command.h"
+#include "common/job/noise_key.h"
 #include "common/protocol/message/message.h"
 #include "common/base/number.h"
 #include "client/results/caveats.h"
@@ -549,6 +550,7 @@ static void open_panel(struct plot *p, size_t k)
     panel->page = figure_page(&p->figure, p->view.is_overlay ? 0 : k);
     panel->page.lines = count_lines(p);
     panel->wish = p->wish;
+    panel->wish.includes_errors = job_has_noise(p->source.job);
     if (!p->points.is_error[k]) {
         panel->criterion = criterion_of_output(p->source.job, p->points.fields[k]);
     } else if (!p->wish.has_scale) {

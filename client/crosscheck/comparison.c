@@ -1,9 +1,12 @@
 #include "client/crosscheck/comparison.h"
 
+#include "common/job/noise_key.h"
 #include "common/job/parameter_table.h"
 #include "common/job/search_keys.h"
 #include "common/sweep/sweep.h"
 #include "common/model/drive.h"
+#include "common/model/noise.h"
+#include "common/model/sample.h"
 #include "common/solver/reference/integrator.h"
 #include <math.h>
 #include <stdio.h>
@@ -19,6 +22,7 @@ static const double tolerances[RUNS] = {[COARSE] = 1e-11, [FINE] = 1e-12, [THIRD
 struct reference_run {
     struct job job;     /* borrows all that it points to */
     struct job *parsed; /* owns the model of `job`, or is NULL */
+    struct model *replica; /* the owned model of a job with noise, or NULL */
     struct plan *plan;
     struct executor executor;
     struct arrays result; /* of one point */
@@ -30,6 +34,7 @@ struct checker {
     struct comparison *comparison;
     struct reference_run run[RUNS];
     double typical[JOB_OUTPUTS_MAX]; /* magnitude of each output */
+    bool is_sampled[JOB_OUTPUTS_MAX]; /* the output uses sample(...) */
     size_t index;                    /* of the current point in the sample */
     size_t runs_solved;              /* for that point */
 };
@@ -50,11 +55,16 @@ static int open_run(struct reference_run *r, const struct job *job, double toler
 {
     const struct plan_options options = {.reference = &reference_integrator};
     r->job = *parameter_table_base(job);
-    r->job.solver = JOB_GSL;
-    r->job.errors = false;
-    if (model_defers_drive(r->job.model))
-        rebuild_model(r);
-    r->job.tolerance = tolerance;
+    if (job_has_noise(job)) {
+        r->job.model = r->replica = model_copy(r->job.model);
+        r->replica->noise->is_replica = true;
+    } else {
+        r->job.solver = JOB_GSL;
+        r->job.errors = false;
+        if (model_defers_drive(r->job.model))
+            rebuild_model(r);
+        r->job.tolerance = tolerance;
+    }
     arrays_init(&r->result, job, 1, true);
     int rc = plan_create(&r->job, &options, &r->plan, err);
     executor_init(&r->executor, r->plan);
@@ -66,6 +76,7 @@ static void close_run(struct reference_run *r)
     executor_fini(&r->executor);
     plan_destroy(r->plan);
     job_destroy(r->parsed);
+    model_destroy(r->replica);
     arrays_fini(&r->result);
 }
 
@@ -168,6 +179,8 @@ static enum unchecked_reason judge_stored(const struct checker *c, size_t k, siz
     size_t at = c->index * job_output_values(c->job, k) + j;
     if (job_has_carry(c->job))
         return UNCHECKED_CARRIED;
+    if (c->is_sampled[k])
+        return UNCHECKED_SAMPLED;
     if (!c->job->errors)
         return UNCHECKED_NO_ERRORS;
     if (isnan(stored->error[k][at]))
@@ -175,6 +188,27 @@ static enum unchecked_reason judge_stored(const struct checker *c, size_t k, siz
     if (isinf(stored->error[k][at]))
         return UNCHECKED_INFINITE;
     return UNCHECKED_REASONS;
+}
+
+/* Whether a statistic exists may depend on the random numbers, so NaN contradicts no number. */
+static int check_statistic(struct checker *c, size_t k, size_t j, struct err *err)
+{
+    const struct arrays *stored = &c->sample->stored, *replica = &c->run[0].result;
+    const size_t at = c->index * job_output_values(c->job, k) + j;
+    if (solve_runs(c, 1, err) != 0)
+        return -1;
+    struct compared_number n = {.point = c->sample->point[c->index],
+                                .time = j,
+                                .stored = stored->value[k][at],
+                                .reference = replica->value[k][j],
+                                .stated = (double)stored->error[k][at],
+                                .uncertainty = (double)replica->error[k][j]};
+    n.difference = find_distance(n.stored, n.reference);
+    if (isfinite(n.difference + n.uncertainty))
+        count_number(&c->comparison->output[k], &n, INFINITY);
+    else
+        c->comparison->output[k].unchecked[UNCHECKED_REPLICA]++;
+    return 0;
 }
 
 static int check_number(struct checker *c, size_t k, size_t j, struct err *err)
@@ -185,6 +219,8 @@ static int check_number(struct checker *c, size_t k, size_t j, struct err *err)
         o->unchecked[reason]++;
         return 0;
     }
+    if (job_has_noise(c->job))
+        return check_statistic(c, k, j, err);
     if (solve_runs(c, FINE + 1, err) != 0)
         return -1;
     struct compared_number n = compare_number(c, k, j);
@@ -218,6 +254,18 @@ static int check_point(struct checker *c, struct err *err)
     return 0;
 }
 
+static void find_sampled_outputs(const struct model *m, bool *is_sampled)
+{
+    for (size_t i = 0, k = 0; m->noise != NULL && i < m->output_count; i++) {
+        bool *is_used = sample_find_observables(m, &m->output[i].node, 1);
+        k += i > 0 && m->output[i].element == 0;
+        for (size_t j = 0; j < m->observable_count; j++)
+            is_sampled[k] |= is_used[j] && (m->observable[j].kind == OBSERVE_SAMPLE ||
+                                            m->observable[j].kind == OBSERVE_SAMPLES);
+        mem_free(is_used);
+    }
+}
+
 int comparison_run(struct comparison *comparison, const struct job *job,
                    const struct selection *sample, struct err *err)
 {
@@ -227,10 +275,11 @@ int comparison_run(struct comparison *comparison, const struct job *job,
     c->job = job;
     c->sample = sample;
     c->comparison = comparison;
+    find_sampled_outputs(parameter_table_base(job)->model, c->is_sampled);
     for (size_t k = 0; k < job->output_count; k++)
         c->typical[k] =
             find_typical_size(sample->stored.value[k], sample->count * job_output_values(job, k));
-    for (size_t i = 0; rc == 0 && i < RUNS; i++)
+    for (size_t i = 0; rc == 0 && i < (job_has_noise(job) ? 1 : RUNS); i++)
         rc = open_run(&c->run[i], job, tolerances[i], err);
     for (; rc == 0 && c->index < sample->count; c->index++)
         rc = check_point(c, err);

@@ -8,7 +8,10 @@
  * The reference solves every point at two tolerances. Its uncertainty is twice their difference
  * plus a floor for rounding. A number disagrees if it differs from the reference by more than its
  * stated error plus that uncertainty, also when a third tolerance is taken into account. It agrees
- * if it does not and the reference has about six digits. Any other number is not checked. */
+ * if it does not and the reference has about six digits. Any other number is not checked.
+ *
+ * The reference of a job with noise is a replica with other random numbers and half the step size.
+ * Its uncertainty is its own stated error. */
 
 enum unchecked_reason {
     UNCHECKED_UNSOLVED,  /* the stored point is open or has failed */
@@ -17,6 +20,8 @@ enum unchecked_reason {
     UNCHECKED_GSL_FAILED,
     UNCHECKED_GSL_INACCURATE,
     UNCHECKED_CARRIED,
+    UNCHECKED_SAMPLED,
+    UNCHECKED_REPLICA, /* it has failed, or has no comparable value */
     UNCHECKED_REASONS
 };
 

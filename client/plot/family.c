@@ -82,10 +82,15 @@ void family_fit(struct family *families, size_t count, const struct shade_wish *
 {
     const size_t size = families->count * families->length;
     double *values = mem_alloc(count * size, sizeof *values);
-    for (size_t i = 0; i < count; i++)
+    float *errors = wish->includes_errors ? mem_alloc(count * size, sizeof *errors) : NULL;
+    for (size_t i = 0; i < count; i++) {
         memcpy(values + i * size, families[i].y, size * sizeof *values);
-    struct line all = {.count = count * size, .y = values};
+        if (errors != NULL && families[i].errors != NULL)
+            memcpy(errors + i * size, families[i].errors, size * sizeof *errors);
+    }
+    struct line all = {.count = count * size, .y = values, .error = errors};
     line_fit(&all, wish, shade);
+    mem_free(errors);
     mem_free(values);
     for (size_t i = 0; i < count; i++)
         for (size_t k = 0; k < families->count; k++)

@@ -17,6 +17,17 @@ enum { RIGHT = 30, STROKED_DOTS_MAX = 20000 }; /* cairo takes 1.7 kB for each do
 #define DASH_PERIOD 0.025 /* of the picture's size */
 #define DASHED_MAX  4     /* the same: a longer piece has longer dashes */
 
+static void include_errors(const struct line *l, struct scale *scale)
+{
+    for (size_t i = 0; l->error != NULL && i < l->count; i++) {
+        const double low = l->y[i] - (double)l->error[i], high = l->y[i] + (double)l->error[i];
+        if (!isfinite(high - low))
+            continue;
+        scale->lo = scale->kind != SCALE_LOG || low > 0 ? fmin(scale->lo, low) : scale->lo;
+        scale->hi = fmax(scale->hi, high);
+    }
+}
+
 void line_fit(struct line *l, const struct shade_wish *wish, struct shade *shade)
 {
     double *values = mem_alloc(l->count, sizeof *values);
@@ -29,6 +40,8 @@ void line_fit(struct line *l, const struct shade_wish *wish, struct shade *shade
     l->y_scale = inner;
     if (wish->has_range)
         return;
+    if (wish->includes_errors)
+        include_errors(l, &inner);
     l->y_scale.lo = scale_value(&inner, -MARGIN);
     l->y_scale.hi = scale_value(&inner, 1 + MARGIN);
 }

@@ -26,6 +26,7 @@ struct shade_wish {
     enum colour_map map;
     enum scale_kind scale;      /* LOG and SYMLOG both mean: logarithmic, as the values allow */
     struct criterion criterion; /* of the output */
+    bool includes_errors;       /* the scale of a line has room for its error bars */
 };
 
 /* Chooses for values[0 .. n) (n may be 0; NaN and infinities are passed over; the array is put into

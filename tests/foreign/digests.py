@@ -26,7 +26,7 @@ def digest(chart):
 
 
 def solve_example(file):
-    if "--coarse" not in sys.argv and file.parent.name != "systems":
+    if "--coarse" not in sys.argv and file.parent.name not in ("systems", "noise"):
         return hs.solve(file)
     grid = json.loads(file.read_text(encoding="utf-8")).get("grid", {})
     for axis in grid.values():

@@ -233,6 +233,9 @@ class Drawing(Page):
             if name == "hysteresis.json.html":  # its points depend on one another
                 self.assertIn('"carry"', self.client("explore", path, "--no-open", broker=False, code=8).stderr)
                 continue
+            if "/examples/noise/" in path:
+                self.assertIn("with noise", self.client("explore", path, "--no-open", broker=False, code=8).stderr)
+                continue
             with self.subTest(name):
                 self.client("explore", path, "-o", name, "--no-open", broker=False)
                 with open(self.path(name), "rb") as f:

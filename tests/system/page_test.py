@@ -21,6 +21,21 @@ from house import BIN, ROOT, House
 
 ALL = os.environ.get("HILLSWEEP_PAGE") == "all"
 CHART = "const b = document.querySelector('#chart canvas').getBoundingClientRect();"
+NOISY = {
+    "equations": ["x' = a*x - x^3 + sin(y + t) + exp(-100*(t - 1)^2) + y*u", "y' = q - y + sqrt(y)*w"],
+    "noise": {"stratonovich": ["u", "w"], "paths": 320},
+    "start": {"x": 0, "y": 1},
+    "t": 3,
+    "events": {"back": {"when": "x > 1.5", "set": {"x": 0}}, "out": {"when": "x < -1", "stop": True}},
+    "grid": {"q": [0.5, 1, 2], "a": [-1, 0, 1]},
+    "output": {"V": "variance(max(x) + end)", "M": "expect(mean(x*y) + count(back))"},
+}
+SOLVE_IN_NODE = """
+const module = new WebAssembly.Module((await import("node:fs")).readFileSync(process.env.MODULE));
+const solver = await startSolver(module), { q, a } = JSON.parse(process.env.JOB).grid;
+const { values, errors } = solver.pointsOf(process.env.JOB, new Float64Array(q), new Float64Array(a));
+console.log(JSON.stringify([...values, ...errors].map(x => [...x])));
+"""
 
 
 def example(name: str) -> dict[str, Any]:
@@ -132,6 +147,16 @@ class Command(House):
         page = self.client("explore", "job.json", "-o", "-", broker=False).stdout
         self.assertIn("81, 100, 121, 144]", page)
         self.assertNotIn("w.txt", page)
+
+    def test_the_solver_gives_the_native_bytes_with_noise(self) -> None:
+        """The command refuses such a job, but its module provides another compiler and instruction set."""
+        self.client("run", self.write_job(NOISY), "--full", "-o", "native", broker=False)
+        with open(f"{ROOT}/client/page/script/solver.js") as f:
+            script = f.read() + SOLVE_IN_NODE
+        env = os.environ | {"MODULE": f"{BIN}/../client/page/solver.wasm", "JOB": json.dumps(NOISY)}
+        printed = subprocess.check_output(["node", "--input-type=module"], input=script, text=True, env=env)
+        files = [f"native/{name}{part}.npy" for part in ("", ".error") for name in NOISY["output"]]
+        self.assertEqual(json.loads(printed), [numpy.load(self.path(x)).diagonal().tolist() for x in files])
 
     def test_refused(self) -> None:
         told = self.client("explore", "-", code=2, broker=False).stderr

@@ -37,6 +37,8 @@ class Page:
 
 def make_page(job: dict[str, Any]) -> Page:
     """The page of a job, as `hillsweep explore` writes it."""
+    if "noise" in job:
+        raise RuntimeError("a job with noise is too slow for the web page; use plot instead")
     if not _TEMPLATE.is_file():
         return _ask_command(job)
     text = format_job(job)

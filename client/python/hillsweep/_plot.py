@@ -254,6 +254,14 @@ def _draw_errors(ax: Axes, x: Array, values: Array, error: Any, colour: Any, tur
     ax.add_collection(LineCollection(segments, colors=[pale], zorder=1), autolim=False)
 
 
+def _make_room_for_errors(ax: Axes, chart: Chart, name: str, view: View, turn: bool) -> None:
+    """Extend the automatic limits to the finite errors of a curve."""
+    (x,), values = view.axes.values(), chart[name][view.place]
+    for sign in -1, 1:
+        ends = np.stack([x, values + sign * chart.error[name][view.place]], axis=1)
+        ax.update_datalim(ends[:, ::-1] if turn else ends)
+
+
 def _set_value_scale(ax: Axes, direction: str, values: Array, options: _Options) -> None:
     shade = _choose_shade(values, "", False, options)
     if shade.scale == "log":
@@ -304,6 +312,9 @@ def _draw_curves(
     style = normalize_kwargs(style, Line2D)
     lines = [_draw_line(ax, chart, name, part, options, own | style) for name, part, own in curves]
     values = np.array([chart[name][part.place] for name, part, _ in curves])
+    for name, part, _ in curves if "noise" in chart.job else ():
+        if name in chart.error:
+            _make_room_for_errors(ax, chart, name, part, options.transpose)
     _set_curve_scales(ax, chart, view, values, options)
     handles = []
     for (name, part, own), y, line in zip(curves, values, lines, strict=True):

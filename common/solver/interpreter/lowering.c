@@ -72,8 +72,9 @@ static node_id make_wave(struct expr_graph *g, enum node_op op, node_id a, bool 
     }
     if (!expands || !is_phase_difference(g, a))
         return node_apply(g, op, a, NODE_NONE);
-    const node_id same = make_wave(g, op, x.a, true);
-    const node_id other = make_wave(g, op == NODE_SIN ? NODE_COS : NODE_SIN, x.a, true);
+    const bool has_lag = !is_state_difference(g, a);
+    const node_id same = make_wave(g, op, x.a, has_lag);
+    const node_id other = make_wave(g, op == NODE_SIN ? NODE_COS : NODE_SIN, x.a, has_lag);
     const node_id first = node_mul(g, same, node_apply(g, NODE_COS, x.b, NODE_NONE));
     const node_id second = node_mul(g, other, node_apply(g, NODE_SIN, x.b, NODE_NONE));
     return (op == NODE_SIN) == (x.op == NODE_ADD) ? node_add(g, first, second)

@@ -91,15 +91,11 @@ class Resets(Statistics):
         self.assert_covered(job, {"expect(count(up, t > 20))": (50 / escape_time(0.5, 1), 0.6)})
 
     def test_many_neurons_fire_in_one_step(self):
-        cells = range(20)
-        keys = {
-            "white": [f"xi{j}" for j in cells],
-            "events": {f"s{j}": {"when": f"v{j} > 1", "set": {f"v{j}": 0}} for j in cells},
-        }
-        equations = [f"v{j}' = 1.2 - v{j} + 0.5*xi{j}" for j in cells]
-        job = noisy(equations, {f"v{j}": 0 for j in cells}, 15, 256, **keys)
-        total = " + ".join(f"count(s{j}, t > 5)" for j in cells)
-        self.assert_covered(job, {f"expect({total})/200": (1 / spike_interval(1.2, 0.5), 0.03)})
+        events = {"spike[j]": {"when": "v[j] > 1", "set": {"v[j]": 0}}}
+        keys = {"white": "xi[j]", "index": {"j": 20}, "events": events}
+        job = noisy("v[j]' = 1.2 - v[j] + 0.5*xi[j]", {"v": 0}, 15, 256, **keys)
+        rate = 1 / spike_interval(1.2, 0.5)
+        self.assert_covered(job, {"expect(sum(count(spike[j], t > 5), j))/200": (rate, 0.03)})
 
     def test_a_reset_triggers_another_event(self):
         events = {

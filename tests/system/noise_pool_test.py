@@ -1,0 +1,107 @@
+"""Jobs with noise in the commands, and in a pool that loses its programs."""
+
+import json
+import re
+import unittest
+from pathlib import Path
+
+import numpy as np
+from house import HANGS_S, House, until
+from kinds import read_arrays
+
+REFUSED, DISAGREES = 8, 12
+JOB = {
+    "equations": "v' = m - v + (0.5 + 0.1*v)*xi",
+    "noise": {"ito": "xi", "paths": 256},
+    "start": {"v": 0},
+    "t": [0, 2, 5],
+    "events": {"spike": {"when": "v > 1", "set": {"v": 0}}},
+    "grid": {"m": [0.9, 1, 1.1]},
+    "output": {"N": "expect(count(spike))", "V": "variance(v)", "S": "sample(min(v), 5)"},
+}
+
+
+def with_noise(**keys):
+    return JOB | {"noise": JOB["noise"] | keys}
+
+
+class Noise(House):
+    def local(self, *words, code=0):
+        done = self.client(*words, broker=False, code=code)
+        return done.stdout + done.stderr
+
+    def solve(self, job, folder, *options, code=0):
+        return self.local("run", self.write_job(job, f"{folder}.json"), "--full", *options, code=code)
+
+    def wait_for_progress(self, job, points):
+        until(lambda: self.status(job)["points_done"] > points, "tiles are stored", 10 * HANGS_S)
+        return self.status(job)["points_done"]
+
+    def test_a_worker_and_the_broker_are_killed(self):
+        job = JOB | {"grid": {"m": {"from": 0.5, "to": 1.5, "count": 240}}}
+        self.solve(job, "calm")
+        broker, victim = self.broker(), self.worker("--limit", "1%")
+        number = self.submit(job | {"tiles": [1, 80]})
+        done = self.wait_for_progress(number, 0)
+        self.kill(victim)
+        self.worker("--limit", "1%")
+        self.wait_for_progress(number, done)
+        self.kill(broker)
+        self.broker()
+        self.assertLess(self.status(number)["points_done"], 240)
+        self.worker(threads=2)
+        self.client("wait", number, timeout=20 * HANGS_S)
+        calm, disturbed = (read_arrays(self.path(x)) for x in ("calm", "data/jobs/1"))
+        self.assertEqual(*({name: x.tobytes() for name, x in a.items()} for a in (calm, disturbed)))
+
+    def test_a_long_point_reports_progress_and_can_be_cancelled(self):
+        self.broker()
+        self.worker("--limit", "20%")
+        endless = with_noise(paths=10**8) | {"equations": "v' = m + xi", "events": {}}
+        number = self.submit(endless | {"grid": {"m": [1]}, "output": "expect(v(5))"})
+        until(lambda: self.status(number)["progress"] > 0, "the point advances")
+        self.assertEqual(self.status(number)["points_done"], 0)
+        self.client("cancel", number)
+        self.client("wait", self.submit(JOB))
+
+    def test_check_shows_the_noise_and_projects_a_trial(self):
+        report = self.local("check", self.write_job(JOB))
+        self.assertIn("v' = m - v + (0.5 + 0.1*v)*xi", report)
+        self.assertIn("Ito calculus, 256 paths, seed = 0", report)
+        self.assertIn("stochastic Runge-Kutta", report)
+        self.assertNotIn("tolerance", report)
+        huge = self.write_job(with_noise(paths=10**9) | {"grid": {"m": [1]}})
+        self.assertGreater(json.loads(self.local("check", huge, "--json"))["seconds"], 500)
+
+    def test_crosscheck_uses_other_random_numbers(self):
+        self.solve(JOB, "chart")
+        count, _, sample = json.loads(self.local("crosscheck", "chart", "--json"))["outputs"]
+        self.assertEqual((count["agreeing"], sample["unchecked"]["sampled"]), (3, 15))
+        self.assertGreater(count["largest"]["difference"], 0)
+        values = np.load(self.path("chart/N.npy"), mmap_mode="r+")
+        values += 2
+        values.flush()
+        self.assertIn("N disagrees with the replica", self.local("crosscheck", "chart", code=DISAGREES))
+
+    def test_commands_that_refuse_noise(self):
+        self.solve(JOB, "chart")
+        for text in (
+            self.local("curve", "chart.json", "-o", "curve.csv", code=REFUSED),
+            self.local("explore", "chart.json", code=REFUSED),
+            self.solve(JOB | {"solver": "gsl"}, "gsl", code=REFUSED),
+            self.solve(with_noise(seed=1), "again", "--from", "chart", code=REFUSED),
+        ):
+            self.assertRegex(text, r"with noise|noise\.seed")
+
+    def test_a_figure_has_room_for_the_errors(self):
+        self.solve(JOB | {"grid": {"m": [1, 1.001, 1.002]}}, "chart")
+        self.local("plot", "chart", "-f", "N", "-o", "chart.svg")
+        text = Path(self.path("chart.svg")).read_text()
+        bars = re.search(r'stroke[:=]"?rgb\(66\.27.*? d="(.*?)"', text)[1]
+        heights = [float(y) for y in re.findall(r"[ML] \S+ (\S+)", bars)]
+        self.assertEqual(len(heights), 6)
+        self.assertTrue(0 < min(heights) < max(heights) - 300 < 720 - 300, heights)
+
+
+if __name__ == "__main__":
+    unittest.main()
