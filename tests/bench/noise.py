@@ -1,0 +1,137 @@
+#!/usr/bin/python3
+"""Compares the key `noise` with hand-written loops, in processor time at equal accuracy.
+
+    noise [PROBLEM...]
+
+All solvers use 16,384 paths. A loop gets, at no cost, the longest step whose bias is at most one
+standard error, and states no error. Where that step is too costly to find, it is extrapolated with
+the loop's known order, and marked with ≈. The fastest of the loops in Numba and C counts.
+"""
+
+import sys
+import time
+from collections.abc import Callable
+from statistics import geometric_mean
+from typing import Any
+
+import hillsweep as hs
+import numpy as np
+from peers.sde_loops import BLOCK, Equations, Loop, compile_loops
+from scipy.integrate import dblquad
+
+PATHS = 16384
+TIMED_STEPS_MAX = 100_000
+INFECTION = "0.03*sqrt(fmax(2*x*y, 0.0))*w0"
+PROBLEMS = {
+    "resonance": (
+        {"equations": "x' = x - x^3 + 0.2*cos(0.2*t) + 0.6*xi", "start": {"x": 1}, "output": "expect(mean(x*cos(0.2*t)))"},
+        Equations(30 * np.pi, {"x": 1, "s": 0}, ["x - x*x*x + 0.2*c", "x*c"], ["0.6*w0", "0"], "s/T"),
+    ),
+    "junction": (
+        {"equations": "p'' + 0.5*p' + sin(p) = 0.6 + 0.5*xi", "start": {"p": 0, "p'": 0}, "output": "expect(p(100))/100"},
+        Equations(100, {"x": 0, "v": 0}, ["v", "0.6 - 0.5*v - sin(x)"], ["0", "0.5*w0"], "x/T"),
+    ),
+    "resonator": (
+        {"equations": "x'' + 0.02*x' + x + 0.2*x^3 = 0.2*xi", "start": {"x": 0, "x'": 0}, "output": "expect(x(200)^2)"},
+        Equations(200, {"x": 0, "v": 0}, ["v", "-0.02*v - x - 0.2*x*x*x"], ["0", "0.2*w0"], "x*x"),
+    ),
+    "epidemic": (
+        {"equations": ["S' = -2*S*I - 0.03*sqrt(2*S*I)*xi", "I' = 2*S*I - I + 0.03*sqrt(2*S*I)*xi - 0.03*sqrt(I)*eta"],
+         "start": {"S": 0.98, "I": 0.02}, "output": "expect(S(6))"},
+        Equations(6, {"x": 0.98, "y": 0.02}, ["-2*x*y", "2*x*y - y"], [f"-{INFECTION}", f"{INFECTION} - 0.03*sqrt(fmax(y, 0.0))*w1"], "x", noises=2),
+    ),
+    "neuron": (
+        {"equations": "v' = 0.8 - v + 0.5*xi", "start": {"v": 0}, "events": {"spike": {"when": "v > 1", "set": {"v": 0}}}, "output": "expect(count(spike))"},
+        Equations(20, {"x": 0, "s": 0}, ["0.8 - x", "0"], ["0.5*w0", "0"], "s", level=1, intensity=0.25),
+    ),
+    "escape": (
+        {"equations": "x' = x - x^3 + sqrt(0.3)*xi", "start": {"x": -1}, "output": "expect(first(x > 0))"},
+        Equations(1000, {"x": -1}, ["x - x*x*x"], ["sqrt(0.3)*w0"], "(k + 0.5)*h", level=0, intensity=0.3, stops=True),
+    ),
+}
+
+
+def time_least(function: Callable[..., Any], *arguments: Any) -> tuple[float, Any]:
+    times = []
+    for _ in range(3):
+        start = time.process_time()
+        result = function(*arguments)
+        times.append(time.process_time() - start)
+    return min(times), result
+
+
+def solve(name: str, paths: int) -> float:
+    job, e = PROBLEMS[name]
+    noise = {"ito": ["xi", "eta"][: e.noises], "paths": paths, "seed": paths}
+    return float(hs.solve(job | {"t": e.span, "noise": noise}, threads=1)["F"])
+
+
+def find_reference(name: str) -> float:
+    """Pontryagin's integral gives the time of escape. The others take 16 times as many paths."""
+
+    def integrand(z: float, y: float) -> float:
+        return float(np.exp(((y**4 - z**4) / 4 - (y**2 - z**2) / 2) / 0.15) / 0.15)
+
+    return dblquad(integrand, -1, 0, -3, lambda y: y)[0] if name == "escape" else solve(name, 16 * PATHS)
+
+
+def find_steps(loop: Loop, truth: float, standard_error: float, order: float) -> tuple[int, bool]:
+    """Returns the number of steps, and whether it was extrapolated."""
+
+    def measure_bias(paths: int) -> tuple[float, int]:
+        out, work = loop(paths, steps)
+        return abs(out.mean() - truth) / standard_error, work
+
+    steps = 16
+    while True:
+        bias, work = measure_bias(256)
+        is_costly = work > 2e7
+        if bias < 32:
+            bias, work = measure_bias(PATHS)
+            if bias < 5:
+                bias, work = measure_bias(6 * PATHS)
+            if bias <= 1:
+                return steps, False
+            is_costly = work > (5e7 if bias > 2 else 2e8)
+        if is_costly:
+            return int(steps * bias ** (1 / order)), True
+        steps = round(steps * 2**0.5)
+
+
+def time_loops(e: Equations, scheme: str, truth: float) -> tuple[float, bool]:
+    """Returns the seconds of the fastest loop, and whether its step was extrapolated."""
+    loops = compile_loops(e, scheme)
+    standard_error = loops[-1](2048, 8192)[0].std() / PATHS**0.5
+    order = (1 if scheme == "euler" else 2) / (1 if e.level is None else 2)
+    steps, is_extrapolated = find_steps(loops[-1], truth, standard_error, order)
+    timed_steps = min(steps, TIMED_STEPS_MAX)
+    paths = BLOCK * max(1, 30_000 // timed_steps) * (30 if e.stops else 1)
+    timings = [time_least(loop, paths, timed_steps) for loop in loops]
+    step_seconds = min(seconds / work for seconds, (_, work) in timings)
+    return step_seconds * PATHS * steps * (truth / e.span if e.stops else 1), is_extrapolated
+
+
+def main(names: list[str]) -> None:
+    if not set(names) <= PROBLEMS.keys():
+        sys.exit(f"{__doc__}\nThe problems are: {' '.join(PROBLEMS)}")
+    ratios: dict[str, list[float]] = {"euler": [], "tuned": []}
+    print("| problem | hillsweep | Euler-Maruyama / hillsweep | tuned loop / hillsweep |")
+    print("| --- | ---: | ---: | ---: |")
+    for name in names or PROBLEMS:
+        own, truth = time_least(solve, name, PATHS)[0], find_reference(name)
+        cells = [name, f"{own:.3f} s"]
+        for scheme, found in ratios.items():
+            if (name, scheme) == ("epidemic", "tuned"):  # Heun's method needs additive noise
+                cells.append("")
+                continue
+            seconds, is_extrapolated = time_loops(PROBLEMS[name][1], scheme, truth)
+            found.append(seconds / own)
+            cells.append(f"{'≈' * is_extrapolated}{found[-1]:,.2f}")
+        print(f"| {' | '.join(cells)} |", flush=True)
+    means = [f"{geometric_mean(x):,.2f}" if x else "" for x in ratios.values()]
+    print(f"| geometric mean | | {' | '.join(means)} |")
+
+
+if __name__ == "__main__":
+    np.seterr(all="ignore")  # long steps overflow
+    main(sys.argv[1:])
