@@ -26,6 +26,7 @@ struct reader {
     enum separator separator;
     size_t first, end;    /* the lines of the sample that hold the rows */
     size_t width, labels; /* of each row */
+    size_t text_labels;   /* those of the labels that are not numbers */
     char decimal;
     size_t doubtful_line; /* the first with a number like 1,234, or 0 */
 };
@@ -47,6 +48,13 @@ static bool is_label(const struct cell *c)
     return c->len == 0;
 }
 
+static bool stands_for_value(const struct cell *c)
+{
+    const enum cell_kind kind = cell_kind(c);
+    return kind == CELL_NUMBER || kind == CELL_MISSING || kind == CELL_ERROR || cell_is(c, "inf") ||
+           cell_is(c, "-inf") || cell_is(c, "infinity");
+}
+
 static struct row cut_row(struct reader *r, size_t index, enum separator separator)
 {
     const struct line *line = &r->table.sample.lines[index];
@@ -58,8 +66,7 @@ static struct row cut_row(struct reader *r, size_t index, enum separator separat
     while (row.count > 0 && row.cell[row.count - 1].len == 0)
         row.count--;
     for (size_t i = 0; i < row.count; i++) {
-        const enum cell_kind kind = cell_kind(&row.cell[i]);
-        const bool is_value = kind == CELL_NUMBER || kind == CELL_MISSING || kind == CELL_ERROR;
+        const bool is_value = stands_for_value(&row.cell[i]);
         row.values += is_value;
         row.labels += row.labels == i && !is_value && is_label(&row.cell[i]);
     }
@@ -97,31 +104,59 @@ static bool has_empty_corner(struct reader *r, size_t header)
            lines[r->end - 1].at[0] == '"' && lines[r->end - 1].at[lines[r->end - 1].len - 1] != '"';
 }
 
-static void find_rows(struct reader *r)
+/* Whether the numbers after the corner of a line are labels: they count up, or they end with the
+ * label of the last row. Otherwise the line is a row whose first value is damaged. */
+static bool has_numeric_labels(const struct reader *r, struct row row, struct cell last_label)
 {
-    struct row last = {0};
-    for (r->end = r->table.sample.count; r->end > 0; r->end--) {
-        last = cut_row(r, r->end - 1, r->separator);
-        if (last.values > 0)
-            break;
+    const struct cell *end = &row.cell[row.count - 1];
+    double first = 0, x;
+    if (end->len == last_label.len && memcmp(end->at, last_label.at, end->len) == 0)
+        return true;
+    for (size_t k = r->labels + 1; k < row.count; k++) {
+        if (!numeral_read(&row.cell[k], '.', &x))
+            return false;
+        first = k == r->labels + 1 ? x : first;
+        if (x != first + (double)(k - r->labels - 1))
+            return false;
     }
-    if (r->end == 0)
-        return;
-    r->width = last.count;
-    r->labels = last.labels;
+    return first == 0 || first == 1;
+}
+
+/* Skips titles and a header. `last` is the last row. */
+static void find_first_row(struct reader *r, struct row last)
+{
     const bool has_text_labels = last.labels > 0 && last.cell[last.labels - 1].len > 0;
+    const struct cell last_label = last.cell[last.labels];
     bool has_numbered_rows = false;
     for (; r->first + 1 < r->end; r->first++) {
         const struct row row = cut_row(r, r->first, r->separator);
-        const bool is_full = row.count == r->width;
-        if (row.values > 0 && row.labels <= r->labels && (is_full || row.labels == 0) &&
-            !(has_text_labels && is_full && row.cell[r->labels - 1].len == 0))
+        if (row.values > 0 && row.count == r->width) {
+            const bool is_header =
+                has_text_labels ? row.cell[r->labels - 1].len == 0
+                                : row.labels > r->labels && has_numeric_labels(r, row, last_label);
+            if (!is_header)
+                break;
+            has_numbered_rows = !has_text_labels;
+        } else if (row.values > 0 && row.labels == 0) {
             break;
-        if (row.count > 0)
-            has_numbered_rows = (is_full && row.values > 0 && row.labels == r->labels + 1) ||
-                                has_empty_corner(r, r->first);
+        } else if (row.count > 0) {
+            has_numbered_rows = has_empty_corner(r, r->first);
+        }
     }
     r->labels += has_numbered_rows && r->labels + 1 < r->width;
+}
+
+static void find_rows(struct reader *r)
+{
+    for (r->end = r->table.sample.count; r->end > 0; r->end--) {
+        const struct row last = cut_row(r, r->end - 1, r->separator);
+        if (last.values > 0) {
+            r->width = last.count;
+            r->labels = r->text_labels = last.labels;
+            find_first_row(r, last);
+            return;
+        }
+    }
 }
 
 /* ---- its numbers ---- */
@@ -140,6 +175,9 @@ static int visit_cells(struct reader *r,
             return table_refuse(
                 &r->table, i + 1, "fill in every cell, also with zeros, and remove any notes",
                 "this line has %zu cells, but line %zu has %zu", row.count, r->end, r->width);
+        if (row.count > 0 && row.labels < r->text_labels)
+            return table_refuse(&r->table, r->end, "label all rows alike, or correct that cell",
+                                "this row has text where line %zu has a number", i + 1);
         for (size_t k = r->labels; status == 0 && k < row.count; k++)
             status = visit(r, &row.cell[k], i + 1);
     }
