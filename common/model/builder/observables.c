@@ -136,7 +136,8 @@ int observables_parse_time(struct builder *b, struct expr_word w, struct expr_va
     const struct observable *dimension;
     struct expr_value time;
     const char *open = p->at;
-    if (parse_arguments(p, w, 1, &time) || parse_require_real(p, w.at, &time, "the time argument"))
+    if (subscripts_check_time(b, w) || parse_arguments(p, w, 1, &time) ||
+        parse_require_real(p, w.at, &time, "the time argument"))
         return -1;
     brackets_warn(b, w, open, time.node.re);
     const struct observable *found = sample_observable(b->m, time.node.re);

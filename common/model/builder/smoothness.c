@@ -159,7 +159,7 @@ static node_id guard_corners(struct variational *v, node_id time)
     return sum;
 }
 
-node_id smoothness_guard_sample(struct variational *v, node_id time, bool is_moving)
+static node_id guard_sample(struct variational *v, node_id time, bool is_moving)
 {
     struct model *m = v->model;
     struct expr_graph *g = &m->graph;
@@ -170,6 +170,23 @@ node_id smoothness_guard_sample(struct variational *v, node_id time, bool is_mov
         return sum;
     node_id elapsed = node_sub(g, node_variable(g, NODE_TIME, 0), m->times.from);
     return node_where(g, elapsed, sum, node_constant(g, 0)); /* the start has its own guard */
+}
+
+static bool is_current(const struct variational *v, const struct shared_guard *guard)
+{
+    return guard->parameter == v->parameter && guard->state_count == v->model->state_count;
+}
+
+node_id smoothness_guard_sample(struct variational *v, node_id time, bool is_moving)
+{
+    struct shared_guard guard = v->sample_guard;
+    if (is_current(v, &guard) && guard.time == time && guard.is_moving == is_moving)
+        return guard.node;
+    guard =
+        (struct shared_guard){v->parameter, time, NODE_NONE, is_moving, v->model->state_count, 0};
+    guard.node = guard_sample(v, time, is_moving);
+    v->sample_guard = guard;
+    return guard.node;
 }
 
 node_id smoothness_guard_section(struct variational *v, const struct observable *section)
@@ -207,18 +224,17 @@ static bool *find_system_nodes(const struct model *m)
     return reached;
 }
 
-node_id smoothness_guard_output(struct variational *v, node_id output,
-                                node_id (*vary)(struct variational *v, node_id output))
+static node_id guard_system(struct variational *v,
+                            node_id (*vary)(struct variational *v, node_id output))
 {
     struct model *m = v->model;
     struct expr_graph *g = &m->graph;
     node_id sum = node_constant(g, 0);
     const size_t end = g->count;
-    bool *in_output = node_reachable(g, &output, 1), *in_system = find_system_nodes(m);
+    bool *in_system = find_system_nodes(m);
     for (node_id n = 0; (size_t)n < end; n++) {
         const struct expr_node x = g->node[n];
-        const bool is_needed =
-            in_output[n] || (in_system[n] && (x.uses & ~USES_TABLE) == USES_PARAMETER);
+        const bool is_needed = in_system[n] && (x.uses & ~USES_TABLE) == USES_PARAMETER;
         node_id margin = is_needed ? find_margin(g, n) : NODE_NONE;
         if (in_system[n] && x.op == NODE_TABLE && node_varies(g, x.a)) /* it may rest on a knot */
             margin = sensitivity_at_start(v, model_find_rate(m, x.a));
@@ -231,6 +247,42 @@ node_id smoothness_guard_output(struct variational *v, node_id output,
             sum = node_add(g, sum, guard_margin(v, margin, vary(v, margin)));
     }
     mem_free(in_system);
+    return sum;
+}
+
+/* Whether the observables from `first` on may have nodes that guard_system has not seen. */
+static bool may_extend_system(const struct model *m, size_t first)
+{
+    for (size_t i = first; i < m->observable_count; i++) {
+        const struct observable *o = &m->observable[i];
+        const node_id node[] = {o->node, o->time, o->from, o->to, o->trigger.node};
+        for (size_t k = 0; k < sizeof node / sizeof *node; k++)
+            if (node[k] != NODE_NONE && node[k] != m->times.to &&
+                (m->graph.node[node[k]].uses & (USES_PARAMETER | USES_TABLE)) != 0)
+                return true;
+    }
+    return false;
+}
+
+node_id smoothness_guard_output(struct variational *v, node_id output,
+                                node_id (*vary)(struct variational *v, node_id output))
+{
+    struct model *m = v->model;
+    struct shared_guard guard = v->system_guard;
+    const bool is_known = is_current(v, &guard) && !may_extend_system(m, guard.observable_count);
+    guard.parameter = v->parameter;
+    guard.state_count = m->state_count;
+    guard.observable_count = m->observable_count;
+    node_id sum = guard.node = is_known ? guard.node : guard_system(v, vary);
+    v->system_guard = guard;
+    if (m->graph.node[output].op == NODE_OBSERVABLE)
+        return sum;
+    bool *in_output = node_reachable(&m->graph, &output, 1);
+    for (node_id n = 0; n <= output; n++) {
+        const node_id margin = in_output[n] ? find_margin(&m->graph, n) : NODE_NONE;
+        if (margin != NODE_NONE)
+            sum = node_add(&m->graph, sum, guard_margin(v, margin, vary(v, margin)));
+    }
     mem_free(in_output);
     return sum;
 }

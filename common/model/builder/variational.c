@@ -297,6 +297,11 @@ static node_id vary_observable(struct variational *v, size_t index)
 static node_id vary_output(struct variational *v, node_id output)
 {
     struct model *m = v->model;
+    const struct expr_node x = m->graph.node[output];
+    if (x.op == NODE_CONSTANT) /* these two cases need no pass over the graph */
+        return make_zero(v);
+    if (x.op == NODE_OBSERVABLE)
+        return v->fault == NULL ? vary_observable(v, x.index) : make_zero(v);
     const size_t count = m->observable_count;
     bool *is_used = sample_find_observables(m, &output, 1);
     node_id *variable = mem_alloc(2 * (count + 2), sizeof *variable);

@@ -59,7 +59,13 @@ static void plan_extremum(struct observer_plan *plan, const struct observable *w
     setup->f.sign *= extremum->kind == OBSERVE_MAX ? 1 : -1;
     setup->signal = scanner_plan(plan, setup->f.core);
     const node_id placeholder = node_variable(g, NODE_STATE, 0);
-    node_substitute(g, &extremum->node, 1, &setup->f.core, &placeholder, 1, &setup->outer);
+    const struct expr_node top = g->node[extremum->node];
+    if (extremum->node == setup->f.core) /* the usual cases need no pass over the graph */
+        setup->outer = placeholder;
+    else if (top.op == NODE_ABS && top.a == setup->f.core)
+        setup->outer = node_apply(g, NODE_ABS, placeholder, NODE_NONE);
+    else
+        node_substitute(g, &extremum->node, 1, &setup->f.core, &placeholder, 1, &setup->outer);
     if (what->kind == OBSERVE_VALUE_AT)
         sampler_plan(plan, what->node);
 }
