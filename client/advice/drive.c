@@ -6,6 +6,7 @@
 #include "common/job/system.h"
 
 #include <math.h>
+#include <string.h>
 
 static const char *const CURVES[] = {
     [INTERPOLATION_LINEAR] = "piecewise linear",
@@ -71,14 +72,20 @@ static void say_points(const struct session *s, const struct parameter_table *ta
 {
     char rows[TEXT_MAX];
     struct buf text = {0};
-    for (size_t k = 0; k < table->column_count; k++) {
-        double low = table->first_row[k], high = low;
-        for (size_t i = 0; i < table->row_count; i++) {
-            const double x = table->values[i * table->column_count + k];
-            low = x < low ? x : low;
-            high = x > high ? x : high;
-        }
-        buf_printf(&text, ", %s %.6g to %.6g", table->name[k], low, high);
+    for (size_t first = 0, end; first < table->column_count; first = end) {
+        const char *name = table->name[first]; /* adjacent elements of an array share one range */
+        const size_t length = strcspn(name, "[");
+        end = first + 1;
+        while (end < table->column_count && strncmp(table->name[end], name, length + 1) == 0)
+            end++;
+        double low = table->first_row[first], high = low;
+        for (size_t i = 0; i < table->row_count; i++)
+            for (size_t k = first; k < end; k++) {
+                const double x = table->values[i * table->column_count + k];
+                low = x < low ? x : low;
+                high = x > high ? x : high;
+            }
+        buf_printf(&text, ", %.*s %.6g to %.6g", (int)length, name, low, high);
     }
     session_say(s, "points: %s row%s%s", count_format(table->row_count, rows),
                 table->row_count == 1 ? "" : "s", buf_text(&text));

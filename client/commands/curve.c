@@ -38,6 +38,9 @@ struct curve {
     const char *file; /* "-": standard output */
     size_t form;      /* of FORMS */
     const struct job *job;
+    struct job *of_row; /* owns `job` if that is one row of a table of points */
+    size_t row;
+    struct args args; /* without the number of that row */
     struct hillsweep_plan *plan;
     const struct hillsweep_layout *layout;
     double *at; /* a value for each axis */
@@ -75,15 +78,39 @@ static int make_plan(struct curve *c, struct err *err)
 
 /* --- which point ----------------------------------------------------------------------------- */
 
+/* Takes the argument point=N. Columns that a plan cannot have as parameters imply point=0. */
+static int choose_row(struct curve *c, const struct job *job, struct err *err)
+{
+    const struct parameter_table *table = job->points;
+    bool needs_row = table->base->axis_count > JOB_PLAN_AXES_MAX;
+    double at[JOB_GRID_AXES_MAX];
+    if (place_take_index(&c->args, PARAMETER_TABLE_AXIS, table->row_count, &c->row, err))
+        return -1;
+    for (size_t k = 0; k < table->column_count; k++)
+        needs_row |= strchr(table->name[k], '[') != NULL;
+    if (c->row == SIZE_MAX && !needs_row)
+        return 0;
+    c->row = c->row == SIZE_MAX ? 0 : c->row;
+    for (size_t i = 0; i < JOB_GRID_AXES_MAX; i++)
+        at[i] = i == 0 ? (double)c->row : (double)NAN;
+    if (place_check_columns(&c->args, job, err) || parameter_table_check_loaded(job, err) ||
+        place_job(job, at, &c->of_row, err))
+        return -1;
+    c->job = c->of_row;
+    return 0;
+}
+
 static int choose_point(struct curve *c, struct err *err)
 {
     const struct hillsweep_layout *l = c->layout;
     const char *names[JOB_AXES_MAX];
     struct buf place = {0}, first = {0};
+    if (c->of_row)
+        place_add(&place, PARAMETER_TABLE_AXIS, (double)c->row);
     c->at = mem_alloc(l->axis_count, sizeof *c->at);
     for (size_t i = 0; i < l->axis_count; i++)
         names[i] = l->axes[i].name;
-    if (place_read(c->session->args, names, l->axis_count, c->at, err))
+    if (place_read(&c->args, names, l->axis_count, c->at, err))
         return -1;
     for (size_t i = 0; i < l->axis_count; i++) {
         if (isnan(c->at[i])) {
@@ -483,7 +510,7 @@ static void report_curve(const struct curve *c)
 
 int command_curve(struct session *s, struct err *err)
 {
-    struct curve c = {.session = s};
+    struct curve c = {.session = s, .args = *s->args};
     struct job *job;
     if (args_has(s->args, "log") && args_has(s->args, "linear"))
         return err_set(err, ERR_USAGE, "--log and --linear cannot be combined");
@@ -491,7 +518,8 @@ int command_curve(struct session *s, struct err *err)
         source_find_job(s, s->args->words[0], &job, err))
         return -1;
     c.job = parameter_table_base(job);
-    int rc = make_plan(&c, err) || choose_point(&c, err) || choose_variables(&c, err) ||
+    int rc = (job->points && choose_row(&c, job, err)) || make_plan(&c, err) ||
+                     choose_point(&c, err) || choose_variables(&c, err) ||
                      choose_times(&c, err) || solve_smoothly(&c, err) || write_curve(&c, err)
                  ? -1
                  : 0;
@@ -510,6 +538,7 @@ int command_curve(struct session *s, struct err *err)
     free(c.names);
     free(c.values);
     free(c.error);
+    job_destroy(c.of_row);
     job_destroy(job);
     return rc;
 }

@@ -10,7 +10,7 @@ size_t variable_choose(const struct hillsweep_plan *plan, const char *expression
         size_t length = strcspn(expression, separators);
         const char *name;
         for (size_t i = 0; (name = hillsweep_variable_name(plan, i)) != NULL; i++)
-            if (strlen(name) == length && strncmp(name, expression, length) == 0)
+            if (strcspn(name, "[") == length && strncmp(name, expression, length) == 0)
                 return i;
         expression += length > 0 ? length : 1;
     }

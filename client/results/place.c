@@ -133,3 +133,26 @@ int place_job(const struct job *job, const double *at, struct job **out, struct 
         return 0;
     return job_has_equations(job) ? decode_at(job, at, 0x1p-100, out, &(struct err){0}) : -1;
 }
+
+int place_take_index(struct args *args, const char *name, size_t size, size_t *index,
+                     struct err *err)
+{
+    const size_t length = strlen(name);
+    size_t kept = 1;
+    *index = SIZE_MAX;
+    for (size_t i = 1; i < args->word_count; i++) {
+        const char *word = args->words[i];
+        double x;
+        if (strncmp(word, name, length) != 0 || word[length] != '=')
+            args->words[kept++] = word;
+        else if (*index == SIZE_MAX &&
+                 real_parse(word + length + 1, strlen(word + length + 1), &x) && x >= 0 &&
+                 x < (double)size && x == floor(x))
+            *index = (size_t)x;
+        else
+            return err_set(err, ERR_USAGE, "the index %s needs one integer from 0 to %zu", name,
+                           size - 1);
+    }
+    args->word_count = kept;
+    return 0;
+}

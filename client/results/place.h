@@ -35,4 +35,8 @@ void place_names(const struct job *job, const char *names[JOB_AXES_MAX]);
  * from the values of those that stay is found anew. *out is returned owned. */
 int place_job(const struct job *job, const double *at, struct job **out, struct err *err);
 
+/* Takes an argument such as j=3 out of `args`. *index is below `size`, or SIZE_MAX without one. */
+int place_take_index(struct args *args, const char *name, size_t size, size_t *index,
+                     struct err *err);
+
 #endif

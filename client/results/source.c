@@ -483,6 +483,7 @@ int source_find_job(struct session *session, const char *word, struct job **job,
     }
     int rc = source_open(session, word, &source, &connection, err);
     if (rc == 0) {
+        source_load_table(&source, NULL); /* a caller that needs the rows checks for them */
         *job = source.job;
         source.job = NULL;
     }

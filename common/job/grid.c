@@ -191,7 +191,7 @@ int job_find_axes(struct job_reader *r, const struct json *root)
     add_columns(r, true);
     const size_t first = job->axis_count;
     for (const struct json *v = grid ? json_first(grid) : NULL; v; v = json_next(v)) {
-        if (job_is_remark(v))
+        if (job_is_remark(v) || is_fixed(r, json_key(v)))
             continue;
         if (axes++ == limit) {
             if (r->points && limit < JOB_GRID_AXES_MAX - 1)
@@ -201,8 +201,6 @@ int job_find_axes(struct job_reader *r, const struct json *root)
                 job_refuse_key(r, v, "the grid has too many axes; the limit is %zu", limit);
             return err_hint(r->err, "give some parameters a fixed value in \"let\" instead");
         }
-        if (is_fixed(r, json_key(v)))
-            continue;
         if (check_axis_name(r, v))
             return -1;
         add_axis(job, json_key(v));
@@ -228,8 +226,8 @@ static int read_axis(struct job_reader *r, const struct json *v)
 /* The keys of a grid are the user's. */
 static int read_axes(struct job_reader *r, const struct json *v)
 {
-    struct job_key keys[JOB_PLAN_AXES_MAX];
-    char examples[JOB_PLAN_AXES_MAX][EXAMPLE_MAX];
+    struct job_key *keys = mem_alloc(json_length(v), sizeof *keys);
+    char (*examples)[EXAMPLE_MAX] = mem_alloc(json_length(v), sizeof *examples);
     struct job_level level = {"grid", keys, 0};
     for (const struct json *m = json_first(v); m; m = json_next(m)) {
         char *example = examples[level.count];
@@ -239,7 +237,10 @@ static int read_axes(struct job_reader *r, const struct json *v)
                  json_key(m));
         keys[level.count++] = (struct job_key){json_key(m), JOB_VALUES, read_axis, example, true};
     }
-    return job_read_keys(r, v, &level);
+    const int rc = job_read_keys(r, v, &level);
+    mem_free(keys);
+    mem_free(examples);
+    return rc;
 }
 
 static int refuse_points(struct job_reader *r, const struct json *v, const char *what,

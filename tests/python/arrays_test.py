@@ -139,6 +139,12 @@ class Notation(Case):
         chart = solve("x[j]' = g*c[j]", find={"g": 1}, such_that="sum(x[k](1), k) = 13")
         self.check(chart, X0 + 2 * RATES)
 
+    def test_every_element_of_a_derivative_notices_a_kink(self):
+        with self.assertWarns(hs.PointsWarning):
+            chart = solve("x[j]' = abs(g)*c[j]", g=[0, 1], output="diff(x(1), g)")
+        assert_array_equal(np.isinf(chart.error["F"]), [[True] * 3, [False] * 3])
+        assert_allclose(chart["F"][1], RATES)
+
     def test_an_indexed_output_of_hills_equation(self):
         a = np.linspace(1, 4, 100)
         chart = solve("x'' + a*x = 0", start={"x": 1, "x'": 0}, a=a, t=2, output="x(c)")
@@ -169,6 +175,7 @@ class Notation(Case):
             ("x[j]' = x", {}, "needs one subscript"),
             ("x[j]' = A[j][0]", {}, "needs two subscripts"),
             ("x[j]' = sum(x)", {}, "a term and an index"),
+            (LINEAR, {"let": {"y": "t"}, "output": {"F[j]": "y[j]"}}, "y is not an array"),
             ("x[j]' = 2j", {}, "2*j"),
             ("x'[j] = 1", {"start": {"x": 0}}, "x[j]'"),
             ("x[m]' = 1", {}, 'the subscript "m" of x'),
@@ -176,6 +183,7 @@ class Notation(Case):
             (["x[j]' = 1", "x[3]' = 0"], {}, "is element 3"),
             (["x[j]' = 1", "x[k]' = 0"], {}, "6 equations for 3 variables"),
             (LINEAR, {"let": {"A": np.eye(4)}}, "A has 4 rows, but its index has only 3"),
+            (LINEAR, {"let": {"A": [[1, 2], [3]]}}, "differ in length"),
             (LINEAR, {"let": {"A": edges}}, "count rows and columns from 0"),
             (LINEAR, {"let": {"u[j]": "u[j]"}}, "used before it is defined"),
             (LINEAR, {"let": {"u[j]": "v[j]", "v[j]": "u[0]"}}, "circular"),
@@ -225,6 +233,9 @@ class Files(Case):
             ("1;2\n3\n4;5\n", "B.csv:2: this line has 1 cells"),
             ("NaN,2\n3,4\n", 'B.csv:1: the cell "NaN"'),
             ("1,x\n3,4\n", 'B.csv:1: the cell "x"'),
+            (",2.5\n3,4\n", 'B.csv:1: the cell ""'),
+            ("1,2\nx,4\n", "B.csv:2: this row has text"),
+            ("1\n2\ninf\n", 'B.csv:3: the cell "inf"'),
             ("1,234;2\n3;4\n", "thousands"),
             ("a,b\n", "no numbers"),
         ):
@@ -285,6 +296,13 @@ class Results(Case):
         assert_allclose(curve.jacobian["x"][..., 0], -curve.t * true)
         assert_array_equal(curve.to_pandas("x")["x[1]"], curve["x[1]"])
 
+    def test_elements_of_definitions_along_a_curve(self):
+        let = {"c": RATES, "u[j]": "2*x[j]"}
+        plan = hs.plan("x[j]' = c[j]", index=INDEX, let=let, start={"x": 0}, t=[0, 1, 2])
+        curve = plan.curve(wrt="c[2]")
+        assert_allclose(curve["u[2]"], [0, 4, 8])
+        assert_allclose(curve.jacobian["u[2]"][:, 0], [0, 2, 4])
+
 
 def compete(x, t, A):
     return x * (1 - A @ x)
@@ -297,6 +315,14 @@ class FunctionsAndPoints(Case):
 
         chart = solve(rates, start={"x": X0 + 0j, "s": 0}, output={"F[j]": "re(x[j](1) + s(1))"})
         self.check(chart, (expm(2j * A) @ X0).real + 1)
+
+    def test_a_function_follows_the_elements_of_let(self):
+        def rates(x, t, c):
+            return c
+
+        self.check(solve(rates, output="diff(x(1), c[1])"), [0, 1, 0])
+        self.check(solve(rates, let={"c": [0, "g", 2]}, g=[5]), [[1, 7, 5]])
+        self.check(solve(rates, points={"c[1]": [5]}), [[1.5, 7, 5]])
 
     def test_a_matrix_for_each_point(self):
         random = np.random.default_rng(1)

@@ -92,6 +92,19 @@ class IndexedOutputs(House):
             ("-f F j=0 k=1", x[:, 0, 1, 2]),
         )
 
+    def test_one_row_of_a_wide_table(self):
+        w = np.arange(2048.0).reshape(2, 32, 32)
+        header = ",".join(f"w[{j},{k}]" for j, k in np.ndindex(32, 32))
+        np.savetxt(self.path("p.csv"), w.reshape(2, -1), delimiter=",", header=header)
+        job = {"index": {"j": 32, "k": 32}, "equations": "x[j]' = sum(w[j,k], k)", "t": TIMES}
+        self.write_job(job | {"start": {"x": 0}, "points": "p.csv", "output": "x(1)"})
+        self.assertIn("2 rows, w 0 to 2047\n", self.local("run", "job.json", "-o", "out").stderr)
+        self.check_figures(("point=1", w[1].sum(1)))
+        for row, words in (0, ["job.json"]), (1, ["out", "point=1"]):
+            self.local("curve", *words, "-o", "curve.csv")
+            last = np.loadtxt(self.path("curve.csv"), delimiter=",", skiprows=1)[-1]
+            assert_allclose(last[1:33], w[row].sum(1))
+
     def test_results_are_reused_only_for_the_same_array(self):
         self.solve(JOB)
         self.local("run", "job.json", "g=2,5", "--from", "out", "-o", "more", "--full")

@@ -16,6 +16,8 @@ from hillsweep._errors import job_error
 Shape = tuple[int, ...]
 Indices = dict[str, tuple[str, ...]]  # for each indexed output, the names of its indices
 
+VARIED_MAX = 1024  # elements of an array of numbers in which diff can vary one
+
 _ELEMENT = re.compile(r"(\w+)\s*\[\s*(\d+)\s*(?:,\s*(\d+)\s*)?\]('*)")
 _INDEXED_DERIVATIVE = re.compile("]['\u2019\u2032-\u2034\u2057]")
 _IMAGINARY = re.compile(r"(?<![\w.])(\d[\d.]*(?:e[-+]?\d+)?)j\b")
@@ -30,6 +32,12 @@ def name_element(name: str, subscripts: Iterable[int]) -> str:
 def list_elements(name: str, shape: Shape) -> list[str]:
     """The names of all elements, in row-major order."""
     return [name_element(name, subscripts) for subscripts in np.ndindex(shape)]
+
+
+def name_values(name: str, values: Any) -> dict[str, Any]:
+    """The elements of an array by their names."""
+    array = np.array(values if hasattr(values, "__array__") else list(values), object)
+    return dict(zip(list_elements(name, array.shape), array.flat, strict=True))
 
 
 def split_element(name: str) -> tuple[str, Shape]:
@@ -94,6 +102,8 @@ def convert(path: str, value: Any) -> Any:
     array = np.asarray(value) if hasattr(value, "__array__") else np.array(list(value), object)
     if array.ndim > 2:
         raise job_error(path, f"an array has at most two dimensions, not the shape {array.shape}")
+    if array.dtype == object and any(map(is_array, array.flat)):
+        raise job_error(path, "the rows of this array differ in length")
     is_real = array.dtype.kind in "biuf" or all(isinstance(x, int | float) for x in array.flat)
     if is_real and array.size > _core.listed_max:
         text = f"this array has {array.size:,} numbers, but a job may have {_core.listed_max:,}"

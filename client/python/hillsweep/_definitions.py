@@ -63,8 +63,7 @@ class Definitions:
 
     def _write_series(self, name: str) -> str:
         own_name = list_aliases(self.source).get(name, name)
-        stems = {x.partition("[")[0] for x in list_definitions(self.source)}
-        if str(own_name).partition("[")[0] not in stems:
+        if str(own_name).partition("[")[0] not in list_definitions(self.source):
             raise KeyError(name)
         if '"find"' in self.source.text and "find" in parse_job(self.source.text):
             text = 'the curve of a job with "find" has only its variables'

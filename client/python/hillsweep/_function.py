@@ -16,7 +16,7 @@ from hillsweep._errors import JobTypeError, job_error
 from hillsweep._trace import tracer
 from hillsweep._trace.errors import TraceError, trace_error
 from hillsweep._trace.sampling import Span
-from hillsweep._trace.symbol import to_traced
+from hillsweep._trace.symbol import has_symbols, to_traced
 
 _TIME_NAMES = ("t", "time")
 _USED_AS_SEQUENCE = re.compile("non-iterable Symbol|'Symbol' object is not (iter|subscript)able")
@@ -96,7 +96,7 @@ class RightHandSide:
         self._is_time_first = is_time[0] if tfirst is None else bool(tfirst)
         self._positional = [x.name for x in named[2:] if x.kind == x.POSITIONAL_ONLY]
         self.names = [x.name for x in named[2:]]
-        self._arrays: dict[str, Any] = {}  # that vary between points: shape and elements
+        self._arrays: dict[str, Any] = {}  # whose elements are parameters: shape and elements
         self.required = [x.name for x in named[2:] if x.default is x.empty]
 
     def reads_outer_variable(self, name: str) -> bool:
@@ -109,16 +109,16 @@ class RightHandSide:
         names = [x for x in self.names if x in keywords and not _is_parameter(keywords[x])]
         return {name: keywords.pop(name) for name in names}
 
-    def take_arrays(self, columns: Collection[str]) -> list[str]:
-        """Notes the arguments that are arrays of these columns, and returns their elements."""
+    def take_arrays(self, parameters: Collection[str]) -> list[str]:
+        """Notes the arguments that are arrays of these parameters, and returns their elements."""
         elements = []
-        for name, shape in _arrays.find_shapes(columns).items():
+        for name, shape in _arrays.find_shapes(parameters).items():
             if name in self.names:
                 elements += (own := _arrays.list_elements(name, shape))
                 self._arrays[name] = shape, own
         for name in elements:
-            if name not in columns:
-                raise job_error("points", f"the column {name} is missing", "give every element")
+            if name not in parameters:
+                raise job_error("", f"the element {name} has no value", "give every element")
         self.required = [name for name in self.required if name not in self._arrays]
         return elements
 
@@ -126,7 +126,7 @@ class RightHandSide:
         keywords = {**constants, **parameters}
         for name, (shape, elements) in self._arrays.items():
             values = [keywords.pop(x) for x in elements]
-            array = np.empty(len(values), float if isinstance(values[0], float) else object)
+            array = np.empty(len(values), object if has_symbols(values) else float)
             for k, x in enumerate(values):
                 array[k] = x
             keywords[name] = (to_traced(array) if array.dtype == object else array).reshape(shape)

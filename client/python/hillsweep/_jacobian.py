@@ -22,7 +22,7 @@ _OUTPUTS_MAX = 64  # solved together; each derivative may add states to the job
 
 @functools.lru_cache(maxsize=4)
 def list_definitions(source: Source) -> tuple[str, ...]:
-    return tuple(parse_job(source.text).get("let", ()))
+    return tuple(key.partition("[")[0] for key in parse_job(source.text).get("let", ()))
 
 
 @functools.lru_cache(maxsize=4)
@@ -36,7 +36,7 @@ def to_names(wrt: object, parameters: tuple[str, ...], source: Source) -> list[s
     names = [to_text("wrt", x, "a name or a list of names") for x in items]
     names = [x if x in parameters else list_aliases(source).get(x, x) for x in names]
     for name in names:
-        if name not in parameters and name not in list_definitions(source):
+        if name not in parameters and name.partition("[")[0] not in list_definitions(source):
             hint = f"the plan's parameters are: {', '.join(parameters) or 'none'}"
             if list_definitions(source):
                 hint += "; a constant in let is also allowed"

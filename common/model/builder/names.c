@@ -108,7 +108,7 @@ static int parse_table(struct builder *b, struct expr_word w, size_t table, unsi
     struct expr_parser *p = &b->parser;
     node_id time = node_variable(p->graph, NODE_TIME, 0);
     struct expr_value x = value_real(time);
-    if (is_bracket(parse_peek(p)) && parse_arguments(p, w, 1, &x))
+    if (is_bracket(parse_peek(p)) && (subscripts_check_time(b, w) || parse_arguments(p, w, 1, &x)))
         return -1;
     if (x.node.im != NODE_NONE || (pair_uses(p->graph, x.node) & USES_STATE) != 0 ||
         memo_examine(&b->memo, b->m, x.node.re, NODE_NONE).time_degree > 1) {

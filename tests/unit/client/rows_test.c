@@ -73,7 +73,7 @@ static void broken_heads_are_refused(void **state)
         "{'descr': '<f8', 'fortran_order': True, 'shape': (1, 2), }",
         "{'descr': '>f8', 'fortran_order': False, 'shape': (1, 2), }",
         "{'descr': '<O', 'fortran_order': False, 'shape': (1, 2), }",
-        "{'descr': '<f8', 'fortran_order': False, 'shape': (1, 2, 3, 4, 5, 6, 7, 8, 9), }",
+        "{'descr': '<f8', 'fortran_order': False, 'shape': (1, 2, 3, 4, 5, 6, 7, 8, 9, 10), }",
         "{'descr': '<f8', 'fortran_order': False, 'shape': (99999999999, 99999999999), }",
         "{'descr': '<f8', 'fortran_order': False, 'shape': (-1, 2), }",
         "{'descr': '<f8', 'fortran_order': False, 'shape': (1, 2",

@@ -192,7 +192,7 @@ static void test_plans_have_wider_limits_than_stored_jobs(void **state)
     (void)state;
     buf_str(&text,
             "{`equations`: `x' = p0`, `start`: {`x`: 0}, `t`: 1, `output`: [`x`], `grid`: {");
-    for (int i = 0; i < JOB_AXES_MAX; i++)
+    for (int i = 0; i < JOB_PLAN_AXES_MAX; i++)
         buf_printf(&text, "%s`p%d`: [1]", i > 0 ? ", " : "", i);
     buf_str(&text, "}}");
     const char *const jobs[] = {

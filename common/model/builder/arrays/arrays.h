@@ -151,6 +151,9 @@ struct expr_word subscripts_name(struct arrays_builder *a, const struct array *a
  * element, or else to *w. If the element is a number, *name is empty and *out is set instead. */
 int subscripts_parse(struct builder *b, struct expr_word *w, struct expr_word *name,
                      struct expr_value *out);
+/* Before the argument of a function of time: refuses y[j], where y is probably meant as an array.
+ */
+int subscripts_check_time(struct builder *b, struct expr_word w);
 /* Sets *out to the current value of an index. */
 int subscripts_parse_index(struct builder *b, struct expr_word w, struct expr_value *out);
 

@@ -48,6 +48,9 @@ int subscripts_check(struct builder *b, const struct array *array, struct expr_w
         build_fail(b, b->faulty, "%.*s is %s%s %.15g, but %s has the %ss 0 to %zu",
                    EXPR_SHOW(written), rank > 1 ? "in " : "", part, subscript[d], array->name, part,
                    array->shape.size[d] - 1);
+        if (array->numbers != NULL)
+            return err_hint(b->parser.err, "subscripts start at 0; check the size in \"index\", "
+                                           "and that the array is complete");
         return err_hint(b->parser.err,
                         "subscripts start at 0 and do not wrap; write x[(j - 1) %% N] for a ring, "
                         "or where(j > 0, x[j - 1], 0) for a fixed end");
@@ -171,6 +174,16 @@ int subscripts_parse(struct builder *b, struct expr_word *w, struct expr_word *n
     *out = value_real(node_constant(b->parser.graph, value));
     name->len = 0;
     return 0;
+}
+
+int subscripts_check_time(struct builder *b, struct expr_word w)
+{
+    struct expr_parser *p = &b->parser;
+    if (*p->at != '[' ||
+        indices_find(b->arrays, expr_word_at(expr_skip_spaces(p->at + 1))) == INDEX_NONE)
+        return 0;
+    parse_fail(p, w.at, "%.*s is not an array, so it takes no subscript", EXPR_SHOW(w));
+    return err_hint(p->err, "for its value at a time, write %.*s(...)", EXPR_SHOW(w));
 }
 
 int subscripts_parse_index(struct builder *b, struct expr_word w, struct expr_value *out)
