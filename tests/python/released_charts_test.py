@@ -40,7 +40,7 @@ class Released(unittest.TestCase):
     def assert_whole(self, chart, folder, kind):
         stored = read_arrays(folder / "charts" / kind)
         job = json.loads((folder / f"jobs/{kind}.json").read_text())
-        self.assertEqual(list(chart), list(job["output"]))
+        self.assertEqual(list(chart), [key.partition("[")[0] for key in job["output"]])
         assert_array_equal(chart.status, stored["status"])
         for name in chart:
             assert_array_equal(chart[name], stored[name])
