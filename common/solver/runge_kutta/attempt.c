@@ -256,9 +256,10 @@ void rk_attempt_finish(struct rk_integrator *w, size_t k)
     if (a.excess > 1 && improve_accuracy(w, k, &a))
         return;
     observers_finish(w->observers, k, TRAJECTORY_COMPLETE);
-    const bool is_doubtful = is_local(w) && (w->rows.regrown & rk_lane_bit(k)) != 0;
-    const bool needs_digits = is_reliable && lacks_digits(w, k);
-    if (((a.excess > 1 || is_doubtful) && w->choice->defers_for_accuracy) ||
+    const bool is_doubtful =
+        (w->rows.regrown & rk_lane_bit(k)) != 0 && (is_local(w) || a.excess > 1);
+    const bool needs_digits = is_reliable && (is_doubtful || lacks_digits(w, k));
+    if ((a.excess > 1 && w->choice->defers_for_accuracy) ||
         (needs_digits && w->choice->may_defer)) {
         defer(w, k);
         return;
@@ -308,7 +309,8 @@ bool rk_attempt_survive_divergence(struct rk_integrator *w, size_t k)
     if (repeat(w, k, next))
         return false;
     const bool has_regrown = (w->rows.regrown & rk_lane_bit(k)) != 0;
-    if (w->choice->defers_for_accuracy && (has_regrown || !(covered < LATE_DIVERGENCE))) {
+    if ((has_regrown && w->choice->may_defer) ||
+        (covered > LATE_DIVERGENCE && w->choice->defers_for_accuracy)) {
         defer(w, k);
         return false;
     }

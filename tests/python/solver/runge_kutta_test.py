@@ -156,6 +156,7 @@ class Deferral(Case):
         job = make_job(["x' = 16*p*(t - 3)*x*(1 - x)"], {"x": 0.5}, ["x(6)"])
         local = hs.solve(add_ring(job), error_control="local")
         assert_array_less(abs(local["o0"] - 0.5), 1e-4)
+        self.compare(job, lambda job: equivalent_jobs.add_ring(job, random.Random(1), sizes=[300]))
         chart = hs.solve(enlarge(job))
         assert_array_less(abs(chart["o0"] - 0.5), chart.error["o0"])
 
