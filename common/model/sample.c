@@ -30,6 +30,19 @@ static node_id observe_states(struct model *m, node_id node, struct observable o
     return node;
 }
 
+bool sample_is_smooth(const struct expr_graph *g, const struct expr_node *n, bool is_in_long_sum)
+{
+    if ((n->uses & (USES_STATE | USES_TIME)) == 0)
+        return true;
+    if (n->op == NODE_DIV)
+        return !node_varies(g, n->b);
+    if (n->op == NODE_POWI)
+        return g->node[n->b].value >= 0;
+    if (n->op == NODE_SIN || n->op == NODE_COS || n->op == NODE_TANH)
+        return is_in_long_sum;
+    return n->op <= NODE_MUL || n->op == NODE_STATE;
+}
+
 node_id sample_at(struct model *m, node_id node, node_id time)
 {
     bool is_found = sample_is_found_time(m, time);

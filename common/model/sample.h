@@ -6,6 +6,14 @@
 /* Functions of time and states, sampled along the trajectory. Only the states become observables;
  * the function itself becomes a part of the output. */
 
+/* The exception is the time series of a smooth sum of at least this many terms, such as the order
+ * parameter of a network. Sampling all its states would take longer than the integration. */
+enum { SAMPLE_LONG_SUM = 16 };
+
+/* Whether the operation keeps a polynomial of the states a polynomial. In a long sum, the bounded
+ * functions sin, cos and tanh are allowed too. */
+bool sample_is_smooth(const struct expr_graph *g, const struct expr_node *n, bool is_in_long_sum);
+
 /* The value of the node at a time, which is a point node or the node of an observable that finds a
  * time. */
 node_id sample_at(struct model *m, node_id node, node_id time);

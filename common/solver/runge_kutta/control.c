@@ -28,7 +28,7 @@
 #define STIFF_PRODUCT      2.5 /* of a step and an eigenvalue; the limit of stability is 5.8 */
 #define REDUCED_PRODUCT    0.2 /* from which stiffness may reduce the order of the method */
 #define CLEAR_GAIN         100 /* of implicit steps, for which that smaller product suffices */
-#define TAYLOR_STEPS_MIN   16
+#define TAYLOR_STEPS_MIN   40
 #define STEPS_PER_RANGE    3 /* that the Taylor method takes while a state crosses its range */
 #define FIRST_REVIEW       4096
 

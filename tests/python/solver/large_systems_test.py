@@ -48,6 +48,42 @@ class Equations(unittest.TestCase):
                 hs.solve(make_job(template, count))
 
 
+class OrderParameters(unittest.TestCase):
+    def test_the_series_of_a_long_sum(self):
+        t, j = np.linspace(0, 2, 50), np.arange(40)[:, None, None]
+        z = np.exp(1j * j * K[:, None] * t / 10)
+        true = {"r": abs(z.sum(0)), "slope": (1j * j * t / 10 * z).sum(0).real}
+        output = {"r": "abs(Z)", "slope": "diff(re(Z), k)"}
+        for events in {}, {"for_taylor_series": {"when": "x[1] > 9", "stop": True}}:
+            chart = hs.solve(
+                "x[j]' = k*j/10",
+                index={"j": 40},
+                start={"x[j]": 0},
+                let={"Z": "sum(exp(i*x[j]), j)"},
+                t=t,
+                k=K,
+                events=events,
+                output=output,
+                tolerance=1e-6,
+            )
+            for name in output:
+                assert_array_less(abs(chart[name] - true[name]), chart.error[name] + 1e-13)
+                assert_array_less(chart.error[name], 1e-3)
+
+    def test_the_series_of_a_long_sum_with_noise(self):
+        t = np.linspace(0, 1, 40)
+        chart = hs.solve(
+            "x[j]' = j + xi",
+            index={"j": 20},
+            start={"x[j]": 0},
+            noise="xi",
+            t=t,
+            output={"F": "expect(sum(x[j], j))"},
+        )
+        assert_array_less(abs(chart["F"] - 190 * t), chart.error["F"] + 1e-13)
+        assert_array_less(chart.error["F"], 10)
+
+
 class Tracing(unittest.TestCase):
     SIZE = 300
     START = np.cos(np.arange(SIZE))

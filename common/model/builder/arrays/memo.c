@@ -4,7 +4,7 @@
 #include "common/model/sample.h"
 #include <string.h>
 
-enum { NONLINEAR = 2 };
+enum { NONLINEAR = 2, LONG_SERIES = 32 /* times */ };
 
 struct memo_sample {
     node_id node, time, value; /* all NODE_NONE in an empty slot */
@@ -51,6 +51,11 @@ static struct node_facts derive_facts(const struct memo *memo, const struct mode
         facts.time_degree = 1;
     else if (facts.time_degree > 0 && !keeps_degree)
         facts.time_degree = NONLINEAR;
+    const int terms =
+        x->op == NODE_ADD || x->op == NODE_SUB ? a.terms + b.terms : (x->uses & USES_STATE) != 0;
+    facts.terms = (unsigned char)(terms < SAMPLE_LONG_SUM ? terms : SAMPLE_LONG_SUM);
+    facts.may_be_rough = a.may_be_rough || b.may_be_rough || x->op == NODE_OBSERVABLE ||
+                         !sample_is_smooth(&m->graph, x, true);
     if (x->op == NODE_OBSERVABLE && m->observable[x->index].length > 1)
         facts.dimension = n;
     return facts;
@@ -116,6 +121,21 @@ static node_id sample_node(struct model *m, node_id n, const node_id operand[3],
     }
 }
 
+/* Returns the time series of a long sum as one observable, or NODE_NONE for any other sample. */
+static node_id observe_long_sum(struct memo *memo, struct model *m, node_id n, node_id time)
+{
+    if (m->graph.node[time].op != NODE_TIME || m->state_count < SAMPLE_LONG_SUM ||
+        m->times.count < LONG_SERIES || m->noise != NULL) /* noisy paths record only states */
+        return NODE_NONE;
+    const struct node_facts facts = memo_examine(memo, m, n, NODE_NONE);
+    if (facts.terms < SAMPLE_LONG_SUM || facts.may_be_rough)
+        return NODE_NONE;
+    struct observable o = observable_of(OBSERVE_SERIES);
+    o.node = n;
+    o.length = m->times.count;
+    return model_add_observable(m, &o);
+}
+
 /* Depth-first search with its own stack, since a sum is as deep as it is long. */
 node_id memo_sample(struct memo *memo, struct model *m, node_id node, node_id time)
 {
@@ -128,12 +148,14 @@ node_id memo_sample(struct memo *memo, struct model *m, node_id node, node_id ti
             sampled[k] = find_sample(memo, m, operand[k], time);
             missing = missing == NODE_NONE && sampled[k] == NODE_NONE ? operand[k] : missing;
         }
-        if (missing != NODE_NONE) {
+        const node_id whole = observe_long_sum(memo, m, n, time);
+        if (missing != NODE_NONE && whole == NODE_NONE) {
             buf_add(&stack, &n, sizeof n);
             n = missing;
             continue;
         }
-        *find_slot(memo, n, time) = (struct memo_sample){n, time, sample_node(m, n, sampled, time)};
+        *find_slot(memo, n, time) = (struct memo_sample){
+            n, time, whole != NODE_NONE ? whole : sample_node(m, n, sampled, time)};
         memo->sample_count++;
         reserve_slot(memo);
         if (stack.len > 0) {

@@ -15,6 +15,8 @@ struct memo {
 };
 
 struct node_facts {
+    unsigned char terms;       /* of a sum that depend on the states, up to SAMPLE_LONG_SUM */
+    bool may_be_rough;         /* an operation is not sample_is_smooth */
     node_id dimension;         /* an observable with several values that it uses, or NODE_NONE */
     bool has_mixed_dimensions; /* it uses such observables that do not match */
     unsigned char time_degree; /* as a polynomial in t; 2 stands for anything but 0 and 1 */
