@@ -8,6 +8,7 @@
 #include <math.h>
 
 #define TOLERANCES_MAX 1000
+#define RELATIVE_MAX   0.1 /* for loose tolerances */
 #define CHUNK          ((size_t)64)
 
 struct group {
@@ -144,7 +145,7 @@ enum output_quality output_check_point(struct output_check *c, const struct poin
         for (const struct extent *e = c->extent; e < c->extent + c->group[i].count; e++) {
             if (isinf(e->error))
                 return OUTPUTS_UNKNOWN;
-            if (e->error > TOLERANCES_MAX * c->model->tolerance * e->magnitude)
+            if (e->error > fmin(TOLERANCES_MAX * c->model->tolerance, RELATIVE_MAX) * e->magnitude)
                 quality = OUTPUTS_INACCURATE;
         }
     }

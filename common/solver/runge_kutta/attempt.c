@@ -14,7 +14,9 @@
 #define TOLERANCE_MIN    0x1p-46
 #define REPETITION_SHARE 0.2  /* of the tolerance that would just suffice */
 #define LINEAR_ERROR     1e-2 /* the relative error at which a lane diverges */
-#define LATE_DIVERGENCE  0.6  /* of the span: smaller rounding errors might reach the end */
+#define EARLY_DIVERGENCE                                                                           \
+    0.15                    /* of the span: a first attempt that ends sooner is probably hopeless */
+#define LATE_DIVERGENCE 0.6 /* of the span: smaller rounding errors might reach the end */
 
 /* See struct rk_scales. Without global errors, nothing would show that a decayed state matters. */
 #define PEAK_SHARE       0.1
@@ -229,11 +231,11 @@ static bool improve_accuracy(struct rk_integrator *w, size_t k, const struct acc
     if (a->smallest < floor_share * w->rows.scales.largest[k])
         next.largest_max = find_lesser(PEAK_SHARE * a->smallest / floor_share, next.largest_max);
     next.steps_max = find_lesser(STEPS_GROWTH * (w->lane[k].control.steps + 32), next.steps_max);
-    return repeat(w, k, next);
+    return next.tolerance >= w->choice->break_even && repeat(w, k, next);
 }
 
 /* Whether the Taylor method is likely to give an output many more digits. It follows decayed states
- * with relative accuracy, and its smaller errors decide more conditions. */
+ * with relative accuracy, and its smaller errors decide more conditions and locate flat extrema. */
 static bool lacks_digits(struct rk_integrator *w, size_t k)
 {
     bool has_decayed = (w->rows.decayed & rk_lane_bit(k)) != 0;
@@ -244,8 +246,11 @@ static bool lacks_digits(struct rk_integrator *w, size_t k)
     }
     if (!has_decayed && !w->choice->defers_for_accuracy)
         return false;
+    bool finds_time = false;
+    for (size_t j = 0; j < w->program->model->observable_count; j++)
+        finds_time |= w->program->model->observable[j].kind == OBSERVE_VALUE_AT;
     return output_check_point(w->output_check, w->points, w->lane[k].point) >=
-           (has_decayed ? OUTPUTS_INACCURATE : OUTPUTS_UNKNOWN);
+           (has_decayed || finds_time ? OUTPUTS_INACCURATE : OUTPUTS_UNKNOWN);
 }
 
 void rk_attempt_finish(struct rk_integrator *w, size_t k)
@@ -306,10 +311,12 @@ bool rk_attempt_survive_divergence(struct rk_integrator *w, size_t k)
     next.tolerance =
         next.number > 1 ? TOLERANCE_MIN
                         : find_first_tolerance(w) * pow(next.tolerance / LINEAR_ERROR, 1 / covered);
-    if (repeat(w, k, next))
+    const bool prefers_series =
+        next.tolerance < w->choice->break_even && next.number == 1 && covered > EARLY_DIVERGENCE;
+    if (!prefers_series && repeat(w, k, next))
         return false;
     const bool has_regrown = (w->rows.regrown & rk_lane_bit(k)) != 0;
-    if ((has_regrown && w->choice->may_defer) ||
+    if (prefers_series || (has_regrown && w->choice->may_defer) ||
         (covered > LATE_DIVERGENCE && w->choice->defers_for_accuracy)) {
         defer(w, k);
         return false;

@@ -11,8 +11,10 @@
 #define STATES_MIN      12    /* smaller systems gain little, and only at loose tolerances */
 #define TOLERANCE_MIN   5e-12 /* rounding errors would defer many points */
 #define GAIN_MIN        1.8   /* deferred points cost both methods' time */
-#define PRODUCT_NS      2     /* in the factorisations of an implicit step */
-#define PIECES_PER_GAIN 200   /* the Taylor method can join the pieces of a smooth table */
+#define LOOSE_TOLERANCE 1e-3  /* at which both methods take about as many steps */
+#define STEPS_EXPONENT  (1.0 / 8 - 1.0 / 24)
+#define PRODUCT_NS      2   /* in the factorisations of an implicit step */
+#define PIECES_PER_GAIN 200 /* the Taylor method can join the pieces of a smooth table */
 
 /* The operations of the rates and the signals. */
 struct census {
@@ -106,7 +108,11 @@ static double estimate_own_step(const struct model *m, const struct census *c)
 {
     const double stage =
         1.0 * (double)m->state_count + 0.06 * c->linear + 0.15 * c->products + 1.5 * c->functions;
-    return 100 + 5 * c->switches + stage * (m->has_local_control ? 14 : 38);
+    double interpolated = 0;
+    for (const struct observable *o = m->observable; o < m->observable + m->observable_count; o++)
+        interpolated += o->kind != OBSERVE_VALUE && o->kind != OBSERVE_MEAN;
+    const double substep = stage * (interpolated > 0 ? 18 : 13) + 20 * interpolated;
+    return 100 + 5 * c->switches + substep * (m->has_local_control ? 1.1 : 2.9);
 }
 
 static double estimate_taylor_step(const struct model *m, const struct census *c, size_t entries)
@@ -119,16 +125,14 @@ static double estimate_taylor_step(const struct model *m, const struct census *c
 
 /* The order 8 needs more steps than the order 24. That is most so for a linear system, whose series
  * converge everywhere, and whose small fast modes must be resolved unless there is an atol. */
-static double estimate_step_count_ratio(const struct model *m, const struct census *rates)
+static double estimate_gain(const struct model *m, const struct census *rates, double step_ratio)
 {
-    const double ratio = pow(1e-3 / fmin(m->tolerance, 1e-3), 1.0 / 8 - 1.0 / 24);
-    return ratio * (rates->is_nonlinear ? 1 : m->state[0].atol > 0 ? 1.5 : 3);
+    const double steps = pow(LOOSE_TOLERANCE / fmin(m->tolerance, LOOSE_TOLERANCE), STEPS_EXPONENT);
+    return step_ratio / steps / (rates->is_nonlinear ? 1 : m->state[0].atol > 0 ? 1.5 : 3);
 }
 
-static const char *compare_costs(const struct model *m, const struct census *rates,
-                                 const struct rk_choice *choice)
+static const char *compare_costs(const struct model *m, const struct rk_choice *choice, double gain)
 {
-    const double gain = choice->step_ratio / estimate_step_count_ratio(m, rates);
     if (choice->defers_for_accuracy && m->tolerance < TOLERANCE_MIN)
         return "the tolerance is close to the rounding errors";
     for (size_t i = 0; i < m->table_count; i++)
@@ -163,7 +167,11 @@ struct rk_choice rk_choice_make(const struct model_problem *problem)
         choice.defers_for_accuracy = size.states <= JACOBIAN_DENSE_STATES;
         choice.step_ratio =
             estimate_taylor_step(m, &census, size.entries) / estimate_own_step(m, &census);
-        choice.objection = compare_costs(m, &rates, &choice);
+        const double gain = estimate_gain(m, &rates, choice.step_ratio);
+        choice.objection = compare_costs(m, &choice, gain);
+        if (choice.defers_for_accuracy)
+            choice.break_even =
+                fmin(m->tolerance, LOOSE_TOLERANCE) * pow(gain, -1 / STEPS_EXPONENT);
         choice.step_ratio += PRODUCT_NS * size.products / estimate_own_step(m, &census);
     }
     mem_free(roots);

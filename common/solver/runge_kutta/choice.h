@@ -10,6 +10,7 @@ struct rk_choice {
     bool may_defer;        /* the Taylor method can take a point that this one cannot solve */
     /* The system is small enough that a point which only misses the tolerance is deferred too. */
     bool defers_for_accuracy;
+    double break_even; /* the tolerance below which Taylor series are then faster; otherwise 0 */
     double step_ratio; /* the time of an implicit step over that of a Runge-Kutta step */
 };
 

@@ -160,6 +160,10 @@ class Deferral(Case):
         chart = hs.solve(enlarge(job))
         assert_array_less(abs(chart["o0"] - 0.5), chart.error["o0"])
 
+    def test_the_time_of_a_flat_maximum(self):
+        job = make_job(["x' = (1 + p)*(1 - x)"], {"x": 0}, ["argmax(x)"], tolerance=1e-5)
+        self.compare(job, add_ring, largest_error=1e-2)
+
     def test_stiff_points_beside_others(self):
         job = make_job(["x' = 10^(8*p - 4)*(cos(t) - x)"], {"x": 1}, ["x", "mean(x)"])
         self.compare(job, add_ring)
