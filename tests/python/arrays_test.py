@@ -304,13 +304,13 @@ class Results(Case):
         assert_allclose(curve.jacobian["u[2]"][:, 0], [0, 2, 4])
 
 
-def compete(x, t, A):
+def compete(x, t, A):  # noqa: N803
     return x * (1 - A @ x)
 
 
 class FunctionsAndPoints(Case):
     def test_a_function_receives_the_joined_arrays(self):
-        def rates(y, t, A):
+        def rates(y, t, A):  # noqa: N803
             return [*(2j * A @ y[:3]), 1]
 
         chart = solve(rates, start={"x": X0 + 0j, "s": 0}, output={"F[j]": "re(x[j](1) + s(1))"})
@@ -329,7 +329,7 @@ class FunctionsAndPoints(Case):
         points = {"A": random.random((5, 10, 10)), "x0": random.random((5, 10))}
         true = [
             solve_ivp(
-                lambda t, x, A=A: compete(x, t, A), (0, 2), x, "DOP853", rtol=1e-13, atol=1e-15
+                lambda t, x, a=A: compete(x, t, a), (0, 2), x, "DOP853", rtol=1e-13, atol=1e-15
             ).y[:, -1]
             for A, x in zip(*points.values(), strict=True)
         ]

@@ -171,7 +171,8 @@ class Pages(House):
     def test_links_lead_somewhere(self):
         texts = pages()
         for page, text in texts.items():
-            for link, fragment in re.findall(r"\]\(([^)#:]*)(?:#([^)]*))?\)", text):
+            prose = re.sub(r"(?s)```.*?```|`[^`\n]*`", "", text)  # x[j](end) is no link
+            for link, fragment in re.findall(r"\]\(([^)#:]*)(?:#([^)]*))?\)", prose):
                 target = os.path.normpath(os.path.join(os.path.dirname(page), link)) if link else page
                 with self.subTest(page, link=link, fragment=fragment):
                     self.assertTrue(os.path.exists(os.path.join(ROOT, target)))

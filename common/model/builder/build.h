@@ -71,8 +71,8 @@ struct model_description {
     const struct model_drive *drive;     /* may be NULL; the nodes of its values come from ... */
     const struct model_text *drive_text; /* ... these, [value_count] */
     const struct search_text *search;    /* see search_text.h; may be NULL */
-    struct buf *warning; /* receives the first doubt about a valid text; may be NULL */
-    const struct noise_text *noise;      /* see noise_text.h; may be NULL */
+    struct buf *warning;            /* receives the first doubt about a valid text; may be NULL */
+    const struct noise_text *noise; /* see noise_text.h; may be NULL */
 };
 
 /* *out is returned owned. Its states are in the order in which the equations first show a
