@@ -1,13 +1,16 @@
 """The commands report older solvers, missing solutions, slow searches and interrupted lines."""
 
 import json
+import signal
 import unittest
 from pathlib import Path
 
-from house import House, until
+from house import HANGS_S, House, program, until
 
 DECAY = {"equations": "x' = -k*x^2", "start": {"x": 1}, "t": 1, "output": "x(1)"}
 DECAYS = DECAY | {"grid": {"k": [1, 2]}}
+# The first tile is fast, and the second one outlasts a test.
+UNEVEN = DECAY | {"equations": "x' = cos(k*t) - x^3", "grid": {"k": [1, 1e7]}, "tiles": [1, 2]}
 WARNING = "has results of solver revision"
 
 
@@ -34,6 +37,27 @@ class Caveats(House):
         Path(self.path("job/revisions.txt")).unlink()
         self.assertIn(f"{WARNING} 0", self.say(*run, broker=False))
 
+    def interrupt_run(self, is_due):
+        run = self.start(program("hillsweep"), "run", "job.json", "--full", "-j", "1")
+        log = Path(run.log_path)
+        until(lambda: is_due(log.read_text()), "the run can be interrupted")
+        run.send_signal(signal.SIGINT)
+        run.wait(HANGS_S)
+        return log.read_text()
+
+    def test_resuming_an_older_run(self):
+        def has_a_point(_):
+            is_begun = Path(self.path("job/revisions.txt")).exists()
+            return is_begun and "1 of 2" in self.say("status", "./job", broker=False)
+
+        self.write_job(UNEVEN)
+        self.interrupt_run(has_a_point)
+        self.assertNotIn(WARNING, self.interrupt_run(lambda log: "resuming" in log))
+        self.date_back("job")
+        text = self.interrupt_run(lambda log: WARNING in log)
+        self.assertIn("resuming the unfinished job", text)
+        self.assertEqual(text.count(f"{WARNING} 2"), 1)
+
     def test_an_older_job_on_a_broker(self):
         self.broker(), self.worker()
         self.assertNotIn(WARNING, self.say("wait", self.submit(DECAYS)))
@@ -42,9 +66,8 @@ class Caveats(House):
             self.assertEqual(self.say(*words.split()).count(WARNING), 1, words)
 
     def test_continuing_an_older_job(self):
-        job = DECAY | {"equations": "x' = cos(k*t) - x^3", "grid": {"k": [1, 1e7]}, "tiles": [1, 2]}
         self.broker(), self.worker()
-        number = self.submit(job)
+        number = self.submit(UNEVEN)
         until(lambda: self.status(number)["points_done"] == 1, "the fast point is stored")
         self.client("cancel", number)
         self.date_back("data/jobs/1")
