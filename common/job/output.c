@@ -53,6 +53,15 @@ static int check_capitals(struct job_reader *r, const struct json *v, const char
     return err_hint(r->err, "choose another name, such as \"%s_out\"", name);
 }
 
+/* The model's builder refuses a parameter that has an initial condition, with better advice. */
+static bool is_swept_variable(const struct job *job, const char *name)
+{
+    for (size_t i = 0; job->system && i < job->system->start.count; i++)
+        if (strcmp(name, job->system->start.list[i].name) == 0)
+            return job_find_axis(job, name) >= 0;
+    return false;
+}
+
 static int check_field_name(struct job_reader *r, const struct json *v, const char *name)
 {
     for (size_t i = 0; i < r->job->output_count; i++)
@@ -65,6 +74,8 @@ static int check_field_name(struct job_reader *r, const struct json *v, const ch
                        hidden_names_describe(name));
         return err_hint(r->err, "remove that column from the table, or rename it");
     }
+    if (is_swept_variable(r->job, name))
+        return 0;
     if (is_taken(r->job, name)) {
         job_refuse_key(r, v, "the name \"%s\" is reserved and cannot be used for an output", name);
         return err_hint(r->err, "choose another name, such as \"%s_out\"", name);
@@ -124,10 +135,12 @@ static int read_field(struct job_reader *r, const struct json *v)
         return add_output(r, v, key);
     struct model_texts *entries = &r->job->system->outputs;
     char *name = mem_strndup(key, job_measure_base_name(key));
-    bool is_new = true;
-    for (size_t i = 0; json_key(v) && i < entries->count; i++)
+    bool is_new = true, is_repeated = false;
+    for (size_t i = 0; i < entries->count; i++) {
         is_new &= strncmp(entries->list[i].name, key, strlen(name) + 1) != 0;
-    const int rc = is_new ? add_output(r, v, name) : 0;
+        is_repeated |= strcmp(entries->list[i].name, key) == 0;
+    }
+    const int rc = is_new || is_repeated ? add_output(r, v, name) : 0;
     mem_free(name);
     return rc ? -1 : job_read_text(r, v, key, job_append_text(entries));
 }

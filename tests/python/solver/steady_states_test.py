@@ -238,6 +238,15 @@ class Branches(SearchCase):
         chart = solve(job, steady=True, find={"n": 1}, such_that="A(0) = 2", k=K, output="n")
         self.assert_covered(chart, "n", 2 + 4 * K)
 
+    def test_listed_elements_are_no_duplicates(self):
+        job = {"index": {"k": 2}, "equations": "x[k]' = k + 1 - x[k]", "start": {"x": 0}}
+        job |= {"steady": True, "t": [0, 1, 2]}
+        np.testing.assert_allclose(solve(job, output=["x[1]", "x[0]"])["x"], [[1] * 3, [2] * 3])
+        with self.assertRaisesRegex(hs.JobError, "is complex"):
+            solve(job, output=["eigenvalue[0]", "eigenvalue[1]"])
+        with self.assertRaisesRegex(hs.JobError, "listed twice"):
+            solve(job, output=["x[0]", "x[0]"])
+
     def test_eigenvalues(self):
         job = {"equations": ["x'' + 2*x' + 5*x = 0", "A' = k*(B - A)", "B' = k*(A - B)"]}
         job |= {"start": REST | {"A": 1, "B": 0}, "steady": True, "grid": {"k": [-1, 0.5, 3]}}
