@@ -299,6 +299,25 @@ class Files(Models):
             self.assertEqual(done.returncode, code)
             self.assertEqual(json.loads(file.read_text()), edited if code else job)
 
+    def test_the_command_replaces_an_unedited_job(self):
+        file, model = Path(self.path("job.json")), Path(self.path("changed.xml"))
+        model.write_text(Path(ENZYME).read_text().replace('value="0.5"', 'value="0.7"'))
+        command = [sys.executable, "-m", "hillsweep.sbml", "-t", "3", "-o", file]
+        file.write_text(json.dumps(hs.read_sbml(ENZYME, 2)))  # without a checksum
+        for source, constant in (ENZYME, 0.5), (model, 0.7):
+            subprocess.run([*command, source], check=True, timeout=HANGS_S)
+            job = json.loads(file.read_text())
+            self.assertEqual((job["t"]["to"], job["let"]["Km"]), (3, constant))
+        job["t"]["to"] = 4
+        file.write_text(json.dumps(job))
+        refused = subprocess.run([*command, model], capture_output=True, timeout=HANGS_S)
+        self.assertIn(b"--force", refused.stderr)
+        self.assertEqual(json.loads(file.read_text()), job)
+
+    def test_sweeping_a_species_leads_to_its_initial_value(self):
+        with self.assertRaisesRegex(hs.JobError, 'set "S_0" instead'):
+            hs.solve(hs.read_sbml(ENZYME, 2), S=[1, 2])
+
     def test_submodels_come_from_local_files_only(self):
         self.begin(x=1)
         self.add_rate("x", "-x")

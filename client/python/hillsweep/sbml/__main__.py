@@ -3,24 +3,14 @@
 from __future__ import annotations
 
 import argparse
-import json
 import sys
 from pathlib import Path
 
 from hillsweep._core import JobError
 from hillsweep.sbml import read_sbml
+from hillsweep.sbml._job_file import format_file, may_have_edits, write_file
 
 _JOB_REFUSED = 8  # the exit code of the command hillsweep
-
-
-def _holds_other_job(path: Path, text: str) -> bool:
-    """Whether writing the text would lose anything but the layout of a file."""
-    if not path.is_file() or path.stat().st_size == 0:
-        return False
-    try:
-        return bool(json.loads(path.read_bytes()) != json.loads(text))
-    except ValueError:
-        return True
 
 
 def main() -> None:
@@ -28,21 +18,21 @@ def main() -> None:
     parser.add_argument("model", type=Path, help="the SBML file")
     parser.add_argument("-t", type=float, required=True, help="the last of 101 output times")
     parser.add_argument("-o", type=Path, metavar="FILE", help="the job (default: standard output)")
-    parser.add_argument("--force", action="store_true", help="replace a different job in FILE")
+    parser.add_argument("--force", action="store_true", help="replace an edited job in FILE")
     args = parser.parse_args()
     try:
         if args.o is not None and args.o.exists() and args.o.samefile(args.model):
             parser.error("the job would overwrite the model; give -o another file")
-        text = json.dumps(read_sbml(args.model, args.t), indent=2) + "\n"
+        job = read_sbml(args.model, args.t)
         if args.o is None:
-            sys.stdout.write(text)
-        elif not args.force and _holds_other_job(args.o, text):
+            sys.stdout.write(format_file(job))
+        elif not args.force and may_have_edits(args.o, job):
             raise FileExistsError(
                 f"{args.o} differs from this translation, and may have been edited; give -o "
                 "another file, or add --force to replace it"
             )
         else:
-            args.o.write_text(text, encoding="utf-8")
+            write_file(args.o, job)
     except (JobError, ImportError, OSError) as error:
         parser.exit(_JOB_REFUSED if isinstance(error, JobError) else 1, f"error: {error}\n")
 
