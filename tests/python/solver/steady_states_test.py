@@ -46,6 +46,12 @@ class Attractors(SearchCase):
         self.assertTrue((plain["F"] > 50).any())
         np.testing.assert_equal(chart["F"][plain["F"] > 50], np.nan)
 
+    def test_an_epidemic_returns_from_a_deep_trough(self):
+        job = {"equations": ["S' = m - b*S*I - m*S", "I' = b*S*I - (0.1 + m)*I"], "output": "S(0)"}
+        b, m = np.linspace(0.2, 2, 100), 4e-5
+        chart = solve(job, start={"S": 0.9, "I": 1e-3}, steady={"after": 2e5}, b=b, m=m)
+        np.testing.assert_allclose(chart["F"], (0.1 + m) / b, rtol=1e-9)
+
     def test_a_start_at_the_equilibrium(self):
         keys = {"c": [0.01, 1, 1000], "F": [0, 0.3, 0.7], "a": "asin(F)", "b": 0}
         chart = solve(PENDULUM, steady={"after": 50}, output={"X": "sin(x(0))"}, **keys)
