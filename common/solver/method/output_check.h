@@ -10,7 +10,7 @@
 
 enum output_quality {
     OUTPUTS_ACCURATE,
-    OUTPUTS_INACCURATE, /* an error exceeds 1,000 tolerances of its output's largest magnitude */
+    OUTPUTS_INACCURATE, /* an error exceeds 1,000 tolerances, or 10 %, of its output's peak */
     OUTPUTS_UNKNOWN,    /* an error is infinite, or an expression is undefined */
 };
 

@@ -27,6 +27,7 @@ static int solve_copies(const struct method *method, void *workspace, struct poi
     int *steps = mem_alloc(2 * count, sizeof *steps), *steps_max = steps + count;
     point_table_init(&t, points->model, count);
     point_table_reset(&t, count);
+    t.needs_small_values = points->needs_small_values;
     t.steps = points->steps != NULL ? steps : NULL;
     t.steps_max = points->steps_max != NULL ? steps_max : NULL;
     for (size_t k = 0; k < count; k++) {

@@ -14,9 +14,8 @@
 #define TOLERANCE_MIN    0x1p-46
 #define REPETITION_SHARE 0.2  /* of the tolerance that would just suffice */
 #define LINEAR_ERROR     1e-2 /* the relative error at which a lane diverges */
-#define EARLY_DIVERGENCE                                                                           \
-    0.15                    /* of the span: a first attempt that ends sooner is probably hopeless */
-#define LATE_DIVERGENCE 0.6 /* of the span: smaller rounding errors might reach the end */
+#define EARLY_DIVERGENCE 0.15 /* of the span: a first attempt that ends sooner is hopeless */
+#define LATE_DIVERGENCE  0.6  /* of the span: smaller rounding errors might reach the end */
 
 /* See struct rk_scales. Without global errors, nothing would show that a decayed state matters. */
 #define PEAK_SHARE       0.1
@@ -238,12 +237,15 @@ static bool improve_accuracy(struct rk_integrator *w, size_t k, const struct acc
  * with relative accuracy, and its smaller errors decide more conditions and locate flat extrema. */
 static bool lacks_digits(struct rk_integrator *w, size_t k)
 {
-    bool has_decayed = (w->rows.decayed & rk_lane_bit(k)) != 0;
+    bool is_below_floor = false;
     for (size_t i = 0; i < w->program->states; i++) {
         const double scale = find_state_scale(w, i, k);
-        has_decayed |= (w->rows.extinct[i] & rk_lane_bit(k)) != 0 ||
-                       (scale > 0 && scale < w->rows.scales.floor[k]);
+        is_below_floor |= (w->rows.extinct[i] & rk_lane_bit(k)) != 0 ||
+                          (scale > 0 && scale < w->rows.scales.floor[k]);
     }
+    if (is_below_floor && w->points->needs_small_values)
+        return true;
+    const bool has_decayed = is_below_floor || (w->rows.decayed & rk_lane_bit(k)) != 0;
     if (!has_decayed && !w->choice->defers_for_accuracy)
         return false;
     bool finds_time = false;

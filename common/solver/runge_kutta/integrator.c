@@ -6,9 +6,7 @@
 #include <math.h>
 #include <string.h>
 
-#define YIELD_COST                                                                                 \
-    10000 /* in the unit of code_cost, summed over the steps: about a millisecond                  \
-           */
+#define YIELD_COST 10000 /* code_cost, summed over the steps: about a millisecond */
 
 /* An odd number of rows keeps equal rows of different arrays in different sets of the cache. */
 static double *take_rows(const struct rk_integrator *w, size_t *used, size_t count)
