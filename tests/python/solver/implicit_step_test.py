@@ -145,6 +145,10 @@ class NeedlessAlarms(Case):
         self.check(bind(1000), [0, 1, 2], 1000, 2 - 2**0.5)
         self.check(bind(1e9), [0, 1, 2], 1000, 2 - 2**0.5, tolerance=1e-6)
 
+    def test_hypot_in_compensated_arithmetic(self):
+        flux = "1e6*k*(y - hypot(x, 0.75*x))"
+        self.check({"x": flux, "y": f"-{flux}"}, [1, 0], 1e6, 4 / 9)
+
     def test_a_cascade_of_fractional_powers_from_zero(self):
         names = "abcdefghx"
         rates = {"a": "k - a"} | {y: f"{x}^2.5/(0.05 + {x}^2.5) - {y}" for x, y in pairwise(names)}

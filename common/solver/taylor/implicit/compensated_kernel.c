@@ -31,6 +31,7 @@ static inline vector apply_operation(const struct compensated_node *x, int g, si
     case GRAPH_STEP:
         return keep(a >= 0, all(1));
     case GRAPH_MAGNITUDE:
+    case GRAPH_SIZE:
         return absolute(a);
     default:
         return x->stages != NULL ? get(x->stages, g) : all(x->lanes[lane]);
@@ -84,6 +85,7 @@ ALWAYS_INLINE vector propagate(const struct compensated_node *x, int g, vector d
     case GRAPH_ROOT:
         return da / (own + own);
     case GRAPH_MAGNITUDE:
+    case GRAPH_SIZE:
         return choose(a < 0, -da, da);
     default:
         return da * get(x->third->value.at, g);
