@@ -3,6 +3,7 @@
 
 # These always run. Add a quick suite for each feature of the solver that no C test reaches.
 set(SANITIZED_SUITES
+    arrays_test
     coincidence_test
     conditions_test
     noise_events_test

@@ -16,6 +16,8 @@ PENDULUM |= {"output": {"F": "x(5)", "M": "min(x)"}}
 GRID = {"c": spread(0, 1, 7), "k": spread(1, 2, 11)}
 ROWS = np.random.default_rng(1).uniform(0.1, 2, (2, 301)).tolist()
 CARRIED = PENDULUM | {"carry": {"along": "k", "direction": "d"}}
+RING = {"index": {"j": 20}, "equations": "x[j]' = k*sin(x[(j + 1) % 20]) - c*x[j]"}
+RING |= {"start": {"x[j]": "cos(j)"}, "t": 5, "tolerance": 1e-6}
 
 # fmt: off
 JOBS = {
@@ -45,6 +47,13 @@ JOBS = {
     "carry": CARRIED | {"grid": {"d": [1, -1]} | GRID},
     "carry in a table": CARRIED | {"points": {"c": [0.1, 0.2, 0.3], "d": [1, -1, 1]},
                                    "grid": {"k": GRID["k"]}},
+    "network": RING | {"grid": GRID, "output": {"X[j]": "x[j](5)", "M": "max(x[3])"}},
+    "arrays in a table": RING | {"points": {f"c[{j}]": ROWS[0][j::20][:9] for j in range(20)},
+                                 "equations": "x[j]' = sin(x[(j + 1) % 20]) - c[j]*x[j]",
+                                 "t": spread(0, 5, 4), "output": {"X": "x"}},
+    "noise": PENDULUM | {"equations": "x'' + c*x' + k*sin(x) = 0.1*xi", "grid": GRID,
+                         "noise": {"white": "xi", "paths": 128},
+                         "output": {"F": "expect(x(5))", "S": "sample(min(x), 3)"}},
 }
 # fmt: on
 
