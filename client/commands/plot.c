@@ -329,7 +329,10 @@ static void write_subtitle(const struct plot *p, size_t k)
         buf_printf(&panel->subtitle, " = %s", output->text);
     if (at_time)
         buf_printf(&panel->subtitle, ", %s", view_time(&p->points, time));
-    buf_printf(&panel->subtitle, "  ·  %s  ·  tolerance %s%s%s", points, tolerance, done, failed);
+    buf_printf(&panel->subtitle, "  ·  %s", points);
+    if (!job_has_noise(p->source.job))
+        buf_printf(&panel->subtitle, "  ·  tolerance %s", tolerance);
+    buf_printf(&panel->subtitle, "%s%s", done, failed);
 }
 
 static const char *or_else(const char *wanted, const char *otherwise)

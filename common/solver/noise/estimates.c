@@ -12,6 +12,7 @@
 #define MULTIPLICITY    0.35 /* ... for each factor of e in the number of tests */
 #define SHARE_SMOOTH    0.5  /* for weak orders from 0.8 */
 #define SHARE_ROUGH     1.0  /* for weak orders from 0.5 */
+#define WIDENING_MAX    6.0  /* of an error; it is reached only with a few hundred paths */
 #define FACTOR_MAX      8.0
 #define VALUE_NS        6 /* to record and add one value of one path */
 
@@ -316,6 +317,19 @@ double estimates_judge(struct estimates *e)
 
 /* ---- results ---- */
 
+/* A sample that misses the long tail of a one-sided distribution, as that of a variance, has too
+ * small a mean and too small a spread at once. So the confidence interval is formed for the
+ * logarithm of the distance from the short end. This hardly changes a small error. It does not
+ * apply to a probability or a rare event, whose reach is known. */
+static double widen_for_tail(const struct tally *t, struct moments m, double n, double error)
+{
+    const double distance = t->most - t->least - m.reach, ratio = error / distance;
+    const bool has_two_values = m.variance >= distance * m.reach; /* Bhatia and Davis's bound */
+    if (t->others < n / 2 || has_two_values || !(ratio > 0))
+        return error;
+    return find_lesser(distance * expm1(ratio), WIDENING_MAX * error);
+}
+
 static double find_mean_error(struct estimates *e, const struct quantity *q, size_t element)
 {
     const struct tally *t = &e->tally[q->first_element + element];
@@ -331,7 +345,8 @@ static double find_mean_error(struct estimates *e, const struct quantity *q, siz
         find_greater(0, m.variance + share * (2 * m.covariance + share * m.difference_variance));
     const double near_error = STANDARD_ERRORS * sqrt(m.variance / n);
     const double far_error = STANDARD_ERRORS * sqrt(far_variance / n) + share * fabs(m.difference);
-    const double error = find_greater(near_error, far_error) + UNSEEN_PATHS * m.reach / n;
+    const double sampling_error = widen_for_tail(t, m, n, near_error + UNSEEN_PATHS * m.reach / n);
+    const double error = sampling_error + find_greater(0, far_error - near_error);
     return isnan(error) ? INFINITY : error;
 }
 

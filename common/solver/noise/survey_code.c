@@ -88,7 +88,12 @@ static node_id find_singular_operand(const struct expr_graph *g, const struct ex
     return x->op == NODE_DIV ? x->b : NODE_NONE;
 }
 
-/* Adds the functions of the states at whose zeros the node is singular. */
+static bool is_table(enum node_op op)
+{
+    return op == NODE_TABLE;
+}
+
+/* Adds the functions of the states at whose zeros the node is singular, if they can be compiled. */
 static void add_singularities(const struct sde *e, node_id node, struct node_list *zeros)
 {
     const struct expr_graph *g = e->graph;
@@ -96,7 +101,7 @@ static void add_singularities(const struct sde *e, node_id node, struct node_lis
     for (size_t k = 0; k < parts.count; k++) {
         const node_id operand = find_singular_operand(g, &g->node[parts.node[k]]);
         if (operand == NODE_NONE || !uses_states(g, operand) ||
-            (g->node[operand].uses & USES_OBSERVABLE) != 0)
+            (g->node[operand].uses & USES_OBSERVABLE) != 0 || contains_operation(g, &operand, 1, is_table, USES_STATE))
             continue;
         /* A comparison of one state at two times has ties at the edge. */
         const struct expr_node *x = &g->node[operand];

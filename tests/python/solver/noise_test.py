@@ -222,6 +222,13 @@ class RarePaths(Statistics):
         occupied = [quad(lambda t, a=x: stats.norm.sf(a / np.sqrt(t)), 0, 1) for x in a]
         self.assert_covered(job, {"expect(x(1) > a)": (stats.norm.sf(a), 0.05), "expect(mean(x > a))": (occupied, 0.05)})
 
+    def test_the_variance_of_a_lognormal_variable(self):
+        for paths in 64, 256:
+            job = noisy("x' = x*xi", {"x": 1}, 1, paths, ito="xi", grid={"k": list(range(500))})
+            job["noise"]["seed"] = "k"
+            (value,), (error,), _ = solve(job, ["variance(x(1))"])
+            self.assertTrue(np.all(abs(value - np.expm1(1)) <= error))
+
     def test_no_survivor(self):
         job = noisy("I' = -I + sqrt(I)*xi", {"I": 1}, 12, 256, ito="xi")
         self.assert_covered(job, {"expect(I(12))": (np.exp(-12), 0.5)})
