@@ -98,10 +98,10 @@ def find_steps(loop: Loop, truth: float, standard_error: float, order: float) ->
         steps = round(steps * 2**0.5)
 
 
-def time_loops(e: Equations, scheme: str, truth: float) -> tuple[float, bool]:
+def time_loops(
+    e: Equations, scheme: str, loops: list[Loop], truth: float, standard_error: float
+) -> tuple[float, bool]:
     """Returns the seconds of the fastest loop, and whether its step was extrapolated."""
-    loops = compile_loops(e, scheme)
-    standard_error = loops[-1](2048, 8192)[0].std() / PATHS**0.5
     order = (1 if scheme == "euler" else 2) / (1 if e.level is None else 2)
     steps, is_extrapolated = find_steps(loops[-1], truth, standard_error, order)
     timed_steps = min(steps, TIMED_STEPS_MAX)
@@ -120,11 +120,15 @@ def main(names: list[str]) -> None:
     for name in names or PROBLEMS:
         own, truth = time_least(solve, name, PATHS)[0], find_reference(name)
         cells = [name, f"{own:.3f} s"]
+        e = PROBLEMS[name][1]
+        schemes = ["euler"] if name == "epidemic" else list(ratios)  # Heun's needs additive noise
+        loops = {scheme: compile_loops(e, scheme) for scheme in schemes}
+        standard_error = loops[schemes[-1]][-1](2048, 8192)[0].std() / PATHS**0.5
         for scheme, found in ratios.items():
-            if (name, scheme) == ("epidemic", "tuned"):  # Heun's method needs additive noise
+            if scheme not in loops:
                 cells.append("")
                 continue
-            seconds, is_extrapolated = time_loops(PROBLEMS[name][1], scheme, truth)
+            seconds, is_extrapolated = time_loops(e, scheme, loops[scheme], truth, standard_error)
             found.append(seconds / own)
             cells.append(f"{'≈' * is_extrapolated}{found[-1]:,.2f}")
         print(f"| {' | '.join(cells)} |", flush=True)
