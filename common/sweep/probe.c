@@ -470,6 +470,8 @@ static struct probe_report report_estimate(const struct estimate *s, unsigned th
     size_t tile_points = (tile.row1 - tile.row0) * (tile.column1 - tile.column0);
     if (refine_applies(s->plan) || job_has_carry(s->job)) /* their tiles are never split */
         cores = fmin(cores, job_tile_count(s->job));
+    if (job_has_noise(s->job)) /* one thread solves all paths of a point */
+        cores = fmin(cores, (double)points);
     return (struct probe_report){
         .isa = isa_name(isa_default()),
         .plan = s->planned.summary,

@@ -11,9 +11,19 @@ import numpy as np
 import sympy
 from matplotlib.figure import Figure
 
-JOB = {"equations": "x' = -x + xi", "noise": "xi", "start": {"x": 1}, "t": 1, "output": "variance(x(1))"}
+JOB = {
+    "equations": "x' = -x + xi",
+    "noise": "xi",
+    "start": {"x": 1},
+    "t": 1,
+    "output": "variance(x(1))",
+}
 VARIANCE = -np.expm1(-2) / 2
-MATHIEU = {"equations": "x'' + (a + q*cos(2*t))*x = xi", "start": {"x": 1, "x'": 0}, "grid": {"q": [0, 1], "a": [1, 2]}}
+MATHIEU = {
+    "equations": "x'' + (a + q*cos(2*t))*x = xi",
+    "start": {"x": 1, "x'": 0},
+    "grid": {"q": [0, 1], "a": [1, 2]},
+}
 
 
 class Case(unittest.TestCase):
@@ -64,7 +74,11 @@ class Spellings(Case):
 class Arrays(Case):
     def test_each_element_has_its_own_noise(self):
         keys = {"index": {"j": "N"}, "let": {"N": 300}, "start": {"x": np.ones(300)}, "t": 1}
-        keys["output"] = {"F": "variance(sum(x[j](1), j))/N", "V": "variance(x)", "S[j]": "sample(x[j](1), 3)"}
+        keys["output"] = {
+            "F": "variance(sum(x[j](1), j))/N",
+            "V": "variance(x)",
+            "S[j]": "sample(x[j](1), 3)",
+        }
         for equations in "x[j]' = -x[j] + xi[j]", lambda y, t, xi: xi - y + 0 * t:
             chart = hs.solve(equations, noise="xi[j]", **keys)
             self.assert_variance(chart)
@@ -72,7 +86,10 @@ class Arrays(Case):
             self.assertTrue(np.all(abs(chart["V"] - [0, VARIANCE]) <= chart.error["V"]))
 
     def test_a_matrix_of_noises_and_a_shared_one(self):
-        job = JOB | {"equations": "x' = -x + sum(sum(w[j,k], j), k) + xi", "index": {"j": 2, "k": 3}}
+        job = JOB | {
+            "equations": "x' = -x + sum(sum(w[j,k], j), k) + xi",
+            "index": {"j": 2, "k": 3},
+        }
         self.assert_variance(hs.solve(job, noise=["w[j,k]", "xi"]), 7 * VARIANCE)
 
     def test_pairs_of_phases_agree_with_their_mean_field(self):
@@ -107,7 +124,10 @@ class Bytes(Case):
     job = JOB | {
         "equations": "x' = a*x - x^3 + sin(x + t) + sqrt(1 + x^2)*xi",
         "noise": {"ito": "xi", "paths": 320},
-        "events": {"back": {"when": "x > 1.5", "set": {"x": 0}}, "out": {"when": "x < -1", "stop": True}},
+        "events": {
+            "back": {"when": "x > 1.5", "set": {"x": 0}},
+            "out": {"when": "x < -1", "stop": True},
+        },
         "t": 3,
         "output": "variance(max(x) + end)",
     }
@@ -123,7 +143,9 @@ class Bytes(Case):
         code = f"import hillsweep; c = hillsweep.solve({self.job}, a=[0, 1]); "
         code += "print(c['F'].tobytes(), c.error['F'].tobytes())"
         printed = {
-            subprocess.check_output([sys.executable, "-c", code], env=os.environ | {"HILLSWEEP_ISA": isa})
+            subprocess.check_output(
+                [sys.executable, "-c", code], env=os.environ | {"HILLSWEEP_ISA": isa}
+            )
             for isa in ("portable", "avx2", "avx512")
         }
         self.assertEqual(len(printed), 1)
@@ -142,6 +164,11 @@ class OtherMethods(Case):
         job = JOB | {"equations": "x' = -x + cos(9*t) + xi", "t": "20*period"}
         self.assert_variance(hs.solve(job, output="variance(x(end))"), 0.5)
 
+    def test_a_stated_period(self):
+        job = JOB | {"equations": "x' = -x + step(cos(a*t)) + xi", "period": "2*pi/abs(a)"}
+        chart = hs.solve(job, a=[2 * np.pi], output="variance(x(period)*period)")
+        self.assert_variance(chart)
+
     def test_a_table_that_would_be_smoothed(self):
         t = np.linspace(0, 1, 3000)
         self.assert_variance(hs.solve(JOB | {"equations": "x' = -x + W(t) + xi"}, W=(t, np.sin(t))))
@@ -155,7 +182,11 @@ class OtherMethods(Case):
         job, a = JOB | {"equations": "x' = a - x + xi"}, np.linspace(0, 1, 100)
         plain = hs.solve(job, a=a)
         self.assert_variance(plain)
-        for keys in {"a": a, "solver": "refine"}, {"a": a, "error_control": "local"}, {"points": {"a": a}}:
+        for keys in (
+            {"a": a, "solver": "refine"},
+            {"a": a, "error_control": "local"},
+            {"points": {"a": a}},
+        ):
             self.assertEqual(hs.solve(job, **keys)["F"].tobytes(), plain["F"].tobytes())
 
     def test_a_curve(self):
@@ -194,6 +225,10 @@ class Refusals(Case):
         self.assert_refused("white noise xi", t="1 + xi")
         for event in {"when": "x' > 0"}, {"at": "xi"}, {"at": 0.5, "set": {"x": "xi"}}:
             self.assert_refused("white noise xi", events={"kick": event})
+
+    def test_discontinuous_comparisons(self):
+        self.assert_refused("discontinuous", output="expect(first(mod(x, 1) < 0.1))")
+        self.assert_refused("discontinuous", events={"turn": {"when": "floor(x) > 2"}})
 
     def test_statistics(self):
         for output in "x(1)", "x", "max(x) + expect(x(1))":

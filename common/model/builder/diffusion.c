@@ -1,6 +1,7 @@
 /* See diffusion.h. */
 #include "common/model/builder/diffusion.h"
 
+#include "common/model/analysis/discrete.h"
 #include "common/model/noise.h"
 
 /* The noises in a node have numbers in [first, end). */
@@ -228,4 +229,22 @@ int diffusion_forbid(struct builder *b, node_id first, node_id second)
                     "instead of a noisy derivative, use a difference of two values; for the "
                     "integral of the noise, add the equation W' = %s",
                     name);
+}
+
+int diffusion_check_comparison(struct builder *b, node_id margin)
+{
+    const struct expr_graph *g = &b->m->graph;
+    if (b->m->noise == NULL)
+        return 0;
+    bool *is_used = node_reachable(g, &margin, 1), jumps = false;
+    for (node_id n = 0; n <= margin && !jumps; n++)
+        jumps = is_used[n] && node_op_jumps(g->node[n].op) && (g->node[n].uses & USES_STATE) != 0 &&
+                !discrete_is_node(b->m, n);
+    mem_free(is_used);
+    if (!jumps)
+        return 0;
+    build_fail(b, b->faulty,
+               "with noise, a condition cannot compare a discontinuous function of the variables");
+    return err_hint(b->parser.err, "instead of mod(x, 2*pi), test x > 2*pi and reset x; join "
+                                   "comparisons with \"and\" and \"or\"");
 }

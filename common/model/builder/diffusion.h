@@ -22,4 +22,8 @@ int diffusion_read(struct builder *b);
  */
 int diffusion_forbid(struct builder *b, node_id first, node_id second);
 
+/* Fails, without a column, if the margin of a comparison jumps as the states move. Steps could pass
+ * over the part where such a comparison holds. */
+int diffusion_check_comparison(struct builder *b, node_id margin);
+
 #endif

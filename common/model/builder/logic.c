@@ -2,6 +2,7 @@
 #include "common/model/builder/logic.h"
 
 #include "common/model/analysis/discrete.h"
+#include "common/model/builder/diffusion.h"
 
 struct condition {
     node_id truth;
@@ -22,6 +23,11 @@ static int split_condition(struct builder *b, const struct expr_value *x, struct
         err_hint(b->parser.err, "describe a periodic schedule with mod, as in mod(t, 24) < 8");
         return -1;
     }
+    for (size_t i = 0; i < c->count; i++)
+        if (diffusion_check_comparison(b, list[i].margin)) {
+            mem_free(list);
+            return -1;
+        }
     for (size_t i = 0; x->has_equality && i < c->count; i++)
         c->has_moving_equality |=
             list[i].is_paired && list[i].includes_zero && !discrete_is_node(b->m, list[i].margin);

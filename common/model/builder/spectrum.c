@@ -68,6 +68,10 @@ int spectrum_resolve_period(struct builder *b)
     if (b->has_period)
         return 0;
     b->has_period = true;
+    if (b->m->noise != NULL && b->m->period != NODE_NONE) { /* no method relies on it */
+        b->period = b->m->period;
+        return 0;
+    }
     if (model_defers_drive(b->m)) { /* each slice finds or verifies it */
         const struct observable period = observable_of(OBSERVE_PERIOD);
         b->period = model_add_observable(b->m, &period);

@@ -99,7 +99,7 @@ static int check_observable(struct builder *b, struct expr_word w, const struct 
     }
     if (o->kind == OBSERVE_PERIOD) {
         parse_fail(p, w.at, "with noise, the period cannot be found numerically");
-        return err_hint(p->err, "write the period as an expression, such as 2*pi/omega");
+        return err_hint(p->err, "state it with the key \"period\"");
     }
     return 0;
 }

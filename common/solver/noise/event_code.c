@@ -2,6 +2,8 @@
  * size of the codes grows only linearly with that of a network. */
 #include "common/solver/noise/scheme.h"
 
+#include <assert.h>
+
 static void write_reset(struct scheme *s, const struct model_event *event, struct reset_code *out)
 {
     const struct sde *e = &s->sde;
@@ -57,6 +59,7 @@ static struct node_list write_locate(struct scheme *s)
         shift[slope->noise] = ADD(shift[slope->noise], MUL(miss, gain));
     }
     node_list_append(&results, e->variable, e->size);
+    assert(results.node != NULL);
     for (size_t i = 0; i < e->size - e->peak.count; i++)
         results.node[i] = ADD(ROW(i), MUL(advance, SUB(ROW(s->row.end_state + i), ROW(i))));
     for (size_t k = 0; k < noise->term_count; k++) {
@@ -125,6 +128,7 @@ static struct node_list write_resume(struct scheme *s)
         const node_id corrected = ADD(ROW(s->row.end_state + i), SUB(change[i], old_change[i]));
         node_list_add(&results, WHERE(SUB(ROW(i), old[i]), ADD(ROW(i), change[i]), corrected));
     }
+    assert(results.node != NULL);
     resume_peaks(s, results.node, end_time);
     sde_evaluate(e, s->watches.distance.node, moving, results.node, end_time, distance);
     node_list_append(&results, distance, moving);

@@ -2,6 +2,7 @@
 #include "common/solver/noise/sde.h"
 
 #include "common/solver/noise/truncation.h"
+#include <assert.h>
 #include <string.h>
 
 static bool is_extremum(const struct observable *o)
@@ -30,6 +31,7 @@ static void list_states(struct sde *e)
         node_list_add(&drift, NUMBER(0));
         node_list_add(&e->peak, o->kind == OBSERVE_MIN ? NEG(o->node) : o->node);
     }
+    assert(drift.node != NULL);
     e->drift = drift.node;
     e->size = drift.count;
     e->variable = mem_alloc(e->size + 1, sizeof *e->variable);

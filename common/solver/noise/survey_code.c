@@ -101,7 +101,8 @@ static void add_singularities(const struct sde *e, node_id node, struct node_lis
     for (size_t k = 0; k < parts.count; k++) {
         const node_id operand = find_singular_operand(g, &g->node[parts.node[k]]);
         if (operand == NODE_NONE || !uses_states(g, operand) ||
-            (g->node[operand].uses & USES_OBSERVABLE) != 0 || contains_operation(g, &operand, 1, is_table, USES_STATE))
+            (g->node[operand].uses & USES_OBSERVABLE) != 0 ||
+            contains_operation(g, &operand, 1, is_table, USES_STATE))
             continue;
         /* A comparison of one state at two times has ties at the edge. */
         const struct expr_node *x = &g->node[operand];

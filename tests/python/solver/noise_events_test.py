@@ -14,7 +14,10 @@ def stop(**conditions):
 class Passages(Statistics):
     def test_first_passage_with_drift(self):
         job = noisy("x' = 1 + s*xi", {"x": 0}, 200, 16384, grid={"s": [0.01, 1]})
-        truths = {"expect(first(x > 1.3))": (1.3, [1e-3, 0.12]), "variance(first(x > 1.3))": ([1.3e-4, 1.3], [2e-5, 0.6])}
+        truths = {
+            "expect(first(x > 1.3))": (1.3, [1e-3, 0.12]),
+            "variance(first(x > 1.3))": ([1.3e-4, 1.3], [2e-5, 0.6]),
+        }
         self.assert_covered(job, truths)
 
     def test_kramers_escape(self):
@@ -33,10 +36,15 @@ class Passages(Statistics):
         self.assertGreater(stats.kstest(end, stats.invgauss(0.5, scale=4).cdf).pvalue, 1e-4)
 
     def test_two_barriers(self):
-        truths = {"expect(x(end) >= 1)": (special.expit(1), 0.04), "expect(end)": (2 * np.tanh(0.5), 0.07)}
+        truths = {
+            "expect(x(end) >= 1)": (special.expit(1), 0.04),
+            "expect(end)": (2 * np.tanh(0.5), 0.07),
+        }
         for events in stop(yes="x > 1", no="x < -1"), stop(a="x > 1 or x < -1"), stop(a="x^2 > 1"):
             with self.subTest(events):
-                self.assert_covered(noisy("x' = 0.5 + xi", {"x": 0}, 100, 16384, events=events), truths)
+                self.assert_covered(
+                    noisy("x' = 0.5 + xi", {"x": 0}, 100, 16384, events=events), truths
+                )
 
     def test_exit_from_a_disc_and_entry_into_a_narrow_band(self):
         job = noisy(["x' = a", "y' = b"], {"x": 0, "y": 0}, 50, white=["a", "b"])
@@ -54,7 +62,9 @@ class Passages(Statistics):
     def test_extrema(self):
         job = noisy("x' = xi", {"x": 0}, 1, 65536)
         hit = special.erfc(0.5**0.5)
-        self.assert_covered(job, {"expect(max(x))": (np.sqrt(2 / np.pi), 0.03), "expect(min(x) < -1)": (hit, 0.02)})
+        self.assert_covered(
+            job, {"expect(max(x))": (np.sqrt(2 / np.pi), 0.03), "expect(min(x) < -1)": (hit, 0.02)}
+        )
         truth = quad(lambda a: special.erfc(a / 2**0.5), 0, 1)
         truths = {"expect(max(x))": (truth, 0.02), "expect(max(x) >= 1)": (hit, 0.02)}
         self.assert_covered(job | {"events": stop(top="x > 1")}, truths)
@@ -73,7 +83,9 @@ class Resets(Statistics):
     def test_integrate_and_fire(self):
         rate = [1 / spike_interval(m, 0.5) for m in (0.6, 1.5)]
         job = noisy("v' = m - v + 0.5*xi", {"v": 0}, 60, 2048, grid={"m": [0.6, 1.5]}, events=SPIKE)
-        self.assert_covered(job, {"expect(count(spike, t > 10))/50": (rate, 0.02), "expect(max(v))": (1, 0.01)})
+        self.assert_covered(
+            job, {"expect(count(spike, t > 10))/50": (rate, 0.02), "expect(max(v))": (1, 0.01)}
+        )
 
     def test_refractory_period(self):
         events = {"spike": {"when": "v > 1", "set": {"v": 0, "free": "t + 0.3"}}}
@@ -87,7 +99,9 @@ class Resets(Statistics):
             "up": {"when": "x > 1 and side == 0", "set": {"side": 1}},
             "down": {"when": "x < -1 and side == 1", "set": {"side": 0}},
         }
-        job = noisy(["x' = x - x^3 + xi", "side' = 0"], {"x": -1, "side": 0}, 120, 1024, events=events)
+        job = noisy(
+            ["x' = x - x^3 + xi", "side' = 0"], {"x": -1, "side": 0}, 120, 1024, events=events
+        )
         self.assert_covered(job, {"expect(count(up, t > 20))": (50 / escape_time(0.5, 1), 0.6)})
 
     def test_many_neurons_fire_in_one_step(self):
@@ -103,11 +117,21 @@ class Resets(Statistics):
             "spike": {"when": "v > 1", "set": {"v": 0, "n": "n + 1"}},
         }
         job = noisy(["v' = 1 + xi", "n' = 0"], {"v": 0, "n": 0}, 200, events=events)
-        truths = {"expect(end)": (3, 0.3), "sample(v(end))": (0, 0), "sample(end - last(spike))": (0, 0)}
+        truths = {
+            "expect(end)": (3, 0.3),
+            "sample(v(end))": (0, 0),
+            "sample(end - last(spike))": (0, 0),
+        }
         self.assert_covered(job, truths)
 
     def test_rices_rate_of_crossings(self):
-        job = noisy("x'' + x' + x = sqrt(2)*xi", {"x": 0, "x'": 0}, 60, 1024, events={"up": {"when": "x > 1"}})
+        job = noisy(
+            "x'' + x' + x = sqrt(2)*xi",
+            {"x": 0, "x'": 0},
+            60,
+            1024,
+            events={"up": {"when": "x > 1"}},
+        )
         self.assert_covered(job, {"expect(count(up, t > 10))": (25 / np.pi * np.exp(-0.5), 0.6)})
 
     def test_no_particle_passes_an_elastic_wall(self):
@@ -124,7 +148,10 @@ class Resets(Statistics):
 
 class Schedules(Statistics):
     def test_doses_and_a_pulse(self):
-        truth = np.exp(-0.3 * np.array([6, 4.5, 3, 1.5])).sum() + np.exp(-0.3 * 3.7) * np.expm1(3e-4) / 3e-4
+        truth = (
+            np.exp(-0.3 * np.array([6, 4.5, 3, 1.5])).sum()
+            + np.exp(-0.3 * 3.7) * np.expm1(3e-4) / 3e-4
+        )
         events = {"dose": {"every": 1.5, "from": 0, "set": {"c": "c + 1"}}}
         job = noisy("c' = -0.3*c + 1000*(2.3 < t < 2.301) + 0.1*xi", {"c": 0}, 6, events=events)
         self.assert_covered(job, {"expect(c(6))": (truth, 0.02)})

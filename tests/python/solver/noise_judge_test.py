@@ -18,29 +18,31 @@ SEED = int(os.environ.get("JUDGE_SEED", "0"))
 def draw_system(random, t):
     """Returns A and B. The geometric noises together have a strength sigma^2 t of at most 1."""
     n, noises = random.integers(1, 4, 2)
-    A, B = np.zeros((n + 1, n + 1)), np.zeros((noises, n + 1, n + 1))
+    matrix, factors = np.zeros((n + 1, n + 1)), np.zeros((noises, n + 1, n + 1))
     rotation = random.normal(size=(n, n)) * random.choice([0, 1, 8])
     decay = np.diag(random.exponential(random.choice([0.3, 5]), n))
-    A[:n, :n] = (0.5 * random.normal(size=(n, n)) + rotation - rotation.T - decay) / t
-    A[:n, n] = random.normal(size=n) * random.integers(2) / t
+    matrix[:n, :n] = (0.5 * random.normal(size=(n, n)) + rotation - rotation.T - decay) / t
+    matrix[:n, n] = random.normal(size=n) * random.integers(2) / t
     kind = random.choice(["additive", "geometric", "both"])
     if kind != "additive":
-        B[:, :n, :n] = random.normal(size=(noises, n, n))
+        factors[:, :n, :n] = random.normal(size=(noises, n, n))
         strength = random.choice([1, random.uniform(), 10 ** random.uniform(-8, 0)])
-        B *= np.sqrt(strength / t / sum(np.linalg.norm(b, 2) ** 2 for b in B))
+        factors *= np.sqrt(strength / t / sum(np.linalg.norm(b, 2) ** 2 for b in factors))
     if kind != "geometric":
-        B[:, :n, n] = random.normal(size=(noises, n)) * 10 ** random.uniform(-4, 0) / np.sqrt(t)
-    return A, B
+        factors[:, :n, n] = (
+            random.normal(size=(noises, n)) * 10 ** random.uniform(-4, 0) / np.sqrt(t)
+        )
+    return matrix, factors
 
 
-def find_moments(A, B, start, t):
+def find_moments(matrix, factors, start, t):
     """The mean and the covariance, in Ito's calculus. The latter is not formed by cancellation."""
-    n = len(A)
-    drift = np.kron(A, np.eye(n)) + np.kron(np.eye(n), A)
-    noise = sum(np.kron(b, b) for b in B)
+    n = len(matrix)
+    drift = np.kron(matrix, np.eye(n)) + np.kron(np.eye(n), matrix)
+    noise = sum(np.kron(b, b) for b in factors)
     flow = linalg.expm(t * np.block([[drift + noise, noise], [0 * drift, drift]]))
     covariance = flow[: n * n, n * n :] @ np.kron(start, start)
-    return linalg.expm(t * A) @ start, covariance.reshape(n, n)
+    return linalg.expm(t * matrix) @ start, covariance.reshape(n, n)
 
 
 def write_row(row):
@@ -49,30 +51,31 @@ def write_row(row):
 
 
 def draw_job(random):
-    """Returns a job, and the true values of a few outputs. Many would hide a poor choice of steps."""
+    """Returns a job, and the true values of a few outputs. Many would hide a poor step size."""
     t = float(10 ** random.uniform(-2, 2))
-    A, B = draw_system(random, t)
-    n, calculus = len(A) - 1, str(random.choice(["ito", "stratonovich"]))
+    matrix, factors = draw_system(random, t)
+    n, calculus = len(matrix) - 1, str(random.choice(["ito", "stratonovich"]))
     start = np.append(random.normal(size=n), 1)
     equations = [
-        f"x{i}' = {write_row(A[i])}" + "".join(f" + ({write_row(b[i])})*w{j}" for j, b in enumerate(B))
+        f"x{i}' = {write_row(matrix[i])}"
+        + "".join(f" + ({write_row(b[i])})*w{j}" for j, b in enumerate(factors))
         for i in range(n)
     ]
     paths = int(random.choice([64, 256, 1024, 1024, 4096]))
-    names = {calculus: [f"w{j}" for j in range(len(B))]}
+    names = {calculus: [f"w{j}" for j in range(len(factors))]}
     job = noisy(equations, {f"x{i}": start[i] for i in range(n)}, t, paths, **names)
     job["noise"]["seed"] = int(random.integers(2**31))
     if calculus == "stratonovich":
-        A = A + sum(b @ b for b in B) / 2
+        matrix = matrix + sum(b @ b for b in factors) / 2
     truths = {}
     for _ in range(random.choice([1, 3, 8])):
         time, (i, k) = float(t * random.choice([1, random.uniform()])), random.integers(n, size=2)
-        mean, C = find_moments(A, B, start, time)
+        mean, covariance = find_moments(matrix, factors, start, time)
         x, y = f"x{i}({time!r})", f"x{k}({time!r})"
         choices = [
             {f"expect({x})": mean[i]},
-            {f"variance({x})": C[i, i]},
-            {f"expect({x}*{y})": C[i, k] + mean[i] * mean[k]},
+            {f"variance({x})": covariance[i, i]},
+            {f"expect({x}*{y})": covariance[i, k] + mean[i] * mean[k]},
         ]
         truths |= choices[random.integers(3)]
     return job, truths

@@ -53,20 +53,20 @@ def quad(f, a, b):
     return integrate.quad(f, a, b, limit=200)[0]
 
 
-def covariance(A, B, t):
-    """Of dx = A x dt + B dW at the time t, from a fixed start."""
-    A, B = np.array(A, float), np.array(B, float)
-    stationary, M = linalg.solve_continuous_lyapunov(A, -B @ B.T), linalg.expm(A * t)
-    return stationary - M @ stationary @ M.T
+def covariance(a, b, t):
+    """Of dx = a x dt + b dW at the time t, from a fixed start."""
+    a, b = np.array(a, float), np.array(b, float)
+    stationary, flow = linalg.solve_continuous_lyapunov(a, -b @ b.T), linalg.expm(a * t)
+    return stationary - flow @ stationary @ flow.T
 
 
-def escape_time(D, end):
-    """Pontryagin's mean time from -1 to `end`, for x' = x - x^3 + sqrt(2 D) xi."""
+def escape_time(diffusion, end):
+    """Pontryagin's mean time from -1 to `end`, for x' = x - x^3 + sqrt(2 diffusion) xi."""
 
     def weight(x):
-        return np.exp((x**2 / 2 - x**4 / 4) / D)
+        return np.exp((x**2 / 2 - x**4 / 4) / diffusion)
 
-    return quad(lambda y: quad(weight, -3, y) / weight(y), -1, end) / D
+    return quad(lambda y: quad(weight, -3, y) / weight(y), -1, end) / diffusion
 
 
 def spike_interval(m, s):
@@ -74,14 +74,14 @@ def spike_interval(m, s):
     return np.sqrt(np.pi) * quad(lambda u: special.erfcx(-u), -m / s, (1 - m) / s)
 
 
-def time_average(drift, D, signal, window):
+def time_average(drift, diffusion, signal, window):
     """The expected mean of a signal from x = 1, by the backward Kolmogorov equation on [-3, 3]."""
     n, (begin, end) = 64, window
     x = 3 * np.cos(np.pi * np.arange(n + 1) / n)
     c = np.r_[2, np.ones(n - 1), 2] * (-1.0) ** np.arange(n + 1)
     first = np.outer(c, 1 / c) / (x[:, None] - x + np.eye(n + 1))
     first -= np.diag(first.sum(axis=1))
-    second = D * first @ first
+    second = diffusion * first @ first
     second[[0, -1]] = 0  # the drift points inward at both ends
 
     def matrix(t, *_):

@@ -372,6 +372,17 @@ def carry(d):
     d.job["carry"] = d.choice([axes[-1], {"along": axes[-1], "direction": axes[0]}])
 
 
+@feature(0.1)
+def noise(d):
+    if d.function or not isinstance(d.job.get("equations"), list):
+        return
+    factors = ["0.1", d.choice(d.parameters), f"sqrt({d.real_state()})", d.of_state(1)]
+    d.job["equations"] = [f"{x} + ({d.choice(factors)})*xi" for x in d.job["equations"]]
+    d.job["noise"] = {d.choice(["ito", "stratonovich"]): "xi", "paths": d.choice([1, 200])}
+    for name, text in d.job["output"].items():
+        d.job["output"][name] = f"{d.choice(['expect', 'variance', 'sample'])}({text})"
+
+
 def generate(seed):
     """The System of a seed: its `job` is complete, and it can make further random choices."""
     return feature.apply(System(seed))
