@@ -2,12 +2,22 @@
  * into the job. */
 #include "common/table/table.h"
 
+#include "common/table/matrix.h"
+
 int table_read(const struct table_source *source, const struct table_request *request,
                struct table *out, struct err *err)
 {
     (void)source, (void)out;
     err_set(err, ERR_JOB_REFUSED, "the web page cannot read the data file %s", request->name);
     return err_hint(err, "copy the file's numbers into the job, under the key \"table\"");
+}
+
+int matrix_read(const struct table_source *source, const char *name, size_t numbers_max,
+                struct matrix_file *out, struct err *err)
+{
+    (void)source, (void)numbers_max, (void)out;
+    err_set(err, ERR_JOB_REFUSED, "the web page cannot read the file %s", name);
+    return err_hint(err, "list the file's numbers in the job");
 }
 
 void table_fini(struct table *table)

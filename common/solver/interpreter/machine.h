@@ -64,6 +64,7 @@ static void run_pass(const struct code *code, size_t parts, double *rows, double
         [CODE_TRACK * FORMS] = &&track, [CODE_END * FORMS] = &&end};
     const struct code_instruction *i = code->instruction;
     vector held[HELD], odd[HELD], *p, *q;
+    size_t k;
     FOR_VECTORS (v, HELD) held[v] = all(0);
     goto *label[i->opcode];
     CODE_ARITHMETIC(DEFINE_FORMS)
@@ -74,8 +75,9 @@ call:
     FOR_VECTORS (v, HELD) held[v] = p[v];
     NEXT;
 dot:
+    k = i->x; /* clang cannot unroll a loop that begins right at such a label */
     FOR_VECTORS (v, HELD) odd[v] = all(0);
-    for (size_t k = i->x; k < i->y; k += 2) {
+    for (; k < i->y; k += 2) {
         p = find_row(rows, code->term_row[k]);
         q = find_row(rows, code->term_row[k + 1]);
         FOR_VECTORS (v, HELD) held[v] += p[v] * code->term_factor[k];
