@@ -20,8 +20,8 @@ static const double tolerances[RUNS] = {[COARSE] = 1e-11, [FINE] = 1e-12, [THIRD
 
 /* The job as the reference method solves it at one tolerance. */
 struct reference_run {
-    struct job job;     /* borrows all that it points to */
-    struct job *parsed; /* owns the model of `job`, or is NULL */
+    struct job job;        /* borrows all that it points to */
+    struct job *parsed;    /* owns the model of `job`, or is NULL */
     struct model *replica; /* the owned model of a job with noise, or NULL */
     struct plan *plan;
     struct executor executor;
@@ -33,10 +33,10 @@ struct checker {
     const struct selection *sample;
     struct comparison *comparison;
     struct reference_run run[RUNS];
-    double typical[JOB_OUTPUTS_MAX]; /* magnitude of each output */
+    double typical[JOB_OUTPUTS_MAX];  /* magnitude of each output */
     bool is_sampled[JOB_OUTPUTS_MAX]; /* the output uses sample(...) */
-    size_t index;                    /* of the current point in the sample */
-    size_t runs_solved;              /* for that point */
+    size_t index;                     /* of the current point in the sample */
+    size_t runs_solved;               /* for that point */
 };
 
 /* Whether a drive is deferred may depend on the solver, so the model is built again. */
