@@ -177,8 +177,8 @@ def list_axes(job: dict[str, Any]) -> list[str]:
 
 def _find_dimensions(job: dict[str, Any]) -> tuple[list[str], _arrays.Indices]:
     """List the Poincaré sections and the indices, which may both look like times in an array."""
-    texts = [job["output"], job.get("let")]
-    if not _arrays.may_have_indices(job) and "section" not in json.dumps(texts):
+    texts = json.dumps([job["output"], job.get("let")])
+    if not _arrays.may_have_indices(job) and "section" not in texts and "sample" not in texts:
         return [], {}  # a shortcut, since preparing a job can take longer than loading its results
     if job.get("solver") == "gsl":  # the library cannot plan for that solver
         job = {key: value for key, value in job.items() if key != "solver"}
