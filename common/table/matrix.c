@@ -15,6 +15,7 @@ struct row {
     const struct cell *cell; /* borrowed until the next line is cut */
     size_t count;            /* without empty cells at the end */
     size_t labels, values;   /* the labels are the cells before the first value */
+    size_t notes;            /* cells of text after the first value */
     bool is_split;
 };
 
@@ -27,6 +28,8 @@ struct reader {
     size_t first, end;    /* the lines of the sample that hold the rows */
     size_t width, labels; /* of each row */
     size_t text_labels;   /* those of the labels that are not numbers */
+    struct buf has_notes; /* for each column, whether it follows a value and holds only text */
+    size_t note_columns;
     char decimal;
     size_t doubtful_line; /* the first with a number like 1,234, or 0 */
 };
@@ -55,6 +58,11 @@ static bool stands_for_value(const struct cell *c)
            cell_is(c, "-inf") || cell_is(c, "infinity");
 }
 
+static bool is_text(const struct cell *c)
+{
+    return c->len > 0 && is_label(c) && !stands_for_value(c);
+}
+
 static struct row cut_row(struct reader *r, size_t index, enum separator separator)
 {
     const struct line *line = &r->table.sample.lines[index];
@@ -62,19 +70,21 @@ static struct row cut_row(struct reader *r, size_t index, enum separator separat
     if (!named_header_has_content(line))
         return (struct row){0};
     const size_t count = cells_cut_all(line, separator, &r->cells);
-    struct row row = {(const void *)r->cells.data, count, 0, 0, count > 1};
+    struct row row = {(const void *)r->cells.data, count, 0, 0, 0, count > 1};
     while (row.count > 0 && row.cell[row.count - 1].len == 0)
         row.count--;
     for (size_t i = 0; i < row.count; i++) {
         const bool is_value = stands_for_value(&row.cell[i]);
         row.values += is_value;
+        row.notes += row.values > 0 && !is_value && is_text(&row.cell[i]);
         row.labels += row.labels == i && !is_value && is_label(&row.cell[i]);
     }
     return row;
 }
 
-/* The separator that makes rows of the most lines wins. Spaces are the last choice. */
-static void choose_separator(struct reader *r)
+/* The separator that makes rows of the most lines wins. Spaces are the last choice. Returns
+ * whether any line is a row. If lenient, rows may have notes, or labels before spaces. */
+static bool choose_separator(struct reader *r, bool is_lenient)
 {
     size_t best = 0;
     r->separator = SEPARATOR_COMMA;
@@ -84,12 +94,14 @@ static void choose_separator(struct reader *r)
             const struct row row = cut_row(r, i, each);
             const bool is_blank = each == SEPARATOR_BLANK;
             seen += row.count > 0;
-            votes += row.values > 0 && row.labels + row.values == row.count &&
-                     (is_blank ? best == 0 || row.labels == 0 : row.is_split);
+            const size_t notes = is_lenient && !is_blank ? row.notes : 0;
+            votes += row.values > 0 && row.labels + row.values + notes == row.count &&
+                     (is_blank ? (is_lenient && best == 0) || row.labels == 0 : row.is_split);
         }
         r->separator = votes > best ? each : r->separator;
         best = votes > best ? votes : best;
     }
+    return best > 0;
 }
 
 /* Whether a line above the rows shows that their first value is a label. pandas leaves the corner
@@ -159,12 +171,31 @@ static void find_rows(struct reader *r)
     }
 }
 
+/* Text in only some rows of a column, or in a single row, is a damaged number instead. */
+static void find_note_columns(struct reader *r)
+{
+    bool *has_notes = buf_grow(&r->has_notes, r->width * sizeof *has_notes);
+    const bool is_possible =
+        r->first + 1 < r->end && cut_row(r, r->end - 1, r->separator).notes > 0;
+    for (size_t k = 0; k < r->width; k++)
+        has_notes[k] = is_possible && k >= r->labels;
+    for (size_t i = r->first; is_possible && i < r->end; i++) {
+        const struct row row = cut_row(r, i, r->separator);
+        for (size_t k = 0; k < row.count && k < r->width; k++)
+            has_notes[k] = has_notes[k] && is_text(&row.cell[k]);
+    }
+    for (size_t k = 0; k < r->width; k++)
+        if (has_notes[k] && r->note_columns++ == 0)
+            table_warn(&r->table, "columns of text are skipped; the first is column %zu", k + 1);
+}
+
 /* ---- its numbers ---- */
 
 /* Visits the cells of the matrix until a visit returns a value other than 0. */
 static int visit_cells(struct reader *r,
                        int (*visit)(struct reader *r, const struct cell *c, size_t line))
 {
+    const bool *has_notes = (const void *)r->has_notes.data;
     int status = 0;
     for (size_t i = r->first; status == 0 && i < r->end; i++) {
         const struct row row = cut_row(r, i, r->separator);
@@ -179,7 +210,7 @@ static int visit_cells(struct reader *r,
             return table_refuse(&r->table, r->end, "label all rows alike, or correct that cell",
                                 "this row has text where line %zu has a number", i + 1);
         for (size_t k = r->labels; status == 0 && k < row.count; k++)
-            status = visit(r, &row.cell[k], i + 1);
+            status = has_notes[k] ? 0 : visit(r, &row.cell[k], i + 1);
     }
     return status;
 }
@@ -240,15 +271,19 @@ static int read_text(struct reader *r)
     sample_take(&r->table.sample, r->table.source, r->numbers_max * NUMBER_BYTES_MAX);
     if (!r->table.sample.whole)
         return refuse_size(r);
-    choose_separator(r);
+    if (!choose_separator(r, false))
+        choose_separator(r, true);
     find_rows(r);
     if (r->end == 0)
+        return 0;
+    find_note_columns(r);
+    m->column_count = r->width - r->labels - r->note_columns;
+    if (m->column_count == 0)
         return 0;
     if (visit_cells(r, seek_decimal_mark) == 0 && r->doubtful_line > 0)
         return numeral_refuse_mark(&r->table, r->doubtful_line);
     if (visit_cells(r, read_cell) != 0)
         return -1;
-    m->column_count = r->width - r->labels;
     m->row_count = m->values.len / sizeof(double) / m->column_count;
     m->is_vector = m->row_count == 1 || m->column_count == 1;
     remove_numbering(r);
@@ -299,5 +334,6 @@ int matrix_read(const struct table_source *source, const char *name, size_t numb
     out->warning = warnings.warning;
     sample_fini(&r.table.sample);
     buf_fini(&r.cells);
+    buf_fini(&r.has_notes);
     return status;
 }

@@ -4,8 +4,8 @@
 #include "common/table/table.h"
 
 /* Reads a vector or a matrix of finite numbers from a text file or a .npy file. Encodings, cells
- * and numbers are understood as in table.h. Titles, and labels of rows and columns, are skipped. A
- * text file with one row or one column is a vector. */
+ * and numbers are understood as in table.h. Titles, labels of rows and columns, and columns of text
+ * are skipped. A text file with one row or one column is a vector. */
 
 struct matrix_file {
     size_t row_count, column_count;
