@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 import re
 from collections.abc import Iterable, Mapping
@@ -109,6 +110,16 @@ def convert(path: str, value: Any) -> Any:
         text = f"this array has {array.size:,} numbers, but a job may have {_core.listed_max:,}"
         raise job_error(path, text, "pass a sparse matrix, such as scipy.sparse.coo_matrix(A)")
     return to_finite_floats(path, value).tolist() if is_real else _write_expressions(path, array)
+
+
+def read_file(name: str, entry: Mapping[str, Any], folder: str) -> Any:
+    """The numbers of an entry of let that names a file."""
+    job = {"equations": "state_' = 0", "start": {"state_": 0}, "t": 1, "output": "state_(1)"}
+    text = json.dumps(job | {"let": {name: entry}})
+    stored = json.loads(_core.format_canonical(text, folder))["let"][name]
+    if isinstance(stored, list):
+        return np.array(stored, float)
+    return np.array(stored["values"], float).reshape(stored["shape"])
 
 
 def may_have_indices(job: Mapping[str, Any]) -> bool:
