@@ -83,6 +83,11 @@ static int set_parameter(cJSON *root, const struct job *job, const char *name, c
     const cJSON *axis = message_get(grid, name);
     if (axis == NULL && message_get(let, name) == NULL)
         return set_key(root, job, name, text, err);
+    if (cJSON_IsArray(message_get(let, name)) || cJSON_IsObject(message_get(let, name))) {
+        err_set(err, ERR_USAGE, "%s is an array, so it cannot be set on the command line", name);
+        return err_hint(err, "edit the job file; to sweep an element, define it by a parameter, as "
+                             "in \"w[0]\": \"p\"");
+    }
     cJSON *values = parse_values(text, axis);
     if (values == NULL) {
         err_set(err, ERR_USAGE, "\"%.60s\" is not a valid range, list or value for %s", text, name);

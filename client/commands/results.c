@@ -470,11 +470,26 @@ static bool has_file_argument(const struct args *args)
     return args->word_count == 2 && !subgrid_is_argument(args->words[1]);
 }
 
+static int refuse_index_arguments(const struct export *x, struct err *err)
+{
+    const struct args *args = x->session->args;
+    const struct array_shape *shape = points_first_indices(&x->points);
+    for (unsigned d = 0; d < shape->rank; d++) {
+        const size_t length = strlen(shape->index[d]);
+        for (size_t i = 1; i < args->word_count; i++)
+            if (strncmp(args->words[i], shape->index[d], length) == 0 && args->words[i][length] == '=') {
+                err_set(err, ERR_USAGE, "an export always has all values of the index %s", shape->index[d]);
+                return err_hint(err, "omit %.60s, and select the element in the exported file", args->words[i]);
+            }
+    }
+    return 0;
+}
+
 static int choose_points(struct export *x, const char *to, struct err *err)
 {
     const struct args *args = x->session->args;
     if (!has_file_argument(args) && x->format != FORMAT_NC)
-        return subgrid_parse(&x->grid, x->session, x->source.job, err);
+        return refuse_index_arguments(x, err) ? -1 : subgrid_parse(&x->grid, x->session, x->source.job, err);
     subgrid_init(&x->grid, x->source.job, NULL);
     for (size_t i = 1; i < args->word_count; i++)
         if (args->words[i] != to)

@@ -92,6 +92,12 @@ class Notation(Case):
         self.check(chart, [[-1, *x[1:]]])
         self.check(chart, [x.cumsum()], "G")
 
+    def test_elements_beyond_an_index_may_have_other_uses(self):
+        for term, true in ("w[3]", [5, 6, 7]), ("w[j + 1]", [3, 5, 7]):
+            self.check(solve(f"x[j]' = w[j] + {term}", let={"w": [1, 2, 3, 4]}), X0 + true)
+        chart = solve("x[j]' = sum(c[k], k)", index={"j": 3, "k": 2}, start={"x": "c"})
+        self.check(chart, RATES + 1.5)
+
     def test_the_later_edge_has_the_corner(self):
         chart = solve(["x[j,k]' = 1", "x[0,k]' = 2", "x[j,0]' = 3"], start={"x": 0})
         self.check(chart, [[3, 2, 2], [3, 1, 1], [3, 1, 1]])
@@ -183,6 +189,15 @@ class Notation(Case):
             (["x[j]' = 1", "x[3]' = 0"], {}, "is element 3"),
             (["x[j]' = 1", "x[k]' = 0"], {}, "6 equations for 3 variables"),
             (LINEAR, {"let": {"A": np.eye(4)}}, "A has 4 rows, but its index has only 3"),
+            (LINEAR, {"let": {"A": 1j * np.eye(4)}, "output": "re(x(1))"}, "A has 4 rows"),
+            ("x[j]' = w[j]", {"points": {"w": np.eye(4)}}, "w has 4 elements"),
+            ("x[j]' = w[j]", {"let": {"w": [1, 2, "pi", 4]}}, "w has 4 elements"),
+            ("x[j]' = w[j]/w[0]", {"let": {"w": [1, 2, 3, 4]}}, "w has 4 elements"),
+            ("x[j]' = w[j]", {}, 'unknown array "w"'),
+            ("x[j]' = w[j]", {"w": 1}, "w is not an array"),
+            ("x' = -x", {}, "equation with subscripts"),
+            ("x[j]' = mean(x)", {}, "sum(x[k], k)/N"),
+            (LINEAR, {"output": "max(x(end))"}, "elements of an array"),
             (LINEAR, {"let": {"A": [[1, 2], [3]]}}, "differ in length"),
             (LINEAR, {"let": {"A": edges}}, "count rows and columns from 0"),
             (LINEAR, {"let": {"u[j]": "u[j]"}}, "used before it is defined"),
@@ -228,11 +243,25 @@ class Files(Case):
         with self.assertWarnsRegex(Warning, "labels"):
             assert_array_equal(self.read("0,1,2\n1,0,0\n0,1,0\n0,0,1\n"), np.eye(3))
 
+    def test_columns_of_text(self):
+        for text in (
+            "u,v,city\n1.5,0,New York\n-2,3,Rome\n",
+            "1,5;a;0\n-2;b;3\n",
+            "1.5,0,Region 1\n-2,3,Region 2\n",
+            ",name,u,v\n0,a,1.5,0\n1,b,-2,3\n",
+            "a\t1.5\t0\t0-4\nb\t-2\t3\t5+\n",
+        ):
+            with self.assertWarnsRegex(Warning, "columns of text"):
+                assert_array_equal(self.read(text), [[1.5, 0], [-2, 3]], text)
+
     def test_damaged_files(self):
         for text, message in (
             ("1;2\n3\n4;5\n", "B.csv:2: this line has 1 cells"),
             ("NaN,2\n3,4\n", 'B.csv:1: the cell "NaN"'),
             ("1,x\n3,4\n", 'B.csv:1: the cell "x"'),
+            ("1,2\n3,x\n", 'B.csv:2: the cell "x"'),
+            ("1,2,x\n", 'B.csv:1: the cell "x"'),
+            ("1,NA\n3,NA\n", 'B.csv:1: the cell "NA"'),
             (",2.5\n3,4\n", 'B.csv:1: the cell ""'),
             ("1,2\nx,4\n", "B.csv:2: this row has text"),
             ("1\n2\ninf\n", 'B.csv:3: the cell "inf"'),
@@ -323,6 +352,26 @@ class FunctionsAndPoints(Case):
         self.check(solve(rates, output="diff(x(1), c[1])"), [0, 1, 0])
         self.check(solve(rates, let={"c": [0, "g", 2]}, g=[5]), [[1, 7, 5]])
         self.check(solve(rates, points={"c[1]": [5]}), [[1.5, 7, 5]])
+
+    def test_a_function_receives_the_numbers_of_a_file(self):
+        def rates(x, t, b):
+            return b @ X0 + 0 * x
+
+        path = self.folder / "b.txt"
+        for b in RATES, A:
+            np.savetxt(path, b)
+            self.check(solve(rates, let={"b": path}), X0 + b @ X0)
+        self.check(solve(rates, let={"b": path}, output="diff(x(1), b[0,2])"), [3, 0, 0])
+
+    def test_einsum(self):
+        tensor = np.random.default_rng(3).random((3, 3, 3))
+
+        def rates(x, t):
+            linear = np.einsum("ji, j", A, x) - np.einsum("ii->i", A * x)
+            return linear - np.einsum("ijk,j,k->i", tensor, x, x) / np.einsum("i,i", x, x)
+
+        true = solve_ivp(lambda t, x: rates(x, t), (0, 1), X0, "DOP853", rtol=1e-13, atol=1e-15)
+        self.check(solve(rates), true.y[:, -1])
 
     def test_a_matrix_for_each_point(self):
         random = np.random.default_rng(1)

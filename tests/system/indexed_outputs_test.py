@@ -79,6 +79,11 @@ class IndexedOutputs(House):
         self.assertIn("from 0 to 1", self.local("plot", "out", "j=2", code=2).stderr)
         self.assertIn("indexed output", self.local("explore", "job.json", code=8).stderr)
 
+    def test_arguments_that_name_an_array_or_an_index(self):
+        self.solve(JOB)
+        self.assertIn("c is an array", self.local("run", "job.json", "c=1,2", code=2).stderr)
+        self.assertIn("index k", self.local("results", "out", "-f", "F", "k=1", code=2).stderr)
+
     def test_a_table_with_arrays(self):
         columns = {f"c[{j}, {k}]": [g * RATES[j, k] for g in G] for j, k in np.ndindex(2, 3)}
         x = self.solve(JOB | {"let": {"g": 1}, "grid": {}, "points": columns})

@@ -151,6 +151,8 @@ static int parse_symbol(struct builder *b, struct expr_word w, const struct symb
         return 0;
     if (b->length == LENGTH_SERIES)
         return observables_parse_time(b, w, out);
+    if (subscripts_check_time(b, w))
+        return -1;
     const char *open = p->at++;
     parse_peek(p);
     if (s->kind == SYMBOL_DEFINITION && expr_word_is(expr_word_at(p->at), "t")) {
@@ -236,6 +238,12 @@ static const char **list_names(const struct builder *b, size_t *count)
 static int refuse_unknown(struct builder *b, struct expr_word w)
 {
     struct expr_parser *p = &b->parser;
+    if (*p->at == '[' &&
+        indices_find(b->arrays, expr_word_at(expr_skip_spaces(p->at + 1))) != INDEX_NONE) {
+        parse_fail(p, w.at, "unknown array \"%.*s\"", EXPR_SHOW(w));
+        return err_hint(
+            p->err, "define it in \"let\" or \"points\"; if it is a variable, add its equation");
+    }
     size_t n;
     const char **names = list_names(b, &n);
     parse_unknown(p, w, &(struct expr_scope){.variables = names, .variable_count = n});

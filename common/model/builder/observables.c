@@ -18,6 +18,8 @@ static int require_output(struct builder *b, struct expr_word w)
     parse_fail(&b->parser, w.at,
                "\"%.*s\" is computed from the solution, so it can be used only in outputs",
                EXPR_SHOW(w));
+    if (b->arrays != NULL && expr_word_is(w, "mean"))
+        return err_hint(b->parser.err, "for the mean of N elements, write sum(x[k], k)/N");
     return err_hint(b->parser.err, "in equations, write variables without a time argument; if you "
                                    "meant a constant with this name, define it in \"let\"");
 }
@@ -250,8 +252,11 @@ static int check_signal(struct builder *b, struct expr_word w, node_id n)
                "\"%.*s\" is computed over all times, so its argument cannot contain another result "
                "such as x(0) or mean(x)",
                EXPR_SHOW(w));
-    return err_hint(b->parser.err,
-                    "move the other result outside the parentheses, as in max(x) - x(0)");
+    return err_hint(
+        b->parser.err, "move the other result outside the parentheses, as in max(x) - x(0)%s",
+        b->arrays == NULL ? ""
+                          : "; to combine the elements of an array, write sum(x[k](end), k), or "
+                            "store x(end) and evaluate it afterwards");
 }
 
 static int parse_bounds(struct builder *b, struct expr_word w, const char *open,

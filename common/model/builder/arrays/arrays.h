@@ -43,8 +43,12 @@ struct array {
     const struct number_array *numbers; /* the elements that are no symbols; may be NULL */
     struct sparse_matrix sparse;
     bool has_symbols;
-    /* The size of the largest index that has been a subscript; SIZE_MAX after an expression. */
-    size_t reach[ARRAY_RANK_MAX];
+    bool has_formula; /* an entry with an index defines elements */
+    /* The subscripts that have been parsed, for each dimension. */
+    struct reach {
+        size_t index; /* the size of the largest index; SIZE_MAX after an expression of indices */
+        size_t constant; /* 1 + the largest subscript without an index */
+    } reach[ARRAY_RANK_MAX];
 };
 
 struct instance {
@@ -124,7 +128,7 @@ struct array *arrays_find(const struct arrays_builder *a, struct expr_word w);
 struct array *arrays_find_output(const struct arrays_builder *a, struct expr_word w);
 /* Refuses indices and arrays that are named like scalars. */
 int arrays_check_names(struct builder *b);
-/* Refuses an array of numbers that is larger than its indices, after all texts have been parsed. */
+/* Refuses a listed array that is larger than its indices, after all texts have been parsed. */
 int arrays_check_sizes(struct builder *b);
 
 /* ---- expansion.c ---- */

@@ -206,6 +206,7 @@ static int declare_entry(struct builder *b, const struct model_text *text, const
     struct array *array = declare_array(b, text, p.name, kind, p.rank);
     if (array == NULL)
         return -1;
+    array->has_formula |= p.indices != 0;
     if (array->numbers == NULL)
         return extend_shape(b, text, &p, array);
     if (!array->numbers->is_sparse)
@@ -339,14 +340,18 @@ int arrays_check_sizes(struct builder *b)
     static const char *const parts[][ARRAY_RANK_MAX] = {{"elements"}, {"rows", "columns"}};
     for (size_t i = 0; b->arrays != NULL && i < b->arrays->array_count; i++) {
         const struct array *array = b->arrays->array[i];
-        for (unsigned d = 0; array->numbers != NULL && d < array->shape.rank; d++) {
-            if (array->reach[d] == 0 || array->reach[d] >= array->shape.size[d])
+        const bool is_listed =
+            array->numbers != NULL || (array->kind == ARRAY_VALUES && !array->has_formula);
+        for (unsigned d = 0; is_listed && d < array->shape.rank; d++) {
+            const struct reach reach = array->reach[d];
+            if (reach.index == 0 || reach.index >= array->shape.size[d] ||
+                reach.constant >= array->shape.size[d])
                 continue;
             build_fail(b, array->declaration, "%s has %zu %s, but its index has only %zu values",
                        array->name, array->shape.size[d], parts[array->shape.rank - 1][d],
-                       array->reach[d]);
+                       reach.index);
             return err_hint(b->parser.err,
-                            array->numbers->is_sparse
+                            array->numbers != NULL && array->numbers->is_sparse
                                 ? "count rows and columns from 0, or correct the size in \"index\""
                                 : "correct the size in \"index\", or remove the surplus numbers, "
                                   "which may be labels");

@@ -135,6 +135,10 @@ static int check_numbers(struct builder *b, const struct model_text *text,
     const struct array_shape *given = &text->numbers->shape;
     if (array == NULL) {
         build_fail(b, text, "%.64s is given a list, but it is not an array variable", text->name);
+        if (b->arrays->index_count > 0)
+            return err_hint(
+                b->parser.err,
+                "write its equation with subscripts, as in x[j]' = sum(A[j,k]*x[k], k)");
         return err_hint(b->parser.err, "write one number or expression; to sweep it, use a "
                                        "parameter from \"grid\"");
     }

@@ -70,24 +70,35 @@ struct expr_word subscripts_name(struct arrays_builder *a, const struct array *a
     return (struct expr_word){name, (size_t)length};
 }
 
-static int parse_subscript(struct builder *b, const char *open, double *value, size_t *reach)
+static void extend_reach(const struct arrays_builder *a, struct expr_word subscript, double value,
+                         struct reach *reach)
+{
+    const struct expr_word first = expr_word_at(subscript.at);
+    const int index = indices_find(a, first);
+    if (index != INDEX_NONE &&
+        expr_skip_spaces(first.at + first.len) == subscript.at + subscript.len)
+        reach->index = a->index_size[index] > reach->index ? a->index_size[index] : reach->index;
+    else if (reach->index == SIZE_MAX || indices_find_free(a, subscript) != 0)
+        reach->index = SIZE_MAX;
+    else if (value >= (double)reach->constant && value < ARRAY_ELEMENTS_MAX)
+        reach->constant = (size_t)value + 1;
+}
+
+static int parse_subscript(struct builder *b, const char *open, double *value, struct reach *reach)
 {
     struct expr_parser *p = &b->parser;
     struct expr_value x;
     parse_peek(p);
-    const struct expr_word first = expr_word_at(p->at);
+    const char *start = p->at;
     if (parse_nested(p, open, BIND_ALL, &x) != 0)
         return -1;
     if (x.node.im != NODE_NONE || p->graph->node[x.node.re].op != NODE_CONSTANT) {
-        parse_fail(p, first.at, "a subscript must be a constant integer");
+        parse_fail(p, start, "a subscript must be a constant integer");
         return err_hint(p->err, "use names from \"index\" and constants; to sweep the choice of an "
                                 "element, write sum((k == m)*x[k], k)");
     }
     *value = p->graph->node[x.node.re].value;
-    const int index = indices_find(b->arrays, first);
-    const bool is_index = index != INDEX_NONE && expr_skip_spaces(first.at + first.len) == p->at;
-    const size_t size = is_index ? b->arrays->index_size[index] : SIZE_MAX;
-    *reach = size > *reach ? size : *reach;
+    extend_reach(b->arrays, (struct expr_word){start, (size_t)(p->at - start)}, *value, reach);
     return 0;
 }
 
@@ -113,7 +124,7 @@ static int parse_brackets(struct builder *b, struct array *array, struct expr_wo
 }
 
 /* An array without subscripts has those of the element that is being defined. */
-static int imply_subscripts(struct builder *b, const struct array *array, struct expr_word w,
+static int imply_subscripts(struct builder *b, struct array *array, struct expr_word w,
                             double subscript[ARRAY_RANK_MAX])
 {
     const struct arrays_builder *a = b->arrays;
@@ -130,8 +141,11 @@ static int imply_subscripts(struct builder *b, const struct array *array, struct
                    array_count_elements(&whole->shape));
         return err_hint(b->parser.err, "give them the same shape, or write their subscripts");
     }
-    for (unsigned d = 0; d < whole->shape.rank; d++)
+    for (unsigned d = 0; d < whole->shape.rank; d++) {
         subscript[d] = (double)array_find_subscript(&whole->shape, a->text->instance->element, d);
+        if (whole->kind == ARRAY_VARIABLE)
+            array->reach[d].constant = whole->shape.size[d];
+    }
     return 0;
 }
 
@@ -183,7 +197,10 @@ int subscripts_check_time(struct builder *b, struct expr_word w)
         indices_find(b->arrays, expr_word_at(expr_skip_spaces(p->at + 1))) == INDEX_NONE)
         return 0;
     parse_fail(p, w.at, "%.*s is not an array, so it takes no subscript", EXPR_SHOW(w));
-    return err_hint(p->err, "for its value at a time, write %.*s(...)", EXPR_SHOW(w));
+    return err_hint(p->err,
+                    "declare it with subscripts, or give it a list in \"let\"; for a value at a "
+                    "time, write %.*s(...)",
+                    EXPR_SHOW(w));
 }
 
 int subscripts_parse_index(struct builder *b, struct expr_word w, struct expr_value *out)
