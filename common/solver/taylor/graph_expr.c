@@ -669,10 +669,12 @@ static int find_hypot_scale(struct graph *g, int x, int y)
 {
     const int one = graph_constant(g, 1), first = graph_make(g, GRAPH_SIZE, x, GRAPH_NONE);
     const int size = graph_add(g, first, graph_make(g, GRAPH_SIZE, y, GRAPH_NONE));
-    const int excess = graph_add(g, graph_hold(g, size, one, size), graph_constant(g, -0x1p-440));
+    /* The hold also keeps the negative terms below out of a sum of sizes, which ignores signs. */
+    const int nonzero = graph_hold(g, size, one, size);
+    const int excess = graph_add(g, nonzero, graph_constant(g, -0x1p-440));
     const int is_ordinary = graph_make(g, GRAPH_STEP, excess, GRAPH_NONE);
     const int is_huge =
-        graph_make(g, GRAPH_STEP, graph_add(g, size, graph_constant(g, -0x1p440)), GRAPH_NONE);
+        graph_make(g, GRAPH_STEP, graph_add(g, nonzero, graph_constant(g, -0x1p440)), GRAPH_NONE);
     const int larger = graph_hold(g, is_huge, one, graph_constant(g, 0x1p560));
     return graph_hold(g, is_ordinary, graph_constant(g, 0x1p-480), larger);
 }

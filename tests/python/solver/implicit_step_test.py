@@ -149,6 +149,9 @@ class NeedlessAlarms(Case):
         flux = "1e6*k*(y - hypot(x, 0.75*x))"
         self.check({"x": flux, "y": f"-{flux}"}, [1, 0], 1e6, 4 / 9)
 
+    def test_hypot_of_equal_arguments(self):
+        self.check({"x": "-k*hypot(x, x)"}, [1], 1, np.exp(-(2**0.5)))
+
     def test_a_cascade_of_fractional_powers_from_zero(self):
         names = "abcdefghx"
         rates = {"a": "k - a"} | {y: f"{x}^2.5/(0.05 + {x}^2.5) - {y}" for x, y in pairwise(names)}
