@@ -10,9 +10,11 @@ from blocks import format_number, format_row
 TOPICS = {
     "linear": ("two charts of linear equations", "Boost.odeint or heyoka"),
     "published": ("published models, mostly stiff, at 128 points", "the faster of dense and sparse CVODE"),
+    "cells": ("paced cardiac cells, at 128 points", "the same"),
     "nonstiff": ("non-stiff nonlinear systems, at errors of 1e-9 and 1e-4", "the faster of heyoka and DOP853"),
-    "networks": ("networks of 24 to 1,000 states, at errors of 1e-8 and 1e-4", "the faster of Tsit5 and DOP853, or CVODE"),
     "refine": ("nonlinear charts of a million points with `refine`", "the same, solving every point"),
+    "networks": ("networks of 24 to 1,000 states, at errors of 1e-8 and 1e-4", "the faster of Tsit5 and DOP853, or CVODE"),
+    "noise": ("statistics of noisy paths", "a compiled Heun loop that is given its best step"),
     "pool": ("a pool of two workers", "hillsweep on one thread"),
 }
 

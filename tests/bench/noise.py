@@ -3,22 +3,23 @@
 
     noise [PROBLEM...]
 
-All solvers use 16,384 paths. A loop gets, at no cost, the longest step whose bias is at most one
-standard error, and states no error. Where that step is too costly to find, it is extrapolated with
-the loop's known order, and marked with ≈. The fastest of the loops in Numba and C counts.
+README.md describes the method.
 """
 
 import sys
 import time
 from collections.abc import Callable
-from statistics import geometric_mean
-from typing import Any
+from typing import Any, NamedTuple
 
 import hillsweep as hs
 import numpy as np
+from blocks import Blocks, format_header, format_means, format_number, format_row, print_blocks
+from budget import Budget, Failure
+from headlines import Ratio
 from peers.sde_loops import BLOCK, Equations, Loop, compile_loops
 from scipy.integrate import dblquad
 
+SCHEMES = {"euler": "Euler-Maruyama", "tuned": "tuned loop"}
 PATHS = 16384
 TIMED_STEPS_MAX = 100_000
 INFECTION = "0.03*sqrt(fmax(2*x*y, 0.0))*w0"
@@ -111,31 +112,56 @@ def time_loops(
     return step_seconds * PATHS * steps * (truth / e.span if e.stops else 1), is_extrapolated
 
 
-def main(names: list[str]) -> None:
+class Row(NamedTuple):
+    seconds: float  # of hillsweep
+    ratios: dict[str, float]  # of that time to each scheme's
+    extrapolated: set[str]
+
+    def format_ratio(self, scheme: str) -> str:
+        return "≈" * (scheme in self.extrapolated) + format_number(self.ratios.get(scheme, np.nan))
+
+
+def measure(name: str) -> Row:
+    np.seterr(all="ignore")  # long steps overflow
+    row, truth = Row(time_least(solve, name, PATHS)[0], {}, set()), find_reference(name)
+    e = PROBLEMS[name][1]
+    schemes = ["euler"] if name == "epidemic" else list(SCHEMES)  # Heun's needs additive noise
+    loops = {scheme: compile_loops(e, scheme) for scheme in schemes}
+    standard_error = loops[schemes[-1]][-1](2048, 8192)[0].std() / PATHS**0.5
+    for scheme in schemes:
+        seconds, is_extrapolated = time_loops(e, scheme, loops[scheme], truth, standard_error)
+        row.ratios[scheme] = row.seconds / seconds
+        if is_extrapolated:
+            row.extrapolated.add(scheme)
+    return row
+
+
+def compare(budget: Budget, names: list[str]) -> Blocks:
+    lines = format_header("problem", "hillsweep, ms", *SCHEMES.values())
+    ratios: dict[str, dict[str, float]] = {name: {} for name in names}
+    for name in names:
+        row = budget.call(measure, name)
+        if isinstance(row, Failure):
+            lines.append(format_row(name, row, "-", "-"))
+            continue
+        ratios[name] = row.ratios
+        lines.append(format_row(name, 1e3 * row.seconds, *map(row.format_ratio, SCHEMES)))
+    lines.append(format_row("**geometric mean**", "", *format_means(list(ratios.values()), list(SCHEMES))))
+    headlines = [Ratio("noise", name, found.get("tuned", np.nan)) for name, found in ratios.items()]
+    return {"noise": lines, "headlines": headlines}
+
+
+def report(budget: Budget, is_smoke: bool) -> Blocks:
+    return compare(budget, ["resonance"] if is_smoke else list(PROBLEMS))
+
+
+def main(names: list[str]) -> int:
     if not set(names) <= PROBLEMS.keys():
         sys.exit(f"{__doc__}\nThe problems are: {' '.join(PROBLEMS)}")
-    ratios: dict[str, list[float]] = {"euler": [], "tuned": []}
-    print("| problem | hillsweep | Euler-Maruyama / hillsweep | tuned loop / hillsweep |")
-    print("| --- | ---: | ---: | ---: |")
-    for name in names or PROBLEMS:
-        own, truth = time_least(solve, name, PATHS)[0], find_reference(name)
-        cells = [name, f"{own:.3f} s"]
-        e = PROBLEMS[name][1]
-        schemes = ["euler"] if name == "epidemic" else list(ratios)  # Heun's needs additive noise
-        loops = {scheme: compile_loops(e, scheme) for scheme in schemes}
-        standard_error = loops[schemes[-1]][-1](2048, 8192)[0].std() / PATHS**0.5
-        for scheme, found in ratios.items():
-            if scheme not in loops:
-                cells.append("")
-                continue
-            seconds, is_extrapolated = time_loops(e, scheme, loops[scheme], truth, standard_error)
-            found.append(seconds / own)
-            cells.append(f"{'≈' * is_extrapolated}{found[-1]:,.2f}")
-        print(f"| {' | '.join(cells)} |", flush=True)
-    means = [f"{geometric_mean(x):,.2f}" if x else "" for x in ratios.values()]
-    print(f"| geometric mean | | {' | '.join(means)} |")
+    budget = Budget()
+    print_blocks(compare(budget, names or list(PROBLEMS)))
+    return int(budget.failure_count > 0)
 
 
 if __name__ == "__main__":
-    np.seterr(all="ignore")  # long steps overflow
-    main(sys.argv[1:])
+    sys.exit(main(sys.argv[1:]))

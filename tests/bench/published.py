@@ -184,8 +184,9 @@ def report(budget: Budget, is_smoke: bool, entries: list[Entry]) -> Blocks:
     if not entries:
         return {"published": ["Not measured, because no corpus was given."]}
     rows = [measure(budget, entry) for entry in (entries[:2] if is_smoke else entries)]
-    ratios = [Ratio("published", f"{row.states} states, {case}", max(run.ratios.values(), default=math.nan), case == WHOLE_SCAN)
-              for row in rows for case, run in row.runs.items() if row.group != CELLS and case != MAXIMUM]
+    ratios = [Ratio("cells" if row.group == CELLS else "published", f"{row.states} states, {case}",
+                    max(run.ratios.values(), default=math.nan), case in (WHOLE_SCAN, DURATION))
+              for row in rows for case, run in row.runs.items()]
     return {"published": tabulate(rows), "headlines": ratios}
 
 

@@ -27,6 +27,7 @@ import headlines
 import hillsweep as hs
 import loops
 import networks
+import noise
 import odeint
 import pool
 import published
@@ -50,6 +51,7 @@ PARTS = {
     "pool": (pool.report, 720),
     "odeint": (odeint.report, 820),
     "networks": (networks.report, 1020),
+    "noise": (noise.report, 1140),
     "published": (published.report, 1800),
 }
 MEASUREMENT_SECONDS = 90
