@@ -137,6 +137,18 @@ static unsigned find_in_equations(const struct job *job)
     return causes;
 }
 
+/* A scheduled event has no threshold. The stages of a search have events of their own. */
+static unsigned find_in_events(const struct job *job)
+{
+    if (job->event_count == 0)
+        return 0;
+    const struct model *m = job->model;
+    bool has_threshold = m == NULL || m->search != NULL;
+    for (size_t i = 0; !has_threshold && i < m->event_count; i++)
+        has_threshold = !m->event[i].is_scheduled && !m->event[i].is_auxiliary;
+    return (has_threshold ? 1U << CAUSE_EVENT : 0) | (job->event_count > 1 ? 1U << CAUSE_ORDER : 0);
+}
+
 static bool is_event_condition(const struct model *m, node_id node)
 {
     for (size_t i = 0; i < m->event_count; i++)
@@ -205,9 +217,7 @@ static unsigned find_for_output(const struct job *job, size_t output, unsigned o
 void infinite_error_explain(const struct job *job, const size_t *outputs, size_t count,
                             struct buf *out)
 {
-    const unsigned of_solution = find_in_equations(job) |
-                                 (job->event_count > 0 ? 1U << CAUSE_EVENT : 0) |
-                                 (job->event_count > 1 ? 1U << CAUSE_ORDER : 0);
+    const unsigned of_solution = find_in_equations(job) | find_in_events(job);
     unsigned causes = count == 0 ? of_solution & ~(1U << CAUSE_REST) : 0;
     for (size_t k = 0; k < count; k++)
         causes |= find_for_output(job, outputs[k], of_solution);

@@ -30,6 +30,13 @@ class Causes(unittest.TestCase):
         with self.assertWarnsRegex(hs.PointsWarning, "use the event's name"):
             hs.solve("x'' = -x", events=events, output="first(x > 0.5)", **SWING)
 
+    def test_a_scheduled_event_has_no_threshold(self) -> None:
+        for schedule in {"at": 1}, {"at": [1, 2]}, {"every": 1}:
+            events = {"dose": schedule | {"set": {"x": 1}}}
+            with self.assertWarnsRegex(hs.PointsWarning, "equal extrema") as caught:
+                hs.solve("x' = -x", start={"x": 1}, t=3, events=events, output="argmax(x)")
+            self.assertNotIn("threshold", str(caught.warning))
+
     def test_a_short_window(self) -> None:
         self.assert_causes(
             "cause: a time window that is too short for lyapunov",
