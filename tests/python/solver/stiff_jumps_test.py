@@ -68,6 +68,16 @@ class Pulses(TrueValues):
             chart = self.assert_accurate(job, SHAPES[shape])
             self.assertLess(np.max(abs(chart["F"] - SHAPES[shape]) / chart.error["F"]), 0.3)
 
+    def test_a_fast_state_passes_the_error_of_a_weak_pulse_to_a_slow_one(self):
+        """The pulse is below the tolerance of s, so the steps need not resolve it."""
+        grid = {"r": np.geomspace(3, 300, 30), "a": np.geomspace(1e-8, 1e-4, 5)}
+        for shape, area in (SHAPES | {"exp(-u)*sin(5*u)": 5 / 26}).items():
+            equations = [f"s' = 1e5*(1 + a*r*(t > 2)*({shape}) - s)", "q' = s"]
+            job = system(equations, {"s": 1, "q": 0}, 200, "(q(200) - 200)/a", tolerance=1e-3)
+            with self.subTest(shape=shape):
+                job |= {"let": {"u": "r*max(t - 2, 0)"}, "grid": grid}
+                self.assert_accurate(job, area, 1e3)
+
 
 def find_speed(friction, force):
     """Returns v(1) for v' = force - friction(1000*v) and v(0) = 0, if the friction saturates."""
