@@ -103,6 +103,15 @@ class Applications(TrueValues):
             job = system(equations, {"c": 1, "p": 0}, 240, "c(240)", let={"ka": ka}, tolerance=1e-6)
             self.assert_done(job, expm(240 * a)[0, 0] + expm(216 * a)[0, 2])
 
+    def test_a_ratio_does_not_limit_the_steps_before_its_window(self):
+        """A flash heats one end of a cold rod. Only the slowest mode lasts until the window."""
+        n = 60
+        u = ["100*(1 < t < 1.001)", *(f"u{j}" for j in range(1, n + 1)), "0"]
+        equations = [f"u{j}' = {n*n}*({u[j-1]} - 2*u{j} + {u[j+1]})" for j in range(1, n + 1)]
+        job = system(equations, dict.fromkeys(u[1:-1], 0), 5, "max(u30/u60, t > 4)")
+        ratio = math.sin(30 * math.pi / (n + 1)) / math.sin(math.pi / (n + 1))
+        self.assert_done(job | {"tolerance": 1e-6, "max_steps": 5000}, ratio, 1e-3)
+
     def test_smoothed_friction(self):
         for friction, force in itertools.product([math.tanh, math.erf], [1.5, 2, 10]):
             table = {"W": {"breakpoints": [0, 5, 6], "coefficients": [[0], [1]]}}

@@ -66,12 +66,23 @@ static void list_time_polynomials(struct step_functions *f, const struct program
         tape_list_polynomials(p->tape, terms - 1, &f->polynomial_code);
 }
 
+static bool is_read_at_events(const struct model *m)
+{
+    bool is_read = false;
+    for (size_t i = 0; i < m->event_count; i++)
+        is_read |= m->event[i].stops;
+    for (size_t i = 0; i < m->observable_count; i++)
+        is_read |= m->observable[i].trigger.kind == TRIGGER_EVENT;
+    return is_read;
+}
+
 void functions_init(struct step_functions *f, const struct system_work *w)
 {
     const struct program *p = &w->program;
     const size_t signals = w->system->observers.signal_count;
     *f = (struct step_functions){.list = mem_alloc(signals + p->monitor_count + 1, sizeof *f->list),
                                  .distant = mem_alloc(p->monitor_count + 1, sizeof *f->distant)};
+    f->is_read_at_events = is_read_at_events(w->system->model);
     if (w->system->floors.is_gated)
         omit_product_marks(f, p);
     for (size_t i = 0; i < signals; i++)
@@ -206,12 +217,14 @@ static double find_room(double start, double rise)
     return rise > 0 && b.sign != 0 ? RISE_SAFETY * (b.level - start) / rise : INFINITY;
 }
 
-/* A function without a value, or in a branch that is not taken, limits nothing. */
+/* A function without a value, or in a branch that is not taken, limits nothing. Neither does a
+ * signal before its window, where it may be a ratio of states that have no correct digits yet. */
 double functions_judge(const struct system_work *w, size_t k)
 {
     const struct step_functions *f = &w->stiff->functions;
     struct lane_step *s = w->stiff->lane[k];
     const struct stage_values power = polynomial_find_powers(w->step[k]);
+    const bool needs_signals = f->is_read_at_events || step_errors_is_observed(w, k);
     double excess = 0;
     w->stiff->kernel->interpolate(f->increment, f->count, f->polynomial);
     for (size_t i = 0; i < f->count; i++) {
@@ -231,7 +244,7 @@ double functions_judge(const struct system_work *w, size_t k)
             s->mark_room =
                 find_lesser(find_room(f->start[i], f->increment[i].at[STAGES - 1]), s->mark_room);
         polynomial_write_series(&f->polynomial[i], &power, x->series + k, w->lanes);
-        if (error != 0)
+        if (error != 0 && (x->monitor != NULL || needs_signals))
             excess = find_greater(judge_function(w, k, i, error), excess);
     }
     return excess;

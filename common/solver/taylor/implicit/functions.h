@@ -26,6 +26,7 @@ struct step_functions {
     size_t mark_begin, divisor_end, count;
     uint32_t *distant;          /* [monitor] the lanes on which it is distant in this step */
     struct buf polynomial_code; /* computes the polynomials in time (tape_run_ranges) */
+    bool is_read_at_events;     /* an observer may read a signal at a time that is not yet known */
 
     /* ---- [count], of the lane that is taking its step ---- */
     double *start;
