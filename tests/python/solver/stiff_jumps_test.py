@@ -107,10 +107,15 @@ class Applications(TrueValues):
         """A flash heats one end of a cold rod. Only the slowest mode lasts until the window."""
         n = 60
         u = ["100*(1 < t < 1.001)", *(f"u{j}" for j in range(1, n + 1)), "0"]
-        equations = [f"u{j}' = {n*n}*({u[j-1]} - 2*u{j} + {u[j+1]})" for j in range(1, n + 1)]
+        equations = [f"u{j}' = {n * n}*({u[j - 1]} - 2*u{j} + {u[j + 1]})" for j in range(1, n + 1)]
         job = system(equations, dict.fromkeys(u[1:-1], 0), 5, "max(u30/u60, t > 4)")
         ratio = math.sin(30 * math.pi / (n + 1)) / math.sin(math.pi / (n + 1))
         self.assert_done(job | {"tolerance": 1e-6, "max_steps": 5000}, ratio, 1e-3)
+
+    def test_an_underflowed_state_stays_zero(self):
+        job = system(["g' = -k*g", "c' = k*g - 0.1*c"], {"g": 1, "c": 0}, 24, "sqrt(g(24)) + c(24)")
+        k = np.geomspace(100, 1e4, 50)
+        self.assert_done(job | {"grid": {"k": k}}, k / (k - 0.1) * math.exp(-2.4))
 
     def test_smoothed_friction(self):
         for friction, force in itertools.product([math.tanh, math.erf], [1.5, 2, 10]):
