@@ -117,6 +117,8 @@ void level_set_step(struct level *l, double step, double fine_step)
         return;
     l->loaded_step = step;
     load_fixed(l, &l->scheme->step_inputs);
+    if (l->scheme->sde.is_tamed)
+        load_fixed(l, &l->scheme->events.inputs);
     if (step == fine_step)
         load_fixed(l, &l->scheme->survey.inputs);
 }

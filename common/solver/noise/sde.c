@@ -1,6 +1,7 @@
 /* See sde.h. */
 #include "common/solver/noise/sde.h"
 
+#include "common/solver/noise/taming.h"
 #include "common/solver/noise/truncation.h"
 #include <assert.h>
 #include <string.h>
@@ -73,11 +74,13 @@ void sde_init(struct sde *e, const struct model *m)
     if (m->noise->is_stratonovich)
         convert_to_ito(e);
     truncation_find_bounds(e);
-    e->is_rough = truncation_floor_roots(g, e->factor, terms, 0) ||
+    taming_apply(e);
+    e->is_rough = truncation_floor_roots(g, e->factor, terms, 0) || e->is_tamed ||
                   contains_operation(g, e->drift, e->size, node_op_jumps, USES_STATE) ||
                   contains_operation(g, e->factor, terms, node_op_jumps, USES_STATE) ||
                   !node_is_affine(g, e->peak.node, e->peak.count, e->variable, e->size);
     sde_evaluate(e, e->drift, e->size, e->bounded, e->time, e->drift);
+    sde_evaluate(e, e->slow_drift, e->size, e->bounded, e->time, e->slow_drift);
     sde_evaluate(e, e->factor, terms, e->bounded, e->time, e->factor);
     sde_evaluate(e, e->peak.node, e->peak.count, e->bounded, e->time, e->peak.node);
     for (size_t k = 0; k < terms; k++)
@@ -86,8 +89,9 @@ void sde_init(struct sde *e, const struct model *m)
 
 void sde_fini(struct sde *e)
 {
-    void *const arrays[] = {e->variable, e->bounded,  e->drift, e->factor,    e->lower,
-                            e->upper,    e->state_of, e->edge,  e->peak.node, e->initial};
+    void *const arrays[] = {e->variable,  e->bounded, e->drift,     e->factor,
+                            e->lower,     e->upper,   e->state_of,  e->edge,
+                            e->peak.node, e->initial, e->slow_drift};
     for (size_t i = 0; i < sizeof arrays / sizeof *arrays; i++)
         mem_free(arrays[i]);
     model_destroy(e->model);

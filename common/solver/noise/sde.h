@@ -30,6 +30,7 @@ struct sde {
     node_id *bounded;       /* [size] the states, kept within their bounds */
     node_id *initial;       /* [size] point nodes */
     node_id *drift;         /* [size] */
+    node_id *slow_drift;    /* [size] what the steps must resolve: all but runaways (taming.h) */
     node_id *factor;        /* [term_count] */
     node_id *lower, *upper; /* [state_count] point nodes, which may be infinite */
     size_t *state_of;       /* [observable_count] its further state, or NO_INDEX */
@@ -38,6 +39,7 @@ struct sde {
     /* The last states are the running maxima of these signals. A minimum negates its signal. */
     struct node_list peak;
     node_id time, step, offset; /* `offset` appears only in sums with the time */
+    bool is_tamed;              /* the drift depends on the step size */
     bool is_rough;              /* roots, jumps or kinks may lower the weak order to 1/2 */
 };
 

@@ -164,7 +164,7 @@ static void update_peaks(const struct step_writer *w, const node_id *variance)
     const struct sde *e = w->sde;
     struct expr_graph *g = e->graph;
     const size_t count = e->peak.count;
-    sde_find_rates(e, e->peak.node, count, e->drift, w->scratch);
+    sde_find_rates(e, e->peak.node, count, e->slow_drift, w->scratch);
     node_id *value = evaluate_at_ends(w, e->peak.node, count);
     node_id *rate = evaluate_at_ends(w, w->scratch, count);
     for (size_t k = 0, i = e->size - count; k < count; k++, i++) {

@@ -34,8 +34,8 @@ static struct node_list write_rates(struct scheme *s)
     node_id *probe = mem_alloc(e->size, sizeof *probe);
     for (size_t i = 0; i < e->size; i++)
         probe[i] = ADD(ROW(i), MUL(ROW(s->row.duration), e->drift[i]));
-    sde_evaluate(e, e->drift, e->size, probe, ADD(e->time, e->offset), probe);
-    node_list_append(&results, e->drift, e->size);
+    sde_evaluate(e, e->slow_drift, e->size, probe, ADD(e->time, e->offset), probe);
+    node_list_append(&results, e->slow_drift, e->size);
     node_list_append(&results, probe, e->size);
     node_list_append(&results, switches.node, switches.count);
     sde_find_rates(e, switches.node, switches.count, e->drift, switches.node);

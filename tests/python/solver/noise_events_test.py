@@ -87,6 +87,29 @@ class Resets(Statistics):
             job, {"expect(count(spike, t > 10))/50": (rate, 0.02), "expect(max(v))": (1, 0.01)}
         )
 
+    def test_exponential_integrate_and_fire(self):
+        """The mean interval is Pontryagin's. From v = 12, the rest of a spike takes 6e-6."""
+
+        def slowness(v):
+            def weight(u):
+                return np.exp((v - 2) * u - u * u / 2 + np.exp(v) * np.expm1(-u))
+
+            return quad(weight, 0, 40 / (1 + np.exp(v)))
+
+        interval = quad(slowness, -5, 12)
+        spike = {"spike": {"when": "v > top", "set": {"v": -5, "r": "t + pause"}}}
+        rate = "2 - v + a*exp(v) + sqrt(2)*xi"
+        for right_side, pause in (rate, 0), (f"where(t > r, {rate}, 0)", 0.5):
+            keys = {"events": spike, "let": {"pause": pause}, "grid": {"a": [1], "top": [12, 50]}}
+            job = noisy([f"v' = {right_side}", "r' = 0"], {"v": -5, "r": -1}, 20, 256, **keys)
+            truths = {
+                "expect(first(spike))": (interval, 0.4),
+                "expect(max(v))/top": (1, 0.05),
+                "expect(count(spike, t > 8))": (12 / (interval + pause), 0.8),
+            }
+            for output, truth in truths.items():  # so that no other output shortens the steps
+                self.assert_covered(job, {output: truth})
+
     def test_refractory_period(self):
         events = {"spike": {"when": "v > 1", "set": {"v": 0, "free": "t + 0.3"}}}
         equations = ["v' = (t > free)*(1.2 - v + 0.5*xi)", "free' = 0"]
