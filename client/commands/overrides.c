@@ -4,6 +4,7 @@
 
 #include "client/results/place.h"
 #include "client/terminal/text.h"
+#include "common/job/noise_key.h"
 #include "common/protocol/message/message.h"
 
 #include <stdio.h>
@@ -60,19 +61,32 @@ static int refuse_name(const struct job *job, const char *name, struct err *err)
     return -1;
 }
 
+/* Returns the object "noise", after expanding its short form. */
+static cJSON *expand_noise(cJSON *root)
+{
+    if (!cJSON_IsObject(message_get(root, "noise"))) {
+        cJSON *names = cJSON_DetachItemFromObjectCaseSensitive(root, "noise");
+        message_put(message_put_object(root, "noise"), "white", names);
+    }
+    return message_get(root, "noise");
+}
+
 /* Sets one of the job's own keys, if no parameter has its name. */
 static int set_key(cJSON *root, const struct job *job, const char *name, const char *text,
                    struct err *err)
 {
-    if (strcmp(name, "tolerance") != 0 && strcmp(name, "atol") != 0)
+    const bool is_of_noise =
+        job_has_noise(job) && (strcmp(name, "paths") == 0 || strcmp(name, "seed") == 0);
+    if (!is_of_noise && strcmp(name, "tolerance") != 0 && strcmp(name, "atol") != 0)
         return refuse_name(job, name, err);
     double number;
     if (!real_parse(text, strlen(text), &number)) {
         err_set(err, ERR_USAGE, "%s must be one number, not \"%.60s\"", name, text);
-        return err_hint(err, "for example, write %s=1e-6", name);
+        return err_hint(err, "for example, write %s=%s", name, is_of_noise ? "4096" : "1e-6");
     }
-    cJSON_DeleteItemFromObjectCaseSensitive(root, name);
-    message_put_number(root, name, number);
+    cJSON *parent = is_of_noise ? expand_noise(root) : root;
+    cJSON_DeleteItemFromObjectCaseSensitive(parent, name);
+    message_put_number(parent, name, number);
     return 0;
 }
 

@@ -119,6 +119,13 @@ class Figures(Case):
         with self.assertRaisesRegex(RuntimeError, "with noise"):
             chart.explore()
 
+    def test_a_histogram_of_samples(self):
+        job = JOB | {"equations": "x' = k - x + xi", "output": "sample(x(1), 200)"}
+        one, two = hs.solve(job, k=0), hs.solve(job, k=[0, 1])
+        for chart, place, paths in (one, {}, 200), (two, {"k": 1}, 200), (two, {}, 400):
+            ax = chart.plot(ax=Figure().subplots(), kind="histogram", **place)
+            self.assertEqual(ax.patches[0].get_data().values.sum(), paths)
+
 
 class Bytes(Case):
     job = JOB | {
@@ -239,6 +246,16 @@ class Refusals(Case):
         self.assert_refused("cannot combine sample", output="sample(x(1), 2) + expect(x)")
         for count in 0, 1.5, 1025:
             self.assert_refused("number of samples", output=f"sample(x(1), {count})")
+
+    def test_habits_from_other_programs(self):
+        for name in "std", "var", "median", "mean":
+            self.assert_refused("expect(", output=f"{name}(x(1))")
+        for name in "paths", "seed":
+            with self.assertRaisesRegex(hs.JobError, "belongs to the noise"):
+                hs.solve(JOB, **{name: 64})
+        random = np.random.default_rng(0)
+        with self.assertRaisesRegex(hs.TraceError, 'noise="xi"'):
+            hs.solve(lambda y, t: t * y + random.normal(), start={"x": 0}, t=1, output="x(1)")
 
     def test_other_features(self):
         outputs = ["count(x > 0)", "last(x > 0)", "first(x == 0)", "argmax(x)", "argmin(x)"]

@@ -83,6 +83,14 @@ class Noise(House):
         values.flush()
         self.assertIn("N disagrees with the replica", self.local("crosscheck", "chart", code=DISAGREES))
 
+    def test_paths_and_seed_on_the_command_line(self):
+        job = JOB | {"equations": "v' = m - v + xi"}
+        self.solve(job | {"noise": {"white": "xi", "paths": 64, "seed": 3}}, "edited")
+        for noise in "xi", JOB["noise"]:
+            self.solve(job | {"noise": noise}, "chart", "paths=64", "seed=3", "--force")
+            np.testing.assert_array_equal(*(np.load(self.path(f"{x}/V.npy")) for x in ("edited", "chart")))
+        self.assertIn("number of paths", self.solve(job, "chart", "paths=0", code=REFUSED))
+
     def test_commands_that_refuse_noise(self):
         self.solve(JOB, "chart")
         for text in (

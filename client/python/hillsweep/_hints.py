@@ -79,6 +79,8 @@ def unknown_keyword(name: str, keywords: Iterable[str], unset: Iterable[str]) ->
         hint = "this option belongs to hs.solve, or to the call of a plan"
     elif meant:
         hint = f"did you mean {meant[0]}?"
+    elif name in ("paths", "seed"):
+        hint = f'this option belongs to the noise, as in noise={{"white": "xi", "{name}": 4096}}'
     return job_error(name, "unknown keyword argument", hint)
 
 

@@ -676,7 +676,8 @@ def _choose_view(chart: Chart, name: str, given: dict[str, Any]) -> tuple[View, 
         view = select_section(chart, given)
     else:
         view = select(chart, chart[name].ndim, given)
-    _plot_kind.check_kind(kind, view, is_section=is_section, is_scatter=is_scatter)
+    if not (kind == "histogram" and "noise" in chart.job):  # samples are stored as sections
+        _plot_kind.check_kind(kind, view, is_section=is_section, is_scatter=is_scatter)
     if kind is None and len(view.axes) == 2:
         needs_map = is_scatter or _get_expression(chart, name) == "stable"
         prefers_curves = _plot_kind.prefers_curves(view, given, "carry" in chart.job)
@@ -696,7 +697,12 @@ class _Panel:
         self.view, self.kind, self.is_scatter = _choose_view(chart, name, self.style)
         self.dots = None
         artist: type = Line2D
-        if name in chart.sections:
+        if name in chart.sections and self.kind == "histogram":
+            if names[1:]:
+                text = "a histogram shows the samples of only one output"
+                raise job_error("output", text, "draw them separately")
+            self.labels, artist = [name, "number of paths"], Patch
+        elif name in chart.sections:
             self.dots = _section_plot.collect(chart, names, self.view, may_pair=may_pair)
             self.labels = [self.dots.x_name, self.dots.y_name]
         elif self.kind == "map":

@@ -252,6 +252,9 @@ static int check_signal(struct builder *b, struct expr_word w, node_id n)
                "\"%.*s\" is computed over all times, so its argument cannot contain another result "
                "such as x(0) or mean(x)",
                EXPR_SHOW(w));
+    if (b->m->noise != NULL)
+        return err_hint(b->parser.err, "the mean over the paths is expect(...), which goes "
+                                       "outside, as in expect(x(1)) or expect(max(x) - x(0))");
     return err_hint(
         b->parser.err, "move the other result outside the parentheses, as in max(x) - x(0)%s",
         b->arrays == NULL ? ""

@@ -96,7 +96,8 @@ class Library:
                 f"{_describe(function)} returns a different value at every call, so the "
                 "equations are not deterministic"
             )
-            self._recorder.fail(text, INTERPOLATE, is_hopeless=True)
+            hint = f'{INTERPOLATE}; for white noise, use hs.solve with noise="xi"'
+            self._recorder.fail(text, hint, is_hopeless=True)
         self._guards.is_complete &= _is_pure(function, (*arguments, *options.values()))
         if function is np.fromiter:
             arguments = (list(arguments[0]), *arguments[1:])
