@@ -17,8 +17,7 @@
 #define VALUE_NS        6 /* to record and add one value of one path */
 
 /* Outliers among the coarse paths inflate the error. They reject a step size at most so often. */
-#define SCATTER_MAX                                                                                \
-    2.5 /* the variance of share (F - C) over that of F; 2 if they are independent */
+#define SCATTER_MAX        2.5 /* var(share (F - C)) / var(F), which is 2 if they are independent */
 #define SCATTER_REJECTIONS 4
 
 /* A quantity is abandoned only after so many fine steps per path, and after this refinement. */
