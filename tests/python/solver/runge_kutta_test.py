@@ -160,6 +160,11 @@ class Deferral(Case):
         chart = hs.solve(enlarge(job))
         assert_array_less(abs(chart["o0"] - 0.5), chart.error["o0"])
 
+    def test_a_decayed_state_is_carried(self):
+        job = {"index": {"j": 40}, "equations": "x[j]' = (r + j/400)*x[j]*(1 - x[j])", "carry": "r"}
+        chart = hs.solve(job, start={"x": 0.5}, t=60, r=[-1, 1], tolerance=1e-5, output="x[0](60)")
+        np.testing.assert_allclose(chart["F"], [np.exp(-60), 0.5], rtol=1e-5)
+
     def test_the_time_of_a_flat_maximum(self):
         job = make_job(["x' = (1 + p)*(1 - x)"], {"x": 0}, ["argmax(x)"], tolerance=1e-5)
         self.compare(job, add_ring, largest_error=1e-2)
