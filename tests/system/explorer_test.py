@@ -228,13 +228,12 @@ class Drawing(Page):
         """With HILLSWEEP_PAGE=all, each page is also opened until its first chart appears."""
         self.explore(example("resonance"), *SMALL)
         self.addCleanup(self.browser.open, "about:blank")
+        refusals = {"hysteresis": '"carry"', "front": "indexed output", "synchrony": "indexed output",
+                    "firing_rate": "with noise", "stochastic_resonance": "with noise"}
         for path in glob.glob(f"{ROOT}/client/examples/**/*.json", recursive=True):
             name = os.path.basename(path) + ".html"
-            if name == "hysteresis.json.html":  # its points depend on one another
-                self.assertIn('"carry"', self.client("explore", path, "--no-open", broker=False, code=8).stderr)
-                continue
-            if "/examples/noise/" in path:
-                self.assertIn("with noise", self.client("explore", path, "--no-open", broker=False, code=8).stderr)
+            if reason := refusals.get(name.partition(".")[0]):
+                self.assertIn(reason, self.client("explore", path, "--no-open", broker=False, code=8).stderr)
                 continue
             with self.subTest(name):
                 self.client("explore", path, "-o", name, "--no-open", broker=False)

@@ -41,7 +41,7 @@ class Limits(House):
         broker = self.start(self.copy("hillsweep-broker"), "--listen", self.endpoint, "--data", "data", **self.user)
         self.worker()
         job = self.submit(driven(grid__q__count=2, grid__a__count=2))
-        self.client("wait", job)
+        self.client("wait", job, "--quiet")  # its warnings would read a file
         limit = ["prlimit", f"--pid={broker.pid}"]  # a user may change those of his own processes
         subprocess.run([*limit, "--nproc=1:"], check=True, **self.user)
         self.assertIn("the system's limit on processes", self.client("results", job, code=1).stderr)

@@ -19,6 +19,7 @@ def network(end, tiles):
         "equations": [f"{p}' = 1 + K*({sums[p]})" for p in names],
         "start": {p: i for i, p in enumerate(names)},
         "t": end,
+        "events": {"never": {"when": "p0 > 100", "stop": True}},  # requires Taylor series
         "grid": {"K": {"from": 0.001, "to": 0.02, "count": 32 * tiles}},
         "output": {"F": "+".join(f"{p}({end})" for p in names)},
         "tiles": [1, tiles],
