@@ -26,7 +26,7 @@ elseif(WIN32) # an import library for python3.dll, with every name that the publ
     endforeach()
     # Before 3.13, macros rename the functions that take formats.
     list(APPEND names _PyArg_ParseTuple_SizeT _PyArg_ParseTupleAndKeywords_SizeT _Py_BuildValue_SizeT
-         _Py_VaBuildValue_SizeT _PyObject_CallFunction_SizeT _PyObject_CallMethod_SizeT)
+         _PyArg_Parse_SizeT _Py_VaBuildValue_SizeT _PyObject_CallFunction_SizeT _PyObject_CallMethod_SizeT)
     list(REMOVE_DUPLICATES names)
     list(JOIN names "\n" names)
     file(WRITE ${folder}/python3.def "${exports}${names}\n")
