@@ -15,10 +15,11 @@ from timing import find_least_times
 
 SIDE, STRIDE = 500, 16  # the peer solves every 16th value of each axis
 ORDER = 12  # which heyoka chooses for hillsweep's default tolerance, 1e-9
-# Each "site" is a column of the monodromy matrix.
+EQUATIONS = ["x{i}'' = -a*x{i} - b*cos(t)*(x{i} + y{i})", "y{i}'' = -(a + 0.25)*y{i} - b*cos(t)*(x{i} - 0.5*y{i})"]
+# Each copy of the equations gives a column of the monodromy matrix.
 MONODROMY = {
-    "name": "two Mathieu oscillators", "sites": 4, "start": [f"4*s == {i}" for i in range(4)],
-    "equations": ["x{i}'' = -a*x{i} - b*cos(t)*(x{i} + y{i})", "y{i}'' = -(a + 0.25)*y{i} - b*cos(t)*(x{i} - 0.5*y{i})"],
+    "name": "two Mathieu oscillators", "start": np.eye(4).ravel(),
+    "equations": [text.format(i=i) for i in range(4) for text in EQUATIONS],
     "t": 2 * np.pi, "axes": {"a": [0.01, 1.5], "b": [0, 0.5]}, "shape": [SIDE, SIDE],
 }
 
