@@ -45,10 +45,11 @@ class Notation(Case):
         np.save(self.folder / "A.npy", np.asfortranarray(A, np.float32))
         rows, columns = A.nonzero()
         halves = {"rows": [*rows] * 2, "columns": [*columns] * 2, "values": [*A[A != 0] / 2] * 2}
+        adjoint = np.linalg.matrix_power(expm(-A.T / 8), 8)  # expm(-A.T) may be off by 2e-12
         texts = [[str(x) for x in row] for row in A]
         for form in A, A.tolist(), scipy.sparse.csr_matrix(A), halves, texts, self.folder / "A.npy":
             self.check(solve(LINEAR, let={"A": form}), expm(A) @ X0)
-            self.check(solve("x[j]' = sum(-x[k]*A[k,j], k)", let={"A": form}), expm(-A.T) @ X0)
+            self.check(solve("x[j]' = sum(-x[k]*A[k,j], k)", let={"A": form}), adjoint @ X0)
 
     def test_zeros_are_skipped_only_in_products(self):
         terms = {
@@ -221,7 +222,7 @@ class Notation(Case):
 
 class Files(Case):
     def read(self, text):
-        (self.folder / "B.csv").write_text(text, newline="")
+        (self.folder / "B.csv").write_text(text, encoding="utf-8", newline="")
         return solve(let={"B": self.folder / "B.csv"}, output="1*B")["F"]
 
     def test_matrices_as_people_save_them(self):
