@@ -17,6 +17,7 @@ _SUPPORTED_PACKAGES = ("comp", "l3v2extendedmath")
 # libSBML's errors about parts that do not affect the equations, selected by their symbolic names.
 _IGNORED_PART = re.compile(
     "Notes|Annotation|RDF|ModelHistory|Metaid|SBOTerm|Unit|Celsius|Constraint|Encoding|NotUTF8"
+    "|XMLDecl$"
 )
 _IGNORED_ERRORS = {
     x
