@@ -21,6 +21,7 @@ import linux_programs
 NEEDS_LINUX = {
     "robustness_test": "forks and limits its memory",
     "pyzmq_test": "repeats cases of broker_test, which here run through pyzmq anyway",
+    "dask_test": "needs Dask, which is installed only on Linux",
     "test_close_releases_descriptors_and_threads": "reads /proc",
     "test_running_out_of_descriptors_is_an_error": "limits its descriptors",
     "test_a_forked_child_reconnects": "forks",
