@@ -7,6 +7,7 @@ import subprocess
 import sys
 import tempfile
 import unittest
+import warnings
 from pathlib import Path
 
 import hillsweep as hs
@@ -200,6 +201,15 @@ class Events(Models):
         self.assertEqual([self.find_final(name) for name in "xyz"], [2, 1, 3])
         self.model.getEvent(0).setUseValuesFromTriggerTime(False)
         self.check_refusal('event "E0": .* same instant as the event "E1"')
+
+    def test_a_keyword_does_not_remove_events_silently(self):
+        self.begin(x=1)
+        self.add_event("time > 1", x="3*x")
+        with self.assertWarnsRegex(hs.JobWarning, "removes E0"):
+            self.assertEqual(self.find_final("x", events={"dose": {"at": 1, "set": {"x": 5}}}), 5)
+        with warnings.catch_warnings():
+            warnings.simplefilter("error")
+            self.assertEqual(self.find_final("x", events={"E0": {"at": 1, "set": {"x": 5}}}), 5)
 
     def test_a_point_fails_where_swept_events_coincide(self):
         self.begin(x=1, T=0.5)

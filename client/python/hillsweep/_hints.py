@@ -93,6 +93,18 @@ def extra_arguments() -> JobError:
     return job_error("", text, hint, JobTypeError)
 
 
+def warn_of_lost_events(old: object, new: object) -> None:
+    """Warn if a keyword that seems meant to add events removes those of the job."""
+    if not isinstance(old, dict) or not isinstance(new, dict) or new.keys() <= old.keys():
+        return
+    lost = [x for x in map(str, old) if x not in new and not x.startswith(("//", "#", "_"))]
+    if lost:
+        warn(
+            f"events= replaces all events of the job, and so removes {', '.join(lost)}; to keep "
+            'them, pass events=job["events"] | {...}; to avoid this warning, delete them in the job'
+        )
+
+
 def warn_if_range(name: str, values: object) -> None:
     """Warn of three values that look like (from, to, count) or (from, to, step)."""
     if not isinstance(values, list | tuple) or len(values) != 3:
