@@ -116,13 +116,26 @@ static bool has_empty_corner(struct reader *r, size_t header)
            lines[r->end - 1].at[0] == '"' && lines[r->end - 1].at[lines[r->end - 1].len - 1] != '"';
 }
 
-/* Whether the numbers after the corner of a line are labels: they count up, or they end with the
- * label of the last row. Otherwise the line is a row whose first value is damaged. */
-static bool has_numeric_labels(const struct reader *r, struct row row, struct cell last_label)
+static size_t count_later_rows(struct reader *r)
+{
+    size_t count = 0;
+    for (size_t i = r->first + 1; i < r->end; i++)
+        count += cut_row(r, i, r->separator).values > 0;
+    return count;
+}
+
+/* Whether the numbers after the corner of the first line are labels. After an empty corner, they
+ * must count up, or end with the label of the last row. Text in the corner may be the label of a
+ * row, so they must then end with that label, above a square matrix. */
+static bool has_numeric_labels(struct reader *r, struct row row, struct cell last_label)
 {
     const struct cell *end = &row.cell[row.count - 1];
     double first = 0, x;
-    if (end->len == last_label.len && memcmp(end->at, last_label.at, end->len) == 0)
+    const bool repeats_label =
+        end->len == last_label.len && memcmp(end->at, last_label.at, end->len) == 0;
+    if (row.cell[r->labels].len > 0)
+        return repeats_label && count_later_rows(r) == r->width - r->labels - 1;
+    if (repeats_label)
         return true;
     for (size_t k = r->labels + 1; k < row.count; k++) {
         if (!numeral_read(&row.cell[k], '.', &x))
@@ -143,6 +156,8 @@ static void find_first_row(struct reader *r, struct row last)
     for (; r->first + 1 < r->end; r->first++) {
         const struct row row = cut_row(r, r->first, r->separator);
         if (row.values > 0 && row.count == r->width) {
+            if (has_numbered_rows && row.cell[r->labels].len > 0)
+                break;
             const bool is_header =
                 has_text_labels ? row.cell[r->labels - 1].len == 0
                                 : row.labels > r->labels && has_numeric_labels(r, row, last_label);
@@ -209,6 +224,12 @@ static int visit_cells(struct reader *r,
         if (row.count > 0 && row.labels < r->text_labels)
             return table_refuse(&r->table, r->end, "label all rows alike, or correct that cell",
                                 "this row has text where line %zu has a number", i + 1);
+        if (row.values > 0 && row.labels > r->labels && is_text(&row.cell[r->labels]))
+            return table_refuse(&r->table, i + 1,
+                                "if the first column holds labels, begin the file with a header "
+                                "whose first cell is empty; otherwise correct that cell",
+                                "this line has the text \"%.*s\" where line %zu has a number",
+                                CELL_SHOW(&row.cell[r->labels]), r->end);
         for (size_t k = r->labels; status == 0 && k < row.count; k++)
             status = has_notes[k] ? 0 : visit(r, &row.cell[k], i + 1);
     }

@@ -244,6 +244,14 @@ class Files(Case):
         with self.assertWarnsRegex(Warning, "labels"):
             assert_array_equal(self.read("0,1,2\n1,0,0\n0,1,0\n0,0,1\n"), np.eye(3))
 
+    def test_labels_that_mix_text_and_numbers(self):
+        rows = "a,0,1,2\nb,5,0,7\n7,3,4,0\n"  # the first two resemble headers
+        for header in ",u,v,w\n", ",0,1,2\n", ",a,b,7\n", "from,a,b,7\n":
+            assert_array_equal(self.read(header + rows), [[0, 1, 2], [5, 0, 7], [3, 4, 0]], header)
+        for text in rows, "name,u,v,w\n" + rows, "a,5,7\n7,3,4\n", "a,1\n2,5\n3,6\n":
+            with self.assertRaisesRegex(hs.JobError, 'the text "a" where line . has a number'):
+                self.read(text)
+
     def test_columns_of_text(self):
         for text in (
             "u,v,city\n1.5,0,New York\n-2,3,Rome\n",
