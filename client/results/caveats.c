@@ -3,6 +3,7 @@
 
 #include "client/results/missing.h"
 #include "client/terminal/text.h"
+#include "common/job/noise_key.h"
 #include "common/protocol/revision.h"
 #include <stdio.h>
 
@@ -58,6 +59,24 @@ static uint64_t describe_missing(struct source *source, enum caveats_detail deta
     return count;
 }
 
+/* A list of samples shows by itself which paths lack the quantity. */
+static void say_undefined_statistics(const struct session *s, struct source *source)
+{
+    const struct job *job = source->job;
+    struct buf names = {0};
+    for (size_t k = 0; k < job->output_count; k++)
+        if (job->outputs[k].section_length == 0 && missing_has_undefined(source, k))
+            buf_printf(&names, "%s%s", names.len > 0 ? ", " : "", job->outputs[k].name);
+    if (names.len > 0)
+        session_say(s,
+                    "there are NaN values in %s, because some path lacks the quantity, such as "
+                    "first(x > 1) without a crossing, or a value after a stop; for the probability "
+                    "of a passage before the time T, write expect(max(x, t < T) > 1); for its mean "
+                    "time, integrate for longer",
+                    buf_text(&names));
+    buf_fini(&names);
+}
+
 uint64_t caveats_say_missing(const struct session *s, struct source *source,
                              enum caveats_detail detail)
 {
@@ -66,6 +85,8 @@ uint64_t caveats_say_missing(const struct session *s, struct source *source,
     if (count > 0)
         session_say(s, "%s", buf_text(&text));
     buf_fini(&text);
+    if (!is_silent(s) && job_has_noise(source->job))
+        say_undefined_statistics(s, source);
     return count;
 }
 

@@ -13,7 +13,8 @@ enum caveats_detail { CAVEATS_COUNT, CAVEATS_EXPLAIN };
 /* Warns if stored results come from an older solver revision, and says how to solve them again. */
 void caveats_say_revision(const struct session *s, struct source *source);
 
-/* Reports the points without a solution, and returns their number; 0 in a silent session. */
+/* Reports the points without a solution, and returns their number; 0 in a silent session. With
+ * noise, it explains the statistics that are NaN. */
 uint64_t caveats_say_missing(const struct session *s, struct source *source,
                              enum caveats_detail detail);
 

@@ -1,4 +1,4 @@
-/* See missing.h. Such a point is limited, and all its outputs are NaN. */
+/* See missing.h. A point without a solution is limited, and all its outputs are NaN. */
 #include "client/results/missing.h"
 
 #include "client/results/points.h"
@@ -65,4 +65,41 @@ uint64_t missing_count_points(struct source *source, struct buf *reason)
     if (rc == 0 && count > 0 && source_load_table(source, NULL) == 0)
         explain_point(job, first, reason);
     return reason->len > 0 ? count : 0;
+}
+
+static bool batch_has_undefined(const struct points *p, uint64_t first, size_t count)
+{
+    struct buf status = {0}, values = {0}, errors = {0};
+    const bool has_errors = p->source->job->errors;
+    const bool is_read =
+        points_status(p, first, count, &status, NULL) == 0 &&
+        points_values(p, 0, first, count, status.data, &values, NULL) == 0 &&
+        (!has_errors || points_errors(p, 0, first, count, status.data, &errors, NULL) == 0);
+    const double *value = (const void *)values.data;
+    const float *error = (const void *)errors.data;
+    bool is_found = false;
+    for (size_t i = 0; is_read && !is_found && i < count * p->values[0]; i++) {
+        const uint8_t state = status.data[i / p->values[0]];
+        is_found = (state == POINT_DONE || state == POINT_LIMITED) && isnan(value[i]) &&
+                   !(has_errors && isinf(error[i]));
+    }
+    buf_fini(&status);
+    buf_fini(&values);
+    buf_fini(&errors);
+    return is_found;
+}
+
+bool missing_has_undefined(struct source *source, size_t output)
+{
+    struct points p = {.source = source,
+                       .count = 1,
+                       .fields = {output},
+                       .values = {job_output_values(source->job, output)}};
+    const uint64_t all = job_points(source->job), most = points_batch(&p);
+    if (points_open(&p, NULL, NULL) != 0)
+        return false;
+    for (uint64_t at = 0; at < all; at += most)
+        if (batch_has_undefined(&p, at, (size_t)(all - at < most ? all - at : most)))
+            return true;
+    return false;
 }

@@ -8,4 +8,8 @@
  * results cannot be read. */
 uint64_t missing_count_points(struct source *source, struct buf *reason);
 
+/* Whether an output has a NaN that neither a failed point nor an infinite error accounts for.
+ * Returns false if the results cannot be read. */
+bool missing_has_undefined(struct source *source, size_t output);
+
 #endif

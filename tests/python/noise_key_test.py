@@ -108,6 +108,29 @@ class Arrays(Case):
         self.assert_refused("unknown name", noise=["xi[0]", "xi[2]"], **keys)
 
 
+class UndefinedStatistics(Case):
+    def test_the_warning_names_only_them(self):
+        output = {
+            "F": "k*expect(first(x > 2) < 0.5)",
+            "P": "expect(max(x, t < 0.5) > 2)",
+            "S": "sample(first(x > 9), 4)",
+        }
+        plan = hs.plan(JOB, output=output["F"])
+        for solve in (
+            lambda: hs.solve(JOB, output=output, k=[1, 2]),
+            lambda: hs.solve(JOB | {"errors": False}, output=output, k=1),
+            lambda: plan(k=1),
+            lambda: plan(k=[1, 2]),
+        ):
+            with self.assertWarnsRegex(hs.PointsWarning, r"NaN values in F, because.*expect\(max"):
+                solve()
+
+    def test_a_failed_point_has_its_own_reason(self):
+        with self.assertWarns(hs.PointsWarning) as caught:
+            hs.solve(JOB, max_steps=4)
+        self.assertNotIn("lacks", str(caught.warning))
+
+
 class Figures(Case):
     def test_a_statistic_is_drawn_with_its_whole_error(self):
         chart = hs.solve(JOB | {"equations": "x' = -k*x + xi"}, k=[1, 1.001, 1.002])

@@ -91,6 +91,11 @@ class Noise(House):
             np.testing.assert_array_equal(*(np.load(self.path(f"{x}/V.npy")) for x in ("edited", "chart")))
         self.assertIn("number of paths", self.solve(job, "chart", "paths=0", code=REFUSED))
 
+    def test_an_undefined_statistic_is_explained(self):
+        job = JOB | {"output": JOB["output"] | {"T": "expect(first(v < -1) < 1)"}}
+        for text in self.solve(job, "chart"), self.local("results", "chart", "-f", "T", "m=1"):
+            self.assertIn("NaN values in T, because some path lacks", text)
+
     def test_commands_that_refuse_noise(self):
         self.solve(JOB, "chart")
         for text in (

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any, overload
 import numpy as np
 from numpy.typing import NDArray
 
-from hillsweep import _arrays, _core, _executor, _labels, _search, _storage, _table
+from hillsweep import _arrays, _core, _executor, _labels, _noise, _search, _storage, _table
 from hillsweep._convert import to_text_list
 from hillsweep._errors import warn
 from hillsweep._files import Samples, copy_samples, embed_samples
@@ -136,6 +136,9 @@ class Chart(Points):
         if _search.has_unknowns(self.job):
             missing, errors = _search.set_aside_missing(self, errors, self.status, self._explain)
             reason = "; ".join(filter(None, (reason, missing)))
+        if "noise" in self.job:
+            undefined = _noise.describe_undefined(self, self.error, self.status, self.sections)
+            reason = "; ".join(filter(None, (reason, undefined)))
         warn_of_points(reason, errors, find_causes or self._find_causes, self.status)
         warn_of_instability(self.status, lambda: self.job)
 

@@ -72,7 +72,8 @@ class Passages(Statistics):
     def test_a_time_that_some_paths_lack(self):
         values, errors, said = solve(noisy("x' = xi", {"x": 0}, 1), ["expect(first(x > 1))"])
         self.assertTrue(np.isnan(values[0]))
-        self.assertEqual((errors, said), ([0], ""))
+        self.assertEqual(errors, [0])
+        self.assertIn("some path lacks", said)
 
     def test_a_stop_at_the_start(self):
         job = noisy("x' = xi", {"x": "a"}, 1, events=stop(top="x > 1"), grid={"a": [1, 2]})
