@@ -196,12 +196,16 @@ static int read_sections(struct plot *p, struct err *err)
         struct panel *panel = &p->panels[k];
         if (!is_section(p, k))
             continue;
-        if (section_read(&panel->section, &p->view, &p->points, k, &panel->wish, &panel->page,
-                         canvas_sharpness(p->canvas), err))
+        const bool has_dots = p->view.kind != PLOT_HISTOGRAM;
+        if (has_dots ? section_read(&panel->section, &p->view, &p->points, k, &panel->wish,
+                                    &panel->page, canvas_sharpness(p->canvas), err)
+                     : section_read_histogram(&panel->section, &p->points, k, &panel->wish,
+                                              &panel->histogram, err))
             return -1;
         panel->raster.low = panel->section.low;
         panel->raster.high = panel->section.high;
-        panel->raster.points[RASTER_FAILED] = panel->section.scatter.gaps[SCATTER_FAILED];
+        if (has_dots)
+            panel->raster.points[RASTER_FAILED] = panel->section.scatter.gaps[SCATTER_FAILED];
     }
     return 0;
 }
@@ -240,8 +244,9 @@ static void choose_shade(const struct plot *p, size_t k)
     struct panel *panel = &p->panels[k];
     const struct raster *r = &panel->raster;
     if (p->view.kind == PLOT_HISTOGRAM) {
-        histogram_init(&panel->histogram, panel->values, panel->errors, view_count(&p->view),
-                       &panel->wish);
+        if (!is_section(p, k))
+            histogram_init(&panel->histogram, panel->values, panel->errors, view_count(&p->view),
+                           &panel->wish);
         panel->shade.scale = panel->histogram.bins.scale;
         return;
     }
@@ -282,14 +287,15 @@ static int dash_unstable(struct plot *p, size_t k, struct err *err)
 /* --- drawing --------------------------------------------------------------------------------- */
 
 /* "100 × 100 points"; of a curve "q = 1  ·  400 points". */
-static void write_size(const struct plot *p, char *out, size_t size)
+static void write_size(const struct plot *p, size_t k, char *out, size_t size)
 {
     const struct view *v = &p->view;
     char q[TEXT_MAX], a[TEXT_MAX];
     int len = snprintf(out, size, "%.100s%s", v->place, *v->place ? "  ·  " : "");
-    if (view_count(v) == 1 && is_section(p, 0))
-        snprintf(out + len, size - (size_t)len, "%s crossings",
-                 count_format(points_section_length(&p->points), a));
+    if (view_count(v) == 1 && is_section(p, k))
+        snprintf(out + len, size - (size_t)len, "%s %ss",
+                 count_format(job_output_length(p->source.job, p->points.fields[k]), a),
+                 job_section_dimension(p->source.job));
     else if (p->families[0].stride > 1)
         snprintf(out + len, size - (size_t)len, "%s of %s curves",
                  count_format(p->families[0].count, a), count_format(v->q.cells.count, q));
@@ -310,7 +316,7 @@ static void write_subtitle(const struct plot *p, size_t k)
     char points[5 * TEXT_MAX], tolerance[32], done[32] = "", failed[48] = "";
     uint64_t open = panel->raster.points[RASTER_NOT_DONE], all = view_count(&p->view);
     scale_label(job->tolerance, tolerance);
-    write_size(p, points, sizeof points);
+    write_size(p, k, points, sizeof points);
     if (open > 0) /* never "100 %" while a point is missing */
         snprintf(done, sizeof done, "  ·  %.0f %% done",
                  floor(100 * ((double)(all - open) / (double)all)));
@@ -401,7 +407,7 @@ static struct frame_names name_axes(const struct plot *p, size_t k)
         y = "value";
     if (p->view.kind == PLOT_HISTOGRAM) {
         x = y;
-        y = "number of points";
+        y = is_section(p, k) ? "number of paths" : "number of points";
     }
     return (struct frame_names){
         .title = buf_text(&panel->title),
@@ -428,7 +434,7 @@ static void draw_field(const struct plot *p, size_t k)
         .boundary = &p->boundary,
         .boundary_label = p->boundary_label,
     };
-    if (is_section(p, k))
+    if (is_section(p, k) && p->view.kind != PLOT_HISTOGRAM)
         scatter_draw(&panel->section.scatter, p->canvas, &names);
     else if (p->view.kind == PLOT_HISTOGRAM)
         histogram_draw(&panel->histogram, p->view.transposed, p->canvas, &panel->page, &names);

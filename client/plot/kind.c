@@ -3,6 +3,7 @@
 
 #include "client/plot/family.h"
 #include "client/plot/view.h"
+#include "common/job/noise_key.h"
 #include "common/job/search_keys.h"
 
 #include <math.h>
@@ -77,8 +78,12 @@ static int refuse_kind(enum plot_kind kind, const char *reason, struct err *err)
 
 static int check_kind(const struct view *view, const struct points *points, struct err *err)
 {
-    if (view->kind != PLOT_DEFAULT && points_section_length(points) > 0)
-        return refuse_kind(view->kind, "does not apply to a Poincaré section", err);
+    if (view->kind != PLOT_DEFAULT && points_section_length(points) > 0) {
+        if (!job_has_noise(points->source->job))
+            return refuse_kind(view->kind, "does not apply to a Poincaré section", err);
+        if (view->kind != PLOT_HISTOGRAM)
+            return refuse_kind(view->kind, "does not apply to samples of paths", err);
+    }
     if (view_has_family(view) && view->table.count > 0)
         return refuse_kind(view->kind, "needs a grid, or time series that are drawn against time",
                            err);

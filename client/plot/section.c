@@ -139,6 +139,13 @@ static struct scale choose_vertical_scale(struct extent *e, const struct shade_w
     return s;
 }
 
+static void add_field(struct points *to, const struct points *from, size_t k)
+{
+    to->fields[to->count] = from->fields[k];
+    to->is_error[to->count] = from->is_error[k];
+    to->values[to->count++] = job_output_values(from->source->job, from->fields[k]);
+}
+
 int section_read(struct section_figure *f, const struct view *view, const struct points *points,
                  size_t k, const struct shade_wish *wish, const struct frame_page *page,
                  double sharpness, struct err *err)
@@ -146,12 +153,8 @@ int section_read(struct section_figure *f, const struct view *view, const struct
     const struct view_axis *axis = view_only_axis(view);
     struct extent e = {.low = {INFINITY, INFINITY}, .high = {-INFINITY, -INFINITY}, .stride = 1};
     *f = (struct section_figure){.view = view, .points = {.source = points->source}};
-    for (size_t i = k; i <= k + view->is_poincare_map; i++) {
-        f->points.fields[f->points.count] = points->fields[i];
-        f->points.is_error[f->points.count] = points->is_error[i];
-        f->points.values[f->points.count++] =
-            job_output_values(points->source->job, points->fields[i]);
-    }
+    for (size_t i = k; i <= k + view->is_poincare_map; i++)
+        add_field(&f->points, points, i);
     if (visit_dots(f, extend, &e, err) != 0)
         return -1;
     f->low = e.low[axis != NULL];
@@ -161,6 +164,53 @@ int section_read(struct section_figure *f, const struct view *view, const struct
     scatter_init(&f->scatter, page, view->transposed ? &f->scale : &x,
                  view->transposed ? &x : &f->scale, sharpness, e.dots);
     return visit_dots(f, add_dot, f, err);
+}
+
+/* Appends all values of the first field, and its errors if it has any. */
+static int read_samples(struct points *p, struct buf *values, struct buf *errors, struct err *err)
+{
+    struct buf status = {0}, batch = {0};
+    const uint64_t all = job_points(p->source->job), most = points_batch(p);
+    int rc = points_open(p, NULL, err);
+    for (uint64_t first = 0; first < all && rc == 0; first += most) {
+        const size_t count = (size_t)(all - first < most ? all - first : most);
+        rc = points_status(p, first, count, &status, err);
+        if (rc == 0) {
+            rc = points_values(p, 0, first, count, status.data, &batch, err);
+            buf_add(values, batch.data, batch.len);
+        }
+        if (rc == 0 && p->source->job->errors && !p->is_error[0]) {
+            rc = points_errors(p, 0, first, count, status.data, &batch, err);
+            buf_add(errors, batch.data, batch.len);
+        }
+    }
+    buf_fini(&status);
+    buf_fini(&batch);
+    return rc;
+}
+
+int section_read_histogram(struct section_figure *f, const struct points *points, size_t k,
+                           const struct shade_wish *wish, struct histogram *out, struct err *err)
+{
+    struct buf values = {0}, errors = {0};
+    *f = (struct section_figure){
+        .points = {.source = points->source}, .low = INFINITY, .high = -INFINITY};
+    add_field(&f->points, points, k);
+    const int rc = read_samples(&f->points, &values, &errors, err);
+    if (rc == 0) {
+        const double *x = (const void *)values.data;
+        const size_t count = values.len / sizeof *x;
+        for (size_t i = 0; i < count; i++)
+            if (isfinite(x[i])) {
+                f->low = fmin(f->low, x[i]);
+                f->high = fmax(f->high, x[i]);
+            }
+        histogram_init(out, x, (const void *)errors.data, count, wish);
+        f->scale = out->bins.scale;
+    }
+    buf_fini(&values);
+    buf_fini(&errors);
+    return rc;
 }
 
 void section_fini(struct section_figure *f)

@@ -1,6 +1,7 @@
 #ifndef CLIENT_PLOT_SECTION_H
 #define CLIENT_PLOT_SECTION_H
 
+#include "client/plot/histogram.h"
 #include "client/plot/scatter.h"
 #include "client/plot/shade.h"
 #include "client/plot/view.h"
@@ -22,6 +23,11 @@ struct section_figure {
 int section_read(struct section_figure *f, const struct view *view, const struct points *points,
                  size_t k, const struct shade_wish *wish, const struct frame_page *page,
                  double sharpness, struct err *err);
+
+/* Reads field k, which holds samples of paths, into a histogram instead of the scatter. */
+int section_read_histogram(struct section_figure *f, const struct points *points, size_t k,
+                           const struct shade_wish *wish, struct histogram *out, struct err *err);
+
 void section_fini(struct section_figure *f);
 
 #endif

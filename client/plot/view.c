@@ -3,6 +3,7 @@
 
 #include "client/plot/index_view.h"
 #include "client/results/place.h"
+#include "common/job/noise_key.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -195,7 +196,7 @@ static void take_times(struct view *v, const struct points *points, const struct
 /* --- sections -------------------------------------------------------------------------------- */
 
 /* At one point, a section is drawn against the second field, or else against the job's next section
- * of the same length. */
+ * of the same length. Samples that form no such pair are drawn as histograms. */
 static int choose_map(struct view *v, const struct session *s, struct points *points,
                       struct err *err)
 {
@@ -208,6 +209,11 @@ static int choose_map(struct view *v, const struct session *s, struct points *po
             job->outputs[i].section_length == length &&
             points_have_same_indices(&stored[i].indices, &stored[points->fields[0]].indices))
             points->fields[points->count++] = i;
+    if (job_has_noise(job) && (points->count != 2 || points_count_series(points) != 2 ||
+                               points_check_lines(points, NULL) != 0)) {
+        v->kind = v->kind == PLOT_DEFAULT ? PLOT_HISTOGRAM : v->kind;
+        return 0;
+    }
     if (points->count == 2 && points_check_lines(points, NULL) != 0) {
         err_set(err, ERR_USAGE,
                 "a Poincaré map needs two sections with the same number of values, but %s has %zu "
@@ -239,13 +245,13 @@ static int take_sections(struct view *v, const struct session *s, struct points 
         size_t length = job->outputs[points->fields[k]].section_length;
         if (length == 0 && points->values[k] > 1) {
             err_set(err, ERR_USAGE,
-                    "the time series %s cannot share a figure with a Poincaré section",
-                    points_name(points, k));
+                    "the time series %s cannot share a figure with a %s",
+                    points_name(points, k), points_section_noun(points));
             return err_hint(err, "draw them in separate figures, selecting each with --field");
         }
         shortest = length > 0 && length < shortest ? length : shortest;
     }
-    if (job_points(job) == 1 && choose_map(v, s, points, err))
+    if (job_points(job) == 1 && v->kind != PLOT_HISTOGRAM && choose_map(v, s, points, err))
         return -1;
     points_choose_time(points, shortest - 1);
     return 0;

@@ -4,6 +4,7 @@
 #include "client/results/rows.h"
 #include "common/base/buf.h"
 #include "common/expr/word.h"
+#include "common/job/noise_key.h"
 #include "common/job/parameter_table.h"
 
 #include <dlfcn.h>
@@ -213,7 +214,7 @@ static void define_times(struct netcdf *f, int dimensions[JOB_AXES_MAX + 1])
     put_text(f, f->times, "units", "1");
 }
 
-/* Sections of one length share a dimension, "crossing" for the first length, else "crossing.N". */
+/* Sections of one length share a dimension. Later lengths are appended, as in "crossing.32". */
 static int define_crossings(struct netcdf *f, size_t k)
 {
     const struct job *job = f->about.job;
@@ -226,9 +227,9 @@ static int define_crossings(struct netcdf *f, size_t k)
         is_first &= job->outputs[f->about.fields[i]].section_length == 0;
     }
     if (is_first)
-        rows_find_free_name(job, "crossing", room);
+        rows_find_free_name(job, job_section_dimension(job), room);
     else
-        snprintf(room, sizeof room, "crossing.%zu", length);
+        snprintf(room, sizeof room, "%s.%zu", job_section_dimension(job), length);
     DO(f, def_dim, room, length, &f->crossings[k]);
     return f->crossings[k];
 }

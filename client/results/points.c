@@ -3,6 +3,7 @@
 
 #include "common/results/file_names.h"
 #include "common/expr/expr.h"
+#include "common/job/noise_key.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -61,6 +62,11 @@ size_t points_section_length(const struct points *p)
     return 0;
 }
 
+const char *points_section_noun(const struct points *p)
+{
+    return job_has_noise(p->source->job) ? "sample" : "Poincaré section";
+}
+
 static const struct array_shape no_indices;
 
 const struct array_shape *points_indices(const struct points *p, size_t k)
@@ -103,9 +109,9 @@ int points_check_lines(const struct points *p, struct err *err)
     for (size_t k = 0; k < p->count; k++)
         if (points_is_series(p, k) && section_length(p, k) != points_section_length(p)) {
             err_set(err, ERR_USAGE,
-                    "the output %s cannot share a table with the other outputs, which are Poincaré "
-                    "sections with %zu values per point",
-                    points_name(p, k), points_section_length(p));
+                    "the output %s cannot share a table with the other outputs, which are %ss "
+                    "with %zu values per point",
+                    points_name(p, k), points_section_noun(p), points_section_length(p));
             return err_hint(err, "export the outputs separately with --field, or write a .nc file");
         }
     return 0;

@@ -50,6 +50,9 @@ size_t points_count_series(const struct points *p);
 /* The length of the sections among them; 0 if there is none. */
 size_t points_section_length(const struct points *p);
 
+/* What messages call such a field: "Poincaré section", or with noise "sample". */
+const char *points_section_noun(const struct points *p);
+
 /* The indices of field k, and of the first field that has any. Both have the rank 0 otherwise. */
 const struct array_shape *points_indices(const struct points *p, size_t k);
 const struct array_shape *points_first_indices(const struct points *p);

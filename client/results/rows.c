@@ -5,6 +5,7 @@
 #include "common/base/number.h"
 #include "client/results/output_file.h"
 #include "client/results/points.h"
+#include "common/job/noise_key.h"
 #include "common/job/parameter_table.h"
 
 #include <math.h>
@@ -128,7 +129,9 @@ void row_writer_head(const struct row_writer *w, const char *const *fields, stru
         buf_printf(out, "%s%s", before++ > 0 ? "," : "", w->indices.index[d]);
     if (w->is_series != NULL)
         buf_printf(out, "%s%s", before++ > 0 ? "," : "",
-                   w->are_sections ? rows_find_free_name(w->job, "crossing", room) : "t");
+                   w->are_sections
+                       ? rows_find_free_name(w->job, job_section_dimension(w->job), room)
+                       : "t");
     for (size_t k = 0; k < w->field_count; k++)
         buf_printf(out, "%s%s", k || before > 0 ? "," : "", fields[k]);
     buf_str(out, "\n");

@@ -8,6 +8,13 @@
 
 bool job_has_noise(const struct job *job);
 
+/* sample(F, n) is stored like a Poincaré section, which a job with noise cannot have. Returns the
+ * name of the last dimension of such outputs. */
+static inline const char *job_section_dimension(const struct job *job)
+{
+    return job_has_noise(job) ? "path" : "crossing";
+}
+
 /* ---- for the job module ---- */
 
 struct job_reader;

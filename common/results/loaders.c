@@ -3,6 +3,7 @@
 #include "common/results/loaders.h"
 
 #include "common/base/npy.h"
+#include "common/job/noise_key.h"
 #include "common/job/parameter_table.h"
 #include "common/results/ascii_names.h"
 #include "common/results/file_names.h"
@@ -64,7 +65,8 @@ static void explain_field(const struct job *job, const struct brackets *b, struc
         each_axis(job, "", ", ", "", out);
         for (unsigned d = 0; d < job->outputs[0].indices.rank; d++)
             buf_printf(out, "%s%s", d ? ", " : "", job->outputs[0].indices.index[d]);
-        buf_str(out, times ? ", t" : is_section ? ", crossing" : "");
+        if (times || is_section)
+            buf_printf(out, ", %s", times ? "t" : job_section_dimension(job));
         return;
     }
     for (size_t i = 0; i < axes + times; i++)

@@ -148,6 +148,9 @@ class Figures(Case):
         for chart, place, paths in (one, {}, 200), (two, {"k": 1}, 200), (two, {}, 400):
             ax = chart.plot(ax=Figure().subplots(), kind="histogram", **place)
             self.assertEqual(ax.patches[0].get_data().values.sum(), paths)
+        self.assertEqual(one.plot(ax=Figure().subplots()).get_ylabel(), "number of paths")
+        self.assertRaisesRegex(hs.JobError, "apply to a sample", two.plot, kind="band")
+        self.assertEqual(two.to_pandas().index.names, ["k", "path"])
 
 
 class Bytes(Case):

@@ -6,6 +6,7 @@ import unittest
 from pathlib import Path
 
 import numpy as np
+import xarray
 from house import HANGS_S, House, until
 from kinds import read_arrays
 
@@ -105,6 +106,19 @@ class Noise(House):
             self.solve(with_noise(seed=1), "again", "--from", "chart", code=REFUSED),
         ):
             self.assertRegex(text, r"with noise|noise\.seed")
+
+    def test_samples_in_exports_and_histograms(self):
+        self.solve(JOB, "chart")
+        self.assertIn("m,path,S", self.local("results", "chart", "-f", "S", "--format", "csv"))
+        self.assertIn("are samples", self.local("results", "chart", code=2))
+        self.local("results", "chart", "-o", "chart.nc")
+        with xarray.open_dataset(self.path("chart.nc")) as data:
+            self.assertEqual(data["S"].dims, ("m", "path"))
+            samples = data["S"].values
+        for words, shown in (["--kind", "histogram"], samples), (["m=1"], samples[1]):
+            plot = json.loads(self.local("plot", "chart", "-f", "S", *words, "--json"))
+            np.testing.assert_allclose([plot["least"], plot["greatest"]], [shown.min(), shown.max()])
+        self.assertIn("samples", self.local("plot", "chart", "-f", "S", "--kind", "band", code=2))
 
     def test_a_figure_has_room_for_the_errors(self):
         self.solve(JOB | {"grid": {"m": [1, 1.001, 1.002]}}, "chart")

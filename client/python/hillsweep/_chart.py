@@ -285,8 +285,9 @@ class Chart(Points):
         grid = dims[: self.status.ndim]
         dims_of = {x: (*grid, *self.indices.get(x, ()), "t")[: self[x].ndim] for x in self}
         lengths = {name: self[name].shape[-1] for name in self.sections}
-        for name, crossing in _storage.name_crossings(lengths, taken).items():
-            dims_of[name] = (*dims_of[name][:-1], crossing)
+        word = "path" if "noise" in self.job else "crossing"
+        for name, last in _storage.name_last_dimensions(word, lengths, taken).items():
+            dims_of[name] = (*dims_of[name][:-1], last)
         data: dict[str, Any] = {name: (dims_of[name], x) for name, x in self._values.items()}
         data |= {f"{name}.error": (dims_of[name], x) for name, x in self.error.items()}
         flags = {"flag_values": np.arange(6, dtype=np.uint8), "flag_meanings": _STATUS}

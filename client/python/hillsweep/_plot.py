@@ -639,8 +639,9 @@ def _choose_outputs(chart: Chart, output: Any) -> list[str]:
     names = to_text_list("output", output)
     sections = sum(name.removesuffix(_ERROR) in chart.sections for name in names)
     if sections and is_array(output) and not sections == len(names) == 2:
-        text = f"this argument must name one output or two Poincaré sections, not {output!r}"
-        raise job_error("output", text, f"the sections are: {', '.join(chart.sections)}")
+        noun = _section_plot.get_noun(chart)
+        text = f"this argument must name one output or two {noun}s, not {output!r}"
+        raise job_error("output", text, f"the {noun}s are: {', '.join(chart.sections)}")
     return names
 
 
@@ -677,7 +678,8 @@ def _choose_view(chart: Chart, name: str, given: dict[str, Any]) -> tuple[View, 
     else:
         view = select(chart, chart[name].ndim, given)
     if not (kind == "histogram" and "noise" in chart.job):  # samples are stored as sections
-        _plot_kind.check_kind(kind, view, is_section=is_section, is_scatter=is_scatter)
+        section = _section_plot.get_noun(chart) if is_section else None
+        _plot_kind.check_kind(kind, view, section=section, is_scatter=is_scatter)
     if kind is None and len(view.axes) == 2:
         needs_map = is_scatter or _get_expression(chart, name) == "stable"
         prefers_curves = _plot_kind.prefers_curves(view, given, "carry" in chart.job)
@@ -697,6 +699,10 @@ class _Panel:
         self.view, self.kind, self.is_scatter = _choose_view(chart, name, self.style)
         self.dots = None
         artist: type = Line2D
+        if name in chart.sections and _section_plot.prefers_histogram(
+            chart, names, self.view, may_pair=may_pair
+        ):
+            self.kind = "histogram"
         if name in chart.sections and self.kind == "histogram":
             if names[1:]:
                 text = "a histogram shows the samples of only one output"

@@ -40,11 +40,11 @@ def take_kind(options: dict[str, Any], axes: Collection[str]) -> str | None:
     )
 
 
-def check_kind(kind: str | None, view: View, *, is_section: bool, is_scatter: bool) -> None:
-    """Refuse a kind in which the view cannot be drawn."""
+def check_kind(kind: str | None, view: View, *, section: str | None, is_scatter: bool) -> None:
+    """Refuse a kind in which the view cannot be drawn. `section` is the noun for a section."""
     hint = "omit kind, or select another part of the chart"
-    if kind is not None and is_section:
-        raise job_error("kind", "this option does not apply to a Poincaré section", hint)
+    if kind is not None and section is not None:
+        raise job_error("kind", f"this option does not apply to a {section}", hint)
     if kind in ("curves", "band") and is_scatter:
         text = f'"{kind}" needs a grid, or time series that are drawn against time'
         raise job_error("kind", text, hint)

@@ -41,28 +41,40 @@ class Dots(NamedTuple):
     failed: NDArray[np.bool_]  # for each grid point of the view
 
 
+def get_noun(chart: Chart) -> str:
+    """What messages call the chart's sections. With noise, they are samples of paths."""
+    return "sample" if "noise" in chart.job else "Poincaré section"
+
+
 def _find_partner(chart: Chart, name: str) -> list[str]:
     """List the next section of the same length, if there is one."""
     later = chart.sections[chart.sections.index(name) + 1 :]
     return [other for other in later if chart[other].shape == chart[name].shape][:1]
 
 
+def prefers_histogram(chart: Chart, names: list[str], view: View, *, may_pair: bool) -> bool:
+    """Whether the dots would be a return map of independent paths, which shows nothing."""
+    is_pair = len(names) > 1 or (may_pair and _find_partner(chart, names[0]))
+    return "noise" in chart.job and not view.axes and not is_pair
+
+
 def _check_pair(chart: Chart, names: list[str], view: View) -> None:
+    noun = get_noun(chart)
     if view.axes:
         (axis,) = view.axes
         hint = (
             f"fix every parameter at one value, such as {axis}={view.axes[axis][0]:g}, or draw "
-            "one section"
+            "one of them"
         )
         raise job_error(
             "output",
-            "two Poincaré sections can be drawn against each other only for a single grid point",
+            f"two {noun}s can be drawn against each other only for a single grid point",
             hint,
         )
     first, second = (chart[name].shape[-1] for name in names)
     if first != second:
-        text = f"the two Poincaré sections have different numbers of points, {first} and {second}"
-        raise job_error("output", text, "select two sections of the same length")
+        text = f"the two {noun}s have different numbers of points, {first} and {second}"
+        raise job_error("output", text, "select two of the same length")
 
 
 def collect(chart: Chart, names: list[str], view: View, *, may_pair: bool) -> Dots:

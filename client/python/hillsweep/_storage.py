@@ -223,11 +223,13 @@ def find_free_name(name: str, taken: Collection[str]) -> str:
     return name
 
 
-def name_crossings(lengths: Mapping[str, int], taken: Collection[str]) -> dict[str, str]:
-    """Name the last dimension of each section, as client/results/netcdf.c does."""
+def name_last_dimensions(
+    word: str, lengths: Mapping[str, int], taken: Collection[str]
+) -> dict[str, str]:
+    """Name the last dimension of each section or sample, as client/results/netcdf.c does."""
     first = next(iter(lengths.values()), 0)
     return {
-        name: find_free_name("crossing", taken) if length == first else f"crossing.{length}"
+        name: find_free_name(word, taken) if length == first else f"{word}.{length}"
         for name, length in lengths.items()
     }
 
