@@ -53,6 +53,12 @@ class Spellings(Case):
                     keys = {"start": {"x": 1}, "t": 1, "output": JOB["output"], "noise": noise}
                     self.assert_variance(hs.solve(equations, k=[1, 1.001], **keys))
 
+    def test_a_sympy_function_names_a_noise(self):
+        t, x, xi = sympy.Symbol("t"), sympy.Function("x"), sympy.Function("xi")
+        job = JOB | {"equations": sympy.Eq(x(t).diff(t), -x(t) + xi(t))}
+        for noise in xi, {"ito": [xi]}:
+            self.assert_variance(hs.solve(job, noise=noise))
+
     def test_released_names_remain_parameters(self):
         keys = {"start": {"x": 1}, "t": 1, "output": "x(1)", "noise": [1, 2]}
         for chart in [
@@ -241,6 +247,13 @@ class Refusals(Case):
         for paths in 0, 1.5, 1e10:
             self.assert_refused("number of paths", noise={"white": "xi", "paths": paths})
         self.assert_refused("the seed", noise={"white": "xi", "seed": "t"})
+
+    def test_a_forgotten_key(self):
+        keys = {"index": {"j": 2}, "start": {"x": 0}, "t": 1, "output": "expect(x(1))"}
+        for term, name in ("xi", "xi"), ("ξ(t)", "ξ"), ("xi[j]", "xi[j]"):
+            with self.assertRaises(hs.JobError) as caught:
+                hs.solve(f"x[j]' = {term} - x[j]", **keys)
+            self.assertIn(f'add noise="{name}"', caught.exception.hint)
 
     def test_the_equations(self):
         self.assert_refused('{"ito": "xi"}', equations="x' = x*xi")

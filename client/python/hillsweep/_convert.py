@@ -110,7 +110,7 @@ def _has_text(values: Any) -> bool:
 
 
 def _from_sympy(path: str, value: Any) -> float | str:
-    if value.is_number:
+    if not isinstance(value, type) and value.is_number:  # a bare Function is a class
         return float(to_finite_floats(path, complex(value)))
     from hillsweep._sympy import write_expression
 

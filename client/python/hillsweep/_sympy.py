@@ -101,6 +101,8 @@ class _Printer(sympy.StrPrinter):  # type: ignore[misc]
 
 def write_expression(path: str, expression: Any) -> str:
     """The value of a keyword, in which the symbol t is the time."""
+    if isinstance(expression, sympy.FunctionClass):
+        return _clean(expression.__name__)
     return str(_Printer(path, "t", set()).doprint(sympy.sympify(expression).doit()))
 
 

@@ -193,6 +193,13 @@ static bool is_event(const struct builder *b, struct expr_word w)
     return false;
 }
 
+/* Whether an unknown name is a usual one for a noise, in the equations of a job without noise. */
+static bool may_be_noise(const struct builder *b, struct expr_word w)
+{
+    return b->stage == STAGE_EQUATIONS && b->m->noise == NULL &&
+           (expr_word_is(w, "xi") || expr_word_is(w, "ξ"));
+}
+
 static void suggest_output(struct builder *b, struct expr_word w)
 {
     static const char *const keywords[] = {
@@ -245,6 +252,11 @@ static int refuse_unknown(struct builder *b, struct expr_word w)
     if (*p->at == '[' &&
         indices_find(b->arrays, expr_word_at(expr_skip_spaces(p->at + 1))) != INDEX_NONE) {
         parse_fail(p, w.at, "unknown array \"%.*s\"", EXPR_SHOW(w));
+        if (may_be_noise(b, w))
+            return err_hint(p->err,
+                            "for white noises, add \"noise\": \"%.*s%.*s]\"; otherwise define it "
+                            "in \"let\"",
+                            EXPR_SHOW(w), (int)strcspn(p->at, "]"), p->at);
         return err_hint(
             p->err, "define it in \"let\" or \"points\"; if it is a variable, add its equation");
     }
@@ -259,6 +271,11 @@ static int refuse_unknown(struct builder *b, struct expr_word w)
                 "look alike, but are different characters",
                 names[i]);
     mem_free((void *)names);
+    if (may_be_noise(b, w))
+        return err_hint(p->err,
+                        "for a white noise, add \"noise\": \"%.*s\"; for a parameter, define it in "
+                        "\"let\" or \"grid\"",
+                        EXPR_SHOW(w));
     if (b->stage == STAGE_OUTPUTS && is_event(b, w))
         return err_hint(p->err,
                         "%.*s is an event, not a number; write first(%.*s) or last(%.*s) for its "

@@ -102,13 +102,22 @@ static void destroy_workspace(void *workspace)
 
 /* ---- points ---- */
 
-static void fail_point(struct point_table *points, size_t point, enum path_outcome outcome)
+static const char *explain_failure(const struct watches *watches, enum path_outcome outcome)
+{
+    for (size_t i = 0; outcome == PATHS_TOO_MANY_STEPS && i < watches->count; i++)
+        if (watches->watch[i].is_noisy && watches->watch[i].counts_repetitions)
+            return "the paths exceed max_steps; the equations may be stiff, or a reset may land on "
+                   "a threshold; wrap a noisy angle with mod in the output";
+    return failures[outcome];
+}
+
+static void fail_point(struct point_table *points, size_t point, const char *reason)
 {
     const struct model *m = points->model;
     for (size_t i = 0; i < m->observable_count; i++)
         for (size_t n = m->observable[i].length, k = point * n; k < (point + 1) * n; k++)
             points->observed[i].value[k] = points->observed[i].error[k] = NAN;
-    point_table_fail(points, point, "%s", failures[outcome]);
+    point_table_fail(points, point, "%s", reason);
 }
 
 static int solve_point(struct workspace *w, struct point_table *points, size_t point)
@@ -120,7 +129,7 @@ static int solve_point(struct workspace *w, struct point_table *points, size_t p
     if (outcome == PATHS_DONE)
         outcome = refinement_solve(&w->refinement, points, point);
     if (outcome != PATHS_DONE && outcome != PATHS_CANCELLED)
-        fail_point(points, point, outcome);
+        fail_point(points, point, explain_failure(&w->mesh.scheme->watches, outcome));
     return outcome == PATHS_CANCELLED ? -1 : 0;
 }
 

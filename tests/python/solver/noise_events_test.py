@@ -169,6 +169,14 @@ class Resets(Statistics):
             job = noisy("x' = xi", {"x": 0}, 1, events={"wall": {"when": "x > 1", **reset}})
             self.assert_fails(job, "expect(count(wall))", "infinitely often")
 
+    def test_a_phase_that_is_wrapped_onto_a_threshold(self):
+        events = {
+            "up": {"when": "x > pi", "set": {"x": "x - 2*pi"}},
+            "down": {"when": "x < -pi", "set": {"x": "x + 2*pi"}},
+        }
+        job = noisy("x' = 5 + xi", {"x": 0}, 1, events=events, max_steps=2000)
+        self.assert_fails(job, "expect(count(up))", "with mod in the output")
+
 
 class Schedules(Statistics):
     def test_doses_and_a_pulse(self):
