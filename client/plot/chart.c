@@ -97,7 +97,7 @@ static bool has_bar(const struct chart *c)
 /* Returns the part of the colour scale that the bar shows. */
 static struct scale find_bar_scale(const struct shade *s)
 {
-    return (struct scale){s->scale.kind, s->low, s->high, s->scale.linear};
+    return (struct scale){s->scale.kind, s->low, s->high, s->scale.linear, false};
 }
 
 static double find_bar_left(const struct frame *f)

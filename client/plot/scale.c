@@ -136,10 +136,16 @@ static double round_up(double x, int *parts)
     return unit * (m <= 1 + 1e-9 ? 1 : m <= 2 + 1e-9 ? 2 : m <= 5 + 1e-9 ? 5 : 10);
 }
 
-static void ticks_linear(double lo, double hi, size_t most, struct ticks *out)
+static void ticks_linear(const struct scale *range, size_t most, struct ticks *out)
 {
+    const double lo = range->lo, hi = range->hi;
     int parts;
-    double step = round_up((hi - lo) / ((double)most + 0.5), &parts), fine = step / parts;
+    double step = round_up((hi - lo) / ((double)most + 0.5), &parts);
+    if (range->is_index && step < 5) {
+        step = fmax(step, 1);
+        parts = (int)step;
+    }
+    double fine = step / parts;
     double largest = fmax(fabs(lo), fabs(hi));
     double first = ceil(lo / fine - 1e-6), last = floor(hi / fine + 1e-6);
     if (last - first >= TICKS_MAX)
@@ -179,7 +185,7 @@ static void ticks_log(const struct scale *range, size_t most, struct ticks *out)
     double decades = log10(range->hi / range->lo);
     int stride = (int)ceil(decades / (double)most);
     if (decades < 1) {
-        ticks_linear(range->lo, range->hi, most, out);
+        ticks_linear(range, most, out);
         return;
     }
     ticks_decades(range, (int)floor(log10(range->lo) + 1e-9), (int)floor(log10(range->hi) + 1e-9),
@@ -203,7 +209,7 @@ static void ticks_symlog(const struct scale *range, size_t most, struct ticks *o
     ticks_decades(range, first, last, stride, false, false, out);
     if (out->count < 2) { /* the range spans less than a decade or two */
         out->count = 0;
-        ticks_linear(range->lo, range->hi, most, out);
+        ticks_linear(range, most, out);
     }
 }
 
@@ -221,5 +227,5 @@ void ticks_make(const struct scale *s, size_t most, struct ticks *out)
     else if (s->kind == SCALE_SYMLOG)
         ticks_symlog(&range, most, out);
     else
-        ticks_linear(range.lo, range.hi, most, out);
+        ticks_linear(&range, most, out);
 }

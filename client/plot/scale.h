@@ -16,6 +16,7 @@ struct scale {
     enum scale_kind kind;
     double lo, hi; /* at 0 and at 1; lo != hi; of LOG both above 0 */
     double linear; /* of SYMLOG: where the logarithmic part begins */
+    bool is_index; /* only integers have ticks */
 };
 
 /* Not clamped: what is below lo is below 0. NaN, and what LOG has no place for, gives NaN. */

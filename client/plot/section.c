@@ -133,7 +133,7 @@ static struct scale choose_vertical_scale(struct extent *e, const struct shade_w
     s.linear = shade.scale.linear;
     if (wish->has_range || !is_spread)
         return s;
-    const struct scale inner = {s.kind, e->low[1], e->high[1], s.linear};
+    const struct scale inner = {s.kind, e->low[1], e->high[1], s.linear, false};
     s.lo = fmax(scale_value(&inner, -MARGIN), s.kind == SCALE_LOG ? DBL_TRUE_MIN : -DBL_MAX);
     s.hi = fmin(scale_value(&inner, 1 + MARGIN), DBL_MAX);
     return s;

@@ -309,6 +309,14 @@ static void complete_place(struct view *v)
     buf_fini(&place);
 }
 
+static void init_cells(struct view_axis *axis, const struct source *source)
+{
+    const struct job *job = source->job;
+    axis_init(&axis->cells, axis->values);
+    for (size_t i = job->axis_count - source->index_axes; i < job->axis_count; i++)
+        axis->cells.scale.is_index |= axis->values == &job->axis[i].values;
+}
+
 int view_open(struct view *v, const struct session *session, struct points *points, struct err *err)
 {
     static double nothing = 0;
@@ -339,8 +347,8 @@ int view_open(struct view *v, const struct session *session, struct points *poin
         return err_hint(err, "omit a NAME=NUMBER argument so that a parameter varies, or print the "
                              "values with `hillsweep results`");
     }
-    axis_init(&v->q.cells, v->q.values);
-    axis_init(&v->a.cells, v->a.values);
+    init_cells(&v->q, points->source);
+    init_cells(&v->a, points->source);
     if (v->table.count > 0) {
         table_view_add_margin(&v->q.cells);
         table_view_add_margin(&v->a.cells);

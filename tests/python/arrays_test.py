@@ -191,7 +191,8 @@ class Notation(Case):
             (["x[j]' = 1", "x[k]' = 0"], {}, "6 equations for 3 variables"),
             (LINEAR, {"let": {"A": np.eye(4)}}, "A has 4 rows, but its index has only 3"),
             (LINEAR, {"let": {"A": 1j * np.eye(4)}, "output": "re(x(1))"}, "A has 4 rows"),
-            ("x[j]' = w[j]", {"points": {"w": np.eye(4)}}, "w has 4 elements"),
+            ("x[j]' = w[j]", {"points": {"w": np.eye(4)}}, "points: w has 4 elements"),
+            ("x[j]' = w[j]", {"points": {"w": np.eye(2)}}, '"points" has every element of w'),
             ("x[j]' = w[j]", {"let": {"w": [1, 2, "pi", 4]}}, "w has 4 elements"),
             ("x[j]' = w[j]/w[0]", {"let": {"w": [1, 2, 3, 4]}}, "w has 4 elements"),
             ("x[j]' = w[j]", {}, 'unknown array "w"'),
@@ -324,6 +325,8 @@ class Results(Case):
             ax = plot(name)
             self.assertEqual({ax.get_xlabel().strip("$"), ax.get_ylabel().strip("$")}, {*labels})
         self.assertRaisesRegex(hs.JobError, "0 to 2", plot, "F", j=3)
+        for axis in plot("F", g=2).xaxis, plot("F", g=2, transpose=True).yaxis, plot("M").yaxis:
+            assert_array_equal(axis.get_ticklocs() % 1, 0)
 
     def test_plans_and_curves(self):
         plan = hs.plan("x[j]' = -g*x[j]", index=INDEX, start={"x[j]": "j + 1"}, t=[0, 0.5, 1])
@@ -333,6 +336,14 @@ class Results(Case):
         assert_allclose(curve["x"], true)
         assert_allclose(curve.jacobian["x"][..., 0], -curve.t * true)
         assert_array_equal(curve.to_pandas("x")["x[1]"], curve["x[1]"])
+
+    def test_a_plan_says_how_to_vary_an_array(self):
+        job = {"equations": "x[j]' = w[j]", "index": {"j": 2}, "start": {"x": 0}, "t": 1}
+        with self.assertRaisesRegex(hs.JobError, "name the elements"):
+            hs.plan(job, points={"w": np.eye(2)})
+        with self.assertRaisesRegex(hs.JobError, "name the elements"):
+            hs.plan(job, let={"w": [1, 2]})(w=[3, 4])
+        self.check(hs.plan(job, let={"w": ["w0", "w1"]}, output="x(1)")(w0=3, w1=4), [3, 4])
 
     def test_elements_of_definitions_along_a_curve(self):
         let = {"c": RATES, "u[j]": "2*x[j]"}

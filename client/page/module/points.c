@@ -110,7 +110,7 @@ EXPORT const double *page_span(struct page *p, double q, double a)
 EXPORT const char *page_ticks(struct page *p, int kind, double lo, double hi, double linear,
                               size_t most)
 {
-    const struct scale s = {(enum scale_kind)kind, lo, hi, linear};
+    const struct scale s = {(enum scale_kind)kind, lo, hi, linear, false};
     struct ticks ticks;
     struct json_out *o = json_array();
     ticks_make(&s, most, &ticks);

@@ -118,7 +118,7 @@ EXPORT void page_set_shade(struct page *p, int map, int kind, double lo, double 
 {
     p->shade = (struct shade){
         .map = (enum colour_map)map,
-        .scale = {(enum scale_kind)kind, lo, hi, linear},
+        .scale = {(enum scale_kind)kind, lo, hi, linear, false},
         .low = low,
         .high = high,
         .criterion = {(enum criterion_kind)criterion, level, criterion != CRITERION_NONE, false},

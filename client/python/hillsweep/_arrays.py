@@ -133,6 +133,12 @@ def may_have_indices(job: Mapping[str, Any]) -> bool:
     )
 
 
+def find_defined(job: Mapping[str, Any]) -> set[str]:
+    """The names of the arrays in `let` of a job that is in JSON form."""
+    entries = job.get("let", {}).items()
+    return {k.partition("[")[0] for k, x in entries if "[" in k or isinstance(x, list | dict)}
+
+
 def name_indices(core: _core.Plan) -> Indices:
     indices: Indices = {}
     for output, index, _ in core.indices:

@@ -84,6 +84,13 @@ def unknown_keyword(name: str, keywords: Iterable[str], unset: Iterable[str]) ->
     return job_error(name, "unknown keyword argument", hint)
 
 
+def advise_on_plan_array(name: str) -> str:
+    return (
+        f'a plan varies only single numbers, so name the elements, as in let={{"{name}": '
+        f'["{name}0", "{name}1"]}}; or use hs.solve with points={{"{name}": ...}}'
+    )
+
+
 def extra_arguments() -> JobError:
     text = "only the job may be passed by position; all other arguments are keywords"
     hint = (

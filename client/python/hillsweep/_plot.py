@@ -641,7 +641,7 @@ def _choose_outputs(chart: Chart, output: Any) -> list[str]:
     if sections and is_array(output) and not sections == len(names) == 2:
         noun = _section_plot.get_noun(chart)
         text = f"this argument must name one output or two {noun}s, not {output!r}"
-        raise job_error("output", text, f"the {noun}s are: {', '.join(chart.sections)}")
+        raise job_error("output", text, f"the {noun.split()[-1]}s are: {', '.join(chart.sections)}")
     return names
 
 
@@ -787,6 +787,8 @@ def plot(chart: Chart, output: Any, ax: Axes | None, given: dict[str, Any]) -> A
         axes = _make_axes(options, len(panels)) if ax is None else [ax]
         for panel, each in zip(panels, axes, strict=True):
             panel.draw(each)
+            names = panel.labels[::-1] if options.transpose else panel.labels
+            _plot_indices.set_integer_ticks(each, chart, names)
         if options.is_paper:  # ticks are created when the figure is drawn, outside this context
             for each in axes[0].figure.axes if axes[0].figure else ():
                 each.tick_params(labelsize=_PAPER_POINTS)

@@ -9,11 +9,14 @@ import copy
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
+from matplotlib.ticker import MaxNLocator
 
 from hillsweep._convert import to_number
 from hillsweep._errors import job_error
 
 if TYPE_CHECKING:
+    from matplotlib.axes import Axes
+
     from hillsweep._chart import Chart
 
 
@@ -59,3 +62,11 @@ def unfold(chart: Chart, outputs: list[str], options: dict[str, Any]) -> Chart:
     for x in free[1 if is_section else 2 :]:
         options[x] = axes[x][-1 if x == "t" else 0]
     return unfolded
+
+
+def set_integer_ticks(ax: Axes, chart: Chart, names: list[str]) -> None:
+    """Remove fractional ticks from the axes of indices. `names` are those of x and y."""
+    for axis, name in zip((ax.xaxis, ax.yaxis), names, strict=True):
+        if any(name in indices for indices in chart.indices.values()):
+            locator = MaxNLocator("auto", steps=[1, 2, 5, 10], integer=True, min_n_ticks=1)
+            axis.set_major_locator(locator)

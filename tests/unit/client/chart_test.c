@@ -31,7 +31,7 @@ static void assert_near(double value, double expected, double within)
 static const char *labels(enum scale_kind kind, double lo, double hi, double linear, size_t most)
 {
     static char out[1024];
-    struct scale s = {kind, lo, hi, linear};
+    struct scale s = {kind, lo, hi, linear, false};
     struct ticks t;
     ticks_make(&s, most, &t);
     *out = '\0';
@@ -63,6 +63,19 @@ static void ticks_are_round(void **state)
     assert_string_equal(labels(SCALE_LINEAR, 7, -2, 0, 3), "0 5"); /* the other way round */
 }
 
+static void ticks_of_an_index_are_integers(void **state)
+{
+    (void)state;
+    for (int size = 1; size < 200; size++) {
+        struct ticks t;
+        ticks_make(&(struct scale){.lo = -0.5, .hi = size - 0.5, .is_index = true}, 8, &t);
+        assert_true(t.count > 0);
+        assert_string_equal(t.items[0].label, "0");
+        for (size_t k = 0; k < t.count; k++)
+            assert_near(t.items[k].value, round(t.items[k].value), 0);
+    }
+}
+
 /* Whatever the range: some ticks, all inside, not too many, labels that read back. */
 static void ticks_of_any_range(void **state)
 {
@@ -71,7 +84,8 @@ static void ticks_of_any_range(void **state)
     for (int i = 0; i < 20000; i++) {
         x ^= x << 13, x ^= x >> 7, x ^= x << 17;
         double size = pow(10, (double)(x % 600) / 2 - 150), at = (double)(x >> 40) / (1 << 24);
-        struct scale s = {i % 3 == 1 ? SCALE_LOG : SCALE_LINEAR, size * at, size * (1 + 2 * at), 1};
+        struct scale s = {i % 3 == 1 ? SCALE_LOG : SCALE_LINEAR, size * at, size * (1 + 2 * at), 1,
+                          false};
         struct ticks t;
         size_t most = 3 + x % 9, labelled = 0;
         if (s.kind == SCALE_LOG && s.lo <= 0)
@@ -90,7 +104,8 @@ static void ticks_of_any_range(void **state)
 static void scales_go_there_and_back(void **state)
 {
     static const struct scale SCALES[] = {
-        {SCALE_LINEAR, -3, 9, 0}, {SCALE_LOG, 1e-9, 1e4, 0}, {SCALE_SYMLOG, -1e6, 1e6, 0.01}};
+        {SCALE_LINEAR, -3, 9, 0, false}, {SCALE_LOG, 1e-9, 1e4, 0, false},
+        {SCALE_SYMLOG, -1e6, 1e6, 0.01, false}};
     (void)state;
     for (int k = 0; k < 3; k++)
         for (int i = 0; i <= 64; i++)
@@ -472,6 +487,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(ticks_are_round),
+        cmocka_unit_test(ticks_of_an_index_are_integers),
         cmocka_unit_test(ticks_of_any_range),
         cmocka_unit_test(scales_go_there_and_back),
         cmocka_unit_test(cells_meet_half_way),

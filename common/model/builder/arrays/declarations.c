@@ -347,6 +347,8 @@ int arrays_check_sizes(struct builder *b)
             if (reach.index == 0 || reach.index >= array->shape.size[d] ||
                 reach.constant >= array->shape.size[d])
                 continue;
+            if (array->declaration == NULL) /* its elements are columns */
+                b->key = "points";
             build_fail(b, array->declaration, "%s has %zu %s, but its index has only %zu values",
                        array->name, array->shape.size[d], parts[array->shape.rank - 1][d],
                        reach.index);

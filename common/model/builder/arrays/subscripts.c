@@ -48,6 +48,11 @@ int subscripts_check(struct builder *b, const struct array *array, struct expr_w
         build_fail(b, b->faulty, "%.*s is %s%s %.15g, but %s has the %ss 0 to %zu",
                    EXPR_SHOW(written), rank > 1 ? "in " : "", part, subscript[d], array->name, part,
                    array->shape.size[d] - 1);
+        if (array->declaration == NULL)
+            return err_hint(b->parser.err,
+                            "subscripts start at 0; check the size in \"index\", and that "
+                            "\"points\" has every element of %s",
+                            array->name);
         if (array->numbers != NULL)
             return err_hint(b->parser.err, "subscripts start at 0; check the size in \"index\", "
                                            "and that the array is complete");
