@@ -299,7 +299,7 @@ static void write_size(const struct plot *p, size_t k, char *out, size_t size)
     else if (p->families[0].stride > 1)
         snprintf(out + len, size - (size_t)len, "%s of %s curves",
                  count_format(p->families[0].count, a), count_format(v->q.cells.count, q));
-    else if (v->has_time_curves)
+    else if (v->has_row_curves)
         snprintf(out + len, size - (size_t)len, "%s curves", count_format(v->q.cells.count, q));
     else if (view_only_axis(v) || v->table.count > 0)
         snprintf(out + len, size - (size_t)len, "%s points", count_format(view_count(v), a));
@@ -323,7 +323,7 @@ static void write_subtitle(const struct plot *p, size_t k)
     bool has_legend = !has_value_axis(p) || is_section(p, k);
     if (!has_legend && panel->raster.points[RASTER_FAILED] > 0)
         snprintf(failed, sizeof failed, "  ·  failed%s: %llu",
-                 p->view.has_time_curves ? " values" : "",
+                 p->view.has_row_curves ? " values" : "",
                  (unsigned long long)panel->raster.points[RASTER_FAILED]);
     bool at_time = !p->view.over_time && !is_section(p, k) && points_is_series(&p->points, k);
     char time[48];

@@ -21,7 +21,7 @@ void family_init(struct family *family, const struct view *view, const char *nam
 {
     const struct view_axis *along = view_curve_axis(view);
     const size_t members = view_member_axis(view)->cells.count, length = along->cells.count;
-    const bool is_sampled = view->has_time_curves && view->kind == PLOT_CURVES;
+    const bool is_sampled = view->has_row_curves && view->kind == PLOT_CURVES;
     const size_t stride = is_sampled ? (members - 1) / FAMILY_SERIES_MAX + 1 : 1;
     const size_t count = (members - 1) / stride + 1;
     *family = (struct family){

@@ -41,6 +41,12 @@ bool kind_shows_population(const struct view *view, const struct args *args,
     return view_has_family(view);
 }
 
+bool kind_wants_grid_curves(const struct view *view, const struct points *points, double time)
+{
+    return view_has_family(view) && view->table.count > 0 && !view->table.is_named &&
+           points_section_length(points) == 0 && (points_count_series(points) == 0 || !isnan(time));
+}
+
 /* Returns an option that would lose or change its meaning if a map became curves, or NULL. */
 static const char *find_map_option(const struct args *args)
 {
@@ -108,7 +114,7 @@ int kind_choose(struct view *view, const struct session *session, const struct p
     if (!view_has_family(view))
         return 0;
     view->transposed = args_has(session->args, "transpose");
-    view->has_time_curves = view->over_time && shorter > 1 &&
-                            (view->is_population || view->kind == PLOT_BAND || !is_narrow);
+    view->has_row_curves = (view->over_time || view->is_population) && shorter > 1 &&
+                           (view->is_population || view->kind == PLOT_BAND || !is_narrow);
     return 0;
 }

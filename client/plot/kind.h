@@ -23,6 +23,9 @@ int kind_parse(const struct args *args, enum plot_kind *out, struct err *err);
 bool kind_shows_population(const struct view *view, const struct args *args,
                            const struct points *points, double time);
 
+/* Whether its other values are drawn as curves along a grid axis, if one is free. */
+bool kind_wants_grid_curves(const struct view *view, const struct points *points, double time);
+
 /* Checks that the view can be drawn in the kind that was requested. Without a request, it chooses
  * PLOT_CURVES for a short second axis, and for the time series of a table of points. */
 int kind_choose(struct view *view, const struct session *session, const struct points *points,

@@ -102,6 +102,12 @@ static int choose_axes(struct view *v, const struct session *s, struct points *p
         most = 0;
     if (v->table.count > 0)
         index[0] = SIZE_MAX;
+    if (kind_wants_grid_curves(v, points, *time) &&
+        find_longest(job, named, index) < JOB_AXES_MAX) {
+        v->is_population = true;
+        table_view_fini(&v->table);
+        most = 1;
+    }
     for (size_t drawn = 0; drawn < most && v->table.count == 0; drawn++) {
         size_t longest = find_longest(job, named, index);
         if (longest < JOB_AXES_MAX)
@@ -288,7 +294,7 @@ bool view_has_family(const struct view *v)
 
 const struct view_axis *view_curve_axis(const struct view *v)
 {
-    return v->has_time_curves ? &v->a : view_longer_axis(v);
+    return v->has_row_curves ? &v->a : view_longer_axis(v);
 }
 
 const struct view_axis *view_member_axis(const struct view *v)
@@ -325,9 +331,10 @@ int view_open(struct view *v, const struct session *session, struct points *poin
     v->transposed = args_has(session->args, "transpose");
     if (kind_parse(session->args, &v->kind, err) || choose_axes(v, session, points, &time, err))
         return -1;
-    v->is_population = kind_shows_population(v, session->args, points, time);
-    if (v->is_population)
+    if (kind_shows_population(v, session->args, points, time)) {
+        v->is_population = true;
         table_view_fini(&v->table);
+    }
     const struct job *job = points->source->job;
     const struct job_axis *last = job->axis_count > 0 ? &job->axis[job->axis_count - 1] : NULL;
     set_axis(&v->q, last ? job->axis[0].name : "",

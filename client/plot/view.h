@@ -22,8 +22,8 @@ struct view {
     struct view_axis q, a; /* to the right and upwards; of one value where the job has less */
     bool transposed;       /* q is upwards and a to the right */
     bool over_time;        /* series of a sweep of one parameter: a is t; of a single point: q is */
-    bool is_population;    /* over_time, with a series for each row of a table of points */
-    bool has_time_curves;  /* curves run along a, which is t, even if q has more values */
+    bool is_population;    /* each row of a table of points is a curve along t or a grid axis */
+    bool has_row_curves;   /* curves run along a, even if q has more values */
     bool is_overlay;       /* the curves of all outputs share one plot */
     bool is_poincare_map;  /* of one point: field 0 is drawn, against the section in fields[1] */
     struct table_view table; /* its columns replace the axis "point" */

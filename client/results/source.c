@@ -492,6 +492,14 @@ int source_find_job(struct session *session, const char *word, struct job **job,
     return rc;
 }
 
+static void number_values(struct job_values *v, size_t count)
+{
+    double *values = mem_alloc(count, sizeof *values);
+    *v = (struct job_values){.count = count, .to = (double)count - 1};
+    job_values_write(v, values);
+    v->values = values;
+}
+
 int source_narrow(struct source *s, const size_t index[JOB_AXES_MAX], struct err *err)
 {
     double at[JOB_AXES_MAX];
@@ -510,25 +518,17 @@ int source_narrow(struct source *s, const size_t index[JOB_AXES_MAX], struct err
     }
     if (place_job(s->job, at, &part, err))
         return -1;
+    if (part->points && !part->axis[0].values.values)
+        number_values(&part->axis[0].values, part->points->row_count);
     s->whole = s->job;
     s->job = part;
     return 0;
-}
-
-static void number_values(struct job_values *v, size_t count)
-{
-    double *values = mem_alloc(count, sizeof *values);
-    *v = (struct job_values){.count = count, .to = (double)count - 1};
-    job_values_write(v, values);
-    v->values = values;
 }
 
 void source_unfold(struct source *s, const struct array_shape *indices, const size_t *subscript)
 {
     struct job *job = s->job;
     size_t stride = s->elements = array_count_elements(indices);
-    if (job->points && !job->axis[0].values.values)
-        number_values(&job->axis[0].values, job->points->row_count);
     s->first *= stride;
     s->step[0] *= stride;
     s->step[1] *= stride;

@@ -61,6 +61,14 @@ class Kinds(unittest.TestCase):
             assert_allclose(ax.lines[-1].get_ydata(), 4 + (rows - 1) * chart.times)
         self.assertIn("501 of 1,001 curves", ax.get_title())
 
+    def test_a_population_is_drawn_against_a_grid_axis(self):
+        for rows in 1, 2, 30:
+            chart = solve(c=[2, 4, 5], points={"k": np.arange(rows)}, t=[0, 0.5, 1], output="x")
+            ax = chart.plot(kind="curves", t=1)
+            self.assertEqual((ax.get_xlabel(), len(ax.lines)), ("c", rows))
+            assert_allclose(ax.lines[-1].get_ydata(), chart.axes["c"] + rows - 1)
+        assert_allclose(chart.plot(kind="band", t=1).lines[0].get_ydata(), chart.axes["c"] + 14.5)
+
     def test_the_options_of_a_scatter_plot_keep_it(self):
         chart = solve(points={"k": K, "c": K}, t=[0, 0.5, 1], output="x")
         for options in {"t": 1}, {"columns": "k"}, {"kind": "map"}, {"cmap": "gray"}, {"vmin": 0}:

@@ -81,6 +81,13 @@ class Figures(House):
             self.assertEqual(self.answer["points"], rows * times)
         self.client("plot", "out", "k", "--kind", "band", code=2, broker=False)
 
+    def test_a_population_is_drawn_against_a_grid_axis(self):
+        for rows in 2, 30:
+            self.solve_population([1] * rows)
+            plot = pixels.find_plot(self.draw("--kind", "band", "t=1"))
+            self.assertEqual(self.answer["points"], 2 * rows)
+            self.assertLess(np.corrcoef(np.nonzero(plot[..., 2] - plot[..., 0] > 60))[0, 1], -0.999)
+
     def test_bands_are_percentiles(self):
         k = np.linspace(1, 0, 12) ** 2
         self.solve_population(k)

@@ -26,7 +26,14 @@ from hillsweep import _core, _plot_family, _plot_indices, _plot_kind, _section_p
 from hillsweep._colours import LEGEND, Shade
 from hillsweep._convert import is_array, to_floats, to_number, to_text, to_text_list
 from hillsweep._errors import job_error, type_error, warn
-from hillsweep._view import View, select, select_columns, select_population, select_section
+from hillsweep._view import (
+    View,
+    select,
+    select_columns,
+    select_grid_curves,
+    select_population,
+    select_section,
+)
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -671,6 +678,12 @@ def _choose_view(chart: Chart, name: str, given: dict[str, Any]) -> tuple[View, 
         given.setdefault("t", chart.axes["t"][-1])
     if is_scatter and _is_series(chart, name) and _plot_kind.shows_population(kind, given):
         view, kind, is_scatter = select_population(chart, name, given), kind or "curves", False
+    elif (
+        is_scatter
+        and kind in ("curves", "band")
+        and (curves := select_grid_curves(chart, name, given))
+    ):
+        view, is_scatter = curves, False
     elif is_scatter:
         view = select_columns(chart, name, given)
     elif is_section:
@@ -685,7 +698,7 @@ def _choose_view(chart: Chart, name: str, given: dict[str, Any]) -> tuple[View, 
         prefers_curves = _plot_kind.prefers_curves(view, given, "carry" in chart.job)
         kind = "map" if needs_map or not prefers_curves else None
     kind = kind or "curves"
-    return view._replace(has_time_curves=_plot_kind.has_time_curves(kind, view)), kind, is_scatter
+    return view._replace(has_row_curves=_plot_kind.has_row_curves(kind, view)), kind, is_scatter
 
 
 class _Panel:
@@ -727,7 +740,7 @@ class _Panel:
     def make_title(self) -> str:
         name = "" if self.options.is_paper else self.chart.job.get("name", "")
         lines = [_typeset(name, is_name=False), self.view.caption]
-        if self.kind == "curves" and self.view.has_time_curves:
+        if self.kind == "curves" and self.view.has_row_curves:
             members = _plot_family.select_members(self.view)
             if members.step > 1:
                 lines.append(f"{len(members):,} of {members.stop:,} curves")

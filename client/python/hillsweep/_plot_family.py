@@ -24,7 +24,7 @@ _PROBABILITIES = (0.05, 0.25, 0.5, 0.75, 0.95)
 
 def sort_axes(view: View) -> list[str]:
     """The names of the view's axes, beginning with the one along which the curves run."""
-    if view.has_time_curves:
+    if view.has_row_curves:
         return list(view.axes)[::-1]
     return sorted(view.axes, key=lambda name: -view.axes[name].size)
 
@@ -32,7 +32,7 @@ def sort_axes(view: View) -> list[str]:
 def select_members(view: View) -> range:
     """The indices on the second axis whose curves are drawn."""
     count = view.axes[sort_axes(view)[1]].size
-    return range(0, count, -(-count // _SERIES_MAX) if view.has_time_curves else 1)
+    return range(0, count, -(-count // _SERIES_MAX) if view.has_row_curves else 1)
 
 
 def _split(view: View, typeset: Callable[[str], str]) -> Iterator[tuple[str, View]]:

@@ -71,11 +71,13 @@ def shows_population(kind: str | None, options: Collection[str]) -> bool:
     return kind in ("curves", "band") or (kind is None and not needs_dots)
 
 
-def has_time_curves(kind: str, view: View) -> bool:
-    """Whether curves run along the time, even if the view's other axis is longer."""
+def has_row_curves(kind: str, view: View) -> bool:
+    """Whether curves run along the view's second axis, even if the first one is longer."""
+    if view.is_population:
+        return len(view.axes) == 2
     if kind not in ("curves", "band") or list(view.axes)[1:] not in (["t"], ["k of t[k]"]):
         return False
-    return view.is_population or kind == "band" or min(x.size for x in view.axes.values()) > COLOURS
+    return kind == "band" or min(x.size for x in view.axes.values()) > COLOURS
 
 
 def list_counts(*entries: tuple[str, Any, str]) -> list[Patch]:

@@ -23,8 +23,8 @@ class View(NamedTuple):
     place: tuple[Any, ...]  # selects the view from an output
     fixed: dict[str, float]  # the values of the other axes
     caption: str  # the same as text
-    is_population: bool = False  # the axes are the rows of a table of points, and the time
-    has_time_curves: bool = False  # curves run along the time, even if the other axis is longer
+    is_population: bool = False  # the first axis is the rows of a table of points
+    has_row_curves: bool = False  # curves run along the second axis, even if it is shorter
 
 
 def _hold(
@@ -75,6 +75,19 @@ def select_population(chart: Chart, name: str, options: dict[str, Any]) -> View:
     for axis, x in list(chart.axes.items())[1:-1]:
         options.setdefault(axis, x[0])
     return select(chart, chart[name].ndim, options)._replace(is_population=True)
+
+
+def select_grid_curves(chart: Chart, name: str, options: dict[str, Any]) -> View | None:
+    """Choose the view of all rows of a table of points along the longest free axis, if any.
+
+    Removes the options that give the value of an axis.
+    """
+    axes = dict(list(chart.axes.items())[: chart[name].ndim])
+    free = [axis for axis in list(axes)[1:] if axis not in options]
+    if not free or "columns" in options or name in chart.sections:
+        return None
+    longest = max(free, key=lambda axis: axes[axis].size)
+    return _hold(axes, _take_values(axes, options), [AXIS, longest])._replace(is_population=True)
 
 
 def select_section(chart: Chart, options: dict[str, Any]) -> View:
