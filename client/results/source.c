@@ -350,7 +350,11 @@ int source_open_folder(const char *folder, struct source *out, struct err *err)
     *out = (struct source){.folder = mem_strdup(folder), .watch_fd = -1};
     snprintf(out->label, sizeof out->label, "%.90s", folder);
     int rc = read_job(out, err);
-    if (rc)
+    const char *extension = strrchr(folder, '.');
+    if (rc && extension != NULL && strcmp(extension, ".nc") == 0)
+        err_hint(err, "commands read only folders; in Python, convert the file with "
+                      "hs.load(FILE).save(FOLDER)");
+    else if (rc)
         err_hint(err, "a folder of results must contain job.json; to read a job on a broker, give "
                       "its number");
     if (rc == 0)

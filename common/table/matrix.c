@@ -63,6 +63,11 @@ static bool is_text(const struct cell *c)
     return c->len > 0 && is_label(c) && !stands_for_value(c);
 }
 
+static bool are_equal(const struct cell *a, const struct cell *b)
+{
+    return a->len == b->len && memcmp(a->at, b->at, a->len) == 0;
+}
+
 static struct row cut_row(struct reader *r, size_t index, enum separator separator)
 {
     const struct line *line = &r->table.sample.lines[index];
@@ -131,8 +136,7 @@ static bool has_numeric_labels(struct reader *r, struct row row, struct cell las
 {
     const struct cell *end = &row.cell[row.count - 1];
     double first = 0, x;
-    const bool repeats_label =
-        end->len == last_label.len && memcmp(end->at, last_label.at, end->len) == 0;
+    const bool repeats_label = are_equal(end, &last_label);
     if (row.cell[r->labels].len > 0)
         return repeats_label && count_later_rows(r) == r->width - r->labels - 1;
     if (repeats_label)
@@ -204,6 +208,58 @@ static void find_note_columns(struct reader *r)
             table_warn(&r->table, "columns of text are skipped; the first is column %zu", k + 1);
 }
 
+/* ---- its meaning ---- */
+
+/* Cuts the last line with content above the rows. */
+static struct row cut_header(struct reader *r)
+{
+    struct row row = {0};
+    for (size_t i = r->first; i > 0 && row.count == 0; i--)
+        row = cut_row(r, i - 1, r->separator);
+    return row;
+}
+
+/* Refuses a square matrix whose rows have the labels of its columns, but in another order. */
+static int check_label_order(struct reader *r)
+{
+    const struct row header = cut_header(r);
+    const size_t n = r->out->column_count;
+    if (r->labels == 0 || r->out->row_count != n || header.cell == NULL || header.count < n)
+        return 0;
+    struct cell *column = mem_alloc(n, sizeof *column);
+    memcpy(column, header.cell + header.count - n, n * sizeof *column);
+    size_t matches = 0, misplaced_line = 0;
+    for (size_t i = r->first; i < r->end; i++) {
+        const struct row row = cut_row(r, i, r->separator);
+        size_t k = row.count > 0 ? 0 : n;
+        while (k < n && (column[k].at == NULL || !are_equal(&column[k], &row.cell[r->labels - 1])))
+            k++;
+        if (k == n)
+            continue;
+        column[k].at = NULL; /* labels may repeat */
+        if (k != matches++ && misplaced_line == 0)
+            misplaced_line = i + 1;
+    }
+    mem_free(column);
+    if (matches < n || misplaced_line == 0)
+        return 0;
+    return table_refuse(&r->table, misplaced_line,
+                        "elements are read by position, so sort the rows and the columns alike",
+                        "the rows have the labels of the columns, but in another order");
+}
+
+static void warn_of_edge_list(struct reader *r)
+{
+    const struct row header = cut_header(r);
+    for (size_t k = 1; k < header.count; k++)
+        if ((cell_is(&header.cell[k - 1], "source") && cell_is(&header.cell[k], "target")) ||
+            (cell_is(&header.cell[k - 1], "from") && cell_is(&header.cell[k], "to")))
+            table_warn(
+                &r->table,
+                "this seems to be a list of edges, but each line is read as a row; "
+                "for the adjacency matrix, write a sparse array with \"rows\" and \"columns\"");
+}
+
 /* ---- its numbers ---- */
 
 /* Visits the cells of the matrix until a visit returns a value other than 0. */
@@ -220,8 +276,9 @@ static int visit_cells(struct reader *r,
         if (row.count > 0 && row.count != r->width)
             return table_refuse(
                 &r->table, i + 1, "fill in every cell, also with zeros, and remove any notes",
-                "this line has %zu cells, but line %zu has %zu", row.count, r->end, r->width);
-        if (row.count > 0 && row.labels < r->text_labels)
+                "this line has %zu cells, but line %zu has %zu, not counting empty ones at the end",
+                row.count, r->end, r->width);
+        if (row.count > 0 && row.labels < r->text_labels && !cell_is(&row.cell[row.labels], "NA"))
             return table_refuse(&r->table, r->end, "label all rows alike, or correct that cell",
                                 "this row has text where line %zu has a number", i + 1);
         if (row.values > 0 && row.labels > r->labels && is_text(&row.cell[r->labels]))
@@ -307,6 +364,9 @@ static int read_text(struct reader *r)
         return -1;
     m->row_count = m->values.len / sizeof(double) / m->column_count;
     m->is_vector = m->row_count == 1 || m->column_count == 1;
+    if (check_label_order(r) != 0)
+        return -1;
+    warn_of_edge_list(r);
     remove_numbering(r);
     return 0;
 }

@@ -253,6 +253,25 @@ class Files(Case):
             with self.assertRaisesRegex(hs.JobError, 'the text "a" where line . has a number'):
                 self.read(text)
 
+    def test_rows_and_columns_in_different_orders(self):
+        for text in ",a,b\nb,1,0\na,0,2\n", ",0,1\n1,1,0\n0,0,2\n", "a,b\nb,1,0\n\na,0,2\n":
+            self.assertRaisesRegex(hs.JobError, "another order", self.read, text)
+        with self.assertRaisesRegex(hs.JobError, "another order"):
+            solve(let={"B": pandas.DataFrame(A, list("abc"), list("bac"))}, output="1*B")
+        for text in ",a,c\nb,1,0\na,0,2\n", ",a,a\na,1,0\na,0,2\n", ",NA,EU\nNA,1,0\nEU,0,2\n":
+            assert_array_equal(self.read(text), [[1, 0], [0, 2]])
+
+    def test_an_edge_list_is_not_silently_a_matrix(self):
+        with self.assertWarnsRegex(Warning, "list of edges"):
+            self.read("source,target,weight\n0,1,.5\n0,2,.5\n1,2,.5\n")
+        edges = [[0, 1], [1, 2], [2, 0]]
+        with self.assertRaisesRegex(hs.JobError, "list of edges"):
+            solve(let={"B": edges}, output="B[0,2]")
+
+    def test_a_file_name_without_its_key(self):
+        with self.assertRaisesRegex(hs.JobError, '"file": "B.csv"'):
+            solve(let={"B": "B.csv"}, output="1*B")
+
     def test_columns_of_text(self):
         for text in (
             "u,v,city\n1.5,0,New York\n-2,3,Rome\n",

@@ -88,10 +88,21 @@ def _write_expressions(path: str, value: Any) -> Any:
     return value if isinstance(value, str) else repr(float(to_finite_floats(path, value)))
 
 
+def _check_label_order(path: str, frame: Any) -> None:
+    rows, columns = list(map(str, frame.index)), list(map(str, frame.columns))
+    if rows != columns and sorted(rows) == sorted(columns):
+        text = "the rows have the labels of the columns, but in another order"
+        raise job_error(path, text, "elements are read by position, so sort both alike")
+
+
 def convert(path: str, value: Any) -> Any:
     """The JSON form of an array, a sparse matrix or a file. Other values stay as they are."""
     if isinstance(value, os.PathLike):
         return {"file": os.path.abspath(value)}
+    if hasattr(value, "adjacency"):  # iterating over a graph would give its nodes
+        raise job_error(path, "a graph is not an array", "pass networkx.adjacency_matrix(graph)")
+    if hasattr(value, "iloc") and value.ndim == 2:
+        _check_label_order(path, value)
     if is_sparse(value) and (value.ndim == 1 or np.iscomplexobj(value)):
         value = value.toarray()
     if is_sparse(value):

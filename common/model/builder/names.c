@@ -200,6 +200,12 @@ static bool may_be_noise(const struct builder *b, struct expr_word w)
            (expr_word_is(w, "xi") || expr_word_is(w, "ξ"));
 }
 
+static bool is_file_name(struct expr_word w)
+{
+    const struct expr_word end = w.len > 4 ? (struct expr_word){w.at + w.len - 4, 4} : w;
+    return expr_word_is(end, ".csv") || expr_word_is(end, ".txt") || expr_word_is(end, ".npy");
+}
+
 static void suggest_output(struct builder *b, struct expr_word w)
 {
     static const char *const keywords[] = {
@@ -271,6 +277,9 @@ static int refuse_unknown(struct builder *b, struct expr_word w)
                 "look alike, but are different characters",
                 names[i]);
     mem_free((void *)names);
+    if (is_file_name(w))
+        return err_hint(p->err, "to read an array from a file, write {\"file\": \"%.*s\"}",
+                        EXPR_SHOW(w));
     if (may_be_noise(b, w))
         return err_hint(p->err,
                         "for a white noise, add \"noise\": \"%.*s\"; for a parameter, define it in "
