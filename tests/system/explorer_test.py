@@ -224,6 +224,11 @@ class Drawing(Page):
         self.wait_for("texts.some(t => t.text === 'infinite error')")
         self.assertFalse(self.browser.run("return document.getElementById('busy').hidden"))
 
+    def test_an_equilibrium_needs_no_time_span(self):
+        self.explore(example("searches/hopf"), *SMALL)
+        self.wait_for("document.getElementById('busy').hidden && values.rows.length > 1")
+        self.assertEqual(self.text("say"), "")
+
     def test_every_example_has_a_page(self):
         """With HILLSWEEP_PAGE=all, each page is also opened until its first chart appears."""
         self.explore(example("resonance"), *SMALL)

@@ -47,9 +47,10 @@ function isResolved(values) {
 }
 
 /** The solution over the job's times; for a periodic drive over some periods, fewer where it grows much.
- * @param {Hand} clerk @param {State} s @returns {Promise<Curve & Projection>} */
+ * @param {Hand} clerk @param {State} s @returns {Promise<(Curve & Projection) | null>} */
 export async function askCurve(clerk, { facts, point, projection }) {
   const { variable, against, tail } = projection, [from, last, isPeriodic] = await askSpan(clerk, facts, point);
+  if (last === from) return null; // an equilibrium has no time span
   const indices = [variable, against === "t" ? variable : against].map(name => facts.variables.indexOf(name));
   /** @type {(to: number, count: number) => Promise<Curve>} */
   const solve = (to, count) => clerk.call("curve", point, from + (1 - tail) * (to - from), to, count, ...indices);
