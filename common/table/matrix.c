@@ -129,26 +129,30 @@ static size_t count_later_rows(struct reader *r)
     return count;
 }
 
-/* Whether the numbers after the corner of the first line are labels. After an empty corner, they
- * must count up, or end with the label of the last row. Text in the corner may be the label of a
- * row, so they must then end with that label, above a square matrix. */
+/* Whether the cells after the corner of a line count up from a number. */
+static bool counts_from(const struct reader *r, struct row row, double first)
+{
+    double x;
+    for (size_t k = r->labels + 1; k < row.count; k++)
+        if (!numeral_read(&row.cell[k], '.', &x) || x != first + (double)(k - r->labels - 1))
+            return false;
+    return true;
+}
+
+/* Whether the numbers after the corner of the first line are labels: they count up, or end with the
+ * label of the last row. Text in the corner may itself label a row, so the matrix must then be
+ * square, or have numbered rows as pandas writes them. */
 static bool has_numeric_labels(struct reader *r, struct row row, struct cell last_label)
 {
-    const struct cell *end = &row.cell[row.count - 1];
-    double first = 0, x;
-    const bool repeats_label = are_equal(end, &last_label);
-    if (row.cell[r->labels].len > 0)
-        return repeats_label && count_later_rows(r) == r->width - r->labels - 1;
-    if (repeats_label)
-        return true;
-    for (size_t k = r->labels + 1; k < row.count; k++) {
-        if (!numeral_read(&row.cell[k], '.', &x))
-            return false;
-        first = k == r->labels + 1 ? x : first;
-        if (x != first + (double)(k - r->labels - 1))
-            return false;
-    }
-    return first == 0 || first == 1;
+    const bool repeats_label = are_equal(&row.cell[row.count - 1], &last_label);
+    const bool counts_from_zero = counts_from(r, row, 0);
+    if (row.cell[r->labels].len == 0)
+        return repeats_label || counts_from_zero || counts_from(r, row, 1);
+    const size_t rows = count_later_rows(r); /* overwrites the cells of `row` */
+    double last;
+    return (repeats_label && rows == r->width - r->labels - 1) ||
+           (counts_from_zero && numeral_read(&last_label, '.', &last) &&
+            (last + 1 == (double)rows || last == (double)rows));
 }
 
 /* Skips titles and a header. `last` is the last row. */

@@ -253,6 +253,12 @@ class Files(Case):
             with self.assertRaisesRegex(hs.JobError, 'the text "a" where line . has a number'):
                 self.read(text)
 
+    def test_a_named_index_of_pandas(self):
+        for first in 0, 1:
+            index = pandas.RangeIndex(first, first + 3, name="node")
+            for table in pandas.Series(RATES, index), pandas.DataFrame(A[:, :2], index):
+                assert_array_equal(self.read(table.to_csv()), table)
+
     def test_rows_and_columns_in_different_orders(self):
         for text in ",a,b\nb,1,0\na,0,2\n", ",0,1\n1,1,0\n0,0,2\n", "a,b\nb,1,0\n\na,0,2\n":
             self.assertRaisesRegex(hs.JobError, "another order", self.read, text)
