@@ -69,10 +69,10 @@ static void say_undefined_statistics(const struct session *s, struct source *sou
             buf_printf(&names, "%s%s", names.len > 0 ? ", " : "", job->outputs[k].name);
     if (names.len > 0)
         session_say(s,
-                    "there are NaN values in %s, because some path lacks the quantity, such as "
-                    "first(x > 1) without a crossing, or a value after a stop; for the probability "
-                    "of a passage before the time T, write expect(max(x, t < T) > 1); for its mean "
-                    "time, integrate for longer",
+                    "there are NaN values in %s, probably because some path lacks the quantity, "
+                    "such as first(x > 1) without a crossing, or a value after a stop; for the "
+                    "probability of a passage before the time T, write expect(max(x, t < T) > 1); "
+                    "for its mean time, integrate for longer",
                     buf_text(&names));
     buf_fini(&names);
 }

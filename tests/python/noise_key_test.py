@@ -128,7 +128,7 @@ class UndefinedStatistics(Case):
             lambda: plan(k=1),
             lambda: plan(k=[1, 2]),
         ):
-            with self.assertWarnsRegex(hs.PointsWarning, r"NaN values in F, because.*expect\(max"):
+            with self.assertWarnsRegex(hs.PointsWarning, r"NaN values in F, probably.*expect\(max"):
                 solve()
 
     def test_a_failed_point_has_its_own_reason(self):

@@ -95,7 +95,7 @@ class Noise(House):
     def test_an_undefined_statistic_is_explained(self):
         job = JOB | {"output": JOB["output"] | {"T": "expect(first(v < -1) < 1)"}}
         for text in self.solve(job, "chart"), self.local("results", "chart", "-f", "T", "m=1"):
-            self.assertIn("NaN values in T, because some path lacks", text)
+            self.assertIn("NaN values in T, probably because some path lacks", text)
 
     def test_commands_that_refuse_noise(self):
         self.solve(JOB, "chart")

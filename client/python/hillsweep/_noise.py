@@ -23,8 +23,8 @@ def describe_undefined(
     if not names:
         return ""
     return (
-        f"there are NaN values in {', '.join(names)}, because some path lacks the quantity, such "
-        "as first(x > 1) without a crossing, or a value after a stop; for the probability of a "
-        "passage before the time T, write expect(max(x, t < T) > 1); for its mean time, integrate "
-        "for longer"
+        f"there are NaN values in {', '.join(names)}, probably because some path lacks the "
+        "quantity, such as first(x > 1) without a crossing, or a value after a stop; for the "
+        "probability of a passage before the time T, write expect(max(x, t < T) > 1); for its "
+        "mean time, integrate for longer"
     )
