@@ -13,7 +13,7 @@
 #include <math.h>
 #include <string.h>
 
-enum { STATES = 12, POINTS = 64, ROOTS = 12, NODES = 80 };
+enum { STATES = 30, POINTS = 64, ROOTS = 22, NODES = 80 };
 
 struct example {
     struct expr_graph graph;
@@ -93,7 +93,8 @@ static void interpret(const struct example *e, const struct code *code, const st
     mem_free(ranges);
 }
 
-static void check_and_finish(struct example *e, double slack)
+/* Returns the cost of the code. */
+static double check_and_finish(struct example *e, double slack)
 {
     const node_id *second = e->root + ROOTS / 2;
     const struct code_part parts[] = {{e->root, ROOTS / 2, e->root, ROOTS / 2},
@@ -117,25 +118,28 @@ static void check_and_finish(struct example *e, double slack)
             for (size_t i = 0; i < ROOTS * lanes; i++)
                 assert_true(is_same(other[i], wide[i / lanes * POINTS + i % lanes]));
         }
+    const double cost = code_cost(code);
     code_destroy(code);
     row_map_fini(&map);
     expr_graph_fini(&e->graph);
+    return cost;
 }
 
 static node_id draw_operation(struct example *e, const node_id *node, size_t count)
 {
     static const enum node_op binary[] = {NODE_ADD, NODE_ADD, NODE_SUB, NODE_SUB, NODE_MUL,
                                           NODE_MUL, NODE_MUL, NODE_MIN, NODE_MAX, NODE_HYPOT};
-    static const enum node_op unary[] = {NODE_NEG, NODE_ABS, NODE_SIN, NODE_TANH, NODE_ATAN};
+    static const enum node_op unary[] = {NODE_NEG, NODE_ABS,  NODE_SIN,
+                                         NODE_COS, NODE_TANH, NODE_ATAN};
     struct expr_graph *g = &e->graph;
     const node_id recent = node[count - 1 - draw(e, 3)], other = node[draw(e, count)];
     const node_id a = draw(e, 2) ? recent : other, b = a == recent ? other : recent;
-    const size_t kind = draw(e, 17);
+    const size_t kind = draw(e, 18);
     if (kind < 10)
         return node_apply(g, binary[kind], a, b);
-    if (kind < 15)
+    if (kind < 16)
         return node_apply(g, unary[kind - 10], a, NODE_NONE);
-    if (kind == 15)
+    if (kind == 16)
         return node_div(g, a, node_add(g, node_mul(g, b, b), node[0]));
     return node_where(g, node_apply(g, NODE_STEP, node[draw(e, count)], NODE_NONE), a, b);
 }
@@ -175,6 +179,10 @@ static void test_functions_at_the_ends_of_their_domains(void **state)
     e.root[9] = node_apply(&e.graph, NODE_HYPOT, x, x);
     e.root[10] = node_apply(&e.graph, NODE_POW, e.root[9], node_constant(&e.graph, 4));
     e.root[11] = node_apply(&e.graph, NODE_MIN, y, x);
+    for (size_t j = 12; j < ROOTS; j++) { /* a sine or a cosine that is computed alone */
+        const node_id multiple = node_mul(&e.graph, node_constant(&e.graph, (double)j), x);
+        e.root[j] = node_apply(&e.graph, j % 2 ? NODE_SIN : NODE_COS, multiple, NODE_NONE);
+    }
     check_and_finish(&e, 4);
 }
 
@@ -197,8 +205,94 @@ static void test_matrix_rows_and_coupled_phases(void **state)
                 e.root[j] = node_add(g, e.root[j], node_mul(g, weight, x));
             }
         }
-        check_and_finish(&e, 2);
+        const double cost = check_and_finish(&e, 2);
+        assert_true(cost < (kind == 0 ? 0.5 : 3) * STATES * ROOTS);
     }
+}
+
+static void test_sine_and_cosine_are_computed_together(void **state)
+{
+    struct example e;
+    (void)state;
+    example_init(&e, 2);
+    for (size_t j = 0; j < ROOTS; j++) {
+        const size_t i = j % (ROOTS / 2);
+        const node_id x =
+            node_mul(&e.graph, node_constant(&e.graph, pow(3, (double)i)), state_of(&e, i));
+        e.root[j] = node_apply(&e.graph, j % 2 ? NODE_SIN : NODE_COS, x, NODE_NONE);
+    }
+    assert_true(check_and_finish(&e, 2) < 13 * ROOTS);
+}
+
+/* Returns the sum of the terms with random weights. It omits the term number `missing`. */
+static node_id draw_sum(struct example *e, const node_id *term, size_t missing)
+{
+    struct expr_graph *g = &e->graph;
+    node_id sum = node_constant(g, 0);
+    for (size_t i = 0; i < STATES; i++) {
+        const node_id weight = node_constant(g, i == missing ? 0 : draw_number(e));
+        sum = node_add(g, sum, node_mul(g, weight, term[i]));
+    }
+    return sum;
+}
+
+/* Most roots are then results of the product themselves, and their ranges must be tracked too. */
+static void test_a_missing_term_may_be_undefined(void **state)
+{
+    struct example e;
+    node_id term[STATES];
+    (void)state;
+    example_init(&e, 3);
+    for (size_t i = 0; i < STATES; i++) {
+        term[i] = state_of(&e, i);
+        e.state[i][2] = NAN;
+    }
+    term[5] = node_apply(&e.graph, NODE_SQRT, term[5], NODE_NONE);
+    e.state[5][1] = INFINITY;
+    for (size_t j = 0; j < ROOTS; j++)
+        e.root[j] = draw_sum(&e, term, j % 2 ? 5 : STATES);
+    assert_true(check_and_finish(&e, 2) < 0.5 * STATES * ROOTS);
+}
+
+static void test_layers_of_products_with_common_factors(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 0; seed < 20; seed++) {
+        struct example e;
+        node_id node[4 * STATES], term[STATES];
+        example_init(&e, seed);
+        for (size_t n = 0; n < 4 * STATES; n++) {
+            const node_id *layer = node + (n < STATES ? 0 : n / STATES - 1) * STATES;
+            for (size_t i = 0; n >= STATES && i < STATES; i++)
+                term[i] = draw(&e, 20) == 0 ? draw_operation(&e, node, n)
+                          : seed % 2 == 0   ? layer[i]
+                                            : node_mul(&e.graph, layer[i], node[n % STATES]);
+            node[n] = n < STATES ? state_of(&e, n) : draw_sum(&e, term, n % STATES);
+            node[n] = node_mul(&e.graph, node_constant(&e.graph, 0.2), node[n]); /* stays small */
+        }
+        for (size_t j = 0; j < ROOTS; j++)
+            e.root[j] = node[draw(&e, 4 * STATES)];
+        check_and_finish(&e, 8);
+    }
+}
+
+static void test_a_shared_sum_is_computed_once(void **state)
+{
+    struct example e;
+    struct expr_graph *g = &e.graph;
+    node_id term[STATES];
+    (void)state;
+    example_init(&e, 4);
+    for (size_t i = 0; i < STATES; i++)
+        term[i] = node_mul(g, state_of(&e, i), state_of(&e, i));
+    node_id field = draw_sum(&e, term, STATES);
+    for (int k = 3; k < 5; k++)
+        field = node_mul(g, node_constant(g, k), field);
+    for (size_t i = 0; i < STATES; i++)
+        term[i] = state_of(&e, i);
+    for (size_t j = 0; j < ROOTS; j++)
+        e.root[j] = node_add(g, draw_sum(&e, term, STATES), field);
+    assert_true(check_and_finish(&e, 2) < 0.6 * STATES * ROOTS);
 }
 
 int main(void)
@@ -207,6 +301,10 @@ int main(void)
         cmocka_unit_test(test_random_graphs),
         cmocka_unit_test(test_functions_at_the_ends_of_their_domains),
         cmocka_unit_test(test_matrix_rows_and_coupled_phases),
+        cmocka_unit_test(test_sine_and_cosine_are_computed_together),
+        cmocka_unit_test(test_a_missing_term_may_be_undefined),
+        cmocka_unit_test(test_layers_of_products_with_common_factors),
+        cmocka_unit_test(test_a_shared_sum_is_computed_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
