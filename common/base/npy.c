@@ -93,7 +93,7 @@ static int parse_shape(const char *dict, struct npy_head *out, struct err *err)
             out->data_bytes > INT64_MAX - NPY_HEAD_MAX) /* no file is that long */
             return refuse_head(err, "the array shape in its header is too large");
         out->shape[out->dimensions++] = n;
-        s = end;
+        s = end + (*end == 'L'); /* Python 2 marks long integers */
     }
     return 0;
 }
@@ -112,6 +112,8 @@ int npy_parse_any_head(const void *head, size_t len, struct npy_head *out, struc
     char dict[NPY_HEAD_MAX];
     memcpy(dict, b + start, dict_len);
     dict[dict_len] = '\0';
+    for (char *quote = dict; (quote = strchr(quote, '"')) != NULL;) /* Python allows both kinds */
+        *quote = '\'';
     out->data_offset = start + dict_len;
     return parse_type(dict, out, err) ? -1 : parse_shape(dict, out, err);
 }

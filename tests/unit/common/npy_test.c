@@ -33,8 +33,26 @@ static void test_headers(void **state)
           "'shape': (18446744073709551615, 18446744073709551615), }");
 }
 
+static void test_other_spellings_of_python_are_read(void **state)
+{
+    static const char *const dicts[] = {
+        "{\"descr\": \"<f8\", \"fortran_order\": False, \"shape\": (3, 4)}",
+        "{'descr': '<f8', 'fortran_order': False, 'shape': (3L, 4L), }"};
+    (void)state;
+    for (size_t i = 0; i < 2; i++) {
+        char header[NPY_HEAD_BYTES];
+        struct npy_head head;
+        npy_format_head(header, "|u1", 0, NULL);
+        memcpy(header + 10, dicts[i], strlen(dicts[i]));
+        assert_int_equal(npy_parse_head(header, sizeof header, &head, NULL), 0);
+        assert_true(head.kind == 'f' && head.item_bytes == 8 && head.dimensions == 2);
+        assert_true(head.shape[0] == 3 && head.shape[1] == 4);
+    }
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_headers)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_headers),
+                                       cmocka_unit_test(test_other_spellings_of_python_are_read)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
