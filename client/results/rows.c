@@ -99,8 +99,12 @@ void row_writer_fini(struct row_writer *w)
 static bool is_taken(const struct job *job, const char *name)
 {
     bool taken = job_find_axis(parameter_table_base(job), name) >= 0;
-    for (size_t i = 0; i < job->output_count; i++)
-        taken |= strcmp(job->outputs[i].name, name) == 0;
+    for (size_t i = 0; i < job->output_count; i++) {
+        const struct job_output *output = &job->outputs[i];
+        taken |= strcmp(output->name, name) == 0;
+        for (unsigned d = 0; d < output->indices.rank; d++)
+            taken |= strcmp(output->indices.index[d], name) == 0;
+    }
     return taken;
 }
 

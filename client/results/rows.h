@@ -63,7 +63,7 @@ void row_writer_points(const struct row_writer *w, uint64_t first, size_t count,
                        const double *const *fields, const uint8_t *status, struct buf *out);
 
 /* Returns the name for a column or a coordinate, with as many _ appended as make it differ from
- * the job's axes and outputs. */
+ * the job's axes, its outputs and their indices. */
 const char *rows_find_free_name(const struct job *job, const char *name,
                                 char room[JOB_FIELD_MAX + 2]);
 

@@ -186,6 +186,26 @@ class Load(Folder):
             np.testing.assert_array_equal(part[name], whole[name])
         np.testing.assert_array_equal(part.times, whole.times)
 
+    def test_an_index_with_the_name_of_another_dimension(self) -> None:
+        times = {"t": {"from": 0, "to": "a", "count": 3}, "output": {"F": "x"}}
+        noise = {"noise": "xi", "t": 1, "output": {"F[path]": "sample(x[path](1), 3)"}}
+        for index, keys, last in ("path", noise, "path_"), ("time", times, "t"):
+            equation = f"x[{index}]' = -a*x[{index}]" + " + xi" * ("noise" in keys)
+            self.run_job(
+                {"index": {index: 2}, "equations": equation, "start": {"x": 1}}
+                | {"grid": {"a": [1, 2]}, **keys}
+            )
+            whole = hs.load(self.out)
+            self.assertEqual(whole.to_xarray()["F"].dims, ("a", index, last))
+            self.client("results", "out", "-o", f"{index}.nc")
+            whole.save(self.root / "saved.nc")
+            for name in f"{index}.nc", "saved.nc":
+                loaded = hs.load(self.root / name)
+                self.assertEqual(loaded.indices, {"F": (index,)})
+                np.testing.assert_array_equal(loaded["F"], whole["F"])
+                np.testing.assert_array_equal(loaded.times, whole.times)
+            shutil.rmtree(self.out)
+
     def test_a_netcdf_file_that_is_no_chart(self) -> None:
         hs.solve(job()).to_xarray().drop_vars("status").to_netcdf(self.root / "other.nc")
         self.assertRaisesRegex(ValueError, "is not a chart", hs.load, self.root / "other.nc")

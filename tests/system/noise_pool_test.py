@@ -114,6 +114,8 @@ class Noise(House):
         self.local("results", "chart", "-o", "chart.nc")
         with xarray.open_dataset(self.path("chart.nc")) as data:
             self.assertEqual(data["S"].dims, ("m", "path"))
+            self.assertRegex(data["N.error"].long_name, "^statistical estimate")
+            self.assertIn("an estimate and not a bound", data.comment)
             samples = data["S"].values
         for words, shown in (["--kind", "histogram"], samples), (["m=1"], samples[1]):
             plot = json.loads(self.local("plot", "chart", "-f", "S", *words, "--json"))

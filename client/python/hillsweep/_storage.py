@@ -263,10 +263,11 @@ def _load_netcdf(file: str) -> Contents:
     sections = [name for name in long if data[name].dims[-1] != "t"]
     points = {name: data[name].values for name in job.get("points", {}).get("columns", ())}
     times = None
-    varying = find_free_name("time", {*axes, *outputs, *points})
-    if varying in data:  # they depend on some of the axes
-        sizes = {str(name): n for name, n in data[varying].sizes.items()}
-        times = data[varying].values.reshape([sizes.get(name, 1) for name in (*axes, "t")])
+    names = (x for x in data.variables if str(x).rstrip("_") == "time" and x not in outputs)
+    varying = next((data[x] for x in names if "t" in data[x].dims), None)
+    if varying is not None:  # they depend on some of the axes
+        sizes = {str(name): n for name, n in varying.sizes.items()}
+        times = varying.values.reshape([sizes.get(name, 1) for name in (*axes, "t")])
     elif len(sections) < len(long):
         times = data["t"].values
     labels = _labels.from_coordinates(data.coords.values())
