@@ -10,6 +10,7 @@ import hillsweep as hs
 import numpy as np
 import pandas
 import scipy.sparse
+import xarray
 from matplotlib.figure import Figure
 from numpy.testing import assert_allclose, assert_array_equal
 from scipy.integrate import solve_ivp
@@ -305,6 +306,42 @@ class Files(Case):
         ):
             with self.assertRaisesRegex(hs.JobError, message):
                 self.read(text)
+
+
+class LabelOrder(Case):
+    AGES, SHUFFLED = ("young", "adult", "old"), ("young", "old", "adult")
+
+    def test_different_orders_cause_a_warning(self):
+        series = pandas.Series(RATES, self.SHUFFLED)
+        for first, keywords in (
+            ("let.A", {"let": {"A": pandas.DataFrame(A, self.AGES, self.AGES), "c": series}}),
+            ("let.A", {"let": {"A": pandas.DataFrame(A, columns=self.AGES), "c": series}}),
+            (
+                "let.A",
+                {"let": {"A": xarray.DataArray(A, {"b": [*self.AGES]}, ["a", "b"]), "c": series}},
+            ),
+            ("let.c", {"let": {"c": series}, "start": {"x": pandas.Series(X0, self.AGES)}}),
+            (
+                "let.c",
+                {"let": {"c": pandas.Series(RATES, [0, 2, 1])}, "start": {"x": pandas.Series(X0)}},
+            ),
+        ):
+            with self.assertWarnsRegex(hs.JobWarning, f"{first} and .* orders: position 1"):
+                self.check(solve(**keywords), X0 * np.exp(-RATES))
+
+    def test_the_columns_of_an_entry_of_points(self):
+        points = {"w": pandas.DataFrame(A, columns=self.AGES)}
+        with self.assertWarnsRegex(hs.JobWarning, "start.x and points.w"):
+            solve("x[j]' = w[j]", points=points, start={"x": pandas.Series(X0, self.SHUFFLED)})
+
+    def test_equal_orders_and_other_labels_are_quiet(self):
+        warnings.simplefilter("error")
+        for labels in self.AGES, ["old", "young", "other"], None:
+            let = {
+                "A": pandas.DataFrame(A, self.AGES, self.AGES),
+                "c": pandas.Series(RATES, labels),
+            }
+            self.check(solve(let=let), X0 * np.exp(-RATES))
 
 
 class Results(Case):
