@@ -222,6 +222,72 @@ class Notation(Case):
                 self.assertIn(message, str(caught.exception))
 
 
+class Extrema(Case):
+    def test_outputs(self):
+        x = X0 * np.exp(-RATES)
+        for output, true in (
+            ({"F": "max(x[j](end), j)"}, x.max()),
+            ({"F": "min (x[k](end), k)"}, x.min()),
+            ({"F": "x(end)/max(x[k](end), k)"}, x / x.max()),
+            ({"F": "max(min(x[k], k))"}, 1),
+            ({"F": "max(min(x[k]), k)"}, x.max()),
+            ({"F": "max(max(x[j](end) - x[k](end), k), j)"}, np.ptp(x)),
+            ({"F": "first(max(x[k], k) < 1.5)"}, np.log(2) / 2),
+        ):
+            with self.subTest(output):
+                self.check(solve(output=output), true)
+        t = np.linspace(0, 2, 9)
+        series = X0 * np.exp(-np.outer(t, RATES))
+        self.check(solve(t=t, output="max(x[k], k)"), series.max(1))
+
+    def test_equations(self):
+        def rates(t, x):
+            return np.cos(5 * RATES * t) - x * RATES + x.max() / 4 - x.min()
+
+        true = solve_ivp(rates, (0, 4), X0, "DOP853", rtol=1e-13, atol=1e-14).y[:, -1]
+        right = "cos(5*c[j]*t) - c[j]*x[j] + max(x[k], k)/4 - min(x[k], k)"
+        for left in "x[j]'", "sum((j == l)*x[l]', l)":
+            chart = solve(f"{left} = {right}", index=INDEX | {"l": 3}, t=4)
+            assert_allclose(chart["F"], true, atol=1e-8)
+
+    def test_an_index_with_a_value_is_a_number(self):
+        j = np.arange(3)
+        for term, true in (
+            ("max(c[j], j)", np.maximum(RATES, j)),
+            ("sum(min(c[k], k), k)", np.minimum(RATES, j).sum()),
+            ("sum(c[k]*max(c[j], j), k)", RATES.sum() * np.maximum(RATES, j)),
+        ):
+            self.check(solve(f"x[j]' = {term}"), X0 + true)
+        chart = solve("sum((1 + min(k, j))*x[k]', k) = 1")
+        self.check(chart, X0 + np.linalg.solve(1 + np.minimum.outer(j, j), np.ones(3)))
+        self.assertRaisesRegex(hs.JobError, "k has no value", solve, "x[j]' = max(x[j], k)")
+
+    def test_skipped_zeros_count(self):
+        matrix = np.array([[0, 2, 3], [4, 5, 6], [0, 0, 0]])
+        output = {"F[j]": "min(A[j,k]*c[k], k)", "G[j]": "max(-A[j,k], k)"}
+        for form in matrix, scipy.sparse.csr_matrix(matrix):
+            chart = solve(let={"A": form}, output=output)
+            self.check(chart, [0, 2, 0])
+            self.check(chart, [0, -4, 0], "G")
+
+
+class NestedSums(Case):
+    def solve(self, term, **let):
+        index = dict.fromkeys("jkl", 250)
+        return solve(f"x[j]' = sum({term}, l)", index=index, let=let, start={"x": 1}, t=1e-3)
+
+    def test_they_are_refused_before_the_first_term(self):
+        inner = "sum(w[k]*x[l]*sin(j + k*l), k)"
+        for term in inner, f"w[l]*{inner}", inner.replace("w[k]", "x[k]").replace("sum", "max"):
+            with self.assertRaisesRegex(hs.JobError, "for j = 0 and l = 0, .* too many terms"):
+                self.solve(term, w=np.ones(250))
+
+    def test_skipped_ones_do_not_count(self):
+        inner = "sum((j + l + k == 2*j)*1, k)"
+        for term in f"where(l == j, {inner}, 0)", f"D[j,l]*{inner}":
+            self.check(self.solve(term, D=np.eye(250)), np.full(250, 1.001))
+
+
 class Files(Case):
     def read(self, text):
         (self.folder / "B.csv").write_text(text, encoding="utf-8", newline="")

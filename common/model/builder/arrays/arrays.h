@@ -13,7 +13,7 @@
  *   declarations.c  the indices, and the arrays with their shapes
  *   expansion.c     the expanded description
  *   subscripts.c    indices and elements in an expression
- *   sum.c           sum(term, k)
+ *   sum.c           sum(term, k), max(term, k) and min(term, k)
  *
  * Functions that return an int fail as those of builder.h do. */
 
@@ -43,6 +43,7 @@ struct array {
     const struct number_array *numbers; /* the elements that are no symbols; may be NULL */
     struct sparse_matrix sparse;
     bool has_symbols;
+    bool is_full;     /* it has numbers, and none of them is zero */
     bool has_formula; /* an entry with an index defines elements */
     /* The subscripts that have been parsed, for each dimension. */
     struct reach {
@@ -76,7 +77,8 @@ struct arrays_builder {
     const struct model_text *text;
     struct index_values values;
     size_t sum_depth, sum_bytes;
-    struct buf sums; /* the latest value of each sum in the text */
+    index_set exhaustive; /* the parser comes to this place with all values of these indices */
+    struct buf sums;      /* the latest value of each sum in the text */
     char element_name[ELEMENT_NAME_BYTES];
 };
 
@@ -107,6 +109,8 @@ int pattern_evaluate(struct builder *b, const struct model_text *text, const str
 int indices_find(const struct arrays_builder *a, struct expr_word w); /* or INDEX_NONE */
 /* Returns the indices in a part of a text, except where a sum runs over them. */
 index_set indices_find_free(const struct arrays_builder *a, struct expr_word text);
+/* The same, but also without those that only max(term, k) or min(term, k) runs over. */
+index_set indices_find_unreduced(const struct arrays_builder *a, struct expr_word text);
 /* Returns the number of combinations of their values. */
 double indices_count(const struct arrays_builder *a, index_set indices);
 struct index_values indices_without_values(void);
@@ -166,7 +170,11 @@ int subscripts_parse_index(struct builder *b, struct expr_word w, struct expr_va
 /* Returns the index of the sum whose parenthesis is at `open`, or INDEX_NONE. Sets *end to the end
  * of the last argument. */
 int sum_find_index(const struct arrays_builder *a, const char *open, const char **end);
-/* Parses sum(term, k) from its parenthesis on. */
+/* The same if w begins max(term, k) or min(term, k), and the term uses k. */
+int sum_find_extremum_index(const struct arrays_builder *a, struct expr_word w, const char **end);
+/* Whether w begins a sum, or an extremum over an index that has no value here. `a` may be NULL. */
+bool sum_is_next(const struct arrays_builder *a, struct expr_word w);
+/* Parses such a call after its name w. */
 int sum_parse(struct builder *b, struct expr_word w, struct expr_value *out);
 
 #endif

@@ -14,22 +14,35 @@ int indices_find(const struct arrays_builder *a, struct expr_word w)
     return INDEX_NONE;
 }
 
-index_set indices_find_free(const struct arrays_builder *a, struct expr_word text)
+static index_set find_indices(const struct arrays_builder *a, struct expr_word text,
+                              bool do_extrema_reduce)
 {
     const char *summed_until[INDICES_MAX] = {NULL}, *end = text.at + text.len;
     index_set found = 0;
     for (struct expr_word w = expr_word_next(text.at); w.len > 0 && w.at < end;
          w = expr_word_next(w.at + w.len)) {
         const char *sum_end = NULL;
-        const int index = expr_word_is(w, "sum")
-                              ? sum_find_index(a, expr_skip_spaces(w.at + w.len), &sum_end)
-                              : indices_find(a, w);
+        int index = expr_word_is(w, "sum")
+                        ? sum_find_index(a, expr_skip_spaces(w.at + w.len), &sum_end)
+                        : indices_find(a, w);
+        if (index == INDEX_NONE && do_extrema_reduce)
+            index = sum_find_extremum_index(a, w, &sum_end);
         if (index == INDEX_NONE || (summed_until[index] != NULL && w.at < summed_until[index]))
             continue;
         summed_until[index] = sum_end;
         found |= sum_end == NULL ? 1U << index : 0;
     }
     return found;
+}
+
+index_set indices_find_free(const struct arrays_builder *a, struct expr_word text)
+{
+    return find_indices(a, text, false);
+}
+
+index_set indices_find_unreduced(const struct arrays_builder *a, struct expr_word text)
+{
+    return find_indices(a, text, true);
 }
 
 double indices_count(const struct arrays_builder *a, index_set indices)

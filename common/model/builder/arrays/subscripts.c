@@ -15,9 +15,10 @@ void subscripts_bind(struct builder *b, const struct model_text *text)
     a->text = instance != NULL ? text : NULL;
     a->values = instance != NULL ? instance->values : indices_without_values();
     a->sum_depth = 0;
-    b->parser.skips_unselected = false;
+    a->exhaustive = 0;
     for (size_t i = 0; i < a->index_count; i++)
-        b->parser.skips_unselected |= a->values.of[i] != INDEX_NONE;
+        a->exhaustive |= a->values.of[i] != INDEX_NONE ? 1U << i : 0;
+    b->parser.skips_unselected = a->exhaustive != 0;
 }
 
 static int refuse_rank(struct builder *b, const struct array *array)

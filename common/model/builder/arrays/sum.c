@@ -1,6 +1,9 @@
 /* See arrays.h. The term is parsed once for each value of the index. Two things keep that work
  * proportional to the resulting graph: terms with a zero coefficient are skipped, and a sum is
- * reused while its own indices keep their values, as a mean field is by all equations. */
+ * reused while its own indices keep their values, as a mean field is by all equations.
+ *
+ * A "sum" here may also combine its terms by max or min. It does so in a chain, not a tree, because
+ * each operation is a switch for the solver, and a running extremum rarely changes its branch. */
 #include "common/model/builder/arrays/arrays.h"
 
 #include "common/base/arena.h"
@@ -9,12 +12,14 @@
 
 struct sum {
     const char *open;
+    enum node_op op; /* NODE_ADD, NODE_MAX or NODE_MIN */
     struct expr_word term;
     int index;
     struct index_values outer; /* of the other indices in the term */
     index_set outer_indices;
     struct expr_word coefficient; /* the name of an array that is a factor of the term, or empty */
     struct expr_value value;
+    size_t term_count; /* without those that are skipped */
     size_t length;
 };
 
@@ -26,6 +31,31 @@ int sum_find_index(const struct arrays_builder *a, const char *open, const char 
     const struct expr_word w = expr_word_at(expr_skip_spaces(comma + 1));
     *end = expr_skip_spaces(w.at + w.len);
     return **end == ')' ? indices_find(a, w) : INDEX_NONE;
+}
+
+static struct expr_word find_term(const char *open)
+{
+    return (struct expr_word){open + 1, (size_t)(expr_skip_argument(open + 1) - open - 1)};
+}
+
+int sum_find_extremum_index(const struct arrays_builder *a, struct expr_word w, const char **end)
+{
+    if (!expr_word_is(w, "max") && !expr_word_is(w, "min"))
+        return INDEX_NONE;
+    const char *open = expr_skip_spaces(w.at + w.len);
+    const int index = sum_find_index(a, open, end);
+    return index != INDEX_NONE && indices_find_free(a, find_term(open)) >> index & 1 ? index
+                                                                                     : INDEX_NONE;
+}
+
+bool sum_is_next(const struct arrays_builder *a, struct expr_word w)
+{
+    if (a == NULL)
+        return false;
+    const char *end;
+    const int index = sum_find_extremum_index(a, w, &end);
+    return index != INDEX_NONE ? a->values.of[index] == INDEX_NONE
+                               : expr_word_is(w, "sum") && *expr_skip_spaces(w.at + w.len) == '(';
 }
 
 /* ---- the coefficient ---- */
@@ -116,6 +146,14 @@ static int parse_part(struct builder *b, const struct sum *s, const char *at, in
     return b->arrays->sum_bytes > EXPANDED_TEXT_MAX ? refuse_size(b, s) : 0;
 }
 
+static int combine(struct builder *b, struct sum *s, const struct expr_value *x)
+{
+    if (s->term_count++ > 0 || s->op == NODE_ADD)
+        return parse_apply(&b->parser, s->open, s->op, &s->value, x, &s->value);
+    s->value = value_of(x->node);
+    return 0;
+}
+
 static int add_term(struct builder *b, struct sum *s, size_t k)
 {
     struct expr_parser *p = &b->parser;
@@ -131,7 +169,7 @@ static int add_term(struct builder *b, struct sum *s, size_t k)
         return -1;
     if (parse_peek(p) != ',')
         return parse_close(p, s->open); /* which reports the unexpected character */
-    return parse_apply(p, s->open, NODE_ADD, &s->value, &x, &s->value);
+    return combine(b, s, &x);
 }
 
 /* Adds the terms along a row or a column of a sparse coefficient. */
@@ -152,6 +190,31 @@ static int add_line(struct builder *b, struct sum *s, const struct pattern *p, u
     return 0;
 }
 
+static bool may_skip_terms(const struct arrays_builder *a, const struct sum *s)
+{
+    const struct array *coefficient = arrays_find(a, s->coefficient);
+    return coefficient != NULL && (!coefficient->is_full || coefficient->has_symbols);
+}
+
+/* Whether the term has a where(...), whose unselected branch may not be parsed. */
+static bool has_branches(struct expr_word term)
+{
+    for (struct expr_word w = expr_word_next(term.at); w.len > 0 && w.at < term.at + term.len;
+         w = expr_word_next(w.at + w.len))
+        if (parse_is_where(w))
+            return true;
+    return false;
+}
+
+/* Refuses a sum whose evaluations will exceed the limit, before the first of them. */
+static int check_size(struct builder *b, const struct sum *s)
+{
+    const struct arrays_builder *a = b->arrays;
+    const double terms = indices_count(a, (s->outer_indices & a->exhaustive) | 1U << s->index);
+    const bool is_too_large = terms * (double)s->term.len > EXPANDED_TEXT_MAX;
+    return is_too_large && !may_skip_terms(a, s) ? refuse_size(b, s) : 0;
+}
+
 static int add_terms(struct builder *b, struct sum *s)
 {
     const struct arrays_builder *a = b->arrays;
@@ -161,10 +224,6 @@ static int add_terms(struct builder *b, struct sum *s)
             if (p.subscript[1 - d].index == s->index && !(p.subscript[d].indices >> s->index & 1))
                 return add_line(b, s, &p, d);
     }
-    const double terms = indices_count(a, s->outer_indices | 1U << s->index);
-    if (a->sum_depth == 1 && s->coefficient.len == 0 &&
-        terms * (double)s->term.len > EXPANDED_TEXT_MAX)
-        return refuse_size(b, s);
     for (size_t k = 0; k < a->index_size[s->index]; k++)
         if (add_term(b, s, k) != 0)
             return -1;
@@ -177,13 +236,22 @@ static int evaluate_sum(struct builder *b, struct sum *s)
     struct arrays_builder *a = b->arrays;
     const int32_t hidden = a->values.of[s->index];
     const bool skips_unselected = b->parser.skips_unselected;
+    const index_set exhaustive = a->exhaustive;
+    const struct expr_value zero = value_real(node_constant(&b->m->graph, 0));
     s->coefficient = find_coefficient(a, s->term);
-    s->value = value_real(node_constant(&b->m->graph, 0));
+    s->value = zero;
+    if (check_size(b, s) != 0)
+        return -1;
+    a->exhaustive = may_skip_terms(a, s) || has_branches(s->term) ? 0 : exhaustive | 1U << s->index;
     b->parser.skips_unselected = true;
     a->sum_depth++;
     if (add_terms(b, s) != 0)
         return -1;
+    const bool has_skipped = s->term_count < a->index_size[s->index];
+    if (has_skipped && s->op != NODE_ADD && combine(b, s, &zero) != 0)
+        return -1;
     a->sum_depth--;
+    a->exhaustive = exhaustive;
     b->parser.skips_unselected = skips_unselected;
     a->values.of[s->index] = hidden;
     s->length = b->length;
@@ -206,13 +274,14 @@ static struct sum *find_latest(struct arrays_builder *a, const char *open)
 int sum_parse(struct builder *b, struct expr_word w, struct expr_value *out)
 {
     struct arrays_builder *a = b->arrays;
-    const char *open = b->parser.at, *end = NULL;
+    const char *open = expr_skip_spaces(w.at + w.len), *end = NULL;
     struct sum s = {.open = open, .index = sum_find_index(a, open, &end)};
     if (s.index == INDEX_NONE) {
         parse_fail(&b->parser, w.at, "\"sum\" takes 2 arguments: a term and an index");
         return err_hint(b->parser.err, "write sum(x[k], k), and declare k in \"index\"");
     }
-    s.term = (struct expr_word){open + 1, (size_t)(expr_skip_argument(open + 1) - open - 1)};
+    s.op = expr_word_is(w, "max") ? NODE_MAX : expr_word_is(w, "min") ? NODE_MIN : NODE_ADD;
+    s.term = find_term(open);
     s.outer_indices = indices_find_free(a, s.term) & ~(1U << s.index);
     for (size_t i = 0; i < a->index_count; i++)
         s.outer.of[i] = s.outer_indices >> i & 1 ? a->values.of[i] : INDEX_NONE;
