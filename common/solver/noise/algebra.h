@@ -1,8 +1,7 @@
 #ifndef COMMON_SOLVER_NOISE_ALGEBRA_H
 #define COMMON_SOLVER_NOISE_ALGEBRA_H
 
-#include "common/base/buf.h"
-#include "common/expr/graph.h"
+#include "common/solver/stepping/node_list.h"
 
 /* Shorthand for the files that write formulas as nodes. The macros use the graph `g`.
  *
@@ -30,48 +29,6 @@
 static inline bool uses_states(const struct expr_graph *g, node_id n)
 {
     return (g->node[n].uses & USES_STATE) != 0;
-}
-
-/* A growing list of nodes, which owns its array. A list of zeros is empty. */
-struct node_list {
-    node_id *node;
-    size_t count;
-};
-
-static inline void node_list_add(struct node_list *list, node_id n)
-{
-    if ((list->count & (list->count - 1)) == 0) /* the capacity is a power of 2 */
-        list->node = mem_resize(list->node, 2 * list->count + 1, sizeof *list->node);
-    list->node[list->count++] = n;
-}
-
-static inline void node_list_append(struct node_list *list, const node_id *node, size_t count)
-{
-    for (size_t i = 0; i < count; i++)
-        node_list_add(list, node[i]);
-}
-
-/* Returns the place of a node, which is added unless the list has it. */
-static inline size_t node_list_include(struct node_list *list, node_id n)
-{
-    for (size_t i = 0; i < list->count; i++)
-        if (list->node[i] == n)
-            return i;
-    node_list_add(list, n);
-    return list->count - 1;
-}
-
-/* Returns an owned list of the roots and all their subexpressions, with operands first. */
-static inline struct node_list node_list_expand(const struct expr_graph *g, const node_id *roots,
-                                                size_t count)
-{
-    struct node_list list = {0};
-    bool *is_used = node_reachable(g, roots, count);
-    for (size_t n = 0; n < g->count; n++)
-        if (is_used[n])
-            node_list_add(&list, (node_id)n);
-    mem_free(is_used);
-    return list;
 }
 
 /* If the node has a jump or a kink where some function changes its sign, returns that function.

@@ -1,7 +1,6 @@
 /* See struct survey_codes in scheme.h, and survey.h. */
 #include "common/solver/noise/scheme.h"
 
-#include "common/model/rewrite/removable.h"
 #include <string.h>
 
 /* A state is in the boundary layer if its edge is within so many standard deviations of a step. */
@@ -20,7 +19,8 @@ static struct node_list list_switches(const struct scheme *s)
     struct node_list switches = {0}, parts = node_list_expand(g, s->sde.drift, s->sde.size);
     node_list_append(&switches, s->watches.distance.node, s->watches.moving_count);
     for (size_t k = 0; k < parts.count; k++)
-        if (is_sign_test(g->node[parts.node[k]].op) && uses_states(g, parts.node[k]))
+        if (is_sign_test(g->node[parts.node[k]].op) && uses_states(g, parts.node[k]) &&
+            node_list_find(&s->prepared.seams, parts.node[k]) == s->prepared.seams.count)
             node_list_add(&switches, g->node[parts.node[k]].a);
     mem_free(parts.node);
     return switches;
@@ -133,10 +133,11 @@ static struct node_list list_zeros(const struct scheme *s, node_id argument)
     }
     node_substitute(e->graph, &argument, 1, from.node, to.node, from.count, &argument);
     add_singularities(e, argument, &zeros);
-    for (const struct watch *watch = w->watch; watch < w->watch + w->count; watch++)
-        for (size_t k = watch->first_clause; k < watch->end_clause; k++)
-            if ((watch->event != NULL || has_passage) && w->clause[k].threshold < w->moving_count)
-                node_list_add(&zeros, w->distance.node[w->clause[k].threshold]);
+    const struct conditions *all = &w->conditions;
+    for (const struct condition *c = all->condition; c < all->condition + all->count; c++)
+        for (size_t k = c->first_clause; k < c->end_clause; k++)
+            if ((c->event != NULL || has_passage) && all->clause[k].threshold < w->moving_count)
+                node_list_add(&zeros, w->distance.node[all->clause[k].threshold]);
     mem_free(parts.node);
     mem_free(from.node);
     mem_free(to.node);
@@ -192,15 +193,14 @@ static node_id find_divisor(struct expr_graph *g, struct expr_node x)
     return g->node[x.b].op == NODE_POWI ? g->node[x.b].a : x.b;
 }
 
-/* Returns the owned divisors of the drift, except those within a function or a `where`. The
- * rewriting puts removable singularities within one. */
+/* Returns the owned divisors of the drift, except those within a function or a `where`.
+ * Removable singularities are within one (stepping/prepare.h). */
 static struct node_list list_divisors(const struct sde *e)
 {
     struct expr_graph *g = e->graph;
     struct node_list open = {0}, divisors = {0};
     for (size_t i = 0; i < e->model->state_count; i++)
         node_list_add(&open, e->model->state[i].rhs);
-    removable_rewrite(g, open.node, open.count, NULL);
     bool *is_visited = mem_alloc(g->count, sizeof *is_visited);
     for (size_t k = 0; k < open.count; k++) {
         const node_id n = open.node[k];

@@ -1,28 +1,36 @@
 #ifndef COMMON_SOLVER_NOISE_TIME_SCAN_H
 #define COMMON_SOLVER_NOISE_TIME_SCAN_H
 
-#include "common/solver/noise/intervals.h"
 #include "common/solver/noise/pace.h"
-#include "common/solver/noise/watches.h"
+#include "common/solver/noise/scheme.h"
+#include "common/solver/stepping/intervals.h"
 #include <math.h>
 
-/* Finds where the given functions of time need a step to end, or to be short. Two step sizes agree
- * if both pass over a narrow pulse, so no comparison of them can find it. Interval arithmetic can,
- * because it bounds a function between any samples. */
+/* Finds where the functions of time need a step to end, or to be short. The jumps come from the
+ * timeline. Two step sizes agree if both pass over a narrow pulse, so no comparison of them can
+ * find it. Instead, each guard (stepping/guards.h) must hold over two coarse steps. Interval
+ * arithmetic shows that in advance, because it bounds a function between any samples.
+ *
+ * A guard that also depends on the states is evaluated with their initial values. */
 
-/* The functions of time in the equations, conditions and signals. Immutable. */
-struct time_functions {
-    const struct model *model;
-    struct node_list *indicator; /* each ends with a node that is constant between its jumps */
-    size_t indicator_count;
-    struct node_list tables;      /* their breakpoints end steps too */
-    struct node_list frequencies; /* point nodes, of the sines and cosines of a t + b */
-    struct node_list pulses;      /* all other nodes that may rise and fall quickly */
-    struct node_list constants;   /* what the tables and the frequencies need */
-    struct node_list pulse_parts; /* what the pulses need */
+struct timed_guard {
+    node_id node;
+    enum guard_kind kind;
+    bool uses_states;
+    bool moves; /* the states shift its pulse in time, so the pulse may occur anywhere */
 };
 
-void time_functions_init(struct time_functions *f, const struct sde *e, const struct watches *w);
+/* The guards that depend on the time. Immutable. */
+struct time_functions {
+    const struct scheme *scheme;
+    /* For a phase a t + b, the node is a, so that the step size follows without a scan. */
+    struct timed_guard *phase, *pulse;
+    size_t phase_count, pulse_count;
+    struct node_list phase_parts, pulse_parts; /* their nodes and subexpressions */
+};
+
+/* Borrows the scheme, and adds nodes to its graph. */
+void time_functions_init(struct time_functions *f, const struct scheme *s);
 void time_functions_fini(struct time_functions *f);
 
 /* A part of the time span, which lasts until the next one begins. */
@@ -35,6 +43,7 @@ struct time_piece {
 struct time_scan {
     const struct time_functions *functions;
     const struct variable_values *parameter;
+    const double *initial; /* [state_count] */
     double from, to;
     double steps_max; /* coarse */
     struct pace *pace;

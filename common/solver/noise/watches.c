@@ -1,81 +1,21 @@
 /* See watches.h. */
 #include "common/solver/noise/watches.h"
 
-/* The clauses, before their thresholds are numbered. */
-struct listing {
-    struct truth_comparison *comparison;
-    size_t count;
-};
-
 /* ---- watches ---- */
 
-static struct watch *add_watch(struct watches *w, struct listing *l,
-                               const struct truth_comparison *comparison, size_t count)
+static void describe_watch(struct watches *w, const struct model *m, size_t number)
 {
-    const size_t first = l->count;
-    l->comparison = mem_resize(l->comparison, first + count, sizeof *l->comparison);
-    for (size_t i = 0; i < count; i++) {
-        struct truth_comparison c = comparison[i];
-        for (size_t holds = 0; holds < 2; holds++)
-            c.next[holds] += c.next[holds] < count ? first : 0;
-        l->comparison[l->count++] = c;
-    }
-    w->watch[w->count] = (struct watch){.first_clause = first, .end_clause = l->count};
-    return &w->watch[w->count++];
-}
-
-static struct watch *add_single(struct watches *w, struct listing *l, node_id margin,
-                                bool includes_zero)
-{
-    const struct truth_comparison c = {margin, includes_zero, .next = {TRUTH_FALSE, TRUTH_TRUE}};
-    return add_watch(w, l, &c, 1);
-}
-
-static struct watch *add_compound(struct watches *w, struct listing *l, struct expr_graph *g,
-                                  node_id truth)
-{
-    size_t count;
-    struct truth_comparison *comparison = truth_list_comparisons(g, truth, &count);
-    struct watch *watch = add_watch(w, l, comparison, count);
-    mem_free(comparison);
-    return watch;
-}
-
-static void add_passages(struct watches *w, struct listing *l, struct model *m)
-{
-    for (size_t i = 0; i < m->observable_count; i++) {
+    const struct condition *c = &w->conditions.condition[number];
+    struct watch *watch = &w->watch[number];
+    watch->first_observable = c->event != NULL ? NO_INDEX : c->observable;
+    watch->counts_repetitions = c->reset.count > 0;
+    for (size_t i = 0; c->event != NULL && i < m->observable_count; i++) {
         const struct observable *o = &m->observable[i];
-        if (o->trigger.kind != TRIGGER_POSITIVE)
+        if (o->trigger.kind != TRIGGER_EVENT || o->trigger.event != c->event->first)
             continue;
-        const struct expr_node signal = m->graph.node[o->trigger.node];
-        struct watch *watch = o->is_logical && signal.op == NODE_WHERE
-                                  ? add_compound(w, l, &m->graph, signal.a)
-                                  : add_single(w, l, o->trigger.node, o->trigger.includes_zero);
+        w->next_observable[i] = watch->first_observable;
         watch->first_observable = i;
-    }
-}
-
-/* Each time in a list has its own watch. */
-static void add_events(struct watches *w, struct listing *l, struct model *m)
-{
-    for (size_t part = 0; part < m->event_count; part++) {
-        const struct model_event *event = &m->event[part];
-        if (model_is_compound(event) && part != event->first)
-            continue;
-        struct watch *watch = model_is_compound(event)
-                                  ? add_compound(w, l, &m->graph, event->whole)
-                                  : add_single(w, l, event->condition, event->includes_zero);
-        watch->event = event;
-        watch->first_observable = NO_INDEX;
-        watch->counts_repetitions = event->reset != NULL;
-        for (size_t i = 0; i < m->observable_count; i++) {
-            const struct observable *o = &m->observable[i];
-            if (o->trigger.kind != TRIGGER_EVENT || o->trigger.event != event->first)
-                continue;
-            w->next_observable[i] = watch->first_observable;
-            watch->first_observable = i;
-            watch->counts_repetitions |= o->kind != OBSERVE_FIRST;
-        }
+        watch->counts_repetitions |= o->kind != OBSERVE_FIRST;
     }
 }
 
@@ -93,11 +33,8 @@ static void link_values(struct watches *w, const struct model *m)
     }
 }
 
-/* ---- thresholds ---- */
-
 /* A linear distance reads a state beyond its bound, which locates the arrival at the bound. */
-static size_t add_threshold(struct watches *w, const struct sde *e, node_id margin,
-                            struct threshold threshold)
+static void add_distance(struct watches *w, const struct sde *e, node_id margin)
 {
     struct expr_graph *g = e->graph;
     const struct expr_node x = g->node[margin];
@@ -106,27 +43,7 @@ static size_t add_threshold(struct watches *w, const struct sde *e, node_id marg
         sde_evaluate(e, &distance, 1, e->bounded, e->time, &distance);
         w->is_rough = true;
     }
-    for (size_t c = 0; uses_states(g, distance) && c < w->distance.count; c++)
-        if (w->distance.node[c] == distance &&
-            w->threshold[c].includes_zero == threshold.includes_zero)
-            return c;
-    w->threshold[w->distance.count] = threshold;
     node_list_add(&w->distance, distance);
-    return w->distance.count - 1;
-}
-
-static void add_thresholds(struct watches *w, const struct sde *e, const struct listing *l,
-                           bool are_moving)
-{
-    for (const struct watch *watch = w->watch; watch < w->watch + w->count; watch++)
-        for (size_t k = watch->first_clause; k < watch->end_clause; k++) {
-            const struct truth_comparison *c = &l->comparison[k];
-            const struct threshold threshold = {c->includes_zero,
-                                                watch->event != NULL && watch->event->is_scheduled};
-            if (uses_states(e->graph, c->margin) == are_moving)
-                w->clause[k] = (struct clause){add_threshold(w, e, c->margin, threshold),
-                                               {c->next[0], c->next[1]}};
-        }
 }
 
 /* ---- bridges ---- */
@@ -173,12 +90,13 @@ static void find_bridges(struct watches *w, const struct sde *e)
 /* Two noisy comparisons in one condition may form a corner, which their bridges do not describe. */
 static void find_noisy_watches(struct watches *w)
 {
-    for (struct watch *watch = w->watch; watch < w->watch + w->count; watch++)
-        for (size_t k = watch->first_clause; k < watch->end_clause; k++) {
-            const size_t c = w->clause[k].threshold;
+    const struct condition *condition = w->conditions.condition;
+    for (size_t i = 0; i < w->count; i++)
+        for (size_t k = condition[i].first_clause; k < condition[i].end_clause; k++) {
+            const size_t c = w->conditions.clause[k].threshold;
             if (c < w->moving_count && w->variate[c] != 0) {
-                w->is_rough |= watch->is_noisy;
-                watch->is_noisy = true;
+                w->is_rough |= w->watch[i].is_noisy;
+                w->watch[i].is_noisy = true;
             }
         }
 }
@@ -186,27 +104,25 @@ static void find_noisy_watches(struct watches *w)
 void watches_init(struct watches *w, const struct sde *e)
 {
     struct model *m = e->model;
-    struct listing l = {0};
-    *w = (struct watches){.watch =
-                              mem_alloc(m->observable_count + m->event_count, sizeof *w->watch)};
+    *w = (struct watches){0};
+    conditions_init(&w->conditions, m, true);
+    w->count = w->conditions.count;
+    w->moving_count = w->conditions.moving_count;
+    w->watch = mem_alloc(w->count, sizeof *w->watch);
     link_values(w, m);
-    add_passages(w, &l, m);
-    add_events(w, &l, m);
-    w->clause_count = l.count;
-    w->clause = mem_alloc(l.count, sizeof *w->clause);
-    w->threshold = mem_alloc(l.count, sizeof *w->threshold);
-    add_thresholds(w, e, &l, true);
-    w->moving_count = w->distance.count;
-    add_thresholds(w, e, &l, false);
+    for (size_t i = 0; i < w->count; i++)
+        describe_watch(w, m, i);
+    for (size_t c = 0; c < w->conditions.threshold_count; c++)
+        add_distance(w, e, w->conditions.threshold[c].margin);
     find_bridges(w, e);
     find_noisy_watches(w);
-    mem_free(l.comparison);
 }
 
 void watches_fini(struct watches *w)
 {
-    void *const arrays[] = {w->watch,       w->clause,    w->threshold, w->distance.node,  w->slope,
-                            w->first_value, w->intensity, w->variate,   w->next_observable};
+    void *const arrays[] = {w->watch,     w->distance.node, w->slope,          w->first_value,
+                            w->intensity, w->variate,       w->next_observable};
     for (size_t i = 0; i < sizeof arrays / sizeof *arrays; i++)
         mem_free(arrays[i]);
+    conditions_fini(&w->conditions);
 }

@@ -2,28 +2,16 @@
 #define COMMON_SOLVER_NOISE_WATCHES_H
 
 #include "common/solver/noise/sde.h"
+#include "common/solver/stepping/conditions.h"
 
-/* The conditions along a path. A *watch* is the condition of an event or of first(...). It joins
- * comparisons, each with a *threshold*. The *distance* from a threshold is negative where its
- * comparison holds. Transparent.
+/* What noise adds to the conditions of the events and of first(...). Each condition has a *watch*.
+ * The *distance* from a threshold is negative where its comparison holds. Transparent.
  *
  * Within a step, a distance is taken as a Brownian bridge between its two values. Testing only
  * those values would leave a bias like the root of the step size (Mannella 1999, Gobet 2000). The
  * signals of extrema have bridges too. */
 
-struct threshold {
-    bool includes_zero;
-    bool is_scheduled; /* it belongs to an event with "at" or "every" */
-};
-
-struct clause {
-    size_t threshold;
-    size_t next[2]; /* as in struct truth_comparison, but numbered through all clauses */
-};
-
 struct watch {
-    const struct model_event *event; /* NULL for first(condition) */
-    size_t first_clause, end_clause;
     size_t first_observable; /* of those that record it; the list continues in next_observable */
     bool is_noisy;           /* noise drives one of its distances directly */
     bool counts_repetitions; /* it matters how often the event occurs */
@@ -36,11 +24,10 @@ struct distance_slope {
 };
 
 struct watches {
-    struct watch *watch; /* first(...) comes before the events */
-    struct clause *clause;
-    struct threshold *threshold; /* the first `moving_count` depend on the states */
-    struct node_list distance;   /* of each threshold */
-    size_t count, clause_count, moving_count;
+    struct conditions conditions;
+    struct watch *watch;        /* [count] */
+    struct node_list distance;  /* of each threshold; the first `moving_count` depend on states */
+    size_t count, moving_count; /* as in `conditions` */
 
     /* [observable_count] linked lists, which end with NO_INDEX. The one that begins at
      * first_value[i] has the values at the time that observable i finds. */

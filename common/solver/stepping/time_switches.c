@@ -1,7 +1,8 @@
 /* See time_switches.h. */
-#include "common/solver/runge_kutta/time_switches.h"
+#include "common/solver/stepping/time_switches.h"
 
 #include "common/base/buf.h"
+#include <math.h>
 #include <string.h>
 
 /* Returns the first discrete variable of the new switch. */
@@ -9,7 +10,7 @@ static node_id add_switch(struct time_switches *s, struct expr_graph *g, enum sw
                           node_id argument)
 {
     s->list = mem_resize(s->list, s->count + 1, sizeof *s->list);
-    s->list[s->count++] = (struct time_switch){kind, argument, s->variable_count, NULL};
+    s->list[s->count++] = (struct time_switch){kind, argument, s->variable_count, NULL, false};
     return node_variable(g, NODE_STATE, s->first_state + s->variable_count++);
 }
 
@@ -35,6 +36,29 @@ static node_id make_step(struct time_switches *s, struct expr_graph *g, node_id 
     return node_apply(g, NODE_STEP, add_switch(s, g, SWITCH_SIGN, a), NODE_NONE);
 }
 
+static node_id add_kink(struct time_switches *s, struct expr_graph *g, node_id argument)
+{
+    const node_id sign = add_switch(s, g, SWITCH_SIGN, argument);
+    s->list[s->count - 1].is_kink = true;
+    return sign;
+}
+
+static node_id make_extremum(struct time_switches *s, struct expr_graph *g, enum node_op op,
+                             node_id a, node_id b)
+{
+    const node_id is_first = node_apply(g, NODE_STEP, add_kink(s, g, node_sub(g, a, b)), NODE_NONE);
+    return op == NODE_MAX ? node_where(g, is_first, a, b) : node_where(g, is_first, b, a);
+}
+
+node_id time_switches_continue_angle(struct expr_graph *g, node_id y, node_id x, node_id is_upper)
+{
+    const node_id turns = node_sub(g, is_upper, node_apply(g, NODE_STEP, y, NODE_NONE));
+    const node_id zero = node_constant(g, 0), turn = node_rounded(g, 2 * M_PI, 0x1p-51);
+    const node_id is_right = node_apply(g, NODE_STEP, x, NODE_NONE);
+    const node_id correction = node_where(g, is_right, zero, node_mul(g, turn, turns));
+    return node_add(g, node_apply(g, NODE_ATAN2, y, x), correction);
+}
+
 static node_id replace_switch(struct time_switches *s, struct expr_graph *g, enum node_op op,
                               node_id a, node_id b)
 {
@@ -44,11 +68,12 @@ static node_id replace_switch(struct time_switches *s, struct expr_graph *g, enu
     case NODE_STEP:
         return make_step(s, g, a);
     case NODE_ABS:
-        return node_mul(g, add_switch(s, g, SWITCH_SIGN, a), a);
+        return node_mul(g, add_kink(s, g, a), a);
     case NODE_MAX:
-        return node_where(g, make_step(s, g, node_sub(g, a, b)), a, b);
     case NODE_MIN:
-        return node_where(g, make_step(s, g, node_sub(g, a, b)), b, a);
+        return make_extremum(s, g, op, a, b);
+    case NODE_ATAN2:
+        return time_switches_continue_angle(g, a, b, make_step(s, g, a));
     case NODE_FLOOR:
         return add_switch(s, g, SWITCH_FLOOR, a);
     case NODE_CEIL:
@@ -113,23 +138,25 @@ static void compile_arguments(struct time_switches *s, struct model *m)
     node_differentiate(g, slope, s->count, &time, &one, 1, curvature);
     for (size_t j = 0; j < s->count; j++)
         is_linear &= !uses_time(g, slope[j]);
+    s->parts = node_list_expand(g, argument, s->count);
     s->arguments = evaluator_create(m, argument, 2 * s->count);
     s->curvatures = is_linear ? NULL : evaluator_create(m, curvature, s->count);
     mem_free(argument);
 }
 
-void time_switches_init(struct time_switches *s, struct model *m, size_t first_state,
-                        node_id *roots, size_t count)
+void time_switches_init(struct time_switches *s, struct model *m, const struct conditions *c,
+                        size_t first_state, node_id *roots, size_t count)
 {
-    node_id *all = mem_alloc(count + m->event_count, sizeof *all), *condition = all + count;
-    *s = (struct time_switches){.first_state = first_state};
+    const size_t timed = c->threshold_count - c->moving_count;
+    node_id *all = mem_alloc(count + timed, sizeof *all), *margin = all + count;
+    *s = (struct time_switches){.model = m, .first_state = first_state};
     memcpy(all, roots, count * sizeof *all);
-    for (size_t e = 0; e < m->event_count; e++)
-        condition[e] = m->event[e].condition;
-    replace_roots(s, m, all, count + m->event_count);
+    for (size_t j = 0; j < timed; j++)
+        margin[j] = c->threshold[c->moving_count + j].margin;
+    replace_roots(s, m, all, count + timed);
     memcpy(roots, all, count * sizeof *all);
-    for (size_t e = 0; e < m->event_count; e++)
-        add_switch(s, &m->graph, SWITCH_SIGN, condition[e]);
+    for (size_t j = 0; j < timed; j++)
+        add_switch(s, &m->graph, SWITCH_SIGN, margin[j]);
     if (s->count > 0)
         compile_arguments(s, m);
     mem_free(all);
@@ -139,5 +166,6 @@ void time_switches_fini(struct time_switches *s)
 {
     evaluator_destroy(s->arguments);
     evaluator_destroy(s->curvatures);
+    mem_free(s->parts.node);
     mem_free(s->list);
 }

@@ -1,23 +1,28 @@
-#ifndef COMMON_SOLVER_RUNGE_KUTTA_TIME_SWITCHES_H
-#define COMMON_SOLVER_RUNGE_KUTTA_TIME_SWITCHES_H
+#ifndef COMMON_SOLVER_STEPPING_TIME_SWITCHES_H
+#define COMMON_SOLVER_STEPPING_TIME_SWITCHES_H
 
 #include "common/model/evaluator.h"
+#include "common/solver/stepping/conditions.h"
+#include "common/solver/stepping/node_list.h"
 
 /* Discontinuities whose times do not depend on the states: jumps and kinks of functions of t, the
  * breakpoints of tables, and timed events. Between them, each is described by *discrete variables*,
  * such as a sign or the coefficients of a table's piece. With those held constant, an expression is
- * smooth, also beyond the next discontinuity. segment.h finds their values. Immutable. */
+ * smooth, also beyond the next discontinuity. timeline.h finds their values. Immutable. */
 
 struct time_switch {
     enum switch_kind { SWITCH_SIGN, SWITCH_FLOOR, SWITCH_TABLE } kind;
     node_id argument; /* of the time and of earlier discrete variables */
     size_t variable;  /* a table has several: the origin of its piece, and the coefficients */
     const struct model_table *table;
+    bool is_kink; /* no value jumps where it changes */
 };
 
 struct time_switches {
-    struct time_switch *list; /* the last ones are the signs of the events' conditions */
+    struct time_switch *list; /* the last ones are the signs of the timed thresholds */
     size_t count, variable_count;
+    const struct model *model;
+    struct node_list parts;       /* the arguments and their subexpressions */
     size_t first_state;           /* discrete variable j is NODE_STATE number first_state + j */
     struct evaluator *arguments;  /* of all switches, and then their derivatives by the time */
     struct evaluator *curvatures; /* their second derivatives; NULL if all are 0 */
@@ -30,10 +35,15 @@ static inline bool time_switches_handle(enum node_op op)
            op == NODE_TABLE;
 }
 
-/* Replaces the roots by nodes of discrete variables. They must not contain atan2 of the time.
- * Borrows the model, and adds nodes to its graph. */
-void time_switches_init(struct time_switches *s, struct model *m, size_t first_state,
-                        node_id *roots, size_t count);
+/* Replaces the roots by nodes of discrete variables. Borrows the model, and adds nodes to its
+ * graph.
+ */
+void time_switches_init(struct time_switches *s, struct model *m, const struct conditions *c,
+                        size_t first_state, node_id *roots, size_t count);
 void time_switches_fini(struct time_switches *s);
+
+/* Returns atan2(y, x), continued smoothly across its branch cut from the upper side (where the node
+ * `is_upper` is 1) or from the lower side (where it is 0). */
+node_id time_switches_continue_angle(struct expr_graph *g, node_id y, node_id x, node_id is_upper);
 
 #endif

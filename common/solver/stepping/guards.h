@@ -1,11 +1,12 @@
-#ifndef COMMON_SOLVER_RUNGE_KUTTA_GUARDS_H
-#define COMMON_SOLVER_RUNGE_KUTTA_GUARDS_H
+#ifndef COMMON_SOLVER_STEPPING_GUARDS_H
+#define COMMON_SOLVER_STEPPING_GUARDS_H
 
 #include "common/expr/graph.h"
 
 /* No error estimate sees a pulse or a pole that lies between two stages. The argument of the
  * function that causes it does change across the step, however. A *guard* limits the range that
- * such an argument may cover in one step. */
+ * such an argument may cover in one step. The Runge-Kutta method measures that range at its stages,
+ * and the noise method bounds it in advance by interval arithmetic. */
 
 enum guard_kind {
     GUARD_EXPONENT, /* exp, which is negligible far below 0 */
@@ -25,15 +26,17 @@ struct guard_rule {
 
 extern const struct guard_rule guard_rules[GUARD_KINDS];
 
-/* Zeros are an empty list. */
+/* Zeros are an empty list. A guard that applies in only one branch of `where` is NaN elsewhere. */
 struct guards {
     node_id *node;
     enum guard_kind *kind;
     size_t count;
 };
 
-/* Appends the guards that the roots need. It adds nodes to the graph. */
-void guards_add(struct guards *list, struct expr_graph *g, const node_id *roots, size_t count);
+/* Appends the guards that the roots need. It adds nodes to the graph. If the signs of the roots
+ * decide conditions, any oscillation in them may cause a pulse. */
+void guards_add(struct guards *list, struct expr_graph *g, const node_id *roots, size_t count,
+                bool decide_conditions);
 void guards_fini(struct guards *list);
 
 /* Sets radian[i] for the `count` states whose rates are given: the change of state i that turns the

@@ -1,7 +1,8 @@
-#ifndef COMMON_SOLVER_NOISE_INTERVALS_H
-#define COMMON_SOLVER_NOISE_INTERVALS_H
+#ifndef COMMON_SOLVER_STEPPING_INTERVALS_H
+#define COMMON_SOLVER_STEPPING_INTERVALS_H
 
 #include "common/model/evaluator.h"
+#include "common/solver/stepping/node_list.h"
 
 /* The ranges of functions of time, by interval arithmetic without directed rounding. The bounds of
  * model/evaluator.h have a midpoint and a radius. They are useless over long intervals, where they
@@ -12,9 +13,10 @@ struct value_range {
     double low, high;
 };
 
-/* Sets range[n] for each listed node n. The list has no states, and operands come first. */
-void intervals_evaluate(const struct model *m, const node_id *list, size_t count,
-                        const struct variable_values *parameter, struct value_range time,
+/* Sets range[n] for each listed node n; operands come first in the list. All variables but the time
+ * have the first of their values in `point`. */
+void intervals_evaluate(const struct model *m, const struct node_list *list,
+                        const struct evaluator_inputs *point, struct value_range time,
                         struct value_range *range);
 
 #endif
