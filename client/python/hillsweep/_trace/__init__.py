@@ -5,11 +5,12 @@
 | tracer | runs the steps below for one function |
 | sandbox, stores | copy the function and what it uses; detect state |
 | symbol, graph, branches | record operations, on every path through the function |
+| products, sparse | multiply by constant matrices; stand for SciPy's sparse matrices |
 | budget | limits the work of tracing, if SciPy can take over |
 | calls, functions, tables, sampling | library functions, interpolants, other functions of time |
 | handlers, domains | detect exceptions that only symbols cause, and those that only numbers cause |
 | staircase | finds the jumps of piecewise constant functions of time |
 | verify, scalar | compare the trace with the function; evaluate it quickly at one point |
-| text | writes the job's expressions |
+| text, matrices | write the job's expressions and arrays |
 | guards, inputs | decide whether a later call can reuse the trace; read its changing numbers |
 """

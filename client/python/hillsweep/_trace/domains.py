@@ -32,7 +32,7 @@ def _find_propagating(results: list[Node]) -> set[Node]:
     found = set(results)
     for node in reversed(sort(results)):
         if node in found and node.op not in _HIDING:
-            found.update(node.operands)
+            found.update(node.list_used())
     return found
 
 
@@ -72,7 +72,7 @@ def _find_undefined(graph: Graph, roots: list[Node], ignored: set[Node]) -> Node
     """The condition that a root is undefined, other than through one of the ignored nodes."""
     undefined: dict[Node, Node] = {}
     for node in sort(roots):
-        inherited = [undefined[x] for x in node.operands]
+        inherited = [undefined[x] for x in node.list_used()]
         if node in ignored or node.op in CONDITIONS:
             undefined[node] = graph.constant(0)
         elif node.op == "where":

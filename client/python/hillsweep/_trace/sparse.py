@@ -6,7 +6,8 @@ from typing import Any
 
 import numpy as np
 
-from hillsweep._trace.symbol import to_traced
+from hillsweep._trace import products
+from hillsweep._trace.symbol import apply_matrix, has_symbols, to_numbers, to_traced
 
 _QUERIES = frozenset(
     {"col", "data", "diagonal", "indices", "indptr", "nnz", "nonzero", "row", "sum"}
@@ -16,11 +17,12 @@ _QUERIES = frozenset(
 def _multiply(matrix: Any, x: Any) -> Any:
     if np.shape(x)[:1] != matrix.shape[1:]:
         raise ValueError(f"cannot multiply the shapes {matrix.shape} and {np.shape(x)}")
-    entries = matrix.tocoo()
-    terms = (entries.data * to_traced(np.asarray(x))[entries.col].T).T
-    result = to_traced(np.zeros((matrix.shape[0], *np.shape(x)[1:]), object))
-    np.add.at(result, entries.row, terms)
-    return result
+    if not has_symbols(x):
+        return to_traced(matrix @ to_numbers(np.asarray(x)))
+    entries = matrix.tocoo(copy=True)
+    entries.sum_duplicates()
+    rows = products.from_entries(matrix.shape[0], entries.row, entries.col, entries.data)
+    return apply_matrix(rows, x)
 
 
 class SparseSum:
