@@ -21,17 +21,17 @@ def make_table(samples):
 
 class LargeJobs(unittest.TestCase):
     def test_oversize_lists_are_refused_before_they_are_formatted(self):
-        long, both = make_table(10**6), make_table(320_001)
+        long, both = make_table(1_200_000), make_table(575_001)
         for keywords, text in (
-            (DRIVEN | {"f": long}, "data.f.table.t: this list has 1,000,000 numbers"),
-            (DRIVEN | {"f": both}, "data.f.table.t: this list has 320,001 of the job's 640,002"),
-            (HILL | {"w": (long[0].tolist(), long[1])}, "w.table.t: this list has 1,000,000"),
-            (HILL | {"w": "cos(t)", "a": long[1]}, "a: this list has 1,000,000"),
+            (DRIVEN | {"f": long}, "data.f.table.t: this list has 1,200,000 numbers"),
+            (DRIVEN | {"f": both}, "data.f.table.t: this list has 575,001 of the job's 1,150,002"),
+            (HILL | {"w": (long[0].tolist(), long[1])}, "w.table.t: this list has 1,200,000"),
+            (HILL | {"w": "cos(t)", "a": long[1]}, "a: this list has 1,200,000"),
         ):
             with (
                 self.subTest(text),
                 mock.patch("hillsweep._job_text.json", None),
-                self.assertRaisesRegex(hs.JobError, f"^{text}.*at most 640,000"),
+                self.assertRaisesRegex(hs.JobError, f"^{text}.*at most 1,150,000"),
             ):
                 hs.solve(**keywords)
 

@@ -95,7 +95,7 @@ class ManySteps(unittest.TestCase):
 
 class LongSeries(unittest.TestCase):
     def test_a_sweep_with_more_times_than_a_text_can_list(self):
-        t, seen = np.linspace(0, 3, 700_000) ** 2, []
+        t, seen = np.linspace(0, 3, 1_200_000) ** 2, []
         y = hs.odeint(
             lambda y, t, k: -k * y * y, 1, t, (hs.axis([1, 2]),), progress=lambda *x: seen.append(x)
         )

@@ -356,14 +356,14 @@ static void long_files_are_read(void **state)
     struct hillsweep_error error = {0};
     struct buf text = {0};
     size_t from = 0, to = 0;
-    for (int i = 0; i < 330000; i++) {
+    for (int i = 0; i < 580000; i++) {
         from = i == 199000 ? text.len : from;
         to = i == 202000 ? text.len : to;
         buf_printf(&text, "%.3f,%.6f\n", i * 0.01, sin(i * 0.02));
     }
     assert_int_equal(solve(text.data, text.len, "", 2000, 2004, whole, &error), -1);
     assert_non_null(
-        strstr(error.text, "needs 330000 of the file's 330000 rows, but the limit is 320000"));
+        strstr(error.text, "needs 580000 of the file's 580000 rows, but the limit is 575000"));
     assert_int_equal(solve(text.data, text.len, ", \"t\": [2000, 2004]", 2000, 2004, whole, &error),
                      0);
     assert_int_equal(solve(text.data + from, to - from, "", 2000, 2004, part, &error), 0);

@@ -460,7 +460,7 @@ static void long_lists_travel_as_doubles(void **state)
     struct err err = {0};
     assert_int_equal(job_parse(text, strlen(text), NULL, &job, &err), -1);
     assert_int_equal(err.code, ERR_JOB_REFUSED);
-    assert_non_null(strstr(err.text, "640000"));
+    assert_non_null(strstr(err.text, "1150000"));
     assert_string_equal(err.path, "w.breaks");
     free(text);
 }
