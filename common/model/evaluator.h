@@ -44,8 +44,8 @@ struct linearisation {
 
 enum { LINEARISATION_STATES_MAX = 15 };
 
-/* Differentiates the first node in forward mode, for exact inputs and without tables. At a kink
- * the result is the derivative from the right, and a jump contributes nothing. */
+/* Differentiates the first node in forward mode, for exact inputs and without tables or supplied
+ * terms. At a kink the result is the derivative from the right, and a jump contributes nothing. */
 void evaluator_linearise(const struct evaluator *e, const struct evaluator_inputs *in, size_t n,
                          const struct linearisation *out);
 

@@ -7,6 +7,7 @@
 #include <cmocka.h>
 
 #include "common/base/buf.h"
+#include "common/expr/supplied.h"
 #include "common/model/evaluator.h"
 #include "common/simd/lanes.h"
 #include "common/solver/interpreter/code.h"
@@ -295,6 +296,34 @@ static void test_a_shared_sum_is_computed_once(void **state)
     assert_true(check_and_finish(&e, 2) < 0.6 * STATES * ROOTS);
 }
 
+/* The second product takes rows of the first, a long sum, an input and a constant as operands. */
+static void test_supplied_products(void **state)
+{
+    struct example e;
+    struct expr_graph *g = &e.graph;
+    double entry[STATES * STATES];
+    node_id operand[STATES];
+    (void)state;
+    example_init(&e, 5);
+    for (size_t i = 0; i < sizeof entry / sizeof *entry; i++)
+        entry[i] = i % 7 == 0 ? 0 : draw_number(&e);
+    const node_id leaf =
+        supplied_add_term(g, &(struct supplied_term){SUPPLIED_PRODUCT, STATES, STATES, entry});
+    for (size_t i = 0; i < STATES; i++)
+        operand[i] = node_apply(g, NODE_MIN, state_of(&e, i), state_of(&e, i / 2));
+    for (size_t layer = 0; layer < 2; layer++) {
+        operand[1] = draw_sum(&e, operand, STATES);
+        operand[0] = node_variable(g, NODE_PARAMETER, 0);
+        operand[2] = node_constant(g, 3);
+        const node_id vector = supplied_bind_vector(g, leaf, operand);
+        for (size_t i = 0; i < STATES; i++)
+            operand[i] = node_apply(g, NODE_BIND, vector, node_constant(g, (double)i));
+        for (size_t j = layer; j < ROOTS; j += 2)
+            e.root[j] = operand[STATES - 1 - j];
+    }
+    check_and_finish(&e, 2);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -305,6 +334,7 @@ int main(void)
         cmocka_unit_test(test_a_missing_term_may_be_undefined),
         cmocka_unit_test(test_layers_of_products_with_common_factors),
         cmocka_unit_test(test_a_shared_sum_is_computed_once),
+        cmocka_unit_test(test_supplied_products),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
