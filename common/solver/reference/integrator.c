@@ -46,12 +46,12 @@ static const char *pass_instant(struct integration *w)
     call_recorders(w, recorder_arrive);
     if (isinf(find_next_time(w)))
         return NULL;
-    const char *failure = events_detect(&w->events);
-    while (failure == NULL && events_select(&w->events)) {
+    const char *failure = triggers_detect(&w->events);
+    while (failure == NULL && triggers_select(&w->events)) {
         call_recorders(w, recorder_note_events);
         if (w->events.stops)
             return NULL;
-        failure = events_fire(&w->events);
+        failure = triggers_fire(&w->events);
     }
     call_recorders(w, recorder_depart);
     return failure;
@@ -81,7 +81,7 @@ static const char *start_point(struct integration *w)
     }
     flow_start(f);
     advance_start(&w->advance);
-    return events_start(&w->events);
+    return triggers_start(&w->events);
 }
 
 /* Returns -1 if the progress callback stopped it. */
@@ -169,7 +169,7 @@ static void *create_workspace(const void *shared, enum isa isa)
     (void)isa;
     flow_init(&w->flow, h);
     advance_init(&w->advance, &w->flow, fmax(LOCAL_FRACTION * m->tolerance, LOCAL_TOLERANCE_MIN));
-    events_init(&w->events, &w->flow);
+    triggers_init(&w->events, &w->flow);
     w->times = point_times_create(m, 1);
     w->recorder = mem_alloc(m->observable_count + 1, sizeof *w->recorder);
     for (size_t j = 0; j < m->observable_count; j++)
@@ -184,7 +184,7 @@ static void destroy_workspace(void *workspace)
     call_recorders(w, recorder_fini);
     mem_free(w->recorder);
     point_times_destroy(w->times);
-    events_fini(&w->events);
+    triggers_fini(&w->events);
     advance_fini(&w->advance);
     flow_fini(&w->flow);
     mem_free(w);

@@ -93,7 +93,7 @@ static void depart_crossing(struct recorder *r)
     struct recording *s = &r->now;
     const struct proximity p = modes_proximity(f, r->guard.index);
     const bool lands = p.is_near && !s->arrival.is_near && f->now.t != f->start;
-    const bool meets_reset = p.is_near && r->signal != NULL && events_is_order_open(r->events);
+    const bool meets_reset = p.is_near && r->signal != NULL && triggers_is_order_open(r->events);
     s->is_undecided |= lands || meets_reset || modes_is_deflected(s->arrival, p) ||
                        modes_is_grazing(f, r->guard.index) || isnan(f->mode[r->guard.index]);
     /* A zero that lasts for a while has no definite time. */
@@ -121,7 +121,7 @@ const struct recorder_kind crossing_recorder = {.arrive = arrive_crossing,
 static bool is_part_near(const struct recorder *r, size_t k)
 {
     return modes_proximity(r->flow, r->flow->hybrid->event[k].index).is_near &&
-           events_depend_on(r->events, k);
+           triggers_depend_on(r->events, k);
 }
 
 /* Only a timed event has a definite order relative to a bound of the window. */

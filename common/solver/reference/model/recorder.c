@@ -229,7 +229,7 @@ void recorder_arrive(struct recorder *r)
         return;
     call_if_open(r, r->kind->arrive);
     if (recorder_has_reached(r, s->phase == RECORDING_WAITS ? s->from.value : s->to.value))
-        s->is_undecided |= events_is_order_open(r->events);
+        s->is_undecided |= triggers_is_order_open(r->events);
     if (s->phase == RECORDING_WAITS && r->timing->is_closed[r->flow->direction < 0] &&
         recorder_has_reached(r, s->from.value))
         s->phase = RECORDING_OPEN;

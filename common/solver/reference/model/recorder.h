@@ -1,7 +1,7 @@
 #ifndef COMMON_SOLVER_REFERENCE_MODEL_RECORDER_H
 #define COMMON_SOLVER_REFERENCE_MODEL_RECORDER_H
 
-#include "common/solver/reference/model/events.h"
+#include "common/solver/reference/model/triggers.h"
 
 /* A recorder computes one observable. Steps end at all output times, crossings and extrema, so it
  * needs only the ends of steps. A result that the errors leave undecided gets an infinite error.

@@ -18,7 +18,7 @@ static void take_sample(struct recorder *r)
     } else {
         x = (struct measurement){log(fabs(x.value)) + exponent * M_LN2, x.error / fabs(x.value)};
     }
-    if (events_is_order_open(r->events))
+    if (triggers_is_order_open(r->events))
         x.error = INFINITY;
     recorder_append(r, x);
     r->now.index++;

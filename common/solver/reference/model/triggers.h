@@ -1,5 +1,5 @@
-#ifndef COMMON_SOLVER_REFERENCE_MODEL_EVENTS_H
-#define COMMON_SOLVER_REFERENCE_MODEL_EVENTS_H
+#ifndef COMMON_SOLVER_REFERENCE_MODEL_TRIGGERS_H
+#define COMMON_SOLVER_REFERENCE_MODEL_TRIGGERS_H
 
 #include "common/solver/reference/model/modes.h"
 
@@ -26,25 +26,25 @@ struct events {
     double *scratch;
 };
 
-void events_init(struct events *e, struct flow *f);
-void events_fini(struct events *e);
+void triggers_init(struct events *e, struct flow *f);
+void triggers_fini(struct events *e);
 
 /* Finds the modes and the conditions at the initial time. */
-const char *events_start(struct events *e);
+const char *triggers_start(struct events *e);
 
 /* Whether the truth value of an event's condition now depends on this part. */
-bool events_depend_on(const struct events *e, size_t part);
+bool triggers_depend_on(const struct events *e, size_t part);
 
 /* Whether a reset or a stop may lie on either side of the current time. */
-bool events_is_order_open(const struct events *e);
+bool triggers_is_order_open(const struct events *e);
 
 /* Begins an instant: updates the modes, and finds the events that are due. */
-const char *events_detect(struct events *e);
+const char *triggers_detect(struct events *e);
 
 /* Sets is_firing for the next group. Returns false if no event is due. */
-bool events_select(struct events *e);
+bool triggers_select(struct events *e);
 
 /* Applies the resets of that group, and finds the events that they trigger. */
-const char *events_fire(struct events *e);
+const char *triggers_fire(struct events *e);
 
 #endif
