@@ -51,6 +51,20 @@ EVENTS = [
     {"drop": {"when": "x > 0.6", "set": {"x": "x/2", "y": "y/2"}}},
     {"halt": {"when": "y > 1.3", "stop": True}},
 ]
+# The triggers of two events that share an instant. Their resets do not commute.
+TRIGGER_PAIRS = [
+    ({"every": 2.5}, {"every": 2.5}),
+    ({"every": 2.5}, {"every": 5}),
+    ({"at": [1, 6]}, {"at": [1, 6]}),
+    ({"at": "3*p"}, {"at": "3*p"}),
+    ({"at": 6}, {"every": 3}),
+    ({"when": "T > 3"}, {"when": "T > 3"}),
+    ({"when": "T > 6"}, {"at": 6}),
+    ({"when": "x > 0.6"}, {"when": "x > 0.6"}),
+]
+SHRINKING_RESETS = [{"x": "x/2", "y": "y/2"}, {"y": "y/2 + x/10"}]
+RESETS = [*SHRINKING_RESETS, {"y": "y + 0.5"}, {"y": "y/2 + 0.2*p"}]
+PAIR_OUTPUTS = ["y(end)", "y(first(two))", "x(last(two))", "y(last(one))"]
 OUTPUTS = [
     "x(end)",
     "y(end)",
@@ -75,13 +89,26 @@ FAST_RATES = [1e6, 1e7, 1e9]
 # An explicit step is stable up to a rate times step size of about 10, so it would need over a
 # million steps. A stiff extension that finishes within this limit has taken implicit steps.
 STIFF_STEPS_MAX = 50_000
+NOISY_STEPS_MAX = 200_000
 
 
 def write_equations(rates, is_backward):
     return [f"{x}' = -({f})" if is_backward else f"{x}' = {f}" for x, f in rates.items()]
 
 
-def draw_job(rng):
+def add_event_pair(job, rng):
+    """Replaces the events by a pair. The output `firings` counts the second event."""
+    triggers = rng.choice(TRIGGER_PAIRS)
+    resets = rng.sample(SHRINKING_RESETS if "x" in triggers[0].get("when", "") else RESETS, 2)
+    events = {
+        name: trigger | {"set": reset}
+        for name, trigger, reset in zip(("one", "two"), triggers, resets, strict=True)
+    }
+    outputs = {"pair": rng.choice(PAIR_OUTPUTS), "firings": "count(two)"}
+    return job | {"events": events, "output": job["output"] | outputs}
+
+
+def draw_job(rng, has_event_pair=False):
     (rates, start), u = rng.choice(SYSTEMS), rng.choice(INPUTS)
     is_backward = rng.random() < 0.2
     first, last = (END, 0) if is_backward else (0, END)
@@ -99,7 +126,7 @@ def draw_job(rng):
         job["grid"] = {"p": job["grid"]["p"][-1:]}
     if u == "W(t)":
         job["data"] = {"W": TABLE}
-    return job
+    return add_event_pair(job, rng) if has_event_pair else job
 
 
 def extend(job, rates, start):
@@ -144,7 +171,7 @@ def add_mean_field(job, rng):
 
 def needs_taylor_series(job):
     """Whether the job has a switch or an event of the states, or one that decays and returns."""
-    has_event = any("when" in event for event in job.get("events", {}).values())
+    has_event = any(e.get("when", "T")[0] != "T" for e in job.get("events", {}).values())
     return has_event or "(x " in job["let"]["u"] or "(T - 6)*x" in job["equations"][0]
 
 
@@ -159,6 +186,25 @@ def add_ring_with_event(job, rng):
 
 def add_dense_network_with_event(job, rng):
     return add_idle_event(add_dense_network(job, rng))
+
+
+def add_noise(job, rng):
+    """The outputs become means over the paths. The output `spread` shows that the noise acts."""
+    calculus, factor = rng.choice([("white", "1"), ("ito", "cos(w)"), ("stratonovich", "cos(w)")])
+    return job | {
+        "equations": [*job["equations"], f"w' = -w + 0.3*{factor}*xi"],
+        "start": job["start"] | {"w": 0},
+        "noise": {calculus: "xi", "paths": 64},
+        "output": {name: f"expect({text})" for name, text in job["output"].items()}
+        | {"spread": "variance(w(end))"},
+        "max_steps": NOISY_STEPS_MAX,
+    }
+
+
+def refuses_noise(job):
+    """Whether the job runs backward, or has an output that noisy jobs do not offer."""
+    refused = "argmax", "section", "last(x", "count(x"
+    return job["t"]["to"] == 0 or any(text.startswith(refused) for text in job["output"].values())
 
 
 def add_stiff_ring(job, rng):

@@ -2,7 +2,8 @@
 
 A small random job is solved at a tight tolerance. It is then solved with extra variables that do
 not act on it, but select another method (equivalent_jobs.py). A result is *wrong* if the two differ
-by more than their errors, and *lost* if only the extended job has no finite error.
+by more than their errors, and *lost* if only the extended job has no finite error. Jobs with
+arrays are compared with Python functions in the same way (array_twins.py).
 
 JUDGE_JOBS sets the number of jobs for each extension, and JUDGE_SEED selects other jobs.
 """
@@ -15,6 +16,7 @@ import signal
 import unittest
 import warnings
 
+import array_twins
 import equivalent_jobs
 import hillsweep as hs
 import numpy as np
@@ -23,6 +25,9 @@ JOBS = int(os.environ.get("JUDGE_JOBS", 40))
 SEED = int(os.environ.get("JUDGE_SEED", 1))
 KILL_AFTER_S = 120  # of processor time for one job: SIGVTALRM has no handler, so it ends a stall
 FAILED = 2
+PAIR_INTERVAL = 3  # every third job has two events at one instant
+# A kind of job has really run if this output is positive, and has a finite error.
+WITNESSES = {"event pair": "firings", "noise": "spread"}
 
 
 def solve(job, tolerance):
@@ -32,6 +37,10 @@ def solve(job, tolerance):
 def has_finite_error(chart, name):
     is_solved = (chart.status != FAILED).reshape(-1, *[1] * (chart[name].ndim - 1))
     return np.isfinite(chart.error[name]) & is_solved
+
+
+def is_positive(chart, name):
+    return name in chart and (has_finite_error(chart, name) & (chart[name] > 0)).any()
 
 
 def compare(job, other, tolerance):
@@ -55,45 +64,81 @@ class Methods(unittest.TestCase):
         warnings.simplefilter("ignore")
         self.addCleanup(signal.setitimer, signal.ITIMER_VIRTUAL, 0)
 
-    def judge(self, extension, excludes=lambda job: False):
+    def judge(self, name, draw, tolerances=equivalent_jobs.TOLERANCES, lost_share=0.01):
+        """draw(rng, number, tolerance) returns a job, its twin's chart, and the kinds that ran."""
         counts = collections.Counter()
         for number in range(JOBS):
             signal.setitimer(signal.ITIMER_VIRTUAL, KILL_AFTER_S)
-            rng = random.Random(f"{extension.__name__} {SEED} {number}")
-            job, tolerance = equivalent_jobs.draw_job(rng), rng.choice(equivalent_jobs.TOLERANCES)
-            while excludes(job):
-                job = equivalent_jobs.draw_job(rng)
-            extended = extension(job, rng)
-            verdict, note = compare(job, solve(extended, tolerance), tolerance)
-            counts[verdict] += 1
+            rng = random.Random(f"{name} {SEED} {number}")
+            tolerance = rng.choice(tolerances)
+            job, chart, kinds = draw(rng, number, tolerance)
+            verdict, note = compare(job, chart, tolerance)
+            counts.update([verdict, *kinds])
             if verdict != "holds":
-                size = len(extended["equations"])
-                print(f"{verdict}: job {number}, {size} equations, tolerance {tolerance}: {note}")
+                print(f"{verdict}: {name}, job {number}, tolerance {tolerance}: {note}")
                 print("   ", json.dumps(job), flush=True)
-        print(extension.__name__, dict(counts))
+        print(name, dict(counts))
         self.assertEqual(counts["wrong"], 0)
-        self.assertLessEqual(counts["lost"], 1 + 0.01 * JOBS)
+        self.assertLessEqual(counts["lost"], 1 + lost_share * JOBS)
+        return counts
+
+    def judge_extension(self, extension, excludes=lambda job: False, **keys):
+        def draw(rng, number, tolerance):
+            while excludes(job := equivalent_jobs.draw_job(rng, number % PAIR_INTERVAL == 0)):
+                pass
+            chart = solve(extension(job, rng), tolerance)
+            return (
+                job,
+                chart,
+                [kind for kind, name in WITNESSES.items() if is_positive(chart, name)],
+            )
+
+        counts = self.judge(extension.__name__, draw, **keys)
+        self.assertGreaterEqual(counts["event pair"], JOBS // PAIR_INTERVAL // 2)
+        return counts
 
     def test_implicit_steps(self):
-        self.judge(equivalent_jobs.add_follower)
+        self.judge_extension(equivalent_jobs.add_follower)
 
     def test_implicit_steps_of_many_states(self):
-        self.judge(equivalent_jobs.add_stiff_ring)
+        self.judge_extension(equivalent_jobs.add_stiff_ring)
 
     def test_taylor_steps_of_sparse_systems(self):
-        self.judge(equivalent_jobs.add_ring_with_event)
+        self.judge_extension(equivalent_jobs.add_ring_with_event)
 
     def test_taylor_steps_of_dense_systems(self):
-        self.judge(equivalent_jobs.add_dense_network_with_event)
+        self.judge_extension(equivalent_jobs.add_dense_network_with_event)
 
     def test_runge_kutta_steps(self):
-        self.judge(equivalent_jobs.add_mean_field, excludes=equivalent_jobs.needs_taylor_series)
+        self.judge_extension(
+            equivalent_jobs.add_mean_field, excludes=equivalent_jobs.needs_taylor_series
+        )
 
     def test_sparse_systems(self):
-        self.judge(equivalent_jobs.add_ring)
+        self.judge_extension(equivalent_jobs.add_ring)
 
     def test_dense_systems(self):
-        self.judge(equivalent_jobs.add_dense_network)
+        self.judge_extension(equivalent_jobs.add_dense_network)
+
+    def test_an_idle_noisy_variable(self):
+        """Steps of low order often miss the limit on their number, or cannot estimate a bias."""
+        counts = self.judge_extension(
+            equivalent_jobs.add_noise,
+            equivalent_jobs.refuses_noise,
+            tolerances=[1e-3, 1e-4, 1e-6],
+            lost_share=0.5,
+        )
+        self.assertGreaterEqual(counts["noise"], JOBS // 2)
+
+    def test_traced_functions_of_arrays(self):
+        def draw(rng, number, tolerance):
+            kind, job, function, keys = array_twins.draw_twins(rng, number)
+            chart = hs.solve(function, **keys, tolerance=tolerance, threads=1)
+            return job, chart, [kind] * bool(has_finite_error(chart, "o0").all())
+
+        counts = self.judge("traced twins", draw)
+        for kind in array_twins.STARTS:
+            self.assertGreaterEqual(counts[kind], JOBS // len(array_twins.STARTS) // 2, kind)
 
 
 if __name__ == "__main__":
