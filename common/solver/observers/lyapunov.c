@@ -31,8 +31,10 @@
 #define SAFETY_FACTOR   1.2 /* of the two parts that are not random */
 #define CLEAR_CURVATURE 3   /* times its error; a random walk rarely has as much */
 #define POWER_MAX       3   /* faster growth or decay counts as exponential */
-/* The tangent vector is integrated with few digits. */
+/* The tangent vector is integrated with few digits. The second limit matters for an exponent of 0,
+ * where g may have no fluctuation that would hide the errors of the steps. */
 #define RELATIVE_ERROR_MIN 1e-5
+#define STEP_ERROR         2e-6 /* of g, in each step; four times the largest that was measured */
 
 struct sample {
     double time, growth;
@@ -94,6 +96,7 @@ static void begin_record(struct observer *ob, size_t lane, struct sample first)
     w->lane[lane].first = first;
     w->rows.elapsed[lane] = first.time;
     w->rows.growth[lane] = first.growth;
+    w->rows.steps[lane] = 0;
     w->waiting &= ~((uint32_t)1 << lane);
     open_block(ob, lane);
 }
@@ -228,15 +231,18 @@ static double find_power_law_bias(const struct sample *mean, size_t n, double cu
     return rate * find_greater(find_lesser(limit, fabs(power)), 0);
 }
 
-static struct uncertain estimate_exponent(const struct lyapunov_lane *l, struct sample last)
+static struct uncertain estimate_exponent(const struct lyapunov_lane *l, struct sample last,
+                                          double steps)
 {
     if (last.growth == -INFINITY) /* every perturbation has vanished, maybe before the window */
         return (struct uncertain){-INFINITY, INFINITY};
     const double exponent = find_slope(l->first, last);
+    const double integration_error =
+        RELATIVE_ERROR_MIN * fabs(exponent) + STEP_ERROR * steps / (last.time - l->first.time);
     if (l->has_limit_cycle && !l->is_on_kink)
-        return (struct uncertain){
-            exponent, SAFETY_FACTOR * fabs(exponent - l->floquet_exponent.value) +
-                          l->floquet_exponent.error + RELATIVE_ERROR_MIN * fabs(exponent)};
+        return (struct uncertain){exponent,
+                                  SAFETY_FACTOR * fabs(exponent - l->floquet_exponent.value) +
+                                      l->floquet_exponent.error + integration_error};
     if (l->blocks < BLOCKS_MIN || l->is_on_kink)
         return (struct uncertain){exponent, INFINITY};
     const size_t n = l->blocks - 1;
@@ -255,7 +261,7 @@ static struct uncertain estimate_exponent(const struct lyapunov_lane *l, struct 
         SAFETY_FACTOR * find_power_law_bias(l->mean, n, curvature, 2 * sqrt(near.mean_square));
     const double fluctuation = SAFETY_FACTOR * fabs(exponent - find_slope(l->mean[0], l->mean[n]));
     return (struct uncertain){exponent, fluctuation + sqrt(random * random + bias * bias) +
-                                            RELATIVE_ERROR_MIN * fabs(exponent)};
+                                            integration_error};
 }
 
 static void finish_lyapunov(struct observer *ob, size_t lane, enum trajectory_end end)
@@ -267,7 +273,8 @@ static void finish_lyapunov(struct observer *ob, size_t lane, enum trajectory_en
         close_block(w, lane);
     const bool is_known =
         l->blocks > 0 && (observer_is_complete(ob, lane) || end == TRAJECTORY_STOPPED);
-    observer_store(ob, lane, is_known ? estimate_exponent(l, last) : missing_value(end));
+    observer_store(ob, lane,
+                   is_known ? estimate_exponent(l, last, w->rows.steps[lane]) : missing_value(end));
 }
 
 const struct observer_kind lyapunov_observer = {.workspace_bytes =
