@@ -26,6 +26,7 @@ static int parse_and_answer(void *arg, struct err *err)
     if (job_parse_plan(q->job, (size_t)q->length, q->folder, &job, err) != 0)
         return -1;
     q->answer(q, job);
+    buf_text(&q->text); /* it may move the block, which the arena must see */
     job_destroy(job);
     return 0;
 }
@@ -45,7 +46,7 @@ static bool run_query(struct query *q)
 
 static PyObject *run_text_query(struct query *q)
 {
-    const char *answer = run_query(q) && q->text.len > 0 ? buf_text(&q->text) : "";
+    const char *answer = run_query(q) ? (const char *)q->text.data : "";
     PyObject *text = PyErr_Occurred() == NULL ? PyUnicode_FromString(answer) : NULL;
     arena_fini(&q->arena);
     return text;
