@@ -7,7 +7,9 @@
 
 #define WINDOW_START 0.8 /* of a part: the amplitudes of an orbit are those of the rest */
 
-/* The coarse copy is far away if its distance exceeds these shares of a state's range and peak. */
+#define PERTURBATION 10 /* tolerances; it should exceed the true errors of a copy */
+
+/* A copy is far away if its distance exceeds these shares of a state's range and peak. */
 #define FAR_RANGE 0.05
 #define FAR_PEAK  1e-4
 
@@ -42,10 +44,11 @@ void transients_start(struct transients *all, size_t index)
     struct transient *t = &all->of[index];
     t->has_failed = false;
     t->elapsed = 0;
-    t->separations = 0;
+    memset(t->separations, 0, sizeof t->separations);
+    memset(t->ends_apart, 0, sizeof t->ends_apart);
     for (size_t i = 0; i < s->state_count; i++) {
         const double x = parameter[s->at.state + i].value;
-        t->state[i] = (struct transient_state){x, x, x, x, fabs(x)};
+        t->state[i] = (struct transient_state){x, {x, x}, x, x, fabs(x)};
     }
     if (s->carry.has_previous) {
         t->previous = parameter[s->at.previous].value;
@@ -113,15 +116,39 @@ static void store_fine(void *arg, size_t trial, const struct trial_result *resul
     t->is_running = !t->has_failed;
 }
 
-static bool load_coarse(void *arg, size_t trial, struct ball *parameter)
+static bool has_separated(const struct transient *t)
+{
+    return t->separations[0] > SEPARATIONS_MAX || t->separations[1] > SEPARATIONS_MAX;
+}
+
+/* Whether a state rests at the start of the last part, and moves later. Its rate may then consist
+ * of rounding errors, as that of a pendulum does at the angle pi. */
+static bool leaves_rest(const struct model_search *s, const struct transient *t, size_t state,
+                        double perturbation)
+{
+    const struct model *m = s->stage[SEARCH_TRANSIENT];
+    const struct ball *x = get_checkpoints(s, t->output, state);
+    return fabs(x[1].value - x[0].value) <= fabs(perturbation * x[0].value) &&
+           t->output[state].value != x[0].value && node_varies(&m->graph, m->state[state].rhs);
+}
+
+/* Only such states are displaced, because others may start on a threshold. */
+static bool load_copy(void *arg, size_t trial, struct ball *parameter)
 {
     const struct transients *all = arg;
     const struct search_context *c = all->points->context;
-    const struct transient *t = &all->of[trial];
-    if (transient_is_sensitive(t) || !load_part(arg, trial, parameter))
+    const struct model_search *s = c->search;
+    const size_t index = trial / TRANSIENT_COPIES, copy = trial % TRANSIENT_COPIES;
+    const struct transient *t = &all->of[index];
+    if (has_separated(t) || !load_part(arg, index, parameter))
         return false;
-    for (size_t i = 0; i < c->search->state_count; i++)
-        parameter[c->search->at.state + i].value = t->state[i].coarse;
+    const double perturbation =
+        (copy == 0 ? PERTURBATION : -PERTURBATION) * fmin(c->tolerance, TRANSIENT_TOLERANCE);
+    parameter[s->at.perturbation].value = perturbation;
+    for (size_t i = 0; i < s->state_count; i++) {
+        const double weight = leaves_rest(s, t, i, perturbation) ? search_weigh_perturbation(i) : 0;
+        parameter[s->at.state + i].value = t->state[i].copy[copy] * (1 + weight * perturbation);
+    }
     stage_limit_steps(c->stage[SEARCH_COARSE], 2 * t->steps_max);
     return true;
 }
@@ -142,15 +169,18 @@ static bool is_separated(const struct model_search *s, const struct transient *t
     return false;
 }
 
-static void store_coarse(void *arg, size_t trial, const struct trial_result *result)
+static void store_copy(void *arg, size_t trial, const struct trial_result *result)
 {
     const struct transients *all = arg;
     const struct model_search *s = all->points->context->search;
-    struct transient *t = &all->of[trial];
+    const size_t copy = trial % TRANSIENT_COPIES;
+    struct transient *t = &all->of[trial / TRANSIENT_COPIES];
     for (size_t k = 1; k < STEADY_CHECKPOINTS; k++) /* the first is the end of the last part */
-        t->separations += is_separated(s, t, result->output, k);
+        t->separations[copy] += is_separated(s, t, result->output, k);
+    t->ends_apart[copy] = s->steady.kind == STEADY_EQUILIBRIUM &&
+                          is_separated(s, t, result->output, STEADY_CHECKPOINTS - 1);
     for (size_t i = 0; i < s->state_count; i++)
-        t->state[i].coarse = transient_wrap(s, i, result->output[i].value);
+        t->state[i].copy[copy] = transient_wrap(s, i, result->output[i].value);
 }
 
 bool transients_advance(struct transients *all)
@@ -160,7 +190,7 @@ bool transients_advance(struct transients *all)
     if (stage_solve(c->stage[SEARCH_TRANSIENT], count, load_fine, store_fine, all) == 0)
         return false;
     if (c->stage[SEARCH_COARSE] != NULL)
-        stage_solve(c->stage[SEARCH_COARSE], count, load_coarse, store_coarse, all);
+        stage_solve(c->stage[SEARCH_COARSE], TRANSIENT_COPIES * count, load_copy, store_copy, all);
     for (size_t i = 0; c->search->carry.has_previous && i < count; i++)
         all->of[i].previous = all->points->point[i].parameter[c->search->carry.axis].value;
     return true;
@@ -170,7 +200,7 @@ bool transients_advance(struct transients *all)
 
 bool transient_is_sensitive(const struct transient *t)
 {
-    return t->separations > SEPARATIONS_MAX;
+    return has_separated(t) || t->ends_apart[0] || t->ends_apart[1];
 }
 
 static bool is_angle(const struct model_search *s, size_t state)

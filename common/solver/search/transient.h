@@ -7,12 +7,20 @@
  *
  * They have only local error control. After transient chaos, or on the boundary of a basin, the
  * integration errors decide which attractor is reached. Each trajectory is therefore compared with
- * a copy that has a coarser tolerance. One thread's workspace; transparent. */
+ * two *copies* that have a coarser tolerance.
+ *
+ * The exact solution may also stay on an invariant set that repels its neighbours, such as the
+ * plane of a symmetry. Rounding errors then push every tolerance off it, often to the same side.
+ * The rates of the copies are therefore perturbed in opposite directions, so that they leave to
+ * opposite sides. One thread's workspace; transparent. */
+
+#define TRANSIENT_TOLERANCE 1e-8 /* at most; local */
+#define TRANSIENT_COPIES    2
 
 struct transient_state {
-    double value, coarse; /* at the end of the last part */
-    double low, high;     /* of all checkpoints so far */
-    double peak;          /* the largest magnitude so far */
+    double value, copy[TRANSIENT_COPIES]; /* at the end of the last part */
+    double low, high;                     /* of all checkpoints so far */
+    double peak;                          /* the largest magnitude so far */
 };
 
 struct transient {
@@ -26,7 +34,8 @@ struct transient {
     int steps;           /* of the last part */
     struct ball *output; /* of the last part */
     double previous;     /* the value of that parameter (search_layout) in the next part */
-    size_t separations;  /* checkpoints at which the coarse copy was far away */
+    size_t separations[TRANSIENT_COPIES]; /* checkpoints at which each copy was far away */
+    bool ends_apart[TRANSIENT_COPIES];    /* from a trajectory that is to come to rest */
     struct transient_state state[STEADY_STATES_MAX];
 };
 

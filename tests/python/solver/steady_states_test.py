@@ -1,6 +1,9 @@
 """Steady states without knowledge of the model: attractors, laws, branches and carried events."""
 
 import math
+import os
+import subprocess
+import sys
 import unittest
 
 import hillsweep as hs
@@ -46,6 +49,20 @@ class Attractors(SearchCase):
         self.assertTrue((plain["F"] > 50).any())
         np.testing.assert_equal(chart["F"][plain["F"] > 50], np.nan)
 
+    def test_a_long_reason_leaves_the_heap_intact(self):
+        """The checking allocator of glibc aborts if a block is freed twice."""
+        script = """import hillsweep
+for n in range(90):  # the length of the reason passes a power of two
+    names = [letter * (1 + (n + k) // 3) for k, letter in enumerate("abc")]
+    job = {"equations": "x' = " + " + ".join(names), "grid": dict.fromkeys(names, [1])}
+    hillsweep.solve(job, start={"x": 0}, steady=True, output="x(0)")"""
+        command = [sys.executable, "-c", script]
+        checks = {"LD_PRELOAD": "libc_malloc_debug.so.0", "MALLOC_CHECK_": "3"}
+        options = {"env": checks | os.environ, "capture_output": True, "text": True}
+        self.assertIn(
+            "no solution was found", subprocess.run(command, check=True, **options).stderr
+        )
+
     def test_an_epidemic_returns_from_a_deep_trough(self):
         job = {"equations": ["S' = m - b*S*I - m*S", "I' = b*S*I - (0.1 + m)*I"], "output": "S(0)"}
         b, m = np.linspace(0.2, 2, 100), 4e-5
@@ -69,6 +86,52 @@ class Attractors(SearchCase):
         self.assert_covered(chart, "F", 1)
 
 
+class InvariantSets(SearchCase):
+    """The exact solution stays on a set that repels its neighbours."""
+
+    TOGGLE = ("u' = a/(1 + v^2) - u", "v' = a/(1 + u^2) - v")
+
+    def assert_not_wrong(self, equations, start, output, true, section=None, **keys):
+        for after in 60, 200, 1000:
+            steady = {"after": after} | ({"section": section} if section else {})
+            chart = solve(list(equations), start=start, steady=steady, output=output, **keys)
+            is_wrong = abs(chart["F"] - true) > chart.error["F"] + 1e-12
+            self.assertFalse(is_wrong.any(), (after, chart["F"]))
+
+    def test_the_simplex_of_a_replicator(self):
+        costs = np.linspace(2.25, 10, 32)
+        let = {"fh": "(2 - C)/2*h + 2*d - 2", "fd": "d - 2", "m": "h*fh + d*fd"}
+        equations, start = ["h' = h*(fh - m)", "d' = d*(fd - m)"], {"h": 0.25, "d": 0.75}
+        self.assert_not_wrong(equations, start, "h(0)", 2 / costs, let=let, C=costs)
+
+    def test_the_plane_of_a_symmetry(self):
+        gains = np.linspace(2.5, 6, 32)
+        self.assert_not_wrong(self.TOGGLE, {"u": 0, "v": 0}, "u(0) - v(0)", 0, a=gains)
+
+    def test_a_plane_that_attracts_at_first(self):
+        """The initial difference decays far below the rounding errors, but keeps its sign."""
+        equations = [*self.TOGGLE, "a' = r*(4 - a)*a"]
+        start, rates = {"u": 1, "v": 0, "a": 1e-3}, np.linspace(0.01, 0.03, 32)
+        self.assert_not_wrong(equations, start, "u(0)", 2 + math.sqrt(3), r=rates)
+
+    def test_an_unstable_limit_cycle(self):
+        equations, start = ["x' = g*x - w*y", "y' = g*y + w*x"], {"x": 0.6, "y": 0.8}
+        keys = {"let": {"g": "(x^2 + y^2 - 1)*(4 - x^2 - y^2)/3"}, "w": np.linspace(0.5, 4, 32)}
+        for section in None, "y > 0":
+            self.assert_not_wrong(equations, start, "x(0)^2 + y(0)^2", 1, section, **keys)
+
+    def test_a_start_on_an_unstable_equilibrium(self):
+        thresholds = np.linspace(0.1, 0.9, 33)
+        equation = "x' = -x^3 + (1 + a)*x^2 - a*x"
+        self.assert_not_wrong([equation], {"x": "a"}, "x(0)", thresholds, a=thresholds)
+
+    def test_a_small_asymmetry_selects_the_attractor(self):
+        for offset, tolerance in (1e-6, 1e-9), (1e-10, 1e-13):
+            keys = {"steady": {"after": 200}, "output": "u(0)", "tolerance": tolerance}
+            chart = solve(list(self.TOGGLE), start={"u": offset, "v": 0}, a=[3, 4], **keys)
+            self.assert_covered(chart, "F", [(3 + math.sqrt(5)) / 2, 2 + math.sqrt(3)])
+
+
 class Laws(SearchCase):
     def assert_equilibrium(self, equations, start, output, true, **keys):
         for steady in True, {"after": 30}:
@@ -79,6 +142,12 @@ class Laws(SearchCase):
     def test_a_total(self):
         equations = ["A' = 0.1*(B*C - A)", "B' = 0.1*(A - C*B - B + C)", "C' = 0.1*(B - C)"]
         self.assert_equilibrium(equations, {"A": 100, "B": 1, "C": 1}, "B(0)", math.sqrt(103) - 1)
+
+    def test_phases_that_are_coupled_to_themselves(self):
+        equation = "x[j]' = w[j] + K*sum(sin(x[k] - x[j]), k)"
+        keys = {"index": {"j": 2, "k": 2}, "let": {"w": [0.25, -0.25]}, "K": K}
+        true = np.arcsin(0.25 / K)
+        self.assert_equilibrium(equation, {"x": 0}, "x[0](0) - x[1](0)", true, **keys)
 
     def test_coefficients_with_parameters(self):
         equations, k = ["A' = (B - k*A)/V", "B' = (k*A - B)/(1 + exp(V))"], np.c_[[0, 2]]

@@ -111,6 +111,8 @@ static struct monomial make_atom(struct expansion *e, node_id n)
         return (struct monomial){0, node_variable(&m->graph, NODE_PARAMETER, m->symbol_count++)};
     }
     const uint64_t own = e->fingerprint[n], negative = FINGERPRINT_PRIME - own;
+    if (own == 0) /* such as the term sin(x - x) of an all-to-all coupling */
+        return (struct monomial){0, node_constant(&m->graph, 0)};
     return own < negative
                ? (struct monomial){fingerprint_mix(0, own), e->one.coefficient}
                : (struct monomial){fingerprint_mix(0, negative), e->minus_one.coefficient};
