@@ -67,7 +67,7 @@ PASSED_ON = {
     "handler of an operator": handling(lambda y, t: (t == 9) << 1, TypeError),
     "comparison with NaN": lambda y, t: 1 if np.sqrt(12 - y[0]) < 9 else 0,
     "nan_to_num": lambda y, t: np.nan_to_num(np.sqrt(12 - y[0])),
-    "masked sum": lambda y, t: 0.1 * np.sum(y, where=y < 12),
+    "masked product": lambda y, t: 0.1 * np.prod(y, where=y < 12),
     "bits": lambda y, t: int(y[0] / 6) & 1,
     "special function": lambda y, t: special.j0(y[0]),
     "type check": lambda y, t: 1 if 12 < y[0] < 15 and type(y) is np.ndarray else 0,

@@ -52,6 +52,8 @@ class Products(unittest.TestCase):
                 lambda y: np.matmul(rows, y),
                 lambda y: (A @ y[:, None])[:, 0],
                 lambda y: np.array([row @ y for row in A]),
+                lambda y: np.einsum("jk,k->j", A, y),
+                lambda y: np.tensordot(A, y, 1),
                 lambda y: sparse @ y,
             )
         ):

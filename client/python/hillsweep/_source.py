@@ -26,6 +26,7 @@ class Source:
     # A text and its plan, which create() takes. Sources pickled by 0.2.0 lack the attribute.
     prepared: tuple[str, Plan] | None = None
     labels: Labels | None = None  # of the rows of "points"
+    fixed: frozenset[str] = frozenset()  # names in let whose values a traced function has built in
 
     def __init__(self, text: str, folder: str, label: str) -> None:
         self.text = text

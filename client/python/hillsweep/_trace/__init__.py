@@ -3,11 +3,13 @@
 | module | purpose |
 | --- | --- |
 | tracer | runs the steps below for one function |
-| sandbox, stores | copy the function and what it uses; detect state |
+| sandbox, classes, stores | copy the function and what it uses; detect state |
 | symbol, graph, branches | record operations, on every path through the function |
 | products, sparse | multiply by constant matrices; stand for SciPy's sparse matrices |
 | budget | limits the work of tracing, if SciPy can take over |
 | calls, functions, tables, sampling | library functions, interpolants, other functions of time |
+| linear, elimination, special | linear library functions; linear systems; elementary formulas |
+| searches, pointwise | searches for a symbol; calls that are made for each parameter value |
 | handlers, domains | detect exceptions that only symbols cause, and those that only numbers cause |
 | staircase | finds the jumps of piecewise constant functions of time |
 | verify, scalar | compare the trace with the function; evaluate it quickly at one point |
