@@ -50,7 +50,7 @@ jobs:
         with:
           name: wheel-${{ matrix.target }}
           path: build/dist
-      - run: python -m pip install build/dist/*.whl scipy matplotlib pandas sympy xarray netCDF4
+      - run: python -m pip install build/dist/*.whl scipy matplotlib pandas sympy xarray netCDF4 networkx
       - run: python tests/foreign/truth_tables.py
       - run: python tests/foreign/package_suites.py
       - run: python tests/foreign/digests.py >build/${{ matrix.target }}.json

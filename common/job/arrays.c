@@ -37,9 +37,8 @@ int job_check_indexed_name(struct job_reader *r, const struct json *v, const cha
 /* Other objects, such as a range that belongs in "grid", are refused as scalars. */
 static bool is_array(const struct json *v)
 {
-    return json_type(v) == JSON_ARRAY || json_get(v, "file") != NULL ||
-           json_get(v, "values") != NULL || json_get(v, "rows") != NULL ||
-           json_get(v, "data") != NULL;
+    return json_type(v) == JSON_ARRAY || job_names_array_file(v) || json_get(v, "values") != NULL ||
+           json_get(v, "rows") != NULL || json_get(v, "data") != NULL;
 }
 
 bool job_is_array_definition(const struct json *member)
@@ -66,24 +65,43 @@ static bool has_expression(const struct json *v)
     return json_type(v) == JSON_STRING;
 }
 
-/* A list with expressions stands for an entry for each element. `name` is "x[" or "x[2,". */
-static int append_elements(struct job_reader *r, const struct json *list, struct buf *name,
-                           const char *primes, struct model_texts *texts)
+/* Whether a list of rows has the shape (n, 1) or (1, n). */
+static bool has_one_line(const struct json *list)
 {
-    const size_t prefix = name->len;
+    for (const struct json *row = json_first(list); row != NULL; row = json_next(row))
+        if (json_type(row) != JSON_ARRAY || (json_length(row) != 1 && json_length(list) != 1))
+            return false;
+    return true;
+}
+
+/* A list with expressions stands for an entry for each element. */
+struct elements {
+    struct buf name; /* "x[" or "x[2," */
+    const char *primes;
+    bool is_vector; /* it is written as a matrix with one row or one column */
+    struct model_texts *texts;
+};
+
+/* `first` is the subscript of the first element. */
+static int append_elements(struct job_reader *r, const struct json *list, size_t first,
+                           struct elements *e)
+{
+    const size_t prefix = e->name.len;
     const struct json *v = json_first(list);
     int status = 0;
     for (size_t i = 0; status == 0 && i < json_length(list); i++) {
         const bool is_row = v != NULL && json_type(v) == JSON_ARRAY;
-        name->len = prefix;
-        buf_printf(name, "%zu%s%s", i, is_row ? "," : "]", is_row ? "" : primes);
+        const bool is_line = is_row && e->is_vector && json_key(list) != NULL;
+        e->name.len = prefix;
+        if (!is_line)
+            buf_printf(&e->name, "%zu%s%s", first + i, is_row ? "," : "]", is_row ? "" : e->primes);
         if (is_row)
-            status = append_elements(r, v, name, primes, texts);
+            status = append_elements(r, v, is_line ? i : 0, e);
         else if (v != NULL)
-            status = job_read_text(r, v, buf_text(name), job_append_text(texts));
+            status = job_read_text(r, v, buf_text(&e->name), job_append_text(e->texts));
         else /* the numbers of a long row are no JSON values of their own */
-            *job_append_text(texts) =
-                (struct model_text){.name = mem_strdup(buf_text(name)),
+            *job_append_text(e->texts) =
+                (struct model_text){.name = mem_strdup(buf_text(&e->name)),
                                     .text = mem_strdup(JOB_SHOW(json_numbers(list)[i])),
                                     .origin = list};
         v = v != NULL ? json_next(v) : NULL;
@@ -102,10 +120,11 @@ int job_append_entry(struct job_reader *r, const struct json *member, struct mod
         return err_hint(r->err, "write \"%.*s\" without subscripts", EXPR_SHOW(base));
     }
     if (has_expression(member)) {
-        struct buf name = {0};
-        buf_printf(&name, "%.*s[", (int)base.len, key);
-        const int status = append_elements(r, member, &name, key + base.len, texts);
-        buf_fini(&name);
+        struct elements e = {.primes = key + base.len, .texts = texts};
+        e.is_vector = has_one_line(member) && usage_count_subscripts(&r->usage, member) == 1;
+        buf_printf(&e.name, "%.*s[", (int)base.len, key);
+        const int status = append_elements(r, member, 0, &e);
+        buf_fini(&e.name);
         return status;
     }
     struct number_array *numbers = mem_alloc(1, sizeof *numbers);

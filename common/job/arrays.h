@@ -31,8 +31,26 @@ int job_refuse_indexed_outputs(const struct job *job, const char *feature, struc
 
 /* ---- number_array.c ---- */
 
-/* Reads a list, a list of rows, a file, or an object with "values". */
+/* Reads a list, a list of rows, a file, or an object with "values". v is a member of "let" or
+ * "start". */
 int number_array_read(struct job_reader *r, const struct json *v, struct number_array *out);
 void number_array_destroy(struct number_array *array);
+
+/* ---- array_source.c ---- */
+
+/* Whether v is a member of "let" or "start" that names a file. */
+bool job_names_array_file(const struct json *v);
+/* Reads the file of such a member. Its numbers are not yet counted as listed. */
+int array_source_read(struct job_reader *r, const struct json *v, struct number_array *out);
+
+/* ---- array_forms.c: these functions take a sparse matrix ---- */
+
+/* Adds the mirror image of each entry, times the sign. An image that is listed already must have
+ * that value. `labels` name the rows in a refusal (array_labels.h), and may be empty. */
+int array_forms_mirror(struct job_reader *r, const struct json *v, int sign,
+                       const struct buf *labels, struct number_array *a);
+/* Keeps only one value if all entries have the same. */
+void array_forms_share_value(struct number_array *a);
+void array_forms_make_dense(struct number_array *a);
 
 #endif

@@ -1,8 +1,6 @@
 /* See arrays.h. The canonical text has a vector as a list, and a matrix as an object. */
 #include "common/job/arrays.h"
 
-#include "common/base/arena.h"
-#include "common/table/matrix.h"
 #include <math.h>
 #include <string.h>
 
@@ -42,51 +40,6 @@ static int read_rows(struct job_reader *r, const struct json *v, struct number_a
         out->value_count += columns;
     }
     return 0;
-}
-
-/* ---- files ---- */
-
-static void close_file(void *file)
-{
-    fclose(file);
-}
-
-static int load_file(const char *folder, const char *name, struct matrix_file *out, struct err *err)
-{
-    if (folder == NULL) {
-        err_set(err, ERR_JOB_REFUSED, "the file %.100s cannot be read here", name);
-        return err_hint(err, "use `hillsweep submit` or `hillsweep run`, or list the values");
-    }
-    FILE *file = job_file_open(folder, name, err);
-    if (file == NULL)
-        return -1;
-    struct arena_cleanup cleanup;
-    arena_cleanup_push(&cleanup, close_file, file);
-    const int rc =
-        matrix_read(&(struct table_source){.file = file}, name, JOB_LISTED_MAX, out, err);
-    arena_cleanup_pop(&cleanup);
-    fclose(file);
-    return rc;
-}
-
-static int read_file(struct job_reader *r, const struct json *v)
-{
-    struct number_array *out = r->array;
-    struct matrix_file m = {0};
-    struct err err = {0};
-    const int rc = load_file(r->folder, json_string(v), &m, &err);
-    out->value = (void *)m.values.data;
-    out->value_count = m.row_count * m.column_count;
-    out->shape = m.is_vector
-                     ? (struct array_shape){.rank = 1, .size = {out->value_count}}
-                     : (struct array_shape){.rank = 2, .size = {m.row_count, m.column_count}};
-    if (m.warning.len > 0)
-        job_add_warning(r->job, buf_text(&m.warning));
-    buf_fini(&m.warning);
-    if (rc == 0)
-        return count_numbers(r, v, out->value_count);
-    job_refuse(r, v, "%s", err.text);
-    return err_hint(r->err, "%s", err.hint);
 }
 
 /* ---- a matrix as an object ---- */
@@ -150,9 +103,16 @@ static int read_values(struct job_reader *r, const struct json *v)
     return err_hint(r->err, "list one value for each entry");
 }
 
-static const struct job_key file_keys[] = {
-    {"file", JOB_TYPE(STRING), read_file, "\"file\": \"matrix.csv\"", true},
-};
+static int read_symmetry(struct job_reader *r, const struct json *v)
+{
+    if (!json_bool(v))
+        return 0;
+    if (array_forms_mirror(r, json_parent(v), 1, &(struct buf){0}, r->array) != 0)
+        return -1;
+    array_forms_share_value(r->array);
+    return 0;
+}
+
 static const struct job_key dense_keys[] = {
     {"shape", JOB_TYPE(ARRAY), read_shape, "\"shape\": [2, 2]", true},
     {"values", JOB_VALUES, read_values, "\"values\": [1, 0, 0, 1]", true},
@@ -162,24 +122,35 @@ static const struct job_key sparse_keys[] = {
     {"rows", JOB_VALUES, read_subscripts, "\"rows\": [0, 1]", true},
     {"columns", JOB_VALUES, read_subscripts, "\"columns\": [1, 0]", true},
     {"values", JOB_VALUES | JOB_TYPE(NUMBER), read_values, "\"values\": 1", true},
+    {"symmetric", JOB_TYPE(BOOL), read_symmetry, "\"symmetric\": true", false},
 };
 
 static int read_object(struct job_reader *r, const struct json *v, struct number_array *out)
 {
-    static const struct job_level file = JOB_LEVEL("an array", file_keys),
-                                  dense = JOB_LEVEL("an array", dense_keys),
+    static const struct job_level dense = JOB_LEVEL("an array", dense_keys),
                                   sparse = JOB_LEVEL("an array", sparse_keys);
     r->array = out;
-    if (json_get(v, "file") != NULL)
-        return job_read_keys(r, v, &file);
     out->shape = (struct array_shape){.rank = 2, .size = {1, 1}};
     out->is_sparse = json_get(v, "rows") != NULL || json_get(v, "columns") != NULL;
     out->is_unbounded = json_get(v, "shape") == NULL;
     return job_read_keys(r, v, out->is_sparse ? &sparse : &dense);
 }
 
-int number_array_read(struct job_reader *r, const struct json *v, struct number_array *out)
+/* ---- any form ---- */
+
+static int read_file(struct job_reader *r, const struct json *v, struct number_array *out)
 {
+    if (array_source_read(r, v, out) != 0)
+        return -1;
+    if (out->is_sparse)
+        array_forms_share_value(out);
+    return 0;
+}
+
+static int read_any_form(struct job_reader *r, const struct json *v, struct number_array *out)
+{
+    if (job_names_array_file(v))
+        return read_file(r, v, out);
     if (json_type(v) == JSON_OBJECT && !job_is_placeholder(r, v))
         return read_object(r, v, out);
     const struct json *first = json_type(v) == JSON_ARRAY ? json_first(v) : NULL;
@@ -193,6 +164,39 @@ int number_array_read(struct job_reader *r, const struct json *v, struct number_
     const int status = read_numbers(r, v, &out->value, &out->value_count);
     out->shape = (struct array_shape){.rank = 1, .size = {out->value_count}};
     return status;
+}
+
+static bool is_vector(struct job_reader *r, const struct json *v, const struct number_array *a)
+{
+    return a->shape.rank == 2 && (a->shape.size[0] == 1 || a->shape.size[1] == 1) &&
+           usage_count_subscripts(&r->usage, v) == 1;
+}
+
+/* Initial conditions and vectors are stored densely. The builder refuses a larger "start". */
+static void settle_form(struct job_reader *r, const struct json *v, struct number_array *a)
+{
+    const bool has_one_subscript = is_vector(r, v, a);
+    const bool is_start = strcmp(json_key(json_parent(v)), "start") == 0 &&
+                          (double)a->shape.size[0] * (double)a->shape.size[1] <= MODEL_STATES_MAX;
+    if (a->is_sparse && (has_one_subscript || is_start))
+        array_forms_make_dense(a);
+    if (has_one_subscript)
+        a->shape = (struct array_shape){.rank = 1, .size = {a->value_count}};
+}
+
+/* The numbers count as they are stored, so that the canonical text is within the limit too. */
+int number_array_read(struct job_reader *r, const struct json *v, struct number_array *out)
+{
+    const size_t listed = r->listed;
+    if (read_any_form(r, v, out) != 0)
+        return -1;
+    settle_form(r, v, out);
+    if (r->is_plan && r->data != NULL) /* the lists of such a document have no limit */
+        return 0;
+    r->listed = listed;
+    if (!out->is_sparse)
+        return count_numbers(r, v, out->value_count);
+    return job_count_listed(r, v, 2 * out->entry_count + (out->value_count > 1) * out->value_count);
 }
 
 void number_array_destroy(struct number_array *array)

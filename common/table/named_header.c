@@ -112,7 +112,7 @@ static void select_columns(struct named_header *h)
         char name[NAMED_COLUMNS_NAME];
         const struct cell *cell = &h->names.all[i];
         snprintf(name, sizeof name, "%.*s", (int)cell->len, cell->at);
-        if (strchr(name, '[') == NULL || !h->request->is_wanted(h->request->context, name))
+        if (!h->request->is_wanted(h->request->context, name))
             copy_name(cell, name);
         add_column(h, name, i);
     }
@@ -264,6 +264,10 @@ static int search_header(struct named_header *h, struct table_reader *file)
             }
         }
     }
+    if (best == 0 && h->request->only_column != NULL)
+        return table_refuse(file, 0,
+                            "write the name as it is in the header, in the same letter case",
+                            "the file has no column named \"%.100s\"", h->request->only_column);
     if (best == 0)
         return table_refuse(file, 0,
                             "put the names of the parameters above their columns, in the same "

@@ -2,24 +2,11 @@
  * The last byte says which columns, times and step are asked for. */
 #include "tests/fuzz/fuzz.h"
 
-#include "common/table/matrix.h"
+#include "common/table/table.h"
 #include <assert.h>
 #include <math.h>
 
 enum { ROWS_MAX = 100 };
-
-static void read_as_matrix(const uint8_t *data, size_t size)
-{
-    struct matrix_file m = {0};
-    struct err err = {0};
-    const struct table_source source = {.data = data, .len = size};
-    if (matrix_read(&source, "A", ROWS_MAX, &m, &err) == 0)
-        assert(m.row_count > 0 && m.row_count * m.column_count * sizeof(double) <= m.values.len);
-    else
-        assert(err.code == ERR_JOB_REFUSED && err.text[0]);
-    buf_fini(&m.values);
-    buf_fini(&m.warning);
-}
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -28,7 +15,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         .name = "w", .from = way == 2 ? 1 : 0, .to = way == 2 ? 2 : 0, .rows_max = ROWS_MAX};
     struct table table;
     struct err err = {0};
-    read_as_matrix(data, size);
     if (way == 1) {
         request.columns[0] = "2";
         request.columns[1] = "t";

@@ -70,6 +70,7 @@ class Pages(House):
             self.env = dict(env)
             whole = page == "README.md" or page.startswith("client/docs/") and page not in FRAGMENTARY
             blocks = examples(texts[page].partition(OTHER_PACKAGES)[0])[:None if whole else 1]
+            self.save_tables(texts[page])
             for language, text in blocks:
                 with self.subTest(page, text=text):
                     if language == "json":
@@ -80,6 +81,12 @@ class Pages(House):
                 self.try_python("".join(text for language, text in blocks if language == "python"),
                                 AGREEMENT if page == "README.md" else "")
             self.end_services()
+
+    def save_tables(self, page):
+        """Saves each table under the last file name that the page has mentioned."""
+        for block in re.finditer(r"^```csv\n(.*?)^```", page, re.S | re.M):
+            with open(self.path(re.findall(r"`(\w+\.csv)`", page[:block.start()])[-1]), "w") as f:
+                f.write(block[1])
 
     def try_json(self, text, before):
         """Saves the job under the last file name that the page has mentioned."""

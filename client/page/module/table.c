@@ -2,7 +2,7 @@
  * into the job. */
 #include "common/table/table.h"
 
-#include "common/table/matrix.h"
+#include "common/table/array_file.h"
 
 int table_read(const struct table_source *source, const struct table_request *request,
                struct table *out, struct err *err)
@@ -12,11 +12,11 @@ int table_read(const struct table_source *source, const struct table_request *re
     return err_hint(err, "copy the file's numbers into the job, under the key \"table\"");
 }
 
-int matrix_read(const struct table_source *source, const char *name, size_t numbers_max,
-                struct matrix_file *out, struct err *err)
+int array_file_read(const struct table_source *source, const struct array_request *request,
+                    struct array_file *out, struct err *err)
 {
-    (void)source, (void)numbers_max, (void)out;
-    err_set(err, ERR_JOB_REFUSED, "the web page cannot read the file %s", name);
+    (void)source, (void)out;
+    err_set(err, ERR_JOB_REFUSED, "the web page cannot read the file %s", request->name);
     return err_hint(err, "list the file's numbers in the job");
 }
 

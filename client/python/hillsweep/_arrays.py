@@ -6,22 +6,37 @@ import json
 import os
 import re
 from collections.abc import Iterable, Mapping
-from typing import Any
+from typing import Any, NamedTuple
 
 import numpy as np
 
 from hillsweep import _core
 from hillsweep._convert import is_array, to_finite_floats, to_json
 from hillsweep._errors import job_error
+from hillsweep._files import names_file
 
 Shape = tuple[int, ...]
 Indices = dict[str, tuple[str, ...]]  # for each indexed output, the names of its indices
 
 VARIED_MAX = 1024  # elements of an array of numbers in which diff can vary one
 
+# A larger matrix is stored as a sparse one, if few of its elements differ from zero.
+ALWAYS_DENSE_MAX = 640_000
+_SPARSE_DENSITY = 0.05
+_FUNCTION_ELEMENTS_MAX = 4096**2  # a matrix that couples the most states that a job may have
+
 _ELEMENT = re.compile(r"(\w+)\s*\[\s*(\d+)\s*(?:,\s*(\d+)\s*)?\]('*)")
 _INDEXED_DERIVATIVE = re.compile("]['\u2019\u2032-\u2034\u2057]")
 _IMAGINARY = re.compile(r"(?<![\w.])(\d[\d.]*(?:e[-+]?\d+)?)j\b")
+
+
+class Entries(NamedTuple):
+    """A sparse matrix, with the keys of its JSON form. Repeated entries add."""
+
+    shape: Shape
+    rows: Any
+    columns: Any
+    values: Any
 
 
 def name_element(name: str, subscripts: Iterable[int]) -> str:
@@ -77,6 +92,51 @@ def is_sparse(value: Any) -> bool:
     return hasattr(value, "tocoo")
 
 
+def is_graph(value: Any) -> bool:
+    """Whether the value is a graph of NetworkX."""
+    return hasattr(value, "adjacency") and hasattr(value, "is_multigraph")
+
+
+def _list_graph_entries(path: str, graph: Any) -> Entries:
+    """The adjacency matrix. An edge has its attribute "weight", or else 1."""
+    position = {node: k for k, node in enumerate(graph.nodes)}
+    if not position:
+        raise job_error(path, "this graph has no nodes")
+    rows, columns, weights = [], [], []
+    for node, neighbours in graph.adjacency():
+        for neighbour, data in neighbours.items():
+            for attributes in data.values() if graph.is_multigraph() else [data]:
+                rows.append(position[node])
+                columns.append(position[neighbour])
+                weights.append(attributes.get("weight", 1))
+    return Entries((len(position), len(position)), rows, columns, to_finite_floats(path, weights))
+
+
+def list_entries(path: str, value: Any) -> Entries:
+    """The entries of a graph, or of a sparse or dense matrix."""
+    if is_graph(value):
+        return _list_graph_entries(path, value)
+    x: Any = value.tocoo() if is_sparse(value) else to_finite_floats(path, value)
+    if x.ndim != 2:
+        raise job_error(path, f"a matrix must have two dimensions, not the shape {x.shape}")
+    if is_sparse(x):
+        return Entries(x.shape, x.row, x.col, to_finite_floats(path, x.data))
+    rows, columns = x.nonzero()
+    return Entries(x.shape, rows, columns, x[rows, columns])
+
+
+def _write_sparse(path: str, value: Any) -> Any:
+    keys = to_json(path, list_entries(path, value)._asdict())
+    if is_graph(value) and len(set(keys["values"])) == 1:  # this leaves room for more edges
+        keys["values"] = keys["values"][0]
+    return keys
+
+
+def _is_mostly_zero(array: Any) -> bool:
+    is_large = array.ndim == 2 and array.size > ALWAYS_DENSE_MAX
+    return bool(is_large and np.count_nonzero(array) < _SPARSE_DENSITY * array.size)
+
+
 def _write_expressions(path: str, value: Any) -> Any:
     """Nested lists of text, because a long list in a job cannot mix text and numbers."""
     if is_array(value):
@@ -96,19 +156,15 @@ def _check_label_order(path: str, frame: Any) -> None:
 
 
 def convert(path: str, value: Any) -> Any:
-    """The JSON form of an array, a sparse matrix or a file. Other values stay as they are."""
+    """The JSON form of an array, a sparse matrix, a graph or a file. Other values remain."""
     if isinstance(value, os.PathLike):
         return {"file": os.path.abspath(value)}
-    if hasattr(value, "adjacency"):  # iterating over a graph would give its nodes
-        raise job_error(path, "a graph is not an array", "pass networkx.adjacency_matrix(graph)")
     if hasattr(value, "iloc") and value.ndim == 2:
         _check_label_order(path, value)
     if is_sparse(value) and (value.ndim == 1 or np.iscomplexobj(value)):
         value = value.toarray()
-    if is_sparse(value):
-        x = value.tocoo()
-        keys = {"shape": list(x.shape), "rows": x.row, "columns": x.col, "values": x.data}
-        return to_json(path, keys)
+    if is_sparse(value) or is_graph(value):
+        return _write_sparse(path, value)
     if not is_array(value):
         return value
     array = np.asarray(value) if hasattr(value, "__array__") else np.array(list(value), object)
@@ -117,20 +173,37 @@ def convert(path: str, value: Any) -> Any:
     if array.dtype == object and any(map(is_array, array.flat)):
         raise job_error(path, "the rows of this array differ in length")
     is_real = array.dtype.kind in "biuf" or all(isinstance(x, int | float) for x in array.flat)
+    if is_real and _is_mostly_zero(array):
+        return _write_sparse(path, value)
     if is_real and array.size > _core.listed_max:
         text = f"this array has {array.size:,} numbers, but a job may have {_core.listed_max:,}"
         raise job_error(path, text, "pass a sparse matrix, such as scipy.sparse.coo_matrix(A)")
     return to_finite_floats(path, value).tolist() if is_real else _write_expressions(path, array)
 
 
-def read_file(name: str, entry: Mapping[str, Any], folder: str) -> Any:
-    """The numbers of an entry of let that names a file."""
+def needs_reading(entry: Any, given: Any) -> bool:
+    """Whether an entry of let, in JSON form, is an array that was not given as one."""
+    is_sparse_matrix = isinstance(entry, dict) and "rows" in entry
+    return names_file(entry) or (is_sparse_matrix and (given is None or is_graph(given)))
+
+
+def read_entry(name: str, entry: Mapping[str, Any], folder: str) -> Any:
+    """The dense array of an entry of let that names a file, or lists the entries of a matrix."""
     job = {"equations": "state_' = 0", "start": {"state_": 0}, "t": 1, "output": "state_(1)"}
-    text = json.dumps(job | {"let": {name: entry}})
+    text = json.dumps(job | {"let": {name: to_json(f"let.{name}", entry)}})
     stored = json.loads(_core.format_canonical(text, folder))["let"][name]
     if isinstance(stored, list):
         return np.array(stored, float)
-    return np.array(stored["values"], float).reshape(stored["shape"])
+    if "rows" not in stored:
+        return np.array(stored["values"], float).reshape(stored["shape"])
+    rows, columns = np.array([stored["rows"], stored["columns"]], int)
+    shape = stored.get("shape") or 2 * [1 + int(max(rows.max(initial=0), columns.max(initial=0)))]
+    if shape[0] * shape[1] > _FUNCTION_ELEMENTS_MAX:
+        text = f"a Python function cannot receive this matrix of the shape {tuple(shape)} densely"
+        raise job_error(f"let.{name}", text, "pass a sparse matrix of SciPy instead")
+    matrix = np.zeros(shape)
+    np.add.at(matrix, (rows, columns), stored["values"])
+    return matrix
 
 
 def may_have_indices(job: Mapping[str, Any]) -> bool:

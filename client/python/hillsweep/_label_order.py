@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Any
 
+from hillsweep._arrays import is_graph
 from hillsweep._errors import warn
 
 Labels = tuple[str, ...]  # of one dimension; as text, because a CSV file's header is read as text
@@ -16,7 +17,7 @@ def _list_labels(value: Any) -> list[Any]:
         return list({frozenset(map(str, x)): x for x in reversed(value.axes)}.values())
     if hasattr(value, "broadcast_like"):  # xarray
         return [value.indexes[name] for name in value.dims if name in value.indexes]
-    return []
+    return [value.nodes] if is_graph(value) else []
 
 
 def _find_dimensions(

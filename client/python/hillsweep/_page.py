@@ -11,6 +11,7 @@ from typing import Any
 
 from hillsweep import _core
 from hillsweep._convert import to_path
+from hillsweep._files import may_name_files
 from hillsweep._job_text import format_job
 from hillsweep._storage import list_axes
 
@@ -51,7 +52,7 @@ def make_page(job: dict[str, Any]) -> Page:
             "the page needs a parameter to vary, but the job has none; "
             "add an axis, or draw the single solution with plot"
         )
-    if '"file"' in text:  # else formulas are best shown as their author wrote them
+    if may_name_files(text):  # else formulas are best shown as their author wrote them
         text = canonical
     text = text.replace("<", "\\u003c")  # "</script>" would end the job, even inside a string
     return Page(_TEMPLATE.read_text(encoding="utf-8").replace("@JOB@", text, 1))

@@ -57,7 +57,7 @@ int subscripts_check(struct builder *b, const struct array *array, struct expr_w
         if (array->numbers != NULL && d == 1 && size <= 3 && array->shape.size[0] >= size)
             return err_hint(b->parser.err,
                             "check the size in \"index\"; if %s is a list of edges, write it as "
-                            "{\"rows\": [...], \"columns\": [...], \"values\": [...]}",
+                            "{\"edges\": \"FILE\"}, or with \"rows\", \"columns\" and \"values\"",
                             array->name);
         if (array->numbers != NULL)
             return err_hint(b->parser.err, "subscripts start at 0; check the size in \"index\", "

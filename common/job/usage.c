@@ -1,0 +1,141 @@
+/* See usage.h. */
+#include "common/job/usage.h"
+
+#include "common/job/arrays.h"
+#include <string.h>
+
+enum {
+    USED_AS_NAME = 1,
+    USED_IN_MODEL = 2, /* as a name, in "equations" or "let" */
+    USED_WITH_ONE = 4, /* subscript */
+    USED_WITH_TWO = 8,
+};
+
+enum { SUBSCRIPTS_BYTES_MAX = 256 }; /* keeps the scan linear if brackets are not closed */
+
+/* ---- the scan ---- */
+
+/* Returns the flag for the subscripts that begin at `open`, or both flags if they do not end. */
+static unsigned classify_subscripts(const char *open)
+{
+    int depth = 0;
+    for (const char *at = open; *at != '\0' && at < open + SUBSCRIPTS_BYTES_MAX; at++) {
+        depth += (*at == '(' || *at == '[') - (*at == ')' || *at == ']');
+        if (depth == 0 || (depth == 1 && *at == ','))
+            return depth == 0 ? USED_WITH_ONE : USED_WITH_TWO;
+    }
+    return USED_WITH_ONE | USED_WITH_TWO;
+}
+
+static void scan_text(struct usage *u, const char *text, unsigned name_flags)
+{
+    for (struct expr_word w = expr_word_next(text); w.len > 0; w = expr_word_next(w.at + w.len)) {
+        const char *next = expr_skip_spaces(w.at + w.len);
+        const size_t word = name_index_add(&u->words, w.at, w.len);
+        if (word == u->flags.len)
+            buf_add(&u->flags, "", 1);
+        const unsigned flags =
+            (*next != '(' ? name_flags : 0) | (*next == '[' ? classify_subscripts(next) : 0);
+        u->flags.data[word] |= (unsigned char)flags;
+    }
+}
+
+static bool holds_expressions(const struct json *member)
+{
+    static const char *const others[] = {"name",   "points", "grid",      "data",
+                                         "solver", "w.file", "w.columns", "w.interpolation"};
+    char path[32];
+    if (json_key(member) == NULL)
+        return true;
+    json_path(member, JSON_SELF, path, sizeof path);
+    for (size_t i = 0; i < sizeof others / sizeof *others; i++)
+        if (strcmp(path, others[i]) == 0)
+            return false;
+    return !job_is_remark(member);
+}
+
+static void scan_value(struct usage *u, const struct json *v, unsigned name_flags)
+{
+    if (json_string(v) != NULL)
+        scan_text(u, json_string(v), name_flags);
+    for (const struct json *member = json_first(v); member != NULL; member = json_next(member))
+        if (holds_expressions(member) && !job_names_array_file(member))
+            scan_value(u, member, name_flags);
+}
+
+static bool has_array_equation(const struct json *equations)
+{
+    if (json_string(equations) != NULL)
+        return strstr(json_string(equations), "]'") != NULL;
+    for (const struct json *member = json_first(equations); member; member = json_next(member))
+        if (holds_expressions(member) && has_array_equation(member))
+            return true;
+    return false;
+}
+
+static const struct json *find_root(const struct json *v)
+{
+    while (json_parent(v) != NULL)
+        v = json_parent(v);
+    return v;
+}
+
+static void scan_job(struct usage *u, const struct json *root)
+{
+    const struct json *equations = json_get(root, "equations"), *let = json_get(root, "let");
+    for (const struct json *member = json_first(root); member != NULL; member = json_next(member))
+        if (holds_expressions(member))
+            scan_value(u, member,
+                       USED_AS_NAME | (member == equations || member == let ? USED_IN_MODEL : 0));
+    u->has_array_equation = equations != NULL && has_array_equation(equations);
+    u->is_scanned = true;
+}
+
+static unsigned find_flags(struct usage *u, const struct json *v, const char *name, size_t length)
+{
+    if (!u->is_scanned)
+        scan_job(u, find_root(v));
+    const size_t word = name_index_find(&u->words, name, length);
+    return word != NAME_INDEX_NONE ? u->flags.data[word] : 0;
+}
+
+/* ---- questions ---- */
+
+void usage_fini(struct usage *u)
+{
+    name_index_fini(&u->words);
+    buf_fini(&u->flags);
+    *u = (struct usage){0};
+}
+
+bool usage_has_name(struct usage *u, const struct json *v, const char *name)
+{
+    return find_flags(u, v, name, strlen(name)) & USED_AS_NAME;
+}
+
+/* Outside equations and definitions, an array needs no subscripts, as in "start": {"x": "x0"}. */
+bool usage_has_array(struct usage *u, const struct json *v, const char *name)
+{
+    const unsigned flags = find_flags(u, v, name, strlen(name));
+    if (flags & (USED_WITH_ONE | USED_WITH_TWO))
+        return json_get(find_root(v), "equations") != NULL;
+    return u->has_array_equation && flags == USED_AS_NAME;
+}
+
+static unsigned find_subscript_flags(struct usage *u, const struct json *member)
+{
+    const struct expr_word base = expr_word_at(json_key(member));
+    return find_flags(u, member, base.at, base.len) & (USED_WITH_ONE | USED_WITH_TWO);
+}
+
+/* An array without subscripts has as many as the variable that starts from it. */
+unsigned usage_count_subscripts(struct usage *u, const struct json *member)
+{
+    const struct json *start = json_get(find_root(member), "start");
+    unsigned flags = find_subscript_flags(u, member);
+    const bool is_whole = flags == 0 && start != NULL && json_type(start) == JSON_OBJECT;
+    for (const struct json *m = is_whole ? json_first(start) : NULL; m != NULL; m = json_next(m))
+        if (json_string(m) != NULL && expr_mentions(json_string(m), json_key(member)))
+            flags |= find_subscript_flags(u, m);
+    return flags == USED_WITH_ONE ? 1 : flags == USED_WITH_TWO ? 2 : 0;
+}

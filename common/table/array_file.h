@@ -1,0 +1,49 @@
+#ifndef COMMON_TABLE_ARRAY_FILE_H
+#define COMMON_TABLE_ARRAY_FILE_H
+
+#include "common/table/table.h"
+
+/* Reads a vector or a matrix of finite numbers from a file: rows of text, a .npy file, one column
+ * of a table, a list of edges, or the Matrix Market format. Encodings, cells and numbers are
+ * understood as in table.h. */
+
+struct array_request {
+    const char *name;    /* of the file, for messages */
+    unsigned subscripts; /* how many the job gives the array; 0: not known */
+    const char *column;  /* the name of the only column to read, or NULL */
+    bool is_edge_list;
+    bool has_first; /* the job states the number of the first node, ... */
+    size_t first;   /* ... which is otherwise 0 */
+    size_t numbers_max;
+    size_t size_max; /* of each dimension of a sparse matrix */
+};
+
+struct array_file {
+    size_t row_count, column_count;
+    bool is_vector;          /* a text with one row or one column, or an array of one dimension */
+    bool is_sparse;          /* repeated entries add */
+    bool is_unbounded;       /* the file does not tell how many rows and columns of zeros follow */
+    int mirror_sign;         /* 1 or -1: each entry also stands for its mirror image, times this */
+    struct buf values;       /* doubles: [row][column], or one for each entry of a sparse matrix */
+    struct buf subscript[2]; /* doubles: the rows and the columns of those entries */
+    struct buf labels[2];    /* of the rows and of the columns, each followed by NUL; or empty */
+    struct buf warning;      /* as that of struct table */
+};
+
+/* `out` must be zeroed; its buffers are returned owned, also after a failure. Errors are those of
+ * table_read. A matrix whose request has one subscript is refused, unless it has only one row or
+ * one column. */
+int array_file_read(const struct table_source *source, const struct array_request *request,
+                    struct array_file *out, struct err *err);
+
+static inline void array_file_fini(struct array_file *file)
+{
+    buf_fini(&file->values);
+    buf_fini(&file->warning);
+    for (size_t d = 0; d < 2; d++) {
+        buf_fini(&file->subscript[d]);
+        buf_fini(&file->labels[d]);
+    }
+}
+
+#endif

@@ -1,0 +1,359 @@
+"""Arrays from files and graphs: Matrix Market, lists of edges, columns and vectors."""
+
+import json
+import pickle
+import tempfile
+import unittest
+import warnings
+from pathlib import Path
+
+import hillsweep as hs
+import networkx
+import numpy as np
+import pandas
+import scipy.io
+import scipy.sparse
+from local_pool import LocalPool
+from numpy.testing import assert_allclose, assert_array_equal
+from scipy.linalg import expm
+
+A = np.array([[0, 1.5, 2, 0], [0, 0, 5, 0], [0, 0, 0, 1], [-3, 0, 0, 0]])
+EDGES = [(0, 1, 1.5), (0, 2, 2), (1, 2, 5), (2, 3, 1), (3, 0, -3)]
+W = np.array([1.5, 2.25, 0.75, 3.1])
+LINEAR = {"index": {"j": 4, "k": 4}, "start": {"x": W}, "t": 0.5, "output": "x(end)"}
+EQUATION = "x[j]' = g*sum(A[j,k]*x[k], k)"
+
+
+def write_edges(pattern, names=range(4)):
+    return "".join(
+        pattern.format(names[j], names[k], w, n=n) + "\n" for n, (j, k, w) in enumerate(EDGES)
+    )
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        self.enterContext(warnings.catch_warnings())
+        warnings.simplefilter("error", hs.JobWarning)
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def write(self, text, name="A.txt"):
+        (self.folder / name).write_text(text, encoding="utf-8", newline="")
+        return self.folder / name
+
+    def read(self, value, shape=(4, 4), **let):
+        index = dict(zip("jk", shape, strict=False))
+        at = ",".join(index)
+        job = {"index": index, "start": {"x": 0}, "t": 1, "output": {f"F[{at}]": f"A[{at}]"}}
+        return hs.solve("x' = 0", let={"A": value, **let}, **job)["F"]
+
+    def check(self, value, true):
+        assert_array_equal(self.read(value, np.shape(true)), true)
+
+    def refuse(self, value, message, shape=(4, 4)):
+        with self.subTest(message), self.assertRaises(hs.JobError) as caught:
+            self.read(value, shape)
+        self.assertIn(message, str(caught.exception))
+
+
+class MatrixMarket(Case):
+    def test_all_that_scipy_writes(self):
+        path = self.folder / "A.mtx"
+        for matrix in (
+            A,
+            A + A.T + np.diag(W),
+            A - A.T,
+            A[:3],
+            A[:3, :3],
+            (2 * A).astype(int),
+            W[:, None],
+            0 * A,
+        ):
+            for form in matrix, scipy.sparse.coo_matrix(matrix):
+                scipy.io.mmwrite(path, form, comment="two\nlines")
+                self.check(path, matrix)
+        for matrix in A, A + A.T:
+            scipy.io.mmwrite(path, scipy.sparse.coo_matrix(matrix), field="pattern")
+            self.check(path, matrix != 0)
+
+    def test_other_spellings(self):
+        for text in (
+            "%MatrixMarket MATRIX Coordinate Real Symmetric\r\n\r\n"
+            + " 2\t2 2\r\n1 2 .5D1\r\n% note\r\n2 2 1\r\n\r\n",
+            "\ufeff%%MatrixMarket matrix coordinate real symmetric\n2 2 3\n1 2 5\n2 1 5\n2 2 1\n",
+            "%%MatrixMarket matrix coordinate integer general\n2 2 4\n1 2 2\n1 2 3\n2 1 5\n2 2 1",
+        ):
+            self.check(self.write(text), [[0, 5], [5, 1]])
+            self.assertRaises(hs.JobError, self.read, self.write(text), (3, 3))
+
+    def test_a_small_one_is_not_a_table(self):
+        self.check(
+            self.write("%%MatrixMarket matrix coordinate real general\n3 3 2\n1 1 7\n2 2 8\n"),
+            np.diag([7, 8, 0]),
+        )
+
+    def test_damaged_files(self):
+        for text, message in (
+            ("coordinate real general\n4 4 2\n1 1 1\n", "the file ends"),
+            ("coordinate real general\n4 4 1\n1 1 1\n2 2 1\n", ":4: the file has more entries"),
+            (
+                "coordinate real general\n4 4 1\n0 1 1\n",
+                ':3: the cell "0" must be an integer from 1 to 4',
+            ),
+            ("coordinate real general\n4 4 1\n1 5 1\n", 'the cell "5"'),
+            ("coordinate real general\n4 4 1\n1 1\n", "must have a row, a column and a value"),
+            ("coordinate real general\n4 4 1\n1 1 1,234\n", "not a finite number"),
+            ("coordinate real general\n4 4 1\n1 1 1e999\n", "not a finite number"),
+            ("coordinate complex general\n4 4 1\n1 1 1 1\n", "scipy.io.mmread"),
+            ("coordinate real symmetric\n4 3 0\n", "must be square"),
+            ("coordinate real symmetric\n4 4 2\n1 2 1\n2 1 3\n", "row 1 and column 2 is 1"),
+            ("coordinate real skew-symmetric\n4 4 1\n1 1 1\n", "diagonal"),
+            ("coordinate real\n4 4 0\n", "not the banner"),
+            ("array real general\n500000 500000\n", "more than"),
+        ):
+            self.refuse(self.write(f"%%MatrixMarket matrix {text}"), message)
+
+
+class EdgeLists(Case):
+    def edges(self, text, **keys):
+        return {"edges": self.write(text), **keys}
+
+    def test_layouts(self):
+        for names in range(4), ["AA", "BB", "CC", "DD"]:
+            for header, pattern in (
+                ("", "{} {} {}"),
+                ("# FromNodeId\tToNodeId\n", "{}\t{}\t{}"),
+                ("", "{}, {}, {}\r"),
+                ("Links in 2020\n\nsender,receiver,calls\n", "{},{},{},"),
+                ("", "{} {} {{'colour': 'red', 'weight': np.float64({})}}"),
+                ("Source,Target,Type,Id,Weight\n", "{},{},Directed,{n},{}"),
+                ("source,target,weight,note\n", "{},{},{},"),
+                ("weight;to;from\n", "{2};{1};{0}"),
+                (",source,target,flow\n", "{n},{},{},{}"),
+                (",0,1,2\n", "{n},{},{},{}"),
+                ('"from" "to" "n"\n', '"{n}" "{}" "{}" {}'),
+            ):
+                with self.subTest(pattern, names=names):
+                    self.check(self.edges(header + write_edges(pattern, names)), A)
+            for pattern in "{};{};{}", "{} {} {}":
+                self.check(self.edges(write_edges(pattern, names).replace(".", ",")), A)
+            for header, pattern in ("", "{} {}"), ("source,target\n", "{},{}"), ("", "{} {} {{}}"):
+                self.check(self.edges(header + write_edges(pattern, names)), A != 0)
+
+    def test_names(self):
+        names = ["New York", "Zürich", "Region 1", "San Luis Obispo"]
+        for pattern in "{},{},{}", "{}\t{}\t{}", '"{}","{}",{}', '"{}" "{}" {}':
+            self.check(self.edges(write_edges(pattern, names)), A)
+        with self.assertWarnsRegex(hs.JobWarning, "also read as names"):
+            self.check(self.edges(write_edges("{} {} {}", ["a", 7, "b", 0])), A)
+        with self.assertWarnsRegex(hs.JobWarning, "if it is a header"):
+            self.read(self.edges("one,other\na,b\nb,a\n"))
+
+    def test_numbers(self):
+        self.check(self.edges("a b\n" + write_edges("{} {}")), A != 0)
+        self.check(self.edges(write_edges("{:e} {:e} {:e}")), A)
+        self.check(self.edges(write_edges("{} {} {}")), np.pad(A, (0, 2)))
+        self.check(self.edges(write_edges("{} {} {}", range(1, 5)), first=1), A)
+        with self.assertWarnsRegex(hs.JobWarning, "1 of 3 are repeats"):
+            self.check(self.edges("0 1\n1 0\n0 1\n"), [[0, 2], [1, 0]])
+
+    def test_symmetry(self):
+        rows, columns, values = map(list, zip(*EDGES, (1, 0, 1.5), (2, 2, 7), strict=True))
+        text = "".join(map("{} {} {}\n".format, rows, columns, values))
+        for entry in self.edges(text), {"rows": rows, "columns": columns, "values": values}:
+            self.check(entry | {"symmetric": True}, A + A.T + np.diag([0, 0, 7, 0]))
+            self.assertEqual(self.read(entry | {"symmetric": False})[2, 0], 0)
+        self.refuse(
+            self.edges("a b 1\nb a 2\n", symmetric=True),
+            "from a to b has the weight 1, but its reverse has 2",
+        )
+        entry = {"rows": [0, 1], "columns": [1, 0], "values": [1, 2], "symmetric": True}
+        self.refuse(entry, "row 0 and column 1 is 1")
+        self.refuse(entry | {"shape": [2, 3]}, "must be square")
+
+    def test_refusals(self):
+        for text, keys, message in (
+            ("1 2\n3 4\n", {}, '"first": 1'),
+            ("0 1\n", {"first": 1}, "has the node 0"),
+            ("0 1\n", {"first": 2}, "0 or 1"),
+            ("a b\n", {"first": 1}, "numbered nodes"),
+            ("0 1 2\n1 2\n", {}, ":1: this line has 3 cells"),
+            ("4 4 2\n0 1\n1 2\n", {}, ":1: this line has 3 cells"),
+            ("a,b\nb,c,1\nc,a,2\n", {}, ":1: this line names a node"),
+            ("a,b,x\nb,c,1\n", {}, ":1: this line names a node"),
+            ("a,b,NA\nb,c,1\n", {}, 'the weight "NA"'),
+            ("a,,1\nb,c,1\n", {}, "no target"),
+            ("0;1;1,234\n", {}, "thousands"),
+            ("0.5 1\n", {}, "neither a whole number nor a name"),
+            ("0 1 1 99\n", {}, "which is the weight"),
+            ("0 99999999999\n", {}, "too large"),
+            ("a b\nb c\n", {}, "A has the columns 0 to 2"),
+            ("# nothing\n", {}, "no edges"),
+            ("source,target\n", {}, "no edges"),
+        ):
+            self.refuse(self.edges(text, **keys), message)
+
+    def test_hints_at_the_key(self):
+        for pattern, names in (
+            ("{},{},{}", "abcd"),
+            ("{} {} {{}}", range(4)),
+            ("{} {}", "abcd"),
+            ("{} {}", range(4)),
+        ):
+            self.refuse(self.write(write_edges(pattern, names)), '"edges"')
+        self.refuse({"file": self.write("0 1\n"), "symmetric": True}, '"edges"')
+
+    def test_hints_at_python(self):
+        scipy.io.savemat(self.folder / "A.mat", {"A": A})
+        np.savez(self.folder / "A.npz", A)
+        self.refuse(self.folder / "A.mat", "scipy.io.loadmat")
+        self.refuse(self.folder / "A.npz", "scipy.sparse.load_npz")
+
+
+class Vectors(Case):
+    def test_a_column(self):
+        frame = pandas.DataFrame(
+            {"age": [0, 10, 20, 30], "city": list("abcd"), "w (kg)": W, "2020": 2 * W}
+        )
+        frame["area"] = [1, None, 2, 3]
+        for text in frame.to_csv(), "Census\n\n" + frame.to_csv(sep=";", decimal=",", index=False):
+            for column, true in ("w", W), ("w (kg)", W), ("2020", 2 * W):
+                self.check({"file": self.write(text), "column": column}, true)
+            self.refuse({"file": self.write(text), "column": "W"}, 'no column named "W"', (4,))
+            self.refuse({"file": self.write(text), "column": "area"}, "is missing", (4,))
+        self.refuse({"file": self.write("w,w\n1,2\n"), "column": "w"}, "two columns", (1,))
+
+    def test_several_columns_get_a_hint(self):
+        for header in "age,population\n", "# age,population\n":
+            self.refuse(self.write(header + "0,6100\n10,6000\n20,6500\n"), '"column"', (3,))
+        self.refuse(self.write("1.5,2\n3,4\n"), '"column"', (2,))
+
+    def test_decimal_commas(self):
+        for header in "", "omega\r\n", "Measured in Bonn, in May\nomega\n":
+            self.check(self.write(header + "1,5\r\n2,25\r\n0,75\r\n3,1\r\n"), W)
+        self.check(self.write("1,5\n-2,25\n"), [1.5, -2.25])
+        self.check(self.write("1,5\n2,25\n"), [[1, 5], [2, 25]])
+        self.check(self.write("1,5\n"), [1, 5])
+        with self.assertWarnsRegex(hs.JobWarning, "decimal comma"):
+            self.check(self.write("0,61\n10,6\n20,65\n"), [0.61, 10.6, 20.65])
+
+    def test_one_row_or_column(self):
+        for shaped in W[None], W[:, None]:
+            np.save(self.folder / "w.npy", shaped)
+            sparse = scipy.sparse.csr_matrix(shaped)
+            scipy.io.mmwrite(self.folder / "w.mtx", sparse)
+            for form in (
+                shaped,
+                sparse,
+                shaped.astype(str),
+                self.folder / "w.npy",
+                self.folder / "w.mtx",
+            ):
+                self.check(form, W)
+                self.check(form, shaped)
+                for keys in {"start": {"x": form}}, {"start": {"x": "w"}, "let": {"w": form}}:
+                    assert_array_equal(hs.solve("x[j]' = 0", **LINEAR | keys)["F"], W)
+
+    def test_a_sparse_file_as_initial_conditions(self):
+        start = {"x": {"edges": self.write(write_edges("{} {} {}"))}}
+        assert_array_equal(hs.solve("x[j,k]' = 0", **LINEAR | {"start": start})["F"], A)
+
+
+class LabelOrder(Case):
+    def test_files_in_different_orders(self):
+        matrix = pandas.DataFrame(A, list("abcd"), list("abcd")).to_csv()
+        for entry, names in (
+            (self.write(matrix, "matrix.csv"), "abcd"),
+            ({"edges": self.write(write_edges("{},{},{}", "abcd"), "named.csv")}, "abcd"),
+            (
+                {"edges": self.write(write_edges("{},{},{}", "1234"), "numbered.csv"), "first": 1},
+                "1234",
+            ),
+        ):
+            for order in [0, 1, 2, 3], [0, 2, 1, 3]:
+                table = self.write(pandas.Series(W, [names[k] for k in order], name="w").to_csv())
+                for vector in table, {"file": table, "column": "w"}:
+                    with warnings.catch_warnings(record=True, action="always") as caught:
+                        self.read(entry, w=vector)
+                    messages = [str(x.message) for x in caught if x.category is hs.JobWarning]
+                    self.assertEqual(len(messages), order[1] == 2)
+                    self.assertTrue(
+                        all("let.A and let.w have the same labels" in x for x in messages)
+                    )
+
+    def test_a_graph_and_a_series(self):
+        with self.assertWarnsRegex(hs.JobWarning, "let.A and let.w"):
+            self.read(networkx.path_graph("abcd"), w=pandas.Series(W, list("badc")))
+
+
+class Python(Case):
+    def test_graphs(self):
+        for kind in networkx.Graph, networkx.DiGraph, networkx.MultiGraph, networkx.MultiDiGraph:
+            graph = kind()
+            graph.add_nodes_from([3, "alone", 0, 1, 2])
+            graph.add_weighted_edges_from([*EDGES, (0, 1, 4), (2, 2, 6)])
+            graph.add_edge(1, 3)
+            self.check(graph, networkx.to_numpy_array(graph))
+        self.check(networkx.empty_graph(2), np.zeros((2, 2)))
+
+    def list_networks(self):
+        scipy.io.mmwrite(self.folder / "A.mtx", scipy.sparse.coo_matrix(A))
+        return self.folder / "A.mtx", {"edges": self.write(write_edges("{} {} {}"))}
+
+    def test_a_function_receives_an_array(self):
+        def rates(x, t, A):  # noqa: N803
+            return (A * x).sum(axis=1)
+
+        for network in *self.list_networks(), networkx.DiGraph(A):
+            assert_allclose(hs.solve(rates, let={"A": network}, **LINEAR)["F"], expm(A / 2) @ W)
+
+    def test_a_large_array_of_few_entries(self):
+        n = 1500
+        job = {"index": {"j": n, "k": n}, "start": {"x": 0}, "t": 1, "output": "x(1)"}
+        chart = hs.solve("x[j]' = sum(A[j,k], k)", let={"A": np.diag(np.arange(n))}, **job)
+        assert_allclose(chart["F"], np.arange(n))
+
+    def test_charts_and_plans_outlive_their_files(self):
+        results = [
+            (
+                hs.solve(EQUATION, let={"A": x}, g=[1, 2], **LINEAR),
+                hs.plan(EQUATION, let={"A": x}, **LINEAR),
+            )
+            for x in self.list_networks()
+        ]
+        for path in list(self.folder.iterdir()):
+            path.unlink()
+        for chart, plan in results:
+            chart.save(self.folder / "chart")
+            job = json.loads((self.folder / "chart/job.json").read_text())
+            assert_array_equal(hs.solve(job)["F"], chart["F"])
+            assert_allclose(pickle.loads(pickle.dumps(plan))(g=2)["F"], expm(A) @ W)
+
+
+class Pool(Case):
+    def test_every_route_gives_the_same_bytes(self):
+        pool = self.enterContext(LocalPool())
+        self.folder = pool.folder
+        scipy.io.mmwrite(self.folder / "A.mtx", scipy.sparse.coo_matrix(A - A.T))
+        self.write(write_edges("{} {} {}", range(1, 5)), "links.txt")
+        self.write(pandas.DataFrame({"w": W, "x": 2 * W}).to_csv(index=False), "nodes.csv")
+        job = LINEAR | {
+            "equations": "x[j]' = w[j] + g*sum((A[j,k] + B[j,k])*x[k], k)",
+            "let": {
+                "A": {"file": "A.mtx"},
+                "B": {"edges": "links.txt", "first": 1, "symmetric": True},
+                "w": {"file": "nodes.csv", "column": "w"},
+            },
+            "start": {"x": {"file": "nodes.csv", "column": "x"}},
+            "grid": {"g": [0.5, 1]},
+        }
+        chart = hs.solve(self.write(json.dumps(job), "job.json"))
+        affine = np.block([[2 * A, W[:, None]], [np.zeros(5)]])
+        assert_allclose(chart["F"][1], (expm(affine / 2) @ [*2 * W, 1])[:4])
+        pool.run("run", "job.json", "-j1", "--full", "-o", "done")
+        self.assertEqual(hs.load(self.folder / "done"), chart)
+        pool.start_worker()
+        self.assertEqual(pool.connect().submit(self.folder / "job.json").result(), chart)
+
+
+if __name__ == "__main__":
+    unittest.main()
