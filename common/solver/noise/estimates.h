@@ -3,12 +3,7 @@
 
 #include "common/solver/noise/quantities.h"
 
-/* The statistics of one point, with their errors. One thread's workspace.
- *
- * The value is the mean F over the fine paths, and C is that over the coarse ones. If the bias
- * falls at least like a known power of the step size, the true mean lies between the expectations
- * of F and of F + share (F - C). The error covers the confidence intervals of both. It adds the
- * effect of a few more paths like the most extreme one, for skewed distributions and rare events.
+/* The statistics of one point, with their errors (tally.h). One thread's workspace.
  *
  * A quantity whose bias cannot be removed at a reasonable cost is *abandoned*: it no longer asks
  * for smaller steps. Its error is infinite, unless its bias was seen to fall fast enough. */

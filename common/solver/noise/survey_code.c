@@ -1,6 +1,7 @@
 /* See struct survey_codes in scheme.h, and survey.h. */
 #include "common/solver/noise/scheme.h"
 
+#include "common/solver/noise/small_targets.h"
 #include <string.h>
 
 /* A state is in the boundary layer if its edge is within so many standard deviations of a step. */
@@ -159,23 +160,109 @@ static node_id count_sign_changes(const struct sde *e, struct node_list zeros, c
     return sum;
 }
 
-static struct node_list write_layers(struct scheme *s)
+/* ---- small targets ---- */
+
+/* Returns a function that is negative where the whole condition holds. */
+static node_id join_distances(const struct scheme *s, const struct condition *condition)
+{
+    const struct watches *w = &s->watches;
+    struct expr_graph *g = s->sde.graph;
+    node_id *joined = mem_alloc(condition->end_clause - condition->first_clause, sizeof *joined);
+    node_id d = NODE_NONE;
+    for (size_t k = condition->end_clause; k-- > condition->first_clause;) {
+        const struct clause *c = &w->conditions.clause[k];
+        d = w->distance.node[c->threshold];
+        if (c->next[true] < condition->end_clause)
+            d = LARGER(d, joined[c->next[true] - condition->first_clause]);
+        if (c->next[false] < condition->end_clause)
+            d = SMALLER(d, joined[c->next[false] - condition->first_clause]);
+        joined[k - condition->first_clause] = d;
+    }
+    mem_free(joined);
+    return d;
+}
+
+/* Returns the owned tests for the small targets that affect each observable of a path. */
+static node_id *test_watches(const struct scheme *s)
 {
     const struct model *m = s->sde.model;
+    const struct watches *w = &s->watches;
+    struct expr_graph *g = s->sde.graph;
+    node_id *test = mem_alloc(m->observable_count, sizeof *test), of_events = NUMBER(0);
+    const struct condition *c = w->conditions.condition;
+    for (size_t k = 0; k < w->count; k++)
+        if (c[k].event != NULL && w->watch[k].is_noisy)
+            of_events = ADD(of_events, small_targets_test(&s->sde, join_distances(s, &c[k])));
+    for (size_t i = 0; i < m->observable_count; i++)
+        test[i] = of_events;
+    for (size_t k = 0; k < w->count; k++)
+        if (c[k].event == NULL && w->watch[k].is_noisy)
+            test[c[k].observable] =
+                ADD(of_events, small_targets_test(&s->sde, join_distances(s, &c[k])));
+    return test;
+}
+
+/* A comparison of an extremum, as in min(hypot(x, y)) < 1e-5, defines a target too. */
+static node_id test_extremum(const struct sde *e, node_id argument, node_id extremum)
+{
+    struct expr_graph *g = e->graph;
+    const node_id signal = e->model->observable[g->node[extremum].index].node;
+    struct node_list zeros = {0};
+    node_id sum = NUMBER(0);
+    node_substitute(g, &argument, 1, &extremum, &signal, 1, &argument);
+    add_singularities(e, argument, &zeros);
+    for (const node_id *zero = zeros.node; zero < zeros.node + zeros.count; zero++)
+        sum = ADD(sum, ADD(small_targets_test(e, *zero), small_targets_test(e, NEG(*zero))));
+    mem_free(zeros.node);
+    return sum;
+}
+
+static node_id count_small_targets(const struct sde *e, node_id argument, const node_id *test)
+{
+    const struct model *m = e->model;
+    struct expr_graph *g = e->graph;
+    struct node_list parts = node_list_expand(g, &argument, 1), tests = {0};
+    node_id sum = NUMBER(0);
+    for (size_t k = 0; k < parts.count; k++) {
+        if (g->node[parts.node[k]].op != NODE_OBSERVABLE)
+            continue;
+        const struct observable *o = &m->observable[g->node[parts.node[k]].index];
+        node_list_include(&tests, test[observable_timing(m, o) - m->observable]);
+        if (o->kind == OBSERVE_MIN || o->kind == OBSERVE_MAX)
+            node_list_include(&tests, test_extremum(e, argument, parts.node[k]));
+    }
+    for (size_t k = 0; k < tests.count; k++)
+        sum = ADD(sum, tests.node[k]);
+    mem_free(tests.node);
+    mem_free(parts.node);
+    return sum;
+}
+
+static struct node_list write_layers(struct scheme *s)
+{
+    const struct sde *e = &s->sde;
+    const struct model *m = e->model;
+    struct expr_graph *g = e->graph;
+    const bool has_targets = m->noise->count > 1 && s->watches.variate_count > 1;
     struct node_list results = {0};
-    node_id *moved = move_to_edges(&s->sde);
+    node_id *moved = move_to_edges(e), *test = test_watches(s);
     s->survey.statistic = mem_alloc(m->observable_count, sizeof *s->survey.statistic);
     for (size_t i = 0; i < m->observable_count; i++) {
-        if (!observable_is_statistic(&m->observable[i]))
+        const struct observable *o = &m->observable[i];
+        if (!observable_is_statistic(o))
             continue;
-        const struct node_list zeros = list_zeros(s, m->observable[i].node);
-        const node_id changes = count_sign_changes(&s->sde, zeros, moved);
-        if (!node_is(&m->graph, changes, 0)) {
-            s->survey.statistic[s->survey.statistic_count++] = i;
-            node_list_add(&results, changes);
+        node_id sum = has_targets ? count_small_targets(e, o->node, test) : NUMBER(0);
+        if (e->edge_count > 0) {
+            const struct node_list zeros = list_zeros(s, o->node);
+            sum = ADD(sum, count_sign_changes(e, zeros, moved));
+            mem_free(zeros.node);
         }
-        mem_free(zeros.node);
+        if (!node_is(g, sum, 0)) {
+            s->survey.statistic[s->survey.statistic_count++] = i;
+            node_list_add(&results, sum);
+        }
     }
+    mem_free(test);
     mem_free(moved);
     return results;
 }
@@ -245,8 +332,7 @@ void survey_code_write(struct scheme *s)
         codes->is_exempt[i] =
             i >= e->size - e->peak.count ||
             contains_operation(e->graph, &e->drift[i], 1, has_plateaus, USES_STATE);
-    if (e->edge_count > 0)
-        codes->layers = scheme_compile(s, &codes->inputs, write_layers(s));
+    codes->layers = scheme_compile(s, &codes->inputs, write_layers(s));
     codes->poles = scheme_compile(s, &codes->inputs, write_poles(e));
     codes->rates = scheme_compile(s, &codes->inputs, write_rates(s));
 }

@@ -11,7 +11,49 @@ def stop(**conditions):
     return {name: {"when": text, "stop": True} for name, text in conditions.items()}
 
 
+def exponential_interval():
+    """Pontryagin's mean time from -5 to 12 for v' = 2 - v + exp(v) + sqrt(2) xi. The rest of a
+    spike takes 6e-6."""
+
+    def slowness(v):
+        def weight(u):
+            return np.exp((v - 2) * u - u * u / 2 + np.exp(v) * np.expm1(-u))
+
+        return quad(weight, 0, 40 / (1 + np.exp(v)))
+
+    return quad(slowness, -5, 12)
+
+
+class SmallTargets(Statistics):
+    """In an annulus, the probability of reaching the inner circle first is a ratio of logarithms."""
+
+    def search(self, **conditions):
+        events = stop(out="x^2 + y^2 > 1", **conditions)
+        start = {"x": 0.5, "y": 0}
+        return noisy(["x' = u", "y' = v"], start, 20, 512, white=["u", "v"], events=events)
+
+    def test_a_target_that_no_step_resolves_has_an_infinite_error(self):
+        for job, output in (
+            (self.search(hit="x^2 + y^2 < 1e-10"), "expect(count(hit))"),
+            (self.search(hit="abs(x) < 1e-5 and abs(y) < 1e-5"), "expect(count(hit))"),
+            (self.search(), "expect(min(hypot(x, y)) < 1e-5)"),
+        ):
+            _, errors, said = solve(job, [output])
+            self.assertEqual(errors[0], np.inf, job["events"])
+            self.assertIn("tiny target", said)
+
+    def test_a_larger_target_is_resolved(self):
+        truths = {"expect(count(hit))": (np.log(2) / np.log(1 / 0.03), 0.15)}
+        self.assert_covered(self.search(hit="hypot(x, y) < 0.03"), truths)
+
+
 class Passages(Statistics):
+    def test_the_time_of_a_passage_within_a_step(self):
+        """Nearly all paths cross in the first step, at times that have Levy's distribution."""
+        job = noisy("x' = 1 + xi", {"x": 0}, 100)
+        times = solve(job, ["sample(first(x > 1e-4), 4096)", "expect(x(100))"])[0][0]
+        self.assertGreater(stats.kstest(times, stats.levy(scale=1e-8).cdf).pvalue, 1e-4)
+
     def test_first_passage_with_drift(self):
         job = noisy("x' = 1 + s*xi", {"x": 0}, 200, 16384, grid={"s": [0.01, 1]})
         truths = {
@@ -88,16 +130,37 @@ class Resets(Statistics):
             job, {"expect(count(spike, t > 10))/50": (rate, 0.02), "expect(max(v))": (1, 0.01)}
         )
 
+    def test_spellings_of_the_exponential_neuron(self):
+        truths = {"expect(first(spike))": (exponential_interval(), 0.4)}
+        for term, when in (
+            ("e^v", "v > 20"),
+            ("2^(v/log(2))", "20 <= v"),
+            ("exp(v/2)^2", "v/10 > 2"),
+            ("1/exp(-v)", "abs(v) > 20"),
+            ("1 + expm1(v)", "v > 20 and flag == 0"),
+            ("exp(v)", "t > 99 or exp(v) > 1e9"),
+        ):
+            with self.subTest(term=term, when=when):
+                equations = [f"v' = 2 - v + {term} + sqrt(2)*xi", "flag' = 0"]
+                spike = {"spike": {"when": when, "set": {"v": -5}}}
+                job = noisy(equations, {"v": -5, "flag": 0}, 30, 256, events=spike)
+                self.assert_covered(job, truths)
+        mirrored = "u' = -2 - u - exp(-u) + sqrt(2)*xi"
+        self.assert_covered(noisy(mirrored, {"u": 5}, 30, 256, events=stop(spike="u < -20")), truths)
+
+    def test_more_events_than_steps(self):
+        """A perfect integrator drives a synapse. Its spike times are inverse Gaussian variates."""
+        n, root = np.arange(1, 320), np.sqrt(100**2 - 2 * 0.3**2)
+        truth = 0.02 * sum(
+            np.exp(n * (100 - x) / 0.09 - 3 + special.log_ndtr((3 * x - n) / (0.3 * 3**0.5))).sum()
+            for x in (root, -root)
+        )
+        events = {"spike": {"when": "v > 1", "set": {"v": 0, "x": "x + 0.02"}}}
+        job = noisy(["v' = 100 + 0.3*xi", "x' = -x"], {"v": 0, "x": 0}, 3, 1024, events=events)
+        self.assert_covered(job, {"expect(x(3))": (truth, 0.01)})
+
     def test_exponential_integrate_and_fire(self):
-        """The mean interval is Pontryagin's. From v = 12, the rest of a spike takes 6e-6."""
-
-        def slowness(v):
-            def weight(u):
-                return np.exp((v - 2) * u - u * u / 2 + np.exp(v) * np.expm1(-u))
-
-            return quad(weight, 0, 40 / (1 + np.exp(v)))
-
-        interval = quad(slowness, -5, 12)
+        interval = exponential_interval()
         spike = {"spike": {"when": "v > top", "set": {"v": -5, "r": "t + pause"}}}
         rate = "2 - v + a*exp(v) + sqrt(2)*xi"
         for right_side, pause in (rate, 0), (f"where(t > r, {rate}, 0)", 0.5):
