@@ -2,6 +2,7 @@
 #define COMMON_SOLVER_NOISE_ALGEBRA_H
 
 #include "common/solver/stepping/node_list.h"
+#include <math.h>
 
 /* Shorthand for the files that write formulas as nodes. The macros use the graph `g`.
  *
@@ -39,6 +40,15 @@ static inline node_id find_switching_function(struct expr_graph *g, node_id n)
     if (x.op == NODE_STEP || x.op == NODE_SIGN || x.op == NODE_ABS || x.op == NODE_ATAN2)
         return x.a;
     return x.op == NODE_MIN || x.op == NODE_MAX ? SUB(x.a, x.b) : NODE_NONE;
+}
+
+/* Also returns such a function for the jumps of floor, ceil and round. */
+static inline node_id find_jump_function(struct expr_graph *g, node_id n)
+{
+    const struct expr_node x = g->node[n];
+    if (x.op == NODE_FLOOR || x.op == NODE_CEIL || x.op == NODE_ROUND)
+        return CALL(x.op == NODE_ROUND ? NODE_COS : NODE_SIN, SCALE(M_PI, x.a));
+    return find_switching_function(g, n);
 }
 
 /* Whether the operation can make a function constant on a part of its domain only. */

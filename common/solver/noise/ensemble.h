@@ -1,7 +1,7 @@
 #ifndef COMMON_SOLVER_NOISE_ENSEMBLE_H
 #define COMMON_SOLVER_NOISE_ENSEMBLE_H
 
-#include "common/solver/noise/survey.h"
+#include "common/solver/noise/group.h"
 
 /* Integrates a *group* of blocks of paths, each path twice with the same Brownian motion: with the
  * coarse steps of the mesh, and with fine ones. One thread's workspace; transparent.
@@ -10,13 +10,13 @@
  * that are still running can move into the lanes of those that have ended. Each path has its own
  * stream of random numbers, which depends on the seed and its number, but not on the point. */
 
-enum { LEVEL_FINE, LEVEL_COARSE, LEVELS };
-
 struct ensemble {
     const struct mesh *mesh;
     struct level *level[LEVELS]; /* these hold the observables of the last group */
     struct survey *survey;
     size_t capacity; /* blocks; it depends on the job alone */
+    struct path_group group;
+    bool has_gates; /* a state may change only if a path reaches some threshold */
 
     /* Of the last group. */
     double steps_taken; /* by its longest path */

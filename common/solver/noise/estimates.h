@@ -11,16 +11,16 @@
 struct estimates;
 
 /* Borrows both; returns owned. */
-struct estimates *estimates_create(const struct quantities *q, const struct ensemble *ensemble);
+struct estimates *estimates_create(const struct quantities *q, const struct path_group *group);
 void estimates_destroy(struct estimates *e);
 
 void estimates_begin_point(struct estimates *e);
 
-/* Adds the ensemble's last group. Path 0 starts new sums. */
+/* Adds the paths that the group holds now. Path 0 starts new sums. */
 void estimates_add(struct estimates *e, size_t first_path, size_t paths);
 
-/* Returns the factor by which the steps should be multiplied. It is 1 unless a bias is significant,
- * and exceeds the sampling error that all the job's paths will have. */
+/* For paths with steps. Returns the factor by which the steps should be multiplied. It is 1 unless
+ * a bias is significant, and exceeds the sampling error that all the job's paths will have. */
 double estimates_judge(struct estimates *e);
 
 void estimates_store(struct estimates *e, struct point_table *points, size_t point);

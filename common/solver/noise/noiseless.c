@@ -8,16 +8,18 @@
 
 struct noiseless {
     const struct model_problem *problem;
+    const struct combinations *combinations;
     enum isa isa;
     struct model *model; /* without noise; its outputs are the arguments of the statistics */
     void *plan, *solver; /* NULL if the model was refused */
     struct point_table table;
 };
 
-struct noiseless *noiseless_create(const struct model_problem *problem, enum isa isa)
+struct noiseless *noiseless_create(const struct model_problem *problem,
+                                   const struct combinations *combinations, enum isa isa)
 {
     struct noiseless *n = mem_alloc(1, sizeof *n);
-    *n = (struct noiseless){.problem = problem, .isa = isa};
+    *n = (struct noiseless){.problem = problem, .combinations = combinations, .isa = isa};
     return n;
 }
 
@@ -62,7 +64,7 @@ static void plan_model(struct noiseless *n)
     m->noise = NULL;
     model_remove_outputs(m);
     for (const struct observable *o = m->observable; o < m->observable + m->observable_count; o++)
-        if (observable_is_statistic(o))
+        if (observable_is_over_paths(o))
             model_add_output(m, "statistic", o->node, o->kind == OBSERVE_SAMPLES ? 1 : o->length);
     model_compact(m, m->parameter_count);
     problem.model = m;
@@ -119,11 +121,12 @@ int noiseless_solve(struct noiseless *n, struct point_table *points, size_t poin
         return -1;
     for (size_t i = 0; i < m->observable_count; i++) {
         const size_t first = point * m->observable[i].length;
-        if (observable_is_statistic(&m->observable[i]))
+        if (observable_is_over_paths(&m->observable[i]))
             store_statistic(n, &m->observable[i], argument++, times,
                             (struct observed){points->observed[i].value + first,
                                               points->observed[i].error + first});
     }
+    combinations_store(n->combinations, NULL, 0, points, point, times);
     points->is_limited[point] = n->table.is_limited[0];
     if (n->table.has_failed[0])
         point_table_fail(points, point, "%s", n->table.reason);

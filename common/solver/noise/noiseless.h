@@ -2,6 +2,7 @@
 #define COMMON_SOLVER_NOISE_NOISELESS_H
 
 #include "common/solver/method/method.h"
+#include "common/solver/noise/combinations.h"
 
 /* The points at which the noise vanishes, as it does where an axis of intensities starts at 0. All
  * their paths are equal, so the deterministic methods solve one of them. Those are faster, and
@@ -9,8 +10,9 @@
 
 struct noiseless;
 
-/* Borrows the problem; returns owned. The methods are planned when they are first needed. */
-struct noiseless *noiseless_create(const struct model_problem *problem, enum isa isa);
+/* Borrows its arguments; returns owned. The methods are planned when they are first needed. */
+struct noiseless *noiseless_create(const struct model_problem *problem,
+                                   const struct combinations *combinations, enum isa isa);
 void noiseless_destroy(struct noiseless *n);
 
 /* Whether the parameters make every noise term 0, or the noise has no time to act; and whether

@@ -1,7 +1,8 @@
 #ifndef COMMON_SOLVER_NOISE_QUANTITIES_H
 #define COMMON_SOLVER_NOISE_QUANTITIES_H
 
-#include "common/solver/noise/ensemble.h"
+#include "common/solver/noise/combinations.h"
+#include "common/solver/noise/group.h"
 
 /* The functions of a path's observables that are averaged. Immutable; transparent.
  *
@@ -14,6 +15,9 @@ struct quantity {
     bool is_margin;   /* a statistic's margins follow its argument */
     bool has_plateaus;
     size_t length, first_element; /* elements are numbered through all quantities */
+    /* Of a quantile: its probability, and the first quantile that has the same argument. */
+    struct evaluator *probability;
+    size_t source;
     struct evaluator *evaluator;
     size_t *input, input_count; /* the observables that it reads */
 };
@@ -21,11 +25,14 @@ struct quantity {
 struct quantities {
     struct quantity *quantity;
     size_t count, element_count;
-    bool has_gates; /* a state may change only if a path reaches some threshold */
+    struct combinations *combinations;
 };
 
 void quantities_init(struct quantities *q, const struct scheme *s);
 void quantities_fini(struct quantities *q);
+
+/* The values of each path that the quantiles need to keep. */
+size_t quantities_count_kept(const struct quantities *q);
 
 /* Evaluates one element on the first `paths` paths of a level's group. Leaves the inputs in
  * `observable`, which has room for all observables. */
@@ -34,7 +41,7 @@ void quantities_evaluate(const struct quantity *q, size_t element, const struct 
 
 /* For an element that is equal on nearly all paths: returns how far from that value it could lie on
  * a rare path. The result may be infinite. */
-double quantities_find_reach(const struct quantities *all, const struct quantity *q, size_t element,
-                             const struct ensemble *e, struct variable_values *observable);
+double quantities_find_reach(const struct quantity *q, size_t element,
+                             const struct path_group *group, struct variable_values *observable);
 
 #endif

@@ -1,6 +1,7 @@
 #ifndef COMMON_SOLVER_NOISE_REFINEMENT_H
 #define COMMON_SOLVER_NOISE_REFINEMENT_H
 
+#include "common/solver/noise/ensemble.h"
 #include "common/solver/noise/estimates.h"
 
 /* Chooses the step size of a point. An *attempt* integrates ever larger groups of paths on one

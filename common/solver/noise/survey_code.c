@@ -249,7 +249,7 @@ static struct node_list write_layers(struct scheme *s)
     s->survey.statistic = mem_alloc(m->observable_count, sizeof *s->survey.statistic);
     for (size_t i = 0; i < m->observable_count; i++) {
         const struct observable *o = &m->observable[i];
-        if (!observable_is_statistic(o))
+        if (!observable_is_over_paths(o))
             continue;
         node_id sum = has_targets ? count_small_targets(e, o->node, test) : NUMBER(0);
         if (e->edge_count > 0) {

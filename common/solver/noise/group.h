@@ -1,0 +1,31 @@
+#ifndef COMMON_SOLVER_NOISE_GROUP_H
+#define COMMON_SOLVER_NOISE_GROUP_H
+
+#include "common/solver/noise/survey.h"
+
+/* What the statistics need to know of the paths that a method has just simulated. The method owns
+ * all its parts. Transparent. */
+
+/* The reach of a quantity that may have any value. Unlike infinity, it survives a factor of 0. */
+#define REACH_UNKNOWN 1e100
+
+enum { LEVEL_FINE, LEVEL_COARSE, LEVELS };
+
+/* If nearly all paths agree on a quantity, its *reach* is how far a rare path could lie from them.
+ */
+struct reach {
+    double *state; /* [state_count] */
+    double *count; /* [event_count] of the occurrences of each event */
+    bool has_random_times;
+};
+
+struct path_group {
+    const struct mesh *mesh;
+    const struct level
+        *level[LEVELS];          /* these hold the observables; exact paths have one for both */
+    size_t capacity;             /* paths */
+    const struct survey *survey; /* NULL for exact paths */
+    struct reach reach;          /* of all paths of the point so far */
+};
+
+#endif
