@@ -1,7 +1,8 @@
 /* See arrays.h. */
 #include "common/job/arrays.h"
 
-#include "common/model/builder/noise_text.h"
+#include "common/job/noise_key.h"
+#include "common/model/noise.h"
 #include <string.h>
 
 int job_read_indices(struct job_reader *r, const struct json *v)
@@ -163,11 +164,9 @@ void job_format_as_written(const struct job *job, struct buf *out)
         format_entry(&s->arrays.list[i], out);
         buf_str(out, "\n");
     }
-    if (s->noise != NULL)
-        buf_printf(out, "noise: %s calculus, %zu paths, seed = %s\n",
-                   s->noise->calculus == NOISE_STRATONOVICH ? "Stratonovich" : "Ito",
-                   s->noise->paths, s->noise->seed.text != NULL ? s->noise->seed.text : "0");
-    buf_printf(out, "%zu states", job->model->state_count);
+    job_describe_noise(s->noise, out);
+    buf_printf(out, "%zu states",
+               s->noise != NULL ? job->model->noise->variable_count : job->model->state_count);
     for (size_t i = 0; i < s->indices.count; i++)
         buf_printf(out, ", 0 <= %s < %s", s->indices.list[i].name, s->indices.list[i].text);
     for (size_t i = 0; i < s->start.count; i++) {

@@ -6,7 +6,11 @@
 /* The key "noise" of a job with "equations". This module checks its shape; common/model checks how
  * the equations and the outputs use the noise. */
 
+/* Whether the job has paths: with white noise, random events or variates. */
 bool job_has_noise(const struct job *job);
+
+/* Whether it has random events or variates. It must have its model. */
+bool job_has_draws(const struct job *job);
 
 /* sample(F, n) is stored like a Poincaré section, which a job with noise cannot have. Returns the
  * name of the last dimension of such outputs. */
@@ -22,11 +26,14 @@ struct json;
 struct json_out;
 struct noise_text;
 
-/* It also sets the default tolerance, so it is called before the key "tolerance" is read. */
+/* Gives the job the defaults of the key, unless it has the key already. These include a tolerance,
+ * so both functions are called before the key "tolerance" is read. */
+void job_add_noise(struct job *job);
 int job_read_noise(struct job_reader *r, const struct json *v);
 
 /* These accept NULL. */
 void job_format_noise(const struct noise_text *noise, struct json_out *out);
+void job_describe_noise(const struct noise_text *noise, struct buf *out); /* as a line of text */
 void job_noise_destroy(struct noise_text *noise);
 
 #endif

@@ -2,6 +2,7 @@
 #include "common/job/usage.h"
 
 #include "common/job/arrays.h"
+#include "common/job/random_events.h"
 #include <string.h>
 
 enum {
@@ -87,7 +88,8 @@ static void scan_job(struct usage *u, const struct json *root)
         if (holds_expressions(member))
             scan_value(u, member,
                        USED_AS_NAME | (member == equations || member == let ? USED_IN_MODEL : 0));
-    u->has_array_equation = equations != NULL && has_array_equation(equations);
+    u->has_array_equation = (equations != NULL && has_array_equation(equations)) ||
+                            (json_get(root, "index") != NULL && random_events_appear_in(root));
     u->is_scanned = true;
 }
 
@@ -118,7 +120,7 @@ bool usage_has_array(struct usage *u, const struct json *v, const char *name)
 {
     const unsigned flags = find_flags(u, v, name, strlen(name));
     if (flags & (USED_WITH_ONE | USED_WITH_TWO))
-        return json_get(find_root(v), "equations") != NULL;
+        return json_get(find_root(v), "equations") != NULL || random_events_appear_in(find_root(v));
     return u->has_array_equation && flags == USED_AS_NAME;
 }
 

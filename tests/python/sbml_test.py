@@ -371,6 +371,34 @@ class Files(Models):
             "agrees", pool.run("crosscheck", "1", "--broker", pool.address, "--points", "2")
         )
 
+    def begin_immigration(self):
+        """The species is a concentration in the volume 2."""
+        self.begin(k=6)
+        self.add_species("X", InitialAmount=0)
+        self.add_reaction("make", "k", X=1)
+        self.add_reaction("lose", "X", X=-1)
+
+    def test_stochastic_reactions_change_whole_molecules(self):
+        self.begin_immigration()
+        job, amount = self.read(stochastic=True), -12 * np.expm1(-T / 2)
+        chart = hs.solve(job, output=job["output"] | {"spread": "variance(X_amount)"})
+        for name, truth in ("X", amount / 2), ("spread", amount):
+            self.assertTrue(np.all(abs(chart[name] - truth) <= chart.error[name]))
+            self.assertLess(chart.error[name][-1], truth[-1] / 2)
+        command = [sys.executable, "-m", "hillsweep.sbml", self.path("model.xml"), "-t", "2"]
+        self.assertEqual(json.loads(subprocess.check_output([*command, "--stochastic"])), job)
+
+    def test_stochastic_refusals(self):
+        for message, change in (
+            ("net rate", lambda: self.model.getReaction(0).setReversible(True)),
+            ("conversion factors", lambda: self.model.setConversionFactor("k")),
+            ("rateOf", lambda: self.add_rate("k", "rateOf(X)")),
+            ("0 reactions", lambda: self.model.getListOfReactions().clear()),
+        ):
+            self.begin_immigration()
+            change()
+            self.assertRaisesRegex(hs.JobError, message, self.read, stochastic=True)
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -234,6 +234,7 @@ class Drawing(Page):
         self.explore(example("resonance"), *SMALL)
         self.addCleanup(self.browser.open, "about:blank")
         refusals = {"hysteresis": '"carry"', "front": "indexed output", "synchrony": "indexed output",
+                    "epidemic_sizes": "indexed output", "gene_switch": "indexed output",
                     "firing_rate": "with noise", "stochastic_resonance": "with noise"}
         for path in glob.glob(f"{ROOT}/client/examples/**/*.json", recursive=True):
             name = os.path.basename(path) + ".html"

@@ -21,6 +21,18 @@ JOB = {
     "output": {"N": "expect(count(spike))", "V": "variance(v)", "S": "sample(min(v), 5)"},
 }
 
+REACTIONS = {
+    "start": {"n": 0},
+    "t": [0, 20, 50],
+    "events": {
+        "burst": {"rate": "30*m", "set": {"n": "n + ceil(3*U)"}},
+        "decay": {"rate": "n", "set": {"n": "n - 1"}},
+    },
+    "noise": {"uniform": "U", "paths": 64},
+    "grid": JOB["grid"],
+    "output": {"N": "expect(count(burst))", "V": "variance(n)/expect(n + 1)", "Q": "quantile(n(20), 0.5)"},
+}
+
 
 def with_noise(**keys):
     return JOB | {"noise": JOB["noise"] | keys}
@@ -39,7 +51,13 @@ class Noise(House):
         return self.status(job)["points_done"]
 
     def test_a_worker_and_the_broker_are_killed(self):
-        job = JOB | {"grid": {"m": {"from": 0.5, "to": 1.5, "count": 240}}}
+        self.disturb(JOB)
+
+    def test_the_same_with_random_events(self):
+        self.disturb(REACTIONS)
+
+    def disturb(self, job):
+        job = job | {"grid": {"m": {"from": 0.5, "to": 1.5, "count": 240}}}
         self.solve(job, "calm")
         broker, victim = self.broker(), self.worker("--limit", "1%")
         number = self.submit(job | {"tiles": [1, 80]})
@@ -64,6 +82,32 @@ class Noise(House):
         self.assertEqual(self.status(number)["points_done"], 0)
         self.client("cancel", number)
         self.client("wait", self.submit(JOB))
+
+    def test_a_long_path_of_reactions_reports_progress_and_can_be_cancelled(self):
+        self.broker()
+        self.worker("--limit", "20%")
+        number = self.submit(REACTIONS | {"grid": {"m": [1]}, "t": 1e6, "output": "expect(n(1e6))"})
+        until(lambda: self.status(number)["progress"] > 0, "the point advances")
+        self.assertEqual(self.status(number)["points_done"], 0)
+        self.client("cancel", number)
+        self.client("wait", self.submit(REACTIONS))
+
+    def test_the_commands_with_random_events(self):
+        report = self.local("check", self.write_job(REACTIONS))
+        for text in "Gillespie's direct method", "decay: at the rate n, n = n - 1", "uniform U, 64 paths":
+            self.assertIn(text, report)
+        hybrid = self.write_job(REACTIONS | {"equations": "n' = 1"})
+        self.assertIn("a variable changes between events", self.local("check", hybrid, "--verbose"))
+        long = self.write_job(REACTIONS | {"grid": {"m": [1]}, "t": 1e7, "output": "expect(n(1e7))"})
+        self.assertGreater(json.loads(self.local("check", long, "--json"))["seconds"], 100)
+        plain = {key: x for key, x in REACTIONS.items() if key != "noise"}
+        plain["events"] = plain["events"] | {"burst": {"rate": "30*m", "set": {"n": "n + 1"}}}
+        self.solve(plain, "chart", "paths=128")
+        count = json.loads(self.local("crosscheck", "chart", "--json"))["outputs"][0]
+        self.assertEqual(count["agreeing"], 3)
+        self.assertGreater(count["largest"]["difference"], 0)
+        self.assertIn("m,t,V", self.local("results", "chart", "-f", "V", "--format", "csv"))
+        self.local("plot", "chart", "-f", "Q", "-o", "chart.svg")
 
     def test_check_shows_the_noise_and_projects_a_trial(self):
         report = self.local("check", self.write_job(JOB))

@@ -16,6 +16,7 @@ from numpy.typing import NDArray
 
 from hillsweep._core import JobError, listed_max
 from hillsweep._errors import job_error
+from hillsweep._noise import has_rates
 
 _STEP = 2048  # elements of a list that are formatted at once
 _SHORT_TEXT = 1 << 20  # characters that are parsed at once
@@ -93,8 +94,13 @@ def parse_json(text: str | bytes) -> dict[str, Any]:
 
 
 def parse_job(text: str | bytes, output_name: str = "F") -> dict[str, Any]:
-    """Return the job, with a single output written as a list or a dictionary."""
+    """Return the job, with a single output written as a list or a dictionary.
+
+    A job with random events gets the key "noise", which it may leave out.
+    """
     job = parse_json(text)
+    if isinstance(job, dict) and has_rates(job.get("events")):
+        job.setdefault("noise", {})
     if isinstance(job, dict) and isinstance(job.get("output"), str):
         job["output"] = expand_output(job["output"], output_name)
     return job

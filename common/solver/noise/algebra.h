@@ -42,13 +42,15 @@ static inline node_id find_switching_function(struct expr_graph *g, node_id n)
     return x.op == NODE_MIN || x.op == NODE_MAX ? SUB(x.a, x.b) : NODE_NONE;
 }
 
-/* Also returns such a function for the jumps of floor, ceil and round. */
+/* Also returns such a function for the jumps of mod and of the rounding functions. */
 static inline node_id find_jump_function(struct expr_graph *g, node_id n)
 {
     const struct expr_node x = g->node[n];
-    if (x.op == NODE_FLOOR || x.op == NODE_CEIL || x.op == NODE_ROUND)
-        return CALL(x.op == NODE_ROUND ? NODE_COS : NODE_SIN, SCALE(M_PI, x.a));
-    return find_switching_function(g, n);
+    const node_id function = find_switching_function(g, n);
+    if (function != NODE_NONE || !node_op_jumps(x.op))
+        return function;
+    const node_id rounded = x.op == NODE_MOD ? DIV(x.a, x.b) : x.a;
+    return CALL(x.op == NODE_ROUND ? NODE_COS : NODE_SIN, SCALE(M_PI, rounded));
 }
 
 /* Whether the operation can make a function constant on a part of its domain only. */

@@ -67,8 +67,6 @@ static node_id find_singularity(struct expr_graph *g, node_id n)
     case NODE_ACOSH:
     case NODE_ATANH:
         return SUB(NUMBER(1), MUL(x.a, x.a));
-    case NODE_MOD:
-        return CALL(NODE_SIN, SCALE(M_PI, DIV(x.a, x.b)));
     default:
         return find_jump_function(g, n);
     }

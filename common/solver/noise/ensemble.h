@@ -1,14 +1,13 @@
 #ifndef COMMON_SOLVER_NOISE_ENSEMBLE_H
 #define COMMON_SOLVER_NOISE_ENSEMBLE_H
 
-#include "common/solver/noise/group.h"
+#include "common/solver/noise/blocks.h"
 
 /* Integrates a *group* of blocks of paths, each path twice with the same Brownian motion: with the
  * coarse steps of the mesh, and with fine ones. One thread's workspace; transparent.
  *
  * The blocks take turns, for a few steps each. They thus share the functions of time, and the paths
- * that are still running can move into the lanes of those that have ended. Each path has its own
- * stream of random numbers, which depends on the seed and its number, but not on the point. */
+ * that are still running can move into the lanes of those that have ended. */
 
 struct ensemble {
     const struct mesh *mesh;
@@ -27,9 +26,6 @@ struct ensemble {
     path_row *normal;
     double *input_table, step_ns;
 };
-
-/* The numbers that are kept for each path and step size. */
-size_t ensemble_count_records(const struct model *m);
 
 /* Borrows the mesh. */
 void ensemble_init(struct ensemble *e, const struct mesh *mesh, enum isa isa);

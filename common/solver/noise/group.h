@@ -19,6 +19,19 @@ struct reach {
     bool has_random_times;
 };
 
+/* Returns owned arrays of zeros. */
+static inline struct reach reach_create(const struct model *m)
+{
+    return (struct reach){mem_alloc(m->state_count, sizeof(double)),
+                          mem_alloc(m->event_count, sizeof(double)), false};
+}
+
+static inline void reach_destroy(struct reach r)
+{
+    mem_free(r.state);
+    mem_free(r.count);
+}
+
 struct path_group {
     const struct mesh *mesh;
     const struct level

@@ -4,6 +4,7 @@
 #include "common/base/buf.h"
 #include "common/model/compact.h"
 #include "common/model/noise.h"
+#include "common/solver/noise/vanishing.h"
 #include <math.h>
 
 struct noiseless {
@@ -37,23 +38,29 @@ void noiseless_destroy(struct noiseless *n)
 static bool noise_vanishes(const struct model *m, const struct variable_values *parameter)
 {
     const size_t count = m->noise->term_count;
-    struct expr_graph folded = {0};
-    node_id *image = mem_alloc(m->graph.count + count, sizeof *image);
-    node_id *factor = image + m->graph.count;
-    bool vanishes = true;
-    for (size_t i = 0; i < m->graph.count; i++) {
-        const struct expr_node *x = &m->graph.node[i];
-        image[i] = x->op == NODE_PARAMETER ? node_constant(&folded, *parameter[x->index].value)
-                                           : NODE_NONE;
-    }
+    node_id *factor = mem_alloc(count, sizeof *factor);
     for (size_t k = 0; k < count; k++)
         factor[k] = m->noise->term[k].factor;
-    node_transfer(&folded, &m->graph, factor, count, image, factor);
+    bool *vanishes = vanishing_find(m, parameter, factor, count), all_vanish = true;
     for (size_t k = 0; k < count; k++)
-        vanishes &= folded.node[factor[k]].op == NODE_CONSTANT && folded.node[factor[k]].value == 0;
-    expr_graph_fini(&folded);
-    mem_free(image);
-    return vanishes;
+        all_vanish &= vanishes[k];
+    mem_free(vanishes);
+    mem_free(factor);
+    return all_vanish;
+}
+
+/* Whether no random event can occur, and no other event could draw a variate. */
+static bool draws_vanish(const struct model *m, const struct variable_values *parameter)
+{
+    bool *vanishes = vanishing_find_events(m, parameter), all_vanish = true;
+    for (size_t k = 0; k < m->event_count; k++) {
+        const struct model_event *e = &m->event[k];
+        all_vanish &= e->rate != NODE_NONE
+                          ? vanishes[k]
+                          : e->reset == NULL || m->noise->reset_variates.count == 0;
+    }
+    mem_free(vanishes);
+    return all_vanish;
 }
 
 static void plan_model(struct noiseless *n)
@@ -62,6 +69,8 @@ static void plan_model(struct noiseless *n)
     struct model *m = n->model = model_copy(problem.model);
     noise_destroy(m->noise);
     m->noise = NULL;
+    for (size_t k = 0; k < m->event_count; k++)
+        m->event[k].rate = NODE_NONE;
     model_remove_outputs(m);
     for (const struct observable *o = m->observable; o < m->observable + m->observable_count; o++)
         if (observable_is_over_paths(o))
@@ -76,7 +85,9 @@ static void plan_model(struct noiseless *n)
 
 bool noiseless_applies(struct noiseless *n, const struct variable_values *parameter, bool has_span)
 {
-    if (has_span && !noise_vanishes(n->problem->model, parameter))
+    const struct model *m = n->problem->model;
+    if (m->noise->start != NULL ||
+        (has_span && !(noise_vanishes(m, parameter) && draws_vanish(m, parameter))))
         return false;
     if (n->model == NULL)
         plan_model(n);

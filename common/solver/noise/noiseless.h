@@ -15,8 +15,8 @@ struct noiseless *noiseless_create(const struct model_problem *problem,
                                    const struct combinations *combinations, enum isa isa);
 void noiseless_destroy(struct noiseless *n);
 
-/* Whether the parameters make every noise term 0, or the noise has no time to act; and whether
- * another method accepts what remains. */
+/* Whether the parameters make every noise term and every rate 0, or these have no time to act;
+ * whether the start is fixed; and whether another method accepts what remains. */
 bool noiseless_applies(struct noiseless *n, const struct variable_values *parameter, bool has_span);
 
 /* Stores the statistics of such a point. `times` are those of its series. Returns -1 if it was

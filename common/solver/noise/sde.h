@@ -3,6 +3,7 @@
 
 #include "common/model/noise.h"
 #include "common/solver/noise/algebra.h"
+#include "common/solver/noise/draws.h"
 
 /* The stochastic differential equation that is integrated: the model in Ito's form, with a further
  * state for each mean and each extremum over time. Transparent.
@@ -23,8 +24,9 @@ struct sde_edge {
 enum { SDE_STEP, SDE_OFFSET, SDE_PARAMETERS };
 
 struct sde {
-    struct model *model; /* an owned copy, whose noise has the truncated factors */
+    struct model *model; /* an owned copy, with hidden states (draws.h) and truncated factors */
     struct expr_graph *graph;
+    struct draws draws;
     size_t size;            /* states, including the further ones */
     node_id *variable;      /* [size + 1] the states, and then the time */
     node_id *bounded;       /* [size] the states, kept within their bounds */
@@ -34,6 +36,8 @@ struct sde {
     node_id *factor;        /* [term_count] */
     node_id *lower, *upper; /* [state_count] point nodes, which may be infinite */
     size_t *state_of;       /* [observable_count] its further state, or NO_INDEX */
+    bool *is_wall;          /* [event_count] see walls.h */
+    bool has_walls;
     struct sde_edge *edge;
     size_t edge_count;
     /* The last states are the running maxima of these signals. A minimum negates its signal. */
@@ -43,7 +47,8 @@ struct sde {
     bool is_rough;              /* roots, jumps or kinks may lower the weak order to 1/2 */
 };
 
-void sde_init(struct sde *e, const struct model *m);
+/* `has_steps` is false for the direct method. */
+void sde_init(struct sde *e, const struct model *m, bool has_steps);
 void sde_fini(struct sde *e);
 
 /* out[i] is roots[i] at the states x and at another time. out may be roots. */

@@ -1,6 +1,7 @@
 /* See truncation.h. Edges are found by substituting likely levels into the noise of a state. */
 #include "common/solver/noise/truncation.h"
 
+#include "common/solver/noise/walls.h"
 #include <math.h>
 
 /* The noise of one state. */
@@ -147,6 +148,7 @@ void truncation_find_bounds(struct sde *e)
             lower = WHERE(EXCEEDS(e->edge[k].side, zero), LARGER(e->edge[k].level, lower), lower);
             upper = WHERE(EXCEEDS(zero, e->edge[k].side), SMALLER(e->edge[k].level, upper), upper);
         }
+        walls_bound_state(e, i, &lower, &upper);
         e->lower[i] = lower;
         e->upper[i] = upper;
         if (lower != no_lower)

@@ -10,7 +10,8 @@
  */
 bool truncation_floor_roots(struct expr_graph *g, node_id *nodes, size_t count, double least);
 
-/* Sets the edges, the bounds and the bounded states, from the factors as the job has them. */
+/* Sets the edges, the bounds and the bounded states, from the factors as the job has them, and
+ * from the walls. */
 void truncation_find_bounds(struct sde *e);
 
 #endif

@@ -3,12 +3,14 @@
 
 /* ---- watches ---- */
 
-static void describe_watch(struct watches *w, const struct model *m, size_t number)
+static void describe_watch(struct watches *w, const struct sde *e, size_t number)
 {
+    const struct model *m = e->model;
     const struct condition *c = &w->conditions.condition[number];
     struct watch *watch = &w->watch[number];
     watch->first_observable = c->event != NULL ? NO_INDEX : c->observable;
-    watch->counts_repetitions = c->reset.count > 0;
+    watch->is_wall = c->event != NULL && e->is_wall[c->event - m->event];
+    watch->counts_repetitions = c->reset.count > 0 && !watch->is_wall;
     for (size_t i = 0; c->event != NULL && i < m->observable_count; i++) {
         const struct observable *o = &m->observable[i];
         if (o->trigger.kind != TRIGGER_EVENT || o->trigger.event != c->event->first)
@@ -111,7 +113,7 @@ void watches_init(struct watches *w, const struct sde *e)
     w->watch = mem_alloc(w->count, sizeof *w->watch);
     link_values(w, m);
     for (size_t i = 0; i < w->count; i++)
-        describe_watch(w, m, i);
+        describe_watch(w, e, i);
     for (size_t c = 0; c < w->conditions.threshold_count; c++)
         add_distance(w, e, w->conditions.threshold[c].margin);
     find_bridges(w, e);

@@ -13,6 +13,7 @@
 
 struct watch {
     size_t first_observable; /* of those that record it; the list continues in next_observable */
+    bool is_wall;            /* see walls.h */
     bool is_noisy;           /* noise drives one of its distances directly */
     bool counts_repetitions; /* it matters how often the event occurs */
 };

@@ -25,7 +25,7 @@ def exponential_interval():
 
 
 class SmallTargets(Statistics):
-    """In an annulus, the probability of reaching the inner circle first is a ratio of logarithms."""
+    """In an annulus, the chance of reaching the inner circle first is a ratio of logarithms."""
 
     def search(self, **conditions):
         events = stop(out="x^2 + y^2 > 1", **conditions)
@@ -146,7 +146,9 @@ class Resets(Statistics):
                 job = noisy(equations, {"v": -5, "flag": 0}, 30, 256, events=spike)
                 self.assert_covered(job, truths)
         mirrored = "u' = -2 - u - exp(-u) + sqrt(2)*xi"
-        self.assert_covered(noisy(mirrored, {"u": 5}, 30, 256, events=stop(spike="u < -20")), truths)
+        self.assert_covered(
+            noisy(mirrored, {"u": 5}, 30, 256, events=stop(spike="u < -20")), truths
+        )
 
     def test_more_events_than_steps(self):
         """A perfect integrator drives a synapse. Its spike times are inverse Gaussian variates."""
@@ -239,6 +241,47 @@ class Resets(Statistics):
         }
         job = noisy("x' = 5 + xi", {"x": 0}, 1, events=events, max_steps=2000)
         self.assert_fails(job, "expect(count(up))", "with mod in the output")
+
+
+def wall(when, **resets):
+    return {"when": when, "set": resets}
+
+
+class Walls(Statistics):
+    def test_sedimentation(self):
+        """The height has an exponential distribution."""
+        for floor in wall("x < 0", x="-x"), wall("0 >= 2*x", x="abs(x)"):
+            job = noisy("x' = -1 + sqrt(2)*xi", {"x": 1}, 40, 1024, events={"floor": floor})
+            truths = {"expect(mean(sqrt(x), t > 20))": (np.sqrt(np.pi) / 2, 0.1)}
+            self.assert_covered(job, truths | {"expect(mean(x, t > 20))": (1, 0.2)})
+
+    def test_a_box_of_swept_length(self):
+        events = {"floor": wall("x < 0", x="-x"), "ceiling": wall("x > L", x="2*L - x")}
+        length = np.array([0.5, 2])
+        job = noisy("x' = xi", {"x": 0}, 10, events=events, grid={"L": list(length)})
+        truths = {"variance(x(10))": (length**2 / 12, 0.05), "expect(max(x) <= L)": (1, 0.01)}
+        self.assert_covered(job, truths)
+
+    def test_passages_beside_a_wall_and_onto_it(self):
+        job = noisy("x' = xi", {"x": 0.5}, 100, events={"floor": wall("x < 0", x="-x")})
+        self.assert_covered(job, {"expect(first(x > 1))": (0.75, 0.15)})
+        truth = stats.levy.ppf(0.5, scale=0.25)
+        self.assert_covered(job, {"quantile(first(x < 0), 0.5)": (truth, 0.15)})
+
+    def test_a_disc_and_two_hard_particles(self):
+        rim = wall("hypot(x, y) > 1", x="x*(2/hypot(x, y) - 1)", y="y*(2/hypot(x, y) - 1)")
+        job = noisy(["x' = u", "y' = v"], {"x": 0.1, "y": 0.1}, 3, white=["u", "v"])
+        self.assert_covered(
+            job | {"events": {"rim": rim}}, {"expect(x(3)^2 + y(3)^2)": (0.5, 0.05)}
+        )
+        truths = {"expect(x(3) - y(3))": (np.sqrt(12 / np.pi), 0.25)}
+        self.assert_covered(job | {"events": {"hit": wall("x < y", x="y", y="x")}}, truths)
+
+    def test_what_is_no_wall(self):
+        job = noisy(["x' = xi", "n' = 0"], {"x": 0.1, "n": 0}, 1)
+        for event in wall("x < 0", x="-x/2"), wall("x < 0", x="-x", n="n + 1"):
+            self.assert_fails(job | {"events": {"e": event}}, "expect(x(1))", "infinitely often")
+        self.assert_fails(job | {"events": {"e": wall("x > 0", x="-x")}}, "expect(x(1))", "beyond")
 
 
 class Schedules(Statistics):

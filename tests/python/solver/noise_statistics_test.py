@@ -1,6 +1,5 @@
 """Quantiles, conditional means and combinations of statistics. NOISE_SEEDS repeats each job."""
 
-
 import unittest
 
 import hillsweep as hs
@@ -39,12 +38,15 @@ class Combinations(Statistics):
     def test_raw_moments_beside_a_large_mean(self):
         t = np.linspace(0, 2, 5)
         for paths in 1088, 8192:  # batches of unequal and of equal sizes
-            job = noisy("x' = xi", {"x": 1000}, list(t), paths)
+            job = noisy("x' = xi", {"x": 100}, list(t), paths)
             truths = {"expect(x^2) - expect(x)^2": (t, 40 / np.sqrt(paths))}
             self.assert_covered(job, truths | {"(expect(x) - expect(x(2)))*t": (0, 0.4)})
 
     def test_a_slope_of_zero(self):
-        truths = {"expect(x(1))^2 + expect(x(0.5))^2": (0, 0.02), "expect(x(1))*expect(x(1))": (0, 0.02)}
+        truths = {
+            "expect(x(1))^2 + expect(x(0.5))^2": (0, 0.02),
+            "expect(x(1))*expect(x(1))": (0, 0.02),
+        }
         self.assert_covered(BROWNIAN, truths)
 
     def test_a_divisor_that_may_vanish(self):

@@ -18,12 +18,15 @@ def main() -> None:
     parser.add_argument("model", type=Path, help="the SBML file")
     parser.add_argument("-t", type=float, required=True, help="the last of 101 output times")
     parser.add_argument("-o", type=Path, metavar="FILE", help="the job (default: standard output)")
+    parser.add_argument(
+        "--stochastic", action="store_true", help="make each reaction a random event"
+    )
     parser.add_argument("--force", action="store_true", help="replace an edited job in FILE")
     args = parser.parse_args()
     try:
         if args.o is not None and args.o.exists() and args.o.samefile(args.model):
             parser.error("the job would overwrite the model; give -o another file")
-        job = read_sbml(args.model, args.t)
+        job = read_sbml(args.model, args.t, stochastic=args.stochastic)
         if args.o is None:
             sys.stdout.write(format_file(job))
         elif not args.force and may_have_edits(args.o, job):
