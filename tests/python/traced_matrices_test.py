@@ -10,7 +10,7 @@ from hillsweep import _core, _job
 from hillsweep._trace import graph
 from numpy.testing import assert_allclose
 from scipy.integrate import solve_ivp
-from trace_test import trace
+from trace_test import evaluate, trace
 
 N = 40
 RANDOM = np.random.default_rng(5)
@@ -72,7 +72,12 @@ class Products(unittest.TestCase):
 
     def test_vectors_with_constants_and_times(self):
         self.check(lambda t, y: A @ np.r_[y[:-3], 0, 2, np.cos(t)] + B @ np.cos(START * t))
-        self.check(lambda t, y: (A > 0) @ np.sin(y) / N - (1 * (B > 0)) @ (y > -9) / N)
+
+    def test_booleans(self):
+        def rates(y, t):
+            return (A > 0) @ y + (1 * (B > 0)) @ (y > 0.5) + (B > 0.2) @ (y > 0.8)  # "or"
+
+        assert_allclose(evaluate(trace(rates, START), START[::-1], 0), rates(START[::-1], 0))
 
     def test_complex_numbers(self):
         self.assertEqual(len(self.check(lambda t, y: (A + 1j * B) @ y, START * (1 + 2j))), 2)
@@ -129,6 +134,96 @@ class Products(unittest.TestCase):
         matrix = RANDOM.random((n, n))
         with self.assertRaisesRegex(hs.TraceError, "numbers that a job may have"):
             write_job(lambda t, y: matrix @ y, np.ones(n))
+
+
+M = 66  # the square is just above the size up to which the elements of a matrix are formed
+C, LAGS = RANDOM.normal(0, M**-0.5, (2, M, M))
+PHASES = RANDOM.uniform(-3, 3, M)
+
+
+def scale_in_place(y, k):
+    differences = np.subtract.outer(y, y)
+    differences *= C
+    differences /= k
+    return differences.mean(0)
+
+
+def change_an_operand(y, k):
+    x = y.copy()
+    differences = x - x[:, None]
+    x[:] = 0
+    return np.tanh(differences).sum(1) + differences.sum(1)
+
+
+def change_an_element(y, k):
+    matrix = k * C
+    doubled = 2 * matrix
+    np.fill_diagonal(matrix, -1)
+    matrix[0, 1] = y[2]
+    return matrix @ y + np.maximum(doubled, -9)[1]
+
+
+def assemble(y, k):
+    matrix = np.zeros((M, M))
+    for j in range(M):
+        matrix[j, j - 1], matrix[j, j] = k, -y[j]
+    return matrix @ y
+
+
+class MatricesOfSymbols(unittest.TestCase):
+    def count_nodes(self, function):
+        """Compares the trace with the function, and returns the number of recorded nodes."""
+        traced = trace(lambda y, t: function(y, 1 + t), PHASES)
+        y = RANDOM.uniform(-3, 3, M)
+        assert_allclose(evaluate(traced, y, 0.3), function(y, 1.3), 1e-11, 1e-12)
+        return max(x.index for x in traced.results)
+
+    def test_their_elements_are_not_formed(self):
+        for k, function in enumerate(
+            (
+                lambda y, k: k * C @ np.tanh(y),
+                lambda y, k: np.dot(C / k, y) + (-k * C).T.dot(y) + y.dot(C * k),
+                lambda y, k: y @ (C - k * np.eye(M)),
+                lambda y, k: ((k * C) @ np.c_[y, y * y]).prod(1) + (y[None] @ (k * C))[0],
+                lambda y, k: (C * y).sum(1) + np.sum(C * y[:, None], axis=0) * (k * C).sum(),
+                lambda y, k: np.sum(C * (y[None, :] - y[:, None]), axis=-1, keepdims=True)[:, 0],
+                lambda y, k: k / M * np.sum(C * np.sin(y - y[:, None]), axis=1),
+                lambda y, k: np.mean(np.cos(2 * (y[:, None] - y) - k), axis=0),
+                lambda y, k: ((C > 0) * np.sin(y - y[:, None] - LAGS)).sum(1),
+                lambda y, k: (np.cos(y + LAGS) / (2 + y[:, None] ** 2)).sum(1),
+                lambda y, k: ((1j * k * C) @ np.exp(1j * y)).real,
+                scale_in_place,
+                assemble,
+            )
+        ):
+            with self.subTest(k):
+                self.assertLess(self.count_nodes(function), M * M / 2)
+
+    def test_other_uses_get_the_elements(self):
+        for k, function in enumerate(
+            (
+                lambda y, k: (k * C)[3] * np.diag(C * y) + np.array([row[0] for row in k * C]),
+                lambda y, k: np.einsum("jk,jk->j", C, y - y[:, None]),
+                lambda y, k: np.where(C > 0, y - y[:, None], 0).sum(1),
+                lambda y, k: np.sin(1j * (y - y[:, None])).imag.mean(1),
+                change_an_operand,
+                change_an_element,
+            )
+        ):
+            with self.subTest(k):
+                self.count_nodes(function)
+
+    def test_a_square_of_differences_keeps_its_digits(self):
+        def rates(y, t):
+            d = y - y[:, None]
+            return (d * d).sum(1)
+
+        y = 1e8 + PHASES
+        assert_allclose(evaluate(trace(rates, y), y, 0), rates(y, 0), 1e-12)
+
+    def test_too_many_elements_are_refused_before_they_are_formed(self):
+        with self.assertRaisesRegex(hs.TraceError, "each of the 1,000,000 elements"):
+            trace(lambda y, t: np.tanh(y - y[:, None]).sum(1), np.ones(1000))
 
 
 if __name__ == "__main__":

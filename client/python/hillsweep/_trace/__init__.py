@@ -5,7 +5,7 @@
 | tracer | runs the steps below for one function |
 | sandbox, classes, stores | copy the function and what it uses; detect state |
 | symbol, graph, branches | record operations, on every path through the function |
-| products, sparse | multiply by constant matrices; stand for SciPy's sparse matrices |
+| products, outer, sparse | products with constant matrices; large and sparse matrices of symbols |
 | budget | limits the work of tracing, if SciPy can take over |
 | calls, functions, tables, sampling | library functions, interpolants, other functions of time |
 | linear, elimination, special | linear library functions; linear systems; elementary formulas |
