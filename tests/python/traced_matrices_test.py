@@ -6,13 +6,14 @@ import unittest
 import hillsweep as hs
 import numpy as np
 import scipy.sparse
-from hillsweep import _core, _job
+from hillsweep import _core, _job, _job_text
 from hillsweep._trace import graph
 from numpy.testing import assert_allclose
 from scipy.integrate import solve_ivp
 from trace_test import evaluate, trace
 
 N = 40
+LINEAR = "y[j]' = sum(A[j,k]*y[k], k)"
 RANDOM = np.random.default_rng(5)
 A, B = RANDOM.normal(0, N**-0.5, (2, N, N))
 START = RANDOM.uniform(0.1, 1, N)
@@ -128,6 +129,21 @@ class Products(unittest.TestCase):
         for k in 0.5, 0.7, 0.9:  # the later calls compare one state with the compiled graph
             found = hs.odeint(rates, START, [0, 0.5], (k,), tfirst=True, fallback=False)
             assert_allclose(found[-1], integrate(rates, START, k), 1e-6)
+
+    def test_a_large_matrix_reaches_the_library_without_text(self):
+        matrix, start = RANDOM.normal(0, 0.1, (100, 100)), np.ones(100)
+        keywords = {"start": {"y": start}, "t": 0.1, "output": "y(end)", "tolerance": 1e-5}
+        indexed = {"index": {"j": 100, "k": 100}, "let": {"A": matrix}}
+        for equations, more in (lambda t, y: matrix @ y, {}), (LINEAR, indexed):
+            source = _job.read(equations, keywords | more)
+            source.create()
+            job = source.read_job("F")
+            self.assertNotIn("text", vars(source))
+            self.assertEqual(job, _job_text.parse_job(source.text))
+            charts = hs.solve(equations, **keywords | more), hs.solve(source.text)
+            self.assertEqual(*(x["F"].tobytes() for x in charts))
+        with self.assertRaisesRegex(hs.JobError, 'unknown name "c"'):
+            hs.solve(f"{LINEAR}*c", **keywords | indexed)
 
     def test_too_many_numbers(self):
         n = int(_core.listed_max**0.5) + 1

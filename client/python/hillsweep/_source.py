@@ -2,18 +2,71 @@
 
 from __future__ import annotations
 
+import contextlib
 import functools
 from collections.abc import Iterator
 from contextlib import contextmanager
-from typing import Any
+from typing import Any, NamedTuple
+
+import numpy as np
+from numpy.typing import NDArray
 
 from hillsweep import _hints
-from hillsweep._core import JobError, Plan, explain_infinite_errors
-from hillsweep._job_text import parse_job
+from hillsweep._core import JobError, Plan, explain_infinite_errors, listed_max
+from hillsweep._job_text import expand_output, format_job, make_document, parse_job, parse_json
 from hillsweep._labels import Labels
 
 # A sampler may be warned at every call of a plan.
 _explain_infinite_errors = functools.lru_cache(maxsize=4)(explain_infinite_errors)
+_BINARY_MIN = 10_000  # numbers of a matrix that reaches the library without becoming text
+
+
+def _split_matrix(entry: Any) -> tuple[list[int], list[Any]] | None:
+    """The shape and the rows of a large dense matrix of numbers in "let"; otherwise None."""
+    if isinstance(entry, dict) and entry.keys() == {"shape", "values"}:
+        shape, rows = entry["shape"], [entry["values"]]
+    elif isinstance(entry, list) and set(map(type, entry)) == {list}:
+        shape, rows = [len(entry), len(entry[0])], entry
+    else:
+        return None
+    if not isinstance(rows[0], list) or len(rows) * len(rows[0]) < _BINARY_MIN:
+        return None
+    is_regular = all(len(x) == len(rows[0]) and set(map(type, x)) == {float} for x in rows)
+    return (shape, rows) if is_regular else None
+
+
+class _Parts(NamedTuple):
+    """A job whose large matrices are kept apart from its text."""
+
+    text: str  # in which placeholders refer to the numbers
+    numbers: NDArray[np.float64]
+    is_nested: dict[str, bool]  # by the name of a matrix: whether it was a list of rows
+
+    @classmethod
+    def split(cls, job: dict[str, Any]) -> _Parts | None:
+        """None if the job has no large matrix, or may be beyond the limit for its lists."""
+        let, arrays, is_nested = dict(job.get("let", {})), [np.empty(0)], {}
+        for name, entry in let.items():
+            if found := _split_matrix(entry):
+                offset, is_nested[name] = sum(map(len, arrays)), isinstance(entry, list)
+                arrays.append(np.ravel(found[1]))
+                let[name] = {"shape": found[0], "values": {"data": [offset, arrays[-1].size]}}
+        if not is_nested:
+            return None
+        parts = cls(format_job(job | {"let": let}), np.concatenate(arrays), is_nested)
+        return parts if parts.numbers.size + len(parts.text) // 2 <= listed_max else None
+
+    def join(self) -> dict[str, Any]:
+        job = parse_json(self.text)
+        for name, is_nested in self.is_nested.items():
+            entry = job["let"][name]
+            offset, count = entry["values"]["data"]
+            values = self.numbers[offset : offset + count]
+            if is_nested:
+                job["let"][name] = values.reshape(entry["shape"]).tolist()
+            else:
+                entry["values"] = values.tolist()
+        return job
 
 
 class Source:
@@ -27,6 +80,7 @@ class Source:
     prepared: tuple[str, Plan] | None = None
     labels: Labels | None = None  # of the rows of "points"
     fixed: frozenset[str] = frozenset()  # names in let whose values a traced function has built in
+    _parts: _Parts | None = None  # the job, until its text is needed
 
     def __init__(self, text: str, folder: str, label: str) -> None:
         self.text = text
@@ -36,11 +90,40 @@ class Source:
         self.has_end_time = False  # t= was a single number or expression
         self.options: dict[str, Any] = {}  # keywords for the caller; see _job.read
 
+    def set_job(self, job: dict[str, Any]) -> None:
+        """Takes the job in JSON form. With large matrices, its text is made only on demand."""
+        self._parts = _Parts.split(job)
+        if self._parts is None:
+            self.text = format_job(job)
+        else:
+            vars(self).pop("text", None)
+
+    @functools.cached_property
+    def text(self) -> str:
+        assert self._parts is not None
+        return format_job(self._parts.join())
+
+    def _get_parts(self) -> _Parts | None:
+        """None once there is a text, because that may have been replaced."""
+        return None if "text" in vars(self) else self._parts
+
+    def read_job(self, output_name: str) -> dict[str, Any]:
+        """The job as parse_job returns it."""
+        if (parts := self._get_parts()) is None:
+            return parse_job(self.text, output_name)
+        job = parts.join()
+        if isinstance(job.get("output"), str):
+            job["output"] = expand_output(job["output"], output_name)
+        return job
+
     def create(self, steps_max: int = 0) -> Plan:
         """The job's plan. A positive `steps_max` limits the steps of each point."""
         prepared, self.prepared = self.prepared, None
         if prepared is not None and prepared[0] == self.text:
             return prepared[1]
+        if (parts := self._get_parts()) is not None:
+            with contextlib.suppress(JobError):  # only the text can name files, and explain faults
+                return Plan(make_document(parts.text, parts.numbers), self.folder, steps_max)
         with self.explaining():
             return Plan(self.text, self.folder, steps_max)
 
