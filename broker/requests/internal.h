@@ -37,6 +37,9 @@ int attach_run(struct request *r);
 /* Returns the caller's attachment of this key and size, owned; or NULL with r->err. */
 FILE *attach_take(struct request *r, uint64_t key, uint64_t bytes);
 
+/* Carries out the operation "labels", whose answer comes when they are durable. */
+int labels_run(struct request *r, const struct catalogue_job *job);
+
 /* Deletes a job that has ended, and its results. */
 void delete_job(struct server *s, struct catalogue_job *job);
 /* Returns when that will be done by itself, in Unix time; 0: never, or it has not ended. */

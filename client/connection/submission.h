@@ -18,6 +18,11 @@ struct submission {
 int submission_send(struct connection *connection, const struct submission *submission,
                     uint32_t *id, struct buf *json, struct err *err);
 
+/* Stores labels (common/job/point_labels.h) with the job that a submission has returned, unless
+ * they are empty. ERR_VERSION: the broker cannot store labels. */
+int submission_send_labels(struct connection *connection, const struct submission *submission,
+                           uint32_t id, const struct buf *labels, struct err *err);
+
 /* A key that depends on the job's canonical text alone, for a folder that holds one job. */
 uint64_t submission_key(const struct buf *canonical);
 

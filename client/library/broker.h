@@ -8,9 +8,10 @@
 
 struct broker_options {
     int priority;
-    unsigned source;   /* the job whose results are reused; 0: none */
-    uint64_t uid;      /* for the new job: random and odd */
-    bool may_continue; /* the broker may answer with an identical job, which has another uid */
+    unsigned source;    /* the job whose results are reused; 0: none */
+    uint64_t uid;       /* for the new job: random and odd */
+    bool may_continue;  /* the broker may answer with an identical job, which has another uid */
+    const char *labels; /* replace those of the job's text (common/job/point_labels.h); or NULL */
 };
 
 /* Like hillsweep_broker_submit. *status is the job's status as JSON, borrowed until the next call.

@@ -55,16 +55,16 @@ static bool has_succeeded(struct hillsweep_broker *broker, int rc)
 static PyObject *broker_submit(PyObject *self, PyObject *args)
 {
     struct hillsweep_broker *broker = ((struct broker *)self)->broker;
-    const char *job, *folder, *status;
+    const char *job, *folder, *labels, *status;
     struct hillsweep_error error;
     Py_ssize_t length;
     unsigned source;
     unsigned long long uid;
     int priority, may_continue, rc;
-    if (!PyArg_ParseTuple(args, "s#ziIKp", &job, &length, &folder, &priority, &source, &uid,
-                          &may_continue))
+    if (!PyArg_ParseTuple(args, "s#ziIKpz", &job, &length, &folder, &priority, &source, &uid,
+                          &may_continue, &labels))
         return NULL;
-    const struct broker_options options = {priority, source, uid, may_continue != 0};
+    const struct broker_options options = {priority, source, uid, may_continue != 0, labels};
     Py_BEGIN_ALLOW_THREADS
     rc = broker_submit_with(broker, job, (size_t)length, folder, &options, &status, &error);
     Py_END_ALLOW_THREADS

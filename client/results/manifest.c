@@ -103,3 +103,16 @@ void manifest_write(const char *folder, const struct buf *entries)
         unlink(path);
     close(fd);
 }
+
+void manifest_extend(const char *folder, const char *name)
+{
+    struct buf text = {0}, entries = {0};
+    if (folder_path_read(folder, MANIFEST_PATH, MANIFEST_BYTES_MAX, &text) &&
+        strncmp(buf_text(&text), HEADER, strlen(HEADER)) == 0) {
+        buf_str(&entries, buf_text(&text) + strlen(HEADER));
+        manifest_add(&entries, folder, name);
+        manifest_write(folder, &entries);
+    }
+    buf_fini(&text);
+    buf_fini(&entries);
+}

@@ -35,4 +35,7 @@ void manifest_add(struct buf *entries, const char *folder, const char *name);
  * run can also be recognised without it (inventory.h). */
 void manifest_write(const char *folder, const struct buf *entries);
 
+/* Adds the entry of a file, as it is now, to the folder's manifest, if it has one. */
+void manifest_extend(const char *folder, const char *name);
+
 #endif

@@ -26,6 +26,7 @@ struct netcdf_about {
     struct revisions revisions;
     const double *drive; /* pairs t, w; may be NULL */
     size_t drive_count;
+    const struct labels *labels; /* may be NULL */
 };
 
 /* ERR_USAGE for what is written directly: a NetCDF file is no stream. */

@@ -3,8 +3,10 @@
 
 #include "common/expr/expr.h"
 #include "common/base/number.h"
+#include "client/results/labels.h"
 #include "client/results/output_file.h"
 #include "client/results/points.h"
+#include "client/results/text_cell.h"
 #include "common/job/noise_key.h"
 #include "common/job/parameter_table.h"
 
@@ -117,28 +119,44 @@ const char *rows_find_free_name(const struct job *job, const char *name,
     return room;
 }
 
+static char get_separator(const struct row_writer *w)
+{
+    return w->format == FORMAT_CSV || w->format == FORMAT_JSON ? ',' : ' ';
+}
+
+/* Appends a name of the header, and a comma. */
+static void add_name(const struct row_writer *w, const char *name, struct buf *out)
+{
+    char *end = text_cell_put(w->format, name, buf_grow(out, text_cell_measure(name)));
+    out->len = (size_t)(end - (char *)out->data);
+    buf_str(out, ",");
+}
+
 void row_writer_head(const struct row_writer *w, const char *const *fields, struct buf *out)
 {
-    if (w->format != FORMAT_CSV)
-        return;
-    for (size_t i = 0; i < w->job->axis_count; i++) {
-        buf_printf(out, "%s%s", i ? "," : "", w->job->axis[i].name);
-        for (size_t k = 0; i == 0 && k < parameter_table_columns(w->job); k++)
-            buf_printf(out, strchr(w->job->points->name[k], ',') ? ",\"%s\"" : ",%s",
-                       w->job->points->name[k]);
-    }
-    size_t before = w->job->axis_count;
+    const struct job *job = w->job;
     char room[JOB_FIELD_MAX + 2];
+    if (get_separator(w) != ',')
+        return;
+    buf_str(out, w->format == FORMAT_JSON ? "{\"columns\":[" : "");
+    for (size_t i = 0; i < job->axis_count; i++) {
+        add_name(w, job->axis[i].name, out);
+        for (size_t k = 0; i == 0 && k < parameter_table_columns(job); k++)
+            add_name(w, job->points->name[k], out);
+    }
     for (unsigned d = 0; d < w->indices.rank; d++)
-        buf_printf(out, "%s%s", before++ > 0 ? "," : "", w->indices.index[d]);
+        add_name(w, w->indices.index[d], out);
     if (w->is_series != NULL)
-        buf_printf(out, "%s%s", before++ > 0 ? "," : "",
-                   w->are_sections
-                       ? rows_find_free_name(w->job, job_section_dimension(w->job), room)
-                       : "t");
-    for (size_t k = 0; k < w->field_count; k++)
-        buf_printf(out, "%s%s", k || before > 0 ? "," : "", fields[k]);
-    buf_str(out, "\n");
+        add_name(w, w->are_sections ? rows_find_free_name(job, job_section_dimension(job), room) : "t",
+                 out);
+    for (size_t k = 0, label = 0; k <= w->field_count; k++) {
+        for (; label < w->label_count && w->labels[label].position == k; label++)
+            add_name(w, w->labels[label].column->name, out);
+        if (k < w->field_count)
+            add_name(w, fields[k], out);
+    }
+    out->len--; /* the last comma */
+    buf_str(out, w->format == FORMAT_JSON ? "],\"rows\":[\n" : "\n");
 }
 
 /* Writes a value of an axis. The number of a point is followed by its parameters. */
@@ -148,7 +166,7 @@ static size_t write_coordinate(const struct row_writer *w, size_t axis, size_t i
     size_t len = columns > 0 ? (size_t)snprintf(out, NUMBER_TEXT, "%zu", index)
                              : number_format(w->job->axis[axis].values.values[index], out);
     for (size_t k = 0; k < columns; k++) {
-        out[len++] = w->format == FORMAT_CSV ? ',' : ' ';
+        out[len++] = get_separator(w);
         len += number_format(w->job->points->values[index * columns + k], out + len);
     }
     return len;
@@ -161,7 +179,7 @@ static size_t write_row_place(const struct row_writer *w, size_t row, char *out)
     job_row_place(w->job, row, place);
     for (size_t i = 0; i + 1 < w->job->axis_count; i++) {
         len += write_coordinate(w, i, place[i], out + len);
-        out[len++] = w->format == FORMAT_CSV ? ',' : ' ';
+        out[len++] = get_separator(w);
     }
     return len;
 }
@@ -177,7 +195,7 @@ static char *put_subscripts(const struct row_writer *w, size_t element, char *to
 {
     for (unsigned d = 0; d < w->indices.rank; d++) {
         if (w->job->axis_count + d > 0)
-            *to++ = w->format == FORMAT_CSV ? ',' : ' ';
+            *to++ = get_separator(w);
         to += number_format((double)array_find_subscript(&w->indices, element, d), to);
     }
     return to;
@@ -189,7 +207,7 @@ static char *put_time(const struct row_writer *w, const double *table, size_t j,
     if (w->is_series == NULL)
         return to;
     if (w->job->axis_count + w->indices.rank > 0)
-        *to++ = w->format == FORMAT_CSV ? ',' : ' ';
+        *to++ = get_separator(w);
     return table ? to + number_format(table[j], to)
                  : put_text(to, w->times[j].text, w->times[j].len);
 }
@@ -205,21 +223,58 @@ static const double *find_times(const struct row_writer *w, size_t row, size_t c
     return w->table + job_times_find(w->job, place);
 }
 
-/* Values of all fields: of point i, of one element, of series at time j. */
-static char *put_values(const struct row_writer *w, const double *const *fields, size_t i,
-                        size_t element, size_t j, bool known, char *to)
+static const char *get_label(const struct row_writer *w, size_t k, uint64_t point)
 {
-    const char separator = w->format == FORMAT_CSV ? ',' : ' ';
+    return w->labels[k].column->cells[point / (job_points(w->job) / w->job->points->row_count)];
+}
+
+/* Returns the most bytes that the labels of these points need, with one line for each point. */
+static size_t measure_labels(const struct row_writer *w, uint64_t first, size_t count)
+{
+    size_t bytes = 0;
+    for (size_t k = 0; k < w->label_count; k++)
+        for (size_t i = 0; i < count; i++)
+            bytes += 1 + text_cell_measure(get_label(w, k, first + i));
+    return bytes;
+}
+
+/* The labels of a point that precede the field at this position. */
+static char *put_labels(const struct row_writer *w, uint64_t point, size_t position, char *to)
+{
+    for (size_t k = 0; k < w->label_count; k++) {
+        if (w->labels[k].position != position)
+            continue;
+        const char *text = get_label(w, k, point);
+        *to++ = get_separator(w);
+        to = w->labels[k].column->is_numeric ? stpcpy(to, text)
+                                             : text_cell_put(w->format, text, to);
+    }
+    return to;
+}
+
+static char *put_number(const struct row_writer *w, double value, char *to)
+{
+    if (w->format == FORMAT_JSON && !isfinite(value))
+        return stpcpy(to, "null");
+    return to + number_format(value, to);
+}
+
+/* Values of all fields: of point first + i, of one element, of series at time j. */
+static char *put_values(const struct row_writer *w, const double *const *fields, uint64_t first,
+                        size_t i, size_t element, size_t j, bool known, char *to)
+{
+    const char separator = get_separator(w);
     for (size_t k = 0; k < w->field_count; k++) {
         bool is_series = w->is_series != NULL && w->is_series[k];
         bool is_indexed = w->indices.rank > 0 && w->is_indexed[k];
         size_t at = is_indexed ? i * array_count_elements(&w->indices) + element : i;
+        to = put_labels(w, first + i, k, to);
         if (k > 0 || w->job->axis_count + w->indices.rank > 0 || w->is_series != NULL)
             *to++ = separator;
         at = is_series ? at * w->lines + j : at;
-        to += number_format(known ? fields[k][at] : (double)NAN, to);
+        to = put_number(w, known ? fields[k][at] : (double)NAN, to);
     }
-    return to;
+    return put_labels(w, first + i, w->field_count, to);
 }
 
 void row_writer_points(const struct row_writer *w, uint64_t first, size_t count,
@@ -228,7 +283,8 @@ void row_writer_points(const struct row_writer *w, uint64_t first, size_t count,
     const size_t numbers =
         w->job->axis_count + parameter_table_columns(w->job) + w->indices.rank + 1 + w->field_count;
     const size_t width = job_columns(w->job), lines = array_count_elements(&w->indices) * w->lines;
-    const size_t room = (count * lines * numbers + 1) * NUMBER_TEXT + count;
+    const size_t room = (count * lines * numbers + 1) * NUMBER_TEXT + count +
+                        lines * measure_labels(w, first, count) + count * lines * sizeof ",[]";
     char place[(JOB_AXES_MAX + 1) * NUMBER_TEXT] = "";
     size_t row = (size_t)(first / width), column = (size_t)(first % width),
            place_len = write_row_place(w, row, place);
@@ -243,9 +299,13 @@ void row_writer_points(const struct row_writer *w, uint64_t first, size_t count,
         const struct row_text *last = &w->columns[has_column_texts(w->job) ? column : 0];
         const double *table = find_times(w, row, column);
         for (size_t line = 0, element = 0, j = 0; line < lines; line++) {
+            if (w->format == FORMAT_JSON)
+                to = stpcpy(to, first + i == w->first_point && line == 0 ? "[" : ",[");
             to = put_text(put_text(to, place, place_len), last->text, last->len);
             to = put_time(w, table, j, put_subscripts(w, element, to));
-            to = put_values(w, fields, i, element, j, status[i] != POINT_OPEN, to);
+            to = put_values(w, fields, first, i, element, j, status[i] != POINT_OPEN, to);
+            if (w->format == FORMAT_JSON)
+                *to++ = ']';
             *to++ = '\n';
             j = j + 1 < w->lines ? j + 1 : 0;
             element += j == 0;

@@ -14,8 +14,9 @@
  * a point that failed is "nan". Pure. */
 
 /* DAT is TXT with an empty line after each run of the last axis, as gnuplot's splot wants it; with
- * series that is t. */
-enum format { FORMAT_NPY, FORMAT_CSV, FORMAT_TXT, FORMAT_NC, FORMAT_DAT };
+ * series that is t. JSON, for the option --json, has a list for each row, and null for a number that
+ * is not finite. */
+enum format { FORMAT_NPY, FORMAT_CSV, FORMAT_TXT, FORMAT_NC, FORMAT_DAT, FORMAT_JSON };
 
 /* "npy", "csv", "txt", "nc" or "dat". ERR_USAGE with a hint otherwise. */
 int format_parse(const char *name, enum format *out, struct err *err);
@@ -28,9 +29,15 @@ struct row_text {
     size_t len;
 };
 
+/* A column of labels (labels.h), which is written before the field at `position`, or after all. */
+struct row_label {
+    const struct label_column *column;
+    size_t position;
+};
+
 /* Writes rows. The texts of the last axis are made once. */
 struct row_writer {
-    enum format format; /* FORMAT_CSV, FORMAT_TXT or FORMAT_DAT */
+    enum format format; /* FORMAT_CSV, FORMAT_TXT, FORMAT_DAT or FORMAT_JSON */
     const struct job *job;
     size_t field_count;
     struct row_text *columns;
@@ -42,6 +49,10 @@ struct row_writer {
     uint64_t inner_stride, inner_length; /* of the axis after whose end DAT has an empty line */
     struct row_text *times;
     double *table; /* instead, where they depend on axes (job_times_write) */
+    /* The caller may set these too: */
+    const struct row_label *labels; /* borrowed */
+    size_t label_count;
+    uint64_t first_point; /* of the export */
 };
 
 /* Of the job only the axes are looked at, and the times if there are series; it is borrowed.
@@ -53,7 +64,7 @@ void row_writer_init_sections(struct row_writer *w, enum format format, const st
                               size_t field_count, const bool *is_section, size_t length);
 void row_writer_fini(struct row_writer *w);
 
-/* "q,a,F\n" for csv; nothing for txt. */
+/* "q,a,F\n" for csv; nothing for txt. JSON opens an object, and in it the list "rows". */
 void row_writer_head(const struct row_writer *w, const char *const *fields, struct buf *out);
 
 /* Points [first, first + count) of the grid (job.h): fields[k] and status begin with the first one,

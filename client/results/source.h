@@ -114,6 +114,9 @@ int source_head(struct source *s, const char *file, char kind, size_t item_bytes
 /* Loads the values of the job's table of points, if it has one, and checks them. */
 int source_load_table(struct source *s, struct err *err);
 
+/* Loads the text of that table's labels if there is one, and then also the table. */
+int source_load_labels(struct source *s, struct err *err);
+
 /* Has the broker compare a finished job with its checksums: ERR_STORAGE if it is damaged. This also
  * sets the job's true tiles. Folders, and jobs on brokers before release 0.5, are not checked. */
 int source_check(struct source *s, struct err *err);

@@ -91,6 +91,7 @@ void parameter_table_destroy(struct parameter_table *table)
         return;
     job_destroy(table->base);
     mem_free(table->values);
+    buf_fini(&table->labels);
     mem_free(table->name);
     mem_free(table->first_row);
     mem_free(table);

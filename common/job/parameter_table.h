@@ -25,6 +25,7 @@ struct parameter_table {
     double *first_row;               /* the values of the base job's axes */
     uint32_t crc;                    /* CRC-32C of the values */
     double *values;                  /* [row][column]; NULL if they have not been loaded */
+    struct buf labels;               /* the text of point_labels.h; empty if none are loaded */
     struct job *base;                /* the job borrows all its other members from this one */
 };
 

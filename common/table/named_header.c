@@ -103,6 +103,19 @@ static void copy_name(const struct cell *cell, char name[NAMED_COLUMNS_NAME])
     snprintf(name, NAMED_COLUMNS_NAME, "%.*s", (int)len, cell->at);
 }
 
+void named_header_copy_name(const struct named_header *h, size_t position,
+                            char name[NAMED_COLUMNS_NAME])
+{
+    if (h->line == 0) {
+        snprintf(name, NAMED_COLUMNS_NAME, "%s", h->request->names[position]);
+        return;
+    }
+    const struct cell *cell = &h->names.all[position];
+    snprintf(name, NAMED_COLUMNS_NAME, "%.*s", (int)cell->len, cell->at);
+    if (!h->request->is_wanted(h->request->context, name))
+        copy_name(cell, name);
+}
+
 static void select_columns(struct named_header *h)
 {
     h->width = h->names.count;
@@ -110,10 +123,7 @@ static void select_columns(struct named_header *h)
     buf_clear(&h->out->ignored);
     for (size_t i = 0; i < h->width; i++) {
         char name[NAMED_COLUMNS_NAME];
-        const struct cell *cell = &h->names.all[i];
-        snprintf(name, sizeof name, "%.*s", (int)cell->len, cell->at);
-        if (!h->request->is_wanted(h->request->context, name))
-            copy_name(cell, name);
+        named_header_copy_name(h, i, name);
         add_column(h, name, i);
     }
 }

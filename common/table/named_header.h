@@ -27,6 +27,10 @@ int named_header_find(struct named_header *h, struct table_reader *file);
 /* Whether a line is neither empty nor a comment. Spreadsheets save an empty row as separators. */
 bool named_header_has_content(const struct line *line);
 
+/* Copies the name, without its unit, of the column at a position in the file. It may be empty. */
+void named_header_copy_name(const struct named_header *h, size_t position,
+                            char name[NAMED_COLUMNS_NAME]);
+
 void named_header_cut_row(const struct named_header *h, const struct line *line, struct cells *out);
 
 /* Returns the cell of a wanted column, which is empty if the row is too short. */

@@ -41,7 +41,7 @@ class Columns(WithoutWarnings):
 
     def test_a_call_is_the_function(self):
         with self.assertWarnsRegex(hs.JobWarning, 'ignored: "step"'):
-            chart = hs.solve("x' = c*step(t - 1)", points={"c": [3], "step": ["one"]}, **RAMP)
+            chart = hs.solve("x' = c*step(t - 1)", points={"c": [3], "step": [1]}, **RAMP)
         np.testing.assert_allclose(chart["F"], [3])
         points = {"step": [0, 3], "mean": [1, 2]}
         keys = RAMP | {"output": "mean*mean(x)"}

@@ -28,10 +28,10 @@ class Points(unittest.TestCase):
         np.testing.assert_allclose(chart["F"], EXACT, rtol=1e-8)
         np.testing.assert_array_equal(chart.points["k"], TABLE["k"])
         self.assertEqual(list(chart.axes), ["point"])
-        frame = pd.DataFrame(TABLE).assign(label="sample")
+        frame = pd.DataFrame(TABLE).assign(label="sample", spare=1)
         frame.to_csv(self.path("p.csv"))
         for points in frame, frame.to_records(index=False), Path(self.path("p.csv")):
-            with self.assertWarnsRegex(UserWarning, 'ignored: "label"'):
+            with self.assertWarnsRegex(UserWarning, 'ignored: "spare"'):
                 self.assertEqual(hs.solve(DECAY | {"points": points}), chart)
         self.assertEqual(pickle.loads(pickle.dumps(chart)), chart)
 

@@ -80,7 +80,7 @@ class Local(House):
                 Path(self.path("p.csv")).write_bytes(data)
                 said = self.local("run", "job.json", "-o", "out").stderr
                 self.assertIn("already done", said)
-                self.assertEqual('ignored: "device", "F"' in said, name == "labels, units")
+                self.assertEqual('ignored: "F"' in said, name == "labels, units")
         np.save(self.path("p.npy"), np.array([C, [np.nan] * 3, K]).T)  # in Fortran order
         self.write_job(DECAY | {"points": {"file": "p.npy", "columns": ["c", "other", "k"]}})
         for job in "job.json", "out/job.json":

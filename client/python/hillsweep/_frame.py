@@ -27,7 +27,7 @@ def _make_index(chart: Chart, coordinates: dict[str, Any], sizes: dict[str, int]
         name: pandas.Index(coordinates.get(name, range(size)), name=name)
         for name, size in sizes.items()
     }
-    if chart._labels is not None:
+    if chart._labels is not None and chart._labels.index_count > 0:
         factors[_table.AXIS] = _labels.to_index(chart._labels)
     elif chart.points:
         factors[_table.AXIS] = pandas.RangeIndex(sizes[_table.AXIS], name=_table.AXIS)
@@ -53,6 +53,9 @@ def make_frame(chart: Chart, outputs: list[str]) -> pandas.DataFrame:
     variables = {
         name: x for name, x in coordinates.items() if type(x) is tuple and sizes.keys() >= {*x[0]}
     }
+    if chart._labels is not None:
+        texts = list(_labels.to_columns(chart._labels, {*data, *coordinates}).items())
+        variables |= {name: ((_table.AXIS,), x) for name, x in texts[chart._labels.index_count :]}
     variables |= {name: data[name] for name in (*outputs, *errors, "status")}
     columns = {name: _flatten(dims, x, sizes) for name, (dims, x, *_) in variables.items()}
     return pandas.DataFrame(columns, _make_index(chart, coordinates, sizes), copy=False)

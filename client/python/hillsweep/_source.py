@@ -79,6 +79,7 @@ class Source:
     # A text and its plan, which create() takes. Sources pickled by 0.2.0 lack the attribute.
     prepared: tuple[str, Plan] | None = None
     labels: Labels | None = None  # of the rows of "points"
+    table_checksum = 0  # of the table that these labels belong to
     fixed: frozenset[str] = frozenset()  # names in let whose values a traced function has built in
     _parts: _Parts | None = None  # the job, until its text is needed
 

@@ -96,7 +96,8 @@ def _save_folder(chart: Chart, path: str) -> None:
         f"{name}.npy": functools.partial(np.save, arr=array) for name, array in arrays.items()
     }
     if (labels := chart._labels) is not None:
-        writers[_labels.FILE] = lambda f: f.write(_labels.encode(labels, chart.points))
+        text = _labels.encode(labels, _labels.compute_checksum(chart.points))
+        writers[_labels.FILE] = lambda f: f.write(text.encode())
     writers[JOB_FILE] = lambda f: f.write(json.dumps(chart._complete_job(), indent=2).encode())
     if backups := _folder.replace_files(folder, writers, _list_unrecorded_chart):
         message = (
@@ -270,7 +271,7 @@ def _load_netcdf(file: str) -> Contents:
         times = varying.values.reshape([sizes.get(name, 1) for name in (*axes, "t")])
     elif len(sections) < len(long):
         times = data["t"].values
-    labels = _labels.from_coordinates(data.coords.values())
+    labels = _labels.from_coordinates(data.variables.values())
     return Contents(
         values, error, data["status"].values, axes, job, times, sections, points, labels, indices
     )
