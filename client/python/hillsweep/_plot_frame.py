@@ -1,0 +1,239 @@
+"""What all figures of Chart.plot share: their options, size, labels, legends and scales."""
+
+from __future__ import annotations
+
+import dataclasses
+import math
+import re
+from typing import TYPE_CHECKING, Any
+
+import numpy as np
+from matplotlib.transforms import ScaledTranslation
+from numpy.typing import NDArray
+
+from hillsweep import _core
+from hillsweep._colours import Shade
+from hillsweep._convert import is_array, to_floats, to_number, to_text
+from hillsweep._errors import job_error, type_error
+from hillsweep._view import View
+
+if TYPE_CHECKING:
+    from matplotlib.axes import Axes
+
+    from hillsweep._chart import Chart
+
+Array = NDArray[np.float64]
+
+ERROR = ".error"  # appended to the name of an output, it selects the errors
+_PER_INCH = {"": 96, "mm": 25.4, "cm": 2.54, "in": 1}
+_PAPER_DPI = 300
+_DPI_MIN = 10  # fonts cannot be rendered below one pixel
+
+
+@dataclasses.dataclass
+class Options:
+    """The options of the command, as Chart.plot documents them."""
+
+    title: str | None = None
+    xlabel: str | None = None
+    ylabel: str | None = None
+    clabel: str | None = None
+    colours: str | None = None
+    log: bool | None = None
+    range: tuple[float, float] | None = None
+    boundaries: bool | None = None
+    transpose: bool = False
+    size: str | None = None
+    figsize: tuple[float, float] | None = None
+    dpi: float | None = None
+
+    @property
+    def is_paper(self) -> bool:
+        return str(self.size).endswith(("mm", "cm", "in"))
+
+
+def _convert_options(options: Options) -> None:
+    for name in ("title", "xlabel", "ylabel", "clabel", "colours", "size"):
+        if getattr(options, name) is not None:
+            setattr(options, name, to_text(name, str(getattr(options, name))))
+    if options.range is not None:
+        limits = to_floats("range", options.range)
+        if limits.shape != (2,) or not -np.inf < limits[0] < limits[1] < np.inf:
+            raise job_error(
+                "range", f"the range must be (low, high) with low < high, not {options.range!r}"
+            )
+        options.range = (float(limits[0]), float(limits[1]))
+    if options.figsize is not None:
+        inches = to_floats("figsize", options.figsize)
+        if inches.shape != (2,) or not 0 < inches.min() <= inches.max() < np.inf:
+            raise job_error(
+                "figsize", f"the figure size must be (width, height), not {options.figsize!r}"
+            )
+        options.figsize = (float(inches[0]), float(inches[1]))
+    if options.dpi is not None:
+        options.dpi = to_number("dpi", options.dpi)
+        if options.dpi < _DPI_MIN:
+            raise job_error(
+                "dpi", f"a resolution of {options.dpi:g} dpi is too low", f"use at least {_DPI_MIN}"
+            )
+
+
+def take_options(given: dict[str, Any], artist: type) -> Options:
+    """Remove the command's options from `given`, and check that matplotlib knows the others."""
+    names = [field.name for field in dataclasses.fields(Options)]
+    if "colors" in given:
+        given["colours"] = given.pop("colors")
+    for name in ("linear", "log", "boundaries", "transpose"):
+        if is_array(given.get(name)):
+            raise type_error(name, "True or False", given[name])
+    if given.pop("linear", False):
+        if given.get("log"):
+            raise ValueError("log=True and linear=True cannot be combined")
+        given["log"] = False
+    options = Options(**{name: given.pop(name) for name in names if name in given})
+    _convert_options(options)
+    for name in given.keys() - {"vmin", "vmax", "shading", "scalex", "scaley", "data"}:
+        if not hasattr(artist, f"set_{name}"):
+            raise TypeError(
+                f"plot() has no option {name!r}; use the name of an axis, one of "
+                f"{', '.join(names)}, or a property of matplotlib's {artist.__name__}"
+            )
+    return options
+
+
+def _parse_size(size: str) -> tuple[float, float]:
+    """Return the width and height in inches."""
+    match = re.fullmatch(r"(\d+\.?\d*)[xX](\d+\.?\d*)(mm|cm|in|)", size)
+    if not match:
+        raise job_error(
+            "size",
+            f'the size must be a string such as "960x720" (pixels) or "85x64mm", not {size!r}',
+        )
+    return float(match[1]) / _PER_INCH[match[3]], float(match[2]) / _PER_INCH[match[3]]
+
+
+def make_axes(options: Options, count: int) -> list[Axes]:
+    """Create a figure with so many panels."""
+    import matplotlib.pyplot as plt
+
+    columns = math.ceil(math.sqrt(count))
+    rows = math.ceil(count / columns)
+    width, height = plt.rcParams["figure.figsize"]
+    size, dpi = options.figsize or (columns * width, rows * height), options.dpi
+    if options.size is not None:
+        size = _parse_size(str(options.size))
+        dpi = dpi or (_PAPER_DPI if options.is_paper else _PER_INCH[""])
+    figure = plt.figure(figsize=size, dpi=dpi, layout="constrained")
+    return [figure.add_subplot(rows, columns, k + 1) for k in range(count)]
+
+
+# ---- labels
+
+
+def typeset(text: str, is_name: bool = True) -> str:
+    """Return a name or title from the job as matplotlib text."""
+    if is_name and text.endswith(ERROR):
+        return f"error of {typeset(text.removesuffix(ERROR))}"
+    parts = []
+    for run, level in _core.typeset(text, is_name):
+        if level == 0:
+            parts.append(run.replace("$", r"\$"))
+        else:
+            escaped = re.sub(r"([%_{} ])", r"\\\1", run).replace("#", r"\#")
+            parts.append(f"${'_' if level < 0 else '^'}{{\\mathdefault{{{escaped}}}}}$")
+    return "".join(parts)
+
+
+def fit_text(text: Any, room: float, vertical: bool = False) -> None:
+    """Reduce the font of a label that is longer than `room` pixels."""
+    if text.get_text():
+        extent = text.get_window_extent()
+        length = extent.height if vertical else extent.width
+        if length > room:
+            text.set_fontsize(text.get_fontsize() * room / length)
+
+
+def set_labels(ax: Axes, options: Options, title: str, x: str, y: str) -> None:
+    """Set the title and the names of the axes, unless options replace them."""
+    if options.transpose:
+        x, y = y, x
+    fit_text(ax.set_title(title if options.title is None else options.title), ax.bbox.width)
+    fit_text(ax.set_xlabel(typeset(x) if options.xlabel is None else options.xlabel), ax.bbox.width)
+    label = ax.set_ylabel(typeset(y) if options.ylabel is None else options.ylabel)
+    fit_text(label, ax.bbox.height, vertical=True)
+
+
+def draw_legend(ax: Axes, handles: list[Any]) -> None:
+    """Draw the legend below the label of the x axis, if the figure's layout makes room for it."""
+    figure: Any = ax.figure
+    if figure.figure.get_layout_engine() is None:
+        ax.legend(handles=handles, loc="upper left", fontsize="small")
+        return
+    points = ax.xaxis.label.get_fontsize()
+    below = ax.transAxes + ScaledTranslation(0, -3.2 * float(points) / 72, figure.dpi_scale_trans)
+    room = ax.get_position(original=True).width * figure.bbox.width
+    for columns in range(len(handles), 0, -1):
+        legend = ax.legend(
+            handles=handles,
+            loc="upper center",
+            bbox_to_anchor=(0.5, 0),
+            bbox_transform=below,
+            ncol=columns,
+            frameon=False,
+            borderaxespad=0,
+            handlelength=1.2,
+            handletextpad=0.5,
+            columnspacing=1.2,
+        )
+        if legend.get_window_extent().width <= 1.2 * room:
+            return
+
+
+# ---- what the job says about its outputs
+
+
+def get_expression(chart: Chart, name: str) -> str:
+    """Return the expression of an output."""
+    outputs = chart.job.get("output")
+    return str(outputs.get(name, "")) if isinstance(outputs, dict) else name
+
+
+def may_be_damped(chart: Chart) -> bool:
+    """Whether the trace alone cannot decide stability."""
+    return not _core.trace_decides(chart._format_model())
+
+
+def is_logarithmic(chart: Chart, name: str, values: Array) -> bool:
+    """Whether an axis is drawn on a logarithmic scale."""
+    axis = chart.job.get("grid", {}).get(name)
+    if isinstance(axis, dict):
+        return axis.get("scale") == "log" and values.size > 1 and bool(values.min() > 0)
+    return _core.is_logarithmic(values.astype(float).tobytes())
+
+
+def choose_shade(values: Array, expression: str, damped: bool, options: Options) -> Shade:
+    """Choose the scale and the colours for these values."""
+    log = None if options.log is None else bool(options.log)
+    data = values.astype(float).tobytes()
+    try:
+        fields = _core.choose_shade(data, expression, damped, options.colours, log, options.range)
+    except ValueError as e:
+        text, _, hint = str(e).rpartition("\nhint: ")
+        raise job_error("colours", text, hint) from None
+    return Shade(*fields)
+
+
+def set_value_scale(ax: Axes, direction: str, values: Array, options: Options) -> None:
+    """Choose the scale of the direction "x" or "y", as that of a colour bar is chosen."""
+    shade = choose_shade(values, "", False, options)
+    if shade.scale == "log":
+        ax.set(**{f"{direction}scale": "log"})
+    elif shade.scale == "symlog":
+        getattr(ax, f"set_{direction}scale")("asinh", linear_width=shade.linear_width)
+        getattr(ax, f"set_{direction}ticks")(*shade.make_ticks(8))
+
+
+def find_unreliable(chart: Chart, name: str, view: View) -> Any:
+    """Return the mask of the values with an infinite error, as shade_is_unreliable defines them."""
+    error = chart.error[name][view.place] if name in chart.error else 0
+    return np.isinf(error) & (np.abs(chart[name][view.place]) < np.finfo(np.float32).max)

@@ -1,0 +1,242 @@
+"""Maps: an output over two axes, or over two columns of a table of points."""
+
+from __future__ import annotations
+
+import dataclasses
+from typing import TYPE_CHECKING, Any
+
+import numpy as np
+from matplotlib.collections import LineCollection
+from matplotlib.colors import ListedColormap
+from matplotlib.lines import Line2D
+from matplotlib.patches import Patch, PathPatch
+from matplotlib.path import Path
+
+from hillsweep import _core, _table
+from hillsweep._colours import LEGEND, Shade
+from hillsweep._errors import warn
+from hillsweep._plot_frame import (
+    Array,
+    Options,
+    choose_shade,
+    draw_legend,
+    find_unreliable,
+    fit_text,
+    get_expression,
+    is_logarithmic,
+    may_be_damped,
+    typeset,
+)
+from hillsweep._view import View
+
+if TYPE_CHECKING:
+    from matplotlib.axes import Axes
+
+    from hillsweep._chart import Chart
+
+_CELLS = 2000  # in each direction; matplotlib needs seconds for so many
+_MARKED_CELLS = 300  # in each direction, of the stippled region
+_BOUNDARY_POINTS = 600  # in each direction, of the grid that boundaries=True solves
+_DOTS_AREA = 30_000  # of all dots of a scatter plot, in square points
+_HUGE = 1e300  # replaces infinite values, which matplotlib would not draw
+_INK = "#222222"
+_FAILED = 2  # point status
+
+
+def _take_means(x: Array, y: Array, values: Any, cells: int) -> tuple[Array, Array, Array]:
+    """Sort both axes, and average neighbouring points until each axis has at most `cells`."""
+    i, j = (np.array_split(np.argsort(v), min(v.size, cells)) for v in (x, y))
+    rows = np.stack([np.clip(values[part], -_HUGE, _HUGE).mean(axis=0) for part in i])
+    means = np.stack([rows[:, part].mean(axis=1) for part in j], axis=1)
+    return np.array([x[part].mean() for part in i]), np.array([y[part].mean() for part in j]), means
+
+
+def find_edges(x: Array, scale: str) -> Array:
+    """Return the edges of the cells around sorted values."""
+    if scale == "log":
+        return np.exp(find_edges(np.log(x), "linear"))
+    if x[0] == x[-1]:
+        return np.linspace(-1, 1, x.size + 1) * (abs(x[0]) / 2 or 0.5) + float(x[0])
+    inner = (x[:-1] + x[1:]) / 2
+    return np.concatenate([[2 * x[0] - inner[0]], inner, [2 * x[-1] - inner[-1]]])
+
+
+class Map:
+    """An output over two axes, with its legend."""
+
+    def __init__(self, ax: Axes, chart: Chart, view: View, options: Options) -> None:
+        self.ax, self.chart, self.view, self.options = ax, chart, view, options
+        axes = list(view.axes.items())[:: -1 if options.transpose else 1]
+        self.x, self.y = (values for _, values in axes)
+        scales = ["log" if is_logarithmic(chart, *axis) else "linear" for axis in axes]
+        ax.set(xscale=scales[0], yscale=scales[1])
+        self.handles: list[Any] = []
+        self.criterion: str | None = None  # that the colours show
+
+    def orient(self, array: Any) -> Any:
+        return array.T if self.options.transpose else array
+
+    def make_cells(self, array: Any, cells: int = _CELLS) -> tuple[Array, Array, Array]:
+        """Return the edges along x and y, and the means of shape (y, x)."""
+        x, y, means = _take_means(self.x, self.y, self.orient(array), cells)
+        return find_edges(x, self.ax.get_xscale()), find_edges(y, self.ax.get_yscale()), means.T
+
+    def add_entry(self, kind: str, count: int | None = None, label: str = "") -> None:
+        label = label or (kind if count is None else f"{kind}: {count:,}")
+        if count != 0:
+            self.handles.append(Patch(facecolor=LEGEND[kind], edgecolor="0.4", lw=0.6, label=label))
+
+    def choose_shade(self, name: str, means: Array, style: dict[str, Any]) -> Shade:
+        """Choose the colours; matplotlib's own keywords take precedence over the defaults."""
+        options = dataclasses.replace(self.options)
+        if "cmap" in style or "norm" in style:
+            options.colours = "viridis"  # any map without a centre, so that stability is not shown
+        expression, damped = get_expression(self.chart, name), may_be_damped(self.chart)
+        shade = choose_shade(means, expression, damped, options)
+        low, high = style.pop("vmin", None), style.pop("vmax", None)
+        if low is None and high is None:
+            return shade
+        low, high = (
+            shade.limits[0] if low is None else low,
+            shade.limits[1] if high is None else high,
+        )
+        options.range, options.log = (float(low), float(high)), bool(options.log)
+        return choose_shade(means, expression, damped, options)
+
+    def draw_cells(self, x: Array, y: Array, means: Array, style: dict[str, Any]) -> Any:
+        if style.get("shading") in ("gouraud", "nearest"):  # they need the centres of the cells
+            x, y = (x[:-1] + x[1:]) / 2, (y[:-1] + y[1:]) / 2
+        return self.ax.pcolormesh(x, y, means, **{"rasterized": True, **style})
+
+    def draw_values(self, name: str, style: dict[str, Any]) -> None:
+        values = self.chart[name][self.view.place]
+        x, y, means = self.make_cells(values)
+        shade = None if "norm" in style else self.choose_shade(name, means, style)
+        if shade is not None:
+            style = {"norm": shade.make_norm(), "cmap": shade.make_colormap(), **style}
+            if shade.scale == "log":  # matplotlib would not draw values below 0
+                means = np.maximum(means, np.finfo(float).tiny)
+            elif shade.scale == "symlog":  # it divides by the width, which must not overflow
+                largest = _HUGE * min(shade.linear_width, 1)
+                means = np.clip(means, -largest, largest)
+        mesh = self.draw_cells(x, y, means, style)
+        self.criterion = shade.criterion if shade else None
+        if self.criterion:
+            self.add_entry("stable")
+        if self.criterion == "trace":
+            self.add_entry("negative", label="unstable (\N{MINUS SIGN})")
+            self.add_entry("unstable", label="unstable (+)")
+        elif self.criterion:
+            self.add_entry("unstable")
+        if self.criterion == "flag":
+            self.add_entry("undecided", int((values == 0).sum()))
+        else:
+            self.draw_bar(mesh, name, shade)
+
+    def draw_bar(self, mesh: Any, name: str, shade: Shade | None) -> None:
+        figure: Any = self.ax.figure
+        room = self.ax.bbox.height
+        bar = figure.colorbar(mesh, ax=self.ax)
+        bar.set_label(typeset(name) if self.options.clabel is None else self.options.clabel)
+        fit_text(bar.ax.yaxis.label, room, vertical=True)
+        if shade is not None and shade.scale == "symlog":
+            ticks, labels = shade.make_ticks(9)
+            bar.set_ticks(ticks, labels=labels)
+            bar.minorticks_off()
+
+    def draw_missing(self, name: str) -> None:
+        """Colour the points whose value is NaN."""
+        missing = np.isnan(self.chart[name][self.view.place])
+        status = self.chart.status[self.view.place[: self.chart.status.ndim]]
+        failed = (missing.T & (status.T == _FAILED)).T
+        for kind, mask in ("no value", missing & ~failed), ("failed", failed):
+            if mask.any():
+                x, y, share = self.make_cells(mask)
+                colour = ListedColormap([LEGEND[kind]])
+                self.draw_cells(x, y, np.ma.masked_equal(share, 0), {"cmap": colour})
+                self.add_entry(kind, int(mask.sum()))
+
+    def draw_unreliable(self, name: str) -> None:
+        mask = find_unreliable(self.chart, name, self.view)
+        if mask.any():
+            self.stipple(mask, f"infinite error: {np.count_nonzero(mask):,}")
+
+    def stipple(self, mask: Any, label: str) -> None:
+        x, y, share = self.make_cells(mask, _MARKED_CELLS)
+        row, ends = np.nonzero(np.diff(share >= 0.5, axis=1, prepend=False, append=False))
+        left, right, bottom, top = x[ends[::2]], x[ends[1::2]], y[row[::2]], y[row[::2] + 1]
+        corners = np.array([[left, bottom], [right, bottom], [right, top], [left, top]])
+        region = Path.make_compound_path_from_polys(corners.transpose(2, 0, 1))
+        for colour, hatch in ("white", "..."), (_INK, ".."):
+            self.ax.add_artist(PathPatch(region, fill=False, lw=0, edgecolor=colour, hatch=hatch))
+        self.handles.append(Patch(fill=False, edgecolor=_INK, lw=0.6, hatch="....", label=label))
+
+    def solve_boundary(self) -> tuple[Chart, tuple[Any, ...]]:
+        """Solve a fine grid over the view for a stability criterion."""
+        from hillsweep._chart import solve
+
+        grid: dict[str, Any] = {name: [value] for name, value in self.view.fixed.items()}
+        for name, x in self.view.axes.items():
+            space = np.geomspace if is_logarithmic(self.chart, name, x) else np.linspace
+            grid[name] = space(x.min(), x.max(), _BOUNDARY_POINTS).tolist()
+        job = {key: value for key, value in self.chart._complete_job().items() if key != "tiles"}
+        job["grid"] = {name: grid[name] for name in self.chart.axes if name != "t"}
+        if self.chart.points:
+            row = int(job["grid"].pop(_table.AXIS)[0])
+            job["points"] = {name: x[row : row + 1] for name, x in self.chart.points.items()}
+        job["output"] = {"criterion": "stable" if may_be_damped(self.chart) else "trace"}
+        fine = solve(job)
+        return fine, tuple(slice(None) if name in self.view.axes else 0 for name in fine.axes)
+
+    def draw_boundary(self) -> None:
+        chart, index = self.chart, self.view.place[: self.chart.status.ndim]
+        if sum(isinstance(place, slice) for place in index) < 2:  # one of the axes is time
+            return
+        if self.options.boundaries:
+            chart, index = self.solve_boundary()
+        expressions = [get_expression(chart, name) for name in chart]
+        chosen = _core.choose_criterion(expressions, may_be_damped(chart))
+        if chosen is None:
+            return
+        axes = [chart.axes[name] for name in self.view.axes]
+        i, j = (np.argsort(v)[:: -(-v.size // _CELLS)] for v in axes)
+        mesh = chart[list(chart)[chosen[0]]][index][np.ix_(i, j)]
+        arrays = (np.asarray(a, dtype=float).tobytes() for a in (mesh, axes[0][i], axes[1][j]))
+        pieces = np.frombuffer(_core.find_boundary(expressions[chosen[0]], *arrays))
+        if pieces.size:
+            segments = pieces.reshape(-1, 2, 2)[..., :: -1 if self.options.transpose else 1]
+            rim = [] if self.criterion else [("0.85", 1.8)]  # to be visible on any colour
+            for colour, width in *rim, (_INK, 0.7):
+                lines = LineCollection(list(segments), colors=colour, lw=width, capstyle="round")
+                self.ax.add_collection(lines, autolim=False)
+            if self.criterion in (None, "trace"):  # otherwise it only separates the two colours
+                self.handles.append(Line2D([], [], color=_INK, lw=0.7, label=chosen[1]))
+
+    def draw(self, name: str, style: dict[str, Any]) -> None:
+        self.draw_values(name, style)
+        if self.options.boundaries is None or self.options.boundaries:
+            self.draw_boundary()
+        if name in self.chart.error:
+            self.draw_unreliable(name)
+        self.draw_missing(name)
+        if self.handles:
+            draw_legend(self.ax, self.handles)
+
+
+class Scatter(Map):
+    """An output over two columns of a table of points. Each cell is a dot."""
+
+    def make_cells(self, array: Any, cells: int = _CELLS) -> tuple[Array, Array, Array]:
+        return self.x, self.y, np.clip(array.astype(float), -_HUGE, _HUGE)
+
+    def draw_cells(self, x: Array, y: Array, means: Array, style: dict[str, Any]) -> Any:
+        self.ax.set_facecolor("0.77")  # several colour maps include white
+        area = np.clip(_DOTS_AREA / x.size, 1, 36)
+        return self.ax.scatter(x, y, area, means, **{"rasterized": True, "linewidths": 0, **style})
+
+    def stipple(self, mask: Any, label: str) -> None:
+        self.handles += self.ax.plot(self.x[mask], self.y[mask], "x", c=_INK, ms=3, label=label)
+
+    def draw_boundary(self) -> None:
+        if self.options.boundaries:
+            warn("boundaries has no effect, because it applies only to grids")
