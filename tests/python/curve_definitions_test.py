@@ -30,6 +30,15 @@ class Definitions(unittest.TestCase):
         assert_allclose(pickle.loads(pickle.dumps(curve))["C"], curve["A"] / 2)
         self.assertRaisesRegex(KeyError, "unknown variable 'D'", curve.__getitem__, "D")
 
+    def test_errors_by_name_as_in_a_chart(self):
+        curve = hs.plan(DECAY, let=LET).curve(k=2, t=[1, 0.5])
+        for name in "A", "C":
+            np.testing.assert_array_equal(curve.error[name], curve.errors[name])
+        np.testing.assert_array_equal(curve.error, curve.errors["A"])
+        derived = curve.error[::-1], 2 * curve.error, pickle.loads(pickle.dumps(curve.error))
+        self.assertEqual({type(x) for x in derived}, {np.ndarray})
+        self.assertIs(type(curve.error.max()), np.float32)
+
     def test_elements_of_an_array(self):
         job = DECAY | {"index": {"j": 3}, "let": {"c[j]": "j*A"}}
         curve = hs.plan(job).curve(k=1, t=[1], wrt="k")
