@@ -4,24 +4,27 @@
 #include "client/library/entry.h"
 #include "client/library/internal.h"
 #include "common/base/buf.h"
-#include "common/job/arrays.h"
+#include "common/job/page_outputs.h"
 #include "common/job/parameter_table.h"
 #include "common/job/search_keys.h"
 
 struct formatting {
     const struct job *job;
-    struct buf text;
+    struct buf text, omitted;
 };
 
 static int format_job(void *arg, struct err *err)
 {
     struct formatting *f = arg;
     (void)err;
-    job_format(f->job, &f->text);
+    page_outputs_format_job(f->job, &f->text);
+    page_outputs_list_omitted(f->job, &f->omitted);
+    buf_text(&f->omitted);
     return 0;
 }
 
-/* Returns the canonical text, which holds the tables of data files instead of their names. */
+/* Returns the canonical text, which holds the tables of data files instead of their names, and
+ * the names of the outputs that it omits. */
 static PyObject *make_canonical(const struct job *job)
 {
     struct formatting f = {.job = job};
@@ -32,12 +35,12 @@ static PyObject *make_canonical(const struct job *job)
     entry_end(&entry);
     if (rc != 0)
         return PyErr_NoMemory();
-    PyObject *text = PyUnicode_FromStringAndSize((const char *)f.text.data, (Py_ssize_t)f.text.len);
+    PyObject *text = Py_BuildValue("(s#s)", f.text.data, (Py_ssize_t)f.text.len, f.omitted.data);
     arena_fini(&arena);
     return text;
 }
 
-static PyObject *format_canonical(PyObject *module, PyObject *args)
+static PyObject *format_page(PyObject *module, PyObject *args)
 {
     const char *job, *folder;
     Py_ssize_t length;
@@ -52,15 +55,24 @@ static PyObject *format_canonical(PyObject *module, PyObject *args)
     struct err err;
     if (rc == 0 && (parameter_table_refuse(plan->job, "the web page", &err) != 0 ||
                     job_refuse_carry(plan->job, "the web page", &err) != 0 ||
-                    job_refuse_indexed_outputs(plan->job, "the web page", &err) != 0))
+                    page_outputs_check(plan->job, &err) != 0))
         rc = result_give(-1, &err, &error);
     PyObject *text = rc == 0 ? make_canonical(plan->job) : raise_error(&error);
     hillsweep_plan_destroy(plan);
     return text;
 }
 
-/* _core.pyi documents it. */
+static PyObject *format_canonical(PyObject *module, PyObject *args)
+{
+    PyObject *both = format_page(module, args);
+    PyObject *text = both != NULL ? PySequence_GetItem(both, 0) : NULL;
+    Py_XDECREF(both);
+    return text;
+}
+
+/* _core.pyi documents them. */
 PyMethodDef page_methods[] = {
     {"format_canonical", format_canonical, METH_VARARGS, NULL},
+    {"format_page", format_page, METH_VARARGS, NULL},
     {NULL, NULL, 0, NULL},
 };

@@ -177,14 +177,3 @@ void job_format_as_written(const struct job *job, struct buf *out)
     for (size_t i = 0; i < job->event_count; i++)
         model_format_event_text(&job->events[i], out);
 }
-
-int job_refuse_indexed_outputs(const struct job *job, const char *feature, struct err *err)
-{
-    for (size_t k = 0; k < job->output_count; k++)
-        if (job->outputs[k].indices.rank > 0) {
-            err_set(err, ERR_JOB_REFUSED, "%s cannot show the indexed output %s", feature,
-                    job->outputs[k].name);
-            return err_hint(err, "replace it with single values, such as x[0](end)");
-        }
-    return 0;
-}

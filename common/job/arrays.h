@@ -26,8 +26,6 @@ int job_append_entry(struct job_reader *r, const struct json *member, struct mod
 bool job_has_arrays(const struct job *job);
 /* As model_format, but shows the job's texts as they are written. */
 void job_format_as_written(const struct job *job, struct buf *out);
-/* Refuses a job with indexed outputs, which the named feature cannot handle. */
-int job_refuse_indexed_outputs(const struct job *job, const char *feature, struct err *err);
 
 /* ---- number_array.c ---- */
 

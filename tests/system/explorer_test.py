@@ -233,8 +233,7 @@ class Drawing(Page):
         """With HILLSWEEP_PAGE=all, each page is also opened until its first chart appears."""
         self.explore(example("resonance"), *SMALL)
         self.addCleanup(self.browser.open, "about:blank")
-        refusals = {"hysteresis": '"carry"', "front": "indexed output", "synchrony": "indexed output",
-                    "epidemic_sizes": "indexed output", "gene_switch": "indexed output",
+        refusals = {"hysteresis": '"carry"', "epidemic_sizes": "with noise", "gene_switch": "with noise",
                     "firing_rate": "with noise", "stochastic_resonance": "with noise"}
         for path in glob.glob(f"{ROOT}/client/examples/**/*.json", recursive=True):
             name = os.path.basename(path) + ".html"

@@ -77,6 +77,13 @@ class IndexedOutputs(House):
             ("-f row g=2 t=0.5", x[1, 1, :, 1]),
         )
         self.assertIn("from 0 to 1", self.local("plot", "out", "j=2", code=2).stderr)
+
+    def test_the_page_shows_the_other_outputs(self):
+        self.solve(JOB)
+        done = self.local("explore", "job.json", "-o", "-")
+        self.assertIn("omits x, F, row\n", done.stderr)
+        self.assertIn('"output": {"one": "x[0,0](1)"}', done.stdout)
+        self.write_job(JOB | {"output": {"F": "x(1)"}})
         self.assertIn("indexed output", self.local("explore", "job.json", code=8).stderr)
 
     def test_arguments_that_name_an_array_or_an_index(self):

@@ -11,6 +11,7 @@ from typing import Any
 
 from hillsweep import _core
 from hillsweep._convert import to_path
+from hillsweep._errors import warn
 from hillsweep._files import may_name_files
 from hillsweep._job_text import format_job
 from hillsweep._storage import list_axes
@@ -44,7 +45,7 @@ def make_page(job: dict[str, Any]) -> Page:
         return _ask_command(job)
     text = format_job(job)
     try:
-        canonical = _core.format_canonical(text, ".")
+        canonical, omitted = _core.format_page(text, ".")
     except _core.JobError as e:
         raise RuntimeError(f"the page cannot solve this job: {e}") from None
     if not _has_parameter(job):
@@ -52,7 +53,9 @@ def make_page(job: dict[str, Any]) -> Page:
             "the page needs a parameter to vary, but the job has none; "
             "add an axis, or draw the single solution with plot"
         )
-    if may_name_files(text):  # else formulas are best shown as their author wrote them
+    if omitted:
+        warn(f"the page cannot show indexed outputs, so it omits {omitted}")
+    if omitted or may_name_files(text):  # else formulas are best shown as their author wrote them
         text = canonical
     text = text.replace("<", "\\u003c")  # "</script>" would end the job, even inside a string
     return Page(_TEMPLATE.read_text(encoding="utf-8").replace("@JOB@", text, 1))
@@ -82,4 +85,6 @@ def _ask_command(job: dict[str, Any]) -> Page:
         ) from None
     if done.returncode != 0:
         raise RuntimeError(done.stderr.strip())
+    if done.stderr:
+        warn(done.stderr.strip())
     return Page(done.stdout)
