@@ -3,6 +3,7 @@
 #include "client/plot/stability.h"
 #include "client/plot/band.h"
 #include "client/plot/chart.h"
+#include "client/plot/ensemble_view.h"
 #include "client/plot/family.h"
 #include "client/plot/figure.h"
 #include "client/plot/histogram.h"
@@ -27,6 +28,7 @@
 #include <string.h>
 
 #define FORMULA_MAX 60  /* bytes: the subtitle omits a longer expression */
+#define PATHS_LABEL "number of paths"
 #define MUCH        5e8 /* bytes to read: worth a word */
 
 /* The picture of one field. */
@@ -39,6 +41,7 @@ struct panel {
     struct band band;
     struct histogram histogram;
     struct section_figure section; /* if the field is one */
+    struct ensemble_medians medians; /* if the view has them */
     struct raster raster;
     struct criterion criterion;
     struct shade_wish wish;
@@ -119,6 +122,17 @@ static bool is_section(const struct plot *p, size_t k)
     return p->source.job->outputs[p->points.fields[k]].section_length > 0;
 }
 
+/* How field k is drawn if it holds samples along an axis. */
+static enum sample_figure get_sample_figure(const struct plot *p, size_t k)
+{
+    return is_section(p, k) ? p->view.samples : SAMPLES_NONE;
+}
+
+static bool is_counted(const struct plot *p, size_t k)
+{
+    return p->view.kind == PLOT_HISTOGRAM || get_sample_figure(p, k) != SAMPLES_NONE;
+}
+
 /* Whether lines or bars show the values, instead of colours. */
 static bool has_value_axis(const struct plot *p)
 {
@@ -172,6 +186,24 @@ static int read_field(struct plot *p, size_t k, uint64_t first, size_t count, co
     return 0;
 }
 
+static int read_medians(struct plot *p, struct err *err)
+{
+    const size_t rows = p->view.median_rows;
+    const uint64_t all = job_points(p->source.job), most = ensemble_view_batch(rows);
+    if (points_open(&p->points, NULL, err))
+        return -1;
+    for (size_t k = 0; k < p->points.count; k++)
+        for (uint64_t first = 0; first < all; first += most) {
+            const size_t count = (size_t)(all - first < most ? all - first : most);
+            struct ensemble_medians *m = &p->panels[k].medians;
+            if (ensemble_view_read(&p->points, k, rows, first, count, m, err))
+                return -1;
+            raster_add(&p->panels[k].raster, count, (const void *)m->values.data,
+                       (const void *)m->errors.data, m->status.data, 1);
+        }
+    return 0;
+}
+
 static int read_points(struct plot *p, struct err *err)
 {
     const struct job *job = p->source.job;
@@ -196,11 +228,11 @@ static int read_sections(struct plot *p, struct err *err)
         struct panel *panel = &p->panels[k];
         if (!is_section(p, k))
             continue;
-        const bool has_dots = p->view.kind != PLOT_HISTOGRAM;
+        const bool has_dots = !is_counted(p, k);
         if (has_dots ? section_read(&panel->section, &p->view, &p->points, k, &panel->wish,
                                     &panel->page, canvas_sharpness(p->canvas), err)
-                     : section_read_histogram(&panel->section, &p->points, k, &panel->wish,
-                                              &panel->histogram, err))
+                     : section_read_histograms(&panel->section, &p->view, &p->points, k,
+                                               &panel->wish, err))
             return -1;
         panel->raster.low = panel->section.low;
         panel->raster.high = panel->section.high;
@@ -290,9 +322,23 @@ static int dash_unstable(struct plot *p, size_t k, struct err *err)
 static void write_size(const struct plot *p, size_t k, char *out, size_t size)
 {
     const struct view *v = &p->view;
-    char q[TEXT_MAX], a[TEXT_MAX];
-    int len = snprintf(out, size, "%.100s%s", v->place, *v->place ? "  ·  " : "");
-    if (view_count(v) == 1 && is_section(p, k))
+    const uint64_t missing = p->panels[k].medians.missing;
+    char q[TEXT_MAX], a[TEXT_MAX], name[LABEL_NAME_MAX];
+    int len = snprintf(out, size, "%s%s", v->place, *v->place ? "  ·  " : "");
+    if (v->median_rows > 0 && missing > 0)
+        snprintf(out + len, size - (size_t)len,
+                 "median of %s rows of points (missing values: %s)",
+                 count_format(v->median_rows, q), count_format(missing, a));
+    else if (v->median_rows > 0)
+        snprintf(out + len, size - (size_t)len, "median of %s rows of points",
+                 count_format(v->median_rows, q));
+    else if (v->kind == PLOT_BAND && v->is_population)
+        snprintf(out + len, size - (size_t)len, "median and percentiles of %s rows of points",
+                 count_format(v->q.cells.count, q));
+    else if (get_sample_figure(p, k) != SAMPLES_NONE)
+        snprintf(out + len, size - (size_t)len, "a histogram for each value of %s",
+                 label_of_name(view_only_axis(v)->name, name));
+    else if (view_count(v) == 1 && is_section(p, k))
         snprintf(out + len, size - (size_t)len, "%s %ss",
                  count_format(job_output_length(p->source.job, p->points.fields[k]), a),
                  job_section_dimension(p->source.job));
@@ -308,19 +354,29 @@ static void write_size(const struct plot *p, size_t k, char *out, size_t size)
                  count_format(v->a.cells.count, a));
 }
 
+static void add_pooled_axes(const struct view *v, struct buf *out)
+{
+    char name[LABEL_NAME_MAX];
+    const struct view_axis *only = view_only_axis(v);
+    buf_printf(out, ", all values of %s", label_of_name(only ? only->name : v->q.name, name));
+    if (!only)
+        buf_printf(out, " and %s", label_of_name(v->a.name, name));
+    buf_str(out, " together");
+}
+
 static void write_subtitle(const struct plot *p, size_t k)
 {
     const struct job *job = p->source.job;
     struct panel *panel = &p->panels[k];
     const struct job_output *output = &job->outputs[p->points.fields[k]];
-    char points[5 * TEXT_MAX], tolerance[32], done[32] = "", failed[48] = "";
+    char points[sizeof p->view.place + LABEL_NAME_MAX + 2 * TEXT_MAX + 64], tolerance[32], done[32] = "", failed[48] = "";
     uint64_t open = panel->raster.points[RASTER_NOT_DONE], all = view_count(&p->view);
     scale_label(job->tolerance, tolerance);
     write_size(p, k, points, sizeof points);
     if (open > 0) /* never "100 %" while a point is missing */
         snprintf(done, sizeof done, "  ·  %.0f %% done",
                  floor(100 * ((double)(all - open) / (double)all)));
-    bool has_legend = !has_value_axis(p) || is_section(p, k);
+    bool has_legend = !has_value_axis(p) || (is_section(p, k) && !is_counted(p, k));
     if (!has_legend && panel->raster.points[RASTER_FAILED] > 0)
         snprintf(failed, sizeof failed, "  ·  failed%s: %llu",
                  p->view.has_row_curves ? " values" : "",
@@ -336,6 +392,8 @@ static void write_subtitle(const struct plot *p, size_t k)
     if (at_time)
         buf_printf(&panel->subtitle, ", %s", view_time(&p->points, time));
     buf_printf(&panel->subtitle, "  ·  %s", points);
+    if (p->view.kind == PLOT_HISTOGRAM && !is_section(p, k) && p->view.table.count == 0)
+        add_pooled_axes(&p->view, &panel->subtitle);
     if (!job_has_noise(p->source.job))
         buf_printf(&panel->subtitle, "  ·  tolerance %s", tolerance);
     buf_printf(&panel->subtitle, "%s%s", done, failed);
@@ -405,9 +463,9 @@ static struct frame_names name_axes(const struct plot *p, size_t k)
         name_map_axes(p, panel, &x, &y);
     if (p->view.is_overlay)
         y = "value";
-    if (p->view.kind == PLOT_HISTOGRAM) {
+    if (is_counted(p, k) && get_sample_figure(p, k) != SAMPLES_MAP) {
         x = y;
-        y = is_section(p, k) ? "number of paths" : "number of points";
+        y = is_section(p, k) ? PATHS_LABEL : "number of points";
     }
     return (struct frame_names){
         .title = buf_text(&panel->title),
@@ -417,15 +475,33 @@ static struct frame_names name_axes(const struct plot *p, size_t k)
     };
 }
 
+static void draw_section(const struct plot *p, size_t k, const struct frame_names *names)
+{
+    const struct panel *panel = &p->panels[k];
+    const struct section_figure *f = &panel->section;
+    const char *label = or_else(args_value(p->session->args, "clabel"), PATHS_LABEL);
+    if (p->view.samples == SAMPLES_MAP)
+        histogram_set_draw_map(&f->histograms, p->canvas, &panel->page, names, label, &panel->wish);
+    else if (p->view.samples == SAMPLES_OUTLINES)
+        histogram_set_draw_outlines(&f->histograms, p->canvas, &panel->page, names);
+    else if (p->view.kind == PLOT_HISTOGRAM)
+        histogram_draw(&f->histogram, p->view.transposed, p->canvas, &panel->page, names);
+    else
+        scatter_draw(&f->scatter, p->canvas, names);
+}
+
 static void draw_field(const struct plot *p, size_t k)
 {
     const struct panel *panel = &p->panels[k];
     const struct axis *q = &p->view.q.cells, *a = &p->view.a.cells;
     const struct frame_names names = name_axes(p, k);
+    char field[LABEL_NAME_MAX + 16];
+    snprintf(field, sizeof field, "%s%s", p->view.median_rows > 0 ? "median of " : "",
+             name_output(p, k));
     struct chart chart = {
         .page = panel->page,
         .names = names,
-        .field = or_else(args_value(p->session->args, "clabel"), name_output(p, k)),
+        .field = or_else(args_value(p->session->args, "clabel"), field),
         .x = p->view.transposed ? a : q,
         .y = p->view.transposed ? q : a,
         .transposed = p->view.transposed,
@@ -434,8 +510,8 @@ static void draw_field(const struct plot *p, size_t k)
         .boundary = &p->boundary,
         .boundary_label = p->boundary_label,
     };
-    if (is_section(p, k) && p->view.kind != PLOT_HISTOGRAM)
-        scatter_draw(&panel->section.scatter, p->canvas, &names);
+    if (is_section(p, k))
+        draw_section(p, k, &names);
     else if (p->view.kind == PLOT_HISTOGRAM)
         histogram_draw(&panel->histogram, p->view.transposed, p->canvas, &panel->page, &names);
     else if (p->view.kind == PLOT_CURVES)
@@ -499,7 +575,7 @@ static void say_what(const struct plot *p)
 static void say_unused_colours(const struct plot *p)
 {
     static const char *const OPTIONS[] = {"colours", "clabel"};
-    if (!has_value_axis(p) && !is_section(p, 0))
+    if ((!has_value_axis(p) && !is_section(p, 0)) || p->view.samples == SAMPLES_MAP)
         return;
     for (size_t i = 0; i < sizeof OPTIONS / sizeof *OPTIONS; i++)
         if (args_has(p->session->args, OPTIONS[i]))
@@ -527,7 +603,8 @@ static int find_frontier(struct plot *p, struct err *err)
     const struct axis *q = &p->view.q.cells, *a = &p->view.a.cells;
     bool wanted = args_has(p->session->args, "boundaries");
     if (has_value_axis(p) || p->view.over_time || is_section(p, 0) ||
-        p->view.table.count > 0 || p->source.elements > 0) {
+        p->view.table.count > 0 || p->source.elements > 0 || p->view.median_rows > 0 ||
+        p->source.job->points) {
         if (wanted)
             session_say(p->session, "--boundaries has no effect, because it applies only to charts "
                                     "over two parameters");
@@ -558,6 +635,7 @@ static void open_panel(struct plot *p, size_t k)
     bool transposed = p->view.transposed;
     panel->page = figure_page(&p->figure, p->view.is_overlay ? 0 : k);
     panel->page.lines = count_lines(p);
+    panel->page.aspect = view_find_aspect(&p->view);
     panel->wish = p->wish;
     panel->wish.includes_errors = job_has_noise(p->source.job);
     if (!p->points.is_error[k]) {
@@ -596,7 +674,7 @@ static int plot_fields(struct plot *p, struct err *err)
     say_unused_colours(p);
     say_unsupported_formulas(p);
     say_much(p);
-    if (read_points(p, err) || read_sections(p, err) || find_frontier(p, err))
+    if ((p->view.median_rows > 0 ? read_medians : read_points)(p, err) || read_sections(p, err) || find_frontier(p, err))
         return -1;
     for (size_t k = 0; k < p->points.count; k++) {
         choose_shade(p, k);
@@ -625,6 +703,7 @@ static void free_panels(struct plot *p)
     for (size_t k = 0; p->panels && k < p->points.count; k++) {
         raster_fini(&p->panels[k].raster);
         family_fini(&p->families[k]);
+        ensemble_view_fini(&p->panels[k].medians);
         band_fini(&p->panels[k].band);
         section_fini(&p->panels[k].section);
         free(p->panels[k].values);

@@ -112,11 +112,13 @@ static double find_bar_right(const struct frame *f, const struct chart *c)
     return find_bar_left(f) + BAR_WIDTH * f->u + frame_scale_width(f, &shown);
 }
 
-/* A short label stands above the bar; a longer one runs along it. */
+/* A short label stands above the bar; a longer one runs along it. Above a narrowed map, the
+ * subtitle may need that place. */
 static bool is_label_above(const struct frame *f, const struct chart *c)
 {
     double room = ((f->page.narrow ? NARROW_RIGHT - NARROW_GAP : RIGHT - BAR_GAP) - EDGE) * f->u;
-    return canvas_text_width(f->canvas, &f->italic, c->field) <= room;
+    return (f->page.aspect == 0 || f->page.lines < 2) &&
+           canvas_text_width(f->canvas, &f->italic, c->field) <= room;
 }
 
 static void draw_bar(const struct frame *f, const struct chart *c)
@@ -192,7 +194,7 @@ static double measure_right(const struct frame *f, const struct chart *c)
 void chart_draw(struct canvas *canvas, const struct chart *chart)
 {
     const struct scale *x = &chart->x->scale, *y = &chart->y->scale;
-    const struct legend legend = make_legend(chart);
+    const struct legend legend = chart->legend ? *chart->legend : make_legend(chart);
     struct frame_page page = chart->page;
     struct frame f;
     frame_init(&f, canvas, &page, default_right(&page, true), x, y);

@@ -4,7 +4,7 @@
 #include "client/plot/axis.h"
 #include "client/plot/canvas.h"
 #include "client/plot/contour.h"
-#include "client/plot/frame.h"
+#include "client/plot/legend.h"
 #include "client/plot/raster.h"
 #include "client/plot/shade.h"
 
@@ -26,6 +26,7 @@ struct chart {
     const struct shade *shade;
     const struct contour *boundary; /* places on x and y; may be empty */
     const char *boundary_label;
+    const struct legend *legend; /* replaces the chart's own; may be NULL */
 };
 
 void chart_draw(struct canvas *canvas, const struct chart *chart);

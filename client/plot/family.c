@@ -1,7 +1,6 @@
 /* See family.h. Consecutive curves form groups, each of which has one colour. */
 #include "client/plot/family.h"
 
-#include "client/plot/label.h"
 #include "common/base/buf.h"
 
 #include <math.h>
@@ -104,11 +103,16 @@ static size_t choose_group_size(const struct family *families, size_t count)
     return are_many && (count > 1 || families->view->is_population) ? families->count : 1;
 }
 
-static struct rgb choose_colour(size_t group, size_t groups)
+struct rgb family_choose_colour(size_t line, size_t lines)
 {
-    if (groups <= FAMILY_COLOURS)
-        return COLOURS[group];
-    return colour_at(COLOUR_VIRIDIS, GRADIENT_END * (double)group / (double)(groups - 1));
+    if (lines <= FAMILY_COLOURS)
+        return COLOURS[line];
+    return colour_at(COLOUR_VIRIDIS, GRADIENT_END * (double)line / (double)(lines - 1));
+}
+
+size_t family_count_entries(size_t lines)
+{
+    return lines <= FAMILY_COLOURS ? lines : GRADIENT_ENTRIES;
 }
 
 static void fill_legend(struct legend *legend, const struct family *families, size_t count)
@@ -116,17 +120,17 @@ static void fill_legend(struct legend *legend, const struct family *families, si
     const struct view_axis *axis = view_member_axis(families->view);
     const size_t members = families->count, size = choose_group_size(families, count);
     const size_t groups = count * members / size;
-    const size_t entries = groups <= FAMILY_COLOURS ? groups : GRADIENT_ENTRIES;
+    const size_t entries = family_count_entries(groups);
     for (size_t i = 0; entries > 1 && i < entries; i++) {
         const size_t group = i * (groups - 1) / (entries - 1), curve = group * size;
-        char name[LABEL_NAME_MAX];
         struct buf text = {0};
         if (count > 1)
             buf_str(&text, families[curve / members].name);
-        if (size < members)
-            buf_printf(&text, "%s%s = %.6g", count > 1 ? ", " : "", label_of_name(axis->name, name),
-                       axis->values->values[curve % members * families->stride]);
-        legend_add(legend, LEGEND_LINE, choose_colour(group, groups), buf_text(&text));
+        if (size < members) {
+            buf_str(&text, count > 1 ? ", " : "");
+            view_name_value(families->view, axis, curve % members * families->stride, &text);
+        }
+        legend_add(legend, LEGEND_LINE, family_choose_colour(group, groups), buf_text(&text));
         buf_fini(&text);
     }
 }
@@ -143,9 +147,9 @@ void family_draw(const struct family *families, size_t count, struct canvas *can
     line_open_frame(families->curves, &legend, canvas, page, names, &frame);
     for (size_t k = 0; k < curves; k++)
         line_stroke_errors(&families[k / members].curves[k % members], &frame,
-                           choose_colour(k / size, curves / size));
+                           family_choose_colour(k / size, curves / size));
     for (size_t k = 0; k < curves; k++)
         line_stroke(&families[k / members].curves[k % members], &frame,
-                    choose_colour(k / size, curves / size), opacity);
+                    family_choose_colour(k / size, curves / size), opacity);
     frame_draw(&frame, names);
 }

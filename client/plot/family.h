@@ -8,8 +8,8 @@
  * Chart.plot follows the same rules, in _plot_family.py. */
 
 enum {
-    FAMILY_COLOURS = LEGEND_ENTRIES_MAX, /* so many curves are distinguished in the legend */
-    FAMILY_SERIES_MAX = 1000,            /* of more time series, a regular sample is drawn */
+    FAMILY_COLOURS = 8,       /* so many curves are distinguished in the legend */
+    FAMILY_SERIES_MAX = 1000, /* of more time series, a regular sample is drawn */
 };
 
 struct family {
@@ -33,6 +33,11 @@ void family_add(struct family *family, uint64_t first, size_t count, const doubl
 /* Gives the families of one view a common scale, which is chosen as in line_fit. */
 void family_fit(struct family *families, size_t count, const struct shade_wish *wish,
                 struct shade *shade);
+
+/* Return the colour of one of so many lines, and how many of them the legend names. These are
+ * evenly spaced, and include the first and the last. */
+struct rgb family_choose_colour(size_t line, size_t lines);
+size_t family_count_entries(size_t lines);
 
 /* Draws these families in one plot. */
 void family_draw(const struct family *families, size_t count, struct canvas *canvas,

@@ -25,10 +25,21 @@ struct frame_page frame_page(double width, double height)
     };
 }
 
-/* Ticks of an upright scale, h long. */
+static size_t count_labels(const struct ticks *ticks)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < ticks->count; i++)
+        count += !ticks->items[i].minor;
+    return count;
+}
+
+/* Ticks of an upright scale, h long. A short scale is crowded rather than left with one label. */
 static void make_ticks(const struct scale *s, double h, double u, struct ticks *out)
 {
-    ticks_make(s, (size_t)(h / (Y_LABEL_ROOM * u)), out);
+    const size_t most = (size_t)(h / (Y_LABEL_ROOM * u));
+    ticks_make(s, most, out);
+    if (count_labels(out) < 2)
+        ticks_make(s, 2 * most + 1, out);
 }
 
 struct frame_rect frame_area(const struct frame_page *page, double right, const struct scale *y)
@@ -47,6 +58,11 @@ struct frame_rect frame_area(const struct frame_page *page, double right, const 
     size_t more = longest > enough ? longest - enough : 0;
     r.x = p->x + round((double)((page->narrow ? NARROW_LEFT : LEFT) + more * CHARACTER) * u);
     r.w = fmax(round(p->x + p->w - right * u) - r.x, 16);
+    if (page->aspect > 0) {
+        const double width = fmin(r.w, round(r.h * page->aspect));
+        r = (struct frame_rect){r.x + round((r.w - width) / 2), r.y, width,
+                                round(width / page->aspect)};
+    }
     return r;
 }
 
@@ -173,7 +189,8 @@ static void draw_titles(const struct frame *f, const struct frame_names *names)
     if (f->page.lines > 0)
         draw_fitted(f, &f->title, a->x, first, most, names->title);
     if (f->page.lines == 2)
-        draw_fitted(f, &f->pale, a->x, first + 26 * f->u, a->w, names->subtitle);
+        draw_fitted(f, &f->pale, a->x, first + 26 * f->u, f->page.aspect > 0 ? most : a->w,
+                    names->subtitle);
 }
 
 void frame_draw(const struct frame *f, const struct frame_names *names)

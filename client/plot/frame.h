@@ -17,6 +17,7 @@ struct frame_page {
     double unit;
     size_t lines;  /* above the points: title and subtitle, the title alone, none */
     double footer; /* units kept free below the name of the x axis */
+    double aspect; /* the width of the points' area over its height; 0: it fills the page */
     bool narrow;   /* margins no wider than their labels, as in a column of a paper */
 };
 

@@ -15,7 +15,7 @@ void histogram_init(struct histogram *h, const double *values, const float *erro
 {
     uint64_t missing = 0, outside = 0, unreliable = 0;
     *h = (struct histogram){0};
-    bins_choose(values, count, wish, &h->bins);
+    bins_choose(values, count, 1, wish, &h->bins);
     for (size_t i = 0; i < count; i++) {
         const size_t bin = bins_find(&h->bins, values[i]);
         if (isnan(values[i])) {

@@ -23,6 +23,10 @@ int kind_parse(const struct args *args, enum plot_kind *out, struct err *err)
     for (enum plot_kind kind = PLOT_MAP; name && kind <= PLOT_HISTOGRAM; kind++)
         if (strcmp(name, NAMES[kind]) == 0)
             *out = kind;
+    if (name && strcmp(name, "panels") == 0) {
+        err_set(err, ERR_USAGE, "--kind panels is available only in Python");
+        return err_hint(err, "call hillsweep.load(FOLDER).plot(kind=\"panels\")");
+    }
     if (name && *out == PLOT_DEFAULT)
         return err_set(err, ERR_USAGE,
                        "--kind must be map, curves, band or histogram, not \"%.60s\"", name);
@@ -76,6 +80,23 @@ static bool prefers_curves(const struct view *view, const struct session *sessio
     return option == NULL;
 }
 
+/* A label or an orientation refers to the axes that the kind implies: the samples are horizontal in
+ * a histogram, and otherwise vertical. */
+static enum sample_figure choose_for_samples(const struct view *view, const struct args *args,
+                                             const struct points *points)
+{
+    if (!job_has_noise(points->source->job) || points_section_length(points) == 0 ||
+        view_only_axis(view) == NULL || view_has_family(view))
+        return SAMPLES_NONE;
+    const bool is_oriented =
+        args_has(args, "xlabel") || args_has(args, "ylabel") || args_has(args, "transpose");
+    if (view->kind == PLOT_HISTOGRAM && is_oriented)
+        return SAMPLES_OUTLINES;
+    const bool is_asked = view->kind == PLOT_MAP || is_oriented || args_has(args, "colours") ||
+                          args_has(args, "clabel");
+    return is_asked || view_count(view) > FAMILY_COLOURS ? SAMPLES_MAP : SAMPLES_OUTLINES;
+}
+
 static int refuse_kind(enum plot_kind kind, const char *reason, struct err *err)
 {
     err_set(err, ERR_USAGE, "--kind %s %s", NAMES[kind], reason);
@@ -103,6 +124,9 @@ int kind_choose(struct view *view, const struct session *session, const struct p
 {
     const size_t shorter = view_shorter_axis(view)->cells.count;
     const bool is_narrow = view->table.count == 0 && shorter <= FAMILY_COLOURS;
+    view->samples = choose_for_samples(view, session->args, points);
+    if (view->samples == SAMPLES_MAP && view->kind == PLOT_MAP)
+        view->kind = PLOT_DEFAULT; /* for any other output */
     if (check_kind(view, points, err))
         return -1;
     view->is_overlay = view->kind == PLOT_CURVES && points->count > 1;

@@ -14,6 +14,9 @@ enum plot_kind {
     PLOT_HISTOGRAM,
 };
 
+/* How samples of noisy paths along an axis are drawn: a histogram for each value. */
+enum sample_figure { SAMPLES_NONE, SAMPLES_OUTLINES, SAMPLES_MAP };
+
 struct view;
 
 int kind_parse(const struct args *args, enum plot_kind *out, struct err *err);

@@ -177,9 +177,14 @@ void label_parse(const char *text, struct label *out)
     const struct style plain = {LABEL_BASELINE, .is_upright = strpbrk(text, " $") != NULL};
     *out = (struct label){0};
     while (*text) {
+        if (starts_with(text, "\\$")) {
+            append_text(out, plain, "$", 1);
+            text += 2;
+            continue;
+        }
         const char *close = find_closing(text);
         bool is_formula = close && append_formula(NULL, text + 1, close);
-        size_t len = is_formula ? (size_t)(close + 1 - text) : 1 + strcspn(text + 1, "$");
+        size_t len = is_formula ? (size_t)(close + 1 - text) : 1 + strcspn(text + 1, "$\\");
         if (is_formula)
             append_formula(out, text + 1, close);
         else

@@ -13,13 +13,13 @@ enum legend_mark {
     LEGEND_UNRELIABLE /* the entry's colour, stippled */
 };
 
-#define LEGEND_ENTRIES_MAX 8
+#define LEGEND_ENTRIES_MAX 11 /* eight lines and three counts */
 
 struct legend {
     struct legend_entry {
         enum legend_mark mark;
         struct rgb colour;
-        char text[64];
+        char text[224];
     } entries[LEGEND_ENTRIES_MAX];
     size_t count;
 };

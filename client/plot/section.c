@@ -189,8 +189,9 @@ static int read_samples(struct points *p, struct buf *values, struct buf *errors
     return rc;
 }
 
-int section_read_histogram(struct section_figure *f, const struct points *points, size_t k,
-                           const struct shade_wish *wish, struct histogram *out, struct err *err)
+int section_read_histograms(struct section_figure *f, const struct view *view,
+                            const struct points *points, size_t k, const struct shade_wish *wish,
+                            struct err *err)
 {
     struct buf values = {0}, errors = {0};
     *f = (struct section_figure){
@@ -205,8 +206,12 @@ int section_read_histogram(struct section_figure *f, const struct points *points
                 f->low = fmin(f->low, x[i]);
                 f->high = fmax(f->high, x[i]);
             }
-        histogram_init(out, x, (const void *)errors.data, count, wish);
-        f->scale = out->bins.scale;
+        const float *error = (const void *)errors.data;
+        if (view_count(view) > 1)
+            histogram_set_init(&f->histograms, view, x, error, f->points.values[0], wish);
+        else
+            histogram_init(&f->histogram, x, error, count, wish);
+        f->scale = view_count(view) > 1 ? f->histograms.bins.scale : f->histogram.bins.scale;
     }
     buf_fini(&values);
     buf_fini(&errors);
@@ -216,4 +221,5 @@ int section_read_histogram(struct section_figure *f, const struct points *points
 void section_fini(struct section_figure *f)
 {
     scatter_fini(&f->scatter);
+    histogram_set_fini(&f->histograms);
 }

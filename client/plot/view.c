@@ -1,13 +1,19 @@
 /* See view.h. */
 #include "client/plot/view.h"
 
+#include "client/plot/ensemble_view.h"
+#include "client/plot/family.h"
 #include "client/plot/index_view.h"
+#include "client/plot/label.h"
+#include "client/plot/row_name.h"
 #include "client/results/place.h"
 #include "common/job/noise_key.h"
 
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
+
+enum { ASPECT_MAX = 20 }; /* of a map with square cells */
 
 /* "eps = 0.3", after a comma where there is something already. */
 static void add_value(struct buf *out, const char *name, double value)
@@ -66,6 +72,55 @@ static int narrow_points(struct points *points, const size_t *index,
     return 0;
 }
 
+/* Takes the arguments that refer to a table of points. Its columns become the axes of a scatter
+ * plot, if there is room for `most` of them. */
+static int open_table(struct view *v, const struct session *s, struct points *points, size_t most,
+                      struct args *args, struct err *err)
+{
+    const struct job *job = points->source->job;
+    if (place_check_columns(args, job, err) || source_load_table(points->source, err) ||
+        table_view_init(&v->table, job->points, most, args, err))
+        return -1;
+    if ((v->table.count == 0 || job->points->row_count <= FAMILY_SERIES_MAX) &&
+        labels_load(s, points->source, &v->labels, err))
+        return -1;
+    const bool has_samples = job_has_noise(job) && points_section_length(points) > 0;
+    if (has_samples && !v->table.is_named && job->points->column_count > 1)
+        table_view_fini(&v->table); /* no single column tells the histograms apart */
+    return 0;
+}
+
+/* Replaces the scatter plot of an ensemble. Holds its first row in named[0] if no axis shows the
+ * rows. */
+static void open_ensemble(struct view *v, const struct session *s, const struct points *points,
+                          double *named)
+{
+    const enum ensemble_figure figure = ensemble_view_choose(v, s->args, points, named);
+    if (figure == ENSEMBLE_BAND)
+        v->kind = PLOT_BAND;
+    else if (figure != ENSEMBLE_NONE)
+        table_view_fini(&v->table);
+    if (figure == ENSEMBLE_MEDIAN || figure == ENSEMBLE_SINGLE)
+        named[0] = 0;
+    if (figure == ENSEMBLE_MEDIAN) {
+        v->kind = PLOT_MAP;
+        v->median_rows = points->source->job->points->row_count;
+    }
+}
+
+/* Adds the value of an axis that is held, and the label of a row of a table of points. */
+static void add_place(const struct view *v, const struct job *job, size_t axis, size_t index,
+                      struct buf *place)
+{
+    struct buf label = {0};
+    if (axis == 0 && v->median_rows > 0)
+        return;
+    add_value(place, job->axis[axis].name, job->axis[axis].values.values[index]);
+    if (axis == 0 && row_name_append(&v->labels, index, &label))
+        buf_printf(place, " (%s)", buf_text(&label));
+    buf_fini(&label);
+}
+
 /* Two axes are drawn, or one for sections: the longest ones that no word gives a value. *time is
  * the value of t, by which series have one more; NaN: none. */
 static int choose_axes(struct view *v, const struct session *s, struct points *points, double *time,
@@ -78,12 +133,12 @@ static int choose_axes(struct view *v, const struct session *s, struct points *p
     struct buf place = {0};
     size_t most = points_section_length(points) > 0 ? 1 : 2;
     struct args args = *s->args;
+    char row_argument[LABELS_ARGUMENT_MAX];
     struct index_view indexed;
     if (index_view_init(&indexed, points, most, &args, err))
         return -1;
-    if (job->points &&
-        (place_check_columns(&args, job, err) || source_load_table(points->source, err) ||
-         table_view_init(&v->table, job->points, indexed.drawn_count ? 0 : most, &args, err)))
+    if (job->points && (open_table(v, s, points, indexed.drawn_count ? 0 : most, &args, err) ||
+                        labels_replace_argument(&v->labels, &args, row_argument, err)))
         return -1;
     bool all = indexed.indices.rank == 0 && axes <= (v->table.count > 0 ? 1 : most);
     place_names(job, names);
@@ -93,6 +148,7 @@ static int choose_axes(struct view *v, const struct session *s, struct points *p
                    err))
         return -1;
     *time = named[axes];
+    open_ensemble(v, s, points, named);
     for (size_t i = 0; i < axes; i++)
         all &= isnan(named[i]);
     if (all)
@@ -117,7 +173,7 @@ static int choose_axes(struct view *v, const struct session *s, struct points *p
         if (index[i] == SIZE_MAX)
             continue;
         index[i] = isnan(named[i]) ? 0 : place_nearest(&job->axis[i].values, named[i]);
-        add_value(&place, names[i], job->axis[i].values.values[index[i]]);
+        add_place(v, job, i, index[i], &place);
     }
     for (unsigned d = 0; d < indexed.indices.rank; d++)
         if (indexed.subscript[d] != SIZE_MAX)
@@ -302,6 +358,26 @@ const struct view_axis *view_member_axis(const struct view *v)
     return view_curve_axis(v) == &v->q ? &v->a : &v->q;
 }
 
+void view_name_value(const struct view *v, const struct view_axis *axis, size_t index,
+                     struct buf *out)
+{
+    char name[LABEL_NAME_MAX];
+    const bool has_rows = v->table.count > 0 || strcmp(axis->name, PARAMETER_TABLE_AXIS) == 0;
+    if (!has_rows || !row_name_append(&v->labels, index, out))
+        buf_printf(out, "%s = %.6g", label_of_name(axis->name, name), axis->values->values[index]);
+}
+
+double view_find_aspect(const struct view *v)
+{
+    const struct axis *q = &v->q.cells, *a = &v->a.cells;
+    if (!q->scale.is_index || !a->scale.is_index || q->count == 1 || a->count == 1 ||
+        (v->kind != PLOT_DEFAULT && v->kind != PLOT_MAP) ||
+        view_longer_axis(v)->cells.count > ASPECT_MAX * view_shorter_axis(v)->cells.count)
+        return 0;
+    return v->transposed ? (double)a->count / (double)q->count
+                         : (double)q->count / (double)a->count;
+}
+
 /* The value of the axis beside a sweep's belongs to its place, too. */
 static void complete_place(struct view *v)
 {
@@ -368,6 +444,7 @@ int view_open(struct view *v, const struct session *session, struct points *poin
 void view_fini(struct view *v)
 {
     table_view_fini(&v->table);
+    labels_fini(&v->labels);
     axis_fini(&v->q.cells);
     axis_fini(&v->a.cells);
 }

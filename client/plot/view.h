@@ -5,6 +5,7 @@
 #include "client/plot/axis.h"
 #include "client/plot/kind.h"
 #include "client/plot/table_view.h"
+#include "client/results/labels.h"
 #include "client/results/points.h"
 
 /* Which part of a job a picture shows: two of its axes, or one of them and the times of its series.
@@ -19,6 +20,9 @@ struct view_axis {
 
 struct view {
     enum plot_kind kind;
+    enum sample_figure samples;
+    size_t median_rows; /* values are medians over so many rows of a table of points; or 0 */
+    struct labels labels; /* of these rows; loaded only if the figure can show some */
     struct view_axis q, a; /* to the right and upwards; of one value where the job has less */
     bool transposed;       /* q is upwards and a to the right */
     bool over_time;        /* series of a sweep of one parameter: a is t; of a single point: q is */
@@ -27,7 +31,7 @@ struct view {
     bool is_overlay;       /* the curves of all outputs share one plot */
     bool is_poincare_map;  /* of one point: field 0 is drawn, against the section in fields[1] */
     struct table_view table; /* its columns replace the axis "point" */
-    char place[112];       /* what the other axes are: "eps = 0.3" */
+    char place[256];       /* what the other axes are: "eps = 0.3" */
 };
 
 /* Narrows the points' source to the part, and tells what nobody has asked for. */
@@ -49,6 +53,14 @@ const struct view_axis *view_shorter_axis(const struct view *v);
 bool view_has_family(const struct view *v);
 const struct view_axis *view_curve_axis(const struct view *v);
 const struct view_axis *view_member_axis(const struct view *v);
+
+/* Appends a value of one of the view's axes for label_parse: "q = 1", or the label of a row. */
+void view_name_value(const struct view *v, const struct view_axis *axis, size_t index,
+                     struct buf *out);
+
+/* Returns the width over the height that makes the cells of a map of two indices square. It is 0
+ * for other figures, and for a map that would become a thin strip. */
+double view_find_aspect(const struct view *v);
 
 /* At what time series are drawn: "t = 10", or "t[200]" where that is another time at each point. */
 const char *view_time(const struct points *points, char out[48]);

@@ -83,17 +83,19 @@ static PyObject *choose_bins(PyObject *Py_UNUSED(module), PyObject *args)
 {
     PyObject *bytes, *log, *range;
     struct shade_wish wish = {0};
-    if (!PyArg_ParseTuple(args, "SOO", &bytes, &log, &range) || !read_scale(log, range, &wish))
+    Py_ssize_t histograms;
+    if (!PyArg_ParseTuple(args, "SnOO", &bytes, &histograms, &log, &range) ||
+        !read_scale(log, range, &wish))
         return NULL;
     struct bins bins;
     size_t count;
     double *values = copy_doubles(bytes, &count);
-    bins_choose(values, count, &wish, &bins);
+    bins_choose(values, count, (size_t)histograms, &wish, &bins);
     free(values);
     PyObject *edges = PyList_New(0);
     for (size_t i = 0; edges && i <= bins.count; i++)
         edges = append_item(edges, PyFloat_FromDouble(bins.edges[i]));
-    return edges;
+    return Py_BuildValue("(NN)", edges, PyBool_FromLong(bins.scale.kind == SCALE_LOG));
 }
 
 static PyObject *get_colours(PyObject *Py_UNUSED(module), PyObject *Py_UNUSED(args))

@@ -151,7 +151,7 @@ class Figures(Case):
     def test_a_histogram_of_samples(self):
         job = JOB | {"equations": "x' = k - x + xi", "output": "sample(x(1), 200)"}
         one, two = hs.solve(job, k=0), hs.solve(job, k=[0, 1])
-        for chart, place, paths in (one, {}, 200), (two, {"k": 1}, 200), (two, {}, 400):
+        for chart, place, paths in (one, {}, 200), (two, {"k": 1}, 200), (two, {}, 200):
             ax = chart.plot(ax=Figure().subplots(), kind="histogram", **place)
             self.assertEqual(ax.patches[0].get_data().values.sum(), paths)
         self.assertEqual(one.plot(ax=Figure().subplots()).get_ylabel(), "number of paths")

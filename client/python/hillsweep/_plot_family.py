@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any
 
 import matplotlib
@@ -10,6 +10,8 @@ import numpy as np
 from matplotlib.patches import Patch
 from numpy.typing import NDArray
 
+from hillsweep._plot_frame import typeset
+from hillsweep._table import AXIS
 from hillsweep._view import View
 
 if TYPE_CHECKING:
@@ -35,7 +37,22 @@ def select_members(view: View) -> range:
     return range(0, count, -(-count // _SERIES_MAX) if view.has_row_curves else 1)
 
 
-def _split(view: View, typeset: Callable[[str], str]) -> Iterator[tuple[str, View]]:
+def name_value(view: View, axis: str, index: int, digits: int = 6) -> str:
+    """A value of one of the view's axes as text, such as "q = 1", or the label of a row."""
+    label = view.name_row(index) if axis == AXIS else ""
+    return label or f"{typeset(axis)} = {view.axes[axis][index]:.{digits}g}"
+
+
+def choose_colours(count: int) -> tuple[list[Any], set[int]]:
+    """The colours of so many lines, and the indices of those that the legend names."""
+    if count <= COLOURS:
+        return [f"C{k}" for k in range(count)], set(range(count))
+    gradient = matplotlib.colormaps["viridis"](np.linspace(0, _GRADIENT_END, count))
+    named = {i * (count - 1) // (_GRADIENT_ENTRIES - 1) for i in range(_GRADIENT_ENTRIES)}
+    return [tuple(x) for x in gradient], named
+
+
+def _split(view: View) -> Iterator[tuple[str, View]]:
     """Yield the label and the view of each curve."""
     if len(view.axes) == 1:
         yield "", view
@@ -45,31 +62,28 @@ def _split(view: View, typeset: Callable[[str], str]) -> Iterator[tuple[str, Vie
     k = drawn[list(view.axes).index(across)]
     for index in select_members(view):
         place = (*view.place[:k], index, *view.place[k + 1 :])
-        label = f"{typeset(across)} = {view.axes[across][index]:g}"
+        label = name_value(view, across, index)
         yield label, view._replace(axes={along: view.axes[along]}, place=place)
 
 
-def list_curves(
-    names: list[str], view: View, typeset: Callable[[str], str]
-) -> Iterator[tuple[str, View, dict[str, Any]]]:
+def list_curves(names: list[str], view: View) -> Iterator[tuple[str, View, dict[str, Any]]]:
     """Yield the output, view and style of each curve. Those of the legend have a label.
 
     A group of curves has one colour. It is a single curve, or all curves of an output.
     """
-    members = list(_split(view, typeset))
+    members = list(_split(view))
     count = len(names) * len(members)
     size = len(members) if count > COLOURS and (len(names) > 1 or view.is_population) else 1
     groups = count // size
-    entries = groups if groups <= COLOURS else _GRADIENT_ENTRIES
-    labelled = {i * (groups - 1) // (entries - 1) * size for i in range(entries) if entries > 1}
-    gradient = matplotlib.colormaps["viridis"](np.linspace(0, _GRADIENT_END, groups))
+    colours, named = choose_colours(groups)
+    labelled = {group * size for group in named if groups > 1}
     for k in range(count):
         name, (label, part) = names[k // len(members)], members[k % len(members)]
         style: dict[str, Any] = {}
         if size > 1:
             style = {"color": f"C{k // size}", "alpha": min(1, 2 / size**0.5), "linewidth": 1}
         if groups > COLOURS:
-            style["color"] = tuple(gradient[k // size])
+            style["color"] = colours[k // size]
         if k in labelled:
             parts = [typeset(name)] * (len(names) > 1) + [label] * (size < len(members))
             style["label"] = ", ".join(parts)

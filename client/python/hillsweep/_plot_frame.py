@@ -7,6 +7,7 @@ import math
 import re
 from typing import TYPE_CHECKING, Any
 
+import matplotlib
 import numpy as np
 from matplotlib.transforms import ScaledTranslation
 from numpy.typing import NDArray
@@ -112,18 +113,27 @@ def _parse_size(size: str) -> tuple[float, float]:
     return float(match[1]) / _PER_INCH[match[3]], float(match[2]) / _PER_INCH[match[3]]
 
 
-def make_axes(options: Options, count: int) -> list[Axes]:
-    """Create a figure with so many panels."""
+def make_figure(options: Options, size: tuple[float, ...], is_compressed: bool) -> Any:
+    """Create a figure of this size in inches, unless options give another.
+
+    A compressed layout fits colour bars to axes of a fixed aspect.
+    """
     import matplotlib.pyplot as plt
 
-    columns = math.ceil(math.sqrt(count))
-    rows = math.ceil(count / columns)
-    width, height = plt.rcParams["figure.figsize"]
-    size, dpi = options.figsize or (columns * width, rows * height), options.dpi
+    size, dpi = options.figsize or size, options.dpi
     if options.size is not None:
         size = _parse_size(str(options.size))
         dpi = dpi or (_PAPER_DPI if options.is_paper else _PER_INCH[""])
-    figure = plt.figure(figsize=size, dpi=dpi, layout="constrained")
+    layout = "compressed" if is_compressed else "constrained"
+    return plt.figure(figsize=size, dpi=dpi, layout=layout)
+
+
+def make_axes(options: Options, count: int, is_compressed: bool) -> list[Axes]:
+    """Create a figure with so many panels."""
+    columns = math.ceil(math.sqrt(count))
+    rows = math.ceil(count / columns)
+    width, height = matplotlib.rcParams["figure.figsize"]
+    figure = make_figure(options, (columns * width, rows * height), is_compressed)
     return [figure.add_subplot(rows, columns, k + 1) for k in range(count)]
 
 

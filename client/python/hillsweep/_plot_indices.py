@@ -16,11 +16,15 @@ from hillsweep._errors import job_error
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
+    from matplotlib.axis import Axis
 
     from hillsweep._chart import Chart
+    from hillsweep._view import View
+
+_ASPECT_MAX = 20  # of a map with square cells, as in client/plot/view.c
 
 
-def _add_axes(chart: Chart, name: str) -> Chart:
+def add_axes(chart: Chart, name: str) -> Chart:
     """A chart of the outputs that have the same indices as this one, with those as axes."""
     indices, rank = chart.indices[name], chart.status.ndim
     new = tuple(range(rank, rank + len(indices)))
@@ -48,7 +52,7 @@ def unfold(chart: Chart, outputs: list[str], options: dict[str, Any]) -> Chart:
         raise job_error("output", text, "draw them separately")
     if not indices:
         return chart
-    unfolded = _add_axes(chart, name)
+    unfolded = add_axes(chart, name)
     axes, is_section = unfolded.axes, name in chart.sections
     for x in indices:
         if x in options and to_number(x, options[x]) not in axes[x]:
@@ -64,9 +68,18 @@ def unfold(chart: Chart, outputs: list[str], options: dict[str, Any]) -> Chart:
     return unfolded
 
 
-def set_integer_ticks(ax: Axes, chart: Chart, names: list[str]) -> None:
-    """Remove fractional ticks from the axes of indices. `names` are those of x and y."""
-    for axis, name in zip((ax.xaxis, ax.yaxis), names, strict=True):
-        if any(name in indices for indices in chart.indices.values()):
-            locator = MaxNLocator("auto", steps=[1, 2, 5, 10], integer=True, min_n_ticks=1)
-            axis.set_major_locator(locator)
+def is_index(chart: Chart, name: str) -> bool:
+    """Whether the name is an index of some output of a chart that has not been unfolded."""
+    return any(name in indices for indices in chart.indices.values())
+
+
+def set_integer_ticks(axis: Axis, intervals: Any = "auto") -> None:
+    """Remove the fractional ticks from the axis of an index."""
+    axis.set_major_locator(MaxNLocator(intervals, steps=[1, 2, 5, 10], integer=True, min_n_ticks=1))
+
+
+def make_cells_square(ax: Axes, view: View) -> None:
+    """Give a map of two indices square cells, unless it would become a thin strip."""
+    shorter, longer = sorted(x.size for x in view.axes.values())
+    if longer <= _ASPECT_MAX * shorter:
+        ax.set_aspect("equal")

@@ -20,11 +20,11 @@ from hillsweep._view import View
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
 
-_KINDS = ("map", "curves", "band", "histogram")
+_KINDS = ("map", "curves", "band", "histogram", "panels")
 _CURVE_POINTS_MIN = 20  # by default, a smaller grid is a map
 # Any other option would lose or change its meaning if a map became curves.
 _NEUTRAL_OPTIONS = {"title", "log", "linear", "range", "size", "figsize", "dpi"}
-_COLOUR_OPTIONS = {"colours", "colors", "clabel", "vmin", "vmax"}
+_COLOUR_OPTIONS = {"colours", "colors", "clabel", "vmin", "vmax", "cmap", "norm"}
 _PALE = "#a9c6e3"
 
 
@@ -36,7 +36,7 @@ def take_kind(options: dict[str, Any], axes: Collection[str]) -> str | None:
     if kind is None or (isinstance(kind, str) and kind in _KINDS):
         return kind
     raise job_error(
-        "kind", f'the value must be "map", "curves", "band" or "histogram", not {kind!r}'
+        "kind", f'the value must be "map", "curves", "band", "histogram" or "panels", not {kind!r}'
     )
 
 
@@ -59,16 +59,23 @@ def prefers_curves(view: View, options: Collection[str], has_carry: bool) -> boo
     return is_narrow and _NEUTRAL_OPTIONS.issuperset(options)
 
 
+def has_colour_option(options: Collection[str]) -> bool:
+    """Whether an option applies only to a figure with a colour bar."""
+    return not _COLOUR_OPTIONS.isdisjoint(options)
+
+
+def needs_dots(options: Collection[str]) -> bool:
+    """Whether an option applies to a scatter plot, but not to curves."""
+    return has_colour_option(options) or any(
+        hasattr(PathCollection, f"set_{x}") and not hasattr(Line2D, f"set_{x}") for x in options
+    )
+
+
 def shows_population(kind: str | None, options: Collection[str]) -> bool:
     """Whether the time series of a table of points are drawn against time, instead of as dots."""
     if "columns" in options or "t" in options:
         return False
-    needs_dots = any(
-        x in _COLOUR_OPTIONS
-        or (hasattr(PathCollection, f"set_{x}") and not hasattr(Line2D, f"set_{x}"))
-        for x in options
-    )
-    return kind in ("curves", "band") or (kind is None and not needs_dots)
+    return kind in ("curves", "band") or (kind is None and not needs_dots(options))
 
 
 def has_row_curves(kind: str, view: View) -> bool:
@@ -80,7 +87,7 @@ def has_row_curves(kind: str, view: View) -> bool:
     return kind == "band" or min(x.size for x in view.axes.values()) > COLOURS
 
 
-def list_counts(*entries: tuple[str, Any, str]) -> list[Patch]:
+def list_counts(*entries: tuple[str, Any, Any]) -> list[Patch]:
     """The legend's entries for each (text, count, colour) whose count is not 0."""
     return [
         Patch(facecolor=colour, edgecolor="0.4", lw=0.6, label=f"{text}: {count:,}")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import collections
 import dataclasses
 from typing import TYPE_CHECKING, Any
 
@@ -40,6 +41,7 @@ _BOUNDARY_POINTS = 600  # in each direction, of the grid that boundaries=True so
 _DOTS_AREA = 30_000  # of all dots of a scatter plot, in square points
 _HUGE = 1e300  # replaces infinite values, which matplotlib would not draw
 _INK = "#222222"
+_UNRELIABLE = "infinite error"
 _FAILED = 2  # point status
 
 
@@ -71,6 +73,7 @@ class Map:
         scales = ["log" if is_logarithmic(chart, *axis) else "linear" for axis in axes]
         ax.set(xscale=scales[0], yscale=scales[1])
         self.handles: list[Any] = []
+        self.counts: dict[str, int] = collections.Counter()  # of the marked points, by their mark
         self.criterion: str | None = None  # that the colours show
 
     def orient(self, array: Any) -> Any:
@@ -81,15 +84,22 @@ class Map:
         x, y, means = _take_means(self.x, self.y, self.orient(array), cells)
         return find_edges(x, self.ax.get_xscale()), find_edges(y, self.ax.get_yscale()), means.T
 
+    def make_entry(self, kind: str, label: str) -> Any:
+        if kind == _UNRELIABLE:
+            return Patch(fill=False, edgecolor=_INK, lw=0.6, hatch="....", label=label)
+        return Patch(facecolor=LEGEND[kind], edgecolor="0.4", lw=0.6, label=label)
+
     def add_entry(self, kind: str, count: int | None = None, label: str = "") -> None:
         label = label or (kind if count is None else f"{kind}: {count:,}")
         if count != 0:
-            self.handles.append(Patch(facecolor=LEGEND[kind], edgecolor="0.4", lw=0.6, label=label))
+            self.handles.append(self.make_entry(kind, label))
 
-    def choose_shade(self, name: str, means: Array, style: dict[str, Any]) -> Shade:
-        """Choose the colours; matplotlib's own keywords take precedence over the defaults."""
+    def choose_shade(self, name: str, means: Array, style: dict[str, Any]) -> Shade | None:
+        """Choose the colours, unless the style has a norm. Its other keywords take precedence."""
+        if "norm" in style:
+            return None
         options = dataclasses.replace(self.options)
-        if "cmap" in style or "norm" in style:
+        if "cmap" in style:
             options.colours = "viridis"  # any map without a centre, so that stability is not shown
         expression, damped = get_expression(self.chart, name), may_be_damped(self.chart)
         shade = choose_shade(means, expression, damped, options)
@@ -108,10 +118,10 @@ class Map:
             x, y = (x[:-1] + x[1:]) / 2, (y[:-1] + y[1:]) / 2
         return self.ax.pcolormesh(x, y, means, **{"rasterized": True, **style})
 
-    def draw_values(self, name: str, style: dict[str, Any]) -> None:
-        values = self.chart[name][self.view.place]
-        x, y, means = self.make_cells(values)
-        shade = None if "norm" in style else self.choose_shade(name, means, style)
+    def draw_colours(
+        self, cells: tuple[Array, ...], shade: Shade | None, style: dict[str, Any]
+    ) -> Any:
+        x, y, means = cells
         if shade is not None:
             style = {"norm": shade.make_norm(), "cmap": shade.make_colormap(), **style}
             if shade.scale == "log":  # matplotlib would not draw values below 0
@@ -119,7 +129,13 @@ class Map:
             elif shade.scale == "symlog":  # it divides by the width, which must not overflow
                 largest = _HUGE * min(shade.linear_width, 1)
                 means = np.clip(means, -largest, largest)
-        mesh = self.draw_cells(x, y, means, style)
+        return self.draw_cells(x, y, means, style)
+
+    def draw_values(self, name: str, style: dict[str, Any]) -> None:
+        values = self.chart[name][self.view.place]
+        cells = self.make_cells(values)
+        shade = self.choose_shade(name, cells[2], style)
+        mesh = self.draw_colours(cells, shade, style)
         self.criterion = shade.criterion if shade else None
         if self.criterion:
             self.add_entry("stable")
@@ -131,12 +147,12 @@ class Map:
         if self.criterion == "flag":
             self.add_entry("undecided", int((values == 0).sum()))
         else:
-            self.draw_bar(mesh, name, shade)
+            self.draw_bar(mesh, name, shade, [self.ax])
 
-    def draw_bar(self, mesh: Any, name: str, shade: Shade | None) -> None:
+    def draw_bar(self, mesh: Any, name: str, shade: Shade | None, beside: list[Axes]) -> None:
         figure: Any = self.ax.figure
-        room = self.ax.bbox.height
-        bar = figure.colorbar(mesh, ax=self.ax)
+        room = beside[0].bbox.y1 - beside[-1].bbox.y0
+        bar = figure.colorbar(mesh, ax=beside if beside[1:] else self.ax)
         bar.set_label(typeset(name) if self.options.clabel is None else self.options.clabel)
         fit_text(bar.ax.yaxis.label, room, vertical=True)
         if shade is not None and shade.scale == "symlog":
@@ -154,14 +170,20 @@ class Map:
                 x, y, share = self.make_cells(mask)
                 colour = ListedColormap([LEGEND[kind]])
                 self.draw_cells(x, y, np.ma.masked_equal(share, 0), {"cmap": colour})
-                self.add_entry(kind, int(mask.sum()))
+                self.counts[kind] += int(mask.sum())
 
-    def draw_unreliable(self, name: str) -> None:
-        mask = find_unreliable(self.chart, name, self.view)
-        if mask.any():
-            self.stipple(mask, f"infinite error: {np.count_nonzero(mask):,}")
+    def draw_marks(self, name: str) -> None:
+        """Mark and count the points that have an infinite error or no value."""
+        if (mask := find_unreliable(self.chart, name, self.view)).any():
+            self.stipple(mask)
+            self.counts[_UNRELIABLE] += int(mask.sum())
+        self.draw_missing(name)
 
-    def stipple(self, mask: Any, label: str) -> None:
+    def list_counts(self) -> list[Any]:
+        """Return the legend's entries for the marked points."""
+        return [self.make_entry(kind, f"{kind}: {count:,}") for kind, count in self.counts.items()]
+
+    def stipple(self, mask: Any) -> None:
         x, y, share = self.make_cells(mask, _MARKED_CELLS)
         row, ends = np.nonzero(np.diff(share >= 0.5, axis=1, prepend=False, append=False))
         left, right, bottom, top = x[ends[::2]], x[ends[1::2]], y[row[::2]], y[row[::2] + 1]
@@ -169,7 +191,6 @@ class Map:
         region = Path.make_compound_path_from_polys(corners.transpose(2, 0, 1))
         for colour, hatch in ("white", "..."), (_INK, ".."):
             self.ax.add_artist(PathPatch(region, fill=False, lw=0, edgecolor=colour, hatch=hatch))
-        self.handles.append(Patch(fill=False, edgecolor=_INK, lw=0.6, hatch="....", label=label))
 
     def solve_boundary(self) -> tuple[Chart, tuple[Any, ...]]:
         """Solve a fine grid over the view for a stability criterion."""
@@ -216,11 +237,9 @@ class Map:
         self.draw_values(name, style)
         if self.options.boundaries is None or self.options.boundaries:
             self.draw_boundary()
-        if name in self.chart.error:
-            self.draw_unreliable(name)
-        self.draw_missing(name)
-        if self.handles:
-            draw_legend(self.ax, self.handles)
+        self.draw_marks(name)
+        if handles := self.handles + self.list_counts():
+            draw_legend(self.ax, handles)
 
 
 class Scatter(Map):
@@ -234,8 +253,13 @@ class Scatter(Map):
         area = np.clip(_DOTS_AREA / x.size, 1, 36)
         return self.ax.scatter(x, y, area, means, **{"rasterized": True, "linewidths": 0, **style})
 
-    def stipple(self, mask: Any, label: str) -> None:
-        self.handles += self.ax.plot(self.x[mask], self.y[mask], "x", c=_INK, ms=3, label=label)
+    def stipple(self, mask: Any) -> None:
+        self.ax.plot(self.x[mask], self.y[mask], "x", c=_INK, ms=3)
+
+    def make_entry(self, kind: str, label: str) -> Any:
+        if kind == _UNRELIABLE:
+            return Line2D([], [], linestyle="", marker="x", c=_INK, ms=3, label=label)
+        return super().make_entry(kind, label)
 
     def draw_boundary(self) -> None:
         if self.options.boundaries:

@@ -8,12 +8,15 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 import numpy as np
 from numpy.typing import NDArray
 
+from hillsweep import _labels
 from hillsweep._convert import to_number
 from hillsweep._errors import job_error
 from hillsweep._table import AXIS
 
 if TYPE_CHECKING:
     from hillsweep._chart import Chart
+
+_LABEL_MAX = 40  # characters; the middle of a longer label is omitted
 
 
 class View(NamedTuple):
@@ -22,9 +25,43 @@ class View(NamedTuple):
     axes: dict[str, NDArray[np.float64]]  # those that are drawn
     place: tuple[Any, ...]  # selects the view from an output
     fixed: dict[str, float]  # the values of the other axes
-    caption: str  # the same as text
+    captions: dict[str, str]  # the same as text, such as "q = 1"
     is_population: bool = False  # the first axis is the rows of a table of points
     has_row_curves: bool = False  # curves run along the second axis, even if it is shorter
+    naming: tuple[str, NDArray[Any]] | None = None  # the column of labels that names the rows
+
+    @property
+    def caption(self) -> str:
+        """The values of the axes that are not drawn."""
+        return ", ".join(self.captions.values())
+
+    def without_captions(self, axes: Collection[str]) -> View:
+        """The same view, whose caption omits these axes."""
+        return self._replace(
+            captions={x: text for x, text in self.captions.items() if x not in axes}
+        )
+
+    def name_row(self, row: int) -> str:
+        """The label of a row of the table of points as matplotlib text, or "" if it has none."""
+        if self.naming is None:
+            return ""
+        name, values = self.naming
+        text = str(values[row]) if values.dtype.kind == "U" else f"{name} = {values[row]}"
+        text = "".join(x if x.isprintable() else " " for x in text)
+        if len(text) > _LABEL_MAX:
+            text = f"{text[: _LABEL_MAX // 2]}\N{HORIZONTAL ELLIPSIS}{text[-_LABEL_MAX // 2 :]}"
+        # A legend would omit a text that begins with an underscore.
+        return " " * text.startswith("_") + text.replace("$", r"\$")
+
+
+def name_rows(view: View, chart: Chart) -> View:
+    """Give the view the chart's labels, and add that of a selected row to its caption."""
+    if chart._labels is None:
+        return view
+    view = view._replace(naming=_labels.get_naming(chart._labels))
+    if AXIS in view.captions and (label := view.name_row(view.place[0])):
+        view = view._replace(captions=view.captions | {AXIS: f"{view.captions[AXIS]} ({label})"})
+    return view
 
 
 def _hold(
@@ -38,9 +75,9 @@ def _hold(
         places.append(slice(None) if name in drawn else index)
         if name not in drawn:
             fixed[name] = float(x[index])
-    caption = ", ".join(f"{name} = {value:g}" for name, value in fixed.items())
+    captions = {name: f"{name} = {value:g}" for name, value in fixed.items()}
     shown = {name: x for name, x in axes.items() if name in drawn}
-    return View(shown, tuple(places), fixed, caption)
+    return View(shown, tuple(places), fixed, captions)
 
 
 def _take_values(axes: Collection[str], options: dict[str, Any]) -> dict[str, float]:
@@ -120,15 +157,14 @@ def select(chart: Chart, dimensions: int, options: dict[str, Any]) -> View:
             "every axis is fixed at one value, so there is nothing to plot against; "
             f"omit one of these keywords: {', '.join(given)}"
         )
-    shown, places, fixed, caption, *_ = _hold(axes, given, free[:2])
+    shown, places, fixed, captions, *_ = _hold(axes, given, free[:2])
     if "t" in axes and chart.times is not None and chart.times.ndim > 1:
         sizes = zip(chart.times.shape, places, strict=True)
         times = chart.times[tuple(0 if n == 1 else place for n, place in sizes)]
         if "t" not in shown:
-            time = f"t = {times:g}" if times.ndim == 0 else f"t[{places[-1]}]"
-            caption = caption.rpartition("t = ")[0] + time
+            captions["t"] = f"t = {times:g}" if times.ndim == 0 else f"t[{places[-1]}]"
         elif times.ndim == 1:
             shown["t"] = times
         else:  # they differ from curve to curve
             shown["k of t[k]"] = shown.pop("t")
-    return View(shown, places, fixed, caption)
+    return View(shown, places, fixed, captions)
