@@ -213,7 +213,7 @@ class Notation(Case):
             (LINEAR, {"output": "x(1)*A"}, "differ in shape"),
             (LINEAR, {"index": {"j": "N", "k": 3}, "N": [2, 3]}, "cannot be swept"),
             ("x[j,k]' = 1", large, "16000000 elements"),
-            ("x[j]' = sum(sin(x[k] - x[j]), k)", large, "too many terms"),
+            ("x[j]' = sum(tanh(x[k] - x[j]), k)", large, "too many terms"),
             ("x[j]' = 1", large | {"events": {"e[j]": {"at": 1}}}, "4000 events"),
         ):
             with self.subTest(message), self.assertRaises(hs.JobError) as caught:

@@ -170,6 +170,8 @@ int subscripts_parse_index(struct builder *b, struct expr_word w, struct expr_va
 /* Returns the index of the sum whose parenthesis is at `open`, or INDEX_NONE. Sets *end to the end
  * of the last argument. */
 int sum_find_index(const struct arrays_builder *a, const char *open, const char **end);
+/* Skips a number, a name or a parenthesis, with any subscripts, primes and arguments. */
+const char *sum_skip_operand(const char *at, const char *end);
 /* The same if w begins max(term, k) or min(term, k), and the term uses k. */
 int sum_find_extremum_index(const struct arrays_builder *a, struct expr_word w, const char **end);
 /* Whether w begins a sum, or an extremum over an index that has no value here. `a` may be NULL. */

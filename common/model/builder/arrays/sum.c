@@ -1,6 +1,7 @@
 /* See arrays.h. The term is parsed once for each value of the index. Two things keep that work
  * proportional to the resulting graph: terms with a zero coefficient are skipped, and a sum is
  * reused while its own indices keep their values, as a mean field is by all equations.
+ * A large sum over a matrix is not written out at all (product.h).
  *
  * A "sum" here may also combine its terms by max or min. It does so in a chain, not a tree, because
  * each operation is a switch for the solver, and a running extremum rarely changes its branch. */
@@ -60,8 +61,7 @@ bool sum_is_next(const struct arrays_builder *a, struct expr_word w)
 
 /* ---- the coefficient ---- */
 
-/* Skips a number, a name or a parenthesis, with any subscripts, primes and arguments. */
-static const char *skip_operand(const char *at, const char *end)
+const char *sum_skip_operand(const char *at, const char *end)
 {
     double number;
     const size_t letters = expr_word_at(at).len;
@@ -107,7 +107,7 @@ static struct expr_word find_coefficient(const struct arrays_builder *a, struct 
         at = expr_skip_spaces(at);
         const struct expr_word w = expr_word_at(at + (*at == '-' && before != '^'));
         const struct array *array = arrays_find(a, w);
-        at = skip_operand(w.at, end);
+        at = sum_skip_operand(w.at, end);
         after = '*';
         if (at < end)
             after = take_operator(&at);
@@ -124,6 +124,7 @@ static struct expr_word find_coefficient(const struct arrays_builder *a, struct 
 
 static int refuse_size(struct builder *b, const struct sum *s)
 {
+    b->products.are_needed = true;
     parse_fail(&b->parser, s->open, "written out, the job's sums would have too many terms");
     return err_hint(b->parser.err,
                     "multiply the term by a sparse array, or move the factors that "
@@ -239,6 +240,11 @@ static int evaluate_sum(struct builder *b, struct sum *s)
     const index_set exhaustive = a->exhaustive;
     const struct expr_value zero = value_real(node_constant(&b->m->graph, 0));
     s->coefficient = find_coefficient(a, s->term);
+    const char *coefficient = s->coefficient.len > 0 ? s->coefficient.at : NULL;
+    if (s->op == NODE_ADD && product_parse_sum(b, s->term, s->index, coefficient, &s->value)) {
+        s->length = b->length;
+        return 0;
+    }
     s->value = zero;
     if (check_size(b, s) != 0)
         return -1;
