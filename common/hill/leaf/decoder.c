@@ -1,4 +1,4 @@
-/* See decoder.h. The walk over a leaf is the solver's (common/solver/solver.c), without whatever
+/* See decoder.h. The walk over a leaf is the solver's (../methods/solver.c), without whatever
  * judges a point: those that did not pass come as exceptions. */
 #include "common/hill/leaf/decoder.h"
 
