@@ -37,6 +37,10 @@ NETWORK = {"equations": [f"x{j}' = k*tanh(x{(j + 1) % 40}) - sin(x{j}) + (t > k)
            "grid": {"k": {"from": 0.1, "to": 2, "count": 21}},
            "output": {"F": "x0", "G": "max(hypot(x1, x2) + log(1 + x3^2))"}}
 
+ROUGH_NETWORK = dict(
+    NETWORK, equations=[f"{x} + max(x{(j + 2) % 40}, 0)/4 - (x{(j + 3) % 40} > 1)/9" for j, x in enumerate(NETWORK["equations"])],
+    events={"e": {"when": "x0 > 0.3*k", "set": {"x0": "x0 - 1"}}}, output={"F": "x0", "G": "mean(abs(x1))", "L": "lyapunov"})
+
 # Instruction set and threads; jobs and ways of solving.
 WAYS = (("portable", 1), ("avx2", 2), ("avx512", 1), ("avx512", 2)) if SLOW == 1 else (("portable", 2),)
 CASES = (("exact", "point"), ("exact", "tile"), ("exact", "auto"), ("cspline", "auto"), ("long", "auto"),
@@ -113,10 +117,11 @@ class Bits(Runs):
                     self.assertEqual(self.run_job(job, threads, {"HILLSWEEP_ISA": isa}), first)
 
     def test_a_network(self):
-        self.assertIn("Runge-Kutta", self.client("check", self.write_job(NETWORK), "--json").stdout)
-        first = self.run_job(NETWORK)
-        for isa, threads in WAYS:
-            self.assertEqual(self.run_job(NETWORK, threads, {"HILLSWEEP_ISA": isa}), first)
+        for job in NETWORK, ROUGH_NETWORK:
+            self.assertIn("Runge-Kutta", self.client("check", self.write_job(job), "--json").stdout)
+            first = self.run_job(job)
+            for isa, threads in WAYS:
+                self.assertEqual(self.run_job(job, threads, {"HILLSWEEP_ISA": isa}), first)
 
     def test_workers_and_leases(self):
         """A fresh worker's first lease is a tile for each thread; a slow one's stay so, a fast one gets all

@@ -19,9 +19,8 @@ def network(end, tiles):
         "equations": [f"{p}' = 1 + K*({sums[p]})" for p in names],
         "start": {p: i for i, p in enumerate(names)},
         "t": end,
-        "events": {"never": {"when": "p0 > 100", "stop": True}},  # requires Taylor series
         "grid": {"K": {"from": 0.001, "to": 0.02, "count": 32 * tiles}},
-        "output": {"F": "+".join(f"{p}({end})" for p in names)},
+        "output": {"F": "+".join(f"{p}({end})" for p in names), "G": f"lnabs(p0({end}))"},  # needs Taylor series
         "tiles": [1, tiles],
     }
 

@@ -14,7 +14,7 @@ enum guard_kind {
     GUARD_LOGISTIC, /* the same, but twice as wide */
     GUARD_DIVISOR,
     GUARD_ROOT,        /* branch points, at which a solution may start */
-    GUARD_PHASE,       /* an oscillation in the time */
+    GUARD_PHASE,       /* an oscillation */
     GUARD_PULSE_PHASE, /* an oscillation within the argument of another guard */
     GUARD_KINDS,
 };

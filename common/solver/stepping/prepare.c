@@ -19,7 +19,7 @@ void prepare_rates(struct prepared_rates *p, struct model *m, const struct condi
     for (size_t group = 0, first = 0; group < ROOT_GROUPS; first = end[group++]) {
         if (end[group] > first)
             guards_add(&p->guards, &m->graph, p->piecewise + first, end[group] - first,
-                       group == ROOTS_MARGINS);
+                       group >= ROOTS_MARGINS);
         p->guard_end[group] = p->guards.count;
     }
 }

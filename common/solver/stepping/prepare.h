@@ -9,13 +9,15 @@
  *
  *   prepare.h         removable singularities, and the order of the next two
  *   time_switches.h   jumps and kinks in t, as discrete variables; timeline.h lists their times
+ *   state_switches.h  jumps and kinks in the states, for a method that locates them
  *   guards.h          the functions that can hide a pulse or a pole within a step
  *   conditions.h      the comparisons and resets of events; events.h orders them at an instant
  *
  * The Taylor method and GSL have their own rules, and are therefore independent references. */
 
-/* The expressions come in these groups, in this order. */
-enum root_group { ROOTS_RATES, ROOTS_SIGNALS, ROOTS_MARGINS, ROOT_GROUPS };
+/* The expressions come in these groups, in this order. The last two are functions whose signs decide
+ * conditions or branches; those of the very last matter only to the signals. */
+enum root_group { ROOTS_RATES, ROOTS_SIGNALS, ROOTS_MARGINS, ROOTS_SIGNAL_MARGINS, ROOT_GROUPS };
 
 /* Transparent and immutable. */
 struct prepared_rates {

@@ -170,22 +170,21 @@ def add_mean_field(job, rng):
 
 
 def needs_taylor_series(job):
-    """Whether the job has a switch or an event of the states, or one that decays and returns."""
-    has_event = any(e.get("when", "T")[0] != "T" for e in job.get("events", {}).values())
-    return has_event or "(x " in job["let"]["u"] or "(T - 6)*x" in job["equations"][0]
+    """Whether the job has a state that decays and returns."""
+    return "(T - 6)*x" in job["equations"][0]
 
 
-def add_idle_event(job):
-    """Only the Taylor method locates events of the states, so it takes the job at any size."""
-    return job | {"events": job.get("events", {}) | {"idle": {"when": "x > 1e30", "stop": True}}}
+def require_taylor_series(job):
+    """Only the Taylor method computes lnabs, so it takes the job at any size."""
+    return job | {"output": job["output"] | {"logarithm": "lnabs(x(3))"}}
 
 
-def add_ring_with_event(job, rng):
-    return add_idle_event(add_ring(job, rng))
+def add_taylor_ring(job, rng):
+    return require_taylor_series(add_ring(job, rng))
 
 
-def add_dense_network_with_event(job, rng):
-    return add_idle_event(add_dense_network(job, rng))
+def add_taylor_network(job, rng):
+    return require_taylor_series(add_dense_network(job, rng))
 
 
 def add_noise(job, rng):

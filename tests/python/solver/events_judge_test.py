@@ -17,6 +17,7 @@ from pathlib import Path
 
 import hillsweep as hs
 import numpy as np
+import rough_jobs
 from exact_events import AmbiguousError, Solution, draw_case
 
 JOBS = int(os.environ.get("JUDGE_JOBS", "150"))
@@ -35,6 +36,11 @@ def solve_stiff(job):
     job["start"]["u"] = 0
     job["output"]["fast"] = "u(end)"
     return solve(job)
+
+
+def solve_large(job):
+    """Only Runge-Kutta steps can solve the job with this mean field."""
+    return solve(rough_jobs.enlarge(job))
 
 
 def solve_with_gsl(job):
@@ -95,6 +101,9 @@ class EventsJudgeTest(unittest.TestCase):
 
     def test_implicit_steps(self):
         self.check(solve_stiff, JOBS // 10)
+
+    def test_runge_kutta_steps(self):
+        self.check(solve_large, JOBS // 3)
 
     def test_gsl(self):
         self.check(solve_with_gsl, JOBS // 20)

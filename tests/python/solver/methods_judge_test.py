@@ -20,6 +20,7 @@ import array_twins
 import equivalent_jobs
 import hillsweep as hs
 import numpy as np
+import rough_jobs
 
 JOBS = int(os.environ.get("JUDGE_JOBS", 40))
 SEED = int(os.environ.get("JUDGE_SEED", 1))
@@ -74,6 +75,7 @@ class Methods(unittest.TestCase):
             job, chart, kinds = draw(rng, number, tolerance)
             verdict, note = compare(job, chart, tolerance)
             counts.update([verdict, *kinds])
+            counts["values"] += sum(int(has_finite_error(chart, o).sum()) for o in job["output"])
             if verdict != "holds":
                 print(f"{verdict}: {name}, job {number}, tolerance {tolerance}: {note}")
                 print("   ", json.dumps(job), flush=True)
@@ -104,15 +106,29 @@ class Methods(unittest.TestCase):
         self.judge_extension(equivalent_jobs.add_stiff_ring)
 
     def test_taylor_steps_of_sparse_systems(self):
-        self.judge_extension(equivalent_jobs.add_ring_with_event)
+        self.judge_extension(equivalent_jobs.add_taylor_ring)
 
     def test_taylor_steps_of_dense_systems(self):
-        self.judge_extension(equivalent_jobs.add_dense_network_with_event)
+        self.judge_extension(equivalent_jobs.add_taylor_network)
 
     def test_runge_kutta_steps(self):
         self.judge_extension(
             equivalent_jobs.add_mean_field, excludes=equivalent_jobs.needs_taylor_series
         )
+
+    def test_runge_kutta_steps_through_crossings(self):
+        """A few jobs slide along a jump, and a few contacts and ties are undecided."""
+
+        def draw(rng, number, tolerance):
+            kind = rough_jobs.KINDS[number % len(rough_jobs.KINDS)]
+            job = rough_jobs.draw_job(rng, kind)
+            chart = solve(rough_jobs.enlarge(job), tolerance)
+            return job, chart, [kind] * bool(has_finite_error(chart, "rough").any())
+
+        tolerances = [10.0**-k for k in range(3, 11)]
+        counts = self.judge("crossings", draw, tolerances, lost_share=0.05)
+        for kind in rough_jobs.KINDS:
+            self.assertGreaterEqual(counts[kind], JOBS // len(rough_jobs.KINDS) // 2, kind)
 
     def test_sparse_systems(self):
         self.judge_extension(equivalent_jobs.add_ring)

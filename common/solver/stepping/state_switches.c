@@ -1,0 +1,237 @@
+/* See state_switches.h. One forward pass maps each node to its replacement. */
+#include "common/solver/stepping/state_switches.h"
+
+#include "common/solver/stepping/time_switches.h"
+#include <math.h>
+#include <string.h>
+
+#define STAIR_SCALE 12 /* a step may cover a quarter of the distance between two jumps */
+#define BELOW_ZERO  0x1p-1000
+
+static node_id call(struct expr_graph *g, enum node_op op, node_id a)
+{
+    return node_apply(g, op, a, NODE_NONE);
+}
+
+static node_id scale(struct expr_graph *g, double factor, node_id a)
+{
+    return node_mul(g, node_constant(g, factor), a);
+}
+
+static node_id shift(struct expr_graph *g, node_id a, double term)
+{
+    return node_add(g, a, node_constant(g, term));
+}
+
+/* ---- switches ---- */
+
+static size_t find_switch(struct state_switches *s, node_id margin, bool jumps)
+{
+    const size_t bytes = ((size_t)margin + 1) * sizeof(size_t);
+    if (s->switch_of.len < bytes) {
+        const size_t more = bytes - s->switch_of.len;
+        memset(buf_grow(&s->switch_of, more), 0, more);
+    }
+    size_t *number = (size_t *)(void *)s->switch_of.data + margin;
+    if (*number == 0) {
+        node_list_add(&s->margins, margin);
+        *number = s->margins.count;
+        s->jumps = mem_resize(s->jumps, *number, sizeof *s->jumps);
+        s->jumps[*number - 1] = false;
+    }
+    s->jumps[*number - 1] |= jumps;
+    return *number - 1;
+}
+
+static node_id select_branch(const struct state_switches *s, struct expr_graph *g, size_t number)
+{
+    const node_id selector = node_variable(g, NODE_STATE, state_switches_find_selector(s, number));
+    return call(g, NODE_STEP, node_add(g, s->margins.node[number], selector));
+}
+
+static node_id make_step(struct state_switches *s, struct expr_graph *g, node_id margin)
+{
+    return select_branch(s, g, find_switch(s, margin, true));
+}
+
+/* The margin is not negative where a is the greater operand. */
+static node_id make_kink(struct state_switches *s, struct expr_graph *g, enum node_op op,
+                         node_id margin, node_id a, node_id b)
+{
+    const size_t number = find_switch(s, margin, false);
+    const node_id is_greater = select_branch(s, g, number);
+    const node_id value = node_where(g, is_greater, op == NODE_MAX ? a : b, op == NODE_MAX ? b : a);
+    const node_id offset =
+        node_variable(g, NODE_STATE, state_switches_find_selector(s, number) + 1);
+    return node_apply(g, op == NODE_MAX ? NODE_ADD : NODE_SUB, value, offset);
+}
+
+static node_id make_extremum(struct state_switches *s, struct expr_graph *g, enum node_op op,
+                             node_id a, node_id b)
+{
+    const node_id first = node_varies(g, a) ? a : b, second = node_varies(g, a) ? b : a;
+    return make_kink(s, g, op, node_sub(g, first, second), first, second);
+}
+
+/* The margin is a triangular wave that is not negative where floor(x) is even. With that parity
+ * frozen, the result stays constant until x is 1/2 beyond its integer. */
+static node_id make_floor(struct state_switches *s, struct expr_graph *g, node_id x)
+{
+    const node_id nearest = call(g, NODE_FLOOR, shift(g, x, 0.5));
+    const node_id is_odd =
+        node_sub(g, nearest, scale(g, 2, call(g, NODE_FLOOR, scale(g, 0.5, nearest))));
+    const node_id distance = node_sub(g, x, nearest);
+    const node_id falling = node_sub(g, node_constant(g, -BELOW_ZERO), distance);
+    const node_id is_even = make_step(s, g, node_where(g, is_odd, falling, distance));
+    const node_id pair = call(g, NODE_FLOOR, scale(g, 0.5, node_add(g, shift(g, x, -0.5), is_even)));
+    node_list_add(&s->stairs, scale(g, STAIR_SCALE, x));
+    return node_sub(g, shift(g, scale(g, 2, pair), 1), is_even);
+}
+
+/* x has the replaced operands. */
+static node_id replace_switch(struct state_switches *s, struct expr_graph *g,
+                              const struct expr_node *x)
+{
+    node_id first;
+    switch (x->op) {
+    case NODE_STEP:
+        return make_step(s, g, x->a);
+    case NODE_SIGN:
+        first = make_step(s, g, x->a);
+        return node_sub(g, first, make_step(s, g, node_neg(g, x->a)));
+    case NODE_ABS:
+        return make_kink(s, g, NODE_MAX, x->a, x->a, node_neg(g, x->a));
+    case NODE_MAX:
+    case NODE_MIN:
+        return make_extremum(s, g, x->op, x->a, x->b);
+    case NODE_FLOOR:
+        return make_floor(s, g, x->a);
+    case NODE_CEIL:
+        return node_neg(g, make_floor(s, g, node_neg(g, x->a)));
+    case NODE_ROUND:
+        return make_floor(s, g, shift(g, x->a, 0.5));
+    case NODE_MOD:
+        return node_sub(g, x->a, node_mul(g, x->b, make_floor(s, g, node_div(g, x->a, x->b))));
+    default:
+        return time_switches_continue_angle(g, x->a, x->b, make_step(s, g, x->a));
+    }
+}
+
+/* ---- kinks that are written as jumps ---- */
+
+/* Returns 1 if the node is evidently a - b, -1 if it is b - a, and otherwise 0. */
+static int compare_difference(const struct expr_graph *g, node_id n, node_id a, node_id b)
+{
+    const struct expr_node *x = &g->node[n], *p = &g->node[a];
+    if (x->op == NODE_SUB && ((x->a == a && x->b == b) || (x->a == b && x->b == a)))
+        return x->a == a ? 1 : -1;
+    if (!node_is(g, b, 0))
+        return node_is(g, a, 0) ? -compare_difference(g, n, b, a) : 0;
+    if (n == a)
+        return 1;
+    const bool is_reversed = x->op == NODE_SUB && p->op == NODE_SUB && x->a == p->b && x->b == p->a;
+    return is_reversed || (x->op == NODE_NEG && x->a == a) ? -1 : 0;
+}
+
+/* Returns NODE_MAX or NODE_MIN if where(truth, a, b) is that function of a and b. Otherwise it
+ * returns NODE_WHERE. */
+static enum node_op recognise_extremum(const struct expr_graph *g, node_id truth, node_id a,
+                                       node_id b)
+{
+    const struct expr_node *x = &g->node[truth];
+    const bool is_negated = x->op == NODE_SUB && node_is(g, x->a, 1);
+    x = is_negated ? &g->node[x->b] : x;
+    const bool is_switch = x->op == NODE_STEP && (x->uses & USES_STATE) != 0;
+    const int sign = is_switch ? compare_difference(g, x->a, a, b) : 0;
+    return sign == 0 ? NODE_WHERE : (sign > 0) != is_negated ? NODE_MAX : NODE_MIN;
+}
+
+/* Turns a node such as where(x > 0, x, 0) or x*(x > 0) into max(x, 0). */
+static struct expr_node respell(const struct expr_graph *g, node_id n, node_id zero)
+{
+    const struct expr_node x = g->node[n];
+    const node_id spelling[][3] = {{x.a, x.b, x.c}, {x.a, x.b, zero}, {x.b, x.a, zero}};
+    for (size_t k = 0; k < 3; k++) {
+        if (x.op != (k == 0 ? NODE_WHERE : NODE_MUL))
+            continue;
+        const node_id *s = spelling[k];
+        const enum node_op op = recognise_extremum(g, s[0], s[1], s[2]);
+        if (op != NODE_WHERE)
+            return (struct expr_node){op, s[1], s[2], NODE_NONE, .uses = x.uses};
+    }
+    return x;
+}
+
+/* ---- the pass ---- */
+
+/* How the roots use a node. */
+enum use { UNUSED, USED_AS_PHASE, USED_AS_NUMBER };
+
+static bool is_integer(const struct expr_node *x)
+{
+    return x->op == NODE_CONSTANT && x->value == floor(x->value);
+}
+
+/* Returns an owned array by node. An angle is only a *phase* if a whole turn changes no root. */
+static enum use *find_uses(const struct expr_graph *g, const node_id *roots, size_t count,
+                           node_id zero)
+{
+    enum use *use = mem_alloc(g->count, sizeof *use);
+    for (size_t i = 0; i < count; i++)
+        use[roots[i]] = USED_AS_NUMBER;
+    for (node_id n = (node_id)g->count; n-- > 0;) {
+        if (use[n] == UNUSED)
+            continue;
+        const struct expr_node x = respell(g, n, zero);
+        const node_id operand[] = {x.a, x.b, x.c};
+        const bool is_sum =
+            x.op == NODE_NEG || x.op == NODE_ADD || x.op == NODE_SUB ||
+            (x.op == NODE_MUL && (is_integer(&g->node[x.a]) || is_integer(&g->node[x.b])));
+        const bool is_wave = x.op == NODE_SIN || x.op == NODE_COS;
+        const enum use passed = is_sum ? use[n] : is_wave ? USED_AS_PHASE : USED_AS_NUMBER;
+        for (size_t k = 0; k < 3 && operand[k] != NODE_NONE; k++)
+            use[operand[k]] = passed > use[operand[k]] ? passed : use[operand[k]];
+    }
+    return use;
+}
+
+static bool is_switch(enum node_op op, enum use use)
+{
+    return op == NODE_ATAN2 ? use == USED_AS_NUMBER : time_switches_handle(op) && op != NODE_TABLE;
+}
+
+void state_switches_replace(struct state_switches *s, struct expr_graph *g, node_id *roots,
+                            size_t count)
+{
+    const node_id zero = node_constant(g, 0), end = (node_id)g->count;
+    enum use *use = find_uses(g, roots, count, zero);
+    node_id *storage = mem_alloc((size_t)end + 1, sizeof *storage), *image = storage + 1;
+    for (node_id n = NODE_NONE; n < end; n++)
+        image[n] = n;
+    for (node_id n = 0; n < end; n++) {
+        if (use[n] == UNUSED || (g->node[n].uses & USES_STATE) == 0)
+            continue;
+        struct expr_node x = respell(g, n, zero);
+        const bool is_changed = image[x.a] != x.a || image[x.b] != x.b || image[x.c] != x.c;
+        x.a = image[x.a];
+        x.b = image[x.b];
+        x.c = image[x.c];
+        if (is_switch(x.op, use[n]))
+            image[n] = replace_switch(s, g, &x);
+        else if (is_changed)
+            image[n] = x.op == NODE_WHERE ? node_where(g, x.a, x.b, x.c)
+                                          : node_apply(g, x.op, x.a, x.b);
+    }
+    for (size_t i = 0; i < count; i++)
+        roots[i] = image[roots[i]];
+    mem_free(use);
+    mem_free(storage);
+}
+
+void state_switches_fini(struct state_switches *s)
+{
+    mem_free(s->margins.node);
+    mem_free(s->stairs.node);
+    mem_free(s->jumps);
+    buf_fini(&s->switch_of);
+}
