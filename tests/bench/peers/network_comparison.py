@@ -7,7 +7,7 @@ from functools import partial
 import numpy as np
 from peers.model import Array
 from peers.network import Network
-from peers.network_solvers import compile_peers
+from peers.network_solvers import Solver, compile_peers
 from timing import time_briefly
 
 Trial = Callable[[float], tuple[float, Array]]  # takes the tolerance, and returns the time and the outputs
@@ -20,8 +20,8 @@ TRIALS_MAX = 6  # for each target
 class Comparison:
     """The true error is relative to the largest order parameter of all points, or to the largest final state."""
 
-    def __init__(self, model: Network) -> None:
-        self.peers = compile_peers(model)
+    def __init__(self, model: Network, peers: dict[str, Solver] | None = None) -> None:
+        self.peers = peers or compile_peers(model)
         name, tolerance = ("CVODE", 1e-12) if model.jacobian else ("DOP853", 2e-14)
         self.reference = self.peers[name](tolerance)
         self.uncertainty = 2 * abs(self.peers[name](10 * tolerance) - self.reference).max(0)

@@ -54,6 +54,8 @@ static double try_dop853(double t, double h, double p, int observe)
     return h * e5 / sqrt(N * (e5 + 0.01 * e3) + 1e-300);
 }
 
+PASS_EVENTS
+
 /* Covers the first half of the span, or the observed one. Returns the next step size, or NaN after a failure.
  * Tsit5 has a proportional-integral controller. */
 static double integrate(long order, double tol, double p, int observe, double proposed)
@@ -70,7 +72,8 @@ static double integrate(long order, double tol, double p, int observe, double pr
             proposed = h * MAX(0.9 * expf(-log_error / order), 0.2);
             continue;
         }
-        t = h == end - t ? end : t + h;
+        const double taken = pass_events(order, t, h, p, observe);
+        t = taken == end - t ? end : t + taken;
         memcpy(y, u, sizeof y);
         if (order == 5)
             memcpy(k[0], k[6], sizeof y);
@@ -113,11 +116,12 @@ def select_outputs(model: Network, integral: Array, states: Array) -> Array:
     return np.column_stack([integral / (model.span / 2), states[:, model.final_states]])
 
 
-def compile_explicit(model: Network) -> dict[str, Solver]:
+def compile_explicit(model: Network, pass_events: str = "#define pass_events(order, t, h, p, observe) h") -> dict[str, Solver]:
+    """pass_events may shorten an accepted step. It then sets u and its rates k[6], and returns the new length."""
     macros = {"TSIT5_STAGES": write_stages(TSIT5, map(sum, TSIT5)), "TSIT5_ERROR": write_sum(TSIT5_ERROR),
               "DOP853_STAGES": write_stages(DOP853.A[1:], DOP853.C[1:]), "WEIGHTS": write_sum(DOP853.B),
               "ERROR5": write_sum(DOP853.E5), "ERROR3": write_sum(DOP853.E3), "SPAN": float(model.span), "SCALE": model.scale}
-    loop = compile_solver({}, model.write_rates() + EXPLICIT_LOOP, model.size + 1, macros, *FAST_MATH)
+    loop = compile_solver({}, model.write_rates() + EXPLICIT_LOOP.replace("PASS_EVENTS", pass_events), model.size + 1, macros, *FAST_MATH)
 
     def solve(order: int, tolerance: float) -> Array:
         out = np.empty((POINTS, model.size + 1))
