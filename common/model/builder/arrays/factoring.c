@@ -87,7 +87,7 @@ static bool separate_product(struct separator *s, enum node_op op, node_id a, no
 static bool separate_power(struct separator *s, node_id base, double exponent,
                            struct factoring *out)
 {
-    if (exponent < 2 || exponent > POWER_MAX)
+    if (exponent < 2 || exponent > (double)POWER_MAX)
         return false;
     const node_id lower = node_apply(s->g, NODE_POWI, base, node_constant(s->g, exponent - 1));
     return separate_product(s, NODE_MUL, lower, base, out);
