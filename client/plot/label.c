@@ -184,7 +184,8 @@ void label_parse(const char *text, struct label *out)
         }
         const char *close = find_closing(text);
         bool is_formula = close && append_formula(NULL, text + 1, close);
-        size_t len = is_formula ? (size_t)(close + 1 - text) : 1 + strcspn(text + 1, "$\\");
+        const char *stops = close ? "$" : "$\\"; /* an invalid formula keeps its backslashes */
+        size_t len = is_formula ? (size_t)(close + 1 - text) : 1 + strcspn(text + 1, stops);
         if (is_formula)
             append_formula(out, text + 1, close);
         else

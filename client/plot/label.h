@@ -23,8 +23,8 @@ struct label {
 
 /* Parses a text in which $...$ encloses a subset of TeX: Greek letters, common symbols, function
  * names, accents, \mathrm{...}, _ and ^. A formula with anything else, and a dollar sign that
- * encloses no formula, are kept as written; \$ is always a dollar sign. Text outside formulas is
- * upright, unless the label is a single word, such as the name of a parameter. */
+ * encloses no formula, are kept as written; elsewhere, \$ is a dollar sign. Text outside formulas
+ * is upright, unless the label is a single word, such as the name of a parameter. */
 void label_parse(const char *text, struct label *out);
 
 #define LABEL_NAME_MAX 96

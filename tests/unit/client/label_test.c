@@ -33,6 +33,7 @@ static void formulas_are_typeset(void **state)
     (void)state;
     assert_typeset("", "");
     assert_typeset("$\\Omega$", "Ω");
+    assert_typeset("a\\$b\\$ $\\mu$", "a$b$ μ");
     assert_typeset("drive $\\Omega/\\omega_0$ (Hz)", "drive Ω/ω[0] (Hz)");
     assert_typeset("$10^{-3}k_\\perp^2$ and $x_\\mathrm{max}$", "10<−3>k[⊥]<2> and x[max]");
     assert_typeset("$z_{\\rm rms}'\\,\\ln a$", "z[rms]′ ln a");
