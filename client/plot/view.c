@@ -102,6 +102,8 @@ static void open_ensemble(struct view *v, const struct session *s, const struct 
         table_view_fini(&v->table);
     if (figure == ENSEMBLE_MEDIAN || figure == ENSEMBLE_SINGLE)
         named[0] = 0;
+    if (figure == ENSEMBLE_SINGLE)
+        v->kind = PLOT_DEFAULT;
     if (figure == ENSEMBLE_MEDIAN) {
         v->kind = PLOT_MAP;
         v->median_rows = points->source->job->points->row_count;

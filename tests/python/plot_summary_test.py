@@ -119,6 +119,10 @@ class Ensembles(Figures):
                 (ax.figure.axes[1].get_ylabel(), legend(ax)), ("median of F", ["infinite error: 1"])
             )
 
+    def test_a_time_that_varies_is_named_by_its_index(self):
+        chart = self.solve(a=[1, 2], b=0, t={"from": 0, "to": "a", "count": 3}, output="x[0]")
+        self.assertEqual(chart.plot(t=2).get_title().split("\n")[0], "t[2]")
+
     def test_a_time_series_needs_a_time(self):
         chart = self.solve(a=[1, 2, 3], b=[0, 1], t=[0, 1, 2], output={"x[j]": "x[j]"})
         self.assertEqual(chart.plot(j=1).get_xlabel(), "t")

@@ -20,7 +20,7 @@ from hillsweep._plot_frame import (
     typeset,
 )
 from hillsweep._plot_map import Map
-from hillsweep._view import View, name_rows, select
+from hillsweep._view import View, name_rows, name_time, select
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -69,9 +69,8 @@ class Montage:
         indices = names[chart.status.ndim - 2 : chart.status.ndim]
         held = {x: chart.axes[x][-1 if x == "t" else 0] for x in names if x not in indices}
         held |= {x: self.style.pop(x) for x in held.keys() & self.style.keys()}
-        self.view = name_rows(select(chart, len(names), held), chart).without_captions(axes)
-        if "t" in self.view.captions and chart.times is not None and chart.times.ndim > 1:
-            self.view.captions["t"] = f"t[{self.view.place[-1]}]"  # it may differ between panels
+        view = name_time(select(chart, len(names), held), chart)
+        self.view = name_rows(view, chart).without_captions(axes)
         self.positions = {x: _choose_indices(chart.axes[x], _VALUES_MAX[len(axes)]) for x in axes}
         self.options = take_options(self.style, QuadMesh)
         if name.endswith(ERROR) and self.options.log is None:

@@ -87,6 +87,13 @@ def _take_values(axes: Collection[str], options: dict[str, Any]) -> dict[str, fl
     return {name: to_number(name, options.pop(name)) for name in axes if name in options}
 
 
+def name_time(view: View, chart: Chart) -> View:
+    """A time that differs between points is named by its index."""
+    if "t" not in view.captions or chart.times is None or chart.times.ndim == 1:
+        return view
+    return view._replace(captions=view.captions | {"t": f"t[{view.place[-1]}]"})
+
+
 def select_columns(chart: Chart, name: str, options: dict[str, Any]) -> View:
     """Choose the view of a scatter plot. Its axes are columns of the table of points.
 
@@ -100,7 +107,7 @@ def select_columns(chart: Chart, name: str, options: dict[str, Any]) -> View:
         raise job_error("columns", text, f"the columns are: {', '.join(chart.points)}")
     axes = dict(list(chart.axes.items())[: chart[name].ndim - is_section])
     last = {"t": float(axes["t"][-1])} if "t" in axes else {}
-    view = _hold(axes, last | _take_values(axes, options), [AXIS])
+    view = name_time(_hold(axes, last | _take_values(axes, options), [AXIS]), chart)
     return view._replace(axes={column: chart.points[column] for column in columns})
 
 
@@ -124,7 +131,8 @@ def select_grid_curves(chart: Chart, name: str, options: dict[str, Any]) -> View
     if not free or "columns" in options or name in chart.sections:
         return None
     longest = max(free, key=lambda axis: axes[axis].size)
-    return _hold(axes, _take_values(axes, options), [AXIS, longest])._replace(is_population=True)
+    view = _hold(axes, _take_values(axes, options), [AXIS, longest])
+    return name_time(view, chart)._replace(is_population=True)
 
 
 def select_section(chart: Chart, options: dict[str, Any]) -> View:
