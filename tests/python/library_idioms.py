@@ -68,6 +68,7 @@ LINEAR = {
     "a convolution with itself": lambda t, y, k: signal.convolve(y, y)[:8] / 2 - y * y.sum(),
     "lfilter": lambda t, y, k: signal.lfilter([1], [1, -0.5], x=y) - 3 * y,
     "cumulative_trapezoid": lambda t, y, k: -integrate.cumulative_trapezoid(y, dx=k, initial=0),
+    "swept coordinates": lambda t, y, k: -integrate.cumulative_trapezoid(y, k * X, initial=0),
     "simpson": lambda t, y, k: -k * y * integrate.simpson(y[1:] ** 2, x=X[1:]),
     "spsolve": lambda t, y, k: k * sp.linalg.spsolve(STENCIL, y),
     "splu": lambda t, y, k: SUPER_LU.solve(y) + k * FACTORIZED(y * y),
@@ -112,6 +113,7 @@ SPARSE = {
     "queries": lambda t, y, k: (
         (k * STENCIL).astype(float).diagonal() * y * sp.issparse(k * STENCIL)
     ),
+    "NumPy's functions": lambda t, y, k: np.transpose(k * STENCIL) @ y + np.sum(k * STENCIL),
     "an array": lambda t, y, k: (sp.csr_array(DENSE) * k * y).sum(axis=1),
     "with a dense matrix": lambda t, y, k: np.asarray(k * STENCIL - np.eye(8)) @ y,
 }
@@ -235,7 +237,13 @@ class Copied:
         return -dataclasses.replace(self, rate=2 * self.rate).rate * y
 
 
+class Checked(Decay):
+    def rates(self, t, y):
+        return -self.rate * y if type(self) is Checked else y
+
+
 OBJECTS = {
+    "a check of the type": lambda t, y, k: Checked(k).rates(t, y),
     "an object": lambda t, y, k: Decay(k).rates(t, y),
     "a class method": lambda t, y, k: Decay.from_half_life(k).rates(t, y),
     "a subclass": lambda t, y, k: Driven(k)(t, y) + Explicit(k).rates(t, y),

@@ -208,7 +208,7 @@ class SparseMatrix(Composite):
     # ---- arithmetic ----
 
     @_prefers_scipy
-    def transpose(self) -> SparseMatrix:
+    def transpose(self, axes: None = None, copy: bool = False) -> SparseMatrix:
         entries = {(j, i): x for (i, j), x in self._entries.items()}
         return self.replace(entries, ((f, x.T) for f, x in self._terms), self.shape[::-1])
 
@@ -228,7 +228,9 @@ class SparseMatrix(Composite):
         return self.toarray().diagonal(k)
 
     @_prefers_scipy
-    def sum(self, axis: int | None = None) -> Any:
+    def sum(self, axis: int | None = None, dtype: None = None, out: None = None) -> Any:
+        if dtype is not None or out is not None:
+            raise NotImplementedError("dtype and out are not supported")
         if axis is None:
             return sum(self.to_entries().values())
         if axis % 2 == 0:
