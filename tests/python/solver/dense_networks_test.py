@@ -159,6 +159,38 @@ class Features(Case):
         after = integrate(lambda t, x: tanh_rates(t, x + 1) + 1, before + B @ before, END - 1)
         self.assert_covered(chart, after.y[:, -1])
 
+    def test_kinks_in_the_vector_and_in_an_output(self):
+        output = {"F[j]": "x[j](end)", "size": "mean(abs(x[0] - 0.4))"}
+        job = {"term": "A[j,k]*max(x[k] - 0.2, 0)", "output": output, "tolerance": 1e-5}
+        chart = self.assert_has_product(job | {"atol": 1e-5})
+        true = integrate(lambda t, x: GAIN * A @ np.maximum(x - 0.2, 0) - x, dense_output=True).sol
+        self.assert_covered(chart, true(END), slack=1e-8)
+        midpoints = (np.arange(5000) + 0.5) / 5000 * END
+        self.assert_covered(chart, abs(true(midpoints)[0] - 0.4).mean(), "size", 1e-7)
+
+    def test_a_stop_event_on_a_product(self):
+        level = A[3] @ integrate(tanh_rates, end=0.2).y[:, -1]
+        relation = ">" if level > A[3] @ START else "<"
+        events = {"level": {"when": f"h[3] {relation} {float(level)!r}", "stop": True}}
+        let = {"h[j]": "sum(A[j,k]*x[k], k)"}
+        chart = self.assert_has_product({"let": let, "events": events, "output": {"F": "end"}})
+        self.assert_covered(chart, 0.2)
+
+    def test_a_lyapunov_exponent(self):
+        """The state decays to 0, where a positive matrix has a well separated leading mode."""
+        matrix = abs(A) / 12
+        job = {"let": {"A": matrix}, "t": 40, "output": "lyapunov(t > 25)", "tolerance": 1e-5}
+        true = GAIN * np.linalg.eigvals(matrix).real.max() - 1
+        self.assertAlmostEqual(self.assert_has_product(job)["F"][0], true, 3)
+
+    def test_the_reference_method(self):
+        chart = solve(t=0.1)
+        with tempfile.TemporaryDirectory() as folder:
+            Path(folder, "job.json").write_text(json.dumps(chart.job | {"solver": "gsl"}))
+            command = [BIN / "hillsweep", "run", "job.json"]
+            subprocess.run(command, cwd=folder, capture_output=True, check=True)
+            assert_array_less(abs(np.load(Path(folder, "job/F.npy")) - chart["F"]), 1e-6)
+
     def test_a_derivative(self):
         chart = self.assert_has_product({"term": "A[j,k]*x[k]", "output": "diff(x[0](end), g)"})
         self.assert_covered(chart, END * A[0] @ expm(END * (GAIN * A - np.eye(N))) @ START)
