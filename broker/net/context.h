@@ -43,6 +43,7 @@ struct server {
     struct catalogue *catalogue;
     struct uploads *uploads;
     struct attachment *attachments;       /* requests/attach.c */
+    struct validation *validations;       /* requests/validation.c */
     unsigned input_reads;                 /* in progress; workers/tile_inputs.c */
     struct answer *answers;               /* requests/answer.c */
     uint32_t answer_turn, answer_ordered; /* the last change of a job; that storage was told of */

@@ -175,6 +175,13 @@ FILE *attach_take(struct request *r, uint64_t key, uint64_t bytes)
     return file;
 }
 
+void attach_keep(const struct request *r, uint64_t key)
+{
+    struct attachment *a = find_attachment(r, key);
+    if (a)
+        a->touched_ms = r->s->now_ms;
+}
+
 void attach_expire(struct server *s)
 {
     for (struct attachment *a = s->attachments, *next; a; a = next) {

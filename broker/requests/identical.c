@@ -1,6 +1,7 @@
 /* Finds the job that a repeated script continues instead of submitting it again. */
 #include "broker/requests/internal.h"
 
+#include "broker/results/summary.h"
 #include "common/simd/crc32c.h"
 #include <string.h>
 
@@ -18,7 +19,7 @@ static bool can_continue(struct server *s, const struct catalogue_job *e, bool i
 static bool has_document(const struct catalogue_job *e, const struct buf *document)
 {
     struct buf own = {0};
-    job_encode(e->job, &own);
+    summary_write_document(e->job, &own);
     const bool is_same = own.len == document->len && memcmp(own.data, document->data, own.len) == 0;
     buf_fini(&own);
     return is_same;

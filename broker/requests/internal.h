@@ -28,6 +28,24 @@ bool answer_waits(const struct request *r);
 
 /* Carries out the operation "submit", whose answer comes when the job is durable. */
 int submit_run(struct request *r);
+/* The arguments of that operation, apart from the document. */
+struct submit_terms {
+    uint64_t key;
+    int32_t priority;
+    int64_t reused_bytes, reused_revision;
+    bool may_continue;
+};
+/* Queues a validated job, which it takes. The request needs no arguments. */
+int submit_store(struct request *r, const struct submit_terms *terms, struct job *job);
+
+/* Copies the document, validates it in another thread, and then calls submit_store or answers with
+ * the refusal. */
+int validation_begin(struct request *r, const struct submit_terms *terms, const void *document,
+                     size_t bytes);
+/* Whether the caller's submission with this key is being validated. If so, the answer will go to
+ * this request. */
+bool validation_is_pending(const struct request *r, uint64_t key);
+
 /* Returns the upload of this key if it matches the arguments "bytes" and "crc32c"; borrowed as in
  * uploads_get. Otherwise returns NULL with r->err. */
 const void *submit_find_upload(struct request *r, uint64_t key, size_t *len);
@@ -36,6 +54,8 @@ const void *submit_find_upload(struct request *r, uint64_t key, size_t *len);
 int attach_run(struct request *r);
 /* Returns the caller's attachment of this key and size, owned; or NULL with r->err. */
 FILE *attach_take(struct request *r, uint64_t key, uint64_t bytes);
+/* Postpones the expiry of the caller's attachment of this key, if there is one. */
+void attach_keep(const struct request *r, uint64_t key);
 
 /* Carries out the operation "labels", whose answer comes when they are durable. */
 int labels_run(struct request *r, const struct catalogue_job *job);
@@ -64,6 +84,9 @@ const struct catalogue_job *identical_find(struct server *s, const char *user,
 
 /* Sends NOTICEs about a job to the client from now on. */
 void watch_add(struct server *s, const struct route *route, uint64_t tag, uint32_t job);
+
+/* Fails if the system would refuse the threads of libuv's pool, in which case libuv aborts. */
+int read_check_pool(struct server *s, struct err *err);
 
 /* A request that libuv's thread pool is working on. */
 struct reading {

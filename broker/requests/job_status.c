@@ -91,7 +91,7 @@ static void put_why_workers(cJSON *o, const struct queue_why *why)
     message_put_string(w, "refusal", why->refusal);
 }
 
-/* Names the first line of the tile. The axis that numbers the rows of a table has no values. */
+/* Names the first line of the tile. */
 static void put_interrupted_line(cJSON *to, const struct job *job,
                                  const struct queue_interruptions *x)
 {
@@ -99,9 +99,10 @@ static void put_interrupted_line(cJSON *to, const struct job *job,
     struct buf at = {0};
     job_row_place(job, job_tile(job, x->tile).row0, place);
     for (size_t i = 0; i + 1 < job->axis_count; i++) {
-        const double *values = job->axis[i].values.values;
-        buf_printf(&at, "%s%s = %.10g", i > 0 ? ", " : "", job->axis[i].name,
-                   values != NULL ? values[place[i]] : (double)place[i]);
+        double *values = mem_alloc(job->axis[i].values.count, sizeof *values);
+        job_values_write(&job->axis[i].values, values);
+        buf_printf(&at, "%s%s = %.10g", i > 0 ? ", " : "", job->axis[i].name, values[place[i]]);
+        mem_free(values);
     }
     cJSON *o = message_put_object(to, "interrupted_line");
     message_put_string(o, "at", buf_text(&at));

@@ -14,6 +14,9 @@ void delete_expired(struct server *s);
 /* Drops the attachments of abandoned submissions, or all if the server is stopping. */
 void attach_expire(struct server *s);
 
+/* Drops the submissions that are not yet validated, when the server is stopping. */
+void validation_cancel_all(struct server *s);
+
 /* Answers that wait until storage has what they are about. */
 void answer_order_changes(struct server *s); /* after the actions that changes of jobs led to */
 void answer_changed(struct server *s, uint32_t turn); /* all changes up to this one are durable */

@@ -21,17 +21,6 @@ const void *submit_find_upload(struct request *r, uint64_t key, size_t *len)
     return document;
 }
 
-/* Returns the uploaded document as a checked job, owned; NULL with an error. */
-static struct job *uploaded_job(struct request *r, uint64_t key)
-{
-    size_t len;
-    const void *document = submit_find_upload(r, key, &len);
-    struct job *job = NULL;
-    if (!document || job_decode_lean(document, len, &job, &r->err))
-        return NULL;
-    return job;
-}
-
 /* Checks what one job may take, and all jobs together. */
 static int check_quota(struct request *r, const char *user, const struct job *job)
 {
@@ -58,9 +47,8 @@ static int check_quota(struct request *r, const char *user, const struct job *jo
     return err_hint(&r->err, "delete old jobs with `hillsweep delete JOB`");
 }
 
-static int check_revision(struct request *r)
+static int check_revision(struct request *r, int64_t revision)
 {
-    const int64_t revision = message_get_integer(r->args, "reused_revision", REVISION_SOLVER);
     if (revision == REVISION_SOLVER)
         return 0;
     return err_set(&r->err, ERR_JOB_REFUSED,
@@ -68,21 +56,43 @@ static int check_revision(struct request *r)
                    revision, REVISION_SOLVER);
 }
 
-/* Takes the job. */
-static int store_job(struct request *r, uint64_t key, int32_t priority, struct job *job)
+/* These conditions may change while a job is validated, so they are checked before and after. */
+static int check_acceptance(struct request *r, uint64_t key)
 {
     struct server *s = r->s;
-    const int64_t reused_bytes = message_get_integer(r->args, "reused_bytes", 0);
+    if (catalogue_get_by_key(s->catalogue, key)) {
+        err_set(&r->err, ERR_OTHER,
+                "the identifier of this submission (the field \"key\" of the request) is already "
+                "used by another user's job");
+        return err_hint(&r->err, "submit the job again");
+    }
+    const char *stalled = scheduler_stall_reason(s->queue);
+    if (stalled) {
+        err_set(&r->err, ERR_STORAGE, "the broker cannot store a job now: %s", stalled);
+        return err_hint(&r->err, "submit the job again once the broker's disk is usable; to free "
+                                 "space, delete old jobs with `hillsweep delete`");
+    }
+    if (s->config->results && catalogue_at(s->catalogue, 0))
+        return err_set(&r->err, ERR_JOB_REFUSED,
+                       "this broker was started by `hillsweep run`, and accepts only that one job");
+    return 0;
+}
+
+int submit_store(struct request *r, const struct submit_terms *terms, struct job *job)
+{
+    struct server *s = r->s;
+    const uint64_t key = terms->key;
     const uint64_t bytes =
-        parameter_table_bytes(job) + (uint64_t)(reused_bytes > 0 ? reused_bytes : 0);
+        parameter_table_bytes(job) + (uint64_t)(terms->reused_bytes > 0 ? terms->reused_bytes : 0);
     FILE *attachment = bytes > 0 ? attach_take(r, key, bytes) : NULL;
     char user[KEY_NAME_MAX + 1];
     auth_name(s->auth, r->from->user, user);
     const struct catalogue_job *identical =
-        message_get_bool(r->args, "continue", false) ? identical_find(s, user, job) : NULL;
+        terms->may_continue ? identical_find(s, user, job) : NULL;
     if (identical)
         reply_json(s, r->from, r->tag, job_status_format(s, identical));
-    if (identical || (bytes > 0 && !attachment) || check_revision(r) || check_quota(r, user, job)) {
+    if (identical || (bytes > 0 && !attachment) || check_acceptance(r, key) ||
+        check_revision(r, terms->reused_revision) || check_quota(r, user, job)) {
         if (attachment)
             fclose(attachment);
         job_destroy(job);
@@ -90,11 +100,11 @@ static int store_job(struct request *r, uint64_t key, int32_t priority, struct j
     }
     struct catalogue_job *e = catalogue_add(s->catalogue, storage_next_job(s->storage), job);
     e->key = key;
-    e->priority = priority;
+    e->priority = terms->priority;
     auth_name(s->auth, r->from->user, e->owner);
     e->submitted_s = (int64_t)time(NULL);
     answer_submission(r, e->id);
-    storage_submit(s->storage, e->id, key, priority, e->owner, job, attachment);
+    storage_submit(s->storage, e->id, key, e->priority, e->owner, job, attachment);
     return 0;
 }
 
@@ -107,34 +117,26 @@ int submit_run(struct request *r)
             &r->err, ERR_OTHER,
             "the client's request to submit a job is invalid: it lacks the field \"key\"");
     struct catalogue_job *known = catalogue_get_by_key(s->catalogue, key);
-    if (known && !access_owns_job(s, r->from, known)) {
-        err_set(&r->err, ERR_OTHER,
-                "the identifier of this submission (the field \"key\" of the request) is already "
-                "used by another user's job");
-        return err_hint(&r->err, "submit the job again");
-    }
-    if (known) { /* repeated: the first one counts */
+    if (known && access_owns_job(s, r->from, known)) { /* repeated: the first one counts */
         if (known->stage == CATALOGUE_READY)
             reply_json(s, r->from, r->tag, job_status_format(s, known));
         else
             answer_submission(r, known->id);
         return 0;
     }
-    const char *stalled = scheduler_stall_reason(s->queue);
-    if (stalled) {
-        err_set(&r->err, ERR_STORAGE, "the broker cannot store a job now: %s", stalled);
-        return err_hint(&r->err, "submit the job again once the broker's disk is usable; to free "
-                                 "space, delete old jobs with `hillsweep delete`");
-    }
-    if (s->config->results && catalogue_at(s->catalogue, 0))
-        return err_set(&r->err, ERR_JOB_REFUSED,
-                       "this broker was started by `hillsweep run`, and accepts only that one job");
+    attach_keep(r, key);
+    if (validation_is_pending(r, key))
+        return 0;
     int64_t priority;
-    if (request_get_priority(r, 0, &priority))
+    if (check_acceptance(r, key) || request_get_priority(r, 0, &priority))
         return -1;
-    struct job *job = uploaded_job(r, key);
-    if (!job)
-        return -1;
-    uploads_remove(s->uploads, access_own_id(r->from, key));
-    return store_job(r, key, (int32_t)priority, job);
+    const struct submit_terms terms = {
+        .key = key,
+        .priority = (int32_t)priority,
+        .reused_bytes = message_get_integer(r->args, "reused_bytes", 0),
+        .reused_revision = message_get_integer(r->args, "reused_revision", REVISION_SOLVER),
+        .may_continue = message_get_bool(r->args, "continue", false)};
+    size_t len;
+    const void *document = submit_find_upload(r, key, &len);
+    return document ? validation_begin(r, &terms, document, len) : -1;
 }

@@ -3,6 +3,7 @@
  * so they may appear one by one; a failure removes those that were made. */
 #include "broker/results/internal.h"
 
+#include "broker/results/derived.h"
 #include "broker/results/input_files.h"
 #include "common/base/buf.h"
 #include "common/base/npy.h"
@@ -143,8 +144,8 @@ static int make_constant(struct making *m, unsigned which, struct err *err)
 {
     struct buf b = {0};
     char room[FILE_NAME_ROOM];
-    const char *name = folder_format_constant(m->f->job, which, room, &b);
-    int rc = make_file(m, name, b.data, b.len, b.len, err);
+    folder_format_constant(m->f->job, which, &b);
+    int rc = make_file(m, derived_name(m->f->job, which, room), b.data, b.len, b.len, err);
     buf_fini(&b);
     if (rc != 0 || !folder_is_table(m->f->job, which))
         return rc;

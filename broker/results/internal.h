@@ -18,10 +18,9 @@ static inline bool folder_is_table(const struct job *job, unsigned which)
 {
     return job->points != NULL && which == 1;
 }
-/* Appends the contents of the file, or only the head of a table of points. Returns its name, for
- * which `name` has room. */
-const char *folder_format_constant(const struct job *job, unsigned which, char name[FILE_NAME_ROOM],
-                                   struct buf *out);
+/* Appends the contents of the file, or only the head of a table of points. The job is a real one
+ * (summary.h). */
+void folder_format_constant(const struct job *job, unsigned which, struct buf *out);
 /* Writes the head of a slot's file. Returns its length, 0 for the records. */
 size_t folder_format_head(const struct job *job, unsigned slot, char head[NPY_HEAD_BYTES]);
 

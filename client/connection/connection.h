@@ -57,6 +57,8 @@ int connection_call(struct connection *connection, const char *op, const char *j
 bool connection_answered(const struct connection *connection);
 /* Whether that answer may be one to a repetition: the call was sent more than once. */
 bool connection_repeated(const struct connection *connection);
+/* Whether the last call was sent but not answered, so that the broker may have carried it out. */
+bool connection_is_in_doubt(const struct connection *connection);
 
 /* Returns a number that grows whenever the broker is found to have been restarted. */
 unsigned connection_count_boots(const struct connection *connection);

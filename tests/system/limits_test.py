@@ -40,10 +40,11 @@ class Limits(House):
         """libuv would abort the broker."""
         broker = self.start(self.copy("hillsweep-broker"), "--listen", self.endpoint, "--data", "data", **self.user)
         self.worker()
-        job = self.submit(driven(grid__q__count=2, grid__a__count=2))
-        self.client("wait", job, "--quiet")  # its warnings would read a file
+        self.client("list")  # the broker has started
         limit = ["prlimit", f"--pid={broker.pid}"]  # a user may change those of his own processes
         subprocess.run([*limit, "--nproc=1:"], check=True, **self.user)
+        job = self.submit(driven(grid__q__count=2, grid__a__count=2))  # validated without a thread
+        self.client("wait", job, "--quiet")  # its warnings would read a file
         self.assertIn("the system's limit on processes", self.client("results", job, code=1).stderr)
         subprocess.run([*limit, f"--nproc={resource.getrlimit(resource.RLIMIT_NPROC)[0]}:"], check=True, **self.user)
         self.client("results", job)

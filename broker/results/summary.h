@@ -1,0 +1,40 @@
+#ifndef BROKER_RESULTS_SUMMARY_H
+#define BROKER_RESULTS_SUMMARY_H
+
+#include "common/job/job.h"
+
+/* Reading a job with "equations" builds its model, which can take many seconds. The broker needs
+ * the model only to learn the layout of the results and the cost of a point. It stores these facts
+ * as the job's summary, from which a restart makes a *summarised job* at once.
+ *
+ * A summarised job has the name, the shapes, the tiles and the cost of the real one, and a copy of
+ * its document. It has no equations, and values only for the axes of a job with "carry". It is
+ * shared and destroyed like any job, but must not be passed to job_encode, job_format or
+ * loader_text. The functions below accept both kinds of job. */
+
+/* The size and the checksum of a file whose contents follow from the job alone. */
+struct summary_file {
+    uint64_t bytes;
+    uint32_t crc;
+};
+
+enum { SUMMARY_FILES_MAX = 16 };
+
+/* Appends the summary of a real job with "equations", which was read from this document. */
+void summary_encode(const struct job *job, const struct buf *document,
+                    const struct summary_file *files, size_t file_count, struct buf *out);
+
+/* Returns the summarised job, owned. Returns NULL if the summary is invalid, belongs to another
+ * document, or comes from a later solver revision, whose jobs this one may be unable to read. */
+struct job *summary_decode(const struct buf *summary, const void *document, size_t bytes);
+
+/* Appends the job's document. */
+void summary_write_document(const struct job *job, struct buf *out);
+
+/* Returns file number `index` of those given to summary_encode. Returns NULL for a real job. */
+const struct summary_file *summary_get_file(const struct job *job, size_t index);
+
+/* Returns the real job, owned, as job_decode_lean does; or NULL with err. */
+struct job *summary_expand(const struct job *job, struct err *err);
+
+#endif

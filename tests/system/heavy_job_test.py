@@ -1,0 +1,129 @@
+"""A job whose model takes long to build delays nobody else, and is never queued behind the back of
+its client."""
+
+import json
+import os
+import signal
+import unittest
+from pathlib import Path
+
+from house import House, said_by, until
+
+BUILT = "built the model of a job that had no summary"
+DROPPED = "a submission was dropped"
+SMALL = {"equations": "x' = -g*x", "start": {"x": 1}, "t": 1, "grid": {"g": [1, 2]}, "output": "x(1)"}
+ARRAYS = SMALL | {"index": {"j": 3}, "equations": "x[j]' = -g*x[j]", "output": {"F[j]": "x[j]"}}
+KINDS = [
+    ARRAYS | {"name": "series", "t": {"from": 0, "to": "g", "count": 5}},
+    SMALL | {"equations": "x' = -g*c*x", "points": {"c": [1, 2, 3]}, "errors": False},
+    SMALL | {"equations": "x' = -g*x + xi", "noise": "xi", "output": {"S": "sample(x(1), 3)"}},
+    {"equations": "x' = g - x^3", "start": {"x": 1}, "steady": True, "carry": "g", "output": "x(0)"}
+    | {"grid": {"g": [1, 2]}},
+]
+
+
+def network(nodes):
+    """Its model has a term for each pair of nodes."""
+    equation = "x[j]' = -x[j] + g*sum(sin(j + 2*k + x[k] - x[j]), k)"
+    return SMALL | {"index": {"j": nodes, "k": nodes}, "equations": equation, "output": "x[0](1)"}
+
+
+class Submissions(House):
+    def list_jobs(self):
+        return json.loads(self.client("list", "--json").stdout)["jobs"]
+
+    def hold_validation(self, broker):
+        """Returns a client whose job is being validated by a broker that is stopped."""
+        client = self.start(*self.command("submit", "-q", self.write_job(network(220))))
+        until(lambda: "validating a job" in said_by(broker), "the validation begins")
+        broker.send_signal(signal.SIGSTOP)
+        self.assertNotIn("job submitted", said_by(broker))
+        return client
+
+    def test_a_small_job_overtakes_a_large_one(self):
+        broker = self.broker()
+        large = self.hold_validation(broker)
+        broker.send_signal(signal.SIGCONT)
+        self.assertEqual(self.submit(SMALL, "small.json"), "1")
+        self.assertEqual(large.wait(), 0)
+        self.assertEqual((said_by(large), len(self.list_jobs())), ("2\n", 2))
+
+    def test_a_client_that_has_gone_leaves_no_job(self):
+        broker = self.broker()
+        self.kill(self.hold_validation(broker))
+        broker.send_signal(signal.SIGCONT)
+        until(lambda: DROPPED in said_by(broker), "the submission is dropped")
+        self.assertEqual(self.list_jobs(), [])
+
+    def test_a_broker_that_is_killed_meanwhile_gets_the_job_once(self):
+        broker = self.broker()
+        client = self.hold_validation(broker)
+        self.kill(broker)
+        self.broker()
+        self.assertEqual(client.wait(), 0)
+        self.assertEqual(len(self.list_jobs()), 1)
+
+    def test_a_client_that_gives_up_does_not_deny_the_job(self):
+        broker = self.broker()
+        job = self.write_job(network(220))
+        client = self.start(*self.command("submit", job, "--connect-timeout", "10s"))
+        until(lambda: "validating a job" in said_by(broker), "the validation begins")
+        self.kill(broker)
+        self.assertNotEqual(client.wait(), 0)
+        self.assertIn("may have been queued", said_by(client))
+
+
+class Restarts(House):
+    def restart(self, broker):
+        self.kill(broker)
+        return self.broker()
+
+    def test_no_model_is_built_and_nothing_changes(self):
+        broker = self.broker()
+        numbers = [self.submit(job) for job in KINDS]
+        self.client("cancel", numbers[0])
+        before = [self.status(number) for number in numbers]
+        broker = self.restart(broker)
+        self.assertNotIn(BUILT, said_by(broker))
+        self.assertEqual([self.status(number) for number in numbers], before)
+        self.worker()
+        self.client("resume", numbers[0])
+        for number, job in zip(numbers, KINDS, strict=True):
+            self.client("wait", number)
+            again = self.submit(job)
+            self.client("wait", again)
+            resumed, fresh = self.results(number), self.results(again)
+            del resumed["tiles.crc"], fresh["tiles.crc"]  # they number the commits
+            self.assertEqual(resumed, fresh)
+
+    def test_files_are_repaired_and_deleted_without_the_model_at_hand(self):
+        broker = self.broker()
+        self.worker()
+        for job in KINDS[:2]:
+            self.client("wait", self.submit(job))
+        intact = self.results(1)
+        self.restart(broker)
+        os.remove(self.path("data/jobs/1/t.npy"))
+        self.client("verify", "1", code=None)
+        self.assertEqual(self.results(1), intact)
+        Path(self.path("data/jobs/1/load.py")).write_text("# my own\n")
+        self.client("delete", "1", "2")
+        self.assertEqual(list(self.results(1)), ["load.py"])
+        self.assertEqual(os.listdir(self.path("data/jobs")), ["1"])
+        self.assertEqual(os.listdir(self.path("data/copies")), [])
+
+    def test_a_missing_damaged_or_foreign_summary_is_made_again_once(self):
+        broker = self.broker()
+        before = [self.status(self.submit(job)) for job in KINDS]
+        first, second, third, fourth = (Path(self.path(f"data/copies/{n}.summary")) for n in "1234")
+        first.unlink()
+        second.write_bytes(second.read_bytes().replace(b"times", b"timer"))
+        third.write_bytes(fourth.read_bytes())
+        for built in 3, 0:
+            broker = self.restart(broker)
+            self.assertEqual(said_by(broker).count(BUILT), built)
+            self.assertEqual([self.status(number) for number in "1234"], before)
+
+
+if __name__ == "__main__":
+    unittest.main()
