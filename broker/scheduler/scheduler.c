@@ -145,7 +145,7 @@ static void forgive_silence(struct queue *q, int64_t late_ms)
     }
 }
 
-static void count_threads(struct queue *q)
+void scheduler_count_threads(struct queue *q)
 {
     q->threads = 0;
     for (size_t i = 0; i < q->worker_count; i++) {
@@ -177,7 +177,7 @@ int64_t scheduler_tick(struct queue *q, int64_t now_ms)
     }
     if (now_ms >= q->straggle_ms) {
         if (q->lease_count > 0) {
-            count_threads(q);
+            scheduler_count_threads(q);
             recall_tick(q);
             straggler_help(q);
         }

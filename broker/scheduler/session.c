@@ -331,6 +331,7 @@ uint32_t scheduler_worker_hello(struct queue *q, int64_t now_ms, uint64_t sessio
     w->told_ms = w->pong_ms = now_ms - PONG_EVERY_MS;
     timer_set(q, w, now_ms + q->config.silence_ms);
     window_reset(q, w);
+    q->threads += joins ? w->threads : 0; /* until the next count */
     if (joins)
         action_note(q, "worker %s worker=%u host=%s process=%u threads=%u version=%s",
                     is_new ? "joined" : "is back", w->number, w->host, w->pid, w->threads,

@@ -18,20 +18,24 @@ enum {
     LEFT_TIMES = 3, /* work is interrupted only if this multiple of what is lost remains */
     GROWTH_MIN = 2, /* of the size after a piece that ended before its rate was measured */
     GROWTH_MAX = 8,
-    NARROW_DIVISOR = 8, /* fewer points than the lanes divided by this are solved no faster */
 };
 
+/* Returns the number of threads that the job can expect to get. */
+static double count_own_threads(const struct queue *q, const struct job_entry *j)
+{
+    return fmax(q->threads / (double)(q->jobs_leased + (j->lease_count == 0)), 1);
+}
+
 /* Returns the size of a piece: about `wanted` points, but enough to fill the solver's lanes, unless
- * threads would then be left without work. */
+ * threads would then be left without work. It may be a single point, because implicit steps gain
+ * nothing from lanes. */
 static uint32_t choose_size(const struct queue *q, const struct job_entry *j, uint32_t wanted)
 {
     if (j->lanes == 0)
         return UINT32_MAX;
     const uint32_t full = wanted < j->lanes ? j->lanes : wanted - wanted % j->lanes;
-    const double jobs = (double)(q->jobs_leased + (j->lease_count == 0));
     const double unfinished = (double)(j->points_total - j->points_done - piece_count_stored(j));
-    const double per_thread = unfinished / fmax(q->threads / jobs, 1);
-    return (uint32_t)fmin(full, ceil(fmax(per_thread, (double)j->lanes / NARROW_DIVISOR)));
+    return (uint32_t)fmin(full, ceil(fmax(unfinished / count_own_threads(q, j), 1)));
 }
 
 uint32_t split_size(const struct queue *q, const struct job_entry *j, const struct split_tile *s)
@@ -40,10 +44,13 @@ uint32_t split_size(const struct queue *q, const struct job_entry *j, const stru
     return choose_size(q, j, wanted > 0 ? wanted : UINT32_MAX);
 }
 
+/* Until a piece has been measured, a tile is split only if threads would otherwise stay idle. */
 bool split_open_tile(struct queue *q, struct job_entry *j, uint32_t tile)
 {
-    if (j->piece_points == 0 || job_tile_ns(j, tile) < SLOW_NS ||
-        choose_size(q, j, j->piece_points) > job_points_in(j, tile) / 2)
+    if (job_tile_ns(j, tile) < SLOW_NS || (j->piece_points == 0 && !j->cost_is_guess))
+        return false;
+    const uint32_t size = choose_size(q, j, j->piece_points > 0 ? j->piece_points : UINT32_MAX);
+    if (job_points_in(j, tile) < 2 || size > (job_points_in(j, tile) + 1) / 2)
         return false;
     piece_cut_tile(q, j, tile);
     return true;

@@ -1,9 +1,11 @@
 /* Linked into a worker in front of its solver (the linker's --wrap). A job named FAULT-PHASE
  * misbehaves in the phase "build" or "solve": "stall" loops without polling, "loop" loops and
- * polls, "grow" allocates without bound. All other jobs are solved as usual. With
+ * polls, "grow" allocates without bound, and "factor" repeats the elimination of a dense matrix.
+ * All other jobs are solved as usual. With
  * FAULTY_SELF_TEST in its environment the worker fails its self-test: for lack of memory if the
  * value is "memory", and otherwise with a wrong answer. */
 #include "common/base/arena.h"
+#include "common/solver/taylor/implicit/iteration_pattern.h"
 #include "worker/compute/job_solver.h"
 #include "worker/selftest.h"
 
@@ -18,6 +20,19 @@ __typeof__(job_solver_solve) faulty_solve __asm__("__wrap_job_solver_solve");
 __typeof__(selftest_run) real_self_test __asm__("__real_selftest_run");
 __typeof__(selftest_run) faulty_self_test __asm__("__wrap_selftest_run");
 
+static void factor_forever(void)
+{
+    enum { STATES = 60, ENTRIES = STATES * STATES };
+    const struct sparsity dense = {STATES, ENTRIES, mem_alloc(ENTRIES, sizeof *dense.entry)};
+    for (size_t i = 0; i < ENTRIES; i++)
+        dense.entry[i] = (struct jacobian_entry){.row = i / STATES, .column = i % STATES};
+    for (volatile uint64_t i = 0; i < UINT64_MAX; i++) {
+        struct iteration_pattern pattern;
+        iteration_pattern_init(&pattern, &dense, NULL);
+        iteration_pattern_fini(&pattern);
+    }
+}
+
 /* Spends part of its time in the C library, where it must not be interrupted. It never touches the
  * large blocks, so the test needs address space but little memory. */
 static int misbehave(void *arg, struct err *err)
@@ -27,6 +42,8 @@ static int misbehave(void *arg, struct err *err)
     const size_t size = 5000;
     char *text = mem_alloc(size, 1);
     (void)err;
+    if (strstr(name, "factor") != NULL)
+        factor_forever();
     for (volatile uint64_t i = 0; i < UINT64_MAX; i++) {
         if (polls)
             cancel_poll();

@@ -94,6 +94,19 @@ class Runaway(House):
             with self.subTest(name):
                 self.check_failure(name, "the solver made no progress in")
 
+    def test_a_long_factorisation_is_no_stall(self):
+        self.start_pool("faulty_worker", "--stall-limit", f"{0.3 * SLOW}s")
+        job = self.submit(faulty("factor-solve"))
+
+        def has_ended_or_outlasted_the_limit():
+            status = self.status(job)
+            return status["state"] == "failed" or (status["processor_s"] or 0) > 1.5 * SLOW
+
+        until(has_ended_or_outlasted_the_limit, "the job has used five times the limit")
+        self.assertEqual(self.status(job)["state"], "running")
+        self.client("cancel", job)
+        self.check_driven_finishes()
+
     def test_cancel_frees_workers_that_do_not_poll(self):
         self.start_pool("faulty_worker", "--stall-limit", "1h")
         for name in ("stall-build", "stall-solve"):

@@ -8,6 +8,7 @@
 #include "worker/compute/pool.h"
 
 #include "common/base/clock.h"
+#include "common/solver/method/liveness.h"
 #include "common/base/log.h"
 #include "common/protocol/wire.h"
 #include "worker/compute/explain.h"
@@ -137,25 +138,37 @@ struct running {
     struct milestone_counter milestones;
 };
 
+/* Publishes the progress, and rests if the thread must. */
+static void note_progress(struct running *s)
+{
+    guard_note_progress();
+    if (clock_now_ns() < s->member->look_ns)
+        return;
+    int64_t cpu = clock_cpu_ns() - s->cpu_start_ns;
+    atomic_store_explicit(&s->task->cpu_ns, (uint64_t)cpu, memory_order_relaxed);
+    atomic_store_explicit(&s->task->milestones, s->milestones.count, memory_order_relaxed);
+    yield_core(s->member, s->task);
+    keep_limit(s->member, s->task);
+    s->member->look_ns = clock_now_ns() + LOOK_NS;
+}
+
 static int on_yield(void *arg, size_t points_done)
 {
     struct running *s = arg;
-    guard_note_progress();
     milestone_note_yield(&s->milestones, points_done, s->partial);
     s->partial = NAN;
-    int64_t now = clock_now_ns();
     atomic_store_explicit(&s->task->points_done, points_done, memory_order_relaxed);
     atomic_store_explicit(&s->task->partial, (uint64_t)(s->milestones.partial * WIRE_POINT_PARTS),
                           memory_order_relaxed);
-    if (now >= s->member->look_ns) {
-        int64_t cpu = clock_cpu_ns() - s->cpu_start_ns;
-        atomic_store_explicit(&s->task->cpu_ns, (uint64_t)cpu, memory_order_relaxed);
-        atomic_store_explicit(&s->task->milestones, s->milestones.count, memory_order_relaxed);
-        yield_core(s->member, s->task);
-        keep_limit(s->member, s->task);
-        s->member->look_ns = clock_now_ns() + LOOK_NS;
-    }
+    note_progress(s);
     return must_end(s->member, s->task);
+}
+
+static void on_liveness(void *arg)
+{
+    struct running *s = arg;
+    s->milestones.count++;
+    note_progress(s);
 }
 
 static void solve_piece(struct running *s)
@@ -195,10 +208,12 @@ static void perform_task(struct member *m, struct task *t)
     if (must_end(m, t))
         return;
     struct running s = {.member = m, .task = t, .cpu_start_ns = clock_cpu_ns(), .partial = NAN};
+    liveness_observe(on_liveness, &s);
     if (guard_run(call_solver, &s, &t->cancel, &t->err))
         t->failed = -1;
     else if (t->failed && t->err.code == ERR_NO_MEMORY)
         guard_explain_memory(&t->err);
+    liveness_observe(NULL, NULL);
 }
 
 static void finish_task(struct pool *c, struct task *t)

@@ -3,7 +3,10 @@
 
 #include "common/base/buf.h"
 #include "common/base/extremes.h"
+#include "common/solver/method/liveness.h"
 #include <math.h>
+
+enum { REPORT_UPDATES = 1000 }; /* a pivot with fewer takes only microseconds */
 
 /* Adds an off-diagonal zero, and returns its index. The elements may move. */
 static int insert_element(struct elimination *e, unsigned row, unsigned column)
@@ -91,5 +94,8 @@ size_t elimination_step(struct elimination *e, size_t pivot)
         e->state[column].below--;
         update_column(e, column, pivot, e->element[i].value / e->element[pivot].value);
     }
-    return 1 + e->state[pivot].beside * (1 + e->state[pivot].below);
+    const size_t products = 1 + e->state[pivot].beside * (1 + e->state[pivot].below);
+    if (products >= REPORT_UPDATES)
+        liveness_report();
+    return products;
 }
