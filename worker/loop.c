@@ -306,6 +306,7 @@ static int open_session(struct loop *l, struct err *err)
         .host = c->host,
         .pid = (uint32_t)getpid(),
         .hold_bytes = c->hold_bytes ? c->hold_bytes : default_hold(c->threads),
+        .memory_bytes = c->limits.memory_bytes,
         .self_test = selftest_run(&failure),
         .share = c->share,
         .silence_ms = c->silence_ms,

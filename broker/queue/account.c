@@ -26,7 +26,7 @@ static void count_running(const struct queue *q, struct worker *w)
     w->running_ms = q->now_ms;
     uint32_t tiles = 0;
     for (const struct lease *l = w->last; l && tiles < w->threads; l = l->prev)
-        tiles += l->pending;
+        tiles += lease_count_tasks(l, l->pending);
     w->running = w->is_suspended ? 0 : tiles < w->threads ? tiles : w->threads;
 }
 
@@ -132,7 +132,7 @@ static double extrapolate_tile_ns(const struct worker *w, const struct lease *l)
 {
     const double started_ns = lease_started_ns(l), solved = lease_solved_points(l);
     const double tiles = solved * l->pending / (double)l->pending_points;
-    const uint32_t running = l->pending < w->threads ? l->pending : w->threads;
+    const uint32_t running = lease_count_tiles(l, w->threads);
     if (l->point_ns > 0 && started_ns > running * INTERVAL_NS)
         return (started_ns + l->point_ns * ((double)l->pending_points - solved)) / l->pending;
     if (tiles <= 0)

@@ -62,6 +62,7 @@ struct job_entry *job_add(struct queue *q, const struct queue_job *spec)
     j->bits_vary = spec->bits_vary;
     j->reuses = spec->reuses;
     j->lanes = spec->lanes;
+    j->joint_tiles = spec->joint_tiles > 1 ? spec->joint_tiles : 1;
     j->cost_is_guess = spec->cost_is_guess;
     j->points_total = (uint64_t)spec->row_count * spec->column_count;
     j->points_failed = spec->points_failed;
@@ -187,7 +188,7 @@ void job_ask_frontier(struct queue *q, struct job_entry *j)
     if (job_state_is_over(j->state) || j->frontier_asked >= j->tiles.count)
         return;
     uint32_t out = j->tiles.in_state[TILE_LEASED] + j->tiles.in_state[TILE_ARRIVED];
-    uint32_t ahead = 2 * (uint32_t)q->workers_up; /* what they ask for when the job begins */
+    uint32_t ahead = 2 * (uint32_t)q->workers_up * j->joint_tiles; /* their first requests */
     ahead = ahead > q->config.frontier_ahead ? ahead : q->config.frontier_ahead;
     ahead = ahead > out ? ahead : out;
     if (j->frontier_short)
@@ -195,6 +196,7 @@ void job_ask_frontier(struct queue *q, struct job_entry *j)
     if (j->frontier_asked >= j->tiles.cursor + ahead / 2)
         return;
     j->frontier_short = false;
+    ahead += j->joint_tiles - 1 - (j->tiles.cursor + ahead - 1) % j->joint_tiles; /* whole leases */
     uint32_t left = j->tiles.count - j->tiles.cursor;
     j->frontier_asked = j->tiles.cursor + (left < ahead ? left : ahead);
     struct queue_action *a = action_add(q, ACTION_FRONTIER);

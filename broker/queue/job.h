@@ -20,6 +20,7 @@ struct job_entry {
     bool bits_vary, reuses; /* see struct queue_job */
     bool cost_is_guess;   /* likewise */
     uint32_t lanes;       /* likewise */
+    uint32_t joint_tiles; /* likewise, but at least 1 */
     struct tile_table tiles;
     uint32_t frontier;       /* as it is durable: from there on only samples are leased */
     uint32_t frontier_asked; /* as it is to be */

@@ -85,6 +85,24 @@ static inline bool lease_is_solved(const struct lease *l)
     return !l->adopted && l->points_done >= l->points;
 }
 
+/* A task is what one thread solves in one go: a tile, a piece, or all tiles of a joint lease. */
+static inline bool lease_is_joint(const struct lease *l)
+{
+    return l->flags & WIRE_LEASE_JOINT;
+}
+
+/* Returns how many tasks so many of the lease's tiles are. */
+static inline uint32_t lease_count_tasks(const struct lease *l, uint32_t tiles)
+{
+    return lease_is_joint(l) && tiles > 1 ? 1 : tiles;
+}
+
+/* Returns how many of the lease's pending tiles belong to its first so many tasks. */
+static inline uint32_t lease_count_tiles(const struct lease *l, uint32_t tasks)
+{
+    return tasks >= lease_count_tasks(l, l->pending) ? l->pending : tasks;
+}
+
 /* Returns about how many pending tiles the last heartbeat reported solved. Parts of tiles in
  * progress add up to whole tiles in this count. */
 static inline uint32_t lease_count_solved(const struct lease *l)
@@ -94,6 +112,8 @@ static inline uint32_t lease_count_solved(const struct lease *l)
         return 0;
     if (lease_is_solved(l))
         return l->pending;
+    if (lease_is_joint(l))
+        return 0;
     return (uint32_t)((l->points_done - arrived) * l->pending / l->pending_points);
 }
 

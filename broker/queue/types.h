@@ -58,6 +58,7 @@ struct queue_job {
     uint32_t point_bytes;     /* result bytes a point, all planes */
     double point_cost_ns;     /* job_point_cost_ns, before anything is learnt */
     uint32_t lanes;           /* points that a thread solves together; 0: slow tiles stay whole */
+    uint32_t joint_tiles;     /* that it takes to fill the lanes; 0 or 1: each tile does */
     bool cost_is_guess;       /* point_cost_ns may be too low by orders of magnitude */
     bool reuses;              /* results of another job, which are discarded when it is done */
     bool bits_vary;           /* between machines, so that spot checks cannot compare them */

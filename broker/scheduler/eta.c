@@ -102,9 +102,11 @@ static struct forecast forecast_lease(const struct queue *q, int64_t now_ms,
     uint32_t idle = w->threads;
     double work_ns = 0;
     for (const struct lease *l = w->first;; l = l->next) {
-        const uint32_t running = l->pending < idle ? l->pending : idle;
-        const struct cost_left left = estimate_left(q, now_ms, w, l, running);
-        idle -= running;
+        const uint32_t running = lease_count_tiles(l, idle);
+        struct cost_left left = estimate_left(q, now_ms, w, l, running);
+        if (lease_is_joint(l))
+            left.largest_ns = left.total_ns;
+        idle -= lease_count_tasks(l, running);
         work_ns += left.total_ns;
         if (l == lease) {
             double thread_ns = fmax(work_ns / w->threads, left.largest_ns);

@@ -126,18 +126,21 @@ static bool list_one(struct blamed *list, uint32_t n, struct blamed b)
  * moment; pieces never are. */
 static void list_blamed(struct worker *w)
 {
-    uint32_t n = 0, most = w->threads;
+    uint32_t n = 0, tasks = w->threads;
     const struct lease *at = w->first;
     while (at && at->pending == 0)
         at = at->next;
-    if (at && !at->count)
-        most += WIRE_GATHER(w->threads) - 1;
-    w->blamed = mem_resize(w->blamed, most, sizeof *w->blamed);
-    for (const struct lease *l = w->first; l && n < most; l = l->next)
+    if (at && !at->count && !lease_is_joint(at))
+        tasks += WIRE_GATHER(w->threads) - 1;
+    for (const struct lease *l = w->first; l && tasks > 0; l = l->next) {
+        const uint32_t before = n, most = n + lease_count_tiles(l, tasks);
+        w->blamed = mem_resize(w->blamed, most + 1, sizeof *w->blamed);
         for (uint32_t i = 0; i < l->tile_count && n < most; i++)
             if (l->tile[i] == LEASE_PENDING && !(l->flags & WIRE_LEASE_VERIFY))
                 n += list_one(w->blamed, n,
                               (struct blamed){l->job, l->first_tile + i, l->first, l->count});
+        tasks -= lease_count_tasks(l, n - before);
+    }
     w->blamed_count = n;
 }
 

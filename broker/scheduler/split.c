@@ -38,6 +38,11 @@ static uint32_t choose_size(const struct queue *q, const struct job_entry *j, ui
     return (uint32_t)fmin(full, ceil(fmax(unfinished / count_own_threads(q, j), 1)));
 }
 
+uint32_t split_count_joint(const struct queue *q, const struct job_entry *j)
+{
+    return (uint32_t)fmin(j->joint_tiles, ceil(j->tiles.count / count_own_threads(q, j)));
+}
+
 uint32_t split_size(const struct queue *q, const struct job_entry *j, const struct split_tile *s)
 {
     const uint32_t wanted = s->piece_points > 0 ? s->piece_points : j->piece_points;
@@ -128,13 +133,27 @@ static bool may_split(const struct job_entry *j, const struct lease *l)
     return !(l->flags & WIRE_LEASE_STRAGGLER) || !lease_elsewhere(j, l, l->first_tile);
 }
 
+/* Takes a slow joint lease back if workers have joined since, which could share its tiles. */
+static bool dissolve_joint(struct queue *q, struct job_entry *j, struct lease *l)
+{
+    const double left_ns = ((double)l->pending_points - lease_solved_points(l)) * l->point_ns;
+    if (!lease_is_joint(l) || split_count_joint(q, j) > l->pending / 2 ||
+        left_ns < fmax(SLOW_NS, LEFT_TIMES * lease_started_ns(l)))
+        return false;
+    while (l->pending > 0)
+        lease_recall_tile(q, l, lease_first_pending(l));
+    return true;
+}
+
 /* Returns whether the lease was interrupted. */
 static bool review_lease(struct queue *q, const struct worker *w, struct lease *l)
 {
     struct job_entry *j = job_find(q, l->job);
     if (!may_split(j, l))
         return false;
-    const uint32_t running = l->pending < w->threads ? l->pending : w->threads;
+    if (dissolve_joint(q, j, l))
+        return true;
+    const uint32_t running = lease_count_tiles(l, w->threads);
     const double points = (double)l->pending_points / l->pending; /* all of these are per tile */
     const double solved = lease_solved_points(l) / running;
     const double used_ns = (l->cpu_ms * 1e6 - l->results_ns) / running;

@@ -15,7 +15,7 @@ struct job_block {
     const double *rows;      /* a part of the job's table that covers the rectangle */
     uint64_t rows_offset;    /* of that part in the table, in bytes */
     const uint8_t *is_known; /* [count]: points that are not 0 here are left out; may be NULL */
-    const uint64_t *index;   /* if not NULL, these increasing grid indices replace the rectangle */
+    const uint64_t *index;   /* if not NULL, these grid indices replace the rectangle */
     bool has_row_per_point;  /* `rows` has one row for each of those, instead of a range */
 };
 

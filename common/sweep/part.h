@@ -1,7 +1,7 @@
 #ifndef COMMON_SWEEP_PART_H
 #define COMMON_SWEEP_PART_H
 
-#include "common/executor/executor.h"
+#include "common/sweep/job_block.h"
 
 /* Interleaved parts of a rectangle of the grid. The cost of a point is unknown until it is solved,
  * but neighbours cost about the same. So the points are cut into short runs, in C order, and these
@@ -33,6 +33,11 @@ void part_list_points(const struct part *part, size_t columns, uint64_t *index);
 int part_solve(struct executor *e, const struct job *job, const struct part *part,
                const double *rows, const struct arrays *out, struct progress *progress,
                struct err *err);
+
+/* The same for any points of a job that may be interleaved. Of the block, only job, count, index
+ * and rows are set. */
+int part_solve_listed(struct executor *e, struct job_block block, const struct arrays *out,
+                      struct progress *progress, struct err *err);
 
 /* Copies the results of the part to their places in the arrays of the whole grid. */
 void part_scatter(const struct part *part, const struct job *job, const struct arrays *from,

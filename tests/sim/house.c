@@ -56,6 +56,8 @@ static void queue_add(struct sim *s, const struct sim_job *j, const struct disk_
     q.owner = s->knobs.two_owners && j->id % 2 == 0 ? "guest" : "host";
     q.uid = j->uid;
     q.lanes = j->lanes;
+    q.cost_is_guess = j->cost_is_guess;
+    q.joint_tiles = j->joint_tiles;
     q.row_count = (uint32_t)job_rows(&j->shape);
     q.column_count = (uint32_t)job_columns(&j->shape);
     q.row_blocks = j->shape.row_blocks;

@@ -91,6 +91,8 @@ struct sim_job {
     uint32_t id, tiles;
     uint64_t uid; /* its results depend on it */
     uint32_t lanes;
+    bool cost_is_guess;
+    uint32_t joint_tiles; /* so many tiles take a thread no longer than one */
     double misjudged; /* its estimated cost over its true cost */
     int64_t setup_us; /* before the first point of each tile or piece */
     int64_t build_ms; /* for a worker to prepare the job, beyond the usual time */

@@ -37,6 +37,8 @@ static void make_slow(struct sim *s, struct sim_job *j)
     j->point_us = dice_between(s, 10, 200) * 1000000 / (int64_t)job_points(&j->shape);
     j->misjudged = factors[dice_below(s, 3)];
     j->lanes = dice_below(s, 2) ? 1 : 4;
+    j->cost_is_guess = dice_below(s, 2);
+    j->joint_tiles = dice_below(s, 3) ? 1 : 4;
     j->build_ms = dice_below(s, 2) ? 0 : dice_between(s, 100, 8000);
     j->memory_percent = dice_below(s, 4) ? 0 : (uint32_t)dice_between(s, 20, 100);
     j->poison_count = 0;
@@ -197,6 +199,41 @@ static double measure_idle_alone(struct sim *s)
 static double measure_idle_in_lanes(struct sim *s)
 {
     return measure_idle_percent(s, 32);
+}
+
+/* Five points of 2 s in one tile, on five workers. */
+static double finish_few_points_s(struct sim *s, double misjudged)
+{
+    struct sim_job *j = sim_job_new(s, 1, 1, 1, 5, 1, true);
+    j->point_us = 2000000;
+    j->misjudged = misjudged;
+    j->lanes = 32;
+    j->cost_is_guess = true;
+    run_for(s, 2000);
+    const double start_s = (double)s->now_ms / 1000;
+    disk_submit(s, j->id);
+    return finish_s(s) - start_s;
+}
+
+static double measure_few_points_s(struct sim *s)
+{
+    return finish_few_points_s(s, 10);
+}
+
+static double measure_few_underestimated_s(struct sim *s)
+{
+    return finish_few_points_s(s, 1e-4);
+}
+
+static double measure_joint_overhead(struct sim *s)
+{
+    enum { TILES = 1024, JOINT = 4, TILE_S = 3 };
+    struct sim_job *j = sim_job_new(s, TILES / 2, 2, 1, 1, 1, true);
+    j->point_us = TILE_S * 1000000L;
+    j->lanes = 32;
+    j->joint_tiles = JOINT;
+    disk_submit(s, j->id);
+    return finish_s(s) / ((double)TILES / JOINT * TILE_S / (4 * 2));
 }
 
 static double measure_storage_gap_s(struct sim *s)
@@ -384,6 +421,11 @@ static const struct figure {
      SIM_THREADS, measure_idle_alone},
     {"the same if 32 points are solved together", "%", 15, SIM_WORKERS, SIM_THREADS,
      measure_idle_in_lanes},
+    {"five points of 2 s in one tile, on five workers: until they are done", "s", 3, 5, 1,
+     measure_few_points_s},
+    {"the same if they were underestimated", "s", 5, 5, 1, measure_few_underestimated_s},
+    {"four tiles take no longer than one: time over that of full lanes", "x", 1.1, 4, 2,
+     measure_joint_overhead},
     {"tiles of 20 s: longest time in which nothing is stored", "s", 6, 1, 1, measure_storage_gap_s},
     {"a setup of 5 s for each piece: time over that of whole tiles", "x", 1.6, 1, 1,
      measure_setup_overhead},

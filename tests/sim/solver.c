@@ -172,12 +172,28 @@ static bool is_poisoned(const struct task *t, bool hangs)
             p->point - t->first < t->count)
             return true;
     }
-    return false;
+    return t->joined && is_poisoned(t->joined, hangs);
+}
+
+static uint32_t count_points(const struct task *t)
+{
+    return t ? t->count + count_points(t->joined) : 0;
 }
 
 static int64_t cost_us(const struct task *t)
 {
     return t->solver->job->setup_us + t->solver->job->point_us * t->count;
+}
+
+static void solve(struct sim *s, const struct sim_worker *w, struct task *task)
+{
+    for (struct task *t = task; t; t = t->joined) {
+        const int64_t cpu_us = cost_us(task) * w->slow * t->count / count_points(task);
+        fill(s, w, t, cpu_us);
+        s->tiles_solved++;
+        t->cpu_ns = (uint64_t)cpu_us * 1000;
+    }
+    task->points_done = count_points(task);
 }
 
 static int64_t stretch(const struct sim_worker *w, const struct pool *c, int64_t ms)
@@ -241,12 +257,7 @@ static void finish(struct pool *c, struct thread *th)
     else if (t->kind == TASK_BUILD)
         build(t->solver, t);
     else
-        fill(c->s, w, t, cost_us(t) * w->slow);
-    if (t->kind == TASK_SOLVE && !t->failed) {
-        c->s->tiles_solved++;
-        t->points_done = t->count;
-        t->cpu_ns = (uint64_t)(cost_us(t) * w->slow) * 1000;
-    }
+        solve(c->s, w, t);
     if (t->kind == TASK_SOLVE)
         sim_trace(c->s, "%s %s job %u tile %u points %u+%u", w->host,
                   t->failed ? "gives up" : "has solved", t->solver->job->id, t->tile, t->first,
@@ -279,7 +290,8 @@ static void progress(struct pool *c, int64_t now_ms)
         const struct sim_job *j = th->task->solver->job;
         const double done_us =
             ran / (double)(th->end_ms - th->start_ms + 1) * (double)cost_us(th->task);
-        const double points = fmax(done_us - (double)j->setup_us, 0) / (double)j->point_us;
+        const double points = fmax(done_us - (double)j->setup_us, 0) / (double)j->point_us *
+                              count_points(th->task) / th->task->count;
         th->task->points_done = (uint64_t)points / j->lanes * j->lanes;
         th->task->partial = (uint64_t)((points - (double)th->task->points_done) * WIRE_POINT_PARTS);
         th->task->milestones = (uint64_t)ran;

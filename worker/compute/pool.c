@@ -14,7 +14,7 @@
 #include "worker/compute/explain.h"
 #include "worker/compute/milestone.h"
 #include "worker/compute/semaphore.h"
-#include "worker/compute/tile_input.h"
+#include "worker/compute/solve.h"
 #include "worker/host/core_yield.h"
 #include "worker/host/priority.h"
 #include "worker/host/process.h"
@@ -176,20 +176,22 @@ static void solve_piece(struct running *s)
     struct task *t = s->task;
     const struct progress progress = {.yield = on_yield, .arg = s, .partial = &s->partial};
     const unsigned workspace = t->thread_limit > 0 ? t->workspace : s->member->number;
-    if (t->input.len > 0)
-        t->failed = tile_input_solve(t, workspace, progress);
-    else
-        t->failed = job_solver_solve(t->solver, workspace, t->tile, t->first, t->count,
-                                     t->result, progress);
+    t->failed = solve_task(t, workspace, progress);
     if (t->failed == JOB_SOLVER_NO_MEMORY)
         t->err.code = ERR_NO_MEMORY;
     if (t->failed)
         return;
-    int64_t cpu = clock_cpu_ns() - s->cpu_start_ns;
-    guard_note_progress();
-    explain_first_failure(t, &(struct progress){.yield = on_yield, .arg = s, .done = t->count});
-    tile_result_code(t->result, cpu / 1000 < UINT32_MAX ? (uint32_t)(cpu / 1000) : UINT32_MAX);
-    atomic_store_explicit(&t->cpu_ns, (uint64_t)cpu, memory_order_relaxed);
+    const size_t points = solve_count_points(t);
+    const double point_ns = (double)(clock_cpu_ns() - s->cpu_start_ns) / (double)points;
+    for (struct task *part = t; part; part = part->joined) {
+        guard_note_progress();
+        explain_first_failure(part, &(struct progress){.yield = on_yield, .arg = s, .done = points});
+    }
+    for (struct task *part = t; part; part = part->joined) {
+        const double cpu_ns = point_ns * part->count;
+        tile_result_code(part->result, (uint32_t)fmin(cpu_ns / 1000, UINT32_MAX));
+        atomic_store_explicit(&part->cpu_ns, (uint64_t)cpu_ns, memory_order_relaxed);
+    }
 }
 
 static void call_solver(void *arg)

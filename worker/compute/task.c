@@ -14,6 +14,7 @@ void task_destroy(struct task *t)
 {
     if (!t)
         return;
+    task_destroy(t->joined);
     tile_result_destroy(t->result);
     buf_fini(&t->input);
     free(t);

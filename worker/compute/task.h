@@ -10,7 +10,8 @@
 #include <stdint.h>
 
 /* What a solver thread does in one go (pool.h). The I/O thread makes it, a solver thread has it
- * until it is collected, except for what is atomic. */
+ * until it is collected, except for what is atomic. Of joined tasks, the pool knows only the first,
+ * which has the progress and the outcome of all. */
 
 enum task_kind { TASK_BUILD, TASK_SOLVE };
 
@@ -20,6 +21,8 @@ struct task {
     struct job_solver *solver; /* borrowed until the task is collected */
     uint64_t id;               /* SOLVE: the piece, see leases.h */
     uint32_t tile, first, count;
+    bool is_joint;         /* SOLVE: its lease is a joint one */
+    struct task *joined;   /* SOLVE: the next tile that the same thread solves with it; owned */
     unsigned thread_limit; /* SOLVE: of a job that is short of memory; else 0 */
     unsigned workspace;    /* with a thread_limit: the one to use instead of the thread's own */
     struct buf input;               /* SOLVE: of the whole tile (tile_input.h); mostly empty */

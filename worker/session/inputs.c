@@ -1,6 +1,7 @@
 #include "worker/session/inputs.h"
 
 #include "common/protocol/link.h"
+#include "worker/session/leases.h"
 #include <string.h>
 
 enum {
@@ -32,9 +33,35 @@ struct task *inputs_remove(struct inputs *queue, size_t index)
     return task;
 }
 
+/* Returns how many tasks at the head of the queue belong to one thread. */
+static size_t count_joint(const struct inputs *queue)
+{
+    const struct task *first = queue->list[0].task;
+    size_t count = 1;
+    while (first->is_joint && count < queue->count &&
+           leases_same(queue->list[count].task->id, first->id))
+        count++;
+    return count;
+}
+
 struct task *inputs_peek_ready(const struct inputs *queue)
 {
-    return queue->count > 0 && queue->list[0].is_complete ? queue->list[0].task : NULL;
+    if (queue->count == 0)
+        return NULL;
+    for (size_t i = count_joint(queue); i-- > 0;)
+        if (!queue->list[i].is_complete)
+            return NULL;
+    return queue->list[0].task;
+}
+
+struct task *inputs_take_ready(struct inputs *queue)
+{
+    struct task *first = NULL;
+    for (size_t i = count_joint(queue); i-- > 0;) {
+        queue->list[i].task->joined = first;
+        first = inputs_remove(queue, i);
+    }
+    return first;
 }
 
 static bool wants_part(const struct input_request *r)

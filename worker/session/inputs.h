@@ -30,8 +30,11 @@ void inputs_add(struct inputs *queue, struct task *task, uint64_t uid, bool need
 /* Removes the task at that place, and returns it owned. */
 struct task *inputs_remove(struct inputs *queue, size_t index);
 
-/* Returns the first task if its input is complete, borrowed; else NULL. */
+/* Returns the first task, borrowed, if its input is complete, and so are those of the tasks that
+ * will be joined to it. Otherwise returns NULL. */
 struct task *inputs_peek_ready(const struct inputs *queue);
+/* Removes that task, joins the other tasks of a joint lease to it, and returns it owned. */
+struct task *inputs_take_ready(struct inputs *queue);
 
 /* Fills in a GET_INPUT that is due, or returns false. */
 bool inputs_next_request(struct inputs *queue, int64_t now_ms, struct wire_msg *out);

@@ -26,6 +26,10 @@ struct leases;
 /* hold_bytes: what it may hold; never less than two pieces of the largest kind in hand. */
 struct leases *leases_create(uint64_t hold_bytes);
 void leases_destroy(struct leases *all);
+/* Joint leases and tiles above JOB_TILE_BYTES would leave threads idle within that bound. While it
+ * has such work, it may hold two tasks for each thread, but at most bytes_max. A joint lease that
+ * takes more than half of bytes_max is solved tile by tile. */
+void leases_allow_large(struct leases *all, unsigned threads, uint64_t bytes_max);
 
 struct lease_terms {
     uint32_t job, first_tile, tile_count, first, count; /* count 0: whole tiles */
@@ -45,6 +49,7 @@ struct lease_piece {
     uint64_t id;
     uint32_t job, tile, first, count;
     uint16_t flags; /* those of the LEASE for a whole tile, else only WIRE_LEASE_INPUT */
+    bool has_more;  /* of a joint lease: leases_take will return its next tile */
 };
 
 /* The next piece to solve, oldest lease first; it is then SOLVING. False: nothing waits, that lease

@@ -29,6 +29,7 @@ struct session_config {
     const char *host;     /* what `workers` shows; borrowed for ever */
     uint32_t pid;         /* tells workers of one host apart */
     uint64_t hold_bytes;  /* answers it is willing to hold */
+    size_t memory_bytes;  /* that the worker may use; 0: no limit */
     uint32_t self_test;   /* CRC-32C of the known answers; 0: failed */
     double share;         /* --limit, in (0, 1] */
     int64_t silence_ms;   /* 0: as PROTOCOL.md has it; tests want less */

@@ -318,9 +318,9 @@ static const struct wrong wrongs[] = {
      "\"output\" is a string, but must be a list or an object", "\"F\":"},
     {"\"1 + z(t[157])\"", "\"~first(z > 1, t > 10)\"", "output.F", "time span z.t", "from 0 to 10"},
     {base,
-     "{\"w\": \"cos(t)\", \"z\": {\"t\": {\"from\": 0, \"to\": 9, \"count\": 131072}}, \"let\": "
-     "{\"q\": 1, \"a\": 1}, \"output\": ~{\"z\": \"z\", \"dz\": \"dz\", \"F\": \"z^2\"}}",
-     "output", "393216 values per grid point, but the limit is 349000", "fewer times"},
+     "{\"index\": {\"j\": 33}, \"equations\": \"x[j]' = -x[j]\", \"start\": {\"x\": 1}, "
+     "\"t\": {\"from\": 0, \"to\": 9, \"count\": 131072}, \"output\": ~{\"F\": \"x\"}}",
+     "output", "4325376 values per grid point, but the limit is 4194304", "fewer times"},
     {base,
      "{\"w\": \"cos(t)\", \"z\": {\"t\": [0, 1, ~0]}, \"let\": {\"q\": 1, \"a\": 1}, "
      "\"output\": [\"z\"]}",

@@ -1,0 +1,123 @@
+/* See solve.h. */
+#include "worker/compute/solve.h"
+
+#include "common/job/parameter_table.h"
+#include "common/solver/method/progress.h"
+#include "common/sweep/part.h"
+#include "worker/compute/tile_input.h"
+#include <stdio.h>
+#include <string.h>
+
+size_t solve_count_points(const struct task *task)
+{
+    size_t count = 0;
+    for (const struct task *t = task; t != NULL; t = t->joined)
+        count += t->count;
+    return count;
+}
+
+/* ---- one after the other ---- */
+
+static int solve_alone(struct task *t, unsigned thread, struct progress progress)
+{
+    if (t->input.len > 0)
+        return tile_input_solve(t, thread, progress);
+    return job_solver_solve(t->solver, thread, t->tile, t->first, t->count, t->result, progress);
+}
+
+static int solve_in_turn(struct task *task, unsigned thread, struct progress all)
+{
+    const struct progress own = {.yield = progress_forward, .arg = &all, .partial = all.partial};
+    int rc = 0;
+    for (struct task *t = task; t != NULL && rc == 0; t = t->joined) {
+        rc = solve_alone(t, thread, own);
+        all.done += t->count;
+    }
+    return rc;
+}
+
+/* ---- together ---- */
+
+struct joint_call {
+    struct task *task;
+    struct executor *executor;
+    struct progress progress;
+};
+
+/* Whether the tasks are whole tiles whose inputs have nothing but their rows of the table. */
+static bool can_join(const struct task *task, const struct executor *e)
+{
+    const struct job *job = job_solver_job(task->solver);
+    uint64_t offset;
+    for (const struct task *t = task; t != NULL; t = t->joined)
+        if (t->count != job_tile_points(job, t->tile) ||
+            t->input.len != parameter_table_locate(job, t->tile, &offset))
+            return false;
+    return task->thread_limit == 0 && part_may_interleave(job, e->plan);
+}
+
+/* Writes the table's row for each point of a tile, given the indices of these points. */
+static void copy_rows(const struct task *t, const uint64_t *index, double *rows)
+{
+    const struct job *job = job_solver_job(t->solver);
+    const size_t columns = parameter_table_columns(job), row_bytes = columns * sizeof *rows;
+    const uint64_t points_per_row = job_points(job) / job->points->row_count;
+    uint64_t offset;
+    parameter_table_locate(job, t->tile, &offset);
+    for (size_t i = 0; i < t->count; i++)
+        memcpy(rows + i * columns, t->input.data + (index[i] / points_per_row * row_bytes - offset),
+               row_bytes);
+}
+
+/* With a table, the task that has the first failed point gets the reason, as in tile_input.h. */
+static void distribute_results(const struct joint_call *call, const struct arrays *all)
+{
+    const struct job *job = job_solver_job(call->task->solver);
+    const char *reason = job->points != NULL ? call->executor->reason : "";
+    size_t first = 0;
+    for (struct task *t = call->task; t != NULL; first += t->count, t = t->joined) {
+        const struct arrays own = tile_result_arrays(t->result, job);
+        arrays_copy(job, all, first, t->count, &own, 0);
+        if (memchr(own.status, POINT_FAILED, t->count) == NULL)
+            continue;
+        snprintf(t->failure.reason, sizeof t->failure.reason, "%s", reason);
+        reason = "";
+    }
+}
+
+static int solve_together(void *arg, struct err *err)
+{
+    struct joint_call *call = arg;
+    const struct job *job = job_solver_job(call->task->solver);
+    const size_t count = solve_count_points(call->task), columns = parameter_table_columns(job);
+    uint64_t *index = mem_alloc(count, sizeof *index);
+    double *rows = columns > 0 ? mem_alloc(count * columns, sizeof *rows) : NULL;
+    size_t first = 0;
+    for (const struct task *t = call->task; t != NULL; first += t->count, t = t->joined) {
+        const struct part tile = {job_tile(job, t->tile), 0, 1, 1};
+        part_list_points(&tile, job_columns(job), index + first);
+        if (rows != NULL)
+            copy_rows(t, index + first, rows + first * columns);
+    }
+    struct arrays all;
+    arrays_init(&all, job, count, job->errors);
+    const struct job_block block = {.job = job, .count = count, .index = index, .rows = rows};
+    if (part_solve_listed(call->executor, block, &all, &call->progress, err) != 0)
+        return -1;
+    distribute_results(call, &all);
+    return 0;
+}
+
+int solve_task(struct task *task, unsigned thread, struct progress progress)
+{
+    if (task->joined == NULL)
+        return solve_alone(task, thread, progress);
+    struct joint_call call = {task, job_solver_executor(task->solver, thread), progress};
+    if (!can_join(task, call.executor))
+        return solve_in_turn(task, thread, progress);
+    struct arena arena = {0};
+    struct err err;
+    const int rc = arena_run(&arena, solve_together, &call, &err);
+    arena_fini(&arena);
+    return rc == 0 ? 0 : err.code == ERR_NO_MEMORY ? JOB_SOLVER_NO_MEMORY : JOB_SOLVER_STOPPED;
+}
