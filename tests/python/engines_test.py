@@ -1,15 +1,18 @@
 """Threads, executors and brokers divide a job in their own ways, with the same results."""
 
+import itertools
 import multiprocessing
 import tempfile
 import time
 import unittest
 from concurrent.futures import Future, ProcessPoolExecutor
 from pathlib import Path
+from unittest import mock
 
 import hillsweep as hs
 import numpy as np
 from engine_jobs import GRID, JOBS, PENDULUM, check_jobs, record, spread
+from hillsweep import _executor
 from local_pool import LocalPool, until
 
 SLOW_STIFF = JOBS["stiff"] | {"t": 5000, "output": "max(x)"}
@@ -81,11 +84,11 @@ class SameBytes(unittest.TestCase):
         for start in [1, 0], hs.axis([[1, 0], [0.5, 0.2], [0.1, 1]]):
             found = hs.odeint(swing, start, t, k, executor=(pool := Inline()))
             np.testing.assert_array_equal(found, hs.odeint(swing, start, t, k))
-            self.assertEqual(len(pool.tasks), 3)
+            self.assertGreaterEqual(len(pool.tasks), 3)
         problem = lambda t, y, k: swing(y, t, k), (0, 3), [1, 0]
         found = hs.solve_ivp(*problem, t_eval=t, args=k, executor=(pool := Inline()))
         np.testing.assert_array_equal(found.y, hs.solve_ivp(*problem, t_eval=t, args=k).y)
-        self.assertEqual(len(pool.tasks), 3)
+        self.assertGreaterEqual(len(pool.tasks), 3)
 
 
 class Threads(unittest.TestCase):
@@ -117,20 +120,47 @@ class Threads(unittest.TestCase):
 
 
 class Executors(unittest.TestCase):
-    def test_each_worker_gets_an_equal_part(self):
+    def test_the_first_tasks_are_single_points(self):
         seen = []
         hs.solve(JOBS["stiff"], executor=Inline(4), progress=lambda done, _: seen.append(done))
-        self.assertEqual(seen, [0, 4, 8, 12, 16])
-        hs.solve(JOBS["stiff"], executor=(pool := Inline(4)), threads=8)
-        self.assertEqual(len(pool.tasks), 8)
+        self.assertEqual((seen[:7], seen[-1]), (list(range(7)), 16))
 
-    def test_tiny_tiles_give_more_tasks(self):
-        hs.solve(JOBS["stiff"] | {"tiles": [1, 16]}, executor=(pool := Inline(2)))
-        self.assertEqual(len(pool.tasks), 16)
+    def test_threads_is_the_size_of_the_cluster(self):
+        pool = Inline(2, limit=1, change=lambda task: setattr(task, "revision", 2))
+        self.assertRaises(RuntimeError, hs.solve, JOBS["table"], executor=pool, threads=8)
+        self.assertEqual(len(pool.tasks), 11)
+
+    def test_a_cluster_that_grows_gets_more_tasks(self):
+        def grow(done, _):
+            pending.append(len(pool.tasks) - len(pending))
+            pool.num_workers = 20 if done else 2
+
+        pool, pending = Inline(2), []
+        with mock.patch.object(_executor, "_RECOUNT_S", -1):
+            hs.solve(JOBS["table"], executor=pool, progress=grow)
+        self.assertEqual(pending[1], 2)
+        self.assertGreater(max(pending), 10)
+
+    def test_futures_without_callbacks(self):
+        class Polled(Inline):
+            def submit(self, function, task):
+                future = super().submit(function, task)
+                return type("Job", (), {x: getattr(future, x) for x in ("done", "result")})()
+
+        check_jobs(self, executor=Polled())
+
+    def test_spans_cover_the_grid_once_and_spread_over_it(self):
+        for lines, length in (1, 1), (2, 3), (1000, 1), (1024, 2), (70001, 1):
+            cuts = sorted({0, lines // 7, lines // 2, lines})
+            spans = [_executor._Span(a, b - a, lines, length) for a, b in itertools.pairwise(cuts)]
+            points = np.concatenate([span.list_points() for span in spans])
+            np.testing.assert_array_equal(np.sort(points), np.arange(lines * length))
+        counts, _ = np.histogram(_executor._Span(40, 50, 1000, 1).list_points(), 5, (0, 1000))
+        self.assertLessEqual(np.ptp(counts), 4)
 
     def test_a_task_has_only_its_rows(self):
         hs.solve(JOBS["table"], executor=(pool := Inline()))
-        self.assertEqual(sorted(len(task.rows) for task in pool.tasks), [100, 100, 101])
+        self.assertEqual(sum(len(rows) for task in pool.tasks for rows in task.rows), 301)
         self.assertLess(len(pool.tasks[0].document), 1000)
 
     def test_tasks_need_no_files(self):
@@ -145,7 +175,7 @@ class Executors(unittest.TestCase):
         pool = Inline(limit=1, change=lambda task: setattr(task, "revision", 2))
         with self.assertRaisesRegex(RuntimeError, "the caller has revision 2"):
             hs.solve(JOBS["table"], executor=pool)
-        self.assertEqual([x.cancelled() for x in pool.futures], [False, True, True])
+        self.assertEqual([x.cancelled() for x in pool.futures], [False, True, True, True])
 
     def test_an_interrupt_cancels_the_rest(self):
         def interrupt(done, _):
@@ -154,13 +184,14 @@ class Executors(unittest.TestCase):
 
         with self.assertRaises(KeyboardInterrupt):
             hs.solve(JOBS["table"], executor=(pool := Inline(limit=1)), progress=interrupt)
-        self.assertEqual([x.cancelled() for x in pool.futures], [False, True, True])
+        self.assertEqual([x.cancelled() for x in pool.futures], [False, True, True, True])
 
     def test_invalid_tiles_are_refused(self):
-        for fault in {"rows": (0, 2)}, {"columns": (3, 3)}, {"part": 3}, {"run": 0}, {"run": 6}:
-            pool = Inline(
-                change=lambda x, fault=fault: setattr(x, "tile", x.tile._replace(**fault))
-            )
+        faults = [{"rows": (0, 2)}, {"columns": (3, 3)}, {"part": 3}, {"run": 0}, {"run": 6}]
+        tile = _executor._Tile((0, 1), (0, 16), 0, 3, 1)
+        changes = [{"span": None, "tiles": [tile._replace(**fault)]} for fault in faults]
+        for change in *changes, {"span": (0, 17, 17, 1)}:
+            pool = Inline(change=lambda task, change=change: vars(task).update(change))
             with self.assertRaisesRegex(hs.JobError, "does not fit"):
                 hs.solve(JOBS["stiff"], executor=pool)
 
