@@ -57,6 +57,17 @@ class Troughs(unittest.TestCase):
         job = system(equations, {"T": 1000, "I": 0, "V": 1e-3}, 400, "V(end)", **keys)
         self.assert_has_digits(job, [integrate(list_pieces(d), [1000, 0, 1e-3]) for d in durations])
 
+    def test_many_cycles_of_predators_and_prey(self):
+        """The errors on a limit cycle must grow only linearly, however deep its troughs are."""
+        equations = ["x' = x*(1 - x/K) - b*x*y/(1 + x)", "y' = b*x*y/(1 + x) - m*y"]
+        grid = {"K": [4, 7, 12], "b": [0.75, 2, 4.8], "m": [0.15, 0.3]}
+        job = system(equations, {"x": 1, "y": 1}, 1500, "y(end)", grid=grid)
+        true = hs.solve(job, tolerance=1e-11)
+        for tolerance in 1e-4, 1e-6, 1e-9:
+            chart = hs.solve(job, tolerance=tolerance)
+            assert_array_less(abs(chart["F"] - true["F"]), chart.error["F"] + true.error["F"])
+            assert_array_less(chart.error["F"], 100 * tolerance)
+
 
 if __name__ == "__main__":
     unittest.main()
