@@ -61,6 +61,13 @@ class Samples(Figures):
             )
             self.assertTrue(np.isnan(cells(ax)[-1]).all())
 
+    def test_undecided_passages_are_explained_and_counted(self):
+        keys = {"noise": "xi", "start": {"x": -1}, "t": 20, "output": "sample(first(x > 0), 256)"}
+        with self.assertWarnsRegex(hs.PointsWarning, "possible cause: a passage [^,]*$"):
+            chart = hs.solve("x' = x - x^3 + sqrt(2*D)*xi", D=[0.1, 0.12], **keys)
+        missing = np.isnan(chart["F"][0]).sum()
+        self.assertEqual(legend(chart.plot())[0], f"D = 0.1 (no value: {missing})")
+
     def test_common_bins_resolve_narrow_distributions(self):
         ax = self.solve(m=[0, 2, 4], output={"X": "sample(exp(m + (x(1) - m)/2), 64)"}).plot()
         self.assertEqual(ax.get_xscale(), "log")
