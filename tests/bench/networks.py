@@ -33,6 +33,7 @@ COLUMNS = [*TARGETS, *(f"local, {target}" for target in TARGETS)]
 STIMULUS_COLUMNS = ["series of one state", "series of the order parameter"]
 STIMULUS_TOLERANCE = 1e-6
 SERIES_LENGTH = 1000
+REPORTED_SIZES = SIZES[:3]  # the huge model takes several minutes
 
 
 @dataclass
@@ -168,7 +169,7 @@ def tabulate(rows: list[Row]) -> list[str]:
 
 
 def report(budget: Budget, is_smoke: bool) -> Blocks:
-    cases = [("Lorenz-96", "small")] if is_smoke else list_cases(SIZES, [])
+    cases = [("Lorenz-96", "small")] if is_smoke else list_cases(REPORTED_SIZES, [])
     rows = [measure(budget, *case) for case in cases]
     ratios = [Ratio("networks", f"{row.name}, {row.states:,} states, at {column}", row.ratios.get(column, math.nan))
               for row in rows for column in TARGETS]
@@ -177,7 +178,7 @@ def report(budget: Budget, is_smoke: bool) -> Blocks:
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--size", nargs="+", choices=SIZES, default=SIZES, help="by default, all")
+    parser.add_argument("--size", nargs="+", choices=SIZES, default=REPORTED_SIZES, help="by default, all but huge")
     parser.add_argument("--only", metavar="TEXT", nargs="+", default=[], help="the models whose names contain a TEXT")
     args = parser.parse_args()
     if not (cases := list_cases(args.size, args.only)):

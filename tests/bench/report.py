@@ -21,6 +21,7 @@ import traceback
 from functools import partial
 from pathlib import Path
 
+import calls
 import corpus
 import floquet
 import headlines
@@ -51,8 +52,9 @@ PARTS = {
     "pool": (pool.report, 720),
     "odeint": (odeint.report, 820),
     "networks": (networks.report, 1020),
-    "noise": (noise.report, 1140),
-    "published": (published.report, 1800),
+    "calls": (calls.report, 1140),
+    "noise": (noise.report, 1260),
+    "published": (published.report, 1920),
 }
 MEASUREMENT_SECONDS = 90
 PACKAGES = ("SciPy", "heyoka", "Numba", "Cython", "CyRK", "diffrax")

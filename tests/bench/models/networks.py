@@ -217,7 +217,7 @@ def lindblad(d: int) -> Network:
     return Network(f, np.eye(1, d * d, dtype=complex)[0], 30, (0.7, 1.4), order, code, data, scale=0.1)
 
 
-SIZES = ("tiny", "small", "large")
+SIZES = ("tiny", "small", "large", "huge")
 # Each model's function, and its argument for each size. A tiny model has 24 states.
 MODELS = {
     "sparse Kuramoto": (kuramoto_sparse, {"tiny": 24, "small": 200, "large": 1000}),
@@ -225,7 +225,7 @@ MODELS = {
     "dense Kuramoto": (kuramoto_dense, {"tiny": 24, "small": 50, "large": 100}),
     "Wilson-Cowan": (wilson_cowan, {"tiny": 12, "small": 80, "large": 200}),
     "SEIR": (seir_ages, {"tiny": 6, "small": 16, "large": 100}),
-    "Lotka-Volterra": (lotka_volterra, {"tiny": 24, "small": 100, "large": 300}),
+    "Lotka-Volterra": (lotka_volterra, {"tiny": 24, "small": 100, "large": 300, "huge": 1000}),
     "Lorenz-96": (lorenz96, {"tiny": 24, "small": 200, "large": 1000}),
     "FPUT": (fput, {"tiny": 12, "small": 100, "large": 500}),
     "stiff Brusselator": (brusselator, {"small": 100, "large": 500}),
