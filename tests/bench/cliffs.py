@@ -8,7 +8,7 @@ import dataclasses
 import math
 import sys
 import warnings
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from functools import partial
 
 import numpy as np
@@ -28,6 +28,7 @@ Detail = Callable[[Job, Network], Job]
 TOLERANCE = 1e-6
 DEFAULT_TOLERANCE = "default tolerance"
 TRUE_ERRORS = (1e-4, 1e-8)
+SECONDS_MAX = 90  # for one measurement
 FAR = 1e6  # no state comes near this magnitude
 
 
@@ -103,18 +104,17 @@ def time_job(job: Job, model: Network) -> float:
     return seconds
 
 
-def time_details(model: Network, details: dict[str, Detail]) -> Iterator[float]:
+def time_detail(job: Job, model: Network, name: str, add: Detail) -> float:
     warnings.simplefilter("ignore")  # about limited points
-    job = trace(model)
-    for name, add in details.items():
-        plain = set_tolerance(job, model, 1e-8 if name == DEFAULT_TOLERANCE else TOLERANCE)
-        yield time_job(add(plain, model), model) / time_job(plain, model)
+    plain = set_tolerance(job, model, 1e-8 if name == DEFAULT_TOLERANCE else TOLERANCE)
+    return time_job(add(plain, model), model) / time_job(plain, model)
 
 
 def measure_details(budget: Budget, name: str, details: dict[str, Detail]) -> list[float | Failure]:
     make, arguments = MODELS[name]
-    ratios, failure = budget.collect(time_details, make(arguments["small"]), details)
-    row = [*ratios, *[failure or math.nan] * (len(details) - len(ratios))]
+    model = make(arguments["small"])
+    job = trace(model)
+    row = [budget.call(time_detail, job, model, *item) for item in details.items()]
     print(format_row(name, *row), file=sys.stderr, flush=True)
     return row
 
@@ -188,7 +188,7 @@ def main() -> int:
     text = parser.parse_args().only
     if not (names := [name for name in MODELS if (text or "") in name]):
         parser.error("no model matches")
-    budget = Budget()
+    budget = Budget(SECONDS_MAX)
     print_blocks(tabulate(budget, names, text is None))
     return int(budget.failure_count > 0)
 
