@@ -22,6 +22,7 @@ from functools import partial
 from pathlib import Path
 
 import calls
+import cliffs
 import corpus
 import floquet
 import headlines
@@ -53,8 +54,9 @@ PARTS = {
     "odeint": (odeint.report, 820),
     "networks": (networks.report, 1020),
     "calls": (calls.report, 1140),
-    "noise": (noise.report, 1260),
-    "published": (published.report, 1920),
+    "cliffs": (cliffs.report, 1440),
+    "noise": (noise.report, 1560),
+    "published": (published.report, 2220),
 }
 MEASUREMENT_SECONDS = 90
 PACKAGES = ("SciPy", "heyoka", "Numba", "Cython", "CyRK", "diffrax")
