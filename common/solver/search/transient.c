@@ -1,6 +1,7 @@
 /* See transient.h. */
 #include "common/solver/search/transient.h"
 
+#include "common/model/analysis/perturbation.h"
 #include "common/base/buf.h"
 #include <math.h>
 #include <string.h>
@@ -146,7 +147,7 @@ static bool load_copy(void *arg, size_t trial, struct ball *parameter)
         (copy == 0 ? PERTURBATION : -PERTURBATION) * fmin(c->tolerance, TRANSIENT_TOLERANCE);
     parameter[s->at.perturbation].value = perturbation;
     for (size_t i = 0; i < s->state_count; i++) {
-        const double weight = leaves_rest(s, t, i, perturbation) ? search_weigh_perturbation(i) : 0;
+        const double weight = leaves_rest(s, t, i, perturbation) ? perturbation_weigh(i) : 0;
         parameter[s->at.state + i].value = t->state[i].copy[copy] * (1 + weight * perturbation);
     }
     stage_limit_steps(c->stage[SEARCH_COARSE], 2 * t->steps_max);
