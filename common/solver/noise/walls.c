@@ -32,7 +32,7 @@ static bool resets_noisy_margin(const struct sde *e, const struct model_event *e
 
 static double draw_generic(size_t variable, size_t sample)
 {
-    return (double)(split_mix(variable << 32, sample + 1) >> 11) * 0x1p-53;
+    return (double)(split_mix((uint64_t)variable << 32, sample + 1) >> 11) * 0x1p-53;
 }
 
 /* Evaluates the two nodes at the samples. The parameters and the time lie between 0.5 and 1.5. */
