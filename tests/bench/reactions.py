@@ -1,0 +1,103 @@
+#!/usr/bin/python3
+"""Compares random events with other programs for Gillespie's method, in time per reaction.
+
+    reactions [MODEL...]
+
+README.md describes the method.
+"""
+
+import sys
+import time
+from collections.abc import Callable
+from typing import Any
+
+import hillsweep as hs
+from blocks import format_header, format_means, format_row
+from peers.gillespie_loops import Loop, Network, compile_c, compile_numba, prepare_rebop
+
+PATHS = 2048
+PEER_EVENTS = 3e6
+PEERS = ["C", "Numba", "rebop"]
+
+
+def make_cascade() -> Network:
+    """A MAP kinase cascade, in which each step is an enzyme reaction."""
+    steps = "A E1 Ap, Ap E2 A, B Ap Bp, Bp P1 B, Bp Ap Bpp, Bpp P1 Bp, C Bpp Cp, Cp P2 C, Cp Bpp Cpp, Cpp P2 Cp"
+    reactions: list[tuple[float, str, str]] = []
+    for substrate, enzyme, product in map(str.split, steps.split(",")):
+        pair, bound = f"{substrate} {enzyme}", f"{substrate}_{enzyme}"
+        reactions += [(0.002, pair, bound), (1, bound, pair), (1, bound, f"{product} {enzyme}")]
+    start = {"A": 100, "E1": 30, "E2": 30, "B": 1000, "P1": 30, "C": 1000, "P2": 100}
+    return Network(reactions, start, 50, "Cpp")
+
+
+MODELS = {
+    "birth-death": Network([(0.1, "X", "X X"), (0.11, "X", "")], {"X": 1000}, 50, "X"),
+    "SIR": Network([(1e-4, "S I", "I I"), (0.01, "I", "Q")], {"S": 999, "I": 1}, 250, "Q"),
+    "Schlögl": Network(
+        [(0.015, "X X", "X X X"), (1e-4 / 6, "X X X", "X X"), (200, "", "X"), (3.5, "X", "")], {"X": 250}, 3, "X"
+    ),
+    "dimers": Network(
+        [(25, "G", "G M"), (1000, "M", "M P"), (0.001, "P P", "D"), (0.1, "M", ""), (1, "P", "")], {"G": 1}, 0.8, "D"
+    ),
+    "Vilar": Network(
+        [(1, "Da A", "Dpa"), (1, "Dr A", "Dpr"), (50, "Dpa", "Da A"), (100, "Dpr", "Dr A"), (50, "Da", "Da Ma"),
+         (0.01, "Dr", "Dr Mr"), (500, "Dpa", "Dpa Ma"), (50, "Dpr", "Dpr Mr"), (50, "Ma", "Ma A"), (5, "Mr", "Mr Rp"),
+         (2, "A Rp", "C"), (1, "C", "Rp"), (10, "Ma", ""), (0.5, "Mr", ""), (1, "A", ""), (0.2, "Rp", "")],
+        {"Da": 1, "Dr": 1}, 8, "C",
+    ),
+    "MAPK": make_cascade(),
+}
+
+
+def time_least(function: Callable[..., Any], *arguments: Any) -> tuple[float, Any]:
+    times = []
+    for _ in range(2):
+        start = time.process_time()
+        result = function(*arguments)
+        times.append(time.process_time() - start)
+    return min(times), result
+
+
+def solve(n: Network) -> Any:
+    events = {
+        f"r{j}": {"rate": rate, "set": {x: f"{x} + {d}" for x, d in zip(n.species, row, strict=True) if d}}
+        for j, (rate, row) in enumerate(zip(n.write_rates(n.species.__getitem__), n.changes, strict=True))
+    }
+    start, output = dict(zip(n.species, n.initial, strict=True)), f"expect({n.output}({n.span}))"
+    constant = [f"{x}' = 0" for x in n.species]  # no event sets a catalyst
+    return hs.solve(constant, start=start, t=n.span, events=events, noise={"paths": PATHS}, output=output, threads=1)
+
+
+def measure(n: Network) -> tuple[float, dict[str, float]]:
+    """Returns hillsweep's nanoseconds per reaction, and its time relative to each peer's."""
+    loops, count_events = compile_c(n)
+    loops[0](PATHS)
+    events = count_events() / PATHS
+    seconds, chart = time_least(solve, n)
+    paths = max(64, int(PEER_EVENTS / events))
+
+    def compare(loop: Loop) -> float:
+        peer_seconds, out = time_least(loop, paths)
+        if abs(out.mean() - chart["F"]) > chart.error["F"] + 5 * out.std() / paths**0.5:
+            sys.exit(f"the means disagree: {out.mean()} and {chart['F']}")
+        return (seconds / PATHS) / (peer_seconds / paths)
+
+    ratios = max(map(compare, loops)), compare(compile_numba(n)), compare(prepare_rebop(n))
+    return 1e9 * seconds / PATHS / events, dict(zip(PEERS, ratios, strict=True))
+
+
+def main(names: list[str]) -> None:
+    if not set(names) <= MODELS.keys():
+        sys.exit(f"{__doc__}\nThe models are: {' '.join(MODELS)}")
+    rows = []
+    print(*format_header("model", "reactions", "hillsweep, ns per reaction", *PEERS), sep="\n")
+    for name in names or MODELS:
+        ns, ratios = measure(MODELS[name])
+        rows.append(ratios)
+        print(format_row(name, len(MODELS[name].reactions), ns, *ratios.values()), flush=True)
+    print(format_row("**geometric mean**", "", "", *format_means(rows, PEERS)))
+
+
+if __name__ == "__main__":
+    main(sys.argv[1:])
