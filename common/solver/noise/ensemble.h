@@ -15,7 +15,7 @@ struct ensemble {
     struct survey *survey;
     size_t capacity; /* blocks; it depends on the job alone */
     struct path_group group;
-    bool has_gates; /* a state may change only if a path reaches some threshold */
+    bool *is_gated; /* [state_count] see gates.h */
 
     /* Of the last group. */
     double steps_taken; /* by its longest path */

@@ -137,12 +137,12 @@ class Methods(unittest.TestCase):
         self.judge_extension(equivalent_jobs.add_dense_network)
 
     def test_an_idle_noisy_variable(self):
-        """Steps of low order often miss the limit on their number, or cannot estimate a bias."""
+        """Steps of low order may miss the limit on their number, or cannot estimate a bias."""
         counts = self.judge_extension(
             equivalent_jobs.add_noise,
             equivalent_jobs.refuses_noise,
             tolerances=[1e-3, 1e-4, 1e-6],
-            lost_share=0.5,
+            lost_share=0.1,
         )
         self.assertGreaterEqual(counts["noise"], JOBS // 2)
 

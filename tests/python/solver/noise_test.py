@@ -269,6 +269,16 @@ class RarePaths(Statistics):
             (value,), (error,), _ = solve(job, ["variance(x(1))"])
             self.assertTrue(np.all(abs(value - np.expm1(1)) <= error))
 
+    def test_only_a_variable_that_the_noise_can_reach_waits_for_them(self):
+        equations = ["x' = xi", "y' = 1", "z' = 0", "w' = z"]
+        events = {
+            "wrap": {"when": "y > 0.7", "set": {"y": 0}},
+            "rare": {"when": "t > 0.5 and x > 9 and z == 0", "set": {"z": 1}},
+        }
+        job = noisy(equations, dict.fromkeys("xyzw", 0), 1, 256, events=events)
+        self.assert_covered(job, {"expect(y(1))": (0.3, 1e-5)})
+        self.assertEqual(solve(job, ["expect(w(1))"])[1][0], np.inf)
+
     def test_no_survivor(self):
         job = noisy("I' = -I + sqrt(I)*xi", {"I": 1}, 12, 256, ito="xi")
         self.assert_covered(job, {"expect(I(12))": (np.exp(-12), 0.5)})

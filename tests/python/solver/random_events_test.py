@@ -262,6 +262,13 @@ class Hybrid(Statistics):
         self.assert_covered(job, {"variance(x(4.5))": (5, 1)})
         self.assertFalse(solve(job, ["sample(x(4.5) - y(4.5), 64)"])[0][0].any())
 
+    def test_a_sweep_of_the_final_time_from_zero(self):
+        keys = {"equations": "x' = -x", "grid": {"T": [0, 1]}}
+        job = jumping({"x": "U"}, "T", {}, noise={"uniform": "U"}, **keys)
+        self.assert_covered(job, {"expect(x(T))": (np.exp([0, -1]) / 2, 0.03)})
+        job = jumping({"n": 1}, "T", {"arrive": reaction(2, n=1)}, grid=keys["grid"])
+        self.assert_covered(job, {"expect(n(T))": ([1, 3], [1e-12, 0.2])})
+
     def test_each_path_tests_its_own_initial_conditions(self):
         events = {"out": {"when": "x > 0.75", "stop": True}}
         job = jumping({"x": "U"}, 1, events, noise={"uniform": "U"}, equations="x' = -x")
