@@ -78,7 +78,7 @@ class Refusals(unittest.TestCase):
         self.assert_refused("must not be negative", events={"loss": LOSS | {"rate": -1}})
         self.assert_refused("rate of an event", events={"loss": LOSS | {"rate": "i*k"}})
         self.assert_refused("has no variable", events={"loss": {"rate": "k"}})
-        self.assert_refused("not a variable", start={"n": 20, "m": 1})
+        self.assert_refused("put a constant into", start={"n": 20, "m": 1})
         noisy = {"equations": "n' = xi", "noise": "xi"}
         self.assert_refused("white noise xi", events={"loss": LOSS | {"rate": "k + xi"}}, **noisy)
 
