@@ -7,6 +7,8 @@ set(SANITIZED_SUITES
     coincidence_test
     conditions_test
     noise_events_test
+    noise_statistics_test
+    random_events_test
     runge_kutta_test
     search_test
     stiff_systems_test

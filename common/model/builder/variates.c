@@ -128,8 +128,9 @@ static void finish_start(struct builder *b)
 
 void variates_finish(struct builder *b)
 {
-    if (b->m->noise != NULL)
-        b->m->noise->variable_count = b->m->state_count;
+    if (b->m->noise == NULL)
+        return;
+    b->m->noise->variable_count = b->m->state_count;
     if (count_variates(b) == 0)
         return;
     finish_start(b);

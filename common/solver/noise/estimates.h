@@ -11,7 +11,7 @@
 struct estimates;
 
 /* Borrows both; returns owned. */
-struct estimates *estimates_create(const struct quantities *q, const struct path_group *group);
+struct estimates *estimates_create(const struct quantities *all, const struct path_group *group);
 void estimates_destroy(struct estimates *e);
 
 void estimates_begin_point(struct estimates *e);

@@ -1,6 +1,7 @@
 /* See quantile.h. */
 #include "common/solver/noise/quantile.h"
 
+#include <assert.h>
 #include <math.h>
 #include <stdint.h>
 #include <string.h>
@@ -22,6 +23,7 @@ static double select_rank(double *x, size_t count, size_t rank)
 {
     uint64_t random = count;
     for (size_t first = 0, end = count;;) {
+        assert(first < end);
         random = random * 6364136223846793005 + 1442695040888963407; /* Knuth's MMIX */
         const double pivot = x[first + (size_t)(random >> 33) % (end - first)];
         size_t less = first, greater = end;

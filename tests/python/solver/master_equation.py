@@ -1,7 +1,7 @@
 """Jobs with random events, and their true statistics from the master equation."""
 
 import numpy as np
-from scipy import sparse
+from scipy import linalg, sparse
 from scipy.sparse.linalg import expm_multiply, spsolve
 
 
@@ -13,6 +13,13 @@ def jumping(start, t, events, paths=4096, noise=None, **keys):
     """A job without outputs."""
     noise = (noise or {}) | {"paths": paths}
     return {"start": start, "t": t, "events": events, "noise": noise, **keys}
+
+
+def propagate(matrix, p):
+    """The time of the sparse method grows with the largest rate."""
+    if len(p) < 300:
+        return linalg.expm(matrix.toarray()) @ p
+    return expm_multiply(matrix, p)
 
 
 class Chain:
@@ -38,14 +45,14 @@ class Chain:
         """The distributions at these times, as rows."""
         p, rows = self.start, []
         for step in np.diff([0, *times]):
-            rows.append(p := expm_multiply(self.matrix * step, p))
+            rows.append(p := propagate(self.matrix * step, p))
         return np.array(rows)
 
     def integrate(self, t):
         """The expected time that the chain spends in each state up to t."""
-        n = len(self.start)
-        joined = sparse.bmat([[self.matrix, None], [sparse.eye(n), sparse.csc_matrix((n, n))]])
-        return expm_multiply(joined.tocsc() * t, np.r_[self.start, np.zeros(n)])[n:]
+        source = sparse.csc_matrix(self.start[:, None])
+        joined = sparse.bmat([[self.matrix, source], [None, sparse.csc_matrix((1, 1))]])
+        return propagate(joined.tocsc() * t, np.r_[0 * self.start, 1])[:-1]
 
     def absorption(self):
         """The mean and the variance of the time until the chain stops."""

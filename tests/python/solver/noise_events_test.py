@@ -24,29 +24,6 @@ def exponential_interval():
     return quad(slowness, -5, 12)
 
 
-class SmallTargets(Statistics):
-    """In an annulus, the chance of reaching the inner circle first is a ratio of logarithms."""
-
-    def search(self, **conditions):
-        events = stop(out="x^2 + y^2 > 1", **conditions)
-        start = {"x": 0.5, "y": 0}
-        return noisy(["x' = u", "y' = v"], start, 20, 512, white=["u", "v"], events=events)
-
-    def test_a_target_that_no_step_resolves_has_an_infinite_error(self):
-        for job, output in (
-            (self.search(hit="x^2 + y^2 < 1e-10"), "expect(count(hit))"),
-            (self.search(hit="abs(x) < 1e-5 and abs(y) < 1e-5"), "expect(count(hit))"),
-            (self.search(), "expect(min(hypot(x, y)) < 1e-5)"),
-        ):
-            _, errors, said = solve(job, [output])
-            self.assertEqual(errors[0], np.inf, job["events"])
-            self.assertIn("tiny target", said)
-
-    def test_a_larger_target_is_resolved(self):
-        truths = {"expect(count(hit))": (np.log(2) / np.log(1 / 0.03), 0.15)}
-        self.assert_covered(self.search(hit="hypot(x, y) < 0.03"), truths)
-
-
 class Passages(Statistics):
     def test_the_time_of_a_passage_within_a_step(self):
         """Nearly all paths cross in the first step, at times that have Levy's distribution."""

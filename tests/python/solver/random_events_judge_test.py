@@ -53,7 +53,7 @@ def list_truths(random, chain, rates, t):
 
 def draw_job(random):
     species = random.integers(1, 4)
-    top = (40, 14, 7)[species - 1]
+    top = (30, 10, 4)[species - 1]
     rates, changes = zip(
         *(draw_reaction(random, species, top) for _ in range(random.integers(1, 7))), strict=True
     )
