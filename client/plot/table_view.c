@@ -15,11 +15,13 @@ static void add_column(struct table_view *view, const struct parameter_table *ta
 static int add_named_column(struct table_view *view, const struct parameter_table *table,
                             size_t most, const char *word, struct err *err)
 {
-    const char *names[JOB_AXES_MAX], *value;
+    const char **names = (const char **)mem_alloc(table->column_count, sizeof *names), *value;
     size_t column;
     for (size_t i = 0; i < table->column_count; i++)
         names[i] = table->name[i];
-    if (place_find(word, names, table->column_count, &column, &value, err) != 0)
+    const int rc = place_find(word, names, table->column_count, &column, &value, err);
+    mem_free((void *)names);
+    if (rc != 0)
         return -1;
     if (view->count == most)
         return err_set(err, ERR_USAGE, "this figure has no axis left for the column %s", word);

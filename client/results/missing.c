@@ -25,20 +25,14 @@ static int read_missing(const struct points *p, uint64_t first, size_t count, st
 
 static void explain_point(const struct job *job, uint64_t point, struct buf *reason)
 {
-    const struct job *base = parameter_table_base(job);
-    size_t place[JOB_AXES_MAX] = {0};
-    double coordinate[JOB_AXES_MAX];
-    for (size_t i = job->axis_count; i-- > 0; point /= job->axis[i].values.count)
-        place[i] = (size_t)(point % job->axis[i].values.count);
-    for (size_t i = 0; i < base->axis_count; i++) {
-        const struct job_axis *axis = &base->axis[i];
-        const int column = parameter_table_find(job->points, axis->name);
-        coordinate[i] =
-            job->points != NULL && column >= 0
-                ? job->points->values[place[0] * job->points->column_count + (size_t)column]
-                : axis->values.values[place[job_find_axis(job, axis->name)]];
+    double at[JOB_AXES_MAX];
+    for (size_t i = job->axis_count; i-- > 0; point /= job->axis[i].values.count) {
+        const size_t place = (size_t)(point % job->axis[i].values.count);
+        at[i] = i == 0 && job->points != NULL ? (double)place : job->axis[i].values.values[place];
     }
-    search_query_explain(base, coordinate, reason);
+    double *coordinate = parameter_table_expand_point(job, at);
+    search_query_explain(parameter_table_base(job), coordinate, reason);
+    mem_free(coordinate);
 }
 
 uint64_t missing_count_points(struct source *source, struct buf *reason)

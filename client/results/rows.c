@@ -285,7 +285,7 @@ void row_writer_points(const struct row_writer *w, uint64_t first, size_t count,
     const size_t width = job_columns(w->job), lines = array_count_elements(&w->indices) * w->lines;
     const size_t room = (count * lines * numbers + 1) * NUMBER_TEXT + count +
                         lines * measure_labels(w, first, count) + count * lines * sizeof ",[]";
-    char place[(JOB_AXES_MAX + 1) * NUMBER_TEXT] = "";
+    char *place = mem_alloc(numbers, NUMBER_TEXT);
     size_t row = (size_t)(first / width), column = (size_t)(first % width),
            place_len = write_row_place(w, row, place);
     char *start = buf_grow(out, room), *to = start;
@@ -315,4 +315,5 @@ void row_writer_points(const struct row_writer *w, uint64_t first, size_t count,
             *to++ = '\n';
     }
     out->len -= room - (size_t)(to - start);
+    mem_free(place);
 }

@@ -152,7 +152,8 @@ static int check_parameters(const struct job *job, const struct job *other, stru
 {
     const struct job *base = parameter_table_base(job);
     for (size_t i = 0; i < base->axis_count; i++)
-        if (job_find_axis(parameter_table_base(other), base->axis[i].name) < 0 &&
+        if (parameter_table_find(other->points, base->axis[i].name) < 0 &&
+            job_find_axis(parameter_table_base(other), base->axis[i].name) < 0 &&
             isnan(matching_find_constant(other, base->axis[i].name)))
             return err_set(err, ERR_JOB_REFUSED,
                            "only one of the jobs has \"%s\" in its \"grid\" or \"points\"",

@@ -141,8 +141,9 @@ bool matching_is_adopted(const struct job_values *list, const struct job_values 
 struct dimension {
     const double *rows; /* [count][width] */
     size_t count, width;
-    struct coordinate in_job[JOB_AXES_MAX]; /* [width] */
-    uint32_t *slots;                        /* [2 count]: 1 + the number of a row; 0: empty */
+    struct coordinate *in_job; /* [width] */
+    double *key;               /* [width]: room for the row that is sought */
+    uint32_t *slots;           /* [2 count]: 1 + the number of a row; 0: empty */
 };
 
 struct matching {
@@ -153,7 +154,7 @@ struct matching {
     struct fixed_parameter { /* a parameter of the job that is a constant of the source */
         struct coordinate in_job;
         double value;
-    } fixed[JOB_AXES_MAX];
+    } *fixed;
 };
 
 static bool has_row(const struct dimension *d, size_t row, const double *key)
@@ -179,6 +180,7 @@ static uint32_t *find_slot(const struct dimension *d, const double *key)
 static void list_fixed_parameters(struct matching *m, const struct job *source)
 {
     const struct job *base = parameter_table_base(m->job);
+    m->fixed = mem_alloc(base->axis_count, sizeof *m->fixed);
     for (size_t i = 0; i < base->axis_count; i++) {
         const struct coordinate in_source = find_coordinate(source, base->axis[i].name);
         if (in_source.values == NULL)
@@ -200,6 +202,8 @@ struct matching *matching_create(const struct job *job, const struct job *source
         d->rows = table != NULL ? table->values : axis->values.values;
         d->count = axis->values.count;
         d->width = table != NULL ? table->column_count : 1;
+        d->in_job = mem_alloc(d->width, sizeof *d->in_job);
+        d->key = mem_alloc(d->width, sizeof *d->key);
         for (size_t k = 0; k < d->width; k++)
             d->in_job[k] = find_coordinate(job, table != NULL ? table->name[k] : axis->name);
         d->slots = mem_alloc(2 * d->count, sizeof *d->slots);
@@ -211,8 +215,14 @@ struct matching *matching_create(const struct job *job, const struct job *source
 
 void matching_destroy(struct matching *m)
 {
-    for (size_t i = 0; m != NULL && i < m->dimension_count; i++)
+    if (m == NULL)
+        return;
+    for (size_t i = 0; i < m->dimension_count; i++) {
         mem_free(m->dimension[i].slots);
+        mem_free(m->dimension[i].in_job);
+        mem_free(m->dimension[i].key);
+    }
+    mem_free(m->fixed);
     mem_free(m);
 }
 
@@ -226,10 +236,9 @@ bool matching_find(const struct matching *m, size_t row, size_t column, uint64_t
         if (get_value(&f->in_job, place[f->in_job.dimension]) != f->value)
             return false;
     for (const struct dimension *d = m->dimension; d < m->dimension + m->dimension_count; d++) {
-        double key[JOB_AXES_MAX];
         for (size_t k = 0; k < d->width; k++)
-            key[k] = get_value(&d->in_job[k], place[d->in_job[k].dimension]);
-        const uint32_t slot = *find_slot(d, key);
+            d->key[k] = get_value(&d->in_job[k], place[d->in_job[k].dimension]);
+        const uint32_t slot = *find_slot(d, d->key);
         if (slot == 0)
             return false;
         *point = *point * d->count + slot - 1;

@@ -8,6 +8,8 @@
 #include <math.h>
 #include <string.h>
 
+enum { SHOWN_MAX = 16 }; /* parameters in a message; a table of points may have thousands */
+
 struct query {
     struct model *model;
     struct point_table table;
@@ -59,9 +61,10 @@ void search_query_explain(const struct job *job, const double *coordinates, stru
     struct job_model *model = job_model_create(job);
     struct query q;
     if (query_times(&q, model, coordinates) == 0 && q.table.has_failed[0]) {
-        for (size_t j = 0; j < job->axis_count; j++)
+        for (size_t j = 0; j < job->axis_count && j < SHOWN_MAX; j++)
             buf_printf(out, "%s%s = %.15g, ", j == 0 ? "at " : "", job->axis[j].name,
                        coordinates[j]);
+        buf_str(out, job->axis_count > SHOWN_MAX ? "..., " : "");
         buf_str(out, q.table.reason);
     }
     end_query(&q);

@@ -7,18 +7,34 @@
 void parameter_table_add_column(struct parameter_table *table, const char *name, double first_value)
 {
     const size_t column = table->column_count++;
-    table->name = mem_resize(table->name, column + 1, sizeof *table->name);
-    table->first_row = mem_resize(table->first_row, column + 1, sizeof *table->first_row);
+    if ((column & (column - 1)) == 0) { /* the arrays double in size */
+        table->name = mem_resize(table->name, 2 * column + 1, sizeof *table->name);
+        table->first_row = mem_resize(table->first_row, 2 * column + 1, sizeof *table->first_row);
+    }
+    name_index_add(&table->index, name, strlen(name));
     snprintf(table->name[column], sizeof *table->name, "%s", name);
     table->first_row[column] = first_value;
 }
 
 int parameter_table_find(const struct parameter_table *table, const char *name)
 {
-    for (size_t i = 0; table != NULL && i < table->column_count; i++)
-        if (strcmp(table->name[i], name) == 0)
-            return (int)i;
-    return -1;
+    const size_t column =
+        table != NULL ? name_index_find(&table->index, name, strlen(name)) : NAME_INDEX_NONE;
+    return column != NAME_INDEX_NONE ? (int)column : -1;
+}
+
+double *parameter_table_expand_point(const struct job *job, const double *at)
+{
+    const struct parameter_table *table = job->points;
+    const struct job *base = parameter_table_base(job);
+    double *point = mem_alloc(base->axis_count, sizeof *point);
+    for (size_t i = 0; i < base->axis_count; i++) {
+        const int column = parameter_table_find(table, base->axis[i].name);
+        point[i] = table != NULL && column >= 0
+                       ? table->values[(size_t)at[0] * table->column_count + (size_t)column]
+                       : at[job_find_axis(job, base->axis[i].name)];
+    }
+    return point;
 }
 
 double *parameter_table_copy_column(const struct parameter_table *table, size_t column)
@@ -93,6 +109,7 @@ void parameter_table_destroy(struct parameter_table *table)
     mem_free(table->values);
     buf_fini(&table->labels);
     mem_free(table->name);
+    name_index_fini(&table->index);
     mem_free(table->first_row);
     mem_free(table);
 }

@@ -1,6 +1,7 @@
 #ifndef COMMON_JOB_PARAMETER_TABLE_H
 #define COMMON_JOB_PARAMETER_TABLE_H
 
+#include "common/base/name_index.h"
 #include "common/job/job.h"
 
 /* The key "points" of a job: a table with one set of parameters in each row.
@@ -9,19 +10,21 @@
  * "point", and the values of that axis are the row numbers (which job_decode does not write
  * out). Only the solver needs the parameters. It is given the *base* job, in
  * which each column is an axis with a single value, and solves scattered points of that job
- * (common/sweep/job_block.h).
+ * (common/sweep/job_block.h). A base job may thus have far more than JOB_AXES_MAX axes.
  *
  * The canonical text and the document describe the table but do not contain it. A folder of results
  * has it in PARAMETER_TABLE_FILE, as an array of shape (rows, columns). */
 
-#define PARAMETER_TABLE_AXIS     "point"
-#define PARAMETER_TABLE_FILE     PARAMETER_TABLE_AXIS ".npy"
-#define PARAMETER_TABLE_ROWS_MAX 10000000
-#define PARAMETER_TABLE_SIZE_MAX 320000000 /* numbers */
+#define PARAMETER_TABLE_AXIS        "point"
+#define PARAMETER_TABLE_FILE        PARAMETER_TABLE_AXIS ".npy"
+#define PARAMETER_TABLE_ROWS_MAX    10000000
+#define PARAMETER_TABLE_COLUMNS_MAX 16384     /* with "equations" */
+#define PARAMETER_TABLE_SIZE_MAX    320000000 /* numbers */
 
 struct parameter_table {
     size_t row_count, column_count;
     char (*name)[JOB_FIELD_MAX + 1]; /* an element of an array is named like "A[0,1]" */
+    struct name_index index;         /* of these names */
     double *first_row;               /* the values of the base job's axes */
     uint32_t crc;                    /* CRC-32C of the values */
     double *values;                  /* [row][column]; NULL if they have not been loaded */
@@ -41,11 +44,16 @@ static inline size_t parameter_table_columns(const struct job *job)
     return job->points != NULL ? job->points->column_count : 0;
 }
 
+/* The name must be new. */
 void parameter_table_add_column(struct parameter_table *table, const char *name,
                                 double first_value);
 
 /* Returns the column with this name, or -1. The table may be NULL. */
 int parameter_table_find(const struct parameter_table *table, const char *name);
+
+/* Returns the parameters of the base job at one point of a job, owned. `at` has a value for each
+ * axis of the job; with a table, which must be loaded, the first is the number of the row. */
+double *parameter_table_expand_point(const struct job *job, const double *at);
 
 /* Returns the values of a column of a loaded table, owned. */
 double *parameter_table_copy_column(const struct parameter_table *table, size_t column);

@@ -4,6 +4,7 @@
 
 #include "common/base/arena.h"
 #include "common/model/evaluator.h"
+#include "common/model/search.h"
 #include <math.h>
 #include <string.h>
 
@@ -107,11 +108,12 @@ static void clock_fini(struct clock *c)
 static void clock_write(const struct clock *c, const double *point, double *out)
 {
     const struct model_times *times = &c->model->times;
-    struct variable_values parameter[JOB_AXES_MAX];
+    struct variable_values *parameter = mem_alloc(c->model->parameter_count, sizeof *parameter);
     for (size_t i = 0; i < c->model->parameter_count; i++)
         parameter[i] = (struct variable_values){.value = &point[i]};
     evaluator_run(c->evaluator, &(struct evaluator_inputs){.parameter = parameter}, 1, c->place,
                   NULL);
+    mem_free(parameter);
     if (times->node != NULL) {
         memcpy(out, c->value, times->count * sizeof *out);
         return;
@@ -199,16 +201,20 @@ uint64_t job_system_time_axes(const struct job *job)
 
 void job_system_times_write(const struct job *job, double *out)
 {
-    double point[JOB_AXES_MAX], *values[JOB_AXES_MAX];
+    double *point = mem_alloc(job->axis_count + FIND_UNKNOWNS_MAX, sizeof *point);
+    double **values = (double **)mem_alloc(job->axis_count, sizeof *values);
+    const size_t slices = job_times_count(job) / job->times.count;
     struct clock c;
     clock_init(&c, job->model);
     job_axes_write(job, values);
-    for (size_t i = 0; i < job_times_count(job) / job->times.count; i++) {
+    for (size_t i = 0; i < slices; i++) {
         cancel_poll();
         job_times_point(job, i, values, point);
         clock_write(&c, point, out + i * job->times.count);
     }
     for (size_t i = 0; i < job->axis_count; i++)
         mem_free(values[i]);
+    mem_free((void *)values);
+    mem_free(point);
     clock_fini(&c);
 }

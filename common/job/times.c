@@ -18,10 +18,10 @@ unsigned job_times_shape(const struct job *job, uint64_t shape[JOB_AXES_MAX + 1]
 
 size_t job_times_count(const struct job *job)
 {
-    uint64_t shape[JOB_AXES_MAX + 1], count = 1;
-    for (unsigned i = job_times_shape(job, shape); i-- > 0;)
-        count *= shape[i];
-    return (size_t)count;
+    size_t count = job->times.count;
+    for (size_t i = 0; i < job->axis_count; i++)
+        count *= job_times_use_axis(job, i) ? job->axis[i].values.count : 1;
+    return count;
 }
 
 size_t job_times_find(const struct job *job, const size_t place[JOB_AXES_MAX])
@@ -33,7 +33,7 @@ size_t job_times_find(const struct job *job, const size_t place[JOB_AXES_MAX])
     return at * job->times.count;
 }
 
-void job_axes_write(const struct job *job, double *values[JOB_AXES_MAX])
+void job_axes_write(const struct job *job, double **values)
 {
     for (size_t i = 0; i < job->axis_count; i++) {
         values[i] = mem_alloc(job->axis[i].values.count, sizeof *values[i]);

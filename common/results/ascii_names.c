@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { CAPITAL_ALPHA = 0x391, SMALL_ALPHA = 0x3b1, LETTERS = 25, SUFFIX_MAX = sizeof "_999" - 1 };
+enum { CAPITAL_ALPHA = 0x391, SMALL_ALPHA = 0x3b1, LETTERS = 25, SUFFIX_MIN = sizeof "_999" - 1 };
 
 static const char *const GREEK[LETTERS] = {
     "alpha", "beta",   "gamma",   "delta", "epsilon", "zeta",    "eta",  "theta", "iota",
@@ -38,12 +38,21 @@ static void spell_name(const char *name, struct buf *out)
     }
 }
 
-static bool is_duplicate(const struct ascii_names *names, size_t k)
+/* Returns whether the name was free. */
+static bool take_name(struct ascii_names *names, const char *name)
 {
-    for (size_t i = 0; i < names->count; i++)
-        if (i != k && strcmp(names->name[i].ascii, names->name[k].ascii) == 0)
-            return true;
-    return false;
+    const size_t count = names->taken.count;
+    return name_index_add(&names->taken, name, strlen(name)) == count;
+}
+
+static void add_suffix(char *name, const char *text, uint16_t number)
+{
+    char suffix[sizeof "_65535"];
+    const size_t length = (size_t)snprintf(suffix, sizeof suffix, "_%d", number);
+    const size_t room = JOB_FIELD_MAX - (length > SUFFIX_MIN ? length : SUFFIX_MIN);
+    const size_t kept = strnlen(text, room);
+    memcpy(name, text, kept);
+    memcpy(name + kept, suffix, length + 1);
 }
 
 static void convert_name(struct ascii_names *names, size_t k)
@@ -55,14 +64,15 @@ static void convert_name(struct ascii_names *names, size_t k)
     if (strcmp(text, name) != 0) {
         names->has_changes = true;
         snprintf(name, JOB_FIELD_MAX + 1, "%.*s", JOB_FIELD_MAX, text);
-        for (uint8_t number = 2; is_duplicate(names, k); number++)
-            snprintf(name, JOB_FIELD_MAX + 1, "%.*s_%d", JOB_FIELD_MAX - SUFFIX_MAX, text, number);
+        for (uint16_t number = 2; !take_name(names, name); number++)
+            add_suffix(name, text, number);
     }
     buf_fini(&spelled);
 }
 
 static void add_name(struct ascii_names *names, const char *original, char *copy)
 {
+    take_name(names, original);
     names->name[names->count].original = original;
     names->name[names->count++].ascii = copy;
 }
@@ -70,6 +80,8 @@ static void add_name(struct ascii_names *names, const char *original, char *copy
 struct ascii_names *ascii_names_create(const struct job *job)
 {
     struct ascii_names *names = mem_alloc(1, sizeof *names);
+    const size_t columns = parameter_table_columns(job);
+    names->name = mem_alloc(job->axis_count + job->output_count + columns, sizeof *names->name);
     names->job = *job;
     names->job.axis = memcpy(names->axes, job->axis, job->axis_count * sizeof *job->axis);
     memcpy(names->outputs, job->outputs, job->output_count * sizeof *job->outputs);
@@ -80,8 +92,8 @@ struct ascii_names *ascii_names_create(const struct job *job)
         add_name(names, job->outputs[i].name, names->job.outputs[i].name);
     if (job->points != NULL) {
         names->table = *job->points;
-        names->table.name = memcpy(names->columns, job->points->name,
-                                   job->points->column_count * sizeof *names->columns);
+        names->table.name = memcpy(mem_alloc(columns, sizeof *job->points->name), job->points->name,
+                                   columns * sizeof *job->points->name);
         names->job.points = &names->table;
         for (size_t i = 0; i < job->points->column_count; i++)
             add_name(names, job->points->name[i], names->table.name[i]);
@@ -89,4 +101,12 @@ struct ascii_names *ascii_names_create(const struct job *job)
     for (size_t k = 0; k < names->count; k++)
         convert_name(names, k);
     return names;
+}
+
+void ascii_names_destroy(struct ascii_names *names)
+{
+    name_index_fini(&names->taken);
+    mem_free(names->table.name);
+    mem_free(names->name);
+    mem_free(names);
 }

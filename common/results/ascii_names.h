@@ -12,16 +12,17 @@ struct ascii_names {
     struct job_output outputs[JOB_OUTPUTS_MAX];
     struct job_axis axes[JOB_PLAN_AXES_MAX];
     struct parameter_table table;
-    char columns[JOB_AXES_MAX][JOB_FIELD_MAX + 1];
     bool has_changes;
     size_t count;
-    struct {
+    struct ascii_name {
         const char *original;
         char *ascii;
-    } name[JOB_PLAN_AXES_MAX + JOB_AXES_MAX + JOB_OUTPUTS_MAX];
+    } *name;
+    struct name_index taken;
 };
 
-/* Returns owned memory, for mem_free. Borrows the job. */
+/* Returns owned. Borrows the job. */
 struct ascii_names *ascii_names_create(const struct job *job);
+void ascii_names_destroy(struct ascii_names *names);
 
 #endif

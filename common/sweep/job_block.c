@@ -3,14 +3,20 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { BATCH_MAX = 8192 }; /* points whose coordinates are held at once */
+/* The points whose coordinates are held at once, and the number of these coordinates. */
+enum { BATCH_MAX = 8192, BATCH_NUMBERS_MAX = 1 << 23 };
+
+/* Where the values of an axis of the base job come from. */
+struct source {
+    int column; /* of the table, or -1 */
+    int axis;   /* of the job, otherwise */
+};
 
 struct point_batch {
     struct executor *executor;
     const struct job_block *block;
-    double *coordinate[JOB_AXES_MAX]; /* [axis of the base job][point] */
-    int column[JOB_AXES_MAX];         /* of the table that has the values of such an axis, or -1 */
-    int axis[JOB_AXES_MAX];           /* of the job that has them otherwise */
+    double **coordinate;   /* [axis of the base job][point] */
+    struct source *source; /* [axis of the base job] */
     size_t coordinate_count;
     size_t *unknown; /* the points to solve */
     uint64_t *grid_index;
@@ -25,8 +31,8 @@ static void assign_arrays(struct point_batch *b, double *memory, size_t capacity
     b->coordinate_count = base->axis_count;
     for (size_t i = 0; i < b->coordinate_count; i++) {
         b->coordinate[i] = memory + i * capacity;
-        b->column[i] = parameter_table_find(job->points, base->axis[i].name);
-        b->axis[i] = job_find_axis(job, base->axis[i].name);
+        b->source[i] = (struct source){parameter_table_find(job->points, base->axis[i].name),
+                                       job_find_axis(job, base->axis[i].name)};
     }
 }
 
@@ -48,10 +54,12 @@ static void write_coordinates(const struct point_batch *b, size_t index, size_t 
     const uint64_t table_row = block->has_row_per_point ? index : place[0];
     const uint64_t row =
         table_row * parameter_table_columns(job) - block->rows_offset / sizeof(double);
-    for (size_t i = 0; i < b->coordinate_count; i++)
-        b->coordinate[i][to] = b->column[i] >= 0
-                                   ? block->rows[row + (size_t)b->column[i]]
-                                   : job->axis[b->axis[i]].values.values[place[b->axis[i]]];
+    for (size_t i = 0; i < b->coordinate_count; i++) {
+        const struct source from = b->source[i];
+        b->coordinate[i][to] = from.column >= 0
+                                   ? block->rows[row + (size_t)from.column]
+                                   : job->axis[from.axis].values.values[place[from.axis]];
+    }
 }
 
 /* One invalid point makes the executor refuse a whole set. Bisection finds it, and it fails alone.
@@ -99,18 +107,30 @@ static int solve_batch(struct point_batch *b, size_t first, size_t count, struct
     return rc;
 }
 
+static void free_arrays(struct point_batch *b, double *memory)
+{
+    mem_free(b->grid_index);
+    mem_free(b->unknown);
+    mem_free(b->source);
+    mem_free((void *)b->coordinate);
+    mem_free(memory);
+}
+
 int job_block_solve_scattered(struct executor *e, const struct job_block *block,
                               const struct arrays *out, struct progress *progress, struct err *err)
 {
-    const size_t capacity = block->count < BATCH_MAX ? block->count : BATCH_MAX;
-    double *memory = calloc(capacity * e->plan->job->axis_count + 1, sizeof *memory);
+    const size_t axes = e->plan->job->axis_count;
+    size_t capacity = block->count < BATCH_MAX ? block->count : BATCH_MAX;
+    capacity = capacity * axes <= BATCH_NUMBERS_MAX ? capacity : BATCH_NUMBERS_MAX / axes;
+    double *memory = calloc(capacity * axes + 1, sizeof *memory);
     struct point_batch b = {.executor = e, .block = block, .progress = progress};
+    b.coordinate = (double **)calloc(axes + 1, sizeof *b.coordinate);
+    b.source = calloc(axes + 1, sizeof *b.source);
     b.unknown = calloc(capacity + 1, sizeof *b.unknown);
     b.grid_index = calloc(capacity + 1, sizeof *b.grid_index);
-    if (memory == NULL || b.unknown == NULL || b.grid_index == NULL) {
-        mem_free(b.grid_index);
-        mem_free(b.unknown);
-        mem_free(memory);
+    if (memory == NULL || b.coordinate == NULL || b.source == NULL || b.unknown == NULL ||
+        b.grid_index == NULL) {
+        free_arrays(&b, memory);
         return arena_no_memory(err);
     }
     assign_arrays(&b, memory, capacity);
@@ -121,9 +141,7 @@ int job_block_solve_scattered(struct executor *e, const struct job_block *block,
         rc = solve_batch(&b, first, left < capacity ? left : capacity, err);
     }
     memcpy(e->reason, b.reason, sizeof e->reason);
-    mem_free(b.grid_index);
-    mem_free(b.unknown);
-    mem_free(memory);
+    free_arrays(&b, memory);
     return rc;
 }
 

@@ -253,6 +253,32 @@ static int check_words(struct named_header *h, struct table_reader *file, const 
     return 0;
 }
 
+static int refuse_width(struct table_reader *file, size_t line)
+{
+    return table_refuse(file, line, "save so wide a table as a .npy file, and list its \"columns\"",
+                        "only the first %d columns of a text file can be used", CELLS_MAX);
+}
+
+/* Refuses a header that names a wanted column beyond the cells that have been cut. */
+static int check_far_columns(const struct named_header *h, struct table_reader *file,
+                             const struct line *header)
+{
+    struct named_header far = *h;
+    while (far.names.count == CELLS_MAX) {
+        const char *at = far.names.all[CELLS_MAX - 1].at;
+        at -= at > header->at && at[-1] == '"';
+        const struct line rest = {at, header->len - (size_t)(at - header->at), header->number};
+        cells_cut_head(&rest, h->separator, &far.names);
+        for (size_t i = 1; i < far.names.count; i++) {
+            char name[NAMED_COLUMNS_NAME];
+            named_header_copy_name(&far, i, name);
+            if (h->request->is_wanted(h->request->context, name))
+                return refuse_width(file, header->number);
+        }
+    }
+    return 0;
+}
+
 /* Of equally good lines the last one wins, unless it holds the units of the best. The search ends
  * at the first row of the best header. */
 static int search_header(struct named_header *h, struct table_reader *file)
@@ -285,6 +311,8 @@ static int search_header(struct named_header *h, struct table_reader *file)
                             "{\"file\": ..., \"columns\": [...]} with a name for each column",
                             "the file has no header that names a parameter of the job");
     take_header(h, s, best_index, best_separator);
+    if (check_far_columns(h, file, &s->lines[best_index]) != 0)
+        return -1;
     return check_words(h, file, &s->lines[best_index]);
 }
 
@@ -326,6 +354,8 @@ int named_header_find(struct named_header *h, struct table_reader *file)
 {
     if (h->request->name_count == 0)
         return search_header(h, file);
+    if (h->request->name_count > CELLS_MAX)
+        return refuse_width(file, 0);
     named_header_take_names(h);
     return choose_separator(h, file);
 }

@@ -63,6 +63,7 @@ int single_column_read(struct array_reader *r)
     r->out->values = c->found.values;
     r->table.out->warning = c->found.warning;
     buf_fini(&c->found.ignored);
+    buf_fini(&c->found.texts);
     mem_free(c);
     return status;
 }

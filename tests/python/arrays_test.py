@@ -546,14 +546,15 @@ class FunctionsAndPoints(Case):
         self.check(solve(points={"c[1]": [0, 4]}), X0 * np.exp([[-0.5, 0, -2], [-0.5, -4, -2]]))
 
     def test_the_most_numbers_per_point(self):
-        w = np.random.default_rng(2).random((3, 1024))
-        job = {"index": {"k": 1024}, "start": {"x": 1, "x'": 0}, "period": 1, "points": {"w": w}}
-        job |= {"equations": "x'' = -x*sum(w[k], k)/1024", "output": {"F": "x(1)", "T": "trace"}}
+        w = np.random.default_rng(2).random((3, 16384))
+        job = {"index": {"k": 16384}, "start": {"x": 1, "x'": 0}, "period": 1, "points": {"w": w}}
+        job |= {"equations": "x'' = -x*sum(w[k], k)/16384", "output": {"F": "x(1)", "T": "trace"}}
         chart = hs.solve(**job)
         self.check(chart, np.cos(np.sqrt(w.mean(1))))
         self.check(chart, 2 * np.cos(np.sqrt(w.mean(1))), "T")
-        with self.assertRaisesRegex(hs.JobError, "more than 1024"):
-            hs.solve(**job | {"output": "g*x(1)"}, g=[1, 2])
+        self.check(hs.solve(**job | {"output": "g*x(1)"}, g=[1, 2]), np.outer(chart["F"], [1, 2]))
+        with self.assertRaisesRegex(hs.JobError, "16,385 numbers"):
+            hs.solve(**job | {"output": "g*x(1)", "points": {"w": w, "g": [1, 2, 3]}})
         with self.assertRaisesRegex(hs.JobError, "cannot depend on the column"):
             hs.solve(**job | {"output": "x"}, t=[0, "w[900]"])
 

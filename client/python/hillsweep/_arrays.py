@@ -64,6 +64,19 @@ def split_element(name: str) -> tuple[str, Shape]:
     return found[1] + found[4], tuple(int(x) for x in found.group(2, 3) if x)
 
 
+def replace_elements(name: str, array: Any, elements: list[str], values: list[Any]) -> list[Any]:
+    """All numbers of an array in row-major order, with other values for the named elements."""
+    dense = array.toarray() if is_sparse(array) else np.asarray(array)
+    flat: list[Any] = dense.ravel().tolist()
+    for element, value in zip(elements, values, strict=True):
+        try:
+            flat[np.ravel_multi_index(split_element(element)[1], dense.shape)] = value
+        except ValueError:
+            text = f"{element} is not an element of {name}, which has the shape {dense.shape}"
+            raise job_error("", text) from None
+    return flat
+
+
 def find_shapes(names: Iterable[str]) -> dict[str, Shape]:
     """The shapes of the arrays that have elements among these names."""
     shapes: dict[str, Shape] = {}

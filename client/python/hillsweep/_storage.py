@@ -262,7 +262,7 @@ def _load_netcdf(file: str) -> Contents:
             indices[name] = tuple(own)
     long = [name for name, x in values.items() if x.ndim > len(axes) + len(indices.get(name, ()))]
     sections = [name for name in long if data[name].dims[-1] != "t"]
-    points = {name: data[name].values for name in job.get("points", {}).get("columns", ())}
+    points = _table.from_coordinates(job.get("points", {}).get("columns", ()), data)
     times = None
     names = (x for x in data.variables if str(x).rstrip("_") == "time" and x not in outputs)
     varying = next((data[x] for x in names if "t" in data[x].dims), None)

@@ -6,22 +6,23 @@
 
 #define PERIOD_UNKNOWN 5.4321 /* stands for a period that the solver will find */
 
-static const size_t *count_values(const struct job *job, size_t *count)
+/* A model with more parameters has no such form. */
+static const size_t *count_values(const struct job *job, size_t count[MODEL_PARAMETERS_MAX])
 {
-    for (size_t i = 0; i < job->axis_count; i++)
+    for (size_t i = 0; i < job->axis_count && i < MODEL_PARAMETERS_MAX; i++)
         count[i] = job->axis[i].values.count;
     return count;
 }
 
 struct hill_form *job_find_form(const struct job *job, const struct model *m, const char **why_not)
 {
-    return hill_form_create(m, count_values(job, (size_t[JOB_AXES_MAX]){0}), why_not);
+    return hill_form_create(m, count_values(job, (size_t[MODEL_PARAMETERS_MAX]){0}), why_not);
 }
 
 struct hill_form *job_find_stability_form(const struct job *job)
 {
-    struct hill_form *form =
-        hill_form_create_for_stability(job->model, count_values(job, (size_t[JOB_AXES_MAX]){0}));
+    struct hill_form *form = hill_form_create_for_stability(
+        job->model, count_values(job, (size_t[MODEL_PARAMETERS_MAX]){0}));
     if (form != NULL && form->terms.is_separated)
         return form;
     hill_form_destroy(form);

@@ -42,6 +42,7 @@ struct array {
 
     const struct number_array *numbers; /* the elements that are no symbols; may be NULL */
     struct sparse_matrix sparse;
+    struct buf replaced; /* the rows and columns of its elements that are symbols, as size_t */
     bool has_symbols;
     bool is_full;     /* it has numbers, and none of them is zero */
     bool has_formula; /* an entry with an index defines elements */

@@ -19,6 +19,20 @@ static int compare_entries(const void *x, const void *y)
     return order != 0 ? order : (a->value > b->value) - (a->value < b->value);
 }
 
+/* Sorts the entries, adds those in one place, and returns how many remain. */
+static size_t merge_entries(struct sparse_entry *entry, size_t count)
+{
+    size_t kept = 0;
+    qsort(entry, count, sizeof *entry, compare_entries);
+    for (size_t i = 0; i < count; i++)
+        if (kept > 0 && compare_places(&entry[kept - 1], &entry[i]) == 0)
+            entry[kept - 1].value += entry[i].value;
+        else
+            entry[kept++] = entry[i];
+    entry[kept].line = SIZE_MAX;
+    return kept;
+}
+
 void sparse_init(struct sparse_matrix *m, const struct number_array *from)
 {
     for (unsigned d = 0; d < ARRAY_RANK_MAX; d++) {
@@ -27,14 +41,19 @@ void sparse_init(struct sparse_matrix *m, const struct number_array *from)
             entry[i] = (struct sparse_entry){(size_t)from->subscript[d][i],
                                              (size_t)from->subscript[1 - d][i],
                                              from->value[from->value_count > 1 ? i : 0]};
-        qsort(entry, from->entry_count, sizeof *entry, compare_entries);
-        m->count = 0;
-        for (size_t i = 0; i < from->entry_count; i++)
-            if (m->count > 0 && compare_places(&entry[m->count - 1], &entry[i]) == 0)
-                entry[m->count - 1].value += entry[i].value;
-            else
-                entry[m->count++] = entry[i];
-        entry[m->count].line = SIZE_MAX;
+        m->count = merge_entries(entry, from->entry_count);
+    }
+}
+
+void sparse_reserve(struct sparse_matrix *m, const size_t *place, size_t count)
+{
+    const size_t old = m->count;
+    for (unsigned d = 0; count > 0 && d < ARRAY_RANK_MAX; d++) {
+        m->sorted[d] = mem_resize(m->sorted[d], old + count + 1, sizeof *m->sorted[d]);
+        for (size_t i = 0; i < count; i++)
+            m->sorted[d][old + i] =
+                (struct sparse_entry){place[2 * i + d], place[2 * i + 1 - d], 0};
+        m->count = merge_entries(m->sorted[d], old + count);
     }
 }
 

@@ -17,6 +17,8 @@ struct sparse_matrix {
 };
 
 void sparse_init(struct sparse_matrix *m, const struct number_array *from);
+/* Adds entries of zero at these places, which are pairs of a row and a column. */
+void sparse_reserve(struct sparse_matrix *m, const size_t *place, size_t count);
 void sparse_fini(struct sparse_matrix *m);
 
 /* Returns the first entry at or after this position of a row (dimension 0) or a column (1). It may
