@@ -28,10 +28,6 @@ node_id smoothness_guard_section(struct variational *v, const struct observable 
 node_id smoothness_guard_ties(struct variational *v, node_id f,
                               node_id (*vary)(struct variational *v, node_id n));
 
-/* Removes those guards from a right-hand side, if all their switches depend on the states. That is
- * for a method that measures the effect of the other branch of such a switch itself. */
-node_id smoothness_remove_state_ties(struct expr_graph *g, node_id rhs);
-
 /* For a count that is undecided. */
 node_id smoothness_guard_count(struct variational *v, node_id count);
 

@@ -59,8 +59,8 @@ static double find_time_in_band(const struct arcs *a, size_t i, double band)
     return fabs(solve_arc(a, i, band) - solve_arc(a, i, -band)) + 0x1p-52;
 }
 
-/* Whether the errors leave open on which side a threshold or a jump is during an arc. They do not if
- * it clearly approaches or crosses 0, or if it leaves the place where it has crossed. */
+/* Whether the errors leave open on which side a threshold or a jump is during an arc. They do not
+ * if it clearly approaches or crosses 0, or if it leaves the place where it has crossed. */
 static bool is_uncertain_arc(const struct depth *d, const struct arcs *a, size_t i, size_t first)
 {
     const double from = a->depth[i - 1], to = a->depth[i];

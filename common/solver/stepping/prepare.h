@@ -15,8 +15,8 @@
  *
  * The Taylor method and GSL have their own rules, and are therefore independent references. */
 
-/* The expressions come in these groups, in this order. The last two are functions whose signs decide
- * conditions or branches; those of the very last matter only to the signals. */
+/* The expressions come in these groups, in this order. The last two are functions whose signs
+ * decide conditions or branches; those of the very last matter only to the signals. */
 enum root_group { ROOTS_RATES, ROOTS_SIGNALS, ROOTS_MARGINS, ROOTS_SIGNAL_MARGINS, ROOT_GROUPS };
 
 /* Transparent and immutable. */

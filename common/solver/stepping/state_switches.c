@@ -83,7 +83,8 @@ static node_id make_floor(struct state_switches *s, struct expr_graph *g, node_i
     const node_id distance = node_sub(g, x, nearest);
     const node_id falling = node_sub(g, node_constant(g, -BELOW_ZERO), distance);
     const node_id is_even = make_step(s, g, node_where(g, is_odd, falling, distance));
-    const node_id pair = call(g, NODE_FLOOR, scale(g, 0.5, node_add(g, shift(g, x, -0.5), is_even)));
+    const node_id pair =
+        call(g, NODE_FLOOR, scale(g, 0.5, node_add(g, shift(g, x, -0.5), is_even)));
     node_list_add(&s->stairs, scale(g, STAIR_SCALE, x));
     return node_sub(g, shift(g, scale(g, 2, pair), 1), is_even);
 }
@@ -219,8 +220,8 @@ void state_switches_replace(struct state_switches *s, struct expr_graph *g, node
         if (is_switch(x.op, use[n]))
             image[n] = replace_switch(s, g, &x);
         else if (is_changed)
-            image[n] = x.op == NODE_WHERE ? node_where(g, x.a, x.b, x.c)
-                                          : node_apply(g, x.op, x.a, x.b);
+            image[n] =
+                x.op == NODE_WHERE ? node_where(g, x.a, x.b, x.c) : node_apply(g, x.op, x.a, x.b);
     }
     for (size_t i = 0; i < count; i++)
         roots[i] = image[roots[i]];

@@ -6,10 +6,10 @@
 /* Kinks and jumps whose times depend on the states. Each *switch* has a *margin*, the function that
  * changes its sign there, and two further variables that a method controls:
  *
- *   - The branch is selected by the sign of the margin plus the *selector*. The selector 0 gives the
- *     true function. A huge one *freezes* a branch, so that the function is smooth in a whole step.
- *   - The *offset* moves the value of a kink toward its other branch. It is 0, except to measure the
- *     effect of having frozen the wrong branch.
+ *   - The branch is selected by the sign of the margin plus the *selector*. The selector 0 gives
+ * the true function. A huge one *freezes* a branch, so that the function is smooth in a whole step.
+ *   - The *offset* moves the value of a kink toward its other branch. It is 0, except to measure
+ * the effect of having frozen the wrong branch.
  *
  * Transparent, and immutable after the last replacement. */
 

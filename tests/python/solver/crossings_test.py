@@ -153,7 +153,9 @@ class Exponents(unittest.TestCase):
     def test_the_shift_of_a_crossing_counts(self):
         """The orbits are periodic, so their exponent is 0. The rates alone would give -1."""
         events = {"e": {"when": "x > 0.4", "set": {"x": 0}}}
-        self.check({"equations": ["x' = g - x"], "start": {"x": 0}, "t": 600, "events": events}, 0, 0.02)
+        self.check(
+            {"equations": ["x' = g - x"], "start": {"x": 0}, "t": 600, "events": events}, 0, 0.02
+        )
         job = {"equations": ["x' = g*y", "y' = sign(y) - y - x"], "start": {"x": 3, "y": 1}}
         self.check(job | {"t": 900}, 0, 0.02)
 
@@ -176,7 +178,9 @@ class Combinations(unittest.TestCase):
             ("x", {"e": {"when": "x > g/2", "stop": True}}),
         ):
             with self.subTest(rate):
-                job = rough_jobs.oscillate(rate, output, G, **({"events": events} if events else {}))
+                job = rough_jobs.oscillate(
+                    rate, output, G, **({"events": events} if events else {})
+                )
                 true, chart = solve(job, tolerance=1e-12), solve(rough_jobs.enlarge(job))
                 assert_array_less(abs(chart["D"] - true["D"]), chart.error["D"] + true.error["D"])
                 assert_array_less(chart.error["D"], 1e-6)

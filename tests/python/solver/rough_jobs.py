@@ -227,7 +227,12 @@ CONDITIONS = [
     "sin(7*x + y) > 0.95",
 ]
 RESETS = [{"y": "y/2"}, {"y": "y/2 + x/10"}, {"y": "0.1*p"}, {"y": "min(y, 0.4)/2 + T/100"}, {}]
-ROUGH_OUTPUTS = ["mean(abs(x - 0.4))", "mean(y > 0.5)", "max(min(x, y))", "mean(max(y, 0.2), t > 3)"]
+ROUGH_OUTPUTS = [
+    "mean(abs(x - 0.4))",
+    "mean(y > 0.5)",
+    "max(min(x, y))",
+    "mean(max(y, 0.2), t > 3)",
+]
 EVENT_OUTPUTS = ["count(one)", "y(first(one))", "last(one)", "section(x, one, 2)", "end"]
 KINDS = ["kink", "jump", "reset", "stop", "grazing", "near tie"]
 
@@ -268,7 +273,9 @@ def draw_job(rng, kind):
         timed = {name: e for name, e in job.get("events", {}).items() if "when" not in e}
         job["events"] = timed | draw_events(job, kind, rng)
         job["output"]["event"] = rng.choice(EVENT_OUTPUTS)
-    return job | {"max_steps": 5000}  # some resets make a variable grow, and then repeat ever faster
+    return job | {
+        "max_steps": 5000
+    }  # some resets make a variable grow, and then repeat ever faster
 
 
 def enlarge(job, size=257):
@@ -276,7 +283,10 @@ def enlarge(job, size=257):
     output = job["output"] | {"extra": "field[0](end)"}
     return job | {
         "index": job.get("index", {}) | {"a": size, "b": size},
-        "equations": [*job["equations"], f"field[a]' = 0.02*(1 - field[a]*sum(field[b], b)/{size})"],
+        "equations": [
+            *job["equations"],
+            f"field[a]' = 0.02*(1 - field[a]*sum(field[b], b)/{size})",
+        ],
         "start": job["start"] | {"field[a]": "1 + a % 3"},
         "output": output,
     }
