@@ -15,7 +15,8 @@ TOPICS = {
     "refine": ("nonlinear charts of a million points with `refine`", "the same, solving every point"),
     "networks": ("networks of 24 to 1,000 states, at errors of 1e-8 and 1e-4", "the faster of Tsit5 and DOP853, or CVODE"),
     "noise": ("statistics of noisy paths", "a compiled Heun loop that is given its best step"),
-    "pool": ("a pool of two workers", "hillsweep on one thread"),
+    "pool": ("jobs of ten seconds or more on 32 workers of one machine, by the busiest worker's processor time", "hillsweep on one thread"),
+    "short": ("a job of 10 ms on two workers", "the same"),
 }
 
 

@@ -4,30 +4,102 @@
 import math
 import os
 import re
+import resource
 import statistics
+import subprocess
 import sys
+import time
+from pathlib import Path
+from typing import NamedTuple
 
 import hillsweep as hs
+import numpy as np
 import points
 from blocks import Blocks, format_header, format_number, format_row, print_blocks
 from budget import Budget, Failure
 from headlines import Ratio
-from house import House, until
+from house import House, said_by, until
 from programs import measure_wall_time, open_house
 
 CORES = len(os.sched_getaffinity(0))
 SMALL_SIDE = 10  # of a job whose time is mostly the pool's overhead
+WORKERS = 32
+SMOKE_WORKERS = 2
+Job = dict[str, object]
 
 
-def make_job(side: int) -> dict[str, object]:
+class Times(NamedTuple):
+    """Processor times of one job, in seconds."""
+
+    local: float
+    workers: float
+    others: float  # the broker and the client
+    busiest: float  # of the workers
+
+
+def spread(first: float, last: float, count: int) -> dict[str, float]:
+    return {"from": first, "to": last, "count": count}
+
+
+def make_job(side: int) -> Job:
     return {"equations": "x'' = -0.2*x' - sin(x) + f*cos(om*t)", "start": {"x": 0.1, "x'": 0}, "t": 100,
-            "grid": {"f": {"from": 0.05, "to": 0.3, "count": side}, "om": {"from": 1.2, "to": 2, "count": side}},
-            "output": {"end": "x(100)"}}
+            "grid": {"f": spread(0.05, 0.3, side), "om": spread(1.2, 2, side)}, "output": {"end": "x(100)"}}
 
 
-def measure_scaling(side: int) -> dict[str, float]:
-    job = make_job(side)
-    times = {f"{side} x {side} driven pendulums: `hs.solve` on one thread": measure_wall_time(hs.solve, job, threads=1)}
+def make_network(count: int) -> Job:
+    weights = (np.random.default_rng(0).normal(size=(100, 100)) / 10).round(5).tolist()
+    return {"index": {"j": 100, "k": 100}, "let": {"A": weights}, "start": {"x[j]": "sin(j)"},
+            "equations": "x[j]' = -x[j] + g*sum(A[j,k]*tanh(x[k]), k) + sin(2*t + j)", "t": spread(0, 40, 1800),
+            "grid": {"g": spread(1.1, 1.3, count)}, "output": {"F[j]": "x[j]"}, "tolerance": 1e-6}
+
+
+def make_brusselator(count: int) -> Job:
+    return {"index": {"j": 200}, "let": {"D": 2000}, "start": {"u[j]": "1 + sin(0.03*j)/2", "v": 3},
+            "equations": ["u[j]' = 1 + u[j]^2*v[j] - (B + 1)*u[j] + D*(u[max(j - 1, 0)] - 2*u[j] + u[min(j + 1, 199)])",
+                          "v[j]' = B*u[j] - u[j]^2*v[j] + D*(v[max(j - 1, 0)] - 2*v[j] + v[min(j + 1, 199)])"],
+            "t": 20, "grid": {"B": spread(2.9, 3.1, count)}, "output": {"F": "u[0](end)"}, "tolerance": 1e-6}
+
+
+# A label, the job of a given size, the size that takes over ten seconds, and that of the smoke test.
+LONG_JOBS = (("{0} x {0} driven pendulums", make_job, 600, 50),
+             ("a network of 100 nodes at 1,800 times, {} points", make_network, 256, 8),
+             ("a stiff Brusselator of 400 states, {} points", make_brusselator, 256, 4))
+
+
+def read_processor_time(process: subprocess.Popen[bytes]) -> float:
+    fields = Path(f"/proc/{process.pid}/stat").read_text().rsplit(")", 1)[1].split()
+    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+
+
+def measure_efficiency(job: Job, count: int) -> Times:
+    """The times of the pool count from the submission until all results are durable."""
+    start = time.process_time()
+    hs.solve(job, threads=1)
+    local = time.process_time() - start
+    with open_house() as house:
+        programs = [house.broker("--log", "info"), *(house.worker("--log", "info") for _ in range(count))]
+        until(lambda: said_by(programs[0]).count("worker joined") == count, "the workers have joined")
+        before = [read_processor_time(program) for program in programs]
+        client = -sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2])
+        house.client("submit", "--wait", house.write_job(job), timeout=600)
+        client += sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2])
+        broker, *workers = (read_processor_time(program) - x for program, x in zip(programs, before, strict=True))
+    return Times(local, sum(workers), broker + client, max(*workers, 0.01))
+
+
+def report_efficiency(budget: Budget, label: str, job: Job, count: int) -> tuple[str, Ratio]:
+    """Returns a row of the table, and the ratio of the busiest worker to a local thread."""
+    times = budget.call(measure_efficiency, job, count)
+    if isinstance(times, Failure):
+        return format_row(label, times, *"-" * 5), Ratio("pool", label, math.nan)
+    efficiency = f"{100 * times.local / (times.workers + times.others):.0f} %"
+    row = format_row(label, *(f"{format_number(x)} s" for x in times), efficiency, format_number(times.local / times.busiest))
+    return row, Ratio("pool", label, times.busiest / times.local)
+
+
+def measure_short_job() -> dict[str, float]:
+    job = make_job(SMALL_SIDE)
+    times = {f"{SMALL_SIDE} x {SMALL_SIDE} driven pendulums: `hs.solve` on one thread": measure_wall_time(hs.solve, job, threads=1)}
     with open_house() as house:
         house.broker()
         for workers in "one worker", "two workers":
@@ -36,15 +108,15 @@ def measure_scaling(side: int) -> dict[str, float]:
     return times
 
 
-def report_scaling(budget: Budget, side: int) -> tuple[list[str], Ratio]:
+def report_short_job(budget: Budget) -> tuple[list[str], Ratio]:
     """Returns rows of the table, and the ratio of two workers to a local thread."""
-    times = budget.call(measure_scaling, side)
+    times = budget.call(measure_short_job)
     if isinstance(times, Failure):
-        rows, ratio = [format_row(f"{side} x {side} driven pendulums", times)], math.nan
+        rows, ratio = [format_row(f"{SMALL_SIDE} x {SMALL_SIDE} driven pendulums", times)], math.nan
     else:
         local, _, pooled = times.values()
         rows, ratio = [format_row(label, f"{format_number(seconds)} s") for label, seconds in times.items()], pooled / local
-    return rows, Ratio("pool", f"a job of {side**2:,} points", ratio, is_typical=side != SMALL_SIDE)
+    return rows, Ratio("short", f"{SMALL_SIDE**2} points", ratio)
 
 
 def run_busy_loops(house: House) -> None:
@@ -76,17 +148,29 @@ def measure_dispatch(tiles: int) -> dict[str, str]:
     return {"tiles stored per second, from 1,000 simulated workers that answer immediately": format_number(float(rate[1]))}
 
 
+def report_long_jobs(budget: Budget, is_smoke: bool) -> tuple[list[str], list[Ratio]]:
+    rows = format_header("job", "one local thread", "all workers", "broker and client", "busiest worker", "efficiency", "possible speed-up")
+    ratios = []
+    for label, make, size, smoke_size in LONG_JOBS:
+        points, count = (smoke_size, SMOKE_WORKERS) if is_smoke else (size, WORKERS)
+        row, ratio = report_efficiency(budget, label.format(points), make(points), count)
+        rows.append(row)
+        ratios.append(ratio)
+    return rows, ratios
+
+
 def report(budget: Budget, is_smoke: bool) -> Blocks:
-    side, rounds, count = (50, 1, 10**4) if is_smoke else (250, 3, 10**6)
-    (large_rows, large), (small_rows, small) = (report_scaling(budget, n) for n in (side, SMALL_SIDE))
+    rounds, count = (1, 10**4) if is_smoke else (3, 10**6)
+    long_rows, long_ratios = report_long_jobs(budget, is_smoke)
+    short_rows, short_ratio = report_short_job(budget)
     measurements = {"tiles per second": (measure_dispatch, count // 5),
                     "a table of points": (points.measure, count), "effect on other programs": (measure_slowdown, rounds)}
     figures = {}
     for label, (function, size) in measurements.items():
         result = budget.call(function, size)
         figures |= {label: result} if isinstance(result, Failure) else result
-    rows = [*large_rows, *small_rows, *(format_row(*item) for item in figures.items())]
-    return {"pool": format_header("measurement", "result") + rows, "headlines": [large, small]}
+    rows = [*short_rows, *(format_row(*item) for item in figures.items())]
+    return {"efficiency": long_rows, "pool": format_header("measurement", "result") + rows, "headlines": [*long_ratios, short_ratio]}
 
 
 if __name__ == "__main__":
