@@ -178,6 +178,13 @@ DECIDED = {
         {"A": "mean(abs(x - g/2))", "B": "mean(x > g/2, t > 3)", "C": "max(min(x, g*u), t > 6)"},
         ORDINARY,
     ),
+    "maximum_at_a_kink": {
+        "equations": ["x' = y", "y' = (1 + g)*(1 - x^2)*y - x + 1/3"],
+        "start": {"x": 0.1, "y": 0},
+        "t": 12,
+        "g": ORDINARY,
+        "output": {"M": "max(min(x, y))"},
+    },
     "tanks": {
         "index": {"j": N},
         "equations": [
