@@ -189,8 +189,9 @@ static void bound_roots(struct jackknife *j)
             error[bound] = *stored.error;
         }
         if (t != NULL) {
-            error[BOUND_UNCOVERED] = 0x1p-50 * fabs(*stored.value);
-            error[BOUND_UNSEEN] = UNSEEN_PATHS * tally_find_moments(t).reach / t->count;
+            const double unseen = UNSEEN_PATHS * t->unseen_reach / t->count;
+            error[BOUND_UNCOVERED] = unseen + 0x1p-50 * fabs(*stored.value);
+            error[BOUND_UNSEEN] = unseen + UNSEEN_PATHS * tally_find_moments(t).reach / t->count;
         }
         j->observable[c->input[k]] = (struct variable_values){value, error, 1};
     }

@@ -18,7 +18,9 @@ def jumping(start, t, events, paths=4096, noise=None, **keys):
 def propagate(matrix, p):
     """The time of the sparse method grows with the largest rate."""
     if len(p) < 300:
-        return linalg.expm(matrix.toarray()) @ p
+        # SciPy's own squaring loses digits for triangular matrices with nearly equal diagonals.
+        power = 2 ** int(np.log2(1 + abs(matrix).sum(axis=0).max()) + 1)
+        return np.linalg.matrix_power(linalg.expm(matrix.toarray() / power), power) @ p
     return expm_multiply(matrix, p)
 
 

@@ -160,6 +160,22 @@ class RareEvents(Statistics):
         _, errors, _ = solve(job, ["expect(p(1))", "expect(count(make))", "expect(g(1))"])
         np.testing.assert_allclose(errors, [np.inf, np.inf, 0.01], rtol=0.1)
 
+    def test_the_variance_of_two_equally_frequent_values(self):
+        events = {"flip": {"rate": 1, "set": {"s": "1 - s"}}}
+        job = jumping({"s": 0}, 0.7, events, 64, {"seed": "k"}, grid={"k": list(range(300))})
+        (values,), (errors,), _ = solve(job, ["variance(s(0.7))"])
+        np.testing.assert_array_less(abs(values + np.expm1(-2.8) / 4), errors)
+
+    def test_stragglers_beside_an_absorbing_state(self):
+        """Nearly all paths end at 20 or 19, but one in 500 at 0."""
+        events = {
+            name: {"rate": f"{rate}*(n == 10)", "set": {"n": value}}
+            for name, rate, value in (("usual", 0.948, 20), ("near", 0.05, 19), ("far", 0.002, 0))
+        }
+        job = jumping({"n": 10}, 50, events, 512, {"seed": "k"}, grid={"k": list(range(20))})
+        values, errors, _ = solve(job, ["variance(n(50))", "expect(n(50)^2) - expect(n(50))^2"])
+        np.testing.assert_array_less(abs(np.array(values) - (0.85 - 0.09**2)), errors)
+
     def test_nothing_can_happen(self):
         job = jumping({"n": 0}, 1, {"birth": reaction("n", n=1)})
         self.assert_covered(job, {"expect(n(1))": (0, 0), "expect(count(birth))": (0, 0)})
