@@ -179,7 +179,7 @@ DECIDED = {
         ORDINARY,
     ),
     "maximum_at_a_kink": {
-        "equations": ["x' = y", "y' = (1 + g)*(1 - x^2)*y - x + 1/3"],
+        "equations": ["x' = y", "y' = (1.2 + g)*(1 - x^2)*y - x"],
         "start": {"x": 0.1, "y": 0},
         "t": 12,
         "g": ORDINARY,
