@@ -50,13 +50,13 @@ PARTS = {
     "corpus": (corpus.report, 440),
     "extended": (corpus.report_extended, 640),
     "loops": (loops.report, 660),
-    "pool": (pool.report, 720),
-    "odeint": (odeint.report, 820),
-    "networks": (networks.report, 1020),
-    "calls": (calls.report, 1140),
-    "cliffs": (cliffs.report, 1440),
-    "noise": (noise.report, 1560),
-    "published": (published.report, 2220),
+    "pool": (pool.report, 840),
+    "odeint": (odeint.report, 940),
+    "networks": (networks.report, 1140),
+    "calls": (calls.report, 1260),
+    "cliffs": (cliffs.report, 1560),
+    "noise": (noise.report, 1680),
+    "published": (published.report, 2340),
 }
 MEASUREMENT_SECONDS = 90
 PACKAGES = ("SciPy", "heyoka", "Numba", "Cython", "CyRK", "diffrax")
