@@ -4,6 +4,9 @@
 #include "common/base/extremes.h"
 #include <math.h>
 
+/* Relative. The mean over time of a constant differs between paths by its rounding errors. */
+#define ROUNDING 1e-12
+
 #define WIDENING_MAX 6.0 /* of an error; it is reached only with a few hundred paths */
 
 static double choose_shift(const double *fine)
@@ -29,7 +32,7 @@ void tally_add(struct tally *t, const double *fine, const double *coarse, size_t
         sum.d += d;
         sum.dd += d * d;
         sum.xd += x * d;
-        sum.others += x != 0;
+        sum.others += fabs(x) > ROUNDING * fabs(sum.shift);
         sum.least = find_lesser(x, sum.least);
         sum.most = find_greater(x, sum.most);
         sum.difference_max = find_greater(fabs(d), sum.difference_max);

@@ -21,7 +21,7 @@ struct tally {
     double count; /* of the paths */
     double x, xx, d, dd, xd;
     double least, most, difference_max;
-    double others;       /* the paths on which x is not 0 */
+    double others;       /* the paths on which x is not 0, apart from rounding */
     double unseen_reach; /* set by the caller, if it knows more than these sums */
     bool is_incomplete;  /* some values were not finite, and were left out of the sums */
 };

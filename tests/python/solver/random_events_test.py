@@ -176,6 +176,11 @@ class RareEvents(Statistics):
         values, errors, _ = solve(job, ["variance(n(50))", "expect(n(50)^2) - expect(n(50))^2"])
         np.testing.assert_array_less(abs(np.array(values) - (0.85 - 0.09**2)), errors)
 
+    def test_the_time_average_of_a_variable_that_no_path_changes(self):
+        events = {"hit": reaction(1e-4, n=1), "other": reaction(20, m=1)}
+        job = jumping({"n": 7, "m": 0}, 0.537, events, 256)
+        self.assert_covered(job, {"expect(mean(n))": (7 + 0.537e-4 / 2, 0.05)})
+
     def test_nothing_can_happen(self):
         job = jumping({"n": 0}, 1, {"birth": reaction("n", n=1)})
         self.assert_covered(job, {"expect(n(1))": (0, 0), "expect(count(birth))": (0, 0)})
