@@ -1,0 +1,12 @@
+#ifndef COMMON_SOLVER_NOISE_TIES_H
+#define COMMON_SOLVER_NOISE_TIES_H
+
+#include "common/model/model.h"
+
+/* A variable that changes only by jumps, such as a sum of tenths, often lands exactly on a
+ * threshold. Rounding errors would then decide the comparison, and paths have no errors that could
+ * show this. This widens each comparison of such variables by a small share of their jumps, so that
+ * ten jumps of 0.1 are equal to 1. Whole numbers need no widening, and get none. */
+void ties_widen(struct model *m);
+
+#endif
