@@ -12,8 +12,9 @@ struct array_request {
     unsigned subscripts; /* how many the job gives the array; 0: not known */
     const char *column;  /* the name of the only column to read, or NULL */
     bool is_edge_list;
-    bool has_first; /* the job states the number of the first node, ... */
-    size_t first;   /* ... which is otherwise 0 */
+    bool has_symmetry; /* the job states whether the edges are symmetric */
+    bool has_first;    /* the job states the number of the first node, ... */
+    size_t first;      /* ... which is otherwise 0 */
     size_t numbers_max;
     size_t size_max; /* of each dimension of a sparse matrix */
 };

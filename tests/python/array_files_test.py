@@ -148,6 +148,19 @@ class EdgeLists(Case):
         with self.assertWarnsRegex(hs.JobWarning, "if it is a header"):
             self.read(self.edges("one,other\na,b\nb,a\n"))
 
+    def test_doubtful_readings_are_named(self):
+        undirected = "Source,Target,Type,Weight\n0,1,Undirected,2\n"
+        for text, message in (
+            ("source,target,year\na,b,2020\nc,d,2021\n", '"year" is read as the weights'),
+            (undirected, "read as one-way"),
+            ("from,to\nA,Well #1\nB,Well #2\nC,A\n", "line 2, the text from #"),
+            ("from,to,weight\n#covid,mask,1.5\na,b,2\nc,d,1\n", "line 2, the text from #"),
+        ):
+            with self.subTest(text), self.assertWarnsRegex(hs.JobWarning, message):
+                self.read(self.edges(text))
+        self.check(self.edges(undirected, symmetric=True), [[0, 2], [2, 0]])
+        self.check(self.edges('from,to\n"#1","#2"\n'), [[0, 1], [0, 0]])
+
     def test_numbers(self):
         self.check(self.edges("a b\n" + write_edges("{} {}")), A != 0)
         self.check(self.edges(write_edges("{:e} {:e} {:e}")), A)
