@@ -64,7 +64,7 @@ class Core:
 class Away(unittest.TestCase):
     def test_a_job_is_waited_for(self) -> None:
         """Each call takes an hour of the clock that the package sees."""
-        chart = mock.Mock(error={}, status=1)
+        chart = mock.Mock(error={}, status=1, points={})
         found = [ConnectionError, ConnectionError, chart]
         hours = mock.Mock(monotonic=mock.Mock(side_effect=itertools.count(0, 3600)))
         with (

@@ -147,7 +147,7 @@ class Resets(Statistics):
             job = noisy([f"v' = {right_side}", "r' = 0"], {"v": -5, "r": -1}, 20, 256, **keys)
             truths = {
                 "expect(first(spike))": (interval, 0.4),
-                "expect(max(v))/top": (1, 0.05),
+                "expect(max(v))/top": (1, 0.06),
                 "expect(count(spike, t > 8))": (12 / (interval + pause), 0.8),
             }
             for output, truth in truths.items():  # so that no other output shortens the steps

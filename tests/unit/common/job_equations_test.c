@@ -197,7 +197,7 @@ static void test_plans_have_wider_limits_than_stored_jobs(void **state)
     buf_str(&text, "}}");
     const char *const jobs[] = {
         buf_text(&text), "{`equations`: `x' = 1`, `start`: {`x`: 0}, `t`: {`from`: 0, `to`: 1,"
-                         " `count`: 131072}, `output`: {`a`: `x`, `b`: `2*x`, `c`: `3*x`}}"};
+                         " `count`: 131072}, `index`: {`j`: 33}, `output`: {`a[j]`: `j*x`}}"};
     for (size_t i = 0; i < 2; i++) {
         assert_int_equal(try_parse(jobs[i], false, &job, &err), -1);
         assert_non_null(strstr(err.text, "the limit is"));

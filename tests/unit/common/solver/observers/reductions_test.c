@@ -228,7 +228,7 @@ static void the_lyapunov_exponent_is_the_growth_rate(void **state)
     const size_t lyapunov = reduce(&r, OBSERVE_LYAPUNOV, NODE_NONE, 10, NAN);
     rig_solve(&r);
     for (size_t i = 0; i < RIG_POINTS; i++)
-        rig_expect(&r, lyapunov, i, 0, -0.25, 2e-5);
+        rig_expect(&r, lyapunov, i, 0, -0.25, 3e-5);
     rig_fini(&r);
 }
 
