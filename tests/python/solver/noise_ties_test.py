@@ -42,7 +42,9 @@ class Ties(unittest.TestCase):
         ]
 
         def decay(unit):
-            texts = {f"o{k}": f"expect({x})".format(x="x", unit=unit) for k, x in enumerate(outputs)}
+            texts = {
+                f"o{k}": f"expect({x})".format(x="x", unit=unit) for k, x in enumerate(outputs)
+            }
             events = {"death": {"rate": f"(x > 0)*(1 + x/{unit})", "set": {"x": f"x - {unit}"}}}
             return solve(start={"x": f"7*{unit}"}, V=VOLUMES, t=30, events=events, output=texts)
 
