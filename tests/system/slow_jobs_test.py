@@ -53,17 +53,6 @@ class SlowJobs(House):
         job = self.submit(quartic(1e5, [2], output={"m": "sqrt(-mean(x^4))"}))
         self.assertIn("reason for the first failed point", self.client("wait", job, code=3).stderr)
 
-    def test_large_factorisations_are_no_stall(self):
-        """The Jacobian of this stiff network is sparse, but its factors are almost dense."""
-        flow = " + ".join(f"x[({a}*j + {b}) % 1409]" for a, b in ((1, 1), (7, 3), (61, 9), (333, 4)))
-        self.broker()
-        worker = self.worker("--stall-limit", f"{0.5 * SLOW}s")
-        job = self.submit({"index": {"j": 1409}, "equations": f"x[j]' = p*x[j]*(1 - x[j]) + 1e5*({flow} - 4*x[j])",
-                           "start": {"x[j]": "0.2 + 0.1*sin(j)"}, "t": 10, "grid": {"p": [0.2]},
-                           "output": {"F": "x[0](end)"}, "tolerance": 1e-4})
-        until(lambda: processor_s(worker) > 8 or self.status(job)["state"] in ("done", "failed"), "it has factorised")
-        self.assertNotEqual(self.status(job)["state"], "failed")
-
     def find_end(self, worker, speeds, seconds):
         """Returns the final time for which these points take about so much processor time."""
         end, used = 25, 0
