@@ -144,8 +144,6 @@ class Layout:
             if isinstance(entry.value, os.PathLike | Mapping):
                 text = "a Python function needs a number, an expression or an array here"
                 raise job_error(f"start.{entry.key}", text, "read a file first, as with np.loadtxt")
-        if not entries:
-            raise job_error("start", "at least one initial condition is required")
         groups, general = _group(entries), {x.name for x in entries if self._is_general(x)}
         self._check_order(entries, general)
         variables: dict[str, Any] = {}
@@ -155,6 +153,8 @@ class Layout:
                 variables[element] = entry.value
             elif entry is groups[entry.name][0]:
                 variables |= self._expand(groups[entry.name], shapes)
+        if not variables:
+            raise job_error("start", "at least one initial condition is required")
         return variables
 
     def declare_dimensions(self, start: Mapping[str, Any]) -> list[str]:
