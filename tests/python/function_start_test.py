@@ -93,9 +93,15 @@ class Layout(unittest.TestCase):
         assert_allclose(found, integrate(chain, [0, 1, 2, 1, 1, 1])[:3], 1e-7)
         assert_allclose(solve(chain, {"u": 1, "u'": 0}, "u"), np.cos(1))
 
+    def test_single_elements_keep_their_listed_order(self):
+        with self.assertWarnsRegex(hs.JobWarning, "not listed in the order"):
+            chart = hs.solve(
+                lambda t, y: [y[1], 0], start={"u[1]": 2, "u[0]": 1}, t=1, output="u[1](1)"
+            )
+        assert_allclose(chart["F"], 3)
+
     def test_refusals(self):
         for start, words in (
-            ({"u[1]": 2, "u[0]": 1}, "not listed in the order"),
             ({"u[1]": 2, "s": 0, "u": np.ones(3)}, "place of the array u"),
             ({"u": 0, "u[1]": 2}, "needs the length"),
             ({"u[j]": 0, "u[j,j]": 2}, "numbers of subscripts"),

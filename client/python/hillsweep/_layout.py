@@ -16,7 +16,7 @@ import numpy as np
 from hillsweep import _arrays
 from hillsweep._arrays import Shape
 from hillsweep._convert import is_array
-from hillsweep._errors import job_error
+from hillsweep._errors import job_error, warn
 
 _KEY = re.compile(r"\s*(\w+)\s*\[(.*)\]\s*('*)\s*")
 _OUTER_COMMA = re.compile(r",(?![^(]*\))")
@@ -118,7 +118,7 @@ class Layout:
         return elements
 
     def _check_order(self, entries: list[Entry], general: Collection[str]) -> None:
-        """Refuses entries that leave the order of the variables ambiguous."""
+        """Refuses an ambiguous order of the variables, and warns of a surprising one."""
         named = _group(x for x in entries if x.name not in general or self._is_general(x))
         for first, other in zip(_group(entries), named, strict=True):
             if first != other:
@@ -128,9 +128,10 @@ class Layout:
         for name in named.keys() - general:
             subscripts = [self._find_last("start", x) for x in named[name]]
             if subscripts != sorted(subscripts):
-                text = f"the elements of {name} are not listed in the order of their subscripts"
-                hint = "the function receives the variables in the order of start; sort them, or "
-                raise job_error("start", text, hint + "give them names without subscripts")
+                warn(
+                    f"the elements of {name} are not listed in the order of their subscripts, but "
+                    "the function receives the variables in the order of start"
+                )
 
     def list_variables(
         self, start: Mapping[str, Any], shapes: Mapping[str, Shape]
