@@ -8,6 +8,7 @@ set(SANITIZED_SUITES
     conditions_test
     noise_events_test
     noise_statistics_test
+    noise_ties_test
     random_events_test
     runge_kutta_test
     search_test
