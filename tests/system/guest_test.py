@@ -148,6 +148,8 @@ class Guest(House):
     def test_it_shares_cores(self):
         """Beside loops on all cores a guest has next to nothing, yet goes on, and `run` has its part;
         whatever else the machine does, as it does that to the loops, too."""
+        # The loops start after the job is prepared: at a guest's 1 %, that second would take over a minute.
+        guest = self.at_work(threads=len(os.sched_getaffinity(0)), yields="core")
         loops = self.loops()
 
         def share(pid, seconds):
@@ -157,7 +159,6 @@ class Guest(House):
             until(lambda: used()[1] - before[1] >= seconds, "the loops run")
             ours, theirs = (b - a for a, b in zip(before, used()))
             return ours / (ours + theirs)
-        guest = self.at_work(threads=len(loops), yields="core")
         until(lambda: share(guest.pid, 1) < 0.06, "the loops have the cores")
         began = cpu_s(guest.pid)
         until(lambda: cpu_s(guest.pid) > began, "it goes on all the same")
