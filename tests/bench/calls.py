@@ -13,6 +13,7 @@ import hillsweep as hs
 import numpy as np
 from blocks import Blocks, format_header, format_row, print_blocks
 from budget import Budget, Failure
+from headlines import Ratio
 from models.networks import MODELS
 from peers.model import SETUP_SPAN, Array
 from peers.network import Network
@@ -72,18 +73,27 @@ def list_cells(timing: Timing | Failure) -> list[object]:
     return [timing.setup + timing.solving, timing.solving, f"{timing.error:.0e}"]
 
 
+def compare_whole_calls(timings: list[Timing | Failure]) -> float:
+    """Returns the time of the first solver, hillsweep, divided by that of the fastest peer."""
+    ours, *peers = (math.nan if isinstance(x, Failure) else x.setup + x.solving for x in timings)
+    return float(ours / np.min(peers))
+
+
 def report(budget: Budget, is_smoke: bool) -> Blocks:
+    ratios = []
     lines = format_header("model", "solver", "whole call, s", "solving alone, s", "true error")
     for name in NETWORKS[:1] if is_smoke else NETWORKS:
         make, arguments = MODELS[name]
         model = make(arguments["tiny" if is_smoke else "small"])
         points = np.linspace(*model.interval, POINTS)
         reference = make_scipy_loop(model)(points[SAMPLE], model.span, REFERENCE_TOLERANCE)
+        label, timings = f"{name}, {model.size} states", []
         for solver in list(SOLVERS)[:2] if is_smoke else SOLVERS:
-            timing = budget.call(SOLVERS[solver], model, points, reference)
-            lines.append(format_row(f"{name}, {model.size} states", solver, *list_cells(timing)))
+            timings.append(budget.call(SOLVERS[solver], model, points, reference))
+            lines.append(format_row(label, solver, *list_cells(timings[-1])))
             print(lines[-1], file=sys.stderr, flush=True)
-    return {"calls": lines}
+        ratios.append(Ratio("calls", label, compare_whole_calls(timings)))
+    return {"calls": lines, "headlines": ratios}
 
 
 if __name__ == "__main__":

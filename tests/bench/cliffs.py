@@ -14,6 +14,7 @@ from functools import partial
 import numpy as np
 from blocks import Blocks, format_header, format_number, format_row, print_blocks
 from budget import Budget, Failure
+from headlines import Ratio
 from models.networks import MODELS
 from models.rough_networks import Spiking, rectified
 from networks import Job, count_failed, prepare, set_tolerance, trace
@@ -24,6 +25,7 @@ from peers.spiking import compile_spiking
 from timing import time_briefly
 
 Detail = Callable[[Job, Network], Job]
+Rows = list[list[float | Failure]]  # for each network, the ratio of each detail
 
 TOLERANCE = 1e-6
 DEFAULT_TOLERANCE = "default tolerance"
@@ -146,8 +148,22 @@ def emphasise(ratio: float | Failure) -> str:
     return f"**{ratio if isinstance(ratio, Failure) else format_number(ratio)}**"
 
 
-def tabulate_details(budget: Budget, names: list[str]) -> list[str]:
-    rows = [measure_details(budget, name, DETAILS) for name in names]
+def find_median(column: list[float | Failure]) -> float:
+    return float(np.median([math.inf if isinstance(x, Failure) else x for x in column]))
+
+
+def list_ratios(names: list[str], details: dict[str, Detail], rows: Rows) -> list[Ratio]:
+    """Each detail counts with its median over the networks, and with its worst network."""
+    ratios = []
+    for detail, column in zip(details, map(list, zip(*rows, strict=True)), strict=True):
+        worst = column[find_worst(column)]
+        case = f"{detail}, {names[find_worst(column)]}"
+        ratios.append(Ratio("cliffs", detail, find_median(column)))
+        ratios.append(Ratio("cliffs", case, math.nan if isinstance(worst, Failure) else worst, is_typical=False))
+    return ratios
+
+
+def tabulate_details(names: list[str], rows: Rows) -> list[str]:
     worst = [column[find_worst(list(column))] for column in zip(*rows, strict=True)]
     return [
         *format_header("model", *DETAILS),
@@ -156,26 +172,32 @@ def tabulate_details(budget: Budget, names: list[str]) -> list[str]:
     ]
 
 
-def tabulate_further_details(budget: Budget, names: list[str]) -> list[str]:
-    rows = [measure_details(budget, name, FURTHER_DETAILS) for name in names]
+def tabulate_further_details(names: list[str], rows: Rows) -> list[str]:
     lines = format_header("detail", "median", "worst", "in the model")
     for detail, column in zip(FURTHER_DETAILS, map(list, zip(*rows, strict=True)), strict=True):
-        median = float(np.median([math.inf if isinstance(x, Failure) else x for x in column]))
-        lines.append(format_row(detail, median, column[find_worst(column)], names[find_worst(column)]))
+        lines.append(format_row(detail, find_median(column), column[find_worst(column)], names[find_worst(column)]))
     return lines
 
 
-def tabulate_rough_models(budget: Budget) -> list[str]:
-    lines = format_header("model", "peer, µs per point", "1e-4", "1e-8", "local, 1e-4", "local, 1e-8")
+def tabulate_rough_models(budget: Budget) -> tuple[list[str], list[Ratio]]:
+    lines, ratios = format_header("model", "peer, µs per point", "1e-4", "1e-8", "local, 1e-4", "local, 1e-8"), []
     for name, make in ROUGH_MODELS.items():
         row = budget.call(compare_with_peers, make())
         lines.append(format_row(name, *([row] * 5 if isinstance(row, Failure) else row)))
-    return lines
+        for k, error in enumerate(("1e-4", "1e-8"), 1):
+            ratios.append(Ratio("rough", f"{name} at {error}", math.nan if isinstance(row, Failure) else row[k]))
+    return lines, ratios
 
 
 def tabulate(budget: Budget, names: list[str], has_rough_models: bool) -> Blocks:
-    lines = [*tabulate_details(budget, names), "", *tabulate_further_details(budget, names)]
-    return {"cliffs": [*lines, "", *tabulate_rough_models(budget)] if has_rough_models else lines}
+    rows = [measure_details(budget, name, DETAILS) for name in names]
+    further = [measure_details(budget, name, FURTHER_DETAILS) for name in names]
+    lines = [*tabulate_details(names, rows), "", *tabulate_further_details(names, further)]
+    ratios = list_ratios(names, DETAILS, rows) + list_ratios(names, FURTHER_DETAILS, further)
+    if has_rough_models:
+        rough_lines, rough_ratios = tabulate_rough_models(budget)
+        lines, ratios = [*lines, "", *rough_lines], ratios + rough_ratios
+    return {"cliffs": lines, "headlines": ratios}
 
 
 def report(budget: Budget, is_smoke: bool) -> Blocks:

@@ -1,23 +1,11 @@
 """The table of the main README, which summarises the ratios that the benchmarks report."""
 
 import math
+from collections.abc import Callable
 from statistics import geometric_mean
 from typing import NamedTuple
 
 from blocks import format_number, format_row
-
-# The problem and the peers of each row.
-TOPICS = {
-    "linear": ("two charts of linear equations", "Boost.odeint or heyoka"),
-    "published": ("published models, mostly stiff, at 128 points", "the faster of dense and sparse CVODE"),
-    "cells": ("paced cardiac cells, at 128 points", "the same"),
-    "nonstiff": ("non-stiff nonlinear systems, at errors of 1e-9 and 1e-4", "the faster of heyoka and DOP853"),
-    "refine": ("nonlinear charts of a million points with `refine`", "the same, solving every point"),
-    "networks": ("networks of 24 to 1,000 states, at errors of 1e-8 and 1e-4", "the faster of Tsit5 and DOP853, or CVODE"),
-    "noise": ("statistics of noisy paths", "a compiled Heun loop that is given its best step"),
-    "pool": ("jobs of ten seconds or more on 32 workers of one machine, by the busiest worker's processor time", "hillsweep on one thread"),
-    "short": ("a job of 10 ms on two workers", "the same"),
-}
 
 
 class Ratio(NamedTuple):
@@ -27,24 +15,56 @@ class Ratio(NamedTuple):
     is_typical: bool = True  # otherwise it counts only for the worst case
 
 
-def describe(ratio: float) -> str:
+def describe_speed(ratio: float) -> str:
     factor = format_number(max(ratio, 1 / ratio))
     verdict = f"{factor} times {'slower' if ratio > 1 else 'faster'}"
     return {"1.0": "equally fast", "-": "not measured"}.get(factor, verdict)
 
 
-def summarize(ratios: list[Ratio]) -> tuple[str, str]:
+def describe_efficiency(ratio: float) -> str:
+    return f"{100 / ratio:.0f} % efficient"
+
+
+class Topic(NamedTuple):
+    problem: str
+    peers: str
+    scope: str = ""  # of the typical cases, if the worst case is drawn from further ones
+    describe: Callable[[float], str] = describe_speed
+
+
+TOPICS = {
+    "scipy": Topic("the two-stage problem at 10,000 points", "the fastest plain loop over SciPy's `odeint`"),
+    "calls": Topic("two networks at 256 points, including setup and compilation", "the fastest of a SciPy loop, Numba and diffrax"),
+    "linear": Topic("two charts of linear equations", "Boost.odeint or heyoka"),
+    "published": Topic("published models, mostly stiff", "the faster of dense and sparse CVODE", " (at 128 points)"),
+    "cells": Topic("paced cardiac cells", "the same", " (at 128 points)"),
+    "nonstiff": Topic("non-stiff nonlinear systems, at errors of 1e-9 and 1e-4", "the faster of heyoka and DOP853"),
+    "refine": Topic("nonlinear charts of a million points with `refine`", "the same, solving every point"),
+    "networks": Topic("networks of 24 to 1,000 states, at errors of 1e-8 and 1e-4", "the faster of Tsit5 and DOP853, or CVODE"),
+    "rough": Topic("networks with kinks or spikes, at the same errors", "the faster of Tsit5 and DOP853"),
+    "cliffs": Topic("a network with one harmless detail added, such as an event that never occurs", "hillsweep without that detail"),
+    "noise": Topic("statistics of noisy paths", "a compiled Heun loop that is given its best step"),
+    "reactions": Topic("random events of six reaction networks", "the fastest of three C loops for Gillespie's method"),
+    "pool": Topic("jobs of ten seconds or more on 32 workers of one machine, by the busiest worker's processor time", "hillsweep on one thread"),
+    "efficiency": Topic("the same jobs, by the processor time of the whole pool", "the same", describe=describe_efficiency),
+    "short": Topic("a job of 10 ms on two workers", "the same"),
+}
+
+
+def summarize(topic: Topic, ratios: list[Ratio]) -> tuple[str, str]:
     """Returns the typical and the worst case. Missing ratios are mentioned, because they may hide a larger loss."""
     known = [ratio for ratio in ratios if math.isfinite(ratio.value)]
-    if not known:
+    typical = sorted(ratio.value for ratio in known if ratio.is_typical)
+    if not typical:
         return "not measured", "not measured"
-    mean = geometric_mean([ratio.value for ratio in known if ratio.is_typical] or [math.nan])
+    if len(typical) > 2:  # the mean of only two ratios would be typical of neither
+        typical = [geometric_mean(typical)]
     worst = max(known, key=lambda ratio: ratio.value)
     remark = f"; {len(ratios) - len(known)} of {len(ratios)} cases not measured" * (len(known) < len(ratios))
-    return describe(mean), f"{describe(worst.value)} ({worst.case}){remark}"
+    return " and ".join(map(topic.describe, typical)) + topic.scope, f"{topic.describe(worst.value)} ({worst.case}){remark}"
 
 
 def tabulate(ratios: list[Ratio]) -> list[str]:
     lines = [format_row("problem", "compared with", "hillsweep is typically", "at worst"), format_row(*["---"] * 4)]
-    return lines + [format_row(*texts, *summarize([ratio for ratio in ratios if ratio.topic == topic]))
-                    for topic, texts in TOPICS.items()]
+    return lines + [format_row(topic.problem, topic.peers, *summarize(topic, [ratio for ratio in ratios if ratio.topic == name]))
+                    for name, topic in TOPICS.items()]

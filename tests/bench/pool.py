@@ -87,14 +87,15 @@ def measure_efficiency(job: Job, count: int) -> Times:
     return Times(local, sum(workers), broker + client, max(*workers, 0.01))
 
 
-def report_efficiency(budget: Budget, label: str, job: Job, count: int) -> tuple[str, Ratio]:
-    """Returns a row of the table, and the ratio of the busiest worker to a local thread."""
+def report_efficiency(budget: Budget, label: str, job: Job, count: int) -> tuple[str, list[Ratio]]:
+    """Returns a row of the table, and the ratios of the busiest worker and of the whole pool to a local thread."""
     times = budget.call(measure_efficiency, job, count)
     if isinstance(times, Failure):
-        return format_row(label, times, *"-" * 5), Ratio("pool", label, math.nan)
-    efficiency = f"{100 * times.local / (times.workers + times.others):.0f} %"
+        return format_row(label, times, *"-" * 5), [Ratio(topic, label, math.nan) for topic in ("pool", "efficiency")]
+    cost = (times.workers + times.others) / times.local
+    efficiency = f"{100 / cost:.0f} %"
     row = format_row(label, *(f"{format_number(x)} s" for x in times), efficiency, format_number(times.local / times.busiest))
-    return row, Ratio("pool", label, times.busiest / times.local)
+    return row, [Ratio("pool", label, times.busiest / times.local), Ratio("efficiency", label, cost)]
 
 
 def measure_short_job() -> dict[str, float]:
@@ -153,9 +154,9 @@ def report_long_jobs(budget: Budget, is_smoke: bool) -> tuple[list[str], list[Ra
     ratios = []
     for label, make, size, smoke_size in LONG_JOBS:
         points, count = (smoke_size, SMOKE_WORKERS) if is_smoke else (size, WORKERS)
-        row, ratio = report_efficiency(budget, label.format(points), make(points), count)
+        row, found = report_efficiency(budget, label.format(points), make(points), count)
         rows.append(row)
-        ratios.append(ratio)
+        ratios += found
     return rows, ratios
 
 

@@ -3,16 +3,19 @@
 
     reactions [MODEL...]
 
-README.md describes the method.
+README.md describes the method. The exit status is 1 if a measurement fails.
 """
 
+import math
 import sys
 import time
 from collections.abc import Callable
 from typing import Any
 
 import hillsweep as hs
-from blocks import format_header, format_means, format_row
+from blocks import Blocks, format_header, format_means, format_row, print_blocks
+from budget import Budget, Failure
+from headlines import Ratio
 from peers.gillespie_loops import Loop, Network, compile_c, compile_numba, prepare_rebop
 
 PATHS = 2048
@@ -80,24 +83,36 @@ def measure(n: Network) -> tuple[float, dict[str, float]]:
     def compare(loop: Loop) -> float:
         peer_seconds, out = time_least(loop, paths)
         if abs(out.mean() - chart["F"]) > chart.error["F"] + 5 * out.std() / paths**0.5:
-            sys.exit(f"the means disagree: {out.mean()} and {chart['F']}")
+            raise ArithmeticError(f"the means disagree: {out.mean()} and {chart['F']}")
         return (seconds / PATHS) / (peer_seconds / paths)
 
     ratios = max(map(compare, loops)), compare(compile_numba(n)), compare(prepare_rebop(n))
     return 1e9 * seconds / PATHS / events, dict(zip(PEERS, ratios, strict=True))
 
 
-def main(names: list[str]) -> None:
+def tabulate(budget: Budget, names: list[str]) -> Blocks:
+    lines, rows = format_header("model", "reactions", "hillsweep, ns per reaction", *PEERS), []
+    for name in names:
+        result = budget.call(measure, MODELS[name])
+        ns, ratios = (result, {}) if isinstance(result, Failure) else result
+        rows.append(ratios)
+        lines.append(format_row(name, len(MODELS[name].reactions), ns, *(ratios.get(peer, math.nan) for peer in PEERS)))
+    lines.append(format_row("**geometric mean**", "", "", *format_means(rows, PEERS)))
+    headlines = [Ratio("reactions", name, row.get("C", math.nan)) for name, row in zip(names, rows, strict=True)]
+    return {"reactions": lines, "headlines": headlines}
+
+
+def report(budget: Budget, is_smoke: bool) -> Blocks:
+    return tabulate(budget, ["SIR"] if is_smoke else list(MODELS))
+
+
+def main(names: list[str]) -> int:
     if not set(names) <= MODELS.keys():
         sys.exit(f"{__doc__}\nThe models are: {' '.join(MODELS)}")
-    rows = []
-    print(*format_header("model", "reactions", "hillsweep, ns per reaction", *PEERS), sep="\n")
-    for name in names or MODELS:
-        ns, ratios = measure(MODELS[name])
-        rows.append(ratios)
-        print(format_row(name, len(MODELS[name].reactions), ns, *ratios.values()), flush=True)
-    print(format_row("**geometric mean**", "", "", *format_means(rows, PEERS)))
+    budget = Budget()
+    print_blocks(tabulate(budget, names or list(MODELS)))
+    return int(budget.failure_count > 0)
 
 
 if __name__ == "__main__":
-    main(sys.argv[1:])
+    sys.exit(main(sys.argv[1:]))

@@ -33,6 +33,7 @@ import noise
 import odeint
 import pool
 import published
+import reactions
 import two_stage
 from blocks import Blocks
 from budget import Budget
@@ -56,10 +57,11 @@ PARTS = {
     "calls": (calls.report, 1260),
     "cliffs": (cliffs.report, 1560),
     "noise": (noise.report, 1680),
-    "published": (published.report, 2340),
+    "reactions": (reactions.report, 1800),
+    "published": (published.report, 2460),
 }
 MEASUREMENT_SECONDS = 90
-PACKAGES = ("SciPy", "heyoka", "Numba", "Cython", "CyRK", "diffrax")
+PACKAGES = ("SciPy", "heyoka", "Numba", "Cython", "CyRK", "diffrax", "rebop")
 DEBIAN_PACKAGES = {"GCC": "gcc", "Boost": "libboost-dev"}
 
 

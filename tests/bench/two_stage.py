@@ -38,6 +38,8 @@ class Program(NamedTuple):
 
 SPLINE = Program("`odeint` loop, `UnivariateSpline`", "odeint_spline.py", 22)
 BUILTIN = Program("`odeint` loop, w = cos 2t instead", "odeint_builtin.py", 40)
+COUPLED = Program("`odeint` loop, y and z as one system", "odeint_coupled.py", 30)
+VECTOR = Program("`solve_ivp`, all points as one system", "numpy_vector.py", SIDE)
 BOOST = Program("Boost.odeint (C++)", "boost.cpp", SIDE, "g++ -O2 -o boost boost.cpp", "./boost")
 HILLSWEEP = Program("**`hillsweep run`**", JOB.name, SIDE, "",
                     f"hillsweep run --full {JOB.name} && hillsweep results {JOB.stem} -o rows.txt")
@@ -49,11 +51,11 @@ PROGRAMS = [
     SPLINE,
     Program("the same with `multiprocessing` queues", "queues.py", 18),
     Program("the same with threads", "odeint_threads.py", 15),
-    Program("`odeint` loop, y and z as one system", "odeint_coupled.py", 30),
+    COUPLED,
     BUILTIN,
     Program("`odeint` loop, Numba", "odeint_numba.py", 50),
     Program("`odeint` loop, Cython", "odeint_cython.py", 50, BUILD_CYTHON),
-    Program("`solve_ivp`, all points as one system", "numpy_vector.py", SIDE),
+    VECTOR,
 ]
 
 
@@ -110,6 +112,13 @@ def measure(program: Program) -> tuple[float, float]:
     return seconds, error
 
 
+def list_ratios(seconds: dict[Program, float]) -> list[Ratio]:
+    ours = seconds[HILLSWEEP]
+    return [Ratio("scipy", "against that loop", ours / seconds[COUPLED]),
+            Ratio("scipy", "against SciPy with all points as one system", ours / seconds[VECTOR], is_typical=False),
+            Ratio("linear", "the two-stage problem", ours / seconds[BOOST])]
+
+
 def report(budget: Budget, is_smoke: bool) -> Blocks:
     lines, seconds = format_header("program", "seconds", "points timed", "true error"), dict.fromkeys(PROGRAMS, np.nan)
     for program in (HILLSWEEP, SPLINE) if is_smoke else PROGRAMS:
@@ -120,7 +129,7 @@ def report(budget: Budget, is_smoke: bool) -> Blocks:
         seconds[program], error = result
         lines.append(format_row(program.label, "≈" * (program.side < SIDE) + format_number(seconds[program]),
                                 f"{program.side**2:,}", f"< {ERROR_MIN}" if error < ERROR_MIN else f"{error:.0e}"))
-    return {"two_stage": lines, "headlines": [Ratio("linear", "the two-stage problem", seconds[HILLSWEEP] / seconds[BOOST])]}
+    return {"two_stage": lines, "headlines": list_ratios(seconds)}
 
 
 if __name__ == "__main__":
