@@ -3,7 +3,7 @@
 #   awk -v name=hillsweep-job -v section=5 -v summary=TEXT -v version=0.1.0 -f man_page.awk docs/job.md
 #
 # Knows what those chapters use: headings, paragraphs, lists, code, tables; `code`, *emphasis*,
-# [links](to).
+# [links](to). Figures are left out.
 # A row of a table becomes an entry: its first cell, those between in brackets, the last one as text.
 
 function escaped(text) {
@@ -93,6 +93,7 @@ BEGIN {
 fenced { code($0); next }
 /^    / { code(substr($0, 5)); next }
 { end_code() }
+/^!\[/ { next }
 /^\|/ { row(); next }
 { in_table = 0 }
 /^# / { print ".SH " inline(substr($0, 3)); next }
