@@ -23,7 +23,8 @@ struct evaluator_inputs {
 
 struct evaluator;
 
-/* Both return owned. The first borrows the tables of the model; the second allows no tables. */
+/* Both return owned, and borrow the graph's matrices. The first also borrows the tables of the
+ * model; the second allows no tables. */
 struct evaluator *evaluator_create(const struct model *m, const node_id *nodes, size_t count);
 struct evaluator *evaluator_create_for_graph(const struct expr_graph *g, const node_id *nodes,
                                              size_t count);
