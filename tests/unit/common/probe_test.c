@@ -163,6 +163,35 @@ static void an_interpolated_chart_is_timed_by_tiles(void **state)
     job_destroy(b);
 }
 
+/* The grid has two points that do not end in time. Scattered ones would be the same two. */
+static void a_small_grid_has_no_scattered_points(void **state)
+{
+    (void)state;
+    static const char text[] =
+        "{\"equations\": \"x'' = -k*sin(x)\", \"start\": {\"x\": 1, \"x'\": 0}, \"t\": 1e6,"
+        " \"grid\": {\"k\": [1, 2]}, \"output\": {\"F\": \"x(end)\"}}";
+    struct job *job = read_job(text, strlen(text));
+    const struct probe_report r = probe(job, 2);
+    assert_int_equal(r.samples.points, 0);
+    assert_false(r.samples.has_scattered);
+    job_destroy(job);
+}
+
+/* A trial would finish these short points, but could not stop within a step of a long one. */
+static void a_huge_matrix_is_priced_without_a_trial(void **state)
+{
+    (void)state;
+    static const char text[] =
+        "{\"index\": {\"j\": 1750, \"k\": 1750}, \"start\": {\"x\": 1}, \"t\": 0.001,"
+        " \"equations\": \"x[j]' = -x[j] + sum(x[k]/(1 + j + k), k)\","
+        " \"output\": {\"F\": \"x[0](end)\"}}";
+    struct job *job = read_job(text, strlen(text));
+    const struct probe_report r = probe(job, 2);
+    assert_int_equal(r.samples.points, 0);
+    assert_true(r.planned_ns == job_point_cost_ns(job) && r.seconds > 0);
+    job_destroy(job);
+}
+
 /* Two threads that may use half a core take as long as half a thread. */
 static void a_quota_makes_it_longer(void **state)
 {
@@ -268,6 +297,8 @@ int main(void)
         cmocka_unit_test(a_short_tile_is_solved_to_its_end),
         cmocka_unit_test(an_interpolated_chart_is_timed_by_tiles),
         cmocka_unit_test(a_long_line_is_sampled_all_along),
+        cmocka_unit_test(a_small_grid_has_no_scattered_points),
+        cmocka_unit_test(a_huge_matrix_is_priced_without_a_trial),
         cmocka_unit_test(a_quota_makes_it_longer),
         cmocka_unit_test(a_bad_job_is_refused),
         cmocka_unit_test(an_interpolation_is_priced),
