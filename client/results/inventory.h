@@ -1,6 +1,7 @@
 #ifndef CLIENT_RESULTS_INVENTORY_H
 #define CLIENT_RESULTS_INVENTORY_H
 
+#include "client/results/job_file.h"
 #include "client/results/manifest.h"
 #include "common/job/job.h"
 #include "common/results/file_names.h"
@@ -28,7 +29,9 @@ enum inventory_depth {
     INVENTORY_THOROUGH, /* reads them, unless the manifest has decided */
 };
 
-void inventory_take(const char *folder, enum inventory_depth depth, struct inventory *out);
+/* `known` is the job that the folder probably has, or NULL (job_file_load_stored). */
+void inventory_take(const char *folder, const struct job_file *known, enum inventory_depth depth,
+                    struct inventory *out);
 void inventory_fini(struct inventory *inventory);
 
 /* Whether a file of the user's has a name that the job needs; that name is written to `name`.

@@ -15,11 +15,16 @@ struct job_file {
 /* "-" is standard input. A relative w.file is looked up beside the file. */
 int job_file_load(const char *path, struct job_file *out, struct err *err);
 /* The same for the job.json of a folder of results. Its table of points is not loaded, and may be
- * missing or incomplete. */
-int job_file_load_stored(const char *path, struct job_file *out, struct err *err);
-/* Parses f->text again, after it has been edited. */
+ * missing or incomplete. If it is the text of `known`, which may be NULL, that job is shared. */
+int job_file_load_stored(const char *path, const struct job_file *known, struct job_file *out,
+                         struct err *err);
+/* The two halves of job_file_load, between which f->text may be edited. */
+int job_file_read_text(const char *path, struct job_file *out, struct err *err);
 int job_file_parse(struct job_file *f, const char *path, struct err *err);
 void job_file_fini(struct job_file *f);
+
+/* Whether a stored text is exactly the file's job, so that its model need not be built again. */
+bool job_file_has_text(const struct job_file *f, const struct buf *text);
 
 /* Whether a job that was stored is that of the file. Where the file names no tiles, it takes those
  * of the stored job, which another version may have cut otherwise. A range also matches the list

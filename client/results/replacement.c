@@ -228,7 +228,7 @@ int replacement_remove_job(const char *folder, struct err *err)
 {
     struct inventory inventory;
     int rc = 0;
-    inventory_take(folder, INVENTORY_THOROUGH, &inventory);
+    inventory_take(folder, NULL, INVENTORY_THOROUGH, &inventory);
     /* In reverse order job.json goes last: without a manifest it identifies the other files. */
     for (size_t i = inventory.count; rc == 0 && i-- > 0;) {
         char path[PATH_MAX];

@@ -28,6 +28,7 @@ struct run_folder {
     bool replacing;         /* the previous results are set aside, and can be restored */
     struct buf renamed;     /* list of the backups of doubtful files, for a message */
     double seconds;         /* that runs have spent on what is there; negative: not known */
+    struct job_file stored; /* the job that was found there, if any */
     int lock_fd;
 };
 
@@ -41,7 +42,7 @@ int run_folder_create(const char *path, bool *made, struct err *err);
 /* Makes the folder when it is missing, compares what is there with the job, whose tiles become
  * those of the folder where the file names none, and locks it. ERR_JOB_REFUSED when another job is
  * there (state OTHER) or files that results would overwrite, ERR_STORAGE when it is in use or
- * cannot be written. */
+ * cannot be written. A folder in state OTHER is not locked, but must be closed too. */
 int run_folder_open(const char *path, struct job_file *job, struct run_folder *out,
                     struct err *err);
 void run_folder_close(struct run_folder *f);

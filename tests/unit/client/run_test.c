@@ -267,6 +267,7 @@ static void a_folder_keeps_its_job(void **state)
     assert_int_equal(run_folder_open(f.path, &other, &second, &err), -1);
     assert_int_equal(err.code, ERR_JOB_REFUSED);
     assert_non_null(strstr(err.text, "another job"));
+    run_folder_close(&second);
 
     static char status[4096 + 12];
     memset(status + 4096, 1, 12);
@@ -303,6 +304,7 @@ static void a_folder_keeps_its_tiles(void **state)
     write_file(in(*state, "job.json"), job[1].canonical.data, job[1].canonical.len);
     assert_int_equal(run_folder_open(*state, &job[2], &f, &err), -1);
     assert_int_equal(f.state, RUN_FOLDER_OTHER);
+    run_folder_close(&f);
     assert_int_equal(run_folder_open(*state, &job[0], &f, &err), 0);
     assert_int_equal(f.state, RUN_FOLDER_BEGUN);
     run_folder_close(&f);
