@@ -73,9 +73,9 @@ class Boundaries(Mapping[str, Floats]):
 def boundaries(job: JobLike = None, /, *args: object, **keywords: Any) -> Boundaries:
     """Trace the stability boundaries of one linear second-order equation with a period.
 
-    Takes the same job and keywords as `solve`, and needs no output. One axis must shift the natural
-    frequency, as a does in Hill's equation; only its range matters. The curves are computed at the
-    values of the other axis.
+    This function takes the same job and keywords as `solve`, but needs no output. One axis must
+    shift the natural frequency, as a does in Hill's equation. Only the range of that axis matters:
+    the boundaries are returned as values of a, one for each value of the other axis.
 
     >>> import hillsweep as hs
     >>> curves = hs.boundaries("z'' + (a - 2*q*cos(2*t))*z = 0", q=[0.5, 1, 1.5], a=[-2, 3])

@@ -39,9 +39,10 @@ _rescue_lock = threading.RLock()  # neither older versions of odeint nor filters
 class FallbackWarning(JobWarning):
     """A call of `odeint` or `solve_ivp` was solved by SciPy, and has no error estimates.
 
-    After two failures to trace a function, further calls go straight to SciPy, and tracing is
-    retried only rarely. After a failed or very long integration, SciPy may evaluate the function
-    200,000 times; if that does not suffice, the result is hillsweep's.
+    If tracing a function has failed twice, further calls go straight to SciPy, and hillsweep tries
+    again only rarely. If the cause is an integration that failed or took very long, SciPy may
+    evaluate the function up to 200,000 times. If SciPy needs more, hillsweep's own result is
+    returned.
     """
 
     __module__ = "hillsweep"
