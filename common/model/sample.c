@@ -2,6 +2,7 @@
 #include "common/model/sample.h"
 
 #include "common/base/buf.h"
+#include "common/expr/supplied.h"
 
 static node_id observe_node(struct model *m, struct observable o, node_id node)
 {
@@ -9,12 +10,33 @@ static node_id observe_node(struct model *m, struct observable o, node_id node)
     return model_add_observable(m, &o);
 }
 
-/* Replaces each state in the node by an observable like o, and the time by `time`. */
+static node_id observe_delayed_terms(struct model *m, node_id node, struct observable o)
+{
+    struct expr_graph *g = &m->graph;
+    if ((g->node[node].uses & USES_DELAY) == 0)
+        return node;
+    bool *reached = node_reachable(g, &node, 1);
+    node_id *from = mem_alloc(2 * (size_t)node + 2, sizeof *from), *to = from + node + 1;
+    size_t count = 0;
+    for (node_id n = 0; n <= node; n++)
+        if (reached[n] && supplied_is_delayed(g, n)) {
+            from[count] = n;
+            to[count++] = observe_node(m, o, n);
+        }
+    node_substitute(g, &node, 1, from, to, count, &node);
+    mem_free(from);
+    mem_free(reached);
+    return node;
+}
+
+/* Replaces each state and each delayed term in the node by an observable like o, and the time by
+ * `time`. */
 static node_id observe_states(struct model *m, node_id node, struct observable o, node_id time)
 {
     struct expr_graph *g = &m->graph;
-    if (g->node[node].op == NODE_STATE)
+    if (g->node[node].op == NODE_STATE || supplied_is_delayed(g, node))
         return observe_node(m, o, node);
+    node = observe_delayed_terms(m, node, o);
     node_id *from = mem_alloc(2 * (m->state_count + 1), sizeof *from);
     node_id *to = from + m->state_count + 1;
     for (size_t i = 0; i < m->state_count; i++)

@@ -133,9 +133,12 @@ static bool is_singular_at(const struct elimination *e, int sample)
     node_id *image = mem_alloc(g->count + entries, sizeof *image), *a = image + g->count;
     for (size_t i = 0; i < g->count; i++) {
         const struct expr_node *x = &g->node[i];
-        double phase = sqrt(2 + x->index + 100.0 * x->op + 0.37 * sample) * 1000;
+        const bool is_supplied = x->op == NODE_BIND; /* it counts as a variable of its own */
+        const double number = is_supplied ? (double)i : x->index;
+        double phase = sqrt(2 + number + 100.0 * x->op + 0.37 * sample) * 1000;
         double value = 0.1 + 0.8 * (phase - floor(phase));
-        image[i] = x->op > NODE_CONSTANT ? node_rounded(&folded, value, 0x1p-50) : NODE_NONE;
+        image[i] = x->op > NODE_CONSTANT || is_supplied ? node_rounded(&folded, value, 0x1p-50)
+                                                        : NODE_NONE;
     }
     node_transfer(&folded, g, e->a, entries, image, a);
     struct elimination at = {&folded, a, mem_alloc(n, sizeof(size_t)), n, e->k};

@@ -1,0 +1,234 @@
+/* See delays.h: the memory of the lanes, and their start.
+ *
+ * The histories of all lanes share a budget. Beyond it, points wait for a free lane, which changes
+ * no result. A point fails only if its own history exceeds the limit. */
+#include "common/base/extremes.h"
+#include "common/simd/lanes.h"
+#include "common/solver/runge_kutta/integrator.h"
+
+#define POINT_BYTES_MAX ((size_t)256 << 20) /* of the pieces that one point needs */
+#define LANES_BYTES_MAX ((size_t)128 << 20) /* of the rings of several lanes */
+#define FUNCTION_ERROR  0x1p-20 /* a larger relative error of a history comes from a jump */
+
+struct rk_delays *rk_delays_create(const struct rk_program *p, enum isa isa, size_t lanes)
+{
+    const struct delay_terms *t = &p->delays;
+    if (t->count == 0)
+        return NULL;
+    struct rk_delays *d = mem_alloc(1, sizeof *d);
+    const size_t source_rows = t->source_count * lanes, functions = 2 * (1 + t->guards_max);
+    d->terms = t;
+    d->kernel = rk_lookup_kernel_for(isa);
+    d->lanes = lanes;
+    d->slot_stride = (t->count | 1) * lanes;
+    d->table =
+        lanes_array((SLOTS + 1) * d->slot_stride + (1 + SUBSTEPS * PIECE_TERMS) * source_rows);
+    d->anchor = d->table + SLOTS * d->slot_stride;
+    d->change = d->anchor + d->slot_stride;
+    for (size_t i = 0; i < SUBSTEPS; i++)
+        d->polynomial[i] = d->change + (1 + i * PIECE_TERMS) * source_rows;
+    d->function = mem_alloc(functions * SLOTS, sizeof *d->function);
+    d->function_places = mem_alloc(functions, sizeof *d->function_places);
+    for (size_t i = 0; i < functions; i++)
+        d->function_places[i] = d->function + i * SLOTS;
+    for (struct delay_lane *l = d->lane; l < d->lane + lanes; l++) {
+        l->lag = mem_alloc(t->count, sizeof *l->lag);
+        l->has_jumped = mem_alloc(p->states, sizeof *l->has_jumped);
+        for (size_t i = 0; i < SOLUTIONS; i++)
+            history_init(&l->history[i], t->source_count, t->count);
+    }
+    timeline_init(&d->timeline, &t->switches);
+    return d;
+}
+
+void rk_delays_destroy(struct rk_delays *d)
+{
+    if (d == NULL)
+        return;
+    for (struct delay_lane *l = d->lane; l < d->lane + d->lanes; l++) {
+        for (size_t i = 0; i < SOLUTIONS; i++)
+            history_fini(&l->history[i]);
+        breakpoints_fini(&l->breakpoints);
+        mem_free(l->lag);
+        mem_free(l->has_jumped);
+    }
+    timeline_fini(&d->timeline);
+    mem_free(d->table);
+    mem_free(d->function);
+    mem_free((void *)d->function_places);
+    mem_free(d);
+}
+
+/* ---- the functions before the initial time ---- */
+
+static double measure_guard(enum guard_kind kind, const double *value, size_t count)
+{
+    double low = INFINITY, high = -INFINITY;
+    for (size_t i = 0; i < count; i++) {
+        low = find_lesser(value[i], low);
+        high = find_greater(value[i], high);
+    }
+    const struct guard_rule rule = guard_rules[kind];
+    const double distance = find_greater(find_greater(rule.above * low, -rule.below * high), 0);
+    return rule.width > 0 || distance > 0 ? (high - low) / (rule.width + distance) : 0;
+}
+
+/* The coarse solution gets the values with their errors, and its steps obey the guards. */
+void rk_delays_evaluate_history(struct rk_delays *d, size_t k, size_t solution, size_t source,
+                                const double *time, size_t count, double *value)
+{
+    const struct delay_source *s = &d->terms->source[source];
+    struct delay_lane *l = &d->lane[k];
+    double *const *result = d->function_places, *const *error = result + 1 + d->terms->guards_max;
+    struct evaluator_inputs in = point_table_inputs_of(d->points, l->point, 0);
+    in.time = (struct variable_values){time, NULL, 1};
+    evaluator_run(s->history, &in, count, result, solution == COARSE ? error : NULL);
+    for (size_t i = 0; i < count; i++) {
+        const double x = result[0][i], limit = FUNCTION_ERROR * fabs(x);
+        value[i] = solution == COARSE && error[0][i] <= limit ? x + 2 * error[0][i] : x;
+    }
+    for (size_t j = 0; solution == COARSE && j < s->guards.count; j++)
+        l->guard_excess =
+            find_greater(measure_guard(s->guards.kind[j], result[1 + j], count), l->guard_excess);
+}
+
+/* ---- the start ---- */
+
+/* Takes the results of the evaluator terms->start. Returns whether the delays are valid. */
+static bool load_terms(struct rk_integrator *w, size_t k)
+{
+    const struct delay_terms *t = w->delays->terms;
+    struct delay_lane *l = &w->delays->lane[k];
+    const double span = w->lane[k].horizon - w->lane[k].initial_time;
+    l->shortest = INFINITY;
+    l->memory = 0;
+    for (size_t j = 0; j < t->count; j++) {
+        const double lag = w->value[j % t->own_count], error = w->error[j % t->own_count];
+        if (!(lag >= -error && lag < INFINITY))
+            return false;
+        l->lag[j] = find_greater(lag, 0);
+        l->shortest = lag > 0 ? find_lesser(lag, l->shortest) : l->shortest;
+        l->memory = lag <= 2 * span ? find_greater(lag, l->memory) : l->memory;
+    }
+    for (size_t i = 0, j = t->own_count; i < t->own_sources; i++, j++) {
+        const size_t state = t->source[i].state;
+        l->history[FINE].rest[i] = w->value[j];
+        l->history[COARSE].rest[i] = w->rows.state[COARSE][state * w->rows.lanes + k];
+    }
+    return true;
+}
+
+static size_t count_needed_bytes(const struct delay_lane *l)
+{
+    size_t bytes = l->breakpoints.heap.len;
+    for (const struct history *h = l->history; h < l->history + SOLUTIONS; h++)
+        bytes += history_count_bytes(h, h->end - h->first);
+    return bytes;
+}
+
+/* A sample at the time of such a jump gets the later value, so the step ends just before it. */
+static void add_history_jump(struct rk_integrator *w, size_t k, double time, double error,
+                             size_t first_term, size_t end_term)
+{
+    struct delay_lane *l = &w->delays->lane[k];
+    for (size_t j = first_term; j < end_term; j++) {
+        const double at = time + l->lag[j];
+        if (at > l->initial_time + delay_find_slack(l, at))
+            breakpoints_add_jump(&l->breakpoints,
+                                 (struct breakpoint){at - delay_find_slack(l, at) / 2, error,
+                                                     .order = 0, .generation = 1});
+    }
+}
+
+/* Any switch of a function counts as a jump of all of them. A tangent starts with a jump. */
+static void list_history_jumps(struct rk_integrator *w, size_t k)
+{
+    struct rk_delays *d = w->delays;
+    const struct delay_terms *t = d->terms;
+    struct delay_lane *l = &d->lane[k];
+    const struct breakpoints *b = &l->breakpoints;
+    add_history_jump(w, k, l->initial_time, 0, t->own_count, t->count);
+    if (t->switches.count == 0 || b->lag_count == 0)
+        return;
+    d->timeline.point = point_table_inputs(w->points, l->point);
+    d->timeline.final_time = l->initial_time;
+    struct segment s = {.end = d->timeline.initial_time =
+                            l->initial_time - b->lag[b->lag_count - 1]};
+    while (s.end < l->initial_time && count_needed_bytes(l) <= POINT_BYTES_MAX) {
+        s = timeline_next(&d->timeline, s.end);
+        for (const struct delay_source *x = t->source; x < t->source + t->own_sources; x++)
+            add_history_jump(w, k, find_lesser(s.end, l->initial_time), s.end_error, x->first_term,
+                             x->history != NULL ? x->end_term : 0);
+    }
+}
+
+bool rk_delays_start(struct rk_integrator *w, size_t k)
+{
+    struct rk_delays *d = w->delays;
+    struct delay_lane *l = &d->lane[k];
+    struct rk_lane *lane = &w->lane[k];
+    d->points = w->points;
+    l->point = lane->point;
+    l->initial_time = l->step_start = lane->initial_time;
+    l->side = SIDE_LITERAL;
+    l->is_at_breakpoint = true;
+    rk_integrator_evaluate(w, k, d->terms->start, 0, false);
+    if (lane->direction < 0 || !load_terms(w, k)) {
+        point_table_fail(w->points, l->point, "%s",
+                         lane->direction < 0 ? "a delay equation cannot be integrated backward"
+                                             : "a delay is negative, infinite or undefined");
+        return false;
+    }
+    l->time_scale = fabs(l->initial_time) + l->memory;
+    breakpoints_start(&l->breakpoints, l->lag, d->terms->own_count, lane->attempt.tolerance,
+                      lane->horizon);
+    list_history_jumps(w, k);
+    breakpoints_add_cause(&l->breakpoints, l->initial_time, 0, 1);
+    return true;
+}
+
+void rk_delays_clear(struct rk_delays *d, size_t k)
+{
+    for (size_t i = 0; i < SOLUTIONS; i++)
+        history_clear(&d->lane[k].history[i], d->terms->count);
+    buf_fini(&d->lane[k].breakpoints.heap);
+}
+
+void rk_delays_stop_checking(struct rk_delays *d, size_t k)
+{
+    struct history *h = d->lane[k].history;
+    const struct history fine = h[FINE];
+    h[FINE] = h[COARSE];
+    h[COARSE] = fine;
+    history_clear(&h[FINE], d->terms->count);
+}
+
+/* ---- the budget ---- */
+
+static size_t count_held_bytes(const struct rk_integrator *w)
+{
+    size_t bytes = 0;
+    FOR_EACH (k, w->live) {
+        const struct delay_lane *l = &w->delays->lane[k];
+        bytes += l->breakpoints.heap.cap;
+        for (const struct history *h = l->history; h < l->history + SOLUTIONS; h++)
+            bytes += history_count_bytes(h, h->mask + 1);
+    }
+    return bytes;
+}
+
+void rk_delays_limit_memory(struct rk_integrator *w)
+{
+    if (count_held_bytes(w) <= LANES_BYTES_MAX)
+        return;
+    FOR_EACH (k, w->live)
+        if (count_needed_bytes(&w->delays->lane[k]) > POINT_BYTES_MAX)
+            w->lane[k].obstacle = RK_LONG_HISTORY;
+    while ((w->live & (w->live - 1)) != 0 && count_held_bytes(w) > LANES_BYTES_MAX) {
+        size_t last = (size_t)__builtin_ctz(w->live);
+        FOR_EACH (k, w->live)
+            if (rk_find_covered_share(&w->lane[k]) < rk_find_covered_share(&w->lane[last]))
+                last = k;
+        rk_attempt_postpone(w, last);
+    }
+}
