@@ -6,6 +6,7 @@ set(SANITIZED_SUITES
     arrays_test
     coincidence_test
     conditions_test
+    delay_refusals_test
     noise_events_test
     noise_statistics_test
     noise_ties_test
