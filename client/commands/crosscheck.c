@@ -1,9 +1,8 @@
-/* crosscheck: solves a sample of stored results again with GSL, and reports whether they agree. */
+/* crosscheck: solves a sample of stored results again, and reports whether they agree. */
 #include "client/commands/command.h"
 
 #include "client/crosscheck/comparison.h"
 #include "common/base/number.h"
-#include "common/job/noise_key.h"
 #include <limits.h>
 #include <math.h>
 
@@ -38,6 +37,16 @@ static const char undecided_reason[] =
     "the reference solver (GSL) cannot decide a condition there: a threshold is met within its "
     "error, or two events coincide";
 
+static const struct {
+    const char *name, *error_title, *description;
+} references[] = {
+    [REFERENCE_GSL] = {"GSL", "GSL'S ERROR", "the GNU Scientific Library (GSL)"},
+    [REFERENCE_NOISE_REPLICA] = {"the replica", "OTHER ERROR",
+                                 "a replica with other random numbers and half the step size"},
+    [REFERENCE_DELAY_REPLICA] = {"the replica", "OTHER ERROR",
+                                 "a replica by the same method with other steps"},
+};
+
 struct report {
     const struct job *job;
     const struct selection *sample;
@@ -68,19 +77,17 @@ static double find_coordinate(const struct job *job, uint64_t point, size_t axis
     return job->axis[axis].values.values[place[axis]];
 }
 
-static const char *name_reference(const struct job *job)
+static void print_disagreement(const struct report *r, size_t k)
 {
-    return job_has_noise(job) ? "the replica" : "GSL";
-}
-
-static void print_disagreement(const struct job *job, size_t k, const struct output_comparison *o)
-{
+    const struct job *job = r->job;
+    const struct output_comparison *o = &r->comparison.output[k];
+    const char *reference = references[r->comparison.reference].name;
     const struct compared_number *n = &o->largest;
     char text[NUMBER_TEXT];
     printf("The output %s disagrees with %s in %zu of %zu numbers. In the worst case, hillsweep "
            "gives %.17g, but %s gives %.17g",
-           job->outputs[k].name, name_reference(job), o->disagreeing, o->disagreeing + o->agreeing,
-           n->stored, name_reference(job), n->reference);
+           job->outputs[k].name, reference, o->disagreeing, o->disagreeing + o->agreeing, n->stored,
+           reference, n->reference);
     for (size_t i = 0; i < job->axis_count; i++) {
         number_format(find_coordinate(job, n->point, i), text);
         printf("%s %s = %s", i == 0 ? " at" : ",", job->axis[i].name, text);
@@ -98,7 +105,7 @@ static void print_disagreement(const struct job *job, size_t k, const struct out
 static void print_table(const struct report *r)
 {
     printf("%-16s %8s %11s %13s %12s  %s\n", "OUTPUT", "CHECKED", "DIFFERENCE", "STATED ERROR",
-           job_has_noise(r->job) ? "OTHER ERROR" : "GSL'S ERROR", "VERDICT");
+           references[r->comparison.reference].error_title, "VERDICT");
     for (size_t k = 0; k < r->job->output_count; k++) {
         const struct output_comparison *o = &r->comparison.output[k];
         printf("%-16s %8zu ", r->job->outputs[k].name, o->agreeing + o->disagreeing);
@@ -126,8 +133,7 @@ static void print_plain(const struct session *s, const struct report *r)
 {
     session_say(s,
                 "compared with %s: %zu random points, and the %zu points with the largest errors",
-                job_has_noise(r->job) ? "a replica with other random numbers and half the step size"
-                                      : "the GNU Scientific Library (GSL)",
+                references[r->comparison.reference].description,
                 r->sample->count - r->sample->by_error, r->sample->by_error);
     print_table(r);
     if (r->comparison.unchecked_points > 0)
@@ -141,11 +147,11 @@ static void print_plain(const struct session *s, const struct report *r)
                             reasons[i].text);
         print_unchecked(r->job->outputs[k].name, o->undecided, undecided_reason);
         if (o->disagreeing > 0)
-            print_disagreement(r->job, k, o);
+            print_disagreement(r, k);
     }
     if (r->comparison.gsl_failure[0] != '\0')
-        printf("The first point that %s could not solve: %s\n", name_reference(r->job),
-               r->comparison.gsl_failure);
+        printf("The first point that %s could not solve: %s\n",
+               references[r->comparison.reference].name, r->comparison.gsl_failure);
 }
 
 static void put_largest(cJSON *out, const struct job *job, size_t k,

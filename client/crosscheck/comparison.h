@@ -10,8 +10,11 @@
  * stated error plus that uncertainty, also when a third tolerance is taken into account. It agrees
  * if it does not and the reference has about six digits. Any other number is not checked.
  *
- * The reference of a job with noise is a replica with other random numbers and half the step size.
- * Its uncertainty is its own stated error. */
+ * GSL solves neither noise nor delays, so the reference of such a job is a *replica*: a second
+ * solution by the same method, whose uncertainty is its own stated error. With noise, it has other
+ * random numbers and half the step size. With delays, it has another tolerance. */
+
+enum reference_kind { REFERENCE_GSL, REFERENCE_NOISE_REPLICA, REFERENCE_DELAY_REPLICA };
 
 enum unchecked_reason {
     UNCHECKED_UNSOLVED,  /* the stored point is open or has failed */
@@ -41,6 +44,7 @@ struct output_comparison {
 };
 
 struct comparison {
+    enum reference_kind reference;
     struct output_comparison output[JOB_OUTPUTS_MAX];
     size_t unchecked_points; /* with at least one number that is not checked */
     char gsl_failure[400];   /* the reason for the first point that GSL did not solve, or "" */
