@@ -242,10 +242,39 @@ class Events(Models):
         self.check_refusal("same instant")
 
 
+class Delays(Models):
+    def test_a_swept_delay_in_a_kinetic_law(self):
+        self.begin(tau=1, k=2)
+        self.add_species("A", InitialConcentration=1)
+        self.add_reaction("R", "delay(k, 3)*delay(A, tau/2 + tau/2)", A=-1)
+        assert_allclose(self.find_final("A", tau=[0, 1, 3]), [math.exp(-2), -0.5, -1], atol=1e-8)
+
+    def test_a_delayed_formula_has_a_delayed_time(self):
+        self.begin(x=1, y=0)
+        self.add_rate("x", "1")
+        self.add_rate("y", "delay(delay(x*time, 0.25), 0.75)")
+        assert_allclose(self.find_final("y"), -1 / 2 + 5 / 6)
+
+    def test_a_delay_only_in_a_rule_and_an_initial_assignment(self):
+        self.begin(x=1, y=0, c=0)
+        self.add_rate("x", "1")
+        fill(self.model.createAssignmentRule(), Variable="y", Math="delay(x, 0.5)")
+        fill(self.model.createInitialAssignment(), Symbol="c", Math="2*y")
+        chart = hs.solve(self.read(output=["y", "c"]))
+        assert_allclose(list(chart.values()), [np.maximum(T + 0.5, 1), 2 + 0 * T])
+
+    def test_a_history_that_is_not_constant_is_refused(self):
+        self.begin(x=1)
+        self.add_rate("x", "delay(x, 1)")
+        fill(self.model.createInitialAssignment(), Symbol="x", Math="1 + time")
+        self.check_refusal('parameter "x": .*initial assignment depends on the time')
+
+
 class Files(Models):
     def test_unsupported_elements(self):
         for message, add in {
-            'rateRule "x": .*"delay"': lambda: self.add_rate("x", "delay(x, 1)"),
+            "only constant delays": lambda: self.add_rate("x", "delay(x, 1 + x)"),
+            "rateOf cannot be delayed": lambda: self.add_rate("V", "delay(rateOf(x), 1)"),
             "algebraicRule in line": lambda: fill(self.model.createAlgebraicRule(), Math="x"),
             '"E0": .*delay': lambda: fill(self.add_event("x > 1", x="0").createDelay(), Math="1"),
             'species "A": .*no finite': lambda: (self.add_species("A"), self.add_rate("x", "A")),

@@ -161,7 +161,8 @@ def _list_operands(node: Any) -> list[Any]:
 
 class FormulaWriter:
     """`names` has the job's name for each identifier, and `name_rate` names a rate of change.
-    `define` makes an expression a definition of the job, and returns its name."""
+    `define` makes an expression a definition of the job, and returns its name. `name_delayed` does
+    the same for an expression and its delay."""
 
     def __init__(
         self,
@@ -169,12 +170,14 @@ class FormulaWriter:
         names: Mapping[str, str],
         name_rate: Callable[[str], str],
         define: Callable[[str], str],
+        name_delayed: Callable[[str, str], str],
     ):
         self._model = model
         self._symbols = {key: Formula(name) for key, name in names.items()}
         self._constants = _CONSTANTS | {"constant_pi": "math.pi" if "pi" in names else "pi"}
         self._name_rate = name_rate
         self._define = functools.cache(define)
+        self._name_delayed = functools.cache(name_delayed)
 
     def write(
         self, part: Any, element: Any = None, local: Mapping[str, str] | None = None
@@ -209,6 +212,8 @@ class FormulaWriter:
             raise job_error("", f'"{kind}" cannot have {len(x)} arguments')
         if kind == "rate_of" and x[0] in self._symbols.values():
             return Formula(self._name_rate(x[0].text))
+        if kind == "delay":
+            return Formula(self._name_delayed(x[0].text, x[1].wrap(PRODUCT)))
         if kind == "piecewise" and x:
             return self._write_piecewise(x)
         if (formula := _write_operation(kind, x)) is None:
