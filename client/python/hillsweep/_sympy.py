@@ -18,6 +18,16 @@ def _clean(name: str) -> str:
     return re.sub(r"[\\{}]", "", name)
 
 
+def _is_shifted_derivative(x: Any) -> bool:
+    """Whether the expression is a derivative at another time, such as x(t - tau).diff(t)."""
+    return (
+        isinstance(x, sympy.Subs)
+        and isinstance(x.expr, sympy.Derivative)
+        and isinstance(x.expr.expr, AppliedUndef)
+        and x.expr.expr.args == tuple(x.variables)
+    )
+
+
 class _Printer(sympy.StrPrinter):  # type: ignore[misc]
     """SymPy calls the method that is named after the class of an expression."""
 
@@ -53,6 +63,11 @@ class _Printer(sympy.StrPrinter):  # type: ignore[misc]
             return name + primes
         if isinstance(x, AppliedUndef) and x in self._variables:
             return _clean(x.func.__name__)
+        if isinstance(x, AppliedUndef):
+            return f"{_clean(x.func.__name__)}({self.stringify(x.args, ', ')})"
+        if _is_shifted_derivative(x):
+            name, primes = _clean(x.expr.expr.func.__name__), "'" * int(x.expr.derivative_count)
+            return f"{name}{primes}({self._print(x.point[0])})"
         if isinstance(x, sympy.Piecewise):
             return self._print_pieces(x.args)
         if isinstance(x, sympy.Heaviside):
@@ -112,7 +127,9 @@ class Translator:
     def __init__(self, equations: list[Any]) -> None:
         self._equations = [x.doit() if isinstance(x, sympy.Basic) else x for x in equations]
         symbolic = [x for x in self._equations if isinstance(x, sympy.Basic)]
-        derivatives = {d for x in symbolic for d in x.atoms(sympy.Derivative)}
+        shifted = filter(_is_shifted_derivative, (y for x in symbolic for y in x.atoms(sympy.Subs)))
+        hidden = {x: sympy.Dummy() for x in shifted}
+        derivatives = {d for x in symbolic for d in x.xreplace(hidden).atoms(sympy.Derivative)}
         times = {t for d in derivatives for t in d.variables}
         if len(times) != 1 or not all(isinstance(d.expr, AppliedUndef) for d in derivatives):
             text = (

@@ -6,6 +6,7 @@
 | sandbox, classes, stores | copy the function and what it uses; detect state |
 | symbol, graph, branches | record operations, on every path through the function |
 | products, outer, sparse | products with constant matrices; large and sparse matrices of symbols |
+| history | the argument `past` of a delay equation |
 | budget | limits the work of tracing, if SciPy can take over |
 | calls, functions, tables, sampling | library functions, interpolants, other functions of time |
 | linear, elimination, special | linear library functions; linear systems; elementary formulas |
