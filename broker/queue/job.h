@@ -21,6 +21,7 @@ struct job_entry {
     bool cost_is_guess;   /* likewise */
     uint32_t lanes;       /* likewise */
     uint32_t joint_tiles; /* likewise, but at least 1 */
+    bool is_lockstep;     /* as reported for the lease that was measured last */
     struct tile_table tiles;
     uint32_t frontier;       /* as it is durable: from there on only samples are leased */
     uint32_t frontier_asked; /* as it is to be */

@@ -43,6 +43,7 @@ struct lease {
     int64_t out_ms, reported_ms; /* when it was sent, and when its used time was last reported */
     uint64_t points_done;
     uint32_t partial, milestones, cpu_ms, progress_cpu_ms;
+    bool is_lockstep; /* as in the latest heartbeat */
     double point_ns; /* the cost of further points, measured between heartbeats; 0: unknown */
     double mark_points, mark_ns; /* where the next such measurement begins */
     uint8_t tile[]; /* enum lease_tile, | LEASE_CLAIMED during a HELLO */

@@ -360,6 +360,7 @@ static bool renew_lease(const struct queue *q, struct lease *l, const struct wir
     l->unnamed = 0;
     l->cpu_ms = p->cpu_ms;
     l->partial = p->partial;
+    l->is_lockstep = p->is_lockstep;
     if (p->points_done != l->points_done || p->milestones != l->milestones ||
         p->cpu_ms < l->progress_cpu_ms) {
         l->milestones = p->milestones;

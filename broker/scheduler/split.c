@@ -8,6 +8,7 @@
  * them by their total time would shrink them without end wherever the setup dominates. */
 #include "broker/scheduler/internal.h"
 
+#include "common/job/tiles.h"
 #include <math.h>
 
 #define PIECE_NS 2e9            /* the processor time that a piece should take */
@@ -26,16 +27,24 @@ static double count_own_threads(const struct queue *q, const struct job_entry *j
     return fmax(q->threads / (double)(q->jobs_leased + (j->lease_count == 0)), 1);
 }
 
+/* Returns how many of so many points belong together even if threads are left without work. In
+ * lockstep, fewer points than the narrowest lanes have would take just as long. */
+static double count_inseparable(const struct job_entry *j, double points)
+{
+    return j->is_lockstep ? ceil(points / ceil(points / JOB_NARROW_LANES)) : 1;
+}
+
 /* Returns the size of a piece: about `wanted` points, but enough to fill the solver's lanes, unless
- * threads would then be left without work. It may be a single point, because implicit steps gain
- * nothing from lanes. */
+ * threads would then be left without work. */
 static uint32_t choose_size(const struct queue *q, const struct job_entry *j, uint32_t wanted)
 {
     if (j->lanes == 0)
         return UINT32_MAX;
     const uint32_t full = wanted < j->lanes ? j->lanes : wanted - wanted % j->lanes;
-    const double unfinished = (double)(j->points_total - j->points_done - piece_count_stored(j));
-    return (uint32_t)fmin(full, ceil(fmax(unfinished / count_own_threads(q, j), 1)));
+    const double unfinished =
+        fmax((double)(j->points_total - j->points_done - piece_count_stored(j)), 1);
+    const double share = ceil(unfinished / count_own_threads(q, j));
+    return (uint32_t)fmin(full, fmax(share, count_inseparable(j, unfinished)));
 }
 
 uint32_t split_count_joint(const struct queue *q, const struct job_entry *j)
@@ -137,7 +146,8 @@ static bool may_split(const struct job_entry *j, const struct lease *l)
 static bool dissolve_joint(struct queue *q, struct job_entry *j, struct lease *l)
 {
     const double left_ns = ((double)l->pending_points - lease_solved_points(l)) * l->point_ns;
-    if (!lease_is_joint(l) || split_count_joint(q, j) > l->pending / 2 ||
+    if (!lease_is_joint(l) || (l->is_lockstep && l->pending_points <= JOB_NARROW_LANES) ||
+        split_count_joint(q, j) > l->pending / 2 ||
         left_ns < fmax(SLOW_NS, LEFT_TIMES * lease_started_ns(l)))
         return false;
     while (l->pending > 0)
@@ -151,6 +161,7 @@ static bool review_lease(struct queue *q, const struct worker *w, struct lease *
     struct job_entry *j = job_find(q, l->job);
     if (!may_split(j, l))
         return false;
+    j->is_lockstep = l->is_lockstep;
     if (dissolve_joint(q, j, l))
         return true;
     const uint32_t running = lease_count_tiles(l, w->threads);

@@ -9,6 +9,7 @@
 
 #include "common/base/clock.h"
 #include "common/solver/method/liveness.h"
+#include "common/solver/method/lockstep.h"
 #include "common/base/log.h"
 #include "common/protocol/wire.h"
 #include "worker/compute/explain.h"
@@ -147,6 +148,7 @@ static void note_progress(struct running *s)
     int64_t cpu = clock_cpu_ns() - s->cpu_start_ns;
     atomic_store_explicit(&s->task->cpu_ns, (uint64_t)cpu, memory_order_relaxed);
     atomic_store_explicit(&s->task->milestones, s->milestones.count, memory_order_relaxed);
+    atomic_store_explicit(&s->task->is_lockstep, lockstep_has_held(), memory_order_relaxed);
     yield_core(s->member, s->task);
     keep_limit(s->member, s->task);
     s->member->look_ns = clock_now_ns() + LOOK_NS;
@@ -211,6 +213,7 @@ static void perform_task(struct member *m, struct task *t)
         return;
     struct running s = {.member = m, .task = t, .cpu_start_ns = clock_cpu_ns(), .partial = NAN};
     liveness_observe(on_liveness, &s);
+    lockstep_reset();
     if (guard_run(call_solver, &s, &t->cancel, &t->err))
         t->failed = -1;
     else if (t->failed && t->err.code == ERR_NO_MEMORY)

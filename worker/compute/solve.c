@@ -2,6 +2,7 @@
 #include "worker/compute/solve.h"
 
 #include "common/job/parameter_table.h"
+#include "common/solver/method/lockstep.h"
 #include "common/solver/method/progress.h"
 #include "common/sweep/part.h"
 #include "worker/compute/tile_input.h"
@@ -29,6 +30,7 @@ static int solve_in_turn(struct task *task, unsigned thread, struct progress all
 {
     const struct progress own = {.yield = progress_forward, .arg = &all, .partial = all.partial};
     int rc = 0;
+    lockstep_note_separate_work();
     for (struct task *t = task; t != NULL && rc == 0; t = t->joined) {
         rc = solve_alone(t, thread, own);
         all.done += t->count;
@@ -110,9 +112,12 @@ static int solve_together(void *arg, struct err *err)
 
 int solve_task(struct task *task, unsigned thread, struct progress progress)
 {
+    const struct job *job = job_solver_job(task->solver);
+    struct joint_call call = {task, job_solver_executor(task->solver, thread), progress};
+    if (job->solver == JOB_GSL || !part_may_interleave(job, call.executor->plan))
+        lockstep_note_separate_work(); /* the points do not go through the lanes in one batch */
     if (task->joined == NULL)
         return solve_alone(task, thread, progress);
-    struct joint_call call = {task, job_solver_executor(task->solver, thread), progress};
     if (!can_join(task, call.executor))
         return solve_in_turn(task, thread, progress);
     struct arena arena = {0};

@@ -33,6 +33,7 @@ struct task {
     atomic_bool cancel;                               /* set by pool_cancel */
     _Atomic uint64_t points_done, milestones, cpu_ns; /* so far; read by anybody */
     _Atomic uint64_t partial;                         /* likewise; as in struct wire_progress */
+    atomic_bool is_lockstep;                          /* likewise */
 
     int failed;
     struct err err;    /* ERR_TIMED_OUT, ERR_NO_MEMORY: see guard.h */

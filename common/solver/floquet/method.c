@@ -3,6 +3,7 @@
 
 #include "common/base/buf.h"
 #include "common/solver/floquet/interpolator.h"
+#include "common/solver/method/lockstep.h"
 #include <math.h>
 #include <string.h>
 
@@ -145,6 +146,7 @@ static int solve(void *workspace, struct point_table *points, const struct progr
     struct progress progress = *from;
     bool *is_solved = mem_alloc(points->count + 1, sizeof *is_solved);
     int status = 0;
+    lockstep_note_separate_work(); /* a point has a solution for each state */
     if (w->interpolator != NULL && points->is_on_grid)
         status = interpolator_solve(w->interpolator, points, is_solved, &progress);
     for (size_t i = 0; status == 0 && progress.done < from->done + points->count;) {

@@ -31,7 +31,7 @@ void hand_heartbeat(struct farm *f, struct hand *w)
 {
     struct wire_progress *progress = mem_alloc(w->count, sizeof *progress);
     for (size_t i = 0; i < w->count; i++)
-        progress[i] = (struct wire_progress){w->leases[i].token, w->leases[i].sent, 0, 0, 0};
+        progress[i] = (struct wire_progress){.token = w->leases[i].token, .points_done = w->leases[i].sent};
     struct wire_msg m = {.type = WIRE_HEARTBEAT};
     m.heartbeat.hold_bytes = HOLD_BYTES;
     m.heartbeat.sent_bytes = w->sent;

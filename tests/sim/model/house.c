@@ -161,7 +161,8 @@ static void on_heartbeat(struct model *m, const struct packet *p, int64_t now_ms
     struct err err;
     for (size_t i = 0; i < h->count; i++)
         progress[i] = (struct wire_progress){
-            h->leases[i].token, (uint32_t)(h->leases[i].solved * m->tile_points), 0, 0, 0};
+            .token = h->leases[i].token,
+            .points_done = (uint32_t)(h->leases[i].solved * m->tile_points)};
     out.heartbeat.hold_bytes = (uint32_t)p->number;
     out.heartbeat.sent_bytes = p->token.lo;
     out.heartbeat.progress = (struct wire_list){.count = (uint32_t)h->count, .items = progress};

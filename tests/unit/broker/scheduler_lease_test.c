@@ -165,7 +165,7 @@ static void test_a_job_fails_by_the_word_of_those_who_were_asked(void **state)
 static void beat_at_milestone(struct world *w, uint32_t milestones, uint32_t cpu_ms)
 {
     struct world_worker *ww = &w->workers[0];
-    struct wire_progress p = {ww->held[0].token, 0, milestones, cpu_ms, 0};
+    struct wire_progress p = {.token = ww->held[0].token, .milestones = milestones, .cpu_ms = cpu_ms};
     struct wire_msg m = {.type = WIRE_HEARTBEAT};
     m.heartbeat.hold_bytes = 1 << 20;
     m.heartbeat.progress = (struct wire_list){.count = 1, .items = &p};

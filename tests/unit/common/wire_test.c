@@ -20,7 +20,7 @@ static const enum wire_type types[] = {
 
 static const struct wire_holding holdings[] = {{1, 2, 3, 4, 5, {6, 7}, true},
                                                {8, 9, 10, 0, 0, {11, 12}, false}};
-static const struct wire_progress progress[] = {{{13, 14}, 1U << 30, 16, 15, 17}};
+static const struct wire_progress progress[] = {{{13, 14}, 1U << 30, 16, 15, 17, true}};
 static const struct wire_tiles tiles[] = {{16, 17, 18}, {19, 20, 21}};
 
 static const uint8_t codings[] = {WIRE_RAW, WIRE_SAME};
@@ -158,6 +158,7 @@ static void test_lists(void **state)
     assert_int_equal(wire_progress_at(&m.heartbeat.progress, 0).points_done, 1U << 30);
     assert_int_equal(wire_progress_at(&m.heartbeat.progress, 0).milestones, 16);
     assert_int_equal(wire_progress_at(&m.heartbeat.progress, 0).partial, 17);
+    assert_true(wire_progress_at(&m.heartbeat.progress, 0).is_lockstep);
     encode(WIRE_ACK, &a);
     assert_int_equal(wire_decode(a.data, a.len, &m, NULL), 0);
     assert_int_equal(wire_tiles_at(&m.tiles.tiles, 1).tile_count, 21);
