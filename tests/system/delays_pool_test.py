@@ -96,8 +96,9 @@ class Delays(House):
         self.assertAlmostEqual(last["x"], -1 / 6, 6)
 
     def test_gsl_is_refused(self):
-        text = self.local("check", self.write_job(JOB | {"solver": "gsl"}), code=REFUSED)
-        self.assertIn("cannot solve delay equations", text)
+        for command in "check", "run":
+            text = self.local(command, self.write_job(JOB | {"solver": "gsl"}), code=REFUSED)
+            self.assertIn("cannot solve delay equations", text)
 
 
 if __name__ == "__main__":
