@@ -30,6 +30,14 @@ NOISY = {
     "grid": {"q": [0.5, 1, 2], "a": [-1, 0, 1]},
     "output": {"V": "variance(max(x) + end)", "M": "expect(mean(x*y) + count(back))"},
 }
+DELAYED = {
+    "equations": "x' = 1 - a*abs(x(t - q)) - 0.1*sign(x(t - 1) - 0.5)",
+    "start": {"x": "cos(t)"},
+    "t": 9,
+    "events": {"dose": {"every": 4, "set": {"x": "x + 0.3"}}},
+    "grid": {"q": [0, 0.01, 0.9], "a": [0.5, 1, 1.2]},
+    "output": {"X": "x(9)", "M": "max(x(t - q), t > 3)"},
+}
 SOLVE_IN_NODE = """
 const module = new WebAssembly.Module((await import("node:fs")).readFileSync(process.env.MODULE));
 const solver = await startSolver(module), { q, a } = JSON.parse(process.env.JOB).grid;
@@ -150,12 +158,18 @@ class Command(House):
 
     def test_the_solver_gives_the_native_bytes_with_noise(self) -> None:
         """The command refuses such a job, but its module provides another compiler and instruction set."""
-        self.client("run", self.write_job(NOISY), "--full", "-o", "native", broker=False)
+        self.compare_with_native(NOISY)
+
+    def test_the_solver_gives_the_native_bytes_with_delays(self) -> None:
+        self.compare_with_native(DELAYED)
+
+    def compare_with_native(self, job: dict[str, Any]) -> None:
+        self.client("run", self.write_job(job), "--full", "-o", "native", broker=False)
         with open(f"{ROOT}/client/page/script/solver.js") as f:
             script = f.read() + SOLVE_IN_NODE
-        env = os.environ | {"MODULE": f"{BIN}/../client/page/solver.wasm", "JOB": json.dumps(NOISY)}
+        env = os.environ | {"MODULE": f"{BIN}/../client/page/solver.wasm", "JOB": json.dumps(job)}
         printed = subprocess.check_output(["node", "--input-type=module"], input=script, text=True, env=env)
-        files = [f"native/{name}{part}.npy" for part in ("", ".error") for name in NOISY["output"]]
+        files = [f"native/{name}{part}.npy" for part in ("", ".error") for name in job["output"]]
         self.assertEqual(json.loads(printed), [numpy.load(self.path(x)).diagonal().tolist() for x in files])
 
     def test_refused(self) -> None:

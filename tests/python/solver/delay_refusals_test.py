@@ -120,18 +120,12 @@ class OtherMethods(unittest.TestCase):
         curve = hs.plan("x' = -x(t - tau)", start={"x": 1}, t=30).curve(tau=1.2, t=t)
         assert_allclose(curve["x"], [delayed_exponential(s, -1, 1.2) for s in t], atol=1e-8)
 
-    def test_the_growth_rate_is_right_or_refused(self):
-        for output in "mu", "lyapunov(t > 50)":
-            try:
-                chart = solve(DECAY, output={"F": output}, t=500)
-            except hs.JobError as error:
-                self.assertEqual(output, "mu")
-                self.assertIn("delay", error.text)
-                continue
-            self.assertLess(
-                abs(chart["F"] - rightmost_root(0, -1, 1).real), chart.error["F"] + 1e-13
-            )
-            self.assertLess(chart.error["F"], 0.05)
+    def test_the_growth_rate(self):
+        true = rightmost_root(0, -1, 1).real
+        self.check(true, DECAY, output={"F": "mu"})
+        chart = solve(DECAY, output="lyapunov(t > 50)", t=500)
+        self.assertLess(abs(chart["F"] - true), chart.error["F"])
+        self.assertLess(chart.error["F"], 0.05)
 
 
 class Refusals(unittest.TestCase):
