@@ -59,6 +59,11 @@ class Sizes(unittest.TestCase):
         for cost in narrow, wide:
             self.assertLess(sum(simulate(32000, cost).seconds), 1.03 * cost(32000))
 
+    def test_tasks_of_large_results_fill_the_lanes(self):
+        sizes = TaskSizes(1000, 15, has_lanes=True)
+        sizes.note_result(12, 0.1)
+        self.assertEqual(sizes.take(Workers(2)), 12)
+
     def test_few_points_use_all_workers(self):
         self.assertEqual(simulate(8, lambda n: 100 * n).end_s, 100)
 
