@@ -144,7 +144,7 @@ class Pieces:
 
     def select(self, function, after=0.0):
         """Yields the ends and the series of each piece after an edge."""
-        for k in range(bisect.bisect_left(self.edges, after), len(self.edges) - 1):
+        for k in range(bisect.bisect_left(self.edges, after - INSTANT), len(self.edges) - 1):
             yield self.edges[k], self.edges[k + 1], self.series[k, function]
 
 
