@@ -7,6 +7,7 @@ set(SANITIZED_SUITES
     coincidence_test
     conditions_test
     delay_refusals_test
+    delays_test
     noise_events_test
     noise_statistics_test
     noise_ties_test

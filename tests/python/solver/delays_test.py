@@ -158,7 +158,7 @@ class StateEvents(Delays):
 
     def test_resets_return_through_a_delay(self):
         """y integrates a sawtooth."""
-        lags, t = column([0, 1e-4, 0.3, 2.6]), np.linspace(0, 9.1, 8)
+        lags, t = column([0, 1e-4, 0.3, 1, 2.6]), np.linspace(0, 9.1, 8)
         teeth, rest = np.divmod(np.maximum(t - lags, 0), 0.75)
         job = {"start": {"v": 0, "y": 0}, "t": t, "output": "y", "tau": lags.ravel()}
         events = {"spike": {"when": "v > 0.75", "set": {"v": 0}}}

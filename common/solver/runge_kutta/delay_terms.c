@@ -1,5 +1,5 @@
-/* See terms.h. */
-#include "common/solver/runge_kutta/delay/terms.h"
+/* See delay_terms.h. */
+#include "common/solver/runge_kutta/delay_terms.h"
 
 #include "common/model/compact.h"
 #include "common/model/delay.h"

@@ -18,7 +18,7 @@ struct rk_delays *rk_delays_create(const struct rk_program *p, enum isa isa, siz
     struct rk_delays *d = mem_alloc(1, sizeof *d);
     const size_t source_rows = t->source_count * lanes, functions = 2 * (1 + t->guards_max);
     d->terms = t;
-    d->kernel = rk_lookup_kernel_for(isa);
+    d->kernel = rk_delay_kernel_for(isa);
     d->lanes = lanes;
     d->slot_stride = (t->count | 1) * lanes;
     d->table =

@@ -3,11 +3,13 @@
  * then have any delays and steps. Compiled once per instruction set. */
 #include "common/base/extremes.h"
 #include "common/simd/vector.h"
-#include "common/solver/runge_kutta/delay/delays.h"
+#include "common/solver/runge_kutta/delays.h"
 
 #define ANCHOR_SHARE 0.0625 /* of the step: shorter delays are anchored */
 
 enum { VECTORS = SLOTS / WIDTH, LAST_SLOT = STAGE_ERROR - 1, USED_SLOTS = STAGES_DENSE - 2 };
+
+enum { PREFETCH_TERMS = 8, PREFETCH_PIECES = 3 };
 
 #define FOR_VECTORS(v) _Pragma("GCC unroll 8") for (size_t v = 0; (v) < VECTORS; (v)++)
 
@@ -67,10 +69,10 @@ static inline void read_term(struct rk_delays *d, const struct lane_step *s, siz
     const size_t source = d->terms->source_of[j];
     const double lag = s->lane->lag[j];
     const double low = s->start - lag + s->slack, high = s->start + s->length - lag - s->slack;
-    size_t p = h->cursor[j] > h->first ? h->cursor[j] : h->first;
+    size_t p = history_find_first(h, j);
     while (p + 1 < s->end && history_find_piece(h, p)->end <= low)
         p++;
-    h->cursor[j] = p < h->end || p == 0 ? p : p - 1;
+    h->cursor[j].first = p < h->end || p == 0 ? p : p - 1;
     bool is_first = low >= s->lane->initial_time && p < s->end;
     if (!is_first)
         read_function(d, s, j, node, x);
@@ -84,6 +86,7 @@ static inline void read_term(struct rk_delays *d, const struct lane_step *s, siz
             x->part[v] = is_first ? y : choose(at >= 0, y, x->part[v]);
         }
         s->lane->sharpness = find_greater(piece->sharpness, s->lane->sharpness);
+        h->cursor[j].last = p;
         is_first = false;
     }
 }
@@ -117,6 +120,18 @@ static inline void measure_change(struct rk_delays *d, size_t k, size_t j, const
     }
 }
 
+/* The pieces of a network exceed the cache, and each term reads other ones. GCC removes calls of
+ * a function that only prefetches, unless it is inlined first. */
+static inline __attribute__((always_inline)) void prefetch_term(const struct rk_delays *d,
+                                                                const struct lane_step *s, size_t j)
+{
+    const struct history *h = s->history;
+    __builtin_prefetch(&h->cursor[j] + PREFETCH_TERMS);
+    __builtin_prefetch(&s->lane->lag[j] + PREFETCH_TERMS);
+    for (size_t p = h->cursor[j].last; p < h->cursor[j].last + PREFETCH_PIECES; p++)
+        __builtin_prefetch(history_find_polynomial(h, p, d->terms->source_of[j]));
+}
+
 static void look_up(struct rk_delays *d, const struct lookup *q)
 {
     struct lane_step step[RK_LANES_MAX];
@@ -139,10 +154,13 @@ static void look_up(struct rk_delays *d, const struct lookup *q)
                                            2 * delay_find_slack(l, start + length),
                                            h->end + delay_overlaps(l, start, length)};
     }
+    const size_t ahead = count > 4 ? 1 : 4; /* terms */
     d->has_anchor &= q->mode != LOOK_UP_ALL;
     for (size_t j = 0; j < d->terms->count; j++)
         for (const struct lane_step *s = step; s < step + count; s++) {
             const size_t place = j * d->lanes + s->k;
+            if (q->mode == LOOK_UP_ALL && j + ahead + PREFETCH_TERMS < d->terms->count)
+                prefetch_term(d, s, j + ahead);
             if (q->mode != LOOK_UP_ALL && s->lane->lag[j] >= s->length)
                 continue;
             const bool is_anchored = look_up_term(d, s, j, &node, &x);
@@ -174,4 +192,4 @@ static void load_stage(const struct rk_delays *d, size_t stage, double *rows)
     }
 }
 
-ISA_DEFINE(rk_lookup_kernel) = {look_up, load_stage};
+ISA_DEFINE(rk_delay_kernel) = {look_up, load_stage};

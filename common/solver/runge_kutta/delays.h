@@ -1,8 +1,8 @@
-#ifndef COMMON_SOLVER_RUNGE_KUTTA_DELAY_DELAYS_H
-#define COMMON_SOLVER_RUNGE_KUTTA_DELAY_DELAYS_H
+#ifndef COMMON_SOLVER_RUNGE_KUTTA_DELAYS_H
+#define COMMON_SOLVER_RUNGE_KUTTA_DELAYS_H
 
 #include "common/solver/method/point_table.h"
-#include "common/solver/runge_kutta/delay/history.h"
+#include "common/solver/runge_kutta/history.h"
 #include "common/solver/runge_kutta/kernel.h"
 #include "common/solver/stepping/breakpoints.h"
 #include "common/solver/stepping/timeline.h"
@@ -11,12 +11,12 @@
 /* Constant delays in the Runge-Kutta method. The coarse and the fine solution of a lane each have
  * their own history, so their difference includes the errors that return through a delay.
  *
- *     terms.h           the delayed terms of a program
+ *     delay_terms.h     the delayed terms of a program
  *     history.h         the interpolants of earlier steps
- *     lanes.c           the memory, and the start of a lane
- *     lookup_kernel.c   the terms at the stages of a step
- *     stages.c          a step, which is iterated if it is longer than a delay
- *     present.c         the terms at one instant, and the breakpoints that it passes or causes
+ *     delay_lanes.c     the memory, and the start of a lane
+ *     delay_kernel.c    the terms at the stages of a step
+ *     delay_stages.c    a step, which is iterated if it is longer than a delay
+ *     delay_instant.c   the terms at one instant, and the breakpoints that it passes or causes
  *
  * A step that is longer than a delay *overlaps*: it reads its own trial piece, and is repeated
  * until the values that it reads have converged. A term whose delay is far below the step is
@@ -49,7 +49,7 @@ struct delay_lane {
     bool is_at_breakpoint;
     bool *has_jumped;    /* [state] it has been reset at the present instant */
     bool has_reset;      /* any state has */
-    double jump_shift;   /* of the jump that the lane has arrived at; see present.c */
+    double jump_shift;   /* of the jump that the lane has arrived at; see delay_instant.c */
     double sharpness;    /* the largest of the pieces that the trial step reads */
     double guard_excess; /* of the functions before the initial time, in the trial step */
 };
@@ -57,7 +57,7 @@ struct delay_lane {
 struct rk_delays {
     struct delay_lane lane[RK_LANES_MAX];
     const struct delay_terms *terms;
-    const struct rk_lookup_kernel *kernel;
+    const struct rk_delay_kernel *kernel;
     const struct point_table *points;
     struct timeline timeline; /* of the functions before the initial time */
     size_t lanes, slot_stride;
@@ -77,13 +77,13 @@ struct lookup {
     enum { LOOK_UP_ALL, LOOK_UP_OVERLAPS, COMPARE_OVERLAPS } mode;
 };
 
-struct rk_lookup_kernel {
+struct rk_delay_kernel {
     /* Fills the table; or raises `change` to the differences from it. */
     void (*look_up)(struct rk_delays *d, const struct lookup *q);
     /* Writes the rows of the terms. Those of the states must be there already. */
     void (*load_stage)(const struct rk_delays *d, size_t stage, double *rows);
 };
-ISA_DECLARE(rk_lookup_kernel)
+ISA_DECLARE(rk_delay_kernel)
 
 /* Times that differ by less than this belong to one breakpoint. */
 static inline double delay_find_slack(const struct delay_lane *l, double time)
@@ -96,7 +96,7 @@ static inline bool delay_overlaps(const struct delay_lane *l, double start, doub
     return length > l->shortest + delay_find_slack(l, start + length);
 }
 
-/* ---- lanes.c ---- */
+/* ---- delay_lanes.c ---- */
 
 /* Borrows the terms. Returns owned, or NULL if there are none. */
 struct rk_delays *rk_delays_create(const struct rk_program *p, enum isa isa, size_t lanes);
@@ -116,7 +116,7 @@ void rk_delays_stop_checking(struct rk_delays *d, size_t k);
 /* Postpones points or sets obstacles, if the histories have become too long. */
 void rk_delays_limit_memory(struct rk_integrator *w);
 
-/* ---- stages.c ---- */
+/* ---- delay_stages.c ---- */
 
 /* Returns the time at which the next step must end at the latest. It may shorten the proposal. */
 double rk_delays_plan_step(struct rk_integrator *w, size_t k, double stop);
@@ -130,7 +130,7 @@ void rk_delays_load_trial(struct rk_integrator *w, const double *state);
 /* Appends the substep, which ends at the times `end`, to the histories of the accepted lanes. */
 void rk_delays_append(struct rk_integrator *w, const struct rk_substep *s, const double *end);
 
-/* ---- present.c ---- */
+/* ---- delay_instant.c ---- */
 
 /* These write the present terms: to the rows of the code, or after the states in w->argument. */
 void rk_delays_load_present(struct rk_integrator *w, size_t solution, uint32_t lanes);
