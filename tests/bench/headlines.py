@@ -45,6 +45,7 @@ TOPICS = {
     "cliffs": Topic("a network with one harmless detail added, such as an event that never occurs", "hillsweep without that detail"),
     "noise": Topic("statistics of noisy paths", "a compiled Heun loop that is given its best step"),
     "reactions": Topic("random events of six reaction networks", "the fastest of three C loops for Gillespie's method"),
+    "delays": Topic("five delay equations, at errors of 1e-8 and 1e-4", "a compiled Runge-Kutta loop that is given its best step"),
     "pool": Topic("jobs of ten seconds or more on 32 workers of one machine, by the busiest worker's processor time", "hillsweep on one thread"),
     "efficiency": Topic("the same jobs, by the processor time of the whole pool", "the same", describe=describe_efficiency),
     "short": Topic("a job of 10 ms on two workers", "the same"),

@@ -24,6 +24,7 @@ from pathlib import Path
 import calls
 import cliffs
 import corpus
+import delays
 import floquet
 import headlines
 import hillsweep as hs
@@ -58,7 +59,8 @@ PARTS = {
     "cliffs": (cliffs.report, 1560),
     "noise": (noise.report, 1680),
     "reactions": (reactions.report, 1800),
-    "published": (published.report, 2460),
+    "delays": (delays.report, 1920),
+    "published": (published.report, 2580),
 }
 MEASUREMENT_SECONDS = 90
 PACKAGES = ("SciPy", "heyoka", "Numba", "Cython", "CyRK", "diffrax", "rebop")
