@@ -9,6 +9,9 @@
 #define SMOOTH_ORDER 5 /* from which the usual estimate of the local error suffices */
 #define BUDGET       4 /* see is_affordable */
 
+/* Frequent kinks or jumps each have few breakpoints, but would never let the steps grow. */
+#define PENDING_WEIGHT 4
+
 static struct breakpoint *list_entries(const struct breakpoints *b, size_t *count)
 {
     *count = b->heap.len / sizeof(struct breakpoint);
@@ -85,7 +88,7 @@ static bool is_affordable(const struct breakpoints *b, int order, int generation
     for (int g = 1; g <= generation; g++)
         count *= ((double)b->lag_count + g) / g;
     for (int p = 0; p <= (order > 2 ? order : 2); p++)
-        excess *= find_greater(count, (double)pending / 2) / BUDGET;
+        excess *= find_greater(count, PENDING_WEIGHT * (double)pending) / BUDGET;
     return excess <= 1;
 }
 
