@@ -86,6 +86,7 @@ void rk_delays_evaluate_history(struct rk_delays *d, size_t k, size_t solution, 
     for (size_t i = 0; i < count; i++) {
         const double x = result[0][i], limit = FUNCTION_ERROR * fabs(x);
         value[i] = solution == COARSE && error[0][i] <= limit ? x + 2 * error[0][i] : x;
+        l->undefined_time = isnan(x) && isnan(l->undefined_time) ? time[i] : l->undefined_time;
     }
     for (size_t j = 0; solution == COARSE && j < s->guards.count; j++)
         l->guard_excess =
@@ -170,6 +171,7 @@ bool rk_delays_start(struct rk_integrator *w, size_t k)
     d->points = w->points;
     l->point = lane->point;
     l->initial_time = l->step_start = lane->initial_time;
+    l->undefined_time = NAN;
     l->side = SIDE_LITERAL;
     l->is_at_breakpoint = true;
     rk_integrator_evaluate(w, k, d->terms->start, 0, false);

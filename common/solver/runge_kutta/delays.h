@@ -44,6 +44,7 @@ struct delay_lane {
     double memory;     /* the longest delay that reaches the initial time within the span */
     double time_scale; /* see delay_find_slack */
     double initial_time, step_start;
+    double undefined_time; /* at which a function before the initial time was NaN; else NaN */
     size_t point;
     enum delay_side side;
     bool is_at_breakpoint;

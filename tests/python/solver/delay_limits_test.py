@@ -65,6 +65,17 @@ class Exponents(unittest.TestCase):
         self.check(0, "x' = -x - sign(x(t - 1))", t=1000)
 
 
+class Failures(unittest.TestCase):
+    def test_a_table_that_is_too_short_is_named(self):
+        job = {"H": ([-1, 0, 1], [1, 2, 1]), "t": 2.5, "output": "x(end)"}
+        with self.assertWarnsRegex(Warning, 'history in "start" is undefined at t = -2'):
+            hs.solve("x' = -x(t - tau)", start={"x": "H(t)"}, tau=[0.5, 2], **job)
+        with self.assertWarnsRegex(
+            Warning, "function H is needed outside its time range when t = 1"
+        ):
+            hs.solve("x' = H(t/tau) - x(t - 1)", start={"x": 1}, tau=[1, 3], **job)
+
+
 class Memory(unittest.TestCase):
     def test_a_history_beyond_the_limit_fails_with_a_remedy(self):
         with self.assertWarnsRegex(Warning, "256 MB.*larger tolerance"):
