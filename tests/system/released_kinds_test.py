@@ -69,7 +69,7 @@ class Kinds(House):
                 self.assert_undamaged(half)
                 self.assertEqual(self.status(kind)["state"], "done")
                 self.assertEqual({name: data for name, data in read_folder(paths[kind]).items() if name in files[kind]}, files[kind])
-                field = ["--field", "F"] if folder.name.endswith("arrays") else []  # a table has one set of indices
+                field = ["--field", "F"] if folder.name.endswith("arrays") or kind in ("delayed", "reactions") else []  # a table has one set of indices
                 self.assertTrue(self.client("results", kind, *field, "--format", "csv", code=None).stdout)
         self.assertNotRegex(said_by(broker), "damaged|rebuilt")
         self.kill(worker)
