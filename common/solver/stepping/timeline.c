@@ -9,6 +9,7 @@
 #include "common/base/extremes.h"
 #include "common/model/table_value.h"
 #include "common/solver/observers/instant.h"
+#include <float.h>
 
 #define ITERATIONS_MAX 1000000
 #define INSTANT_MIN    0x1p-90 /* of the span, for the time 0 */
@@ -121,7 +122,7 @@ static bool update_switch(struct timeline *l, size_t j)
 double timeline_instant(const struct timeline *l, double time)
 {
     const double span = l->final_time - l->initial_time;
-    return copysign(instant_radius(time, l->initial_time), span) + INSTANT_MIN * span;
+    return copysign(instant_radius(time, l->initial_time) + DBL_MIN, span) + INSTANT_MIN * span;
 }
 
 /* Each pass settles one more level of nested switches. */

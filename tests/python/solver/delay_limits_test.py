@@ -76,6 +76,13 @@ class Failures(unittest.TestCase):
             hs.solve("x' = H(t/tau) - x(t - 1)", start={"x": 1}, tau=[1, 3], **job)
 
 
+class Spans(unittest.TestCase):
+    def test_a_subnormal_span_ends(self):
+        self.assertEqual(
+            solve("x' = (sin(t) > 0) - x(t - 1)", start={"x": 1}, t=5e-324, output="x(end)")["F"], 1
+        )
+
+
 class Memory(unittest.TestCase):
     def test_a_history_beyond_the_limit_fails_with_a_remedy(self):
         with self.assertWarnsRegex(Warning, "256 MB.*larger tolerance"):

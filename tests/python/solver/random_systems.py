@@ -383,6 +383,28 @@ def noise(d):
         d.job["output"][name] = f"{d.choice(['expect', 'variance', 'sample'])}({text})"
 
 
+def delayed_state(d):
+    lag = d.choice([d.positive(), d.factor(), d.choice(d.parameters), "1e-9"])
+    return f"{d.choice(d.states())}(t - ({d.of_state(1) if d.is_wild() else lag}))"
+
+
+@feature(0.15)
+def delays(d):
+    if d.function or not isinstance(d.job.get("equations"), list):
+        return
+    for _ in range(d.randint(1, 3)):
+        term = d.expression([delayed_state(d), d.choice(d.states())], 0 if d.is_linear else 1)
+        d.job["equations"][d.randrange(len(d.order))] += f" - ({d.factor()})*({term})"
+    if isinstance(d.job["start"], dict) and d.chance(0.4):
+        d.job["start"][d.choice(d.states())] = d.choice([d.of_time(), f"step(t - ({d.first}))"])
+    signal = f"abs({delayed_state(d)})"
+    if d.chance(0.3):
+        d.add_output(d.choice([signal, f"max({signal})", f"section({signal}, {d.condition()}, 4)"]))
+    if d.chance(0.15):
+        event = {"when": f"{signal} > {d.positive()}", "set": {d.choice(d.states()): signal}}
+        d.job.setdefault("events", {})["echo"] = event
+
+
 def generate(seed):
     """The System of a seed: its `job` is complete, and it can make further random choices."""
     return feature.apply(System(seed))

@@ -22,6 +22,7 @@ import hillsweep as hs
 import numpy as np
 import random_jobs
 import random_systems
+import scipy.integrate  # noqa: F401  (a signal must not interrupt its import)
 
 MEMORY_BYTES = 2 << 30  # in addition to what the interpreter has mapped
 RESPONSE_S = float(os.environ.get("RANDOM_RESPONSE", 1))  # of processor time, to answer a signal
