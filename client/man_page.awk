@@ -14,7 +14,7 @@ function escaped(text) {
 
 # The text of a link may contain `code`. Its target is a page or a section.
 function unlinked(text,    link) {
-    while (match(text, /\[[^][]*\]\([^()]*(#|\.md|\/)[^()]*\)/)) {
+    while (match(text, /\[[^][]*\]\([^() ]*(#|\.md|\/)[^() ]*\)/)) {
         link = substr(text, RSTART + 1, RLENGTH - 2)
         text = substr(text, 1, RSTART - 1) substr(link, 1, index(link, "]") - 1) \
                substr(text, RSTART + RLENGTH)
