@@ -238,6 +238,7 @@ class Jobs(Case):
         )
         np.testing.assert_allclose(chart["tau"], [np.pi / 2, np.pi / 4], 1e-8)
 
+    @unittest.skipIf("ASAN_OPTIONS" in os.environ, "a second Python would lack the sanitizer")
     def test_the_bytes_depend_on_the_point_alone(self):
         equation = "x'' + (1 + step(sin(t) - 0.3))*x = 0.2*x(t - tau)"
         lags = [9.0, 0.0, 0.5, 30.0]
