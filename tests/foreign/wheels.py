@@ -13,6 +13,7 @@ import signal
 import subprocess
 import traceback
 import zipfile
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import NamedTuple
 
@@ -82,7 +83,6 @@ class Trial:
 
     def run(self, *command, env=None, check=True):
         """Return the standard output of a command, and log all that it prints."""
-        print("$", *command, file=self.log, flush=True)
         done = subprocess.run(  # under Wine, Python cannot write to an inherited file, but to pipes
             command,
             cwd=ROOT,
@@ -93,7 +93,9 @@ class Trial:
             errors="replace",
             timeout=TIMEOUT_S,
         )
-        print(done.stderr, done.stdout, sep="", file=self.log, flush=True)
+        # A single write keeps the output of concurrent commands apart.
+        self.log.write(f"$ {' '.join(map(str, command))}\n{done.stderr}{done.stdout}\n")
+        self.log.flush()
         if check:
             done.check_returncode()
         return done.stdout
@@ -280,14 +282,19 @@ def press_ctrl_c(trial):
 
 
 def run_suites(trial):
-    """Run every file of tests/python, each in a process of its own."""
+    """Run every file of tests/python, each in a process of its own, and one on each core."""
     build_reference(trial)
+    files = sorted((ROOT / "tests/python").rglob("*_test.py"))
     passed, skipped, failed = 0, 0, []
-    with linux_programs.serve() as env:
-        env |= {"HILLSWEEP_BIN": f"Z:{RELEASE}/bin", "MPLBACKEND": "agg"}
+    with linux_programs.serve() as env, ThreadPoolExecutor(len(os.sched_getaffinity(0))) as threads:
+        python, base = trial.prepare_python()
+        env |= base | {"HILLSWEEP_BIN": f"Z:{RELEASE}/bin", "MPLBACKEND": "agg"}
         env["SHARED_TMPDIR"] = f"Z:{trial.folder}"
-        for file in sorted((ROOT / "tests/python").rglob("*_test.py")):
-            text = trial.run_python(HERE / "wine_unittest.py", f"Z:{file}", env=env, check=False)
+
+        def run_suite(file):
+            return trial.run(*python, HERE / "wine_unittest.py", f"Z:{file}", env=env, check=False)
+
+        for file, text in zip(files, threads.map(run_suite, files), strict=True):
             counts = re.search(r"^passed (\d+), skipped (\d+), failed (\d+)", text, re.MULTILINE)
             if not counts or int(counts[3]):
                 failed.append(file.name)
