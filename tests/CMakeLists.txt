@@ -220,13 +220,14 @@ if(NOT HILLSWEEP_SANITIZE AND CMAKE_C_COMPILER_ID STREQUAL GNU)
         ENVIRONMENT "HILLSWEEP_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
 endif()
 
+math(EXPR SUITE_TIMEOUT_S "900 * ${SLOW}") # only detects hangs
 get_property(suites DIRECTORY PROPERTY TESTS)
 foreach(suite ${suites})
     set(label unit)
     if(suite MATCHES "^system")
         set(label system)
     endif()
-    set_tests_properties(${suite} PROPERTIES LABELS ${label} TIMEOUT 900) # only detects hangs
+    set_tests_properties(${suite} PROPERTIES LABELS ${label} TIMEOUT ${SUITE_TIMEOUT_S})
     # Importing NumPy starts OpenBLAS's threads, which spin while they wait.
     set_property(TEST ${suite} APPEND PROPERTY ENVIRONMENT OPENBLAS_NUM_THREADS=1)
 endforeach()

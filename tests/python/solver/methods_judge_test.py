@@ -24,7 +24,8 @@ import rough_jobs
 
 JOBS = int(os.environ.get("JUDGE_JOBS", 40))
 SEED = int(os.environ.get("JUDGE_SEED", 1))
-KILL_AFTER_S = 120  # of processor time for one job: SIGVTALRM has no handler, so it ends a stall
+# Processor time for one job. SIGVTALRM has no handler, so it ends a job that stalls.
+KILL_AFTER_S = 120 * int(os.environ.get("HILLSWEEP_SLOW", "1"))
 FAILED = 2
 PAIR_INTERVAL = 3  # every third job has two events at one instant
 # A kind of job has really run if this output is positive, and has a finite error.
