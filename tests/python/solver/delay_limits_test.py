@@ -1,7 +1,6 @@
 """Delay equations at the limits of the method: troughs, extreme exponents and long histories."""
 
 import json
-import os
 import subprocess
 import sys
 import unittest
@@ -11,6 +10,7 @@ import hillsweep as hs
 import numpy as np
 from delay_references import rightmost_root
 from numpy.testing import assert_array_equal, assert_array_less
+from second_python import needs_second_python
 
 # Each of the 1,000 oscillators is stored for a whole delay. That takes 192 kB for each step.
 OSCILLATORS = {
@@ -89,10 +89,8 @@ class Memory(unittest.TestCase):
             chart = hs.solve(w=[1, 3000], tau=1, **OSCILLATORS)
         assert_array_equal(np.isnan(chart["F"]), [False, True])
 
-    @unittest.skipUnless(
-        sys.platform == "linux" and "ASAN_OPTIONS" not in os.environ,
-        "needs the plain memory use of Linux",
-    )
+    @needs_second_python
+    @unittest.skipUnless(sys.platform == "linux", "reads the peak memory as Linux reports it")
     def test_points_wait_for_memory_and_keep_their_bytes(self):
         """Each point needs about 60 MB."""
         speeds = np.linspace(130, 140, 12).tolist()

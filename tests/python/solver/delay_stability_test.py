@@ -9,6 +9,7 @@ import warnings
 import hillsweep as hs
 import numpy as np
 from delay_exponents import lambert, on_lattice, polish
+from second_python import needs_second_python
 
 SCALAR = "x' = a*x + b*x(t - tau)"
 MATHIEU = "x'' + 0.1*x' + (d + cos(t))*x = b*x(t - 2*pi)"
@@ -238,7 +239,7 @@ class Jobs(Case):
         )
         np.testing.assert_allclose(chart["tau"], [np.pi / 2, np.pi / 4], 1e-8)
 
-    @unittest.skipIf("ASAN_OPTIONS" in os.environ, "a second Python would lack the sanitizer")
+    @needs_second_python
     def test_the_bytes_depend_on_the_point_alone(self):
         equation = "x'' + (1 + step(sin(t) - 0.3))*x = 0.2*x(t - tau)"
         lags = [9.0, 0.0, 0.5, 30.0]

@@ -12,6 +12,7 @@ from attractor_judge_test import HODGKIN_HUXLEY, IMPACT, LORENZ, PENDULUM
 from scipy.linalg import null_space
 from scipy.optimize import brentq
 from search_test import DONE, LIMITED, REST, SearchCase, solve
+from second_python import needs_second_python
 
 K = np.array([0.5, 1, 3])
 DOSE = {"dose": {"every": 24, "from": 0, "set": {"c": "c + 100"}}}
@@ -49,6 +50,7 @@ class Attractors(SearchCase):
         self.assertTrue((plain["F"] > 50).any())
         np.testing.assert_equal(chart["F"][plain["F"] > 50], np.nan)
 
+    @needs_second_python
     def test_a_long_reason_leaves_the_heap_intact(self):
         """The checking allocator of glibc aborts if a block is freed twice."""
         script = """import hillsweep
