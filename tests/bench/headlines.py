@@ -48,7 +48,7 @@ TOPICS = {
     "delays": Topic("five delay equations, at errors of 1e-8 and 1e-4", "a compiled Runge-Kutta loop that is given its best step"),
     "pool": Topic("jobs of ten seconds or more on 32 workers of one machine, by the busiest worker's processor time", "hillsweep on one thread"),
     "efficiency": Topic("the same jobs, by the processor time of the whole pool", "the same", describe=describe_efficiency),
-    "short": Topic("a job of 10 ms on two workers", "the same"),
+    "short": Topic("a job of about 10 ms on two workers", "the same"),
 }
 
 
