@@ -1,4 +1,4 @@
-"""Runs `hillsweep run` and the README's "Several machines" with the programs in PATH.
+"""Runs `hillsweep run` and the README's commands for a pool with the programs in PATH.
 
 tests/system/wheel runs this in a network namespace of its own, where the name "broker" means
 127.0.0.1, and in a root without cairo and NetCDF.
@@ -25,7 +25,8 @@ def run(*words):
 
 
 def follow_readme(cleanup):
-    block = re.search(r"## Several machines.*?```sh\n(.*?)```", README.read_text(), re.S)[1]
+    blocks = re.findall(r"```sh\n(.*?)```", README.read_text(), re.S)
+    (block,) = (block for block in blocks if "hillsweep-broker" in block)
     for line in block.splitlines():
         words = shlex.split(line, comments=True)
         if words[0] == "export":
