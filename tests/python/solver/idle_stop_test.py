@@ -35,6 +35,26 @@ class IdleStop(unittest.TestCase):
             abs(chart["F"] - (np.sin(60) - 1e-6 * np.cos(60)) / (1 + 1e-12)), chart.error["F"]
         )
 
+    def test_a_synchronised_network_rests_on_the_kinks_of_its_maximum(self):
+        job = {
+            "equations": "x[j]' = 1000*(x[(j-1)%10] - 2*x[j] + x[(j+1)%10]) + x[j]*(1 - x[j])",
+            "index": {"j": 10, "k": 10},
+            "start": {"x[j]": "0.5 + 0.4*sin(j)"},
+            "t": 10,
+            "tolerance": 1e-6,
+            "output": "x[1](end)",
+        }
+        plain = hs.solve(job, tolerance=1e-11)["F"]
+        for condition, true in [
+            ("max(x[k], k) > 5", plain),
+            ("max(x[k], k) < 0.01", plain),
+            ("max(x[k], k) - min(x[k], k) > 5", plain),
+            ("min(x[k], k) > 0.99", 0.99),
+        ]:
+            chart = hs.solve(job, events={"limit": {"when": condition, "stop": True}})
+            assert_array_equal(chart.status, DONE)
+            assert_array_less(abs(chart["F"] - true), chart.error["F"])
+
     def test_each_operand_can_fire_the_stop(self):
         events = stop_above(50, [f"x/(1 + (k - {j})^2)" for j in range(20)])
         k = np.arange(20) + 0.1
