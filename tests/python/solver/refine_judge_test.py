@@ -47,11 +47,15 @@ def read_textbook_models():
 
 REST = {"x": 0, "x'": 0}
 DOSE = {"dose": {"every": 12, "set": {"G": "G + D"}}}
+INTERVAL = {"dose": {"every": "P", "set": {"G": "G + 5"}}}
 HIT = {"hit": {"when": "x < 0", "set": {"x'": "-0.8*x'"}}}
 LANDING = {"lands": {"when": "x < 0", "stop": True}}
 MODELS = dict(read_textbook_models()) | {
     "doses": define(
         ["C' = G - m*C/(2 + C)", "G' = -G"], {"C": 0, "G": 0}, 90, DOSE, D=(2, 15), m=(0.5, 2)
+    ),
+    "dosing interval": define(
+        ["C' = G - m*C", "G' = -G"], {"C": 0, "G": 5}, 48, INTERVAL, P=(8, 24), m=(0.05, 0.5)
     ),
     "impacts": define(
         "x'' = A*cos(f*t) - x", {"x": 1, "x'": 0}, 30, HIT, f=(1.5, 2.7), A=(0.5, 1.5)
@@ -111,6 +115,13 @@ class Judge(unittest.TestCase):
                 grid = {"m": np.linspace(*ranges["m"], count), "b": [0.9975]}
                 errors = compare(job | {"grid": grid, "output": output, "tolerance": 1e-6})
                 np.testing.assert_array_less(errors, 1)
+
+    def test_a_swept_interval_between_doses(self):
+        job, _ = MODELS["dosing interval"]
+        grid = {"P": np.linspace(13, 23, 500), "m": [0.2]}
+        errors = compare(job | {"grid": grid, "output": "integral(C)", "tolerance": 1e-6})
+        self.assertGreater(errors.size, 200)
+        np.testing.assert_array_less(errors, 1)
 
     def test_random_jobs(self):
         rng, counts, misses = np.random.default_rng(SEED), Counter(), 0
