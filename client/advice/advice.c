@@ -4,6 +4,7 @@
 #include "client/advice/carry.h"
 #include "common/job/parameter_table.h"
 #include "common/job/short_series.h"
+#include "common/base/buf.h"
 #include "common/base/number.h"
 #include "common/expr/scope.h"
 #include "client/terminal/text.h"
@@ -441,6 +442,18 @@ static void advise_on_refinement(const struct job *job, const struct probe_sampl
                                               : "the methods for Hill's equation are used");
 }
 
+static void advise_on_causes(const struct probe_samples *s, struct advice *list)
+{
+    struct buf causes = {0};
+    cause_describe(s->causes, &causes);
+    advice_add(list, "limited",
+               "in a trial run, %s of %lld grid points had the status limited, and some errors "
+               "were infinite; %s",
+               count_format((uint64_t)s->limited, (char[TEXT_MAX]){0}), (long long)s->points,
+               buf_text(&causes));
+    buf_fini(&causes);
+}
+
 void advice_of_samples(const struct job *job, const struct probe_samples *s, struct advice *list)
 {
     char text[TEXT_MAX];
@@ -472,6 +485,8 @@ void advice_of_samples(const struct job *job, const struct probe_samples *s, str
                    "in a trial run, %s of %lld grid points had the status limited: the error of a "
                    "statistic was infinite, or its bias exceeded the sampling error",
                    count_format((uint64_t)s->limited, text), (long long)s->points);
+    else if (s->limited && s->causes != CAUSE_NONE)
+        advise_on_causes(s, list);
     else if (s->limited && job_has_equations(job))
         advice_add(list, "limited",
                    "in a trial run, %s of %lld grid points had the status limited: the error of "

@@ -2,6 +2,7 @@
 #define COMMON_SWEEP_PROBE_H
 
 #include "common/job/job.h"
+#include "common/solver/method/cause.h"
 #include "common/solver/method/summary.h"
 #include <stdint.h>
 
@@ -11,6 +12,7 @@
 
 struct probe_samples {
     int64_t points, done, failed, overflow, limited;
+    cause_set causes; /* of their infinite errors */
     bool has_scattered;      /* points all over the grid were timed, besides those of tiles */
     char failed_reason[256]; /* of the first one that failed, or "" */
     int64_t w_turns;         /* turning points of the exact w, for an interpolated one; else -1 */

@@ -91,6 +91,10 @@ class Results(Case):
         said = self.client("check", self.write_job(DECAY), broker=False).stdout
         self.assertIn("at the 2 trial points, the largest error", said)
 
+    def test_check_names_the_cause_of_infinite_errors(self):
+        said = self.client("check", self.write_job(DECAY | {"output": "frequency(x)"}), broker=False).stdout
+        self.assertIn("too few clear oscillations", said)
+
     def test_check_of_an_error_beyond_the_tolerance(self):
         self.assertEqual(self.ask("check", self.write_job(UNCERTAIN))["leading_error"], "rounding")
         said = self.client("check", "job.json", broker=False).stdout
