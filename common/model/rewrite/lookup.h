@@ -9,7 +9,8 @@
  *
  * No method has rules for lookups. Each method replaces them by polynomials whose coefficients are
  * entries of lists (expr/supplied.h). The index of those entries comes from a bisection with one
- * ordinary step() for each binary digit, so a table of n pieces has about log2 n switches. */
+ * ordinary step() for each binary digit, so a table of n pieces has about log2 n switches.
+ * A short table of one argument becomes a tree of comparisons instead, unless seams are needed. */
 
 /* Returns an owned array of g->count flags for the lookups, or NULL if the graph has none. */
 bool *lookup_find_all(const struct expr_graph *g);
