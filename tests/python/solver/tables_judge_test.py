@@ -175,8 +175,8 @@ def draw_delay(rng):
 FAMILIES = draw_transit, draw_derivatives, draw_bounce, draw_stiff, draw_surface, draw_delay
 
 
-def draw_job(family, number):
-    rng = np.random.default_rng([SEED, FAMILIES.index(family), number])
+def draw_job(family, number, seed=SEED):
+    rng = np.random.default_rng([seed, FAMILIES.index(family), number])
     job, true = family(rng)
     job["output"] = {f"F{k}": formula for k, formula in enumerate(true)}
     job["tolerance"] = rng.choice([1e-4, 1e-6, 1e-9, 1e-11])
@@ -215,6 +215,11 @@ class Judge(unittest.TestCase):
         for family in FAMILIES:
             with self.subTest(family.__name__):
                 self.judge(family)
+
+    def test_a_delayed_argument_passes_a_knot_just_before_a_breakpoint(self):
+        job, true = draw_job(draw_delay, 15, seed=5)
+        value, error = solve(job)
+        self.assertTrue((abs(value - true) < error).all() and error.max() < 1e-9, (value, error))
 
     def test_the_bytes_do_not_depend_on_the_batch(self):
         for family, number in itertools.product(FAMILIES, range(2)):
