@@ -97,6 +97,8 @@ class Models(unittest.TestCase):
         assert_allclose([x[-1] for x in hs.solve(job).values()], [127, 2, 1])
         with self.assertRaisesRegex(hs.JobError, "did you mean c.x"):
             self.read(write_mmt(lines), output="c.xx")
+        with self.assertRaisesRegex(hs.JobError, "(?s)not dict.*hs.solve"):
+            self.read(write_mmt(lines), output={"peak": "max(x)"})
 
     def test_a_protocol_and_its_sweeps(self):
         job = self.read(write_mmt("dot(x) = pace", "2 1 0.5 2 3\n-7 8 1 0 0\n1 9 0.1 1 0"), t=12)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import difflib
 import itertools
 import re
-from collections.abc import Collection, Iterable, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Any
 
 from hillsweep._convert import is_array, to_text, to_values
@@ -29,6 +29,9 @@ def to_times(t: Any) -> Any:
 def to_identifiers(output: str | Sequence[str] | None) -> list[str] | None:
     if output is None:
         return None
+    if isinstance(output, Mapping):
+        hint = "pass named expressions to hs.solve, as in hs.solve(job, output={...})"
+        raise type_error("output", "a list of the model's quantities", output, hint)
     return [to_text("output", x) for x in (output if is_array(output) else [output])]
 
 

@@ -329,6 +329,7 @@ class Functions(Case):
 
         functions = [
             lambda s: np.interp(s, x, y, left=-1, right=3),
+            lambda s: np.interp(s, [5, -1.5, 0.25], [1, 4, 2], period=-3),
             lambda s: y[np.searchsorted(x[1:], s)],
             interpolate.interp1d(x, y, "nearest", fill_value="extrapolate"),
             interpolate.interp1d(x, y, "cubic", fill_value=(y[0], y[-1]), **lenient),

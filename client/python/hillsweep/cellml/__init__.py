@@ -13,10 +13,12 @@ from hillsweep._errors import job_error
 from hillsweep._imported import to_identifiers, to_times
 from hillsweep._job_text import format_job
 from hillsweep._source import Source
+from hillsweep._tracebacks import with_short_traceback
 
 __all__ = ["read_cellml"]
 
 
+@with_short_traceback
 def read_cellml(
     path: str | os.PathLike[str], t: Any, output: str | Sequence[str] | None = None
 ) -> dict[str, Any]:
