@@ -131,6 +131,11 @@ class Jobs(Case):
         chart = self.solve("x' = W(x) + xi", "expect(x(1))", start={"x": 2}, **keys)
         self.check(chart, 2 / np.e, 0.1)
 
+    def test_paths_leave_a_table_at_random_times(self):
+        keys = {"drag": linear([-1, 1], [1, -1]), "noise": "xi", "t": 2, "max_steps": 2000}
+        self.solve("x' = drag(x) + xi", "expect(x(2))", start={"x": 0}, **keys)
+        self.assertRegex(self.warnings, 'max_steps.*drag.*"outside"')
+
     def test_they_agree_with_their_formula(self):
         rest, cells = {"x": 1, "x'": 0}, {"index": {"j": 40}, "start": {"x[j]": "j/40"}}
         for equation, output, keys in (
