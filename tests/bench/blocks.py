@@ -36,6 +36,14 @@ def format_means(models: list[dict[str, float]], columns: list[str]) -> list[str
     return cells
 
 
+def summarize_ratios(ratios: list[float], mark: str = "") -> tuple[str, str]:
+    """Returns the cells of the geometric mean and of the worst case."""
+    if not (known := list(filter(math.isfinite, ratios))):
+        return "-", "-"
+    remark = f" ({len(known)} of {len(ratios)})" * (len(known) < len(ratios))
+    return f"**{mark}{format_number(geometric_mean(known))}**{remark}", mark + format_number(max(known))
+
+
 def print_blocks(blocks: Blocks) -> None:
     for name, lines in blocks.items():
         if name != "headlines":

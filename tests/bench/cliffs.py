@@ -31,6 +31,7 @@ TOLERANCE = 1e-6
 DEFAULT_TOLERANCE = "default tolerance"
 TRUE_ERRORS = (1e-4, 1e-8)
 SECONDS_MAX = 90  # for one measurement
+STIFF = "stiff Brusselator"  # the only stiff network
 FAR = 1e6  # no state comes near this magnitude
 
 
@@ -173,9 +174,10 @@ def tabulate_details(names: list[str], rows: Rows) -> list[str]:
 
 
 def tabulate_further_details(names: list[str], rows: Rows) -> list[str]:
-    lines = format_header("detail", "median", "worst", "in the model")
+    lines = format_header("detail", "median", "worst", "in the model", STIFF)
     for detail, column in zip(FURTHER_DETAILS, map(list, zip(*rows, strict=True)), strict=True):
-        lines.append(format_row(detail, find_median(column), column[find_worst(column)], names[find_worst(column)]))
+        stiff = column[names.index(STIFF)] if STIFF in names else math.nan
+        lines.append(format_row(detail, find_median(column), column[find_worst(column)], names[find_worst(column)], stiff))
     return lines
 
 

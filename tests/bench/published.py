@@ -2,7 +2,7 @@
 """Compares hillsweep with CVODE on published models, by their size.
 
 README.md describes the method, and peers/published_model.py the format of the corpus file.
-The exit status is 1 if a measurement or a point fails, or an error is understated."""
+The exit status is 1 if a measurement or a point fails, or a solved point's error is understated."""
 
 import argparse
 import math
@@ -16,7 +16,8 @@ from statistics import geometric_mean
 
 import hillsweep as hs
 import numpy as np
-from blocks import Blocks, format_header, format_number, format_row, print_blocks
+import refined_scans
+from blocks import Blocks, format_header, format_number, format_row, print_blocks, summarize_ratios
 from budget import Budget, Failure
 from headlines import Ratio
 from peers.job_cvode import JobCvode
@@ -33,6 +34,7 @@ from peers.published_model import (
     make_scan,
 )
 from peers.published_outputs import make_duration, make_maximum
+from refined_scans import Scan, Timed
 from timing import time_briefly, time_call
 
 ONE_POINT, WHOLE_SCAN, LONG_RUN = "one point", f"{len(SCAN)} points", "long run"
@@ -67,10 +69,16 @@ class Row:
     runs: dict[str, Run]
     setup_seconds: list[float] = field(default_factory=list)  # of hillsweep, and of each peer's compilation
     failure: Failure | None = None  # of the measurement
+    refined: Scan = field(default_factory=Scan)  # of the maximum or the duration
+
+    def compare_refined(self) -> Run:
+        """Returns the refined scan's ratios to the peers, which solve every point."""
+        full, seconds = self.runs[DURATION if self.group == CELLS else MAXIMUM], self.refined.seconds
+        return Run({peer: x * seconds / full.seconds for peer, x in full.ratios.items()}, seconds, full.sampled)
 
     def format(self) -> str:
         cells = [f"{case}: {run.format()}" for case, run in self.runs.items()]
-        return format_row(self.name, f"{self.states} states", *cells, self.failure or "done")
+        return format_row(self.name, f"{self.states} states", *cells, f"refined: {self.refined.format()}", self.failure or "done")
 
 
 def find_faults(problem: Problem, result: hs.Points) -> list[str]:
@@ -104,8 +112,8 @@ def tune_peers(problem: Problem, peers: dict[str, JobCvode]) -> dict[str, tuple[
     return {name: tuned for name, peer in peers.items() if (tuned := tune_peer(problem, peer))}
 
 
-def compare(problem: Problem, peer_times: dict[str, tuple[float, int]]) -> Run:
-    seconds, result = time_briefly(problem.prepare())
+def compare(problem: Problem, peer_times: dict[str, tuple[float, int]], timed: Timed | None = None) -> Run:
+    seconds, result = timed or time_briefly(problem.prepare())
     run = Run(seconds=seconds, faults=find_faults(problem, result))
     if FAILED not in run.faults:
         run.ratios = {name: seconds / peer_seconds for name, (peer_seconds, _) in peer_times.items()}
@@ -125,19 +133,27 @@ def measure_stages(entry: Entry, row: Row) -> Iterator[Row]:
     yield row
     peer_times = tune_peers(scan, peers)  # a peer would reduce the time series of this scan
     if row.group == CELLS:
-        row.runs[DURATION] = compare(make_duration(scan, peers[KLU]), peer_times)
+        duration = make_duration(scan, peers[KLU])
+        full = time_briefly(duration.prepare())
+        row.runs[DURATION] = compare(duration, peer_times, full)
+        yield row
+        row.refined = refined_scans.measure(duration.solve_grid, full)
         yield row
         return
     row.runs[WHOLE_SCAN] = compare(scan, peer_times)
     yield row
     if maximum := make_maximum(scan, peers[KLU]):
-        row.runs[MAXIMUM] = compare(maximum, peer_times)
+        full = time_briefly(maximum.prepare())
+        row.runs[MAXIMUM] = compare(maximum, peer_times, full)
         yield row
     if long_run := make_long_run(point, peers[KLU]):
         row.runs[LONG_RUN] = compare(long_run, tune_peers(long_run, peers))
     else:
         del row.runs[LONG_RUN]
     yield row
+    if maximum:
+        row.refined = refined_scans.measure(maximum.solve_grid, full)
+        yield row
 
 
 def measure(budget: Budget, entry: Entry) -> Row:
@@ -153,12 +169,8 @@ def measure(budget: Budget, entry: Entry) -> Row:
 
 def summarize(runs: list[Run], peer: str) -> tuple[str, str]:
     """Returns the cells of the geometric mean and of the worst case."""
-    ratios = [run.ratios[peer] for run in runs if peer in run.ratios]
-    if not ratios:
-        return "-", "-"
     mark = "≈" * any(peer in run.sampled for run in runs)
-    remark = f" ({len(ratios)} of {len(runs)})" * (len(ratios) < len(runs))
-    return f"**{mark}{format_number(geometric_mean(ratios))}**{remark}", mark + format_number(max(ratios))
+    return summarize_ratios([run.ratios.get(peer, math.nan) for run in runs], mark)
 
 
 def tabulate(rows: list[Row]) -> list[str]:
@@ -177,6 +189,29 @@ def tabulate(rows: list[Row]) -> list[str]:
     return [*lines, "", f"Among the {len(rows)} models, hillsweep has {counts}.{failures}"]
 
 
+def tabulate_refined(rows: list[Row]) -> list[str]:
+    groups = {("maximum", label): [row for row in rows if row.group == label] for label in SIZES}
+    groups["maximum", "all sizes"] = [row for row in rows if row.group != CELLS]
+    groups["duration", CELLS] = [row for row in rows if row.group == CELLS]
+    lines = format_header("output", "states", "models", *refined_scans.COLUMNS, DENSE, "worst", KLU, "worst")
+    for labels, group in groups.items():
+        if runs := [row.compare_refined() for row in group]:
+            lines.append(format_row(*labels, len(runs), *refined_scans.summarize([row.refined for row in group]),
+                                    *summarize(runs, DENSE), *summarize(runs, KLU)))
+    return [*lines, "", refined_scans.describe_coverage([row.refined for row in rows])]
+
+
+def list_refined_ratios(rows: list[Row]) -> Iterator[Ratio]:
+    for row in rows:
+        case, ratios = f"{row.states} states", row.compare_refined().ratios
+        if row.group == CELLS:
+            yield Ratio("refined_cells", case, ratios.get(KLU, math.nan))
+            yield Ratio("refined_cells_gain", case, row.refined.ratio)
+        else:
+            yield Ratio("refined_published", case, max(ratios.values(), default=math.nan))
+            yield Ratio("refined_published_gain", case, row.refined.ratio)
+
+
 def count_models(rows: list[Row], fault: str) -> int:
     return sum(any(fault in run.faults for run in row.runs.values()) for row in rows)
 
@@ -188,7 +223,7 @@ def report(budget: Budget, is_smoke: bool, entries: list[Entry]) -> Blocks:
     ratios = [Ratio("cells" if row.group == CELLS else "published", f"{row.states} states, {case}",
                     max(run.ratios.values(), default=math.nan), case in (WHOLE_SCAN, DURATION))
               for row in rows for case, run in row.runs.items()]
-    return {"published": tabulate(rows), "headlines": ratios}
+    return {"published": tabulate(rows), "refined": tabulate_refined(rows), "headlines": [*ratios, *list_refined_ratios(rows)]}
 
 
 def load_all(paths: list[Path], texts: list[str]) -> list[Entry]:
@@ -207,7 +242,7 @@ def main() -> int:
     args = parser.parse_args()
     budget = Budget(args.seconds)
     rows = [measure(budget, entry) for entry in load_all(args.corpus, args.only)]
-    print_blocks({"published": tabulate(rows)})
+    print_blocks({"published": tabulate(rows), "refined": tabulate_refined(rows)})
     return int(budget.failure_count + count_models(rows, FAILED) + count_models(rows, UNDERSTATED) > 0)
 
 

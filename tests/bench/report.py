@@ -28,13 +28,16 @@ import delays
 import floquet
 import headlines
 import hillsweep as hs
+import jacobians
 import loops
 import networks
 import noise
 import odeint
+import peaks
 import pool
 import published
 import reactions
+import seasonal
 import two_stage
 from blocks import Blocks
 from budget import Budget
@@ -59,9 +62,13 @@ PARTS = {
     "noise": (noise.report, 1680),
     "reactions": (reactions.report, 1800),
     "delays": (delays.report, 1920),
-    "published": (published.report, 2580),
-    "long_pool": (pool.report_long, 2880),
+    "seasonal": (seasonal.report, 1940),
+    "peaks": (peaks.report, 2000),
+    "published": (published.report, 2760),
+    "long_pool": (pool.report_long, 3120),
+    "jacobians": (jacobians.report, 3300),
 }
+PUBLISHED_PARTS = {"published", "jacobians"}  # they take the models of --published
 MEASUREMENT_SECONDS = 90
 PACKAGES = ("SciPy", "heyoka", "Numba", "Cython", "CyRK", "diffrax", "rebop")
 DEBIAN_PACKAGES = {"GCC": "gcc", "Boost": "libboost-dev"}
@@ -85,7 +92,7 @@ def describe_machine() -> str:
 def run_part(name: str, is_smoke: bool, start: float, models: list[Entry]) -> tuple[Blocks, bool]:
     """Returns the part's text, and whether it is complete."""
     report, end_seconds = PARTS[name]
-    if name == "published":
+    if name in PUBLISHED_PARTS:
         report = partial(report, entries=models)
     budget = Budget(MEASUREMENT_SECONDS * SLOW, start + end_seconds * SLOW)
     try:
@@ -120,8 +127,8 @@ def main() -> int:
     args = parser.parse_args()
     if unknown := set(args.parts) - set(PARTS):
         parser.error(f"unknown part {min(unknown)}; available: {', '.join(PARTS)}")
-    if "published" in args.parts and not args.published:
-        parser.error("the part published needs --published PATH")
+    if (chosen := PUBLISHED_PARTS & set(args.parts)) and not args.published:
+        parser.error(f"the part {min(chosen)} needs --published PATH")
     models = published.load_all(args.published, [])
     folder = OUTPUT / "smoke" if args.smoke else OUTPUT
     saved = folder / f"{hashlib.sha256(Path(hs._core.__file__).read_bytes()).hexdigest()[:12]}.json"

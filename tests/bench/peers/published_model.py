@@ -54,12 +54,20 @@ class Problem:
     def is_accurate(self, solution: Array) -> bool:
         return bool(np.all(self.find_distances(solution) <= TOLERANCE * self.peaks))
 
-    def prepare(self) -> Callable[[], hs.Points]:
-        """Returns a function that solves the problem with hillsweep."""
+    def make_job(self) -> Entry:
+        """Returns the job without a value for the swept parameter."""
         job, parameter = self.entry["job"], self.entry["parameter"]
         constants = {name: value for name, value in job["let"].items() if name != parameter}
-        plan = hs.plan(job | {"let": constants, "t": job["t"] | {"to": self.times[-1]}, "tolerance": TOLERANCE})
+        return job | {"let": constants, "t": job["t"] | {"to": self.times[-1]}, "tolerance": TOLERANCE}
+
+    def prepare(self) -> Callable[[], hs.Points]:
+        """Returns a function that solves the problem with hillsweep."""
+        plan, parameter = hs.plan(self.make_job()), self.entry["parameter"]
         return lambda: plan(threads=1, **{parameter: self.points})
+
+    def solve_grid(self, **keys: str) -> hs.Chart:
+        """Solves the problem with further keys of the job. Unlike a plan, a grid can be refined."""
+        return hs.solve(self.make_job() | keys, grid={self.entry["parameter"]: self.points}, threads=1)
 
 
 def make_scan(entry: Entry) -> Problem:
