@@ -128,3 +128,28 @@ int graph_factor_ratio(struct graph *g, int a, int b)
     return a == choice.b ? graph_hold(g, c.is_first, ratio, one)
                          : graph_hold(g, c.is_first, one, ratio);
 }
+
+/* Whether a node is the `gap` of a comparison. graph_multiply moves a negation outward. It also
+ * moves a power of two, and such a gap is not recognised. */
+static bool is_gap(const struct graph *g, int node)
+{
+    const bool is_negated = g->node[node].op == GRAPH_NEGATE;
+    const struct graph_node *product = &g->node[is_negated ? g->node[node].a : node];
+    if (product->op != GRAPH_MULTIPLY || g->node[product->a].op != GRAPH_HELD)
+        return false;
+    const struct graph_node *sign = &g->node[product->a], *is_first = &g->node[(int)sign->value];
+    if (!graph_is(g, sign->a, 1) || !graph_is(g, sign->b, -1) || is_first->op != GRAPH_STEP)
+        return false;
+    const struct graph_node *difference = &g->node[is_first->a];
+    return is_negated ? difference->op == GRAPH_NEGATE && difference->a == product->b
+                      : is_first->a == product->b;
+}
+
+bool graph_factor_is_sigmoid_divisor(const struct graph *g, int node)
+{
+    const struct graph_node *sum = &g->node[node];
+    if (sum->op != GRAPH_ADD || !graph_is(g, sum->a, 1))
+        return false;
+    const struct graph_node *term = &g->node[sum->b];
+    return term->op == GRAPH_FUNCTION && term->function == elementary_exp && is_gap(g, term->a);
+}

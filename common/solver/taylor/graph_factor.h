@@ -20,4 +20,7 @@ struct graph_factors graph_factor(struct graph *g, int node);
 /* Returns exp(a - b) for two exponents of graph_factor. */
 int graph_factor_ratio(struct graph *g, int a, int b);
 
+/* Whether a node is a mantissa of the form 1 + exp(x), which starts every step between 1 and 2. */
+bool graph_factor_is_sigmoid_divisor(const struct graph *g, int node);
+
 #endif
