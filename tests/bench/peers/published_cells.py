@@ -13,6 +13,7 @@ CELLS = {"beeler-1977": "gsBar", "courtemanche-1998": "gKr", "mahajan-2008": "gK
          "tentusscher-2006": "gKr", "tomek-2020": "gKr"}
 BEATS = 2
 LEVEL = -60  # mV, at which the duration of an action potential is measured
+TIME_INDICES = [1, 7, 23, 47, 71, 100]  # as for the other published models
 PEAK_SAMPLES = 20_001  # they resolve the upstroke
 
 
@@ -22,12 +23,12 @@ def add_reference(entry: Entry) -> Entry:
     points, times = job["let"][entry["parameter"]] * SCAN[CHECKED], np.linspace(0, job["t"]["to"], job["t"]["count"])
     scout = JobCvode(entry | {"scale": np.full((1, len(job["start"])), 1e-6)}, is_sparse=False)
     peaks = abs(scout(points, np.linspace(0, times[-1], PEAK_SAMPLES), 1e-8)).max(1)
-    entry = entry | {"scale": np.where(peaks > 0, peaks, 1), "time_indices": list(range(len(times)))}
+    entry = entry | {"scale": np.where(peaks > 0, peaks, 1), "time_indices": TIME_INDICES}
     peer = JobCvode(entry, is_sparse=False)
     rough, fine = (peer(points, times, tolerance) for tolerance in (1e-12, 1e-13))
     if not np.isfinite([rough, fine]).all():
         raise SystemExit(f"CVODE gives no reference for {entry['id']}")
-    return entry | {"reference": fine, "reference_error": 3 * abs(rough - fine).max(1) + 1e-11 * peaks}
+    return entry | {"reference": fine[:, TIME_INDICES], "reference_error": 3 * abs(rough - fine).max(1) + 1e-11 * peaks}
 
 
 def read_cell(path: Path) -> Entry:
