@@ -9,9 +9,10 @@ from typing import Any
 
 import hillsweep as hs
 from local_pool import BIN
-from numpy.testing import assert_array_equal
+from numpy.testing import assert_array_equal, assert_array_less
 
 Job = dict[str, Any]
+DONE = 1
 IZHIKEVICH = "0.04*v[j]^2 + 5*v[j] + 140"
 
 
@@ -52,6 +53,21 @@ class Products(unittest.TestCase):
             rate = f"p*sum(cos(j*j + 7*j*k)*{term}, k)/24 - u[j]^3"
             job = make_field(rate, y="sum(sin(k*k + 3*j*k + 1)*u[j], j)")
             self.assertIn("Runge", find_method(job), term)
+
+    def test_a_node_of_an_odd_solution_needs_no_other_attempt(self) -> None:
+        """Burgers' equation by a sine transform. Another attempt would change the output F."""
+        rate = "-sum((k < 12)*k*y[k]*(u[j]*cos(pi*j*k/12) + p*k*sin(pi*j*k/12)/50), k)"
+        rate += " + u[(j + 1) % 24] + u[(j - 1) % 24] - 2*u[j]"
+        job = make_field(rate, y="sum(sin(pi*j*k/12)*u[j], j)/12") | {"tolerance": 1e-6}
+        self.assertIn("Runge", find_method(job))
+        chart = hs.solve(job | {"output": job["output"] | {"node": "u[12](end)"}})
+        assert_array_equal(chart.status, DONE)
+        assert_array_equal(chart["F"], hs.solve(job)["F"])
+        assert_array_less(abs(chart["node"]), chart.error["node"])
+
+        job["start"]["u[j]"] += " + 1e-7"
+        chart = hs.solve(job | {"output": {"node": "u[12](end)"}})
+        assert_array_less(chart.error["node"], 1e-4 * chart["node"])
 
 
 class Neurons(unittest.TestCase):
