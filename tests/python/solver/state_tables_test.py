@@ -406,5 +406,24 @@ class Advice(Case):
             self.solve("x' = W(t)", "x(4)", W=self.COARSE, outside="constant", start={"x": 0}, t=4)
 
 
+class Projectile(Case):
+    def test_a_vertical_shot_with_tabulated_drag(self):
+        """Its horizontal velocity is a rounding error, which decides no switch of the table."""
+        v = np.array([20.0, 50, 90])
+        chart = self.solve(
+            ["x'' = -C(s)*s*x'", "y'' = -10 - C(s)*s*y'"],
+            "max(y)",
+            let={"s": "hypot(x', y')"},
+            data={"C": linear(np.arange(101), 0.1 + 1e-3 * np.arange(101))},
+            start={"x": 0, "y": 0, "x'": "v*cos(angle*pi/180)", "y'": "v"},
+            t=60,
+            events=stop("y < 0"),
+            points={"v": v, "angle": [90] * 3},
+        )
+        u, weights = np.polynomial.legendre.leggauss(100)
+        u = np.outer(v, u + 1) / 2
+        assert_covers(chart, u / (10 + (0.1 + 1e-3 * u) * u**2) @ weights * v / 2, 1e-6)
+
+
 if __name__ == "__main__":
     unittest.main()
