@@ -100,6 +100,11 @@ class Models(unittest.TestCase):
         with self.assertRaisesRegex(hs.JobError, "(?s)not dict.*hs.solve"):
             self.read(write_mmt(lines), output={"peak": "max(x)"})
 
+    def test_no_constant_hides_an_output(self):
+        job = self.read(write_mmt("dot(x) = duration + end\nduration = 3\nend = 1"), t=1)
+        chart = hs.solve(job, c_duration=[1, 3], output=["duration(x > 1)", "x(end)"])
+        assert_allclose(list(chart.values()), [[0.5, 0.75], [2, 4]])
+
     def test_a_protocol_and_its_sweeps(self):
         job = self.read(write_mmt("dot(x) = pace", "2 1 0.5 2 3\n-7 8 1 0 0\n1 9 0.1 1 0"), t=12)
         for keys, true in (

@@ -17,6 +17,9 @@ from hillsweep.cellml._formula import WORDS, FormulaWriter
 from hillsweep.cellml._pacing import write_pacing
 
 _RESERVED = WORDS | {"status", "job", "point", "if", "else", "min", "max"}
+# A stimulus often has a constant such as "duration", which would hide the output of that name.
+_RESERVED |= {"duration", "frequency", "end", "first", "last", "count"}
+_RESERVED |= {"mean", "integral", "rms", "std", "argmax", "argmin", "section"}
 
 
 class _Translation:
