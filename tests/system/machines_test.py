@@ -224,6 +224,12 @@ class Machines(House):
         self.kill(python)
         until(lambda: all(list_processes(x) == [x.pid] for x in (lab, self.office)), "no process remains")
 
+    def test_a_python_call_reports_the_shares(self):
+        os.chmod(self.write_job(f'#!/bin/sh\nexec {self.ssh} "$@"\n', "ssh"), 0o755)
+        self.env.update(PATH=f"{self.folder}:{os.environ['PATH']}", PYTHONPATH=f"{BIN}/../python", XDG_CACHE_HOME=self.folder)
+        script = f"import hillsweep as hs; hs.solve({JOB}, t=1, on=['lab3'], threads=1, progress=True)"
+        self.await_message(self.start(*inside(self.office), sys.executable, "-c", script), "lab3 solved 0 of 10,000 points")
+
 
 class Options(House):
     """No ssh is started here."""

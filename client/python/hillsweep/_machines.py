@@ -143,6 +143,12 @@ def _run(words: list[str], source: Source, folder: Path, progress: Progress) -> 
     return status
 
 
+def _print_shares(status: Mapping[str, Any]) -> None:
+    for machine in status.get("machines", ()):
+        share = f"{machine['points']:,} of {status['points_total']:,}"
+        print(f"{machine['host']} solved {share} points", file=sys.stderr)
+
+
 def solve(
     source: Source, core: _core.Plan, threads: int, progress: Progress
 ) -> tuple[Chart, str | None]:
@@ -160,4 +166,6 @@ def solve(
         chart = make_chart(job, lambda name: np.load(results / name))
         chart._set_labels(source.labels or _labels.read(results, chart.points))
         shutil.rmtree(results, ignore_errors=True)
+    if progress is True:
+        _print_shares(status)
     return chart, describe_failures(status)
