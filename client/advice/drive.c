@@ -63,7 +63,7 @@ static void say_table(const struct session *s, const struct job *job, const char
                                  : "which is treated as exact");
     if (coarse > 0)
         session_say(s,
-                    "%s: as a test of the sampling rate, dropping every second sample changes "
+                    "%s: as a test of the resolution, dropping every second sample changes "
                     "%s by up to %.2g",
                     label, affected, coarse);
 }

@@ -2,6 +2,7 @@
 #include "client/results/infinite_errors.h"
 
 #include "client/results/missing.h"
+#include "client/results/place.h"
 #include "client/results/points.h"
 #include "client/terminal/text.h"
 #include "common/base/arena.h"
@@ -90,6 +91,24 @@ static void find_causes(struct source *source, uint64_t point, int64_t deadline_
     cancel_end(&scope);
 }
 
+/* Appends the values of the axes at a point, if there are any. */
+static void append_place(const struct job *job, uint64_t point, struct buf *text)
+{
+    struct buf place = {0};
+    uint64_t stride = job_points(job);
+    for (size_t i = 0; i < job->axis_count; i++) {
+        const struct job_values *axis = &job->axis[i].values;
+        stride /= axis->count;
+        const uint64_t index = point / stride % axis->count;
+        const bool is_row = i == 0 && job->points != NULL;
+        if (axis->count > 1)
+            place_add(&place, job->axis[i].name, is_row ? (double)index : axis->values[index]);
+    }
+    if (place.len > 0)
+        buf_printf(text, "; the first is at %s", buf_text(&place));
+    buf_fini(&place);
+}
+
 void infinite_errors_describe(struct source *source, infinite_errors_report_fn *report, void *arg)
 {
     const struct job *job = source->job;
@@ -113,6 +132,7 @@ void infinite_errors_describe(struct source *source, infinite_errors_report_fn *
         cause_describe(causes[k], &text);
         if (found[k].count > 1)
             buf_str(&text, "; only one of these points was examined");
+        append_place(job, found[k].first, &text);
         report(arg, buf_text(&text));
         buf_fini(&text);
     }

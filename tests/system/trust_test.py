@@ -63,6 +63,9 @@ class Trust(House):
         self.assertIn(f"the output A has an infinite error estimate at {unknown} grid point", said)
         self.assertNotIn("the output B", said)
         self.assertIn("cause: chaotic", said)
+        first = numpy.argwhere(numpy.isinf(numpy.load(self.path("job/A.error.npy"))))[0]
+        place = ", ".join(f"{name} = {numpy.load(self.path(f'job/{name}.npy'))[i]:g}" for name, i in zip(job["grid"], first, strict=True))
+        self.assertIn(f"the first is at {place}", said)
 
     def test_an_infinite_error_without_chaos(self) -> None:
         job = {"equations": "x' = -x", "start": {"x": 1}, "t": 0.01, "output": {"L": "lyapunov(t > 0.00999)"}}
