@@ -79,6 +79,18 @@ static bool rests_on_kink(const struct system_work *w, size_t k)
     return fabs(c->rate) <= error && isfinite(error);
 }
 
+/* Whether a state of the function is 0 only because it has decayed below STATE_NEGLIGIBLE. */
+static bool has_underflowed(const struct system_work *w, const struct function *g, size_t k)
+{
+    for (const struct partial *d = g->partial; d < g->partial + g->partial_count; d++) {
+        const double error = row_of(w, w->error, d->state)[k];
+        if (w->program.state[d->state][k] == 0 && error > 0 && error < 0x1p60 * STATE_NEGLIGIBLE &&
+            d->value[k] != 0)
+            return true;
+    }
+    return false;
+}
+
 /* A crossing without a rate was caused by the discontinuity before it, and has its time
  * (cascade.c). The distance from the level counts twice, because the rate is only that of a
  * polynomial. */
@@ -92,6 +104,9 @@ void jump_measure(struct system_work *w, size_t k)
     if (c->rate == 0 || !isfinite(residual / c->rate)) {
         if (cascade_continue(w, k))
             return;
+        if (crossing_fires_event(w, k) && has_underflowed(w, g, k) &&
+            firing_depends_on(w, c->monitor, k))
+            reliability_doubt_step(w, lane_bit(k), CAUSE_GRAZED_EVENT);
         w->time_error[k] = w->end_error[k];
         w->crossing_kernel->fix_time(w, lane_bit(k));
         return;

@@ -62,15 +62,27 @@ static bool has_settled(const struct system_work *w, const struct function *g, s
     return is_inexact && distance < error && has_long_step(w, k);
 }
 
+static bool is_jump_of_signal(const struct monitor *m)
+{
+    return m->is_in_signal && m->kind == GRAPH_SIGN;
+}
+
+/* A surface of sliding is left out, because it holds the solution on both sides. */
+static bool is_jump_of_rate(const struct monitor *m)
+{
+    return !m->is_in_signal && (m->kind == GRAPH_SIGN || m->kind == GRAPH_FLOOR) &&
+           m->event == NO_INDEX && m->held == NULL && !m->is_weight;
+}
+
 void settling_find(struct system_work *w)
 {
     const uint32_t lanes = w->live & ~(w->bridging | w->standing | w->unreliable | w->in_passage);
     for (size_t i = 0; w->error_tangents > 0 && i < w->program.monitor_count; i++) {
         const struct monitor *m = &w->program.monitor[i];
-        if (!m->is_in_signal || m->kind != GRAPH_SIGN || m->is_continuous || !m->uses_state)
+        if (m->is_continuous || !m->uses_state || !(is_jump_of_signal(m) || is_jump_of_rate(m)))
             continue;
         FOR_LANES (k, lanes & ~implicit_find_distant(w, i))
-            if (has_settled(w, &m->argument, k) && has_mean(w->system->model))
+            if (has_settled(w, &m->argument, k) && (!m->is_in_signal || has_mean(w->system->model)))
                 w->grazing[i] |= lane_bit(k);
     }
 }
