@@ -26,6 +26,16 @@ static node_id is_at_least(struct expr_graph *g, node_id x, node_id y)
     return node_apply(g, NODE_STEP, node_sub(g, x, y), NODE_NONE);
 }
 
+static void add_part(struct model *m, const struct model_event_text *text, node_id condition,
+                     node_id time, node_id interval, node_id count)
+{
+    struct model_event *e = model_add_event(m, text->when.name, condition);
+    e->is_scheduled = true;
+    e->schedule[SCHEDULE_TIME] = time;
+    e->schedule[SCHEDULE_INTERVAL] = interval;
+    e->schedule[SCHEDULE_COUNT] = count;
+}
+
 static int read_list(struct builder *b, const struct model_event_text *text, node_id direction,
                      node_id now, struct schedule *out)
 {
@@ -42,7 +52,7 @@ static int read_list(struct builder *b, const struct model_event_text *text, nod
         if (read_number(b, &at.list[i], "the time of an event", &out->time[i]) != 0)
             return -1;
         const node_id condition = node_sub(g, now, node_mul(g, direction, out->time[i]));
-        model_add_event(b->m, text->when.name, condition)->is_scheduled = true;
+        add_part(b->m, text, condition, out->time[i], NODE_NONE, NODE_NONE);
         whole = node_add(g, whole, condition);
     }
     model_join_events(b->m, first, whole);
@@ -75,6 +85,7 @@ static int read_interval(struct builder *b, const struct model_event_text *text,
     const node_id zero = node_constant(g, 0), one = node_constant(g, 1);
     const node_id first = text->from.text != NULL ? zero : one; /* index */
     const node_id elapsed = node_sub(g, now, node_mul(g, direction, origin));
+    const node_id written_interval = interval;
     interval = node_where(g, is_at_least(g, zero, interval), node_constant(g, NAN), interval);
     node_id index = node_add(g, node_div(g, elapsed, interval), node_constant(g, 1 - FALL));
     const node_id lowest = node_add(g, first, node_constant(g, 0.5));
@@ -88,7 +99,7 @@ static int read_interval(struct builder *b, const struct model_event_text *text,
     node_id condition = node_sub(g, elapsed, offset);
     if (count != NODE_NONE)
         condition = node_where(g, is_at_least(g, count, one), condition, node_neg(g, one));
-    model_add_event(b->m, text->when.name, condition)->is_scheduled = true;
+    add_part(b->m, text, condition, origin, written_interval, count);
     out->time[0] = node_add(g, origin, node_mul(g, direction, offset));
     out->origin = origin;
     return 0;

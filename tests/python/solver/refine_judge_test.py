@@ -123,6 +123,22 @@ class Judge(unittest.TestCase):
         self.assertGreater(errors.size, 200)
         np.testing.assert_array_less(errors, 1)
 
+    def test_a_narrow_jump_in_a_schedule_is_not_missed(self):
+        job, _ = MODELS["dosing interval"]
+        job = job | {"output": "integral(C)", "tolerance": 1e-6}
+        job["grid"] = {"P": np.linspace(13, 23, 500), "m": [0.2]}
+        jump = "where(abs(P - 14.02) < 0.01, 3, 2)"
+        for schedule in (
+            {"every": f"P*{jump}"},
+            {"every": "P", "from": jump},
+            {"every": "P", "count": f"{jump} - 1"},
+            {"at": [1, f"P*{jump}"]},
+        ):
+            with self.subTest(schedule):
+                job["events"] = {"dose": schedule | {"set": {"G": "G + 5"}}}
+                refined = solve(job, solver="refine")
+                self.assertEqual(refined["out"].tolist(), solve(job)["out"].tolist())
+
     def test_random_jobs(self):
         rng, counts, misses = np.random.default_rng(SEED), Counter(), 0
         for number in range(100 + NUMBERS // 30):
