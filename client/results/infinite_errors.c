@@ -8,6 +8,7 @@
 #include "common/base/arena.h"
 #include "common/base/clock.h"
 #include "common/executor/cause_query.h"
+#include "common/job/parameter_table.h"
 #include "common/solver/reference/integrator.h"
 #include <math.h>
 #include <string.h>
@@ -95,15 +96,11 @@ static void find_causes(struct source *source, uint64_t point, int64_t deadline_
 static void append_place(const struct job *job, uint64_t point, struct buf *text)
 {
     struct buf place = {0};
-    uint64_t stride = job_points(job);
-    for (size_t i = 0; i < job->axis_count; i++) {
-        const struct job_values *axis = &job->axis[i].values;
-        stride /= axis->count;
-        const uint64_t index = point / stride % axis->count;
-        const bool is_row = i == 0 && job->points != NULL;
-        if (axis->count > 1)
-            place_add(&place, job->axis[i].name, is_row ? (double)index : axis->values[index]);
-    }
+    double at[JOB_AXES_MAX] = {0};
+    parameter_table_find_coordinates(job, point, at);
+    for (size_t i = 0; i < job->axis_count; i++)
+        if (job->axis[i].values.count > 1)
+            place_add(&place, job->axis[i].name, at[i]);
     if (place.len > 0)
         buf_printf(text, "; the first is at %s", buf_text(&place));
     buf_fini(&place);

@@ -37,13 +37,18 @@ double *parameter_table_expand_point(const struct job *job, const double *at)
     return point;
 }
 
-double *parameter_table_expand_index(const struct job *job, uint64_t point)
+void parameter_table_find_coordinates(const struct job *job, uint64_t point, double *at)
 {
-    double at[JOB_AXES_MAX] = {0};
     for (size_t i = job->axis_count; i-- > 0; point /= job->axis[i].values.count) {
         const size_t place = (size_t)(point % job->axis[i].values.count);
         at[i] = i == 0 && job->points != NULL ? (double)place : job->axis[i].values.values[place];
     }
+}
+
+double *parameter_table_expand_index(const struct job *job, uint64_t point)
+{
+    double at[JOB_AXES_MAX] = {0};
+    parameter_table_find_coordinates(job, point, at);
     return parameter_table_expand_point(job, at);
 }
 

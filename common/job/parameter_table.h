@@ -56,6 +56,8 @@ int parameter_table_find(const struct parameter_table *table, const char *name);
 double *parameter_table_expand_point(const struct job *job, const double *at);
 /* The same for the point that has this index in the result files. */
 double *parameter_table_expand_index(const struct job *job, uint64_t point);
+/* Writes the argument `at` for the point that has this index in the result files. */
+void parameter_table_find_coordinates(const struct job *job, uint64_t point, double *at);
 
 /* Returns the values of a column of a loaded table, owned. */
 double *parameter_table_copy_column(const struct parameter_table *table, size_t column);
