@@ -67,6 +67,7 @@ class Products(unittest.TestCase):
 
         job["start"]["u[j]"] += " + 1e-7"
         chart = hs.solve(job | {"output": {"node": "u[12](end)"}})
+        assert_array_equal(chart.status, DONE)
         assert_array_less(chart.error["node"], 1e-4 * chart["node"])
 
 
@@ -80,7 +81,8 @@ class Neurons(unittest.TestCase):
 
     def test_a_single_point_takes_the_explicit_steps_of_a_sweep(self) -> None:
         job = make_neurons(IZHIKEVICH) | {"t": 100, "tolerance": 1e-12}
-        assert_array_equal(hs.solve(job | {"grid": {"p": [6]}})["F"], hs.solve(job)["F"][:1])
+        single = hs.solve(job | {"grid": {"p": [6]}})["F"]
+        self.assertEqual(single.tolist(), hs.solve(job)["F"][:1].tolist())
 
 
 if __name__ == "__main__":

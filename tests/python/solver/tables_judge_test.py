@@ -14,6 +14,7 @@ import warnings
 import hillsweep as hs
 import numpy as np
 from scipy.interpolate import CubicSpline, PPoly
+from second_python import needs_second_python
 
 NUMBERS = int(os.environ.get("JUDGE_NUMBERS", 2500))
 SEED = int(os.environ.get("JUDGE_SEED", 0))
@@ -229,6 +230,7 @@ class Judge(unittest.TestCase):
                 for points in [3], np.arange(37)[::-1] % POINTS:
                     np.testing.assert_array_equal(solve(job, points), expected[..., points])
 
+    @needs_second_python
     def test_the_bytes_do_not_depend_on_the_instruction_set(self):
         code = "import tables_judge_test; print(tables_judge_test.hash_results())"
         for isa in "portable", "avx2":
