@@ -233,13 +233,18 @@ class SuspendedPoint(Chaos):
     workers_wanted = 1
     limit = "30%"  # so that the broker hears of the point long before its end
 
+    def time_point(self, end):
+        before = os.times().children_user
+        self.client("run", self.write_job(make_long_point(end)), "-o", self.path(f"trial{end}"), broker=False)
+        return os.times().children_user - before
+
     def suspend(self, seed):
         """Returns the progress of the suspended point."""
         end, seconds = 0.5, 0
+        startup = self.time_point(end)  # with TSan, it alone may take 0.3 s
         while seconds < 0.3:
-            end, before = 4 * end, os.times().children_user
-            self.client("run", self.write_job(make_long_point(end)), "-o", self.path(f"trial{end}"), broker=False)
-            seconds = os.times().children_user - before
+            end *= 4
+            seconds = self.time_point(end) - startup
         self.begin(make_long_point(end * 4 / seconds), seed)
         progress = await_long(self, self.number)
         self.urgent = self.client("submit", self.write_job(make_long_point()), "--priority", "1").stdout.strip()
