@@ -41,6 +41,19 @@ class SmallBatches(unittest.TestCase):
         job = {"start": [1, 0], "t": 300, "output": {"F": "z(300)"}}
         self.expect_same_bits((33, 41, 49), ddz="-k*sin(z)", **job)
 
+    def test_a_stiff_point_beside_one_that_takes_explicit_steps(self):
+        """The first step after a jump is limited by the change of the divisor, which is a state."""
+        for jump in ("sin(3*t) > 0", "x > 2.5"):
+            equations = ["x' = -k*(x - 2 - sin(t))", f"y' = 1/x - y + ({jump})"]
+            job = {"equations": equations, "start": {"x": 1, "y": 0}, "t": 20, "output": "y(20)"}
+            for k in np.linspace(1e6, 2e6, 16):
+                mixed = hs.solve(k=[k, 1], threads=1, **job)
+                stiff = hs.solve(k=[k, 1e9], threads=1, **job)
+                with self.subTest(jump=jump, k=k):
+                    self.assertLess(stiff.error["F"][0], 1e-6)
+                    self.assertEqual(mixed["F"][0], stiff["F"][0])
+                    self.assertEqual(mixed.error["F"][0], stiff.error["F"][0])
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -14,11 +14,12 @@
 #define EXP_RANGE  745 /* beyond it, exp has underflowed or overflowed */
 #define TANH_RANGE 20  /* beyond it, tanh rounds to 1 */
 
-/* Returns the change of a polynomial in time from the start of the step to its first node. */
+/* Returns the change of a state, or of a polynomial in time, from the start of the step to its
+ * first node. A state's terms beyond its collocation polynomial still depend on the batch. */
 static double find_early_change(const struct system_work *w, const struct function *f, size_t k)
 {
     double change = 0;
-    for (size_t j = (size_t)f->terms; j-- > 1;)
+    for (size_t j = f->state != NO_INDEX ? STAGES + 1 : (size_t)f->terms; j-- > 1;)
         change = (change + f->series[j * w->lanes + k]) * collocation_node[0] * w->step[k];
     return change;
 }
