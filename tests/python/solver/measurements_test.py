@@ -412,6 +412,9 @@ class Manual(Case):
     def test_each_common_quantity(self):
         step = make_job("x'' + 1.2*x' + x = 2", {"x": 0, "x'": 0}, 60)
         driven = make_job("x' = cos(w*t) - x", {"x": 0}, 100, grid={"w": list(K)})
+        cell = PULSE | {"let": {"v": "300*c - 80"}}
+        paced = cell | {"t": 2030, "events": {"beat": {"when": "t > 2001", "set": {"a": 0.5}}}}
+        apd90 = np.ptp(cross_pulse(0.1), axis=0)
         cases = {
             "overshoot": (step, exp(-0.75 * pi)),
             "rise time": (LAG | {"t": 80}, log(9) / K),
@@ -427,10 +430,11 @@ class Manual(Case):
             "half-life": (PULSE, FALL - 1 / K),
             "terminal half-life": (PULSE, log(2) / (K - 1 / 30)),
             "FWHM": (PULSE, FALL - RISE),
-            "APD90": (PULSE | {"let": {"v": "300*c - 80"}}, np.ptp(cross_pulse(0.1), axis=0)),
+            "APD90": (cell, apd90),
+            "APD90 of the last beat": (paced, apd90),
             "energy drift": (DECAY | {"let": {"E": "3*x^2"}}, 3 - 3 * exp(-18 * K)),
         }
-        rows = dict(re.findall(r"(?m)^\| ([\w -]+) \| `(.*?)` \|", CHAPTER.read_text()))
+        rows = dict(re.findall(r"(?m)^\| ([\w -]+) \| `(.*?)` \|", CHAPTER.read_text("utf-8")))
         self.assertEqual(rows.keys(), cases.keys())
         for name, (job, true) in cases.items():
             self.check(job, rows[name], true)
