@@ -4,9 +4,9 @@
 #include "client/connection/session.h"
 #include "client/results/infinite_errors.h"
 
-/* Tells the user what the state "done" conceals: results of an older solver, infinite errors, and
- * points at which a search has found no solution. Nothing here fails; what cannot be read is not
- * reported. */
+/* Tells the user what the state "done" conceals: results of an older solver, infinite errors,
+ * interpolated points, and points at which a search has found no solution. Nothing here fails; what
+ * cannot be read is not reported. */
 
 /* Explaining a missing solution repeats the search at one point, which may take long. */
 enum caveats_detail { CAVEATS_COUNT, CAVEATS_EXPLAIN };
@@ -22,8 +22,12 @@ uint64_t caveats_say_missing(const struct session *s, struct source *source,
 /* Reports the outputs that have infinite errors, with their causes. */
 void caveats_say_infinite_errors(const struct session *s, struct source *source);
 
+/* For a finished job with "refine", reports how many points are interpolated, or why none is. */
+void caveats_say_interpolated(const struct session *s, struct source *source);
+
 /* Does all this for a job on a broker. Solutions are counted only if it is done. Infinite errors
- * also need CAVEATS_EXPLAIN, and results that are small enough to be read in passing. */
+ * and interpolated points also need CAVEATS_EXPLAIN, and results that are small enough to be read
+ * in passing. */
 void caveats_say_job(const struct session *s, struct connection *connection,
                      const struct job_status *job, enum caveats_detail detail);
 

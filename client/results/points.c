@@ -310,6 +310,25 @@ int points_status(const struct points *p, uint64_t first, size_t count, struct b
     return read_points(p, &f, first, count, out, err);
 }
 
+int points_count_status(struct source *from, enum point_status wanted, uint64_t *found)
+{
+    enum { BATCH = 1 << 20 };
+    struct points p = {.source = from, .count = 1};
+    struct buf status = {0};
+    const uint64_t points = job_points(from->job);
+    *found = 0;
+    points_choose_time(&p, 0);
+    int rc = points_open(&p, NULL, NULL);
+    for (uint64_t at = 0; rc == 0 && at < points; at += BATCH) {
+        size_t n = points - at < BATCH ? (size_t)(points - at) : BATCH;
+        rc = points_status(&p, at, n, &status, NULL);
+        for (size_t i = 0; rc == 0 && i < n; i++)
+            *found += status.data[i] == wanted;
+    }
+    buf_fini(&status);
+    return rc;
+}
+
 /* Values of points that are open are `nothing`. */
 static int read_field(const struct points *p, size_t k, bool errors, size_t size,
                       const void *nothing, uint64_t first, size_t count, const uint8_t *status,

@@ -74,6 +74,9 @@ int points_open(struct points *p, struct buf *head, struct err *err);
 /* How many points make a batch. */
 size_t points_batch(const struct points *p);
 
+/* Counts the grid points that have a status. Returns -1 if the statuses cannot be read. */
+int points_count_status(struct source *from, enum point_status wanted, uint64_t *found);
+
 /* Statuses, then values of field k, of points [first, first + count); `out` is cleared first. Those
  * of a series follow one another for each point. The statuses are read first: what they call done
  * has its values already. Values of points that are open are NaN. */

@@ -91,8 +91,19 @@ class Refinement(House):
         self.assertEqual(self.status("1")["state"], "done")
         self.assert_same_arrays("chart", "data/jobs/1")
 
+    def test_waiting_and_downloading_report_the_interpolated_points(self):
+        self.broker()
+        self.worker()
+        waited = self.client("submit", self.write_job(PEAKS), "--wait")
+        downloaded = self.client("results", "last", "-o", "chart/")
+        count = np.sum(self.load("chart", "status") == INTERPOLATED)
+        for done in waited, downloaded:
+            self.assertRegex(done.stderr, f"{count:,} points .* interpolated.* can be missed")
+        direct = self.client("submit", self.write_job(JOB | {"solver": "auto"}), "--wait")
+        self.assertNotIn("interpolated", direct.stderr)
+
     def test_a_pool_stores_the_same_peaks(self):
-        self.solve(PEAKS, "chart")
+        self.assertIn("chart/F.npy and the files beside it", self.solve(PEAKS, "chart"))
         self.assertIn(INTERPOLATED, self.load("chart", "status"))
         self.broker()
         self.worker()
