@@ -8,7 +8,9 @@
 #include "client/connection/follow.h"
 #include "client/local/processes.h"
 #include "common/protocol/message/message.h"
+#include "common/results/file_names.h"
 #include "client/connection/connection.h"
+#include "client/results/manifest.h"
 #include "client/results/source.h"
 #include "client/local/signals.h"
 #include "client/terminal/text.h"
@@ -294,6 +296,10 @@ static int verify_folder(struct verification *v, const char *path, struct err *e
         }
         processes_end(&processes, rc != 0);
     }
+    /* A recomputed tile has a new record, which must not be taken for a change by the user. The
+     * manifest of an unfinished run does not list the records. */
+    if (v->open == 0 && (v->report.damaged > 0 || v->report.mended.len > 0))
+        manifest_extend(folder.path, FILE_NAME_RECORDS);
     run_folder_close(&folder);
     return rc;
 }

@@ -94,6 +94,16 @@ class Verify(House):
         p = self.client("run", self.write_job(self.job()), "-o", out, broker=False)
         self.assertIn("already done", p.stderr)
 
+    def test_a_repaired_folder_can_be_replaced(self):
+        self.client("run", self.write_job(self.job()), "-o", "run", broker=False)
+        flip(self.path("run/F.npy"), 8 * HEAD + 5)
+        self.assertIn("recomputed", self.client("verify", "run", broker=False).stdout)
+        other = self.write_job(dict(self.job(), output={"G": "z(1)"}))
+        self.client("run", other, "-o", "run", "--force", broker=False)
+        self.client("run", other, "-o", "fresh", broker=False)
+        self.assertEqual(as_stored(read_folder(self.path("run"))),
+                         as_stored(read_folder(self.path("fresh"))))
+
     def test_tiles_that_are_not_there(self):
         """Without its database a folder has the tiles that are sound; run computes the others."""
         file = self.write_job(dict(self.job(), tiles=[2, 1]))
