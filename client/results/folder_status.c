@@ -42,6 +42,7 @@ static cJSON *format_status(const struct job_status *status, const struct source
     if (*status->first_failure != '\0')
         message_put_string(out, "first_failure", status->first_failure);
     message_put_integer(out, "rows_done", (int64_t)status->rows_done);
+    message_put_number(out, "progress", (double)status->points_done / (double)status->points_total);
     message_put_number(out, "rate", 0);
     message_put_null(out, "eta_s");
     message_put_integer(out, "workers", 0);

@@ -97,6 +97,7 @@ class Alive(Run):
         self.assertRegex(said_by(waiters[0]), r"100 failed(?s:.*)reason for the first failed point: .*a = 0\.")
         self.assertNotIn(".hillsweep-run", read_folder(self.path("job")))
         self.assertEqual(self.answer("wait", code=3)["points_failed"], 100)
+        self.assertEqual(self.answer("status")["progress"], 1)
         self.assertEqual([found["kind"] for found in self.answer("why")["findings"]], ["done", "failed_points"])
         for command in COMMANDS:
             self.assertIn("done", self.look(command))
