@@ -7,7 +7,7 @@
 #include <stdint.h>
 
 /* What a job would cost on this machine, found by building its sweep and solving a few sample
- * blocks for two or three seconds of processor time at most, or ten seconds where that is not to be
+ * blocks for a few seconds of processor time at most, or ten seconds where that is not to be
  * had: for `hillsweep check` and `hillsweep-worker --probe`. A number that is not known is NaN. */
 
 struct probe_samples {

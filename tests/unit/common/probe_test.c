@@ -287,6 +287,35 @@ static void a_long_line_is_sampled_all_along(void **state)
     assert_true(up.seconds >= 8000 * up.point_ns * 1e-9); /* the second thread cannot help */
 }
 
+static double probe_run_ns(const char *keys, double end)
+{
+    struct buf text = {0};
+    buf_printf(&text,
+               "{%s, \"t\": %g, \"tolerance\": 1e-6, \"tiles\": [1, 1],"
+               " \"grid\": {\"c\": {\"from\": 1, \"to\": 2, \"count\": 32}}}",
+               keys, end);
+    struct job *job = read_job(text.data, text.len);
+    struct probe_report r;
+    assert_int_equal(
+        probe_run(job, 2, 2, &(struct probe_clock){count_slow_readings, stand_still}, &r, NULL), 0);
+    assert_int_equal(r.samples.points, 0);
+    job_destroy(job);
+    buf_fini(&text);
+    return r.point_ns;
+}
+
+/* Selecting the steps of these runs takes about as long as the planner's whole trial. */
+static void a_long_run_is_extrapolated(void **state)
+{
+    (void)state;
+    static const char neuron[] =
+        "\"equations\": \"v' = c + v^2 + xi\", \"noise\": \"xi\", \"start\": {\"v\": -2},"
+        " \"events\": {\"spike\": {\"when\": \"v > 5\", \"set\": {\"v\": -2}}},"
+        " \"output\": \"sample(count(spike))\"";
+    const double ratio = probe_run_ns(neuron, 4e6) / probe_run_ns(neuron, 4e5);
+    assert_true(ratio > 5 && ratio < 20);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -297,6 +326,7 @@ int main(void)
         cmocka_unit_test(a_short_tile_is_solved_to_its_end),
         cmocka_unit_test(an_interpolated_chart_is_timed_by_tiles),
         cmocka_unit_test(a_long_line_is_sampled_all_along),
+        cmocka_unit_test(a_long_run_is_extrapolated),
         cmocka_unit_test(a_small_grid_has_no_scattered_points),
         cmocka_unit_test(a_huge_matrix_is_priced_without_a_trial),
         cmocka_unit_test(a_quota_makes_it_longer),
