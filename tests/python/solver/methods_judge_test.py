@@ -74,16 +74,22 @@ def compare(job, other, tolerance):
     return verdict
 
 
+def limit_processor_time(seconds):
+    """End a hung test after this time; 0 removes the limit. Windows has no such timer."""
+    if hasattr(signal, "setitimer"):
+        signal.setitimer(signal.ITIMER_VIRTUAL, seconds)
+
+
 class Methods(unittest.TestCase):
     def setUp(self):
         warnings.simplefilter("ignore")
-        self.addCleanup(signal.setitimer, signal.ITIMER_VIRTUAL, 0)
+        self.addCleanup(limit_processor_time, 0)
 
     def judge(self, name, draw, tolerances=equivalent_jobs.TOLERANCES, lost_share=0.01):
         """draw(rng, number, tolerance) returns a job, its twin's chart, and the kinds that ran."""
         counts = collections.Counter()
         for number in range(JOBS):
-            signal.setitimer(signal.ITIMER_VIRTUAL, KILL_AFTER_S)
+            limit_processor_time(KILL_AFTER_S)
             rng = random.Random(f"{name} {SEED} {number}")
             tolerance = rng.choice(tolerances)
             job, chart, kinds = draw(rng, number, tolerance)
