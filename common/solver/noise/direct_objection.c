@@ -2,8 +2,8 @@
 #include "common/solver/noise/method.h"
 
 #include "common/model/noise.h"
-#include "common/solver/noise/algebra.h"
-#include "common/solver/noise/thinning_code.h"
+#include "common/solver/noise/scheme/algebra.h"
+#include "common/solver/noise/scheme/thinning_code.h"
 
 /* Adds the comparisons of a condition that involve the states. The others have fixed times. */
 static void add_comparisons(const struct expr_graph *g, node_id condition, bool is_logical,

@@ -5,7 +5,7 @@
 #include "common/base/buf.h"
 #include "common/model/compact.h"
 #include "common/model/noise.h"
-#include "common/solver/noise/vanishing.h"
+#include "common/solver/noise/scheme/vanishing.h"
 #include <math.h>
 
 struct noiseless {

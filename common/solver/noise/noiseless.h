@@ -2,7 +2,7 @@
 #define COMMON_SOLVER_NOISE_NOISELESS_H
 
 #include "common/solver/method/method.h"
-#include "common/solver/noise/combinations.h"
+#include "common/solver/noise/statistics/combinations.h"
 
 /* The points at which the noise vanishes, as it does where an axis of intensities starts at 0. All
  * their paths are equal, so the deterministic methods solve one of them. Those are faster, and

@@ -1,0 +1,463 @@
+/* See run_errors.h. */
+#include "common/solver/noise/single_runs/run_errors.h"
+
+#include "common/base/extremes.h"
+#include "common/solver/observers/time_average.h"
+#include <string.h>
+
+/* Times the largest distance from the twin. Where the motion amplifies a single error, the twin may
+ * have missed it by chance, so a value needs a large factor. */
+#define VALUE_SAFETY   8
+#define AVERAGE_SAFETY 4
+#define BIAS_SAFETY    2 /* times the difference of the two averages */
+
+enum {
+    /* The steps between two observations: at first, and after so many steps. */
+    EARLY_INTERVAL = 4,
+    LATE_INTERVAL = 32,
+    EARLY_STEPS = 4096,
+    BLOCK_PIECES = 8, /* of a time average, if the observations are that frequent */
+};
+
+/* A mean or a count of one lane. Its *sum* is the integral of the signal, or the count. */
+struct average {
+    struct time_average record;
+    double time, sum;      /* at the end of the last piece */
+    double piece_duration; /* the least one */
+    double peak;           /* of the means of the pieces, also outside the window */
+    double distance;       /* the largest one from the twin's sum, within the window */
+    bool is_open;
+};
+
+struct run_errors {
+    struct run_block *block;
+    const struct quantities *quantities;
+    double *distance;          /* [state_count][width] the largest one from the twin */
+    double *relative_distance; /* the same, over the smaller state; infinite for opposite signs */
+    double largest_atol;
+    size_t *averaged, average_count; /* the observables that are means or counts */
+    struct average **average;        /* [observable_count][capacity]; NULL for the others */
+    struct variable_values *input;   /* [observable_count] */
+    cause_set *causes;               /* [observable_count] of the lane that is being stored */
+};
+
+struct bound {
+    double error;
+    cause_set causes; /* if it is infinite */
+};
+
+static const struct model *find_model(const struct run_errors *e)
+{
+    return e->block->scheme->sde.model;
+}
+
+struct run_errors *run_errors_create(struct run_block *b, const struct quantities *quantities)
+{
+    const struct model *m = b->scheme->sde.model;
+    struct run_errors *e = mem_alloc(1, sizeof *e);
+    *e = (struct run_errors){
+        .block = b,
+        .quantities = quantities,
+        .distance = mem_alloc(m->state_count * run_layout_fit_width(b->capacity), sizeof(double)),
+        .relative_distance =
+            mem_alloc(m->state_count * run_layout_fit_width(b->capacity), sizeof(double)),
+        .averaged = mem_alloc(m->observable_count, sizeof *e->averaged),
+        .average = (struct average **)mem_alloc(m->observable_count, sizeof *e->average),
+        .input = mem_alloc(m->observable_count, sizeof *e->input),
+        .causes = mem_alloc(m->observable_count, sizeof *e->causes)};
+    for (size_t i = 0; i < m->state_count; i++)
+        e->largest_atol = fmax(e->largest_atol, m->state[i].atol);
+    for (size_t i = 0; b->has_twins && i < m->observable_count; i++)
+        if (m->observable[i].kind == OBSERVE_MEAN || m->observable[i].kind == OBSERVE_COUNT) {
+            e->averaged[e->average_count++] = i;
+            e->average[i] = mem_alloc(b->capacity, sizeof(struct average));
+        }
+    return e;
+}
+
+void run_errors_destroy(struct run_errors *e)
+{
+    for (size_t j = 0; j < e->average_count; j++)
+        mem_free(e->average[e->averaged[j]]);
+    void *const arrays[] = {
+        e->distance, e->relative_distance, e->averaged, (void *)e->average, e->input, e->causes, e};
+    for (size_t i = 0; i < sizeof arrays / sizeof *arrays; i++)
+        mem_free(arrays[i]);
+}
+
+/* ---- during the runs ---- */
+
+struct window_times {
+    double begin, end;
+};
+
+static struct window_times find_window(const struct mesh *mesh, size_t i)
+{
+    const struct mesh_window w = mesh->window[i];
+    return (struct window_times){mesh->mark[w.open].time, mesh->mark[w.close].time};
+}
+
+void run_errors_start(struct run_errors *e)
+{
+    const struct run_block *b = e->block;
+    if (b->side_count == 1)
+        return;
+    memset(e->distance, 0, find_model(e)->state_count * b->width * sizeof *e->distance);
+    memset(e->relative_distance, 0, find_model(e)->state_count * b->width * sizeof *e->distance);
+    for (const size_t *i = e->averaged; i < e->averaged + e->average_count; i++)
+        for (size_t k = 0; k < b->count; k++) {
+            const struct window_times w = find_window(b->lane[k].mesh, *i);
+            struct average *a = &e->average[*i][k];
+            *a = (struct average){.time = b->lane[k].mesh->scan.from,
+                                  .piece_duration =
+                                      (w.end - w.begin) / TIME_AVERAGE_BLOCKS / BLOCK_PIECES};
+            time_average_start(&a->record, w.begin, w.end);
+        }
+}
+
+static double read_sum(const struct run_block *b, size_t side, size_t i, uint64_t lane)
+{
+    const size_t state = b->scheme->sde.state_of[i];
+    return state != NO_INDEX ? run_block_find_row(b, side, state)[lane]
+                             : b->side[side].level->observed[i][lane];
+}
+
+static double locate_time(const struct average *a, double time)
+{
+    return fmin(fmax(time_average_locate(&a->record, time), 0), TIME_AVERAGE_BLOCKS);
+}
+
+static void add_piece(struct average *a, bool is_count, double time, double sum)
+{
+    const double from = locate_time(a, a->time), to = locate_time(a, time);
+    const double mean = (sum - a->sum) / (time - a->time);
+    if (a->is_open && is_count && sum > a->sum)
+        time_average_add_events(&a->record, (from + to) / 2, sum - a->sum);
+    if (a->is_open && !is_count && to > from)
+        time_average_add_piece(&a->record, from, to, &mean, 0);
+    a->peak = isfinite(mean) ? find_greater(fabs(mean), a->peak) : a->peak;
+    a->time = time;
+    a->sum = sum;
+}
+
+static void observe_average(struct run_errors *e, size_t i, uint64_t lane)
+{
+    const struct run_block *b = e->block;
+    const struct run_lane *own = &b->lane[lane];
+    struct average *a = &e->average[i][lane];
+    const bool is_open = (b->side[LEVEL_FINE].points.open[i] & path_bit(lane)) != 0;
+    const double time = run_block_find_time(b, lane), sum = read_sum(b, LEVEL_FINE, i, lane);
+    if (is_open && !a->is_open) { /* the mark has set the sum to 0 */
+        a->time = a->record.begin;
+        a->sum = 0;
+    }
+    a->is_open = is_open;
+    if (is_open)
+        a->distance = find_greater(fabs(sum - read_sum(b, LEVEL_COARSE, i, lane)), a->distance);
+    const bool is_closing =
+        is_open && own->end == b->taken &&
+        own->mesh->window[i].close < own->mesh->segment[own->segment + 2].first_mark;
+    if (time - a->time >= a->piece_duration || is_closing)
+        add_piece(a, b->scheme->sde.state_of[i] == NO_INDEX, time, sum);
+}
+
+/* Updates the entries from `first`, with this stride. */
+static inline void note_distances(struct run_errors *e, size_t first, size_t stride)
+{
+    const struct run_block *b = e->block;
+    const double *restrict fine = b->side[LEVEL_FINE].rows;
+    const double *restrict coarse = b->side[LEVEL_COARSE].rows;
+    double *restrict absolute = e->distance, *restrict relative = e->relative_distance;
+    for (size_t j = first, end = find_model(e)->state_count * b->width; j < end; j += stride) {
+        const double distance = fabs(fine[j] - coarse[j]);
+        absolute[j] = find_greater(distance, absolute[j]);
+        const double lesser = find_lesser(fabs(fine[j]), fine[j] > 0 ? coarse[j] : -coarse[j]);
+        relative[j] = find_greater(distance / find_greater(lesser, 0), relative[j]);
+    }
+}
+
+void run_errors_observe(struct run_errors *e, path_set lanes)
+{
+    const struct run_block *b = e->block;
+    if (b->side_count == 1 || b->taken == 0)
+        return;
+    if (lanes == b->running) /* the other lanes do not matter */
+        note_distances(e, 0, 1);
+    else
+        FOR_PATHS (k, lanes)
+            note_distances(e, k, b->width);
+    for (size_t j = 0; j < e->average_count; j++)
+        FOR_PATHS (k, lanes & run_block_find_live(b, LEVEL_FINE))
+            observe_average(e, e->averaged[j], k);
+}
+
+void run_errors_advance(struct run_errors *e, uint64_t steps)
+{
+    struct run_block *b = e->block;
+    const uint64_t end = b->taken + steps;
+    while (b->side_count == LEVELS && run_block_find_outcome(b) == PATHS_DONE) {
+        const uint64_t interval = b->taken < EARLY_STEPS ? EARLY_INTERVAL : LATE_INTERVAL;
+        const uint64_t rest = interval - b->taken % interval;
+        if (b->taken + rest > end)
+            break;
+        run_block_advance(b, rest);
+        run_errors_observe(e, b->running);
+    }
+    run_block_advance(b, end - b->taken);
+}
+
+/* ---- errors ---- */
+
+static struct bound find_statistical_error(const struct run_errors *e, size_t i, uint64_t lane)
+{
+    const struct model *m = find_model(e);
+    const struct observable *o = &m->observable[i];
+    const struct average *a = &e->average[i][lane];
+    if (o->kind == OBSERVE_MEAN) {
+        const struct expr_node *signal = &m->graph.node[o->node];
+        const struct time_average_accuracy accuracy = {
+            .peak = a->peak,
+            .tolerance = m->tolerance,
+            .atol = signal->op == NODE_STATE ? m->state[signal->index].atol : e->largest_atol,
+            .is_square = o->role == AVERAGE_SQUARE};
+        return (struct bound){time_average_find_mean_error(&a->record, &accuracy),
+                              o->role == AVERAGE_TOTAL ? CAUSE_UNSTEADY_TOTAL
+                                                       : CAUSE_UNSTEADY_MEAN};
+    }
+    struct time_average record = a->record;
+    const double last_events = read_sum(e->block, LEVEL_FINE, i, lane) - record.events;
+    if (last_events > 0) /* at the closing instant */
+        time_average_add_events(&record, TIME_AVERAGE_BLOCKS, last_events);
+    return (struct bound){time_average_find_count_error(&record, m->tolerance),
+                          record.events < TIME_AVERAGE_EVENTS_MIN ? CAUSE_FEW_EVENTS
+                                                                  : CAUSE_UNSTEADY_TOTAL};
+}
+
+/* Whether the run or its twin has stopped before the end of the window. */
+static bool is_cut_short(const struct run_block *b, size_t i, uint64_t lane)
+{
+    const path_set open = b->side[LEVEL_FINE].points.open[i] | b->side[LEVEL_COARSE].points.open[i];
+    return (open & path_bit(lane)) != 0 || isnan(b->side[LEVEL_COARSE].level->observed[i][lane]);
+}
+
+static struct bound bound_average(const struct run_errors *e, size_t i, uint64_t lane)
+{
+    const struct run_block *b = e->block;
+    const struct model *m = find_model(e);
+    const bool is_count = m->observable[i].kind == OBSERVE_COUNT;
+    const struct window_times w = find_window(b->lane[lane].mesh, i);
+    if (is_cut_short(b, i, lane) || e->average[i][lane].time <= w.begin)
+        return (struct bound){INFINITY, m->has_statistical_control ? CAUSE_STOPPED_WINDOW
+                                                                   : CAUSE_SINGLE_PATH};
+    const double difference = fabs(b->side[LEVEL_FINE].level->observed[i][lane] -
+                                   b->side[LEVEL_COARSE].level->observed[i][lane]);
+    struct bound statistical = find_statistical_error(e, i, lane);
+    if (m->has_statistical_control) {
+        statistical.error += BIAS_SAFETY * difference;
+        return statistical;
+    }
+    const double distance = e->average[i][lane].distance / (is_count ? 1 : w.end - w.begin);
+    const double of_path = AVERAGE_SAFETY * fmax(distance, difference) + is_count;
+    return (struct bound){fmax(of_path, isfinite(statistical.error) ? statistical.error : 0),
+                          CAUSE_UNSTABLE_TWIN};
+}
+
+/* An integral is 0 without its mean if a stop precedes its window. Only the time of the stop can
+ * then make its error infinite. */
+static bool misses_an_integral(const struct run_errors *e, uint64_t lane)
+{
+    for (const size_t *i = e->averaged; i < e->averaged + e->average_count; i++)
+        if (find_model(e)->observable[*i].role == AVERAGE_TOTAL &&
+            isnan(e->block->side[LEVEL_FINE].level->observed[*i][lane]))
+            return true;
+    return false;
+}
+
+static struct bound bound_observable(const struct run_errors *e, size_t i, uint64_t lane)
+{
+    const struct run_block *b = e->block;
+    const struct model *m = find_model(e);
+    const struct observable *o = &m->observable[i];
+    const path_set live = run_block_find_live(b, LEVEL_FINE) & run_block_find_live(b, LEVEL_COARSE);
+    if (o->kind == OBSERVE_END && !b->scheme->has_early_ends)
+        return (struct bound){0, CAUSE_NONE};
+    if (m->has_statistical_control && e->average[i] == NULL) {
+        const bool is_doubtful = o->role == AVERAGE_TOTAL && misses_an_integral(e, lane);
+        return (struct bound){is_doubtful ? INFINITY : 0, CAUSE_STOPPED_WINDOW};
+    }
+    if (b->lane[lane].has_lost_twin)
+        return (struct bound){INFINITY, CAUSE_UNSTABLE_TWIN};
+    if (e->average[i] != NULL)
+        return bound_average(e, i, lane);
+    if ((o->kind != OBSERVE_VALUE && o->kind != OBSERVE_SERIES) || (live & path_bit(lane)) == 0)
+        return (struct bound){INFINITY, CAUSE_SINGLE_PATH};
+    const double distance = e->distance[m->graph.node[o->node].index * b->width + lane];
+    return (struct bound){VALUE_SAFETY * distance, CAUSE_UNSTABLE_TWIN};
+}
+
+static bool is_value(const struct observable *o)
+{
+    return o->kind == OBSERVE_VALUE || o->kind == OBSERVE_SERIES;
+}
+
+static double read_relative_distance(const struct run_errors *e, size_t i, uint64_t lane)
+{
+    const struct model *m = find_model(e);
+    const size_t state = m->graph.node[m->observable[i].node].index;
+    return e->relative_distance[state * e->block->width + lane];
+}
+
+/* Returns the bound on a value from the relative distance of its state. That says nothing about a
+ * state that has come close to 0, or that an edge holds there. */
+static double bound_relatively(const struct run_errors *e, size_t i, uint64_t lane, size_t element)
+{
+    const struct run_block *b = e->block;
+    const size_t at = element * b->capacity + lane;
+    const double relative = read_relative_distance(e, i, lane);
+    const double value = b->side[LEVEL_FINE].level->observed[i][at];
+    const double difference = fabs(value - b->side[LEVEL_COARSE].level->observed[i][at]);
+    return relative < 1 && value != 0 ? VALUE_SAFETY * fmax(relative * fabs(value), difference)
+                                      : INFINITY;
+}
+
+/* ---- results ---- */
+
+/* The errors of an input need the stride of its values, so they replace the values of the twin. */
+static void write_errors(struct run_errors *e, uint64_t lane, cause_set doubts)
+{
+    const struct run_block *b = e->block;
+    const struct model *m = find_model(e);
+    for (size_t i = 0; i < m->observable_count; i++) {
+        if (!observable_needs_trajectory(&m->observable[i]))
+            continue;
+        const struct bound bound =
+            doubts != CAUSE_NONE ? (struct bound){INFINITY, doubts} : bound_observable(e, i, lane);
+        const bool may_improve = is_value(&m->observable[i]) && isfinite(bound.error);
+        double *room = b->side[LEVEL_COARSE].level->observed[i] + lane;
+        for (size_t j = 0; j < m->observable[i].length; j++)
+            room[j * b->capacity] =
+                may_improve ? fmin(bound.error, bound_relatively(e, i, lane, j)) : bound.error;
+        e->causes[i] = isinf(bound.error) ? bound.causes : CAUSE_NONE;
+    }
+}
+
+/* A value within a factor of its twin keeps its sign, even if its error exceeds it. This replaces
+ * each such value and its error by the centre and the radius of its asymmetric interval. */
+static void centre_values(struct run_errors *e, uint64_t lane)
+{
+    const struct run_block *b = e->block;
+    const struct model *m = find_model(e);
+    for (size_t i = 0; i < m->observable_count; i++) {
+        if (!is_value(&m->observable[i]))
+            continue;
+        double factor = 1;
+        for (int n = 0; n < VALUE_SAFETY; n++)
+            factor *= 1 + read_relative_distance(e, i, lane);
+        for (size_t j = 0; isfinite(factor) && j < m->observable[i].length; j++) {
+            double *value = b->side[LEVEL_FINE].level->observed[i] + j * b->capacity + lane;
+            double *error = b->side[LEVEL_COARSE].level->observed[i] + j * b->capacity + lane;
+            const double size = fabs(*value), low = fmax(size / factor, size - *error);
+            if (size > 0 && isfinite(*error)) {
+                *error = (fmin(size * factor, size + *error) - low) / 2;
+                *value = copysign(low + *error, *value);
+            }
+        }
+    }
+}
+
+/* Returns the causes of the infinite errors among the inputs. */
+static cause_set evaluate_sample(struct run_errors *e, const struct quantity *q, uint64_t lane,
+                                 double *value, double *error)
+{
+    const struct run_block *b = e->block;
+    const struct model *m = find_model(e);
+    const struct mesh *mesh = b->lane[lane].mesh;
+    cause_set causes = CAUSE_NONE;
+    for (const size_t *i = q->input; i < q->input + q->input_count; i++) {
+        e->input[*i] = (struct variable_values){
+            b->side[LEVEL_FINE].level->observed[*i] + lane,
+            b->has_twins ? b->side[LEVEL_COARSE].level->observed[*i] + lane : NULL,
+            m->observable[*i].length > 1 ? b->capacity : 0};
+        causes |= e->causes[*i];
+    }
+    const struct evaluator_inputs in = {
+        {mesh->times, NULL, 1}, .parameter = mesh->parameter, .observable = e->input};
+    evaluator_run(q->evaluator, &in, q->length, &value, b->has_twins ? &error : NULL);
+    return causes;
+}
+
+/* The place of a lane's sample in the table. */
+struct sample {
+    double *value, *error;
+};
+
+static struct sample find_sample(const struct run_errors *e, const struct quantity *q,
+                                 uint64_t lane, struct point_table *points, size_t point)
+{
+    const size_t first =
+        point * find_model(e)->observable[q->statistic].length + e->block->lane[lane].path;
+    return (struct sample){points->observed[q->statistic].value + first,
+                           points->observed[q->statistic].error + first};
+}
+
+static bool samples_lane(const struct run_errors *e, const struct quantity *q, uint64_t lane)
+{
+    const size_t paths = find_model(e)->observable[q->statistic].length / q->length;
+    return !q->is_margin && e->block->lane[lane].path < paths;
+}
+
+/* Returns whether all its errors are finite. */
+static bool store_sample(struct run_errors *e, const struct quantity *q, uint64_t lane,
+                         struct sample s)
+{
+    const cause_set causes = evaluate_sample(e, q, lane, s.value, s.error);
+    const double tolerance = find_model(e)->tolerance;
+    bool is_finite = true;
+    for (size_t j = 0; j < q->length; j++) {
+        if (isnan(s.value[j])) /* it does not exist, unless that is undecided */
+            s.error[j] = causes != CAUSE_NONE ? INFINITY : 0;
+        else
+            s.error[j] = e->block->has_twins ? s.error[j] + tolerance * fabs(s.value[j]) : 0;
+        is_finite &= isfinite(s.error[j]) != 0;
+    }
+    return is_finite;
+}
+
+/* Tries to replace infinite errors by those from the centred values, which log(x) or 1/x need.
+ * Returns the causes of those that remain. */
+static cause_set repair_sample(struct run_errors *e, const struct quantity *q, uint64_t lane,
+                               struct sample s)
+{
+    double *centre = mem_alloc(2 * q->length, sizeof *centre), *radius = centre + q->length;
+    const cause_set causes = evaluate_sample(e, q, lane, centre, radius);
+    cause_set remaining = CAUSE_NONE;
+    for (size_t j = 0; j < q->length; j++) {
+        if (!isfinite(s.error[j]))
+            s.error[j] = fabs(centre[j] - s.value[j]) + radius[j];
+        if (!isfinite(s.error[j])) {
+            s.error[j] = INFINITY;
+            remaining = causes != CAUSE_NONE ? causes : CAUSE_SINGULAR_OUTPUT;
+        }
+    }
+    mem_free(centre);
+    return remaining;
+}
+
+void run_errors_store(struct run_errors *e, uint64_t lane, cause_set doubts,
+                      struct point_table *points, size_t point)
+{
+    const struct quantity *first = e->quantities->quantity, *end = first + e->quantities->count;
+    bool is_finite = true;
+    if (e->block->has_twins)
+        write_errors(e, lane, doubts);
+    for (const struct quantity *q = first; q < end; q++)
+        if (samples_lane(e, q, lane))
+            is_finite &= store_sample(e, q, lane, find_sample(e, q, lane, points, point));
+    if (is_finite)
+        return;
+    centre_values(e, lane);
+    for (const struct quantity *q = first; q < end; q++)
+        if (samples_lane(e, q, lane))
+            point_table_causes(points, point)[q->statistic] |=
+                repair_sample(e, q, lane, find_sample(e, q, lane, points, point));
+}
