@@ -2,6 +2,7 @@
 #include "common/hill/route.h"
 
 #include "common/base/buf.h"
+#include "common/model/step_limit.h"
 #include "common/solver/method/method.h"
 #include "common/hill/methods/formulation.h"
 #include "common/hill/scales.h"
@@ -11,7 +12,6 @@
 #define STEP_DECAY  6.0   /* ... or e-folds of a decay that limits it */
 #define STIFF_STEPS 3000  /* what implicit steps cost instead */
 #define STEP_ERROR  5e-15 /* the least that a step adds to the stated relative error */
-#define STEPS_MAX   20e6  /* of the integrator */
 #define SAMPLE_COST 0.0625
 
 /* The setup of a slice, of each of its steps, and of each of its output times. */
@@ -255,8 +255,9 @@ bool route_is_affordable(const struct route *r, const struct model_axis *axis)
 {
     struct work sample[GRID_SAMPLES];
     sample_grid(r, axis, sample);
+    const double limit = step_limit_for_estimates(r->model->steps_max);
     for (const struct work *w = sample; w < sample + GRID_SAMPLES; w++)
-        if (count_steps(r, w) > STEPS_MAX && w->scale[SCALE_DECAY] == 0) /* or it may settle */
+        if (count_steps(r, w) > limit && w->scale[SCALE_DECAY] == 0) /* or it may settle */
             return false;
     return true;
 }

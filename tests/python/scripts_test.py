@@ -131,8 +131,12 @@ class StepLimit(unittest.TestCase):
             with self.subTest(job), self.assertWarnsRegex(hs.PointsWarning, "more than 20 steps"):
                 hs.solve(**second_order | job, max_steps=20)
 
+    def test_a_raised_limit_changes_no_result(self):
+        raised = hs.solve(DECAY, k=[1, 2], max_steps=2**31 - 1)
+        self.assertEqual(raised["F"].tobytes(), hs.solve(DECAY, k=[1, 2])["F"].tobytes())
+
     def test_invalid_limits(self):
-        for limit in 0, -1, 1.5, 20_000_001, "many", [1, 2]:
+        for limit in 0, -1, 1.5, 2**31, "many", [1, 2]:
             self.assertRaisesRegex(hs.JobError, "max_steps", hs.solve, DECAY, k=1, max_steps=limit)
 
     def test_a_parameter_may_have_that_name(self):

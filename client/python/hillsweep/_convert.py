@@ -18,10 +18,9 @@ from typing import Any
 import numpy as np
 from numpy.typing import NDArray
 
+from hillsweep import _core
 from hillsweep._errors import JobTypeError, job_error, type_error
 from hillsweep._job_text import check_size
-
-_DEPTH_MAX = 16  # of nested lists and dictionaries: the job format's limit
 
 
 def is_symbolic(value: object) -> bool:
@@ -139,8 +138,8 @@ def to_json(path: str, value: Any, depth: int = 0) -> Any:
         check_size(path, len(value))
     if isinstance(value, list) and set(map(type, value)) == {float} and math.isfinite(sum(value)):
         return value  # a shortcut for long tables
-    if depth > _DEPTH_MAX:
-        raise job_error(path, f"lists and dictionaries are nested more than {_DEPTH_MAX} deep")
+    if depth > _core.depth_max:
+        raise job_error(path, f"lists and dictionaries are nested more than {_core.depth_max} deep")
     if type(value) in (list, dict) and _is_flat_json(value):
         return value.copy()  # a shortcut for large models
     if isinstance(value, (dict, Mapping)):  # the abstract class alone is slow

@@ -14,7 +14,7 @@ from typing import Any, NamedTuple
 from hillsweep import _core
 from hillsweep._errors import job_error
 
-_DEPTH_MAX = 14  # a little less than the job format allows
+_DEPTH_MAX = _core.depth_max - 2  # a little less than the job format allows
 _MARK = "\x7f"  # begins a reference, and is in no valid expression
 
 

@@ -6,8 +6,10 @@ import re
 from collections.abc import Mapping
 from typing import Any
 
+from hillsweep import _core
+
 KEY = "// renamed"
-NAME_MAX = 32  # bytes of a name in a job
+NAME_MAX = _core.name_max  # bytes of a name in a job
 
 _NO_EXPRESSIONS = ("name", "points", "data", "broker")  # keywords
 

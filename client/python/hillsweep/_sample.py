@@ -15,11 +15,13 @@ import numpy as np
 from numpy.polynomial import chebyshev
 from numpy.typing import NDArray
 
+from hillsweep import _core
+
 Floats = NDArray[np.float64]
 Function = Callable[[Floats], Floats]  # elementwise, on a one-dimensional array
 
 _EPS = float(np.finfo(np.float64).eps)
-_TERMS = 16  # of the longest polynomial; the job format's limit
+_TERMS = _core.terms_max  # of the longest polynomial
 PROBES = 1 << 15  # their largest gap is 1.5 / PROBES of the span: less than 1 / 20,000
 _BLOCK = 4096  # times that are evaluated together, so that they stay in the cache
 _PROBES_MAX = 1 << 21

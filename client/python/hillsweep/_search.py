@@ -12,7 +12,6 @@ from hillsweep import _core
 
 KEYS = ("steady", "find", "such_that", "carry")
 
-_AXES_MAX = 64  # of a plan
 _LIMITED = 4  # a status
 
 
@@ -24,7 +23,7 @@ def has_unknowns(job: Mapping[str, Any]) -> bool:
 def format_point(job: Mapping[str, Any], point: Mapping[str, Any]) -> str:
     """The text of a job that has only the point with these parameters."""
     single = {key: x for key, x in job.items() if key not in ("points", "tiles", "carry")}
-    swept = [name for name in point if "[" not in name][:_AXES_MAX]
+    swept = [name for name in point if "[" not in name][: _core.parameters_max]
     single["grid"] = {name: [float(point[name])] for name in swept}
     single["let"] = job.get("let", {}) | {k: float(x) for k, x in point.items() if k not in swept}
     return json.dumps(single)

@@ -4,6 +4,7 @@
 #include "common/model/drive.h"
 #include "common/model/evaluator.h"
 
+#include "common/model/step_limit.h"
 #include <math.h>
 #include <stdio.h>
 
@@ -58,7 +59,7 @@ int job_check_cost(const struct job *job, struct err *err)
     double span = job->reduced_to - job->times.values[0];
     double periods = job->period > 0 ? span / job->period : 0;
     double steps = fmax(periods, span * slowest_frequency(job) / STEP_PHASE_MAX);
-    int limit = job->solver != JOB_GSL ? JOB_MAX_STEPS_DEFAULT : JOB_STEPS_MAX;
+    int limit = job->solver != JOB_GSL ? step_limit_for_estimates(job->max_steps) : JOB_STEPS_MAX;
     if (!(steps > limit))
         return 0;
     err_set(err, ERR_JOB_REFUSED,

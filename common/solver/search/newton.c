@@ -5,6 +5,7 @@
 
 #include "common/base/buf.h"
 #include "common/model/analysis/fingerprint.h"
+#include "common/model/step_limit.h"
 #include "common/numeric/lu.h"
 #include <float.h>
 #include <math.h>
@@ -269,7 +270,8 @@ static bool plan_step(const struct newton *n, const struct newton_iteration *it,
 
 int newton_allow_steps(const struct newton_iteration *it)
 {
-    return STEPS_FREE + STEPS_FACTOR * it->first_steps;
+    const double steps = STEPS_FREE + STEPS_FACTOR * (double)it->first_steps;
+    return 2 * steps < STEP_LIMIT_MAX ? (int)steps : 0; /* callers may double it; 0: no own limit */
 }
 
 static bool load_step(void *arg, size_t trial, struct ball *parameter)

@@ -17,13 +17,13 @@ from typing import Any
 import numpy as np
 
 from hillsweep import _arrays
-from hillsweep._core import listed_max
+from hillsweep._core import indices_max, listed_max
 from hillsweep._trace.branches import TOO_MANY_ENTRIES
 from hillsweep._trace.errors import find_running_place, trace_error
 from hillsweep._trace.graph import Node, Row
 from hillsweep._trace.products import LONG_ROW
 
-INDICES_MAX = 16  # of a job
+INDICES_MAX = indices_max  # of a job
 _PRODUCTS_MAX = 300  # each needs up to three of the 1,024 arrays that a job may have
 _ENTRIES_MIN = 1024  # a smaller product is cheap enough as a formula for each row
 

@@ -6,8 +6,6 @@
 /* The Taylor series method for any model: n states, all parameters per lane, discontinuities,
  * events and dense output. It computes every observable of the trajectory. */
 
-#define SYSTEM_STEPS_MAX 20000000 /* a point that needs more steps fails */
-
 extern const struct method system_method;
 
 #endif
