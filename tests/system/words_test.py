@@ -203,9 +203,18 @@ class Pages(House):
                     self.assertEqual([row for row in rows if row.count("|") != rows[0].count("|")], [])
 
     def test_the_index_lists_every_chapter(self):
-        linked = set(re.findall(r"\]\(([\w-]+\.md)\)", pages()["client/docs/README.md"]))
-        chapters = {os.path.basename(path) for path in glob.glob(ROOT + "/client/docs/*.md")}
+        linked = set(re.findall(r"\]\((\w[\w/-]+\.md)\)", pages()["client/docs/README.md"]))
+        chapters = set(glob.glob("**/*.md", root_dir=ROOT + "/client/docs", recursive=True))
         self.assertEqual(linked, chapters - {"README.md"})
+
+    def test_the_guide_is_short_and_leads_from_chapter_to_chapter(self):
+        texts = pages()
+        contents = texts["client/docs/README.md"].split("## Guide\n")[1].split("\n## ")[0]
+        chapters = ["client/docs/" + link for link in re.findall(r"\]\((.*?)\)", contents)]
+        self.assertLessEqual(sum(len(texts[chapter].split()) for chapter in chapters), 15_000)
+        for chapter, following in zip(chapters, chapters[1:]):
+            link = os.path.relpath(following, os.path.dirname(chapter))
+            self.assertIn(f"]({link})", texts[chapter].splitlines()[-1], chapter)
 
 
 class Words(House):
