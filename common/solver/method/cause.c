@@ -53,6 +53,11 @@ static const struct {
      "a value or its error overflows, as log(x) also does if x decays to 0; errors are limited to "
      "3e38",
      "shorten the time span, rescale the variables, or use lnabs"},
+    {CAUSE_UNDERFLOW,
+     "a variable has decayed until it underflowed, so it cannot grow back correctly once 0 has "
+     "become unstable",
+     "give it a small kick: with \"carry\", add an event at the initial time, such as \"kick\": "
+     "{\"at\": 0, \"set\": {\"x\": \"x + 1e-30\"}}; otherwise add 1e-30 to its rate"},
     {CAUSE_GRAZED_CONDITION, "the solution grazes the threshold in an output's condition",
      "reduce the tolerance, or move the threshold; also move a window that begins at a crossing"},
     {CAUSE_REPEATED_CONDITION, "an output repeats the condition of an event",

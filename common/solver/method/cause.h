@@ -23,6 +23,7 @@ typedef uint64_t cause_set; /* one of the causes below, or a union of them */
 #define CAUSE_EVENT_ORDER        CAUSE_BIT(6)
 #define CAUSE_COINCIDENT_TIME    CAUSE_BIT(7)
 #define CAUSE_OVERFLOW           CAUSE_BIT(8)
+#define CAUSE_UNDERFLOW          CAUSE_BIT(30)
 
 /* observables and outputs */
 #define CAUSE_GRAZED_CONDITION   CAUSE_BIT(9)
