@@ -80,7 +80,8 @@ def main():
         print(f"SKIPPED {file.stem}: {NEEDS_LINUX[file.stem]}\npassed 0, skipped 1, failed 0")
         return
     tests = Path(__file__).parents[1]
-    sys.path[:0] = [str(file.parent), str(tests / "python"), str(tests / "system")]
+    shared = [str(tests / folder) for folder in ("python", "python/solver", "system")]
+    sys.path[:0] = [str(file.parent), *shared]
     tempfile.tempdir = os.path.abspath(os.environ["SHARED_TMPDIR"])  # the Linux programs see it too
     del _winapi.CopyFile2  # Wine 8 lacks it, and shutil can do without
     linux_programs.install()

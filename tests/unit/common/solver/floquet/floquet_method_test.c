@@ -1,5 +1,5 @@
 /* common/solver/floquet: the ways that random systems do not take, and stopping.
- * tests/python/solver/floquet_test.py has more cases of each. */
+ * tests/python/solver/periodic/floquet_test.py has more cases of each. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

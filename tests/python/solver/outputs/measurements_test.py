@@ -14,7 +14,7 @@ from numpy.testing import assert_array_equal
 from scipy.special import ellipk, lambertw
 from true_values import assert_covers
 
-CHAPTER = Path(__file__).parents[3] / "client/docs/measurements.md"
+CHAPTER = Path(__file__).parents[4] / "client/docs/measurements.md"
 DONE, INTERPOLATED = 1, 5
 K = np.array([0.5, 1, 2])
 

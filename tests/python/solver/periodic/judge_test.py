@@ -15,10 +15,8 @@ import warnings
 
 import cause_census
 import hillsweep as hs
-import numpy as np
-
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import job_families
+import numpy as np
 from job_families import TOLERANCES, Draw
 
 FAILED, LIMITED = 2, 4

@@ -11,7 +11,7 @@ import hillsweep as hs
 import numpy as np
 from numpy.testing import assert_allclose, assert_equal
 
-BIN = Path(os.environ.get("HILLSWEEP_BIN", Path(__file__).parents[3] / "build/release/bin"))
+BIN = Path(os.environ.get("HILLSWEEP_BIN", Path(__file__).parents[4] / "build/release/bin"))
 K = np.linspace(1, 2, 9)
 T = np.linspace(0, 10, 21)
 SAMPLES = np.linspace(0, 10, 2001)

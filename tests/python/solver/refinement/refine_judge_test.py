@@ -38,7 +38,7 @@ def define(equations, start, t, events=None, **ranges):
 
 
 def read_textbook_models():
-    for entry in json.loads((Path(__file__).parents[2] / "bench/models/corpus.json").read_text()):
+    for entry in json.loads((Path(__file__).parents[3] / "bench/models/corpus.json").read_text()):
         sides = [equation.split(" = ")[0] for equation in entry["equations"]]
         names = [side[:-k] for side in sides for k in range(side.count("'"), 0, -1)]
         start = dict(zip(names, entry["start"], strict=True))

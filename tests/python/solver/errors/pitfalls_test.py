@@ -19,7 +19,7 @@ import hillsweep as hs
 import numpy as np
 from true_values import assert_covers
 
-CASES = json.loads((pathlib.Path(__file__).parents[2] / "truth/pitfalls.json").read_text())
+CASES = json.loads((pathlib.Path(__file__).parents[3] / "truth/pitfalls.json").read_text())
 LIMITED = 4
 
 

@@ -15,7 +15,7 @@ import hillsweep as hs
 import numpy as np
 from true_values import TrueValues, system
 
-BIN = Path(os.environ.get("HILLSWEEP_BIN", Path(__file__).parents[3] / "build/release/bin"))
+BIN = Path(os.environ.get("HILLSWEEP_BIN", Path(__file__).parents[4] / "build/release/bin"))
 
 
 def stop(when):

@@ -10,7 +10,7 @@ import hillsweep as hs
 import numpy as np
 from scipy.interpolate import CubicSpline, interp1d
 
-BIN = Path(os.environ.get("HILLSWEEP_BIN", Path(__file__).parents[3] / "build/release/bin"))
+BIN = Path(os.environ.get("HILLSWEEP_BIN", Path(__file__).parents[4] / "build/release/bin"))
 KNOTS = np.linspace(0, 8, 1601)
 WAVE = np.cos(1.3 * KNOTS) * np.exp(-0.1 * KNOTS)
 NOISE = np.random.default_rng(1).standard_normal(KNOTS.size)

@@ -11,7 +11,7 @@ from true_values import assert_covers
 
 # A true value is null where there is no solution, and "inf" where only the error is known to be
 # infinite. "slack" is its relative accuracy. SciPy's values use DOP853 at 3e-14, or solve_bvp.
-CASES = json.loads((Path(__file__).parents[2] / "truth/searches.json").read_text())
+CASES = json.loads((Path(__file__).parents[3] / "truth/searches.json").read_text())
 DONE, FAILED, LIMITED = 1, 2, 4
 REST = {"x": 0, "x'": 0}
 RANGE = {"from": 0, "to": 1}
