@@ -12,7 +12,7 @@ struct control_adviser {
     int64_t first_ms;      /* of the first status, ... */
     double first_progress; /* ... which is not 0 if the run was resumed */
     pthread_t thread;
-    struct control_trial_limits limits;
+    struct trial_limits limits;
     struct control_trial trial; /* belongs to the thread until it has ended */
     atomic_bool must_stop, has_ended;
     char text[CONTROL_TRIAL_TEXT_MAX];
@@ -53,7 +53,7 @@ static void *run_trial(void *adviser)
 static void start_trial(struct control_adviser *a, double seconds)
 {
     sigset_t all, before;
-    a->limits = (struct control_trial_limits){seconds, clock_cpu_ns, must_stop, a};
+    a->limits = (struct trial_limits){seconds, clock_cpu_ns, must_stop, a};
     sigfillset(&all);
     pthread_sigmask(SIG_SETMASK, &all, &before);
     a->state = pthread_create(&a->thread, NULL, run_trial, a) == 0 ? ADVISER_TRYING : ADVISER_DONE;

@@ -46,6 +46,7 @@ static void adopt_settings(struct curve_jacobian *c, const struct plan *plan)
     const struct model *own = plan->model->model;
     struct model *m = c->model;
     m->steps_max = own->steps_max;
+    m->first_integrator = own->first_integrator;
     m->has_local_control = own->has_local_control;
     m->has_statistical_control = own->has_statistical_control;
     c->coordinates = mem_alloc(m->parameter_count, sizeof *c->coordinates);

@@ -75,7 +75,10 @@ struct slice *slice_describe(const struct job *job, const struct hill_form *form
                                                  [JOB_POINT] = HILL_POINTWISE,
                                                  [JOB_TILE] = HILL_TILE,
                                                  [JOB_GSL] = HILL_INTEGRATOR,
-                                                 [JOB_REFINE] = HILL_AUTO};
+                                                 [JOB_REFINE] = HILL_AUTO,
+                                                 [JOB_TAYLOR] = HILL_INTEGRATOR,
+                                                 [JOB_RUNGE_KUTTA] = HILL_INTEGRATOR,
+                                                 [JOB_ROSENBROCK] = HILL_INTEGRATOR};
     static const double zero;
     struct slice *s = mem_alloc(1, sizeof *s);
     struct formulation *f = &s->formulation;

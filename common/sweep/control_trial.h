@@ -2,6 +2,7 @@
 #define COMMON_SWEEP_CONTROL_TRIAL_H
 
 #include "common/job/job.h"
+#include "common/sweep/trial_limits.h"
 
 /* Measures what the global errors of a long job cost, by solving a few of its points with and
  * without them. `check`, `run` and Python give their advice on "error_control" from this trial. */
@@ -9,13 +10,6 @@
 #define CONTROL_TRIAL_LONG_S 60.0 /* a shorter job gets no advice */
 
 enum { CONTROL_TRIAL_TEXT_MAX = 400 };
-
-struct control_trial_limits {
-    double seconds;               /* of processor time, for the whole trial */
-    int64_t (*cpu_ns)(void);      /* the processor time of the calling thread */
-    bool (*must_stop)(void *arg); /* may be NULL */
-    void *arg;
-};
 
 /* All members are 0 if the trial does not apply to the job, or has found nothing in its time. */
 struct control_trial {
@@ -34,8 +28,7 @@ bool control_trial_applies(const struct job *job);
 double control_trial_allot_time(double elapsed_s, double fraction);
 
 /* A table of points must be loaded. */
-struct control_trial control_trial_run(const struct job *job,
-                                       const struct control_trial_limits *limits);
+struct control_trial control_trial_run(const struct job *job, const struct trial_limits *limits);
 
 /* Writes the advice. Returns false if there is none, because too little would be gained. */
 bool control_trial_advise(const struct job *job, const struct control_trial *trial,

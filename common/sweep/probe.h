@@ -4,6 +4,7 @@
 #include "common/job/job.h"
 #include "common/solver/method/cause.h"
 #include "common/solver/method/summary.h"
+#include "common/solver/method/work_tally.h"
 #include <stdint.h>
 
 /* What a job would cost on this machine, found by building its sweep and solving a few sample
@@ -13,6 +14,7 @@
 struct probe_samples {
     int64_t points, done, failed, overflow, limited;
     cause_set causes; /* of their infinite errors */
+    struct work_tally work;  /* on these points */
     bool has_scattered;      /* points all over the grid were timed, besides those of tiles */
     char failed_reason[256]; /* of the first one that failed, or "" */
     int64_t w_turns;         /* turning points of the exact w, for an interpolated one; else -1 */
