@@ -3,7 +3,7 @@
 # deploy/slurm/sweep automates this for one job. To add workers to a broker that is already running:
 #
 #   export HILLSWEEP_BROKER=tcp://login1:7117 HILLSWEEP_KEYS=$HOME/cluster.key
-#   sbatch --array=1-200%20 --cpus-per-task=32 --time=1:00:00 deploy/slurm/worker.sbatch
+#   sbatch --export=ALL --array=1-200%20 --cpus-per-task=32 --time=1:00:00 deploy/slurm/worker.sbatch
 #
 # That keeps 20 workers at work through 200 allocations; scancel the array when the sweep is done.
 # A task ends after 10 minutes without work; HILLSWEEP_IDLE_EXIT sets another time, or `never`.

@@ -65,6 +65,13 @@ class Scripts(House):
         self.assertIn("array 100%20", self.finish(self.start_sweep(JOB, "--nodes", "20")))
         self.assertRegex(self.finish(self.start_sweep(JOB, "--nodes", "101"), 1), "array 101%101\n.*reduce --nodes")
 
+    def test_workers_get_their_settings_where_a_site_exports_none(self):
+        """As in sbatch, the option overrides the variable."""
+        self.env["SBATCH_EXPORT"] = "NONE"
+        self.install("sbatch", 'for word; do case $word in --export=*) SBATCH_EXPORT=${word#*=} ;; esac; done\n'
+                     f'[ "$SBATCH_EXPORT" = ALL ] || exit 1\n{START_WORKER}')
+        self.assertIn("the results are in", self.finish(self.start_sweep()))
+
     def test_tasks_end_without_a_sweep(self):
         def run_task():
             return self.finish(self.start("sh", f"{ROOT}/deploy/slurm/worker.sbatch"))
