@@ -2,6 +2,7 @@
 #include "client/commands/command.h"
 #include "client/commands/status.h"
 #include "client/local/signals.h"
+#include "client/results/run_start.h"
 #include "client/terminal/screen.h"
 #include "client/top/layout.h"
 #include "common/base/clock.h"
@@ -184,6 +185,7 @@ static cJSON *wrap_status(cJSON *status)
 static int show_run(struct session *s, const char *folder, struct err *err)
 {
     struct run_view run;
+    run_start_await_briefly(folder);
     if (!run_view_is_folder(folder)) {
         err_set(err, ERR_USAGE, "%.200s is not the folder of a run", folder);
         return err_hint(err, "to see the jobs of a broker, give no argument");

@@ -10,6 +10,7 @@
 #include "client/terminal/text.h"
 #include "client/plot/live.h"
 #include "client/results/caveats.h"
+#include "client/results/run_start.h"
 #include "client/results/run_view.h"
 #include "client/results/source.h"
 #include "common/results/point_failure.h"
@@ -180,18 +181,21 @@ int command_wait(struct session *s, struct err *err)
     const char *timeout = args_value(s->args, "timeout");
     if (timeout && duration_parse(timeout, &ms, err))
         return -1;
+    const int64_t until_ms = timeout ? start + ms : CONNECTION_FOREVER;
+    if (s->args->word_count == 1 && run_start_await(s->args->words[0], until_ms, err))
+        return -1;
     const char *folder;
     if (find_folder(s->args, &folder, err))
         return -1;
     if (folder)
-        return wait_for_run(s, folder, timeout ? start + ms : CONNECTION_FOREVER, NULL, err);
+        return wait_for_run(s, folder, until_ms, NULL, err);
     if (session_link(s, &connection, err))
         return -1;
     int rc = batch_select(s, connection, &choice, &batch, err);
     if (rc && s->args->word_count == 1)
         run_view_explain(s->args->words[0], err);
     if (rc == 0)
-        rc = wait_for_batch(s, connection, &batch, timeout ? start + ms : CONNECTION_FOREVER, err);
+        rc = wait_for_batch(s, connection, &batch, until_ms, err);
     batch_fini(&batch);
     connection_close(connection);
     return rc;
@@ -207,8 +211,11 @@ int command_watch(struct session *s, struct err *err)
         return -1;
     const char *word = s->args->word_count ? s->args->words[0] : "last";
     struct wait_show show = {.field = args_value(s->args, "field")};
+    const int64_t until_ms = timeout ? start + ms : CONNECTION_FOREVER;
+    if (run_start_await(word, until_ms, err))
+        return -1;
     if (run_view_is_path(word))
-        return wait_for_run(s, word, timeout ? start + ms : CONNECTION_FOREVER, &show, err);
+        return wait_for_run(s, word, until_ms, &show, err);
     if (session_link(s, &connection, err))
         return -1;
     int rc = source_open_job(connection, word, &source, err);
@@ -216,8 +223,7 @@ int command_watch(struct session *s, struct err *err)
         run_view_explain(word, err);
     } else {
         show.job = source.job;
-        rc = wait_for_job(s, connection, &source.view, timeout ? start + ms : CONNECTION_FOREVER,
-                          &show, err);
+        rc = wait_for_job(s, connection, &source.view, until_ms, &show, err);
         source_close(&source);
     }
     connection_close(connection);

@@ -5,6 +5,8 @@
 #include "client/commands/command.h"
 #include "client/commands/status.h"
 #include "client/results/caveats.h"
+#include "client/results/run_absences.h"
+#include "client/results/run_start.h"
 #include "client/terminal/shell_word.h"
 #include "common/cli/wrap.h"
 #include "client/terminal/text.h"
@@ -507,6 +509,23 @@ static int explain_stored(struct run_view *run, struct err *err)
     return rc;
 }
 
+/* Names the first few machines of a run that have no worker. */
+static void judge_absences(const struct run_view *run, struct why *why)
+{
+    enum { NAMED_MAX = 3 };
+    const struct facts f = {.why = why, .folder = run->folder};
+    cJSON *list = cJSON_CreateArray();
+    run_absences_list(&run->record, list);
+    int count = 0;
+    for (const cJSON *m = message_first(list); m; m = m->next)
+        if (++count <= NAMED_MAX)
+            find(&f, "absent", "the run continues without %s: %s",
+                 message_get_string(m, "host", ""), message_get_string(m, "reason", ""));
+    if (count > NAMED_MAX)
+        advise_listing(&f, find(&f, "absent", "%d machines are absent in all", count));
+    cJSON_Delete(list);
+}
+
 static int explain_run(struct session *s, const char *folder, struct err *err)
 {
     struct run_view run;
@@ -516,10 +535,12 @@ static int explain_run(struct session *s, const char *folder, struct err *err)
         return -1;
     struct connection *connection = run_view_connect(&run);
     int rc;
-    if (!connection || call_broker(connection, "why", call_args_for_job(RUN_JOB_ID), &facts, err))
+    if (!connection || call_broker(connection, "why", call_args_for_job(RUN_JOB_ID), &facts, err)) {
         rc = explain_stored(&run, err);
-    else if ((rc = judge_all(facts, "", folder, &why, err)) == 0)
+    } else if ((rc = judge_all(facts, "", folder, &why, err)) == 0) {
+        judge_absences(&run, &why);
         print_answer(s, facts, &why);
+    }
     cJSON_Delete(facts);
     run_view_close(&run);
     return rc;
@@ -532,6 +553,7 @@ int command_why(struct session *s, struct err *err)
     char options[SESSION_OPTIONS_MAX];
     struct why why;
     const char *word = s->args->word_count ? s->args->words[0] : "last";
+    run_start_await_briefly(word);
     if (run_view_is_path(word))
         return explain_run(s, word, err);
     if (session_link(s, &connection, err))

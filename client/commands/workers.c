@@ -5,6 +5,8 @@
 #include "common/protocol/message/message.h"
 #include "client/connection/lists.h"
 #include "client/connection/status.h"
+#include "client/results/run_absences.h"
+#include "client/results/run_start.h"
 #include "client/terminal/table.h"
 #include "client/terminal/text.h"
 
@@ -15,8 +17,12 @@ enum { HOST_TEXT = 96 };
 
 static void host_format(const cJSON *w, char out[HOST_TEXT])
 {
-    snprintf(out, HOST_TEXT, "%s:%lld", message_get_string(w, "host", "?"),
-             (long long)message_get_integer(w, "pid", 0));
+    const char *host = message_get_string(w, "host", "?");
+    const long long pid = message_get_integer(w, "pid", 0);
+    if (pid > 0)
+        snprintf(out, HOST_TEXT, "%s:%lld", host, pid);
+    else
+        snprintf(out, HOST_TEXT, "%s", host);
 }
 
 static void add_row(struct table *table, const cJSON *w)
@@ -86,15 +92,24 @@ static cJSON *wrap_status(cJSON *status)
     return answer;
 }
 
+static int fetch_run_workers(struct run_view *run, cJSON **reply, struct err *err)
+{
+    struct connection *connection = run_view_connect(run);
+    if (!connection || lists_fetch_workers(connection, reply, err))
+        return -1;
+    cJSON *lost = cJSON_GetObjectItemCaseSensitive(*reply, "lost");
+    run_absences_list(&run->record, lost ? lost : message_put_array(*reply, "lost"));
+    return 0;
+}
+
 static int list_run(struct session *s, const char *folder, struct err *err)
 {
     struct run_view run;
     cJSON *reply;
     if (run_view_open(&run, s, folder, err))
         return -1;
-    struct connection *connection = run_view_connect(&run);
     int rc = 0;
-    if (!connection || lists_fetch_workers(connection, &reply, err)) {
+    if (fetch_run_workers(&run, &reply, err)) {
         rc = status_print_stored(&run, wrap_status, err);
     } else if (s->json) {
         session_answer(s, reply);
@@ -174,6 +189,8 @@ static int ask(struct session *s, const struct wish *wish, cJSON **reply, struct
 int command_workers(struct session *s, struct err *err)
 {
     cJSON *reply;
+    if (s->args->word_count == 1)
+        run_start_await_briefly(s->args->words[0]);
     if (s->args->word_count == 1 && run_view_is_folder(s->args->words[0]))
         return list_run(s, s->args->words[0], err);
     const struct wish *wish = s->args->word_count ? find_wish(s->args, err) : NULL;

@@ -46,14 +46,14 @@ static int parse_host(char *word, struct host *out, struct err *err)
     return 0;
 }
 
-static int merge_threads(struct host *known, long threads, struct err *err)
+static int merge_threads(long *known, const struct host *host, struct err *err)
 {
-    if (known->threads == 0)
-        known->threads = threads;
-    if (threads == 0 || threads == known->threads)
+    if (*known == 0)
+        *known = host->threads;
+    if (host->threads == 0 || host->threads == *known)
         return 0;
-    err_set(err, ERR_USAGE, "the machine %.60s is given both %ld and %ld threads", known->name,
-            known->threads, threads);
+    err_set(err, ERR_USAGE, "the machine %.60s is given both %ld and %ld threads", host->name,
+            *known, host->threads);
     return err_hint(err, "name each machine once");
 }
 
@@ -62,9 +62,11 @@ static int add_host(struct host_list *list, char *word, struct err *err)
     struct host host;
     if (parse_host(word, &host, err))
         return -1;
+    if (strcmp(host.name, ":") == 0)
+        return merge_threads(&list->local_threads, &host, err);
     for (size_t i = 0; i < list->count; i++)
         if (strcmp(list->items[i].name, host.name) == 0)
-            return merge_threads(&list->items[i], host.threads, err);
+            return merge_threads(&list->items[i].threads, &host, err);
     if (list->count == HOST_LIST_MAX) {
         err_set(err, ERR_USAGE, "a run can use at most %d other machines", HOST_LIST_MAX);
         return err_hint(err, "for a larger pool, start a broker and use `hillsweep submit`");
@@ -153,6 +155,7 @@ int host_list_read(const struct session *session, struct host_list *list, struct
 {
     const struct args *args = session->args;
     list->count = 0;
+    list->local_threads = 0;
     for (size_t i = 0; i < args->option_count; i++) {
         const char *option = args->options[i].spec->name, *value = args->options[i].value;
         if ((strcmp(option, "on") == 0 && add_option(list, value, err)) ||

@@ -22,8 +22,7 @@ enum {
     STATUS_SSH_FAILED = 255,
 };
 
-/* Messages of ssh after which no further attempt is made, since servers ban clients that repeat
- * failed logins. */
+/* Messages of ssh for a refused login. */
 static const struct {
     const char *message, *hint;
 } REFUSALS[] = {
@@ -31,6 +30,10 @@ static const struct {
     {"Permission denied", "set up a login without a password, with ssh-copy-id and ssh-add"},
     {"Too many authentication failures", "select your key with IdentityFile in ~/.ssh/config"},
 };
+
+/* Servers ban clients that repeat failed logins, so a refusal is normally final. A machine that has
+ * already worked may only be restarting, and is tried again after each of these delays. */
+static const int64_t REFUSAL_DELAYS_MS[] = {5000, 300000, 1800000};
 
 /* Removes the line by which remote.sh reports the worker's end from the script's output. Returns
  * whether it was there, which shows that the connection has outlived the worker. */
@@ -74,7 +77,8 @@ static bool diagnose_end(struct machine *m)
             continue;
         m->fault.code = ERR_NOT_AUTHORISED;
         err_hint(&m->fault, "%s", REFUSALS[i].hint);
-        return false;
+        return m->has_worked &&
+               m->refusal_count < sizeof REFUSAL_DELAYS_MS / sizeof *REFUSAL_DELAYS_MS;
     }
     err_hint(&m->fault, "check that `ssh %.150s` can log in", m->host);
     return true;
@@ -82,7 +86,7 @@ static bool diagnose_end(struct machine *m)
 
 static enum machine_news end_attempt(struct machine *m, int64_t now_ms)
 {
-    const bool was_reported = m->fault.code != ERR_NONE;
+    const enum err_code reported = m->fault.code;
     machine_disconnect(m);
     m->state = diagnose_end(m) ? MACHINE_WAITING : MACHINE_FAILED;
     if (m->delay_ms == 0 || now_ms - m->script.started_ms > DELAY_MAX_MS)
@@ -90,6 +94,9 @@ static enum machine_news end_attempt(struct machine *m, int64_t now_ms)
     else
         m->delay_ms = 2 * m->delay_ms < DELAY_MAX_MS ? 2 * m->delay_ms : DELAY_MAX_MS;
     m->next_ms = now_ms + m->delay_ms;
+    if (m->state == MACHINE_WAITING && m->fault.code == ERR_NOT_AUTHORISED)
+        m->next_ms = now_ms + REFUSAL_DELAYS_MS[m->refusal_count++];
+    const bool was_reported = m->fault.code == reported;
     return was_reported && m->state == MACHINE_WAITING ? MACHINE_NO_NEWS : MACHINE_HAS_FAULT;
 }
 
@@ -133,6 +140,8 @@ static enum machine_news follow_attempt(struct machine *m, int64_t now_ms)
     if (m->state == MACHINE_CONNECTING && strstr(m->script.tail, "joined worker=")) {
         const bool had_fault = m->fault.code != ERR_NONE;
         m->state = MACHINE_CONNECTED;
+        m->has_worked = true;
+        m->refusal_count = 0;
         m->fault = (struct err){0};
         return had_fault ? MACHINE_HAS_RECOVERED : MACHINE_NO_NEWS;
     }

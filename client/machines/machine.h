@@ -29,10 +29,12 @@ struct machine {
     char threads[24];     /* of its worker; "" for the worker's default */
     enum machine_state state;
     struct child script;
-    int lifeline;     /* carries the heartbeats; -1 if it is closed */
-    int64_t next_ms;  /* of the next attempt or heartbeat */
-    int64_t delay_ms; /* before the latest attempt */
-    struct err fault; /* why the machine is not connected; ERR_NONE if no attempt has failed */
+    int lifeline;         /* carries the heartbeats; -1 if it is closed */
+    int64_t next_ms;      /* of the next attempt or heartbeat */
+    int64_t delay_ms;     /* before the latest attempt */
+    struct err fault;     /* why the machine is not connected; ERR_NONE if no attempt has failed */
+    bool has_worked;      /* its worker has joined at least once */
+    size_t refusal_count; /* of logins, since its worker last joined */
     /* The connection to a working worker has failed, and the broker has not been told yet. */
     bool has_unreported_loss;
 };

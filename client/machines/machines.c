@@ -4,6 +4,7 @@
 #include "client/connection/call.h"
 #include "client/machines/host_list.h"
 #include "client/machines/machine.h"
+#include "client/results/run_absences.h"
 #include "client/terminal/text.h"
 #include "common/base/clock.h"
 #include <string.h>
@@ -20,9 +21,9 @@ struct machines {
     int64_t all_points;                        /* including those of the local worker */
 };
 
-static int check_ssh_option(const char *ssh, size_t host_count, struct err *err)
+static int check_ssh_option(const char *ssh, const struct args *args, struct err *err)
 {
-    if (ssh && host_count == 0)
+    if (ssh && !args_has(args, "on") && !args_has(args, "hosts"))
         return err_set(err, ERR_USAGE, "the option --ssh needs --on or --hosts");
     if (ssh && ssh[strspn(ssh, " \t\n")] == '\0')
         return err_set(err, ERR_USAGE, "the option --ssh needs a command, such as \"ssh -p 2222\"");
@@ -30,15 +31,16 @@ static int check_ssh_option(const char *ssh, size_t host_count, struct err *err)
 }
 
 int machines_create(const struct session *session, long threads, struct machines **out,
-                    struct err *err)
+                    long *local_threads, struct err *err)
 {
     const char *ssh = args_value(session->args, "ssh");
     struct host_list hosts;
     *out = NULL;
-    if (host_list_read(session, &hosts, err) || check_ssh_option(ssh, hosts.count, err)) {
+    if (host_list_read(session, &hosts, err) || check_ssh_option(ssh, session->args, err)) {
         host_list_fini(&hosts);
         return -1;
     }
+    *local_threads = hosts.local_threads;
     if (hosts.count == 0)
         return 0;
     struct machine *list = mem_alloc(hosts.count, sizeof *list);
@@ -94,7 +96,7 @@ static void disconnect_all(struct machines *machines)
         machine_disconnect(&machines->list[i]);
 }
 
-void machines_poll(struct machines *machines, const struct processes *local,
+void machines_poll(struct machines *machines, const struct processes *local, int record_fd,
                    void (*clear_display)(void *arg), void *arg)
 {
     if (!machines)
@@ -113,6 +115,7 @@ void machines_poll(struct machines *machines, const struct processes *local,
         const enum machine_news news = machine_poll(m, &settings, now_ms);
         if (news == MACHINE_NO_NEWS)
             continue;
+        run_absences_record(record_fd, m->host, &m->fault, m->state == MACHINE_FAILED);
         clear_display(arg);
         if (news == MACHINE_HAS_FAULT)
             report_fault(machines->session, m);

@@ -11,14 +11,16 @@ struct machines;
 
 /* Reads --on, --hosts and --ssh, and borrows the session. *out is returned owned, and is NULL if
  * there are no machines. The other functions then do nothing. `threads` is for the machines that
- * name none; 0 leaves the choice to their workers. */
+ * name none; 0 leaves the choice to their workers. *local_threads becomes the number that the list
+ * gives to this machine, or 0. */
 int machines_create(const struct session *session, long threads, struct machines **out,
-                    struct err *err);
+                    long *local_threads, struct err *err);
 void machines_destroy(struct machines *machines);
 
 /* Connects the machines to the broker of `local`, and keeps them connected. Must be called every
- * few seconds, and does not wait. Calls `clear_display` before it prints a message. */
-void machines_poll(struct machines *machines, const struct processes *local,
+ * few seconds, and does not wait. Calls `clear_display` before it prints a message. Faults also go
+ * to the run's record. */
+void machines_poll(struct machines *machines, const struct processes *local, int record_fd,
                    void (*clear_display)(void *arg), void *arg);
 
 /* Tells the broker which workers were lost with their connections, so that it does not blame the

@@ -56,6 +56,12 @@ void run_record_append(int fd, cJSON *facts)
     buf_fini(&line);
 }
 
+bool run_record_has_room(int fd)
+{
+    struct stat st;
+    return fd >= 0 && fstat(fd, &st) == 0 && st.st_size < BYTES_MAX / 2;
+}
+
 void run_record_remove(const char *folder)
 {
     char path[PATH_MAX];

@@ -12,6 +12,7 @@
  *   directory, command   where it was started, and its command line without -o
  *   job                  see job_outline.h
  *   endpoint             of its broker, once that has the job
+ *   absent HOST          why that machine has no worker, or null; see run_absences.h
  *   exit_code, message   how the run has ended
  *   status               the broker's last status, if the job has ended too
  *
@@ -26,6 +27,9 @@ int run_record_create(const char *folder, cJSON *facts);
 
 /* Takes the line. */
 void run_record_append(int fd, cJSON *facts);
+
+/* Whether an optional line may be appended. Readers ignore a record that has grown too large. */
+bool run_record_has_room(int fd);
 
 void run_record_remove(const char *folder);
 

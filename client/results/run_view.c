@@ -27,7 +27,9 @@ void run_view_explain(const char *word, struct err *err)
 {
     if (err->code != ERR_UNREACHABLE && err->code != ERR_NO_SUCH_JOB)
         return;
-    if (run_view_is_folder(word))
+    if (run_view_is_path(word))
+        err_hint(err, "a run has just created the folder %s; repeat the command", word);
+    else if (run_view_is_folder(word))
         err_hint(err, "to see the status of the folder, write its path: ./%s", word);
     else if (strchr(word, '/'))
         source_explain(word, err);

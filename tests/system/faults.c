@@ -8,7 +8,8 @@
  *                               kinds, and whose the one was that failed. All processes of that
  *                               name share it, so that in all of them together one call fails
  *   HILLSWEEP_DISK_FLAG=FILE    while it is there every write and sync fails, as its text says:
- *                               ENOSPC, EDQUOT, EIO or EROFS */
+ *                               ENOSPC, EDQUOT, EIO or EROFS
+ *   HILLSWEEP_NO_LOCKS=1        flock fails, as on some network file systems */
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -18,6 +19,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -193,6 +195,14 @@ int fdatasync(int fd)
 int rename(const char *from, const char *to)
 {
     return file_fails(RENAME) ? -1 : (int)syscall(SYS_rename, from, to);
+}
+
+int flock(int fd, int operation)
+{
+    if (!armed || !getenv("HILLSWEEP_NO_LOCKS"))
+        return (int)syscall(SYS_flock, fd, operation);
+    errno = ENOLCK;
+    return -1;
 }
 
 int link(const char *from, const char *to)

@@ -15,7 +15,7 @@ import sys
 import unittest
 from pathlib import Path
 
-from house import BIN, HANGS_S, House, program, read_folder, said_by, until
+from house import BIN, HANGS_S, program, read_folder, said_by, until
 from long_points import make_long_point
 from ssh_test import REASON, SSHD
 from watched_run import WatchedRun
@@ -229,6 +229,19 @@ class Machines(WatchedRun):
             until(lambda logins=logins: len(re.findall("Connection (closed|reset) by", said_by(lab))) == logins, "one more login")
         self.assertIn("none of the other machines", self.look("wait", code=7))
 
+    def test_a_machine_that_has_worked_survives_a_refused_login(self):
+        lab = self.start_lab(1)
+        refuse_once = "if rm refuse 2>/dev/null; then echo Permission denied >&2; exit 255; fi"
+        self.ssh = "sh " + self.write_job(f'{refuse_once}; exec {self.ssh} "$@"', "ssh")
+        run = self.start_run(ENDLESS, "--on", "lab1", "--local", "0", limit="1%")
+        [worker] = until(lambda: list_workers(lab), "its worker runs")
+        until(lambda: self.answer("status")["workers"], "it has work")
+        self.write_job("", "refuse")
+        os.kill(worker, signal.SIGKILL)
+        self.await_message(run, "without lab1 until it can be reached: Permission denied")
+        self.await_message(run, "lab1 is connected now")
+        self.assertNotIn("lab1", [machine["host"] for machine in self.answer("workers")["lost"]])
+
     def test_a_forwarded_port_may_be_in_use(self):
         self.start_lab(1)
         self.ip(self.office, "link set lo up")
@@ -339,7 +352,7 @@ class Machines(WatchedRun):
         self.await_message(self.start(*inside(self.office), sys.executable, "-c", script), "lab3 solved 0 of 10,000 points")
 
 
-class Options(House):
+class Options(WatchedRun):
     """No ssh is started here."""
 
     def test_invalid_options_are_refused(self):
@@ -364,6 +377,29 @@ class Options(House):
         self.assertRegex(self.client(*options, broker=False).stderr, "write 4/lab1\n.*write 16/lab2\n")
         answer = json.loads(self.client(*options, "-o", "again", "--json", broker=False).stdout)
         self.assertEqual([machine["host"] for machine in answer["machines"]], ["lab1", "lab2", "lab3", "lab4", "101"])
+
+    def test_a_colon_is_this_machine(self):
+        self.write_job("3/:\n", "hosts")
+        for options, threads in ([], 3), (["--local", "2"], 2):
+            run = self.start(program("hillsweep"), "run", self.write_job(ENDLESS), "--full", "--limit=1%", "-j", "1",
+                             "--hosts", "hosts", "--ssh", "false", *options)
+            until(lambda pid=run.pid: self.read_record().get("pid") == pid, "the run has begun")
+            [worker] = until(lambda: self.answer("workers")["workers"], "the worker has joined")
+            self.assertEqual(worker["threads"], threads)
+            run.terminate()
+            run.wait(HANGS_S)
+            self.assertNotIn("continuing without", said_by(run))
+
+    def test_workers_and_why_name_the_absent_machines(self):
+        ssh = self.write_job('case "$*" in *lab1*) echo Permission denied ;; *) echo No route ;; esac >&2; exit 255', "ssh")
+        run = self.start(program("hillsweep"), "run", self.write_job(ENDLESS), "--local=0", "--on=lab1,lab2,lab3,lab4",
+                         "--ssh", f"sh {ssh}")
+        until(lambda: said_by(run).count("continuing without") == 4, "all faults are reported")
+        states = {machine["host"]: machine["state"] for machine in self.answer("workers")["lost"]}
+        self.assertEqual(states, {"lab1": "dropped", "lab2": "unreachable", "lab3": "unreachable", "lab4": "unreachable"})
+        self.assertRegex(self.look("workers"), "lab1 +dropped .*Permission denied.*ssh-copy-id")
+        texts = [found["text"] for found in self.answer("why")["findings"] if found["kind"] == "absent"]
+        self.assertRegex("\n".join(texts), r"without lab\d: No route(?s:.*)4 machines are absent")
 
     def test_a_missing_ssh_is_reported_as_json(self):
         run = self.start(program("hillsweep"), "run", self.write_job(ENDLESS), "--limit=1%", "--json", "--on=lab1", "--ssh=./missing")

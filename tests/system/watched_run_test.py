@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """status, watch, wait, why, workers and top for the folder of a run. machines_test.py adds other machines."""
 
+import json
 import os
 import re
 import shutil
@@ -10,6 +11,7 @@ import unittest
 from pathlib import Path
 
 import numpy as np
+from crashes import FAULTS
 from house import HANGS_S, program, read_folder, said_by, stopped, until
 from terminal import Terminal
 from watched_run import WatchedRun
@@ -158,6 +160,59 @@ class Alive(Run):
         self.assertIn("./jbo is not a folder of results", self.look("wait", "--connect-timeout=50ms", folder="./jbo", code=7))
         self.assertIn("cannot be combined", self.look("wait", "7", code=2))
         self.assertIn("not the folder of a run", self.look("top", folder="jbo", code=2))
+
+
+class Starting(Run):
+    """A run that reads its job from a named pipe stays at its start until the test writes the job."""
+
+    def start_held_run(self, *options):
+        os.mkfifo(self.path("pipe"))
+        run = self.start(program("hillsweep"), "run", "pipe", "-j", "1", "--full", *options)
+        return run, self.enterContext(open(self.path("pipe"), "w"))
+
+    def start_follower(self, command, folder):
+        def has_socket():
+            try:
+                return any(fd.readlink().name.startswith("socket:") for fd in Path(f"/proc/{follower.pid}/fd").iterdir())
+            except FileNotFoundError:  # it has just closed a file
+                return False
+
+        follower = self.start(program("hillsweep"), command, folder)
+        until(has_socket, "it has found the run")
+        self.assertIn("preparing its job", self.look("wait", "--timeout", "100ms", folder=folder, code=6))
+        return follower
+
+    def test_commands_wait_for_a_run_that_has_no_folder_yet(self):
+        run, pipe = self.start_held_run("-o", "new/job/")
+        os.symlink(".", self.path("link"))
+        followers = [self.start_follower("wait", "./new/job"), self.start_follower("watch", self.path("link/new/job"))]
+        followers += [self.start_follower(command, "new/job") for command in COMMANDS]
+        self.assertFalse(os.path.exists(self.path("new")))
+        with pipe:
+            json.dump(WITH_FAILURES | {"t": 1}, pipe)
+        self.assertEqual([p.wait(HANGS_S) for p in (run, *followers)], [3, 3, 3, 0, 0, 0, 0])
+
+    def test_a_resumed_run_is_not_taken_for_the_killed_one(self):
+        self.kill_paused(self.start_run())
+        run, pipe = self.start_held_run("-o", "job")
+        waiter = self.start_follower("wait", "./job")
+        with pipe:
+            json.dump(JOB, pipe)
+        self.assertEqual((run.wait(3 * HANGS_S), waiter.wait(HANGS_S)), (0, 0))
+
+    def test_a_refused_job_ends_the_wait(self):
+        run, pipe = self.start_held_run("-o", "job")
+        waiter = self.start_follower("wait", "./job")
+        with pipe:
+            pipe.write("no job")
+        self.assertEqual((run.wait(HANGS_S), waiter.wait(HANGS_S)), (8, 1))
+        self.assertIn("before it could start its job", said_by(waiter))
+
+    @unittest.skipUnless(FAULTS.exists(), "this build has no fault injection")
+    def test_a_file_system_without_locks_gets_a_remedy(self):
+        self.env.update(LD_PRELOAD=self.preloadable(str(FAULTS)), HILLSWEEP_FAULT="write:0",
+                        HILLSWEEP_FAULT_IN="hillsweep-broker", HILLSWEEP_NO_LOCKS="1")
+        self.assertRegex(self.client("run", self.write_job(JOB), code=11, broker=False).stderr, "cannot lock.*local disk")
 
 
 class Over(Run):
