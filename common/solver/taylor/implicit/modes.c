@@ -24,10 +24,17 @@ void modes_restart(struct modes *m, size_t state_count)
     m->skip_delay = SKIP_DELAY_MIN;
 }
 
+/* hypot is slower, and is needed only if the square overflows. */
+static double find_modulus(const struct disc *z)
+{
+    const double square = z->re * z->re + z->im * z->im;
+    return square < INFINITY ? sqrt(square) : hypot(z->re, z->im);
+}
+
 /* Whether a mode is too fast to resolve and decays too little, in a step of that multiple. */
 static bool is_in_gap(const struct disc *z, double factor)
 {
-    const double modulus = sqrt(z->re * z->re + z->im * z->im);
+    const double modulus = find_modulus(z);
     return factor * (modulus - z->radius) > RESOLVED_REACH && factor * -z->re < RESOLVED_REACH &&
            z->re > -0.5 * modulus;
 }
@@ -68,7 +75,7 @@ static double limit_by_modes(const struct system_work *w, struct lane_step *s)
     const struct disc *first = s->modes.eigenvalue;
     double largest = 0, factor = INFINITY, slowest_decay = INFINITY, its_modulus = 0;
     for (const struct disc *z = first; z < first + w->state_count; z++) {
-        double modulus = sqrt(z->re * z->re + z->im * z->im), certain = modulus - z->radius;
+        double modulus = find_modulus(z), certain = modulus - z->radius;
         largest = find_greater(modulus, largest);
         /* The next step may skip the sizes at which the mode is neither resolved nor damped. */
         double decay = -z->re * (certain <= RESOLVED_REACH ? MODE_SAFETY * GROWTH_MAX : 1);

@@ -122,6 +122,23 @@ class StiffSystems(unittest.TestCase):
         again = solve(equations, dict.fromkeys("vab", 0), 1e4, "a(1e4)", k=many)
         assert_array_equal(again.error["F"], np.tile(chart.error["F"], 9))
 
+    def test_growth_until_the_overflow(self):
+        """The Jacobian grows with y. Four states or more also need the winding test."""
+        for rate in "-5*x*y", "1 - x*y", "y*(cos(t) - x)":
+            for length in 0, 4:
+                chain = [f"u{i}' = {f'u{i - 1}' if i else 'x'} - u{i}" for i in range(length)]
+                equations = [f"x' = {rate}", "y' = k*y", *chain]
+                start = {x.partition("'")[0]: 1 for x in equations}
+                k = np.array([2, 3, 4])
+                with self.subTest(rate, length=length):
+                    chart = solve(equations, start, 200, "y(end)", k, atol=1e-8, max_steps=10_000)
+                    assert_array_equal(chart.status, [1, 1, 3])
+                    assert_array_less(abs(chart["F"][:2] / np.exp(200 * k[:2]) - 1), 1e-9)
+
+    def test_rates_whose_squares_overflow(self):
+        equations = ["x' = -1e200*k*x^2", "y' = 1e209*(x - y) - 1e200*k*x^2"]
+        self.check(solve(equations, {"x": 1, "y": 1}, 9e-200, "y(end)"), 1 / (1 + 9 * K), 1e-8)
+
 
 if __name__ == "__main__":
     unittest.main()
