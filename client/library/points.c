@@ -4,7 +4,9 @@
 
 #include "client/library/crew.h"
 #include "client/library/entry.h"
+#include "client/library/plan.h"
 #include "client/library/tally.h"
+#include "common/job/parameter_table.h"
 #include "common/sweep/part.h"
 #include <stdlib.h>
 
@@ -198,10 +200,11 @@ static int solve_request(struct request *r, unsigned threads, struct err *err)
     return has_memory ? 0 : arena_no_memory(err);
 }
 
-int hillsweep_solve_points(const struct hillsweep_plan *plan, size_t count,
-                           const double *const *coordinates, double *const *values,
-                           float *const *errors, uint8_t *status, unsigned threads,
-                           hillsweep_progress *progress, void *arg, struct hillsweep_error *error)
+/* The coordinates are those of `job`, which is the plan's job or its base. */
+static int solve_points(const struct hillsweep_plan *plan, const struct job *job, size_t count,
+                        const double *const *coordinates, double *const *values,
+                        float *const *errors, uint8_t *status, unsigned threads,
+                        hillsweep_progress *progress, void *arg, struct hillsweep_error *error)
 {
     struct request r = {.plan = plan,
                         .points = {.coordinate = coordinates, .count = count},
@@ -210,7 +213,7 @@ int hillsweep_solve_points(const struct hillsweep_plan *plan, size_t count,
     struct entry entry;
     tally_init(&r.tally, count, progress, arg);
     entry_begin(&entry, tally_ask, &r.tally);
-    int rc = point_set_check(&r.points, plan->job, &err);
+    int rc = point_set_check(&r.points, job, &err);
     if (rc == 0) {
         arrays_withhold_errors(&r.out, plan->job, count);
         tally_ask(&r.tally);
@@ -218,6 +221,23 @@ int hillsweep_solve_points(const struct hillsweep_plan *plan, size_t count,
     }
     entry_end(&entry);
     return rc == 0 ? tally_result(&r.tally, status, error) : result_give(-1, &err, error);
+}
+
+int hillsweep_solve_points(const struct hillsweep_plan *plan, size_t count,
+                           const double *const *coordinates, double *const *values,
+                           float *const *errors, uint8_t *status, unsigned threads,
+                           hillsweep_progress *progress, void *arg, struct hillsweep_error *error)
+{
+    return solve_points(plan, plan->job, count, coordinates, values, errors, status, threads,
+                        progress, arg, error);
+}
+
+int plan_solve_point(const struct hillsweep_plan *plan, const double *const *coordinates,
+                     double *const *values, float *const *errors, uint8_t *status,
+                     struct hillsweep_error *error)
+{
+    return solve_points(plan, parameter_table_base(plan->job), 1, coordinates, values, errors,
+                        status, 1, NULL, NULL, error);
 }
 
 int hillsweep_points(const struct hillsweep_plan *plan, size_t count,
