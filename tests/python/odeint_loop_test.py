@@ -1,17 +1,20 @@
 """A loop of calls follows every change, but repeats neither the tracing nor the planning."""
 
 import collections
+import dataclasses
 import functools
 import tempfile
 import types
 import typing
 import unittest
+import warnings
 from pathlib import Path
 from unittest import mock
 
 import hillsweep as hs
 import numpy as np
 from hillsweep import _core
+from hillsweep._ivp import problem
 from hillsweep._trace import guards, tracer
 from numpy.testing import assert_allclose
 from scipy import special
@@ -27,6 +30,26 @@ class Decay(typing.NamedTuple):
 
     def rate(self):
         return self.factor * RATE
+
+
+@dataclasses.dataclass
+class Motion:
+    speed: float
+    unit = 1.0
+
+
+class Drift(Motion):
+    def __init__(self, speed):
+        super().__init__(speed * self.unit)
+
+
+class Parameters(dict):
+    def valuesdict(self):
+        return {name: x.speed for name, x in self.items()}
+
+
+Pair = collections.namedtuple("Pair", "a b", defaults=[0])
+Frozen = dataclasses.dataclass(frozen=True)(type("Frozen", (), {"__annotations__": {"a": float}}))
 
 
 @functools.singledispatch
@@ -61,6 +84,14 @@ class Loops(unittest.TestCase):
             "list": (lambda k: {"k": [0, k]}, lambda x: x["k"][1]),
             "item": (lambda k: collections.OrderedDict(k=k), lambda x: x["k"]),
             "integer": (lambda k: int(k * 1e12), lambda n: n / 1e12),
+            "float32": (np.float32, lambda k: +k),
+            "float32 array": (lambda k: np.float32([k]), lambda x: x[0]),
+            "integer array": (lambda k: np.int64([k * 1e12]), lambda x: x[0] / 1e12),
+            "complex": (lambda k: 1j * k, lambda x: x.imag),
+            "complex array": (lambda k: np.eye(2) * 1j * k, lambda x: x[1, 1].imag),
+            "view": (lambda k: Parameters(k=Motion(k)), lambda x: x.valuesdict()["k"]),
+            "new object": (float, lambda k: Drift(Motion(k).speed).speed),
+            "new records": (float, lambda k: types.SimpleNamespace(a=Frozen(Pair(k))).a.a.a),
             "index": (RATES.tolist().index, lambda i: RATES[i]),
             "index from the end": (RATES.tolist().index, lambda i: RATES[i - len(RATES)]),
             "column": (RATES.tolist().index, lambda i: MULTIPLES[:, i].sum() - MULTIPLES[1, i]),
@@ -108,7 +139,51 @@ class Loops(unittest.TestCase):
         self.run_loop(lambda k: np.append(np.zeros(80), k), lambda x: x.sum())
         self.assertEqual(self.plans.call_count, 3)
         self.run_loop(lambda k: np.full(80, k), lambda x: x.mean())
-        self.assertEqual(self.traces.call_count, 2)
+        self.assertEqual((self.traces.call_count, self.plans.call_count), (2, 3))
+
+    def test_a_changing_matrix_in_every_kind_of_call(self):
+        def f(t, y):
+            return matrix.sum(axis=1)
+
+        for k in range(30):
+            matrix = np.random.default_rng(k).random((12, 12)) + 0.1
+            rates, start, span = f(0, 0), np.zeros(12), (k, k + 1)
+            assert_allclose(hs.odeint(f, start, k + T, tfirst=True)[-1], rates)
+            assert_allclose(hs.solve_ivp(f, span, start, dense_output=True).sol(k + 1), rates)
+            result = hs.solve_ivp(f, span, start, events=lambda t, y: y[3] - 1)
+            assert_allclose(result.t_events, [[k + 1 / rates[3]]])
+            if k == 9:
+                self.plans.reset_mock()
+        self.assertEqual((self.traces.call_count, self.plans.call_count), (6, 0))
+
+    def test_a_fit_changes_one_number_after_the_other(self):
+        for p in dict.fromkeys(range(100), 1.0), np.ones(100), np.zeros(100):
+            self.plans.reset_mock()
+            for k in range(100):
+                p[k] += 1
+                y = hs.odeint(lambda y, t, p: sum(p[j] for j in range(100)), 0, T, (p,))
+                assert_allclose(y[-1], 100 * (p[0] - 1) + k + 1)
+            self.assertLess(self.plans.call_count, 10)
+
+    def test_dense_output_needs_one_integration(self):
+        integrate = problem.Problem._integrate
+        for f, start, end, exact in (
+            (lambda t, y: [y[1], -y[0]], [0, 1], 300, np.sin),
+            (lambda t, y: [y[1], -y[0]], [0, 1], -300, np.sin),
+            (lambda t, y: 1j * y, [1 + 0j], 200, lambda t: np.exp(1j * t)),
+            (lambda t, y: 1e5 * y * (1 - y), [0.5], 9, lambda t: 1 / (1 + np.exp(-1e5 * t))),
+        ):
+            for rtol in 1e-3, 1e-10:
+                with mock.patch.object(problem.Problem, "_integrate", autospec=True) as calls:
+                    calls.side_effect = integrate
+                    r = hs.solve_ivp(f, (0, end), start, rtol=rtol, atol=1e-3 * rtol)
+                self.assertEqual(calls.call_count, 1)
+                self.assertGreater(r.t.size, 85)
+                self.assertTrue((abs(r.y[0] - exact(r.t)) <= r.error[0] + 2e-16).all())
+                self.assertLess(r.error.max(), 1.5 * rtol)
+            self.assertTrue(
+                np.isnan(hs.solve_ivp(f, (0, end), start, error_control="local").error).all()
+            )
 
     def test_changing_times(self):
         knots = np.linspace(0, 60, 400)
@@ -130,6 +205,38 @@ class Loops(unittest.TestCase):
         u[1] = 1e7
         assert_allclose(hs.odeint(lambda y, t: u[int(1000 * t)], 0, T)[-1], 1e4, 1e-12)
         assert_allclose(hs.odeint(lambda y, t: u[np.searchsorted(knots, t) - 1], 0, T)[-1], 1)
+
+
+class Warnings(unittest.TestCase):
+    def collect(self, call, count, action="always"):
+        with warnings.catch_warnings(record=True, action=action) as caught:
+            for k in range(1, count + 1):
+                call(k)
+        return [str(x.message) for x in caught]
+
+    def test_repeated_setup_warns_once_with_its_cause(self):
+        for cause, call in {
+            "is new in each call": lambda k: hs.odeint(eval(f"lambda y, t: {k}"), 0, T),
+            "attributes of Decay": lambda k: hs.odeint(lambda y, t, x: x.rate(), 0, T, (Decay(k),)),
+            "changing value of k": lambda k: hs.odeint(lambda y, t: T[:k].sum(), 0, T),
+            "sampled": lambda k: hs.odeint(lambda y, t: special.j0(t), 0, k + T),
+        }.items():
+            with self.subTest(cause):
+                (text,) = self.collect(call, 42)
+                self.assertRegex(text, f"anew.*{cause}.*\nhint: ")
+
+    def test_a_loop_that_settles_gets_no_warning(self):
+        def call(k):
+            return hs.odeint(lambda y, t: -k * y, 1, k // 2 + T**2)
+
+        self.assertEqual(self.collect(call, 100), [])
+
+    def test_failures_at_one_line_warn_once(self):
+        def call(k):
+            return hs.odeint(lambda y, t: y * y, k + 1.0, T)
+
+        counts = [len(self.collect(call, 4, action)) for action in ("default", "default", "always")]
+        self.assertEqual(counts, [1, 1, 4])
 
 
 if __name__ == "__main__":

@@ -3,10 +3,15 @@
 from __future__ import annotations
 
 import inspect
+import re
 import warnings
 from types import FrameType
 
 from hillsweep._core import JobError
+
+_NUMBER = re.compile(r"-?\d[\d.,]*(e[-+]?\d+)?")
+# For each line and warning without its numbers: the code and the filters when it was shown.
+_shown: dict[tuple[str, int, str], tuple[object, object, list[object]]] = {}
 
 
 class JobMemoryError(JobError, MemoryError):
@@ -64,3 +69,22 @@ def find_caller() -> tuple[FrameType | None, int]:
 def warn(text: str, category: type[Warning] = JobWarning) -> None:
     """Issue a warning that points at the first caller outside this package."""
     warnings.warn(text, category, stacklevel=find_caller()[1])
+
+
+def warn_once(text: str, category: type[Warning] = JobWarning) -> None:
+    """As `warn`, but warnings that differ only in their numbers count as repetitions.
+
+    By default, Python shows a repeated warning once for each line. Filters such as "always" and
+    "error" keep their effect.
+    """
+    caller = find_caller()[0]
+    if caller is None:
+        warn(text, category)
+        return
+    key = caller.f_code.co_filename, caller.f_lineno, _NUMBER.sub("", text)
+    code, filters, entries = _shown.get(key, (None, None, []))
+    if code is caller.f_code and filters is warnings.filters and filters == entries:
+        return
+    warn(text, category)
+    if (text, category, caller.f_lineno) in caller.f_globals.get("__warningregistry__", ()):
+        _shown[key] = caller.f_code, warnings.filters, list(warnings.filters)

@@ -10,7 +10,7 @@ from typing import Any, NamedTuple
 
 import numpy as np
 
-from hillsweep._ivp import cache, dense
+from hillsweep._ivp import cache, dense, repetition
 from hillsweep._ivp.call import Call, argument_error
 from hillsweep._ivp.check import check_solution
 from hillsweep._ivp.fallback import (
@@ -29,7 +29,7 @@ POINT_NAMES = re.compile(r"^1 of 1 points failed: | at x0 = [^;]*")  # which the
 
 
 def _is_increasing(times: Floats) -> bool:
-    return bool(np.count_nonzero(times[:-1] < times[1:]) == times.size - 1)
+    return b"\0" not in (times[:-1] < times[1:]).tobytes()  # faster than all()
 
 
 def solve_at(path: str, solve: dense.Solve, times: Floats, first: float) -> Results:
@@ -105,4 +105,6 @@ def run(call: Call, solve: Callable[[Problem], Solution], call_scipy: SciPyCall)
         hint = "check the result, because SciPy may have stepped over a singularity"
         if (answer := _offer_to_scipy(problem, call_scipy, text, hint)) is not None:
             return answer
+    if not problem.shape:
+        repetition.note_call(call.functions[0], problem.find_setup_cause())
     return finish(times, results)
