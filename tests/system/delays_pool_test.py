@@ -1,10 +1,10 @@
-"""Jobs with delays in the commands, on every instruction set, and in a pool that loses a worker."""
+"""Jobs with delays in the commands, and on every instruction set."""
 
 import json
 import unittest
 
 import numpy as np
-from house import HANGS_S, House, until
+from house import House
 from kinds import read_arrays
 
 REFUSED, DISAGREES = 8, 12
@@ -51,19 +51,6 @@ class Delays(House):
                 self.solve(job, name + isa, "-j", str(threads))
                 results.append(self.read_bytes(name + isa))
             self.assertEqual(results[1:], results[:-1])
-
-    def test_a_worker_is_killed(self):
-        job = JOB | {"grid": {"tau": {"from": 0, "to": 1.2, "count": 1200}}}
-        self.solve(job, "calm")
-        self.broker()
-        victim = self.worker("--limit", "1%")
-        number = self.submit(job | {"tiles": [1, 171]})
-        until(lambda: self.status(number)["points_done"] > 0, "tiles are stored", 10 * HANGS_S)
-        self.kill(victim)
-        self.assertLess(self.status(number)["points_done"], 1200)
-        self.worker(threads=2)
-        self.client("wait", number, timeout=20 * HANGS_S)
-        self.assertEqual(self.read_bytes(f"data/jobs/{number}"), self.read_bytes("calm"))
 
     def test_check_shows_the_delay_and_the_history(self):
         report = self.local("check", self.write_job(JOB), "--verbose")

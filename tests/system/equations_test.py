@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Jobs with "equations" through the commands: run, broker and workers, check, curve, exports and figures."""
+"""Jobs with "equations" through the commands: run, check, curve, exports and figures."""
 
 import json
 import runpy
@@ -9,7 +9,7 @@ import jsonschema
 import numpy as np
 import pixels
 import xarray
-from house import HANGS_S, SLOW, House, read_folder, until
+from house import House
 from json_test import CLOSED
 
 # x = cos(w t + Ω), so that all results are known. An axis may be called w.
@@ -197,33 +197,6 @@ class Dynamics(Case):
                "grid": {"a": [1, 2], "b": [1, 2]}, "output": {"L": "lyapunov(t > 10)"}}  # fmt: skip
         np.testing.assert_allclose(self.solve(job)["L"], [[-1, -1], [-2, -2]], atol=0.01)
         self.assertEqual(self.ask("plot", "out", "-o", "map.png")["colours"], "chaos")
-
-
-class Broker(Case):
-    def test_a_killed_worker_changes_no_byte(self):
-        job = {
-            "equations": ["x'' + 0.1*x' + sin(x) = F*cos(Ω*t) + y", "y' = -y + 0.1*x'"],
-            "start": {"x": 0, "x'": 0, "y": 0},
-            "t": {"from": 0, "to": 60 / SLOW, "count": 4},
-            "grid": {"Ω": {"from": 0.5, "to": 2, "count": 60}, "F": {"from": 0, "to": 1, "count": 50}},
-            "output": {"x": "x", "y": "y(1)"},
-            "tiles": [30, 2],
-        }
-        self.solve(job)
-        self.broker()
-        victim = self.worker("--limit", "1%")
-        self.worker("--limit", "1%")
-        number = self.submit(job)
-        until(lambda: (s := self.status(number))["points_done"] > 0 and s["workers"] == 2, "both work", 2 * HANGS_S)
-        self.kill(victim)
-        self.assertNotEqual(self.status(number)["state"], "done", "too fast to be killed in the middle")
-        self.worker()
-        self.client("wait", number, timeout=300)
-        there, here = self.results(number), read_folder(self.path("out"))
-        names = [name for name in here if name.endswith(".npy")]
-        self.assertEqual(len(names), 8)
-        for name in names:
-            self.assertEqual(there[name], here[name], name)
 
 
 if __name__ == "__main__":

@@ -3,10 +3,14 @@
  * polls, "grow" allocates without bound, and "factor" repeats the elimination of a dense matrix.
  * All other jobs are solved as usual. With
  * FAULTY_SELF_TEST in its environment the worker fails its self-test: for lack of memory if the
- * value is "memory", and otherwise with a wrong answer. */
+ * value is "memory", and otherwise with a wrong answer. With FAULTY_HOLD_AFTER=n, it solves n tiles
+ * and holds the next one (hold.h). */
 #include "common/base/arena.h"
+#include "common/solver/method/progress.h"
 #include "common/solver/radau/iteration_pattern.h"
+#include "tests/system/hold.h"
 #include "worker/compute/job_solver.h"
+#include "worker/compute/solve.h"
 #include "worker/selftest.h"
 
 #include <stdio.h>
@@ -17,6 +21,8 @@ __typeof__(job_solver_build) real_build __asm__("__real_job_solver_build");
 __typeof__(job_solver_build) faulty_build __asm__("__wrap_job_solver_build");
 __typeof__(job_solver_solve) real_solve __asm__("__real_job_solver_solve");
 __typeof__(job_solver_solve) faulty_solve __asm__("__wrap_job_solver_solve");
+__typeof__(solve_task) real_solve_task __asm__("__real_solve_task");
+__typeof__(solve_task) held_solve_task __asm__("__wrap_solve_task");
 __typeof__(selftest_run) real_self_test __asm__("__real_selftest_run");
 __typeof__(selftest_run) faulty_self_test __asm__("__wrap_selftest_run");
 
@@ -68,7 +74,10 @@ static int run_phase(const struct job_solver *s, const char *phase, struct err *
 
 int faulty_build(struct job_solver *s, struct err *err)
 {
-    return real_build(s, err) ? -1 : run_phase(s, "-build", err);
+    if (real_build(s, err) != 0)
+        return -1;
+    hold_setup(job_solver_job(s));
+    return run_phase(s, "-build", err);
 }
 
 int faulty_solve(struct job_solver *s, unsigned thread, uint32_t tile, uint32_t first,
@@ -78,6 +87,21 @@ int faulty_solve(struct job_solver *s, unsigned thread, uint32_t tile, uint32_t 
     if (run_phase(s, "-solve", &err) == 0)
         return real_solve(s, thread, tile, first, count, out, progress);
     return err.code == ERR_NO_MEMORY ? JOB_SOLVER_NO_MEMORY : JOB_SOLVER_STOPPED;
+}
+
+static bool is_cancelled(void *progress)
+{
+    return progress_forward(progress, 0) != 0;
+}
+
+int held_solve_task(struct task *task, unsigned thread, struct progress progress)
+{
+    static atomic_long begun;
+    const char *limit = getenv("FAULTY_HOLD_AFTER");
+    if (limit == NULL || atomic_fetch_add(&begun, 1) < strtol(limit, NULL, 10))
+        return real_solve_task(task, thread, progress);
+    hold_until_released(is_cancelled, &progress);
+    return is_cancelled(&progress) ? JOB_SOLVER_STOPPED : real_solve_task(task, thread, progress);
 }
 
 uint32_t faulty_self_test(struct err *err)

@@ -3,11 +3,11 @@ its client."""
 
 import json
 import os
-import signal
 import unittest
 from pathlib import Path
 
 import numpy as np
+from held import await_hold, release
 from house import SLOW, House, read_megabytes, said_by, until
 
 BUILT = "built the model of a job that had no summary"
@@ -23,12 +23,6 @@ KINDS = [
 ]
 
 
-def network(nodes):
-    """Its model has a term for each pair of nodes."""
-    equation = "x[j]' = -x[j] + g*sum(tanh(j + 2*k + x[k] - x[j]), k)"
-    return SMALL | {"index": {"j": nodes, "k": nodes}, "equations": equation, "output": "x[0](1)"}
-
-
 def tabulated(count):
     """Its document takes 16 bytes for each row of a table, which its model does not expand."""
     table = {"t": list(range(count)), "w": [1] * count}
@@ -39,42 +33,37 @@ class Submissions(House):
     def list_jobs(self):
         return json.loads(self.client("list", "--json").stdout)["jobs"]
 
-    def hold_validation(self, broker):
-        """Returns a client whose job is being validated by a broker that is stopped."""
-        client = self.start(*self.command("submit", "-q", self.write_job(network(220))))
-        until(lambda: "validating a job" in said_by(broker), "the validation begins")
-        broker.send_signal(signal.SIGSTOP)
-        self.assertNotIn("job submitted", said_by(broker))
-        return client
+    def hold_validation(self, *options):
+        """Returns a broker that stays in the validation of a job, and the client of that job."""
+        broker = self.broker(name="faulty_broker")
+        client = self.start(*self.command("submit", "-q", self.write_job(SMALL | {"name": "held"}), *options))
+        await_hold(broker)
+        return broker, client
 
     def test_a_small_job_overtakes_a_large_one(self):
-        broker = self.broker()
-        large = self.hold_validation(broker)
-        broker.send_signal(signal.SIGCONT)
+        broker, large = self.hold_validation()
         self.assertEqual(self.submit(SMALL, "small.json"), "1")
+        release(broker)
         self.assertEqual(large.wait(), 0)
         self.assertEqual((said_by(large), len(self.list_jobs())), ("2\n", 2))
 
     def test_a_client_that_has_gone_leaves_no_job(self):
-        broker = self.broker()
-        self.kill(self.hold_validation(broker))
-        broker.send_signal(signal.SIGCONT)
+        broker, client = self.hold_validation()
+        self.kill(client)
+        self.assertEqual(self.list_jobs(), [])  # by now, the broker has seen the connection close
+        release(broker)
         until(lambda: DROPPED in said_by(broker), "the submission is dropped")
         self.assertEqual(self.list_jobs(), [])
 
     def test_a_broker_that_is_killed_meanwhile_gets_the_job_once(self):
-        broker = self.broker()
-        client = self.hold_validation(broker)
+        broker, client = self.hold_validation()
         self.kill(broker)
         self.broker()
         self.assertEqual(client.wait(), 0)
         self.assertEqual(len(self.list_jobs()), 1)
 
     def test_a_client_that_gives_up_does_not_deny_the_job(self):
-        broker = self.broker()
-        job = self.write_job(network(220))
-        client = self.start(*self.command("submit", job, "--connect-timeout", "10s"))
-        until(lambda: "validating a job" in said_by(broker), "the validation begins")
+        broker, client = self.hold_validation("--connect-timeout", "10s")
         self.kill(broker)
         self.assertNotEqual(client.wait(), 0)
         self.assertIn("may have been queued", said_by(client))

@@ -3,6 +3,7 @@ tcp://127.0.0.1 with a free port below 32768 (a reconnecting socket above could 
 ipc://. Nothing sleeps for a fixed time: everything waits for a state. Time limits are for what hangs
 (HANGS_S), and say nothing of how fast anything is."""
 
+import itertools
 import json
 import os
 import random
@@ -20,6 +21,7 @@ ROOT = os.path.dirname(os.path.dirname(HERE))
 BIN = os.environ.get("HILLSWEEP_BIN", os.path.join(ROOT, "build/release/bin"))
 SLOW = float(os.environ.get("HILLSWEEP_SLOW", "1"))  # sanitizers make everything slower
 HANGS_S = 60 * SLOW  # what takes longer will not come
+LOG_NUMBERS = itertools.count()
 
 
 def program(name):
@@ -165,7 +167,7 @@ class House(unittest.TestCase):
         return self.path(name)
 
     def start(self, *args, **kw):
-        path = self.path(f"log{len(self.processes)}")
+        path = self.path(f"log{next(LOG_NUMBERS)}")
         log = open(path, "wb")
         p = subprocess.Popen(args, stdin=subprocess.DEVNULL, stdout=kw.pop("stdout", log), stderr=log,
                              env=self.env, cwd=self.folder, **kw)
@@ -173,9 +175,9 @@ class House(unittest.TestCase):
         self.processes.append(p)
         return p
 
-    def broker(self, *more):
+    def broker(self, *more, name="hillsweep-broker"):
         read, write = os.pipe()
-        p = self.start(program("hillsweep-broker"), "--listen", self.endpoint, "--data", self.data,
+        p = self.start(program(name), "--listen", self.endpoint, "--data", self.data,
                        "--log", "debug", "--ready-fd", str(write), *more, pass_fds=[write])
         os.close(write)
         with os.fdopen(read) as f:
@@ -185,10 +187,10 @@ class House(unittest.TestCase):
             self.fail("the broker did not start")
         return p
 
-    def worker(self, *more, threads=1, yields=None):
+    def worker(self, *more, threads=1, yields=None, name="hillsweep-worker"):
         """It does not stand back for the other tests unless the test says when it rests."""
         rules = ["--yield", yields] if yields else ["--full"]
-        return self.start(program("hillsweep-worker"), "--broker", self.endpoint, "--threads",
+        return self.start(program(name), "--broker", self.endpoint, "--threads",
                           str(threads), "--log", "debug", *rules, *more)
 
     def command(self, *args):

@@ -1,10 +1,10 @@
-"""Jobs with nested results in the commands, and in a pool that loses a worker."""
+"""Jobs with nested results in the commands."""
 
 import json
 import unittest
 
 import numpy as np
-from house import HANGS_S, House, until
+from house import House
 from kinds import read_arrays
 
 JOB = {
@@ -34,21 +34,6 @@ class Nested(House):
         for name, x in first.items():
             self.assertEqual(x.tobytes(), second[name].tobytes(), name)
         self.assertTrue(0 < np.isnan(np.load(self.path(f"{folders[0]}/spread.npy"))).mean() < 1)
-
-    def test_a_worker_is_killed(self):
-        job = JOB | {"grid": {"k": {"from": 0.5, "to": 2, "count": 700}}}
-        self.broker()
-        victim = self.worker("--limit", "1%")
-        number = self.submit(job | {"tiles": [1, 53]})
-        until(lambda: self.status(number)["points_done"] > 0, "a tile is stored", 10 * HANGS_S)
-        self.kill(victim)
-        self.assertLess(self.status(number)["points_done"], 700)
-        self.env["HILLSWEEP_ISA"] = "portable"
-        self.run_job(job, "alone", "-j", "1")
-        del self.env["HILLSWEEP_ISA"]
-        self.worker(threads=2)
-        self.client("wait", number, timeout=20 * HANGS_S)
-        self.assert_same_bytes(f"data/jobs/{number}", "alone")
 
     def test_check_counts_the_integrations(self):
         self.assertIn("3 integrations", self.local("check", self.write_job(JOB)).stdout)

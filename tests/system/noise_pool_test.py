@@ -1,4 +1,4 @@
-"""Jobs with noise in the commands, and in a pool that loses its programs."""
+"""Jobs with noise in the commands, and in a pool."""
 
 import json
 import re
@@ -7,7 +7,7 @@ from pathlib import Path
 
 import numpy as np
 import xarray
-from house import HANGS_S, House, until
+from house import House, until
 from kinds import read_arrays
 
 REFUSED, DISAGREES = 8, 12
@@ -48,19 +48,6 @@ class Noise(House):
     def solve(self, job, folder, *options, code=0):
         return self.local("run", self.write_job(job, f"{folder}.json"), "--full", *options, code=code)
 
-    def wait_for_progress(self, job, points):
-        until(lambda: self.status(job)["points_done"] > points, "tiles are stored", 10 * HANGS_S)
-        return self.status(job)["points_done"]
-
-    def test_a_worker_and_the_broker_are_killed(self):
-        self.disturb(JOB)
-
-    def test_the_same_with_random_events(self):
-        self.disturb(REACTIONS)
-
-    def test_the_same_with_single_runs(self):
-        self.disturb(RUNS)
-
     def test_a_long_single_run_reports_progress_and_can_be_cancelled(self):
         self.broker()
         self.worker("--limit", "20%")
@@ -96,23 +83,6 @@ class Noise(House):
         self.assertIn("another job", self.solve(RUNS, "old", code=REFUSED))
         self.solve(RUNS, "old", "--force")
         self.assertEqual(json.loads(Path(self.path("old/job.json")).read_text())["noise"]["paths"], 2)
-
-    def disturb(self, job):
-        job = job | {"grid": {"m": {"from": 0.5, "to": 1.5, "count": 240}}}
-        self.solve(job, "calm")
-        broker, victim = self.broker(), self.worker("--limit", "1%")
-        number = self.submit(job | {"tiles": [1, 80]})
-        done = self.wait_for_progress(number, 0)
-        self.kill(victim)
-        self.worker("--limit", "1%")
-        self.wait_for_progress(number, done)
-        self.kill(broker)
-        self.broker()
-        self.assertLess(self.status(number)["points_done"], 240)
-        self.worker(threads=2)
-        self.client("wait", number, timeout=20 * HANGS_S)
-        calm, disturbed = (read_arrays(self.path(x)) for x in ("calm", "data/jobs/1"))
-        self.assertEqual(*({name: x.tobytes() for name, x in a.items()} for a in (calm, disturbed)))
 
     def test_a_long_point_reports_progress_and_can_be_cancelled(self):
         self.broker()

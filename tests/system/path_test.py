@@ -1,19 +1,18 @@
 #!/usr/bin/python3
 """The whole path with real programs: submit, solve, poll, read the results; kills in the middle.
 
-KILLS=long: the longest job takes more than half a minute."""
+KILLS=long: the longest job has four times as many points."""
 
 import glob
 import json
 import os
 import signal
 import subprocess
-import sys
-import time
 import unittest
 
 import numpy
 
+from held import advance, finish_despite_kills, release, start_held_worker
 from house import HANGS_S, ROOT, SLOW, House, driven, program, read_folder, said_by, until
 
 LONG = os.environ.get("KILLS") == "long"
@@ -96,7 +95,7 @@ class Path(House):
 
     def test_rows_stream_as_they_become_durable(self):
         self.broker()
-        self.worker("--limit", "1%")
+        start_held_worker(self, 200)
         slow = driven(grid__q__count=600, grid__a__count=2000, tiles=[60, 4])
         job = self.submit(slow)
         rows = subprocess.Popen(self.command("results", job, "-o", "-"), stdout=subprocess.PIPE,
@@ -202,16 +201,8 @@ class Kills(House):
             Kills.calm_files = read_folder(self.path("calm"))
         return Kills.calm_files
 
-    def on_its_way(self, job, share=0.15):
-        def some():
-            s = self.status(job)
-            self.assertNotEqual(s["state"], "done", "too fast to be killed in the middle")
-            return s["points_done"] >= s["points_total"] * share
-        until(some, f"{share:.0%} is done", 2 * HANGS_S)
-
     def check(self, job, calm):
-        if not LONG:
-            self.worker()
+        self.worker()
         self.client("wait", job, "--timeout", "240s", timeout=300)
         status = self.status(job)
         self.assertEqual(status["points_done"], status["points_total"])
@@ -231,25 +222,22 @@ class Kills(House):
     def test_a_worker_is_killed(self):
         calm = self.calm()
         self.broker()
-        victim = self.worker("--limit", self.LIMIT)
-        self.worker("--limit", self.LIMIT)
         job = self.submit(driven(**self.JOB))
-        self.on_its_way(job)
-        self.kill(victim)
+        self.kill(advance(self, job, 20))
         self.check(job, calm)
 
     def test_the_broker_is_killed(self):
         calm = self.calm()
         broker = self.broker()
-        self.worker("--limit", self.LIMIT)
-        self.worker("--limit", self.LIMIT)
         job = self.submit(driven(**self.JOB))
-        self.on_its_way(job)
+        workers = [advance(self, job, 10) for _ in range(2)]
         done = self.status(job)["points_done"]
         self.kill(broker)
         self.broker()
         self.assertGreaterEqual(self.status(job)["points_done"], done)
         until(lambda: self.status(job)["workers"] == 2, "both workers are back")
+        for worker in workers:
+            release(worker)
         self.check(job, calm)
 
     @unittest.skipIf(SLOW > 1, "tried once, in the released build")
@@ -259,17 +247,9 @@ class Kills(House):
         self.client("run", self.write_job(long, "calm.json"), "-o", self.path("calm"), broker=False)
         calm = read_folder(self.path("calm"))
         broker = self.broker()
-        victim = self.worker("--limit", self.LIMIT)
-        self.worker("--limit", self.LIMIT)
-        start = time.monotonic()
         job = self.submit(long)
-        self.on_its_way(job)
-        self.kill(victim)
-        self.on_its_way(job, 0.3)
-        self.kill(broker)
-        self.broker()
+        finish_despite_kills(self, broker, job, tiles=50)
         self.check(job, calm)
-        print(f"{time.monotonic() - start:.0f} s with the kills ... ", end="", file=sys.stderr)
 
     def test_run_is_interrupted_and_typed_again(self):
         calm = self.calm()

@@ -7,7 +7,8 @@ from pathlib import Path
 
 import numpy as np
 from crashes import Crashes
-from house import HANGS_S, House, until
+from held import finish_despite_kills
+from house import HANGS_S, House
 from peer import REFUSED, UPLOAD, Peer, crc32c, read_key
 from users import Users
 
@@ -185,18 +186,11 @@ class Figures(LargeTable):
 class Pool(Crashes, LargeTable):
     def test_a_million_rows_with_a_worker_and_the_broker_killed(self):
         exact = self.write_table(10**6)
-        broker, victim = self.broker(), self.worker("--limit", "1%")
-        self.worker("--limit", "1%")
+        broker = self.broker()
         self.client("submit", "job.json")
         Path(self.path("p.npy")).unlink()
-        until(lambda: (s := self.status())["points_done"] and s["workers"] == 2, "both work")
-        self.kill(victim)
-        self.kill(broker)
-        self.broker()
-        self.assertLess(self.status()["points_done"], exact.size)
-        self.worker()
+        finish_despite_kills(self, broker, "1", tiles=1)
         self.check_results("1", exact)
-        self.client("wait", "1")
         self.client("delete", "1")
         self.assertEqual(list(Path(self.data, "jobs").iterdir()), [])
 

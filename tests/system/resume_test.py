@@ -6,6 +6,7 @@ import json
 import os
 import unittest
 
+from held import advance
 from house import SLOW, House, read_folder, said_by, until
 
 JOB = {
@@ -31,8 +32,7 @@ class Resume(House):
         self.job = self.submit(JOB)
 
     def cancel_halfway(self):
-        worker = self.worker("--limit", "2%")
-        until(lambda: self.status()["tiles_done"] > 0, "some tiles are stored")
+        worker = advance(self, self.job, 5)
         self.client("cancel", self.job)
         self.kill(worker)
         status = self.status()

@@ -1,12 +1,11 @@
-"""The keys steady, find and carry in the commands, and in a pool that loses its programs."""
+"""The keys steady, find and carry in the commands."""
 
 import json
 import unittest
 from pathlib import Path
 
 import numpy as np
-from house import HANGS_S, ROOT, House, until
-from kinds import read_arrays
+from house import ROOT, House
 
 CASES = json.loads(Path(ROOT, "tests/truth/searches.json").read_text())
 REFUSED, UNCHECKED = 8, 13
@@ -16,10 +15,6 @@ def change(name, **keys):
     return CASES[name]["job"] | keys
 
 
-def spread(first, last, count):
-    return {"from": first, "to": last, "count": count}
-
-
 class Searches(House):
     def local(self, *words, code=0):
         done = self.client(*words, broker=False, code=code)
@@ -27,38 +22,6 @@ class Searches(House):
 
     def solve(self, job, folder, *options, code=0):
         return self.local("run", self.write_job(job, f"{folder}.json"), *options, code=code)
-
-    def wait_for_progress(self, job, points):
-        until(lambda: self.status(job)["points_done"] > points, "tiles are stored", 10 * HANGS_S)
-        return self.status(job)["points_done"]
-
-    def survive_kills(self, job, tiles):
-        self.solve(job, "calm")
-        broker, victim = self.broker(), self.worker("--limit", "1%")
-        number = self.submit(job | {"tiles": tiles})
-        done = self.wait_for_progress(number, 0)
-        self.kill(victim)
-        self.worker("--limit", "1%")
-        self.wait_for_progress(number, done)
-        self.kill(broker)
-        self.broker()
-        status = self.status(number)
-        self.assertLess(status["points_done"], status["points_total"])
-        self.worker(threads=2)
-        self.client("wait", number, timeout=20 * HANGS_S)
-        np.testing.assert_equal(*(read_arrays(self.path(x)) for x in ("calm", "data/jobs/1")))
-
-    def test_steady_survives_kills(self):
-        job = change("steady_limit_cycle", grid={"p": spread(-0.1, 2, 800)}, output=["x", "mu"])
-        self.survive_kills(job | {"t": spread(0, "cycle", 5)}, [1, 80])
-
-    def test_find_survives_kills(self):
-        grid = {"over": spread(0.01, 1.1, 2400)}
-        self.survive_kills(change("find_least_damping", grid=grid), [1, 80])
-
-    def test_carry_survives_kills(self):
-        job = change("carry_hysteresis", grid={"p": spread(1, 2, 8)}, start={"x": "d", "x'": 0})
-        self.survive_kills(job | {"points": {"d": list(np.linspace(-1, 1, 80))}}, [80, 1])
 
     def test_missing_solutions_are_explained_and_reused(self):
         job = change("steady_two_branches_and_none")

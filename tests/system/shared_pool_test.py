@@ -4,7 +4,7 @@ import json
 import unittest
 
 import numpy as np
-from house import SLOW, House, said_by, until
+from house import House, said_by, until
 from long_points import await_long, list_findings, make_long_point
 from peer import REPLY, Peer
 
@@ -45,11 +45,9 @@ class SharedPool(House):
         self.assertNotIn(f"leased worker=1 job={short} ", said_by(broker))
 
     def test_each_model_of_a_batch_is_built_about_once(self):
-        self.broker()
-        n = 70 if SLOW == 1 else 20
-        network = DECAY | {"index": {"i": n, "j": n}, "output": "x[0](end)", "t": 1e-3, "tolerance": 1e-4, "tiles": [1, 8]}
-        jobs = [self.submit(network | {"equations": f"x[i]' = k*sum(tanh({m} + i*j + x[j] - x[i]), j)"}) for m in range(10)]
-        worker = self.worker()
+        self.broker(name="faulty_broker")
+        jobs = [self.submit(DECAY | {"name": "costly", "start": {"x": m}, "tiles": [1, 8]}) for m in range(10)]
+        worker = self.worker(name="faulty_worker")
         self.client("wait", *jobs)
         self.assertIn(said_by(worker).count('to="building"'), range(10, 13))
 

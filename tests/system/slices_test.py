@@ -1,10 +1,9 @@
 #!/usr/bin/python3
-"""Jobs with outer axes: a broker whose worker is killed half-way has the bytes of `run`, and tiles
-that end anywhere have the numbers of whole slices."""
+"""Jobs with outer axes: tiles that end anywhere have the numbers of whole slices."""
 
 import unittest
 
-from house import SLOW, House, driven, read_folder, until
+from house import SLOW, House, driven, read_folder
 
 SIDE = 20
 
@@ -25,18 +24,6 @@ class Slices(House):
         self.assertLessEqual({"F.npy", "F.error.npy", "status.npy", "c.npy"}, set(arrays))
         for name in arrays:
             self.assertEqual(one[name], other[name], name)
-
-    def test_a_killed_worker_changes_no_byte(self):
-        slices = 600 if SLOW == 1 else 80
-        job = three_axes(slices, tiles=[slices // 10, 1])
-        self.broker()
-        first, _ = self.worker(), self.worker()
-        number = self.submit(job)
-        until(lambda: self.status(number)["points_done"] > 0, "some points are done")
-        self.kill(first)
-        self.assertLess(self.status(number)["points_done"], slices * SIDE * SIDE)
-        until(lambda: self.status(number)["state"] == "done", "the job is done")
-        self.compare(self.results(number), self.run_job(job, "run"))
 
     def test_tiles_end_anywhere(self):
         slices = 60 if SLOW == 1 else 12

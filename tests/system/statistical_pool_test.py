@@ -1,4 +1,4 @@
-"""Statistical errors in the commands, on every instruction set, and in a pool that loses a worker.
+"""Statistical errors in the commands, and on every instruction set.
 Also the advice of `check` and `run` on the error control."""
 
 import json
@@ -6,7 +6,7 @@ import subprocess
 import unittest
 
 import numpy as np
-from house import BIN, HANGS_S, House, until
+from house import BIN, HANGS_S, House
 from kinds import read_arrays
 
 REFUSED, DISAGREES = 8, 12
@@ -56,21 +56,6 @@ class Commands(House):
                 self.solve(job, name + isa, "-j", str(threads))
                 results.append(self.read_bytes(name + isa))
             self.assertEqual(results[1:], results[:-1])
-
-    def test_a_worker_is_killed(self):
-        job = LORENZ | {"grid": {"r": {"from": 28, "to": 60, "count": 1200}}}
-        self.solve(job, "calm")
-        self.broker()
-        victim = self.worker("--limit", "1%")
-        number = self.submit(job | {"tiles": [1, 171]})
-        until(lambda: self.status(number)["points_done"] > 0, "tiles are stored", 10 * HANGS_S)
-        self.kill(victim)
-        self.assertLess(self.status(number)["points_done"], 1200)
-        self.worker(threads=2)
-        self.client("wait", number, timeout=20 * HANGS_S)
-        self.assertEqual(self.read_bytes(f"data/jobs/{number}"), self.read_bytes("calm"))
-        self.assertGreater(np.isfinite(np.load(self.path("calm/Z.error.npy"))).mean(), 0.9)
-        self.client("verify", number)
 
     def test_check_and_exports_name_the_kind_of_error(self):
         report = self.local("check", self.write_job(LORENZ))

@@ -11,6 +11,7 @@ import subprocess
 import tarfile
 import unittest
 
+from held import start_held_worker
 from house import ROOT, SLOW, House, driven, said_by, until
 
 SIDE = 160
@@ -38,14 +39,14 @@ class Years(House):
         restore = commands("To restore a backup", "### Upgrade")
         self.assertEqual([len(backup), len(restore)], [2, 4])
         broker = self.broker()
-        worker = self.worker("--limit", f"{0.4 * SLOW:g}%")
+        worker = start_held_worker(self, 60)
         done = self.submit(driven(grid__q__count=8, grid__a__count=5))
         self.client("wait", done)
         job = self.submit(JOB)
         until(lambda: self.status(job)["tiles_done"] > 20, "some tiles are durable")
         os.mkdir(self.path("backup"))
         self.type(backup)
-        self.assertEqual(self.status(job)["state"], "running", "too fast for a backup in the middle")
+        self.assertEqual(self.status(job)["state"], "running")
         self.kill(worker)
         self.worker("--full")
         self.client("wait", job)
@@ -64,7 +65,7 @@ class Years(House):
     @unittest.skipUnless(RELEASED, "HILLSWEEP_RELEASED has the released programs")
     def test_the_way_back(self):
         """The first release goes on with the data of today."""
-        broker, worker = self.broker(), self.worker("--limit", f"{0.4 * SLOW:g}%")
+        broker, worker = self.broker(), start_held_worker(self, 60)
         done = self.submit(driven(grid__q__count=8, grid__a__count=5))
         self.client("wait", done)
         files = self.results(done)
