@@ -83,7 +83,7 @@ class Years(House):
 
     def test_jobs_are_kept_for_a_time(self):
         """Those of the first release ended long ago."""
-        archive = min(glob.glob(os.path.join(ROOT, "tests/fixtures/data-*.tar.xz")))
+        archive = os.path.join(ROOT, "tests/fixtures/data-0.1.0.tar.xz")
         with tarfile.open(archive) as tar:
             tar.extractall(self.folder)
         self.broker("--keep", "12h")
