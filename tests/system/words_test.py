@@ -119,7 +119,7 @@ class Pages(House):
             line = BROKER_ADDRESS.sub(self.endpoint, line)
             words = shlex.split(line, comments=True)
             if words[0] in ("hillsweep-broker", "hillsweep-worker"):
-                self.serve(*words)
+                self.serve(*(word for word in words if word != "&"))
             elif words[0] == "export":
                 self.env.update(v.split("=", 1) for v in self.shell(line + "\nenv -0").split("\0") if v)
             elif "hillsweep" in words:
@@ -137,6 +137,8 @@ class Pages(House):
         for key in glob.glob(self.path("keys/*.key")):  # carried to where it is needed
             shutil.copy(key, self.folder)
         self.env["HILLSWEEP_BROKER"] = self.endpoint  # House's setting would override the address in a key
+        if name == "hillsweep-broker" and "--listen" not in options:
+            options += "--listen", self.endpoint
         p = self.start(program(name), *options, *(["--full"] if name == "hillsweep-worker" else []))
         until(lambda: said_by(p) or p.poll() is not None, f"{name} says something")
 
