@@ -112,6 +112,14 @@ class Kinds(unittest.TestCase):
     def test_four_values_give_four_curves(self):
         self.assertEqual(len(solve(c=range(4), k=range(6)).plot().lines), 4)
 
+    def test_panels_with_the_same_curves_share_a_legend(self):
+        figure = solve(k=range(5), c=range(5), t=TIMES, output="x").plot().figure
+        (shared,) = figure.legends
+        self.assertEqual([ax.get_legend() for ax in figure.axes], [None] * 5)
+        self.assertEqual(len(shared.get_texts()), 5)
+        figure.draw_without_rendering()
+        self.assertLess(shared.get_window_extent().y1, figure.axes[-1].get_tightbbox().y0)
+
     def test_two_short_axes_share_a_plot(self):
         for sweep in {"t": TIMES, "output": "x", "b": 0}, {"b": K, "output": "x(1) + b"}:
             sweep["start"] = {"x": "c + 0*b"}

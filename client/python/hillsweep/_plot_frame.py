@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
+import contextlib
 import dataclasses
 import math
 import re
+from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any
 
 import matplotlib
 import numpy as np
 from matplotlib.figure import Figure
+from matplotlib.lines import Line2D
 from matplotlib.patches import Patch
 from matplotlib.transforms import ScaledTranslation
 from numpy.typing import NDArray
@@ -35,6 +38,9 @@ _ABREAST = 3  # so many panels of an axis stand side by side
 _PANEL_SHARE = 0.7  # the sides of such a panel, relative to those of a figure
 _MARGIN = 0.04  # of the height, above the curves
 _DPI_MIN = 10  # fonts cannot be rendered below one pixel
+_COUNT = re.compile(r": [\d,]+\)?$")  # in an entry of a legend, which then describes one panel
+
+_postponed: dict[Axes, list[Any]] = {}  # the entries of legends; see sharing_legends
 
 
 @dataclasses.dataclass
@@ -157,13 +163,18 @@ def make_axes(
     return [figure.add_subplot(rows, columns, k + 1) for k in range(count)]
 
 
-def make_room_for_legends(axes: list[Axes]) -> None:
-    """Make the figure of these panels taller, so that their legends do not shrink them."""
+def make_room_for_legends(axes: list[Axes], may_grow: bool) -> None:
+    """Keep the legends of these panels clear, if possible by making their figure taller."""
     figure: Any = axes[0].figure
-    legends = filter(None, (ax.get_legend() for ax in axes))
-    pixels = max((legend.get_window_extent().height for legend in legends), default=0)
-    rows = figure.axes[0].get_gridspec().nrows
-    figure.set_figheight(figure.get_figheight() + rows * pixels / figure.dpi)
+    shared = sum(legend.get_window_extent().height for legend in figure.legends)
+    if may_grow:
+        legends = filter(None, (ax.get_legend() for ax in axes))
+        pixels = max((legend.get_window_extent().height for legend in legends), default=0)
+        rows = figure.axes[0].get_gridspec().nrows
+        figure.set_figheight(figure.get_figheight() + (rows * pixels + shared) / figure.dpi)
+    if shared:
+        bottom = shared / figure.bbox.height
+        figure.get_layout_engine().set(rect=(0, bottom, 1, 1 - bottom))
 
 
 # ---- labels
@@ -222,28 +233,63 @@ def list_counts(*entries: tuple[str, Any, Any]) -> list[Patch]:
 def draw_legend(ax: Axes, handles: list[Any]) -> None:
     """Draw the legend below the label of the x axis, if the figure's layout makes room for it."""
     figure: Any = ax.figure
+    if ax in _postponed:
+        _postponed[ax] = handles
+        return
     if figure.figure.get_layout_engine() is None:
         ax.legend(handles=handles, loc="upper left", fontsize="small")
         return
     points = ax.xaxis.label.get_fontsize()
     below = ax.transAxes + ScaledTranslation(0, -3.2 * float(points) / 72, figure.dpi_scale_trans)
     room = ax.get_position(original=True).width * figure.bbox.width
+    _fit_legend(
+        ax, handles, 1.2 * room, loc="upper center", bbox_to_anchor=(0.5, 0), bbox_transform=below
+    )
+
+
+def _fit_legend(owner: Any, handles: list[Any], room: float, **place: Any) -> None:
+    """Give axes or a figure a legend with as many columns as fit into `room` pixels."""
     counts = {math.ceil(len(handles) / rows) for rows in range(1, len(handles) + 1)}
     for columns in sorted(counts, reverse=True):
-        legend = ax.legend(
+        legend = owner.legend(
             handles=handles,
-            loc="upper center",
-            bbox_to_anchor=(0.5, 0),
-            bbox_transform=below,
             ncol=columns,
             frameon=False,
             borderaxespad=0,
             handlelength=1.2,
             handletextpad=0.5,
             columnspacing=1.2,
+            **place,
         )
-        if legend.get_window_extent().width <= 1.2 * room:
+        if columns == 1 or legend.get_window_extent().width <= room:
             return
+        legend.remove()
+
+
+def _describe_curve(handle: Any) -> str | None:
+    """What the entry of a legend shows; None unless it only names a curve."""
+    if not isinstance(handle, Line2D) or _COUNT.search(str(handle.get_label())):
+        return None
+    return repr((handle.get_label(), handle.get_color(), handle.get_linestyle()))
+
+
+@contextlib.contextmanager
+def sharing_legends(axes: list[Axes]) -> Iterator[None]:
+    """Postpone the legends of these panels, and name the curves that all have only once."""
+    _postponed.update({ax: [] for ax in axes})
+    try:
+        yield
+    finally:
+        entries = [_postponed.pop(ax) for ax in axes]
+    curves = [set(map(_describe_curve, handles)) for handles in entries]
+    common = set.intersection(*curves) - {None} if len(axes) > 1 else set()
+    if common:
+        figure: Any = axes[0].figure
+        shared = [x for x in entries[0] if _describe_curve(x) in common]
+        _fit_legend(figure, shared, figure.bbox.width, loc="lower center")
+    for ax, handles in zip(axes, entries, strict=True):
+        if own := [x for x in handles if _describe_curve(x) not in common]:
+            draw_legend(ax, own)
 
 
 # ---- what the job says about its outputs
