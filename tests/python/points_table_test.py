@@ -120,5 +120,13 @@ class Points(unittest.TestCase):
         self.assertEqual(line.get_linestyle(), "None")
 
 
+class MisspeltColumns(unittest.TestCase):
+    def test_a_refusal_names_the_column_in_another_case(self):
+        keys = {"start": {"x": 0}, "t": 1, "output": "x(1)", "points": {"CL": [1], "k": [2]}}
+        for equations in "x' = cl*k", lambda y, t, cl, k: cl * k:
+            with self.assertWarns(hs.JobWarning), self.assertRaisesRegex(hs.JobError, '"CL" of'):
+                hs.solve(equations, **keys)
+
+
 if __name__ == "__main__":
     unittest.main()

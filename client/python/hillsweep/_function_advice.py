@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from hillsweep import _bytecode
+from hillsweep import _bytecode, _containers
 from hillsweep._convert import is_array, is_function, is_symbolic
 from hillsweep._errors import JobTypeError, job_error, warn
 from hillsweep._notation import name_start_axis
@@ -94,7 +94,10 @@ def name_packed(function: Any, argument: str, count: int = 0) -> list[str]:
     """Names for the elements of an argument that holds `count` parameters, or an unknown number."""
     own = _bytecode.name_elements(function, argument)
     names = [own.get(k, "_") for k in range(max(count, max(own, default=-1) + 1))]
-    return [f"{argument}{k}" if x.startswith("_") else x for k, x in enumerate(names)]
+    return [
+        f"{argument}{k}" if x.startswith("_") or x in ("t", *names[:k]) else x
+        for k, x in enumerate(names)
+    ]
 
 
 def advise_on_packed(
@@ -102,12 +105,15 @@ def advise_on_packed(
 ) -> str:
     """A hint that gives each parameter in these lists an argument of its own."""
     name = getattr(function, "__name__", "")
+    elements = {x for names in packed.values() for x in names}
+    arguments = [f"{x}_" if x in elements and x not in packed else x for x in arguments]
     outer = [x for argument in arguments for x in packed.get(argument, [argument])]
     inner = [f"[{', '.join(packed[x])}]" if x in packed else x for x in arguments]
     keywords = ", ".join(f"{x}=..." for names in packed.values() for x in names)
     return (
         f"wrap the function, as in lambda {', '.join(outer)}: "
-        f"{name if name.isidentifier() else 'f'}({', '.join(inner)}); then pass {keywords}"
+        f"{name if name.isidentifier() else 'f'}({', '.join(inner)}); then pass {keywords}; "
+        "or keep the list, and write hs.axis(values) for each element that is swept"
     )
 
 
@@ -122,8 +128,8 @@ def _get_fields(value: Any) -> Mapping[Any, Any]:
 def _advise_on_fields(fields: Sequence[Any]) -> str:
     first = fields[0]
     return (
-        f"only named arguments are swept, so make {first} an argument of the function, and pass "
-        f"{first}=[...]; for chosen combinations of several, pass "
+        f"write hs.axis(values) in place of the value of {first} to sweep it; for chosen "
+        f"combinations, give the function named arguments, and pass "
         f'points={{"{first}": [...], ...}}'
     )
 
@@ -138,7 +144,15 @@ def refuse_parameter_sets(name: str, value: Any) -> None:
 def advise_on_inner_array(constants: Mapping[str, Any]) -> str:
     """A hint if an array inside a dictionary or an object may be meant as an axis, or else ""."""
     for name, value in constants.items():
-        if arrays := [key for key, x in _get_fields(value).items() if is_array(x)]:
-            fact = f"the function receives the whole array {arrays[0]} inside {name}"
-            return f"{fact}; {_advise_on_fields(arrays)}"
+        arrays = [] if is_function(value) else list(_containers.find_inner_arrays(value))
+        if arrays and type(value) in (list, tuple) and len(arrays) == len(value):
+            fact = f"the function receives all rows of {name} at once"
+            return (
+                f'{fact}; to solve for each row, pass points={{"{name}": rows}}; to sweep one '
+                "element, write hs.axis(values) in its place"
+            )
+        if arrays:
+            key = arrays[0] if isinstance(arrays[0], str) else f"{name}_{arrays[0]}"
+            fact = f"the function receives the whole array {key} inside {name}"
+            return f"{fact}; {_advise_on_fields([key])}"
     return ""

@@ -66,6 +66,14 @@ def _advise_on_name(error: JobError, job: dict[str, Any]) -> str | None:
     return None
 
 
+def advise_on_column(name: str, columns: Iterable[str]) -> str | None:
+    """A hint for a missing parameter whose column of "points" is in another letter case."""
+    for column in columns:
+        if column != name and column.casefold() == name.casefold():
+            return f'names are case-sensitive; rename the column "{column}" of "points" to "{name}"'
+    return None
+
+
 def to_keywords(advice: str, rules: Iterable[tuple[str, str]] = _AS_KEYWORDS) -> str:
     """Advice of the library, with keywords in place of the keys of a job file."""
     for pattern, words in rules:
@@ -73,12 +81,14 @@ def to_keywords(advice: str, rules: Iterable[tuple[str, str]] = _AS_KEYWORDS) ->
     return advice
 
 
-def rewrite_hint(error: JobError, job: dict[str, Any]) -> None:
+def rewrite_hint(error: JobError, job: dict[str, Any], columns: Iterable[str] = ()) -> None:
     """Change the hint of a library error so that it applies to keywords."""
     hint = to_keywords(
         error.hint, _AS_NAMES if error.path.startswith(("w.", "y.")) else _AS_KEYWORDS
     )
     hint = _advise_on_name(error, job) or hint
+    if error.kind == "unknown_name":
+        hint = advise_on_column(error.subject, columns) or hint
     error.args, error.hint = job_error(error.path, error.text, hint).args, hint
 
 

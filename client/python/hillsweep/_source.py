@@ -79,6 +79,7 @@ class Source:
     # A text and its plan, which create() takes. Sources pickled by 0.2.0 lack the attribute.
     prepared: tuple[str, Plan] | None = None
     labels: Labels | None = None  # of the rows of "points"
+    unused_columns: tuple[str, ...] = ()  # of "points", which the library does not receive
     table_checksum = 0  # of the table that these labels belong to
     fixed: frozenset[str] = frozenset()  # names in let whose values a traced function has built in
     formulas: Mapping[str, str] = MappingProxyType({})  # of the outputs, before any rewriting
@@ -156,6 +157,6 @@ class Source:
                 e.args = (f"{self.label}:{e.line}:{e.column}: {e}",)
             else:
                 e.line = e.column = 0
-            if self.has_keywords:
-                _hints.rewrite_hint(e, parse_job(self.text))
+            if self.has_keywords or self.unused_columns:
+                _hints.rewrite_hint(e, parse_job(self.text), self.unused_columns)
             raise
