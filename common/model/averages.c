@@ -2,6 +2,7 @@
 #include "common/model/averages.h"
 
 #include "common/base/buf.h"
+#include "common/model/compact.h"
 #include "common/model/nesting.h"
 #include "common/model/sample.h"
 #include "common/model/search.h"
@@ -43,6 +44,8 @@ static struct kinds classify_observable(const struct model *m, const struct obse
         own = AVERAGE_ERROR_ROUNDING;
     else if (o->kind == OBSERVE_SAMPLE || o->kind == OBSERVE_SAMPLES)
         own = inner;
+    else if (o->kind == OBSERVE_FORMULA)
+        own = of_node[o->formula].own;
     return (struct kinds){own, o->kind == OBSERVE_MAX || o->kind == OBSERVE_MIN ? inner : own};
 }
 
@@ -84,4 +87,115 @@ size_t averages_count_outputs(const struct model *m, enum average_error kind)
         count += of_output[k] == kind;
     mem_free(of_output);
     return count;
+}
+
+bool averages_have_moments(const struct model *m)
+{
+    for (size_t i = 0; i < m->observable_count; i++)
+        if (m->observable[i].moment > 0)
+            return true;
+    return false;
+}
+
+node_id averages_make_integrand(struct expr_graph *g, const struct observable *o, node_id signal,
+                                node_id origin)
+{
+    if (o->moment == 0)
+        return signal;
+    const node_id deviation = node_sub(g, signal, origin);
+    return o->moment == 1 ? deviation : node_mul(g, deviation, deviation);
+}
+
+/* ---- formulas ---- */
+
+/* What a node consists of. */
+struct contents {
+    unsigned averages; /* how often they occur; 2 stands for more as well */
+    bool has_others;   /* anything but averages, numbers, parameters and the final time */
+};
+
+static struct contents describe_observable(const struct model *m, const struct observable *o,
+                                           unsigned level)
+{
+    const bool is_average =
+        m->noise != NULL ? o->kind == OBSERVE_SAMPLE && o->length == 1
+                         : level == 0 && (o->kind == OBSERVE_MEAN || o->kind == OBSERVE_COUNT);
+    return (struct contents){is_average, !is_average && o->kind != OBSERVE_END};
+}
+
+/* Returns an owned entry for each node. */
+static struct contents *list_contents(const struct model *m)
+{
+    struct contents *contents = mem_alloc(m->graph.count, sizeof *contents);
+    unsigned *level = nesting_find_levels(m);
+    for (size_t n = 0; n < m->graph.count; n++) {
+        const struct expr_node *x = &m->graph.node[n];
+        const node_id operand[] = {x->a, x->b, x->c};
+        struct contents *own = &contents[n];
+        own->has_others = (x->uses & ~(unsigned)(USES_PARAMETER | USES_OBSERVABLE)) != 0;
+        if (x->op == NODE_OBSERVABLE && x->index < m->observable_count)
+            *own = describe_observable(m, &m->observable[x->index], level[x->index]);
+        for (size_t k = 0; k < 3 && operand[k] != NODE_NONE; k++) {
+            own->averages += contents[operand[k]].averages;
+            own->has_others |= contents[operand[k]].has_others;
+        }
+        own->averages = own->averages < 2 ? own->averages : 2;
+    }
+    mem_free(level);
+    return contents;
+}
+
+/* Appends the largest parts of the outputs that are formulas of several averages. */
+static void list_formulas(const struct model *m, struct buf *formulas)
+{
+    struct contents *contents = list_contents(m);
+    bool *is_reached = mem_alloc(m->graph.count, sizeof *is_reached);
+    for (size_t k = 0; k < m->output_count; k++)
+        is_reached[m->output[k].node] = true;
+    for (node_id n = (node_id)m->graph.count; n-- > 0;) {
+        const struct expr_node *x = &m->graph.node[n];
+        const node_id operand[] = {x->a, x->b, x->c};
+        if (!is_reached[n] || contents[n].averages < 2)
+            continue;
+        if (!contents[n].has_others)
+            buf_add(formulas, &n, sizeof n);
+        for (size_t k = 0; contents[n].has_others && k < 3 && operand[k] != NODE_NONE; k++)
+            is_reached[operand[k]] = true;
+    }
+    mem_free(is_reached);
+    mem_free(contents);
+}
+
+/* out[k] is formula[k] with each sample replaced by its argument. */
+static void unwrap_samples(struct model *m, const node_id *formula, size_t count, node_id *out)
+{
+    node_id *from = mem_alloc(2 * m->observable_count, sizeof *from);
+    node_id *to = from + m->observable_count;
+    for (size_t i = 0; i < m->observable_count; i++) {
+        from[i] = node_variable(&m->graph, NODE_OBSERVABLE, i);
+        to[i] = m->observable[i].kind == OBSERVE_SAMPLE ? m->observable[i].node : from[i];
+    }
+    node_substitute(&m->graph, formula, count, from, to, m->observable_count, out);
+    mem_free(from);
+}
+
+void averages_join_formulas(struct model *m)
+{
+    struct buf list = {0};
+    if (m->has_statistical_control)
+        list_formulas(m, &list);
+    if (list.len == 0)
+        return;
+    const node_id *formula = (const void *)list.data;
+    const size_t count = list.len / sizeof *formula;
+    node_id *joined = mem_alloc(count, sizeof *joined);
+    unwrap_samples(m, formula, count, joined);
+    for (size_t k = 0; k < count; k++) {
+        struct observable o = observable_of(m->noise != NULL ? OBSERVE_SAMPLE : OBSERVE_FORMULA);
+        *(m->noise != NULL ? &o.node : &o.formula) = joined[k];
+        joined[k] = model_add_observable(m, &o);
+    }
+    model_substitute(m, formula, joined, count);
+    mem_free(joined);
+    buf_fini(&list);
 }

@@ -39,6 +39,8 @@ enum observable_syntax {
     /* the largest Lyapunov exponent over the window */                                            \
     ROW(OBSERVE_LYAPUNOV, lyapunov_observer, "lyapunov", SYNTAX_WINDOW)                            \
     /* how often per unit time the node of `trigger` rises through zero in the window */           \
-    ROW(OBSERVE_FREQUENCY, frequency_observer, NULL, SYNTAX_SHARED)
+    ROW(OBSERVE_FREQUENCY, frequency_observer, NULL, SYNTAX_SHARED)                                \
+    /* a `formula` of time averages, which has one statistical error (averages.h) */               \
+    ROW(OBSERVE_FORMULA, formula_observer, NULL, SYNTAX_SHARED)
 
 #endif

@@ -36,9 +36,10 @@ class Nested(House):
         self.assertTrue(0 < np.isnan(np.load(self.path(f"{folders[0]}/spread.npy"))).mean() < 1)
 
     def test_check_counts_the_integrations(self):
-        self.assertIn("3 integrations", self.local("check", self.write_job(JOB)).stdout)
+        self.assertIn("2 integrations", self.local("check", self.write_job(JOB)).stdout)
         array = {"equations": "x[j]' = -k*j*x[j]", "index": {"j": 20}, "start": {"x": 1}, "t": 1}
-        for output, count in ("max(abs(x - x(0)))", 1), ("integral(x)", 1), ("std(x)", 2):
+        counts = {"max(abs(x - x(0)))": 1, "integral(x)": 1, "std(x)": 1, "rms(x - mean(x))": 2}
+        for output, count in counts.items():
             report = self.local("check", self.write_job(JOB | array | {"output": output}), "--json")
             self.assertEqual(json.loads(report.stdout)["integrations"], count)
 

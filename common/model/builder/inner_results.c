@@ -134,6 +134,6 @@ int inner_results_check_depth(struct builder *b)
         return 0;
     build_fail(b, b->faulty, "the results are nested more than %d deep", NESTING_LEVEL_MAX);
     return err_hint(b->parser.err,
-                    "replace an inner result by a number or a parameter; std and frequency contain "
-                    "one level of nesting themselves");
+                    "replace an inner result by a number or a parameter; frequency contains "
+                    "one level of nesting itself");
 }

@@ -5,6 +5,7 @@
 #include "common/model/builder/inner_results.h"
 #include "common/model/builder/overruns.h"
 #include "common/model/builder/search/stages.h"
+#include "common/model/noise.h"
 #include "common/model/sample.h"
 
 static node_id observe(struct model *m, struct observable o, enum observable_kind kind, node_id x)
@@ -83,6 +84,11 @@ static struct node_pair make_duration(struct model *m, struct observable o, stru
 /* ---- oscillations ---- */
 
 /* The computed mean of a square may be negative within its error. */
+static struct node_pair take_root(struct expr_graph *g, node_id mean)
+{
+    return pair_real(node_apply(g, NODE_SQRT, node_apply(g, NODE_ABS, mean, NODE_NONE), NODE_NONE));
+}
+
 static struct node_pair make_rms(struct model *m, struct observable o, struct node_pair x)
 {
     struct expr_graph *g = &m->graph;
@@ -90,17 +96,26 @@ static struct node_pair make_rms(struct model *m, struct observable o, struct no
     node_id square = node_apply(g, NODE_POW, x.re, two);
     if (x.im != NODE_NONE)
         square = node_add(g, square, node_apply(g, NODE_POW, x.im, two));
-    const node_id mean = observe(m, assign_role(m, o, AVERAGE_SQUARE), OBSERVE_MEAN, square);
-    return pair_real(node_apply(g, NODE_SQRT, node_apply(g, NODE_ABS, mean, NODE_NONE), NODE_NONE));
+    return take_root(g, observe(m, assign_role(m, o, AVERAGE_SQUARE), OBSERVE_MEAN, square));
 }
 
-/* The formula mean(x^2) - mean(x)^2 would save an integration, but cancel a small ripple. */
+/* Moments about 0 would cancel a small ripple on a large mean. */
+static node_id make_variance(struct model *m, struct observable o, node_id x)
+{
+    struct expr_graph *g = &m->graph;
+    o.moment = 1;
+    const node_id first = observe(m, o, OBSERVE_MEAN, x);
+    o.moment = 2;
+    const node_id second = observe(m, o, OBSERVE_MEAN, x);
+    return node_sub(g, second, node_apply(g, NODE_POW, first, node_constant(g, 2)));
+}
+
 static struct node_pair make_std(struct model *m, struct observable o, struct node_pair x)
 {
-    x.re = node_sub(&m->graph, x.re, observe(m, o, OBSERVE_MEAN, x.re));
+    node_id variance = make_variance(m, o, x.re);
     if (x.im != NODE_NONE)
-        x.im = node_sub(&m->graph, x.im, observe(m, o, OBSERVE_MEAN, x.im));
-    return make_rms(m, o, x);
+        variance = node_add(&m->graph, variance, make_variance(m, o, x.im));
+    return take_root(&m->graph, variance);
 }
 
 static struct node_pair make_frequency(struct model *m, struct observable o, struct node_pair x)
@@ -119,16 +134,12 @@ static const struct measurement {
     const char *keyword;
     struct node_pair (*make)(struct model *m, struct observable o, struct node_pair x);
     bool needs_condition, needs_real, grows_with_window;
-    const char *with_noise; /* the hint for one that is nested, and so refused with noise */
 } measurements[] = {
     {"integral", make_integral, .grows_with_window = true},
     {"duration", make_duration, .needs_condition = true, .grows_with_window = true},
     {"rms", make_rms, .needs_real = false},
-    {"std", make_std,
-     .with_noise = "for the standard deviation over the paths, write sqrt(variance(F)); for that "
-                   "over time, write sample(sqrt(mean(x^2) - mean(x)^2)), or expect(...) of it"},
-    {"frequency", make_frequency, .needs_real = true,
-     .with_noise = "count an event instead, as in expect(count(spike)/end)"},
+    {"std", make_std, .needs_real = false},
+    {"frequency", make_frequency, .needs_real = true},
 };
 
 static const struct measurement *find_measurement(struct expr_word w)
@@ -158,6 +169,34 @@ bool measurements_have_name(const struct builder *b, struct expr_word w)
     return measurements_is_keyword(w) && !means_parameter(b, w);
 }
 
+/* A frequency is a nested result. */
+static int check_job(struct builder *b, struct expr_word w, const struct measurement *kind)
+{
+    if (kind->make == make_std && b->d->response != NULL) {
+        parse_fail(&b->parser, w.at, "\"std\" is not available in a job with the keys y, w and z");
+        return err_hint(b->parser.err, "rewrite the job with the key \"equations\"");
+    }
+    if (kind->make != make_frequency || inner_results_check_job(b, w) == 0)
+        return 0;
+    return b->m->noise != NULL
+               ? err_hint(b->parser.err, "count an event instead, as in expect(count(spike)/end)")
+               : -1;
+}
+
+static int check_random_std(struct builder *b, struct expr_word w, struct node_pair x)
+{
+    const struct expr_graph *g = &b->m->graph;
+    const bool varies = node_varies(g, x.re) || (x.im != NODE_NONE && node_varies(g, x.im));
+    if (b->m->noise == NULL || (varies && b->m->noise->count > 0))
+        return 0;
+    parse_fail(&b->parser, w.at, "\"std\" is taken over time, and in a random job it needs %s",
+               varies ? "a white noise" : "an argument that varies in time");
+    return err_hint(b->parser.err,
+                    "for the standard deviation over the paths, write sqrt(variance(F)); for that "
+                    "over time, write sample(%s), or expect(...) of it",
+                    b->m->noise->count > 0 ? "std(x)" : "sqrt(mean(x^2) - mean(x)^2)");
+}
+
 int measurements_parse(struct builder *b, struct expr_word w, struct expr_value *out)
 {
     const struct measurement *kind = find_measurement(w);
@@ -165,12 +204,11 @@ int measurements_parse(struct builder *b, struct expr_word w, struct expr_value 
     struct observable o = observable_of(OBSERVE_MEAN);
     struct expr_value x;
     const char *open = p->at++;
-    if (observables_check_reduction(b, w))
+    if (observables_check_reduction(b, w) || check_job(b, w, kind))
         return -1;
-    if (kind->with_noise != NULL && inner_results_check_job(b, w))
-        return b->m->noise != NULL ? err_hint(p->err, "%s", kind->with_noise) : -1;
     if (parse_reduced(p, w, open, kind->needs_condition ? EXPR_COUNT : EXPR_MEAN, &x) ||
         (kind->needs_real && parse_require_real(p, w.at, &x, "the argument of frequency")) ||
+        (kind->make == make_std && check_random_std(b, w, x.node)) ||
         observables_close_reduction(b, w, open, &o) ||
         inner_results_prepare_signal(b, w, &x.node.re) ||
         inner_results_prepare_signal(b, w, &x.node.im))

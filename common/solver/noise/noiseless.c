@@ -3,6 +3,7 @@
 
 #include "common/solver/method/cause_tracer.h"
 #include "common/base/buf.h"
+#include "common/model/averages.h"
 #include "common/model/compact.h"
 #include "common/model/noise.h"
 #include "common/solver/noise/scheme/vanishing.h"
@@ -81,6 +82,7 @@ static void plan_model(struct noiseless *n)
     for (const struct observable *o = m->observable; o < m->observable + m->observable_count; o++)
         if (observable_is_over_paths(o))
             model_add_output(m, "statistic", o->node, o->kind == OBSERVE_SAMPLES ? 1 : o->length);
+    averages_join_formulas(m);
     model_compact(m, m->parameter_count);
     problem.model = m;
     if (problem.planner->setup(&problem, &n->plan, NULL) != 0)

@@ -12,6 +12,8 @@ struct average_lane {
     double length; /* of the window */
     double doubt;  /* how many of the events may be missing or spurious */
     bool is_stopped;
+    bool is_judged; /* the error comes from the record, with these scales */
+    struct time_average_scales scales;
     struct {
         double length; /* in blocks */
         double integral, low, high;
@@ -143,7 +145,7 @@ void average_lanes_add_steps(struct observer *ob, const struct dense_step *step,
     uint32_t left = ob->owner->kernel->add_moments(signal, step->end, lanes, &ob->averages->open);
     while (left != 0) {
         const size_t lane = take_lane(&left);
-        double c[DENSE_ORDER_MAX + 1];
+        double c[MEAN_ORDER_MAX + 1];
         for (size_t k = 0; k <= signal->order; k++)
             c[k] = signal->coefficient[k * signal->lanes + lane];
         average_lanes_add_piece(ob, lane, step->end[lane], c, (int)signal->order);
@@ -231,30 +233,36 @@ static struct explained_error judge_mean(struct observer *ob, size_t lane, cause
     const struct observers *o = ob->owner;
     const struct model *m = o->plan->model;
     const struct expr_node *x = &m->graph.node[ob->what->node];
+    struct average_lane *l = &ob->averages->lane[lane];
+    const double peak = o->signal_peak[ob->averages->signal * o->lanes + lane];
     const struct time_average_accuracy accuracy = {
-        .peak = o->signal_peak[ob->averages->signal * o->lanes + lane],
+        .peak = ob->what->moment == 2 ? peak * peak : peak,
         .tolerance = m->tolerance,
         .atol = x->op == NODE_STATE ? m->state[x->index].atol : o->plan->shared->largest_atol,
         .known_error = is_reliable(ob, lane) ? *observer_result(ob, lane).error : 0,
-        .is_square = ob->what->role == AVERAGE_SQUARE};
+        .is_square = ob->what->role == AVERAGE_SQUARE || ob->what->moment == 2};
     if (!isfinite(accuracy.known_error))
         return (struct explained_error){INFINITY, own_cause};
     if (rests_on_threshold(ob, lane))
         return (struct explained_error){INFINITY, CAUSE_GRAZED_CONDITION};
     flush_block(ob->averages, lane);
-    return (struct explained_error){
-        time_average_find_mean_error(&ob->averages->lane[lane].record, &accuracy),
-        ob->what->role == AVERAGE_TOTAL ? CAUSE_UNSTEADY_TOTAL : CAUSE_UNSTEADY_MEAN};
+    l->scales = time_average_find_scales(&l->record, &accuracy);
+    l->is_judged = true;
+    return (struct explained_error){time_average_find_error(&l->record, &l->scales, 1),
+                                    ob->what->role == AVERAGE_TOTAL ? CAUSE_UNSTEADY_TOTAL
+                                                                    : CAUSE_UNSTEADY_MEAN};
 }
 
 static struct explained_error judge_events(const struct observer *ob, size_t lane)
 {
-    const struct average_lane *l = &ob->averages->lane[lane];
+    struct average_lane *l = &ob->averages->lane[lane];
     const bool is_count = ob->what->kind == OBSERVE_COUNT;
     const double events = l->record.events;
     const double doubt = is_reliable(ob, lane) && events > 0 ? l->doubt : 0;
     const double error =
         time_average_find_count_error(&l->record, ob->owner->plan->model->tolerance) + doubt;
+    l->scales.floor = TIME_AVERAGE_FLOOR * ob->owner->plan->model->tolerance * events + doubt;
+    l->is_judged = is_count;
     cause_set cause = is_count ? CAUSE_UNSTEADY_TOTAL : CAUSE_UNSTEADY_MEAN;
     if (events < TIME_AVERAGE_EVENTS_MIN)
         cause = is_count ? CAUSE_FEW_EVENTS : CAUSE_FEW_OSCILLATIONS;
@@ -299,4 +307,16 @@ void average_lanes_store_errors(struct observers *o, size_t lane, cause_set doub
             point_table_causes(o->points, o->lane[lane].point)[ob->setup->observable] =
                 CAUSE_STOPPED_WINDOW;
         }
+}
+
+struct joint_part average_lanes_describe(const struct observer *ob, size_t lane)
+{
+    const struct observed result = observer_result(ob, lane);
+    struct joint_part part = {*result.value, *result.error,
+                              .is_count = ob->what->kind == OBSERVE_COUNT};
+    if (ob->averages != NULL && ob->averages->lane[lane].is_judged) {
+        part.record = &ob->averages->lane[lane].record;
+        part.scales = ob->averages->lane[lane].scales;
+    }
+    return part;
 }

@@ -1,6 +1,7 @@
 #ifndef COMMON_SOLVER_OBSERVERS_AVERAGE_LANES_H
 #define COMMON_SOLVER_OBSERVERS_AVERAGE_LANES_H
 
+#include "common/solver/observers/joint_error.h"
 #include "common/solver/observers/trigger.h"
 
 /* Under statistical control, each observer of a mean, a count or a frequency also keeps a record of
@@ -40,5 +41,8 @@ void average_lanes_stop(struct observer *ob, size_t lane);
 
 /* Replaces the stored errors of all the lane's averages, and their causes. See observers_accept. */
 void average_lanes_store_errors(struct observers *o, size_t lane, cause_set doubt);
+
+/* After that, describes the result of any scalar observer as a part of a formula. */
+struct joint_part average_lanes_describe(const struct observer *ob, size_t lane);
 
 #endif

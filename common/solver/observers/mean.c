@@ -1,8 +1,10 @@
 /* The mean of a node over a window. Each step's polynomial is integrated exactly, and the integrals
  * are added with compensation. The error of a time at which the node jumps, or at which the window
  * ends, contributes in proportion to the jump. */
+#include "common/base/buf.h"
 #include "common/numeric/polynomial.h"
 #include "common/solver/observers/average_lanes.h"
+#include "common/solver/observers/moment.h"
 #include "common/solver/observers/window.h"
 
 #define SINGULAR_STEP  0x1p-20 /* of the window: the longest step across a singularity */
@@ -27,8 +29,9 @@ struct mean_workspace {
     struct integral_rows integral;
     _Alignas(64) double due[OBSERVER_LANES_MAX]; /* the window's end, times the direction */
     struct mean_lane lane[OBSERVER_LANES_MAX];
-    uint32_t singular; /* lanes whose last step was across a singularity */
-    uint32_t waiting;  /* lanes that have not reached their window */
+    struct moment_signal *moment; /* NULL for a plain mean */
+    uint32_t singular;            /* lanes whose last step was across a singularity */
+    uint32_t waiting;             /* lanes that have not reached their window */
 };
 
 static void plan_mean(struct observer_plan *plan, const struct observable *what, void *setup)
@@ -41,6 +44,13 @@ static void plan_mean(struct observer_plan *plan, const struct observable *what,
 static void create_mean(struct observer *ob)
 {
     average_lanes_create(ob, ((const struct mean_setup *)ob->setup->own)->signal);
+    if (ob->what->moment > 0)
+        ((struct mean_workspace *)ob->workspace)->moment = moment_create(ob->owner->lanes);
+}
+
+static void destroy_mean(struct observer *ob)
+{
+    mem_free(((struct mean_workspace *)ob->workspace)->moment);
 }
 
 static bool start_mean(struct observer *ob, size_t lane)
@@ -73,7 +83,7 @@ static void read_part(const struct signal_rows *signal, size_t lane, struct wind
 static void restrict_share(const struct signal_rows *signal, size_t lane, struct window_part part,
                            struct share_rows *share)
 {
-    double c[DENSE_ORDER_MAX + 1], mean = 0, last = 0;
+    double c[MEAN_ORDER_MAX + 1], mean = 0, last = 0;
     read_part(signal, lane, part, c);
     for (size_t k = signal->order + 1; k-- > 0;) {
         mean += c[k] / (double)(k + 1);
@@ -148,7 +158,7 @@ static void record_shares(struct observer *ob, const struct dense_step *step,
     }
     for (uint32_t left = adjusted & ~w->singular; left != 0;) {
         const size_t lane = take_lane(&left);
-        double c[DENSE_ORDER_MAX + 1];
+        double c[MEAN_ORDER_MAX + 1];
         read_part(signal, lane, window_clip(&w->lane[lane].window, ob, step, lane), c);
         for (size_t k = 0; k <= signal->order; k++)
             c[k] = ldexp(c[k], step_exponent(step, lane));
@@ -157,15 +167,13 @@ static void record_shares(struct observer *ob, const struct dense_step *step,
     average_lanes_add_steps(ob, step, signal, lanes & ~(adjusted | w->singular));
 }
 
-static void step_mean(struct observer *ob, const struct dense_step *step, uint32_t lanes)
+static void add_step(struct observer *ob, const struct dense_step *step, struct signal_rows signal,
+                     uint32_t lanes)
 {
     const struct observers *o = ob->owner;
-    const struct mean_setup *setup = ob->setup->own;
-    const struct signal_rows signal = step_signal(o, step, setup->signal);
     struct mean_workspace *w = ob->workspace;
     const uint32_t at_edge =
         w->waiting | o->kernel->reached(step->end, o->direction, w->due, o->lanes);
-    lanes &= ~step_find_undefined_starts(o, step, setup->signal);
     o->kernel->average(&signal, &w->share);
     for (size_t lane = 0; lane < o->lanes; lane++) {
         w->share.end[lane] = step->end[lane];
@@ -183,6 +191,42 @@ static void step_mean(struct observer *ob, const struct dense_step *step, uint32
         record_shares(ob, step, &signal, lanes, adjusted);
     o->kernel->add_shares(&w->share, lanes, &w->integral);
     w->waiting &= ~lanes;
+}
+
+/* The origin of a moment is the mean over the first step in the window. Returns false if this step
+ * only reaches the beginning of the window, where the signal may still jump. */
+static bool choose_origin(struct observer *ob, const struct dense_step *step,
+                          const struct signal_rows *signal, size_t lane)
+{
+    struct mean_workspace *w = ob->workspace;
+    const struct window *window = &w->lane[lane].window;
+    const struct window_part part = window_clip(window, ob, step, lane);
+    if (!part.is_last && observer_is_at(ob, step, lane, window->begin))
+        return false;
+    restrict_share(signal, lane, part, &w->share);
+    const double mean = ldexp(w->share.mean[lane], step_exponent(step, lane));
+    w->moment->origin[lane] = isfinite(mean) ? mean : 0;
+    return true;
+}
+
+static void step_mean(struct observer *ob, const struct dense_step *step, uint32_t lanes)
+{
+    const struct mean_setup *setup = ob->setup->own;
+    const struct signal_rows signal = step_signal(ob->owner, step, setup->signal);
+    const struct mean_workspace *w = ob->workspace;
+    lanes &= ~step_find_undefined_starts(ob->owner, step, setup->signal);
+    if (w->moment == NULL) {
+        add_step(ob, step, signal, lanes);
+        return;
+    }
+    for (uint32_t left = lanes & w->waiting; left != 0;) {
+        const size_t lane = take_lane(&left);
+        if (!choose_origin(ob, step, &signal, lane))
+            lanes &= ~((uint32_t)1 << lane);
+    }
+    struct dense_step unscaled = *step;
+    unscaled.exponent = NULL;
+    add_step(ob, &unscaled, moment_transform(w->moment, ob, step, &signal), lanes);
 }
 
 static bool begin_mean_cycle(struct observer *ob, size_t lane, const struct limit_cycle *cycle,
@@ -241,6 +285,7 @@ const struct observer_kind mean_observer = {.setup_bytes = sizeof(struct mean_se
                                             .ignores_shifts = true,
                                             .plan = plan_mean,
                                             .create = create_mean,
+                                            .destroy = destroy_mean,
                                             .start = start_mean,
                                             .step = step_mean,
                                             .begin_cycle = begin_mean_cycle,

@@ -28,6 +28,7 @@ struct observer_kind {
 
     /* Calls observer_extend and observer_wait. Returns false after marking the point as failed. */
     bool (*start)(struct observer *ob, size_t lane);
+    /* May be NULL if the observer never waits. */
     void (*step)(struct observer *ob, const struct dense_step *step, uint32_t lanes);
     /* May be NULL. */
     void (*event)(struct observer *ob, const struct dense_step *step, size_t lane, size_t event);
@@ -40,6 +41,8 @@ struct observer_kind {
     void (*skip_cycles)(struct observer *ob, size_t lane, const struct cycle_skip *skip);
     /* Stores the observable, whether or not the observer is complete. */
     void (*finish)(struct observer *ob, size_t lane, enum trajectory_end end);
+    /* Revises it once the time averages have their statistical errors. May be NULL. */
+    void (*accept)(struct observer *ob, size_t lane);
 };
 
 #define DECLARE_OBSERVER(kind, observer, keyword, syntax)                                          \

@@ -85,3 +85,11 @@ void time_average_add_events(struct time_average *a, double position, double cou
     distribute_moments(a, block, (double[]){count, count * u, count * u * u});
     a->events += count;
 }
+
+void time_average_add_record(struct time_average *a, double factor,
+                             const struct time_average *other)
+{
+    for (size_t j = 0; j < BLOCKS; j++)
+        a->block[j] += factor * other->block[j];
+    a->total += factor * other->total;
+}

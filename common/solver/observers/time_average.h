@@ -17,8 +17,9 @@
 enum {
     TIME_AVERAGE_BLOCKS = 64,
     TIME_AVERAGE_MOMENTS = 3,
-    TIME_AVERAGE_FLOOR = 4,       /* tolerances, for the bias that the steps cause */
-    TIME_AVERAGE_EVENTS_MIN = 16, /* a smaller count has an infinite error, unless it is 0 */
+    TIME_AVERAGE_FLOOR = 4,           /* tolerances, for the bias that the steps cause */
+    TIME_AVERAGE_EVENTS_MIN = 16,     /* a smaller count has an infinite error, unless it is 0 */
+    TIME_AVERAGE_NO_EVENTS_ERROR = 3, /* the rule of three */
 };
 
 struct time_average {
@@ -66,5 +67,29 @@ struct time_average_accuracy {
 double time_average_find_mean_error(const struct time_average *a,
                                     const struct time_average_accuracy *accuracy);
 double time_average_find_count_error(const struct time_average *a, double tolerance);
+
+/* ---- for combinations of records ---- */
+
+/* Adds a multiple of the blocks of another record. */
+void time_average_add_record(struct time_average *a, double factor,
+                             const struct time_average *other);
+
+/* What the tests of stationarity need to know about a signal, besides its blocks. */
+struct time_average_scales {
+    double floor;  /* the error of the integration */
+    double range;  /* of the signal in the later half of the window */
+    bool is_faint; /* the signal hardly changes in the window, compared with its peak */
+};
+
+struct time_average_scales time_average_find_scales(const struct time_average *a,
+                                                    const struct time_average_accuracy *accuracy);
+
+/* Returns the error of the mean of the blocks. The thresholds of the tests are multiplied by
+ * `lenience`, which is normally 1. */
+double time_average_find_error(const struct time_average *a, const struct time_average_scales *s,
+                               double lenience);
+
+/* The same without a floor, and without any test. */
+double time_average_find_fluctuation(const struct time_average *a);
 
 #endif

@@ -21,7 +21,6 @@ enum { BLOCKS = TIME_AVERAGE_BLOCKS, HALF = BLOCKS / 2, QUARTER = BLOCKS / 4 };
  * only 3.3 for a coverage of 99.5 %. The rest allows for skewed and correlated blocks. */
 #define COVERAGE_FACTOR 5
 #define TOLERANCE_MIN   1e-12 /* a smaller one would take rounding errors for a trend */
-#define NO_EVENTS_ERROR 3     /* the rule of three */
 
 /* A drift may continue for many windows, so it is harmless only below this share of the error. */
 #define HARMLESS_DRIFT 0.01
@@ -42,13 +41,6 @@ enum { BLOCKS = TIME_AVERAGE_BLOCKS, HALF = BLOCKS / 2, QUARTER = BLOCKS / 4 };
 #define RANGE_SHARE 0.05
 #define FLOORS_MAX  4
 #define PEAK_SHARE  1e-3
-
-/* What the tests need to know about a signal, besides its blocks. */
-struct scales {
-    double floor;  /* the error of the integration */
-    double range;  /* of the signal in the later half of the window */
-    bool is_faint; /* the signal hardly changes in the window, compared with its peak */
-};
 
 /* ---- cosine series ---- */
 
@@ -125,16 +117,16 @@ static double find_drift(const double *tapered)
 
 /* Whether the first terms far exceed the later ones. They do so in a random walk, in a drift, and
  * if the signal has correlations that last for much of the window. */
-static bool has_slow_fluctuations(const double *term)
+static bool has_slow_fluctuations(const double *term, double lenience)
 {
-    return find_power(term, 1, 3) > SLOW_RATIO * find_power(term, 9, 32) ||
-           find_power(term, 1, 1) > FIRST_RATIO * find_power(term, 2, 24);
+    return find_power(term, 1, 3) > lenience * SLOW_RATIO * find_power(term, 9, 32) ||
+           find_power(term, 1, 1) > lenience * FIRST_RATIO * find_power(term, 2, 24);
 }
 
 /* An oscillation can hide a far smaller trend, as in a resonance that is still ringing up. But its
  * spectrum consists of lines, so the quietest band of the tapered series shows how small a trend
  * can be detected. Returns the drift across the window, or 0 if it is not significant. */
-static double find_trend(struct blocks b)
+static double find_trend(struct blocks b, double lenience)
 {
     enum { FIRST_BAND = 7, BAND = 8 }; /* the taper spreads a trend over the terms before */
     double tapered[TERMS], noise = INFINITY;
@@ -142,7 +134,7 @@ static double find_trend(struct blocks b)
     for (size_t k = FIRST_BAND; k + BAND <= TERMS; k += BAND)
         noise = find_lesser(find_power(tapered, k, k + BAND - 1), noise);
     const double drift = find_drift(tapered);
-    return drift * drift > TREND_RATIO * noise ? drift : 0;
+    return drift * drift > lenience * TREND_RATIO * noise ? drift : 0;
 }
 
 static double find_variance(const double *x, size_t count)
@@ -158,7 +150,7 @@ static double find_variance(const double *x, size_t count)
 /* Returns the quarter whose blocks vary most, if they vary far more than those of another quarter,
  * and by more than `resolution`. Otherwise returns -1. This reveals rare bursts and a change of the
  * regime. The first and the last block are omitted, because they have the incomplete cycles. */
-static int find_restless_quarter(const double *value, double resolution)
+static int find_restless_quarter(const double *value, double resolution, double lenience)
 {
     double least = INFINITY, most = 0;
     int restless = -1;
@@ -169,7 +161,8 @@ static int find_restless_quarter(const double *value, double resolution)
         restless = variance > most ? q : restless;
         most = find_greater(variance, most);
     }
-    return most > QUARTER_RATIO * least && most > resolution * resolution ? restless : -1;
+    return most > lenience * QUARTER_RATIO * least && most > resolution * resolution ? restless
+                                                                                     : -1;
 }
 
 /* A solution that leaves an unstable equilibrium may still be far below the floor. Its variation
@@ -207,61 +200,84 @@ static bool has_settled(const double *value, double error)
 
 /* ---- errors ---- */
 
-static bool is_small_transient(double effect, const struct scales *s)
+static bool is_small_transient(double effect, const struct time_average_scales *s)
 {
     return effect <= RANGE_SHARE * s->range + FLOORS_MAX * s->floor || s->is_faint;
 }
 
 /* A transient that ends within the first block resembles an incomplete cycle. But its effect far
  * exceeds the range of the later signal. */
-static bool is_burst(double effect, const struct scales *s)
+static bool is_burst(double effect, const struct time_average_scales *s)
 {
     return effect > FLOORS_MAX * (s->range + s->floor) && !s->is_faint;
 }
 
-/* The blocks are divided by the largest of them and the floor, so that no square overflows or
- * underflows. */
-static double estimate_from_blocks(const struct time_average *a, const struct scales *s)
+/* The blocks less their mean, and their cosine series. They are divided by a unit, so that no
+ * square overflows or underflows. */
+struct series {
+    double value[BLOCKS], cosine[BLOCKS], term[TERMS];
+    double unit, fluctuation;
+};
+
+static void expand_record(const struct time_average *a, double least_unit, struct series *s)
 {
-    double value[BLOCKS], cosine[BLOCKS], term[TERMS], unit = s->floor;
+    s->unit = least_unit;
     for (size_t j = 0; j < BLOCKS; j++) {
-        value[j] = a->block[j] - a->total / BLOCKS;
-        unit = find_greater(fabs(value[j]), unit);
+        s->value[j] = a->block[j] - a->total / BLOCKS;
+        s->unit = find_greater(fabs(s->value[j]), s->unit);
     }
-    for (size_t j = 0; unit > 0 && j < BLOCKS; j++)
-        value[j] /= unit;
-    fill_cosines(cosine, BLOCKS);
-    const struct blocks all = {value, cosine, BLOCKS};
-    transform(all, TERMS, term);
-    const double power = find_greater(find_power(term, 1, 4), find_power(term, 1, 16));
-    const double fluctuation = COVERAGE_FACTOR * sqrt(2 * power) / BLOCKS;
-    const double floor = unit > 0 ? s->floor / unit : 0, trend = find_trend(all);
+    for (size_t j = 0; s->unit > 0 && j < BLOCKS; j++)
+        s->value[j] /= s->unit;
+    fill_cosines(s->cosine, BLOCKS);
+    transform((struct blocks){s->value, s->cosine, BLOCKS}, TERMS, s->term);
+    const double power = find_greater(find_power(s->term, 1, 4), find_power(s->term, 1, 16));
+    s->fluctuation = COVERAGE_FACTOR * sqrt(2 * power) / BLOCKS;
+}
+
+double time_average_find_fluctuation(const struct time_average *a)
+{
+    struct series series;
+    expand_record(a, 0, &series);
+    return series.unit * series.fluctuation;
+}
+
+static double estimate_from_blocks(const struct time_average *a,
+                                   const struct time_average_scales *s, double lenience)
+{
+    struct series series;
+    expand_record(a, s->floor, &series);
+    const double *value = series.value, unit = series.unit, fluctuation = series.fluctuation;
+    const struct blocks all = {value, series.cosine, BLOCKS};
+    const double floor = unit > 0 ? s->floor / unit : 0, trend = find_trend(all, lenience);
     double error = fluctuation + floor;
     if (is_burst(unit * fluctuation, s) || grows_exponentially(a->block))
         return INFINITY;
     if (unit * trend < BEAT_SHARE * s->range && trend < BEAT_FACTOR_MAX * HARMLESS_DRIFT * error)
         error = find_greater(trend / HARMLESS_DRIFT, error);
 
-    const int restless = find_restless_quarter(value, find_greater(floor, HARMLESS_DRIFT * error));
-    const bool is_stationary = restless < 0 && trend / HARMLESS_DRIFT <= error &&
-                               !(fluctuation > floor && has_slow_fluctuations(term));
+    const int restless =
+        find_restless_quarter(value, find_greater(floor, HARMLESS_DRIFT * error), lenience);
+    const bool is_stationary =
+        restless < 0 && trend / HARMLESS_DRIFT <= error &&
+        !(fluctuation > floor && has_slow_fluctuations(series.term, lenience));
     const bool is_usable = is_stationary || (restless <= 0 && has_settled(value, error) &&
                                              is_small_transient(unit * fluctuation, s));
     return is_usable ? unit * error : INFINITY;
 }
 
-static double estimate_error(const struct time_average *a, const struct scales *s)
+double time_average_find_error(const struct time_average *a, const struct time_average_scales *s,
+                               double lenience)
 {
     if (!isfinite(a->total) || !isfinite(s->floor))
         return INFINITY;
     if (!a->has_limit)
-        return estimate_from_blocks(a, s);
+        return estimate_from_blocks(a, s, lenience);
     const double distance = fabs(a->total / BLOCKS - a->limit);
     return is_small_transient(distance, s) ? 2 * distance + s->floor : INFINITY;
 }
 
-double time_average_find_mean_error(const struct time_average *a,
-                                    const struct time_average_accuracy *accuracy)
+struct time_average_scales time_average_find_scales(const struct time_average *a,
+                                                    const struct time_average_accuracy *accuracy)
 {
     const double low = find_lesser(a->low[0], a->low[1]);
     const double high = find_greater(a->high[0], a->high[1]);
@@ -271,19 +287,26 @@ double time_average_find_mean_error(const struct time_average *a,
     double floor = share * (is_square ? sqrt(peak) : peak) + accuracy->atol;
     if (is_square)
         floor *= 2 * sqrt(fabs(a->total / BLOCKS)) + floor;
-    const struct scales s = {.floor = floor + accuracy->known_error,
-                             .range = a->high[1] - a->low[1],
-                             .is_faint = high - low <=
-                                         (is_square ? PEAK_SHARE * PEAK_SHARE : PEAK_SHARE) * peak};
-    return estimate_error(a, &s);
+    return (struct time_average_scales){
+        .floor = floor + accuracy->known_error,
+        .range = a->high[1] - a->low[1],
+        .is_faint = high - low <= (is_square ? PEAK_SHARE * PEAK_SHARE : PEAK_SHARE) * peak};
+}
+
+double time_average_find_mean_error(const struct time_average *a,
+                                    const struct time_average_accuracy *accuracy)
+{
+    const struct time_average_scales s = time_average_find_scales(a, accuracy);
+    return time_average_find_error(a, &s, 1);
 }
 
 /* The signal of a count runs from 0 to about its mean. */
 double time_average_find_count_error(const struct time_average *a, double tolerance)
 {
     if (a->events < TIME_AVERAGE_EVENTS_MIN)
-        return a->events == 0 ? NO_EVENTS_ERROR : INFINITY;
-    const struct scales s = {.floor = (1 + TIME_AVERAGE_FLOOR * tolerance * a->events) / BLOCKS,
-                             .range = a->has_limit ? a->limit : a->total / BLOCKS};
-    return BLOCKS * estimate_error(a, &s);
+        return a->events == 0 ? TIME_AVERAGE_NO_EVENTS_ERROR : INFINITY;
+    const struct time_average_scales s = {
+        .floor = (1 + TIME_AVERAGE_FLOOR * tolerance * a->events) / BLOCKS,
+        .range = a->has_limit ? a->limit : a->total / BLOCKS};
+    return BLOCKS * time_average_find_error(a, &s, 1);
 }

@@ -30,6 +30,9 @@ struct level *level_create(const struct mesh *mesh, enum isa isa, size_t capacit
                         .parameter = mem_alloc(m->parameter_count, sizeof *l->parameter),
                         .input_value = mem_alloc(s->input_count, sizeof *l->input_value),
                         .column = mem_alloc(s->input_count, sizeof *l->column)};
+    l->state = mem_alloc(m->state_count, sizeof *l->state);
+    for (size_t i = 0; i < m->state_count; i++)
+        l->state[i] = (struct variable_values){l->rows[i], NULL, 1};
     events_init(&l->events, &s->watches.conditions, &instant_actions, l);
     for (size_t i = 0; i < m->observable_count; i++)
         if (observable_needs_trajectory(&m->observable[i]))
@@ -42,9 +45,17 @@ void level_destroy(struct level *l)
     for (size_t i = 0; i < l->scheme->sde.model->observable_count; i++)
         mem_free(l->observed[i]);
     events_fini(&l->events);
-    void *const arrays[] = {
-        l->rows,      l->results,     (void *)l->observed, l->threshold,   l->fraction,
-        l->parameter, l->input_value, (void *)l->column,   l->reset_count, l};
+    void *const arrays[] = {l->rows,
+                            l->results,
+                            (void *)l->observed,
+                            l->threshold,
+                            l->fraction,
+                            l->parameter,
+                            l->input_value,
+                            (void *)l->column,
+                            l->reset_count,
+                            l->state,
+                            l};
     for (size_t i = 0; i < sizeof arrays / sizeof *arrays; i++)
         mem_free(arrays[i]);
 }

@@ -44,6 +44,7 @@ struct lane_points {
     const struct mesh *mesh[PATH_LANES];
     path_set *open;                    /* [observable_count] its window is open */
     struct crossing_counts *crossings; /* [moving_count] */
+    const struct level *leader;        /* of twins: the level of their runs; otherwise NULL */
     size_t count;                      /* of the lanes in use */
 };
 
@@ -70,8 +71,9 @@ struct level {
 
     struct threshold_work *threshold;
     struct events events;
-    const double *event_time; /* [lane] while the events of an instant occur */
-    path_row *fraction;       /* [moving_count] of the step, at which each crossing occurs */
+    const double *event_time;      /* [lane] while the events of an instant occur */
+    path_row *fraction;            /* [moving_count] of the step, at which each crossing occurs */
+    struct variable_values *state; /* [state_count] the rows, as the inputs of an evaluator */
     struct variable_values *parameter;
     double *input_value, **column;
 };

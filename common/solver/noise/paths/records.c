@@ -50,7 +50,21 @@ static void record_time(struct level *l, size_t i, uint64_t lane, double time)
         record_values(l, j, 0, path_bit(lane));
 }
 
-static void open_window(struct level *l, size_t i)
+/* A twin takes the origin of its run, so that their moments can be compared. */
+static void set_origin(struct level *l, const struct origin *origin, double time, path_set lanes)
+{
+    const struct level *leader = l->points != NULL ? l->points->leader : NULL;
+    const double inside = time + time_scan_margin(&l->mesh->scan, time);
+    const struct evaluator_inputs in = {{.value = &inside}, l->state, l->parameter, NULL};
+    path_row own;
+    if (leader == NULL)
+        evaluator_run(origin->signal, &in, PATH_LANES, (double *[]){own}, NULL);
+    const double *value = leader != NULL ? leader->rows[origin->state] : own;
+    FOR_PATHS (k, lanes)
+        l->rows[origin->state][k] = isfinite(value[k]) ? value[k] : 0;
+}
+
+static void open_window(struct level *l, size_t i, double time)
 {
     const size_t state = l->scheme->sde.state_of[i];
     if (l->points != NULL)
@@ -58,6 +72,8 @@ static void open_window(struct level *l, size_t i)
     const path_set lanes = l->points != NULL ? *l->block.live : ALL_PATHS;
     FOR_PATHS (k, state != NO_INDEX ? lanes : 0)
         l->rows[state][k] = find_observable(l, i)->kind == OBSERVE_MEAN ? 0 : -DBL_MAX;
+    if (l->scheme->sde.origin[i].signal != NULL)
+        set_origin(l, &l->scheme->sde.origin[i], time, lanes);
 }
 
 static void close_window(struct level *l, size_t i, uint64_t lane, double time)
@@ -108,7 +124,7 @@ void records_pass_mark(struct level *l, const struct mark *mark)
     if (mark->kind == MARK_RECORD) {
         record_mark(l, mark, *l->block.live);
     } else if (mark->kind == MARK_OPEN_BEFORE || mark->kind == MARK_OPEN_AFTER) {
-        open_window(l, mark->observable);
+        open_window(l, mark->observable, mark->time);
     } else if (mark->kind == MARK_CLOSE_BEFORE || mark->kind == MARK_CLOSE_AFTER) {
         FOR_PATHS (k, *l->block.live)
             close_window(l, mark->observable, k, mark->time);

@@ -76,6 +76,7 @@ void sde_init(struct sde *e, const struct model *m, bool has_steps)
     for (size_t k = 0; k < terms; k++)
         e->factor[k] = term[k].factor;
     draws_init(&e->draws, e->model, has_steps);
+    e->origin = origins_create(e->model);
     list_states(e);
     walls_find(e);
     if (m->noise->is_stratonovich)
@@ -102,6 +103,7 @@ void sde_fini(struct sde *e)
                             e->peak.node, e->initial, e->slow_drift, e->is_wall};
     for (size_t i = 0; i < sizeof arrays / sizeof *arrays; i++)
         mem_free(arrays[i]);
+    origins_destroy(e->origin, e->model->observable_count);
     draws_fini(&e->draws);
     model_destroy(e->model);
 }

@@ -4,6 +4,7 @@
 #include "common/model/noise.h"
 #include "common/solver/noise/scheme/algebra.h"
 #include "common/solver/noise/scheme/draws.h"
+#include "common/solver/noise/scheme/origins.h"
 
 /* The stochastic differential equation that is integrated: the model in Ito's form, with a further
  * state for each mean and each extremum over time. Transparent.
@@ -27,6 +28,7 @@ struct sde {
     struct model *model; /* an owned copy, with hidden states (draws.h) and truncated factors */
     struct expr_graph *graph;
     struct draws draws;
+    struct origin *origin;  /* [observable_count] */
     size_t size;            /* states, including the further ones */
     node_id *variable;      /* [size + 1] the states, and then the time */
     node_id *bounded;       /* [size] the states, kept within their bounds */

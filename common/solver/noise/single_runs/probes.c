@@ -476,10 +476,15 @@ double probes_judge(const struct probes *p, uint64_t lane)
     const double smooth_limit =
         fmin(p->calm_limit, p->tightening * CALM_LIMIT * weigh_noise(p, lane));
     double least_motion = TINY, excess = p->strictness * judge_crossings(p, lane);
-    for (size_t j = lane; j < p->tested_count * b->width; j += b->width)
-        least_motion = fmax(least_motion, NEGLIGIBLE * p->sum[SUM_NOISY_MOTION][j]);
-    for (size_t state = 0; state < p->tested_count; state++)
-        excess = fmax(excess, judge_state(p, state, lane, smooth_limit, least_motion));
+    /* The integral of a large signal must not make the variables negligible. */
+    const size_t bound[] = {0, b->scheme->sde.model->state_count, p->tested_count};
+    for (size_t group = 0; group < 2; group++) {
+        for (size_t state = bound[group]; state < bound[group + 1]; state++)
+            least_motion =
+                fmax(least_motion, NEGLIGIBLE * p->sum[SUM_NOISY_MOTION][state * b->width + lane]);
+        for (size_t state = bound[group]; state < bound[group + 1]; state++)
+            excess = fmax(excess, judge_state(p, state, lane, smooth_limit, least_motion));
+    }
     return fmax(excess, judge_mixing(p, lane));
 }
 

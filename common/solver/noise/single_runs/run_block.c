@@ -41,6 +41,7 @@ static void create_side(struct run_block *b, size_t number, const struct mesh *m
     side->level->points = &side->points;
     side->level->step = number == LEVEL_FINE ? 1 : 2; /* only its ratio to the fine step is used */
     side->level->fine_step = 1;
+    side->points.leader = number == LEVEL_FINE ? NULL : b->side[LEVEL_FINE].level;
     side->points.open = mem_alloc(s->sde.model->observable_count, sizeof(path_set));
     side->points.crossings = mem_alloc(s->watches.moving_count, sizeof *side->points.crossings);
     side->paths = blocks_create(s, 1, 1);

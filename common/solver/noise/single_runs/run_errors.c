@@ -27,6 +27,9 @@ struct average {
     double peak;           /* of the means of the pieces, also outside the window */
     double distance;       /* the largest one from the twin's sum, within the window */
     bool is_open;
+    /* At the end of the run. */
+    bool is_complete;
+    double difference; /* from the twin's result */
 };
 
 struct run_errors {
@@ -208,29 +211,37 @@ void run_errors_advance(struct run_errors *e, uint64_t steps)
 
 /* ---- errors ---- */
 
+static struct time_average_accuracy find_accuracy(const struct run_errors *e, size_t i,
+                                                  uint64_t lane)
+{
+    const struct model *m = find_model(e);
+    const struct observable *o = &m->observable[i];
+    const struct expr_node *signal = &m->graph.node[o->node];
+    return (struct time_average_accuracy){
+        .peak = e->average[i][lane].peak,
+        .tolerance = m->tolerance,
+        .atol = signal->op == NODE_STATE ? m->state[signal->index].atol : e->largest_atol,
+        .is_square = o->role == AVERAGE_SQUARE || o->moment == 2};
+}
+
+/* Completes the record of a count, too. */
 static struct bound find_statistical_error(const struct run_errors *e, size_t i, uint64_t lane)
 {
     const struct model *m = find_model(e);
     const struct observable *o = &m->observable[i];
-    const struct average *a = &e->average[i][lane];
+    struct time_average *record = &e->average[i][lane].record;
     if (o->kind == OBSERVE_MEAN) {
-        const struct expr_node *signal = &m->graph.node[o->node];
-        const struct time_average_accuracy accuracy = {
-            .peak = a->peak,
-            .tolerance = m->tolerance,
-            .atol = signal->op == NODE_STATE ? m->state[signal->index].atol : e->largest_atol,
-            .is_square = o->role == AVERAGE_SQUARE};
-        return (struct bound){time_average_find_mean_error(&a->record, &accuracy),
+        const struct time_average_accuracy accuracy = find_accuracy(e, i, lane);
+        return (struct bound){time_average_find_mean_error(record, &accuracy),
                               o->role == AVERAGE_TOTAL ? CAUSE_UNSTEADY_TOTAL
                                                        : CAUSE_UNSTEADY_MEAN};
     }
-    struct time_average record = a->record;
-    const double last_events = read_sum(e->block, LEVEL_FINE, i, lane) - record.events;
+    const double last_events = read_sum(e->block, LEVEL_FINE, i, lane) - record->events;
     if (last_events > 0) /* at the closing instant */
-        time_average_add_events(&record, TIME_AVERAGE_BLOCKS, last_events);
-    return (struct bound){time_average_find_count_error(&record, m->tolerance),
-                          record.events < TIME_AVERAGE_EVENTS_MIN ? CAUSE_FEW_EVENTS
-                                                                  : CAUSE_UNSTEADY_TOTAL};
+        time_average_add_events(record, TIME_AVERAGE_BLOCKS, last_events);
+    return (struct bound){time_average_find_count_error(record, m->tolerance),
+                          record->events < TIME_AVERAGE_EVENTS_MIN ? CAUSE_FEW_EVENTS
+                                                                   : CAUSE_UNSTEADY_TOTAL};
 }
 
 /* Whether the run or its twin has stopped before the end of the window. */
@@ -246,17 +257,20 @@ static struct bound bound_average(const struct run_errors *e, size_t i, uint64_t
     const struct model *m = find_model(e);
     const bool is_count = m->observable[i].kind == OBSERVE_COUNT;
     const struct window_times w = find_window(b->lane[lane].mesh, i);
-    if (is_cut_short(b, i, lane) || e->average[i][lane].time <= w.begin)
+    struct average *a = &e->average[i][lane];
+    if (is_cut_short(b, i, lane) || a->time <= w.begin)
         return (struct bound){INFINITY, m->has_statistical_control ? CAUSE_STOPPED_WINDOW
                                                                    : CAUSE_SINGLE_PATH};
-    const double difference = fabs(b->side[LEVEL_FINE].level->observed[i][lane] -
-                                   b->side[LEVEL_COARSE].level->observed[i][lane]);
+    a->is_complete = true;
+    a->difference = b->side[LEVEL_FINE].level->observed[i][lane] -
+                    b->side[LEVEL_COARSE].level->observed[i][lane];
+    const double difference = fabs(a->difference);
     struct bound statistical = find_statistical_error(e, i, lane);
     if (m->has_statistical_control) {
         statistical.error += BIAS_SAFETY * difference;
         return statistical;
     }
-    const double distance = e->average[i][lane].distance / (is_count ? 1 : w.end - w.begin);
+    const double distance = a->distance / (is_count ? 1 : w.end - w.begin);
     const double of_path = AVERAGE_SAFETY * fmax(distance, difference) + is_count;
     return (struct bound){fmax(of_path, isfinite(statistical.error) ? statistical.error : 0),
                           CAUSE_UNSTABLE_TWIN};
@@ -318,6 +332,54 @@ static double bound_relatively(const struct run_errors *e, size_t i, uint64_t la
     const double difference = fabs(value - b->side[LEVEL_COARSE].level->observed[i][at]);
     return relative < 1 && value != 0 ? VALUE_SAFETY * fmax(relative * fabs(value), difference)
                                       : INFINITY;
+}
+
+/* ---- formulas of averages ---- */
+
+struct formula_lane {
+    const struct run_errors *errors;
+    uint64_t lane;
+};
+
+/* The floor of a mean grows with its offset, which may cancel in a formula. The twin measures the
+ * error of that offset, so a floor for the range suffices, unless the signal has come to rest. */
+static struct time_average_scales find_scales(const struct run_errors *e, size_t i, uint64_t lane)
+{
+    const struct time_average *record = &e->average[i][lane].record;
+    struct time_average_accuracy accuracy = find_accuracy(e, i, lane);
+    const struct time_average_scales usual = time_average_find_scales(record, &accuracy);
+    accuracy.known_error = TIME_AVERAGE_FLOOR * accuracy.tolerance * usual.range;
+    accuracy.tolerance = accuracy.peak = 0;
+    const struct time_average_scales narrow = time_average_find_scales(record, &accuracy);
+    return isfinite(time_average_find_error(record, &narrow, 1)) ? narrow : usual;
+}
+
+/* Follows write_errors. */
+static struct joint_part describe_part(const void *context, size_t i)
+{
+    const struct formula_lane *at = context;
+    const struct run_errors *e = at->errors;
+    const struct model *m = find_model(e);
+    struct joint_part part = {e->block->side[LEVEL_FINE].level->observed[i][at->lane],
+                              e->block->side[LEVEL_COARSE].level->observed[i][at->lane],
+                              .is_count = m->observable[i].kind == OBSERVE_COUNT};
+    if (e->average[i] == NULL || !e->average[i][at->lane].is_complete)
+        return part;
+    const struct average *a = &e->average[i][at->lane];
+    part.record = &a->record;
+    part.bias = (m->has_statistical_control ? BIAS_SAFETY : AVERAGE_SAFETY) * a->difference;
+    if (part.is_count)
+        part.scales.floor = TIME_AVERAGE_FLOOR * m->tolerance * part.value;
+    else
+        part.scales = find_scales(e, i, at->lane);
+    return part;
+}
+
+static double find_joint_error(const struct run_errors *e, const struct quantity *q, uint64_t lane)
+{
+    const struct joint_inputs in = {e->block->lane[lane].mesh->parameter, describe_part,
+                                    &(struct formula_lane){e, lane}};
+    return q->joint != NULL && e->block->has_twins ? joint_error_find(q->joint, &in) : INFINITY;
 }
 
 /* ---- results ---- */
@@ -411,13 +473,14 @@ static bool store_sample(struct run_errors *e, const struct quantity *q, uint64_
                          struct sample s)
 {
     const cause_set causes = evaluate_sample(e, q, lane, s.value, s.error);
-    const double tolerance = find_model(e)->tolerance;
+    const double tolerance = find_model(e)->tolerance, joint = find_joint_error(e, q, lane);
     bool is_finite = true;
     for (size_t j = 0; j < q->length; j++) {
         if (isnan(s.value[j])) /* it does not exist, unless that is undecided */
             s.error[j] = causes != CAUSE_NONE ? INFINITY : 0;
         else
-            s.error[j] = e->block->has_twins ? s.error[j] + tolerance * fabs(s.value[j]) : 0;
+            s.error[j] =
+                e->block->has_twins ? fmin(s.error[j], joint) + tolerance * fabs(s.value[j]) : 0;
         is_finite &= isfinite(s.error[j]) != 0;
     }
     return is_finite;

@@ -27,6 +27,8 @@ static void add_quantity(struct quantities *all, const struct sde *e, size_t sta
                          .first_element = all->element_count,
                          .evaluator = evaluator_create(&all->arguments, &node, 1),
                          .input = mem_alloc(parts.count, sizeof *q.input)};
+    if (noise_has_runs(e->model->noise) && !is_margin)
+        q.joint = joint_error_create(e->model, g, node);
     if (o->kind == OBSERVE_QUANTILE && !is_margin) {
         q.probability = evaluator_create(e->model, &o->probability, 1);
         q.source = find_source(all, e->model, o);
@@ -78,6 +80,7 @@ void quantities_fini(struct quantities *q)
     for (size_t i = 0; i < q->count; i++) {
         evaluator_destroy(q->quantity[i].evaluator);
         evaluator_destroy(q->quantity[i].probability);
+        joint_error_destroy(q->quantity[i].joint);
         mem_free(q->quantity[i].input);
     }
     combinations_destroy(q->combinations);

@@ -3,6 +3,7 @@
 
 #include "common/solver/noise/statistics/combinations.h"
 #include "common/solver/noise/paths/group.h"
+#include "common/solver/observers/joint_error.h"
 
 /* The functions of a path's observables that are averaged. Immutable; transparent.
  *
@@ -19,7 +20,8 @@ struct quantity {
     struct evaluator *probability;
     size_t source;
     struct evaluator *evaluator;
-    size_t *input, input_count; /* the observables that it reads */
+    struct joint_formula *joint; /* for single runs; may be NULL */
+    size_t *input, input_count;  /* the observables that it reads */
 };
 
 struct quantities {

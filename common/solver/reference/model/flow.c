@@ -37,13 +37,16 @@ static void compile_functions(struct flow *f)
 
 void flow_init(struct flow *f, const struct hybrid *h)
 {
-    const size_t n = h->dimension, width = n + 2 * (h->guard_count + h->lookup_count) + 1;
+    const size_t n = h->dimension;
+    const size_t width =
+        n + h->model->observable_count + 2 * (h->guard_count + h->lookup_count) + 1;
     double *vectors = mem_alloc(4 * n + 1, sizeof *vectors);
     *f = (struct flow){.hybrid = h,
                        .now = {.y = vectors, .error = vectors + n},
                        .rate = vectors + 2 * n,
                        .amplitude = vectors + 3 * n,
                        .mode = mem_alloc(h->guard_count + 1, sizeof *f->mode),
+                       .origin = mem_alloc(h->model->observable_count + 1, sizeof *f->origin),
                        .is_paused = mem_alloc(n + 1, sizeof *f->is_paused),
                        .input = mem_alloc(width, sizeof *f->input),
                        .value_at = mem_alloc(width, sizeof *f->value_at),
@@ -54,6 +57,8 @@ void flow_init(struct flow *f, const struct hybrid *h)
         f->input[hybrid_mode_variable(h, i, false)].value = &f->mode[i];
         f->input[hybrid_mode_variable(h, i, true)].value = &f->mode[i];
     }
+    for (size_t j = 0; j < h->model->observable_count; j++)
+        f->input[hybrid_origin_variable(h, j)].value = &f->origin[j];
     f->input[hybrid_shift_variable(h)].value = &f->shift;
     compile_functions(f);
 }
@@ -67,6 +72,7 @@ void flow_fini(struct flow *f)
     guard_values_fini(&f->guards);
     mem_free(f->now.y);
     mem_free(f->mode);
+    mem_free(f->origin);
     mem_free(f->is_paused);
     mem_free(f->input);
     mem_free(f->value_at);
@@ -81,6 +87,7 @@ void flow_start(struct flow *f)
         f->now.y[i] = f->now.error[i] = f->rate[i] = f->amplitude[i] = 0;
         f->is_paused[i] = i >= h->model->state_count;
     }
+    memset(f->origin, 0, h->model->observable_count * sizeof *f->origin);
     memset(f->mode, 0, h->guard_count * sizeof *f->mode);
     f->now.t = f->knot = f->start;
     f->now.t_error = DBL_EPSILON * fabs(f->start);

@@ -35,6 +35,7 @@ struct flow {
     double *rate, *amplitude;   /* [dimension] at `now`, and the largest magnitudes so far */
     struct guard_values guards; /* at `now` */
     double *mode;               /* [guard_count] */
+    double *origin;             /* [observable_count] of a moment */
     bool *is_paused;            /* [dimension] an integral outside its window */
     size_t sliding;             /* the guard on whose zero the solution slides, or NO_GUARD */
     size_t leaving;             /* the same after sliding, until the guard has a definite sign */

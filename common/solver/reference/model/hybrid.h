@@ -46,13 +46,19 @@ struct hybrid {
  * variables, because sliding motion combines the two sides of a jump but stays on a kink. */
 static inline size_t hybrid_mode_variable(const struct hybrid *h, size_t guard, bool is_jump)
 {
-    return h->model->state_count + 1 + 2 * guard + is_jump;
+    return h->model->state_count + 1 + h->model->observable_count + 2 * guard + is_jump;
 }
 
 /* The same for a tiny shift of the time at which tables are read, which locks their pieces. */
 static inline size_t hybrid_shift_variable(const struct hybrid *h)
 {
     return h->model->state_count;
+}
+
+/* The same for the origin of an observable that is a moment. */
+static inline size_t hybrid_origin_variable(const struct hybrid *h, size_t observable)
+{
+    return h->model->state_count + 1 + observable;
 }
 
 /* Copies the model; returns owned. */

@@ -116,6 +116,10 @@ static void arrive_mean(struct recorder *r)
 static void depart_mean(struct recorder *r)
 {
     const size_t i = r->flow->hybrid->integral[r->index];
+    if (r->flow->is_paused[i] && r->timing->moment > 0) {
+        const double first = recorder_read(r, 0).value;
+        r->flow->origin[r->index] = isfinite(first) ? first : 0;
+    }
     r->flow->is_paused[i] = false;
     r->now.departure.value = r->flow->now.y[i];
 }
@@ -137,7 +141,8 @@ static void close_mean(struct recorder *r)
         const double shift = (fabs(mean) + fabs(f->rate[i])) * (s->from.error + time_error);
         recorder_append(r, (struct measurement){mean, (f->now.error[i] + shift) / length});
     } else {
-        recorder_append(r, (struct measurement){recorder_read(r, 0).value, INFINITY});
+        recorder_append(r, (struct measurement){
+                               r->timing->moment > 0 ? 0 : recorder_read(r, 0).value, INFINITY});
     }
 }
 

@@ -165,6 +165,52 @@ class Coverage(unittest.TestCase):
         assert_all_done(solve(job, output={"F": "mean(z^2, t > 80)"}), 0.05, 1e-3)
 
 
+class Formulas(unittest.TestCase):
+    def test_fluctuations_that_cancel(self):
+        variance = "mean((x + 65)^2, t > 50) - mean(x + 65, t > 50)^2"
+        for keys in {}, {"solver": "runge-kutta"}, {"carry": "r", "r": [28, 28.001]}:
+            with self.subTest(keys):
+                assert_all_done(solve(LORENZ, output=variance, **keys), 8 / 3 * 23.55, 3)
+        outputs = {"F": "mean(x*y, t > 50)/mean(z, t > 50)", "G": "mean(z > mean(z), t > 50)"}
+        assert_all_done(solve(LORENZ, output=outputs), 8 / 3, 0.01)
+
+    def test_stationary_points(self):
+        r = np.linspace(28, 30, 64)
+        chart = record(LORENZ, t=300, r=r, output="mean(x, t > 20)*mean(y, t > 20)")[0]
+        assert_covers(chart, 0, np.inf)
+        self.assertLess(np.median(chart.error["F"]), 15)
+
+    def test_counts_are_pooled_only_within_a_sum(self):
+        job = {
+            "equations": "x[j]' = 1 + j/29",
+            "index": {"j": 30},
+            "start": {"x[j]": "j^2"},
+            "t": 40,
+        }
+        chart = solve(job, output="sum(count(sin(x[j]) > 0.999)/end, j)")
+        assert_all_done(chart, 45 / 2 / math.pi, 1)
+        few, many = "count(sin(x[1]) > 0.9)", "count(sin(20*x[1]) > 0.9)"
+        for output in f"{few}/{many}", f"{many} - {few}", f"1000*{few} + {many}":
+            chart, warning = record(job, output=output)
+            self.assertEqual(chart.error["F"], np.inf, output)
+            self.assertIn("16 events", warning)
+
+    def test_a_trend_in_a_part_is_not_cancelled(self):
+        for output in "mean(x + t) - mean(y + t)", "mean(x^2)/mean(t)":
+            self.assertEqual(record(LORENZ, t=300, output=output)[0].error["F"], np.inf)
+
+    def test_other_windows_are_not_combined(self):
+        early, late = "mean(z, 50 < t < 250)", "mean(z, t > 250)"
+        chart = solve(LORENZ, t=450, output={"A": early, "B": late, "F": f"{early} - {late}"})
+        assert_allclose(chart.error["F"], chart.error["A"] + chart.error["B"], rtol=1e-5)
+
+    def test_missing_and_undefined_values(self):
+        stop = {"out": {"when": "y > 0.5", "stop": True}}
+        chart = record(CYCLE, events=stop, output="mean(x, t > 5)/mean(y, t > 5)")[0]
+        assert_equal([chart["F"], chart.status], [np.nan, LIMITED])
+        self.assertEqual(record(CYCLE, output="count(x > 2)/count(y > 2)")[0].status, FAILED)
+
+
 class Stationarity(unittest.TestCase):
     def assert_infinite(self, job, cause, **keys):
         chart, warning = record(job, **keys)

@@ -165,6 +165,52 @@ FAMILIES = {
         settles=False,
     ),
 }
+# A product of two means near 0, and the cosine of their sum, have no gradient at their limits.
+FORMULAS = {
+    "identities of Lorenz's system": Family(
+        lorenz("p"),
+        *(28, 45, 200),
+        [
+            "mean(x*y, W)/mean(z, W)",
+            "(mean((x + 40)^2, W) - mean(x + 40, W)^2)/mean(z, W)",
+            "mean(x, W)^2",
+            "mean(x, W)*mean(y + 0.3, W)",
+            "cos(mean(x, W)/5 + mean(y, W)/5)",
+            "(count(x > 9, W) - count(x < -9, W))/count(z > p, W)",
+        ],
+        lambda p: [8 / 3, 8 / 3, 0, 0, 1, 0],
+    ),
+    "statistics of a chaotic ring": FAMILIES["chaos with Runge-Kutta steps"]._replace(
+        outputs=[
+            "sum(mean(x[k], W), k)",
+            "sum(count(x[k] > 9, W), k)/duration(t > 0, W)",
+            "std(sum(x[k], k), W)^2/sum(std(x[k], W)^2, k)",
+            "(mean(x[0]*x[2], W) - mean(x[0], W)*mean(x[2], W))/std(x[0], W)/std(x[2], W)",
+        ]
+    ),
+    "formulas with two drives": FAMILIES["two drives"]._replace(
+        outputs=["std(x + 9, W)/rms(x, W)", "hypot(mean(x, W), mean(x', W))"],
+        limits=lambda p: [1, 0],
+    ),
+    "formulas of a resonance": FAMILIES["a resonance"]._replace(
+        outputs=["std(x + 5, W)", "mean(x'^2, W) - 8*mean(x^2, W)"],
+        limits=lambda p: [0.5**0.5, 0.5],
+    ),
+    "formulas with noise": Family(
+        system(
+            "x' = p*(y - x - 65)", "y' = xi - y", start=[-65, 0], noise={"white": "xi", "seed": "p"}
+        ),
+        *(0.5, 2, 1000),
+        [
+            "sample(mean(x^2, W) - mean(x, W)^2)",
+            "sample((mean(x*y, W) - mean(x, W)*mean(y, W))/std(x, W)/std(y, W))",
+            "sample(mean(y^4, W)/mean(y^2, W)^2)",
+            "sample(mean(x + 65, W)*mean(y, W))",
+            "sample((mean(y^2, W) - 0.5)^2 + mean(y + 0.02, W)^2)",
+        ],
+        lambda p: [p / (1 + p) / 2, (p / (1 + p)) ** 0.5, 3, 0, 0.02**2],
+    ),
+}
 EXCEPTIONS = {
     "transient chaos": Family(lorenz("p"), 21, 23.5, 200, ["mean(z, W)"], lambda p: [p - 1]),
     "sticking": Family(
@@ -232,17 +278,22 @@ def report(name, error, distance, excess):
 
 
 class Judge(unittest.TestCase):
-    def test_errors_cover_the_limits(self):
-        generator = np.random.default_rng([SEED, 0])
-        points = math.ceil(1.03 * NUMBERS / RUNS / sum(len(x.outputs) for x in FAMILIES.values()))
-        results = {name: compare(x, points, generator) for name, x in FAMILIES.items()}
+    def judge(self, families, generator):
+        points = math.ceil(1.03 * NUMBERS / RUNS / sum(len(x.outputs) for x in families.values()))
+        results = {name: compare(x, points, generator) for name, x in families.items()}
         for name, rows in results.items():
             report(name, *rows)
             self.assertFalse(np.isnan(rows[0]).any(), name)
-        settled = np.concatenate([results[name] for name, x in FAMILIES.items() if x.settles], 1)
+        settled = np.concatenate([results[name] for name, x in families.items() if x.settles], 1)
         self.assertGreater(report("all that settle", *settled)[0], 0.85 * settled.shape[1])
         finite, misses = report("all", *np.concatenate(list(results.values()), 1))
         self.assertLessEqual(misses, 0.005 * finite)
+
+    def test_errors_cover_the_limits(self):
+        self.judge(FAMILIES, np.random.default_rng([SEED, 0]))
+
+    def test_errors_of_formulas_cover_their_limits(self):
+        self.judge(FORMULAS, np.random.default_rng([SEED, 2]))
 
     def test_the_exceptions_are_mostly_noticed(self):
         """A drift below the fluctuations of chaos is not, so its rate is only printed."""

@@ -373,6 +373,54 @@ class Errors(unittest.TestCase):
         self.assertNotEqual(*chart["F"][1])
 
 
+class Formulas(unittest.TestCase):
+    K = np.linspace(1, 4, 16)
+
+    def assert_mostly_covers(self, chart, true, useful):
+        """A window may fail the test of stationarity by chance."""
+        assert_covers(chart, true, np.inf)
+        self.assertGreater(np.mean(chart.error["F"] < useful), 0.8)
+
+    def test_the_spread_of_a_voltage(self):
+        job = {"equations": "v' = k*(V - v) + xi", "noise": SEEDED, "start": {"v": "V"}, "t": 4000}
+        true = (2 * self.K) ** -0.5
+        for control, offset, output in (
+            ("statistical", -65, "sample(sqrt(mean(v^2) - mean(v)^2))"),
+            ("statistical", -65, "sqrt(sample(mean(v^2)) - sample(mean(v))^2)"),
+            ("global", -65, "sample(sqrt(mean(v^2) - mean(v)^2))"),
+            ("statistical", 1e9, "sample(std(v, t > 10))"),
+            ("global", 1e9, "sample(std(v))"),
+        ):
+            with self.subTest(output, control=control):
+                chart = solve(job, k=self.K, V=offset, output=output, error_control=control)
+                self.assert_mostly_covers(chart, true, 0.12 * true)
+
+    def test_std_equals_its_definition(self):
+        job = RELAXATION | {"equations": "x' = cos(t) - x + s*xi", "s": [0, 1]}
+        difference = "std(x*t, t > 2) - sqrt(mean((x*t)^2, t > 2) - mean(x*t, t > 2)^2)"
+        for statistic in "sample", "expect":
+            assert_allclose(solve(job, output=f"{statistic}({difference})")["F"], 0, atol=1e-6)
+
+    def test_averages_over_a_population(self):
+        """Each neuron has about ten spikes, which alone are too few."""
+        job = {
+            "equations": "v[j]' = 0.6 - v[j] + 0.3*xi[j]",
+            "index": {"j": 100},
+            "noise": "xi[j]",
+            "start": {"v": 0},
+            "error_control": "statistical",
+        }
+        spikes = {"spike[j]": {"when": "v[j] > 1", "set": {"v[j]": 0}}}
+        rate = "sample(sum(count(spike[j], t > 10), j)/100/100)"
+        chart = solve(job, t=110, events=spikes, output=rate)
+        assert_all_done(chart, 1 / spike_interval(0.6, 0.3), 0.035)
+        job |= {"noise": {"white": "xi[j]", "seed": "k"}, "k": self.K, "t": 400}
+        chart = solve(job, output="sample(sum(mean(v[j], t > 10), j)/100)")
+        self.assert_mostly_covers(chart, 0.6, 0.015)
+        chart = solve(job, output="sample(sum(mean(v[j] + (j == 7)*t/100, t > 10), j))")
+        assert_array_equal(chart.error["F"], np.inf)
+
+
 class Carry(unittest.TestCase):
     def test_hysteresis(self):
         for control in "global", "local", "statistical":

@@ -93,6 +93,21 @@ class Integrals(Case):
         self.check(SINE, "rms(x + i*x') + std(3*i + x + i*x')", 2)
         self.check(SINE, "im(integral(x*exp(i*t)))", 4 * pi)
 
+    def test_std_keeps_its_digits_beside_a_large_mean(self):
+        for solver in "taylor", "runge-kutta":
+            job = SINE | {"solver": solver}
+            self.check(job, "std(1e6 + x)", sqrt(0.5))
+            self.check(job, "std(x + 1e6*(t > 2*pi), t >= 2*pi)", sqrt(0.5))
+            self.check(job | {"t": [0, "-8*pi"]}, "std(1e6 + x, t < -2*pi)", sqrt(0.5))
+        stiff = make_job("x' = 1e5*(1e6 + sin(t) - x) + cos(t)", {"x": 1e6}, "4*pi")
+        self.check(stiff, "std(x)", sqrt(0.5), largest=1e-2)
+
+    def test_std_across_singularities_stops_and_skipped_cycles(self):
+        self.check(SINE, "std(log(abs(x')))", pi / sqrt(12))
+        self.check(DECAY | HALF, "std(x)", sqrt(0.375 / log(2) - (0.5 / log(2)) ** 2))
+        driven = make_job("x' = 50 + cos(t) - x", {"x": 0}, "2e5*pi", max_steps=10_000)
+        self.check(driven, "std(x, t > 20*pi)", 0.5)
+
     def test_wherever_a_mean_works(self):
         self.check(DECAY | HALF, "diff(integral(x), k)", -0.5 / K**2)
         self.check(DECAY | HALF, "diff(duration(x < 0.8, t > 0.01), k)", -log(1.6) / K**2)
@@ -338,7 +353,7 @@ class Nesting(Case):
             seen.append(progress)
             raise InterruptedError
 
-        for output in "std(x)", "count(x > x(1))":  # the first level is long, or only the second
+        for output in "rms(x - mean(x))", "count(x > x(1))":  # both levels are long, or only one
             with self.assertRaises(InterruptedError):
                 solve(job, output, progress=cancel)
         self.assertEqual(len(seen), 2)
@@ -346,7 +361,7 @@ class Nesting(Case):
     def test_refusals(self):
         for output in "max(x(end))", "std(x(1))", "integral(max(x))", "first(max(x) > 1)":
             self.refuse(DECAY, output, "move the other result outside")
-        self.refuse(DECAY, "diff(std(x), k)", "nested results")
+        self.refuse(DECAY, "diff(std(x), k)", "derivatives of std")
         self.refuse(DECAY, "duration(x)", "must be a condition")
         self.refuse(SINE, "max(x - section(x, x' < 0, 2))", "a single number")
         self.refuse(SINE, "frequency(i*x)", "real")
