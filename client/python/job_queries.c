@@ -131,6 +131,14 @@ static PyObject *describe_causes(PyObject *Py_UNUSED(module), PyObject *args)
     return text;
 }
 
+static PyObject *select_underflow(PyObject *Py_UNUSED(module), PyObject *args)
+{
+    unsigned long long causes;
+    if (!PyArg_ParseTuple(args, "K", &causes))
+        return NULL;
+    return PyLong_FromUnsignedLongLong(causes & CAUSE_UNDERFLOW);
+}
+
 static void answer_missing(struct query *q, const struct job *job)
 {
     double coordinates[JOB_AXES_MAX];
@@ -266,6 +274,7 @@ static PyObject *set_parameters(PyObject *Py_UNUSED(module), PyObject *args)
 PyMethodDef job_query_methods[] = {
     {"find_causes", find_causes, METH_VARARGS, NULL},
     {"get_last_causes", get_last_causes, METH_NOARGS, NULL},
+    {"select_underflow", select_underflow, METH_VARARGS, NULL},
     {"describe_causes", describe_causes, METH_VARARGS, NULL},
     {"explain_missing", explain_missing, METH_VARARGS, NULL},
     {"format_loaders", format_loaders, METH_VARARGS, NULL},

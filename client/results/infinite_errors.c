@@ -56,7 +56,7 @@ static int scan_output(struct source *source, size_t output, uint64_t first, siz
 }
 
 /* Errors may be far longer than the statuses, so they are read only near inexact points. */
-static int scan_outputs(struct source *source, struct affected *found)
+static int scan_outputs(struct source *source, struct affected *found, uint64_t *first_limited)
 {
     struct points p = {.source = source, .count = 1};
     struct buf status = {0};
@@ -69,7 +69,10 @@ static int scan_outputs(struct source *source, struct affected *found)
         if (rc != 0 || !has_inexact_point(status.data, n))
             continue;
         rc = missing_exclude_points(source, at, n, status.data);
-        for (size_t k = 0; rc == 0 && k < source->job->output_count; k++)
+        const uint8_t *limited = memchr(status.data, POINT_LIMITED, n);
+        if (limited != NULL && *first_limited == UINT64_MAX)
+            *first_limited = at + (uint64_t)(limited - status.data);
+        for (size_t k = 0; rc == 0 && source->job->errors && k < source->job->output_count; k++)
             rc = scan_output(source, k, at, n, status.data, &found[k]);
     }
     buf_fini(&status);
@@ -106,12 +109,29 @@ static void append_place(const struct job *job, uint64_t point, struct buf *text
     buf_fini(&place);
 }
 
+/* Appends a sentence if the point is limited because of an underflow. */
+static void describe_underflow(struct source *source, uint64_t point, int64_t deadline_ns,
+                               struct buf *text)
+{
+    cause_set causes[JOB_OUTPUTS_MAX] = {0}, all = CAUSE_NONE;
+    find_causes(source, point, deadline_ns, causes);
+    for (size_t k = 0; k < source->job->output_count; k++)
+        all |= causes[k];
+    if ((all & CAUSE_UNDERFLOW) == 0)
+        return;
+    buf_str(text, "the values at the limited grid points may be completely wrong; ");
+    cause_describe(CAUSE_UNDERFLOW, text);
+    append_place(source->job, point, text);
+}
+
 void infinite_errors_describe(struct source *source, infinite_errors_report_fn *report, void *arg)
 {
     const struct job *job = source->job;
     struct affected found[JOB_OUTPUTS_MAX] = {0};
     cause_set causes[JOB_OUTPUTS_MAX] = {0};
-    if (!job->errors || scan_outputs(source, found) != 0)
+    uint64_t first_limited = UINT64_MAX;
+    if (!(job->errors || job->has_local_control) ||
+        scan_outputs(source, found, &first_limited) != 0)
         return;
     const int64_t deadline_ns = clock_cpu_ns() + (int64_t)SOLVING_S * CLOCK_S_NS;
     for (size_t k = 0; k < job->output_count; k++) {
@@ -133,4 +153,10 @@ void infinite_errors_describe(struct source *source, infinite_errors_report_fn *
         report(arg, buf_text(&text));
         buf_fini(&text);
     }
+    struct buf text = {0};
+    if (job->has_local_control && first_limited != UINT64_MAX)
+        describe_underflow(source, first_limited, deadline_ns, &text);
+    if (text.len > 0)
+        report(arg, buf_text(&text));
+    buf_fini(&text);
 }

@@ -133,6 +133,7 @@ int noiseless_solve(struct noiseless *n, struct point_table *points, size_t poin
 {
     const struct model *m = points->model;
     const struct model_output *argument = n->model->output;
+    n->table.underflow[0] = points->underflow[point];
     point_table_reset(&n->table, 1);
     for (size_t j = 0; j < m->parameter_count; j++)
         n->table.parameter[j][0] = points->parameter[j][point];

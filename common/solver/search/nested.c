@@ -154,10 +154,16 @@ static void destroy_workspace(void *workspace)
 
 /* ---- solving ---- */
 
-/* The argument of both callbacks is the first point of the group. */
-static struct nested_point find_point(const struct nested_point *first, size_t trial)
+/* The argument of both callbacks. */
+struct group {
+    struct nested_point first;
+    struct stage *stage;
+    bool is_innermost; /* this level has the final states, if they are carried */
+};
+
+static struct nested_point find_point(const struct group *group, size_t trial)
 {
-    struct nested_point p = *first;
+    struct nested_point p = group->first;
     p.column = trial / p.level->trial_count;
     p.trial = trial % p.level->trial_count;
     p.index += p.column;
@@ -165,16 +171,20 @@ static struct nested_point find_point(const struct nested_point *first, size_t t
 }
 
 /* A point that has failed is integrated again too, for the results that precede its failure. */
-static bool load_trial(void *first, size_t trial, struct ball *parameter)
+static bool load_trial(void *arg, size_t trial, struct ball *parameter)
 {
-    const struct nested_point p = find_point(first, trial);
+    const struct group *group = arg;
+    const struct nested_point p = find_point(group, trial);
+    const struct point_underflow *underflow = &p.table->underflow[p.index];
+    if (group->is_innermost)
+        stage_carry_underflow(group->stage, underflow->inherited, underflow->final);
     nested_values_load(&p, parameter);
     return true;
 }
 
-static void store_trial(void *first, size_t trial, const struct trial_result *result)
+static void store_trial(void *group, size_t trial, const struct trial_result *result)
 {
-    const struct nested_point p = find_point(first, trial);
+    const struct nested_point p = find_point(group, trial);
     nested_values_store(&p, result);
     if (p.trial > 0)
         return;
@@ -195,7 +205,8 @@ static void solve_level(struct workspace *w, size_t k, struct point_table *point
         .level = l, .table = points, .index = first, .value = row, .error = row + l->row_count};
     point_table_evaluate(points, l->evaluator, first, count, p.value, p.error);
     stage_serve_table(w->stage[k], points);
-    stage_solve(w->stage[k], count * l->trial_count, load_trial, store_trial, &p);
+    stage_solve(w->stage[k], count * l->trial_count, load_trial, store_trial,
+                &(struct group){p, w->stage[k], k == 0});
     mem_free(row);
     mem_free(numbers);
 }

@@ -260,9 +260,16 @@ void stage_limit_steps(struct stage *s, int steps)
     s->steps_max[s->loaded] = steps;
 }
 
+void stage_carry_underflow(struct stage *s, const double *inherited, double *final)
+{
+    s->table.underflow[s->loaded].inherited = inherited;
+    s->table.underflow[s->loaded].final = final;
+}
+
 static void add_trial(struct stage *s, size_t trial, trial_load_fn *load, void *arg)
 {
     s->steps[s->loaded] = s->steps_max[s->loaded] = 0;
+    stage_carry_underflow(s, NULL, NULL);
     if (!load(arg, trial, s->parameter))
         return;
     const size_t point = s->loaded++;

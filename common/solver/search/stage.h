@@ -57,6 +57,9 @@ void stage_serve_table(struct stage *s, const struct point_table *points);
 /* Limits the steps of the trial that is being loaded. */
 void stage_limit_steps(struct stage *s, int steps);
 
+/* Lends the arrays of struct point_underflow to the trial that is being loaded. */
+void stage_carry_underflow(struct stage *s, const double *inherited, double *final);
+
 /* Loads and stores the trials [0, count) in their order. Returns how many were solved. */
 size_t stage_solve(struct stage *s, size_t count, trial_load_fn *load, trial_store_fn *store,
                    void *arg);

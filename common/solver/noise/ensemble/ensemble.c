@@ -1,8 +1,10 @@
 /* See ensemble.h. */
 #include "common/solver/noise/ensemble/ensemble.h"
 
+#include "common/solver/method/underflow.h"
 #include "common/solver/noise/ensemble/gates.h"
 #include "common/solver/noise/scheme/vanishing.h"
+#include <float.h>
 
 enum {
     GROUP_BLOCKS_MAX = 64,
@@ -37,6 +39,7 @@ void ensemble_init(struct ensemble *e, const struct mesh *mesh, enum isa isa)
         .normal = path_rows_create(FINE_PER_COARSE * s->normal_count),
         .input_table = mem_alloc((count_timed_inputs(s) + 1) * TABLE_LENGTH, sizeof(double)),
         .step_ns = ENTRIES * level_step_ns(s)};
+    e->underflow = underflow_create((struct underflow_settings){.lanes = 1, .interval = 1});
     e->block = blocks_create(s, e->capacity, LEVELS);
     e->group = (struct path_group){.mesh = mesh,
                                    .capacity = e->capacity * PATH_LANES,
@@ -51,6 +54,7 @@ void ensemble_fini(struct ensemble *e)
     for (size_t level = 0; level < LEVELS; level++)
         level_destroy(e->level[level]);
     survey_destroy(e->survey);
+    underflow_destroy(e->underflow);
     reach_destroy(e->group.reach);
     blocks_destroy(e->block, e->capacity);
     mem_free(e->is_gated);
@@ -140,6 +144,21 @@ static void take_coarse_step(struct ensemble *e, const struct turn *turn,
     }
 }
 
+/* The first path stands for all. The last step size that is tried decides the outcome. */
+static void watch_underflow(struct ensemble *e, const struct turn *turn)
+{
+    const struct level *l = e->level[LEVEL_FINE];
+    const struct state_rows states = {.first = *l->rows, .stride = PATH_LANES, .limit = DBL_MIN};
+    const double time = find_time(&e->mesh->segment[turn->segment], turn->first, 0);
+    if (turn->first == 0) {
+        e->points->underflow[e->point].has_regrown = false;
+        underflow_start(e->underflow, 0, e->points, e->point, states);
+    } else if (underflow_count_step(e->underflow, *l->block.live & 1) != 0 &&
+               underflow_examine(e->underflow, 0, time, states) == UNDERFLOW_AMPLIFIED) {
+        underflow_finish(e->underflow, 0, time, states);
+    }
+}
+
 static enum path_outcome take_turn(struct ensemble *e, struct path_block *b,
                                    const struct turn *turn)
 {
@@ -151,6 +170,8 @@ static enum path_outcome take_turn(struct ensemble *e, struct path_block *b,
         else
             blocks_load(e->level[level], b, level, segment);
     }
+    if (turn->is_first_block && b == e->block)
+        watch_underflow(e, turn);
     for (uint64_t step = turn->first; step < turn->end && blocks_find_running(b) != 0; step++) {
         take_coarse_step(e, turn, &mesh->segment[segment], step);
         if (find_outcome(e) != PATHS_DONE)

@@ -12,6 +12,10 @@
 struct ensemble {
     const struct mesh *mesh;
     struct level *level[LEVELS]; /* these hold the observables of the last group */
+    struct point_table
+        *points; /* the caller sets the table and the point that the mesh has loaded */
+    size_t point;
+    struct underflow_watch *underflow;
     struct survey *survey;
     size_t capacity; /* blocks; it depends on the job alone */
     struct path_group group;

@@ -3,8 +3,10 @@
  */
 #include "common/solver/noise/single_runs/supervisor.h"
 
+#include "common/solver/method/underflow.h"
 #include "common/solver/noise/single_runs/probes.h"
 #include "common/solver/noise/single_runs/run_errors.h"
+#include <float.h>
 
 #define LENIENCE 1.5 /* a run whose steps were too long by less than this is not repeated */
 /* The accumulated error may double until the next test of the memory. */
@@ -51,6 +53,7 @@ struct supervisor {
     struct probes *probes; /* NULL if the job states the step */
     struct run_errors *errors;
     struct point_table *points;
+    struct underflow_watch *underflow;
     struct attempt attempt[PATH_LANES];
     bool is_trial;
     double finished; /* the fraction of the pace when the block began, and the runs since then */
@@ -63,6 +66,8 @@ struct supervisor *supervisor_create(const struct model *m, const struct mesh *m
     s->block = run_block_create(m, mesh, isa);
     s->probes = m->noise->step == NODE_NONE ? probes_create(s->block, m->tolerance) : NULL;
     s->errors = run_errors_create(s->block, quantities);
+    s->underflow =
+        underflow_create((struct underflow_settings){.lanes = s->block->capacity, .interval = 1});
     return s;
 }
 
@@ -72,6 +77,7 @@ void supervisor_destroy(struct supervisor *s)
         probes_destroy(s->probes);
     run_errors_destroy(s->errors);
     run_block_destroy(s->block);
+    underflow_destroy(s->underflow);
     mem_free(s);
 }
 
@@ -80,11 +86,19 @@ size_t supervisor_choose_count(struct supervisor *s, size_t runs)
     return run_block_choose_count(s->block, runs);
 }
 
+static struct state_rows view_states(const struct run_block *b)
+{
+    return (struct state_rows){
+        .first = b->side[LEVEL_FINE].rows, .stride = b->width, .limit = DBL_MIN};
+}
+
 /* ---- the end of an attempt ---- */
 
 static void end_run(struct supervisor *s, uint64_t k, enum path_outcome outcome)
 {
     struct run *run = s->attempt[k].run;
+    if (!s->is_trial)
+        underflow_finish(s->underflow, k, run_block_find_time(s->block, k), view_states(s->block));
     run->stage = RUN_ENDED;
     run->outcome = outcome == PATHS_TOO_MANY_STEPS && run->has_diverged ? PATHS_DIVERGED : outcome;
     s->finished += 1 / (double)s->block->scheme->sde.model->noise->paths;
@@ -368,6 +382,9 @@ static void move_lanes(struct supervisor *s, bool is_check)
             begin_stretch(s, k);
         due |= is_due ? path_bit(k) : 0;
     }
+    const path_set checked = is_check && !s->is_trial ? run_block_find_live(b, LEVEL_FINE) : 0;
+    FOR_PATHS (k, underflow_count_step(s->underflow, checked))
+        underflow_examine(s->underflow, k, run_block_find_time(b, k), view_states(b));
     run_errors_observe(s->errors, is_check ? b->running : due & b->running);
     run_block_pass_marks(b, due & b->running);
 }
@@ -454,6 +471,8 @@ enum path_outcome supervisor_attempt(struct supervisor *s, struct run *const *ru
         load_stretch(s, k);
     }
     run_block_start(b, count, s->is_trial);
+    for (size_t k = 0; k < count; k++)
+        underflow_start(s->underflow, k, points, run[k]->point, view_states(b));
     run_errors_start(s->errors);
     for (size_t k = 0; s->probes != NULL && k < count; k++)
         begin_epoch(s, k, mesh[k]->scan.from);

@@ -46,9 +46,33 @@ void reliability_lose(struct system_work *w, size_t k, cause_set cause)
     observers_explain_lane(w->observers, k, is_due_to_chaos(w, k, cause) ? CAUSE_CHAOS : cause);
 }
 
+static bool is_reset(const struct model *m, size_t state)
+{
+    for (size_t e = 0; e < m->event_count; e++)
+        if (model_find_reset(&m->event[e], state) != NODE_NONE)
+            return true;
+    return false;
+}
+
+/* Whether the error has grown in a state that has underflowed, and that nothing refills. During
+ * the test of linearity, the unperturbed states are in `start`. */
+static bool is_due_to_underflow(const struct system_work *w, size_t k)
+{
+    for (size_t i = 0; w->error_tangents > 0 && w->program.surface_count == 0 && i < w->state_count;
+         i++) {
+        const double peak = row_of(w, w->peak, i)[k];
+        if (row_of(w, w->start, i)[k] == 0 && peak > 0 &&
+            row_of(w, w->error, i)[k] > GROWN_ERROR * peak && !is_reset(w->system->model, i))
+            return true;
+    }
+    return false;
+}
+
 void reliability_lose_linearity(struct system_work *w, size_t k)
 {
-    if (is_abrupt(w, k))
+    if (is_due_to_underflow(w, k))
+        reliability_lose(w, k, CAUSE_UNDERFLOW);
+    else if (is_abrupt(w, k))
         reliability_lose(w, k, CAUSE_FAST_PASSAGE);
     else if (has_error_above(w, k, GROWN_ERROR))
         reliability_lose(w, k, CAUSE_CHAOS);
