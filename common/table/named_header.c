@@ -279,6 +279,22 @@ static int check_far_columns(const struct named_header *h, struct table_reader *
     return 0;
 }
 
+/* Quotes the likely header, whose names may differ from those of the job only in letter case. */
+static int refuse_names(struct table_reader *file)
+{
+    enum { QUOTED_BYTES = 80 };
+    const struct line *line = find_row(&file->sample, 0);
+    size_t len = line != NULL ? line->len : 0;
+    while (len > QUOTED_BYTES || (len > 0 && len < line->len && (line->at[len] & 0xC0) == 0x80))
+        len--; /* to the start of a UTF-8 character */
+    return table_refuse(
+        file, 0,
+        "put the names of the parameters above their columns, in the same letter case, or write "
+        "{\"file\": ..., \"columns\": [...]} with a name for each column",
+        "the file has no header that names a parameter of the job; it begins with \"%.*s\"",
+        (int)len, line != NULL ? line->at : "");
+}
+
 /* Of equally good lines the last one wins, unless it holds the units of the best. The search ends
  * at the first row of the best header. */
 static int search_header(struct named_header *h, struct table_reader *file)
@@ -305,11 +321,7 @@ static int search_header(struct named_header *h, struct table_reader *file)
                             "write the name as it is in the header, in the same letter case",
                             "the file has no column named \"%.100s\"", h->request->only_column);
     if (best == 0)
-        return table_refuse(file, 0,
-                            "put the names of the parameters above their columns, in the same "
-                            "letter case, or write "
-                            "{\"file\": ..., \"columns\": [...]} with a name for each column",
-                            "the file has no header that names a parameter of the job");
+        return refuse_names(file);
     take_header(h, s, best_index, best_separator);
     if (check_far_columns(h, file, &s->lines[best_index]) != 0)
         return -1;

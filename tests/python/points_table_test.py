@@ -1,7 +1,9 @@
 """The keyword points: solving, storing and plotting, locally and on a broker."""
 
+import json
 import pickle
 import runpy
+import tempfile
 import unittest
 from pathlib import Path
 
@@ -126,6 +128,11 @@ class MisspeltColumns(unittest.TestCase):
         for equations in "x' = cl*k", lambda y, t, cl, k: cl * k:
             with self.assertWarns(hs.JobWarning), self.assertRaisesRegex(hs.JobError, '"CL" of'):
                 hs.solve(equations, **keys)
+        file = Path(self.enterContext(tempfile.TemporaryDirectory()), "table.csv")
+        file.write_text("CL,K\n1,2\n")
+        for points in str(file), {"CL": [1]}:
+            text = json.dumps(keys | {"equations": "x' = cl", "points": points})
+            self.assertRaisesRegex(hs.JobError, '"CL', hs.solve, text)
 
 
 if __name__ == "__main__":
