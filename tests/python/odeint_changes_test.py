@@ -8,7 +8,7 @@ from unittest import mock
 
 import hillsweep as hs
 import numpy as np
-from hillsweep._ivp import cache, check
+from hillsweep._ivp import cache, check, repeat
 from numpy.testing import assert_allclose
 
 SETUP = """
@@ -120,6 +120,7 @@ class Changes(unittest.TestCase):
         solve = generator.choice(SOLVERS)
         solve(space["f"], space["argument"])
         for _ in range(5):
+            solve(space["f"], space["argument"])  # opens the short path
             space["n"] = draw_change(generator, space["n"])
             exec(change, space)
             repeated = solve(space["f"], space["argument"])
@@ -129,7 +130,8 @@ class Changes(unittest.TestCase):
 
     def test_2000_random_changes(self):
         self.enterContext(warnings.catch_warnings(action="ignore", category=hs.JobWarning))
-        self.enterContext(mock.patch.object(check, "_check"))  # the guards alone must notice them
+        for module in check, repeat:  # the guards alone must notice the changes
+            self.enterContext(mock.patch.object(module, "agrees_quickly", return_value=True))
         generator = random.Random(1)
         for k in range(400):
             with self.subTest(place := PLACES[k % len(PLACES)]):

@@ -4,10 +4,11 @@
 | --- | --- |
 | interface, options | odeint and solve_ivp; their times and tolerances |
 | driver | runs the steps below for one call |
+| repeat | skips its choices in a call of odeint that resembles an earlier one |
 | arguments | axis; which arguments become parameters of the job |
 | call | one call, and how its functions are invoked |
 | cache, model | traces that later calls reuse; their equations and plans |
-| repetition | warns of a loop that cannot reuse them |
+| slow_loops | warns of a loop that cannot reuse them |
 | problem, data | solves a call by a plan; the tables of its job |
 | check | compares the trace with the function along the solution |
 | dense, events | dense output; event times |

@@ -10,7 +10,7 @@ from typing import Any, NamedTuple
 
 import numpy as np
 
-from hillsweep._ivp import cache, dense, repetition
+from hillsweep._ivp import cache, dense, slow_loops
 from hillsweep._ivp.call import Call, argument_error
 from hillsweep._ivp.check import check_solution
 from hillsweep._ivp.fallback import (
@@ -106,5 +106,5 @@ def run(call: Call, solve: Callable[[Problem], Solution], call_scipy: SciPyCall)
         if (answer := _offer_to_scipy(problem, call_scipy, text, hint)) is not None:
             return answer
     if not problem.shape:
-        repetition.note_call(call.functions[0], problem.find_setup_cause())
+        slow_loops.note_call(call.functions[0], problem.find_setup_cause())
     return finish(times, results)
