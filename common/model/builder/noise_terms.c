@@ -25,25 +25,89 @@ struct noisy_product {
 
 /* ---- derivatives ---- */
 
-/* Returns an owned array: for each node, which of the given parameters it may contain. In a
- * network, these ranges save differentiating every equation by every noise. */
-static struct parameter_range *find_ranges(const struct expr_graph *g, struct parameter_range all)
+/* Returns an owned flag for each node: whether it contains one of the given parameters. */
+static bool *flag_users(const struct expr_graph *g, struct parameter_range all)
 {
-    struct parameter_range *range = mem_alloc(g->count, sizeof *range);
+    bool *uses = mem_alloc(g->count, sizeof *uses);
     for (size_t n = 0; n < g->count; n++) {
         const struct expr_node *x = &g->node[n];
         const node_id operand[] = {x->a, x->b, x->c};
-        const bool is_given =
-            x->op == NODE_PARAMETER && x->index >= all.first && x->index < all.end;
-        range[n] = is_given ? (struct parameter_range){x->index, x->index + 1}
-                            : (struct parameter_range){SIZE_MAX, 0};
-        for (size_t k = 0; k < 3 && operand[k] != NODE_NONE; k++) {
-            const struct parameter_range part = range[operand[k]];
-            range[n].first = part.first < range[n].first ? part.first : range[n].first;
-            range[n].end = part.end > range[n].end ? part.end : range[n].end;
-        }
+        uses[n] = x->op == NODE_PARAMETER && x->index >= all.first && x->index < all.end;
+        for (size_t k = 0; k < 3 && operand[k] != NODE_NONE; k++)
+            uses[n] |= uses[operand[k]];
     }
-    return range;
+    return uses;
+}
+
+/* Returns an owned *column* for each parameter. It lists a struct noise_term, as yet without a
+ * factor, for each root that contains the parameter. */
+static struct buf *find_pattern(const struct expr_graph *g, const node_id *root, size_t count,
+                                struct parameter_range all)
+{
+    struct buf *column = mem_alloc(all.end - all.first + 1, sizeof *column);
+    bool *uses = flag_users(g, all);
+    size_t *visitor =
+        mem_alloc(g->count, sizeof *visitor); /* 1 + the last root that has reached it */
+    node_id *stack = mem_alloc(g->count, sizeof *stack);
+    for (size_t i = 0; i < count; i++) {
+        stack[0] = root[i];
+        for (size_t depth = uses[root[i]]; depth > 0;) {
+            const struct expr_node *x = &g->node[stack[--depth]];
+            const node_id operand[] = {x->a, x->b, x->c};
+            if (x->op == NODE_PARAMETER) {
+                const struct noise_term term = {x->index - all.first, i, NODE_NONE};
+                buf_add(&column[term.noise], &term, sizeof term);
+            }
+            for (size_t k = 0; k < 3 && operand[k] != NODE_NONE; k++)
+                if (uses[operand[k]] && visitor[operand[k]] != i + 1) {
+                    visitor[operand[k]] = i + 1;
+                    stack[depth++] = operand[k];
+                }
+        }
+        cancel_poll();
+    }
+    mem_free(stack);
+    mem_free(visitor);
+    mem_free(uses);
+    return column;
+}
+
+/* Gives the roots of a column to its terms, unless it is finished or one of them is taken. */
+static bool claim_roots(struct buf *column, struct noise_term **owner)
+{
+    struct noise_term *term = (void *)column->data;
+    for (size_t k = 0; k < COUNT(*column, *term); k++)
+        if (term[k].factor != NODE_NONE || owner[term[k].state] != NULL)
+            return false;
+    for (size_t k = 0; k < COUNT(*column, *term); k++)
+        owner[term[k].state] = &term[k];
+    return column->len > 0;
+}
+
+/* Columns that share no root are differentiated in one pass, as for a sparse Jacobian. A lattice
+ * thus needs a few passes, whatever its size. Returns false if no column was left. */
+static bool differentiate_columns(struct expr_graph *g, const node_id *root, size_t count,
+                                  struct parameter_range all, struct buf *column)
+{
+    const size_t columns = all.end - all.first;
+    struct noise_term **owner = (struct noise_term **)mem_alloc(count, sizeof *owner);
+    node_id *factor = mem_alloc(count + 2 * columns, sizeof *factor);
+    node_id *parameter = factor + count, *direction = parameter + columns;
+    size_t chosen = 0;
+    for (size_t j = 0; j < columns; j++)
+        if (claim_roots(&column[j], owner)) {
+            parameter[chosen] = node_variable(g, NODE_PARAMETER, all.first + j);
+            direction[chosen++] = node_constant(g, 1);
+        }
+    for (size_t i = 0; i < count; i++)
+        factor[i] = owner[i] != NULL ? root[i] : NODE_NONE;
+    node_differentiate(g, factor, count, parameter, direction, chosen, factor);
+    for (size_t i = 0; i < count; i++)
+        if (owner[i] != NULL)
+            owner[i]->factor = factor[i];
+    mem_free(factor);
+    mem_free((void *)owner);
+    return chosen > 0;
 }
 
 /* Returns an owned list of struct noise_term: the derivatives of the roots by the parameters,
@@ -51,22 +115,17 @@ static struct parameter_range *find_ranges(const struct expr_graph *g, struct pa
 static struct buf list_derivatives(struct expr_graph *g, const node_id *root, size_t count,
                                    struct parameter_range all)
 {
-    struct parameter_range *range = find_ranges(g, all);
-    struct buf terms = {0};
-    node_id *column = mem_alloc(count, sizeof *column);
-    const node_id one = node_constant(g, 1);
-    for (size_t j = all.first; j < all.end; j++) {
-        const node_id parameter = node_variable(g, NODE_PARAMETER, j);
-        for (size_t i = 0; i < count; i++)
-            column[i] = range[root[i]].first <= j && j < range[root[i]].end ? root[i] : NODE_NONE;
-        node_differentiate(g, column, count, &parameter, &one, 1, column);
-        for (size_t i = 0; i < count; i++)
-            if (column[i] != NODE_NONE && !node_is(g, column[i], 0))
-                buf_add(&terms, &(struct noise_term){j - all.first, i, column[i]},
-                        sizeof(struct noise_term));
+    struct buf *column = find_pattern(g, root, count, all), terms = {0};
+    while (differentiate_columns(g, root, count, all, column))
+        cancel_poll();
+    for (size_t j = 0; j < all.end - all.first; j++) {
+        const struct noise_term *term = (const void *)column[j].data;
+        for (size_t k = 0; k < COUNT(column[j], *term); k++)
+            if (!node_is(g, term[k].factor, 0))
+                buf_add(&terms, &term[k], sizeof *term);
+        buf_fini(&column[j]);
     }
     mem_free(column);
-    mem_free(range);
     return terms;
 }
 
@@ -77,13 +136,13 @@ static struct buf list_noisy_rows(const struct expr_graph *g, const node_id *roo
                                   struct parameter_range noises)
 {
     struct buf rows = {0};
-    struct parameter_range *range = find_ranges(g, noises);
+    bool *is_noisy = flag_users(g, noises);
     bool *is_used = node_reachable(g, root, count);
     for (node_id n = 0; n < (node_id)g->count; n++)
-        if (is_used[n] && range[n].end > 0 && supplied_is_row(g, n))
+        if (is_used[n] && is_noisy[n] && supplied_is_row(g, n))
             buf_add(&rows, &n, sizeof n);
     mem_free(is_used);
-    mem_free(range);
+    mem_free(is_noisy);
     return rows;
 }
 

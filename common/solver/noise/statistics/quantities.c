@@ -19,13 +19,20 @@ static void add_quantity(struct quantities *all, const struct sde *e, size_t sta
                          node_id node, bool is_margin)
 {
     const struct observable *o = &e->model->observable[statistic];
-    struct expr_graph *g = &all->arguments.graph;
+    struct expr_graph own = {0}, *g = &all->arguments.graph;
+    /* Compiling takes a pass over the graph, and `carry` samples every variable. A plain observable
+     * therefore gets a graph of its own. */
+    if (g->node[node].op == NODE_OBSERVABLE) {
+        node = node_variable(&own, NODE_OBSERVABLE, g->node[node].index);
+        g = &own;
+    }
     const struct node_list parts = node_list_expand(g, &node, 1);
     struct quantity q = {.statistic = statistic,
                          .is_margin = is_margin,
                          .length = o->kind == OBSERVE_SAMPLES ? 1 : o->length,
                          .first_element = all->element_count,
-                         .evaluator = evaluator_create(&all->arguments, &node, 1),
+                         .evaluator = g == &own ? evaluator_create_for_graph(g, &node, 1)
+                                                : evaluator_create(&all->arguments, &node, 1),
                          .input = mem_alloc(parts.count, sizeof *q.input)};
     if (noise_has_runs(e->model->noise) && !is_margin)
         q.joint = joint_error_create(e->model, g, node);
@@ -48,6 +55,7 @@ static void add_quantity(struct quantities *all, const struct sde *e, size_t sta
             add_quantity(all, e, statistic, find_jump_function(g, parts.node[k]), true);
     }
     mem_free(parts.node);
+    expr_graph_fini(&own);
 }
 
 /* Returns an owned node of q->arguments for each observable, or NODE_NONE. */
