@@ -13,6 +13,9 @@
 #include <math.h>
 #include <string.h>
 
+/* An error that overflows its float cannot be read, so a larger relative one needs a warning. */
+#define HIDDEN_ERROR_MAX 0.01
+
 enum { CHUNK = 512, ARRAY_CHUNK_VALUES = 1 << 16 };
 
 /* An output of the job. */
@@ -203,7 +206,9 @@ static float classify(const struct transfer *t, size_t element, size_t position,
     if (isfinite(*value) && !is_estimated(t, element))
         return NAN;
     if (isfinite(*value)) {
-        if (!isfinite(error) && *status == POINT_DONE)
+        const bool is_lost =
+            !isfinite(error) || (isinf(rounded) && error > HIDDEN_ERROR_MAX * fabs(*value));
+        if (is_lost && *status == POINT_DONE)
             *status = POINT_LIMITED;
         if (!isfinite(error))
             trace_causes(t, point);

@@ -17,7 +17,8 @@
  *   any other NaN                          NaN        failed
  *
  * Failed takes precedence over overflow, and overflow over limited. An error that only exceeds the
- * range of a float is stored as infinite, but leaves the status unchanged.
+ * range of a float is stored as infinite. It makes the point limited if it exceeds 1 % of the
+ * value.
  *
  * Under statistical control, only an infinite error makes a point limited. An output without a
  * statistical error (model/averages.h) has the error NaN, unless it overflows. */

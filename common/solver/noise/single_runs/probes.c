@@ -154,16 +154,26 @@ static double *find_crossing_shares(const struct scheme *s)
     return share;
 }
 
+static double find_tightening(double tolerance)
+{
+    return fmin(tolerance, TOLERANCE_MAX) / TOLERANCE_DEFAULT;
+}
+
+double probes_find_strictness(double tolerance)
+{
+    return 1 / sqrt(sqrt(find_tightening(tolerance)));
+}
+
 struct probes *probes_create(struct run_block *b, double tolerance)
 {
     const struct sde *e = &b->scheme->sde;
     const size_t width = run_layout_fit_width(b->capacity), length = e->size * width;
     const bool has_thresholds = b->scheme->watches.moving_count > 0 || e->edge_count > 0;
-    const double tightening = fmin(tolerance, TOLERANCE_MAX) / TOLERANCE_DEFAULT;
+    const double tightening = find_tightening(tolerance);
     struct probes *p = mem_alloc(1, sizeof *p);
     *p = (struct probes){
         .block = b,
-        .strictness = 1 / sqrt(sqrt(tightening)),
+        .strictness = probes_find_strictness(tolerance),
         .tightening = tightening,
         .calm_limit = tightening * CALM_LIMIT * (has_thresholds ? THRESHOLD_SHARE : 1),
         .is_additive = !e->is_tamed,

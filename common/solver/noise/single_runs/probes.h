@@ -18,6 +18,9 @@
 
 struct probes;
 
+/* Returns the factor by which the steps are shorter than at the default tolerance. */
+double probes_find_strictness(double tolerance);
+
 /* Borrows the block; returns owned. */
 struct probes *probes_create(struct run_block *b, double tolerance);
 void probes_destroy(struct probes *p);

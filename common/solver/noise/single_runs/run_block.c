@@ -65,6 +65,8 @@ struct run_block *run_block_create(const struct model *m, const struct mesh *mes
     b->uses_time = s->watches.moving_count > 0 || any_uses_time(e->graph, e->drift, e->size) ||
                    any_uses_time(e->graph, e->factor, m->noise->term_count) ||
                    any_uses_time(e->graph, e->peak.node, e->peak.count);
+    if (m->noise->step == NODE_NONE && (b->uses_time || m->event_count > 0))
+        b->pulses = pulses_create(s);
     b->capacity = choose_capacity(s);
     for (size_t side = 0; side < (b->has_twins ? LEVELS : 1); side++)
         create_side(b, side, mesh);
@@ -82,6 +84,7 @@ void run_block_destroy(struct run_block *b)
         mem_free(side->overshoot);
     }
     brownian_destroy(b->brownian);
+    pulses_destroy(b->pulses);
     run_layout_fini(&b->layout);
     mem_free(b->parameter);
     mem_free(b);
@@ -132,15 +135,22 @@ struct division {
     double step, root;
 };
 
+static double limit_step(const struct run_lane *lane)
+{
+    return lane->pulse.step > 0 ? find_lesser(lane->pulse.step, lane->step) : lane->step;
+}
+
 /* A twin needs an even number of steps. A run without one takes the same steps, unless that would
- * waste half of them, or would differ from the step that the job states. */
+ * waste half of them, or would differ from the step that the job states. A single step may also
+ * miss the shape of a pulse. */
 static struct division divide_time(const struct run_block *b, const struct run_lane *lane,
                                    double length)
 {
     const double longest =
-        find_lesser(lane->step, mesh_limit_run_step(&lane->mesh->segment[lane->segment]));
+        find_lesser(limit_step(lane), mesh_limit_run_step(&lane->mesh->segment[lane->segment]));
     double count = find_greater(ceil(length / longest * (1 - 1e-9)), 1);
-    if (b->side_count == LEVELS || (count > 1 && b->scheme->sde.model->noise->step == NODE_NONE))
+    if (b->side_count == LEVELS || lane->pulse.pieces > 0 ||
+        (count > 1 && b->scheme->sde.model->noise->step == NODE_NONE))
         count = 2 * ceil(count / 2);
     count = find_lesser(count * (double)path_bit((uint64_t)lane->depth), SEGMENT_STEPS_MAX);
     return (struct division){(uint64_t)count, length / count, sqrt(length / count)};
@@ -157,7 +167,8 @@ static void divide_segment(struct run_block *b, path_set lanes, double begin)
     struct division d = {0};
     FOR_PATHS (k, lanes) {
         struct run_lane *lane = &b->lane[k];
-        if (divided == NULL || lane->step != divided->step || lane->depth != divided->depth)
+        if (divided == NULL || limit_step(lane) != limit_step(divided) ||
+            lane->depth != divided->depth)
             d = divide_time(b, divided = lane, end - begin);
         lane->end = b->taken + d.count;
         lane->longest_step = find_greater(lane->longest_step, d.step);
@@ -191,8 +202,16 @@ static void begin_segment(struct run_block *b, path_set lanes)
         *l->block.live |= others;
         instant_update_watched(l);
     }
-    if (lane->segment < lane->mesh->segment_count)
-        divide_segment(b, lanes, lane->mesh->segment[lane->segment].begin);
+    if (lane->segment == lane->mesh->segment_count)
+        return;
+    const double time = lane->mesh->segment[lane->segment].begin;
+    FOR_PATHS (k, b->follows_pulses ? lanes & run_block_find_live(b, LEVEL_FINE) : 0) {
+        struct run_lane *own = &b->lane[k];
+        const struct pulse_query run = {own->mesh, time, own->step, b->side[LEVEL_FINE].rows + k,
+                                        b->width};
+        pulses_follow(b->pulses, &run, &own->pulse);
+    }
+    divide_segment(b, lanes, time);
 }
 
 static const struct mesh_segment *find_segment(const struct run_block *b, uint64_t lane)
@@ -276,6 +295,7 @@ void run_block_start(struct run_block *b, size_t count, bool is_trial)
     b->side_count = b->has_twins && !is_trial ? LEVELS : 1;
     b->execute = b->width > 1 ? code_find_runner(b->isa, b->width) : NULL;
     b->running = ALL_PATHS >> (PATH_LANES - count);
+    b->follows_pulses = b->pulses != NULL && !is_trial;
     b->taken = 0;
     b->is_prepared = false;
     b->step_ns = run_layout_estimate_step_ns(&b->layout, b->width);
@@ -286,6 +306,7 @@ void run_block_start(struct run_block *b, size_t count, bool is_trial)
     for (size_t k = 0; k < count; k++) {
         b->lane[k].segment = b->lane[k].end = 0;
         b->lane[k].longest_step = 0;
+        b->lane[k].pulse = (struct pulse_limit){0};
         seed_lane(b, k, is_trial);
     }
     for (size_t side = 0; side < b->side_count; side++)

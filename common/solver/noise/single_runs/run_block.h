@@ -3,6 +3,7 @@
 
 #include "common/solver/noise/paths/blocks.h"
 #include "common/solver/noise/single_runs/brownian.h"
+#include "common/solver/noise/single_runs/pulses.h"
 #include "common/solver/noise/single_runs/run_layout.h"
 
 /* Integrates up to 64 runs in lockstep, with the steps that its caller has chosen. Each lane has
@@ -19,6 +20,7 @@ struct run_lane {
     /* A segment is divided into equal steps of at most `step`, which are halved `depth` times. */
     double step;
     int depth;
+    struct pulse_limit pulse;
     size_t segment;
     uint64_t end;        /* the value of `taken` at which the segment ends */
     double longest_step; /* of all segments since the caller has set it to 0 */
@@ -43,6 +45,7 @@ struct run_block {
     const struct scheme *scheme;
     struct pace *pace;
     struct brownian *brownian;
+    struct pulses *pulses; /* may be NULL */
     struct run_layout layout;
     path_row *parameter;
     enum isa isa;
@@ -55,7 +58,7 @@ struct run_block {
     loops_runner *execute_loops;
     path_set running;
     uint64_t taken; /* steps */
-    bool is_prepared;
+    bool is_prepared, follows_pulses;
     double step_ns;
 };
 
@@ -91,7 +94,7 @@ static inline enum path_outcome run_block_find_outcome(const struct run_block *b
 }
 
 /* Starts the first `count` lanes at their initial times, and passes the marks there. A trial has no
- * twins, and Brownian increments of its own. */
+ * twins, no shorter steps in pulses, and Brownian increments of its own. */
 void run_block_start(struct run_block *b, size_t count, bool is_trial);
 
 /* Gives a lane the increments of a later stretch (step_plan.h), and divides the rest of its segment

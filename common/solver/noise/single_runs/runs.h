@@ -11,6 +11,7 @@
  *   supervisor.h    follows the runs of one block, and decides on their steps
  *   step_plan.h     these decisions
  *   probes.h        the measurements behind them
+ *   pulses.h        the shorter steps within a pulse
  *   mixing.h        the noises that need shorter steps in a longer run
  *   run_block.h     the integration
  *   run_layout.h    the width of its rows

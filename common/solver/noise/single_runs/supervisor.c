@@ -324,6 +324,8 @@ static bool test_memory(struct supervisor *s)
     FOR_PATHS (k, s->block->running & run_block_find_live(s->block, LEVEL_FINE)) {
         struct attempt *a = &s->attempt[k];
         const double step = find_present_step(s, k), next = MEMORY_GROWTH * excess[k];
+        if (s->block->lane[k].pulse.step > 0) /* the test says nothing about the usual step */
+            continue;
         a->memory_step = step / next;
         if (next > 1)
             step_plan_adapt(&a->plan, a->stretch, s->block->taken - a->stretch_begin, step,

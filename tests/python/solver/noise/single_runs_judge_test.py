@@ -4,6 +4,7 @@ and single values against the exact solution for the same Brownian motion.
 JUDGE_NUMBERS sets the number of averages, and JUDGE_SEED selects others.
 """
 
+import itertools
 import os
 import unittest
 import warnings
@@ -144,6 +145,18 @@ def neuron(random, count):
     return job | {"output": "sample(count(spike, t > 10))/2000"}, {"m": m, "s": s}, true
 
 
+def pulse_train(random, count):
+    """Friction and noise rise together, so the variance is 1 at all times."""
+    job = {
+        "equations": ["u = 1 + g*(mod(t, 50) > 50 - w)", "x' = -u*x + sqrt(2*u)*xi"],
+        "start": {"x": 0},
+        "t": 2000,
+        "output": "sample(mean(u*x^2, t > 10)/mean(u, t > 10))",
+    }
+    columns = {"g": spread(random, 2, 200, count), "w": spread(random, 0.05, 0.5, count)}
+    return job, columns, np.ones(count)
+
+
 FAMILIES = (
     relaxation,
     oscillator,
@@ -155,7 +168,20 @@ FAMILIES = (
     neuron,
     steep_wall,
     elastic_walls,
+    pulse_train,
 )
+
+# Drives of the width w, mostly near the time c, each with the area w.
+TRIANGLE = {"x": [-1, 0, 1], "values": [0, 1, 0], "interpolation": "linear", "outside": "constant"}
+PULSES = {
+    "(c < t < c + w)": {},
+    "(t < w)": {},
+    "(abs(t - c) < w)*105/16*((t - c)/w - ((t - c)/w)^3)^2": {},
+    "exp(-pi*((t - c)/w)^2)": {},
+    "where(t > c, exp((c - t)/w), 0)": {},
+    "(mod(t + c, 200) < w)/5": {},
+    "P((t - c)/w)": {"data": {"P": TRIANGLE}},
+}
 
 
 def integrate_finely(random, drift, x, increments, step, parts=16):
@@ -256,6 +282,30 @@ class Judge(unittest.TestCase):
             *self.judge_additive_noise(random, count),
         ]
         print(f"of {len(missed)} errors of single values, {sum(missed)} are too small")
+        self.assert_rare(sum(missed), len(missed), VALUE_MISSES_MAX)
+
+    def test_pulses_that_multiply_a_variable(self):
+        """A pulse of the area A damps x by exp(-A), or rotates it by the angle A."""
+        random, count = np.random.default_rng(SEED), NUMBERS // len(PULSES) // 2
+        effects = (("-u*x", "0", lambda a: np.exp(-a)), ("-u*y", "u*x", np.cos))
+        missed = []
+        for (pulse, keys), (dx, dy, effect) in itertools.product(PULSES.items(), effects):
+            rates = [f"x' = {dx} + x*xi/100", f"y' = {dy} + y*xi/100", "W' = xi/100"]
+            job = keys | {
+                "equations": [f"u = A/w*{pulse}", *rates],
+                "noise": {"stratonovich": "xi"},
+                "start": {"x": 1, "y": 0, "W": 0},
+                "t": 1000,
+                "output": "sample(x(end)/exp(W(end)))",
+            }
+            area, width = spread(random, 0.3, 300, count), spread(random, 0.01, 5, count)
+            columns = {"A": area, "w": width, "c": random.uniform(100, 900, count)}
+            for control in "local", "global":
+                chart = solve(job, columns, error_control=control)
+                distance = abs(chart["F"] - effect(area))
+                self.assertLess(distance.max(), 0.02, (pulse, dx, control))
+            missed.extend(distance > chart.error["F"])
+        print(f"of {len(missed)} errors after pulses, {sum(missed)} are too small")
         self.assert_rare(sum(missed), len(missed), VALUE_MISSES_MAX)
 
 

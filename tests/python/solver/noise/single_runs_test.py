@@ -13,6 +13,7 @@ import numpy as np
 from hillsweep import _core
 from noisy_jobs import SPIKE, spike_interval
 from numpy.testing import assert_allclose, assert_array_equal
+from scipy.linalg import expm
 from second_python import needs_second_python
 from true_values import assert_all_done, assert_covers
 
@@ -201,8 +202,9 @@ class Steps(unittest.TestCase):
         """Otherwise rare spikes, which need them, would be replaced by paths without spikes."""
         chart = solve(
             RELAXATION,
-            equations=["x' = -x*(1 + a*(t > 900)) + xi", "W' = xi"],
-            start={"x": 0, "W": 0},
+            equations=["x' = -x*(1 + a*s) + xi", "W' = xi", "c' = 1", "s' = 0"],
+            events={"unforeseen": {"when": "c > 900", "set": {"s": 1}}},
+            start={"x": 0, "W": 0, "c": 0, "s": 0},
             t=np.linspace(0, 1000, 11),
             a=[0, 30, 300],
             output={"W": "sample(W)", "F": "sample(mean(x^2, t > 910))*2*(1 + a)"},
@@ -313,6 +315,49 @@ class Steps(unittest.TestCase):
         self.assertIn("becomes infinite", said)
         self.assertEqual(chart["F"][2], solve(job, a=0, output="sample(mean(x))")["F"])
         self.assertIn("max_steps", solve_and_warn(RELAXATION, output="sample(x)", max_steps=20)[1])
+
+
+class Pulses(unittest.TestCase):
+    def test_a_conductance(self):
+        """The short steps of the pulse would exceed max_steps if the whole run took them."""
+        g = np.r_[1:61, 500]
+        job = {"noise": "xi", "t": 1000, "g": g, "output": "sample(v(505))", "max_steps": 20_000}
+        pulse = {"equations": "10*v' = -65 - v - g*(500 < t < 505)*v + xi", "start": {"v": -65}}
+        switch = {
+            "equations": ["10*v' = -65 - v - s*v + xi", "s' = 0"],
+            "start": {"v": -65, "s": 0},
+            "events": {"on": {"at": 500, "set": {"s": "g"}}, "off": {"at": 505, "set": {"s": 0}}},
+        }
+        for keys in pulse, switch:
+            chart = solve(job, **keys)
+            assert_allclose(chart["F"], -65 * (1 + g * np.exp(-(1 + g) / 2)) / (1 + g), atol=1)
+            self.assertLess(chart.error["F"].max(), 3)
+            self.assertEqual(solve(job, **keys, g=[30])["F"], chart["F"][29])
+
+    def test_a_rabi_pulse_in_any_units(self):
+        g = np.linspace(5, 60, 12)
+        true = [expm(0.2 * np.array([[-1, -x, 0], [x, -1, 1], [0, 0, 0]]))[1, 1:].sum() for x in g]
+        rates = ["u = g*(50 < t < 50.2)", "y' = c*(0.001*xi - u*z) - y", "z' = u*y/c + 1 - z"]
+        job = {"equations": rates, "noise": "xi", "start": {"y": 0, "z": 1}, "t": 100, "g": g}
+        for c in 1, 1e6:
+            chart = solve(job, c=c, output="sample(z(50.2))", error_control="local")
+            assert_allclose(chart["F"], true, atol=0.01)
+
+    def test_a_nonlinear_term_that_is_zero_at_first(self):
+        job = RELAXATION | {"equations": "x' = 1 - x - 900*(80 < t < 81)*x^3 + 0.01*xi", "t": 200}
+        assert_all_done(solve(job, output="sample(x(81))"), 0.1, 0.05, slack=0.005)
+
+    def test_a_pulse_of_multiplicative_noise(self):
+        rates = ["s = 0.01 + 3*(500 < t < 501)", "x' = s*x*xi", "W' = s*xi"]
+        job = {"equations": rates, "noise": {"stratonovich": "xi", "seed": "k"}, "k": np.arange(16)}
+        chart = solve(job, start={"x": 1, "W": 0}, t=1000, output="sample(x(end)/exp(W(end)))")
+        assert_allclose(chart["F"], 1, atol=0.3)
+
+    def test_an_error_that_overflows_its_float(self):
+        job = RELAXATION | {"equations": "x' = -3*x + xi", "noise": {"white": "xi", "step": 1}}
+        chart, said = solve_and_warn(job, t=80, output="sample(x(end))")
+        self.assertEqual((chart.error["F"], chart.status), (np.inf, LIMITED))
+        self.assertIn("3e38", said)
 
 
 class Errors(unittest.TestCase):
@@ -444,6 +489,14 @@ class Carry(unittest.TestCase):
         self.assertEqual(len(set(increments.round(9))), 400)
         self.assertAlmostEqual(increments.var(), 1, delta=0.25)
 
+    def test_many_variables(self):
+        job = {"noise": "xi[j]", "start": {"x": 0}, "t": 1, "a": [1, 2, 3], "carry": "a"}
+        true = np.convolve([1, 2, 3], np.exp(-np.arange(3)))[:3] * -np.expm1(-1)
+        for n in 32, 500:
+            ring = f"x[j]' = a - 2*x[j] + x[mod(j + 1, {n})] + 1e-4*(a - 2)*xi[j]"
+            chart = solve(job, equations=ring, index={"j": n}, output="sample(x[0](end))")
+            assert_all_done(chart, true, 1e-3, slack=1e-3)
+
     def test_variates(self):
         """The start is drawn once for each line, and the kicks anew."""
         chart = solve(
@@ -495,6 +548,10 @@ class LargeSystems(unittest.TestCase):
         for calculus, drift in ("ito", -(size**2) / 2), ("stratonovich", 0):
             chart = solve(job, noise={calculus: "xi[j]", "step": 0.001})
             assert_allclose(chart["X"], np.exp(size * chart["B"] + 2 * drift), 3e-3)
+
+    def test_noises_that_neighbours_share(self):
+        x, w, _, c = self.solve_with_matrix(7, "c[j]*xi[j] - 2*xi[mod(j + 1, 7)] + 3*xi[0]")
+        assert_allclose(x, c * w - 2 * np.roll(w, -1) + 3 * w[0], atol=1e-12)
 
     def solve_with_matrix(self, size, term, **keys):
         matrix = np.random.default_rng(0).normal(size=(size, size)) / np.sqrt(size)
