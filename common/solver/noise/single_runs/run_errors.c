@@ -9,7 +9,8 @@
  * have missed it by chance, so a value needs a large factor. */
 #define VALUE_SAFETY   8
 #define AVERAGE_SAFETY 4
-#define BIAS_SAFETY    2 /* times the difference of the two averages */
+#define BIAS_SAFETY    2      /* times the difference of the two averages */
+#define LINEAR_SHARE   0x1p-6 /* of a fluctuation; see linearise_sample */
 
 enum {
     /* The steps between two observations: at first, and after so many steps. */
@@ -29,7 +30,8 @@ struct average {
     bool is_open;
     /* At the end of the run. */
     bool is_complete;
-    double difference; /* from the twin's result */
+    double fluctuation; /* of an unsteady mean, if it exceeds the error of the path; otherwise 0 */
+    double difference;  /* from the twin's result */
 };
 
 struct run_errors {
@@ -272,6 +274,10 @@ static struct bound bound_average(const struct run_errors *e, size_t i, uint64_t
     }
     const double distance = a->distance / (is_count ? 1 : w.end - w.begin);
     const double of_path = AVERAGE_SAFETY * fmax(distance, difference) + is_count;
+    if (!is_count && !isfinite(statistical.error)) {
+        const double fluctuation = time_average_find_fluctuation(&a->record);
+        a->fluctuation = fluctuation > of_path ? fluctuation : 0;
+    }
     return (struct bound){fmax(of_path, isfinite(statistical.error) ? statistical.error : 0),
                           CAUSE_UNSTABLE_TWIN};
 }
@@ -506,16 +512,81 @@ static cause_set repair_sample(struct run_errors *e, const struct quantity *q, u
     return remaining;
 }
 
+/* ---- unsteady means ---- */
+
+static double read_fluctuation(const struct run_errors *e, size_t i, uint64_t lane)
+{
+    return e->average[i] != NULL ? e->average[i][lane].fluctuation : 0;
+}
+
+static bool samples_unsteady_mean(const struct run_errors *e, const struct quantity *q,
+                                  uint64_t lane)
+{
+    bool is_unsteady = false;
+    for (size_t j = 0; j < q->input_count; j++)
+        is_unsteady |= read_fluctuation(e, q->input[j], lane) > 0;
+    return is_unsteady && samples_lane(e, q, lane);
+}
+
+static void write_fluctuations(struct run_errors *e, uint64_t lane, double share)
+{
+    for (const size_t *i = e->averaged; i < e->averaged + e->average_count; i++)
+        if (read_fluctuation(e, *i, lane) > 0)
+            e->block->side[LEVEL_COARSE].level->observed[*i][lane] =
+                share * read_fluctuation(e, *i, lane);
+}
+
+/* A fluctuation may reach a singularity that the path is far from, as in log(rms(x)). Such a sample
+ * gets the linearised effect of the fluctuation instead of an infinite error. */
+static void linearise_sample(struct run_errors *e, const struct quantity *q, uint64_t lane,
+                             struct sample s)
+{
+    write_fluctuations(e, lane, LINEAR_SHARE);
+    store_sample(e, q, lane, s);
+    for (size_t j = 0; j < q->length; j++)
+        s.error[j] /= LINEAR_SHARE;
+    write_fluctuations(e, lane, 1);
+}
+
+/* Keeps the errors of the path for the control run, and then enlarges those of the unsteady means.
+ */
+static void include_fluctuations(struct run_errors *e, uint64_t lane, struct point_table *points,
+                                 size_t point, struct control_run *control)
+{
+    const struct quantity *first = e->quantities->quantity, *end = first + e->quantities->count;
+    for (const struct quantity *q = first; q < end; q++) {
+        if (!samples_unsteady_mean(e, q, lane))
+            continue;
+        const struct sample s = find_sample(e, q, lane, points, point);
+        store_sample(e, q, lane, s);
+        control_run_add_sample(
+            control, (struct control_sample){q->input, q->input_count, q->length, s.error});
+    }
+    for (const size_t *i = e->averaged; i < e->averaged + e->average_count; i++)
+        if (read_fluctuation(e, *i, lane) > 0)
+            control_run_add_mean(control, *i, &e->average[*i][lane].record);
+    write_fluctuations(e, lane, 1);
+}
+
+/* ---- a finished run ---- */
+
 void run_errors_store(struct run_errors *e, uint64_t lane, cause_set doubts,
-                      struct point_table *points, size_t point)
+                      struct point_table *points, size_t point, struct control_run *control)
 {
     const struct quantity *first = e->quantities->quantity, *end = first + e->quantities->count;
     bool is_finite = true;
     if (e->block->has_twins)
         write_errors(e, lane, doubts);
-    for (const struct quantity *q = first; q < end; q++)
-        if (samples_lane(e, q, lane))
-            is_finite &= store_sample(e, q, lane, find_sample(e, q, lane, points, point));
+    include_fluctuations(e, lane, points, point, control);
+    for (const struct quantity *q = first; q < end; q++) {
+        if (!samples_lane(e, q, lane))
+            continue;
+        const struct sample s = find_sample(e, q, lane, points, point);
+        const bool is_bounded = store_sample(e, q, lane, s);
+        if (!is_bounded && samples_unsteady_mean(e, q, lane))
+            linearise_sample(e, q, lane, s);
+        is_finite &= is_bounded;
+    }
     if (is_finite)
         return;
     centre_values(e, lane);
@@ -523,4 +594,15 @@ void run_errors_store(struct run_errors *e, uint64_t lane, cause_set doubts,
         if (samples_lane(e, q, lane))
             point_table_causes(points, point)[q->statistic] |=
                 repair_sample(e, q, lane, find_sample(e, q, lane, points, point));
+}
+
+void run_errors_revise(const struct run_errors *e, uint64_t lane, const struct control_run *control)
+{
+    const size_t count = find_model(e)->observable_count;
+    const struct time_average **record =
+        (const struct time_average **)mem_alloc(count, sizeof *record);
+    for (const size_t *i = e->averaged; i < e->averaged + e->average_count; i++)
+        record[*i] = &e->average[*i][lane].record;
+    control_run_judge(control, record, count);
+    mem_free((void *)record);
 }

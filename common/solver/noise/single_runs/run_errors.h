@@ -2,6 +2,7 @@
 #define COMMON_SOLVER_NOISE_SINGLE_RUNS_RUN_ERRORS_H
 
 #include "common/solver/noise/statistics/quantities.h"
+#include "common/solver/noise/single_runs/control_run.h"
 #include "common/solver/noise/single_runs/run_block.h"
 
 /* Stores the results of the runs in a block, with their errors.
@@ -11,6 +12,7 @@
  * that has decayed, the largest relative distance gives a smaller bound. The two may also
  * make the same jumps between two wells, while the exact path makes others. So the error of a mean
  * or a count is at least its statistical error (observers/time_average.h), if that is finite.
+ * Otherwise it includes the fluctuation of a mean, unless that is a transient (control_run.h).
  *
  * Under statistical control, only means and counts have errors, and the twin adds the bias of the
  * step to them. Under local control, there are no twins and no errors. */
@@ -31,8 +33,13 @@ void run_errors_observe(struct run_errors *e, path_set lanes);
 /* As run_block_advance, but it also observes all lanes every few steps. */
 void run_errors_advance(struct run_errors *e, uint64_t steps);
 
-/* Stores the samples of a lane whose run has ended. Any `doubts` make its errors infinite. */
+/* Stores the samples of a lane whose run has ended. Any `doubts` make its errors infinite. Fills
+ * `control` if the run needs a control run. */
 void run_errors_store(struct run_errors *e, uint64_t lane, cause_set doubts,
-                      struct point_table *points, size_t point);
+                      struct point_table *points, size_t point, struct control_run *control);
+
+/* Takes its place for a lane that is such a control run. */
+void run_errors_revise(const struct run_errors *e, uint64_t lane,
+                       const struct control_run *control);
 
 #endif

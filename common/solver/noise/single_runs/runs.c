@@ -194,9 +194,11 @@ int runs_solve(struct runs *r, struct point_table *points, const size_t *list, s
                               .stage = noise->step == NODE_NONE ? RUN_IN_TRIAL : RUN_READY};
     const bool is_complete = complete_stage(r, run, total, RUN_IN_TRIAL) == 0 &&
                              complete_stage(r, run, total, RUN_READY) == 0;
-    for (size_t i = 0; i < total; i++)
-        if (outcome[run[i].point] == PATHS_DONE)
+    for (size_t i = 0; i < total; i++) {
+        if (outcome[run[i].point] == PATHS_DONE && !control_run_is_needed(&run[i].control))
             outcome[run[i].point] = run[i].outcome;
+        control_run_fini(&run[i].control);
+    }
     mem_free(run);
     return is_complete ? 0 : -1;
 }

@@ -16,7 +16,8 @@
  *   run_block.h     the integration
  *   run_layout.h    the width of its rows
  *   brownian.h      its random increments
- *   run_errors.h    the results and their errors */
+ *   run_errors.h    the results and their errors
+ *   control_run.h   those of means that are not stationary */
 
 struct runs;
 

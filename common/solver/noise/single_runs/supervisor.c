@@ -97,7 +97,7 @@ static struct state_rows view_states(const struct run_block *b)
 static void end_run(struct supervisor *s, uint64_t k, enum path_outcome outcome)
 {
     struct run *run = s->attempt[k].run;
-    if (!s->is_trial)
+    if (!s->is_trial && !control_run_is_needed(&run->control))
         underflow_finish(s->underflow, k, run_block_find_time(s->block, k), view_states(s->block));
     run->stage = RUN_ENDED;
     run->outcome = outcome == PATHS_TOO_MANY_STEPS && run->has_diverged ? PATHS_DIVERGED : outcome;
@@ -354,18 +354,35 @@ static void finish_trial(struct supervisor *s, uint64_t k)
     leave_block(s, k);
 }
 
+/* It starts with the steps of the run, and has the random numbers of another path. */
+static void await_control_run(struct supervisor *s, uint64_t k)
+{
+    struct run *run = s->attempt[k].run;
+    underflow_finish(s->underflow, k, run_block_find_time(s->block, k), view_states(s->block));
+    run->path = (run->path + 1) % NOISE_RUNS_MAX;
+    leave_block(s, k);
+}
+
 static void finish_run(struct supervisor *s, uint64_t k)
 {
     const struct attempt *a = &s->attempt[k];
     if (s->probes != NULL &&
         !accept_epoch(s, k, a->epoch_probes > 0 ? probes_judge(s->probes, k) : 0))
         return;
+    if (control_run_is_needed(&a->run->control)) {
+        run_errors_revise(s->errors, k, &a->run->control);
+        end_run(s, k, PATHS_DONE);
+        return;
+    }
     run_errors_store(s->errors, k, a->run->is_thrown ? CAUSE_SINGULAR_EQUATIONS : CAUSE_NONE,
-                     s->points, a->run->point);
+                     s->points, a->run->point, &a->run->control);
     /* A twin measures the effect of steps that are too long, so they show in the errors. */
     s->points->is_limited[a->run->point] |=
         a->run->is_thrown || (a->is_limited && !s->block->has_twins);
-    end_run(s, k, PATHS_DONE);
+    if (control_run_is_needed(&a->run->control))
+        await_control_run(s, k);
+    else
+        end_run(s, k, PATHS_DONE);
 }
 
 /* Passes the ends of stretches and segments. */

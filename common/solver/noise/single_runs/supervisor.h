@@ -2,6 +2,7 @@
 #define COMMON_SOLVER_NOISE_SINGLE_RUNS_SUPERVISOR_H
 
 #include "common/solver/noise/statistics/quantities.h"
+#include "common/solver/noise/single_runs/control_run.h"
 #include "common/solver/noise/single_runs/step_plan.h"
 
 /* Makes one attempt at each run of a block. Unless the job states the step, a run first has short
@@ -21,6 +22,8 @@ struct run {
     double overshoot_step;     /* of the first of them */
     bool is_thrown;            /* shorter steps have not prevented them */
     bool has_diverged, has_lost_twin;
+    /* Once this is needed, the results are stored, and the run continues as its control run. */
+    struct control_run control;
 };
 
 struct supervisor;

@@ -379,6 +379,28 @@ class Errors(unittest.TestCase):
         self.assertEqual((chart.error["F"], chart.status), (np.inf, LIMITED))
         self.assertIn("later or longer window", said)
 
+    def test_few_switches_between_two_wells(self):
+        job = {"equations": "x' = x - x^3 + sqrt(2*k)*xi", "noise": SEEDED, "start": {"x": 1}}
+        job |= {"t": 5000, "output": {"F": "sample(mean(x))", "ramp": "sample(mean(t + x/100))"}}
+        k = np.linspace(0.05, 0.07, 64)
+        chart, said = solve_and_warn(job, k=k)
+        self.assertEqual(said, "")
+        self.assertGreater(np.mean(abs(chart["F"]) < chart.error["F"]), 0.95)
+        self.assertLess(chart.error["ramp"].max(), 0.1)
+        assert_array_equal(solve(job, k=k[:5]).error["F"], chart.error["F"][:5])
+
+    def test_a_fluctuation_does_not_make_an_error_infinite(self):
+        job = RELAXATION | {"equations": "x' = xi", "noise": SEEDED, "k": np.arange(16)}
+        chart = solve(job, output="sample(log(rms(x)))")
+        self.assertGreater(np.mean(chart.status == DONE), 0.8)  # the others seem stationary
+        self.assertGreater(np.median(chart.error["F"]), chart["F"].std())
+
+    def test_a_driven_switch_keeps_its_small_error(self):
+        job = RELAXATION | {"equations": "x' = (t > 2500) - x + 0.02*xi", "noise": SEEDED}
+        for output, true in ("mean", 0.5), ("rms", 0.5**0.5), ("std", 0.5):
+            chart = solve(job, t=5000, k=np.arange(8), output=f"sample({output}(x))")
+            assert_all_done(chart, true, 1e-3, slack=3e-3)
+
     def test_statistical_errors_include_the_bias_of_a_stated_step(self):
         job = RELAXATION | {"noise": {"white": "xi", "step": 1}, "t": 2e5}
         chart = solve(job, output="sample(mean(x^2, t > 10))", error_control="statistical")
