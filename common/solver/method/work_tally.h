@@ -8,7 +8,7 @@
  * thread, so it includes the inner integrations of searches and nested results. It never
  * influences a result. All texts are static. Transparent; zeros are an empty tally. */
 
-enum { WORK_METHODS_MAX = 8, WORK_REASONS_MAX = 16 };
+enum { WORK_METHODS_MAX = 8, WORK_REASONS_MAX = 24 };
 
 struct work_counts {
     uint64_t finished; /* integrations that the method has not deferred, even if they have failed */

@@ -5,7 +5,7 @@
 #include "common/base/extremes.h"
 #include "common/simd/lanes.h"
 #include "common/solver/method/memory_forecast.h"
-#include "common/solver/runge_kutta/integrator.h"
+#include "common/solver/runge_kutta/lane.h"
 
 #define POINT_BYTES_MAX ((size_t)256 << 20) /* of the pieces that one point needs */
 #define LANES_BYTES_MAX ((size_t)128 << 20) /* of the rings of several lanes */
@@ -257,6 +257,6 @@ void rk_delays_limit_memory(struct rk_integrator *w)
         FOR_EACH (k, w->live)
             if (rk_find_covered_share(&w->lane[k]) < rk_find_covered_share(&w->lane[last]))
                 last = k;
-        rk_attempt_postpone(w, last);
+        rk_lane_postpone(w, last);
     }
 }

@@ -1,0 +1,24 @@
+#ifndef COMMON_SOLVER_RUNGE_KUTTA_ACCURACY_H
+#define COMMON_SOLVER_RUNGE_KUTTA_ACCURACY_H
+
+#include "common/solver/runge_kutta/integrator.h"
+
+/* Compares the errors of the attempt on a lane with the job's tolerance. */
+
+/* The largest errors relative to the tolerance, and the scale of the smallest state that misses it.
+ * A state below the floor needs a lower floor rather than a smaller tolerance. */
+struct rk_accuracy {
+    double excess, excess_above_floor, smallest;
+};
+
+struct rk_accuracy rk_accuracy_measure(struct rk_integrator *w, size_t k);
+
+/* Whether the Taylor method is likely to give an output many more digits. It follows decayed states
+ * with relative accuracy, and its smaller errors decide more conditions and locate flat extrema.
+ * The observables must be complete. */
+bool rk_accuracy_lacks_digits(struct rk_integrator *w, size_t k);
+
+/* Whether the relative error of any state exceeds the limit. */
+bool rk_accuracy_exceeds(const struct rk_integrator *w, size_t k, double limit);
+
+#endif
