@@ -315,6 +315,93 @@ class OnePass(unittest.TestCase):
             assert_allclose(jacobian["L"][:, 0], -t, rtol=1e-7)
 
 
+class TypicalFits(unittest.TestCase):
+    """Compares the derivatives with central differences of the curve."""
+
+    TIMES = (0, 0.5, 5, 11, 15, 20, 29)
+
+    def check(self, equations, start, at, name="x", **keys):
+        def solve(parameter, change):
+            return exact.curve(t=self.TIMES, **at | {parameter: at[parameter] + change})[name]
+
+        keys |= {"start": start, "t": 30}
+        with warnings.catch_warnings(action="ignore"):
+            exact = hs.plan(equations, tolerance=1e-13, **keys)
+            true = np.column_stack([(solve(p, 1e-6) - solve(p, -1e-6)) / 2e-6 for p in at])
+        for method in {}, {"solver": "runge-kutta"}, {"error_control": "local"}:
+            with self.subTest(equations=equations, **method), refusing_diff():
+                curve = hs.plan(equations, **keys, **method).curve(t=self.TIMES, wrt=[*at], **at)
+                self.assertLess(abs(curve.jacobian[name] - true).max(), 1e-6 * abs(true).max())
+
+    def test_names_that_differ_in_case(self):
+        self.check("x' = k*x*(1 - x/K)", {"x": 1}, {"k": 0.5, "K": 20})
+        plan = hs.plan("x' = k - K", start={"x": 0}, t=1, output="x(1)")
+        assert_allclose(pickle.loads(pickle.dumps(plan))(k=[3, 4], K=1)["F"], [2, 3])
+        assert_allclose(hs.plan("x' = a", start={"x": 0}, t=1, output={"A": "x(1)"})(a=2)["A"], 2)
+        with self.assertRaisesRegex(hs.JobError, "could overwrite"):
+            hs.solve("x' = k - K", start={"x": 0}, t=1, k=[1, 2], K=[1, 2])
+
+    def test_an_observable_among_the_equations(self):
+        self.check(["a' = -k*a", "x = a/V"], {"a": 100}, {"k": 0.3, "V": 20})
+        self.check(["da/dt = -k*a", "c = a/V", "x = c/(1 + c)"], {"a": 100}, {"k": 0.3, "V": 20})
+        for line in "dbdt = a", "b = a", "K = 2":
+            with self.subTest(line=line), self.assertRaisesRegex(hs.JobError, "' = ..."):
+                hs.plan(["a' = -k*a", line], start={"a": 1, "b": 0}, t=1)
+
+    def test_a_repeated_infusion(self):
+        for pump in (
+            "(mod(t, 12) < T)",
+            "where(t - 12*floor(t/12) > T, 0, 5/T)",
+            "(k < mod(t, 12) < k + T)",
+            "(mod(t - 0.3, 3.1) < T)*(t < 22)",
+            "(x < T + 9*(t > 7))",
+        ):
+            self.check(f"x' = {pump} - k*x", {"x": 0}, {"T": 2, "k": 0.6})
+
+    def test_an_event_on_a_sawtooth(self):
+        for when in "mod(t, 12) < T", "mod(t, 12) > T":
+            events = {"dose": {"when": when, "set": {"x": "x + T"}}}
+            self.check("x' = -x/5", {"x": 0}, {"T": 2}, events=events)
+
+    def test_two_jumps_at_once_are_refused(self):
+        plan = hs.plan("x' = (lag < mod(t, 12) < 2) - x", start={"x": 0}, t=20)
+        self.assertRaisesRegex(hs.JobError, "discontinuous", plan.curve, lag=0, wrt="lag")
+
+    def test_thresholds_that_are_crossed(self):
+        for rate in (
+            "where(x < b/a, a*x, b)",
+            "where(x < 2*b, a*x, b)",
+            "a*x*(x < b) + b*(x >= b)",
+            "a*x*(x < b) + b*(b < x)",
+        ):
+            self.check(f"x' = {rate}", {"x": 1}, {"a": 0.3, "b": 2})
+        self.check("x'' = -a*x - b*sign(x')", {"x": 1, "x'": 0}, {"a": 1, "b": 0.01})
+
+    def test_diff_across_a_kink(self):
+        job = {"start": {"x": 1}, "t": 9, "a": [0.3], "b": [2], "output": "diff(x(9), b)"}
+        chart = hs.solve("x' = where(x < b/a, a*x, b)", **job)
+        assert_allclose(chart["F"], 9 - np.log(2 / 0.3) / 0.3)
+
+    def test_even_brief_sticking_is_refused(self):
+        for rate in "-a*(x > 0)", "-a*sign(x) + 3*(t > 1.001)", "-a*sign(x) - 3*(t > 1.001)":
+            for keys in {}, {"solver": "runge-kutta"}, {"error_control": "local"}:
+                plan = hs.plan(f"x' = {rate}", start={"x": 1}, t=9, **keys)
+                self.assertRaisesRegex(hs.JobError, "may stick", plan.curve, a=1, wrt="a")
+
+    def test_a_hill_effect_before_the_dose(self):
+        dose = {"dose": {"at": 1, "set": {"a": 9}}}
+        for effect in "c^n/(K^n + c^n)", "(c/K)^n", "1/(1 + (K/c)^n)", "n*sqrt(c/K)":
+            for n in 0.7, 2.5:
+                lines = ["a' = -a", "b' = a - k*b", "c = b/V", f"x = {effect}"]
+                at = {"k": 0.2, "V": 3, "K": 2, "n": n}
+                self.check(lines, {"a": 0, "b": 0}, at, events=dose)
+
+    def test_a_volume_that_cancels_in_most_rates(self):
+        flux = ["0.7", *(f"V*(k*x{i}^2 - {1 + i / 7}*x{i + 1})" for i in range(4)), "V*0.3*x4"]
+        equations = [f"x{i}' = ({flux[i]} - {flux[i + 1]})/V" for i in range(5)]
+        self.check(equations, {f"x{i}": 0.2 for i in range(5)}, {"k": 3, "V": 1.7}, "x0")
+
+
 class Fallback(unittest.TestCase):
     """These need diff, or are refused by it."""
 
@@ -343,7 +430,7 @@ class Fallback(unittest.TestCase):
 
     def test_refusals(self):
         for force, fault in ("k*sign(x')", "may stick"), ("floor(k*t)", "shifts a discontinuity"):
-            plan = hs.plan(f"x'' = -x - {force}", start={"x": 1, "x'": 0}, t=3)
+            plan = hs.plan(f"x'' = -x - {force}", start={"x": 1, "x'": 0}, t=4)
             pattern = f"^wrt: for k, this derivative cannot be computed, .*{fault}"
             self.assertRaisesRegex(hs.JobError, pattern, plan.curve, k=0.7, wrt="k")
 

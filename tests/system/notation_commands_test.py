@@ -37,6 +37,17 @@ class Commands(House):
         job = JOB | {"equations": ["twice(u, idle) = 2*u", "dx/dr = -twice(c, 1)*x"]}
         self.assertRegex(self.local("check", self.write_job(job), "c=1"), "warning: .*idle")
 
+    def test_an_argument_without_effect_gets_a_warning(self):
+        path = self.write_job(JOB | {"let": {"idle": 1}})
+        self.assertRegex(self.local("check", path, "idle=2,3"), "warning: the new value of idle has no effect")
+        self.assertNotIn("warning", self.local("check", path, "c=2"))
+
+    def test_an_underflow_is_explained_under_local_control(self):
+        job = {"equations": "x' = (b - x)*x", "start": {"x": 1}, "t": 1000, "output": "x(end)"}
+        job |= {"grid": {"b": [-1, 1, 2]}, "carry": "b", "error_control": "local"}
+        text = " ".join(self.local("run", self.write_job(job), "--full").split())
+        self.assertRegex(text, r"underflowed.*x \+ 1e-30.*the first is at b = 1")
+
     def test_an_argument_keeps_the_step_of_a_range(self):
         path = self.write_job(JOB | {"r": {"from": 0, "to": "c", "step": 0.1}})
         self.local("run", path, "-o", "out", "--full", "c=0.7")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Mapping, Sequence
 from typing import Any
 
@@ -156,3 +157,13 @@ def advise_on_inner_array(constants: Mapping[str, Any]) -> str:
             fact = f"the function receives the whole array {key} inside {name}"
             return f"{fact}; {_advise_on_fields([key])}"
     return ""
+
+
+def warn_of_default(name: str, default: Any) -> None:
+    """For an argument that keeps its default, while its name has another meaning in the job."""
+    if isinstance(default, int | float) and default != getattr(math, name, None):
+        warn(
+            f"your function uses its default {name}={default}, but elsewhere in the job {name} has "
+            f"another value; to use the same one in both, pass {name}={default} as a keyword; "
+            "otherwise rename the argument"
+        )

@@ -29,6 +29,7 @@ class Names(NamedTuple):
     parameters: set[str]
     start_axes: set[str]
     quotients: set[str]
+    unused_lines: set[str]
 
 
 class EditedJob(NamedTuple):

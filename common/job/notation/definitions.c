@@ -198,6 +198,20 @@ static struct expr_word find_meant_variable(const struct notation *n, struct exp
     return x.len > 0 && name_table_count(&n->names, NAME_PRIMED) == 0 ? x : name;
 }
 
+void definitions_list_unused(const struct notation *n, struct name_index *out)
+{
+    const bool is_surplus = has_surplus_lines(n);
+    struct head head;
+    for (const struct draft *v = NULL; (v = syntax_next_line(n->root, v)) != NULL;) {
+        const char *body = parse_line(n, v, is_surplus, &head), *line = json_string(v->origin);
+        if (body != NULL && !head.is_function && !is_name_taken(n, v, &head) &&
+            !name_table_has(&n->names, head.name, NAME_USED) &&
+            name_table_search(&n->names, body, NAME_VARIABLE | NAME_DEFINED).len > 0 &&
+            find_meant_variable(n, head.name, body).len == head.name.len)
+            name_index_add(out, line, strlen(line));
+    }
+}
+
 static int check_definition(struct notation *n, const struct draft *v)
 {
     struct head head;

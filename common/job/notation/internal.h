@@ -46,6 +46,8 @@ void leibniz_find_independent(struct notation *n);
 struct expr_word leibniz_find_called(struct expr_word w);
 /* Adds the undefined names in quotients such as dx/dt, if all equations have primes. */
 void leibniz_list_quotients(const struct notation *n, struct name_index *out);
+/* Adds the text of each line that defines an unused quantity, and cannot lack a prime. */
+void definitions_list_unused(const struct notation *n, struct name_index *out);
 /* Adds the names that lines among the equations define, after leibniz_rewrite. */
 void definitions_list_lines(const struct notation *n, struct name_index *out);
 /* Adds the name of the axis for each list in "start", unless the job has another use for it. */

@@ -112,6 +112,8 @@ static void put_definitions(const struct notation *n, struct json_out *object)
     put_list(object, "parameters", &list);
     axes_list_starts(n, &list);
     put_list(object, "start_axes", &list);
+    definitions_list_unused(n, &list);
+    put_list(object, "unused_lines", &list);
 }
 
 static void format_names(const struct json *job, struct buf *out)

@@ -18,6 +18,7 @@
  *   parameters   the axes and the definitions, which parameters.h can replace or remove
  *   start_axes   x_start for each variable x with a list of initial values
  *   quotients    the dx and dt of dx/dt, if they are undefined and all equations have primes
+ *   unused_lines the whole lines among the equations that define a quantity which nothing uses
  *
  * Fails only if the text is not a JSON object. */
 int name_list_format(const char *text, size_t len, struct buf *out, struct err *err);

@@ -7,6 +7,9 @@
 #include "common/job/random_events.h"
 #include <string.h>
 
+/* A comment of a job that Python has traced. It lists the constants that were needed as numbers. */
+#define FROZEN_KEY "// built into the equations"
+
 struct editor {
     struct notation n;
     const struct parameter_changes *changes;
@@ -219,6 +222,47 @@ static int set_parameter(struct editor *e, const char *name, struct draft *v, st
     return 0;
 }
 
+/* Whether a constant may have an effect, although no expression has its name: the equations are
+ * yet to be traced, the constant is q or a of the y/w/z form, or "carry" names it. */
+static bool may_be_implied(const struct json *job, struct expr_word name)
+{
+    const struct json *equations = json_get(job, "equations"), *carry = json_get(job, "carry");
+    if (equations == NULL && (expr_word_is(name, "q") || expr_word_is(name, "a")))
+        return true;
+    if (equations != NULL && json_type(equations) == JSON_ARRAY && json_length(equations) == 0)
+        return true;
+    if (carry == NULL)
+        return false;
+    bool is_carried = json_string(carry) != NULL && expr_word_is(name, json_string(carry));
+    for (const struct json *v = json_first(carry); v != NULL; v = json_next(v))
+        is_carried |= json_string(v) != NULL && expr_word_is(name, json_string(v));
+    return is_carried;
+}
+
+static void warn_of_idle_values(struct editor *e)
+{
+    const char *frozen = json_string(json_get(e->job, FROZEN_KEY));
+    name_table_fill(&e->n.names, e->n.root);
+    for (const struct json *v = json_first(e->new_values); v != NULL; v = json_next(v)) {
+        const struct expr_word name = expr_word_at(json_key(v));
+        if (draft_get(draft_get(e->n.root, "let"), json_key(v)) == NULL ||
+            json_number(json_get(json_get(e->job, "let"), json_key(v))) == json_number(v) ||
+            may_be_implied(e->job, name))
+            continue;
+        if (frozen != NULL && syntax_mentions(frozen, name))
+            notation_warn(&e->n,
+                          "the new value of %.*s has no effect on the equations, because they were "
+                          "traced from a Python function that needs it as a number; solve that "
+                          "function with the new value instead",
+                          EXPR_SHOW(name));
+        else if (!name_table_has(&e->n.names, name, NAME_USED))
+            notation_warn(&e->n,
+                          "the new value of %.*s has no effect, because no expression of the job "
+                          "uses that name",
+                          EXPR_SHOW(name));
+    }
+}
+
 static int set_all(struct editor *e, struct err *err)
 {
     struct draft *let = draft_get(e->n.root, "let"), *wrapper = e->scratch->parent;
@@ -248,6 +292,7 @@ static int edit_job(struct editor *e, struct edited_job *out, struct err *err)
             begin_editing(e);
         }
     }
+    warn_of_idle_values(e);
     const int status = set_all(e, err);
     draft_format(e->n.root, &out->text);
     buf_str(&out->warning, buf_text(&e->n.warning));

@@ -30,7 +30,7 @@ struct parameter_changes {
 /* A struct of zeros is empty. */
 struct edited_job {
     struct buf text;
-    struct buf warning; /* about a spelling that the text no longer shows; may be empty */
+    struct buf warning; /* about a rewritten spelling, or a value without effect; may be empty */
     bool is_rewritten;  /* the job had another notation */
 };
 

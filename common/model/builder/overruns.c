@@ -3,6 +3,7 @@
 
 #include "common/base/arena.h"
 #include "common/model/evaluator.h"
+#include "common/model/search.h"
 #include <math.h>
 
 #define ROUNDING 0x1p-48 /* of the ends of the span: a smaller overrun is a rounding error */
@@ -30,7 +31,8 @@ struct overrun {
 };
 
 struct survey {
-    const struct builder *b;
+    const struct model *m;
+    struct model_sweep sweep;
     const struct noted_time *noted;
     size_t count;
     bool *is_used;                     /* [parameter] by any of the times */
@@ -38,27 +40,29 @@ struct survey {
     struct overrun worst[OVERRUN_KINDS];
 };
 
-static void note_time(struct builder *b, enum overrun_kind kind, const char *name, int side,
-                      node_id time)
+/* Completes the note with the ends of the span, and appends it to the list if it can be checked. */
+static void note_time(const struct model *m, struct noted_time noted, struct buf *list)
 {
-    const struct noted_time noted = {kind, name, side, {time, b->m->times.from, b->m->times.to}};
+    const node_id time = noted.node[TIME];
+    noted.node[INITIAL] = m->times.from;
+    noted.node[FINAL] = m->times.to;
     for (size_t k = 0; k < NODES_PER_TIME; k++)
         if (time == NODE_NONE ||
-            (b->m->graph.node[noted.node[k]].uses & ~(unsigned)(USES_PARAMETER | USES_TABLE)) != 0)
+            (m->graph.node[noted.node[k]].uses & ~(unsigned)(USES_PARAMETER | USES_TABLE)) != 0)
             return;
     if (time != noted.node[INITIAL] && time != noted.node[FINAL])
-        buf_add(&b->noted_times, &noted, sizeof noted);
+        buf_add(list, &noted, sizeof noted);
 }
 
 void overruns_note_window(struct builder *b, const char *keyword, const struct observable *o)
 {
-    note_time(b, OVERRUN_WINDOW, keyword, -1, o->from);
-    note_time(b, OVERRUN_WINDOW, keyword, 1, o->to);
+    note_time(b->m, (struct noted_time){OVERRUN_WINDOW, keyword, -1, {o->from}}, &b->noted_times);
+    note_time(b->m, (struct noted_time){OVERRUN_WINDOW, keyword, 1, {o->to}}, &b->noted_times);
 }
 
 void overruns_note_event(struct builder *b, const char *name, node_id time)
 {
-    note_time(b, OVERRUN_EVENT, name, 0, time);
+    note_time(b->m, (struct noted_time){OVERRUN_EVENT, name, 0, {time}}, &b->noted_times);
 }
 
 /* ---- the points ---- */
@@ -80,9 +84,9 @@ static bool *find_parameters(const struct model *m, const node_id *roots, size_t
 static struct job_point select_point(struct survey *s, struct job_point at)
 {
     static const double unknown = NAN;
-    const struct model_sweep *sweep = &s->b->d->sweep;
+    const struct model_sweep *sweep = &s->sweep;
     struct job_point end = {1, 1};
-    for (size_t i = 0; i < s->b->m->parameter_count; i++) {
+    for (size_t i = 0; i < s->m->parameter_count; i++) {
         s->parameter[i] = (struct variable_values){.value = &unknown};
         if (!s->is_used[i] || i >= sweep->count)
             continue;
@@ -136,8 +140,13 @@ static void examine_rows(struct survey *s, const struct evaluator *e, struct job
                                     .at = {at.corner, at.row + i}});
 }
 
-static void examine_points(struct survey *s)
+static void examine_points(struct survey *s, const struct buf *noted)
 {
+    s->noted = (const void *)noted->data;
+    s->count = noted->len / sizeof *s->noted;
+    if (s->count == 0)
+        return;
+    s->parameter = mem_alloc(s->m->parameter_count + 1, sizeof *s->parameter);
     const size_t count = NODES_PER_TIME * s->count;
     node_id *node = mem_alloc(count, sizeof *node);
     double *storage = mem_alloc(count * ROWS_AT_ONCE, sizeof *storage);
@@ -146,8 +155,8 @@ static void examine_points(struct survey *s)
         node[k] = s->noted[k / NODES_PER_TIME].node[k % NODES_PER_TIME];
         value[k] = storage + k * ROWS_AT_ONCE;
     }
-    s->is_used = find_parameters(s->b->m, node, count);
-    struct evaluator *e = evaluator_create(s->b->m, node, count);
+    s->is_used = find_parameters(s->m, node, count);
+    struct evaluator *e = evaluator_create(s->m, node, count);
     const struct job_point end = select_point(s, (struct job_point){0});
     for (size_t corner = 0; corner < end.corner; corner++)
         for (size_t row = 0; row < end.row; row += ROWS_AT_ONCE)
@@ -163,7 +172,7 @@ static void examine_points(struct survey *s)
 /* Appends " for T = 24", unless the overrun is the same at all points. */
 static void describe_point(struct survey *s, const struct overrun *x, struct buf *out)
 {
-    const struct model *m = s->b->m;
+    const struct model *m = s->m;
     bool *is_used = find_parameters(m, x->noted->node, NODES_PER_TIME);
     select_point(s, x->at);
     for (size_t i = 0, shown = 0; i < m->parameter_count && shown < PARAMETERS_SHOWN_MAX; i++)
@@ -173,44 +182,85 @@ static void describe_point(struct survey *s, const struct overrun *x, struct buf
     mem_free(is_used);
 }
 
-static void warn_of_overrun(struct survey *s, const struct overrun *x)
+/* `key` is that of the job's times. */
+static void describe_overrun(struct survey *s, const struct overrun *x, const char *key,
+                             struct buf *out)
 {
-    const char *key = s->b->d->response != NULL ? "z.t" : "\"t\"";
     const double initial = x->value[INITIAL], final = x->value[FINAL];
     struct buf point = {0};
     describe_point(s, x, &point);
     if (misses_span(x))
-        build_warn(s->b,
+        buf_printf(out,
                    "the time window of \"%s\" lies outside the time span%s, which is from %.15g to "
                    "%.15g; extend %s to cover the whole window",
                    x->noted->name, buf_text(&point), initial, final, key);
     else if (x->noted->kind == OVERRUN_WINDOW)
-        build_warn(s->b,
+        buf_printf(out,
                    "the time window of \"%s\" exceeds the time span%s, so only the times from "
                    "%.15g to %.15g count; extend %s to cover the whole window",
                    x->noted->name, buf_text(&point), fmin(initial, final), fmax(initial, final),
                    key);
     else
-        build_warn(
-            s->b,
+        buf_printf(
+            out,
             "the event \"%s\" is scheduled at t = %.15g%s, before the integration begins at the "
             "initial time %.15g, so that occurrence is omitted; to include it, begin %s at %.15g",
             x->noted->name, x->value[TIME], buf_text(&point), initial, key, x->value[TIME]);
     buf_fini(&point);
 }
 
+static void survey_fini(struct survey *s)
+{
+    mem_free(s->parameter);
+    mem_free(s->is_used);
+}
+
 void overruns_warn(struct builder *b)
 {
-    struct survey s = {.b = b,
-                       .noted = (const void *)b->noted_times.data,
-                       .count = b->noted_times.len / sizeof *s.noted};
-    if (s.count == 0)
+    struct survey s = {.m = b->m, .sweep = b->d->sweep};
+    examine_points(&s, &b->noted_times);
+    for (size_t kind = 0; kind < OVERRUN_KINDS; kind++) {
+        if (s.worst[kind].noted == NULL)
+            continue;
+        struct buf text = {0};
+        describe_overrun(&s, &s.worst[kind], b->d->response != NULL ? "z.t" : "\"t\"", &text);
+        build_warn(b, "%s", buf_text(&text));
+        buf_fini(&text);
+    }
+    survey_fini(&s);
+}
+
+/* A steady state includes the effect of all earlier periods, so none of its events is omitted. */
+static void note_moving_events(const struct model *m, struct buf *noted)
+{
+    const struct expr_node *node = m->graph.node;
+    if (m->search != NULL && m->search->steady.kind != STEADY_NONE)
         return;
-    s.parameter = mem_alloc(b->m->parameter_count + 1, sizeof *s.parameter);
-    examine_points(&s);
-    for (size_t kind = 0; kind < OVERRUN_KINDS; kind++)
-        if (s.worst[kind].noted != NULL)
-            warn_of_overrun(&s, &s.worst[kind]);
-    mem_free(s.parameter);
-    mem_free(s.is_used);
+    for (size_t k = 0; k < m->event_count; k++) {
+        const struct model_event *e = &m->event[k];
+        const node_id time = e->schedule[SCHEDULE_TIME];
+        if (time != NODE_NONE &&
+            ((node[time].uses | node[m->times.from].uses) & USES_PARAMETER) != 0)
+            note_time(m, (struct noted_time){OVERRUN_EVENT, e->name, 0, {time}}, noted);
+    }
+}
+
+bool overruns_check_points(const struct model *m, const double *points, size_t count, size_t width,
+                           struct buf *warning)
+{
+    struct buf noted = {0};
+    note_moving_events(m, &noted);
+    if (noted.len == 0)
+        return false;
+    struct swept_values *parameter = mem_alloc(width + 1, sizeof *parameter);
+    for (size_t j = 0; j < width; j++)
+        parameter[j].column = points + j;
+    struct survey s = {.m = m, .sweep = {parameter, width, count, width}};
+    examine_points(&s, &noted);
+    if (s.worst[OVERRUN_EVENT].noted != NULL)
+        describe_overrun(&s, &s.worst[OVERRUN_EVENT], "\"t\"", warning);
+    survey_fini(&s);
+    mem_free(parameter);
+    buf_fini(&noted);
+    return true;
 }

@@ -16,4 +16,10 @@ void overruns_note_event(struct builder *b, const char *name, node_id time);
 /* Warns of the worst event and the worst window of this pass. */
 void overruns_warn(struct builder *b);
 
+/* A plan gets its parameters only when it is called. This appends the warning about the worst event
+ * at `count` points, if there is one; each point has `width` parameters. Returns false if no
+ * parameter can move an event before the initial time. */
+bool overruns_check_points(const struct model *m, const double *points, size_t count, size_t width,
+                           struct buf *warning);
+
 #endif

@@ -8,7 +8,8 @@
 #include <math.h>
 #include <string.h>
 
-#define AMPLIFICATION_MAX 10 /* of the relative errors of the states, in an output */
+#define AMPLIFICATION_MAX 10       /* of the relative errors of the states, in an output */
+#define LIMIT_MIN         0x1p-200 /* a smaller estimate of a limit is 0 */
 
 struct chain_rule {
     struct model *model;
@@ -90,6 +91,60 @@ static double *evaluate(const struct chain_rule *c, const struct sampled_curve *
     return value;
 }
 
+/* ---- absent states ---- */
+
+/* A state is *absent* at a time if it is 0 with all its derivatives, as before the first dose. */
+static bool is_absent(const struct chain_rule *c, const struct sampled_curve *curve,
+                      const double *derivative, size_t state, size_t time)
+{
+    const size_t count = c->variables.parameters;
+    bool is_zero = curve->value[state][time] == 0;
+    for (size_t m = 0; is_zero && m < count; m++)
+        is_zero = derivative[(state * curve->count + time) * count + m] == 0;
+    return is_zero;
+}
+
+/* As `evaluate`, with a tiny positive trace in the place of each absent state. */
+static double *evaluate_with_traces(const struct chain_rule *c, struct sampled_curve curve,
+                                    const double *derivative, double trace)
+{
+    double *storage = mem_alloc(c->variables.states, curve.count * sizeof *storage);
+    double **row = mem_alloc(c->variables.states, sizeof *row);
+    for (size_t i = 0; i < c->variables.states; i++) {
+        row[i] = storage + i * curve.count;
+        for (size_t k = 0; k < curve.count; k++)
+            row[i][k] = is_absent(c, &curve, derivative, i, k) ? trace : curve.value[i][k];
+    }
+    curve.value = row;
+    double *value = evaluate(c, &curve);
+    mem_free(row);
+    mem_free(storage);
+    return value;
+}
+
+/* The partials of (c/K)^n are infinite or NaN at c = 0. If c is absent, its own partial has no
+ * effect, and the others are replaced by their limits. */
+static void take_limits(const struct chain_rule *c, const struct sampled_curve *curve,
+                        const double *derivative, double trace, double *value)
+{
+    double *limit = NULL;
+    for (size_t e = 0; e < c->partials.count; e++) {
+        const struct jacobian_entry entry = c->partials.entry[e];
+        for (size_t k = 0, at = (c->outputs + e) * curve->count; k < curve->count; k++, at++) {
+            if (isfinite(value[at]) || !isfinite(value[entry.row * curve->count + k]))
+                continue;
+            if (limit == NULL)
+                limit = evaluate_with_traces(c, *curve, derivative, trace);
+            const bool has_no_effect = entry.column < c->variables.states &&
+                                       is_absent(c, curve, derivative, entry.column, k);
+            value[at] = has_no_effect || fabs(limit[at]) < LIMIT_MIN ? 0 : limit[at];
+        }
+    }
+    mem_free(limit);
+}
+
+/* ---- the sums ---- */
+
 /* NaN counts as 0. */
 static double find_peak(const double *value, size_t count)
 {
@@ -141,6 +196,9 @@ bool chain_rule_apply(const struct chain_rule *c, const struct sampled_curve *cu
     const size_t times = curve->count, count = c->variables.parameters;
     double *value = evaluate(c, curve);
     bool is_valid = true;
+    for (int exponent = -900; exponent < -50;
+         exponent /= 4) /* (K/c)^n overflows for small traces */
+        take_limits(c, curve, derivative, ldexp(1, exponent), value);
     memset(out, 0, c->outputs * times * count * sizeof *out);
     for (size_t e = 0; e < c->partials.count; e++)
         add_term(c, c->partials.entry[e].column, value + (c->outputs + e) * times, times,

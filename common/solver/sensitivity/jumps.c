@@ -2,15 +2,19 @@
 #include "common/solver/sensitivity/jumps.h"
 
 #include "common/base/extremes.h"
+#include "common/model/rewrite/one_sided.h"
 #include <math.h>
 #include <string.h>
 
-#define PROBE_FRACTION 0.4528 /* of a step: where its branches are read, away from simple times */
-#define NEAR_SHARE     0.01   /* of the adjacent steps: a zero that is closer is at the instant */
-#define START_SHARE    1e-9   /* the same at the initial time, which is exact */
-#define ERROR_FACTOR   4      /* numbers agree within so many errors ... */
-#define RESET_SLACK    16     /* ... and so many tolerances */
-#define REST_SHARE     1e-3   /* of the span: the longest time within its error of a jump */
+#define PROBE_FRACTION 0.4528  /* of a step: where its branches are read, away from simple times */
+#define NEAR_SHARE     0.01    /* of the adjacent steps: a zero that is closer is at the instant */
+#define START_SHARE    1e-9    /* the same at the initial time, which is exact */
+#define ERROR_FACTOR   4       /* numbers agree within so many errors ... */
+#define RESET_SLACK    16      /* ... and so many tolerances */
+#define REST_SHARE     1e-3    /* of the span: the longest time within its error of a jump */
+#define SIDE_OFFSET    0x1p-42 /* relative, of a time: where the two sides of an instant are read */
+#define SIDE_REACH     1000    /* such offsets: a margin that changes more has jumped */
+#define CONTACT_SHARE  1e-6    /* of a step: a solution that is closer is on the surface */
 
 #define NO_STATE SIZE_MAX
 
@@ -32,8 +36,13 @@ struct jumps {
     size_t *first_reset; /* [event + 1] among the functions */
     size_t *reset_state; /* [function] */
     struct partials partials;
-    struct results frozen; /* the functions, the rates and the partials */
-    struct results probe;  /* the switches themselves, and then their margins */
+    struct results frozen;   /* the functions, the rates and the partials */
+    struct results probe;    /* the switches themselves, and then their margins */
+    struct results surfaces; /* the margin and the two speeds of each switch that allows sliding */
+    size_t surface_count;
+    /* [margin] it has jumped across 0 at this instant, as T - mod(t, 12) does at t = 12. No
+     * parameter moves that time. NULL if no margin can jump in this way. */
+    bool *is_pinned;
 
     struct evaluator_inputs inputs;
     struct variable_values *state_inputs;
@@ -125,6 +134,42 @@ static void compile(struct jumps *j, struct model *m, const node_id *rate,
     mem_free(branch);
 }
 
+static void compile_surfaces(struct jumps *j)
+{
+    struct buf nodes = {0};
+    for (size_t s = 0; s < j->switch_count; s++)
+        if (j->moving[s].speed[0] != NODE_NONE) {
+            buf_add(&nodes, &j->model->graph.node[j->moving[s].node].a, sizeof(node_id));
+            buf_add(&nodes, j->moving[s].speed, sizeof j->moving[s].speed);
+            j->surface_count++;
+        }
+    if (j->surface_count > 0)
+        results_init(&j->surfaces, j->model, &nodes);
+    buf_fini(&nodes);
+}
+
+/* Whether the solution jumps at the zero of a margin, other than on a schedule. */
+static bool is_trigger(const struct jumps *j, size_t margin)
+{
+    if (margin < j->switch_count)
+        return !j->moving[margin].is_kink;
+    const struct model_event *e = &j->model->event[margin - j->switch_count];
+    return !e->is_scheduled && e->reset != NULL;
+}
+
+static bool has_jumping_margin(const struct jumps *j)
+{
+    struct buf nodes = {0};
+    add_margins(j, &nodes);
+    for (size_t e = 0; e < j->model->event_count; e++)
+        if (is_trigger(j, j->switch_count + e))
+            buf_add(&nodes, &j->model->event[e].condition, sizeof(node_id));
+    const bool jumps =
+        switches_jump_in_time(j->model, (const void *)nodes.data, nodes.len / sizeof(node_id));
+    buf_fini(&nodes);
+    return jumps;
+}
+
 struct jumps *jumps_create(struct model *m, const node_id *rate, const struct variables *v,
                            struct buf switches, struct derivatives *d)
 {
@@ -134,6 +179,9 @@ struct jumps *jumps_create(struct model *m, const node_id *rate, const struct va
                         .moving = (struct moving_switch *)(void *)switches.data,
                         .switch_count = switches.len / sizeof *j->moving};
     compile(j, m, rate, v);
+    compile_surfaces(j);
+    if (has_jumping_margin(j))
+        j->is_pinned = mem_alloc(j->margin_count, sizeof *j->is_pinned);
     const size_t count = d->states + j->switch_count;
     j->state = mem_alloc(2 * count + d->states, sizeof *j->state);
     j->state_error = j->state + count;
@@ -157,6 +205,8 @@ void jumps_destroy(struct jumps *j)
     partials_fini(&j->partials);
     results_fini(&j->frozen);
     results_fini(&j->probe);
+    results_fini(&j->surfaces);
+    mem_free(j->is_pinned);
     void *const arrays[] = {j->moving,       j->first_reset, j->reset_state, j->state,
                             j->state_inputs, j->shift,       j->last_margin, j->inherits};
     for (size_t i = 0; i < sizeof arrays / sizeof *arrays; i++)
@@ -217,6 +267,11 @@ static bool is_fixed(const struct jumps *j, size_t margin)
            j->partials.entry[first].column == find_time_column(j);
 }
 
+static bool is_pinned(const struct jumps *j, size_t margin)
+{
+    return j->is_pinned != NULL && !j->is_initial && j->is_pinned[margin];
+}
+
 /* Returns the time to the zero of a margin; infinity if it has no speed. */
 static double find_distance(const struct jumps *j, size_t margin)
 {
@@ -233,11 +288,12 @@ static bool find_shift(struct jumps *j, size_t margin)
         memcpy(j->shift, j->inherited + margin * count, count * sizeof *j->shift);
         return true;
     }
-    const bool moves = !is_fixed(j, margin) && find_distance(j, margin) <= j->slack;
+    const bool stays = is_fixed(j, margin) || is_pinned(j, margin);
+    const bool moves = !stays && find_distance(j, margin) <= j->slack;
     const double speed = find_speed(j, margin);
     for (size_t k = 0; k < count; k++)
         j->shift[k] = moves ? -vary_function(j, margin, k, 0) / speed : 0;
-    return moves || is_fixed(j, margin) || j->is_initial;
+    return moves || stays || j->is_initial;
 }
 
 /* ---- one discontinuity ---- */
@@ -257,17 +313,21 @@ static void evaluate_functions(struct jumps *j)
     evaluator_run(j->frozen.evaluator, &j->inputs, 1, j->frozen.value_row, NULL);
 }
 
+static void pass_on_shift(struct jumps *j, size_t margin)
+{
+    const size_t count = j->derivatives->parameters;
+    j->inherits[margin] = true;
+    memcpy(j->inherited + margin * count, j->shift, count * sizeof *j->shift);
+}
+
 /* After the states or the branches have changed: completes the discontinuity. */
 static void complete_jump(struct jumps *j)
 {
-    const size_t count = j->derivatives->parameters;
     evaluate_functions(j);
     move_along_solution(j, -1);
     for (size_t margin = 0; margin < j->margin_count; margin++)
-        if (j->frozen.value[margin] != j->last_margin[margin]) {
-            j->inherits[margin] = true;
-            memcpy(j->inherited + margin * count, j->shift, count * sizeof *j->shift);
-        }
+        if (j->frozen.value[margin] != j->last_margin[margin])
+            pass_on_shift(j, margin);
 }
 
 /* Returns the part of an event that has fired. A method may have reported another one. */
@@ -275,7 +335,8 @@ static size_t find_part(const struct jumps *j, const struct model_event *event)
 {
     size_t nearest = event->first;
     for (size_t part = event->first; part < event->end; part++) {
-        if (j->inherits[j->switch_count + part] && !event->is_scheduled)
+        if ((j->inherits[j->switch_count + part] && !event->is_scheduled) ||
+            is_pinned(j, j->switch_count + part))
             return part;
         if (find_distance(j, j->switch_count + part) < find_distance(j, j->switch_count + nearest))
             nearest = part;
@@ -312,6 +373,16 @@ static bool changes_branch(const struct jumps *j, size_t s)
     return before != after && !(isnan(before) && isnan(after));
 }
 
+/* Switches on one surface share their shift, because the speed between them has no meaning. */
+static void share_shift(struct jumps *j, size_t s)
+{
+    const struct expr_graph *g = &j->model->graph;
+    const node_id margin = g->node[j->moving[s].node].a;
+    for (size_t other = s + 1; other < j->switch_count; other++)
+        if (one_sided_compare_signs(g, margin, g->node[j->moving[other].node].a) != 0)
+            pass_on_shift(j, other);
+}
+
 /* The shift of a kink has no effect, unless a reset has moved the solution across it. */
 static bool change_branch(struct jumps *j, size_t s)
 {
@@ -321,6 +392,8 @@ static bool change_branch(struct jumps *j, size_t s)
         return false;
     move_along_solution(j, 1);
     j->state[j->derivatives->states + s] = j->probe.value[s];
+    if (j->moving[s].speed[0] != NODE_NONE)
+        share_shift(j, s);
     complete_jump(j);
     return true;
 }
@@ -373,6 +446,46 @@ static bool probe_step(struct jumps *j, const struct track *track, const struct 
     return j->resting_time <= REST_SHARE * fabs(span);
 }
 
+/* Whether the step begins on a surface that the solution does not simply cross. */
+static bool begins_to_slide(struct jumps *j, const struct track *track,
+                            const struct track_step *step)
+{
+    const struct results *r = &j->surfaces;
+    const double length = step->end - step->start;
+    j->time = step->start + CONTACT_SHARE * length; /* after any jump of a drive */
+    track_evaluate(track, step, CONTACT_SHARE, j->state);
+    evaluator_run(r->evaluator, &j->inputs, 1, r->value_row, r->error_row);
+    for (size_t k = 0; k < 3 * j->surface_count; k += 3) {
+        const double margin = r->value[k], below = r->value[k + 1], above = r->value[k + 2];
+        const double reach = CONTACT_SHARE * fabs(length) * (fabs(below) + fabs(above));
+        if (!(below * above > 0) && !(fabs(margin) > ERROR_FACTOR * (r->error[k] + reach)))
+            return true;
+    }
+    return false;
+}
+
+/* Reads the margins on both sides of the time at which the step begins. Returns false if one jumps
+ * to or from 0, where the derivatives toward the two sides of the parameter differ. */
+static bool find_pinned_margins(struct jumps *j, const struct track *track,
+                                const struct track_step *step)
+{
+    const double offset = SIDE_OFFSET * (fabs(step->start) + fabs(step[-1].start));
+    track_evaluate(track, step - 1, 1, j->state);
+    for (int side = -1; side <= 1; side += 2) {
+        j->time = step->start + side * offset;
+        evaluate_functions(j);
+    }
+    for (size_t margin = 0; margin < j->margin_count; margin++) {
+        const double earlier = j->last_margin[margin], later = j->frozen.value[margin];
+        const double reach = SIDE_REACH * offset * fabs(find_speed(j, margin));
+        const bool jumps = is_trigger(j, margin) && fabs(later - earlier) > reach;
+        if (jumps && !is_fixed(j, margin) && find_lesser(fabs(earlier), fabs(later)) < reach)
+            return false;
+        j->is_pinned[margin] = jumps && earlier * later <= 0;
+    }
+    return true;
+}
+
 /* `before` is NULL at the initial time. */
 static void begin_instant(struct jumps *j, const struct track *track,
                           const struct track_step *before, const struct track_step *step)
@@ -416,7 +529,9 @@ bool jumps_cross(struct jumps *j, const struct track *track, size_t index)
     const size_t *event = (const void *)track->events.data;
     const size_t first_event = index > 0 ? before->event_count : 0;
     bool has_jump = first_event < step->event_count;
-    if (!probe_step(j, track, step))
+    if (!probe_step(j, track, step) || (j->surface_count > 0 && begins_to_slide(j, track, step)))
+        return false;
+    if (j->is_pinned != NULL && before != NULL && !find_pinned_margins(j, track, step))
         return false;
     if (before == NULL)
         complete_first_branches(j);

@@ -14,7 +14,8 @@
  *
  * where f- and f+ are the rates before and after it (S. Galán, W. F. Feehery, P. I. Barton, Appl.
  * Numer. Math. 31 (1999) 17). The discontinuities of an instant are crossed one by one. If one of
- * them changes the margin of another, it passes on its shift. */
+ * them changes the margin of another, it passes on its shift. The pass gives up where the solution
+ * begins to slide along a jump, or where a margin itself jumps to or from 0. */
 
 struct jumps;
 

@@ -64,11 +64,16 @@ static bool add_switch(struct model *m, const node_id *rate, node_id node, struc
     if (x.op != NODE_STEP && x.op != NODE_SIGN)
         return false;
     const node_id margin_rate = model_find_rate(m, x.a);
-    struct moving_switch s = {.node = node};
+    struct moving_switch s = {.node = node, .speed = {NODE_NONE, NODE_NONE}};
     s.is_kink = one_sided_limits_agree(g, rate, m->state_count, x.a);
     s.may_rest = !s.is_kink && (g->node[margin_rate].uses & USES_STATE) != 0;
+    if (!s.is_kink && !one_sided_limits_agree(g, &margin_rate, 1, x.a)) {
+        s.speed[0] = s.speed[1] = margin_rate;
+        one_sided_take_limits(g, &s.speed[0], 1, x.a, -1);
+        one_sided_take_limits(g, &s.speed[1], 1, x.a, 1);
+    }
     buf_add(list, &s, sizeof s);
-    return s.is_kink || one_sided_limits_agree(g, &margin_rate, 1, x.a);
+    return true;
 }
 
 bool switches_list_moving(struct model *m, const node_id *rate, const struct variables *v,
@@ -83,4 +88,16 @@ bool switches_list_moving(struct model *m, const node_id *rate, const struct var
         is_regular = !is_jump[n] || add_switch(m, rate, n, list);
     mem_free(is_jump);
     return is_regular;
+}
+
+bool switches_jump_in_time(const struct model *m, const node_id *roots, size_t count)
+{
+    bool *is_used = node_reachable(&m->graph, roots, count), jumps = false;
+    for (size_t n = 0; n < m->graph.count && !jumps; n++) {
+        const struct expr_node *x = &m->graph.node[n];
+        jumps = is_used[n] && (x->uses & (USES_TIME | USES_STATE)) == USES_TIME &&
+                is_discontinuous(m, x);
+    }
+    mem_free(is_used);
+    return jumps;
 }
