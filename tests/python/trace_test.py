@@ -83,11 +83,11 @@ class Idioms(unittest.TestCase):
 
 def independent_branches(count):
     def function(y, t):
-        total = 0
+        terms = []
         for k in range(count):
             if np.sin((k + 1) * y[0]) > 0:
-                total += (k + 2) * y[0]
-        return total
+                terms += [(k + 2) * y[0]]  # a list cannot be joined
+        return sum(terms)
 
     return function
 

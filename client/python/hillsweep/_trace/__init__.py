@@ -5,6 +5,7 @@
 | tracer | runs the steps below for one function |
 | sandbox, classes, stores | copy the function and what it uses; detect state |
 | symbol, graph, branches | record operations, on every path through the function |
+| blocks, joins | join the paths after each simple conditional, if there are many |
 | products, outer, sparse | products with constant matrices; large and sparse matrices of symbols |
 | history | the argument `past` of a delay equation |
 | budget | limits the work of tracing, if SciPy can take over |
