@@ -189,7 +189,7 @@ class Loops(unittest.TestCase):
         knots = np.linspace(0, 60, 400)
         for start in range(50):
             t = np.linspace(start, start + 1, 5) if start < 30 else start + T[: start - 28] ** 2
-            y = hs.odeint(lambda y, t: np.interp(t, knots, 2 * knots), start**2, t)
+            y = hs.odeint(lambda y, t: np.interp(t, knots, 2 * knots), start**2, t, tcrit=t[-1:])
             assert_allclose(y[:, 0], t**2, atol=1e-7)
         self.assertEqual(self.traces.call_count, 1)
         self.assertLess(self.plans.call_count, 12)
