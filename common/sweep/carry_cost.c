@@ -1,10 +1,13 @@
 /* See carry_cost.h. Only the beginning of a line can be timed, but the cost often varies along it,
  * as in a sweep over decades of frequency. A copy of the job therefore takes the carried values in
- * a low-discrepancy order, so that the beginning of each line is a sample of all of it. */
+ * a low-discrepancy order, so that the beginning of each line is a sample of all of it.
+ *
+ * A search keeps its order, because it is fast only if the previous point gives it a good guess. */
 #include "common/sweep/carry_cost.h"
 
 #include "common/base/clock.h"
 #include "common/job/parameter_table.h"
+#include "common/job/search_keys.h"
 #include "common/solver/reference/integrator.h"
 #include "common/sweep/sweep.h"
 #include <math.h>
@@ -69,7 +72,9 @@ double carry_cost_measure(const struct job *job, const struct probe_clock *clock
     double *values = mem_alloc(carried->count, sizeof *values), ns = 0;
     for (size_t k = 0; k < carried->count; k++) {
         const double fraction = fmod(0.5 + (double)k * GOLDEN_RATIO, 1);
-        values[k] = carried->values[(size_t)(fraction * (double)carried->count)];
+        values[k] =
+            carried
+                ->values[job_has_unknowns(job) ? k : (size_t)(fraction * (double)carried->count)];
     }
     *carried = (struct job_values){.values = values, .count = carried->count, .listed = true};
     const struct plan_options options = {.reference = &reference_integrator};

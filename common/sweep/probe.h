@@ -16,6 +16,7 @@ struct probe_samples {
     cause_set causes; /* of their infinite errors */
     struct work_tally work;  /* on these points */
     bool has_scattered;      /* points all over the grid were timed, besides those of tiles */
+    bool has_long_points;    /* no point of some sample has ended */
     char failed_reason[256]; /* of the first one that failed, or "" */
     int64_t w_turns;         /* turning points of the exact w, for an interpolated one; else -1 */
     double worst_error;      /* the largest stated error, over tolerance * (1 + |value|) */

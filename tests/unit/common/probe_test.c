@@ -316,6 +316,43 @@ static void a_long_run_is_extrapolated(void **state)
     assert_true(ratio > 5 && ratio < 20);
 }
 
+static double probe_point_ns(const char *beginning, int count)
+{
+    struct buf text = {0};
+    buf_printf(&text, "%s%d}}}", beginning, count);
+    struct job *job = read_job(text.data, text.len);
+    const double ns = probe(job, 2).point_ns;
+    job_destroy(job);
+    buf_fini(&text);
+    return ns;
+}
+
+/* The short line is solved completely. The long one has closer guesses, so it is no slower. */
+static void a_continuation_is_timed_in_its_order(void **state)
+{
+    (void)state;
+    static const char job[] =
+        "{\"equations\": \"x' = 0\", \"start\": {\"x\": \"a\"}, \"t\": 1, \"find\": {\"a\": 0},"
+        " \"such_that\": \"sinh(x(end) - p) = 0\", \"output\": [\"a\"], \"carry\": \"p\","
+        " \"grid\": {\"p\": {\"from\": 0, \"to\": 50, \"count\": ";
+    assert_true(probe_point_ns(job, 8000) < 1.5 * probe_point_ns(job, 100));
+}
+
+/* The planner prices a single point as ten, although the cells of this one fill the lanes. */
+static void a_long_lattice_is_extrapolated(void **state)
+{
+    (void)state;
+    static const char text[] =
+        "{\"index\": {\"j\": 500}, \"start\": {\"x[j]\": \"sin(j*j)\", \"x[j]'\": 0}, \"t\": 1e5,"
+        " \"equations\": \"x[j]'' = x[(j + 1) % 500] + x[(j - 1) % 500] - 2*x[j] - x[j]^3\","
+        " \"output\": \"x[0](end)\", \"tolerance\": 1e-6, \"error_control\": \"local\"}";
+    struct job *job = read_job(text, strlen(text));
+    const struct probe_report r = probe(job, 2);
+    assert_true(r.point_ns < 9 * r.planned_ns);
+    assert_true(r.seconds >= r.point_ns * 1e-9); /* the second thread cannot help */
+    job_destroy(job);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -327,6 +364,8 @@ int main(void)
         cmocka_unit_test(an_interpolated_chart_is_timed_by_tiles),
         cmocka_unit_test(a_long_line_is_sampled_all_along),
         cmocka_unit_test(a_long_run_is_extrapolated),
+        cmocka_unit_test(a_continuation_is_timed_in_its_order),
+        cmocka_unit_test(a_long_lattice_is_extrapolated),
         cmocka_unit_test(a_small_grid_has_no_scattered_points),
         cmocka_unit_test(a_huge_matrix_is_priced_without_a_trial),
         cmocka_unit_test(a_quota_makes_it_longer),
