@@ -3,7 +3,7 @@
 
 #include "client/results/inventory.h"
 #include "client/results/points.h"
-#include "common/sweep/failure.h"
+#include "client/results/stored_failure.h"
 #include "common/protocol/message/job_shape.h"
 #include "common/protocol/message/message.h"
 
@@ -77,8 +77,8 @@ int folder_status_read(const char *folder, cJSON **out, struct err *err)
     begin_status(&source, &status);
     const int rc = count_points(&source, &status, &first_failed, err);
     if (status.points_failed > 0 && source_load_table(&source, NULL) == 0)
-        failure_explain(source.job, first_failed, status.first_failure, sizeof status.first_failure,
-                        NULL);
+        stored_failure_explain(folder, source.job, first_failed, status.first_failure,
+                               sizeof status.first_failure);
     *out = rc == 0 ? format_status(&status, &source) : NULL;
     source_close(&source);
     return rc;

@@ -24,4 +24,14 @@ static inline int step_limit_for_estimates(size_t max_steps)
     return max_steps > STEP_LIMIT_DEFAULT ? step_limit_find(max_steps) : STEP_LIMIT_DEFAULT;
 }
 
+/* Returns a round limit for a point that is expected to need so many steps. The margin allows for
+ * slower points, and for a repetition at a smaller tolerance. */
+static inline int step_limit_suggest(double steps)
+{
+    double limit = 10;
+    while (limit < 8 * steps && limit < STEP_LIMIT_MAX)
+        limit *= 10;
+    return limit < STEP_LIMIT_MAX ? (int)limit : STEP_LIMIT_MAX;
+}
+
 #endif

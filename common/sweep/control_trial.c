@@ -106,18 +106,18 @@ struct control_trial control_trial_run(const struct job *job, const struct trial
 }
 
 bool control_trial_advise(const struct job *job, const struct control_trial *trial,
-                          char text[CONTROL_TRIAL_TEXT_MAX])
+                          char text[TRIAL_TEXT_MAX])
 {
     if (1e-9 * trial->point_ns * (double)job_points(job) < CONTROL_TRIAL_LONG_S)
         return false;
     if (trial->factor < FACTOR_MIN) {
-        snprintf(text, CONTROL_TRIAL_TEXT_MAX,
+        snprintf(text, TRIAL_TEXT_MAX,
                  "most errors were infinite in a trial, as they are in chaos; \"error_control\": "
                  "\"statistical\" gave these time averages the error bar of their long-time limit");
         return trial->gains_errors;
     }
     snprintf(
-        text, CONTROL_TRIAL_TEXT_MAX,
+        text, TRIAL_TEXT_MAX,
         "most of the run time goes into the error estimates: \"error_control\": \"%s\" "
         "was %s %.0f times faster in a trial; %s",
         trial->suits_statistics ? "statistical" : "local",

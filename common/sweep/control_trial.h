@@ -9,8 +9,6 @@
 
 #define CONTROL_TRIAL_LONG_S 60.0 /* a shorter job gets no advice */
 
-enum { CONTROL_TRIAL_TEXT_MAX = 400 };
-
 /* All members are 0 if the trial does not apply to the job, or has found nothing in its time. */
 struct control_trial {
     double point_ns;       /* with global errors */
@@ -32,6 +30,6 @@ struct control_trial control_trial_run(const struct job *job, const struct trial
 
 /* Writes the advice. Returns false if there is none, because too little would be gained. */
 bool control_trial_advise(const struct job *job, const struct control_trial *trial,
-                          char text[CONTROL_TRIAL_TEXT_MAX]);
+                          char text[TRIAL_TEXT_MAX]);
 
 #endif

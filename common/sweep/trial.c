@@ -12,23 +12,6 @@ enum {
     POLLS_PER_CLOCK = 64, /* reading the processor time is a system call */
 };
 
-/* Takes one point from each of `count` equal parts of the grid. A point of "carry" needs those
- * before it, so such a job gets the beginning of its first line. */
-static void choose_points(struct trial *t, size_t count)
-{
-    const double golden_ratio = 1.618033988749895;
-    const bool has_carry = job_has_carry(t->job);
-    const uint64_t all = has_carry ? job_columns(t->job) : job_points(t->job);
-    t->count = count < all ? count : (size_t)all;
-    for (size_t i = 0; i < t->count; i++) {
-        const uint64_t first = all * i / t->count, length = all * (i + 1) / t->count - first;
-        const double place = fmod(0.5 + (double)i * golden_ratio, 1);
-        t->index[i] = has_carry ? i : first + (uint64_t)(place * (double)length);
-    }
-    arrays_fini(&t->results);
-    arrays_init(&t->results, t->job, t->count, true);
-}
-
 static bool is_stopped(const struct trial *t, int64_t stop_ns)
 {
     const struct trial_limits *limits = t->limits;
@@ -91,15 +74,32 @@ bool trial_plan(const struct trial *t, struct trial_variant *v)
     return part_may_interleave(t->job, v->plan) && part_is_pointwise(t->job, v->plan);
 }
 
+void trial_choose_points(struct trial *t, size_t count)
+{
+    const double golden_ratio = 1.618033988749895;
+    const bool has_carry = job_has_carry(t->job);
+    const uint64_t all = has_carry ? job_columns(t->job) : job_points(t->job);
+    const size_t room = RESULT_BYTES_MAX / job_point_bytes(t->job);
+    count = count <= room ? count : POINTS_MIN;
+    t->count = count < all ? count : (size_t)all;
+    for (size_t i = 0; i < t->count; i++) {
+        const uint64_t first = all * i / t->count, length = all * (i + 1) / t->count - first;
+        const double place = fmod(0.5 + (double)i * golden_ratio, 1);
+        t->index[i] = has_carry ? i : first + (uint64_t)(place * (double)length);
+    }
+    arrays_fini(&t->results);
+    arrays_init(&t->results, t->job, t->count, true);
+}
+
 /* The second timing also omits the setup. */
 struct trial_timing trial_time_first(struct trial *t, struct trial_variant *v, double target_ns,
                                      double limit_ns)
 {
-    choose_points(t, POINTS_MIN);
+    trial_choose_points(t, POINTS_MIN);
     const struct trial_timing few = trial_time(t, v, limit_ns);
     if (!few.is_finished || few.ns >= target_ns)
         return few;
-    choose_points(t, count_affordable_points(t, few.ns, target_ns));
+    trial_choose_points(t, count_affordable_points(t, few.ns, target_ns));
     return trial_time(t, v, limit_ns);
 }
 

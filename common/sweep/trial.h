@@ -4,8 +4,9 @@
 #include "common/executor/executor.h"
 #include "common/sweep/trial_limits.h"
 
-/* Times variants of a job on a few of its points. The advice on "error_control" (control_trial.h)
- * and on "solver" (method_trial.h) comes from such trials. They never influence a result. */
+/* Times variants of a job on a few of its points. The advice on "error_control" (control_trial.h),
+ * on "solver" (method_trial.h) and on "max_steps" (step_trial.h) comes from such trials. They never
+ * influence a result. */
 
 enum {
     TRIAL_POINTS_MAX = 256, /* keep the widest lanes busy while some points are repeated */
@@ -43,6 +44,10 @@ void trial_run(const struct job *job, const struct trial_limits *limits, arena_w
 
 /* Returns false if the variant is refused, or if its method shares work among the points. */
 bool trial_plan(const struct trial *t, struct trial_variant *v);
+
+/* Takes one point from each of `count` equal parts of the grid. A point of "carry" needs those
+ * before it, so such a job gets the beginning of its first line. */
+void trial_choose_points(struct trial *t, size_t count);
 
 /* Chooses as many points as the variant solves in about target_ns, and times it on those. */
 struct trial_timing trial_time_first(struct trial *t, struct trial_variant *v, double target_ns,

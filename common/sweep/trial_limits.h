@@ -4,6 +4,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+enum { TRIAL_TEXT_MAX = 400 }; /* bytes of the advice that results from a trial */
+
 /* How long a trial (trial.h) may take. */
 struct trial_limits {
     double seconds;               /* of processor time, for the whole trial */

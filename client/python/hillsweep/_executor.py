@@ -14,7 +14,7 @@ import os
 import queue
 import threading
 import time
-from collections.abc import Callable, Generator, Hashable
+from collections.abc import Callable, Generator, Hashable, Iterable
 from dataclasses import dataclass
 from typing import Any, NamedTuple, Protocol
 
@@ -262,8 +262,11 @@ class _Pending:
 
 def _run_tasks(
     executor: Executor, tasks: _Tasks, workers: Workers, threads: int
-) -> Generator[tuple[_Task, _Outcome], None, None]:
-    """Yield results as they arrive. Closing the generator cancels the pending tasks."""
+) -> Generator[Iterable[tuple[_Tile | _Span, tuple[Arrays, str | None]]], None, None]:
+    """Yield the pieces of each finished task with their results, or none after a short wait.
+
+    Closing the generator cancels the pending tasks.
+    """
     pending, counted = _Pending(), time.monotonic()
     try:
         while tasks.sizes.left > 0 or pending.tasks:
@@ -273,6 +276,7 @@ def _run_tasks(
                 task = tasks.take(workers)
                 pending.add(executor.submit(solve_tile, task), task)
             if (future := pending.wait()) is None:
+                yield ()
                 continue
             outcome = future.result()
             task, submitted = pending.tasks.pop(future)
@@ -281,7 +285,7 @@ def _run_tasks(
                 continue
             tasks.sizes.note_result(task.count_units(), outcome.processor_s)
             workers.note_result(outcome.worker, time.monotonic() - submitted - outcome.wall_s)
-            yield task, outcome
+            yield zip(task.list_pieces(), outcome.pieces, strict=True)
     finally:
         for future in reversed(pending.tasks):
             future.cancel()
@@ -318,8 +322,8 @@ def solve(
     if progress:
         progress(0, status.size)
     with contextlib.closing(_run_tasks(executor, tasks, workers, threads)) as arrivals:
-        for task, outcome in arrivals:
-            for piece, (results, reason) in zip(task.list_pieces(), outcome.pieces, strict=True):
+        for pieces in arrivals:
+            for piece, (results, reason) in pieces:
                 _store(piece, results, grids)
                 if reason:
                     reasons[_list_points(core, piece)[np.argmax(results[-1] == _FAILED)]] = reason

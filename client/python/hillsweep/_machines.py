@@ -1,7 +1,8 @@
-"""The keyword `on`: the command `hillsweep run --on` solves a job here and on other machines.
+"""The keywords `on` and `folder`: the command `hillsweep run` solves a job.
 
-The results pass through a folder in the user's cache. An interrupted call leaves that folder
-behind, so that a repeated call resumes the job.
+Without `folder`, the results pass through a folder in the user's cache. An interrupted call leaves
+that folder behind, so that a repeated call resumes the job. Only there is anything ever replaced
+or deleted.
 """
 
 from __future__ import annotations
@@ -11,42 +12,43 @@ import hashlib
 import itertools
 import json
 import os
+import shlex
 import shutil
 import subprocess
 import sys
 import sysconfig
-from collections.abc import Callable, Iterable, Iterator, Mapping
+import tempfile
+from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
-from typing import Any
+from typing import IO, Any
 
 import numpy as np
 
-from hillsweep import _core, _labels
+from hillsweep import _core, _labels, _manifest, _storage
+from hillsweep._adviser import Adviser
 from hillsweep._broker import describe_failures
 from hillsweep._chart import Chart, make_chart
-from hillsweep._control_advice import Adviser
-from hillsweep._convert import to_text
+from hillsweep._convert import to_path, to_text
 from hillsweep._errors import job_error, type_error, warn
 from hillsweep._folder import JOB_FILE
 from hillsweep._job_text import parse_job
-from hillsweep._plan import Progress, follow, to_threads
+from hillsweep._plan import to_threads
+from hillsweep._progress import Monitor, Progress
 from hillsweep._source import Source
 
 _REFRESH_S = 0.5
+_OTHER_FOLDER = "name a new or empty folder"
 
 
-def _list_hosts(options: Mapping[str, Any]) -> list[str]:
-    on = options["on"]
-    for name in "broker", "executor":
-        if options.get(name) is not None:
-            text = f"a call cannot use both on and {name}"
-            raise job_error("on", text, "remove one of the two keywords")
+def _list_hosts(on: object) -> list[str]:
+    if on is None:
+        return []
     if not isinstance(on, Iterable):
         raise type_error("on", 'a list of machines, such as ["lab1", "me@lab2"]', on)
     return [to_text("on", host) for host in ([on] if isinstance(on, str) else on)]
 
 
-def _find_command() -> str:
+def _find_command(keyword: str) -> str:
     """The command of this release: that of the build folder or the wheel, or one in PATH."""
     schemes = sysconfig.get_default_scheme(), sysconfig.get_preferred_scheme("user")
     folders = [sysconfig.get_path("scripts", scheme) for scheme in schemes]
@@ -56,7 +58,37 @@ def _find_command() -> str:
             if answer.stdout.split() == ["hillsweep", _core.version]:
                 return os.path.abspath(command)
     text = f"this keyword needs the command hillsweep {_core.version}, which runs only on Linux"
-    raise job_error("on", text, "add that command to PATH, or use broker=... or executor=...")
+    raise job_error(keyword, text, "add that command to PATH, or use broker=... or executor=...")
+
+
+def _make_command(options: Mapping[str, Any], threads: int) -> list[str]:
+    keyword = "folder" if options.get("on") is None else "on"
+    for name in "broker", "executor":
+        if options.get(name) is not None:
+            text = f"a call cannot use both {keyword} and {name}"
+            raise job_error(keyword, text, "remove one of the two keywords")
+    hosts = _list_hosts(options.get("on"))
+    words = [_find_command(keyword), "run", "-", "--json", "--end-with-parent"]
+    if hosts:
+        words.append(f"--on={','.join(hosts)}")
+    if count := to_threads(threads):
+        words.append(f"--jobs={count}")
+    return words
+
+
+def _to_folder(value: object) -> Path:
+    """The folder must be new, empty or that of a run. The command compares the jobs."""
+    name = to_path("folder", value)
+    if not name or (os.path.lexists(name) and not os.path.isdir(name)):
+        raise job_error("folder", f"{name!r} is not a folder", _OTHER_FOLDER)
+    folder = Path(name)
+    if not folder.exists() or _storage.holds_run(folder):
+        return folder
+    # A run that was killed at its start has left only its hidden files.
+    if others := [x for x in os.listdir(folder) if not x.startswith(_manifest.STATE)]:
+        text = f"the folder {name} is not that of a run, and contains {min(others)}"
+        raise job_error("folder", text, _OTHER_FOLDER)
+    return folder
 
 
 @contextlib.contextmanager
@@ -98,28 +130,38 @@ def _handle_message(line: str) -> None:
     if "host" in message:
         text = f"continuing without {message['host']}: {_format_error(message['error'])}"
         warn(text, RuntimeWarning)
-    elif message["name"] in ("usage", "job_refused"):
-        raise job_error(message.get("path") or "on", message["message"], message.get("hint", ""))
-    else:
-        raise RuntimeError(_format_error(message))
+        return
+    hint, option, _ = message.get("hint", "").partition(" with -o")  # a call has no such options
+    if message["name"] in ("usage", "job_refused"):
+        path = message.get("path") or ("folder" if option else "on")
+        raise job_error(path, message["message"], hint)
+    raise RuntimeError(_format_error(message | {"hint": hint}))
 
 
-def _report_progress(results: Path, report: Callable[[int, int], object]) -> None:
+def _count_stored(results: Path) -> tuple[int, int] | None:
+    """The numbers of stored points and of all points; None while the job is being stored."""
     try:
         status = np.load(results / "status.npy", mmap_mode="r")
-    except (OSError, EOFError, ValueError):  # the job is still being stored
-        return
-    report(int(np.count_nonzero(status)), status.size)
+    except (OSError, EOFError, ValueError):
+        return None
+    return int(np.count_nonzero(status)), status.size
 
 
-def _run(words: list[str], source: Source, folder: Path, progress: Progress) -> dict[str, Any]:
+@contextlib.contextmanager
+def _open_text(text: str) -> Iterator[IO[bytes]]:
+    with tempfile.TemporaryFile() as file:
+        file.write(text.encode())
+        file.seek(0)
+        yield file
+
+
+def _run(words: list[str], source: Source, results: Path, monitor: Monitor) -> dict[str, Any]:
     """Run the command to its end, and return the status of the finished job."""
-    report = follow(progress)
-    (folder / JOB_FILE).write_text(source.text, encoding="utf-8")
+    words = [*words, f"--output={results.absolute()}"]
     with (
-        (folder / JOB_FILE).open("rb") as job,
-        (folder / "log").open("wb") as log,
-        (folder / "log").open(encoding="utf-8", errors="replace") as messages,
+        _open_text(source.text) as job,
+        tempfile.NamedTemporaryFile() as log,
+        open(log.name, encoding="utf-8", errors="replace") as messages,
         subprocess.Popen(
             words, stdin=job, stdout=subprocess.PIPE, stderr=log, cwd=source.folder
         ) as process,
@@ -130,9 +172,10 @@ def _run(words: list[str], source: Source, folder: Path, progress: Progress) -> 
                 with contextlib.suppress(subprocess.TimeoutExpired):
                     answer = process.communicate(timeout=_REFRESH_S)[0]
                 for line in messages.readlines():
+                    monitor.end_line()
                     _handle_message(line)
-                if report:
-                    _report_progress(folder / "results", report)
+                if stored := _count_stored(results):
+                    monitor(*stored)
         finally:
             process.terminate()
             process.wait()
@@ -150,24 +193,63 @@ def _print_shares(status: Mapping[str, Any]) -> None:
         print(f"{machine['host']} solved {share} points", file=sys.stderr)
 
 
+def _solve_into(
+    results: Path, words: list[str], source: Source, monitor: Monitor
+) -> tuple[Chart, dict[str, Any]]:
+    """Return the chart, and the status of the finished job."""
+    path = shlex.quote(os.path.join(".", results))
+    monitor.set_heading(f"to follow this run elsewhere: hillsweep status {path}")
+    if stored := _count_stored(results):
+        monitor.adviser.restart(stored[0])
+    try:
+        with monitor:
+            status = _run(words, source, results, monitor)
+    except KeyboardInterrupt as interrupt:
+        if (stored := _count_stored(results)) and stored[0] > 0:
+            share = f"{stored[0]:,} of {stored[1]:,} points"
+            interrupt.add_note(f"{share} are stored in {results}; repeat the call to continue")
+        raise
+    job = parse_job((results / JOB_FILE).read_bytes())
+    chart = make_chart(job, lambda name: np.load(results / name))
+    chart._set_labels(source.labels or _labels.read(results, chart.points))
+    return chart, status
+
+
+def _store_labels(folder: Path, source: Source) -> None:
+    """Store the labels of a data frame, which the text of a job lacks. An edited file is kept."""
+    file, entries = folder / _labels.FILE, _manifest.read(folder)
+    if source.labels is None or entries is None:
+        return
+    origins = [_manifest.compare(folder, x) for x in entries if x.name == file.name]
+    text = _labels.encode(source.labels, source.table_checksum).encode()
+    if not os.path.lexists(file) or (
+        _manifest.Origin.OURS in origins and file.read_bytes() != text
+    ):
+        file.write_bytes(text)
+        _manifest.write(folder, [*entries, _manifest.describe(file)], sync=False)
+
+
+def _warn_of_revision(folder: Path) -> None:
+    file = folder / _storage.REVISIONS_FILE
+    revision = _storage.find_oldest_revision(file.read_bytes() if file.exists() else b"")
+    _storage.warn_of_revision(f"the folder {folder}", revision, _OTHER_FOLDER)
+
+
 def solve(
     source: Source, core: _core.Plan, threads: int, progress: Progress
 ) -> tuple[Chart, str | None]:
     """Return the chart, and why points failed."""
-    hosts = _list_hosts(source.options)
-    words = [_find_command(), "run", "-", "--json", "--force", "--end-with-parent"]
-    if hosts:
-        words.append(f"--on={','.join(hosts)}")
-    if count := to_threads(threads):
-        words.append(f"--jobs={count}")
-    with _reserve_folder(core) as folder:
-        results = folder / "results"
-        report = Adviser(source, core).follow(follow(progress))
-        status = _run([*words, f"--output={results}"], source, folder, report)
-        job = parse_job((results / JOB_FILE).read_bytes())
-        chart = make_chart(job, lambda name: np.load(results / name))
-        chart._set_labels(source.labels or _labels.read(results, chart.points))
-        shutil.rmtree(results, ignore_errors=True)
+    words = _make_command(source.options, threads)
+    monitor = Monitor(progress, Adviser(source, core))
+    if source.options.get("folder") is not None:
+        folder = _to_folder(source.options["folder"])
+        chart, status = _solve_into(folder, words, source, monitor)
+        _store_labels(folder, source)
+        _warn_of_revision(folder)
+    else:
+        with _reserve_folder(core) as cache:
+            chart, status = _solve_into(cache / "results", [*words, "--force"], source, monitor)
+            shutil.rmtree(cache / "results", ignore_errors=True)
     if progress is True:
         _print_shares(status)
     return chart, describe_failures(status)

@@ -7,11 +7,11 @@ import re
 import sys
 from concurrent.futures import wait
 
+from hillsweep._adviser import Adviser
 from hillsweep._broker import Broker, Job, connect, describe_failures
 from hillsweep._chart import Chart
-from hillsweep._control_advice import Adviser
-from hillsweep._errors import type_error
-from hillsweep._plan import Progress, follow
+from hillsweep._errors import type_error, warn
+from hillsweep._progress import Progress, follow
 from hillsweep._source import Source
 
 _REFRESH_S = 0.2
@@ -44,10 +44,12 @@ def _wait(job: Job, progress: Progress, adviser: Adviser | None) -> None:
                     shown = bar
             if is_done:
                 return
-            if adviser is not None and job.progress[0] > 0:
-                adviser(*job.progress)
-            elif adviser is not None:
+            points = job.progress[1]
+            done = job.status["progress"] * points
+            if adviser is not None and done == 0:
                 adviser.restart()
+            elif adviser is not None and (advice := adviser.advise(done, points)):
+                warn(advice)
             wait([job], _REFRESH_S)
     finally:
         if shown:

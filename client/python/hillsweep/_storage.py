@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+import contextlib
 import copy
 import errno
 import functools
 import json
 import os
-from collections.abc import Callable, Collection, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, BinaryIO, NamedTuple
 
@@ -23,6 +24,7 @@ from hillsweep._job_text import format_job, parse_job
 if TYPE_CHECKING:
     from hillsweep._chart import Chart
 
+REVISIONS_FILE = "revisions.txt"
 _COMMENT_PREFIXES = ("//", "_", "#")
 _SIGNS_OF_A_RUN = (
     "tiles.crc",
@@ -84,10 +86,15 @@ def _save_netcdf(chart: Chart, file: str) -> None:
     chart.to_xarray().to_netcdf(file)
 
 
+def holds_run(folder: Path) -> bool:
+    """Whether `hillsweep run` has stored a job in the folder."""
+    return any((folder / name).exists() for name in _SIGNS_OF_A_RUN)
+
+
 def _check_kind_of_folder(folder: Path) -> None:
     if os.path.lexists(folder) and not folder.is_dir():
         raise FileExistsError(f"{folder} exists and is not a folder; save under another name")
-    if any((folder / name).exists() for name in _SIGNS_OF_A_RUN):
+    if holds_run(folder):
         raise FileExistsError(f"{folder} holds results of `hillsweep run`; save to another folder")
 
 
@@ -157,7 +164,7 @@ def _list_unrecorded_chart(folder: Path) -> list[str]:
     return [name for name in names if _manifest.is_regular(folder / name)]
 
 
-def load(path: str | os.PathLike[str]) -> Contents:
+def load(path: str | os.PathLike[str], partial: bool = False) -> Contents:
     """Read a chart; see `hillsweep.load`."""
     file = to_path("path", path)
     folder = Path(file.removesuffix(".json"))
@@ -167,10 +174,48 @@ def load(path: str | os.PathLike[str]) -> Contents:
         return _load_netcdf(file)
     job = _read_job(folder)
     try:
-        contents = read_arrays(job, functools.partial(_map_array, folder))
+        if partial:
+            contents = _copy_finished_points(folder, job)
+        else:
+            contents = read_arrays(job, functools.partial(_map_array, folder))
     except FileNotFoundError as e:
-        raise FileNotFoundError(f"the run in {folder} is not finished: {e}") from None
+        hint = "" if partial else "; to read its finished points, add partial=True"
+        raise FileNotFoundError(f"the run in {folder} is not finished: {e}{hint}") from None
     return contents._replace(labels=_labels.read(folder, contents.points))
+
+
+def _copy_finished_points(folder: Path, job: dict[str, Any]) -> Contents:
+    # A run writes values before their status, so the status must be read first.
+    status = np.load(folder / "status.npy")
+
+    def read_array(name: str) -> Any:
+        with contextlib.suppress(FileNotFoundError):  # the end of the run renames this file
+            return np.load((folder / name).with_suffix(".partial.npy"))
+        return status if name == "status.npy" else np.load(folder / name)
+
+    contents = read_arrays(job, read_array)
+    clear_open_points([*contents.values.values(), *contents.error.values()], status)
+    return contents
+
+
+def clear_open_points(arrays: Iterable[NDArray[Any]], status: NDArray[np.uint8]) -> None:
+    """Set the values of the points that are not yet solved to NaN."""
+    is_open = status == 0
+    for array in arrays:
+        array[is_open] = np.nan
+
+
+def find_oldest_revision(text: bytes | bytearray) -> int:
+    """Parse the file of a run's solver revisions. Releases before 0.4 recorded none."""
+    return min((int(x) for x in text.split() if x.isdigit()), default=0)
+
+
+def warn_of_revision(subject: str, revision: int, remedy: str) -> None:
+    if revision < _core.revision:
+        warn(
+            f"{subject} has results of solver revision {revision}, which may have faults that "
+            f"revision {_core.revision} corrects; to solve them again, {remedy}"
+        )
 
 
 def _read_job(folder: Path) -> dict[str, Any]:

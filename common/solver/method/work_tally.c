@@ -46,3 +46,10 @@ void work_tally_add_deferral(const char *method, const char *reason)
     work->deferral[i].reason = reason;
     work->deferral[i].count++;
 }
+
+void work_tally_note_position(struct work_position position)
+{
+    if (request != NULL && position.share > 0 &&
+        position.steps * request->slowest.share >= request->slowest.steps * position.share)
+        request->slowest = position;
+}

@@ -1,6 +1,7 @@
 #ifndef COMMON_SOLVER_METHOD_WORK_TALLY_H
 #define COMMON_SOLVER_METHOD_WORK_TALLY_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -26,9 +27,17 @@ struct method_work {
     size_t reason_count;
 };
 
+/* How far an unfinished attempt has come. */
+struct work_position {
+    double steps, share; /* of its time span */
+    bool must_finish;    /* it will neither end early nor be deferred because of its steps */
+};
+
 struct work_tally {
     struct method_work method[WORK_METHODS_MAX]; /* in the order of their first use */
     size_t count;
+    struct work_position
+        slowest; /* with the most steps for its share, since the owner cleared it */
 };
 
 /* From now on, the work of this thread is added to *tally, which is borrowed until the next call.
@@ -39,5 +48,7 @@ struct work_tally *work_tally_request(struct work_tally *tally);
  * batch, even if that was stopped. */
 void work_tally_add(const char *method, struct work_counts counts);
 void work_tally_add_deferral(const char *method, const char *reason);
+/* An integrator calls this for each of its lanes before it yields. */
+void work_tally_note_position(struct work_position position);
 
 #endif
