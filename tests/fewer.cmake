@@ -5,11 +5,13 @@ option(HILLSWEEP_LONG_TESTS "Run all random cases without sanitizers, the slow s
 
 if(HILLSWEEP_SANITIZE OR NOT HILLSWEEP_LONG_TESTS)
     set(FEWER_arguments_test ARGUMENT_SEEDS=700)
+    set(FEWER_cutoffs_judge_test JUDGE_NUMBERS=300)
     set(FEWER_delays_judge_test JUDGE_NUMBERS=300)
     set(FEWER_machines_test MACHINES_SHORT=1)
     set(FEWER_measurements_judge_test JUDGE_NUMBERS=300)
     set(FEWER_notation_twins_test NOTATION_JOBS=200)
     set(FEWER_number_test NUMBER_COUNT=20000)
+    set(FEWER_onset_judge_test JUDGE_NUMBERS=1200)
     set(FEWER_refine_judge_test JUDGE_NUMBERS=10000)
     set(FEWER_robustness_test RANDOM_JOBS=100 RANDOM_RESPONSE=10)
     set(FEWER_scheduler_test SCHEDULER_SEEDS=100)

@@ -9,6 +9,7 @@
 #include <assert.h>
 
 #define NEWTON_STEPS     4
+#define CUTOFF_RATE      0x1p-10 /* of its jump: a smaller rate beyond a surface may be 0 */
 #define NEWTON_CONVERGED 0x1p-28 /* the last relative correction; the error is about its square */
 
 static void convert_to_bernstein(const vector *power, int degree, vector *b)
@@ -105,7 +106,7 @@ static vector find_clearance(const struct system_work *w, const struct function 
 }
 
 /* Returns the lanes on which it matters whether the exact solution crosses a level for a moment. It
- * does not at a kink, or on a surface that would hold the solution. */
+ * does not at a kink, or on a surface that would push the solution back. A cutoff only stops it. */
 static inline bits find_sensitive(const struct system_work *w, const struct monitor *m, size_t at)
 {
     if (m->event != NO_INDEX)
@@ -113,8 +114,12 @@ static inline bits find_sensitive(const struct system_work *w, const struct moni
     if (m->argument.partial_count == 0 || m->is_continuous || m->is_product || m->is_weight)
         return (bits){0};
     const bits is_tracked = ~lane_mask(w->untracked, at);
-    return m->held != NULL ? is_tracked & (load(m[1].push, at) * load(w->program.unit, at) > 0)
-                           : is_tracked;
+    if (m->held == NULL)
+        return is_tracked;
+    const vector push = load(m[1].push, at) * load(w->program.unit, at);
+    const vector approach = load(m->side, at) * load(m->argument.series, row_length(w) + at);
+    const bits stops_beyond = absolute(push - approach) < CUTOFF_RATE * absolute(push);
+    return is_tracked & ((push > 0) | stops_beyond);
 }
 
 static struct monitor_lanes classify_lanes(const struct system_work *w, const struct monitor *m)

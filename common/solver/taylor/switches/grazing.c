@@ -3,6 +3,7 @@
  * errors include the jumps of the rates and of the signals. */
 #include "common/base/extremes.h"
 #include "common/solver/taylor/margin.h"
+#include "common/solver/taylor/switches/cutoff.h"
 #include "common/solver/taylor/switches/switches.h"
 
 #include <math.h>
@@ -111,6 +112,7 @@ void grazing_add_errors(struct system_work *w, uint32_t accepted)
     for (size_t i = 0; i < w->program.monitor_count; i++) {
         FOR_LANES (k, w->grazing[i] & accepted) {
             const struct monitor *m = &w->program.monitor[i];
+            cutoff_check_escape(w, m, k);
             add_jumps(w, i, find_other_side(m, k), k);
             if (m->kind == GRAPH_SIGN && m->side[k] == 0) /* it has settled exactly on the level */
                 add_jumps(w, i, 1, k);

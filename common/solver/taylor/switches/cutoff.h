@@ -1,0 +1,41 @@
+#ifndef COMMON_SOLVER_TAYLOR_SWITCHES_CUTOFF_H
+#define COMMON_SOLVER_TAYLOR_SWITCHES_CUTOFF_H
+
+#include "common/solver/taylor/step/work.h"
+
+/* A *cutoff* such as x' = where(x > 1e-9, f, 0) stops a state, but does not push it back, so it
+ * needs no sliding motion. The switch takes its far side, and the state is put exactly on the
+ * level, where its rate of 0 keeps it. A point that needs more than this is deferred to
+ * JUMPS_SLIDE.
+ *
+ * Except for the checks of near misses, these functions act only under JUMPS_PASS
+ * (program/jump_policy.h). */
+
+/* Whether a monitor is a jump at a level of one state. */
+bool cutoff_is_level(const struct system_work *w, const struct monitor *m);
+/* Whether that state rests exactly on its level. */
+bool cutoff_holds(const struct system_work *w, const struct monitor *m, size_t k);
+/* Whether another switch has just changed, and may thus have set that state moving again. */
+bool cutoff_is_released(const struct system_work *w, size_t index, size_t k);
+
+/* If the state has just been released from rest, returns the time in the step before which the sign
+ * of its margin is due to the residual of that release. Otherwise returns 0. */
+double cutoff_find_departure(const struct system_work *w, const struct monitor *m, size_t k);
+
+/* After sides_update: puts each state that a crossing has stopped exactly on its level. */
+void cutoff_place_states(struct system_work *w);
+
+/* Returns the lanes on which an output or an event may depend on the side of a stopped state. */
+uint32_t cutoff_find_ambiguous(const struct system_work *w);
+
+/* Records the lane's crossing. Returns whether the solution has come back at once to the jump that
+ * it crossed last, as a sliding motion would. */
+bool cutoff_record_crossing(struct system_work *w, size_t k);
+
+/* A state that turns back within its error of a cutoff may either stop there or recover, and no
+ * small error covers both. The first function puts the step in doubt if the lane grazes the monitor
+ * in this way. The second does so, after jump_measure, if the lane has only just crossed it. */
+void cutoff_check_escape(struct system_work *w, const struct monitor *m, size_t k);
+void cutoff_check_arrival(struct system_work *w, size_t k);
+
+#endif

@@ -1,0 +1,77 @@
+"""Cutoffs and guards cost few steps, and need no second attempt with sliding motion."""
+
+import unittest
+import warnings
+
+import numpy as np
+from true_values import assert_all_done, assert_covers
+from work import list_finishers, solve_and_count
+
+POINTS = 8
+CONTROLS = "global", "local"
+# The populations that the rates see, and the rates.
+PLAIN = "x[j]", "f[j]"
+IDIOMS = (
+    ("where(x[j] < 1e-9, 0, x[j])", "f[j]"),
+    ("x[j]", "where(x[j] > 1e-9, f[j], 0)"),
+    ("x[j]", "where(x[j] <= 1e-9 and f[j] < 0, 0, f[j])"),
+    ("x[j]", "where(x[j] < 1e-9, max(f[j], 0), f[j])"),
+)
+
+
+def solve_community(idiom, size, **keys):
+    """About half of the species die out."""
+    rivalry = np.where(np.eye(size), 1, np.random.default_rng(2).uniform(0.2, 1.4, (size, size)))
+    let = {"A": rivalry, "n[j]": idiom[0], "f[j]": "n[j]*(a - sum(A[j, k]*n[k], k))"}
+    job = {"index": {"j": size, "k": size}, "start": {"x": 0.1}, "t": 400, "output": "x(end)"}
+    job |= {"let": let, "a": np.linspace(1, 2, POINTS), "tolerance": 1e-6, "atol": 1e-9}
+    return solve_and_count(f"x[j]' = {idiom[1]}", **job | keys)
+
+
+class Cutoffs(unittest.TestCase):
+    def check_community(self, solver, size, control, factor):
+        keys = {"solver": solver, "error_control": control}
+        plain = solve_community(PLAIN, size, **keys)[1][solver]
+        for idiom in IDIOMS:
+            with self.subTest(idiom, size=size, **keys):
+                chart, work = solve_community(idiom, size, **keys)
+                np.testing.assert_array_equal(chart.status, 1)
+                np.testing.assert_allclose(chart["F"].min(axis=1), 1e-9, rtol=1e-9)
+                self.assertEqual(list_finishers(work), {solver: POINTS})
+                self.assertLessEqual(work[solver].attempts, plain.attempts + 1)
+                self.assertLess(work[solver].steps, factor * plain.steps)
+
+    def test_taylor_series_solve_a_community(self):
+        for control in CONTROLS:
+            self.check_community("taylor", 8, control, 1.7)
+
+    def test_a_guard_that_is_not_reached_ends_no_steps(self):
+        job = {"start": {"x": 1}, "t": 200, "output": "x(end)", "let": {"f": "x*cos(t)/9"}}
+        plain = solve_and_count("x' = f", **job, solver="taylor")[1]["taylor"]
+        chart, work = solve_and_count("x' = where(x <= 0 and f < 0, 0, f)", **job, solver="taylor")
+        assert_all_done(chart, np.exp(np.sin(200) / 9), 1e-8)
+        self.assertLess(work["taylor"].steps, 1.1 * plain.steps)
+
+    def test_only_the_points_that_slide_start_again(self):
+        job = {"start": {"x": 1}, "t": 9, "output": "x(end)", "a": [0, 0.05, 0.5]}
+        chart, work = solve_and_count("x' = a - where(x < 0.1, 0, x)", **job, solver="taylor")
+        assert_all_done(chart, [0.1, 0.1, 0.5 + 0.5 * np.exp(-9)], 1e-8)
+        self.assertEqual(work["taylor"].attempts, 4)
+
+    def test_friction_begins_with_sliding(self):
+        job = {"start": {"x": 0, "x'": 1}, "t": 3, "output": "x(end)", "solver": "taylor"}
+        chart, work = solve_and_count("x'' = where(x' > 0, -1, 1)", **job)
+        assert_all_done(chart, 0.5, 1e-8)
+        self.assertEqual(work["taylor"].attempts, 1)
+
+    def test_touching_a_cutoff_is_undecided_unless_it_releases_the_state(self):
+        job = {"start": {"x": 1}, "t": 6, "output": "x(end)", "let": {"f": "-5*sin(t)*x"}}
+        job["c"], free = np.exp(-10) * (1 + 1e-15 * np.arange(-4, 5)), np.exp(5 * np.cos(6) - 5)
+        with warnings.catch_warnings(action="ignore"):
+            chart = solve_and_count("x' = where(x > c, f, 0)", **job)[0]
+        np.testing.assert_array_equal(chart.error["F"], np.inf)
+        assert_covers(solve_and_count("x' = where(x > c or f > 0, f, 0)", **job)[0], free, 1e-6)
+
+
+if __name__ == "__main__":
+    unittest.main()
