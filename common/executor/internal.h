@@ -59,7 +59,9 @@ struct point_table *model_batch_begin(struct model_batch *b, const struct model_
                                       size_t count);
 void model_batch_fini(struct model_batch *b);
 
-/* Keeps the first reason of a call, with the parameters of its point. */
+/* Writes the reason for the table's first failed point, with the parameters of that point. */
+void model_batch_describe_failure(const struct point_table *t, char *text, size_t size);
+/* Keeps the first such reason of a call. */
 void model_batch_note_failure(struct executor *e, const struct point_table *t);
 
 /* As executor_block and executor_points, under executor_run. */

@@ -102,9 +102,8 @@ static int solve_batch(struct point_batch *b, size_t first, size_t count, struct
         b->unknown[set.count++] = i;
     }
     set.order = set.count < count ? b->unknown : NULL;
-    const int rc = set.count > 0 ? solve_set(b, set, err) : 0;
     b->progress->done += count - set.count;
-    return rc;
+    return set.count > 0 ? solve_set(b, set, err) : 0;
 }
 
 static void free_arrays(struct point_batch *b, double *memory)

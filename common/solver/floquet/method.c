@@ -4,6 +4,7 @@
 #include "common/base/buf.h"
 #include "common/solver/floquet/interpolator.h"
 #include "common/solver/method/lockstep.h"
+#include "common/solver/method/point_listener.h"
 #include <math.h>
 #include <string.h>
 
@@ -133,6 +134,7 @@ static int solve_directly(struct workspace *w, struct point_table *t, size_t cou
             findings_derive(&w->findings, t, w->index[i], &f->value[i * length],
                             &f->error[i * length], f->log_scale[i]);
         findings_store(&w->findings, t, w->index[i]);
+        point_listener_report(t, w->index[i]);
         progress->done++;
         if (progress->yield != NULL && progress->yield(progress->arg, progress->done) != 0)
             return -1;

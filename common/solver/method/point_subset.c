@@ -2,6 +2,7 @@
 #include "common/solver/method/point_subset.h"
 
 #include "common/base/buf.h"
+#include "common/solver/method/point_listener.h"
 #include <math.h>
 #include <string.h>
 
@@ -20,6 +21,36 @@ static void copy_results(const struct point_table *from, size_t i, struct point_
         memcpy(to->observed[j].error + k * n, from->observed[j].error + i * n, bytes);
         point_table_causes(to, k)[j] = point_table_causes(from, i)[j];
     }
+}
+
+void point_subset_copy(const struct point_table *from, size_t i, struct point_table *to, size_t k)
+{
+    for (size_t j = 0; j < from->model->parameter_count; j++)
+        to->parameter[j][k] = from->parameter[j][i];
+    to->grid_index[k] = from->grid_index[i];
+    copy_results(from, i, to, k);
+}
+
+/* Passes the reports about copied points on to the listener of their originals. */
+struct relay {
+    struct point_table *copies, *originals;
+    const size_t *place;
+};
+
+static void relay_finished(void *arg, size_t point)
+{
+    const struct relay *r = arg;
+    copy_results(r->copies, point, r->originals, r->place[point]);
+    point_listener_report(r->originals, r->place[point]);
+}
+
+static void relay_running(void *arg, const struct running_points *running)
+{
+    const struct relay *r = arg;
+    struct running_points originals = {.count = running->count};
+    for (size_t k = 0; k < running->count; k++)
+        originals.point[k] = r->place[running->point[k]];
+    point_listener_note_running(r->originals, &originals);
 }
 
 /* Returns the owned errors of the parameters at these places, or NULL if they have none. */
@@ -47,12 +78,13 @@ static int solve_copies(const struct method *method, void *workspace, struct poi
     t.steps = points->steps != NULL ? steps : NULL;
     t.steps_max = points->steps_max != NULL ? steps_max : NULL;
     for (size_t k = 0; k < count; k++) {
-        for (size_t j = 0; j < t.model->parameter_count; j++)
-            t.parameter[j][k] = points->parameter[j][place[k]];
-        t.grid_index[k] = points->grid_index[place[k]];
         steps_max[k] = points->steps_max != NULL ? points->steps_max[place[k]] : 0;
-        copy_results(points, place[k], &t, k);
+        point_subset_copy(points, place[k], &t, k);
     }
+    struct relay relay = {&t, points, place};
+    struct point_listener listener = {
+        .finish = relay_finished, .run = relay_running, .arg = &relay};
+    t.listener = points->listener != NULL ? &listener : NULL;
     const int status = method->solve(workspace, &t, progress);
     for (size_t k = 0; k < count; k++)
         copy_results(&t, k, points, place[k]);

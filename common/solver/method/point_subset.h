@@ -5,6 +5,9 @@
 
 /* Some points of a batch or of the grid, as a table of their own. */
 
+/* Copies the parameters and the results of point i to point k of a table of the same model. */
+void point_subset_copy(const struct point_table *from, size_t i, struct point_table *to, size_t k);
+
 /* Solves the selected points with the method, as its `solve` would. They keep the observables and
  * the flags that earlier methods have set. */
 int point_subset_solve(const struct method *method, void *workspace, struct point_table *points,

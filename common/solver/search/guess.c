@@ -163,3 +163,12 @@ void guess_search_solve(struct guess_search *g, size_t position)
             keep_solution(g, i);
     search_points_evaluate(g->points, SEARCH_RESULTS);
 }
+
+void guess_search_walk_line(struct guess_search *g, size_t index, struct state_cursor *cursor)
+{
+    struct line *line = &g->line[index];
+    state_cursor_pass_flag(cursor, &line->has_solution);
+    state_cursor_pass(cursor, &line->axis, sizeof line->axis);
+    state_cursor_pass(cursor, line->solution,
+                      search_count_unknowns(g->search) * sizeof *line->solution);
+}

@@ -9,6 +9,7 @@
 
 #include "common/base/buf.h"
 #include "common/model/nesting.h"
+#include "common/solver/method/point_listener.h"
 #include "common/solver/search/nested_values.h"
 #include <math.h>
 
@@ -30,6 +31,7 @@ struct workspace {
     const struct shared *shared;
     struct stage *stage[LEVELS];
     struct stage_progress progress;
+    size_t place[GROUP_POINTS]; /* of the group's points in their table */
 };
 
 static bool computes(const struct observable *o)
@@ -221,15 +223,21 @@ static int solve(void *workspace, struct point_table *points, const struct progr
     for (size_t first = 0; first < points->count; first += GROUP_POINTS) {
         const size_t left = points->count - first,
                      count = left < GROUP_POINTS ? left : GROUP_POINTS;
+        for (size_t i = 0; i < count; i++)
+            w->place[i] = first + i;
         w->progress = (struct stage_progress){.progress = *progress,
                                               .points = (double)count,
-                                              .expected_work = (double)(count * trials)};
+                                              .expected_work = (double)(count * trials),
+                                              .table = points,
+                                              .place = w->place};
         w->progress.progress.done += first;
         for (size_t k = 0; k < levels; k++) {
             solve_level(w, k, points, first, count);
             if (w->progress.is_stopped)
                 return -1;
         }
+        for (size_t i = first; i < first + count; i++)
+            point_listener_report(points, i);
     }
     return 0;
 }

@@ -4,6 +4,7 @@
 #include "common/base/buf.h"
 #include "common/model/sample.h"
 #include "common/solver/method/cause_tracer.h"
+#include "common/solver/method/point_listener.h"
 #include "common/solver/method/point_times.h"
 #include <math.h>
 
@@ -28,8 +29,10 @@ struct stage {
     struct stage_output *output;
     struct evaluator *scalars;
     size_t scalar_count, value_count;
-    size_t loaded;              /* trials of the batch, and ... */
-    size_t trial[BATCH_TRIALS]; /* ... their numbers */
+    struct point_listener listener; /* of the table */
+    size_t trial_count;             /* of the present call */
+    size_t loaded;                  /* trials of the batch, and ... */
+    size_t trial[BATCH_TRIALS];     /* ... their numbers */
     int steps[BATCH_TRIALS], steps_max[BATCH_TRIALS];
     struct ball *parameter;  /* [parameter_count] of one trial */
     double *parameter_error; /* [parameter_count][capacity] */
@@ -228,6 +231,37 @@ static int report_progress(void *arg, size_t trials_done)
     return progress_repeat(&p->progress, 0);
 }
 
+static void ignore_finished(void *arg, size_t trial)
+{
+    (void)arg, (void)trial;
+}
+
+/* The first parameters of a trial are those of its point. */
+static bool belongs_to_point(const struct stage *s, size_t loaded, size_t place)
+{
+    const struct point_table *t = s->progress->table;
+    for (size_t j = 0; j < t->model->parameter_count; j++)
+        if (s->table.parameter[j][loaded] != t->parameter[j][place])
+            return false;
+    return true;
+}
+
+/* Usually each point of the group has the same number of consecutive trials. Other trials are not
+ * reported. */
+static void note_running_trials(void *arg, const struct running_points *trials)
+{
+    const struct stage *s = arg;
+    const struct stage_progress *p = s->progress;
+    struct running_points running = {0};
+    for (size_t k = 0; k < trials->count; k++) {
+        const size_t loaded = trials->point[k];
+        const size_t place = p->place[s->trial[loaded] * (size_t)p->points / s->trial_count];
+        if (belongs_to_point(s, loaded, place))
+            running.point[running.count++] = place;
+    }
+    point_listener_note_running(p->table, &running);
+}
+
 static void solve_batch(struct stage *s, size_t count, trial_store_fn *store, void *arg)
 {
     struct stage_progress *p = s->progress;
@@ -283,6 +317,11 @@ static void add_trial(struct stage *s, size_t trial, trial_load_fn *load, void *
 size_t stage_solve(struct stage *s, size_t count, trial_load_fn *load, trial_store_fn *store,
                    void *arg)
 {
+    const struct point_table *owner = s->progress->table;
+    s->listener =
+        (struct point_listener){.finish = ignore_finished, .run = note_running_trials, .arg = s};
+    s->table.listener = owner != NULL && owner->listener != NULL ? &s->listener : NULL;
+    s->trial_count = count;
     size_t solved = 0;
     for (size_t trial = 0; trial < count && !s->progress->is_stopped;) {
         for (s->loaded = 0; trial < count && s->loaded < s->table.capacity; trial++)

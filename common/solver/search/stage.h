@@ -19,6 +19,10 @@ struct stage_progress {
     /* The points of a group finish together, so their progress is estimated from their trials. */
     double points;
     double work, expected_work; /* sums of the weights of trials */
+    /* May be NULL. The listener of this table learns which points of the group have running trials.
+     */
+    const struct point_table *table;
+    const size_t *place; /* [points] in that table */
 };
 
 /* Borrowed for the duration of the callback. */

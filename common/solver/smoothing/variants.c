@@ -2,6 +2,7 @@
 #include "common/solver/smoothing/variants.h"
 
 #include "common/base/buf.h"
+#include "common/solver/method/point_listener.h"
 #include "common/solver/method/point_subset.h"
 
 struct shared {
@@ -89,7 +90,12 @@ int variants_solve(void *workspace, enum variant variant, struct point_table *po
         return 0;
     if (w->integrator[variant] == NULL)
         w->integrator[variant] = integrator->workspace_create(w->shared->shared[variant], w->isa);
-    return point_subset_solve(integrator, w->integrator[variant], points, is_selected, &waiting);
+    struct point_filter filter;
+    point_listener_insert_filter(&filter, points, true);
+    const int status =
+        point_subset_solve(integrator, w->integrator[variant], points, is_selected, &waiting);
+    point_listener_remove_filter(&filter);
+    return status;
 }
 
 bool *variants_try_smoothed(void *workspace, struct point_table *points,
@@ -97,7 +103,12 @@ bool *variants_try_smoothed(void *workspace, struct point_table *points,
 {
     struct workspace *w = workspace;
     const struct progress waiting = progress_waiting(progress);
-    if (w->shared->integrator->solve(w->integrator[VARIANT_SMOOTHED], points, &waiting) != 0)
+    struct point_filter filter;
+    point_listener_insert_filter(&filter, points, true);
+    const int status =
+        w->shared->integrator->solve(w->integrator[VARIANT_SMOOTHED], points, &waiting);
+    point_listener_remove_filter(&filter);
+    if (status != 0)
         return NULL;
     bool *has_missed = mem_alloc(points->count + 1, sizeof *has_missed);
     for (size_t i = 0; i < points->count; i++)

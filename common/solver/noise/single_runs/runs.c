@@ -9,6 +9,8 @@
 /* Wide rows are slower than narrow ones if most of their runs have less than this share of the
  * longest run's steps. */
 #define SHORT_SHARE 0.3
+/* Separating runs whose steps differ by this factor adds at most its inverse to their time. */
+#define POSTPONED_FACTOR 10
 /* Of the marks and the pieces of a block's meshes. The runs that do not fit wait for another. */
 #define MESH_BYTES_MAX (64 << 20)
 
@@ -159,6 +161,16 @@ static size_t choose_block(const struct runs *r, struct run *const *run, size_t 
     return is_uneven ? RUN_LAYOUT_NARROW : count;
 }
 
+/* A listener can store finished points. So runs that are far longer than all following ones wait
+ * for those. Returns the number of these long runs. */
+static size_t count_postponed(const struct runs *r, struct run *const *run, size_t count)
+{
+    for (size_t i = count; r->points->listener != NULL && i-- > 1;)
+        if (run[i]->stage == RUN_READY && run[i - 1]->steps > POSTPONED_FACTOR * run[i]->steps)
+            return i;
+    return 0;
+}
+
 /* Attempts the runs of this stage until none is left. */
 static int complete_stage(struct runs *r, struct run *run, size_t total, enum run_stage stage)
 {
@@ -171,7 +183,8 @@ static int complete_stage(struct runs *r, struct run *run, size_t total, enum ru
                 pending[count++] = &run[i];
         if (stage == RUN_READY)
             qsort((void *)pending, count, sizeof *pending, compare_lengths);
-        for (size_t i = 0, block; i < count && status == 0; i += block) {
+        for (size_t i = count_postponed(r, pending, count), block; i < count && status == 0;
+             i += block) {
             block = choose_block(r, pending + i, count - i);
             status = attempt_block(r, pending + i, block, stage);
         }
@@ -190,7 +203,7 @@ int runs_solve(struct runs *r, struct point_table *points, const size_t *list, s
     for (size_t j = 0; j < r->mesh_count; j++)
         r->mesh_point[j] = NO_INDEX;
     for (size_t i = 0; i < total; i++)
-        run[i] = (struct run){list[i / paths], i % paths,
+        run[i] = (struct run){list[i / paths], i % paths, &run[i - i % paths],
                               .stage = noise->step == NODE_NONE ? RUN_IN_TRIAL : RUN_READY};
     const bool is_complete = complete_stage(r, run, total, RUN_IN_TRIAL) == 0 &&
                              complete_stage(r, run, total, RUN_READY) == 0;

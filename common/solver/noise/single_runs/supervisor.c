@@ -3,6 +3,7 @@
  */
 #include "common/solver/noise/single_runs/supervisor.h"
 
+#include "common/solver/method/point_listener.h"
 #include "common/solver/method/underflow.h"
 #include "common/solver/noise/single_runs/probes.h"
 #include "common/solver/noise/single_runs/run_errors.h"
@@ -94,6 +95,14 @@ static struct state_rows view_states(const struct run_block *b)
 
 /* ---- the end of an attempt ---- */
 
+static void report_if_complete(const struct supervisor *s, const struct run *run)
+{
+    for (size_t i = 0; i < s->block->scheme->sde.model->noise->paths; i++)
+        if (run->of_point[i].stage != RUN_ENDED || run->of_point[i].outcome != PATHS_DONE)
+            return;
+    point_listener_report(s->points, run->point);
+}
+
 static void end_run(struct supervisor *s, uint64_t k, enum path_outcome outcome)
 {
     struct run *run = s->attempt[k].run;
@@ -102,6 +111,7 @@ static void end_run(struct supervisor *s, uint64_t k, enum path_outcome outcome)
     run->stage = RUN_ENDED;
     run->outcome = outcome == PATHS_TOO_MANY_STEPS && run->has_diverged ? PATHS_DIVERGED : outcome;
     s->finished += 1 / (double)s->block->scheme->sde.model->noise->paths;
+    report_if_complete(s, run);
     run_block_release(s->block, k);
 }
 
@@ -441,11 +451,14 @@ static uint64_t make_check(struct supervisor *s)
     if (s->probes != NULL)
         probes_take(s->probes, (double)steps);
     double fractions = 0;
+    struct running_points running = {0};
     FOR_PATHS (k, s->is_trial ? 0 : b->running) {
         struct attempt *a = &s->attempt[k];
         a->epoch_probes += s->probes != NULL;
         fractions += (run_block_find_time(b, k) - b->lane[k].mesh->scan.from) / a->plan.span;
+        running.point[running.count++] = a->run->point;
     }
+    point_listener_note_running(s->points, &running);
     b->pace->fraction = s->finished + fractions / (double)b->scheme->sde.model->noise->paths;
     return steps;
 }

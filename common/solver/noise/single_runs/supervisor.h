@@ -14,6 +14,7 @@ enum run_stage { RUN_IN_TRIAL, RUN_READY, RUN_ENDED };
 
 struct run {
     size_t point, path;
+    const struct run *of_point; /* [paths] all runs of its point */
     enum run_stage stage;
     enum path_outcome outcome; /* of a run that has ended */
     struct step_plan plan;     /* it has no stretch before the first attempt */
