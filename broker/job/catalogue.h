@@ -3,6 +3,8 @@
 
 #include "broker/database/deleted_jobs.h"
 #include "broker/job/assembly.h"
+#include "broker/job/checkpoints.h"
+#include "broker/job/slow_points.h"
 #include "common/base/buf.h"
 #include "common/base/err.h"
 #include "common/job/job.h"
@@ -40,6 +42,8 @@ struct catalogue_job {
     size_t table_waiter_count;
     struct point_failure *failure; /* of the first failed point; owned; NULL: none is known */
     struct assembly_shape shape;   /* tile_points is set per tile */
+    struct checkpoints checkpoints;  /* empty once the job has ended */
+    struct slow_points *slow_points; /* owned; NULL: none has been reported */
 };
 
 struct catalogue;

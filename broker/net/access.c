@@ -124,7 +124,7 @@ uint64_t access_own_id(const struct route *from, uint64_t id)
 
 bool access_check(struct server *s, const struct route *from, const struct wire_msg *msg)
 {
-    bool works = msg->type >= WIRE_HELLO && msg->type <= WIRE_GET_INPUT;
+    bool works = msg->type >= WIRE_HELLO && msg->type <= WIRE_SLOW_POINT;
     bool asks = msg->type == WIRE_REQUEST || msg->type == WIRE_FETCH || msg->type == WIRE_UPLOAD;
     unsigned roles = auth_roles(s->auth, from->user);
     if (roles & (works ? ROLE_WORKER : ROLE_CLIENT))

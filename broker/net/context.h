@@ -34,6 +34,7 @@ struct server {
     uint64_t boot, store;
     int64_t expired_ms; /* when to look for jobs that are kept long enough */
     int64_t cpu_save_ms; /* when to save the processor times of jobs */
+    int64_t checkpoint_ms; /* when to look for checkpoints that must be stored */
     struct steady clock;
     int64_t now_ms; /* read once per message or wake-up */
     struct queue *queue;

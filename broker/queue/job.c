@@ -63,6 +63,7 @@ struct job_entry *job_add(struct queue *q, const struct queue_job *spec)
     j->bits_vary = spec->bits_vary;
     j->reuses = spec->reuses;
     j->lanes = spec->lanes;
+    j->has_lines = spec->has_lines;
     j->joint_tiles = spec->joint_tiles > 1 ? spec->joint_tiles : 1;
     j->cost_is_guess = spec->cost_is_guess;
     j->points_total = (uint64_t)spec->row_count * spec->column_count;

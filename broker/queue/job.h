@@ -26,6 +26,7 @@ struct job_entry {
     double setup_ns;      /* for a worker to prepare the job, as last measured */
     bool bits_vary, reuses; /* see struct queue_job */
     bool cost_is_guess;   /* likewise */
+    bool has_lines;       /* likewise */
     uint32_t lanes;       /* likewise */
     uint32_t joint_tiles; /* likewise, but at least 1 */
     bool is_lockstep;     /* as reported for the lease that was measured last */
@@ -35,6 +36,7 @@ struct job_entry {
     bool frontier_short;     /* a worker found nothing below it, and there are tiles beyond */
     int64_t hold_until_ms;   /* held tiles are released then; 0: none are held */
     uint64_t points_total, points_done, points_failed;
+    uint64_t checkpoint_points; /* durable, but in no finished tile or piece */
     double cpu_ns; /* that workers have reported, including work that was discarded */
     uint32_t recomputed;
     struct lease *leases; /* active ones, newest first */
@@ -115,6 +117,12 @@ static inline uint32_t job_points_in(const struct job_entry *j, uint32_t tile)
 {
     return (uint32_t)(job_block_size(j->row_count, j->row_blocks, tile / j->column_blocks) *
                       job_block_size(j->column_count, j->column_blocks, tile % j->column_blocks));
+}
+
+/* Returns the number of consecutive points that depend on one another. */
+static inline uint32_t job_line_points(const struct job_entry *j)
+{
+    return j->has_lines ? j->column_count : 1;
 }
 
 static inline uint64_t job_bytes_in(const struct job_entry *j, uint32_t tile)

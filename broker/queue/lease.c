@@ -296,21 +296,23 @@ bool lease_elsewhere(const struct job_entry *j, const struct lease *but, uint32_
     return false;
 }
 
-/* One tile of a job is followed until it is done. */
+/* One line of a job is followed until it advances. */
 static void note_interruption(struct job_entry *j, const struct lease *l, uint32_t tile,
                               uint32_t threads)
 {
     struct queue_interruptions *x = &j->interruptions;
-    if (j->lanes > 0 || lease_started_ns(l) <= 0 || l->tile[tile - l->first_tile] != LEASE_PENDING ||
-        tile != lease_first_pending(l) || lease_elsewhere(j, l, tile))
+    if (!j->has_lines || lease_unsaved_ns(l) <= 0 ||
+        l->tile[tile - l->first_tile] != LEASE_PENDING || tile != lease_first_pending(l) ||
+        lease_elsewhere(j, l, tile))
         return;
+    const uint32_t line = l->first / j->column_count;
     if (x->count == 0 || tile_get(&j->tiles, x->tile) == TILE_DONE)
-        *x = (struct queue_interruptions){.tile = tile};
-    if (x->tile != tile)
+        *x = (struct queue_interruptions){.tile = tile, .line = line};
+    if (x->tile != tile || x->line != line)
         return;
     x->count++;
-    x->longest_ns = fmax(x->longest_ns, lease_started_ns(l) / fmin(l->pending, threads));
-    x->needed_ns = fmax(x->needed_ns, l->tile_ns);
+    x->longest_ns = fmax(x->longest_ns, lease_unsaved_ns(l) / fmin(l->pending, threads));
+    x->needed_ns = fmax(x->needed_ns, l->tile_ns / j->column_count);
 }
 
 static void release_tile(struct queue *q, struct job_entry *j, const struct lease *l, uint32_t tile)

@@ -38,6 +38,7 @@ struct lease {
     /* Processor time (account.h). */
     double tile_ns;             /* estimated for a pending tile on this worker */
     double used_ns, results_ns; /* in all, and for the results that have arrived */
+    double checkpoint_ns;       /* used_ns at its latest checkpoint */
     double reserved_ns;         /* its part of the job's reserved time */
     uint32_t results;
     int64_t out_ms, reported_ms; /* when it was sent, and when its used time was last reported */
@@ -155,6 +156,12 @@ static inline double lease_solved_points(const struct lease *l)
 static inline double lease_started_ns(const struct lease *l)
 {
     return l->used_ns - l->results_ns;
+}
+
+/* Returns the processor time that its lines of "carry" would lose in an interruption. */
+static inline double lease_unsaved_ns(const struct lease *l)
+{
+    return l->checkpoint_ns > l->results_ns ? l->used_ns - l->checkpoint_ns : lease_started_ns(l);
 }
 
 /* The lease must have a pending tile. */

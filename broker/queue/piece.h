@@ -39,6 +39,7 @@ struct split_tile {
     uint32_t piece_points; /* the size at which further pieces are leased; 0: not measured */
     double point_ns;       /* the mean cost of a point in a recent piece */
     bool is_held;          /* as TILE_HELD: workers may still come back with its open pieces */
+    bool is_continued;     /* from a checkpoint, so its result may come from several machines */
     uint32_t *failed; /* points, ascending */
     size_t failed_count;
 };

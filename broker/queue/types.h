@@ -60,6 +60,7 @@ struct queue_job {
     double setup_ns;          /* that the broker took to build its model; 0: not known */
     uint32_t lanes;           /* points that a thread solves together; 0: slow tiles stay whole */
     uint32_t joint_tiles;     /* that it takes to fill the lanes; 0 or 1: each tile does */
+    bool has_lines;           /* each row is a line of "carry", and should not be divided */
     bool cost_is_guess;       /* point_cost_ns may be too low by orders of magnitude */
     bool reuses;              /* results of another job, which are discarded when it is done */
     bool bits_vary;           /* between machines, so that spot checks cannot compare them */
@@ -168,13 +169,13 @@ struct queue_worker_info {
     int64_t heard_ms_ago;
 };
 
-/* The facts about a job that does not run, or not faster. */
-/* Attempts at a tile that cannot be split, whose work was lost. */
+/* Attempts at a line of "carry" that have ended since its last checkpoint. */
 struct queue_interruptions {
-    uint32_t tile, count;
-    double longest_ns, needed_ns; /* processor time of an attempt; estimated for the tile */
+    uint32_t tile, line, count;   /* the line is counted within the tile */
+    double longest_ns, needed_ns; /* processor time of an attempt; estimated for one point */
 };
 
+/* The facts about a job that does not run, or not faster. */
 struct queue_why {
     uint32_t tiles[TILE_CUT + 1];    /* of the job, by enum tile_state */
     uint32_t tiles_suspect;          /* cut tiles in which a point is sought that kills workers */

@@ -11,6 +11,7 @@ void delete_job(struct server *s, struct catalogue_job *job)
     uint32_t id = job->id;
     scheduler_job_remove(s->queue, s->now_ms, id);
     assembly_forget_pieces(s->assembly, id, ASSEMBLY_ALL_TILES);
+    catalogue_end(job);
     storage_delete(s->storage, id); /* its entry here goes when the files are removed */
     job->stage = CATALOGUE_DELETED;
     deleted_jobs_add(catalogue_deleted(s->catalogue), id, job->owner, job->job->name);

@@ -95,13 +95,12 @@ static void put_why_workers(cJSON *o, const struct queue_why *why)
     message_put_string(w, "refusal", why->refusal);
 }
 
-/* Names the first line of the tile. */
 static void put_interrupted_line(cJSON *to, const struct job *job,
                                  const struct queue_interruptions *x)
 {
     size_t place[JOB_AXES_MAX];
     struct buf at = {0};
-    job_row_place(job, job_tile(job, x->tile).row0, place);
+    job_row_place(job, job_tile(job, x->tile).row0 + x->line, place);
     for (size_t i = 0; i + 1 < job->axis_count; i++) {
         double *values = mem_alloc(job->axis[i].values.count, sizeof *values);
         job_values_write(&job->axis[i].values, values);
@@ -114,6 +113,18 @@ static void put_interrupted_line(cJSON *to, const struct job *job,
     message_put_number(o, "longest_s", x->longest_ns / 1e9);
     message_put_number(o, "needed_s", x->needed_ns / 1e9);
     buf_fini(&at);
+}
+
+static void put_slow_points(cJSON *to, struct slow_points *slow, int64_t now_ms)
+{
+    cJSON *list = message_put_array(to, "slow_points");
+    slow_points_expire(slow, now_ms);
+    for (const struct slow_point *p = slow->list; p < slow->list + slow->count; p++) {
+        cJSON *o = message_add_object(list);
+        message_put_integer(o, "point", (int64_t)p->point);
+        message_put_string(o, "at", p->parameters);
+        message_put_number(o, "processor_s", p->cpu_ms / 1000.0);
+    }
 }
 
 cJSON *job_status_explain(struct server *s, const struct catalogue_job *job)
@@ -139,6 +150,10 @@ cJSON *job_status_explain(struct server *s, const struct catalogue_job *job)
     message_put_number(o, "oldest_lease_s", (double)why.oldest_lease_ms / 1000);
     if (why.interruptions.count > 0 && job_has_carry(job->job))
         put_interrupted_line(o, job->job, &why.interruptions);
+    if (job_has_carry(job->job))
+        message_put_bool(o, "has_carry", true);
+    if (job->slow_points)
+        put_slow_points(o, job->slow_points, s->now_ms);
     message_put_integer(o, "jobs_before", why.jobs_before);
     message_put_integer(o, "job_before", why.job_before);
     message_put_integer(o, "priority_before", why.priority_before);

@@ -17,7 +17,7 @@ struct piece_data *piece_data_create(const struct job *job, uint32_t tile, uint3
     return piece;
 }
 
-static void correct_statuses(const struct job *job, struct piece_data *piece)
+void piece_data_correct_statuses(const struct job *job, struct piece_data *piece)
 {
     uint8_t *status = piece->data + piece_data_offset(job, piece->count, tile_status_plane(job));
     bool changed = false;
@@ -41,7 +41,7 @@ struct piece_data *piece_data_decode(const struct job *job, const struct result 
         for (size_t k = 0; k < copies; k++)
             memcpy(plane + part->offset + k * part->len, part->data, part->len);
     }
-    correct_statuses(job, piece);
+    piece_data_correct_statuses(job, piece);
     return piece;
 }
 
@@ -49,8 +49,22 @@ void piece_data_destroy_list(struct piece_data *first)
 {
     for (struct piece_data *next; first; first = next) {
         next = first->next;
+        buf_fini(&first->state);
         mem_free(first);
     }
+}
+
+struct arrays piece_data_arrays(const struct job *job, const struct piece_data *piece)
+{
+    unsigned char *data = (unsigned char *)piece->data;
+    struct arrays a = {.status =
+                           data + piece_data_offset(job, piece->count, tile_status_plane(job))};
+    for (unsigned k = 0; k < job->output_count; k++) {
+        a.value[k] = (void *)(data + piece_data_offset(job, piece->count, 2 * k));
+        if (job->errors)
+            a.error[k] = (void *)(data + piece_data_offset(job, piece->count, 2 * k + 1));
+    }
+    return a;
 }
 
 size_t piece_data_offset(const struct job *job, uint32_t count, unsigned plane)
@@ -90,11 +104,25 @@ int piece_data_read_values(struct piece_data *piece, struct result_folder *f, st
     return 0;
 }
 
-int piece_data_write(const struct piece_data *piece, struct result_folder *f, unsigned plane,
-                     struct err *err)
+static int write_plane(const struct piece_data *piece, struct result_folder *f, unsigned plane,
+                       struct err *err)
 {
     for (struct walk w = {0}; walk_on(&w, piece, f->job, plane);)
         if (folder_write(f, plane, &w.rectangle, piece->data + w.offset, err) != 0)
             return -1;
     return 0;
+}
+
+int piece_data_write_values(const struct piece_data *piece, struct result_folder *f,
+                            struct err *err)
+{
+    for (unsigned plane = 0; plane < tile_status_plane(f->job); plane++)
+        if (write_plane(piece, f, plane, err) != 0)
+            return -1;
+    return 0;
+}
+
+void piece_data_publish(const struct piece_data *piece, struct result_folder *f)
+{
+    write_plane(piece, f, tile_status_plane(f->job), NULL);
 }

@@ -9,17 +9,20 @@
 
 struct piece_list {
     struct result_folder *folder; /* borrowed */
-    struct buf file;              /* empty if there are no records */
-    bool has_changed;             /* since the file was read or written */
+    enum piece_kind kind;
+    struct buf file;  /* empty if there are no records */
+    bool has_changed; /* since the file was read or written */
 };
 
 /* Reads the file. A missing file, or that of another job, gives an empty list. */
 void piece_list_load(struct piece_list *list, uint64_t uid);
 /* Writes the changes durably. An empty list has no file. */
 int piece_list_save(struct piece_list *list, struct err *err);
-/* Deletes the file, unless it is the user's own. */
-void piece_list_delete_file(const struct result_folder *folder);
+/* Deletes the files of both kinds, unless they are the user's own. */
+void piece_list_delete_files(const struct result_folder *folder);
 
+/* Adds the record of a piece that overlaps no other. */
+void piece_list_append(struct piece_list *list, uint64_t uid, const struct piece_data *piece);
 /* Adds the record of a piece, in place of all records that overlap it. */
 void piece_list_add(struct piece_list *list, uint64_t uid, const struct piece_data *piece);
 /* Removes the records that overlap these points of a tile. */

@@ -10,6 +10,8 @@
 enum {
     DEATHS_TO_CUT = 2,  /* of a tile, or of a piece */
     DEATHS_TO_FAIL = 3, /* of a single point that was alone there */
+    /* Of one line of "carry". Its parts have no checkpoints, and each repeats its beginning. */
+    DEATHS_TO_CUT_LINE = 10,
 };
 
 /* Marks a single point that kills as failed, and keeps the failed points in order. */
@@ -28,39 +30,47 @@ static void fail_point(struct queue *q, struct job_entry *j, struct split_tile *
     failure_check_pieces(q, j, s);
 }
 
-static void bisect_piece(struct queue *q, struct split_tile *s, struct piece *p)
+static unsigned count_deaths_to_cut(const struct job_entry *j, uint32_t points)
 {
+    return j->has_lines && points == j->column_count ? DEATHS_TO_CUT_LINE : DEATHS_TO_CUT;
+}
+
+static void bisect_piece(struct queue *q, const struct job_entry *j, struct split_tile *s,
+                         struct piece *p)
+{
+    const uint32_t lines = p->count / job_line_points(j);
     p->is_suspect = true;
     p->deaths = 0;
     if (p->count > 1)
-        piece_split(q, s, p, p->count / 2);
+        piece_split(q, s, p, lines > 1 ? lines / 2 * job_line_points(j) : p->count / 2);
 }
 
 static void blame_piece(struct queue *q, struct job_entry *j, struct split_tile *s, struct piece *p)
 {
     const bool is_isolated = p->count == 1 && p->is_suspect;
-    if (++p->deaths < (is_isolated ? DEATHS_TO_FAIL : DEATHS_TO_CUT))
+    if (++p->deaths < (is_isolated ? DEATHS_TO_FAIL : count_deaths_to_cut(j, p->count)))
         piece_event(q, s, p, PIECE_BLAME);
     else if (is_isolated)
         fail_point(q, j, s, p);
     else
-        bisect_piece(q, s, p);
+        bisect_piece(q, j, s, p);
 }
 
 static void cut_tile(struct queue *q, struct job_entry *j, uint32_t tile)
 {
     struct split_tile *s = split_leased_tile(q, j, tile);
-    bisect_piece(q, s, s->pieces);
+    bisect_piece(q, j, s, s->pieces);
     action_alarm(q,
-                 "%d workers crashed or hung while solving job %u; the broker is splitting their "
+                 "%u workers crashed or hung while solving job %u; the broker is splitting their "
                  "part of the grid (tile %u) to find the faulty point",
-                 DEATHS_TO_CUT, j->id, s->tile);
+                 count_deaths_to_cut(j, job_points_in(j, tile)), j->id, s->tile);
 }
 
 static void blame_tile(struct queue *q, struct job_entry *j, uint32_t tile)
 {
     struct split_tile *s = piece_add_tile(j, tile);
-    if (++s->deaths < DEATHS_TO_CUT || !tile_can(&j->tiles, tile, TILE_SPLIT))
+    if (++s->deaths < count_deaths_to_cut(j, job_points_in(j, tile)) ||
+        !tile_can(&j->tiles, tile, TILE_SPLIT))
         return;
     cut_tile(q, j, tile);
 }

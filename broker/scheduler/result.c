@@ -198,7 +198,7 @@ static void settle_tile(struct queue *q, struct job_entry *j, uint32_t tile, str
     j->points_failed += points_failed;
     const struct split_tile *s = piece_find_tile(j, tile);
     count_rate(q, j, points - (s ? s->stored_points : 0));
-    tile_set_author(&j->tiles, tile, w ? w->host_id : 0);
+    tile_set_author(&j->tiles, tile, w && !(s && s->is_continued) ? w->host_id : 0);
     scheduler_verify_draw(q, j, tile);
     if (w)
         ack_and_settle(q, j, tile, w);

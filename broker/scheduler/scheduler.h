@@ -138,6 +138,19 @@ void scheduler_tile_retried(struct queue *q, int64_t now_ms, uint32_t job, uint3
 void scheduler_storage_stalled(struct queue *q, int64_t now_ms, const char *reason);
 const char *scheduler_stall_reason(const struct queue *q); /* NULL: it can */
 
+/* --- checkpoints ----------------------------------------------------------------------------- */
+
+/* Whether the worker has these points to solve, so that a checkpoint of them may be taken. */
+bool scheduler_checkpoint_wanted(const struct queue *q, uint32_t worker, uint32_t job,
+                                 struct queue_piece points);
+/* Such a checkpoint had new points. */
+void scheduler_checkpoint_advanced(struct queue *q, uint32_t worker, uint32_t job,
+                                   struct queue_piece points);
+/* A worker has been told to continue the tile from its checkpoint. */
+void scheduler_checkpoint_used(struct queue *q, uint32_t job, uint32_t tile);
+/* Sets the number of the job's points that are durable in checkpoints alone. */
+void scheduler_checkpoint_stored(struct queue *q, uint32_t job, uint64_t points);
+
 /* --- time and actions ------------------------------------------------------------------------ */
 
 /* Does all that is due; returns the time of the next thing that will be (INT64_MAX: nothing). */

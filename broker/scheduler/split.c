@@ -5,7 +5,10 @@
  *
  * The cost of n points is taken as setup + n point_ns. Heartbeats give both terms for work in
  * progress. Pieces shrink only on that evidence, and never below a multiple of the setup: sizing
- * them by their total time would shrink them without end wherever the setup dominates. */
+ * them by their total time would shrink them without end wherever the setup dominates.
+ *
+ * With "carry", a piece consists of whole lines. Checkpoints store their progress, so lines are
+ * separated only to give every thread work. */
 #include "broker/scheduler/internal.h"
 
 #include "common/job/tiles.h"
@@ -40,11 +43,20 @@ static uint32_t choose_size(const struct queue *q, const struct job_entry *j, ui
 {
     if (j->lanes == 0)
         return UINT32_MAX;
-    const uint32_t full = wanted < j->lanes ? j->lanes : wanted - wanted % j->lanes;
     const double unfinished =
         fmax((double)(j->points_total - j->points_done - piece_count_stored(j)), 1);
     const double share = ceil(unfinished / count_own_threads(q, j));
+    if (j->has_lines)
+        return (uint32_t)fmin(ceil(share / j->column_count) * j->column_count, UINT32_MAX);
+    const uint32_t full = wanted < j->lanes ? j->lanes : wanted - wanted % j->lanes;
     return (uint32_t)fmin(full, fmax(share, count_inseparable(j, unfinished)));
+}
+
+/* Whether pieces of this size would at least halve so many points. */
+static bool is_halved(const struct job_entry *j, double points, uint32_t size)
+{
+    const double lines = points / job_line_points(j);
+    return lines >= 2 && size <= ceil(lines / 2) * job_line_points(j);
 }
 
 uint32_t split_count_joint(const struct queue *q, const struct job_entry *j)
@@ -64,7 +76,7 @@ bool split_open_tile(struct queue *q, struct job_entry *j, uint32_t tile)
     if (job_tile_ns(j, tile) < SLOW_NS || (j->piece_points == 0 && !j->cost_is_guess))
         return false;
     const uint32_t size = choose_size(q, j, j->piece_points > 0 ? j->piece_points : UINT32_MAX);
-    if (job_points_in(j, tile) < 2 || size > (job_points_in(j, tile) + 1) / 2)
+    if (!is_halved(j, job_points_in(j, tile), size))
         return false;
     piece_cut_tile(q, j, tile);
     return true;
@@ -176,8 +188,9 @@ static bool review_lease(struct queue *q, const struct worker *w, struct lease *
         cost_map_note_progress(j->costs, s->tile, s->point_ns * job_points_in(j, s->tile));
         set_size(q, j, s, wanted);
     }
-    if ((points - solved) * l->point_ns < fmax(SLOW_NS, LEFT_TIMES * used_ns) ||
-        choose_size(q, j, wanted) > ceil(points / 2) || points < 2)
+    const double lost_ns = j->has_lines ? lease_unsaved_ns(l) / running : used_ns;
+    if ((points - solved) * l->point_ns < fmax(SLOW_NS, LEFT_TIMES * lost_ns) ||
+        !is_halved(j, points, choose_size(q, j, wanted)))
         return false;
     if (l->count)
         interrupt_piece(q, j, l);

@@ -103,9 +103,13 @@ int scheduler_job_info(const struct queue *q, int64_t now_ms, uint32_t job,
     explain_job(q, j, info->reason, sizeof info->reason);
     info->priority = j->priority;
     info->points_total = j->points_total;
-    info->points_done = j->points_done + piece_count_stored(j);
-    info->progress =
-        fmin(((double)info->points_done + count_in_progress(j)) / (double)j->points_total, 1);
+    const uint64_t in_results = j->points_done + piece_count_stored(j);
+    const uint64_t left = j->points_total - in_results;
+    info->points_done = in_results + (j->checkpoint_points < left ? j->checkpoint_points : left);
+    /* The progress of a lease includes its checkpoint. */
+    const double solved =
+        fmax((double)in_results + count_in_progress(j), (double)info->points_done);
+    info->progress = fmin(solved / (double)j->points_total, 1);
     info->points_failed = j->points_failed;
     info->tiles_total = j->tiles.count;
     info->tiles_done = j->tiles.in_state[TILE_DONE];

@@ -193,7 +193,8 @@ static int try_group(struct storage *s, struct group *g, struct err *err)
         return -1;
     }
     if (pipeline_drain(s, err) != 0 || pieces_write(s, g, err) != 0 ||
-        write_drives(s, g, err) != 0 || write_copies(s, g, err) != 0 || sync_touched(s, err) != 0)
+        checkpoint_write(s, g, err) != 0 || write_drives(s, g, err) != 0 ||
+        write_copies(s, g, err) != 0 || sync_touched(s, err) != 0)
         return -1;
     return commit_groups(s, g, err);
 }
@@ -319,6 +320,7 @@ void commit_report(struct storage *s, struct group *g)
         s->seq = g->seq;
     for (size_t i = 0; i < s->job_count; i++)
         s->jobs[i]->status_clean = s->jobs[i]->status_synced;
+    checkpoint_report(s, g);
     pieces_report(s, g);
     for (size_t i = 0; i < g->entry_count; i++)
         report_entry(s, &g->entries[i]);

@@ -17,6 +17,7 @@
 enum order_type {
     ORDER_RESULT,
     ORDER_PIECE,
+    ORDER_CHECKPOINT,
     ORDER_TABLE,
     ORDER_FRONTIER,
     ORDER_STATE,
@@ -69,7 +70,7 @@ struct storage_job {
     struct job *spec; /* owned */
     struct job_record record;
     struct result_folder folder;
-    struct piece_list pieces;
+    struct piece_list pieces, checkpoint;
     struct leaf_decoder *decoder; /* of results that come as leaves; NULL before the first */
     uint8_t *durable;             /* by tile; NULL when over */
     uint32_t open_tiles;          /* not durable */
@@ -288,10 +289,24 @@ void pieces_report(struct storage *s, struct group *g);
 /* Writes the statuses of durable pieces. */
 void pieces_publish(struct storage_job *j, const struct piece_data *list);
 /* As piece_list_read. Also rewrites the statuses: those of a damaged piece become "unsolved". */
-struct piece_data *pieces_check(struct storage_job *j, const struct piece_record *record);
-/* Reads the intact pieces of the tiles that are not durable. *list is owned. */
+struct piece_data *pieces_check(struct storage_job *j, const struct piece_list *list,
+                                const struct piece_record *record);
+/* Reads the checkpoint, and then the intact pieces, of the tiles that are not durable. *list is
+ * owned. */
 int pieces_load(struct storage *s, struct storage_job *j, const uint8_t *is_durable,
                 struct piece_data **list, struct err *err);
+
+/* --- checkpoint.c: finished points of tiles and pieces in progress --------------------------- */
+
+/* The steps of a group, as above. */
+int checkpoint_write(struct storage *s, const struct group *g, struct err *err);
+void checkpoint_report(struct storage *s, struct group *g);
+/* Appends the usable runs of the tiles that are not durable to a list. Returns its new end. */
+struct piece_data **checkpoint_load(struct storage_job *j, const uint8_t *is_durable,
+                                    struct piece_data **end);
+/* In a job with "carry", marks all points of those tiles as unsolved that are not in the list. */
+void checkpoint_clear_lost_lines(struct storage_job *j, const uint8_t *is_durable,
+                                 const struct piece_data *list);
 
 /* --- band.c ---------------------------------------------------------------------------------- */
 

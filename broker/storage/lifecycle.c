@@ -91,7 +91,8 @@ int lifecycle_complete(struct storage *s, struct storage_job *j, struct err *err
         return -1;
     }
     j->status_synced = j->status_written;
-    piece_list_delete_file(&j->folder);
+    piece_list_delete_files(&j->folder);
+    buf_fini(&j->checkpoint.file);
     if (commit_end(s, j, JOB_DONE, "", err) != 0)
         return -1;
     input_files_discard_reused(&j->folder, j->record.key);

@@ -5,29 +5,16 @@
 #include "broker/storage/internal.h"
 
 #include "common/base/log.h"
+#include "common/job/search_keys.h"
 #include "common/results/job_states.h"
 #include "common/simd/crc32c.h"
 
 #include <string.h>
 
-static int write_values(struct storage_job *j, const struct piece_data *piece, struct err *err)
-{
-    for (unsigned plane = 0; plane < tile_status_plane(j->spec); plane++)
-        if (piece_data_write(piece, &j->folder, plane, err) != 0)
-            return -1;
-    return 0;
-}
-
-/* After a failure, readers see these points only when their tile is complete. */
-static void write_statuses(struct storage_job *j, const struct piece_data *piece)
-{
-    piece_data_write(piece, &j->folder, tile_status_plane(j->spec), NULL);
-}
-
 void pieces_publish(struct storage_job *j, const struct piece_data *list)
 {
     for (const struct piece_data *piece = list; piece; piece = piece->next)
-        write_statuses(j, piece);
+        piece_data_publish(piece, &j->folder);
 }
 
 /* --- in a group ------------------------------------------------------------------------------ */
@@ -48,7 +35,8 @@ int pieces_write(struct storage *s, const struct group *g, struct err *err)
         struct storage_job *j = find_job(s, g, o);
         if (!j)
             continue;
-        if (write_values(j, o->piece, err) != 0 || jobs_record_revision(j, err) != 0)
+        if (piece_data_write_values(o->piece, &j->folder, err) != 0 ||
+            jobs_record_revision(j, err) != 0)
             return -1;
         piece_list_add(&j->pieces, j->record.key, o->piece);
         j->touched = true;
@@ -61,12 +49,18 @@ int pieces_write(struct storage *s, const struct group *g, struct err *err)
     return 0;
 }
 
+static void remove_tile(struct storage_job *j, uint32_t tile)
+{
+    piece_list_remove(&j->pieces, tile, 0, UINT32_MAX);
+    piece_list_remove(&j->checkpoint, tile, 0, UINT32_MAX);
+}
+
 /* If the list cannot be saved, its file keeps records of durable tiles, which are ignored. */
 static void remove_completed(const struct group *g)
 {
     for (size_t i = 0; i < g->entry_count; i++)
         if (g->entries[i].fate == FATE_STORE)
-            piece_list_remove(&g->entries[i].job->pieces, g->entries[i].record.tile, 0, UINT32_MAX);
+            remove_tile(g->entries[i].job, g->entries[i].record.tile);
     for (size_t i = 0; i < g->entry_count; i++)
         if (g->entries[i].fate == FATE_STORE)
             piece_list_save(&g->entries[i].job->pieces, NULL);
@@ -79,7 +73,7 @@ void pieces_report(struct storage *s, struct group *g)
             continue;
         struct storage_job *j = find_job(s, g, o);
         if (j)
-            write_statuses(j, o->piece);
+            piece_data_publish(o->piece, &j->folder);
         mailbox_add_event(
             s, &(struct storage_event){.type = STORAGE_PIECE, .job = o->job, .pieces = o->piece});
         o->piece = NULL;
@@ -109,7 +103,7 @@ static void migrate_row(void *arg, const struct database_piece *row)
     if (row->bytes == piece->bytes &&
         crc32c(crc32c(0, identity, sizeof identity), row->data, row->bytes) == row->crc) {
         memcpy(piece->data, row->data, row->bytes);
-        m->has_failed |= write_values(j, piece, NULL) != 0;
+        m->has_failed |= piece_data_write_values(piece, &j->folder, NULL) != 0;
         piece_list_add(&j->pieces, j->record.key, piece);
     }
     piece_data_destroy_list(piece);
@@ -130,29 +124,42 @@ static int migrate_rows(struct storage *s, struct migration *m, struct err *err)
 
 /* --- checking and loading -------------------------------------------------------------------- */
 
-struct piece_data *pieces_check(struct storage_job *j, const struct piece_record *record)
+struct piece_data *pieces_check(struct storage_job *j, const struct piece_list *list,
+                                const struct piece_record *record)
 {
-    struct piece_data *piece = piece_list_read(&j->pieces, record);
+    struct piece_data *piece = piece_list_read(list, record);
     if (piece) {
-        write_statuses(j, piece);
+        piece_data_publish(piece, &j->folder);
         return piece;
     }
     log_warnx("stored points are damaged on disk job=%u tile=%u first=%u points=%u", j->id,
               record->tile, record->first, record->count);
     piece = piece_data_create(j->spec, record->tile, record->first, record->count);
-    write_statuses(j, piece); /* zeros: unsolved */
+    piece_data_publish(piece, &j->folder); /* zeros: unsolved */
     piece_data_destroy_list(piece);
     return NULL;
 }
 
-static void remove_durable(struct storage_job *j, const uint8_t *is_durable)
+/* The rest of a line would not continue a trajectory that another revision has begun. */
+static bool has_obsolete_line(struct storage_job *j, const struct piece_record *record)
+{
+    const size_t length = job_columns(j->spec);
+    return job_has_carry(j->spec) && !j->over &&
+           (record->first % length != 0 || record->count % length != 0) &&
+           !provenance_is_current(&j->folder);
+}
+
+static void remove_obsolete(struct storage_job *j, const uint8_t *is_durable)
 {
     struct piece_record record;
     size_t offset = PIECE_RECORD_START;
     while (piece_record_next(&j->pieces.file, j->spec, &offset, &record)) {
-        if (!is_durable[record.tile])
+        if (is_durable[record.tile])
+            piece_list_remove(&j->pieces, record.tile, 0, UINT32_MAX);
+        else if (has_obsolete_line(j, &record))
+            piece_list_remove(&j->pieces, record.tile, record.first, record.count);
+        else
             continue;
-        piece_list_remove(&j->pieces, record.tile, 0, UINT32_MAX);
         offset = PIECE_RECORD_START;
     }
 }
@@ -165,16 +172,18 @@ int pieces_load(struct storage *s, struct storage_job *j, const uint8_t *is_dura
     if (j->record.state == JOB_DONE || j->tiles_changed || j->folder.lost)
         return 0;
     piece_list_load(&j->pieces, j->record.key);
-    remove_durable(j, is_durable);
+    remove_obsolete(j, is_durable);
     if (migrate_rows(s, &(struct migration){.job = j, .is_durable = is_durable}, err) != 0)
         return -1;
+    struct piece_data **end = checkpoint_load(j, is_durable, list);
     struct piece_record record;
     size_t offset = PIECE_RECORD_START;
     while (piece_record_next(&j->pieces.file, j->spec, &offset, &record)) {
-        *list = pieces_check(j, &record);
-        if (*list)
-            list = &(*list)->next;
+        *end = pieces_check(j, &j->pieces, &record);
+        if (*end)
+            end = &(*end)->next;
     }
+    checkpoint_clear_lost_lines(j, is_durable, *list);
     if (j->over) {
         folder_close_files(&j->folder);
         j->folder.lost = false; /* missing files are reported when the job is resumed */

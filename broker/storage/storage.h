@@ -90,6 +90,8 @@ void storage_set_table(struct storage *s, uint32_t job, const void *table,
 void storage_store(struct storage *s, struct result *result);
 /* Makes a piece durable until its whole tile is stored: PIECE. */
 void storage_store_piece(struct storage *s, uint32_t job, struct piece_data *piece);
+/* Replaces the job's checkpoint by a list of runs, which it takes. The list may be empty. */
+void storage_set_checkpoint(struct storage *s, uint32_t job, struct piece_data *runs);
 void storage_set_frontier(struct storage *s, uint32_t job, uint32_t frontier);
 void storage_set_state(struct storage *s, uint32_t job, int state, const char *reason); /* copied */
 void storage_set_priority(struct storage *s, uint32_t job, int32_t priority);
@@ -116,6 +118,7 @@ enum storage_event_type {
     STORAGE_TABLE,     /* the job's table is durable */
     STORAGE_DURABLE,   /* tile */
     STORAGE_PIECE,     /* pieces: one, which is durable */
+    STORAGE_CHECKPOINT, /* pieces: its runs, which are durable */
     STORAGE_SAME,      /* compared */
     STORAGE_DIFFERS,   /* compared */
     STORAGE_FRONTIER,
@@ -146,7 +149,7 @@ struct storage_event {
     uint64_t data_bytes;
     struct err err;
     struct recovered_job *reopened; /* owned, with tile_done; no job, table or frontier */
-    struct piece_data *pieces;      /* PIECE, REOPENED, RETRY: a list; owned */
+    struct piece_data *pieces;      /* PIECE, CHECKPOINT, REOPENED, RETRY: a list; owned */
     struct job *summarised;         /* SUBMITTED: replaces a large job, or NULL; owned */
 };
 bool storage_next_event(struct storage *s, struct storage_event *event); /* false: none */

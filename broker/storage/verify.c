@@ -273,19 +273,19 @@ static int verify_step(struct storage *s, void *arg, struct err *err)
 }
 
 /* A running job holds its intact pieces in memory too, and rewrites them with their tile. */
-static void verify_pieces(struct storage *s, struct storage_job *j)
+static void verify_pieces(struct storage *s, struct storage_job *j, struct piece_list *list)
 {
     struct piece_record record;
     size_t offset = PIECE_RECORD_START;
-    while (piece_record_next(&j->pieces.file, j->spec, &offset, &record)) {
-        struct piece_data *piece = pieces_check(j, &record);
+    while (piece_record_next(&list->file, j->spec, &offset, &record)) {
+        struct piece_data *piece = pieces_check(j, list, &record);
         if (!piece)
             mailbox_add_event(s, &(struct storage_event){
                                      .type = STORAGE_DAMAGED, .job = j->id, .tile = record.tile});
         piece_data_destroy_list(piece);
-        j->pieces.has_changed = true; /* the file itself may be damaged */
+        list->has_changed = true; /* the file itself may be damaged */
     }
-    piece_list_save(&j->pieces, NULL);
+    piece_list_save(list, NULL);
 }
 
 static uint32_t find_slice_end(const struct storage_job *j, uint32_t from)
@@ -316,8 +316,10 @@ bool verify_slice(struct storage *s, uint32_t job, uint32_t *tile)
     if (!done) {
         *tile = v.to;
         done = v.to == job_tile_count(j->spec);
-        if (done)
-            verify_pieces(s, j);
+        if (done) {
+            verify_pieces(s, j, &j->checkpoint);
+            verify_pieces(s, j, &j->pieces);
+        }
         end.type = done ? STORAGE_VERIFIED : STORAGE_CHECKED;
         end.tile = v.to;
         mailbox_add_event(s, &end);

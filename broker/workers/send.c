@@ -3,6 +3,7 @@
 
 #include "broker/net/reply.h"
 #include "broker/net/send.h"
+#include "broker/workers/checkpointing.h"
 #include "broker/workers/failures.h"
 
 #include "broker/workers/tile_inputs.h"
@@ -42,6 +43,8 @@ static void send_lease(struct server *s, const struct queue_action *a)
         m.lease.flags = a->flags | WIRE_LEASE_INPUT;
     else
         m.lease.flags = a->flags | allow_leaves(s, a->worker, a->job, a->flags);
+    if (checkpointing_offer(s, a))
+        m.lease.flags |= WIRE_LEASE_CHECKPOINT;
     log_debug("leased worker=%u job=%u tile=%u tiles=%u flags=%u first=%u count=%u", a->worker,
               a->job, a->tile, a->tile_count, a->flags, a->first, a->count);
     send_to_worker(s, a->worker, &m);

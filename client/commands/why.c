@@ -112,7 +112,7 @@ static void judge_ended(const struct facts *f)
                f->folder ? SHELL_WORD(f->folder) : number);
     else if (v->state == JOB_CANCELLED)
         advise_resuming(
-            f, find(f, "cancelled", "the job was cancelled; the results computed so far are kept"));
+            f, find(f, "cancelled", "the job was cancelled; the points stored so far are kept"));
     else
         find(f, "failed", "the job has failed: %s",
              *v->reason ? v->reason : "the broker gave no reason");
@@ -276,12 +276,32 @@ static void judge_line(const struct facts *f)
     const char *at = message_get_string(line, "at", "");
     const long long count = (long long)message_get_integer(line, "count", 0);
     advise(find(f, "long_line",
-                "the line of \"carry\"%s%.150s was interrupted %lld time%s, and always restarts "
-                "from its first point; it needs about %s, but its longest attempt lasted %s",
+                "the line of \"carry\"%s%.150s was interrupted %lld time%s before it stored "
+                "its next point; a point needs about %s, and the longest attempt lasted %s",
                 *at ? " at " : "", at, count, plural(count),
                 duration_format(message_get_number(line, "needed_s", 0), needed),
                 duration_format(message_get_number(line, "longest_s", 0), longest)),
-           "let a worker run that long without interruption, or shorten the carried axis");
+           "the line continues from its stored points; a worker must run for one whole point and "
+           "a few more seconds");
+}
+
+/* Returns whether a point was named. */
+static bool judge_slow_points(const struct facts *f)
+{
+    const cJSON *list = message_get(f->all, "slow_points");
+    struct why_finding *found = NULL;
+    for (const cJSON *point = list ? list->child : NULL; point; point = point->next) {
+        char used[TEXT_MAX];
+        const char *at = message_get_string(point, "at", "");
+        found = find(f, "slow_point",
+                     "the point%s%s is still unfinished after %s of processor time",
+                     *at ? " at " : "", at,
+                     duration_format(message_get_number(point, "processor_s", 0), used));
+    }
+    if (found && !message_get_bool(f->all, "has_carry", false) && f->why->view.points_done > 0)
+        advise(found, "to give up on slow points, solve the job with a lower \"max_steps\", and "
+                      "reuse the stored points with --from");
+    return found != NULL;
 }
 
 /* Towards the end there is less to hand out than there are hands. */
@@ -305,7 +325,7 @@ static void judge_end(const struct facts *f)
              "the job's last %lld block%s of the grid %s being solved%s", leased,
              plural(leased), leased == 1 ? "is" : "are",
              oldest > LATE_S ? ", and idle workers may duplicate the slowest" : "");
-    if (oldest > LATE_S)
+    if (!judge_slow_points(f) && oldest > LATE_S)
         find(f, "straggler",
              "the slowest block of the grid was assigned to a worker %s ago, and is still "
              "unfinished",

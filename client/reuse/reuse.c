@@ -29,7 +29,7 @@ struct plane {
 struct loaded_source {
     const struct reuse_source *files;
     struct job *job;
-    struct buf pieces, records, status;
+    struct buf pieces[PIECE_KINDS], records, status;
     struct plane plane[2 * JOB_OUTPUTS_MAX]; /* in the order of a tile's checksum */
     size_t plane_count;
 };
@@ -128,8 +128,10 @@ static int load_results(struct loaded_source *s, struct err *err)
     if (job_points(job) * job_point_bytes(job) > (uint64_t)SOURCE_GIB_MAX << 30)
         return err_set(err, ERR_JOB_REFUSED, "its results exceed the limit of %d GiB",
                        SOURCE_GIB_MAX);
-    if (read_optional(s, PIECE_RECORD_FILE, UINT32_MAX, &s->pieces, err) != 0 ||
-        read_file(s, FILE_NAME_RECORDS, 0, (uint64_t)JOB_TILES_MAX * TILE_RECORD_BYTES, &s->records,
+    for (enum piece_kind kind = 0; kind < PIECE_KINDS; kind++)
+        if (read_optional(s, piece_record_name_file(kind), UINT32_MAX, &s->pieces[kind], err) != 0)
+            return -1;
+    if (read_file(s, FILE_NAME_RECORDS, 0, (uint64_t)JOB_TILES_MAX * TILE_RECORD_BYTES, &s->records,
                   err) != 0 ||
         read_array(s, FILE_NAME_STATUS, job_points(job), &s->status, err) != 0)
         return -1;
@@ -190,9 +192,10 @@ static void discard_unconfirmed(struct loaded_source *s)
             .tile = tile, .count = (uint32_t)job_tile_points(s->job, tile), .crc = record.crc};
         accept_if_intact(s, &piece, 0, status.data);
     }
-    for (size_t at = PIECE_RECORD_START; piece_record_next(&s->pieces, s->job, &at, &piece);)
-        accept_if_intact(s, &piece, piece_record_seed(piece.tile, piece.first, piece.count),
-                         status.data);
+    for (const struct buf *file = s->pieces; file < s->pieces + PIECE_KINDS; file++)
+        for (size_t at = PIECE_RECORD_START; piece_record_next(file, s->job, &at, &piece);)
+            accept_if_intact(s, &piece, piece_record_seed(piece.tile, piece.first, piece.count),
+                             status.data);
     buf_fini(&s->status);
     s->status = status;
 }
@@ -287,7 +290,8 @@ int reuse_collect(struct job *job, const struct reuse_source *source, struct buf
         err_prefix(err, "cannot reuse %s", source->label);
     for (size_t k = 0; k < s.plane_count; k++)
         buf_fini(&s.plane[k].data);
-    buf_fini(&s.pieces);
+    for (enum piece_kind kind = 0; kind < PIECE_KINDS; kind++)
+        buf_fini(&s.pieces[kind]);
     buf_fini(&s.records);
     buf_fini(&s.status);
     job_destroy(s.job);

@@ -8,15 +8,31 @@ struct record_header {
     uint32_t tile, first, count, crc, status_count;
 };
 
-bool piece_record_is_file(const struct buf *file)
+struct state_header {
+    uint32_t revision, bytes;
+};
+
+static const struct {
+    const char *name, *magic;
+} files[PIECE_KINDS] = {
+    [PIECE_KIND_RESULT] = {"pieces.crc", "HSPiece1"},
+    [PIECE_KIND_CHECKPOINT] = {"checkpoint.crc", "HSCheck1"},
+};
+
+const char *piece_record_name_file(enum piece_kind kind)
 {
-    return file->len >= PIECE_RECORD_START &&
-           memcmp(file->data, PIECE_RECORD_MAGIC, PIECE_RECORD_MAGIC_BYTES) == 0;
+    return files[kind].name;
 }
 
-void piece_record_begin(struct buf *file, uint64_t uid)
+bool piece_record_is_file(const struct buf *file, enum piece_kind kind)
 {
-    buf_add(file, PIECE_RECORD_MAGIC, PIECE_RECORD_MAGIC_BYTES);
+    return file->len >= PIECE_RECORD_START &&
+           memcmp(file->data, files[kind].magic, PIECE_RECORD_MAGIC_BYTES) == 0;
+}
+
+void piece_record_begin(struct buf *file, enum piece_kind kind, uint64_t uid)
+{
+    buf_add(file, files[kind].magic, PIECE_RECORD_MAGIC_BYTES);
     buf_add(file, &uid, sizeof uid);
 }
 
@@ -35,6 +51,27 @@ void piece_record_append(struct buf *file, const struct piece_record *record)
     buf_add(file, &header, sizeof header);
     if (header.status_count > 0)
         buf_add(file, record->status, header.status_count);
+    if (!piece_record_is_file(file, PIECE_KIND_CHECKPOINT))
+        return;
+    const struct state_header state = {record->revision, record->state_bytes};
+    buf_add(file, &state, sizeof state);
+    if (state.bytes > 0)
+        buf_add(file, record->state, state.bytes);
+}
+
+static bool read_state(const struct buf *file, size_t *offset, struct piece_record *out)
+{
+    struct state_header h;
+    if (file->len - *offset < sizeof h)
+        return false;
+    memcpy(&h, file->data + *offset, sizeof h);
+    if (h.bytes > file->len - *offset - sizeof h)
+        return false;
+    out->revision = h.revision;
+    out->state_bytes = h.bytes;
+    out->state = file->data + *offset + sizeof h;
+    *offset += sizeof h + h.bytes;
+    return true;
 }
 
 bool piece_record_next(const struct buf *file, const struct job *job, size_t *offset,
@@ -51,9 +88,9 @@ bool piece_record_next(const struct buf *file, const struct job *job, size_t *of
         h.status_count > file->len - status_offset)
         return false;
     *out = (struct piece_record){h.tile, h.first, h.count, h.crc,
-                                 h.status_count > 0 ? file->data + status_offset : NULL};
+                                 .status = h.status_count > 0 ? file->data + status_offset : NULL};
     *offset = status_offset + h.status_count;
-    return true;
+    return !piece_record_is_file(file, PIECE_KIND_CHECKPOINT) || read_state(file, offset, out);
 }
 
 uint32_t piece_record_seed(uint32_t tile, uint32_t first, uint32_t count)

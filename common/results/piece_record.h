@@ -11,23 +11,30 @@
  *   record:  u32 tile, first, count, crc, status_count; then status_count u8 statuses
  *
  * status_count is `count`, or 0 if all points are POINT_DONE. The checksum continues
- * piece_record_seed over the values and the errors of each output, and then over all statuses. */
+ * piece_record_seed over the values and the errors of each output, and then over all statuses.
+ *
+ * A second file lists the runs of the job's checkpoint (checkpoint_run.h) in the same way. Each of
+ * its records ends with u32 revision of the solver, u32 state_bytes, and the state of a line of
+ * "carry". The checksum continues over that state. */
 
-#define PIECE_RECORD_FILE  "pieces.crc"
-#define PIECE_RECORD_MAGIC "HSPiece1"
+enum piece_kind { PIECE_KIND_RESULT, PIECE_KIND_CHECKPOINT, PIECE_KINDS };
 
 enum { PIECE_RECORD_MAGIC_BYTES = 8, PIECE_RECORD_START = 16 };
 
 struct piece_record {
     uint32_t tile, first, count, crc;
-    const uint8_t *status; /* [count], borrowed; NULL if all points are POINT_DONE */
+    const uint8_t *status;          /* [count], borrowed; NULL if all points are POINT_DONE */
+    uint32_t revision, state_bytes; /* only in a checkpoint */
+    const void *state;              /* borrowed */
 };
 
-/* Whether the bytes begin with the magic number. */
-bool piece_record_is_file(const struct buf *file);
+const char *piece_record_name_file(enum piece_kind kind);
+
+/* Whether the bytes begin with the magic number of this kind of file. */
+bool piece_record_is_file(const struct buf *file, enum piece_kind kind);
 
 /* Appends the beginning of a file. */
-void piece_record_begin(struct buf *file, uint64_t uid);
+void piece_record_begin(struct buf *file, enum piece_kind kind, uint64_t uid);
 void piece_record_append(struct buf *file, const struct piece_record *record);
 
 /* Reads the record at *offset, which starts as PIECE_RECORD_START, and advances *offset. Returns

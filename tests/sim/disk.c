@@ -10,6 +10,7 @@
 enum disk_type {
     D_RESULT,
     D_PIECE,
+    D_CHECKPOINT,
     D_TABLE,
     D_FRONTIER,
     D_STATE,
@@ -108,6 +109,12 @@ void storage_store(struct storage *storage, struct result *result)
 void storage_store_piece(struct storage *storage, uint32_t job, struct piece_data *piece)
 {
     order_new(of(storage), D_PIECE, job)->piece = piece;
+    begin(of(storage));
+}
+
+void storage_set_checkpoint(struct storage *storage, uint32_t job, struct piece_data *runs)
+{
+    order_new(of(storage), D_CHECKPOINT, job)->piece = runs;
     begin(of(storage));
 }
 
@@ -278,22 +285,15 @@ static bool fits(const struct sim_job *j, const struct result *r, uint32_t *send
     return true;
 }
 
-static void add_piece(struct disk_job *d, const struct piece_data *piece)
+static void remove_pieces(struct piece_data **list, uint32_t tile)
 {
-    const size_t bytes = sizeof *piece + piece->bytes;
-    struct piece_data *copy = memcpy(mem_alloc(1, bytes), piece, bytes);
-    copy->next = d->pieces;
-    d->pieces = copy;
-}
-
-static void remove_pieces(struct disk_job *d, uint32_t tile)
-{
-    for (struct piece_data **at = &d->pieces, *piece; (piece = *at);) {
+    for (struct piece_data **at = list, *piece; (piece = *at);) {
         if (piece->tile != tile) {
             at = &piece->next;
             continue;
         }
         *at = piece->next;
+        buf_fini(&piece->state);
         free(piece);
     }
 }
@@ -306,7 +306,7 @@ static void keep_piece(struct sim *s, struct disk_order *o)
     const size_t statuses =
         piece_data_offset(shape, o->piece->count, 2 * (unsigned)shape->output_count);
     if (d->there && !d->tile[o->piece->tile].durable && o->piece->data[statuses] == 1)
-        add_piece(d, o->piece);
+        d->pieces = sim_copy_pieces(o->piece, d->pieces);
     s->pieces_stored++;
     say(s, &(struct storage_event){.type = STORAGE_PIECE, .job = o->job, .pieces = o->piece});
     o->piece = NULL;
@@ -333,7 +333,8 @@ static void keep(struct sim *s, struct result *r)
                                               : STORAGE_DIFFERS;
         if (!at->durable) {
             *at = now;
-            remove_pieces(d, r->tile);
+            remove_pieces(&d->pieces, r->tile);
+            remove_pieces(&d->checkpoint, r->tile);
             d->points_failed += now.failed;
         }
     }
@@ -389,6 +390,14 @@ static void carry_out(struct sim *s, struct disk_order *o)
     switch (o->type) {
     case D_RESULT:
         keep(s, o->result);
+        return;
+    case D_CHECKPOINT:
+        if (d->there)
+            sim_store_checkpoint(s, o->job, o->piece);
+        e.type = STORAGE_CHECKPOINT;
+        e.pieces = o->piece;
+        o->piece = NULL;
+        say(s, &e);
         return;
     case D_PIECE:
         keep_piece(s, o);
@@ -500,15 +509,15 @@ void disk_copy_job(struct disk_job *to, const struct disk_job *from)
     disk_clear_job(to);
     *to = *from;
     to->table = (struct buf){0};
-    to->pieces = NULL;
+    to->pieces = sim_copy_pieces(from->pieces, NULL);
+    to->checkpoint = sim_copy_pieces(from->checkpoint, NULL);
     buf_add(&to->table, from->table.data, from->table.len);
-    for (const struct piece_data *piece = from->pieces; piece; piece = piece->next)
-        add_piece(to, piece);
 }
 
 void disk_clear_job(struct disk_job *d)
 {
     buf_fini(&d->table);
     piece_data_destroy_list(d->pieces);
-    d->pieces = NULL;
+    piece_data_destroy_list(d->checkpoint);
+    d->pieces = d->checkpoint = NULL;
 }

@@ -241,5 +241,6 @@ int figures_print(uint64_t seeds)
     return last_percent(seeds) + small_behind_large(seeds) + shares(seeds) +
            lost_worker(seeds, KILLED, "killed", 0.7) + lost_worker(seeds, STOPPED, "stopped", 4) +
            lost_worker(seeds, UNPLUGGED, "unplugged", 4) + broker_back(seeds) +
-           slow_print_figures(seeds) + shared_pool_print_figures(seeds);
+           slow_print_figures(seeds) + shared_pool_print_figures(seeds) +
+           sim_print_checkpoint_figures(seeds);
 }

@@ -4,6 +4,7 @@
 
 #include "broker/net/access.h"
 #include "broker/net/send.h"
+#include "broker/workers/checkpointing.h"
 #include "broker/workers/documents.h"
 #include "broker/workers/receive.h"
 #include "broker/workers/send.h"
@@ -64,6 +65,7 @@ static void queue_add(struct sim *s, const struct sim_job *j, const struct disk_
     q.owner = j->owner > 0 ? owner : q.owner;
     q.uid = j->uid;
     q.lanes = j->lanes;
+    q.has_lines = j->state_bytes > 0;
     q.setup_ns = recovered ? 0 : 0.5e6 * (double)j->build_ms; /* the broker builds no plan */
     q.cost_is_guess = j->cost_is_guess;
     q.joint_tiles = j->joint_tiles;
@@ -122,6 +124,8 @@ static void act(struct sim *s, const struct queue_action *a)
             disk_state(s, a->job, (int)a->state, a->text);
         if (job_state_is_over(a->state))
             assembly_forget_pieces(srv->assembly, a->job, ASSEMBLY_ALL_TILES);
+        if (job_state_is_over(a->state) && catalogue_get(srv->catalogue, a->job))
+            catalogue_end(catalogue_get(srv->catalogue, a->job));
         break;
     case ACTION_NOTE:
         sim_trace(s, "%s", a->text);
@@ -158,6 +162,8 @@ void house_settle(struct sim *s)
     do
         next = scheduler_tick(srv->queue, s->now_ms);
     while (act_all(s));
+    const int64_t checkpoint_ms = checkpointing_tick(srv);
+    next = checkpoint_ms < next ? checkpoint_ms : next;
     s->house.next_ms = next <= s->now_ms ? s->now_ms + 1 : next;
     scheduler_check(srv->queue);
     judge_step(s);
@@ -176,8 +182,13 @@ static void storage_event(struct sim *s, const struct storage_event *e)
         documents_note_table(&s->house.s, e->job);
         break;
     case STORAGE_DURABLE:
+        checkpointing_note_tile(&s->house.s, e->job, e->tile);
         scheduler_tile_durable(q, s->now_ms, e->job, e->tile, e->worker, e->data_bytes,
                                e->points_failed);
+        break;
+    case STORAGE_CHECKPOINT:
+        checkpointing_confirm(&s->house.s, e->job, e->pieces);
+        piece_data_destroy_list(e->pieces);
         break;
     case STORAGE_PIECE:
         stored_pieces_confirm(&s->house.s, e->job, e->pieces);
@@ -185,6 +196,7 @@ static void storage_event(struct sim *s, const struct storage_event *e)
         break;
     case STORAGE_SAME:
     case STORAGE_DIFFERS:
+        checkpointing_note_tile(&s->house.s, e->job, e->tile);
         scheduler_tile_compared(q, s->now_ms, e->job, e->tile, e->worker, e->data_bytes,
                                 e->points_failed, e->type == STORAGE_SAME, e->crc);
         break;
@@ -335,7 +347,7 @@ void house_boot(struct sim *s)
         c->table_bytes = d->table.len;
         c->table_is_durable = d->table.len > 0;
         queue_add(s, &s->jobs[id], d);
-        stored_pieces_restore(&h->s, id, d->pieces);
+        sim_restore_job(s, id);
     }
     house_settle(s);
 }

@@ -93,6 +93,8 @@ struct sim_job {
     uint64_t uid; /* its results depend on it */
     uint32_t lanes;
     bool cost_is_guess;
+    bool has_checkpoints;
+    uint32_t state_bytes; /* of each line, if its rows are lines of "carry"; else 0 */
     uint32_t joint_tiles; /* so many tiles take a thread no longer than one */
     double misjudged; /* its estimated cost over its true cost */
     int64_t setup_us; /* before the first point of each tile or piece */
@@ -133,7 +135,7 @@ struct disk_job {
     char reason[256];
     uint32_t frontier;
     struct buf table;
-    struct piece_data *pieces;
+    struct piece_data *pieces, *checkpoint;
     struct disk_tile tile[SIM_TILES];
     uint64_t points_failed;
 };
@@ -334,6 +336,16 @@ bool script_play(struct sim *s);   /* draws, begins and finishes */
 /* slow.c: as script_play, with slow jobs; and their figures. */
 bool slow_play(struct sim *s);
 int slow_print_figures(uint64_t seeds);
+
+/* checkpoints.c: what the solver and the disk do with checkpoints, and their figures. */
+void sim_carry_lines(struct sim_job *j, uint32_t state_bytes);
+void sim_restore_task(struct sim *s, const struct sim_job *j, uint64_t uid, struct task *task);
+/* Answers a request, if there is one. Each joined task has finished so many points. */
+void sim_report_task(const struct sim_job *j, uint64_t uid, struct task *task, size_t points);
+void sim_store_checkpoint(struct sim *s, uint32_t job, const struct piece_data *runs);
+void sim_restore_job(struct sim *s, uint32_t job); /* at the start of the broker */
+struct piece_data *sim_copy_pieces(const struct piece_data *list, struct piece_data *tail);
+int sim_print_checkpoint_figures(uint64_t seeds);
 
 /* shared_pool.c: the figures of several jobs with long points or costly setups. */
 int shared_pool_print_figures(uint64_t seeds);

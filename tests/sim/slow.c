@@ -43,6 +43,9 @@ static void make_slow(struct sim *s, struct sim_job *j)
     j->memory_percent = dice_below(s, 4) ? 0 : (uint32_t)dice_between(s, 20, 100);
     j->poison_count = 0;
     j->refused = false;
+    j->has_checkpoints = dice_below(s, 3) > 0;
+    if (j->has_checkpoints && j->shape.column_blocks == 1 && dice_below(s, 3) > 0)
+        sim_carry_lines(j, dice_below(s, 4) ? 64 : 20000);
 }
 
 static void evict_workers(struct sim *s, uint32_t most)

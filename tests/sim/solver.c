@@ -191,7 +191,8 @@ static uint32_t count_points(const struct task *t)
 
 static int64_t cost_us(const struct task *t)
 {
-    return t->solver->job->setup_us + t->solver->job->point_us * t->count;
+    const int64_t open = (int64_t)(t->count - t->checkpoint.restored_points);
+    return t->solver->job->setup_us + t->solver->job->point_us * open;
 }
 
 static void solve(struct sim *s, const struct sim_worker *w, struct task *task)
@@ -260,6 +261,8 @@ static void start_thread(struct pool *c, struct thread *th, struct task *t, int6
     }
     sim_trace(c->s, "%s begins job %u tile %u points %u+%u", w->host, t->solver->job->id, t->tile,
               t->first, t->count);
+    if (t->solver->job->has_checkpoints)
+        sim_restore_task(c->s, t->solver->job, t->solver->uid, t);
     th->end_ms = at_ms + stretch(w, c, cost_us(t) / 1000);
     if (is_poisoned(t, false))
         th->fate = FATE_CRASH;
@@ -319,6 +322,7 @@ static void finish(struct pool *c, struct thread *th)
 {
     struct task *t = th->task;
     const struct sim_worker *w = &c->s->workers[c->worker];
+    checkpoint_end(t);
     if (th->workspace < MEMBERS)
         t->solver->is_claimed[th->workspace] = false;
     if (th->fate == FATE_CANCELLED)
@@ -363,8 +367,10 @@ static void progress(struct pool *c, int64_t now_ms)
         const struct sim_job *j = th->task->solver->job;
         const double done_us =
             ran / (double)(th->end_ms - th->start_ms + 1) * (double)cost_us(th->task);
-        const double points = fmax(done_us - (double)j->setup_us, 0) / (double)j->point_us *
-                              count_points(th->task) / th->task->count;
+        const double own = fmax(done_us - (double)j->setup_us, 0) / (double)j->point_us +
+                           (double)th->task->checkpoint.restored_points;
+        const double points = own * count_points(th->task) / th->task->count;
+        sim_report_task(j, th->task->solver->uid, th->task, (size_t)own);
         th->task->points_done = (uint64_t)points / j->lanes * j->lanes;
         th->task->partial = (uint64_t)((points - (double)th->task->points_done) * WIRE_POINT_PARTS);
         th->task->milestones = (uint64_t)ran;
@@ -505,6 +511,10 @@ struct pool *solver_new(struct sim *s, uint32_t worker)
 
 void solver_free(struct pool *c)
 {
+    for (int i = 0; i < SIM_THREADS; i++)
+        checkpoint_end(c->threads[i].task);
+    for (int i = 0; i < MEMBERS; i++)
+        checkpoint_end(c->sleepers[i].task);
     while (c->out_count > 0)
         task_destroy(c->out[--c->out_count]);
     free(c);

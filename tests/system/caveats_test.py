@@ -106,8 +106,9 @@ class Caveats(House):
         self.assertLess(until(lambda: self.status(number)["points_done"], "a stored piece"), 4000)
 
     def test_why_names_an_interrupted_line(self):
-        job = {"equations": "x'' + c*x' + x^3 = cos(w*t)", "start": {"x": 0, "x'": 0}, "t": 5000}
-        job |= {"grid": {"c": [0.5], "w": spread(1, 2, 8000)}, "carry": "w", "output": "x(5000)"}
+        job = {"equations": "x'' + c*x' + x^3 = cos(w*t)", "start": {"x": 0, "x'": 0}, "t": 2e8}
+        job |= {"grid": {"c": [0.5], "w": [1, 2]}, "carry": "w", "output": "x(end)"}
+        job |= {"max_steps": 2**31 - 1}
         self.broker()
         number = self.submit(job)
         for count, stop in enumerate(("terminate", "kill"), 1):

@@ -4,12 +4,14 @@
  * All other jobs are solved as usual. With
  * FAULTY_SELF_TEST in its environment the worker fails its self-test: for lack of memory if the
  * value is "memory", and otherwise with a wrong answer. With FAULTY_HOLD_AFTER=n, it solves n tiles
- * and holds the next one (hold.h). */
+ * and holds the next one (hold.h). With FAULTY_HOLD_POINTS=n, it holds each task once that has
+ * finished n points beyond its checkpoint, and still sends checkpoints. */
 #include "common/base/arena.h"
 #include "common/solver/method/progress.h"
 #include "common/solver/radau/iteration_pattern.h"
 #include "tests/system/hold.h"
 #include "worker/compute/job_solver.h"
+#include "worker/compute/reporter.h"
 #include "worker/compute/solve.h"
 #include "worker/selftest.h"
 
@@ -23,6 +25,8 @@ __typeof__(job_solver_solve) real_solve __asm__("__real_job_solver_solve");
 __typeof__(job_solver_solve) faulty_solve __asm__("__wrap_job_solver_solve");
 __typeof__(solve_task) real_solve_task __asm__("__real_solve_task");
 __typeof__(solve_task) held_solve_task __asm__("__wrap_solve_task");
+__typeof__(reporter_init) real_reporter_init __asm__("__real_reporter_init");
+__typeof__(reporter_init) held_reporter_init __asm__("__wrap_reporter_init");
 __typeof__(selftest_run) real_self_test __asm__("__real_selftest_run");
 __typeof__(selftest_run) faulty_self_test __asm__("__wrap_selftest_run");
 
@@ -102,6 +106,30 @@ int held_solve_task(struct task *task, unsigned thread, struct progress progress
         return real_solve_task(task, thread, progress);
     hold_until_released(is_cancelled, &progress);
     return is_cancelled(&progress) ? JOB_SOLVER_STOPPED : real_solve_task(task, thread, progress);
+}
+
+/* The task is held when it reaches the `done` of this progress. */
+static int yield_or_hold(void *arg, size_t points_done)
+{
+    struct progress *inner = arg;
+    if (points_done >= inner->done)
+        hold_until_released(is_cancelled, inner);
+    return inner->yield(inner->arg, points_done);
+}
+
+int held_reporter_init(struct reporter *r, struct task *task, struct executor *e,
+                       struct progress *progress)
+{
+    static _Thread_local struct progress inner;
+    const int rc = real_reporter_init(r, task, e, progress);
+    const char *limit = getenv("FAULTY_HOLD_POINTS");
+    if (limit != NULL) {
+        inner = *progress;
+        inner.done = task->checkpoint.restored_points + strtoul(limit, NULL, 10);
+        progress->yield = yield_or_hold;
+        progress->arg = &inner;
+    }
+    return rc;
 }
 
 uint32_t faulty_self_test(struct err *err)

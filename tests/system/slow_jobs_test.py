@@ -71,7 +71,8 @@ class SlowJobs(House):
         self.client("wait", reference)
 
         job = self.submit(quartic(end, speeds, tiles=[1, 1]))
-        stored = until(lambda: self.status(job)["points_done"], "a piece is stored")
+        until(Path(self.data, "jobs", job, "pieces.crc").exists, "a piece is stored")
+        stored = until(lambda: self.status(job)["points_done"], "its points are counted")
         self.kill(worker)
         self.kill(broker)
         part = self.arrays(job)

@@ -5,6 +5,7 @@
 #include "common/solver/method/lockstep.h"
 #include "common/solver/method/progress.h"
 #include "common/sweep/part.h"
+#include "worker/compute/reporter.h"
 #include "worker/compute/tile_input.h"
 #include <stdio.h>
 #include <string.h>
@@ -17,12 +18,58 @@ size_t solve_count_points(const struct task *task)
     return count;
 }
 
+/* ---- listed points ---- */
+
+struct listed_call {
+    struct task *task;
+    struct executor *executor;
+    struct progress progress;
+};
+
+static int run_listed(arena_work *work, struct task *task, unsigned thread,
+                      struct progress progress)
+{
+    struct listed_call call = {task, job_solver_executor(task->solver, thread), progress};
+    struct arena arena = {0};
+    struct err err;
+    const int rc = arena_run(&arena, work, &call, &err);
+    arena_fini(&arena);
+    return rc == 0 ? 0 : err.code == ERR_NO_MEMORY ? JOB_SOLVER_NO_MEMORY : JOB_SOLVER_STOPPED;
+}
+
+/* Solves the points of a task on a grid that its checkpoint lacks. */
+static int solve_open_points(void *arg, struct err *err)
+{
+    struct listed_call *call = arg;
+    const struct task *t = call->task;
+    const struct job *job = job_solver_job(t->solver);
+    uint64_t *index = mem_alloc(t->count, sizeof *index);
+    size_t *place = mem_alloc(t->count, sizeof *place), count = 0;
+    for (size_t i = 0; i < t->count; i++) {
+        if (t->checkpoint.mark[i] != MARK_OPEN)
+            continue;
+        index[count] = point_failure_locate(job, t->tile, t->first + i);
+        place[count++] = i;
+    }
+    struct arrays solved;
+    arrays_init(&solved, job, count, job->errors);
+    call->progress.done += t->count - count;
+    const struct job_block block = {.job = job, .count = count, .index = index};
+    if (part_solve_listed(call->executor, block, &solved, &call->progress, err) != 0)
+        return -1;
+    const struct arrays all = tile_result_arrays(t->result, job);
+    arrays_scatter(job, &solved, count, place, &all);
+    return 0;
+}
+
 /* ---- one after the other ---- */
 
 static int solve_alone(struct task *t, unsigned thread, struct progress progress)
 {
     if (t->input.len > 0)
         return tile_input_solve(t, thread, progress);
+    if (t->checkpoint.restored_points > 0)
+        return run_listed(solve_open_points, t, thread, progress);
     return job_solver_solve(t->solver, thread, t->tile, t->first, t->count, t->result, progress);
 }
 
@@ -40,19 +87,14 @@ static int solve_in_turn(struct task *task, unsigned thread, struct progress all
 
 /* ---- together ---- */
 
-struct joint_call {
-    struct task *task;
-    struct executor *executor;
-    struct progress progress;
-};
-
-/* Whether the tasks are whole tiles whose inputs have nothing but their rows of the table. */
+/* Whether the tasks are whole tiles without checkpoints, whose inputs have nothing but their rows
+ * of the table. */
 static bool can_join(const struct task *task, const struct executor *e)
 {
     const struct job *job = job_solver_job(task->solver);
     uint64_t offset;
     for (const struct task *t = task; t != NULL; t = t->joined)
-        if (t->count != job_tile_points(job, t->tile) ||
+        if (t->count != job_tile_points(job, t->tile) || t->checkpoint.restored_points > 0 ||
             t->input.len != parameter_table_locate(job, t->tile, &offset))
             return false;
     return task->thread_limit == 0 && part_may_interleave(job, e->plan);
@@ -72,7 +114,7 @@ static void copy_rows(const struct task *t, const uint64_t *index, double *rows)
 }
 
 /* With a table, the task that has the first failed point gets the reason, as in tile_input.h. */
-static void distribute_results(const struct joint_call *call, const struct arrays *all)
+static void distribute_results(const struct listed_call *call, const struct arrays *all)
 {
     const struct job *job = job_solver_job(call->task->solver);
     const char *reason = job->points != NULL ? call->executor->reason : "";
@@ -89,7 +131,7 @@ static void distribute_results(const struct joint_call *call, const struct array
 
 static int solve_together(void *arg, struct err *err)
 {
-    struct joint_call *call = arg;
+    struct listed_call *call = arg;
     const struct job *job = job_solver_job(call->task->solver);
     const size_t count = solve_count_points(call->task), columns = parameter_table_columns(job);
     uint64_t *index = mem_alloc(count, sizeof *index);
@@ -110,19 +152,25 @@ static int solve_together(void *arg, struct err *err)
     return 0;
 }
 
+static int solve_all(struct task *task, unsigned thread, struct progress progress)
+{
+    if (task->joined == NULL)
+        return solve_alone(task, thread, progress);
+    if (!can_join(task, job_solver_executor(task->solver, thread)))
+        return solve_in_turn(task, thread, progress);
+    return run_listed(solve_together, task, thread, progress);
+}
+
 int solve_task(struct task *task, unsigned thread, struct progress progress)
 {
     const struct job *job = job_solver_job(task->solver);
-    struct joint_call call = {task, job_solver_executor(task->solver, thread), progress};
-    if (job->solver == JOB_GSL || !part_may_interleave(job, call.executor->plan))
+    struct executor *e = job_solver_executor(task->solver, thread);
+    if (job->solver == JOB_GSL || !part_may_interleave(job, e->plan))
         lockstep_note_separate_work(); /* the points do not go through the lanes in one batch */
-    if (task->joined == NULL)
-        return solve_alone(task, thread, progress);
-    if (!can_join(task, call.executor))
-        return solve_in_turn(task, thread, progress);
-    struct arena arena = {0};
-    struct err err;
-    const int rc = arena_run(&arena, solve_together, &call, &err);
-    arena_fini(&arena);
-    return rc == 0 ? 0 : err.code == ERR_NO_MEMORY ? JOB_SOLVER_NO_MEMORY : JOB_SOLVER_STOPPED;
+    struct reporter reporter;
+    const int rc = reporter_init(&reporter, task, e, &progress) == 0
+                       ? solve_all(task, thread, progress)
+                       : JOB_SOLVER_NO_MEMORY;
+    reporter_fini(&reporter);
+    return rc;
 }

@@ -17,5 +17,7 @@ void task_destroy(struct task *t)
     task_destroy(t->joined);
     tile_result_destroy(t->result);
     buf_fini(&t->input);
+    buf_fini(&t->checkpoint.saved);
+    buf_fini(&t->checkpoint.report.runs);
     free(t);
 }

@@ -5,6 +5,7 @@
 #include "common/base/err.h"
 #include "common/sweep/tile_result.h"
 #include "common/results/point_failure.h"
+#include "worker/compute/checkpoint.h"
 #include "worker/compute/job_solver.h"
 #include <stdatomic.h>
 #include <stdint.h>
@@ -44,6 +45,7 @@ struct task {
     atomic_bool is_lockstep;                          /* likewise */
 
     struct task_suspension suspension;
+    struct task_checkpoint checkpoint;
 
     int failed;
     struct err err;    /* ERR_TIMED_OUT, ERR_NO_MEMORY: see guard.h */

@@ -96,6 +96,18 @@ static int refine_and_reuse(struct task *task, unsigned thread, const uint8_t *s
     return rc;
 }
 
+/* Returns the flags of the task's points that are reused or come from its checkpoint, or NULL. */
+static const uint8_t *mark_known(struct task *task, const uint8_t *status)
+{
+    uint8_t *mark = task->checkpoint.mark;
+    if (mark == NULL)
+        return status != NULL ? status + task->first : NULL;
+    for (size_t i = 0; status != NULL && i < task->count; i++)
+        if (status[task->first + i] != POINT_OPEN)
+            mark[i] = MARK_REUSED;
+    return mark;
+}
+
 int tile_input_solve(struct task *task, unsigned thread, struct progress progress)
 {
     const struct job *job = job_solver_job(task->solver);
@@ -114,10 +126,9 @@ int tile_input_solve(struct task *task, unsigned thread, struct progress progres
         check_block(job, points, task->input.data + row_bytes, task->input.len - row_bytes);
     if (refine_applies(e->plan))
         return refine_and_reuse(task, thread, status, progress);
-    if (status != NULL) {
+    if (status != NULL)
         copy_reused(task, status, points, &out);
-        block.is_known = status + task->first;
-    }
+    block.is_known = mark_known(task, status);
     struct err err;
     if (job_block_solve_scattered(e, &block, &out, &progress, &err) != 0 ||
         (has_constant_axis(job) && retry_on_grid(task, e, &out, &progress, &err) != 0))

@@ -16,6 +16,17 @@ void inputs_fini(struct inputs *queue)
     mem_free(queue->list);
 }
 
+static struct buf *find_target(const struct input_request *r)
+{
+    return r->has_input ? &r->task->checkpoint.saved : &r->task->input;
+}
+
+static void proceed_to_checkpoint(struct input_request *r)
+{
+    if (r->is_complete && !r->has_input && r->task->checkpoint.must_fetch)
+        *r = (struct input_request){r->task, r->uid, .has_input = true};
+}
+
 void inputs_add(struct inputs *queue, struct task *task, uint64_t uid, bool needs_input)
 {
     queue->list = mem_resize(queue->list, queue->count + 1, sizeof *queue->list);
@@ -23,6 +34,7 @@ void inputs_add(struct inputs *queue, struct task *task, uint64_t uid, bool need
     for (; at > 0 && queue->list[at - 1].task->id > task->id; at--)
         queue->list[at] = queue->list[at - 1];
     queue->list[at] = (struct input_request){task, uid, .is_complete = !needs_input};
+    proceed_to_checkpoint(&queue->list[at]);
 }
 
 struct task *inputs_remove(struct inputs *queue, size_t index)
@@ -68,7 +80,7 @@ static bool wants_part(const struct input_request *r)
 {
     const uint64_t next = (uint64_t)(r->received + r->in_flight) * r->part_bytes;
     return !r->is_complete &&
-           (r->in_flight == 0 || (r->in_flight < TASK_WINDOW && next < r->task->input.len));
+           (r->in_flight == 0 || (r->in_flight < TASK_WINDOW && next < find_target(r)->len));
 }
 
 /* Returns the first request that may ask for another part, or NULL. */
@@ -94,7 +106,7 @@ bool inputs_next_request(struct inputs *queue, int64_t now_ms, struct wire_msg *
     r->repeat_ms = now_ms + LINK_REPEAT_MS;
     const uint32_t offset = (r->received + r->in_flight++) * r->part_bytes;
     *out =
-        (struct wire_msg){.type = WIRE_GET_INPUT,
+        (struct wire_msg){.type = r->has_input ? WIRE_GET_CHECKPOINT : WIRE_GET_INPUT,
                           .tag = r->uid,
                           .input = {.job = r->task->job, .tile = r->task->tile, .offset = offset}};
     return true;
@@ -112,7 +124,7 @@ int64_t inputs_deadline(const struct inputs *queue)
 /* The broker reads parts on several threads, so they may arrive in any order. */
 static void store_part(struct input_request *r, uint32_t offset, struct wire_span data)
 {
-    struct buf *input = &r->task->input;
+    struct buf *input = find_target(r);
     const uint32_t ahead = offset / r->part_bytes - r->received;
     const size_t left = input->len - offset;
     if (offset >= input->len || offset % r->part_bytes != 0 || ahead >= TASK_WINDOW ||
@@ -126,12 +138,14 @@ static void store_part(struct input_request *r, uint32_t offset, struct wire_spa
     r->is_complete = (uint64_t)r->received * r->part_bytes >= input->len;
 }
 
-/* An input shrinks if the broker loses its reused results. It is then fetched again. */
+/* An input shrinks if the broker loses its reused results, and a checkpoint may grow. Either is
+ * then fetched again. */
 static void receive_part(struct input_request *r, const struct wire_msg *msg)
 {
-    struct buf *input = &r->task->input;
+    struct buf *input = find_target(r);
     if (msg->input.total == 0 || (r->part_bytes > 0 && msg->input.total != input->len)) {
-        *r = (struct input_request){r->task, r->uid, .is_complete = msg->input.total == 0};
+        *r = (struct input_request){r->task, r->uid, r->has_input,
+                                    .is_complete = msg->input.total == 0};
         buf_clear(input);
         return;
     }
@@ -149,8 +163,9 @@ void inputs_receive(struct inputs *queue, const struct wire_msg *msg)
     for (size_t i = 0; i < queue->count && msg->input.total <= WIRE_INPUT_MAX; i++) {
         struct input_request *r = &queue->list[i];
         if (!r->is_complete && r->uid == msg->tag && r->task->job == msg->input.job &&
-            r->task->tile == msg->input.tile)
+            r->task->tile == msg->input.tile && r->has_input == (msg->type == WIRE_CHECKPOINT_PART))
             receive_part(r, msg);
+        proceed_to_checkpoint(r);
     }
 }
 

@@ -48,7 +48,7 @@ size_t leases_open(struct leases *all, uint32_t job, const struct job *shape);
 struct lease_piece {
     uint64_t id;
     uint32_t job, tile, first, count;
-    uint16_t flags; /* those of the LEASE for a whole tile, else only WIRE_LEASE_INPUT */
+    uint16_t flags; /* those of the LEASE for a whole tile, else only what must be fetched */
     bool has_more;  /* of a joint lease: leases_take will return its next tile */
 };
 

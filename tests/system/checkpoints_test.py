@@ -1,0 +1,141 @@
+"""The finished points of tiles in progress are stored, and lines of `carry` continue from them.
+
+CHECKPOINT_KILLS sets the number of kills."""
+
+import json
+import os
+import signal
+import struct
+import unittest
+from pathlib import Path
+from unittest import mock
+
+import numpy as np
+from house import House, program, said_by, until
+
+KILLS = int(os.environ.get("CHECKPOINT_KILLS", "20"))
+DUFFING = "x'' + 0.2*x' + x + 0.5*x^3 = 0.5*cos(w*t)"
+LINES = {
+    "equations": DUFFING,
+    "start": {"x": 0, "x'": 0},
+    "grid": {"d": [1, -1], "w": {"from": 0.8, "to": 2, "count": 30 + 4 * KILLS}},
+    "carry": {"along": "w", "direction": "d"},
+    "output": {"F": "max(x)"},
+}
+WITH_ERRORS = LINES | {"t": "2*pi/w"}
+NOISY = WITH_ERRORS | {"equations": f"{DUFFING} + 0.01*xi", "noise": "xi", "output": {"F": "sample(x(end))"}}
+STEADY = LINES | {"steady": {"section": "period"}}
+ONE_ENDLESS_ROW = {
+    "equations": ["x' = 10*(y - x)", "y' = x*(r - z) - y", "z' = x*y - 8/3*z"],
+    "start": {"x": 1, "y": 1, "z": 1},
+    "t": "T",
+    "points": {"r": [28.25 + k for k in range(12)], "T": [1e8 if k == 9 else 5 for k in range(12)]},
+    "output": {"F": "mean(z)"},
+    "error_control": "local",
+    "max_steps": 2**31 - 1,
+}
+FIRST_REVISION = 36  # the offset in checkpoint.crc, if the first run has only the status "done"
+
+
+def read_stored(folder):
+    """Returns the bytes of each stored value of an unfinished job, by its index."""
+    status = np.load(Path(folder, "status.npy")).ravel()
+    values = np.load(Path(folder, "F.partial.npy")).ravel()
+    return {i: values[i].tobytes() for i in np.flatnonzero(status)}
+
+
+class Checkpoints(House):
+    def find_folder(self, job):
+        return Path(self.data, "jobs", job)
+
+    def count_points(self, jobs):
+        return [self.status(job)["points_done"] for job in jobs]
+
+    def advance(self, jobs):
+        """Returns a new worker once it has stored further points of each job. It finishes no line."""
+        before = self.count_points(jobs)
+        with mock.patch.dict(self.env, FAULTY_HOLD_POINTS="4"):
+            worker = self.worker(threads=2 * len(jobs), name="faulty_worker")
+        until(lambda: np.greater(self.count_points(jobs), before).all(), "points are stored")
+        return worker
+
+    def assert_uninterrupted_bytes(self, job, definition, stored):
+        self.client("wait", job)
+        self.client("run", self.write_job(definition), "-o", f"whole{job}", broker=False)
+        results = self.results(job)
+        self.assertNotIn("checkpoint.crc", results)
+        for file in Path(self.path(f"whole{job}")).glob("*.npy"):
+            self.assertEqual(results[file.name], file.read_bytes(), file.name)
+        values = np.load(self.find_folder(job) / "F.npy").ravel()
+        self.assertEqual(stored, {i: values[i].tobytes() for i in stored})
+
+    def test_lines_survive_kills_and_damage(self):
+        definitions = [WITH_ERRORS, NOISY, STEADY]
+        broker = self.broker()
+        jobs = [self.submit(definition) for definition in definitions]
+        stored = {job: {} for job in jobs}
+        for kill in range(KILLS):
+            if kill % 4 == 3:
+                self.kill(broker)
+                broker = self.broker()
+            else:
+                self.kill(self.advance(jobs))
+            for job in jobs:
+                now = read_stored(self.find_folder(job))
+                self.assertLessEqual(stored[job].items(), now.items())
+                stored[job] = now
+        self.kill(broker)
+        for job in jobs:  # the file ends with the state of the second line
+            file = self.find_folder(job) / "checkpoint.crc"
+            file.write_bytes(file.read_bytes()[:-1] + b"\x7f")
+        self.broker()
+        for job in jobs:
+            kept = np.count_nonzero(np.load(self.find_folder(job) / "status.npy"), axis=1)
+            self.assertEqual(list(kept), [self.status(job)["points_done"], 0])
+            self.assertGreater(kept[0], 0)
+        self.worker()
+        for job, definition in zip(jobs, definitions, strict=True):
+            self.assert_uninterrupted_bytes(job, definition, stored[job])
+
+    def test_lines_without_a_usable_record_start_again(self):
+        broker = self.broker()
+        jobs = missing, obsolete, intact = [self.submit(STEADY | {"name": name}) for name in "abc"]
+        self.kill(self.advance(jobs))
+        self.client("cancel", *jobs)
+        self.kill(broker)
+        before = len(read_stored(self.find_folder(intact)))
+        (self.find_folder(missing) / "checkpoint.crc").unlink()
+        with open(self.find_folder(obsolete) / "checkpoint.crc", "r+b") as file:
+            file.seek(FIRST_REVISION)
+            file.write(struct.pack("<I", 1))
+        self.broker()
+        self.assertEqual(self.count_points([intact]), [before])
+        self.client("verify", intact)
+        self.client("resume", *jobs)
+        for job, lines in (missing, [False, False]), (obsolete, [False, True]), (intact, [True, True]):
+            status = np.load(self.find_folder(job) / "status.npy")
+            self.assertEqual(list(status.any(axis=1)), lines)
+            self.assertEqual(self.count_points([job]), [np.count_nonzero(status)])
+        self.worker()
+        for job in jobs:
+            self.assert_uninterrupted_bytes(job, STEADY, {})
+
+    def test_a_slow_point_is_named_and_holds_no_others(self):
+        run = self.start(program("hillsweep"), "run", self.write_job(ONE_ENDLESS_ROW), "-j", "1", "--full")
+
+        def ask_why():
+            return " ".join(self.client("why", "./job", broker=False, code=None).stdout.split())
+
+        until(lambda: "11 of 12 points" in ask_why(), "the quick points are stored")
+        until(lambda: "r = 37.25" in ask_why(), "the slow point is named")
+        run.send_signal(signal.SIGINT)
+        run.wait()
+        self.assertIn("11 of 12 points are saved", " ".join(said_by(run).split()))
+        bounded = self.write_job(ONE_ENDLESS_ROW | {"max_steps": 10000}, "bounded.json")
+        answer = self.client("run", bounded, "--from", "./job", "--json", broker=False, code=None)
+        status = json.loads(answer.stdout)
+        self.assertEqual((status["points_reused"], status["points_failed"]), (11, 1))
+
+
+if __name__ == "__main__":
+    unittest.main()
