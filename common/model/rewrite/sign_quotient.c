@@ -78,6 +78,12 @@ static node_id cancel_quotient(struct expr_graph *g, struct expr_node x)
     return x.op == NODE_DIV ? cancel(g, x.a, x.b, 0) : NODE_NONE;
 }
 
+bool sign_quotient_may_apply(const struct expr_graph *g)
+{
+    return expr_graph_contains(g, NODE_ABS) || expr_graph_contains(g, NODE_SQRT) ||
+           expr_graph_contains(g, NODE_HYPOT);
+}
+
 node_id sign_quotient_rewrite(struct expr_graph *g, node_id root)
 {
     const size_t end = g->count;
@@ -89,4 +95,23 @@ node_id sign_quotient_rewrite(struct expr_graph *g, node_id root)
     }
     mem_free(is_used);
     return root;
+}
+
+void sign_quotient_rewrite_all(struct expr_graph *g, node_id *roots, size_t count)
+{
+    const node_id end = (node_id)g->count;
+    bool *is_used = node_reachable(g, roots, count);
+    node_id *from = mem_alloc(2 * g->count, sizeof *from), *to = from + end;
+    size_t pairs = 0;
+    for (node_id n = 0; n < end; n++) {
+        if (!is_used[n] || (g->node[n].uses & USES_STATE) == 0)
+            continue;
+        from[pairs] = n;
+        to[pairs] = cancel_quotient(g, g->node[n]);
+        pairs += to[pairs] != NODE_NONE;
+    }
+    if (pairs > 0)
+        node_substitute(g, roots, count, from, to, pairs, roots);
+    mem_free(from);
+    mem_free(is_used);
 }

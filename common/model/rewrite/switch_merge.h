@@ -16,7 +16,8 @@ bool switch_merge_applies(const struct expr_graph *g, node_id a, node_id b);
 void switch_merge_rewrite(struct expr_graph *g, node_id *roots, size_t count);
 
 /* Gives the jumps on one surface equal or opposite arguments, for a method that must see them cross
- * at the same instant. It finds only multiples, and none among very many switches. */
+ * at the same instant. It finds only multiples, and none among very many switches. A quotient
+ * such as x/abs(x) becomes a jump too. */
 void switch_merge_align(struct expr_graph *g, node_id *roots, size_t count);
 
 /* Returns the root rewritten as by switch_merge_rewrite. Jumps that share a surface also lose their

@@ -89,64 +89,27 @@ static node_id keep_signs(struct expr_graph *g, node_id n)
     return node_mul(g, sign, core);
 }
 
-/* Returns the stripped node. For a - b and b - a it returns the same one of these two. */
-static node_id find_core(struct expr_graph *g, node_id n)
-{
-    const node_id core = switch_scale_strip(g, n);
-    const struct expr_node x = g->node[core];
-    return x.op == NODE_SUB && x.a > x.b ? node_sub(g, x.b, x.a) : core;
-}
-
 /* Whether a node is a function or its negative. */
 static bool is_unscaled(const struct expr_graph *g, node_id n)
 {
     return find_scaled(g, &g->node[g->node[n].op == NODE_NEG ? g->node[n].a : n]) == NODE_NONE;
 }
 
-struct jump {
-    node_id node, argument, core;
-};
-
-/* Returns an owned list of struct jump. */
-static struct buf list_jumps(struct expr_graph *g, const node_id *roots, size_t count)
+void switch_scale_unify(struct expr_graph *g, node_id *roots, size_t count)
 {
     const node_id end = (node_id)g->count;
     bool *is_used = node_reachable(g, roots, count);
-    struct buf jumps = {0};
+    node_id *from = mem_alloc(2 * g->count, sizeof *from), *to = from + end;
+    size_t pairs = 0;
     for (node_id n = 0; n < end; n++) {
         const struct expr_node x = g->node[n];
-        if (is_used[n] && (x.op == NODE_SIGN || x.op == NODE_STEP) && (x.uses & USES_STATE) != 0)
-            buf_add(&jumps, &(struct jump){n, x.a, find_core(g, x.a)}, sizeof(struct jump));
-    }
-    mem_free(is_used);
-    return jumps;
-}
-
-void switch_scale_unify(struct expr_graph *g, node_id *roots, size_t count)
-{
-    struct buf list = list_jumps(g, roots, count);
-    const struct jump *jump = (const void *)list.data;
-    const size_t jumps = list.len / sizeof *jump;
-    node_id *last_argument = mem_alloc(g->count, sizeof *last_argument); /* plus 1, by core */
-    bool *is_shared = mem_alloc(g->count, sizeof *is_shared);
-    for (size_t j = 0; j < jumps; j++) {
-        node_id *last = &last_argument[jump[j].core];
-        is_shared[jump[j].core] |= *last != 0 && *last != jump[j].argument + 1;
-        *last = jump[j].argument + 1;
-    }
-    node_id *from = mem_alloc(2 * jumps + 1, sizeof *from), *to = from + jumps;
-    size_t pairs = 0;
-    for (size_t j = 0; j < jumps; j++) {
-        if (!is_shared[jump[j].core] || is_unscaled(g, jump[j].argument))
+        if (!is_used[n] || (x.op != NODE_SIGN && x.op != NODE_STEP) || is_unscaled(g, x.a))
             continue;
-        const node_id argument = keep_signs(g, jump[j].argument);
-        from[pairs] = jump[j].node;
-        to[pairs++] = node_apply(g, g->node[jump[j].node].op, argument, NODE_NONE);
+        from[pairs] = n;
+        to[pairs++] = node_apply(g, x.op, keep_signs(g, x.a), NODE_NONE);
     }
     if (pairs > 0)
         node_substitute(g, roots, count, from, to, pairs, roots);
     mem_free(from);
-    mem_free(is_shared);
-    mem_free(last_argument);
-    buf_fini(&list);
+    mem_free(is_used);
 }

@@ -12,9 +12,9 @@ node_id switch_scale_strip(const struct expr_graph *g, node_id n);
  * the sign is used. */
 void switch_scale_remove(struct expr_graph *g, node_id *roots, size_t values, size_t conditions);
 
-/* Where several jumps have one function of the states under different factors, as sign(p u) and
- * step(-2 u) have, replaces these factors by their signs. The arguments are then equal or opposite,
- * even in their rounding errors. */
+/* Replaces the factors in the arguments of jumps, as in sign(p u) and step(-2 u), by their signs.
+ * Jumps of one function of the states then have equal or opposite arguments, even in their rounding
+ * errors, and no extreme factor makes an argument underflow. */
 void switch_scale_unify(struct expr_graph *g, node_id *roots, size_t count);
 
 #endif

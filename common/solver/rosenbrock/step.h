@@ -76,6 +76,9 @@ void rosenbrock_step_load(const struct rosenbrock_step *s, double share);
 
 /* Writes error[state]: the local error at the end or within the step, over its length. */
 void rosenbrock_step_estimate_error(const struct rosenbrock_step *s, double *error);
+/* Directly after that, the rows of the code have the dense output in the middle of the step. This
+ * subtracts its estimated error. */
+void rosenbrock_step_correct_middle(const struct rosenbrock_step *s);
 
 /* The step damps each mode of the Jacobian that it does not resolve, even a growing one, and its
  * error shows that only at a large amplitude. The following tests find such modes. */

@@ -2,6 +2,10 @@
 #include "common/solver/stepping/conditions.h"
 
 #include "common/base/buf.h"
+#include "common/model/rewrite/switch_scale.h"
+#include <assert.h>
+
+#define BRIEF_SHARE 0x1p-40 /* of the time; see widen_instants */
 
 /* ---- conditions ---- */
 
@@ -81,6 +85,17 @@ static void add_events(struct conditions *c, struct buf *listed, struct model *m
                                           : add_single(c, listed, e->condition, e->includes_zero);
         condition->event = e;
         condition->reset = list_reset(m, e);
+        condition->resets_by_clause = conditions_have_several_resets(m, e);
+    }
+}
+
+static void add_clause_resets(struct conditions *c, const struct model *m)
+{
+    for (const struct condition *x = c->condition; x < c->condition + c->count; x++) {
+        const size_t count = x->resets_by_clause ? x->end_clause - x->first_clause : 0;
+        assert(count == 0 || count == x->event->end - x->event->first);
+        for (size_t part = 0; part < count; part++)
+            c->clause[x->first_clause + part].reset = list_reset(m, x->event + part);
     }
 }
 
@@ -121,9 +136,37 @@ static void add_thresholds(struct conditions *c, const struct expr_graph *g,
             const struct threshold t = {listed[k].margin, listed[k].includes_zero,
                                         x->event != NULL && x->event->is_scheduled};
             if (((g->node[t.margin].uses & USES_STATE) != 0) == are_moving)
-                c->clause[k] = (struct clause){add_threshold(c, t, are_moving),
-                                               {listed[k].next[0], listed[k].next[1]}};
+                c->clause[k] = (struct clause){.threshold = add_threshold(c, t, are_moving),
+                                               .next = {listed[k].next[0], listed[k].next[1]}};
         }
+}
+
+/* Returns a for mod(a, b), a - floor(a) and floor(a) - a; otherwise NODE_NONE. */
+static node_id find_dividend(const struct expr_graph *g, node_id remainder)
+{
+    const struct expr_node *x = &g->node[remainder];
+    if (x->op != NODE_SUB)
+        return x->op == NODE_MOD ? x->a : NODE_NONE;
+    if (g->node[x->b].op == NODE_FLOOR && g->node[x->b].a == x->a)
+        return x->a;
+    return g->node[x->a].op == NODE_FLOOR && g->node[x->a].a == x->b ? x->b : NODE_NONE;
+}
+
+/* A comparison such as mod(t, 12) <= 0 holds only at single instants, but the methods evaluate it
+ * just after a jump. It is therefore made to hold for a brief time. */
+static void widen_instants(struct expr_graph *g, struct threshold *t)
+{
+    const node_id remainder = switch_scale_strip(g, t->margin);
+    const node_id dividend = find_dividend(g, remainder);
+    if (!t->includes_zero || t->is_scheduled || dividend == NODE_NONE)
+        return;
+    const struct expr_node x = g->node[remainder];
+    const node_id divisor = x.op == NODE_MOD ? x.b : node_constant(g, 1);
+    const node_id size = node_add(g, node_apply(g, NODE_ABS, dividend, NODE_NONE),
+                                  node_apply(g, NODE_ABS, divisor, NODE_NONE));
+    node_id width = node_mul(g, node_constant(g, BRIEF_SHARE), size);
+    node_substitute(g, &t->margin, 1, &remainder, (node_id[]){width}, 1, &width);
+    t->margin = node_add(g, t->margin, node_apply(g, NODE_ABS, width, NODE_NONE));
 }
 
 void conditions_init(struct conditions *c, struct model *m, bool includes_observables)
@@ -143,6 +186,9 @@ void conditions_init(struct conditions *c, struct model *m, bool includes_observ
     add_thresholds(c, &m->graph, (const void *)listed.data, true);
     c->moving_count = c->threshold_count;
     add_thresholds(c, &m->graph, (const void *)listed.data, false);
+    add_clause_resets(c, m);
+    for (size_t j = c->moving_count; j < c->threshold_count; j++)
+        widen_instants(&m->graph, &c->threshold[j]);
     buf_fini(&listed);
 }
 
@@ -152,7 +198,20 @@ void conditions_fini(struct conditions *c)
         mem_free(c->condition[i].reset.state);
         mem_free(c->condition[i].reset.value);
     }
+    for (size_t k = 0; k < c->clause_count; k++) {
+        mem_free(c->clause[k].reset.state);
+        mem_free(c->clause[k].reset.value);
+    }
     mem_free(c->condition);
     mem_free(c->clause);
     mem_free(c->threshold);
+}
+
+bool conditions_have_several_resets(const struct model *m, const struct model_event *e)
+{
+    for (size_t i = m->state_count; model_is_compound(e) && i-- > 0 && m->state[i].is_auxiliary;)
+        for (size_t part = e->first; part < e->end; part++)
+            if (model_find_reset(&m->event[part], i) != model_find_reset(e, i))
+                return true;
+    return false;
 }

@@ -15,17 +15,18 @@ struct threshold {
     bool is_scheduled; /* it belongs to an event with "at" or "every" */
 };
 
-/* A comparison within a condition. */
-struct clause {
-    size_t threshold;
-    size_t next[2]; /* as in struct truth_comparison, but numbered through all clauses */
-};
-
 /* The states that an event changes, and their new values. */
 struct reset {
     size_t *state;
     node_id *value;
     size_t count;
+};
+
+/* A comparison within a condition. */
+struct clause {
+    size_t threshold;
+    size_t next[2];     /* as in struct truth_comparison, but numbered through all clauses */
+    struct reset reset; /* empty unless its condition has resets_by_clause */
 };
 
 /* An event with a list of times has a condition for each time. */
@@ -35,6 +36,9 @@ struct condition {
     size_t first_clause, end_clause;
     size_t next_together; /* the same condition or time in a later event, or NO_CONDITION */
     struct reset reset;
+    /* The sensitivities of `diff` change by the reset of the comparison that makes the condition
+     * true. The resets of the clauses then replace `reset`, and agree in all other states. */
+    bool resets_by_clause;
 };
 
 struct conditions {
@@ -49,6 +53,9 @@ struct conditions {
  * ask for the conditions of the observables too. */
 void conditions_init(struct conditions *c, struct model *m, bool includes_observables);
 void conditions_fini(struct conditions *c);
+
+/* Whether the parts of a compound event have different resets. */
+bool conditions_have_several_resets(const struct model *m, const struct model_event *e);
 
 /* Whether a comparison holds where its margin has this value. */
 static inline bool threshold_is_reached(const struct threshold *t, double margin)

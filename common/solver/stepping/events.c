@@ -90,7 +90,7 @@ static lane_set fire_group(struct events *e, size_t first, lane_set lanes)
     if (stopped != 0)
         e->actions->stop(e->method, stopped);
     for (size_t i = first; i != NO_CONDITION; i = condition[i].next_together) {
-        const lane_set left = condition[i].reset.count > 0
+        const lane_set left = condition[i].reset.count > 0 || condition[i].resets_by_clause
                                   ? e->state[i].is_firing & e->actions->find_active(e->method, i)
                                   : 0;
         if (left != 0)

@@ -3,6 +3,7 @@
 
 #include "common/base/buf.h"
 #include "common/expr/truth.h"
+#include "common/solver/stepping/conditions.h"
 
 #define KINKS_MIN 4 /* fewer cost little */
 
@@ -69,7 +70,7 @@ static node_id expand_truth(struct expansion *e, node_id truth)
 void extrema_expand_conditions(struct model *m)
 {
     for (struct model_event *v = m->event; v < m->event + m->event_count; v = m->event + v->end) {
-        if (v->is_scheduled)
+        if (v->is_scheduled || conditions_have_several_resets(m, v))
             continue;
         struct expansion e = {&m->graph, 0};
         const node_id truth = model_is_compound(v)
