@@ -29,6 +29,14 @@ else()
     set(FIGURES_SEEDS 60)
     set(SHARING_SEEDS 12 10)
 endif()
+
+# The comparison of all methods (python/solver/all_methods.py) is left out of the quick tests.
+if(HILLSWEEP_EXTENDED_TESTS AND (HILLSWEEP_LONG_TESTS OR NOT HILLSWEEP_SANITIZE))
+    set(COMPARISON METHOD_COUNTS=${CMAKE_BINARY_DIR}/method_counts)
+else()
+    set(COMPARISON COMPARE_METHODS=0)
+endif()
+
 set(MODEL check)
 set(FUZZ_RUNS 5000)
 

@@ -164,7 +164,7 @@ def add_dense_network(job, rng):
 
 
 def add_mean_field(job, rng):
-    """Its Jacobian is too large for Taylor series, so only Runge-Kutta steps can solve the job."""
+    """Its Jacobian is too large for Taylor series, so Runge-Kutta steps can defer no point."""
     size = rng.choice([257, 298])
     field = {"field": "(" + " + ".join(f"m{j}" for j in range(size)) + f")/{size}"}
     rates = {f"m{j}": f"0.2*(1 - field*m{j})" for j in range(size)}
@@ -178,17 +178,12 @@ def needs_taylor_series(job):
     return "(T - 6)*x" in job["equations"][0]
 
 
-def require_taylor_series(job):
-    """Only the Taylor method computes lnabs, so it takes the job at any size."""
-    return job | {"output": job["output"] | {"logarithm": "lnabs(x(3))"}}
-
-
 def add_taylor_ring(job, rng):
-    return require_taylor_series(add_ring(job, rng))
+    return add_ring(job, rng) | {"solver": "taylor"}
 
 
 def add_taylor_network(job, rng):
-    return require_taylor_series(add_dense_network(job, rng))
+    return add_dense_network(job, rng) | {"solver": "taylor"}
 
 
 def add_noise(job, rng):

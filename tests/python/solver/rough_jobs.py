@@ -1,4 +1,4 @@
-"""Small jobs with kinks, jumps and events of the states, and a way to force Runge-Kutta steps.
+"""Small jobs with kinks, jumps and events of the states.
 
 CRITICAL and DECIDED are fixed jobs over the parameter g. draw_job makes random ones.
 """
@@ -286,7 +286,7 @@ def draw_job(rng, kind):
 
 
 def enlarge(job, size=257):
-    """Adds a mean field whose Jacobian is too large for Taylor series."""
+    """Adds a mean field whose Jacobian is too large for Taylor series, so nothing is deferred."""
     output = job["output"] | {"extra": "field[0](end)"}
     return job | {
         "index": job.get("index", {}) | {"a": size, "b": size},

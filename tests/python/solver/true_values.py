@@ -2,9 +2,8 @@
 
 import sys
 import unittest
-import warnings
 
-import hillsweep as hs
+import all_methods
 import numpy as np
 from numpy.testing import assert_array_equal, assert_array_less
 
@@ -53,8 +52,7 @@ def event(when, **values):
 class TrueValues(unittest.TestCase):
     def assert_covered(self, job, *true):
         """The errors, which may be infinite, cover each of the true values. Returns the chart."""
-        with warnings.catch_warnings(action="ignore"):
-            chart = hs.solve(job, threads=1)
+        chart = all_methods.solve_quietly(job)
         for x in true:
             with self.subTest(job=job):
                 assert_covers(chart, x, np.inf, rtol=1e-13)

@@ -2,7 +2,7 @@
 
 import unittest
 
-import hillsweep as hs
+import all_methods
 import numpy as np
 
 START = {"x": 1, "x'": 0}
@@ -14,9 +14,11 @@ class WithDerivatives(unittest.TestCase):
         """Compares one job, with the outputs in either order, with a job for each output."""
         job = {"equations": equations, "start": start, "t": 60, "grid": {"k": [0.7, 1.1]}, **more}
         names = {f"o{i}": text for i, text in enumerate(outputs)}
-        alone = {name: hs.solve(job | {"output": {name: text}}) for name, text in names.items()}
+        alone = {
+            name: all_methods.solve(job | {"output": {name: text}}) for name, text in names.items()
+        }
         for order in (names, dict(reversed(names.items()))):
-            together = hs.solve(job | {"output": order})
+            together = all_methods.solve(job | {"output": order})
             for name, text in names.items():
                 with self.subTest(text):
                     error = alone[name].error[name]

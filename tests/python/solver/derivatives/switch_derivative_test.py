@@ -2,21 +2,15 @@
 at their jump. Most references are identities that follow from scaling."""
 
 import unittest
-import warnings
 
 import hillsweep as hs
 import numpy as np
+from all_methods import solve_quietly as solve
 from numpy.testing import assert_allclose, assert_array_equal, assert_array_less
 from scipy import special
 
 K = np.linspace(1, 3, 12)
 EXPONENTS = np.array([1, 1.25, 1.5, 2, 2.7])
-
-
-def solve(*equations, **job):
-    with warnings.catch_warnings():
-        warnings.simplefilter("ignore", hs.PointsWarning)
-        return hs.solve(*equations, threads=1, **job)
 
 
 class Switches(unittest.TestCase):

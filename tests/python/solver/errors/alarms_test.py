@@ -11,6 +11,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
+import all_methods
 import hillsweep as hs
 import numpy as np
 from true_values import TrueValues, system
@@ -98,7 +99,7 @@ class RealAlarms(TrueValues):
     def test_an_unstable_periodic_state(self):
         job = system("x'' + c*x' + x = cos(2*t)", "periodic", "period", "max(x)")
         with self.assertWarnsRegex(hs.PointsWarning, "unstable or inaccurate at 1 of 2 points"):
-            chart = hs.solve(job, c=[-0.1, 0.1])
+            chart = all_methods.solve(job, c=[-0.1, 0.1])
         self.assertEqual(chart.status.tolist(), [4, 1])
         np.testing.assert_allclose(chart["F"], 1 / math.hypot(3, 0.2), 1e-9)
         with tempfile.TemporaryDirectory() as folder:
@@ -115,7 +116,7 @@ class RealAlarms(TrueValues):
     def test_a_sawtooth_of_a_solution_that_blows_up(self):
         job = system("x'' = x^3", {"x": 1, "x'": 0}, 4, "min(mod(x, 0.5))", events=stop("x < 0"))
         with self.assertWarnsRegex(hs.PointsWarning, "cannot be continued"):
-            hs.solve(job)
+            all_methods.solve(job)
 
 
 if __name__ == "__main__":

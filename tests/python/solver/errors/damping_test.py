@@ -3,6 +3,7 @@
 import unittest
 import warnings
 
+import all_methods
 import hillsweep as hs
 import numpy as np
 from numpy.typing import NDArray
@@ -27,7 +28,7 @@ class StrongDamping(unittest.TestCase):
         t = np.linspace(0, 512, 2000)
         for damping in 6, 8:
             with self.subTest(damping):
-                chart = hs.solve(
+                chart = all_methods.solve(
                     ddz=f"-(a + q)*z - {damping}*dz + 4*cos({FREQUENCY}*t)",
                     start=[0, 0],
                     t=t,
@@ -50,7 +51,7 @@ class StrongDamping(unittest.TestCase):
         for damping in 2.5, 9.65625, 20:
             with self.subTest(damping):
                 w = f"{FREQUENCY * rate}*{sine} - {rate**2}*{cosine}^2 - {damping * rate}*{cosine}"
-                chart = hs.solve(
+                chart = all_methods.solve(
                     ddz=f"-(a + q*({w}))*z - {damping}*dz",
                     start=[1, rate],
                     t=t.astype(float),
@@ -71,7 +72,7 @@ class NearlySingularStart(unittest.TestCase):
         k = np.linspace(0.5, 3, count)
         initial = {"x": f"1 - (k*{start})^2/6", "x'": f"-k^2*{start}/3"}
         job = {"start": initial, "t": [start, 5], "output": {"x": "x(5)"}, "tolerance": tolerance}
-        chart = hs.solve("x'' + 2*x'/t + k^2*x = 0", k=k, **job)
+        chart = all_methods.solve("x'' + 2*x'/t + k^2*x = 0", k=k, **job)
         true = np.sin(5 * k) / (5 * k)
         np.testing.assert_array_less(abs(chart["x"] - true), chart.error["x"] + 1e-15)
         return chart.error["x"]

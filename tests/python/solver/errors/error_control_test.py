@@ -7,6 +7,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
+import all_methods
 import hillsweep as hs
 import numpy as np
 from numpy.testing import assert_allclose, assert_equal
@@ -53,7 +54,7 @@ class Values(unittest.TestCase):
     def test_all_kinds_of_jobs(self):
         for name, keys in JOBS.items():
             with self.subTest(name):
-                local, true = (hs.solve(**SWING | keys | x, k=K) for x in (LOCAL, {}))
+                local, true = (all_methods.solve(**SWING | keys | x, k=K) for x in (LOCAL, {}))
                 self.assertEqual(local.error, {})
                 assert_equal(local.status, 1)
                 for output in true:
@@ -61,18 +62,18 @@ class Values(unittest.TestCase):
 
     def test_the_error_follows_the_tolerance(self):
         for tolerance in 1e-2, 1e-5, 1e-8, 1e-11, 1e-14:
-            chart = hs.solve(**LOGISTIC, **LOCAL, k=K, tolerance=tolerance)
+            chart = all_methods.solve(**LOGISTIC, **LOCAL, k=K, tolerance=tolerance)
             assert_allclose(chart["x"], logistic(K, T), tolerance)
 
     def test_amplified_errors_do_not_change_the_status(self):
         job = SWING | {"equations": "x'' = 7.5*cos(t) - k*x^3 - 0.05*x'", "t": 20 * T, "k": 1}
-        self.assertEqual(hs.solve(**job, errors=False).status, 4)
-        self.assertEqual(hs.solve(**job, **LOCAL).status, 1)
+        self.assertEqual(all_methods.solve(**job, errors=False).status, 4)
+        self.assertEqual(all_methods.solve(**job, **LOCAL).status, 1)
 
     def test_refinement(self):
         k = np.linspace(1, 2, 500)
         job = LOGISTIC | {"output": {"a": "x(2)"}, "solver": "refine", "tolerance": 1e-6}
-        chart = hs.solve(**job, **LOCAL, k=k)
+        chart = all_methods.solve(**job, **LOCAL, k=k)
         self.assertGreater(np.mean(chart.status == 5), 0.5)
         assert_allclose(chart["a"], logistic(k, 2), 1e-6)
 
@@ -80,11 +81,11 @@ class Values(unittest.TestCase):
         """The least speed with which a particle passes a hill."""
         job = {"equations": "x'' = k*x", "start": {"x": -1, "x'": "v"}, "t": 100, "output": ["v"]}
         job |= {"events": {"gone": {"when": "abs(x) > 2", "stop": True}}, "such_that": "x(end) > 0"}
-        chart = hs.solve(job, find={"v": {"from": 0.1, "to": 3}}, k=K, **LOCAL)
+        chart = all_methods.solve(job, find={"v": {"from": 0.1, "to": 3}}, k=K, **LOCAL)
         assert_allclose(chart["v"], np.sqrt(K), 1e-7)
         assert_equal(chart.status, 1)
         with self.assertRaisesRegex(hs.JobError, "with a guess"):
-            hs.solve(job, find={"v": 1}, such_that="x(1) = 0", k=1, **LOCAL)
+            all_methods.solve(job, find={"v": 1}, such_that="x(1) = 0", k=1, **LOCAL)
 
     def test_a_point_does_not_depend_on_the_others(self):
         plan = hs.plan(**SWING | JOBS["reset"] | {"output": {"a": "max(x*x')"}}, **LOCAL)
@@ -120,19 +121,19 @@ class Interfaces(unittest.TestCase):
         assert_equal(r.error, np.nan)
 
     def test_the_keyword_can_be_a_parameter(self):
-        chart = hs.solve(**LOGISTIC | {"equations": "x' = error_control"}, error_control=2)
+        chart = all_methods.solve(**LOGISTIC | {"equations": "x' = error_control"}, error_control=2)
         assert_allclose(chart["x"], 0.1 + 2 * T)
 
     def test_refusals(self):
         with self.assertRaisesRegex(hs.JobError, "cannot be combined"):
-            hs.solve(**LOGISTIC, **LOCAL, k=1, errors=True)
+            all_methods.solve(**LOGISTIC, **LOCAL, k=1, errors=True)
         with self.assertRaisesRegex(hs.JobError, "global.*local"):
-            hs.solve(**LOGISTIC, k=1, error_control="none")
+            all_methods.solve(**LOGISTIC, k=1, error_control="none")
         with self.assertRaisesRegex(hs.JobError, "global.*local"):
             hs.odeint(lambda y, t: y, 1, T, error_control=None)
 
     def test_a_saved_chart(self):
-        chart = hs.solve(**LOGISTIC, **LOCAL, k=K)
+        chart = all_methods.solve(**LOGISTIC, **LOCAL, k=K)
         with tempfile.TemporaryDirectory() as folder:
             chart.save(f"{folder}/chart")
             self.assertEqual(hs.load(f"{folder}/chart").error, {})
@@ -154,7 +155,7 @@ class Commands(unittest.TestCase):
 
     def test_no_errors_are_stored_or_exported(self):
         chart = self.run_job("local")
-        assert_equal(np.asarray(chart["x"]), hs.solve(**LOGISTIC, **LOCAL, k=K)["x"])
+        assert_equal(np.asarray(chart["x"]), all_methods.solve(**LOGISTIC, **LOCAL, k=K)["x"])
         self.assertEqual(chart.job["error_control"], "local")
         self.assertEqual(list(self.folder.rglob("*.error.npy")), [])
         self.call("results", "sweep.json", "-o", "x.csv")

@@ -2,9 +2,8 @@
 
 import itertools
 import unittest
-import warnings
 
-import hillsweep as hs
+import all_methods
 import numpy as np
 from true_values import assert_covers
 
@@ -14,9 +13,7 @@ REST = {"x": 0, "x'": 0}
 
 def solve(equations, start, t, output, p=P, **job):
     job |= {"equations": equations, "start": start, "t": t, "output": {"F": output}}
-    with warnings.catch_warnings():
-        warnings.simplefilter("ignore", hs.PointsWarning)
-        return hs.solve(job | {"grid": {"p": p}}, threads=1)
+    return all_methods.solve_quietly(job | {"grid": {"p": p}})
 
 
 class ErrorCase(unittest.TestCase):

@@ -5,6 +5,7 @@ import contextlib
 import json
 import unittest
 
+import all_methods
 import hillsweep as hs
 import numpy as np
 from hillsweep import _core
@@ -33,7 +34,7 @@ class Case(unittest.TestCase):
         """Also solves the last point again, as for the results of a broker."""
         with self.subTest(job=job):
             with self.expect(words):
-                chart = hs.solve(job, threads=1)
+                chart = all_methods.solve(job)
             again = chart._find_causes(chart.status.size - 1)
             self.assertRegex(_core.describe_causes(again), f"^cause: .*{words}")
 
@@ -118,7 +119,7 @@ class Outputs(Case):
         job = system([*LORENZ[0], "u'' = -u"], LORENZ[1] | {"u": 0, "u'": 1}, 100, "x(100)")
         job["output"]["G"] = "argmax(u, t < 9)"
         with self.assertWarnsRegex(hs.PointsWarning, f"causes: {CHAOS}[^;]*; argmax[^;]*$"):
-            hs.solve(job, threads=1)
+            all_methods.solve(job)
 
 
 class Methods(Case):
@@ -168,7 +169,7 @@ class Calls(Case):
         with concurrent.futures.ThreadPoolExecutor(1) as executor:
             for key in "grid", "points":
                 with self.expect(CHAOS):
-                    hs.solve(self.JOB | {key: {"a": [0.1, 1.2, 0.2]}}, executor=executor)
+                    all_methods.solve(self.JOB | {key: {"a": [0.1, 1.2, 0.2]}}, executor=executor)
 
     def test_the_work_for_that_point_is_limited(self):
         job = json.dumps(system(*LORENZ, 1e7, "x(end)"))

@@ -1,22 +1,15 @@
 """Fast passages, in which a small shift in time is a large error of the state."""
 
 import unittest
-import warnings
 
-import hillsweep as hs
 import numpy as np
+from all_methods import solve_quietly as solve
 from numpy.testing import assert_array_equal
 from true_values import assert_covers
 
 WIDE = np.longdouble
 TURN = 8 * np.arctan(WIDE(1))
 ECCENTRICITIES = 1 - np.geomspace(3e-4, 1e-4, 8)
-
-
-def solve(equations, **job):
-    with warnings.catch_warnings():
-        warnings.simplefilter("ignore", hs.PointsWarning)
-        return hs.solve(equations, threads=1, **job)
 
 
 def orbit(c=ECCENTRICITIES, **job):

@@ -15,6 +15,7 @@ import pathlib
 import unittest
 import warnings
 
+import all_methods
 import hillsweep as hs
 import numpy as np
 from true_values import assert_covers
@@ -27,7 +28,7 @@ def solve(*job, **keywords):
     """Returns the chart and the texts of its warnings."""
     with warnings.catch_warnings(record=True) as caught:
         warnings.simplefilter("always")
-        chart = hs.solve(*job, threads=1, **keywords)
+        chart = all_methods.solve(*job, **keywords)
     return chart, [str(warning.message) for warning in caught]
 
 
@@ -66,7 +67,7 @@ class Pitfalls(unittest.TestCase):
         def solve_from(origin, interpolation, **job):
             table = np.c_[knots + origin, np.cos(2 * knots)].tolist()
             times = np.array([5.0, 10]) + origin
-            return hs.solve(
+            return all_methods.solve(
                 w={"table": table, "interpolation": interpolation}, t=times, tolerance=1e-10, **job
             )
 

@@ -2,6 +2,7 @@
 
 import unittest
 
+import all_methods
 import hillsweep as hs
 import numpy as np
 from true_values import TrueValues, system
@@ -108,7 +109,9 @@ class Tanks(TrueValues):
 
     def test_endless_chattering_on_a_root_fails_soon(self):
         with self.assertWarnsRegex(hs.PointsWarning, "chattering"):
-            hs.solve(job("h' = sin(t)^2 - k*sqrt(max(h, 0))", {"h": 2}, 9, "h(9)", k=[0.3, 10]))
+            all_methods.solve(
+                job("h' = sin(t)^2 - k*sqrt(max(h, 0))", {"h": 2}, 9, "h(9)", k=[0.3, 10])
+            )
 
     def test_a_fractional_power_after_a_washout(self):
         traces = np.geomspace(1e-250, 1e-10, 25)

@@ -7,6 +7,7 @@ import tempfile
 import unittest
 import warnings
 
+import all_methods
 import hillsweep as hs
 import numpy as np
 from numpy.testing import assert_allclose, assert_array_equal, assert_array_less, assert_equal
@@ -54,7 +55,7 @@ def record(job, **keys):
     """Returns the chart, and the text of its warnings."""
     with warnings.catch_warnings(record=True) as caught:
         warnings.simplefilter("always")
-        chart = hs.solve(job, **{"error_control": "statistical", "threads": 1} | keys)
+        chart = all_methods.solve(job, **{"error_control": "statistical", "threads": 1} | keys)
     return chart, " ".join(str(x.message) for x in caught)
 
 
@@ -420,7 +421,7 @@ class Advice(unittest.TestCase):
                 hs.JobWarning, r'error_control="statistical" (was .* faster|gave)'
             ),
         ):
-            hs.solve(MACKEY_GLASS, threads=1, **keys)
+            all_methods.solve(MACKEY_GLASS, **keys)
 
 
 if __name__ == "__main__":

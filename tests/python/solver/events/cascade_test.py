@@ -3,6 +3,7 @@
 import unittest
 import warnings
 
+import all_methods
 import hillsweep as hs
 import numpy as np
 from true_values import assert_covers
@@ -17,7 +18,9 @@ FLAG = {
 def solve(equations, start, events, output, end=1000, p=P):
     with warnings.catch_warnings():
         warnings.simplefilter("ignore", hs.PointsWarning)  # long runs are limited by rounding
-        return hs.solve(equations, start=start, events=events, t=end, p=p, output={"F": output})
+        return all_methods.solve(
+            equations, start=start, events=events, t=end, p=p, output={"F": output}
+        )
 
 
 class Cascades(unittest.TestCase):
@@ -76,7 +79,7 @@ class Cascades(unittest.TestCase):
             }
             output = {"F": "count(B)"}
             start = {"y": 0, "n": count}
-            return hs.solve(
+            return all_methods.solve(
                 ["y' = 0", "n' = 0"], start=start, events=events, t=3, p=P, output=output
             )
 

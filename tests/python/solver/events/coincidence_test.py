@@ -2,9 +2,8 @@
 
 import itertools
 import unittest
-import warnings
 
-import hillsweep as hs
+import all_methods
 import numpy as np
 
 # The event q occurs at t = 4, and each of these makes p occur at t = 4 + delay.
@@ -42,8 +41,7 @@ def make_events(trigger, p, q):
 def solve(job, outputs, **keys):
     """Return the values and the errors, with a row for each output."""
     names = {f"F{i}": text for i, text in enumerate(outputs)}
-    with warnings.catch_warnings(action="ignore"):
-        chart = hs.solve(job | {"output": names}, threads=1, **keys)
+    chart = all_methods.solve_quietly(job | {"output": names}, **keys)
     return np.array([chart[x] for x in names]), np.array([chart.error[x] for x in names])
 
 

@@ -1,8 +1,8 @@
 """Compound conditions, schedules, argmax, and reductions that are 0/0 at the initial time."""
 
 import unittest
-import warnings
 
+import all_methods
 import hillsweep as hs
 import numpy as np
 from numpy import exp, log, pi, sqrt
@@ -18,8 +18,7 @@ CHAIN = {
 
 
 def solve(job, output, **keys):
-    with warnings.catch_warnings(action="ignore"):
-        chart = hs.solve(job | {"output": {"F": output}} | keys, threads=1)
+    chart = all_methods.solve_quietly(job | {"output": {"F": output}} | keys)
     return chart["F"], chart.error["F"]
 
 
@@ -144,7 +143,7 @@ class EventTest(Case):
         def decay(t, y, k):
             return [-y[0] if k * t >= 0 and not y[0] > 2 else 0]
 
-        chart = hs.solve(
+        chart = all_methods.solve(
             decay,
             start={"c": 1},
             t=5,
@@ -233,7 +232,7 @@ class OutputTest(Case):
         self.check(3.5 * pi, WAVE, "argmin(x, 6 < t < 12)")
         self.check(2, DECAY, "argmax(c)", events={"E": {"at": 2, "set": {"c": 3}}})
         with self.assertWarnsRegex(hs.PointsWarning, "time window"):
-            hs.solve(WAVE | {"output": "argmax(x)"})
+            all_methods.solve(WAVE | {"output": "argmax(x)"})
         with self.assertRaisesRegex(hs.JobError, "argmax"):
             solve(CHAIN, "diff(argmax(k*B), k)", let={"k": 1})
 
@@ -269,7 +268,7 @@ class InitialLimitTest(Case):
     def test_nonlinear_and_stiff_systems(self):
         job = {"equations": "x' = k*(1 - x^2)", "start": {"x": 0}, "t": 10, "grid": {"k": [1, 1e7]}}
         self.check(1, job, "max(x/t)/k")
-        chart = hs.solve(job | {"output": "max(x/t)/k", "error_control": "local"})
+        chart = all_methods.solve(job | {"output": "max(x/t)/k", "error_control": "local"})
         np.testing.assert_allclose(chart["F"], 1)
 
     def test_divergence_has_no_finite_error(self):

@@ -5,13 +5,13 @@ large ones does not fit, so all their results come from Runge-Kutta steps.
 """
 
 import unittest
-import warnings
 
-import hillsweep as hs
+import all_methods
 import numpy as np
 import rough_jobs
 from numpy.testing import assert_array_equal, assert_array_less
 from scipy.optimize import brentq
+from true_values import assert_covers
 
 DONE, FAILED = 1, 2
 SIZE = 1000
@@ -20,8 +20,50 @@ G = np.array([0.5, 1, 1.7])
 
 def solve(job, **keys):
     job = job | keys
-    with warnings.catch_warnings(action="ignore"):
-        return hs.solve(job.pop("equations"), **job)
+    return all_methods.solve_quietly(job.pop("equations"), **job)
+
+
+class Coincidences(unittest.TestCase):
+    """Each job is solved with Taylor series in reserve, and in a system too large for them."""
+
+    def check(self, equation, start, output, true, is_decided, **keys):
+        job = {"equations": [equation], "start": start, "output": {"F": output}} | keys
+        job |= {"tolerance": 1e-6, "solver": "runge-kutta"}
+        assert_covers(solve(job), true, 1e-4, slack=1e-14)
+        large = solve(rough_jobs.enlarge(job))
+        if is_decided or np.all(large.status != FAILED):
+            assert_covers(large, true, 1e-4 if is_decided else np.inf, slack=1e-14)
+
+    def test_a_derivative_follows_the_comparison_that_fires_an_event(self):
+        for when, true in (
+            ("x < k and t > 0.1", -4),
+            ("t > 0.1 and x < k", -4),
+            ("t > 4 or x < k", -4),
+            ("x < k and t > 1", 0),
+            ("x < 0.1 or t > 9 or t > 2*k", 2 * np.e),
+        ):
+            keys = {"t": 1.5, "k": [0.5], "events": {"dose": {"when": when, "set": {"x": "x + 1"}}}}
+            with self.subTest(when):
+                self.check("x' = -x", {"x": 1}, "diff(x(end), k)", true / np.e**1.5, True, **keys)
+
+    def test_no_event_fires_where_the_solution_sticks_to_its_threshold(self):
+        keys = {"t": 9, "events": {"slip": {"when": "x' > 0", "stop": True}}}
+        rest = {"x": 0, "x'": 0}
+        for friction in "sign(x')", "sign(3*x')", "sign(tanh(x'))":
+            with self.subTest(friction):
+                self.check(f"x'' = t/5 - {friction}", rest, "end", 5, False, **keys)
+        self.check("x'' = 3 - sign(x')", rest, "end", 0, True, **keys)
+
+    def test_a_peak_does_not_separate_simultaneous_jumps(self):
+        equation, start = "x'' = p*sign(sin(t)) - sign(x') - x", {"x": 0, "x'": 0}
+        self.check(equation, start, "max(abs(x''))", [0.65, 6.5], False, t=20, p=[1.05, 1.5])
+
+    def test_a_condition_that_holds_only_at_instants(self):
+        for when in "mod(t, 2) <= 0", "3*mod(t, 2) <= 0", "t/2 <= floor(t/2)":
+            keys = {"t": 7, "events": {"dose": {"when": when, "set": {"x": "x + 1"}}}}
+            with self.subTest(when):
+                true = np.exp([-1, -3, -5]).sum()
+                self.check("x' = -x", {"x": 0}, "x(end)", true, True, **keys)
 
 
 class Traps(unittest.TestCase):
@@ -63,7 +105,7 @@ class Traps(unittest.TestCase):
         assert_array_equal(chart.status, DONE)
         with self.assertWarnsRegex(Warning, "slides"):
             large = rough_jobs.enlarge(job)
-            chart = hs.solve(large.pop("equations"), **large)
+            chart = all_methods.solve(large.pop("equations"), **large)
         assert_array_equal(chart.status, FAILED)
 
 

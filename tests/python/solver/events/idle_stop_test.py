@@ -1,10 +1,9 @@
 """A stop on the largest of many variables costs few steps, and still fires at the right time."""
 
 import unittest
-import warnings
 from functools import reduce
 
-import hillsweep as hs
+import all_methods
 import numpy as np
 from numpy.testing import assert_array_equal, assert_array_less
 
@@ -29,7 +28,7 @@ class IdleStop(unittest.TestCase):
             "tolerance": 1e-6,
             "output": "y0(end)",
         }
-        chart = hs.solve(waves, **job, events=events, max_steps=150)
+        chart = all_methods.solve(waves, **job, events=events, max_steps=150)
         assert_array_equal(chart.status, DONE)
         assert_array_less(
             abs(chart["F"] - (np.sin(60) - 1e-6 * np.cos(60)) / (1 + 1e-12)), chart.error["F"]
@@ -44,21 +43,23 @@ class IdleStop(unittest.TestCase):
             "tolerance": 1e-6,
             "output": "x[1](end)",
         }
-        plain = hs.solve(job, tolerance=1e-11)["F"]
+        plain = all_methods.solve(job, tolerance=1e-11)["F"]
         for condition, true in [
             ("max(x[k], k) > 5", plain),
             ("max(x[k], k) < 0.01", plain),
             ("max(x[k], k) - min(x[k], k) > 5", plain),
             ("min(x[k], k) > 0.99", 0.99),
         ]:
-            chart = hs.solve(job, events={"limit": {"when": condition, "stop": True}})
+            chart = all_methods.solve(job, events={"limit": {"when": condition, "stop": True}})
             assert_array_equal(chart.status, DONE)
             assert_array_less(abs(chart["F"] - true), chart.error["F"])
 
     def test_each_operand_can_fire_the_stop(self):
         events = stop_above(50, [f"x/(1 + (k - {j})^2)" for j in range(20)])
         k = np.arange(20) + 0.1
-        chart = hs.solve("x' = x", start={"x": 1}, t=9, k=k, events=events, output={"F": "end"})
+        chart = all_methods.solve(
+            "x' = x", start={"x": 1}, t=9, k=k, events=events, output={"F": "end"}
+        )
         assert_array_less(abs(chart["F"] - np.log(50.5)), chart.error["F"] + 1e-14)
         assert_array_less(chart.error["F"], 1e-7)
 
@@ -71,8 +72,7 @@ class IdleStop(unittest.TestCase):
         }
         for sign in 1, -1:
             events = stop_above(5, [f"{sign * (1 - j / 100)}*x" for j in range(20)])
-            with warnings.catch_warnings(action="ignore"):
-                chart = hs.solve(job, events=events, output={"F": "end"})
+            chart = all_methods.solve_quietly(job, events=events, output={"F": "end"})
             self.assertEqual(chart.error["F"], np.inf)
 
 

@@ -8,6 +8,7 @@ import random
 import unittest
 import warnings
 
+import all_methods
 import hillsweep as hs
 import numpy as np
 from numpy.testing import assert_array_equal
@@ -19,8 +20,7 @@ CLOCKS = {"every": "tau"}, {"when": "mod(t, tau) < tau/2"}, {"when": "mod(t, tau
 
 def solve(equations, start, t, output, **keys):
     job = {"equations": equations, "start": start, "t": t, "output": {"o": output}, **keys}
-    with warnings.catch_warnings(action="ignore"):
-        return hs.solve(job, threads=1)
+    return all_methods.solve_quietly(job)
 
 
 def dose(output, timing, t="10*tau", tau=TAU):
@@ -145,7 +145,7 @@ class TimedEvents(Case):
     def test_a_time_before_the_initial_one(self):
         def run(timing, t, equations="c' = -c", **keys):
             events = {"dose": timing | {"set": {"c": "c + 1"}}}
-            hs.solve(equations, start={"c": 0}, t=t, events=events, threads=1, **keys)
+            all_methods.solve(equations, start={"c": 0}, t=t, events=events, **keys)
 
         for timing, t, keys, text in [
             ({"at": [3, 0, 0.5]}, [1, 2, 4], {}, '"dose" .* t = 0, .* time 1,.* begin "t" at 0$'),
@@ -190,7 +190,9 @@ class TimedEvents(Case):
     def test_the_canonical_text_keeps_them(self):
         for timing in {"every": "tau", "from": 1, "count": 3}, {"at": [1, "tau"]}:
             chart = dose("c(end)", timing)
-            assert_array_equal(hs.solve(json.loads(json.dumps(chart.job)))["o"], chart["o"])
+            assert_array_equal(
+                all_methods.solve(json.loads(json.dumps(chart.job)))["o"], chart["o"]
+            )
 
     def test_an_interval_that_is_not_positive_fails_its_point(self):
         assert_array_equal(dose("c(9)", {"every": "tau"}, t=9, tau=[-1, 0, 1]).status, [2, 2, 1])

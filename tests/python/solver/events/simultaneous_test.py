@@ -3,6 +3,7 @@
 import unittest
 import warnings
 
+import all_methods
 import hillsweep as hs
 import numpy as np
 from numpy.testing import assert_allclose, assert_array_equal, assert_array_less
@@ -16,14 +17,16 @@ OUTPUT = {"x": "x(end)", "peak": "max(abs(x''))", "rest": "mean(x' == 0)", "on":
 class Contacts(unittest.TestCase):
     def test_bodies_that_stick_together_move_as_one(self):
         job = {"t": 20, "p": P, "output": OUTPUT}
-        whole = hs.solve("2*x'' = p*sin(t) - x - 0.5*sign(x')", start=REST, **job)
+        whole = all_methods.solve("2*x'' = p*sin(t) - x - 0.5*sign(x')", start=REST, **job)
         for on_x, on_y in (0.5, 0), (0, 0.5), (0.3, 0.2), (0.1, 0.4):
             equations = [
                 f"x'' = p*sin(t) - x - {on_x}*sign(x') - 9*sign(x' - y')",
                 f"y'' = 9*sign(x' - y') - {on_y}*sign(y')",
             ]
             output = OUTPUT | ({} if on_x else {"rest": "mean(y' == 0)"})
-            parts = hs.solve(equations, start=REST | {"y": 0, "y'": 0}, **job | {"output": output})
+            parts = all_methods.solve(
+                equations, start=REST | {"y": 0, "y'": 0}, **job | {"output": output}
+            )
             for name in output:
                 with self.subTest(name, on_x=on_x):
                     assert_array_less(parts.error[name], 1e-7)
@@ -33,12 +36,12 @@ class Contacts(unittest.TestCase):
     def test_bodies_that_stick_together_on_a_moving_base(self):
         job = {"t": 20, "p": P, "output": {"x": "x(end)", "peak": "max(abs(x''))"}}
         for base in "0.2*p", "0.1*p*t", "p*cos(t)":
-            whole = hs.solve(f"2*x'' = -x - 0.5*sign(x' - {base})", start=REST, **job)
+            whole = all_methods.solve(f"2*x'' = -x - 0.5*sign(x' - {base})", start=REST, **job)
             equations = [
                 f"x'' = -x - 0.3*sign(x' - {base}) - 99*sign(x' - y')",
                 f"y'' = 99*sign(x' - y') - 0.2*sign(y' - {base})",
             ]
-            parts = hs.solve(equations, start=REST | {"y": 0, "y'": 0}, **job)
+            parts = all_methods.solve(equations, start=REST | {"y": 0, "y'": 0}, **job)
             for name in job["output"]:
                 with self.subTest(name, base=base):
                     assert_array_less(parts.error[name], 1e-7)
@@ -52,7 +55,7 @@ class Contacts(unittest.TestCase):
             "y'' = -y + p/2*sign(x' - 2*y') - 0.5*sign(y' - p*sin(t))",
         ]
         job = {"start": REST | {"y": 0, "y'": 0}, "t": 12, "p": P, "output": {"x": "x(end)"}}
-        loose, tight = (hs.solve(equations, tolerance=x, **job) for x in (1e-5, 1e-11))
+        loose, tight = (all_methods.solve(equations, tolerance=x, **job) for x in (1e-5, 1e-11))
         assert_array_less(tight.error["x"], 1e-9)
         assert_array_less(abs(loose["x"] - tight["x"]), loose.error["x"] + tight.error["x"])
 
@@ -60,7 +63,7 @@ class Contacts(unittest.TestCase):
         equations = ["x' = sin(t) - p*sign(x) - 0.6*sign(x - 1e-7*y)", "y' = cos(t)"]
         p = np.linspace(0.05, 1.55, 8)[1:3]
         job = {"start": {"x": 1, "y": 0}, "t": 10, "p": p, "output": {"y": "y(10)"}}
-        assert_allclose(hs.solve(equations, **job)["y"], np.sin(10), rtol=1e-8)
+        assert_allclose(all_methods.solve(equations, **job)["y"], np.sin(10), rtol=1e-8)
 
     def test_a_kick_ends_redundant_contacts(self):
         """A kick after a long rest gives the motion that starts from the kicked state."""
@@ -71,8 +74,8 @@ class Contacts(unittest.TestCase):
         job = {"p": P, "output": {"x": "x(end)", "y": "y(end)"}}
         start = REST | {"y": 0, "y'": 0}
         kick = {"kick": {"when": "t > 2", "set": {"x'": "x' + 0.5"}}}
-        kicked = hs.solve(equations, start=start, t=6, events=kick, **job)
-        started = hs.solve(equations, start=start | {"x'": 0.5}, t=[2, 6], **job)
+        kicked = all_methods.solve(equations, start=start, t=6, events=kick, **job)
+        started = all_methods.solve(equations, start=start | {"x'": 0.5}, t=[2, 6], **job)
         for name in job["output"]:
             assert_allclose(kicked[name], started[name], atol=1e-9)
 
@@ -80,13 +83,13 @@ class Contacts(unittest.TestCase):
         first = "x'' = -k*x - 0.4*sign(x' - 0.1) - 0.4*sign(x' - y')"
         second = "y'' = -k*y + 0.4*sign(x' - y')"
         job = {"start": REST | {"y": 0, "y'": 0}, "t": 20, "k": P, "output": {"x": "x(end)"}}
-        swept = hs.solve([first, second + " - p*sign(y' - 0.1)"], p=[0, 0.2], **job)
-        assert_allclose(swept["x"][0], hs.solve([first, second], **job)["x"], atol=1e-9)
+        swept = all_methods.solve([first, second + " - p*sign(y' - 0.1)"], p=[0, 0.2], **job)
+        assert_allclose(swept["x"][0], all_methods.solve([first, second], **job)["x"], atol=1e-9)
 
     def test_the_lyapunov_exponent_on_two_surfaces(self):
         equations = ["x' = -2*sign(x - sin(t))", "y' = -3*sign(y - x)", "z' = -(p + y^2)*z"]
         job = {"start": {"x": 1, "y": 0, "z": 1}, "t": "40*pi", "p": P}
-        chart = hs.solve(equations, output={"exponent": "lyapunov(t > 2*pi)"}, **job)
+        chart = all_methods.solve(equations, output={"exponent": "lyapunov(t > 2*pi)"}, **job)
         assert_allclose(chart["exponent"], -(P + 0.5), atol=0.01)
 
     def test_three_contacts_of_two_bodies(self):
@@ -96,7 +99,7 @@ class Contacts(unittest.TestCase):
             "0.5*y'' = 0.2*x - 0.46*y + 0.87*sign(x' - y') - 0.83*sign(y')",
         ]
         job = {"start": REST | {"y": 0, "y'": 0}, "t": 20, "output": {"x": "x(20)", "y": "y(20)"}}
-        chart = hs.solve(equations, p=25.5 / 11, **job)
+        chart = all_methods.solve(equations, p=25.5 / 11, **job)
         assert_allclose([chart["x"], chart["y"]], [-0.820607, -0.032708], atol=1e-4)
         assert_array_less([chart.error["x"], chart.error["y"]], 1e-9)
 
@@ -110,7 +113,7 @@ class Contacts(unittest.TestCase):
                 for i in range(count)
             ]
             start = {name + prime: 0 for name in x[:count] for prime in ("", "'")}
-            return hs.solve(equations, start=start, t=10, p=P, output={"x": "x0(end)"})
+            return all_methods.solve(equations, start=start, t=10, p=P, output={"x": "x0(end)"})
 
         x = [f"x{i}" for i in range(8)]
         whole, half = solve_ring(x, 8), solve_ring(x[:4] + [f"(-{name})" for name in x[:4]], 4)
@@ -119,7 +122,7 @@ class Contacts(unittest.TestCase):
 
     def test_a_mass_that_is_held_from_the_start_never_accelerates(self):
         output = {"peak": "max(abs(x''))"}
-        chart = hs.solve("x'' = p - 4*sign(x')", start=REST, t=1, p=P, output=output)
+        chart = all_methods.solve("x'' = p - 4*sign(x')", start=REST, t=1, p=P, output=output)
         assert_array_equal(chart["peak"], 0)
 
 
@@ -134,7 +137,9 @@ class DiodeBridge(unittest.TestCase):
             for i, x in enumerate(phases)
         ]
         start = dict.fromkeys(phases, 0)
-        return hs.solve(equations, start=start, t=20, V=drop, output={"peak": "max(x)"}, **job)
+        return all_methods.solve(
+            equations, start=start, t=20, V=drop, output={"peak": "max(x)"}, **job
+        )
 
     def test_separate_pulses(self):
         """Two phases conduct at a time, with x' = a cos(t - t0) - V."""
@@ -150,7 +155,7 @@ class DiodeBridge(unittest.TestCase):
         drop = np.linspace(0.9, 0.99, 200)
         chart = self.solve_bridge("xyzu", 2, drop)
         job = {"start": {"x": 0}, "t": 20, "V": drop, "output": {"peak": "max(x)"}}
-        pair = hs.solve("x' = cos(t) - 2*x - V*sign(x)", **job)
+        pair = all_methods.solve("x' = cos(t) - 2*x - V*sign(x)", **job)
         assert_allclose(chart["peak"], pair["peak"], atol=1e-9)
 
 
@@ -160,7 +165,7 @@ class EventsOnSurfaces(unittest.TestCase):
     def solve_with(self, event, output, tolerance):
         job = {"start": {"x": 0, "x'": 1.5}, "t": 30, "p": P, "output": {"F": output}}
         equation = "x'' = p*sin(1.7*t) - x - 0.8*sign(x')"
-        return hs.solve(equation, events={"turn": event}, tolerance=tolerance, **job)
+        return all_methods.solve(equation, events={"turn": event}, tolerance=tolerance, **job)
 
     def test_a_count_is_right_or_undecided(self):
         for relation, level in ("<", -1e-9), ("<=", 1e-9), (">", 1e-9), (">=", -1e-9):
@@ -184,7 +189,7 @@ class EventsOnSurfaces(unittest.TestCase):
     def test_a_stop_at_breakaway(self):
         job = {"start": REST, "t": 9, "p": P, "output": {"F": "end"}}
         events = {"slip": {"when": "x' > 0", "stop": True}}
-        chart = hs.solve("x'' = p*t - sign(x')", events=events, **job)
+        chart = all_methods.solve("x'' = p*t - sign(x')", events=events, **job)
         assert_allclose(chart["F"], 1 / P, rtol=1e-7)
         assert_array_less(chart.error["F"], 1e-5)
 
@@ -194,7 +199,9 @@ class Switches(unittest.TestCase):
         output = {"max": "max(x')", "min": "min(x')", "peaks": "count(x' > 1.5*p)"}
         for waves in "(mod(t, 2) < 1) + (sin(pi*t) < 0)", "(t < p) + (2*t >= 2*p)":
             with self.subTest(waves):
-                chart = hs.solve(f"x' = p*({waves})", start={"x": 0}, t=19.5, p=P, output=output)
+                chart = all_methods.solve(
+                    f"x' = p*({waves})", start={"x": 0}, t=19.5, p=P, output=output
+                )
                 assert_allclose([chart["max"], chart["min"]], [P, P], rtol=1e-14)
                 assert_array_less([chart.error["max"], chart.error["min"]], 1e-13)
                 assert_array_equal(chart["peaks"], 0)
@@ -203,7 +210,7 @@ class Switches(unittest.TestCase):
         """Every half period adds 2 (p - 1) to the amplitude, which starts from p - 1."""
         p = np.linspace(1.05, 2, 20)
         output = {"peak": "max(abs(x''))"}
-        chart = hs.solve(
+        chart = all_methods.solve(
             "x'' = p*sign(sin(t)) - sign(x') - x", start=REST, t=20, p=p, output=output
         )
         assert_allclose(chart["peak"], 13 * (p - 1), rtol=1e-9)
@@ -212,7 +219,7 @@ class Switches(unittest.TestCase):
         for width in 1e-6, 1e-9, 1e-12:
             output = {"band": f"max((x > 3)*(x < 3 + {width}))"}
             job = {"start": {"x": 0}, "t": 5, "p": P / 3, "output": output, "tolerance": 1e-3}
-            chart = hs.solve("x' = p*sin(x) + 2", **job)
+            chart = all_methods.solve("x' = p*sin(x) + 2", **job)
             assert_covers(chart, 1, name="band", slack=1e-15)
 
 

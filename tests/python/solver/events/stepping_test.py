@@ -2,10 +2,9 @@
 
 import random
 import unittest
-import warnings
 
+import all_methods
 import equivalent_jobs
-import hillsweep as hs
 import numpy as np
 from true_values import assert_covers
 
@@ -38,18 +37,16 @@ def make_pair(equation, output, end=6, **keys):
 
 class Case(unittest.TestCase):
     def check_job(self, job, true, largest_error):
-        with warnings.catch_warnings(action="ignore"):
-            chart = hs.solve(job, threads=1)
+        chart = all_methods.solve_quietly(job)
         assert_covers(chart, true, largest_error, slack=1e-12)
 
 
 class ConditionsOnExtrema(Case):
     def test_the_largest_magnitude_of_many_states_stops_with_either_sign(self):
-        """The delayed term, which vanishes until t = 9, selects Runge-Kutta steps."""
-        job = {"index": {"j": 60}, "equations": "x[j]' = s*(j + 1)/60 + x[j](t - 9)", "t": 5}
+        job = {"index": {"j": 60}, "equations": "x[j]' = s*(j + 1)/60", "t": 5}
         job |= {"start": {"x": 0}, "grid": {"s": [-1, 1]}, "output": {"F": "end"}}
         job["events"] = {"large": {"when": "max(abs(x[j]), j) > 2", "stop": True}}
-        self.check_job(job, 2, 1e-6)
+        self.check_job(job | {"solver": "runge-kutta"}, 2, 1e-6)
 
 
 class SimultaneousEvents(Case):

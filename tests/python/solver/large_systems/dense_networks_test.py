@@ -6,6 +6,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
+import all_methods
 import hillsweep as hs
 import numpy as np
 from local_pool import BIN, LocalPool
@@ -46,7 +47,7 @@ def make_job(term="A[j,k]*tanh(x[k])", **keywords):
 
 def solve(*arguments, **keywords):
     job = make_job(*arguments, **keywords)
-    return hs.solve(job.pop("equations"), **job)
+    return all_methods.solve(job.pop("equations"), **job)
 
 
 def describe(chart):
@@ -199,7 +200,7 @@ class Features(Case):
     def test_noise(self):
         n = 600
         matrix = RANDOM.normal(0, n**-0.5, (n, n)).round(9)
-        chart = hs.solve(
+        chart = all_methods.solve(
             "x[j]' = -x[j] + sum(A[j,k]*x[k], k) + 0.01*xi[j]",
             index={"j": n, "k": n},
             let={"A": matrix},
@@ -238,7 +239,7 @@ class SmallerMatrices(Case):
         return integrate(lambda t, x: gain * self.MATRIX @ np.tanh(x) - x, start).y[:, -1]
 
     def test_a_traced_function(self):
-        chart = hs.solve(
+        chart = all_methods.solve(
             lambda x, t, g: g * (self.MATRIX @ np.tanh(x)) - x,
             **{"start": {"x": self.INITIAL}, "t": END, "g": [GAIN], "output": "x(end)"},
             tolerance=1e-7,
@@ -290,7 +291,9 @@ class Sizes(Case):
         equations = "x[j]' = x[j]*(1 - x[j] + s*sum(A[j,k]*x[k], k))"
         job = {"index": {"j": n, "k": n}, "let": {"A": matrix}, "start": {"x": start}, "t": 1}
         job |= {"s": [0.2, 0.6], "tolerance": 1e-6, "output": "x[0](end)"}
-        local, remote = (hs.solve(equations, broker=b, **job) for b in (None, pool.address))
+        local, remote = (
+            all_methods.solve(equations, broker=b, **job) for b in (None, pool.address)
+        )
         true = integrate(lambda t, x: x * (1 - x + 0.6 * matrix @ x), start, 1)
         self.check_last_point(local, true.y[0, -1])
         assert_equal((remote["F"], remote.error["F"]), (local["F"], local.error["F"]))

@@ -2,6 +2,7 @@
 
 import unittest
 
+import all_methods
 import hillsweep as hs
 import numpy as np
 from numpy.testing import assert_array_less
@@ -23,7 +24,7 @@ def make_job(template, count, start=("x{0}",)):
 
 class Equations(unittest.TestCase):
     def check(self, job, true):
-        chart = hs.solve(job)
+        chart = all_methods.solve(job)
         assert_array_less(abs(chart["F"] - true.real - true.imag), chart.error["F"])
         assert_array_less(chart.error["F"], 1e-8)
 
@@ -45,7 +46,7 @@ class Equations(unittest.TestCase):
             ("x{0}'^2 = k", 300, "not linear"),
         ):
             with self.subTest(template), self.assertRaisesRegex(hs.JobError, message):
-                hs.solve(make_job(template, count))
+                all_methods.solve(make_job(template, count))
 
 
 class OrderParameters(unittest.TestCase):
@@ -55,7 +56,7 @@ class OrderParameters(unittest.TestCase):
         true = {"r": abs(z.sum(0)), "slope": (1j * j * t / 10 * z).sum(0).real}
         output = {"r": "abs(Z)", "slope": "diff(re(Z), k)"}
         for events in {}, {"for_taylor_series": {"when": "x[1] > 9", "stop": True}}:
-            chart = hs.solve(
+            chart = all_methods.solve(
                 "x[j]' = k*j/10",
                 index={"j": 40},
                 start={"x[j]": 0},
@@ -72,7 +73,7 @@ class OrderParameters(unittest.TestCase):
 
     def test_the_series_of_a_long_sum_with_noise(self):
         t = np.linspace(0, 1, 40)
-        chart = hs.solve(
+        chart = all_methods.solve(
             "x[j]' = j + xi",
             index={"j": 20},
             start={"x[j]": 0},
@@ -89,7 +90,9 @@ class Tracing(unittest.TestCase):
     START = np.cos(np.arange(SIZE))
 
     def check(self, f):
-        chart = hs.solve(f, start=self.START, t=1, k=[0.7], output={"F": "y7(1) + y299(1)"})
+        chart = all_methods.solve(
+            f, start=self.START, t=1, k=[0.7], output={"F": "y7(1) + y299(1)"}
+        )
         y = solve_ivp(lambda t, y: f(y, t, 0.7), (0, 1), self.START, rtol=1e-11, atol=1e-11).y
         self.assertAlmostEqual(chart["F"][0], y[7, -1] + y[299, -1], delta=1e-8)
 

@@ -8,6 +8,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+import all_methods
 import hillsweep as hs
 import numpy as np
 import sympy
@@ -113,7 +114,7 @@ class Networks(Case):
     def test_100_neurons_with_resets(self):
         """A spike halves the potential of the next neuron."""
         drive, v, left = 1.5 + scatter(100) / 4, (1 + scatter(100)[::-1]) / 3, 2.0
-        chart = hs.solve(
+        chart = all_methods.solve(
             [f"v{i}' = {x} - v{i}" for i, x in enumerate(drive)],
             start={f"v{i}": x for i, x in enumerate(v)},
             events={
@@ -133,23 +134,25 @@ class Networks(Case):
         """Between two separate switches the rate would be 0, and the state would stay at 1."""
         equations = [f"x{i}' = k*step(1 - x{i}) + 3*step(2*x{i} - 2)" for i in range(150)]
         start = {f"x{i}": i / 150 for i in range(150)}
-        chart = hs.solve(equations, start=start, k=[2], t=1, output={"X": "x149(1)"})
+        chart = all_methods.solve(equations, start=start, k=[2], t=1, output={"X": "x149(1)"})
         self.check_values(chart["X"], chart.error["X"], 3.99)
 
     def test_runge_kutta_steps_pass_two_spellings_together(self):
         job = {"index": {"j": 150}, "start": {"x[j]": "j/150"}, "t": 1, "output": "x[149](1)"}
         for second in "2*x[j] - 2", "k*x[j] - k", "7*(x[j] - 1)/k":
             equations = f"x[j]' = k*step(1 - x[j]) + 3*step({second})"
-            chart = hs.solve(equations, k=[2], tolerance=1e-3, **job)
+            chart = all_methods.solve(equations, k=[2], tolerance=1e-3, **job)
             self.assertLess(abs(chart["F"][0] - 3.99), min(chart.error["F"][0], 1e-9), second)
             self.assertLess(chart.error["F"][0], 1e-6, second)
-            chart = hs.solve(equations, k=[2], tolerance=1e-3, error_control="local", **job)
+            chart = all_methods.solve(
+                equations, k=[2], tolerance=1e-3, error_control="local", **job
+            )
             self.assertAlmostEqual(chart["F"][0], 3.99, 9, second)
 
     def test_derivatives_through_70_events(self):
         """Each ball bounces once, so that x(2) = 4 sqrt(2 g h) - 2 g - 3 h."""
         heights = np.linspace(0.5, 1.5, 70)
-        chart = hs.solve(
+        chart = all_methods.solve(
             [f"x{i}'' = -g" for i in range(70)],
             start={k: x for i, h in enumerate(heights) for k, x in ((f"x{i}", h), (f"x{i}'", 0))},
             events={
@@ -167,7 +170,7 @@ class Networks(Case):
         x = [sympy.Function(f"x{i}")(t) for i in range(70)]
         equations = [sympy.Eq(x[i].diff(t), x[i - 1]) for i in range(70)]
         start = {f"x{i}": 1 for i in range(70)}
-        chart = hs.solve(equations, start=start, t=1, output={"X": "x69(1)"})
+        chart = all_methods.solve(equations, start=start, t=1, output={"X": "x69(1)"})
         self.check_values(chart["X"], chart.error["X"], np.e)
 
 
@@ -226,7 +229,9 @@ class LongEquations(Case):
             )
             for t in [0, 5], [2, 0.5]:
                 with self.subTest(form=form, t=t):
-                    chart = hs.solve(f"x' = {force} - x", start={"x": 0}, k=[3], t=t, output="x")
+                    chart = all_methods.solve(
+                        f"x' = {force} - x", start={"x": 0}, k=[3], t=t, output="x"
+                    )
                     low, high = (np.exp(np.clip(x, *sorted(t)) - t[1]) for x in ends)
                     true = 3 * np.sign(t[1] - t[0]) * heights @ (high - low)
                     self.check_values(chart["x"][0, 1], chart.error["x"][0, 1], true, 1e-13)
@@ -242,22 +247,24 @@ class LongEquations(Case):
 
 class Limits(Case):
     def test_floquet_outputs_keep_a_lower_limit(self):
-        assert_allclose(hs.solve(decays(32) | {"output": "mu"})["mu"], [-1, -2])
+        assert_allclose(all_methods.solve(decays(32) | {"output": "mu"})["mu"], [-1, -2])
         for change in {"output": "mu"}, {"output": "x0", "start": "periodic", "period": 1}:
             with self.assertRaisesRegex(hs.JobError, "33 real state variables.* Floquet.* is 32"):
-                hs.solve(decays(33) | change)
+                all_methods.solve(decays(33) | change)
 
     def test_derivatives_and_lyapunov_exponents_do_not(self):
         total = " + ".join(f"x{i}(1)" for i in range(256))
-        chart = hs.solve(decays(256) | {"output": {"D": f"diff({total}, k)"}})
+        chart = all_methods.solve(decays(256) | {"output": {"D": f"diff({total}, k)"}})
         self.check_values(chart["D"], chart.error["D"], -128 * 257 * np.exp([-1, -2]))
-        chart = hs.solve(decays(256) | {"t": 100, "output": {"L": "lyapunov(t > 20)"}})
+        chart = all_methods.solve(decays(256) | {"t": 100, "output": {"L": "lyapunov(t > 20)"}})
         assert_allclose(chart["L"], [-1, -2], 1e-4)
 
     def test_mass_matrices(self):
         def solve(coupling, partner):
             equations = [f"4*x{i}' + {coupling}*x{j}' = -k*x{i}" for i, j in enumerate(partner)]
-            chart = hs.solve(decays(100) | {"equations": equations, "output": {"X": "x99(1)"}})
+            chart = all_methods.solve(
+                decays(100) | {"equations": equations, "output": {"X": "x99(1)"}}
+            )
             flow = expm(-np.linalg.inv(4 * np.eye(100) + np.eye(100)[partner]))
             self.check_values(chart["X"][0], chart.error["X"][0], flow[99] @ range(1, 101), 1e-12)
 
@@ -293,7 +300,7 @@ class Commands(Case):
         descriptors = len(list(Path("/dev/fd").iterdir()))
         chart = hs.load(folder / "out")
         self.assertLessEqual(len(list(Path("/dev/fd").iterdir())), descriptors)
-        assert_equal(dict(chart), dict(hs.solve(job)))
+        assert_equal(dict(chart), dict(all_methods.solve(job)))
         table = np.genfromtxt(folder / "all.csv", delimiter=",", names=True)
         assert_allclose(table["x255"], 256 * np.exp(-table["k"] * table["t"]))
         assert_equal(table["end63"], chart["end63"].repeat(3))

@@ -2,7 +2,7 @@
 
 import unittest
 
-import hillsweep as hs
+import all_methods
 import numpy as np
 from numpy.testing import assert_array_less
 from scipy.integrate import odeint
@@ -20,7 +20,7 @@ class Troughs(unittest.TestCase):
     def assert_has_digits(self, job, true):
         for tolerance in 1e-6, 1e-8:
             with self.subTest(tolerance=tolerance):
-                chart = hs.solve(job, tolerance=tolerance)
+                chart = all_methods.solve(job, tolerance=tolerance)
                 assert_array_less(abs(chart["F"] - true), chart.error["F"] + 1e-7 * np.array(true))
                 assert_array_less(chart.error["F"], 1e-3 * np.array(true))
 
@@ -62,9 +62,9 @@ class Troughs(unittest.TestCase):
         equations = ["x' = x*(1 - x/K) - b*x*y/(1 + x)", "y' = b*x*y/(1 + x) - m*y"]
         grid = {"K": [4, 7, 12], "b": [0.75, 2, 4.8], "m": [0.15, 0.3]}
         job = system(equations, {"x": 1, "y": 1}, 1500, "y(end)", grid=grid)
-        true = hs.solve(job, tolerance=1e-11)
+        true = all_methods.solve(job, tolerance=1e-11)
         for tolerance in 1e-4, 1e-6, 1e-9:
-            chart = hs.solve(job, tolerance=tolerance)
+            chart = all_methods.solve(job, tolerance=tolerance)
             assert_array_less(abs(chart["F"] - true["F"]), chart.error["F"] + true.error["F"])
             assert_array_less(chart.error["F"], 100 * tolerance)
 

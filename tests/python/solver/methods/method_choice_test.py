@@ -13,6 +13,7 @@ from local_pool import BIN
 from numpy.testing import assert_array_equal, assert_array_less
 from scipy.integrate import solve_ivp
 from true_values import assert_covers
+from work import solve_and_count
 
 Job = dict[str, Any]
 DONE = 1
@@ -84,8 +85,8 @@ class Neurons(unittest.TestCase):
 
     def test_a_single_point_takes_the_explicit_steps_of_a_sweep(self) -> None:
         job = make_neurons(IZHIKEVICH) | {"t": 100, "tolerance": 1e-12}
-        single = hs.solve(job | {"grid": {"p": [6]}})["F"]
-        self.assertEqual(single.tolist(), hs.solve(job)["F"][:1].tolist())
+        single, pair = (solve_and_count(job, p=p)[1]["taylor"].steps for p in ([6], [6, 6]))
+        self.assertAlmostEqual(2 * single / pair, 1, delta=0.05)
 
 
 class Sizes(unittest.TestCase):
@@ -141,13 +142,10 @@ def integrate_maser(tolerance: float) -> float:
 
 class Points(unittest.TestCase):
     def solve(self, job: Job, is_deferred: bool) -> Any:
-        """A deferred point has the bytes of Taylor series, which an output lnabs enforces."""
-        self.assertIn("Runge", find_method(job))
-        variable = next(x[0] for x in job["start"] if x[0] != "a")  # a real one
-        series = hs.solve(job | {"output": job["output"] | {"L": f"lnabs({variable}[1](end))"}})
-        chart = hs.solve(job)
+        chart, work = solve_and_count(job)
         assert_array_equal(chart.status, DONE)
-        self.assertEqual((chart["F"] == series["F"]).any(), is_deferred)
+        self.assertGreater(work["runge-kutta"].attempts, 0)
+        self.assertEqual(work["taylor"].finished > 0, is_deferred)
         return chart
 
     def test_local_control_resolves_seeds_with_runge_kutta_steps(self) -> None:

@@ -20,6 +20,7 @@ import hillsweep as hs
 import numpy as np
 from methods_judge_test import FAILED, has_finite_error
 from rosenbrock_test import Job
+from work import list_finishers, solve_and_count
 
 JOBS = int(os.environ.get("JUDGE_JOBS", 60))
 SEED = int(os.environ.get("JUDGE_SEED", 1))
@@ -71,12 +72,11 @@ class Judge(unittest.TestCase):
             tolerance = rng.choice([1e-3, 1e-4, 1e-5, 1e-6])
             stiff = extend(job, rng) | {"error_control": "local"}
             fast = rng.choice(equivalent_jobs.FAST_RATES)
-            chart = solve(stiff, tolerance, grid={"fast": [fast]} | job["grid"])
+            stiff["grid"] = {"fast": [fast]} | job["grid"]
+            chart, work = solve_and_count(stiff, tolerance=tolerance)
             if fault := find_wrong_output(job, chart, tolerance):
                 print(f"wrong: job {number}, tolerance {tolerance}: {fault}\n   ", json.dumps(job))
-            # A slow value in the middle of the grid selects Radau steps, which have other bits.
-            twin = solve(stiff, tolerance, grid={"fast": [fast, 1], "p": job["grid"]["p"][:1]})
-            is_kept = twin["extra_s"][0, 0].tobytes() != chart["extra_s"][0, 0].tobytes()
+            is_kept = list(list_finishers(work)) == ["rosenbrock"]
             values = sum(chart[name].size for name in job["output"])
             counts.update(wrong=bool(fault), kept=is_kept, kept_values=is_kept * values)
         print(dict(counts))

@@ -1,15 +1,10 @@
-"""Rosenbrock steps: which jobs get them, their accuracy, and the points that they give up.
-
-Every job has a rate constant `fast` as an axis. If a slow value stands in the middle of that axis,
-the job gets Radau steps instead. A point that was given up has the same bits in both jobs.
-"""
+"""Rosenbrock steps: which jobs get them, their accuracy, and the points that they give up."""
 
 import json
 import os
 import subprocess
 import sys
 import unittest
-import warnings
 from typing import Any
 
 import hillsweep as hs
@@ -20,6 +15,7 @@ from scipy.integrate import solve_ivp
 from scipy.special import erf, expit
 from second_python import needs_second_python
 from true_values import assert_covers
+from work import list_finishers, solve_and_count
 
 Job = dict[str, Any]
 K = np.linspace(1, 2, 32)
@@ -99,25 +95,19 @@ def solve(job: Job) -> hs.Chart:
     return hs.solve(job, threads=1)
 
 
-def find_kept_points(job: Job, chart: hs.Chart) -> np.ndarray:
-    """Tells for every eighth point whether Rosenbrock steps have finished it."""
-    grid = {"fast": [job["grid"]["fast"][0], 1e-3], "k": job["grid"]["k"][::8]}
-    with warnings.catch_warnings(action="ignore"):  # the slow points are not meant to succeed
-        twin = solve(job | {"grid": grid})
-    return np.array(
-        [twin["F"][0, i].tobytes() != x.tobytes() for i, x in enumerate(chart["F"][0, ::8])]
-    )
+def keeps_all_points(job: Job) -> bool:
+    return list(list_finishers(solve_and_count(job)[1])) == ["rosenbrock"]
 
 
 class Case(unittest.TestCase):
     def check(self, job: Job, true: Any, *, is_kept: bool = True, tolerances: float = 10) -> None:
         """The error of F may be so many tolerances of its peak."""
-        chart = solve(job)
+        chart, work = solve_and_count(job)
         assert_array_equal(chart.status, DONE)
         allowed = tolerances * job["tolerance"] * np.max(np.abs(true))
         assert_covers((chart["F"][0], allowed), true)
-        self.assertRegex(find_method(job), "Rosenbrock|repeated integration")
-        assert_array_equal(find_kept_points(job, chart), is_kept)
+        self.assertGreater(work["rosenbrock"].attempts, 0)
+        self.assertEqual(list(list_finishers(work)), ["rosenbrock" if is_kept else "taylor"], work)
 
 
 class Choice(unittest.TestCase):
@@ -196,7 +186,7 @@ class Cells(Case):
     def test_the_number_of_steps(self) -> None:
         """A point that needs more steps would be given up."""
         job = make_cell(max_steps=1000)
-        self.assertTrue(find_kept_points(job, solve(job)).all())
+        self.assertTrue(keeps_all_points(job))
 
     def test_statistical_errors(self) -> None:
         rates = {"x": "y", "y": "(1 - x^2)*y - k*x", "s": "fast*(x^2 - s)"}
@@ -205,7 +195,7 @@ class Cells(Case):
         job["grid"]["k"] = [1]
         chart = solve(job)
         assert_covers(chart, 2.0593770, 0.05)  # the mean of x^2 on van der Pol's cycle
-        self.assertTrue(find_kept_points(job, chart).all())
+        self.assertTrue(keeps_all_points(job))
 
 
 class Features(Case):
@@ -268,12 +258,9 @@ class Features(Case):
             rates, (0, 10), start, "Radau", times, args=(1, 1e6), rtol=1e-9, atol=1e-12
         )
         keys = {"start": start, "t": times, "output": {"F": "y2"}, "error_control": "local"}
-        own, twin = (
-            hs.solve(rates, **keys, fast=fast, k=K, tolerance=TOLERANCE)["F"].reshape(-1, 11)[0]
-            for fast in ([1e6], [1e6, 1e-3])
-        )
-        assert_covers((own, 10 * TOLERANCE), true.y[2])
-        self.assertFalse(np.array_equal(own, twin))
+        chart, work = solve_and_count(rates, **keys, fast=1e6, k=K, tolerance=TOLERANCE)
+        assert_covers((chart["F"][0], 10 * TOLERANCE), true.y[2])
+        self.assertEqual(list_finishers(work), {"rosenbrock": K.size})
 
     def test_a_state_with_a_tiny_unit(self) -> None:
         rates = {"x": "1e-15*cos(3*k*t)*k"}
@@ -358,6 +345,28 @@ class Deferrals(Case):
     def test_an_output_that_needs_the_digits_of_a_decayed_state(self) -> None:
         job = make_job({"x": "-10*k*x*s"}, {"x": 1}, 5, output={"F": "log(x(end))"})
         self.check(job, -50 * K, is_kept=False)
+
+    def test_outputs_and_events_that_contain_a_fast_rate(self) -> None:
+        rates = {"S": "-flux", "E": "C - flux", "C": "flux - C", "P": "C"}
+        job = make_job(rates, {"S": 10, "E": 0.1, "C": 0, "P": 0}, 200)
+        job["let"] = {"flux": "1e4*k*(E*S - C)"}
+        halt = {"events": {"halt": {"when": "flux < 0.05 and t > 1", "stop": True}}}
+        for output, keys in (
+            ("integral(flux)", {}),
+            ("min(S', t > 50)", {}),
+            ("flux(70)", {}),
+            ("duration(flux > 0.05)", {}),
+            ("first(flux < 0.05)", {}),
+            ("end", halt),
+        ):
+            asked = job | keys | {"output": {"F": output}}
+            true = solve(asked | {"error_control": "global", "tolerance": 1e-9})["F"]
+            for tolerance in 1e-3, 1e-5:
+                with self.subTest(output, tolerance=tolerance):
+                    chart = solve(asked | {"tolerance": tolerance, "solver": "rosenbrock"})
+                    assert_covers((chart["F"], 20 * tolerance * abs(true)), true)
+        self.assertFalse(keeps_all_points(job | {"output": {"F": "flux"}}))
+        self.assertTrue(keeps_all_points(job | {"output": {"F": "max(E*S)", "G": "E*S + C"}}))
 
     def test_a_pole(self) -> None:
         with self.assertWarnsRegex(Warning, "fail"):

@@ -36,7 +36,7 @@ def enlarge(job):
 
 def add_ring(job):
     """Runge-Kutta steps begin, and Taylor series take the points that need them."""
-    return equivalent_jobs.add_ring(job, random.Random(1), sizes=[100])
+    return equivalent_jobs.add_ring(job, random.Random(1), sizes=[100]) | {"solver": "runge-kutta"}
 
 
 def driven(u, outputs=("x(end)", "mean(x)"), **keys):

@@ -111,6 +111,9 @@ class Report(unittest.TestCase):
         self.assertGreater(second["points"], 0)
         for work in first, second:
             self.assertTrue(work["steps"] > work["attempts"] >= work["points"], work)
+        self.assertEqual(sum(x["count"] for x in first["deferrals"]), second["points"])
+        self.assertRegex(check(self.SLIDING, "--verbose"), r"steps\n +\d deferred because")
+        self.assertNotIn("deferred", check(self.SLIDING))
 
     def test_the_text_of_a_search(self):
         text = check(LOCAL | {"carry": "k", "solver": "runge-kutta"})

@@ -2,7 +2,7 @@
 
 import unittest
 
-import hillsweep as hs
+import all_methods
 import numpy as np
 from numpy.testing import assert_array_less
 from scipy.linalg import expm
@@ -15,7 +15,7 @@ class LateWindowTest(unittest.TestCase):
         assert_array_less(chart.error["F"], 1e-7)
 
     def test_a_ratio_of_states_that_rise_from_underflow(self):
-        chart = hs.solve(
+        chart = all_methods.solve(
             "x[j]' = D*(where(j > 0, x[j - 1], 1) - 2*x[j] + x[min(j + 1, 79)])",
             index={"j": 80},
             start={"x[j]": 0},
@@ -34,12 +34,14 @@ class LateWindowTest(unittest.TestCase):
         for end, window in (100, "t > 99.875"), (-100, "t < -99.875"):
             output = f"mean(cos(x), {window})"
             times = {"from": 0, "to": end, "count": 2}
-            chart = hs.solve("x' = k", start={"x": 0}, t=times, k=k, output=output, max_steps=1000)
+            chart = all_methods.solve(
+                "x' = k", start={"x": 0}, t=times, k=k, output=output, max_steps=1000
+            )
             self.check(chart, 8 * (np.sin(100 * k) - np.sin(99.875 * k)) / k, 1e-16)
 
     def test_an_event_may_read_an_expression_at_any_time(self):
         k = np.linspace(20, 40, 9)
-        chart = hs.solve(
+        chart = all_methods.solve(
             "x' = k",
             start={"x": 0},
             t=100,

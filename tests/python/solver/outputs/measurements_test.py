@@ -6,6 +6,7 @@ import unittest
 import warnings
 from pathlib import Path
 
+import all_methods
 import equivalent_jobs
 import hillsweep as hs
 import numpy as np
@@ -48,7 +49,7 @@ def solve(job, output, **keys):
     """Returns the chart, and the text of all warnings."""
     with warnings.catch_warnings(record=True) as caught:
         warnings.simplefilter("always")
-        chart = hs.solve(job | {"output": output}, threads=1, **keys)
+        chart = all_methods.solve(job | {"output": output}, **keys)
     return chart, " ".join(str(w.message) for w in caught)
 
 

@@ -6,7 +6,7 @@ import unittest
 import warnings
 from collections.abc import Callable
 
-import hillsweep as hs
+import all_methods
 import numpy as np
 from numpy.testing import assert_array_equal
 from numpy.typing import ArrayLike, NDArray
@@ -26,7 +26,7 @@ def solve(output: str, p: ArrayLike, tolerance: float) -> tuple[Array, Array]:
     """Returns values and errors. The solver "tile" keeps the job from the model plan."""
     with warnings.catch_warnings():
         warnings.simplefilter("ignore")
-        chart = hs.solve(
+        chart = all_methods.solve(
             "x'' = -p^2*x",
             start=START,
             t=END,
@@ -108,7 +108,7 @@ class SingularStarts(unittest.TestCase):
         for tolerance, useful in (1e-4, 0.1), (1e-13, 1e-4):
             with self.subTest(output=output, tolerance=tolerance):
                 job = {"z": z, "output": {"F": output}, "solver": "tile"}
-                chart = hs.solve(job, a=LONG, tolerance=tolerance)
+                chart = all_methods.solve(job, a=LONG, tolerance=tolerance)
                 assert_covers(chart, true, useful if is_useful else math.inf)
 
     def test_a_logarithm_from_rest(self) -> None:
@@ -141,14 +141,12 @@ class Work(unittest.TestCase):
         signal.setitimer(signal.ITIMER_VIRTUAL, KILL_AFTER_S)
         self.addCleanup(signal.setitimer, signal.ITIMER_VIRTUAL, 0)
         job = {"w": "-2*cos(2*t)", "damping": "0.1", "t": 40, "output": "mean(cos(z)^2)"}
-        with warnings.catch_warnings():
-            warnings.simplefilter("ignore")
-            chart = hs.solve(q=np.linspace(0, 1, 6), a=np.linspace(0.5, 5, 6), **job)
+        chart = all_methods.solve_quietly(q=np.linspace(0, 1, 6), a=np.linspace(0.5, 5, 6), **job)
         assert_array_equal(chart.status[0], 1)
 
     def test_a_staircase_function_of_a_bounded_solution_has_finite_errors(self) -> None:
         a = np.linspace(0.13, 3, 100)
-        chart = hs.solve(
+        chart = all_methods.solve(
             "x'' + a^2*x = 0", start={"x": 1, "x'": 0}, t=20, a=a, output="first(floor(x) < -0.5)"
         )
         self.assertTrue((abs(chart["F"] - np.pi / 2 / a) <= chart.error["F"] + 1e-14).all())
@@ -166,7 +164,7 @@ class TriangularWaves(unittest.TestCase):
     def test_the_peaks_keep_their_digits(self):
         output = {"top": "max(asin(sin(3*x)))", "bottom": "min(acos(cos(9*x + 1)))"}
         job = {"start": {"x": 0, "x'": 1}, "t": 5, "output": output}
-        chart = hs.solve("x'' = -a*sin(x)", a=np.linspace(0.5, 2, 100), **job)
+        chart = all_methods.solve("x'' = -a*sin(x)", a=np.linspace(0.5, 2, 100), **job)
         for name, exact in ("top", np.pi / 2), ("bottom", 0):
             self.assertLess(chart.error[name].max(), 1e-7)
             self.assertTrue((abs(chart[name] - exact) <= chart.error[name]).all())

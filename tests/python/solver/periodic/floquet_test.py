@@ -4,8 +4,8 @@ solver/floquet/floquet_judge_test.c compares random systems with a reference.
 """
 
 import unittest
-import warnings
 
+import all_methods
 import hillsweep as hs
 import numpy as np
 from scipy import special
@@ -14,9 +14,7 @@ COUPLED = ["x'' + (a + q*cos(t))*x = k*(y - x)", "y'' + 2*y = k*(x - y)"]
 
 
 def solve(equations, output, **keys):
-    with warnings.catch_warnings():
-        warnings.simplefilter("ignore")
-        return hs.solve({"equations": equations, "output": output, **keys}, threads=1)
+    return all_methods.solve_quietly({"equations": equations, "output": output, **keys})
 
 
 class Case(unittest.TestCase):
@@ -253,10 +251,10 @@ class Charts(Case):
     def compare(self, equations, grid, output=("mu", "stable"), **keys):
         """A chart, which is interpolated, against single points, which are not."""
         job = {"equations": equations, "output": list(output), "grid": grid, **keys}
-        chart = hs.solve(job, threads=1)
-        again = hs.solve(job, threads=2)
+        chart = all_methods.solve(job)
+        again = all_methods.solve(job, threads=2)
         few = {name: values[::5] for name, values in grid.items()}
-        points = hs.solve(job | {"grid": few}, threads=1)
+        points = all_methods.solve(job | {"grid": few})
         at = (slice(None, None, 5),) * len(grid)
         for name in output:
             self.assertEqual(chart[name].tobytes(), again[name].tobytes())

@@ -6,6 +6,7 @@ import unittest
 import warnings
 from fractions import Fraction
 
+import all_methods
 import hillsweep as hs
 import numpy as np
 from numpy.testing import assert_allclose, assert_array_equal
@@ -50,19 +51,19 @@ class HillAsEquations(unittest.TestCase):
     def test_the_original_problem(self):
         times, output = np.linspace(0, 10, 201), {"F": "1 + z(t[157])"}
         y = {"f": "1 + 0.3*cos(1.7*t)", "start": [1, 0]}
-        released = hs.solve(y=y, w="y", t=times, output=output, **CHART)
+        released = all_methods.solve(y=y, w="y", t=times, output=output, **CHART)
         equations = ["y'' + (1 + 0.3*cos(1.7*t))*y = 0", "z'' + (a + q*y)*z = 0"]
         start = {"y": 1, "y'": 0, "z": 1, "z'": 0}
-        chart = hs.solve(equations, start=start, t=times, output=output, **CHART)
+        chart = all_methods.solve(equations, start=start, t=times, output=output, **CHART)
         check_output(chart, "F", released["F"], released.error["F"])
 
     def test_the_rotation_number(self):
-        chart = hs.solve(MATHIEU, output=["nu", "mu"], **CHART)
-        released = hs.solve(ddz="-(a - 2*q*cos(2*t))*z", output=["nu", "mu"], **CHART)
+        chart = all_methods.solve(MATHIEU, output=["nu", "mu"], **CHART)
+        released = all_methods.solve(ddz="-(a - 2*q*cos(2*t))*z", output=["nu", "mu"], **CHART)
         for name in ("nu", "mu"):
             check_output(chart, name, released[name], released.error[name] + 1e-13)
         with self.assertRaisesRegex(hs.JobError, "a single real, linear second-order equation"):
-            hs.solve([MATHIEU + " + y", "y' = x - y"], output="nu", **CHART)
+            all_methods.solve([MATHIEU + " + y", "y' = x - y"], output="nu", **CHART)
 
     def test_stability_boundaries(self):
         curves = hs.boundaries(MATHIEU, output="mu", q=[0.5, 1.0], a=[-1, 5])
@@ -72,13 +73,15 @@ class HillAsEquations(unittest.TestCase):
     def test_a_small_solution_keeps_its_digits(self):
         k = np.linspace(1, 2, 3000)
         start = {"x": 1e-30, "x'": 0}
-        chart = hs.solve("x'' = -k*x", start=start, t=5, k=k, output={"F": "1e30*x(5)"})
+        chart = all_methods.solve("x'' = -k*x", start=start, t=5, k=k, output={"F": "1e30*x(5)"})
         check_output(chart, "F", np.cos(5 * np.sqrt(k)))
 
     def test_times_that_decrease_at_some_points(self):
         k, end = np.linspace(1, 2, 3000), np.array([3, -3])
         start, output = {"x": 0, "x'": 1}, {"F": "x(T)"}
-        chart = hs.solve("x'' = -k^2*x", start=start, t=[0, "T"], T=end, k=k, output=output)
+        chart = all_methods.solve(
+            "x'' = -k^2*x", start=start, t=[0, "T"], T=end, k=k, output=output
+        )
         check_output(chart, "F", np.sin(end[:, None] * k) / k)
 
 
@@ -88,7 +91,7 @@ class NonlinearOscillatorAsEquations(unittest.TestCase):
     def solve_both_ways(self, equation, start, axis, threads=1):
         job = {"start": start, "t": 20, "output": {"x": "x(20)", "v": "x'(20)"}}
         with warnings.catch_warnings(action="ignore"):
-            chart = hs.solve(equation, **job, k=self.K, p=axis, threads=threads)
+            chart = all_methods.solve(equation, **job, k=self.K, p=axis, threads=threads)
             return chart, hs.plan(equation, **job)(k=self.K[:, None], p=axis)
 
     def test_each_variable_meets_the_tolerance_in_any_unit(self):
@@ -120,7 +123,7 @@ class NonlinearOscillatorAsEquations(unittest.TestCase):
         assert_array_equal(other["x"], chart["x"])
         job = {"start": start, "t": 20, "output": {"x": "x(20)"}, "k": self.K, "p": starts}
         with self.assertWarnsRegex(Warning, r"cannot be continued beyond .* p = 2; it may diverge"):
-            hs.solve("x'' = x^2 - k*x", **job)
+            all_methods.solve("x'' = x^2 - k*x", **job)
 
 
 class TermsWithAFactorOfZero(unittest.TestCase):
@@ -132,7 +135,9 @@ class TermsWithAFactorOfZero(unittest.TestCase):
         self.axes = {"k": np.linspace(1.5, 3, 53), "b": np.linspace(0.1, 0.4, 47)}
 
     def solve(self, ddz, output="z(20)", end=20, **job):
-        return hs.solve(ddz=ddz, start=[1, 0], t=end, output={"x": output}, threads=3, **job)["x"]
+        return all_methods.solve(
+            ddz=ddz, start=[1, 0], t=end, output={"x": output}, threads=3, **job
+        )["x"]
 
     def test_a_constant_or_an_axis_in_any_place(self):
         k, b = self.axes.values()
@@ -145,8 +150,10 @@ class TermsWithAFactorOfZero(unittest.TestCase):
 
     def test_equations(self):
         job = {"start": {"z": 1, "z'": 0}, "t": 20, "output": {"x": "z(20)"}, **self.axes}
-        chart = hs.solve(f"z'' = {self.PLAIN} - e*z^3", e=[0], **job)
-        assert_array_equal(chart["x"].squeeze(), hs.solve(f"z'' = {self.PLAIN}", **job)["x"])
+        chart = all_methods.solve(f"z'' = {self.PLAIN} - e*z^3", e=[0], **job)
+        assert_array_equal(
+            chart["x"].squeeze(), all_methods.solve(f"z'' = {self.PLAIN}", **job)["x"]
+        )
 
     def test_the_other_factor_need_not_be_finite(self):
         job = {"t": 1, "output": {"x": "z(1)"}}
@@ -158,9 +165,9 @@ class TermsWithAFactorOfZero(unittest.TestCase):
             ):
                 for k in 2, [1, 2], np.linspace(1, 2, 1500):
                     with self.subTest(form=form, points=np.size(k)):
-                        true = hs.solve(**form, **job, k=k, e=0)["x"]
+                        true = all_methods.solve(**form, **job, k=k, e=0)["x"]
                         self.assertTrue(np.isfinite(true).all())
-                        value = hs.solve(**form, **job, k=k, e=[0])["x"]
+                        value = all_methods.solve(**form, **job, k=k, e=[0])["x"]
                         assert_array_equal(value.ravel(), np.ravel(true))
 
     def test_a_term_of_the_drive(self):
@@ -176,8 +183,8 @@ class TermsWithAFactorOfZero(unittest.TestCase):
 
     def test_the_term_counts_for_the_period(self):
         equation = f"z'' = {self.PLAIN} - e*cos(t)*z"
-        alone = hs.solve(equation, output="trace", e=[0], k=[2, 3], b=[0.1, 0.2])
-        both = hs.solve(equation, output="trace", e=[0, 1], k=[2, 3], b=[0.1, 0.2])
+        alone = all_methods.solve(equation, output="trace", e=[0], k=[2, 3], b=[0.1, 0.2])
+        both = all_methods.solve(equation, output="trace", e=[0, 1], k=[2, 3], b=[0.1, 0.2])
         assert_allclose(alone["trace"][0], both["trace"][0], atol=1e-8)
 
 
@@ -186,34 +193,34 @@ class NewOutputsOfTheSecondOrderForm(unittest.TestCase):
         r = np.array([0.5, 0.8])
         job = {"z": {"ddz": "-1", "start": [1, 0], "t": 2}, "grid": {"r": r}}
         job["events"] = {"impact": {"when": "z < 0", "set": {"dz": "-r*dz"}}}
-        chart = hs.solve(job | {"output": {"n": "count(impact)", "v": "dz(2)"}})
+        chart = all_methods.solve(job | {"output": {"n": "count(impact)", "v": "dz(2)"}})
         assert_array_equal(chart["n"], 1)
         check_output(chart, "v", r * 2**0.5 - (2 - 2**0.5))
-        self.assertEqual(hs.solve(chart.job), chart)
+        self.assertEqual(all_methods.solve(chart.job), chart)
         job["events"] = {"ground": {"when": "z < r", "stop": True}}
-        chart = hs.solve(job | {"output": {"T": "end", "v": "dz(end)"}})
+        chart = all_methods.solve(job | {"output": {"T": "end", "v": "dz(end)"}})
         check_output(chart, "T", np.sqrt(2 * (1 - r)))
         check_output(chart, "v", -np.sqrt(2 * (1 - r)))
 
     def test_computed_times_sections_and_derivatives(self):
         k = np.array([1.0, 2.0])
         output = {"v": "dz(first(z < 0))", "s": "section(dz, z < 0, 3)", "d": "diff(z(3), k)"}
-        chart = hs.solve(ddz="-k^2*z", start=[1, 0], t=20, k=k, output=output)
+        chart = all_methods.solve(ddz="-k^2*z", start=[1, 0], t=20, k=k, output=output)
         check_output(chart, "v", -k)
         check_output(chart, "s", -np.c_[k, k, k])
         check_output(chart, "d", -3 * np.sin(3 * k))
 
     def test_multipliers_and_lyapunov_exponents(self):
         point = {"w": "-2*cos(2*t)", "q": [0.5], "a": [1]}
-        mu = hs.solve(output="mu", **point)["mu"]
-        chart = hs.solve(output={"m": "log(abs(multiplier[0]))/pi"}, **point)
+        mu = all_methods.solve(output="mu", **point)["mu"]
+        chart = all_methods.solve(output={"m": "log(abs(multiplier[0]))/pi"}, **point)
         check_output(chart, "m", mu, 1e-9)
-        chart = hs.solve(t=400, output={"m": "lyapunov(t > 40)"}, **point)
+        chart = all_methods.solve(t=400, output={"m": "lyapunov(t > 40)"}, **point)
         assert_allclose(chart["m"], mu, atol=0.01)
 
     def test_a_window_that_depends_on_an_axis(self):
         job = {"ddz": "-dz - z - z^3 + cos(2*pi*f*t)", "start": [0, 0], "t": [0, "10/f"]}
-        chart = hs.solve(f=[0.1, 0.2], output={"top": "max(z, t > 8/f)"}, **job)
+        chart = all_methods.solve(f=[0.1, 0.2], output={"top": "max(z, t > 8/f)"}, **job)
         check_output(chart, "top", [0.826250547, 0.801464747], 1e-9)
 
 
@@ -221,7 +228,7 @@ class EitherWay(unittest.TestCase):
     def test_a_logarithm_beyond_overflow(self):
         y = {"ddy": "-sin(y)", "start": ["y0", 0]}
         job = {"y": y, "ddz": "(400 + 1e-12*y)*z", "t": 50, "output": {"L": "lnabs(50)"}}
-        chart = hs.solve(y0=np.linspace(0.1, 1, 8), **job)
+        chart = all_methods.solve(y0=np.linspace(0.1, 1, 8), **job)
         check_output(chart, "L", np.full(8, 1000 - np.log(2)), 1e-9)
 
     def test_reductions_that_pass_a_pole_of_their_argument(self):
@@ -235,7 +242,7 @@ class EitherWay(unittest.TestCase):
         }
         for output, true in cases.items():
             with self.subTest(output=output):
-                chart = hs.solve(output=output, **job)
+                chart = all_methods.solve(output=output, **job)
                 assert_array_equal(chart.status, 1)
                 assert_array_equal(abs(chart["F"] - true) <= chart.error["F"], True)
                 self.assertLess(chart.error["F"].max(), 1e-6)
@@ -243,13 +250,13 @@ class EitherWay(unittest.TestCase):
     def test_a_series_of_a_nonlinear_equation_may_use_the_drive(self):
         t = np.linspace(0, 3, 7)
         job = {"w": "cos(2*t)", "ddz": "-(a + q*w)*sin(z)", "start": [1, 0], "q": 1, "a": 2}
-        chart = hs.solve(t=t, output={"x": "z", "F": "w*z"}, **job)
+        chart = all_methods.solve(t=t, output={"x": "z", "F": "w*z"}, **job)
         assert_allclose(chart["F"], np.cos(2 * t) * chart["x"], atol=1e-14)
 
     def test_a_root_of_the_position_has_finite_errors(self):
         job = {"w": "cos(2*t)", "start": [0.5, 0.2], "t": 10, "output": "z(10)"}
         job |= {"q": np.linspace(0, 1, 12), "a": np.linspace(0.5, 5, 16)}
-        chart = hs.solve(ddz="-0.1*dz - a*z + q*w - 0.3*sqrt(abs(z))", **job)
+        chart = all_methods.solve(ddz="-0.1*dz - a*z + q*w - 0.3*sqrt(abs(z))", **job)
         assert_array_equal(chart.status, 1)
 
     def test_conditions_at_rest_keep_their_errors(self):
@@ -259,7 +266,7 @@ class EitherWay(unittest.TestCase):
             "t": 20,
             "output": {"T": "last(dz > 0)"},
         }
-        chart = hs.solve(c=np.linspace(0.126, 0.14, 20), k=np.ones(20), **job)
+        chart = all_methods.solve(c=np.linspace(0.126, 0.14, 20), k=np.ones(20), **job)
         assert_array_equal(chart.status, 1)
         np.testing.assert_array_less(abs(chart["T"] - 4 * np.pi), chart.error["T"])
 
@@ -267,7 +274,7 @@ class EitherWay(unittest.TestCase):
         """A block that sticks to a slow belt: 0.2.0 solved these points with status 1."""
         ddz = "-z - 0.1*dz - (0.5 + drop*exp(-abs(dz - 0.01)))*sign(dz - 0.01)"
         swing = {"F": "max(z, t > 150) - min(z, t > 150)"}
-        chart = hs.solve(ddz=ddz, start=[0, 0], t=200, drop=[0.2, 0.6, 1], output=swing)
+        chart = all_methods.solve(ddz=ddz, start=[0, 0], t=200, drop=[0.2, 0.6, 1], output=swing)
         assert_array_equal(chart.status, 1)
 
     def test_points_that_share_slices_and_others(self):
@@ -284,9 +291,9 @@ class EitherWay(unittest.TestCase):
     def test_axis_orders_agree(self):
         axes = {"k": np.linspace(1, 3, 60), "c": [0, 0.1, 0.2], "b": np.linspace(0, 1, 50)}
         job = {"ddz": "-c*dz - (k + b*cos(2*t))*z", "t": 10, "output": {"x": "z(10)"}}
-        middle = hs.solve(threads=1, **job, **axes)
-        self.assertEqual(middle, hs.solve(threads=3, **job, **axes))
-        last = hs.solve(threads=2, **job, **{name: axes[name] for name in "kbc"})
+        middle = all_methods.solve(threads=1, **job, **axes)
+        self.assertEqual(middle, all_methods.solve(threads=3, **job, **axes))
+        last = all_methods.solve(threads=2, **job, **{name: axes[name] for name in "kbc"})
         check_output(middle, "x", last["x"].swapaxes(1, 2), last.error["x"].swapaxes(1, 2))
 
     def test_every_axis_order_has_the_same_bits(self):
@@ -302,8 +309,9 @@ class EitherWay(unittest.TestCase):
             }
             expected = None
             for order in itertools.permutations(axes):
-                with warnings.catch_warnings(action="ignore"):
-                    chart = hs.solve(threads=2, **job, **{name: axes[name] for name in order})
+                chart = all_methods.solve_quietly(
+                    threads=2, **job, **{name: axes[name] for name in order}
+                )
                 places = [order.index(name) for name in axes]
                 arrays = [*chart.values(), *chart.error.values(), chart.status]
                 arrays = [np.moveaxis(x, places, range(3)) for x in arrays]
@@ -316,19 +324,19 @@ class EitherWay(unittest.TestCase):
 class LongRuns(unittest.TestCase):
     def test_more_oscillations_than_the_drive_has_segments(self):
         w = "cos(t) + cos(pi*t)"
-        chart = hs.solve(w=w, q=[0], a=[2], t=3e4, output={"F": "z(3e4)"})
+        chart = all_methods.solve(w=w, q=[0], a=[2], t=3e4, output={"F": "z(3e4)"})
         check_output(chart, "F", np.cos(np.longdouble(2) ** 0.5 * 3e4), 1e-11)
 
     def test_a_long_series_of_a_forced_equation(self):
         ddz = "2*sin(0.85*t) - 0.02*dz - (1 + 0.6*sin(1.7*t))*z"
-        chart = hs.solve(ddz=ddz, start=[1, 0], t=np.linspace(0, 1000, 5000), output="z")
+        chart = all_methods.solve(ddz=ddz, start=[1, 0], t=np.linspace(0, 1000, 5000), output="z")
         assert_allclose(chart["z"][-1], 7.39086175e11, rtol=1e-8)
 
     def test_a_period_that_depends_strongly_on_the_amplitude(self):
         a = np.arange(32, 64) / 32
         ddz = "-a^2*z*(1 + 4*(z^2 + dz^2/a^2 - 1)) + 1e-30*t*z"
         job = {"ddz": ddz, "start": [1, 0], "t": 600, "output": {"x": "z(600)"}, "tolerance": 1e-6}
-        chart = hs.solve(**job, a=a, solver="point")
+        chart = all_methods.solve(**job, a=a, solver="point")
         self.assertLess(chart.error["x"].max(), 1e-6)
         self.assertTrue((abs(chart["x"] - np.cos(600 * a)) <= chart.error["x"]).all())
         assert_array_equal(hs.plan(**job, a=a, solver="point")(a=a[::-3])["x"], chart["x"][::-3])
@@ -365,7 +373,7 @@ class LongRuns(unittest.TestCase):
         """Damping does not shrink the phase error that the rounding of the period causes."""
         k, t = np.linspace(3.9, 4.1, 600), 2.0**23
         job = {"ddz": "-0.25*dz - k*z + cos(0.75*t)", "start": [1, 0], "t": t}
-        chart = hs.solve(**job, k=k, output={"x": f"z({t})", "v": f"dz({t})"})
+        chart = all_methods.solve(**job, k=k, output={"x": f"z({t})", "v": f"dz({t})"})
         z = np.exp(0.75j * t) / (k - 0.75**2 + 0.1875j)
         self.assertTrue((chart.status == 1).all())
         for name, exact in ("x", z.real), ("v", (0.75j * z).real):
@@ -382,12 +390,12 @@ class LongRuns(unittest.TestCase):
 
     def test_a_bilinear_spring(self):
         ddz = "-(0.1045 + 0.0048685*cos(t))*z - 0.7*0.1045*abs(z)"
-        chart = hs.solve(ddz=ddz, start=[0, 1], t=1e6, output={"x": "z(1e6)"})
+        chart = all_methods.solve(ddz=ddz, start=[0, 1], t=1e6, output={"x": "z(1e6)"})
         assert_allclose(chart["x"], 3.00404487, atol=chart.error["x"] + 1e-8)
 
     @unittest.skipUnless(os.environ.get("LONG_RUNS"), "takes seconds; set LONG_RUNS=1")
     def test_a_collapsing_bubble(self):
-        chart = hs.solve(BUBBLE)
+        chart = all_methods.solve(BUBBLE)
         self.assertLess(chart.error["m"], 1e-7)
         assert_allclose(chart["m"], 8.93955611559, rtol=0, atol=chart.error["m"].item() + 1e-11)
 

@@ -3,9 +3,8 @@ their limit cycles can solve them; and systems whose periods must not be skipped
 
 import math
 import unittest
-import warnings
 
-import hillsweep as hs
+import all_methods
 import numpy as np
 from true_values import assert_all_done
 
@@ -24,9 +23,7 @@ def solve(equations, output, p=OMEGA, **job):
         "tolerance": 1e-4,
         "grid": {"p": p},
     } | job
-    with warnings.catch_warnings():
-        warnings.simplefilter("ignore", hs.PointsWarning)
-        return hs.solve(job | {"output": output}, threads=1)
+    return all_methods.solve_quietly(job | {"output": output})
 
 
 def steady(t, response=RESPONSE):
@@ -150,7 +147,7 @@ class LimitCycles(unittest.TestCase):
 
     def test_the_released_form_skips_too(self):
         job = {"z": {"ddz": "-0.3*dz - z - z^3 + cos(p*t)", "start": [0, 0], "t": [0, LONG]}}
-        chart = hs.solve(
+        chart = all_methods.solve(
             job | {"grid": {"p": OMEGA}, "tolerance": 1e-4, "output": {"F": "max(z, t > 900)"}}
         )
         short = solve(

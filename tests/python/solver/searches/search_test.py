@@ -5,8 +5,10 @@ import unittest
 import warnings
 from pathlib import Path
 
+import all_methods
 import hillsweep as hs
 import numpy as np
+from all_methods import solve_quietly as solve
 from true_values import assert_covers
 
 # A true value is null where there is no solution, and "inf" where only the error is known to be
@@ -29,12 +31,6 @@ def describe_relay(is_on, is_off):
     }
     equations = ["x' = (p + 1)*h - 1", "h' = 0"]
     return {"equations": equations, "start": {"x": 0.25, "h": 1}, "events": events}
-
-
-def solve(job, **keywords):
-    with warnings.catch_warnings():
-        warnings.simplefilter("ignore")
-        return hs.solve(job, **{"threads": 1} | keywords)
 
 
 class SearchCase(unittest.TestCase):
@@ -154,16 +150,16 @@ class Steady(SearchCase):
     def test_a_warning_has_the_count_and_the_first_reason(self):
         job = change("steady_continuum_is_not_a_result")
         with self.assertWarnsRegex(hs.PointsWarning, '3 of 3 .* k = 0.1, .*"conserved"[^;]*$'):
-            hs.solve(job)
+            all_methods.solve(job)
         with self.assertWarnsRegex(hs.PointsWarning, "1 of 2 .* p = -2, Newton[^;]*;[^;]*$"):
             hs.plan(change("steady_two_branches_and_none"))(g=1, p=[1, -2])
 
     def test_the_hints_for_a_singular_jacobian(self):
         job = {"equations": "x' = s - x^2", "start": {"x": 0}, "output": "x(0)"}
         with self.assertWarnsRegex(hs.PointsWarning, 'at the start.*"after".*"conserved"$'):
-            hs.solve(job, steady=True, s=[1])
+            all_methods.solve(job, steady=True, s=[1])
         with self.assertWarnsRegex(hs.PointsWarning, "degenerate, as at a bifurcation point"):
-            hs.solve(job, steady={"after": 1}, s=[0])
+            all_methods.solve(job, steady={"after": 1}, s=[0])
 
     def test_unstable_parts_are_dashed(self):
         from matplotlib.figure import Figure
@@ -220,7 +216,7 @@ class RootsBesideFailures(SearchCase):
                 chart = solve(job | {"find": {"P": ends}, "such_that": condition})
                 self.assert_covered(chart, "F", true)
         with self.assertWarnsRegex(hs.PointsWarning, "has no value in a part of the range"):
-            hs.solve(job | {"find": {"P": ends}, "such_that": "s(end) = 2"})
+            all_methods.solve(job | {"find": {"P": ends}, "such_that": "s(end) = 2"})
 
     def test_a_blow_up_and_an_undefined_middle(self):
         for rate, condition, true in (

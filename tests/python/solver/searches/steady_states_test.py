@@ -6,6 +6,7 @@ import subprocess
 import sys
 import unittest
 
+import all_methods
 import hillsweep as hs
 import numpy as np
 from attractor_judge_test import HODGKIN_HUXLEY, IMPACT, LORENZ, PENDULUM
@@ -89,7 +90,7 @@ for n in range(90):  # the length of the reason passes a power of two
         job = {"equations": "x'' + 1e-6*x' + x + x^3 = F", "start": REST, "output": {"X": "x(0)"}}
         for force, section in (0.01, {}), ("0.01*cos(2*t)", {"section": "period"}):
             with self.assertWarnsRegex(hs.PointsWarning, "too slowly"):
-                hs.solve(job, F=force, steady={"after": 100} | section)
+                all_methods.solve(job, F=force, steady={"after": 100} | section)
 
     def test_a_linear_system_needs_no_decay(self):
         chart = solve("x'' + 1e-9*x' + x = 1", start=REST, steady={"after": 1}, output="x(0)")

@@ -5,6 +5,7 @@ import math
 import unittest
 import warnings
 
+import all_methods
 import hillsweep as hs
 import numpy as np
 
@@ -26,7 +27,7 @@ FUNCTIONS = {
 
 
 def integrate(equations, output):
-    return hs.solve(equations, start={"x": 1, "S": 0}, t=[-2, 2], output=output)
+    return all_methods.solve(equations, start={"x": 1, "S": 0}, t=[-2, 2], output=output)
 
 
 class BranchCut(unittest.TestCase):
@@ -36,7 +37,9 @@ class BranchCut(unittest.TestCase):
             with self.subTest(text):
                 output = {"u": f"re({text})*y(0)", "v": f"im({text})*y(0)"}
                 let = {"z": "x + 0j"}
-                chart = hs.solve("y' = -y", start={"y": 1}, t=1, x=x, let=let, output=output)
+                chart = all_methods.solve(
+                    "y' = -y", start={"y": 1}, t=1, x=x, let=let, output=output
+                )
                 np.testing.assert_allclose(chart["u"] + 1j * chart["v"], function(x + 0j), 1e-14)
 
     def test_values_at_a_time_ignore_the_sign_of_zero(self):
@@ -46,7 +49,9 @@ class BranchCut(unittest.TestCase):
         exact |= {"im((-u(1))^1.5)": -2 * root, "atan2(-im(u(1)), -1)": -pi}
         for text, value in exact.items():
             with self.subTest(text):
-                chart = hs.solve("u' = i*D*u", start={"u": 2}, t=1, D=[0, 1], output={"o": text})
+                chart = all_methods.solve(
+                    "u' = i*D*u", start={"u": 2}, t=1, D=[0, 1], output={"o": text}
+                )
                 self.assertAlmostEqual(chart["o"][0], value)
 
     def test_tunnelling_integral(self):

@@ -1,22 +1,17 @@
 """Roots and quotients whose argument touches zero, as a modulus does when it passes the origin."""
 
 import unittest
-import warnings
 
+import all_methods
 import hillsweep as hs
 import numpy as np
+from all_methods import solve_quietly as solve
 from numpy.testing import assert_array_equal, assert_array_less
 from true_values import assert_covers
 
 PHASES = np.linspace(0.05, 3.1, 100)
 K = np.linspace(0.5, 3, 200)
 RABI = ["i*u' = k*v + d*u", "i*v' = k*u - d*v"]
-
-
-def solve(*equations, **job):
-    with warnings.catch_warnings():
-        warnings.simplefilter("ignore", hs.PointsWarning)
-        return hs.solve(*equations, threads=1, **job)
 
 
 def average(function):
@@ -98,7 +93,7 @@ class Bridges(unittest.TestCase):
     def test_a_hidden_jump_fails_a_lyapunov_exponent(self):
         equation = "x' = 2 + k + sin(x)/sqrt(1 - cos(x))"
         with self.assertWarnsRegex(hs.PointsWarning, "write jumps with sign"):
-            chart = hs.solve(equation, start={"x": 1}, t=30, k=K[::20], output="lyapunov")
+            chart = all_methods.solve(equation, start={"x": 1}, t=30, k=K[::20], output="lyapunov")
         assert_array_equal(chart.status, 2)
 
     def test_derivatives_through_a_sign_that_is_written_as_a_quotient(self):

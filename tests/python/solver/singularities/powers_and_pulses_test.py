@@ -4,7 +4,7 @@ import math
 import unittest
 import warnings
 
-import hillsweep as hs
+import all_methods
 import numpy as np
 from numpy.testing import assert_array_equal, assert_array_less
 
@@ -20,7 +20,7 @@ class Series(unittest.TestCase):
         ]
         for form in forms:
             with self.subTest(**form):
-                chart = hs.solve(t=end, **form, **axes)
+                chart = all_methods.solve(t=end, **form, **axes)
                 assert_array_less(chart.error["F"], 1e-6)
                 assert_array_less(abs(chart["F"] - 1 - exact), chart.error["F"] + 1e-14)
 
@@ -55,7 +55,7 @@ class Series(unittest.TestCase):
     def test_a_step_that_ends_on_the_zero_of_a_power(self):
         a = np.linspace(1, 0.55, 16)
         job = {"start": [0, 0.5], "t": 20, "output": {"F": "dz(20)"}, "tolerance": 1e-4}
-        chart = hs.solve(ddz="abs(a*t/10 - 1)^5.9 + 1e-30*sin(z)", a=a, **job)
+        chart = all_methods.solve(ddz="abs(a*t/10 - 1)^5.9 + 1e-30*sin(z)", a=a, **job)
         exact = 0.5 + (1 + (2 * a - 1) ** 6.9) * 10 / (6.9 * a)
         assert_array_less(abs(chart["F"] - exact), chart.error["F"])
         assert_array_less(chart.error["F"], 1e-3)
@@ -63,8 +63,8 @@ class Series(unittest.TestCase):
     def test_a_small_forced_grid_falls_back_on_the_model_plan(self):
         force = "-a*z - ((1 + cos(t))/2)^0.7"
         job = {"t": 20, "output": {"F": "z(20)"}, "a": np.linspace(0.5, 2, 20)}
-        chart = hs.solve(ddz=force, start=[0, 1], **job)
-        other = hs.solve("z'' = " + force, start={"z": 0, "z'": 1}, **job)
+        chart = all_methods.solve(ddz=force, start=[0, 1], **job)
+        other = all_methods.solve("z'' = " + force, start={"z": 0, "z'": 1}, **job)
         assert_array_less(abs(chart["F"] - other["F"]), chart.error["F"] + other.error["F"])
         assert_array_less(chart.error["F"], 1e-7)
 
@@ -72,11 +72,15 @@ class Series(unittest.TestCase):
         for force in ("a*({})", "({})/a/3", "0.3*(a*({}))"):
             equations = [f"{x}' = {force.format(f'{x} - {y}')} + sin(t)" for x, y in ("xy", "yx")]
             job = {"start": {"x": 0.3, "y": 0.3}, "t": 30, "output": {"F": "x(30) - y(30)"}}
-            assert_array_equal(hs.solve(equations, a=np.linspace(0.3, 2, 8), **job)["F"], 0)
+            assert_array_equal(
+                all_methods.solve(equations, a=np.linspace(0.3, 2, 8), **job)["F"], 0
+            )
 
     def test_factors_whose_product_would_overflow(self):
         output = {"F": "x(1)", "slope": "diff(x(1), p)"}
-        chart = hs.solve("x' = -(p*x)/p", start={"x": 1}, t=1, output=output, p=[1e-200, 1])
+        chart = all_methods.solve(
+            "x' = -(p*x)/p", start={"x": 1}, t=1, output=output, p=[1e-200, 1]
+        )
         assert_array_less(abs(chart["F"] - math.exp(-1)), 1e-12)
 
 

@@ -1,10 +1,9 @@
 """Removable singularities that the solution passes, such as that of u/(1 - exp(-u)) at 0."""
 
 import unittest
-import warnings
 
-import hillsweep as hs
 import numpy as np
+from all_methods import solve_quietly as solve
 from numpy.testing import assert_allclose, assert_array_equal, assert_array_less
 from scipy import integrate, special
 from true_values import assert_all_done
@@ -25,12 +24,6 @@ FUNCTIONS = [
     "1/tanh(x/c) - c/x",
     "x^-2 - sinh(x)^-2",
 ]
-
-
-def solve(*equations, **job):
-    with warnings.catch_warnings():
-        warnings.simplefilter("ignore", hs.PointsWarning)
-        return hs.solve(*equations, threads=1, **job)
 
 
 def average(function, amplitude):

@@ -3,6 +3,7 @@
 import unittest
 import warnings
 
+import all_methods
 import hillsweep as hs
 import numpy as np
 from numpy.testing import assert_allclose
@@ -134,7 +135,7 @@ class Epsilons(TrueValues):
 
     def test_a_true_pole_still_fails(self):
         with self.assertWarns(hs.PointsWarning):
-            chart = hs.solve(passing("u/(d + 1e-12) + 1/(u + 1e-12)"))
+            chart = all_methods.solve(passing("u/(d + 1e-12) + 1/(u + 1e-12)"))
         self.assertFalse(np.isfinite(chart.error["F"]).any())
 
 
@@ -152,7 +153,7 @@ class Neuron(TrueValues):
                 equations, {"V": -65, "m": 0.05, "h": 0.6, "n": 0.32}, 30, "V(30)", **keys
             )
 
-        true = hs.solve(neuron("u/(1 - exp(-u))"), tolerance=1e-11)["F"]
+        true = all_methods.solve(neuron("u/(1 - exp(-u))"), tolerance=1e-11)["F"]
         for rate in "u/(d + 1e-12)", CONDITIONS[0], CONDITIONS[2]:
             job = neuron(rate.replace("d", "(1 - exp(-u))"))
             with self.subTest(rate):

@@ -4,6 +4,7 @@ import math
 import unittest
 import warnings
 
+import all_methods
 import hillsweep as hs
 import numpy as np
 from numpy.testing import assert_allclose, assert_array_equal, assert_array_less
@@ -16,7 +17,7 @@ DUFFING = "x'' + 0.3*x' - x + x^3 = p*cos(1.2*t)"
 def solve(equations, start, end, output, tolerance, p=P, **job):
     with warnings.catch_warnings():
         warnings.simplefilter("ignore", hs.PointsWarning)
-        return hs.solve(
+        return all_methods.solve(
             equations, start=start, t=end, p=p, output=output, tolerance=tolerance, threads=1, **job
         )
 
@@ -146,7 +147,9 @@ class Levels(unittest.TestCase):
         job = {"start": {"x": 1, "x'": 0}, "t": 6, "p": np.linspace(0.6, 4, 50)}
         for peak in "abs(cos(x))", "exp(-x^2)", "1/(1 + x^2)":
             with self.subTest(peak):
-                chart = hs.solve("x'' = -p*sin(x)", output={"F": f"mean(floor({peak}))"}, **job)
+                chart = all_methods.solve(
+                    "x'' = -p*sin(x)", output={"F": f"mean(floor({peak}))"}, **job
+                )
                 self.assertTrue((abs(chart["F"]) <= chart.error["F"]).all())
                 self.assertLess(chart.error["F"].max(), 1e-5)
 
@@ -157,7 +160,9 @@ class Conditions(unittest.TestCase):
         job = {"start": {"x": 1, "x'": 0}, "t": 6, "p": p}
         for condition in "x*abs(x) < 0", "abs(x)^3*x < 0", "-3*x*abs(x)^1.5 > 0":
             with self.subTest(condition):
-                chart = hs.solve("x'' = -p^2*x", output={"F": f"count({condition})"}, **job)
+                chart = all_methods.solve(
+                    "x'' = -p^2*x", output={"F": f"count({condition})"}, **job
+                )
                 np.testing.assert_array_equal(chart["F"], np.floor(3 * p / np.pi + 0.75))
                 self.assertLess(chart.error["F"].max(), 1e-9)
 
@@ -216,7 +221,8 @@ class Conditions(unittest.TestCase):
         job |= {"q": np.linspace(0, 1, 21), "a": np.linspace(0.5, 5, 46)}
         equation = "x'' = -a*x - 0.3*sign(x') + q*1.5*cos(2*t)"
         first, second = (
-            hs.solve(equation, output=f"mean({x})", **job) for x in ("abs(x*x')", "abs(x)*abs(x')")
+            all_methods.solve(equation, output=f"mean({x})", **job)
+            for x in ("abs(x*x')", "abs(x)*abs(x')")
         )
         error = first.error["F"] + second.error["F"]
         assert_array_equal(abs(first["F"] - second["F"]) <= error, True)
@@ -226,7 +232,7 @@ class Conditions(unittest.TestCase):
         job = {"start": {"x": 0, "x'": 0}, "t": 10, "tolerance": 1e-6, "output": "mean(x)"}
         job |= {"q": np.linspace(0, 1, 12), "a": np.linspace(0.5, 5, 16)}
         first, second = (
-            hs.solve(f"x'' + 0.1*x' + (a + q*cos(2*t))*x = {force}", **job)
+            all_methods.solve(f"x'' + 0.1*x' + (a + q*cos(2*t))*x = {force}", **job)
             for force in ("mod(sin(2*t), 1)", "sin(2*t) + (sin(2*t) < 0)")
         )
         assert_array_equal(abs(first["F"] - second["F"]) <= first.error["F"], True)
@@ -242,7 +248,8 @@ class Conditions(unittest.TestCase):
         }.items():
             with self.subTest(force):
                 first, second = (
-                    hs.solve(ddz=f"-0.1*dz - a*z + q*w - 0.3*{f}", **job) for f in (force, same)
+                    all_methods.solve(ddz=f"-0.1*dz - a*z + q*w - 0.3*{f}", **job)
+                    for f in (force, same)
                 )
                 error = first.error["F"] + second.error["F"]
                 assert_array_equal(abs(first["F"] - second["F"]) <= error, True)
@@ -268,7 +275,7 @@ class Conditions(unittest.TestCase):
             for signal, true in (cases | own_cases).items():
                 with self.subTest(force=force, signal=signal):
                     job = {"start": {"x": 0, "x'": 1}, "t": 4, "output": f"mean({signal})"}
-                    chart = hs.solve(f"x'' = 0.3 + {force}", c=c, **job)
+                    chart = all_methods.solve(f"x'' = 0.3 + {force}", c=c, **job)
                     assert_array_equal(abs(chart["F"] - true) <= chart.error["F"] + 1e-15, True)
                     self.assertLess(chart.error["F"].max(), 1e-9)
 
@@ -276,23 +283,21 @@ class Conditions(unittest.TestCase):
         equation = "x'' = -a*x + 0.5*cos(2*t) - 0.3*sign(x' - 0.2)"
         job = {"start": {"x": 0.5, "x'": 0.2}, "a": np.linspace(0.5, 5, 12)}
         t = np.linspace(0, 20, 100001)
-        slope = np.diff(hs.solve(equation, t=t, output="x'", **job)["F"]) / t[1]
+        slope = np.diff(all_methods.solve(equation, t=t, output="x'", **job)["F"]) / t[1]
         for signal, sampled in {
             "x''^2": slope**2,
             "x'' == 0": abs(slope) < 1e-8,
             "x'' > 0": slope > 1e-8,
         }.items():
             with self.subTest(signal):
-                chart = hs.solve(equation, t=20, output=f"mean({signal})", **job)
+                chart = all_methods.solve(equation, t=20, output=f"mean({signal})", **job)
                 assert_allclose(chart["F"], np.mean(sampled, axis=-1), rtol=2e-4, atol=2e-4)
 
     def test_the_power_of_a_mass_that_starts_to_slip(self):
         """x'' x' leaves 0 with the third power of the time."""
         job = {"start": {"x": 0.5, "x'": 0.2}, "t": 20, "output": "mean(abs(x''*x'))"}
         job |= {"q": np.linspace(0, 1, 32), "a": np.linspace(0.5, 5, 32)}
-        with warnings.catch_warnings():
-            warnings.simplefilter("ignore")
-            chart = hs.solve("x'' = -a*x + q*cos(2*t) - 0.3*sign(x')", **job)
+        chart = all_methods.solve_quietly("x'' = -a*x + q*cos(2*t) - 0.3*sign(x')", **job)
         assert_array_equal(np.isfinite(chart["F"]), True)
         self.assertLess(np.quantile(chart.error["F"], 0.99), 1e-6)
 
@@ -304,17 +309,15 @@ class Conditions(unittest.TestCase):
         job = {"start": {"x": 0.1, "x'": 1, "y": 0.3, "y'": -0.5}}
         job["a"] = np.linspace(0.13, 1.37, 100)[55:70]
         t = np.linspace(0, 10, 50001)
-        v = hs.solve(equations, t=t, output="x'", **job)["F"]
+        v = all_methods.solve(equations, t=t, output="x'", **job)["F"]
         sampled = np.hypot(v[:, 1:], np.diff(v) / t[1]).mean(axis=-1)
-        with warnings.catch_warnings():
-            warnings.simplefilter("ignore")
-            chart = hs.solve(equations, t=10, output="mean(hypot(x', x''))", **job)
+        chart = all_methods.solve_quietly(equations, t=10, output="mean(hypot(x', x''))", **job)
         assert_allclose(chart["F"], sampled, atol=2e-4)
 
     def test_a_cosine_that_rests_at_its_maximum(self):
         v = np.linspace(0.05, 1, 100)
         job = {"start": {"x": 0, "x'": "v"}, "t": 3, "output": "mean(floor(cos(x')))"}
-        chart = hs.solve("x'' = -sign(x')", v=v, **job)
+        chart = all_methods.solve("x'' = -sign(x')", v=v, **job)
         assert_array_equal(abs(chart["F"] - (1 - v / 3)) <= chart.error["F"], True)
         self.assertLess(chart.error["F"].max(), 1e-9)
 

@@ -2,6 +2,7 @@
 
 import unittest
 
+import all_methods
 import hillsweep as hs
 import numpy as np
 from scipy.special import exprel
@@ -45,13 +46,13 @@ class Limits(TrueValues):
         self.assert_done(
             system("m' = alpha", {"m": 0}, 1, "m(1)", let={"alpha": RATE, "V": -40}), 1
         )
-        chart = hs.solve(f"m' = g*{RATE}", start={"m": 0}, t=1, g=2, V=-40, output="m(1)")
+        chart = all_methods.solve(f"m' = g*{RATE}", start={"m": 0}, t=1, g=2, V=-40, output="m(1)")
         self.assertAlmostEqual(float(chart["F"]), 2)
 
     def test_a_pole_is_still_refused(self):
         for rate in "1/(V + 40)", f"{RATE} + 1/(V + 40)":
             with self.assertRaisesRegex(hs.JobError, "finite"):
-                hs.solve(f"m' = {rate}", start={"m": 0}, t=1, V=-40, output="m(1)")
+                all_methods.solve(f"m' = {rate}", start={"m": 0}, t=1, V=-40, output="m(1)")
 
 
 if __name__ == "__main__":

@@ -3,7 +3,7 @@
 import itertools
 import unittest
 
-import hillsweep as hs
+import all_methods
 import numpy as np
 from numpy.testing import assert_array_equal, assert_array_less
 from scipy.integrate import quad
@@ -22,7 +22,7 @@ class PowerCascade(unittest.TestCase):
         for _ in range(3):
             factor, power = factor**n / (n * power + 1), n * power + 1
         start = dict.fromkeys("abcd", 0)
-        chart = hs.solve(equations, start=start, t=2, output={"F": "d(2)"}, **axis)
+        chart = all_methods.solve(equations, start=start, t=2, output={"F": "d(2)"}, **axis)
         true = factor * 2**power
         assert_array_less(abs(chart["F"] - true), chart.error["F"] + 1e-14 * true)
         assert_array_less(chart.error["F"], 1e-8 * true)
@@ -45,7 +45,7 @@ class SeriesWithGaps(unittest.TestCase):
 
     def check(self, true, first, output, equation="y' = 0", t=2, **job):
         start = {"s": first, "y": 0}
-        chart = hs.solve(
+        chart = all_methods.solve(
             ["s' = 1", equation], start=start, t=t, K=self.K, output={"F": output}, **job
         )
         assert_array_less(abs(chart["F"] - true), chart.error["F"] + 1e-14)
@@ -93,7 +93,7 @@ class Photolysis(unittest.TestCase):
     def test_a_rate_that_overflows_beyond_its_branch(self):
         """At sunset the sine may be slightly negative before the branch changes."""
         k = np.linspace(1, 8, 8)
-        chart = hs.solve(
+        chart = all_methods.solve(
             "x' = -x/1e4",
             let={"s": "sin(pi*t/43200)", "J": "where(s > 0, exp(-k/s), 0)"},
             start={"x": 1},
@@ -118,7 +118,7 @@ class Onset(unittest.TestCase):
         job = {"ddz": f"-z + where(t > 2, {text}, 0)", "t": 3, "output": {"o": "z(3)"}}
         for z, tolerance in (0, 1e-3), (0, 1e-9), (1, 1e-3), (1, 1e-11):
             with self.subTest(text, z=z, tolerance=tolerance):
-                chart = hs.solve(start=[z, 0], tolerance=tolerance, **job)
+                chart = all_methods.solve(start=[z, 0], tolerance=tolerance, **job)
                 error = abs(chart["o"] - response - z * np.cos(3))
                 assert_array_less(error, chart.error["o"] + 1e-13)
                 assert_array_equal(chart.status, DONE)
@@ -131,7 +131,7 @@ class Onset(unittest.TestCase):
     def test_a_start_on_a_switch(self):
         job = {"start": [0, 1], "t": 1, "tolerance": 1e-3, "output": {"o": "z(1)"}}
         hill = "0.1*z^20/(0.01^20 + z^20)"
-        kink, smooth = (hs.solve(ddz=f"{hill} - {z}", **job) for z in ("abs(z)", "z"))
+        kink, smooth = (all_methods.solve(ddz=f"{hill} - {z}", **job) for z in ("abs(z)", "z"))
         assert_covers(kink, smooth["o"], name="o", slack=smooth.error["o"])
 
     def test_an_exponent_that_is_undefined_before(self):

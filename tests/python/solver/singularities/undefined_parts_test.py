@@ -2,6 +2,7 @@
 
 import unittest
 
+import all_methods
 import hillsweep as hs
 import numpy as np
 from scipy import integrate
@@ -90,7 +91,7 @@ class Resets(TrueValues):
                 with self.assertWarnsRegex(
                     hs.PointsWarning, "wash sets .* undefined value at t = 1"
                 ):
-                    chart = hs.solve(job, a=[-1, 1], max_steps=100)
+                    chart = all_methods.solve(job, a=[-1, 1], max_steps=100)
                 self.assertEqual(np.isnan(chart["F"]).tolist(), [True, False])
 
 

@@ -7,6 +7,7 @@ test therefore sweeps the strength of the singularity and its position in the la
 import unittest
 import warnings
 
+import all_methods
 import hillsweep as hs
 import numpy as np
 
@@ -25,7 +26,7 @@ class WeakSingularities(unittest.TestCase):
         for tolerance in 1e-2, 1e-6:
             with self.subTest(tolerance=tolerance), warnings.catch_warnings():
                 warnings.simplefilter("ignore", hs.PointsWarning)
-                chart = hs.solve(*equations, tolerance=tolerance, **job)
+                chart = all_methods.solve(*equations, tolerance=tolerance, **job)
                 self.assertTrue(np.isfinite(chart.error["F"]).all())
                 true_error = abs(chart["F"] - exact) - 4 * np.finfo(WIDE).eps * abs(exact)
                 self.assertLessEqual((true_error / chart.error["F"]).max(), 0.9)

@@ -8,6 +8,7 @@ import itertools
 import math
 import unittest
 
+import all_methods
 import hillsweep as hs
 import numpy as np
 from numpy.testing import assert_array_equal, assert_array_less
@@ -143,7 +144,7 @@ class Guards(Case):
 
     def test_a_carried_remnant_keeps_its_digits(self):
         rates = {"x": "k*x"} | CHAIN
-        chart = hs.solve(
+        chart = all_methods.solve(
             [f"{x}' = {rate}" for x, rate in rates.items()],
             start=dict.fromkeys(rates, 1),
             t=1,

@@ -7,6 +7,7 @@ import unittest
 import warnings
 from itertools import pairwise
 
+import all_methods
 import hillsweep as hs
 import numpy as np
 from numpy.testing import assert_allclose, assert_array_equal, assert_array_less
@@ -145,7 +146,9 @@ class NeedlessAlarms(Case):
             ("x'^2", 1 / (2 * c), 1e-11),
         ):
             output = {"F": f"integral({signal})", "G": "integral(abs(1 - x))"}
-            chart = hs.solve(["x'' + c*x' + x = u", "1e-6*u' = 1 - u"], output=output, **job)
+            chart = all_methods.solve(
+                ["x'' + c*x' + x = u", "1e-6*u' = 1 - u"], output=output, **job
+            )
             assert_covers(chart, true, 1e-7, slack=slack)
 
     def check(self, rates, start, end, true, **keys):

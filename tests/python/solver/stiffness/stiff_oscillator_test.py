@@ -2,7 +2,7 @@
 
 import unittest
 
-import hillsweep as hs
+import all_methods
 import numpy as np
 from numpy.testing import assert_array_less
 
@@ -14,7 +14,7 @@ class DrivenOscillator(unittest.TestCase):
     def test_errors_cover_the_steady_state(self):
         for tolerance in 1e-3, 1e-6, 1e-8:
             for damping in 0.3, 1, 10:
-                chart = hs.solve(
+                chart = all_methods.solve(
                     f"x'' + {damping}*k*x' + k^2*(x - sin(t)) = 0",
                     start={"x": 1, "x'": 0},
                     t=TIMES,

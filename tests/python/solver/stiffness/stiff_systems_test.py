@@ -8,6 +8,7 @@ import signal
 import unittest
 import warnings
 
+import all_methods
 import hillsweep as hs
 import numpy as np
 from numpy.testing import assert_array_equal, assert_array_less
@@ -18,7 +19,9 @@ KILL_AFTER_S = 30 * int(os.environ.get("HILLSWEEP_SLOW", "1"))
 
 
 def solve(equations, start, end, output, k=K, **keys):
-    return hs.solve(equations=equations, start=start, t=end, k=k, output={"F": output}, **keys)
+    return all_methods.solve(
+        equations=equations, start=start, t=end, k=k, output={"F": output}, **keys
+    )
 
 
 class StiffSystems(unittest.TestCase):
@@ -101,7 +104,7 @@ class StiffSystems(unittest.TestCase):
         """As in Peebles' equation, 1 - x is at first far below the tolerance, and so is the
         distance to a pole. For the earliest starts, the decay is faster than t can resolve,
         and errors may be infinite."""
-        chart = hs.solve(
+        chart = all_methods.solve(
             "x' = 10*(1 - x - d)/(1 - x + d) - d",
             let={"d": "exp(t - 4000)/2"},
             start={"x": 1},

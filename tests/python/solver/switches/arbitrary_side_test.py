@@ -6,7 +6,7 @@ import re
 import unittest
 import warnings
 
-import hillsweep as hs
+import all_methods
 import numpy as np
 from numpy.testing import assert_allclose, assert_array_equal
 from true_values import assert_covers
@@ -18,15 +18,16 @@ SPELLINGS = "(v - {c})*(1 + p*x^2)", "asin((v - {c})/9)", "exp(v) - exp({c})", "
 
 def solve(force, rate="0", output="x(10)", p=AMPLITUDES):
     equations = ["x' = v", f"v' = -1.3*x - ({force}) + p*sin(2*t)", f"y' = {rate}"]
-    with warnings.catch_warnings(action="ignore"):
-        return hs.solve(equations, start={"x": 0, "v": 0, "y": 0}, t=10, p=p, output=output)
+    return all_methods.solve_quietly(
+        equations, start={"x": 0, "v": 0, "y": 0}, t=10, p=p, output=output
+    )
 
 
 def solve_ddz(force):
     force = re.sub(r"\b[xvp]\b", lambda name: {"x": "z", "v": "dz", "p": "q"}[name[0]], force)
     with warnings.catch_warnings(action="ignore"):
         ddz = f"-1.3*z - ({force}) + q*sin(2*t)"
-        return hs.solve(ddz=ddz, start=[0, 0], t=10, q=AMPLITUDES, output="z(10)")
+        return all_methods.solve(ddz=ddz, start=[0, 0], t=10, q=AMPLITUDES, output="z(10)")
 
 
 def pairs(method, *job, levels=LEVELS):
@@ -106,7 +107,7 @@ class ArbitrarySides(unittest.TestCase):
         t = np.linspace(0, 10, 41)
         job = {"w": (t, 0.2 * np.cos(t)), "start": [0, 0], "t": 10, "q": [0.3], "output": "z(10)"}
         plain, guarded = (
-            hs.solve(ddz="-z + q*sin(2*t) - 0.4*sign(dz - w)" + guard, **job)["F"]
+            all_methods.solve(ddz="-z + q*sin(2*t) - 0.4*sign(dz - w)" + guard, **job)["F"]
             for guard in ("", "*(abs(dz - w) > 0)")
         )
         assert_allclose(guarded, plain, rtol=0, atol=1e-9, equal_nan=False)
@@ -123,8 +124,7 @@ class ArbitrarySides(unittest.TestCase):
         start = dict.fromkeys(["x", "x'", "y", "y'", "impulse", "smooth", "wear"], 0)
         output = {"A": "x(20)", "B": "wear(20) - 20*mean(abs(x'))", "C": "max(x''^2)"}
         output |= {"D": "impulse(20)", "E": "mean(smooth^2)", "F": "mean(sign(x'))"}
-        with warnings.catch_warnings(action="ignore"):
-            chart = hs.solve(equations, start=start, t=20, p=[0.7, 1.5], output=output)
+        chart = all_methods.solve_quietly(equations, start=start, t=20, p=[0.7, 1.5], output=output)
         assert_allclose(chart["B"], 0, atol=1e-8)
         for name in "ABC":
             self.assertLess(chart.error[name].max(), 1e-7)

@@ -2,9 +2,8 @@
 
 import itertools
 import unittest
-import warnings
 
-import hillsweep as hs
+import all_methods
 import numpy as np
 from numpy.testing import assert_array_less
 from scipy.integrate import solve_ivp
@@ -21,8 +20,9 @@ def solve_gate(rate, tolerance):
     equations = [f"x' = {rate}", "v' = k*(where(t < 20, 3, 0) - v)"]
     start = {"x": 0, "v": 0}
     keys = {"let": {"s": "1/(1 + exp(-20*(v - 1)))"}, "tolerance": tolerance, "max_steps": 20000}
-    with warnings.catch_warnings(action="ignore"):
-        chart = hs.solve(equations, start=start, t=TIMES, k=RATES, output={"F": "x"}, **keys)
+    chart = all_methods.solve_quietly(
+        equations, start=start, t=TIMES, k=RATES, output={"F": "x"}, **keys
+    )
     return chart["F"], chart.error["F"]
 
 

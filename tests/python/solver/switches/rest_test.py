@@ -3,6 +3,7 @@
 import unittest
 import warnings
 
+import all_methods
 import hillsweep as hs
 import numpy as np
 from numpy.testing import assert_allclose, assert_array_equal, assert_array_less
@@ -67,7 +68,7 @@ class Release(Case):
         ):
             with self.subTest(jump):
                 equation = f"x'' = q*sin(t) - {jump}"
-                chart = hs.solve(equation, start=REST, t=2, q=Q, output={"x2": "x(2)"})
+                chart = all_methods.solve(equation, start=REST, t=2, q=Q, output={"x2": "x(2)"})
                 self.check(chart, "x2", lift(Q, 2))
                 assert_array_equal(chart["x2"][Q < 1], 0)
 
@@ -84,28 +85,32 @@ class Release(Case):
         ):
             with self.subTest(equations):
                 q = Q[(Q < 1) | (Q > 1.2)]  # the body with friction moves upward throughout
-                chart = hs.solve(equations, start=start, t=2, q=q, output={"gap": output})
+                chart = all_methods.solve(equations, start=start, t=2, q=q, output={"gap": output})
                 self.check(chart, "gap", lift(q, 2))
 
     def test_a_second_order_job(self):
         for drive in {"ddz": "q*sin(t) - sign(z)"}, {"ddz": "q*w - sign(z)", "w": "sin(t)"}:
             with self.subTest(drive):
-                chart = hs.solve(start=[0, 0], t=2, q=Q, output={"z2": "z(2)"}, **drive)
+                chart = all_methods.solve(start=[0, 0], t=2, q=Q, output={"z2": "z(2)"}, **drive)
                 self.check(chart, "z2", lift(Q, 2))
 
     def test_backward_and_after_a_quiet_time(self):
         equation = "x'' = q*sin(t) - sign(x)"
-        chart = hs.solve(equation, start=REST, t=[0, -2], q=Q, output={"x2": "x(-2)"})
+        chart = all_methods.solve(equation, start=REST, t=[0, -2], q=Q, output={"x2": "x(-2)"})
         self.check(chart, "x2", -lift(Q, 2))
         equation = "x'' = q*sin(t - 5)*(t > 5) - sign(x)"
         self.check(
-            hs.solve(equation, start=REST, t=7, q=Q, output={"x7": "x(7)"}), "x7", lift(Q, 2)
+            all_methods.solve(equation, start=REST, t=7, q=Q, output={"x7": "x(7)"}),
+            "x7",
+            lift(Q, 2),
         )
 
     def test_a_reset_puts_the_body_to_rest(self):
         events = {"caught": {"when": "t > 0", "set": REST}}
         job = {"start": {"x": 1, "x'": 0}, "t": [-1, 2], "q": Q, "output": {"x2": "x(2)"}}
-        self.check(hs.solve("x'' = q*sin(t) - sign(x)", events=events, **job), "x2", lift(Q, 2))
+        self.check(
+            all_methods.solve("x'' = q*sin(t) - sign(x)", events=events, **job), "x2", lift(Q, 2)
+        )
 
     def test_the_motion_after_many_crossings(self):
         q = np.array([0.5, 0.7, 0.9])
@@ -119,7 +124,7 @@ class Release(Case):
             for q in q
         ]
         equation = "x'' + 0.1*x' + x + 0.3*sign(x) = q*sin(0.8*t)"
-        chart = hs.solve(equation, start=REST, t=20, q=q, output={"x20": "x(20)"})
+        chart = all_methods.solve(equation, start=REST, t=20, q=q, output={"x20": "x(20)"})
         self.check(chart, "x20", true, slack=1e-10)
 
     def test_a_point_has_the_same_bits_in_any_batch(self):
@@ -145,7 +150,7 @@ class Outputs(Case):
             "force": "mean(sign(x))",
             "peak": "max(abs(x''), t < 0.3)",
         }
-        chart = hs.solve("x'' = q*sin(t) - sign(x)", start=REST, t=2, q=Q, output=output)
+        chart = all_methods.solve("x'' = q*sin(t) - sign(x)", start=REST, t=2, q=Q, output=output)
         release = np.where(Q > 1, np.arcsin(1 / np.maximum(Q, 1)), 2)
         self.check(chart, "resting", release / 2)
         self.check(chart, "force", (Q * (1 - np.cos(release)) + 2 - release) / 2)
@@ -154,19 +159,19 @@ class Outputs(Case):
     def test_the_time_of_the_release_has_an_error(self):
         q = 1 + np.geomspace(1e-4, 2, 30)
         job = {"start": REST, "t": 1.58, "q": q, "output": {"lift": "first(x > 0)"}}
-        chart = hs.solve("x'' = q*sin(t) - sign(x)", **job)
+        chart = all_methods.solve("x'' = q*sin(t) - sign(x)", **job)
         self.check(chart, "lift", np.arcsin(1 / q.astype(np.longdouble)), slack=0)
 
     def test_a_force_that_equals_the_preload_leaves_the_body_at_rest(self):
         job = {"t": 8, "q": Q, "output": {"resting": "mean(z == 0)"}}
-        self.check(hs.solve(ddz="q - z - q*sign(z)", start=[0, 0], **job), "resting", 1)
-        chart = hs.solve("z'' = q - z - q*sign(z)", start={"z": 0, "z'": 0}, **job)
+        self.check(all_methods.solve(ddz="q - z - q*sign(z)", start=[0, 0], **job), "resting", 1)
+        chart = all_methods.solve("z'' = q - z - q*sign(z)", start={"z": 0, "z'": 0}, **job)
         self.check(chart, "resting", 1)
 
     def test_the_lyapunov_exponent_does_not_depend_on_the_start(self):
         equation = "x'' + 0.2*x' + x + 0.3*sign(x) = q*sin(t)"
         job = {"t": 200, "q": [0.8, 1], "output": {"rate": "lyapunov"}}
-        own, other = (hs.solve(equation, start=REST | {"x": x}, **job) for x in (0, 0.1))
+        own, other = (all_methods.solve(equation, start=REST | {"x": x}, **job) for x in (0, 0.1))
         assert_array_less(abs(own["rate"] - other["rate"]), own.error["rate"])
         assert_array_less(own["rate"] + own.error["rate"], 0)
 
@@ -174,7 +179,7 @@ class Outputs(Case):
         for jump in "sign(x)", "sign(x')":
             with self.subTest(jump):
                 job = {"start": REST, "t": 2, "q": Q, "output": {"early": "x''(0.3)"}}
-                chart = hs.solve(f"x'' = q*sin(t) - {jump}", **job)
+                chart = all_methods.solve(f"x'' = q*sin(t) - {jump}", **job)
                 assert_covers(chart, 0, name="early")
 
 
@@ -191,23 +196,29 @@ class Limits(Case):
             for q in q
         ]
         ddz = "q*sin(0.8*t) - 0.1*dz - z - 0.3*sign(z)"
-        chart = hs.solve(ddz=ddz, start=[0, 1e-3], t=5, q=q, output={"z5": "z(5)"})
+        chart = all_methods.solve(ddz=ddz, start=[0, 1e-3], t=5, q=q, output={"z5": "z(5)"})
         self.check(chart, "z5", true, slack=1e-9)
 
     def test_a_series_with_gaps_from_rest_on_a_kink(self):
         """z = t^4/600 + O(t^14), and the last terms of its series are 0."""
-        true = hs.solve("x'' = 0.02*t^2 - x^3", start=REST, t=7, output={"x7": "x(7)"})["x7"]
+        true = all_methods.solve("x'' = 0.02*t^2 - x^3", start=REST, t=7, output={"x7": "x(7)"})[
+            "x7"
+        ]
         self.assertAlmostEqual(float(true), 0.818051608, 9)  # by SciPy's DOP853
         for force in "abs(z)^3 + q", "max(z, q)^3", "z^3 + q*sign(z)":
             with self.subTest(force):
                 job = {"start": [0, 0], "t": 7, "q": [0], "output": {"z7": "z(7)"}}
-                self.check(hs.solve(ddz=f"0.02*t^2 - ({force})", **job), "z7", true, slack=1e-12)
+                self.check(
+                    all_methods.solve(ddz=f"0.02*t^2 - ({force})", **job), "z7", true, slack=1e-12
+                )
 
     def test_an_arrival_after_infinitely_many_crossings_fails(self):
         equation = "x'' = q*(t < 1)*2*t - sign(x) - 0.5*sign(x')"
         with warnings.catch_warnings(record=True) as caught:
             warnings.simplefilter("always")
-            chart = hs.solve(equation, start=REST, t=30, q=[0.5, 3], output={"x30": "x(30)"})
+            chart = all_methods.solve(
+                equation, start=REST, t=30, q=[0.5, 3], output={"x30": "x(30)"}
+            )
         assert_array_equal(chart["x30"], [0, np.nan])
         self.assertIn("chattering", str(caught[0].message))
         self.assertIn("q = 3", str(caught[0].message))

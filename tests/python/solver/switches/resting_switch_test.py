@@ -3,7 +3,7 @@
 import math
 import unittest
 
-import hillsweep as hs
+import all_methods
 
 END = 12.0
 PI = math.pi
@@ -27,7 +27,7 @@ FORCES = {
 
 
 def solve_ddz(ddz, start):
-    return hs.solve(ddz=ddz, start=start, t=END, output={"o": f"z({END})"}, threads=1)
+    return all_methods.solve(ddz=ddz, start=start, t=END, output={"o": f"z({END})"})
 
 
 class RestingSwitch(unittest.TestCase):
@@ -41,7 +41,8 @@ class RestingSwitch(unittest.TestCase):
             with self.subTest(force):
                 start, output = {"x": 0, "x'": 0}, {"o": f"x({END})"}
                 self.check(
-                    hs.solve(f"x'' + x = ({force})", start=start, t=END, output=output), exact
+                    all_methods.solve(f"x'' + x = ({force})", start=start, t=END, output=output),
+                    exact,
                 )
                 self.check(solve_ddz(f"-z + ({force})", [0, 0]), exact)
 

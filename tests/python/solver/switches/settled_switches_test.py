@@ -1,9 +1,8 @@
 """Jumps and events whose side is decided by errors for a long time, without a turning point."""
 
 import unittest
-import warnings
 
-import hillsweep as hs
+import all_methods
 import numpy as np
 from true_values import assert_covers
 
@@ -13,8 +12,9 @@ ACCURACIES = {}, {"tolerance": 1e-6}, {"tolerance": 1e-4, "atol": 1e-6}
 
 
 def solve(equations, start, output="z(end)", a=RATES, **keys):
-    with warnings.catch_warnings(action="ignore"):
-        return hs.solve(equations, start=start, t=END, a=a, output={"F": output}, **keys)
+    return all_methods.solve_quietly(
+        equations, start=start, t=END, a=a, output={"F": output}, **keys
+    )
 
 
 class Relaxation(unittest.TestCase):

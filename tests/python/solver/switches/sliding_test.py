@@ -3,6 +3,7 @@
 import unittest
 import warnings
 
+import all_methods
 import hillsweep as hs
 import numpy as np
 from numpy.testing import assert_allclose, assert_array_equal, assert_array_less
@@ -14,13 +15,15 @@ P = np.linspace(0.3, 3, 60)
 def solve(equation, start, end, p=P):
     """The second equation keeps the job away from the methods for one second-order equation."""
     job = {"start": start | {"y": 1}, "t": end, "p": p, "output": {"x": "x(end)"}}
-    return hs.solve([equation, "y' = -y"], threads=1, **job)
+    return all_methods.solve([equation, "y' = -y"], **job)
 
 
 class Reservoirs(unittest.TestCase):
     def test_the_largest_outflow_of_an_empty_tank_is_its_inflow(self):
         job = {"start": {"x": 0}, "t": 20, "p": P + 2, "output": {"peak": "max(p*(x > 0))"}}
-        assert_allclose(hs.solve("x' = 1 + sin(t) - p*(x > 0)", **job)["peak"], 2, rtol=1e-9)
+        assert_allclose(
+            all_methods.solve("x' = 1 + sin(t) - p*(x > 0)", **job)["peak"], 2, rtol=1e-9
+        )
 
     def test_a_tank_with_a_leak_by_the_root_of_its_level(self):
         """The references are from SciPy's DOP853 at rtol 1e-13, restarted at each switch."""
@@ -31,7 +34,7 @@ class Reservoirs(unittest.TestCase):
         }
         job = {"start": {"x": 1}, "t": 30, "output": {"empty": "mean(x == 0)", "level": "mean(x)"}}
         for tolerance in 1e-3, 1e-6, 1e-9:
-            chart = hs.solve(equation, p=[0.3, 0.45, 0.8, 1.2], tolerance=tolerance, **job)
+            chart = all_methods.solve(equation, p=[0.3, 0.45, 0.8, 1.2], tolerance=tolerance, **job)
             for name in true:
                 with self.subTest(name, tolerance=tolerance):
                     assert_array_less(abs(chart[name] - true[name]), chart.error[name] + 1e-13)
@@ -97,7 +100,7 @@ class Staircases(unittest.TestCase):
             with self.subTest(staircase):
                 job = {"start": {"x": 0, "x'": "s*p"}, "t": 10, "p": P, "s": side}
                 equation = "x'' = s*max(t - 7, 0) - sign(x')"
-                chart = hs.solve(equation, output={"F": f"mean({staircase})"}, **job)
+                chart = all_methods.solve(equation, output={"F": f"mean({staircase})"}, **job)
                 assert_array_less(abs(chart["F"] - (P + 2) / 10), chart.error["F"] + 1e-16)
                 assert_array_less(chart.error["F"], 1e-6)
 
@@ -129,13 +132,13 @@ class Relays(unittest.TestCase):
 
     def test_the_time_of_breakaway(self):
         job = {"start": {"x": 0, "x'": 0}, "t": 3, "output": {"s": "first(x' > 0)"}}
-        chart = hs.solve("x'' = -x + p*sin(t) - 0.25*sign(x')", p=P, **job)
+        chart = all_methods.solve("x'' = -x + p*sin(t) - 0.25*sign(x')", p=P, **job)
         assert_array_less(abs(chart["s"] - np.arcsin(0.25 / P)), chart.error["s"])
         assert_array_less(chart.error["s"], 1e-12)
 
     def test_a_mass_that_grazes_the_speed_of_a_belt(self):
         job = {"start": {"x": 0, "x'": 0.5}, "t": 60, "output": {"x": "x(60)", "v": "max(x')"}}
-        chart = hs.solve("x'' = -x - p*sign(x' - 0.5)", p=P, tolerance=1e-11, **job)
+        chart = all_methods.solve("x'' = -x - p*sign(x' - 0.5)", p=P, tolerance=1e-11, **job)
         assert_allclose(chart["x"], P + np.sin(60 - 2 * P) / 2, rtol=0, atol=1e-10)
         assert_array_less(chart.error["v"], 1e-4)
 
@@ -144,7 +147,7 @@ class Relays(unittest.TestCase):
         job = {"let": {"r": "p*sin(t/3)", "u": "x + 2*(r - y)"}, "start": {"x": 0, "y": 0}, "t": 30}
         job |= {"output": {"mean": "mean(x)", "max": "max(x)"}, "p": np.linspace(1, 2, 60)}
         equations = ["y' = -y + min(max(u, -1), 1)", "x' = (r - y)*(abs(u) < 1)"]
-        chart, tight = (hs.solve(equations, tolerance=x, **job) for x in (1e-6, 1e-12))
+        chart, tight = (all_methods.solve(equations, tolerance=x, **job) for x in (1e-6, 1e-12))
         for name in job["output"]:
             assert_array_less(chart.error[name], 1e-6)
             assert_array_less(abs(chart[name] - tight[name]), chart.error[name] + tight.error[name])
@@ -168,7 +171,7 @@ class Relays(unittest.TestCase):
             true = np.sign(first) * ((P + 0.1) * np.cos(3) - P)
             system = solve("x'' = -x + p*sign(x')", {"x": first, "x'": 0}, 3)
             job = {"ddz": "-z + p*sign(dz)", "start": [first, 0], "t": 3, "output": {"x": "z(3)"}}
-            for chart in system, hs.solve(p=P, **job):
+            for chart in system, all_methods.solve(p=P, **job):
                 assert_allclose(chart["x"], true, rtol=1e-10)
 
     def test_time_optimal_control(self):
@@ -184,7 +187,9 @@ class Relays(unittest.TestCase):
         equations = [f"v{k}' = -sign(v{k})" for k in range(17)]
         start = {f"v{k}": 1 + k / 20 for k in range(17)}
         with self.assertWarnsRegex(hs.PointsWarning, "only 16 discontinuities"):
-            hs.solve(equations, start=start, t=3, output="+".join(f"{v}(3)" for v in start))
+            all_methods.solve(
+                equations, start=start, t=3, output="+".join(f"{v}(3)" for v in start)
+            )
 
 
 class Releases(unittest.TestCase):
@@ -194,7 +199,7 @@ class Releases(unittest.TestCase):
         output = "count(ceil((x' - 0.3)/99) > 0.5)"
         for tolerance in 1e-4, 1e-10:
             with self.subTest(tolerance=tolerance):
-                chart = hs.solve(equation, output=output, tolerance=tolerance, **job)
+                chart = all_methods.solve(equation, output=output, tolerance=tolerance, **job)
                 assert_array_equal([chart["F"], chart.error["F"]], 0)
 
 

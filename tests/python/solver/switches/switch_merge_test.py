@@ -2,9 +2,8 @@
 
 import itertools
 import unittest
-import warnings
 
-import hillsweep as hs
+import all_methods
 import numpy as np
 from numpy.testing import assert_allclose
 
@@ -26,8 +25,9 @@ SAME_SIGN = (
 
 def solve(force, output="x(10)", p=POSITIVE, **more):
     equations = ["x' = v", f"v' = -1.3*x - ({force}) + 0.53*sin(2*t) + 0*p"]
-    with warnings.catch_warnings(action="ignore"):
-        return hs.solve(equations, start={"x": 0, "v": 0}, t=10, p=p, output=output, **more)
+    return all_methods.solve_quietly(
+        equations, start={"x": 0, "v": 0}, t=10, p=p, output=output, **more
+    )
 
 
 class Spellings(unittest.TestCase):
@@ -158,7 +158,7 @@ class Spellings(unittest.TestCase):
     def test_a_second_order_equation(self):
         def solve_ddz(force, output):
             ddz = f"-1.3*z - ({force}) + 0.53*sin(2*t) + 0*q"
-            return hs.solve(ddz=ddz, start=[0, 0], t=10, q=POSITIVE, output=output)
+            return all_methods.solve(ddz=ddz, start=[0, 0], t=10, q=POSITIVE, output=output)
 
         for u in "(dz - 0.2)/q", "q*dz - 0.2*q", "exp(z)*tanh(dz - 0.2)", "dz + dz - 0.4":
             for output in "z(10)", "z(10) + count(z > 0.1)":

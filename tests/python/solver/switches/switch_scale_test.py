@@ -3,7 +3,7 @@
 import unittest
 import warnings
 
-import hillsweep as hs
+import all_methods
 import numpy as np
 from numpy.testing import assert_allclose, assert_array_equal
 
@@ -13,7 +13,9 @@ TINY = [0, 5e-324, 1e-310, 1e-308]
 def solve(term, output="x(20)", **more):
     with warnings.catch_warnings(action="ignore"):
         start = {"x": 1, "x'": -0.3}
-        return hs.solve(f"x'' = -x - {term} + sin(t)", start=start, t=20, output=output, **more)
+        return all_methods.solve(
+            f"x'' = -x - {term} + sin(t)", start=start, t=20, output=output, **more
+        )
 
 
 def bounce(condition):

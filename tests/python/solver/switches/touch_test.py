@@ -4,7 +4,7 @@ import itertools
 import math
 import unittest
 
-import hillsweep as hs
+import all_methods
 
 END = 10
 
@@ -20,13 +20,15 @@ def propagate(stiffness, joints):
 
 
 def solve_hill(w):
-    return hs.solve(w=w, a=[1, 2], q=[0.5, 0.2], start=[1, 0], t=END, output={"o": f"z({END})"})
+    return all_methods.solve(
+        w=w, a=[1, 2], q=[0.5, 0.2], start=[1, 0], t=END, output={"o": f"z({END})"}
+    )
 
 
 def solve_background(y):
     """z'' = -y, so that z = (y - 1)/1.5 + 1 if y'' = -1.5 y."""
     y = y | {"start": [1, 0]}
-    return hs.solve(y=y, w="y", ddz="-w", start=[1, 0], t=END, output={"o": f"z({END})"})
+    return all_methods.solve(y=y, w="y", ddz="-w", start=[1, 0], t=END, output={"o": f"z({END})"})
 
 
 class Touch(unittest.TestCase):
@@ -51,7 +53,7 @@ class Touch(unittest.TestCase):
             with self.subTest(text):
                 self.check(solve_hill(f"{text}/8"), exact, 0, 1e-10)
                 ddz = f"-(1 + {text}/16)*z + 1e-30*z^3"
-                chart = hs.solve(ddz=ddz, start=[1, 0], t=END, output={"o": f"z({END})"})
+                chart = all_methods.solve(ddz=ddz, start=[1, 0], t=END, output={"o": f"z({END})"})
                 self.check(chart, exact, 0, 1e-9)
 
     def test_forcing_terms(self):
@@ -75,7 +77,7 @@ class Touch(unittest.TestCase):
         for (force, (exact, most)), tolerance in itertools.product(forces.items(), (1e-6, 1e-12)):
             with self.subTest(force, tolerance=tolerance):
                 job = {"start": [0, 0], "t": END, "output": {"o": f"z({END})"}}
-                chart = hs.solve(ddz=f"-z + {force}", tolerance=tolerance, **job)
+                chart = all_methods.solve(ddz=f"-z + {force}", tolerance=tolerance, **job)
                 self.assertLessEqual(abs(chart["o"] - exact), chart.error["o"] + 1e-15)
                 self.assertLess(chart.error["o"], max(most, tolerance))
 
@@ -93,7 +95,7 @@ class Touch(unittest.TestCase):
         ):
             with self.subTest(force):
                 job = {"start": start, "t": end, "tolerance": 1e-6, "output": {"o": f"z({end})"}}
-                own, other = (hs.solve(ddz=f"-z + {f}", **job) for f in (force, plain))
+                own, other = (all_methods.solve(ddz=f"-z + {f}", **job) for f in (force, plain))
                 self.assertLess(abs(own["o"] - other["o"]), own.error["o"] + other.error["o"])
                 self.assertLess(own.error["o"], 1e-6)
 

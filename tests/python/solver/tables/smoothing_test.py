@@ -6,6 +6,7 @@ import subprocess
 import unittest
 from pathlib import Path
 
+import all_methods
 import hillsweep as hs
 import numpy as np
 from scipy.interpolate import CubicSpline, interp1d
@@ -33,13 +34,13 @@ def is_smoothed(chart):
 class Smoothing(unittest.TestCase):
     def check_errors(self, chart, job):
         """No table is smoothed at the tolerance of the reference."""
-        exact = hs.solve(**job | {"tolerance": 1e-13})
+        exact = all_methods.solve(**job | {"tolerance": 1e-13})
         for name in chart:
             apart = abs(chart[name] - exact[name])
             self.assertLessEqual((apart - exact.error[name] - chart.error[name]).max(), 0)
 
     def check(self, job, smoothed):
-        chart = hs.solve(**job)
+        chart = all_methods.solve(**job)
         self.assertEqual(is_smoothed(chart), smoothed)
         np.testing.assert_array_equal(chart.status, 1)
         self.check_errors(chart, job)
@@ -93,7 +94,7 @@ class Smoothing(unittest.TestCase):
                 times = times[::-1]
             job = make_job(table, 10 ** chance.uniform(-6, -3), equation, t=times)
             with self.subTest(equation=equation, tolerance=job["tolerance"]):
-                self.check_errors(hs.solve(**job), job)
+                self.check_errors(all_methods.solve(**job), job)
 
     def test_a_table_in_an_output_is_exact(self):
         self.check(make_job(interp1d(KNOTS, WAVE), 1e-4, output={"F": "max(x*W(t))"}), False)
@@ -106,7 +107,7 @@ class Smoothing(unittest.TestCase):
     def test_a_failure_keeps_its_reason(self):
         job = make_job(interp1d(KNOTS, WAVE), 1e-4, "x'' + sin(x) = W(k*t)", k=[1, 2])
         with self.assertWarnsRegex(hs.PointsWarning, "W is needed .* k = 2; extend its table"):
-            self.assertEqual(hs.solve(**job).status.tolist(), [1, 2])
+            self.assertEqual(all_methods.solve(**job).status.tolist(), [1, 2])
 
 
 if __name__ == "__main__":

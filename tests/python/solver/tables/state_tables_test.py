@@ -6,6 +6,7 @@ import unittest
 import warnings
 from pathlib import Path
 
+import all_methods
 import hillsweep as hs
 import numpy as np
 import pandas as pd
@@ -44,7 +45,7 @@ CORNER = linear([-9, -1, 0, 1, 9], [9, 1, 0, -3, -27])  # its only kink is at 0
 class Case(unittest.TestCase):
     def solve(self, equations, output, **keys):
         with warnings.catch_warnings(record=True, action="always") as caught:
-            chart = hs.solve(equations, output={"F": output}, threads=1, **keys)
+            chart = all_methods.solve(equations, output={"F": output}, **keys)
         self.warnings = " ".join(str(w.message) for w in caught)
         return chart
 
@@ -423,7 +424,7 @@ class Advice(Case):
 
     def test_a_drive_that_overshoots(self):
         with self.assertWarnsRegex(hs.JobWarning, "overshoot"):
-            hs.solve(w=self.COARSE, t=1, q=[1], a=[1], output="z(1)")
+            all_methods.solve(w=self.COARSE, t=1, q=[1], a=[1], output="z(1)")
 
     def test_a_second_column_that_is_named_like_a_time(self):
         path = Path(self.enterContext(tempfile.TemporaryDirectory()), "air.csv")
