@@ -35,6 +35,7 @@ struct executor *executors_take(struct executors *pool, const struct plan *plan,
 void executors_put(struct executors *pool, struct executor *e)
 {
     e->causes = CAUSE_NONE;
+    e->early_results = NULL; /* a call that was abandoned has left them set */
     for (size_t i = 0; i < EXECUTORS_KEPT; i++) {
         struct executor *none = NULL;
         if (atomic_compare_exchange_strong(&pool->idle[i], &none, e))

@@ -11,6 +11,8 @@
 #define TRIAL_MIN_NS 2e6
 #define TRIAL_MAX_NS 30e6
 
+#define POINT_PARTS 1048576.0
+
 void tally_init(struct tally *t, size_t points, hillsweep_progress *progress, void *arg)
 {
     *t = (struct tally){.progress = progress,
@@ -20,11 +22,21 @@ void tally_init(struct tally *t, size_t points, hillsweep_progress *progress, vo
                         .has_reason = ATOMIC_FLAG_INIT};
 }
 
+/* Like the whole points, it never falls, and is complete only at the end. */
+static void write_exact_done(struct tally *t, size_t done)
+{
+    const double sum = (double)done + (double)atomic_load(&t->parts) / POINT_PARTS;
+    const double most = (double)t->points - (done < t->points ? 1 / POINT_PARTS : 0);
+    *t->exact_done = fmax(*t->exact_done, fmin(sum, most));
+}
+
 bool tally_ask(void *arg)
 {
     struct tally *t = arg;
     const size_t done = atomic_load(&t->done);
     t->reported = done > t->reported ? done : t->reported;
+    if (t->exact_done != NULL)
+        write_exact_done(t, done);
     if (!atomic_load(&t->stop) &&
         ((t->progress && entry_report(t->progress, t->arg, t->reported, t->points)) ||
          entry_is_interrupted()))
@@ -32,9 +44,12 @@ bool tally_ask(void *arg)
     return atomic_load(&t->stop);
 }
 
-static void count_points(struct tally_piece *p, size_t done)
+static void count_points(struct tally_piece *p, double position)
 {
+    const size_t done = (size_t)position, parts = (size_t)((position - (double)done) * POINT_PARTS);
+    atomic_fetch_add(&p->tally->parts, parts - p->parts);
     atomic_fetch_add(&p->tally->done, done - p->counted);
+    p->parts = parts;
     p->counted = done;
     if (p->thread == 0)
         tally_ask(p->tally);
@@ -54,7 +69,9 @@ static int on_yield(void *arg, size_t points_done)
     struct tally *t = p->tally;
     const double position = (double)points_done + fmax(p->partial, 0);
     p->partial = 0;
-    count_points(p, (size_t)fmin(position, (double)(p->points - 1)));
+    count_points(p, fmin(position, (double)p->points - 1 / POINT_PARTS));
+    if (p->watcher.watch != NULL && p->watcher.watch(p->watcher.arg, position / (double)p->points))
+        return 1;
     if (t->trial.state == TRIAL_RUNNING)
         review_trial(&t->trial, position / (double)p->points);
     return atomic_load(&t->stop) || t->trial.state == TRIAL_ABANDONED;
@@ -70,7 +87,7 @@ struct progress tally_begin(struct tally_piece *p, size_t points)
 void tally_end(struct tally_piece *p, size_t point, const char *reason)
 {
     struct tally *t = p->tally;
-    count_points(p, p->points);
+    count_points(p, (double)p->points);
     if (!*reason)
         return;
     while (atomic_flag_test_and_set(&t->has_reason))
@@ -80,6 +97,11 @@ void tally_end(struct tally_piece *p, size_t point, const char *reason)
         t->reason_point = point;
     }
     atomic_flag_clear(&t->has_reason);
+}
+
+void tally_withdraw(struct tally_piece *p)
+{
+    count_points(p, 0);
 }
 
 bool tally_begin_trial(struct tally *t, unsigned threads, double point_ns)
@@ -94,8 +116,10 @@ bool tally_end_trial(struct tally *t)
 {
     const bool is_abandoned = t->trial.state == TRIAL_ABANDONED;
     t->trial.state = TRIAL_NONE;
-    if (is_abandoned)
+    if (is_abandoned) {
         atomic_store(&t->done, 0);
+        atomic_store(&t->parts, 0);
+    }
     return !is_abandoned;
 }
 

@@ -22,6 +22,8 @@ struct tally {
     size_t points;
     atomic_size_t done;
     size_t reported; /* the most that the caller has been told */
+    atomic_size_t parts; /* fractions of points beyond `done` */
+    double *exact_done;  /* receives their sum before each report; may be NULL */
     struct tally_trial trial;
     atomic_bool stop;
     atomic_flag has_failure; /* set by the one thread that writes it: */
@@ -32,13 +34,21 @@ struct tally {
     _Atomic cause_set causes; /* of infinite errors; each thread adds those of its executor */
 };
 
+/* Is called at each yield, with the solved fraction of the piece. True stops that piece alone. */
+struct tally_watcher {
+    bool (*watch)(void *arg, double fraction); /* may be NULL */
+    void *arg;
+};
+
 /* A thread at a piece of the points. */
 struct tally_piece {
     struct tally *tally;
     unsigned thread; /* 0: the caller's */
     size_t counted;  /* points of the piece that are in tally->done */
+    size_t parts;    /* likewise */
     size_t points;
     double partial; /* as in struct progress */
+    struct tally_watcher watcher;
 };
 
 void tally_init(struct tally *t, size_t points, hillsweep_progress *progress, void *arg);
@@ -52,6 +62,9 @@ struct progress tally_begin(struct tally_piece *p, size_t points);
 
 /* Ends a piece. `reason` is that of its first failed point, which has this index; or "". */
 void tally_end(struct tally_piece *p, size_t point, const char *reason);
+
+/* Takes back the progress of a piece that its watcher has stopped. */
+void tally_withdraw(struct tally_piece *p);
 
 /* Threads would slow down a short call, but estimates of the cost are unreliable. So a call that
  * seems short is first tried as one piece on the caller's thread, and that piece is stopped if it

@@ -21,6 +21,10 @@ bool part_is_pointwise(const struct job *job, const struct plan *plan);
 /* Whether a rectangle of that job may have more than one part. */
 bool part_may_interleave(const struct job *job, const struct plan *plan);
 
+/* Whether points finish one by one, so that the executor can give early results (early_results.h),
+ * and part_solve_listed can solve the others. */
+bool part_has_early_results(const struct job *job, const struct plan *plan);
+
 size_t part_count_points(const struct part *part);
 
 /* Returns the index of the part's point i in the C order of a grid with so many columns. */

@@ -20,6 +20,7 @@ def solve(k=np.linspace(1, 2, 10**6), **keys):
              threads=1, **keys)
 """
 LINE = r"\r +\d+% of 1,000,000 points, ETA \d+ (s|min|h)"
+KEPT = r"([\d,]+) of 1,000,000 points are kept"
 # An executor reports its progress at once, so a short job shows whether a line is drawn.
 SHORT_CALLS = """
 from concurrent.futures import ProcessPoolExecutor, ThreadPoolExecutor
@@ -71,7 +72,7 @@ class Terminal(unittest.TestCase):
         )
         self.read_until(LINE)
         os.write(self.terminal, b"\x03")
-        self.assertIn("\nTraceback", self.read_until("KeyboardInterrupt"))
+        self.assertIn("\nTraceback", self.read_until(KEPT))
 
     def test_only_a_long_call_of_the_main_program_is_shown(self):
         self.start(SHORT_CALLS)
@@ -114,7 +115,9 @@ class Notebook(unittest.TestCase):
         self.client.execute(SETUP + "solve()", stop_on_error=False)
         self.read_until(LINE)
         self.kernel.interrupt_kernel()
-        self.read_until("KeyboardInterrupt")
+        kept = re.search(KEPT, self.read_until(KEPT))[1].replace(",", "")
+        self.client.execute("solve(progress=lambda done, _: print('begins at', done) or 1/0)")
+        self.assertIn(f"begins at {kept}\n", self.read_until(r"begins at \d+\n"))
 
 
 if __name__ == "__main__":

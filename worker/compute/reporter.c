@@ -1,9 +1,7 @@
 /* See reporter.h. */
 #include "worker/compute/reporter.h"
 
-#include "common/job/noise_key.h"
 #include "common/sweep/part.h"
-#include "common/sweep/refine.h"
 
 static void answer_request(struct reporter *r)
 {
@@ -31,9 +29,7 @@ static int on_yield(void *arg, size_t points_done)
 static bool has_checkpoints(const struct task *task, const struct plan *plan)
 {
     const struct job *job = job_solver_job(task->solver);
-    const bool is_pointwise =
-        job_has_noise(job) ? !refine_applies(plan) : part_may_interleave(job, plan);
-    return job->solver != JOB_GSL && is_pointwise &&
+    return job->solver != JOB_GSL && part_has_early_results(job, plan) &&
            (task->input.len == 0 || plan->points == PLAN_MODEL);
 }
 

@@ -8,7 +8,6 @@ or deleted.
 from __future__ import annotations
 
 import contextlib
-import hashlib
 import itertools
 import json
 import os
@@ -31,6 +30,7 @@ from hillsweep._chart import Chart, make_chart
 from hillsweep._convert import to_path, to_text
 from hillsweep._errors import job_error, type_error, warn
 from hillsweep._folder import JOB_FILE
+from hillsweep._grid_results import compute_checksum
 from hillsweep._job_text import parse_job
 from hillsweep._plan import to_threads
 from hillsweep._progress import Monitor, Progress
@@ -97,9 +97,7 @@ def _reserve_folder(core: _core.Plan) -> Iterator[Path]:
     import fcntl  # Windows lacks it
 
     cache = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache").absolute()
-    checksum = hashlib.sha256(b"%d %s" % (_core.revision, core.document()))
-    checksum.update(core.table()[1])
-    name = checksum.hexdigest()[:16]
+    name = compute_checksum(core)[:16]
     for number in itertools.count(1):
         folder = cache / "hillsweep" / "runs" / f"{name}-{number}"
         folder.mkdir(0o700, parents=True, exist_ok=True)
