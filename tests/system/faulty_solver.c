@@ -9,6 +9,7 @@
 #include "common/base/arena.h"
 #include "common/solver/method/progress.h"
 #include "common/solver/radau/iteration_pattern.h"
+#include "common/sweep/failure.h"
 #include "tests/system/hold.h"
 #include "worker/compute/job_solver.h"
 #include "worker/compute/reporter.h"
@@ -27,6 +28,8 @@ __typeof__(solve_task) real_solve_task __asm__("__real_solve_task");
 __typeof__(solve_task) held_solve_task __asm__("__wrap_solve_task");
 __typeof__(reporter_init) real_reporter_init __asm__("__real_reporter_init");
 __typeof__(reporter_init) held_reporter_init __asm__("__wrap_reporter_init");
+__typeof__(failure_explain) real_explain __asm__("__real_failure_explain");
+__typeof__(failure_explain) logged_explain __asm__("__wrap_failure_explain");
 __typeof__(selftest_run) real_self_test __asm__("__real_selftest_run");
 __typeof__(selftest_run) faulty_self_test __asm__("__wrap_selftest_run");
 
@@ -130,6 +133,13 @@ int held_reporter_init(struct reporter *r, struct task *task, struct executor *e
         progress->arg = &inner;
     }
     return rc;
+}
+
+void logged_explain(const struct job *job, uint64_t point, char *text, size_t size,
+                    const struct progress *progress)
+{
+    fputs("a failed point is solved again\n", stderr);
+    real_explain(job, point, text, size, progress);
 }
 
 uint32_t faulty_self_test(struct err *err)

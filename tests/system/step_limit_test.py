@@ -31,6 +31,15 @@ class StepLimit(House):
         until(lambda: 'set "max_steps": ' in said_by(run), "the warning appears")
         self.assertIsNone(run.poll())
 
+    def test_a_worker_solves_a_failed_point_once(self):
+        self.broker()
+        worker = self.worker(name="faulty_worker")
+        for kind in PENDULUM, PENDULUM | {"carry": "k"}, DELAYED:
+            number = self.submit(kind | {"t": 100, "max_steps": 20})
+            self.client("wait", number, code=POINTS_FAILED)
+            self.assertRegex(self.status(number)["first_failure"], "steps.* k = 1;")
+        self.assertNotIn("solved again", said_by(worker))
+
     def test_a_finished_folder_keeps_the_reason(self):
         """Solving the point again would not give this reason, because the stored job is changed."""
         self.local("run", self.write_job(PENDULUM | {"t": 100, "max_steps": 20}), code=POINTS_FAILED)

@@ -5,6 +5,8 @@
 #include "common/hill/leaf/encoder.h"
 #include "common/results/point_status.h"
 #include "common/sweep/failure.h"
+#include "common/sweep/part.h"
+#include <stdio.h>
 #include <string.h>
 
 /* Returns the index in the task's piece of its first failed point, or SIZE_MAX. */
@@ -40,6 +42,14 @@ static int solve_again(void *arg, struct err *err)
     failure_explain(job_solver_job(task->solver), task->failure.point, task->failure.reason,
                     sizeof task->failure.reason, r->progress);
     return 0;
+}
+
+/* The worker has no table with which to solve a point of "points" again. */
+void explain_keep_reason(struct task *task, const struct executor *e)
+{
+    const struct job *job = job_solver_job(task->solver);
+    if (job->points != NULL || part_has_early_results(job, e->plan))
+        snprintf(task->failure.reason, sizeof task->failure.reason, "%s", e->reason);
 }
 
 void explain_first_failure(struct task *task, const struct progress *progress)

@@ -153,13 +153,17 @@ int job_solver_solve(struct job_solver *s, unsigned thread, uint32_t tile, uint3
     assert(thread < s->threads && tile_result_points(out) == count);
     const struct arrays all = tile_result_arrays(out, s->job);
     struct err err;
+    struct executor *e = &s->executors[thread];
+    char reason[sizeof e->reason] = "";
     while (progress.done < count) {
         struct job_tile b;
         piece_rectangle(s->job, tile, first + progress.done, count - progress.done, &b);
         const struct arrays to = arrays_from(&all, s->job, progress.done);
-        if (sweep_tile(&s->executors[thread], s->job, &b, &to, tile_result_leaves(out), &progress,
-                       &err) != 0)
+        if (sweep_tile(e, s->job, &b, &to, tile_result_leaves(out), &progress, &err) != 0)
             return err.code == ERR_NO_MEMORY ? JOB_SOLVER_NO_MEMORY : JOB_SOLVER_STOPPED;
+        if (reason[0] == '\0')
+            memcpy(reason, e->reason, sizeof reason);
     }
+    memcpy(e->reason, reason, sizeof reason); /* that of the whole piece */
     return 0;
 }

@@ -5,6 +5,7 @@
 #include "common/solver/method/lockstep.h"
 #include "common/solver/method/progress.h"
 #include "common/sweep/part.h"
+#include "worker/compute/explain.h"
 #include "worker/compute/reporter.h"
 #include "worker/compute/tile_input.h"
 #include <stdio.h>
@@ -68,9 +69,12 @@ static int solve_alone(struct task *t, unsigned thread, struct progress progress
 {
     if (t->input.len > 0)
         return tile_input_solve(t, thread, progress);
-    if (t->checkpoint.restored_points > 0)
-        return run_listed(solve_open_points, t, thread, progress);
-    return job_solver_solve(t->solver, thread, t->tile, t->first, t->count, t->result, progress);
+    const int rc =
+        t->checkpoint.restored_points > 0
+            ? run_listed(solve_open_points, t, thread, progress)
+            : job_solver_solve(t->solver, thread, t->tile, t->first, t->count, t->result, progress);
+    explain_keep_reason(t, job_solver_executor(t->solver, thread));
+    return rc;
 }
 
 static int solve_in_turn(struct task *task, unsigned thread, struct progress all)
@@ -113,11 +117,11 @@ static void copy_rows(const struct task *t, const uint64_t *index, double *rows)
                row_bytes);
 }
 
-/* With a table, the task that has the first failed point gets the reason, as in tile_input.h. */
+/* The task that has the first failed point gets the reason. */
 static void distribute_results(const struct listed_call *call, const struct arrays *all)
 {
     const struct job *job = job_solver_job(call->task->solver);
-    const char *reason = job->points != NULL ? call->executor->reason : "";
+    const char *reason = call->executor->reason;
     size_t first = 0;
     for (struct task *t = call->task; t != NULL; first += t->count, t = t->joined) {
         const struct arrays own = tile_result_arrays(t->result, job);

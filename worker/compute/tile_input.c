@@ -5,7 +5,7 @@
 #include "common/sweep/refine.h"
 #include "common/results/point_status.h"
 #include "common/results/piece_rectangle.h"
-#include <stdio.h>
+#include "worker/compute/explain.h"
 #include <string.h>
 
 /* Returns the statuses with which a block of reused results begins, or NULL if it is invalid. */
@@ -133,7 +133,7 @@ int tile_input_solve(struct task *task, unsigned thread, struct progress progres
     if (job_block_solve_scattered(e, &block, &out, &progress, &err) != 0 ||
         (has_constant_axis(job) && retry_on_grid(task, e, &out, &progress, &err) != 0))
         return err.code == ERR_NO_MEMORY ? JOB_SOLVER_NO_MEMORY : JOB_SOLVER_STOPPED;
-    if (job->points != NULL) /* explain.h has no table to solve the point again */
-        snprintf(task->failure.reason, sizeof task->failure.reason, "%s", e->reason);
+    if (!has_constant_axis(job)) /* or the reason is that of the last repetition */
+        explain_keep_reason(task, e);
     return 0;
 }

@@ -8,8 +8,7 @@
  * copied, unless their block is damaged, and the other points are solved. The method depends on the
  * tile alone, so the results are the same however the tile is cut into pieces.
  *
- * Returns what job_solver_solve would. With a table, task->failure gets the reason for the first
- * failed point. */
+ * Returns what job_solver_solve would. */
 int tile_input_solve(struct task *task, unsigned thread, struct progress progress);
 
 #endif
