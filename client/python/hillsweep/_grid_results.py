@@ -11,6 +11,7 @@ from collections.abc import Iterator
 import numpy as np
 
 from hillsweep import _core
+from hillsweep._errors import add_note
 from hillsweep._plan import make_arrays
 
 
@@ -43,9 +44,10 @@ def _keep(core: _core.Plan, results: GridResults, error: BaseException) -> None:
     results.kept = int(np.count_nonzero(results.status))
     if results.kept > 0:
         _interrupted[compute_checksum(core)] = results
-        error.add_note(
+        add_note(
+            error,
             f"{results.kept:,} of {results.status.size:,} points are kept; repeat the call in this "
-            'Python process to continue. With folder="name", a call stores its points on disk'
+            'Python process to continue. With folder="name", a call stores its points on disk',
         )
 
 

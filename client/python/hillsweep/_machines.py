@@ -28,7 +28,7 @@ from hillsweep._adviser import Adviser
 from hillsweep._broker import describe_failures
 from hillsweep._chart import Chart, make_chart
 from hillsweep._convert import to_path, to_text
-from hillsweep._errors import job_error, type_error, warn
+from hillsweep._errors import add_note, job_error, type_error, warn
 from hillsweep._folder import JOB_FILE
 from hillsweep._grid_results import compute_checksum
 from hillsweep._job_text import parse_job
@@ -205,7 +205,7 @@ def _solve_into(
     except KeyboardInterrupt as interrupt:
         if (stored := _count_stored(results)) and stored[0] > 0:
             share = f"{stored[0]:,} of {stored[1]:,} points"
-            interrupt.add_note(f"{share} are stored in {results}; repeat the call to continue")
+            add_note(interrupt, f"{share} are stored in {results}; repeat the call to continue")
         raise
     job = parse_job((results / JOB_FILE).read_bytes())
     chart = make_chart(job, lambda name: np.load(results / name))
