@@ -105,8 +105,25 @@ static vector find_clearance(const struct system_work *w, const struct function 
     return keep((error < INFINITY) & ~lane_mask(w->unreliable, at), 3 * error);
 }
 
+/* Returns the lanes on which a surface would only stop a state. A decay toward 0 is left out,
+ * because its rate vanishes there anyway. */
+static inline bits find_cutoffs(const struct system_work *w, const struct monitor *m, vector push,
+                                size_t at)
+{
+    const struct function *g = &m->argument;
+    if (g->partial_count != 1)
+        return (bits){0};
+    const vector state = load(w->program.state[g->partial->state], at);
+    const vector approach = load(m->side, at) * load(g->series, row_length(w) + at);
+    const vector decay = load_or_zero(w->program.rhs[g->partial->state].diagonal, at);
+    const bits is_zero = load(g->series, at) == load(g->partial->value, at) * state;
+    const bits slows =
+        4 * absolute(decay * load(w->program.unit, at) * load(g->series, at)) > absolute(push);
+    return (absolute(push - approach) < CUTOFF_RATE * absolute(push)) & ~(is_zero & slows);
+}
+
 /* Returns the lanes on which it matters whether the exact solution crosses a level for a moment. It
- * does not at a kink, or on a surface that would push the solution back. A cutoff only stops it. */
+ * does not at a kink, or on a surface that would push the solution back. */
 static inline bits find_sensitive(const struct system_work *w, const struct monitor *m, size_t at)
 {
     if (m->event != NO_INDEX)
@@ -117,9 +134,7 @@ static inline bits find_sensitive(const struct system_work *w, const struct moni
     if (m->held == NULL)
         return is_tracked;
     const vector push = load(m[1].push, at) * load(w->program.unit, at);
-    const vector approach = load(m->side, at) * load(m->argument.series, row_length(w) + at);
-    const bits stops_beyond = absolute(push - approach) < CUTOFF_RATE * absolute(push);
-    return is_tracked & ((push > 0) | stops_beyond);
+    return is_tracked & ((push > 0) | find_cutoffs(w, m, push, at));
 }
 
 static struct monitor_lanes classify_lanes(const struct system_work *w, const struct monitor *m)

@@ -8,7 +8,7 @@
  * level, where its rate of 0 keeps it. A point that needs more than this is deferred to
  * JUMPS_SLIDE.
  *
- * Except for the checks of near misses, these functions act only under JUMPS_PASS
+ * The functions before cutoff_is_guard act only under JUMPS_PASS
  * (program/jump_policy.h). */
 
 /* Whether a monitor is a jump at a level of one state. */
@@ -32,10 +32,21 @@ uint32_t cutoff_find_ambiguous(const struct system_work *w);
  * it crossed last, as a sliding motion would. */
 bool cutoff_record_crossing(struct system_work *w, size_t k);
 
-/* A state that turns back within its error of a cutoff may either stop there or recover, and no
- * small error covers both. The first function puts the step in doubt if the lane grazes the monitor
- * in this way. The second does so, after jump_measure, if the lane has only just crossed it. */
+/* Whether a monitor stops a state only until another switch releases it, as in the *guard*
+ * where(x < c and f < 0, 0, f). A near miss of its level is harmless. */
+bool cutoff_is_guard(const struct system_work *w, const struct monitor *m, size_t k);
+
+/* A state that turns back within its error of any other cutoff may either stop there or recover,
+ * and no small error covers both. The first function puts the step in doubt if the lane grazes the
+ * monitor in this way. The second does so, after jump_measure, if the lane has only just crossed
+ * it. */
 void cutoff_check_escape(struct system_work *w, const struct monitor *m, size_t k);
 void cutoff_check_arrival(struct system_work *w, size_t k);
+
+/* A state whose rate is proportional to it never reaches 0, but below its atol the polynomial of a
+ * step may. A switch there would freeze its error, which must be able to grow back. This cancels
+ * such crossings in accepted steps, and leaves the state at 0 on its old side. Returns those lanes.
+ */
+uint32_t cutoff_cancel_false_crossings(struct system_work *w, uint32_t lanes);
 
 #endif

@@ -93,7 +93,8 @@ static void add_jumps(struct system_work *w, size_t index, double other, size_t 
     w->lane[k].has_grazed |= (w->unreliable & lane_bit(k)) == 0;
     for (size_t i = 0; i < count; i++) {
         double *jump = &row_of(w, w->other_value, i)[k];
-        *jump = isfinite(*jump) ? *jump - read_value(w, i, k) : 0; /* a root ends at the level */
+        const double own = read_value(w, i, k);
+        *jump = isfinite(*jump) && !isnan(own) ? *jump - own : 0; /* a root ends at the level */
         if (i < n)
             row_of(w, w->local, i)[k] += 2 * fabs(*jump * (w->end_time[k] - w->start_time[k]));
         else if (i < functions)
@@ -103,7 +104,7 @@ static void add_jumps(struct system_work *w, size_t index, double other, size_t 
     }
     const double level = m->kind == GRAPH_SIGN ? 0 : find_greater(side, other);
     const double push = find_push(w, &m->argument, w->other_value, k) * copysign(1, other - side);
-    if (push > fabs(m->argument.series[k] - level))
+    if (push > fabs(m->argument.series[k] - level) && !cutoff_is_guard(w, m, k))
         reliability_doubt_step(w, lane_bit(k), CAUSE_GRAZED_JUMP);
 }
 

@@ -61,8 +61,10 @@ def draw_seasons(rng):
     growth = rng.uniform(-0.1, 0.1, knots.size) * np.log(level)
     a, dose = rng.uniform(-0.06, -0.02, POINTS) * np.log(level), rng.choice([0, 0.5])
     has_derivative = rng.random() < 0.2
-    if has_derivative:  # diff refuses a jump at which the solution may stick
+    if has_derivative or rng.random() < 0.1:  # diff refuses a jump at which the solution may stick
         form, level = str(rng.choice(POSITIVE_PARTS)) + "*(W(t) - a)", 0
+    elif rng.random() < 0.25:
+        level = 0
 
     def follow(a):
         x, by_a, path = 1, 0, []

@@ -72,6 +72,28 @@ class Cutoffs(unittest.TestCase):
         np.testing.assert_array_equal(chart.error["F"], np.inf)
         assert_covers(solve_and_count("x' = where(x > c or f > 0, f, 0)", **job)[0], free, 1e-6)
 
+    def test_a_guard_may_be_touched_in_every_period(self):
+        a = np.array([0.7, 1, 2.3])
+        job = {"start": {"x": 1}, "t": 30, "output": "x(end)", "let": {"f": "-sin(a*t)"}, "a": a}
+        for rate in "where(x <= 0.5 and f < 0, 0, f)", "where(x < 0.5, max(f, 0), f)":
+            chart = solve_and_count(f"x' = {rate}", **job)[0]
+            assert_covers(chart, 0.5 + (1 + np.cos(30 * a)) / a, 1e-6)
+
+    def test_a_tank_that_runs_dry_keeps_its_errors(self):
+        a = np.linspace(0.7, 2.3, 100)
+        job = {"start": {"x": 1, "y": 1}, "t": 30, "a": a, "tolerance": 1e-5, "atol": 1e-9}
+        equations = ["x' = where(x > 0, -sqrt(x), 0)", "y' = where(y > 0.5, -a*y, 0)"]
+        assert_covers(solve_and_count(equations, **job, output="min(x) + y(end)")[0], 0.5, 1e-4)
+
+    def test_truncation_errors_cause_no_extinction(self):
+        a = np.linspace(10, 30, 40)
+        job = {"start": {"x": 1, "z": 1}, "t": 6, "a": a, "tolerance": 1e-4, "atol": 1e-4}
+        for seen in "where(x > 0, x, 0)", "max(x, 0)":
+            equations = [f"x' = -a*sin(t)*{seen}", "z' = 1e6*(x - z)"]
+            with warnings.catch_warnings(action="ignore"):
+                chart = solve_and_count(equations, **job, output="x(end)")[0]
+            assert_covers(chart, np.exp(a * (np.cos(6) - 1)), np.inf)
+
 
 if __name__ == "__main__":
     unittest.main()
