@@ -19,8 +19,7 @@ struct early_results {
     size_t points_left; /* at most; the last batch is not delivered when it ends */
 
     struct point_listener listener; /* has the states of lines */
-    struct point_failure
-        failure; /* with "carry", the first of the delivered points; or no reason */
+    struct point_failure failure;   /* with "carry": the first one that was delivered, if any */
 
     struct early_batch {
         const struct job *job;

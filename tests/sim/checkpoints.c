@@ -256,6 +256,15 @@ static double measure_late_worker_s(struct sim *s)
     return finish_s(s) - 1.5 * LINE_S;
 }
 
+static double count_points_failed_by_crashes(struct sim *s)
+{
+    submit_tile(s, 3, 64);
+    s->jobs[1].poison[s->jobs[1].poison_count++].point = LINE_POINTS + 7;
+    if (!sim_run(s, NEVER_MS, is_done))
+        sim_fail(s, "the job does not end");
+    return (double)s->disk.jobs[1].points_failed;
+}
+
 static const struct figure figures[] = {
     {"two lines, 20 kills of the worker or the broker: time lost by each", "s", 5, 1, 1,
      measure_loss_of_lines_s},
@@ -264,6 +273,8 @@ static const struct figure figures[] = {
      measure_idle_percent},
     {"a second worker joins halfway through two lines: time lost", "s", 5, 2, 1,
      measure_late_worker_s},
+    {"a point of a line crashes its workers: failed points", "", 1, 2, 1,
+     count_points_failed_by_crashes},
 };
 
 int sim_print_checkpoint_figures(uint64_t seeds)

@@ -123,8 +123,12 @@ MUTANTS = {
         ""),
     "killers among stragglers are never cut": (
         "broker/scheduler/failure.c",
-        "if (++s->deaths < DEATHS_TO_CUT || !tile_can(&j->tiles, tile, TILE_SPLIT))",
-        "if (++s->deaths < DEATHS_TO_CUT || tile_get(&j->tiles, tile) != TILE_OPEN)"),
+        "!tile_can(&j->tiles, tile, TILE_SPLIT))",
+        "tile_get(&j->tiles, tile) != TILE_OPEN)"),
+    "slow: a restart forgets the checkpoint": (
+        "broker/workers/stored_pieces.c",
+        "checkpointing_restore(s, job, list);",
+        ""),
 }
 
 

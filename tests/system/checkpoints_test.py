@@ -1,6 +1,6 @@
 """The finished points of tiles in progress are stored, and lines of `carry` continue from them.
 
-CHECKPOINT_KILLS sets the number of kills."""
+CHECKPOINT_KILLS sets the number of workers that are killed; every second one follows its broker."""
 
 import json
 import os
@@ -12,6 +12,7 @@ from unittest import mock
 
 import numpy as np
 from house import House, program, said_by, until
+from peer import crc32c
 
 KILLS = int(os.environ.get("CHECKPOINT_KILLS", "20"))
 DUFFING = "x'' + 0.2*x' + x + 0.5*x^3 = 0.5*cos(w*t)"
@@ -75,11 +76,11 @@ class Checkpoints(House):
         jobs = [self.submit(definition) for definition in definitions]
         stored = {job: {} for job in jobs}
         for kill in range(KILLS):
-            if kill % 4 == 3:
+            worker = self.advance(jobs)
+            if kill % 2 == 1:
                 self.kill(broker)
                 broker = self.broker()
-            else:
-                self.kill(self.advance(jobs))
+            self.kill(worker)
             for job in jobs:
                 now = read_stored(self.find_folder(job))
                 self.assertLessEqual(stored[job].items(), now.items())
@@ -119,6 +120,21 @@ class Checkpoints(House):
         self.worker()
         for job in jobs:
             self.assert_uninterrupted_bytes(job, STEADY, {})
+
+    def test_a_part_of_a_line_is_kept_only_by_its_own_revision(self):
+        """Such a piece is left when a line was bisected after crashes."""
+        broker = self.broker()
+        job = self.submit(WITH_ERRORS | {"errors": False})
+        folder, uid = self.find_folder(job), int(self.status(job)["uid"], 16)
+        self.kill(broker)
+        place = struct.pack("<3I", 0, 0, 1)
+        crc = crc32c(place + np.load(folder / "F.partial.npy")[0, 0].tobytes() + b"\1")
+        (folder / "pieces.crc").write_bytes(struct.pack("<8sQ12s2I", b"HSPiece1", uid, place, crc, 0))
+        for points in 1, 0:
+            broker = self.broker()
+            self.assertEqual((self.status(job)["points_done"], len(read_stored(folder))), (points, points))
+            self.kill(broker)
+            (folder / "revisions.txt").write_text("solver revisions: 10\n")
 
     def test_a_slow_point_is_named_and_holds_no_others(self):
         run = self.start(program("hillsweep"), "run", self.write_job(ONE_ENDLESS_ROW), "-j", "1", "--full")
