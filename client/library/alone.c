@@ -20,6 +20,11 @@ int64_t crew_cpu_ns(void)
     return 0;
 }
 
+int64_t crew_now_ns(void)
+{
+    return 0;
+}
+
 void entry_begin(struct entry *entry, bool (*must_stop)(void *arg), void *arg)
 {
     (void)entry, (void)must_stop, (void)arg;

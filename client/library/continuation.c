@@ -5,9 +5,9 @@
  * rectangle that proves slow is therefore abandoned early, and divided between the job's tiles. */
 #include "client/library/continuation.h"
 
+#include "client/library/crew.h"
 #include "client/library/internal.h"
 #include "client/library/piece_solver.h"
-#include "common/base/clock.h"
 #include "common/executor/early_results.h"
 #include "common/job/search_keys.h"
 #include "common/job/tiles.h"
@@ -21,7 +21,7 @@
 
 static double read_seconds(void)
 {
-    return 1e-9 * (double)clock_read_ns(CLOCK_MONOTONIC_COARSE);
+    return 1e-9 * (double)crew_now_ns();
 }
 
 static size_t count_solved(const uint8_t *status, size_t count)

@@ -128,3 +128,8 @@ int64_t crew_cpu_ns(void)
 {
     return clock_cpu_ns();
 }
+
+int64_t crew_now_ns(void)
+{
+    return clock_read_ns(CLOCK_MONOTONIC_COARSE);
+}

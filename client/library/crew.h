@@ -19,4 +19,7 @@ unsigned crew_cores(void);
 /* The processor time of the calling thread. */
 int64_t crew_cpu_ns(void);
 
+/* A monotonic time that is cheap to read, and accurate to a few milliseconds. */
+int64_t crew_now_ns(void);
+
 #endif
