@@ -58,6 +58,13 @@ class Scripts(unittest.TestCase):
         expected = 1 + solve_with_scipy(rates, 7.85, [1, 0, 1, 0]).y[2, -1]
         self.assert_near(self.run_script("two_stage").value, expected, 1e-9)
 
+    def test_chemostat(self):
+        """Below the washout, the growth rate settles at the dilution rate."""
+        s = self.run_script("chemostat")
+        dilution = s.dilutions[s.dilutions < 0.39]
+        expected = 0.4 * dilution * np.subtract.outer(s.feeds, dilution / (0.5 - dilution))
+        self.assert_near(s.chart["production"][:, : dilution.size], expected, 1e-5)
+
     def test_cohort(self):
         """Each tablet contributes a Bateman function."""
         s = self.run_script("cohort")
