@@ -215,6 +215,8 @@ void coincidence_catch_arrivals(struct system_work *w, size_t k)
     const struct model *m = w->system->model;
     const double time = w->program.time[k];
     const struct located *last = &w->lane[k].located;
+    if (time == w->lane[k].initial_time) /* a state that starts on a threshold has not arrived */
+        return;
     for (size_t e = 0; e < m->event_count; e++) {
         const struct function *g = &w->program.monitor[e].argument;
         if (m->event[e].is_auxiliary || w->program.monitor[e].side[k] >= 0 ||

@@ -52,6 +52,8 @@ class Coincidences(unittest.TestCase):
         for friction in "sign(x')", "sign(3*x')", "sign(tanh(x'))":
             with self.subTest(friction):
                 self.check(f"x'' = t/5 - {friction}", rest, "end", 5, False, **keys)
+        self.check("x'' = 0.5 + t/5 - sign(x')", rest, "end", 2.5, False, **keys)
+        self.check("x'' = t/5 - where(x' > 0, 1, -1)", rest, "end", 5, False, **keys)
         self.check("x'' = 3 - sign(x')", rest, "end", 0, True, **keys)
 
     def test_a_peak_does_not_separate_simultaneous_jumps(self):
