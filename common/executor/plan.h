@@ -36,6 +36,7 @@ struct plan {
 struct plan_options {
     const struct method *reference; /* for "solver": "gsl", which is refused without it */
     struct plan_report *report;     /* is filled in */
+    bool has_table;                 /* for the report: the job is the base of a table of points */
 };
 
 /* `options` may be NULL. Errors include ERR_NO_MEMORY and ERR_CANCELLED (common/base/arena.h). *out

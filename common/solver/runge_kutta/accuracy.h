@@ -13,6 +13,11 @@ struct rk_accuracy {
 
 struct rk_accuracy rk_accuracy_measure(struct rk_integrator *w, size_t k);
 
+/* Returns the excess that the observed states are expected to have at the end, or 0 if there is no
+ * new forecast. Only a steady growth is extrapolated, such as the drift of an oscillation's phase.
+ */
+double rk_accuracy_forecast(struct rk_integrator *w, size_t k);
+
 /* Whether the Taylor method is likely to give an output many more digits. It follows decayed states
  * with relative accuracy, and its smaller errors decide more conditions and locate flat extrema.
  * The observables must be complete. */

@@ -22,12 +22,17 @@
 #define IMPLICIT_LOOSE       3e-3 /* but at most the geometric mean of that tolerance and this */
 #define IMPLICIT_PEAK_SHARE  1e-3
 #define IMPLICIT_FLOOR_SHARE 1e-9
+#define IMPLICIT_CHECKED_MAX                                                                       \
+    1e-3 /* with global errors, they get the job's tolerance up to this                            \
+          */
 
 /* ---- tolerances ---- */
 
 double rk_lane_find_first_tolerance(const struct rk_integrator *w)
 {
     const double asked = w->program->model->tolerance;
+    if (w->rosenbrock != NULL && !rk_has_local_control(w))
+        return find_lesser(asked, IMPLICIT_CHECKED_MAX);
     if (w->rosenbrock != NULL)
         return find_lesser(IMPLICIT_SHARE * asked, sqrt(IMPLICIT_LOOSE * asked));
     const double limit = w->program->observers->needs_growth ? GROWTH_TOLERANCE : INFINITY;
@@ -46,11 +51,11 @@ double rk_lane_find_floor_share(const struct rk_integrator *w, double tolerance)
 void rk_lane_set_tolerance(struct rk_integrator *w, size_t k, double tolerance)
 {
     struct rk_scales *s = &w->rows.scales;
-    const double local_share = w->rosenbrock != NULL ? IMPLICIT_PEAK_SHARE : LOCAL_PEAK_SHARE;
+    const double explicit_share = rk_has_local_control(w) ? LOCAL_PEAK_SHARE : RK_PEAK_SHARE;
     s->tolerance[k] = tolerance;
     s->floor_share[k] = rk_lane_find_floor_share(w, tolerance);
-    s->peak_share[k] =
-        find_greater(rk_has_local_control(w) ? local_share : RK_PEAK_SHARE, s->floor_share[k]);
+    s->peak_share[k] = find_greater(w->rosenbrock != NULL ? IMPLICIT_PEAK_SHARE : explicit_share,
+                                    s->floor_share[k]);
 }
 
 /* ---- starting ---- */
@@ -156,6 +161,8 @@ void rk_lane_start(struct rk_integrator *w, size_t k, struct rk_attempt attempt)
     l->final_time = rk_precedes(l, time[1], l->horizon) ? l->horizon : time[1];
     for (size_t j = 0; j < p->stop_count; j++)
         l->stop[j] = time[2 + j];
+    l->earlier_steps += l->control.steps;
+    l->forecast = (struct rk_forecast){0};
     rk_control_start(l);
     rk_tangent_start(w, k);
     if (w->rosenbrock != NULL)
@@ -182,6 +189,7 @@ void rk_lane_take_point(struct rk_integrator *w, size_t k)
 {
     clear_lane(w, k);
     w->lane[k].fallback.number = 0;
+    w->lane[k].earlier_steps = w->lane[k].control.steps = 0;
     w->rows.troughs.found &= ~rk_lane_bit(k);
     for (size_t i = 0; i < w->program->states; i++) {
         w->rows.troughs.returned[i] &= ~rk_lane_bit(k);

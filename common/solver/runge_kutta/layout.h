@@ -21,7 +21,7 @@ struct rk_layout {
 struct rk_layout_plan {
     struct rk_layout layout;
     size_t points;
-    double step_ns; /* of one step of all points in the batch; for reports only */
+    double step_ns; /* of one step of all points in the batch */
 };
 
 /* One thread's workspace. It compiles the loops only when one lane may be the fastest layout. */
@@ -35,5 +35,9 @@ void rk_layouts_fini(struct rk_layouts *l);
 /* The plan borrows its loops from `l`. */
 struct rk_layout_plan rk_layouts_choose(struct rk_layouts *l, const struct tableau *tableau,
                                         size_t points);
+
+/* Returns the time of one step on 4 or more lanes, however many of them are idle. */
+double rk_layouts_predict_pass_ns(const struct rk_layouts *l, const struct tableau *tableau,
+                                  size_t lanes);
 
 #endif

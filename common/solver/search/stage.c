@@ -25,6 +25,7 @@ struct stage {
     bool keeps_partial_results; /* of a trial that fails */
     double partial; /* of the batch, as in struct progress; NaN if the method has not reported it */
     struct point_table table;
+    bool is_alone; /* as in the table that it serves */
     struct point_times *times;
     struct stage_output *output;
     struct evaluator *scalars;
@@ -267,6 +268,7 @@ static void solve_batch(struct stage *s, size_t count, trial_store_fn *store, vo
     struct stage_progress *p = s->progress;
     const struct progress trials = {.yield = report_progress, .arg = s, .partial = &s->partial};
     point_table_reset(&s->table, count);
+    s->table.is_alone = s->is_alone;
     s->partial = 0;
     p->is_stopped =
         report_progress(s, 0) != 0 || s->method->solve(s->workspace, &s->table, &trials) != 0;
@@ -285,6 +287,7 @@ static void solve_batch(struct stage *s, size_t count, trial_store_fn *store, vo
 void stage_serve_table(struct stage *s, const struct point_table *points)
 {
     s->keeps_partial_results = true;
+    s->is_alone = points->is_alone;
     s->table.needs_small_values = points->needs_small_values;
     s->table.parameter_error = s->parameter_error;
 }

@@ -2,6 +2,7 @@
  * amount of work, so no outcome depends on the machine's speed. */
 #include "common/job/problem.h"
 #include "common/sweep/control_trial.h"
+#include "common/sweep/method_trial.h"
 #include "common/sweep/running_advice.h"
 #include "common/sweep/step_trial.h"
 
@@ -118,6 +119,27 @@ static void the_advised_control_suits_the_outputs(void **state)
     check_control("mean(x + t/100)", "\"local\" was");
 }
 
+static const char *try_methods(const char *solver)
+{
+    struct buf text = {0};
+    buf_printf(&text,
+               "{" PENDULUM "\"t\": 1000, \"grid\": {\"k\": [1, 2, 3, 4]}, \"tolerance\": 1e-11, "
+               "\"error_control\": \"local\", \"solver\": \"%s\"}",
+               solver);
+    struct job *job = read_job(buf_text(&text));
+    const struct method_trial trial = method_trial_run(job, &limits);
+    job_destroy(job);
+    buf_fini(&text);
+    return trial.solver;
+}
+
+static void only_a_much_faster_method_is_advised(void **state)
+{
+    (void)state;
+    assert_non_null(try_methods("rosenbrock"));
+    assert_null(try_methods("auto"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -126,6 +148,7 @@ int main(void)
         cmocka_unit_test(jobs_that_can_finish_get_no_warning),
         cmocka_unit_test(a_running_job_is_warned_once),
         cmocka_unit_test(the_advised_control_suits_the_outputs),
+        cmocka_unit_test(only_a_much_faster_method_is_advised),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -110,5 +110,12 @@ class Memory(unittest.TestCase):
         assert_array_equal(errors[::11], apart.error["F"])
 
 
+class Stiffness(unittest.TestCase):
+    def test_the_failure_names_the_fastest_variable(self):
+        equations = ["x' = -x(t - 1)", "y' = 1e9*(x - y)", "z' = 1e3*(y - z)"]
+        with self.assertWarnsRegex(hs.PointsWarning, "are stiff.*fastest variable, y,"):
+            hs.solve(equations, start=dict.fromkeys("xyz", 1), t=150, output="z(end)")
+
+
 if __name__ == "__main__":
     unittest.main()

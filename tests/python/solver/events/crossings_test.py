@@ -60,6 +60,10 @@ class Coincidences(unittest.TestCase):
         equation, start = "x'' = p*sign(sin(t)) - sign(x') - x", {"x": 0, "x'": 0}
         self.check(equation, start, "max(abs(x''))", [0.65, 6.5], False, t=20, p=[1.05, 1.5])
 
+    def test_an_event_repeats_after_a_tiny_setback(self):
+        events = {"back": {"when": "x > 1", "set": {"x": "x - 1e-6"}}}
+        self.check("x' = 1", {"x": 0}, "x(end)", 1 - 5e-7, False, t=1.0001005, events=events)
+
     def test_a_condition_that_holds_only_at_instants(self):
         for when in "mod(t, 2) <= 0", "3*mod(t, 2) <= 0", "t/2 <= floor(t/2)":
             keys = {"t": 7, "events": {"dose": {"when": when, "set": {"x": "x + 1"}}}}

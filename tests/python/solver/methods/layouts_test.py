@@ -13,6 +13,7 @@ from typing import Any
 import hillsweep as hs
 import numpy as np
 from second_python import needs_second_python
+from work import solve_and_count
 
 Job = dict[str, Any]
 
@@ -130,6 +131,16 @@ class Bytes(unittest.TestCase):
                 many = list_bytes(solve(POINTS[order]))
                 self.assertEqual(many, [many[point] for point in order])
                 self.assertEqual(list_bytes(solve(POINTS[[1]])), [many[1]])
+
+    def test_a_slow_point_starts_again_on_narrow_lanes(self) -> None:
+        job = {"start": {"x": 1, "x'": 0}, "t": "T"}
+        job |= {"output": "x[0](end)", "solver": "runge-kutta", "error_control": "local"}
+        job |= {"equations": "x[j]'' = sin(x[(j + 1) % 20]) - 2*x[j]", "index": {"j": 20}}
+        alone, own = solve_and_count(job, T=[3000])
+        together, work = solve_and_count(job, T=[3000] + [1] * 31)
+        self.assertEqual(together["F"][0], alone["F"][0])
+        self.assertEqual((work["runge-kutta"].finished, work["runge-kutta"].attempts), (32, 33))
+        self.assertLess(work["runge-kutta"].steps, 1.2 * own["runge-kutta"].steps)
 
     @needs_second_python
     def test_layouts_and_instruction_sets(self) -> None:

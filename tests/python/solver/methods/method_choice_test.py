@@ -199,6 +199,14 @@ class Points(unittest.TestCase):
         assert_covers((chart["F"], chart.error["F"]), true["F"], slack=1e-9)
         assert_array_less(chart.error["F"], 1e-2)
 
+    def test_a_point_whose_error_drifts_is_deferred_early(self) -> None:
+        force = "sin(x[(j + 1) % 10] - x[j]) + sin(x[(j - 1) % 10] - x[j])"
+        job = {"equations": f"x[j]'' = p*({force}) - x[j]"}
+        job |= {"index": {"j": 10}, "start": {"x[j]": "0.1*sin(j)", "x'": 0}, "t": 200_000}
+        _, work = solve_and_count(job, p=1, output="x[0](end)", tolerance=1e-6)
+        self.assertEqual(work["runge-kutta"].deferrals, {"the error exceeds the tolerance": 1})
+        self.assertLess(work["runge-kutta"].steps, work["taylor"].steps / 50)
+
     def test_a_quiet_start_does_not_make_neurons_stiff(self) -> None:
         job = {
             "equations": [

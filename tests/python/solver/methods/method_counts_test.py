@@ -14,6 +14,7 @@ LEAST_CALLS = {
     "taylor under local control": 3000,
     "runge-kutta": 2500,
     "runge-kutta under local control": 2000,
+    "rosenbrock": 1000,
     "rosenbrock under local control": 1000,
     "wrt": 2000,
 }

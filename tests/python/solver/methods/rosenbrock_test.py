@@ -15,7 +15,7 @@ from scipy.integrate import solve_ivp
 from scipy.special import erf, expit
 from second_python import needs_second_python
 from true_values import assert_covers
-from work import list_finishers, solve_and_count
+from work import count, list_finishers, solve_and_count
 
 Job = dict[str, Any]
 K = np.linspace(1, 2, 32)
@@ -114,8 +114,19 @@ class Choice(unittest.TestCase):
     JOB = make_job({"x": "s - k*x"}, {"x": 0}, 10)
 
     def test_a_tight_tolerance_needs_many_points(self) -> None:
-        few = self.JOB | {"grid": {"fast": [1e6], "k": [1, 2]}}
-        for job, least in (few, 1e-4), (self.JOB, 1e-6), (make_cell(), 1e-6):
+        few = self.JOB | {"grid": {"fast": [1e6, 1e7], "k": [1, 2]}}
+        single = make_cell(grid={"fast": [1], "k": [1]})
+        scans = [x | {"error_control": "global"} for x in (self.JOB, make_cell())]
+        self.assertNotIn(
+            "Rosenbrock", find_method(single | {"error_control": "global", "tolerance": 1e-2})
+        )
+        for job, least in (
+            (few, 1e-4),
+            (self.JOB, 1e-6),
+            (single, 1e-6),
+            (scans[0], 1e-3),
+            (scans[1], 1e-5),
+        ):
             self.assertIn("Rosenbrock", find_method(job | {"tolerance": least}))
             self.assertNotIn("Rosenbrock", find_method(job | {"tolerance": least / 2}))
 
@@ -134,6 +145,35 @@ class Choice(unittest.TestCase):
         ):
             with self.subTest(keys=str(keys)[:80]):
                 self.assertNotIn("Rosenbrock", find_method(self.JOB | keys))
+
+    def test_stiffness_that_the_start_does_not_show(self) -> None:
+        """Robertson's reactions, and a binding that begins with a dose."""
+        job = self.JOB | {
+            "grid": {"k": K.tolist()},
+            "t": 1000,
+            "output": "c(end)",
+            "tolerance": 1e-3,
+        }
+        robertson = ["a' = 1e4*b*c - k*a/25", "b' = k*a/25 - 1e4*b*c - 3e7*b^2", "c' = 3e7*b^2"]
+        binding = ["a' = -1e4*a*b", "b' = k*c/100 - 1e4*a*b", "c' = -k*c/100"]
+        dose = {"dose": {"at": 100, "set": {"a": 2, "c": 1}}}
+        for keys in (
+            {"equations": robertson, "start": {"a": 1, "b": 0, "c": 0}},
+            {"equations": binding, "start": dict.fromkeys("abc", 0), "events": dose},
+        ):
+            for control in "global", "local":
+                self.assertTrue(keeps_all_points(job | keys | {"error_control": control}), keys)
+
+    def test_the_fill_in_limits_the_size(self) -> None:
+        job = self.JOB | {
+            "index": {"j": 400},
+            "start": {"u[j]": "2 + sin(j)"},
+            "output": "u[0](end)",
+        }
+        for other, is_sparse in ("j - 1", True), ("37*j + 11", False):
+            rate = f"fast*(u[(j + 1) % 400] + u[({other}) % 400] - 2*u[j]) - k*u[j]^2"
+            method = find_method(job | {"equations": f"u[j]' = {rate}", "tolerance": 1e-3})
+            self.assertEqual("Rosenbrock" in method, is_sparse)
 
     def test_a_long_chaotic_run_is_not_stiff(self) -> None:
         job = {
@@ -268,6 +308,45 @@ class Features(Case):
         self.check(job, 1e-15 / 3 * np.sin(3 * COLUMN * list_times(job)))
 
 
+class GlobalErrors(unittest.TestCase):
+    def check(self, job: Job) -> Any:
+        job = job | {"error_control": "global", "tolerance": 1e-3}
+        chart, work = solve_and_count(job)
+        true = solve(job | {"tolerance": 1e-9})
+        assert_array_equal(chart.status, DONE)
+        assert_covers(chart, true["F"], 1e-3 * abs(true["F"]).max(), slack=true.error["F"])
+        return work["rosenbrock"]
+
+    def test_loose_scans_need_one_attempt_and_few_steps(self) -> None:
+        sources = ["2*k/(1 + 20*s)", *(f"x{i}" for i in range(5))]
+        rates = {
+            f"x{i}": f"{u}*(1 - x{i})/(1.3 - x{i}) - 0.4*x{i}/(0.3 + x{i})"
+            for i, u in enumerate(sources)
+        }
+        rates["s"] = "fast*(x5*(1 - s) - s)"
+        cascade = make_job(rates, dict.fromkeys(rates, 0), 40)
+        for job, points, steps in (make_cell(), 3, 300), (cascade, K.size, 150):
+            work = self.check(job)
+            self.assertEqual((work.finished, work.attempts), (points, points))
+            self.assertLess(work.steps, points * steps)
+
+    def test_a_rectifier(self) -> None:
+        self.check(make_job({"x": "1e3*max(sin(6*t) - x, 0) - k*x"}, {"x": 0}, 6))
+
+    def test_a_boundary_layer_below_the_tolerance(self) -> None:
+        for height in 1e-2, 1e-3, 1e-4:
+            job = make_job({"s": f"fast*(k + {height}*(t > 0.9999) - s)"}, {"s": "k"}, 10)
+            self.assertEqual(self.check(job).finished, K.size)
+
+    def test_single_points_and_curves_keep_radau_steps(self) -> None:
+        job = make_cell(error_control="global", tolerance=1e-3)
+        plan = hs.plan({key: x for key, x in job.items() if key != "grid"})
+        for call in plan, plan.curve:
+            self.assertEqual(list(list_finishers(count(call, k=1, fast=1)[1])), ["taylor"])
+        work = count(plan, k=[1, 2], fast=1, threads=1)[1]
+        self.assertEqual(list_finishers(work), {"rosenbrock": 2})
+
+
 class Modes(Case):
     def test_growth_from_an_unstable_equilibrium(self) -> None:
         """The steps resolve it, although its amplitude is far below the tolerance."""
@@ -279,7 +358,7 @@ class Modes(Case):
         job = make_job(rates, {"x": 1 + 2**-28, "y": 1}, 10)
         t = list_times(job)
         true = 1 + 2**-28 * np.exp(2 * t) * np.cos(100 * COLUMN * t)
-        self.check(job, true, is_kept=False, tolerances=1000)
+        self.check(job | {"solver": "rosenbrock"}, true, is_kept=False, tolerances=1000)
 
     def test_a_slow_passage_through_a_hopf_bifurcation(self) -> None:
         rates = {"x": "60*(t - 1)*x + 100*k*y", "y": "60*(t - 1)*y - 100*k*x"}
@@ -333,7 +412,7 @@ class Modes(Case):
 
 class Deferrals(Case):
     def test_a_point_that_is_not_stiff(self) -> None:
-        job = make_job({"x": "s - k*x"}, {"x": 0}, 10)
+        job = make_job({"x": "s*y", "y": "-k*x"}, {"x": 0, "y": 1}, 30)
         mixed = solve(job | {"grid": {"fast": [1, 1e6], "k": K.tolist()}})
         plain = solve(job | {"grid": {"fast": [1], "k": K.tolist()}})
         assert_array_equal(mixed["F"], [plain["F"][0], solve(job)["F"][0]])
@@ -381,10 +460,11 @@ class Bytes(unittest.TestCase):
         job = {key: x for key, x in self.JOB.items() if key != "grid"}
         plan = hs.plan(job)
         whole = plan(k=K, fast=1, threads=1)
-        for count in 1, 3, 7, 17:
-            part = plan(k=K[-count:], fast=1, threads=1)
+        for size in 1, 3, 7, 17:
+            part = plan(k=K[-size:], fast=1, threads=1)
             for name in job["output"]:
-                assert_array_equal(part[name], whole[name][-count:])
+                assert_array_equal(part[name], whole[name][-size:])
+                assert_array_equal(part.error[name], whole.error[name][-size:])
 
     @needs_second_python
     def test_the_instruction_set_does_not_matter(self) -> None:
@@ -402,6 +482,10 @@ class Bytes(unittest.TestCase):
                 env=os.environ | {"HILLSWEEP_ISA": isa},
             )
             self.assertTrue(own == other, isa)
+
+
+class BytesWithGlobalErrors(Bytes):
+    JOB = Bytes.JOB | {"error_control": "global", "solver": "rosenbrock"}
 
 
 if __name__ == "__main__":

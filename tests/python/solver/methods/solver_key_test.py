@@ -64,7 +64,7 @@ class Selection(unittest.TestCase):
             for solver in SOLVERS:
                 with self.subTest(keys=keys, solver=solver):
                     chart, work = solve_and_count(LOCAL | keys, solver=solver)
-                    self.assertEqual(list(list_finishers(work)), [solver])
+                    self.assertEqual(next(iter(list_finishers(work))), solver)
                     assert_covers((chart["F"], 1e-4), true)
 
     def test_plans(self):

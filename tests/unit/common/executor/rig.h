@@ -26,8 +26,8 @@ static inline void rig_init(struct rig *r, const char *text)
     char message[1024];
     memset(r, 0, sizeof *r);
     if (job_parse(text, strlen(text), NULL, &r->job, &err) != 0 ||
-        plan_create(r->job, &(struct plan_options){&reference_integrator, &r->report}, &r->plan,
-                    &err) != 0)
+        plan_create(r->job, &(struct plan_options){&reference_integrator, &r->report, false},
+                    &r->plan, &err) != 0)
         fail_msg("%s: %s", text, err_format(&err, message, sizeof message));
     executor_init(&r->executor, r->plan);
 }
