@@ -54,10 +54,11 @@ static const struct {
      "3e38",
      "shorten the time span, rescale the variables, or use lnabs"},
     {CAUSE_UNDERFLOW,
-     "a variable has decayed until it underflowed, so it cannot grow back correctly once 0 has "
-     "become unstable",
+     "a variable has decayed until it underflowed, or has been rounded onto an equilibrium, so it "
+     "cannot leave that state correctly once it has become unstable",
      "give it a small kick: with \"carry\", add an event at the initial time, such as \"kick\": "
-     "{\"at\": 0, \"set\": {\"x\": \"x + 1e-30\"}}; otherwise add 1e-30 to its rate"},
+     "{\"at\": 0, \"set\": {\"x\": \"x + 1e-30\"}}; otherwise add 1e-30 to its rate; "
+     "use 1e-9 if the variable is not near 0"},
     {CAUSE_GRAZED_CONDITION, "the solution grazes the threshold in an output's condition",
      "reduce the tolerance, or move the threshold; also move a window that begins at a crossing"},
     {CAUSE_REPEATED_CONDITION, "an output repeats the condition of an event",

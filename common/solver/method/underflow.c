@@ -85,28 +85,37 @@ static bool is_dose(const struct expr_graph *g, node_id reset, node_id state)
     return (x->uses & USES_STATE) == 0;
 }
 
-/* Noise, and resets other than doses, may amplify a state as a varying coefficient does. */
-static void find_gains(struct underflow_watch *w, const node_id *rate)
+unsigned *underflow_find_gain_uses(struct expr_graph *g, const node_id *rate, size_t n)
 {
-    struct model *m = w->model;
-    struct expr_graph *g = &m->graph;
-    const size_t n = w->state_count;
     node_id *state = mem_alloc(3 * n, sizeof *state), *direction = state + n, *gain = state + 2 * n;
     for (size_t i = 0; i < n; i++) {
         state[i] = node_variable(g, NODE_STATE, i);
         direction[i] = node_constant(g, perturbation_weigh(i));
     }
     node_differentiate(g, rate, n, state, direction, n, gain);
-    w->gain_uses = mem_alloc(n, sizeof *w->gain_uses);
+    unsigned *uses = mem_alloc(n, sizeof *uses);
     for (size_t i = 0; i < n; i++)
-        w->gain_uses[i] = g->node[gain[i]].uses | (g->node[m->state[i].rhs].uses & USES_DELAY);
+        uses[i] = g->node[gain[i]].uses;
+    mem_free(state);
+    return uses;
+}
+
+/* Noise, and resets other than doses, may amplify a state as a varying coefficient does. */
+static void find_gains(struct underflow_watch *w, const node_id *rate)
+{
+    struct model *m = w->model;
+    struct expr_graph *g = &m->graph;
+    const size_t n = w->state_count;
+    w->gain_uses = underflow_find_gain_uses(g, rate, n);
+    for (size_t i = 0; i < n; i++)
+        w->gain_uses[i] |= g->node[m->state[i].rhs].uses & USES_DELAY;
     for (const struct model_event *e = m->event; e < m->event + m->event_count; e++)
         for (size_t i = 0; e->reset != NULL && i < n; i++)
-            if (e->reset[i] != NODE_NONE && !is_dose(g, e->reset[i], state[i]))
+            if (e->reset[i] != NODE_NONE &&
+                !is_dose(g, e->reset[i], node_variable(g, NODE_STATE, i)))
                 w->gain_uses[i] |= USES_TIME;
     for (size_t j = 0; m->noise != NULL && j < m->noise->term_count; j++)
         w->gain_uses[m->noise->term[j].state] |= USES_TIME;
-    mem_free(state);
 }
 
 static void analyse_model(struct underflow_watch *w)

@@ -15,10 +15,11 @@
  * A state that starts at 0, or that an event sets to 0, has not underflowed. One thread's
  * workspace; every decision reads only the numbers of its own lane. */
 
-#define UNDERFLOW_EXPLICIT_LIMIT                                                                   \
-    0x1p-900 /* adaptive explicit steps resolve no smaller states, ... */
-#define UNDERFLOW_IMPLICIT_LIMIT 0x1p-850 /* ... and Radau steps none below this */
-#define UNDERFLOW_INTERVAL       16 /* adaptive steps; a decay by 150 orders of magnitude takes more */
+/* Adaptive explicit steps and Radau steps resolve no states below these limits. */
+#define UNDERFLOW_EXPLICIT_LIMIT 0x1p-900
+#define UNDERFLOW_IMPLICIT_LIMIT 0x1p-850
+
+#define UNDERFLOW_INTERVAL 16 /* adaptive steps; a decay by 150 orders of magnitude takes more */
 
 /* The integrator's states, as one row of lanes for each. Row i is row[i], or if `row` is NULL, it
  * begins at first[i * stride]. */
@@ -60,5 +61,8 @@ void underflow_note_event(struct underflow_watch *w, size_t lane, size_t event);
 /* Examines the final state, and writes the outcome to the table. Not for an abandoned attempt. */
 void underflow_finish(struct underflow_watch *w, size_t lane, double time,
                       struct state_rows states);
+
+/* Returns owned [n]: the kinds of variable on which each row of the rates' Jacobian depends. */
+unsigned *underflow_find_gain_uses(struct expr_graph *g, const node_id *rate, size_t n);
 
 #endif

@@ -95,6 +95,55 @@ class Carry(Case):
         assert_array_equal(together.status[a > 3, 1:], LIMITED)
 
 
+class Rounding(Case):
+    """These states settle for b > 0, and should move away again for b < 0."""
+
+    LOGISTIC = "x' = b*x*(1 - x)"
+    PHASES = ("x' = 1 + b*sin(y - x)", "y' = 1 + b*sin(x - y)")
+
+    def scan(self, equations, start, **keys):
+        return system(equations, start, 100, "mean(x, t > 90)", carry="b", **LOCAL | keys)
+
+    def test_an_equilibrium(self):
+        for control in LOCAL, STATISTICAL:
+            job = self.scan(self.LOGISTIC, {"x": 0.5}, **control)
+            status = self.assert_warned(job, b=[1, 0.5, 0, -2, -3]).status
+            assert_array_equal(status, [DONE] * 3 + [LIMITED] * 2)
+
+    def test_synchronised_oscillators(self):
+        job = self.scan(list(self.PHASES), {"x": 0, "y": 1})
+        self.assert_warned(job, b=[1, -2, -3])
+        self.assert_quiet(job, b=[1, 2, 0])
+
+    def test_a_stop_is_harmless(self):
+        job = self.scan(
+            list(self.PHASES), {"x": 0, "y": 1}, events={"halt": {"at": 30, "stop": True}}
+        )
+        self.assert_quiet(job, b=[1, 2, 3], output="x(end)")
+
+    def test_a_hopf_bifurcation(self):
+        job = self.scan("x'' = -(b + (x - 1)^2)*x' - (x - 1)", {"x": 2, "x'": 0})
+        self.assert_warned(job, b=[1, 1.5, 1.6, -0.5])
+
+    def test_slow_growth_adds_up(self):
+        self.assert_warned(self.scan(self.LOGISTIC, {"x": 0.5}), b=[1, *np.linspace(0, -0.05, 60)])
+
+    def test_the_kick_of_the_warning_cures_it(self):
+        kick = {"kick": {"at": 0, "set": {"x": "x + 1e-9"}}}
+        job = self.scan(list(self.PHASES), {"x": 0, "y": 1}, events=kick)
+        chart = self.assert_quiet(job, b=[1, -2], output="cos(x(end) - y(end))")
+        assert_allclose(chart["F"], [1, -1], 1e-6)
+
+    def test_exact_states(self):
+        fixation = {"fixation": {"when": "x > 0.99", "set": {"x": 1}}}
+        for job in (
+            self.scan(self.LOGISTIC, {"x": 1}),
+            self.scan(list(self.PHASES), {"x": 1, "y": 1}),
+            self.scan(self.LOGISTIC, {"x": 0.5}, events=fixation),
+        ):
+            self.assert_quiet(job, b=[1, -2, -3])
+
+
 class Ramps(Case):
     def check_ramp(self, equations, start, output="x(end)", **keys):
         with self.subTest(equations=equations, **keys):
