@@ -123,12 +123,12 @@ static inline bits find_cutoffs(const struct system_work *w, const struct monito
 }
 
 /* Returns the lanes on which it matters whether the exact solution crosses a level for a moment. It
- * does not at a kink, or on a surface that would push the solution back. */
+ * does not on a surface that would push the solution back. */
 static inline bits find_sensitive(const struct system_work *w, const struct monitor *m, size_t at)
 {
     if (m->event != NO_INDEX)
         return ~(bits){0};
-    if (m->argument.partial_count == 0 || m->is_continuous || m->is_product || m->is_weight)
+    if (m->argument.partial_count == 0 || m->is_product || m->is_weight)
         return (bits){0};
     const bits is_tracked = ~lane_mask(w->untracked, at);
     if (m->held == NULL)

@@ -1,6 +1,7 @@
 /* A switching function *grazes* its level if it turns back within its error of it. The exact
  * solution may then spend a moment on the other side. That moment gets a step of its own, whose
- * errors include the jumps of the rates and of the signals. */
+ * errors include the jumps of the rates and of the signals. At a kink, they include the difference
+ * between its branches at the depth that the exact solution may reach. */
 #include "common/base/extremes.h"
 #include "common/solver/taylor/margin.h"
 #include "common/solver/taylor/switches/cutoff.h"
@@ -8,20 +9,41 @@
 
 #include <math.h>
 
-#define WIDTH_MAX 0.25 /* of the natural step: a flatter function rests on its level */
+#define WIDTH_MAX       0.25 /* of the natural step: a flatter function rests on its level */
+#define KINK_GROWTH_MAX 2    /* e-folds beyond a kink: with more, the solution may never return */
 
+/* The part of a function's error that comes from one state, at the start of the step. */
+static double find_error_term(const struct system_work *w, const struct partial *d, size_t k)
+{
+    const double rounding = 4 * UNIT_ROUNDOFF * fabs(w->program.state[d->state][k]);
+    return fabs(d->value[k]) * (row_of(w, w->error, d->state)[k] + rounding);
+}
+
+static double find_depth(const struct system_work *w, const struct function *g, size_t k)
+{
+    double sum = g->noise != NULL ? UNIT_ROUNDOFF * g->noise[k] : 0;
+    for (const struct partial *d = g->partial; d < g->partial + g->partial_count; d++)
+        sum += find_error_term(w, d, k);
+    return sum;
+}
+
+/* A shallow crossing of a kink counts too, because it is too brief to show in the tangents. */
 double grazing_find_end(struct system_work *w, size_t index, const struct margin *m, double error,
                         size_t k)
 {
+    const struct monitor *monitor = &w->program.monitor[index];
     const double turn =
         (w->in_passage & lane_bit(k)) == 0 ? margin_find_minimum(m, error, w->step[k]) : -1;
-    if (turn < 0 || margin_value(m, turn) < -m->noise)
+    if (turn < 0 || margin_value(m, turn) < -(monitor->is_continuous ? error : m->noise))
         return -1;
     const double width = sqrt(2 * error / margin_curvature(m, turn));
     if (!(width < WIDTH_MAX * find_greater(w->natural_step[k], 1)))
         return -1;
     if (turn > 2 * width)
         return turn - width;
+    if (monitor->is_continuous &&
+        fabs(margin_value(m, turn)) > 2 * find_depth(w, &monitor->argument, k))
+        return -1;
     w->grazing[index] |= lane_bit(k);
     return w->step[k] > turn + 2 * width ? turn + width : -1;
 }
@@ -108,11 +130,68 @@ static void add_jumps(struct system_work *w, size_t index, double other, size_t 
         reliability_doubt_step(w, lane_bit(k), CAUSE_GRAZED_JUMP);
 }
 
+/* Sets other_value to the differences between the branches of a kink, at a depth beyond it. The
+ * least accurate state is moved there, because a branch such as g^1.5 has no value on this side. */
+static void compare_branches(struct system_work *w, size_t index, double depth, size_t k)
+{
+    const struct monitor *m = &w->program.monitor[index];
+    const struct function *g = &m->argument;
+    const size_t count = w->state_count + w->system->observers.signal_count;
+    const struct partial *worst = g->partial;
+    for (const struct partial *d = g->partial; d < g->partial + g->partial_count; d++)
+        worst = find_error_term(w, d, k) > find_error_term(w, worst, k) ? d : worst;
+    const double other = find_other_side(m, k), state = w->program.state[worst->state][k];
+    const double level = m->kind == GRAPH_SIGN ? 0 : find_greater(m->side[k], other);
+    const double target = level + copysign(depth, other - m->side[k]);
+    w->program.state[worst->state][k] += (target - g->series[k]) / worst->value[k];
+    tape_run_start(w->program.tape);
+    read_other_side(w, index, other, count, k);
+    for (size_t i = 0; i < count; i++) {
+        const double difference = row_of(w, w->other_value, i)[k] - read_value(w, i, k);
+        row_of(w, w->other_value, i)[k] = isfinite(difference) ? difference : 0;
+    }
+    w->program.state[worst->state][k] = state;
+    tape_run_start(w->program.tape);
+}
+
+/* A stiff branch acts only until it has brought the solution back to the level. The states that it
+ * pushes back share their errors rather than add them, as in a peak detector. */
+static void add_kink(struct system_work *w, size_t index, size_t k)
+{
+    const struct monitor *m = &w->program.monitor[index];
+    const struct function *g = &m->argument;
+    const double depth = find_depth(w, g, k), moment = 2 * (w->end_time[k] - w->start_time[k]);
+    const double outward = copysign(1, find_other_side(m, k) - m->side[k]);
+    compare_branches(w, index, depth, k);
+    const double growth =
+        outward * moment * function_differentiate(w, g, w->other_value, k) / depth;
+    const double duration = moment / find_greater(fabs(growth), 1);
+    double own_growth = 0;
+    for (const struct partial *d = g->partial; d < g->partial + g->partial_count; d++) {
+        const double *diagonal = w->program.rhs[d->state].diagonal;
+        double *rate = &row_of(w, w->other_value, d->state)[k];
+        own_growth += diagonal != NULL ? moment * diagonal[k] : 0;
+        if (outward * d->value[k] * *rate * duration < 0)
+            *rate = fdim(fabs(*rate), row_of(w, w->error, d->state)[k] / fabs(duration));
+    }
+    for (size_t i = 0; i < w->state_count; i++)
+        row_of(w, w->local, i)[k] += fabs(duration * row_of(w, w->other_value, i)[k]);
+    for (size_t i = 0; i < w->system->observers.signal_count; i++)
+        row_of(w, w->dense_error, i)[k] +=
+            2 * fabs(row_of(w, w->other_value, w->state_count + i)[k]);
+    if (growth > KINK_GROWTH_MAX * (1 + fabs(own_growth)))
+        reliability_doubt_step(w, lane_bit(k), CAUSE_GRAZED_JUMP);
+}
+
 void grazing_add_errors(struct system_work *w, uint32_t accepted)
 {
     for (size_t i = 0; i < w->program.monitor_count; i++) {
         FOR_LANES (k, w->grazing[i] & accepted) {
             const struct monitor *m = &w->program.monitor[i];
+            if (m->is_continuous) {
+                add_kink(w, i, k);
+                continue;
+            }
             cutoff_check_escape(w, m, k);
             add_jumps(w, i, find_other_side(m, k), k);
             if (m->kind == GRAPH_SIGN && m->side[k] == 0) /* it has settled exactly on the level */
