@@ -173,6 +173,8 @@ static enum path_outcome take_turn(struct ensemble *e, struct path_block *b,
     if (turn->is_first_block && b == e->block)
         watch_underflow(e, turn);
     for (uint64_t step = turn->first; step < turn->end && blocks_find_running(b) != 0; step++) {
+        mesh->scan.pace->counts.steps +=
+            FINE_PER_COARSE * (uint64_t)__builtin_popcountll(blocks_find_running(b));
         take_coarse_step(e, turn, &mesh->segment[segment], step);
         if (find_outcome(e) != PATHS_DONE)
             return find_outcome(e);

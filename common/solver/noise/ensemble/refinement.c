@@ -24,6 +24,7 @@ static struct verdict make_attempt(struct refinement *r, size_t blocks)
     struct ensemble *e = r->ensemble;
     r->attempt_began_ns = r->mesh->scan.pace->work_ns;
     r->mesh->scan.pace->fraction = 0;
+    r->mesh->scan.pace->counts.attempts++;
     for (size_t done = 0, count = 1, next_test = 1; done < blocks; done += count) {
         count = next_test - done < e->capacity ? next_test - done : e->capacity;
         struct verdict v = {ensemble_run(e, done, count), 1};

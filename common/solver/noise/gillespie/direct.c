@@ -324,6 +324,7 @@ static void run_epoch(struct direct *d)
     fill_lanes(d);
     for (uint64_t round = 0; d->occupied != 0 && l->outcome == PATHS_DONE; round++) {
         const bool is_pause = round % OBSERVATION_ROUNDS == 0;
+        mesh->scan.pace->counts.steps += (uint64_t)__builtin_popcountll(d->occupied);
         take_round(d, is_pause || (d->first_path == 0 && d->rounds < OBSERVATION_ROUNDS));
         mesh->scan.pace->work_ns += d->round_ns;
         if (is_pause && l->outcome == PATHS_DONE)

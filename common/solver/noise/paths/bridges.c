@@ -10,6 +10,7 @@
 #define OVERSHOOT    1e-9
 #define ON_THRESHOLD 1e-6 /* standard deviations of a step */
 #define EXPONENT_MAX 23   /* no exponential variate is larger */
+#define SIMULTANEOUS 1e-6 /* of a step */
 #define CROSSING_NS  120
 
 enum { PLACEMENTS_MAX = 4, ROUNDS_PER_THRESHOLD = 4, ROUNDS_MIN = 256 };
@@ -68,6 +69,8 @@ static double draw_fraction(struct bridge bridge, struct path_streams *s, uint64
     const double a = bridge.first, b = find_greater(fabs(bridge.last), 1e-100 * a);
     if (!(a > 0))
         return 0;
+    if (a == DEPARTING) /* the time of the return is unknown, and must differ between the levels */
+        return 0.5;
     if (!(bridge.variance > 0))
         return a / (a + b);
     const double y = draw_squared_normal(s, k) * bridge.variance / (2 * a * b);
@@ -98,6 +101,20 @@ static bool select_crossings(struct crossing_round *r)
         r->lanes |= crossed;
     }
     return r->lanes != 0;
+}
+
+/* Clears the comparisons without noise that have become false before the selected crossings. A
+ * condition with "or" may thus end and begin again within one step. */
+static void pass_exits(const struct crossing_round *r)
+{
+    struct level *l = r->level;
+    for (size_t c = 0; c < l->scheme->watches.moving_count; c++)
+        FOR_PATHS (k, r->lanes & l->block.holds[c] & l->threshold[c].outside) {
+            const struct bridge b = find_bridge(r, c, k);
+            const double end = r->reached[k] + (1 - r->reached[k]) * b.first / (b.first - b.last);
+            if (b.variance == 0 && end + SIMULTANEOUS < l->fraction[r->threshold[k]][k])
+                l->block.holds[c] &= ~path_bit(k);
+        }
 }
 
 /* ---- the state at a crossing ---- */
@@ -287,6 +304,7 @@ void bridges_cross(struct level *l, double time)
         FOR_PATHS (k, l->threshold[c].crossed)
             schedule_crossing(&r, c, k);
     for (size_t rounds = 0; l->outcome == PATHS_DONE && select_crossings(&r); rounds++) {
+        pass_exits(&r);
         instant_begin(l, 0);
         move_to_crossings(&r);
         const path_set reset = instant_fire(l, r.lanes, r.time);

@@ -210,6 +210,23 @@ void instant_start(struct level *l)
             l->outcome = PATHS_BEYOND_WALL;
 }
 
+/* A comparison such as x <= 0 is false just after a launch from x = 0. Sets the distances of such
+ * comparisons. */
+static void leave_thresholds(struct level *l, double distance)
+{
+    const struct scheme *s = l->scheme;
+    const struct time_scan *scan = &l->mesh->scan;
+    level_load_fixed(l, &s->events.departure_inputs);
+    level_load_time(l, &s->events.departure_inputs, scan->from, time_scan_margin(scan, scan->from));
+    level_run(l, s->events.departure);
+    for (size_t c = 0; c < s->watches.moving_count; c++)
+        FOR_PATHS (k,
+                   l->kernel->find_less(l->rows[s->row.variate], l->results[c]) & *l->block.live) {
+            l->block.holds[c] &= ~path_bit(k);
+            l->rows[s->row.distance + c][k] = distance;
+        }
+}
+
 /* Looks at the conditions just after the beginning of a segment. */
 static void fire_at_mark(struct level *l, size_t segment)
 {
@@ -224,13 +241,54 @@ static void fire_at_mark(struct level *l, size_t segment)
     level_load_time(l, &l->scheme->events.inputs, begin + time_scan_margin(&l->mesh->scan, begin),
                     0);
     instant_measure(l, *l->block.live);
+    const bool may_depart = segment == 0 && l->scheme->events.departure != NULL;
+    if (may_depart)
+        leave_thresholds(l, 0);
     instant_fire(l, *l->block.live, time);
+    if (may_depart) /* a reset may have launched the path */
+        leave_thresholds(l, DEPARTING);
+}
+
+/* No step sees the value that a function such as floor(t) takes at the final time. It counts for
+ * the extrema and the passages whose windows have no end of their own. */
+static void observe_final_time(struct level *l)
+{
+    const struct scheme *s = l->scheme;
+    const struct model *m = s->sde.model;
+    const struct conditions *all = &s->watches.conditions;
+    const size_t first_peak = s->sde.size - s->sde.peak.count;
+    path_row time;
+    for (size_t k = 0; k < PATH_LANES; k++)
+        time[k] = l->mesh->scan.to;
+    level_load_time(l, &s->events.inputs, l->mesh->scan.to, 0);
+    level_run(l, s->events.measure);
+    for (size_t i = 0; i < m->observable_count; i++) {
+        const size_t state = s->sde.state_of[i];
+        if (state == NO_INDEX || state < first_peak || m->observable[i].to != NODE_NONE)
+            continue;
+        path_row *peak = l->results + all->threshold_count + state - first_peak;
+        l->kernel->copy(l->rows + state, peak, 1,
+                        *l->block.live & ~l->kernel->find_unbounded(peak, 1));
+    }
+    for (size_t c = all->moving_count; c < all->threshold_count; c++) {
+        l->block.holds[c] &= ~*l->block.live;
+        FOR_PATHS (k, *l->block.live)
+            if (threshold_is_reached(&all->threshold[c], -l->results[c][k]))
+                l->block.holds[c] |= path_bit(k);
+    }
+    instant_begin(l, 0);
+    for (size_t i = 0; i < all->count && all->condition[i].event == NULL; i++)
+        if (m->observable[all->condition[i].observable].to == NODE_NONE)
+            records_note_watch(l, &s->watches.watch[i],
+                               l->events.state[i].is_true & find_active(l, i), time);
 }
 
 void instant_pass_marks(struct level *l, size_t segment)
 {
     const struct mesh *mesh = l->mesh;
     const size_t end = mesh->segment[segment + 1].first_mark;
+    if (segment == mesh->segment_count && l->scheme->prepared.switches.count > 0)
+        observe_final_time(l);
     for (size_t k = mesh->segment[segment].first_mark; k < end; k++) {
         const enum mark_kind kind = mesh->mark[k].kind;
         const bool is_last_of_kind = k + 1 == end || mesh->mark[k + 1].kind != kind;

@@ -12,6 +12,9 @@
  *   instant.c     the conditions and events at one time
  *   bridges.c     the crossings of thresholds within a step */
 
+/* The initial distance of a path that starts on a threshold and moves away from it. */
+#define DEPARTING TINY
+
 /* The part of a level's state that belongs to the block, apart from its first rows. */
 struct block_view {
     struct path_streams *streams;

@@ -2,6 +2,7 @@
 #define COMMON_SOLVER_NOISE_PATHS_PACE_H
 
 #include "common/solver/method/batch.h"
+#include "common/solver/method/work_tally.h"
 #include <stdbool.h>
 
 /* How the work on a point ends, and a count of that work, which stands in for a clock. */
@@ -27,6 +28,7 @@ struct pace {
     struct progress progress;
     double work_ns, yielded_ns;
     double fraction; /* of the current points, summed; it starts again with each step size */
+    struct work_counts counts; /* with the steps of all paths, but not those of their twins */
 };
 
 /* Counts work, and yields about once a millisecond. Returns false if the caller wants to stop. */

@@ -88,6 +88,8 @@ static void close_window(struct level *l, size_t i, uint64_t lane, double time)
     double x = o->kind == OBSERVE_MIN ? -l->rows[state][lane] : l->rows[state][lane];
     if (!isfinite(x))
         l->outcome = PATHS_DIVERGED;
+    if (fabs(x) == DBL_MAX) /* the signal has never had a value */
+        x = NAN;
     if (o->kind == OBSERVE_MEAN) {
         const struct mesh *mesh = level_find_mesh(l, lane);
         const double length = time - mesh->mark[mesh->window[i].open].time;

@@ -3,13 +3,14 @@
 
 #include <string.h>
 
-#define ROUGHNESS_MAX    0.5 /* a sine then has nine steps per period */
-#define STEPS_MIN        16  /* of an average path */
-#define RESETS_MAX       0.4 /* of one state per step */
-#define MISSES_MAX       0.1 /* of the crossings that were found, ... */
-#define MISSES_FREE      2   /* ... and so many more */
-#define LAYER_STEPS_FREE 8   /* the allowance for unseen paths covers so many */
-#define POLE_PATHS_FREE  4   /* the same, on average over the time */
+#define ROUGHNESS_MAX    0.5  /* a sine then has nine steps per period */
+#define STEPS_MIN        16   /* of an average path */
+#define HAZARD_STEPS     4096 /* of a mesh whose first step is short enough to show a hazard */
+#define RESETS_MAX       0.4  /* of one state per step */
+#define MISSES_MAX       0.1  /* of the crossings that were found, ... */
+#define MISSES_FREE      2    /* ... and so many more */
+#define LAYER_STEPS_FREE 8    /* the allowance for unseen paths covers so many */
+#define POLE_PATHS_FREE  4    /* the same, on average over the time */
 #define GOLDEN_RATIO     0.6180339887498949
 
 struct switch_counts {
@@ -23,7 +24,7 @@ struct survey {
     struct switch_counts *counts; /* [switch_count] */
     double *layer_steps;          /* [observable_count] */
     double steps, weight;         /* summed over the lanes */
-    double pole_tests, pole_passages;
+    double pole_tests, pole_passages, hazards;
     double interruptions, previous_step;
     double phase; /* of the probe within the step */
 };
@@ -54,7 +55,7 @@ void survey_reset(struct survey *s)
     memset(s->counts, 0, s->scheme->survey.switch_count * sizeof *s->counts);
     memset(s->layer_steps, 0, s->scheme->sde.model->observable_count * sizeof *s->layer_steps);
     s->steps = s->weight = s->interruptions = s->phase = 0;
-    s->pole_tests = s->pole_passages = 0;
+    s->pole_tests = s->pole_passages = s->hazards = 0;
 }
 
 /* ---- observing ---- */
@@ -118,6 +119,11 @@ void survey_observe(struct survey *s, struct level *fine, double time, bool is_f
     level_run(fine, codes->rates);
     observe_rates(s, fine);
     observe_switches(s, fine);
+    if (!node_is(scheme->sde.graph, scheme->hazard, 0)) {
+        const double *hazard = fine->results[2 * (scheme->sde.size + codes->switch_count)];
+        s->hazards += __builtin_popcountll(
+            fine->kernel->find_less(fine->rows[scheme->row.variate], hazard) & *fine->block.live);
+    }
 }
 
 void survey_observe_poles(struct survey *s, struct level *fine, double time)
@@ -155,11 +161,16 @@ static double find_roughness(const struct survey *s, const struct rate_sums *r)
 double survey_judge(const struct survey *s, const struct level *fine)
 {
     if (survey_mean_steps(s) < STEPS_MIN) {
-        const bool ends_at_once =
-            fine->mesh->steps == 0 ||
-            (*fine->block.live == 0 && fine->latest_end == fine->mesh->scan.from);
+        const bool may_hide_hazard = !node_is(s->scheme->sde.graph, s->scheme->hazard, 0) &&
+                                     s->steps > 0 && fine->mesh->steps < HAZARD_STEPS;
+        const bool ends_at_once = fine->mesh->steps == 0 ||
+                                  (*fine->block.live == 0 &&
+                                   fine->latest_end == fine->mesh->scan.from && !may_hide_hazard);
         return ends_at_once ? 1 : survey_mean_steps(s) < STEPS_MIN / 2.0 ? 4 : 2;
     }
+    if (survey_has_hazards(
+            s)) /* chatter is rough at any step size; estimates.c limits the effort */
+        return 1;
     double roughness = 0;
     for (size_t i = 0; i < s->scheme->sde.size; i++)
         roughness = fmax(roughness, find_roughness(s, &s->rate[i]));
@@ -195,9 +206,14 @@ bool survey_is_at_rest(const struct survey *s, size_t state)
     return add_lanes(s->rate[state].squares) == 0 && add_lanes(s->rate[state].first) == 0;
 }
 
+bool survey_has_hazards(const struct survey *s)
+{
+    return s->hazards > LAYER_STEPS_FREE;
+}
+
 cause_set survey_find_singularity(const struct survey *s, size_t statistic, double paths)
 {
-    if (s->pole_passages * paths > POLE_PATHS_FREE * s->pole_tests)
+    if (s->pole_passages * paths > POLE_PATHS_FREE * s->pole_tests || survey_has_hazards(s))
         return CAUSE_SINGULAR_EQUATIONS;
     return s->layer_steps[statistic] > LAYER_STEPS_FREE ? CAUSE_SMALL_TARGET : CAUSE_NONE;
 }

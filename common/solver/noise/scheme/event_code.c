@@ -24,11 +24,41 @@ static struct node_list write_measure(struct scheme *s)
     node_id *rate = mem_alloc(w->moving_count, sizeof *rate);
     sde_find_rates(e, w->distance.node, w->moving_count, e->drift, rate);
     node_list_append(&results, w->distance.node, w->distance.count);
-    for (size_t k = 0; k < e->peak.count; k++)
-        node_list_add(&results, LARGER(e->peak.node[k], e->variable[e->size - e->peak.count + k]));
+    for (size_t k = 0; k < e->peak.count; k++) {
+        const node_id old = ROW(e->size - e->peak.count + k);
+        node_list_add(&results,
+                      WHERE(scheme_test_singular_start(e, k), old, LARGER(e->peak.node[k], old)));
+    }
     for (size_t c = 0; c < w->moving_count; c++)
         node_list_add(&results, w->variate[c] == 0 ? rate[c] : NUMBER(0));
     mem_free(rate);
+    return results;
+}
+
+/* The first two derivatives decide. One that noise drives is undefined, and thus not positive. */
+static struct node_list write_departure(const struct scheme *s)
+{
+    const struct sde *e = &s->sde;
+    const struct model *m = e->model;
+    struct expr_graph *g = e->graph;
+    const size_t count = s->watches.moving_count;
+    const node_id *distance = s->watches.distance.node;
+    struct node_list results = {0};
+    node_id *drift = mem_alloc(e->size + 2 * count, sizeof *drift), *rate = drift + e->size;
+    for (size_t i = 0; i < e->size; i++)
+        drift[i] = i < m->noise->variable_count ? m->state[i].rhs : NUMBER(0);
+    for (size_t k = 0; k < m->noise->term_count; k++)
+        drift[m->noise->term[k].state] = NUMBER(NAN);
+    sde_find_rates(e, distance, count, drift, rate);
+    sde_find_rates(e, rate, count, drift, rate + count);
+    sde_evaluate(e, rate, 2 * count, e->variable, ADD(e->time, e->offset), rate);
+    bool is_possible = false;
+    for (size_t c = 0; c < count; c++)
+        is_possible |= s->watches.variate[c] == 0 && !node_is(g, rate[c], 0);
+    for (size_t c = 0; is_possible && c < count; c++)
+        node_list_add(&results,
+                      WHERE(distance[c], NUMBER(0), WHERE(rate[c], rate[c], rate[count + c])));
+    mem_free(drift);
     return results;
 }
 
@@ -195,4 +225,5 @@ void event_code_write(struct scheme *s)
         list_bridged_noises(s);
     codes->locate = scheme_compile(s, &codes->inputs, write_locate(s));
     codes->resume = scheme_compile(s, &codes->inputs, write_resume(s));
+    codes->departure = scheme_compile(s, &codes->departure_inputs, write_departure(s));
 }

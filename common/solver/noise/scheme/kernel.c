@@ -167,9 +167,9 @@ static struct bridge_test test_bridge(const double *before, const double *after,
     FOR_VECTORS (at) {
         const vector a = load(before, at), b = load(after, at);
         const vector product = larger(all(0), a) * larger(all(0), b);
-        test.entered |= make_set((b <= 0) & (b < a), at);
+        test.entered |= make_set((b <= 0) & ~(b >= a), at);
         test.touched |= make_set(2 * product < load(variance, at) * load(exponential, at), at);
-        test.outside |= make_set(b > 0, at);
+        test.outside |= make_set(~(b <= 0), at);
     }
     return test;
 }

@@ -51,7 +51,7 @@ struct path_streams {
 struct bridge_test {
     path_set entered; /* it fell to 0 or below */
     path_set touched; /* the Brownian bridge between its two values reached 0 */
-    path_set outside; /* it ended above 0 */
+    path_set outside; /* it ended above 0, or has no value */
 };
 
 /* Weighted sums over the steps for the rate of one state; see survey.h. */

@@ -2,6 +2,7 @@
 #include "common/solver/noise/scheme/scheme.h"
 
 #include "common/solver/noise/scheme/empty_rates.h"
+#include "common/solver/noise/scheme/hazards.h"
 
 static size_t reserve_rows(struct scheme *s, size_t count)
 {
@@ -19,7 +20,7 @@ static size_t count_overshoots(const struct scheme *s)
     const bool is_linear =
         node_is_affine(e->graph, e->drift, noise->variable_count, e->variable, e->size) &&
         node_is_affine(e->graph, e->factor, noise->term_count, e->variable, e->size);
-    return is_linear ? 0 : noise->variable_count;
+    return is_linear && node_is(e->graph, s->hazard, 0) ? 0 : noise->variable_count;
 }
 
 static void lay_out_rows(struct scheme *s)
@@ -123,6 +124,7 @@ int scheme_init(struct scheme *s, const struct model *m, bool has_steps, struct 
     watches_init(&s->watches, &s->sde);
     prepare_expressions(s);
     empty_rates_define(&s->sde);
+    s->hazard = hazards_write_test(s);
     s->overshoot_count = count_overshoots(s);
     lay_out_rows(s);
     find_early_ends(s, m);
@@ -137,6 +139,7 @@ int scheme_init(struct scheme *s, const struct model *m, bool has_steps, struct 
         return err_hint(err, "use fewer noises, or factors that depend on fewer variables");
     }
     compile_inputs(s, &s->events.inputs);
+    compile_inputs(s, &s->events.departure_inputs);
     compile_inputs(s, &s->survey.inputs);
     compile_inputs(s, &s->step_inputs);
     return 0;
@@ -144,9 +147,9 @@ int scheme_init(struct scheme *s, const struct model *m, bool has_steps, struct 
 
 void scheme_fini(struct scheme *s)
 {
-    struct code *const codes[] = {s->step,          s->events.measure, s->events.locate,
-                                  s->events.resume, s->survey.rates,   s->survey.layers,
-                                  s->survey.poles};
+    struct code *const codes[] = {s->step,          s->events.measure,  s->events.locate,
+                                  s->events.resume, s->survey.rates,    s->survey.layers,
+                                  s->survey.poles,  s->events.departure};
     for (size_t i = 0; i < sizeof codes / sizeof(struct code *); i++)
         code_destroy(codes[i]);
     for (size_t w = 0; w < s->watches.count; w++)
@@ -158,6 +161,7 @@ void scheme_fini(struct scheme *s)
     mem_free(s->survey.statistic);
     free_inputs(&s->step_inputs);
     free_inputs(&s->events.inputs);
+    free_inputs(&s->events.departure_inputs);
     free_inputs(&s->survey.inputs);
     prepare_fini(&s->prepared);
     watches_fini(&s->watches);

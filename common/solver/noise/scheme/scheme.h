@@ -52,12 +52,17 @@ struct event_codes {
     struct code **reset; /* [watch] the new values; NULL if there are none */
     /* The states and the moving distances at the end of the step, `duration` after the resets. */
     struct code *resume;
+    /* Positive for each moving distance that is 0 and about to rise, as the height of a body is at
+     * its launch. The offset leads past any jump in time. NULL if no distance can start so. */
+    struct code *departure;
+    struct code_inputs departure_inputs;
 };
 
 /* See survey.h. The offset equals `duration`, and leads to a random time within the step. */
 struct survey_codes {
     struct code_inputs inputs;
-    /* The drift now, and after the offset; the switching functions, and their rates. */
+    /* The drift now, and after the offset; the switching functions, and their rates; and any
+     * hazard. */
     struct code *rates;
     size_t switch_count;
     bool *is_exempt; /* [size] the rate of this state need not be resolved */
@@ -77,9 +82,10 @@ struct scheme {
     size_t normal_count;                         /* variates per step */
     /* The *overshoot* of a state is its distance from the result of Euler's method, minus the
      * motion in that method. It is large if a stage has landed in a steep force, and the first one
-     * is infinite if the step has passed a pole. The step has it for the variables of nonlinear
-     * single runs that choose their steps. */
+     * is infinite if the step has passed a pole or met a hazard. The step has it for the variables
+     * of single runs that choose their steps, unless they are linear and free of hazards. */
     size_t overshoot_count;
+    node_id hazard;    /* see hazards.h */
     struct code *step; /* the offset keeps its two ends away from any jump in time */
     struct code_inputs step_inputs;
     struct event_codes events;
@@ -102,6 +108,10 @@ struct code *scheme_compile(struct scheme *s, struct code_inputs *inputs, struct
 
 /* Returns the maximum of the bridge of extremum number k, from `first` to `last`. */
 node_id scheme_find_peak(struct scheme *s, size_t k, node_id first, node_id last, node_id variance);
+
+/* Returns 1 if the signal of extremum number k divides by 0 at the initial time, as x/t does, and
+ * the present time is close to that. */
+node_id scheme_test_singular_start(const struct sde *e, size_t k);
 
 /* Returns the owned divisors of the drift, except those within a function or a `where`.
  * Removable singularities are within one (stepping/prepare.h). */

@@ -10,6 +10,9 @@
 #include <string.h>
 
 #define STEP_NODES_MAX (8 * (size_t)MODEL_NODES_MAX)
+/* The times at the ends of a step differ from those of its states by the offset. That falsifies a
+ * signal such as x/t in the first steps, until they are so many offsets long. */
+#define SINGULAR_OFFSETS 0x1p18
 
 enum { STAGES = 4 };
 
@@ -191,7 +194,10 @@ static void update_peaks(const struct step_writer *w, const node_id *variance)
         const node_id excess = LARGER(SUB(bulge, CALL(NODE_ABS, SUB(last, first))), NUMBER(0));
         const node_id cap = DIV(MUL(excess, excess), SCALE(4, LARGER(bulge, NUMBER(TINY))));
         const node_id peak = scheme_find_peak(w->scheme, k, first, last, variance[k]);
-        w->result[i] = LARGER(ADD(peak, cap), e->variable[i]);
+        const node_id is_skipped =
+            WHERE(scheme_test_singular_start(e, k),
+                  EXCEEDS(SCALE(SINGULAR_OFFSETS, e->offset), e->step), NUMBER(0));
+        w->result[i] = WHERE(is_skipped, ROW(i), LARGER(ADD(peak, cap), ROW(i)));
     }
     mem_free(value);
     mem_free(rate);
@@ -283,9 +289,11 @@ static struct node_list list_results(const struct step_writer *w)
     node_list_append(&results, w->result, w->sde->size);
     node_list_append(&results, distance + moving, moving);
     node_list_append(&results, variance, moving);
+    node_id hazard = w->scheme->hazard;
+    sde_evaluate(w->sde, &hazard, 1, w->sde->variable, w->begin, &hazard);
     for (size_t i = 0; i < w->scheme->overshoot_count; i++) {
-        const node_id has_pole = i == 0 ? detect_pole(w, distance) : NUMBER(0);
-        node_list_add(&results, WHERE(has_pole, NUMBER(INFINITY), find_overshoot(w, i)));
+        const node_id has_failed = i == 0 ? ADD(detect_pole(w, distance), hazard) : NUMBER(0);
+        node_list_add(&results, WHERE(has_failed, NUMBER(INFINITY), find_overshoot(w, i)));
     }
     if (w->scheme->has_runs)
         read_times_from_rows(w->scheme, results);

@@ -6,6 +6,7 @@
 
 /* A state is in the boundary layer if its edge is within so many standard deviations of a step. */
 #define LAYER_DEVIATIONS 2.0
+#define START_SHARE      0x1p-8 /* of the span; see scheme_test_singular_start */
 
 static bool is_sign_test(enum node_op op)
 {
@@ -41,6 +42,8 @@ static struct node_list write_rates(struct scheme *s)
     node_list_append(&results, switches.node, switches.count);
     sde_find_rates(e, switches.node, switches.count, e->drift, switches.node);
     node_list_append(&results, switches.node, switches.count);
+    if (!node_is(g, s->hazard, 0))
+        node_list_add(&results, s->hazard);
     s->survey.switch_count = switches.count;
     mem_free(switches.node);
     mem_free(probe);
@@ -278,6 +281,23 @@ static node_id find_divisor(struct expr_graph *g, struct expr_node x)
     if (x.op != NODE_DIV)
         return NODE_NONE;
     return g->node[x.b].op == NODE_POWI ? g->node[x.b].a : x.b;
+}
+
+node_id scheme_test_singular_start(const struct sde *e, size_t k)
+{
+    struct expr_graph *g = e->graph;
+    const node_id from = e->model->times.from, span = SUB(e->model->times.to, from);
+    const struct node_list parts = node_list_expand(g, &e->peak.node[k], 1);
+    node_id test = NUMBER(0);
+    for (size_t j = 0; j < parts.count; j++) {
+        node_id divisor = find_divisor(g, g->node[parts.node[j]]);
+        if (divisor == NODE_NONE || uses_states(g, divisor) || !node_varies(g, divisor))
+            continue;
+        sde_evaluate(e, &divisor, 1, e->variable, from, &divisor);
+        test = WHERE(divisor, test, EXCEEDS(SCALE(START_SHARE, span), SUB(e->time, from)));
+    }
+    mem_free(parts.node);
+    return test;
 }
 
 struct node_list scheme_list_divisors(const struct sde *e)

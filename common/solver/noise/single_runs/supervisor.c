@@ -261,7 +261,10 @@ static bool accept_overshoots(struct supervisor *s, uint64_t k)
 static bool accept_epoch(struct supervisor *s, uint64_t k, double excess)
 {
     struct attempt *a = &s->attempt[k];
-    if (excess <= LENIENCE || a->run->is_thrown)
+    const struct scheme *scheme = s->block->scheme;
+    const bool has_hazard = !node_is(scheme->sde.graph, scheme->hazard, 0) &&
+                            isinf(probes_judge_overshoots(s->probes, k));
+    if (excess <= LENIENCE || a->run->is_thrown || has_hazard)
         return accept_overshoots(s, k);
     if (!step_plan_note_excess(&a->plan, a->stretch, excess, !probes_meet_jumps(s->probes))) {
         a->is_limited = true;
@@ -482,6 +485,7 @@ static enum path_outcome follow_block(struct supervisor *s)
         end = end < next_check ? end : next_check;
         const uint64_t steps = (end < next_test ? end : next_test) - b->taken;
         run_errors_advance(s->errors, steps);
+        b->pace->counts.steps += steps * (uint64_t)__builtin_popcountll(b->running);
         if (!pace_continue(b->pace, (double)steps * b->step_ns * (b->side_count > 1 ? 1.5 : 1)))
             return PATHS_CANCELLED;
     }
@@ -503,6 +507,7 @@ enum path_outcome supervisor_attempt(struct supervisor *s, struct run *const *ru
         load_stretch(s, k);
     }
     run_block_start(b, count, s->is_trial);
+    b->pace->counts.attempts += count;
     for (size_t k = 0; k < count; k++)
         underflow_start(s->underflow, k, points, run[k]->point, view_states(b));
     run_errors_start(s->errors);

@@ -517,7 +517,7 @@ static void store_quantity(struct estimates *e, size_t i, struct point_table *po
 void estimates_store(struct estimates *e, struct point_table *points, size_t point)
 {
     update_moments(e);
-    points->is_limited[point] = false;
+    points->is_limited[point] = e->group->survey != NULL && survey_has_hazards(e->group->survey);
     for (size_t i = 0; i < e->quantities->count; i++)
         store_quantity(e, i, points, point);
     combinations_store(e->quantities->combinations, e->means, e->share, points, point,

@@ -115,6 +115,16 @@ class Report(unittest.TestCase):
         self.assertRegex(check(self.SLIDING, "--verbose"), r"steps\n +\d deferred because")
         self.assertNotIn("deferred", check(self.SLIDING))
 
+    def test_the_work_of_random_jobs(self):
+        noisy = {"equations": "x' = xi - k*x", "noise": "xi"}
+        jumps = {"events": {"birth": {"rate": "k", "set": {"x": "x + 1"}}}}
+        for model, statistic in (noisy, "sample"), (noisy, "expect"), (jumps, "expect"):
+            job = model | {"start": {"x": 0}, "t": 3, "grid": {"k": [1, 2, 3]}}
+            answer = json.loads(check(job | {"output": f"{statistic}(x(3))"}, "--json"))
+            (work,) = answer["work"]
+            self.assertEqual(work["method"], answer["method"])
+            self.assertTrue(work["steps"] > work["attempts"] >= work["points"] > 0, work)
+
     def test_the_text_of_a_search(self):
         text = check(LOCAL | {"carry": "k", "solver": "runge-kutta"})
         self.assertRegex(

@@ -1,0 +1,99 @@
+"""Thresholds, jumps and transients that no noise blurs, in jobs that have noise elsewhere."""
+
+import unittest
+import warnings
+
+import hillsweep as hs
+import numpy as np
+from true_values import assert_covers
+
+FAILED, LIMITED = 2, 4
+REST = {"x": 0, "x'": 0}
+LAUNCH = {"x": 0, "x'": 1}
+
+
+def solve(equations, start, output, paths=1, **keys):
+    with warnings.catch_warnings(action="ignore"):
+        return hs.solve(
+            [*equations, "w' = xi - w"],
+            start=start | {"w": 0},
+            noise={"white": "xi", "paths": paths},
+            output={"F": f"sample({output})"},
+            **{"t": 5, "threads": 1} | keys,
+        )
+
+
+def stop(condition):
+    return {"last_event": {"when": condition, "stop": True}}
+
+
+class WeakNoise(unittest.TestCase):
+    def assert_right(self, true, *job, **keys):
+        for paths in 1, 64:
+            with self.subTest(job=job, keys=keys, paths=paths):
+                assert_covers(solve(*job, paths, **keys), true, 1, slack=1e-12)
+        with self.subTest(job=job, keys=keys):
+            local = solve(*job, error_control="local", **keys)
+            self.assertAlmostEqual(float(local["F"]), true, delta=0.05 * abs(true))
+
+    def assert_limited(self, *job, **keys):
+        for paths in 1, 64:
+            with self.subTest(job=job, keys=keys, paths=paths):
+                chart = solve(*job, paths, **keys)
+                self.assertEqual((chart.status, chart.error["F"]), (LIMITED, np.inf))
+        with self.subTest(job=job, keys=keys):
+            self.assertIn(solve(*job, error_control="local", **keys).status, (FAILED, LIMITED))
+
+    def test_a_start_on_a_threshold(self):
+        for landing in stop("x < 0"), stop("x <= 0 and t > 0"):
+            self.assert_right(1, ["x'' = -2"], LAUNCH, "end", events=landing, t=1000)
+            self.assert_right(3, ["x'' = 1 - t"], REST, "end", events=landing)
+            self.assert_right(0, ["x'' = -1"], REST, "end", events=landing)
+        self.assert_right(0, ["x'' = -2"], LAUNCH, "end", events=stop("x <= 0"))
+        self.assert_right(np.pi, ["x'' = -x"], LAUNCH, "first(x <= 0)")
+        self.assert_right(0, ["x'' = -x"], LAUNCH, "first(x >= 0)")
+
+    def test_an_extremum_that_is_a_limit_at_the_start(self):
+        self.assert_right(1, ["x' = 1 - x^2"], {"x": 0}, "max(x/t)")
+        self.assert_right(1, ["x' = 1 + x"], {"x": 0}, "min(x/(t - 5))", t=[5, 7])
+        self.assert_right(0.5, ["x'' = 1 - x"], REST, "max(x/t^2)")
+
+    def test_a_jump_at_the_final_time(self):
+        self.assert_right(25, ["x' = 1"], {"x": 0}, "max(floor(t)*x)")
+        self.assert_right(20, ["x' = 1"], {"x": 0}, "max(floor(t)*x, t < 5)")
+        self.assert_right(5, ["x' = 1"], {"x": 0}, "first(floor(t) > 4.5)")
+
+    def test_a_condition_that_is_undefined_for_a_while(self):
+        events = {"add": {"when": "log(x) > -9", "set": {"z": "z + 1"}}}
+        job = ["x'' = -x", "z' = 0"], {"x": 1, "x'": 0, "z": 0}, "z(end)"
+        self.assert_right(3, *job, t=20, events=events)
+
+    def test_two_crossings_within_a_step(self):
+        job = ["x'' = -x", "z' = 0"], LAUNCH | {"z": 0}, "z(end)"
+        events = {"add": {"when": "x > sin(1.02) or x' > cos(1)", "set": {"z": "z + 1"}}}
+        self.assert_right(3, *job, t=10, events=events)
+        events = {
+            "add": {"when": "x > sin(0.999)", "set": {"z": "z + 1"}},
+            "double": {"when": "x' < cos(1)", "set": {"z": "2*z"}},
+        }
+        self.assert_right(30, *job, t=22, events=events)
+
+    def test_a_result_that_depends_on_sticking(self):
+        self.assert_limited(["x'' = t - sign(x')"], REST, "end", events=stop("x' > 0"), t=90)
+        for output in "mean(x' == 0)", "mean(x''^2)", "duration(x' > 1e-9)":
+            self.assert_limited(["x'' = 0.3 - sign(x')"], LAUNCH, output)
+
+    def test_a_result_that_chatter_leaves_right(self):
+        for output, true in ("duration(x' > 0.5)", 1), ("mean(x' > 0)", 0.85):
+            assert_covers(solve(["x'' = 0.5 - sign(x')"], LAUNCH, output), true, 0.5)
+
+    def test_a_transient_of_a_timer(self):
+        job = ["q' = r^2*c*exp(-r*c)", "c' = 1"], {"q": 0, "c": 1}, "q(end)"
+        for when in "t > 2.1", "c > 3.1":
+            events = {"spike": {"when": when, "set": {"c": 0}}}
+            assert_covers(solve(*job, events=events, let={"r": 1000}), 1)
+            self.assert_limited(*job, events=events, let={"r": 1e8})
+
+
+if __name__ == "__main__":
+    unittest.main()
