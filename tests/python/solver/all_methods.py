@@ -4,7 +4,12 @@ The reference is the job's solution by Taylor series, with global errors. A test
 
 * the other methods agree with it within both errors, and lose no point and no finite error;
 * all methods are close to it under local control, wherever it is well conditioned;
-* the derivatives from `wrt` agree with those from `diff`.
+* the derivatives from `wrt` agree with those from `diff`;
+* the methods for noise are close to it if the noise is negligible, or state a large error.
+
+The last comparison omits two kinds of job, which limitations.md names. Noisy steps may pass over a
+feature that is narrower than they are (has_fine_scale), and they do not preserve an exact
+coincidence of the motion with its drive (disturb_with_drive).
 
 A method that defers every point would agree trivially. The calls of which each method has finished
 a point are therefore counted, and method_counts_test.py checks the totals. COMPARE_METHODS=0 turns
@@ -31,6 +36,7 @@ DONE, LIMITED = 1, 4
 POINTS_MAX = 12  # of a larger grid, only some are repeated
 STEPS_MAX = 500  # of an average point of the reference
 STEPS_LIMIT = 20_000  # after so many steps, the other methods defer a point
+NOISY_STEPS_LIMIT = 2000
 TEXT_MAX = 20_000  # characters of a small job, with its tables
 SIZE_MAX = 40  # of an index
 LEAST_TOLERANCES = {"runge-kutta": 1e-10, "rosenbrock": 1e-5}
@@ -38,7 +44,9 @@ LOCAL = {"error_control": "local", "tolerance": 1e-7}
 # These are shares of the largest value of an output.
 USEFUL_ERROR = 1e-3  # a larger one is hardly lost if it becomes infinite
 LOCAL_DISTANCE = 1e-3
+NOISY_DISTANCE = 0.05
 DISTURBANCE = 1e-2  # of such a distance; see Comparison.find_sensitivity
+FINE_SCALE = 0.01  # see has_fine_scale
 
 finished = collections.Counter()
 
@@ -110,6 +118,7 @@ def compare(job):
         comparison.check_local_control(solver)
     if not job.keys() & {"steady", "find", "carry", "points"}:
         comparison.check_derivatives()
+        comparison.check_negligible_noise()
 
 
 def has_status(chart, name, *statuses):
@@ -147,6 +156,38 @@ def disturb(job, size):
     return [job | {key: x} for key, x in changes.items() if x]
 
 
+def disturb_with_drive(job, size):
+    """Also changes the speed of the functions of time in the equations, and of periodic events."""
+    equations = [re.sub(r"\bt\b", f"(t*{1 + size})", x) for x in np.atleast_1d(job["equations"])]
+    events = {
+        name: event | ({"every": f"({event['every']})/{1 + size}"} if "every" in event else {})
+        for name, event in job.get("events", {}).items()
+    }
+    return [*disturb(job, size), job | {"equations": equations, "events": events}]
+
+
+def has_fine_scale(job):
+    """Whether a nonlinear formula has a number that can make a feature narrow: a small width, a
+    large factor, or a level just below 1. A parameter whose square overflows counts too."""
+    conditions = [event.get("when") for event in job.get("events", {}).values()]
+    formulas = map(str, [*np.atleast_1d(job["equations"]), *job["output"].values(), *conditions])
+    nonlinear = " ".join(x for x in formulas if re.search(r"[<>^]|\w\(", x))
+    numbers = map(float, re.findall(r"(?<![\w.])\d+\.?\d*(?:e[-+]?\d+)?", nonlinear))
+    return any(
+        0 < x <= FINE_SCALE or 1 - FINE_SCALE <= x < 1 or x >= 1 / FINE_SCALE for x in numbers
+    ) or any(np.isinf(np.square(x)).any() for x in job.get("grid", {}).values())
+
+
+def add_noise(job):
+    """The noise drives a further variable, so it changes the method but not the solution."""
+    return omit(job, "tolerance", "atol") | {
+        "equations": [*np.atleast_1d(job["equations"]).tolist(), "idle' = 1e-9*weak_noise"],
+        "start": job["start"] | {"idle": 1},
+        "output": {name: f"sample({text})" for name, text in job["output"].items()},
+        "noise": {"white": "weak_noise", "paths": 1},
+    }
+
+
 class Comparison:
     def __init__(self, job, reference):
         self.job, self.reference = job, reference
@@ -165,20 +206,20 @@ class Comparison:
         true, error = self.reference[name], self.reference.error[name]
         return has_finite_error(self.reference, name) & (error <= share * find_size(true))
 
-    def find_sensitivity(self, name, size):
+    def find_sensitivity(self, name, size, vary):
         """Returns how far an output moves if the job is disturbed."""
-        jobs = [*disturb(self.job, size), *disturb(self.job, -size)]
+        jobs = [*vary(self.job, size), *vary(self.job, -size)]
         charts = (attempt(job | {"solver": "taylor"})[0] for job in jobs)
         changes = (find_distance(x[name], self.reference[name]) for x in charts if x is not None)
         return functools.reduce(np.maximum, changes, 0)
 
-    def check_closeness(self, chart, share, fault, find_error):
+    def check_closeness(self, chart, share, fault, find_error, vary=disturb):
         for name, true in self.reference.items():
             distance = find_distance(chart[name], true)
             allowed = share * max(find_size(true), 1e-3) + find_error(name)
             is_far = self.is_accurate(name, share / 100) & (distance > allowed)
             if is_far.any():
-                is_far &= self.find_sensitivity(name, DISTURBANCE * share) <= allowed
+                is_far &= self.find_sensitivity(name, DISTURBANCE * share, vary) <= allowed
             self.reject(is_far, fault, chart, name)
 
     def check_global_errors(self, solver):
@@ -209,6 +250,25 @@ class Comparison:
             LOCAL_DISTANCE,
             "wrong under local control",
             lambda name: np.where(has_status(chart, name, LIMITED), np.inf, 0),
+        )
+
+    def check_negligible_noise(self):
+        """No other method can take a noisy point, so it may fail."""
+        if type(self.job.get("start")) is not dict or type(self.job.get("output")) is not dict:
+            return
+        if has_fine_scale(self.job):
+            finished["too fine for noise"] += 1
+            return
+        chart, done = attempt(add_noise(self.job) | {"max_steps": NOISY_STEPS_LIMIT})
+        if chart is None or not np.any(chart.status == DONE):
+            return
+        finished.update(work.list_finishers(done).keys() & {"single runs", "many paths"})
+        self.check_closeness(
+            chart,
+            NOISY_DISTANCE,
+            "wrong with negligible noise",
+            lambda name: np.where(has_status(chart, name, DONE), chart.error[name], np.inf),
+            disturb_with_drive,
         )
 
     def check_derivatives(self):
