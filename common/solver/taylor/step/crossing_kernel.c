@@ -9,6 +9,7 @@
 #include <assert.h>
 
 #define NEWTON_STEPS     4
+#define KINK_MOTION      32      /* errors in a step: a slower function rests on its kink */
 #define CUTOFF_RATE      0x1p-10 /* of its jump: a smaller rate beyond a surface may be 0 */
 #define NEWTON_CONVERGED 0x1p-28 /* the last relative correction; the error is about its square */
 
@@ -91,16 +92,25 @@ static uint32_t locate_roots(const vector *c, int degree, vector clearance, size
     return find_lanes(~(signs.is_clear | is_located));
 }
 
-/* The error of a switching function, with a margin for its growth during the step. */
-static vector find_clearance(const struct system_work *w, const struct function *f, size_t at)
+/* The error of a switching function, with a margin for its growth during the step. At a kink,
+ * margin_find_safe_step suffices for that growth, and a function that rests needs no search. */
+static vector find_clearance(const struct system_work *w, const struct monitor *m, size_t at)
 {
-    const vector tolerance = load(w->local_tolerance, at), step = load(w->step, at);
+    const struct function *f = &m->argument;
+    const vector step = load(w->step, at);
+    const vector tolerance = m->is_continuous ? all(UNIT_ROUNDOFF) : load(w->local_tolerance, at);
     vector error = UNIT_ROUNDOFF * load_or_zero(f->noise, at);
     for (const struct partial *d = f->partial; d < f->partial + f->partial_count; d++) {
         const double *x = w->program.state[d->state];
         vector local =
             tolerance * (absolute(load(x, at)) + absolute(load(x, w->lanes + at)) * step);
         error += absolute(load(d->value, at)) * (load(row_of(w, w->error, d->state), at) + local);
+    }
+    if (m->is_continuous && f->terms > 2) {
+        const vector slope = absolute(load(f->series, w->lanes + at));
+        const vector bend = absolute(load(f->series, 2 * w->lanes + at));
+        const vector reach = larger(step, all(1));
+        error = keep((slope + bend * reach) * reach > KINK_MOTION * error, error);
     }
     return keep((error < INFINITY) & ~lane_mask(w->unreliable, at), 3 * error);
 }
@@ -203,7 +213,7 @@ SPECIALISED uint32_t find_near(const struct system_work *w, const struct monitor
         const size_t own = at + (size_t)g * WIDTH;
         const bits is_sensitive = find_sensitive(w, m, own);
         const vector clearance =
-            any(is_sensitive) ? keep(is_sensitive, find_clearance(w, f, own)) : all(0);
+            any(is_sensitive) ? keep(is_sensitive, find_clearance(w, m, own)) : all(0);
         least[g] += sign[g] * (get(first, g) - load(search->level, own));
         store(search->clearance, own, clearance);
         near |= find_lanes(least[g] <= clearance) << own;

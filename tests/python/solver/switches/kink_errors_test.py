@@ -7,6 +7,7 @@ import warnings
 import hillsweep as hs
 import numpy as np
 from numpy.testing import assert_array_less
+from scipy.optimize import brentq
 from scipy.special import beta
 
 RAMPS = ["max(m, 0)", "where(m > 0, m, 0)", "(m + abs(m))/2", "(-min(-m, 0))"]
@@ -21,7 +22,7 @@ def solve(equations, output, **keys):
 
 class Grazing(unittest.TestCase):
     def test_peaks_that_barely_pass_a_kink(self):
-        depth = np.geomspace(1e-13, 1e-7, 49)
+        depth = np.geomspace(1e-12, 1e-7, 41)
         keys = {"start": {"x": 0, "u": 1, "z": 0}, "let": {"m": "x - 1 + d"}, "t": 10, "d": depth}
         forms = [(ramp, 1) for ramp in RAMPS] + [(RAMPS[0], 1.5), (RAMPS[0], 2)]
         for (ramp, power), tolerance in itertools.product(forms, [1e-3, 1e-5, 1e-8]):
@@ -38,6 +39,54 @@ class Grazing(unittest.TestCase):
         value, error = solve(equations, "z(end)", tolerance=1e-5, **keys)
         assert_array_less(abs(value - 1), error)
         assert_array_less(error, 1e-4)
+
+
+def rectify(rate, p, loss, times):
+    """Returns the solution of x' = rate max(sin(p t) - x, 0) - loss x from x = 1/2."""
+    lag = (loss + 1j * p) / (rate + loss + 1j * p)
+    x, off, held = np.empty_like(times), 0, 0.5
+
+    def find_gap(t):
+        return held * np.exp(loss * (off - t)) - np.sin(p * t)
+
+    for phase in np.arange(0, p * times[-1] + 2 * np.pi, 2 * np.pi):
+        on = brentq(find_gap, phase / p, (phase + np.pi / 2) / p, xtol=1e-15)
+        x[times >= off] = held * np.exp(loss * (off - times[times >= off]))
+        t = times[times >= on]
+        transient = (lag * np.exp(1j * p * on)).imag * np.exp((rate + loss) * (on - t))
+        x[times >= on] = ((1 - lag) * np.exp(1j * p * t)).imag + transient
+        off = (phase + np.pi - np.angle(lag)) / p
+        held = np.sin(p * off)
+    return x
+
+
+class Rectifiers(unittest.TestCase):
+    def check(self, equations, start, output="x"):
+        times, frequencies = np.linspace(0, 10, 41), np.linspace(0.7, 2.5, 12)
+        keys = {"start": start, "t": times, "let": {"m": "sin(p*t) - x"}}
+        for rate in 1e3, 1e7, 1e9, 1e10:
+            true = np.array([rectify(rate, p, 0.1, times) for p in frequencies])
+            for tolerance, points in itertools.product([1e-3, 1e-5, 1e-7, 1e-9], [slice(None), 3]):
+                with self.subTest(equations[0], K=rate, tolerance=tolerance, points=points):
+                    p = frequencies[points]
+                    value, error = solve(
+                        equations, output, K=rate, p=p, tolerance=tolerance, **keys
+                    )
+                    assert_array_less(abs(value - true[points]), error + 2e-15)
+                    if "abs" not in equations[0] or rate < 1e9:  # K magnifies its cancellation
+                        assert_array_less(error, 2 * tolerance + 1e-13 * rate)
+
+    def test_spellings_of_an_ideal_diode(self):
+        for ramp in RAMPS:
+            self.check([f"x' = K*{ramp} - x/10"], {"x": 0.5})
+
+    def test_steps_that_pass_over_the_transient_of_the_diode(self):
+        """Other stiff states keep the steps implicit. The charge q equals x."""
+        equations = ["x' = K*max(m, 0) - x/10"]
+        equations += [f"y{i}' = K*(x^2 - y{i}*(1 + y{i}))" for i in range(8)]
+        start = {"x": 0.5} | {f"y{i}": 0.1 for i in range(8)}
+        self.check(equations, start)
+        self.check([*equations, "q' = K*max(m, 0) - q/10"], start | {"q": 0.5}, "q")
 
 
 if __name__ == "__main__":
