@@ -92,18 +92,26 @@ static void fill_open_points(struct tile_checkpoint *t, const struct job *job,
         buf_add(line, state, state_bytes);
 }
 
+/* Whether the finished points of the line would be exactly its first or its last line_length. */
+static bool extends_line(const struct tile_checkpoint *t, const struct checkpoint_run *run,
+                         uint32_t added)
+{
+    const uint32_t start = run->first - run->first % t->line_points, length = run->line_length;
+    const uint32_t rest = t->line_points - length;
+    const bool is_forward = run->first + run->count == start + length &&
+                            count_stage(t, start, length, STAGE_OPEN) == added;
+    const bool is_backward =
+        run->first == start + rest && count_stage(t, start + rest, length, STAGE_OPEN) == added;
+    return (is_forward || is_backward) &&
+           count_stage(t, start, t->line_points, STAGE_OPEN) == rest + added;
+}
+
 bool checkpoints_add(struct checkpoints *c, const struct job *job, const struct checkpoint_run *run)
 {
     struct tile_checkpoint *t = add_tile(c, job, run->tile);
     const uint32_t added = count_stage(t, run->first, run->count, STAGE_OPEN);
-    if (added == 0)
+    if (added == 0 || (job_has_carry(job) && !extends_line(t, run, added)))
         return false;
-    if (job_has_carry(job)) {
-        const uint32_t start = run->first - run->first % t->line_points;
-        const uint32_t length = t->line_points - count_stage(t, start, t->line_points, STAGE_OPEN);
-        if (length + added != run->line_length)
-            return false;
-    }
     struct piece_data *piece = piece_data_create(job, run->tile, run->first, run->count);
     const struct arrays to = piece_data_arrays(job, piece);
     checkpoint_run_copy(run, job, run->first, run->count, &to);

@@ -65,6 +65,7 @@ static void lines_grow_without_gaps(void **state)
     assert_false(add_run(&c, 4, 2, 6)); /* the end of a line without its beginning */
     assert_true(add_run(&c, 0, 2, 2));
     assert_false(add_run(&c, 3, 1, 4));
+    assert_false(add_run(&c, 3, 1, 3)); /* as if the line ran backward */
     assert_true(add_run(&c, 0, 3, 3));
     assert_false(add_run(&c, 0, 1, 1)); /* from a slower worker */
     assert_true(add_run(&c, 10, 2, 2)); /* the second line runs backward */
