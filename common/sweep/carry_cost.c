@@ -20,6 +20,7 @@ enum { TILES_MAX = 3, BUDGET_MS = 900 };
 struct timing {
     const struct probe_clock *clock;
     int64_t end_cpu_ns, last_ns;
+    size_t lines;
     double partial, solved;
 };
 
@@ -34,7 +35,11 @@ static int on_yield(void *arg, size_t points_done)
 /* Returns the cost of a point, or 0. */
 static double time_tile(struct executor *e, const struct job *job, uint32_t tile, struct timing t)
 {
-    const struct job_tile rectangle = job_tile(job, tile);
+    struct job_tile rectangle = job_tile(job, tile);
+    if (rectangle.row1 - rectangle.row0 > t.lines) {
+        rectangle.row0 += (rectangle.row1 - rectangle.row0 - t.lines) / 2;
+        rectangle.row1 = rectangle.row0 + t.lines;
+    }
     struct progress progress = {.yield = on_yield, .arg = &t, .partial = &t.partial};
     struct arrays out;
     struct err err;
@@ -62,7 +67,8 @@ static double time_tiles(const struct plan *plan, const struct job *job, struct 
     return sum / fmax(measured, 1);
 }
 
-double carry_cost_measure(const struct job *job, const struct probe_clock *clock, int64_t last_ns)
+double carry_cost_measure(const struct job *job, size_t lines, const struct probe_clock *clock,
+                          int64_t last_ns)
 {
     struct job copy = *parameter_table_base(job); /* borrows all but its axes */
     copy.axis = memcpy(mem_alloc(copy.axis_count, sizeof *copy.axis), copy.axis,
@@ -80,7 +86,8 @@ double carry_cost_measure(const struct job *job, const struct probe_clock *clock
     const struct plan_options options = {.reference = &reference_integrator};
     struct plan *plan;
     if (plan_create(&copy, &options, &plan, NULL) == 0) {
-        ns = time_tiles(plan, job, (struct timing){.clock = clock, .last_ns = last_ns});
+        ns = time_tiles(plan, job,
+                        (struct timing){.clock = clock, .last_ns = last_ns, .lines = lines});
         plan_destroy(plan);
     }
     mem_free(values);

@@ -338,6 +338,20 @@ static void a_continuation_is_timed_in_its_order(void **state)
     assert_true(probe_point_ns(job, 8000) < 1.5 * probe_point_ns(job, 100));
 }
 
+static void the_lines_of_a_tile_share_the_threads(void **state)
+{
+    (void)state;
+    static const char text[] =
+        "{\"equations\": \"x'' + c*x' + sin(x) = cos(w*t)\", \"start\": {\"x\": 0, \"x'\": 0},"
+        " \"t\": 1e4, \"output\": \"max(x)\", \"carry\": \"w\","
+        " \"grid\": {\"c\": [1, 2], \"w\": {\"from\": 1, \"to\": 2, \"count\": 1000}}}";
+    struct job *job = read_job(text, strlen(text));
+    const struct probe_report r = probe(job, 2);
+    assert_int_equal(r.tiles, 1);
+    assert_true(r.seconds < 0.6 * probe(job, 1).seconds);
+    job_destroy(job);
+}
+
 /* The planner prices a single point as ten, although the cells of this one fill the lanes. */
 static void a_long_lattice_is_extrapolated(void **state)
 {
@@ -365,6 +379,7 @@ int main(void)
         cmocka_unit_test(a_long_line_is_sampled_all_along),
         cmocka_unit_test(a_long_run_is_extrapolated),
         cmocka_unit_test(a_continuation_is_timed_in_its_order),
+        cmocka_unit_test(the_lines_of_a_tile_share_the_threads),
         cmocka_unit_test(a_long_lattice_is_extrapolated),
         cmocka_unit_test(a_small_grid_has_no_scattered_points),
         cmocka_unit_test(a_huge_matrix_is_priced_without_a_trial),
