@@ -4,51 +4,55 @@
 
 #include "common/base/number.h"
 #include "common/executor/internal.h"
-#include "common/job/search_keys.h"
 #include "common/solver/method/point_subset.h"
 #include <stdio.h>
-
-enum stage { STAGE_OPEN, STAGE_FINISHED, STAGE_DELIVERED };
 
 /* ---- finished points ---- */
 
 /* The errors of a point that awaits a probe for underflow are not final. */
 static void note_finished(void *arg, size_t point)
 {
-    const struct early_batch *b = arg;
+    struct early_batch *b = arg;
+    b->group_ms = b->blocked_ms = 0;
     if (!b->table->underflow[point].needs_probe)
-        b->stage[point] = STAGE_FINISHED;
+        b->stage[point] = EARLY_FINISHED;
+}
+
+static bool knows_failure_up_to(const struct early_results *r, uint64_t point)
+{
+    return r->failure.reason[0] != '\0' && r->failure.point <= point;
 }
 
 static void note_failure(struct early_results *r, const struct point_table *t)
 {
-    const uint64_t point = t->grid_index[t->first_failure];
-    if (!job_has_carry(r->batch.job) || t->reason[0] == '\0' ||
-        (r->failure.reason[0] != '\0' && r->failure.point <= point))
+    if (t->reason[0] == '\0' || knows_failure_up_to(r, t->grid_index[t->first_failure]))
         return;
-    r->failure.point = point;
+    r->failure.point = t->grid_index[t->first_failure];
     model_batch_describe_failure(t, r->failure.reason, sizeof r->failure.reason);
 }
 
 void early_results_collect(struct early_results *r)
 {
     const struct early_batch *b = &r->batch;
-    if (b->table == NULL || memchr(b->stage, STAGE_FINISHED, b->table->count) == NULL)
+    if (b->table == NULL || memchr(b->stage, EARLY_FINISHED, b->table->count) == NULL)
         return;
     struct point_table copy;
     struct arrays results;
     point_table_init(&copy, b->table->model, 1);
     arrays_init(&results, b->job, 1, b->job->errors);
-    note_failure(r, b->table);
+    /* An unfinished point may yet succeed in another attempt. */
+    if (b->table->reason[0] != '\0' && b->stage[b->table->first_failure] >= EARLY_FINISHED)
+        note_failure(r, b->table);
     for (size_t i = 0; i < b->table->count; i++) {
-        if (b->stage[i] != STAGE_FINISHED)
+        if (b->stage[i] != EARLY_FINISHED ||
+            (b->table->has_failed[i] && !knows_failure_up_to(r, b->table->grid_index[i])))
             continue;
         point_table_reset(&copy, 1);
         point_subset_copy(b->table, i, &copy, 0);
         model_outputs_evaluate(b->outputs, &copy, &results);
         note_failure(r, &copy);
         r->deliver(r->arg, copy.grid_index, 1, &results);
-        b->stage[i] = STAGE_DELIVERED;
+        b->stage[i] = EARLY_DELIVERED;
     }
     arrays_fini(&results);
     point_table_fini(&copy);
@@ -60,12 +64,16 @@ static void note_running(void *arg, const struct running_points *running)
 {
     struct early_batch *b = arg;
     b->running = *running;
+    if (!running->is_blocking)
+        b->blocked_ms = 0;
 }
 
 /* A point may be listed for several lanes, but is charged once. */
 void early_results_charge(struct early_results *r, uint32_t cpu_ms)
 {
-    const struct early_batch *b = &r->batch;
+    struct early_batch *b = &r->batch;
+    b->group_ms += cpu_ms;
+    b->blocked_ms += b->running.is_blocking ? cpu_ms : 0;
     uint32_t total_ms[RUNNING_POINTS_MAX];
     for (size_t k = 0; k < b->running.count; k++)
         total_ms[k] = b->cpu_ms[b->running.point[k]] + cpu_ms;
@@ -85,7 +93,7 @@ static size_t find_next_slowest(const struct early_batch *b, size_t previous)
     size_t slowest = SIZE_MAX;
     for (size_t k = 0; k < b->running.count; k++) {
         const size_t point = b->running.point[k];
-        if (b->stage[point] == STAGE_OPEN &&
+        if (b->stage[point] < EARLY_FINISHED &&
             (previous == SIZE_MAX || is_slower(b, previous, point)) &&
             (slowest == SIZE_MAX || is_slower(b, point, slowest)))
             slowest = point;

@@ -12,6 +12,8 @@
  * The caller sets the first three members, perhaps listener.saved, and the executor's
  * `early_results`. All other members start as zeros. */
 
+enum early_stage { EARLY_OPEN, EARLY_POSTPONED, EARLY_FINISHED, EARLY_DELIVERED };
+
 struct early_results {
     /* Receives results with their indices in the grid, perhaps repeatedly. */
     void (*deliver)(void *arg, const uint64_t *index, size_t count, const struct arrays *results);
@@ -19,7 +21,7 @@ struct early_results {
     size_t points_left; /* at most; the last batch is not delivered when it ends */
 
     struct point_listener listener; /* has the states of lines */
-    struct point_failure failure;   /* with "carry": the first one that was delivered, if any */
+    struct point_failure failure;   /* the first one that was delivered, if any */
 
     struct early_batch {
         const struct job *job;
@@ -28,12 +30,15 @@ struct early_results {
         uint8_t *stage;   /* [point] */
         uint32_t *cpu_ms; /* [point] */
         struct running_points running;
+        uint32_t group_ms;   /* since a point has last finished */
+        uint32_t blocked_ms; /* since the running points have begun to block their group */
     } batch;
 };
 
 /* ---- for the caller, within its yield function ---- */
 
-/* Delivers the points that have finished since the last such call. */
+/* Delivers the points that have finished since the last such call. A failed point waits until
+ * `failure` has its reason or that of an earlier point. */
 void early_results_collect(struct early_results *r);
 
 /* Adds processor time to each of the running points. */

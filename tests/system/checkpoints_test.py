@@ -1,6 +1,6 @@
 """The finished points of tiles in progress are stored, and lines of `carry` continue from them.
 
-CHECKPOINT_KILLS sets the number of workers that are killed; every second one follows its broker."""
+CHECKPOINT_KILLS sets how often a worker and the broker are each killed."""
 
 import json
 import os
@@ -77,10 +77,12 @@ class Checkpoints(House):
         stored = {job: {} for job in jobs}
         for kill in range(KILLS):
             worker = self.advance(jobs)
+            if kill % 2 == 0:
+                self.kill(worker)
+            self.kill(broker)
+            broker = self.broker()
             if kill % 2 == 1:
-                self.kill(broker)
-                broker = self.broker()
-            self.kill(worker)
+                self.kill(worker)
             for job in jobs:
                 now = read_stored(self.find_folder(job))
                 self.assertLessEqual(stored[job].items(), now.items())
@@ -151,6 +153,29 @@ class Checkpoints(House):
         answer = self.client("run", bounded, "--from", "./job", "--json", broker=False, code=None)
         status = json.loads(answer.stdout)
         self.assertEqual((status["points_reused"], status["points_failed"]), (11, 1))
+
+    def test_a_failed_point_is_stored_with_its_reason(self):
+        """The nested result also makes the points wait for each other."""
+        broker, worker = self.broker(), self.worker(threads=1)
+        job = self.submit(ONE_ENDLESS_ROW | {"output": {"F": "max(abs(z - mean(z)))*sqrt(r - 30)"}})
+        until(lambda: self.count_points([job]) == [11], "the quick points are stored")
+        self.kill(worker)
+        self.kill(broker)
+        self.broker()
+        self.assertEqual(list(np.load(self.find_folder(job) / "status.npy")[:3]), [2, 2, 1])
+        self.assertIn(b"r = 28.25", Path(self.data, "copies", f"{job}.failure").read_bytes())
+
+    def test_each_method_gives_the_bytes_of_a_run(self):
+        self.broker()
+        self.worker()
+        values = set()
+        for solver in "taylor", "runge-kutta", "rosenbrock":
+            definition = WITH_ERRORS | {"solver": solver, "error_control": "local", "tolerance": 1e-5}
+            for kind in definition, {key: x for key, x in definition.items() if key != "carry"}:
+                job = self.submit(kind | {"tiles": [2, 1]})
+                self.assert_uninterrupted_bytes(job, kind, {})
+                values.add(self.results(job)["F.npy"])
+        self.assertEqual(len(values), 6)  # the key has reached the worker
 
 
 if __name__ == "__main__":

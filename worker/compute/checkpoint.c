@@ -33,6 +33,9 @@ static void restore_run(struct task *t, const struct job *job, const struct chec
     checkpoint_run_copy(run, job, first, end - first, &to);
     memset(c->mark + (first - t->first), MARK_SENT, end - first);
     c->restored_points += end - first;
+    const uint8_t *failed = memchr(to.status, POINT_FAILED, end - first);
+    if (failed != NULL && c->restored_failure == 0)
+        c->restored_failure = 1 + first - t->first + (size_t)(failed - to.status);
     if (run->state_bytes > 0 && c->line_count < t->count / columns)
         c->lines[c->line_count++] =
             (struct line_state){.row = job_tile(job, t->tile).row0 + first / columns,
@@ -72,7 +75,7 @@ void checkpoint_end(struct task *task)
 /* ---- finished points ---- */
 
 static void keep_own_points(struct task *t, const uint64_t *index, size_t count,
-                            const struct arrays *results)
+                            const struct arrays *results, bool withholds_failures)
 {
     const struct job *job = job_solver_job(t->solver);
     const struct arrays own = tile_result_arrays(t->result, job);
@@ -84,7 +87,7 @@ static void keep_own_points(struct task *t, const uint64_t *index, size_t count,
             continue;
         const size_t at = (row - r.row0) * (r.column1 - r.column0) + column - r.column0 - t->first;
         if (t->checkpoint.mark[at] != MARK_OPEN ||
-            (results->status[i] == POINT_FAILED && !job_has_carry(job)))
+            (results->status[i] == POINT_FAILED && withholds_failures))
             continue;
         if (results->status + i != own.status + at) /* else it was solved in place */
             arrays_copy(job, results, i, 1, &own, at);
@@ -94,8 +97,9 @@ static void keep_own_points(struct task *t, const uint64_t *index, size_t count,
 
 void checkpoint_keep(void *task, const uint64_t *index, size_t count, const struct arrays *results)
 {
-    for (struct task *t = task; t != NULL; t = t->joined)
-        keep_own_points(t, index, count, results);
+    struct task *first = task;
+    for (struct task *t = first; t != NULL; t = t->joined)
+        keep_own_points(t, index, count, results, first->checkpoint.withholds_failures);
 }
 
 /* ---- reports ---- */

@@ -36,6 +36,9 @@ struct task_checkpoint {
 
     struct checkpoint_report report; /* of joined tasks, only the first has one */
 
+    bool withholds_failures; /* those of all joined tasks, because they may be solved again */
+    size_t restored_failure; /* 1 + the first restored point of the task that has failed; or 0 */
+
     /* The solver thread's, from checkpoint_begin to checkpoint_end. */
     uint8_t *mark; /* [point] */
     size_t restored_points;
@@ -52,8 +55,7 @@ struct task;
 int checkpoint_begin(struct task *task);
 void checkpoint_end(struct task *task);
 
-/* Copies finished points into the task's result; this is `deliver` of struct early_results. Failed
- * points are left out, so that their reasons are found again, unless a line passes through them. */
+/* Copies finished points into the task's result; this is `deliver` of struct early_results. */
 void checkpoint_keep(void *task, const uint64_t *index, size_t count, const struct arrays *results);
 
 /* Writes the points that have not been sent into the requested report, and makes it READY. */

@@ -55,7 +55,8 @@ void explain_keep_reason(struct task *task, const struct executor *e)
 void explain_first_failure(struct task *task, const struct progress *progress)
 {
     size_t index = find_failed(task);
-    if (index == SIZE_MAX) {
+    /* The reason of a restored point was sent with its checkpoint. */
+    if (index == SIZE_MAX || index + 1 == task->checkpoint.restored_failure) {
         task->failure.reason[0] = '\0';
         return;
     }

@@ -2,12 +2,14 @@
 #include "worker/compute/reporter.h"
 
 #include "common/sweep/part.h"
+#include "worker/compute/tile_input.h"
 
 static void answer_request(struct reporter *r)
 {
     struct checkpoint_report *report = &r->task->checkpoint.report;
     early_results_collect(&r->early);
-    report->failure = r->early.failure;
+    if (!r->task->checkpoint.withholds_failures)
+        report->failure = r->early.failure;
     report->slow_count =
         early_results_list_slowest(&r->early, report->slowest, CHECKPOINT_SLOW_POINTS);
     checkpoint_write_report(r->task, r->early.listener.current);
@@ -44,10 +46,10 @@ int reporter_init(struct reporter *r, struct task *task, struct executor *e,
         return 0;
     if (checkpoint_begin(task) != 0)
         return -1;
-    for (const struct task *t = task; t != NULL; t = t->joined)
+    for (const struct task *t = task; t != NULL; t = t->joined) {
         r->early.points_left += t->count;
-    r->early.listener.saved =
-        (struct line_states){task->checkpoint.lines, task->checkpoint.line_count};
+        task->checkpoint.withholds_failures |= tile_input_retries_failures(t);
+    }
     e->early_results = &r->early;
     progress->yield = on_yield;
     progress->arg = r;

@@ -67,13 +67,17 @@ static int solve_open_points(void *arg, struct err *err)
 
 static int solve_alone(struct task *t, unsigned thread, struct progress progress)
 {
+    const struct executor *e = job_solver_executor(t->solver, thread);
+    if (e->early_results != NULL)
+        e->early_results->listener.saved =
+            (struct line_states){t->checkpoint.lines, t->checkpoint.line_count};
     if (t->input.len > 0)
         return tile_input_solve(t, thread, progress);
     const int rc =
         t->checkpoint.restored_points > 0
             ? run_listed(solve_open_points, t, thread, progress)
             : job_solver_solve(t->solver, thread, t->tile, t->first, t->count, t->result, progress);
-    explain_keep_reason(t, job_solver_executor(t->solver, thread));
+    explain_keep_reason(t, e);
     return rc;
 }
 

@@ -137,3 +137,8 @@ int tile_input_solve(struct task *task, unsigned thread, struct progress progres
         explain_keep_reason(task, e);
     return 0;
 }
+
+bool tile_input_retries_failures(const struct task *task)
+{
+    return task->input.len > 0 && has_constant_axis(job_solver_job(task->solver));
+}

@@ -11,4 +11,7 @@
  * Returns what job_solver_solve would. */
 int tile_input_solve(struct task *task, unsigned thread, struct progress progress);
 
+/* Whether the task has an input, and its failed points get a second attempt. */
+bool tile_input_retries_failures(const struct task *task);
+
 #endif

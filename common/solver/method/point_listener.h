@@ -29,6 +29,7 @@ enum { RUNNING_POINTS_MAX = 64 };
 /* The points on which a method is spending its time. */
 struct running_points {
     size_t count, point[RUNNING_POINTS_MAX];
+    bool is_blocking; /* other points of their group wait only for them */
 };
 
 struct point_listener {

@@ -41,13 +41,15 @@ static void relay_finished(void *arg, size_t point)
 {
     const struct relay *r = arg;
     copy_results(r->copies, point, r->originals, r->place[point]);
+    if (r->copies->reason[0] != '\0' && r->copies->first_failure == point)
+        point_table_fail(r->originals, r->place[point], "%s", r->copies->reason);
     point_listener_report(r->originals, r->place[point]);
 }
 
 static void relay_running(void *arg, const struct running_points *running)
 {
     const struct relay *r = arg;
-    struct running_points originals = {.count = running->count};
+    struct running_points originals = *running;
     for (size_t k = 0; k < running->count; k++)
         originals.point[k] = r->place[running->point[k]];
     point_listener_note_running(r->originals, &originals);

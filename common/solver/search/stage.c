@@ -32,6 +32,7 @@ struct stage {
     size_t scalar_count, value_count;
     struct point_listener listener; /* of the table */
     size_t trial_count;             /* of the present call */
+    size_t finished;                /* trials of the batch */
     size_t loaded;                  /* trials of the batch, and ... */
     size_t trial[BATCH_TRIALS];     /* ... their numbers */
     int steps[BATCH_TRIALS], steps_max[BATCH_TRIALS];
@@ -232,9 +233,11 @@ static int report_progress(void *arg, size_t trials_done)
     return progress_repeat(&p->progress, 0);
 }
 
-static void ignore_finished(void *arg, size_t trial)
+static void count_finished(void *arg, size_t trial)
 {
-    (void)arg, (void)trial;
+    struct stage *s = arg;
+    (void)trial;
+    s->finished++;
 }
 
 /* The first parameters of a trial are those of its point. */
@@ -245,6 +248,19 @@ static bool belongs_to_point(const struct stage *s, size_t loaded, size_t place)
         if (s->table.parameter[j][loaded] != t->parameter[j][place])
             return false;
     return true;
+}
+
+/* Whether at least half of the group's points have no running trial. */
+static bool has_waiting_points(const struct stage_progress *p, const struct running_points *running)
+{
+    size_t distinct = 0;
+    for (size_t k = 0; k < running->count; k++) {
+        size_t first = 0;
+        while (running->point[first] != running->point[k])
+            first++;
+        distinct += first == k;
+    }
+    return 2 * (double)distinct <= p->points;
 }
 
 /* Usually each point of the group has the same number of consecutive trials. Other trials are not
@@ -260,6 +276,8 @@ static void note_running_trials(void *arg, const struct running_points *trials)
         if (belongs_to_point(s, loaded, place))
             running.point[running.count++] = place;
     }
+    running.is_blocking =
+        s->finished + trials->count >= s->loaded && has_waiting_points(p, &running);
     point_listener_note_running(p->table, &running);
 }
 
@@ -270,6 +288,9 @@ static void solve_batch(struct stage *s, size_t count, trial_store_fn *store, vo
     point_table_reset(&s->table, count);
     s->table.is_alone = s->is_alone;
     s->partial = 0;
+    s->finished = 0;
+    if (p->table != NULL)
+        point_listener_note_running(p->table, &(struct running_points){0});
     p->is_stopped =
         report_progress(s, 0) != 0 || s->method->solve(s->workspace, &s->table, &trials) != 0;
     p->work += s->weight * (double)count;
@@ -322,7 +343,7 @@ size_t stage_solve(struct stage *s, size_t count, trial_load_fn *load, trial_sto
 {
     const struct point_table *owner = s->progress->table;
     s->listener =
-        (struct point_listener){.finish = ignore_finished, .run = note_running_trials, .arg = s};
+        (struct point_listener){.finish = count_finished, .run = note_running_trials, .arg = s};
     s->table.listener = owner != NULL && owner->listener != NULL ? &s->listener : NULL;
     s->trial_count = count;
     size_t solved = 0;

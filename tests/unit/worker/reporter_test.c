@@ -3,6 +3,7 @@
 #include "common/job/parameter_table.h"
 #include "common/job/search_keys.h"
 #include "common/results/checkpoint_run.h"
+#include "worker/compute/explain.h"
 #include "worker/compute/solve.h"
 
 #include <setjmp.h>
@@ -40,6 +41,9 @@ static const char *const uneven_jobs[] = {
     "`t`: {`from`: 0, `to`: `T`, `count`: 9}, `grid`: {`T`: [3, 400, 2, 1500]}, `output`: `t*x`",
     "`equations`: `x'' + x' + sin(x) = cos(t)*x^2/(x^2 + 1 + 1e-30)`, " START SPANS OUTPUTS,
     "`equations`: `x' = cos(t) - x(t - 1)`, `start`: {`x`: 1}, " SPANS OUTPUTS,
+    /* The points with T < 4 blow up. */
+    "`equations`: `x'' + sin(x) = 9*(T < 4)*x^3`, " START SPANS OUTPUTS,
+    "`equations`: `x'' + sin(x) = 9*(T < 4)*x^3`, " START SPANS "`solver`: `runge-kutta`, " OUTPUTS,
     /* With T = 400, x underflows and should grow back, which is found only at the end. */
     "`equations`: [`x' = 10*tanh(t - 150)*x - x^3`, `y' = cos(9*t)`], `start`: {`x`: 1, `y`: "
     "0}, " LOCAL SPANS OUTPUTS,
@@ -65,16 +69,33 @@ struct attempt {
     size_t stop_at;  /* the number of points in a checkpoint that ends the attempt */
     struct buf runs; /* the latest checkpoint */
     size_t points, yields;
+    uint64_t yield_ms;
+    struct point_failure failure; /* the first that has been reported */
     struct running_point slowest;
 };
 
-/* Each yield counts as a millisecond, and asks for a complete checkpoint. */
+static void note_failure(struct attempt *a, const struct point_failure *failure)
+{
+    if (failure->reason[0] != '\0' &&
+        (a->failure.reason[0] == '\0' || failure->point < a->failure.point))
+        a->failure = *failure;
+}
+
+static int refuse_repetition(void *arg, size_t points_done)
+{
+    (void)arg, (void)points_done;
+    fail_msg("%s", "a failed point is solved again");
+    return 1;
+}
+
+/* Each yield counts as yield_ms, and asks for a complete checkpoint. */
 static int on_yield(void *arg, size_t points_done)
 {
     struct attempt *a = arg;
     struct checkpoint_report *report = &a->task->checkpoint.report;
     (void)points_done;
-    a->task->cpu_ns = ++a->yields * 1000000;
+    a->task->cpu_ns = ++a->yields * a->yield_ms * 1000000;
+    note_failure(a, &report->failure);
     if (report->slow_count > 0 && report->slowest[0].cpu_ms > a->slowest.cpu_ms)
         a->slowest = report->slowest[0];
     buf_clear(&a->runs);
@@ -109,7 +130,14 @@ static bool run_attempt(const struct job *job, struct job_solver *solver, struct
     a->runs = create_buffer();
     a->yields = 0;
     job_solver_free_workspaces(solver);
-    return solve_task(t, 0, (struct progress){.yield = on_yield, .arg = a}) == 0;
+    if (solve_task(t, 0, (struct progress){.yield = on_yield, .arg = a}) != 0)
+        return false;
+    _Atomic uint64_t first_failed = UINT64_MAX;
+    t->first_failed = &first_failed;
+    explain_first_failure(t, &(struct progress){.yield = refuse_repetition});
+    t->first_failed = NULL;
+    note_failure(a, &t->failure);
+    return true;
 }
 
 static struct job *parse_job(const char *keys)
@@ -139,14 +167,15 @@ static bool have_same_bytes(const struct job *job, struct task *one, struct task
     return is_same;
 }
 
-static void check_job(const char *keys, bool must_stop)
+static void check_job(const char *keys)
 {
     struct job *job = parse_job(keys);
     struct buf document = {0};
     job_encode(job, &document);
     struct job_solver *solver = job_solver_create(&document, 1);
     assert_int_equal(job_solver_build(solver, &(struct err){0}), 0);
-    struct attempt whole = {.stop_at = SIZE_MAX}, part = {.stop_at = 1};
+    struct attempt whole = {.stop_at = SIZE_MAX, .yield_ms = 1},
+                   part = {.stop_at = 1, .yield_ms = 100};
     assert_true(run_attempt(job, solver, &whole));
     size_t stops = 0;
     for (; !run_attempt(job, solver, &part); stops++) {
@@ -154,13 +183,17 @@ static void check_job(const char *keys, bool must_stop)
         if (stops == 2) /* the last run is damaged, so lines continue from different positions */
             part.runs.data[part.runs.len - 1] ^= 1;
     }
-    if ((must_stop && stops == 0) || !have_same_bytes(job, whole.task, part.task))
+    if (stops == 0 || !have_same_bytes(job, whole.task, part.task))
         fail_msg("%s: other bytes, or no checkpoint (%zu stops)", keys, stops);
+    assert_string_equal(part.failure.reason, whole.failure.reason);
     if (job_has_carry(job) && part.yields > whole.yields / 3)
         fail_msg("%s: the lines were solved again", keys);
     if (!job_has_carry(job) &&
         (whole.slowest.index != SLOWEST || strcmp(whole.slowest.parameters, "T = 1500") != 0))
         fail_msg("%s: the slowest point is said to be at %s", keys, whole.slowest.parameters);
+    part.stop_at = SIZE_MAX; /* so that postponed points end in the same attempt */
+    buf_clear(&part.runs);
+    assert_true(run_attempt(job, solver, &part) && have_same_bytes(job, whole.task, part.task));
     task_destroy(whole.task);
     task_destroy(part.task);
     buf_fini(&whole.runs);
@@ -173,30 +206,31 @@ static void quick_points_are_reported_before_slow_ones(void **state)
 {
     (void)state;
     for (size_t i = 0; i < sizeof uneven_jobs / sizeof *uneven_jobs; i++)
-        check_job(uneven_jobs[i], true);
+        check_job(uneven_jobs[i]);
 }
 
-static void slow_points_of_a_group_are_named(void **state)
+static void slow_points_of_a_group_are_postponed(void **state)
 {
     (void)state;
-    check_job(PENDULUM SPANS "`output`: `max(abs(x - mean(x)))`", false);
+    check_job(PENDULUM SPANS "`output`: `max(abs(x - mean(x)))`");
     check_job("`equations`: `x' = a + cos(t + t^2/1000) - x^3`, `start`: {`x`: 1}, " SPANS
-              "`find`: {`a`: 1}, `such_that`: `x(end) = 2`, `output`: [`a`]",
-              false);
+              "`find`: {`a`: 1}, `such_that`: `x(end) = 2`, `output`: [`a`]");
+    check_job("`equations`: `x'' + x' + sin(x) = cos(2*pi*t)`, " START
+              "`grid`: {`T`: [3, 4, 2, 1500]}, `steady`: {`section`: `T`}, " OUTPUTS);
 }
 
 static void lines_continue_from_their_states(void **state)
 {
     (void)state;
     for (size_t i = 0; i < sizeof carried_jobs / sizeof *carried_jobs; i++)
-        check_job(carried_jobs[i], true);
+        check_job(carried_jobs[i]);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(quick_points_are_reported_before_slow_ones),
-        cmocka_unit_test(slow_points_of_a_group_are_named),
+        cmocka_unit_test(slow_points_of_a_group_are_postponed),
         cmocka_unit_test(lines_continue_from_their_states),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
