@@ -9,8 +9,8 @@
 
 struct stiff_route {
     enum { ROUTE_UNKNOWN, ROUTE_ADMITTED, ROUTE_EXCLUDED } admission[2]; /* [is_alone] */
-    bool is_tried;
-    void *shared;    /* of rosenbrock_method; NULL if the trial has shown no stiffness */
+    const struct method *method;                                         /* NULL before the trial */
+    void *shared;    /* of that method; NULL if the trial has shown no stiffness */
     void *workspace; /* NULL until the owner creates it */
 };
 

@@ -172,7 +172,8 @@ static void add_kink(struct system_work *w, size_t index, size_t k)
         double *rate = &row_of(w, w->other_value, d->state)[k];
         own_growth += diagonal != NULL ? moment * diagonal[k] : 0;
         if (outward * d->value[k] * *rate * duration < 0)
-            *rate = fdim(fabs(*rate), row_of(w, w->error, d->state)[k] / fabs(duration));
+            *rate =
+                find_greater(fabs(*rate) - row_of(w, w->error, d->state)[k] / fabs(duration), 0);
     }
     for (size_t i = 0; i < w->state_count; i++)
         row_of(w, w->local, i)[k] += fabs(duration * row_of(w, w->other_value, i)[k]);
