@@ -80,6 +80,20 @@ static void factor(const struct rosenbrock_step *s, double shift)
         CALL_FOR_LANES(factor_row, s, system->pattern.row[rank], shift);
 }
 
+static void compare_pivots(const struct rosenbrock_step *s)
+{
+    const struct iteration_row *row = s->system->pattern.row;
+    for (size_t at = 0; at < s->lanes; at += WIDTH) {
+        vector decline = all(1);
+        for (size_t rank = 0; rank < s->system->states; rank++) {
+            const vector before = load(s->trend.inverse + rank * s->lanes, at);
+            const vector ratio = load(s->factor + row[rank].pivot * s->lanes, at) / before;
+            decline = choose((before > 0) & (ratio > decline), ratio, decline);
+        }
+        store(s->trend.decline, at, decline);
+    }
+}
+
 /* Replaces `vector` by the solution for the right-hand side `vector` + sign * `term`. */
 ALWAYS_INLINE void solve_rows(size_t lanes, const struct rosenbrock_step *s, double sign,
                               const double *term)
@@ -228,6 +242,7 @@ static void estimate_error(const struct rosenbrock_step *s, double *error)
 
 ISA_DEFINE(rosenbrock_kernel) = {clear_undefined_partials,
                                  factor,
+                                 compare_pivots,
                                  begin_stage,
                                  finish_stage,
                                  expand,

@@ -25,6 +25,13 @@ struct rosenbrock_start {
     double *ranges;              /* of the code's tracked nodes, or NULL */
 };
 
+/* How the pivots of I - h J have changed since the last step began, for the h of that step. */
+struct rosenbrock_trend {
+    double *length;  /* one row: that h */
+    double *inverse; /* [state] the inverse pivots at its start, by rank */
+    double *decline; /* one row: the largest factor by which a positive pivot has fallen */
+};
+
 struct rosenbrock_step {
     const struct rosenbrock_system *system;
     const struct rosenbrock_kernel *kernel;
@@ -40,6 +47,8 @@ struct rosenbrock_step {
     double *vector; /* [state] a row of the matrix, or the right-hand side of a solution */
     double *negative_pivots; /* one row: their number in the last factorisation */
 
+    struct rosenbrock_trend trend;
+
     struct iteration_matrix samples; /* for the test of the modes */
     struct stage_values *scaled_jacobian;
 };
@@ -48,6 +57,8 @@ struct rosenbrock_kernel {
     void (*clear_undefined_partials)(const struct rosenbrock_step *s);
     /* Factorises shift I - h J. */
     void (*factor)(const struct rosenbrock_step *s, double shift);
+    /* Sets the decline of the trend from the factors. */
+    void (*compare_pivots)(const struct rosenbrock_step *s);
     /* These are called before and after the rates of a stage are evaluated. */
     void (*begin_stage)(const struct rosenbrock_step *s, size_t stage);
     void (*finish_stage)(const struct rosenbrock_step *s, size_t stage, const double *rate);
@@ -86,6 +97,9 @@ void rosenbrock_step_correct_middle(const struct rosenbrock_step *s);
 /* Replaces the factors by those of I - h J. Each real eigenvalue of h J above 1 then gives a
  * negative pivot, but so may a part of the system that would be unstable by itself. */
 void rosenbrock_step_count_growing_pivots(const struct rosenbrock_step *s);
+
+/* The same, but it first sets the trend. */
+void rosenbrock_step_follow_pivots(const struct rosenbrock_step *s);
 
 /* Whether each eigenvalue of a lane's h J evidently has a modulus below `reach`, or is strongly
  * damped. Unless `members` is NULL, J has only the states whose members[state] contain the lane's

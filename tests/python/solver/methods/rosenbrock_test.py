@@ -151,7 +151,7 @@ class Choice(unittest.TestCase):
         job = self.JOB | {
             "grid": {"k": K.tolist()},
             "t": 1000,
-            "output": "c(end)",
+            "output": "a(end)",
             "tolerance": 1e-3,
         }
         robertson = ["a' = 1e4*b*c - k*a/25", "b' = k*a/25 - 1e4*b*c - 3e7*b^2", "c' = 3e7*b^2"]
@@ -337,6 +337,37 @@ class GlobalErrors(unittest.TestCase):
         for height in 1e-2, 1e-3, 1e-4:
             job = make_job({"s": f"fast*(k + {height}*(t > 0.9999) - s)"}, {"s": "k"}, 10)
             self.assertEqual(self.check(job).finished, K.size)
+
+    def test_a_brief_instability_of_a_negligible_state(self) -> None:
+        for gain in "0.01 - (t - 5)^2", "sin(t/3) - 0.998":
+            for rest in 0, 1:
+                u = f"(x - {rest})"
+                rate = f"1e4*k*({gain})*{u} + 1e-5 - {u}^3"
+                coupled = {"x": f"2*({rate}) + 1e3*fast*(y - x)", "y": "1e3*fast*(x - y)"}
+                for rates in {"x": rate}, coupled:
+                    with self.subTest(rates):
+                        self.check(
+                            make_job({"q": u} | rates, dict.fromkeys(["q", *rates], 1), 10.7)
+                        )
+
+    def test_a_late_value_keeps_its_digits(self) -> None:
+        job = make_job({"x": "-k*x"}, {"x": 1}, 40, error_control="global", tolerance=1e-3)
+        chart, work = solve_and_count(job | {"output": {"F": "x(end)"}})
+        self.assertEqual(work["rosenbrock"].attempts, K.size)
+        self.assertLess((chart.error["F"] / np.exp(-40 * K)).max(), 1e-3)
+
+    def test_the_time_of_the_last_of_many_events(self) -> None:
+        job = {
+            "equations": ["x' = x*(p - y)", "y' = y*(x - 1) + (x - 0.4)/4 + (x - 0.3)/3"],
+            "start": {"x": 2, "y": 0.5},
+            "t": 12,
+            "grid": {"p": [0.98, 1, 1.02]},
+            "events": {"reset": {"when": "y > 1.15", "set": {"y": 0.1}}},
+            "output": {"F": "last(reset)"},
+        }
+        true = solve(job | {"tolerance": 1e-10})
+        chart = solve(job | {"tolerance": 1e-3, "solver": "rosenbrock"})
+        assert_covers(chart, true["F"], 1e-3, slack=true.error["F"])
 
     def test_single_points_and_curves_keep_radau_steps(self) -> None:
         job = make_cell(error_control="global", tolerance=1e-3)

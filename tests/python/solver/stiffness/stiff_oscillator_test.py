@@ -19,6 +19,7 @@ class DrivenOscillator(unittest.TestCase):
                     start={"x": 1, "x'": 0},
                     t=TIMES,
                     k=K,
+                    solver="taylor",
                     tolerance=tolerance,
                     output={"position": "x", "velocity": "x'"},
                 )
