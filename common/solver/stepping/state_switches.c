@@ -43,7 +43,8 @@ static size_t find_switch(struct state_switches *s, node_id margin, bool jumps)
     return *number - 1;
 }
 
-static node_id select_branch(const struct state_switches *s, struct expr_graph *g, size_t number)
+node_id state_switches_find_truth(const struct state_switches *s, struct expr_graph *g,
+                                  size_t number)
 {
     const node_id selector = node_variable(g, NODE_STATE, state_switches_find_selector(s, number));
     return call(g, NODE_STEP, node_add(g, s->margins.node[number], selector));
@@ -51,7 +52,7 @@ static node_id select_branch(const struct state_switches *s, struct expr_graph *
 
 static node_id make_step(struct state_switches *s, struct expr_graph *g, node_id margin)
 {
-    return select_branch(s, g, find_switch(s, margin, true));
+    return state_switches_find_truth(s, g, find_switch(s, margin, true));
 }
 
 /* The margin is not negative where a is the greater operand. */
@@ -59,7 +60,7 @@ static node_id make_kink(struct state_switches *s, struct expr_graph *g, enum no
                          node_id margin, node_id a, node_id b)
 {
     const size_t number = find_switch(s, margin, false);
-    const node_id is_greater = select_branch(s, g, number);
+    const node_id is_greater = state_switches_find_truth(s, g, number);
     const node_id value = node_where(g, is_greater, op == NODE_MAX ? a : b, op == NODE_MAX ? b : a);
     const node_id offset =
         node_variable(g, NODE_STATE, state_switches_find_selector(s, number) + 1);

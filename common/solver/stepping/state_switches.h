@@ -31,6 +31,10 @@ void state_switches_replace(struct state_switches *s, struct expr_graph *g, node
                             size_t count);
 void state_switches_fini(struct state_switches *s);
 
+/* Returns the node that is 1 while a switch takes its positive branch, and otherwise 0. */
+node_id state_switches_find_truth(const struct state_switches *s, struct expr_graph *g,
+                                  size_t number);
+
 /* The offset follows it. */
 static inline size_t state_switches_find_selector(const struct state_switches *s, size_t number)
 {

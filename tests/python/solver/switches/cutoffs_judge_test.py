@@ -13,14 +13,13 @@ import warnings
 import numpy as np
 from scipy.integrate import solve_ivp
 from scipy.optimize import brentq
-from work import list_finishers, solve_and_count
+from work import solve_and_count
 
 NUMBERS = int(os.environ.get("JUDGE_NUMBERS", 2500))
 SEED = int(os.environ.get("JUDGE_SEED", 0))
 POINTS = 4
-SETTINGS = ({"solver": "taylor"},)
+SOLVERS = "taylor", "runge-kutta", "rosenbrock"
 LEVELS = 1e-2, 1e-4, 1e-6, 1e-9, 1e-12, 1e-20
-LOCAL_TOLERANCES = 100  # stand for the error under local control
 REFERENCE_ERROR = 1e-10  # relative
 
 # The state x stays at the level c, or stays there only while its rate f is negative.
@@ -104,6 +103,21 @@ def draw_trough(rng):
     for t in 4, 5, 6:
         free = np.exp(a * (np.cos(t) - 1))
         true[f"x({t})"] = np.where(miss > 0, free, free * np.exp(-miss) if reflects else level)
+    add_stiff_copy(rng, job, true)
+    return job, true
+
+
+def draw_reservoir(rng):
+    """The same for a rate that does not depend on the state, and a level that need not be small."""
+    (form, reflects), level = draw_guard(rng), rng.choice([0, 1e-9, 1e-3, 0.5])
+    miss = rng.choice([-1, 1], POINTS) * 10 ** rng.uniform(-9, -1, POINTS)
+    a = (1 - level - miss) / 2
+    rate = form.format(x="x", c=level, f="-a*sin(t)")
+    job = {"equations": [f"x' = {rate}"], "start": {"x": 1}, "t": 6, "points": {"a": a}}
+    true = {}
+    for t in 4, 5, 6:
+        free = 1 + a * (np.cos(t) - 1)
+        true[f"x({t})"] = np.where(miss > 0, free, free - miss if reflects else level)
     add_stiff_copy(rng, job, true)
     return job, true
 
@@ -196,7 +210,15 @@ def draw_community(rng):
     return job | {"start": {"x": 0.1}, "t": 60, "points": {"a": a}}, true
 
 
-FAMILIES = draw_seasons, draw_trough, draw_elimination, draw_chain, draw_response, draw_community
+FAMILIES = (
+    draw_seasons,
+    draw_trough,
+    draw_elimination,
+    draw_chain,
+    draw_response,
+    draw_community,
+    draw_reservoir,
+)
 
 
 def draw_job(family, number):
@@ -215,33 +237,39 @@ def solve(job):
     with warnings.catch_warnings(action="ignore"):
         chart, work = solve_and_count(keys.pop("equations"), **keys)
     value = np.array([chart[name] for name in job["output"]])
-    if job.get("error_control") == "local":
-        return value, LOCAL_TOLERANCES * job["tolerance"] * (1 + abs(value)), work
     return value, np.array([chart.error[name] for name in job["output"]]), work
+
+
+def list_settings(job):
+    yield {"solver": "taylor"}
+    yield {"solver": "runge-kutta", "max_steps": 3000}  # a stiff point is then deferred soon
+    if "diff" not in str(job["output"]):
+        yield {"solver": "rosenbrock", "tolerance": max(job["tolerance"], 1e-6)}
 
 
 class Judge(unittest.TestCase):
     def judge(self, family):
-        count, lost, finished = 0, 0, collections.Counter()
+        """Returns the number of values that each method has computed itself."""
+        count, lost, own = 0, 0, collections.Counter()
         for number in itertools.count():
             job, true = draw_job(family, number)
-            for setting in SETTINGS:
+            for setting in list_settings(job):
                 value, error, work = solve(job | setting)
                 is_covered = abs(value - true) <= error + REFERENCE_ERROR * abs(true)
-                self.assertTrue(is_covered.all(), (number, setting, value, error, true))
+                self.assertTrue(is_covered.all(), (family, number, setting, value, error, true))
                 lost += np.isinf(error).sum()
-                finished[setting["solver"]] += list_finishers(work).get(setting["solver"], 0)
+                own[setting["solver"]] += work[setting["solver"]].finished * len(true)
             count += true.size
             if count >= NUMBERS:
                 break
-        print(f"{family.__name__}: {count} values each, {lost} infinite; points {dict(finished)}")
-        self.assertLess(lost, 0.02 * count * len(SETTINGS))
-        return finished
+        print(f"{family.__name__}: {count} values, {lost} infinite errors; by method: {dict(own)}")
+        self.assertLess(lost, 0.02 * count)
+        return own
 
     def test_the_errors_cover_the_true_values(self):
-        finished = sum(map(self.judge, FAMILIES), collections.Counter())
-        for setting in SETTINGS:
-            self.assertGreater(finished[setting["solver"]], finished["taylor"] / 4, setting)
+        own = sum(map(self.judge, FAMILIES), collections.Counter())
+        for solver in SOLVERS:
+            self.assertGreater(own[solver], NUMBERS * len(FAMILIES) / 4, solver)
 
 
 if __name__ == "__main__":

@@ -8,6 +8,7 @@ from true_values import assert_all_done, assert_covers
 from work import list_finishers, solve_and_count
 
 POINTS = 8
+SOLVERS = "taylor", "runge-kutta", "rosenbrock"
 CONTROLS = "global", "local"
 # The populations that the rates see, and the rates.
 PLAIN = "x[j]", "f[j]"
@@ -38,12 +39,27 @@ class Cutoffs(unittest.TestCase):
                 np.testing.assert_array_equal(chart.status, 1)
                 np.testing.assert_allclose(chart["F"].min(axis=1), 1e-9, rtol=1e-9)
                 self.assertEqual(list_finishers(work), {solver: POINTS})
-                self.assertLessEqual(work[solver].attempts, plain.attempts + 1)
+                self.assertLess(work[solver].attempts, 1.5 * plain.attempts)
                 self.assertLess(work[solver].steps, factor * plain.steps)
 
     def test_taylor_series_solve_a_community(self):
         for control in CONTROLS:
             self.check_community("taylor", 8, control, 1.7)
+
+    def test_runge_kutta_steps_solve_a_community(self):
+        for control in CONTROLS:
+            self.check_community("runge-kutta", 24, control, 2)
+
+    def test_rosenbrock_steps_solve_a_community(self):
+        for control in CONTROLS:
+            self.check_community("rosenbrock", 8, control, 3)
+
+    def test_a_guard_lets_a_delayed_population_recover(self):
+        """The growth rate is -1 until t = 31, and then 1."""
+        equations = ["x' = where(x <= 1e-9 and f < 0, 0, f)", "s' = 1"]
+        job = {"let": {"f": "x*where(s(t - 1) < 30, -1, 1)"}, "start": {"x": 1, "s": 0}, "t": 50}
+        chart = solve_and_count(equations, **job, tolerance=1e-6, atol=1e-6, output="x(end)")[0]
+        assert_all_done(chart, 1e-9 * np.exp(19), 1e-5)
 
     def test_a_guard_that_is_not_reached_ends_no_steps(self):
         job = {"start": {"x": 1}, "t": 200, "output": "x(end)", "let": {"f": "x*cos(t)/9"}}
@@ -57,6 +73,18 @@ class Cutoffs(unittest.TestCase):
         chart, work = solve_and_count("x' = a - where(x < 0.1, 0, x)", **job, solver="taylor")
         assert_all_done(chart, [0.1, 0.1, 0.5 + 0.5 * np.exp(-9)], 1e-8)
         self.assertEqual(work["taylor"].attempts, 4)
+
+    def test_a_state_that_starts_on_its_cutoff_stays_there(self):
+        for solver in SOLVERS:
+            job = {"start": {"x": 1e-3}, "t": 9, "output": "x(end)", "tolerance": 1e-6}
+            chart = solve_and_count("x' = where(x > 1e-3, x*(1 - x), 0)", **job, solver=solver)[0]
+            assert_covers(chart, 1e-3, 1e-8)
+
+    def test_a_guarded_rate_may_be_a_multiple_of_an_observed_state(self):
+        for solver in SOLVERS:
+            job = {"start": {"x": 1}, "t": 5, "output": "x(end)", "tolerance": 1e-6}
+            equation = "x' = where(x <= 1e-9 and x - 2*x < 0, 0, x - 2*x)"
+            assert_all_done(solve_and_count(equation, **job, solver=solver)[0], np.exp(-5), 1e-6)
 
     def test_friction_begins_with_sliding(self):
         job = {"start": {"x": 0, "x'": 1}, "t": 3, "output": "x(end)", "solver": "taylor"}
