@@ -2,6 +2,7 @@
 
 import linecache
 import unittest
+import warnings
 from unittest import mock
 
 import hillsweep as hs
@@ -36,11 +37,16 @@ BODIES = [
     "if j != 3 and t > 0.5 and y[j] < 0: dy[j] = max(dy[j], 0)",
     "dy[j] = sum([0 if x < 0 else x for x in y[:j]])",
     "dy[j] = positive(y[j])",
+    "if y[j] < 0: continue\nr = math.sqrt(y[j])\ndy[j] -= r",
+    "if y[j] < 0:\n  total += 1\n  if dy[j] < 0: continue\nif y[j] > 1: dy[j] = 0\ndy[j] += 1",
+    "for i in range(2):\n  if y[j] < i: continue\n  dy[j] += 1\nelse: total += 1",
     # The first conditional of these cannot be joined.
     "if y[0] > 1: grid += 1\nif y[j] < 0: dy[j] = 0",
     "if y[0] > 1: total += 1; grid[0] += 1\nif y[j] < 0: dy[j] = 0",
     "if y[0] > 1: dy = dy[::-1]\nif y[j] < 0: dy[j] = 0",
     "if y[0] > 1: total += dy.pop(); dy.append(1)\nif y[j] < 0: dy[j] = 0",
+    "if y[0] > 1: continue\ngrid += 1\nif y[j] < 0: dy[j] = 0",
+    "if y[0] > 1: continue\nif y[0] < 0: return dy\nif y[j] < 0: dy[j] = 0",
 ]
 
 
@@ -57,7 +63,8 @@ class Joins(unittest.TestCase):
     def test_traces_agree_at_random_states(self):
         random = np.random.default_rng(1)
         for body in BODIES:
-            with self.subTest(body):
+            with self.subTest(body), warnings.catch_warnings():
+                warnings.filterwarnings("ignore", "hillsweep prepares the calls")
                 f = self.define(body)
                 hs.odeint(f, np.full(N, 0.5), [0, 1e-3], tfirst=True, fallback=False)
                 evaluate = cache.list_entries()[0].model.evaluate
@@ -81,6 +88,21 @@ class Joins(unittest.TestCase):
         assert_allclose(chart["F"], np.exp([-2, -4]))
         y, info = hs.odeint(f, np.ones(100), [0, 1], (1.0,), full_output=True)
         self.assertTrue((abs(y[-1] - np.exp(-rates)) <= info["error"][-1] + 1e-16).all())
+
+    def test_100_cutoffs_by_continue_and_in_lambdas_that_share_a_line(self):
+        def skip(y, t):
+            dy = np.zeros(len(y))
+            for j in range(len(y)):
+                if y[j] < 0.5:
+                    continue
+                dy[j] = -y[j]
+            return dy
+
+        pair = lambda y, t: -y, lambda y, t: [-x if x > 0.5 else 0 for x in y]
+        start = np.linspace(1, 2, 100)
+        for f in skip, pair[1]:
+            y = hs.odeint(f, start, [0, 1], fallback=False)
+            assert_allclose(y[-1], np.maximum(start / np.e, 0.5), rtol=1e-6)
 
     def test_a_source_that_has_changed_is_not_used(self):
         f = self.define("if y[j] < -77: dy[j] = 0", shown="if y[j] < -78: dy[j] = 0")

@@ -69,7 +69,8 @@ def _make_block(statements: list[ast.stmt], returns: bool) -> Any:
         if isinstance(node, ast.Name) and isinstance(node.ctx, ast.Store):
             names.add(node.id)
         elif isinstance(node, ast.Subscript) and isinstance(node.ctx, ast.Store):
-            node.value = _call_joiner("watch", node.value)
+            if not ast.unparse(node.value).startswith(JOINER):  # as it is in an inner block
+                node.value = _call_joiner("watch", node.value)
         elif isinstance(node, ast.AugAssign) and isinstance(node.target, ast.Name):
             target = _parse_at(node.target.id, node)[0].value
             node.value = _call_joiner("check_update", target, node.value)
@@ -79,6 +80,11 @@ def _make_block(statements: list[ast.stmt], returns: bool) -> Any:
     result = _parse_at("\n".join(lines), statements[0])
     result[-2].body += statements
     return result
+
+
+class _ContinueToReturn(ast.NodeTransformer):
+    def visit_Continue(self, node: ast.Continue) -> Any:
+        return ast.copy_location(ast.Return(None), node)
 
 
 class _Rewriter(ast.NodeTransformer):
@@ -108,6 +114,21 @@ class _Rewriter(ast.NodeTransformer):
         node.body += _make_block(rest, returns=True)
         return node
 
+    def visit_For(self, node: ast.For) -> Any:
+        """From the first `continue` on, the rest of a loop's body is one block.
+
+        The blocks within it remain, in case its own paths cannot be joined.
+        """
+        exits = [k for k, x in enumerate(node.body) if _contains(x, ast.Continue)]
+        rest = ast.Module(node.body[exits[0] :] if exits else [], [])
+        parts = [x for x in ast.walk(rest) if not isinstance(x, ast.Module | ast.Continue)]
+        if not exits or _contains(rest, ast.Return) or not all(map(_has_no_hidden_effect, parts)):
+            return self.generic_visit(node)
+        del node.body[exits[0] :]
+        self.generic_visit(node)
+        node.body += _make_block(_ContinueToReturn().visit(self.visit(rest)).body, returns=False)
+        return node
+
     def visit_ClassDef(self, node: ast.ClassDef) -> Any:
         return node  # a block could not see the variables of its body
 
@@ -119,33 +140,40 @@ def _list_codes(code: CodeType) -> Iterator[CodeType]:
             yield from _list_codes(constant)
 
 
-def _compile(statements: list[ast.stmt], code: CodeType) -> CodeType | None:
-    """The counterpart of a function's code within these statements, if it is unique."""
+def _compile(statements: list[ast.stmt], code: CodeType) -> list[CodeType]:
+    """The functions within these statements that have the name, line and arguments of `code`."""
 
     def identify(x: CodeType) -> Any:
         return x.co_qualname, x.co_firstlineno, x.co_varnames[: x.co_argcount], x.co_freevars
 
     flags = code.co_flags & __future__.annotations.compiler_flag
     module = compile(ast.Module(statements, []), code.co_filename, "exec", flags, dont_inherit=True)
-    found = [x for x in _list_codes(module) if identify(x) == identify(code)]
-    return found[0] if len(found) == 1 else None
+    return [x for x in _list_codes(module) if identify(x) == identify(code)]
 
 
 def _find_first_line(node: Any) -> int:
     return int(min(x.lineno for x in (node, *getattr(node, "decorator_list", ()))))
 
 
+def _rewrite_line(node: ast.AST, line: int) -> None:
+    """Rewrites all functions that begin on a line, which may have several lambdas."""
+    if isinstance(node, ast.FunctionDef | ast.Lambda) and _find_first_line(node) == line:
+        _Rewriter().visit(node)
+    else:
+        for child in ast.iter_child_nodes(node):
+            _rewrite_line(child, line)
+
+
 def _rewrite_source(code: CodeType) -> CodeType | None:
     module, line = ast.parse("".join(linecache.getlines(code.co_filename))), code.co_firstlineno
     own = [x for x in module.body if _find_first_line(x) <= line <= (x.end_lineno or 0)]
     # A notebook compiles each statement alone, which may give other instructions.
-    if not any(_compile(statements, code) == code for statements in (own, module.body)):
-        return None
-    for node in ast.walk(ast.Module(own, [])):
-        if isinstance(node, ast.FunctionDef | ast.Lambda) and _find_first_line(node) == line:
-            _Rewriter().visit(node)
-            break
-    return _compile(own, code)
+    for statements in own, module.body:
+        if code in (originals := _compile(statements, code)):
+            _rewrite_line(ast.Module(own, []), line)
+            rewritten = _compile(own, code)
+            return rewritten[originals.index(code)] if len(rewritten) == len(originals) else None
+    return None
 
 
 @functools.lru_cache(maxsize=256)
