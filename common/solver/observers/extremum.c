@@ -168,17 +168,15 @@ static struct uncertain read_knot(const struct peeled *peeled, const struct arcs
     return (struct uncertain){ldexp(value, arcs->exponent), ldexp(k->error, arcs->exponent)};
 }
 
-/* Adds the arc after a knot to the plateau, if it belongs there. A function that is exactly
- * constant after a corner, as min(x, 1) is, has its extremum at that corner. */
-static void extend_plateau(struct observer *ob, const struct arcs *arcs, const struct knot *from)
+/* Adds the part of a step from s = `from` to `to` to the plateau. */
+static void widen_plateau(struct observer *ob, const struct arcs *arcs, double from, double to,
+                          double height)
 {
     struct extremum_workspace *w = ob->workspace;
     struct extremum_lane *l = &w->lane[arcs->lane];
-    const struct uncertain a = read_knot(&l->f, arcs, from), b = read_knot(&l->f, arcs, from + 1);
-    const double height = find_lesser(a.value + a.error, b.value + b.error);
-    const double start = step_time(arcs->step, arcs->lane, from[0].s);
-    const double length = step_time(arcs->step, arcs->lane, from[1].s) - start;
-    if (!(height >= l->low) || length == 0 || (arcs->slope == 0 && l->is_corner))
+    const double start = step_time(arcs->step, arcs->lane, from);
+    const double length = step_time(arcs->step, arcs->lane, to) - start;
+    if (length == 0)
         return;
     /* The margin of half an arc stands for the adjacent parts of its neighbours. */
     const struct uncertain time = {start + length / 2, fabs(length)};
@@ -190,6 +188,34 @@ static void extend_plateau(struct observer *ob, const struct arcs *arcs, const s
     p->height = find_greater(height, p->height);
     p->low = find_lesser(x.value - x.error, p->low);
     p->high = find_greater(x.value + x.error, p->high);
+}
+
+/* Returns the s at which f has fallen by `drop` on the first arc. */
+static double find_descent(const struct observer *ob, const struct arcs *arcs, double drop)
+{
+    const struct extremum_workspace *w = ob->workspace;
+    const struct knot *k = arcs->knot;
+    double c[DENSE_ORDER_MAX + 1] = {0};
+    const int degree = scanner_polynomial(&w->scanner, ob, arcs, c);
+    c[0] = (c[0] - k[0].value) - copysign(ldexp(drop, -arcs->exponent), k[1].value - k[0].value);
+    return polynomial_solve(c, degree, k[0].s, k[1].s);
+}
+
+/* Adds the arc after a knot to the plateau, if it belongs there. A function that is exactly
+ * constant after a corner, as min(x, 1) is, has its extremum at that corner. Without an exact
+ * slope, a step may hide a peak between its start and the time at which f has certainly fallen. */
+static void extend_plateau(struct observer *ob, const struct arcs *arcs, const struct knot *from)
+{
+    const struct extremum_workspace *w = ob->workspace;
+    const struct extremum_lane *l = &w->lane[arcs->lane];
+    const struct uncertain a = read_knot(&l->f, arcs, from), b = read_knot(&l->f, arcs, from + 1);
+    const double first = a.value + a.error, last = b.value + b.error;
+    if (!(first >= l->low) || (arcs->slope == 0 && l->is_corner))
+        return;
+    if (last >= l->low)
+        widen_plateau(ob, arcs, from[0].s, from[1].s, find_lesser(first, last));
+    else if (from == arcs->knot && (arcs->step->exact_slopes >> arcs->lane & 1) == 0)
+        widen_plateau(ob, arcs, from->s, find_descent(ob, arcs, first - l->low), first);
 }
 
 /* Returns the error of the sample at the best knot. */

@@ -90,6 +90,20 @@ static bool jumps_at_bound(struct model *m, const struct observable *o, node_id 
            truth_share_threshold(&m->graph, o->trigger.node, threshold);
 }
 
+/* Whether a bound is the time of an extremum of a quantity that an event resets. */
+static bool may_peak_at_event(const struct model *m, node_id bound)
+{
+    const struct observable *found = sample_observable(m, bound);
+    if (found == NULL || found->kind != OBSERVE_VALUE_AT ||
+        m->graph.node[found->node].op != NODE_TIME)
+        return false;
+    const struct observable *peak = observable_timing(m, found);
+    bool is_reset = false;
+    for (size_t e = 0; e < m->event_count; e++)
+        is_reset |= reads_reset_state(m, peak, &m->event[e]);
+    return is_reset && (peak->kind == OBSERVE_MAX || peak->kind == OBSERVE_MIN);
+}
+
 static void add_inputs(struct nested_level *l, struct nested_observable *o)
 {
     const struct observable *own = &l->owner->observable[o->index];
@@ -98,9 +112,12 @@ static void add_inputs(struct nested_level *l, struct nested_observable *o)
         add_input(o, ROLE_TIME, own->time, 0);
     for (int k = 0; k < 2; k++) {
         const int side = (k == 0) != own->is_closed[k] ? 1 : -1;
-        if (uses_results(&l->owner->graph, bound[k]))
-            add_input(o, k == 0 ? ROLE_FROM : ROLE_TO, bound[k],
-                      jumps_at_bound(l->model, own, bound[k]) ? side : 0);
+        if (!uses_results(&l->owner->graph, bound[k]))
+            continue;
+        add_input(o, k == 0 ? ROLE_FROM : ROLE_TO, bound[k],
+                  jumps_at_bound(l->model, own, bound[k]) ? side : 0);
+        o->input[o->input_count - 1].follows_peak =
+            k == 0 && !own->is_closed[k] && may_peak_at_event(l->owner, bound[k]);
     }
     add_signal_inputs(l, o, ROLE_SIGNAL, own->node);
     if (own->trigger.kind != TRIGGER_PERIODIC)

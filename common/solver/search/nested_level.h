@@ -30,6 +30,7 @@ struct nested_input {
     /* A bound may be the very time at which the observable jumps, as in t > first(spike). All
      * samples then lie on one side of it: 1 for later times, -1 for earlier ones. Otherwise 0. */
     int side;
+    bool follows_peak; /* it is the bound of t > argmax(x), and an event resets x */
     /* Under local control no input has an error, and under statistical control only an average. */
     bool has_error;
 };

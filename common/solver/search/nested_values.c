@@ -15,6 +15,7 @@
 /* A value or a mean is not monotonic in its times, so three samples say little about a long
  * interval. This is the largest error of such a time, as a fraction of the span. */
 #define TIME_ERROR_MAX 0.01
+#define SHARP_PEAK     1e-4 /* the largest error of its time, as a fraction of the span */
 #define GENERIC_VALUE  0.7310585786300049 /* no state is likely to rest on it */
 
 /* What the inputs of an observable allow at a point. */
@@ -63,6 +64,11 @@ static double place_input(const struct nested_point *p, const struct nested_obse
     if (side != 0)
         return x.value + side * (place == INPUT_HIGH ? SIDE_FAR : SIDE_NEAR) * find_side_unit(p, x);
     if (place == INPUT_CENTRE || x.error == 0)
+        return x.value;
+    /* A peak at an event may lie just after it, but not before. Over so short an interval, the
+     * later sample also measures the effect of an earlier time on a continuous result. */
+    const double span = read_row(p, ROW_FINAL_TIME).value - read_row(p, ROW_INITIAL_TIME).value;
+    if (place == INPUT_LOW && o->input[j].follows_peak && x.error < SHARP_PEAK * span)
         return x.value;
     const double scale =
         o->input_count > NESTED_EXHAUSTIVE_INPUTS ? sqrt((double)p->level->inputs_max) : 1;

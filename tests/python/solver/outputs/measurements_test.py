@@ -382,6 +382,30 @@ class Errors(Case):
         self.check_infinite(SINE, "integral(x, t > argmax(x))", "equal extrema")
         self.check(SINE, "count(x > max(x)/2)", 4)
 
+    def test_a_peak_that_an_implicit_step_damps(self):
+        k = np.geomspace(0.3, 3, 32)
+        for rate, b, delay in (1e5, 0, 0), (1e5, 0.9999, 0), (1e8, 1 - 3e-8, 1):
+            gap = np.hypot(2 * rate, k)
+            fast = rate + (k + gap) / 2
+            slow = rate * k / fast
+            transient = (rate * (1 - b) + slow * b) / gap
+            true = delay + log(fast * transient / (slow * (b + transient))) / gap
+            equations = [f"a' = {rate}*(b - a) - k*a", f"b' = {rate}*(a - b)"]
+            job = make_job(equations, {"a": 1, "b": b}, 40, grid={"k": k}, output="argmax(b)")
+            if delay:
+                job["events"] = {"dose": {"at": delay, "set": job["start"]}}
+                job["start"] = {"a": 0, "b": 0}
+            for solver in "taylor", "rosenbrock":
+                for tolerance in 1e-3, 1e-4:
+                    with self.subTest(b=b, solver=solver, tolerance=tolerance):
+                        chart = hs.solve(job, solver=solver, tolerance=tolerance, threads=1)
+                        assert_covers(chart, true, 0.01)
+
+    def test_a_half_life_after_a_dose_in_a_stiff_system(self):
+        dose = {"dose": {"at": 1, "set": {"a": 1, "b": 1}}}
+        job = make_job(["a' = -k*a", "b' = 1e5*(a - b)"], {"a": 0.1, "b": 0.1}, 40, events=dose)
+        self.check(job, "first(a < max(a)/2, t > argmax(a)) - argmax(a)", log(2) / K)
+
     def test_a_plateau(self):
         job = make_job("x' = k*cos(t)*(t < 1)", {"x": 0}, 5)
         self.check(job, "duration(x >= max(x))", 4, largest=10)
