@@ -209,9 +209,11 @@ void conditions_fini(struct conditions *c)
 
 bool conditions_have_several_resets(const struct model *m, const struct model_event *e)
 {
-    for (size_t i = m->state_count; model_is_compound(e) && i-- > 0 && m->state[i].is_auxiliary;)
+    if (!model_is_compound(e))
+        return false;
+    for (size_t n = m->state_count; n > 0 && m->state[n - 1].is_auxiliary; n--)
         for (size_t part = e->first; part < e->end; part++)
-            if (model_find_reset(&m->event[part], i) != model_find_reset(e, i))
+            if (model_find_reset(&m->event[part], n - 1) != model_find_reset(e, n - 1))
                 return true;
     return false;
 }
