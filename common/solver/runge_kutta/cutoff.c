@@ -3,12 +3,10 @@
 
 #include "common/base/extremes.h"
 
-#define SMALL_LEVEL 0.05 /* of the largest state: the usual tolerance resolves a higher level */
-#define ESCAPE_BANDS                                                                               \
-    2 /* from the level: the errors of uncertain steps cover a shorter distance                    \
-       */
-#define REPEATED_STEP     2 /* an excess that rejects a step */
-#define SLIDING_REVERSALS 3 /* in a row */
+#define SMALL_LEVEL       0.05 /* of the largest state: the usual tolerance resolves a higher level */
+#define ESCAPE_BANDS      2    /* the errors of uncertain steps cover a shorter distance */
+#define REPEATED_STEP     2    /* an excess that rejects a step */
+#define SLIDING_REVERSALS 3    /* in a row */
 
 // NOLINTBEGIN(bugprone-macro-parentheses): c and s are declared
 #define FOR_CUTOFFS(c, list)                                                                       \

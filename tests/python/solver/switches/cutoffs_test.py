@@ -113,6 +113,16 @@ class Cutoffs(unittest.TestCase):
         equations = ["x' = where(x > 0, -sqrt(x), 0)", "y' = where(y > 0.5, -a*y, 0)"]
         assert_covers(solve_and_count(equations, **job, output="min(x) + y(end)")[0], 0.5, 1e-4)
 
+    def test_a_population_recovers_from_just_above_a_threshold(self):
+        a = np.linspace(1, 1.3, 30)
+        job = {"start": {"x": 1}, "t": 30, "a": a, "tolerance": 1e-3, "output": "x(end)"}
+        for is_low in "x < 1e-6", "x^2 < 1e-12", "x < 1e-6*(1 + sin(t)/9)":
+            for solver in SOLVERS:
+                equation = f"x' = where({is_low}, -x, a*(t - 14)/10*x)"
+                assert_covers(
+                    solve_and_count(equation, **job, solver=solver)[0], np.exp(3 * a), 0.1
+                )
+
     def test_truncation_errors_cause_no_extinction(self):
         a = np.linspace(10, 30, 40)
         job = {"start": {"x": 1, "z": 1}, "t": 6, "a": a, "tolerance": 1e-4, "atol": 1e-4}
