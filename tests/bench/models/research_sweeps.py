@@ -125,13 +125,13 @@ def kuramoto_mean_field() -> Sweep:
 
 
 def shapiro_steps() -> Sweep:
-    """One noisy run of a driven Josephson junction, through the first 5 of 100 rising currents."""
+    """A noisy Josephson junction at 51 powers of its drive, 1 dB apart. Each run passes through 5 rising currents instead of 100."""
     job = {
         "equations": "x'' = (1.3*floor(t/4000) + a*sin(0.806*t) - sin(x/2) - x')/1.2345 + 0.1554*xi",
         "noise": "xi",
         "start": {"x": 0, "x'": 0},
         "t": np.linspace(0, 2e4, 6),
-        "points": {"a": np.array([2.0])},
+        "points": {"a": 20.28 * 10 ** (np.linspace(-50, 0, 51) / 20)},
         "output": {"X": "sample(x)"},
     }
     return Sweep(job, lambda chart: np.diff(chart["X"]) / 4000)
