@@ -33,11 +33,14 @@ class Topic(NamedTuple):
     has_peer: bool = True  # otherwise hillsweep is compared with itself
 
 
+RESEARCH_PEERS = "Numba loops or compiled LSODA"
 # The README may show any row that has a peer, so such a row must not refer to its neighbours.
 TOPICS = {
     "scipy": Topic("the two-stage problem at 10,000 points", "the fastest plain loop over SciPy's `odeint`"),
-    "research": Topic("thirteen research sweeps, with global errors", "Numba loops"),
-    "research_best": Topic("thirteen research sweeps, each with its fastest error control", "Numba loops"),
+    "physics": Topic("sixteen research sweeps in physics and engineering, with global errors", RESEARCH_PEERS),
+    "physics_best": Topic("sixteen research sweeps in physics and engineering, each with its fastest error control", RESEARCH_PEERS),
+    "life_sciences": Topic("seven research sweeps in the life sciences and chemistry, with global errors", RESEARCH_PEERS),
+    "life_sciences_best": Topic("seven research sweeps in the life sciences and chemistry, each with its fastest error control", RESEARCH_PEERS),
     "calls": Topic("two networks at 256 points, including setup and compilation", "the fastest of a SciPy loop, Numba and diffrax"),
     "linear": Topic("two charts of linear equations", "Boost.odeint or heyoka"),
     "published": Topic("published models, mostly stiff", "the faster of dense and sparse CVODE", " (at 128 points)"),
@@ -67,7 +70,7 @@ TOPICS = {
     "two_workers": Topic("a scan of a few seconds on two workers", "hillsweep on two threads", has_peer=False),
     "short": Topic("a job of about 10 ms on two workers", "hillsweep on one thread", has_peer=False),
 }
-README_TOPICS = ("scipy", "research", "published", "jacobians")
+README_TOPICS = ("scipy", "physics", "life_sciences", "published", "jacobians")
 
 
 def compute_mean(ratios: list[Median]) -> Median:

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
-"""Compares samples of long research sweeps with plain Numba loops, under each error control.
+"""Compares samples of long research sweeps with plain compiled loops, under each error control.
 
+A language model wrote the sweeps, and they were used to tune hillsweep.
 README.md describes the method. The exit status is 1 if a measurement fails."""
 
 import argparse
@@ -16,28 +17,44 @@ import numpy as np
 from blocks import Blocks, format_header, format_means, format_row, print_blocks
 from budget import Budget, Failure
 from headlines import Ratio
-from models import research_sweeps as models
-from models.research_sweeps import Sweep
-from peers import research_loops as loops
+from models import life_science_sweeps, physics_sweeps
+from models.sweep import Sweep
+from peers import life_science_loops, physics_loops
+from peers.loop import Loop
 from peers.model import Array
-from peers.research_loops import Loop
 from timing import NOT_MEASURED, ONE_ROUND, Effort, Median, time_in_turns
 
-SWEEPS: dict[str, tuple[Callable[[], Sweep], Callable[[Sweep], Loop]]] = {
-    "Lorenz series": (models.lorenz_series, loops.lorenz_series),
-    "relaxation period": (models.relaxation_period, loops.relaxation_period),
-    "night inversion": (models.night_inversion, loops.night_inversion),
-    "quantum jumps": (models.quantum_jumps, loops.quantum_jumps),
-    "spin maser": (models.spin_maser, loops.spin_maser),
-    "mean-field Kuramoto": (models.kuramoto_mean_field, loops.kuramoto_mean_field),
-    "Shapiro steps": (models.shapiro_steps, loops.shapiro_steps),
-    "libration speed": (models.libration_speed, loops.libration_speed),
-    "two bubbles": (models.two_bubbles, loops.two_bubbles),
-    "optical trap": (models.optical_trap, loops.optical_trap),
-    "community selection": (models.community_selection, loops.community_selection),
-    "Duffing diagram": (models.duffing_diagram, loops.duffing_diagram),
-    "reaction-diffusion": (models.reaction_diffusion, loops.reaction_diffusion),
+Sweeps = dict[str, tuple[Callable[[], Sweep], Callable[[Sweep], Loop]]]
+
+PHYSICS: Sweeps = {
+    "Lorenz series": (physics_sweeps.lorenz_series, physics_loops.lorenz_series),
+    "relaxation period": (physics_sweeps.relaxation_period, physics_loops.relaxation_period),
+    "night inversion": (physics_sweeps.night_inversion, physics_loops.night_inversion),
+    "quantum jumps": (physics_sweeps.quantum_jumps, physics_loops.quantum_jumps),
+    "spin maser": (physics_sweeps.spin_maser, physics_loops.spin_maser),
+    "mean-field Kuramoto": (physics_sweeps.kuramoto_mean_field, physics_loops.kuramoto_mean_field),
+    "Shapiro steps": (physics_sweeps.shapiro_steps, physics_loops.shapiro_steps),
+    "libration speed": (physics_sweeps.libration_speed, physics_loops.libration_speed),
+    "two bubbles": (physics_sweeps.two_bubbles, physics_loops.two_bubbles),
+    "optical trap": (physics_sweeps.optical_trap, physics_loops.optical_trap),
+    "Duffing diagram": (physics_sweeps.duffing_diagram, physics_loops.duffing_diagram),
+    "microwave levels": (physics_sweeps.microwave_levels, physics_loops.microwave_levels),
+    "vortex harvester": (physics_sweeps.vortex_harvester, physics_loops.vortex_harvester),
+    "power grid": (physics_sweeps.power_grid, physics_loops.power_grid),
+    "atmosphere ensemble": (physics_sweeps.atmosphere_ensemble, physics_loops.atmosphere_ensemble),
+    "strong field": (physics_sweeps.strong_field, physics_loops.strong_field),
 }
+LIFE_SCIENCES: Sweeps = {
+    "community selection": (life_science_sweeps.community_selection, life_science_loops.community_selection),
+    "reaction-diffusion": (life_science_sweeps.reaction_diffusion, life_science_loops.reaction_diffusion),
+    "photoswitch": (life_science_sweeps.photoswitch, life_science_loops.photoswitch),
+    "repressilator": (life_science_sweeps.repressilator, life_science_loops.repressilator),
+    "rabbit myocytes": (life_science_sweeps.rabbit_myocytes, life_science_loops.rabbit_myocytes),
+    "whole-body doses": (life_science_sweeps.whole_body_doses, life_science_loops.whole_body_doses),
+    "antiviral trial": (life_science_sweeps.antiviral_trial, life_science_loops.antiviral_trial),
+}
+SWEEPS = PHYSICS | LIFE_SCIENCES
+FIELDS = {"physics": PHYSICS, "life_sciences": LIFE_SCIENCES}  # by their topic in headlines.py
 GLOBAL, BEST = "global", "best"
 CONTROLS = GLOBAL, "statistical", "local"
 COLUMNS = [*CONTROLS, BEST]
@@ -97,8 +114,8 @@ def measure(name: str, effort: Effort) -> Result:
     return Result(1e3 * loop_seconds / sweep.point_count, ratios | {BEST: ratios[best]}, find_finite_share(results[GLOBAL]), tuple(deviations))
 
 
-def tabulate(budget: Budget, names: list[str], effort: Effort) -> Blocks:
-    lines = format_header("sweep", "loop, ms per point", *COLUMNS, "finite errors, %", "deviation, global", "deviation, best")
+def tabulate_field(budget: Budget, field: str, names: list[str], effort: Effort) -> tuple[list[str], list[Ratio]]:
+    lines = []
     ratios: dict[str, dict[str, Median]] = {}
     for name in names:
         result = budget.call(measure, name, effort)
@@ -108,14 +125,26 @@ def tabulate(budget: Budget, names: list[str], effort: Effort) -> Blocks:
             ratios[name], cells = result.ratios, result.list_cells()
         lines.append(format_row(name, *cells))
         print(lines[-1], file=sys.stderr, flush=True)
-    lines.append(format_row("**geometric mean**", "", *format_means(list(ratios.values()), COLUMNS), "", "", ""))
+    title = f"**{field.replace('_', ' ')}: geometric mean**"
+    lines.append(format_row(title, "", *format_means(list(ratios.values()), COLUMNS), "", "", ""))
     headlines = [Ratio(topic, name, found.get(column, NOT_MEASURED).rounds)
-                 for topic, column in (("research", GLOBAL), ("research_best", BEST)) for name, found in ratios.items()]
+                 for topic, column in ((field, GLOBAL), (f"{field}_best", BEST)) for name, found in ratios.items()]
+    return lines, headlines
+
+
+def tabulate(budget: Budget, names: list[str], effort: Effort) -> Blocks:
+    lines = format_header("sweep", "loop, ms per point", *COLUMNS, "finite errors, %", "deviation, global", "deviation, best")
+    headlines: list[Ratio] = []
+    for field, sweeps in FIELDS.items():
+        if chosen := [name for name in names if name in sweeps]:
+            rows, ratios = tabulate_field(budget, field, chosen, effort)
+            lines += rows
+            headlines += ratios
     return {"research": lines, "headlines": headlines}
 
 
 def report(budget: Budget, is_smoke: bool) -> Blocks:
-    return tabulate(budget, ["relaxation period"], ONE_ROUND) if is_smoke else tabulate(budget, list(SWEEPS), EFFORT)
+    return tabulate(budget, ["relaxation period", "repressilator"], ONE_ROUND) if is_smoke else tabulate(budget, list(SWEEPS), EFFORT)
 
 
 def main() -> int:

@@ -76,11 +76,23 @@ class Selection(unittest.TestCase):
             Ratio("seasonal", "against hillsweep itself", [9]),
             Ratio("rough", "a failure", [math.nan]),
         ]
-        self.assertEqual(select_for_readme(ratios), ["scipy", "research", "jacobians", "published"])
+        self.assertEqual(
+            select_for_readme(ratios),
+            ["scipy", "physics", "life_sciences", "jacobians", "published"],
+        )
         self.assertEqual(
             select_for_readme([*ratios, Ratio("delays", "a case", [3])]),
-            ["scipy", "research", "published", "jacobians", "delays"],
+            ["scipy", "physics", "life_sciences", "published", "jacobians", "delays"],
         )
+
+    def test_any_worst_class_fits_within_six_rows(self):
+        for worst in (name for name, topic in TOPICS.items() if topic.has_peer):
+            with self.subTest(worst):
+                ratios = [Ratio(name, "a case", [2 if name == worst else 1]) for name in TOPICS]
+                rows = select_for_readme(ratios)
+                self.assertEqual(rows[-1], worst)
+                self.assertLessEqual(len(rows), 6)
+                self.assertLessEqual({"physics", "life_sciences"}, set(rows))
 
 
 if __name__ == "__main__":

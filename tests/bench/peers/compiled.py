@@ -49,14 +49,14 @@ def describe_compiler() -> bytes:
     return subprocess.check_output([*COMPILER, "-dM", "-E", "-xc", "/dev/null"])
 
 
-def compile_library(source: str, *flags: str) -> tuple[ctypes.CDLL, float]:
+def compile_library(source: str, *flags: str, language: str = "c") -> tuple[ctypes.CDLL, float]:
     """Returns the library, which is cached, and the processor time that its compilation took."""
     key = hashlib.sha256(repr([describe_compiler(), COMPILER, flags, source]).encode()).hexdigest()
     library, record = CACHE / f"{key}.so", CACHE / f"{key}.seconds"
     if not record.exists():
         CACHE.mkdir(exist_ok=True)
         before = resource.getrusage(resource.RUSAGE_CHILDREN)
-        subprocess.run([*COMPILER, "-xc", "-", "-o", library, *flags, "-lm"], input=source, text=True, check=True)
+        subprocess.run([*COMPILER, f"-x{language}", "-", "-o", library, *flags, "-lm"], input=source, text=True, check=True)
         after = resource.getrusage(resource.RUSAGE_CHILDREN)
         record.write_text(str(after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime))
     return ctypes.CDLL(str(library)), float(record.read_text())

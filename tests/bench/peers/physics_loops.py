@@ -1,26 +1,26 @@
-"""A plain Numba loop for each sweep of models/research_sweeps.py. A language model wrote them after public research scripts.
+"""A plain compiled loop for each sweep of models/physics_sweeps.py. A language model wrote them after public research scripts."""
 
-A loop takes the fixed step of the researcher's program, or Dormand-Prince steps at that program's tolerance.
-It is compiled in its first call."""
-
-from collections.abc import Callable
 from math import cos, exp, pi, sin, sqrt
-from typing import NamedTuple
 
 import numpy as np
-from models.research_sweeps import ESCAPE_DISTANCE, LAGRANGE_POINT, MASS_RATIO, Sweep
+from models import physics_sweeps as models
+from models.physics_sweeps import (
+    DIPOLE,
+    ESCAPE_DISTANCE,
+    FIRST_PULSE_END,
+    LAGRANGE_POINT,
+    LEVELS,
+    MASS_RATIO,
+)
+from models.sweep import Sweep
 from numba import njit
+from numba.extending import register_jitable
 from numpy.random import Generator, default_rng
+from peers.loop import NO_PARAMETERS, Loop, compile_rates
+from peers.lsoda import compile_lsoda
 from peers.model import Array
 from peers.numba_steppers import EVERY_STEP, compile_dormand_prince, compile_rk4, store_states
-
-NO_PARAMETERS = np.empty(0)
-
-
-class Loop(NamedTuple):
-    solve: Callable[[int], Array | float]  # takes the index of a point
-    point_count: int  # a slow loop solves only the first points of its sweep
-    path_share: float = 1  # or only a part of each point's paths
+from scipy.integrate import DOP853
 
 
 def lorenz_series(sweep: Sweep) -> Loop:
@@ -252,21 +252,6 @@ def optical_trap(sweep: Sweep) -> Loop:
     return Loop(lambda point: simulate(random, *sweep.get_row(point), paths), sweep.point_count, paths / sweep.job["noise"]["paths"])
 
 
-def community_selection(sweep: Sweep) -> Loop:
-    """Each step solves the logistic equation of every species, with the others held constant."""
-    interactions, capacities, start = (sweep.job["let"][name] for name in ("A", "K", "x0"))
-
-    @njit
-    def integrate() -> Array:
-        x = start.copy()
-        for _ in range(1000):
-            room = capacities - interactions @ x
-            x = room * x / (x + (room - x) * np.exp(-0.5 * room / capacities))
-        return x
-
-    return Loop(lambda point: integrate(), sweep.point_count)
-
-
 def duffing_diagram(sweep: Sweep) -> Loop:
     start, times = np.array([-0.5, -0.1]), 2 * pi * np.arange(1025, 1057)
 
@@ -278,20 +263,117 @@ def duffing_diagram(sweep: Sweep) -> Loop:
     return Loop(lambda point: integrate(start, sweep.get_row(point), times[-1], times, 1e-9, 1e-9, np.empty((len(times), 1))), sweep.point_count)
 
 
-def reaction_diffusion(sweep: Sweep) -> Loop:
-    start, times = np.tile(sweep.job["let"]["x0"], 2), sweep.job["t"]
+def microwave_levels(sweep: Sweep) -> Loop:
+    """The state has the real parts of the density matrix, and then the imaginary parts."""
+    rho, times = sweep.job["start"]["rho"], sweep.job["t"]
+    start = np.r_[rho.real, rho.imag]
 
     @njit
     def rates(t: float, y: Array, p: Array, f: Array) -> None:
-        for species in range(2):
-            first = 10 * species
-            for j in range(10):
-                left, right = y[first + j - 1] if j else 0, y[first + (j + 1 if j < 9 else 8)]
-                f[first + j] = 100 * p[species] * (left - 2 * y[first + j] + right) + (1 - 2 * species) * y[j] * y[10 + j]
+        a = -2000 * DIPOLE * cos(2e6 * pi * 3713.17 * t) if t < FIRST_PULSE_END else 0.0
+        b = 0.0 if t < FIRST_PULSE_END else -25 * DIPOLE * cos(2e6 * pi * (323.8 + p[0]) * t)
+        hamiltonian = (LEVELS[0], a, 0.0, a, LEVELS[1], b, 0.0, b, LEVELS[2])
+        for j in range(3):
+            for k in range(3):
+                real = imaginary = 0.0
+                for m in range(3):
+                    real += hamiltonian[3 * j + m] * y[3 * m + k] - y[3 * j + m] * hamiltonian[3 * m + k]
+                    imaginary += hamiltonian[3 * j + m] * y[9 + 3 * m + k] - y[9 + 3 * j + m] * hamiltonian[3 * m + k]
+                f[3 * j + k], f[9 + 3 * j + k] = imaginary, -real
 
-    integrate = compile_dormand_prince(rates, store_states)
+    integrate = compile_lsoda(rates, len(start), 1, 1e-6, 1e-12)
+    return Loop(lambda point: integrate(start, sweep.get_row(point), times)[:, 1], 8)
+
+
+def vortex_harvester(sweep: Sweep) -> Loop:
+    """Classical Runge-Kutta steps. The noise is a parameter, which is constant within each step."""
+    random, h, steps = default_rng(1), 2e-4, 200000
+
+    @njit
+    def observe(t: float, y: Array, out: Array, step: int) -> bool:
+        """The array has the three parameters, three sums, and then the noise of each later step."""
+        out[2] = out[6 + step]
+        if t > 20:
+            out[3], out[4], out[5] = out[3] + y[0] ** 2, out[4] + y[2] ** 2, out[5] + y[0] * y[2]
+        return False
+
+    integrate = compile_rk4(compile_rates(sweep.job["equations"], sweep.job["start"], ["w", "c", "xi"]), observe)
+
+    def simulate(point: int) -> float:
+        shared = random.normal(0, sqrt(1 / h), 6 + steps)
+        shared[:2], shared[3:6] = sweep.get_row(point), 0
+        return integrate(np.full(4, 0.1), shared, h, steps, shared)[4] / (steps / 2)
+
+    return Loop(lambda point: np.mean([simulate(point) for _ in range(10)]), 4)
+
+
+def power_grid(sweep: Sweep) -> Loop:
+    starts, times = sweep.job["points"]["y0"], sweep.job["t"]
+    integrate = compile_dormand_prince(njit(models.make_grid_rates()), store_states)
 
     def solve(point: int) -> Array:
-        return integrate(start, sweep.get_row(point), times[-1], times, 1e-3, 1e-6, np.empty((len(times), 20)))[:, :10].T
+        return integrate(starts[point], NO_PARAMETERS, times[-1], times, 1e-3, 1e-6, np.empty((len(times), starts.shape[1]))).T
 
     return Loop(solve, sweep.point_count)
+
+
+def atmosphere_ensemble(sweep: Sweep) -> Loop:
+    """100 Euler-Maruyama steps for each output time. The unperturbed run takes Dormand-Prince steps."""
+    random, h, paths = default_rng(1), 1e-4, 16
+    times, names = sweep.job["t"], list(sweep.job["start"])
+    start = np.array([sweep.job["start"][name] for name in names[:6]])
+    integrate = compile_dormand_prince(compile_rates(models.UNPERTURBED_FLOW, names[:6], []), store_states)
+    rates = compile_rates([models.FLOW_PERTURBATION, *models.PERTURBED_FLOW], names[6:], [])
+
+    @njit
+    def simulate(random: Generator, unperturbed: Array) -> Array:
+        distances, f = np.zeros(len(times)), np.empty(6)
+        for _ in range(paths):
+            y = start.copy()
+            for step in range(1, 100 * (len(times) - 1) + 1):
+                rates(h * (step - 1), y, NO_PARAMETERS, f)
+                for j in range(6):
+                    y[j] += h * f[j] + sqrt(h) / 600 * random.standard_normal()
+                    if step % 100 == 0:
+                        distances[step // 100] += (y[j] - unperturbed[step // 100, j]) ** 2 / paths
+        return distances
+
+    def solve(point: int) -> Array:
+        return simulate(random, integrate(start, NO_PARAMETERS, times[-1], times, 1e-8, 1e-8, np.empty((len(times), 6))))
+
+    return Loop(solve, sweep.point_count, paths / sweep.job["noise"]["paths"])
+
+
+def strong_field(sweep: Sweep) -> Loop:
+    """DOP853, with steps of at most 1.1."""
+    register_jitable(models.laser_field)
+    rates, end = njit(models.electron_rates), sweep.job["t"][1]
+    a, b, c, e3, e5 = map(np.array, (DOP853.A, DOP853.B, DOP853.C, DOP853.E3, DOP853.E5))
+
+    @njit
+    def integrate(t: float, speed: float, position: float) -> float:
+        y, z, stages, h = np.array([position, 0, 0, speed]), np.empty(4), np.empty((12, 4)), 0.1
+        while t < end and t + h > t:
+            h = min(h, 1.1, end - t)
+            for s in range(12):
+                for j in range(4):
+                    slope = 0.0
+                    for m in range(s):
+                        slope += a[s, m] * stages[m, j]
+                    z[j] = y[j] + h * slope
+                rates(t + c[s] * h, z, NO_PARAMETERS, stages[s])
+            squares5, squares3 = 1e-60, 0.0  # of the error estimates of order 5 and 3
+            for j in range(4):
+                slope = error5 = error3 = 0.0
+                for m in range(12):
+                    slope, error5, error3 = slope + b[m] * stages[m, j], error5 + e5[m] * stages[m, j], error3 + e3[m] * stages[m, j]
+                z[j] = y[j] + h * slope
+                scale = 1e-6 + 1e-3 * max(abs(y[j]), abs(z[j]))
+                squares5, squares3 = squares5 + (error5 / scale) ** 2, squares3 + (error3 / scale) ** 2
+            error = h * squares5 / sqrt(4 * (squares5 + 0.01 * squares3))
+            if error <= 1:
+                t, y, z = t + h, z, y
+            h *= min(10.0, max(0.2, 0.9 * error**-0.125))
+        return (y[2] ** 2 + y[3] ** 2) / 2 - 1 / sqrt(y[0] ** 2 + y[1] ** 2)
+
+    return Loop(lambda point: integrate(*sweep.get_row(point)), 1024)

@@ -1,33 +1,14 @@
-"""Samples of thirteen long research sweeps, as jobs. peers/research_loops.py has a compiled loop for each.
+"""Samples of long sweeps from physics and engineering, as jobs. peers/physics_loops.py has a compiled loop for each.
 
 A language model wrote them after public research scripts, with tolerances that their authors would accept.
 They were used to tune hillsweep."""
 
-from collections.abc import Callable
-from math import log, pi, sqrt
-from typing import Any, NamedTuple
+from math import log, pi, sin
 
-import hillsweep as hs
 import numpy as np
+from models.sweep import Sweep, draw_points, make_scipy_function, split_equations
 from peers.model import Array
-
-
-class Sweep(NamedTuple):
-    job: dict[str, Any]
-    compared: Callable[[hs.Chart], Array]  # selects the numbers that the loop computes too; the first index is the point
-
-    @property
-    def point_count(self) -> int:
-        return len(next(iter(self.job["points"].values()))) if "points" in self.job else 1
-
-    def get_row(self, point: int) -> Array:
-        """Returns a point's parameters, in the order of the job's table."""
-        return np.array([column[point] for column in self.job["points"].values()])
-
-
-def draw_points(count: int, **ranges: tuple[float, float]) -> dict[str, Array]:
-    random = np.random.default_rng(1)
-    return {name: random.uniform(low, high, count) for name, (low, high) in ranges.items()}
+from peers.numba_steppers import Rates
 
 
 def lorenz_series() -> Sweep:
@@ -193,24 +174,6 @@ def optical_trap() -> Sweep:
     return Sweep(job, lambda chart: np.transpose([chart["before"], chart["after"]]))
 
 
-def community_selection() -> Sweep:
-    """The final abundances in one of 50,000 communities of 200 species, each with its own dense matrix."""
-    random = np.random.default_rng(1)
-    interactions = 0.1 + random.normal(size=(200, 200)) / sqrt(200)
-    np.fill_diagonal(interactions, 0)
-    job = {
-        "index": {"j": 200, "k": 200},
-        "equations": "x[j]' = x[j]*(K[j] - x[j] - sum(A[j,k]*x[k], k))/K[j]",
-        "let": {"A": interactions, "K": random.uniform(0.5, 1.5, 200), "x0": random.random(200)},
-        "start": {"x[j]": "x0[j]"},
-        "t": 500,
-        "output": {"final": "x(end)"},
-        "tolerance": 1e-3,
-        "atol": 1e-6,
-    }
-    return Sweep(job, lambda chart: chart["final"][None])
-
-
 def duffing_diagram() -> Sweep:
     """A bifurcation diagram: the last 32 of 1,056 periods. Chaotic points must differ from the loop's."""
     job = {
@@ -224,17 +187,142 @@ def duffing_diagram() -> Sweep:
     return Sweep(job, lambda chart: chart["X"])
 
 
-def reaction_diffusion() -> Sweep:
-    """Two reacting species on ten cells, for random diffusion constants."""
+LEVELS = np.array([0, 2.460372e-24, 2.674924e-24]) / 1.054571817e-34  # in rad/s
+DIPOLE, FIRST_PULSE_END = 31624.2, 2.5e-8
+
+
+def microwave_levels() -> Sweep:
+    """The coherence of a three-level molecule without the rotating wave approximation, over 0.25 of 50 microseconds."""
+
+    def function(t: float, y: np.ndarray, detuning: float) -> np.ndarray:
+        hamiltonian, rho = np.diag(LEVELS).astype(complex), y.reshape(3, 3)
+        if t < FIRST_PULSE_END:
+            hamiltonian[0, 1] = hamiltonian[1, 0] = -2000 * DIPOLE * np.cos(2e6 * pi * 3713.17 * t)
+        else:
+            hamiltonian[1, 2] = hamiltonian[2, 1] = -25 * DIPOLE * np.cos(2e6 * pi * (323.8 + detuning) * t)
+        return (-1j * (hamiltonian @ rho - rho @ hamiltonian)).ravel()
+
     job = {
-        "index": {"j": 10},
-        "equations": ["u[j]' = 100*a*(where(j > 0, u[j - 1], 0) - 2*u[j] + u[where(j < 9, j + 1, 8)]) + u[j]*v[j]",
-                      "v[j]' = 100*b*(where(j > 0, v[j - 1], 0) - 2*v[j] + v[where(j < 9, j + 1, 8)]) - u[j]*v[j]"],
-        "let": {"x0": np.sin(pi / 20 * np.arange(1, 11))},
-        "start": {"u[j]": "x0[j]", "v[j]": "x0[j]"},
-        "t": np.linspace(0, 1, 11),
-        "points": draw_points(512, a=(0.01, 2), b=(0.01, 2)),
-        "output": {"U": "u", "V": "v"},
-        "tolerance": 1e-3,
+        "equations": function,
+        "start": {"rho": np.diag([0.5, 0.3, 0.2 + 0j]).ravel()},
+        "t": np.linspace(0, 2.5e-7, 6251),
+        "grid": {"detuning": np.linspace(-1, 1, 64)},
+        "output": {"signal": "re(rho[1])"},
+        "tolerance": 1e-6,
+        "atol": 1e-12,
     }
-    return Sweep(job, lambda chart: chart["U"])
+    return Sweep(job, lambda chart: chart["signal"])
+
+
+def vortex_harvester() -> Sweep:
+    """Mean squares of the motion of a cylinder that its wake drives in gusty wind. Each point has ten noisy runs."""
+    b, natural_frequency = np.linspace(0.1, 3, 20), 61.37
+    job = {
+        "equations": ["x' = u", "q' = v", "u' = w^2*(0.0005*q - x) - c*u + 0.0209*w*q*xi",
+                      "v' = 0.045*w*v - w^2*q - 0.6667/w*v^3 + 6.137*u"],
+        "noise": "xi",
+        "start": dict.fromkeys("xquv", 0.1),
+        "t": 40,
+        "points": {"w": natural_frequency * np.sqrt(1 + 1.901 / (1 + b * b)), "c": natural_frequency * (0.0086 + 1.901 * b / (1 + b * b))},
+        "output": {left + right: f"sample(mean({left}*{right}, t > 20), 10)" for left, right in ("xx", "uu", "xu")},
+    }
+    return Sweep(job, lambda chart: chart["uu"].mean(1))
+
+
+# The two machines of each line, and the strength of their coupling.
+GRID_LINES = [(0, 1, 16.9), (0, 4, 4.5), (1, 2, 5.1), (1, 3, 5.7), (1, 4, 5.8), (2, 3, 5.8), (3, 4, 23.7), (3, 6, 4.8), (3, 8, 1.8),
+              (4, 5, 4), (5, 10, 5), (5, 11, 3.9), (5, 12, 7.7), (6, 7, 5.7), (6, 8, 9.1), (8, 9, 11.8), (8, 13, 3.7), (9, 10, 5.2),
+              (11, 12, 5), (12, 13, 2.9)]
+GRID_ANGLES = -np.radians([0, 5, 12.7, 10.3, 8.8, 14.2, 13.4, 13.4, 14.9, 15.1, 14.8, 15.1, 15.2, 16])  # at equilibrium
+
+
+def make_grid_rates() -> Rates:
+    """The swing equations. The state has the angles of all machines, and then their frequencies."""
+    n = len(GRID_ANGLES)
+    coupling = np.zeros((n, n))
+    for j, k, strength in GRID_LINES:
+        coupling[j, k] = coupling[k, j] = strength
+    power = (coupling * np.sin(GRID_ANGLES[:, None] - GRID_ANGLES)).sum(1)
+
+    def rates(t: float, y: Array, p: Array, f: Array) -> None:
+        for j in range(n):
+            f[j], f[n + j] = y[n + j], power[j] - 0.1 * y[n + j]
+            for k in range(n):
+                if coupling[j, k]:
+                    f[n + j] += coupling[j, k] * sin(y[k] - y[j])
+
+    return rates
+
+
+def power_grid() -> Sweep:
+    """A grid of 14 machines after a kick to one of them: the first second of the motion, and the state at t = 120."""
+    random, n, points = np.random.default_rng(1), len(GRID_ANGLES), np.arange(128)
+    starts = np.tile(np.r_[GRID_ANGLES, np.zeros(n)], (len(points), 1))
+    starts[points, points % n] += random.uniform(-pi, pi, len(points))
+    starts[points, n + points % n] = random.uniform(-20, 20, len(points))
+    function = make_scipy_function(make_grid_rates())
+    job = {
+        "index": {"j": 2 * n},
+        "equations": lambda t, y: function(t, y, np.empty(0)),
+        "start": {"y[j]": "y0[j]"},
+        "t": np.r_[np.linspace(0, 1, 101), 120],
+        "points": {"y0": starts},
+        "output": {"motion": "y"},
+        "tolerance": 1e-3,
+        "atol": 1e-6,
+    }
+    return Sweep(job, lambda chart: chart["motion"])
+
+
+UNPERTURBED_FLOW = split_equations("""
+    r1' = 0.06002*r3 - 0.1*(r1 - 0.95)
+    r2' = (0.25 - 0.24008*r1)*r3 - 0.1*r2 - 0.38413*r4*r6
+    r3' = (0.24008*r1 - 0.25)*r2 - 0.04802*r1 - 0.1*r3 + 0.38413*r4*r5
+    r4' = 0.02401*r6 - 0.1*(r4 + 0.76095) + 1.44051*(r2*r6 - r3*r5)
+    r5' = (0.07353 - 0.73438*r1)*r6 - 0.1*r5 + 1.24279*r3*r4
+    r6' = (0.73438*r1 - 0.07353)*r5 - 0.0226*r4 - 0.1*r6 - 1.24279*r2*r4
+""")
+FLOW_PERTURBATION = "push = 0.01*sin(1.5*x1 + 1.9*x2 + 1.1*x3 + 1.9*x4 + 1.3*x5 + 1.4*x6)*cos(10*t)"
+PERTURBED_FLOW = [f"{line.replace('r', 'x')} + {weight}*push"
+                  for line, weight in zip(UNPERTURBED_FLOW, (0.49, 0.37, 0.41, 0.27, 0.47, 0.41), strict=True)]
+
+
+def atmosphere_ensemble() -> Sweep:
+    """The mean square distance of 2,048 perturbed, noisy runs of the Charney-DeVore model from the unperturbed run."""
+    modes = range(1, 7)
+    squared_distance = " + ".join(f"(x{j} - r{j})^2" for j in modes)
+    job = {
+        "equations": [*UNPERTURBED_FLOW, FLOW_PERTURBATION, *(f"{line} + xi{j}/600" for j, line in enumerate(PERTURBED_FLOW, 1))],
+        "noise": {"white": [f"xi{j}" for j in modes], "paths": 2048},
+        "start": {f"{run}{j}": value for run in "rx" for j, value in enumerate([0.7864, 0, 0.8848, 0, 0, 0], 1)},
+        "t": np.linspace(0, 45, 4501),
+        "output": {"distance": f"expect({squared_distance})"},
+    }
+    return Sweep(job, lambda chart: chart["distance"][None])
+
+
+def laser_field(t: float | Array) -> float | Array:
+    phase = 0.057 * t
+    return 0.076 * np.cos(phase / 8) * (np.sin(phase) * np.sin(phase / 8) / 4 - np.cos(phase) * np.cos(phase / 8))
+
+
+def electron_rates(t: float, y: Array, p: Array, f: Array) -> None:
+    cube = np.sqrt(y[0] ** 2 + y[1] ** 2) ** 3
+    f[0], f[1], f[2], f[3] = y[2], y[3], -y[0] / cube - laser_field(t), -y[1] / cube
+
+
+def strong_field() -> Sweep:
+    """The final energy of an electron that tunnels out of an atom into a laser pulse."""
+    points = draw_points(4096, t0=(-8, 8), v0=(0, 0.4))
+    points["x0"] = (1 + points["v0"] ** 2) / 2 / laser_field(points["t0"])
+    function = make_scipy_function(electron_rates)
+    job = {
+        "equations": lambda t, y: function(t, y, np.empty(0)),
+        "start": {"x": "x0", "y": 0, "u": 0, "v": "v0"},
+        "t": ["t0", 4 * pi / 0.057],
+        "points": points,
+        "output": {"energy": "(u(end)^2 + v(end)^2)/2 - 1/hypot(x(end), y(end))"},
+        "tolerance": 1e-3,
+        "atol": 1e-6,
+    }
+    return Sweep(job, lambda chart: chart["energy"])
