@@ -41,6 +41,7 @@ TOPICS = {
     "physics_best": Topic("sixteen research sweeps in physics and engineering, each with its fastest error control", RESEARCH_PEERS),
     "life_sciences": Topic("seven research sweeps in the life sciences and chemistry, with global errors", RESEARCH_PEERS),
     "life_sciences_best": Topic("seven research sweeps in the life sciences and chemistry, each with its fastest error control", RESEARCH_PEERS),
+    "scripts": Topic("eight SciPy scripts with only the import changed", "SciPy's `odeint` or `solve_ivp`"),
     "calls": Topic("two networks at 256 points, including setup and compilation", "the fastest of a SciPy loop, Numba and diffrax"),
     "linear": Topic("two charts of linear equations", "Boost.odeint or heyoka"),
     "published": Topic("published models, mostly stiff", "the faster of dense and sparse CVODE", " (at 128 points)"),

@@ -39,6 +39,7 @@ import pool
 import published
 import reactions
 import research
+import scripts
 import seasonal
 import two_stage
 from blocks import Blocks
@@ -58,19 +59,20 @@ PARTS = {
     "corpus": (corpus.report, 1600),
     "extended": (corpus.report_extended, 1800),
     "loops": (loops.report, 1830),
-    "pool": (pool.report, 2060),
-    "odeint": (odeint.report, 2180),
-    "networks": (networks.report, 2600),
-    "calls": (calls.report, 2800),
-    "cliffs": (cliffs.report, 3050),
-    "noise": (noise.report, 3180),
-    "reactions": (reactions.report, 3300),
-    "delays": (delays.report, 3420),
-    "seasonal": (seasonal.report, 3440),
-    "peaks": (peaks.report, 3500),
-    "cell_scans": (cell_scans.report, 3700),
-    "published": (published.report, 4800),
-    "long_pool": (pool.report_long, 5000),
+    "scripts": (scripts.report, 1930),
+    "pool": (pool.report, 2160),
+    "odeint": (odeint.report, 2280),
+    "networks": (networks.report, 2700),
+    "calls": (calls.report, 2900),
+    "cliffs": (cliffs.report, 3150),
+    "noise": (noise.report, 3280),
+    "reactions": (reactions.report, 3400),
+    "delays": (delays.report, 3520),
+    "seasonal": (seasonal.report, 3540),
+    "peaks": (peaks.report, 3600),
+    "cell_scans": (cell_scans.report, 3800),
+    "published": (published.report, 4900),
+    "long_pool": (pool.report_long, 5100),
 }
 PUBLISHED_PARTS = {"published", "cell_scans", "jacobians"}  # they take the models of --published
 MEASUREMENT_SECONDS = 180
