@@ -107,6 +107,15 @@ static void check_escape(struct rk_integrator *w, const struct rk_cutoff *c, siz
         w->lane[k].crossing.doubt = CAUSE_GRAZED_JUMP;
 }
 
+static void skip_zero(struct rk_integrator *w, const struct rk_cutoff *c, size_t k)
+{
+    struct margin_sets *sets = &w->margins.sets[c->margin];
+    const double state = w->rows.state[COARSE][c->state * w->rows.lanes + k];
+    sets->is_near &= ~rk_lane_bit(k);
+    sets->is_positive |= state > 0 ? rk_lane_bit(k) : 0;
+    sets->is_negative |= state < 0 ? rk_lane_bit(k) : 0;
+}
+
 uint32_t rk_cutoffs_screen(struct rk_integrator *w, uint32_t lanes)
 {
     const struct rk_margins *m = &w->margins;
@@ -118,9 +127,10 @@ uint32_t rk_cutoffs_screen(struct rk_integrator *w, uint32_t lanes)
                 sets->is_near &= ~rk_lane_bit(k);
         FOR_EACH (k, sets->may_have_stopped & lanes)
             check_escape(w, c, k);
+        sets->is_positive = sets->is_negative = 0;
         FOR_EACH (k, c->keeps_sign ? sets->is_near : 0)
             if (m->level[c->margin * w->rows.lanes + k] == 0)
-                sets->is_near &= ~rk_lane_bit(k);
+                skip_zero(w, c, k);
     }
     FOR_INNER_SWITCHES (s, w->program->cutoffs)
         FOR_EACH (k, lanes & ~w->unfrozen)
@@ -217,6 +227,18 @@ static void widen_error(struct rk_integrator *w, const struct rk_cutoff *c, size
         find_greater(find_greater(is_uncertain ? level : 0, 2 * depth), r->error[state]);
 }
 
+/* With the wrong sign, a population would grow toward minus infinity on its frozen branch. A second
+ * solution would reveal that. A single one is set to 0, which is nearer to the true value. */
+static void clip_states(struct rk_integrator *w, const struct rk_cutoff *c)
+{
+    const struct rk_rows *r = &w->rows;
+    const struct margin_sets *sets = &w->margins.sets[c->margin];
+    double *state = r->state[COARSE] + c->state * r->lanes;
+    FOR_EACH (k, r->accepted & ~r->checked & (sets->is_positive | sets->is_negative))
+        if ((sets->is_positive & rk_lane_bit(k)) != 0 ? state[k] < 0 : state[k] > 0)
+            state[k] = 0;
+}
+
 void rk_cutoffs_commit(struct rk_integrator *w)
 {
     FOR_CUTOFFS (c, w->program->cutoffs) {
@@ -227,6 +249,7 @@ void rk_cutoffs_commit(struct rk_integrator *w)
             follow_stopped_state(w, c, k);
         FOR_EACH (k, c->jumps ? w->rows.accepted : 0)
             shrink_error(w, c, k);
+        clip_states(w, c);
     }
     update_scales(w, w->rows.accepted);
 }

@@ -86,6 +86,23 @@ class Cutoffs(unittest.TestCase):
             equation = "x' = where(x <= 1e-9 and x - 2*x < 0, 0, x - 2*x)"
             assert_all_done(solve_and_count(equation, **job, solver=solver)[0], np.exp(-5), 1e-6)
 
+    def test_clipped_populations_stay_positive_under_local_control(self):
+        rivalry = np.where(np.eye(24), 1, np.random.default_rng(5).uniform(0.2, 1.5, (24, 24)))
+        equation = "x[j]' = n[j]*(1 - sum(A[j, k]*n[k], k) - a*(j/23)^3*sin(t/10))"
+        job = {"index": {"j": 24, "k": 24}, "start": {"x": 0.1}, "output": {"F": "x"}}
+        job |= {"a": np.linspace(3, 12, 24), "t": np.arange(101), "tolerance": 1e-3, "atol": 1e-6}
+        job |= {"error_control": "local", "let": {"A": rivalry, "n[j]": "max(x[j], 0)"}}
+        for solver in SOLVERS:
+            chart = solve_and_count(equation, **job, solver=solver)[0]
+            np.testing.assert_array_less(-1e-3, chart["F"], solver)
+
+    def test_a_state_stays_on_a_level_that_no_number_represents(self):
+        a = np.linspace(0.5, 2.5, 100)
+        job = {"start": {"x": 0.7, "y": 0}, "t": 5, "a": a, "tolerance": 1e-5, "output": "y(end)"}
+        for condition, level in ("y/a < 0.1", a / 10), ("a*y < 0.1", 0.1 / a):
+            equations = ["x' = -sqrt(max(x, 0))", f"y' = where({condition}, 300*(x - y), 0)"]
+            assert_covers(solve_and_count(equations, **job)[0], level, 1e-5)
+
     def test_friction_begins_with_sliding(self):
         job = {"start": {"x": 0, "x'": 1}, "t": 3, "output": "x(end)", "solver": "taylor"}
         chart, work = solve_and_count("x'' = where(x' > 0, -1, 1)", **job)
