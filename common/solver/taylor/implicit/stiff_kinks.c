@@ -3,11 +3,15 @@
 
 #include "common/base/extremes.h"
 #include "common/solver/taylor/implicit/implicit.h"
+#include "common/solver/taylor/step/reliability.h"
 #include <math.h>
 
-#define STIFF_REACH 64   /* decay times; a shorter step resolves the margin */
-#define EXIT_SHARE  1e-3 /* of the tolerance: the largest effect of a distorted margin */
-#define REST_DELAY  0.01 /* of the time so far: a node must confirm an exit that is less certain */
+#define STIFF_REACH      64   /* decay times; a shorter step resolves the margin */
+#define EXIT_SHARE       1e-3 /* of the tolerance: the largest effect of a distorted margin */
+#define REST_DELAY       0.01 /* of the time so far: a node must confirm an exit that is less certain */
+#define HIDDEN_ROUNDINGS 32   /* of a margin: within so many, it may have missed its exit */
+#define OVERDUE_MAX      1e-3 /* of the time so far, and of the states: the limits of a late exit */
+#define SLOPE_ERRORS     256  /* the error of the final slope of a step, over that of its values */
 
 /* Returns the magnitude of an entry of the Jacobian. */
 static double read_entry(const struct system_work *w, size_t row, size_t column, size_t k)
@@ -80,6 +84,7 @@ struct exit_error {
     double effect;     /* on that state */
     bool is_distorted; /* by the start of the step, beyond rounding errors */
     bool may_be_late;  /* otherwise the solution returns to the branch, or rests on the kink */
+    bool rests;        /* or seems to */
 };
 
 /* An exit at a depth beyond the level is late by depth / slope. Meanwhile the branch moves the fast
@@ -109,7 +114,8 @@ static struct exit_error measure_exit(const struct system_work *w, struct fast_s
     return (struct exit_error){
         .effect = delay * find_lesser(fast.rate * h * depth, row_of(w, w->peak, state)[k] * delay),
         .is_distorted = fabs(value - margin_value(&whole, at)) > 4 * noise,
-        .may_be_late = value <= noise && !rests};
+        .may_be_late = value <= noise && !rests,
+        .rests = rests};
 }
 
 bool stiff_kinks_accept_exit(const struct system_work *w, size_t k, double at)
@@ -119,16 +125,110 @@ bool stiff_kinks_accept_exit(const struct system_work *w, size_t k, double at)
     if (fast.partial == NULL || m->event != NO_INDEX || m->held != NULL ||
         m->argument.terms <= STAGES)
         return true;
-    const struct lane_step *s = w->stiff->lane[k];
+    struct lane_step *s = w->stiff->lane[k];
     const size_t state = fast.partial->state;
     const struct exit_error e = measure_exit(w, fast, k, at);
     const double shortest = STIFF_REACH * find_greater(1 / fast.rate, step_min_length(w, k));
     if (e.is_distorted && e.effect > EXIT_SHARE * s->tolerance * row_of(w, w->peak, state)[k] &&
         at * fabs(w->program.unit[k]) > shortest)
         return false;
+    if (e.rests) /* a drift would then have begun at an unknown time */
+        s->overdue_since = w->lane[k].initial_time;
     for (size_t i = 0; e.may_be_late && i < w->state_count; i++) {
         const double decay = find_greater(read_entry(w, i, i, k), fast.rate);
         s->local[i] += e.effect * (i == state ? 1 : read_entry(w, i, state, k) / decay);
     }
     return true;
+}
+
+/* ---- exits that rounding errors hide ---- */
+
+static bool may_be_overdue(const struct system_work *w, const struct monitor *m, size_t k)
+{
+    const struct function *g = &m->argument;
+    if ((w->crosses & lane_bit(k)) != 0 && m == &w->program.monitor[w->lane[k].crossing.monitor] &&
+        !isnan(w->stiff->lane[k]->overdue_since))
+        return true;
+    double size = g->noise != NULL ? g->noise[k] : 0;
+    for (const struct partial *d = g->partial; d < g->partial + g->partial_count; d++)
+        size += fabs(d->value[k] * w->program.state[d->state][k]);
+    return fabs(g->series[k]) < HIDDEN_ROUNDINGS * UNIT_ROUNDOFF * size;
+}
+
+/* Compares the present rates with the final slopes of the step. Returns how fast they would carry
+ * the argument of a kink to its present side, relative to its states, or 0 within the errors. */
+static double measure_drift(const struct system_work *w, const struct monitor *m, size_t k)
+{
+    const struct lane_step *s = w->stiff->lane[k];
+    const struct function *g = &m->argument;
+    double drift = 0, error = 0, size = 0;
+    for (const struct partial *d = g->partial; d < g->partial + g->partial_count; d++) {
+        const struct function *f = &w->program.rhs[d->state];
+        double change = copysign(s->last_step, w->program.unit[k]) * rate_of(w, d->state, k);
+        for (size_t j = 0; j < STAGES; j++)
+            change -= (double)(j + 1) * s->polynomial[d->state].at[j];
+        const double peak = row_of(w, w->peak, d->state)[k];
+        double own =
+            SLOPE_ERRORS * (s->error[d->state] + UNIT_ROUNDOFF * peak) + s->tolerance * peak;
+        for (const struct partial *e = f->partial; e < f->partial + f->partial_count; e++)
+            own += s->last_step * fabs(e->value[k]) * (s->error[e->state] + s->local[e->state]);
+        drift += m->side[k] * d->value[k] * change;
+        error += fabs(d->value[k]) * own;
+        size += fabs(d->value[k]) * row_of(w, w->peak, d->state)[k];
+    }
+    return drift > error ? drift / (size * s->last_step) : 0;
+}
+
+/* A stiff branch damps the errors, although the exact solution may be far away on the other one.
+ * Returns whether that may happen, on a branch so stiff that rounding hides every ordinary force.
+ */
+static bool has_lost_side(const struct system_work *w, const struct function *g, size_t k)
+{
+    const struct fast_state fast = find_fast_state(w, g, k);
+    if (fast.partial == NULL || fast.rate * UNIT_ROUNDOFF * w->span[k] < 1)
+        return false;
+    const double peak = row_of(w, w->peak, fast.partial->state)[k];
+    return peak > 0 && row_of(w, w->error, fast.partial->state)[k] > peak;
+}
+
+/* A branch that is also stiff would hold the solution on the kink too. */
+static double probe_branch(const struct system_work *w, const struct monitor *m, double side,
+                           size_t k)
+{
+    const double own = m->side[k];
+    if (side == own)
+        return 0;
+    const bool is_lost = has_lost_side(w, &m->argument, k);
+    double drift = 0;
+    m->side[k] = side;
+    tape_run_start(w->program.tape);
+    if (stiff_kinks_find_decay(w, &m->argument, k) == 0)
+        drift = is_lost ? INFINITY : measure_drift(w, m, k);
+    m->side[k] = own;
+    tape_run_start(w->program.tape);
+    return drift;
+}
+
+/* A slow drift that ends soon is the delay that measure_exit accounts for. It also affects the
+ * values within the step. */
+void stiff_kinks_check_branches(struct system_work *w, size_t k)
+{
+    const struct program *p = &w->program;
+    struct lane_step *s = w->stiff->lane[k];
+    double drift = 0;
+    for (const struct monitor *m = p->monitor; m < p->monitor + p->monitor_count; m++)
+        if (m->kind == GRAPH_SIGN && m->is_continuous && !m->is_in_signal && s->last_step > 0 &&
+            may_be_overdue(w, m, k) && stiff_kinks_find_decay(w, &m->argument, k) > 0)
+            drift += probe_branch(w, m, -1, k) + probe_branch(w, m, 1, k);
+    if (drift == 0 || isnan(s->overdue_since))
+        s->overdue_since = drift > 0 ? p->time[k] : NAN;
+    if (drift == 0)
+        return;
+    const double share = (w->crosses & lane_bit(k)) != 0 ? 0 : 2 * find_lesser(drift * s->step, 1);
+    for (size_t i = 0; i < w->state_count; i++)
+        row_of(w, w->step_error, i)[k] += s->local[i] + share * row_of(w, w->peak, i)[k];
+    const double age = fabs(p->time[k] - w->lane[k].initial_time);
+    const double on_branch = find_lesser(fabs(p->time[k] - w->lane[k].last_crossing), age);
+    if (drift * on_branch > OVERDUE_MAX || fabs(p->time[k] - s->overdue_since) > OVERDUE_MAX * age)
+        reliability_doubt_step(w, lane_bit(k), CAUSE_SINGULAR_EQUATIONS);
 }

@@ -9,8 +9,9 @@
  * decides when the branch ends. The margin is accurate at the nodes. At the start of the step it
  * may have a transient that the step passes over, which distorts its polynomial between the nodes.
  *
- * A force below about 1e-13 K times the states is lost in the rounding errors of the margin, and
- * cannot be told from a rest on the kink. That would need the rates of the other branch. */
+ * A force below about 1e-13 K times the states is lost in the rounding errors of the margin. Only
+ * the rates of the other branch can then tell a missed exit from a rest on the kink. That test
+ * may come a step late once K times the span exceeds 1e15. */
 
 /* Returns the rate at which a perturbation of g decays, or 0 unless the lane takes an implicit step
  * that is far longer than this decay. */
@@ -23,5 +24,8 @@ double stiff_kinks_bracket_exit(const struct margin *m, double depth, double ste
 /* The lane's crossing cuts its implicit step at so many time units. Returns false if the time of
  * that crossing is too inaccurate. Otherwise adds its effect to the local errors. */
 bool stiff_kinks_accept_exit(const struct system_work *w, size_t k, double at);
+
+/* After an accepted implicit step: puts it in doubt if it has missed such an exit. */
+void stiff_kinks_check_branches(struct system_work *w, size_t k);
 
 #endif

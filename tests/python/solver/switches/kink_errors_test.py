@@ -80,6 +80,27 @@ class Rectifiers(unittest.TestCase):
         for ramp in RAMPS:
             self.check([f"x' = K*{ramp} - x/10"], {"x": 0.5})
 
+    def test_exits_that_rounding_errors_hide(self):
+        times, frequencies = np.linspace(0, 10, 401), np.linspace(0.7, 2.5, 12)
+        keys = {"start": {"x": 0.5}, "t": times, "p": frequencies, "tolerance": 1e-5}
+        for rate in 1e12, 1e13, 1e14, 1e16, 1e18:
+            with self.subTest(K=rate):
+                value, error = solve("x' = K*max(sin(p*t) - x, 0) - x/10", "x", K=rate, **keys)
+                true = np.array([rectify(rate, p, 0.1, times) for p in frequencies])
+                self.assertFalse(np.any(abs(value - true) > error + 2e-15))
+                assert_array_less(error[:, times < 0.15], 1e-5)
+
+    def test_an_overdamped_contact_is_released(self):
+        """The inertia changes the solution by about 1/K."""
+        times, frequencies = np.linspace(0, 10, 41), np.linspace(0.7, 2.5, 12)
+        equations = ["x' = v", "v' = 10*K*(K*max(sin(p*t) - x, 0) - x/10 - v)"]
+        keys = {"start": {"x": 0.5, "v": 0}, "t": times, "p": frequencies, "tolerance": 1e-5}
+        for rate in 1e8, 1e10:
+            value, error = solve(equations, "x", K=rate, **keys)
+            true = np.array([rectify(rate, p, 0.1, times) for p in frequencies])
+            assert_array_less(abs(value - true), error + 1 / rate)
+            assert_array_less(error, 1e-4)
+
     def test_steps_that_pass_over_the_transient_of_the_diode(self):
         """Other stiff states keep the steps implicit. The charge q equals x."""
         equations = ["x' = K*max(m, 0) - x/10"]
