@@ -7,9 +7,8 @@ The reference is the job's solution by Taylor series, with global errors. A test
 * the derivatives from `wrt` agree with those from `diff`;
 * the methods for noise are close to it if the noise is negligible, or state a large error.
 
-The last comparison omits two kinds of job, which limitations.md names. Noisy steps may pass over a
-feature that is narrower than they are (has_fine_scale), and they do not preserve an exact
-coincidence of the motion with its drive (disturb_with_drive).
+The last comparison omits values that depend on an exact coincidence of the motion with its drive
+(disturb_with_drive). Noisy steps do not preserve it, as limitations.md says.
 
 A method that defers every point would agree trivially. The calls of which each method has finished
 a point are therefore counted, and method_counts_test.py checks the totals. COMPARE_METHODS=0 turns
@@ -46,7 +45,6 @@ USEFUL_ERROR = 1e-3  # a larger one is hardly lost if it becomes infinite
 LOCAL_DISTANCE = 1e-3
 NOISY_DISTANCE = 0.05
 DISTURBANCE = 1e-2  # of such a distance; see Comparison.find_sensitivity
-FINE_SCALE = 0.01  # see has_fine_scale
 
 finished = collections.Counter()
 
@@ -166,18 +164,6 @@ def disturb_with_drive(job, size):
     return [*disturb(job, size), job | {"equations": equations, "events": events}]
 
 
-def has_fine_scale(job):
-    """Whether a nonlinear formula has a number that can make a feature narrow: a small width, a
-    large factor, or a level just below 1. A parameter whose square overflows counts too."""
-    conditions = [event.get("when") for event in job.get("events", {}).values()]
-    formulas = map(str, [*np.atleast_1d(job["equations"]), *job["output"].values(), *conditions])
-    nonlinear = " ".join(x for x in formulas if re.search(r"[<>^]|\w\(", x))
-    numbers = map(float, re.findall(r"(?<![\w.])\d+\.?\d*(?:e[-+]?\d+)?", nonlinear))
-    return any(
-        0 < x <= FINE_SCALE or 1 - FINE_SCALE <= x < 1 or x >= 1 / FINE_SCALE for x in numbers
-    ) or any(np.isinf(np.square(x)).any() for x in job.get("grid", {}).values())
-
-
 def add_noise(job):
     """The noise drives a further variable, so it changes the method but not the solution."""
     return omit(job, "tolerance", "atol") | {
@@ -255,9 +241,6 @@ class Comparison:
     def check_negligible_noise(self):
         """No other method can take a noisy point, so it may fail."""
         if type(self.job.get("start")) is not dict or type(self.job.get("output")) is not dict:
-            return
-        if has_fine_scale(self.job):
-            finished["too fine for noise"] += 1
             return
         chart, done = attempt(add_noise(self.job) | {"max_steps": NOISY_STEPS_LIMIT})
         if chart is None or not np.any(chart.status == DONE):

@@ -24,7 +24,7 @@ struct survey {
     struct switch_counts *counts; /* [switch_count] */
     double *layer_steps;          /* [observable_count] */
     double steps, weight;         /* summed over the lanes */
-    double pole_tests, pole_passages, hazards;
+    double pole_tests, pole_passages, hazards, skipped_pulses;
     double interruptions, previous_step;
     double phase; /* of the probe within the step */
 };
@@ -55,7 +55,7 @@ void survey_reset(struct survey *s)
     memset(s->counts, 0, s->scheme->survey.switch_count * sizeof *s->counts);
     memset(s->layer_steps, 0, s->scheme->sde.model->observable_count * sizeof *s->layer_steps);
     s->steps = s->weight = s->interruptions = s->phase = 0;
-    s->pole_tests = s->pole_passages = s->hazards = 0;
+    s->pole_tests = s->pole_passages = s->hazards = s->skipped_pulses = 0;
 }
 
 /* ---- observing ---- */
@@ -99,6 +99,12 @@ static void observe_switches(struct survey *s, const struct level *l)
     s->previous_step = l->step;
 }
 
+static int count_positive(const struct level *l, const double *row)
+{
+    return __builtin_popcountll(l->kernel->find_less(l->rows[l->scheme->row.variate], row) &
+                                *l->block.live);
+}
+
 void survey_observe(struct survey *s, struct level *fine, double time, bool is_first_block)
 {
     const struct scheme *scheme = s->scheme;
@@ -108,22 +114,19 @@ void survey_observe(struct survey *s, struct level *fine, double time, bool is_f
     const double offset = s->phase * (fine->step - 2 * margin);
     level_load_time(fine, &codes->inputs, time + margin, offset);
     level_run(fine, codes->layers);
-    for (size_t j = 0; j < codes->statistic_count; j++) {
-        const path_set lanes =
-            fine->kernel->find_less(fine->rows[scheme->row.variate], fine->results[j]);
-        s->layer_steps[codes->statistic[j]] += __builtin_popcountll(lanes & *fine->block.live);
-    }
+    for (size_t j = 0; j < codes->statistic_count; j++)
+        s->layer_steps[codes->statistic[j]] += count_positive(fine, fine->results[j]);
     if (!is_first_block)
         return;
     fine->kernel->broadcast(fine->rows, &(uint32_t){(uint32_t)scheme->row.duration}, 1, &offset, 0);
     level_run(fine, codes->rates);
     observe_rates(s, fine);
     observe_switches(s, fine);
-    if (!node_is(scheme->sde.graph, scheme->hazard, 0)) {
-        const double *hazard = fine->results[2 * (scheme->sde.size + codes->switch_count)];
-        s->hazards += __builtin_popcountll(
-            fine->kernel->find_less(fine->rows[scheme->row.variate], hazard) & *fine->block.live);
-    }
+    path_row *test = fine->results + 2 * (scheme->sde.size + codes->switch_count);
+    for (size_t j = 0; j < scheme->pulse_tests.count; j++)
+        s->skipped_pulses += count_positive(fine, *test++);
+    if (!node_is(scheme->sde.graph, scheme->hazard, 0))
+        s->hazards += count_positive(fine, *test);
 }
 
 void survey_observe_poles(struct survey *s, struct level *fine, double time)
@@ -133,9 +136,7 @@ void survey_observe_poles(struct survey *s, struct level *fine, double time)
         return;
     level_load_time(fine, &scheme->survey.inputs, time, 0);
     level_run(fine, scheme->survey.poles);
-    const path_set beyond =
-        fine->kernel->find_less(fine->rows[scheme->row.variate], *fine->results);
-    s->pole_passages += __builtin_popcountll(beyond & *fine->block.live);
+    s->pole_passages += count_positive(fine, *fine->results);
     s->pole_tests += __builtin_popcountll(*fine->block.live);
 }
 
@@ -168,8 +169,8 @@ double survey_judge(const struct survey *s, const struct level *fine)
                                    fine->latest_end == fine->mesh->scan.from && !may_hide_hazard);
         return ends_at_once ? 1 : survey_mean_steps(s) < STEPS_MIN / 2.0 ? 4 : 2;
     }
-    if (survey_has_hazards(
-            s)) /* chatter is rough at any step size; estimates.c limits the effort */
+    /* Chatter is rough at any step size; estimates.c limits the effort. */
+    if (s->hazards > LAYER_STEPS_FREE)
         return 1;
     double roughness = 0;
     for (size_t i = 0; i < s->scheme->sde.size; i++)
@@ -208,7 +209,7 @@ bool survey_is_at_rest(const struct survey *s, size_t state)
 
 bool survey_has_hazards(const struct survey *s)
 {
-    return s->hazards > LAYER_STEPS_FREE;
+    return s->hazards + s->skipped_pulses > LAYER_STEPS_FREE;
 }
 
 cause_set survey_find_singularity(const struct survey *s, size_t statistic, double paths)

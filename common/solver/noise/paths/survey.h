@@ -13,7 +13,7 @@
  *     tangents at the two ends of the step meet beyond the threshold.
  *   - A state is reset in most steps. Between two resets in one step, both sizes take the same
  *     Euler step.
- *   - A step meets one of the hazards of hazards.h.
+ *   - A step meets one of the hazards of hazards.h, or passes over a pulse (narrow_pulses.h).
  *   - The distribution of a state within one step of its edge (sde.h) converges too slowly, if the
  *     state returns from there. No threshold or singularity may lie in this *boundary layer*.
  *   - A path comes within one step of a target that is smaller than a step (small_targets.h).
@@ -47,7 +47,7 @@ double survey_find_spread(const struct survey *s, size_t state);
 /* Whether the rate of a state has been 0 throughout the first block. */
 bool survey_is_at_rest(const struct survey *s, size_t state);
 
-/* Whether more than a few steps of the first block have met a hazard. */
+/* Whether more than a few steps of the first block have met a hazard or skipped a pulse. */
 bool survey_has_hazards(const struct survey *s);
 
 /* Returns a cause if the statistic with this number among the observables depends on a boundary

@@ -1,8 +1,10 @@
 /* See scheme.h. */
 #include "common/solver/noise/scheme/scheme.h"
 
+#include "common/model/rewrite/switch_scale.h"
 #include "common/solver/noise/scheme/empty_rates.h"
 #include "common/solver/noise/scheme/hazards.h"
+#include "common/solver/noise/scheme/narrow_pulses.h"
 
 static size_t reserve_rows(struct scheme *s, size_t count)
 {
@@ -31,7 +33,7 @@ static void lay_out_rows(struct scheme *s)
     s->row.end_state = reserve_rows(s, size);
     s->row.end_distance = reserve_rows(s, moving);
     s->row.variance = reserve_rows(s, moving);
-    s->row.overshoot = reserve_rows(s, s->overshoot_count);
+    s->row.overshoot = reserve_rows(s, scheme_count_checks(s));
     s->row.old_state = reserve_rows(s, moving > 0 ? size : 0);
     s->row.old_distance = reserve_rows(s, moving);
     s->row.increment = reserve_rows(s, 2 * s->sde.model->noise->count); /* with Levy areas */
@@ -102,6 +104,7 @@ static void prepare_expressions(struct scheme *s)
     for (size_t k = 0; k < sizeof lists / sizeof *lists; k++)
         node_list_append(&roots, lists[k].node, lists[k].count);
     const size_t margins = roots.count - s->watches.moving_count;
+    switch_scale_remove(e->graph, roots.node, roots.count, 0);
     prepare_rates(&s->prepared, m, &s->watches.conditions, roots.node,
                   (size_t[]){margins - e->peak.count, margins, roots.count, roots.count}, e->size);
     const node_id *next = roots.node;
@@ -125,6 +128,8 @@ int scheme_init(struct scheme *s, const struct model *m, bool has_steps, struct 
     prepare_expressions(s);
     empty_rates_define(&s->sde);
     s->hazard = hazards_write_test(s);
+    if (has_steps && !(s->has_runs && m->noise->step != NODE_NONE))
+        s->pulse_tests = narrow_pulses_write_tests(s);
     s->overshoot_count = count_overshoots(s);
     lay_out_rows(s);
     find_early_ends(s, m);
@@ -157,6 +162,7 @@ void scheme_fini(struct scheme *s)
     mem_free((void *)s->events.reset);
     mem_free(s->events.bridged_noise);
     jump_code_fini(&s->jumps);
+    mem_free(s->pulse_tests.node);
     mem_free(s->survey.is_exempt);
     mem_free(s->survey.statistic);
     free_inputs(&s->step_inputs);

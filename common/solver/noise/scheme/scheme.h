@@ -16,7 +16,7 @@
 struct row_layout {
     size_t state, distance;
     size_t end_state, end_distance, variance; /* the step's results, for the moving thresholds */
-    size_t overshoot;                         /* its last results; see `overshoot_count` */
+    size_t overshoot;                         /* its last results; see scheme_count_checks */
     size_t old_state, old_distance;           /* at a crossing, before its resets */
     size_t increment;                         /* of each noise, over the rest of the step */
     size_t bridge;                            /* of each noise, for single runs; see `locate` */
@@ -61,8 +61,8 @@ struct event_codes {
 /* See survey.h. The offset equals `duration`, and leads to a random time within the step. */
 struct survey_codes {
     struct code_inputs inputs;
-    /* The drift now, and after the offset; the switching functions, and their rates; and any
-     * hazard. */
+    /* The drift now, and after the offset; the switching functions, and their rates; the tests for
+     * pulses; and any hazard. */
     struct code *rates;
     size_t switch_count;
     bool *is_exempt; /* [size] the rate of this state need not be resolved */
@@ -85,8 +85,9 @@ struct scheme {
      * is infinite if the step has passed a pole or met a hazard. The step has it for the variables
      * of single runs that choose their steps, unless they are linear and free of hazards. */
     size_t overshoot_count;
-    node_id hazard;    /* see hazards.h */
-    struct code *step; /* the offset keeps its two ends away from any jump in time */
+    node_id hazard;               /* see hazards.h */
+    struct node_list pulse_tests; /* see narrow_pulses.h */
+    struct code *step;            /* the offset keeps its two ends away from any jump in time */
     struct code_inputs step_inputs;
     struct event_codes events;
     struct survey_codes survey;
@@ -100,6 +101,12 @@ struct scheme {
 /* The scheme must be finalised even after a refusal. */
 int scheme_init(struct scheme *s, const struct model *m, bool has_steps, struct err *err);
 void scheme_fini(struct scheme *s);
+
+/* The step of single runs ends with so many results: the overshoots, then the tests for pulses. */
+static inline size_t scheme_count_checks(const struct scheme *s)
+{
+    return s->has_runs ? s->overshoot_count + s->pulse_tests.count : 0;
+}
 
 /* ---- for the files that write the codes ---- */
 

@@ -295,8 +295,13 @@ static struct node_list list_results(const struct step_writer *w)
         const node_id has_failed = i == 0 ? ADD(detect_pole(w, distance), hazard) : NUMBER(0);
         node_list_add(&results, WHERE(has_failed, NUMBER(INFINITY), find_overshoot(w, i)));
     }
-    if (w->scheme->has_runs)
+    if (w->scheme->has_runs) {
+        const struct node_list tests = w->scheme->pulse_tests;
+        node_list_append(&results, tests.node, tests.count);
+        sde_evaluate(w->sde, tests.node, tests.count, w->sde->variable, w->begin,
+                     results.node + results.count - tests.count);
         read_times_from_rows(w->scheme, results);
+    }
     mem_free(distance);
     mem_free(variance);
     return results;

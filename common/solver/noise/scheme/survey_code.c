@@ -15,11 +15,26 @@ static bool is_sign_test(enum node_op op)
 
 /* ---- rates ---- */
 
+/* Where a distance is undefined, the gap to the domain of its roots and logarithms replaces it. */
+static node_id extend_distance(struct expr_graph *g, node_id distance)
+{
+    const struct node_list parts = node_list_expand(g, &distance, 1);
+    node_id gap = NUMBER(0);
+    for (size_t k = 0; k < parts.count; k++) {
+        const struct expr_node x = g->node[parts.node[k]];
+        if ((x.op == NODE_SQRT || x.op == NODE_LOG) && uses_states(g, x.a))
+            gap = LARGER(gap, NEG(x.a));
+    }
+    mem_free(parts.node);
+    return WHERE(gap, gap, distance);
+}
+
 static struct node_list list_switches(const struct scheme *s)
 {
-    const struct expr_graph *g = s->sde.graph;
+    struct expr_graph *g = s->sde.graph;
     struct node_list switches = {0}, parts = node_list_expand(g, s->sde.drift, s->sde.size);
-    node_list_append(&switches, s->watches.distance.node, s->watches.moving_count);
+    for (size_t c = 0; c < s->watches.moving_count; c++)
+        node_list_add(&switches, extend_distance(g, s->watches.distance.node[c]));
     for (size_t k = 0; k < parts.count; k++)
         if (is_sign_test(g->node[parts.node[k]].op) && uses_states(g, parts.node[k]) &&
             node_list_find(&s->prepared.seams, parts.node[k]) == s->prepared.seams.count)
@@ -42,6 +57,7 @@ static struct node_list write_rates(struct scheme *s)
     node_list_append(&results, switches.node, switches.count);
     sde_find_rates(e, switches.node, switches.count, e->drift, switches.node);
     node_list_append(&results, switches.node, switches.count);
+    node_list_append(&results, s->pulse_tests.node, s->pulse_tests.count);
     if (!node_is(g, s->hazard, 0))
         node_list_add(&results, s->hazard);
     s->survey.switch_count = switches.count;

@@ -37,7 +37,8 @@ void probes_take(struct probes *p, double weight);
 /* Returns the excess of a lane, from its probes and its crossings of thresholds since the reset. */
 double probes_judge(const struct probes *p, uint64_t lane);
 
-/* Returns the largest overshoot of a lane or its twin since the reset, over the harmless one. */
+/* Returns the largest overshoot of a lane or its twin since the reset, over the harmless one.
+ * A step over a narrow pulse counts as an infinite one. */
 double probes_judge_overshoots(const struct probes *p, uint64_t lane);
 
 /* Sets excess[lane] for the errors that all steps so far can have accumulated. Returns false if the

@@ -46,7 +46,7 @@ static void create_side(struct run_block *b, size_t number, const struct mesh *m
     side->points.crossings = mem_alloc(s->watches.moving_count, sizeof *side->points.crossings);
     side->paths = blocks_create(s, 1, 1);
     side->overshoot =
-        mem_alloc(s->overshoot_count * run_layout_fit_width(b->capacity), sizeof(double));
+        mem_alloc(scheme_count_checks(s) * run_layout_fit_width(b->capacity), sizeof(double));
 }
 
 struct run_block *run_block_create(const struct model *m, const struct mesh *mesh, enum isa isa)
@@ -389,7 +389,7 @@ static inline void note_overshoots(struct run_block *b, size_t side)
 {
     const double *restrict present = run_block_find_row(b, side, b->scheme->row.overshoot);
     double *restrict largest = b->side[side].overshoot;
-    const size_t end = b->scheme->overshoot_count * b->width;
+    const size_t end = scheme_count_checks(b->scheme) * b->width;
     const path_set live = run_block_find_live(b, side);
     if (live == b->running)
         for (size_t j = 0; j < end; j++)

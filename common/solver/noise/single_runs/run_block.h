@@ -34,7 +34,7 @@ struct run_side {
     double *rows; /* those of the level, or the narrow ones */
     double *narrow_rows;
     size_t narrow_size; /* numbers */
-    double *overshoot;  /* [overshoot_count][width] the largest since the caller has set it to 0 */
+    double *overshoot;  /* [scheme_count_checks][width] the largest since the caller set it to 0 */
 };
 
 struct run_block {

@@ -94,6 +94,41 @@ class WeakNoise(unittest.TestCase):
             assert_covers(solve(*job, events=events, let={"r": 1000}), 1)
             self.assert_limited(*job, events=events, let={"r": 1e8})
 
+    def test_a_pulse_that_shorter_steps_resolve(self):
+        job = ["x' = 1 + 1e-9*xi", "q' = exp(-((x - 1.2345)/0.003)^2)/0.003"], {"x": 0, "q": 0}
+        self.assert_right(np.sqrt(np.pi), *job, "q(end)")
+
+    def test_a_pulse_that_is_too_narrow(self):
+        pulses = [
+            "exp(-(u/d)^2)",
+            "1/(1 + (u/d)^10)",
+            "1 - tanh(u/d)^2",
+            "tanh(u/d) - tanh(u/d - 9)",
+            "max(0, 1 - abs(u)/d)",
+            "max(0, u*(d - u))",
+            "x*(u > 0)*(u < d)",
+            "(mod(u, 2) < d)",
+            "(cos(u) > 1 - d^2)",
+        ]
+        let = {"u": "x - 1.2345", "d": 1e-7}
+        for pulse in pulses:
+            self.assert_limited(["x' = 1"], {"x": 0}, f"max({pulse})", let=let)
+        for output in f"mean({pulses[0]})", f"first({pulses[0]} > 0.5)":
+            self.assert_limited(["x' = 1"], {"x": 0}, output, let=let)
+
+    def test_a_pulse_in_a_matrix_product(self):
+        equations = ["x[j]' = 1 + 1e-3*sum(cos(j*k)*exp(-(x[k]/1e-7)^2)/1e-7, k)"]
+        chart = solve(equations, {"x[j]": -1.2345}, "x[0](end)", index={"j": 64, "k": 64})
+        self.assertEqual((chart.status, chart.error["F"]), (LIMITED, np.inf))
+
+    def test_a_narrow_switch_is_no_pulse(self):
+        for sign in "x/(abs(x) + d)", "x/max(abs(x), d)", "where(abs(x) < d, 0, sign(x))":
+            self.assert_right(1, ["x' = 1"], {"x": -1.2345}, f"max({sign})", let={"d": 1e-14})
+
+    def test_a_random_path_samples_a_narrow_bin(self):
+        chart = solve(["x' = w - x"], {"x": 0}, "mean(abs(x) < 1e-4)/2e-4", t=1e5)
+        assert_covers(chart, np.sqrt(2 / np.pi), 0.5)
+
 
 if __name__ == "__main__":
     unittest.main()
