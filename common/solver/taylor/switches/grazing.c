@@ -9,8 +9,9 @@
 
 #include <math.h>
 
-#define WIDTH_MAX       0.25 /* of the natural step: a flatter function rests on its level */
-#define KINK_GROWTH_MAX 2    /* e-folds beyond a kink: with more, the solution may never return */
+#define WIDTH_MAX       0.25    /* of the natural step: a flatter function rests on its level */
+#define SAME_SLOPE      0x1p-40 /* relative, for two functions that are proportional */
+#define KINK_GROWTH_MAX 2 /* e-folds beyond a kink: with more, the solution may never return */
 
 /* The part of a function's error that comes from one state, at the start of the step. */
 static double find_error_term(const struct system_work *w, const struct partial *d, size_t k)
@@ -27,6 +28,21 @@ static double find_depth(const struct system_work *w, const struct function *g, 
     return sum;
 }
 
+/* Whether the kink lies under a root on its present side, as in sqrt(max(x, 0)) for x > 0. The mark
+ * of that root then decides how the level is reached. */
+static bool is_under_root(const struct system_work *w, const struct margin *margin, size_t k)
+{
+    const struct program *p = &w->program;
+    for (const struct monitor *m = p->monitor; m < p->monitor + p->monitor_count; m++) {
+        const double *c = m->argument.series + k;
+        if (m->kind == GRAPH_FALL && m->argument.terms > 2 && c[0] > 0 &&
+            fabs(c[w->lanes] / c[0] * margin->c[0] - margin->c[1]) <
+                SAME_SLOPE * fabs(margin->c[1]))
+            return true;
+    }
+    return false;
+}
+
 /* A shallow crossing of a kink counts too, because it is too brief to show in the tangents. */
 double grazing_find_end(struct system_work *w, size_t index, const struct margin *m, double error,
                         size_t k)
@@ -35,6 +51,8 @@ double grazing_find_end(struct system_work *w, size_t index, const struct margin
     const double turn =
         (w->in_passage & lane_bit(k)) == 0 ? margin_find_minimum(m, error, w->step[k]) : -1;
     if (turn < 0 || margin_value(m, turn) < -(monitor->is_continuous ? error : m->noise))
+        return -1;
+    if (monitor->is_continuous && is_under_root(w, m, k))
         return -1;
     const double width = sqrt(2 * error / margin_curvature(m, turn));
     if (!(width < WIDTH_MAX * find_greater(w->natural_step[k], 1)))
