@@ -25,7 +25,7 @@ struct watched_state {
 struct watched_lane {
     size_t point;
     int steps_left; /* until the next examination */
-    bool is_probe, has_regrown;
+    bool is_seeded, has_regrown;
 };
 
 struct underflow_watch {
@@ -184,6 +184,13 @@ static void request_probe(struct underflow_watch *w, size_t lane)
     w->active &= ~((uint64_t)1 << lane);
 }
 
+static void begin_test(struct underflow_watch *w, size_t lane)
+{
+    w->lane[lane].is_seeded = w->settings.may_seed;
+    if (!w->settings.may_seed)
+        request_probe(w, lane);
+}
+
 static void remember_value(struct watched_state *s, double value)
 {
     s->magnitude = fabs(value);
@@ -211,7 +218,7 @@ void underflow_start(struct underflow_watch *w, size_t lane, struct point_table 
         allocate_states(w, points->model);
     w->points = points;
     w->active |= (uint64_t)1 << lane;
-    w->lane[lane] = (struct watched_lane){.point = point, .is_probe = record->is_probe};
+    w->lane[lane] = (struct watched_lane){.point = point, .is_seeded = record->is_probe};
     for (size_t i = 0; i < w->state_count; i++) {
         struct watched_state *s = &w->state[lane * w->state_count + i];
         double *x = locate_state(states, i, lane);
@@ -249,9 +256,9 @@ static bool update_marks(struct underflow_watch *w, size_t lane, double time,
             w->lane[lane].steps_left = 1;
         if (s->magnitude < states.limit && s->magnitude < before && before < FAINT &&
             s->was_resolved) {
-            s->has_underflowed = w->lane[lane].is_probe;
-            if (!w->lane[lane].is_probe && may_become_unstable(w, lane, i))
-                request_probe(w, lane);
+            if (!w->lane[lane].is_seeded && may_become_unstable(w, lane, i))
+                begin_test(w, lane);
+            s->has_underflowed = w->lane[lane].is_seeded;
         } else if (s->has_underflowed && s->magnitude > EMERGED) {
             if (s->magnitude < GROWTH_MAX * before)
                 unmark_supplied_states(w, lane, time, states, SOURCE_RATIO * s->magnitude);
@@ -274,14 +281,18 @@ enum underflow_finding underflow_examine(struct underflow_watch *w, size_t lane,
                                          struct state_rows states)
 {
     struct watched_lane *l = &w->lane[lane];
-    l->steps_left = l->is_probe ? 1 : w->settings.interval;
+    l->steps_left = l->is_seeded ? 1 : w->settings.interval;
     if (update_marks(w, lane, time, states)) {
+        if (!find_record(w, lane)->is_probe) {
+            request_probe(w, lane);
+            return UNDERFLOW_UNCHANGED;
+        }
         l->has_regrown = true;
         w->active &= ~((uint64_t)1 << lane);
         return UNDERFLOW_AMPLIFIED;
     }
     enum underflow_finding finding = UNDERFLOW_UNCHANGED;
-    for (size_t i = 0; l->is_probe && i < w->state_count; i++) {
+    for (size_t i = 0; l->is_seeded && i < w->state_count; i++) {
         const struct watched_state *s = &w->state[lane * w->state_count + i];
         if (s->has_underflowed && s->magnitude < SEED) {
             *locate_state(states, i, lane) += make_seed(s, i);
@@ -293,7 +304,7 @@ enum underflow_finding underflow_examine(struct underflow_watch *w, size_t lane,
 
 void underflow_note_event(struct underflow_watch *w, size_t lane, size_t event)
 {
-    if (!is_active(w, lane) || !w->lane[lane].is_probe)
+    if (!is_active(w, lane) || !w->lane[lane].is_seeded)
         return;
     const struct model *m = w->points->model;
     for (size_t i = 0; i < w->state_count; i++) {

@@ -34,6 +34,9 @@ struct underflow_settings {
     size_t lanes;     /* at most 64 */
     int interval;     /* an ordinary run is examined once in so many steps */
     bool only_probes; /* the integrator's own errors cover underflow in an ordinary run */
+    /* The watched states serve only to estimate errors. An ordinary run then gets the seeds too,
+     * and needs a probe only if they are amplified. */
+    bool may_seed;
 };
 
 struct underflow_watch;
@@ -51,7 +54,7 @@ uint64_t underflow_count_step(struct underflow_watch *w, uint64_t lanes);
 
 enum underflow_finding { UNDERFLOW_UNCHANGED, UNDERFLOW_SEEDED, UNDERFLOW_AMPLIFIED };
 
-/* Examines the states between two steps. In a probe, it may change them. */
+/* Examines the states between two steps. It may add seeds to them. */
 enum underflow_finding underflow_examine(struct underflow_watch *w, size_t lane, double time,
                                          struct state_rows states);
 

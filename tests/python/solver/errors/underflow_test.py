@@ -7,6 +7,7 @@ import hillsweep as hs
 import numpy as np
 from numpy.testing import assert_allclose, assert_array_equal
 from true_values import system
+from work import solve_and_count
 
 DONE, LIMITED = 1, 4
 LOCAL, STATISTICAL = {"error_control": "local"}, {"error_control": "statistical"}
@@ -203,6 +204,11 @@ class Harmless(Case):
         for source in "exp(-((t - 2000)/30)^2)", "(t > 1900)":
             equations = [f"x' = {source} - x - x^2", "y' = x - y - y^2"]
             self.assert_quiet(system(equations, {"x": 1, "y": 1}, 2000, "y(end)", **LOCAL))
+
+    def test_an_extinction_needs_no_second_run_with_global_errors(self):
+        job = system(["x' = -(1 + y)*x", "y' = 1 + sin(t) - y"], {"x": 1, "y": 1}, 900, "y(end)")
+        work = solve_and_count(job, solver="runge-kutta", tolerance=1e-4)[1]
+        self.assertEqual(work["runge-kutta"].finished, 1)
 
     def test_a_passing_instability(self):
         self.assert_quiet(system("x' = (3*sin(t/9) - 1 - x)*x", {"x": 1}, 9000, "x(end)", **LOCAL))
