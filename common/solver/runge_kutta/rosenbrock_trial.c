@@ -13,8 +13,7 @@
 
 static bool is_stiff(const struct rk_integrator *w, size_t k)
 {
-    const double length = fabs(w->rows.end[k] - w->rows.start[k]);
-    return w->rosenbrock->lane[k].decay * length >= STEP_DECAY_TIMES_MIN &&
+    return w->rosenbrock->lane[k].last_decay_times >= STEP_DECAY_TIMES_MIN &&
            rk_rosenbrock_count_decay_times(w, k) >= SPAN_DECAY_TIMES_MIN;
 }
 

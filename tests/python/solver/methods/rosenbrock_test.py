@@ -164,6 +164,11 @@ class Choice(unittest.TestCase):
             for control in "global", "local":
                 self.assertTrue(keeps_all_points(job | keys | {"error_control": control}), keys)
 
+    def test_a_root_that_rises_from_zero_is_not_stiff(self) -> None:
+        rates = {"x": "k - sqrt(x)", "y": "sqrt(x) - y^3", "z": "y^0.3 - z"}
+        job = make_job(rates, dict.fromkeys(rates, 0), 8, grid={"fast": [1], "k": K.tolist()})
+        self.assertNotIn("Rosenbrock", find_method(job | {"atol": 1e-10}))
+
     def test_the_fill_in_limits_the_size(self) -> None:
         job = self.JOB | {
             "index": {"j": 400},
