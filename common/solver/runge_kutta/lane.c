@@ -22,9 +22,7 @@
 #define IMPLICIT_LOOSE       3e-3 /* but at most the geometric mean of that tolerance and this */
 #define IMPLICIT_PEAK_SHARE  1e-3
 #define IMPLICIT_FLOOR_SHARE 1e-9
-#define IMPLICIT_CHECKED_MAX                                                                       \
-    1e-3 /* with global errors, they get the job's tolerance up to this                            \
-          */
+#define IMPLICIT_CHECKED_MAX 1e-3 /* their largest local tolerance with global errors */
 
 /* ---- tolerances ---- */
 
