@@ -36,8 +36,8 @@ struct work_position {
 struct work_tally {
     struct method_work method[WORK_METHODS_MAX]; /* in the order of their first use */
     size_t count;
-    struct work_position
-        slowest; /* with the most steps for its share, since the owner cleared it */
+    /* The one with the most steps for its share, since the owner cleared it. */
+    struct work_position slowest;
 };
 
 /* From now on, the work of this thread is added to *tally, which is borrowed until the next call.

@@ -12,8 +12,7 @@
 struct ensemble {
     const struct mesh *mesh;
     struct level *level[LEVELS]; /* these hold the observables of the last group */
-    struct point_table
-        *points; /* the caller sets the table and the point that the mesh has loaded */
+    struct point_table *points;  /* the caller sets this, and the point of the mesh */
     size_t point;
     struct underflow_watch *underflow;
     struct survey *survey;
