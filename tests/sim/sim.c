@@ -189,7 +189,7 @@ bool sim_is_quiet(struct sim *s)
 /* Jobs that live as long as the process: parsing is not what is simulated. */
 static const struct job *template(uint32_t q, uint32_t a, uint32_t fields, bool errors)
 {
-    static struct job *known[1001][101][2][2];
+    static struct job *known[1001][401][2][2];
     struct job **at = &known[q][a][fields - 1][errors];
     if (*at)
         return *at;
