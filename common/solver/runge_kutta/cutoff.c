@@ -2,6 +2,7 @@
 #include "common/solver/runge_kutta/cutoff.h"
 
 #include "common/base/extremes.h"
+#include <string.h>
 
 #define SMALL_LEVEL       0.05 /* of the largest state: the usual tolerance resolves a higher level */
 #define ESCAPE_BANDS      2    /* the errors of uncertain steps cover a shorter distance */
@@ -42,6 +43,13 @@ static void update_scales(struct rk_integrator *w, uint32_t lanes)
         }
 }
 
+static void follow_sign(struct rk_integrator *w, const struct rk_cutoff *c, uint32_t lanes)
+{
+    double *level = w->margins.level + c->margin * w->rows.lanes;
+    FOR_EACH (k, c->is_symmetric ? lanes : 0)
+        level[k] = copysign(level[k], w->rows.state[COARSE][c->state * w->rows.lanes + k]);
+}
+
 void rk_cutoffs_start(struct rk_integrator *w, size_t k)
 {
     const struct rk_cutoff_list *list = &w->program->cutoffs;
@@ -51,6 +59,7 @@ void rk_cutoffs_start(struct rk_integrator *w, size_t k)
     FOR_CUTOFFS (c, *list) {
         const size_t place = c->margin * w->rows.lanes + k;
         w->margins.level[place] = w->value[c - list->cutoff];
+        follow_sign(w, c, rk_lane_bit(k));
         w->margins.state_size[place] = w->margins.worst_error[place] = 0;
         w->margins.sets[c->margin].is_stopped &= ~rk_lane_bit(k);
         w->margins.sets[c->margin].may_have_stopped &= ~rk_lane_bit(k);
@@ -147,6 +156,7 @@ uint32_t rk_cutoffs_screen(struct rk_integrator *w, uint32_t lanes)
 static void begin_sliding(struct rk_integrator *w, const struct rk_cutoff *sliding, size_t k)
 {
     const struct rk_margins *m = &w->margins;
+    w->lane[k].has_slid = true;
     FOR_CUTOFFS (c, w->program->cutoffs) {
         const size_t place = c->margin * w->rows.lanes + k, state = c->state * w->rows.lanes + k;
         if ((c != sliding && c->keeps_sign) || !needs_relative_accuracy(w, c, k))
@@ -182,6 +192,46 @@ void rk_cutoffs_check_uncertain(struct rk_integrator *w)
             check_uncertain(w, c, k);
 }
 
+static uint32_t find_sliding(const struct rk_integrator *w, const struct rk_cutoff *c)
+{
+    const struct margin_sets *sets = &w->margins.sets[c->margin];
+    return sets->has_slid & sets->is_uncertain & w->rows.checked;
+}
+
+uint32_t rk_cutoffs_find_sliding(const struct rk_integrator *w)
+{
+    uint32_t lanes = 0;
+    FOR_CUTOFFS (c, w->program->cutoffs)
+        lanes |= find_sliding(w, c);
+    return lanes;
+}
+
+void rk_cutoffs_evaluate_sliding(struct rk_integrator *w)
+{
+    const struct rk_rows *r = &w->rows;
+    double *states = w->probe[COARSE];
+    memcpy(states, r->trial, w->program->states * r->lanes * sizeof *states);
+    FOR_CUTOFFS (c, w->program->cutoffs)
+        FOR_EACH (k, find_sliding(w, c))
+            states[c->state * r->lanes + k] = w->margins.level[c->margin * r->lanes + k];
+    rk_step_evaluate_trial(w, states);
+}
+
+void rk_cutoffs_choose_branches(struct rk_integrator *w)
+{
+    const struct rk_rows *r = &w->rows;
+    const struct rk_margins *m = &w->margins;
+    FOR_CUTOFFS (c, w->program->cutoffs)
+        FOR_EACH (k, find_sliding(w, c) & ~m->sets[c->margin].is_located) {
+            const size_t place = c->margin * r->lanes + k, state = c->state * r->lanes + k;
+            const bool is_upper_branch = (m->side[place] * m->before[place] > 0) ==
+                                         (r->state[COARSE][state] > m->level[place]);
+            m->sets[c->margin].is_tolerated &= ~rk_lane_bit(k);
+            if (!is_upper_branch || r->state[FINE][state] < 0)
+                m->sets[c->margin].is_tolerated |= rk_lane_bit(k);
+        }
+}
+
 /* A state that moves again leaves its level as it would at the initial time. That also holds after
  * a step of the length 0, which has only changed its side. */
 static void follow_stopped_state(struct rk_integrator *w, const struct rk_cutoff *c, size_t k)
@@ -206,8 +256,9 @@ static void shrink_error(struct rk_integrator *w, const struct rk_cutoff *c, siz
     m->worst_error[place] = find_greater(m->error[place], m->worst_error[place]);
     if (!needs_relative_accuracy(w, c, k))
         return;
-    if ((m->sets[c->margin].is_located & rk_lane_bit(k)) != 0 &&
-        w->lane[k].crossing.reversals >= SLIDING_REVERSALS)
+    const bool chatters = (m->sets[c->margin].is_located & rk_lane_bit(k)) != 0 &&
+                          w->lane[k].crossing.reversals >= SLIDING_REVERSALS;
+    if (chatters || (w->lane[k].attempt.is_loosened && !c->keeps_sign))
         begin_sliding(w, c, k);
     else if (size < m->state_size[place] &&
              !w->lane[k].attempt.is_relative) /* else relative.c does */
@@ -215,7 +266,8 @@ static void shrink_error(struct rk_integrator *w, const struct rk_cutoff *c, siz
     m->state_size[place] = size;
 }
 
-/* While the level lies within the noise, both solutions may sink through it together. */
+/* While the level lies within the noise, both solutions may sink through it together. The coarse
+ * one is reflected at the level, so that the true solution lies between them. */
 static void widen_error(struct rk_integrator *w, const struct rk_cutoff *c, size_t k)
 {
     const struct rk_rows *r = &w->rows;
@@ -225,6 +277,8 @@ static void widen_error(struct rk_integrator *w, const struct rk_cutoff *c, size
     const double depth = level - find_lesser(r->state[COARSE][state], r->state[FINE][state]);
     r->error[state] =
         find_greater(find_greater(is_uncertain ? level : 0, 2 * depth), r->error[state]);
+    if ((find_sliding(w, c) & rk_lane_bit(k)) != 0)
+        r->state[COARSE][state] = level + fabs(r->state[COARSE][state] - level);
 }
 
 /* With the wrong sign, a population would grow toward minus infinity on its frozen branch. A second
@@ -243,6 +297,7 @@ void rk_cutoffs_commit(struct rk_integrator *w)
 {
     FOR_CUTOFFS (c, w->program->cutoffs) {
         const struct margin_sets *sets = &w->margins.sets[c->margin];
+        follow_sign(w, c, w->rows.accepted & ~sets->has_slid);
         FOR_EACH (k, w->rows.accepted & sets->has_slid)
             widen_error(w, c, k);
         FOR_EACH (k, w->rows.accepted & sets->is_stopped)
@@ -279,7 +334,8 @@ static void stop_state(struct rk_integrator *w, const struct rk_cutoff *c, size_
     const bool is_on_level = fabs(m->before[place]) <= m->band[place] + m->roughness[place];
     if (!is_clean && (stops || has_inner_switch(w, c, k)) && needs_relative_accuracy(w, c, k))
         rk_attempt_doubt(w, k, CAUSE_GRAZED_JUMP);
-    if (!is_clean || !stops || !is_on_level || c->is_shared)
+    const bool is_opposite = c->is_symmetric && r->state[COARSE][state] * m->level[place] < 0;
+    if (!is_clean || !stops || !is_on_level || c->is_shared || is_opposite)
         return;
     r->state[COARSE][state] = r->state[FINE][state] = m->level[place];
     sets->may_have_stopped &= ~bit;

@@ -29,6 +29,13 @@ uint32_t rk_cutoffs_screen(struct rk_integrator *w, uint32_t lanes);
  * would have stopped it. The coarse probe must have the rates on the other sides of the uncertain
  * switches. */
 void rk_cutoffs_check_uncertain(struct rk_integrator *w);
+/* Returns the lanes with two solutions on which a state may be sliding in this step. */
+uint32_t rk_cutoffs_find_sliding(const struct rk_integrator *w);
+/* Like rk_step_evaluate_trial, but with the sliding states on their levels. */
+void rk_cutoffs_evaluate_sliding(struct rk_integrator *w);
+/* The fine solution of a sliding state keeps the branch above the level, because it would chatter
+ * with the true equations. It is released (`is_tolerated`) if an outflow has made it negative. */
+void rk_cutoffs_choose_branches(struct rk_integrator *w);
 /* After rk_crossing_commit has updated the sets of the margins. */
 void rk_cutoffs_commit(struct rk_integrator *w);
 

@@ -25,9 +25,9 @@ static node_id invert(struct expr_graph *g, struct expr_node x, node_id result)
     return x.op == NODE_DIV && is_first ? node_mul(g, result, other) : NODE_NONE;
 }
 
-/* If the node is a kink such as max(x, 0), with its offset, returns x. Otherwise returns the node.
- */
-static node_id skip_clipping(const struct rk_program *p, node_id n)
+/* If the node is a kink such as max(x, 0) or abs(x), with its offset, returns x. Otherwise returns
+ * the node. */
+static node_id skip_clipping(const struct rk_program *p, node_id n, struct rk_cutoff *c)
 {
     const struct expr_graph *g = &p->model->graph;
     const struct expr_node *x = &g->node[n];
@@ -35,18 +35,22 @@ static node_id skip_clipping(const struct rk_program *p, node_id n)
         g->node[x->b].index < p->switches.first_state || g->node[x->a].op != NODE_WHERE)
         return n;
     x = &g->node[x->a];
+    if (g->node[x->b].op == NODE_STATE && g->node[x->c].op == NODE_NEG && g->node[x->c].a == x->b) {
+        c->is_symmetric = true;
+        return x->b;
+    }
     if (node_varies(g, x->b) == node_varies(g, x->c))
         return n;
-    return skip_clipping(p, node_varies(g, x->b) ? x->b : x->c);
+    return skip_clipping(p, node_varies(g, x->b) ? x->b : x->c, c);
 }
 
 /* Solves margin = 0 for a single state. Returns its level, or NODE_NONE. */
-static node_id find_level(const struct rk_program *p, node_id margin, size_t *state)
+static node_id find_level(const struct rk_program *p, node_id margin, struct rk_cutoff *c)
 {
     struct expr_graph *g = &p->model->graph;
     for (node_id n = margin, level = node_constant(g, 0); level != NODE_NONE;) {
-        const struct expr_node x = g->node[skip_clipping(p, n)];
-        *state = x.index;
+        const struct expr_node x = g->node[skip_clipping(p, n, c)];
+        c->state = x.index;
         if (x.a == NODE_NONE)
             return x.op == NODE_STATE && x.index < p->states && !p->is_constant[x.index]
                        ? level
@@ -131,7 +135,7 @@ static void list_cutoffs(struct rk_cutoff_list *list, const struct rk_program *p
     for (size_t j = p->thresholds, n = 0; j < p->signal_margins; j++, n++) {
         struct rk_cutoff c = {
             .margin = j, .jumps = p->switches.jumps[n], .is_shared = is_shared[find_truth(p, j)]};
-        level[list->count] = find_level(p, p->switches.margins.node[n], &c.state);
+        level[list->count] = find_level(p, p->switches.margins.node[n], &c);
         if (level[list->count] == NODE_NONE)
             continue;
         c.keeps_sign = !has_pole[root[c.state]] && has_factor(p, root[c.state], c.state, &(int){0});

@@ -10,7 +10,8 @@ struct rk_cutoff {
     size_t margin, state;
     bool jumps;      /* otherwise it is a kink, which is listed only if the state keeps its sign */
     bool keeps_sign; /* the rate is evidently the state times a bounded factor */
-    bool is_shared;  /* a signal or the condition of an event has the same switch */
+    bool is_symmetric; /* it compares abs(x), so the level takes the sign of the state */
+    bool is_shared;    /* a signal or the condition of an event has the same switch */
 };
 
 /* A switch that matters only on one side of a cutoff, as that of f does in x <= c and f < 0. */

@@ -187,6 +187,7 @@ void rk_lane_take_point(struct rk_integrator *w, size_t k)
 {
     clear_lane(w, k);
     w->lane[k].fallback.number = 0;
+    w->lane[k].has_slid = w->lane[k].has_loosened = false;
     w->lane[k].earlier_steps = w->lane[k].control.steps = 0;
     w->rows.troughs.found &= ~rk_lane_bit(k);
     for (size_t i = 0; i < w->program->states; i++) {
