@@ -197,6 +197,18 @@ class Fallback(unittest.TestCase):
         self.assertIn(f"{__file__}:{warning.lineno}: the function j0", str(warning.message))
         self.assertEqual(record.call_count, 2)
 
+    def test_calls_without_fallback_do_not_affect_later_calls(self):
+        def has_errors(function, size, k, **options):
+            _, info = hs.odeint(function, np.ones(size), [0, 1], (k,), full_output=True, **options)
+            return np.isfinite(info["error"]).all()
+
+        for system in (lambda y, t, k: np.sin(y).mean() - k * y, 40), (lambda y, t, k: -k * y, 300):
+            with self.subTest(size=system[1]), recording_warnings():
+                self.assertTrue(has_errors(*system, 1.0, fallback=False))
+                self.assertFalse(has_errors(*system, 1.0))
+                self.assertTrue(has_errors(*system, hs.axis([1.0, 2.0])))
+                self.assertFalse(has_errors(*system, 1.0))
+
     def test_side_effects_are_those_of_scipy(self):
         def run(module):
             times, queue, file = [], collections.deque(), io.StringIO()

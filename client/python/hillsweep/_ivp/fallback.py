@@ -1,6 +1,6 @@
 """Passes a call to SciPy if hillsweep cannot reproduce it.
 
-A single call is also passed on where SciPy is faster:
+A single call is also passed on where SciPy is often faster:
 
 * The system has more than 256 variables, or its average equation uses more than 32 (cache.py).
 * The repeated runs of the function during tracing exceed 100,000 operations (_trace/budget.py).
