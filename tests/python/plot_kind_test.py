@@ -210,6 +210,21 @@ class Kinds(unittest.TestCase):
         )
         self.assertTrue(ax.get_ylim()[0] < -1 and ax.get_ylim()[1] > 3)
 
+    def test_one_long_error_bar_does_not_flatten_the_curve(self):
+        k, error = np.linspace(-1, 1, 5), np.float32([0.1, 0.1, 7.5, 0.1, np.inf])
+        ax = hs.Chart(
+            {"F": k}, {"F": error}, np.ones(5, np.uint8), {"k": k}, {"noise": "xi"}
+        ).plot()
+        self.assertTrue(-1.5 < ax.get_ylim()[0] < -1.1 and ax.get_ylim()[1] < 1.5)
+        assert_array_equal(ax.collections[-1].get_segments()[2], [[0, -7.5], [0, 7.5]])
+
+    def test_dots_without_a_value_lie_beneath_the_others(self):
+        chart = solve(points={"k": [1, 2, 3], "c": [5, 4, 6]})
+        chart["F"][1] = np.nan
+        solved, missing = chart.plot(columns=["k", "c"]).collections
+        self.assertEqual(missing.get_offsets().tolist(), [[2, 4]])
+        self.assertLess(missing.get_zorder(), solved.get_zorder())
+
     def test_a_value_with_an_infinite_error_is_set_apart(self):
         chart = solve(c=0, k=[1, 2, 3, 4])
         chart.error["F"][2] = np.inf

@@ -39,6 +39,7 @@ if TYPE_CHECKING:
 _GRADIENT = ListedColormap(matplotlib.colormaps["viridis"].colors[:231])  # the rest is too pale
 _GRADIENT_ENTRIES = 5  # in the legend, if it cannot name all lines
 _VISIBLE = 1e-3  # the shortest error bar that is drawn, as a fraction of the height
+_ROOM_MAX = 3  # for an error bar, in units of its curve's median error
 _PALE_OPACITY = 0.3  # of the line to a value with an infinite error
 _CROSSES_MAX = 50  # on one curve; more would hide it
 
@@ -216,8 +217,13 @@ class Curves:
         return line
 
     def _make_room_for_errors(self, ax: Axes, turn: bool) -> None:
+        """Exceptionally long bars may be cut off, so that they do not flatten the curves."""
+        room = np.where(np.isfinite(self.errors), self.errors, 0)
+        for row in room:
+            if row.any():
+                row[:] = np.minimum(row, _ROOM_MAX * np.median(row[row != 0]))
         for sign in -1, 1:
-            ends = np.stack([self.x, self.y + sign * self.errors], axis=-1).reshape(-1, 2)
+            ends = np.stack([self.x, self.y + sign * room], axis=-1).reshape(-1, 2)
             ax.update_datalim(ends[:, ::-1] if turn else ends)
 
     def _set_scales(self, ax: Axes, options: Options, all_values: Array) -> None:

@@ -162,6 +162,11 @@ class Map:
             bar.set_ticks(ticks, labels=labels)
             bar.minorticks_off()
 
+    def fill(self, mask: Any, kind: str) -> None:
+        x, y, share = self.make_cells(mask)
+        colour = ListedColormap([LEGEND[kind]])
+        self.draw_cells(x, y, np.ma.masked_equal(share, 0), {"cmap": colour})
+
     def draw_missing(self, name: str) -> None:
         """Colour the points whose value is NaN."""
         missing = np.isnan(self.chart[name][self.view.place])
@@ -169,9 +174,7 @@ class Map:
         failed = (missing.T & (status.T == _FAILED)).T
         for kind, mask in ("no value", missing & ~failed), ("failed", failed):
             if mask.any():
-                x, y, share = self.make_cells(mask)
-                colour = ListedColormap([LEGEND[kind]])
-                self.draw_cells(x, y, np.ma.masked_equal(share, 0), {"cmap": colour})
+                self.fill(mask, kind)
                 self.counts[kind] += int(mask.sum())
 
     def draw_marks(self, name: str) -> None:
@@ -254,8 +257,13 @@ class Scatter(Map):
 
     def draw_cells(self, x: Array, y: Array, means: Array, style: dict[str, Any]) -> Any:
         self.ax.set_facecolor("0.77")  # several colour maps include white
-        area = np.clip(_DOTS_AREA / x.size, 1, 36)
+        area = np.clip(_DOTS_AREA / self.x.size, 1, 36)
         return self.ax.scatter(x, y, area, means, **{"rasterized": True, "linewidths": 0, **style})
+
+    def fill(self, mask: Any, kind: str) -> None:
+        """Failed points lie above the points that have a value, and all others beneath them."""
+        style = {"cmap": ListedColormap([LEGEND[kind]]), "zorder": 1 if kind == "failed" else 0.9}
+        self.draw_cells(self.x[mask], self.y[mask], np.ones(mask.sum()), style)
 
     def stipple(self, mask: Any) -> None:
         self.ax.plot(self.x[mask], self.y[mask], "x", c=_INK, ms=3)
