@@ -14,7 +14,7 @@
 static bool is_repeated(const struct option_spec *option)
 {
     return strcmp(option->name, "output") != 0 && strcmp(option->name, "force") != 0 &&
-           strcmp(option->name, "end-with-parent") != 0;
+           strcmp(option->name, "end-with-parent") != 0 && strcmp(option->name, "json") != 0;
 }
 
 /* A job that came through a pipe cannot be read again, but the folder has a copy. */
@@ -52,6 +52,8 @@ int run_notes_begin(const struct run_folder *folder, const struct args *args, co
     format_command(folder, args, &command);
     message_put_string(facts, "directory", getcwd(directory, sizeof directory) ? directory : ".");
     message_put_string(facts, "command", buf_text(&command));
+    if (args_has(args, "end-with-parent"))
+        message_put_string(facts, "caller", "Python");
     message_put(facts, "job", job_outline_format(job));
     buf_fini(&command);
     return run_record_create(folder->path, facts);

@@ -27,6 +27,9 @@ int connection_open(const char *endpoint, const char *from, const struct key *ke
                     int64_t connect_ms, struct connection **out, struct err *err);
 void connection_close(struct connection *connection); /* NULL is fine */
 
+/* Marks a connection of the library, whose hints must not suggest `hillsweep run`. */
+void connection_mark_library(struct connection *connection);
+
 /* Goes on at the endpoint, if that is another; requests that wait are sent there. Also from a
  * connection_wake_fn. */
 int connection_move(struct connection *connection, const char *endpoint, struct err *err);

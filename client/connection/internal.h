@@ -21,6 +21,7 @@ struct connection {
     int64_t until_ms;   /* how long a broker that is away is waited for; 0: not for long */
     int64_t strange_ms; /* since when the broker looks like another one; 0: it does not */
     bool met;           /* the broker has answered something */
+    bool is_library;    /* see connection_mark_library */
     bool answered;      /* the last request */
     unsigned sent;      /* how often that was sent */
     int64_t asked_ms;   /* since when the request has had no answer; 0: there is none */

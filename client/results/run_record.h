@@ -10,6 +10,7 @@
  *
  *   host, pid            of the run
  *   directory, command   where it was started, and its command line without -o
+ *   caller               "Python", if the Python package has started the run
  *   job                  see job_outline.h
  *   endpoint             of its broker, once that has the job
  *   absent HOST          why that machine has no worker, or null; see run_absences.h

@@ -194,7 +194,9 @@ static enum job_state describe_stopped(const struct run_view *view, struct buf *
         buf_printf(reason, "the run on %s was killed, or that machine was restarted", host);
     else
         buf_printf(reason, "the run on %s has ended: %s", host, get_fact(view, "message"));
-    if (!view->record.is_own)
+    if (strcmp(get_fact(view, "caller"), "Python") == 0)
+        buf_str(reason, "; it continues if its Python script is run again");
+    else if (!view->record.is_own)
         buf_str(reason, "; its owner can resume it by repeating the command `hillsweep run`");
     return last ? job_state_parse(message_get_string(last, "state", "")) : JOB_PAUSED;
 }

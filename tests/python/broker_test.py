@@ -364,7 +364,8 @@ class Brokers(unittest.TestCase):
         with self.assertRaises((PermissionError, RuntimeError)):
             hs.connect(self.endpoint, keys=self.folder / "keys/other.key")
         nobody = hs.connect(f"tcp://127.0.0.1:{free_port()}", keys=self.folder / "keys/me.key")
-        with self.assertRaisesRegex(ConnectionError, "no broker answers"):
+        message = "(?s)no broker answers.*the broker argument.*without one$"
+        with self.assertRaisesRegex(ConnectionError, message):
             nobody.submit(DRIVEN)
 
 

@@ -3,6 +3,7 @@
 import contextlib
 import os
 import shutil
+import subprocess
 import sys
 import tempfile
 import unittest
@@ -78,6 +79,9 @@ class Folder(unittest.TestCase):
         with self.holding_after_two_tiles(), self.assertRaises(KeyboardInterrupt) as caught:
             hs.solve(job, folder="sweep", progress=interrupt, threads=1)
         self.assertRegex(caught.exception.__notes__[0], "(11|22) of 77 points are stored in sweep")
+        status = subprocess.run([BIN / "hillsweep", "status", "./sweep"], capture_output=True)
+        self.assertIn(b"Python script is run again", status.stdout)
+        self.assertNotIn(b"--json", status.stdout)
         self.check_unfinished(job)
         self.assert_refused("sweep", "another job", tolerance=1e-5)
         self.assertEqual(record(job, folder="sweep"), record(job))
