@@ -346,6 +346,10 @@ void sliding_switches_check(struct system_work *w)
         if (w->doubtful[i] != 0)
             reliability_doubt_step(w, sliding_range_find_invalid(w, i, w->doubtful[i]),
                                    CAUSE_SLIDING);
+    const uint32_t checked = w->live & ~(w->bridging | w->standing | w->unreliable | w->untracked);
+    for (size_t i = 0; i < count; i++)
+        FOR_LANES (k, w->program.monitor[i].is_weight ? checked : 0)
+            surfaces_check_inflow(w, i, k);
     const uint32_t intersections = w->program.surface_count > 1 ? find_intersections(w) : 0;
     if (intersections != 0)
         check_additivity(w, intersections);

@@ -103,6 +103,16 @@ class Cutoffs(unittest.TestCase):
             equations = ["x' = -sqrt(max(x, 0))", f"y' = where({condition}, 300*(x - y), 0)"]
             assert_covers(solve_and_count(equations, **job)[0], level, 1e-5)
 
+    def test_an_inflow_below_the_rounding_errors_is_no_certain_extinction(self):
+        job = {"start": {"x": 0.9, "y": 0.1, "z": 0.1}, "t": 200, "b": [0, 1], "output": "z(end)"}
+        job["let"] = {"Y": "where(y < 1e-5, 0, y)", "Z": "where(z < 1e-5, 0, z)"}
+        for rate in "b*x + Z*(2*tanh(t - 100) - 1 - Z)", "Y + Z*(4*(t > 100) - 3 - Z)":
+            with self.subTest(rate), warnings.catch_warnings(action="ignore"):
+                equations = ["x' = -x", "y' = b*x - 4*Y", f"z' = {rate}"]
+                chart, _ = solve_and_count(equations, **job, solver="taylor")
+                self.assertTrue(np.all(abs(chart["F"] - [1e-5, 1]) <= chart.error["F"]))
+                self.assertLess(chart.error["F"][0], 1e-12)
+
     def test_friction_begins_with_sliding(self):
         job = {"start": {"x": 0, "x'": 1}, "t": 3, "output": "x(end)", "solver": "taylor"}
         chart, work = solve_and_count("x'' = where(x' > 0, -1, 1)", **job)
