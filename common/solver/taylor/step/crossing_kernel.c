@@ -121,15 +121,16 @@ static inline bits find_cutoffs(const struct system_work *w, const struct monito
                                 size_t at)
 {
     const struct function *g = &m->argument;
-    if (g->partial_count != 1)
-        return (bits){0};
-    const vector state = load(w->program.state[g->partial->state], at);
     const vector approach = load(m->side, at) * load(g->series, row_length(w) + at);
+    const bits stops = absolute(push - approach) < CUTOFF_RATE * absolute(push);
+    if (g->partial_count != 1)
+        return stops;
+    const vector state = load(w->program.state[g->partial->state], at);
     const vector decay = load_or_zero(w->program.rhs[g->partial->state].diagonal, at);
     const bits is_zero = load(g->series, at) == load(g->partial->value, at) * state;
     const bits slows =
         4 * absolute(decay * load(w->program.unit, at) * load(g->series, at)) > absolute(push);
-    return (absolute(push - approach) < CUTOFF_RATE * absolute(push)) & ~(is_zero & slows);
+    return stops & ~(is_zero & slows);
 }
 
 /* Returns the lanes on which it matters whether the exact solution crosses a level for a moment. It

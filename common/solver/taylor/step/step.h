@@ -12,6 +12,7 @@
  *   variational_*.c     propagation of errors by the variational equation
  *   crossing_kernel.c   the usual level crossings
  *   bridge.c            Euler steps across singularities of the series
+ *   displacement.c      evaluates the rates near the level of a switch
  *   gaps.c              checks the series of signals and monitors where they may have gaps
  *   table.c             the current piece of each tabulated function, with table_kernel.c */
 

@@ -9,7 +9,8 @@
  * JUMPS_SLIDE.
  *
  * The functions before cutoff_is_guard act only under JUMPS_PASS
- * (program/jump_policy.h). */
+ * (program/jump_policy.h). The tests for near misses also cover a level of several states, such as
+ * x + y = 1. */
 
 /* Whether a monitor is a jump at a level of one state. */
 bool cutoff_is_level(const struct system_work *w, const struct monitor *m);
@@ -27,9 +28,12 @@ void cutoff_place_states(struct system_work *w);
 
 /* Returns the lanes on which an output or an event may depend on the side of a stopped state. */
 uint32_t cutoff_find_ambiguous(const struct system_work *w);
+/* After step_evaluate: sets `pinned` where a rate depends on the side of a second jump, which rests
+ * on its level because a state has stopped at 0. */
+void cutoff_check_zeros(struct system_work *w);
 
 /* Records the lane's crossing. Returns whether the solution has come back at once to the jump that
- * it crossed last, as a sliding motion would. */
+ * it crossed last, as a sliding motion would. The release of a guard does not count. */
 bool cutoff_record_crossing(struct system_work *w, size_t k);
 
 /* Whether a monitor stops a state only until another switch releases it, as in the *guard*

@@ -4,6 +4,7 @@
  * between its branches at the depth that the exact solution may reach. */
 #include "common/base/extremes.h"
 #include "common/solver/taylor/margin.h"
+#include "common/solver/taylor/step/displacement.h"
 #include "common/solver/taylor/switches/cutoff.h"
 #include "common/solver/taylor/switches/switches.h"
 
@@ -12,21 +13,6 @@
 #define WIDTH_MAX       0.25    /* of the natural step: a flatter function rests on its level */
 #define SAME_SLOPE      0x1p-40 /* relative, for two functions that are proportional */
 #define KINK_GROWTH_MAX 2 /* e-folds beyond a kink: with more, the solution may never return */
-
-/* The part of a function's error that comes from one state, at the start of the step. */
-static double find_error_term(const struct system_work *w, const struct partial *d, size_t k)
-{
-    const double rounding = 4 * UNIT_ROUNDOFF * fabs(w->program.state[d->state][k]);
-    return fabs(d->value[k]) * (row_of(w, w->error, d->state)[k] + rounding);
-}
-
-static double find_depth(const struct system_work *w, const struct function *g, size_t k)
-{
-    double sum = g->noise != NULL ? UNIT_ROUNDOFF * g->noise[k] : 0;
-    for (const struct partial *d = g->partial; d < g->partial + g->partial_count; d++)
-        sum += find_error_term(w, d, k);
-    return sum;
-}
 
 /* Whether the kink lies under a root on its present side, as in sqrt(max(x, 0)) for x > 0. The mark
  * of that root then decides how the level is reached. */
@@ -60,7 +46,7 @@ double grazing_find_end(struct system_work *w, size_t index, const struct margin
     if (turn > 2 * width)
         return turn - width;
     if (monitor->is_continuous &&
-        fabs(margin_value(m, turn)) > 2 * find_depth(w, &monitor->argument, k))
+        fabs(margin_value(m, turn)) > 2 * displacement_find_error(w, &monitor->argument, k))
         return -1;
     w->grazing[index] |= lane_bit(k);
     return w->step[k] > turn + 2 * width ? turn + width : -1;
@@ -121,6 +107,25 @@ static void read_other_side(struct system_work *w, size_t index, double side, si
     tape_run_start(p->tape);
 }
 
+/* Whether the other branch of a surface leads back to the present side, just before and just
+ * beyond its level. The exact solution can then at most slide along it for a moment. */
+static bool leads_back(const struct system_work *w, const struct monitor *m, size_t k)
+{
+    const struct function *g = &m->argument;
+    const double side = m->side[k], depth = displacement_find_resolution(w, g, k);
+    bool returns = m->held != NULL;
+    for (int sign = -1; returns && sign <= 1; sign += 2) {
+        const struct displacement moved = displacement_apply(w, g, sign * depth, k);
+        sides_evaluate(w, m, lane_bit(k), -side);
+        tape_run_second(w->program.tape);
+        returns = side * g->series[w->lanes + k] / fabs(w->program.unit[k]) * w->span[k] > depth;
+        sides_evaluate(w, m, lane_bit(k), side);
+        displacement_undo(w, moved);
+        tape_run_second(w->program.tape);
+    }
+    return returns;
+}
+
 /* The step covers at least half of the moment. If the jump would carry the solution further across,
  * or decides an event, no small error describes its effect. */
 static void add_jumps(struct system_work *w, size_t index, double other, size_t k)
@@ -129,12 +134,15 @@ static void add_jumps(struct system_work *w, size_t index, double other, size_t 
     const size_t n = w->state_count, functions = n + w->system->observers.signal_count;
     const size_t count = functions + w->system->model->event_count;
     const double side = m->side[k];
+    const bool returns = leads_back(w, m, k);
     read_other_side(w, index, other, count, k);
     w->lane[k].has_grazed |= (w->unreliable & lane_bit(k)) == 0;
     for (size_t i = 0; i < count; i++) {
         double *jump = &row_of(w, w->other_value, i)[k];
         const double own = read_value(w, i, k);
         *jump = isfinite(*jump) && !isnan(own) ? *jump - own : 0; /* a root ends at the level */
+        if (returns && m->argument.partial_count == 1 && m->argument.partial->state == i)
+            continue; /* it stays within its error of the level */
         if (i < n)
             row_of(w, w->local, i)[k] += 2 * fabs(*jump * (w->end_time[k] - w->start_time[k]));
         else if (i < functions)
@@ -144,7 +152,7 @@ static void add_jumps(struct system_work *w, size_t index, double other, size_t 
     }
     const double level = m->kind == GRAPH_SIGN ? 0 : find_greater(side, other);
     const double push = find_push(w, &m->argument, w->other_value, k) * copysign(1, other - side);
-    if (push > fabs(m->argument.series[k] - level) && !cutoff_is_guard(w, m, k))
+    if (push > fabs(m->argument.series[k] - level) && !returns && !cutoff_is_guard(w, m, k))
         reliability_doubt_step(w, lane_bit(k), CAUSE_GRAZED_JUMP);
 }
 
@@ -155,21 +163,16 @@ static void compare_branches(struct system_work *w, size_t index, double depth, 
     const struct monitor *m = &w->program.monitor[index];
     const struct function *g = &m->argument;
     const size_t count = w->state_count + w->system->observers.signal_count;
-    const struct partial *worst = g->partial;
-    for (const struct partial *d = g->partial; d < g->partial + g->partial_count; d++)
-        worst = find_error_term(w, d, k) > find_error_term(w, worst, k) ? d : worst;
-    const double other = find_other_side(m, k), state = w->program.state[worst->state][k];
+    const double other = find_other_side(m, k);
     const double level = m->kind == GRAPH_SIGN ? 0 : find_greater(m->side[k], other);
     const double target = level + copysign(depth, other - m->side[k]);
-    w->program.state[worst->state][k] += (target - g->series[k]) / worst->value[k];
-    tape_run_start(w->program.tape);
+    const struct displacement moved = displacement_apply(w, g, target, k);
     read_other_side(w, index, other, count, k);
     for (size_t i = 0; i < count; i++) {
         const double difference = row_of(w, w->other_value, i)[k] - read_value(w, i, k);
         row_of(w, w->other_value, i)[k] = isfinite(difference) ? difference : 0;
     }
-    w->program.state[worst->state][k] = state;
-    tape_run_start(w->program.tape);
+    displacement_undo(w, moved);
 }
 
 /* A stiff branch acts only until it has brought the solution back to the level. The states that it
@@ -178,7 +181,8 @@ static void add_kink(struct system_work *w, size_t index, size_t k)
 {
     const struct monitor *m = &w->program.monitor[index];
     const struct function *g = &m->argument;
-    const double depth = find_depth(w, g, k), moment = 2 * (w->end_time[k] - w->start_time[k]);
+    const double depth = displacement_find_error(w, g, k),
+                 moment = 2 * (w->end_time[k] - w->start_time[k]);
     const double outward = copysign(1, find_other_side(m, k) - m->side[k]);
     compare_branches(w, index, depth, k);
     const double growth =

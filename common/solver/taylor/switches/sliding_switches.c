@@ -331,11 +331,46 @@ static void check_condition(struct system_work *w, size_t s)
     }
 }
 
+/* Whether a weight stays at 0 or 1, so that the surface stops the solution without pushing back. */
+static bool is_one_sided(const struct system_work *w, const struct function *weight, size_t k)
+{
+    const double value = weight->series[k];
+    return fabs(value - (value > 0.5)) + bound_series(w, weight, k, w->step[k]) - fabs(value) <
+           CANCELLATION;
+}
+
+/* The solution of x' = where(x < 1, 1, 0) rests at 1, yet Filippov's weight makes x > 1 true. If
+ * the equations hold literally on the level, this marks the signals whose literal values differ. */
+static void check_literal_rest(struct system_work *w, const struct monitor *m, size_t k)
+{
+    const size_t n = w->state_count, count = n + w->system->observers.signal_count;
+    m->held[k] = 0;
+    tape_run_start(w->program.tape);
+    for (size_t i = 0; i < count; i++)
+        row_of(w, w->other_value, i)[k] = read_quantity(w, i, k).value;
+    m->held[k] = 1;
+    tape_run_start(w->program.tape);
+    for (size_t i = 0; i < count; i++) {
+        const struct estimate now = read_quantity(w, i, k);
+        if (!(fabs(now.value - row_of(w, w->other_value, i)[k]) > now.error))
+            continue;
+        if (i < n)
+            return;
+        row_of(w, w->dense_error, i - n)[k] = INFINITY;
+        observers_explain_signals(w->observers, k, CAUSE_SLIDING);
+    }
+}
+
 void sliding_switches_check(struct system_work *w)
 {
     for (size_t s = 0; w->program.surface_count > 0 && s < w->system->observers.signal_count; s++)
         check_condition(w, s);
     const size_t count = w->program.surface_count > 0 ? w->program.monitor_count : 0;
+    for (const struct monitor *m = w->program.monitor; m < w->program.monitor + count; m++)
+        FOR_LANES (k,
+                   m->is_shared && !m->is_weight ? w->observed & ~(w->bridging | w->standing) : 0)
+            if (is_held(m, k) && w->step[k] > 0 && is_one_sided(w, &m[1].argument, k))
+                check_literal_rest(w, m, k);
     for (size_t i = 0; i < count; i++)
         FOR_LANES (k, w->arbitrary[i])
             w->arbitrary[i] ^= has_definite_side(w, &w->program.monitor[i], k) ? lane_bit(k) : 0;

@@ -134,6 +134,68 @@ class Cutoffs(unittest.TestCase):
             chart = solve_and_count(f"x' = {rate}", **job)[0]
             assert_covers(chart, 0.5 + (1 + np.cos(30 * a)) / a, 1e-6)
 
+    def test_the_release_of_a_guard_needs_no_second_attempt(self):
+        a = np.linspace(0.7, 2.3, POINTS)
+        job = {"start": {"x": 1}, "t": 30, "output": "x(end)", "let": {"f": "-sin(a*t)"}, "a": a}
+        chart, work = solve_and_count(
+            "x' = where(x <= 0.5 and f < 0, 0, f)", **job, solver="taylor"
+        )
+        assert_covers(chart, 0.5 + (1 + np.cos(30 * a)) / a, 1e-6)
+        self.assertEqual(work["taylor"].attempts, POINTS)
+
+    def test_the_time_of_a_release(self):
+        a = np.linspace(1, 1.4, 20)
+        job = {"start": {"x": 0}, "t": 7, "a": a, "let": {"f": "cos(a*t) - 0.1"}}
+        chart = solve_and_count("x' = where(x <= 0 and f < 0, 0, f)", **job, output="last(x <= 0)")[
+            0
+        ]
+        assert_covers(chart, (2 * np.pi - np.arccos(0.1)) / a, 1e-6)
+
+    def test_leaving_a_level_at_the_start_counts_once(self):
+        job = {"start": {"x": 0}, "t": 3, "solver": "taylor"}
+        for output, true in ("count(x <= 0)", 0), ("count(x >= 0)", 1):
+            chart = solve_and_count("x' = where(x >= 0, 1 - x, 0)", **job, output=output)[0]
+            self.assertEqual(chart["F"], true)
+
+    def test_touching_a_level_that_pushes_back_is_harmless(self):
+        a = np.linspace(0.7, 2.3, 40)
+        job = {"start": {"x": 0}, "t": 30, "output": "x(end)", "a": a, "solver": "taylor"}
+        chart = solve_and_count("x' = where(x < 1e-9, cos(a*t), -x)", **job, tolerance=1e-5)[0]
+        assert_covers(chart, 1e-9 + (np.sin(30 * a) - 1) / a, 1e-6)
+
+    def test_touching_a_cutoff_of_several_variables_is_undecided(self):
+        a = np.linspace(1.1, 1.5, 20)
+        job = {"start": {"x": "1.5 + d", "y": 0.5}, "t": 6, "a": a, "output": "x(end) + y(end)"}
+        job |= {"let": {"f": "a*cos(a*t)"}, "solver": "taylor"}
+        for equations in (
+            ["x' = where(x + y > 1, f, 0) + y", "y' = -y"],
+            ["x' = where(x^2 + y^2 > 0.5, f, 0)", "y' = 0"],
+        ):
+            with warnings.catch_warnings(action="ignore"):
+                chart = solve_and_count(equations, **job, d=0)[0]
+            np.testing.assert_array_equal(chart.error["F"], np.inf)
+            for d, true in (-1e-6, 1), (1e-6, 2 + 1e-6 + np.sin(6 * a)):
+                assert_covers(solve_and_count(equations, **job, d=d)[0], true, 1e-7)
+
+    def test_a_stopped_state_does_not_count_as_beyond_its_level(self):
+        a = np.linspace(0.5, 2.5, POINTS)
+        job = {"start": {"x": 0, "y": 0}, "t": 1, "a": a}
+        for g in "a*y", "a*y + x":
+            equations = ["x' = 0", f"y' = where({g} < 0.1, 1, 0)"]
+            for relation, true, largest in (
+                ("<=", 1, np.inf),
+                (">", 0, np.inf),
+                ("<", 0.1 / a, 1e-9),
+            ):
+                with warnings.catch_warnings(action="ignore"):
+                    chart = solve_and_count(equations, **job, output=f"mean({g} {relation} 0.1)")[0]
+                assert_covers(chart, true, largest)
+
+    def test_a_second_jump_that_rests_on_a_cutoff_needs_sliding(self):
+        equations = ["x' = -x", "y' = (x - z <= 0)", "z' = where(z > 0, -1, 0)"]
+        job = {"start": {"x": 0, "y": 0, "z": 1}, "t": 3, "output": "z(end)", "solver": "taylor"}
+        self.assertEqual(solve_and_count(equations, **job)[1]["taylor"].attempts, 2)
+
     def test_a_tank_that_runs_dry_keeps_its_errors(self):
         a = np.linspace(0.7, 2.3, 100)
         job = {"start": {"x": 1, "y": 1}, "t": 30, "a": a, "tolerance": 1e-5, "atol": 1e-9}
