@@ -54,6 +54,24 @@ static struct fast_state find_fast_state(const struct system_work *w, const stru
     return fast;
 }
 
+/* Returns how far a state follows a change of the fast one. */
+static double find_response(const struct system_work *w, struct fast_state fast, size_t i, size_t k)
+{
+    const size_t state = fast.partial->state;
+    return i == state
+               ? 1
+               : read_entry(w, i, state, k) / find_greater(read_entry(w, i, i, k), fast.rate);
+}
+
+/* Adds an error of the function of the fast state to the errors of all states. */
+static void spread_error(const struct system_work *w, struct fast_state fast, double error,
+                         double *rows, size_t k)
+{
+    for (size_t i = 0; fast.partial != NULL && error > 0 && i < w->state_count; i++)
+        row_of(w, rows, i)[k] +=
+            error / fabs(fast.partial->value[k]) * find_response(w, fast, i, k);
+}
+
 double stiff_kinks_find_decay(const struct system_work *w, const struct function *g, size_t k)
 {
     return (w->stepping_implicitly & lane_bit(k)) != 0 ? find_fast_state(w, g, k).rate : 0;
@@ -134,14 +152,58 @@ bool stiff_kinks_accept_exit(const struct system_work *w, size_t k, double at)
         return false;
     if (e.rests) /* a drift would then have begun at an unknown time */
         s->overdue_since = w->lane[k].initial_time;
-    for (size_t i = 0; e.may_be_late && i < w->state_count; i++) {
-        const double decay = find_greater(read_entry(w, i, i, k), fast.rate);
-        s->local[i] += e.effect * (i == state ? 1 : read_entry(w, i, state, k) / decay);
-    }
+    for (size_t i = 0; e.may_be_late && i < w->state_count; i++)
+        s->local[i] += e.effect * find_response(w, fast, i, k);
     return true;
 }
 
+void stiff_kinks_absorb_residual(struct system_work *w, size_t k)
+{
+    const struct crossing *c = &w->lane[k].crossing;
+    const struct monitor *m = &w->program.monitor[c->monitor];
+    const struct function *g = &m->argument;
+    if (!w->lane[k].was_stiff || m->kind != GRAPH_SIGN || m->event != NO_INDEX || m->held != NULL)
+        return;
+    for (const struct partial *d = g->partial; d < g->partial + g->partial_count; d++) {
+        const double *diagonal = w->program.rhs[d->state].diagonal;
+        const double decay = diagonal != NULL ? -diagonal[k] * copysign(1, w->program.unit[k]) : 0;
+        if (!(decay * w->time_error[k] > 1) || d->value[k] == 0)
+            continue;
+        const double offset = fabs(g->series[k] / d->value[k]);
+        for (size_t i = 0; i < w->state_count; i++) {
+            double *before = &row_of(w, w->rate_before, i)[k];
+            const double jump = fabs(rate_of(w, i, k) - *before);
+            if (!(jump < 2 * read_entry(w, i, d->state, k) * offset))
+                continue;
+            row_of(w, w->local, i)[k] += 2 * jump / decay;
+            *before = rate_of(w, i, k);
+        }
+    }
+}
+
+bool stiff_kinks_hold_side(const struct system_work *w, const struct monitor *m, double end,
+                           size_t k)
+{
+    const struct function *g = &m->argument;
+    if (m->kind != GRAPH_SIGN || stiff_kinks_find_decay(w, g, k) == 0)
+        return false;
+    double error = 0;
+    for (size_t j = 0; j < w->error_tangents; j++)
+        error +=
+            fabs(function_differentiate(w, g, row_of(w, w->next_tangent, j * w->state_count), k));
+    for (const struct partial *d = g->partial; d < g->partial + g->partial_count; d++)
+        error += fabs(d->value[k]) * w->stiff->lane[k]->local[d->state];
+    return m->side[k] * end > w->error_weight[k] * sqrt(w->steps[k] + 1) * error;
+}
+
 /* ---- exits that rounding errors hide ---- */
+
+/* A switch may be a kink for its own states, and a jump for others. */
+static bool may_have_kink(const struct monitor *m, size_t k)
+{
+    return m->kind == GRAPH_SIGN && !m->is_in_signal &&
+           (m->is_continuous || (m->event == NO_INDEX && m->held == NULL && m->side[k] != 0));
+}
 
 static bool may_be_overdue(const struct system_work *w, const struct monitor *m, size_t k)
 {
@@ -155,9 +217,14 @@ static bool may_be_overdue(const struct system_work *w, const struct monitor *m,
     return fabs(g->series[k]) < HIDDEN_ROUNDINGS * UNIT_ROUNDOFF * size;
 }
 
-/* Compares the present rates with the final slopes of the step. Returns how fast they would carry
- * the argument of a kink to its present side, relative to its states, or 0 within the errors. */
-static double measure_drift(const struct system_work *w, const struct monitor *m, size_t k)
+/* How the present rates would carry the argument of a kink to its present side. */
+struct drift {
+    double distance; /* in the step, or 0 within the errors */
+    double rate;     /* relative to its states, or 0 within the errors and the tolerance */
+};
+
+/* Compares the present rates with the final slopes of the step. */
+static struct drift measure_drift(const struct system_work *w, const struct monitor *m, size_t k)
 {
     const struct lane_step *s = w->stiff->lane[k];
     const struct function *g = &m->argument;
@@ -168,15 +235,15 @@ static double measure_drift(const struct system_work *w, const struct monitor *m
         for (size_t j = 0; j < STAGES; j++)
             change -= (double)(j + 1) * s->polynomial[d->state].at[j];
         const double peak = row_of(w, w->peak, d->state)[k];
-        double own =
-            SLOPE_ERRORS * (s->error[d->state] + UNIT_ROUNDOFF * peak) + s->tolerance * peak;
+        double own = SLOPE_ERRORS * (s->error[d->state] + UNIT_ROUNDOFF * peak);
         for (const struct partial *e = f->partial; e < f->partial + f->partial_count; e++)
             own += s->last_step * fabs(e->value[k]) * (s->error[e->state] + s->local[e->state]);
         drift += m->side[k] * d->value[k] * change;
         error += fabs(d->value[k]) * own;
         size += fabs(d->value[k]) * row_of(w, w->peak, d->state)[k];
     }
-    return drift > error ? drift / (size * s->last_step) : 0;
+    const bool is_large = drift > error + s->tolerance * size;
+    return (struct drift){drift > error ? drift : 0, is_large ? drift / (size * s->last_step) : 0};
 }
 
 /* A stiff branch damps the errors, although the exact solution may be far away on the other one.
@@ -191,7 +258,8 @@ static bool has_lost_side(const struct system_work *w, const struct function *g,
     return peak > 0 && row_of(w, w->error, fast.partial->state)[k] > peak;
 }
 
-/* A branch that is also stiff would hold the solution on the kink too. */
+/* A branch that is also stiff would hold the solution on the kink too. Adds the distance
+ * of the drift to the errors, and returns its rate. */
 static double probe_branch(const struct system_work *w, const struct monitor *m, double side,
                            size_t k)
 {
@@ -199,14 +267,31 @@ static double probe_branch(const struct system_work *w, const struct monitor *m,
     if (side == own)
         return 0;
     const bool is_lost = has_lost_side(w, &m->argument, k);
-    double drift = 0;
+    struct drift drift = {0};
     m->side[k] = side;
     tape_run_start(w->program.tape);
     if (stiff_kinks_find_decay(w, &m->argument, k) == 0)
-        drift = is_lost ? INFINITY : measure_drift(w, m, k);
+        drift = is_lost ? (struct drift){.rate = INFINITY} : measure_drift(w, m, k);
     m->side[k] = own;
     tape_run_start(w->program.tape);
-    return drift;
+    if (drift.distance > 0 && (w->crosses & lane_bit(k)) == 0) {
+        const struct fast_state fast = find_fast_state(w, &m->argument, k);
+        spread_error(w, fast, drift.distance, w->local, k);
+        spread_error(w, fast, 2 * drift.distance, w->step_error, k);
+    }
+    return drift.rate;
+}
+
+/* The exact solution may enter a stiff branch later, and keeps its distance until then. */
+static void allow_for_late_entry(const struct system_work *w, size_t k)
+{
+    const struct lane *l = &w->lane[k];
+    if (!(fabs(w->start_time[k] - l->last_crossing) < l->last_crossing_error))
+        return;
+    const struct monitor *m = &w->program.monitor[l->previous.monitor];
+    const struct fast_state fast = find_fast_state(w, &m->argument, k);
+    if (may_have_kink(m, k))
+        spread_error(w, fast, fabs(l->previous.rate) * l->last_crossing_error, w->step_error, k);
 }
 
 /* A slow drift that ends soon is the delay that measure_exit accounts for. It also affects the
@@ -216,19 +301,21 @@ void stiff_kinks_check_branches(struct system_work *w, size_t k)
     const struct program *p = &w->program;
     struct lane_step *s = w->stiff->lane[k];
     double drift = 0;
+    allow_for_late_entry(w, k);
     for (const struct monitor *m = p->monitor; m < p->monitor + p->monitor_count; m++)
-        if (m->kind == GRAPH_SIGN && m->is_continuous && !m->is_in_signal && s->last_step > 0 &&
-            may_be_overdue(w, m, k) && stiff_kinks_find_decay(w, &m->argument, k) > 0)
+        if (may_have_kink(m, k) && s->last_step > 0 && may_be_overdue(w, m, k) &&
+            stiff_kinks_find_decay(w, &m->argument, k) > 0)
             drift += probe_branch(w, m, -1, k) + probe_branch(w, m, 1, k);
     if (drift == 0 || isnan(s->overdue_since))
         s->overdue_since = drift > 0 ? p->time[k] : NAN;
     if (drift == 0)
         return;
-    const double share = (w->crosses & lane_bit(k)) != 0 ? 0 : 2 * find_lesser(drift * s->step, 1);
-    for (size_t i = 0; i < w->state_count; i++)
-        row_of(w, w->step_error, i)[k] += s->local[i] + share * row_of(w, w->peak, i)[k];
     const double age = fabs(p->time[k] - w->lane[k].initial_time);
     const double on_branch = find_lesser(fabs(p->time[k] - w->lane[k].last_crossing), age);
+    const double share =
+        (w->crosses & lane_bit(k)) != 0 ? 0 : 2 * find_lesser(drift * on_branch, 1);
+    for (size_t i = 0; i < w->state_count; i++)
+        row_of(w, w->step_error, i)[k] += s->local[i] + share * row_of(w, w->peak, i)[k];
     if (drift * on_branch > OVERDUE_MAX || fabs(p->time[k] - s->overdue_since) > OVERDUE_MAX * age)
         reliability_doubt_step(w, lane_bit(k), CAUSE_SINGULAR_EQUATIONS);
 }

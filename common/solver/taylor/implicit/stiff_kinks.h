@@ -25,7 +25,17 @@ double stiff_kinks_bracket_exit(const struct margin *m, double depth, double ste
  * that crossing is too inaccurate. Otherwise adds its effect to the local errors. */
 bool stiff_kinks_accept_exit(const struct system_work *w, size_t k, double at);
 
-/* After an accepted implicit step: puts it in doubt if it has missed such an exit. */
+/* After a crossing, once the new rates are known. A stiff branch turns the residual of the crossing
+ * into a rate, but only for its decay time. That becomes a local error instead of a jump. */
+void stiff_kinks_absorb_residual(struct system_work *w, size_t k);
+
+/* Whether a stiff branch damps the errors so much that the side of a switch is certain at the end
+ * of the chosen step, where its argument has the value `end`. */
+bool stiff_kinks_hold_side(const struct system_work *w, const struct monitor *m, double end,
+                           size_t k);
+
+/* After an accepted implicit step: widens its errors if the exact solution may be on another
+ * branch, and puts it in doubt if it has missed such an exit. */
 void stiff_kinks_check_branches(struct system_work *w, size_t k);
 
 #endif

@@ -2,6 +2,7 @@
 #include "common/solver/taylor/switches/settling.h"
 
 #include "common/solver/taylor/implicit/implicit.h"
+#include "common/solver/taylor/implicit/stiff_kinks.h"
 #include "common/solver/taylor/switches/switches.h"
 #include <math.h>
 
@@ -47,19 +48,22 @@ static bool has_long_step(const struct system_work *w, size_t k)
            fabs(w->step[k] * w->program.unit[k]) > DURATION_MIN * elapsed;
 }
 
-static bool has_settled(const struct system_work *w, const struct function *g, size_t k)
+static bool has_settled(const struct system_work *w, const struct monitor *m, size_t k)
 {
+    const struct function *g = &m->argument;
     double error = 0;
     for (const struct partial *d = g->partial; d < g->partial + g->partial_count; d++)
         error += fabs(d->value[k]) * row_of(w, w->error, d->state)[k];
     if (!(fabs(g->series[k]) < APPROACH_MAX * error))
         return false;
-    const double distance = fmax(fabs(evaluate_series(w, g, LATE_PLACE * w->step[k], k)),
-                                 fabs(evaluate_series(w, g, w->step[k], k)));
+    const double end = evaluate_series(w, g, w->step[k], k);
+    const double distance =
+        fmax(fabs(evaluate_series(w, g, LATE_PLACE * w->step[k], k)), fabs(end));
     bool is_inexact = distance != 0;
     for (const struct partial *d = g->partial; d < g->partial + g->partial_count; d++)
         is_inexact |= d->value[k] != 0 && has_relaxed(w, d->state, k);
-    return is_inexact && distance < error && has_long_step(w, k);
+    return is_inexact && distance < error && has_long_step(w, k) &&
+           !stiff_kinks_hold_side(w, m, end, k);
 }
 
 static bool is_jump_of_signal(const struct monitor *m)
@@ -82,7 +86,7 @@ void settling_find(struct system_work *w)
         if (m->is_continuous || !m->uses_state || !(is_jump_of_signal(m) || is_jump_of_rate(m)))
             continue;
         FOR_LANES (k, lanes & ~implicit_find_distant(w, i))
-            if (has_settled(w, &m->argument, k) && (!m->is_in_signal || has_mean(w->system->model)))
+            if (has_settled(w, m, k) && (!m->is_in_signal || has_mean(w->system->model)))
                 w->grazing[i] |= lane_bit(k);
     }
 }

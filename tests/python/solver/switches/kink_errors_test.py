@@ -33,6 +33,16 @@ class Grazing(unittest.TestCase):
                 assert_array_less(abs(value - true), error + depth * true)
                 assert_array_less(error, tolerance)
 
+    def test_roots_of_ramps_that_are_a_few_rounding_errors_high(self):
+        depth = np.geomspace(1e-15, 1e-11, 60)
+        keys = {"start": {"x": 0, "u": 1, "z": 0}, "t": 10, "d": depth}
+        for power in 0.5, 1.5:
+            equations = ["x' = u", "u' = -x", f"z' = max(x - 1 + d, 0)^{power}"]
+            value, error = solve(equations, "z(end)", **keys)
+            true = 2 * depth**power * np.sqrt(2 * depth) * beta(0.5, power + 1)
+            assert_array_less(abs(value - true), error)
+            self.assertLess(np.median(error), 1e-9)
+
     def test_a_peak_detector_keeps_small_errors(self):
         equations = ["x' = u", "u' = -x", "z' = K*max(x - z, 0)"]
         keys = {"start": {"x": 0, "u": 1, "z": 1}, "t": 600, "K": np.geomspace(1, 1e8, 9)}
@@ -89,6 +99,44 @@ class Rectifiers(unittest.TestCase):
                 true = np.array([rectify(rate, p, 0.1, times) for p in frequencies])
                 self.assertFalse(np.any(abs(value - true) > error + 2e-15))
                 assert_array_less(error[:, times < 0.15], 1e-5)
+
+    def test_a_stiff_branch_does_not_erase_a_large_error(self):
+        times, frequencies = np.linspace(0, 10, 401), np.linspace(0.7, 2.5, 12)
+        keys = {"start": {"x": 0.5, "q": 0.5}, "t": times, "p": frequencies, "tolerance": 1e-3}
+        keys |= {"let": {"m": "sin(p*t) - x"}, "max_steps": 5000}
+        for ramp, duty, rate in itertools.product(RAMPS, ["0", "(m > 0)"], [1e14, 1e15, 1e18]):
+            with self.subTest(ramp, duty=duty, K=rate):
+                value, error = solve([f"x' = K*{ramp} - x/10", f"q' = {duty}"], "x", K=rate, **keys)
+                true = np.array([rectify(rate, p, 0.1, times) for p in frequencies])
+                self.assertFalse(np.any(abs(value - true) > error + 2e-15))
+
+    def test_errors_hold_close_to_entries_and_exits(self):
+        times, frequencies = np.linspace(0, 10, 20001), np.linspace(0.7, 2.5, 12)
+        equations = ["x' = K*max(s - x, 0) - x/10", "s' = p*c", "c' = -p*s"]
+        keys = {"start": {"x": 0.5, "s": 0, "c": 1}, "t": times, "p": frequencies}
+        for rate in 1e12, 1e13:
+            value, error = solve(equations, "x", K=rate, tolerance=1e-3, **keys)
+            true = np.array([rectify(rate, p, 0.1, times) for p in frequencies])
+            assert_array_less(abs(value - true), error + 4e-15)
+
+    def test_a_solution_that_follows_its_kink_keeps_its_errors(self):
+        p = np.linspace(0.7, 2.5, 24)
+        for rate in 1e10, 1e12:
+            keys = {"start": {"x": -1}, "t": 10, "p": p, "K": rate, "tolerance": 1e-7}
+            value, error = solve("x' = p*cos(p*t) + K*max(sin(p*t) - x, 0)", "x(end)", **keys)
+            assert_array_less(abs(value - np.sin(10 * p)), error + 2e-15)
+            assert_array_less(error, 0.05)
+
+    def test_a_diode_that_also_switches_a_clock(self):
+        times, frequencies = np.linspace(0, 10, 41), np.linspace(0.7, 2.5, 12)
+        equations = ["x' = K*max(sin(p*t) - x, 0) - x/10", "q' = where(sin(p*t) > x, 1, 0)"]
+        equations += [f"y{i}' = K*(x^2 - y{i}*(1 + y{i}))" for i in range(8)]
+        start = {"x": 0.5, "q": 0.5} | {f"y{i}": 0.1 for i in range(8)}
+        keys = {"start": start, "t": times, "p": frequencies, "K": 1e8, "tolerance": 1e-5}
+        value, error = solve(equations, "x", **keys)
+        true = np.array([rectify(1e8, p, 0.1, times) for p in frequencies])
+        assert_array_less(abs(value - true), error + 2e-15)
+        self.assertGreaterEqual(np.isfinite(error[:, -1]).sum(), 9)
 
     def test_an_overdamped_contact_is_released(self):
         """The inertia changes the solution by about 1/K."""
