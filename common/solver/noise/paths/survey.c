@@ -23,6 +23,7 @@ struct survey {
     path_row *previous;           /* [2 switch_count] the switching functions and their rates */
     struct switch_counts *counts; /* [switch_count] */
     double *layer_steps;          /* [observable_count] */
+    double *score;                /* [score_count] summed over the steps and the lanes */
     double steps, weight;         /* summed over the lanes */
     double pole_tests, pole_passages, hazards, skipped_pulses;
     double interruptions, previous_step;
@@ -37,6 +38,7 @@ struct survey *survey_create(const struct scheme *s)
     survey->previous = path_rows_create(2 * s->survey.switch_count);
     survey->counts = mem_alloc(s->survey.switch_count, sizeof *survey->counts);
     survey->layer_steps = mem_alloc(s->sde.model->observable_count, sizeof *survey->layer_steps);
+    survey->score = mem_alloc(s->score_count, sizeof *survey->score);
     return survey;
 }
 
@@ -46,6 +48,7 @@ void survey_destroy(struct survey *s)
     mem_free(s->previous);
     mem_free(s->counts);
     mem_free(s->layer_steps);
+    mem_free(s->score);
     mem_free(s);
 }
 
@@ -54,6 +57,7 @@ void survey_reset(struct survey *s)
     memset(s->rate, 0, s->scheme->sde.size * sizeof *s->rate);
     memset(s->counts, 0, s->scheme->survey.switch_count * sizeof *s->counts);
     memset(s->layer_steps, 0, s->scheme->sde.model->observable_count * sizeof *s->layer_steps);
+    memset(s->score, 0, s->scheme->score_count * sizeof *s->score);
     s->steps = s->weight = s->interruptions = s->phase = 0;
     s->pole_tests = s->pole_passages = s->hazards = s->skipped_pulses = 0;
 }
@@ -105,6 +109,14 @@ static int count_positive(const struct level *l, const double *row)
                                 *l->block.live);
 }
 
+static double add_scores(const struct level *l, const double *row)
+{
+    double sum = count_positive(l, row);
+    FOR_PATHS (k, l->kernel->find_less(row, l->rows[l->scheme->row.variate]) & *l->block.live)
+        sum += row[k];
+    return sum;
+}
+
 void survey_observe(struct survey *s, struct level *fine, double time, bool is_first_block)
 {
     const struct scheme *scheme = s->scheme;
@@ -123,8 +135,10 @@ void survey_observe(struct survey *s, struct level *fine, double time, bool is_f
     observe_rates(s, fine);
     observe_switches(s, fine);
     path_row *test = fine->results + 2 * (scheme->sde.size + codes->switch_count);
-    for (size_t j = 0; j < scheme->pulse_tests.count; j++)
+    for (size_t j = 0; j < scheme->pulse_tests.count - scheme->score_count; j++)
         s->skipped_pulses += count_positive(fine, *test++);
+    for (size_t j = 0; j < scheme->score_count; j++, test++)
+        s->score[j] += add_scores(fine, *test);
     if (!node_is(scheme->sde.graph, scheme->hazard, 0))
         s->hazards += count_positive(fine, *test);
 }
@@ -209,7 +223,10 @@ bool survey_is_at_rest(const struct survey *s, size_t state)
 
 bool survey_has_hazards(const struct survey *s)
 {
-    return s->hazards + s->skipped_pulses > LAYER_STEPS_FREE;
+    double score = 0;
+    for (size_t j = 0; j < s->scheme->score_count; j++)
+        score = fmax(score, s->score[j]);
+    return s->hazards + s->skipped_pulses + score > LAYER_STEPS_FREE;
 }
 
 cause_set survey_find_singularity(const struct survey *s, size_t statistic, double paths)

@@ -129,7 +129,7 @@ int scheme_init(struct scheme *s, const struct model *m, bool has_steps, struct 
     empty_rates_define(&s->sde);
     s->hazard = hazards_write_test(s);
     if (has_steps && !(s->has_runs && m->noise->step != NODE_NONE))
-        s->pulse_tests = narrow_pulses_write_tests(s);
+        narrow_pulses_write_tests(s, m);
     s->overshoot_count = count_overshoots(s);
     lay_out_rows(s);
     find_early_ends(s, m);

@@ -87,6 +87,7 @@ struct scheme {
     size_t overshoot_count;
     node_id hazard;               /* see hazards.h */
     struct node_list pulse_tests; /* see narrow_pulses.h */
+    size_t score_count;           /* the same */
     struct code *step;            /* the offset keeps its two ends away from any jump in time */
     struct code_inputs step_inputs;
     struct event_codes events;
@@ -106,6 +107,12 @@ void scheme_fini(struct scheme *s);
 static inline size_t scheme_count_checks(const struct scheme *s)
 {
     return s->has_runs ? s->overshoot_count + s->pulse_tests.count : 0;
+}
+
+/* Returns the number of those results that precede the scores. */
+static inline size_t scheme_find_scores(const struct scheme *s)
+{
+    return scheme_count_checks(s) - s->score_count;
 }
 
 /* ---- for the files that write the codes ---- */

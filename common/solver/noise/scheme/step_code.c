@@ -130,14 +130,14 @@ static bool add_platen_terms(const struct step_writer *w)
     const struct sde *e = w->sde;
     const struct model_noise *noise = e->model->noise;
     const size_t count = noise->term_count;
+    const size_t nodes_max = e->graph->count + STEP_NODES_MAX;
     node_id *own = mem_alloc(2 * count, sizeof *own), *other = own + count;
     bool is_constant = true;
     for (size_t k = 0; k < count; k++)
         is_constant &= !node_varies(e->graph, e->factor[k]);
     advance_states(w, e->variable, e->step, w->slope[0]);
     const bool is_separable = !is_constant && separable_noise_applies(e->model);
-    for (struct column c = {0};
-         !is_constant && c.end < count && e->graph->count <= STEP_NODES_MAX;) {
+    for (struct column c = {0}; !is_constant && c.end < count && e->graph->count <= nodes_max;) {
         bool has_own = false, has_other = false;
         c = (struct column){c.end, is_separable ? count : noise_find_column_end(noise, c.end)};
         for (size_t k = 0; k < count; k++) {
@@ -153,7 +153,7 @@ static bool add_platen_terms(const struct step_writer *w)
             probe_column(w, c, other, e->variable, w->begin);
     }
     mem_free(own);
-    return e->graph->count <= STEP_NODES_MAX;
+    return e->graph->count <= nodes_max;
 }
 
 /* ---- bridges ---- */

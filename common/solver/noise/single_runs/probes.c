@@ -236,7 +236,7 @@ void probes_reset(struct probes *p, uint64_t lane)
     for (size_t j = lane; j < p->tested_count * b->width; j += b->width)
         p->least[j] = p->greatest[j] = b->side[LEVEL_FINE].rows[j];
     for (size_t side = 0; side < b->side_count; side++)
-        for (size_t j = lane; j < scheme_count_checks(b->scheme) * b->width; j += b->width)
+        for (size_t j = lane; j < scheme_find_scores(b->scheme) * b->width; j += b->width)
             b->side[side].overshoot[j] = 0;
     p->weight[lane] = 0;
     p->mixing_memory[lane] = b->taken > 0 ? p->mixing_memory[lane] : 0;
@@ -503,7 +503,7 @@ double probes_judge_overshoots(const struct probes *p, uint64_t lane)
     const struct run_block *b = p->block;
     const size_t end = b->scheme->overshoot_count * b->width;
     for (size_t side = 0; side < b->side_count; side++)
-        for (size_t j = end + lane; j < scheme_count_checks(b->scheme) * b->width; j += b->width)
+        for (size_t j = end + lane; j < scheme_find_scores(b->scheme) * b->width; j += b->width)
             if (b->side[side].overshoot[j] > 0) /* a step has passed over a pulse */
                 return INFINITY;
     double least = TINY, ratio = 0;

@@ -2,6 +2,7 @@
 #include "common/solver/noise/single_runs/run_block.h"
 
 #include "common/base/extremes.h"
+#include "common/solver/noise/scheme/narrow_pulses.h"
 #include <string.h>
 
 #define MAGNITUDE_MAX     1e150
@@ -275,6 +276,7 @@ static void start_side(struct run_block *b, size_t number)
         side->points.mesh[k] = b->lane[k].mesh;
         side->points.step[k] = b->lane[k].step;
     }
+    memset(side->overshoot, 0, scheme_count_checks(s) * b->width * sizeof(double));
     memset(side->points.open, 0, m->observable_count * sizeof(path_set));
     memset(side->points.crossings, 0, s->watches.moving_count * sizeof *side->points.crossings);
     for (size_t j = 0; j < m->parameter_count - SDE_PARAMETERS; j++)
@@ -389,7 +391,7 @@ static inline void note_overshoots(struct run_block *b, size_t side)
 {
     const double *restrict present = run_block_find_row(b, side, b->scheme->row.overshoot);
     double *restrict largest = b->side[side].overshoot;
-    const size_t end = scheme_count_checks(b->scheme) * b->width;
+    const size_t end = scheme_find_scores(b->scheme) * b->width;
     const path_set live = run_block_find_live(b, side);
     if (live == b->running)
         for (size_t j = 0; j < end; j++)
@@ -398,6 +400,22 @@ static inline void note_overshoots(struct run_block *b, size_t side)
         FOR_PATHS (k, live)
             for (size_t j = k; j < end; j += b->width)
                 largest[j] = find_greater(present[j], largest[j]);
+}
+
+static void add_scores(struct run_block *b)
+{
+    const double *restrict score = run_block_find_row(b, LEVEL_FINE, b->scheme->row.overshoot);
+    double *restrict sum = b->side[LEVEL_FINE].overshoot;
+    const size_t first = scheme_find_scores(b->scheme) * b->width;
+    const size_t end = scheme_count_checks(b->scheme) * b->width;
+    const path_set live = run_block_find_live(b, LEVEL_FINE);
+    if (live == b->running)
+        for (size_t j = first; j < end; j++)
+            sum[j] += isnan(score[j]) ? 0 : score[j];
+    else
+        FOR_PATHS (k, live)
+            for (size_t j = first + k; j < end; j += b->width)
+                sum[j] += isnan(score[j]) ? 0 : score[j];
 }
 
 static inline void take_step(struct run_block *b, size_t side)
@@ -412,6 +430,8 @@ static inline void take_step(struct run_block *b, size_t side)
     }
     run_block_execute(b, side);
     note_overshoots(b, side);
+    if (side == LEVEL_FINE && s->score_count > 0)
+        add_scores(b);
     if (s->watches.moving_count > 0)
         cross_thresholds(b, side);
     else
@@ -449,6 +469,15 @@ bool run_block_is_bounded(const struct run_block *b, size_t side, uint64_t lane)
             !isfinite(run_block_find_row(b, side, e->state_of[i])[lane]))
             return false;
     return true;
+}
+
+bool run_block_has_missed_pulse(const struct run_block *b, uint64_t lane)
+{
+    for (size_t j = scheme_find_scores(b->scheme); j < scheme_count_checks(b->scheme); j++)
+        if (!narrow_pulses_accept_score(b->side[LEVEL_FINE].overshoot[j * b->width + lane],
+                                        b->has_twins))
+            return true;
+    return false;
 }
 
 /* A step of 0 keeps an idle lane from decaying into slow subnormal numbers. */

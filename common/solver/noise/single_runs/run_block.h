@@ -34,7 +34,9 @@ struct run_side {
     double *rows; /* those of the level, or the narrow ones */
     double *narrow_rows;
     size_t narrow_size; /* numbers */
-    double *overshoot;  /* [scheme_count_checks][width] the largest since the caller set it to 0 */
+    /* [scheme_count_checks][width] the largest since the caller set it to 0; for a score of the
+     * fine side, its sum over the run. */
+    double *overshoot;
 };
 
 struct run_block {
@@ -115,6 +117,9 @@ void run_block_advance(struct run_block *b, uint64_t steps);
 
 /* Whether the states of a lane are small enough to be squared, and its open means are finite. */
 bool run_block_is_bounded(const struct run_block *b, size_t side, uint64_t lane);
+
+/* Whether the run has skipped a pulse too often; see narrow_pulses.h. */
+bool run_block_has_missed_pulse(const struct run_block *b, uint64_t lane);
 
 void run_block_drop_twin(struct run_block *b, uint64_t lane);
 void run_block_release(struct run_block *b, uint64_t lane);

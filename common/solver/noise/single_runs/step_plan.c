@@ -80,6 +80,12 @@ void step_plan_restart(struct step_plan *p, double step)
     p->repetitions = GROWTH_REPETITIONS;
 }
 
+void step_plan_refine_earlier(struct step_plan *p, size_t stretch)
+{
+    for (size_t k = 0; k < stretch; k++)
+        p->stretch[k].depth++;
+}
+
 /* Returns the steps of depth 0 that the run has seen, including the next one, which is probed. */
 static uint64_t count_seen_steps(const struct stretch *s, uint64_t taken)
 {

@@ -14,7 +14,7 @@
  * No decision may discard random numbers that the run has seen. If a rare spike needs shorter
  * steps, and the run then started again with new numbers, the spike would be lost, and its rate
  * biased. There are therefore only two decisions. A new stretch may begin where the run has not yet
- * been. Or the run is repeated with halved steps in its last stretch, along the same Brownian path
+ * been. Or the run is repeated with halved steps, along the same Brownian path
  * (brownian.h). */
 
 enum { STRETCHES_MAX = 48 };
@@ -58,6 +58,9 @@ bool step_plan_shorten(struct step_plan *p, double step, double excess);
 /* Replaces all stretches by one, whose steps may not grow. This discards random numbers, so it is
  * only for a run that has lost its errors. */
 void step_plan_restart(struct step_plan *p, double step);
+
+/* Halves the steps of all stretches before this one. */
+void step_plan_refine_earlier(struct step_plan *p, size_t stretch);
 
 /* The next two follow `taken` steps of a stretch. */
 

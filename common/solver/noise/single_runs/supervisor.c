@@ -232,15 +232,12 @@ static uint64_t find_stretch_end(const struct attempt *a)
                                           : UINT64_MAX;
 }
 
-/* Returns whether the epoch had no overshoot that shorter steps can cure. Otherwise the lane has
- * left. An overshoot throws the state too far for its size to tell the right step. */
-static bool accept_overshoots(struct supervisor *s, uint64_t k)
+/* An overshoot throws the state too far for its size to tell the right step. */
+static void repeat_for_overshoot(struct supervisor *s, uint64_t k)
 {
     struct attempt *a = &s->attempt[k];
     struct run *run = a->run;
     const struct run_lane *lane = &s->block->lane[k];
-    if (run->is_thrown || probes_judge_overshoots(s->probes, k) <= 1)
-        return true;
     if (run->overshoots == 0)
         run->overshoot_step = lane->longest_step;
     const bool is_affordable =
@@ -248,12 +245,21 @@ static bool accept_overshoots(struct supervisor *s, uint64_t k)
         2 * step_plan_count_steps(&a->plan, a->stretch) <= lane->mesh->run_steps_max;
     if (run->overshoots++ < OVERSHOOTS_MAX && is_affordable) {
         repeat_run(s, k, 2);
-        return false;
+        return;
     }
     run->is_thrown = true; /* the errors will be infinite, so very short steps are of no use */
     step_plan_restart(&a->plan, fmax(run->overshoot_step / THROWN_DIVISOR, lane->longest_step));
     a->stretch = 0;
     leave_block(s, k);
+}
+
+/* Returns whether the epoch had no overshoot that shorter steps can cure. Otherwise the lane has
+ * left. */
+static bool accept_overshoots(struct supervisor *s, uint64_t k)
+{
+    if (s->attempt[k].run->is_thrown || probes_judge_overshoots(s->probes, k) <= 1)
+        return true;
+    repeat_for_overshoot(s, k);
     return false;
 }
 
@@ -378,13 +384,18 @@ static void await_control_run(struct supervisor *s, uint64_t k)
 
 static void finish_run(struct supervisor *s, uint64_t k)
 {
-    const struct attempt *a = &s->attempt[k];
+    struct attempt *a = &s->attempt[k];
     if (s->probes != NULL &&
         !accept_epoch(s, k, a->epoch_probes > 0 ? probes_judge(s->probes, k) : 0))
         return;
     if (control_run_is_needed(&a->run->control)) {
         run_errors_revise(s->errors, k, &a->run->control);
         end_run(s, k, PATHS_DONE);
+        return;
+    }
+    if (!a->run->is_thrown && run_block_has_missed_pulse(s->block, k)) {
+        step_plan_refine_earlier(&a->plan, a->stretch); /* any stretch may have the skips */
+        repeat_for_overshoot(s, k);
         return;
     }
     run_errors_store(s->errors, k, a->run->is_thrown ? CAUSE_SINGULAR_EQUATIONS : CAUSE_NONE,

@@ -116,6 +116,75 @@ class WeakNoise(unittest.TestCase):
         for output in f"mean({pulses[0]})", f"first({pulses[0]} > 0.5)":
             self.assert_limited(["x' = 1"], {"x": 0}, output, let=let)
 
+    def assert_pulse_is_found(self, pulse, **keys):
+        let = {"u": "x - 1.2345", "v": "y - 2.469", "d": 1e-7, "D": "d*(2 + sin(y))"}
+        with self.subTest(pulse=pulse):
+            equations = ["x' = 1", "y' = 2", f"q' = ({pulse})/d"]
+            chart = solve(equations, {"x": 0, "y": 0, "q": 0}, "q(end)", let=let, **keys)
+            self.assertEqual((chart.status, chart.error["F"]), (LIMITED, np.inf))
+
+    def test_a_spot_in_several_variables(self):
+        spot = "q' = exp(-((x - sin(2))^2 + (x' - cos(2))^2)/d^2)/d"
+        job = ["x'' = -x", spot], LAUNCH | {"q": 0}, "q(end)"
+        self.assert_right(np.sqrt(np.pi) * (1 + 0.002**2 / 16), *job, let={"d": 0.002})
+        self.assert_limited(*job, let={"d": 1e-7})
+        for pulse in (
+            "exp(-(u/d)^2 - (v/(3*d))^2)",
+            "exp((-u*u - u*v - 2*v*v)/d^2)",
+            "exp((cos(u) + cos(v) - 2)/d^2)",
+            "hypot(u, v) < d",
+            "sqrt(u^2 + v^2) < d",
+            "max(abs(u), abs(v)) < d",
+        ):
+            self.assert_pulse_is_found(pulse)
+
+    def test_a_pulse_of_varying_width(self):
+        job = ["x' = 1", "q' = exp(-(x - 1.2345)^2/D^2)/D"], {"x": 0, "q": 0}, "q(end)"
+        self.assert_right(np.sqrt(np.pi), *job, let={"D": "0.002*(1 + w/1e9)"})
+        self.assert_limited(*job, let={"D": "1e-7*(1 + t)"})
+        for pulse in (
+            "abs(u) < D",
+            "u^2 < D^2",
+            "(D^2/(u^2 + D^2))^3",
+            "mod(u, 2) < D",
+            "(u > 0)*(u < D)",
+            "tanh(u/D) - tanh((u - 3*D)/D)",
+        ):
+            self.assert_pulse_is_found(pulse)
+
+    def test_a_pulse_in_a_mean_of_a_random_variable(self):
+        job = ["x' = 1 + 1e-12*xi"], {"x": 0}, "integral(exp(-((x - 1.2345)/d)^2))/d"
+        for paths in 1, 64:
+            assert_covers(solve(*job, paths, let={"d": 0.003}), np.sqrt(np.pi), 10)
+        self.assert_limited(*job, let={"d": 1e-7})
+        reset = {"spike": {"when": "x > 1.5", "set": {"x": 0}}}
+        self.assert_limited(["x' = 1"], *job[1:], let={"d": 1e-7}, events=reset)
+        self.assert_limited(["x' = xi"], {"x": 0.01}, "mean(abs(x) < 1e-10)")
+
+    def test_one_sample_of_a_pulse_needs_an_error(self):
+        job = ["x' = 1 + 1e-12*xi"], {"x": 0}, "integral(exp(-((x - c)/0.002)^2))/0.002"
+        chart = solve(*job, c=np.linspace(1, 4, 64), error_control="local")
+        np.testing.assert_allclose(chart["F"], np.sqrt(np.pi), rtol=0.3)
+
+    def test_a_peak_in_a_table(self):
+        x = np.sort(np.r_[np.linspace(-3, 9, 100) + 0.01, 1e-7 * np.arange(-9, 10)])
+        peak = np.exp(-((x / 1e-7) ** 2))
+        table = {"x": x, "values": peak, "interpolation": "linear"}
+        self.assert_limited(["x' = 1"], {"x": -1.2345}, "mean(U(x))", U=table)
+        self.assert_pulse_is_found("U(u)", U=table | {"values": x - peak})
+        self.assert_pulse_is_found("U(u, v)", U=table | {"y": x, "values": np.outer(peak, peak)})
+
+    def test_a_pulse_among_many_terms(self):
+        for term in "exp(-((u + 9*(j - 199))/d)^2)", "(-1)^j*tanh((u + 9*floor(j/2 - 99))/d - j)":
+            self.assert_pulse_is_found(f"sum({term}, j)", index={"j": 200})
+
+    def test_ordinary_spots_keep_their_errors(self):
+        let = {"r": "sqrt((x - w)^2 + y^2 + 1e-18)"}
+        for force in "x*exp(-r^2/0.1)", "(w - x)/r", "y*(x - w)/r^2", "(abs(x) < y)":
+            equations = [f"x' = y - x + {force}", "y' = w - x"]
+            chart = solve(equations, {"x": 1, "y": 1}, "mean(x^2)", let=let, t=100)
+            self.assertLess(chart.error["F"], 2, force)
+
     def test_a_pulse_in_a_matrix_product(self):
         equations = ["x[j]' = 1 + 1e-3*sum(cos(j*k)*exp(-(x[k]/1e-7)^2)/1e-7, k)"]
         chart = solve(equations, {"x[j]": -1.2345}, "x[0](end)", index={"j": 64, "k": 64})
