@@ -177,6 +177,15 @@ class Cutoffs(unittest.TestCase):
             for d, true in (-1e-6, 1), (1e-6, 2 + 1e-6 + np.sin(6 * a)):
                 assert_covers(solve_and_count(equations, **job, d=d)[0], true, 1e-7)
 
+    def test_no_method_passes_a_touched_cutoff_of_several_variables(self):
+        equations = ["x' = where(x + y > 1, a*cos(a*t), 0) + y", "y' = -y"]
+        job = {"start": {"x": 1.5, "y": 0.5}, "t": 6, "output": "x(end)", "tolerance": 1e-3}
+        job["a"] = np.linspace(1.1, 1.5, 200)
+        for solver in SOLVERS:
+            with warnings.catch_warnings(action="ignore"):
+                chart = solve_and_count(equations, **job, solver=solver)[0]
+            np.testing.assert_array_equal(chart.error["F"], np.inf, solver)
+
     def test_a_stopped_state_does_not_count_as_beyond_its_level(self):
         a = np.linspace(0.5, 2.5, POINTS)
         job = {"start": {"x": 0, "y": 0}, "t": 1, "a": a}
