@@ -18,6 +18,7 @@ enum {
     LATE_INTERVAL = 32,
     EARLY_STEPS = 4096,
     BLOCK_PIECES = 8, /* of a time average, if the observations are that frequent */
+    INDICATOR_DEPTH = 6,
 };
 
 /* A mean or a count of one lane. Its *sum* is the integral of the signal, or the count. */
@@ -253,6 +254,31 @@ static bool is_cut_short(const struct run_block *b, size_t i, uint64_t lane)
     return (open & path_bit(lane)) != 0 || isnan(b->side[LEVEL_COARSE].level->observed[i][lane]);
 }
 
+/* Whether a node is a comparison, or a product or difference of comparisons and 1. */
+static bool is_indicator(const struct expr_graph *g, node_id n, int depth)
+{
+    const struct expr_node *x = &g->node[n];
+    if (depth > 0 && (x->op == NODE_MUL || x->op == NODE_SUB))
+        return is_indicator(g, x->a, depth - 1) && is_indicator(g, x->b, depth - 1);
+    return x->op == NODE_STEP || node_is(g, n, 1);
+}
+
+/* A count is uncertain by one event. The time for which a condition on the states holds is
+ * uncertain by one step, even if the run and its twin agree on it. */
+static double find_resolution(const struct run_errors *e, size_t i, uint64_t lane, double window)
+{
+    const struct model *m = find_model(e);
+    const struct observable *o = &m->observable[i];
+    if (o->kind == OBSERVE_COUNT)
+        return 1;
+    const struct run_lane *own = &e->block->lane[lane];
+    const double share = e->block->side[LEVEL_FINE].level->observed[i][lane];
+    const double step = fmax(own->step, own->longest_step) / window;
+    const bool counts_steps = (m->graph.node[o->node].uses & USES_STATE) != 0 &&
+                              (o->is_duration || is_indicator(&m->graph, o->node, INDICATOR_DEPTH));
+    return counts_steps && fmin(share, 1 - share) > step / 4 ? step : 0;
+}
+
 static struct bound bound_average(const struct run_errors *e, size_t i, uint64_t lane)
 {
     const struct run_block *b = e->block;
@@ -273,7 +299,8 @@ static struct bound bound_average(const struct run_errors *e, size_t i, uint64_t
         return statistical;
     }
     const double distance = a->distance / (is_count ? 1 : w.end - w.begin);
-    const double of_path = AVERAGE_SAFETY * fmax(distance, difference) + is_count;
+    const double of_path =
+        AVERAGE_SAFETY * fmax(distance, difference) + find_resolution(e, i, lane, w.end - w.begin);
     if (!is_count && !isfinite(statistical.error)) {
         const double fluctuation = time_average_find_fluctuation(&a->record);
         a->fluctuation = fluctuation > of_path ? fluctuation : 0;

@@ -198,6 +198,13 @@ class WeakNoise(unittest.TestCase):
         chart = solve(["x' = w - x"], {"x": 0}, "mean(abs(x) < 1e-4)/2e-4", t=1e5)
         assert_covers(chart, np.sqrt(2 / np.pi), 0.5)
 
+    def test_the_time_in_a_band_is_uncertain_by_a_step(self):
+        band = "0.3 + j*0.002 <= x < 0.3 + (j + 1)*0.002"
+        job = {"start": {"x": 0}, "t": 5, "index": {"j": 200}, "noise": "xi", "threads": 1}
+        for output in f"duration({band})", f"5*mean({band})":
+            chart = hs.solve("x' = 1 + 1e-9*xi", **job, output={"F[j]": f"sample({output})"})
+            assert_covers(chart, 0.002, 1)
+
 
 if __name__ == "__main__":
     unittest.main()
