@@ -612,8 +612,12 @@ void narrow_pulses_write_tests(struct scheme *s, const struct model *m)
 {
     struct pulse_search p = {.scheme = s, .graph = s->sde.graph, .bin.node = NODE_NONE};
     search_formulas(&p);
-    search_tables(&p, m, false);
-    search_tables(&p, m, true);
+    if (m->table_count > 0) {
+        search_tables(&p, m, false);
+        search_tables(&p, m, true);
+    }
+    if (p.candidates.len == 0)
+        return;
     const struct candidate *c = (const void *)p.candidates.data;
     const struct node_range *r = (const void *)p.ranges.data;
     const struct motion motion = find_motion(&s->sde, r, p.ranges.len / sizeof *r);
