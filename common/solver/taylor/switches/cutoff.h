@@ -40,6 +40,9 @@ bool cutoff_record_crossing(struct system_work *w, size_t k);
  * where(x < c and f < 0, 0, f). A near miss of its level is harmless. */
 bool cutoff_is_guard(const struct system_work *w, const struct monitor *m, size_t k);
 
+/* Whether the exact solution may turn back before the level that the lane has just reached. */
+bool cutoff_may_be_missed(const struct system_work *w, size_t k);
+
 /* A state that turns back within its error of any other cutoff may either stop there or recover,
  * and no small error covers both. The first function puts the step in doubt if the lane grazes the
  * monitor in this way. The second does so, after jump_measure, if the lane has only just crossed

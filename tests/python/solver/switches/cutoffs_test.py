@@ -143,6 +143,20 @@ class Cutoffs(unittest.TestCase):
         assert_covers(chart, 0.5 + (1 + np.cos(30 * a)) / a, 1e-6)
         self.assertEqual(work["taylor"].attempts, POINTS)
 
+    def test_a_guard_that_may_have_been_missed_keeps_the_error(self):
+        """The exact solution turns back just above the level, but the computed one may reach it."""
+        rate = "where(x <= c and -a*sin(t)*x < 0, 0, -a*sin(t)*x)"
+        for level, atol, follower in (
+            (1e-20, 1e-6, f"{rate} + 1e6*(x - z)"),
+            (1e-12, 0, "sign(x + z)"),  # with this jump, the guard is a surface of sliding
+        ):
+            a = -(np.log(level) + np.geomspace(1e-8, 1e-2, 40)) / 2
+            job = {"start": {"x": 1, "z": 1}, "t": 6, "output": "x(4)", "a": a, "c": level}
+            job |= {"tolerance": 1e-6, "atol": atol, "solver": "taylor"}
+            with self.subTest(follower), warnings.catch_warnings(action="ignore"):
+                chart, _ = solve_and_count([f"x' = {rate}", f"z' = {follower}"], **job)
+                assert_covers(chart, np.exp(a * (np.cos(4) - 1)), 1e-9, rtol=1e-12)
+
     def test_the_time_of_a_release(self):
         a = np.linspace(1, 1.4, 20)
         job = {"start": {"x": 0}, "t": 7, "a": a, "let": {"f": "cos(a*t) - 0.1"}}
