@@ -63,7 +63,8 @@ void gaps_predict(struct system_work *w)
 }
 
 /* A function without a finite value is left to dense.c and sides.c. One that starts from zero has
- * no size of its own, and is measured against its least value in the rejected steps. */
+ * no size of its own, and is measured against its least value in the rejected steps. Near the
+ * underflow, as for a power of a tiny state, no shorter step would give it more digits. */
 static bool is_mispredicted(struct system_work *w, size_t index, size_t k)
 {
     const struct function *f = find_function(w, index);
@@ -77,7 +78,7 @@ static bool is_mispredicted(struct system_work *w, size_t index, size_t k)
     const double own = row_of(w, w->predicted_size, index)[k], size = own > 0 ? own : *seen;
     const double allowed =
         TOLERANCE_FACTOR * w->local_tolerance[k] * size + ROUNDINGS * UNIT_ROUNDOFF * noise;
-    if (!isfinite(mismatch) || !(mismatch > allowed))
+    if (!isfinite(mismatch) || !(mismatch > allowed + STATE_NEGLIGIBLE))
         return false;
     *seen = find_lesser(fabs(f->series[k]), *seen > 0 ? *seen : INFINITY);
     return true;

@@ -32,6 +32,14 @@ class Onset(unittest.TestCase):
         true = 1e-20 ** (1 / (EXPONENTS + 1))
         assert_covers(solve_power("first(y > 1e-20)"), true, true / 10)
 
+    def test_guards_do_not_stall_a_cascade_whose_rates_underflow(self):
+        rates = ["1 - y0", *(f"y{j - 1}^n/(0.2 + y{j - 1}^n) - y{j}" for j in range(1, 5))]
+        job = KEYS | {"start": {f"y{j}": 0 for j in range(5)}, "output": "y4(end)"}
+        plain, _ = solve_and_count([f"y{j}' = {f}" for j, f in enumerate(rates)], **job)
+        equations = [f"y{j}' = where(y{j} <= 0 and {f} < 0, 0, {f})" for j, f in enumerate(rates)]
+        chart, _ = solve_and_count(equations, **job, max_steps=3000)
+        assert_covers(chart, plain["F"], 1e-6, slack=plain.error["F"])
+
 
 if __name__ == "__main__":
     unittest.main()
