@@ -1,6 +1,9 @@
 /* See hazards.h. The tests predict the end of the step by Euler's method. */
 #include "common/solver/noise/scheme/hazards.h"
 
+#include "common/model/rewrite/lookup.h"
+#include "common/model/table_knots.h"
+
 #define TRANSIENT_EXCESS 2    /* times the range that a guard allows */
 #define JUMP_EXCESS      4    /* times the change that a smooth rate would have in a step */
 #define GAP_MIN          1e-9 /* of a step; it covers the rounding errors of synchronous events */
@@ -53,14 +56,30 @@ static void evaluate_after_step(const struct sde *e, const node_id *roots, size_
 
 /* ---- sticking ---- */
 
+static bool has_discontinuous_lookup(const struct model *m)
+{
+    bool *is_checked = mem_alloc(m->table_count + 1, sizeof *is_checked), is_found = false;
+    for (const struct expr_node *x = m->graph.node; x < m->graph.node + m->graph.count; x++) {
+        if (x->op != NODE_TABLE || (x->uses & USES_STATE) == 0 || is_checked[x->index])
+            continue;
+        is_checked[x->index] = true;
+        is_found |= table_knots_have_jump(&m->table[x->index], 0);
+    }
+    mem_free(is_checked);
+    return is_found;
+}
+
+/* The steps by which a continuous table selects its piece are no jumps. */
 static void add_jumps(const struct scheme *s, const node_id *roots, size_t count,
                       struct node_list *jumps)
 {
     const struct expr_graph *g = s->sde.graph;
     const struct node_list parts = node_list_expand(g, roots, count), *seams = &s->prepared.seams;
+    const bool lookups_jump = has_discontinuous_lookup(s->sde.model);
     for (size_t k = 0; k < parts.count; k++) {
         const node_id n = parts.node[k];
         if (node_op_jumps(g->node[n].op) && uses_states(g, n) &&
+            (lookups_jump || !lookup_is_margin(g, g->node[n].a)) &&
             node_list_find(seams, n) == seams->count)
             node_list_add(jumps, n);
     }

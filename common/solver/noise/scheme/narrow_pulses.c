@@ -581,6 +581,22 @@ static struct motion find_motion(const struct sde *e, const struct node_range *r
     return m;
 }
 
+/* Returns 0 for a step that ends before the windows of all means, and otherwise 1. */
+static node_id test_windows(const struct sde *e)
+{
+    struct expr_graph *g = e->graph;
+    const struct observable *o = e->model->observable;
+    node_id first = NUMBER(INFINITY);
+    for (size_t i = 0; i < e->model->observable_count; i++) {
+        if (o[i].kind != OBSERVE_MEAN)
+            continue;
+        if (o[i].from == NODE_NONE)
+            return NUMBER(1);
+        first = SMALLER(first, o[i].from);
+    }
+    return AT_LEAST(ADD(e->time, e->step), first);
+}
+
 /* A step skips a pulse if it begins and ends far from the centre, on opposite sides. */
 static node_id write_test(const struct sde *e, struct candidate c, const struct node_range *r,
                           struct motion m)
@@ -605,7 +621,8 @@ static node_id write_test(const struct sde *e, struct candidate c, const struct 
         const node_id least = ADD(square, SCALE(0.5 * NOISE_RADII * NOISE_RADII, c.limit));
         test = LARGER(test, SUB(MUL(e->step, intensity), least));
     }
-    return WHERE(AT_LEAST(SCALE(0.5, c.limit), square), NUMBER(-c.credit), CALL(NODE_STEP, test));
+    test = WHERE(AT_LEAST(SCALE(0.5, c.limit), square), NUMBER(-c.credit), CALL(NODE_STEP, test));
+    return c.credit == CREDIT_IN_MEAN ? WHERE(test_windows(e), test, NUMBER(0)) : test;
 }
 
 void narrow_pulses_write_tests(struct scheme *s, const struct model *m)

@@ -174,6 +174,17 @@ class WeakNoise(unittest.TestCase):
         self.assert_pulse_is_found("U(u)", U=table | {"values": x - peak})
         self.assert_pulse_is_found("U(u, v)", U=table | {"y": x, "values": np.outer(peak, peak)})
 
+    def test_a_long_continuous_table_has_no_jumps(self):
+        x = np.linspace(-4, 4, 401)
+        job = ["x'' = 0.3*xi - x - x'/5"], {"x": 1, "x'": 0}
+        plain = solve(*job, "mean(x^2)", t=100)
+        chart = solve(*job, "mean(U(x))", t=100, U={"x": x, "values": x**2})
+        assert_covers(chart, plain["F"], 2 * plain.error["F"])
+
+    def test_a_band_that_is_crossed_only_before_its_window(self):
+        job = ["x'' = w/4 - x - x'/2"], {"x": 10, "x'": 0}
+        assert_covers(solve(*job, "mean(abs(x - 3) < 0.001, t > 50)", t=300), 0, 0.1)
+
     def test_a_pulse_among_many_terms(self):
         for term in "exp(-((u + 9*(j - 199))/d)^2)", "(-1)^j*tanh((u + 9*floor(j/2 - 99))/d - j)":
             self.assert_pulse_is_found(f"sum({term}, j)", index={"j": 200})
