@@ -45,9 +45,17 @@ fail_to_store() {
     fail "cannot write to $cache; free some space, or set XDG_CACHE_HOME on that machine"
 }
 
+# find_patience CLAIM: prints the seconds for which nothing may arrive before the claim lapses. A run
+# that has ended may leave a claim behind, and later runs may all be too short to wait for 20 s.
+find_patience() {
+    now=$(date +%s)
+    made=$(stat -c %Y "$1" 2>/dev/null) || made=$now
+    if [ $((now - made)) -ge 20 ]; then echo 3; else echo 20; fi
+}
+
 # await_turn WORKER: lets one of the machines that share the cache receive the worker, while the
 # others wait. Returns when the worker is there, or when this machine has claimed the copy by
-# creating a folder, which is atomic on NFS too. A claim lapses if nothing arrives for 20 s; the
+# creating a folder, which is atomic on NFS too. A claim lapses if nothing arrives for a while; the
 # waiting machines then compete for the claim with the next number.
 await_turn() {
     claims=$cache/claim-$1 number=1 idle=0 seen=
@@ -58,7 +66,7 @@ await_turn() {
         if mkdir "$claims.$number" 2>/dev/null || [ ! -d "$claims.$number" ]; then
             [ -f "$cache/$1" ] || return 0
             rmdir "$claims.$number" 2>/dev/null || :
-        elif [ "$idle" -ge 20 ] || [ -d "$claims.$((number + 1))" ]; then
+        elif [ "$idle" -ge "$(find_patience "$claims.$number")" ] || [ -d "$claims.$((number + 1))" ]; then
             number=$((number + 1)) idle=0
         else
             sleep 1
