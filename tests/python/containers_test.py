@@ -109,6 +109,12 @@ class Containers(unittest.TestCase):
             with self.subTest(p=p):
                 self.refuse(pattern, solve, get_rate, p)
 
+    def test_a_hint_names_the_part_that_is_meant_to_vary(self):
+        self.refuse(r"Model\(k=k\)", solve, lambda p: p.same, [Model(1), Model(2)])
+        self.refuse(r"Model\(k=k\)", solve, lambda p: p.same, Model(1), k=K)
+        self.refuse("value of k to", solve, lambda p: p["k"], [{"c": 1, "k": k} for k in K])
+        self.refuse("value of k to", solve, lambda p: p["k"], {"c": 1, "k": 2}, k=K)
+
     def test_a_plain_list_stays_a_value(self):
         assert_allclose(solve(lambda p: p["k"] * sum(p["c"]), {"k": AXIS, "c": [1, 2]})["F"], 3 * K)
 

@@ -87,14 +87,19 @@ def _show_wrapper(name: str, call: str) -> str:
     return f"construct the object in a wrapper, as in {wrapper}; then pass {name}=..."
 
 
-def _refuse_object(place: Place, value: Any, key: Any) -> JobError:
+def advise_on_object(value: Any, key: Any) -> str | None:
+    """How to sweep a part of an object that cannot hold an hs.axis, or None if it can."""
     kind, name = type(value).__name__, key if str(key).isidentifier() else "k"
+    return None if _is_plain(value) else _show_wrapper(name, f"f(y, t, {kind}({name}={name}))")
+
+
+def _refuse_object(place: Place, value: Any, key: Any) -> JobError:
+    kind = type(value).__name__
     text = (
         f"hs.axis cannot be used inside an object of the class {kind}, which may hold other values "
         "that were derived from the swept one"
     )
-    hint = _show_wrapper(name, f"f(y, t, {kind}({name}={name}))")
-    return job_error(place[0], text, hint, JobTypeError)
+    return job_error(place[0], text, advise_on_object(value, key) or "", JobTypeError)
 
 
 def _replace_axes(argument: str, root: Any, replace: Callable[[Place, Axis], Any]) -> Any:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Mapping, Sequence
+from numbers import Real
 from typing import Any
 
 from hillsweep import _bytecode, _containers
@@ -126,20 +127,35 @@ def _get_fields(value: Any) -> Mapping[Any, Any]:
     return {} if is_other or hasattr(value, "__float__") else getattr(value, "__dict__", {})
 
 
-def _advise_on_fields(fields: Sequence[Any]) -> str:
-    first = fields[0]
+def _get_numbers(value: Any) -> dict[Any, Real]:
+    return {key: x for key, x in _get_fields(value).items() if isinstance(x, Real)}
+
+
+def _advise_on_axis(field: Any) -> str:
     return (
-        f"write hs.axis(values) in place of the value of {first} to sweep it; for chosen "
+        f"write hs.axis(values) in place of the value of {field} to sweep it; for chosen "
         f"combinations, give the function named arguments, and pass "
-        f'points={{"{first}": [...], ...}}'
+        f'points={{"{field}": [...], ...}}'
     )
+
+
+def _advise_on_field(value: Any, field: Any) -> str:
+    return _containers.advise_on_object(value, field) or _advise_on_axis(field)
+
+
+def advise_on_inner_name(name: str, constants: Mapping[str, Any]) -> str | None:
+    """A hint for a keyword that names a part of a dictionary or an object, or None."""
+    owners = (x for x in constants.values() if name in _get_fields(x))
+    return next((_advise_on_field(x, name) for x in owners), None)
 
 
 def refuse_parameter_sets(name: str, value: Any) -> None:
     """Refuse a list of dictionaries, or of similar objects, as the values of one argument."""
     if isinstance(value, list | tuple) and value and (fields := _get_fields(value[0])):
         text = "a list of parameter sets cannot be swept as one argument"
-        raise job_error(name, text, _advise_on_fields(list(fields)), JobTypeError)
+        first, last = (_get_numbers(x) for x in (value[0], value[-1]))
+        field = next((k for k in first if first[k] != last.get(k)), next(iter(fields)))
+        raise job_error(name, text, _advise_on_field(value[0], field), JobTypeError)
 
 
 def advise_on_inner_array(constants: Mapping[str, Any]) -> str:
@@ -155,7 +171,7 @@ def advise_on_inner_array(constants: Mapping[str, Any]) -> str:
         if arrays:
             key = arrays[0] if isinstance(arrays[0], str) else f"{name}_{arrays[0]}"
             fact = f"the function receives the whole array {key} inside {name}"
-            return f"{fact}; {_advise_on_fields([key])}"
+            return f"{fact}; {_advise_on_axis(key)}"
     return ""
 
 
