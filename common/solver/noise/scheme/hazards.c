@@ -86,13 +86,24 @@ static void add_jumps(const struct scheme *s, const node_id *roots, size_t count
     mem_free(parts.node);
 }
 
+/* Returns a function that is 0 at a jump. In a lookup, it omits the sign by which the bisection
+ * multiplies the distance from a breakpoint, because that sign jumps at other breakpoints. */
+static node_id find_surface(struct expr_graph *g, node_id jump)
+{
+    const node_id function = find_jump_function(g, jump);
+    const struct expr_node x = g->node[function];
+    if (x.op != NODE_MUL || !lookup_is_margin(g, function))
+        return function;
+    return lookup_is_margin(g, x.b) ? x.b : x.a;
+}
+
 static bool shares_surface(struct expr_graph *g, node_id jump, struct node_list others)
 {
-    const node_id own = find_jump_function(g, jump);
+    const node_id own = find_surface(g, jump);
     const struct expr_node x = g->node[own];
     const node_id opposite = x.op == NODE_SUB ? SUB(x.b, x.a) : NEG(own);
     for (size_t k = 0; k < others.count; k++) {
-        const node_id other = find_jump_function(g, others.node[k]);
+        const node_id other = find_surface(g, others.node[k]);
         if (other == own || other == opposite)
             return true;
     }
@@ -120,7 +131,7 @@ static struct node_list list_sign_tests(const struct scheme *s, struct node_list
             node_list_add(&roots, e->drift[i]);
     add_jumps(s, roots.node, roots.count, &tests);
     for (size_t k = 0; k < tests.count; k++)
-        tests.node[k] = find_jump_function(e->graph, tests.node[k]);
+        tests.node[k] = find_surface(e->graph, tests.node[k]);
     node_list_append(&tests, s->watches.distance.node, s->watches.moving_count);
     mem_free(roots.node);
     mem_free(of_means.node);
@@ -171,7 +182,7 @@ static node_id test_sticking(const struct scheme *s)
     node_id test = count_chattering(e, list_sign_tests(s, jumps), jumps, false);
     if (!node_is(g, test, 0)) {
         for (size_t k = 0; k < jumps.count; k++)
-            node_list_add(&surfaces, find_jump_function(g, jumps.node[k]));
+            node_list_add(&surfaces, find_surface(g, jumps.node[k]));
         test = WHERE(count_chattering(e, surfaces, jumps, true), test, NUMBER(0));
     }
     mem_free(jumps.node);

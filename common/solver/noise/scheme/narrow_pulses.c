@@ -39,6 +39,7 @@ struct node_notes {
 struct candidate {
     size_t first, count; /* of its ranges */
     node_id limit;       /* twice the square of the first radius; infinite if it is no pulse */
+    node_id window;      /* the earliest time at which a mean uses it, or NODE_NONE */
     double credit;
 };
 
@@ -50,7 +51,7 @@ struct pulse_search {
     struct buf candidates, ranges;
     node_id root; /* the formula, or the present term of a long sum in it */
     size_t formula;
-    bool is_mean;
+    node_id window;        /* of the present node, or NODE_NONE outside the means */
     struct node_range bin; /* the latest pulse in a mean that is sampled at random */
     size_t adjacent_bins;
     size_t node_budget; /* in a larger graph, every sum counts as long */
@@ -106,7 +107,8 @@ static void add_candidate(struct pulse_search *p, node_id root, const struct nod
     struct expr_graph *g = p->graph;
     if (node_is(g, r->radius, 0))
         return;
-    struct candidate c = {p->ranges.len / sizeof *r, count, SCALE(2, MUL(r->radius, r->radius)), 0};
+    struct candidate c = {p->ranges.len / sizeof *r, count, SCALE(2, MUL(r->radius, r->radius)),
+                          p->window, 0};
     if (root != NODE_NONE)
         c.limit = WHERE(pulse_profile_test_smoothness(p->profile, root, r, count), NUMBER(INFINITY),
                         c.limit);
@@ -116,7 +118,7 @@ static void add_candidate(struct pulse_search *p, node_id root, const struct nod
     for (size_t k = 0; k < count; k++) {
         has_states |=
             uses_states(g, r[k].node) || uses_states(g, r[k].centre) || uses_states(g, r[k].radius);
-        if (p->is_mean && is_random(p->scheme, r[k].node))
+        if (c.window != NODE_NONE && is_random(p->scheme, r[k].node))
             c.credit = CREDIT_IN_MEAN;
         else if (node_varies(g, r[k].radius))
             c.credit = fmax(c.credit, CREDIT_IF_VARYING);
@@ -433,9 +435,44 @@ static void examine_node(struct pulse_search *p, node_id n)
     add_edge(p, r, EDGE_DEPTH);
 }
 
+static void widen_window(struct expr_graph *g, node_id *window, node_id start)
+{
+    if (*window == NODE_NONE || node_is(g, start, -INFINITY))
+        *window = start;
+    else if (*window != start && !node_is(g, *window, -INFINITY))
+        *window = SMALLER(*window, start);
+}
+
+/* Returns an owned array with the earliest start of the means that use each node of the graph
+ * `source`, or NODE_NONE if none does. The integrands are given in the order of the means. */
+static node_id *find_windows(const struct sde *e, const struct expr_graph *source,
+                             const struct node_list *integrands)
+{
+    struct expr_graph *g = e->graph;
+    const node_id always = NUMBER(-INFINITY);
+    const size_t count = source->count;
+    node_id *window = mem_alloc(count, sizeof *window);
+    for (size_t n = 0; n < count; n++)
+        window[n] = NODE_NONE;
+    for (size_t i = 0, k = 0; i < e->model->observable_count && k < integrands->count; i++) {
+        const struct observable *o = &e->model->observable[i];
+        if (o->kind == OBSERVE_MEAN)
+            widen_window(g, &window[integrands->node[k++]],
+                         o->from != NODE_NONE ? o->from : always);
+    }
+    for (size_t n = count; n-- > 0;) {
+        const struct expr_node x = source->node[n];
+        const node_id operand[] = {x.a, x.b, x.c};
+        for (size_t j = 0; j < 3 && operand[j] != NODE_NONE && window[n] != NODE_NONE; j++)
+            widen_window(g, &window[operand[j]], window[n]);
+    }
+    return window;
+}
+
 /* The search is depth first, so that the two edges of a pulse follow each other. Each operand of a
- * long sum or of a supplied term, such as a matrix product, is a root of its own. */
-static void search_formula(struct pulse_search *p, node_id root)
+ * long sum or of a supplied term, such as a matrix product, is a root of its own. `window` is NULL
+ * unless the formula is the integrand of a mean. */
+static void search_formula(struct pulse_search *p, node_id root, const node_id *window)
 {
     struct expr_graph *g = p->graph;
     const struct node_list *seams = &p->scheme->prepared.seams;
@@ -446,6 +483,7 @@ static void search_formula(struct pulse_search *p, node_id root)
         if (n == NODE_NONE || !uses_states(g, n))
             continue;
         const struct expr_node x = g->node[n];
+        p->window = window != NULL ? window[n] : NODE_NONE;
         /* Two bands may share an edge. */
         if (x.op == NODE_STEP ? node_list_find(seams, n) == seams->count : !p->notes[n].is_visited)
             examine_node(p, n);
@@ -497,10 +535,13 @@ static void search_formulas(struct pulse_search *p)
                                     p->notes[x.a].has_turn ||
                                     (x.b != NODE_NONE && p->notes[x.b].has_turn);
     }
+    const struct node_list integrands = {.node = e->slow_drift + states, .count = e->size - states};
+    node_id *window = find_windows(e, g, &integrands);
     while (p->formula < roots.count) {
-        p->is_mean = p->formula >= first_mean;
-        search_formula(p, roots.node[p->formula++]);
+        const size_t k = p->formula++;
+        search_formula(p, roots.node[k], k >= first_mean ? window : NULL);
     }
+    mem_free(window);
     pulse_profile_destroy(p->profile);
     mem_free(p->notes);
     mem_free(parts.node);
@@ -538,7 +579,7 @@ static void search_tables(struct pulse_search *p, const struct model *m, bool is
     const struct node_list parts = node_list_expand(&m->graph, roots.node, roots.count);
     struct buf peaks = {0};
     struct expr_node scanned = {0};
-    p->is_mean = is_mean;
+    node_id *window = is_mean ? find_windows(&p->scheme->sde, &m->graph, &roots) : NULL;
     for (const node_id *n = parts.node; n < parts.node + parts.count; n++) {
         const struct expr_node x = m->graph.node[*n];
         if (x.op != NODE_TABLE || (x.uses & USES_STATE) == 0)
@@ -548,8 +589,10 @@ static void search_tables(struct pulse_search *p, const struct model *m, bool is
             peaks = table_peaks_find(&m->table[x.index], x.order);
             scanned = x;
         }
+        p->window = is_mean ? window[*n] : NODE_NONE;
         add_peaks(p, (node_id[]){x.a, x.b}, &peaks);
     }
+    mem_free(window);
     buf_fini(&peaks);
     mem_free(parts.node);
     mem_free(roots.node);
@@ -581,22 +624,6 @@ static struct motion find_motion(const struct sde *e, const struct node_range *r
     return m;
 }
 
-/* Returns 0 for a step that ends before the windows of all means, and otherwise 1. */
-static node_id test_windows(const struct sde *e)
-{
-    struct expr_graph *g = e->graph;
-    const struct observable *o = e->model->observable;
-    node_id first = NUMBER(INFINITY);
-    for (size_t i = 0; i < e->model->observable_count; i++) {
-        if (o[i].kind != OBSERVE_MEAN)
-            continue;
-        if (o[i].from == NODE_NONE)
-            return NUMBER(1);
-        first = SMALLER(first, o[i].from);
-    }
-    return AT_LEAST(ADD(e->time, e->step), first);
-}
-
 /* A step skips a pulse if it begins and ends far from the centre, on opposite sides. */
 static node_id write_test(const struct sde *e, struct candidate c, const struct node_range *r,
                           struct motion m)
@@ -622,7 +649,9 @@ static node_id write_test(const struct sde *e, struct candidate c, const struct 
         test = LARGER(test, SUB(MUL(e->step, intensity), least));
     }
     test = WHERE(AT_LEAST(SCALE(0.5, c.limit), square), NUMBER(-c.credit), CALL(NODE_STEP, test));
-    return c.credit == CREDIT_IN_MEAN ? WHERE(test_windows(e), test, NUMBER(0)) : test;
+    if (c.credit != CREDIT_IN_MEAN || node_is(g, c.window, -INFINITY))
+        return test;
+    return WHERE(AT_LEAST(ADD(e->time, e->step), c.window), test, NUMBER(0));
 }
 
 void narrow_pulses_write_tests(struct scheme *s, const struct model *m)

@@ -5,6 +5,7 @@ import warnings
 
 import hillsweep as hs
 import numpy as np
+from scipy.interpolate import interp1d
 from true_values import assert_covers
 
 FAILED, LIMITED = 2, 4
@@ -184,6 +185,34 @@ class WeakNoise(unittest.TestCase):
     def test_a_band_that_is_crossed_only_before_its_window(self):
         job = ["x'' = w/4 - x - x'/2"], {"x": 10, "x'": 0}
         assert_covers(solve(*job, "mean(abs(x - 3) < 0.001, t > 50)", t=300), 0, 0.1)
+
+    def test_each_pulse_has_the_window_of_its_own_mean(self):
+        peak = {"x": [-20, 2.9999, 3, 3.0001, 20], "values": [0, 0, 1, 0, 0]}
+        job = ["x'' = w/4 - x - x'/2"], {"x": 10, "x'": 0}
+        for pulse, keys in (
+            ("abs(x - 3) < 1e-4", {}),
+            ("sech((x - 3)/1e-7)", {}),
+            ("U(x)", {"U": peak | {"interpolation": "linear"}}),
+        ):
+            late = f"mean({pulse}, t > 50)"
+            with self.subTest(pulse):
+                chart = solve(*job, f"{late} + 1e-9*mean(x^2)", t=300, **keys)
+                assert_covers(chart, 0, 0.1, slack=1e-8)
+                chart = solve(*job, f"{late} + mean({pulse})", t=300, **keys)
+                self.assertEqual((chart.status, chart.error["F"]), (LIMITED, np.inf))
+
+    def test_a_staircase_that_is_only_crossed(self):
+        x = np.linspace(-4, 4, 401)
+        stairs = interp1d(x, x**2, kind="previous")
+        for force in "0", "W(x)/10":
+            job = [f"x'' = 0.3*xi - x - x'/5 - {force}"], {"x": 1, "x'": 0}
+            chart = solve(*job, "mean(W(x))", t=100, W=stairs)
+            self.assertLess(chart.error["F"], 1, force)
+
+    def test_sticking_to_a_staircase(self):
+        x = np.arange(-50, 50) / 10
+        rate = interp1d(x, np.where(x < 0.3, 1 - x, -1 - x), kind="previous")
+        self.assert_limited(["x' = W(x)"], {"x": 0}, "mean(W(x)^2)", W=rate)
 
     def test_a_pulse_among_many_terms(self):
         for term in "exp(-((u + 9*(j - 199))/d)^2)", "(-1)^j*tanh((u + 9*floor(j/2 - 99))/d - j)":
