@@ -37,7 +37,8 @@ void cutoff_check_zeros(struct system_work *w);
 bool cutoff_record_crossing(struct system_work *w, size_t k);
 
 /* Whether a monitor stops a state only until another switch releases it, as in the *guard*
- * where(x < c and f < 0, 0, f). A near miss of its level is harmless. */
+ * where(x < c and f < 0, 0, f). A near miss of its level needs no test, because the tangents
+ * keep their error across it. */
 bool cutoff_is_guard(const struct system_work *w, const struct monitor *m, size_t k);
 
 /* Whether the exact solution may turn back before the level that the lane has just reached. */
