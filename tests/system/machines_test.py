@@ -38,7 +38,13 @@ def list_processes(namespace, name=""):
 
 
 def list_workers(namespace):
-    return list_processes(namespace, "hillsweep-worker")
+    """Omits the brief calls with --version, by which a machine tests its copy of the worker."""
+    found = []
+    for pid in list_processes(namespace, "hillsweep-worker"):
+        with contextlib.suppress(OSError):
+            if "--broker" in Path(f"/proc/{pid}/cmdline").read_text().split("\0"):
+                found.append(pid)
+    return found
 
 
 def read_option(pid, option):
