@@ -113,9 +113,7 @@ struct step_trial step_trial_run(const struct job *job, const struct trial_limit
 {
     struct forecast f = {.limits = limits, .limit = find_limit(job)};
     const struct trial_limits own = {limits->seconds, limits->cpu_ns, follow_steps, &f};
-    struct work_tally *previous = work_tally_request(NULL);
     trial_run(job, &own, integrate_points, &f);
-    work_tally_request(previous);
     return f.outcome;
 }
 

@@ -3,6 +3,7 @@
 
 #include "common/job/parameter_table.h"
 #include "common/job/search_keys.h"
+#include "common/solver/method/work_tally.h"
 #include "common/sweep/part.h"
 #include <math.h>
 
@@ -56,7 +57,9 @@ void trial_run(const struct job *job, const struct trial_limits *limits, arena_w
         t.variant[i].job = *parameter_table_base(job);
     t.end_ns = limits->cpu_ns() + (int64_t)(1e9 * limits->seconds);
     cancel_begin(&scope, is_cancelled, &t);
+    struct work_tally *outer = work_tally_request(NULL); /* a trial is not the caller's work */
     arena_run(&arena, compare, &t, &err);
+    work_tally_request(outer);
     cancel_end(&scope);
     for (struct trial_variant *v = t.variant; v < t.variant + TRIAL_VARIANTS_MAX; v++) {
         if (v->plan != NULL)
