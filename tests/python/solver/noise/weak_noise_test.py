@@ -208,6 +208,9 @@ class WeakNoise(unittest.TestCase):
             job = [f"x'' = 0.3*xi - x - x'/5 - {force}"], {"x": 1, "x'": 0}
             chart = solve(*job, "mean(W(x))", t=100, W=stairs)
             self.assertLess(chart.error["F"], 1, force)
+        chart = solve(["x'' = -x"], {"x": 1, "x'": 0}, "mean(W(x))", t=20, W=stairs)
+        true = stairs(np.cos(np.linspace(0, 20, 200_001))).mean()
+        self.assertAlmostEqual(float(chart["F"]), true, delta=min(chart.error["F"], 0.01))
 
     def test_sticking_to_a_staircase(self):
         x = np.arange(-50, 50) / 10
