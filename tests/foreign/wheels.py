@@ -135,8 +135,9 @@ def start_wine():
         "WINEPREFIX": str(CACHE / "wine"),
         "WINEDEBUG": "-all",
         # Microsoft's C library. No add-ons; no debugger, which turns a crash into exit code 0;
-        # no WMI, in which Wine 8 crashes when Python's `platform` asks for the version.
-        "WINEDLLOVERRIDES": "ucrtbase=n,b;mscoree,mshtml,winedbg.exe,wbemprox=",
+        # no WMI, in which Wine 8 crashes when Python's `platform` asks for the version;
+        # no desktop, which would outlive the suite that starts it and keep that suite's pipes open.
+        "WINEDLLOVERRIDES": "ucrtbase=n,b;mscoree,mshtml,winedbg.exe,wbemprox,explorer.exe=",
         "LC_ALL": "C.UTF-8",
         "PYTHONIOENCODING": "utf-8",
         "PYTHONDONTWRITEBYTECODE": "",  # else every suite compiles NumPy and SciPy again

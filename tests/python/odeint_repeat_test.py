@@ -1,6 +1,7 @@
 """Long loops of calls: their short path, their memory, their threads, and their use in fits."""
 
 import gc
+import os
 import sys
 import unittest
 from concurrent.futures import ThreadPoolExecutor
@@ -79,7 +80,8 @@ class Loops(unittest.TestCase):
         before = run(2000)
         blocks, pages = np.subtract(run(100_000), before)
         self.assertLess(blocks, 1000)
-        self.assertLess(pages, 256)
+        if os.name != "nt":  # under Wine, /proc/self is the server that all processes share
+            self.assertLess(pages, 256)
 
     def test_threads(self):
         self.addCleanup(sys.setswitchinterval, sys.getswitchinterval())

@@ -1,6 +1,7 @@
 """Systems of up to 256 states, and long equations, against SciPy and closed forms."""
 
 import json
+import os
 import subprocess
 import tempfile
 import threading
@@ -299,7 +300,8 @@ class Commands(Case):
             self.assertEqual(done.returncode, 0, done.stderr)
         descriptors = len(list(Path("/dev/fd").iterdir()))
         chart = hs.load(folder / "out")
-        self.assertLessEqual(len(list(Path("/dev/fd").iterdir())), descriptors)
+        if os.name != "nt":  # under Wine, /dev/fd belongs to the server that all processes share
+            self.assertLessEqual(len(list(Path("/dev/fd").iterdir())), descriptors)
         assert_equal(dict(chart), dict(all_methods.solve(job)))
         table = np.genfromtxt(folder / "all.csv", delimiter=",", names=True)
         assert_allclose(table["x255"], 256 * np.exp(-table["k"] * table["t"]))
