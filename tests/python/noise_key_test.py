@@ -281,6 +281,7 @@ class Refusals(Case):
             self.assert_refused("path to path", output=output)
         self.assert_refused("another statistic", output="expect(x(1) - expect(x(1)))")
         self.assert_refused("another result", output="max(expect(x))")
+        self.assert_refused('"end" is a result too', output="sample(mean(x, t > end/2))")
         self.assert_refused("only one path", output="sample(x, 5)")
         self.assert_refused("cannot combine sample", output="sample(x(1), 2) + expect(x)")
         for count in 0, 1.5, 1025:

@@ -124,8 +124,10 @@ int inner_results_check_job(struct builder *b, struct expr_word w)
                EXPR_SHOW(w), b->m->noise != NULL ? "noise" : "the keys y, w and z");
     if (b->m->noise == NULL)
         return err_hint(b->parser.err, "rewrite the job with the key \"equations\"");
-    return err_hint(b->parser.err, "the mean over the paths is expect(...), which goes outside, as "
-                                   "in expect(x(1)) or expect(max(x) - x(0))");
+    return err_hint(b->parser.err,
+                    "\"end\" is a result too, so write a time with numbers or parameters, as in "
+                    "mean(x, t > 50); the mean over the paths is expect(...), which goes outside, "
+                    "as in expect(x(1)) or expect(max(x) - x(0))");
 }
 
 int inner_results_check_depth(struct builder *b)
