@@ -126,8 +126,8 @@ int inner_results_check_job(struct builder *b, struct expr_word w)
         return err_hint(b->parser.err, "rewrite the job with the key \"equations\"");
     return err_hint(b->parser.err,
                     "\"end\" is a result too, so write a time with numbers or parameters, as in "
-                    "mean(x, t > 50); the mean over the paths is expect(...), which goes outside, "
-                    "as in expect(x(1)) or expect(max(x) - x(0))");
+                    "sample(mean(x, t > 50)); the mean over the paths is expect(...), which goes "
+                    "outside, as in expect(x(1)) or expect(max(x) - x(0))");
 }
 
 int inner_results_check_depth(struct builder *b)
