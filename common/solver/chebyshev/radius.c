@@ -16,7 +16,8 @@
 
 void chebyshev_radius_init(struct chebyshev_radius *r, size_t states, size_t lanes)
 {
-    *r = (struct chebyshev_radius){.mode = lanes_array(states * lanes),
+    *r = (struct chebyshev_radius){.iterations_max = ITERATIONS_MAX,
+                                   .mode = lanes_array(states * lanes),
                                    .scale = lanes_array(states * lanes)};
 }
 
@@ -100,10 +101,11 @@ void chebyshev_radius_estimate(struct chebyshev_radius *r, const struct chebyshe
                 continue;
             const double radius = map_mode(r, rates, start, k, size[k]);
             const bool agrees = n > 1 && fabs(radius - size[k]) <= AGREEMENT * radius;
+            r->mean[k] = sqrt(radius * size[k]);
             size[k] = radius;
             r->value[k] = isfinite(radius) ? CHEBYSHEV_RADIUS_MARGIN * radius + DBL_MIN : NAN;
             r->iterations[k] = n;
-            if (agrees || n == ITERATIONS_MAX || !(r->value[k] > DBL_MIN))
+            if (agrees || n == r->iterations_max || !(r->value[k] > DBL_MIN))
                 lanes &= ~((uint32_t)1 << k);
         }
         cancel_poll();

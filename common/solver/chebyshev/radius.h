@@ -13,7 +13,10 @@ struct chebyshev_radius {
     double value[CHEBYSHEV_LANES_MAX]; /* with the margin; NaN if the rates are not finite */
     /* The cosine of the angle between the mode and its image. It is -1 for a real decay. */
     double cosine[CHEBYSHEV_LANES_MAX];
+    /* The geometric mean of the last two iterates, which alternate in a wave. It has no margin. */
+    double mean[CHEBYSHEV_LANES_MAX];
     int iterations[CHEBYSHEV_LANES_MAX]; /* of the last estimate */
+    int iterations_max;                  /* the caller may lower it */
     double *mode, *scale;                /* [state] rows; the mode is in units of the scale */
 };
 

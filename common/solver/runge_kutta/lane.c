@@ -153,6 +153,7 @@ void rk_lane_start(struct rk_integrator *w, size_t k, struct rk_attempt attempt)
     rk_integrator_evaluate(w, k, p->start, 0, false);
     load_rows(w, k);
     mark_seeds(w, k);
+    rk_seeds_start(w, k);
 
     const size_t first_time = p->states + p->map.input_count;
     const double *time = w->value + first_time;

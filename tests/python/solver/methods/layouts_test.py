@@ -85,6 +85,12 @@ def list_jobs() -> dict[str, Job]:
         ),
         "lyapunov": make_job(waves, ["lyapunov(t > 0.5)"], error_control="local"),
         "decay": make_job("-p*(1 + j % 20)*x[j]", ["log(x[19](end))"]),
+        "seeds": make_job(
+            "200*p*(t < 0.3)*(j == 5)*x[j] - max(x[j], 0.7)*(j != 5)",
+            ["x[5](end)", "max(x[6])"],
+            start={"x[j]": "where(j == 5, 1e-45, 1)"},
+            atol=1e-6,
+        ),
         "failure": make_job("p*x[j]^2", ["x[0](0.1)", "x[0](end)"]),
         "signed zeros": make_job(
             "(j % 2)*p*sqrt(x[j]^3)",
