@@ -15,6 +15,7 @@ enum {
     SILENT_MS = 30000, /* without any work reported, after which there is no estimate */
     REPORT_MS = 1000,  /* between heartbeats: the most by which progress is extrapolated */
     FEW_TILES = 16,    /* of a lease, up to which they are estimated one by one */
+    TAKEOVER_GAIN = 4, /* in speed, at which straggler.c certainly moves a lease */
 };
 
 /* The part of their used time that tiles still need once they exceed their estimate. */
@@ -155,14 +156,31 @@ static double rival_end_s(const struct queue *q, int64_t now_ms, const struct jo
     return end_s;
 }
 
+/* Returns the speed of the fastest thread that could solve the job. */
+static double find_best_speed(const struct queue *q, const struct job_entry *j)
+{
+    double speed = 0;
+    for (size_t i = 0; i < q->worker_count; i++)
+        if (q->workers[i]->state != WORKER_GONE && worker_can_work(q->workers[i], j->id))
+            speed = fmax(speed, worker_thread_speed(q->workers[i]));
+    return speed;
+}
+
+/* A much faster worker will take over the leases of one that gets little processor time. */
 static struct forecast forecast_leases(const struct queue *q, int64_t now_ms,
                                        const struct job_entry *j)
 {
     struct forecast all = {0};
+    double best_speed = 0; /* until it is needed */
     for (const struct lease *l = j->leases; l; l = l->job_next) {
         if (!is_to_solve(l))
             continue;
-        const struct forecast one = forecast_lease(q, now_ms, l);
+        struct forecast one = forecast_lease(q, now_ms, l);
+        const double speed = worker_thread_speed(worker_find(q, l->worker));
+        if (best_speed == 0 && TAKEOVER_GAIN * speed < 1)
+            best_speed = find_best_speed(q, j);
+        if (TAKEOVER_GAIN * speed < best_speed)
+            one.end_s *= speed / best_speed;
         all.left_ns += one.left_ns;
         if (one.end_s > all.end_s)
             all.end_s = fmax(all.end_s, smaller(one.end_s, rival_end_s(q, now_ms, j, l)));

@@ -290,6 +290,12 @@ static double measure_eta_of_sweep(struct sim *s)
     return measure_eta_factor(s);
 }
 
+static double measure_eta_beside_starved_worker(struct sim *s)
+{
+    s->workers[0].starved = 100;
+    return measure_eta_of_sweep(s);
+}
+
 static double measure_pause_loss_s(struct sim *s)
 {
     submit_point(s, 100, 1e-4);
@@ -431,6 +437,8 @@ static const struct figure figures[] = {
      measure_setup_overhead},
     {"one point of 500 s, misjudged by 10^4: error of the ETA", "x", 2, 1, 1, measure_eta_of_point},
     {"tiles of 100 s, misjudged by 100: error of the ETA", "x", 2, 2, 2, measure_eta_of_sweep},
+    {"the same if one of 4 workers has 1 % of its speed", "x", 4, 4, 1,
+     measure_eta_beside_starved_worker},
     {"a point is paused for a minute after 50 s: time lost", "s", 3, 1, 1, measure_pause_loss_s},
     {"its worker is paused for 30 s instead: time lost", "s", 3, 1, 1, measure_short_rest_s},
     {"its worker is paused for longer than it has run: time lost", "s", 53, 1, 1,
