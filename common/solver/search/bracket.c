@@ -281,8 +281,7 @@ static void approach_edge(struct bracket *b, struct bracket_end end, bool has_va
     if (b->failure == NO_CHANGE)
         b->failure =
             "the condition does not change between the scanned values, and has no value in "
-            "a part of the range; store both of its sides on a grid to see why, or widen "
-            "the range";
+            "a part of the range, as beyond a fold; store both of its sides on a grid";
     plan_edge(b);
 }
 
