@@ -33,15 +33,19 @@ class Topic(NamedTuple):
     has_peer: bool = True  # otherwise hillsweep is compared with itself
 
 
-RESEARCH_PEERS = "Numba loops or compiled LSODA"
+ADAPTIVE_PEERS, FIXED_PEERS = "compiled adaptive loops, at the script's tolerance", "compiled loops with the script's fixed or capped step"
 # The README may show any row that has a peer, so such a row must not refer to its neighbours.
 TOPICS = {
     "scipy": Topic("the two-stage problem at 10,000 points", "the fastest plain loop over SciPy's `odeint`"),
-    "physics": Topic("sixteen research sweeps in physics and engineering, with global errors", RESEARCH_PEERS),
-    "physics_best": Topic("sixteen research sweeps in physics and engineering, each with its fastest error control", RESEARCH_PEERS),
-    "life_sciences": Topic("seven research sweeps in the life sciences and chemistry, with global errors", RESEARCH_PEERS),
-    "life_sciences_best": Topic("seven research sweeps in the life sciences and chemistry, each with its fastest error control", RESEARCH_PEERS),
+    "script_sweeps": Topic("the calls of eight SciPy scripts at 1,000 points, with `hs.solve`", "a loop over the script's own call"),
     "scripts": Topic("eight SciPy scripts with only the import changed", "SciPy's `odeint` or `solve_ivp`"),
+    "planes": Topic("four stiff PDEs on planes at 1e-3, without the setup", "SciPy's sparse BDF, or RK45 where that is faster"),
+    "lines": Topic("two stiff PDEs on lines at 1e-3, without the setup", "SciPy's `odeint` with a banded Jacobian"),
+    "adaptive": Topic("18 research sweeps, with global errors", ADAPTIVE_PEERS),
+    "adaptive_best": Topic("18 research sweeps, each with its fastest error control", ADAPTIVE_PEERS),
+    "tightened": Topic("16 research sweeps without chaos, with global errors", "compiled adaptive loops, tightened until they meet the tolerance"),
+    "fixed": Topic("12 other research sweeps, with global errors", FIXED_PEERS),
+    "fixed_best": Topic("12 other research sweeps, each with its fastest error control", FIXED_PEERS),
     "calls": Topic("two networks at 256 points, including setup and compilation", "the fastest of a SciPy loop, Numba and diffrax"),
     "linear": Topic("two charts of linear equations", "Boost.odeint or heyoka"),
     "published": Topic("published models, mostly stiff", "the faster of dense and sparse CVODE", " (at 128 points)"),
@@ -71,7 +75,7 @@ TOPICS = {
     "two_workers": Topic("a scan of a few seconds on two workers", "hillsweep on two threads", has_peer=False),
     "short": Topic("a job of about 10 ms on two workers", "hillsweep on one thread", has_peer=False),
 }
-README_TOPICS = ("scipy", "physics", "life_sciences", "published", "jacobians")
+README_TOPICS = ("script_sweeps", "planes", "adaptive", "tightened", "fixed")
 
 
 def compute_mean(ratios: list[Median]) -> Median:

@@ -32,6 +32,7 @@ import hillsweep as hs
 import jacobians
 import networks
 import noise
+import pdes
 import peaks
 import pool
 import published
@@ -51,24 +52,25 @@ OUTPUT = Path(ROOT, "build/bench")
 # Each part's function, and the seconds after the start by which it must end.
 PARTS = {
     "two_stage": (two_stage.report, 200),
-    "research": (research.report, 1060),
-    "floquet": (floquet.report, 1100),
-    "jacobians": (jacobians.report, 1220),
-    "corpus": (corpus.report, 1600),
-    "extended": (corpus.report_extended, 1800),
-    "scripts": (scripts.report, 1930),
-    "pool": (pool.report, 2160),
-    "networks": (networks.report, 2700),
-    "calls": (calls.report, 2900),
-    "cliffs": (cliffs.report, 3150),
-    "noise": (noise.report, 3280),
-    "reactions": (reactions.report, 3400),
-    "delays": (delays.report, 3520),
-    "seasonal": (seasonal.report, 3540),
-    "peaks": (peaks.report, 3600),
-    "cell_scans": (cell_scans.report, 3800),
-    "published": (published.report, 4900),
-    "long_pool": (pool.report_long, 5100),
+    "research": (research.report, 1460),
+    "floquet": (floquet.report, 1500),
+    "jacobians": (jacobians.report, 1620),
+    "corpus": (corpus.report, 2000),
+    "extended": (corpus.report_extended, 2200),
+    "scripts": (scripts.report, 2500),
+    "pdes": (pdes.report, 2930),
+    "pool": (pool.report, 3160),
+    "networks": (networks.report, 3700),
+    "calls": (calls.report, 3900),
+    "cliffs": (cliffs.report, 4150),
+    "noise": (noise.report, 4280),
+    "reactions": (reactions.report, 4400),
+    "delays": (delays.report, 4520),
+    "seasonal": (seasonal.report, 4540),
+    "peaks": (peaks.report, 4600),
+    "cell_scans": (cell_scans.report, 4800),
+    "published": (published.report, 5900),
+    "long_pool": (pool.report_long, 6100),
 }
 PUBLISHED_PARTS = {"published", "cell_scans", "jacobians"}  # they take the models of --published
 MEASUREMENT_SECONDS = 180

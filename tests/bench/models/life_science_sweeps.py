@@ -7,7 +7,7 @@ from math import exp, pi, sqrt
 from typing import NamedTuple
 
 import numpy as np
-from models import rabbit_myocyte
+from models import pyloric_neurons, rabbit_myocyte
 from models.sweep import Sweep, draw_points, make_scipy_function, split_equations
 from peers.model import Array
 
@@ -229,3 +229,87 @@ def antiviral_trial() -> Sweep:
         "atol": 1e-6,
     }
     return Sweep(job, lambda chart: chart["damage"])
+
+
+def monarch_parasites() -> Sweep:
+    """The infected share of butterflies after a season, with delays for eggs and pupae."""
+    job = {
+        "equations": split_equations("""
+            larvae = S + V + E + H
+            loss = 1/9 + death + 200/density*(2.0267*eggs - death - 1/9)*larvae/M
+            mating = A*I/(A + I + C)/2
+            S' = eggs/2*(A(t - 3) + (1 - passed)*C(t - 3)) + 0.326*I(t - 3) - (loss + 35/9*W/M)*S
+            V' = 2.934*I(t - 3) - loss*V
+            E' = 35/9*W/M*S - loss*E
+            H' = eggs/2*passed*C(t - 3) - loss*H
+            A' = 0.76/9*S(t - 7) - A/24 - mating + C/carried
+            I' = 0.0608*(V(t - 7) + E(t - 7) + H(t - 7)) - I/20
+            C' = mating - C/24 - C/carried
+            M' = 0.032*M*(1 - M/40000) - 35/9*larvae
+            W' = visits*(1 - W/M)*I - W/kept - 35/9*larvae*W/M
+        """),
+        "start": {"S": 0.0, "V": 0, "E": 0, "H": 0, "A": 18, "I": 2, "C": 0, "M": 7000, "W": 0},
+        "t": 150,
+        "points": draw_points(500, eggs=(2.85, 7.5), passed=(0.1, 1), carried=(1, 15), visits=(1, 200), death=(0.12, 0.234),
+                              density=(0.25, 3), kept=(1, 80)),
+        "output": {"infected": "I(end)/(A(end) + I(end) + C(end))"},
+        "tolerance": 1e-6,
+        "atol": 1e-6,
+    }
+    return Sweep(job, lambda chart: chart["infected"])
+
+
+def bispecific_antibody() -> Sweep:
+    """Twelve weekly doses of an antibody that joins T cells to tumour cells, for 256 patients: the exposure, and the range in plasma."""
+    means = {"clear": 0.1667, "shed": 0.05, "target": 50, "enter": 0.1, "leave": 0.001}
+    factors = np.exp(np.random.default_rng(1).normal(0, 0.5, (len(means), 256)))
+    weak, tight = ["T D DT", "T DS DST", "U E EU", "U ER ERU", "U EM EMU"], ["S D DS", "S DT DST", "M E EM", "M EU EMU", "R E ER", "R EU ERU"]
+    bindings = [f"a{k} = 10.168*{a}*{b} - 285*{bound}" for k, (a, b, bound) in enumerate(map(str.split, weak), 1)]
+    bindings += [f"b{k} = 111.11*{a}*{b} - 20*{bound}" for k, (a, b, bound) in enumerate(map(str.split, tight), 1)]
+    empty = dict.fromkeys(["depot", "D", "P", "DT", "DS", "DST", "E", "EU", "ER", "EM", "ERU", "EMU"], 0.0)
+    job = {
+        "equations": bindings + split_equations("""
+            thymus' = 5e-4 - thymus/2
+            T' = thymus/2 + 0.07333*U - 1.584*T - a1 - a2
+            S' = 0.07333*R - 0.38*S - b1 - b2
+            depot' = -0.2*depot
+            P' = 0.2985*D - (0.2985 + clear)*P
+            D' = 0.2*depot - (clear + 0.1333 + enter)*D + 0.1333*P + 0.7333*leave*E - a1 - b1
+            DT' = a1 - 111.11*DS*DT + 20*DST - 1.584*DT
+            DS' = b1 - a2 - 0.38*DS
+            DST' = a2 + b2 - 1.964*DST
+            M' = (0.3465 + shed)*(target - M) - b3 - b4
+            R' = shed*M - 0.1*R - b5 - b6
+            U' = 0.1584 - 1.684*U - a3 - a4 - a5
+            E' = 1.3636*enter*D - (leave + 0.2)*E - b3 - b5 - a3
+            EU' = a3 - b4 - b6 - 0.3465*EU
+            ER' = b5 - a4 - 0.01*ER
+            EM' = b3 - a5 - 0.3465*EM
+            ERU' = a4 + b6 - 0.01*ERU
+            EMU' = a5 + b4 - 0.3465*EMU
+        """),
+        "start": empty | {"thymus": 1e-3, "T": 0.01, "S": 2, "M": 50, "R": 3, "U": 0.1},
+        "t": [-50, 98],
+        "points": {name: mean * factor for (name, mean), factor in zip(means.items(), factors, strict=True)},
+        "events": {"dose": {"every": 7, "from": 0, "count": 12, "set": {"depot": "depot + 121.6"}}},
+        "output": {"exposure": "integral(EMU)", "peak": "max(D)", "trough": "min(D, 21 < t < 77)"},
+        "tolerance": 1e-6,
+        "atol": 1e-6,
+    }
+    return Sweep(job, lambda chart: chart["exposure"])
+
+
+def pyloric_circuit() -> Sweep:
+    """One second of three bursting neurons, for random conductances: their mean calcium and their numbers of spikes."""
+    cells, relaxations = pyloric_neurons.CELLS, pyloric_neurons.RELAXATIONS
+    rates = {name: f"({goal} - {name})/({time})" for name, (goal, time) in relaxations.items()}
+    rates |= {f"V{cell}": f"drive{cell} - G{cell}*V{cell}" for cell in cells}
+    job = {
+        "equations": pyloric_neurons.DEFINITIONS + [f"{name}' = {rate}" for name, rate in rates.items()],
+        "start": dict.fromkeys(relaxations, 0.0) | {f"V{cell}": -50.0 for cell in cells} | {f"Ca{cell}": 0.05 for cell in cells},
+        "t": 1000,
+        "points": draw_points(16, **{name: (mean / 2, 1.5 * mean) for name, mean in pyloric_neurons.CONDUCTANCES.items()}),
+        "output": {f"calcium_{cell}": f"mean(Ca{cell})" for cell in cells} | {f"spikes_{cell}": f"count(V{cell} > -10)" for cell in cells},
+        "tolerance": 1e-3,
+    }
+    return Sweep(job, lambda chart: np.transpose([chart[f"calcium_{cell}"] for cell in cells]))

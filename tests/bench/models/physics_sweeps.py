@@ -3,7 +3,7 @@
 A language model wrote them after public research scripts, with tolerances that their authors would accept.
 They were used to tune hillsweep."""
 
-from math import log, pi, sin
+from math import log, pi, sin, sqrt
 
 import numpy as np
 from models.sweep import Sweep, draw_points, make_scipy_function, split_equations
@@ -326,3 +326,106 @@ def strong_field() -> Sweep:
         "atol": 1e-6,
     }
     return Sweep(job, lambda chart: chart["energy"])
+
+
+def rydberg_pulse() -> Sweep:
+    """The populations of a ladder of three levels and a loss channel after a pi pulse, over detuning and laser power. Times are in ns."""
+    points = {"detuning": np.repeat(2 * pi * np.linspace(1, 5, 8), 8), "upper": np.tile(0.48 * np.sqrt(np.linspace(1, 5, 8)), 8)}
+    points["hold"] = 2 * pi * points["detuning"] / (0.8 * points["upper"])
+    jumps = [sqrt(rate) * np.outer(np.eye(4)[3], np.eye(4)[level]) for level, rate in ((1, 7.7e-3), (2, 3e-5))]
+
+    def function(t: float, y: np.ndarray, detuning: float, upper: float, hold: float) -> np.ndarray:
+        lower, rho = 0.8 if 5 <= t <= 5 + hold else 0.0, y.reshape(4, 4)
+        hamiltonian = np.array([[0, lower / 2, 0, 0], [lower / 2, detuning, upper / 2, 0],
+                                [0, upper / 2, (upper**2 - 0.64) / (4 * detuning), 0], [0, 0, 0, 0]])
+        losses = sum(a @ rho @ a.T - (a.T @ a @ rho + rho @ a.T @ a) / 2 for a in jumps)
+        return (-1j * (hamiltonian @ rho - rho @ hamiltonian) + losses).ravel()
+
+    job = {
+        "equations": function,
+        "start": {"rho": np.eye(16)[0] + 0j},
+        "t": "hold + 15",
+        "points": points,
+        "output": {f"P{j}": f"re(rho[{5 * j}](end))" for j in range(4)},
+        "tolerance": 1e-3,
+        "atol": 1e-6,
+    }
+    return Sweep(job, lambda chart: np.transpose([chart[f"P{j}"] for j in range(4)]))
+
+
+def make_rotor_matrices() -> tuple[Array, Array, Array, Array]:
+    """Returns the matrices of mass, damping, gyroscopic coupling and stiffness of a disc on a clamped shaft of four beam elements."""
+    length, area, inertia = 0.03175, pi * 0.00508**2, pi * 0.00508**4 / 4
+    units = np.outer([1, length, 1, length], [1, length, 1, length])
+
+    def assemble(factor: float, element: list[list[int]]) -> Array:
+        return np.sum([np.pad(factor * units * element, (2 * k, 6 - 2 * k)) for k in range(4)], 0)[2:8, 2:8]
+
+    bending = assemble(210e9 * inertia / length**3, [[12, 6, -12, 6], [6, 4, -6, 2], [-12, -6, 12, -6], [6, 2, -6, 4]])
+    moving = assemble(7800 * area * length / 420, [[156, 22, 54, -13], [22, 4, 13, -3], [54, 13, 156, -22], [-13, -3, -22, 4]])
+    turning = assemble(7800 * inertia / (30 * length), [[36, 3, -36, 3], [3, 4, -3, -1], [-36, -3, 36, -3], [3, -1, -3, 4]])
+    moving[2, 2] += 0.0734
+    turning[3, 3] += 1.21e-5
+    mass, stiffness = np.kron(np.eye(2), moving + turning), np.kron(np.eye(2), bending)
+    return mass, 0.72 * mass + 1.24e-8 * stiffness, np.kron([[0, 2], [-2, 0]], turning), stiffness
+
+
+def find_rotor_force(t: float, x: float, y: float, speed: float) -> tuple[float, float]:
+    """The unbalance, and the contact with the stator."""
+    r = np.sqrt(x * x + y * y)
+    rub = 1e4 * (1 - 1e-6 / r) if r > 1e-6 else 0.0
+    unbalance = 4.4e-7 * speed * speed
+    return unbalance * np.cos(speed * t) - rub * (x - y / 2), unbalance * np.sin(speed * t) - rub * (y + x / 2)
+
+
+def rubbing_rotor() -> Sweep:
+    """The orbit of a disc that rubs on its stator, over 0.025 of 10 seconds."""
+    mass, damping, gyroscopic, stiffness = make_rotor_matrices()
+    inverse = np.linalg.inv(mass)
+
+    def function(t: float, y: Array, speed: float) -> Array:
+        a, b = find_rotor_force(t, y[2], y[8], speed)
+        force = a * np.eye(12)[2] + b * np.eye(12)[8] - stiffness @ y[:12] - (damping + speed * gyroscopic) @ y[12:]
+        return np.concatenate([y[12:], inverse @ force])
+
+    job = {
+        "equations": function,
+        "start": {"y": np.zeros(24)},
+        "t": 0.025,
+        "points": {"speed": np.linspace(100, 2e5, 32) * pi / 30},
+        "output": {"peak": "sqrt(max(y[2]^2 + y[8]^2, t > 0.02))", "rms": "sqrt(mean(y[2]^2 + y[8]^2, t > 0.02))"},
+        "tolerance": 1e-3,
+    }
+    return Sweep(job, lambda chart: np.transpose([chart["peak"], chart["rms"]]))
+
+
+def skyhook_damper() -> Sweep:
+    """A quarter car with a switched damper crosses a bump: its comfort, travel, tyre deflection and settling time."""
+    job = {
+        "equations": ["road = where(t < 0.2, 0.025*(1 - cos(10*pi*t)), 0.0)",
+                      "force = ks*(x - y) + where(u*(u - v) > 0 and abs(u - v) > 0.05, 3000.0, soft)*(u - v)",
+                      "x' = u", "u' = -force/ms", "y' = v", "v' = (force - 250000*(y - road))/mu"],
+        "start": dict.fromkeys("xuyv", 0),
+        "t": 2,
+        "points": draw_points(1024, ks=(2e4, 4e4), soft=(200, 2000), ms=(240, 360), mu=(32, 48)),
+        "output": {"comfort": "sqrt(mean((force/ms)^2))", "travel": "max(abs(x - y))", "tyre": "max(abs(y - road))",
+                   "settled": "last(abs(x - y) > 0.002)"},
+        "tolerance": 1e-3,
+        "atol": 1e-6,
+    }
+    return Sweep(job, lambda chart: np.transpose([chart["travel"], chart["tyre"]]))
+
+
+def earthquake_cycles() -> Sweep:
+    """Five centuries of a slider with rate-and-state friction. The state u is the logarithm of its speed."""
+    job = {
+        "equations": ["V = 1e-6*exp(u)", "ageing = b/L*(1e-6*exp((0.6 - psi)/b) - V)", "psi' = ageing",
+                      "u' = (k*(1e-8 - V) - 5e7*ageing)/(4.5e6*V + 7.5e5)"],
+        "start": {"u": -6.9078, "psi": 0.6},
+        "t": 1.5768e10,
+        "points": draw_points(256, b=(0.017, 0.025), L=(0.02, 0.2), k=(2e5, 8e5)),
+        "output": {"state": "psi(end)", "fastest": "max(u)", "quakes": "count(u > 6.9)"},
+        "tolerance": 1e-7,
+        "atol": 1e-20,
+    }
+    return Sweep(job, lambda chart: chart["state"])

@@ -16,7 +16,7 @@ NO_PARAMETERS = np.empty(0)
 
 
 class Loop(NamedTuple):
-    solve: Callable[[int], Array | float]  # takes the index of a point
+    solve: Callable[..., Array | float]  # takes the index of a point; an adaptive loop also takes a factor for its tolerances
     point_count: int  # a slow loop solves only the first points of its sweep
     path_share: float = 1  # or only a part of each point's paths
 

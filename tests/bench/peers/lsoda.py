@@ -52,8 +52,9 @@ def load_solver() -> Callable[..., int]:
     return solve
 
 
-def compile_lsoda(rates: Rates, state_count: int, parameter_count: int, rtol: float, atol: float) -> Callable[[Array, Array, Array], Array]:
-    """The result takes the initial state, and contiguous arrays of the parameters and the times. It returns the state at each time."""
+def compile_lsoda(rates: Rates, state_count: int, parameter_count: int, rtol: float, atol: float) -> Callable[[Array, Array, Array, float], Array]:
+    """The result takes the initial state, contiguous arrays of the parameters and the times, and a factor for both tolerances.
+    It returns the state at each time."""
     solve, pointer = load_solver(), types.CPointer(types.double)
 
     @cfunc(types.void(types.voidptr, pointer, pointer, pointer, pointer))
@@ -61,12 +62,12 @@ def compile_lsoda(rates: Rates, state_count: int, parameter_count: int, rtol: fl
         rates(t[0], carray(y, state_count), carray(p, parameter_count), carray(f, state_count))
 
     @njit
-    def integrate(address: int, start: Array, p: Array, times: Array) -> Array:
+    def integrate(address: int, start: Array, p: Array, times: Array, factor: float) -> Array:
         out = np.empty((len(times), state_count))
         for j in range(state_count):
             out[0, j] = start[j]
-        if solve(address, state_count, p.ctypes.data, len(times), times.ctypes.data, rtol, atol, out.ctypes.data) < 0:
+        if solve(address, state_count, p.ctypes.data, len(times), times.ctypes.data, factor * rtol, factor * atol, out.ctypes.data) < 0:
             raise ArithmeticError("LSODA failed")
         return out
 
-    return lambda start, p, times: integrate(callback.address, start, p, times)
+    return lambda start, p, times, factor: integrate(callback.address, start, p, times, factor)

@@ -32,8 +32,8 @@ def lorenz_series(sweep: Sweep) -> Loop:
 
     integrate = compile_dormand_prince(rates, store_states)
 
-    def solve(point: int) -> float:
-        return integrate(sweep.get_row(point), NO_PARAMETERS, times[-1], times, 1e-10, 1e-12, np.empty((len(times), 3)))[:, 2].mean()
+    def solve(point: int, factor: float) -> float:
+        return integrate(sweep.get_row(point), NO_PARAMETERS, times[-1], times, 1e-10 * factor, 1e-12 * factor, np.empty((len(times), 3)))[:, 2].mean()
 
     return Loop(solve, 2)
 
@@ -53,9 +53,9 @@ def relaxation_period(sweep: Sweep) -> Loop:
 
     integrate = compile_dormand_prince(rates, count_crossings)
 
-    def solve(point: int) -> float:
+    def solve(point: int, factor: float) -> float:
         p = sweep.get_row(point)
-        count, first, last, _ = integrate(np.array([2.0, 0]), p, 20 * p[0], EVERY_STEP, 1e-3, 1e-6, np.zeros(4))
+        count, first, last, _ = integrate(np.array([2.0, 0]), p, 20 * p[0], EVERY_STEP, 1e-3 * factor, 1e-6 * factor, np.zeros(4))
         return (last - first) / (count - 1)
 
     return Loop(solve, 16)
@@ -130,7 +130,7 @@ def spin_maser(sweep: Sweep) -> Loop:
         return False
 
     integrate = compile_dormand_prince(rates, store_signal)
-    return Loop(lambda point: integrate(sweep.get_row(point).ravel(), NO_PARAMETERS, times[-1], times, 1e-3, 1e-6, np.empty(len(times))), 4)
+    return Loop(lambda point, factor: integrate(sweep.get_row(point).ravel(), NO_PARAMETERS, times[-1], times, 1e-3 * factor, 1e-6 * factor, np.empty(len(times))), 4)
 
 
 def kuramoto_mean_field(sweep: Sweep) -> Loop:
@@ -222,11 +222,11 @@ def two_bubbles(sweep: Sweep) -> Loop:
 
     integrate = compile_dormand_prince(rates, store_states)
 
-    def solve(point: int) -> Array:
+    def solve(point: int, factor: float) -> Array:
         _, size, pressure, c = p = sweep.get_row(point)
         v = (1 / pressure - 1) / c
         start = np.array([1, v, 1 / pressure, size, size**2 * v, 1 / pressure])
-        return integrate(start, p, times[-1], times, 1e-11, 1e-13, np.full((len(times), 6), np.nan))[:, 0]
+        return integrate(start, p, times[-1], times, 1e-11 * factor, 1e-13 * factor, np.full((len(times), 6), np.nan))[:, 0]
 
     return Loop(solve, sweep.point_count)
 
@@ -260,7 +260,7 @@ def duffing_diagram(sweep: Sweep) -> Loop:
         f[0], f[1] = y[1], y[0] - y[0] ** 3 - p[0] * y[1] + 0.3 * cos(t)
 
     integrate = compile_dormand_prince(rates, store_states)
-    return Loop(lambda point: integrate(start, sweep.get_row(point), times[-1], times, 1e-9, 1e-9, np.empty((len(times), 1))), sweep.point_count)
+    return Loop(lambda point, factor: integrate(start, sweep.get_row(point), times[-1], times, 1e-9 * factor, 1e-9 * factor, np.empty((len(times), 1))), sweep.point_count)
 
 
 def microwave_levels(sweep: Sweep) -> Loop:
@@ -282,7 +282,7 @@ def microwave_levels(sweep: Sweep) -> Loop:
                 f[3 * j + k], f[9 + 3 * j + k] = imaginary, -real
 
     integrate = compile_lsoda(rates, len(start), 1, 1e-6, 1e-12)
-    return Loop(lambda point: integrate(start, sweep.get_row(point), times)[:, 1], 8)
+    return Loop(lambda point, factor: integrate(start, sweep.get_row(point), times, factor)[:, 1], 8)
 
 
 def vortex_harvester(sweep: Sweep) -> Loop:
@@ -311,8 +311,8 @@ def power_grid(sweep: Sweep) -> Loop:
     starts, times = sweep.job["points"]["y0"], sweep.job["t"]
     integrate = compile_dormand_prince(njit(models.make_grid_rates()), store_states)
 
-    def solve(point: int) -> Array:
-        return integrate(starts[point], NO_PARAMETERS, times[-1], times, 1e-3, 1e-6, np.empty((len(times), starts.shape[1]))).T
+    def solve(point: int, factor: float) -> Array:
+        return integrate(starts[point], NO_PARAMETERS, times[-1], times, 1e-3 * factor, 1e-6 * factor, np.empty((len(times), starts.shape[1]))).T
 
     return Loop(solve, sweep.point_count)
 
@@ -377,3 +377,105 @@ def strong_field(sweep: Sweep) -> Loop:
         return (y[2] ** 2 + y[3] ** 2) / 2 - 1 / sqrt(y[0] ** 2 + y[1] ** 2)
 
     return Loop(lambda point: integrate(*sweep.get_row(point)), 1024)
+
+
+def rydberg_pulse(sweep: Sweep) -> Loop:
+    """The state has the real parts of the density matrix, and then the imaginary parts."""
+
+    @njit
+    def rates(t: float, y: Array, p: Array, f: Array) -> None:
+        a, b, loss = 0.4 if 5 <= t <= 5 + p[2] else 0.0, p[1] / 2, (0.0, 7.7e-3, 3e-5, 0.0)
+        hamiltonian = (0.0, a, 0.0, 0.0, a, p[0], b, 0.0, 0.0, b, (p[1] ** 2 - 0.64) / (4 * p[0]), 0.0, 0.0, 0.0, 0.0, 0.0)
+        for j in range(4):
+            for k in range(4):
+                real = imaginary = 0.0
+                for m in range(3):
+                    real += hamiltonian[4 * j + m] * y[4 * m + k] - y[4 * j + m] * hamiltonian[4 * m + k]
+                    imaginary += hamiltonian[4 * j + m] * y[16 + 4 * m + k] - y[16 + 4 * j + m] * hamiltonian[4 * m + k]
+                decay = (loss[j] + loss[k]) / 2
+                f[4 * j + k], f[16 + 4 * j + k] = imaginary - decay * y[4 * j + k], -real - decay * y[16 + 4 * j + k]
+        f[15] = loss[1] * y[5] + loss[2] * y[10]
+
+    integrate, start = compile_dormand_prince(rates, store_states), np.eye(32)[0]
+
+    def solve(point: int, factor: float) -> Array:
+        p = sweep.get_row(point)
+        end = p[2] + 15
+        return integrate(start, p, end, np.array([end]), 1e-3 * factor, 1e-6 * factor, np.empty((1, 16)))[0, ::5]
+
+    return Loop(solve, sweep.point_count)
+
+
+def rubbing_rotor(sweep: Sweep) -> Loop:
+    """Newmark's steps, with three iterations for the contact force."""
+    mass, damping, gyroscopic, stiffness = models.make_rotor_matrices()
+    find_force, response, steps = njit(models.find_rotor_force), np.linalg.inv(mass)[:, 2].copy(), 410
+    h = sweep.job["t"] / steps
+
+    @njit
+    def integrate(speed: float, by_position: Array, by_velocity: Array, by_force: Array) -> Array:
+        x, v, a, free = np.zeros(12), np.zeros(12), response * 4.4e-7 * speed * speed, np.empty(12)
+        peak = mean = 0.0
+        for step in range(1, steps + 1):
+            for j in range(12):
+                x[j], v[j] = x[j] + h * v[j] + h * h / 4 * a[j], v[j] + h / 2 * a[j]
+            for j in range(12):
+                total = 0.0
+                for m in range(12):
+                    total -= by_position[j, m] * x[m] + by_velocity[j, m] * v[m]
+                free[j] = total
+            for _ in range(3):
+                fx, fy = find_force(step * h, x[2] + h * h / 4 * a[2], x[8] + h * h / 4 * a[8], speed)
+                for j in range(12):
+                    a[j] = free[j] + by_force[j, 2] * fx + by_force[j, 8] * fy
+            for j in range(12):
+                x[j], v[j] = x[j] + h * h / 4 * a[j], v[j] + h / 2 * a[j]
+            if step > 0.8 * steps:
+                peak, mean = max(peak, x[2] ** 2 + x[8] ** 2), mean + (x[2] ** 2 + x[8] ** 2) / (0.2 * steps)
+        return np.sqrt(np.array([peak, mean]))
+
+    def solve(point: int) -> Array:
+        speed = sweep.get_row(point)[0]
+        drag = damping + speed * gyroscopic
+        inverse = np.linalg.inv(mass + h / 2 * drag + h * h / 4 * stiffness)
+        return integrate(speed, inverse @ stiffness, inverse @ drag, inverse)
+
+    return Loop(solve, sweep.point_count)
+
+
+def skyhook_damper(sweep: Sweep) -> Loop:
+    times = np.linspace(0, 2, 2000)
+
+    @njit
+    def observe(t: float, y: Array, out: Array, index: int) -> bool:
+        """The outputs are those of the job, and then the previous speed."""
+        road = 0.025 * (1 - cos(10 * pi * t)) if t < 0.2 else 0.0
+        out[0], out[4] = out[0] + ((y[1] - out[4]) * 999.5) ** 2 / 1999, y[1]
+        out[1], out[2] = max(out[1], abs(y[0] - y[2])), max(out[2], abs(y[2] - road))
+        out[3] = t if abs(y[0] - y[2]) > 0.002 else out[3]
+        return False
+
+    integrate = compile_dormand_prince(compile_rates(sweep.job["equations"], sweep.job["start"], sweep.job["points"]), observe)
+
+    def solve(point: int, factor: float) -> Array:
+        return integrate(np.zeros(4), sweep.get_row(point), times[-1], times, 1e-3 * factor, 1e-6 * factor, np.zeros(5))[1:3]
+
+    return Loop(solve, sweep.point_count)
+
+
+def earthquake_cycles(sweep: Sweep) -> Loop:
+    start = np.array(list(sweep.job["start"].values()))
+
+    @njit
+    def observe(t: float, y: Array, out: Array, index: int) -> bool:
+        """The outputs are those of the job, and then the previous u."""
+        out[0], out[1], out[2] = y[1], max(out[1], y[0]), out[2] + (y[0] > 6.9 >= out[3])
+        out[3] = y[0]
+        return False
+
+    integrate = compile_dormand_prince(compile_rates(sweep.job["equations"], sweep.job["start"], sweep.job["points"]), observe)
+
+    def solve(point: int, factor: float) -> float:
+        return integrate(start, sweep.get_row(point), sweep.job["t"], EVERY_STEP, 1e-7 * factor, 1e-20 * factor, np.zeros(4))[0]
+
+    return Loop(solve, sweep.point_count)

@@ -79,11 +79,11 @@ class Selection(unittest.TestCase):
         ]
         self.assertEqual(
             select_for_readme(ratios),
-            ["scipy", "physics", "life_sciences", "jacobians", "published"],
+            ["script_sweeps", "planes", "adaptive", "tightened", "fixed", "published"],
         )
         self.assertEqual(
-            select_for_readme([*ratios, Ratio("delays", "a case", [3])]),
-            ["scipy", "physics", "life_sciences", "published", "jacobians", "delays"],
+            select_for_readme([*ratios, Ratio("adaptive", "a case", [3])]),
+            ["script_sweeps", "planes", "tightened", "fixed", "adaptive"],
         )
 
     def test_any_worst_class_fits_within_six_rows(self):
@@ -93,7 +93,7 @@ class Selection(unittest.TestCase):
                 rows = select_for_readme(ratios)
                 self.assertEqual(rows[-1], worst)
                 self.assertLessEqual(len(rows), 6)
-                self.assertLessEqual({"physics", "life_sciences"}, set(rows))
+                self.assertLessEqual({"adaptive", "tightened", "fixed"}, set(rows))
 
 
 if __name__ == "__main__":
