@@ -61,7 +61,7 @@ FIXED: Sweeps = {  # their loops have a fixed or capped step
     "pyloric circuit": (life_science_sweeps.pyloric_circuit, life_science_loops.pyloric_circuit),
 }
 SWEEPS = ADAPTIVE | FIXED
-CHAOTIC = "Lorenz series", "Duffing diagram"  # no tolerance makes their loops accurate
+CHAOTIC = "Lorenz series", "Duffing diagram"  # no tolerance makes either side accurate, so the summary omits them
 GLOBAL, BEST, TIGHTENED = "global", "best", "global, tightened loop"
 CONTROLS = GLOBAL, "statistical", "local"
 EFFORT = Effort(5, 7, 2)  # the main README quotes the worst sweep too
@@ -179,7 +179,7 @@ def tabulate_group(budget: Budget, group: Group, names: list[str], effort: Effor
         print(lines[-1], file=sys.stderr, flush=True)
     lines.append(format_row("**geometric mean**", "", *format_means(list(ratios.values()), group.columns), *[""] * len(remarks)))
     headlines = [Ratio(topic, name, found.get(column, NOT_MEASURED).rounds) for column, topic in group.topics.items()
-                 for name, found in ratios.items() if column != TIGHTENED or name not in CHAOTIC]
+                 for name, found in ratios.items() if name not in CHAOTIC]
     return lines, headlines
 
 
