@@ -138,6 +138,9 @@ def start_wine():
         # no WMI, in which Wine 8 crashes when Python's `platform` asks for the version;
         # no desktop, which would outlive the suite that starts it and keep that suite's pipes open.
         "WINEDLLOVERRIDES": "ucrtbase=n,b;mscoree,mshtml,winedbg.exe,wbemprox,explorer.exe=",
+        # This disables HDF5's plugins. Those of netCDF4 fail to load, again for each variable, and
+        # Wine 8 leaks their memory mappings until the process crashes at the kernel's limit.
+        "HDF5_PLUGIN_PRELOAD": "::",
         "LC_ALL": "C.UTF-8",
         "PYTHONIOENCODING": "utf-8",
         "PYTHONDONTWRITEBYTECODE": "",  # else every suite compiles NumPy and SciPy again
