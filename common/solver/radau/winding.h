@@ -6,10 +6,10 @@
 /* Tests the eigenvalues of a sparse matrix by the argument principle, as Nyquist's criterion does.
  * That takes a few sparse factorisations instead of the dense QR algorithm. */
 
-/* Returns true if every eigenvalue z of jacobian[entry] at the last node has |z| < radius or
+/* Returns true if every eigenvalue z of jacobian[entry] at a node has |z| < radius or
  * Re z < -|z| / 2. It may return false although that holds. Overwrites the factors, and keeps their
  * pattern. `scratch` has room for two numbers per state. */
 bool winding_excludes_modes(struct iteration_matrix *m, const struct stage_values *jacobian,
-                            double radius, double *scratch);
+                            size_t node, double radius, double *scratch);
 
 #endif

@@ -148,7 +148,8 @@ static bool has_harmless_modes(const struct system_work *w, struct lane_step *s)
     struct implicit *shared = w->stiff;
     const struct iteration_pattern *p = &shared->pattern;
     if (w->state_count < WINDING_STATES_MIN || w->tangent_count > w->error_tangents ||
-        !winding_excludes_modes(&shared->matrix, shared->jacobian, RESOLVED_REACH, shared->scratch))
+        !winding_excludes_modes(&shared->matrix, shared->jacobian, STAGES - 1, RESOLVED_REACH,
+                                shared->scratch))
         return false;
     double decay = 0;
     for (size_t i = 0; i < w->state_count; i++) {

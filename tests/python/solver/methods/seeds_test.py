@@ -1,4 +1,4 @@
-"""Runge-Kutta steps follow the growth of states that lie far below the tolerance."""
+"""All steps follow the growth of states that lie far below the tolerance."""
 
 import unittest
 
@@ -29,6 +29,14 @@ class Seeds(unittest.TestCase):
                 self.assertLess(chart.error["F"].max(), 1e-4)
                 assert_covers((chart["F"], chart.error["F"]), true)
 
+    def test_the_steps_are_accurate_where_they_finish(self):
+        job = {"equations": ["x' = g*(t < 1)*x*(1 - x)", "y' = cos(5*t/T)*y/T"], "t": "T"}
+        job |= {"start": {"x": "seed", "y": 1}, "output": {"F": "x(end)"}}
+        options = LOOSE | {"tolerance": 1e-2, "atol": 1e-4}  # else most points are deferred
+        chart, work = solve_and_count(job, points=POINTS, **options)
+        self.assertGreater(work["runge-kutta"].finished, 10)
+        assert_covers(chart, SIZE / (1 + SIZE), 2e-4)
+
     def test_an_event_may_leave_a_seed(self):
         job = {"equations": ["x' = g*(1 < t < 2)*x", "y' = cos(5*t/T)*y/T"], "t": "T"}
         job |= {"events": {"cull": {"at": 0.5, "set": {"x": "seed"}}}, "output": {"F": "x(end)"}}
@@ -46,6 +54,35 @@ class Seeds(unittest.TestCase):
             for u in (bell, f"{bell}*(abs(j - 200) < 40)")
         ]
         self.assertLess(steps[0], 1.2 * steps[1])
+
+
+class StiffSeeds(unittest.TestCase):
+    def check_growth(self, equations, start, solver, tolerance):
+        """By t = 3, the equations must have multiplied the seed by exp(g)."""
+        random = np.random.default_rng(2)
+        growth, size = random.uniform(3, 20, 200), 10 ** random.uniform(-5, -2, 200)
+        points = {"g": growth, "seed": size * np.exp(-growth), "T": random.uniform(3, 300, 200)}
+        job = {"equations": [*equations, "y' = cos(5*t/T)*y/T", "s' = 1e5*(y - s)"], "t": "T"}
+        job |= {"start": {"x": "seed", "y": 1, "s": 1} | start, "output": {"F": "x(end)"}}
+        chart, work = solve_and_count(
+            job, points=points, solver=solver, tolerance=tolerance, atol=1e-6
+        )
+        assert_covers(chart, size, 10 * (1e-6 + tolerance * size))
+        self.assertGreater(work[solver].finished, 150)
+
+    def test_radau_steps_follow_a_growth_that_fades(self):
+        for equations, start in (
+            (["x' = 2*g*x*max(r, 0)", "r' = -1"], {"r": 1}),
+            (["x' = 30*g*x*r", "r' = -30*r"], {"r": 1}),
+            (["x' = 30*g*v*r", "v' = 30*g*x*r", "r' = -30*r"], {"r": 1, "v": "seed"}),
+        ):
+            for tolerance in 1e-4, 1e-6, 1e-9:
+                with self.subTest(equations[0], tolerance=tolerance):
+                    self.check_growth(equations, start, "taylor", tolerance)
+
+    def test_rosenbrock_steps_follow_a_growth_that_sets_in(self):
+        pulse = "x' = g*x*exp(-((t - 1.5)/0.2)^2)/(0.2*sqrt(pi))"
+        self.check_growth([pulse], {}, "rosenbrock", 1e-3)
 
 
 if __name__ == "__main__":

@@ -307,7 +307,7 @@ static void the_winding_test_finds_unstable_modes_and_passes_damped_ones(void **
                 cosine = fmax(z[i].re / hypot(z[i].re, z[i].im), cosine);
         iteration_matrix_init(&m, n, isa_default());
         m.pattern = &x.pattern;
-        const bool passes = winding_excludes_modes(&m, x.jacobian, 5, scratch);
+        const bool passes = winding_excludes_modes(&m, x.jacobian, STAGES - 1, 5, scratch);
         assert_false(passes && cosine > -0.2);
         unstable += cosine > 0;
         damped += cosine < -0.9;
