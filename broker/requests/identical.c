@@ -31,7 +31,7 @@ const struct catalogue_job *identical_find(struct server *s, const char *user,
                                            const struct job *job)
 {
     struct buf document = {0};
-    job_encode(job, &document);
+    job_encode_stored(job, &document);
     const uint32_t crc = crc32c(0, document.data, document.len);
     const struct catalogue_job *found = NULL;
     bool is_last = true;

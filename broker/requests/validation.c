@@ -11,6 +11,7 @@
 #include "common/base/arena.h"
 #include "common/base/clock.h"
 #include "common/base/log.h"
+#include "common/migration/migration.h"
 #include <errno.h>
 #include <stdatomic.h>
 
@@ -52,7 +53,9 @@ static bool must_stop(void *arg)
 static int decode_job(void *arg, struct err *err)
 {
     struct validation *v = arg;
-    return job_decode_lean(v->document.data, v->document.len, &v->job, err);
+    const struct migration_input document = {v->document.data, v->document.len, .is_stored = true,
+                                             .is_lean = true};
+    return migration_decode(document, &v->job, err);
 }
 
 static void validate(uv_work_t *work)

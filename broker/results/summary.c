@@ -7,6 +7,7 @@
 #include "common/job/parameter_table.h"
 #include "common/job/search_keys.h"
 #include "common/job/system.h"
+#include "common/migration/migration.h"
 #include "common/model/builder/noise_text.h"
 #include "common/protocol/revision.h"
 #include "common/simd/crc32c.h"
@@ -259,7 +260,7 @@ int summary_write_document(const struct job *job, struct buf *out, struct err *e
     if (s != NULL)
         buf_add(out, s->document, (size_t)s->description.bytes);
     else
-        job_encode(job, out);
+        job_encode_stored(job, out);
     return 0;
 }
 
@@ -269,7 +270,7 @@ struct summary_file summary_describe_document(const struct job *job)
     if (s != NULL)
         return s->description;
     struct buf document = {0};
-    job_encode(job, &document);
+    job_encode_stored(job, &document);
     const struct summary_file file = {document.len, crc32c(0, document.data, document.len)};
     buf_fini(&document);
     return file;
@@ -294,8 +295,11 @@ struct job *summary_expand(const struct job *job, struct err *err)
     if (s == NULL)
         return job_share(job);
     struct buf document = {0};
-    const bool is_read = summary_write_document(job, &document, err) == 0 &&
-                         job_decode_lean(document.data, document.len, &real, err) == 0;
+    if (summary_write_document(job, &document, err) == 0) {
+        const struct migration_input input = {document.data, document.len, .is_stored = true,
+                                              .is_lean = true};
+        migration_decode(input, &real, err);
+    }
     buf_fini(&document);
-    return is_read ? real : NULL;
+    return real;
 }

@@ -14,6 +14,7 @@
 #include "common/job/notation/parameters.h"
 #include "common/job/search_keys.h"
 #include "common/job/usage.h"
+#include "common/migration/migration.h"
 #include "common/results/loaders.h"
 #include "common/warnings/warning_list.h"
 #include <string.h>
@@ -34,6 +35,8 @@ struct query {
     size_t loader_start[LOADERS]; /* in the text */
     struct parameter_changes changes;
     struct edited_job edited;
+    int is_stored;            /* see migration.h */
+    struct buf outline;       /* see migration_translate */
     const struct job *parsed; /* for answer_text, instead of the text; may be NULL */
     struct warning_list warnings;
     struct err err;
@@ -43,8 +46,8 @@ static int parse_and_answer(void *arg, struct err *err)
 {
     struct query *q = arg;
     struct job *job = NULL;
-    if (q->answer_text != NULL ? q->answer_text(q, err)
-                               : job_parse_plan(q->job, (size_t)q->length, q->folder, &job, err))
+    const struct migration_input text = {q->job, (size_t)q->length, q->folder, .is_plan = true};
+    if (q->answer_text != NULL ? q->answer_text(q, err) : migration_parse(text, &job, err))
         return -1;
     if (job != NULL)
         q->answer(q, job);
@@ -295,12 +298,50 @@ static PyObject *set_parameters(PyObject *Py_UNUSED(module), PyObject *args)
     return answer;
 }
 
-/* _core.pyi documents them. */
+static int answer_translation(struct query *q, struct err *err)
+{
+    const struct migration_input text = {q->job, (size_t)q->length, q->folder,
+                                         .is_stored = q->is_stored, .is_plan = true};
+    if (migration_translate(text, &q->text, &q->outline, err) != 0)
+        return -1;
+    buf_text(&q->outline);
+    return 0;
+}
+
+static PyObject *translate(PyObject *Py_UNUSED(module), PyObject *args)
+{
+    struct query q = {.answer_text = answer_translation};
+    if (!PyArg_ParseTuple(args, "s#sp", &q.job, &q.length, &q.folder, &q.is_stored))
+        return NULL;
+    PyObject *answer = run_query(&q) && PyErr_Occurred() == NULL
+                           ? Py_BuildValue("ss", q.text.data, q.outline.data)
+                           : raise_refusal(&q);
+    arena_fini(&q.arena);
+    return answer;
+}
+
+static int answer_is_stored(struct query *q, struct err *Py_UNUSED(err))
+{
+    q->is_stored = migration_is_stored_file(q->folder, q->job);
+    return 0;
+}
+
+static PyObject *is_stored_file(PyObject *Py_UNUSED(module), PyObject *args)
+{
+    struct query q = {.answer_text = answer_is_stored};
+    if (!PyArg_ParseTuple(args, "ss", &q.folder, &q.job))
+        return NULL;
+    run_query(&q);
+    arena_fini(&q.arena);
+    return PyErr_Occurred() == NULL ? PyBool_FromLong(q.is_stored) : NULL;
+}
+
 /* The subjects of the warnings belong to the job, so that stays in the arena. */
 static int answer_warnings(struct query *q, struct err *err)
 {
     struct job *job = NULL;
-    if (q->parsed == NULL && job_parse(q->job, (size_t)q->length, q->folder, &job, err) != 0)
+    const struct migration_input text = {q->job, (size_t)q->length, .folder = q->folder};
+    if (q->parsed == NULL && migration_parse(text, &job, err) != 0)
         return -1;
     q->warnings = warning_list_find(job != NULL ? job : q->parsed);
     return 0;
@@ -334,6 +375,7 @@ static PyObject *list_warnings(PyObject *Py_UNUSED(module), PyObject *args)
                                                                        : NULL;
 }
 
+/* _core.pyi documents them. */
 PyMethodDef job_query_methods[] = {
     {"find_causes", find_causes, METH_VARARGS, NULL},
     {"get_last_causes", get_last_causes, METH_NOARGS, NULL},
@@ -341,11 +383,13 @@ PyMethodDef job_query_methods[] = {
     {"describe_causes", describe_causes, METH_VARARGS, NULL},
     {"explain_missing", explain_missing, METH_VARARGS, NULL},
     {"format_loaders", format_loaders, METH_VARARGS, NULL},
+    {"is_stored_file", is_stored_file, METH_VARARGS, NULL},
     {"list_free_names", list_free_names, METH_VARARGS, NULL},
     {"list_names", list_names, METH_VARARGS, NULL},
     {"list_start_names", list_start_names, METH_VARARGS, NULL},
     {"list_warnings", list_warnings, METH_VARARGS, NULL},
     {"set_parameters", set_parameters, METH_VARARGS, NULL},
     {"trace_decides", trace_decides, METH_VARARGS, NULL},
+    {"translate", translate, METH_VARARGS, NULL},
     {NULL, NULL, 0, NULL},
 };

@@ -8,10 +8,9 @@
 
 /* The files of a folder that hillsweep may delete or rename; all others are the user's.
  *
- * The manifest decides wherever it can. What it leaves open (a folder of 0.1.0 or 0.2.0, an
- * unfinished run, a copy with new modification times) is decided by the layout: the files of a run
- * are compared with what its job.json implies, and with tiles.crc. Nothing can show that a chart
- * saved by Python 0.2.0 is unchanged, so all of its files are doubtful. */
+ * The manifest decides wherever it can. What it leaves open (a folder without one, an unfinished
+ * run, a copy with new modification times) is decided by the layout: the files of a run are
+ * compared with what its job.json implies, and with tiles.crc. */
 
 struct inventory_file {
     char name[FILE_NAME_ROOM];

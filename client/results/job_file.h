@@ -8,18 +8,20 @@
 /* A user's job file, read and checked. */
 struct job_file {
     struct job *job;
-    struct buf text;      /* as the user wrote it */
+    struct buf text;      /* as the user wrote it, or translated from format 1 */
     struct buf canonical; /* job_format */
 };
 
-/* "-" is standard input. A relative w.file is looked up beside the file. */
-int job_file_load(const char *path, struct job_file *out, struct err *err);
+/* "-" is standard input. Relative data files are looked up beside the file. A user's file in the
+ * old notation (migration.h) is refused; with may_print, its translation goes to standard output.
+ */
+int job_file_load(const char *path, bool may_print, struct job_file *out, struct err *err);
 /* The same for the job.json of a folder of results. Its table of points is not loaded, and may be
  * missing or incomplete. If it is the text of `known`, which may be NULL, that job is shared. */
 int job_file_load_stored(const char *path, const struct job_file *known, struct job_file *out,
                          struct err *err);
 /* The two halves of job_file_load, between which f->text may be edited. */
-int job_file_read_text(const char *path, struct job_file *out, struct err *err);
+int job_file_read_text(const char *path, bool may_print, struct job_file *out, struct err *err);
 int job_file_parse(struct job_file *f, const char *path, struct err *err);
 void job_file_fini(struct job_file *f);
 
@@ -28,8 +30,8 @@ bool job_file_has_text(const struct job_file *f, const struct buf *text);
 
 /* Whether a job that was stored is that of the file. Where the file names no tiles, it takes those
  * of the stored job, which another version may have cut otherwise. A range also matches the list
- * that reuse has made of it. Single runs take the paths of a stored job that an earlier release has
- * written for the same file (single_runs.h). */
+ * that reuse has made of it. If the stored job has format 1, the file's job also takes its stored
+ * text (stored.h) and its method (old_methods.h). */
 bool job_file_matches(struct job_file *f, const struct job *stored);
 
 /* Writes a checksum that changes with anything in the job except its tiles. Returns out. */

@@ -4,6 +4,7 @@
 
 #include "client/reuse/difference.h"
 #include "client/reuse/matching.h"
+#include "common/migration/migration.h"
 #include "common/simd/crc32c.h"
 #include "common/base/npy.h"
 #include "common/job/parameter_table.h"
@@ -91,8 +92,9 @@ static int load_job(struct loaded_source *s, struct err *err)
 {
     struct buf text = {0};
     int rc = read_file(s, FILE_NAME_JOB, 0, JOB_DATA_MAX + JOB_JSON_MAX, &text, err);
+    const struct migration_input input = {buf_text(&text), text.len, .is_stored = true};
     if (rc == 0)
-        rc = job_parse(buf_text(&text), text.len, NULL, &s->job, err);
+        rc = migration_parse(input, &s->job, err);
     buf_fini(&text);
     return rc;
 }

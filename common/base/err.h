@@ -34,15 +34,15 @@ enum err_kind {
     ERR_KIND_COMPLEX_OUTPUT,  /* an output is not real */
     ERR_KIND_NOT_A_PARAMETER, /* the subject is used as a parameter or a constant, but is none */
     ERR_KIND_COMPRESSED_FILE, /* a data file must be decompressed first */
+    ERR_KIND_OLD_NOTATION,    /* a user's job must be translated (migration.h) */
 };
 
 /* The hints that a caller with more context keeps or replaces. */
 enum err_hint_kind {
     ERR_HINT_OTHER,
-    ERR_HINT_SPELLING,     /* it suggests a similar name */
-    ERR_HINT_NAMES,        /* it lists the known names */
-    ERR_HINT_FUNCTIONS,    /* it lists the known functions */
-    ERR_HINT_SECOND_ORDER, /* it refers to the time spans of the y/w/z form */
+    ERR_HINT_SPELLING,  /* it suggests a similar name */
+    ERR_HINT_NAMES,     /* it lists the known names */
+    ERR_HINT_FUNCTIONS, /* it lists the known functions */
 };
 
 struct err {

@@ -29,7 +29,7 @@ bool job_has_ensembles(const struct job *job)
 }
 
 /* The cost of a point has been estimated for the simulated paths. */
-static void set_runs(const struct job *job, bool has_runs)
+void single_runs_set(const struct job *job, bool has_runs)
 {
     job = parameter_table_base(job);
     const struct model_noise *model = job->model->noise;
@@ -38,20 +38,6 @@ static void set_runs(const struct job *job, bool has_runs)
     noise->runs = has_runs ? model->sampled_paths : 0;
     noise_set_paths(job->model, has_runs ? noise->runs : noise->paths);
     job->system->point_cost_ns *= has_runs ? share : 1 / share;
-}
-
-bool single_runs_adopt_paths(struct job *job, const struct job *stored)
-{
-    if (!job_has_single_runs(job) || !job_has_ensembles(stored) ||
-        find_noise(job)->paths != find_noise(stored)->paths)
-        return false;
-    set_runs(job, false);
-    return true;
-}
-
-void single_runs_restore(struct job *job)
-{
-    set_runs(job, true);
 }
 
 /* ---- the decision ---- */
@@ -141,7 +127,7 @@ int single_runs_choose(struct job_reader *r, const struct json *root)
         return refuse_demand(r, &demand);
     if (is_possible && (demand.value != NULL || job->has_local_control ||
                         !(noise_errors_need_many_paths(job->model) || has_growth_rate(job->model))))
-        set_runs(job, true);
+        single_runs_set(job, true);
     return 0;
 }
 

@@ -11,13 +11,8 @@ bool job_has_single_runs(const struct job *job);
 /* Whether the job has noise, and the paths of one point fill the lanes. */
 bool job_has_ensembles(const struct job *job);
 
-/* Releases up to 0.8.0 simulated whole blocks of paths for every job, and stored that number. If
- * the job has single runs, and `stored` has the paths that those releases gave it, the job takes
- * these paths, and with them that method. Returns whether it has changed. */
-bool single_runs_adopt_paths(struct job *job, const struct job *stored);
-
-/* Undoes such a change. */
-void single_runs_restore(struct job *job);
+/* Changes the method of a job with noise: single runs, or whole blocks of paths. */
+void single_runs_set(const struct job *job, bool has_runs);
 
 /* ---- for the job module ---- */
 

@@ -11,7 +11,7 @@
 /* Returns how many tiles it takes to fill those lanes; mostly 1. */
 uint32_t job_count_joint_tiles(const struct job *job);
 
-/* As job_cut_tiles, but without fitting the tiles to the lanes, like releases up to 0.8.0. */
+/* As job_cut_tiles, but without fitting the tiles to the lanes. */
 void job_cut_unfitted_tiles(struct job *job);
 
 #endif

@@ -18,9 +18,7 @@ JOB_FILE = "job.json"
 Writer = Callable[[BinaryIO], object]
 
 
-def replace_files(
-    folder: Path, writers: Mapping[str, Writer], unrecorded: Callable[[Path], Collection[str]]
-) -> list[str]:
+def replace_files(folder: Path, writers: Mapping[str, Writer]) -> list[str]:
     """Write files into a folder, in place of those that hillsweep wrote there before.
 
     The new files are complete before the first old one is deleted. After a crash at any point the
@@ -32,15 +30,13 @@ def replace_files(
         Created if it is missing.
     writers : mapping of str to callable
         For each file name, a function that writes the contents.
-    unrecorded : callable
-        Lists the files of an earlier chart in a folder that has no manifest. They are renamed.
 
     Returns
     -------
     list of str
         The new names of the old files that were renamed because they may have been changed.
     """
-    ours, doubtful = find_replaced(folder, writers, unrecorded)
+    ours, doubtful = find_replaced(folder, writers)
     deleted = {entry.name for entry in ours}
     sync = bool(deleted)  # new files must be on the disk before old ones are deleted
     staging = folder / _manifest.STATE / "saving"
@@ -65,17 +61,13 @@ def replace_files(
     return backups
 
 
-def find_replaced(
-    folder: Path, names: Collection[str], unrecorded: Callable[[Path], Collection[str]]
-) -> tuple[list[Entry], set[str]]:
+def find_replaced(folder: Path, names: Collection[str]) -> tuple[list[Entry], set[str]]:
     """List what `replace_files` would delete and rename. Raise if another file is in the way."""
     recorded = _manifest.read(folder)
     origins = {entry: _manifest.compare(folder, entry) for entry in recorded or ()}
     ours = [entry for entry, origin in origins.items() if origin == Origin.OURS]
     deleted = {entry.name for entry in ours}
     doubtful = {e.name for e, origin in origins.items() if origin == Origin.DOUBTFUL} - deleted
-    if recorded is None:
-        doubtful = set(unrecorded(folder))
     for name in names:
         _check_name(folder, name, deleted | doubtful)
     if os.name == "nt":

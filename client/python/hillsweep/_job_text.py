@@ -14,7 +14,7 @@ from typing import Any
 import numpy as np
 from numpy.typing import NDArray
 
-from hillsweep._core import JobError, listed_max
+from hillsweep._core import JobError, job_format, listed_max
 from hillsweep._errors import job_error
 from hillsweep._noise import has_rates
 
@@ -68,6 +68,11 @@ def format_job(job: dict[str, Any]) -> str:
         count, path = max(long_lists, key=lambda each: each[0])
         raise _refuse_size(path, f"this list has {count:,} of the job's {total:,} numbers")
     return _format_in_steps(job)
+
+
+def state_format(job: dict[str, Any]) -> dict[str, Any]:
+    """Return a job as it is stored, with the key "format"."""
+    return {"format": job_format} | job
 
 
 def make_document(text: str, numbers: NDArray[np.float64]) -> bytes:

@@ -12,7 +12,7 @@ from typing import Any, NamedTuple
 import numpy as np
 from numpy.typing import NDArray
 
-from hillsweep import _hints
+from hillsweep import _hints, _migration
 from hillsweep._core import JobError, Plan, find_causes, listed_max
 from hillsweep._errors import warn
 from hillsweep._formulas import list_formulas
@@ -94,6 +94,16 @@ class Source:
         self.label = label
         self.has_keywords = False
         self.options: dict[str, Any] = {}  # keywords for the caller; see _job.read
+
+    def __copy__(self) -> Source:
+        other = Source.__new__(Source)
+        vars(other).update(vars(self))
+        return other
+
+    def __setstate__(self, state: dict[str, Any]) -> None:
+        """A pickled plan is stored data."""
+        vars(self).update(state)
+        self.text = _migration.translate_text(self.text, self.folder, True)
 
     def set_job(self, job: dict[str, Any]) -> None:
         """Takes the job in JSON form. With large matrices, its text is made only on demand."""

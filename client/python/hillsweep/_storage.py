@@ -58,6 +58,20 @@ class Contents(NamedTuple):
     indices: _arrays.Indices | None = None
 
 
+class StoredJob(NamedTuple):
+    """A stored job in today's notation. See `_core.translate`."""
+
+    job: dict[str, Any]
+    outline: dict[str, Any]  # describes the arrays, even if the job cannot be translated
+
+
+def parse_stored(text: str, folder: str = ".") -> StoredJob:
+    """Read the text of a job from stored results."""
+    translation, outline = _core.translate(text, folder, True)
+    job = parse_job(translation or text)
+    return StoredJob(job, job if outline == translation else parse_job(outline))
+
+
 def save(chart: Chart, path: str | os.PathLike[str]) -> None:
     """Write a chart; see `Chart.save`."""
     file = to_path("path", path)
@@ -101,7 +115,7 @@ def _check_kind_of_folder(folder: Path) -> None:
 def check_folder(folder: Path, names: Collection[str]) -> None:
     """Raise if `save_folder` would refuse to write files with these names."""
     _check_kind_of_folder(folder)
-    _folder.find_replaced(folder, names, _list_unrecorded_chart)
+    _folder.find_replaced(folder, names)
 
 
 def _write_padded_array(file: BinaryIO, arr: NDArray[Any]) -> None:
@@ -138,30 +152,12 @@ def save_folder(chart: Chart, path: str, scripts: Mapping[str, str]) -> None:
         texts[_labels.FILE] = _labels.encode(labels, _labels.compute_checksum(chart.points))
     texts[JOB_FILE] = json.dumps(chart._complete_job(), indent=2)
     writers |= {name: functools.partial(_write_text, text=text) for name, text in texts.items()}
-    if backups := _folder.replace_files(folder, writers, _list_unrecorded_chart):
+    if backups := _folder.replace_files(folder, writers):
         message = (
             f"some files in {folder} may contain your own changes, so they were kept as "
             f"{', '.join(backups)}"
         )
         warn(message, UserWarning)
-
-
-def _list_unrecorded_chart(folder: Path) -> list[str]:
-    """List the files of a chart that has no manifest, as saved by 0.2.0.
-
-    The folder is such a chart only if it has every array of its job.
-    """
-    names = [JOB_FILE]
-
-    def read_array(name: str) -> NDArray[Any]:
-        names.append(name)
-        return _map_array(folder, name)
-
-    try:
-        read_arrays(_read_job(folder), read_array)
-    except (OSError, EOFError, ValueError, LookupError, TypeError, AttributeError):
-        return []  # job.json and the arrays may be anything of the user's
-    return [name for name in names if _manifest.is_regular(folder / name)]
 
 
 def load(path: str | os.PathLike[str], partial: bool = False) -> Contents:
@@ -172,7 +168,7 @@ def load(path: str | os.PathLike[str], partial: bool = False) -> Contents:
         folder = Path(file)
     if not folder.is_dir():
         return _load_netcdf(file)
-    job = _read_job(folder)
+    job = parse_stored((folder / JOB_FILE).read_text(encoding="utf-8-sig"), str(folder))
     try:
         if partial:
             contents = _copy_finished_points(folder, job)
@@ -184,7 +180,7 @@ def load(path: str | os.PathLike[str], partial: bool = False) -> Contents:
     return contents._replace(labels=_labels.read(folder, contents.points))
 
 
-def _copy_finished_points(folder: Path, job: dict[str, Any]) -> Contents:
+def _copy_finished_points(folder: Path, job: StoredJob) -> Contents:
     # A run writes values before their status, so the status must be read first.
     status = np.load(folder / "status.npy")
 
@@ -221,10 +217,6 @@ def warn_of_revision(subject: str, revision: int, remedy: str) -> None:
         )
 
 
-def _read_job(folder: Path) -> dict[str, Any]:
-    return parse_job((folder / JOB_FILE).read_text(encoding="utf-8-sig"))
-
-
 def _map_array(folder: Path, name: str) -> NDArray[Any]:
     """Open a read-only array, which is memory-mapped unless it is small."""
     is_read = (folder / name).stat().st_size <= _READ_BYTES_MAX
@@ -240,20 +232,13 @@ def _list_outputs(job: dict[str, Any]) -> list[str]:
 
 
 def list_axes(job: dict[str, Any]) -> list[str]:
-    """List the names of a job's axes in the order of the arrays.
-
-    That is the order written, except that q comes before a in a job without equations.
-    """
-    names = [
+    """List the names of a job's axes in the order of the arrays."""
+    return [
         name
         for name, values in job.get("grid", {}).items()
         if not name.startswith(_COMMENT_PREFIXES)
         and not (name == "comment" and isinstance(values, str))
     ]
-    if "equations" not in job and {"q", "a"} <= set(names):
-        i, j = sorted((names.index("a"), names.index("q")))
-        names[i], names[j] = "q", "a"
-    return names
 
 
 def _find_dimensions(job: dict[str, Any]) -> tuple[list[str], _arrays.Indices]:
@@ -275,8 +260,9 @@ def has_errors(job: dict[str, Any]) -> bool:
     return bool(job.get("errors", job.get("error_control") != "local"))
 
 
-def read_arrays(job: dict[str, Any], read_array: Callable[[str], NDArray[Any]]) -> Contents:
+def read_arrays(stored: StoredJob, read_array: Callable[[str], NDArray[Any]]) -> Contents:
     """Collect the arrays of a folder of results, whose files read_array reads."""
+    job = stored.outline
     values = {name: read_array(f"{name}.npy") for name in _list_outputs(job)}
     error = {}
     if has_errors(job):
@@ -294,7 +280,7 @@ def read_arrays(job: dict[str, Any], read_array: Callable[[str], NDArray[Any]]) 
     )
     times = np.array(read_array("t.npy")) if has_series else None
     status = read_array("status.npy")
-    return Contents(values, error, status, axes, job, times, sections, points, indices=indices)
+    return Contents(values, error, status, axes, stored.job, times, sections, points, None, indices)
 
 
 def find_free_name(name: str, taken: Collection[str]) -> str:
@@ -329,7 +315,7 @@ def _load_netcdf(file: str) -> Contents:
         if "job" not in data.attrs or "status" not in data:
             raise no_chart
         data.load()
-    job = parse_job(data.attrs["job"])
+    job = parse_stored(data.attrs["job"]).job
     outputs = _list_outputs(job)
     values = {name: data[name].values for name in outputs if name in data}
     if len(values) < len(outputs):  # `results --field` has selected some

@@ -407,9 +407,8 @@ static int search_curve(struct search *s, const struct curve *c, struct err *err
             continue;
         err_set(err, ERR_JOB_REFUSED, "the function has more than %d jumps or poles near t = %.9g",
                 CURVE_SEGMENTS_MAX, s->at->t0);
-        return err_hint_as(err, ERR_HINT_SECOND_ORDER,
-                           "check the arguments of functions such as mod, floor and tan, or "
-                           "exclude that time from the time spans w.t and z.t");
+        return err_hint(err, "check the arguments of functions such as mod, floor and tan, or "
+                             "exclude that time from the time span");
     }
     return 0;
 }

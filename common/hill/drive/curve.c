@@ -155,16 +155,14 @@ int curve_refuse_count(const struct curve *c, const double *stops, size_t stop_c
                 "the function varies too fast near t = %.9g to be approximated, even with %zu "
                 "polynomial pieces",
                 t, c->count - 1);
-        return err_hint_as(err, ERR_HINT_SECOND_ORDER,
-                           "if the function is singular at that time, exclude the time from the "
-                           "time spans w.t and z.t");
+        return err_hint(err, "if the function is singular at that time, exclude the time from the "
+                             "time span");
     }
     err_set(err, ERR_JOB_REFUSED,
             "the function has too many %s to be approximated: the limit of %zu polynomial pieces "
             "is reached at t = %.6g",
             passed > c->count / 2 ? "jumps and kinks" : "oscillations", c->count - 1, t);
-    return err_hint_as(err, ERR_HINT_SECOND_ORDER,
-                       "shorten the time span z.t, or set w.period if the drive is periodic");
+    return err_hint(err, "shorten the time span, or state \"period\" if the equation is periodic");
 }
 
 double curve_tail(const double *coef, int n)

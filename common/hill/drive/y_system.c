@@ -363,10 +363,8 @@ static int refuse_end(const struct run *r, struct err *err)
             err, "smooth the discontinuity, for example by replacing sign(x) with tanh(x/1e-3)");
     }
     err_set(err, ERR_JOB_REFUSED,
-            "the background solution y cannot be continued beyond t = %.9g, where %s", r->t, state);
-    return err_hint_as(err, ERR_HINT_SECOND_ORDER,
-                       "end the time spans w.t and z.t earlier, or change the initial "
-                       "conditions of y");
+            "the background solution cannot be continued beyond t = %.9g, where %s", r->t, state);
+    return err_hint(err, "end the time span earlier, or change the initial conditions");
 }
 
 /* Finds the end of the next step, and solves it. */

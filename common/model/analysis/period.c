@@ -238,8 +238,8 @@ static int refuse_declared(const struct model *m, node_id truth, struct err *err
     if (truth == NODE_NONE) {
         err_set(err, ERR_JOB_REFUSED, "the equations are not periodic with the stated period");
         return err_hint(
-            err, "to make a formula periodic with period P, replace t by mod(t, P); to repeat a "
-                 "table periodically, write the job with the keys y, w and z, and set w.period");
+            err, "to repeat the part of a formula or a table from t0 to t0 + P, replace t by "
+                 "t0 + mod(t - t0, P), as in W(mod(t, P))");
     }
     const struct expr_node *n = &m->graph.node[truth];
     if (n->op == NODE_CONSTANT)

@@ -60,7 +60,7 @@ static int take_axis(struct parameter *p, struct err *err)
         if (rounding[i] > 0)
             p->error = fmax(p->error, rounding[i] / fmax(fabs(p->taken[i]), LEAST * most));
     if (rc != 0 && err != NULL)
-        snprintf(err->path, sizeof err->path, "z.ddz");
+        snprintf(err->path, sizeof err->path, "equations");
     mem_free(rounding);
     return rc;
 }

@@ -107,11 +107,9 @@ static int refuse_cut(const struct drive *d, struct err *err)
             worst = &d->w.segments[k];
     err_set(err, ERR_JOB_REFUSED,
             "the solution oscillates or grows too fast: it would need more than %d time steps, and "
-            "|w| reaches %.3g near t = %.6g",
+            "the drive reaches %.3g near t = %.6g",
             PARTS_MAX, worst->bound, worst->t0);
-    return err_hint_as(err, ERR_HINT_SECOND_ORDER,
-                       "reduce the ranges of a and q, shorten the time span z.t, or exclude the "
-                       "times at which w is large from w.t");
+    return err_hint(err, "reduce the ranges of the parameters, or shorten the time span");
 }
 
 static int cut(struct parts *p, const struct drive *d, const struct grid *g, double from,

@@ -13,7 +13,7 @@
 /* A curve over the period, as the points of its segments tell. */
 struct summary {
     double integral, size, error; /* of it, of |it|, of its error */
-    double low, low_at, high, high_at;
+    double low, high;
 };
 
 static struct summary summarise(const struct boundary_spec *spec, const struct curve *c)
@@ -28,17 +28,10 @@ static struct summary summarise(const struct boundary_spec *spec, const struct c
             continue;
         curve_at_points(c, k, &g, t0, t1, value);
         for (int i = 0; i < g.n; i++) {
-            double t = t0 + g.x[i] * (t1 - t0);
             s.integral += g.b[i] * (t1 - t0) * value[i];
             s.size += g.b[i] * (t1 - t0) * fabs(value[i]);
-            if (value[i] < s.low) {
-                s.low = value[i];
-                s.low_at = t;
-            }
-            if (value[i] > s.high) {
-                s.high = value[i];
-                s.high_at = t;
-            }
+            s.low = fmin(s.low, value[i]);
+            s.high = fmax(s.high, value[i]);
         }
         s.error += (t1 - t0) * c->segments[k].error;
     }
@@ -60,19 +53,11 @@ static int check_v(const struct boundary_spec *spec, struct boundary_traits *out
     double nothing = ROUNDING * fmax(fabs(s.low), fabs(s.high));
     out->v_mean = s.size / spec->period;
     out->v_is_negative = s.high <= nothing;
-    if (s.low < -nothing && s.high > nothing) {
-        err_set(err, ERR_JOB_REFUSED,
-                "stability boundaries cannot be computed, because v(t), which multiplies a in the "
-                "equation, changes sign: it is %.4g at t = %.6g and %.4g at t = %.6g",
-                s.low, s.low_at, s.high, s.high_at);
-        return refuse(err, "z.v", "use a function v(t) that does not change sign");
-    }
-    if (s.low < 0 || s.high > 0)
+    const bool changes_sign = s.low < -nothing && s.high > nothing;
+    if (!changes_sign && (s.low < 0 || s.high > 0))
         return 0;
-    err_set(err, ERR_JOB_REFUSED,
-            "stability boundaries cannot be computed, because v(t) is zero, so the equation does "
-            "not depend on a");
-    return refuse(err, "z.v", "use a nonzero function v(t)");
+    err_set(err, ERR_JOB_REFUSED, "the coefficient of a is zero or changes sign");
+    return err_classify(err, ERR_KIND_NOT_A_PARAMETER);
 }
 
 static int check_damping(const struct boundary_spec *spec, struct boundary_traits *out,
@@ -87,7 +72,7 @@ static int check_damping(const struct boundary_spec *spec, struct boundary_trait
         err_set(err, ERR_JOB_REFUSED,
                 "the damping is too strong: solutions decay by a factor of e^-%.4g per period",
                 out->loss / 2);
-        return refuse(err, "z.damping", "reduce the damping; the limit is e^-300 per period");
+        return refuse(err, "equations", "reduce the damping; the limit is e^-300 per period");
     }
     if (out->loss >= 0)
         return 0;
@@ -95,7 +80,7 @@ static int check_damping(const struct boundary_spec *spec, struct boundary_trait
             "the damping is negative on average (%.4g): every (q, a) is unstable, so there are no "
             "stability boundaries",
             out->loss / spec->period);
-    return refuse(err, "z.damping", "use a damping whose mean is not negative");
+    return refuse(err, "equations", "use a damping whose mean is not negative");
 }
 
 int boundary_check(const struct boundary_spec *spec, struct boundary_traits *out, struct err *err)

@@ -1,0 +1,30 @@
+#ifndef COMMON_JOB_STORED_H
+#define COMMON_JOB_STORED_H
+
+#include "common/job/job.h"
+
+/* What a job keeps if common/migration has read it from format 1. The job itself is the
+ * translation. Its files are checked against the bytes that were stored, which never change. */
+struct job_stored {
+    char *text;          /* of its job.json; NULL unless the job comes from stored results */
+    struct buf document; /* as its broker holds it; empty if only the text was read */
+    bool has_drive_file; /* its folder may have the file w.npy */
+
+    /* A job without a faithful translation has stand-in equations, with which only the shapes of
+     * its results are right. Both members are NULL for any other job. */
+    const char *why_unsolvable; /* static text */
+    char *untranslated;         /* its text, with "format": 1 */
+};
+
+/* Returns the record of a job, or an empty one. */
+const struct job_stored *job_get_stored(const struct job *job);
+
+/* Replaces the record of a job by a copy of another one. */
+void job_set_stored(struct job *job, const struct job_stored *from);
+
+void job_stored_destroy(struct job_stored *stored);
+
+/* Refuses a job that has stand-in equations, and names the cause. */
+int job_check_solvable(const struct job *job, struct err *err);
+
+#endif

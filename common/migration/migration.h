@@ -1,0 +1,36 @@
+#ifndef COMMON_MIGRATION_MIGRATION_H
+#define COMMON_MIGRATION_MIGRATION_H
+
+#include "common/job/job.h"
+
+/* Reads a job of any format; every front end reads its jobs here. Releases up to 0.11 stored
+ * format 1, which is translated to today's notation with its old meaning (README.md). */
+
+struct migration_input {
+    const void *bytes; /* a text or a document (job.h) */
+    size_t len;
+    const char *folder; /* of the data files of a text; NULL refuses them */
+    bool is_stored;     /* it comes from stored results, so without "format" it has format 1 */
+    bool is_plan;       /* the limits are those of job_parse_plan */
+    bool is_lean;       /* as for job_decode_lean */
+};
+
+/* As job_parse and job_decode. A user's job with the keys y, w and z is refused, with the kind
+ * ERR_KIND_OLD_NOTATION. */
+int migration_parse(struct migration_input text, struct job **out, struct err *err);
+int migration_decode(struct migration_input document, struct job **out, struct err *err);
+
+/* The same for either a text or a document. */
+int migration_read(struct migration_input input, struct job **out, struct err *err);
+
+/* Appends the translation of a text of format 1, and nothing for any other text. A caller that
+ * edits a job, or hands it on as a user's, takes this text instead. A job that cannot be
+ * translated keeps its notation, and states "format": 1. Unless `outline` is NULL, it receives a
+ * text in today's notation whose results have the same shapes, in either case. */
+int migration_translate(struct migration_input text, struct buf *out, struct buf *outline,
+                        struct err *err);
+
+/* Whether a file is the job.json inside a folder of results. */
+bool migration_is_stored_file(const char *folder, const char *name);
+
+#endif

@@ -1,0 +1,33 @@
+/* See old_methods.h. */
+#include "common/migration/old_methods.h"
+
+#include "common/job/cells.h"
+#include "common/job/noise_key.h"
+#include "common/job/single_runs.h"
+#include "common/job/system.h"
+#include "common/job/tiles.h"
+#include "common/model/builder/noise_text.h"
+
+void old_methods_keep_tiles(struct job *job)
+{
+    if (!cells_apply(job) || !job->names_tiles)
+        return;
+    const struct cells cells = cells_divide(job);
+    if (job->row_blocks == cells.row_blocks && job->column_blocks == cells.column_blocks)
+        return;
+    struct job unrefined = *job;
+    unrefined.why_unrefined = "the key \"tiles\" divides the grid for solving every point";
+    job_cut_unfitted_tiles(&unrefined);
+    if (job->row_blocks == unrefined.row_blocks && job->column_blocks == unrefined.column_blocks &&
+        !cells_are_smooth(job))
+        job->why_unrefined = unrefined.why_unrefined;
+}
+
+bool old_methods_adopt_paths(struct job *job, const struct job *stored)
+{
+    if (stored->stored == NULL || !job_has_single_runs(job) || !job_has_ensembles(stored) ||
+        job->system->noise->paths != stored->system->noise->paths)
+        return false;
+    single_runs_set(job, false);
+    return true;
+}
