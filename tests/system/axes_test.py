@@ -13,8 +13,9 @@ from house import House
 JOB = {
     "name": "three axes",
     "let": {"T": "2*pi/Om"},
-    "w": {"is": "cos(Om*t)", "period": "T"},
-    "z": {"ddz": "-0.1*dz - (k^2 + eps*w)*z", "start": [1, 0], "t": [0]},
+    "equations": "z'' + 0.1*z' + (k^2 + eps*cos(Om*t))*z = 0",
+    "start": {"z": 1, "z'": 0},
+    "period": "T",
     "grid": {"k": {"from": 0.5, "to": 1.5, "count": 31},
              "Om": [1.5, 2, 2.5],
              "eps": {"from": 0, "to": 1, "count": 21}},
@@ -36,8 +37,7 @@ class Axes(House):
         # The same point as a job of q and a.
         for i, j, k in (3, 0, 20), (17, 1, 9), (30, 2, 0):
             om, eps, a = data["Om"][j], data["eps"][k], data["k"][i] ** 2
-            alone = {"w": {"is": f"cos({om}*t)", "period": f"2*pi/{om}"},
-                     "z": {"damping": 0.1, "t": [0]},
+            alone = {"equations": f"z'' + 0.1*z' + (a + q*cos({om}*t))*z = 0", "start": JOB["start"],
                      "grid": {"q": [float(eps)], "a": [float(a)]},
                      "output": {"mu": "mu", "end": f"z(4*pi/{om})"}}
             self.client("run", self.write_job(alone, "alone.json"), "-o", f"{i}", broker=False)
@@ -118,7 +118,7 @@ class Axes(House):
                 self.assertTrue(outside < 0 < inside, (name, om, k, outside, inside))
 
     def test_a_page_needs_a_parameter(self):
-        job = {"z": {"ddz": "-z", "t": 3}, "output": {"z": "z(3)"}}
+        job = {"equations": "z'' = -z", "start": JOB["start"], "t": 3, "output": {"z": "z(3)"}}
         said = self.client("explore", self.write_job(job), "--no-open", broker=False, code=8).stderr
         self.assertIn("grid: the page needs a parameter to vary, but the job has none", said)
 

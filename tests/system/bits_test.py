@@ -12,23 +12,29 @@ import socket
 import subprocess
 import unittest
 
-from house import BIN, SLOW, House, driven, free_port, read_folder
+import numpy as np
+from house import BIN, SLOW, House, driven, driven_by, free_port, read_folder
 
 ISAS = ("portable", "avx2", "avx512")  # one that the processor lacks becomes the best it has
 OTHER = os.environ.get("HILLSWEEP_OTHER_BIN", "")
 HIDDEN = {"GLIBC_TUNABLES": "glibc.cpu.hwcaps=-FMA,-FMA4,-AVX2,-AVX512F,-AVX512DQ"}
 
-OUTPUTS = {"F": "1 + z(t[157])", "G": "dz(3)*z2(7)", "L": "lnabs(9.99)"}
-GRID = dict(grid__q__count=77, grid__a__count=130, tiles=[5, 4], output=OUTPUTS)
+
+def sample(function, end, count):
+    """Returns an entry of "data": a cubic spline through values of the function."""
+    t = np.linspace(0, end, count)
+    return {"x": t.tolist(), "values": function(t).tolist()}
+
+
+OUTPUTS = {"F": "1 + z(t[157])", "G": "z'(3)*z(7)", "L": "lnabs(z(9.99))"}
+GRID = dict(grid__q__count=77, grid__a__count=130, tiles=[5, 4])
 JOBS = {
-    "exact": dict(tolerance=1e-11, **dict(GRID, output=dict(OUTPUTS, X="max(abs(z))", N="first(z > 1.1)"))),
-    "cspline": dict(w={"is": "y^2 - dy", "t": [0, 12], "interpolation": "cspline", "knots": 301}, **GRID),
-    "long": dict(y__t=[0, 50], w__t=[0, 45], z__t={"from": 0, "to": 45, "count": 201},
-                 tolerance=1e-12, **dict(GRID, output={"F": "1 + z(t[200])"})),
+    "exact": driven(tolerance=1e-11, output=dict(OUTPUTS, X="max(abs(z))", N="first(z > 1.1)"), **GRID),
+    "cspline": driven_by(sample(lambda t: np.cos(t) ** 2 + np.sin(t), 12, 301), output=OUTPUTS, **GRID),
+    "long": driven(t__to=45, tolerance=1e-12, output={"F": "1 + z(t[200])"}, **GRID),
     # The threads of the phase function share the fits of runs of knots, which they make on demand.
-    "fast": dict(w={"is": "cos(t)", "t": [0, 12], "interpolation": "cspline", "knots": 3001},
-                 grid={"q": {"from": 0, "to": 9e4, "count": 12}, "a": {"from": 1e5, "to": 1e8, "count": 16}},
-                 tiles=[6, 2], output={"F": "z(9)"}),
+    "fast": driven_by(sample(np.cos, 12, 3001), tiles=[6, 2], output={"F": "z(9)"},
+                      grid={"q": {"from": 0, "to": 9e4, "count": 12}, "a": {"from": 1e5, "to": 1e8, "count": 16}}),
 }
 
 # For Runge-Kutta steps, with dense output.
@@ -49,20 +55,18 @@ CASES = (("exact", "point"), ("exact", "tile"), ("exact", "auto"), ("cspline", "
 # Charts whose tiles are polynomials: values at a time, what follows from a period (some points of which are
 # solved by themselves), no errors, outputs with elementary functions.
 CHART = dict(grid__q__count=256, grid__a__count=600, tiles=[2, 2])
-PERIOD = dict(y=None, w={"is": "-2*cos(2*t)", "period": "pi"}, z={"start": [1, 0], "t": [0]})
 LEAVES = {
     "values": driven(**CHART),
-    "outputs": driven(output={"E": "exp(z(3))*cos(q)", "L": "lnabs(7.85)"}, errors=False, **CHART),
-    "period": driven(output={"T": "trace", "M": "mu", "S": "stable"}, tolerance=1e-11, **PERIOD, **CHART),
+    "outputs": driven(output={"E": "exp(z(3))*cos(q)", "L": "lnabs(z(7.85))"}, errors=False, **CHART),
+    "period": driven_by("-2*cos(2*t)", t=None, output={"T": "trace", "M": "mu", "S": "stable"}, tolerance=1e-11, **CHART),
 }
 K, B = {"from": 1.5, "to": 3, "count": 256}, {"from": 0.1, "to": 0.4, "count": 300}
-MATHIEU = {"z": {"ddz": "-(k + b*cos(2*t))*z", "t": 10}, "grid": {"k": K, "b": B}, "output": {"F": "k*z(10)"},
-           "solver": "tile"}
+MATHIEU = {"equations": "z'' + (k + b*cos(2*t))*z = 0", "start": {"z": 1, "z'": 0}, "t": 10, "grid": {"k": K, "b": B},
+           "output": {"F": "k*z(10)"}, "solver": "tile"}
 EQUATIONS = {"equations": "x'' + (k + b*cos(Om*t))*x = 0", "start": {"x": 1, "x'": 0}, "t": "5*Om",
              "grid": {"k": K, "Om": [2], "b": B}, "output": {"F": "Om*x(5*Om)"}, "solver": "tile"}
-SPLINE = {"is": "cos(2*t)", "t": [0, 20], "interpolation": "cspline", "knots": 400}
-TRANSPOSED = dict(MATHIEU, w=SPLINE, z={"ddz": "-(k + b*w)*z", "t": 20}, tiles=[2, 3],
-                  output={"F": "k*z(20)", "G": "dz(7)"})
+TRANSPOSED = dict(MATHIEU, equations="z'' + (k + b*W(t))*z = 0", data={"W": sample(lambda t: np.cos(2 * t), 20, 400)},
+                  t=20, tiles=[2, 3], output={"F": "k*z(20)", "G": "z'(7)"})
 ONE_COLUMN = {"k": K, "b": B, "c": [2]}
 SPELLED_LEAVES = {
     "a first, and an interpolated w": TRANSPOSED,
@@ -72,12 +76,13 @@ SPELLED_LEAVES = {
     "few columns, and points that are solved by themselves": dict(
         LEAVES["period"], grid={"q": dict(K, count=20000), "a": dict(K, count=9)}, solver="tile", tiles=[20, 1]),
     "a first": MATHIEU,
-    "a period that no output needs": dict(MATHIEU, z=dict(MATHIEU["z"], period="pi")),
+    "a period that no output needs": dict(MATHIEU, period="pi"),
     "equations with an axis of one value": EQUATIONS,
 }
+UNCERTAIN = {"t": list(range(21)), "w": np.cos(2 * np.arange(21)).tolist(), "error": [0.1] * 21}
 NO_LEAVES = {
     "parts of rows": dict(SPELLED_LEAVES["both"], tiles=[7, 1]),
-    "limited by the drive": dict(TRANSPOSED, w=dict(SPLINE, knots=20), grid={"b": B, "k": K}),
+    "limited by the drive": dict(TRANSPOSED, data={"W": {"table": UNCERTAIN}}, grid={"b": B, "k": K}),
 }
 LEAVES_SETS = (("portable", "avx512"), ("avx512", "avx2")) if SLOW == 1 else (("avx2", "portable"),)
 
@@ -109,7 +114,7 @@ class Runs(House):
 class Bits(Runs):
     def test_instruction_sets_and_threads(self):
         for name, method in CASES:
-            job = driven(solver=method, **JOBS[name])
+            job = dict(JOBS[name], solver=method)
             first = self.run_job(job)
             self.assertIn("F.npy", first)
             for isa, threads in WAYS:
@@ -126,7 +131,7 @@ class Bits(Runs):
     def test_workers_and_leases(self):
         """A fresh worker's first lease is a tile for each thread; a slow one's stay so, a fast one gets all
         that is left at once."""
-        job = driven(**JOBS["long"])
+        job = JOBS["long"]
         first = self.run_job(job)
         self.broker()
         for workers, limit in ((1, "100%"), (2, "100%"), (2, "10%")):
@@ -203,21 +208,16 @@ class Bits(Runs):
     def test_another_compiler(self):
         for name, method in CASES:
             with self.subTest(name, solver=method):
-                job = driven(solver=method, **JOBS[name])
+                job = dict(JOBS[name], solver=method)
                 self.assertEqual(self.run_job(job, programs=OTHER), self.run_job(job))
         self.assertEqual(self.run_job(NETWORK, programs=OTHER), self.run_job(NETWORK))
 
 
 @unittest.skipIf(SLOW > 1, "libm is the same in every build")
 class Libm(Runs):
-    W = {"is": "y + exp(sin(3*t))^0.3*tanh(cos(7*t))", "t": [0, 45], "interpolation": "cspline",
-         "knots": 20001}
-    JOB = dict(y__t=[0, 50], w=W, z__t={"from": 0, "to": 45, "count": 201}, solver="point",
-               output={"F": "exp(z(t[200])/100)*log(2 + q)"}, tolerance=1e-11,
-               grid__q__count=30, grid__a__count=60)
-
     def test_variants_of_libm(self):
-        job = driven(**self.JOB)
+        job = driven(let__w="y + exp(sin(3*t))^0.3*tanh(cos(7*t))", t__to=45, solver="point", tolerance=1e-11,
+                     output={"F": "exp(z(t[200])/100)*log(2 + q)"}, grid__q__count=30, grid__a__count=60)
         self.assertEqual(self.run_job(job, env=HIDDEN), self.run_job(job))
 
 

@@ -12,9 +12,9 @@ import pixels
 from house import House
 
 
-def hill(w="-2*cos(2*t)", a=(-1, 6), q=(0, 20, 41), **more):
-    return {"w": {"is": w, "period": "pi", **more.pop("w_more", {})},
-            "z": {"start": [1, 0], "t": [0, 1], **more},
+def hill(w="-2*cos(2*t)", a=(-1, 6), q=(0, 20, 41), v="1", damping="0"):
+    return {"equations": f"z'' + ({damping})*z' + (a*({v}) + q*({w}))*z = 0",
+            "start": {"z": 1, "z'": 0}, "t": 1,
             "grid": {"q": {"from": q[0], "to": q[1], "count": q[2]},
                      "a": {"from": a[0], "to": a[1], "count": 9}},
             "output": {"F": "z(1)"}}
@@ -142,9 +142,7 @@ class Boundaries(House):
         for more, drawn in ([], False), (["--boundaries"], True):
             p = self.client("plot", "out", "-o", "chart.svg", "--json", *more, broker=False)
             self.assertEqual(json.loads(p.stdout)["boundary"], drawn)
-        job = hill()
-        job["w"] = {"is": "cos(2*t)", "t": [0, 4]}
-        self.client("run", self.write_job(job), "-o", "other", broker=False)
+        self.client("run", self.write_job(hill("cos(t^2)")), "-o", "other", broker=False)
         p = self.client("plot", "other", "--boundaries", broker=False, code=8)
         self.assertIn("period", p.stderr)
 
@@ -207,22 +205,16 @@ class Boundaries(House):
         self.assertIn(word, error["message"])
         self.assertEqual(p.stdout, "")
 
-    def test_refused_in_the_terms_of_equations(self):
+    def test_refused(self):
         faraday = equations("x'' + (1 + h*cos(Om*t))*x = 0", Om=[1, 2], h=[0, 1])
         self.refused(faraday, "grid", "as values of h, because its coefficient")
-        self.refused(equations("x'' - x' + (a + cos(t))*x = 0", a=[0, 1]), "equations", "negative on average")
         constant = self.write_job(equations("x'' + a*x = 0", a=[0, 1]))
         self.assertIn('the key "period"', self.client("boundaries", constant, broker=False, code=8).stderr)
-
-    def test_refused(self):
-        job = hill()
-        job["w"] = {"is": "cos(2*t)", "t": [0, 4]}
-        self.refused(job, "w.period", "period")
-        self.refused(hill(w_more={"period": 3}), "w.period", "is not periodic with the stated period")
-        self.refused(hill(damping="-0.1"), "z.damping", "negative on average")
-        self.refused(hill(v="cos(2*t)"), "z.v", "changes sign")
-        job["z"]["ddz"] = "-a*dz - q*w*sin(z)"
-        self.refused(job, "z.ddz", "Hill")
+        self.refused(hill("cos(t^2)"), "equations", "period")
+        self.refused(dict(hill(), period=3), "period", "the stated period is wrong")
+        self.refused(hill(damping="-0.1"), "equations", "negative on average")
+        self.refused(hill(v="cos(2*t)"), "grid", "changes sign")
+        self.refused(dict(hill(), equations="z'' + a*z' + q*cos(2*t)*sin(z) = 0"), "equations", "Hill")
         self.assertIn("no stability boundary", self.client("boundaries", self.write_job(hill(a=(-9, -8),
                                              q=(0, 1, 3))), broker=False).stderr)
 

@@ -14,17 +14,13 @@ import subprocess
 import threading
 import time
 
-from house import House, free_port, program, read_folder, until
+from house import House, chirp, free_port, program, read_folder, until
 from long_points import await_long, list_findings, make_long_point
 
 # Every point by itself, a microsecond each, in tiles of a hundred, so that a worker that lives
 # for a second at a few percent of a core gets some of them done.
 def job(side=500):
-    return {"name": "chaos", "w": {"is": "cos(2*t + 1e-6*t^2)", "t": [0, 400]}, "solver": "point",
-            "z": {"start": [1, 0], "t": [0, 400]}, "output": {"F": "z(400)", "G": "dz(400)"},
-            "tolerance": 1e-9, "grid": {"q": {"from": 0, "to": 4, "count": side},
-                                        "a": {"from": 5, "to": 7, "count": side}},
-            "tiles": [side // 10, side // 10]}
+    return chirp("chaos", side, 400) | {"output": {"F": "z(400)", "G": "z'(400)"}, "tiles": [side // 10, side // 10]}
 
 
 class Proxy:

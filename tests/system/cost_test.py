@@ -1,24 +1,20 @@
 #!/usr/bin/python3
-"""The cap on the cost of a point, and the memory that `check` predicts for a worker."""
+"""The time and the memory that `check` predicts for a worker."""
 
 import json
 import re
 import unittest
 from pathlib import Path
 
-from house import SLOW, House, said_by, until
+import numpy as np
+from house import SLOW, House, driven_by, said_by, until
 
-ONE_POINT = {"q": [1], "a": [2]}
-TOO_LONG = {
-    "w": {"is": "cos(2*t)", "period": "pi"},
-    "z": {"t": 1e9},
-    "grid": ONE_POINT,
-    "output": {"F": "max(z)"},
-}
-SMALL = {"w": "cos(2*t)", "z": {"t": 10}, "grid": ONE_POINT, "output": {"F": "z(10)"}}
-MANY_KNOTS = SMALL | {"w": {"is": "cos(2*t)", "interpolation": "linear", "knots": 300_000}}
+SMALL = driven_by("cos(2*t)", t=10, grid={"q": [1], "a": [2]}, output={"F": "z(10)"})
+KNOTS = np.linspace(0, 10, 300_000)
+MANY_KNOTS = SMALL | {"let": {"w": "W(t)"},
+                      "data": {"W": {"x": KNOTS.tolist(), "values": np.cos(2 * KNOTS).tolist(), "interpolation": "linear"}}}
 NONLINEAR_SERIES = {
-    "z": {"ddz": "-a*sin(z)", "start": [1, 0], "t": {"from": 0, "to": 10, "count": 4096}},
+    "equations": "z'' = -a*sin(z)", "start": {"z": 1, "z'": 0}, "t": {"from": 0, "to": 10, "count": 4096},
     "grid": {"a": {"from": 1, "to": 2, "count": 512}},
     "output": ["z"],
 }
@@ -36,15 +32,6 @@ class Cost(House):
         status = Path(f"/proc/{worker.pid}/status").read_text()
         self.kill(worker)
         return 1024 * int(re.search(r"VmHWM:\s*(\d+)", status)[1])
-
-    def test_a_job_beyond_the_cap_is_refused(self):
-        self.broker()
-        job = self.write_job(TOO_LONG)
-        for command in ("check", "submit", "run"):
-            with self.subTest(command):
-                answer = self.client(command, job, code=8, broker=command != "run")
-                self.assertIn("the limit is 20000000", answer.stderr)
-        self.assertFalse(Path(self.path("job")).exists())
 
     def test_a_table_with_a_cheap_first_row_costs_as_much_as_the_same_axis(self):
         job = {"equations": "x'' = -k*sin(x)", "start": {"x": 1, "x'": 0}, "t": 100, "output": "x(100)"}

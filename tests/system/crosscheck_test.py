@@ -17,8 +17,9 @@ def axis(first, last, count):
 
 
 MATHIEU = {
-    "w": "cos(2*t)",
-    "z": {"t": 5},
+    "equations": "z'' + (a + q*cos(2*t))*z = 0",
+    "start": {"z": 1, "z'": 0},
+    "t": 5,
     "grid": {"q": axis(0, 1, 12), "a": axis(1, 3, 10)},
     "output": {"F": "z(5)", "top": "max(abs(z))"},
 }
@@ -35,15 +36,15 @@ class Crosscheck(House):
 
     def test_every_example_agrees(self):
         """On coarser grids, at fewer points. Sanitized builds take every fourth example."""
-        for path in sorted(EXAMPLES.glob("*.json"))[:: int(SLOW)]:
+        for path in [EXAMPLES / "two_stage.json", *sorted(EXAMPLES.glob("oscillators/*.json"))][:: int(SLOW)]:
             with self.subTest(path.name):
                 job = json.loads(path.read_text())
                 for values in job["grid"].values():
                     values["count"] = 7
-                if SLOW > 1 and path.name == "answer.json":  # GSL follows each turn of the pendulum
+                if SLOW > 1 and path.name == "antidamped.json":  # GSL follows each turn of the pendulum
                     job["grid"]["a"]["from"] = -1
-                if "file" in job.get("w", ""):
-                    job["w"]["file"] = str(EXAMPLES / job["w"]["file"])
+                for table in job.get("data", {}).values():
+                    table["file"] = str(path.parent / table["file"])
                 self.solve(job)
                 verdicts = {o["verdict"] for o in self.check("--points", "5")["outputs"]}
                 self.assertEqual(verdicts, {"agrees"})
@@ -67,13 +68,13 @@ class Crosscheck(House):
         text = self.client("crosscheck", "out", "--points", "1", code=12, broker=False).stdout
         self.assertRegex(text, r"F disagrees with GSL in 1 of 2 numbers.* at q = 1, a = 1\.")
 
-    def test_a_period_of_z_does_not_repeat_the_forcing_term(self):
+    def test_a_period_does_not_repeat_the_forcing_term(self):
         """Results that treat sin(t) as if it had the period pi, as release 0.2.0 did."""
-        z = {"ddz": "-(2 + 0.5*cos(2*t))*z + sin(t)", "start": [1, 0], "t": 100}
-        self.solve({"z": z, "output": {"x": "z(100)"}})
+        job = {"equations": "z'' + (2 + 0.5*cos(2*t))*z = sin(t)", "start": {"z": 1, "z'": 0}, "t": 100}
+        self.solve(job | {"output": {"x": "z(100)"}})
         self.assertAlmostEqual(self.check()["outputs"][0]["largest"]["reference"], -1.90708635065)
         stored = json.loads(Path(self.path("out/job.json")).read_text())
-        stored["z"]["period"] = math.pi
+        stored["period"] = math.pi
         Path(self.path("out/job.json")).write_text(json.dumps(stored))
         values = np.load(self.path("out/x.npy"), mmap_mode="r+")
         values[...] = 0.2581053526087015
@@ -89,8 +90,8 @@ class Crosscheck(House):
         np.testing.assert_allclose(np.load(self.path("out/F.npy")), true, atol=1e-7)
 
     def test_chaos_and_missing_errors_are_no_agreement(self):
-        chaos = {"ddz": "-0.5*dz - sin(z) + f*cos(2*t/3)", "start": [0, 0], "t": 600}
-        self.solve({"z": chaos, "grid": {"f": [1.2]}, "output": {"x": "z(600)"}})
+        chaos = {"equations": "z'' + 0.5*z' + sin(z) = f*cos(2*t/3)", "start": {"z": 0, "z'": 0}, "t": 600}
+        self.solve(chaos | {"grid": {"f": [1.2]}, "output": {"x": "z(600)"}})
         self.assertEqual(self.check(code=13)["outputs"][0]["unchecked"]["infinite"], 1)
         self.solve({**MATHIEU, "errors": False})
         text = self.client("crosscheck", "out", code=13, broker=False).stdout
@@ -111,7 +112,7 @@ class Crosscheck(House):
         np.testing.assert_allclose(*tops, rtol=1e-8)
 
     def test_a_divergent_mean_fails_with_gsl(self):
-        job = {"z": {"ddz": "-k*z", "start": [1, 0], "t": 5}, "grid": {"k": [1, 2, 3]}, "solver": "gsl"}
+        job = {"equations": "z'' = -k*z", "start": {"z": 1, "z'": 0}, "t": 5, "grid": {"k": [1, 2, 3]}, "solver": "gsl"}
         self.solve({**job, "output": {"m": "mean(1/z)"}}, code=3)
         self.assertTrue(np.isnan(np.load(self.path("out/m.npy"))).all())
         self.solve({**job, "output": {"m": "mean(1/(z^2 + 1e-8))"}})

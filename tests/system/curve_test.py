@@ -8,13 +8,13 @@ import unittest
 
 import numpy
 import xarray
-from house import House, driven
+from house import House, driven, driven_by
 from terminal import Terminal
 
 TIMES = (0, 40, 111, 157, 200)
 JOB = driven(grid__q={"from": 0, "to": 4, "count": 5}, grid__a={"from": -2, "to": 7, "count": 4},
-             output={f"{what}{k}": f"{what}(t[{k}])" for what in ("z", "dz") for k in TIMES})
-DUFFING = {"z": {"ddz": "a*z^3 + q", "start": [1, 0], "t": [0, 10]},
+             output={f"{name}{k}": f"{what}(t[{k}])" for name, what in (("z", "z"), ("dz", "z'")) for k in TIMES})
+DUFFING = {"equations": "z'' = a*z^3 + q", "start": {"z": 1, "z'": 0}, "t": 10,
            "grid": {"q": [1], "a": [1, 2]}, "output": {"F": "z(0.5)"}}
 
 
@@ -31,32 +31,34 @@ class Curve(House):
             self.assertEqual(curve["at"], {"q": axes[0][i], "a": axes[1][j]})
             self.assertEqual(curve["t"], list(numpy.linspace(0, 10, 201)))
             for k in TIMES:
-                for what, error in (("z", "error"), ("dz", "dz_error")):
-                    value = numpy.load(self.path(f"out/{what}{k}.npy"))[i, j]
-                    bound = numpy.load(self.path(f"out/{what}{k}.error.npy"))[i, j]
-                    self.assertLess(curve[error][k], 1e-8 * (1 + abs(value)))
-                    self.assertLessEqual(abs(curve[what][k] - value), curve[error][k] + bound)
+                for name, what in ("z", "z"), ("dz", "z'"):
+                    value = numpy.load(self.path(f"out/{name}{k}.npy"))[i, j]
+                    bound = numpy.load(self.path(f"out/{name}{k}.error.npy"))[i, j]
+                    error = curve["errors"][what][k]
+                    self.assertLess(error, 1e-8 * (1 + abs(value)))
+                    self.assertLessEqual(abs(curve["variables"][what][k] - value), error + bound)
 
     def test_forms(self):
         job = self.write_job(JOB)
         point = job, "q=1.2", "a=3"
         want = self.curve(*point)
-        rows = list(zip(want["t"], want["z"], want["dz"], want["error"], strict=True))
+        errors = {f"{name}.error": x for name, x in want["errors"].items()}
+        columns = {"t": want["t"]} | want["variables"] | errors
+        rows = list(zip(*columns.values(), strict=True))
         text = self.client("curve", *point, broker=False).stdout
         self.assertEqual([tuple(map(float, line.split())) for line in text.splitlines()], rows)
         self.client("curve", *point, "-o", "z.csv", broker=False)
         with open(self.path("z.csv")) as f:
             head, *lines = f.read().splitlines()
-        self.assertEqual(head, "t,z,dz,error")
+        self.assertEqual(head, "t,y,y',z,z',y.error,y'.error,z.error,z'.error")
         self.assertEqual([tuple(map(float, line.split(","))) for line in lines], rows)
         self.assertEqual(self.curve(*point, "-o", "z.json"), {"file": "z.json", "times": 201})
         with open(self.path("z.json")) as f:
             self.assertEqual(json.load(f), want)
         self.client("curve", *point, "-o", "z.nc", broker=False)
         with xarray.open_dataset(self.path("z.nc")) as data:
-            for mine, theirs in (("t", "t"), ("z", "z"), ("dz", "dz"), ("z.error", "error"),
-                                 ("dz.error", "dz_error")):
-                self.assertEqual([float(x) for x in data[mine].values], want[theirs])
+            for name, values in columns.items():
+                self.assertEqual([float(x) for x in data[name].values], values)
             self.assertEqual((data.z.q, data.z.a), (1.2, 3))
             self.assertEqual(json.loads(data.attrs["job"])["grid"]["q"]["to"], 4)
         self.assertIn("to standard output or to a pipe", self.client("curve", *point, "--format", "nc", broker=False, code=2).stderr)
@@ -68,13 +70,13 @@ class Curve(House):
     def test_smoothly_where_only_the_ends_are_given(self):
         """As many times as the turns need: a cubic through two neighbours finds what is between."""
         for frequency, least in ((1, 1001), (40, 4001)):
-            job = self.write_job({"z": {"ddz": f"-{frequency}^2*z + 0*a*q", "start": [1, 0], "t": [0, 10]},
-                                  "grid": {"q": [0], "a": [0]}, "output": {"F": "z(10)"}})
+            job = self.write_job({"equations": f"z'' = -{frequency}^2*z", "start": {"z": 1, "z'": 0}, "t": 10,
+                                  "output": {"F": "z(10)"}})
             curve = self.curve(job)
             self.assertEqual(len(curve["t"]), least)
             self.assertEqual((curve["t"][0], curve["t"][-1]), (0, 10))
-            wrong = numpy.cos(frequency * numpy.array(curve["t"])) - curve["z"]
-            self.assertTrue((abs(wrong) <= numpy.array(curve["error"]) + 1e-15 * frequency * 10).all())
+            wrong = numpy.cos(frequency * numpy.array(curve["t"])) - curve["variables"]["z"]
+            self.assertTrue((abs(wrong) <= numpy.array(curve["errors"]["z"]) + 1e-15 * frequency * 10).all())
 
     def test_as_many_periods_as_a_table_covers(self):
         for periods, outside, end in ((1, "error", 2), (3, "error", 6), (1, "constant", 24)):
@@ -108,7 +110,7 @@ class Curve(House):
         job = self.write_job(JOB)
         for locale, sign in (("C.UTF-8", "\u2809"), ("C", "*")):
             env = dict(self.env, TERM="xterm", LC_ALL=locale)
-            t = Terminal([self.command()[0], "curve", job, "q=1.2", "a=3"], env, self.folder)
+            t = Terminal([self.command()[0], "curve", job, "q=1.2", "a=3", "--variable", "z"], env, self.folder)
             self.assertEqual(t.finish(), 0)
             rows = t.screen.display
             self.assertIn("z(t) at q = 1.2, a = 3", rows[0])
@@ -117,14 +119,14 @@ class Curve(House):
 
     def test_refused(self):
         job = self.write_job(JOB)
-        sampled = self.write_job({**JOB, "w": {**JOB["w"], "interpolation": "cspline", "knots": 99}}, "sampled.json")
+        sampled = self.write_job(driven_by({"x": [0, 6, 12], "values": [0, 1, 0]}), "sampled.json")
         blows_up = self.write_job(DUFFING, "duffing.json")
         for code, words, *args in (
                 (2, 'no parameter "p"', job, "p=1"), (2, "q must be a number", job, "q=much"),
                 (2, "q must be a number", job, "q"), (2, "q is given twice", job, "q=1", "q=2"),
-                (2, "the requested time -1 is earlier than", job, "--t", "-1:5:7"),
-                (8, "does not cover the times", sampled, "--t", "0:50:2"),
-                (8, "too fast: it would need", job, "q=1e300"),
+                (2, "(t = -1) is out of order", job, "--t", "-1:5:7"),
+                (3, "outside its time range", sampled, "--t", "0:50:2"),
+                (3, "changes too fast", job, "q=1e300"),
                 (3, "cannot be continued beyond t = 1.5", blows_up)):
             with self.subTest(words):
                 p = self.client("curve", *args, "--json", broker=False, code=code)

@@ -273,8 +273,7 @@ class Jobs(Doors):
         self.open("--quota", "10")
         anna = self.peer("anna")
         huge = driven(grid__q__count=10**9, grid__a__count=10**9)
-        long = driven(grid__q__count=30000, grid__a__count=30000, w__t=[0, 1e6], y__t=[0, 1e6], z__t=[0, 1e6],
-                      output={"F": "z(1e6)"})
+        long = driven(grid__q__count=30000, grid__a__count=30000, t=1e6, output={"F": "z(1e6)"})
         deep = json.dumps(driven()).replace('"1 + z(t[157])"', '"' + "(" * 60000 + '"')
         for name, job in {"brackets": "[" * 65536, "braces": '{"a":' * 13000, "10^18": huge,
                           "years of work": long, "deep": deep, "empty": "", "spaces": " " * 65536,

@@ -37,7 +37,7 @@ class Downloads(House):
 
     def test_the_check_reaches_the_end_of_a_large_job(self):
         axis = {"from": 0, "to": 1, "count": 1700}
-        chart = {"w": "cos(t)", "z": {"t": 1}, "grid": {"q": axis, "a": axis}}
+        chart = {"equations": "z'' + (a + q*cos(t))*z = 0", "start": {"z": 1, "z'": 0}, "grid": {"q": axis, "a": axis}}
         self.client("wait", self.submit(chart | {"output": {"F": "z(1)"}, "tiles": [7, 11]}))
         self.client("results", "1", "-o", "F.npy")
         self.damage("data/jobs/1/F.npy")

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
-"""To the very end of w.t: SciPy's LSODA steps past it and fails there when w is an interpolant that has
-bounds; hillsweep evaluates nothing outside w.t, and its numbers are right there."""
+"""To the very end of a table: SciPy's LSODA steps past it and fails there when w is an interpolant that has
+bounds; hillsweep evaluates nothing outside the table, and its numbers are right there."""
 
 import unittest
 
@@ -8,7 +8,7 @@ import numpy
 from scipy.integrate import odeint, solve_ivp
 from scipy.interpolate import interp1d
 
-from house import House, driven
+from house import House, driven_by
 
 END, KNOTS = 12.0, 2401
 Q, A = [0.5, 3.0], [-1.0, 2.0, 6.0]
@@ -27,19 +27,18 @@ class Ends(House):
             in_scipy(interp1d(t, numpy.cos(2 * t)))
 
     def test_hillsweep_does_not(self):
-        for kind in ("exact", "linear", "cspline", "akima", "steffen"):
-            w = {"is": "cos(2*t)", "t": [0, END], "interpolation": kind}
-            if kind != "exact":
-                w["knots"] = KNOTS
-            job = driven(y=None, w=w, z__t={"from": 0, "to": END, "count": 241},
-                         grid={"q": Q, "a": A}, output={"F": "z(t[240])"}, tolerance=1e-9)
+        """The drive is a straight line, which every interpolation reproduces."""
+        t = numpy.linspace(0, END, KNOTS).tolist()
+        for kind in ("formula", "linear", "cspline", "akima", "steffen"):
+            w = "t/8" if kind == "formula" else {"x": t, "values": [x / 8 for x in t], "interpolation": kind}
+            job = driven_by(w, t={"from": 0, "to": END, "count": 241}, grid={"q": Q, "a": A}, output={"F": "z(t[240])"})
             out = self.path(kind)
             self.client("run", "--full", self.write_job(job), "-o", out, broker=False)
             field, error = numpy.load(out + "/F.npy"), numpy.load(out + "/F.error.npy")
             self.assertTrue((numpy.load(out + "/status.npy") == 1).all())
             for i, q in enumerate(Q):
                 for j, a in enumerate(A):
-                    true = solve_ivp(lambda t, u: [u[1], -(a + q * numpy.cos(2 * t)) * u[0]],
+                    true = solve_ivp(lambda t, u: [u[1], -(a + q * t / 8) * u[0]],
                                      [0, END], [1, 0], "DOP853", rtol=1e-12, atol=1e-12).y[0, -1]
                     allowed = error[i, j] + 1e-10 * (1 + abs(true))
                     self.assertLessEqual(abs(field[i, j] - true), allowed, (kind, q, a))

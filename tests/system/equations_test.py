@@ -64,8 +64,8 @@ class Results(Case):
         self.assertEqual(text.splitlines()[0], "Ω,w,φ")
         self.assertEqual(self.ask("plot", "out", "Ω=0.5", "-o", "x.png")["points"], 3 * 5000)
 
-    def test_a_long_series_of_the_other_form(self):
-        data = self.solve({"z": {"ddz": "-z", "t": {"from": 0, "to": 50, "count": 5000}}, "output": {"z": "z"}})
+    def test_a_long_series(self):
+        data = self.solve({"equations": "z'' = -z", "start": {"z": 1, "z'": 0}, "t": {"from": 0, "to": 50, "count": 5000}})
         np.testing.assert_allclose(data["z"], np.cos(data["t"]), atol=1e-8)
 
     def test_a_failure_names_its_point(self):

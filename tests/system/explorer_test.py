@@ -91,29 +91,24 @@ class Drawing(Page):
         self.assertGreater(min(len(set(columns[drawn > 0])), len(set(columns[drawn < 0]))), 0.9 * width)
 
     def test_a_phase_portrait(self):
-        system = {"equations": ["y' = 1", "z'' = -k*z"], "start": {"y": 0, "z": 1, "z'": 0}}
-        for job, velocity in (
-            (system | {"t": 200, "output": "z(7)"}, "z'"),
-            ({"z": {"ddz": "-k*z", "t": 7}, "output": {"F": "z(7)"}}, "dz"),
-        ):
-            self.browser.open("about:blank")
-            self.explore(job | {"grid": {"k": [4, 5]}}, 420, 800)
-            label = "document.querySelector('#below canvas').ariaLabel"
-            self.wait_for(f"{label}.startsWith('z over time')")
-            for menu, name in ("variable", velocity), ("against", "z"):
-                self.browser.run(
-                    f'const m = document.getElementById("{menu}"); m.value = "{name}"; m.onchange()'
-                )
-            self.wait_for(f'{label}.startsWith("{velocity} against z")')
-            top = int(self.place(0, 1)[1])
-            plot = pixels.find_plot(self.screenshot()[top : top + 280])
-            y, x = np.nonzero(plot[..., 2] - plot[..., 0] > 100)
-            radii = np.hypot(*(2 * (v - v.min()) / np.ptp(v) - 1 for v in (x, y)))
-            np.testing.assert_allclose(radii, 1, atol=0.04)
+        job = {"equations": ["y' = 1", "z'' = -k*z"], "start": {"y": 0, "z": 1, "z'": 0}, "t": 200, "output": "z(7)"}
+        self.explore(job | {"grid": {"k": [4, 5]}}, 420, 800)
+        label = "document.querySelector('#below canvas').ariaLabel"
+        self.wait_for(f"{label}.startsWith('z over time')")
+        for menu, name in ("variable", "z'"), ("against", "z"):
+            self.browser.run(f'const m = document.getElementById("{menu}"); m.value = "{name}"; m.onchange()')
+        self.wait_for(f"""{label}.startsWith("z' against z")""")
+        top = int(self.place(0, 1)[1])
+        plot = pixels.find_plot(self.screenshot()[top : top + 280])
+        y, x = np.nonzero(plot[..., 2] - plot[..., 0] > 100)
+        radii = np.hypot(*(2 * (v - v.min()) / np.ptp(v) - 1 for v in (x, y)))
+        np.testing.assert_allclose(radii, 1, atol=0.04)
 
     def test_one_parameter_gives_a_curve_or_a_series(self):
         job = {
-            "z": {"ddz": "-Om^2*z", "t": {"from": 0, "to": 2, "count": 5}},
+            "equations": "z'' = -Om^2*z",
+            "start": {"z": 1, "z'": 0},
+            "t": {"from": 0, "to": 2, "count": 5},
             "grid": {"Om": {"from": 0, "to": 3, "count": 10}},
             "output": {"end": "z(2)", "z": "z"},
         }
@@ -141,7 +136,7 @@ class Drawing(Page):
         self.assertAlmostEqual(point["z"], np.cos(point["Om"] * point["t"]), 2)
         self.browser.run("return hillsweep.show({a0: -1, a1: 0.5})")
         self.assertEqual(self.view(), (0, 3, 0, 1.5))
-        self.assertEqual(self.browser.run("return hillsweep.job()")["z"], job["z"])
+        self.assertEqual(self.browser.run("return hillsweep.job()")["t"], job["t"])
 
     def test_the_equations_of_a_system_are_edited(self):
         job = {
@@ -165,10 +160,10 @@ class Drawing(Page):
     def test_a_new_name_gets_a_slider(self):
         self.explore(pixels.mathieu(), *SMALL)
         for formula, name in ("-2*k*cos(2*t)", "k"), ("-2*amp*cos(2*t)", "amp"):
-            self.write_formula("w.is", formula)
+            self.write_formula("equations[0]", f"z'' + (a + q*({formula}))*z = 0")
             self.wait_for(f"location.hash.includes('let.{name}=1') && location.hash.includes('cos')")
         self.assertEqual(self.browser.run("return hillsweep.job()")["let"], {"amp": 1})
-        self.write_formula("w.is", "-2*A*cos(2*t)")  # may be a misspelling of a
+        self.write_formula("equations[0]", "z'' + (a - 2*A*q*cos(2*t))*z = 0")  # may be a misspelling of a
         self.wait_for("document.getElementById('add').offsetParent && add.innerText.endsWith(' A')")
         self.browser.run("add.click(); document.querySelector('input[aria-label=A]').focus()")
         self.browser.press("End")
@@ -180,7 +175,7 @@ class Drawing(Page):
 
     def test_on_a_phone(self):
         """The tapped point's value is on the chart, and no label is cut."""
-        job = {**pixels.mathieu(), "output": {"a_rather_long_name": "-1e4*z(3)"}}
+        job = {**pixels.mathieu(), "t": 3, "output": {"a_rather_long_name": "-1e4*z(3)"}}
         self.explore(job, 360, 640)
         self.record_texts()
         self.browser.drag(self.place(0.7, 0.75))
@@ -210,7 +205,9 @@ class Drawing(Page):
     @on_request
     def test_slow_chaos_is_busy_and_marked(self):
         job = {
-            "z": {"ddz": "-0.2*dz - sin(z) + F*cos(Om*t)", "start": [0, 0], "t": 400},
+            "equations": "z'' + 0.2*z' + sin(z) = F*cos(Om*t)",
+            "start": {"z": 0, "z'": 0},
+            "t": 400,
             "grid": {"Om": [0.3, 0.7], "F": [1, 2]},
             "output": {"z": "z(400)"},
             "tolerance": 1e-3,
@@ -225,7 +222,7 @@ class Drawing(Page):
         self.assertFalse(self.browser.run("return document.getElementById('busy').hidden"))
 
     def test_an_equilibrium_needs_no_time_span(self):
-        self.explore(example("searches/hopf"), *SMALL)
+        self.explore(example("../searches/hopf"), *SMALL)
         self.wait_for("document.getElementById('busy').hidden && values.rows.length > 1")
         self.assertEqual(self.text("say"), "")
 

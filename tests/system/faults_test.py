@@ -92,8 +92,7 @@ class Faults(House):
         if not os.path.exists(LIBRARY):
             self.skipTest("the library is not built under sanitizers")
         self.library = self.preloadable(LIBRARY)
-        self.write_job(driven(grid__q__count=12, grid__a__count=12,
-                              z__t={"from": 0, "to": 10, "count": 201}))
+        self.write_job(driven(grid__q__count=12, grid__a__count=12))
 
     def call(self, args, folder, fault=None):
         """One command with this fault: its exit code, its output and what it said."""

@@ -277,7 +277,7 @@ class Figures(House):
             self.assertEqual(self.answer["points_failed"], 1)
 
     def test_an_event_that_never_occurs_is_no_failure(self):
-        self.solve({**pixels.mathieu(), "z": {"t": 3}, "output": {"F": "first(z > 2)"}})
+        self.solve({**pixels.mathieu(), "t": 3, "output": {"F": "first(z > 2)"}})
         self.assertTrue(np.isnan(np.load(self.path("out/F.npy"))).any())
         self.draw()
         self.assertEqual(self.answer["points_failed"], 0)

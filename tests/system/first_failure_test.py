@@ -6,11 +6,13 @@ import json
 import os
 import unittest
 
-from house import House, said_by
+from house import House, driven_by, said_by
 
 # Solutions blow up for large b z(0)^2. The first such point is in the last tile of the first band.
 JOB = {
-    "z": {"ddz": "b*z^3", "start": ["c", 0], "t": 3},
+    "equations": "z'' = b*z^3",
+    "start": {"z": "c", "z'": 0},
+    "t": 3,
     "grid": {"c": {"from": 0.65, "to": 2, "count": 8}, "b": {"from": -1, "to": 1, "count": 21}},
     "output": {"x": "z(3)"},
     "tiles": [2, 3],
@@ -51,8 +53,8 @@ class FirstFailure(House):
         broker = self.broker()
         self.worker()
         grid = {"q": {"from": 0, "to": 4, "count": 201}, "a": {"from": 0, "to": 4, "count": 300}}
-        outputs = {"F": "z(3)", "G": "log(z(3) + 1)", "H": "dz(3)"}
-        job = self.submit({"w": "cos(2*t)", "z": {"t": 3}, "grid": grid, "output": outputs})
+        outputs = {"F": "z(3)", "G": "log(z(3) + 1)", "H": "z'(3)"}
+        job = self.submit(driven_by("cos(2*t)", t=3, grid=grid, output=outputs))
         said = self.client("run", "job.json", "-j", "1", broker=False, code=3).stderr
         self.client("wait", job, code=3)
         self.assertIn("leaves=1", said_by(broker))
@@ -63,7 +65,7 @@ class FirstFailure(House):
         broker = self.broker()
         self.worker()
         grid = {"k": {"from": 0, "to": 4, "count": 201}, "b": {"from": 0, "to": 2, "count": 201}}
-        job = {"z": {"ddz": "-(k + b*cos(2*t))*z", "t": 3}, "grid": grid, "solver": "tile"}
+        job = {"equations": "z'' + (k + b*cos(2*t))*z = 0", "start": {"z": 1, "z'": 0}, "grid": grid, "solver": "tile"}
         number = self.submit(job | {"output": {"G": "z(3)*sqrt(3.005 - k - b)"}})
         self.client("wait", number, code=3)
         self.assertIn("leaves=1", said_by(broker))

@@ -66,7 +66,7 @@ class Folder(House):
     def half_way(self, rows=ROWS):
         """A run that has stored its first results. Each row is a tile and costs the same, so most work remains."""
         t = 3000 if SLOW == 1 else 100  # sanitizers slow the Taylor method down tens of times
-        job = {"z": {"ddz": "-0.2*dz - sin(z) + q*cos(a*t)", "start": [0.1, 0], "t": t},
+        job = {"equations": "z'' + 0.2*z' + sin(z) = q*cos(a*t)", "start": {"z": 0.1, "z'": 0}, "t": t,
                "grid": {"q": {"from": 0.05, "to": 0.3, "count": rows}, "a": {"from": 1.2, "to": 2, "count": COLUMNS}},
                "output": {"F": f"z({t})"}, "tiles": [rows, 1]}
         p = self.start(program("hillsweep"), "run", self.write_job(job), "-o", "out", "-j", "1", "--full")

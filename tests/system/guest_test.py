@@ -10,16 +10,13 @@ import subprocess
 import time
 import unittest
 
-from house import ROOT, SLOW, House, program, said_by, threads, until
+from house import ROOT, SLOW, House, chirp, program, said_by, threads, until
 
 
 def long_job():
     """Minutes of work for one thread; it ends with its broker."""
     t = 3000 / SLOW**2  # under TSan, tabulating a drive to t = 3000 takes seconds
-    return {"name": "long", "w": {"is": "cos(2*t + 1e-6*t^2)", "t": [0, t]}, "solver": "point",
-            "z": {"start": [1, 0], "t": [0, t]}, "output": {"F": f"z({t})"}, "tolerance": 1e-9,
-            "grid": {"q": {"from": 0, "to": 4, "count": 8000},
-                     "a": {"from": 5, "to": 7, "count": 8000}}}
+    return chirp("long", 8000, t)
 
 
 def cpu_s(pid):
@@ -194,7 +191,7 @@ class Guest(House):
     def test_every_example_fits_into_64_MB(self):
         """The worker's peak of resident memory, on two threads."""
         self.broker()
-        for path in sorted(glob.glob(f"{ROOT}/client/examples/*.json")):
+        for path in f"{ROOT}/client/examples/two_stage.json", *sorted(glob.glob(f"{ROOT}/client/examples/oscillators/*.json")):
             with self.subTest(os.path.basename(path)):
                 worker = self.worker(threads=2)
                 job = self.client("submit", path).stdout.strip()

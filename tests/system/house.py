@@ -64,12 +64,13 @@ def until(condition, what, seconds=HANGS_S):
 
 
 def driven(**changes):
-    """The question's own job; changes are 'grid.q.count'=... style paths with dots as __."""
+    """Returns the two-stage job. A change such as grid__q__count=5 names a path, and None removes a key."""
     job = {
         "name": "driven mode",
-        "y": {"f": "1 + 0.3*cos(1.7*t)", "t": [0, 20], "start": [1, 0]},
-        "w": {"is": "y", "t": [0, 12]},
-        "z": {"start": [1, 0], "t": {"from": 0, "to": 10, "count": 201}},
+        "equations": ["y'' + f*y = 0", "z'' + (a + q*w)*z = 0"],
+        "let": {"f": "1 + 0.3*cos(1.7*t)", "w": "y"},
+        "start": {"y": 1, "y'": 0, "z": 1, "z'": 0},
+        "t": {"from": 0, "to": 10, "count": 201},
         "grid": {"q": {"from": 0, "to": 4, "count": 100},
                  "a": {"from": -2, "to": 7, "count": 100}},
         "output": {"F": "1 + z(t[157])"},
@@ -85,6 +86,23 @@ def driven(**changes):
         else:
             at[key] = value
     return job
+
+
+def driven_by(w, **changes):
+    """Returns the same job without y. Its drive w is a formula, or else an entry of "data"."""
+    drive = {"let": {"w": w}} if isinstance(w, str) else {"let": {"w": "W(t)"}, "data": {"W": w}}
+    return driven(**{"equations": "z'' + (a + q*w)*z = 0", "start": {"z": 1, "z'": 0}} | drive | changes)
+
+
+def unsolvable():
+    """Returns a valid job that the solver refuses as a whole: it has too many zeros to count."""
+    return driven_by("cos(t)", grid={"q": [1e300], "a": [1]}, output={"F": "nu"})
+
+
+def chirp(name, side, t=3000):
+    """Returns a job whose points are slow, because its drive has no period and each is solved separately."""
+    grid = {"q": {"from": 0, "to": 4, "count": side}, "a": {"from": 5, "to": 7, "count": side}}
+    return driven_by("cos(2*t + 1e-6*t^2)", name=name, t=t, grid=grid, output={"F": f"z({t})"}, solver="point")
 
 
 class House(unittest.TestCase):

@@ -13,7 +13,7 @@ import unittest
 
 import jsonschema
 
-from house import HANGS_S, ROOT, House, driven, program, until
+from house import HANGS_S, ROOT, House, driven, driven_by, program, unsolvable, until
 
 with open(os.path.join(ROOT, "client/schema.json")) as f:
     SCHEMA = json.load(f)
@@ -170,8 +170,7 @@ class Json(House):
                          "commands whose --json is neither in client/schema.json nor tried here")
 
     def extra_commands(self, path):
-        periodic = self.write_job(driven(y=None, w={"is": "cos(2*t)", "period": "pi"},
-                                         z__t=[0, 1], output={"F": "z(1)"}), "periodic.json")
+        periodic = self.write_job(driven_by("cos(2*t)", t=1, output={"F": "z(1)"}), "periodic.json")
         self.ask("boundaries", periodic)
         self.ask("boundaries", periodic, "-o", self.path("curves.csv"))
         self.ask("curve", path, "q=1")
@@ -201,10 +200,10 @@ class Json(House):
         self.client("wait", "2", code=3)
         self.client("run", bad, broker=False, code=3)
         self.client("run", bad, broker=False, code=3)  # as it was
-        pole = self.write_job(driven(w__is="1/(t-5)", y=None), "pole.json")
-        self.client("submit", pole, "--wait", code=1)
-        self.assertIn("t = 5", self.ask("run", pole, code=1, broker=False)["reason"])
-        self.assertIn("t = 5", self.error("check", pole, code=8, broker=False)["message"])
+        failing = self.write_job(unsolvable(), "failing.json")
+        self.client("submit", failing, "--wait", code=1)
+        self.assertIn("too many times", self.ask("run", failing, code=1, broker=False)["reason"])
+        self.assertIn("too many times", self.error("check", failing, code=8, broker=False)["message"])
 
     def test_exit_codes_of_requests(self):
         self.broker()

@@ -75,8 +75,8 @@ class Library(House):
         lib = self.folder_of("libhillsweep.so")
         self.page_example("cpp", "hill.cc")
         self.run_tool("mkoctfile", "hill.cc", f"-I{self.prefix}/include", f"-L{lib}", "-lhillsweep")
-        job = json.dumps({"w": "cos(2*t)", "z": {"t": 10}, "grid": {"q": [0], "a": [0]},
-                          "output": {"F": "1 + z(10)"}})
+        job = json.dumps({"equations": "d2z/dt2 + (a + q*cos(2*t))*z = 0", "start": {"z": 1, "dz/dt": 0},
+                          "grid": {"q": [0], "a": [0]}, "output": {"F": "1 + z(10)"}})
         said = self.run_tool("octave-cli", "--eval", f"printf('%.6f', hill('{job}', 1.2, 3))",
                              LD_LIBRARY_PATH=lib)
         self.assertEqual(said, "1.083523")

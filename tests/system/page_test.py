@@ -17,7 +17,7 @@ from unittest import mock
 
 import numpy
 from browser import Browser, missing
-from house import BIN, ROOT, House
+from house import BIN, ROOT, House, driven_by
 
 ALL = os.environ.get("HILLSWEEP_PAGE") == "all"
 CHART = "const b = document.querySelector('#chart canvas').getBoundingClientRect();"
@@ -47,7 +47,7 @@ console.log(JSON.stringify([...values, ...errors].map(x => [...x])));
 
 
 def example(name: str) -> dict[str, Any]:
-    with open(os.path.join(ROOT, f"client/examples/{name}.json")) as f:
+    with open(os.path.join(ROOT, f"client/examples/oscillators/{name}.json")) as f:
         return dict(json.load(f))
 
 
@@ -110,7 +110,7 @@ class Page(House):
 
     def check_values(self, job: dict[str, Any]) -> None:
         """Those of the page are those of a run, within the errors of both."""
-        x, y = sorted(job["grid"], key=lambda name: name == "a")
+        x, y = job["grid"]
         few = {**job, "grid": {axis: {**job["grid"][axis], "count": 4} for axis in (x, y)}}
         stored = self.run_grid(few)
         for i, q in enumerate(stored[x]):
@@ -149,9 +149,7 @@ class Command(House):
     def test_numbers_of_a_file_are_in_the_page(self) -> None:
         with open(self.path("w.txt"), "w") as f:
             f.writelines(f"{t} {t * t}\n" for t in range(13))
-        job = {**example("driven"), "w": {"file": "w.txt", "t": [0, 12]}}
-        del job["y"]
-        self.write_job(job)
+        self.write_job(driven_by({"file": "w.txt"}))
         page = self.client("explore", "job.json", "-o", "-", broker=False).stdout
         self.assertIn("81, 100, 121, 144]", page)
         self.assertNotIn("w.txt", page)
@@ -175,7 +173,7 @@ class Command(House):
     def test_refused(self) -> None:
         told = self.client("explore", "-", code=2, broker=False).stderr
         self.assertIn("hint: name the file, for example with -o page.html", told)
-        self.write_job({**example("strutt"), "w": {"is": "cos(3*t)", "period": "pi"}}, "wrong.json")
+        self.write_job({**example("strutt"), "period": 3}, "wrong.json")
         said = [self.client(command, "wrong.json", code=8, broker=False).stderr for command in ("explore", "check")]
         self.assertEqual(*said)
         self.assertFalse(os.path.exists(self.path("wrong.html")))
@@ -192,7 +190,7 @@ class Short(Page):
         self.check_values(job)
         self.browser.drag(self.place(0.5, 0.5), self.place(0.6, 0.5))
         self.assertLess(self.view()[0], -8)
-        self.write_formula("w.is", "-2*coss(2*t)")
+        self.write_formula("equations[0]", "z'' + (a - 2*q*coss(2*t))*z = 0")
         self.wait_for("!document.getElementById('wrong').hidden")
         self.assertIn("did you mean cos?", self.text("wrong"))
 
@@ -201,7 +199,7 @@ class Whole:
     """Everything, for each browser."""
 
     def test_values_are_those_of_a_run(self: Any) -> None:
-        for name in ("strutt", "trap", "driven", "preheat", "modes"):
+        for name in ("strutt", "trap", "../two_stage", "preheat", "modes"):
             with self.subTest(name):
                 self.explore(example(name))
                 self.check_values(example(name))
@@ -257,40 +255,40 @@ class Whole:
         self.assertRegex(self.text("say"), "trace .*, mu .*, (un)?stable")
 
     def test_a_drive_is_changed(self: Any) -> None:
-        job = example("strutt")
+        job = driven_by("-2*cos(2*t)", t=None, period="pi", output={"mu": "mu"})
         self.explore(job)
-        wrong = {**job, "w": {**job["w"], "is": "-2*cos(2*tt)"}}
+        wrong = {**job, "let": {"w": "-2*cos(2*tt)"}}
         refused = self.client("check", self.write_job(wrong, "wrong.json"), "--json", code=8, broker=False)
         said = json.loads(refused.stderr)
-        self.write_formula("w.is", "-2*cos(2*tt)")
+        self.write_formula("let.w", "-2*cos(2*tt)")
         self.wait_for("!document.getElementById('wrong').hidden")
         self.wait_for(f"document.getElementById('wrong').textContent.includes({json.dumps(said['message'])})")
-        self.assertEqual(self.text("wrong"), f"w.is: {said['message']}; {said['hint']}")
-        self.assertEqual(self.browser.run("return document.getElementById('w.is').ariaInvalid "
-                                          "|| document.getElementById('w.is').getAttribute('aria-invalid')"), "true")
-        self.write_formula("w.is", "-2*(cos(2*t) + 0.3*cos(4*t))")
+        self.assertEqual(self.text("wrong"), f"let.w: {said['message']}; {said['hint']}")
+        self.assertEqual(self.browser.run("return document.getElementById('let.w').ariaInvalid "
+                                          "|| document.getElementById('let.w').getAttribute('aria-invalid')"), "true")
+        self.write_formula("let.w", "-2*(cos(2*t) + 0.3*cos(4*t))")
         self.wait_for("document.getElementById('wrong').hidden && location.hash.includes('0.3')")
         self.solved()
         changed = self.browser.run("return hillsweep.job()")
-        self.assertEqual(changed, {**job, "w": {**job["w"], "is": "-2*(cos(2*t) + 0.3*cos(4*t))"}})
+        self.assertEqual(changed, {**job, "equations": [job["equations"]], "let": {"w": "-2*(cos(2*t) + 0.3*cos(4*t))"}})
         self.check_values(changed)
-        self.write_formula("w.is", "cos(t)")  # which has not the period that the job names
-        self.wait_for("document.getElementById('w.period').value === 'find' && location.hash.includes('find')")
-        self.assertEqual(self.browser.run("return (await hillsweep.job()).w"), {"is": "cos(t)", "period": "find"})
+        self.write_formula("let.w", "cos(t)")  # which has not the period that the job names
+        self.wait_for("document.getElementById('period').value === 'find' && location.hash.includes('find')")
+        self.assertEqual(self.browser.run("return (await hillsweep.job()).period"), "find")
 
     def test_a_number_is_slid(self: Any) -> None:
-        job = example("strutt")
+        job = driven_by("-2*cos(2*t)", t=None, output={"mu": "mu"})
         self.explore(job)
         self.browser.run("document.getElementById('slider').focus()")
         self.browser.press("ArrowRight", "ArrowRight")
-        self.wait_for("document.getElementById('w.is').value !== '-2*cos(2*t)'")
-        self.wait_for("location.hash.includes('w.is')")
+        self.wait_for("document.getElementById('let.w').value !== '-2*cos(2*t)'")
+        self.wait_for("location.hash.includes('let.w')")
         changed = self.browser.run("return hillsweep.job()")
-        self.assertEqual(changed["w"]["is"], "-2.04*cos(2*t)")
+        self.assertEqual(changed["let"]["w"], "-2.04*cos(2*t)")
         self.check_values(changed)
 
     def test_names_have_sliders(self: Any) -> None:
-        job = {"let": {"k": 0.1, "T": 3}, "w": "cos(2*pi*t/T)", "z": {"ddz": "-k*dz - (a - 2*q*w)*z", "t": 6},
+        job = {"equations": "z'' + k*z' + (a - 2*q*cos(2*pi*t/T))*z = 0", "let": {"k": 0.1, "T": 3}, "start": {"z": 1, "z'": 0},
                "grid": {"q": {"from": 0, "to": 8, "count": 9}, "a": {"from": -2, "to": 12, "count": 9}},
                "output": {"z": "z(6)"}}
         self.explore(job)
@@ -303,7 +301,7 @@ class Whole:
 
     def test_axes_of_any_names(self: Any) -> None:
         """The two longest are drawn, the other one has a slider."""
-        job = {"w": "cos(2*t) + eps*cos(4*t)", "z": {"ddz": "-(k^2 - 2*g*w)*z", "t": 6}, "output": {"z": "z(6)"},
+        job = {"equations": "z'' + (k^2 - 2*g*(cos(2*t) + eps*cos(4*t)))*z = 0", "start": {"z": 1, "z'": 0}, "output": {"z": "z(6)"},
                "grid": {"g": {"from": 0, "to": 4, "count": 9}, "eps": {"from": 0.5, "to": 1, "count": 3},
                         "k": {"from": 0, "to": 3, "count": 9}}}
         self.explore(job)
@@ -321,7 +319,7 @@ class Whole:
         self.check_values(job)
 
     def test_constants_become_axes_only_without_a_grid(self: Any) -> None:
-        job = {"let": {"damping": 0.1}, "z": {"ddz": "-damping*dz - z + cos(Om*t)", "start": [0, 0], "t": 20},
+        job = {"equations": "z'' + damping*z' + z = cos(Om*t)", "let": {"damping": 0.1}, "start": {"z": 0, "z'": 0}, "t": 20,
                "grid": {"Om": {"from": 0.5, "to": 1.5, "count": 50}}, "output": {"z": "z(20)"}}
         self.explore(job, 420, 500)
         self.assertEqual(self.browser.run("return Object.keys((await hillsweep.job()).grid)"), ["Om"])
@@ -333,16 +331,17 @@ class Whole:
     def test_a_series_is_drawn_at_its_last_time(self: Any) -> None:
         job = example("beats")
         grid = {**job["grid"], "k": [0, 1, 2]}
-        self.explore({**job, "grid": grid, "z": {**job["z"], "ddz": "-0.03*dz - k*z + cos(Om*t)"}}, 420, 500)
+        self.explore({**job, "grid": grid, "equations": "z'' + 0.03*z' + k*z = cos(Om*t)"}, 420, 500)
         self.assertEqual(self.text("wrong"), "")
         self.assertGreater(self.solved()["fine"], 0)
 
     def test_the_address_keeps_what_is_shown(self: Any) -> None:
-        self.explore(example("strutt"), mark="#q=0:1&a=-1:2&output=mu&w.is=-2*sin(2*t)")
+        job = {**example("strutt"), "equations": "z'' + (a + q*w)*z = 0", "let": {"w": "-2*cos(2*t)"}}
+        self.explore(job, mark="#q=0:1&a=-1:2&output=mu&let.w=-2*sin(2*t)")
         self.assertEqual(self.view(), (0, 1, -1, 2))
         self.assertEqual(self.browser.run("return document.getElementById('output').selectedOptions[0].text"), "mu")
         job = self.browser.run("return hillsweep.job()")
-        self.assertEqual(job["w"]["is"], "-2*sin(2*t)")
+        self.assertEqual(job["let"]["w"], "-2*sin(2*t)")
         self.assertEqual(job["grid"]["q"], {"from": 0, "to": 1, "count": 481})
         self.client("check", self.write_job(job, "shown.json"), broker=False)
 
@@ -385,10 +384,10 @@ class Whole:
         self.assertEqual(self.browser.run("return window.origin"), "null")
 
     def test_a_general_equation_gets_finer(self: Any) -> None:
-        job = example("pendulum")
-        self.explore({**job, "z": {**job["z"], "t": [0, 4]}, "output": {"z": "z(4)"}}, 420, 500)
+        job = {**example("pendulum"), "t": 4, "output": {"z": "z(4)"}}
+        self.explore(job, 420, 500)
         self.assertGreater(self.solved()["fine"], self.solved()["coarse"])
-        self.check_values({**job, "z": {**job["z"], "t": [0, 4]}, "output": {"z": "z(4)"}})
+        self.check_values(job)
 
 
 @unittest.skipUnless(ALL, "on request: HILLSWEEP_PAGE=all")

@@ -13,12 +13,12 @@ import unittest
 import numpy
 
 from held import advance, finish_despite_kills, release, start_held_worker
-from house import HANGS_S, ROOT, SLOW, House, driven, program, read_folder, said_by, until
+from house import HANGS_S, ROOT, SLOW, House, driven, driven_by, program, read_folder, said_by, until
 
 LONG = os.environ.get("KILLS") == "long"
 
 # What makes the bytes of a job: everything but the order in which tiles became durable.
-DATA_FILES = ["F.npy", "F.error.npy", "status.npy", "q.npy", "a.npy", "w.npy", "job.json"]
+DATA_FILES = ["F.npy", "F.error.npy", "status.npy", "q.npy", "a.npy", "job.json"]
 
 
 def truth(name):
@@ -51,9 +51,6 @@ class Path(House):
         q, a = (numpy.load(os.path.join(folder, n)) for n in ("q.npy", "a.npy"))
         self.assertTrue((q == numpy.linspace(0, 4, 100)).all())
         self.assertTrue((a == numpy.linspace(-2, 7, 100)).all())
-        w = numpy.load(os.path.join(folder, "w.npy"))
-        self.assertEqual(w.shape[1], 2)
-        self.assertAlmostEqual(w[0, 1], 1.0, delta=1e-13)
         for row in truth("driven.txt"):
             i, j, z, dz, omega = int(row[0]), int(row[1]), row[4], row[5], row[8]
             scale = 1 + numpy.hypot(z, dz / omega)
@@ -160,21 +157,21 @@ class Path(House):
 class Contract(House):
     """The error contract through the whole path: `run` against quadruple precision."""
 
-    DRIVES = {
-        "driven": {},
-        "mathieu": {"y": None, "w": {"is": "cos(2*t)", "t": [0, 12]}},
-        "preheat": {"y__f": "1 + 0.05*t", "w__is": "y^2"},
+    JOBS = {
+        "driven": driven(),
+        "mathieu": driven_by("cos(2*t)"),
+        "preheat": driven(let={"f": "1 + 0.05*t", "w": "y^2"}),
     }
 
     def test_every_point_of_the_tables(self):
-        for name, changes in self.DRIVES.items():
+        for name, text in self.JOBS.items():
             rows = truth(name + ".txt")
             i, j = rows[:, 0].astype(int), rows[:, 1].astype(int)
             z, dz, omega, kappa = rows[:, 4], rows[:, 5], rows[:, 8], rows[:, 9]
             for tolerance in (1e-6, 1e-9, 1e-11) if SLOW == 1 else (1e-9,):
                 with self.subTest(name, tolerance=tolerance):
                     out = self.path(f"{name}{tolerance}")
-                    job = self.write_job(driven(tolerance=tolerance, **changes))
+                    job = self.write_job(text | {"tolerance": tolerance})
                     self.client("run", job, "-o", out, broker=False)
                     off = abs(numpy.load(out + "/F.npy")[i, j] - (1 + z))
                     allowed = tolerance * (1 + numpy.hypot(z, dz / omega)) + 16 * 2**-53 * kappa
@@ -187,8 +184,7 @@ class Kills(House):
     part of its way when that is done to it; then it may hurry."""
 
     SIDE = int(os.environ.get("KILLS_SIDE", "600" if SLOW == 1 else "210"))
-    JOB = dict(y__t=[0, 50], w__t=[0, 45], z__t={"from": 0, "to": 45, "count": 201},
-               output={"F": "1 + z(t[200])"}, tolerance=1e-11,
+    JOB = dict(t__to=45, output={"F": "1 + z(t[200])"}, tolerance=1e-11,
                grid__q__count=SIDE, grid__a__count=SIDE, tiles=[30, 5])
     LIMIT = "1%" if SLOW == 1 else "2%"
 

@@ -17,8 +17,8 @@ COUNT = 40
 def mathieu(damping=None):
     """Return a job with the three stability outputs, and only tongues that its grid resolves."""
     return {
-        "w": {"is": "-2*cos(2*t)", "period": "pi"},
-        "z": {"t": [0], **({"damping": damping} if damping else {})},
+        "equations": f"z'' + {damping}*z' + (a - 2*q*cos(2*t))*z = 0" if damping else "z'' + (a - 2*q*cos(2*t))*z = 0",
+        "start": {"z": 1, "z'": 0},
         "grid": {
             "q": {"from": 0, "to": 5, "count": COUNT},
             "a": {"from": -2, "to": 8, "count": COUNT},

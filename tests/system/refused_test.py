@@ -6,35 +6,35 @@ import json
 import os
 import unittest
 
-from house import House, driven
+from house import House, driven, driven_by, unsolvable
 
 # name: (job as text or dict, words that the message must contain, line:column or None)
 WRONG = {
     "not json": ("F = 1", ["1:1"]),
     "unknown key": (driven(tolerence=1e-9), ["tolerence", "did you mean", "tolerance"]),
     "appears twice": ('{"name": "a",\n "name": "b"}', ["2:", "name", "appears twice"]),
-    "missing grid.q": (driven(grid__q=None), ["grid", "q"]),
+    "missing grid.q": (driven(grid__q=None), ["equations", "q"]),
     "count 0": (driven(grid__a__count=0), ["grid.a.count"]),
     "count negative": (driven(grid__a__count=-5), ["grid.a.count"]),
     "1e9 by 1e9": (driven(grid__a__count=1000000000, grid__q__count=1000000000), ["count"]),
     "1e999": (json.dumps(driven()).replace("1e-09", "1e999"), ["1e999"]),
     "NaN": (json.dumps(driven()).replace("1e-09", "NaN"), ["NaN"]),
-    "a time after w.t": (driven(z__t__to=13), ["z.t", "w.t"]),
+    "times that go back": (driven(t=[0, 2, 1]), ["t[2]"]),
     "t[201] of 201": (driven(output={"F": "1 + z(t[201])"}), ["output.F", "t[201]", "t[200]"]),
     "a field called status": (driven(output={"status": "z(1)"}), ["status"]),
     "an unknown name": (driven(output={"F": "1 + zz(t[157])"}), ["output.F", "zz"]),
     "unbalanced": (driven(output={"F": "1 + z(t[157]"}), ["output.F"]),
     "nested 10,000 deep": (driven(output={"F": "(" * 10000 + "1" + ")" * 10000}), ["output.F"]),
     "nested arrays": ("[" * 10000, ["16 levels"]),
-    "w.file missing": (driven(y=None, w={"file": "no-such-file.txt"}), ["w.file", "no-such-file.txt"]),
-    "w.file empty": (driven(y=None, w={"file": "empty.txt"}), ["w.file", "empty"]),
-    "w.file unsorted": (driven(y=None, w={"file": "unsorted.txt"}), ["unsorted.txt", "3"]),
-    "w.file with text": (driven(y=None, w={"file": "words.txt"}), ["words.txt", "2"]),
+    "a file missing": (driven_by({"file": "no-such-file.txt"}), ["data.W.file", "no-such-file.txt"]),
+    "a file empty": (driven_by({"file": "empty.txt"}), ["data.W.file", "empty"]),
+    "a file unsorted": (driven_by({"file": "unsorted.txt"}), ["unsorted.txt", "3"]),
+    "a file with text": (driven_by({"file": "words.txt"}), ["words.txt", "2"]),
     "wrong type": (driven(tolerance="small"), ["tolerance", "number"]),
     "tolerance 0": (driven(tolerance=0), ["tolerance"]),
-    "y too short": (driven(y__t=[0, 5]), ["y.t"]),
+    "no start of y": (driven(start__y=None), ["start", "y"]),
     "no outputs": (driven(output={}), ["output"]),
-    "ddz": (driven(z__ddz="-a*dz - q*sin(x)"), ["z.ddz"]),
+    "an unknown variable": (driven(let__w="sin(x)"), ["let.w", "x"]),
 }
 
 
@@ -72,7 +72,7 @@ class Refused(House):
         self.assertEqual(os.listdir(folder) if os.path.isdir(folder) else [], [])
 
     def test_what_the_solver_refuses_leaves_nothing_either(self):
-        for wrong, code in ((driven(w__is="sqrt(t - 6)"), 1),
+        for wrong, code in ((unsolvable(), 1),
                             (driven(grid__q__count=1000000, grid__a__count=90000), 11)):
             path = self.write_job(wrong)
             said = self.client("run", path, code=code, broker=False).stderr

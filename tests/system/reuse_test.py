@@ -97,7 +97,7 @@ class Run(Folders):
         self.client("results", "new.json", broker=False)
 
     def test_a_stability_chart_with_a_logarithmic_axis(self):
-        job = {"w": {"is": "cos(2*t)", "period": "pi"}, "z": {"t": 3}, "output": ["trace"]}
+        job = {"equations": "z'' + (a + q*cos(2*t))*z = 0", "output": ["trace"]}
         self.solve(job | {"grid": {"q": span(0.03, 3, 41, "log"), "a": span(-2, 7, 91)}}, "old")
         job["grid"] = {"q": span(0.003, 3, 61, "log"), "a": span(-2, 7, 181)}
         self.assertEqual(self.solve(job, "new", "--from", "old")["points_reused"], 41 * 91)

@@ -10,44 +10,26 @@ import shutil
 import signal
 import unittest
 
-from house import HANGS_S, ROOT, SLOW, House, program, read_folder, said_by, until
+from house import HANGS_S, SLOW, House, driven, driven_by, program, read_folder, said_by, until
 
-DRIVEN = pathlib.Path(ROOT, "client/examples/driven.json").read_text()
+DRIVEN = driven()
 ONE_POINT = {"q": [1], "a": [2]}
 ADDRESS_SPACE = 1 << 30
 
 # Inputs that once hung workers or took gigabytes.
 HARD_JOBS = {
-    "hang-levels": {"w": "mod(1, t)", "z": {"t": 10}, "grid": ONE_POINT, "output": {"F": "z(10)"}},
-    "slow-break": {
-        "w": {"is": "cos(t)", "breaks": [1e-300]},
-        "z": {"ddz": "-(1e16 + w)*z", "t": 2},
-        "output": {"F": "z(2)"},
-    },
-    "slow-infinite": {
-        "w": "cos(2*t)",
-        "z": {"t": 10},
-        "grid": {"q": [1], "a": [0, 1]},
-        "output": {"F": "max(z^2 + dz^2/a)"},
-    },
-    "memory-periods": {
-        "w": {"is": "cos(2*t)", "period": "pi"},
-        "z": {"t": 1e9},
-        "grid": ONE_POINT,
-        "output": {"F": "max(z)"},
-    },
-    "memory-series": {
-        "w": "cos(2*t)",
-        "z": {"t": {"from": 0, "to": 100, "count": 4001}},
-        "grid": {"q": {"from": 0, "to": 2, "count": 50}, "a": {"from": 0, "to": 7, "count": 50}},
-        "output": ["z"],
-    },
+    "hang-levels": driven_by("mod(1, t)", t=10, grid=ONE_POINT, output={"F": "z(10)"}),
+    "slow-break": driven_by("cos(t) + (t > 1e-300)", t=2, grid={"q": [1], "a": [1e16]}, output={"F": "z(2)"}),
+    "slow-infinite": driven_by("cos(2*t)", t=10, grid={"q": [1], "a": [0, 1]}, output={"F": "max(z^2 + z'^2/a)"}),
+    "memory-periods": driven_by("cos(2*t)", t=1e9, grid=ONE_POINT, output={"F": "max(z)"}),
+    "memory-series": driven_by("cos(2*t)", t={"from": 0, "to": 100, "count": 4001}, output=["z"],
+                               grid={"q": {"from": 0, "to": 2, "count": 50}, "a": {"from": 0, "to": 7, "count": 50}}),
 }
 
 
 def faulty(name):
     """A job that tests/system/faulty_solver.c recognises by its name."""
-    return {"name": name, "w": "cos(t)", "z": {"t": 1}, "grid": ONE_POINT, "output": {"F": "z(1)"}}
+    return driven_by("cos(t)", name=name, t=1, grid=ONE_POINT, output={"F": "z(1)"})
 
 
 def limit_address_space():
@@ -144,11 +126,11 @@ class Runaway(House):
     @unittest.skipIf(SLOW > 1, "sanitizers do not run with a limited address space")
     def test_run_continues_a_job_that_ran_out_of_memory(self):
         grid = {"f": {"from": 0.05, "to": 0.3, "count": 6000}}
-        z = {"ddz": "-0.2*dz - sin(z) + f*cos(t)", "start": [0.1, 0], "t": 100}
-        job = self.write_job({"name": "grow-solve", "z": z, "grid": grid, "output": {"x": "z(100)"}})
+        pendulum = {"equations": "z'' + 0.2*z' + sin(z) = f*cos(t)", "start": {"z": 0.1, "z'": 0}, "t": 100}
+        job = self.write_job(pendulum | {"name": "grow-solve", "grid": grid, "output": {"x": "z(100)"}})
         arguments = "run", job, "--full", "-j", "1"
         begun = self.start(program("hillsweep"), *arguments, "--limit", "0.1%")
-        until(lambda: os.path.exists(self.path("job/w.npy")), "the job has begun")
+        until(lambda: os.path.exists(self.path("job/revisions.txt")), "the job has begun")
         begun.send_signal(signal.SIGINT)
         self.assertEqual(begun.wait(HANGS_S), 130)
 

@@ -16,9 +16,9 @@ from house import SLOW, House, driven, program, read_folder, until
 
 class Series(House):
     def test_all_forms_have_all_times(self):
-        job = driven(z__t={"from": 0, "to": 10, "count": 70}, tiles=[4, 2],
+        job = driven(t={"from": 0, "to": 10, "count": 70}, tiles=[4, 2],
                      grid__q__count=8, grid__a__count=6,
-                     output={"z": "z", "E": "dz^2/2 + z^2/2", "F": "1 + z(10)"})
+                     output={"z": "z", "E": "z'^2/2 + z^2/2", "F": "1 + z(10)"})
         check = self.client("check", self.write_job(job), "--json", broker=False)
         self.assertEqual(json.loads(check.stdout)["memory_bytes"], 8 * 6 * 70 * 8)
         self.broker()
@@ -50,13 +50,13 @@ class Series(House):
         self.assertTrue((rows[..., 5] == end[..., None]).all())
         self.client("results", "run", "-o", "all.nc", broker=False)
         with xarray.open_dataset(self.path("all.nc")) as file:
-            self.assertEqual((file["z"].dims, file["w"].dims), (("q", "a", "t"), ("t_w",)))
+            self.assertEqual(file["z"].dims, ("q", "a", "t"))
             self.assertTrue((file["z"].values == z).all())
             self.assertEqual(float(file["z"].sel(q=q[2], a=a[3], t=t[7])), z[2, 3, 7])
 
     def test_pictures_are_of_any_time(self):
         """Of two parameters, of one, and of a point over time; whatever is nearest to the words."""
-        job = driven(z__t={"from": 0, "to": 10, "count": 11}, grid__q__count=3, grid__a__count=4,
+        job = driven(t={"from": 0, "to": 10, "count": 11}, grid__q__count=3, grid__a__count=4,
                      output={"z": "z", "end": "z(10)"})
         self.client("run", self.write_job(job), "-o", "run", broker=False)
         z, end = numpy.load(self.path("run/z.npy")), numpy.load(self.path("run/end.npy"))
@@ -69,7 +69,7 @@ class Series(House):
         self.assertEqual(json.loads(both)["more"][0]["greatest"], end.max())
 
     def test_scripts_know_times_that_depend_on_axes(self):
-        job = {"z": {"ddz": "-Om^2*k*z", "start": [1, 0], "t": {"from": 0, "to": "10/Om", "count": 3}},
+        job = {"equations": "z'' = -Om^2*k*z", "start": {"z": 1, "z'": 0}, "t": {"from": 0, "to": "10/Om", "count": 3},
                "grid": {"k": [1, 2], "Om": [1, 2, 4]}, "output": ["z"]}
         self.client("run", self.write_job(job), "-o", "run", broker=False)
         with open(self.path("run/load.py")) as f:
@@ -81,7 +81,7 @@ class Series(House):
     @unittest.skipIf(SLOW > 1, "sanitizers reserve more memory than may be had")
     def test_a_part_is_read_of_results_beyond_memory(self):
         """Files of 300 GB that are all hole."""
-        job = driven(z__t={"from": 0, "to": 10, "count": 4096}, grid__q__count=300, output=["z"],
+        job = driven(t={"from": 0, "to": 10, "count": 4096}, grid__q__count=300, output=["z"],
                      grid__a__count=30000, errors=False)
         os.mkdir(self.path("huge"))
         self.write_job(job, "huge/job.json")

@@ -11,7 +11,7 @@ SIDE = 20
 def three_axes(slices, **changes):
     grid = {"c": {"from": 0, "to": 0.5, "count": slices}, "q": {"from": 0, "to": 4, "count": SIDE},
             "a": {"from": -2, "to": 7, "count": SIDE}}
-    return driven(y__f="1 + c*cos(1.7*t)", grid=grid, **changes)
+    return driven(let__f="1 + c*cos(1.7*t)", grid=grid, **changes)
 
 
 class Slices(House):

@@ -84,13 +84,12 @@ class SlowLink(House):
         # `--wait` reads the statuses too, to report infinite errors.
         np.testing.assert_array_less(traffic, TRAFFIC_MAX * ROWS * np.array([8, 8, 12, 10]))
 
-    def test_a_long_document_and_its_drive_table(self):
+    def test_a_long_document(self):
         t = np.linspace(0, 1, ROWS // 2).tolist()
-        job = {"w": {"table": {"t": t, "w": t}}, "z": {"t": 1}, "grid": {"q": [0], "a": [1]}}
-        values, client, worker = self.solve(job | {"output": {"F": "z(1)"}})
-        np.testing.assert_allclose(values, np.cos(1))
-        traffic = [client["up"], worker["down"], worker["up"]]
-        np.testing.assert_array_less(traffic, TRAFFIC_MAX * ROWS * 8)
+        job = {"equations": "x' = W(t)", "data": {"W": {"x": t, "values": t}}, "start": {"x": 0}}
+        values, client, worker = self.solve(job | {"output": {"F": "x(1)"}})
+        np.testing.assert_allclose(values, 0.5)
+        np.testing.assert_array_less([client["up"], worker["down"]], TRAFFIC_MAX * ROWS * 8)
 
 
 if __name__ == "__main__":

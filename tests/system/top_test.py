@@ -18,7 +18,7 @@ from terminal import Terminal
 
 SLOW_JOB = {
     "name": "pendulum",
-    "z": {"ddz": "-0.2*dz - sin(z) + f*cos(om*t)", "start": [0.1, 0], "t": 300},
+    "equations": "z'' + 0.2*z' + sin(z) = f*cos(om*t)", "start": {"z": 0.1, "z'": 0}, "t": 300,
     "grid": {"f": {"from": 0.05, "to": 0.3, "count": 1000}, "om": {"from": 1.2, "to": 2, "count": 1000}},
     "output": {"x": "z(300)"},
 }

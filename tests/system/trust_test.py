@@ -47,15 +47,15 @@ class Trust(House):
 
     def test_reason(self) -> None:
         """What cannot be solved says why."""
-        job = {"z": {"ddz": "-z^3*sqrt(1 - q*t)", "start": [1, 0], "t": [0, 30]},
-               "grid": {"q": [0, 0.5], "a": [1]}, "output": {"x": "z(30)"}}
+        job = {"equations": "z'' = -z^3*sqrt(1 - q*t)", "start": {"z": 1, "z'": 0}, "t": 30,
+               "grid": {"q": [0, 0.5]}, "output": {"x": "z(30)"}}
         said = self.client("run", self.write_job(job), broker=False, code=3).stderr
         self.assertIn("1 points failed", said)
         self.assertIn("cannot be continued beyond t = 2", said)
 
     def test_chaos(self) -> None:
         """A run says at how many points values are noise, and not that of others."""
-        job = {"z": {"ddz": "-0.05*dz - (1 + h*cos(1.77*t))*sin(z)", "start": [0.1, 0], "t": [0, 400]},
+        job = {"equations": "z'' + 0.05*z' + (1 + h*cos(1.77*t))*sin(z) = 0", "start": {"z": 0.1, "z'": 0}, "t": 400,
                "grid": {"h": {"from": 0.1, "to": 0.9, "count": 5}}, "output": {"A": "z(400)", "B": "z(1)"}}
         said = self.client("run", self.write_job(job), broker=False).stderr
         unknown = numpy.count_nonzero(numpy.isinf(numpy.load(self.path("job/A.error.npy"))))

@@ -7,7 +7,7 @@ from house import House
 
 def chart(name):
     """A job of four points."""
-    return {"name": name, "w": {"is": "cos(2*t)", "period": "pi"}, "z": {"t": 3},
+    return {"name": name, "equations": "z'' + (a + q*cos(2*t))*z = 0", "start": {"z": 1, "z'": 0}, "t": 3,
             "grid": {"q": [0.5, 1], "a": [1, 2]}, "output": {"F": "z(3)"}}
 
 

@@ -6,7 +6,7 @@ import os
 import random
 import unittest
 
-from house import SLOW, House, driven, read_folder, said_by
+from house import SLOW, House, driven, driven_by, read_folder, said_by
 
 FLIPS = int(os.environ.get("FLIPS", "9" if SLOW == 1 else "4"))
 HEAD = 4096
@@ -31,7 +31,7 @@ def as_stored(files):
 class Verify(House):
     def job(self):
         return driven(grid__q__count=60, grid__a__count=70,
-                      output={"F": "1 + z(t[157])", "lower": "dz(10)"})
+                      output={"F": "1 + z(t[157])", "lower": "z'(10)"})
 
     def flips(self, folder, verify):
         """Flips bits one at a time; `verify` runs the command and returns its report."""
@@ -44,12 +44,12 @@ class Verify(House):
         for i in range(FLIPS):
             name = names[i % len(names)]
             path = os.path.join(folder, name)
-            grid = name.endswith(".npy") and name[0] not in "qaw"
+            grid = name.endswith(".npy") and name[0] not in "qa"
             first = HEAD if grid and i % 5 else 0
             flip(path, dice.randrange(8 * first, 8 * os.path.getsize(path)))
             flipped = read_folder(folder)[name]
             report = verify()
-            if name == "job.json" or name[0] in "qaw":  # rewritten as a whole
+            if name == "job.json" or name[0] in "qa":  # rewritten as a whole
                 self.assertEqual(report["mended"][0]["kept_as"], f"{name}.bak")
                 self.assertEqual(read_folder(folder)[f"{name}.bak"], flipped)
                 os.unlink(f"{path}.bak")
@@ -138,7 +138,7 @@ class Verify(House):
         """Rows longer than a page, of which SQLite 3.45 and later read parts."""
         broker = self.broker()
         knots = [k / 100 for k in range(1201)]
-        self.submit(driven(y=None, w={"table": {"t": knots, "w": knots}}))
+        self.submit(driven_by({"table": {"t": knots, "w": knots}}))
         broker.terminate()
         broker.wait()
         self.assertNotIn("damaged", said_by(self.broker()))

@@ -46,8 +46,6 @@ class Pairs(unittest.TestCase):
         ):
             with self.subTest(changes):
                 self.assert_portraits(hs.solve(**job | changes, **grid), [""])
-        older = {"ddz": "-z", "z": {"start": ["a", "b"]}, "output": {"x": "z", "y": "dz"}}
-        self.assert_portraits(hs.solve(**older, t=TIMES, **grid), [""])
 
     def test_each_vector_field_has_a_portrait_of_its_own(self):
         job = JOB | {"start": {"x": "a", "y": "b"}, "k": 1, "a": range(5), "b": [1, 2, 3]}

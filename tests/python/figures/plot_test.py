@@ -139,9 +139,7 @@ class Plot(unittest.TestCase):
             self.assertIn(words, str(caught.exception))
 
     def test_labels_are_typeset_and_never_cut(self):
-        chart = hs.solve(
-            w="cos(2*t)", ddz="-(size + phi0*w)*z", phi0=[0, 1], size=[1, 2], output=["mu"], t=[0]
-        )
+        chart = hs.solve("z'' = -(size + phi0*cos(2*t))*z", phi0=[0, 1], size=[1, 2], output=["mu"])
         chart.job["name"] = r"$5 or $6, $\nonsense$"
         ax = chart.plot()
         self.assertEqual(ax.get_xlabel(), r"φ$_{\mathdefault{0}}$")

@@ -46,9 +46,10 @@ def decay(y, t, k):
     return -k * y
 
 
-HILL = {"w": "cos(2*t)", "q": [0.5, 1], "a": [1, 2], "t": 1, "output": {"F": "z(1)"}}
-HILL_KEYS = "name y z grid let tolerance solver errors tiles ddz start u v damping period"
-HILL_KEYS += " interpolation knots breaks file columns step table"
+HILL = {"equations": "z'' + (a + q*W(t))*z = 0", "W": "cos(2*t)", "start": {"z": 1, "z'": 0}}
+HILL |= {"q": [0.5, 1], "a": [1, 2], "t": 1, "output": {"F": "z(1)"}}
+HILL_KEYS = "name grid let tolerance solver errors tiles period"
+TABLE = {"table": ([0, 0.5, 1], [1, 2, 0]), "interpolation": "linear", "breaks": [0.5]}
 SYSTEM = {"equations": ["x' = -k*x + W(t)"], "start": {"x": 1}, "t": [0, 1], "output": "x(1)"}
 SYSTEM |= {"k": [1, 2], "W": ([0, 0.5, 1], [1, 2, 0])}
 SYSTEM_KEYS = "name grid let tolerance atol period solver errors tiles data events"
@@ -58,7 +59,8 @@ ODEINT_KEYS += " mxordn mxords printmessg tfirst threads"
 IVP_KEYS = "method t_eval dense_output vectorized args rtol atol max_step threads first_step jac"
 IVP = {"fun": lambda t, y: -y, "t_span": (0, 1), "y0": [1], "events": [lambda t, y: y[0] - 0.5]}
 SYSTEM_PLAN = hs.plan(**SYSTEM)
-PLAN = hs.plan(ddz="-k*z - c*dz", t=1)
+OSCILLATOR = {"equations": "z'' = -k*z - c*z'", "start": HILL["start"], "t": 1}
+PLAN = hs.plan(**OSCILLATOR)
 CHART = hs.solve(**HILL)
 
 
@@ -77,10 +79,10 @@ def plot(**keywords):
 # The function, valid arguments, and the names of further ones.
 CALLS = [
     (by_position(hs.solve), HILL, f"job threads progress {HILL_KEYS}"),
-    (hs.solve, HILL | {"w": {"is": np.cos, "t": [0, 1]}}, "breaks period tolerance"),
-    (hs.solve, HILL | {"w": ([0, 0.5, 1], [1, 2, 0])}, "interpolation breaks"),
-    (by_position(hs.plan), {"ddz": "-k*z", "t": 1}, f"job k {HILL_KEYS}"),
-    (by_position(hs.boundaries), HILL, "job period damping tolerance"),
+    (hs.solve, HILL | {"W": {"is": np.cos, "t": [0, 1], "breaks": [0.5]}}, "period tolerance"),
+    (hs.solve, HILL | {"W": TABLE}, ""),
+    (by_position(hs.plan), OSCILLATOR, f"job k {HILL_KEYS}"),
+    (by_position(hs.boundaries), HILL, "job period tolerance"),
     (PLAN, {"k": 1, "c": [0, 1]}, "threads progress"),
     (PLAN, {"k": 1, "c": 0.5}, "threads progress"),
     (PLAN.curve, {"k": 1, "c": 0}, "t"),

@@ -52,10 +52,6 @@ class Text(unittest.TestCase):
             period=4,
         )
         assert_allclose(chart["F"], [10])
-        chart = hs.solve(
-            ddz="equations + events", start=[0, 0], t=1, output="dz(1)", equations=1, events=2
-        )
-        assert_allclose(chart["F"], 3)
 
     def test_data(self):
         for w in np.cos, CubicSpline(T, np.cos(T)), (T, np.cos(T)):
@@ -79,8 +75,6 @@ class Text(unittest.TestCase):
         for terms, values in ("a - 2*q*W(t)", w), ("a + q*(3 - W(t))/2", 4 * w + 3):
             chart = hs.solve(f"x'' + ({terms})*x = 0", W=(t, values), period="pi", **axes)
             assert_allclose(chart["nu"], wanted, atol=1e-9)
-        chart = hs.solve(ddz="-(a - 2*q*w)*z", w=(t, w), period="pi", **axes)
-        assert_allclose(chart["nu"], wanted, atol=1e-9)
         chart = hs.solve("x'' = (0.4*W(t) - 2.5)*x", W=(t, w), period="pi", output="nu")
         assert_allclose(chart["nu"], wanted[0, 1], atol=1e-9)
 
@@ -101,7 +95,6 @@ class Text(unittest.TestCase):
     def test_refusals(self):
         for changes, words in (
             ({"start": [1, 0]}, "^start: this argument must be a dictionary"),
-            ({"ddz": "-z"}, "^ddz: .*\nhint: use equations"),
             ({"y0": 1}, "did you mean start"),
             ({"equations": "x' = 1"}, "given twice"),
         ):
@@ -136,7 +129,14 @@ class Text(unittest.TestCase):
         with self.assertWarnsRegex(hs.PointsWarning, r"at k = 0\.1\b"):
             hs.solve("x' = k*x^2", start={"x": 1}, t=20, k=[0.01, 0.1], output="x(20)")
         with self.assertWarnsRegex(hs.PointsWarning, r"at q = 0\.1, a = 0\.3\b"):
-            hs.solve(w="cos(t)", t=1, q=[0.1, 0.2], a=[0.3, 0.7], output="log(-z(1))")
+            hs.solve(
+                "x'' + (a + q*cos(t))*x = 0",
+                start=START,
+                t=1,
+                q=[0.1, 0.2],
+                a=[0.3, 0.7],
+                output="log(-x(1))",
+            )
 
     def test_hints_about_events(self):
         for when, output, words in (
@@ -244,8 +244,7 @@ class Plans(unittest.TestCase):
             curve["y"]
         rotation = hs.plan("c' = i*k*c", start={"c": 1}, t=3, output="abs(c(3))")
         assert_allclose(rotation.curve(k=2, t=T)["c"], np.exp(2j * T), atol=1e-8)
-        released = hs.plan(ddz="-k*z", t=3).curve(k=1)
-        assert_array_equal(released["z"], released.z)
+        assert_array_equal(curve["x"], curve.z)
 
 
 class ErrorEstimates(unittest.TestCase):

@@ -55,7 +55,9 @@ class Jacobians(unittest.TestCase):
                 assert_allclose([curve["x"], curve.z], [decay, decay], rtol=1e-6)
                 assert_allclose(curve.jacobian["x"][:, 0], -curve.t * decay, rtol=1e-6)
                 np.testing.assert_array_less(abs(curve["x"] - decay), curve.errors["x"] + 1e-15)
-        curve = hs.plan(ddz="-k*z", start=[1, 0], t=3).curve(k=1, t=[2, 1, 2])
+        curve = hs.plan(equations="z'' = -k*z", start={"z": 1, "z'": 0}, t=3).curve(
+            k=1, t=[2, 1, 2]
+        )
         assert_allclose([curve.z, curve.dz], [np.cos([2, 1, 2]), -np.sin([2, 1, 2])], atol=1e-7)
         for t, text in ([-1, 1], "both sides"), ([2, 2, np.nan, 1], "index 2 is not a finite"):
             with self.assertRaisesRegex(hs.JobError, text):
@@ -128,13 +130,9 @@ class Jacobians(unittest.TestCase):
         self.assertEqual(sum(map(len, parameters)), 18)
 
     def test_unsupported_jobs(self):
-        released = hs.plan(ddz="-k*z", start=[1, 0], t=3)
         indexed = hs.plan("x' = -k*x", start={"x": "t[-1]"}, t=3)
-        for plan in released, indexed:
-            with self.assertRaisesRegex(
-                hs.JobError, "^wrt: derivatives are (not available|available only)"
-            ):
-                plan.curve(k=1, t=[1, 2], wrt="k")
+        with self.assertRaisesRegex(hs.JobError, "^wrt: derivatives are not available"):
+            indexed.curve(k=1, t=[1, 2], wrt="k")
 
     def test_names(self):
         plan = hs.plan("x' = -k*x", start={"x": 1}, t=3)
@@ -143,7 +141,8 @@ class Jacobians(unittest.TestCase):
             plan.curve(k=1, wrt=["c"])
         with self.assertRaisesRegex(TypeError, "^wrt"):
             plan.curve(k=1, wrt=3)
-        assert_allclose(hs.plan(ddz="wrt", start=[0, 0], t=3).curve(wrt=2, t=T).z, T**2, atol=1e-8)
+        parameter = hs.plan("x' = wrt*t", start={"x": 0}, t=3)
+        assert_allclose(parameter.curve(wrt=2, t=T)["x"], T**2, atol=1e-8)
 
 
 def at(time, **values):

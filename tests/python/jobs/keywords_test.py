@@ -17,7 +17,9 @@ import sympy
 import xarray
 from local_pool import BIN
 
-JOB = {"w": "cos(2*t)", "q": [0.5, 1], "a": 2, "t": 10, "output": {"F": "z(10)"}, "threads": 1}
+START = {"z": 1, "z'": 0}
+JOB = {"equations": "z'' + (a + q*W(t))*z = 0", "W": "cos(2*t)", "start": START, "t": 10}
+JOB |= {"q": [0.5, 1], "a": 2, "output": {"F": "z(10)"}, "threads": 1}
 TIMES = np.linspace(0, 10, 41)
 VALUES = np.cos(2 * TIMES)
 
@@ -42,38 +44,37 @@ class Case(unittest.TestCase):
 
 
 class NothingIsDropped(Case):
-    def test_events_of_the_second_order_form(self):
+    def test_events(self):
         ground = {"ground": {"when": "z < 0", "stop": True}}
-        chart = hs.solve(ddz="-g", start=[1, 0], t=9, g=[2, 8], events=ground, output={"T": "end"})
+        chart = hs.solve("z'' = -g", start=START, t=9, g=[2, 8], events=ground, output={"T": "end"})
         np.testing.assert_allclose(chart["T"], [1, 0.5])
 
-    def test_period_without_w(self):
-        job = {"ddz": "-(a - 2*q*cos(2*t))*z", "a": [1.5], "q": [1], "output": ["trace"]}
-        for base in {}, {"z": {"period": "pi"}}:
-            chart = hs.solve(base, period="2*pi", **job)
+    def test_period(self):
+        job = {"equations": "z'' + (a - 2*q*cos(2*t))*z = 0", "output": ["trace"]}
+        job["grid"] = {"a": [1.5], "q": [1]}
+        for base in job, job | {"period": "pi"}:
+            chart = hs.solve(base, period="2*pi")
             self.assertLess(abs(chart["trace"].item() - 7.78116831981411), 1e-11)
         with self.assertRaisesRegex(hs.JobError, "period"):
-            hs.solve(period=3, **job)
+            hs.solve(job, period=3)
 
     def test_options_of_the_drive(self):
-        linear = {"table": {"t": TIMES, "w": VALUES}, "interpolation": "linear"}
-        self.assert_same(solve(w=(TIMES, VALUES), interpolation="linear"), solve(w=linear))
-        self.assert_same(solve(w=linear, interpolation="cspline"), solve(w=(TIMES, VALUES)))
+        self.assert_refused(
+            {"W": (TIMES, VALUES), "interpolation": "linear"}, "interpolation", "W={"
+        )
         np.savetxt(self.folder / "record.txt", VALUES)
-        self.assert_same(solve(w=self.folder / "record.txt", step=0.25), solve(w=(TIMES, VALUES)))
-        spline = {"is": "cos(2*t)", "interpolation": "cspline", "knots": 9}
-        self.assert_same(solve(w=spline, knots=99), solve(w=spline | {"knots": 99}))
+        record = {"file": self.folder / "record.txt", "step": 0.25}
+        self.assert_same(solve(W=record), solve(W=(TIMES, VALUES)))
 
     def test_a_key_is_not_a_parameter(self):
         t = {"from": 0, "to": 10, "count": 11}
         self.assert_refused({"t": t, "count": 5}, "count", "unknown keyword")
         self.assert_refused({"F": 3}, "F", "unknown keyword")
         self.assert_refused({"output": {"//": "k is 2", "F": "z(1)"}, "k": 2}, "k", "unknown")
-        self.assert_refused({"y": {"f": "1", "start": [1, 0]}, "f": "2"}, "f", 'y={"f"')
 
     def test_a_parameter_may_have_the_name_of_an_option(self):
-        self.assert_same(solve(w="cos(knots*t)", knots=2), solve())
-        self.assert_same(solve(w="cos(step*t)", step="2*k", k=1), solve())
+        self.assert_same(solve(W="cos(breaks*t)", breaks=2), solve())
+        self.assert_same(solve(W="cos(step*t)", step="2*k", k=1), solve())
 
     def test_a_parameter_of_a_job_may_have_the_name_of_a_key(self):
         for name in "period", "tolerance", "atol", "name", "tiles", "start", "output":
@@ -86,26 +87,12 @@ class NothingIsDropped(Case):
                     self.assertEqual(hs.solve(own, **{name: 3})["F"], 3)
                     self.assertEqual(hs.solve(own, **{name: [4, 3]})["F"].tolist(), [2, 3])
 
-    def test_a_parameter_of_the_second_order_form_may_have_the_name_of_a_key(self):
-        for name in "period", "damping", "v", "tolerance":
-            job = {"let": {name: 1}, "z": {"ddz": name, "start": [0, 0], "t": 2}}
-            chart = hs.solve(job, output={"F": "z(2)"}, **{name: [3, 4]})
-            np.testing.assert_allclose(chart["F"], [6, 8])
-
     def test_a_key_may_use_the_parameter_of_its_name(self):
         job = {"equations": "x' = -x", "let": {"period": 2}, "output": "trace"}
         self.assertAlmostEqual(hs.solve(job, period="period")["trace"].item(), np.exp(-2))
 
     def test_the_order_of_definitions_does_not_matter(self):
-        self.assert_same(solve(w="cos(k*t)", n=1, k="2*n"), solve())
-
-
-class Defaults(Case):
-    def test_the_background_covers_the_drive(self):
-        y = {"f": "4", "start": [1, 0]}
-        for w in {"is": "y", "t": [0, 12]}, {"is": "y", "period": "4*pi"}:
-            np.testing.assert_allclose(solve(y=y, w=w)["F"], solve()["F"], atol=1e-8)
-        self.assert_refused({"y": y, "w": {"is": "y", "t": [-1, 12]}}, "y.t", "[-1, 12]")
+        self.assert_same(solve(W="cos(k*t)", n=1, k="2*n"), solve())
 
 
 class Overhead(Case):
@@ -143,7 +130,9 @@ class Objects(Case):
             with self.subTest(half):
                 self.assert_same(solve(q=half), solve(q=0.5))
                 self.assert_same(solve(q=[half, 1]), solve())
-                self.assert_same(solve(start=(half, 0)), solve(start=[0.5, 0]))
+                self.assert_same(
+                    solve(start={"z": half, "z'": 0}), solve(start={"z": 0.5, "z'": 0})
+                )
 
     def test_arrays(self):
         q = [1, 2]
@@ -151,10 +140,11 @@ class Objects(Case):
         for array in *kinds, dict(enumerate(q)).values(), ["1", "4/2"]:
             with self.subTest(array):
                 self.assert_same(solve(q=array), solve(q=q))
-                self.assert_same(solve(start=array), solve(start=q))
 
     def test_times_may_be_expressions(self):
-        chart = hs.solve(ddz="-k*z", k=[1, 4], t=[0, "2*pi"], output={"x": "z(2*pi)"})
+        chart = hs.solve(
+            "z'' = -k*z", start=START, k=[1, 4], t=[0, "2*pi"], output={"x": "z(2*pi)"}
+        )
         np.testing.assert_allclose(chart["x"], 1, atol=1e-9)
 
     def test_drives(self):
@@ -163,10 +153,10 @@ class Objects(Case):
         tables = (frame.t, frame.w), frame, frame[["w", "t"]], {"table": (TIMES, VALUES)}
         for w in *tables, file, {"file": file}:
             with self.subTest(w):
-                self.assert_same(solve(w=w), solve(w=(TIMES, VALUES)))
+                self.assert_same(solve(W=w), solve(W=(TIMES, VALUES)))
         t = sympy.Symbol("t")
-        self.assert_same(solve(w=abs(sympy.cos(2 * t))), solve(w="abs(cos(2*t))"))
-        self.assert_same(solve(w=1), solve(w="1"))
+        self.assert_same(solve(W=abs(sympy.cos(2 * t))), solve(W="abs(cos(2*t))"))
+        self.assert_same(solve(W=1), solve(W="1"))
 
     def test_byte_order_marks(self):
         text, file = "\ufeff" + json.dumps(solve(a=[2]).job), self.folder / "job.json"
@@ -192,11 +182,10 @@ class Objects(Case):
         self.assert_refused({"q": np.ones((2, 2))}, "q", "hs.plan")
         self.assert_refused({"q": np.array([1, 1j])}, "q", "complex")
         self.assert_refused({"q": np.ma.masked_equal([1, 2], 2)}, "q", "q[1] is nan")
-        self.assert_refused({"start": [1, -1j]}, "z.start[1]", "z1 and z2")
-        self.assert_refused({"start": endless}, "z.start" + "[0]" * 15, "nested")
+        self.assert_refused({"start": START | {"z": endless}}, "start.z" + "[0]" * 15, "nested")
         self.assert_refused({"tolerance": np.inf}, "tolerance", "must be finite")
-        self.assert_refused({"w": object()}, "w", "a function of t")
-        self.assert_refused({"w": pd.DataFrame(np.eye(3))}, "w", "two columns")
+        self.assert_refused({"W": object()}, "data.W", "a function of t")
+        self.assert_refused({"W": pd.DataFrame(np.eye(3))}, "data.W", "two columns")
         self.assert_refused({"progress": "bar"}, "progress", "not str")
         self.assert_refused({"threads": 1.5}, "threads", "must be an integer")
         with self.assertRaisesRegex(TypeError, "job: this argument must be a file name"):
@@ -205,17 +194,14 @@ class Objects(Case):
 
 class Results(Case):
     def test_a_plan_without_parameters(self):
-        points = hs.plan(ddz="-z", t=3)()
+        points = hs.plan("z'' = -z", start=START, t=3)()
         np.testing.assert_allclose(points["z"], np.cos([0, 3]), atol=1e-9)
         self.assertEqual(points.status, 1)
 
-    def test_a_parameter_called_pi(self):
-        self.assertEqual(hs.plan(ddz="-Pi*z", t=3).parameters, ("Pi",))
-
     def test_data_arrays_broadcast_by_name(self):
-        plan = hs.plan(w="cos(2*t)", t=10, output={"F": "z(10)"})
+        plan = hs.plan(JOB["equations"], W="cos(2*t)", start=START, t=10, output={"F": "z(10)"})
         q, a = xarray.DataArray([0.5, 1], dims="q"), xarray.DataArray([2, 3], dims="a")
-        self.assert_same(plan(q=q, a=a), plan(q=[[0.5], [1]], a=[2, 3]))
+        self.assert_same(plan(q=q, a=a), plan(a=[[2], [3]], q=[0.5, 1]))
         for wrong in np.array([1j, 2]), "x":
             with self.assertRaisesRegex(hs.JobError, "^q: "):
                 plan(q=wrong, a=1)
@@ -235,10 +221,9 @@ class Results(Case):
 
 class Advice(Case):
     def test_wrong_times_are_explained(self):
-        self.assert_refused({"t": -10}, "z.t[1]", "ends at -10")
-        self.assert_refused({"t": [10, 0]}, "z.t[1]", "substitute -t")
-        self.assert_refused({"t": np.arange(0, 10, 0.1)}, "output.F", "from 0 to 9.9")
-        self.assert_refused({"t": np.linspace(0, 10, 131073)}, "z.t.count", "131")
+        self.assert_refused({"t": -10}, "output.F", "integrates backward")
+        self.assert_refused({"t": [0, 10, 5]}, "t[2]", "increase")
+        self.assert_refused({"t": {"from": 0, "to": 10, "count": 10**8}}, "t.count", "10000000")
 
     def test_a_series_of_two_times(self):
         with self.assertWarnsRegex(hs.JobWarning, "has only two times"):
@@ -258,18 +243,14 @@ class Advice(Case):
                 hs.solve({prefix + 200 * "é€": 1})
 
     def test_names_from_other_solvers_and_typos(self):
-        meant = {"y0": "start", "t_span": "t", "n_jobs": "threads", "dampng": "damping"}
+        meant = {"y0": "start", "t_span": "t", "n_jobs": "threads", "tolerence": "tolerance"}
         for name, ours in meant.items():
             self.assert_refused({name: [0, 1]}, name, f"did you mean {ours}?")
         self.assert_refused({"output": ["floquet"]}, "output[0]", 'did you mean "mu"?')
-        self.assert_refused(
-            {"ddz": "-(a + q*cos(t))*x"}, "z.ddz", "write z for the unknown function"
-        )
-        self.assert_refused({"ddz": "-a*z - 2q*z"}, "z.ddz", "needs an operator")
-        self.assert_refused({"w": "1e-3*t", "e": 2}, "e", "unknown keyword")
+        self.assert_refused({"equations": "z'' = -a*W*z - 2q*z"}, "equations", "needs an operator")
+        self.assert_refused({"W": "1e-3*t", "e": 2}, "e", "unknown keyword")
 
     def test_functions_as_equations(self):
-        self.assert_refused({"ddz": "-(a + q*W(t))*z", "W": np.cos}, "W", "function of time as w")
         with self.assertRaisesRegex(hs.JobError, "by position.*\n.*hs.odeint"):
             hs.solve(lambda y, t, a: y, [1, 0], TIMES, args=(1,))
 

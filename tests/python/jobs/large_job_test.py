@@ -11,7 +11,6 @@ import numpy as np
 from hillsweep._job_text import format_job, parse_job
 
 DRIVEN = {"equations": "x' = f(t)", "start": {"x": 0}, "t": 1, "output": "x(1)", "threads": 1}
-HILL = {"q": 1, "a": 1, "t": 1, "output": "z(1)", "threads": 1}
 
 
 def make_table(samples):
@@ -25,8 +24,11 @@ class LargeJobs(unittest.TestCase):
         for keywords, text in (
             (DRIVEN | {"f": long}, "data.f.table.t: this list has 1,200,000 numbers"),
             (DRIVEN | {"f": both}, "data.f.table.t: this list has 575,001 of the job's 1,150,002"),
-            (HILL | {"w": (long[0].tolist(), long[1])}, "w.table.t: this list has 1,200,000"),
-            (HILL | {"w": "cos(t)", "a": long[1]}, "a: this list has 1,200,000"),
+            (
+                DRIVEN | {"f": (long[0].tolist(), long[1])},
+                "data.f.table.t: this list has 1,200,000",
+            ),
+            (DRIVEN | {"f": "a*t", "a": long[1]}, "a: this list has 1,200,000"),
         ):
             with (
                 self.subTest(text),
@@ -65,7 +67,6 @@ class LargeJobs(unittest.TestCase):
             mock.patch("json.loads", watch_loads),
             tempfile.TemporaryDirectory() as folder,
         ):
-            hs.solve(**HILL, w=table)
             hs.solve(**DRIVEN, f=table).save(folder)
             self.assertAlmostEqual(float(hs.load(folder)["F"]), np.e - 1)
         self.assertTrue(calls)

@@ -102,10 +102,6 @@ class Refusals(unittest.TestCase):
         self.assert_refused("cannot be combined", steady=True)
         self.assert_refused("gsl", solver="gsl")
         self.assert_refused("not available", output="expect(lyapunov)")
-        response = {"w": {"is": "cos(t)", "t": [0, 1]}, "z": {"start": [1, 0], "t": [0, 1]}}
-        response |= {"grid": {"q": [1], "a": [1]}, "output": {"F": "z(1)"}}
-        with self.assertRaisesRegex(hs.JobError, "cannot have random events"):
-            hs.solve(json.dumps({**response, "events": {"e": {"rate": 1}}}))
 
 
 class Bytes(unittest.TestCase):

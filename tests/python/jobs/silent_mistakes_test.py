@@ -35,7 +35,6 @@ class Brackets(unittest.TestCase):
             SPRING | {"output": "G + 0", "G": "z[7]"},
             SPRING | {"output": "c*z[7]", "points": {"c": [1, 1]}},
             SPRING | {"t": {"from": 0, "to": "L", "count": 50}, "L": [9, 10]},
-            {"ddz": "-z"},
             TRACED,
             TRACED | {"t": 10},
         ]:

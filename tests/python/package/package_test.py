@@ -28,11 +28,13 @@ from hillsweep._ivp import arguments, interface
 from repository import ROOT
 
 BIN = Path(os.environ.get("HILLSWEEP_BIN", ROOT / "build/release/bin"))
-DRIVEN = ROOT / "client/examples/driven.json"
-MATHIEU: dict[str, Any] = {"w": "cos(2*t)", "t": 10, "output": {"F": "1 + z(10)"}}
+DRIVEN = ROOT / "client/examples/two_stage.json"
+START = {"z": 1, "z'": 0}
+MATHIEU: dict[str, Any] = {"equations": "z'' + (a + q*W(t))*z = 0", "W": "cos(2*t)", "t": 10}
+MATHIEU |= {"start": START, "output": {"F": "1 + z(10)"}}
 SLOW: dict[str, Any] = {  # some seconds
-    "ddz": "-a*dz - q*sin(z) + cos(t)",
-    "start": [1, 0],
+    "equations": "z'' + a*z' + q*sin(z) = cos(t)",
+    "start": START,
     "t": 2000,
     "q": np.linspace(0, 4, 200),
     "a": np.linspace(0.1, 1, 200),
@@ -79,12 +81,14 @@ class Command(unittest.TestCase):
         self.assertEqual(chart.status.tobytes(), other.status.tobytes())
 
     def test_bytes_are_those_of_run(self) -> None:
-        for name in ("driven", "trap", "pendulum", "measured"):
-            with self.subTest(name):
-                job = ROOT / f"client/examples/{name}.json"
-                run = self.client("run", job, "--full", "-o", name)
+        for job in (
+            DRIVEN,
+            *(DRIVEN.parent / f"oscillators/{x}.json" for x in ("trap", "pendulum", "measured")),
+        ):
+            with self.subTest(job.stem):
+                run = self.client("run", job, "--full", "-o", job.stem)
                 self.assertEqual(run.returncode, 0, run.stderr)
-                self.compare(hs.solve(job), hs.load(self.folder / name))
+                self.compare(hs.solve(job), hs.load(self.folder / job.stem))
 
     def test_files_are_read_and_written(self) -> None:
         chart = hs.solve(DRIVEN)
@@ -110,8 +114,10 @@ class Command(unittest.TestCase):
             other.save(self.folder / "run")
 
     def test_times_may_depend_on_axes(self) -> None:
-        output = {"z": "z", "time": "dz(0)"}  # which is what a NetCDF file calls such times
-        free = hs.solve(ddz="-(Om^2 + 0*k)*z", t="10/Om", k=[1, 2], Om=[1, 2, 4], output=output)
+        output = {"z": "z", "time": "z'(0)"}  # which is what a NetCDF file calls such times
+        free = hs.solve(
+            "z'' = -(Om^2 + 0*k)*z", start=START, t="10/Om", k=[1, 2], Om=[1, 2, 4], output=output
+        )
         times = np.reshape([0, 10, 0, 5, 0, 2.5], (1, 3, 2))
         want = np.cos(free.axes["Om"][:, None] * times) * np.ones((2, 1, 1))
         np.testing.assert_allclose(free["z"], want, atol=1e-8)
@@ -136,11 +142,11 @@ class Command(unittest.TestCase):
         wrong: list[dict[str, Any]] = [
             {"rtol": 1e-9},
             {"output": {"F": "1 + z(t[157]"}},
-            {"output": {"F": "z(100)"}},
+            {"output": {"F": "z(t[2])"}},
             {"grid": {"q": {"from": 0, "to": 4, "count": 10**9}, "a": [1]}},
             {"tolerance": -1},
-            {"w": {"is": "y", "t": [0, 25]}},
-            {"z": {"start": [1], "t": [0, 1]}},
+            {"let": {"w": "Y"}},
+            {"start": {"y": 1, "y'": 0, "z": 1}},
         ]
         for change in wrong:
             with self.subTest(change):
@@ -171,24 +177,19 @@ class Keywords(unittest.TestCase):
     def test_messages_speak_of_the_call(self) -> None:
         job: dict[str, Any] = {**MATHIEU, "q": [0, 1], "a": 1}
         without_a = {**MATHIEU, "q": 1}
-        swing = hs.plan(ddz="-c*dz - k*z", t=5, output="z(5)")
+        swing = hs.plan("z'' = -c*z' - k*z", start=START, t=5, output="z(5)")
         chart = hs.solve(**job)
         cases: list[tuple[Callable[[], object], type[Exception], str]] = [
-            (lambda: hs.solve(**without_a), hs.JobError, "add a=np.linspace(0, 4, 100), or"),
+            (lambda: hs.solve(**without_a), hs.JobError, "if a is a parameter, pass it as a="),
             (
-                lambda: hs.solve(**{**job, "w": "cos(om*t)"}),
+                lambda: hs.solve(**{**job, "W": "cos(om*t)"}),
                 hs.JobError,
-                "to define a new constant, add om=1",
-            ),
-            (
-                lambda: hs.solve(**{**job, "w": {"is": "t", "interpolation": "cspline"}}),
-                hs.JobError,
-                'add "knots": 2401',
+                "pass it as om=",
             ),
             (lambda: hs.solve(**job, b=3), hs.JobError, "neither the equations nor the outputs"),
             (lambda: hs.solve(**without_a, A=3), ValueError, "did you mean a?"),
             (lambda: hs.solve(**{**job, "a": [1, np.nan]}), ValueError, "a[1] is nan"),
-            (lambda: hs.solve(ddz=np.sin, t=1, output="z"), TypeError, "not allowed here"),
+            (lambda: hs.solve(**{**job, "a": np.sin}), TypeError, "not allowed here"),
             (lambda: swing(c=1), TypeError, "no value was given for the parameter k"),
             (lambda: swing(c=1, K=1), TypeError, "the plan has no parameter K"),
             (lambda: swing.curve(c=1, k=np.ones(2)), ValueError, "single"),  # type: ignore[arg-type]
@@ -207,13 +208,18 @@ class Keywords(unittest.TestCase):
     def test_drives_are_read_as_loadtxt_has_them(self) -> None:
         t = np.linspace(0, 10, 400)
         rows = np.column_stack([t, np.cos(2 * t)])
-        job: dict[str, Any] = {"q": [0, 1], "a": 1, "t": 10, "output": "z(10)"}
-        of_rows, of_pair = hs.solve(w=rows, **job), hs.solve(w=(t, np.cos(2 * t)), **job)
+        job = MATHIEU | {"q": [0, 1], "a": 1}
+        of_rows, of_pair = (hs.solve(**job | {"W": x}) for x in (rows, (t, np.cos(2 * t))))
         np.testing.assert_array_equal(of_rows["F"], of_pair["F"])
 
     def test_axes_have_any_names(self) -> None:
         om, q, k = np.array([1.9, 2, 2.2]), np.linspace(0, 2, 5), np.linspace(1, 2, 4)
-        job: dict[str, Any] = {"ddz": "-(k^2 + q*cos(om*t))*z", "t": 20, "output": {"F": "k*z(20)"}}
+        job: dict[str, Any] = {
+            "equations": "z'' = -(k^2 + q*cos(om*t))*z",
+            "start": START,
+            "t": 20,
+            "output": {"F": "k*z(20)"},
+        }
         chart = hs.solve(om=om, q=q, k=k, **job)
         self.assertEqual(chart["F"].shape, (3, 5, 4))
         self.assertEqual(chart.to_xarray()["F"].dims, ("om", "q", "k"))
@@ -245,13 +251,8 @@ class Keywords(unittest.TestCase):
         np.testing.assert_array_equal(shown[:, 0], values[:3].mean(axis=0)[[1, 2, 0]])
 
     def test_series_have_their_times(self) -> None:
-        chart = hs.solve(
-            w="cos(2*t)",
-            q=[0, 1, 2],
-            a=[1, 3],
-            t=np.linspace(0, 10, 5),
-            output={"z": "z", "end": "z(10)"},
-        )
+        job = MATHIEU | {"t": np.linspace(0, 10, 5), "output": {"z": "z", "end": "z(10)"}}
+        chart = hs.solve(q=[0, 1, 2], a=[1, 3], **job)
         self.assertEqual((chart["z"].shape, chart["end"].shape), ((3, 2, 5), (3, 2)))
         self.assertEqual(chart.error["z"].shape, (3, 2, 5))
         self.assertEqual(chart.axes["t"].tolist(), [0, 2.5, 5, 7.5, 10])
@@ -264,7 +265,7 @@ class Keywords(unittest.TestCase):
                 read = hs.load(f"{folder}/{name}")
                 np.testing.assert_array_equal(read["z"], chart["z"])
                 np.testing.assert_array_equal(read.axes["t"], chart.axes["t"])
-        plan = hs.plan(w="cos(2*t)", t=np.linspace(0, 10, 5), output={"z": "z", "end": "z(10)"})
+        plan = hs.plan(**job)
         self.assertEqual(plan(q=1, a=3)["z"].shape, (5,))
         several = plan(q=[[0], [1], [2]], a=[1, 3])
         np.testing.assert_allclose(several["z"], chart["z"], atol=1e-8)
@@ -273,16 +274,16 @@ class Keywords(unittest.TestCase):
         t = np.linspace(0, 10, 2001)
         wanted = hs.solve(q=[1, 2], a=[0.5, 3], **MATHIEU)["F"]
         for w in ((t, np.cos(2 * t)), lambda t: np.cos(2 * t), lambda t: float(np.cos(2 * t))):
-            got = hs.solve(q=[1, 2], a=[0.5, 3], **{**MATHIEU, "w": w})["F"]
+            got = hs.solve(q=[1, 2], a=[0.5, 3], **{**MATHIEU, "W": w})["F"]
             np.testing.assert_allclose(got, wanted, atol=1e-6)
         with self.assertRaisesRegex(ValueError, "a pair .times, values"):
-            hs.solve(q=1, a=[1, 2], **{**MATHIEU, "w": np.cos(2 * t)})
+            hs.solve(q=1, a=[1, 2], **{**MATHIEU, "W": np.cos(2 * t)})
 
     def test_names_are_ones_own(self) -> None:
-        swing: dict[str, Any] = {"start": [1, 0], "t": 20, "output": {"x": "z(20)"}}
-        chart = hs.solve(ddz="-c*dz - k*z/m", k=[1, 2, 4], c=[0.1, 0.2], m=2, **swing)
+        swing: dict[str, Any] = {"start": START, "t": 20, "output": {"x": "z(20)"}}
+        chart = hs.solve("z'' = -c*z' - k*z/m", k=[1, 2, 4], c=[0.1, 0.2], m=2, **swing)
         self.assertEqual(list(chart.axes), ["k", "c"])
-        plan = hs.plan(ddz="-c*dz - k*z", **swing)
+        plan = hs.plan("z'' = -c*z' - k*z", **swing)
         self.assertEqual(set(plan.parameters), {"c", "k"})
         got = plan(k=np.array([[0.5], [1], [2]]), c=np.array([0.1, 0.2]))
         np.testing.assert_allclose(got["x"], chart["x"], atol=1e-7)
@@ -296,9 +297,9 @@ class Keywords(unittest.TestCase):
             plan(q=[1, 2], a=[1, np.nan])
         with self.assertRaisesRegex(ValueError, "broadcast"):
             plan(q=[1, 2], a=[1, 2, 3])
-        with self.assertRaisesRegex(TypeError, "the plan has no parameter b\n.*: q, a"):
+        with self.assertRaisesRegex(TypeError, "the plan has no parameter b\n.*: a, q"):
             plan(q=1, b=2)
-        with self.assertRaisesRegex(ValueError, "earlier than the initial time"):
+        with self.assertRaisesRegex(ValueError, "both sides of the initial time"):
             plan.curve(q=1, a=2, t=[1, 3, -2])
         with self.assertRaises(hs.JobError):
             hs.solve(q=np.linspace(0, 1, 10**6), a=np.linspace(0, 1, 10**6), **MATHIEU)
@@ -335,20 +336,20 @@ class Plans(unittest.TestCase):
         self.assertEqual([len(bits) for bits in got], [999 * 12])
 
     def test_outputs_may_be_left_out(self) -> None:
-        swing = hs.plan(ddz="-k*z", t=[0, 1, 2])
+        swing = hs.plan("z'' = -k*z", start=START, t=[0, 1, 2])
         np.testing.assert_allclose(swing(k=1)["z"], np.cos([0, 1, 2]), atol=1e-9)
         np.testing.assert_allclose(swing.curve(k=4).z, np.cos([0, 2, 4]), atol=1e-9)
 
     def test_curves_follow_the_solution(self) -> None:
         t = np.linspace(0.5, 9, 50)
-        swing = hs.plan(ddz="-k*z", start=[1, 0], t=5, output="z(5)")
+        swing = hs.plan("z'' = -k*z", start=START, t=5, output="z(5)")
         self.assertEqual(swing.curve(k=4).z.shape, (1001,))
         curve = hs.plan(**MATHIEU).curve(q=0, a=4, t=t)
         self.assertTrue((np.abs(curve.z - np.cos(2 * t)) <= curve.error).all())
         self.assertTrue((np.abs(curve.dz + 2 * np.sin(2 * t)) <= curve.dz_error).all())
         t = np.linspace(0, 10, 1201)
         with self.assertWarnsRegex(hs.PointsWarning, "1 of 1 points failed"):
-            plan = hs.plan(ddz="-z*sqrt(a - t)", start=[1, 0], t=10, output="z(10)")
+            plan = hs.plan("z'' = -z*sqrt(a - t)", start=START, t=10, output="z(10)")
             self.assertTrue(np.isnan(plan.curve(a=5, t=t).z[601:]).all())
 
     def test_plans_are_shared_and_sent(self) -> None:
@@ -375,7 +376,7 @@ class Plans(unittest.TestCase):
         self.assertEqual(os.waitpid(child, 0)[1], 0)
 
     def test_failed_points_warn(self) -> None:
-        plan = hs.plan(ddz="-z*sqrt(a - t)", start=[1, 0], t=10, output={"F": "z(10)"})
+        plan = hs.plan("z'' = -z*sqrt(a - t)", start=START, t=10, output={"F": "z(10)"})
         with self.assertWarnsRegex(hs.PointsWarning, "1 of 2 points failed: "):
             got = plan(a=[15, 5])
         np.testing.assert_array_equal(got.status, [1, 2])
@@ -429,7 +430,7 @@ class Interrupts(unittest.TestCase):
     def test_progress_may_be_a_line(self) -> None:
         with contextlib.redirect_stderr(io.StringIO()) as shown:
             hs.solve(DRIVEN, progress=True)
-        self.assertTrue(shown.getvalue().endswith("\r100% of 10,000 points\n"), shown.getvalue())
+        self.assertTrue(shown.getvalue().endswith("\r100% of 480,000 points\n"), shown.getvalue())
 
     def test_progress_may_raise(self) -> None:
         def refuse(done: int, points: int) -> None:

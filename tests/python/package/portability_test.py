@@ -17,7 +17,8 @@ import hillsweep as hs
 import numpy as np
 from local_pool import BIN
 
-JOB = {"w": "cos(2*t)", "t": 10, "q": [1, 2], "a": [1, 2, 3], "output": {"F": "exp(z(10))"}}
+JOB = {"equations": "z'' + (a + q*W(t))*z = 0", "W": "cos(2*t)", "start": {"z": 1, "z'": 0}}
+JOB |= {"t": 10, "q": [1, 2], "a": [1, 2, 3], "output": {"F": "exp(z(10))"}}
 
 
 def read_job_of(page):
@@ -42,17 +43,17 @@ class Files(Case):
     def test_names_may_be_any_text_and_contents_any_bytes(self):
         self.w[5] = np.frombuffer(b"\r\n\x1a\r\n\x1a\xe0\x3f")[0]  # what text mode would change
         np.save(self.folder / "Ω.npy", np.column_stack([self.t, self.w]))
-        wanted = hs.solve(**JOB | {"w": (self.t, self.w)})
-        absolute = hs.solve(**JOB | {"w": self.folder / "Ω.npy"})
+        wanted = hs.solve(**JOB | {"W": (self.t, self.w)})
+        absolute = hs.solve(**JOB | {"W": self.folder / "Ω.npy"})
         self.assert_same(absolute, wanted)
         for name in "Ω.npy", str(self.folder / "Ω.npy"):
-            job = absolute.job | {"w": {"file": name}}
+            job = absolute.job | {"data": {"W": {"file": name}}}
             (self.folder / "é.json").write_text(json.dumps(job), encoding="utf-8")
             self.assert_same(hs.solve(self.folder / "é.json"), wanted)
 
     def test_a_folder_is_no_data_file(self):
         with self.assertRaisesRegex(hs.JobError, "Is a directory"):
-            hs.solve(**JOB | {"w": {"file": str(self.folder)}})
+            hs.solve(**JOB | {"W": {"file": str(self.folder)}})
 
     def test_a_loaded_chart_can_be_saved_over_itself(self):
         chart = hs.solve(**JOB)
@@ -81,7 +82,12 @@ class Process(Case):
         started = threading.Event()
         threading.Thread(target=lambda: started.wait() and _thread.interrupt_main()).start()
         axis = np.linspace(0.1, 1, 2000)  # the whole job would outlast the suite's timeout
-        job = {"ddz": "-a*dz - q*sin(z) + cos(t)", "start": [1, 0], "t": 2e3, "output": "z(2e3)"}
+        job = {
+            "equations": "z'' = -a*z' - q*sin(z) + cos(t)",
+            "start": {"z": 1, "z'": 0},
+            "t": 2e3,
+            "output": "z(2e3)",
+        }
         left = []
 
         def note(done, points):
@@ -108,8 +114,8 @@ class Process(Case):
         self.addCleanup(locale.setlocale, locale.LC_ALL, before)
         chosen = locale.setlocale(locale.LC_ALL, "German" if os.name == "nt" else "C.UTF-8")
         self.assert_same(hs.solve(**JOB), wanted)
-        with self.assertRaisesRegex(hs.JobError, r" 0\.96"):
-            hs.solve(w="cos(2*t)", period=3, q=[1], a=[1], output="mu")
+        with self.assertRaisesRegex(hs.JobError, r" 3\.14"):
+            hs.solve("z'' + (a + q*cos(2*t))*z = 0", period=3, q=[1], a=[1], output="mu")
         self.assertEqual(locale.setlocale(locale.LC_ALL), chosen)
 
 
@@ -133,16 +139,16 @@ class Pages(Case):
 
     def test_a_data_file_is_embedded(self):
         np.savetxt(self.folder / "w.txt", np.column_stack([self.t, self.w]))
-        chart = hs.solve(**JOB | {"w": self.folder / "w.txt"})
+        chart = hs.solve(**JOB | {"W": self.folder / "w.txt"})
         job = read_job_of(chart.explore().text)
         (self.folder / "w.txt").unlink()
         self.assert_same(hs.solve(job), chart)
 
     def test_a_parameter_is_required(self):
-        job = {"ddz": "-k*z", "start": [1, 0], "t": 1, "output": "z(1)"}
+        job = {"equations": "z'' = -k*z", "start": {"z": 1, "z'": 0}, "t": 1, "output": "z(1)"}
         hs.solve(**job, k=2).explore()
         with self.assertRaisesRegex(RuntimeError, "needs a parameter"):
-            hs.solve(**job | {"ddz": "-z"}).explore()
+            hs.solve(**job | {"equations": "z'' = -z"}).explore()
 
     def test_a_build_without_the_page_names_the_remedy(self):
         with (

@@ -23,10 +23,11 @@ import numpy as np
 from local_pool import LocalPool, free_port
 from repository import ROOT
 
-DRIVEN = ROOT / "client/examples/driven.json"
+DRIVEN = ROOT / "client/examples/two_stage.json"
+NAME = json.loads(DRIVEN.read_text())["name"]
 ENDLESS: dict[str, Any] = {
-    "ddz": "-a*dz - q*sin(z) + cos(t)",
-    "start": [1, 0],
+    "equations": "z'' = -a*z' - q*sin(z) + cos(t)",
+    "start": {"z": 1, "z'": 0},
     "t": 20000,
     "q": np.linspace(0, 4, 2000),
     "a": np.linspace(0.1, 1, 2000),
@@ -128,12 +129,12 @@ class Brokers(unittest.TestCase):
         )
         self.assertIn("c = 0.12, k = 2.50", said.stdout)
         self.assertIn("100% of 120,000 points, done", said.stderr)
-        last = broker.job("driven mode")
-        self.assertEqual(last.progress, (10000, 10000))
-        self.assertEqual(last.result(60)["F"].shape, (100, 100))
-        curves = broker.submit(DRIVEN, output="z", q=[1, 2]).result(60)
-        np.testing.assert_array_equal(curves.axes["t"], np.linspace(0, 10, 201))
-        self.assertEqual(curves["z"].shape, (2, 100, 201))
+        last = broker.job(NAME)
+        self.assertEqual(last.progress, (480_000, 480_000))
+        self.assertEqual(last.result(60)["F"].shape, (800, 600))
+        curves = broker.submit(DRIVEN, output="z", q=[1, 2], t=np.linspace(0, 10, 21)).result(60)
+        np.testing.assert_array_equal(curves.axes["t"], np.linspace(0, 10, 21))
+        self.assertEqual(curves["z"].shape, (2, 600, 21))
 
     def test_workers_solve_a_traced_function(self) -> None:
         knots, fine = np.linspace(0, 5, 51), np.linspace(0, 5, 2001)
@@ -183,7 +184,7 @@ class Brokers(unittest.TestCase):
         job.result(60)
         late = type(job)(broker, before)  # has not heard that it is done
         self.assertFalse(late.cancel())
-        self.assertEqual(late.result(60)["F"].shape, (100, 100))
+        self.assertEqual(late.result(60)["F"].shape, (800, 600))
 
     def test_a_broker_may_be_started_again(self) -> None:
         broker = self.connect()
@@ -192,7 +193,7 @@ class Brokers(unittest.TestCase):
         self.broker.wait()
         self.broker = self.pool.start_broker()
         self.pool.start_worker()
-        self.assertEqual(job.result(60)["F"].shape, (100, 100))
+        self.assertEqual(job.result(60)["F"].shape, (800, 600))
 
     def wait_until(self, condition: Callable[[], object]) -> None:
         deadline = time.monotonic() + 120
@@ -218,7 +219,7 @@ class Brokers(unittest.TestCase):
             job = broker.submit(DRIVEN)
             wait([job], 60)
         self.wait_until(lambda: np.all(np.less_equal(count_resources(), before)))
-        self.assertEqual(job.result(60)["F"].shape, (100, 100))
+        self.assertEqual(job.result(60)["F"].shape, (800, 600))
         self.wait_until(lambda: np.all(np.less_equal(count_resources(), before)))
 
     def test_running_out_of_descriptors_is_an_error(self) -> None:
@@ -272,11 +273,12 @@ class Brokers(unittest.TestCase):
         with self.assertRaises(TimeoutError):
             job.result(0.1)
         self.broker.send_signal(signal.SIGCONT)
-        self.assertEqual(job.result(60)["F"].shape, (100, 100))
+        self.assertEqual(job.result(60)["F"].shape, (800, 600))
 
     def test_failed_points_warn(self) -> None:
         self.pool.start_worker()
-        job = self.connect().submit(ddz="-z*sqrt(a - t)", a=[15, 5], t=10, output="z(10)")
+        job = {"equations": "z'' = -z*sqrt(a - t)", "start": {"z": 1, "z'": 0}, "t": 10}
+        job = self.connect().submit(job, a=[15, 5], output="z(10)")
         with self.assertWarnsRegex(hs.PointsWarning, "1 of 2 points failed: ."):
             job.result(60)
 
@@ -333,22 +335,24 @@ class Brokers(unittest.TestCase):
         for wrong in 1001, "high":
             with self.assertRaisesRegex(hs.JobError, "priority: "):
                 broker.submit(DRIVEN, priority=wrong)
-        parameter = broker.submit(ddz="-priority*z", priority=2, t=1, output="z(1)")
+        parameter = broker.submit(
+            "z' = -priority*z", start={"z": 1}, priority=2, t=1, output="z(1)"
+        )
         self.assertEqual((parameter.id, parameter.priority), (2, 0))
 
     def test_a_prefix_does_not_change_the_job_of_another_user(self) -> None:
         with hs.connect(self.endpoint, keys=self.folder / "keys/ann.key") as ann:
             ann.submit(DRIVEN)
-            ann.job("driv").set_priority(2)
+            ann.job(NAME[:4]).set_priority(2)
         broker = self.connect()
-        job = broker.job("driv")
+        job = broker.job(NAME[:4])
         self.assertEqual(job.owner, "ann")
         with self.assertRaisesRegex(LookupError, "another user's job"):
             job.cancel()
         with self.assertRaisesRegex(LookupError, "another user's job"):
             job.set_priority(5)
         self.assertEqual((broker.job(1).status["state"], broker.job(1).priority), ("queued", 2))
-        self.assertTrue(broker.job("driven mode").cancel())
+        self.assertTrue(broker.job(NAME).cancel())
 
     def test_refusals(self) -> None:
         broker = self.connect()

@@ -122,11 +122,12 @@ class Scripts(unittest.TestCase):
 
 class StepLimit(unittest.TestCase):
     def test_it_applies_to_every_kind_of_job(self):
-        second_order = {"start": [1, 0], "t": 500, "a": [1, 2], "output": "z(500)"}
+        second_order = {"start": {"z": 1, "z'": 0}, "t": 500, "a": [1, 2], "output": "z(500)"}
+        t, hill = np.linspace(0, 500, 2000), "z'' + (a + q*cos(t))*z = 0"
         for job in (
-            {"ddz": "-a*sin(z)"},
-            {"ddz": "-a*sin(z) + w", "w": "cos(t)", "interpolation": "cspline", "knots": 2000},
-            {"w": "cos(t)", "q": [0.01], "output": "mean(z^2)", "solver": "point"},
+            {"equations": "z'' = -a*sin(z)"},
+            {"equations": "z'' = -a*sin(z) + W(t)", "W": (t, np.cos(t))},
+            {"equations": hill, "q": [0.01], "output": "mean(z^2)", "solver": "point"},
         ):
             with self.subTest(job), self.assertWarnsRegex(hs.PointsWarning, "more than 20 steps"):
                 hs.solve(**second_order | job, max_steps=20)

@@ -18,7 +18,6 @@ from matplotlib.figure import Figure
 TIMES = {"from": 0, "to": 20, "count": 5}
 A_THEN_Q = {"a": [1, 2, 3], "q": {"from": 0.1, "to": 0.4, "count": 2}}
 MATHIEU = {"equations": "x'' + (a + q*cos(2*t))*x = 0", "start": {"x": 1, "x'": 0}, "t": TIMES}
-HILL = {"w": {"is": "cos(2*t)"}, "z": {"start": [1, 0], "t": TIMES}}
 SECTIONS = {
     "first": "section(x, x' < 0, 5)",  # as long as the time series
     "longer": "section(x, pi, 9)",
@@ -41,22 +40,12 @@ OUTPUTS = {
 FLOQUET = {name: name for name in ("mu", "stable", "trace", "nu")}
 
 
-def of_z(outputs):
-    """The outputs for the y/w/z form."""
-    return {
-        name: text.replace("x'", "dz").replace("max", "M").replace("x", "z").replace("M", "max")
-        for name, text in outputs.items()
-    }
-
-
 # For each job: its text, the names of its axes, and those of its sections.
 JOBS = {
     "equations": (MATHIEU | {"grid": A_THEN_Q, "output": OUTPUTS}, "a q t", SECTIONS),
-    "response": (HILL | {"grid": A_THEN_Q, "output": of_z(OUTPUTS)}, "q a t", SECTIONS),
     "floquet": (MATHIEU | {"grid": A_THEN_Q, "output": FLOQUET | {"L": "lnabs(x(20))"}}, "a q", ()),
-    "hill": (HILL | {"grid": A_THEN_Q, "output": FLOQUET | {"L": "lnabs(20)"}}, "q a", ()),
     "listed": (MATHIEU | {"grid": A_THEN_Q, "output": ["mu", "x"], "errors": False}, "a q t", ()),
-    "drive": (HILL | {"grid": A_THEN_Q, "output": of_z(SECTIONS)}, "q a", SECTIONS),
+    "sections": (MATHIEU | {"grid": A_THEN_Q, "output": SECTIONS}, "a q", SECTIONS),
     "point": (MATHIEU | {"let": {"a": 1, "q": 0.1}, "output": SECTIONS}, "", SECTIONS),
     "curve": (
         MATHIEU | {"let": {"a": 1, "q": 0.1}, "output": {"F": "x(1)", "x": "x"}},
@@ -110,13 +99,13 @@ JOBS = {
         ("S",),
     ),
 }
-ROUTED = JOBS if os.environ.get("HILLSWEEP_ROUTES") == "all" else ("equations", "drive", "events")
+ROUTED = (
+    JOBS if os.environ.get("HILLSWEEP_ROUTES") == "all" else ("equations", "sections", "events")
+)
 
 
 def describe_layout(data):
-    """The dimensions of each variable, except those of the drive, which only the command writes."""
-    drive = {"w", *data["w"].dims} if "w" in data else ()
-    return {name: x.dims for name, x in data.variables.items() if name not in drive}
+    return {name: x.dims for name, x in data.variables.items()}
 
 
 class RoundTrip(unittest.TestCase):

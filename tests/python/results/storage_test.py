@@ -20,8 +20,9 @@ from local_pool import BIN
 
 
 def job(output: str = "F", **changes: Any) -> dict[str, Any]:
-    grid = {"q": [0, 1], "a": [1, 2, 3]}
-    return {"w": "cos(2*t)", "z": {"t": 1}, "grid": grid, "output": {output: "z(1)"}} | changes
+    hill = {"equations": "z'' + (a + q*w)*z = 0", "let": {"w": "cos(2*t)"}, "t": 1}
+    hill |= {"start": {"z": 1, "z'": 0}, "grid": {"q": [0, 1], "a": [1, 2, 3]}}
+    return hill | {"output": {output: "z(1)"}} | changes
 
 
 def files_of(output: str) -> set[str]:
@@ -100,7 +101,7 @@ class Save(Folder):
     def test_run_reads_the_same_manifest(self) -> None:
         hs.solve(job()).save(self.out)
         self.assertIn("was not written by `hillsweep run", self.client("verify", "out", code=2))
-        self.run_job(job("G", w="sqrt(t - 0.5)"), code=1)
+        self.run_job(job(grid={"q": [1e300], "a": [1]}) | {"output": {"G": "nu"}}, code=1)
         hs.solve(job()).save(self.out)  # the refused run has left no trace
         np.save(self.out / "F.npy", np.zeros((2, 3)))
         self.run_job(job("G"))
@@ -137,7 +138,9 @@ class Save(Folder):
             self.assertEqual(set(self.files()), files_of("G"))
 
     def test_an_array_never_overwrites_another_on_a_case_insensitive_disk(self) -> None:
-        chart, open_file = hs.solve(job("A")), Path.open
+        """Only results of earlier releases have both an output A and an axis a."""
+        solved, open_file = hs.solve(job()), Path.open
+        chart = hs.Chart({"A": solved["F"]}, {}, solved.status, solved.axes, job("A"))
         ignores_case = self.root.with_name(self.root.name.upper()).exists()
 
         def open_ignoring_case(file: Path, *args: Any, **options: Any) -> Any:
@@ -151,7 +154,7 @@ class Save(Folder):
         self.assertFalse(self.out.exists())
         if not ignores_case:
             chart.save(self.out)
-            np.testing.assert_array_equal(hs.load(self.out)["A"], chart["A"])
+            np.testing.assert_array_equal(np.load(self.out / "A.npy"), chart["A"])
 
     def test_a_missing_folder_is_named(self) -> None:
         with self.assertRaisesRegex(FileNotFoundError, "missing.x does not exist"):
@@ -160,12 +163,12 @@ class Save(Folder):
 
 class Load(Folder):
     def test_comments_are_not_arrays(self) -> None:
-        output = {"//": "a note", "F": "z(1)", "_G": "z(0)", "comment": "dz(1)"}
+        output = {"//": "a note", "F": "z(1)", "_G": "z(0)", "comment": "z'(1)"}
         charts = [
             hs.solve(
                 job(grid={"comment": "a note", "q": [1], "#": 0, "a": [2]}) | {"output": output}
             ),
-            hs.solve({"z": {"ddz": "-comment*z", "t": 1}, "grid": {"comment": [1, 2]}}, output="z"),
+            hs.solve(job(equations="z'' = -comment*z", grid={"comment": [1, 2]}), output="z"),
         ]
         for chart, name in itertools.product(charts, ("out", "out.nc")):
             with self.subTest(name, axes=list(chart.axes)):
@@ -175,7 +178,7 @@ class Load(Folder):
 
     def test_a_file_with_selected_outputs(self) -> None:
         times = {"from": 0, "to": "a", "count": 3}
-        self.run_job(job(z={"t": times}) | {"output": {"time": "z(1)", "x": "z"}})
+        self.run_job(job(t=times) | {"output": {"time": "z(1)", "x": "z"}})
         whole = hs.load(self.out)
         for name in whole:
             self.client("results", "out", "-f", name, "-o", "part.nc")

@@ -73,8 +73,7 @@ def solve_quietly(*arguments, **keywords):
 
 def is_small(job):
     return (
-        "equations" in job
-        and "noise" not in job
+        "noise" not in job
         and all(isinstance(n, int) and n <= SIZE_MAX for n in job.get("index", {}).values())
         and len(str(job)) <= TEXT_MAX
     )

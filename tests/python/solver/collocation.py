@@ -40,6 +40,11 @@ INTEGRATE = BASIS @ TO_INTEGRAL
 WEIGHTS = TO_INTEGRAL.sum(axis=0)
 
 
+def name_derivatives(text):
+    """Writes z' as dz, which is a name in Python."""
+    return re.sub(r"(\w+)'", r"d\1", str(text))
+
+
 def formula(text):
     """Returns a function of a dictionary of variables."""
     names = dict(FUNCTIONS)
@@ -48,7 +53,7 @@ def formula(text):
         names[name := f"_{len(names)}"] = REAL(float(match[0]))
         return name
 
-    text = re.sub(r"(?<![\w.^])\d+\.?\d*(e[-+]?\d+)?", name_literal, str(text))
+    text = re.sub(r"(?<![\w.^])\d+\.?\d*(e[-+]?\d+)?", name_literal, name_derivatives(text))
     code = compile(text.replace("^", "**"), "formula", "eval")
     return lambda variables: eval(code, names, variables)
 
@@ -128,7 +133,7 @@ class Signal:
 
     def __init__(self, trajectory, text, begin):
         self.trajectory, self.function = trajectory, formula(text)
-        self.names = set(re.findall(r"\w+", text))
+        self.names = set(re.findall(r"\w+", name_derivatives(text)))
         self.mesh = np.append(REAL(begin), trajectory.mesh[trajectory.mesh > begin])
 
     def __call__(self, t, point=None):

@@ -1,9 +1,9 @@
-"""Random jobs of the y/w/z form with their true outputs, for judge_test.py.
+"""Random second-order equations with their true outputs, for judge_test.py.
 
 Each family returns a job and {output: true values, with the points in the order of the grid}."""
 
 import numpy as np
-from collocation import REAL, Signal, Trajectory, evaluate, formula
+from collocation import REAL, Signal, Trajectory, evaluate, formula, name_derivatives
 
 TOLERANCES = [1e-4, 1e-6, 1e-9, 1e-9, 1e-9, 1e-11, 1e-13]
 
@@ -29,8 +29,8 @@ class Draw:
     def grid(self, q_max=1.0, a_max=6.0, rows=4, columns=6):
         return {"q": self.axis(0, q_max, rows), "a": self.axis(0.2, a_max, columns)}
 
-    def start(self):
-        return [self(-1.5, 1.5), self(-1.5, 1.5)]
+    def start(self, name="z"):
+        return {name: self(-1.5, 1.5), f"{name}'": self(-1.5, 1.5)}
 
 
 def list_points(grid):
@@ -39,31 +39,30 @@ def list_points(grid):
     )
 
 
-def integrate(job, breakpoints, ddz=None, start=None):
-    """The reference solution, with the background of the job."""
-    y = job.get("y", {"system": {}, "start": {}})
-    if "ddy" in y:
-        y = {
-            "system": {"dy": y["ddy"], "y": "dy"},
-            "start": dict(zip(["y", "dy"], y["start"], strict=True)),
-        }
-    rates = {**y["system"], "dz": ddz or job["z"]["ddz"], "z": "dz"}
-    start = {**y["start"], **dict(zip(["z", "dz"], start or job["z"]["start"], strict=True))}
+def integrate(job, breakpoints, force=None, start=None):
+    """The reference solution. The equation of z comes last, after those of its background."""
+    rates = {}
+    for equation in job["equations"]:
+        left, right = equation.split(" = ")
+        name = left.rstrip("'")
+        rates |= {f"d{name}": right, name: f"d{name}"} if left.endswith("''") else {name: right}
+    rates["dz"] = force or rates["dz"]
+    start = {name_derivatives(name): x for name, x in (start or job["start"]).items()}
     return Trajectory(rates, start, breakpoints, list_points(job["grid"]))
 
 
-def with_series(draw, job, breakpoints, count, ddz=None):
+def with_series(draw, job, breakpoints, count, force=None):
     """Completes a job with z and z' as time series, or at the last time alone."""
     times = [
         float(breakpoints[0]),
         *draw.axis(float(breakpoints[0]), float(breakpoints[-1]), count),
     ]
-    state = integrate(job, breakpoints, ddz).at(times)
-    job["z"]["t"] = times
+    state = integrate(job, breakpoints, force).at(times)
+    job["t"] = times
     if draw(0, 1) < 0.3:
-        job["output"] = {"x": f"z(t[{count}])", "v": f"dz(t[{count}])"}
+        job["output"] = {"x": f"z(t[{count}])", "v": f"z'(t[{count}])"}
         return job, {"x": state["z"][:, -1], "v": state["dz"][:, -1]}
-    job["output"] = {"x": "z", "v": "dz"}
+    job["output"] = {"x": "z", "v": "z'"}
     return job, {"x": state["z"], "v": state["dz"]}
 
 
@@ -96,17 +95,17 @@ def draw_periodic_drive(draw):
 def periods(draw):
     w, period_text, fractions = draw_periodic_drive(draw)
     period, damping, count = evaluate(period_text), draw.choice(0, draw(0, 0.3)), 7
-    free = f"-{damping}*dz - (a + q*({w}))*z"
-    ddz = free + draw.choice("", "", f" + {draw(0, 1)}*cos(2*pi*t/({period_text}))")
-    job = {"z": {"ddz": ddz, "start": draw.start()}, "grid": draw.grid(2, 9)}
+    free = f"-{damping}*z' - (a + q*({w}))*z"
+    force = free + draw.choice("", "", f" + {draw(0, 1)}*cos(2*pi*t/({period_text}))")
+    job = {"equations": [f"z'' = {force}"], "start": draw.start(), "grid": draw.grid(2, 9)}
     if draw(0, 1) < 0.5:
-        job["z"]["period"] = period_text
+        job["period"] = period_text
     cycle = [*(period * x for x in fractions), period]
     job, truth = with_series(
         draw, job, [0, *(k * period + t for k in range(count) for t in cycle)], 150
     )
-    trace = integrate(job, [0, *cycle], free, [1, 0]).at([period])["z"]
-    trace += integrate(job, [0, *cycle], free, [0, 1]).at([period])["dz"]
+    trace = integrate(job, [0, *cycle], free, {"z": 1, "z'": 0}).at([period])["z"]
+    trace += integrate(job, [0, *cycle], free, {"z": 0, "z'": 1}).at([period])["dz"]
     half = np.maximum(abs(trace) / 2 * np.exp(damping * period / 2), 1)
     job["output"].update(tr="trace", growth="mu")
     truth.update(tr=trace, growth=np.arccosh(half) / period - damping / 2)
@@ -116,20 +115,20 @@ def periods(draw):
 
 def backgrounds(draw):
     c, k, y0, width = draw(0.1, 1), draw(0.5, 2), draw(0.3, 3), draw.log(0.02, 0.2)
-    fluids = {"system": {"r": f"-{3 * c}*r", "m": f"-{4 * c}*m"}, "start": {"r": 1, "m": 100}}
-    prey = {"system": {"X": f"X*({k} - Y)", "Y": "Y*(X - 1)"}, "start": {"X": y0, "Y": 1}}
-    y, w = draw.choice(
-        ({"ddy": f"-{k}*sin(y)", "start": [y0, 0]}, "cos(y)"),
-        ({"ddy": f"-{c}*dy - {k}*(y - 1)", "start": [y0, 0]}, "y^2"),
-        ({"ddy": f"-y^3 + {c}*cos({k}*t)", "start": [y0 / 3, 0]}, "y*dy"),
-        ({"ddy": f"{k}*(1 - y^2)*dy - y", "start": [y0, 0]}, "y"),
-        ({"ddy": f"-{20 * k}*dy - y + sin(t)", "start": [y0, 0]}, "dy"),
-        ({"ddy": f"-y + {c}*y/{width}^2*exp(-(y/{width})^2)", "start": [y0, 0]}, "y"),
-        (fluids, "r/(r + m)"),
-        (prey, "X - Y"),
+    rest, wall = {"y": y0, "y'": 0}, f"{c}*y/{width}^2*exp(-(y/{width})^2)"
+    equations, start, w = draw.choice(
+        ([f"y'' = -{k}*sin(y)"], rest, "cos(y)"),
+        ([f"y'' = -{c}*y' - {k}*(y - 1)"], rest, "y^2"),
+        ([f"y'' = -y^3 + {c}*cos({k}*t)"], {"y": y0 / 3, "y'": 0}, "y*y'"),
+        ([f"y'' = {k}*(1 - y^2)*y' - y"], rest, "y"),
+        ([f"y'' = -{20 * k}*y' - y + sin(t)"], rest, "y'"),
+        ([f"y'' = -y + {wall}"], rest, "y"),
+        ([f"r' = -{3 * c}*r", f"m' = -{4 * c}*m"], {"r": 1, "m": 100}, "r/(r + m)"),
+        ([f"X' = X*({k} - Y)", "Y' = Y*(X - 1)"], {"X": y0, "Y": 1}, "X - Y"),
     )
-    ddz = draw.choice(f"-(a + q*({w}))*z", f"-q*({w})^2/9*dz - a*z", f"-a*z + q*({w})")
-    job = {"y": y, "z": {"ddz": ddz, "start": draw.start()}, "grid": draw.grid(rows=3)}
+    force = draw.choice(f"-(a + q*({w}))*z", f"-q*({w})^2/9*z' - a*z", f"-a*z + q*({w})")
+    job = {"equations": [*equations, f"z'' = {force}"], "start": start | draw.start()}
+    job["grid"] = draw.grid(rows=3)
     return with_series(draw, job, [0, draw(3, 16)], 200)
 
 
@@ -137,17 +136,17 @@ def draw_oscillator(draw):
     om, c = draw(0.5, 2.5), draw(0.01, 0.3)
     return draw.choice(
         f"-(a + q*cos({om}*t))*z",
-        f"-{c}*dz - (a + q*cos({om}*t))*z",
-        f"-{c}*dz - a*z + q*cos({om}*t)",
-        f"-{c}*dz - a*sin(z) + q*cos({om}*t)",
-        f"-{c}*dz - a*z - q*z^3",
+        f"-{c}*z' - (a + q*cos({om}*t))*z",
+        f"-{c}*z' - a*z + q*cos({om}*t)",
+        f"-{c}*z' - a*sin(z) + q*cos({om}*t)",
+        f"-{c}*z' - a*z - q*z^3",
     )
 
 
 def reductions(draw):
     end, output, truth = draw(4, 12), {}, {}
-    z = {"ddz": draw_oscillator(draw), "start": draw.start(), "t": end}
-    job = {"z": z, "grid": draw.grid(a_max=4, rows=6, columns=8), "output": output}
+    job = {"equations": [f"z'' = {draw_oscillator(draw)}"], "start": draw.start(), "t": end}
+    job |= {"grid": draw.grid(a_max=4, rows=6, columns=8), "output": output}
     pulse, breakpoints = draw_pulse(draw, end, 1e-4)
     trajectory = integrate(job, breakpoints)
     is_simple = draw(0, 1) < 0.3  # for the reducer that uses the propagator
@@ -155,7 +154,7 @@ def reductions(draw):
         text = (
             draw.choice("z", "abs(z)")
             if is_simple
-            else draw.choice("z", "dz", "z*dz", "z^2 + dz^2", "z*cos(t)", "tanh(3*z)")
+            else draw.choice("z", "z'", "z*z'", "z^2 + z'^2", "z*cos(t)", "tanh(3*z)")
         )
         begin, level = draw.choice(0, draw(0, end / 2)), draw(0.05, 0.95)
         window = f", t > {begin}" if begin > 0 else ""
@@ -163,7 +162,7 @@ def reductions(draw):
             condition = "" if kind in ("max", "min") else f" > {level}"
             output[f"{kind}{i}"], truth[f"{kind}{i}"] = f"{kind}({text}{condition}{window})", value
     for i, text in enumerate(
-        [] if is_simple else ["z^2", f"z*{pulse}", draw.choice("z^16", "dz", "exp(z)")]
+        [] if is_simple else ["z^2", f"z*{pulse}", draw.choice("z^16", "z'", "exp(z)")]
     ):
         output[f"mean{i}"], truth[f"mean{i}"] = f"mean({text})", Signal(trajectory, text, 0).mean()
     return job, truth
@@ -179,15 +178,12 @@ EXPRESSIONS = [
 def outputs(draw):
     """Expressions of the solution, with rounding in the initial conditions and the times."""
     first, span, big = draw.choice(0, 0, draw.log(1, 1e5)), draw(2, 12), draw.log(1, 1e7)
-    start = draw.choice(
-        draw.start(), [f"cos({big}*a)", f"sin({big}*a)"], [f"(q + {big}) - {big}", 1]
-    )
-    ddz = draw_oscillator(draw) if first == 0 else draw.choice("-(a + q)*z", "-q*dz - a*sin(z)")
-    job = {
-        "z": {"ddz": ddz, "start": start, "t": [first, first + span]},
-        "grid": draw.grid(rows=8, columns=8),
-    }
-    exact_start = ["q", 1] if "q" in str(start[0]) else start  # long double also cancels
+    rounded, cancelling = {"z": f"cos({big}*a)", "z'": f"sin({big}*a)"}, f"(q + {big}) - {big}"
+    start = draw.choice(draw.start(), rounded, {"z": cancelling, "z'": 1})
+    force = draw_oscillator(draw) if first == 0 else draw.choice("-(a + q)*z", "-q*z' - a*sin(z)")
+    job = {"equations": [f"z'' = {force}"], "start": start, "t": [first, first + span]}
+    job["grid"] = draw.grid(rows=8, columns=8)
+    exact_start = start | {"z": "q"} if start["z"] == cancelling else start  # long double cancels
     trajectory = integrate(job, [first, first + span], start=exact_start)
     job["output"], truth = {}, {}
     for i in range(24):
@@ -200,8 +196,8 @@ def outputs(draw):
         text = draw.choice(*EXPRESSIONS)
         exact_text = "X" if "- 1e8" in text else text
         truth[f"o{i}"] = evaluate(exact_text, X=state["z"], V=state["dz"], a=state["a"])
-        job["output"][f"o{i}"] = text.replace("X", f"z({time})").replace("V", f"dz({time})")
-    job["output"]["size"], truth["size"] = f"lnabs({time})", np.log(abs(state["z"]))
+        job["output"][f"o{i}"] = text.replace("X", f"z({time})").replace("V", f"z'({time})")
+    job["output"]["size"], truth["size"] = f"lnabs(z({time}))", np.log(abs(state["z"]))
     return job, truth
 
 
@@ -217,13 +213,10 @@ def callables(draw):
         (f"sin({om}*t)*step(t - {corner})", [0, corner, end]),
         (f"abs(t - {corner})/{end} + {draw.log(1e-9, 1)}*sin({om}*t)", [0, corner, end]),
     )
-    function, ddz = (
-        formula(text),
-        draw.choice("-(a + q*W)*z", "-0.1*dz - a*z + q*W", "-a*sin(z) + q*W"),
-    )
-    job = {"z": {"ddz": ddz.replace("W", "w"), "start": draw.start()}, "grid": draw.grid(rows=3)}
-    job["w"] = Drive(text, function)
-    return with_series(draw, job, breakpoints, 200, ddz.replace("W", f"({text})"))
+    force = draw.choice("-(a + q*W(t))*z", "-0.1*z' - a*z + q*W(t)", "-a*sin(z) + q*W(t)")
+    job = {"equations": [f"z'' = {force}"], "start": draw.start(), "grid": draw.grid(rows=3)}
+    job["data"] = {"W": Drive(text, formula(text))}
+    return with_series(draw, job, breakpoints, 200, force.replace("W(t)", f"({text})"))
 
 
 class Drive:
@@ -243,18 +236,17 @@ def chaos(draw):
     """Driven oscillators and backgrounds, many of which are chaotic for a while."""
     c, om = draw(0.05, 0.25), draw(0.6, 2.1)
     job = {"grid": {"q": draw.axis(0.3, 1.2, 6), "a": draw.axis(0.8, 1.2, 3)}}
-    ddz = draw.choice(
-        f"-{c}*dz - (a - q*cos({om}*t))*sin(z)",
-        f"-{c}*dz - a*sin(z) + q*cos({om / 2}*t)",
-        f"-{c}*dz + a*z - z^3 + 0.4*q*cos({om}*t)",
-        "-0.1*dz - (a + 0.3*q*cos(y))*z",
+    force = draw.choice(
+        f"-{c}*z' - (a - q*cos({om}*t))*sin(z)",
+        f"-{c}*z' - a*sin(z) + q*cos({om / 2}*t)",
+        f"-{c}*z' + a*z - z^3 + 0.4*q*cos({om}*t)",
+        "-0.1*z' - (a + 0.3*q*cos(y))*z",
     )
-    if "y" in ddz:
-        job["y"] = {
-            "ddy": f"-{c}*dy - sin(y) + {draw(0.9, 1.3)}*cos({om / 2}*t)",
-            "start": draw.start(),
-        }
-    job["z"] = {"ddz": ddz, "start": draw.start()}
+    equations, start = [f"z'' = {force}"], {}
+    if "y" in force:
+        equations.insert(0, f"y'' = -{c}*y' - sin(y) + {draw(0.9, 1.3)}*cos({om / 2}*t)")
+        start = draw.start("y")
+    job |= {"equations": equations, "start": start | draw.start()}
     return with_series(draw, job, [0, draw(100, 400)], 300)
 
 
@@ -293,21 +285,22 @@ def draw_frequency(draw):
 def phase(draw):
     """The Liouville transformation gives z = (A cos(n G) + B sin(n G)) / sqrt(g), where G' = g."""
     g, integral, slope, bend, span = draw_frequency(draw)
-    ddz = f"-(n^2*({g})^2 + ({bend})/2 - 0.75*({slope})^2)*z"
+    equation = f"z'' = -(n^2*({g})^2 + ({bend})/2 - 0.75*({slope})^2)*z"
     n = np.exp(draw.axis(np.log(10), np.log(draw.log(300, 1e6)), 100))
     start = draw.start()
     fractions = [draw(0.1, 0.3) for _ in range(draw.choice(1, 2, 12))]
     texts = [f"{span[0]} + pi*{x * (span[1] - span[0])}" for x in fractions]
-    job = {"z": {"ddz": ddz, "start": start, "t": span}, "grid": {"n": n.tolist()}, "output": {}}
+    job = {"equations": [equation], "start": start, "t": span, "grid": {"n": n.tolist()}}
+    job["output"] = {}
     n, truth = n.astype(REAL), {}
     g0, angle0, slope0 = (evaluate(x, t=REAL(span[0])) for x in (g, integral, slope))
-    a, b = REAL(start[0]), (start[1] + slope0 / 2 * start[0]) / (n * g0)
+    a, b = REAL(start["z"]), (start["z'"] + slope0 / 2 * start["z"]) / (n * g0)
     for i, text in enumerate(texts):
         g1, angle, slope1 = (evaluate(x, t=evaluate(text)) for x in (g, integral, slope))
         cos, sin = (f(n * (angle - angle0)) * np.sqrt(g0 / g1) for f in (np.cos, np.sin))
         truth[f"x{i}"] = a * cos + b * sin
         truth[f"v{i}"] = n * g1 * (b * cos - a * sin) - slope1 / 2 * truth[f"x{i}"]
-        job["output"].update({f"x{i}": f"z({text})", f"v{i}": f"dz({text})"})
+        job["output"].update({f"x{i}": f"z({text})", f"v{i}": f"z'({text})"})
     return job, truth
 
 

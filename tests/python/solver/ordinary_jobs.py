@@ -1,4 +1,4 @@
-"""Seeded oscillators as physicists write them, each in both forms of a job."""
+"""Seeded oscillators as physicists write them."""
 
 import random
 import re
@@ -9,19 +9,19 @@ import numpy as np
 FORCES = [
     "-(a + q*w)*z",
     "-(a + q*w)*z",
-    "-G*dz - (a + q*w)*z",
-    "-G*dz - a*z + q*w",
-    "-G*dz - a*sin(z) + q*w",
+    "-G*z' - (a + q*w)*z",
+    "-G*z' - a*z + q*w",
+    "-G*z' - a*sin(z) + q*w",
     "-(a + q*w)*sin(z)",
-    "-G*dz - a*z - K*z^3 + q*w",
-    "q*(1 - z^2)*dz - a*z",
-    "-a*z - K*sign(dz) + q*w",
-    "-a*z - q*sign(dz - K)",
-    "-a*z - G*dz*abs(dz) + q*w",
-    "-G*dz - a*z - 5*max(z - K, 0) + q*w",
-    "-G*dz - a*tanh(z) + q*w",
-    "-G*dz - z*(1 + q*cos(a*t))",
-    "-a*z/sqrt(1 + z^2) - q*G*dz",
+    "-G*z' - a*z - K*z^3 + q*w",
+    "q*(1 - z^2)*z' - a*z",
+    "-a*z - K*sign(z') + q*w",
+    "-a*z - q*sign(z' - K)",
+    "-a*z - G*z'*abs(z') + q*w",
+    "-G*z' - a*z - 5*max(z - K, 0) + q*w",
+    "-G*z' - a*tanh(z) + q*w",
+    "-G*z' - z*(1 + q*cos(a*t))",
+    "-a*z/sqrt(1 + z^2) - q*G*z'",
 ]
 DRIVES = [
     "cos(W*t)",
@@ -34,19 +34,19 @@ DRIVES = [
     "y",
     "y^2",
 ]
-BACKGROUNDS = ["-y - G*dy", "-sin(y)", "-(1 + G*cos(W*t))*y"]
+BACKGROUNDS = ["-y - G*y'", "-sin(y)", "-(1 + G*cos(W*t))*y"]
 OUTPUTS = [
     "z(T)",
-    "dz(T)",
-    "z(T/2)^2 + dz(T/2)^2",
+    "z'(T)",
+    "z(T/2)^2 + z'(T/2)^2",
     "max(abs(z))",
     "min(z, t > T/2)",
-    "max(dz)",
+    "max(z')",
     "mean(z^2)",
-    "mean(abs(dz), t > 1)",
+    "mean(abs(z'), t > 1)",
     "mean(w*z)",
     "count(z > K)",
-    "count(dz > 0)",
+    "count(z' > 0)",
     "first(abs(z) > 1 + W)",
     "last(z < -K)",
     "z",
@@ -54,7 +54,7 @@ OUTPUTS = [
 
 
 def generate(seed):
-    """Returns a job of the y/w/z form and the same job with equations, both without a grid."""
+    """Returns a job without a grid."""
     draw = random.Random(seed)
     end = draw.choice([8, 15, 30])
     ranges = {"G": (0.02, 0.4), "K": (0.1, 0.6), "W": (0.6, 3), "T": (end, end)}
@@ -67,19 +67,12 @@ def generate(seed):
     start = draw.choice([[1, 0], [0, 1], [0.7, -0.3]])
     times = {"from": 0, "to": end, "count": 11}
     tolerance = draw.choice([1e-5, 1e-9, 1e-9, 1e-11])
-    keys = {"w": drive, "z": {"ddz": force, "start": start, "t": times}, "output": outputs}
-    system = {
-        "equations": ["z'' = " + force.replace("dz", "z'")],
-        "let": {"w": drive},
-        "start": {"z": start[0], "z'": start[1]},
-        "t": times,
-        "output": {name: text.replace("dz", "z'") for name, text in outputs.items()},
-    }
+    job = {"equations": [f"z'' = {force}"], "let": {"w": drive}, "t": times, "output": outputs}
+    job |= {"start": {"z": start[0], "z'": start[1]}, "tolerance": tolerance}
     if "y" in drive:
-        keys["y"] = {"ddy": background, "start": [1, 0]}
-        system["equations"].append("y'' = " + background.replace("dy", "y'"))
-        system["start"] |= {"y": 1, "y'": 0}
-    return keys | {"tolerance": tolerance}, system | {"tolerance": tolerance}
+        job["equations"].append(f"y'' = {background}")
+        job["start"] |= {"y": 1, "y'": 0}
+    return job
 
 
 def make_grid(count):

@@ -3,7 +3,7 @@
 A job begins as a minimal valid one, and each `feature` then modifies it with its own probability.
 To cover a new feature, write such a function; adding it last leaves the other choices of each seed
 unchanged. Many jobs are invalid on purpose, but most should reach the solver. This file generates
-the y/w/z form, and random_systems.py generates jobs with "equations".
+single oscillators with a drive w, for the Hill methods, and random_systems.py generates systems.
 """
 
 import math
@@ -74,7 +74,7 @@ FUNCTIONS = (  # Python drives of t and a number
     "np.sin(np.float64({c})/t)",
     "np.round(np.cos(t), 7)",
 )
-DATA_FILE = Path(__file__).resolve().parents[3] / "client/examples/measured.txt"  # t = 0 to 12
+DATA_FILE = Path(__file__).resolve().parents[3] / "client/examples/oscillators/measured.csv"
 
 
 class Function:
@@ -102,10 +102,9 @@ class Draft(random.Random):
         self.parameters = ["q", "a"]  # axes and constants
         self.background = []  # its variables
         self.is_linear = True
-        self.z = {"t": self.last}
-        self.w = {"is": "cos(2*t)"}
         self.function = None  # replaces the job's equations
-        self.job = {"let": {}, "w": self.w, "z": self.z, "grid": {}, "output": {}}
+        self.job = {"let": {"w": "cos(2*t)"}, "grid": {}, "t": self.last, "output": {}}
+        self.job |= {"equations": ["z'' = -(a + q*w)*z"], "start": {"z": 1, "z'": 0}}
 
     def chance(self, probability):
         return self.random() < probability
@@ -222,18 +221,18 @@ def definitions(d):
 def other_span(d):
     d.first = d.number(-5, 5)
     d.last = d.first + d.choice([abs(d.positive()), 300, 1e5])
-    d.z["t"] = [d.first, d.last]
+    d.job["t"] = [d.first, d.last]
 
 
 @feature(0.3)
 def many_times(d):
     count = d.choice([1, 4096, 4097, 131073]) if d.is_wild() else d.choice([2, 7, 50])
-    d.z["t"] = {"from": d.first, "to": d.last, "count": count}
+    d.job["t"] = {"from": d.first, "to": d.last, "count": count}
 
 
 @feature(0.07)
 def times_with_parameters(d):
-    d.z["t"] = [d.first, f"{d.last} + abs({d.choice(d.parameters)})"]
+    d.job["t"] = [d.first, f"{d.last} + abs({d.choice(d.parameters)})"]
 
 
 # ---- the drive ----
@@ -241,35 +240,28 @@ def times_with_parameters(d):
 
 @feature(0.25)
 def background(d):
-    start = [d.number(), d.number()]
-    kind = d.randrange(3)
-    d.background = ["y", "dy"] if kind < 2 else ["r", "s", "x"]
-    if kind == 0:
-        d.job["y"] = {"f": f"2 + {d.expression(['t'], 1)}", "start": start}
-    elif kind == 1:
-        force = d.choice(["-sin(y)", "-y^3", "(1 - y^2)*dy - y", f"{d.of_time()} - y"])
-        d.job["y"] = {"ddy": force, "start": [d.choice([d.factor(), start[0]]), start[1]]}
+    equations = d.job["equations"]
+    d.background = d.choice([["y", "y'"], ["y", "y'"], ["r", "s", "x"]])
+    d.job["start"] |= {name: d.choice([d.factor(), d.number()]) for name in d.background}
+    if "y" in d.background:
+        linear = f"-(2 + {d.expression(['t'], 1)})*y"
+        force = d.choice(["-sin(y)", "-y^3", "(1 - y^2)*y' - y", f"{d.of_time()} - y"])
+        equations.append(f"y'' = {d.choice([linear, force])}")
     else:
-        system = {"r": "s", "s": f"{d.of_time()} - r", "x": f"{d.of_time()} - {d.factor()}*x"}
-        d.job["y"] = {"system": system, "start": {name: d.number() for name in system}}
-    d.w["is"] = d.choice([d.background[0], d.of_time()])
+        equations += ["r' = s", f"s' = {d.of_time()} - r", f"x' = {d.of_time()} - {d.factor()}*x"]
+    d.job["let"]["w"] = d.choice([d.background[0], d.of_time()])
 
 
 @feature(0.5)
 def formula(d):
-    d.w["is"] = d.of_time()
+    d.job["let"]["w"] = d.of_time()
 
 
-@feature(0.1)
-def interpolated_formula(d):
-    d.w["interpolation"] = d.choice(["linear", "cspline", "akima", "steffen", "periodic"])
-    d.w["knots"] = d.choice([1, 2, 1 << 20]) if d.is_wild() else d.choice([5, 40, 300])
-    if "f" in d.job.get("y", {}) and d.chance(0.7):
-        d.w["interpolation"] = "coupled"
-        del d.w["knots"]
+def use_data(d, entry):
+    d.job["data"], d.job["let"]["w"] = {"W": entry}, "W(t)"
 
 
-@feature(0.12)
+@feature(0.2)
 def table(d):
     rows = d.choice([2, 5, 12, 200])
     inner = sorted(
@@ -278,23 +270,25 @@ def table(d):
     t = [d.first, *inner, d.last]
     kind = d.choice(["linear", "cspline", "akima", "steffen", "periodic", "piecewise"])
     values = [d.number() for _ in t[1:]]
-    d.w.clear()
-    d.w |= {"table": {"t": t, "w": [*values, values[0]]}, "interpolation": kind}
+    entry = {"table": {"t": t, "w": [*values, values[0]]}, "interpolation": kind}
     if kind == "piecewise":
-        d.w["breaks"] = t[1 :: d.randint(1, 16)]
+        entry["breaks"] = t[1 :: d.randint(1, 16)]
     if d.chance(0.3):
-        d.w["table"]["error"] = [abs(d.number(0, 0.1)) for _ in t]
+        entry["table"]["error"] = [abs(d.number(0, 0.1)) for _ in t]
+    use_data(d, entry)
 
 
 @feature(0.03)
 def python_function(d):
-    d.w.clear()
-    d.w["is"] = Function(d.choice(FUNCTIONS).format(c=f"({d.positive()})"))
+    use_data(d, {"is": Function(d.choice(FUNCTIONS).format(c=f"({d.positive()})"))})
 
 
-@feature(0.07)
+@feature(0.3)
 def listed_breaks(d):
-    d.w.setdefault("breaks", sorted({d.uniform(d.first, d.last) for _ in range(d.randint(1, 9))}))
+    for entry in d.job.get("data", {}).values():
+        entry.setdefault(
+            "breaks", sorted({d.uniform(d.first, d.last) for _ in range(d.randint(1, 9))})
+        )
 
 
 # ---- the equation ----
@@ -302,29 +296,26 @@ def listed_breaks(d):
 
 @feature(0.25)
 def coefficients(d):
-    for key in d.sample(["u", "v", "damping"], d.randint(1, 3)):
-        d.z[key] = d.choice([d.factor(), d.of_time()])
+    u, v, damping = (d.choice([x, d.factor(), d.of_time()]) for x in "010")
+    d.job["equations"][0] = f"z'' + {damping}*z' + ({u} + a*{v} + q*w)*z = 0"
 
 
 @feature(0.45)
 def own_equation(d):
     terms = [f"-(a + q*{d.choice(['w', d.of_time()])})*z"]
-    terms += [f"-{d.factor()}*dz"] * d.chance(0.5)
+    terms += [f"-{d.factor()}*z'"] * d.chance(0.5)
     terms += [f"{d.factor()}*{d.of_time()}"] * d.chance(0.3)
     if d.chance(0.5):
         d.is_linear = False
-        state = d.expression(["z", "dz", "t"])
-        terms.append(d.choice([state, "-z^3", "z^2", "-0.3*sign(dz)", "100*(1 - z^2)*dz"]))
-    for key in "u", "v", "damping":
-        d.z.pop(key, None)
-    d.z |= {"ddz": " + ".join(terms), "start": [1, 0]}
-    if "w" not in d.z["ddz"] and d.chance(0.7):
-        del d.job["w"]
+        state = d.expression(["z", "z'", "t"])
+        terms.append(d.choice([state, "-z^3", "z^2", "-0.3*sign(z')", "100*(1 - z^2)*z'"]))
+    d.job["equations"][0] = "z'' = " + " + ".join(terms)
 
 
 @feature(0.3)
 def initial_conditions(d):
-    d.z["start"] = [d.choice([0, d.number(), d.expression(d.parameters, 1)]) for _ in range(2)]
+    for name in "z", "z'":
+        d.job["start"][name] = d.choice([0, d.number(), d.expression(d.parameters, 1)])
 
 
 # ---- outputs and options ----
@@ -336,15 +327,14 @@ def floquet(d):
         return
     frequency = d.factor()
     period = d.choice([None, "find", f"2*pi/abs({frequency})"])
-    if "table" in d.w:
+    if "data" in d.job:
         period = d.last - d.first
-    elif isinstance(d.w["is"], str) and not d.background and d.chance(0.8):
-        d.w["is"] = d.expression([f"cos({frequency}*t)"], 1)
+        d.job["let"]["w"] = f"W({d.first} + mod(t - ({d.first}), {period}))"
+    elif not d.background and d.chance(0.8):
+        d.job["let"]["w"] = d.expression([f"cos({frequency}*t)"], 1)
     if period is not None:
-        (d.w if "w" in d.job and d.chance(0.7) else d.z)["period"] = (
-            d.number() if d.is_wild() else period
-        )
-    late = f"lnabs({d.choice([1, 100, 1e9])}*period)"
+        d.job["period"] = d.number() if d.is_wild() else period
+    late = f"lnabs(z({d.choice([1, 100, 1e9])}*period))"
     for text in d.sample(["mu", "nu", "trace", "stable", "period", late], d.randint(1, 3)):
         d.add_output(text)
 
@@ -352,7 +342,7 @@ def floquet(d):
 @feature(0.3)
 def reductions(d):
     for _ in range(d.randint(1, 2)):
-        x = d.choice(["z", "abs(z)", "z^2 + dz^2/a", d.expression(["z", "dz", "t"])])
+        x = d.choice(["z", "abs(z)", "z^2 + z'^2/a", d.expression(["z", "z'", "t"])])
         condition = f"{x} {d.choice('<>')} {d.factor()}"
         window = f", t > {d.first + d.positive()}" if d.chance(0.3) else ""
         d.add_output(
@@ -368,14 +358,13 @@ def reductions(d):
 
 @feature(0.2)
 def series(d):
-    d.add_output(d.choice(["z", "dz", "lnabs", d.expression(["z", "dz"])]))
+    d.add_output(d.choice(["z", "z'", "lnabs(z)", d.expression(["z", "z'"])]))
 
 
 @feature(1)
 def values_at_times(d):
-    solutions = ["z", "dz", "lnabs"] + ["z1", "dz1", "z2", "dz2"] * d.is_linear
     while not d.job["output"] or d.chance(0.3):
-        value = f"{d.choice(solutions)}({d.time()})"
+        value = d.choice(["z({})", "z'({})", "lnabs(z({}))"]).format(d.time())
         d.add_output(d.choice([value, d.expression([value], 1)]))
 
 
@@ -394,9 +383,8 @@ def options(d):
 
 @feature(0.02)
 def data_file(d):
-    d.job["w"] = {"file": str(DATA_FILE), "interpolation": d.choice(["linear", "cspline", "akima"])}
-    if d.chance(0.3):
-        d.job["w"]["t"] = [d.first, d.last]
+    kind = d.choice(["linear", "cspline", "akima"])
+    use_data(d, {"file": str(DATA_FILE), "interpolation": kind, "outside": "constant"})
 
 
 def generate(seed):

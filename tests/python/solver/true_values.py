@@ -42,7 +42,7 @@ def system(equations, start, t, output, **keys):
 
 
 def second_order(force, start, t, output, **keys):
-    return {"z": {"ddz": force, "start": start, "t": t}, "output": {"F": output}, **keys}
+    return system(f"z'' = {force}", {"z": start[0], "z'": start[1]}, t, output, **keys)
 
 
 def event(when, **values):

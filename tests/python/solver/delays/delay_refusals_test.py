@@ -151,13 +151,6 @@ class Refusals(unittest.TestCase):
         self.check("delay", MATHIEU, start="periodic", output="x(3)")
         self.assertRaisesRegex(hs.JobError, "delay", hs.boundaries, MATHIEU | {"output": "x(3)"})
 
-    def test_the_released_form(self):
-        job = {"z": {"ddz": "-z(t - 1)", "start": [1, 0], "t": 3}, "output": {"F": "z(3)"}}
-        self.check("z.ddz", job)
-        self.check(
-            "y.ddy", job, y={"ddy": "-y(t - 1)", "start": [1, 0]}, w="y", z={"ddz": "-w*z", "t": 3}
-        )
-
     def test_the_solver_gsl(self):
         self.check("gsl", solver="gsl")
 

@@ -29,12 +29,12 @@ class StrongDamping(unittest.TestCase):
         for damping in 6, 8:
             with self.subTest(damping):
                 chart = all_methods.solve(
-                    ddz=f"-(a + q)*z - {damping}*dz + 4*cos({FREQUENCY}*t)",
-                    start=[0, 0],
+                    equations=f"z'' = -(a + q)*z - {damping}*z' + 4*cos({FREQUENCY}*t)",
+                    start={"z": 0, "z'": 0},
                     t=t,
                     q=[0],
                     a=17 + np.arange(512) / 2**30,  # enough points for the Hill methods
-                    output={"z": "z", "dz": "dz"},
+                    output={"z": "z", "dz": "z'"},
                     tolerance=1e-14,
                 )
                 late = t[t > 30].astype(np.longdouble)  # the transient has decayed
@@ -52,12 +52,12 @@ class StrongDamping(unittest.TestCase):
             with self.subTest(damping):
                 w = f"{FREQUENCY * rate}*{sine} - {rate**2}*{cosine}^2 - {damping * rate}*{cosine}"
                 chart = all_methods.solve(
-                    ddz=f"-(a + q*({w}))*z - {damping}*dz",
-                    start=[1, rate],
+                    equations=f"z'' = -(a + q*({w}))*z - {damping}*z'",
+                    start={"z": 1, "z'": rate},
                     t=t.astype(float),
                     q=[1],
                     a=[0],
-                    output={"z": "z", "dz": "dz"},
+                    output={"z": "z", "dz": "z'"},
                     tolerance=1e-14,
                 )
                 self.check_last_times(chart, "z", z)

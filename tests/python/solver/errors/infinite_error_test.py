@@ -56,7 +56,7 @@ class Trajectories(Case):
                 ring, {"x[j]": "sin(j)"}, 40, "count(x[0] = 0)", index={"j": 40}, tolerance=1e-6
             ),
             system("x'' = -sin(x)", {"x": "pi", "x'": 0}, 100, "x(100)"),
-            second_order("1.2*sin(2/3*t) - 0.5*dz - sin(z)", [0, 1], 900, "z(900)"),
+            second_order("1.2*sin(2/3*t) - 0.5*z' - sin(z)", [0, 1], 900, "z(900)"),
         ):
             self.assert_cause(CHAOS, job)
 

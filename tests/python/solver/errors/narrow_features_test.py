@@ -29,7 +29,7 @@ class Features(TrueValues):
             self.assert_done(
                 system(f"x' = 1 + {of_t}", {"x": 1}, 100, "x(100)", grid=grid), 101 + area
             )
-            self.assert_done(second_order(of_t, [0, 1], 100, "dz(100)", grid=grid), 1 + area)
+            self.assert_done(second_order(of_t, [0, 1], 100, "z'(100)", grid=grid), 1 + area)
             job = system("x' = 1", {"x": 0}, 100, f"mean(x + {of_x})", grid=grid)
             self.assert_done(job, 50 + area / 100)
 

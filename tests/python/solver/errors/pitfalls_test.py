@@ -22,6 +22,8 @@ from true_values import assert_covers
 
 CASES = json.loads((pathlib.Path(__file__).parents[3] / "truth/pitfalls.json").read_text())
 LIMITED = 4
+START = {"z": 1, "z'": 0}
+HILL = {"equations": "z'' + (a + q*W(t))*z = 0", "start": START}
 
 
 def solve(*job, **keywords):
@@ -67,9 +69,8 @@ class Pitfalls(unittest.TestCase):
         def solve_from(origin, interpolation, **job):
             table = np.c_[knots + origin, np.cos(2 * knots)].tolist()
             times = np.array([5.0, 10]) + origin
-            return all_methods.solve(
-                w={"table": table, "interpolation": interpolation}, t=times, tolerance=1e-10, **job
-            )
+            drive = {"table": table, "interpolation": interpolation}
+            return all_methods.solve(HILL, W=drive, t=times, tolerance=1e-10, **job)
 
         grid = {"q": np.linspace(0, 1, 10), "a": np.linspace(1, 4, 200)}
         for interpolation, job in (
@@ -85,12 +86,13 @@ class Pitfalls(unittest.TestCase):
 
     def test_a_function_that_equidistant_samples_alias(self):
         for w in (lambda t: np.cos(2 * np.pi * t), "cos(2*pi*t)"):
-            chart, _ = solve(w=w, a=[9.5], q=[1], t=64, output={"x": "z(64)"})
+            chart, _ = solve(HILL, W=w, a=[9.5], q=[1], t=64, output={"x": "z(64)"})
             self.check_digits(chart, "x", 0, "16.522398656905715")
 
-    def test_the_period_keyword_without_w(self):
-        ddz = "-(a - 2*q*cos(2*t))*z"
-        chart, _ = solve(ddz=ddz, a=[1.5], q=[1], period="2*pi", output=["trace"])
+    def test_a_multiple_of_the_period(self):
+        chart, _ = solve(
+            "z'' + (a - 2*q*cos(2*t))*z = 0", a=[1.5], q=[1], period="2*pi", output=["trace"]
+        )
         self.check_digits(chart, "trace", 0, "7.78116831981411")
 
     def test_a_function_without_the_declared_period(self):
@@ -102,9 +104,9 @@ class Pitfalls(unittest.TestCase):
         self.assertEqual(said, [])
 
     def test_a_periodic_function_as_a_force(self):
-        job = {"w": np.sin, "period": "2*pi", "start": [0, 0], "t": 50, "k": [2]}
-        for ddz in ("-k*z + w", "-k*z + w + 1e-99*z^3"):
-            chart, _ = solve(ddz=ddz, output={"x": "z(3*period)"}, **job)
+        job = {"W": np.sin, "period": "2*pi", "start": {"z": 0, "z'": 0}, "t": 50, "k": [2]}
+        for equation in ("z'' = -k*z + W(t)", "z'' = -k*z + W(t) + 1e-99*z^3"):
+            chart, _ = solve(equation, output={"x": "z(3*period)"}, **job)
             self.check_digits(chart, "x", 0, "-0.706350972472207")
 
     def test_a_derivative_that_overflows_spares_the_other_outputs(self):
@@ -141,11 +143,13 @@ class Pitfalls(unittest.TestCase):
         job = {"start": {"x": 1, "x'": 0, "y": 0}, "t": 1, "output": {"F": "y(1)"}}
         chart, _ = solve(["x'' = -k^2*x", "y' = floor(x)"], k=k, **job)
         np.testing.assert_array_less(abs(chart["F"]), 1e-14)
-        chart, _ = solve(ddz="-k^2*z", k=k, start=[1, 0], t=1, output={"F": "mean(floor(z))"})
+        chart, _ = solve("z'' = -k^2*z", k=k, start=START, t=1, output={"F": "mean(floor(z))"})
         self.assertTrue((abs(chart["F"]) <= chart.error["F"]).all())
 
     def test_times_as_expressions(self):
-        chart, _ = solve(ddz="-k*z", k=[1, 4], t=[0, "2*pi"], output={"x": "z(2*pi)"})
+        chart, _ = solve(
+            "z'' = -k*z", start=START, k=[1, 4], t=[0, "2*pi"], output={"x": "z(2*pi)"}
+        )
         for index in range(2):
             self.check_digits(chart, "x", index, "1")
 

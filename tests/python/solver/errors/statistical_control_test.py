@@ -161,8 +161,8 @@ class Coverage(unittest.TestCase):
         job = {"equations": "x'' = W(t) - c*x' - x", "start": {"x": 0, "x'": 0}}
         assert_all_done(solve(job, W=(times, np.cos(2 * times)), **keys), limit, 1e-3)
 
-    def test_the_older_form_of_a_job(self):
-        job = {"z": {"ddz": "cos(2*t) - dz/2 - z", "start": [0, 0], "t": [0, 400]}}
+    def test_a_forced_linear_oscillator(self):
+        job = {"equations": "z'' + z'/2 + z = cos(2*t)", "start": {"z": 0, "z'": 0}, "t": 400}
         assert_all_done(solve(job, output={"F": "mean(z^2, t > 80)"}), 0.05, 1e-3)
 
 

@@ -129,12 +129,9 @@ class EventTest(Case):
         for condition in "x < k and x' < 0", "x > 3 or x < k":
             self.check(-2, BALL, "diff(last(E), k)", events=bounce(condition), let={"k": 0})
 
-    def test_second_order_form(self):
-        job = {
-            "w": "cos(2*t)",
-            "z": {"start": [0, 1], "t": [0, 20]},
-            "grid": {"q": [0], "a": [1, 4]},
-        }
+    def test_hills_equation(self):
+        job = {"equations": "z'' + (a + q*cos(2*t))*z = 0", "start": {"z": 0, "z'": 1}, "t": 20}
+        job["grid"] = {"q": [0], "a": [1, 4]}
         self.check([[0, 7]], job, "count(z > 0 and not a == 1)")
         self.check([[pi / 2, pi / 4]], job, "argmax(z, t < 3)")
         self.check([[20, pi / 2]], job, "end", events=when("z < 0 and a > 1"))

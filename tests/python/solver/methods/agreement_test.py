@@ -1,4 +1,4 @@
-"""A value does not depend on the form of its job, on the size of the grid, or on the method.
+"""A value does not depend on the spelling of its job, on the size of the grid, or on the method.
 
 JUDGE_NUMBERS sets how many numbers each random test checks, and JUDGE_SEED its first seed."""
 
@@ -15,6 +15,7 @@ from ordinary_jobs import find_contradictions, generate, make_grid
 NUMBERS = int(os.environ.get("JUDGE_NUMBERS", "20000"))
 SEED = int(os.environ.get("JUDGE_SEED", "1"))
 FAILED = 2
+LINEAR, PENDULUM = "-(a + q*w)*z", "-0.1*z' - a*sin(z) + q*w"
 
 
 def solve(job, **keys):
@@ -37,16 +38,14 @@ class Case(unittest.TestCase):
 
 
 class RandomJobs(Case):
-    def test_both_forms_as_grids_and_points(self):
+    def test_grids_and_points(self):
         large, small = make_grid(17), make_grid(3)
         point = {name: values[1:2] for name, values in small.items()}
         for seed in range(SEED, SEED + NUMBERS // 300):
-            forms = generate(seed)
-            chart = solve(forms[0], grid=large)
-            self.assert_agree(forms[1], chart, solve(forms[1], grid=large))
-            for job in forms:
-                self.assert_agree(job, chart, solve(job, grid=small), np.s_[::8, ::8])
-                self.assert_agree(job, chart, solve(job, grid=point), np.s_[8:9, 8:9])
+            job = generate(seed)
+            chart = solve(job, grid=large)
+            self.assert_agree(job, chart, solve(job, grid=small), np.s_[::8, ::8])
+            self.assert_agree(job, chart, solve(job, grid=point), np.s_[8:9, 8:9])
 
     def test_level_crossings_on_hill_charts(self):
         """A negligible cubic term takes the job from the Hill methods."""
@@ -54,50 +53,47 @@ class RandomJobs(Case):
             draw = random.Random(seed)
             size = draw.choice([0.3, 1, 4])
             condition = f"{draw.choice(['abs(z)', 'z', '-z'])} > {draw.uniform(1.1, 6):.2f}"
-            ddz = f"-(a - 2*q*cos({draw.uniform(1.5, 3):.2f}*t))*z"
+            equation = f"z'' = -(a - 2*q*cos({draw.uniform(1.5, 3):.2f}*t))*z"
             job = {
-                "z": {"ddz": ddz, "start": [1, 0], "t": 30},
+                "equations": equation,
+                "start": {"z": 1, "z'": 0},
+                "t": 30,
                 "grid": {"q": np.linspace(0, size, 40), "a": np.linspace(-0.3, size, 40)},
                 "output": {
                     f"{kind}_": f"{kind}({condition})" for kind in ("first", "last", "count")
                 },
             }
-            nonlinear = solve(job, z=job["z"] | {"ddz": ddz + " - 1e-200*z^3"})
+            nonlinear = solve(job, equations=equation + " - 1e-200*z^3")
             self.assertGreater(self.assert_agree(job, solve(job), nonlinear), 4000)
 
 
-class TabulatedDrives(Case):
-    """Drives that no formula of the job expresses, against a job that has such a formula."""
+class Drives(Case):
+    """Drives that are hard to start, against a plain formula for each."""
 
-    def compare(self, keys, formula, start=0):
-        for ddz in "-(a + q*w)*z", "-0.1*dz - a*sin(z) + q*w":
-            job = {
-                "z": {"ddz": ddz, "start": [1, 0], "t": [start, 12]},
-                "grid": make_grid(3),
-                "output": {"x": "z(12)", "m": "mean(z^2)", "n": "count(dz > 0.1)"},
-            }
-            if "period" in keys["w"] and "sin" in ddz:
-                continue  # a period requires Hill's form
-            chart = solve(job, **keys)
-            self.assertEqual(self.assert_agree(job, chart, solve(job, w=formula)), 27)
+    def compare(self, formula, w, background=(), first=0, forces=(LINEAR,)):
+        """The response begins at the time `first`, and the background at 0."""
+        for force in forces:
+            window = f", t > {first}" if first else ""
+            output = {"x": "z(12)", "m": f"mean(z^2{window})", "n": f"count(z' > 0.1{window})"}
+            job = {"equations": f"z'' = {force}", "start": {"z": 1, "z'": 0}, "t": [first, 12]}
+            job |= {"let": {"w": formula}, "grid": make_grid(3), "output": output}
+            equations = [
+                *background,
+                f"z'' = (t > {first})*({force})" if first else job["equations"],
+            ]
+            start = job["start"] | ({"y": 1, "y'": 0} if background else {})
+            chart = solve(job, equations=equations, start=start, t=12, let={"w": w})
+            self.assertEqual(self.assert_agree(job, chart, solve(job)), 27)
             assert_array_equal(chart.status, 1)
 
-    def test_knots(self):
-        self.compare(
-            {"w": {"is": "cos(2*t)", "interpolation": "cspline", "knots": 600}}, "cos(2*t)"
-        )
-
     def test_a_background_that_starts_earlier(self):
-        self.compare({"y": {"f": "4", "start": [1, 0]}, "w": "y"}, "cos(2*t)", start=1)
+        self.compare("cos(2*t)", "y", ["y'' = -4*y"], first=1, forces=(LINEAR, PENDULUM))
 
     def test_a_background_that_starts_at_a_singular_point(self):
-        self.compare({"y": {"ddy": "-2*dy/t - y^5", "start": [1, 0]}, "w": "y"}, "(1 + t^2/3)^-0.5")
+        self.compare("(1 + t^2/3)^-0.5", "y", ["y'' = -2*y'/t - y^5"])
 
     def test_a_formula_without_a_series_at_the_start(self):
-        self.compare({"w": "t^-t"}, "(t + 1e-17)^-t")
-
-    def test_a_periodic_continuation(self):
-        self.compare({"w": {"is": "(t - 1)^2", "period": 2}}, "(mod(t, 2) - 1)^2")
+        self.compare("(t + 1e-17)^-t", "t^-t")
 
 
 class ClosedForms(unittest.TestCase):

@@ -38,8 +38,8 @@ class SmallBatches(unittest.TestCase):
         self.expect_same_bits((3, 9, 20, 40, 60), output={"F": "x(10)"}, **job)
 
     def test_a_second_order_equation(self):
-        job = {"start": [1, 0], "t": 300, "output": {"F": "z(300)"}}
-        self.expect_same_bits((33, 41, 49), ddz="-k*sin(z)", **job)
+        job = {"start": {"z": 1, "z'": 0}, "t": 300, "output": {"F": "z(300)"}}
+        self.expect_same_bits((33, 41, 49), equations="z'' = -k*sin(z)", **job)
 
     def test_a_stiff_point_beside_one_that_takes_explicit_steps(self):
         """The first step after a jump is limited by the change of the divisor, which is a state."""

@@ -8,12 +8,13 @@ import hillsweep as hs
 import numpy as np
 
 T = np.linspace(0, 1e5, 50_001)
+MATHIEU = {"equations": "z'' + (a + q*cos(2*t))*z = 0", "start": {"z": 1, "z'": 0}}
 
 
 def solve(t: Any, output: dict[str, str], **axes: Any) -> Any:
     with warnings.catch_warnings():
         warnings.simplefilter("ignore")
-        return hs.solve(w="cos(2*t)", period="pi", t=t, output=output, tolerance=1e-10, **axes)
+        return hs.solve(MATHIEU, period="pi", t=t, output=output, tolerance=1e-10, **axes)
 
 
 class Pieces(unittest.TestCase):

@@ -116,9 +116,9 @@ class Integrals(Case):
         self.check(NOISY, "expect(integral(x))", 1 - exp(-2), largest=0.2)
         self.check(NOISY | {"start": {"x": 0}}, "expect(duration(x > 0))", 1, largest=0.2)
         self.check(NOISY, "expect(rms(x)^2)", 0.5 + (1 - exp(-4)) / 8, largest=0.2)
-        hill = {"w": "cos(2*t)", "z": {"t": [0, 1]}, "grid": {"q": [0], "a": [1]}}
+        hill = {"equations": "z'' + (a + q*cos(2*t))*z = 0", "start": {"z": 1, "z'": 0}, "t": 1}
+        hill["grid"] = {"q": [0], "a": [1]}
         self.check(hill, {"F": "integral(z) + duration(z > cos(0.5))"}, np.sin(1) + 0.5)
-        self.refuse(hill, {"F": "std(z)"}, '"equations"')
 
     def test_a_window_beyond_the_span(self):
         for output in "integral(x, t < 24)", "duration(x > 0.5, t > -1)":

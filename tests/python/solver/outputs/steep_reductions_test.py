@@ -107,7 +107,7 @@ class SingularStarts(unittest.TestCase):
     ) -> None:
         for tolerance, useful in (1e-4, 0.1), (1e-13, 1e-4):
             with self.subTest(output=output, tolerance=tolerance):
-                job = {"z": z, "output": {"F": output}, "solver": "tile"}
+                job = z | {"output": {"F": output}, "solver": "tile"}
                 chart = all_methods.solve(job, a=LONG, tolerance=tolerance)
                 assert_covers(chart, true, useful if is_useful else math.inf)
 
@@ -118,21 +118,24 @@ class SingularStarts(unittest.TestCase):
 
         angle = 1.5 * np.sqrt(LONG)
         fall = math.log(2) + 2 * average_log_sine(angle / 2)
-        z = {"ddz": "-a*z", "start": [1, 0], "t": [0, 1.5]}
+        z = {"equations": "z'' = -a*z", "start": {"z": 1, "z'": 0}, "t": [0, 1.5]}
         self.check_tolerances(
-            "mean(log(abs(dz)))", z, np.log(LONG) / 2 + average_log_sine(angle), is_useful=False
+            "mean(log(abs(z')))", z, np.log(LONG) / 2 + average_log_sine(angle), is_useful=False
         )
         self.check_tolerances("mean(log(1 - z))", z, fall)
-        forced = z | {"ddz": "1 - a*z", "start": [0, 0]}
+        forced = z | {"equations": "z'' = 1 - a*z", "start": {"z": 0, "z'": 0}}
         self.check_tolerances("mean(log(z))", forced, fall - np.log(LONG), is_useful=False)
 
     def test_a_removable_singularity(self) -> None:
-        z, lowest = {"ddz": "-a*z", "start": [0, 1], "t": [0, 20]}, -(LONG**-0.5)
+        z, lowest = (
+            {"equations": "z'' = -a*z", "start": {"z": 0, "z'": 1}, "t": [0, 20]},
+            -(LONG**-0.5),
+        )
         self.check_tolerances("max(z/(exp(z) - 1))", z, lowest / np.expm1(lowest))
 
     def test_a_cusp_is_no_pole(self) -> None:
-        z = {"ddz": "-a*z", "start": [1, 0], "t": [0, 3]}
-        self.check_tolerances("max(sqrt(abs(dz)))", z, LONG**0.25)
+        z = {"equations": "z'' = -a*z", "start": {"z": 1, "z'": 0}, "t": [0, 3]}
+        self.check_tolerances("max(sqrt(abs(z')))", z, LONG**0.25)
 
 
 class Work(unittest.TestCase):
@@ -140,7 +143,8 @@ class Work(unittest.TestCase):
         """Following each of its oscillations would take minutes."""
         signal.setitimer(signal.ITIMER_VIRTUAL, KILL_AFTER_S)
         self.addCleanup(signal.setitimer, signal.ITIMER_VIRTUAL, 0)
-        job = {"w": "-2*cos(2*t)", "damping": "0.1", "t": 40, "output": "mean(cos(z)^2)"}
+        job = {"equations": "z'' + 0.1*z' + (a - 2*q*cos(2*t))*z = 0", "start": {"z": 1, "z'": 0}}
+        job |= {"t": 40, "output": "mean(cos(z)^2)"}
         chart = all_methods.solve_quietly(q=np.linspace(0, 1, 6), a=np.linspace(0.5, 5, 6), **job)
         assert_array_equal(chart.status[0], 1)
 

@@ -1,5 +1,4 @@
-"""Difficult second-order equations of the y/w/z form, whose solutions are known in closed form or
-to many digits."""
+"""Difficult second-order equations, whose solutions are known in closed form or to many digits."""
 
 import unittest
 import warnings
@@ -10,7 +9,7 @@ from numpy import cos, exp, pi, sin, sqrt
 from numpy.testing import assert_array_equal, assert_array_less
 from repository import ROOT
 from scipy.special import ellipj
-from true_values import FINITE, assert_all_done, assert_covers, second_order
+from true_values import FINITE, assert_all_done, assert_covers, second_order, system
 
 DONE, FAILED, OVERFLOW = 1, 2, 3
 
@@ -43,8 +42,8 @@ class ClosedForms(unittest.TestCase):
     def test_the_damped_pendulum_in_quadruple_precision(self):
         q, a, *true = np.loadtxt(ROOT / "tests/truth/general/pendulum.txt")[:, 2:].T
         t, size = np.linspace(0, 10, 201)[157], 1 + np.hypot(*true)
-        job = {"z": {"ddz": "-a*dz - q*sin(z)", "start": [1, 0], "t": t}}
-        job["output"] = {x: f"{x}({t})" for x in ("z", "dz", "lnabs")}
+        job = {"equations": "z'' = -a*z' - q*sin(z)", "start": {"z": 1, "z'": 0}, "t": t}
+        job["output"] = {"z": f"z({t})", "dz": f"z'({t})", "lnabs": f"lnabs(z({t}))"}
         for tolerance in 1e-6, 1e-9, 1e-11:
             chart = hs.solve(job, points={"q": q, "a": a}, tolerance=tolerance)
             for name, x in zip(("z", "dz"), true, strict=True):
@@ -59,8 +58,8 @@ class ClosedForms(unittest.TestCase):
 
     def test_the_jacobian_varies_faster_than_the_solution(self):
         for force in (
-            "-a^2*z*(1 + (z^2 + dz^2/a^2 - 1)/4)",
-            "-a^2*z - 2*(z^2 + dz^2/a^2 - 1)*dz",
+            "-a^2*z*(1 + (z^2 + z'^2/a^2 - 1)/4)",
+            "-a^2*z - 2*(z^2 + z'^2/a^2 - 1)*z'",
             "-a^2*cos(a*t) - (2 + cos(9*t))*sin(z - cos(a*t))",
             "-a^2*cos(a*t) - 4*t^2*sin(z - cos(a*t))",
         ):
@@ -69,19 +68,19 @@ class ClosedForms(unittest.TestCase):
 
     def test_errors_grow_only_as_a_power_if_the_frequency_depends_on_the_amplitude(self):
         for t in 200, 2000:
-            self.check_cosine("-a^2*z*(1 + 4*(z^2 + dz^2/a^2 - 1))", t, 1e-3)
-        self.check_cosine("-a^2*z*(z^2 + dz^2/a^2) + 1e-30*t*z", 15000, 1e-3)
+            self.check_cosine("-a^2*z*(1 + 4*(z^2 + z'^2/a^2 - 1))", t, 1e-3)
+        self.check_cosine("-a^2*z*(z^2 + z'^2/a^2) + 1e-30*t*z", 15000, 1e-3)
 
     def test_an_equilibrium(self):
-        self.check_cosine("-0.1*dz + a*(z - z^3)", 30, 1e-9, factor=0)
+        self.check_cosine("-0.1*z' + a*(z - z^3)", 30, 1e-9, factor=0)
 
     def test_narrow_pulses_and_a_narrow_step_of_the_potential(self):
         for s in 0.1, 1e-3, 1e-6, 1e-9:
             tails = (np.arctan(30 / s) + np.arctan(20 / s)) / pi
-            self.check(f"exp(-((t - 20)/{s})^2)/{s}", [0, 0], 50, sqrt(pi), output="dz({})")
-            self.check(f"{s}/(pi*((t - 20)^2 + {s}^2))", [0, 0], 50, tails, output="dz({})")
+            self.check(f"exp(-((t - 20)/{s})^2)/{s}", [0, 0], 50, sqrt(pi), output="z'({})")
+            self.check(f"{s}/(pi*((t - 20)^2 + {s}^2))", [0, 0], 50, tails, output="z'({})")
             hill = f"-0.05/{s}*(1 - tanh((z - 5)/{s})^2)"
-            self.check(hill, [0, 1], 50, sqrt(0.8), np.inf if s < 1e-5 else 1e-9, "dz({})")
+            self.check(hill, [0, 1], 50, sqrt(0.8), np.inf if s < 1e-5 else 1e-9, "z'({})")
 
     def test_taylor_series_most_of_whose_terms_vanish(self):
         for case in (
@@ -106,7 +105,7 @@ class ClosedForms(unittest.TestCase):
     def test_forces_that_begin_as_a_fractional_power(self):
         self.check("-z*sqrt(abs(z))", [0, 1], 6, -0.4299089565694)
         self.check("0.1*cos(t) - max(z, 0)^1.5", [0, 0], 6, -0.37106699262593)
-        self.check("z*dz + sqrt(t)", [1, 0.5], 0.7, 1.686764888124168)
+        self.check("z*z' + sqrt(t)", [1, 0.5], 0.7, 1.686764888124168)
 
     def test_crossings_of_the_level_at_which_the_equation_switches(self):
         self.check("-z - 10*max(z - 1, 0)", [0.1, 2.5], 9, 4, output="count(z = 1)")
@@ -122,7 +121,7 @@ class ClosedForms(unittest.TestCase):
         q, a = np.meshgrid(*grid.values(), indexing="ij")
         d = a * sqrt(1 - q * q)
         true = (1 - exp(-q * a * 7.5) * (cos(d * 7.5) + q * a / d * sin(d * 7.5))) / a**2
-        chart = solve("step(t - 7.5) - 2*q*a*dz - a^2*z", [0, 0], 15, **grid)
+        chart = solve("step(t - 7.5) - 2*q*a*z' - a^2*z", [0, 0], 15, **grid)
         assert_all_done(chart, true, 1e-8, slack=1e-15)
 
     def test_free_motion_under_jumps_and_pulses(self):
@@ -134,10 +133,9 @@ class ClosedForms(unittest.TestCase):
         self.check("sin(t/2)^50", [0, 0], 50, 140.34000919443656, 1e-7)
 
     def test_jumps_of_the_drive_and_of_the_force(self):
-        for w in {"is": "step(t - 3)"}, {"is": "step(t - 3)", "breaks": [3]}:
-            for t, true in (3, 0), (8, [[0, 12.5], [12.5, 25]]):
-                keys = {"w": w | {"t": [0, 12]}, "q": [0, 1], "a": [0, 1]}
-                self.check("q*w + a*step(t - 3)", [0, 0], t, np.array(true), 1e-12, **keys)
+        for t, true in (3, 0), (8, [[0, 12.5], [12.5, 25]]):
+            keys = {"w": "step(t - 3)", "q": [0, 1], "a": [0, 1]}
+            self.check("q*w + a*step(t - 3)", [0, 0], t, np.array(true), 1e-12, **keys)
         a = np.array([1, 2, 3])  # the motion consists of parabolas
         quarter = sqrt(2 / a)
         turns = np.round(7.85 / (2 * quarter))
@@ -148,40 +146,40 @@ class ClosedForms(unittest.TestCase):
         self.check("-1e31*z", [1, 0], 1e-13, cos(sqrt(1e5)), 1e-8)
 
     def test_dry_friction(self):
-        self.check("-z - 0.1*sign(dz)", [1, 0], 9, 0.1 + 0.5 * cos(9), 1e-8)
+        self.check("-z - 0.1*sign(z')", [1, 0], 9, 0.1 + 0.5 * cos(9), 1e-8)
         for friction in (
-            "0.3*sign(dz)",
-            "0.3*abs(dz)/dz",
-            "0.3*dz/abs(2*dz)/0.5",
-            "0.3*step(dz) + 0.3*step(-dz)",
-            "0.2*sign(dz) + 0.1*sign(-3*dz)",
+            "0.3*sign(z')",
+            "0.3*abs(z')/z'",
+            "0.3*z'/abs(2*z')/0.5",
+            "0.3*step(z') + 0.3*step(-z')",
+            "0.2*sign(z') + 0.1*sign(-3*z')",
         ):
             self.check(f"-z - {friction}", [1, 0], 30, -0.2, 1e-12)
-            self.check(f"-z - {friction}", [1, 0], 30, 0, 0, "dz({})")
+            self.check(f"-z - {friction}", [1, 0], 30, 0, 0, "z'({})")
         for t in 3, 8, 15:  # the mass slips from t = 3 on
-            self.check("0.1*t - z - 0.3*sign(dz)", [0, 0], t, 0.1 * (t - 3 - sin(t - 3)), 1e-10)
+            self.check("0.1*t - z - 0.3*sign(z')", [0, 0], t, 0.1 * (t - 3 - sin(t - 3)), 1e-10)
 
     def test_sliding_on_a_belt_and_on_the_switching_line_of_a_relay(self):
-        caught, belt = np.arcsin(0.2), "-z - 0.5*sign(dz - 0.1)"
+        caught, belt = np.arcsin(0.2), "-z - 0.5*sign(z' - 0.1)"
         self.check(belt, [0, 0], 3, 0.5 * (1 - cos(caught)) + 0.1 * (3 - caught), 1e-12)
         self.check(belt, [0, 0], 9, 0.5 + 0.1 * sin(9 - caught - 5 * cos(caught)), 1e-10)
-        for output, true in ("z({})", exp(-10)), ("dz({})", -exp(-10) / 2):
-            self.check("-z - 2*sign(dz + z/2)", [1, -0.5], 20, true, 1e-12, output)
+        for output, true in ("z({})", exp(-10)), ("z'({})", -exp(-10) / 2):
+            self.check("-z - 2*sign(z' + z/2)", [1, -0.5], 20, true, 1e-12, output)
 
     def test_stiff_equations(self):
         follower = (1e6 * exp(100j) / (1e6 - 1 + 1e4j)).real
-        self.check("-1e6*(z - cos(t)) - 1e4*dz", [0, 0], 100, follower, 1e-10)
+        self.check("-1e6*(z - cos(t)) - 1e4*z'", [0, 0], 100, follower, 1e-10)
         for tolerance, distance in (1e-9, 1e-9), (1e-12, 1e-11):
-            van_der_pol = "1000*(1 - z^2)*dz - z", [2, 0], 2000, 1.706167732170465
+            van_der_pol = "1000*(1 - z^2)*z' - z", [2, 0], 2000, 1.706167732170465
             self.check(*van_der_pol, distance, tolerance=tolerance)
-        self.check("-1e7*dz - max(z, -9)", [1, 0], 10, exp(-1e-6) * (1 + 1e-14))
+        self.check("-1e7*z' - max(z, -9)", [1, 0], 10, exp(-1e-6) * (1 + 1e-14))
 
     def test_ever_faster_rotation(self):
-        rotor, z, dz = ("2*dz - 4*sin(z)", [1, 0], 5), -8937.63467675596474, -17877.8820983135982
+        rotor, z, dz = ("2*z' - 4*sin(z)", [1, 0], 5), -8937.63467675596474, -17877.8820983135982
         self.check(*rotor, z, 1e-3, tolerance=1e-6)
-        self.check(*rotor, dz, 2e-2, "dz({})", tolerance=1e-6)
+        self.check(*rotor, dz, 2e-2, "z'({})", tolerance=1e-6)
         self.check(*rotor, z, 1e-6, tolerance=1e-10)
-        chirp = "1 + cos(20*t^2) - 10*dz - 25*z"
+        chirp = "1 + cos(20*t^2) - 10*z' - 25*z"
         self.check(chirp, [1, 0], 20, 0.0399999166364059594, 1e-8, tolerance=1e-7)
 
     def test_poles(self):
@@ -199,7 +197,7 @@ class ClosedForms(unittest.TestCase):
         assert_covers((chart["F"][1::2], chart.error["F"][1::2]), [cos(10), np.cosh(20)])
 
     def test_points_that_must_fail(self):
-        self.assert_reason("chattering", "-sign(z) - 0.5*sign(dz)", [1, 0], 9)
+        self.assert_reason("chattering", "-sign(z) - 0.5*sign(z')", [1, 0], 9)
         self.assert_reason("beyond t = ", "-z + log(9 - t)*z^3", [1, 0], 10)
         chart = self.assert_reason("not a finite number", "-z + sqrt(a)", [1, 0], 9, a=[-1, 1])
         assert_array_equal(chart.status, [FAILED, DONE])
@@ -209,39 +207,27 @@ class ClosedForms(unittest.TestCase):
         chart = solve(f"-(a + q*w)*z + {w}", [1, 0], 12, w=w, q=[0, 2, 4], a=np.linspace(-2, 7, 5))
         assert_array_equal(chart.status, DONE)
 
-    def test_a_background_that_is_integrated_at_every_point(self):
-        y = {"f": "1 + 0.3*cos(1.7*t)", "t": [-1, 20], "start": [1, 0.2]}
-        hill = {"u": "0.1*y", "v": "1 + 0.05*cos(t)", "damping": "0.1 + 0.02*dy"}
-        output = {"z": "z(7.85)", "dz": "dz(7.3)"}
-        wronskian = {"W": "z1(9)*dz2(9) - z2(9)*dz1(9)", "Z": "z2(9)"}
-        for z, more in (hill, wronskian), ({"ddz": "-a*dz - q*w*sin(z)"}, {}):
-            job = {"y": y, "z": z | {"start": [1, 0], "t": 10}, "output": output | more}
-            exact, coupled = (
-                hs.solve(job, w={"is": "y^2 - 0.1*dy", "interpolation": x}, q=[0, 1, 2], a=[0.1, 2])
-                for x in ("exact", "coupled")
-            )
-            for name in exact:
-                assert_all_done(coupled, exact[name], name=name, slack=exact.error[name])
-
     def test_a_background_that_depends_on_an_axis(self):
         """y is A cn(A t), and Lamé's equation has the solutions cn and dn."""
-        amplitudes, y = np.linspace(0.5, 2, 7), {"ddy": "-y^3", "start": ["A", 0]}
-        chart = solve("-(c*A^2 + y^2)*z", [1, 0], 15, y=y, c=[0, -0.5], A=amplitudes)
+        amplitudes = np.linspace(0.5, 2, 7)
+        equations = ["y'' = -y^3", "z'' = -(c*A^2 + y^2)*z"]
+        job = system(equations, {"y": "A", "y'": 0, "z": 1, "z'": 0}, 15, "z(15)")
+        chart = hs.solve(job, c=[0, -0.5], A=amplitudes, threads=1)
         assert_all_done(chart, ellipj(15 * amplitudes, 0.5)[1:3], 1e-8, slack=1e-13)
 
     def test_a_narrow_pulse_in_a_linear_background(self):
         """The integrator for nonlinear backgrounds would leave no digit of this chart."""
-        job = {"y": {"f": "1 + 1e4*exp(-((t - 3)/1e-5)^2)", "start": [1, 0]}, "w": "y"}
-        job |= {"q": np.linspace(0, 1, 40), "a": np.linspace(1, 7, 40)}
-        chart = solve("-(a + q*w)*z", [1, 0], 10, **job)
-        single = solve("-(a + q*w)*z", [1, 0], 10, **job, solver="taylor")
+        equations = ["y'' = -(1 + 1e4*exp(-((t - 3)/1e-5)^2))*y", "z'' = -(a + q*y)*z"]
+        job = system(equations, {"y": 1, "y'": 0, "z": 1, "z'": 0}, 10, "z(10)")
+        job["grid"] = {"q": np.linspace(0, 1, 40), "a": np.linspace(1, 7, 40)}
+        chart, single = (hs.solve(job, solver=x, threads=1) for x in ("auto", "taylor"))
         assert_all_done(chart, single["F"], 1e-10, slack=single.error["F"])
 
     def test_a_point_has_the_same_bits_without_its_neighbours(self):
         for force, side in (
-            ("-max(z, 0)^1.5 - min(z, 0) - 0.1*dz", 20),
-            ("-z - q*sign(dz) + cos(a*t)", 20),
-            ("-3000*q*(dz + sin(z)) - a*z", 7),
+            ("-max(z, 0)^1.5 - min(z, 0) - 0.1*z'", 20),
+            ("-z - q*sign(z') + cos(a*t)", 20),
+            ("-3000*q*(z' + sin(z)) - a*z", 7),
         ):
             grid = {"q": np.linspace(0, 1, side), "a": np.linspace(0.5, 2, side)}
             plan = hs.plan(second_order(force, ["a", "q"], 20, "z(20)"), **grid)

@@ -1,4 +1,4 @@
-"""The two forms of a job have the same outputs, and the same fast methods."""
+"""Single second-order equations: the fast methods, the orders of axes, and long runs."""
 
 import itertools
 import os
@@ -15,6 +15,7 @@ from true_values import assert_covers
 
 CHART = {"q": np.linspace(0, 2, 60), "a": np.linspace(-1, 7, 70)}
 MATHIEU = "x'' + (a - 2*q*cos(2*t))*x = 0"
+START = {"z": 1, "z'": 0}
 # The Keller-Miksis equation, over 1,088 cycles of the sound field.
 BUBBLE = {
     "let": {
@@ -28,16 +29,14 @@ BUBBLE = {
         "PA": 1.5e5,
         "pg": "(Pi - pv + 2*sg/R0)*(R0/R)^4.2",
         "R": "z*R0",
-        "V": "dz*R0*f",
+        "V": "z'*R0*f",
         "ph": "2*pi*t",
     },
-    "z": {
-        "ddz": "(((pg*(1 - 3.2*V/cL) - (Pi - pv + PA*sin(ph))*(1 + V/cL) - 2*sg/R - 4*vis*V/R"
-        " - R/cL*PA*2*pi*f*cos(ph))/rho - 1.5*(1 - V/(3*cL))*V^2)"
-        "/(R*(1 - V/cL) + 4*vis/(rho*cL)))/(R0*f^2)",
-        "start": [1, 0],
-        "t": 1088,
-    },
+    "equations": "z'' = (((pg*(1 - 3.2*V/cL) - (Pi - pv + PA*sin(ph))*(1 + V/cL) - 2*sg/R"
+    " - 4*vis*V/R - R/cL*PA*2*pi*f*cos(ph))/rho - 1.5*(1 - V/(3*cL))*V^2)"
+    "/(R*(1 - V/cL) + 4*vis/(rho*cL)))/(R0*f^2)",
+    "start": START,
+    "t": 1088,
     "grid": {"f": [2e4]},
     "output": {"m": "max(z, t > 1024)"},
 }
@@ -47,21 +46,8 @@ def check_output(chart, name, true, slack=1e-13):
     assert_covers(chart, true, 1e-6 * (1 + np.abs(true)), name=name, slack=slack)
 
 
-class HillAsEquations(unittest.TestCase):
-    def test_the_original_problem(self):
-        times, output = np.linspace(0, 10, 201), {"F": "1 + z(t[157])"}
-        y = {"f": "1 + 0.3*cos(1.7*t)", "start": [1, 0]}
-        released = all_methods.solve(y=y, w="y", t=times, output=output, **CHART)
-        equations = ["y'' + (1 + 0.3*cos(1.7*t))*y = 0", "z'' + (a + q*y)*z = 0"]
-        start = {"y": 1, "y'": 0, "z": 1, "z'": 0}
-        chart = all_methods.solve(equations, start=start, t=times, output=output, **CHART)
-        check_output(chart, "F", released["F"], released.error["F"])
-
-    def test_the_rotation_number(self):
-        chart = all_methods.solve(MATHIEU, output=["nu", "mu"], **CHART)
-        released = all_methods.solve(ddz="-(a - 2*q*cos(2*t))*z", output=["nu", "mu"], **CHART)
-        for name in ("nu", "mu"):
-            check_output(chart, name, released[name], released.error[name] + 1e-13)
+class HillEquations(unittest.TestCase):
+    def test_the_rotation_number_needs_a_single_equation(self):
         with self.assertRaisesRegex(hs.JobError, "a single real, linear second-order equation"):
             all_methods.solve([MATHIEU + " + y", "y' = x - y"], output="nu", **CHART)
 
@@ -85,7 +71,7 @@ class HillAsEquations(unittest.TestCase):
         check_output(chart, "F", np.sin(end[:, None] * k) / k)
 
 
-class NonlinearOscillatorAsEquations(unittest.TestCase):
+class NonlinearOscillator(unittest.TestCase):
     K = np.linspace(1.5, 3, 100)
 
     def solve_both_ways(self, equation, start, axis, threads=1):
@@ -129,37 +115,28 @@ class NonlinearOscillatorAsEquations(unittest.TestCase):
 class TermsWithAFactorOfZero(unittest.TestCase):
     """Equal bits show that the job is solved as if the term were absent."""
 
-    PLAIN = "-(k + b*cos(2*t))*z"
+    PLAIN = "z'' = -(k + b*cos(2*t))*z"
 
     def setUp(self):
         self.axes = {"k": np.linspace(1.5, 3, 53), "b": np.linspace(0.1, 0.4, 47)}
 
-    def solve(self, ddz, output="z(20)", end=20, **job):
-        return all_methods.solve(
-            ddz=ddz, start=[1, 0], t=end, output={"x": output}, threads=3, **job
-        )["x"]
+    def solve(self, equation, output="z(20)", end=20, **job):
+        job |= {"start": START, "t": end, "output": {"x": output}}
+        return all_methods.solve(equation, threads=3, **job)["x"]
 
     def test_a_constant_or_an_axis_in_any_place(self):
         k, b = self.axes.values()
-        for term, output in ("e*z^3", "z(20)"), ("e*dz", "max(abs(z))"):
+        for term, output in ("e*z^3", "z(20)"), ("e*z'", "max(abs(z))"):
             true = self.solve(self.PLAIN, output, **self.axes)
             for job in {"e": 0, **self.axes}, {"e": [0], **self.axes}, {"k": k, "b": b, "e": [0]}:
                 with self.subTest(term=term, order=list(job)):
                     value = self.solve(f"{self.PLAIN} - {term}", output, **job)
                     assert_array_equal(value.squeeze(), true)
 
-    def test_equations(self):
-        job = {"start": {"z": 1, "z'": 0}, "t": 20, "output": {"x": "z(20)"}, **self.axes}
-        chart = all_methods.solve(f"z'' = {self.PLAIN} - e*z^3", e=[0], **job)
-        assert_array_equal(
-            chart["x"].squeeze(), all_methods.solve(f"z'' = {self.PLAIN}", **job)["x"]
-        )
-
     def test_the_other_factor_need_not_be_finite(self):
         job = {"t": 1, "output": {"x": "z(1)"}}
         for force in "-k*z + e*log(z - 2)", "-k*sin(z) + e*log(z - 2)", "-k*z + e*log(t - 2)*z":
             for form in (
-                {"ddz": force, "start": [1, 0]},
                 {"equations": f"z'' = {force}", "start": {"z": 1, "z'": 0}},
                 {"equations": [f"z'' = {force} + s", "s' = z"], "start": {"z": 1, "z'": 0, "s": 0}},
             ):
@@ -171,47 +148,53 @@ class TermsWithAFactorOfZero(unittest.TestCase):
                         assert_array_equal(value.ravel(), np.ravel(true))
 
     def test_a_term_of_the_drive(self):
-        job = {"ddz": "-(k + b*w)*z", "output": "z(3000)", "end": 3000, "k": [2, 3], "b": [0.1]}
+        job = {
+            "equation": "z'' = -(k + b*w)*z",
+            "output": "z(3000)",
+            "end": 3000,
+            "k": [2, 3],
+            "b": [0.1],
+        }
         value = self.solve(w="cos(2*t) + 0*cos(sqrt(2)*t)", **job)
         assert_allclose(value, self.solve(w="cos(2*t)", **job), rtol=1e-14)
 
     def test_scattered_points_keep_the_term(self):
-        z = {"ddz": self.PLAIN + " - e*z^3", "start": [1, 0], "t": 20}
+        job = {"equations": self.PLAIN + " - e*z^3", "start": START, "t": 20}
         grid = {name: values.tolist() for name, values in self.axes.items()} | {"e": [0]}
-        value = hs.plan({"z": z, "grid": grid, "output": {"x": "z(20)"}})(k=2, b=0.2, e=1)["x"]
+        value = hs.plan(job | {"grid": grid, "output": {"x": "z(20)"}})(k=2, b=0.2, e=1)["x"]
         assert_allclose(value, self.solve(self.PLAIN + " - z^3", k=2, b=0.2), atol=1e-8)
 
     def test_the_term_counts_for_the_period(self):
-        equation = f"z'' = {self.PLAIN} - e*cos(t)*z"
+        equation = f"{self.PLAIN} - e*cos(t)*z"
         alone = all_methods.solve(equation, output="trace", e=[0], k=[2, 3], b=[0.1, 0.2])
         both = all_methods.solve(equation, output="trace", e=[0, 1], k=[2, 3], b=[0.1, 0.2])
         assert_allclose(alone["trace"][0], both["trace"][0], atol=1e-8)
 
 
-class NewOutputsOfTheSecondOrderForm(unittest.TestCase):
+class Outputs(unittest.TestCase):
     def test_events(self):
         r = np.array([0.5, 0.8])
-        job = {"z": {"ddz": "-1", "start": [1, 0], "t": 2}, "grid": {"r": r}}
-        job["events"] = {"impact": {"when": "z < 0", "set": {"dz": "-r*dz"}}}
-        chart = all_methods.solve(job | {"output": {"n": "count(impact)", "v": "dz(2)"}})
+        job = {"equations": "z'' = -1", "start": START, "t": 2, "grid": {"r": r}}
+        job["events"] = {"impact": {"when": "z < 0", "set": {"z'": "-r*z'"}}}
+        chart = all_methods.solve(job | {"output": {"n": "count(impact)", "v": "z'(2)"}})
         assert_array_equal(chart["n"], 1)
         check_output(chart, "v", r * 2**0.5 - (2 - 2**0.5))
         self.assertEqual(all_methods.solve(chart.job), chart)
         job["events"] = {"ground": {"when": "z < r", "stop": True}}
-        chart = all_methods.solve(job | {"output": {"T": "end", "v": "dz(end)"}})
+        chart = all_methods.solve(job | {"output": {"T": "end", "v": "z'(end)"}})
         check_output(chart, "T", np.sqrt(2 * (1 - r)))
         check_output(chart, "v", -np.sqrt(2 * (1 - r)))
 
     def test_computed_times_sections_and_derivatives(self):
         k = np.array([1.0, 2.0])
-        output = {"v": "dz(first(z < 0))", "s": "section(dz, z < 0, 3)", "d": "diff(z(3), k)"}
-        chart = all_methods.solve(ddz="-k^2*z", start=[1, 0], t=20, k=k, output=output)
+        output = {"v": "z'(first(z < 0))", "s": "section(z', z < 0, 3)", "d": "diff(z(3), k)"}
+        chart = all_methods.solve(equations="z'' = -k^2*z", start=START, t=20, k=k, output=output)
         check_output(chart, "v", -k)
         check_output(chart, "s", -np.c_[k, k, k])
         check_output(chart, "d", -3 * np.sin(3 * k))
 
     def test_multipliers_and_lyapunov_exponents(self):
-        point = {"w": "-2*cos(2*t)", "q": [0.5], "a": [1]}
+        point = {"equations": MATHIEU, "start": {"x": 1, "x'": 0}, "q": [0.5], "a": [1]}
         mu = all_methods.solve(output="mu", **point)["mu"]
         chart = all_methods.solve(output={"m": "log(abs(multiplier[0]))/pi"}, **point)
         check_output(chart, "m", mu, 1e-9)
@@ -219,23 +202,27 @@ class NewOutputsOfTheSecondOrderForm(unittest.TestCase):
         assert_allclose(chart["m"], mu, atol=0.01)
 
     def test_a_window_that_depends_on_an_axis(self):
-        job = {"ddz": "-dz - z - z^3 + cos(2*pi*f*t)", "start": [0, 0], "t": [0, "10/f"]}
+        job = {
+            "equations": "z'' = -z' - z - z^3 + cos(2*pi*f*t)",
+            "start": {"z": 0, "z'": 0},
+            "t": [0, "10/f"],
+        }
         chart = all_methods.solve(f=[0.1, 0.2], output={"top": "max(z, t > 8/f)"}, **job)
         check_output(chart, "top", [0.826250547, 0.801464747], 1e-9)
 
 
-class EitherWay(unittest.TestCase):
+class ChoiceOfMethod(unittest.TestCase):
     def test_a_logarithm_beyond_overflow(self):
-        y = {"ddy": "-sin(y)", "start": ["y0", 0]}
-        job = {"y": y, "ddz": "(400 + 1e-12*y)*z", "t": 50, "output": {"L": "lnabs(50)"}}
+        job = {"equations": ["y'' = -sin(y)", "z'' = (400 + 1e-12*y)*z"], "t": 50}
+        job |= {"start": {"y": "y0", "y'": 0} | START, "output": {"L": "lnabs(z(50))"}}
         chart = all_methods.solve(y0=np.linspace(0.1, 1, 8), **job)
         check_output(chart, "L", np.full(8, 1000 - np.log(2)), 1e-9)
 
     def test_reductions_that_pass_a_pole_of_their_argument(self):
-        job = {"ddz": "-a*z - 1e-30*q*z^3", "start": [1, 0], "t": "2*pi"}
+        job = {"equations": "z'' = -a*z - 1e-30*q*z^3", "start": START, "t": "2*pi"}
         job |= {"q": np.linspace(0, 1, 32), "a": np.arange(1, 9) ** 2}
         cases = {
-            "mean(tanh(dz/z))": 0,
+            "mean(tanh(z'/z))": 0,
             "mean(log(abs(z)))": -np.log(2),
             "count(z^3 < 0)": np.arange(1, 9),
             "count(sqrt(z^2) < 1e-9)": 2 * np.arange(1, 9),
@@ -249,36 +236,49 @@ class EitherWay(unittest.TestCase):
 
     def test_a_series_of_a_nonlinear_equation_may_use_the_drive(self):
         t = np.linspace(0, 3, 7)
-        job = {"w": "cos(2*t)", "ddz": "-(a + q*w)*sin(z)", "start": [1, 0], "q": 1, "a": 2}
+        job = {
+            "w": "cos(2*t)",
+            "equations": "z'' = -(a + q*w)*sin(z)",
+            "start": START,
+            "q": 1,
+            "a": 2,
+        }
         chart = all_methods.solve(t=t, output={"x": "z", "F": "w*z"}, **job)
         assert_allclose(chart["F"], np.cos(2 * t) * chart["x"], atol=1e-14)
 
     def test_a_root_of_the_position_has_finite_errors(self):
-        job = {"w": "cos(2*t)", "start": [0.5, 0.2], "t": 10, "output": "z(10)"}
+        job = {"w": "cos(2*t)", "start": {"z": 0.5, "z'": 0.2}, "t": 10, "output": "z(10)"}
         job |= {"q": np.linspace(0, 1, 12), "a": np.linspace(0.5, 5, 16)}
-        chart = all_methods.solve(ddz="-0.1*dz - a*z + q*w - 0.3*sqrt(abs(z))", **job)
+        chart = all_methods.solve(equations="z'' = -0.1*z' - a*z + q*w - 0.3*sqrt(abs(z))", **job)
         assert_array_equal(chart.status, 1)
 
     def test_conditions_at_rest_keep_their_errors(self):
         job = {
-            "ddz": "-c*sign(dz) - k*z",
-            "start": [1, 0],
+            "equations": "z'' = -c*sign(z') - k*z",
+            "start": START,
             "t": 20,
-            "output": {"T": "last(dz > 0)"},
+            "output": {"T": "last(z' > 0)"},
         }
         chart = all_methods.solve(c=np.linspace(0.126, 0.14, 20), k=np.ones(20), **job)
         assert_array_equal(chart.status, 1)
         np.testing.assert_array_less(abs(chart["T"] - 4 * np.pi), chart.error["T"])
 
     def test_a_slow_solution_with_an_offset_is_not_limited(self):
-        """A block that sticks to a slow belt: 0.2.0 solved these points with status 1."""
-        ddz = "-z - 0.1*dz - (0.5 + drop*exp(-abs(dz - 0.01)))*sign(dz - 0.01)"
+        """A block that sticks to a slow belt."""
+        equation = "z'' = -z - 0.1*z' - (0.5 + drop*exp(-abs(z' - 0.01)))*sign(z' - 0.01)"
         swing = {"F": "max(z, t > 150) - min(z, t > 150)"}
-        chart = all_methods.solve(ddz=ddz, start=[0, 0], t=200, drop=[0.2, 0.6, 1], output=swing)
+        chart = all_methods.solve(
+            equation, start={"z": 0, "z'": 0}, t=200, drop=[0.2, 0.6, 1], output=swing
+        )
         assert_array_equal(chart.status, 1)
 
     def test_points_that_share_slices_and_others(self):
-        plan = hs.plan(ddz="-2*c*dz - (k + c^2 + b*cos(f*t))*z", t=3, output={"x": "z(3)"})
+        plan = hs.plan(
+            equations="z'' = -2*c*z' - (k + c^2 + b*cos(f*t))*z",
+            start=START,
+            t=3,
+            output={"x": "z(3)"},
+        )
         random = np.random.default_rng(1)
         c = random.permutation(np.r_[np.full(2500, 0.1), np.full(300, 0.2), random.random(200)])
         k = random.uniform(1, 2, c.size)
@@ -290,7 +290,12 @@ class EitherWay(unittest.TestCase):
 
     def test_axis_orders_agree(self):
         axes = {"k": np.linspace(1, 3, 60), "c": [0, 0.1, 0.2], "b": np.linspace(0, 1, 50)}
-        job = {"ddz": "-c*dz - (k + b*cos(2*t))*z", "t": 10, "output": {"x": "z(10)"}}
+        job = {
+            "equations": "z'' = -c*z' - (k + b*cos(2*t))*z",
+            "start": START,
+            "t": 10,
+            "output": {"x": "z(10)"},
+        }
         middle = all_methods.solve(threads=1, **job, **axes)
         self.assertEqual(middle, all_methods.solve(threads=3, **job, **axes))
         last = all_methods.solve(threads=2, **job, **{name: axes[name] for name in "kbc"})
@@ -301,9 +306,10 @@ class EitherWay(unittest.TestCase):
         axes = {"k": np.linspace(1, 3, 59), "c": [0.1, -1, 0.2], "b": np.linspace(0, 1, 35)}
         for count, errors in (3, True), (3, False), (45, True), (45, False):
             job = {
-                "ddz": "-sqrt(c)*dz - (k + b*cos(2*t))*z",  # the slice c = -1 fails
+                "equations": "z'' = -sqrt(c)*z' - (k + b*cos(2*t))*z",  # the slice c = -1 fails
+                "start": START,
                 "t": np.linspace(0, 3, count),
-                "output": {"x": "z", "energy": "z^2 + dz^2", "last": "z(3)"},
+                "output": {"x": "z", "energy": "z^2 + z'^2", "last": "z(3)"},
                 "errors": errors,
                 "solver": "tile",
             }
@@ -323,19 +329,25 @@ class EitherWay(unittest.TestCase):
 
 class LongRuns(unittest.TestCase):
     def test_more_oscillations_than_the_drive_has_segments(self):
-        w = "cos(t) + cos(pi*t)"
-        chart = all_methods.solve(w=w, q=[0], a=[2], t=3e4, output={"F": "z(3e4)"})
+        equation = "z'' + (a + q*(cos(t) + cos(pi*t)))*z = 0"
+        chart = all_methods.solve(equation, start=START, q=[0], a=[2], t=3e4, output="z(3e4)")
         check_output(chart, "F", np.cos(np.longdouble(2) ** 0.5 * 3e4), 1e-11)
 
     def test_a_long_series_of_a_forced_equation(self):
-        ddz = "2*sin(0.85*t) - 0.02*dz - (1 + 0.6*sin(1.7*t))*z"
-        chart = all_methods.solve(ddz=ddz, start=[1, 0], t=np.linspace(0, 1000, 5000), output="z")
+        equation = "z'' = 2*sin(0.85*t) - 0.02*z' - (1 + 0.6*sin(1.7*t))*z"
+        chart = all_methods.solve(equation, start=START, t=np.linspace(0, 1000, 5000), output="z")
         assert_allclose(chart["z"][-1], 7.39086175e11, rtol=1e-8)
 
     def test_a_period_that_depends_strongly_on_the_amplitude(self):
         a = np.arange(32, 64) / 32
-        ddz = "-a^2*z*(1 + 4*(z^2 + dz^2/a^2 - 1)) + 1e-30*t*z"
-        job = {"ddz": ddz, "start": [1, 0], "t": 600, "output": {"x": "z(600)"}, "tolerance": 1e-6}
+        equation = "z'' = -a^2*z*(1 + 4*(z^2 + z'^2/a^2 - 1)) + 1e-30*t*z"
+        job = {
+            "equations": equation,
+            "start": START,
+            "t": 600,
+            "output": {"x": "z(600)"},
+            "tolerance": 1e-6,
+        }
         chart = all_methods.solve(**job, a=a, solver="point")
         self.assertLess(chart.error["x"].max(), 1e-6)
         self.assertTrue((abs(chart["x"] - np.cos(600 * a)) <= chart.error["x"]).all())
@@ -372,8 +384,8 @@ class LongRuns(unittest.TestCase):
     def test_a_forced_oscillation_after_many_periods(self):
         """Damping does not shrink the phase error that the rounding of the period causes."""
         k, t = np.linspace(3.9, 4.1, 600), 2.0**23
-        job = {"ddz": "-0.25*dz - k*z + cos(0.75*t)", "start": [1, 0], "t": t}
-        chart = all_methods.solve(**job, k=k, output={"x": f"z({t})", "v": f"dz({t})"})
+        job = {"equations": "z'' = -0.25*z' - k*z + cos(0.75*t)", "start": START, "t": t}
+        chart = all_methods.solve(**job, k=k, output={"x": f"z({t})", "v": f"z'({t})"})
         z = np.exp(0.75j * t) / (k - 0.75**2 + 0.1875j)
         self.assertTrue((chart.status == 1).all())
         for name, exact in ("x", z.real), ("v", (0.75j * z).real):
@@ -389,8 +401,8 @@ class LongRuns(unittest.TestCase):
             self.assertEqual(plan.curve(t=t, k=1)["x"][-1], np.inf)
 
     def test_a_bilinear_spring(self):
-        ddz = "-(0.1045 + 0.0048685*cos(t))*z - 0.7*0.1045*abs(z)"
-        chart = all_methods.solve(ddz=ddz, start=[0, 1], t=1e6, output={"x": "z(1e6)"})
+        equation = "z'' = -(0.1045 + 0.0048685*cos(t))*z - 0.7*0.1045*abs(z)"
+        chart = all_methods.solve(equation, start={"z": 0, "z'": 1}, t=1e6, output={"x": "z(1e6)"})
         assert_allclose(chart["x"], 3.00404487, atol=chart.error["x"] + 1e-8)
 
     @unittest.skipUnless(os.environ.get("LONG_RUNS"), "takes seconds; set LONG_RUNS=1")

@@ -1,4 +1,4 @@
-"""Solves random jobs of the y/w/z form through the Python API, and compares every number with a
+"""Solves random second-order equations through the Python API, and compares every number with a
 long double reference. A stated error must cover the true one, and no point may fail.
 
 Each job is also solved in a variant that must agree with it within the stated errors. See
@@ -32,11 +32,12 @@ def setUpModule():
 def solve(job):
     with warnings.catch_warnings():
         warnings.simplefilter("ignore")
-        return hs.solve({key: job[key] for key in job if key != "w"}, w=job.get("w"), threads=1)
+        return hs.solve(**job, threads=1)
 
 
-def substitute(text, z, dz):
-    return re.sub(r"\b(d?)z\b", lambda match: dz if match[1] else z, text)
+def take_force(job):
+    """Removes the equation of z, and returns its right-hand side."""
+    return job["equations"].pop().removeprefix("z'' = ")
 
 
 def change_tolerance(job, draw):
@@ -44,17 +45,18 @@ def change_tolerance(job, draw):
 
 
 def change_method(job, draw):
-    has_tiles = not re.search(r"sin\(z\)|z\^3|q\*w$", job["z"]["ddz"])
+    has_tiles = not re.search(r"sin\(z\)|z\^3|q\*W\(t\)$", job["equations"][-1])
     job["solver"] = draw.choice("point", "tile") if has_tiles else "point"
 
 
 def add_output(job, draw):
-    job["output"]["added"] = draw.choice("z(t[1])", "lnabs(t[1])", "dz(t[0])")
+    job["output"]["added"] = draw.choice("z(t[1])", "lnabs(z(t[1]))", "z'(t[0])")
 
 
 def change_spelling(job, draw):
-    ddz = job["z"]["ddz"].replace("^", "**").replace("cos(", draw.choice("np.cos(", "Cos("))
-    job["let"], job["z"]["ddz"] = {"force": ddz}, "force"
+    force = take_force(job).replace("^", "**").replace("cos(", draw.choice("np.cos(", "Cos("))
+    job["let"] = {"force": force}
+    job["equations"].append("z'' = force")
 
 
 def transform_variable(job, draw):
@@ -62,16 +64,21 @@ def transform_variable(job, draw):
     has_period, texts = "growth" in job["output"], job["output"]
     scale, shift = 2.0 ** draw.choice(-20, -3, 5, 30), 0 if has_period else draw.choice(0, 1)
     shift = 0 if "n" in job["grid"] else shift * scale  # a forcing term excludes the phase method
-    z, dz = f"((z - {shift})/{scale})" if shift else f"(z/{scale})", f"(dz/{scale})"
-    job["z"]["ddz"] = f"{scale}*({substitute(job['z']['ddz'], z, dz)})"
-    job["z"]["start"] = [
-        f"{scale}*({x}) + {y}" for x, y in zip(job["z"]["start"], (shift, 0), strict=True)
-    ]
-    argument = r"(\((?:[^()]|\([^()]*\))*\))?"
+
+    def restore(match):
+        return (
+            f"(({match[0]} - {shift})/{scale})"
+            if shift and not match[1]
+            else f"({match[0]}/{scale})"
+        )
+
+    value = r"\bz\b(')?(\((?:[^()]|\([^()]*\))*\))?"  # z or z', possibly at a time
+    force = re.sub(value, restore, take_force(job))
+    job["equations"].append(f"z'' = {scale}*({force})")
+    for name, offset in ("z", shift), ("z'", 0):
+        job["start"][name] = f"{scale}*({job['start'][name]}) + {offset}"
     for name, text in texts.items():
-        text = re.sub(r"lnabs" + argument, r"log(abs(z\1))", text)
-        text = re.sub(r"\bz\b" + argument, rf"((z\1 - {shift})/{scale})", text)
-        texts[name] = re.sub(r"\bdz\b" + argument, rf"(dz\1/{scale})", text)
+        texts[name] = re.sub(value, restore, re.sub(r"lnabs(.*)", r"log(abs\1)", text))
 
 
 VARIANTS = [change_tolerance, change_method, add_output, change_spelling, transform_variable]
@@ -226,7 +233,8 @@ class Judge(unittest.TestCase):
     def test_close_output_times(self):
         """The stretch between them must add nothing to later errors."""
         n, times = np.geomspace(10, 1e5, 100), [3, 3 + 1e-13, 3 + 1e-9, 3 + 1e-6, 10]
-        job = {"z": {"ddz": "-n^2*(2 + cos(t))*z", "t": 10}, "grid": {"n": n.tolist()}}
+        job = {"equations": "z'' = -n^2*(2 + cos(t))*z", "start": {"z": 1, "z'": 0}, "t": 10}
+        job["grid"] = {"n": n.tolist()}
         close = solve(job | {"output": {f"x{i}": f"z({t})" for i, t in enumerate(times)}})
         apart = solve(job | {"output": {"x0": "z(3)", "x4": "z(10)"}})
         self.assertEqual(list(compare_variant(Tally(), close, apart, ["x4"])), [])
@@ -235,8 +243,8 @@ class Judge(unittest.TestCase):
     def test_output_times_near_the_end_of_a_segment(self):
         """A nearly constant w has one segment, whose series is least accurate at its ends."""
         t, rate, k = np.linspace(0, 8, 30), 2.0**-12, np.array([1e8, 3e8, 1e9])
-        ddz = f"-k*z/(1 + {rate}*t)^2"
-        chart = hs.solve(ddz=ddz, start=[1, 0], t=t, k=k, output={"x": "z"})
+        equation = f"z'' = -k*z/(1 + {rate}*t)^2"
+        chart = hs.solve(equation, start={"z": 1, "z'": 0}, t=t, k=k, output={"x": "z"})
         shift = rate * t.astype(np.longdouble)
         mu = np.sqrt(k.astype(np.longdouble)[:, None] / rate**2 - 0.25)
         phase = mu * np.log1p(shift)

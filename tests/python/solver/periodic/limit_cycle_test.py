@@ -145,8 +145,12 @@ class LimitCycles(unittest.TestCase):
             chart = solve("x'' + p*x' + x + 1e-30*x^3 = cos(t)", {"L": output}, p=damping, t=end)
             self.check_output(chart, "L", exponent, 1e-2)
 
-    def test_the_released_form_skips_too(self):
-        job = {"z": {"ddz": "-0.3*dz - z - z^3 + cos(p*t)", "start": [0, 0], "t": [0, LONG]}}
+    def test_a_loose_tolerance_skips_too(self):
+        job = {
+            "equations": "z'' + 0.3*z' + z + z^3 = cos(p*t)",
+            "start": {"z": 0, "z'": 0},
+            "t": LONG,
+        }
         chart = all_methods.solve(
             job | {"grid": {"p": OMEGA}, "tolerance": 1e-4, "output": {"F": "max(z, t > 900)"}}
         )

@@ -1,4 +1,4 @@
-"""Random jobs of the y/w/z form, in random units, whose stated errors were once too small or whose
+"""Random second-order equations, in random units, whose stated errors were once too small or whose
 points failed. recorded_failures.json has z and z' of one point of each, at four times. They come
 from Taylor series in long double, and `doubt` has their estimated errors."""
 
@@ -17,12 +17,12 @@ RECORDS = json.loads(Path(__file__).with_name("recorded_failures.json").read_tex
 
 def as_background(job):
     """Makes the equation that of y. z gets the same second derivative, and so equals y."""
-    rate = re.sub(r"\b(d?)z\b", r"\1y", job["z"]["ddz"])
+    rate = re.sub(r"\bz\b", "y", job["equations"].removeprefix("z'' = "))
     for name, (value,) in job["grid"].items():
         rate = re.sub(rf"\b{name}\b", repr(value), rate)
-    y = {"ddy": rate, "start": job["z"]["start"]}
-    z = job["z"] | {"ddz": "q*w - a*z"}
-    return job | {"y": y, "w": {"is": rate}, "z": z, "grid": {"q": [1], "a": [0]}}
+    equations = [f"y'' = {rate}", f"z'' = q*({rate}) - a*z"]
+    start = {name.replace("z", "y"): x for name, x in job["start"].items()} | job["start"]
+    return job | {"equations": equations, "start": start, "grid": {"q": [1], "a": [0]}}
 
 
 def widen(job):
@@ -34,8 +34,8 @@ def widen(job):
 class RecordedFailures(unittest.TestCase):
     def check(self, record, job, useful=FINITE):
         """Returns the integrators that have finished points."""
-        times = list(enumerate(job["z"]["t"][1:]))
-        output = {f"{x}{k}": f"{x}({t!r})" for x in ("z", "dz") for k, t in times}
+        values = [f"{x}({t!r})" for x in ("z", "z'") for t in job["t"][1:]]
+        output = {f"F{k}": text for k, text in enumerate(values)}
         with warnings.catch_warnings(action="ignore"):
             chart, done = work.solve_and_count(job | {"output": output})
         value, error = (
@@ -53,7 +53,7 @@ class RecordedFailures(unittest.TestCase):
                 self.check(record, record["job"])
 
     def test_the_methods_for_hills_equation(self):
-        for record in (x for x in RECORDS if "w" in x["job"]):
+        for record in (x for x in RECORDS if "let" in x["job"]):
             with self.subTest(record["kind"], job=record["job"]):
                 self.assertEqual(self.check(record, widen(record["job"])), {})
 

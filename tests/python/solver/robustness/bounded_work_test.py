@@ -15,8 +15,16 @@ from unittest import mock
 import hillsweep as hs
 import numpy as np
 
-JOB = {"w": "cos(2*t)", "z": {"t": 10}, "grid": {"q": [1], "a": [2]}, "output": {"F": "z(10)"}}
+START, PUSHED = {"z": 1, "z'": 0}, {"z": 0, "z'": 1}
+DAMPED = "z'' + c*z' + (a + q*w)*z = 0"
+HILL = {"equations": "z'' + (a + q*w)*z = 0", "start": START}
+JOB = HILL | {"let": {"w": "cos(2*t)"}, "t": 10, "grid": {"q": [1], "a": [2]}, "output": "z(10)"}
 KILL_AFTER_S = 60  # of processor time: SIGVTALRM has no handler, so it ends a test that hangs
+
+
+def with_background(force):
+    equations = [f"y'' = {force}", HILL["equations"]]
+    return {"equations": equations, "start": {"y": 1, "y'": 0} | START, "w": "y"}
 
 
 class Bounded(unittest.TestCase):
@@ -42,7 +50,7 @@ class LongDrives(Bounded):
             c, s = math.cos(rate * h), math.sin(rate * h)
             z, dz = c * z + s / rate * dz, c * dz - rate * s * z
         w = f"mod(floor({level}), 2)"
-        chart = hs.solve(w=w, t=end, q=q, a=a, output={"F": f"z({end!r})"}, threads=1)
+        chart = hs.solve(HILL, w=w, t=end, q=q, a=a, output={"F": f"z({end!r})"}, threads=1)
         self.assertLess(abs(chart["F"][-1, -1] - z), chart.error["F"][-1, -1])
         self.assertLess(chart.error["F"].max(), 1e-7)
 
@@ -51,7 +59,7 @@ class LongDrives(Bounded):
         rate = "6e-7*t*sin(t^2)*abs(sin(t^2))*cos(t^2)"
         bend = "6e-7*abs(sin(t^2))*(sin(t^2)*cos(t^2) + 2*t^2*(2*cos(t^2)^2 - sin(t^2)^2))"
         q, a = np.linspace(0.5, 1, 40), np.linspace(0, 1, 40)
-        chart = hs.solve(w=f"-({rate})^2 - {bend}", t=310, q=q, a=a, output={"F": "z(310)"})
+        chart = hs.solve(HILL, w=f"-({rate})^2 - {bend}", t=310, q=q, a=a, output={"F": "z(310)"})
         true = math.exp(1e-7 * abs(math.sin(310**2)) ** 3)
         self.assertLess(abs(chart["F"][-1, 0] - true), chart.error["F"][-1, 0])
         self.assertLess(chart.error["F"][-1, 0], 1e-6)
@@ -68,82 +76,73 @@ class LongDrives(Bounded):
             z, dz = c * z + s / rate * dz, c * dz - rate * s * z
             peak = max(peak, math.hypot(z, dz / rate) if before * dz < 0 else abs(z))
         w = "mod(floor(t*(t + 400000)/40000), 2)"
-        chart = hs.solve(w=w, t=end, q=q, a=a, output={"F": "max(abs(z))"}, tolerance=1e-10)
+        chart = hs.solve(HILL, w=w, t=end, q=q, a=a, output={"F": "max(abs(z))"}, tolerance=1e-10)
         self.assertLess(abs(chart["F"][-1, -1] - peak), chart.error["F"][-1, -1])
         np.testing.assert_array_equal(chart.status, 1)
 
 
 class Refusals(Bounded):
-    def assert_refused(self, reason, **changes):
-        with self.subTest(reason=reason, job=str(changes)[:80]):
-            self.assertRaisesRegex(hs.JobError, reason, hs.solve, JOB | changes)
+    def assert_fails(self, reason, **changes):
+        with self.subTest(str(changes)), self.assertWarnsRegex(hs.PointsWarning, reason):
+            self.assertTrue(np.isnan(hs.solve(JOB, solver="tile", **changes)["F"]).all())
 
     def test_jumps_that_are_too_dense(self):
-        for w in ("mod(1, t)", "floor(1/t)", "tan(1/t)", "mod(t, 1e-20)", "floor(1e17 + 1e3*t)"):
-            self.assert_refused("more than 20000 jumps or poles near t", w=w)
-        self.assert_refused("y.f: .* jumps or poles", y={"f": "mod(1, t)", "start": [1, 0]}, w="y")
-        self.assert_refused(
-            "w.period: no period was found",
-            w={"is": "mod(t^2, 1e-20)", "period": "find"},
-            output={"F": "mu"},
-        )
+        for w in "mod(1, t)", "floor(1/t)", "tan(1/t)":
+            self.assert_fails("not a finite number at t = 0", w=w)
+        self.assert_fails("more than 20000000 steps", w="mod(t, 1e-20)")
+        self.assert_fails("switches infinitely often", w="floor(1e17 + 1e3*t)")
+        self.assert_fails("not a finite number at t = 0", **with_background("-mod(1, t)*y"))
+        with self.assertRaisesRegex(hs.JobError, "no common period"):
+            hs.solve(JOB, w="mod(t^2, 1e-20)", output="mu")
 
-    def test_the_segment_limit_has_its_true_reason(self):
-        long = {"z": {"t": 1e8}, "output": {"F": "z(1e8)"}}
-        oscillations = (
-            "too many oscillations to be approximated: the limit of 20000 polynomial pieces"
-        )
-        self.assert_refused(oscillations, w="cos(t) + cos(pi*t)", **long)
-        self.assert_refused(
-            oscillations, y={"ddy": "-sin(y) + 0.1*cos(pi*t)", "start": [1, 0]}, w="y", **long
-        )
-        self.assert_refused(oscillations, y={"f": "2 + 0.1*cos(t)", "start": [1, 0]}, w="y", **long)
-        breaks = np.linspace(0, 10, 30000)[1:-1].tolist()
-        w = {"is": "cos(t)", "breaks": breaks}
-        many, none = (hs.solve(JOB | {"w": x}, solver="tile")["F"].item() for x in (w, "cos(t)"))
-        self.assertAlmostEqual(many, none, 9)
+    def test_a_drive_with_too_many_segments_meets_the_step_limit(self):
+        long = {"t": 1e8, "output": "z(1e8)", "max_steps": 1000}
+        for drive in {"w": "cos(t) + cos(pi*t)"}, with_background("-sin(y) + 0.1*cos(pi*t)"):
+            self.assert_fails("more than 1000 steps", **drive, **long)
+
+    def test_a_table_with_30000_breaks(self):
+        t = np.linspace(0, 10, 30000)
+        data = {"W": {"table": {"t": t, "w": t}, "interpolation": "linear", "breaks": t[1:-1]}}
+        many = hs.solve(JOB, w="W(t)", data=data, solver="tile")["F"].item()
+        self.assertAlmostEqual(many, hs.solve(JOB, w="t", solver="tile")["F"].item(), 9)
 
     def test_reductions_beyond_the_step_limit(self):
-        limit = "steps per grid point; the limit is 20000000"
-        periodic = {"w": {"is": "cos(2*t)", "period": "pi"}, "z": {"t": 1e9}}
-        self.assert_refused(limit, **periodic, output={"F": "max(z)"})
-        self.assert_refused(limit, grid={"q": [0, 1], "a": [1e16, 2e16]}, output={"F": "mean(z)"})
-        early = hs.solve(JOB | periodic | {"output": {"F": "max(z, t < 10)", "G": "lnabs(1e9)"}})
-        self.assertTrue(np.isfinite(early["F"]).all())
+        self.assert_fails("more than 20000000 steps", t=1e9, output="max(z)")
+        self.assert_fails("more than 1000 steps", a=[1e16, 2e16], output="mean(z)", max_steps=1000)
+        early = hs.solve(
+            JOB,
+            t=1e9,
+            output={"F": "max(z, t < 10)", "G": "lnabs(z(1e9))"},
+            period="pi",
+            solver="tile",
+        )
+        self.assertTrue(np.isfinite([early["F"], early["G"]]).all())
 
     def test_counting_zeros_between_neighbouring_times(self):
-        self.assert_refused(
-            "too many times",
-            w={"is": "cos(t)", "period": "find"},
-            z={"t": [-0.68, 10]},
-            grid={"q": [1e300], "a": [1]},
-            output={"F": "nu"},
-        )
+        with self.assertRaisesRegex(hs.JobError, "too many times"):
+            hs.solve(JOB, w="cos(t)", t=[-0.68, 10], q=[1e300], a=[1], output="nu")
 
     def test_a_coefficient_whose_square_overflows(self):
-        job = JOB | {"z": {"t": 3, "damping": "1e308"}, "output": {"F": "z(1e-310)"}}
-        self.assertEqual(hs.solve(job, solver="tile")["F"].item(), 1)
+        job = JOB | {"equations": DAMPED, "t": 3, "output": "z(1e-310)"}
+        self.assertEqual(hs.solve(job, c=1e308, solver="tile")["F"].item(), 1)
 
     def test_a_period_search_from_a_huge_time(self):
         times, output = [1e20, 2e20], {"F": "trace"}
-        w = {"is": "cos(t)", "period": "find"}
-        self.assert_refused("does not cover the times", w=w, z={"t": times}, output=output)
         job = {"equations": "z'' + (2 + cos(t))*z = 0", "t": times, "output": output}
         with self.assertWarnsRegex(hs.PointsWarning, "initial time is too large"):
             self.assertTrue(np.isnan(hs.solve(job)["F"]))
 
     def test_a_divisor_whose_series_overflows(self):
-        self.assert_refused("w.is", w="t/(5e-324*t)")
+        self.assert_fails("at t = 0", w="t/(5e-324*t)")
 
     def test_a_pole_at_the_initial_time(self):
-        pole = "pole at t = 0"
-        self.assert_refused(pole, w="1/t")
-        self.assert_refused(pole, w="1/sin(t/4)")
-        self.assert_refused(pole, w="1/t^2", z={"t": 10, "start": [0, 1]})
-        self.assert_refused(pole, z={"t": 10, "start": [0, 1], "damping": "1/t"})
+        self.assert_fails("at t = 0", w="1/t")
+        self.assert_fails("at t = 0", w="1/sin(t/4)")
+        self.assert_fails("at t = 0", w="1/t^2", start=PUSHED)
+        self.assert_fails("at t = 0", equations=DAMPED, c="1/t", start=PUSHED)
 
     def test_results_beyond_the_address_space(self):
-        plan = hs.plan(ddz="-k*z", t=np.linspace(0, 1, 100_000))
+        plan = hs.plan(equations="z'' = -k*z", start=START, t=np.linspace(0, 1, 100_000))
         with self.assertRaisesRegex(hs.JobError, "is more than the available memory") as caught:
             plan(k=np.broadcast_to(1.0, 10**12))
         self.assertIsInstance(caught.exception, MemoryError)
@@ -158,19 +157,21 @@ class Refusals(Bounded):
                 hs.odeint(oscillator, [1, 0], t, args=(axis,) * count)
 
     def test_poles_that_have_a_solution(self):
-        coulomb = hs.solve(JOB | {"w": "1/t", "z": {"t": 10, "start": [0, 1]}})
-        later = hs.solve(JOB | {"w": "1/t", "z": {"t": [1e-9, 10], "start": [1e-9, 1]}})
+        coulomb = hs.solve(JOB, w="1/t", start=PUSHED)
+        later = hs.solve(JOB, w="1/t", t=[1e-9, 10], start={"z": 1e-9, "z'": 1})
         self.assertAlmostEqual(coulomb["F"].item(), later["F"].item(), delta=1e-7)
-        free = hs.solve(JOB | {"w": "1/t", "grid": {"q": [0], "a": [1]}})
+        free = hs.solve(JOB, w="1/t", q=[0], a=[1])
         self.assertAlmostEqual(free["F"].item(), math.cos(10), delta=1e-9)
 
 
 class Extremes(Bounded):
     def reduce(self, expression):
-        return hs.solve(ddz="-z", t=10, a=[0], output={"F": expression})["F"].item()
+        return hs.solve(equations="z'' = -z", start=START, t=10, a=[0], output={"F": expression})[
+            "F"
+        ].item()
 
     def test_an_infinite_function(self):
-        self.assertEqual(self.reduce("max(z^2 + (1 + dz^2)/a)"), math.inf)
+        self.assertEqual(self.reduce("max(z^2 + (1 + z'^2)/a)"), math.inf)
         self.assertEqual(self.reduce("min(-1/a - z)"), -math.inf)
         self.assertEqual(self.reduce("mean(z^2/a)"), math.inf)
 
@@ -192,8 +193,8 @@ class Extremes(Bounded):
                 hs.solve(job, k=[k])
 
     def test_a_sum_of_many_terms(self):
-        def solve(ddz):
-            return hs.solve(ddz=ddz, start=[1, 0], t=3, output={"F": "z(3)"})["F"].item()
+        def solve(force):
+            return hs.solve(f"z'' = {force}", start=START, t=3, output="z(3)")["F"].item()
 
         terms = [f"0.01*sin({k}*z)" for k in range(1, 49)]
         groups = [f"tanh(1e-9*({' + '.join(terms[k : k + 8])}))" for k in range(0, 48, 8)]
@@ -230,18 +231,19 @@ class Interrupts(Bounded):
 
     def test_searching_for_breakpoints(self):
         w = " + ".join(f"abs(sin({100 + k}*t))" for k in range(40))
-        job = JOB | {"w": w + " + 1/t", "solver": "tile"}  # it is refused right after the search
+        job = JOB | {"let": {"w": w + " + 1/t"}, "solver": "tile"}  # it is refused after the search
         self.assert_interrupted(lambda: hs.plan(job))
 
     def test_searching_for_a_period(self):
         w = " + ".join(f"abs(sin({math.sqrt(1e5 * k):.3f}*t))" for k in range(2, 50))
-        job = JOB | {"w": {"is": w, "period": "find"}, "output": {"F": "mu"}}
+        job = JOB | {"let": {"w": w}, "output": {"F": "mu"}}
         self.assertRaisesRegex(hs.JobError, "no common period", hs.plan, job)  # without a search
 
     def test_subdividing_towards_a_tiny_breakpoint(self):
-        breaks = np.geomspace(1e-300, 0.5, 10_000).tolist()
-        job = {"w": {"is": "cos(t)", "breaks": breaks}, "z": {"ddz": "-(1e16 + w)*z", "t": 2}}
-        self.assert_interrupted(lambda: hs.solve(job | {"output": {"F": "z(2)"}}))
+        t = np.r_[0, np.geomspace(1e-300, 0.5, 10_000), 2]
+        drive = {"table": (t, np.cos(t)), "interpolation": "linear"}
+        job = {"equations": "z'' = -(1e16 + W(t))*z", "start": START, "t": 2, "output": "z(2)"}
+        self.assert_interrupted(lambda: hs.solve(job, W=drive))
 
     def test_locating_events_among_subnormal_numbers(self):
         job = {
@@ -254,12 +256,16 @@ class Interrupts(Bounded):
         self.assert_interrupted(lambda: hs.solve(job, a=np.linspace(1, 2, 640), threads=1))
 
     def test_tracing_boundaries(self):
-        job = {"ddz": "-(a - 2*q*cos(2*t))*z", "q": np.linspace(0, 1e3, 200), "a": [-2, 2e5]}
+        job = {
+            "equations": "z'' = -(a - 2*q*cos(2*t))*z",
+            "q": np.linspace(0, 1e3, 200),
+            "a": [-2, 2e5],
+        }
         self.assert_interrupted(lambda: hs.boundaries(**job))
 
     def test_a_point_a_curve_and_threads(self):
-        ddz = "-a*z" + "".join(f" - 0.01*sin({k}*z)" for k in range(1, 7))
-        job = {"z": {"ddz": ddz, "start": [1, 0], "t": 1000}, "output": {"F": "z(1000)"}}
+        equation = "z'' = -a*z" + "".join(f" - 0.01*sin({k}*z)" for k in range(1, 7))
+        job = {"equations": equation, "start": START, "t": 1000, "output": "z(1000)"}
         plan = hs.plan(job | {"grid": {"a": [1]}})
         before = plan(a=1.0)["F"]
         self.assert_interrupted(lambda: plan.curve(a=1e6, t=[0, 1000]))
@@ -276,8 +282,8 @@ COMMA_LOCALE = 'LC_NUMERIC\ndecimal_point ","\nthousands_sep ""\ngrouping -1\nEN
 class Locale(unittest.TestCase):
     def test_a_decimal_comma(self):
         def solve():
-            y = {"ddy": "-0.5*sin(y)", "start": ["A", 0]}
-            return hs.solve(y=y, ddz="-(1 + cos(y))*z", A=[0, 1], output="mu")["mu"]
+            equations = ["y'' = -0.5*sin(y)", "z'' = -(1 + cos(y))*z"]
+            return hs.solve(equations, start={"y": "A", "y'": 0}, A=[0, 1], output="mu")["mu"]
 
         expected = solve()
         with tempfile.TemporaryDirectory() as name, mock.patch.dict(os.environ, LOCPATH=name):

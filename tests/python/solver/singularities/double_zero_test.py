@@ -15,12 +15,14 @@ RABI = ["i*u' = k*v + d*u", "i*v' = k*u - d*v"]
 
 
 def average(function):
-    """The mean of a function of X = cos(t + p): as a force in both forms, and as a reduction."""
+    """The mean of a function of X = cos(t + p): as a force, as a rate, and as a reduction."""
     job = {"t": "4*pi", "p": PHASES}
     force, of_x = function.replace("X", "cos(t + p)"), function.replace("X", "x")
     system = job | {"start": {"x": "cos(p)", "x'": "-sin(p)", "s": 0}}
     return {
-        "ddz": solve(ddz=force, start=[0, 0], output={"F": "dz(4*pi)/(4*pi)"}, **job),
+        "force": solve(
+            f"z'' = {force}", start={"z": 0, "z'": 0}, output={"F": "z'(4*pi)/(4*pi)"}, **job
+        ),
         "rate": solve(["x'' = -x", f"s' = {of_x}"], output={"F": "s(4*pi)/(4*pi)"}, **system),
         "mean": solve(["x'' = -x", "s' = x"], output={"F": f"mean({of_x})"}, **system),
     }

@@ -16,7 +16,11 @@ class Series(unittest.TestCase):
     def expect_integral(self, rate, end, exact, **axes):
         forms = [
             {"equations": f"x' = {rate}", "start": {"x": 1}, "output": {"F": f"x({end})"}},
-            {"ddz": f"{rate} + 1e-30*sin(z)", "start": [0, 1], "output": {"F": f"dz({end})"}},
+            {
+                "equations": f"z'' = {rate} + 1e-30*sin(z)",
+                "start": {"z": 0, "z'": 1},
+                "output": {"F": f"z'({end})"},
+            },
         ]
         for form in forms:
             with self.subTest(**form):
@@ -54,17 +58,16 @@ class Series(unittest.TestCase):
 
     def test_a_step_that_ends_on_the_zero_of_a_power(self):
         a = np.linspace(1, 0.55, 16)
-        job = {"start": [0, 0.5], "t": 20, "output": {"F": "dz(20)"}, "tolerance": 1e-4}
-        chart = all_methods.solve(ddz="abs(a*t/10 - 1)^5.9 + 1e-30*sin(z)", a=a, **job)
+        job = {"start": {"z": 0, "z'": 0.5}, "t": 20, "output": {"F": "z'(20)"}, "tolerance": 1e-4}
+        chart = all_methods.solve(equations="z'' = abs(a*t/10 - 1)^5.9 + 1e-30*sin(z)", a=a, **job)
         exact = 0.5 + (1 + (2 * a - 1) ** 6.9) * 10 / (6.9 * a)
         assert_array_less(abs(chart["F"] - exact), chart.error["F"])
         assert_array_less(chart.error["F"], 1e-3)
 
     def test_a_small_forced_grid_falls_back_on_the_model_plan(self):
-        force = "-a*z - ((1 + cos(t))/2)^0.7"
-        job = {"t": 20, "output": {"F": "z(20)"}, "a": np.linspace(0.5, 2, 20)}
-        chart = all_methods.solve(ddz=force, start=[0, 1], **job)
-        other = all_methods.solve("z'' = " + force, start={"z": 0, "z'": 1}, **job)
+        job = {"equations": "z'' = -a*z - ((1 + cos(t))/2)^0.7", "start": {"z": 0, "z'": 1}}
+        job |= {"t": 20, "output": {"F": "z(20)"}, "a": np.linspace(0.5, 2, 20)}
+        chart, other = (all_methods.solve(**job, solver=x) for x in ("auto", "taylor"))
         assert_array_less(abs(chart["F"] - other["F"]), chart.error["F"] + other.error["F"])
         assert_array_less(chart.error["F"], 1e-7)
 

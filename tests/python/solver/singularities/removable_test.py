@@ -80,10 +80,12 @@ class Removable(unittest.TestCase):
         assert_allclose(chart["F"][-1], (low + high) / 2, rtol=1e-7)
         assert_allclose(chart["slope"][-1], (high - low) / 2e-3, rtol=1e-6)
 
-    def test_a_force_in_the_released_form(self):
+    def test_a_force_of_an_oscillator(self):
         """The energy is conserved. The potential of (1 - cos z)/z^2 is Si(z) - (1 - cos z)/z."""
-        job = {"start": [1, 0], "t": 20, "q": np.linspace(0.1, 0.5, 64), "a": [1, 2]}
-        chart = solve(ddz="-a*z - q*(1 - cos(z))/z^2", output={"x": "z(20)", "v": "dz(20)"}, **job)
+        job = {"start": {"z": 1, "z'": 0}, "t": 20, "q": np.linspace(0.1, 0.5, 64), "a": [1, 2]}
+        chart = solve(
+            equations="z'' = -a*z - q*(1 - cos(z))/z^2", output={"x": "z(20)", "v": "z'(20)"}, **job
+        )
         q, a = np.meshgrid(job["q"], job["a"], indexing="ij")
 
         def potential(z):

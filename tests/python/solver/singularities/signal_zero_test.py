@@ -239,16 +239,16 @@ class Conditions(unittest.TestCase):
         self.assertLess(first.error["F"].max(), 1e-3)
 
     def test_a_sine_that_touches_an_integer_does_not_cross_it(self):
-        job = {"w": "-2*cos(2*t)", "start": [1, 0.1], "t": 5, "output": "z(5) + min(z)"}
+        job = {"w": "-2*cos(2*t)", "start": {"z": 1, "z'": 0.1}, "t": 5, "output": "z(5) + min(z)"}
         job |= {"q": np.linspace(0, 1, 30), "a": np.linspace(0.5, 5, 30)}
         for force, same in {
-            "ceil(sin(dz))": "step(sin(dz))",
-            "floor(1 - sin(3*dz))": "step(-sin(3*dz))",
-            "round(cos(2*dz + 1)/2)": "0",
+            "ceil(sin(z'))": "step(sin(z'))",
+            "floor(1 - sin(3*z'))": "step(-sin(3*z'))",
+            "round(cos(2*z' + 1)/2)": "0",
         }.items():
             with self.subTest(force):
                 first, second = (
-                    all_methods.solve(ddz=f"-0.1*dz - a*z + q*w - 0.3*{f}", **job)
+                    all_methods.solve(equations=f"z'' = -0.1*z' - a*z + q*w - 0.3*{f}", **job)
                     for f in (force, same)
                 )
                 error = first.error["F"] + second.error["F"]

@@ -115,10 +115,10 @@ class Onset(unittest.TestCase):
         """The force begins at t = 2."""
         joints = width * np.geomspace(0.1, 1 / width, 30)[:-1]
         response = quad(lambda s: force(s) * np.sin(1 - s), 0, 1, points=joints, limit=200)[0]
-        job = {"ddz": f"-z + where(t > 2, {text}, 0)", "t": 3, "output": {"o": "z(3)"}}
+        job = {"equations": f"z'' = -z + where(t > 2, {text}, 0)", "t": 3, "output": {"o": "z(3)"}}
         for z, tolerance in (0, 1e-3), (0, 1e-9), (1, 1e-3), (1, 1e-11):
             with self.subTest(text, z=z, tolerance=tolerance):
-                chart = all_methods.solve(start=[z, 0], tolerance=tolerance, **job)
+                chart = all_methods.solve(start={"z": z, "z'": 0}, tolerance=tolerance, **job)
                 error = abs(chart["o"] - response - z * np.cos(3))
                 assert_array_less(error, chart.error["o"] + 1e-13)
                 assert_array_equal(chart.status, DONE)
@@ -129,9 +129,11 @@ class Onset(unittest.TestCase):
             self.check(text, lambda s, n=n, k=k: s**n / (k**n + s**n), k)
 
     def test_a_start_on_a_switch(self):
-        job = {"start": [0, 1], "t": 1, "tolerance": 1e-3, "output": {"o": "z(1)"}}
+        job = {"start": {"z": 0, "z'": 1}, "t": 1, "tolerance": 1e-3, "output": {"o": "z(1)"}}
         hill = "0.1*z^20/(0.01^20 + z^20)"
-        kink, smooth = (all_methods.solve(ddz=f"{hill} - {z}", **job) for z in ("abs(z)", "z"))
+        kink, smooth = (
+            all_methods.solve(equations=f"z'' = {hill} - {z}", **job) for z in ("abs(z)", "z")
+        )
         assert_covers(kink, smooth["o"], name="o", slack=smooth.error["o"])
 
     def test_an_exponent_that_is_undefined_before(self):

@@ -22,11 +22,11 @@ def mesh(first, second):
 
 
 class WeakSingularities(unittest.TestCase):
-    def check(self, exact, *equations, **job):
+    def check(self, exact, *equations, solve=all_methods.solve, **job):
         for tolerance in 1e-2, 1e-6:
             with self.subTest(tolerance=tolerance), warnings.catch_warnings():
                 warnings.simplefilter("ignore", hs.PointsWarning)
-                chart = all_methods.solve(*equations, tolerance=tolerance, **job)
+                chart = solve(*equations, tolerance=tolerance, **job)
                 self.assertTrue(np.isfinite(chart.error["F"]).all())
                 true_error = abs(chart["F"] - exact) - 4 * np.finfo(WIDE).eps * abs(exact)
                 self.assertLessEqual((true_error / chart.error["F"]).max(), 0.9)
@@ -82,8 +82,9 @@ class WeakSingularities(unittest.TestCase):
         k, c = mesh(WEAK, places)
         self.check(
             2 + k * np.arctan(12 * (1 - c)),
-            ddz="-k*3456*(t - c)/(1 + 144*(t - c)^2)^2 - sin(z) + sin(1 + t + k*atan(12*(t - c)))",
-            start=["1 - k*atan(12*c)", "1 + 12*k/(1 + 144*c^2)"],
+            equations="z'' + sin(z) + k*3456*(t - c)/(1 + 144*(t - c)^2)^2"
+            " = sin(1 + t + k*atan(12*(t - c)))",
+            start={"z": "1 - k*atan(12*c)", "z'": "1 + 12*k/(1 + 144*c^2)"},
             t=1,
             k=WEAK,
             c=places,
@@ -91,15 +92,26 @@ class WeakSingularities(unittest.TestCase):
         )
 
     def test_real_pole_of_a_saturating_drag(self):
+        """The methods are not compared: a forced Runge-Kutta step can jump over the pole."""
         widths = np.geomspace(1e-13, 1e-4, 90)
-        job = {"ddz": "-dz/(K + dz)", "start": [0, 1], "t": 3, "output": {"F": "z(3)"}}
-        self.check(0.5 + widths.astype(WIDE), K=widths, **job)
+        job = {
+            "equations": "z'' = -z'/(K + z')",
+            "start": {"z": 0, "z'": 1},
+            "t": 3,
+            "output": {"F": "z(3)"},
+        }
+        self.check(0.5 + widths.astype(WIDE), K=widths, solve=hs.solve, **job)
 
     def test_real_pole_of_a_negated_divisor(self):
         widths = np.geomspace(1e-13, 1e-4, 90)
-        for ddz in "dz/(-K - dz)", "-K/(-(K + dz)) - 1":
-            job = {"ddz": ddz, "start": [0, 1], "t": 3, "output": {"F": "z(3)"}}
-            self.check(0.5 + widths.astype(WIDE), K=widths, **job)
+        for force in "z'/(-K - z')", "-K/(-(K + z')) - 1":
+            job = {
+                "equations": f"z'' = {force}",
+                "start": {"z": 0, "z'": 1},
+                "t": 3,
+                "output": {"F": "z(3)"},
+            }
+            self.check(0.5 + widths.astype(WIDE), K=widths, solve=hs.solve, **job)
 
 
 if __name__ == "__main__":

@@ -23,11 +23,11 @@ def solve(force, rate="0", output="x(10)", p=AMPLITUDES):
     )
 
 
-def solve_ddz(force):
-    force = re.sub(r"\b[xvp]\b", lambda name: {"x": "z", "v": "dz", "p": "q"}[name[0]], force)
+def solve_oscillator(force):
+    force = re.sub(r"\bv\b", "x'", force)
     with warnings.catch_warnings(action="ignore"):
-        ddz = f"-1.3*z - ({force}) + q*sin(2*t)"
-        return all_methods.solve(ddz=ddz, start=[0, 0], t=10, q=AMPLITUDES, output="z(10)")
+        job = {"start": {"x": 0, "x'": 0}, "t": 10, "p": AMPLITUDES, "output": "x(10)"}
+        return all_methods.solve(f"x'' = -1.3*x - ({force}) + p*sin(2*t)", **job)
 
 
 def pairs(method, *job, levels=LEVELS):
@@ -53,7 +53,7 @@ class ArbitrarySides(unittest.TestCase):
             "0.5*sign({u}) - 0.2*({w} > 0)",
             "sign({w})*(0.4 + 0.3*({u} > 0))",
         )
-        for method, force in itertools.product((solve, solve_ddz), forces):
+        for method, force in itertools.product((solve, solve_oscillator), forces):
             self.compare_with_plain(method, force)
 
     def test_the_rate_of_another_state(self):
@@ -76,7 +76,7 @@ class ArbitrarySides(unittest.TestCase):
     def test_harmless_sides(self):
         """A jump that pushes the same way, and one in a branch that is not taken."""
         forces = "0.3*sign({w}) + 0.2*sign({u})", "0.4*sign({w}) - where(p > 9, sign({u}), 0)"
-        for method, force in itertools.product((solve, solve_ddz), forces):
+        for method, force in itertools.product((solve, solve_oscillator), forces):
             for u, chart, plain in pairs(method, force, levels=["0.2"]):
                 with self.subTest(force=force, u=u):
                     assert_allclose(chart["F"], plain["F"], rtol=0, atol=1e-8)
@@ -85,7 +85,7 @@ class ArbitrarySides(unittest.TestCase):
     def test_guards_and_products(self):
         """The weight depends on the side, but the true sides would hold the solution too."""
         for method, (force, plain) in itertools.product(
-            (solve, solve_ddz),
+            (solve, solve_oscillator),
             (
                 ("0.4*sign(v)*(abs(v) > 0)", "0.4*sign(v)"),
                 ("0.4*sign(v) + 0.1*x*sign(x*v)", "(0.4 + 0.1*abs(x))*sign(v)"),
@@ -99,16 +99,24 @@ class ArbitrarySides(unittest.TestCase):
     def test_a_crossing_without_a_rate_is_no_overflow(self):
         """The mass breaks away from the level of both x and v. A point may fail there."""
         force = "sign(v)*(0.3 + 0.2*((x > 0)*(v > 0) + (x < 0)*(v < 0)))"
-        values = solve_ddz(force)["F"]
+        values = solve_oscillator(force)["F"]
         self.assertFalse(np.isinf(values).any())
         self.assertTrue(np.isfinite(values[-1]))
 
     def test_a_tabulated_surface_keeps_its_method(self):
         t = np.linspace(0, 10, 41)
-        job = {"w": (t, 0.2 * np.cos(t)), "start": [0, 0], "t": 10, "q": [0.3], "output": "z(10)"}
+        job = {
+            "W": (t, 0.2 * np.cos(t)),
+            "start": {"z": 0, "z'": 0},
+            "t": 10,
+            "q": [0.3],
+            "output": "z(10)",
+        }
         plain, guarded = (
-            all_methods.solve(ddz="-z + q*sin(2*t) - 0.4*sign(dz - w)" + guard, **job)["F"]
-            for guard in ("", "*(abs(dz - w) > 0)")
+            all_methods.solve(
+                equations="z'' = -z + q*sin(2*t) - 0.4*sign(z' - W(t))" + guard, **job
+            )["F"]
+            for guard in ("", "*(abs(z' - W(t)) > 0)")
         )
         assert_allclose(guarded, plain, rtol=0, atol=1e-9, equal_nan=False)
 

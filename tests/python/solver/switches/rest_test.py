@@ -89,10 +89,8 @@ class Release(Case):
                 self.check(chart, "gap", lift(q, 2))
 
     def test_a_second_order_job(self):
-        for drive in {"ddz": "q*sin(t) - sign(z)"}, {"ddz": "q*w - sign(z)", "w": "sin(t)"}:
-            with self.subTest(drive):
-                chart = all_methods.solve(start=[0, 0], t=2, q=Q, output={"z2": "z(2)"}, **drive)
-                self.check(chart, "z2", lift(Q, 2))
+        job = {"start": {"z": 0, "z'": 0}, "t": 2, "q": Q, "output": {"z2": "z(2)"}}
+        self.check(all_methods.solve("z'' = q*sin(t) - sign(z)", **job), "z2", lift(Q, 2))
 
     def test_backward_and_after_a_quiet_time(self):
         equation = "x'' = q*sin(t) - sign(x)"
@@ -164,7 +162,6 @@ class Outputs(Case):
 
     def test_a_force_that_equals_the_preload_leaves_the_body_at_rest(self):
         job = {"t": 8, "q": Q, "output": {"resting": "mean(z == 0)"}}
-        self.check(all_methods.solve(ddz="q - z - q*sign(z)", start=[0, 0], **job), "resting", 1)
         chart = all_methods.solve("z'' = q - z - q*sign(z)", start={"z": 0, "z'": 0}, **job)
         self.check(chart, "resting", 1)
 
@@ -195,8 +192,10 @@ class Limits(Case):
             )
             for q in q
         ]
-        ddz = "q*sin(0.8*t) - 0.1*dz - z - 0.3*sign(z)"
-        chart = all_methods.solve(ddz=ddz, start=[0, 1e-3], t=5, q=q, output={"z5": "z(5)"})
+        equation = "z'' = q*sin(0.8*t) - 0.1*z' - z - 0.3*sign(z)"
+        chart = all_methods.solve(
+            equation, start={"z": 0, "z'": 1e-3}, t=5, q=q, output={"z5": "z(5)"}
+        )
         self.check(chart, "z5", true, slack=1e-9)
 
     def test_a_series_with_gaps_from_rest_on_a_kink(self):
@@ -207,9 +206,12 @@ class Limits(Case):
         self.assertAlmostEqual(float(true), 0.818051608, 9)  # by SciPy's DOP853
         for force in "abs(z)^3 + q", "max(z, q)^3", "z^3 + q*sign(z)":
             with self.subTest(force):
-                job = {"start": [0, 0], "t": 7, "q": [0], "output": {"z7": "z(7)"}}
+                job = {"start": {"z": 0, "z'": 0}, "t": 7, "q": [0], "output": {"z7": "z(7)"}}
                 self.check(
-                    all_methods.solve(ddz=f"0.02*t^2 - ({force})", **job), "z7", true, slack=1e-12
+                    all_methods.solve(equations=f"z'' = 0.02*t^2 - ({force})", **job),
+                    "z7",
+                    true,
+                    slack=1e-12,
                 )
 
     def test_an_arrival_after_infinitely_many_crossings_fails(self):

@@ -26,8 +26,9 @@ FORCES = {
 }
 
 
-def solve_ddz(ddz, start):
-    return all_methods.solve(ddz=ddz, start=start, t=END, output={"o": f"z({END})"})
+def solve_oscillator(force, z=0, dz=0):
+    start = {"z": z, "z'": dz}
+    return all_methods.solve(f"z'' = {force}", start=start, t=END, output={"o": f"z({END})"})
 
 
 class RestingSwitch(unittest.TestCase):
@@ -39,12 +40,7 @@ class RestingSwitch(unittest.TestCase):
         for force, intervals in FORCES.items():
             exact = sum(math.cos(END - b) - math.cos(END - a) for a, b in intervals)
             with self.subTest(force):
-                start, output = {"x": 0, "x'": 0}, {"o": f"x({END})"}
-                self.check(
-                    all_methods.solve(f"x'' + x = ({force})", start=start, t=END, output=output),
-                    exact,
-                )
-                self.check(solve_ddz(f"-z + ({force})", [0, 0]), exact)
+                self.check(solve_oscillator(f"-z + ({force})"), exact)
 
     def test_functions_of_the_state(self):
         for resting, crossing in [
@@ -53,18 +49,20 @@ class RestingSwitch(unittest.TestCase):
             ("max(z, 0) > 0", "z > 0"),
             ("min(z, 0.5) < 0.5", "z < 0.5"),
             ("floor(mod(4*z, 3)) >= 2", "mod(4*z, 3) >= 2"),
-            ("floor(mod(4*dz, 2))/50", "(mod(4*dz, 2) >= 1)/50"),
-            ("(mod(4*dz, 1) < 1)/50", "1/50"),
-            ("-20*(floor(dz) >= 1)", "-20*(dz >= 1)"),
-            ("-sign(max(dz, 0))", "-(dz > 0)"),
-            ("-4*sign(dz) + 9*(max(sin(t), 0) > 0)", "-4*sign(dz) + 9*(sin(t) > 0)"),
+            ("floor(mod(4*z', 2))/50", "(mod(4*z', 2) >= 1)/50"),
+            ("(mod(4*z', 1) < 1)/50", "1/50"),
+            ("-20*(floor(z') >= 1)", "-20*(z' >= 1)"),
+            ("-sign(max(z', 0))", "-(z' > 0)"),
+            ("-4*sign(z') + 9*(max(sin(t), 0) > 0)", "-4*sign(z') + 9*(sin(t) > 0)"),
         ]:
             with self.subTest(resting):
-                a, b = (solve_ddz(f"-z - z^3/10 + ({f})/5", [0.3, 1]) for f in (resting, crossing))
+                a, b = (
+                    solve_oscillator(f"-z - z^3/10 + ({f})/5", 0.3, 1) for f in (resting, crossing)
+                )
                 self.assertAlmostEqual(float(a["o"]), float(b["o"]), delta=1e-8)
 
     def test_rest_before_a_strict_inequality_holds(self):
-        chart = solve_ddz("-sin(z) + (t > 20)", [0, 0])
+        chart = solve_oscillator("-sin(z) + (t > 20)")
         self.assertEqual((chart["o"], chart.error["o"]), (0, 0))
 
 

@@ -40,8 +40,8 @@ class Sliding(TrueValues):
         self.assert_covered(job, -0.2, 0.8)
 
     def test_another_spelling_in_an_output(self):
-        for u in "dz^3 - 0.2^3", "sin(dz - 0.2)^3", "sin(dz - 0.2)*abs(dz - 0.2)":
-            job = second_order("-z - sign(dz - 0.2)", [0, 0.3], 4, f"mean(2*({u} > 0) - 1, t > 1)")
+        for u in "z'^3 - 0.2^3", "sin(z' - 0.2)^3", "sin(z' - 0.2)*abs(z' - 0.2)":
+            job = second_order("-z - sign(z' - 0.2)", [0, 0.3], 4, f"mean(2*({u} > 0) - 1, t > 1)")
             self.assert_covered(job, FORCE)
 
     def test_a_surface_without_a_slope(self):

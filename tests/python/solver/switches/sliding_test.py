@@ -169,10 +169,8 @@ class Relays(unittest.TestCase):
         """The spring starts the motion, because sign(0) is 0."""
         for first in 0.1, -0.1:
             true = np.sign(first) * ((P + 0.1) * np.cos(3) - P)
-            system = solve("x'' = -x + p*sign(x')", {"x": first, "x'": 0}, 3)
-            job = {"ddz": "-z + p*sign(dz)", "start": [first, 0], "t": 3, "output": {"x": "z(3)"}}
-            for chart in system, all_methods.solve(p=P, **job):
-                assert_allclose(chart["x"], true, rtol=1e-10)
+            chart = solve("x'' = -x + p*sign(x')", {"x": first, "x'": 0}, 3)
+            assert_allclose(chart["x"], true, rtol=1e-10)
 
     def test_time_optimal_control(self):
         equation, start = "x'' = -p*sign(x + x'*abs(x')/(2*p))", {"x": 1, "x'": 0}

@@ -156,16 +156,18 @@ class Spellings(unittest.TestCase):
                 )
 
     def test_a_second_order_equation(self):
-        def solve_ddz(force, output):
-            ddz = f"-1.3*z - ({force}) + 0.53*sin(2*t) + 0*q"
-            return all_methods.solve(ddz=ddz, start=[0, 0], t=10, q=POSITIVE, output=output)
+        def solve_oscillator(force, output):
+            equation = f"z'' = -1.3*z - ({force}) + 0.53*sin(2*t) + 0*q"
+            return all_methods.solve(
+                equation, start={"z": 0, "z'": 0}, t=10, q=POSITIVE, output=output
+            )
 
-        for u in "(dz - 0.2)/q", "q*dz - 0.2*q", "exp(z)*tanh(dz - 0.2)", "dz + dz - 0.4":
+        for u in "(z' - 0.2)/q", "q*z' - 0.2*q", "exp(z)*tanh(z' - 0.2)", "z' + z' - 0.4":
             for output in "z(10)", "z(10) + count(z > 0.1)":
                 with self.subTest(u=u, output=output):
                     self.assert_agrees(
-                        solve_ddz(f"0.5*sign(dz - 0.2) - 0.2*sign({u})", output),
-                        solve_ddz("0.3*sign(dz - 0.2)", output),
+                        solve_oscillator(f"0.5*sign(z' - 0.2) - 0.2*sign({u})", output),
+                        solve_oscillator("0.3*sign(z' - 0.2)", output),
                     )
 
 

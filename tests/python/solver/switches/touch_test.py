@@ -20,15 +20,14 @@ def propagate(stiffness, joints):
 
 
 def solve_hill(w):
-    return all_methods.solve(
-        w=w, a=[1, 2], q=[0.5, 0.2], start=[1, 0], t=END, output={"o": f"z({END})"}
-    )
+    job = {"start": {"z": 1, "z'": 0}, "t": END, "output": {"o": f"z({END})"}}
+    return all_methods.solve(f"z'' + (a + q*{w})*z = 0", a=[1, 2], q=[0.5, 0.2], **job)
 
 
-def solve_background(y):
-    """z'' = -y, so that z = (y - 1)/1.5 + 1 if y'' = -1.5 y."""
-    y = y | {"start": [1, 0]}
-    return all_methods.solve(y=y, w="y", ddz="-w", start=[1, 0], t=END, output={"o": f"z({END})"})
+def solve_background(force):
+    """z'' = -y, so that z = (y - 1)/1.5 + 1 if y'' = -1.5 y. The Hill methods integrate y."""
+    job = {"start": {"y": 1, "y'": 0, "z": 1, "z'": 0}, "t": END, "output": {"o": f"z({END})"}}
+    return all_methods.solve([f"y'' = {force}", "z'' = -y"], solver="tile", **job)
 
 
 class Touch(unittest.TestCase):
@@ -52,8 +51,10 @@ class Touch(unittest.TestCase):
             exact = propagate(lambda t, wave=wave: 1 + wave(t) / 16, joints)
             with self.subTest(text):
                 self.check(solve_hill(f"{text}/8"), exact, 0, 1e-10)
-                ddz = f"-(1 + {text}/16)*z + 1e-30*z^3"
-                chart = all_methods.solve(ddz=ddz, start=[1, 0], t=END, output={"o": f"z({END})"})
+                equation = f"z'' = -(1 + {text}/16)*z + 1e-30*z^3"
+                chart = all_methods.solve(
+                    equation, start={"z": 1, "z'": 0}, t=END, output={"o": f"z({END})"}
+                )
                 self.check(chart, exact, 0, 1e-9)
 
     def test_forcing_terms(self):
@@ -76,26 +77,30 @@ class Touch(unittest.TestCase):
         }
         for (force, (exact, most)), tolerance in itertools.product(forces.items(), (1e-6, 1e-12)):
             with self.subTest(force, tolerance=tolerance):
-                job = {"start": [0, 0], "t": END, "output": {"o": f"z({END})"}}
-                chart = all_methods.solve(ddz=f"-z + {force}", tolerance=tolerance, **job)
+                job = {"start": {"z": 0, "z'": 0}, "t": END, "output": {"o": f"z({END})"}}
+                chart = all_methods.solve(
+                    equations=f"z'' = -z + {force}", tolerance=tolerance, **job
+                )
                 self.assertLessEqual(abs(chart["o"] - exact), chart.error["o"] + 1e-15)
                 self.assertLess(chart.error["o"], max(most, tolerance))
 
     def test_touches_beside_other_switches(self):
         """Each force has an equivalent form without the touch."""
         for force, plain, start, end in (
-            ("floor(z) - 1", "-(z < 1) - (z < 0) - (z < -1)", [1, 0], 1.5),
-            ("-floor(abs(dz))", "0*z^3", [0.5, 0], 10),
+            ("floor(z) - 1", "-(z < 1) - (z < 0) - (z < -1)", {"z": 1, "z'": 0}, 1.5),
+            ("-floor(abs(z'))", "0*z^3", {"z": 0.5, "z'": 0}, 10),
             (
-                "-0.1*dz - 0.3*abs(cos(t) - 1) - 0.5*floor(sin(t)) + 0.001*cos(1.3*t)",
-                "-0.1*dz - 0.3*(1 - cos(t)) + 0.5*(sin(t) < 0) + 0.001*cos(1.3*t)",
-                [-0.7, 1],
+                "-0.1*z' - 0.3*abs(cos(t) - 1) - 0.5*floor(sin(t)) + 0.001*cos(1.3*t)",
+                "-0.1*z' - 0.3*(1 - cos(t)) + 0.5*(sin(t) < 0) + 0.001*cos(1.3*t)",
+                {"z": -0.7, "z'": 1},
                 10,
             ),
         ):
             with self.subTest(force):
                 job = {"start": start, "t": end, "tolerance": 1e-6, "output": {"o": f"z({end})"}}
-                own, other = (all_methods.solve(ddz=f"-z + {f}", **job) for f in (force, plain))
+                own, other = (
+                    all_methods.solve(equations=f"z'' = -z + {f}", **job) for f in (force, plain)
+                )
                 self.assertLess(abs(own["o"] - other["o"]), own.error["o"] + other.error["o"])
                 self.assertLess(own.error["o"], 1e-6)
 
@@ -107,10 +112,10 @@ class Touch(unittest.TestCase):
 
     def test_backgrounds(self):
         exact = (math.cos(math.sqrt(1.5) * END) - 1) / 1.5 + 1
-        for y in {"f": "1 + sign(1 - cos(t))/2"}, {"ddy": "-y - sign(1 - cos(t))*y/2 + 1e-30*y^3"}:
-            with self.subTest(y):
-                self.check(solve_background(y), exact, 0, 1e-9)
-        chart = solve_background({"f": "1.5 + step(exp(-(t - 3)^2) - 1)"})
+        for force in "-(1 + sign(1 - cos(t))/2)*y", "-y - sign(1 - cos(t))*y/2 + 1e-30*y^3":
+            with self.subTest(force):
+                self.check(solve_background(force), exact, 0, 1e-9)
+        chart = solve_background("-(1.5 + step(exp(-(t - 3)^2) - 1))*y")
         self.check(chart, exact, 1e-9, 1e-4)
 
 
