@@ -11,11 +11,9 @@ import subprocess
 import time
 import unittest
 
-from house import SLOW, House, program, said_by, until
+from house import SLOW, House, chirp, program, said_by, until
 
-JOB = {"name": "hosts", "w": {"is": "cos(2*t + 1e-6*t^2)", "t": [0, 3000]}, "solver": "point",
-       "z": {"start": [1, 0], "t": [0, 3000]}, "output": {"F": "z(3000)"}, "tolerance": 1e-9,
-       "grid": {"q": {"from": 0, "to": 4, "count": 300}, "a": {"from": 5, "to": 7, "count": 300}}}
+JOB = chirp("hosts", 300)
 HOSTS = {"broker": "10.77.0.1", "one": "10.77.0.11", "two": "10.77.0.12", "three": "10.77.0.13",
          "client": "10.77.0.100"}
 AGAIN = 3  # flags of leases for tiles that are solved again on purpose: compared, or the last ones
@@ -224,7 +222,7 @@ class Hosts(House):
         for command in (["sh", "-c", small], ["tc", "qdisc", "add", *line, *slow]):
             subprocess.run([*self.on("one"), *command], check=True)
         self.start_worker("one")
-        self.write_job(dict(JOB, z={"start": [1, 0], "t": [0, 1]}, output={"F": "z(1)"}))
+        self.write_job(dict(JOB, t=1, output={"F": "z(1)"}))
         self.ask("submit", "job.json")
         until(lambda: sum(self.to_send("one", "broker")) > 10000, "results are on their way")
         joined = self.log_of("one").count("joined worker=")

@@ -77,7 +77,7 @@ class Installed(House):
         command = [f"{self.prefix}/bin/hillsweep"]
         how = {"cwd": mine, "env": dict(self.env, XDG_RUNTIME_DIR=""), "capture_output": True,
                "text": True, "timeout": HANGS_S, **SOMEBODY}
-        jobs = self.files("share/doc/hillsweep/examples/*.json")
+        jobs = self.files("share/doc/hillsweep/examples/oscillators/*.json")
         os.chmod(os.path.dirname(jobs[0]), 0o555)  # as /usr is to users
         self.addCleanup(os.chmod, os.path.dirname(jobs[0]), 0o755)
         for job in jobs:

@@ -41,7 +41,7 @@ class Series(House):
         jobs = [
             chain(30, 400, grid={"b": spread(4), "c": spread(6)}, tiles=[2, 6]),
             chain(30, 400, points={"b": [1, 2, 3, 4, 5, 6]}, grid={"c": spread(2)}, tiles=[6, 2]),
-            {"z": {"ddz": "-b*sin(z)", "start": [1, 0], "t": {"from": 0, "to": 9, "count": 12000}}}
+            {"equations": "z'' = -b*sin(z)", "start": {"z": 1, "z'": 0}, "t": {"from": 0, "to": 9, "count": 12000}}
             | {"grid": {"b": spread(12)}, "output": {"F": "z"}, "tiles": [1, 12]},
         ]
         broker = self.broker()

@@ -10,14 +10,14 @@ import unittest
 from pathlib import Path
 
 import yaml
-from house import ROOT, SLOW, House
+from house import ROOT, SLOW, House, driven_by
 
 PYTHON_TOOLS = Path(os.environ.get("XDG_CACHE_HOME", Path.home() / ".cache"), "hillsweep/lint/bin")
 USABLE = 0.8  # a worker gives up a job beyond this share of its limit
 
 # The longest series, in tiles of the largest size.
-SERIES = {"w": "cos(2*t)", "z": {"t": {"from": 0, "to": 100, "count": 4096}}, "output": ["z"],
-          "grid": {"q": {"from": 0, "to": 2, "count": 8}, "a": {"from": 0, "to": 7, "count": 75}}}
+SERIES = driven_by("cos(2*t)", t={"from": 0, "to": 100, "count": 4096}, output=["z"],
+                   grid={"q": {"from": 0, "to": 2, "count": 8}, "a": {"from": 0, "to": 7, "count": 75}})
 
 
 @unittest.skipIf(SLOW > 1, "sanitizers use memory of their own")

@@ -118,7 +118,7 @@ class Results(House):
 
     def job(self):
         return driven(grid__q__count=7, grid__a={"from": 0.01, "to": 100, "count": 9, "scale": "log"},
-                      output={"F": "1 + z(t[157])", "slope": "dz(10)/3"})
+                      output={"F": "1 + z(t[157])", "slope": "z'(10)/3"})
 
     def test_a_finished_run(self):
         self.client("run", self.write_job(self.job()), "-o", "out", "-j", "1", broker=False)
@@ -135,12 +135,11 @@ class Results(House):
 
         by_python = runpy.run_path(f"{out}/load.py")
         self.same(by_python["data"]["slope"], fields["slope"], "load.py")
-        self.same(by_python["a"], a, "load.py: a")
-        self.assertEqual(by_python["data"]["w"].shape[1], 2)
-        by_octave = self.by_octave("run('out/load.m'); for k = 1:numel(q), "
-                                   "disp(num2hex(data.slope(k, :)(:))); end; disp(num2hex(a(:)))")
+        self.same(by_python["data"]["a"], a, "load.py: a")
+        by_octave = self.by_octave("run('out/load.m'); for k = 1:numel(data.q), "
+                                   "disp(num2hex(data.slope(k, :)(:))); end; disp(num2hex(data.a(:)))")
         self.same(by_octave, numpy.append(fields["slope"].reshape(-1), a), "load.m")
-        by_octave = self.by_octave("cd out; run('load.m'); save('-text', '../a.txt', 'a'); clear a; load ../a.txt; "
+        by_octave = self.by_octave("cd out; run('load.m'); a = data.a; save('-text', '../a.txt', 'a'); clear a; load ../a.txt; "
                                    "b = load('../a.txt'); disp(num2hex([a(:); b.a(:)]))")
         self.same(by_octave, numpy.append(a, a), "Octave's own load beside load.m")
 
@@ -280,7 +279,7 @@ class Results(House):
                     values.append(x)
             wanted = numpy.array(values)
             number = self.submit({
-                "name": "bits", "w": {"is": "cos(2*t)", "t": [0, 1]}, "z": {"start": [1, 0], "t": [0, 1]},
+                "name": "bits", "equations": "z'' + (a + q*cos(2*t))*z = 0", "start": {"z": 1, "z'": 0}, "t": 1,
                 "grid": {"q": [0.1], "a": values}, "output": {"F": "a"}, "errors": False})
             self.client("wait", number, timeout=300)
             folder = os.path.join(self.data, "jobs", number)
@@ -306,7 +305,8 @@ class Results(House):
         self.assertIn("slope of out", self.client("plot", "out", "-o", "slope.svg", broker=False).stderr)
 
     def test_a_file_is_named_after_errors_or_status(self):
-        job = {"z": {"ddz": "-a*z", "t": [0, "1/a", 2]}, "grid": {"a": [1, 2]}, "output": {"F": "z(1)", "x": "z"}}
+        job = {"equations": "z'' = -a*z", "start": {"z": 1, "z'": 0}, "t": [0, "1/a", 2], "grid": {"a": [1, 2]},
+               "output": {"F": "z(1)", "x": "z"}}
         self.broker()
         self.worker()
         self.client("wait", self.submit(job))

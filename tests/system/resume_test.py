@@ -10,8 +10,9 @@ from held import advance
 from house import SLOW, House, read_folder, said_by, until
 
 JOB = {
-    "w": "cos(om*t)",
-    "z": {"ddz": "-0.2*dz - sin(z) + f*w", "start": [0.1, 0], "t": 100},
+    "equations": "z'' + 0.2*z' + sin(z) = f*cos(om*t)",
+    "start": {"z": 0.1, "z'": 0},
+    "t": 100,
     "let": {"om": 1.5},
     "grid": {"f": {"from": 0.05, "to": 0.3, "count": 12000 if SLOW == 1 else 4200}},
     "output": {"x": "z(100)"},

@@ -11,12 +11,10 @@ import socket
 import subprocess
 import unittest
 
-from house import HANGS_S, ROOT, SLOW, House, free_port, program, said_by, until
+from house import HANGS_S, ROOT, SLOW, House, chirp, free_port, program, said_by, until
 
 TOOLS = ("munged", "slurmctld", "slurmd", "sbatch", "squeue", "scancel")
-JOB = {"name": "cluster", "w": {"is": "cos(2*t + 1e-6*t^2)", "t": [0, 3000]}, "solver": "point",
-       "z": {"start": [1, 0], "t": [0, 3000]}, "output": {"F": "z(3000)"}, "tolerance": 1e-9,
-       "grid": {"q": {"from": 0, "to": 4, "count": 300}, "a": {"from": 5, "to": 7, "count": 300}}}
+JOB = chirp("cluster", 300)
 
 CONF = """
 ClusterName=hillsweep

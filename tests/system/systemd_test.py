@@ -17,14 +17,12 @@ import subprocess
 import unittest
 
 import numpy
-from house import ROOT, SLOW, driven, until
+from house import ROOT, SLOW, chirp, driven, until
 from machine import Machine, why_not
 
 RELEASED = "54044aa"  # the commit of 0.1.0
 UNITS = BROKER, WORKER, METRICS = "hillsweep-broker", "hillsweep-worker", "hillsweep-metrics"
-HALF_WAY = {"name": "half", "w": {"is": "cos(2*t + 1e-6*t^2)", "t": [0, 3000]}, "solver": "point",
-            "z": {"start": [1, 0], "t": [0, 3000]}, "output": {"F": "z(3000)"}, "tolerance": 1e-9,
-            "grid": {"q": {"from": 0, "to": 4, "count": 200}, "a": {"from": 5, "to": 7, "count": 200}}}
+HALF_WAY = chirp("half", 200)
 # Without these the unit of 0.1.0 does not start.
 RELEASED_NEEDS = "RestrictAddressFamilies=AF_NETLINK\nSystemCallFilter=sched_setscheduler"
 IPV4, IPV6, LOCAL = "tcp://127.0.0.1:7117", "tcp://[::1]:7117", "ipc:///var/lib/hillsweep/broker"

@@ -9,7 +9,7 @@ import unittest
 
 import numpy
 
-from house import HANGS_S, SLOW, House, driven, program, said_by, until
+from house import HANGS_S, SLOW, House, driven, program, said_by, unsolvable, until
 from terminal import Terminal
 
 SMALL = driven(grid__q__count=8, grid__a__count=5)
@@ -212,16 +212,16 @@ class Terminals(House):
     def test_long_reasons_are_folded_on_a_terminal_alone(self):
         self.broker()
         self.worker("--full")
-        self.client("submit", self.write_job(driven(w__period="pi")), "--wait", code=None)
+        self.client("submit", self.write_job(unsolvable()), "--wait", code=None)
         for command, left in (("status", 2), ("why", 2)):
             piped = self.client(command).stdout.splitlines()
-            reason = [line for line in piped if "is not periodic with the stated period" in line][0]
-            self.assertTrue(reason.endswith('"2*pi/3"'), reason)
+            reason = [line for line in piped if "oscillates too many times" in line][0]
+            self.assertTrue(reason.endswith("output nu"), reason)
             t = self.run_in("16", command, columns=60, lines=40)
             self.assertEqual(t.finish(), 0)
             lines = t.raw().replace("\r", "").splitlines()
             first = [i for i, line in enumerate(lines) if line[:60] in reason and len(line) > 20][0]
-            last = [i for i, line in enumerate(lines) if line.endswith('"2*pi/3"')][0]
+            last = [i for i, line in enumerate(lines) if line.endswith("output nu")][0]
             self.assertEqual([line for line in lines[first:last + 1] if len(line) > 60], [])
             self.assertTrue(all(line[:left].isspace() for line in lines[first + 1:last + 1]))
             self.assertEqual(" ".join(line.strip() for line in lines[first:last + 1]), reason.strip())

@@ -26,8 +26,8 @@ np.testing.assert_allclose(values[-1, -1], abs(expected[10000:, 0]).max(), atol=
 
 NO_JOB_WARNINGS = "import warnings, hillsweep; warnings.simplefilter('error', hillsweep.JobWarning)\n"
 
-# Reference chapters whose later blocks are fragments. test_jobs and package_test run them.
-FRAGMENTARY = [f"client/docs/{name}.md" for name in ("man/second-order", "python")]
+# A reference chapter whose later blocks are fragments. package_test runs them.
+FRAGMENTARY = ["client/docs/python.md"]
 # recipes_test runs the blocks after this heading.
 OTHER_PACKAGES = "## With other packages\n"
 
@@ -160,15 +160,6 @@ class Pages(House):
                 text = f.read()
             for option in re.findall(r"(?<!\S)--[a-z-]+", " ".join(words).split(" -- ")[0]):
                 self.assertIn(option, text, words)
-
-    def test_jobs(self):
-        """Each example of the job format replaces keys of the first one."""
-        whole, *parts = [json.loads(t if t.startswith("{") else "{" + t + "}")
-                         for language, t in examples(pages()["client/docs/man/second-order.md"]) if language == "json"]
-        self.assertGreater(len(parts), 3)
-        for part in [{}] + parts:
-            with self.subTest(part):
-                self.client("check", self.write_job({**whole, **part}), broker=False)
 
     def test_commands_and_options_exist(self):
         """In lines that are run and in `code`."""

@@ -15,6 +15,7 @@ import numpy as np
 from scipy import integrate, interpolate, optimize, signal
 
 GRID = {"q": [0.2, 1], "a": [1, 9.5], "threads": 1}
+HILL = {"equations": "z'' + (a + q*W(t))*z = 0", "start": {"z": 1, "z'": 0}}
 NUMPY_NAMES = vars(np) | {
     "abs": np.abs,
     "max": np.maximum,
@@ -23,7 +24,7 @@ NUMPY_NAMES = vars(np) | {
 
 
 def solve(w, end, **keywords):
-    return hs.solve(w=w, **GRID | {"t": end, "output": {"x": f"z({end!r})"}} | keywords)
+    return hs.solve(W=w, **HILL | GRID | {"t": end, "output": {"x": f"z({end!r})"}} | keywords)
 
 
 def distance(chart, reference):
@@ -63,20 +64,20 @@ def random_job(random):
     """A formula, and the other keywords of a job."""
     first = float(random.choice([0, 0, -3, 1000]))
     last = first + 10 ** random.uniform(-0.5, 2)
-    job = {
+    job = HILL | {
         "t": [first, last],
         "q": [0.1, 0.5],
         "a": random.uniform(1, 30, 2),
-        "output": {"x": "z(t[1])", "v": "dz(t[1])"},
+        "output": {"x": "z(t[1])", "v": "z'(t[1])"},
         "tolerance": float(random.choice([1e-6, 1e-9, 1e-13])),
         "threads": 1,
     }
     variants = [
         {},
-        {"damping": "0.1"},
+        {"equations": "z'' + 0.1*z' + (a + q*W(t))*z = 0"},
         {"a": [1e4, 1e6]},
-        {"ddz": "-a*sin(z) - 0.2*dz + q*w", "start": [1, 0]},
-        {"ddz": "-a*z + q*w", "start": [0, 0]},
+        {"equations": "z'' = -a*sin(z) - 0.2*z' + q*W(t)"},
+        {"equations": "z'' = -a*z + q*W(t)", "start": {"z": 0, "z'": 0}},
         {"output": {"top": "max(z)", "mean": "mean(z^2)"}},
     ]
     return random_formula(random, first, last), job | variants[random.integers(len(variants))]
@@ -108,14 +109,14 @@ class Agreement(unittest.TestCase):
             return 1e8 * (5 <= t < 5 + 2**-27)
 
         same = "1e8*step(t - 5)*step(5 + 2^-27 - t)"
-        chart = solve(kick, 10, breaks=[5, "5 + 2^-27"])
+        chart = solve({"is": kick, "breaks": [5, 5 + 2**-27]}, 10)
         self.assertLessEqual(distance(chart, solve(same, 10)), 1)
         self.assertLess(chart.error["x"].max(), 1e-4)
 
     def test_jumps_and_kinks_are_located(self):
         chart = self.compare(signal.square, "sign(sin(t))", 100)
         jumps = np.pi * np.arange(1, 32)
-        breaks = np.array(chart.job["w"]["breaks"])
+        breaks = np.array(chart.job["data"]["W"]["breaks"])
         self.assertLess(abs(breaks[:, None] - jumps).min(axis=0).max(), 1e-13)
         self.compare(lambda t: abs(np.cos(t)), "abs(cos(t))", 50)
         self.compare(lambda t: 1 if t < 3 else -1, "1 - 2*step(t - 3)", 10)
@@ -132,7 +133,7 @@ class Agreement(unittest.TestCase):
         def rounded(t):
             return np.round(np.cos(t), 5)
 
-        for equation in {}, {"ddz": "-a*sin(z) + q*w", "start": [1, 0]}:
+        for equation in {}, {"equations": "z'' = -a*sin(z) + q*W(t)"}:
             chart = solve(rounded, 10, tolerance=1e-6, **equation)
             exact = solve("cos(t)", 10, tolerance=1e-12, **equation)
             self.assertLessEqual(distance(chart, exact), 1)
@@ -153,8 +154,8 @@ class Agreement(unittest.TestCase):
         for seed in range(first, first + int(os.environ.get("DRIVE_SEEDS", 12))):
             formula, job = random_job(np.random.default_rng(seed))
             with self.subTest(seed=seed, formula=formula, job=job):
-                chart = hs.solve(w=eval(f"lambda t: {formula}", dict(NUMPY_NAMES)), **job)
-                reference = hs.solve(w=formula, **job | {"tolerance": 1e-13})
+                chart = hs.solve(W=eval(f"lambda t: {formula}", dict(NUMPY_NAMES)), **job)
+                reference = hs.solve(W=formula, **job | {"tolerance": 1e-13})
                 distances.append(distance(chart, reference))
                 self.assertLessEqual(distances[-1], 1)
         print(f"{len(distances)} drives, largest difference {max(distances):.2g} stated errors")
@@ -165,33 +166,32 @@ class Span(unittest.TestCase):
         jobs = [
             {"period": "2*pi", "output": "trace"},
             {"period": "T", "T": "4*pi/n", "n": 2, "output": "trace"},
-            {"z": {"period": "2*pi"}, "output": "trace"},
             {"t": [1, "2*pi"], "output": "z(2*pi)"},
             {"t": "10/k", "k": [1, 2], "output": "z(10/k)"},
         ]
         for job in jobs:
             with self.subTest(job):
-                charts = [hs.solve(w=w, **GRID, **job) for w in (np.cos, "cos(t)")]
+                charts = [hs.solve(W=w, **HILL, **GRID, **job) for w in (np.cos, "cos(t)")]
                 self.assertLessEqual(distance(*charts), 1)
 
     def test_a_plan_can_be_given_the_span(self):
-        job = {"t": "T", "q": 1, "a": 2, "output": "z(T)"}
+        job = HILL | {"t": "T", "q": 1, "a": 2, "output": "z(T)"}
         with self.assertRaisesRegex(hs.JobError, "state the time span"):
-            hs.plan(w=np.cos, **job)
-        plan = hs.plan(w={"is": np.cos, "t": [0, 8]}, **job)
-        self.assertAlmostEqual(plan(T=7)["F"], hs.solve(w="cos(t)", T=7, **job)["F"], 8)
+            hs.plan(W=np.cos, **job)
+        plan = hs.plan(W={"is": np.cos, "t": [0, 8]}, **job)
+        self.assertAlmostEqual(plan(T=7)["F"], hs.solve(W="cos(t)", T=7, **job)["F"], 8)
 
     def test_periods_are_checked(self):
-        job = GRID | {"output": "trace"}
+        job = HILL | GRID | {"output": "trace"}
         with warnings.catch_warnings():
             warnings.simplefilter("error")
-            saw = hs.solve(w=lambda t: t % 3, period=3, **job)
-            hs.solve(w=lambda t: np.cos(2 * t), period=3.14159, **job)
-        self.assertLessEqual(distance(saw, hs.solve(w="mod(t, 3)", period=3, **job)), 1)
+            saw = hs.solve(W=lambda t: t % 3, period=3, **job)
+            hs.solve(W=lambda t: np.cos(2 * t), period=3.14159, **job)
+        self.assertLessEqual(distance(saw, hs.solve(W="mod(t, 3)", period=3, **job)), 1)
         with self.assertRaisesRegex(hs.JobError, "not have the stated period"):
-            hs.solve(w=np.cos, period=3, **job)
+            hs.solve(W=np.cos, period=3, **job)
         with self.assertWarnsRegex(hs.JobWarning, "repeats the values of the first period"):
-            hs.solve(w=np.sin, period="pi", **job)
+            hs.solve(W=np.sin, period="pi", **job)
 
 
 class Arguments(unittest.TestCase):
@@ -273,7 +273,6 @@ class Tables(unittest.TestCase):
                 {"table": table, "breaks": [9.1, 9.2]} | piecewise,
                 "9.1 and 9.2 the table has 0 rows",
             ),
-            ({"is": "t"} | piecewise, "works only for a table, but w is a formula"),
             ({"table": table | {"error": [1]}}, "1 values in"),
             ({"table": table | {"error": [-1] * 20}}, "must not be negative"),
         ]
