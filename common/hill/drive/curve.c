@@ -299,7 +299,7 @@ static double count_noisy(const struct curve *c, const double *noise)
 static int is_read(const struct segment *s, const struct curve_span *span)
 {
     double length = s->t1 - s->t0;
-    size_t next = SEARCH_FIRST(0, span->read_count, i, !(span->reads[i] < s->t0 - length));
+    size_t next = SEARCH_FIRST(0, span->read_count, i, span->reads[i] < s->t0 - length);
     return next < span->read_count && span->reads[next] <= s->t1 + length;
 }
 
