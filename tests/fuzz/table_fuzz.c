@@ -11,8 +11,7 @@ enum { ROWS_MAX = 100 };
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     unsigned way = size > 0 ? data[size - 1] % 8 : 0;
-    struct table_request request = {
-        .name = "w", .from = way == 2 ? 1 : 0, .to = way == 2 ? 2 : 0, .rows_max = ROWS_MAX};
+    struct table_request request = {.name = "w", .rows_max = ROWS_MAX};
     struct table table;
     struct err err = {0};
     if (way == 1) {
