@@ -119,7 +119,8 @@ def main() -> int:
     parser.add_argument("--seconds", type=float, default=3, help="of processor time per example")
     parser.add_argument("--run", action="store_true", help="time `hillsweep run` instead of the library")
     args = parser.parse_intermixed_args()
-    jobs = [job for job in sorted((ROOT / "client" / "examples").glob("*.json"))
+    folder = ROOT / "client" / "examples"
+    jobs = [job for job in sorted([*folder.glob("*.json"), *folder.glob("oscillators/*.json")])
             if not args.examples or job.stem in args.examples]
     if not jobs:
         parser.error("no example has that name")

@@ -39,7 +39,8 @@ def solve_function(text):
     """Some arguments are outside the domain, so that the bits of NaN are compared, too."""
     grid = {"q": {"from": -1, "to": 9.5, "count": 300}, "a": [1, 2]}
     output = {"F": f"{text} + 1e-30*z(1)"}
-    return hs.solve(w="cos(2*t)", t=1, grid=grid, output=output)
+    equation = "z'' + (a + q*cos(2*t))*z = 0"
+    return hs.solve(equation, start={"z": 1, "z'": 0}, t=1, grid=grid, output=output)
 
 
 warnings.simplefilter("ignore")

@@ -15,13 +15,14 @@ MARK = "# job: "
 
 def check_table(file, tolerance, method):
     lines = file.read_text(encoding="utf-8").splitlines()
-    job = next(json.loads(line.removeprefix(MARK)) for line in lines if line.startswith(MARK))
+    jobs = [json.loads(line.removeprefix(MARK)) for line in lines if line.startswith(MARK)]
     rows, columns, _, _, *truths, omega, kappa = np.loadtxt(lines, unpack=True)
     at = rows.astype(int), columns.astype(int)
-    chart = hs.solve(job | {"tolerance": tolerance, "solver": method})
+    charts = [hs.solve(job | {"tolerance": tolerance, "solver": method}) for job in jobs]
+    outputs = [(name, chart) for chart in charts for name in chart]
     case = f"{file.name} at {tolerance} by {method}"
-    errors = [abs(chart[name][at] - truth) for name, truth in zip(chart, truths, strict=True)]
-    for name, error in zip(chart, errors, strict=True):
+    errors = [abs(chart[name][at] - x) for (name, chart), x in zip(outputs, truths, strict=True)]
+    for (name, chart), error in zip(outputs, errors, strict=True):
         assert (error <= chart.error[name][at]).all(), f"{case}: the error of {name} is understated"
     allowed = tolerance * (1 + np.hypot(truths[0], truths[1] / omega)) + 16 * 2.0**-53 * kappa
     assert (errors[0] <= allowed).all(), f"{case}: the tolerance is exceeded"

@@ -1,10 +1,10 @@
-/* Any text as a job. What is accepted has a canonical form that is a fixed point, as text and as a
- * document. Its names are listed and its parameters set, too. */
+/* Any text as a user's job, and as a stored one. What is accepted has a canonical form that is a
+ * fixed point, as text and as a document. Its names are listed and its parameters set, too. */
 #include "tests/fuzz/fuzz.h"
 
-#include "common/job/job.h"
 #include "common/job/notation/name_list.h"
 #include "common/job/notation/parameters.h"
+#include "common/migration/migration.h"
 #include <assert.h>
 #include <string.h>
 
@@ -27,29 +27,42 @@ static void edit_text(const char *text, size_t size)
     }
 }
 
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+static struct job *read_again(const struct buf *written)
 {
-    struct job *job = NULL, *again = NULL;
+    struct job *job = NULL;
+    migration_read((struct migration_input){.bytes = written->data, .len = written->len}, &job,
+                   NULL);
+    assert(job);
+    return job;
+}
+
+static void read_text(const uint8_t *data, size_t size, bool is_stored)
+{
+    const struct migration_input input = {.bytes = data, .len = size, .is_stored = is_stored};
+    struct job *job = NULL;
     struct err err = {0};
-    edit_text((const char *)data, size);
-    if (job_parse((const char *)data, size, NULL, &job, &err)) {
+    if (migration_parse(input, &job, &err)) {
         assert(err.code == ERR_JOB_REFUSED && err.text[0]);
-        return 0;
+        return;
     }
     struct buf text = {0}, second = {0}, document = {0};
     job_format(job, &text);
-    int rc = job_parse((const char *)text.data, text.len, NULL, &again, &err);
-    assert(rc == 0);
+    struct job *again = read_again(&text);
     job_format(again, &second);
     assert(second.len == text.len && memcmp(second.data, text.data, text.len) == 0);
     job_destroy(again);
     job_encode(job, &document);
-    rc = job_decode(document.data, document.len, &again, &err);
-    assert(rc == 0);
-    job_destroy(again);
+    job_destroy(read_again(&document));
     job_destroy(job);
     buf_fini(&text);
     buf_fini(&second);
     buf_fini(&document);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    edit_text((const char *)data, size);
+    read_text(data, size, false);
+    read_text(data, size, true);
     return 0;
 }

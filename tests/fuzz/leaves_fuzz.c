@@ -23,8 +23,9 @@ static double values[2][BAND];
 static float errors[2][BAND];
 static uint8_t status[BAND];
 
-static const struct output_text AT_TIMES[] = {{"F", "1 + z(3)"}, {"L", "lnabs(2) + exp(q*z(3))"}};
-static const struct output_text OF_PERIOD[] = {{"M", "mu + trace"}, {"S", "stable*lnabs(50)"}};
+static const struct output_text AT_TIMES[] = {{"F", "1 + z(3)"},
+                                              {"L", "lnabs(z(2)) + exp(q*z(3))"}};
+static const struct output_text OF_PERIOD[] = {{"M", "mu + trace"}, {"S", "stable*lnabs(z(50))"}};
 
 static struct leaf_decoder *make(int period)
 {
@@ -37,7 +38,6 @@ static struct leaf_decoder *make(int period)
     const struct text_spec texts = {.outputs = period ? OF_PERIOD : AT_TIMES,
                                     .output_count = 2,
                                     .w = "cos(2*t)",
-                                    .w_to = 4,
                                     .period = period ? M_PI : 0,
                                     .times = times,
                                     .time_count = 3,

@@ -48,12 +48,6 @@ static void make_data(void)
         struct job *job = make_job(6, 5, 2, id != 2, 1e5);
         rig_submit(r, id, job);
         uint32_t tiles = job_tile_count(job), some = id == 2 ? tiles : tiles / 2;
-        storage_set_table(r->storage, id,
-                          "\1\0\0\0"
-                          "0123456789abcdef"
-                          "rest",
-                          24);
-        rig_wait(r, STORAGE_TABLE);
         for (uint32_t tile = 0; tile < some; tile++) {
             storage_store(r->storage, make_result(job, id, tile, &content, tile));
             rig_wait(r, STORAGE_DURABLE);

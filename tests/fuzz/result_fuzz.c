@@ -16,7 +16,8 @@
 static struct job *the_job(void)
 {
     static const char text[] =
-        "{\"w\": {\"is\": \"cos(2*t)\", \"t\": [0, 1]}, \"z\": {\"start\": [1, 0], \"t\": [0, 1]},"
+        "{\"equations\": \"z'' + (a + q*cos(2*t))*z = 0\", \"start\": {\"z\": 1, \"z'\": 0}, "
+        "\"t\": 1,"
         " \"grid\": {\"q\": {\"from\": 0, \"to\": 1, \"count\": 3},"
         " \"a\": {\"from\": 0, \"to\": 1, \"count\": 3}}, \"output\": {\"F\": \"z(1)\"}}";
     static struct job *job;
@@ -92,7 +93,7 @@ static void store(const struct job *job, struct result *result)
     tile_decode(job, result, 0, &band, (unsigned char *)values);
     tile_decode(job, result, 1, &band, (unsigned char *)errors);
     tile_judge_statuses(status, n, &changed);
-    tile_judge_values(job, values, 1, status, n, &changed);
+    tile_judge_values(values, 1, status, n, &changed);
     tile_clean_values(values, n, &changed);
     tile_clean_errors(errors, n, &changed);
     crc = tile_crc(crc, &band, &band, sizeof *values, (unsigned char *)values);
@@ -101,7 +102,7 @@ static void store(const struct job *job, struct result *result)
     assert(!tells || changed || told == crc);
     for (size_t i = 0; i < n; i++) {
         assert(status[i] >= 1 && status[i] <= 5);
-        assert(status[i] == 2 || status[i] == 3 || isfinite(values[i]));
+        assert(status[i] == 2 || status[i] == 3 || !isinf(values[i])); /* NaN: no such event */
     }
     free(values);
     free(errors);

@@ -11,7 +11,6 @@ enum disk_type {
     D_RESULT,
     D_PIECE,
     D_CHECKPOINT,
-    D_TABLE,
     D_FRONTIER,
     D_STATE,
     D_PRIORITY,
@@ -30,10 +29,9 @@ struct disk_order {
     char reason[256];
     struct result *result;
     struct piece_data *piece;
-    struct buf table;
 };
 
-/* workers/ hands results and tables to storage without knowing whose it is. */
+/* workers/ hands results to storage without knowing whose it is. */
 static struct sim *of(struct storage *storage)
 {
     return (struct sim *)(void *)storage;
@@ -118,15 +116,6 @@ void storage_set_checkpoint(struct storage *storage, uint32_t job, struct piece_
     begin(of(storage));
 }
 
-void storage_set_table(struct storage *storage, uint32_t job, const void *table, size_t bytes)
-{
-    struct sim *s = of(storage);
-    if (memcmp((const char *)table + sizeof(uint32_t), &s->jobs[job].uid, sizeof(uint64_t)) != 0)
-        sim_fail(s, "job %u gets the table of another job", job);
-    buf_add(&order_new(s, D_TABLE, job)->table, table, bytes);
-    begin(s);
-}
-
 /* No decision depends on the reason of a failed point, so the model does not keep it. */
 void storage_set_failure(struct storage *storage, uint32_t job, const struct point_failure *failure)
 {
@@ -191,7 +180,6 @@ static void orders_free(struct disk_order *o)
         next = o->next;
         if (o->result)
             o->result->release(o->result);
-        buf_fini(&o->table);
         piece_data_destroy_list(o->piece);
         free(o);
     }
@@ -406,11 +394,6 @@ static void carry_out(struct sim *s, struct disk_order *o)
         *d = (struct disk_job){.there = true, .priority = o->priority, .state = JOB_QUEUED};
         e.type = STORAGE_SUBMITTED;
         break;
-    case D_TABLE:
-        buf_clear(&d->table);
-        buf_add(&d->table, o->table.data, o->table.len);
-        e.type = STORAGE_TABLE;
-        break;
     case D_FRONTIER:
         d->frontier = o->frontier;
         e.type = STORAGE_FRONTIER;
@@ -432,7 +415,6 @@ static void carry_out(struct sim *s, struct disk_order *o)
         break;
     case D_DELETE:
         d->there = false;
-        buf_fini(&d->table);
         e.type = STORAGE_DELETED;
         break;
     case D_DISTRUST:
@@ -508,15 +490,12 @@ void disk_copy_job(struct disk_job *to, const struct disk_job *from)
 {
     disk_clear_job(to);
     *to = *from;
-    to->table = (struct buf){0};
     to->pieces = sim_copy_pieces(from->pieces, NULL);
     to->checkpoint = sim_copy_pieces(from->checkpoint, NULL);
-    buf_add(&to->table, from->table.data, from->table.len);
 }
 
 void disk_clear_job(struct disk_job *d)
 {
-    buf_fini(&d->table);
     piece_data_destroy_list(d->pieces);
     piece_data_destroy_list(d->checkpoint);
     d->pieces = d->checkpoint = NULL;

@@ -178,9 +178,6 @@ static void storage_event(struct sim *s, const struct storage_event *e)
         catalogue_put(s, &s->jobs[e->job]);
         queue_add(s, &s->jobs[e->job], NULL);
         break;
-    case STORAGE_TABLE:
-        documents_note_table(&s->house.s, e->job);
-        break;
     case STORAGE_DURABLE:
         checkpointing_note_tile(&s->house.s, e->job, e->tile);
         scheduler_tile_durable(q, s->now_ms, e->job, e->tile, e->worker, e->data_bytes,
@@ -343,9 +340,7 @@ void house_boot(struct sim *s)
         s->jobs[id].submitted = true;
         if (d->state == JOB_RUNNING && dice_below(s, 2) == 0)
             d->state = JOB_QUEUED; /* rebuilt from an older copy */
-        struct catalogue_job *c = catalogue_put(s, &s->jobs[id]);
-        c->table_bytes = d->table.len;
-        c->table_is_durable = d->table.len > 0;
+        catalogue_put(s, &s->jobs[id]);
         queue_add(s, &s->jobs[id], d);
         sim_restore_job(s, id);
     }

@@ -92,10 +92,9 @@ static void draw_network(struct sim *s)
 static void draw_doom(struct sim *s)
 {
     static const enum wire_type types[] = {
-        WIRE_HELLO,    WIRE_WELCOME,   WIRE_WHO,        WIRE_LEASE,     WIRE_RESULT, WIRE_RESULTS,
-        WIRE_RETURN,   WIRE_ACK,       WIRE_DROP,       WIRE_HEARTBEAT, WIRE_PONG,   WIRE_GET_JOB,
-        WIRE_JOB_PART, WIRE_PUT_TABLE, WIRE_TABLE_PART, WIRE_JOB_FAIL,  WIRE_BYE,    WIRE_RELEASE,
-        WIRE_ADVANCE,
+        WIRE_HELLO,    WIRE_WELCOME,  WIRE_WHO,  WIRE_LEASE,     WIRE_RESULT,  WIRE_RESULTS,
+        WIRE_RETURN,   WIRE_ACK,      WIRE_DROP, WIRE_HEARTBEAT, WIRE_PONG,    WIRE_GET_JOB,
+        WIRE_JOB_PART, WIRE_JOB_FAIL, WIRE_BYE,  WIRE_RELEASE,   WIRE_ADVANCE,
     };
     enum { TYPES = sizeof types / sizeof types[0] };
     struct sim_dice dice = {s->seed * 0xff51afd7ed558ccdu};

@@ -197,12 +197,12 @@ static const struct job *template(uint32_t q, uint32_t a, uint32_t fields, bool 
     struct buf text = {0};
     struct err err;
     buf_printf(&text,
-               "{\"w\":{\"is\":\"cos(2*t)\",\"t\":[0,9]},"
-               "\"z\":{\"start\":[1,0],\"t\":{\"from\":0,\"to\":8,\"count\":2}},"
+               "{\"equations\":\"z''+(a+q*cos(2*t))*z=0\","
+               "\"start\":{\"z\":1,\"z'\":0},\"t\":8,"
                "\"grid\":{\"q\":{\"from\":1,\"to\":%u,\"count\":%u},"
                "\"a\":{\"from\":1,\"to\":%u,\"count\":%u}},\"errors\":%s,"
                "\"output\":{\"F\":\"z(t[1])\"%s}}",
-               q, q, a, a, errors ? "true" : "false", fields > 1 ? ",\"G\":\"dz(t[1])\"" : "");
+               q, q, a, a, errors ? "true" : "false", fields > 1 ? ",\"G\":\"z'(t[1])\"" : "");
     if (job_parse((const char *)text.data, text.len, NULL, at, &err)) {
         fprintf(stderr, "sim: %s\n", err.text);
         abort();

@@ -134,7 +134,6 @@ struct disk_job {
     int32_t priority;
     char reason[256];
     uint32_t frontier;
-    struct buf table;
     struct piece_data *pieces, *checkpoint;
     struct disk_tile tile[SIM_TILES];
     uint64_t points_failed;

@@ -35,7 +35,7 @@ struct pool {
 };
 
 struct job_solver {
-    struct buf document, table;
+    struct buf document;
     const struct sim_job *job; /* NULL: not built */
     uint64_t uid;              /* as the document has it; the job may have been replaced since */
     struct sim_worker *worker;
@@ -71,7 +71,6 @@ void job_solver_destroy(struct job_solver *p)
         return;
     job_solver_free_workspaces(p);
     buf_fini(&p->document);
-    buf_fini(&p->table);
     free(p);
 }
 
@@ -106,11 +105,6 @@ bool job_solver_uses_monodromy(const struct job_solver *s)
     return false;
 }
 
-const struct buf *job_solver_table(const struct job_solver *p)
-{
-    return &p->table;
-}
-
 /* Returns the job that the document names, and reads its uid. NULL: there is no such job. */
 static const struct sim_job *find_job(const struct sim *s, struct job_solver *p)
 {
@@ -124,10 +118,8 @@ static const struct sim_job *find_job(const struct sim *s, struct job_solver *p)
     return &s->jobs[id];
 }
 
-/* The table has no samples, but names its job. */
 static void build(struct job_solver *p, struct task *t)
 {
-    const uint32_t none = 0;
     p->job = find_job(now_sim, p);
     if (!p->job) {
         t->failed = err_set(&t->err, ERR_OTHER, "not a job of this simulation");
@@ -139,8 +131,6 @@ static void build(struct job_solver *p, struct task *t)
         t->failed = err_set(&t->err, ERR_JOB_REFUSED, "f(t) has no solution");
     else if (now_sim->workers[now_worker].odd)
         t->failed = err_set(&t->err, ERR_OTHER, "this machine cannot build the job");
-    buf_add(&p->table, &none, sizeof none);
-    buf_add(&p->table, &p->uid, sizeof p->uid);
 }
 
 /* --- tasks ----------------------------------------------------------------------------------- */

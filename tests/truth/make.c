@@ -285,11 +285,42 @@ static void print_quad(quad x)
     printf(" %s", text);
 }
 
-static void print_head(const struct problem *p, int nq, int na)
+/* All keys but the output. */
+static void print_job(const struct problem *p, const char *z, const char *dz, int nq, int na)
+{
+    printf("# job: {\"equations\": [\"%s\"", p->equation);
+    if (p->background != NULL)
+        printf(", \"%s\"", p->background);
+    printf("], \"start\": {\"z\": %s, \"z'\": %s", z, dz);
+    if (p->background != NULL)
+        printf(", \"y\": %g, \"y'\": %g", p->y_start[0], p->y_start[1]);
+    if (p->times != NULL)
+        printf("}, \"t\": %s", p->times);
+    else
+        printf("}, \"t\": [%g, %g]", p->y_from, p->last);
+    if (problem_table(p) != NULL)
+        printf(", \"data\": {\"W\": %s}", problem_table(p));
+    printf(", \"grid\": {\"q\": {\"from\": %.17g, \"to\": %.17g, \"count\": %d}, "
+           "\"a\": {\"from\": %.17g, \"to\": %.17g, \"count\": %d}}",
+           p->q.from, p->q.to, nq, p->a.from, p->a.to, na);
+}
+
+/* In the second job, u is the imaginary part of z. If y starts earlier, z moves on a straight line
+ * until p->from. */
+static void print_jobs(const struct problem *p, int nq, int na)
 {
     int k = p->times != NULL ? p->last_index : 1;
-    char times[64];
-    snprintf(times, sizeof times, "[%g, %g]", p->from, p->last);
+    char z[64] = "1";
+    if (p->y_from < p->from)
+        snprintf(z, sizeof z, "\"1 - %g*i\"", p->from - p->y_from);
+    print_job(p, p->z[0] != NULL ? p->z[0] : "1", p->z[1] != NULL ? p->z[1] : "0", nq, na);
+    printf(", \"output\": {\"z\": \"z(t[%d])\", \"dz\": \"z'(t[%d])\"}}\n", k, k);
+    print_job(p, z, "\"i\"", nq, na);
+    printf(", \"output\": {\"u\": \"im(z(t[%d]))\", \"du\": \"im(z'(t[%d]))\"}}\n", k, k);
+}
+
+static void print_head(const struct problem *p, int nq, int na)
+{
     printf("# %s T = %.17g.\n", p->about, p->last);
     printf("# Grid: q = linspace(%g,%g,%d), a = linspace(%g,%g,%d), exactly numpy.linspace's "
            "doubles (j*step + from, the last = to); all constants are the job's doubles.\n",
@@ -300,14 +331,7 @@ static void print_head(const struct problem *p, int nq, int na)
     printf("# IEEE binary128, Taylor series (make.c); halving the steps changes less than %s "
            "relative.\n",
            p->fast ? "1e-24" : "1e-28");
-    printf("# job: {%s%s%s\"w\": %s, \"z\": {%s, \"t\": %s}, \"grid\": {\"q\": {\"from\": %.17g, "
-           "\"to\": %.17g, \"count\": %d}, \"a\": {\"from\": %.17g, \"to\": %.17g, \"count\": "
-           "%d}}, \"output\": {\"z\": \"z(t[%d])\", \"dz\": \"dz(t[%d])\", \"u\": \"z2(t[%d])\", "
-           "\"du\": \"dz2(t[%d])\"}}\n",
-           p->y != NULL ? "\"y\": " : "", p->y != NULL ? p->y : "", p->y != NULL ? ", " : "",
-           problem_w(p), p->z != NULL ? p->z : "\"start\": [1, 0]",
-           p->times != NULL ? p->times : times, p->q.from, p->q.to, nq, p->a.from, p->a.to, na, k,
-           k, k, k);
+    print_jobs(p, nq, na);
     printf("# columns: i_q i_a q a z z' u u' omega kappa\n");
 }
 

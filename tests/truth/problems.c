@@ -164,12 +164,12 @@ static int polyline_breaks(quad *at)
     return knots_as_breaks(polyline_t, POLYLINE_KNOTS, at);
 }
 
-const char *problem_w(const struct problem *p)
+const char *problem_table(const struct problem *p)
 {
     static char text[4096];
     int is_spline = p->coefficients == spline, at = 0;
     if (!is_spline && p->coefficients != polyline)
-        return p->w;
+        return NULL;
     int count = is_spline ? SPLINE_KNOTS : POLYLINE_KNOTS;
     for (int row = 0; row < 2; row++) {
         double (*of)(int) =
@@ -237,7 +237,7 @@ static void tilted_start(quad a, quad q, quad z[2])
     z[1] = -1.1;
 }
 
-#define DRIVEN_Y(to) "{\"f\": \"1 + 0.3*cos(1.7*t)\", \"t\": [0, " #to "], \"start\": [1, 0]}"
+#define DRIVEN_Y "y'' + (1 + 0.3*cos(1.7*t))*y = 0"
 #define QUESTION                                                                                   \
     .q = {0, 4, 100}, .a = {-2, 7, 100}, .last = 157 * (10.0 / 200), .last_index = 157,            \
     .times = "{\"from\": 0, \"to\": 10, \"count\": 201}", .points = 200
@@ -245,29 +245,29 @@ static void tilted_start(quad a, quad q, quad z[2])
 const struct problem problems[] = {
     {.name = "driven",
      .about = "y'' + (1 + 0.3 cos(1.7 t)) y = 0, y(0)=1, y'(0)=0; w = y.",
-     .y = DRIVEN_Y(20),
-     .w = "{\"is\": \"y\", \"t\": [0, 12]}",
+     .background = DRIVEN_Y,
+     .equation = "z'' + (a + q*y)*z = 0",
      .y_start = {1, 0},
      .f = driven_f,
      .coefficients = w_is_y,
      QUESTION},
     {.name = "mathieu",
      .about = "w(t) = cos(2t).",
-     .w = "{\"is\": \"cos(2*t)\", \"t\": [0, 12]}",
+     .equation = "z'' + (a + q*cos(2*t))*z = 0",
      .coefficients = w_is_cos2t,
      QUESTION},
     {.name = "preheat",
      .about = "y'' + (1 + 0.05 t) y = 0, y(0)=1, y'(0)=0; w = y^2.",
-     .y = "{\"f\": \"1 + 0.05*t\", \"t\": [0, 20], \"start\": [1, 0]}",
-     .w = "{\"is\": \"y^2\", \"t\": [0, 12]}",
+     .background = "y'' + (1 + 0.05*t)*y = 0",
+     .equation = "z'' + (a + q*y^2)*z = 0",
      .y_start = {1, 0},
      .f = preheat_f,
      .coefficients = w_is_y2,
      QUESTION},
     {.name = "driven_40",
      .about = "As driven, to T = 40.",
-     .y = DRIVEN_Y(50),
-     .w = "{\"is\": \"y\", \"t\": [0, 45]}",
+     .background = DRIVEN_Y,
+     .equation = "z'' + (a + q*y)*z = 0",
      .q = {0, 4, 100},
      .a = {-2, 7, 100},
      .last = 40,
@@ -276,16 +276,16 @@ const struct problem problems[] = {
      .coefficients = w_is_y},
     {.name = "mathieu_long",
      .about = "w(t) = cos(2t), to T = 200.",
-     .w = "{\"is\": \"cos(2*t)\", \"t\": [0, 200]}",
+     .equation = "z'' + (a + q*cos(2*t))*z = 0",
      .q = {0, 4, 100},
      .a = {-2, 7, 100},
      .last = 200,
      .coefficients = w_is_cos2t},
     {.name = "tilted",
      .about = "y'' + (1.3 - 0.5 sin(0.9 t)) y = 0, y(-1)=0.4, y'(-1)=-0.7; w = y.",
-     .y = "{\"f\": \"1.3 - 0.5*sin(0.9*t)\", \"t\": [-1, 9], \"start\": [0.4, -0.7]}",
-     .w = "{\"is\": \"y\", \"t\": [-1, 8.5]}",
-     .z = "\"start\": [0.3, -1.1]",
+     .background = "y'' + (1.3 - 0.5*sin(0.9*t))*y = 0",
+     .equation = "z'' + (t > -0.5)*(a + q*y)*z = 0",
+     .z = {"\"0.3 + 0.5*1.1\"", "-1.1"},
      .q = {-3, 1.5, 67},
      .a = {-1.5, 9, 83},
      .from = -0.5,
@@ -297,8 +297,8 @@ const struct problem problems[] = {
      .start = tilted_start},
     {.name = "blend",
      .about = "y'' + (2 + cos t) y = 0, y(0)=0.25, y'(0)=1; w = y + y'/2; negative q.",
-     .y = "{\"f\": \"2 + cos(t)\", \"t\": [0, 12], \"start\": [0.25, 1]}",
-     .w = "{\"is\": \"y + dy/2\", \"t\": [0, 10]}",
+     .background = "y'' + (2 + cos(t))*y = 0",
+     .equation = "z'' + (a + q*(y + y'/2))*z = 0",
      .q = {-4, -0.25, 50},
      .a = {-2, 7, 100},
      .last = 9.3,
@@ -307,8 +307,8 @@ const struct problem problems[] = {
      .coefficients = blend},
     {.name = "high",
      .about = "y'' + (4 + sin 3t) y = 0, y(0)=1, y'(0)=0; w = y; a to 2000.",
-     .y = "{\"f\": \"4 + sin(3*t)\", \"t\": [0, 12], \"start\": [1, 0]}",
-     .w = "{\"is\": \"y\", \"t\": [0, 12]}",
+     .background = "y'' + (4 + sin(3*t))*y = 0",
+     .equation = "z'' + (a + q*y)*z = 0",
      .q = {0, 50, 31},
      .a = {0, 2000, 101},
      .last = 10,
@@ -317,9 +317,8 @@ const struct problem problems[] = {
      .coefficients = w_is_y},
     {.name = "affine",
      .about = "w = cos(2t)^3 - 0.25, u = 0.2 t, v = 1 + 0.3 cos(3t), damping 0.1 + 0.05 sin t.",
-     .w = "{\"is\": \"cos(2*t)^3 - 0.25\", \"t\": [0, 20]}",
-     .z = "\"start\": [1, 0], \"u\": \"0.2*t\", \"v\": \"1 + 0.3*cos(3*t)\", "
-          "\"damping\": \"0.1 + 0.05*sin(t)\"",
+     .equation = "z'' + (0.1 + 0.05*sin(t))*z' + "
+                 "(0.2*t + a*(1 + 0.3*cos(3*t)) + q*(cos(2*t)^3 - 0.25))*z = 0",
      .q = {-2, 5, 40},
      .a = {-1, 12, 90},
      .last = 19,
@@ -329,6 +328,7 @@ const struct problem problems[] = {
      .q = {-5, 5, 61},
      .a = {-2, 10, 61},
      .last = 7.6,
+     .equation = "z'' + (a + q*W(t))*z = 0",
      .coefficients = spline,
      .breaks = spline_breaks},
     {.name = "polyline",
@@ -336,12 +336,12 @@ const struct problem problems[] = {
      .q = {-5, 5, 61},
      .a = {-2, 10, 61},
      .last = 7.9,
+     .equation = "z'' + (a + q*W(t))*z = 0",
      .coefficients = polyline,
      .breaks = polyline_breaks},
     {.name = "jumps",
      .about = "w = |sin t|, and 1 more from t = 2.5 on.",
-     .w = "{\"is\": \"abs(sin(t)) + step(t - 2.5)\", \"t\": [0, 8], "
-          "\"breaks\": [2.5, 3.1415926535897931, 6.2831853071795862]}",
+     .equation = "z'' + (a + q*(abs(sin(t)) + step(t - 2.5)))*z = 0",
      .q = {-4, 8, 51},
      .a = {-6, 6, 71},
      .last = 7.7,
@@ -349,22 +349,22 @@ const struct problem problems[] = {
      .breaks = jump_breaks},
     {.name = "well",
      .about = "w = 1 / (1 + (t - 6)^2): a well that binds; a from -1.",
-     .w = "{\"is\": \"1/(1 + (t - 6)^2)\", \"t\": [0, 12]}",
+     .equation = "z'' + (a + q/(1 + (t - 6)^2))*z = 0",
      .q = {-6, 12, 73},
      .a = {-1, 3, 60},
      .last = 12,
      .coefficients = well},
     {.name = "chirp",
      .about = "w = cos(t^2/2).",
-     .w = "{\"is\": \"cos(t^2/2)\", \"t\": [0, 11]}",
+     .equation = "z'' + (a + q*cos(t^2/2))*z = 0",
      .q = {0, 60, 41},
      .a = {0, 100, 101},
      .last = 10.5,
      .coefficients = chirp},
     {.name = "mode",
      .about = "w = cos t + 0.5 cos(1.618 t); z(0) = 1/sqrt(2 sqrt(a)), z'(0) = q/4 - a^(1/4).",
-     .w = "{\"is\": \"cos(t) + 0.5*cos(1.618*t)\", \"t\": [0, 25]}",
-     .z = "\"start\": [\"1/sqrt(2*sqrt(a))\", \"q/4 - sqrt(sqrt(a))\"]",
+     .equation = "z'' + (a + q*(cos(t) + 0.5*cos(1.618*t)))*z = 0",
+     .z = {"\"1/sqrt(2*sqrt(a))\"", "\"q/4 - sqrt(sqrt(a))\""},
      .q = {-2, 6, 45},
      .a = {0.5, 30, 77},
      .last = 25,

@@ -22,11 +22,11 @@ struct range {
 
 struct problem {
     const char *name, *about;
-    const char *y, *w; /* of the job, as JSON; y NULL when there is none */
-    const char *z;     /* the same without its t; NULL: it starts at (1, 0) */
+    const char *equation, *background; /* of z, and of y if there is one */
+    const char *z[2];                  /* z and z' at y_from, as JSON; NULL: (1, 0) */
     struct range q, a;
     double from, last;
-    const char *times; /* "t" of z, and the place of `last` in it; NULL: [from, last] */
+    const char *times; /* "t" of the job, and the place of `last` in it; NULL: [y_from, last] */
     int last_index;
     double y_from, y_start[2];
     struct taylor (*f)(quad t0);
@@ -48,7 +48,7 @@ void spline(quad t0, double middle, const struct taylor *y, struct coefficients 
 int spline_breaks(quad *at);
 struct taylor stiff_f(quad t0);
 
-/* The job's `w` where it is a table, which is computed; else p->w. The text is static. */
-const char *problem_w(const struct problem *p);
+/* The job's table W as JSON, which is computed; NULL if it has none. The text is static. */
+const char *problem_table(const struct problem *p);
 
 #endif

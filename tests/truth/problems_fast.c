@@ -19,7 +19,7 @@ static void fast_affine(quad t0, double middle, const struct taylor *y, struct c
 }
 
 #define COS2T(about_, limit)                                                                       \
-    .about = about_, .w = "{\"is\": \"cos(2*t)\", \"t\": [0, 12]}", .q = {0, (limit) / 10, 21},    \
+    .about = about_, .equation = "z'' + (a + q*cos(2*t))*z = 0", .q = {0, (limit) / 10, 21},       \
     .a = {(limit) / 2, (limit), 51}, .last = 10, .coefficients = w_is_cos2t, .fast = 1
 
 const struct problem fast_problems[] = {
@@ -29,8 +29,8 @@ const struct problem fast_problems[] = {
     {.name = "fast_1e8", COS2T("w(t) = cos(2t); a to 1e8.", 1e8)},
     {.name = "fast_driven",
      .about = "y'' + (4 + sin 3t) y = 0, y(0)=1, y'(0)=0; w = y; a to 1e6, large q.",
-     .y = "{\"f\": \"4 + sin(3*t)\", \"t\": [0, 12], \"start\": [1, 0]}",
-     .w = "{\"is\": \"y\", \"t\": [0, 12]}",
+     .background = "y'' + (4 + sin(3*t))*y = 0",
+     .equation = "z'' + (a + q*y)*z = 0",
      .q = {-4e5, 4e5, 21},
      .a = {6e5, 1e6, 51},
      .last = 10,
@@ -43,12 +43,13 @@ const struct problem fast_problems[] = {
      .q = {-1e5, 1e5, 21},
      .a = {2e5, 1e6, 51},
      .last = 7.6,
+     .equation = "z'' + (a + q*W(t))*z = 0",
      .coefficients = spline,
      .breaks = spline_breaks,
      .fast = 1},
     {.name = "fast_turn",
      .about = "w(t) = cos(2t), q up to 30 a and negative a: turning points and barriers.",
-     .w = "{\"is\": \"cos(2*t)\", \"t\": [0, 12]}",
+     .equation = "z'' + (a + q*cos(2*t))*z = 0",
      .q = {-2e5, 3e5, 31},
      .a = {-1e4, 5e5, 61},
      .last = 3,
@@ -57,9 +58,8 @@ const struct problem fast_problems[] = {
      .fast = 1},
     {.name = "fast_affine",
      .about = "w = cos 2t, u = 1000 sin t, v = 1 + cos(3t)/4, damping (2 + sin t)/16; a to 1e6.",
-     .w = "{\"is\": \"cos(2*t)\", \"t\": [0, 12]}",
-     .z = "\"start\": [1, 0], \"u\": \"1000*sin(t)\", \"v\": \"1 + cos(3*t)/4\", "
-          "\"damping\": \"(2 + sin(t))/16\"",
+     .equation = "z'' + (2 + sin(t))/16*z' + "
+                 "(1000*sin(t) + a*(1 + cos(3*t)/4) + q*cos(2*t))*z = 0",
      .q = {-1e5, 1e5, 21},
      .a = {1e4, 1e6, 51},
      .last = 6,

@@ -14,7 +14,7 @@ struct trace {
     struct drive *drive;
     struct boundary_spec boundary;
     struct boundary out;
-    double *q, time[1];
+    double *q;
 };
 
 static inline void trace_drive(struct trace *t)
@@ -22,9 +22,6 @@ static inline void trace_drive(struct trace *t)
     struct text_slice p;
     struct err err;
     char text[1024];
-    t->spec.times = t->time;
-    t->spec.time_count = 1;
-    t->time[0] = t->spec.w_from;
     if (text_slice_init(&p, &t->spec, &err) != 0 ||
         drive_create(&p.slice->formulation.drive, &t->drive, &err) != 0)
         fail_msg("%s", err_format(&err, text, sizeof text));
@@ -38,8 +35,7 @@ static inline void trace_init(struct trace *t, const char *w, double period, dou
     memset(t, 0, sizeof *t);
     t->q = linspace(q0, q1, n);
     t->spec.w = w;
-    t->spec.w_to = t->spec.period = period;
-    t->spec.period_defines_w = true;
+    t->spec.period = period;
     t->boundary =
         (struct boundary_spec){.period = period, .a_min = a0, .a_max = a1, .q = t->q, .q_count = n};
 }
@@ -51,7 +47,6 @@ static inline void trace_run(struct trace *t)
     if (t->drive == NULL)
         trace_drive(t);
     t->boundary.drive = t->drive;
-    t->boundary.from = t->spec.w_from;
     t->boundary.period = t->spec.period;
     if (boundary_trace(&t->boundary, &t->out, &err) != 0)
         fail_msg("%s", err_format(&err, text, sizeof text));

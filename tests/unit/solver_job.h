@@ -4,6 +4,7 @@
 /* Jobs for the solver's tests: a spec with everything filled in, to be changed by the test, and the
  * whole grid solved in one call. */
 
+#include "common/executor/executor.h"
 #include "common/hill/methods/internal.h"
 #include "common/hill/methods/solver.h"
 #include "tests/unit/text_spec.h"
@@ -19,7 +20,7 @@
 struct solver_job {
     struct text_spec spec;
     struct output_text outputs[JOB_FIELDS];
-    double *q, *a, *times;
+    double *q, *a, *times, *table;
     struct text_slice source;
     struct slice_plan *sweep; /* belongs to the source */
     double *field[JOB_FIELDS];
@@ -39,7 +40,7 @@ static inline double *linspace(double from, double to, size_t count)
     return v;
 }
 
-/* w = cos(2t) on [0, 12], times 0 .. 10 in 201 steps, z = 1, z' = 0, one output z(t[157]). */
+/* w = cos(2t), times 0 .. 10 in 201 steps, z = 1, z' = 0, one output z(t[157]). */
 static inline void job_init(struct solver_job *j, double q0, double q1, size_t qs, double a0,
                             double a1, size_t as)
 {
@@ -50,7 +51,6 @@ static inline void job_init(struct solver_job *j, double q0, double q1, size_t q
     j->outputs[0] = (struct output_text){"F", "z(t[157])"};
     j->spec = (struct text_spec){
         .w = "cos(2*t)",
-        .w_to = 12,
         .z_start = {"1", "0"},
         .times = j->times,
         .time_count = 201,
@@ -64,20 +64,31 @@ static inline void job_init(struct solver_job *j, double q0, double q1, size_t q
     };
 }
 
-static inline void job_create(struct solver_job *j)
+/* As text_spec_tabulate, once the rest of the spec is complete. */
+static inline void job_tabulate(struct solver_job *j, enum interpolation kind, size_t count,
+                                double end)
 {
-    struct err err;
-    if (text_plan_create(&j->spec, &j->source, &j->sweep, &err) != 0) {
-        char text[1024];
-        fail_msg("%s", err_format(&err, text, sizeof text));
-    }
+    j->table = text_spec_tabulate(&j->spec, kind, count, end);
+}
+
+static inline void job_allocate(struct solver_job *j)
+{
     size_t n = j->spec.q_count * j->spec.a_count;
     for (size_t k = 0; k < j->spec.output_count; k++) {
-        size_t values = n * j->sweep->ivp.outputs.output[k].values;
+        size_t values = n * job_output_values(j->source.job, k);
         j->field[k] = malloc(values * sizeof(double));
         j->error[k] = malloc(values * sizeof(float));
     }
     j->status = malloc(n);
+}
+
+static inline void job_create(struct solver_job *j)
+{
+    struct err err;
+    char text[1024];
+    if (text_plan_create(&j->spec, &j->source, &j->sweep, &err) != 0)
+        fail_msg("%s", err_format(&err, text, sizeof text));
+    job_allocate(j);
 }
 
 /* Solves the whole grid with the given instruction set. */
@@ -89,8 +100,34 @@ static inline void job_solve_with(struct solver_job *j, enum isa isa)
     solver_destroy(s);
 }
 
+/* Solves the whole grid by the methods that the planner chooses. */
+static inline void job_run_planned(struct solver_job *j)
+{
+    const struct job_tile all = {0, j->spec.q_count, 0, j->spec.a_count};
+    struct plan *plan = NULL;
+    struct executor e;
+    struct err err;
+    char text[1024];
+    if (text_spec_parse(&j->spec, &j->source.job, &err) != 0 ||
+        plan_create(j->source.job, NULL, &plan, &err) != 0)
+        fail_msg("%s", err_format(&err, text, sizeof text));
+    job_allocate(j);
+    struct arrays out = {.status = j->status};
+    memcpy(out.value, j->field, sizeof j->field);
+    memcpy(out.error, j->error, sizeof j->error);
+    executor_init(&e, plan);
+    assert_int_equal(executor_block(&e, &all, &out, NULL, &(struct progress){0}, &err), 0);
+    executor_fini(&e);
+    plan_destroy(plan);
+}
+
+/* Hill's equation is solved as one slice, by the method of the spec. */
 static inline void job_run(struct solver_job *j)
 {
+    if (j->spec.equation != NULL) {
+        job_run_planned(j);
+        return;
+    }
     job_create(j);
     job_solve_with(j, isa_default());
 }
@@ -129,6 +166,7 @@ static inline void job_fini(struct solver_job *j)
     free(j->q);
     free(j->a);
     free(j->times);
+    mem_free(j->table);
 }
 
 #endif

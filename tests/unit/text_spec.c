@@ -1,7 +1,10 @@
 /* See text_spec.h. */
 #include "tests/unit/text_spec.h"
 
-#include "common/job/second_order/hill.h"
+#include "common/hill/drive/drive.h"
+#include "common/job/hill_form.h"
+#include "common/model/table_value.h"
+#include <assert.h>
 #include <math.h>
 
 static const char *text_or(const char *text, const char *otherwise)
@@ -44,53 +47,22 @@ static void write_list(struct buf *b, const char *key, const double *x, size_t c
     buf_str(b, "]");
 }
 
-static void write_background(struct buf *b, const struct text_spec *t)
-{
-    open_object(b, "y");
-    if (t->y_to > t->y_from)
-        write_list(b, "t", (double[]){t->y_from, t->y_to}, 2);
-    if (t->f != NULL) {
-        write_text(b, "f", t->f);
-        write_list(b, "start", t->y_start, 2);
-    } else if (t->y_count == 2 && strcmp(t->y_rates[0], "dy") == 0) {
-        write_text(b, "ddy", t->y_rates[1]);
-        write_list(b, "start", t->y_start, 2);
-    } else {
-        open_object(b, "system");
-        for (size_t i = 0; i < t->y_count; i++)
-            write_text(b, t->y_names[i], t->y_rates[i]);
-        buf_str(b, "}");
-        open_object(b, "start");
-        for (size_t i = 0; i < t->y_count; i++)
-            write_number(b, t->y_names[i], t->y_start[i]);
-        buf_str(b, "}");
-    }
-    buf_str(b, "}");
-}
-
 static void write_drive(struct buf *b, const struct text_spec *t)
 {
-    open_object(b, "w");
-    if (t->table_count > 0) {
-        open_object(b, "table");
-        write_list(b, "t", t->table_t, t->table_count);
-        write_list(b, "w", t->table_w, t->table_count);
-        write_list(b, "error", t->table_error, t->table_count);
-        buf_str(b, "}");
-    } else {
-        write_text(b, "is", t->w);
-        if (t->interpolation != INTERPOLATION_EXACT && t->interpolation != INTERPOLATION_COUPLED)
-            write_number(b, "knots", (double)t->knots);
-    }
-    write_text(b, "interpolation", job_interpolation_name(t->interpolation));
-    write_list(b, "breaks", t->breaks, t->break_count);
-    if (t->finds_period)
-        write_text(b, "period", "find");
-    else
-        write_list(b, "t", (double[]){t->w_from, t->w_to}, 2);
-    if (t->period > 0 && t->period_defines_w)
-        write_number(b, "period", t->period);
+    const struct table_rows *rows = &t->table;
+    open_object(b, "let");
+    write_text(b, "w", t->w);
     buf_str(b, "}");
+    if (rows->count == 0)
+        return;
+    open_object(b, "data");
+    open_object(b, "W");
+    write_text(b, "interpolation", job_interpolation_name(rows->interpolation));
+    open_object(b, "table");
+    write_list(b, "t", rows->t, rows->count);
+    write_list(b, "w", rows->w, rows->count);
+    write_list(b, "error", rows->error, rows->count);
+    buf_str(b, "}}}");
 }
 
 static const char *coefficient_of(struct text_label label, const char *usual)
@@ -99,41 +71,39 @@ static const char *coefficient_of(struct text_label label, const char *usual)
     return text[0] != '\0' ? text : "0";
 }
 
-/* Forces and other names for the axes can only be expressed by a whole equation. */
-static void write_linear_ddz(struct buf *b, const struct text_spec *t)
+static void write_hill_equation(struct buf *b, const struct text_spec *t)
 {
     const char *q = coefficient_of(t->q_label, "q"), *a = coefficient_of(t->a_label, "a");
     const char *const factor[FORCES] = {[FORCE_ALONE] = "1", [FORCE_BY_A] = a, [FORCE_BY_Q] = q};
-    write_key(b, "ddz");
-    buf_printf(b, "\"-((%s) + (%s)*(%s) + (%s)*w)*z", text_or(t->u, "0"), a, text_or(t->v, "1"), q);
-    if (t->damping != NULL)
-        buf_printf(b, " - (%s)*dz", t->damping);
+    buf_printf(b, "z'' + (%s)*z' + ((%s) + (%s)*(%s) + (%s)*w)*z = 0", text_or(t->damping, "0"),
+               text_or(t->u, "0"), a, text_or(t->v, "1"), q);
     for (size_t i = 0; i < FORCES; i++)
         if (t->force[i] != NULL)
             buf_printf(b, " + (%s)*(%s)", factor[i], t->force[i]);
-    buf_str(b, "\"");
 }
 
-static void write_equation(struct buf *b, const struct text_spec *t)
+static void write_equations(struct buf *b, const struct text_spec *t)
 {
-    bool needs_ddz = t->q_label.name != NULL || t->a_label.name != NULL;
-    for (size_t i = 0; i < FORCES; i++)
-        needs_ddz |= t->force[i] != NULL;
-    open_object(b, "z");
-    if (t->ddz != NULL) {
-        write_text(b, "ddz", t->ddz);
-    } else if (needs_ddz) {
-        write_linear_ddz(b, t);
-    } else {
-        write_text(b, "u", t->u);
-        write_text(b, "v", t->v);
-        write_text(b, "damping", t->damping);
+    write_key(b, "equations");
+    buf_str(b, "[\"");
+    if (t->equation != NULL)
+        buf_str(b, t->equation);
+    else
+        write_hill_equation(b, t);
+    for (size_t i = 0; i < 2 && t->background[i] != NULL; i++)
+        buf_printf(b, "\", \"%s", t->background[i]);
+    buf_str(b, "\"]");
+}
+
+static void write_start(struct buf *b, const struct text_spec *t)
+{
+    open_object(b, "start");
+    write_text(b, "z", text_or(t->z_start[0], "1"));
+    write_text(b, "z'", text_or(t->z_start[1], "0"));
+    if (t->background[0] != NULL) {
+        write_number(b, text_or(t->y_names[0], "y"), t->y_start[0]);
+        write_number(b, text_or(t->y_names[1], "y'"), t->y_start[1]);
     }
-    write_key(b, "start");
-    buf_printf(b, "[\"%s\", \"%s\"]", text_or(t->z_start[0], "1"), text_or(t->z_start[1], "0"));
-    write_list(b, "t", t->times, t->time_count);
-    if (t->period > 0 && !t->period_defines_w)
-        write_number(b, "period", t->period);
     buf_str(b, "}");
 }
 
@@ -161,14 +131,16 @@ static void write_outputs(struct buf *b, const struct text_spec *t)
     buf_str(b, "}");
 }
 
-static int parse_job(const struct text_spec *t, struct job **out, struct err *err)
+int text_spec_parse(const struct text_spec *t, struct job **out, struct err *err)
 {
     struct buf b = {0};
     buf_str(&b, "{");
-    if (t->f != NULL || t->y_count > 0)
-        write_background(&b, t);
+    write_equations(&b, t);
     write_drive(&b, t);
-    write_equation(&b, t);
+    write_start(&b, t);
+    write_list(&b, "t", t->times, t->time_count);
+    if (t->period > 0)
+        write_number(&b, "period", t->period);
     open_object(&b, "grid");
     write_axis(&b, text_or(t->q_label.name, "q"), t->q, t->q_count);
     write_axis(&b, text_or(t->a_label.name, "a"), t->a, t->a_count);
@@ -182,34 +154,67 @@ static int parse_job(const struct text_spec *t, struct job **out, struct err *er
     return rc;
 }
 
-/* Treats even a linear equation as a general one, in which both axes are inner. */
-static void undo_separation(struct hill_form *f, int q, int a)
+static double evaluate_drive(const struct drive *d, double t)
 {
-    f->terms = (struct hill_terms){.axis = {q, a}, .coefficient = {NODE_NONE, NODE_NONE}};
-    for (size_t i = 0; i < HILL_TERMS; i++)
-        f->terms.term[i] = i == TERM_W ? f->drive : NODE_NONE;
+    return curve_eval(&d->w, curve_find(&d->w, t, 0), t);
+}
+
+static void measure_errors(const struct drive *exact, struct table_rows rows, double *error)
+{
+    enum { CHECKS = 32 }; /* in each piece */
+    struct model_table table = table_rows_convert(rows);
+    for (size_t i = 0; i + 1 < rows.count; i++)
+        for (int k = 0; k < CHECKS; k++) {
+            const double t = rows.t[i] + (rows.t[i + 1] - rows.t[i]) * (k + 0.5) / CHECKS;
+            error[i] += fabs(table_value(&table, 0, t) - evaluate_drive(exact, t)) / CHECKS;
+        }
+    model_table_fini(&table);
+}
+
+double *text_spec_tabulate(struct text_spec *t, enum interpolation kind, size_t count, double end)
+{
+    const double from = t->time_count > 0 ? t->times[0] : 0;
+    double *time = mem_alloc(3 * count, sizeof *time), *w = time + count, *error = w + count;
+    struct text_slice s;
+    struct drive *exact = NULL;
+    if (text_slice_init(&s, t, NULL) == 0) {
+        s.slice->formulation.drive.w_to = end;
+        drive_create(&s.slice->formulation.drive, &exact, NULL);
+    }
+    assert(exact != NULL);
+    for (size_t i = 0; i < count; i++) {
+        time[i] = i + 1 < count ? from + (end - from) * (double)i / (double)(count - 1) : end;
+        w[i] = evaluate_drive(exact, time[i]);
+    }
+    if (kind == INTERPOLATION_PERIODIC)
+        w[count - 1] = w[0];
+    t->table = (struct table_rows){kind, time, w, .count = count};
+    measure_errors(exact, t->table, error);
+    t->table.error = error;
+    t->w = "W(t)";
+    t->background[0] = NULL;
+    drive_destroy(exact);
+    text_slice_fini(&s);
+    return time;
 }
 
 int text_slice_init(struct text_slice *s, const struct text_spec *t, struct err *err)
 {
     const char *why_not = NULL;
     *s = (struct text_slice){0};
-    if (parse_job(t, &s->job, err) != 0)
+    if (text_spec_parse(t, &s->job, err) != 0)
         return -1;
     s->form = job_find_form(s->job, s->job->model, &why_not);
     if (s->form == NULL)
         return err_set(err, ERR_JOB_REFUSED, "the job has no slices: %s", why_not);
     const int a = (int)s->job->axis_count - 1, q = a - 1;
-    if (t->ddz != NULL)
-        undo_separation(s->form, q, a);
     if (s->form->terms.axis[HILL_Q] != q || s->form->terms.axis[HILL_A] != a)
         return err_set(err, ERR_JOB_REFUSED, "the inner axes are not q and a");
     s->slice = slice_describe(s->job, s->form, NULL, NULL, err);
     if (s->slice == NULL)
         return -1;
     struct formulation *f = &s->slice->formulation;
-    if (f->requested != HILL_INTEGRATOR)
-        f->requested = t->method;
+    f->requested = t->method;
     f->axis[HILL_Q].blocks = t->q_blocks;
     f->axis[HILL_A].blocks = t->a_blocks;
     if (t->tolerance > 0)

@@ -1,8 +1,10 @@
 #ifndef TESTS_UNIT_TEXT_SPEC_H
 #define TESTS_UNIT_TEXT_SPEC_H
 
-/* A y/w/z job with two axes as a single slice, for tests and benchmarks that choose its method and
- * its tiles themselves. */
+/* A job of Hill's equation with two axes as a single slice, for tests that choose its method and
+ * its tiles themselves:
+ *
+ *     z'' + damping z' + (u + a v + q w) z = force[0] + a force[1] + q force[2] */
 
 #include "common/hill/slice.h"
 #include <stdio.h>
@@ -12,24 +14,34 @@ struct output_text {
     const char *name, *text;
 };
 
+/* The name of an axis, and the function of it that stands for q or a. */
 struct text_label {
     const char *name, *taken;
 };
 
-/* The integrator solves a ddz, even if it is linear. Without outputs, the job has `trace`. */
+/* Without outputs, the job has `trace`. */
 struct text_spec {
-    const char *f, *w, *u, *v, *damping, *force[FORCES], *ddz, *z_start[2];
-    const char *const *y_names, *const *y_rates;
+    const char *w, *u, *v, *damping, *force[FORCES], *z_start[2];
+    const char *equation;      /* replaces Hill's equation */
+    const char *background[2]; /* further equations, ... */
+    const char *y_names[2];    /* ... of y and y' unless these are given */
     const struct output_text *outputs;
     struct text_label q_label, a_label;
-    size_t y_count, output_count, knots, table_count, break_count, time_count, q_count, a_count;
-    double y_from, y_to, y_start[Y_VARIABLES_MAX], w_from, w_to, period, tolerance;
-    const double *table_t, *table_w, *table_error, *breaks, *times, *q, *a;
-    bool period_defines_w, finds_period;
-    enum interpolation interpolation;
+    size_t output_count, time_count, q_count, a_count;
+    double y_start[2], period, tolerance;
+    const double *times, *q, *a;
+    struct table_rows table; /* the function W, if it has rows */
     enum hill_method method;
     uint32_t q_blocks, a_blocks;
 };
+
+/* As job_parse_plan. */
+int text_spec_parse(const struct text_spec *t, struct job **out, struct err *err);
+
+/* Replaces the formula of w by `count` equidistant samples from the first time to `end`. The error
+ * of a row is the mean distance of the next piece from the formula. The table's arrays are in one
+ * block, which is returned owned. */
+double *text_spec_tabulate(struct text_spec *t, enum interpolation kind, size_t count, double end);
 
 /* Owns its members. */
 struct text_slice {

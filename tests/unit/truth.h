@@ -13,8 +13,11 @@ struct truth_row {
     double q, a, z, dz, u, du, omega, kappa;
 };
 
+/* The jobs of a table. The outputs of the first are z and z', and those of the second u and u'. */
+enum { TRUTH_Z, TRUTH_U, TRUTH_JOBS };
+
 struct truth {
-    char job[8192]; /* its job as JSON, without tolerance and solver, and without the last brace */
+    char job[TRUTH_JOBS][8192]; /* as JSON, without tolerance, solver and the last brace */
     struct truth_row row[512];
     size_t count;
 };
@@ -30,12 +33,13 @@ static inline void truth_load(struct truth *t, const char *path)
         exit(1);
     }
     t->count = 0;
-    t->job[0] = '\0';
+    t->job[TRUTH_Z][0] = t->job[TRUTH_U][0] = '\0';
     while (fgets(line, sizeof line, f) != NULL && t->count < 512) {
         struct truth_row *r = &t->row[t->count];
         if (strncmp(line, MARK, strlen(MARK)) == 0) {
-            snprintf(t->job, sizeof t->job, "%s", line + strlen(MARK));
-            *strrchr(t->job, '}') = '\0';
+            char *job = t->job[t->job[TRUTH_Z][0] == '\0' ? TRUTH_Z : TRUTH_U];
+            snprintf(job, sizeof *t->job, "%s", line + strlen(MARK));
+            *strrchr(job, '}') = '\0';
         } else if (sscanf(line, "%d %d %lf %lf %lf %lf %lf %lf %lf %lf", &r->iq, &r->ia, &r->q,
                           &r->a, &r->z, &r->dz, &r->u, &r->du, &r->omega, &r->kappa) == 10) {
             t->count++;

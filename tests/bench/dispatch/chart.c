@@ -58,8 +58,8 @@ static int make_job(struct chart *c, const char *folder, double points, struct j
     struct err err;
     char text[600];
     int n = snprintf(text, sizeof text,
-                     "{\"name\": \"chart\", \"w\": {\"is\": \"cos(2*t)\", \"t\": [0, 3.2]},"
-                     " \"z\": {\"start\": [1, 0], \"t\": [0, 3.2]},"
+                     "{\"name\": \"chart\", \"equations\": \"z'' + (a + q*cos(2*t))*z = 0\","
+                     " \"start\": {\"z\": 1, \"z'\": 0}, \"t\": 3.2,"
                      " \"grid\": {\"q\": {\"from\": 0, \"to\": 4, \"count\": %u},"
                      " \"a\": {\"from\": -2, \"to\": 7, \"count\": %u}},"
                      " \"output\": {\"F\": \"z(3.2)\"}}\n",

@@ -224,8 +224,8 @@ int house_submit(const struct house *h, unsigned q, unsigned a, unsigned times, 
     if (!file)
         return -1;
     fprintf(file,
-            "{\"name\": \"null\", \"w\": {\"is\": \"cos(2*t)\", \"t\": [0, 1e7]},"
-            " \"z\": {\"ddz\": \"-(a + q*cos(2*t))*z\", \"start\": [1, 0], \"t\": [0, 1e7]},"
+            "{\"name\": \"null\", \"equations\": \"z'' + (a + q*cos(2*t))*z = 0\","
+            " \"start\": {\"z\": 1, \"z'\": 0}, \"t\": 1e7,"
             " \"grid\": {\"q\": {\"from\": 0, \"to\": 1, \"count\": %u},"
             " \"a\": {\"from\": 1, \"to\": 2, \"count\": %u}},"
             " \"output\": {\"F\": \"z(1e7)\"}, \"errors\": false}\n",

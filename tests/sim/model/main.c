@@ -61,7 +61,7 @@ enum {
 static const struct kind kinds[KINDS] = {
     [NULL_TILES] = {"null tiles of one point", 1e3, 1, 9, 9, 0},
     [HARD_POINTS] = {"a hard point of 10 ms", 10e6, 1, 13, 13, 0},
-    [SLOW_TILES] = {"64 x 64 points of 5 us (z.ddz)", 5e3, 64, 12, 13, 0},
+    [SLOW_TILES] = {"64 x 64 points of 5 us (nonlinear)", 5e3, 64, 12, 13, 0},
     [CHART_POINTS] = {"chart of z(T), points", 3, 512, 12, 13, 0},
     [CHART_LEAVES] = {"chart of z(T), leaves", 0.8, 512, 0.018, 13, 2.0},
     [TRACE_POINTS] = {"chart of trace and mu, points", 22, 512, 24, 25, 0},

@@ -2,6 +2,7 @@
 #include "broker/job/assembly.h"
 #include "common/simd/crc32c.h"
 #include "broker/job/uploads.h"
+#include "common/protocol/link.h"
 #include "broker/net/route.h"
 
 #include <math.h>
@@ -386,18 +387,18 @@ static void test_uploads(void **state)
 {
     (void)state;
     struct uploads *u = uploads_create();
-    size_t total = WIRE_PART_MAX + 10, len = 0;
+    size_t total = LINK_PART_BYTES + 10, len = 0;
     char *data = calloc(1, total);
-    data[WIRE_PART_MAX + 9] = 'x';
+    data[LINK_PART_BYTES + 9] = 'x';
     bool complete;
     struct err err;
-    struct wire_span tail = {data + WIRE_PART_MAX, 10}, head = {data, WIRE_PART_MAX};
-    assert_int_equal(uploads_add(u, 0, 1, 5, (uint32_t)total, WIRE_PART_MAX, tail, &complete, &err),
-                     0);
+    struct wire_span tail = {data + LINK_PART_BYTES, 10}, head = {data, LINK_PART_BYTES};
+    assert_int_equal(
+        uploads_add(u, 0, 1, 5, (uint32_t)total, LINK_PART_BYTES, tail, &complete, &err), 0);
     assert_false(complete);
     assert_null(uploads_get(u, 5, &len));
-    assert_int_equal(uploads_add(u, 0, 1, 5, (uint32_t)total, WIRE_PART_MAX, tail, &complete, &err),
-                     0);
+    assert_int_equal(
+        uploads_add(u, 0, 1, 5, (uint32_t)total, LINK_PART_BYTES, tail, &complete, &err), 0);
     assert_false(complete);
     assert_int_equal(uploads_add(u, 1, 1, 5, (uint32_t)total, 0, head, &complete, &err), 0);
     assert_true(complete);

@@ -16,8 +16,8 @@ static struct catalogue_job *add(struct catalogue *c, uint32_t id, const char *n
     struct job *job;
     struct err err;
     snprintf(text, sizeof text,
-             "{\"name\": \"%s\", \"w\": {\"is\": \"cos(2*t)\", \"t\": [0, 9]}, "
-             "\"z\": {\"start\": [1, 0], \"t\": [0, 9]}, "
+             "{\"name\": \"%s\", \"equations\": \"z'' + (a + q*cos(2*t))*z = 0\", "
+             "\"start\": {\"z\": 1, \"z'\": 0}, \"t\": 9, "
              "\"grid\": {\"q\": [1], \"a\": [1]}, \"output\": {\"F\": \"z(9)\"}}",
              name);
     if (job_parse(text, strlen(text), NULL, &job, &err))

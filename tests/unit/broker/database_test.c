@@ -97,7 +97,6 @@ static int check_sample(void *arg, const struct database_job *job)
     assert_int_equal(job->column_blocks, 8);
     assert_int_equal(job->document_bytes, 5);
     assert_memory_equal(job->document, "\0doc\0", 5);
-    assert_int_equal(job->table_bytes, 0);
     return 0;
 }
 

@@ -19,7 +19,7 @@ enum { NEVER = INT32_MAX, TILES = 64 };
 #define STRIDE ((size_t)setting("CRASH_STRIDE", 1)) /* calls between two crashes */
 
 struct told {
-    size_t submitted[3], deleted, table, finished, tile[TILES];
+    size_t submitted[3], deleted, finished, tile[TILES];
     size_t ordered[3], delete_ordered; /* not before this the disk may have it */
 };
 
@@ -38,7 +38,6 @@ static void hear(const struct storage_event *e)
 {
     size_t *when = e->type == STORAGE_SUBMITTED                  ? &told.submitted[e->job]
                    : e->type == STORAGE_DELETED                  ? &told.deleted
-                   : e->type == STORAGE_TABLE                    ? &told.table
                    : e->type == STORAGE_FINISHED                 ? &told.finished
                    : e->type == STORAGE_DURABLE && e->job == RUN ? &told.tile[e->tile]
                                                                  : NULL;
@@ -86,8 +85,6 @@ static void live(struct rig *r, const struct job *job, bool alone)
     storage_submit(r->storage, RUN, RUN * 1000003u, 3, "me", job, NULL);
     until_told(r, &told.submitted[RUN]);
     storage_set_state(r->storage, RUN, JOB_RUNNING, "");
-    storage_set_table(r->storage, RUN, "\1\0\0\0aaaaaaaabbbbbbbbtail", 24);
-    until_told(r, &told.table);
     database_read_tiles(r, job, 0, n / 3, 2);
     if (!alone) {
         told.ordered[DELETED] = calls_so_far();
@@ -132,9 +129,6 @@ static void check_job(struct rig *r, const struct job *job, size_t upto)
         assert_int_equal(access(folder, F_OK), -1);
         return;
     }
-    assert_true(k->table_bytes == 24 || told.table > upto);
-    if (k->table_bytes > 0)
-        free(read_npy(folder, "w.npy", "<f8", "(1, 2)", 16));
     assert_true(k->state == JOB_DONE || told.finished > upto);
     for (uint32_t tile = 0; tile < job_tile_count(job) && k->tile_done; tile++)
         assert_true(k->tile_done[tile] || told.tile[tile] > upto);

@@ -50,8 +50,6 @@ static void fill(struct rig *r)
 {
     for (uint32_t id = 1; id <= JOBS; id++)
         rig_submit(r, id, scene.job[id]);
-    storage_set_table(r->storage, RUNNING, "\1\0\0\0aaaaaaaabbbbbbbbtail", 24);
-    rig_wait(r, STORAGE_TABLE);
     storage_set_state(r->storage, RUNNING, JOB_RUNNING, "");
     storage_set_priority(r->storage, RUNNING, -7);
     store_some(r, RUNNING, 2);
@@ -173,8 +171,6 @@ static void check_scene(struct rig *r, unsigned lost)
     }
     assert_string_equal(known(r, PAUSED)->reason, "for lunch");
     assert_string_equal(known(r, CANCELLED)->reason, "no more");
-    assert_int_equal(known(r, RUNNING)->table_bytes, 24);
-    assert_memory_equal(known(r, RUNNING)->table, "\1\0\0\0aaaaaaaabbbbbbbbtail", 24);
 }
 
 /* The job that was at work comes to the end it would have had. */
@@ -377,12 +373,9 @@ static void test_flips_in_copies(void **state)
         snprintf(path, sizeof path, "%s/copies/%u.job", r->data, id);
         flip(path, draw(&seed, bits_of(path)));
         assert_int_equal(backup_read(&disk_system, r->data, id, &row, &memory), BACKUP_DAMAGED);
-        snprintf(path, sizeof path, "%s/copies/%u.drive", r->data, RUNNING);
-        flip(path, draw(&seed, bits_of(path)));
         open_again(r);
         check_scene(r, 0);
         assert_int_equal(backup_read(&disk_system, r->data, id, &row, &memory), BACKUP_SOUND);
-        assert_int_equal(backup_read_drive(&disk_system, r->data, RUNNING, &memory), BACKUP_SOUND);
         rig_close(r);
     }
     buf_fini(&memory);

@@ -28,15 +28,11 @@ static void test_a_restart_knows_everything(void **state)
         rig_wait(r, STORAGE_DURABLE);
         failed += r->last.points_failed;
     }
+    storage_set_priority(r->storage, 1, -5);
+    storage_set_state(r->storage, 1, JOB_PAUSED, "by the user");
     storage_set_frontier(r->storage, 1, 17);
     rig_wait(r, STORAGE_FRONTIER);
     assert_int_equal(r->last.frontier, 17);
-    storage_set_priority(r->storage, 1, -5);
-    storage_set_state(r->storage, 1, JOB_PAUSED, "by the user");
-    storage_set_table(r->storage, 1, "\0\0\0\0first", 9);
-    rig_wait(r, STORAGE_TABLE);
-    storage_set_table(r->storage, 1, "\0\0\0\0second", 10);
-    rig_wait(r, STORAGE_TABLE);
 
     for (int restart = 0; restart < 3; restart++) {
         rig_close(r);
@@ -55,8 +51,6 @@ static void test_a_restart_knows_everything(void **state)
         assert_int_equal(known->frontier, 17);
         assert_int_equal(known->points_failed, failed);
         assert_memory_equal(known->tile_done, done, n);
-        assert_int_equal(known->table_bytes, 9);
-        assert_memory_equal(known->table, "\0\0\0\0first", 9);
         check_planes(job, folder, ".partial.npy", &c, done);
     }
     r->durable = 0;

@@ -130,7 +130,8 @@ static inline const struct storage_event *rig_wait(struct rig *r, enum storage_e
 
 /* --- jobs ------------------------------------------------------------------------------------ */
 
-/* A longer span makes points dearer and so tiles smaller: 1e7 gives a tile a point or so. */
+/* A longer span makes points dearer and so tiles smaller: 1e7 gives a tile one point. The tiles of
+ * a small grid are stated, because they would otherwise fill the lanes of an integrator. */
 static inline struct job *make_job(size_t n_q, size_t n_a, unsigned fields, bool errors,
                                    double span)
 {
@@ -138,15 +139,18 @@ static inline struct job *make_job(size_t n_q, size_t n_a, unsigned fields, bool
     struct err err = {0};
     struct job *job = NULL;
     buf_printf(&b,
-               "{\"w\": {\"is\": \"cos(2*t)\", \"t\": [0, %.0f]},"
-               " \"z\": {\"start\": [1, 0], \"t\": [0, %.0f]},"
+               "{\"equations\": \"z'' + (a + q*cos(2*t))*z = 0\","
+               " \"start\": {\"z\": 1, \"z'\": 0}, \"t\": %.0f,"
                " \"grid\": {\"q\": {\"from\": 0, \"to\": 4, \"count\": %zu},"
                " \"a\": {\"from\": -2, \"to\": 7, \"count\": %zu}},"
                " \"errors\": %s, \"output\": {",
-               span, span, n_q, n_a, errors ? "true" : "false");
+               span, n_q, n_a, errors ? "true" : "false");
     for (unsigned k = 0; k < fields; k++)
         buf_printf(&b, "%s\"field_%u\": \"%u*z(%.0f)\"", k ? ", " : "", k, k + 1, span);
-    buf_printf(&b, "}}");
+    buf_str(&b, "}");
+    if (n_q * n_a <= 1000 && span >= 1e4)
+        buf_printf(&b, ", \"tiles\": [%zu, %zu]", n_q, span >= 1e7 ? n_a : (n_a + 2) / 3);
+    buf_str(&b, "}");
     if (job_parse((char *)b.data, b.len, NULL, &job, &err) != 0)
         fail_msg("%s: %s", err.path, err.text);
     buf_fini(&b);
@@ -201,8 +205,8 @@ static inline uint8_t right_status(const struct content *c, unsigned fields, siz
         status = 2;
     for (unsigned k = 0; k < fields; k++) {
         uint64_t size = sent_value(c, k, q, a) << 1;
-        if ((status == 1 || status >= 4) && size >= 0xffe0000000000000u)
-            status = size == 0xffe0000000000000u ? 3 : 2;
+        if ((status == 1 || status >= 4) && size == 0xffe0000000000000u)
+            status = 3;
     }
     return status;
 }

@@ -183,13 +183,8 @@ static void test_numpy_reads_all(void **state)
         skip_because("numpy is not installed");
     struct content c = {.salt = 1};
     struct job *job = make_job(5, 9, 1, true, 1e6);
-    const double table[5] = {0, 1, 0.5, 2, 0.25};
-    unsigned char bytes[4 + sizeof table] = {2}; /* two samples, then (here) 8 bytes of segments */
-    memcpy(bytes + 4, table, sizeof table);
     rig_open(r);
     rig_submit(r, 1, job);
-    storage_set_table(r->storage, 1, bytes, sizeof bytes);
-    rig_wait(r, STORAGE_TABLE);
     rig_store_all(r, 1, job, &c, 1);
     rig_settle(r, 1);
     char command[1200];
@@ -197,13 +192,12 @@ static void test_numpy_reads_all(void **state)
              "cd %s/jobs/1 && " PYTHON " -c \"\n"
              "import numpy as np\n"
              "f = np.load('field_0.partial.npy', mmap_mode='r')\n"
-             "e = np.load('field_0.error.npy'); s = np.load('status.npy'); w = np.load('w.npy')\n"
+             "e = np.load('field_0.error.npy'); s = np.load('status.npy')\n"
              "assert f.shape == (5, 9) and f.dtype == np.float64 and f.flags.c_contiguous\n"
              "assert e.shape == (5, 9) and e.dtype == np.float32\n"
              "assert s.dtype == np.uint8 and (s == 1).all() and np.isfinite(f).all()\n"
              "assert (np.load('q.npy') == np.linspace(0, 4, 5)).all()\n"
-             "assert (np.load('a.npy') == np.linspace(-2, 7, 9)).all()\n"
-             "assert (w == [[0, 1], [0.5, 2]]).all(), w\n\"",
+             "assert (np.load('a.npy') == np.linspace(-2, 7, 9)).all()\n\"",
              r->data);
     assert_int_equal(system(command), 0);
     job_destroy(job);

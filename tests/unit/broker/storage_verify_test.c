@@ -175,12 +175,9 @@ static bool check_flip(struct rig *r, uint32_t id, const struct job *job, const 
 
 /* --- tests ----------------------------------------------------------------------------------- */
 
-static const char table[] = "\1\0\0\0aaaaaaaabbbbbbbbtail";
-
 static void make_done(struct rig *r, const struct job *job)
 {
     rig_submit(r, 1, job);
-    storage_set_table(r->storage, 1, table, 24);
     rig_store_all(r, 1, job, &odd, 9);
     storage_finish(r->storage, 1);
     rig_wait(r, STORAGE_FINISHED);

@@ -15,7 +15,9 @@
 
 #include <cmocka.h>
 
-#define EXAMPLES TRUTH_FOLDER "/../../client/examples"
+#define EXAMPLES TRUTH_FOLDER "/../../client/examples/oscillators"
+
+#define START "\"start\": {\"z\": 1, \"z'\": 0}"
 
 #ifdef SANITIZED
 enum { STACK_BYTES = 2 << 20, EXAMPLE_STRIDE = 3 }; /* frames have red zones */
@@ -83,7 +85,8 @@ static void *use_library(void *arg)
     if (row <= POINTS_MAX)
         solve_some(t, plan, NULL, row);
     t->failures -= hillsweep_span(plan, point, span, NULL);
-    if (hillsweep_curve(plan, point, 2, span, z, NULL, NULL, NULL) == 0)
+    if (hillsweep_trajectory(plan, point, 2, span, 1, &(size_t){0}, (double *[]){z}, NULL, NULL) ==
+        0)
         add_to_hash(t, z, sizeof z);
     hillsweep_plan_destroy(plan);
     return NULL;
@@ -140,6 +143,7 @@ static void check_examples(void (*check)(const char *job))
 {
     glob_t files;
     assert_int_equal(glob(EXAMPLES "/*.json", 0, NULL, &files), 0);
+    assert_int_equal(glob(EXAMPLES "/../*.json", GLOB_APPEND, NULL, &files), 0);
     for (size_t i = 0; i < files.gl_pathc; i += EXAMPLE_STRIDE) {
         char job[ROOM] = "";
         FILE *file = fopen(files.gl_pathv[i], "r");
@@ -172,17 +176,16 @@ static void examples_ignore_the_hosts_mode(void **state)
 static void a_subnormal_error_is_kept(void **state)
 {
     (void)state;
-    solve_in_strange_mode(
-        "{\"z\": {\"ddz\": \"-2*z\", \"t\": 1}, \"output\": {\"F\": \"1.05e-34*z(1)\"}}");
+    solve_in_strange_mode("{\"equations\": \"z'' = -2*z\", " START
+                          ", \"t\": 1, \"output\": {\"F\": \"1.05e-34*z(1)\"}}");
 }
 
-/* A thousand segments of geometrically growing length follow the break. */
+/* A thousand segments of geometrically growing length follow the jump. */
 static void deep_subdivisions_need_little_stack(void **state)
 {
     (void)state;
-    solve_on_small_stack(
-        "{\"w\": {\"is\": \"cos(t)\", \"breaks\": [1e-300]}, \"output\": {\"F\": \"z(2)\"},"
-        " \"z\": {\"ddz\": \"-(1e16 + w)*z\", \"t\": 2}}");
+    solve_on_small_stack("{\"equations\": \"z'' = -(1e16 + cos(t) + step(t - 1e-300))*z\", " START
+                         ", \"t\": 2, \"output\": {\"F\": \"z(2)\"}}");
 }
 
 /* A stiff ring with the most states, each of which is an output. */
@@ -218,7 +221,8 @@ static int note_rounding(void *rounding, size_t done, size_t points)
 static void threads_ignore_the_hosts_mode_and_callbacks_keep_it(void **state)
 {
     enum { POINTS = 128 * 128 };
-    static const char job[] = "{\"w\": \"cos(2*t)\", \"z\": {\"t\": 10}, \"output\": {\"F\": "
+    static const char job[] = "{\"equations\": \"z'' + (a + q*cos(2*t))*z = 0\", " START
+                              ", \"t\": 10, \"output\": {\"F\": "
                               "\"z(10)\"}, \"grid\": {\"q\":"
                               " {\"from\": 0, \"to\": 2, \"count\": 128}, \"a\": {\"from\": 0, "
                               "\"to\": 7, \"count\": 128}}}";

@@ -148,8 +148,8 @@ static void any_value_is_drawn(void **state)
 static void a_frame_says_what_it_shows(void **state)
 {
     static const char JOB[] =
-        "{\"name\": \"small\", \"w\": {\"is\": \"cos(2*t)\", \"t\": [0, 3]},"
-        " \"z\": {\"start\": [1, 0], \"t\": [0, 3]}, \"grid\": {\"q\": [0, 2.5], \"a\": [-1, 1]},"
+        "{\"name\": \"small\", \"equations\": \"z'' + (a + q*cos(2*t))*z = 0\","
+        " \"start\": {\"z\": 1, \"z'\": 0}, \"t\": 3, \"grid\": {\"q\": [0, 2.5], \"a\": [-1, 1]},"
         " \"output\": {\"F\": \"z(3)\"}}";
     struct err err = {0};
     struct job *job;

@@ -128,7 +128,7 @@ static void the_stable_range_is_exact(void **state)
     assert_true(is_drawn_stable("stable", true, 1));
     assert_false(is_drawn_stable("stable", true, 0));
     assert_false(is_drawn_stable("trace", true, 0)); /* with damping the limit is not 2 */
-    assert_false(is_drawn_stable("z1(3) + dz2(3)", false, 0));
+    assert_false(is_drawn_stable("re(z(3)) + im(z'(3))", false, 0));
     assert_false(is_drawn_stable("mu + 1", false, 0));
 }
 

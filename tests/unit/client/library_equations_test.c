@@ -108,7 +108,7 @@ static void test_trajectories_start_at_the_time_of_their_point(void **state)
 {
     struct hillsweep_plan *plan = create_plan(decay);
     struct hillsweep_error error;
-    double span[2], x[2], rate[2];
+    double span[2], x[2];
     (void)state;
     assert_string_equal(hillsweep_variable_name(plan, 1), "y");
     assert_null(hillsweep_variable_name(plan, 2));
@@ -118,11 +118,9 @@ static void test_trajectories_start_at_the_time_of_their_point(void **state)
     check_trajectory(plan, 0.25, 0.5, 5); /* the same times, but another initial time */
     check_trajectory(plan, 2, -0.5, 5);
     check_trajectory(plan, 0, 1e-5, 400000);
-    assert_int_equal(
-        hillsweep_curve(plan, (double[]){0, 2}, 2, (double[]){0, 1}, x, rate, NULL, NULL), 0);
-    assert_true(fabs(x[1] - exp(-2)) < 1e-9 && fabs(rate[1] + 2 * exp(-2)) < 1e-9);
-    assert_int_equal(
-        hillsweep_curve(plan, (double[]){1, 2}, 2, (double[]){0, 2}, x, NULL, NULL, &error), -1);
+    assert_int_equal(hillsweep_trajectory(plan, (double[]){1, 2}, 2, (double[]){0, 2}, 1,
+                                          (size_t[]){0}, (double *[]){x}, NULL, &error),
+                     -1);
     assert_int_equal(error.code, HILLSWEEP_USAGE);
     assert_int_equal(hillsweep_trajectory(plan, (double[]){0, 2}, 1, (double[]){1}, 1,
                                           (size_t[]){2}, (double *[]){x}, NULL, &error),
@@ -133,16 +131,18 @@ static void test_trajectories_start_at_the_time_of_their_point(void **state)
 }
 
 /* The second derivative is the sum of all parameters. */
-static void check_many_parameters(const char *before, const char *after)
+static void test_plans_take_32_parameters(void **state)
 {
     struct buf job = {0};
     double at[PARAMETERS], value;
     const double *coordinates[PARAMETERS];
     uint8_t status;
-    buf_printf(&job, "{%s", before);
+    (void)state;
+    buf_str(&job, "{\"equations\": \"z'' = 0");
     for (int i = 0; i < PARAMETERS; i++)
         buf_printf(&job, "+p%d", i);
-    buf_printf(&job, "%s, \"output\": {\"F\": \"z(2)\"}, \"grid\": {", after);
+    buf_str(&job, "\", \"start\": {\"z\": 0, \"z'\": 0}, \"t\": 2, \"output\": {\"F\": \"z(2)\"}, "
+                  "\"grid\": {");
     for (int i = 0; i < PARAMETERS; i++) {
         buf_printf(&job, "%s\"p%d\": [1]", i > 0 ? ", " : "", i);
         at[i] = i;
@@ -157,21 +157,13 @@ static void check_many_parameters(const char *before, const char *after)
     buf_fini(&job);
 }
 
-static void test_plans_take_32_parameters_in_either_form(void **state)
-{
-    (void)state;
-    check_many_parameters("\"equations\": \"z'' = 0",
-                          "\", \"start\": {\"z\": 0, \"z'\": 0}, \"t\": 2");
-    check_many_parameters("\"z\": {\"ddz\": \"0", "\", \"start\": [0, 0], \"t\": \"1 + p31\"}");
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_the_grid_has_the_bits_of_its_points),
         cmocka_unit_test(test_a_cancelled_plan_stays_usable),
         cmocka_unit_test(test_trajectories_start_at_the_time_of_their_point),
-        cmocka_unit_test(test_plans_take_32_parameters_in_either_form),
+        cmocka_unit_test(test_plans_take_32_parameters),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

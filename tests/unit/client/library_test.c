@@ -17,18 +17,18 @@
 #include <cmocka.h>
 
 #define OUTPUTS_MAX 4
+#define START       "\"start\": {\"z\": 1, \"z'\": 0}"
 
-static const char hill[] =
-    "{\"w\": {\"is\": \"cos(2*t)\", \"t\": [0, 12]}, \"z\": {\"start\": [1, 0], \"t\": [0, 10]},"
-    " \"grid\": {\"q\": {\"from\": 0, \"to\": 4, \"count\": 300},"
-    " \"a\": {\"from\": -2, \"to\": 7, \"count\": 700}},"
-    " \"output\": {\"F\": \"1 + z(10)\", \"G\": \"dz(7)\"}}";
+static const char hill[] = "{\"equations\": \"z'' + (a + q*cos(2*t))*z = 0\", " START ", \"t\": 10,"
+                           " \"grid\": {\"q\": {\"from\": 0, \"to\": 4, \"count\": 300},"
+                           " \"a\": {\"from\": -2, \"to\": 7, \"count\": 700}},"
+                           " \"output\": {\"F\": \"1 + z(10)\", \"G\": \"z'(7)\"}}";
 static const char periodic[] =
-    "{\"w\": {\"is\": \"cos(2*t)\", \"period\": \"pi\"}, \"z\": {\"start\": [1, 0], \"t\": [0]},"
+    "{\"equations\": \"z'' + (a + q*cos(2*t))*z = 0\", \"period\": \"pi\","
     " \"grid\": {\"q\": {\"from\": 0, \"to\": 4, \"count\": 60},"
     " \"a\": {\"from\": -2, \"to\": 7, \"count\": 80}}, \"output\": {\"mu\": \"mu\"}}";
 static const char pendulum[] =
-    "{\"z\": {\"ddz\": \"-a*dz - q*sin(z)\", \"start\": [1, 0], \"t\": [0, 10]},"
+    "{\"equations\": \"z'' = -a*z' - q*sin(z)\", " START ", \"t\": 10,"
     " \"grid\": {\"q\": {\"from\": 0.5, \"to\": 2, \"count\": 12},"
     " \"a\": {\"from\": 0, \"to\": 1, \"count\": 70}}, \"output\": {\"F\": \"z(10)\"}}";
 
@@ -283,6 +283,15 @@ static void points_know_no_neighbours(void **state)
     hillsweep_plan_destroy(plan);
 }
 
+/* Solves z and z'. Their errors follow each other. */
+static int solve_curve(const struct hillsweep_plan *plan, const double *point, size_t count,
+                       const double *t, double *z, double *dz, float *errors,
+                       struct hillsweep_error *error)
+{
+    return hillsweep_trajectory(plan, point, count, t, 2, (size_t[]){0, 1}, (double *[]){z, dz},
+                                (float *[]){errors, errors + count}, error);
+}
+
 static void curve_follows_the_solution(void **state)
 {
     enum { COUNT = 101 };
@@ -294,22 +303,22 @@ static void curve_follows_the_solution(void **state)
     (void)state;
     for (size_t i = 0; i < COUNT; i++)
         t[i] = 0.3 + 0.1 * (double)i;
-    assert_int_equal(hillsweep_curve(plan, (double[]){0, 4}, COUNT, t, z, dz, errors, &error), 0);
+    assert_int_equal(solve_curve(plan, (double[]){0, 4}, COUNT, t, z, dz, errors, &error), 0);
     for (size_t i = 0; i < COUNT; i++) {
         assert_same(z[i], (double)errors[i], cos(2 * t[i]), 1e-14);
         assert_same(dz[i], (double)errors[COUNT + i], -2 * sin(2 * t[i]), 1e-14);
     }
     double q = 1.3, a = 2.1;
     assert_int_equal(
-        hillsweep_curve(plan, (double[]){q, a}, 2, (double[]){7, 10}, z, dz, errors, &error), 0);
+        solve_curve(plan, (double[]){q, a}, 2, (double[]){7, 10}, z, dz, errors, &error), 0);
     assert_int_equal(hillsweep_points(plan, 1, (const double *[]){&q, &a}, (double *[]){&f, &g},
                                       NULL, &status, NULL),
                      0);
     assert_same(f, 1e-9, 1 + z[1], 1e-9);
     assert_same(g, 1e-9, dz[0], 1e-9);
     assert_int_equal(
-        hillsweep_curve(plan, (double[]){q, a}, 2, (double[]){7, 7}, z, NULL, NULL, &error), -1);
-    assert_non_null(strstr(error.text, "the times must increase"));
+        solve_curve(plan, (double[]){q, a}, 2, (double[]){7, 7}, z, dz, errors, &error), -1);
+    assert_non_null(strstr(error.hint, "times that all increase"));
     hillsweep_plan_destroy(plan);
 }
 
@@ -317,27 +326,24 @@ static void curve_follows_the_solution(void **state)
 static void curves_end_somewhere(void **state)
 {
     static const struct {
-        const char *job;
+        const char *keys;
         double from, to;
     } cases[] = {
-        {"{\"w\": \"0\", \"z\": {\"t\": [1, 7]}, \"output\": [\"z\"], "
-         "\"grid\": {\"q\": [1], \"a\": [1]}}",
-         1, 7},
-        {"{\"w\": {\"is\": \"cos(t)\", \"t\": [0, 9]}, \"z\": {\"t\": [2]}, "
-         "\"output\": {\"F\": \"z(5)\"}, \"grid\": {\"q\": [1], \"a\": [1]}}",
-         2, 5},
-        {"{\"w\": {\"is\": \"cos(pi*t)\", \"period\": 2}, \"z\": {}, \"output\": [\"mu\"], "
-         "\"grid\": {\"q\": [1], \"a\": [1]}}",
-         0, 24},
-        {"{\"w\": \"cos(om*t)\", \"z\": {}, \"output\": [\"mu\"], "
-         "\"grid\": {\"q\": [1], \"a\": [1], \"om\": [3, 4]}}",
-         0, 3 * 3.1415926535897931},
+        {"\"t\": [1, 7], \"output\": [\"z\"]", 1, 7},
+        {"\"t\": [2], \"output\": {\"F\": \"z(5)\"}", 2, 5},
+        {"\"period\": 2, \"output\": [\"mu\"]", 0, 24},
+        {"\"output\": [\"mu\"]", 0, 6},
     };
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-        struct hillsweep_plan *plan = make_plan(cases[i].job);
+        char job[256];
+        snprintf(job, sizeof job,
+                 "{\"equations\": \"z'' + (1 + cos(n*pi*t))*z = 0\", " START ", %s,"
+                 " \"grid\": {\"n\": [1, 2]}}",
+                 cases[i].keys);
+        struct hillsweep_plan *plan = make_plan(job);
         double span[2];
-        assert_int_equal(hillsweep_span(plan, (double[]){1, 1, 8}, span, NULL), 0);
+        assert_int_equal(hillsweep_span(plan, (double[]){4}, span, NULL), 0);
         assert_same(span[0], 0, cases[i].from, 1e-15);
         assert_same(span[1], 0, cases[i].to, 1e-12);
         hillsweep_plan_destroy(plan);
@@ -360,11 +366,10 @@ static void many_times_are_as_few(void **state)
     (void)state;
     for (size_t k = 1; k < 7; k++) {
         char job[512];
-        snprintf(
-            job, sizeof job,
-            "{\"w\": {\"is\": \"%s\", \"t\": [0, 10]}, \"z\": {\"start\": [1, 0], \"t\": [0, 10]},"
-            " \"grid\": {\"q\": [0, 4], \"a\": [-2, 30]}, \"output\": {\"F\": \"z(10)\"}}",
-            DRIVES[k - 1]);
+        snprintf(job, sizeof job,
+                 "{\"equations\": \"z'' + (a + q*(%s))*z = 0\", " START ", \"t\": 10,"
+                 " \"grid\": {\"q\": [0, 4], \"a\": [-2, 30]}, \"output\": {\"F\": \"z(10)\"}}",
+                 DRIVES[k - 1]);
         plans[k] = make_plan(job);
     }
     for (size_t k = 0; k < 7 * POINTS; k++) {
@@ -374,12 +379,12 @@ static void many_times_are_as_few(void **state)
         const double at[] = {4 * fmod((double)k * 0.414, 1), k % 7 ? 32 * part - 2 : part};
         for (size_t i = 0; i < COUNT; i++)
             t[i] = 0.1 + 9.9 * (double)i / (COUNT - 1);
-        assert_int_equal(hillsweep_curve(plans[k % 7], at, COUNT, t, z, dz, error, NULL), 0);
+        assert_int_equal(solve_curve(plans[k % 7], at, COUNT, t, z, dz, error, NULL), 0);
         for (size_t i = 0; i < COUNT; i += FEW) {
             double few[FEW], few_dz[FEW];
             float few_error[2 * FEW];
             assert_int_equal(
-                hillsweep_curve(plans[k % 7], at, FEW, t + i, few, few_dz, few_error, NULL), 0);
+                solve_curve(plans[k % 7], at, FEW, t + i, few, few_dz, few_error, NULL), 0);
             for (size_t j = 0; j < FEW; j++) {
                 double e = (double)error[i + j], e_dz = (double)error[COUNT + i + j];
                 assert_same(z[i + j], e + (double)few_error[j], few[j], 0);
@@ -416,7 +421,7 @@ static void callback_cancels(void **state)
 
 static void errors_have_place_and_hint(void **state)
 {
-    static const char wrong[] = "{\"z\": {\"start\": [1, 0], \"t\": [0, 10]},\n \"gird\": 3}";
+    static const char wrong[] = "{\"equations\": \"z' = z\",\n \"gird\": 3}";
     struct hillsweep_plan *plan;
     struct hillsweep_error error;
     (void)state;
@@ -431,9 +436,8 @@ static void errors_have_place_and_hint(void **state)
 /* There is no z'' after t = a. */
 static void failed_points_are_counted(void **state)
 {
-    static const char job[] =
-        "{\"z\": {\"ddz\": \"-z*sqrt(a - t)\", \"start\": [1, 0], \"t\": [0, 10]},"
-        " \"grid\": {\"q\": [0], \"a\": [15, 5, 20]}, \"output\": {\"F\": \"z(10)\"}}";
+    static const char job[] = "{\"equations\": \"z'' = -z*sqrt(a - t)\", " START ", \"t\": 10,"
+                              " \"grid\": {\"a\": [15, 5, 20]}, \"output\": {\"F\": \"z(10)\"}}";
     struct chart c = chart_create(job);
     struct hillsweep_error error;
     (void)state;

@@ -275,7 +275,8 @@ static void check_cuts(enum format format, struct points *p)
 static void cut_files_go_on(void **state)
 {
     static const char text[] =
-        "{\"w\": \"cos(t)\", \"z\": {\"t\": [0, 1, 2]}, \"grid\": {\"q\": "
+        "{\"equations\": \"z'' + (a + q*cos(2*t))*z = 0\", \"start\": {\"z\": 1, \"z'\": 0},"
+        " \"t\": [0, 1, 2], \"grid\": {\"q\": "
         "[0, 1], \"a\": [1, 2, 3]}, \"output\": {\"z\": \"z\", \"F\": \"z(1)\"}}";
     struct source source = {0};
     (void)state;

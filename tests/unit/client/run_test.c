@@ -21,8 +21,8 @@
 #include <cmocka.h>
 
 static const char JOB[] =
-    "{\"name\": \"test\", \"w\": {\"is\": \"cos(2*t)\", \"t\": [0, 12]},"
-    " \"z\": {\"start\": [1, 0], \"t\": {\"from\": 0, \"to\": 10, \"count\": 11}},"
+    "{\"name\": \"test\", \"equations\": \"z'' + (a + q*cos(2*t))*z = 0\","
+    " \"start\": {\"z\": 1, \"z'\": 0}, \"t\": {\"from\": 0, \"to\": 10, \"count\": 11},"
     " \"grid\": {\"q\": {\"from\": 0, \"to\": 4, \"count\": 3},"
     "            \"a\": {\"from\": -2, \"to\": 7, \"count\": 4}},"
     " \"output\": {\"F\": \"1 + z(t[5])\"}, \"tolerance\": 1e-9}";
@@ -225,7 +225,7 @@ static void read_job(const char *folder, const char *text, struct job_file *job)
     struct err err;
     const char *path = in(folder, "input.json");
     write_file(path, text, strlen(text));
-    assert_int_equal(job_file_load(path, job, &err), 0);
+    assert_int_equal(job_file_load(path, false, job, &err), 0);
 }
 
 static void the_default_folder_lies_beside_the_job(void **state)

@@ -56,9 +56,6 @@ static void test_wrong_use_of_names(void **state)
                  "if you meant a product, write pi*(...)");
     assert_error("1+sin", 3, "\"sin\" is a function, so it needs an argument in parentheses",
                  "write sin(...)");
-    assert_output_error("z[157]", 0,
-                        "z(157) cannot be computed, because the time span z.t ends at 10",
-                        "did you mean z(t[157])? Otherwise use a time up to 10");
     assert_error("a[1]", 1, "\"a\" is a single number, so it cannot have an index", "");
     job_destroy(compile_output("t*a")); /* a series */
     assert_output_error("t(3)", 1, "\"t\" is the time, not a function",
@@ -84,11 +81,9 @@ static void test_times(void **state)
     (void)state;
     job_destroy(compile_output("z(a)"));
     job_destroy(compile_output("z(t[2]*a)"));
-    assert_output_error("z(1 + z(2))", 1,
-                        "\"z\" depends on another result here, which is not possible in a job with "
-                        "the keys y, w and z",
-                        "rewrite the job with the key \"equations\"");
-    job_destroy(compile_output("z(t[q])"));
+    job_destroy(compile_output("z(1 + z(2))"));
+    assert_output_error("z(t[q])", 3, "the index k in t[k] must be a constant",
+                        "write an integer, as in t[0] or t[-1]");
     assert_output_error(
         "1 + z(t[201])", 7,
         "the index in t[201] is out of range; the last output time is t[200], because the "

@@ -16,14 +16,14 @@ static void test_what_is_reduced(void **state)
         double from, to, value; /* of the function at t = 2, z = 3, z' = 5 */
     } cases[] = {
         {"max(abs(-z))", OBSERVE_MAX, 0, -INFINITY, INFINITY, 3},
-        {"min(max(z, dz))", OBSERVE_MIN, 0, -INFINITY, INFINITY, 5},
-        {"mean(z*dz, t > 7)", OBSERVE_MEAN, 0, 7, INFINITY, 15},
+        {"min(max(z, z'))", OBSERVE_MIN, 0, -INFINITY, INFINITY, 5},
+        {"mean(z*z', t > 7)", OBSERVE_MEAN, 0, 7, INFINITY, 15},
         {"first(z > 1.25)", OBSERVE_FIRST, 0, -INFINITY, INFINITY, 1.75},
         {"last(z <= t + 2, 3 < t)", OBSERVE_LAST, 0, 3, INFINITY, 1},
-        {"count(dz = t, t[2] <= t < 10/2)", OBSERVE_COUNT, 1, 0.1, 5, 3},
-        {"count(dz == t, 5 >= t > 1)", OBSERVE_COUNT, 1, 1, 5, 3},
+        {"count(z' = t, t[2] <= t < 10/2)", OBSERVE_COUNT, 1, 0.1, 5, 3},
+        {"count(z' == t, 5 >= t > 1)", OBSERVE_COUNT, 1, 1, 5, 3},
         {"mean(z > 1)", OBSERVE_MEAN, 0, -INFINITY, INFINITY, 1},
-        {"first(1 < z < 4 or dz < 0, t ≥ 1)", OBSERVE_FIRST, 0, 1, INFINITY, 1},
+        {"first(1 < z < 4 or z' < 0, t ≥ 1)", OBSERVE_FIRST, 0, 1, INFINITY, 1},
         {"max(max(z(t), where(z > 1, 7, 0)))", OBSERVE_MAX, 0, -INFINITY, INFINITY, 7},
         {"max(t*z, t < 4)", OBSERVE_MAX, 0, -INFINITY, 4, 6},
     };
@@ -63,32 +63,21 @@ static void test_refusals(void **state)
         int column;
         const char *says, *hint;
     } cases[] = {
-        {"max(max(z) - z)", 1,
-         "\"max\" depends on another result here, which is not possible in a job with the keys y, "
-         "w and z",
-         "rewrite the job with the key \"equations\""},
         {"first(z)", 1, "the argument of \"first\" must be a condition",
          "for example, write first(x > 1)"},
-        {"first(z = 0 and dz > 0)", 1,
+        {"first(z = 0 and z' > 0)", 1,
          "the condition in \"first\" cannot combine an equality with another comparison",
          "use only inequalities, or a single equality"},
         {"count(z = 0, z > 1)", 14,
          "this argument must be a time window, which compares t with numbers",
-         "for example, write t > 300, or 10 < t < 20"},
-        {"max(z*z(3))", 1,
-         "\"max\" depends on another result here, which is not possible in a job with the keys y, "
-         "w and z",
-         "rewrite the job with the key \"equations\""},
+         "to require both conditions, write count((z = 0) and (z > 1)); to start when the second "
+         "one first holds, write count(z = 0, t > first(z > 1))"},
         {"max(z", 4, "this \"(\" is never closed", "add the closing \")\""},
-        {"z(max(z))", 1,
-         "\"z\" depends on another result here, which is not possible in a job with the keys y, w "
-         "and z",
-         "rewrite the job with the key \"equations\""},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
         assert_output_error(cases[i].text, cases[i].column, cases[i].says, cases[i].hint);
     struct expr *e;
-    assert_int_equal(expr_compile("max(a)", &bare, &e, NULL), -1); /* as in w: there is no way */
+    assert_int_equal(expr_compile("max(a)", &bare, &e, NULL), -1);
 }
 
 int main(void)

@@ -57,7 +57,8 @@ static inline int parse_output(const char *text, struct job **out, struct err *e
 {
     struct buf b = {0};
     buf_printf(&b,
-               "{\"w\": \"cos(2*t)\", \"z\": {\"t\": {\"from\": 0, \"to\": 10, \"count\": 201}},"
+               "{\"equations\": \"z'' + (a + q*cos(2*t))*z = 0\", \"start\": {\"z\": 1, \"z'\": 0},"
+               "\"t\": {\"from\": 0, \"to\": 10, \"count\": 201},"
                "\"grid\": {\"q\": [1, 2], \"a\": [1, 2]}, \"output\": {\"F\":\n\"%s\"}}",
                text);
     const int rc = job_parse(buf_text(&b), b.len, NULL, out, err);

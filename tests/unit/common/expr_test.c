@@ -180,7 +180,7 @@ static void test_solutions(void **state)
 {
     (void)state;
     struct job *job =
-        compile_output("1 + z(t[157]) + dz(7.85) + z(2*pi) - z(t[100 + 57]) + z(7.0)*q");
+        compile_output("1 + z(t[157]) + z'(7.85) + z(2*pi) - z(t[100 + 57]) + z(7.0)*q");
     assert_int_equal(job->model->observable_count, 4);
     assert_solution(job->model, 0, 0, 157 * 0.05);
     assert_solution(job->model, 1, 1, 7.85);

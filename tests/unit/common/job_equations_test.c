@@ -219,7 +219,6 @@ static void test_refusals_name_their_place(void **state)
         {"`equations`: []", "equations", "is empty"},
         {"`equations`: [`x' = x`, true]", "equations[1]", "must be a number or an expression"},
         {"`equations`: [`x' = x`, `y' = k`], `t`: 1, `output`: [`x`]", "equations[1]", "\"k\""},
-        {GOOD "`z`: {}", "z", "cannot be combined"},
         {GOOD "`period`: -1", "period", "positive"},
         {GOOD "`let`: {`t`: 1}", "let.t", "reserved"},
         {GOOD "`let`: {`a`: `b`, `b`: `a`}, `grid`: {`k`: [`a`]}", NULL, ""},

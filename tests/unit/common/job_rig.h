@@ -21,21 +21,18 @@
 static const char base[] =
     "{\n"
     "  \"name\": \"driven mode\",\n"
-    "  \"y\": {\"f\": \"1 + 0.3*cos(1.7*t)\", \"t\": [0, 20], \"start\": [1, 0]},\n"
-    "  \"w\": {\"is\": \"y\", \"t\": [0, 12], \"interpolation\": \"cspline\", "
-    "\"knots\": 2401},\n"
-    "  \"z\": {\"start\": [1, 0], \"t\": {\"from\": 0, \"to\": 10, \"count\": 201}},\n"
+    "  \"equations\": [\"y'' + (1 + 0.3*cos(1.7*t))*y = 0\", \"z'' + (a + q*y)*z = 0\"],\n"
+    "  \"start\": {\"y\": 1, \"y'\": 0, \"z\": 1, \"z'\": 0},\n"
+    "  \"t\": {\"from\": 0, \"to\": 10, \"count\": 201},\n"
     "  \"grid\": {\"q\": {\"from\": 0, \"to\": 4, \"count\": 100},\n"
     "           \"a\": {\"from\": -2, \"to\": 7, \"count\": 100}},\n"
     "  \"output\": {\"F\": \"1 + z(t[157])\"},\n"
     "  \"tolerance\": 1e-9\n"
     "}\n";
 
-#define W "{\"is\": \"y\", \"t\": [0, 12], \"interpolation\": \"cspline\", \"knots\": 2401}"
-/* A job on t = 0, 1, 2 with other keys, other keys of z, and an output. */
-#define WITHOUT_W(keys, of_z, output)                                                              \
-    "{" keys "\"z\": {" of_z "\"start\": [1, 0], \"t\": [0, 1, 2]}, "                              \
-    "\"grid\": {\"q\": [1], \"a\": [2]}, \"output\": {\"F\": \"" output "\"}}"
+/* Replaces y in the equation of z by a function W with these keys. */
+#define DRIVE           "q*y)*z = 0\"]"
+#define TABULATED(json) "q*W(t))*z = 0\"], \"data\": {\"W\": " json "}"
 #define ZT "{\"from\": 0, \"to\": 10, \"count\": 201}"
 #define GQ "{\"from\": 0, \"to\": 4, \"count\": 100}"
 #define GA "{\"from\": -2, \"to\": 7, \"count\": 100}"

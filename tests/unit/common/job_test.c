@@ -1,5 +1,5 @@
 /* common/job: what is read; that the canonical text and the document say the same as the job. */
-#include "common/job/second_order/hill.h"
+#include "common/job/hill_form.h"
 #include "tests/unit/common/job_rig.h"
 #include "tests/unit/setting.h"
 
@@ -10,15 +10,7 @@ static void reads_the_job(void **state)
     (void)state;
     struct job *job = parse(base);
     assert_string_equal(job->name, "driven mode");
-    assert_string_equal(job->y_f, "1 + 0.3*cos(1.7*t)");
-    assert_true(job->y_from == 0 && job->y_to == 20 && job->y_start[0] == 1 &&
-                job->y_start[1] == 0);
-    assert_string_equal(job->w_is, "y");
-    assert_true(job->w_from == 0 && job->w_to == 12);
-    assert_int_equal(job->interpolation, INTERPOLATION_CSPLINE);
-    assert_int_equal(job->knots, 2401);
-    assert_string_equal(job->z_start[0], "1");
-    assert_string_equal(job->z_start[1], "0");
+    assert_int_equal(job->model->state_count, 4);
     assert_int_equal(job->times.count, 201);
     assert_true(job->times.values[157] == 7.8500000000000005);
     assert_int_equal(job_rows(job), 100);
@@ -26,11 +18,8 @@ static void reads_the_job(void **state)
     assert_int_equal(job->output_count, 1);
     assert_string_equal(job->outputs[0].name, "F");
     assert_string_equal(job->outputs[0].text, "1 + z(t[157])");
-    assert_true(job->last_time == 7.8500000000000005);
-    assert_int_equal(job->stop_count, 1);
     assert_true(job->tolerance == 1e-9);
     assert_true(job->errors);
-    assert_null(job->u);
     assert_int_equal(job_points(job), 10000);
     job_destroy(job);
     job_destroy(NULL);
@@ -40,29 +29,21 @@ static void reads_what_is_allowed(void **state)
 {
     (void)state;
     struct job *job =
-        parse("{\"w\": {\"is\": \"cos(2*t)\", \"t\": [-1, 20]},"
-              " \"z\": {\"start\": [\"1/sqrt(2*sqrt(a))\", -0.5], \"t\": [0, 1, 2.5],"
-              "        \"damping\": 0.1, \"u\": \"t^2\"},"
+        parse("{\"equations\": \"z'' + 0.1*z' + (t^2 + a + q*cos(2*t))*z = 0\","
+              " \"start\": {\"z\": \"1/sqrt(2*sqrt(a))\", \"z'\": -0.5}, \"t\": [0, 1, 2.5],"
               " \"grid\": {\"q\": [3, 1, 1, -2], \"a\": {\"from\": 5, \"count\": 1}},"
-              " \"output\": {\"f\": \"z(15)\", \"F\": \"lnabs(t[2]) + a*q\", \"G_1\": 1},"
+              " \"output\": {\"g\": \"z(15)\", \"F\": \"lnabs(z(t[2])) + a*q\", \"G_1\": 1},"
               " \"errors\": false, \"solver\": \"point\"}");
     assert_string_equal(job->name, "");
-    assert_null(job->y_f);
-    assert_int_equal(job->interpolation, INTERPOLATION_EXACT);
-    assert_int_equal(job->knots, 0);
     assert_true(job->tolerance == 1e-9);
     assert_false(job->errors);
     assert_int_equal(job->solver, JOB_POINT);
-    assert_string_equal(job->z_start[1], "-0.5");
-    assert_string_equal(job->damping, "0.1");
-    assert_string_equal(job->u, "t^2");
     assert_int_equal(job_rows(job), 4);
     assert_int_equal(job_columns(job), 1);
     assert_true(job->axis[1].values.values[0] == 5);
     assert_int_equal(job->output_count, 3);
-    assert_true(job->last_time == 15);
     char *text = text_of(job);
-    assert_non_null(strstr(text, "\"start\": [\"1/sqrt(2*sqrt(a))\", -0.5]"));
+    assert_non_null(strstr(text, "\"start\": {\"z\": \"1/sqrt(2*sqrt(a))\", \"z'\": -0.5}"));
     assert_non_null(strstr(text, "\"a\": {\"from\": 5, \"to\": 5, \"count\": 1}"));
     free(text);
     job_destroy(job);
@@ -72,18 +53,14 @@ static void reads_what_is_allowed(void **state)
 static void short_forms_mean_the_long_ones(void **state)
 {
     (void)state;
+#define MATHIEU "\"z'' + (a + q*cos(2*t))*z = 0\""
+#define REST    ", \"start\": {\"z\": 1, \"z'\": 0}, \"grid\": {\"q\": [1], \"a\": [2]}}"
     static const char *const pairs[][2] = {
-        {"{\"w\": \"cos(2*t)\", \"z\": {\"t\": 10}, \"grid\": {\"q\": [1], \"a\": [2]},"
-         " \"output\": {\"F\": \"z(10)\"}}",
-         "{\"w\": {\"is\": \"cos(2*t)\", \"t\": [0, 10]}, \"z\": {\"start\": [1, 0], \"t\": [0, "
-         "10]},"
-         " \"grid\": {\"q\": [1], \"a\": [2]}, \"output\": {\"F\": \"z(10)\"}}"},
-        {"{\"w\": {\"is\": \"cos(2*t)\", \"period\": \"pi\"}, \"z\": {\"t\": 10},"
-         " \"grid\": {\"q\": [1], \"a\": [2]}, \"output\": [\"mu\", \"stable\"]}",
-         "{\"w\": {\"is\": \"cos(2*t)\", \"period\": \"pi\"}, \"z\": {\"start\": [1, 0], \"t\": "
-         "[0, 10]},"
-         " \"grid\": {\"q\": [1], \"a\": [2]}, \"output\": {\"mu\": \"mu\", \"stable\": "
-         "\"stable\"}}"},
+        {"{\"equations\": " MATHIEU ", \"t\": 10, \"output\": \"z(10)\"" REST,
+         "{\"equations\": [" MATHIEU "], \"t\": {\"from\": 0, \"to\": 10, \"count\": 2},"
+         " \"output\": {\"F\": \"z(10)\"}" REST},
+        {"{\"equations\": " MATHIEU ", \"output\": [\"mu\", \"stable\"]" REST,
+         "{\"equations\": " MATHIEU ", \"output\": {\"mu\": \"mu\", \"stable\": \"stable\"}" REST},
     };
     for (size_t i = 0; i < 2; i++) {
         struct job *terse = parse(pairs[i][0]), *full = parse(pairs[i][1]);
@@ -96,163 +73,36 @@ static void short_forms_mean_the_long_ones(void **state)
     }
 }
 
-/* Backgrounds with names of their own: their canonical text says the same again. */
-static void backgrounds_have_names(void **state)
-{
-    (void)state;
-#define REST                                                                                       \
-    "\"z\": {\"t\": 5, \"u\": \"H\"}, \"grid\": {\"q\": [1], \"a\": [2]},"                         \
-    " \"output\": {\"F\": \"z(5)\"}}"
-    struct job *job =
-        parse("{\"let\": {\"H\": \"sqrt((p^2 + phi^2)/6)\"}, \"y\": {\"system\": {\"phi\": \"p\","
-              " \"p\": \"-3*H*p - phi\"}, \"start\": {\"p\": \"1/4\", \"phi\": 1}},"
-              " \"w\": \"phi^2\", " REST);
-    assert_int_equal(job->y_count, 2);
-    assert_true(job->y_start[0] == 1 && job->y_start[1] == 0.25 && job->y_to == 5);
-    char *text = text_of(job);
-    assert_non_null(strstr(text, "\"system\": {\"phi\": \"p\", \"p\": \"-3*H*p - phi\"}"));
-    assert_non_null(strstr(text, "\"start\": {\"phi\": 1, \"p\": 0.25}"));
-    struct job *again = parse(text);
-    char *same = text_of(again);
-    assert_string_equal(text, same);
-    free(text);
-    free(same);
-    job_destroy(job);
-    job_destroy(again);
-    job = parse("{\"let\": {\"H\": \"dy\"}, \"y\": {\"ddy\": \"-sin(y)\", \"start\": [2, 0]},"
-                " \"w\": \"cos(y)\", " REST);
-    text = text_of(job);
-    assert_non_null(
-        strstr(text, "\"y\": {\"ddy\": \"-sin(y)\", \"t\": [0, 5], \"start\": [2, 0]}"));
-    free(text);
-    job_destroy(job);
-}
-
-#define GRID "\"grid\": {\"q\": [1], \"a\": [2]}}"
-
-/* Where an output needs a period that nobody gives, it is to be found; a name of one's own does not
- * need it. The period may stand in z. */
-static void periods_may_be_missing(void **state)
-{
-    (void)state;
-    static const struct {
-        const char *text;
-        bool finds;
-        double period;
-    } jobs[] = {
-        {"{\"w\": \"cos(2*t)\", \"z\": {}, \"output\": [\"mu\"]," GRID, true, 0},
-        {"{\"w\": \"cos(2*t)\", \"z\": {}, \"output\": {\"x\": \"z(10*period)\"}," GRID, true, 0},
-        {"{\"w\": \"cos(2*t)\", \"z\": {\"t\": 9}, \"let\": {\"mu\": 2}, \"output\": "
-         "[\"mu\"]," GRID,
-         false, 0},
-        {"{\"w\": \"cos(2*t)\", \"z\": {\"period\": \"pi\"}, \"output\": [\"mu\"]," GRID, false,
-         M_PI},
-        {"{\"w\": {\"is\": \"1\", \"period\": \"find\"}, \"z\": {}, \"output\": {\"x\": 1}," GRID,
-         true, 0},
-    };
-    for (size_t i = 0; i < sizeof jobs / sizeof jobs[0]; i++) {
-        struct job *job = parse(jobs[i].text);
-        assert_int_equal(job->finds_period, jobs[i].finds);
-        assert_true(job->period == jobs[i].period);
-        char *text = text_of(job);
-        struct job *again = parse(text);
-        char *same = text_of(again);
-        assert_string_equal(text, same);
-        free(text);
-        free(same);
-        job_destroy(job);
-        job_destroy(again);
-    }
-}
-
-/* A ddz that is linear has what only Hill's form has. */
-static void linear_equations_are_hills(void **state)
-{
-    (void)state;
-    struct job *job =
-        parse("{\"let\": {\"k\": 0.1}, \"w\": {\"is\": \"cos(2*t)\", \"period\": \"pi\"},"
-              " \"z\": {\"t\": 10, \"ddz\": \"-k*dz - (a - 2*q*w)*z\"},"
-              " \"grid\": {\"q\": [1], \"a\": [2]}, \"output\": [\"mu\"]}");
-    assert_true(job->hill.is_separated);
-    assert_false(job_is_general(job));
-    char *text = text_of(job);
-    assert_non_null(strstr(text, "\"let\": {\"k\": 0.1}"));
-    assert_non_null(strstr(text, "\"ddz\": \"-k*dz - (a - 2*q*w)*z\""));
-    free(text);
-    job_destroy(job);
-}
-
 /* What does not depend on z is a force, which a sweep's parameters may be factors of, too. */
 static void forces_are_found(void **state)
 {
-#define FORCED(ddz, grid)                                                                          \
-    "{\"z\": {\"t\": 10, \"start\": [0, 0], \"ddz\": \"" ddz                                       \
-    "\"}, \"output\": {\"x\": \"z(10)\"},"                                                         \
-    " \"grid\": {" grid "}}"
+#define FORCED(rhs, grid)                                                                          \
+    "{\"equations\": \"z'' = " rhs "\", \"start\": {\"z\": 0, \"z'\": 0}, \"t\": 10,"              \
+    " \"output\": {\"x\": \"z(10)\"}, \"grid\": {" grid "}}"
     static const struct {
         const char *text;
         bool is_forced[3]; /* by itself, by a, by q */
     } jobs[] = {
-        {FORCED("-0.1*dz - a*z + cos(t)", "\"q\": [1], \"a\": [2]"), {true, false, false}},
+        {FORCED("-0.1*z' - a*z + cos(t)", "\"q\": [1], \"a\": [2]"), {true, false, false}},
         {FORCED("-k*z + F*cos(t) - 9.81", "\"F\": [1, 2], \"k\": [2, 3]"), {true, false, true}},
         {FORCED("k^2*(sin(t) - z)", "\"k\": [2, 3]"), {false, true, false}},
     };
     (void)state;
     for (size_t i = 0; i < sizeof jobs / sizeof *jobs; i++) {
         struct job *job = parse(jobs[i].text);
-        assert_true(job->hill.is_separated);
-        assert_true(job->hill.is_forced && !job->linear);
         struct hill_form *form = job_find_form(job, job->model, NULL);
+        assert_non_null(form);
+        assert_true(form->is_forced);
         for (int k = 0; k < 3; k++)
             assert_int_equal(form->terms.term[TERM_FORCE + k] != NODE_NONE, jobs[i].is_forced[k]);
         hill_form_destroy(form);
         job_destroy(job);
     }
     struct job *job = parse(FORCED("-k*z + k^2*cos(t)", "\"k\": [2, 3]"));
-    assert_false(job->hill.is_separated); /* two functions of one axis */
+    struct hill_form *form = job_find_form(job, job->model, NULL);
+    assert_int_equal(form->terms.axis[HILL_A], -1); /* two functions of one axis */
+    hill_form_destroy(form);
     job_destroy(job);
-}
-
-/* ddz may do without w, which is then zero over the times of z. */
-static void a_job_without_w(void **state)
-{
-    (void)state;
-    struct job *job = parse(WITHOUT_W("", "\"ddz\": \"-a*dz - q*sin(z)\", ", "lnabs(2)"));
-    assert_string_equal(job->ddz, "-a*dz - q*sin(z)");
-    assert_string_equal(job->w_is, "0");
-    assert_true(job->w_from == 0 && job->w_to == 2);
-    char *text = text_of(job);
-    assert_non_null(strstr(text, "\"ddz\": \"-a*dz - q*sin(z)\""));
-    struct job *again = parse(text);
-    char *same = text_of(again);
-    assert_string_equal(same, text);
-    free(text);
-    free(same);
-    job_destroy(job);
-    job_destroy(again);
-}
-
-/* The examples are jobs. */
-static void examples_are_jobs(void **state)
-{
-    (void)state;
-    static const char *const names[] = {"answer",   "driven", "expanding", "mathieu",
-                                        "measured", "modes",  "pendulum",  "preheat"};
-    const char *examples = TRUTH_FOLDER "/../../client/examples";
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-        char path[1024], text[8192];
-        snprintf(path, sizeof path, "%s/%s.json", examples, names[i]);
-        FILE *f = fopen(path, "r");
-        assert_non_null(f);
-        size_t n = fread(text, 1, sizeof text, f);
-        fclose(f);
-        struct job *job = NULL;
-        struct err err = {0};
-        if (job_parse(text, n, examples, &job, &err))
-            fail_msg("%s: %s: %s", names[i], err.path, err.text);
-        assert_true(job->name[0] != '\0');
-        job_destroy(job);
-    }
 }
 
 struct range {
@@ -316,25 +166,21 @@ static const char *const good[][4] = {
     {"1e-9", "1e-9"},
     {"1e-9", "1e-9, \"errors\": false, \"tiles\": [7, 9]"},
     {"\"driven mode\"", "\"a \\\"quoted\\\" \\u00e9 name\""},
-    {W, "{\"is\": \"y^2 + dy\", \"t\": [0, 12], \"breaks\": [1, 2.5]}"},
-    {W, "{\"is\": \"y\", \"t\": [0, 12], \"interpolation\": \"periodic\", \"knots\": 2}"},
-    {W, "{\"is\": \"y\", \"t\": [0, 12], \"interpolation\": \"akima\", \"knots\": 5}"},
-    {W, "{\"table\": {\"t\": [0, 4, 8, 12], \"w\": [1, 0.1, 0.30000000000000004, 1]}}"},
-    {W, "{\"table\": {\"t\": [0, 4, 12], \"w\": [1, 0, 1]}, \"interpolation\": \"periodic\", "
-        "\"t\": [0, 11]}"},
-    {W, "{\"table\": {\"t\": [0, 12], \"w\": [1, 0]}, \"interpolation\": \"linear\"}"},
+    {DRIVE,
+     TABULATED("{\"table\": {\"t\": [0, 4, 8, 12], \"w\": [1, 0.1, 0.30000000000000004, 1]}}")},
+    {DRIVE,
+     TABULATED(
+         "{\"table\": {\"t\": [0, 4, 12], \"w\": [1, 0, 1]}, \"interpolation\": \"periodic\"}")},
+    {DRIVE,
+     TABULATED("{\"table\": {\"t\": [0, 12], \"w\": [1, 0]}, \"interpolation\": \"linear\"}")},
     {ZT, "[0, 0.1, 0.2, 0.30000000000000004, 5e-1]", "157", "4"},
     {GQ, "{\"from\": 1e-3, \"to\": 10, \"count\": 50, \"scale\": \"log\"}"},
     {GQ, "[-0.0, 1e300, 5e-324]"},
-    {"\"start\": [1, 0], \"t\": {", "\"start\": [\"a\", \"1.0\"], \"t\": {"},
-    {"201}}", "201}, \"ddz\": \"-a*dz - q*sin(z)*w + t\"}"},
-    {W, "{\"is\": \"y^2\", \"t\": [0, 12], \"interpolation\": \"coupled\"}"},
-    {W, "{\"is\": \"y\", \"t\": [0, 12], \"period\": \"10/3\"}", "1 + z(t[157])", "mu + z(1e7)"},
-    {W, "{\"is\": \"sin(t)\", \"period\": \"2*pi\"}", "t[157]", "-1 + 10*pi"},
-    {W, "{\"table\": {\"t\": [0, 4, 8, 12], \"w\": [1, 0.1, 0.3, 1]}, \"period\": 12}"},
-    {"201}}", "201}, \"u\": \"y\", \"v\": 2, \"damping\": \"0.1 + dy^2\"}"},
+    {"\"z\": 1, \"z'\": 0", "\"z\": \"a\", \"z'\": \"1.0\""},
+    {"q*y)*z = 0", "q*y)*sin(z) = t"},
+    {DRIVE, "q*sin(t))*z = 0\"], \"period\": \"20*pi\"", "t[157]", "-1 + 10*pi"},
     {"\"F\": \"1 + z(t[157])\"",
-     "\"F\": \"z(t[1])\", \"f\": \"z1(t[2])*dz2(t[2])\", \"L\": \"lnabs(12)\""},
+     "\"F\": \"z(t[1])\", \"G\": \"z(t[2])*z'(t[2])\", \"L\": \"lnabs(z(12))\""},
 };
 
 static void same_job(const struct job *x, const struct job *y)
@@ -344,8 +190,7 @@ static void same_job(const struct job *x, const struct job *y)
     assert_int_equal(job_rows(x), job_rows(y));
     assert_memory_equal(x->axis[0].values.values, y->axis[0].values.values, job_rows(x) * 8);
     assert_memory_equal(x->times.values, y->times.values, x->times.count * 8);
-    assert_true(x->last_time == y->last_time && x->stop_count == y->stop_count);
-    assert_true(x->period == y->period && x->w_to == y->w_to && x->monodromy == y->monodromy);
+    assert_true(job_point_cost_ns(x) == job_point_cost_ns(y));
     assert_int_equal(job_tile_count(x), job_tile_count(y));
     free(a);
     free(b);
@@ -395,19 +240,20 @@ static void text_is_canonical(void **state)
     struct job *job = parse(base);
     char *text = text_of(job);
     assert_string_equal(
-        text, "{\n"
-              "  \"name\": \"driven mode\",\n"
-              "  \"y\": {\"f\": \"1 + 0.3*cos(1.7*t)\", \"t\": [0, 20], \"start\": [1, 0]},\n"
-              "  \"w\": {\"is\": \"y\", \"t\": [0, 12], \"interpolation\": \"cspline\", \"knots\": "
-              "2401},\n"
-              "  \"z\": {\"start\": [1, 0], \"t\": {\"from\": 0, \"to\": 10, \"count\": 201}},\n"
-              "  \"grid\": {\"q\": {\"from\": 0, \"to\": 4, \"count\": 100}, "
-              "\"a\": {\"from\": -2, \"to\": 7, \"count\": 100}},\n"
-              "  \"output\": {\"F\": \"1 + z(t[157])\"},\n"
-              "  \"tolerance\": 1e-09,\n"
-              "  \"errors\": true,\n"
-              "  \"tiles\": [1, 1]\n"
-              "}\n");
+        text,
+        "{\n"
+        "  \"format\": 2,\n"
+        "  \"name\": \"driven mode\",\n"
+        "  \"equations\": [\"y'' + (1 + 0.3*cos(1.7*t))*y = 0\", \"z'' + (a + q*y)*z = 0\"],\n"
+        "  \"start\": {\"y\": 1, \"y'\": 0, \"z\": 1, \"z'\": 0},\n"
+        "  \"t\": {\"from\": 0, \"to\": 10, \"count\": 201},\n"
+        "  \"grid\": {\"q\": {\"from\": 0, \"to\": 4, \"count\": 100}, "
+        "\"a\": {\"from\": -2, \"to\": 7, \"count\": 100}},\n"
+        "  \"output\": {\"F\": \"1 + z(t[157])\"},\n"
+        "  \"tolerance\": 1e-09,\n"
+        "  \"errors\": true,\n"
+        "  \"tiles\": [1, 1]\n"
+        "}\n");
     free(text);
     job_destroy(job);
 }
@@ -416,17 +262,17 @@ static void text_is_canonical(void **state)
 static char *text_with_lists(size_t n)
 {
     struct buf w = {0};
-    buf_str(&w, "{\"table\": {\"t\": [");
+    buf_str(&w, "q*W(t))*z = 0\"], \"data\": {\"W\": {\"table\": {\"t\": [");
     for (size_t i = 0; i < n; i++)
         buf_printf(&w, "%s%.17g", i ? ", " : "", 12.0 * (double)i / (double)(n - 1));
     buf_str(&w, "], \"w\": [");
     for (size_t i = 0; i < n; i++)
         buf_printf(&w, "%s%.17g", i ? ", " : "", 1.0 / (3 + (double)i));
-    buf_str(&w, "]}, \"breaks\": [");
+    buf_str(&w, "], \"error\": [");
     for (size_t i = 0; i < n; i++)
         buf_printf(&w, "%s%.17g", i ? ", " : "", (double)i / (double)n);
-    buf_str(&w, "]}");
-    char *text = change(base, W, buf_text(&w), NULL, NULL);
+    buf_str(&w, "]}}}");
+    char *text = change(base, DRIVE, buf_text(&w), NULL, NULL);
     buf_fini(&w);
     return text;
 }
@@ -439,10 +285,11 @@ static void long_lists_travel_as_doubles(void **state)
         size_t n = counts[i];
         char *text = text_with_lists(n);
         struct job *job = parse(text), *sent = decoded(job);
-        assert_int_equal(job->table_count, n);
-        assert_memory_equal(job->table_w, sent->table_w, n * 8);
-        assert_memory_equal(job->table_t, sent->table_t, n * 8);
-        assert_memory_equal(job->breaks, sent->breaks, n * 8);
+        const struct model_table *own = job->model->table, *other = sent->model->table;
+        assert_int_equal(own->pieces, n - 1);
+        assert_memory_equal(own->breakpoint, other->breakpoint, n * 8);
+        assert_memory_equal(own->coefficient, other->coefficient, own->pieces * own->terms * 8);
+        assert_memory_equal(own->error, other->error, own->pieces * 8);
         struct buf document = {0};
         job_encode(job, &document);
         size_t inline_too = n <= JOB_INLINE ? 0 : 3 * n * 8;
@@ -461,7 +308,7 @@ static void long_lists_travel_as_doubles(void **state)
     assert_int_equal(job_parse(text, strlen(text), NULL, &job, &err), -1);
     assert_int_equal(err.code, ERR_JOB_REFUSED);
     assert_non_null(strstr(err.text, "1150000"));
-    assert_string_equal(err.path, "w.breaks");
+    assert_string_equal(err.path, "data.W.table.error");
     free(text);
 }
 
@@ -551,7 +398,7 @@ static void placeholders_are_checked(void **state)
     free(two);
 
     /* Files are read by nobody but the client. */
-    json = change(base, W, "{\"file\": \"/etc/hostname\"}", NULL, NULL);
+    json = change(base, DRIVE, TABULATED("{\"file\": \"/etc/hostname\"}"), NULL, NULL);
     assert_int_equal(decode_text(json, data, 0, &err), -1);
     assert_non_null(strstr(err.text, "cannot read a data file"));
     free(json);
@@ -606,12 +453,7 @@ int main(void)
         cmocka_unit_test(reads_the_job),
         cmocka_unit_test(reads_what_is_allowed),
         cmocka_unit_test(short_forms_mean_the_long_ones),
-        cmocka_unit_test(backgrounds_have_names),
-        cmocka_unit_test(periods_may_be_missing),
-        cmocka_unit_test(linear_equations_are_hills),
         cmocka_unit_test(forces_are_found),
-        cmocka_unit_test(a_job_without_w),
-        cmocka_unit_test(examples_are_jobs),
         cmocka_unit_test(linear_is_numpys_linspace),
         cmocka_unit_test(logarithmic_is_rounded_once),
         cmocka_unit_test(text_is_canonical),

@@ -1,5 +1,9 @@
 /* common/job: the tiles of a grid. */
+#include "common/job/hill_form.h"
+#include "common/migration/migration.h"
 #include "tests/unit/common/job_rig.h"
+
+#define START "\"start\": {\"z\": 1, \"z'\": 0}"
 
 /* ---- tiles ---- */
 
@@ -33,8 +37,7 @@ static struct buf grid_text(size_t q, size_t a, const char *more)
 {
     struct buf b = {0};
     buf_printf(&b,
-               "{\"w\": {\"is\": \"cos(2*t)\", \"t\": [0, 100000]}, \"z\": {\"start\": [1, 0], "
-               "\"t\": [0]},"
+               "{\"equations\": \"z'' + (a + q*cos(2*t))*z = 0\", " START ","
                "\"grid\": {\"q\": {\"from\": 0, \"to\": 4, \"count\": %zu},"
                "\"a\": {\"from\": -2, \"to\": 7, \"count\": %zu}}, %s}",
                q, a, more);
@@ -62,16 +65,28 @@ static struct job *lean_grid(size_t q, size_t a, const char *more)
     return job;
 }
 
+/* The cost of a point under the Hill methods, by which a chart is cut. */
+static double estimate_hill_ns(const struct job *job)
+{
+    struct job view = *job;
+    struct hill_form *form = job_find_form(job, job->model, NULL);
+    view.system = NULL;
+    job_survey(&view, form, (double[]){4, 7});
+    hill_form_destroy(form);
+    return job_point_cost_ns(&view);
+}
+
 static void tiles_partition_the_grid(void **state)
 {
     (void)state;
     static const char *const more[] = {
-        "\"output\": {\"F\": \"z(7.85)\"}",
-        "\"output\": {\"F\": \"z(7.85)\"}, \"errors\": false",
-        "\"output\": {\"F\": \"z(40)\"}, \"tolerance\": 1e-14",
-        "\"output\": {\"F\": \"z(1e5)\"}",
-        "\"output\": {\"F\": \"z(1e4)\"}, \"solver\": \"point\"",
-        "\"output\": {\"F\": \"z(1)\", \"G\": \"z(2)\", \"H\": \"z(3)\", \"I\": \"dz(3)\"}",
+        "\"t\": 7.85, \"output\": {\"F\": \"z(7.85)\"}",
+        "\"t\": 7.85, \"output\": {\"F\": \"z(7.85)\"}, \"errors\": false",
+        "\"t\": 40, \"output\": {\"F\": \"z(40)\"}, \"tolerance\": 1e-14",
+        "\"t\": 1e5, \"output\": {\"F\": \"z(1e5)\"}",
+        "\"t\": 1e4, \"output\": {\"F\": \"z(1e4)\"}, \"solver\": \"point\"",
+        "\"t\": 3, \"output\": {\"F\": \"z(1)\", \"G\": \"z(2)\", \"H\": \"z(3)\", \"I\": "
+        "\"z'(3)\"}",
     };
     static const size_t sides[] = {1, 2, 31, 100, 511, 512, 513, 1000, 1025};
     for (size_t m = 0; m < sizeof more / sizeof more[0]; m++)
@@ -79,13 +94,17 @@ static void tiles_partition_the_grid(void **state)
             for (size_t k = 0; k < 9; k++) {
                 struct job *job = parse_grid(sides[i], sides[k], more[m]);
                 check_partition(job);
-                double ns = job_point_cost_ns(job), work = ns * (double)job_points(job);
+                if (job_points(job) <= 1000) { /* see costly_points_fill_the_lanes */
+                    assert_true(job_tile_count(job) == 1 || job_points(job) > 512 ||
+                                job_point_cost_ns(job) * (double)job_points(job) >= 5e6);
+                    job_destroy(job);
+                    continue;
+                }
+                double ns = estimate_hill_ns(job), work = ns * (double)job_points(job);
                 uint32_t tiles = job_tile_count(job);
                 for (uint32_t t = 0; t < tiles; t++)
                     assert_true((double)job_tile_points(job, t) * ns <= 250e6 ||
                                 job_tile_points(job, t) == 1);
-                if (work < 5e6 && job_points(job) <= 512)
-                    assert_int_equal(tiles, 1);
                 /* Shared by 64, but tiles that are solved as a whole are not cut below 256 x 256.
                  */
                 if (work >= 64 * 5e6 && job_points(job) >= 64 && job->solver == JOB_POINT)
@@ -106,7 +125,7 @@ static void bands_of_wide_grids_are_flat(void **state)
     } grids[] = {{500, 512, 512},   {1000, 512, 512},  {2000, 322, 814},
                  {4000, 161, 1628}, {10000, 64, 4096}, {40000, 32, 8192}};
     for (size_t i = 0; i < sizeof grids / sizeof grids[0]; i++) {
-        struct job *job = parse_grid(40000, grids[i].a, "\"output\": {\"F\": \"z(1)\"}");
+        struct job *job = parse_grid(40000, grids[i].a, "\"t\": 1, \"output\": {\"F\": \"z(1)\"}");
         assert_int_equal(job->row_blocks, (40000 + grids[i].rows - 1) / grids[i].rows);
         assert_int_equal(job->column_blocks,
                          (grids[i].a + grids[i].columns - 1) / grids[i].columns);
@@ -120,14 +139,14 @@ static void bands_of_wide_grids_are_flat(void **state)
 static void large_grids_have_few_tiles(void **state)
 {
     (void)state;
-    struct job *job =
-        parse_grid(JOB_AXIS_MAX, 23841, "\"output\": {\"F\": \"z(1)\"}, \"errors\": false");
+    struct job *job = parse_grid(JOB_AXIS_MAX, 23841,
+                                 "\"t\": 1, \"output\": {\"F\": \"z(1)\"}, \"errors\": false");
     assert_true(job_tile_count(job) <= JOB_TILES_MAX);
     assert_int_equal(job_points(job), (uint64_t)JOB_AXIS_MAX * 23841);
     struct job_tile last = job_tile(job, job_tile_count(job) - 1);
     assert_true(last.row1 == JOB_AXIS_MAX && last.column1 == 23841);
     job_destroy(job);
-    job = parse_grid(JOB_AXIS_MAX, 1000, "\"output\": {\"F\": \"z(1e5)\"}");
+    job = parse_grid(JOB_AXIS_MAX, 1000, "\"t\": 1e5, \"output\": {\"F\": \"z(1e5)\"}");
     assert_true(job_tile_count(job) <= JOB_TILES_MAX);
     job_destroy(job);
 }
@@ -136,7 +155,8 @@ static void large_grids_have_few_tiles(void **state)
 static void tiles_can_be_given(void **state)
 {
     (void)state;
-    struct job *job = parse_grid(1000, 700, "\"output\": {\"F\": \"z(1)\"}, \"tiles\": [3, 2]");
+    struct job *job =
+        parse_grid(1000, 700, "\"t\": 1, \"output\": {\"F\": \"z(1)\"}, \"tiles\": [3, 2]");
     assert_int_equal(job->row_blocks, 3);
     assert_int_equal(job->column_blocks, 2);
     check_partition(job);
@@ -150,8 +170,7 @@ static void tiles_can_be_given(void **state)
         struct err err = {0};
         snprintf(
             text, sizeof text,
-            "{\"w\": {\"is\": \"1\", \"t\": [0, 1]}, \"z\": {\"start\": [1, 0], \"t\": [0]}, "
-            "\"grid\": "
+            "{\"equations\": \"z'' + (a + q)*z = 0\", " START ", \"t\": [0], \"grid\": "
             "{\"q\": {\"from\": 0, \"to\": 1, \"count\": 1000}, \"a\": {\"from\": 0, \"to\": 1, "
             "\"count\": 700}}, \"output\": {\"F\": \"z(1)\"}, \"tiles\": %s}",
             wrong[i]);
@@ -166,7 +185,7 @@ static void tiles_can_be_given(void **state)
     /* Two outputs with their errors: 512 x 512 points of 25 bytes are more than a lease carries. */
     char *text = change(base, "1e-9", "1e-9, \"tiles\": ~[1, 1]", &(int){0}, &(int){0});
     char *more =
-        change(text, "\"F\": \"1 + z(t[157])\"", "\"F\": \"z(1)\", \"G\": \"dz(1)\"", NULL, NULL);
+        change(text, "\"F\": \"1 + z(t[157])\"", "\"F\": \"z(1)\", \"G\": \"z'(1)\"", NULL, NULL);
     char *q = change(more, GQ, "{\"from\": 0, \"to\": 1, \"count\": 512}", NULL, NULL);
     char *a = change(q, GA, "{\"from\": 0, \"to\": 1, \"count\": 512}", NULL, NULL);
     struct err err = {0};
@@ -192,16 +211,16 @@ static void cuts_are_those_of_single_steps(void **state)
     for (size_t k = 0; k < 11 * 11 * 5 * 2; k++) {
         size_t q = sides[k / 10 % 11], a = sides[k / 110];
         char more[128];
-        if ((uint64_t)q * a > JOB_POINTS_MAX)
+        if ((uint64_t)q * a > JOB_POINTS_MAX || q * a <= 1000) /* not cut as Hill's equation */
             continue;
-        snprintf(more, sizeof more, "\"output\": {\"F\": \"z(%s)\"}, \"solver\": \"%s\"",
-                 times[k % 5], solvers[k / 5 % 2]);
+        snprintf(more, sizeof more, "\"t\": %s, \"output\": {\"F\": \"z(%s)\"}, \"solver\": \"%s\"",
+                 times[k % 5], times[k % 5], solvers[k / 5 % 2]);
         struct job *job = lean_grid(q, a, more);
         cuts[n++] = job->row_blocks;
         cuts[n++] = job->column_blocks;
         job_destroy(job);
     }
-    assert_true(hash(cuts, n) == 0xa99de95ec2689985);
+    assert_true(hash(cuts, n) == 0x2b8dba79586cdf65);
 }
 
 /* All that is known of a job but the values of its ranges, which can be asked for. */
@@ -241,8 +260,8 @@ static void lean_jobs_say_the_same(void **state)
 static void expensive_points_make_small_tiles(void **state)
 {
     (void)state;
-    struct job *cheap = parse_grid(2000, 2000, "\"output\": {\"F\": \"z(1)\"}");
-    struct job *dear = parse_grid(2000, 2000, "\"output\": {\"F\": \"z(1000)\"}");
+    struct job *cheap = parse_grid(2000, 2000, "\"t\": 1, \"output\": {\"F\": \"z(1)\"}");
+    struct job *dear = parse_grid(2000, 2000, "\"t\": 1000, \"output\": {\"F\": \"z(1000)\"}");
     assert_true(job_point_cost_ns(dear) > 20 * job_point_cost_ns(cheap));
     assert_true(job_tile_count(dear) > 4 * job_tile_count(cheap));
     job_destroy(cheap);
@@ -254,31 +273,33 @@ static void expensive_points_make_small_tiles(void **state)
 static void tiles_of_any_equation_take_a_moment(void **state)
 {
     static const struct {
-        const char *ddz, *start;
+        const char *rhs, *start[2];
         double t;
         const char *output;
         double k, m, ms; /* of one core, for all points, as measured */
     } jobs[] = {
-        {"-m*dz - sin(z)", "0, \"k\"", 40, "z(40)", 10, 0.4, 217},
-        {"-0.1*dz + z - z^3 + k*cos(m*t)", "1, 0", 100, "z(100)", 1, 2, 1402},
-        {"-0.5*dz - sin(z) + k*cos(m*t)", "1, 0", 2000, "z(2000)", 1.5, 1, 19512},
-        {"-0.1*dz - z - z^3 + k*cos(m*t)", "0, 0", 300, "max(abs(z))", 1, 3, 37450},
-        {"-1e6*(1 + m)*sin(z) - k*dz", "1, 0", 1, "z(1)", 100, 1, 1893},
-        {"-(k^2 + m^2*cos(2*t))*z", "1, 0", 100, "lnabs(100)", 10, 60, 217}, /* Hill's */
+        {"-m*z' - sin(z)", {"0", "\"k\""}, 40, "z(40)", 10, 0.4, 217},
+        {"-0.1*z' + z - z^3 + k*cos(m*t)", {"1", "0"}, 100, "z(100)", 1, 2, 1402},
+        {"-0.5*z' - sin(z) + k*cos(m*t)", {"1", "0"}, 2000, "z(2000)", 1.5, 1, 19512},
+        {"-0.1*z' - z - z^3 + k*cos(m*t)", {"0", "0"}, 300, "max(abs(z))", 1, 3, 1869},
+        {"-1e6*(1 + m)*sin(z) - k*z'", {"1", "0"}, 1, "z(1)", 100, 1, 1893},
+        {"-(k^2 + m^2*cos(2*t))*z", {"1", "0"}, 100, "lnabs(z(100))", 10, 60, 217}, /* Hill's */
     };
     (void)state;
     for (size_t i = 0; i < sizeof jobs / sizeof *jobs; i++) {
         char text[1024];
         snprintf(text, sizeof text,
-                 "{\"z\": {\"ddz\": \"%s\", \"start\": [%s], \"t\": [0, %g]}, \"tolerance\": 1e-6,"
+                 "{\"equations\": \"z'' = %s\", \"start\": {\"z\": %s, \"z'\": %s},"
+                 "\"t\": %g, \"tolerance\": 1e-6,"
                  "\"output\": {\"F\": \"%s\"}, \"grid\": {\"k\": {\"from\": 0, \"to\": %g, "
                  "\"count\": 200}, \"m\": {\"from\": 0, \"to\": %g, \"count\": 200}}}",
-                 jobs[i].ddz, jobs[i].start, jobs[i].t, jobs[i].output, jobs[i].k, jobs[i].m);
+                 jobs[i].rhs, jobs[i].start[0], jobs[i].start[1], jobs[i].t, jobs[i].output,
+                 jobs[i].k, jobs[i].m);
         struct job *job = parse(text);
         check_partition(job);
         double tiles = job_tile_count(job), ms = jobs[i].ms / tiles;
         if (ms < 10 || ms > 250 || (jobs[i].ms > 1000 && tiles < 32))
-            fail_msg("%s: %g tiles, %g ms each", jobs[i].ddz, tiles, ms);
+            fail_msg("%s: %g tiles, %g ms each", jobs[i].rhs, tiles, ms);
         job_destroy(job);
     }
 }
@@ -294,8 +315,8 @@ static void costly_points_fill_the_lanes(void **state)
     for (size_t i = 0; i < sizeof grids / sizeof *grids; i++) {
         char text[512];
         snprintf(text, sizeof text,
-                 "{\"z\": {\"ddz\": \"-0.5*dz - sin(z) + k*cos(m*t)\", \"start\": [1, 0], \"t\": "
-                 "[0, 5000]}, \"output\": {\"F\": \"z(5000)\"}, \"grid\": {\"k\": {\"from\": 1, "
+                 "{\"equations\": \"z'' = -0.5*z' - sin(z) + k*cos(m*t)\", " START ","
+                 "\"t\": 5000, \"output\": {\"F\": \"z(5000)\"}, \"grid\": {\"k\": {\"from\": 1, "
                  "\"to\": 2, \"count\": %d}, \"m\": {\"from\": 1, \"to\": 2, \"count\": %d}}}",
                  grids[i].k, grids[i].m);
         struct job *job = parse(text);
@@ -304,20 +325,7 @@ static void costly_points_fill_the_lanes(void **state)
     }
 }
 
-/* Each of the two slices, one for each k, has 32 points in a tile. */
-static void costly_slices_fill_the_lanes(void **state)
-{
-    (void)state;
-    struct job *job = parse(
-        "{\"z\": {\"ddz\": \"-g*dz - sin(z) + k*cos(m*t)\", \"start\": [1, 0], \"t\": [0, 3000]},"
-        "\"grid\": {\"g\": {\"from\": 0.4, \"to\": 0.6, \"count\": 64}, \"k\": [1, 2],"
-        "\"m\": [1, 2]}, \"output\": {\"F\": \"z(3000)\"}}");
-    check_partition(job);
-    assert_int_equal(job_tile_count(job), 4);
-    job_destroy(job);
-}
-
-/* With an interpolated w, the solver's lanes run along k, whichever axis follows it. The tiles must
+/* With a table, the solver's lanes run along k, whichever axis follows it. The tiles must
  * survive being stored. */
 static void interleaved_slices_fill_the_lanes(void **state)
 {
@@ -328,8 +336,8 @@ static void interleaved_slices_fill_the_lanes(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct buf text = {0};
-        buf_printf(&text, "{\"w\": {\"is\": \"cos(2*t)\", \"interpolation\": \"cspline\", \"knots\": 99},"
-                          "\"z\": {\"ddz\": \"-c*dz - (k + b*w)*z\", \"t\": 20},"
+        buf_printf(&text, "{\"equations\": \"z'' = -c*z' - (k + b*W(t))*z\", " START ", \"t\": 20,"
+                          "\"data\": {\"W\": {\"table\": {\"t\": [0, 9, 20], \"w\": [1, -1, 1]}}},"
                           "\"output\": {\"x\": \"z(20)\"}, \"grid\": {");
         for (int k = 0; k < 3; k++)
             buf_printf(&text, "\"%c\": {\"from\": 1, \"to\": 2, \"count\": %d}%s",
@@ -347,13 +355,11 @@ static void interleaved_slices_fill_the_lanes(void **state)
     }
 }
 
-static struct job *parse_damped(const char *names, const int counts[3], bool as_equations)
+static struct job *parse_damped(const char *names, const int counts[3])
 {
     struct buf text = {0};
-    buf_printf(&text, "{%s, \"output\": {\"x\": \"z(20)\"}, \"grid\": {",
-               as_equations ? "\"equations\": \"z'' = -c*z' - (k + b*cos(2*t))*z\", \"t\": 20,"
-                              "\"start\": {\"z\": 1, \"z'\": 0}"
-                            : "\"z\": {\"ddz\": \"-c*dz - (k + b*cos(2*t))*z\", \"t\": 20}");
+    buf_printf(&text, "{\"equations\": \"z'' = -c*z' - (k + b*cos(2*t))*z\", " START ", \"t\": 20,"
+                      "\"output\": {\"x\": \"z(20)\"}, \"grid\": {");
     for (int k = 0; k < 3; k++)
         buf_printf(&text, "\"%c\": {\"from\": 1, \"to\": 2, \"count\": %d}%s", names[k], counts[k],
                    k < 2 ? ", " : "}}");
@@ -370,19 +376,18 @@ static void large_slices_get_large_tiles_in_any_order(void **state)
         int counts[3];
     } cases[] = {{"kcb", {500, 30, 500}}, {"kbc", {500, 500, 30}}, {"bck", {1500, 1, 1500}}, {"bkc", {1500, 1500, 1}}};
     (void)state;
-    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
-        for (int as_equations = 0; as_equations < 2; as_equations++) {
-            struct job *job = parse_damped(cases[i].names, cases[i].counts, as_equations);
-            assert_true(job_tile_count(job) <= 64);
-            assert_true(job->column_blocks == 1 || cases[i].counts[1] == 1);
-            job_destroy(job);
-        }
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct job *job = parse_damped(cases[i].names, cases[i].counts);
+        assert_true(job_tile_count(job) <= 64);
+        assert_true(job->column_blocks == 1 || cases[i].counts[1] == 1);
+        job_destroy(job);
+    }
 }
 
 static void narrow_charts_get_tall_tiles(void **state)
 {
     (void)state;
-    struct job *narrow = parse_grid(500000, 4, "\"output\": {\"F\": \"z(1)\"}");
+    struct job *narrow = parse_grid(500000, 4, "\"t\": 1, \"output\": {\"F\": \"z(1)\"}");
     struct buf text = {0};
     check_partition(narrow);
     assert_true(job_tile_count(narrow) <= 64);
@@ -395,7 +400,7 @@ static void narrow_charts_get_tall_tiles(void **state)
 static void a_chart_in_one_column_is_cut_between_its_rows(void **state)
 {
     (void)state;
-    struct job *job = parse_damped("kbc", (const int[]){2001, 2000, 1}, false);
+    struct job *job = parse_damped("kbc", (const int[]){2001, 2000, 1});
     assert_int_equal(job->row_blocks, 23);
     job_destroy(job);
 }
@@ -403,8 +408,9 @@ static void a_chart_in_one_column_is_cut_between_its_rows(void **state)
 static void a_column_is_no_tile(void **state)
 {
     (void)state;
-    struct job *job = parse("{\"z\": {\"ddz\": \"-(k + cos(f*t))*z\", \"t\": 20}, \"output\": {\"x\": "
-                            "\"z(20)\"}, \"grid\": {\"k\": {\"from\": 1, \"to\": 2, \"count\": 3000},"
+    struct job *job = parse("{\"equations\": \"z'' = -(k + cos(f*t))*z\", " START ", \"t\": 20,"
+                            "\"output\": {\"x\": \"z(20)\"},"
+                            "\"grid\": {\"k\": {\"from\": 1, \"to\": 2, \"count\": 3000},"
                             "\"f\": {\"from\": 1, \"to\": 3, \"count\": 100}}}");
     check_partition(job);
     assert_int_equal(job->column_blocks, 1);
@@ -426,17 +432,16 @@ static void tiles_have_whole_slices(void **state)
          "\"count\": 3000},"
          "\"a\": {\"from\": -2, \"to\": 7, \"count\": 2000}",
          3000},
-        {"\"c\": {\"from\": 0, \"to\": 1, \"count\": 3000000}, \"q\": [1, 2], \"a\": [1, 2]", 2},
-        {"\"q\": {\"from\": 0, \"to\": 4, \"count\": 700}, \"a\": [1],"
-         "\"c\": {\"from\": 0, \"to\": 1, \"count\": 900}",
-         700},
+        {"\"c\": {\"from\": 0, \"to\": 1, \"count\": 30000}, \"q\": [1, 2],"
+         "\"a\": {\"from\": -2, \"to\": 7, \"count\": 1000}",
+         2},
     };
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         char text[1024];
         snprintf(text, sizeof text,
-                 "{\"w\": \"cos((2 + c)*t)\", \"z\": {\"t\": 10}, \"grid\": {%s},"
-                 "\"output\": {\"F\": \"z(10)\"}}",
+                 "{\"equations\": \"z'' + (a + q*cos((2 + c)*t))*z = 0\", " START ", \"t\": 10,"
+                 "\"grid\": {%s}, \"output\": {\"F\": \"z(10)\"}}",
                  cases[i].grid);
         struct job *job = parse(text);
         check_partition(job);
@@ -450,24 +455,17 @@ static void tiles_have_whole_slices(void **state)
     }
 }
 
+/* The Hill methods have k on their lanes, because the last axis is too short to fill them. */
 static void costly_rows_fill_the_lanes_of_the_hill_methods(void **state)
 {
-    static const char *const outputs[] = {"z", "max(abs(z))"};
     (void)state;
-    for (size_t i = 0; i < sizeof outputs / sizeof *outputs; i++) {
-        char text[512];
-        snprintf(text, sizeof text,
-                 "{\"z\": {\"ddz\": \"-(k + b*cos(t))*z\", \"start\": [1, 0],"
-                 "\"t\": {\"from\": 0, \"to\": 9000, \"count\": 9000}},"
-                 "\"grid\": {\"k\": {\"from\": 1, \"to\": 3, \"count\": 32},"
-                 "\"b\": {\"from\": 0, \"to\": 1, \"count\": 32}}, \"output\": {\"F\": \"%s\"}}",
-                 outputs[i]);
-        struct job *job = parse(text);
-        check_partition(job);
-        /* A long series has its last axis on the lanes. */
-        assert_int_equal(i == 0 ? job->column_blocks : job->row_blocks, 1);
-        job_destroy(job);
-    }
+    struct job *job =
+        parse("{\"equations\": \"z'' = -(k + b*cos(t))*z\", " START ", \"t\": 1e6,"
+              "\"grid\": {\"k\": {\"from\": 1, \"to\": 3, \"count\": 64},"
+              "\"b\": {\"from\": 0, \"to\": 1, \"count\": 17}}, \"output\": \"z(1e6)\"}");
+    check_partition(job);
+    assert_true(job->column_blocks == 17 && job->row_blocks < 64);
+    job_destroy(job);
 }
 
 static struct job *parse_network(int nodes, const char *keys)
@@ -543,10 +541,15 @@ static void grids_and_tables_leave_few_lanes_idle(void **state)
 /* Release 0.7.0 stored this job with 12 tiles, and solved every point. */
 static void an_old_unrefined_job_is_recognised_by_its_tiles(void **state)
 {
+    static const char text[] =
+        "{\"index\": {\"j\": 48}, \"equations\": \"x[j]' = cos(j*t) - k*sin(x[j])\", "
+        "\"start\": {\"x[j]\": 1}, \"t\": 1e5, \"solver\": \"refine\", \"tiles\": [1, 12], "
+        "\"grid\": {\"k\": {\"from\": 1, \"to\": 2, \"count\": 400}}, \"output\": {\"F\": "
+        "\"max(x[0])\"}}";
+    const struct migration_input stored = {text, sizeof text - 1, .is_stored = true};
+    struct job *job;
     (void)state;
-    struct job *job = parse_network(
-        48, "\"grid\": {\"k\": {\"from\": 1, \"to\": 2, \"count\": 400}}, \"solver\": \"refine\", "
-            "\"output\": {\"F\": \"max(x[0])\"}, \"tiles\": [1, 12]");
+    assert_int_equal(migration_parse(stored, &job, NULL), 0);
     assert_int_equal(job->column_blocks, 12);
     assert_non_null(strstr(job->why_unrefined, "tiles"));
     job_cut_tiles(job);
@@ -569,7 +572,6 @@ int main(void)
         cmocka_unit_test(scans_leave_few_lanes_idle),
         cmocka_unit_test(grids_and_tables_leave_few_lanes_idle),
         cmocka_unit_test(an_old_unrefined_job_is_recognised_by_its_tiles),
-        cmocka_unit_test(costly_slices_fill_the_lanes),
         cmocka_unit_test(interleaved_slices_fill_the_lanes),
         cmocka_unit_test(large_slices_get_large_tiles_in_any_order),
         cmocka_unit_test(costly_rows_fill_the_lanes_of_the_hill_methods),

@@ -3,7 +3,7 @@
 #include "common/base/buf.h"
 #include "common/hill/leaf/decoder.h"
 #include "common/hill/slice.h"
-#include "common/job/second_order/hill.h"
+#include "common/job/hill_form.h"
 #include "common/hill/leaf/encoder.h"
 #include "common/hill/methods/solver.h"
 
@@ -223,19 +223,23 @@ static void all_sets(const char *text, double most_bytes, int has_exceptions)
             assert_true(all_tiles(&b, solves, expands) < most_bytes);
     }
     assert_true(!has_exceptions || b.exceptions > 0);
-    assert_true(b.job->monodromy ? b.alone == 0 : b.alone > 0);
+    assert_true(slice_plan_uses_monodromy(b.sweep) ? b.alone == 0 : b.alone > 0);
     end(&b);
 }
 
 #define GRID(q, qs, a, as)                                                                         \
     "\"grid\": {\"q\": {" q ", \"count\": " #qs "}, \"a\": {" a ", \"count\": " #as "}}, "         \
     "\"solver\": \"tile\""
-#define PLAIN "\"w\": {\"is\": \"cos(2*t)\", \"t\": [0, 12]}, "
+#define HILL(w, z, dz)                                                                             \
+    "\"equations\": \"z'' + (a + q*(" w "))*z = 0\", \"start\": {\"z\": \"" z "\", \"z'\": \"" dz  \
+    "\"}, "
+#define PLAIN   HILL("cos(2*t)", "1", "0")
+#define MATHIEU HILL("-2*cos(2*t)", "1", "0") "\"period\": \"pi\", "
 
 static void test_values_at_times(void **state)
 {
     (void)state;
-    all_sets("{" PLAIN "\"z\": {\"start\": [1, 0], \"t\": [0, 7.85]}, \"tiles\": [2, 2]," GRID(
+    all_sets("{" PLAIN "\"t\": 7.85, \"tiles\": [2, 2]," GRID(
                  "\"from\": 0, \"to\": 4", 201, "\"from\": -2, \"to\": 7",
                  333) ", \"output\": {\"F\": \"1 + z(7.85)\"}}",
              1, 0);
@@ -245,11 +249,10 @@ static void test_values_at_times(void **state)
 static void test_outputs_of_all_kinds(void **state)
 {
     (void)state;
-    all_sets("{" PLAIN
-             "\"z\": {\"start\": [1, \"-0.5\"], \"t\": [0, 3, 7.85]}, \"tiles\": [1, 3]," GRID(
+    all_sets("{" HILL("cos(2*t)", "1", "-0.5") "\"t\": [0, 3, 7.85], \"tiles\": [1, 3]," GRID(
                  "\"from\": 0, \"to\": 4", 65, "\"from\": -2, \"to\": 7",
-                 390) ", \"output\": {\"E\": \"exp(cos(z(3))) - sin(q*a)*dz(7.85)\","
-                      " \"L\": \"lnabs(7.85) + z(7.85)\", \"O\": \"exp(900*z(3))\","
+                 390) ", \"output\": {\"E\": \"exp(cos(z(3))) - sin(q*a)*z'(7.85)\","
+                      " \"L\": \"lnabs(z(7.85)) + z(7.85)\", \"O\": \"exp(900*z(3))\","
                       " \"N\": \"log(z(7.85) + 0.3)\"}}",
              4, 0);
 }
@@ -257,7 +260,7 @@ static void test_outputs_of_all_kinds(void **state)
 static void test_no_errors_wanted(void **state)
 {
     (void)state;
-    all_sets("{" PLAIN "\"z\": {\"start\": [1, 0], \"t\": [0, 7.85]}, \"errors\": false," GRID(
+    all_sets("{" PLAIN "\"t\": 7.85, \"errors\": false," GRID(
                  "\"from\": 0, \"to\": 4", 201, "\"from\": -2, \"to\": 7",
                  400) ", \"output\": {\"F\": \"1 + z(7.85)\", \"G\": \"z(7.85)*z(3)\"}}",
              1, 0);
@@ -267,9 +270,9 @@ static void test_no_errors_wanted(void **state)
 static void test_starts_of_their_own(void **state)
 {
     (void)state;
-    all_sets("{" PLAIN "\"z\": {\"start\": [\"1/a\", \"q\"], \"t\": [0, 5]}," GRID(
+    all_sets("{" HILL("cos(2*t)", "1/a", "q + i") "\"t\": 5," GRID(
                  "\"from\": 0, \"to\": 4", 33, "\"from\": -2, \"to\": 2",
-                 401) ", \"output\": {\"F\": \"z1(5) - 2*dz2(5)\"}}",
+                 401) ", \"output\": {\"F\": \"re(z(5)) - 2*im(z'(5))\"}}",
              2, 0);
 }
 
@@ -277,14 +280,14 @@ static void test_starts_of_their_own(void **state)
 static void test_axes(void **state)
 {
     (void)state;
-    all_sets("{" PLAIN "\"z\": {\"start\": [1, 0], \"t\": [0, 5]}," GRID(
-                 "\"from\": 4, \"to\": 0.1, \"scale\": \"log\"", 60, "\"from\": 7, \"to\": -2",
-                 300) ", \"output\": {\"F\": \"z(5)\"}}",
+    all_sets("{" PLAIN
+             "\"t\": 5," GRID("\"from\": 4, \"to\": 0.1, \"scale\": \"log\"", 60,
+                              "\"from\": 7, \"to\": -2", 300) ", \"output\": {\"F\": \"z(5)\"}}",
              1, 0);
     char text[8192];
     int at = snprintf(
         text, sizeof text,
-        "{" PLAIN "\"z\": {\"start\": [1, 0], \"t\": [0, 5]},"
+        "{" PLAIN "\"t\": 5,"
         "\"solver\": \"tile\", \"output\": {\"F\": \"z(5)\"}, \"grid\": {\"q\": [1], \"a\": [");
     for (int i = 0; i < 600; i++)
         at += snprintf(text + at, sizeof text - (size_t)at, "%s%.3f", i > 0 ? "," : "",
@@ -297,19 +300,18 @@ static void test_axes(void **state)
 static void test_periods(void **state)
 {
     (void)state;
-    all_sets("{\"w\": {\"is\": \"-2*cos(2*t)\", \"period\": \"pi\"}, \"z\": {\"start\": [1, 0], "
-             "\"t\": [0]}," GRID("\"from\": -8, \"to\": 8", 200, "\"from\": -6, \"to\": 27",
-                                 210) ", \"output\": {\"tr\": \"trace\", \"m\": \"mu\", \"s\": "
-                                      "\"stable\"}, \"tolerance\": 1e-11}",
+    all_sets("{" MATHIEU GRID("\"from\": -8, \"to\": 8", 200, "\"from\": -6, \"to\": 27",
+                              210) ", \"output\": {\"tr\": \"trace\", \"m\": \"mu\", \"s\": "
+                                   "\"stable\"}, \"tolerance\": 1e-11}",
              12, 1);
-    all_sets(
-        "{\"w\": {\"is\": \"sin(2*t)^2\", \"period\": \"pi\"},"
-        " \"z\": {\"start\": [\"1/sqrt(2*sqrt(a + q))\", 0], \"t\": [0]}," GRID(
-            "\"from\": 0, \"to\": 40", 150, "\"from\": 0.02, \"to\": 10",
-            160) ", \"output\": {\"m\": \"mu\", \"l\": \"lnabs(100*pi)\", \"z\": \"dz(1.5*pi)\"}}",
-        12, 1);
-    all_sets("{\"w\": {\"is\": \"cos(2*t) + 0.2*sin(4*t)\", \"period\": \"pi\"}, \"errors\": false,"
-             " \"z\": {\"start\": [1, 0], \"t\": [0], \"damping\": \"0.1 + 0.1*cos(2*t)\"}," GRID(
+    all_sets("{" HILL("sin(2*t)^2", "1/sqrt(2*sqrt(a + q))", "0") "\"period\": \"pi\"," GRID(
+                 "\"from\": 0, \"to\": 40", 150, "\"from\": 0.02, \"to\": 10",
+                 160) ", \"output\": {\"m\": \"mu\", \"l\": \"lnabs(z(100*pi))\", \"z\": "
+                      "\"z'(1.5*pi)\"}}",
+             12, 1);
+    all_sets("{\"equations\": \"z'' + (0.1 + 0.1*cos(2*t))*z'"
+             " + (a + q*(cos(2*t) + 0.2*sin(4*t)))*z = 0\","
+             " \"period\": \"pi\", \"errors\": false," GRID(
                  "\"from\": 0, \"to\": 4", 150, "\"from\": -1, \"to\": 10",
                  160) ", \"output\": {\"m\": \"mu\", \"s\": \"stable\"}}",
              12, 0);
@@ -319,10 +321,9 @@ static void test_periods(void **state)
 static void test_series(void **state)
 {
     (void)state;
-    all_sets("{\"w\": {\"is\": \"-2*cos(2*t)\", \"period\": \"pi\"},"
-             " \"z\": {\"start\": [1, 0], \"t\": [0, 1, \"1.5*pi\"]}," GRID(
+    all_sets("{" MATHIEU "\"t\": [0, 1, \"1.5*pi\"]," GRID(
                  "\"from\": -8, \"to\": 8", 150, "\"from\": -6, \"to\": 27",
-                 160) ", \"output\": {\"s\": \"stable\", \"m\": \"mu\", \"E\": \"dz^2 + t*z^2\"}}",
+                 160) ", \"output\": {\"s\": \"stable\", \"m\": \"mu\", \"E\": \"z'^2 + t*z^2\"}}",
              40, 1);
 }
 
@@ -330,26 +331,17 @@ static void test_series(void **state)
 static void test_what_has_none(void **state)
 {
     (void)state;
-    static const char *const texts[] = {
-        "{" PLAIN "\"z\": {\"start\": [\"a\", 0], \"t\": [0, 5]}," GRID(
-            "\"from\": 0, \"to\": 4", 80, "\"from\": 0, \"to\": 7",
-            300) ", \"output\": {\"F\": \"z(5)\"}}",
-        "{\"z\": {\"ddz\": \"-a*dz - q*sin(z)\", \"start\": [1, 0], \"t\": [0, 1]}, \"grid\":"
-        " {\"q\": [1, 2], \"a\": [1, 2]}, \"output\": {\"F\": \"z(1)\"}}",
-    };
-    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
-        struct bench b;
-        begin(&b, texts[i]);
-        struct solver *s = solver_create(b.sweep, isa_default());
-        solve(&b, s, 0);
-        assert_int_equal(b.out.len, 0);
-        solver_destroy(s);
-        end(&b);
-    }
     struct bench b;
-    begin(&b, "{" PLAIN "\"z\": {\"start\": [1, 0], \"t\": [0, 5]}," GRID(
-                  "\"from\": 0, \"to\": 4", 80, "\"from\": 0, \"to\": 7",
-                  300) ", \"output\": {\"F\": \"z(5)\"}}");
+    begin(&b, "{" HILL("cos(2*t)", "a",
+                       "0") "\"t\": 5," GRID("\"from\": 0, \"to\": 4", 80, "\"from\": 0, \"to\": 7",
+                                             300) ", \"output\": {\"F\": \"z(5)\"}}");
+    struct solver *alone = solver_create(b.sweep, isa_default());
+    solve(&b, alone, 0);
+    assert_int_equal(b.out.len, 0);
+    solver_destroy(alone);
+    end(&b);
+    begin(&b, "{" PLAIN "\"t\": 5," GRID("\"from\": 0, \"to\": 4", 80, "\"from\": 0, \"to\": 7",
+                                         300) ", \"output\": {\"F\": \"z(5)\"}}");
     struct solver *s = solver_create(b.sweep, isa_default());
     struct block piece = {0, 1, 0, 300};
     assert_int_equal(solve_block(&b, s, &piece, 0, &b.out), 0);
@@ -370,9 +362,9 @@ static void test_leaves_that_do_not_suffice_after_all(void **state)
 {
     (void)state;
     struct bench b;
-    begin(&b, "{" PLAIN "\"z\": {\"start\": [1, 0], \"t\": [0, 5]}," GRID(
-                  "\"from\": 0, \"to\": 4", 128, "\"from\": -2, \"to\": 16",
-                  128) ", \"output\": {\"F\": \"z(5)\"}, \"tiles\": [1, 1]}");
+    begin(&b,
+          "{" PLAIN "\"t\": 5," GRID("\"from\": 0, \"to\": 4", 128, "\"from\": -2, \"to\": 16",
+                                     128) ", \"output\": {\"F\": \"z(5)\"}, \"tiles\": [1, 1]}");
     struct solver *s = solver_create(b.sweep, isa_default());
     solve(&b, s, 0);
     size_t len = b.out.len, n = job_tile_points(b.job, 0);
@@ -415,9 +407,8 @@ static void test_malformed(void **state)
 {
     (void)state;
     struct bench b;
-    begin(&b, "{\"w\": {\"is\": \"-2*cos(2*t)\", \"period\": \"pi\"}, \"z\": {\"start\": [1, 0], "
-              "\"t\": [0]}," GRID("\"from\": -8, \"to\": 8", 100, "\"from\": -6, \"to\": 27",
-                                  210) ", \"output\": {\"m\": \"mu\"}, \"tolerance\": 1e-11}");
+    begin(&b, "{" MATHIEU GRID("\"from\": -8, \"to\": 8", 100, "\"from\": -6, \"to\": 27",
+                               210) ", \"output\": {\"m\": \"mu\"}, \"tolerance\": 1e-11}");
     struct solver *s = solver_create(b.sweep, isa_default());
     struct leaf_decoder *e = expander(&b, isa_default());
     struct err err;
@@ -476,9 +467,8 @@ static void test_overlap(void **state)
 {
     (void)state;
     struct bench b;
-    begin(&b, "{" PLAIN "\"z\": {\"start\": [1, 0], \"t\": [0, 1]}," GRID(
-                  "\"from\": 0, \"to\": 4", 40, "\"from\": -2, \"to\": 7",
-                  64) ", \"output\": {\"F\": \"z(1)\"}}");
+    begin(&b, "{" PLAIN "\"t\": 1," GRID("\"from\": 0, \"to\": 4", 40, "\"from\": -2, \"to\": 7",
+                                         64) ", \"output\": {\"F\": \"z(1)\"}}");
     struct solver *s = solver_create(b.sweep, isa_default());
     struct leaf_decoder *e = expander(&b, isa_default());
     struct err err;

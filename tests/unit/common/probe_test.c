@@ -1,7 +1,7 @@
 /* What a job would cost: a text and its document give the same answer, in bounded time, and a bad
  * job its reason. */
 #include "common/sweep/probe.h"
-#include "common/job/problem.h"
+#include "common/migration/migration.h"
 
 #include <math.h>
 #include <setjmp.h>
@@ -16,13 +16,19 @@
     "\"grid\": {\"q\": {\"from\": 0, \"to\": 4, \"count\": " #n "},"                               \
     " \"a\": {\"from\": -2, \"to\": 7, \"count\": " #n "}}, \"output\": {\"F\": \"z(10)\"}}"
 #define EQUATION                                                                                   \
-    "{\"w\": {\"is\": \"cos(2*t)\", \"t\": [0, 10]}, \"z\": {\"start\": [1, 0], \"t\": [0, 10]}, "
+    "{\"equations\": \"z'' + (a + q*cos(2*t))*z = 0\", \"start\": {\"z\": 1, \"z'\": 0}, \"t\": "  \
+    "10, "
+
+static int try_read(const void *bytes, size_t len, struct job **job, struct err *err)
+{
+    return migration_read((struct migration_input){.bytes = bytes, .len = len}, job, err);
+}
 
 static struct job *read_job(const void *text, size_t len)
 {
     struct err err = {0};
     struct job *job;
-    if (problem_read(text, len, NULL, &job, &err))
+    if (try_read(text, len, &job, &err))
         fail_msg("%s", err.text);
     return job;
 }
@@ -92,19 +98,17 @@ static void a_large_grid_is_sampled(void **state)
 }
 
 /* The last of nine tiles is far too expensive to be solved whole, but counts for a ninth of the
- * grid. Weighted by solved points, its cost would be hidden by the eight cheap tiles. The third
- * axis keeps the probe from timing scattered points instead. */
+ * grid. Weighted by solved points, its cost would be hidden by the eight cheap tiles. Hill's
+ * equation keeps the probe from timing scattered points instead. */
 static void an_expensive_region_counts_by_its_area(void **state)
 {
     (void)state;
-#define PENDULUM(k, rows)                                                                          \
-    "{\"w\": {\"is\": \"1\", \"interpolation\": \"linear\", \"knots\": 2}, "                       \
-    "\"z\": {\"ddz\": \"-w*k^2*sin(z)\", \"start\": [\"x\", \"v0\"], \"t\": 20}, \"tiles\": "      \
-    "[" #rows ", 1], \"grid\": {\"k\": " k                                                         \
-    ", \"v0\": [0, 0.01], \"x\": {\"from\": 0.1, \"to\": 1,"                                       \
-    " \"count\": 8192}}, \"output\": {\"F\": \"z(20)\"}}"
-    static const char uneven[] = PENDULUM("[0.1, 0.11, 0.12, 0.13, 0.14, 0.15, 0.16, 0.17, 99]", 9);
-    static const char cheap[] = PENDULUM("[0.1, 0.11, 0.12, 0.13, 0.14, 0.15, 0.16, 0.17]", 8);
+#define HILL(k, rows)                                                                              \
+    "{\"equations\": \"z'' = -k^2*(1 + x*cos(t))*z\", \"start\": {\"z\": 1, \"z'\": 0}, "          \
+    "\"t\": 20, \"solver\": \"tile\", \"tiles\": [" #rows ", 1], \"grid\": {\"k\": " k ", "        \
+    "\"x\": {\"from\": 0.1, \"to\": 0.5, \"count\": 8192}}, \"output\": \"mean(z^2)\"}"
+    static const char uneven[] = HILL("[0.1, 0.11, 0.12, 0.13, 0.14, 0.15, 0.16, 0.17, 99]", 9);
+    static const char cheap[] = HILL("[0.1, 0.11, 0.12, 0.13, 0.14, 0.15, 0.16, 0.17]", 8);
     struct job *a = read_job(uneven, strlen(uneven)), *b = read_job(cheap, strlen(cheap));
     const struct probe_report r = probe(a, 2);
     assert_false(r.samples.has_scattered);
@@ -117,9 +121,10 @@ static void an_expensive_region_counts_by_its_area(void **state)
 static void a_cost_between_the_sample_tiles_is_found(void **state)
 {
     (void)state;
-#define BAND(height)                                                                                    \
-    "{\"z\": {\"ddz\": \"-(1 + " height "*step(0.02 - k))*sin(z)\", \"start\": [\"x\", 0], \"t\": 5},"  \
-    " \"tiles\": [36, 1], \"grid\": {\"k\": {\"from\": 0, \"to\": 1, \"count\": 36},"             \
+#define BAND(height)                                                                               \
+    "{\"equations\": \"z'' = -(1 + " height "*step(0.02 - k))*sin(z)\", \"t\": 5,"                 \
+    " \"start\": {\"z\": \"x\", \"z'\": 0},"                                                       \
+    " \"tiles\": [36, 1], \"grid\": {\"k\": {\"from\": 0, \"to\": 1, \"count\": 36},"              \
     " \"x\": {\"from\": 0.1, \"to\": 1, \"count\": 128}}, \"output\": {\"F\": \"z(5)\"}}"
     static const char uneven[] = BAND("2e5"), cheap[] = BAND("1");
     struct job *a = read_job(uneven, strlen(uneven)), *b = read_job(cheap, strlen(cheap));
@@ -209,48 +214,10 @@ static void a_bad_job_is_refused(void **state)
     (void)state;
     struct job *job;
     struct err err = {0};
-    assert_int_equal(problem_read("{", 1, NULL, &job, &err), -1);
+    assert_int_equal(try_read("{", 1, &job, &err), -1);
     assert_int_equal(err.code, ERR_JOB_REFUSED);
-    assert_int_equal(problem_read("", 0, NULL, &job, &err), -1);
-    assert_int_equal(problem_read("\0\0\0\0\0\0\0\0\0", 9, NULL, &job, &err), -1);
-}
-
-/* cos(2 t) on [0, 10] turns at t = pi/2, pi, ..., 3 pi: six times. */
-static void the_turns_of_an_interpolated_drive_are_counted(void **state)
-{
-    (void)state;
-    static const char knots[] =
-        "{\"w\": {\"is\": \"cos(2*t)\", \"t\": [0, 10], \"interpolation\": \"cspline\","
-        " \"knots\": 50}, \"z\": {\"start\": [1, 0], \"t\": [0, 10]}, " GRID(3);
-    static const char exact[] = EQUATION GRID(3);
-    struct job *job = read_job(knots, strlen(knots));
-    assert_int_equal(probe(job, 2).samples.w_turns, 6);
-    job_destroy(job);
-    job = read_job(exact, strlen(exact));
-    assert_int_equal(probe(job, 2).samples.w_turns, -1);
-    job_destroy(job);
-}
-
-/* What linear interpolation costs is measured against the exact w, and is about right: the true
- * error of cos(2 t) between knots h apart is h^2 / 2 at most, a third of that in the mean. */
-static void an_interpolation_is_priced(void **state)
-{
-    (void)state;
-    static const char linear[] =
-        "{\"w\": {\"is\": \"cos(2*t)\", \"t\": [0, 10], \"interpolation\": \"linear\","
-        " \"knots\": 1001}, \"z\": {\"start\": [1, 0], \"t\": [0, 10]}, " GRID(9);
-    static const char exact[] = EQUATION GRID(9);
-    struct job *job = read_job(linear, strlen(linear));
-    struct probe_samples s = probe(job, 2).samples;
-    assert_string_equal(s.worst_field, "F");
-    assert_true(s.exact_stated > 0 && s.exact_stated < 1e-3 * s.worst_stated);
-    assert_true(s.worst_stated > 1e-6 && s.worst_error > 1e3);
-    job_destroy(job);
-    job = read_job(exact, strlen(exact));
-    s = probe(job, 2).samples;
-    assert_true(s.worst_stated > 0);
-    assert_true(isnan(s.exact_stated));
-    job_destroy(job);
+    assert_int_equal(try_read("", 0, &job, &err), -1);
+    assert_int_equal(try_read("\0\0\0\0\0\0\0\0\0", 9, &job, &err), -1);
 }
 
 static int64_t count_slow_readings(void)
@@ -385,8 +352,6 @@ int main(void)
         cmocka_unit_test(a_huge_matrix_is_priced_without_a_trial),
         cmocka_unit_test(a_quota_makes_it_longer),
         cmocka_unit_test(a_bad_job_is_refused),
-        cmocka_unit_test(an_interpolation_is_priced),
-        cmocka_unit_test(the_turns_of_an_interpolated_drive_are_counted),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

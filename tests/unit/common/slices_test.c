@@ -89,32 +89,34 @@ static void solve_in_pieces(struct solved *s, size_t rows)
 
 /* ---- the jobs ---- */
 
+#define JOB(rhs, z, dz)                                                                            \
+    "\"equations\": \"z'' = " rhs "\", \"start\": {\"z\": \"" #z "\", \"z'\": \"" #dz "\"}"
+#define SIX ", \"t\": 6"
+
 static const struct kind {
     const char *body, *grid, *output;
-    size_t slices;
+    size_t slices; /* 0: it is not Hill's equation */
 } kinds[] = {
-    {"\"w\": \"cos(2*t) + c*cos(4*t)\", \"z\": {\"t\": 6, \"start\": [\"1 + c\", 0]}",
+    {JOB("-(a + q*(cos(2*t) + c*cos(4*t)))*z", 1 + c, 0) SIX,
      "\"c\": [0, 0.1, 0.3], \"q\": [0, 0.5, 1, 2], \"a\": [1, 2, 3]", "z(t[1]) + a", 3},
-    {"\"w\": \"cos(om*t)\", \"z\": {\"t\": 6}",
+    {JOB("-(a + q*cos(om*t))*z", 1, 0) SIX,
      "\"q\": [0, 0.5, 1, 2], \"om\": [1.9, 2, 2.2], \"a\": [1, 2, 3]", "om*z(t[1])", 3},
-    {"\"w\": \"cos(om*t)\", \"z\": {\"t\": 6, \"start\": [\"q\", \"a\"]}",
+    {JOB("-(a + q*cos(om*t))*z", q, a) SIX,
      "\"q\": [0, 0.5, 1, 2], \"a\": [1, 2, 3, 4, 5], \"om\": [1.9, 2, 2.2]", "z(2*pi/om)", 3},
-    {"\"y\": {\"f\": \"1 + c*cos(1.7*t)\", \"start\": [\"b\", 0]}, \"w\": \"y\", \"z\": {\"t\": 6}",
+    {"\"equations\": [\"y'' = -(1 + c*cos(1.7*t))*y\", \"z'' = -(a + q*y)*z\"],"
+     " \"start\": {\"y\": \"b\", \"y'\": 0, \"z\": 1, \"z'\": 0}" SIX,
      "\"b\": [1, 2], \"q\": [0, 0.5, 1, 2], \"c\": [0, 0.2, 0.4], \"a\": [1, 2, 3]", "z(t[1])", 6},
-    {"\"z\": {\"ddz\": \"-(k^2 + g*cos(2*t))*z\", \"t\": 6}",
-     "\"g\": [0, 0.5, 1, 2], \"k\": [1, 1.1, 1.2]", "k*z(t[1])", 1},
-    {"\"z\": {\"ddz\": \"-(k^2 + g*cos(2*t))*z\", \"t\": 6}",
-     "\"k\": [1, 1.1, 1.2], \"g\": [0, 0.5, 1, 2]", "k*z(t[1])", 1},
-    {"\"w\": {\"is\": \"cos(2*t)\", \"period\": \"pi\"},"
-     " \"z\": {\"ddz\": \"-(k^2 + m^2 + k*g*w)*z\", \"t\": [0]}",
+    {JOB("-(k^2 + g*cos(2*t))*z", 1, 0) SIX, "\"g\": [0, 0.5, 1, 2], \"k\": [1, 1.1, 1.2]",
+     "k*z(t[1])", 1},
+    {JOB("-(k^2 + g*cos(2*t))*z", 1, 0) SIX, "\"k\": [1, 1.1, 1.2], \"g\": [0, 0.5, 1, 2]",
+     "k*z(t[1])", 1},
+    {JOB("-(k^2 + m^2 + k*g*cos(2*t))*z", 1, 0) ", \"period\": \"pi\"",
      "\"k\": [1, 1.1, 1.2], \"g\": [0, 0.5, 1, 2], \"m\": [0, 1]", "trace", 3},
-    {"\"z\": {\"ddz\": \"-c*dz - k*sin(z) + b\", \"t\": 6, \"start\": [1, 0]}",
-     "\"b\": [0, 1], \"c\": [0, 0.1, 0.2], \"k\": [1, 1.5, 2, 3]", "z(t[1])", 2},
-    {"\"w\": \"cos(2*t)\", \"z\": {\"t\": \"T\"}, \"let\": {\"a\": 1.3}",
-     "\"T\": [3, 4], \"q\": [0, 1, 2]", "z(T)", 2},
-    {"\"w\": \"cos(2*t)\", \"z\": {\"t\": 6, \"start\": [\"x\", 0]}, \"let\": {\"a\": 1.3, \"q\": "
-     "2}",
-     "\"x\": [1, 2, 3]", "z(t[1])", 1},
+    {JOB("-c*z' - k*sin(z) + b", 1, 0) SIX,
+     "\"b\": [0, 1], \"c\": [0, 0.1, 0.2], \"k\": [1, 1.5, 2, 3]", "z(t[1])", 0},
+    {JOB("-(1.3 + q*cos(2*t))*z", 1, 0) ", \"t\": \"T\"", "\"T\": [3, 4], \"q\": [0, 1, 2]", "z(T)",
+     2},
+    {JOB("-(1.3 + 2*cos(2*t))*z", x, 0) SIX, "\"x\": [1, 2, 3]", "z(t[1])", 1},
 };
 enum { KINDS = sizeof kinds / sizeof *kinds };
 
@@ -140,14 +142,11 @@ static struct solved parse_point(const struct kind *k, const struct solved *s, s
 {
     char text[1024], let[256] = "";
     double at[JOB_AXES_MAX];
-    const char *own = strstr(k->body, "\"let\": {");
     read_point(s, point, at);
     for (size_t i = 0, n = 0; i < s->job->axis_count; i++)
         n += (size_t)snprintf(let + n, sizeof let - n, "%s\"%s\": %.17g", i > 0 ? ", " : "",
                               s->job->axis[i].name, at[i]);
-    int body = (int)(own ? own - k->body : (ptrdiff_t)strlen(k->body));
-    snprintf(text, sizeof text, "{%.*s%s\"let\": {%s%s%s, \"output\": {\"F\": \"%s\"}}", body,
-             k->body, own ? "" : ", ", let, own ? ", " : "}", own ? own + strlen("\"let\": {") : "",
+    snprintf(text, sizeof text, "{%s, \"let\": {%s}, \"output\": {\"F\": \"%s\"}}", k->body, let,
              k->output);
     return solved_create(text);
 }
@@ -157,7 +156,8 @@ static void test_points_are_those_of_constants(void **state)
     (void)state;
     for (size_t k = 0; k < KINDS; k++) {
         struct solved all = parse_kind(&kinds[k]);
-        assert_int_equal(all.plan->hill->slices.count, kinds[k].slices);
+        assert_int_equal(all.plan->hill != NULL ? all.plan->hill->slices.count : 0,
+                         kinds[k].slices);
         solve_whole(&all);
         for (size_t i = 0; i < job_points(all.job); i++) {
             struct solved one = parse_point(&kinds[k], &all, i);
@@ -195,8 +195,9 @@ static void test_slices_fail_alone(void **state)
 {
     (void)state;
     struct solved s = solved_create(
-        "{\"w\": \"sqrt(c - t)\", \"z\": {\"t\": 2}, \"grid\": {"
-        "\"c\": [3, 1, 2], \"q\": [1, 2], \"a\": [1]}, \"output\": {\"F\": \"z(2)\"}}");
+        "{" JOB("-(a + q*sqrt(c - t))*z", 1,
+                0) ", \"t\": 2, \"solver\": \"tile\", \"grid\": {"
+                   "\"c\": [3, 1, 2], \"q\": [1, 2], \"a\": [1]}, \"output\": {\"F\": \"z(2)\"}}");
     const struct job_tile all = {0, 6, 0, 1};
     solve_rectangle(&s, all);
     for (size_t i = 0; i < 6; i++)

@@ -1,6 +1,5 @@
 /* The trials that advise a long job. Their clock counts the solver's yields, which follow a fixed
  * amount of work, so no outcome depends on the machine's speed. */
-#include "common/job/problem.h"
 #include "common/sweep/control_trial.h"
 #include "common/sweep/method_trial.h"
 #include "common/sweep/running_advice.h"
@@ -29,7 +28,7 @@ static struct job *read_job(const char *text)
 {
     struct err err = {0};
     struct job *job;
-    if (problem_read(text, strlen(text), NULL, &job, &err) != 0)
+    if (job_parse(text, strlen(text), NULL, &job, &err) != 0)
         fail_msg("%s", err.text);
     return job;
 }

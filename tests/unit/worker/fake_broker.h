@@ -36,16 +36,16 @@ static const struct token token = {0x1111, 0x2222};
 
 /* Many tiles of some 100 kB, solved in less than a millisecond each. */
 static const char job_text[] =
-    "{\"w\": {\"is\": \"cos(2*t)\", \"t\": [0, 10]},"
-    " \"z\": {\"start\": [1, 0], \"t\": {\"from\": 0, \"to\": 10, \"count\": 201}},"
+    "{\"equations\": \"z'' + (a + q*cos(2*t))*z = 0\","
+    " \"start\": {\"z\": 1, \"z'\": 0}, \"t\": {\"from\": 0, \"to\": 10, \"count\": 201},"
     " \"grid\": {\"q\": {\"from\": 0, \"to\": 4, \"count\": 700},"
     "            \"a\": {\"from\": -2, \"to\": 7, \"count\": 400}},"
     " \"output\": {\"F\": \"1 + z(t[157])\"}, \"tolerance\": 1e-9, \"solver\": \"point\","
     " \"tiles\": [8, 8]}";
 
 /* A tile takes a while. */
-static const char slow_text[] = "{\"w\": {\"is\": \"cos(2*t)\", \"t\": [0, 300]},"
-                                " \"z\": {\"start\": [1, 0], \"t\": [0, 300]},"
+static const char slow_text[] = "{\"equations\": \"z'' + (a + q*cos(2*t))*z = 0\","
+                                " \"start\": {\"z\": 1, \"z'\": 0}, \"t\": 300,"
                                 " \"grid\": {\"q\": {\"from\": 0, \"to\": 4, \"count\": 300},"
                                 "            \"a\": {\"from\": 5, \"to\": 7, \"count\": 300}},"
                                 " \"output\": {\"F\": \"z(300)\"}, \"tolerance\": 1e-9,"
@@ -148,7 +148,7 @@ static inline void say(struct bench *b, struct wire_msg *msg)
 {
     struct buf out = {0};
     msg->sender = b->boot;
-    if (msg->type == WIRE_JOB_PART || msg->type == WIRE_TABLE_PART)
+    if (msg->type == WIRE_JOB_PART)
         msg->tag = token.hi;
     wire_encode(msg, &out);
     send_bytes(b, out.data, out.len);
@@ -229,42 +229,19 @@ static inline void part(struct bench *b, enum wire_type type, const struct buf *
            });
 }
 
-/* Takes the worker's table and makes it the job's own. */
-static inline void take_table(struct bench *b, struct buf *table)
-{
-    expect(b, WIRE_PUT_TABLE);
-    do {
-        assert_int_equal(b->msg.part.offset, table->len);
-        buf_add(table, b->msg.part.data.data, b->msg.part.data.len);
-        if (table->len < b->msg.part.total)
-            expect(b, WIRE_PUT_TABLE);
-    } while (table->len < b->msg.part.total);
-}
-
 static inline void serve_job(struct bench *b)
 {
     expect(b, WIRE_GET_JOB);
     part(b, WIRE_JOB_PART, &b->document, 0, WIRE_PART_MAX);
 }
 
-static inline void serve_table(struct bench *b)
-{
-    struct buf table = {0};
-    say(b, &(struct wire_msg){.type = WIRE_TABLE_PART, .part = {JOB, 0, 0, {"", 0}}});
-    take_table(b, &table);
-    for (uint32_t at = 0; at < table.len; at += WIRE_PART_MAX)
-        part(b, WIRE_TABLE_PART, &table, at, WIRE_PART_MAX);
-    buf_fini(&table);
-}
-
-/* HELLO, WELCOME, a lease of these tiles, the job and its table. */
+/* HELLO, WELCOME, a lease of these tiles, and the job. */
 static inline void begin(struct bench *b, uint64_t window, uint32_t first_tile, uint32_t tile_count)
 {
     expect(b, WIRE_HELLO);
     welcome(b, store, window);
     lease(b, first_tile, tile_count, token);
     serve_job(b);
-    serve_table(b);
 }
 
 static inline void ack(struct bench *b, enum wire_type type, uint32_t first_tile,

@@ -21,11 +21,11 @@ static struct job_solver *make(const char *method)
     struct buf document = {0};
     int len = snprintf(
         text, sizeof text,
-        "{\"y\": {\"f\": \"1 + 0.3*cos(1.7*t)\", \"t\": [0, 20], \"start\": [1, 0]}, "
-        "\"w\": {\"is\": \"y\", \"t\": [0, 20]}, \"z\": {\"start\": [1, 0], \"t\": [0, 19]}, "
+        "{\"equations\": [\"y'' + (1 + 0.3*cos(1.7*t))*y = 0\", \"z'' + (a + q*y)*z = 0\"], "
+        "\"start\": {\"y\": 1, \"y'\": 0, \"z\": 1, \"z'\": 0}, \"t\": 19, "
         "\"grid\": {\"q\": {\"from\": -1, \"to\": 4, \"count\": 23}, "
         "\"a\": {\"from\": -2, \"to\": 7, \"count\": 101}}, \"tiles\": [2, 3], "
-        "\"output\": {\"F\": \"1 + z(19)\", \"G\": \"dz2(7)\"}, \"tolerance\": 1e-12, "
+        "\"output\": {\"F\": \"1 + z(19)\", \"G\": \"z'(7)\"}, \"tolerance\": 1e-12, "
         "\"solver\": \"%s\"}",
         method);
     if (job_parse(text, (size_t)len, NULL, &job, &err) != 0)

@@ -14,7 +14,7 @@
 enum { JOB = 9, UID = 77 };
 
 static const char job_text[] =
-    "{\"w\": {\"is\": \"t\", \"t\": [0, 2]}, \"z\": {\"start\": [1, 0], \"t\": [0, 2]},"
+    "{\"equations\": \"z'' + (a + q*t)*z = 0\", \"start\": {\"z\": 1, \"z'\": 0}, \"t\": 2,"
     " \"grid\": {\"q\": [0, 1], \"a\": [1, 2]}, \"output\": {\"F\": \"z(2)\"}}";
 
 struct bench {
@@ -69,14 +69,6 @@ static void give_document(struct bench *b)
     jobs_document_part(b->jobs, &part);
 }
 
-static void give_table(struct bench *b, const struct buf *table)
-{
-    struct jobs_part part = {.job = JOB};
-    if (table)
-        part = slice(table, 0, table->len);
-    jobs_table_part(b->jobs, &part);
-}
-
 /* The task of a BUILD action, done at once. */
 static void build(struct bench *b, int64_t now_ms)
 {
@@ -92,39 +84,21 @@ static void begin(struct bench *b)
 {
     jobs_want(b->jobs, JOB, UID);
     expect(b, 0, JOBS_ASK_DOCUMENT);
-    expect(b, 0, JOBS_ASK_TABLE);
     give_document(b);
 }
 
-static void the_first_worker_puts_the_table(void **state)
+static void a_built_job_is_ready(void **state)
 {
     struct bench *b = *state;
     begin(b);
-    give_table(b, NULL);
     assert_null(jobs_solver(b->jobs, JOB));
     build(b, 10);
-    expect(b, 10, JOBS_PUT_TABLE);
-    expect_nothing(b, 10);
-    assert_int_equal(jobs_deadline(b->jobs), 10 + JOBS_AGAIN_MS);
-    expect_nothing(b, 9 + JOBS_AGAIN_MS);
-    expect(b, 10 + JOBS_AGAIN_MS, JOBS_PUT_TABLE);     /* unanswered */
-    give_table(b, job_solver_table(b->action.solver));
-    expect(b, 1011, JOBS_READY);
+    expect(b, 10, JOBS_READY);
     expect_nothing(b, 99999);
     assert_int_equal(jobs_deadline(b->jobs), INT64_MAX);
     assert_ptr_equal(jobs_solver(b->jobs, JOB), b->action.solver);
     jobs_want(b->jobs, JOB, UID); /* another lease */
     expect(b, 1012, JOBS_READY);
-}
-
-static void a_later_worker_sends_no_table(void **state)
-{
-    struct bench *b = *state;
-    begin(b);
-    jobs_table_part(b->jobs, &(struct jobs_part){.job = JOB, .total = 4});
-    build(b, 0);
-    expect(b, 0, JOBS_READY);
-    expect_nothing(b, 99999);
 }
 
 static void questions_are_repeated_from_where_they_are(void **state)
@@ -133,10 +107,8 @@ static void questions_are_repeated_from_where_they_are(void **state)
     jobs_want(b->jobs, JOB, UID);
     jobs_want(b->jobs, JOB, UID);
     expect(b, 0, JOBS_ASK_DOCUMENT);
-    expect(b, 0, JOBS_ASK_TABLE);
     expect_nothing(b, JOBS_AGAIN_MS - 1);
     expect(b, JOBS_AGAIN_MS, JOBS_ASK_DOCUMENT);
-    expect(b, JOBS_AGAIN_MS, JOBS_ASK_TABLE);
     struct jobs_part part = slice(&b->document, 0, 10);
     jobs_document_part(b->jobs, &part);
     jobs_document_part(b->jobs, &part); /* repeated */
@@ -152,7 +124,6 @@ static void questions_are_repeated_from_where_they_are(void **state)
     expect_nothing(b, JOBS_AGAIN_MS + 1);
     jobs_ask_at_once(b->jobs);
     expect(b, JOBS_AGAIN_MS + 2, JOBS_ASK_DOCUMENT);
-    expect(b, JOBS_AGAIN_MS + 2, JOBS_ASK_TABLE);
     part = slice(&b->document, 10, b->document.len - 10);
     jobs_document_part(b->jobs, &part);
     build(b, JOBS_AGAIN_MS + 2);
@@ -193,7 +164,7 @@ static void a_job_that_is_gone_may_come_again(void **state)
 static void another_job_with_the_same_number_is_fetched(void **state)
 {
     struct bench *b = *state;
-    a_later_worker_sends_no_table(state);
+    a_built_job_is_ready(state);
     jobs_want(b->jobs, JOB, UID + 1);
     assert_null(jobs_solver(b->jobs, JOB));
     expect(b, 0, JOBS_ASK_DOCUMENT);
@@ -236,8 +207,7 @@ int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
     const struct CMUnitTest tests[] = {
-        TEST(the_first_worker_puts_the_table),
-        TEST(a_later_worker_sends_no_table),
+        TEST(a_built_job_is_ready),
         TEST(questions_are_repeated_from_where_they_are),
         TEST(a_failure_is_told_for_each_lease),
         TEST(a_job_that_is_gone_may_come_again),

@@ -49,7 +49,6 @@ static void from_hello_to_bye(void **state)
     part(b, WIRE_JOB_PART, &b->document, 50, 10);
     send_bytes(b, "nonsense", 8);
     part(b, WIRE_JOB_PART, &b->document, 100, WIRE_PART_MAX);
-    serve_table(b);
 
     collect(b, a, 2);
     for (uint32_t tile = 0; tile < 2; tile++) {
@@ -74,11 +73,10 @@ static void from_hello_to_bye(void **state)
     assert_int_equal(await_end(b), 0);
 }
 
-static void the_table_is_not_made_twice(void **state)
+static void a_job_is_fetched_once(void **state)
 {
     struct bench *b = *state;
     struct answer a;
-    struct buf table = {0};
     begin(b, wide, 0, 1);
     collect(b, &a, 1);
     ack(b, WIRE_ACK, 0, 1);
@@ -87,11 +85,8 @@ static void the_table_is_not_made_twice(void **state)
     do {
         assert_true(receive(b, clock_now_ms() + PATIENCE_MS));
         assert_int_not_equal(b->msg.type, WIRE_GET_JOB);
-        assert_int_not_equal(b->msg.type, WIRE_GET_TABLE);
-        assert_int_not_equal(b->msg.type, WIRE_PUT_TABLE);
     } while (b->msg.type != WIRE_RESULT);
     assert_int_equal(b->msg.result.tile, 1);
-    buf_fini(&table);
 }
 
 /* receive() asserts the window at each part. */
@@ -328,10 +323,6 @@ static void questions_are_repeated(void **state)
     lease(b, 0, 1, token);
     expect(b, WIRE_GET_JOB);
     expect(b, WIRE_GET_JOB);
-    part(b, WIRE_JOB_PART, &b->document, 0, WIRE_PART_MAX);
-    say(b, &(struct wire_msg){.type = WIRE_TABLE_PART, .part = {JOB, 0, 0, {"", 0}}});
-    expect(b, WIRE_PUT_TABLE);
-    expect(b, WIRE_PUT_TABLE);
 }
 
 static void a_piece_is_some_points_of_a_tile(void **state)
@@ -366,7 +357,7 @@ int main(void)
 #define SLOW_TEST(f) cmocka_unit_test_setup_teardown(f, setup_slow, teardown)
     const struct CMUnitTest tests[] = {
         TEST(from_hello_to_bye),
-        TEST(the_table_is_not_made_twice),
+        TEST(a_job_is_fetched_once),
         TEST(the_window_is_obeyed),
         TEST(silence_and_who_bring_hello_with_all_it_holds),
         TEST(a_broker_that_was_started_again_gets_everything),

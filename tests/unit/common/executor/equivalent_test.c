@@ -2,17 +2,20 @@
 #include "tests/unit/common/executor/rig.h"
 
 #include "common/hill/internal.h"
+#include "common/hill/methods/internal.h"
 #include "common/executor/internal.h"
 #include <math.h>
 #include <stdio.h>
 
 enum { SIDE = 48, POINTS = SIDE * SIDE, LARGE = 256 };
 
-#define K       "\"k\": {\"from\": 1.5, \"to\": 3, \"count\": 48}"
-#define B       "\"b\": {\"from\": 0.1, \"to\": 0.9, \"count\": 48}"
-#define LARGE_K "\"k\": {\"from\": 1.5, \"to\": 3, \"count\": 256}"
-#define LARGE_B "\"b\": {\"from\": 0.1, \"to\": 0.9, \"count\": 256}"
-#define MATHIEU "\"ddz\": \"-(k + b*cos(2*t))*z\""
+#define K         "`k`: {`from`: 1.5, `to`: 3, `count`: 48}"
+#define B         "`b`: {`from`: 0.1, `to`: 0.9, `count`: 48}"
+#define LARGE_K   "`k`: {`from`: 1.5, `to`: 3, `count`: 256}"
+#define LARGE_B   "`b`: {`from`: 0.1, `to`: 0.9, `count`: 256}"
+#define START     "`start`: {`z`: 1, `z'`: 0}"
+#define HILL(rhs) "`equations`: `z'' = " rhs "`, " START
+#define MATHIEU   HILL("-(k + b*cos(2*t))*z")
 
 struct solved {
     struct rig rig;
@@ -33,8 +36,7 @@ static void solve_text(struct solved *s, const char *text)
 static void solve(struct solved *s, const char *z, const char *grid, const char *output)
 {
     char text[1024];
-    snprintf(text, sizeof text,
-             "{\"z\": {%s, \"t\": 20}, \"grid\": {%s}, \"output\": {\"x\": \"%s\"}}", z, grid,
+    snprintf(text, sizeof text, "{%s, `t`: 20, `grid`: {%s}, `output`: {`x`: `%s`}}", z, grid,
              output);
     solve_text(s, text);
 }
@@ -67,9 +69,9 @@ static void test_the_last_axis_is_on_the_lanes(void **state)
     } cases[] = {
         {MATHIEU, "k*z(20) - b"},
         {MATHIEU, "mu"},
-        {MATHIEU ", \"start\": [\"k\", \"b^2\"]", "z(20)"},
-        {"\"ddz\": \"-0.1*dz - (k^2 + 2*sin(t) + exp(b)*cos(2*t))*z\"", "dz(7)"},
-        {"\"ddz\": \"-(k + b*cos(2*t))*z + k*sin(t) + b*t + 1\", \"start\": [1, 0]", "z(5)"},
+        {"`equations`: `z'' = -(k + b*cos(2*t))*z`, `start`: {`z`: `k`, `z'`: `b^2`}", "z(20)"},
+        {HILL("-0.1*z' - (k^2 + 2*sin(t) + exp(b)*cos(2*t))*z"), "z'(7)"},
+        {HILL("-(k + b*cos(2*t))*z + k*sin(t) + b*t + 1"), "z(5)"},
     };
     (void)state;
     for (size_t c = 0; c < sizeof cases / sizeof *cases; c++) {
@@ -91,21 +93,19 @@ static void test_a_short_axis_is_not_on_the_lanes(void **state)
     static const double t[] = {1, 3};
     struct solved s;
     double z[2];
-    uint8_t status;
-    struct err err;
     (void)state;
-    solve_text(&s,
-               "{\"w\": \"1\", \"z\": {\"t\": 3, \"v\": \"2\"}, \"output\": {\"x\": \"z(3)\"},"
-               "\"grid\": {\"q\": {\"from\": 0, \"to\": 4, \"count\": 1001}, \"a\": [1, 2, 3]}}");
+    solve_text(
+        &s,
+        "{" HILL(
+            "-(2*a + q)*z") ", `t`: 3, `output`: {`x`: `z(3)`},"
+                            "`grid`: {`q`: {`from`: 0, `to`: 4, `count`: 1001}, `a`: [1, 2, 3]}}");
     assert_int_equal(s.rig.plan->hill->slices.inner[HILL_A], 0);
     for (size_t i = 0; i < job_points(s.rig.job); i++) {
         const double q = s.rig.job->axis[0].values.values[i / 3], a = (double)(1 + i % 3);
         assert_true(fabs(s.out.value[0][i] - cos(3 * sqrt(2 * a + q))) <=
                     s.out.error[0][i] + 2e-15);
     }
-    assert_int_equal(executor_trajectory(&s.rig.executor, (const double[]){1, 4}, 2, t,
-                                         &(struct curve_values){.z = z}, &status, &err),
-                     0);
+    rig_solve_curve(&s.rig, (const double[]){1, 4}, 2, t, z, NULL);
     assert_true(fabs(z[1] - cos(9)) < 1e-8);
     solved_fini(&s);
 }
@@ -125,9 +125,9 @@ static void test_spellings_get_the_same_methods(void **state)
         {{MATHIEU, "last(z > -0.5)"}, {MATHIEU, "last(z + 0.5 > 0)"}},
         {{MATHIEU, "count(abs(z) < 0.3)"}, {MATHIEU, "count(z^2 < 0.09)"}},
         {{MATHIEU, "first(abs(z) > 1.1)"}, {MATHIEU, "first(1.21 < z*z)"}},
-        {{MATHIEU, "max(abs(z))"}, {MATHIEU ", \"period\": \"pi\"", "max(abs(z))"}},
-        {{"\"ddz\": \"-((k + 1)^2 - 1 + b*cos(2*t))*z\"", "z(20)"},
-         {"\"ddz\": \"-(k^2 + b*cos(2*t) + 2*k)*z\"", "z(20)"}},
+        {{MATHIEU, "max(abs(z))"}, {MATHIEU ", `period`: `pi`", "max(abs(z))"}},
+        {{HILL("-((k + 1)^2 - 1 + b*cos(2*t))*z"), "z(20)"},
+         {HILL("-(k^2 + b*cos(2*t) + 2*k)*z"), "z(20)"}},
     };
     (void)state;
     for (size_t c = 0; c < sizeof pairs / sizeof *pairs; c++) {
@@ -144,17 +144,16 @@ static void test_spellings_get_the_same_methods(void **state)
 
 static void test_nonlinear_spellings_have_the_same_bits(void **state)
 {
-    static const char *const spellings[] = {"\"ddz\": \"-k*z - z*z^2 + b*cos(t)\"",
-                                            "\"ddz\": \"-k*z - z*abs(z)^2 + b*cos(t)\"",
-                                            ("\"ddz\": \"-k*z - z*z^2 + b*w\"}, \"w\": {\"is\": "
-                                             "\"cos(t)\"")};
+    static const char *const spellings[] = {HILL("-k*z - z*z^2 + b*cos(t)"),
+                                            HILL("-k*z - z*abs(z)^2 + b*cos(t)"),
+                                            HILL("-k*z - z*z^2 + b*w") ", `let`: {`w`: `cos(t)`}"};
     struct solved s[2];
     (void)state;
     for (size_t c = 0; c < sizeof spellings / sizeof *spellings; c++) {
         char text[512];
         snprintf(text, sizeof text,
-                 "{\"z\": {\"t\": 5, \"start\": [1, 0], %s}, \"grid\": {" B ", " K "},"
-                 "\"output\": {\"x\": \"z(5)\"}}",
+                 "{%s, `t`: 5, `grid`: {" B ", " K "},"
+                 "`output`: {`x`: `z(5)`}}",
                  spellings[c]);
         solve_text(&s[c > 0], text);
         assert_memory_equal(s[0].out.value[0], s[c > 0].out.value[0], POINTS * sizeof(double));
@@ -168,10 +167,10 @@ static void solve_power(struct solved *s, const char *exponent)
 {
     char text[512];
     snprintf(text, sizeof text,
-             "{\"equations\": [\"x'' = -k*x - x^%s\", \"y' = x - y^3\"], \"t\": 9,"
-             "\"start\": {\"x\": 1, \"x'\": 0, \"y\": 0}, \"grid\": {%s" K "},"
-             "\"output\": {\"F\": \"x(9) + y(9)\"}}",
-             exponent, exponent[0] == 'n' ? "\"n\": [3], " : "");
+             "{`equations`: [`x'' = -k*x - x^%s`, `y' = x - y^3`], `t`: 9,"
+             "`start`: {`x`: 1, `x'`: 0, `y`: 0}, `grid`: {%s" K "},"
+             "`output`: {`F`: `x(9) + y(9)`}}",
+             exponent, exponent[0] == 'n' ? "`n`: [3], " : "");
     solve_text(s, text);
 }
 
@@ -201,8 +200,8 @@ static void test_a_period_that_no_output_needs_is_ignored(void **state)
     struct solved without, with;
     (void)state;
     solve(&without, MATHIEU, B ", " K, "z(10)");
-    solve(&with, MATHIEU ", \"period\": \"pi\"", B ", " K, "z(10)");
-    assert_true(slice_plan_period(with.rig.plan->hill->shared->grid) == 0);
+    solve(&with, MATHIEU ", `period`: `pi`", B ", " K, "z(10)");
+    assert_true(with.rig.plan->hill->shared->grid->ivp.cycle.period == 0);
     for (size_t i = 0; i < POINTS; i++)
         assert_point_agrees(&without, i, &with, i);
     solved_fini(&without);
@@ -217,9 +216,10 @@ static void test_interleaved_slices_stay_cached(void **state)
     struct arrays out;
     struct err err;
     (void)state;
-    rig_init(&r, "{\"z\": {\"ddz\": \"-c*dz - (k + b*cos(2*t))*z\", \"t\": 3}, \"output\": "
-                 "{\"x\": \"z(3)\"}, \"grid\": {" K ", \"c\": {\"from\": 0, \"to\": 1, \"count\": "
-                 "300}, " B "}}");
+    rig_init(&r, "{" HILL("-c*z' - (k + b*cos(2*t))*z") ", `t`: 3, `output`: "
+                                                        "{`x`: `z(3)`}, `grid`: {" K
+                                                        ", `c`: {`from`: 0, `to`: 1, `count`: "
+                                                        "300}, " B "}}");
     arrays_init(&out, r.job, (size_t)SLICES * SIDE, true);
     assert_int_equal(executor_block(&r.executor, &(struct job_tile){0, SLICES, 0, SIDE}, &out, NULL,
                                     &(struct progress){0}, &err),

@@ -2,13 +2,14 @@
 #include "tests/unit/common/executor/rig.h"
 
 #include "common/hill/internal.h"
-#include "common/job/second_order/hill.h"
+#include "common/job/hill_form.h"
 #include <math.h>
 
 /* z = cos(sqrt(k) t) at q = 0, whatever the drive. The frequency of the drive is an outer axis. */
 static const char sliced[] =
-    "{\"w\": \"cos(f*t)\", \"z\": {\"t\": 3}, \"output\": {\"x\": \"z(3)\"}, \"grid\": {"
-    "\"q\": [0, 1], \"f\": {\"from\": 1, \"to\": 2, \"count\": 11}, \"a\": [1, 2, 4]}}";
+    "{`equations`: `z'' + (a + q*cos(f*t))*z = 0`, `start`: {`z`: 1, `z'`: 0}, `t`: 3,"
+    " `grid`: {`q`: [0, 1], `f`: {`from`: 1, `to`: 2, `count`: 11}, `a`: [1, 2, 4]},"
+    " `output`: {`x`: `z(3)`}}";
 
 enum { POINTS = 2 * 11 * 3 };
 
@@ -83,8 +84,7 @@ static void test_points_and_trajectories_off_the_grid(void **state)
     struct solution s;
     struct err err;
     double z[3];
-    float error[3], dz_error[3];
-    uint8_t status;
+    float error[3];
     (void)state;
     rig_init(&r, sliced);
     for (double a = 0.3; a < 1e3; a *= 7) {
@@ -92,11 +92,9 @@ static void test_points_and_trajectories_off_the_grid(void **state)
         const struct point_set one = {(const double *const[]){point, point + 1, point + 2}, NULL, 0,
                                       1, NULL};
         const struct arrays out = arrays_of(&s);
-        const struct curve_values curve = {z, NULL, error, dz_error};
         assert_int_equal(executor_points(&r.executor, &one, &out, &(struct progress){0}, &err), 0);
         assert_true(fabs(s.value[0] - cos(3 * sqrt(a))) <= s.error[0] + 1e-14);
-        assert_int_equal(executor_trajectory(&r.executor, point, 3, t, &curve, &status, &err), 0);
-        assert_int_equal(status, POINT_DONE);
+        rig_solve_curve(&r, point, 3, t, z, error);
         for (int i = 0; i < 3; i++)
             assert_true(fabs(z[i] - cos(t[i] * sqrt(a))) <= error[i] + 1e-14);
     }
@@ -142,7 +140,8 @@ static int set_up_slice(void *arg, struct err *err)
 static void test_memory_does_not_grow_with_the_periods(void **state)
 {
     static const char text[] =
-        "{\"w\": {\"is\": \"cos(2*t)\", \"period\": \"pi\"}, \"z\": {\"t\": 1e7},"
+        "{\"equations\": \"z'' + (a + q*cos(2*t))*z = 0\", \"period\": \"pi\","
+        " \"start\": {\"z\": 1, \"z'\": 0}, \"t\": 1e7,"
         " \"grid\": {\"q\": [0.1], \"a\": [0.3]}, \"output\": {\"F\": \"mean(z^2)\"}}";
     struct arena arena = {0};
     struct job *job;

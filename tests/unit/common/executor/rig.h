@@ -8,7 +8,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "common/base/buf.h"
 #include "common/executor/executor.h"
+#include "common/results/point_status.h"
 #include "common/solver/reference/integrator.h"
 #include <cmocka.h>
 #include <string.h>
@@ -20,16 +22,32 @@ struct rig {
     struct executor executor;
 };
 
+/* The text may have ` for ". */
 static inline void rig_init(struct rig *r, const char *text)
 {
     struct err err;
-    char message[1024];
+    char message[1024], *json = mem_strdup(text);
     memset(r, 0, sizeof *r);
-    if (job_parse(text, strlen(text), NULL, &r->job, &err) != 0 ||
+    for (char *c = json; (c = strchr(c, '`')) != NULL;)
+        *c = '"';
+    if (job_parse(json, strlen(json), NULL, &r->job, &err) != 0 ||
         plan_create(r->job, &(struct plan_options){&reference_integrator, &r->report, false},
                     &r->plan, &err) != 0)
-        fail_msg("%s: %s", text, err_format(&err, message, sizeof message));
+        fail_msg("%s: %s", json, err_format(&err, message, sizeof message));
     executor_init(&r->executor, r->plan);
+    mem_free(json);
+}
+
+/* Solves the first variable of one point over time. `error` may be NULL. */
+static inline void rig_solve_curve(struct rig *r, const double *point, size_t count,
+                                   const double *t, double *z, float *error)
+{
+    const struct trajectory_request request = {
+        point, count, t, 1, &(size_t){0}, &z, .error = error != NULL ? &error : NULL};
+    struct err err;
+    uint8_t status;
+    assert_int_equal(executor_variables(&r->executor, &request, &status, &err), 0);
+    assert_true(status == POINT_DONE || status == POINT_LIMITED);
 }
 
 static inline void rig_fini(struct rig *r)

@@ -12,24 +12,18 @@ enum { TEXT_MAX = 2048, SAMPLES = 3 };
 
 #define CHART                                                                                      \
     "`grid`: {`q`: {`from`: 0, `to`: 2, `count`: 90}, `a`: {`from`: -1, `to`: 7, `count`: 90}}"
-#define START               "`start`: {`x`: 1, `x'`: 0}, `t`: 10, "
+#define UNIT                "`start`: {`x`: 1, `x'`: 0}, "
+#define START               UNIT "`t`: 10, "
 #define VALUE               "`output`: {`F`: `x(10)`}, "
 #define MATHIEU             "`equations`: `x'' + (a - 2*q*cos(2*t))*x = 0`, "
+#define COSINE              "`equations`: `x'' + (a + q*cos(2*t))*x = 0`, "
 #define TEN(name, from, to) "`" name "`: {`from`: " from ", `to`: " to ", `count`: 10}"
-
-/* The texts of this file have ` for ". */
-static const char *restore_quotes(char *text)
-{
-    for (char *c = strchr(text, '`'); c != NULL; c = strchr(c, '`'))
-        *c = '"';
-    return text;
-}
 
 static void rig_init_members(struct rig *r, const char *members)
 {
     char text[TEXT_MAX];
     snprintf(text, sizeof text, "{%s}", members);
-    rig_init(r, restore_quotes(text));
+    rig_init(r, text);
 }
 
 struct one_way {
@@ -133,19 +127,17 @@ static void test_hill_equation_is_recognised_in_any_form(void **state)
 
 static void test_a_table_may_have_factors_and_offsets(void **state)
 {
-    static const char *const jobs[] = {
-        TABULATED("x'' + (a - q*W(t))*x") VALUE CHART,
-        TABULATED("x'' + (a - 2*q*W(t))*x") VALUE CHART,
-        TABULATED("3*x'' + 0.1*x' + a*x + x*W(t)*q/7") VALUE CHART,
-        TABULATED("x'' + (a + q*(1 - 0.3*W(t)))*x") VALUE CHART,
-        TABULATED("x'' + (a + (q - 1)*W(t)/2 + cos(t))*x") VALUE CHART,
-        TABULATED("x'' + (q + a^2*(W(t) + 2)/9)*x") VALUE CHART,
-        TABULATED("x'' + (a - 2*q*W(t))*x - q*sin(t)") VALUE CHART,
-        TABULATED("x'' + (a - 0.4*W(t))*x") VALUE SCAN,
-        TABULATED("x'' + a*(1 + 1e-6*W(t))*x") VALUE SCAN,
-        "`w`: {" TABLE "}, `z`: {`ddz`: `-(a - 2*q*w)*z`, `start`: [1, 0], `t`: 10}, "
-        "`output`: {`F`: `z(10)`}, " CHART,
-        NULL};
+    static const char *const jobs[] = {TABULATED("x'' + (a - q*W(t))*x") VALUE CHART,
+                                       TABULATED("x'' + (a - 2*q*W(t))*x") VALUE CHART,
+                                       TABULATED("3*x'' + 0.1*x' + a*x + x*W(t)*q/7") VALUE CHART,
+                                       TABULATED("x'' + (a + q*(1 - 0.3*W(t)))*x") VALUE CHART,
+                                       TABULATED("x'' + (a + (q - 1)*W(t)/2 + cos(t))*x")
+                                           VALUE CHART,
+                                       TABULATED("x'' + (q + a^2*(W(t) + 2)/9)*x") VALUE CHART,
+                                       TABULATED("x'' + (a - 2*q*W(t))*x - q*sin(t)") VALUE CHART,
+                                       TABULATED("x'' + (a - 0.4*W(t))*x") VALUE SCAN,
+                                       TABULATED("x'' + a*(1 + 1e-6*W(t))*x") VALUE SCAN,
+                                       NULL};
     (void)state;
     expect_way(jobs, PLAN_SLICES, true);
 }
@@ -154,6 +146,9 @@ static void test_other_equations_are_not_taken_for_it(void **state)
 {
     static const char *const jobs[] = {
         "`equations`: `x'' + (a + q*cos(t))*sin(x) = 0`, " START VALUE CHART,
+        "`equations`: `x'' + 0.2*sign(x') + (a + q*cos(t))*x = 0`, " START VALUE CHART,
+        "`equations`: `x'' + 0.1*x'*abs(x') + (a + q*cos(t))*x = 0`, " START VALUE CHART,
+        "`equations`: `x'' + (a + q*cos(t))*max(x, 0) = 0`, " START VALUE CHART,
         "`equations`: `x'' + (a + i*q*cos(t))*x = 0`, " START
         "`output`: {`F`: `re(x(10))`}, " CHART,
         "`equations`: [`x'' + a*x = q*y`, `y' = x - y`], `start`: {`x`: 1, `x'`: 0, `y`: 0}, "
@@ -170,49 +165,17 @@ static void test_other_equations_are_not_taken_for_it(void **state)
 static void test_many_small_slices_are_solved_as_a_model(void **state)
 {
     static const char *const jobs[] = {
-        "`z`: {`ddz`: `-c*dz - (k + b*cos(f*t))*z`, `start`: [1, 0], `t`: 20}, `output`: {`x`: "
-        "`z(20)`, `v`: `dz(3)`}, "
-        "`grid`: {" TEN("k", "1", "3") ", " TEN("c", "0", "0.2") ", " TEN("f", "1",
-                                                                          "2") ", `b`: [0.3]}",
-        "`w`: `cos(f*t)`, `z`: {`ddz`: `-0.1*dz - z + w`, `start`: [1, 0], `t`: [0, `8*pi/f`]}, "
-        "`output`: {`x`: `z(t[-1])`}, `grid`: {`f`: {`from`: 1, `to`: 2, `count`: 500}}",
-        "`y`: {`ddy`: `-sin(y)`, `start`: [`y0`, 0]}, `z`: {`ddz`: `-(0.25 + cos(y))*z`, `start`: "
-        "[1, 0], `t`: 9}, "
-        "`output`: {`x`: `z(9)`}, `grid`: {`y0`: {`from`: 0.1, `to`: 2, `count`: 500}}",
-        "`w`: `cos(2*t)`, `z`: {`t`: 30}, `output`: {`m`: `mean(z^2)`, `top`: `max(dz, t > "
-        "5)`}, " CHART,
-        "`w`: `cos(f*t)^2`, `z`: {}, `output`: [`mu`, `trace`, `period`], "
+        "`equations`: `x'' = -c*x' - (k + b*cos(f*t))*x`, " UNIT "`t`: 20, "
+        "`output`: {`X`: `x(20)`, `v`: `x'(3)`}, `grid`: {`b`: [0.3], " TEN("k", "1", "3") ", " TEN(
+            "c", "0", "0.2") ", " TEN("f", "1", "2") "}",
+        "`equations`: `x'' + 0.1*x' + x = cos(f*t)`, " UNIT "`t`: `8*pi/f`, "
+        "`output`: {`X`: `x(t[-1])`}, `grid`: {`f`: {`from`: 1, `to`: 2, `count`: 500}}",
+        "`equations`: [`y'' = -sin(y)`, `x'' = -(0.25 + cos(y))*x`], `t`: 9, "
+        "`start`: {`y`: `y0`, `y'`: 0, `x`: 1, `x'`: 0}, "
+        "`output`: {`F`: `x(9)`}, `grid`: {`y0`: {`from`: 0.1, `to`: 2, `count`: 500}}",
+        COSINE UNIT "`t`: 30, `output`: {`m`: `mean(x^2)`, `top`: `max(x', t > 5)`}, " CHART,
+        "`equations`: `x'' + (a + q*cos(f*t)^2)*x = 0`, `output`: [`mu`, `trace`, `period`], "
         "`grid`: {`q`: [0.5], `a`: [1.3], `f`: {`from`: 1, `to`: 2, `count`: 500}}",
-        NULL};
-    (void)state;
-    expect_way(jobs, PLAN_MODEL, true);
-}
-
-#define VAN_DER_POL(from, to)                                                                      \
-    "`z`: {`ddz`: `k*(1 - z^2)*dz - z`, `start`: [1, 0], `t`: " from "}, `output`: {`x`: "         \
-    "`z(t[-1])`}, `grid`: {`k`: {`from`: " from ", `to`: " to ", `count`: 100}}"
-
-#define GRID(count) "`grid`: {`k`: {`from`: 1, `to`: 3, `count`: " count "}}"
-#define DDZ(ddz, count)                                                                            \
-    "`z`: {`ddz`: `" ddz "`, `start`: [1, 0], `t`: 40}, `output`: {`x`: `z(40)`}, " GRID(count)
-#define FRICTION "-0.2*sign(dz) - k*z"
-
-static void test_nonlinear_equations_are_solved_as_a_model(void **state)
-{
-    static const char *const jobs[] = {
-        DDZ("-0.1*dz*abs(dz) - k*z", "100"),
-        DDZ(FRICTION, "900"),
-        DDZ("-0.1*dz - k*sin(z) + 0.3*sign(sin(1.3*t))", "900"),
-        DDZ("-k*tanh(z)", "900"),
-        DDZ("-k*z - z^7", "900"),
-        "`w`: `exp(-(t - 5)^2)`, " DDZ("-k*sin(z) + w", "900"),
-        VAN_DER_POL("1000", "1100"),
-        VAN_DER_POL("5", "6"),
-        DDZ("-0.1*dz*abs(dz) - k*z", "4"),
-        DDZ("-abs(k)*sin(z)/k^2 + exp(-t)", "900"),
-        DDZ("-z - k*max(z, 0)^1.5", "900"),
-        "`w`: `sign(sin(1.3*t))`, " DDZ("-0.1*dz - k*sin(z) + 0.3*w", "900"),
-        "`tolerance`: 1e-13, " DDZ(FRICTION, "900"),
         NULL};
     (void)state;
     expect_way(jobs, PLAN_MODEL, true);
@@ -238,22 +201,11 @@ static void test_a_swept_background_reaches_a_tight_tolerance(void **state)
     rig_fini(&r);
 }
 
-static void test_a_pole_of_w_is_refused_despite_switches(void **state)
-{
-    char text[] = "{`w`: `1/(t - 5)`, " DDZ(FRICTION " + w", "900") "}";
-    struct job *job;
-    struct err err;
-    (void)state;
-    assert_int_equal(job_parse(restore_quotes(text), sizeof text - 1, NULL, &job, &err), 0);
-    assert_int_equal(plan_check(job, &err), -1);
-    assert_non_null(strstr(err.text, "singularity"));
-    job_destroy(job);
-}
-
 static void test_a_job_too_long_for_the_propagator_is_solved_as_a_model(void **state)
 {
     static const char *const jobs[] = {
-        "`w`: `cos(20*t) + cos(t^2/100)`, `z`: {`t`: 800}, `output`: {`top`: `max(abs(z))`}, "
+        "`equations`: `x'' + (a + q*(cos(20*t) + cos(t^2/100)))*x = 0`, " UNIT
+        "`t`: 800, `output`: {`top`: `max(abs(x))`}, "
         "`grid`: {" TEN("q", "0.01", "0.02") ", " TEN("a", "1e4", "2e4") "}",
         MATHIEU "`start`: {`x`: 1, `x'`: 0}, `t`: {`from`: 0, `to`: 10, `count`: 20000}, "
                 "`solver`: `tile`, `output`: [`x`], "
@@ -269,19 +221,18 @@ static void test_a_job_too_long_for_the_propagator_is_solved_as_a_model(void **s
 
 static void test_constant_coefficients_keep_the_search_for_extrema(void **state)
 {
-    static const char *const equations[] = {
-        "`equations`: `3*z'' + (a + q*cos(2*t))*z = 0`, `start`: {`z`: 1, `z'`: 0}, `t`: 20",
-        "`z`: {`ddz`: `-(0.3 + a + q*cos(2*t))*z`, `t`: 20}",
-        "`w`: {`is`: `cos(2*t)`}, `z`: {`u`: `-0.3`, `t`: 20}"};
+    static const char *const equations[] = {"3*x'' + (a + q*cos(2*t))*x = 0",
+                                            "x'' = -(0.3 + a + q*cos(2*t))*x",
+                                            "x'' + (a - 0.3 + q*cos(2*t))*x = 0"};
     (void)state;
     for (size_t i = 0; i < sizeof equations / sizeof *equations; i++) {
         char job[TEXT_MAX];
         struct rig r;
-        snprintf(
-            job, sizeof job,
-            "%s, `output`: {`top`: `max(abs(z))`, `late`: `a*z(20)`}, `grid`: {`q`: [0.1, 0.2], "
-            "`a`: {`from`: 1.5, `to`: 3, `count`: 1000}}",
-            equations[i]);
+        snprintf(job, sizeof job,
+                 "`equations`: `%s`, " UNIT "`t`: 20, "
+                 "`output`: {`top`: `max(abs(x))`, `late`: `a*x(20)`}, `grid`: {`q`: [0.1, 0.2], "
+                 "`a`: {`from`: 1.5, `to`: 3, `count`: 1000}}",
+                 equations[i]);
         rig_init_members(&r, job);
         assert_int_equal(r.plan->grid, PLAN_SLICES);
         assert_true(slice_plan_finds_extrema(r.plan->hill->shared->grid));
@@ -293,7 +244,8 @@ static void test_constant_coefficients_keep_the_search_for_extrema(void **state)
 static void test_a_factor_on_an_axis_keeps_the_search_for_extrema(void **state)
 {
     static const char job[] =
-        "`z`: {`ddz`: `-(k + b*cos(2*t))*z/m`, `t`: 20}, `output`: {`top`: `k*max(abs(z))`}, "
+        "`equations`: `x'' = -(k + b*cos(2*t))*x/m`, " UNIT "`t`: 20, "
+        "`output`: {`top`: `k*max(abs(x))`}, "
         "`grid`: {`m`: [3], `k`: {`from`: 1.5, `to`: 3, `count`: 1000}, `b`: [0.1, 0.2]}";
     struct rig r;
     (void)state;
@@ -307,8 +259,8 @@ static void test_a_factor_on_an_axis_keeps_the_search_for_extrema(void **state)
 static void test_a_long_span_keeps_the_search_for_extrema(void **state)
 {
     static const char job[] =
-        "`w`: `cos(2*t)`, `z`: {`t`: 7000}, `output`: {`top`: `max(abs(z))`}, `grid`: {`q`: "
-        "[0.1, 0.2], `a`: {`from`: 1.5, `to`: 3, `count`: 1000}}";
+        COSINE UNIT "`t`: 7000, `output`: {`top`: `max(abs(x))`}, `grid`: {`q`: "
+                    "[0.1, 0.2], `a`: {`from`: 1.5, `to`: 3, `count`: 1000}}";
     struct rig r;
     (void)state;
     rig_init_members(&r, job);
@@ -322,22 +274,17 @@ static void test_a_long_curve_takes_little_memory(void **state)
 {
     enum { TIMES = 40000 };
     static double t[TIMES], z[TIMES];
-    static float error[2][TIMES];
+    static float error[TIMES];
     struct rig r;
-    struct err err;
-    uint8_t status;
     (void)state;
     for (size_t i = 0; i < TIMES; i++)
         t[i] = (double)i / 512;
-    rig_init_members(&r, "`w`: `1`, `z`: {`t`: 80}, `output`: {`F`: `z(80)`}, "
+    rig_init_members(&r, "`equations`: `x'' + (a + q)*x = 0`, " UNIT "`t`: 80, "
+                         "`output`: {`F`: `x(80)`}, "
                          "`tolerance`: 1e-14, " CHART);
-    const struct curve_values curve = {z, NULL, error[0], error[1]};
-    assert_int_equal(
-        executor_trajectory(&r.executor, (const double[]){9, 7}, TIMES, t, &curve, &status, &err),
-        0);
+    rig_solve_curve(&r, (const double[]){9, 7}, TIMES, t, z, error);
     for (size_t i = 0; i < TIMES; i++)
-        assert_true(fabs(z[i] - cos(4 * t[i])) <= (double)error[0][i] + 1e-15 &&
-                    error[0][i] < 1e-11F);
+        assert_true(fabs(z[i] - cos(4 * t[i])) <= (double)error[i] + 1e-15 && error[i] < 1e-11F);
     assert_in_range(r.executor.arena.peak_bytes, 1, 64 << 20);
     rig_fini(&r);
 }
@@ -346,13 +293,9 @@ static void solve_long_curve(struct rig *r, double q, double a)
 {
     enum { TIMES = 600 };
     static double t[TIMES], z[TIMES];
-    const double at[] = {q, a};
-    struct err err;
-    uint8_t status;
     for (size_t i = 0; i < TIMES; i++)
         t[i] = (double)i;
-    const struct curve_values curve = {.z = z};
-    assert_int_equal(executor_trajectory(&r->executor, at, TIMES, t, &curve, &status, &err), 0);
+    rig_solve_curve(r, (const double[]){q, a}, TIMES, t, z, NULL);
     assert_true(fabs(z[TIMES - 1] - cos(sqrt(a + q) * t[TIMES - 1])) < 1e-10);
 }
 
@@ -360,7 +303,8 @@ static void test_long_curves_off_the_grid(void **state)
 {
     struct rig r;
     (void)state;
-    rig_init_members(&r, "`w`: `1`, `z`: {`t`: 600}, `output`: {`F`: `z(600)`}, "
+    rig_init_members(&r, "`equations`: `x'' + (a + q)*x = 0`, " UNIT "`t`: 600, "
+                         "`output`: {`F`: `x(600)`}, "
                          "`tolerance`: 1e-14, " CHART);
     solve_long_curve(&r, 9, 7);
     solve_long_curve(&r, 10, 8);
@@ -375,9 +319,7 @@ int main(void)
         cmocka_unit_test(test_a_table_may_have_factors_and_offsets),
         cmocka_unit_test(test_other_equations_are_not_taken_for_it),
         cmocka_unit_test(test_many_small_slices_are_solved_as_a_model),
-        cmocka_unit_test(test_nonlinear_equations_are_solved_as_a_model),
         cmocka_unit_test(test_a_swept_background_reaches_a_tight_tolerance),
-        cmocka_unit_test(test_a_pole_of_w_is_refused_despite_switches),
         cmocka_unit_test(test_a_job_too_long_for_the_propagator_is_solved_as_a_model),
         cmocka_unit_test(test_constant_coefficients_keep_the_search_for_extrema),
         cmocka_unit_test(test_a_factor_on_an_axis_keeps_the_search_for_extrema),

@@ -59,9 +59,6 @@ static void test_outputs(void **state)
     assert_output(OSCILLATOR "to: 10; when hit: x < 0; set x': -x'; out: count(hit)", 3);
     assert_output("x' = 100*x; start x: -1; out: lnabs(x(10))", 1000);
     assert_output("u' = (100 + i)*u; start u: 1; out: lnabs(u(10))", 1000);
-    assert_output("z'' = 1 - z; let dz: z'; response:; start z: 1; start z': 0; "
-                  "out: z1(1) + dz2(2) + lnabs(3) + dz(1)",
-                  cos(1) + cos(2));
     assert_int_equal(solve(OSCILLATOR "to: 10; out: 0*x", 1, 1).length, 11);
     assert_int_equal(solve(OSCILLATOR "to: 10; out: section(x, x' < 0, 3) - x(0)", 1, 1).length, 3);
 }

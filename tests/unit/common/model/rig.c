@@ -54,7 +54,6 @@ static void add_item(struct rig *r, const char *kind, struct model_text text)
         d->arrays = (struct model_texts){arrays, 2};
     } else if (text.name == NULL) {
         d->starts_periodic |= strcmp(kind, "periodic") == 0;
-        d->response = strcmp(kind, "response") == 0 ? "z" : d->response;
     } else if (strcmp(kind, "index") == 0) {
         append(&d->indices, r->index, text);
     } else if (strcmp(kind, "let") == 0) {

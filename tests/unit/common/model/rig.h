@@ -6,8 +6,8 @@
  *     x'' = -k*x; let k: 2; start x: 1; start x': 0; to: 10; out: x(10)
  *
  * An item without a colon is an equation. The others are "let NAME", "start NAME", "atol NAME",
- * "atol", "from", "to", "period", "out", "when NAME", "stop NAME", "set NAME" (of the last event),
- * "periodic" and "response". There are 11 times if "to" is given. The parameters are a and q. The
+ * "atol", "from", "to", "period", "out", "when NAME", "stop NAME", "set NAME" (of the last event)
+ * and "periodic". There are 11 times if "to" is given. The parameters are a and q. The
  * table W is x^2 on [0, 100], and the table J jumps at 1.
  *
  * For arrays there are "index NAME", "out NAME", and "numbers", which defines the vector V = (1, 0,

@@ -3,9 +3,11 @@
 
 #include <stdio.h>
 
-#define MATHIEU "'w': 'cos(2*t)', 'z': {'t': 10}"
-#define FORCED  "'z': {'ddz': 'cos(t) - (a + q*cos(2*t))*z', 'start': [0, 0], 't': 10}"
-#define VALUE   "{'F': 'z(10)'}"
+#define START   "`start`: {`z`: 1, `z'`: 0}, `t`: 10"
+#define MATHIEU "`equations`: `z'' + (a + q*cos(2*t))*z = 0`, " START
+#define FORCED                                                                                     \
+    "`equations`: `z'' + (a + q*cos(2*t))*z = cos(t)`, `start`: {`z`: 0, `z'`: 0}, `t`: 10"
+#define VALUE "{`F`: `z(10)`}"
 
 static const struct choice {
     const char *equation, *output;
@@ -16,34 +18,33 @@ static const struct choice {
 } choices[] = {
     {MATHIEU, VALUE, 300, 0, "tile interpolation", NULL, NULL},
     {MATHIEU, VALUE, 5, 0, "polynomial propagator", NULL, "no time would be saved"},
-    {MATHIEU ", 'solver': 'tile'", VALUE, 5, 0, "tile interpolation", NULL, NULL},
-    {MATHIEU ", 'solver': 'point'", VALUE, 300, 0, "polynomial propagator", NULL,
+    {MATHIEU ", `solver`: `tile`", VALUE, 5, 0, "tile interpolation", NULL, NULL},
+    {MATHIEU ", `solver`: `point`", VALUE, 300, 0, "polynomial propagator", NULL,
      "each point separately"},
     {MATHIEU, VALUE, 5, 1e8, "phase function", NULL, "too many oscillations"},
-    {"'w': {'is': 'cos(2*t)', 'period': 'pi'}, 'z': {}", "['nu']", 300, 0, "polynomial propagator",
-     NULL, "nu requires counting"},
-    {MATHIEU, "{'m': 'max(abs(z))'}", 20, 0, "polynomial propagator", "turning points",
+    {MATHIEU ", `period`: `pi`", "[`nu`]", 300, 0, "polynomial propagator", NULL,
+     "nu requires counting"},
+    {MATHIEU, "{`m`: `max(abs(z))`}", 20, 0, "polynomial propagator", "turning points",
      "no output"},
-    {MATHIEU, "{'m': 'mean(z^2)'}", 5, 0, "Taylor series", NULL, "step-by-step"},
-    {"'y': {'ddy': '-sin(y)', 'start': [1, 0]}, 'z': {'ddz': '-(a + y + q*y^2)*z', 't': 5}",
-     "{'m': 'max(z)'}", 5, 0, "polynomial propagator", "Taylor", "no output"},
+    {MATHIEU, "{`m`: `mean(z^2)`}", 5, 0, "Taylor series", NULL, "step-by-step"},
+    {"`equations`: [`y'' = -sin(y)`, `z'' = -(a + y + q*y^2)*z`], "
+     "`start`: {`y`: 1, `y'`: 0, `z`: 1, `z'`: 0}, `t`: 5",
+     "{`m`: `max(z)`}", 5, 0, "Taylor series", NULL, "step-by-step"},
     {FORCED, VALUE, 5, 0, "Taylor series", NULL, "on such a small grid"},
     {FORCED, VALUE, 30, 0, "polynomial propagator", NULL, "no time would be saved"},
-    {FORCED, "{'m': 'max(z)'}", 30, 0, "Taylor series", NULL, "step-by-step"},
-    {FORCED ", 'solver': 'tile'", "{'m': 'max(z)'}", 30, 0, "polynomial propagator", "Taylor",
+    {FORCED, "{`m`: `max(z)`}", 30, 0, "Taylor series", NULL, "step-by-step"},
+    {FORCED ", `solver`: `tile`", "{`m`: `max(z)`}", 30, 0, "polynomial propagator", "Taylor",
      "no output"},
-    {"'z': {'ddz': '-a*sin(z) + q', 'start': [1, 0], 't': 10}", VALUE, 5, 0, "Taylor series", NULL,
+    {"`equations`: `z'' = -a*sin(z) + q`, " START, VALUE, 5, 0, "Taylor series", NULL,
      "is nonlinear"},
 };
 
 static void write_job(const struct choice *c, char *text, size_t size)
 {
     snprintf(text, size,
-             "{%s, 'output': %s, 'grid': {'q': {'from': 0, 'to': 1, 'count': %d},"
-             " 'a': {'from': %.17g, 'to': %.17g, 'count': %d}}}",
+             "{%s, `output`: %s, `grid`: {`q`: {`from`: 0, `to`: 1, `count`: %d},"
+             " `a`: {`from`: %.17g, `to`: %.17g, `count`: %d}}}",
              c->equation, c->output, c->side, c->a_from, c->a_from + 4, c->side);
-    for (char *at = text; (at = strchr(at, '\'')) != NULL;)
-        *at = '"';
 }
 
 static const char *find_reason(const struct plan_summary *summary, const char *method)

@@ -4,8 +4,10 @@
 #include <math.h>
 #include <stdio.h>
 
-#define HARMONIC       "'z': {'ddz': '-4*z', 'start': [1, 0], 't': 10}"
-#define CONSTANT(c, d) "'z': {'ddz': '-" #d "*dz - " #c "*z', 'period': 2}"
+#define JOB(rhs, z, dz, t)                                                                         \
+    "`equations`: `z'' = " rhs "`, `start`: {`z`: " #z ", `z'`: " #dz "}, `t`: " #t
+#define HARMONIC       JOB("-4*z", 1, 0, 10)
+#define CONSTANT(c, d) "`equations`: `z'' = -" #d "*z' - " #c "*z`, `period`: 2"
 
 static double solve(const char *equation, const char *output, uint8_t *status, char reason[400])
 {
@@ -13,10 +15,8 @@ static double solve(const char *equation, const char *output, uint8_t *status, c
     struct rig r;
     struct err err;
     double value;
-    snprintf(text, sizeof text, "{%s, 'output': {'x': '%s'}, 'solver': 'gsl', 'tolerance': 1e-11}",
+    snprintf(text, sizeof text, "{%s, `output`: {`x`: `%s`}, `solver`: `gsl`, `tolerance`: 1e-11}",
              equation, output);
-    for (char *at = text; (at = strchr(at, '\'')) != NULL;)
-        *at = '"';
     rig_init(&r, text);
     assert_false(r.job->errors);
     const struct plan_summary *plan = &r.report.summary;
@@ -59,20 +59,19 @@ static void test_values(void **state)
     const double slow = 2 / (1e6 + sqrt(1e12 - 4)), fast = 1 / slow;
     const struct known known[] = {
         {HARMONIC, "z(10)", cos(20)},
-        {HARMONIC, "dz2(3)", cos(6)},
-        {"'z': {'ddz': '1e4*z', 't': 50}", "lnabs(50)", 5000 - M_LN2},
-        {"'z': {'ddz': '-200*dz - 1e4*z', 't': 50}", "lnabs(50)", log(5001) - 5000},
-        {"'z': {'ddz': 'step(t - 1) - z', 'start': [0, 0], 't': 3}", "z(3)", 1 - cos(2)},
-        {"'z': {'ddz': '1e9 - z', 'start': [0, 0], 't': 3}", "z1(3)", cos(3)},
-        {"'z': {'ddz': '2*z^3', 'start': [1, -1], 't': 3}", "z(3)", 0.25},
-        {"'z': {'ddz': '-1e6*dz - z', 't': 1e5}", "z(1e5)",
-         exp(-slow * 1e5) * fast / (fast - slow)},
-        {"'y': {'f': '1', 't': [0, 9], 'start': [0, 1]},"
-         " 'z': {'ddz': 'y', 'start': [0, 0], 't': [1, 3]}",
-         "dz(3)", cos(1) - cos(3)},
-        {"'w': {'table': {'t': [0, 1, 3], 'w': [0, 2, 0]}, 'interpolation': 'linear'},"
-         " 'z': {'ddz': 'w - z^2*0', 'start': [0, 0], 't': 3}",
-         "dz(3)", 3},
+        {JOB("-4*z", 1, `i`, 10), "im(z'(3))", cos(6)},
+        {JOB("1e4*z", 1, 0, 50), "lnabs(z(50))", 5000 - M_LN2},
+        {JOB("-200*z' - 1e4*z", 1, 0, 50), "lnabs(z(50))", log(5001) - 5000},
+        {JOB("step(t - 1) - z", 0, 0, 3), "z(3)", 1 - cos(2)},
+        {JOB("1e9 - z", 0, 0, 3), "z(3)/1e9", 1 - cos(3)},
+        {JOB("2*z^3", 1, -1, 3), "z(3)", 0.25},
+        {JOB("-1e6*z' - z", 1, 0, 1e5), "z(1e5)", exp(-slow * 1e5) * fast / (fast - slow)},
+        {"`equations`: [`y'' = -y`, `z'' = (t > 1)*y`],"
+         " `start`: {`y`: 0, `y'`: 1, `z`: 0, `z'`: 0}, `t`: 3",
+         "z'(3)", cos(1) - cos(3)},
+        {"`data`: {`W`: {`table`: {`t`: [0, 1, 3], `w`: [0, 2, 0]}, `interpolation`: "
+         "`linear`}}, " JOB("W(t)", 0, 0, 3),
+         "z'(3)", 3},
     };
     (void)state;
     check_all(known, sizeof known / sizeof *known);
@@ -81,13 +80,10 @@ static void test_values(void **state)
 static void test_narrow_pulses(void **state)
 {
     const struct known known[] = {
-        {"'z': {'ddz': '1000*step(t - 5.1)*step(5.101 - t)', 'start': [1, 0], 't': 10}", "dz(10)",
-         1},
-        {"'z': {'ddz': '1e4*exp(-((t - 5.123)/1e-4)^2)', 'start': [1, 0], 't': 10}", "dz(10)",
-         sqrt(M_PI)},
-        {"'w': '1e3*sech((t - 6)/1e-3)', 'z': {'ddz': 'w', 'start': [1, 0], 't': 10}", "dz(10)",
-         M_PI},
-        {"'z': {'ddz': 'step(sin(t) - cos(0.001))', 'start': [1, 0], 't': 10}", "dz(10)", 0.004},
+        {JOB("1000*step(t - 5.1)*step(5.101 - t)", 1, 0, 10), "z'(10)", 1},
+        {JOB("1e4*exp(-((t - 5.123)/1e-4)^2)", 1, 0, 10), "z'(10)", sqrt(M_PI)},
+        {JOB("1e3*sech((t - 6)/1e-3)", 1, 0, 10), "z'(10)", M_PI},
+        {JOB("step(sin(t) - cos(0.001))", 1, 0, 10), "z'(10)", 0.004},
     };
     (void)state;
     check_all(known, sizeof known / sizeof *known);
@@ -97,17 +93,15 @@ static void test_narrow_pulses(void **state)
 static void test_cancellation_at_the_start(void **state)
 {
     const struct known known[] = {
-        {"'z': {'ddz': 'cos(t) - z', 'start': [1, 0], 't': 10}", "z(10)", cos(10) + 5 * sin(10)},
-        {"'z': {'ddz': '1 - cos(t) - z', 'start': [0, 0], 't': 10}", "z(10)",
-         1 - cos(10) - 5 * sin(10)},
-        {"'z': {'ddz': 'cos(t - 1e4) - z', 'start': [1, 0], 't': [1e4, 10010]}", "z(10010)",
-         cos(10) + 5 * sin(10)},
+        {JOB("cos(t) - z", 1, 0, 10), "z(10)", cos(10) + 5 * sin(10)},
+        {JOB("1 - cos(t) - z", 0, 0, 10), "z(10)", 1 - cos(10) - 5 * sin(10)},
+        {"`equations`: `z'' = cos(t - 1e4) - z`, `start`: {`z`: 1, `z'`: 0}, `t`: [1e4, 10010]",
+         "z(10010)", cos(10) + 5 * sin(10)},
     };
     (void)state;
     check_all(known, sizeof known / sizeof *known);
 }
 
-/* w.period repeats w, but z.period says nothing about a forcing term. */
 static void test_periods(void **state)
 {
     const struct known known[] = {
@@ -117,12 +111,9 @@ static void test_periods(void **state)
         {CONSTANT(9, 0.2), "mu", -0.1},
         {CONSTANT(-1e6, 0), "mu", 1000},
         {CONSTANT(-1, 0), "stable", -1},
-        {"'w': {'is': '4 + 0*t', 'period': 1}, 'z': {'ddz': '-w*z'}", "z(1000.25)", cos(2000.5)},
-        {"'w': {'is': 't', 'period': 1, 'breaks': [1]},"
-         " 'z': {'ddz': 'w', 'start': [0, 0], 't': [0, 1]}",
-         "dz(5.5)", 2.625},
-        {"'z': {'ddz': 'sin(t)', 'start': [0, 0], 't': 10, 'period': '2*pi'}", "dz(10)",
-         1 - cos(10)},
+        {JOB("-4*z", 1, 0, 1) ", `period`: 1", "z(1000.25)", cos(2000.5)},
+        {JOB("mod(t, 1)", 0, 0, 1) ", `period`: 1", "z'(5.5)", 2.625},
+        {JOB("sin(t)", 0, 0, 10) ", `period`: `2*pi`", "z'(10)", 1 - cos(10)},
     };
     (void)state;
     check_all(known, sizeof known / sizeof *known);
@@ -132,8 +123,8 @@ static void test_reductions(void **state)
 {
     const double graze = acos(0.999999) / 2;
     const struct known known[] = {
-        {HARMONIC, "max(dz)", 2},
-        {HARMONIC, "min(z + dz, 1 < t < 5)", -sqrt(5)},
+        {HARMONIC, "max(z')", 2},
+        {HARMONIC, "min(z + z', 1 < t < 5)", -sqrt(5)},
         {HARMONIC, "max(z, 0.1 < t < 1)", cos(0.2)},
         {HARMONIC, "mean(z^2)", 0.5 + sin(40) / 80},
         {HARMONIC, "mean(cos(300*t), t > 1)", (sin(3000) - sin(300)) / 2700},
@@ -152,14 +143,12 @@ static void test_reductions(void **state)
 static void test_sticking(void **state)
 {
     (void)state;
-    check_all(
-        &(struct known){"'z': {'ddz': '-z - sign(dz)', 'start': [2.5, 0], 't': 9}", "z(9)", -0.5},
-        1);
+    check_all(&(struct known){JOB("-z - sign(z')", 2.5, 0, 9), "z(9)", -0.5}, 1);
 }
 
 static void test_failures_have_reasons(void **state)
 {
-    static const char pole[] = "'z': {'ddz': '2*z^3', 'start': [1, 1], 't': 3}";
+    static const char pole[] = JOB("2*z^3", 1, 1, 3);
     char reason[400];
     uint8_t status;
     (void)state;

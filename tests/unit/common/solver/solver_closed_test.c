@@ -1,6 +1,6 @@
 /* The solver against what is known in closed form, by every method: free motion, Airy's,
  * Euler's, Meissner's, Lame's and Mathieu's equations, and the Wronskian. No other integrator takes
- * part. */
+ * part. With z = 1 and z' = i at the start, re(z) and im(z) are the fundamental solutions. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -44,7 +44,7 @@ static void free_motion(enum hill_method method)
     job_init(&j, 0, 4, 9, -4, 60, 129);
     j.spec.tolerance = 1e-12;
     j.spec.method = method;
-    j.outputs[1] = (struct output_text){"D", "dz(t[157])"};
+    j.outputs[1] = (struct output_text){"D", "z'(t[157])"};
     j.spec.output_count = 2;
     job_run(&j);
     for (size_t i = 0; i < j.spec.a_count; i++) { /* the row q = 0 */
@@ -94,13 +94,12 @@ static void euler(enum hill_method method)
     double times[] = {0, 999};
     job_init(&j, 1e3, 1e6, 12, 0, 0, 1);
     j.spec.w = "1/(1 + t)^2";
-    j.spec.w_to = 999;
     j.spec.times = times;
     j.spec.time_count = 2;
     j.spec.tolerance = 1e-12;
     j.spec.method = method;
     j.outputs[0].text = "z(t[1])";
-    j.outputs[1] = (struct output_text){"D", "dz(t[1])"};
+    j.outputs[1] = (struct output_text){"D", "z'(t[1])"};
     j.spec.output_count = 2;
     job_run(&j);
     for (size_t i = 0; i < 12; i++) {
@@ -121,18 +120,16 @@ static void euler(enum hill_method method)
  * Winkler, Hill's Equation, 8.2). */
 static void meissner(enum hill_method method)
 {
-    static const double jump = 1;
     struct solver_job j;
     job_init(&j, -3, 3, 25, -1, 12, 53);
     j.spec.w = "1 - 2*floor(t)";
-    j.spec.w_to = 2;
     j.spec.time_count = 41; /* 0 .. 2 */
-    j.spec.breaks = &jump;
-    j.spec.break_count = 1;
     j.spec.tolerance = 1e-12;
     j.spec.method = method;
-    j.outputs[0].text = "(z1(2) + dz2(2))/2";
-    j.outputs[1] = (struct output_text){"M", "abs(z1(2)) + abs(dz2(2)) + abs(z2(2)) + abs(dz1(2))"};
+    j.spec.z_start[1] = "i";
+    j.outputs[0].text = "(re(z(2)) + im(z'(2)))/2";
+    j.outputs[1] = (struct output_text){
+        "M", "abs(re(z(2))) + abs(im(z'(2))) + abs(im(z(2))) + abs(re(z'(2)))"};
     j.spec.output_count = 2;
     job_run(&j);
     for (size_t i = 0; i < 25 * 53; i++) {
@@ -161,12 +158,12 @@ static void lame(enum hill_method method)
     }
     job_init(&j, 0, 10, 81, -0.5, 0.5, 3);
     j.spec.w = w;
-    j.spec.w_to = period;
     j.spec.times = times;
     j.spec.time_count = 2;
     j.spec.tolerance = 1e-12;
     j.spec.method = method;
-    j.outputs[0].text = "(z1(t[1]) + dz2(t[1]))/2";
+    j.spec.z_start[1] = "i";
+    j.outputs[0].text = "(re(z(t[1])) + im(z'(t[1])))/2";
     job_run(&j);
     assert_true(j.a[1] == 0);
     for (size_t i = 0; i < 81; i++)
@@ -195,10 +192,10 @@ static void characteristic(enum hill_method method, char kind, int m, double q)
     j.a[2] = a + h;
     j.spec.times = times;
     j.spec.time_count = 2;
-    j.spec.w_to = M_PI;
     j.spec.tolerance = 1e-13;
     j.spec.method = method;
-    j.outputs[0].text = "z1(t[1]) + dz2(t[1])";
+    j.spec.z_start[1] = "i";
+    j.outputs[0].text = "re(z(t[1])) + im(z'(t[1]))";
     job_run(&j);
     double slope = (j.field[0][2] - j.field[0][0]) / (2 * h);
     double off = fabs(j.field[0][1] - want), allowed = 1e-10 + 4 * U * fabs(a * slope);
@@ -226,25 +223,25 @@ static void mathieu(enum hill_method method)
 static void determinant(enum hill_method method)
 {
     static const struct {
-        const char *f, *w;
+        const char *background, *w;
         double last;
-    } drives[] = {
-        {NULL, "cos(2*t)", 7.85}, {"1 + 0.3*cos(1.7*t)", "y", 10}, {"1 + 0.05*t", "y^2", 40}};
+    } drives[] = {{NULL, "cos(2*t)", 7.85},
+                  {"y'' + (1 + 0.3*cos(1.7*t))*y = 0", "y", 10},
+                  {"y'' + (1 + 0.05*t)*y = 0", "y^2", 40}};
     for (size_t d = 0; d < sizeof drives / sizeof *drives; d++) {
         struct solver_job j;
         double times[] = {0, drives[d].last};
         job_init(&j, -2, 4, 25, -2, 12, 57);
-        j.spec.f = drives[d].f;
+        j.spec.background[0] = drives[d].background;
         j.spec.w = drives[d].w;
-        j.spec.y_to = j.spec.w_to = drives[d].last;
         j.spec.y_start[0] = 1;
         j.spec.times = times;
         j.spec.time_count = 2;
         j.spec.tolerance = 1e-12;
         j.spec.method = method;
-        j.outputs[0].text = "z1(t[1])*dz2(t[1]) - z2(t[1])*dz1(t[1])";
-        j.outputs[1] =
-            (struct output_text){"M", "z1(t[1])^2 + dz2(t[1])^2 + z2(t[1])^2 + dz1(t[1])^2"};
+        j.spec.z_start[1] = "i";
+        j.outputs[0].text = "re(z(t[1]))*im(z'(t[1])) - im(z(t[1]))*re(z'(t[1]))";
+        j.outputs[1] = (struct output_text){"M", "abs(z(t[1]))^2 + abs(z'(t[1]))^2"};
         j.spec.output_count = 2;
         job_run(&j);
         for (size_t i = 0; i < 25 * 57; i++)
@@ -265,11 +262,11 @@ static void solve_in_units(double unit, enum hill_method method, struct solver_j
     times[1] = unit;
     snprintf(text[0], sizeof text[0], "cos(t*%.17g)", 2 * rate);
     snprintf(text[1], sizeof text[1], "z(%.17g)", 0.7 * period);
-    snprintf(text[2], sizeof text[2], "dz(%.17g)*%.17g", 20.5 * period, unit);
+    snprintf(text[2], sizeof text[2], "z'(%.17g)*%.17g", 20.5 * period, unit);
     snprintf(text[3], sizeof text[3], "mu*%.17g", unit);
     job_init(j, -3 * rate * rate, 3 * rate * rate, 9, -rate * rate, 8 * rate * rate, 33);
     j->spec.w = text[0];
-    j->spec.w_to = j->spec.period = period;
+    j->spec.period = period;
     j->spec.times = times;
     j->spec.time_count = 2;
     j->spec.method = method;
@@ -316,8 +313,6 @@ static void forced(enum hill_method method)
     j.spec.tolerance = 1e-12;
     j.spec.method = method;
     j.outputs[0].text = "z(8)";
-    j.outputs[1] = (struct output_text){"Z", "z1(8)"}; /* knows of no force */
-    j.spec.output_count = 2;
     job_run(&j);
     for (size_t i = 0; i < 9 * 130; i++) {
         double q = j.q[i / 130], a = j.a[i % 130], c, s, apart = a - om * om;
@@ -325,7 +320,6 @@ static void forced(enum hill_method method)
         if (fabs(apart) < 0.05)
             continue; /* here the formula loses digits */
         check_close(&j, 0, i, 0.5 * (1 - c) / a + q * (cos(om * T) - c) / apart, 1 + q);
-        check_close(&j, 1, i, c, 1);
     }
     job_fini(&j);
 }

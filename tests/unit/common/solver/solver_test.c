@@ -46,10 +46,10 @@ static void test_slow_steps(void **state)
     double T = 600, a = 1e-10;
     job_init(&j, 0, 0, 1, a, a, 1);
     j.spec.w = "cos(t)";
-    j.spec.w_to = j.times[200] = T;
+    j.times[200] = T;
     j.spec.z_start[0] = "0";
     j.spec.z_start[1] = "1";
-    j.outputs[0].text = "dz(600)";
+    j.outputs[0].text = "z'(600)";
     job_run(&j);
     job_check(&j, 0, 0, cos(sqrt(a) * T), 4 * 0x1p-53);
     job_fini(&j);
@@ -87,15 +87,13 @@ static void swing(double k, double t, double *z, double *dz)
     *dz = -k * n * before + c * *dz;
 }
 
-/* A square wave, its jumps announced or not. */
-static void square_wave(size_t break_count)
+/* A square wave, whose jumps cost nothing but a joint. */
+static void test_meissner(void **state)
 {
-    static const double jumps[] = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11};
+    (void)state;
     struct solver_job j;
     job_init(&j, -2, 2, 9, -1, 6, 29);
     j.spec.w = "1 - 2*floor(t - 2*floor(t/2))";
-    j.spec.breaks = jumps;
-    j.spec.break_count = break_count;
     j.spec.tolerance = 1e-11;
     j.outputs[0].text = "z(7.85)";
     job_run(&j);
@@ -105,17 +103,8 @@ static void square_wave(size_t break_count)
             swing(a + (k % 2 == 0 ? q : -q), k < 7 ? 1 : 0.85, &z, &dz);
         check_point(&j, i, z, 1 + hypot(z, dz / fmax(1, sqrt(fabs(a) + fabs(q)))));
     }
-    /* Announced jumps cost nothing but a joint. */
-    if (break_count > 0)
-        assert_true(j.sweep->ivp.drive->w.count == 12);
+    assert_int_equal(j.sweep->ivp.drive->w.count, 8);
     job_fini(&j);
-}
-
-static void test_meissner(void **state)
-{
-    (void)state;
-    square_wave(11);
-    square_wave(0);
 }
 
 /* z'' + 2 g z' + (a + u) z = 0 with constant coefficients, and v scaling a. */
@@ -152,8 +141,8 @@ static void test_damping_in_time(void **state)
     j.spec.damping = "t";
     j.spec.u = "1/2 + t^2/4";
     j.spec.tolerance = plain.spec.tolerance = 1e-12;
-    j.outputs[0].text = "lnabs(t[157])";
-    plain.outputs[0].text = "lnabs(t[157])";
+    j.outputs[0].text = "lnabs(z(t[157]))";
+    plain.outputs[0].text = "lnabs(z(t[157]))";
     job_run(&j);
     job_run(&plain);
     for (size_t i = 0; i < 5 * 13; i++) {
@@ -165,28 +154,32 @@ static void test_damping_in_time(void **state)
     job_fini(&plain);
 }
 
-/* Complex modes: start values that depend on the point, and the Wronskian of what comes out. */
+/* Start values that depend on the point, against the fundamental solutions and their Wronskian. */
 static void test_start_values(void **state)
 {
     (void)state;
-    struct solver_job j;
+    struct solver_job j, pair;
     job_init(&j, 0, 4, 7, 1, 7, 70);
+    job_init(&pair, 0, 4, 7, 1, 7, 70);
     j.spec.z_start[0] = "1/sqrt(2*sqrt(a))";
     j.spec.z_start[1] = "q - a";
-    j.outputs[0].text = "z1(7.3)*dz2(7.3) - dz1(7.3)*z2(7.3) - 1";
-    j.outputs[1] =
-        (struct output_text){"G", "z(7.3) - (z1(7.3)/sqrt(2*sqrt(a)) + (q - a)*z2(7.3))"};
-    j.outputs[2] = (struct output_text){"H", "z(0) - 1/sqrt(2*sqrt(a)) + dz(0) - (q - a)"};
-    j.spec.output_count = 3;
+    j.outputs[0].text = "z(7.3)";
+    j.outputs[1] = (struct output_text){"H", "z(0) - 1/sqrt(2*sqrt(a)) + z'(0) - (q - a)"};
+    pair.spec.z_start[1] = "i";
+    pair.outputs[0].text = "re(z(7.3))/sqrt(2*sqrt(a)) + (q - a)*im(z(7.3))";
+    pair.outputs[1] = (struct output_text){"W", "im(conj(z(7.3))*z'(7.3))"};
+    j.spec.output_count = pair.spec.output_count = 2;
     job_run(&j);
+    job_run(&pair);
     for (size_t i = 0; i < 7 * 70; i++) {
-        for (int k = 0; k < 3; k++) {
-            assert_true(fabs(j.field[k][i]) <= (double)j.error[k][i]);
-            assert_true(fabs(j.field[k][i]) < 1e-8 * 100);
-        }
-        assert_int_equal(j.status[i], POINT_DONE);
+        job_check_apart(&j, &pair, 0, i);
+        assert_true(fabs(j.field[0][i] - pair.field[0][i]) < 1e-6);
+        job_check(&j, 1, i, 0, 1e-6);
+        job_check(&pair, 1, i, 1, 1e-6);
+        assert_true(j.status[i] == POINT_DONE && pair.status[i] == POINT_DONE);
     }
     job_fini(&j);
+    job_fini(&pair);
 }
 
 /* Every number is the point's own: whatever block it comes in. */
@@ -223,16 +216,16 @@ static void test_blocks(void **state)
 }
 
 /* The same bits from every instruction set, through rescaling, both levels and all vectors. */
-static void test_instruction_sets(void **state)
+static void compare_instruction_sets(const char *velocity, const char *const outputs[3])
 {
-    (void)state;
     static const enum isa names[] = {ISA_AVX2, ISA_AVX512};
     struct solver_job j;
     size_t n = 11 * 150;
     job_init(&j, 0, 40, 11, -900, 70, 150);
     j.spec.tolerance = 1e-11;
-    j.outputs[1] = (struct output_text){"G", "dz(9.99) + z2(3)*dz1(4)"};
-    j.outputs[2] = (struct output_text){"L", "lnabs(9.99)"};
+    j.spec.z_start[1] = velocity;
+    for (int k = 0; k < 3; k++)
+        j.outputs[k] = (struct output_text){"F", outputs[k]};
     j.spec.output_count = 3;
     job_create(&j);
     job_solve_with(&j, ISA_PORTABLE);
@@ -260,6 +253,13 @@ static void test_instruction_sets(void **state)
     job_fini(&j);
 }
 
+static void test_instruction_sets(void **state)
+{
+    (void)state;
+    compare_instruction_sets("0", (const char *[]){"z(t[157])", "z'(9.99)", "lnabs(z(9.99))"});
+    compare_instruction_sets("i", (const char *[]){"re(z(7))", "im(z(3))*re(z'(4))", "im(z'(9))"});
+}
+
 /* cosh(sqrt(-a) T) with sqrt(-a) T up to 1600: the field overflows, its logarithm does not. */
 static void test_overflow(void **state)
 {
@@ -269,10 +269,9 @@ static void test_overflow(void **state)
     job_init(&j, 0, 0, 1, -1600, -100, 16);
     j.spec.times = times;
     j.spec.time_count = 3;
-    j.spec.w_to = 40;
     j.outputs[0].text = "-z(40)";
-    j.outputs[1] = (struct output_text){"L", "lnabs(40)"};
-    j.outputs[2] = (struct output_text){"E", "lnabs(20)"};
+    j.outputs[1] = (struct output_text){"L", "lnabs(z(40))"};
+    j.outputs[2] = (struct output_text){"E", "lnabs(z(20))"};
     j.spec.output_count = 3;
     job_run(&j);
     for (size_t i = 0; i < 16; i++) {
@@ -305,9 +304,8 @@ static void test_underflow(void **state)
     job_init(&j, 0, 0, 1, 500, 900, 11);
     j.spec.times = times;
     j.spec.time_count = 3;
-    j.spec.w_to = 40;
     j.spec.damping = "40";
-    j.outputs[0].text = "lnabs(40)";
+    j.outputs[0].text = "lnabs(z(40))";
     j.outputs[1] = (struct output_text){"Z", "z(40)"};
     j.spec.output_count = 2;
     job_run(&j);
@@ -417,13 +415,12 @@ static void test_ends(void **state)
         job_init(&j, 0, 4, 3, -2, 7, 5);
         j.spec.times = times;
         j.spec.time_count = 13;
-        j.spec.f = "1 + 0.1*sqrt(12 - t) + 0.1*sqrt(t)";
-        j.spec.y_to = 12;
+        j.spec.background[0] = "y'' + (1 + 0.1*sqrt(12 - t) + 0.1*sqrt(t))*y = 0";
         j.spec.y_start[0] = 1;
         j.spec.w = "y + sqrt(12 - t)*sqrt(t)";
-        j.spec.interpolation = kinds[k];
-        j.spec.knots = 100;
         j.outputs[0].text = "z(t[12]) + z(12)";
+        if (kinds[k] != INTERPOLATION_EXACT)
+            job_tabulate(&j, kinds[k], 100, 12);
         job_run(&j);
         for (size_t i = 0; i < 15; i++)
             assert_int_equal(j.status[i], POINT_DONE);
@@ -432,14 +429,14 @@ static void test_ends(void **state)
     }
 }
 
-static void refused(struct solver_job *j, const char *path)
+static void refused(struct solver_job *j, const char *words)
 {
     struct slice_plan *s;
     struct err err;
     assert_int_equal(text_plan_create(&j->spec, &j->source, &s, &err), -1);
     assert_int_equal(err.code, ERR_JOB_REFUSED);
-    assert_string_equal(err.path, path);
-    assert_true(err.text[0] != '\0');
+    if (strstr(err.text, words) == NULL)
+        fail_msg("\"%s\" does not say \"%s\"", err.text, words);
 }
 
 static void test_refusals(void **state)
@@ -447,27 +444,22 @@ static void test_refusals(void **state)
     (void)state;
     struct solver_job j;
     job_init(&j, 0, 1, 2, 0, 1, 2);
-    j.outputs[0].text = "z(12.5)";
-    refused(&j, "output.F");
     j.outputs[0].text = "z(t[201])";
-    refused(&j, "output.F");
-    j.outputs[0].text = "z(1)";
+    refused(&j, "out of range");
+    j.outputs[0].text = "z(10)";
     j.spec.w = "log(t - 5)";
-    refused(&j, "w.is");
+    refused(&j, "is not finite");
     j.spec.w = "cos(z)";
-    refused(&j, "w.is");
+    refused(&j, "nonlinear");
     j.spec.w = "y";
-    j.spec.f = "1";
-    j.spec.y_to = 11;
-    refused(&j, "y.t[1]");
-    j.spec.y_to = 12;
-    j.spec.f = "1/(t - 3)^2 - 1e9";
-    refused(&j, "y.f");
-    j.spec.f = "1";
+    j.spec.background[0] = "y'' + (1/(t - 3)^2 - 1e9)*y = 0";
+    j.spec.y_start[0] = 1;
+    refused(&j, "singularity at t = 3");
+    j.spec.background[0] = "y'' + y = 0";
     j.spec.damping = "1/(0*t)";
-    refused(&j, "z");
+    refused(&j, "finite");
     j.spec.damping = "1/(t - 3)^2";
-    refused(&j, "z.damping");
+    refused(&j, "t = 3");
     job_fini(&j);
 }
 

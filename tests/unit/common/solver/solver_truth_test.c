@@ -1,6 +1,6 @@
 /* The error contract, point by point against quadruple precision: |error of z| <= tolerance S + 16
  * u kappa, the stated error covers the true one everywhere, and is not much larger than it need be.
- * Every table in tests/truth is a job, solved tile by tile as a worker does, by every method.
+ * Every table in tests/truth has two jobs, solved tile by tile as a worker does, by every method.
  *
  * TRUTH_TABLE=high takes one table alone, TRUTH_SHOW=1 prints what was reached. */
 #include <setjmp.h>
@@ -51,14 +51,22 @@ static int never(void *arg, size_t points_done)
     return 0;
 }
 
-static void solve_table(struct solved *s, const struct truth *truth, double tolerance,
-                        const char *method)
+static enum plan_way plan_of(const struct job *job)
 {
-    char text[sizeof truth->job + 128];
+    struct plan *plan;
+    assert_int_equal(plan_create(job, NULL, &plan, NULL), 0);
+    const enum plan_way way = plan->grid;
+    plan_destroy(plan);
+    return way;
+}
+
+static void solve_table(struct solved *s, const char *keys, double tolerance, const char *method)
+{
+    char text[sizeof((struct truth *)NULL)->job[0] + 128];
     struct err err = {0};
     struct job *job;
     struct buf document = {0};
-    int len = snprintf(text, sizeof text, "%s, \"tolerance\": %g, \"solver\": \"%s\"}", truth->job,
+    int len = snprintf(text, sizeof text, "%s, \"tolerance\": %g, \"solver\": \"%s\"}", keys,
                        tolerance, method);
     if (job_parse(text, (size_t)len, NULL, &job, &err) != 0)
         fail_msg("%s: %s", err.path, err.text);
@@ -68,6 +76,7 @@ static void solve_table(struct solved *s, const struct truth *truth, double tole
     if (job_solver_build(s->solver, &err) != 0)
         fail_msg("%s: %s", err.path, err.text);
     s->job = job_solver_job(s->solver);
+    assert_int_equal(plan_of(s->job), PLAN_SLICES);
     s->tile = calloc(job_tile_count(s->job), sizeof *s->tile);
     for (uint32_t t = 0; t < job_tile_count(s->job); t++) {
         uint32_t points = (uint32_t)job_tile_points(s->job, t);
@@ -121,11 +130,12 @@ static double check_output(const struct place *p, uint32_t k, const struct truth
     return stated / fmax(error, floor);
 }
 
-static double check_row(const struct solved *s, const struct truth_row *r)
+static double check_row(const struct solved *s, const struct solved *of_u,
+                        const struct truth_row *r)
 {
     double tolerance = s->job->tolerance, rounding = 16 * U * r->kappa;
     double size = 1 + hypot(r->z, r->dz / r->omega);
-    struct place p = find(s, r);
+    struct place p = find(s, r), u = find(of_u, r);
     uint8_t status = tile_result_status(p.result)[p.at];
     assert_true(s->job->axis[0].values.values[r->iq] == r->q &&
                 s->job->axis[1].values.values[r->ia] == r->a);
@@ -134,20 +144,21 @@ static double check_row(const struct solved *s, const struct truth_row *r)
         assert_int_equal(status, POINT_LIMITED);
     /* The contract is about z; kappa of the others is not in the tables. */
     check_output(&p, 1, r, r->dz, INFINITY, 0);
-    check_output(&p, 2, r, r->u, INFINITY, 0);
-    check_output(&p, 3, r, r->du, INFINITY, 0);
+    check_output(&u, 0, r, r->u, INFINITY, 0);
+    check_output(&u, 1, r, r->du, INFINITY, 0);
     return check_output(&p, 0, r, r->z, tolerance * size + rounding, 1e-3 * tolerance * size);
 }
 
 static void check_table(const char *name, const struct truth *truth, double tolerance,
                         const char *method)
 {
-    struct solved s = {0};
+    struct solved s = {0}, of_u = {0};
     double ratio[RATIO_MAX];
     int fast = strncmp(name, "fast", 4) == 0 || strcmp(name, "mathieu_long") == 0;
-    solve_table(&s, truth, tolerance, method);
+    solve_table(&s, truth->job[TRUTH_Z], tolerance, method);
+    solve_table(&of_u, truth->job[TRUTH_U], tolerance, method);
     for (size_t n = 0; n < truth->count; n++)
-        ratio[n] = check_row(&s, &truth->row[n]);
+        ratio[n] = check_row(&s, &of_u, &truth->row[n]);
     /* The error of w is only bounded, and it dominates over many oscillations. */
     double sharpness = median(ratio, truth->count), share = tolerance < 1e-10 && fast ? 4 : 1;
     if (sharpness > share * SHARP)
@@ -157,6 +168,7 @@ static void check_table(const char *name, const struct truth *truth, double tole
         print_message("%-14s %-6s %6.0e: stated / true %.3g, median of %zu\n", name, method,
                       tolerance, sharpness, truth->count);
     drop(&s);
+    drop(&of_u);
 }
 
 static void test_table(void **state)
@@ -164,7 +176,7 @@ static void test_table(void **state)
     const char *name = *state;
     struct truth truth;
     truth_read(&truth, name);
-    assert_true(truth.count >= 100 && truth.job[0] == '{');
+    assert_true(truth.count >= 100 && truth.job[TRUTH_U][0] == '{');
     /* Thousands of oscillations are not a matter of tiles. */
     size_t methods = sizeof METHODS / sizeof *METHODS - (strncmp(name, "fast", 4) == 0);
     for (size_t m = 0; m < methods; m++)
@@ -172,8 +184,8 @@ static void test_table(void **state)
             check_table(name, &truth, TOLERANCES[t], METHODS[m]);
 }
 
-/* With an interpolated w the fields are those of the interpolant, and the stated error must reach
- * to the truth of the exact w: that is what no other program tells its user. */
+/* With a table the fields are those of the interpolant. If the table states its errors, those of
+ * the fields must reach to the truth of the exact w. */
 static void check_interpolation(enum interpolation kind, size_t knots, double least)
 {
     struct truth truth;
@@ -181,12 +193,10 @@ static void check_interpolation(enum interpolation kind, size_t knots, double le
     double worst = 0, ratio[RATIO_MAX];
     truth_read(&truth, "driven");
     job_init(&j, 0, 4, 100, -2, 7, 100);
-    j.spec.y_to = 20;
     j.spec.y_start[0] = 1;
-    j.spec.f = "1 + 0.3*cos(1.7*t)";
+    j.spec.background[0] = "y'' + (1 + 0.3*cos(1.7*t))*y = 0";
     j.spec.w = "y";
-    j.spec.interpolation = kind;
-    j.spec.knots = knots;
+    job_tabulate(&j, kind, knots, 12);
     job_run(&j);
     for (size_t n = 0; n < truth.count; n++) {
         const struct truth_row *r = &truth.row[n];

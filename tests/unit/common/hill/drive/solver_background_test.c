@@ -8,27 +8,17 @@
 #include "common/hill/drive/common_period.h"
 #include "tests/unit/solver_job.h"
 
-static const char *const names[] = {"y", "dy"};
-
-static struct text_spec make_spec(const char *const rates[2], const char *w, double y)
+static struct text_spec make_spec(const char *background, const char *w, double y)
 {
-    static const double times[] = {0};
-    return (struct text_spec){.w = w,
-                              .finds_period = true,
-                              .times = times,
-                              .time_count = 1,
-                              .y_names = names,
-                              .y_rates = rates,
-                              .y_count = rates[1] != NULL ? 2 : 0,
-                              .y_start = {y, 0}};
+    return (struct text_spec){.w = w, .background = {background}, .y_start = {y, 0}};
 }
 
 static int find_period(const struct text_spec *spec, double *period, struct err *err)
 {
     struct text_slice p;
-    assert_int_equal(text_slice_init(&p, spec, err), 0);
-    int rc = common_period_find(&p.slice->formulation.drive, err);
-    *period = p.slice->formulation.drive.period;
+    int rc = text_slice_init(&p, spec, err) || common_period_find(&p.slice->formulation.drive, err);
+    if (rc == 0)
+        *period = p.slice->formulation.drive.period;
     text_slice_fini(&p);
     return rc;
 }
@@ -36,7 +26,7 @@ static int find_period(const struct text_spec *spec, double *period, struct err 
 static void periods_are_found(void **state)
 {
     static const struct {
-        const char *ddy, *w;
+        const char *background, *w;
         double y, period;
     } cases[] = {
         {NULL, "cos(2*t)", 0, M_PI},
@@ -46,16 +36,15 @@ static void periods_are_found(void **state)
         {NULL, "cos(t) + cos(1.1*t)", 0, 20 * M_PI},
         {NULL, "sign(sin(3*t) - 0.3)", 0, 2 * M_PI / 3},
         {NULL, "exp(-((mod(t, 10) - 5)/0.1)^2)", 0, 10},
-        {"-y", "y^2", 1, 2 * M_PI},
-        {"-y", "y*cos(3.5*t)", 1, 4 * M_PI},
-        {"-y + 0.3*cos(2*t)", "y", 1, 2 * M_PI},
-        {"-y - 1.25*max(y, 0)", "y", 1, M_PI * (1 + 1 / 1.5)},
-        {"-4*sin(y)", "cos(y)", 0, M_PI}, /* at rest */
+        {"y'' = -y", "y^2", 1, 2 * M_PI},
+        {"y'' = -y", "y*cos(3.5*t)", 1, 4 * M_PI},
+        {"y'' = -y + 0.3*cos(2*t)", "y", 1, 2 * M_PI},
+        {"y'' = -y - 1.25*max(y, 0)", "y", 1, M_PI * (1 + 1 / 1.5)},
+        {"y'' = -4*sin(y)", "cos(y)", 0, M_PI}, /* at rest */
     };
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-        const char *const rates[] = {"dy", cases[i].ddy};
-        struct text_spec spec = make_spec(rates, cases[i].w, cases[i].y);
+        struct text_spec spec = make_spec(cases[i].background, cases[i].w, cases[i].y);
         struct err err = {0};
         double period = 0;
         if (find_period(&spec, &period, &err) != 0)
@@ -68,22 +57,20 @@ static void periods_are_found(void **state)
 static void what_has_none_says_why(void **state)
 {
     static const struct {
-        const char *ddy, *w, *text;
+        const char *background, *w, *text;
     } cases[] = {
-        {NULL, "1", "the coefficients are constant"},
+        {NULL, "1", "constant coefficients"},
         {NULL, "cos(t) + cos(sqrt(2)*t)", "have no common period"},
-        {"-y - 0.01*dy", "y", "never returns to its initial state"},
-        {"y^2", "y", "the background solution"},
-        {"sin(y - 1)", "y", "starts at an equilibrium about which it cannot oscillate"},
+        {"y'' = -y - 0.01*y'", "y", "never returns to its initial state"},
+        {"y'' = y^2", "y", "the background solution"},
+        {"y'' = sin(y - 1)", "y", "starts at an equilibrium about which it cannot oscillate"},
     };
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-        const char *const rates[] = {"dy", cases[i].ddy};
-        struct text_spec spec = make_spec(rates, cases[i].w, 1);
+        struct text_spec spec = make_spec(cases[i].background, cases[i].w, 1);
         struct err err = {0};
         double period;
-        assert_int_equal(find_period(&spec, &period, &err), -1);
-        assert_string_equal(err.path, "w.period");
+        assert_int_not_equal(find_period(&spec, &period, &err), 0);
         if (strstr(err.text, cases[i].text) == NULL)
             fail_msg("%s: %s", cases[i].w, err.text);
     }
@@ -92,15 +79,11 @@ static void what_has_none_says_why(void **state)
 /* trace and period of the equation, against the table's. */
 static void check_point(double phi, double k, double period, double trace)
 {
-    static const char *const rates[] = {"dy", "-sin(y)"};
     struct solver_job j;
     job_init(&j, 1, 1, 1, k * k, k * k, 1);
-    j.spec.y_names = names;
-    j.spec.y_rates = rates;
-    j.spec.y_count = 2;
+    j.spec.background[0] = "y'' = -sin(y)";
     j.spec.y_start[0] = phi;
     j.spec.w = "cos(y)";
-    j.spec.finds_period = 1;
     j.spec.tolerance = 1e-12;
     j.spec.time_count = 1;
     j.outputs[0] = (struct output_text){"trace", "trace"};

@@ -1,4 +1,4 @@
-/* The drive: GSL's interpolations against GSL's integrator, tables, segment tables that travel. */
+/* The drive: GSL's interpolations against GSL's integrator, tables, backgrounds, spikes. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -85,9 +85,8 @@ static void test_kinds(void **state)
             w[i] = cos(2 * t[i]);
         w[n - 1] = cases[c].kind == INTERPOLATION_PERIODIC ? w[0] : w[n - 1];
         job_init(&j, 0, 4, 3, -1, 7, 4);
-        j.spec.w_to = period;
-        j.spec.interpolation = cases[c].kind;
-        j.spec.knots = n;
+        j.spec.w = "W(t)";
+        j.spec.table = (struct table_rows){cases[c].kind, t, w, .count = n};
         j.spec.tolerance = 1e-11;
         j.outputs[0].text = "z(7.85)";
         job_run(&j);
@@ -155,13 +154,9 @@ static void test_table(void **state)
     }
     struct solver_job j;
     job_init(&j, -3, 4, 3, -1, 7, 4);
-    j.spec.w = NULL;
-    j.spec.table_t = t;
-    j.spec.table_w = w;
-    j.spec.table_count = N;
-    j.spec.interpolation = INTERPOLATION_CSPLINE;
-    j.spec.w_from = j.times[0] = t[0];
-    j.spec.w_to = 10.5;
+    j.spec.w = "W(t)";
+    j.spec.table = (struct table_rows){INTERPOLATION_CSPLINE, t, w, .count = N};
+    j.times[0] = t[0];
     j.spec.time_count = 1;
     j.spec.tolerance = 1e-11;
     j.outputs[0].text = "z(10.5)";
@@ -187,14 +182,10 @@ static void test_rough_table(void **state)
     for (int i = 0; i < N; i++)
         w[i] = i % 2 == 0 ? 1 : -1;
     job_init(&j, 10, 30, 3, -1, 7, 4);
-    j.spec.w = NULL;
-    j.spec.table_t = t;
-    j.spec.table_w = w;
-    j.spec.table_count = N;
-    j.spec.w_to = 2;
     j.spec.times = t;
     j.spec.time_count = N;
-    j.spec.interpolation = INTERPOLATION_STEFFEN;
+    j.spec.w = "W(t)";
+    j.spec.table = (struct table_rows){INTERPOLATION_STEFFEN, t, w, .count = N};
     j.spec.tolerance = 1e-13;
     j.outputs[0].text = "z(2)";
     job_run(&j);
@@ -209,7 +200,12 @@ static void test_rough_table(void **state)
     job_fini(&j);
 }
 
-/* y is needed before w begins, and w at its ends. */
+static double evaluate_drive(const struct solver_job *j, double t)
+{
+    const struct curve *w = &j->sweep->ivp.drive->w;
+    return curve_eval(w, curve_find(w, t, 0), t);
+}
+
 static int source_derivative(double t, const double y[], double dy[], void *arg)
 {
     (void)arg;
@@ -221,24 +217,22 @@ static int source_derivative(double t, const double y[], double dy[], void *arg)
 /* At t = 900 the rounding of 1.7 t alone is 1e-13 of the cosine: y is still resolved. */
 static void test_long_source(void **state)
 {
-    enum { SAMPLES = 901 };
-    double t[SAMPLES], w[SAMPLES], y[2] = {1, 0}, now = 0;
+    double y[2] = {1, 0}, now = 0;
     struct solver_job j;
     (void)state;
     job_init(&j, 0, 0.1, 2, 1, 2, 2);
-    j.spec.f = "1 + 0.3*cos(1.7*t)";
-    j.spec.y_to = j.spec.w_to = 900;
+    j.spec.background[0] = "y'' + (1 + 0.3*cos(1.7*t))*y = 0";
     j.spec.y_start[0] = 1;
     j.spec.w = "y";
+    j.outputs[0].text = "z(900)";
     job_create(&j);
-    assert_int_equal(slice_plan_drive_samples(j.sweep, SAMPLES, t, w), SAMPLES);
     gsl_odeiv2_system system = {source_derivative, NULL, 2, NULL};
     gsl_odeiv2_driver *d =
         gsl_odeiv2_driver_alloc_y_new(&system, gsl_odeiv2_step_rk8pd, 1e-3, 1e-14, 1e-14);
-    for (int i = 0; i < SAMPLES; i++) {
-        if (t[i] > now)
-            assert_int_equal(gsl_odeiv2_driver_apply(d, &now, t[i], y), GSL_SUCCESS);
-        assert_true(fabs(w[i] - y[0]) < 1e-10);
+    for (int t = 0; t <= 900; t++) {
+        if (t > now)
+            assert_int_equal(gsl_odeiv2_driver_apply(d, &now, t, y), GSL_SUCCESS);
+        assert_true(fabs(evaluate_drive(&j, t) - y[0]) < 1e-10);
     }
     gsl_odeiv2_driver_free(d);
     job_fini(&j);
@@ -248,26 +242,17 @@ static void test_samples(void **state)
 {
     (void)state;
     struct solver_job j;
-    double *times = linspace(3, 10, 8), t[100], w[100];
     job_init(&j, 0, 4, 2, -1, 7, 2);
-    j.spec.times = times;
-    j.spec.time_count = 8;
-    j.spec.f = "4";
-    j.spec.y_from = -1;
-    j.spec.y_to = 12;
-    j.spec.y_start[0] = 0;
+    j.times[0] = -1;
+    j.outputs[0].text = "z(12)";
+    j.spec.background[0] = "y'' + 4*y = 0";
     j.spec.y_start[1] = 2;
-    j.spec.w = "y^2 + dy/2";
-    j.spec.w_from = 3;
-    j.outputs[0].text = "z(t[7])";
+    j.spec.w = "y^2 + y'/2";
     job_run(&j);
-    assert_int_equal(slice_plan_drive_samples(j.sweep, 100, t, w), 100);
-    assert_true(t[0] == 3 && t[99] == 12);
     for (int i = 0; i < 100; i++) {
-        double phase = 2 * (t[i] + 1), want = sin(phase) * sin(phase) + cos(phase);
-        assert_true(fabs(w[i] - want) < 2e-14);
+        double t = 3 + i / 11.0, phase = 2 * (t + 1), want = sin(phase) * sin(phase) + cos(phase);
+        assert_true(fabs(evaluate_drive(&j, t) - want) < 2e-14);
     }
-    free(times);
     job_fini(&j);
 }
 
@@ -291,7 +276,6 @@ static void test_square_wave(void **state)
     job_init(&j, q, q, 1, a, a, 1);
     j.outputs[0] = (struct output_text){"z", "z(200)"};
     j.spec.w = "1 - 2*step(mod(t, 1) - 0.5)";
-    j.spec.w_to = PERIODS;
     j.spec.times = times;
     j.spec.time_count = 2;
     job_run(&j);
@@ -306,27 +290,23 @@ static void test_square_wave(void **state)
     job_fini(&j);
 }
 
-/* A spike of some thousandth of w.t, between all the points that a series would be made of; and one
- * that no look at w finds, unless a break says where. */
+/* A spike of some thousandth of the span, between all the points that a series would be made of;
+ * and one that no sample of w finds. */
 static void test_spikes(void **state)
 {
     static const struct {
         const char *w;
         double s;
-        size_t breaks;
         double allowed; /* the roundings of t shift a spike by 1e-16, and it is 4/s strong */
     } spikes[] = {
-        {"sech((t - 5.3)/2e-4)^2/4e-8", 2e-4, 0, 1e-9},
-        {"sech((t - 5.3)/1e-7)^2/1e-14", 1e-7, 1, 1e-2},
+        {"sech((t - 5.3)/2e-4)^2/4e-8", 2e-4, 1e-9},
+        {"sech((t - 5.3)/1e-7)^2/1e-14", 1e-7, 1e-2},
     };
-    static const double at = 5.3;
     (void)state;
     for (size_t c = 0; c < sizeof spikes / sizeof *spikes; c++) {
         struct solver_job j;
         job_init(&j, 0, 2, 2, 0.5, 7, 14);
         j.spec.w = spikes[c].w;
-        j.spec.breaks = &at;
-        j.spec.break_count = spikes[c].breaks;
         job_run(&j);
         for (size_t i = 0; i < 28; i++) {
             double k = sqrt(j.a[i % 14]), t = j.times[157];
@@ -337,23 +317,22 @@ static void test_spikes(void **state)
     }
 }
 
-/* The same in step 1. */
+/* The same in a background. */
 static void test_spike_of_f(void **state)
 {
-    enum { SAMPLES = 1201 };
-    double t[SAMPLES], w[SAMPLES];
     struct solver_job j;
     (void)state;
     job_init(&j, 0, 1, 2, 1, 2, 2);
-    j.spec.f = "1 + 2*sech((t - 5.3)/2e-4)^2/4e-8";
-    j.spec.y_to = 12;
+    j.spec.background[0] = "y'' + (1 + 2*sech((t - 5.3)/2e-4)^2/4e-8)*y = 0";
     j.spec.y_start[0] = 1;
     j.spec.w = "y";
+    j.outputs[0].text = "z(12)";
     job_create(&j);
-    assert_int_equal(slice_plan_drive_samples(j.sweep, SAMPLES, t, w), SAMPLES);
-    for (int i = 0; i < SAMPLES; i++)
-        if (fabs(t[i] - 5.3) > 0.009)
-            assert_true(fabs(w[i] - (t[i] < 5.3 ? cos(t[i]) : after_spike(1, 2e-4, t[i]))) < 1e-7);
+    for (int i = 0; i <= 1200; i++) {
+        const double t = i / 100.0, want = t < 5.3 ? cos(t) : after_spike(1, 2e-4, t);
+        if (fabs(t - 5.3) > 0.009)
+            assert_true(fabs(evaluate_drive(&j, t) - want) < 1e-7);
+    }
     job_fini(&j);
 }
 
@@ -371,23 +350,24 @@ static double after_a_pole(double q, double t)
 static void test_ends(void **state)
 {
     static const struct {
-        const char *f[2], *w[2];
-        double start[2], allowed;
+        const char *background[2], *w[2];
+        double allowed;
     } drives[] = {
-        {{NULL, NULL}, {"t^2/(cosh(t) - 1)", "t^2/(2*sinh(t/2)^2)"}, {1, 0}, 1e-9},
-        {{"1", NULL}, {"(1 - y)/t^2", "(1 - cos(t))/t^2"}, {1, 0}, 1e-7},
-        {{"1/(cosh(t) - 1) - 2/t^2", "0.5/sinh(t/2)^2 - 2/t^2"}, {"y", "y"}, {1, 0}, 1e-3},
-        {{"t^2/(cosh(t) - 1)", "t^2/(2*sinh(t/2)^2)"}, {"y", "y"}, {1, 0}, 1e-3},
+        {{NULL, NULL}, {"t^2/(cosh(t) - 1)", "t^2/(2*sinh(t/2)^2)"}, 1e-9},
+        {{"y'' = -y", NULL}, {"(1 - y)/t^2", "(1 - cos(t))/t^2"}, 1e-7},
+        {{"y'' = -(1/(cosh(t) - 1) - 2/t^2)*y", "y'' = -(0.5/sinh(t/2)^2 - 2/t^2)*y"},
+         {"y", "y"},
+         1e-3},
+        {{"y'' = -t^2/(cosh(t) - 1)*y", "y'' = -t^2/(2*sinh(t/2)^2)*y"}, {"y", "y"}, 1e-3},
     };
     struct solver_job j[2];
     (void)state;
     for (size_t c = 0; c < sizeof drives / sizeof *drives; c++) {
         for (int k = 0; k < 2; k++) {
             job_init(&j[k], 0.1, 2, 3, 0.5, 7, 3);
-            j[k].spec.f = drives[c].f[k];
+            j[k].spec.background[0] = drives[c].background[k];
             j[k].spec.w = drives[c].w[k];
-            j[k].spec.y_to = 12;
-            memcpy(j[k].spec.y_start, drives[c].start, sizeof drives[c].start);
+            j[k].spec.y_start[0] = 1;
             job_run(&j[k]);
         }
         for (size_t i = 0; i < 9; i++) {
@@ -408,38 +388,18 @@ static void test_ends(void **state)
     job_fini(j);
 }
 
-/* What interpolation costs is seen between few knots, too. */
-static void test_spike_between_knots(void **state)
-{
-    struct solver_job exact, knots;
-    (void)state;
-    for (int k = 0; k < 2; k++) {
-        struct solver_job *j = k == 0 ? &exact : &knots;
-        job_init(j, 0.1, 0.2, 5, -1, 7, 5);
-        j->spec.w = "exp(-((t - 5.3)/0.01)^2)";
-        j->spec.interpolation = k == 0 ? INTERPOLATION_EXACT : INTERPOLATION_LINEAR;
-        j->spec.knots = 21;
-        job_run(j);
-    }
-    for (size_t i = 0; i < 25; i++)
-        job_check_apart(&exact, &knots, 0, i);
-    job_fini(&exact);
-    job_fini(&knots);
-}
-
 /* What no integral goes across is refused with its time; 1/sqrt(|t - 5|) has one. */
 static void test_poles(void **state)
 {
     static const struct {
-        const char *f, *w;
-    } poles[] = {{NULL, "1/(t - 5)"}, {NULL, "1/sin((t - 5)/4)"}, {"1/(t - 5)^2", "y"}};
+        const char *background, *w;
+    } poles[] = {{NULL, "1/(t - 5)"}, {NULL, "1/sin((t - 5)/4)"}, {"y'' = -y/(t - 5)^2", "y"}};
     (void)state;
     for (size_t i = 0; i < sizeof poles / sizeof *poles; i++) {
         struct solver_job j;
         struct err err;
         job_init(&j, 0, 1, 2, 1, 2, 2);
-        j.spec.f = poles[i].f;
-        j.spec.y_to = 12;
+        j.spec.background[0] = poles[i].background;
         j.spec.y_start[0] = 1;
         j.spec.w = poles[i].w;
         assert_int_equal(text_plan_create(&j.spec, &j.source, &j.sweep, &err), -1);
@@ -456,8 +416,8 @@ int main(void)
         cmocka_unit_test(test_table),       cmocka_unit_test(test_long_source),
         cmocka_unit_test(test_samples),     cmocka_unit_test(test_spikes),
         cmocka_unit_test(test_spike_of_f),  cmocka_unit_test(test_ends),
-        cmocka_unit_test(test_poles),       cmocka_unit_test(test_spike_between_knots),
-        cmocka_unit_test(test_rough_table), cmocka_unit_test(test_square_wave),
+        cmocka_unit_test(test_poles),       cmocka_unit_test(test_rough_table),
+        cmocka_unit_test(test_square_wave),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -69,16 +69,16 @@ static void ends_are_told(void **state)
         const char *text;
     } cases[] = {
         {{"", 2, {"y", "dy"}, {"dy", "y^2"}, {1, 0}},
-         "the background solution y cannot be continued beyond t = 2.97447743"},
+         "the background solution cannot be continued beyond t = 2.97447743"},
         {{"", 2, {"y", "dy"}, {"dy", "-1/y"}, {1, 0}},
-         "the background solution y cannot be continued beyond t = 1.25331414"},
+         "the background solution cannot be continued beyond t = 1.25331414"},
         {{"", 2, {"y", "dy"}, {"dy", "-sqrt(y)"}, {1, 0}},
-         "the background solution y cannot be continued beyond t = 1.493668"},
+         "the background solution cannot be continued beyond t = 1.493668"},
         {{"", 2, {"y", "dy"}, {"dy", "-y - 0.3*sign(dy)"}, {1, 0}},
          "the background solution y sticks to a discontinuity of its equation at t = 6.28318531, "
          "where y = -0.2, dy ="},
         {{"", 1, {"x"}, {"log(t - 1)"}, {1}},
-         "the background solution y cannot be continued beyond t = 0, where x = 1"},
+         "the background solution cannot be continued beyond t = 0, where x = 1"},
     };
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {

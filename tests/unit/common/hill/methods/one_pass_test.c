@@ -14,8 +14,9 @@ enum { ROWS = 3, COLUMNS = 37, POINTS = ROWS * COLUMNS, TIMES = 201, SAMPLES = 3
 enum { MANY_TIMES = 8 * (TIMES - 1) + 1 };
 
 struct kind {
-    const char *function[2]; /* the series; z and dz by default */
-    const char *damping, *force, *start, *scalar;
+    const char *function[2]; /* the series; z and z' by default */
+    const char *value[2];    /* their values at t[%zu], unless they are z and z' */
+    const char *damping, *force, *start, *velocity, *scalar;
     const char *u, *v, *force_by_a, *force_by_q;
     double a[2], end, period, tolerance;
     size_t knots;
@@ -31,14 +32,31 @@ static const struct kind kinds[] = {
     {.a = {1, 7}, .end = 10, .knots = 300},
     {.a = {1, 7}, .end = 10, .damping = "0.3", .force = "sin(t)", .scalar = "z(2.5)"},
     {.a = {1, 7}, .end = 10, .force = "1e-200*step(t - 3)", .start = "0"},
-    {.a = {-900, 7}, .end = 40, .function = {"lnabs", "z2"}},
+    {.a = {-900, 7},
+     .end = 40,
+     .function = {"log(abs(z))", "z"},
+     .value = {"lnabs(z(t[%zu]))", "z(t[%zu])"}},
+    {.a = {-900, 7},
+     .end = 40,
+     .velocity = "i",
+     .function = {"re(z)", "im(z)"},
+     .value = {"re(z(t[%zu]))", "im(z(t[%zu]))"}},
     {.a = {900, 1000}, .end = 20, .damping = "40", .start = "1e100"},
     {.a = {-2, 7}, .end = 20, .period = M_PI, .scalar = "nu"},
-    {.a = {-2, 7}, .end = 10, .function = {"z1", "dz2"}, .scalar = "max(abs(z))"},
+    {.a = {-2, 7}, .end = 10, .scalar = "max(abs(z))"},
+    {.a = {-2, 7},
+     .end = 10,
+     .velocity = "i",
+     .function = {"re(z)", "im(z')"},
+     .value = {"re(z(t[%zu]))", "im(z'(t[%zu]))"}},
     {.a = {1, 7}, .end = 10, .u = "abs(t - 4)", .v = "2 + sin(t)", .tolerance = 1e-13},
     {.a = {1, 7}, .end = 10, .force_by_a = "cos(3*t)", .force_by_q = "sign(t - 2)"},
     {.a = {1e6, 1e8}, .end = 10, .method = HILL_PHASE},
-    {.a = {-1e4, 1e4}, .end = 10, .function = {"lnabs", "dz"}, .method = HILL_PHASE},
+    {.a = {-1e4, 1e4},
+     .end = 10,
+     .function = {"log(abs(z))", "z'"},
+     .value = {"lnabs(z(t[%zu]))", "z'(t[%zu])"},
+     .method = HILL_PHASE},
 };
 
 static void set_times(struct solver_job *j, double end, size_t count)
@@ -46,14 +64,12 @@ static void set_times(struct solver_job *j, double end, size_t count)
     free(j->times);
     j->spec.times = j->times = linspace(0, end, count);
     j->spec.time_count = count;
-    j->spec.w_to = end;
 }
 
 static void init(struct solver_job *j, const struct kind *kind)
 {
     job_init(j, 0, 4, ROWS, kind->a[0], kind->a[1], COLUMNS);
     set_times(j, kind->end, TIMES);
-    j->spec.w_to = kind->period > 0 ? kind->period : kind->end;
     j->spec.period = kind->period;
     j->spec.damping = kind->damping;
     j->spec.force[FORCE_ALONE] = kind->force;
@@ -62,14 +78,15 @@ static void init(struct solver_job *j, const struct kind *kind)
     j->spec.u = kind->u;
     j->spec.v = kind->v;
     j->spec.z_start[0] = kind->start != NULL ? kind->start : "1";
-    j->spec.knots = kind->knots;
-    j->spec.interpolation = kind->knots > 0 ? INTERPOLATION_LINEAR : INTERPOLATION_EXACT;
+    j->spec.z_start[1] = kind->velocity != NULL ? kind->velocity : "0";
     j->spec.method = kind->method == HILL_PHASE ? HILL_PHASE : HILL_POINTWISE;
     j->spec.tolerance = kind->tolerance > 0 ? kind->tolerance : 1e-9;
     j->outputs[0] = (struct output_text){"x", kind->function[0] != NULL ? kind->function[0] : "z"};
-    j->outputs[1] = (struct output_text){"y", kind->function[1] != NULL ? kind->function[1] : "dz"};
+    j->outputs[1] = (struct output_text){"y", kind->function[1] != NULL ? kind->function[1] : "z'"};
     j->outputs[2] = (struct output_text){"F", kind->scalar};
     j->spec.output_count = kind->scalar != NULL ? 3 : 2;
+    if (kind->knots > 0)
+        job_tabulate(j, INTERPOLATION_LINEAR, kind->knots, kind->end);
 }
 
 /* Returns the logarithm of the ratio of the stated errors, or 0 if there is none. */
@@ -94,7 +111,9 @@ static double compare_with_single_times(const struct solver_job *series, const s
     double sum = 0;
     init(&single, kind);
     for (size_t i = 0; i < 2 * (size_t)SAMPLES; i++) {
-        snprintf(text[i], sizeof *text, "%s(t[%zu])", series->outputs[i % 2].text, time[i / 2]);
+        const char *usual = i % 2 == 0 ? "z(t[%zu])" : "z'(t[%zu])";
+        snprintf(text[i], sizeof *text, kind->value[0] != NULL ? kind->value[i % 2] : usual,
+                 time[i / 2]);
         single.outputs[i] = (struct output_text){"F", text[i]};
     }
     single.outputs[2 * (size_t)SAMPLES] = (struct output_text){"F", kind->scalar};
@@ -196,11 +215,11 @@ static void test_direct_series_have_the_bits_of_the_strip(void **state)
 {
     (void)state;
     static const struct kind direct[] = {
-        {.a = {-2, 7}, .end = 10, .function = {"1 - z", "dz + 2"}, .start = "q"},
+        {.a = {-2, 7}, .end = 10, .function = {"1 - z", "z' + 2"}, .start = "q"},
         {.a = {-2, 7}, .end = 90, .tolerance = 1e-13},  /* retries and kappa */
         {.a = {-300, 7}, .end = 12, .tolerance = 1e-3}, /* rescaled states */
         {.a = {-900, 7}, .end = 30},                    /* overflow */
-        {.a = {300, 400}, .end = 20, .damping = "20", .function = {"dz", "z"}}, /* decay */
+        {.a = {300, 400}, .end = 20, .damping = "20", .function = {"z'", "z"}}, /* decay */
         {.a = {1, 7}, .end = 10, .force = "sin(t)"},
     };
     for (size_t i = 0; i < sizeof direct / sizeof *direct; i++) {

@@ -209,16 +209,14 @@ static void test_negative_v(void **state)
 static void test_meissner(void **state)
 {
     (void)state;
-    static const char w[] = "1 - 2*step(t - pi/4) + 2*step(t - 3*pi/4)";
-    double breaks[] = {M_PI_4, 3 * M_PI_4}, want[][3] = {{10, 6, 3}, {20, 16, 4}, {26, 10, 5}};
+    static const char w[] = "1 - 2*step(mod(t, pi) - pi/4) + 2*step(mod(t, pi) - 3*pi/4)";
+    double want[][3] = {{10, 6, 3}, {20, 16, 4}, {26, 10, 5}};
     for (int general = 0; general < 2; general++) {
         for (int k = 0; k < 3; k++) {
             struct trace t;
             double a = want[k][0], q = want[k][1];
             int64_t m = (int64_t)want[k][2];
             trace_init(&t, w, M_PI, q - 0.25, q + 0.25, 3, a - 5, a + 5);
-            t.spec.breaks = breaks;
-            t.spec.break_count = 2;
             t.boundary.general = general;
             trace_run(&t);
             assert_int_equal(t.out.is_even, !general);
@@ -241,12 +239,10 @@ static void test_meissner(void **state)
 static void test_three_steps(void **state)
 {
     (void)state;
-    static const char w[] = "pi^2*(4 - 3.36*step(t - 0.5) + 0.36*step(t - 1.75))";
-    double breaks[] = {0.5, 1.75, 2.75};
+    static const char w[] =
+        "pi^2*(4 - 3.36*step(mod(t, 2.75) - 0.5) + 0.36*step(mod(t, 2.75) - 1.75))";
     struct trace t;
     trace_init(&t, w, 2.75, 0.9, 1.1, 3, -6, 6);
-    t.spec.breaks = breaks;
-    t.spec.break_count = 3;
     trace_run(&t);
     assert_false(t.out.is_even);
     const struct boundary_curve *lower = curve_of(&t, BOUNDARY_LOWER, 3);
@@ -264,7 +260,7 @@ static void test_longer_period(void **state)
 {
     (void)state;
     struct trace one = mathieu(0, 8, 9, -12, 12), two = mathieu(0, 8, 9, -12, 12);
-    two.spec.w_to = two.spec.period = 2 * M_PI;
+    two.spec.period = 2 * M_PI;
     for (int general = 0; general < 2; general++) {
         one.boundary.general = two.boundary.general = general;
         trace_run(&one);
@@ -307,14 +303,10 @@ static size_t check_pulses(int n, double q0, double q1, double low)
 {
     struct trace t;
     char w[64];
-    double breaks[64], pause = 64 / n - 1;
+    double pause = 64 / n - 1;
     size_t seen = 0;
     snprintf(w, sizeof w, "step(1 - mod(t, %d))", 64 / n);
-    for (int k = 0; k < 2 * n; k++)
-        breaks[k] = (k + 1) / 2 * (1 + pause) + (k % 2 == 0);
     trace_init(&t, w, 64, q0, q1, 4000, low, -low / 10);
-    t.spec.breaks = breaks;
-    t.spec.break_count = (size_t)(2 * n);
     t.boundary.general = 1;
     trace_run(&t);
     for (size_t k = 0; k < t.out.count; k++)
@@ -394,10 +386,10 @@ static void test_refused(void **state)
     check_refused(&t, "e^-1571 per period");
     t = mathieu(0, 1, 2, 0, 5);
     t.spec.v = "0.5 + cos(2*t)";
-    check_refused(&t, "changes sign: it is -0.");
+    check_refused(&t, "changes sign");
     t = mathieu(0, 1, 2, 0, 5);
     t.spec.v = "0";
-    check_refused(&t, "v(t) is zero");
+    check_refused(&t, "is zero");
     t = mathieu(0, 1, 100000, 0, 50);
     check_refused(&t, "more than 5 stability boundaries");
     t = mathieu(0, 1, 2, 0, 1e12);

@@ -386,8 +386,7 @@ static void test_interpolated_w(void **state)
         double most = 0;
         trace_init(&exact, ws[k], M_PI, 0, 4, 9, -8, 20);
         trace_init(&knots, ws[k], M_PI, 0, 4, 9, -8, 20);
-        knots.spec.interpolation = INTERPOLATION_PERIODIC;
-        knots.spec.knots = 33;
+        double *table = text_spec_tabulate(&knots.spec, INTERPOLATION_PERIODIC, 33, M_PI);
         trace_run(&exact);
         trace_run(&knots);
         assert_int_equal(exact.out.is_even, k == 0);
@@ -403,6 +402,7 @@ static void test_interpolated_w(void **state)
         assert_true(most > 1e-3); /* and is no guess */
         trace_fini(&exact);
         trace_fini(&knots);
+        mem_free(table);
     }
 }
 

@@ -12,8 +12,6 @@
 static const struct drive_kind {
     const char *w, *damping, *u, *v;
     double period;
-    size_t breaks;
-    double at[3];
 } kinds[] = {
     {.w = "cos(2*t)", .period = M_PI},
     {.w = "-2*cos(2*t)", .period = M_PI},
@@ -21,8 +19,8 @@ static const struct drive_kind {
     {.w = "cos(2*t)", .damping = "0.1 + 0.05*cos(2*t)", .period = M_PI},
     {.w = "sin(2*t)", .damping = "0.3*sin(2*t)", .period = M_PI},
     {.w = "cos(2*t)", .damping = "-0.02", .period = M_PI},
-    {.w = "sign(t - 1)", .period = 2, .breaks = 3, .at = {0, 1, 2}},
-    {.w = "t", .period = 1, .breaks = 2, .at = {0, 1}},
+    {.w = "sign(mod(t, 2) - 1)", .period = 2},
+    {.w = "mod(t, 1)", .period = 1},
     {.w = "exp(sin(2*pi*t))", .u = "0.5*cos(2*pi*t)", .v = "1 + 0.2*cos(2*pi*t)", .period = 1},
     {.w = "0", .u = "cos(t)", .period = 2 * M_PI},
     {.w = "cos(t)^8", .period = M_PI},
@@ -60,8 +58,8 @@ static void make_chart(struct chart *c, uint64_t seed)
     c->times[0] = 0;
     c->times[1] = period;
     snprintf(c->text[0], sizeof c->text[0], "z(%.17g)", period * (1 + periods));
-    snprintf(c->text[1], sizeof c->text[1], "lnabs(%.17g)", period * (1 + floor(periods)));
-    snprintf(c->text[2], sizeof c->text[2], "dz2(%.17g)", period * draw(&seed, 1, 6));
+    snprintf(c->text[1], sizeof c->text[1], "lnabs(z(%.17g))", period * (1 + floor(periods)));
+    snprintf(c->text[2], sizeof c->text[2], "z'(%.17g)", period * draw(&seed, 1, 6));
 }
 
 static void solve_chart(const struct chart *c, int exactly, struct solver_job *j)
@@ -72,10 +70,7 @@ static void solve_chart(const struct chart *c, int exactly, struct solver_job *j
     j->spec.damping = c->kind->damping;
     j->spec.u = c->kind->u;
     j->spec.v = c->kind->v;
-    j->spec.w_to = j->spec.period = c->kind->period;
-    j->spec.period_defines_w = true;
-    j->spec.breaks = c->kind->at;
-    j->spec.break_count = c->kind->breaks;
+    j->spec.period = c->kind->period;
     j->spec.z_start[1] = "0.3*a";
     j->spec.times = c->times;
     j->spec.time_count = 2;

@@ -24,11 +24,11 @@ static void check_exponents(const struct exponents *r, double tolerance, int who
 {
     struct solver_job j;
     char lnabs[64];
-    snprintf(lnabs, sizeof lnabs, "lnabs(%.17g)", r->t);
+    snprintf(lnabs, sizeof lnabs, "lnabs(z(%.17g))", r->t);
     job_init(&j, r->q, r->q, 1, r->a, r->a, 1);
     j.spec.w = strcmp(r->equation, "uneven") == 0 ? "cos(2*t) + 0.3*sin(4*t + 1)" : "-2*cos(2*t)";
     j.spec.damping = strcmp(r->equation, "damped") == 0 ? "0.1 + 0.05*cos(2*t)" : NULL;
-    j.spec.w_to = j.spec.period = M_PI;
+    j.spec.period = M_PI;
     j.spec.tolerance = tolerance;
     j.outputs[0].text = "mu";
     j.outputs[1] = (struct output_text){"s", "stable"};
@@ -92,12 +92,12 @@ static void solve_chart(struct solver_job *j, enum hill_method method, const cha
 {
     job_init(j, -8, 8, 65, -6, 27, 129);
     j->spec.w = w;
-    j->spec.w_to = j->spec.period = to;
+    j->spec.period = to;
     j->spec.method = method;
     j->outputs[0].text = "stable";
     j->outputs[1] = (struct output_text){"mu", "mu"};
     j->outputs[2] = (struct output_text){"trace", "trace"};
-    j->outputs[3] = (struct output_text){"l", "lnabs(1000)"};
+    j->outputs[3] = (struct output_text){"l", "lnabs(z(1000))"};
     j->outputs[4] = (struct output_text){"z", "z(100)"};
     j->spec.output_count = 5;
     job_run(j);
@@ -145,7 +145,7 @@ static void test_rotation_number(void **state)
     (void)state;
     job_init(&j, 3, 3, 1, -6, 27, COUNT);
     j.spec.w = "-2*cos(2*t) + 0.4*sin(6*t)";
-    j.spec.w_to = j.spec.period = M_PI;
+    j.spec.period = M_PI;
     j.outputs[0].text = "nu";
     j.outputs[1] = (struct output_text){"mu", "mu"};
     j.spec.output_count = 2;
@@ -169,9 +169,8 @@ static void test_zeros_at_a_spike(void **state)
     struct solver_job j;
     (void)state;
     job_init(&j, 0, 60, 301, 0.01, 0.01, 1);
-    j.spec.w = "exp(-400*(t - 0.5)^2)";
-    j.spec.w_to = j.spec.period = 1;
-    j.spec.period_defines_w = true;
+    j.spec.w = "exp(-400*(mod(t, 1) - 0.5)^2)";
+    j.spec.period = 1;
     j.outputs[0].text = "nu";
     job_run(&j);
     for (size_t i = 1; i < 301; i++)
@@ -189,12 +188,12 @@ static void test_fast(void **state)
     (void)state;
     for (int i = 0; i < 2; i++) {
         job_init(&j[i], 1000, 8000, 12, 9000, 10000, 20);
-        j[i].spec.w_to = j[i].spec.period = M_PI;
+        j[i].spec.period = M_PI;
         j[i].spec.tolerance = 1e-8;
         j[i].outputs[0].text = "trace";
         j[i].outputs[1] = (struct output_text){"m", "mu"};
         j[i].outputs[2] = (struct output_text){"s", "stable"};
-        j[i].outputs[3] = (struct output_text){"l", "lnabs(100)"};
+        j[i].outputs[3] = (struct output_text){"l", "lnabs(z(100))"};
         j[i].outputs[4] = (struct output_text){"n", "nu"};
         j[i].spec.output_count = i == 0 ? 4 : 5;
         j[i].spec.method = i == 0 ? HILL_PHASE : HILL_AUTO;
@@ -216,11 +215,11 @@ static void test_fast(void **state)
 static void chart_with(struct solver_job *j, enum isa isa, double last)
 {
     job_init(j, 0, 4, 20, -8000, last, 150);
-    j->spec.w_to = j->spec.period = M_PI;
+    j->spec.period = M_PI;
     j->outputs[0].text = "stable";
     j->outputs[1] = (struct output_text){"trace", "trace"};
     j->outputs[2] = (struct output_text){"z", "z(1000)"};
-    j->outputs[3] = (struct output_text){"l", "lnabs(1000)"};
+    j->outputs[3] = (struct output_text){"l", "lnabs(z(1000))"};
     j->spec.output_count = 4;
     job_create(j);
     if (isa_is_supported(isa))
@@ -251,9 +250,9 @@ static void test_scales(void **state)
     struct solver_job j;
     (void)state;
     job_init(&j, 0, 0, 1, -90000, 27, 200);
-    j.spec.w_to = j.spec.period = M_PI;
+    j.spec.period = M_PI;
     j.outputs[0].text = "mu";
-    j.outputs[1] = (struct output_text){"l", "lnabs(3e9)"};
+    j.outputs[1] = (struct output_text){"l", "lnabs(z(3e9))"};
     j.outputs[2] = (struct output_text){"n", "nu"};
     j.spec.output_count = 3;
     job_run(&j);

@@ -24,7 +24,7 @@ struct place {
 typedef real equation(real t, real z, real dz, real a, real q, real middle);
 
 struct kind {
-    const char *name, *w, *ddz, *damping;
+    const char *name, *w, *text, *damping;
     equation *f, *drive; /* drive: w, where an output looks at it */
     double a[2], q[2], last, start[2];
     double longest; /* step of the reference */
@@ -113,7 +113,7 @@ static const struct kind kinds[] = {
      {1, 0.5},
      0.125},
     {"pendulum",
-     .ddz = "-a*dz - q*sin(z)",
+     .text = "z'' = -a*z' - q*sin(z)",
      .f = pendulum,
      NULL,
      {0, 0.3},
@@ -122,7 +122,7 @@ static const struct kind kinds[] = {
      {2, 0},
      0.1},
     {"Duffing",
-     .ddz = "-dz/4 - z - z^3 + q*cos(a*t)",
+     .text = "z'' = -z'/4 - z - z^3 + q*cos(a*t)",
      .f = duffing,
      NULL,
      {0.5, 2},
@@ -131,16 +131,16 @@ static const struct kind kinds[] = {
      {0, 1},
      0.05},
     {"van der Pol",
-     .ddz = "a*(1 - z^2)*dz - z",
+     .text = "z'' = a*(1 - z^2)*z' - z",
      .f = van_der_pol,
      NULL,
      {0.5, 3},
-     {0, 1},
+     {0, 0},
      20,
      {0.1, 0},
      0.05},
     {"driven",
-     .ddz = "-z - dz/16 + q*cos(a*t)",
+     .text = "z'' = -z - z'/16 + q*cos(a*t)",
      .f = driven,
      NULL,
      {0.5, 2},
@@ -391,7 +391,8 @@ static void judge_point(struct tally *sum, const struct kind *k, size_t side)
     double a = draw(k->a[0], k->a[1]), q = draw(k->q[0], k->q[1]), times[] = {0, k->last};
     double level = floor(draw(-20, 20)) / 32, from = k->last / 4;
     struct solver_job j;
-    job_init(&j, q, side > 1 ? q + 0.1 : q, side, a, side > 1 ? a + 0.1 : a, side);
+    const size_t rows = k->q[0] < k->q[1] ? side : 1;
+    job_init(&j, q, side > 1 ? q + 0.1 : q, rows, a, side > 1 ? a + 0.1 : a, side);
     snprintf(above, sizeof above, "first(z > %.17g)", level);
     snprintf(below, sizeof below, "first(z < %.17g, t > %.17g)", level, from);
     snprintf(counted, sizeof counted, "count(z > %.17g)", level);
@@ -404,8 +405,8 @@ static void judge_point(struct tally *sum, const struct kind *k, size_t side)
                           last,
                           counted,
                           side > 1           ? "max(-z)"
-                          : k->drive != NULL ? "max(z*dz + w/2 + t/8)"
-                                             : "max(z*dz + t/8)"};
+                          : k->drive != NULL ? "max(z*z' + w/2 + t/8)"
+                                             : "max(z*z' + t/8)"};
     for (int i = 0; i < JOB_FIELDS; i++)
         j.outputs[i] = (struct output_text){text[i], text[i]};
     char start[2][32];
@@ -413,11 +414,10 @@ static void judge_point(struct tally *sum, const struct kind *k, size_t side)
         snprintf(start[i], sizeof start[i], "%.17g", k->start[i]);
         j.spec.z_start[i] = start[i];
     }
-    j.spec.w = k->w != NULL ? k->w : "0";
-    j.spec.ddz = k->ddz;
+    j.spec.w = k->w;
+    j.spec.equation = k->text;
     j.spec.damping = k->damping;
     j.spec.period = k->period;
-    j.spec.w_to = k->period > 0 ? k->period : k->last;
     j.spec.times = times;
     j.spec.time_count = 2;
     j.spec.output_count = JOB_FIELDS;

@@ -1,4 +1,4 @@
-/* Periods: what is refused because it does not have the stated period, and times far beyond w.t.
+/* Periods: what is refused because it does not have the stated period, and times far beyond it.
  * FLOQUET_SHOW=1 prints what was reached. */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -13,59 +13,45 @@
 
 static const struct {
     const char *w, *u;
-    double to, period, jump; /* jump: listed in w.breaks, if any */
-    enum interpolation kind;
-    const char *says; /* NULL: it does */
+    double period;
+    bool has_it;
 } periods[] = {
-    {"cos(2*t)", NULL, 12, M_PI, 0, INTERPOLATION_EXACT, NULL},
-    {"cos(2*t)", NULL, M_PI, M_PI, 0, INTERPOLATION_EXACT, NULL},
-    {"cos(2*t)", NULL, 12, 2 * M_PI, 0, INTERPOLATION_EXACT, NULL},
-    {"cos(2*t)", NULL, 12, 3.14, 0, INTERPOLATION_EXACT,
-     "w is not periodic with the stated period: its values at"},
-    {"cos(2*t)", NULL, 12, 3.1415926535, 0, INTERPOLATION_EXACT, "later differ by "},
-    {"cos(2*t)", NULL, 3, 3, 0, INTERPOLATION_EXACT,
-     "w is not periodic with the stated period: its values at t = 0 and one period later differ by "
-     "0.04 (they are 1 and 0.96"},
-    {"cos(2*t)", NULL, 12, M_PI, 0, INTERPOLATION_CSPLINE, NULL},
-    {"cos(2*t)", NULL, 12, 3.14, 0, INTERPOLATION_CSPLINE,
-     "w is not periodic with the stated period"},
-    {"mod(t, 1)", NULL, 4, 1, 0, INTERPOLATION_EXACT, NULL},
-    {"mod(t, 1)", NULL, 1, 1, 0, INTERPOLATION_EXACT, NULL},
-    {"step(0.01 - mod(t, 1))", NULL, 1, 1, 0, INTERPOLATION_EXACT, NULL},
-    {"t", NULL, 1, 1, 0, INTERPOLATION_EXACT, "one period later differ by 1 (they are"},
-    {"t", NULL, 1, 1, 1, INTERPOLATION_EXACT, NULL},
-    {"cos(2*t)", "cos(t)", 12, M_PI, 0, INTERPOLATION_EXACT,
-     "a term in the coefficient of z is not periodic with the stated period"},
-    {"cos(2*t)", "cos(t)", 12, 2 * M_PI, 0, INTERPOLATION_EXACT, NULL},
+    {"cos(2*t)", NULL, M_PI, true},
+    {"cos(2*t)", NULL, 2 * M_PI, true},
+    {"cos(2*t)", NULL, 3.14, false},
+    {"cos(2*t)", NULL, 3.1415, false},
+    {"cos(2*t)", NULL, 3.1415926535, true}, /* rounded */
+    {"cos(2*t)", NULL, 3, false},
+    {"mod(t, 1)", NULL, 1, true},
+    {"step(0.01 - mod(t, 1))", NULL, 1, true},
+    {"t", NULL, 1, false},
+    {"cos(2*t)", "cos(t)", M_PI, false},
+    {"cos(2*t)", "cos(t)", 2 * M_PI, true},
 };
+
+static void check_period(struct solver_job *j, bool has_it)
+{
+    struct err err = {0};
+    j->outputs[0].text = "trace";
+    int rc = j->spec.table.count > 0 ? text_spec_parse(&j->spec, &j->source.job, &err)
+                                     : text_plan_create(&j->spec, &j->source, &j->sweep, &err);
+    if ((rc == 0) != has_it ||
+        (rc != 0 && (strstr(err.text, "stated period") == NULL || strcmp(err.path, "period") != 0 ||
+                     err.code != ERR_JOB_REFUSED)))
+        fail_msg("%s, period %.17g: %d %s: %s", j->spec.w, j->spec.period, rc, err.path, err.text);
+    job_fini(j);
+}
 
 static void test_what_repeats_itself(void **state)
 {
     (void)state;
     for (size_t i = 0; i < sizeof periods / sizeof *periods; i++) {
         struct solver_job j;
-        struct err err = {0};
-        double times[] = {0, 1}, breaks[] = {periods[i].jump};
         job_init(&j, 0, 1, 2, 0, 1, 2);
         j.spec.w = periods[i].w;
         j.spec.u = periods[i].u;
-        j.spec.w_to = periods[i].to;
         j.spec.period = periods[i].period;
-        j.spec.breaks = breaks;
-        j.spec.break_count = periods[i].jump > 0;
-        j.spec.interpolation = periods[i].kind;
-        j.spec.knots = 4001;
-        j.spec.times = times;
-        j.spec.time_count = 2;
-        j.outputs[0].text = "z(1)";
-        int rc = text_plan_create(&j.spec, &j.source, &j.sweep, &err);
-        if ((rc == 0) != (periods[i].says == NULL) ||
-            (rc != 0 && (strstr(err.text, periods[i].says) == NULL ||
-                         strcmp(err.path, "w.period") != 0 || err.code != ERR_JOB_REFUSED)))
-            fail_msg("case %zu: %d %s: %s", i, rc, err.path, err.text);
-        if (rc != 0)
-            j.sweep = NULL;
-        job_fini(&j);
+        check_period(&j, periods[i].has_it);
     }
 }
 
@@ -74,26 +60,23 @@ static void test_what_repeats_itself(void **state)
 static void test_tables_that_repeat_themselves(void **state)
 {
     (void)state;
-    enum { ROWS = 121 };
-    for (int wrong = 0; wrong < 2; wrong++) { /* what is before w.t does not matter */
+    static const struct {
+        size_t rows;
+        double wrong;
+    } tables[] = {{121, 3}, {4001, 3.14}};
+    for (size_t n = 0; n < 4; n++) {
+        static double w[4001];
         struct solver_job j;
-        struct err err = {0};
+        const size_t rows = tables[n / 2].rows;
         job_init(&j, 0, 1, 2, 0, 1, 2);
-        double *t = linspace(-2, 10, ROWS), w[ROWS];
-        for (int i = 0; i < ROWS; i++)
-            w[i] = t[i] < -0.5 ? 3 : cos(2 * t[i]);
-        j.spec.w = NULL;
-        j.spec.table_t = t;
-        j.spec.table_w = w;
-        j.spec.table_count = ROWS;
-        j.spec.w_to = 10;
-        j.spec.interpolation = INTERPOLATION_CSPLINE;
-        j.spec.period = wrong ? 3.0 : M_PI;
-        assert_int_equal(text_plan_create(&j.spec, &j.source, &j.sweep, &err), -wrong);
-        if (wrong)
-            j.sweep = NULL;
+        double *t = linspace(-2, 10, rows);
+        for (size_t i = 0; i < rows; i++)
+            w[i] = cos(2 * t[i]);
+        j.spec.w = "W(t)";
+        j.spec.table = (struct table_rows){INTERPOLATION_CSPLINE, t, w, .count = rows};
+        j.spec.period = n % 2 == 0 ? M_PI : tables[n / 2].wrong;
+        check_period(&j, n % 2 == 0);
         free(t);
-        job_fini(&j);
     }
 }
 
@@ -111,22 +94,25 @@ static int by_size(const void *x, const void *y)
 static void check_long(const struct truth *truth, double tolerance, enum hill_method method,
                        double period)
 {
-    struct solver_job j;
+    struct solver_job j, pair;
     double times[] = {0, 200}, ratio[512];
     job_init(&j, 0, 4, 100, -2, 7, 100);
-    j.spec.w_to = period;
     j.spec.period = period;
     j.spec.times = times;
     j.spec.time_count = 2;
     j.spec.tolerance = tolerance;
     j.spec.method = method;
     j.outputs[0].text = "z(200)";
-    j.outputs[1] = (struct output_text){"dz", "dz(t[1])"};
-    j.outputs[2] = (struct output_text){"u", "z2(t[1])"};
-    j.outputs[3] = (struct output_text){"du", "dz2(t[1])"};
-    j.outputs[4] = (struct output_text){"l", "lnabs(t[1])"};
-    j.spec.output_count = 5;
+    j.outputs[1] = (struct output_text){"dz", "z'(t[1])"};
+    j.outputs[2] = (struct output_text){"l", "lnabs(z(t[1]))"};
+    j.spec.output_count = 3;
     job_run(&j);
+    job_init(&pair, 0, 4, 100, -2, 7, 100);
+    pair.spec = j.spec;
+    pair.spec.z_start[1] = "i";
+    pair.spec.outputs = (struct output_text[]){{"u", "im(z(t[1]))"}, {"du", "im(z'(t[1]))"}};
+    pair.spec.output_count = 2;
+    job_run(&pair);
     for (size_t n = 0; n < truth->count; n++) {
         const struct truth_row *r = &truth->row[n];
         size_t i = (size_t)r->iq * 100 + (size_t)r->ia;
@@ -135,9 +121,9 @@ static void check_long(const struct truth *truth, double tolerance, enum hill_me
         assert_true(j.status[i] == POINT_DONE || j.status[i] == POINT_LIMITED);
         job_check(&j, 0, i, r->z, allowed);
         job_check(&j, 1, i, r->dz, INFINITY);
-        job_check(&j, 2, i, r->u, INFINITY);
-        job_check(&j, 3, i, r->du, INFINITY);
-        job_check(&j, 4, i, log(fabs(r->z)), INFINITY);
+        job_check(&pair, 0, i, r->u, INFINITY);
+        job_check(&pair, 1, i, r->du, INFINITY);
+        job_check(&j, 2, i, log(fabs(r->z)), INFINITY);
         ratio[n] =
             (double)j.error[0][i] / fmax(fabs(j.field[0][i] - r->z), 1e-3 * tolerance * size);
     }
@@ -149,6 +135,7 @@ static void check_long(const struct truth *truth, double tolerance, enum hill_me
     if (!(sharpness < 250)) /* at 1e-12 roundings are what is stated */
         fail_msg("%g: the stated error is %.3g times too large", tolerance, sharpness);
     job_fini(&j);
+    job_fini(&pair);
 }
 
 static void test_long_times(void **state)
@@ -163,37 +150,34 @@ static void test_long_times(void **state)
             check_long(&truth, tolerances[t], METHODS[m], t == 1 ? 2 * M_PI : M_PI);
 }
 
-/* An interpolated w: what it is off by adds up over the periods, and is stated. */
+/* The errors of a table of one period reach the monodromy matrix, and are stated. */
 static void test_interpolated(void **state)
 {
     static const enum interpolation kinds[] = {INTERPOLATION_CSPLINE, INTERPOLATION_PERIODIC};
-    struct truth truth;
-    double times[] = {0, 200};
     (void)state;
-    truth_read(&truth, "mathieu_long");
-    for (int i = 0; i < 4; i++) {
-        struct solver_job j;
+    for (int n = 0; n < 4; n++) {
+        struct solver_job j[2];
         double most = 0;
-        job_init(&j, 0, 4, 100, -2, 7, 100);
-        j.spec.w_to = j.spec.period = M_PI;
-        j.spec.interpolation = kinds[i % 2];
-        j.spec.knots = 201;
-        j.spec.times = times;
-        j.spec.time_count = 2;
-        j.spec.method = i < 2 ? HILL_POINTWISE : HILL_AUTO;
-        j.outputs[0].text = "z(200)";
-        j.outputs[1] = (struct output_text){"l", "lnabs(200)"};
-        j.spec.output_count = 2;
-        job_run(&j);
-        for (size_t n = 0; n < truth.count; n++) {
-            const struct truth_row *r = &truth.row[n];
-            size_t at = (size_t)r->iq * 100 + (size_t)r->ia;
-            job_check(&j, 0, at, r->z, INFINITY);
-            job_check(&j, 1, at, log(fabs(r->z)), INFINITY);
-            most = fmax(most, fabs(j.field[1][at] - log(fabs(r->z))));
+        for (int k = 0; k < 2; k++) {
+            job_init(&j[k], 0, 4, 100, -2, 7, 100);
+            j[k].spec.period = M_PI;
+            j[k].spec.method = n < 2 ? HILL_POINTWISE : HILL_AUTO;
+            j[k].spec.tolerance = k == 0 ? 1e-9 : 1e-12;
+            j[k].outputs[0].text = "trace";
+            j[k].outputs[1] = (struct output_text){"l", "200*mu"};
+            j[k].spec.output_count = 2;
+            if (k == 0)
+                job_tabulate(&j[k], kinds[n % 2], 201, M_PI);
+            job_run(&j[k]);
+        }
+        for (size_t i = 0; i < 100 * 100; i++) {
+            job_check_apart(&j[0], &j[1], 0, i);
+            job_check_apart(&j[0], &j[1], 1, i);
+            most = fmax(most, fabs(j[0].field[1][i] - j[1].field[1][i]));
         }
         assert_true(most > 1e-7); /* it is there */
-        job_fini(&j);
+        job_fini(&j[0]);
+        job_fini(&j[1]);
     }
 }
 
@@ -201,8 +185,8 @@ static void test_interpolated(void **state)
 
 static void test_times(void **state)
 {
-    static const char *const texts[] = {"z(1 + 2*pi)", "dz(30)", "z1(17)",  "lnabs(21.5)",
-                                        "z(2.5)",      "z(30)",  "dz2(30)", "z(1+pi)"};
+    static const char *const texts[] = {"z(1 + 2*pi)", "z'(30)", "z(17)",  "lnabs(z(21.5))",
+                                        "z(2.5)",      "z(30)",  "z'(17)", "z(1+pi)"};
     struct solver_job direct, late;
     (void)state;
     for (int kind = 0; kind < 2; kind++) {
@@ -211,7 +195,6 @@ static void test_times(void **state)
         static double times[] = {1, 2};
         j->spec.times = times;
         j->spec.time_count = 2;
-        j->spec.w_to = kind == 0 ? 31 : 5;
         j->spec.damping = "0.02*sin(2*t)^2";
         j->spec.period = kind == 0 ? 0 : M_PI;
         j->spec.z_start[0] = "1 + a^2";
@@ -236,7 +219,7 @@ static void test_times(void **state)
 /* 0.3 is not three times 0.1, but only as far as rounding knows. */
 static void test_times_that_are_almost_periods(void **state)
 {
-    static const char *const texts[] = {"z(0.3)", "z(0.7)", "z(0.35)", "dz(1.7)", "z(0.1)"};
+    static const char *const texts[] = {"z(0.3)", "z(0.7)", "z(0.35)", "z'(1.7)", "z(0.1)"};
     double times[] = {0, 1};
     (void)state;
     struct solver_job direct, late;
@@ -246,7 +229,6 @@ static void test_times_that_are_almost_periods(void **state)
         j->spec.w = "cos(20*pi*t) + 0.3*sin(20*pi*t)";
         j->spec.times = times;
         j->spec.time_count = 2;
-        j->spec.w_to = kind == 0 ? 2 : 0.1;
         j->spec.period = kind == 0 ? 0 : 0.1;
         for (size_t k = 0; k < 5; k++)
             j->outputs[k] = (struct output_text){"x", texts[k]};
@@ -267,7 +249,7 @@ static void test_what_is_promised(void **state)
     struct solver_job j, rough;
     (void)state;
     job_init(&j, 0, 0, 1, 1.1, 3.9, 200);
-    j.spec.w_to = j.spec.period = 1;
+    j.spec.period = 1;
     j.spec.w = "0";
     j.outputs[0].text = "z(1e7)";
     job_run(&j);
@@ -280,11 +262,11 @@ static void test_what_is_promised(void **state)
     for (int kind = 0; kind < 2; kind++) {
         struct solver_job *s = kind == 0 ? &j : &rough;
         job_init(s, -8, 8, 60, -6, 27, 60);
-        s->spec.w_to = s->spec.period = M_PI;
+        s->spec.period = M_PI;
         s->spec.method = kind == 0 ? HILL_POINTWISE : HILL_TILE;
         s->spec.tolerance = kind == 0 ? 1e-13 : 1e-4;
         s->outputs[0].text = "z(1.97*pi)";
-        s->outputs[1] = (struct output_text){"d", "dz1(1.97*pi)"};
+        s->outputs[1] = (struct output_text){"d", "z'(1.97*pi)"};
         s->spec.output_count = 2;
         job_run(s);
     }
@@ -304,9 +286,9 @@ static void check_forced(const char *damping, enum hill_method method, double la
     double times[] = {0, last};
     char text[4][48];
     snprintf(text[0], sizeof *text, "z(%.17g)", last);
-    snprintf(text[1], sizeof *text, "dz(%.17g)", last - 0.7);
+    snprintf(text[1], sizeof *text, "z'(%.17g)", last - 0.7);
     snprintf(text[2], sizeof *text, "z(%.17g)", 12 * M_PI); /* whole periods */
-    snprintf(text[3], sizeof *text, "lnabs(%.17g)", last);
+    snprintf(text[3], sizeof *text, "lnabs(z(%.17g))", last);
     job_init(&j, 0, 2, 20, -0.5, 7, 40);
     for (int k = 0; k < 4; k++)
         j.outputs[k] = (struct output_text){text[k], text[k]};
@@ -322,11 +304,10 @@ static void check_forced(const char *damping, enum hill_method method, double la
     whole.q = linspace(0, 2, 20);
     whole.a = linspace(-0.5, 7, 40);
     whole.times = NULL;
-    whole.spec.w_to = last + 0.1;
     whole.spec.outputs = whole.outputs;
     whole.spec.tolerance = 1e-13;
     whole.spec.method = HILL_POINTWISE;
-    j.spec.w_to = j.spec.period = 2 * M_PI;
+    j.spec.period = 2 * M_PI;
     job_run(&j);
     job_run(&whole);
     size_t rough = 0;
@@ -366,7 +347,7 @@ static void test_resonance(void **state)
         j.spec.z_start[0] = "0";
         j.spec.times = times;
         j.spec.time_count = 1;
-        j.spec.w_to = j.spec.period = 2 * M_PI;
+        j.spec.period = 2 * M_PI;
         job_run(&j);
         job_check(&j, 0, 0, last / 2, 1e-15 * last * last + 1e-9);
         for (size_t i = 1; i < 4; i++) {

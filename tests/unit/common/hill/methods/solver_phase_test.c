@@ -6,7 +6,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/job/second_order/hill.h"
+#include "common/job/hill_form.h"
 #include "tests/unit/setting.h"
 #include "tests/unit/solver_job.h"
 #include "tests/unit/truth.h"
@@ -24,64 +24,80 @@ static int by_size(const void *x, const void *y)
 
 /* One point of a table, by itself. */
 struct solved {
-    double field[4];
-    float error[4];
+    double field[2];
+    float error[2];
     uint8_t status;
 };
 
 static void solve_point(struct solver *s, size_t q, size_t a, struct solved *out)
 {
     struct block b = {q, q + 1, a, a + 1};
-    double *field[4];
-    float *error[4];
-    for (int k = 0; k < 4; k++) {
-        field[k] = &out->field[k];
-        error[k] = &out->error[k];
-    }
+    double *field[] = {&out->field[0], &out->field[1]};
+    float *error[] = {&out->error[0], &out->error[1]};
     assert_int_equal(solver_block(s, &b, field, error, &out->status, NULL, NULL), 0);
+}
+
+static void check_cover(const char *name, double tolerance, const struct truth_row *r,
+                        const double truth[2], const struct solved *got)
+{
+    assert_true(got->status == POINT_DONE || got->status == POINT_LIMITED);
+    for (int k = 0; k < 2; k++) {
+        double off = fabs(got->field[k] - truth[k]);
+        if (!(off <= (double)got->error[k]))
+            fail_msg("%s at %g, output %d at q %.17g a %.17g: error %.3g, stated %.3g", name,
+                     tolerance, k, r->q, r->a, off, (double)got->error[k]);
+    }
 }
 
 /* Contract and cover of one row; returns the stated error over max(error, floor). */
 static double check_row(const char *name, double tolerance, const struct truth_row *r,
                         const struct solved *got)
 {
-    double truth[] = {r->z, r->dz, r->u, r->du}, size = 1 + hypot(r->z, r->dz / r->omega);
-    double error = 0, rounding = 16 * U * r->kappa;
-    assert_true(got->status == POINT_DONE || got->status == POINT_LIMITED);
+    double size = 1 + hypot(r->z, r->dz / r->omega);
+    double error = fabs(got->field[0] - r->z), rounding = 16 * U * r->kappa;
+    check_cover(name, tolerance, r, (double[]){r->z, r->dz}, got);
     if (rounding > 2 * tolerance * size)
         assert_int_equal(got->status, POINT_LIMITED);
-    for (int k = 0; k < 4; k++) {
-        double off = fabs(got->field[k] - truth[k]);
-        if (!(off <= (double)got->error[k]))
-            fail_msg("%s at %g, output %d at q %.17g a %.17g: error %.3g, stated %.3g", name,
-                     tolerance, k, r->q, r->a, off, (double)got->error[k]);
-        error = k == 0 ? off : error;
-    }
     if (!(error <= tolerance * size + rounding))
         fail_msg("%s at %g, q %.17g a %.17g: error %.3g", name, tolerance, r->q, r->a, error);
     return (double)got->error[0] / fmax(error, 1e-3 * tolerance * size);
 }
 
-static void check_table(const char *name, const struct truth *truth, double tolerance)
+/* Solves the rows of a table with one of its jobs. */
+static void solve_rows(const struct truth *truth, int which, double tolerance, struct solved *got)
 {
-    char text[sizeof truth->job + 64];
-    double ratio[512];
+    char text[sizeof truth->job[0] + 64];
     struct err err = {0};
     struct job *job;
     struct slice_plan *sweep;
-    int len = snprintf(text, sizeof text, "%s, \"tolerance\": %g}", truth->job, tolerance);
+    int len = snprintf(text, sizeof text, "%s, \"tolerance\": %g}", truth->job[which], tolerance);
     assert_int_equal(job_parse(text, (size_t)len, NULL, &job, &err), 0);
     struct hill_form *form = job_find_form(job, job->model, NULL);
+    assert_non_null(form);
     struct slice *slice = slice_describe(job, form, NULL, NULL, &err);
     assert_non_null(slice);
     slice->formulation.requested = HILL_PHASE;
     assert_int_equal(slice_plan_create(&slice->formulation, &sweep, &err), 0);
     struct solver *solver = solver_create(sweep, isa_default());
+    for (size_t n = 0; n < truth->count; n++)
+        solve_point(solver, (size_t)truth->row[n].iq, (size_t)truth->row[n].ia, &got[n]);
+    solver_destroy(solver);
+    slice_plan_destroy(sweep);
+    slice_destroy(slice);
+    hill_form_destroy(form);
+    job_destroy(job);
+}
+
+static void check_table(const char *name, const struct truth *truth, double tolerance)
+{
+    double ratio[512];
+    struct solved z[512], u[512];
+    solve_rows(truth, TRUTH_Z, tolerance, z);
+    solve_rows(truth, TRUTH_U, tolerance, u);
     for (size_t n = 0; n < truth->count; n++) {
         const struct truth_row *r = &truth->row[n];
-        struct solved got;
-        solve_point(solver, (size_t)r->iq, (size_t)r->ia, &got);
-        ratio[n] = check_row(name, tolerance, r, &got);
+        ratio[n] = check_row(name, tolerance, r, &z[n]);
+        check_cover(name, tolerance, r, (double[]){r->u, r->du}, &u[n]);
     }
     qsort(ratio, truth->count, sizeof *ratio, by_size);
     if (getenv("TRUTH_SHOW") != NULL)
@@ -90,11 +106,6 @@ static void check_table(const char *name, const struct truth *truth, double tole
     if (!(ratio[truth->count / 2] <= SHARP))
         fail_msg("%s at %g: the stated error is %.3g times too large", name, tolerance,
                  ratio[truth->count / 2]);
-    solver_destroy(solver);
-    slice_plan_destroy(sweep);
-    slice_destroy(slice);
-    hill_form_destroy(form);
-    job_destroy(job);
 }
 
 static void test_tables(void **state)
@@ -124,8 +135,8 @@ static void test_constant(void **state)
     for (size_t i = 0; i < 7; i++)
         j.a[i] = roots[i] * fabs(roots[i]);
     j.outputs[0].text = "z(10)";
-    j.outputs[1] = (struct output_text){"L", "lnabs(10)"};
-    j.outputs[2] = (struct output_text){"D", "dz(10)"};
+    j.outputs[1] = (struct output_text){"L", "lnabs(z(10))"};
+    j.outputs[2] = (struct output_text){"D", "z'(10)"};
     j.spec.output_count = 3;
     j.spec.tolerance = 1e-12;
     j.spec.method = HILL_PHASE;
@@ -151,13 +162,17 @@ static void test_constant(void **state)
     job_fini(&j);
 }
 
-/* A grid that has everything: oscillation, barriers, turning points, several times and vectors. */
-static void init_mixed(struct solver_job *j)
+/* A grid that has everything: oscillation, barriers, turning points and several times. A complex
+ * solution takes both fundamental solutions. */
+static void init_mixed(struct solver_job *j, bool is_complex)
 {
+    static const char *const outputs[2][3] = {
+        {"z(t[20])", "z'(t[57])", "z(t[57])*z'(t[20]) + lnabs(z(t[40]))"},
+        {"re(z(t[20]))", "re(z'(t[57]))", "re(z(t[57]))*im(z'(t[20]))"}};
     job_init(j, -3e5, 4e5, 5, -2e4, 6e5, 41);
-    j->outputs[0].text = "z(t[20])";
-    j->outputs[1] = (struct output_text){"G", "dz(t[57])"};
-    j->outputs[2] = (struct output_text){"H", "z1(t[57])*dz2(t[20]) + lnabs(t[40])"};
+    for (size_t k = 0; k < 3; k++)
+        j->outputs[k] = (struct output_text){"F", outputs[is_complex][k]};
+    j->spec.z_start[1] = is_complex ? "i" : "0";
     j->spec.output_count = 3;
     j->spec.u = "5*sin(t)";
     j->spec.v = "1 + 0.1*cos(t)";
@@ -174,13 +189,12 @@ static void same(const struct solver_job *x, const struct solver_job *y, size_t 
     assert_int_equal(x->status[at], y->status[i]);
 }
 
-static void test_bits(void **state)
+static void check_bits(bool is_complex)
 {
-    (void)state;
     static const enum isa names[] = {ISA_PORTABLE, ISA_AVX2, ISA_AVX512};
     struct solver_job j, other;
-    init_mixed(&j);
-    init_mixed(&other);
+    init_mixed(&j, is_complex);
+    init_mixed(&other, is_complex);
     job_create(&j);
     job_create(&other);
     job_solve_with(&j, ISA_PORTABLE);
@@ -195,12 +209,18 @@ static void test_bits(void **state)
     job_fini(&other);
 }
 
-static void test_pieces(void **state)
+static void test_bits(void **state)
 {
     (void)state;
+    check_bits(false);
+    check_bits(true);
+}
+
+static void check_pieces(bool is_complex)
+{
     struct solver_job j, piece;
-    init_mixed(&j);
-    init_mixed(&piece);
+    init_mixed(&j, is_complex);
+    init_mixed(&piece, is_complex);
     job_run(&j);
     job_create(&piece);
     struct solver *s = solver_create(piece.sweep, isa_default());
@@ -219,6 +239,13 @@ static void test_pieces(void **state)
     job_fini(&piece);
 }
 
+static void test_pieces(void **state)
+{
+    (void)state;
+    check_pieces(false);
+    check_pieces(true);
+}
+
 /* Damping that takes more than a double has room for; lanes whose growth parts them by as much. */
 static void test_decay(void **state)
 {
@@ -228,7 +255,7 @@ static void test_decay(void **state)
     j.a[0] = -1e6;
     j.spec.damping = "400";
     j.spec.method = HILL_PHASE;
-    j.outputs[0].text = "lnabs(10)";
+    j.outputs[0].text = "lnabs(z(10))";
     job_run(&j);
     for (size_t i = 0; i < 11; i++) {
         double r = sqrt(4e4 - j.a[i]), want = 10 * r - 2000 + log(0.5 + 100 / r);
@@ -249,8 +276,7 @@ static void test_knots(void **state)
     for (int kind = INTERPOLATION_CSPLINE; kind <= INTERPOLATION_STEFFEN; kind++) {
         job_init(&exact, 0, 1e7, 4, 5e7, 1e8, 40);
         job_init(&knots, 0, 1e7, 4, 5e7, 1e8, 40);
-        knots.spec.interpolation = (enum interpolation)kind;
-        knots.spec.knots = 2401;
+        job_tabulate(&knots, (enum interpolation)kind, 2401, 12);
         job_run(&exact);
         job_run(&knots);
         double worst = 0;

@@ -46,7 +46,6 @@ static void solve_chart(struct solver_job *j, const struct chart *c, const char 
         j->outputs[i] = (struct output_text){outputs[i], outputs[i]};
     j->spec.output_count = JOB_FIELDS;
     j->spec.w = c->w;
-    j->spec.w_to = c->last;
     j->spec.z_start[0] = c->start[0];
     j->spec.z_start[1] = c->start[1];
     j->spec.times = times;
@@ -117,7 +116,6 @@ static void turns_suffice_for_an_ion_trap(void **state)
     job_init(&j, 0.5, 0.51, SIDE, 0, 0.03, SIDE);
     j.outputs[0] = (struct output_text){"top", "max(abs(z))"};
     j.spec.w = "-2*cos(2*t)";
-    j.spec.w_to = times[1];
     j.spec.times = times;
     j.spec.time_count = 2;
     job_create(&j);
@@ -138,7 +136,6 @@ static void turns_suffice_for_a_long_span(void **state)
     job_init(&j, 0.5, 0.51, SIDE, -2, 6.5, SIDE);
     j.outputs[0] = (struct output_text){"top", "max(abs(z))"};
     j.spec.w = "cos(8*t)";
-    j.spec.w_to = times[1];
     j.spec.times = times;
     j.spec.time_count = 2;
     job_create(&j);
@@ -155,10 +152,9 @@ static void turns_suffice_for_a_long_span(void **state)
 /* sin t and cos t as a background of their own, and as what they are. */
 static void backgrounds_make_no_difference(void **state)
 {
-    static const char *const names[] = {"s", "c"}, *const rates[] = {"c", "-s"};
-    static const char *const text[] = {"max(abs(z))",    "min(z*dz)",          "mean(z^2)",
-                                       "max(z + w*t)",   "first(z > 0.7)",     "last(dz > 0)",
-                                       "count(z = 0.1)", "count(z > w, t > 3)"};
+    static const char *const text[] = {
+        "max(abs(z))",    "min(z*z')",    "mean(z^2)",      "max(z + sin(2*t)*t/2)",
+        "first(z > 0.7)", "last(z' > 0)", "count(z = 0.1)", "count(z > sin(2*t)/2, t > 3)"};
     const double times[] = {0, 12};
     const size_t side = 3;
     struct solver_job jobs[2];
@@ -176,10 +172,10 @@ static void backgrounds_make_no_difference(void **state)
         j->spec.v = i == 0 ? "1 + c/3" : "1 + cos(t)/3";
         j->spec.damping = i == 0 ? "s/5" : "sin(t)/5";
         if (i == 0) {
-            j->spec.y_names = names;
-            j->spec.y_rates = rates;
-            j->spec.y_count = 2;
-            j->spec.y_to = 12;
+            j->spec.background[0] = "s' = c";
+            j->spec.background[1] = "c' = -s";
+            j->spec.y_names[0] = "s";
+            j->spec.y_names[1] = "c";
             j->spec.y_start[1] = 1;
         }
         job_run(j);
@@ -193,7 +189,6 @@ static void backgrounds_make_no_difference(void **state)
 static void start_beside_cosine(struct solver_job *j, const char *const *rates, const char *u,
                                 double *times, double last)
 {
-    static const char *const names[] = {"c", "s"};
     times[0] = 0;
     times[1] = last;
     job_init(j, 0, 0, 1, 0, 0, 1);
@@ -201,18 +196,18 @@ static void start_beside_cosine(struct solver_job *j, const char *const *rates, 
     j->spec.times = times;
     j->spec.time_count = 2;
     j->spec.w = "0";
-    j->spec.w_to = j->spec.y_to = last;
     j->spec.u = u;
-    j->spec.y_names = names;
-    j->spec.y_rates = rates;
-    j->spec.y_count = 2;
+    j->spec.background[0] = rates[0];
+    j->spec.background[1] = rates[1];
+    j->spec.y_names[0] = "c";
+    j->spec.y_names[1] = "s";
     j->spec.y_start[0] = 1;
     job_create(j);
 }
 
 static void backgrounds_may_be_fast(void **state)
 {
-    static const char *const rates[] = {"-s*2^60", "c*2^60"};
+    static const char *const rates[] = {"c' = -s*2^60", "s' = c*2^60"};
     struct solver_job j;
     double times[2];
     (void)state;
@@ -225,7 +220,7 @@ static void backgrounds_may_be_fast(void **state)
 /* What a mean lacks beside a pole is a time, too. */
 static void poles_have_errors_in_any_unit(void **state)
 {
-    static const char *const ddz[] = {"-z + 0*sin(z)", "-2^20*z + 0*sin(z)"};
+    static const char *const equation[] = {"z'' = -z", "z'' = -2^20*z"};
     static const double times[2][2] = {{0, 3}, {0, 3 * 0x1p-10}};
     const double mean = 1.7007616870960165; /* of |cos t|^(-1/2) */
     (void)state;
@@ -233,7 +228,7 @@ static void poles_have_errors_in_any_unit(void **state)
         struct solver_job j;
         job_init(&j, 0, 0, 1, 0, 0, 1);
         j.outputs[0] = (struct output_text){"mean", "mean(1/sqrt(abs(z)))"};
-        j.spec.ddz = ddz[i];
+        j.spec.equation = equation[i];
         j.spec.times = times[i];
         j.spec.time_count = 2;
         job_run(&j);

@@ -32,7 +32,7 @@ struct drawn {
 
 static void draw(struct solver_job *j, struct drawn *d, unsigned long seed)
 {
-    static const char *const drives[] = {"y",           "y^2",           "y + dy/2",
+    static const char *const drives[] = {"y",           "y^2",           "y + y'/2",
                                          "cos(2*t)",    "exp(-t/4)*y",   "y*cos(t)",
                                          "1/(1 + t^2)", "sin(t)^3 - y/5"};
     d->seed = seed;
@@ -44,21 +44,19 @@ static void draw(struct solver_job *j, struct drawn *d, unsigned long seed)
         a = uniform(10, 200);
     job_init(j, q, q + uniform(0.01, 6), (size_t)uniform(20, 120), a,
              a + uniform(0.01, uniform(0, 1) < 0.2 ? 100 : 10), (size_t)uniform(20, 250));
-    snprintf(d->f, sizeof d->f, "%.6g + %.6g*cos(%.6g*t) + %.4g*sin(%.4g*t)", uniform(0.2, 3),
-             uniform(-1, 1), uniform(0.3, 4), uniform(-0.3, 0.3), uniform(1, 6));
+    snprintf(d->f, sizeof d->f, "y'' + (%.6g + %.6g*cos(%.6g*t) + %.4g*sin(%.4g*t))*y = 0",
+             uniform(0.2, 3), uniform(-1, 1), uniform(0.3, 4), uniform(-0.3, 0.3), uniform(1, 6));
     j->times[1] = span * uniform(0.2, 0.9);
     j->times[2] = span;
     j->spec.time_count = 3;
     j->outputs[0] = (struct output_text){"F", "z(t[2])"};
-    j->outputs[1] = (struct output_text){"D", "dz(t[2])"};
-    j->outputs[2] = (struct output_text){"U", "z2(t[1])"};
+    j->outputs[1] = (struct output_text){"D", "z'(t[2])"};
+    j->outputs[2] = (struct output_text){"U", "z(t[1])"};
     j->spec.output_count = 3;
-    j->spec.f = d->f;
-    j->spec.y_to = span + 1;
+    j->spec.background[0] = d->f;
     j->spec.y_start[0] = uniform(-1, 1);
     j->spec.y_start[1] = uniform(-1, 1);
     j->spec.w = drives[(int)uniform(0, 8)];
-    j->spec.w_to = span + 0.5;
     j->spec.z_start[1] = "0.3";
     j->spec.tolerance = pow(10, -floor(uniform(5, 13)));
     if (uniform(0, 1) < 0.3) {
@@ -70,6 +68,11 @@ static void draw(struct solver_job *j, struct drawn *d, unsigned long seed)
         j->spec.force[FORCE_ALONE] = "cos(1.3*t)";
         j->spec.force[FORCE_BY_A] = uniform(0, 1) < 0.5 ? "0.1*y" : NULL;
         j->spec.force[FORCE_BY_Q] = uniform(0, 1) < 0.5 ? "exp(-(t - 1)^2)" : NULL;
+    } else if (seed % 2 == 0) { /* the fundamental solutions */
+        j->spec.z_start[1] = "0.3 + i";
+        j->outputs[0].text = "re(z(t[2]))";
+        j->outputs[1].text = "re(z'(t[2]))";
+        j->outputs[2].text = "im(z(t[1]))";
     }
 }
 
@@ -129,7 +132,7 @@ static void test_drives_at_random(void **state)
         struct drawn d;
         draw(&j, &d, seed);
         j.spec.method = HILL_TILE;
-        if (seed == 530) /* dy/2 that explodes: more parts than a job may have */
+        if (seed == 530) /* y'/2 that explodes: more parts than a job may have */
             j.spec.w = "y";
         job_run(&j);
         judge_of(&judge, &j);
@@ -147,15 +150,13 @@ static void test_drives_at_random(void **state)
 static void rich(struct solver_job *j, double tolerance, double span)
 {
     job_init(j, 0, 4, 150, -2, 7, 300);
-    j->spec.f = "1 + 0.3*cos(1.7*t)";
-    j->spec.y_to = 50;
+    j->spec.background[0] = "y'' + (1 + 0.3*cos(1.7*t))*y = 0";
     j->spec.y_start[0] = 1;
     j->spec.w = "y";
-    j->spec.w_to = 45;
     j->times[1] = span;
     j->spec.time_count = 2;
     j->outputs[0] = (struct output_text){"F", "1 + z(t[1])"};
-    j->outputs[1] = (struct output_text){"L", "lnabs(t[1])"};
+    j->outputs[1] = (struct output_text){"L", "lnabs(z(t[1]))"};
     j->spec.output_count = 2;
     j->spec.tolerance = tolerance;
     j->spec.method = HILL_TILE;
@@ -346,13 +347,12 @@ static void test_axes(void **state)
         j.times[1] = 30;
         j.spec.time_count = 2;
         j.outputs[0].text = "z(30)";
-        j.spec.w_to = 31;
         j.spec.z_start[0] = i == 0 ? "1e-250" : "1e250";
         against_points(&j, i == 0 ? "a tiny start" : "a huge start");
     }
 }
 
-/* The error of an interpolated w reaches, through the nodes, every point of a leaf: the judge has
+/* The error of a table reaches, through the nodes, every point of a leaf: the judge has
  * the exact one. */
 static void test_interpolated_drive(void **state)
 {
@@ -363,8 +363,7 @@ static void test_interpolated_drive(void **state)
         double most = 0;
         rich(&j, 1e-9, spans[i]);
         rich(&judge, 1e-12, spans[i]);
-        j.spec.interpolation = INTERPOLATION_CSPLINE;
-        j.spec.knots = 400;
+        job_tabulate(&j, INTERPOLATION_CSPLINE, 400, 45);
         judge.spec.method = HILL_POINTWISE;
         job_run(&j);
         job_run(&judge);

@@ -1,5 +1,5 @@
-/* Outputs of the y/w/z form that are not smooth functions of an uncertain solution. The true values
- * of the chaotic cases are from Taylor series in quadruple precision. */
+/* Outputs that are not smooth functions of an uncertain solution. The true values of the
+ * chaotic cases are from Taylor series in quadruple precision. */
 #include "client/library/hillsweep.h"
 
 #include <math.h>
@@ -40,26 +40,28 @@ static struct result expect_covered(const char *job, const double *truth, size_t
 static void a_jump_is_covered(void **state)
 {
     (void)state;
-    expect_covered("{\"z\": {\"ddz\": \"-0.25*dz + z - z^3 + F*cos(t)\", \"start\": [1, 0],"
-                   " \"t\": 400}, \"grid\": {\"F\": [0.39, 0.395, 0.4, 0.405]},"
-                   " \"output\": {\"x\": \"sign(z(400))\"}}",
-                   (double[]){-1, 1, -1, 1}, 4);
-    const struct result r =
-        expect_covered("{\"z\": {\"ddz\": \"-k*z\", \"t\": 10}, \"grid\": {\"k\": [1, 2]},"
-                       " \"output\": {\"x\": \"where(z(2*pi)^2 < 1, 5, 7)\"}}",
-                       (double[]){5, 5}, 2);
+    expect_covered(
+        "{\"equations\": \"z'' = -0.25*z' + z - z^3 + F*cos(t)\", \"start\": {\"z\": 1, \"z'\": 0},"
+        " \"t\": 400, \"grid\": {\"F\": [0.39, 0.395, 0.4, 0.405]},"
+        " \"output\": {\"x\": \"sign(z(400))\"}}",
+        (double[]){-1, 1, -1, 1}, 4);
+    const struct result r = expect_covered("{\"equations\": \"z'' = -k*z\", \"start\": {\"z\": 1, "
+                                           "\"z'\": 0}, \"t\": 10, \"grid\": {\"k\": [1, 2]},"
+                                           " \"output\": {\"x\": \"where(z(2*pi)^2 < 1, 5, 7)\"}}",
+                                           (double[]){5, 5}, 2);
     assert_true(r.error[0] >= 2 && r.error[1] == 0);
 }
 
 static void a_pole_makes_the_error_infinite(void **state)
 {
     (void)state;
-    struct result r =
-        expect_covered("{\"z\": {\"ddz\": \"k^2*z\", \"start\": [1, \"-k\"], \"t\": 40},"
-                       " \"grid\": {\"k\": [0.25, 1, 2]}, \"output\": {\"x\": \"lnabs(40)\"}}",
-                       (double[]){-10, -40, -80}, 3);
+    struct result r = expect_covered(
+        "{\"equations\": \"z'' = k^2*z\", \"start\": {\"z\": 1, \"z'\": \"-k\"}, \"t\": 40,"
+        " \"grid\": {\"k\": [0.25, 1, 2]}, \"output\": {\"x\": \"lnabs(z(40))\"}}",
+        (double[]){-10, -40, -80}, 3);
     assert_true(r.error[0] < 1e-3);
-    r = expect_covered("{\"z\": {\"ddz\": \"-k*z\", \"t\": 10}, \"grid\": {\"k\": [1, 4]},"
+    r = expect_covered("{\"equations\": \"z'' = -k*z\", \"start\": {\"z\": 1, \"z'\": 0}, \"t\": "
+                       "10, \"grid\": {\"k\": [1, 4]},"
                        " \"output\": {\"x\": \"1/z(pi/2)\"}}",
                        (double[]){1.633123935319537e16, -1}, 2);
     assert_true(isinf(r.error[0]) && r.error[1] < 1e-8);
@@ -68,11 +70,13 @@ static void a_pole_makes_the_error_infinite(void **state)
 static void a_long_undecided_zone_leaves_the_count_open(void **state)
 {
     (void)state;
-    expect_covered("{\"z\": {\"ddz\": \"-sin(z)\", \"start\": [3.1415, 0], \"t\": 200},"
-                   " \"output\": {\"x\": \"count(z = 0)\"}}",
-                   (double[]){9}, 1);
+    expect_covered(
+        "{\"equations\": \"z'' = -sin(z)\", \"start\": {\"z\": 3.1415, \"z'\": 0}, \"t\": 200,"
+        " \"output\": {\"x\": \"count(z = 0)\"}}",
+        (double[]){9}, 1);
     /* The amplitude decays below the error, but the zeros go on at intervals of pi. */
-    expect_covered("{\"z\": {\"ddz\": \"-2*dz - 2*(z - 1)\", \"start\": [2, -1], \"t\": 100},"
+    expect_covered("{\"equations\": \"z'' = -2*z' - 2*(z - 1)\", \"start\": {\"z\": 2, \"z'\": "
+                   "-1}, \"t\": 100,"
                    " \"output\": {\"x\": \"count(z = 1)\"}}",
                    (double[]){32}, 1);
 }

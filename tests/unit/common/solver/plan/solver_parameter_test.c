@@ -1,5 +1,5 @@
-/* Parameters under the user's names: starts, outputs and ddz see the names, Hill's form what it
- * takes of them, and what that rounds away is part of the stated errors. */
+/* Parameters under the user's names: starts, outputs and equations see the names, Hill's form what
+ * it takes of them, and what that rounds away is part of the stated errors. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -103,7 +103,6 @@ static void test_rounding_is_stated(void **state)
     double times[] = {0, 100};
     job_init(&j, 0, 0, 1, 1e5, 1.1e5, 50);
     j.spec.a_label = (struct text_label){.name = "k", .taken = "k^2"};
-    j.spec.w_to = 100;
     j.spec.times = times;
     j.spec.time_count = 2;
     j.outputs[0].text = "z(100)";
@@ -115,8 +114,8 @@ static void test_rounding_is_stated(void **state)
     job_fini(&j);
 }
 
-/* ddz knows the names alone, and gives the bits that a and q give. */
-static void test_ddz(void **state)
+/* A nonlinear equation knows the names alone, and gives the bits that a and q give. */
+static void test_nonlinear(void **state)
 {
     (void)state;
     struct solver_job own, plain;
@@ -125,13 +124,13 @@ static void test_ddz(void **state)
     job_init(&plain, 0, 1, 6, 0.5, 2, 40);
     own.spec.q_label.name = "eps";
     own.spec.a_label.name = "k";
-    own.spec.ddz = "-k*sin(z) - eps*dz";
-    plain.spec.ddz = "-a*sin(z) - q*dz";
+    own.spec.equation = "z'' = -k*sin(z) - eps*z'";
+    plain.spec.equation = "z'' = -a*sin(z) - q*z'";
     job_run(&own);
     job_run(&plain);
     assert_memory_equal(own.field[0], plain.field[0], 6 * 40 * sizeof(double));
     assert_memory_equal(own.error[0], plain.error[0], 6 * 40 * sizeof(float));
-    own.spec.ddz = "-a*z";
+    own.spec.equation = "z'' = -a*z";
     struct slice_plan *none;
     struct text_slice source;
     assert_int_equal(text_plan_create(&own.spec, &source, &none, &err), -1);
@@ -166,7 +165,7 @@ int main(void)
         cmocka_unit_test(test_points),
         cmocka_unit_test(test_gaps),
         cmocka_unit_test(test_rounding_is_stated),
-        cmocka_unit_test(test_ddz),
+        cmocka_unit_test(test_nonlinear),
         cmocka_unit_test(test_reason),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

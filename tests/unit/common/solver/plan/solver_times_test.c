@@ -9,7 +9,7 @@
 enum { SIDE = 20, TIMES = 4, POINTS = SIDE * SIDE };
 
 struct kind {
-    const char *name, *ddz;
+    const char *name;
     enum hill_method method;
     double a, period;
 };
@@ -19,7 +19,7 @@ static const struct kind kinds[] = {
     {.name = "tiles", .method = HILL_TILE, .a = 7},
     {.name = "phases", .method = HILL_PHASE, .a = 1e6},
     {.name = "periods", .a = 7, .period = M_PI},
-    {.name = "pendulum", .ddz = "-a*sin(z) + q*w", .a = 7},
+    {.name = "integrator", .method = HILL_INTEGRATOR, .a = 7},
 };
 
 static void init(struct solver_job *j, const struct kind *kind)
@@ -30,7 +30,6 @@ static void init(struct solver_job *j, const struct kind *kind)
     j->spec.times = j->times;
     j->spec.time_count = TIMES;
     j->spec.method = kind->method;
-    j->spec.ddz = kind->ddz;
     j->spec.period = kind->period;
 }
 
@@ -49,12 +48,12 @@ static void test_the_bytes_of_single_times(void **state)
         init(&series, &kinds[i]);
         init(&single, &kinds[i]);
         series.outputs[0].text = "z";
-        series.outputs[1] = (struct output_text){"E", "t*dz^2 + a*z^2"};
+        series.outputs[1] = (struct output_text){"E", "t*z'^2 + a*z^2"};
         series.spec.output_count = 2;
         single.spec.output_count = 2 * TIMES;
         for (size_t t = 0; t < TIMES; t++) {
             snprintf(text[0][t], sizeof *text[0], "z(t[%zu])", t);
-            snprintf(text[1][t], sizeof *text[1], "t[%zu]*dz(t[%zu])^2 + a*z(t[%zu])^2", t, t, t);
+            snprintf(text[1][t], sizeof *text[1], "t[%zu]*z'(t[%zu])^2 + a*z(t[%zu])^2", t, t, t);
             single.outputs[t] = (struct output_text){"z", text[0][t]};
             single.outputs[TIMES + t] = (struct output_text){"E", text[1][t]};
         }
@@ -130,9 +129,8 @@ static void test_a_drive_repeats_itself(void **state)
     (void)state;
     struct solver_job j;
     init(&j, &kinds[0]);
-    j.spec.w = "(t - 0.5)^2";
-    j.spec.w_to = j.spec.period = 1;
-    j.spec.period_defines_w = true;
+    j.spec.w = "(mod(t, 1) - 0.5)^2";
+    j.spec.period = 1;
     j.outputs[0].text = "t*w";
     j.outputs[1] = (struct output_text){"x", "q*w + max(z) - max(z)"};
     j.spec.output_count = 2;
