@@ -42,8 +42,10 @@ static inline void rig_init(struct rig *r, const char *text)
 static inline void rig_solve_curve(struct rig *r, const double *point, size_t count,
                                    const double *t, double *z, float *error)
 {
+    double *const value[] = {z};
+    float *const errors[] = {error};
     const struct trajectory_request request = {
-        point, count, t, 1, &(size_t){0}, &z, .error = error != NULL ? &error : NULL};
+        point, count, t, 1, &(size_t){0}, value, .error = error != NULL ? errors : NULL};
     struct err err;
     uint8_t status;
     assert_int_equal(executor_variables(&r->executor, &request, &status, &err), 0);
