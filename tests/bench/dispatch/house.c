@@ -215,7 +215,7 @@ int house_submit_file(const struct house *h, const char *path, unsigned times, i
     return rc;
 }
 
-/* A time so long that a single point is all that a tile may have. */
+/* Each tile has a single point. */
 int house_submit(const struct house *h, unsigned q, unsigned a, unsigned times, int priority)
 {
     char path[300];
@@ -228,8 +228,8 @@ int house_submit(const struct house *h, unsigned q, unsigned a, unsigned times, 
             " \"start\": {\"z\": 1, \"z'\": 0}, \"t\": 1e7,"
             " \"grid\": {\"q\": {\"from\": 0, \"to\": 1, \"count\": %u},"
             " \"a\": {\"from\": 1, \"to\": 2, \"count\": %u}},"
-            " \"output\": {\"F\": \"z(1e7)\"}, \"errors\": false}\n",
-            q, a);
+            " \"output\": {\"F\": \"z(1e7)\"}, \"errors\": false, \"tiles\": [%u, %u]}\n",
+            q, a, q, a);
     fclose(file);
     return house_submit_file(h, path, times, priority);
 }
