@@ -312,14 +312,13 @@ class Jobs(Doors):
         q = [i / 40000 for i in range(40000)]
         job = json.dumps(driven(grid__q={"data": [0, len(q)]}, grid__a=[1.0])).encode()
         document = struct.pack("<II", len(job), len(q)) + job + struct.pack(f"<{len(q)}d", *q)
-        part = 261888
-        head = struct.pack("<II", len(document), 0) + document[:part]
+        head = struct.pack("<II", len(document), 0) + document[:peer.PART_BYTES]
         anna.send(peer.UPLOAD, head, 5)
         self.assertEqual(anna.ask("ping")[0], 0)  # it has come
         for i in range(100):
             bert.send(peer.UPLOAD, struct.pack("<II", 10, 0) + bytes(10), 1000 + i)
         self.assertEqual(bert.ask("ping")[0], 0)
-        anna.send(peer.UPLOAD, struct.pack("<II", len(document), part) + document[part:], 5)
+        anna.send_parts(document, 5, peer.PART_BYTES)
         code, answer = anna.ask("submit", key=f"{5:016x}", bytes=len(document), crc32c=peer.crc32c(document))
         self.assertEqual(code, 0, answer)
 

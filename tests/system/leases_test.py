@@ -78,7 +78,7 @@ class Leases(Doors):
         self.assertEqual((status["points_done"], status["tiles_recomputed_after_ack"]), (self.POINTS, 0))
         self.assert_stored(me, 7.0)
 
-    def test_a_result_has_its_size_and_is_finite_where_it_says_so(self):
+    def test_a_result_has_its_size_and_a_status_that_fits_its_values(self):
         me, lab1, (job, tile, _, token) = self.begin()
         good = self.planes(7.0)
         for bad in ({0: good[0][:-8]}, {0: good[0] + bytes(8)}, {7: good[0]}, {1: good[0]}, {0: b""},
@@ -99,8 +99,8 @@ class Leases(Doors):
             lab1.put(f)
         until(lambda: me.ask("status", job=1)[1]["points_done"] == self.POINTS, "it is durable")
         status = self.path("data/jobs/1/status.npy")
-        want = [1, 1, 1, 2, 1, 3, 1, 1] + [2] * 8
-        until(lambda: numpy.load(status).ravel().tolist() == want, "done is only what is finite")
+        want = [1, 1, 1, 1, 1, 3, 1, 1] + [2] * 8  # NaN is a value that does not exist, such as first(z > 9)
+        until(lambda: numpy.load(status).ravel().tolist() == want, "an infinite value is an overflow")
 
     def test_a_revoked_worker_is_out_and_its_work_goes_on(self):
         me, lab1, (job, tile, _, token) = self.begin()

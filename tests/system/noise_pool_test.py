@@ -9,6 +9,7 @@ import numpy as np
 import xarray
 from house import House, until
 from kinds import read_arrays
+from unreadable_job_test import replace_in_copy
 
 REFUSED, DISAGREES = 8, 12
 JOB = {
@@ -65,10 +66,18 @@ class Noise(House):
         long = self.write_job(RUNS | {"grid": {"m": [1]}, "t": 4e6})
         self.assertGreater(json.loads(self.local("check", long, "--json"))["seconds"], 3)
 
-    def test_a_folder_with_the_paths_of_earlier_releases_keeps_its_method(self):
-        """Releases up to 0.8.0 stored 1,024 paths for a job file that states none."""
-        job = RUNS | {"t": 3}
+    def solve_as_before(self, job):
+        """Releases up to 0.8.0 stored 1,024 paths for a job file that states none, and stated no format."""
         self.solve(job | {"noise": {"ito": "xi", "paths": 1024}}, "old")
+        folder = Path(self.path("old/.hillsweep"))
+        replace_in_copy(folder / "copies/1.job", b'"format": 2,', b" " * 12)
+        for file in *folder.glob("hillsweep.db*"), folder / "manifest":
+            file.unlink()
+        self.local("verify", "old")  # restores the database and job.json from the copy
+
+    def test_a_folder_with_the_paths_of_earlier_releases_keeps_its_method(self):
+        job = RUNS | {"t": 3}
+        self.solve_as_before(job)
         expected = read_arrays(self.path("old"))
         self.assertIn("already done", self.solve(job, "old"))
         values = np.load(self.path("old/V.npy"), mmap_mode="r+")
@@ -79,7 +88,7 @@ class Noise(House):
         np.testing.assert_array_equal(read_arrays(self.path("old"))["V"], expected["V"])
 
     def test_such_a_folder_gives_its_method_to_no_other_job(self):
-        self.solve(RUNS | {"t": 3, "noise": {"ito": "xi", "paths": 1024}}, "old")
+        self.solve_as_before(RUNS | {"t": 3})
         self.assertIn("another job", self.solve(RUNS, "old", code=REFUSED))
         self.solve(RUNS, "old", "--force")
         self.assertEqual(json.loads(Path(self.path("old/job.json")).read_text())["noise"]["paths"], 2)

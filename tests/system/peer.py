@@ -21,7 +21,7 @@ from house import HANGS_S, ROOT
 HELLO, HEARTBEAT, GET_JOB, RESULT, RETURN, BYE = 1, 2, 3, 6, 7, 9
 WELCOME, REFUSED, WHO, LEASE, ACK, DROP = 17, 18, 19, 22, 23, 24
 REQUEST, UPLOAD, FETCH, REPLY, PAGE = 33, 34, 35, 49, 50
-FRAME_MAX, ENVELOPE = 262144, 33
+FRAME_MAX, ENVELOPE, PART_BYTES = 262144, 33, 65472
 with open(os.path.join(ROOT, "common/protocol/revision.h")) as _f:
     PROTOCOL, SOLVER = map(int, re.findall(r"#define REVISION_(?:PROTOCOL|SOLVER) (\d+)", _f.read()))
 REVISIONS = f"+p{PROTOCOL}.s{SOLVER}"  # follows the release in a HELLO
@@ -161,10 +161,14 @@ class Peer:
             if kind == REPLY and tag == self.tag:
                 return struct.unpack_from("<H", body)[0], json.loads(body[2:])
 
+    def send_parts(self, document, key, first=0):
+        for offset in range(first, len(document), PART_BYTES):
+            self.send(UPLOAD, struct.pack("<II", len(document), offset) + document[offset:offset + PART_BYTES], key)
+
     def upload(self, document):
         """Whatever the bytes are; returns what `submit` is to say of them."""
         key = random.getrandbits(63) | 1
-        self.send(UPLOAD, struct.pack("<II", len(document), 0) + document, key)
+        self.send_parts(document, key)
         return {"key": f"{key:016x}", "bytes": len(document), "crc32c": crc32c(document)}
 
     def upload_job(self, job):

@@ -114,7 +114,7 @@ class Refinement(House):
     def test_peaks_with_the_tiles_of_earlier_releases_are_all_solved(self):
         self.solve(PEAKS | {"solver": "auto"}, "direct")
         tiles = json.loads(Path(self.path("direct/job.json")).read_text())["tiles"]
-        self.assertRegex(self.solve(PEAKS | {"tiles": tiles}, "chart"), "no points, because .*tiles")
+        self.assertRegex(self.solve(PEAKS | {"format": 1, "tiles": tiles}, "chart"), "no points, because .*tiles")
         self.assert_same_arrays("chart", "direct")
 
     def test_check_suggests_refinement_for_a_long_job_that_qualifies(self):

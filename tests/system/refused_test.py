@@ -19,7 +19,7 @@ WRONG = {
     "1e9 by 1e9": (driven(grid__a__count=1000000000, grid__q__count=1000000000), ["count"]),
     "1e999": (json.dumps(driven()).replace("1e-09", "1e999"), ["1e999"]),
     "NaN": (json.dumps(driven()).replace("1e-09", "NaN"), ["NaN"]),
-    "times that go back": (driven(t=[0, 2, 1]), ["t[2]"]),
+    "times that go back": (driven(t=[0, 2, 1], output="z"), ["t[2]", "increase"]),
     "t[201] of 201": (driven(output={"F": "1 + z(t[201])"}), ["output.F", "t[201]", "t[200]"]),
     "a field called status": (driven(output={"status": "z(1)"}), ["status"]),
     "an unknown name": (driven(output={"F": "1 + zz(t[157])"}), ["output.F", "zz"]),

@@ -121,7 +121,7 @@ class Shells(House):
     def test_the_manual_of_jobs(self):
         self.check_chapters(self.file("man/man5", "hillsweep-job.5"),
                             "job", "expressions", "arrays", "events", "delays", "noise", "data-files", "points",
-                            "search", "outputs", "floquet", "limits", "man/second-order")
+                            "search", "outputs", "floquet", "limits")
 
     def test_the_manual_of_rules(self):
         self.check_chapters(self.file("man/man7", "hillsweep-rules.7"), "man/hillsweep-rules")

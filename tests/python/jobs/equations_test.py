@@ -129,14 +129,8 @@ class Text(unittest.TestCase):
         with self.assertWarnsRegex(hs.PointsWarning, r"at k = 0\.1\b"):
             hs.solve("x' = k*x^2", start={"x": 1}, t=20, k=[0.01, 0.1], output="x(20)")
         with self.assertWarnsRegex(hs.PointsWarning, r"at q = 0\.1, a = 0\.3\b"):
-            hs.solve(
-                "x'' + (a + q*cos(t))*x = 0",
-                start=START,
-                t=1,
-                q=[0.1, 0.2],
-                a=[0.3, 0.7],
-                output="log(-x(1))",
-            )
+            grid = {"q": [0.1, 0.2], "a": [0.3, 0.7]}
+            hs.solve("x'' + (a + q*cos(t))*x = 0", start=START, grid=grid, output="log(-x(1))")
 
     def test_hints_about_events(self):
         for when, output, words in (

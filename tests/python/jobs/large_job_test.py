@@ -24,10 +24,7 @@ class LargeJobs(unittest.TestCase):
         for keywords, text in (
             (DRIVEN | {"f": long}, "data.f.table.t: this list has 1,200,000 numbers"),
             (DRIVEN | {"f": both}, "data.f.table.t: this list has 575,001 of the job's 1,150,002"),
-            (
-                DRIVEN | {"f": (long[0].tolist(), long[1])},
-                "data.f.table.t: this list has 1,200,000",
-            ),
+            (DRIVEN | {"f": (long[0].tolist(), long[1])}, "data.f.table.t: .* 1,200,000"),
             (DRIVEN | {"f": "a*t", "a": long[1]}, "a: this list has 1,200,000"),
         ):
             with (

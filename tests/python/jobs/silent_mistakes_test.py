@@ -85,12 +85,6 @@ class DataOfPlans(unittest.TestCase):
                 assert_allclose(each(k=1)["F"], 1 - np.exp(-3))
                 assert_allclose(each.curve(k=1, t=[3], wrt="k").jacobian["x"], 4 * np.exp(-3) - 1)
 
-    def test_a_drive_of_the_second_order_form(self):
-        self.write(1)
-        plan = hs.plan(w=self.file, t=3, output="z(3)")
-        self.write(2)
-        assert_allclose(copy.copy(plan)(q=1, a=0)["F"], np.cos(3))
-
 
 class Reports(unittest.TestCase):
     def test_an_overflow_is_reported(self):

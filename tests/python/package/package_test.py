@@ -81,10 +81,8 @@ class Command(unittest.TestCase):
         self.assertEqual(chart.status.tobytes(), other.status.tobytes())
 
     def test_bytes_are_those_of_run(self) -> None:
-        for job in (
-            DRIVEN,
-            *(DRIVEN.parent / f"oscillators/{x}.json" for x in ("trap", "pendulum", "measured")),
-        ):
+        names = "trap", "pendulum", "measured"
+        for job in DRIVEN, *(DRIVEN.parent / f"oscillators/{x}.json" for x in names):
             with self.subTest(job.stem):
                 run = self.client("run", job, "--full", "-o", job.stem)
                 self.assertEqual(run.returncode, 0, run.stderr)

@@ -82,12 +82,8 @@ class Process(Case):
         started = threading.Event()
         threading.Thread(target=lambda: started.wait() and _thread.interrupt_main()).start()
         axis = np.linspace(0.1, 1, 2000)  # the whole job would outlast the suite's timeout
-        job = {
-            "equations": "z'' = -a*z' - q*sin(z) + cos(t)",
-            "start": {"z": 1, "z'": 0},
-            "t": 2e3,
-            "output": "z(2e3)",
-        }
+        job = {"equations": "z'' = -a*z' - q*sin(z) + cos(t)", "start": {"z": 1, "z'": 0}, "t": 2e3}
+        job |= {"output": "z(2e3)"}
         left = []
 
         def note(done, points):

@@ -59,7 +59,7 @@ class Core:
         if 1 < self.asked <= 1 + self.away:
             raise ConnectionError
         done = self.asked > 1
-        return json.dumps({"id": 1, "state": "done" if done else "running"})
+        return json.dumps({"id": 1, "uid": "1f", "state": "done" if done else "running"})
 
 
 class Away(unittest.TestCase):
@@ -72,6 +72,7 @@ class Away(unittest.TestCase):
             mock.patch("hillsweep._broker.time", hours),
             mock.patch("hillsweep._broker._POLL_S", 0),
             mock.patch.object(hs.Broker, "_read_chart", side_effect=found),
+            mock.patch.object(hs.Job, "_check_integrity"),
             mock.patch.object(hs.Broker, "_read_revision", return_value=hs._core.revision),
             self.assertLogs("hillsweep") as log,
             hs.Broker(Core(away=3)) as broker,  # type: ignore[arg-type]
@@ -161,7 +162,8 @@ class Brokers(unittest.TestCase):
 
     def test_workers_solve_a_sampled_function(self) -> None:
         self.pool.start_worker()
-        job: dict[str, Any] = {"w": lambda t: abs(np.cos(t)), "q": [1, 2], "a": 3, "t": 10}
+        job: dict[str, Any] = {"equations": "z'' + (3 + q*W(t))*z = 0", "start": {"z": 1, "z'": 0}}
+        job |= {"W": lambda t: abs(np.cos(t)), "q": [1, 2], "t": 10}
         chart = self.connect().submit(**job, output="z(10)").result(60)
         wanted = hs.solve(**job, output="z(10)")
         self.assertEqual(chart["F"].tobytes(), wanted["F"].tobytes())

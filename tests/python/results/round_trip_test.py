@@ -45,7 +45,7 @@ JOBS = {
     "equations": (MATHIEU | {"grid": A_THEN_Q, "output": OUTPUTS}, "a q t", SECTIONS),
     "floquet": (MATHIEU | {"grid": A_THEN_Q, "output": FLOQUET | {"L": "lnabs(x(20))"}}, "a q", ()),
     "listed": (MATHIEU | {"grid": A_THEN_Q, "output": ["mu", "x"], "errors": False}, "a q t", ()),
-    "sections": (MATHIEU | {"grid": A_THEN_Q, "output": SECTIONS}, "a q", SECTIONS),
+    "section": (MATHIEU | {"grid": A_THEN_Q, "output": SECTIONS}, "a q", SECTIONS),
     "point": (MATHIEU | {"let": {"a": 1, "q": 0.1}, "output": SECTIONS}, "", SECTIONS),
     "curve": (
         MATHIEU | {"let": {"a": 1, "q": 0.1}, "output": {"F": "x(1)", "x": "x"}},
@@ -99,9 +99,7 @@ JOBS = {
         ("S",),
     ),
 }
-ROUTED = (
-    JOBS if os.environ.get("HILLSWEEP_ROUTES") == "all" else ("equations", "sections", "events")
-)
+ROUTED = JOBS if os.environ.get("HILLSWEEP_ROUTES") == "all" else ("equations", "section", "events")
 
 
 def describe_layout(data):

@@ -84,19 +84,10 @@ class Save(Folder):
             hs.solve(job("G")).save(self.out)
         self.assertEqual(set(self.files()), files_of("G") | {"F.npy.bak"})
 
-    def test_a_chart_without_a_manifest_is_renamed(self) -> None:
+    def test_a_chart_without_a_manifest_is_kept(self) -> None:
         hs.solve(job()).save(self.out)
-        shutil.rmtree(self.out / ".hillsweep")  # as saved by 0.2.0
-        backups = {f"{name}.bak": data for name, data in self.files().items()}
-        shutil.copytree(self.out, self.root / "copy")
-        with self.assertWarnsRegex(UserWarning, "job.json.bak"):
-            hs.solve(job("G")).save(self.out)
-        self.assertEqual(set(self.files()), files_of("G") | set(backups))
-        self.assertLessEqual(backups.items(), self.files().items())
-        shutil.rmtree(self.out)
-        (self.root / "copy").rename(self.out)
-        self.assertIn("job.json.bak", self.run_job(job("G")))
-        self.assertLessEqual(backups.items(), self.files().items())
+        shutil.rmtree(self.out / ".hillsweep")
+        self.assert_refused(hs.solve(job("G")), "hillsweep did not write it")
 
     def test_run_reads_the_same_manifest(self) -> None:
         hs.solve(job()).save(self.out)

@@ -29,7 +29,7 @@ class StrongDamping(unittest.TestCase):
         for damping in 6, 8:
             with self.subTest(damping):
                 chart = all_methods.solve(
-                    equations=f"z'' = -(a + q)*z - {damping}*z' + 4*cos({FREQUENCY}*t)",
+                    f"z'' = -(a + q)*z - {damping}*z' + 4*cos({FREQUENCY}*t)",
                     start={"z": 0, "z'": 0},
                     t=t,
                     q=[0],
@@ -52,7 +52,7 @@ class StrongDamping(unittest.TestCase):
             with self.subTest(damping):
                 w = f"{FREQUENCY * rate}*{sine} - {rate**2}*{cosine}^2 - {damping * rate}*{cosine}"
                 chart = all_methods.solve(
-                    equations=f"z'' = -(a + q*({w}))*z - {damping}*z'",
+                    f"z'' = -(a + q*({w}))*z - {damping}*z'",
                     start={"z": 1, "z'": rate},
                     t=t.astype(float),
                     q=[1],

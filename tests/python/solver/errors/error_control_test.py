@@ -94,12 +94,8 @@ class Values(unittest.TestCase):
 
 class Interfaces(unittest.TestCase):
     def test_errors_of_points_and_curves_are_nan(self):
-        hill = {
-            "equations": "z'' = -(k + cos(t))*z",
-            "start": {"z": 1, "z'": 0},
-            "t": T,
-            "output": {"x": "z(10)"},
-        }
+        hill = {"equations": "z'' = -(k + cos(t))*z", "start": {"z": 1, "z'": 0}, "t": T}
+        hill |= {"output": {"x": "z(10)"}}
         for job in LOGISTIC, hill:
             plan, true = hs.plan(**job, **LOCAL), hs.plan(**job)
             for k in 1.5, K:

@@ -1,4 +1,4 @@
-"""A value does not depend on the spelling of its job, on the size of the grid, or on the method.
+"""A value does not depend on the size of the grid or on the method.
 
 JUDGE_NUMBERS sets how many numbers each random test checks, and JUDGE_SEED its first seed."""
 
@@ -77,12 +77,9 @@ class Drives(Case):
             output = {"x": "z(12)", "m": f"mean(z^2{window})", "n": f"count(z' > 0.1{window})"}
             job = {"equations": f"z'' = {force}", "start": {"z": 1, "z'": 0}, "t": [first, 12]}
             job |= {"let": {"w": formula}, "grid": make_grid(3), "output": output}
-            equations = [
-                *background,
-                f"z'' = (t > {first})*({force})" if first else job["equations"],
-            ]
+            gated = f"z'' = (t > {first})*({force})" if first else job["equations"]
             start = job["start"] | ({"y": 1, "y'": 0} if background else {})
-            chart = solve(job, equations=equations, start=start, t=12, let={"w": w})
+            chart = solve(job, equations=[*background, gated], start=start, t=12, let={"w": w})
             self.assertEqual(self.assert_agree(job, chart, solve(job)), 27)
             assert_array_equal(chart.status, 1)
 

@@ -127,10 +127,8 @@ class SingularStarts(unittest.TestCase):
         self.check_tolerances("mean(log(z))", forced, fall - np.log(LONG), is_useful=False)
 
     def test_a_removable_singularity(self) -> None:
-        z, lowest = (
-            {"equations": "z'' = -a*z", "start": {"z": 0, "z'": 1}, "t": [0, 20]},
-            -(LONG**-0.5),
-        )
+        z = {"equations": "z'' = -a*z", "start": {"z": 0, "z'": 1}, "t": [0, 20]}
+        lowest = -(LONG**-0.5)
         self.check_tolerances("max(z/(exp(z) - 1))", z, lowest / np.expm1(lowest))
 
     def test_a_cusp_is_no_pole(self) -> None:

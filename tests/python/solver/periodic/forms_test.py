@@ -148,13 +148,8 @@ class TermsWithAFactorOfZero(unittest.TestCase):
                         assert_array_equal(value.ravel(), np.ravel(true))
 
     def test_a_term_of_the_drive(self):
-        job = {
-            "equation": "z'' = -(k + b*w)*z",
-            "output": "z(3000)",
-            "end": 3000,
-            "k": [2, 3],
-            "b": [0.1],
-        }
+        job = {"equation": "z'' = -(k + b*w)*z", "output": "z(3000)", "end": 3000, "k": [2, 3]}
+        job |= {"b": [0.1]}
         value = self.solve(w="cos(2*t) + 0*cos(sqrt(2)*t)", **job)
         assert_allclose(value, self.solve(w="cos(2*t)", **job), rtol=1e-14)
 
@@ -188,7 +183,7 @@ class Outputs(unittest.TestCase):
     def test_computed_times_sections_and_derivatives(self):
         k = np.array([1.0, 2.0])
         output = {"v": "z'(first(z < 0))", "s": "section(z', z < 0, 3)", "d": "diff(z(3), k)"}
-        chart = all_methods.solve(equations="z'' = -k^2*z", start=START, t=20, k=k, output=output)
+        chart = all_methods.solve("z'' = -k^2*z", start=START, t=20, k=k, output=output)
         check_output(chart, "v", -k)
         check_output(chart, "s", -np.c_[k, k, k])
         check_output(chart, "d", -3 * np.sin(3 * k))
@@ -202,11 +197,8 @@ class Outputs(unittest.TestCase):
         assert_allclose(chart["m"], mu, atol=0.01)
 
     def test_a_window_that_depends_on_an_axis(self):
-        job = {
-            "equations": "z'' = -z' - z - z^3 + cos(2*pi*f*t)",
-            "start": {"z": 0, "z'": 0},
-            "t": [0, "10/f"],
-        }
+        job = {"equations": "z'' = -z' - z - z^3 + cos(2*pi*f*t)", "start": {"z": 0, "z'": 0}}
+        job |= {"t": [0, "10/f"]}
         chart = all_methods.solve(f=[0.1, 0.2], output={"top": "max(z, t > 8/f)"}, **job)
         check_output(chart, "top", [0.826250547, 0.801464747], 1e-9)
 
@@ -221,12 +213,8 @@ class ChoiceOfMethod(unittest.TestCase):
     def test_reductions_that_pass_a_pole_of_their_argument(self):
         job = {"equations": "z'' = -a*z - 1e-30*q*z^3", "start": START, "t": "2*pi"}
         job |= {"q": np.linspace(0, 1, 32), "a": np.arange(1, 9) ** 2}
-        cases = {
-            "mean(tanh(z'/z))": 0,
-            "mean(log(abs(z)))": -np.log(2),
-            "count(z^3 < 0)": np.arange(1, 9),
-            "count(sqrt(z^2) < 1e-9)": 2 * np.arange(1, 9),
-        }
+        cases = {"mean(tanh(z'/z))": 0, "mean(log(abs(z)))": -np.log(2)}
+        cases |= {"count(z^3 < 0)": np.arange(1, 9), "count(sqrt(z^2) < 1e-9)": 2 * np.arange(1, 9)}
         for output, true in cases.items():
             with self.subTest(output=output):
                 chart = all_methods.solve(output=output, **job)
@@ -236,29 +224,20 @@ class ChoiceOfMethod(unittest.TestCase):
 
     def test_a_series_of_a_nonlinear_equation_may_use_the_drive(self):
         t = np.linspace(0, 3, 7)
-        job = {
-            "w": "cos(2*t)",
-            "equations": "z'' = -(a + q*w)*sin(z)",
-            "start": START,
-            "q": 1,
-            "a": 2,
-        }
+        job = {"w": "cos(2*t)", "equations": "z'' = -(a + q*w)*sin(z)", "start": START, "q": 1}
+        job |= {"a": 2}
         chart = all_methods.solve(t=t, output={"x": "z", "F": "w*z"}, **job)
         assert_allclose(chart["F"], np.cos(2 * t) * chart["x"], atol=1e-14)
 
     def test_a_root_of_the_position_has_finite_errors(self):
         job = {"w": "cos(2*t)", "start": {"z": 0.5, "z'": 0.2}, "t": 10, "output": "z(10)"}
         job |= {"q": np.linspace(0, 1, 12), "a": np.linspace(0.5, 5, 16)}
-        chart = all_methods.solve(equations="z'' = -0.1*z' - a*z + q*w - 0.3*sqrt(abs(z))", **job)
+        chart = all_methods.solve("z'' = -0.1*z' - a*z + q*w - 0.3*sqrt(abs(z))", **job)
         assert_array_equal(chart.status, 1)
 
     def test_conditions_at_rest_keep_their_errors(self):
-        job = {
-            "equations": "z'' = -c*sign(z') - k*z",
-            "start": START,
-            "t": 20,
-            "output": {"T": "last(z' > 0)"},
-        }
+        job = {"equations": "z'' = -c*sign(z') - k*z", "start": START, "t": 20}
+        job |= {"output": {"T": "last(z' > 0)"}}
         chart = all_methods.solve(c=np.linspace(0.126, 0.14, 20), k=np.ones(20), **job)
         assert_array_equal(chart.status, 1)
         np.testing.assert_array_less(abs(chart["T"] - 4 * np.pi), chart.error["T"])
@@ -273,12 +252,8 @@ class ChoiceOfMethod(unittest.TestCase):
         assert_array_equal(chart.status, 1)
 
     def test_points_that_share_slices_and_others(self):
-        plan = hs.plan(
-            equations="z'' = -2*c*z' - (k + c^2 + b*cos(f*t))*z",
-            start=START,
-            t=3,
-            output={"x": "z(3)"},
-        )
+        equation = "z'' = -2*c*z' - (k + c^2 + b*cos(f*t))*z"
+        plan = hs.plan(equation, start=START, t=3, output={"x": "z(3)"})
         random = np.random.default_rng(1)
         c = random.permutation(np.r_[np.full(2500, 0.1), np.full(300, 0.2), random.random(200)])
         k = random.uniform(1, 2, c.size)
@@ -290,12 +265,8 @@ class ChoiceOfMethod(unittest.TestCase):
 
     def test_axis_orders_agree(self):
         axes = {"k": np.linspace(1, 3, 60), "c": [0, 0.1, 0.2], "b": np.linspace(0, 1, 50)}
-        job = {
-            "equations": "z'' = -c*z' - (k + b*cos(2*t))*z",
-            "start": START,
-            "t": 10,
-            "output": {"x": "z(10)"},
-        }
+        job = {"equations": "z'' = -c*z' - (k + b*cos(2*t))*z", "start": START, "t": 10}
+        job |= {"output": {"x": "z(10)"}}
         middle = all_methods.solve(threads=1, **job, **axes)
         self.assertEqual(middle, all_methods.solve(threads=3, **job, **axes))
         last = all_methods.solve(threads=2, **job, **{name: axes[name] for name in "kbc"})
@@ -341,13 +312,8 @@ class LongRuns(unittest.TestCase):
     def test_a_period_that_depends_strongly_on_the_amplitude(self):
         a = np.arange(32, 64) / 32
         equation = "z'' = -a^2*z*(1 + 4*(z^2 + z'^2/a^2 - 1)) + 1e-30*t*z"
-        job = {
-            "equations": equation,
-            "start": START,
-            "t": 600,
-            "output": {"x": "z(600)"},
-            "tolerance": 1e-6,
-        }
+        job = {"equations": equation, "start": START, "t": 600, "output": {"x": "z(600)"}}
+        job |= {"tolerance": 1e-6}
         chart = all_methods.solve(**job, a=a, solver="point")
         self.assertLess(chart.error["x"].max(), 1e-6)
         self.assertTrue((abs(chart["x"] - np.cos(600 * a)) <= chart.error["x"]).all())

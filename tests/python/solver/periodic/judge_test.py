@@ -66,11 +66,8 @@ def transform_variable(job, draw):
     shift = 0 if "n" in job["grid"] else shift * scale  # a forcing term excludes the phase method
 
     def restore(match):
-        return (
-            f"(({match[0]} - {shift})/{scale})"
-            if shift and not match[1]
-            else f"({match[0]}/{scale})"
-        )
+        is_shifted = shift and not match[1]
+        return f"(({match[0]} - {shift})/{scale})" if is_shifted else f"({match[0]}/{scale})"
 
     value = r"\bz\b(')?(\((?:[^()]|\([^()]*\))*\))?"  # z or z', possibly at a time
     force = re.sub(value, restore, take_force(job))

@@ -146,11 +146,8 @@ class LimitCycles(unittest.TestCase):
             self.check_output(chart, "L", exponent, 1e-2)
 
     def test_a_loose_tolerance_skips_too(self):
-        job = {
-            "equations": "z'' + 0.3*z' + z + z^3 = cos(p*t)",
-            "start": {"z": 0, "z'": 0},
-            "t": LONG,
-        }
+        job = {"equations": "z'' + 0.3*z' + z + z^3 = cos(p*t)", "start": {"z": 0, "z'": 0}}
+        job |= {"t": LONG}
         chart = all_methods.solve(
             job | {"grid": {"p": OMEGA}, "tolerance": 1e-4, "output": {"F": "max(z, t > 900)"}}
         )

@@ -142,7 +142,7 @@ class Refusals(Bounded):
         self.assert_fails("at t = 0", equations=DAMPED, c="1/t", start=PUSHED)
 
     def test_results_beyond_the_address_space(self):
-        plan = hs.plan(equations="z'' = -k*z", start=START, t=np.linspace(0, 1, 100_000))
+        plan = hs.plan("z'' = -k*z", start=START, t=np.linspace(0, 1, 100_000))
         with self.assertRaisesRegex(hs.JobError, "is more than the available memory") as caught:
             plan(k=np.broadcast_to(1.0, 10**12))
         self.assertIsInstance(caught.exception, MemoryError)
@@ -166,9 +166,7 @@ class Refusals(Bounded):
 
 class Extremes(Bounded):
     def reduce(self, expression):
-        return hs.solve(equations="z'' = -z", start=START, t=10, a=[0], output={"F": expression})[
-            "F"
-        ].item()
+        return hs.solve("z'' = -z", start=START, t=10, a=[0], output={"F": expression})["F"].item()
 
     def test_an_infinite_function(self):
         self.assertEqual(self.reduce("max(z^2 + (1 + z'^2)/a)"), math.inf)
@@ -256,11 +254,8 @@ class Interrupts(Bounded):
         self.assert_interrupted(lambda: hs.solve(job, a=np.linspace(1, 2, 640), threads=1))
 
     def test_tracing_boundaries(self):
-        job = {
-            "equations": "z'' = -(a - 2*q*cos(2*t))*z",
-            "q": np.linspace(0, 1e3, 200),
-            "a": [-2, 2e5],
-        }
+        job = {"equations": "z'' = -(a - 2*q*cos(2*t))*z", "q": np.linspace(0, 1e3, 200)}
+        job |= {"a": [-2, 2e5]}
         self.assert_interrupted(lambda: hs.boundaries(**job))
 
     def test_a_point_a_curve_and_threads(self):

@@ -59,7 +59,7 @@ class Series(unittest.TestCase):
     def test_a_step_that_ends_on_the_zero_of_a_power(self):
         a = np.linspace(1, 0.55, 16)
         job = {"start": {"z": 0, "z'": 0.5}, "t": 20, "output": {"F": "z'(20)"}, "tolerance": 1e-4}
-        chart = all_methods.solve(equations="z'' = abs(a*t/10 - 1)^5.9 + 1e-30*sin(z)", a=a, **job)
+        chart = all_methods.solve("z'' = abs(a*t/10 - 1)^5.9 + 1e-30*sin(z)", a=a, **job)
         exact = 0.5 + (1 + (2 * a - 1) ** 6.9) * 10 / (6.9 * a)
         assert_array_less(abs(chart["F"] - exact), chart.error["F"])
         assert_array_less(chart.error["F"], 1e-3)

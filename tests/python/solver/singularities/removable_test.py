@@ -84,7 +84,7 @@ class Removable(unittest.TestCase):
         """The energy is conserved. The potential of (1 - cos z)/z^2 is Si(z) - (1 - cos z)/z."""
         job = {"start": {"z": 1, "z'": 0}, "t": 20, "q": np.linspace(0.1, 0.5, 64), "a": [1, 2]}
         chart = solve(
-            equations="z'' = -a*z - q*(1 - cos(z))/z^2", output={"x": "z(20)", "v": "z'(20)"}, **job
+            "z'' = -a*z - q*(1 - cos(z))/z^2", output={"x": "z(20)", "v": "z'(20)"}, **job
         )
         q, a = np.meshgrid(job["q"], job["a"], indexing="ij")
 

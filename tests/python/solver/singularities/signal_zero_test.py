@@ -248,7 +248,7 @@ class Conditions(unittest.TestCase):
         }.items():
             with self.subTest(force):
                 first, second = (
-                    all_methods.solve(equations=f"z'' = -0.1*z' - a*z + q*w - 0.3*{f}", **job)
+                    all_methods.solve(f"z'' = -0.1*z' - a*z + q*w - 0.3*{f}", **job)
                     for f in (force, same)
                 )
                 error = first.error["F"] + second.error["F"]

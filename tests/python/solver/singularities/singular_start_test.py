@@ -131,9 +131,7 @@ class Onset(unittest.TestCase):
     def test_a_start_on_a_switch(self):
         job = {"start": {"z": 0, "z'": 1}, "t": 1, "tolerance": 1e-3, "output": {"o": "z(1)"}}
         hill = "0.1*z^20/(0.01^20 + z^20)"
-        kink, smooth = (
-            all_methods.solve(equations=f"z'' = {hill} - {z}", **job) for z in ("abs(z)", "z")
-        )
+        kink, smooth = (all_methods.solve(f"z'' = {hill} - {z}", **job) for z in ("abs(z)", "z"))
         assert_covers(kink, smooth["o"], name="o", slack=smooth.error["o"])
 
     def test_an_exponent_that_is_undefined_before(self):

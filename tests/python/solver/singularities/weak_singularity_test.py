@@ -94,12 +94,8 @@ class WeakSingularities(unittest.TestCase):
     def test_real_pole_of_a_saturating_drag(self):
         """The methods are not compared: a forced Runge-Kutta step can jump over the pole."""
         widths = np.geomspace(1e-13, 1e-4, 90)
-        job = {
-            "equations": "z'' = -z'/(K + z')",
-            "start": {"z": 0, "z'": 1},
-            "t": 3,
-            "output": {"F": "z(3)"},
-        }
+        job = {"equations": "z'' = -z'/(K + z')", "start": {"z": 0, "z'": 1}, "t": 3}
+        job |= {"output": {"F": "z(3)"}}
         self.check(0.5 + widths.astype(WIDE), K=widths, solve=hs.solve, **job)
 
     def test_real_pole_of_a_negated_divisor(self):

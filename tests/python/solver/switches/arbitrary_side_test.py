@@ -105,17 +105,10 @@ class ArbitrarySides(unittest.TestCase):
 
     def test_a_tabulated_surface_keeps_its_method(self):
         t = np.linspace(0, 10, 41)
-        job = {
-            "W": (t, 0.2 * np.cos(t)),
-            "start": {"z": 0, "z'": 0},
-            "t": 10,
-            "q": [0.3],
-            "output": "z(10)",
-        }
+        job = {"W": (t, 0.2 * np.cos(t)), "start": {"z": 0, "z'": 0}, "t": 10, "q": [0.3]}
+        job |= {"output": "z(10)"}
         plain, guarded = (
-            all_methods.solve(
-                equations="z'' = -z + q*sin(2*t) - 0.4*sign(z' - W(t))" + guard, **job
-            )["F"]
+            all_methods.solve("z'' = -z + q*sin(2*t) - 0.4*sign(z' - W(t))" + guard, **job)["F"]
             for guard in ("", "*(abs(z' - W(t)) > 0)")
         )
         assert_allclose(guarded, plain, rtol=0, atol=1e-9, equal_nan=False)

@@ -208,7 +208,7 @@ class Limits(Case):
             with self.subTest(force):
                 job = {"start": {"z": 0, "z'": 0}, "t": 7, "q": [0], "output": {"z7": "z(7)"}}
                 self.check(
-                    all_methods.solve(equations=f"z'' = 0.02*t^2 - ({force})", **job),
+                    all_methods.solve(f"z'' = 0.02*t^2 - ({force})", **job),
                     "z7",
                     true,
                     slack=1e-12,

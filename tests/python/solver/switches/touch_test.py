@@ -78,9 +78,7 @@ class Touch(unittest.TestCase):
         for (force, (exact, most)), tolerance in itertools.product(forces.items(), (1e-6, 1e-12)):
             with self.subTest(force, tolerance=tolerance):
                 job = {"start": {"z": 0, "z'": 0}, "t": END, "output": {"o": f"z({END})"}}
-                chart = all_methods.solve(
-                    equations=f"z'' = -z + {force}", tolerance=tolerance, **job
-                )
+                chart = all_methods.solve(f"z'' = -z + {force}", tolerance=tolerance, **job)
                 self.assertLessEqual(abs(chart["o"] - exact), chart.error["o"] + 1e-15)
                 self.assertLess(chart.error["o"], max(most, tolerance))
 
@@ -98,9 +96,7 @@ class Touch(unittest.TestCase):
         ):
             with self.subTest(force):
                 job = {"start": start, "t": end, "tolerance": 1e-6, "output": {"o": f"z({end})"}}
-                own, other = (
-                    all_methods.solve(equations=f"z'' = -z + {f}", **job) for f in (force, plain)
-                )
+                own, other = (all_methods.solve(f"z'' = -z + {f}", **job) for f in (force, plain))
                 self.assertLess(abs(own["o"] - other["o"]), own.error["o"] + other.error["o"])
                 self.assertLess(own.error["o"], 1e-6)
 

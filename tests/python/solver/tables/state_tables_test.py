@@ -424,7 +424,9 @@ class Advice(Case):
 
     def test_a_drive_that_overshoots(self):
         with self.assertWarnsRegex(hs.JobWarning, "overshoot"):
-            all_methods.solve(w=self.COARSE, t=1, q=[1], a=[1], output="z(1)")
+            all_methods.solve(
+                "z'' = -W(t)*z", W=self.COARSE, start={"z": 1, "z'": 0}, output="z(1)"
+            )
 
     def test_a_second_column_that_is_named_like_a_time(self):
         path = Path(self.enterContext(tempfile.TemporaryDirectory()), "air.csv")
