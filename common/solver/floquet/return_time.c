@@ -18,6 +18,7 @@ enum {
     OCTAVES_MAX = 24, /* beyond the time in which the velocity first changes */
     EARLY_OCTAVES_MAX = 64, /* before that time */
     MINIMA_MAX = 48,        /* that are not returns */
+    BLURRED_MAX = 7,        /* octaves whose samples do not resolve an oscillation */
     REPEATS_MAX = 2,        /* minima at the state of an earlier one */
     CACHE_SIZE = 1024,
 };
@@ -328,6 +329,27 @@ static bool keeps_velocity(const struct return_time *w, size_t sample)
     return change < speed / 4;
 }
 
+/* Whether some state reverses at a quarter of the samples. If another state drifts, as the scale
+ * factor of an expanding universe does, the distance has no minima that would end the search. */
+static bool is_blurred(const struct return_time *w)
+{
+    for (size_t i = 0; i < w->background->count; i++) {
+        size_t reversals = 0;
+        double previous = 0;
+        for (size_t k = 0; k < SAMPLES; k++) {
+            const struct component a = get_component(w, k, i), b = get_component(w, k + 1, i);
+            const double change = b.distance - a.distance;
+            if (!(fabs(change) > ERROR_FACTOR * (a.error + b.error)))
+                continue;
+            reversals += change * previous < 0;
+            previous = change;
+        }
+        if (reversals >= SAMPLES / 4)
+            return true;
+    }
+    return false;
+}
+
 /* The first time scale compares different states, so in unequal units it is far too short. The
  * octaves are therefore counted from a change that does not depend on the units. */
 static struct found_period search_return(struct return_time *w)
@@ -335,7 +357,7 @@ static struct found_period search_return(struct return_time *w)
     struct found_period found;
     double from = find_time_scale(w);
     w->minima = (struct minima){.offset = w->minima.offset, .closest = INFINITY};
-    int first = 0;
+    int first = 0, blurred = 0;
     for (int octave = 0; octave < first + OCTAVES_MAX && !is_exhausted(&w->minima) && from > 0;
          octave++) {
         const double step = from / SAMPLES;
@@ -345,6 +367,7 @@ static struct found_period search_return(struct return_time *w)
             sample[k] = measure_sample(w, k);
         first += first == octave && first < EARLY_OCTAVES_MAX && w->minima.count == 0 &&
                  keeps_velocity(w, SAMPLES);
+        blurred += is_blurred(w);
         for (size_t k = 0; k < SAMPLES && w->minima.repeats < REPEATS_MAX; k++) {
             if (!(sample[k].approach < 0 && sample[k + 1].approach >= 0))
                 continue;
@@ -353,6 +376,8 @@ static struct found_period search_return(struct return_time *w)
                 return found;
             }
         }
+        if (blurred > BLURRED_MAX)
+            break;
         const struct norms *last = &sample[SAMPLES];
         if (!(last->speed > 1e-13 * w->speed && last->error < INFINITY))
             break; /* it has come to rest, or the solution is lost */

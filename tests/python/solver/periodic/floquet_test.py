@@ -8,6 +8,7 @@ import unittest
 import all_methods
 import hillsweep as hs
 import numpy as np
+import work
 from scipy import special
 
 COUPLED = ["x'' + (a + q*cos(t))*x = k*(y - x)", "y'' + 2*y = k*(x - y)"]
@@ -156,6 +157,16 @@ class Backgrounds(Case):
     def test_the_search_ends_once_the_background_has_reached_a_limit_cycle(self):
         with self.assertRaisesRegex(hs.JobError, "approaches a periodic orbit"):
             self.solve("y'' = 10*(1 - y^2)*y' - y", {"y": 2, "y'": 0})
+
+    def test_the_search_ends_if_one_variable_drifts_while_another_oscillates(self):
+        equations = ["y'' + y = 0", "r' = 1", "z'' + (2 + y + 1/r)*z = 0"]
+        start = {"y": 1, "y'": 0, "r": 100}
+
+        def refuse():
+            with self.assertRaisesRegex(hs.JobError, "never returns(.|\n)*lyapunov"):
+                hs.solve(equations, start=start, output="mu", threads=1)
+
+        self.assertLess(work.count(refuse)[1]["taylor"].steps, 10**6)
 
     def test_near_returns_do_not_end_the_search(self):
         equations = ["y'' = -y", "z'' = -(n/m)^2*z", "u' = -(2 + y + z)*u"]
