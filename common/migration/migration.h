@@ -24,9 +24,10 @@ int migration_decode(struct migration_input document, struct job **out, struct e
 int migration_read(struct migration_input input, struct job **out, struct err *err);
 
 /* Appends the translation of a text of format 1, and nothing for any other text. A caller that
- * edits a job, or hands it on as a user's, takes this text instead. A job that cannot be
- * translated keeps its notation, and states "format": 1. Unless `outline` is NULL, it receives a
- * text in today's notation whose results have the same shapes, in either case. */
+ * edits a job, or hands it on as a user's, takes this text instead. A job that cannot be translated
+ * is refused, unless it is stored: then it keeps its notation, with "format": 1. Unless `outline`
+ * is NULL, it receives a text in today's notation whose results have the same shapes, in either
+ * case. */
 int migration_translate(struct migration_input text, struct buf *out, struct buf *outline,
                         struct err *err);
 

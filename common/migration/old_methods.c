@@ -8,19 +8,26 @@
 #include "common/job/tiles.h"
 #include "common/model/builder/noise_text.h"
 
-void old_methods_keep_tiles(struct job *job)
+static const char UNREFINED[] = "the key \"tiles\" divides the grid for solving every point";
+
+bool old_methods_keep_tiles(struct job *job)
 {
-    if (!cells_apply(job) || !job->names_tiles)
-        return;
+    if (!cells_apply(job) || !job->names_tiles || cells_are_smooth(job))
+        return false;
     const struct cells cells = cells_divide(job);
-    if (job->row_blocks == cells.row_blocks && job->column_blocks == cells.column_blocks)
-        return;
     struct job unrefined = *job;
-    unrefined.why_unrefined = "the key \"tiles\" divides the grid for solving every point";
+    unrefined.why_unrefined = UNREFINED;
     job_cut_unfitted_tiles(&unrefined);
-    if (job->row_blocks == unrefined.row_blocks && job->column_blocks == unrefined.column_blocks &&
-        !cells_are_smooth(job))
-        job->why_unrefined = unrefined.why_unrefined;
+    if (job->row_blocks != unrefined.row_blocks || job->column_blocks != unrefined.column_blocks ||
+        (job->row_blocks == cells.row_blocks && job->column_blocks == cells.column_blocks))
+        return false;
+    job->why_unrefined = UNREFINED;
+    return true;
+}
+
+bool old_methods_has_kept_tiles(const struct job *job)
+{
+    return job->why_unrefined == UNREFINED;
 }
 
 bool old_methods_adopt_paths(struct job *job, const struct job *stored)

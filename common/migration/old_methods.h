@@ -6,8 +6,11 @@
 /* Some stored jobs were begun with a method that today's release would not choose. They keep it. */
 
 /* Releases up to 0.7.0 solved every point of a piecewise smooth job with "refine", and stored tiles
- * for that. Such a job continues in the same way, because each tile could cost a whole cell. */
-void old_methods_keep_tiles(struct job *job);
+ * for that. Such a job continues in the same way, because each tile could cost a whole cell.
+ * Returns whether the job is one of these. It then keeps format 1, although its meaning is
+ * unchanged. */
+bool old_methods_keep_tiles(struct job *job);
+bool old_methods_has_kept_tiles(const struct job *job);
 
 /* Releases up to 0.8.0 simulated whole blocks of paths for every job, and stored that number. If
  * the job has single runs, and `stored` has the paths that those releases gave it, the job takes

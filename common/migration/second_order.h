@@ -10,7 +10,7 @@ bool second_order_is_used(const struct json *root);
 
 /* *out is returned owned, and still has format 1. If equations cannot express the job, *obstacle
  * receives the cause as static text, and only the shapes of the results are right. */
-int second_order_translate(const struct job_reader *r, const struct json *root, struct json **out,
-                           const char **obstacle);
+int second_order_translate(const struct job_reader *options, const struct json *root,
+                           struct json **out, const char **obstacle);
 
 #endif

@@ -45,12 +45,6 @@ def is_array(value: Any) -> bool:
 
 def _complex_error(path: str) -> Exception:
     hint = "pass the real and imaginary parts separately"
-    if "start" in path:
-        hint = (
-            "write the job with equations=, which allows complex initial conditions; or, for a "
-            "linear equation, request the fundamental solutions z1 and z2 and combine them: z "
-            "= z(0)*z1 + dz(0)*z2"
-        )
     return job_error(path, "this argument must be real, not complex", hint, JobTypeError)
 
 

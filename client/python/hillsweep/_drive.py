@@ -1,4 +1,4 @@
-"""The drive w: a formula, a file, a table or a Python function becomes the job's "w"."""
+"""A drive: a formula, a file, a table or a Python function becomes an entry of "data"."""
 
 from __future__ import annotations
 
@@ -154,7 +154,7 @@ def sample_drive(
 ) -> dict[str, Any]:
     """The drive with its function replaced by a table over [first, last]."""
     drive = dict(drive)
-    for key in ("table", "file", "interpolation", "knots"):
+    for key in ("table", "file", "interpolation"):
         if key in drive:
             hint = f'remove "{key}"; hillsweep samples and interpolates a function automatically'
             raise job_error(f"w.{key}", "this option does not apply to a Python function", hint)

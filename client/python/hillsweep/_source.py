@@ -12,11 +12,18 @@ from typing import Any, NamedTuple
 import numpy as np
 from numpy.typing import NDArray
 
-from hillsweep import _hints, _migration
-from hillsweep._core import JobError, Plan, find_causes, listed_max
+from hillsweep import _hints
+from hillsweep._core import JobError, Plan, find_causes, listed_max, translate
 from hillsweep._errors import warn
 from hillsweep._formulas import list_formulas
-from hillsweep._job_text import expand_output, format_job, make_document, parse_job, parse_json
+from hillsweep._job_text import (
+    expand_output,
+    format_job,
+    make_document,
+    parse_job,
+    parse_json,
+    state_format,
+)
 from hillsweep._labels import Labels
 
 _BINARY_MIN = 10_000  # numbers of a matrix that reaches the library without becoming text
@@ -86,6 +93,7 @@ class Source:
     exemptions: Collection[tuple[str, str]] = ()  # kinds and subjects of warnings that are omitted
     formulas: Mapping[str, str] = MappingProxyType({})  # of the outputs, before any rewriting
     written_output: Any = None  # the key "output", if the text has been rewritten already
+    outline: str | None = None  # of a pickled job without a translation; see _core.translate
     _parts: _Parts | None = None  # the job, until its text is needed
 
     def __init__(self, text: str, folder: str, label: str) -> None:
@@ -103,10 +111,12 @@ class Source:
     def __setstate__(self, state: dict[str, Any]) -> None:
         """A pickled plan is stored data."""
         vars(self).update(state)
-        self.text = _migration.translate_text(self.text, self.folder, True)
+        text, outline = translate(self.text, self.folder, True)
+        self.text, self.outline = text or self.text, outline if outline != text else None
 
     def set_job(self, job: dict[str, Any]) -> None:
         """Takes the job in JSON form. With large matrices, its text is made only on demand."""
+        job = state_format(job) if "tiles" in job else job  # or it might pass for an old job.json
         self._parts = _Parts.split(job)
         if self._parts is None:
             self.text = format_job(job)

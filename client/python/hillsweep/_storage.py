@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Any, BinaryIO, NamedTuple
 import numpy as np
 from numpy.typing import NDArray
 
-from hillsweep import _arrays, _core, _folder, _labels, _manifest, _table
+from hillsweep import _arrays, _core, _folder, _labels, _manifest, _migration, _table
 from hillsweep._convert import to_path
 from hillsweep._errors import warn
 from hillsweep._folder import JOB_FILE
@@ -315,7 +315,10 @@ def _load_netcdf(file: str) -> Contents:
         if "job" not in data.attrs or "status" not in data:
             raise no_chart
         data.load()
-    job = parse_stored(data.attrs["job"]).job
+    job = parse_job(data.attrs["job"])
+    points = _table.from_coordinates(job.get("points", {}).get("columns", ()), data)
+    if "format" not in job:
+        job = _migration.translate_job(job, points, True)
     outputs = _list_outputs(job)
     values = {name: data[name].values for name in outputs if name in data}
     if len(values) < len(outputs):  # `results --field` has selected some
@@ -328,7 +331,6 @@ def _load_netcdf(file: str) -> Contents:
             indices[name] = tuple(own)
     long = [name for name, x in values.items() if x.ndim > len(axes) + len(indices.get(name, ()))]
     sections = [name for name in long if data[name].dims[-1] != "t"]
-    points = _table.from_coordinates(job.get("points", {}).get("columns", ()), data)
     times = None
     names = (x for x in data.variables if str(x).rstrip("_") == "time" and x not in outputs)
     varying = next((data[x] for x in names if "t" in data[x].dims), None)
