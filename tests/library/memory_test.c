@@ -101,7 +101,8 @@ static int solve_all(const char *job, struct numbers *out)
         assert_int_equal(error.code, HILLSWEEP_NO_MEMORY);
         failures++;
     }
-    while (hillsweep_curve(plan, (double[]){1, 2}, TIMES, t, out->curve, NULL, NULL, &error)) {
+    while (hillsweep_trajectory(plan, (double[]){1, 2}, TIMES, t, 1, (size_t[]){0},
+                                (double *[]){out->curve}, NULL, &error)) {
         assert_int_equal(error.code, HILLSWEEP_NO_MEMORY);
         failures++;
     }
@@ -134,26 +135,28 @@ static void fail_each(const char *job)
     "\"grid\": {\"q\": {\"from\": 0, \"to\": 4, \"count\": 6},"                                    \
     " \"a\": {\"from\": 0.5, \"to\": 7, \"count\": 40}}"
 
+#define START "\"start\": {\"z\": 1, \"z'\": 0}"
+
 static void of_hills_equation(void **state)
 {
     (void)state;
-    fail_each("{\"y\": {\"f\": \"1\", \"t\": [0, 3], \"start\": [1, 0]}, \"w\": {\"is\": \"y\","
-              " \"t\": [0, 3]}, \"z\": {\"start\": [1, 0], \"t\": [0, 2]}, " GRID
+    fail_each("{\"equations\": [\"z'' + (a + q*y)*z = 0\", \"y'' + y = 0\"], \"t\": 2,"
+              " \"start\": {\"z\": 1, \"z'\": 0, \"y\": 1, \"y'\": 0}, " GRID
               ", \"output\": {\"F\": \"1 + z(2)\"}}");
 }
 
 static void of_tiles(void **state)
 {
     (void)state;
-    fail_each("{\"w\": {\"is\": \"cos(2*t)\", \"period\": \"pi\"}, \"z\": {\"start\": [1, 0],"
-              " \"t\": [0]}, " GRID ", \"solver\": \"tile\", \"output\": {\"mu\": \"mu\"}}");
+    fail_each("{\"equations\": \"z'' + (a + q*cos(2*t))*z = 0\", \"period\": \"pi\", " START
+              ", " GRID ", \"solver\": \"tile\", \"output\": {\"mu\": \"mu\"}}");
 }
 
 static void of_any_equation(void **state)
 {
     (void)state;
-    fail_each("{\"z\": {\"ddz\": \"-0.1*dz - q*sin(z) + cos(a*t)\", \"start\": [1, 0],"
-              " \"t\": [0, 2]}, " GRID ", \"output\": {\"F\": \"z(2)\"}}");
+    fail_each("{\"equations\": \"z'' = -0.1*z' - q*sin(z) + cos(a*t)\", \"t\": 2, " START ", " GRID
+              ", \"output\": {\"F\": \"z(2)\"}}");
 }
 
 /* The lowest descriptor that is not in use. */
@@ -184,10 +187,16 @@ static void fail_each_in_planning(const char *job)
 static void of_times_that_depend_on_an_axis(void **state)
 {
     (void)state;
-    fail_each_in_planning(
-        "{\"z\": {\"ddz\": \"-sin(z)\", \"start\": [1, 0],"
-        " \"t\": {\"from\": 0, \"to\": \"T\","
-        " \"count\": 3}}, \"grid\": {\"T\": [1, 2]}, \"output\": {\"x\": \"z\"}}");
+    fail_each_in_planning("{\"equations\": \"z'' = -sin(z)\", " START
+                          ", \"t\": {\"from\": 0, \"to\": \"T\","
+                          " \"count\": 3}, \"grid\": {\"T\": [1, 2]}, \"output\": {\"x\": \"z\"}}");
+}
+
+static void of_a_translation(void **state)
+{
+    (void)state;
+    fail_each_in_planning("{\"format\": 1, \"w\": {\"is\": \"t*(2 - t)\", \"period\": 2}, "
+                          "\"z\": {\"t\": 3}, " GRID ", \"output\": {\"F\": \"z(3)\"}}");
 }
 
 static void of_a_data_file(void **state)
@@ -199,8 +208,8 @@ static void of_a_data_file(void **state)
     assert_int_equal(write(fd, rows, sizeof rows - 1), sizeof rows - 1);
     close(fd);
     snprintf(job, sizeof job,
-             "{\"w\": {\"file\": \"%s\"}, \"z\": {\"t\": 3}, \"grid\": {\"q\": [1], \"a\": [2]},"
-             " \"output\": {\"F\": \"z(3)\"}}",
+             "{\"equations\": \"z'' + W(t)*z = 0\", \"data\": {\"W\": {\"file\": \"%s\"}}, " START
+             ", \"t\": 3, \"output\": {\"F\": \"z(3)\"}}",
              path);
     fail_each_in_planning(job);
     unlink(path);
@@ -211,7 +220,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(of_hills_equation), cmocka_unit_test(of_tiles),
         cmocka_unit_test(of_any_equation),   cmocka_unit_test(of_times_that_depend_on_an_axis),
-        cmocka_unit_test(of_a_data_file),
+        cmocka_unit_test(of_a_data_file),    cmocka_unit_test(of_a_translation),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

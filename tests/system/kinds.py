@@ -8,6 +8,15 @@ import numpy
 ARCHIVES = sorted((Path(__file__).parents[1] / "fixtures").glob("kinds-*.tar.xz"))
 ROUNDING = 8 * 2.0**-52  # an output's error does not cover the rounding of a period that was found
 
+# The kinds of kinds-0.11.0-notation that have no faithful translation, and words of each cause.
+UNSOLVABLE = {
+    "late-series": "y starts before z",
+    "late-reduction": "y starts before z",
+    "swept-samples": "cannot express its drive",
+    "singular-drive": "singular at the initial time",
+    "few-knots": "interpolated between knots",
+}
+
 
 def unpack(archive, parent):
     """Returns the folder of the archive's files, and the names of its kinds of job."""

@@ -13,7 +13,7 @@ import zlib
 from pathlib import Path
 
 import numpy as np
-from house import HANGS_S, ROOT, House, driven, program, read_folder, until
+from house import HANGS_S, ROOT, House, driven, program, read_folder, unsolvable, until
 
 SCRIPTS = {"load.py", "load.jl", "load.m", "load.wl"}
 
@@ -24,7 +24,7 @@ def job(output="F", count=3, **changes):
 
 
 def files_of(output):
-    arrays = {f"{name}.npy" for name in (output, f"{output}.error", "q", "a", "w", "status")}
+    arrays = {f"{name}.npy" for name in (output, f"{output}.error", "q", "a", "status")}
     return arrays | SCRIPTS | {"job.json", "tiles.crc", "revisions.txt"}
 
 
@@ -150,9 +150,9 @@ class UsersFiles(Folder):
     def test_an_output_never_overwrites_an_axis_on_a_case_insensitive_disk(self):
         self.out.mkdir()
         (self.out / "JOB.JSON").symlink_to("job.json")  # how such a disk is recognised
-        self.assert_refused(job("A"), 11, "the files A.npy and a.npy would overwrite each other")
+        self.assert_refused(job("A", format=1), 11, "the files A.npy and a.npy would overwrite each other")
         (self.out / "JOB.JSON").unlink()
-        self.solve(job("A"))
+        self.solve(job("A", format=1))
         self.assertEqual(np.load(self.out / "a.npy").shape, (3,))
 
     def test_the_same_with_greek_letters(self):
@@ -192,7 +192,7 @@ class OldResults(Folder):
         self.assert_refused(job("G"), 8, "its file G.npy cannot be replaced")
         kept = "the previous results in out were kept"
         self.assert_refused(job(grid__q__count=1000000, grid__a__count=90000), 11, kept)
-        self.assert_refused(job(w__is="sqrt(t - 6)"), 1, kept)
+        self.assert_refused(unsolvable(), 1, kept)
         self.assert_no_stash()
         self.assertIn("all are intact", self.client("verify", "out", broker=False).stdout)
 
@@ -274,7 +274,7 @@ class OldResults(Folder):
         self.out.mkdir()
         for name in "FG":
             self.write_job(job(name, count=600), f"{name}.json")  # 4.7 MB
-        self.write_job(job("H", count=600, w__is="sqrt(t - 6)"), "H.json")
+        self.write_job(unsolvable() | {"grid": {"q": {"from": 1e299, "to": 1e300, "count": 600}, "a": job(count=600)["grid"]["a"]}}, "H.json")
         script = """mount -t tmpfs -o size=8m none out
             for name in F G H; do "$0" run $name.json -o out -q -j 1 --full --force; done
             ls out"""
@@ -298,12 +298,11 @@ class WithoutManifest(Folder):
             with self.subTest(name):
                 Path(self.path(name)).rename(self.out)
                 self.solve(job("G"))
-                backups = {"load.py.bak", "load.m.bak"}  # these scripts have changed since
-                self.assertEqual(set(self.files()), files_of("G") | backups)
+                self.assertEqual(set(self.files()), files_of("G"))
                 shutil.rmtree(self.out)
 
     def test_unchanged_files_are_deleted(self):
-        self.solve(job(output__G="z", z__t__count=5, w__t=[0, 10]))
+        self.solve(job(output__G="z", t__count=5))
         shutil.rmtree(self.out / ".hillsweep")
         self.solve(job("H"))
         self.assertEqual(set(self.files()), files_of("H"))
@@ -314,7 +313,7 @@ class WithoutManifest(Folder):
         changed = {name: flip_last_byte(self.out / name) for name in ("F.npy", "q.npy", "load.py")}
         (self.out / "load.jl").write_text("# mine\n")
         (self.out / "F.npy.bak").write_text("mine")
-        self.assert_refused(job(w__is="sqrt(t - 6)"), 1, "were kept")
+        self.assert_refused(unsolvable(), 1, "were kept")
         self.solve(job(count=4))
         files = self.files()
         backups = [files[name] for name in ("F.npy.bak2", "q.npy.bak", "load.py.bak")]
@@ -369,14 +368,6 @@ class DataFolder(House):
         Path(self.data, "lock").write_text("mine")
         self.restart()
         self.assertEqual(Path(self.data, "lock").read_text(), "mine")
-
-    def test_a_drive_of_the_user_in_a_queued_job_is_renamed(self):
-        self.kill(self.solver)
-        number = self.submit(job())
-        mine = self.add_files(number, ["w.npy"])
-        self.worker()
-        self.client("wait", number)
-        self.assertEqual(self.results(number)["w.npy.bak"], mine["w.npy"])
 
     def test_without_a_readable_copy_no_file_is_deleted(self):
         before = self.results(1)

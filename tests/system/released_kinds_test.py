@@ -1,12 +1,14 @@
 #!/usr/bin/python3
 """Every kind of job that a release has stored opens and continues: in a broker's data folder, and in a folder
-of `run`. Stored tiles keep their bytes, and new tiles agree with the release's within the stated errors."""
+of `run`. Stored tiles keep their bytes, and new tiles agree with the release's within the stated errors.
+A job without a faithful translation opens, and is refused with the cause."""
 
 import json
 import unittest
 
+import numpy
 from house import SLOW, House, read_folder, said_by
-from kinds import ARCHIVES, assert_same_results, read_arrays, unpack
+from kinds import ARCHIVES, UNSOLVABLE, assert_same_results, read_arrays, unpack
 from peer import SOLVER
 
 STORED = ["name", "points_total", "points_done", "points_failed", "tiles_total", "tiles_done", "fields", "shape"]
@@ -27,14 +29,21 @@ class Kinds(House):
         assert_same_results(finished, after)
 
     def check_run(self, folder, kind):
-        job, finished, half = (str(folder / path) for path in (f"jobs/{kind}.json", f"runs/{kind}", f"runs/{kind}-half"))
+        finished, half = str(folder / f"runs/{kind}"), str(folder / f"runs/{kind}-half")
         files, expected, before = read_folder(finished), read_arrays(finished), read_arrays(half)
         code = 3 if (expected["status"] == 2).any() else 0
         self.assert_undamaged(finished, broker=False)
-        self.assertIn("already done", self.client("run", job, "-o", finished, code=code, broker=False).stderr)
+        self.assertIn("already done", self.client("run", f"{finished}/job.json", "-o", finished, code=code, broker=False).stderr)
         self.assertEqual({name: data for name, data in read_folder(finished).items() if name in files}, files)
 
-        self.client("run", job, "-o", half, "-j", "1", code=code, broker=False)
+        continuation = "run", f"{half}/job.json", "-o", half, "-j", "1"
+        if kind in UNSOLVABLE:
+            begun = read_folder(half)
+            self.assertIn(UNSOLVABLE[kind], self.client(*continuation, code=8, broker=False).stderr)
+            self.assertEqual(read_folder(half), begun)
+            return
+        self.client(*continuation, code=code, broker=False)
+        self.assertEqual(read_folder(half)["job.json"], files["job.json"])
         self.assert_continued(before, read_arrays(half), expected)
         self.assert_undamaged(half, broker=False)
         released = int(files.get("revisions.txt", b"0").split()[-1])
@@ -63,8 +72,12 @@ class Kinds(House):
         for kind in kinds:
             with self.subTest(archive=folder.name, kind=kind):
                 half = f"{kind}-half"
-                self.client("wait", half, code=3 if jobs[kind]["points_failed"] else 0)
-                self.assert_continued(before[kind], read_arrays(paths[half]), read_arrays(paths[kind]))
+                if kind in UNSOLVABLE:
+                    self.assertIn(UNSOLVABLE[kind], self.client("wait", half, code=1).stderr)
+                    numpy.testing.assert_equal(read_arrays(paths[half]), before[kind])
+                else:
+                    self.client("wait", half, code=3 if jobs[kind]["points_failed"] else 0)
+                    self.assert_continued(before[kind], read_arrays(paths[half]), read_arrays(paths[kind]))
                 self.assert_undamaged(kind)
                 self.assert_undamaged(half)
                 self.assertEqual(self.status(kind)["state"], "done")

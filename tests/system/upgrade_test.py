@@ -4,13 +4,11 @@ import glob
 import json
 import os
 import shutil
-import struct
 import tarfile
 import unittest
 
 import numpy
-import peer
-from house import ROOT, House, driven, read_folder, said_by
+from house import ROOT, House, read_folder, said_by
 
 ARCHIVES = sorted(glob.glob(os.path.join(ROOT, "tests/fixtures/data-*.tar.xz")))
 TOLD = ["name", "state", "points_total", "points_done", "points_failed", "tiles_total", "tiles_done",
@@ -70,30 +68,6 @@ class Upgrade(House):
                 self.assertNotIn("rebuilt", said_by(broker))
                 self.kill(worker)
                 self.kill(broker)
-
-    def fetch_job(self, client, number):
-        """Reads job.json in pages that are shorter than its last key."""
-        text, length = b"", 13
-        while True:
-            where = peer.text("job.json") + struct.pack("<QI", len(text), length)
-            client.send(peer.FETCH, struct.pack("<I", int(number)) + where, len(text) + 1)
-            data = client.receive(kinds=[peer.PAGE])[2][17:]
-            text += data
-            if len(data) < length:
-                return json.loads(text)
-
-    def test_clients_get_no_tiles_that_older_ones_refuse(self):
-        self.broker()
-        client = peer.Peer(self.endpoint)
-        self.addCleanup(client.close)
-        for tiles, is_sent in ([2, 1], False), ([4, 1], True):
-            number = self.submit(driven(grid__q__count=2048, grid__a__count=4, tiles=tiles))
-            with open(os.path.join(self.data, "jobs", number, "job.json")) as f:
-                stored = json.load(f)
-            self.assertEqual(stored["tiles"], tiles)
-            if not is_sent:
-                del stored["tiles"]
-            self.assertEqual(self.fetch_job(client, number), stored)
 
 
 if __name__ == "__main__":

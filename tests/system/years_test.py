@@ -1,7 +1,6 @@
 #!/usr/bin/python3
 """What a broker needs over the years, by the commands of deploy/README.md: a backup while it runs, its
-return, disk use, and jobs that are kept for a time. HILLSWEEP_RELEASED=BIN also tries the way back to the
-released programs in BIN."""
+return, disk use, and jobs that are kept for a time."""
 
 import glob
 import json
@@ -12,12 +11,11 @@ import tarfile
 import unittest
 
 from held import start_held_worker
-from house import ROOT, SLOW, House, driven, said_by, until
+from house import ROOT, SLOW, House, driven, driven_by, said_by, until
 
 SIDE = 160
 JOB = driven(grid__q__count=SIDE, grid__a__count=SIDE, solver="point", tiles=[16, 16])
-RELEASED = os.environ.get("HILLSWEEP_RELEASED")
-DATA_FILES = ("F.npy", "F.error.npy", "status.npy", "q.npy", "a.npy", "w.npy")
+DATA_FILES = ("F.npy", "F.error.npy", "status.npy", "q.npy", "a.npy")
 
 
 def commands(heading, end):
@@ -62,25 +60,6 @@ class Years(House):
                 self.assertEqual(self.results(number)[name], files[name], (number, name))
         self.assertNotIn("damaged", said_by(broker))
 
-    @unittest.skipUnless(RELEASED, "HILLSWEEP_RELEASED has the released programs")
-    def test_the_way_back(self):
-        """The first release goes on with the data of today."""
-        broker, worker = self.broker(), start_held_worker(self, 60)
-        done = self.submit(driven(grid__q__count=8, grid__a__count=5))
-        self.client("wait", done)
-        files = self.results(done)
-        job = self.submit(JOB)
-        until(lambda: self.status(job)["tiles_done"] > 20, "some tiles are durable")
-        for p in worker, broker:
-            p.terminate()
-            p.wait()
-        self.start(os.path.join(RELEASED, "hillsweep-broker"), "--listen", self.endpoint, "--data", self.data)
-        self.start(os.path.join(RELEASED, "hillsweep-worker"), "--broker", self.endpoint, "--full")
-        self.client("wait", job)
-        self.assertEqual(self.status(done)["state"], "done")
-        self.assertEqual({name: self.results(done)[name] for name in DATA_FILES},
-                         {name: files[name] for name in DATA_FILES})
-
     def test_jobs_are_kept_for_a_time(self):
         """Those of the first release ended long ago."""
         archive = os.path.join(ROOT, "tests/fixtures/data-0.1.0.tar.xz")
@@ -101,7 +80,7 @@ class Years(House):
         self.worker("--full")
         job = self.submit(driven(grid__q__count=300, grid__a__count=400))
         self.client("wait", job)
-        size = sum(len(data) for name, data in self.results(job).items() if name in DATA_FILES[:5])
+        size = sum(len(data) for name, data in self.results(job).items() if name in DATA_FILES)
         self.assertEqual(self.status(job)["bytes"], size)
         self.assertRegex(self.client("usage").stdout,
                          r"^OWNER +JOBS +SIZE\n\S+ +1 +\S+ .B\n\S+ .B is used in total, .*\n\S+ .B is free on the broker's disk\n$")
@@ -112,8 +91,7 @@ class Years(House):
         rows = 60000
         with open(self.path("scope.csv"), "w") as f:
             f.writelines(f"{i / rows!r},{i % 7 / 7!r}\n" for i in range(rows + 1))
-        job = self.write_job({"w": {"file": "scope.csv"}, "z": {"t": [0, 1]}, "grid": {"q": [1, 2], "a": [3]},
-                              "output": {"F": "z(1)"}})
+        job = self.write_job(driven_by({"file": "scope.csv"}, t=1, grid={"q": [1, 2], "a": [3]}, output={"F": "z(1)"}))
 
         def memory():
             p = self.broker()

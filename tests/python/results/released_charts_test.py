@@ -8,7 +8,7 @@ import warnings
 
 import hillsweep as hs
 import numpy as np
-from kinds import ARCHIVES, assert_within_errors, read_arrays, unpack
+from kinds import ARCHIVES, UNSOLVABLE, assert_within_errors, read_arrays, unpack
 from numpy.testing import assert_array_equal
 
 
@@ -40,11 +40,12 @@ class Released(unittest.TestCase):
         assert_array_equal(chart.status, stored["status"])
         for name in chart:
             assert_array_equal(chart[name], stored[name])
-            assert_array_equal(chart.error[name], stored[f"{name}.error"])
+            assert_array_equal(chart.error.get(name), stored.get(f"{name}.error"))
         for name in job.get("grid", ()):
             assert_array_equal(chart.axes[name], stored[name])
         for name, column in job.get("points", {}).items():
-            assert_array_equal(chart.points[name], column)
+            if (kind, name) != ("idle-column", "C"):  # an unused column is not stored
+                assert_array_equal(chart.points[name], column)
         assert_array_equal(chart.times, stored.get("t"))
 
     def check_saved_charts(self, folder, kind):
@@ -54,6 +55,9 @@ class Released(unittest.TestCase):
         for path in f"charts/{kind}.nc", f"runs/{kind}", f"charts/{kind}":
             chart = hs.load(folder / path)
             self.assert_whole(chart, folder, kind)
+            if kind in UNSOLVABLE:
+                self.assertRaisesRegex(hs.JobError, UNSOLVABLE[kind], hs.solve, chart.job)
+                continue
             if chart.job != solved_job:
                 axes = {} if part is ... else {"v": chart.axes["v"][part]}
                 solved_job, solved = chart.job, hs.solve(chart.job, threads=1, **axes)
@@ -69,7 +73,10 @@ class Released(unittest.TestCase):
         self.assert_whole(hs.load(folder / f"again-{kind}"), folder, kind)
         for value in old.values():
             self.assertIn(type(value).__name__, repr(value))
-        if "plan" not in old:
+        if kind in UNSOLVABLE:
+            self.assertRaisesRegex(hs.JobError, UNSOLVABLE[kind], hs.solve, chart.job)
+            self.assertRaisesRegex(hs.JobError, UNSOLVABLE[kind], lambda: old["plan"](q=1, a=1))
+        if "plan" not in old or kind in UNSOLVABLE:
             return
 
         plan, curve = old["plan"], old["curve"]
