@@ -4,12 +4,12 @@
 #include "common/base/err.h"
 #include "common/protocol/wire.h"
 
-/* Documents and drive tables that arrive in multiples of LINK_PART_BYTES, in any order,
- * perhaps repeatedly. Bounded: UPLOADS_MAX sets at a time with UPLOADS_BYTES_MAX in all,
- * WIRE_BLOB_MAX bytes each; a set that gets no part for 30 s is dropped. When a new set needs room,
- * the oldest one of the user with the most sets goes (the new one counts already), so that no user
- * keeps others out. But nobody's new set pushes out those of the same user that still get parts: of
- * many that come at once, none would ever be whole. */
+/* Documents and checkpoints that arrive in parts of LINK_PART_BYTES, in any order, perhaps
+ * repeatedly. Bounded: UPLOADS_MAX sets at a time with UPLOADS_BYTES_MAX in all, WIRE_BLOB_MAX
+ * bytes each; a set that gets no part for 30 s is dropped. When a new set needs room, the oldest
+ * one of the user with the most sets goes (the new one counts already), so that no user keeps
+ * others out. But nobody's new set pushes out those of the same user that still get parts: of many
+ * that come at once, none would ever be whole. */
 
 #define UPLOADS_MAX       256
 #define UPLOADS_BYTES_MAX (272u << 20)

@@ -35,8 +35,6 @@ static void send_answer(uv_work_t *work, int status)
         cJSON *answer = cJSON_CreateObject();
         message_put_integer(answer, "damaged", (int64_t)c->damaged);
         message_put_integer(answer, "next", c->end < job_tile_count(c->job) ? c->end : 0);
-        message_put_integer(answer, "row_blocks", c->job->row_blocks);
-        message_put_integer(answer, "column_blocks", c->job->column_blocks);
         reply_json(c->server, &c->reading.route, c->reading.tag, answer);
     }
     job_destroy(c->job);

@@ -4,7 +4,7 @@
 #include "common/base/disk.h"
 #include "common/job/job.h"
 
-/* Reading a job with "equations" builds its model, which can take many seconds. The broker needs
+/* Reading a job builds its model, which can take many seconds. The broker needs
  * the model only to learn the layout of the results and the cost of a point. It stores these facts
  * as the job's summary, from which a restart makes a *summarised job* at once.
  *
@@ -31,7 +31,7 @@ struct summary_source {
     uint32_t job;
 };
 
-/* Appends the summary of a real job with "equations", which was read from this document. */
+/* Appends the summary of a real job, which was read from this document. */
 void summary_encode(const struct job *job, const struct buf *document,
                     const struct summary_file *files, size_t file_count, struct buf *out);
 

@@ -38,7 +38,7 @@ static void take_run(struct server *s, uint32_t worker, const struct checkpoint_
 
 void checkpointing_receive(struct server *s, uint32_t worker, const struct wire_msg *msg)
 {
-    /* The highest bit separates this key from those of drive tables. */
+    /* The highest bit separates this key from those of documents. */
     const uint64_t key = UINT64_C(1) << 63 | (uint64_t)worker << 32 | (uint32_t)msg->tag;
     bool is_complete;
     if (uploads_add(s->uploads, s->now_ms, routes_of(s->routes, worker)->user, key, msg->part.total,

@@ -19,7 +19,7 @@ int submission_send(struct connection *connection, const struct submission *subm
                     uint32_t *id, struct buf *json, struct err *err);
 
 /* Stores labels (common/job/point_labels.h) with the job that a submission has returned, unless
- * they are empty. ERR_VERSION: the broker cannot store labels. */
+ * they are empty. */
 int submission_send_labels(struct connection *connection, const struct submission *submission,
                            uint32_t id, const struct buf *labels, struct err *err);
 

@@ -32,7 +32,6 @@ struct source {
 
     /* one of them */
     struct connection *connection;
-    bool is_old; /* the broker knows no "pick" (PROTOCOL, section 5) */
     char *folder;
     int watch_fd;
     connection_wake_fn *wake;
@@ -121,8 +120,8 @@ int source_load_table(struct source *s, struct err *err);
 /* Loads the text of that table's labels if there is one, and then also the table. */
 int source_load_labels(struct source *s, struct err *err);
 
-/* Has the broker compare a finished job with its checksums: ERR_STORAGE if it is damaged. This also
- * sets the job's true tiles. Folders, and jobs on brokers before release 0.5, are not checked. */
+/* Has the broker compare a finished job with its checksums: ERR_STORAGE if it is damaged. Folders
+ * are not checked. */
 int source_check(struct source *s, struct err *err);
 
 /* The version of the broker that has the results; "" for a folder, or when it does not say. */

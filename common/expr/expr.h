@@ -18,7 +18,4 @@ const char *const *expr_function_names(void);
  * words), or NULL: for "did you mean". */
 const char *expr_nearest(const char *word, const char *const *list);
 
-/* Whether a name has a meaning in every job, so that none may give it another. */
-bool expr_is_taken(const char *word);
-
 #endif

@@ -147,15 +147,6 @@ const char *expr_nearest(const char *word, const char *const *list)
     return best;
 }
 
-bool expr_is_taken(const char *word)
-{
-    static const char *const taken[] = {"t", "w", "y", "dy", "z", "dz", "status", "job"};
-    for (size_t i = 0; i < sizeof taken / sizeof *taken; i++)
-        if (strcmp(word, taken[i]) == 0)
-            return true;
-    return false;
-}
-
 /* How many names there are before the constants. */
 static size_t count_own(const struct expr_scope *scope)
 {
@@ -203,7 +194,7 @@ static void list_names(struct err *err, const struct expr_scope *scope, const ch
         if (!functions || i < own || i >= own + 2)
             buf_printf(&text, " %s", names[i]);
     }
-    if (!functions && !expr_is_taken(word))
+    if (!functions && strcmp(word, "t") != 0)
         buf_printf(&text, "; to define a new constant, add \"let\": {\"%s\": 1}", word);
     err_hint_as(err, functions ? ERR_HINT_FUNCTIONS : ERR_HINT_NAMES, "%s", buf_text(&text));
     mem_free(names);

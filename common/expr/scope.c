@@ -69,15 +69,6 @@ static bool take_time_argument(struct expr_parser *p)
     return false;
 }
 
-/* Whether w(t) is another spelling of w. */
-static bool is_function_of_time(const struct expr_scope *s, struct expr_word w)
-{
-    static const char *const functions[] = {"w", "y", "dy", "z", "dz"};
-    size_t index;
-    return find_word(w, functions, sizeof functions / sizeof *functions, &index) &&
-           find_variable(s, expr_word_at("t"), &index) && find_variable(s, w, &index);
-}
-
 /* Returns what the name is, if it stands for a number; otherwise NULL. */
 static const char *describe_number(const struct expr_scope *s, struct expr_word w)
 {
@@ -114,8 +105,7 @@ static int parse_call(struct expr_parser *p, struct expr_word w, struct expr_val
 static int parse_name(struct expr_parser *p, struct expr_word w, struct expr_value *out)
 {
     const char next = parse_peek(p);
-    if ((next != '(' && next != '[') ||
-        (is_function_of_time(p->context, w) && take_time_argument(p)))
+    if (next != '(' && next != '[')
         return parse_plain(p, w, out);
     return parse_call(p, w, out);
 }

@@ -27,7 +27,7 @@ size_t job_measure_base_name(const char *name)
 
 int job_check_indexed_name(struct job_reader *r, const struct json *v, const char *name)
 {
-    char *base = mem_strndup(name, r->job->system ? job_measure_base_name(name) : strlen(name));
+    char *base = mem_strndup(name, job_measure_base_name(name));
     const int status = job_check_name_text(r, v, base);
     mem_free(base);
     return status;

@@ -12,7 +12,7 @@ int job_read_indices(struct job_reader *r, const struct json *v);
 
 /* Returns the length of "x" in "x[j,k]". For any other form of name, returns its whole length. */
 size_t job_measure_base_name(const char *name);
-/* As job_check_name_text, but a job with "equations" may add subscripts. */
+/* As job_check_name_text, but the name may have subscripts. */
 int job_check_indexed_name(struct job_reader *r, const struct json *v, const char *name);
 
 /* Whether a member of "let" defines an array, or some of its elements. */

@@ -3,7 +3,7 @@
 
 #include "common/job/job.h"
 
-/* The key "noise" of a job with "equations". This module checks its shape; common/model checks how
+/* The key "noise". This module checks its shape; common/model checks how
  * the equations and the outputs use the noise. */
 
 /* Whether the job has paths: with white noise, random events or variates. */

@@ -18,7 +18,7 @@
 #define PARAMETER_TABLE_AXIS        "point"
 #define PARAMETER_TABLE_FILE        PARAMETER_TABLE_AXIS ".npy"
 #define PARAMETER_TABLE_ROWS_MAX    10000000
-#define PARAMETER_TABLE_COLUMNS_MAX 16384     /* with "equations" */
+#define PARAMETER_TABLE_COLUMNS_MAX 16384
 #define PARAMETER_TABLE_SIZE_MAX    320000000 /* numbers */
 
 struct parameter_table {

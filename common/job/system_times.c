@@ -1,4 +1,4 @@
-/* See system.h: the key t of a job with "equations". Times may decrease. Expressions among them go
+/* See system.h: the key t. Times may decrease. Expressions among them go
  * to the model as text, and their values come back from its nodes. */
 #include "common/job/system.h"
 

@@ -44,8 +44,7 @@ static void scan_text(struct usage *u, const char *text, unsigned name_flags)
 
 static bool holds_expressions(const struct json *member)
 {
-    static const char *const others[] = {"name",   "points", "grid",      "data",
-                                         "solver", "w.file", "w.columns", "w.interpolation"};
+    static const char *const others[] = {"name", "points", "grid", "data", "solver"};
     char path[32];
     if (json_key(member) == NULL)
         return true;
@@ -199,7 +198,7 @@ static void list_dependencies(struct buf *text, const struct definitions *d, str
     }
 }
 
-/* Sorts the expressions that determine the solution. The keys y and z have their own "start". */
+/* Sorts the expressions that determine the solution. */
 static void split_expressions(const struct json *object, struct buf *start, struct buf *dynamics)
 {
     for (const struct json *m = json_first(object); m != NULL; m = json_next(m)) {
@@ -207,12 +206,7 @@ static void split_expressions(const struct json *object, struct buf *start, stru
         if (key == NULL || !holds_expressions(m) || strcmp(key, "let") == 0 ||
             strcmp(key, "output") == 0 || strcmp(key, "t") == 0)
             continue;
-        if (strcmp(key, "z") == 0 && json_get(m, "ddz") == NULL)
-            buf_str(dynamics, "q a "); /* the parameters of Hill's equation */
-        if (strcmp(key, "y") == 0 || strcmp(key, "z") == 0)
-            split_expressions(m, start, dynamics);
-        else
-            join_expressions(m, strcmp(key, "start") == 0 ? start : dynamics);
+        join_expressions(m, strcmp(key, "start") == 0 ? start : dynamics);
     }
 }
 

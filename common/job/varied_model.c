@@ -56,7 +56,7 @@ static bool find_parameters(const struct model *m, struct varied_names names, si
 struct model *varied_model_build(const struct job *job, struct varied_names names,
                                  bool keeps_outputs, size_t *parameter)
 {
-    if (job->system == NULL || job->search != NULL || job->system->noise != NULL)
+    if (job->search != NULL || job->system->noise != NULL)
         return NULL;
     struct model *m = build(job, names, keeps_outputs);
     if (m != NULL && have_same_states(m, job->model) && find_parameters(m, names, parameter))

@@ -3,7 +3,7 @@
 
 #include "common/job/job.h"
 
-/* Returns the bytes of a job's result files, without its drive and what is small. Files have their
+/* Returns the bytes of a job's result files, without the small ones. Files have their
  * full size from the start. */
 double folder_size_results(const struct job *job);
 

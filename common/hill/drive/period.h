@@ -4,10 +4,10 @@
 #include "common/hill/drive/drive.h"
 
 /* Whether what the equation consists of repeats itself: w, u, v and the damping are compared with
- * themselves a period later wherever w.t has both, and at the ends of a w.t of one period. They may
- * differ by what they are known to be off by, and by roundings of the times. An end may be a jump
- * if it is listed in w.breaks, or if the expression goes on after it as it began. Refused
- * (ERR_JOB_REFUSED, path w.period) with where and by how much. */
+ * themselves a period later wherever the span has both, and at the ends of a span of one period.
+ * They may differ by what they are known to be off by, and by roundings of the times. An end may be
+ * a jump if the expression goes on after it as it began. Refused (ERR_JOB_REFUSED) with where and
+ * by how much. */
 
 int period_check(const struct drive *d, const struct drive_spec *spec, struct err *err);
 

@@ -225,6 +225,5 @@ int axes_rewrite_values(struct notation *n)
         }
         v = next;
     }
-    const struct draft *z = draft_get(n->root, "z");
-    return rewrite_step(n, draft_get(z != NULL ? z : n->root, "t"));
+    return rewrite_step(n, draft_get(n->root, "t"));
 }
