@@ -64,6 +64,8 @@ static void the_nodes_are_proportional_to_the_states(void **state)
     check_network(64, "sum(" MATRIX "*x[k], k)", FINAL ", \"carry\": \"g\"", 1);
     check_network(64, MEAN_FIELD " + xi",
                   "\"noise\": \"xi\", \"output\": {\"F\": \"sample(x[0](end))\"}", 0);
+    check_network(32, MEAN_FIELD " + xi",
+                  "\"noise\": \"xi\", \"output\": {\"F\": \"expect(x[0](end))\"}", 0);
 }
 
 static void small_and_sparse_matrices_are_written_out(void **state)
@@ -72,16 +74,6 @@ static void small_and_sparse_matrices_are_written_out(void **state)
     assert_int_equal(count_matrices(31, 31, "sum(" MATRIX "*x[k], k)"), 0);
     assert_int_equal(count_matrices(8, 256, "sum((j == k)*x[k % 8], k)"), 0);
     assert_int_equal(count_matrices(40, 40, "sum((j < k)*x[k], k)"), 1);
-}
-
-static void statistics_over_paths_keep_the_rounding_of_single_terms(void **state)
-{
-    (void)state;
-    struct job *job =
-        parse_network(32, 32, MEAN_FIELD " + xi",
-                      "\"noise\": \"xi\", \"output\": {\"F\": \"expect(x[0](end))\"}");
-    assert_true(job->model->graph.count > 1024);
-    job_destroy(job);
 }
 
 /* The expanded products would have 1.2 million nodes. */
@@ -115,7 +107,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_nodes_are_proportional_to_the_states),
         cmocka_unit_test(small_and_sparse_matrices_are_written_out),
-        cmocka_unit_test(statistics_over_paths_keep_the_rounding_of_single_terms),
         cmocka_unit_test(products_that_would_cost_taylor_series_are_not_used),
         cmocka_unit_test(expansion_leaves_no_supplied_term),
     };
