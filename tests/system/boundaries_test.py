@@ -214,7 +214,7 @@ class Boundaries(House):
         self.refused(dict(hill(), period=3), "period", "the stated period is wrong")
         self.refused(hill(damping="-0.1"), "equations", "negative on average")
         self.refused(hill(v="cos(2*t)"), "grid", "changes sign")
-        self.refused(dict(hill(), equations="z'' + a*z' + q*cos(2*t)*sin(z) = 0"), "equations", "Hill")
+        self.refused(dict(hill(), equations="z'' + a*z' + q*cos(2*t)*sin(z) = 0"), "equations", "single linear")
         self.assertIn("no stability boundary", self.client("boundaries", self.write_job(hill(a=(-9, -8),
                                              q=(0, 1, 3))), broker=False).stderr)
 

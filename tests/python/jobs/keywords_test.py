@@ -182,7 +182,7 @@ class Objects(Case):
         self.assert_refused({"q": np.ones((2, 2))}, "q", "hs.plan")
         self.assert_refused({"q": np.array([1, 1j])}, "q", "complex")
         self.assert_refused({"q": np.ma.masked_equal([1, 2], 2)}, "q", "q[1] is nan")
-        self.assert_refused({"start": START | {"z": endless}}, "start.z", "nested")
+        self.assert_refused({"start": START | {"z": endless}}, "start.z", "at most two dimensions")
         self.assert_refused({"tolerance": np.inf}, "tolerance", "must be finite")
         self.assert_refused({"W": object()}, "data.W", "a function of t")
         self.assert_refused({"W": pd.DataFrame(np.eye(3))}, "data.W", "two columns")
