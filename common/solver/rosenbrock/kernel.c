@@ -86,11 +86,12 @@ static void compare_pivots(const struct rosenbrock_step *s)
     for (size_t at = 0; at < s->lanes; at += WIDTH) {
         vector decline = all(1);
         for (size_t rank = 0; rank < s->system->states; rank++) {
-            const vector before = load(s->trend.inverse + rank * s->lanes, at);
-            const vector ratio = load(s->factor + row[rank].pivot * s->lanes, at) / before;
+            const vector before = load(s->factor + row[rank].pivot * s->lanes, at);
+            const vector after = load(s->final_inverse + rank * s->lanes, at);
+            const vector ratio = choose(after < 0, all(INFINITY), after / before);
             decline = choose((before > 0) & (ratio > decline), ratio, decline);
         }
-        store(s->trend.decline, at, decline);
+        store(s->decline, at, decline);
     }
 }
 

@@ -45,7 +45,7 @@ static struct outcome measure_step(struct rosenbrock_step *s, size_t k)
     _Alignas(64) double error[STATES * ROSENBROCK_LANES_MAX];
     struct outcome o = {.has_harmless_modes = rosenbrock_step_has_harmless_modes(s, k, 2, NULL)};
     rosenbrock_step_estimate_error(s, error);
-    rosenbrock_step_count_growing_pivots(s);
+    rosenbrock_step_compare_pivots(s);
     o.negative_pivots = s->negative_pivots[k];
     o.estimate = fabs(s->start.length[k]) * hypot(error[k], error[s->lanes + k]);
     for (int j = 1; j <= SAMPLES; j++) {
@@ -75,7 +75,7 @@ static struct outcome take_step_with(struct trial trial, enum isa isa, size_t la
     state[k] = sin(time[k] = START);
     state[lanes + k] = cos(START);
     length[k] = trial.length;
-    rosenbrock_step_take(s, &(struct rosenbrock_start){state, time, length, rows, NULL});
+    rosenbrock_step_take(s, &(struct rosenbrock_start){state, time, length, rows, NULL, true});
     const struct outcome o = measure_step(s, k);
     mem_free(rows);
     rosenbrock_step_destroy(s);
