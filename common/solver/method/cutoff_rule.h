@@ -17,6 +17,10 @@
  * The integrators check the first condition and move the state; this module checks the others. One
  * thread's workspace. */
 
+/* The states of a *joint* cutoff, such as x + y < 1, have no nearest numbers. They rest this far
+ * beyond the level, relative to the terms of the margin, which exceeds a script's own rounding. */
+#define CUTOFF_JOINT_DEPTH 0x1p-46
+
 struct cutoff_rule;
 
 /* Borrows the model; returns owned. The model is analysed only when a question is first asked. */

@@ -5,7 +5,8 @@
 
 /* Puts a state that a strict comparison has stopped on the nearest number beyond its level
  * (method/cutoff_rule.h). The state then *rests*. Its switch has an ordinary side, so it needs no
- * sliding motion, and all comparisons with that level are decided. */
+ * sliding motion, and all comparisons with that level are decided. The states of a joint cutoff are
+ * moved a little further, and do not count as resting. */
 
 /* Within sides_update: moves the states that have just been stopped, or whose sliding motion has
  * lost its inflow. Returns those of the lanes on which it has moved one. */
