@@ -12,6 +12,7 @@
 
 #define WIDTH_MAX       0.25    /* of the natural step: a flatter function rests on its level */
 #define SAME_SLOPE      0x1p-40 /* relative, for two functions that are proportional */
+#define PUSH_SHARE_MIN  0x1p-10 /* of the error of a function: a weaker push decides nothing */
 #define KINK_GROWTH_MAX 2 /* e-folds beyond a kink: with more, the solution may never return */
 
 /* Whether the kink lies under a root on its present side, as in sqrt(max(x, 0)) for x > 0. The mark
@@ -152,7 +153,10 @@ static void add_jumps(struct system_work *w, size_t index, double other, size_t 
     }
     const double level = m->kind == GRAPH_SIGN ? 0 : find_greater(side, other);
     const double push = find_push(w, &m->argument, w->other_value, k) * copysign(1, other - side);
-    if (push > fabs(m->argument.series[k] - level) && !returns && !cutoff_is_guard(w, m, k))
+    const double distance =
+        find_greater(fabs(m->argument.series[k] - level),
+                     PUSH_SHARE_MIN * displacement_find_error(w, &m->argument, k));
+    if (push > distance && !returns && !cutoff_is_guard(w, m, k))
         reliability_doubt_step(w, lane_bit(k), CAUSE_GRAZED_JUMP);
 }
 
