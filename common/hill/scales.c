@@ -95,7 +95,7 @@ static node_id find_end(struct model *m, node_id period)
 }
 
 /* Products with 0 are kept, since their other factor may be infinite. */
-static node_id find_initial_value(struct model *m, node_id node)
+static node_id evaluate_at_start(struct model *m, node_id node, node_id when)
 {
     struct expr_graph *g = &m->graph;
     g->is_literal = true;
@@ -104,7 +104,7 @@ static node_id find_initial_value(struct model *m, node_id node)
         node_substitute(g, &node, 1, &state, &start, 1, &node);
     }
     const node_id time = node_variable(g, NODE_TIME, 0);
-    node_substitute(g, &node, 1, &time, &m->times.from, 1, &node);
+    node_substitute(g, &node, 1, &time, &when, 1, &node);
     g->is_literal = false;
     return node;
 }
@@ -140,7 +140,8 @@ void scales_find(struct model *m, node_id scale[SCALES])
     add_jacobian_rates(m, is_found ? o.position[0] : 0, rate);
     add_drive_rates(m, rhs, &rate[SCALE_DRIVE]);
     sample_rates(m, rate, scale);
-    scale[SCALE_INITIAL_RATES] =
-        find_initial_value(m, add_logarithms(&m->graph, scale[SCALE_INITIAL_RATES]));
+    const node_id sum = add_logarithms(&m->graph, scale[SCALE_INITIAL_RATES]);
+    scale[SCALE_INITIAL_RATES] = evaluate_at_start(m, sum, m->times.from);
+    scale[SCALE_LATER_RATES] = evaluate_at_start(m, sum, scale[SCALE_END]);
     mem_free(rhs);
 }

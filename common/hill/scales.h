@@ -14,6 +14,7 @@ enum scale {
     SCALE_DRIVE, /* the frequency of the coefficients */
     SCALE_PEAK,  /* the largest frequency or decay rate at the ends and in the middle of the span */
     SCALE_INITIAL_RATES, /* the sum of the right-hand sides; not finite at a singular start */
+    SCALE_LATER_RATES,   /* the same at a later time */
     SCALES
 };
 
