@@ -21,6 +21,10 @@
 #define PILOT_IMBALANCE 8
 #define FINAL_IMBALANCE 64
 
+/* The e-folds of a growth, and of a decay after it, that renew the tangent. */
+#define RENEWAL_GROWTH 20
+#define RENEWAL_DECAY  3
+
 /* No choice of units explains more than 1e60. The squares of the weights cannot underflow. */
 #define LOG_AMPLIFICATION_MAX 138
 
@@ -34,6 +38,8 @@ struct balance_lane {
     double pilot_end;
     double log_least_norm;
     struct mark older, newer, last;
+    double log_trough, log_peak; /* the least norm so far, and the largest one since then */
+    bool is_renewed;
 };
 
 struct balance *balance_create(size_t states, size_t lanes)
@@ -70,11 +76,46 @@ void balance_start(struct balance *b, size_t k, double span, double *tangent)
 {
     struct balance_lane *l = &b->lane[k];
     *l = (struct balance_lane){.stage = l->stage, .pilot_end = PILOT_SHARE * span};
-    b->due[k] = l->stage == BALANCE_FIXED ? INFINITY : 0;
+    b->due[k] = 0;
     for (size_t place = k; place < b->states * b->lanes; place += b->lanes) {
         b->amplification[place] = 1;
         tangent[place] /= b->weight[place];
     }
+}
+
+static double measure_norm(const struct balance *b, size_t k, const double *tangent)
+{
+    double square = 0;
+    for (size_t place = k; place < b->states * b->lanes; place += b->lanes)
+        square += (b->weight[place] * tangent[place]) * (b->weight[place] * tangent[place]);
+    return sqrt(square);
+}
+
+/* A component that has vanished, as in a reset, stays 0. The new direction is the shorter one, so
+ * that it cannot cancel the tangent. */
+static void renew_tangent(const struct balance *b, size_t k, double *tangent, double norm)
+{
+    const double size = norm / (2 * sqrt((double)b->states));
+    for (size_t i = 0, place = k; i < b->states; i++, place += b->lanes)
+        if (tangent[place] != 0)
+            tangent[place] += size / (sqrt((double)i + 1.3) * b->weight[place]);
+    const double factor = norm / measure_norm(b, k, tangent);
+    for (size_t place = k; place < b->states * b->lanes; place += b->lanes)
+        tangent[place] *= factor;
+}
+
+static void watch_for_decay(struct balance *b, size_t k, const struct balance_sample *s)
+{
+    struct balance_lane *l = &b->lane[k];
+    const double norm = measure_norm(b, k, s->tangent), log_norm = s->log_scale + scalar_log(norm);
+    if (l->is_renewed || !isnormal(norm))
+        return;
+    l->is_renewed =
+        l->log_peak - l->log_trough > RENEWAL_GROWTH && l->log_peak - log_norm > RENEWAL_DECAY;
+    if (l->is_renewed)
+        renew_tangent(b, k, s->tangent, norm);
+    l->log_peak = log_norm < l->log_trough ? log_norm : find_greater(log_norm, l->log_peak);
+    l->log_trough = find_lesser(log_norm, l->log_trough);
 }
 
 /* Returns false if the tangent has vanished, or has grown too much for further samples. */
@@ -129,12 +170,10 @@ static bool adjust_weights(struct balance *b, size_t k, double ratio)
 bool balance_add_sample(struct balance *b, size_t k, const struct balance_sample *sample)
 {
     struct balance_lane *l = &b->lane[k];
-    if (!record_sample(b, k, sample)) {
-        l->stage = BALANCE_FIXED;
-        b->due[k] = INFINITY;
-        return false;
-    }
     b->due[k] = SAMPLE_RATIO * sample->elapsed;
+    watch_for_decay(b, k, sample);
+    if (l->stage != BALANCE_FIXED && !record_sample(b, k, sample))
+        l->stage = BALANCE_FIXED;
     const bool ends_pilot = sample->elapsed >= l->pilot_end || sample->steps >= PILOT_STEPS ||
                             extrapolate_growth(l) >= PILOT_GROWTH;
     if (l->stage != BALANCE_PILOT || !ends_pilot)

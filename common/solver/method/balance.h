@@ -17,7 +17,11 @@
  * serve instead: a variable may rest at 0, drift like an angle, or have a large offset.
  *
  * The weights are reviewed after a short *pilot* part of the span, and again at the end, for
- * couplings that set in later. So a point restarts at most twice. One thread's workspace. */
+ * couplings that set in later. So a point restarts at most twice.
+ *
+ * A long growth, as from a tiny seed, leaves only the growing mode in the tangent. If that mode
+ * decays afterwards, it would hide a slower one. The tangent is then *renewed*, once, by adding a
+ * direction without any symmetry. One thread's workspace. */
 
 /* The longest step as a share of the span, because the error of the exponent needs many samples. */
 #define LYAPUNOV_STEP_MAX 0x1p-7
@@ -33,8 +37,8 @@ struct balance {
 
 /* The tangent of a lane after a step. */
 struct balance_sample {
-    const double *tangent; /* [state] rows */
-    double log_scale;      /* the natural logarithm of the factor that rescaling has removed */
+    double *tangent;  /* [state] rows; a sample may renew them, but keeps their norm */
+    double log_scale; /* the natural logarithm of the factor that rescaling has removed */
     double elapsed, steps;
 };
 
