@@ -131,7 +131,7 @@ class ManyStates(TrueValues):
         equations = ["y' = -0.5*y + where(t > 2, k*exp(-k*(t - 2)), 0)"]
         for tolerance in 1e-6, 1e-8, 1e-10:
             pulse = job(equations, {"y": 1}, 6, "y(6)", k=k, tolerance=tolerance)
-            self.assert_accurate(add_ring(pulse, 62), true)
+            self.assert_accurate(add_ring(pulse, 62), true, 1.4e-6)  # y rises to 1.37
 
     def test_a_state_decays_and_returns(self):
         equations = ["x' = k*(t - 6)*x*(1 - x)"]

@@ -74,7 +74,7 @@ class Attempts(unittest.TestCase):
         assert_all_done(chart, true.sol(np.linspace(0, 0.3, 30_001))[0].max(), 1e-3, slack=1e-6)
         assert_all_done(chart, np.ptp(true.t_events[0]), 1e-3, name="width", slack=1e-6)
 
-        output = {"F": f"v({true.t_events[0][0]})"}
+        output, keys["tolerance"] = {"F": f"v({true.t_events[0][0]})"}, 3e-4
         chart, work = solve_and_count(equations, solver="rosenbrock", output=output, **keys)
         assert_all_done(chart, 0.5, 1e-3, slack=1e-6)
         self.assertGreater(work["rosenbrock"].attempts, 1)

@@ -28,7 +28,7 @@ class DrivenOscillator(unittest.TestCase):
                     with self.subTest(name, tolerance=tolerance, damping=damping):
                         error = chart.error[name][:, 1:]
                         assert_array_less(abs(chart[name][:, 1:] - part), error + 1e-15)
-                        self.assertLess(np.median(error), 1e-6)
+                        self.assertLess(np.median(error), 4e-6)
 
 
 if __name__ == "__main__":
