@@ -78,6 +78,14 @@ class Exact(unittest.TestCase):
         job = {"start": {"x": 1, "y": 1}, "t": 1, "output": {"F": "x(1) - y(1)"}}
         assert_array_equal(hs.solve(PAIR, **job)["F"], 0)
 
+    def test_a_job_of_format_1(self):
+        job = {"format": 1, "equations": PAIR, "t": 1, "grid": {"a": [1, 2]}}
+        job["output"] = {"F": "x(1) - y(1)", "G": "lyapunov"}
+        chart = hs.solve(job | {"start": {"x": "a", "y": "a"}})
+        assert_array_equal(chart["F"], 0)
+        self.assertEqual(chart.job["format"], 1)
+        self.assertEqual(hs.solve(job | {"start": {"x": "a", "y": 0}}).job["format"], 2)
+
     def test_a_flag(self):
         """The exponent is that of the flag, 0. If the flag were not 1, it would be 1."""
         equations = ["x' = where(on == 1, -2*x, x)", "on' = 0", "y' = -y"]
