@@ -9,7 +9,10 @@
  * In a model with this observable, nonzero initial values that may have equal magnitudes are
  * therefore displaced, each by another few rounding errors, which count as its error. A state whose
  * rate depends on no state, such as a flag, a counter or a clock, stays exact. So does the whole
- * start if the displacement would pass a threshold or the edge of a function's domain. */
+ * start if the displacement would pass a threshold or the edge of a function's domain.
+ *
+ * A delay equation keeps its start, because its tangent could not be renewed after the growth of
+ * the displacement (solver/method/balance.h). */
 void symmetric_start_displace(struct model *m);
 
 #endif

@@ -57,10 +57,6 @@ class Displaced(unittest.TestCase):
             chart = solve(equations, {"x": "a", "y": 1}, 600, a=[1e-20, 1e-100], solver=solver)
             assert_covers(chart, -0.1, 0.01)
 
-    def test_delays(self):
-        equations = [x.replace("2*(x - y)", "2*(x(t - 0.1) - y(t - 0.1))") for x in PAIR]
-        assert_covers(solve(equations, {"x": "a", "y": "a"}, a=np.arange(1, 9)), -1, 0.01)
-
     def test_other_outputs_cover_the_exact_start(self):
         output = {"G": "x(1e-9)", "H": "x(3) - y(3)"}
         for solver in SOLVERS:
