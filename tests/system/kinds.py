@@ -17,6 +17,10 @@ UNSOLVABLE = {
     "few-knots": "interpolated between knots",
 }
 
+# How many values may differ in another revision of the solver. Rounding errors decide whether an
+# exactly symmetric start loses its symmetry; a displaced one would lose it at most points.
+ACCIDENTS = {"symmetric-start": 4}
+
 
 def unpack(archive, parent):
     """Returns the folder of the archive's files, and the names of its kinds of job."""
@@ -31,7 +35,7 @@ def read_arrays(folder):
     return {path.stem.replace(".partial", ""): numpy.load(path) for path in Path(folder).glob("*.npy")}
 
 
-def assert_within_errors(old, old_error, new, new_error, what):
+def assert_within_errors(old, old_error, new, new_error, what, accidents=0):
     """The errors must be finite, or the comparison would hold for any value."""
     old, new = numpy.asarray(old), numpy.asarray(new)
     assert old.shape == new.shape, what
@@ -40,15 +44,16 @@ def assert_within_errors(old, old_error, new, new_error, what):
     allowed = (numpy.float64(old_error) + new_error + ROUNDING * abs(old))[has_value]
     assert numpy.isfinite(allowed).all(), f"{what}: an error is not finite"
     excess = abs(new - old)[has_value] - allowed
-    assert (excess <= 0).all(), f"{what}: {(excess > 0).sum()} values differ by more than their errors"
+    differing = numpy.sum(~(excess <= 0))
+    assert differing <= accidents, f"{what}: {differing} values differ by more than their errors"
 
 
-def assert_same_results(old, new):
+def assert_same_results(old, new, accidents=0):
     """Compares two results of read_arrays."""
     assert old.keys() == new.keys(), old.keys() ^ new.keys()
     outputs = [name.removesuffix(".error") for name in old if name.endswith(".error")]
     assert outputs
     for name in outputs:
-        assert_within_errors(old[name], old[f"{name}.error"], new[name], new[f"{name}.error"], name)
+        assert_within_errors(old[name], old[f"{name}.error"], new[name], new[f"{name}.error"], name, accidents)
     numpy.testing.assert_array_equal(new["status"] == 2, old["status"] == 2, "failed points")
     assert new["status"].all(), "some points are not done"

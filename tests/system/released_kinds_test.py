@@ -8,7 +8,7 @@ import unittest
 
 import numpy
 from house import SLOW, House, read_folder, said_by
-from kinds import ARCHIVES, UNSOLVABLE, assert_same_results, read_arrays, unpack
+from kinds import ACCIDENTS, ARCHIVES, UNSOLVABLE, assert_same_results, read_arrays, unpack
 from peer import SOLVER
 
 STORED = ["name", "points_total", "points_done", "points_failed", "tiles_total", "tiles_done", "fields", "shape"]
@@ -19,14 +19,14 @@ class Kinds(House):
         report = json.loads(self.client("verify", job, "--json", **how).stdout)
         self.assertEqual((report["tiles_damaged"], report["mended"]), (0, []), report)
 
-    def assert_continued(self, before, after, finished):
+    def assert_continued(self, kind, before, after, finished):
         """The arguments are the arrays of a half-finished job, of that job now, and of its finished twin."""
         stored = before["status"] != 0
         self.assertTrue(stored.any() and not stored.all())
         for error in (name for name in before if name.endswith(".error")):
             for name in "status", error, error.removesuffix(".error"):
                 self.assertEqual(after[name][stored].tobytes(), before[name][stored].tobytes(), name)
-        assert_same_results(finished, after)
+        assert_same_results(finished, after, ACCIDENTS.get(kind, 0))
 
     def check_run(self, folder, kind):
         finished, half = str(folder / f"runs/{kind}"), str(folder / f"runs/{kind}-half")
@@ -44,7 +44,7 @@ class Kinds(House):
             return
         self.client(*continuation, code=code, broker=False)
         self.assertEqual(read_folder(half)["job.json"], files["job.json"])
-        self.assert_continued(before, read_arrays(half), expected)
+        self.assert_continued(kind, before, read_arrays(half), expected)
         self.assert_undamaged(half, broker=False)
         released = int(files.get("revisions.txt", b"0").split()[-1])
         revisions = " ".join(map(str, sorted({released, SOLVER})))
@@ -77,7 +77,7 @@ class Kinds(House):
                     numpy.testing.assert_equal(read_arrays(paths[half]), before[kind])
                 else:
                     self.client("wait", half, code=3 if jobs[kind]["points_failed"] else 0)
-                    self.assert_continued(before[kind], read_arrays(paths[half]), read_arrays(paths[kind]))
+                    self.assert_continued(kind, before[kind], read_arrays(paths[half]), read_arrays(paths[kind]))
                 self.assert_undamaged(kind)
                 self.assert_undamaged(half)
                 self.assertEqual(self.status(kind)["state"], "done")

@@ -8,15 +8,15 @@ import warnings
 
 import hillsweep as hs
 import numpy as np
-from kinds import ARCHIVES, UNSOLVABLE, assert_within_errors, read_arrays, unpack
+from kinds import ACCIDENTS, ARCHIVES, UNSOLVABLE, assert_within_errors, read_arrays, unpack
 from numpy.testing import assert_array_equal
 
 
-def assert_agree(old, new, part=...):
+def assert_agree(old, new, part=..., accidents=0):
     assert list(old) == list(new)
     for name in old:
         values, errors = np.asarray(old[name])[part], np.asarray(old.error[name])[part]
-        assert_within_errors(values, errors, new[name], new.error[name], name)
+        assert_within_errors(values, errors, new[name], new.error[name], name, accidents)
 
 
 class Released(unittest.TestCase):
@@ -61,7 +61,7 @@ class Released(unittest.TestCase):
             if chart.job != solved_job:
                 axes = {} if part is ... else {"v": chart.axes["v"][part]}
                 solved_job, solved = chart.job, hs.solve(chart.job, threads=1, **axes)
-            assert_agree(chart, solved, part)
+            assert_agree(chart, solved, part, ACCIDENTS.get(kind, 0))
         with self.assertRaises(FileNotFoundError):
             hs.load(folder / f"runs/{kind}-half")
 
@@ -83,6 +83,9 @@ class Released(unittest.TestCase):
         last = {name: chart.axes[name][-1] for name in plan.parameters}
         assert_agree(old["points"], plan(**last))
         new = plan.curve(**last, t=np.array(curve.t))
+        if kind == "singular-start":  # the release could not solve this curve
+            self.assertTrue(np.isnan(curve.z[1:]).all() and np.isfinite(new.z).all())
+            return
         assert_within_errors(curve.z, curve.error, new.z, new.error, "z")
         assert_within_errors(curve.dz, curve.dz_error, new.dz, new.dz_error, "dz")
 
