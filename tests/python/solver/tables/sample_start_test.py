@@ -10,13 +10,13 @@ from work import solve_and_count
 SAMPLES = np.arange(0, 501, 20.0)
 
 
-def conductivity(T):
-    return np.interp(T, SAMPLES, 1 + 0.3 * np.sin(SAMPLES / 100))
+def conductivity(u):
+    return np.interp(u, SAMPLES, 1 + 0.3 * np.sin(SAMPLES / 100))
 
 
 def make_rod(k):
-    def rates(t, T, p):
-        wide = np.concatenate([[300], T, T[-1:]])
+    def rates(t, u, p):
+        wide = np.concatenate([[300], u, u[-1:]])
         return 6000 * p * np.diff(k((wide[1:] + wide[:-1]) / 2) * np.diff(wide))
 
     return rates
@@ -25,10 +25,10 @@ def make_rod(k):
 def make_slab(samples):
     """Its edge warms up slowly from 20 degrees."""
 
-    def rates(t, T, p):
-        k = np.interp(T, samples, 2 - samples / 1000)
-        inflow = 20 + 100 * np.log1p(t / 8) - T[0]
-        flux = np.concatenate([[inflow], (k[1:] + k[:-1]) / 2 * (T[:-1] - T[1:]), [0]])
+    def rates(t, u, p):
+        k = np.interp(u, samples, 2 - samples / 1000)
+        inflow = 20 + 100 * np.log1p(t / 8) - u[0]
+        flux = np.concatenate([[inflow], (k[1:] + k[:-1]) / 2 * (u[:-1] - u[1:]), [0]])
         return -0.25 * p * np.diff(flux)
 
     return rates
@@ -50,7 +50,7 @@ class Rods(unittest.TestCase):
                 self.check(make_rod(conductivity), 40, first, 15)
 
     def test_a_distant_root(self):
-        self.check(make_rod(lambda T: conductivity(T) * np.sqrt(1 + T / 5000)), 40, 20.0, 15)
+        self.check(make_rod(lambda u: conductivity(u) * np.sqrt(1 + u / 5000)), 40, 20.0, 15)
 
     def test_the_knots_of_many_cells(self):
         self.check(make_rod(conductivity), 100, 20.0, 15, tolerance=1e-3, solver="taylor")
