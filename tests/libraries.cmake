@@ -12,7 +12,7 @@ set(TEST_LIBRARIES
     "unit/common/(seat|solver/solver_truth)_test                worker_lib"
     "unit/common/model/(build|variational)_test                 solver"
     "unit/common/(leaves|slices|tile_result)_test               sweep"
-    "unit/common/(drive_file|executor|extrapolation|hill|probe|solver|trials) library reference"
+    "unit/common/(executor|extrapolation|hill|probe|solver|trials) library reference"
     "fuzz/(checkpoint|recover|result)_                          broker_lib"
     "fuzz/leaves_                                               sweep"
     "fuzz/message_                                              common_message"

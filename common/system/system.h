@@ -8,6 +8,7 @@
 
 #include <locale.h>
 #include <stdbool.h>
+#include <stddef.h>
 
 #if defined _WIN32
 #define SYSTEM_IS_LINUX       false
@@ -45,6 +46,11 @@ unsigned system_terminal_columns(int fd);
 
 /* On Linux, prevents core files of this process and tracing by anybody but root. */
 void system_hide_memory(void);
+
+/* Converts *len bytes of UTF-16 to UTF-8, and may overwrite them. `out` has room for twice as many.
+ * An invalid unit becomes U+FFFD. Sets *len to the bytes consumed, which leave out an incomplete
+ * last character, and returns the bytes written. */
+size_t system_decode_utf16(char *units, size_t *len, bool is_big_endian, char *out);
 
 /* Returns whether a path is not relative to the current folder. */
 static inline bool system_is_absolute(const char *path)

@@ -4,17 +4,20 @@
 #include "common/table/table.h"
 
 /* Reads a vector or a matrix of finite numbers from a file: rows of text, a .npy file, one column
- * of a table, a list of edges, or the Matrix Market format. Encodings, cells and numbers are
- * understood as in table.h. */
+ * of a table, a list of edges, or the Matrix Market format. */
 
 struct array_request {
     const char *name;    /* of the file, for messages */
     unsigned subscripts; /* how many the job gives the array; 0: not known */
     const char *column;  /* the name of the only column to read, or NULL */
     bool is_edge_list;
-    bool has_symmetry; /* the job states whether the edges are symmetric */
-    bool has_first;    /* the job states the number of the first node, ... */
-    size_t first;      /* ... which is otherwise 0 */
+    struct table_selector columns[3]; /* of the sources, targets and weights; may be absent */
+    bool has_symmetry;                /* the job states whether the edges are symmetric */
+    bool has_first;                   /* the job states the number of the first node, ... */
+    size_t first;                     /* ... which is otherwise 0 */
+    /* Whether an index of the job may have this size. NULL if the job has no indices. */
+    bool (*has_index)(const void *context, size_t size);
+    const void *context;
     size_t numbers_max;
     size_t size_max; /* of each dimension of a sparse matrix */
 };
@@ -28,7 +31,6 @@ struct array_file {
     struct buf values;       /* doubles: [row][column], or one for each entry of a sparse matrix */
     struct buf subscript[2]; /* doubles: the rows and the columns of those entries */
     struct buf labels[2];    /* of the rows and of the columns, each followed by NUL; or empty */
-    struct buf warning;      /* as that of struct table */
 };
 
 /* `out` must be zeroed; its buffers are returned owned, also after a failure. Errors are those of
@@ -40,7 +42,6 @@ int array_file_read(const struct table_source *source, const struct array_reques
 static inline void array_file_fini(struct array_file *file)
 {
     buf_fini(&file->values);
-    buf_fini(&file->warning);
     for (size_t d = 0; d < 2; d++) {
         buf_fini(&file->subscript[d]);
         buf_fini(&file->labels[d]);

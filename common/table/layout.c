@@ -1,391 +1,494 @@
-/* See internal.h: how a file is laid out, decided once for all of it. The separator is the one that
- * makes rows of most lines. The columns that most of these rows fill are where the data begin; all
- * above is head. The decimal mark and the order of a date show in the rows, if need be in the last
- * one of the file. */
-#include "common/table/internal.h"
-#include "common/table/percentage.h"
+/* See sheet.h. The last lines of the sample show the separator and the typical row, since the first
+ * lines may be titles. The rows begin at the first line that resembles the typical one. */
+#include "common/table/sheet.h"
 
-#include <stdlib.h>
+#include "common/base/arena.h"
+#include <math.h>
 #include <string.h>
 
-enum { SAMPLE_BYTES_MAX = 1 << 24 };
+#define NUMERIC_CHARACTERS SEPARATOR_CHARACTERS "0123456789.:+-eE()"
 
-/* ---- separator ---- */
+enum { VOTING_LINES = 16, SAMPLE_BYTES_MAX = 1 << 24 };
 
-struct contents {
-    size_t values, texts;
-    bool spaced; /* a number has a blank in it: 1 234 */
+/* How well a separator explains a line. */
+enum fit {
+    FIT_NONE,
+    FIT_WORDS,    /* it has no number, and counts only if no line has one */
+    FIT_DOUBTFUL, /* a cell seems to contain the true separator */
+    FIT_PARTLY,   /* it has more numbers than such cells, or only numbers with units */
+    FIT_LABELLED,
+    FIT_VALUES = 2 * FIT_LABELLED,
 };
 
 static bool is_value(enum cell_kind kind)
 {
-    return kind == CELL_NUMBER || kind == CELL_MOMENT;
+    return kind == CELL_NUMBER || kind == CELL_MOMENT || kind == CELL_PERCENTAGE;
 }
 
-static struct contents look_at(const struct cells *cells)
+static enum cell_kind get_kind(const struct sheet *s, size_t column)
 {
-    struct contents c = {0};
-    for (size_t i = 0; i < cells->count; i++) {
-        enum cell_kind kind = cell_kind(&cells->all[i]);
-        c.values += is_value(kind);
-        c.texts += kind == CELL_TEXT;
-        c.spaced |= kind == CELL_NUMBER && memchr(cells->all[i].at, ' ', cells->all[i].len);
+    return column < s->row.count ? cell_kind(&s->row.all[column]) : CELL_EMPTY;
+}
+
+void layout_cut(struct sheet *s, const struct line *line)
+{
+    s->line = *line;
+    if (s->is_mixed && line->len > 0) {
+        buf_clear(&s->spaced);
+        buf_add(&s->spaced, line->at, line->len);
+        s->line.at = buf_text(&s->spaced);
+        for (char *p = (char *)s->spaced.data; (p = strpbrk(p, ",;")) != NULL;)
+            *p = ' ';
+    }
+    struct line rest = s->line;
+    const char *brace = s->request.has_edges ? memchr(line->at, '{', line->len) : NULL;
+    s->dictionary = (struct cell){"", 0};
+    if (brace != NULL && brace > line->at && strchr(SEPARATOR_CHARACTERS, brace[-1]) != NULL) {
+        rest.len = (size_t)(brace - line->at) - 1;
+        s->dictionary = (struct cell){brace, line->len - rest.len - 1};
+    }
+    cells_cut(&rest, s->separator, &s->row);
+    if (s->has_wanted_header && s->separator != SEPARATOR_BLANK && s->row.used > 0 &&
+        s->row.used < s->row.count && s->row.count < s->row_width)
+        cells_cut_head(&rest, s->separator, &s->row); /* a label such as "% of x" is no comment */
+}
+
+/* Cuts a line of the sample, and returns whether it has a cell. */
+static bool cut(struct sheet *s, size_t index)
+{
+    cancel_poll();
+    layout_cut(s, &s->reader->sample.lines[index]);
+    return s->row.used > 0;
+}
+
+/* ---- the separator ---- */
+
+/* Whether text such as "a;1" or "1 2" shows that the line was cut in the wrong places. */
+static bool is_miscut(const struct sheet *s, const struct cell *c)
+{
+    char preferred[SEPARATORS + 1] = "\"";
+    strncat(preferred, SEPARATOR_CHARACTERS, s->separator);
+    return !cell_is_quoted(c, &s->line) &&
+           (cell_has_any(c, preferred) ||
+            (cell_has_any(c, SEPARATOR_CHARACTERS) && cell_has_only(c, NUMERIC_CHARACTERS)));
+}
+
+static unsigned rate_row(const struct sheet *s)
+{
+    size_t numbers = 0, texts = 0, quantities = 0, miscut = 0;
+    if (s->row.count < 2 && (s->separator != SEPARATOR_BLANK || s->request.has_edges))
+        return 0;
+    for (const struct cell *c = s->row.all; c < s->row.all + s->row.used; c++) {
+        const enum cell_kind kind = cell_kind(c);
+        numbers += kind == CELL_NUMBER || kind == CELL_PERCENTAGE;
+        texts += kind == CELL_TEXT;
+        quantities += kind == CELL_TEXT && units_follow_number(c);
+        miscut += kind == CELL_TEXT && is_miscut(s, c);
+    }
+    if (s->request.has_edges)
+        return miscut > 0 ? FIT_DOUBTFUL : FIT_VALUES;
+    if (numbers == 0)
+        return miscut > 0 || s->row.used < 2 ? 0 : quantities > 0 ? FIT_PARTLY : FIT_WORDS;
+    if (miscut > 0)
+        return numbers > miscut ? FIT_PARTLY : FIT_DOUBTFUL;
+    return texts > 0 ? FIT_LABELLED : FIT_VALUES;
+}
+
+/* Adds up the fits of the last lines, and returns whether any of them has a number. Spaces explain
+ * every row that tabs do, so they must not win by titles such as "Run 3". */
+static bool count_votes(struct sheet *s, unsigned votes[SEPARATORS])
+{
+    unsigned words[SEPARATORS] = {0}, titles = 0;
+    size_t seen = 0;
+    for (size_t i = s->reader->sample.count; i-- > s->request.top && seen < VOTING_LINES;) {
+        unsigned fit[SEPARATORS], best = FIT_NONE;
+        for (enum separator each = 0; each < SEPARATORS; each++) {
+            s->separator = each;
+            fit[each] = cut(s, i) ? rate_row(s) : FIT_NONE;
+            (fit[each] == FIT_WORDS ? words : votes)[each] += fit[each];
+            best = fit[each] > best ? fit[each] : best;
+        }
+        if (fit[SEPARATOR_TAB] <= FIT_WORDS && fit[SEPARATOR_BLANK] > FIT_WORDS &&
+            (s->row.count < 2 || fit[SEPARATOR_BLANK] < FIT_VALUES || get_kind(s, 0) == CELL_TEXT))
+            titles += fit[SEPARATOR_BLANK];
+        seen += best > FIT_WORDS;
+    }
+    if (votes[SEPARATOR_TAB] >= titles)
+        votes[SEPARATOR_BLANK] -= titles;
+    if (seen == 0)
+        memcpy(votes, words, sizeof words);
+    return seen > 0;
+}
+
+/* What the lines look like if their commas separate cells. */
+struct commas {
+    const struct line *first;
+    size_t names;          /* in the line above the first one */
+    size_t rows, words;    /* words: in each row, if spaces separate them */
+    bool is_miscut;        /* 0,5 1,5 */
+    bool has_leading_zero; /* 1,05 */
+    bool is_ascending;     /* the first cells could number or label the rows */
+    size_t digits;         /* after each comma; 0 if they differ */
+};
+
+/* Returns the number of names above a row, or 0 if that line fits neither reading of the row. */
+static size_t count_names(struct sheet *s, size_t row, size_t words)
+{
+    const struct line *lines = s->reader->sample.lines;
+    while (row > s->request.top && line_is_empty(&lines[row - 1]))
+        row--;
+    if (row == s->request.top || strpbrk(lines[row - 1].at, "=:") != NULL)
+        return 0;
+    cells_cut_head(&lines[row - 1], SEPARATOR_COMMA, &s->row);
+    if (s->row.used > 1)
+        return s->row.used;
+    size_t wanted = 0; /* NumPy's users write "# a b" above rows such as 1,5 */
+    cells_cut_head(&lines[row - 1], SEPARATOR_BLANK, &s->row);
+    for (size_t k = 0; s->request.is_wanted != NULL && k < s->row.used; k++)
+        wanted += header_is_wanted(s, s->row.all[k]);
+    return words > 1 ? s->row.used == words : wanted > 1 ? wanted : 1;
+}
+
+static struct commas examine_commas(struct sheet *s)
+{
+    struct commas c = {0};
+    double last = 0, value;
+    for (size_t i = s->request.top; i < s->reader->sample.count; i++) {
+        s->separator = SEPARATOR_BLANK;
+        if (!cut(s, i))
+            continue;
+        const size_t words = s->row.used;
+        const bool is_row = rate_row(s) >= FIT_LABELLED && strchr(s->line.at, '=') == NULL;
+        if (c.rows == 0 && (!is_row || words != c.words))
+            c = (struct commas){.first = &s->reader->sample.lines[i],
+                                .names = count_names(s, i, words),
+                                .words = is_row ? words : 0,
+                                .is_ascending = true};
+        s->separator = SEPARATOR_COMMA;
+        if (!is_row || !cut(s, i) || s->row.used < 2) {
+            c.is_ascending &= !is_row;
+            continue;
+        }
+        const struct cell after = s->row.all[1];
+        c.is_miscut |= rate_row(s) < FIT_LABELLED;
+        c.has_leading_zero |= after.len > 1 && *after.at == '0' && after.at[1] != '.';
+        c.is_ascending &=
+            numeral_read(s->row.all, '.', &value) && value >= 0 && (c.rows == 0 || value > last);
+        c.digits = c.rows++ == 0 || c.digits == after.len ? after.len : 0;
+        last = c.is_ascending ? value : last;
     }
     return c;
 }
 
-/* What counts as a row. A column of numbers may stand alone, but "Samples 9" is none; or, when
- * there is nothing better, a number beside anything. */
-enum rule { RULE_NONE, RULE_BESIDE, RULE_ALONE, RULE_PAIR };
-
-static bool is_row(const struct contents *c, enum rule rule)
+/* Decides lines such as "1,5" and "a 1,5", whose commas may be decimal marks. */
+static enum separator decide_commas(struct sheet *s, bool has_lines_without)
 {
-    return c->values > (rule == RULE_PAIR) && (rule != RULE_ALONE || c->texts == 0);
-}
-
-/* How well a separator explains the lines. */
-static size_t count_points(const struct sample *s, enum separator separator, enum rule rule)
-{
-    struct cells cells;
-    size_t points = 0;
-    for (size_t i = 0; i < s->count; i++) {
-        cells_cut(&s->lines[i], separator, &cells);
-        struct contents c = look_at(&cells);
-        if (is_row(&c, rule))
-            points += c.texts == 0 && !c.spaced ? 2 : 1;
+    enum { CONVINCING_ROWS = 40 }; /* a tenth of all decimals begin with 0 */
+    const struct commas c = examine_commas(s);
+    if (c.names > 1 && c.rows > 0 && !c.is_miscut)
+        return SEPARATOR_COMMA;
+    if (c.rows == 0 || c.is_miscut || (c.words > 1 ? has_lines_without : c.has_leading_zero))
+        return SEPARATOR_BLANK;
+    if (c.words > 1 && s->request.has_edges)
+        return c.words > 2 ? SEPARATOR_BLANK : SEPARATOR_COMMA;
+    if (c.words == 1 && !s->request.prefers_one_column) {
+        if (s->request.may_lack_times && c.digits > 1 && c.rows > 1 && c.rows < CONVINCING_ROWS)
+            s->ambiguous_line = c.first;
+        return SEPARATOR_COMMA;
     }
-    return points;
+    if (c.names == 0 && c.words == 1 && c.rows == 1 && !has_lines_without)
+        return SEPARATOR_COMMA; /* a vector in one row */
+    if (c.names == 0 && (c.words > 1 || c.is_ascending))
+        s->ambiguous_line = c.first;
+    return SEPARATOR_BLANK;
 }
 
-/* Whether from the first such row on every line has two numbers, whatever separates them, and
- * `separator` alone does not make rows of all of these. */
-static bool is_mixed(const struct sample *s, enum separator separator)
+/* Returns whether any line has a number. */
+static bool choose_separator(struct sheet *s)
 {
-    struct cells cells;
-    bool begun = false, mixed = false;
-    double value;
-    for (size_t i = 0; i < s->count; i++) {
-        cells_cut(&s->lines[i], SEPARATOR_ANY, &cells);
-        if (look_at(&cells).values == 0)
+    unsigned votes[SEPARATORS] = {0};
+    const bool has_numbers = count_votes(s, votes);
+    enum separator best = SEPARATOR_TAB;
+    for (enum separator each = 0; each < SEPARATORS; each++)
+        best = votes[each] > votes[best] ? each : best;
+    const unsigned comma = votes[SEPARATOR_COMMA], blank = votes[SEPARATOR_BLANK];
+    if (has_numbers && best >= SEPARATOR_COMMA && comma >= FIT_LABELLED && blank >= comma)
+        best = decide_commas(s, blank > comma);
+    s->separator = votes[best] > 0 ? best : SEPARATOR_BLANK;
+    return has_numbers;
+}
+
+/* Pairs of numbers that were typed by hand may have different separators. A decimal point must show
+ * that the commas are among them. */
+static void detect_mixture(struct sheet *s)
+{
+    const enum separator separator = s->separator;
+    bool has_point = false, is_needed = false, are_pairs = true;
+    for (size_t i = s->request.top; are_pairs && i < s->reader->sample.count; i++) {
+        s->separator = SEPARATOR_BLANK;
+        s->is_mixed = true;
+        if (!cut(s, i) || get_kind(s, 0) != CELL_NUMBER)
             continue;
-        bool two = cells.count == 2 && numeral_read(&cells.all[0], '.', &value) &&
-                   numeral_read(&cells.all[1], '.', &value);
-        if (begun && !two)
-            return false;
-        begun |= two;
-        cells_cut(&s->lines[i], separator, &cells);
-        struct contents alone = look_at(&cells);
-        mixed |= two && (alone.values < 2 || alone.texts > 0);
+        are_pairs = s->row.count == 2 && get_kind(s, 1) == CELL_NUMBER;
+        has_point |=
+            cell_has_any(s->row.all, ".") || (are_pairs && cell_has_any(&s->row.all[1], "."));
+        s->separator = separator;
+        s->is_mixed = false;
+        is_needed |= cut(s, i) && (s->row.used < 2 || rate_row(s) < FIT_VALUES);
     }
-    return mixed;
+    s->is_mixed = are_pairs && has_point && is_needed;
+    s->separator = s->is_mixed ? SEPARATOR_BLANK : separator;
+    s->decimal = s->is_mixed ? '.' : '\0';
 }
 
-static bool is_present(const struct sample *s, enum separator separator)
-{
-    static const char marks[] = "\t;|,";
-    return separator == SEPARATOR_BLANK || memchr(s->text.data, marks[separator], s->text.len);
-}
+/* ---- the typical row ---- */
 
-/* Returns the points of the best one. */
-static size_t find_best(const struct sample *s, enum rule rule, enum separator *best)
+/* Returns a hash of the columns in which the row has values, and counts them. */
+static uint64_t find_pattern(const struct sheet *s, size_t *values)
 {
-    size_t most = 0;
-    for (enum separator i = 0; i < SEPARATOR_ANY; i++) {
-        size_t points = is_present(s, i) ? count_points(s, i, rule) : 0;
-        if (points > most)
-            *best = i;
-        most = points > most ? points : most;
-    }
-    return most;
-}
-
-/* A column of decimal commas has a few lines with two whole numbers, but more with one number. */
-static enum rule choose_separator(struct table_reader *r)
-{
-    size_t header = r->layout.labview_lines;
-    if (header > 0) { /* the separator is known */
-        struct sample rows = {.lines = r->sample.lines + header, .count = r->sample.count - header};
-        return count_points(&rows, r->layout.separator, RULE_BESIDE) ? RULE_BESIDE : RULE_NONE;
-    }
-    enum separator one = SEPARATOR_BLANK, two = SEPARATOR_BLANK;
-    size_t ones = find_best(&r->sample, RULE_ALONE, &one);
-    size_t twos = find_best(&r->sample, RULE_PAIR, &two);
-    if (is_mixed(&r->sample, two)) {
-        r->layout.separator = SEPARATOR_ANY;
-        return RULE_PAIR;
-    }
-    if (ones + twos == 0)
-        return find_best(&r->sample, RULE_BESIDE, &r->layout.separator) ? RULE_BESIDE : RULE_NONE;
-    if (twos == 0 || (4 * ones > 5 * twos && ones > twos + 4)) {
-        r->layout.separator = one;
-        return RULE_ALONE;
-    }
-    r->layout.separator = two;
-    return RULE_PAIR;
-}
-
-/* ---- where the data begin ---- */
-
-/* Which cells have values, as one number; 0 when it is no row. */
-static uint64_t pattern_of(const struct cells *cells, enum rule rule)
-{
-    uint64_t pattern = 0xcbf29ce484222325;
-    struct contents contents = look_at(cells);
-    for (size_t i = 0; i < cells->count; i++)
-        if (is_value(cell_kind(&cells->all[i])))
-            pattern = (pattern ^ (i + 1)) * 0x100000001b3;
-    return is_row(&contents, rule) ? pattern | 1 : 0;
-}
-
-static int by_size(const void *a, const void *b)
-{
-    uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
-    return (x > y) - (x < y);
-}
-
-static uint64_t most_frequent(uint64_t *patterns, size_t count)
-{
-    uint64_t best = 0;
-    size_t most = 0;
-    qsort(patterns, count, sizeof *patterns, by_size);
-    for (size_t i = 0, run = 0; i < count; i++) {
-        run = i > 0 && patterns[i] == patterns[i - 1] ? run + 1 : 1;
-        if (patterns[i] != 0 && run > most) {
-            most = run;
-            best = patterns[i];
+    uint64_t pattern = s->separator == SEPARATOR_BLANK || s->request.has_edges ? s->row.used : 0;
+    *values = s->request.has_edges; /* an edge needs none */
+    for (size_t k = 0; k < s->row.used; k++)
+        if (is_value(get_kind(s, k))) {
+            pattern = pattern * 0x100000001b3 + k + 1;
+            ++*values;
         }
-    }
-    return best;
+    return pattern;
 }
 
-static bool has_values(const struct cells *cells, const bool *columns, size_t count, enum rule rule)
+/* Of the last rows, it is the one whose pattern has the most values in all. */
+static void find_typical_row(struct sheet *s)
 {
-    if (pattern_of(cells, rule) == 0)
+    uint64_t pattern[VOTING_LINES];
+    size_t index[VOTING_LINES], values[VOTING_LINES], count = 0, best = 0, best_score = 0;
+    for (size_t i = s->reader->sample.count; i-- > s->request.top && count < VOTING_LINES;)
+        if (cut(s, i)) {
+            pattern[count] = find_pattern(s, &values[count]);
+            index[count] = i;
+            count += values[count] > 0;
+        }
+    for (size_t i = 0; i < count; i++) {
+        size_t score = 0;
+        for (size_t k = 0; k < count; k++)
+            score += pattern[k] == pattern[i] ? values[k] : 0;
+        best = score > best_score ? i : best;
+        best_score = score > best_score ? score : best_score;
+    }
+    s->width = count > 0 && cut(s, index[best]) ? s->row.count : 0;
+    s->typical_width = count > 0 ? s->row.used : 0;
+    s->column = mem_alloc(s->width + 1, sizeof *s->column);
+    for (size_t k = 0; k < s->width; k++)
+        s->column[k].typical = get_kind(s, k);
+}
+
+/* The cells of a line in the columns where the typical row has values. */
+struct comparison {
+    size_t kinds[CELL_KINDS];
+    size_t columns, alike, quantities;
+    size_t first; /* of these columns */
+};
+
+static struct comparison compare_row(const struct sheet *s)
+{
+    struct comparison c = {.first = COLUMN_NONE};
+    for (size_t k = 0; k < s->width; k++) {
+        if (!is_value(s->column[k].typical))
+            continue;
+        const enum cell_kind kind = get_kind(s, k);
+        c.first = c.columns++ == 0 ? k : c.first;
+        c.kinds[kind]++;
+        c.alike += is_value(kind) && (kind == CELL_MOMENT) == (s->column[k].typical == CELL_MOMENT);
+        c.quantities += kind == CELL_TEXT && units_follow_number(&s->row.all[k]);
+    }
+    return c;
+}
+
+bool layout_is_clean_row(const struct sheet *s)
+{
+    const struct comparison c = compare_row(s);
+    if (c.columns == 0)
+        return s->row.used > 1 && (s->row.used == s->typical_width || s->dictionary.len > 0);
+    return c.alike == c.columns &&
+           (c.columns > 1 || s->separator != SEPARATOR_BLANK || s->row.used == s->typical_width);
+}
+
+bool layout_may_be_row(const struct sheet *s)
+{
+    for (size_t k = 0; k < s->row.used && k < s->width; k++) {
+        const bool has_values = s->column[k].values > 0 || is_value(s->column[k].typical);
+        if (has_values && s->row.all[k].len > 0 && get_kind(s, k) != CELL_TEXT)
+            return true;
+    }
+    const struct cell first = cells_get(&s->row, 0);
+    return first.len > 0 && is_value(s->column[0].typical) &&
+           (units_follow_number(&first) ||
+            (cell_has_any(&first, "0123456789") && strchr("0123456789.+-<>", *first.at) != NULL));
+}
+
+bool layout_is_empty_cell(const struct sheet *s)
+{
+    return s->row_width == 1 && s->row.count == 1 && s->line.len > 0 && *s->line.at == '"';
+}
+
+bool layout_is_rule(const struct line *line)
+{
+    return line->len > 3 && cell_has_only(&(struct cell){line->at, line->len}, "-=_+~|:# \t") &&
+           (memmem(line->at, line->len, "---", 3) != NULL ||
+            memchr(line->at, '-', line->len) == NULL);
+}
+
+/* ---- the first row ---- */
+
+/* Whether the line is a header of pandas or a spreadsheet, whose corner above the row names is
+ * empty. If it has only numbers, they must be in order or above a square, and a single one is 0. */
+static bool has_empty_corner(struct sheet *s, size_t index)
+{
+    size_t above = index, numbers = 0, rises = 0, falls = 0;
+    double value = 0, last = 0;
+    while (above > s->request.top && !cut(s, above - 1))
+        above--;
+    if (above > s->request.top && s->row.used >= s->typical_width)
+        return false; /* the header is above it */
+    if (!cut(s, index) || s->row.all[0].len > 0 || s->column[0].typical == CELL_EMPTY ||
+        s->row.used < s->typical_width)
         return false;
-    for (size_t c = 0; c < count; c++)
-        if (columns[c] && (c >= cells->count || !is_value(cell_kind(&cells->all[c]))))
-            return false;
+    for (size_t k = 1; k < s->row.used; k++)
+        if (cell_read_number(&s->row.all[k], &value)) {
+            rises += numbers > 0 && value > last;
+            falls += numbers > 0 && value < last;
+            last = value;
+            numbers++;
+        }
+    if (numbers + 1 < s->row.used ||
+        (numbers > 1 && index + numbers + 1 == s->reader->sample.count))
+        return true;
+    return numbers == 1 ? last == 0 : rises + 1 == numbers || falls + 1 == numbers;
+}
+
+/* Whether a line directly above the rows is rather a damaged or incomplete row than a header. */
+static bool is_damaged_row(struct sheet *s)
+{
+    const struct comparison c = compare_row(s);
+    const struct cell all = {s->line.at, s->line.len}, first = cells_get(&s->row, c.first);
+    const enum cell_kind kind = cell_kind(&first);
+    if (c.columns == 0 || (s->separator == SEPARATOR_BLANK && c.first > 0 &&
+                           s->row.used != s->typical_width && !is_value(s->column[0].typical)))
+        return false;
+    if (kind == CELL_TEXT && c.alike > 1 && cell_has_any(&all, "."))
+        return true; /* channels are not named by fractions */
+    if (kind == CELL_TEXT)
+        return c.first == 0 &&
+               (c.quantities == c.kinds[CELL_TEXT] || cell_has_only(&all, NUMERIC_CHARACTERS) ||
+                (is_miscut(s, &first) && strchr("0123456789-", *first.at) != NULL));
+    if (kind == CELL_MOMENT && s->column[c.first].typical != CELL_MOMENT)
+        return false; /* the date of the measurement */
+    if (is_value(kind) || kind == CELL_FAILED)
+        return !cell_has_only(&first, "#");
+    const bool has_no_units = s->row.used > 1 && cell_has_only(&all, SEPARATOR_CHARACTERS "-");
+    return c.kinds[CELL_TEXT] == 0 && c.kinds[CELL_EMPTY] < c.columns && !has_no_units;
+}
+
+/* Some programs write the number of rows above them. sheet.c verifies it. */
+static bool take_count(struct sheet *s)
+{
+    if (s->row.count != 1 || s->typical_width < 2 || !cell_has_only(s->row.all, "0123456789") ||
+        !numeral_read(s->row.all, '.', &s->announced_rows))
+        return false;
+    s->count_line = s->line.number;
     return true;
 }
 
-static void find_first(struct table_reader *r, enum rule rule)
+static void find_first_row(struct sheet *s)
 {
-    const struct sample *s = &r->sample;
-    struct cells cells;
-    bool columns[CELLS_MAX] = {false};
-    uint64_t *patterns = mem_alloc(2 * s->count, sizeof *patterns);
-    for (size_t i = r->layout.labview_lines; i < s->count; i++) {
-        cells_cut(&s->lines[i], r->layout.separator, &cells);
-        patterns[i] = patterns[s->count + i] = pattern_of(&cells, rule);
-    }
-    uint64_t usual = most_frequent(patterns + s->count, s->count);
-    size_t i = 0;
-    while (patterns[i] != usual)
-        i++;
-    mem_free(patterns);
-    cells_cut(&s->lines[i], r->layout.separator, &cells);
-    size_t count = cells.count;
-    for (size_t c = 0; c < count; c++)
-        columns[c] = is_value(cell_kind(&cells.all[c]));
-    for (i = r->layout.labview_lines;; i++) {
-        cells_cut(&s->lines[i], r->layout.separator, &cells);
-        if (has_values(&cells, columns, count, rule))
+    const struct sample *sample = &s->reader->sample;
+    for (s->first = s->request.top; s->first < sample->count; s->first++)
+        if (cut(s, s->first) && layout_is_clean_row(s) && !has_empty_corner(s, s->first))
             break;
+    for (size_t i = s->first; s->first < sample->count && i-- > s->request.top;) {
+        if (!cut(s, i) && !layout_is_empty_cell(s))
+            continue;
+        if (s->row.used > 0 && (layout_is_rule(&s->line) || !is_damaged_row(s) || take_count(s) ||
+                                has_empty_corner(s, i)))
+            return;
+        s->first = i;
     }
-    r->layout.first = i;
-    r->layout.first_line = s->lines[i].number;
 }
 
-/* ---- columns ---- */
+/* ---- the columns ---- */
 
-static void follow_direction(struct column_use *use, double value)
-{
-    int direction = (value > use->last) - (value < use->last);
-    use->wanders |= use->direction * direction < 0;
-    use->direction = direction ? direction : use->direction;
-}
-
-static void count_cell(struct column_use *use, const struct cell *cell, enum cell_kind kind,
-                       bool labelled, char decimal)
+static void survey_cell(struct sheet_column *column, const struct cell *c, size_t row)
 {
     double value;
-    struct moment moment;
-    use->texts += kind == CELL_TEXT;
-    if (!is_value(kind))
+    const bool is_number = cell_read_number(c, &value);
+    const bool is_first = column->kinds[CELL_NUMBER] == 1;
+    column->counts = is_number && (row == 0 ? value == 0 || value == 1
+                                            : column->counts && value == column->last + 1);
+    if (!is_number || !numeral_is_valid(value))
         return;
-    use->labelled += labelled;
-    if (kind == CELL_MOMENT && moment_read(cell, &moment)) {
-        use->moments++;
-        use->dates += !moment.clock;
-        use->clocks += !moment.date;
-    }
-    if (kind == CELL_NUMBER && numeral_read(cell, decimal, &value)) {
-        if (use->values == 0) {
-            use->first = use->least = use->most = value;
-            use->counts = value == 0 || value == 1;
-        }
-        use->counts &= value == use->first + (double)use->values;
-        if (use->values > 0)
-            follow_direction(use, value);
-        use->last = value;
-        use->least = value < use->least ? value : use->least;
-        use->most = value > use->most ? value : use->most;
-    } else {
-        use->counts = false;
-    }
-    use->values++;
+    column->rises |= !is_first && value > column->last;
+    column->falls |= !is_first && value < column->last;
+    column->first = is_first ? value : column->first;
+    column->last = value;
+    column->has_leading_zero |= c->len > 1 && *c->at == '0' && cell_has_only(c, "0123456789");
+    column->has_fraction |= value != floor(value);
+    column->has_hundreds |= fabs(value) >= 100 && !cell_has_any(c, ".,");
 }
 
-static void count_columns(struct table_reader *r)
+void layout_widen(struct sheet *s, size_t width)
 {
-    const struct sample *s = &r->sample;
-    struct layout *l = &r->layout;
-    struct cells cells;
-    size_t cap = 0;
-    for (size_t i = l->first; i < s->count; i++) {
-        cells_cut(&s->lines[i], l->separator, &cells);
-        if (cells.count > cap) {
-            l->columns = mem_resize(l->columns, cells.count, sizeof *l->columns);
-            memset(l->columns + cap, 0, (cells.count - cap) * sizeof *l->columns);
-            cap = cells.count;
-        }
+    if (width <= s->width)
+        return;
+    s->column = mem_resize(s->column, width, sizeof *s->column);
+    memset(s->column + s->width, 0, (width - s->width) * sizeof *s->column);
+    s->width = width;
+}
+
+static void survey_rows(struct sheet *s)
+{
+    for (size_t i = s->first; i < s->reader->sample.count; i++) {
+        if (!cut(s, i) || (s->request.has_footer && !layout_may_be_row(s)))
+            continue;
+        layout_widen(s, s->row.count);
         enum cell_kind left = CELL_EMPTY;
-        for (size_t c = 0; c < cells.count; c++) {
-            enum cell_kind kind = cell_kind(&cells.all[c]);
-            count_cell(&l->columns[c], &cells.all[c], kind, left == CELL_TEXT, l->decimal);
+        for (size_t k = 0; k < s->row.count; k++) {
+            struct sheet_column *column = &s->column[k];
+            const enum cell_kind kind = get_kind(s, k);
+            column->kinds[kind]++;
+            column->values += is_value(kind);
+            column->labelled += is_value(kind) && left == CELL_TEXT;
+            survey_cell(column, &s->row.all[k], s->sample_rows);
             left = kind;
         }
-    }
-    l->column_count = cap;
-}
-
-/* ---- decimal mark and order of dates ---- */
-
-struct evidence {
-    size_t point, comma; /* numbers that can be read with this mark alone */
-    bool dots;           /* a number has a point */
-    size_t slashed;      /* dates whose order matters */
-    size_t brief;        /* times like 12:01, its line; 0: none */
-    bool minutes;        /* one of them is above 23:59 */
-    struct cell doubt;   /* 1,234: the first one; borrowed */
-    size_t doubt_line;
-    enum date_order order;
-};
-
-static void weigh_line(const struct cells *cells, size_t line, struct evidence *e)
-{
-    for (size_t c = 0; c < cells->count; c++) {
-        const struct cell *cell = &cells->all[c];
-        double value;
-        struct moment moment;
-        bool point = numeral_read(cell, '.', &value), comma = numeral_read(cell, ',', &value);
-        e->dots |= (point || comma) && memchr(cell->at, '.', cell->len);
-        e->point += point && !comma;
-        e->comma += comma && !point;
-        if (point && comma && !e->doubt_line && memchr(cell->at, ',', cell->len)) {
-            e->doubt = *cell;
-            e->doubt_line = line;
-        }
-        if (point || comma || !moment_read(cell, &moment))
-            continue;
-        if (moment.short_clock && !moment.date) {
-            e->brief = line;
-            e->minutes |= moment.seconds >= 24 * 3600;
-        }
-        if (!moment.slashed)
-            continue;
-        e->slashed++;
-        if (moment_order(&moment) != ORDER_UNKNOWN)
-            e->order = moment_order(&moment);
+        s->sample_rows++;
     }
 }
 
-static bool is_decided(const struct evidence *e)
+/* Rows such as 0,05,1,5 have commas both as decimal marks and as separators. */
+static void check_double_commas(struct sheet *s)
 {
-    return e->point + e->comma > 0 && (e->slashed == 0 || e->order != ORDER_UNKNOWN);
+    for (size_t k = 1; s->separator == SEPARATOR_COMMA && s->header == NULL && k < s->width; k += 2)
+        if (s->column[k].has_leading_zero && s->width % 2 == 0 && s->request.width == 0 &&
+            !s->request.has_edges && strchr(s->reader->sample.lines[s->first].at, '.') == NULL)
+            s->ambiguous_line = &s->reader->sample.lines[s->first];
 }
 
-/* What the sample leaves open, a later row may tell. */
-static void weigh_rest(struct table_reader *r, struct evidence *e)
+void layout_find(struct sheet *s)
 {
-    struct lines lines;
-    struct line line;
-    struct cells cells;
-    lines_open(&lines, r->source);
-    while (!is_decided(e) && lines_next(&lines, &line)) {
-        if (line.number <= r->sample.count)
-            continue;
-        size_t doubt = e->doubt_line;
-        cells_cut(&line, r->layout.separator, &cells);
-        weigh_line(&cells, line.number, e);
-        if (e->doubt_line != doubt)
-            e->doubt = (struct cell){"1,234", 5}; /* the line is gone soon */
-    }
-    lines_close(&lines);
-}
-
-static int find_marks(struct table_reader *r)
-{
-    const struct sample *s = &r->sample;
-    struct layout *l = &r->layout;
-    struct cells cells;
-    struct evidence e = {0};
-    for (size_t i = l->first; i < s->count; i++) {
-        cells_cut(&s->lines[i], l->separator, &cells);
-        weigh_line(&cells, s->lines[i].number, &e);
-    }
-    if (!s->whole && !is_decided(&e))
-        weigh_rest(r, &e);
-    l->order = e.order;
-    l->decimal = e.comma > e.point ? ',' : '.';
-    l->decimal_seen = e.comma + e.point > 0 || e.dots;
-    l->minutes = e.minutes;
-    if (e.brief && !e.minutes)
-        return table_refuse(r, e.brief, "write hours, minutes and seconds: 12:01:00 or 00:12:01",
-                            "a time such as 12:01 is ambiguous: it may be hours and minutes, or "
-                            "minutes and seconds");
-    if (e.point > 0 || e.comma > 0 || !e.doubt_line)
-        return 0;
-    return table_refuse(r, e.doubt_line, "use a decimal point and no thousands separators",
-                        "\"%.*s\" may be an integer with a thousands separator, or a "
-                        "number with a decimal comma",
-                        CELL_SHOW(&e.doubt));
-}
-
-/* ---- all of it ---- */
-
-static int refuse_text(struct table_reader *r)
-{
-    if (percentage_check_sample(r) != 0)
-        return -1;
-    return table_refuse(r, 0, "provide two columns of numbers: the times and the values",
-                        "the file contains no numbers");
-}
-
-int layout_find(struct table_reader *r)
-{
-    enum rule rule = RULE_NONE;
-    for (size_t bytes = SAMPLE_BYTES; rule == RULE_NONE; bytes *= 8) {
+    struct table_reader *r = s->reader;
+    const struct sheet_request *request = &s->request;
+    for (size_t bytes = 8 * SAMPLE_BYTES;
+         !choose_separator(s) && !r->sample.whole && bytes <= SAMPLE_BYTES_MAX; bytes *= 8) {
         sample_take(&r->sample, r->source, bytes);
-        if (r->ignored_line > 0)
-            r->sample.lines[r->ignored_line - 1].len = 0;
-        rule = choose_separator(r);
-        if (rule == RULE_NONE && (r->sample.whole || bytes > SAMPLE_BYTES_MAX))
-            return refuse_text(r);
     }
-    find_first(r, rule);
-    if (find_marks(r))
-        return -1;
-    count_columns(r);
-    head_read(r);
-    if (percentage_check_columns(r, column_choose(r)) || labview_choose_times(r))
-        return -1;
-    compact_dates_detect(r);
-    return 0;
-}
-
-void layout_fini(struct table_reader *r)
-{
-    sample_fini(&r->sample);
-    mem_free(r->layout.columns);
+    if (request->is_lenient && !request->prefers_one_column && s->ambiguous_line == NULL)
+        detect_mixture(s);
+    find_typical_row(s);
+    s->row_width = s->width;
+    if (request->width > 0)
+        s->first = request->top;
+    else if (request->is_wanted == NULL || !header_find_wanted(s))
+        find_first_row(s);
+    survey_rows(s);
+    header_read(s);
+    check_double_commas(s);
 }

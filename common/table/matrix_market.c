@@ -4,17 +4,16 @@
  * matrix lists only one triangle. */
 #include "common/table/array_formats.h"
 
-#include "common/base/arena.h"
 #include <math.h>
 #include <string.h>
 
 struct market {
     struct array_reader *reader;
-    bool is_pattern;         /* the entries have no values, and stand for 1 */
-    int sign;                /* of the mirror image of an entry; 0 for a general matrix */
-    size_t line;             /* the number of the current one */
-    const struct cell *cell; /* of that line */
-    size_t cell_count;
+    bool is_pattern; /* the entries have no values, and stand for 1 */
+    int sign;        /* of the mirror image of an entry; 0 for a general matrix */
+    struct lines lines;
+    size_t line;        /* the number of the current one */
+    struct cells cells; /* of that line */
 };
 
 /* Returns the number of the first line that is not empty, or 0. */
@@ -33,29 +32,30 @@ static size_t cut_banner(const struct sample *s, struct cells *out)
 /* Some collections begin the banner with a single percent sign. */
 bool matrix_market_has_banner(const struct sample *s)
 {
-    struct cells banner;
+    struct cells banner = {0};
     cut_banner(s, &banner);
-    return banner.count > 1 && cell_is(&banner.all[0], "MatrixMarket");
+    const bool has_banner = banner.count > 1 && cell_is(&banner.all[0], "MatrixMarket");
+    cells_fini(&banner);
+    return has_banner;
 }
 
 static int read_banner(struct market *m)
 {
     struct table_reader *table = &m->reader->table;
-    struct cells banner;
-    m->line = cut_banner(&table->sample, &banner);
-    const struct cell *format = &banner.all[2], *field = &banner.all[3], *symmetry = &banner.all[4];
+    m->line = cut_banner(&table->sample, &m->cells);
+    const struct cell *word = m->cells.all;
     const char *const hint = "begin with %%MatrixMarket matrix coordinate real general";
-    if (banner.count < 5 || !cell_is(&banner.all[1], "matrix") ||
-        !(cell_is(format, "coordinate") || cell_is(format, "array")))
+    if (m->cells.count < 5 || !cell_is(&word[1], "matrix") ||
+        !cell_is_among(&word[2], "coordinate,array,"))
         return table_refuse(table, m->line, hint, "this is not the banner of a matrix");
+    const struct cell *format = &word[2], *field = &word[3], *symmetry = &word[4];
     if (cell_is(field, "complex"))
         return table_refuse(table, m->line,
                             "read it in Python with scipy.io.mmread, and pass the array in let",
                             "the matrix is complex, but a file can hold only real numbers");
     m->reader->out->is_sparse = cell_is(format, "coordinate");
     m->is_pattern = cell_is(field, "pattern") && m->reader->out->is_sparse;
-    if (!m->is_pattern && !cell_is(field, "real") && !cell_is(field, "double") &&
-        !cell_is(field, "integer") && !cell_is(field, "unsigned-integer"))
+    if (!m->is_pattern && !cell_is_among(field, "real,double,integer,unsigned-integer,"))
         return table_refuse(table, m->line, hint, "the values cannot be of the type \"%.*s\"",
                             CELL_SHOW(field));
     m->sign = cell_is(symmetry, "symmetric") || cell_is(symmetry, "hermitian") ? 1
@@ -72,12 +72,11 @@ static int read_banner(struct market *m)
 /* Moves to the next line that is neither empty nor a comment. Returns false at the end. */
 static bool advance(struct market *m)
 {
-    struct array_reader *r = m->reader;
-    cancel_poll();
-    for (m->cell_count = 0; m->cell_count == 0 && m->line < r->table.sample.count; m->line++)
-        m->cell_count = cells_cut_all(&r->table.sample.lines[m->line], SEPARATOR_BLANK, &r->cells);
-    m->cell = (const void *)r->cells.data;
-    return m->cell_count > 0;
+    struct line line;
+    for (m->cells.count = 0; m->cells.count == 0 && lines_next(&m->lines, &line);
+         m->line = line.number)
+        cells_cut(&line, SEPARATOR_BLANK, &m->cells);
+    return m->cells.count > 0;
 }
 
 static int expect_line(struct market *m, size_t count, const char *content)
@@ -86,21 +85,21 @@ static int expect_line(struct market *m, size_t count, const char *content)
     if (!advance(m))
         return table_refuse(table, 0, "obtain the complete file, or correct its line of sizes",
                             "the file ends where a line with %s should follow", content);
-    if (m->cell_count != count)
+    if (m->cells.count != count)
         return table_refuse(table, m->line, "correct this line, or the banner",
-                            "this line has %zu cells, but must have %s", m->cell_count, content);
+                            "this line has %zu cells, but must have %s", m->cells.count, content);
     return 0;
 }
 
 static int read_integer(struct market *m, size_t k, size_t least, size_t most, size_t *out)
 {
     double x;
-    if (!numeral_read(&m->cell[k], '.', &x) || x != floor(x) || x < (double)least ||
+    if (!numeral_read(&m->cells.all[k], '.', &x) || x != floor(x) || x < (double)least ||
         x > (double)most)
         return table_refuse(&m->reader->table, m->line,
                             "rows and columns count from 1 up to the sizes below the banner",
                             "the cell \"%.*s\" must be an integer from %zu to %zu",
-                            CELL_SHOW(&m->cell[k]), least, most);
+                            CELL_SHOW(&m->cells.all[k]), least, most);
     *out = (size_t)x;
     return 0;
 }
@@ -108,7 +107,7 @@ static int read_integer(struct market *m, size_t k, size_t least, size_t most, s
 /* The format has no thousands separators, so 1,234 must not become 1234. */
 static int read_value(struct market *m, size_t k, double *out)
 {
-    const struct cell *c = &m->cell[k];
+    const struct cell *c = &m->cells.all[k];
     if (memchr(c->at, ',', c->len) == NULL && numeral_read(c, '.', out) && isfinite(*out))
         return 0;
     return table_refuse(&m->reader->table, m->line, "write a number with a decimal point",
@@ -169,19 +168,29 @@ static int read_dense(struct market *m)
     return 0;
 }
 
+static int read_matrix(struct market *m)
+{
+    struct array_file *out = m->reader->out;
+    size_t entry_count = 0;
+    if (read_banner(m) != 0 || read_sizes(m, &entry_count) != 0 ||
+        (!out->is_sparse && read_dense(m) != 0))
+        return -1;
+    for (size_t i = 0; i < entry_count; i++)
+        if (read_entry(m) != 0)
+            return -1;
+    out->mirror_sign = out->is_sparse ? m->sign : 0;
+    if (advance(m))
+        return table_refuse(&m->reader->table, m->line, "correct the line of sizes, or the banner",
+                            "the file has more entries than its sizes announce");
+    return 0;
+}
+
 int matrix_market_read(struct array_reader *r)
 {
     struct market m = {.reader = r};
-    size_t entry_count = 0;
-    if (read_banner(&m) != 0 || read_sizes(&m, &entry_count) != 0 ||
-        (!r->out->is_sparse && read_dense(&m) != 0))
-        return -1;
-    for (size_t i = 0; i < entry_count; i++)
-        if (read_entry(&m) != 0)
-            return -1;
-    r->out->mirror_sign = r->out->is_sparse ? m.sign : 0;
-    if (advance(&m))
-        return table_refuse(&r->table, m.line, "correct the line of sizes, or the banner",
-                            "the file has more entries than its sizes announce");
-    return 0;
+    lines_open(&m.lines, r->table.source);
+    const int status = read_matrix(&m);
+    lines_close(&m.lines);
+    cells_fini(&m.cells);
+    return status;
 }

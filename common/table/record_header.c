@@ -106,9 +106,10 @@ static void set_rate(struct record_header *out, double rate)
 /* Takes the first time, if there is one, from the lines above the data. */
 static void set_step(const struct sample *s, size_t data, double step, struct record_header *out)
 {
-    out->steps = head_find_steps(s, data);
+    out->steps = steps_find(s, data);
     out->steps.known = true;
     out->steps.step = step;
+    out->steps.other_step = 0;
 }
 
 /* ---- formats ---- */
@@ -280,9 +281,7 @@ static const struct {
 int record_header_read(struct table_reader *r, struct record_header *out)
 {
     const struct sample *s = &r->sample;
-    size_t data = 0;
-    while (data < s->count && !tokens_are_data(&s->lines[data]))
-        data++;
+    const size_t data = tokens_find_data(s);
     for (size_t i = 0; i < sizeof FORMATS / sizeof *FORMATS; i++) {
         *out = (struct record_header){.format = FORMATS[i].format, .scale = {1, 1}};
         if (!FORMATS[i].find(s, data, out))

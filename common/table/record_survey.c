@@ -54,7 +54,8 @@ static void follow_column(struct record_column *column, uint64_t row, double val
 
 /* The state of a survey between lines. */
 struct progress {
-    size_t text_line; /* a line of text after the values so far, which may be a footer; 0: none */
+    size_t empty_lines; /* since the latest values */
+    size_t text_line;   /* a line of text after the values so far, which may be a footer; 0: none */
     char text[sizeof((struct record_survey *)0)->fault];
 };
 
@@ -99,10 +100,13 @@ static void survey_data(const struct line *line, struct progress *p, struct reco
         if (width < 2)
             follow_column(&out->columns[width], out->lines, token.value);
         follow_column(&out->sequence, out->values++, token.value);
-        if (token_is_bare_integer(&token))
-            out->last_bare_line = line->number;
         out->fractional |= token.value != floor(token.value);
     }
+    if (out->lines == 1)
+        out->spacing = p->empty_lines;
+    if (out->lines > 1 && out->gap_line == 0 && p->empty_lines != out->spacing)
+        out->gap_line = p->empty_lines > out->spacing ? line->number - 1 : out->first_line + 1;
+    p->empty_lines = 0;
     count_line(out, line->number, width);
 }
 
@@ -110,7 +114,9 @@ static void survey_text(const struct line *line, struct progress *p, char decima
 {
     struct tokens tokens = tokens_open(line, decimal);
     struct token token;
-    if (p->text_line == 0 && cells_are_empty(line)) {
+    const bool is_blank = cell_has_only(&(struct cell){line->at, line->len}, " \t");
+    p->empty_lines += is_blank;
+    if (p->text_line == 0 && line_is_empty(line) && !is_blank) {
         p->text_line = line->number;
         snprintf(p->text, sizeof p->text, "%.*s", (int)line->len, line->at);
     }

@@ -27,5 +27,7 @@ bool token_is_bare_integer(const struct token *token);
 
 /* Whether more than half of the tokens are numbers, or stand for a missing or failed one. */
 bool tokens_are_data(const struct line *line);
+/* Returns the index of the first such line, or the number of lines. */
+size_t tokens_find_data(const struct sample *s);
 
 #endif

@@ -1,10 +1,12 @@
-/* Any bytes as the file of an array, for each kind of request. What is accepted has finite numbers
- * within its shape. */
+/* Any bytes as the file of an array or of points, for each kind of request. What is accepted has
+ * finite numbers within its shape. */
 #include "tests/fuzz/fuzz.h"
 
 #include "common/table/array_file.h"
+#include "common/table/named_columns.h"
 #include <assert.h>
 #include <math.h>
+#include <string.h>
 
 enum { NUMBERS_MAX = 100, DIMENSION_MAX = 1000 };
 
@@ -34,6 +36,37 @@ static void check_array(const struct array_file *m)
         assert(m->row_count * m->column_count <= count);
 }
 
+static bool is_wanted(void *context, const char *name)
+{
+    (void)context;
+    return strcmp(name, "w") == 0 || strcmp(name, "a") == 0;
+}
+
+static void read_points(const struct table_source *source, size_t name_count)
+{
+    const struct named_columns_request request = {.file_name = "p",
+                                                  .is_wanted = is_wanted,
+                                                  .accept = is_wanted,
+                                                  .names = (const char *const[]){"id", "w"},
+                                                  .name_count = name_count,
+                                                  .rows_max = NUMBERS_MAX,
+                                                  .numbers_max = NUMBERS_MAX};
+    struct named_columns found = {0};
+    struct err err = {0};
+    if (named_columns_read(source, &request, &found, &err) == 0) {
+        size_t texts = 0;
+        for (size_t i = 0; i < found.texts.len; i++)
+            texts += found.texts.data[i] == '\0';
+        assert(texts % (found.row_count + 1) == 0);
+        assert(found.values.len == found.row_count * found.column_count * sizeof(double));
+    } else {
+        assert(err.code == ERR_JOB_REFUSED && err.text[0] != '\0');
+    }
+    buf_fini(&found.values);
+    buf_fini(&found.texts);
+    buf_fini(&found.ignored);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static const struct array_request kinds[] = {
@@ -41,7 +74,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         {.subscripts = 2},
         {.column = "w"},
         {.is_edge_list = true},
-        {.is_edge_list = true, .has_first = true, .first = 1}};
+        {.is_edge_list = true, .has_symmetry = true, .has_first = true, .first = 1},
+        {.is_edge_list = true,
+         .has_symmetry = true,
+         .columns = {{.text = "2"}, {.text = "w"}, {.text = "1"}}}};
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
         struct array_request request = kinds[i];
         struct array_file m = {0};
@@ -55,5 +91,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
             check_array(&m);
         array_file_fini(&m);
     }
+    for (size_t name_count = 0; name_count <= 2; name_count += 2)
+        read_points(&(struct table_source){.data = data, .len = size}, name_count);
     return 0;
 }

@@ -1,5 +1,5 @@
-/* Any bytes as the file of a drive. What is accepted is a table that a curve can go through.
- * The last byte says which columns, times and step are asked for. */
+/* Any bytes as the file of a function. What is accepted is a table that a curve can go through.
+ * The last byte says which columns, step and unit of time are asked for. */
 #include "tests/fuzz/fuzz.h"
 
 #include "common/table/table.h"
@@ -15,19 +15,21 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct table table;
     struct err err = {0};
     if (way == 1) {
-        request.columns[0] = "2";
-        request.columns[1] = "t";
+        request.columns[0].text = "2";
+        request.columns[1].text = "t";
     }
+    if (way == 2 || way == 3)
+        request.time_unit = way == 2 ? TIME_S : TIME_MONTH;
     if (way == 4 || way == 5)
         request.step = 0.5;
     if (way == 5 || way == 6)
-        request.columns[1] = "2";
+        request.columns[1].text = "2";
     if (table_read(&(struct table_source){.data = data, .len = size}, &request, &table, &err)) {
         assert(err.code == ERR_JOB_REFUSED && err.text[0]);
         assert(!table.t && !table.w);
         return 0;
     }
-    assert(table.count > 0 && table.count <= ROWS_MAX && table.count <= table.rows);
+    assert(table.count > 0 && table.count <= ROWS_MAX);
     for (size_t i = 0; i < table.count; i++) {
         assert(isfinite(table.t[i]) && isfinite(table.w[i]));
         assert(i == 0 || table.t[i] > table.t[i - 1]);

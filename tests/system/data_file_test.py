@@ -1,7 +1,6 @@
 #!/usr/bin/python3
-"""The keys of w that describe a data file, and the warning about an ambiguous column."""
+"""The keys that describe the file of a tabulated function."""
 
-import json
 import unittest
 from pathlib import Path
 
@@ -16,10 +15,12 @@ class DataFile(House):
     def write(self, contents, **keys):
         Path(self.path("w.csv")).write_text(contents)
         job = {
-            "w": {"file": "w.csv", "interpolation": "linear", **keys},
-            "z": {"ddz": "k*w", "start": [0, 0], "t": 1},
+            "equations": "x' = k*W(t)",
+            "data": {"W": {"file": "w.csv", "interpolation": "linear", **keys}},
+            "start": {"x": 0},
+            "t": 1,
             "grid": {"k": [1]},
-            "output": {"area": "dz(1)"},
+            "output": {"area": "x(1)"},
         }
         return self.write_job(job)
 
@@ -27,15 +28,6 @@ class DataFile(House):
         said = self.client("run", self.write(contents, **keys), "--force", broker=False).stderr
         self.assertAlmostEqual(np.load(self.path("job/area.npy"))[0], area)
         return said
-
-    def test_an_ambiguous_number_is_a_name_and_gives_a_warning(self):
-        readings = r'warning: w.csv: .*are column names, .*column 3 \("2"\); if they are positions, .*column 2 \("1"\)'
-        self.assertRegex(self.solve(CHANNELS, AREA + 10, columns=["x-axis", 2]), readings)
-        self.assertRegex(self.client("check", "job.json", broker=False).stdout, readings)
-        advice = json.loads(self.client("check", "job.json", "--json", broker=False).stdout)
-        self.assertIn("file", [item["kind"] for item in advice["advice"]])
-        self.broker()
-        self.assertRegex(self.client("submit", "job.json").stderr, readings)
 
     def test_a_name_or_a_position_can_be_stated(self):
         for entry, area in ({"position": 2}, AREA), ({"name": "2"}, AREA + 10):
@@ -46,16 +38,27 @@ class DataFile(House):
         self.assertIn("is already done", self.solve("0 1\n0.5 3\n1 2\n", AREA))
         self.assertIn("is already done", self.solve("a,b\n7,1\n5,3\n6,2\n", AREA, step=0.5, columns=["b"]))
 
+    def test_run_makes_no_folder_that_is_named_like_an_export(self):
+        job = self.write("1\n3\n2\n", step=0.5)
+        said = self.client("run", job, "-o", "r.csv", code=2, broker=False).stderr
+        self.assertIn("`hillsweep results ./results -o r.csv`", said)
+        self.assertFalse(Path(self.path("r.csv")).exists())
+        self.client("run", job, "-o", "results", broker=False)
+        self.client("results", "./results", "-o", "r.csv", broker=False)
+        self.assertAlmostEqual(np.loadtxt(self.path("r.csv"), delimiter=",", skiprows=1)[1], AREA)
+
     def test_wrong_keys_are_refused(self):
         for keys, words in (
             ({"step": 0}, "must be positive"),
-            ({"step": "k"}, 'axis "k"'),
+            ({"step": "k"}, '"k"'),
             ({"step": 1, "columns": [1, 2]}, "only one column, the one with the values"),
             ({"columns": []}, "must list two columns"),
-            ({"columns": [2]}, 'add "step"'),
+            ({"columns": [3]}, 'add "step"'),
             ({"columns": [1, {"position": "2"}]}, "entry 2"),
             ({"columns": [{"position": 1, "name": "1"}, 2]}, "entry 1"),
-            ({"columns": [1, {"position": 4}]}, "no column of numbers called"),
+            ({"columns": [1, {"position": 4}]}, 'no column "4"'),
+            ({"columns": ["x-axis", 2]}, "ambiguous"),
+            ({"time_unit": "days"}, '"day"'),
         ):
             with self.subTest(keys):
                 refusal = self.client("check", self.write(CHANNELS, **keys), code=8, broker=False)

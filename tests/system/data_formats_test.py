@@ -26,14 +26,12 @@ class DataFormats(House):
         file = self.write_job(job | {"output": "x(1)"})
         return self.client("run", file, "--force", code=code, broker=False).stderr
 
-    def assert_read(self, text, t, w, warning=None, **keys):
+    def assert_read(self, text, t, w, **keys):
         with self.subTest(text):
             said = self.run_job(text, **keys)
             stored = json.loads(Path(self.path("job/job.json")).read_text())
             self.assertEqual(stored["data"]["W"]["table"], {"t": t, "w": w})
-            self.assertEqual("warning" in said, warning is not None, said)
-            if warning is not None:
-                self.assertIn(warning, said)
+            self.assertNotIn("warning", said)
 
     def assert_refused(self, text, message, **keys):
         with self.subTest(text):
@@ -41,7 +39,7 @@ class DataFormats(House):
 
     def test_every_command_reports_every_file(self):
         for name in "UV":
-            Path(self.path(f"{name}.txt")).write_text("0\n3\n5\n")
+            Path(self.path(f"{name}.txt")).write_text("1\n3\n5\n")
         data = {name: {"file": f"{name}.txt", "step": 1} for name in "UV"}
         job = {"equations": "x' = U(t)*V(t)", "data": data, "start": {"x": 0}, "t": 1}
         file = self.write_job(job | {"output": "x(1)"})
@@ -49,17 +47,15 @@ class DataFormats(House):
         for command in "check", "run", "submit":
             said = self.client(command, file, broker=command == "submit")
             for name in "UV":
-                self.assertIn(f"{name}: {name}.txt, 3 rows, t 0 to 2, w 0 to 5", said.stderr)
-                self.assertIn(f"{name}.txt: the 0 on line 1", said.stdout + said.stderr)
-        self.assertIn("V.txt: the 0 on line 1", self.client("curve", file, broker=False).stderr)
+                self.assertIn(f"{name}: {name}.txt, 3 rows, t 0 to 2, w 1 to 5", said.stderr)
 
     def test_empty_lines_without_times(self):
         samples = [0, 1, 2], [0.5, 1, 3]
-        self.assert_read("0.5\n1\n\n3\n", *samples, "empty line 3", step=1)
-        self.assert_read("dt = 1\n0.5\n1\n \n3\n", *samples, "empty line 4")
+        self.assert_refused("0.5\n1\n\n3\n", "w.txt:3: this empty line", step=1)
+        self.assert_refused("dt = 1\n0.5\n1\n \n3\n", "w.txt:4: this empty line")
         self.assert_read("\n0.5\n\n1\n\n3\n\n\n", *samples, step=1)
         self.assert_read("3 1.0\n0.5\n\n1\n3\n", *samples)
-        self.assert_read("u,v\n7,0.5\n\n2,1\n4,3\n", *samples, "line 3", step=1, columns=["v"])
+        self.assert_refused("u,v\n7,0.5\n\n2,1\n4,3\n", "w.txt:3:", step=1, columns=["v"])
 
     def test_dates(self):
         for first, second, seconds in (
@@ -71,14 +67,15 @@ class DataFormats(House):
             ("2024-02", "2024-03", 29 * DAY),
             ("2023/2", "2023/3", 28 * DAY),
         ):
-            self.assert_read(f"date,flow\n{first},1.5\n{second},2\n", [0, seconds], [1.5, 2])
-        self.assert_read("n,Month\n1,2024-01\n2,2024-02\n", [0, 31 * DAY], [1, 2])
-        self.assert_refused("date,v\n20240130,1\n20240131,2\n20240132,3\n", "not a valid date")
+            self.assert_read(f"date,flow\n{first},1.5\n{second},2\n", [0, seconds], [1.5, 2], time_unit="s")
+        self.assert_read("n,Month\n1,2024-01\n2,2024-02\n", [0, 1], [1, 2], time_unit="month")
+        self.assert_refused("date,v\n20240130,1\n20240131,2\n20240132,3\n", "not a valid date", time_unit="s")
 
     def test_numbers_that_may_be_dates(self):
-        self.assert_read("20240131 1\n20240201 2\n", [0, DAY], [1, 2], "read as dates")
-        self.assert_read("200001 1\n200002 2\n", [200001, 200002], [1, 2], "plain numbers")
-        self.assert_read("date,v\n45322,1\n45323,2\n", [45322, 45323], [1, 2], "plain numbers")
+        self.assert_refused("20240131 1\n20240201 2\n", "time_unit")
+        self.assert_read("20240131 1\n20240201 2\n", [0, 1], [1, 2], time_unit="day")
+        self.assert_refused("200001 1\n200002 2\n", "add .0")
+        self.assert_read("date,v\n45322,1\n45323,2\n", [45322, 45323], [1, 2])
         self.assert_read("20240131.0 1\n20240201 2\n", [20240131, 20240201], [1, 2])
         self.assert_read("date,v\n1701010101,1\n1701010201,2\n", [1701010101, 1701010201], [1, 2])
 

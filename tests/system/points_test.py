@@ -33,9 +33,9 @@ FAULTY_FILES = {
     "c,k\n1,2\n3,\n": 'p.csv:3: the value of "k" is missing',
     "c,k\n,2\n": 'p.csv:2: the value of "c" is missing',
     "c,k\n1,2\nNaN,2\n": 'p.csv:3: the value of "c" is missing',
-    "c,k\n1,2\n#DIV/0!,2\n": 'p.csv:3: the value of "c" is "#DIV/0!"',
+    "c,k\n1,2\n#DIV/0!,2\n": 'p.csv:3: "#DIV/0!" is not',
     "c,k\n1,1e999\n": "p.csv:2: .* not a finite number",
-    "c,k\n1,2\nmean,2\n": 'p.csv:3: the value of "c" is "mean"',
+    "c,k\n1,2\nmean,2\n": "p.csv:3: .*mean",
     "c,k\n0,5,2,5\n": "p.csv:2: this row has 4 columns(?s:.*)decimal commas",
     "n c k\n1 2 3\n2 3\n": "p.csv:3: this row has 2 columns",
     "c;k\n1,234;2\n": "p.csv:2: .*thousands separator",
@@ -132,7 +132,7 @@ class Local(House):
             np.testing.assert_allclose(numbers, [*K, found[2, 1], found[1, 0]])
 
     def test_hills_equation_agrees_with_its_grid(self):
-        job = {"w": {"is": "cos(2*t)", "period": "pi"}, "z": {"t": 3}, "output": {"F": "trace"}}
+        job = {"equations": "z'' = -(a - 2*q*cos(2*t))*z", "output": {"F": "trace"}}
         grid = self.solve(job | {"grid": {"q": C, "a": K}})
         for keys, expected in [
             ({"points": {"a": K, "q": C}}, np.diag(grid)),

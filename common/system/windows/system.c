@@ -2,6 +2,7 @@
 #include "common/system/system.h"
 
 #include <io.h>
+#include <stdlib.h>
 #include <wchar.h>
 #include <windows.h>
 
@@ -43,4 +44,15 @@ unsigned system_terminal_columns(int fd)
 
 void system_hide_memory(void)
 {
+}
+
+size_t system_decode_utf16(char *units, size_t *len, bool is_big_endian, char *out)
+{
+    const wchar_t *wide = (const void *)units;
+    int count = (int)(*len / 2);
+    if (is_big_endian)
+        _swab(units, units, 2 * count);
+    count -= count > 0 && IS_HIGH_SURROGATE(wide[count - 1]);
+    *len = 2 * (size_t)count;
+    return (size_t)WideCharToMultiByte(CP_UTF8, 0, wide, count, out, 4 * count, NULL, NULL);
 }

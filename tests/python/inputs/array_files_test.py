@@ -114,8 +114,9 @@ class MatrixMarket(Case):
 
 
 class EdgeLists(Case):
-    def edges(self, text, **keys):
-        return {"edges": self.write(text), **keys}
+    def edges(self, text, symmetric=False, **keys):
+        direction = {} if symmetric is None else {"symmetric": symmetric}
+        return {"edges": self.write(text), **direction, **keys}
 
     def test_layouts(self):
         for names in range(4), ["AA", "BB", "CC", "DD"]:
@@ -143,28 +144,50 @@ class EdgeLists(Case):
         names = ["New York", "Zürich", "Region 1", "San Luis Obispo"]
         for pattern in "{},{},{}", "{}\t{}\t{}", '"{}","{}",{}', '"{}" "{}" {}':
             self.check(self.edges(write_edges(pattern, names)), A)
-        with self.assertWarnsRegex(hs.JobWarning, "also read as names"):
-            self.check(self.edges(write_edges("{} {} {}", ["a", 7, "b", 0])), A)
-        with self.assertWarnsRegex(hs.JobWarning, "if it is a header"):
-            self.read(self.edges("one,other\na,b\nb,a\n"))
+        self.check(self.edges('from,to\n"#1","#2"\n'), [[0, 1], [0, 0]])
+        self.check(self.edges("from,to\nWell #1,Well #2\n"), [[0, 1], [0, 0]])
+        self.check(self.edges("source a 2\na target 3\n"), np.diag([2, 3], 1))
 
     def test_names_that_differ_in_a_rare_character(self):
         self.check(
             self.edges("\U00020bb7 \U00020bb8 2\n\U00020bb8 \U00020bb7 3\n"), [[0, 2], [3, 0]]
         )
 
-    def test_doubtful_readings_are_named(self):
-        undirected = "Source,Target,Type,Weight\n0,1,Undirected,2\n"
-        for text, message in (
-            ("source,target,year\na,b,2020\nc,d,2021\n", '"year" is read as the weights'),
-            (undirected, "read as one-way"),
-            ("from,to\nA,Well #1\nB,Well #2\nC,A\n", "line 2, the text from #"),
-            ("from,to,weight\n#covid,mask,1.5\na,b,2\nc,d,1\n", "line 2, the text from #"),
+    def test_the_direction_must_be_known(self):
+        one_way, both_ways = [[0, 2], [0, 0]], [[0, 2], [2, 0]]
+        for text, true in (
+            ("0 1 2\n1 0 2\n", both_ways),
+            ("0 1 2\n1 0 3\n1 2 1\n", [[0, 2, 0], [3, 0, 1], [0, 0, 0]]),
+            ("Source,Target,Type,Weight\n0,1,Undirected,2\n", both_ways),
+            ("Source,Target,Type,Weight\n0,1,Directed,2\n", one_way),
+            ("# Undirected graph: a.txt\n0 1 2\n", both_ways),
+            ("% sym positive\n% 1 2 2\n0 1 2\n", both_ways),
+            ("% asym positive\n0 1 2\n", one_way),
         ):
-            with self.subTest(text), self.assertWarnsRegex(hs.JobWarning, message):
-                self.read(self.edges(text))
-        self.check(self.edges(undirected, symmetric=True), [[0, 2], [2, 0]])
-        self.check(self.edges('from,to\n"#1","#2"\n'), [[0, 1], [0, 0]])
+            with self.subTest(text):
+                self.check(self.edges(text, None), true)
+        self.check(self.edges("# Undirected\n0 1 2\n", False), one_way)
+        mixed = "source,target,type\n0,1,directed\n1,2,undirected\n"
+        for text in "0 1\n1 2\n", "0 1\n1 0\n1 2\n", "a b {}\n", mixed:
+            self.refuse(self.edges(text, None), '"symmetric": False')
+
+    def test_further_columns(self):
+        text = "line,from_bus,to_bus,year,load\n" + write_edges("{n},{},{},1999,{}")
+        self.refuse(self.edges(text), '"columns": ["from_bus", "to_bus"]')
+        self.check(self.edges(text, columns=["from_bus", "to_bus"]), A != 0)
+        self.check(self.edges(text, columns=["to_bus", 2, "load"]), A.T)
+        self.check(self.edges(write_edges("{} {} {} 1700000000"), columns=[1, 2, 3]), A)
+        self.check(self.edges("source,target,note\n" + write_edges("{},{},old")), A != 0)
+        self.refuse(self.edges("source,target,year\na,b,2020\n"), '"source", "target", "year"]')
+        self.refuse(self.edges(text, columns=["from_bus", "end"]), 'no column "end"')
+        self.refuse(self.edges(text, columns=[1]), "the sources, the targets")
+
+    def test_row_names_of_r(self):
+        for header, pattern in ('"V1" "V2"', '"{}" {} {}'), ("from to", "{} {} {}"):
+            rows = [pattern.format(n + 1, j, k) for n, (j, k, _) in enumerate(EDGES)]
+            self.check(self.edges("\n".join([header, *rows])), A != 0)
+        self.check(self.edges("Links\n1 2\n2 0\n"), [[0, 0, 0], [0, 0, 1], [1, 0, 0]])
+        self.refuse(self.edges("My network\n1 2 5\n2 3 4\n"), "may be a title")
 
     def test_the_keys_of_a_multigraph_are_not_weights(self):
         graph = networkx.MultiDiGraph([(0, 1), (0, 1), (1, 2), (2, 0)])
@@ -175,13 +198,12 @@ class EdgeLists(Case):
             (frame.to_csv(index=False, header=["u", "v", "key"]), 1),
             (frame.assign(flow=3).to_csv(index=False), 3),
         ):
-            with self.subTest(text), self.assertWarnsRegex(hs.JobWarning, "1 of 4 are repeats"):
+            with self.subTest(text):
                 self.check(self.edges(text), weight * networkx.to_numpy_array(graph))
 
     def test_a_first_line_that_may_be_a_header(self):
         for text in "0,1\n2,3\n", "0,1,2\n2,3,0.5\n", "0,1\na,b\n", "gene1,gene2\na,b\n":
-            with self.subTest(text), self.assertWarnsRegex(hs.JobWarning, "if it is a header"):
-                self.read(self.edges(text))
+            self.refuse(self.edges(text), "if it is a header")
         for text in "0 1\n1 0\n", "1,0\n0,1\n", "# edges\n0,1\n1,0\n", "0,1,1\n1,0,1\n":
             self.check(self.edges(text), [[0, 1], [1, 0]])
 
@@ -190,8 +212,6 @@ class EdgeLists(Case):
         self.check(self.edges(write_edges("{:e} {:e} {:e}")), A)
         self.check(self.edges(write_edges("{} {} {}")), np.pad(A, (0, 2)))
         self.check(self.edges(write_edges("{} {} {}", range(1, 5)), first=1), A)
-        with self.assertWarnsRegex(hs.JobWarning, "1 of 3 are repeats"):
-            self.check(self.edges("0 1\n1 0\n0 1\n"), [[0, 2], [1, 0]])
 
     def test_symmetry(self):
         rows, columns, values = map(list, zip(*EDGES, (1, 0, 1.5), (2, 2, 7), strict=True))
@@ -213,11 +233,17 @@ class EdgeLists(Case):
             ("0 1\n", {"first": 1}, "has the node 0"),
             ("0 1\n", {"first": 2}, "0 or 1"),
             ("a b\n", {"first": 1}, "numbered nodes"),
-            ("0 1 2\n1 2\n", {}, ":1: this line has 3 cells"),
-            ("4 4 2\n0 1\n1 2\n", {}, ":1: this line has 3 cells"),
+            ("0 1 2\n1 2\n", {}, ":2: this row has 2 columns"),
+            ("4 4 2\n0 1\n1 2\n", {}, ":1: this row has 3 columns"),
+            ("0 1\n1 0\n0 1\n", {}, ":3: this edge is repeated"),
+            ("a 7\n7 b\n", {}, "mix names and numbers"),
+            ("2 1\n1 0\n0 NA\n", {}, ":3: this edge has no target"),
+            ("from,to,weight\n#covid,mask,1.5\na,b,2\n", {}, ":2: this line could be a comment"),
+            ("a b c\nb c d\n", {}, '"c" is not'),
             ("a,b\nb,c,1\nc,a,2\n", {}, ":1: this line names a node"),
-            ("a,b,x\nb,c,1\n", {}, ":1: this line names a node"),
-            ("a,b,NA\nb,c,1\n", {}, 'the weight "NA"'),
+            ("a,b,x\nb,c,1\n", {}, "which is the weight"),
+            ("a,b,x\nb,c,1.5\n", {}, ":1: this line names a node"),
+            ("a,b,NA\nb,c,1\n", {}, 'missing ("NA")'),
             ("a,,1\nb,c,1\n", {}, "no target"),
             ("0;1;1,234\n", {}, "thousands"),
             ("0.5 1\n", {}, "neither a whole number nor a name"),
@@ -270,8 +296,17 @@ class Vectors(Case):
         self.check(self.write("1,5\n-2,25\n"), [1.5, -2.25])
         self.check(self.write("1,5\n2,25\n"), [[1, 5], [2, 25]])
         self.check(self.write("1,5\n"), [1, 5])
-        with self.assertWarnsRegex(hs.JobWarning, "decimal comma"):
-            self.check(self.write("0,61\n10,6\n20,65\n"), [0.61, 10.6, 20.65])
+        self.refuse(self.write("0,61\n10,6\n20,65\n"), "decimal comma", (3,))
+        self.check(self.write("w\n0,61\n10,6\n20,65\n"), [0.61, 10.6, 20.65])
+
+    def test_the_indices_decide_whether_0_1_2_is_a_header(self):
+        for array in A, A.astype(int), W:
+            self.check(self.write(pandas.DataFrame(array).to_csv(index=False)), array)
+        self.check(self.write(pandas.DataFrame(A).to_csv(sep=" ", index=False)), A)
+        self.check(self.write("0\n1.5\n2.5\n"), [0, 1.5, 2.5])
+        self.check(self.write("0,1\n1.5,2\n2.5,3\n4,5\n"), [[0, 1], [1.5, 2], [2.5, 3], [4, 5]])
+        self.refuse(self.write("0\n7\n5\n"), "header that pandas writes", (2,))
+        self.refuse(self.write("0,1\n1.5,2\n2.5,3\n"), "header that pandas writes", (3, 2))
 
     def test_one_row_or_column(self):
         for shaped in W[None], W[:, None]:
@@ -291,7 +326,7 @@ class Vectors(Case):
                     assert_array_equal(hs.solve("x[j]' = 0", **LINEAR | keys)["F"], W)
 
     def test_a_sparse_file_as_initial_conditions(self):
-        start = {"x": {"edges": self.write(write_edges("{} {} {}"))}}
+        start = {"x": {"edges": self.write(write_edges("{} {} {}")), "symmetric": False}}
         assert_array_equal(hs.solve("x[j,k]' = 0", **LINEAR | {"start": start})["F"], A)
 
 
@@ -316,9 +351,19 @@ class LabelOrder(Case):
         matrix = pandas.DataFrame(A, list("abcd"), list("abcd")).to_csv()
         for entry, names in (
             (self.write(matrix, "matrix.csv"), "abcd"),
-            ({"edges": self.write(write_edges("{},{},{}", "abcd"), "named.csv")}, "abcd"),
             (
-                {"edges": self.write(write_edges("{},{},{}", "1234"), "numbered.csv"), "first": 1},
+                {
+                    "edges": self.write(write_edges("{},{},{}", "abcd"), "named.csv"),
+                    "symmetric": True,
+                },
+                "abcd",
+            ),
+            (
+                {
+                    "edges": self.write(write_edges("{},{},{}", "1234"), "numbered.csv"),
+                    "first": 1,
+                    "symmetric": True,
+                },
                 "1234",
             ),
         ):
@@ -350,7 +395,10 @@ class Python(Case):
 
     def list_networks(self):
         scipy.io.mmwrite(self.folder / "A.mtx", scipy.sparse.coo_matrix(A))
-        return self.folder / "A.mtx", {"edges": self.write(write_edges("{} {} {}"))}
+        return self.folder / "A.mtx", {
+            "edges": self.write(write_edges("{} {} {}")),
+            "symmetric": False,
+        }
 
     def test_a_function_receives_an_array(self):
         def rates(x, t, A):  # noqa: N803

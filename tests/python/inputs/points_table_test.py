@@ -37,12 +37,10 @@ class Points(unittest.TestCase):
                 self.assertEqual(hs.solve(DECAY | {"points": points}), chart)
         self.assertEqual(pickle.loads(pickle.dumps(chart)), chart)
 
-    def test_a_function_and_the_other_form(self):
+    def test_a_function(self):
         keys = {"t": 1, "points": TABLE}
         traced = hs.solve(lambda y, t, c: -c * y, start={"x": "k"}, output="x(1)", **keys)
         np.testing.assert_allclose(traced["F"], EXACT, rtol=1e-8)
-        second = hs.solve(ddz="c^2*z", start=["k", "-c*k"], output="z(1)", **keys)
-        np.testing.assert_allclose(second["F"], EXACT, rtol=1e-7)
 
     def test_64_parameters(self):
         table = {f"p{i}": [i, 2 * i] for i in range(64)}
@@ -61,10 +59,9 @@ class Points(unittest.TestCase):
 
     def test_the_64th_column_in_hills_equation(self):
         table = {f"p{i}": [1 / 32, 1 / 16] for i in range(63)}
-        ddz = f"-c*dz - ({'+'.join(table)} + 0.01*cos(3*t))*z"
-        for keys in {"ddz": ddz, "t": 1}, {"equations": "z'' = " + ddz.replace("dz", "z'")}:
-            chart = hs.solve(points=table | {"c": [0, 0.2]}, output="mu", **keys)
-            np.testing.assert_allclose(chart["mu"], [0, -0.1], atol=1e-8)
+        equation = f"z'' = -c*z' - ({'+'.join(table)} + 0.01*cos(3*t))*z"
+        chart = hs.solve(equation, points=table | {"c": [0, 0.2]}, output="mu")
+        np.testing.assert_allclose(chart["mu"], [0, -0.1], atol=1e-8)
 
     def test_the_keyword_replaces_constants(self):
         job = DECAY | {"let": {"c": 5, "k": 5}}

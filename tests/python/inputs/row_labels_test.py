@@ -41,7 +41,7 @@ class RowLabels(unittest.TestCase):
         self.assertEqual(solve({"k": [1, 2]}).labels, {})
 
     def test_they_are_stored_as_the_file_has_them(self):
-        western = [
+        texts = [
             "2\xd73",
             "10\u201320\xa0mg",
             "l\u2019eau",
@@ -50,10 +50,12 @@ class RowLabels(unittest.TestCase):
             "a “b”, c",
             '“a” "b"',
             "[Ca] 5 %",
+            "\U00020bb7田",
+            "🧪 \uff21\u22121",
+            "\u0645\u06cc\u200c\u0634",
+            "a\u200e",
         ]
-        others = ["\U00020bb7田", "🧪 \uff21\u22121", "\u0645\u06cc\u200c\u0634", "a\u200e"]
-        for encoding, separator in itertools.product(["utf-8-sig", "utf-16", "cp1252"], ",;\t"):
-            texts = western + (others if encoding != "cp1252" else [])
+        for encoding, separator in itertools.product(["utf-8-sig", "utf-16"], ",;\t"):
             frame = pd.DataFrame({"first": texts, "k": 1, "last": texts[::-1]})
             frame.to_csv(self.file, sep=separator, index=False, encoding=encoding)
             with self.subTest(encoding=encoding, separator=separator):

@@ -23,6 +23,7 @@ READABLE = [
     "# 1:c 2:m\n0.5 3\n0.25 7\n",
     "c,m,k\n-,-,cells/mL\n0.5,3,1\n0.25,7,1\n",
     "c,m\n-,-\n0.5,3\n0.25,7\n",
+    "id,c,m\n,-,-\nA,0.5,3\nB,0.25,7\n",
     "c m\n- -\n0.5 3\n0.25 7\n",
     "c m\n0.5 3 % a remark\n0.25 7\n",
     "c,m,c/m\n0.5,3,1\n0.25,7,1\n",
@@ -33,6 +34,18 @@ READABLE = [
     "\tc\tm\tnote\n0\t0.5\t3\n1\t0.25\t7\tlate\n",
     "c\t\tm\t\tnote\n0.5\t\t3\n0.25\t\t7\n",
     "c\t\tm\t\n0.5\ts\t3\tkg\n0.25\ts\t7\tkg\n",
+    "Run 3 of 2020\nid\tc\tm\nNew York\t0.5\t3\nRome\t0.25\t7\n",
+    "c\tm\nA\t0.5\t3\nB\t0.25\t7\n",  # R without quotation marks
+    "c m\n1 0.5 3\n2 0.25 7\n",
+    "c m note\n0.5 3 \n0.25 7 late\n",
+    "id,c,m\nA,0.5,3\n2,0.25,7\n",
+    "colour,c,version,m\nred,0.5,1.2.3,3\nblue #4,0.25,2.1,7\n",
+    "id,unit,c,m\nA,% of x,0.5,3\nB,//c,0.25,7\n",
+    "c,m\nkg m/s,deg C\n0.5,3\n0.25,7\n",
+    "c,tint,m\n0.5,#FF0000,3\n0.25,#00FF00,7\n",
+    "c;share;m\n0,5;1.5;3\n0,25;5 %;7\n",
+    "Temperature,25\nc,m\n0.5,3\nc,m\n0.25,7\n",
+    "id,c,m\nmean,0.5,3\nmedian,0.25,7\n",
     'id,c,m\n% a remark\n"% change",0.5,3\n# B,1,1\nC,0.25,7\n',
 ]
 REFUSED = {
@@ -50,7 +63,7 @@ REFUSED = {
     "c,m\n-,1\n3,4\n": "2: .*missing",
     "id,c,m\nA,-,-\nB,1,2\n": "2: .*missing",
     "c,m\n5 s,2 kg\n1,2\n": "2: .*not a finite number",
-    "c,m\nn.d.,not a number\n1,2\n": "2: .*not a finite number",
+    "c,m\nn.d.,not a number\n1,2\n": "2: .*n.d.",
     "C,M,axis\n1,2,x\n3,4,y\n": " .*no header(?s:.*)letter case",
     "c,m\npi/2,TBD\n1,2\n": "2: .*not a finite number",
     "c,m\n5 %,2\n1,2\n": "2: .*percent sign",
@@ -59,7 +72,12 @@ REFUSED = {
     "c,m\n1 ± 0.1,2\n": "2: (?s:.*)uncertainty",
     'id,c,m\n"two\nlines",1,2\n': "2: a quoted cell does not end",
     'c,m,id\n1,2,"two\nlines"\n': "2: a quoted cell does not end",
-    "c in 1/s;m in kg\n1;2\n": '1: the header "c in 1/s" is not the name',
+    "c in 1/s;m in kg\n1;2\n": ' .*"c in 1/s(?s:.*)unit in brackets',
+    "id,c,m\nA,0.5,3\nTotal,0.25,7\n\n": "3: .*total",
+    "id,c,m\nA,1,2\n\nMEAN:,1,2\nN,1,1\n": "4: .*mean",
+    "c,m,note\n1,0.5,3,\n2,0.25,7,\n": "1: .*shifted",
+    "c,m\n1,2\nTBD,TBD\n": "3: .*TBD",
+    "c,m\n1,9.9E37\n": "2: .*overload",
     "1 2\n3 4\n": ' .*no header(?s:.*)"columns"',
 }
 
@@ -101,13 +119,14 @@ class Files(unittest.TestCase):
         ]:
             self.assertRaisesRegex(hs.JobError, message, self.read, text, list(columns))
 
-    def test_doubtful_rows_are_reported(self):
-        for label in "Total", "MEAN:":
-            with self.assertWarnsRegex(hs.JobWarning, "last row, in line 3"):
-                self.assertEqual(self.read(f"id,c,m\nA,0.5,3\n{label},0.25,7\n\n"), TABLE)
-        self.assertEqual(self.read("id,c,m\nmean,0.5,3\nhigh,0.25,7\n"), TABLE)
-        with self.assertWarnsRegex(hs.JobWarning, "shifted"):
-            self.read("c,m,note\n1,0.5,3,\n2,0.25,7,\n")
+    def test_only_text_that_is_used_must_be_utf8(self):
+        def solve(text, **keys):
+            self.file.write_bytes(text.encode("cp1252"))
+            return hs.solve(DECAY | keys, points=self.file).points
+
+        self.assertEqual(solve("c (µs);Höhe;m\n0,5;1;1\xa0200,5\n")["m"], [1200.5])
+        for text, keys in ("id,c,m\nMüller,1,2\n", {}), ("µ,m\n1,2\n", {"equations": "x' = µ"}):
+            self.assertRaisesRegex(hs.JobError, "CSV UTF-8", solve, text, **keys)
 
     def test_a_long_name(self):
         name = 60 * "c"

@@ -135,9 +135,7 @@ class ManyColumns(Case):
         pandas.DataFrame(np.eye(2, 3000), columns=[f"p{k}" for k in range(3000)]).to_csv(path)
         job = {"start": {"x": 0}, "t": 1, "output": "x(1)", "points": path}
         with self.assertWarnsRegex(hs.JobWarning, "ignored"):
-            assert_allclose(hs.solve("x' = p1 + p1200", **job)["F"], [0, 1])
-        with self.assertRaisesRegex(hs.JobError, "only the first 1280 columns"):
-            hs.solve("x' = p1 + p2900", p2900=1, **job)
+            assert_allclose(hs.solve("x' = p1 + p2900", **job)["F"], [0, 1])
 
     def test_commands(self):
         pool = self.enterContext(LocalPool())

@@ -309,15 +309,20 @@ class Files(Case):
             assert_array_equal(self.read(text), [[1.5, 0], [-2, 3]], text)
         for text in "omega\n1\n2.5\n", "1;2,5", "a,1\nb,2.5\n", ",0\n0,1\n1,2.5\n":
             assert_array_equal(self.read(text), [1, 2.5], text)
-        with self.assertWarnsRegex(Warning, "labels"):
-            assert_array_equal(self.read("0,1,2\n1,0,0\n0,1,0\n0,0,1\n"), np.eye(3))
+
+    def test_numbers_that_may_be_labels(self):
+        assert_array_equal(self.read("0,1,2\n1,0,0\n0,1,0\n0,0,1\n"), np.eye(3))
+        with self.assertRaisesRegex(hs.JobError, "B.csv:1: the first column is ambiguous"):
+            self.read("1,1,0,0\n2,0,1,0\n3,0,0,1\n")
+        assert_array_equal(self.read("0,1\n1,0\n"), [[0, 1], [1, 0]])
+        assert_array_equal(self.read("0\n1\n2.5\n"), [0, 1, 2.5])
 
     def test_labels_that_mix_text_and_numbers(self):
         rows = "a,0,1,2\nb,5,0,7\n7,3,4,0\n"  # the first two resemble headers
         for header in ",u,v,w\n", ",0,1,2\n", ",a,b,7\n", "from,a,b,7\n":
             assert_array_equal(self.read(header + rows), [[0, 1, 2], [5, 0, 7], [3, 4, 0]], header)
         for text in rows, "name,u,v,w\n" + rows, "a,5,7\n7,3,4\n", "a,1\n2,5\n3,6\n":
-            with self.assertRaisesRegex(hs.JobError, 'the text "a" where line . has a number'):
+            with self.assertRaisesRegex(hs.JobError, 'the text "a" where other rows have a number'):
                 self.read(text)
 
     def test_a_named_index_of_pandas(self):
@@ -327,7 +332,12 @@ class Files(Case):
                 assert_array_equal(self.read(table.to_csv()), table)
 
     def test_rows_and_columns_in_different_orders(self):
-        for text in ",a,b\nb,1,0\na,0,2\n", ",0,1\n1,1,0\n0,0,2\n", "a,b\nb,1,0\n\na,0,2\n":
+        for text in (
+            ",a,b\nb,1,0\na,0,2\n",
+            ",0,1\n1,1,0\n0,0,2\n",
+            "a,b\nb,1,0\n\na,0,2\n",
+            "b,a,town\n0,1,a\n2,0,b\n",
+        ):
             self.assertRaisesRegex(hs.JobError, "another order", self.read, text)
         with self.assertRaisesRegex(hs.JobError, "another order"):
             solve(let={"B": pandas.DataFrame(A, list("abc"), list("bac"))}, output="1*B")
@@ -335,7 +345,7 @@ class Files(Case):
             assert_array_equal(self.read(text), [[1, 0], [0, 2]])
 
     def test_an_edge_list_is_not_silently_a_matrix(self):
-        with self.assertWarnsRegex(Warning, "list of edges"):
+        with self.assertRaisesRegex(hs.JobError, "list of edges"):
             self.read("source,target,weight\n0,1,.5\n0,2,.5\n1,2,.5\n")
         edges = [[0, 1], [1, 2], [2, 0]]
         with self.assertRaisesRegex(hs.JobError, "list of edges"):
@@ -353,20 +363,21 @@ class Files(Case):
             ",name,u,v\n0,a,1.5,0\n1,b,-2,3\n",
             "a\t1.5\t0\t0-4\nb\t-2\t3\t5+\n",
         ):
-            with self.assertWarnsRegex(Warning, "columns of text"):
-                assert_array_equal(self.read(text), [[1.5, 0], [-2, 3]], text)
+            assert_array_equal(self.read(text), [[1.5, 0], [-2, 3]], text)
 
     def test_damaged_files(self):
         for text, message in (
-            ("1;2\n3\n4;5\n", "B.csv:2: this line has 1 cells"),
-            ("NaN,2\n3,4\n", 'B.csv:1: the cell "NaN"'),
-            ("1,x\n3,4\n", 'B.csv:1: the cell "x"'),
-            ("1,2\n3,x\n", 'B.csv:2: the cell "x"'),
-            ("1,2,x\n", 'B.csv:1: the cell "x"'),
-            ("1,NA\n3,NA\n", 'B.csv:1: the cell "NA"'),
-            (",2.5\n3,4\n", 'B.csv:1: the cell ""'),
-            ("1,2\nx,4\n", "B.csv:2: this row has text"),
-            ("1\n2\ninf\n", 'B.csv:3: the cell "inf"'),
+            ("1;2\n3\n4;5\n", "B.csv:2: .*missing"),
+            ("NaN,2\n3,4\n", 'B.csv:1: .*"NaN"'),
+            ("1,x\n3,4\n", 'B.csv:1: "x"'),
+            ("1,2\n3,x\n", 'B.csv:2: "x"'),
+            ("1,2,x\n", 'B.csv:1: "x"'),
+            ("1,NA\n3,NA\n", 'B.csv:1: .*"NA"'),
+            (",2.5\n3,4\n", "B.csv:1: .*missing"),
+            ("1,2\nx,4\n", 'B.csv:2: .*"x"'),
+            ("1,2,3\n4,5\n6,7\n", "B.csv:1: .*3 columns"),
+            ("1 2\n3 4 mV\n", "B.csv:1: .*column 3"),
+            ("1\n2\ninf\n", 'B.csv:3: "inf"'),
             ("1,234;2\n3;4\n", "thousands"),
             ("a,b\n", "no numbers"),
         ):

@@ -1,6 +1,5 @@
-/* common/table: the same drive, written as instruments, spreadsheets, programs and people save it,
- * gives the same bytes of F, or a message that names the cause. Every file is written here. */
-#include "client/library/hillsweep.h"
+/* common/table: the same function, written as instruments, spreadsheets, programs and people save
+ * it, gives the same samples, or a message that names the cause. */
 #include "common/table/table.h"
 
 #include <math.h>
@@ -10,11 +9,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include <cmocka.h>
 
-enum { ROWS = 9, POINTS = 4 };
+enum { ROWS = 9 };
 
 static const double drive[ROWS] = {2, 0.5, -1.75, -0.25, 1, 1.5, 0.75, -1, -2.25};
 
@@ -81,58 +79,39 @@ static void write_drive(const struct form *f, struct buf *out)
     buf_fini(&text);
 }
 
-/* ---- F ---- */
+/* ---- reading ---- */
 
-static char folder[] = "/tmp/drive_file_test.XXXXXX";
-
-static void save(const void *data, size_t len)
+/* Reads the text, and asks again with the unit of time if the refusal says so. */
+static int read_text(const struct buf *text, struct table_request request, struct table *table,
+                     struct err *err)
 {
-    char path[64];
-    snprintf(path, sizeof path, "%s/w", folder);
-    FILE *file = fopen(path, "w");
-    assert_non_null(file);
-    assert_int_equal(fwrite(data, 1, len, file), len);
-    assert_int_equal(fclose(file), 0);
+    const struct table_source source = {.data = text->data, .len = text->len};
+    request.name = "w";
+    request.rows_max = request.rows_max > 0 ? request.rows_max : 100;
+    if (table_read(&source, &request, table, err) == 0)
+        return 0;
+    request.time_unit = TIME_S;
+    return strstr(err->hint, "time_unit") != NULL ? table_read(&source, &request, table, err) : -1;
 }
 
-/* F of the job whose drive is that file, or the error. */
-static int solve(const void *data, size_t len, const char *keys, double from, double to,
-                 double F[POINTS], struct hillsweep_error *error)
+static bool has_drive(const struct buf *text, struct table_request request, double from,
+                      double step)
 {
-    char job[400];
-    uint8_t status[POINTS];
-    struct hillsweep_plan *plan;
-    save(data, len);
-    snprintf(job, sizeof job,
-             "{\"equations\": \"z'' + (a + q*W(t))*z = 0\", \"data\": {\"W\": {\"file\": \"w\"%s}}, "
-             "\"start\": {\"z\": 1, \"z'\": 0}, \"t\": [%g, %g], "
-             "\"grid\": {\"q\": [1, 2], \"a\": [0.5, 1]}, \"output\": {\"F\": \"z(%g)\"}}",
-             keys, from, to, to);
-    if (hillsweep_plan_create(job, strlen(job), folder, &plan, error))
-        return -1;
-    int rc = hillsweep_solve(plan, (double *[]){F}, NULL, status, 1, NULL, NULL, error);
-    hillsweep_plan_destroy(plan);
-    return rc;
-}
-
-static void solve_clean(double from, double step, double F[POINTS])
-{
-    struct hillsweep_error error;
-    struct form f = clean;
-    struct buf text = {0};
-    f.from = from;
-    f.step = step;
-    write_drive(&f, &text);
-    if (solve(text.data, text.len, "", from, from + (ROWS - 1) * step, F, &error))
-        fail_msg("%s", error.text);
-    buf_fini(&text);
+    struct table table;
+    struct err err = {0};
+    bool is_right = read_text(text, request, &table, &err) == 0 && table.count == ROWS;
+    for (size_t i = 0; is_right && i < ROWS; i++)
+        is_right = fabs(table.t[i] - from - (double)i * step) < 1e-15 && table.w[i] == drive[i];
+    if (!is_right)
+        print_message("%.*s\n%s\n\n", (int)text->len, (char *)text->data, err.text);
+    table_fini(&table);
+    return is_right;
 }
 
 static void forms_give_the_same(void **state)
 {
     (void)state;
-    static const char *const separators[] = {" ",   "\t", ",",   ";",       "|",
-                                             "   ", ", ", " ; ", "\xC2\xA0"};
+    static const char *const separators[] = {" ", "\t", ",", ";", "|", "   ", ", ", " ; ", ",\t"};
     static const char *const ends[] = {"\n", "\r\n", "\r", "\r\r\n", ",\n"};
     static const char *const heads[] = {"",
                                         "# t w\n",
@@ -142,10 +121,7 @@ static void forms_give_the_same(void **state)
                                         "A title\n\n\nt,w\n",
                                         "t\tw\ns\tV\n"};
     static const char *const minus[] = {"-", "\xE2\x88\x92", "\xE2\x80\x93"};
-    double F[POINTS], again[POINTS];
-    struct hillsweep_error error;
     size_t forms = 0, bad = 0;
-    solve_clean(0, 0.5, F);
     for (size_t i = 0; i < 9 * 5 * 7 * 2 * 4 * 2 * 3; i++) {
         size_t k = i;
         struct form f = clean;
@@ -158,16 +134,12 @@ static void forms_give_the_same(void **state)
         f.minus = minus[k % 3];
         bool comma = strchr(f.separator, ',') || strchr(f.end, ',');
         if (i % 7 || (f.decimal == ',' && comma && !f.quoted) ||
-            (*f.end == ',' && *f.separator != ',') ||
-            (f.encoding > MARKED && *f.separator == '\xC2'))
+            (*f.end == ',' && *f.separator != ','))
             continue; /* every seventh, of those that somebody may write */
         struct buf text = {0};
         write_drive(&f, &text);
         forms++;
-        if (solve(text.data, text.len, "", 0, 4, again, &error) || memcmp(F, again, sizeof F)) {
-            if (bad++ < 10)
-                print_message("%s\n%.*s\n", error.text, (int)text.len, (char *)text.data);
-        }
+        bad += !has_drive(&text, (struct table_request){0}, 0, 0.5);
         buf_fini(&text);
     }
     assert_int_equal(bad, 0);
@@ -205,7 +177,7 @@ static void put_rows(const char *pattern, double from, double step, struct buf *
 
 struct file {
     const char *name, *head, *rows, *foot;
-    enum { SAME, LATER, SHORT } result; /* as the clean one; from t = 3; in steps of 0.5 ms */
+    enum { SAME, SHORT } result; /* as the clean one; in steps of 0.5 ms */
 };
 
 static const struct file files[] = {
@@ -237,11 +209,8 @@ static const struct file files[] = {
      "\fIndex   time            v(out)\n------------------------\n", SAME},
     {"pandas, index", ",t,w\n", "I,T,W\n", "", SAME},
     {"comment, old Mac", "# t w\r", "T W\r", "", SAME},
-    {"no-break spaces", "", "T\xC2\xA0 W\n", "", SAME},
-    {"no-break spaces, Windows",
-     "Spannung \xFC"
-     "ber Zeit\n",
-     "T\xA0W\n", "", SAME},
+    {"a non-breaking space after a number", "", "T\xC2\xA0,W\n", "", SAME},
+    {"Windows-1252", "Spannung \374ber Zeit\nZeit (\265s);U\n", "t;w\n", "", SAME},
     {"Fortran", "", "D E\n", "", SAME},
     {"a step that is another one", "# solved with dt = 0.001\n", "T W\n", "", SAME},
     {"one column, the first ones missing", "# t0 = -1, dt = 0.5\nnan\nnan\n", "W\n", "", SAME},
@@ -256,7 +225,13 @@ static const struct file files[] = {
     {"dates", "timestamp;w\n", "K;w\n", "", SAME},
     {"end of file of DOS", "", "T W\n", "\x1A", SAME},
     {"count", "9\n", "T W\n", "", SAME},
-    {"columns and rows", "2 9\n", "T W\n", "", LATER},
+    {"pandas without names", "0,1\n", "T,W\n", "", SAME},
+    {"settings", "Model,DSO\nRecord Length,9\n", "T,W\n", "", SAME},
+    {"pandas with spaces", "0 1\n", "D E\n", "", SAME},
+    {"a date as the title", "2024-01-31\n", "T,W\n", "", SAME},
+    {"a title with a year", "2024 in Bonn\nt w\n", "T W\n", "", SAME},
+    {"a text that has separators", "t,note,w\n", "T,a;b | 1 2,W\n", "", SAME},
+    {"a day whose order is unknown", "", "01/02/2024 C W\n", "", SAME},
     {"title of a sheet", "Measurement 3,\n,\nt,w\n", "T,W\n", "", SAME},
     {"total", "t,w\n", "T,W\n", "Total\n", SAME},
     {"other order", "w,t\n", "W,T\n", "", SAME},
@@ -270,148 +245,143 @@ static const struct file files[] = {
 };
 
 struct refusal {
-    const char *name, *head, *rows, *foot, *says, *hint;
+    const char *name, *head, *rows, *foot, *says, *says_too;
 };
 
 static const struct refusal refusals[] = {
-    {"numbered columns", "0,1\n", "", "0.5,0.5\n1,-1.75\n1.5,-0.25\n2,1\n2.5,1.5\n",
-     "w:1: the line \"0,1\" is ambiguous", "0.0"},
-    {"three columns", "", "T W 7\n", "", "the file has 3 columns, 1 (0 to 4), 2 (",
-     "\"columns\": [1, 2]"},
-    {"three names", "t,A,B\n", "T,W,7\n", "", "1 \"t\", 2 \"A\", 3 \"B\", and it is unclear",
-     "\"columns\": [\"t\", \"A\"]"},
-    {"an error of Excel", "", "T,W\n", "#VALUE!,0.5\n5,1\n",
-     "w:10: the cell contains the spreadsheet error", "correct"},
-    {"one column", "", "W\n", "", "w:1: the file has only one column of numbers", ""},
-    {"decimal commas, one column", "0,95\n1,02\n2,50\n3,75\n4,00\n", "", "",
-     "\"0,95\" is a single number with a decimal comma, so the file has no column of times",
-     "separated by"},
-    {"decimal commas, or two columns", "0,95\n1,12\n2,50\n3,75\n4,10\n", "", "",
-     "\"0,95\" is ambiguous: it may be a time and a value, or one number with a decimal comma",
-     "add the header t,w"},
-    {"two sets", "", "T W\n", "\n\n4.25 1\n4.75 2\n", "w:12: the file has two sets of data",
-     "only one data set"},
+    {"numbered columns", "0,1\n", "", "0.5,0.5\n1,-1.75\n1.5,-0.25\n", "w:1:", "pandas"},
+    {"columns and rows", "2 3\n3 1\n4 5\n5 2\n", "", "", "w:1:", "numbers of rows"},
+    {"a wrong count", "8\n", "T W\n", "", "w:1:", "only one number"},
+    {"three columns", "", "T W 7\n", "", "unclear", "\"columns\": [1, 2]"},
+    {"three names", "t,A,B\n", "T,W,7\n", "", "3 \"B\"", "\"columns\": [\"t\", \"A\"]"},
+    {"either may be the argument", "soc,Time\n", "T,T\n", "", "ambiguous", "[2, 1]"},
+    {"an error of Excel", "", "T,W\n", "#VALUE!,0.5\n5,1\n", "w:10:", "#VALUE!"},
+    {"an overload", "", "T,W\n", "5,-9.9E37\n", "w:10:", "overload"},
+    {"one column", "", "W\n", "", "only one column", "\"step\""},
+    {"decimal commas, one column", "0,95\n1,02\n2,50\n", "", "", "only one column", "\"step\""},
+    {"decimal commas, or two columns", "0,95\n1,12\n2,50\n", "", "", "decimal comma", "header"},
+    {"commas in both roles", "0,5,1,05\n1,5,2,25\n", "", "", "w:1:", "decimal comma"},
+    {"two sets", "", "T W\n", "\n\n4.25 1\n4.75 2\n", "w:12:", "two sets"},
     {"steps of LTspice", "time\tV(a)\nStep Information: R=1\n", "T\tW\n",
-     "Step Information: R=2\n0\t1\n", "w:13: the file has two sets of data", "only one data set"},
-    {"lines, not columns", "0 1 2 3 4\n1 2 1 2 1\n", "", "", "in rows of 5 numbers", ".T"},
-    {"a gap in one column", "# dt = 0.5\n", "W\n", "nan\n3\n", "w:11: this row has no value of w",
-     "fill in the value"},
-    {"a gap", "", "T,W\n", "4.5,\n5,1\n", "w:10: this row has no value of w", "fill in the value"},
-    {"no time", "", "T,W\n", ",1\n", "w:10: this row has no time", "fill in the value"},
-    {"a word between", "", "T,W\n", "4.5,about 3\n", "\"about 3\" is not a number", "#"},
-    {"two marks", "", "T;W\n", "4.5;1,5\n", "\"1,5\" has a different decimal mark", "point"},
-    {"thousands or not", "1;1,234\n2;2,345\n", "", "", "\"1,234\" may be", "point"},
-    {"minutes or hours", "12:01;1\n12:02;2\n", "", "", "hours and minutes, or", "00:12:01"},
-    {"a packed file", "\x1F\x8B\x08", "", "", "is compressed with gzip", "gunzip"},
-    {"a workbook", "PK\x03\x04", "", "", "a zip archive", "unpack"},
-    {"MATLAB's own", "MATLAB 5.0 MAT-file, Platform", "", "", ".mat", "writematrix"},
+     "Step Information: R=2\n0\t1\n", "w:12:", "one set of data"},
+    {"lines, not columns", "0 1 2 3 4\n1 2 1 2 1\n", "", "", "unclear", "transpose"},
+    {"a gap in one column", "# dt = 0.5\n", "W\n", "nan\n3\n", "w:11:", "missing"},
+    {"a gap", "", "T,W\n", "4.5,\n5,1\n", "w:10:", "missing"},
+    {"no time", "", "T,W\n", ",1\n", "w:10:", "missing"},
+    {"no time in the first row", "t,w\n,1\n", "T,W\n", "", "w:2:", "missing"},
+    {"a cut last row", "", "T,W\n", "4.5", "w:10:", "no value"},
+    {"a short first row", "-0.5\n", "T,W\n", "", "w:1:", "no value"},
+    {"a word in the first row", "-0.5,n.a\n", "T,W\n", "", "w:1:", "n.a"},
+    {"a word as the first time", "t,w\nstart,1.5\n", "T,W\n", "", "w:2:", "start"},
+    {"a damaged first time", "about 0,1.5\n", "T,W\n", "", "w:1:", "about 0"},
+    {"a word in the last row", "", "T,W\n", "4.5,about 3\n", "w:10:", "about 3"},
+    {"another separator in the first row", "-1;2,5\n", "T,W\n", "", "w:1:", "-1;2"},
+    {"another separator in the last row", "", "T,W\n", "5;2,5\n", "w:10:", "5;2"},
+    {"a number too many", "", "T,W\n", "5,1,5\n", "", "columns"},
+    {"units in the cells", "", "T s,W V\n", "", "4 s", "without a unit"},
+    {"non-breaking spaces as separators", "", "T\xC2\xA0W\n", "", "w:9:", "non-breaking"},
+    {"two marks", "", "T;W\n", "4.5;1,5\n", "w:10:", "decimal mark"},
+    {"thousands or not", "1;1,234\n2;2,345\n", "", "", "w:1:", "thousands"},
+    {"German thousands", "0\t900\n1\t1.200\n", "", "", "w:2:", "thousands"},
+    {"minutes or hours", "12:01;1\n12:02;2\n", "", "", "w:1:", "hours and minutes"},
+    {"a packed file", "\x1F\x8B\x08", "", "", "compressed", "unpack"},
+    {"a workbook", "PK\x03\x04", "", "", "workbook", "CSV"},
 };
-
-static void compare(const char *name, const struct buf *text, const char *keys, double from,
-                    double step)
-{
-    double F[POINTS], wanted[POINTS];
-    struct hillsweep_error error = {0};
-    solve_clean(from, step, wanted);
-    if (solve(text->data, text->len, keys, from, from + (ROWS - 1) * step, F, &error))
-        fail_msg("%s: %s; %s", name, error.text, error.hint);
-    if (memcmp(F, wanted, sizeof F) != 0)
-        fail_msg("%s is misread", name);
-}
 
 static void files_are_understood(void **state)
 {
     (void)state;
-    for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
-        const struct file *f = &files[i];
-        double from = f->result == LATER ? 3 : 0, step = f->result == SHORT ? 5e-4 : 0.5;
+    int bad = 0;
+    for (const struct file *f = files; f < files + sizeof files / sizeof *files; f++) {
+        const double step = f->result == SHORT ? 5e-4 : 0.5;
         struct buf text = {0};
         buf_str(&text, f->head);
-        put_rows(f->rows, from, step, &text);
+        put_rows(f->rows, 0, step, &text);
         buf_str(&text, f->foot);
-        compare(f->name, &text, "", from, step);
+        bad += !has_drive(&text, (struct table_request){0}, 0, step);
         buf_fini(&text);
     }
+    assert_int_equal(bad, 0);
 }
 
 static void columns_are_chosen(void **state)
 {
     (void)state;
+    static const char *const choices[][2] = {{"time", "CH2"}, {"1", "3"}, {"Time", "CH2 (V)"}};
     struct buf text = {0};
-    buf_str(&text, "Time,CH1,CH2\n");
-    put_rows("T,7,W\n", 0, 0.5, &text);
-    compare("by name", &text, ", \"columns\": [\"time\", \"CH2\"]", 0, 0.5);
-    compare("by number", &text, ", \"columns\": [1, 3]", 0, 0.5);
-    buf_clear(&text);
     buf_str(&text, "Sample Interval,0.5\nTime (s),CH1 (V),CH2 (V)\n");
     put_rows("T,7,W\n", 0, 0.5, &text);
-    compare("with its unit", &text, ", \"columns\": [\"Time\", \"CH2 (V)\"]", 0, 0.5);
+    for (size_t i = 0; i < sizeof choices / sizeof *choices; i++) {
+        const struct table_request request = {
+            .columns = {{.text = choices[i][0]}, {.text = choices[i][1]}}};
+        assert_true(has_drive(&text, request, 0, 0.5));
+    }
     buf_fini(&text);
 }
 
-/* The rows of a file are limited. */
-static void long_files_are_read(void **state)
+/* The file is longer than the sample and than a block, and only its last row shows the decimal
+ * mark. In UTF-16, pairs of surrogates lie across the ends of the blocks. */
+static void long_files_are_streamed(void **state)
 {
     (void)state;
-    double whole[POINTS], part[POINTS];
-    struct hillsweep_error error = {0};
-    struct buf text = {0};
-    size_t from = 0, to = 0;
-    for (int i = 0; i < 580000; i++) {
-        from = i == 199000 ? text.len : from;
-        to = i == 202000 ? text.len : to;
-        buf_printf(&text, "%.3f,%.6f\n", i * 0.01, sin(i * 0.02));
+    enum { LONG = 40000 };
+    for (int is_wide = 0; is_wide < 2; is_wide++) {
+        struct buf text = {0}, wide = {0};
+        struct table table;
+        struct err err;
+        for (int i = 0; i < LONG; i++)
+            buf_printf(&text, "%d;@@@;%s\r\n", i, i + 1 < LONG ? "1.250" : "0,5");
+        buf_add(&wide, "\xFF\xFE", 2);
+        for (size_t i = 0; i < text.len; i++)
+            if (text.data[i] == '@')
+                buf_add(&wide, "\x42\xD8\xB7\xDF", 4);
+            else
+                buf_add(&wide, (unsigned char[]){text.data[i], 0}, 2);
+        const struct buf *file = is_wide ? &wide : &text;
+        assert_int_equal(read_text(file, (struct table_request){.rows_max = LONG}, &table, &err),
+                         0);
+        assert_int_equal(table.count, LONG);
+        assert_true(table.w[0] == 1250 && table.w[LONG - 1] == 0.5);
+        table_fini(&table);
+        assert_int_equal(read_text(file, (struct table_request){.rows_max = 50}, &table, &err), -1);
+        assert_non_null(strstr(err.text, "w:51: the file has too many rows"));
+        buf_fini(&text);
+        buf_fini(&wide);
     }
-    assert_int_equal(solve(text.data, text.len, "", 2000, 2004, whole, &error), -1);
-    assert_non_null(
-        strstr(error.text, "needs 580000 of the file's 580000 rows, but the limit is 575000"));
-    assert_int_equal(solve(text.data + from, to - from, "", 2000, 2004, part, &error), 0);
-    buf_fini(&text);
 }
 
-static void doubts_are_told(void **state)
+static void doubts_are_refused(void **state)
 {
     (void)state;
     int bad = 0;
-    for (size_t i = 0; i < sizeof refusals / sizeof refusals[0]; i++) {
-        const struct refusal *r = &refusals[i];
-        double F[POINTS];
-        struct hillsweep_error error = {0};
+    for (const struct refusal *r = refusals; r < refusals + sizeof refusals / sizeof *refusals;
+         r++) {
+        struct table table;
+        struct err err = {0};
         struct buf text = {0};
         buf_str(&text, r->head);
         put_rows(r->rows, 0, 0.5, &text);
         buf_str(&text, r->foot);
-        int rc = solve(text.data, text.len, "", 0, 4, F, &error);
+        const int status = read_text(&text, (struct table_request){0}, &table, &err);
+        buf_clear(&text);
+        buf_printf(&text, "%s; %s", err.text, err.hint);
+        if (status == 0 || !strstr(buf_text(&text), r->says) ||
+            !strstr(buf_text(&text), r->says_too)) {
+            print_message("%s: %s\n", r->name, buf_text(&text));
+            bad++;
+        }
+        table_fini(&table);
         buf_fini(&text);
-        if (rc && strstr(error.text, r->says) && strstr(error.hint, r->hint))
-            continue;
-        print_message("%s: %s; %s\n", r->name, error.text, error.hint);
-        bad++;
     }
     assert_int_equal(bad, 0);
-}
-
-static int make_folder(void **state)
-{
-    (void)state;
-    return mkdtemp(folder) ? 0 : -1;
-}
-
-static int remove_folder(void **state)
-{
-    (void)state;
-    char path[64];
-    snprintf(path, sizeof path, "%s/w", folder);
-    unlink(path);
-    return rmdir(folder);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(forms_give_the_same), cmocka_unit_test(files_are_understood),
-        cmocka_unit_test(columns_are_chosen),  cmocka_unit_test(doubts_are_told),
-        cmocka_unit_test(long_files_are_read),
+        cmocka_unit_test(forms_give_the_same),     cmocka_unit_test(files_are_understood),
+        cmocka_unit_test(columns_are_chosen),      cmocka_unit_test(doubts_are_refused),
+        cmocka_unit_test(long_files_are_streamed),
     };
-    return cmocka_run_group_tests(tests, make_folder, remove_folder);
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -42,9 +42,11 @@ static const double VALUES[SAMPLES] = {0.25, -0.5, 1, 0.75, -2, -1.25, 0.5};
     "\n" SMC_LINE SMC_LINE SMC_LINE SMC_LINE SMC_LINE SMC_LINE SMC_LINE SMC_LINE SMC_LINE          \
     "|\n| 1 2 3\n 2.5000E-1-5.0000E-1 1.0000E+0 7.5000E-1-2.0000E+0-1.2500E+0 5.0000E-1\n"
 
+#define COLUMNS(t, w) .columns = {{.text = (t)}, {.text = (w)}}
+
 struct example {
     const char *file;
-    const char *says; /* part of the description or of the warning; or of the error and its hint */
+    const char *says; /* part of the description or of the error and its hint */
     struct table_request request;
 };
 
@@ -59,46 +61,38 @@ static const struct example accepted[] = {
     {"NPTS= 99, DT= .005\n" ROWS("", " ", "\n"), "7 rows", {0}},
     {SLIST("7") "0.25\t-0.5\t1\t0.75\t-2\t-1.25\n0.5\n", "(Counts); SLIST", {0}},
     {KNET("0", "2000(gal)/8000"), "(gal); K-NET", {0}},
-    {KNET("60", "1(gal)/4"), "check that the file is complete", {0}},
     {SMC("1.0000000E+02"), "SMC", {0}},
     {"A title\n7 0.0100\n" ONE, "plain-text record", {0}},
     {"0.01,7\n" THREE, "plain-text record", {0}},
     {"7 0.01\n0.25 -0.5\n1 0.75\n-2 -1.25\n0.5\n", "2 values per line", {0}},
     {" 7 0.01\n" ROWS("", " ", "\n"), "7 rows", {0}},
-    {ONE, "step 0.01", {.step = 0.01}},
-    {ONE "\"\"\n", "step 0.01", {.step = 0.01}},
-    {"# dt = 1 × 10^-2\n" ONE, "step 0.01", {.step = 0.01}},
+    {ONE, "7 rows", {.step = 0.01}},
+    {ONE "\"\"\n", "7 rows", {.step = 0.01}},
+    {"# dt = 1 × 10^-2\n" ONE, "7 rows", {.step = 0.01}},
     {"# dt = 0.01 // 7 samples\n" ONE, "7 rows", {0}},
     {"acceleration\n7\n" ONE "end\n", "step 0.01", {.step = 0.01}},
     {"7\n0.01\n" ONE, "step 0.01", {.step = 0.01}},
     {"0.01\n7\n" THREE, "step 0.01", {.step = 0.01}},
-    {"0,25\n-0,5\n1\n0,75\n-2\n-1,25\n0,5\n", "step 0.01", {.step = 0.01}},
+    {"0,25\n-0,5\n1\n0,75\n-2\n-1,25\n0,5\n", "7 rows", {.step = 0.01}},
     {"[0.25, -0.5, 1, 0.75, -2, -1.25, 0.5]", "7 values per line", {.step = 0.01}},
     {"# dt = 0.01\n" THREE, "3 values per line", {.step = 0.01}},
-    {ONE "nan\n", "without w at the end", {.step = 0.01}},
-    {"x,y,z\n" XYZ, "(\"y\")", {.step = 0.01, .columns = {NULL, "y"}}},
-    {"dt = 0.01\n" XYZ, "7 rows", {.columns = {NULL, "2"}}},
-    {"# Time forces\n" ROWS("", "\t((", " 1 0) (2 3 0))\n"), "7 rows", {.columns = {"1", "2"}}},
+    {ONE "nan\n", "1 row without w", {.step = 0.01}},
+    {"x,y,z\n" XYZ, "(\"y\")", {.step = 0.01, .columns[1].text = "y"}},
+    {"dt = 0.01\n" XYZ, "7 rows", {.columns[1].text = "2"}},
+    {"# Time forces\n" ROWS("", "\t((", " 1 0) (2 3 0))\n"), "7 rows", {COLUMNS("1", "2")}},
     {"(0 5) range\n" ROWS("", " ", "\n") "end (2 of 3)\n", "7 rows", {0}},
     {"NPTS= 14, DT= 1\n" ROWS("", " ", "\n"), "7 rows", {0}},
     {"# 1:z  2:conf. time [Mpc]  3:H [1/Mpc]\n" ROWS("9 ", " ", "\n"),
      "(\"conf. time\", Mpc)",
-     {.columns = {"conf. time", "H"}}},
-    {"# 1:z 2:tau 3:H\n" ROWS("9 ", " ", "\n"), "(\"H\")", {.columns = {"2:tau", "3:H"}}},
+     {COLUMNS("conf. time", "H")}},
+    {"# 1:z 2:tau 3:H\n" ROWS("9 ", " ", "\n"), "(\"H\")", {COLUMNS("2:tau", "3:H")}},
     {"# [1]=mass [2]=time [3]=w\n" ROWS("9 ", " ", "\n"), "(\"time\")", {0}},
-    {"T,t,U\n" ROWS("9,", ",", "\n"), "(\"t\")", {.columns = {"t", "U"}}},
-    {"U,t,U max\n" ROWS("9,", ",", "\n"), "(\"U max\")", {.columns = {"t", "U max"}}},
-    {"U (mV),t,U (V)\n" ROWS("9,", ",", "\n"), "(\"U\", V)", {.columns = {"t", "U (V)"}}},
-    {CHANNELS,
-     "are column names, t is column 2 (\"1\") and w is column 3 (\"2\"); if they are positions, t "
-     "is column 1 "
-     "(\"x-axis\") and w is column 2 (\"1\"). They were read as positions",
-     {.columns = {"1", "2"}}},
-    {CHANNELS, "They were read as names", {.columns = {"x-axis", "1"}}},
-    {CHANNELS, "7 rows", {.columns = {"x-axis", "2"}, .match = {[1] = TABLE_BY_POSITION}}},
-    {CHANNELS, "7 rows", {.columns = {"x-axis", "1"}, .match = {[1] = TABLE_BY_NAME}}},
-    {"t,w,w\n" ROWS("", ",", ",9\n"), "2 and 3 are both named", {.columns = {"t", "w"}}},
-    {"t,w,W\n" ROWS("", ",", ",9\n"), "7 rows", {.columns = {"t", "w"}}},
+    {"T,t,U\n" ROWS("9,", ",", "\n"), "(\"t\")", {COLUMNS("t", "U")}},
+    {"U,t,U max\n" ROWS("9,", ",", "\n"), "(\"U max\")", {COLUMNS("t", "U max")}},
+    {"U (mV),t,U (V)\n" ROWS("9,", ",", "\n"), "(\"U\", V)", {COLUMNS("t", "U (V)")}},
+    {CHANNELS, "7 rows", {.columns = {{.text = "x-axis"}, {"2", TABLE_BY_POSITION}}}},
+    {CHANNELS, "7 rows", {.columns = {{.text = "x-axis"}, {"1", TABLE_BY_NAME}}}},
+    {"t,w,W\n" ROWS("", ",", ",9\n"), "7 rows", {COLUMNS("t", "w")}},
     {"t,w,OVLD\n" ROWS("", ",", ",0\n"), "7 rows", {0}},
     {"# T = 300 K\n# d = 2 mm\n# delta: 0.01\n" ONE, "7 rows", {0}},
     {"########\n" ONE, "7 rows", {.step = 0.01}},
@@ -106,27 +100,44 @@ static const struct example accepted[] = {
 };
 
 static const struct example refused[] = {
+    {KNET("60", "1(gal)/4"), "check that the file is complete", {0}},
+    {CHANNELS, "{\"position\": 3} or {\"position\": 2}", {COLUMNS("1", "2")}},
+    {"t,w,w\n" ROWS("", ",", ",9\n"),
+     "{\"position\": 2} or {\"position\": 3}",
+     {COLUMNS("t", "w")}},
+    {"0\n0.5\n1.0\n", "w:1: the line \"0\" is ambiguous", {.step = 1}},
+    {"w\n-\n0.5\n1\n", "w:2: the dash", {.step = 1}},
+    {"t0 = -1 ms\n0.5\n1\n", "start time (ms)", {.step = 1}},
+    {"# dt = 1\n# dx = 0.1\n" ONE, "two steps", {0}},
+    {XYZ, "columns, or consecutive samples", {.step = 0.5}},
+    {"0.5\n1\n\n3\n", "w:3: this empty line", {.step = 1}},
+    {"0.5\n\n1\n3\n", "w:2: this empty line", {.step = 1}},
+    {"1.5 2 3\n4 5 6\n\n1 8 9\n1\n", "w:3: this empty line", {.step = 1}},
+    {"0,5,1\n1,7\n2,5,3\n", "w:2:", {COLUMNS("1", "3")}},
+    {"1.25,note\n" ONE, "w:1:", {.step = 0.01}},
+    {"0.5\n-----\n3\n", "w:2:", {.step = 1}},
+    {"2020 census\n" ONE, "w:1:", {.step = 0.01}},
+    {"\xB5,t,w\n" XYZ, "UTF-8", {COLUMNS("t", "µ")}},
+    {ROWS("", ",", "\n"), "remove \"time_unit\"", {.time_unit = TIME_S}},
     {"# t0 = -1 ms\n# dt = 500 us\n" ONE, "start time (ms) and the time step (us)", {0}},
     {"# t0=-1ms\n# dt=500µs\n" THREE, "start time (ms) and the time step (us)", {.step = 500}},
     {"Start,-1,s\nIncrement,5,ms\nindex,w\n0,1\n1,3\n2,2\n", "(s) and the time step (ms)", {0}},
-    {"dt = 0,5\n0,1\n1,7\n2,25\n", "a single number with a decimal comma", {0}},
+    {"dt = 0,5\n0,1\n1,7\n2,25\n", "decimal comma", {0}},
     {"w\n#VALUE!\n" ONE, "w:2:", {.step = 0.01}},
     {"# dt = 0.01\n#DIV/0!\nnan\n" ONE, "w:2:", {0}},
     {"w\nOVLD\n" ONE, "w:2:", {.step = 0.01}},
     {"+OVER\n" ONE, "w:1:", {.step = 0.01}},
     {"OVLD OVLD 1\n" THREE, "w:1:", {.step = 0.01}},
-    {"x,y,z\n1,OVLD,2\n" XYZ, "w:2:", {.step = 0.01, .columns = {NULL, "y"}}},
-    {"x,y,z\n1,#VALUE!,2\n" XYZ, "w:2:", {.step = 0.01, .columns = {NULL, "y"}}},
+    {"x,y,z\n1,OVLD,2\n" XYZ, "w:2:", {.step = 0.01, .columns[1].text = "y"}},
+    {"x,y,z\n1,#VALUE!,2\n" XYZ, "w:2:", {.step = 0.01, .columns[1].text = "y"}},
     {"t,v,v\n" ROWS("", ",", ",9\n"), "\"columns\": [\"t\", 2]", {0}},
     {"# dt = 1 / 100\n" ONE, "the times are missing", {0}},
     {"# dt = 2 pi\n" ONE, "the times are missing", {0}},
     {"w\n0.1\n0.7\n\"\"\n0.9\n0.2\n", "w:4:", {.step = 0.01}},
-    {"x,y\n1,0.1\n2,0.7\n,\n4,0.9\n",
-     "w:4: this row has no value of w",
-     {.step = 0.01, .columns = {NULL, "y"}}},
+    {"x,y\n1,0.1\n2,0.7\n,\n4,0.9\n", "w:4:", {.step = 0.01, .columns[1].text = "y"}},
     {PEER "NPTS= 9, DT= .01\n" THREE, "w:4: the header of this PEER record announces 9", {0}},
     {PEER "NPTS= 3, DT= .01\n" THREE, "announces 3 values, but the file has 7", {0}},
-    {PEER "NPTS= 7, DT= .01\n" THREE, "remove \"columns\"", {.columns = {"1", "2"}}},
+    {PEER "NPTS= 7, DT= .01\n" THREE, "remove \"columns\"", {COLUMNS("1", "2")}},
     {PEER "NPTS= 7, DT= .01\n" THREE,
      "the file's header states a time step of 0.01",
      {.step = 0.02}},
@@ -140,24 +151,22 @@ static const struct example refused[] = {
     {THREE, "add \"step\"", {0}},
     {XYZ, "add \"step\"", {0}},
     {"x,y,z\n" XYZ, "\"columns\": [\"x\"], and add \"step\"", {0}},
-    {"x,y,z\n" XYZ, "header for 3 columns", {.step = 0.01}},
-    {"0,1,2\n" XYZ, "numbers the columns", {.step = 0.01, .columns = {NULL, "2"}}},
-    {XYZ "1,,3\n" XYZ, "w:8: this row has no value of w", {.step = 0.01, .columns = {NULL, "2"}}},
-    {ROWS("", " ", "\n"), "the first column seems to contain times", {.step = 0.01}},
+    {"x,y,z\n" XYZ, "\"columns\": [\"x\"]", {.step = 0.01}},
+    {"0,1,2\n" XYZ, "pandas", {.step = 0.01, .columns[1].text = "2"}},
+    {XYZ "1,,3\n" XYZ, "w:8:", {.step = 0.01, .columns[1].text = "2"}},
+    {ROWS("", " ", "\n"), "remove \"step\"", {.step = 0.01}},
     {ROWS("", " ", "\n") "0.07\n", "the first column seems to contain times", {.step = 0.01}},
     {"# dt = 0.5\n" ONE, "the file's header states a time step of 0.5", {.step = 0.01}},
     {ONE "nan\n" ONE, "would shift all later samples in time", {.step = 0.01}},
     {"nan 1 2\n" THREE, "w:1: \"nan\" is not a number", {.step = 0.01}},
-    {"1.5,,2\n1,2,3\n1,2\n", "w:2: this line has 3 values", {.step = 0.01}},
-    {"1,234\n2,345\n", "1,234 is ambiguous", {.step = 0.01}},
+    {"1.5,,2\n1,2,3\n1,2\n", "select the column", {.step = 0.01}},
+    {"1,234\n2,345\n", "ambiguous", {.step = 0.01}},
     {"time,seconds_elapsed,z,x\n17000,0,1,5\n17001,0.1,3,4\n17002,0.2,2,6\n",
      "\"columns\": [\"seconds_elapsed\", \"z\"]",
      {0}},
     {"1.5 0 7\n3 1 5\n2 2 6\n", "\"columns\": [2, 1]", {0}},
     {CHANNELS, "\"columns\": [\"x-axis\", {\"position\": 2}]", {0}},
-    {CHANNELS,
-     "no column of numbers called \"3\"",
-     {.columns = {"x-axis", "3"}, .match = {[1] = TABLE_BY_NAME}}},
+    {CHANNELS, "no column \"3\"", {.columns = {{.text = "x-axis"}, {"3", TABLE_BY_NAME}}}},
 };
 
 static int read_text(const void *data, size_t len, struct table_request request,
@@ -182,7 +191,6 @@ static bool has_samples(const struct table *table)
     return table->count == SAMPLES;
 }
 
-/* A warning is only right if the example expects it. */
 static void check_examples(const struct example *examples, size_t count, int expected)
 {
     int wrong = 0;
@@ -190,7 +198,7 @@ static void check_examples(const struct example *examples, size_t count, int exp
         struct table table;
         struct buf said = {0};
         int rc = read_text(e->file, strlen(e->file), e->request, &table, &said);
-        const char *text = buf_text(table.warning.len > 0 ? &table.warning : &said);
+        const char *text = buf_text(&said);
         if (rc != expected || !strstr(text, e->says) || (rc == 0 && !has_samples(&table))) {
             print_message("%s\nexpected: %s\ngot: %s\n\n", e->file, e->says, text);
             wrong++;
@@ -224,28 +232,20 @@ static struct table read_accepted(const char *file, double step)
     return table;
 }
 
-static void doubtful_first_lines_give_a_warning(void **state)
+static void first_lines_with_one_reading_are_read(void **state)
 {
     (void)state;
     static const struct {
-        const char *file, *warning;
-        double step;
-        size_t count;
+        const char *file;
+        double step, first_time, first_value;
     } cases[] = {
-        {"0\n0.5\n1.0\n", "written by pandas", 1, 3},
-        {"w\n-\n0.5\n1\n", "if that line is a header", 1, 2},
-        {"0.0\n0.5\n1.0\n", "", 1, 3},
-        {"0\n0.5\n1\n", "", 1, 3},
-        {"t0 = -1 ms\n0.5\n1\n", "assumed to be in ms too", 1, 2},
-        {"dt,5\n0,1\n1,7\n2,25\n", "", 0, 3},
-        {"dt = 0,5\n0,1\n1,7\n2,25\n", "", 0.5, 3},
-        {"dt,5\n0.5\n1.5\n", "", 5, 2},
+        {"0.0\n0.5\n1.0\n", 1, 0, 0},       {"0\n0.5\n1\n", 1, 0, 0},
+        {"dt,5\n0.5\n1.5\n", 5, 0, 0.5},    {",0\n0,1.5\n1,0.5\n", 2, 0, 1.5},
+        {"w\n\"\"\n1.5\n0.5\n", 2, 2, 1.5}, {"\"x\"\n\"1\" 1.5\n\"2\" 0.5\n", 2, 0, 1.5},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct table table = read_accepted(cases[i].file, cases[i].step);
-        assert_int_equal(table.count, cases[i].count);
-        assert_int_equal(table.warning.len > 0, *cases[i].warning != '\0');
-        assert_non_null(strstr(buf_text(&table.warning), cases[i].warning));
+        assert_true(table.t[0] == cases[i].first_time && table.w[0] == cases[i].first_value);
         table_fini(&table);
     }
 }
@@ -254,7 +254,7 @@ static void a_first_row_is_not_taken_for_count_and_step(void **state)
 {
     (void)state;
     static const char *const files[] = {"4 0.5\n5 1\n6 0.25\n", "4 0.5\n3 1\n2 0.25\n",
-                                        "2 0.5\n2.5 1\n3 0.25\n"};
+                                        "2 0.5\n2.5 1\n3 0.25\n", "t,w\n4,0.5\n5,1\n6,25\n"};
     for (size_t i = 0; i < sizeof files / sizeof *files; i++) {
         struct table table = read_accepted(files[i], 0);
         assert_int_equal(table.count, 3);
@@ -262,12 +262,11 @@ static void a_first_row_is_not_taken_for_count_and_step(void **state)
     }
 }
 
-static void full_lines_are_read_with_a_warning(void **state)
+static void full_lines_are_read_below_their_count(void **state)
 {
     (void)state;
-    struct table table = read_accepted(XYZ, 0.5);
+    struct table table = read_accepted("21 0.5\n" XYZ, 0.5);
     assert_int_equal(table.count, 3 * SAMPLES);
-    assert_non_null(strstr(buf_text(&table.warning), "if they are separate columns"));
     table_fini(&table);
 }
 
@@ -305,9 +304,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(files_are_read),
         cmocka_unit_test(files_are_refused),
-        cmocka_unit_test(doubtful_first_lines_give_a_warning),
+        cmocka_unit_test(first_lines_with_one_reading_are_read),
         cmocka_unit_test(a_first_row_is_not_taken_for_count_and_step),
-        cmocka_unit_test(full_lines_are_read_with_a_warning),
+        cmocka_unit_test(full_lines_are_read_below_their_count),
         cmocka_unit_test(the_first_time_of_the_header_is_kept),
         cmocka_unit_test(an_array_takes_its_times_from_the_step),
     };

@@ -1,0 +1,207 @@
+/* See function.h. The rows are visited for the order of day, month and year, then for the earliest
+ * instant, and at last for their times. */
+#include "common/table/function.h"
+
+#include <string.h>
+
+#define ISO_HINT "write dates as year-month-day, as in 2024-01-31"
+
+struct survey {
+    struct dates *dates;
+    unsigned orders;          /* in which all dates are valid */
+    unsigned rising, falling; /* the orders in which some date does so */
+    struct instant last[DATE_ORDERS];
+    size_t line; /* of the first date */
+    char text[48];
+    struct moment first;
+    bool has_several_days;
+};
+
+/* ---- one row ---- */
+
+/* Where spaces separate the columns, AM or PM is a cell of its own. */
+static struct cell get_cell(const struct sheet *s, size_t column)
+{
+    struct cell c = cells_get(&s->row, column);
+    const struct cell next = cells_get(&s->row, column + 1);
+    if (s->separator == SEPARATOR_BLANK && c.len > 0 && cell_is_among(&next, "AM,PM,"))
+        c.len = (size_t)(next.at + next.len - c.at);
+    return c;
+}
+
+static int read_cell(struct dates *d, size_t column, struct moment *m)
+{
+    const struct cell c = get_cell(d->sheet, column);
+    if (moment_read(c.at, c.len, m))
+        return 0;
+    return table_refuse(&d->reader->file, d->sheet->line.number,
+                        "correct the value, or remove the row",
+                        "\"%.*s\" is not a valid date or time of day", CELL_SHOW(&c));
+}
+
+static int read_moment(struct dates *d, struct moment *m)
+{
+    struct moment clock;
+    if (read_cell(d, d->column, m) != 0 ||
+        (d->clock != COLUMN_NONE && read_cell(d, d->clock, &clock) != 0))
+        return -1;
+    if (d->clock != COLUMN_NONE)
+        m->clock = clock.clock;
+    if (!m->is_short_clock || m->orders != 0)
+        return 0;
+    return table_refuse(
+        &d->reader->file, d->sheet->line.number,
+        "write hours, minutes and seconds: 12:01:00 or 00:12:01",
+        "a time such as 12:01 is ambiguous: it may be hours and minutes, or minutes "
+        "and seconds");
+}
+
+static bool lacks_time(const struct dates *d)
+{
+    const struct cell c = cells_get(&d->sheet->row, d->column);
+    return c.len == 0 || cell_kind(&c) == CELL_MISSING;
+}
+
+/* Without a date, a time that falls by more than half a day has passed midnight. */
+static struct instant follow_moment(struct dates *d, const struct moment *m)
+{
+    const int64_t around = m->lacks_hours ? 3600 : DAY_S;
+    struct instant at = moment_get_instant(m, d->order);
+    if (m->orders == 0 && d->has_last && at.seconds + d->added_s < d->last.seconds - around / 2)
+        d->added_s += around;
+    at.seconds += d->added_s;
+    d->has_last = true;
+    return d->last = at;
+}
+
+/* ---- the order of day, month and year ---- */
+
+static int survey_row(void *context)
+{
+    struct survey *v = context;
+    struct dates *d = v->dates;
+    const struct cell c = cells_get(&d->sheet->row, d->column);
+    struct moment m;
+    if (lacks_time(d))
+        return 0;
+    if (read_moment(d, &m) != 0)
+        return -1;
+    if (v->line == 0) {
+        *v = (struct survey){d, m.orders, .line = d->sheet->line.number, .first = m};
+        snprintf(v->text, sizeof v->text, "%.*s", CELL_SHOW(&c));
+    }
+    const bool has_date = (v->orders | m.orders) != 0;
+    v->orders &= m.orders;
+    if (has_date && v->orders == 0)
+        return table_refuse(&d->reader->file, d->sheet->line.number, ISO_HINT,
+                            "\"%.*s\" is not written like the dates above it", CELL_SHOW(&c));
+    v->has_several_days |= memcmp(m.part, v->first.part, sizeof m.part) != 0;
+    for (enum date_order order = 0; order < DATE_ORDERS; order++) {
+        if ((v->orders >> order & 1) == 0)
+            continue;
+        const struct instant at = moment_get_instant(&m, order);
+        const bool is_later = d->sheet->line.number > v->line;
+        v->rising |= (unsigned)(is_later && at.seconds > v->last[order].seconds) << order;
+        v->falling |= (unsigned)(is_later && at.seconds < v->last[order].seconds) << order;
+        v->last[order] = at;
+    }
+    return 0;
+}
+
+/* An order is ruled out by an invalid date, or if only another one sorts the rows. Within one day
+ * it does not matter, unless other tables have dates too. */
+static int find_order(struct dates *d)
+{
+    struct survey v = {.dates = d};
+    if (sheet_visit(d->sheet, survey_row, &v) != 0)
+        return -1;
+    const unsigned sorted = v.orders & ~(v.rising & v.falling), orders = sorted ? sorted : v.orders;
+    d->order = orders != 0 ? (enum date_order)__builtin_ctz(orders) : 0;
+    const bool is_same_day =
+        !v.has_several_days && v.first.part[0] == v.first.part[1] && !v.first.has_short_year;
+    if ((orders & (orders - 1)) == 0 || is_same_day ||
+        (!v.has_several_days && !d->reader->request->shares_origin))
+        return 0;
+    return table_refuse(&d->reader->file, v.line, ISO_HINT,
+                        "the date \"%s\" is ambiguous: the %s may come first", v.text,
+                        orders == (1U << ORDER_DAY_FIRST | 1U << ORDER_MONTH_FIRST)
+                            ? "day or the month"
+                            : "year, the day or the month");
+}
+
+/* ---- the origin ---- */
+
+static int include_row(void *context)
+{
+    struct dates *d = context;
+    struct moment m;
+    if (lacks_time(d))
+        return 0;
+    if (read_moment(d, &m) != 0)
+        return -1;
+    if (m.orders == 0 && d->reader->request->time_unit >= TIME_MONTH)
+        return table_refuse(&d->reader->file, d->sheet->line.number,
+                            "choose a shorter \"time_unit\"",
+                            "months and years follow the calendar, but these times have no dates");
+    if (calendar_include(&d->reader->out->origin, follow_moment(d, &m), m.orders != 0))
+        return 0;
+    return table_refuse(&d->reader->file, d->sheet->line.number,
+                        "add the dates to the times of day",
+                        "some tables of the job have dates, and others only times of day, so they "
+                        "have no common time 0");
+}
+
+/* Whether all numbers in the column's sample may be dates such as 20240131. Unix times can resemble
+ * YYYYMMDDhh before the year 1900. */
+static bool resembles_dates(const struct dates *d)
+{
+    struct sheet *s = d->sheet;
+    const struct sheet_column *column = &s->column[d->column];
+    size_t count = 0;
+    struct moment m;
+    if (column->first < 1e5 || (column->first >= 1e9 && column->first < 1.9e9))
+        return false;
+    for (size_t i = s->first; i < s->reader->sample.count; i++) {
+        layout_cut(s, &s->reader->sample.lines[i]);
+        const struct cell c = cells_get(&s->row, d->column);
+        count += moment_read(c.at, c.len, &m);
+    }
+    const bool is_expected = d->reader->request->time_unit != TIME_NONE ||
+                             cell_is_among(&column->name, "date,datum,fecha,month,");
+    return is_expected ? 2 * count > column->values : count == column->values;
+}
+
+int dates_prepare(struct dates *d)
+{
+    struct table_reader *file = &d->reader->file;
+    const size_t *kinds = d->sheet->column[d->column].kinds;
+    const bool has_moments = kinds[CELL_MOMENT] > 0 && kinds[CELL_MOMENT] >= kinds[CELL_NUMBER];
+    d->is_used = has_moments || resembles_dates(d);
+    if (!d->is_used)
+        return 0;
+    if (d->reader->request->time_unit == TIME_NONE && !has_moments)
+        return table_refuse(file, d->sheet->first + 1,
+                            "if they are dates, add \"time_unit\": " CALENDAR_UNITS
+                            "; if they are numbers, name the column t and add .0 to the first",
+                            "the times are ambiguous: they may be numbers, or dates such as "
+                            "20240131");
+    if (d->reader->request->time_unit == TIME_NONE)
+        return table_refuse(file, d->sheet->first + 1, "add \"time_unit\": " CALENDAR_UNITS,
+                            "the times are dates or times of day, but the unit of the job's time "
+                            "is not known");
+    if (find_order(d) != 0 || sheet_visit(d->sheet, include_row, d) != 0)
+        return -1;
+    d->added_s = 0;
+    d->has_last = false;
+    return 0;
+}
+
+int dates_read(struct dates *d, double *t)
+{
+    struct moment m;
+    if (read_moment(d, &m) != 0)
+        return -1;
+    *t = calendar_measure(&d->reader->out->origin, follow_moment(d, &m),
+                          d->reader->request->time_unit);
+    return 0;
+}

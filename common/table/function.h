@@ -1,0 +1,76 @@
+#ifndef COMMON_TABLE_FUNCTION_H
+#define COMMON_TABLE_FUNCTION_H
+
+#include "common/table/moment.h"
+#include "common/table/sheet.h"
+
+/* The parts of table_read. Functions that return an int return 0, or the -1 of table_refuse. */
+
+struct function_reader {
+    struct table_reader file;
+    const struct table_request *request;
+    struct table *out;
+};
+
+#define STEP_HINT "add \"step\" with the time between samples, or add a column of times"
+
+/* ---- series.c: samples become a table whose times increase ---- */
+
+struct series {
+    struct function_reader *reader;
+    size_t capacity;
+    int direction; /* 1: t rises, -1: it falls, 0: not known yet */
+    bool has_dates;
+    size_t repeated;
+    size_t last_line, before_line; /* of the last two samples */
+};
+
+int series_add(struct series *s, double t, double w, size_t line);
+int series_finish(struct series *s);
+
+/* ---- steps.c: times that a header states as a first one and a step ---- */
+
+struct steps {
+    bool known;
+    double start, step;
+    const char *start_unit, *step_unit; /* of time, such as "ms"; NULL: none is stated */
+    double other_step;                  /* a different one that is also stated, or 0 */
+};
+
+/* Reads the first lines of the sample, whatever separates their cells. */
+struct steps steps_find(const struct sample *s, size_t lines);
+/* Refuses steps that contradict each other or that of the request. */
+int steps_check(struct function_reader *r, const struct steps *stated);
+/* Returns start + count step, correctly rounded. */
+double steps_get_time(const struct steps *steps, double count);
+
+/* ---- dates.c: a column of dates or times of day ---- */
+
+struct dates {
+    struct function_reader *reader;
+    struct sheet *sheet;
+    size_t column, clock; /* the second has the times of day of dates, or is COLUMN_NONE */
+    bool is_used;         /* the column holds dates, and not plain numbers */
+    enum date_order order;
+    int64_t added_s; /* for the midnights that have passed, where there is no date */
+    struct instant last;
+    bool has_last;
+};
+
+/* Decides whether the column holds dates. If so, finds their order and extends the origin. */
+int dates_prepare(struct dates *d);
+/* Reads the time of the current row. */
+int dates_read(struct dates *d, double *t);
+
+/* ---- the formats ---- */
+
+/* Reads columns of text, below the first `top` lines. */
+int function_read(struct function_reader *r, size_t top);
+/* The header of a LabVIEW file has a number for each channel in lines such as "Samples", which
+ * would pass for rows. Returns the index of the line of names below it, or 0 for other files. */
+size_t function_find_labview_names(const struct sample *s);
+/* Reads a record, or else calls function_read. */
+int record_read(struct function_reader *r);
+int array_read(struct function_reader *r);
+
+#endif
