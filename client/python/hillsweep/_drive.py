@@ -8,7 +8,7 @@ from typing import Any
 
 import numpy as np
 
-from hillsweep import _sample
+from hillsweep import _dates, _sample
 from hillsweep._convert import (
     check_signature,
     is_array,
@@ -28,22 +28,26 @@ def _decreases(column: Any) -> bool:
         x = np.asarray(column)
     except ValueError:  # it is ragged, and is refused later
         return False
-    return x.ndim == 1 and x.dtype.kind in "iuf" and bool((x[1:] < x[:-1]).all())
+    return x.ndim == 1 and x.dtype.kind in "iufmM" and bool((x[1:] < x[:-1]).all())
 
 
 def has_time_second(data: Any) -> bool:
     """Whether the data are a frame of two columns, of which the second is named like a time."""
-    names = [str(name).lower() for name in getattr(data, "columns", ())]
-    return len(names) == 2 and names[1] in ("t", "time")
+    names = [str(name) for name in getattr(data, "columns", ())]
+    return len(names) == 2 and (names[1] == "t" or names[1].lower() == "time")
 
 
 def _to_table(path: str, data: Any) -> dict[str, Any]:
-    """A table from a pair of arrays, from rows of (t, w), or from a two-column data frame."""
+    """A table from a pair of arrays, from rows of (t, w), two columns, or a Series with dates."""
     if hasattr(data, "columns"):
         if len(data.columns) != 2:
             text = f"a table must have two columns, times and values, but has {len(data.columns)}"
             raise job_error(path, text, "select the two columns, as in w=(df.t, df.w)")
-        data = to_floats(path, data).T[:: -1 if has_time_second(data) else 1]
+        has_dates = any(_dates.as_times(data[name]) is not None for name in data.columns)
+        both = [data[name] for name in data.columns] if has_dates else to_floats(path, data).T
+        data = both[:: -1 if has_time_second(data) else 1]
+    elif hasattr(data, "to_numpy") and _dates.as_times(getattr(data, "index", None)) is not None:
+        data = data.index, data.to_numpy()
     elif len(data) != 2:
         data = to_floats(path, data).T
     columns = list(data)
@@ -62,13 +66,13 @@ def to_drive(w: Any, path: str = "w") -> dict[str, Any]:
         drive = to_dict(path, w)
         if is_array(drive.get("table")):
             drive["table"] = _to_table(f"{path}.table", drive["table"])
-        return drive
+        return _dates.convert_times(path, drive)
     if isinstance(w, os.PathLike):
         return {"file": w}
     if is_function(w) or isinstance(w, str):
         return {"is": w}
     if is_array(w):
-        return {"table": _to_table(path, w)}
+        return _dates.convert_times(path, {"table": _to_table(path, w)})
     if hasattr(w, "__float__"):  # a constant, or a SymPy expression
         return {"is": w}
     raise type_error(path, _FORMS, w)

@@ -65,7 +65,6 @@ class Objects(WithoutWarnings):
         np.testing.assert_allclose(hs.solve("x' = c", c=days, **RAMP)["F"], [0, 2, 4])
         fine = pd.to_timedelta(days.astype("m8[ns]"))
         for call in (
-            lambda: hs.solve("x' = W(t)", W=(fine, [0, 1, 2]), **RAMP),
             lambda: hs.solve("x' = c", points={"c": fine}, **RAMP),
             lambda: hs.solve("x' = c", c=np.timedelta64(1, "ms"), **RAMP),
             lambda: hs.solve("x' = c", c=list(fine.to_numpy()), **RAMP),

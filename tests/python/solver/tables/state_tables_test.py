@@ -431,12 +431,13 @@ class Advice(Case):
     def test_a_second_column_that_is_named_like_a_time(self):
         path = Path(self.enterContext(tempfile.TemporaryDirectory()), "air.csv")
         path.write_text("h,T\n0,9\n2,5\n4,1\n")
+        timed = pd.read_csv(path).rename(columns={"T": "time"})
+        for table in path, pd.read_csv(path):
+            self.assertEqual(self.solve("x' = 0", "W(2)", W=table, start={"x": 2}, t=1)["F"], 5)
         for call, table, is_warned in (
-            ("W(x)", path, True),
-            ("W(x)", pd.read_csv(path), True),
-            ("W(x)", {"file": path, "columns": [1, 2]}, False),
-            ("W(t + 1)", path, False),
-            ("W(t + 1)", pd.read_csv(path), False),
+            ("W(x)", path, False),
+            ("W(x)", timed, True),
+            ("W(t + 1)", timed, False),
         ):
             self.solve(f"x' = {call}/9", "x(1)", W=table, start={"x": 2}, t=1)
             self.assertRegex(self.warnings, "second column" if is_warned else "^$")
