@@ -1,71 +1,60 @@
 /* The picture: the part of the chart that is in view, solved column by column and coloured. */
 #include "client/page/module/page.h"
 
+#include "client/library/plan.h"
+#include "common/job/job.h"
+
 #include <math.h>
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
-/* Takes the job of another picture: its grid are the middles of the pixels. `has_errors` must
- * be true only if the job stores errors. Returns 0 or -1. */
-EXPORT int page_set_view(struct page *p, const char *job, size_t length, bool has_errors)
+/* Takes the job of another picture: its grid are the middles of the pixels. */
+EXPORT struct hillsweep_plan *page_set_view(struct page *p, const char *job, size_t length)
 {
     struct hillsweep_plan *view;
     if (hillsweep_plan_create(job, length, NULL, &view, &p->error) != 0)
-        return -1;
+        return NULL;
     hillsweep_plan_destroy(p->view);
-    p->view = view;
-    p->has_errors = has_errors;
-    return 0;
+    return p->view = view;
 }
 
-/* A view with one axis shows a series over time. Its first time only starts the integration. */
-static bool is_over_time(const struct page *p)
+/* The mark of value `at` of the first output. `verdict` is as in page_solve. */
+static enum page_mark choose_mark(const struct arrays *a, size_t point, size_t at, size_t verdict)
 {
-    return hillsweep_plan_layout(p->view)->axis_count == 1;
+    double value = a->value[0][at];
+    if (isnan(value))
+        return a->status[point] == HILLSWEEP_POINT_FAILED ? PAGE_FAILED : PAGE_NO_VALUE;
+    if (a->error[0] && shade_is_unreliable(value, a->error[0][at]))
+        return PAGE_UNRELIABLE;
+    return verdict && value <= 0 && a->value[verdict][point] == 0 ? PAGE_UNDECIDED : PAGE_VALUE;
 }
 
-/* Points of a column. */
-EXPORT size_t page_rows(const struct page *p)
+/* Solves the columns [from, to) of the view, which have so many rows. Returns the values of the
+ * first output as [column][row], and then a byte with the mark of each. With two axes a series is
+ * taken at its last time. With one, the rows are its times but for the first and the last one.
+ * If the output is a growth rate, `verdict` is the index of the output `stable`, and else 0. */
+EXPORT const double *page_solve(struct page *p, size_t from, size_t to, size_t rows, size_t verdict)
 {
-    const struct hillsweep_layout *layout = hillsweep_plan_layout(p->view);
-    return is_over_time(p) ? layout->outputs[0].values - 1 : layout->axes[1].count;
-}
-
-static void reserve_points(struct page *p, size_t points)
-{
-    if (points <= p->room)
-        return;
-    p->values = mem_resize(p->values, points, sizeof *p->values);
-    p->errors = mem_resize(p->errors, points, sizeof *p->errors);
-    p->status = mem_resize(p->status, points, sizeof *p->status);
-    p->pixels = mem_resize(p->pixels, points, sizeof *p->pixels);
-    p->room = points;
-}
-
-/* Solves the columns [from, to) of the view. With two axes a series is taken at its last time.
- * Returns 0 or -1. */
-EXPORT int page_solve(struct page *p, size_t from, size_t to)
-{
-    size_t rows = page_rows(p), points = (to - from) * rows;
-    size_t each = hillsweep_plan_layout(p->view)->outputs[0].values;
-    bool over_time = is_over_time(p);
-    reserve_points(p, (over_time ? to - from : points) * each);
-    float *const *errors = p->has_errors ? &p->errors : NULL;
-    const double *x = hillsweep_plan_layout(p->view)->axes[0].values + from;
-    if (over_time
-            ? hillsweep_points(p->view, to - from, &x, &p->values, errors, p->status, &p->error)
-            : hillsweep_solve_rows(p->view, from, to, &p->values, errors, p->status, NULL, NULL,
-                                   &p->error))
-        return -1;
-    for (size_t i = 0; each > 1 && i < points; i++) {
-        size_t source = over_time ? i + i / rows + 1 : (i + 1) * each - 1;
-        p->values[i] = p->values[source];
-        p->errors[i] = p->has_errors ? p->errors[source] : 0;
+    const struct job *job = plan_get_job(p->view);
+    size_t count = (to - from) * rows, each = job_output_values(job, 0);
+    bool over_time = job->axis_count == 1;
+    struct arrays a;
+    arrays_init(&a, job, over_time ? to - from : count, job->errors);
+    float *const *errors = job->errors ? a.error : NULL;
+    const double *x = job->axis[0].values.values + from;
+    int rc = over_time
+                 ? hillsweep_points(p->view, to - from, &x, a.value, errors, a.status, &p->error)
+                 : hillsweep_solve_rows(p->view, from, to, a.value, errors, a.status, NULL, NULL,
+                                        &p->error);
+    double *values = page_reserve(p, count * (sizeof *values + 1));
+    uint8_t *marks = (uint8_t *)(values + count);
+    for (size_t i = 0; rc == 0 && i < count; i++) {
+        size_t point = over_time ? i / rows : i;
+        size_t at = point * each + (over_time ? 1 + i % rows : each - 1);
+        values[i] = a.value[0][at];
+        marks[i] = (uint8_t)choose_mark(&a, point, at, verdict);
     }
-    for (size_t i = points; over_time && i-- > 0;)
-        p->status[i] = p->status[i / rows];
-    return 0;
+    arrays_fini(&a);
+    return rc ? NULL : values;
 }
 
 /* --- colours --------------------------------------------------------------------------------- */
@@ -77,12 +66,24 @@ static void put_colour(struct json_out *o, const char *key, struct rgb c)
     json_put_string(o, key, css);
 }
 
-/* Chooses colours for the columns that were solved last. map and scale as in shade.h; -1: whatever
- * suits the values. criterion and level are those of the output, from page_set_job. */
-EXPORT const char *page_choose_shade(struct page *p, size_t columns, int map, int scale,
-                                     int criterion, double level)
+/* The colours of the legend. */
+EXPORT const char *page_palette(struct page *p)
 {
-    size_t points = columns * page_rows(p);
+    struct json_out *o = json_object();
+    put_colour(o, "stable", COLOUR_STABLE);
+    put_colour(o, "unstable", colour_of_unstable(false));
+    put_colour(o, "negative", colour_of_unstable(true));
+    put_colour(o, "undecided", colour_of_flag(0.5));
+    put_colour(o, "failed", COLOUR_FAILED);
+    put_colour(o, "noValue", COLOUR_NOT_DONE);
+    return page_print(p, o);
+}
+
+/* Chooses the colours of page_bar and page_paint for some values, which it reorders. map and scale
+ * as in shade.h; -1: whatever suits the values. criterion and level are those of the output. */
+EXPORT const char *page_choose_shade(struct page *p, double *values, size_t count, int map,
+                                     int scale, int criterion, double level)
+{
     struct shade_wish wish = {
         .has_map = map >= 0,
         .map = map >= 0 ? (enum colour_map)map : COLOUR_VIRIDIS,
@@ -92,38 +93,15 @@ EXPORT const char *page_choose_shade(struct page *p, size_t columns, int map, in
     };
     if (criterion == PAGE_CENTRED)
         wish.criterion = (struct criterion){.is_centred = true};
-    struct shade s;
-    double *values = mem_alloc(points, sizeof *values);
-    memcpy(values, p->values, points * sizeof *values);
-    shade_choose(values, points, &wish, &s);
-    free(values);
+    shade_choose(values, count, &wish, &p->shade);
     struct json_out *o = json_object();
-    json_put_integer(o, "map", s.map);
-    json_put_integer(o, "kind", s.scale.kind);
-    json_put_number(o, "lo", s.scale.lo);
-    json_put_number(o, "hi", s.scale.hi);
-    json_put_number(o, "linear", s.scale.linear);
-    json_put_number(o, "low", s.low);
-    json_put_number(o, "high", s.high);
-    json_put_integer(o, "criterion", s.criterion.kind);
-    json_put_number(o, "level", s.criterion.level);
-    put_colour(o, "stable", COLOUR_STABLE);
-    put_colour(o, "unstable", colour_of_unstable(false));
-    put_colour(o, "negative", colour_of_unstable(true));
+    json_put_integer(o, "map", p->shade.map);
+    json_put_integer(o, "kind", p->shade.scale.kind);
+    json_put_number(o, "linear", p->shade.scale.linear);
+    json_put_number(o, "lo", p->shade.low);
+    json_put_number(o, "hi", p->shade.high);
+    json_put_integer(o, "criterion", p->shade.criterion.kind);
     return page_print(p, o);
-}
-
-EXPORT void page_set_shade(struct page *p, int map, int kind, double lo, double hi, double linear,
-                           double low, double high, int criterion, double level)
-{
-    p->shade = (struct shade){
-        .map = (enum colour_map)map,
-        .scale = {(enum scale_kind)kind, lo, hi, linear, false},
-        .low = low,
-        .high = high,
-        .criterion = {(enum criterion_kind)criterion, level, criterion != CRITERION_NONE, false},
-    };
-    shade_fill(&p->shade);
 }
 
 /* As a canvas has it in memory. */
@@ -137,12 +115,12 @@ EXPORT const uint32_t *page_bar(struct page *p, size_t count)
 {
     const struct scale *s = &p->shade.scale;
     double low = scale_at(s, p->shade.low), high = scale_at(s, p->shade.high);
-    reserve_points(p, count);
+    uint32_t *pixels = page_reserve(p, count * sizeof *pixels);
     for (size_t i = 0; i < count; i++) {
         double at = low + (high - low) * ((double)i + 0.5) / (double)count;
-        p->pixels[i] = pack_colour(shade_at(&p->shade, scale_value(s, at)));
+        pixels[i] = pack_colour(shade_at(&p->shade, scale_value(s, at)));
     }
-    return p->pixels;
+    return pixels;
 }
 
 /* Colour i is that of the values in [from[i], from[i + 1]). Neighbouring pixels have nearly the
@@ -162,10 +140,12 @@ static void make_steps(const struct shade *shade, struct steps *s)
 }
 
 static struct rgb find_colour(const struct shade *shade, struct steps *s, double value,
-                              uint8_t status)
+                              enum page_mark mark)
 {
     if (isnan(value))
-        return status == HILLSWEEP_POINT_FAILED ? COLOUR_FAILED : COLOUR_NOT_DONE;
+        return mark == PAGE_FAILED ? COLOUR_FAILED : COLOUR_NOT_DONE;
+    if (mark == PAGE_UNDECIDED && shade->criterion.kind == CRITERION_GROWTH)
+        return colour_of_flag(0.5);
     if (criterion_is_stable(&shade->criterion, value))
         return COLOUR_STABLE;
     while (value < s->from[s->last])
@@ -175,25 +155,18 @@ static struct rgb find_colour(const struct shade *shade, struct steps *s, double
     return shade->colours[s->last];
 }
 
-/* The columns that were solved last as pixels, the largest a first. Values with an infinite error
+/* Values and marks of page_solve as pixels, the last row first. Values with an infinite error
  * are transparent: the script stipples them at the resolution of the screen. */
-EXPORT const uint32_t *page_paint(struct page *p, size_t columns)
+EXPORT const uint32_t *page_paint(struct page *p, const double *values, const uint8_t *marks,
+                                  size_t columns, size_t rows)
 {
     struct steps s;
-    size_t height = page_rows(p);
+    uint32_t *pixels = page_reserve(p, columns * rows * sizeof *pixels);
     make_steps(&p->shade, &s);
-    p->unreliable = 0;
     for (size_t i = 0, at = 0; i < columns; i++)
-        for (size_t j = 0; j < height; j++, at++) {
-            struct rgb colour = find_colour(&p->shade, &s, p->values[at], p->status[at]);
-            bool unreliable = p->has_errors && shade_is_unreliable(p->values[at], p->errors[at]);
-            p->unreliable += unreliable;
-            p->pixels[(height - 1 - j) * columns + i] = unreliable ? 0 : pack_colour(colour);
+        for (size_t j = 0; j < rows; j++, at++) {
+            uint32_t colour = pack_colour(find_colour(&p->shade, &s, values[at], marks[at]));
+            pixels[(rows - 1 - j) * columns + i] = marks[at] == PAGE_UNRELIABLE ? 0 : colour;
         }
-    return p->pixels;
-}
-
-EXPORT size_t page_unreliable(const struct page *p)
-{
-    return p->unreliable;
+    return pixels;
 }

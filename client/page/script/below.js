@@ -1,6 +1,6 @@
 import { placeOn } from "./axis.js";
-import { drawFrame, drawName, fit, FONT, inks, marginOf } from "./frame.js";
-import { errorText, placeText } from "./numbers.js";
+import { drawFrame, drawName, fit, FONT, inks, marginOf, ticksAcross } from "./frame.js";
+import { errorText, exactText } from "./numbers.js";
 
 /** Below the chart: the solution at the point, over time or as a phase portrait, or an output along the line. */
 export class Below {
@@ -13,23 +13,25 @@ export class Below {
     this.drawn = [];
   }
 
-  /** @param {State} s */
-  draw(s) {
-    const { box: above } = this.chart, h = this.canvas.clientHeight;
-    const now = [s.curve, s.scan, s.slope, above.w, h, inks(true).ink, this.chart.picture.shade];
-    if (now.every((what, k) => what === this.drawn[k])) return;
+  /** @param {Display} s @param {Error | null} error why there is nothing to draw */
+  draw(s, error) {
+    const { box: above, painting: { shade } } = this.chart, h = this.canvas.clientHeight, { ink, soft } = inks(true);
+    const now = [s.curve, s.scan, s.scan && s.view, s.scan && shade, error, above.x, above.w, h, ink];
+    if (!h || now.every((what, k) => what === this.drawn[k])) return;
     this.drawn = now;
-    const pen = fit(this.canvas);
-    const box = { x: above.x, y: 24, w: above.w, h: Math.max(20, h - 54) };
-    if (s.slope !== null && s.scan) this.drawScan(pen, s, s.scan, box);
+    const pen = fit(this.canvas), box = { x: above.x, y: 24, w: above.w, h: Math.max(20, h - 54) };
+    if (s.scan) this.drawScan(pen, s, s.scan, box);
     else if (s.curve) this.drawCurve(pen, s, s.curve, box);
+    else if (error) {
+      Object.assign(pen, { font: FONT, fillStyle: soft, textAlign: "left" });
+      pen.fillText(error.message, box.x, box.y, box.w);
+    }
   }
 
-  /** @param {Pen} pen @param {State} s @param {Curve & Projection} curve @param {Box} box */
+  /** @param {Pen} pen @param {Display} s @param {Curve & Projection} curve @param {Box} box */
   drawCurve(pen, s, curve, box) {
-    const { solver } = this, v = s.view, worst = curve.error.reduce((x, y) => Math.max(x, y), 0);
-    const [x, y] = s.facts.axes, q = placeText(solver, curve.q, v.q0, v.q1, s.log.q, box.w);
-    const a = placeText(solver, curve.a, v.a0, v.a1, s.log.a, this.chart.box.h);
+    const { solver } = this, worst = curve.error.reduce((x, y, i) => isNaN(curve.z[i]) ? x : Math.max(x, y), 0);
+    const [x, y] = s.facts.axes, [q, a] = [curve.q, curve.a].map(exactText);
     const error = worst > 0 && isFinite(worst) ? `error below ${errorText(solver, worst).slice(2)}` : "error unknown";
     const where = `at ${x.name} = ${q}${y ? `, ${y.name} = ${a}` : ""}`;
     const unknown = curve.z.every(z => isNaN(z)) ? "no solution" : error;
@@ -49,15 +51,13 @@ export class Below {
     this.canvas.setAttribute("aria-label", `${what} ${where}, from ${from} to ${to}`);
   }
 
-  /** @param {Pen} pen @param {State} s @param {Scan} scan @param {Box} box */
+  /** @param {Pen} pen @param {Display} s @param {Scan} scan @param {Box} box */
   drawScan(pen, s, scan, box) {
-    const [x, y] = s.facts.axes, slope = this.solver.number(scan.slope, Math.abs(scan.slope) * 1e-4);
-    const where = `along ${y.name} = ${slope} ${x.name}`;
-    this.drawHead(pen, box, s.facts.outputs[s.output], where, x.name);
-    const across = { kind: s.log.q ? 1 : 0, lo: s.view.q0, hi: s.view.q1 }, { shade } = this.chart.picture;
-    const up = shade ? { ...shade, lo: shade.low, hi: shade.high } : scaleOf(scan.values); // as the colours have it
-    this.drawLine(pen, box, scan.values, across, up, scan.q);
-    this.canvas.setAttribute("aria-label", `${s.facts.outputs[s.output]} ${where}`);
+    const [x, y] = s.facts.axes, where = `along ${y.name} = ${exactText(scan.slope)} ${x.name}`;
+    this.drawHead(pen, box, scan.output, where, x.name);
+    const across = { kind: s.log.q ? 1 : 0, lo: s.view.q0, hi: s.view.q1 };
+    this.drawLine(pen, box, scan.values, across, this.chart.painting.shade || scaleOf(scan.values), scan.q);
+    this.canvas.setAttribute("aria-label", `${scan.output} ${where}`);
   }
 
   /** @param {Pen} pen @param {Box} box @param {string} name @param {string} text @param {string} axis */
@@ -78,7 +78,7 @@ export class Below {
     const { solver } = this, { ink, soft, mark } = inks(true), ticks = solver.ticks(up, room.h / 18);
     const left = Math.max(room.x, marginOf(pen, ticks)), box = { ...room, x: left, w: room.x + room.w - left };
     const y = (/** @type {number} */ v) => box.y + box.h * (1 - placeOn(up, v));
-    drawFrame(pen, box, solver.ticks(across, Math.max(3, box.w / 90)), ticks, ink);
+    drawFrame(pen, box, ticksAcross(pen, solver, across, box.w), ticks, ink);
     pen.save();
     pen.beginPath();
     pen.rect(box.x, box.y, box.w, box.h);

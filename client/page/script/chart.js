@@ -1,9 +1,10 @@
 import { placeOf, valueAt } from "./axis.js";
-import { drawFrame, drawName, fit, FONT, inks, NAMES } from "./frame.js";
-import { drawLegend, legendOf, stipple } from "./legend.js";
+import { drawFrame, drawName, fit, FONT, inks, marginOf, NAMES, sheet, ticksAcross } from "./frame.js";
+import { BAR_WIDTH, drawBar, drawLegend, legendOf, stipple } from "./legend.js";
+import { MARK } from "./marks.js";
 import { CRITERION, namesOf } from "./mode.js";
-import { sheet } from "./picture.js";
-import { drawProfile } from "./profile.js";
+import { Painting } from "./painting.js";
+import { drawGaps, drawProfile } from "./profile.js";
 import { rowsOf } from "./readout.js";
 
 const HEAD = 50; // above a saved picture: its title
@@ -11,62 +12,69 @@ const NARROW = 720; // a narrower canvas has the legend on a row of its own
 
 /** The chart: picture, edges of stability, line, point, axes and colour bar. */
 export class Chart {
-  /** @param {HTMLCanvasElement} canvas @param {Solver} solver
-   * @param {Picture} picture */
-  constructor(canvas, solver, picture) {
+  /** @param {HTMLCanvasElement} canvas @param {Solver} solver */
+  constructor(canvas, solver) {
     this.canvas = canvas;
     this.solver = solver;
-    this.picture = picture;
-    /** @type {Box} */
-    this.box = { x: 0, y: 0, w: 1, h: 1 };
-    /** @type {Shade | null} */
-    this.shade = null;
-    this.measure();
+    this.painting = new Painting(solver);
+    /** The frame as it was drawn last. */
+    this.box = this.room;
   }
 
-  /** Fits the box to the canvas. */
-  measure() {
+  /** The frame if all labels are short. Longer ones narrow it, but the picture is not solved again for that.
+   * @returns {Box} */
+  get room() {
     const w = this.canvas.clientWidth, h = this.canvas.clientHeight, narrow = w < 480;
     const x = narrow ? 44 : 58, right = narrow ? 68 : 92, y = 26, bottom = w < NARROW ? 64 : 46;
-    this.box = { x, y, w: Math.max(40, Math.round(w - x - right)), h: Math.max(40, Math.round(h - y - bottom)) };
+    return { x, y, w: Math.max(40, Math.round(w - x - right)), h: Math.max(40, Math.round(h - y - bottom)) };
   }
 
   /** Pixels of the picture. */
   get size() {
-    const ratio = Math.min(devicePixelRatio || 1, 2);
-    return { w: Math.round(this.box.w * ratio), h: Math.round(this.box.h * ratio) };
+    const ratio = Math.min(devicePixelRatio || 1, 2), { w, h } = this.room;
+    return { w: Math.round(w * ratio), h: Math.round(h * ratio) };
   }
 
-  /** @param {State} s @param {number} x @param {number} y @returns {Point} */
-  pointAt(s, x, y) {
-    const { view: v, log } = s, b = this.box;
-    return { q: valueAt(log.q, v.q0, v.q1, (x - b.x) / b.w), a: valueAt(log.a, v.a0, v.a1, 1 - (y - b.y) / b.h) };
+  /** Makes room for the labels of the vertical axis and of the colour bar. Returns their ticks, and the bar's place.
+   * @param {Pen} pen @param {Display} s */
+  layOut(pen, s) {
+    const { room, solver, painting: { shade, survey } } = this, gap = room.w < 380 ? 8 : 18;
+    const ys = solver.ticks({ kind: s.log.a ? 1 : 0, lo: s.view.a0, hi: s.view.a1 }, room.h / 65);
+    const hasBar = shade && survey && survey.low <= survey.high && shade.criterion !== CRITERION.FLAG;
+    const levels = hasBar ? solver.ticks(shade, room.h / 55) : null, x = Math.max(room.x, marginOf(pen, ys) + 1);
+    const right = Math.min(room.x + room.w, this.canvas.clientWidth - gap - BAR_WIDTH - marginOf(pen, levels || []));
+    this.box = { ...room, x, w: Math.max(40, right - x) };
+    return { ys, levels, bar: { ...room, x: x + this.box.w + gap, w: BAR_WIDTH } };
   }
 
-  /** @param {State} s @param {number} q */
+  /** @param {Scene} s @param {number} q */
   x(s, q) { return this.box.x + placeOf(s.log.q, s.view.q0, s.view.q1, q) * this.box.w; }
 
-  /** @param {State} s @param {number} a */
+  /** @param {Scene} s @param {number} a */
   y(s, a) { return this.box.y + (1 - placeOf(s.log.a, s.view.a0, s.view.a1, a)) * this.box.h; }
 
   /** Lines over the picture are light on the dark colours of viridis and cividis, else dark.
    * @param {number} opacity @param {boolean} [halo] the other one, to stand out from what is as dark or as light */
   over(opacity, halo = false) {
-    const { shade, profile } = this.picture;
-    if (profile && !halo) return `rgba(128,134,142,${Math.min(1, 2 * opacity)})`; // on light or dark paper
+    const { shade } = this.painting;
+    if (!shade && !halo) return `rgba(128,134,142,${Math.min(1, 2 * opacity)})`; // on light or dark paper
     const light = Boolean(shade && shade.map < 2) !== halo;
     return light ? `rgba(255,255,255,${opacity})` : `rgba(15,18,22,${opacity})`;
   }
 
-  /** @param {State} s */
+  /** @param {Display} s */
   draw(s) {
     const pen = fit(this.canvas);
     this.drawAll(pen, s, true);
-    if (s.picked && this.canvas.clientWidth < NARROW) this.drawTag(pen, s);
+    if (s.state.point && this.canvas.clientWidth < NARROW) this.drawTag(pen, s);
+    const { view: v, mode, output } = s, [x, y] = namesOf(s);
+    const [q0, q1, a0, a1] = [v.q0, v.q1, v.a0, v.a1].map(end => this.solver.label(end));
+    this.canvas.setAttribute("aria-label",
+      `${output.name} over ${x} from ${q0} to ${q1}${mode === "curve" ? "" : ` and ${y} from ${a0} to ${a1}`}`);
   }
 
   /** The chart for a paper or a talk: with its title, on white, twice as fine.
-   * @param {State} s @param {string} equation */
+   * @param {Display} s @param {string} equation */
   print(s, equation) {
     const w = this.canvas.clientWidth, h = this.canvas.clientHeight, out = sheet(2 * w, 2 * (h + HEAD));
     const pen = /** @type {Pen} */ (out.getContext("2d")), colours = inks(false);
@@ -83,54 +91,72 @@ export class Chart {
     return out;
   }
 
-  /** @param {Pen} pen @param {State} s @param {boolean} screen */
+  /** @param {Pen} pen @param {Display} s @param {boolean} screen */
   drawAll(pen, s, screen) {
-    const { box, solver } = this, v = s.view, { ink, mark } = inks(screen), { profile } = this.picture;
+    this.painting.update(s);
+    const { ys, levels, bar } = this.layOut(pen, s), { box, solver, painting: { shade, survey } } = this;
+    const { ink } = inks(screen), across = { kind: s.log.q ? 1 : 0, lo: s.view.q0, hi: s.view.q1 };
+    this.drawInside(pen, s, screen);
+    drawFrame(pen, box, ticksAcross(pen, solver, across, box.w), ys, ink);
+    this.drawLabels(pen, s, screen);
+    if (levels && shade && survey)
+      drawBar(pen, solver, bar, levels,
+        { name: s.output.name, hasLower: survey.low < shade.lo, hasHigher: survey.high > shade.hi, ink });
+  }
+
+  /** All that lies within the frame.
+   * @param {Pen} pen @param {Display} s @param {boolean} screen */
+  drawInside(pen, s, screen) {
+    const { box } = this, x = (/** @type {number} */ q) => this.x(s, q);
     pen.save();
     pen.beginPath();
     pen.rect(box.x, box.y, box.w, box.h);
     pen.clip();
-    if (s.mode !== "curve") this.drawPicture(pen, s);
-    else if (profile) drawProfile(pen, profile, mark, q => this.x(s, q), a => this.y(s, a));
+    if (s.raster) this.drawPicture(pen, s, s.raster.wish.view);
+    if (s.profile) {
+      drawGaps(pen, s.profile, this.solver.palette, x, box);
+      drawProfile(pen, s.profile, inks(screen).mark, x, a => this.y(s, a));
+    }
     if (s.edges) this.drawEdges(pen, s, s.edges);
     if (s.slope !== null) this.drawLine(pen, s, s.slope);
-    if (s.kept || screen) this.drawPoint(pen, s);
-    if (s.frame) {
-      pen.strokeStyle = this.over(0.9);
-      pen.strokeRect(s.frame.x + 0.5, s.frame.y + 0.5, s.frame.w, s.frame.h);
-    }
+    if (s.state.isPinned || screen) this.drawPoint(pen, s);
+    if (s.state.box && screen) this.drawBox(pen, s, s.state.box);
     pen.restore();
-    const xs = solver.ticks({ kind: s.log.q ? 1 : 0, lo: v.q0, hi: v.q1 }, Math.max(3, box.w / 90));
-    const ys = solver.ticks({ kind: s.log.a ? 1 : 0, lo: v.a0, hi: v.a1 }, Math.max(3, box.h / 65));
-    drawFrame(pen, box, xs, ys, ink);
-    this.drawLabels(pen, s, screen);
   }
 
-  /** The names of the axes, the legend and the colour bar.
-   * @param {Pen} pen @param {State} s @param {boolean} screen */
+  /** The box to zoom to. Without a height, it has that of the chart.
+   * @param {Pen} pen @param {Display} s @param {View} v */
+  drawBox(pen, s, v) {
+    const { a0, a1 } = isNaN(v.a0) ? s.view : v, x = this.x(s, v.q0), y = this.y(s, a0);
+    pen.beginPath();
+    pen.rect(x, y, this.x(s, v.q1) - x, this.y(s, a1) - y);
+    this.strokeOver(pen, 1);
+  }
+
+  /** The names of the axes, and the legend.
+   * @param {Pen} pen @param {Display} s @param {boolean} screen */
   drawLabels(pen, s, screen) {
-    const { box, solver } = this, { ink, soft } = inks(screen), { shade } = this.picture, [x, y] = namesOf(s);
-    const right = box.x + box.w, bottom = box.y + box.h, legend = legendOf(s, this.picture);
+    const { box, solver } = this, { ink, soft } = inks(screen), [x, y] = namesOf(s);
+    const right = box.x + box.w, bottom = box.y + box.h, legend = legendOf(s, this.painting, solver.palette);
     pen.fillStyle = ink;
     const width = drawName(pen, solver.typeset(x), box.x + box.w / 2, bottom + 39, 0.5);
     drawName(pen, solver.typeset(y), box.x - 9, box.y - 11, 1);
     if (this.canvas.clientWidth < NARROW) drawLegend(pen, legend, right, bottom + 55, right - 2, soft);
     else drawLegend(pen, legend, right, bottom + 36, (box.w - width) / 2 - 16, soft);
-    if (shade && shade.criterion !== CRITERION.FLAG) this.drawBar(pen, shade, s.facts.outputs[s.output], ink);
   }
 
   /** The point's coordinates and value, beside the point: on a phone the table of values is off screen.
-   * @param {Pen} pen @param {State} s */
+   * @param {Pen} pen @param {Display} s */
   drawTag(pen, s) {
     const { box } = this, { ink, paper } = inks(true), LINE = 15, GAP = 12, PADDING = 5;
-    const shown = [...namesOf(s), s.facts.outputs[s.output]];
-    const lines = rowsOf(s, this.solver, box).filter(([name]) => shown.includes(name))
+    const shown = [...namesOf(s), s.output.name];
+    const lines = rowsOf(s, this.solver).filter(([name]) => shown.includes(name))
       .map(([name, value, error]) => `${name} = ${value} ${error}`);
     if (!lines.length) return;
     pen.font = FONT;
     const w = Math.max(...lines.map(line => pen.measureText(line).width)) + 2 * PADDING;
     const h = lines.length * LINE + 2 * PADDING, [x, at] = this.placeOfPoint(s);
-    const y = Math.max(box.y, Math.min(box.y + box.h, at || 0));
+    const y = Math.max(box.y, Math.min(box.y + box.h, at));
     const left = Math.max(0, Math.min(x - w / 2, this.canvas.clientWidth - w));
     const top = y - GAP - h < box.y ? y + GAP : y - GAP - h;
     pen.fillStyle = paper;
@@ -144,23 +170,20 @@ export class Chart {
   }
 
   /** The last picture, wherever it now belongs.
-   * @param {Pen} pen @param {State} s */
-  drawPicture(pen, s) {
-    const { canvas, view: v } = this.picture;
-    pen.fillStyle = "#e4e4e4";
-    pen.fillRect(this.box.x, this.box.y, this.box.w, this.box.h);
-    if (!canvas || !v) return;
+   * @param {Pen} pen @param {Display} s @param {View} v where it was solved */
+  drawPicture(pen, s, v) {
+    const { canvases, survey } = this.painting;
     const PART = 16; // of a pixel: a picture in its place is copied, not interpolated
     const [x0, x1, y0, y1] = [this.x(s, v.q0), this.x(s, v.q1), this.y(s, v.a1), this.y(s, v.a0)]
       .map(at => Math.round(at * PART) / PART);
-    if (this.picture.unreliable) { // these values are transparent
+    if (survey && survey.occurs[MARK.UNRELIABLE]) { // these values are transparent
       pen.fillStyle = stipple(pen);
       pen.fillRect(x0, y0, x1 - x0, y1 - y0);
     }
-    pen.drawImage(canvas, x0, y0, x1 - x0, y1 - y0);
+    for (const canvas of canvases) pen.drawImage(canvas, x0, y0, x1 - x0, y1 - y0);
   }
 
-  /** @param {Pen} pen @param {State} s @param {Edges} edges */
+  /** @param {Pen} pen @param {Display} s @param {Edges} edges */
   drawEdges(pen, s, edges) {
     pen.lineJoin = "round";
     pen.beginPath();
@@ -187,7 +210,7 @@ export class Chart {
 
   /** a_3, b_3 where the lines leave the chart on the right, as far as there is room.
    * @param {Pen} pen
-   * @param {State} s @param {Edges} edges */
+   * @param {Display} s @param {Edges} edges */
   nameEdges(pen, s, edges) {
     const { box } = this, last = edges.q.length - 1 - edges.q.slice().reverse().findIndex(q => q <= s.view.q1);
     /** @type {number[]} */
@@ -212,7 +235,7 @@ export class Chart {
     }
   }
 
-  /** @param {Pen} pen @param {State} s @param {number} slope */
+  /** @param {Pen} pen @param {Display} s @param {number} slope */
   drawLine(pen, s, slope) {
     pen.setLineDash([7, 5]);
     pen.beginPath();
@@ -225,17 +248,17 @@ export class Chart {
     pen.setLineDash([]);
   }
 
-  /** The point in pixels. On a curve it has the height of its value.
-   * @param {State} s */
+  /** The point in pixels. On a curve it has the height of its value, if it has one.
+   * @param {Display} s */
   placeOfPoint(s) {
-    const height = s.mode === "curve" && s.answer ? s.answer.values[s.output].value : s.point.a;
-    return [this.x(s, s.point.q), this.y(s, height)];
+    const height = s.mode === "curve" && s.answer ? s.answer.values[s.output.name].value : s.point.a;
+    return [this.x(s, s.point.q), isNaN(height) ? this.box.y + this.box.h / 2 : this.y(s, height)];
   }
 
-  /** @param {Pen} pen @param {State} s */
+  /** @param {Pen} pen @param {Display} s */
   drawPoint(pen, s) {
     const { box } = this, [x, y] = this.placeOfPoint(s);
-    if (s.kept) {
+    if (s.state.isPinned) {
       for (const [colour, width] of /** @type {[string, number][]} */ ([["#fff", 4], ["#14171b", 1.8]])) {
         pen.strokeStyle = colour;
         pen.lineWidth = width;
@@ -252,35 +275,6 @@ export class Chart {
     pen.lineTo(box.x + box.w, Math.round(y) + 0.5);
     pen.moveTo(Math.round(x) + 0.5, box.y);
     pen.lineTo(Math.round(x) + 0.5, box.y + box.h);
-    pen.stroke();
-  }
-
-  /** The part of the colours that is in use.
-   * @param {Pen} pen @param {Shade} shade
-   * @param {string} name of the output @param {string} ink */
-  drawBar(pen, shade, name, ink) {
-    const { box, solver } = this, x = box.x + box.w + (box.w < 380 ? 8 : 18), width = 13, count = Math.round(box.h);
-    if (shade !== this.shade) solver.colours(shade);
-    this.shade = shade;
-    const strip = sheet(1, count), pixels = new Uint32Array(solver.bar(count).buffer).reverse();
-    const image = new ImageData(new Uint8ClampedArray(pixels.buffer), 1, count);
-    /** @type {Pen} */ (strip.getContext("2d")).putImageData(image, 0, 0);
-    pen.drawImage(strip, x, box.y, width, box.h);
-    pen.strokeStyle = pen.fillStyle = ink;
-    pen.lineWidth = 1;
-    pen.strokeRect(x - 0.5, box.y - 0.5, width + 1, box.h + 1);
-    drawName(pen, solver.typeset(name), x, box.y - 11, 0);
-    pen.font = FONT;
-    pen.textAlign = "left";
-    pen.textBaseline = "middle";
-    pen.beginPath();
-    const scale = { kind: shade.kind, lo: shade.low, hi: shade.high, linear: shade.linear };
-    for (const tick of solver.ticks(scale, box.h / 55)) {
-      const y = Math.round(box.y + (1 - tick.at) * box.h) - 0.5;
-      pen.moveTo(x + width + 1, y);
-      pen.lineTo(x + width + (tick.label ? 6 : 4), y);
-      pen.fillText(tick.label, x + width + 9, y, this.canvas.clientWidth - x - width - 10);
-    }
     pen.stroke();
   }
 }

@@ -1,286 +1,238 @@
-import { remember } from "./address.js";
-import { isFine, partOf, placeOf } from "./axis.js";
+import { recall, remember } from "./address.js";
+import { isFine, partOf } from "./axis.js";
 import { Below } from "./below.js";
 import { Chart } from "./chart.js";
-import { newest, Stopped } from "./crew.js";
+import { showControls } from "./controls.js";
 import { Equation } from "./equation.js";
-import { equationOf, formulasOf, isLog, jobOfView } from "./job.js";
-import { confine, homeOf, modeOf, namesOf } from "./mode.js";
-import { rounded } from "./numbers.js";
+import { withEdits } from "./formulas.js";
+import { roundedTo } from "./numbers.js";
 import { Picture } from "./picture.js";
-import { rangeOf } from "./profile.js";
-import { askCurve, askEdges, askOutputs, askScan, reaches } from "./questions.js";
-import { $, say, sentence, tellPicture, tellPoint } from "./readout.js";
+import { isSame, Query } from "./query.js";
+import { askAnswer, askCurve, askEdges, askScan, reaches } from "./questions.js";
+import { $, tellPicture, tellPoint } from "./readout.js";
+import { initialState, placesOf, pointAt, sceneOf } from "./scene.js";
 import { Trail } from "./trail.js";
 
-const REST = 500; // ms after the last move until it is noted and told
+const PAUSE = 300; // ms without a change until typed text is checked, or the address written
 
-/** @param {Job} job @param {Facts} facts @returns {State} */
-function begin(job, facts) {
-  const mode = modeOf(job, facts, 0), home = homeOf(facts, mode), log = { q: isLog(job, 0), a: isLog(job, 1) };
-  const { q0: q, a0: a } = partOf(home, log, 0.68, 1, 0.42, 1); // a point to begin with
-  return {
-    job, facts, mode, fitted: true, home, view: { ...home }, log, output: 0, map: -1, scale: -1, point: { q, a },
-    kept: false, picked: false, answer: null, curve: null, slope: null, scan: null, edges: null, frame: null,
-    projection: { variable: "", against: "t", tail: facts.sections[0] ? 0.05 : 1 }, // a section omits the transient
-  };
+/** The job after edits, if the solver accepts it.
+ * @param {Hand} checker @param {Job} given @param {Edits} edits @returns {Promise<Model>} */
+export async function askModel(checker, given, edits) {
+  const job = withEdits(given, edits);
+  return { edits, job, facts: await checker.call("describe", JSON.stringify(job)) };
 }
 
-/** Changes the state as its reader wishes, and has it solved and drawn. */
+/** Holds the state. Data flow one way: an action calls `change`, which derives the scene and the questions to the
+ * solvers from the new state. `draw` then shows the scene with the answers, and never changes the state. */
 export class Explorer {
-  /** @param {Job} job @param {Facts} facts @param {Solver} solver @param {Hand} clerk @param {Hand[]} hands */
-  constructor(job, facts, solver, clerk, hands) {
-    const fail = (/** @type {Error} */ e) => { if (!(e instanceof Stopped)) say(e.message); };
-    this.state = begin(job, facts);
-    this.given = job;
+  /** @param {Given} given @param {Model} model the job to begin with @param {Solver} solver
+   * @param {Hand[]} workers one checks edits, one answers for single points, and the others solve pictures */
+  constructor(given, model, solver, [checker, clerk, ...hands]) {
+    const update = () => this.update();
+    this.given = given;
     this.solver = solver;
-    this.clerk = clerk;
+    /** @type {State} */
+    this.state = { ...initialState(model), ...recall() };
+    this.scene = sceneOf(this.state, null);
     this.trail = new Trail();
-    this.boxes = false; // a drag draws a box
-    this.drawing = false;
-    this.noting = this.telling = 0; // timers
-    this.picture = new Picture(hands, () => { this.fitCurve(); this.draw(); }, fail);
-    this.chart = new Chart($("chart").firstElementChild, solver, this.picture);
+    this.typing = this.noting = this.drawing = 0; // timers, or 0
+    /** @type {Query<Edits, Model>} */
+    this.check = new Query(checker, (hand, edits) => askModel(hand, given.job, edits),
+      () => this.change({ model: this.check.answer || this.state.model }));
+    this.answer = new Query(clerk, askAnswer, update);
+    this.curve = new Query(clerk, askCurve, update);
+    this.scan = new Query(clerk, askScan, update);
+    this.edges = new Query(clerk, askEdges, update);
+    this.picture = new Picture(hands, update);
+    this.chart = new Chart($("chart").firstElementChild, solver);
     this.below = new Below($("below").firstElementChild, solver, this.chart);
-    this.change = newest(next => this.take(next), fail);
-    this.equation = new Equation(this.change, job);
-    this.askPoint = newest(() => this.answerPoint(), fail, () => this.clerk.restart());
-    this.askEdges = newest(() => this.answerEdges(), fail);
-    this.askScan = newest(() => this.answerScan(), fail);
-    this.project(this.state.projection);
+    this.equation = new Equation(this);
+    this.update();
   }
 
-  // ---- solving
+  // ---- from the state to the screen
 
-  /** The view, the output or the size has changed. */
-  solve() {
-    const { job, view, facts, mode, log, output, map, scale } = this.state;
-    this.picture.show({ job, facts, mode, log, view, output: facts.outputs[output], map, scale, ...this.chart.size });
-    if (!reaches(this.state.edges, this.state)) this.askEdges();
-    if (this.state.slope !== null) this.askScan();
-    this.draw();
+  /** The only function that changes the state.
+   * @param {Partial<State>} part */
+  change(part) {
+    this.state = { ...this.state, ...part };
     clearTimeout(this.noting);
-    this.noting = window.setTimeout(() => this.note(), REST);
+    this.noting = window.setTimeout(() => this.note(), PAUSE); // browsers limit how often an address may change
+    this.update();
   }
 
-  /** Selects the output to show. With one parameter, the vertical axis depends on the output.
-   * @param {number} output */
-  select(output) {
-    const s = this.state;
-    s.output = output;
-    if (s.mode === "map") return;
-    s.mode = modeOf(s.job, s.facts, output);
-    s.home = homeOf(s.facts, s.mode);
-    s.view = { ...s.view, a0: s.home.a0, a1: s.home.a1 };
-    s.point = { ...s.point, a: (s.home.a0 + s.home.a1) / 2 };
-    s.fitted = true;
-    this.trail.views = [];
-  }
-
-  /** Selects what is drawn of the solution, and updates the menus. An edit may have removed a variable.
-   * @param {Projection} wanted */
-  project(wanted) {
-    const { variables, variable: usual } = this.state.facts, { tail } = wanted;
-    const variable = variables.includes(wanted.variable) ? wanted.variable : variables[usual];
-    const others = ["t", ...variables.filter(name => name !== variable)];
-    const against = others.includes(wanted.against) ? wanted.against : "t";
-    this.state.projection = { variable, against, tail };
-    $("variable").replaceChildren(...variables.map(name => new Option(name, name, false, name === variable)));
-    $("against").replaceChildren(...others.map(name => new Option(name, name, false, name === against)));
-    $("tail").value = String(tail);
-    $("charts").classList.toggle("portrait", against !== "t");
-  }
-
-  /** Fits the vertical axis to a curve, unless the reader has moved the view. */
-  fitCurve() {
-    const s = this.state, { profile } = this.picture;
-    if (s.mode !== "curve" || !s.fitted || !profile || profile.output !== s.facts.outputs[s.output]) return;
-    s.home = { ...s.home, ...rangeOf(profile) };
-    s.view = { ...s.view, a0: s.home.a0, a1: s.home.a1 };
-  }
-
-  /** The address and the name of the chart say what is in view. */
   note() {
-    const { view: v, facts, output, mode, fitted } = this.state, [x, y] = namesOf(this.state);
-    const name = facts.outputs[output];
-    const [q0, q1, a0, a1] = [v.q0, v.q1, v.a0, v.a1].map(end => this.solver.label(end));
-    remember(mode === "curve" && fitted ? null : v, name, this.changedFormulas());
-    this.chart.canvas.setAttribute("aria-label",
-      `${name} over ${x} from ${q0} to ${q1}${mode === "curve" ? "" : ` and ${y} from ${a0} to ${a1}`}`);
+    clearTimeout(this.noting);
+    this.noting = 0;
+    remember(this.state);
   }
 
-  /** By their paths. */
-  changedFormulas() {
-    const { job } = this.state;
-    const given = Object.fromEntries(formulasOf(this.given).map(({ path, text }) => [path, text]));
-    return Object.fromEntries(formulasOf(job).filter(({ path, text }) => text !== given[path])
-      .map(({ path, text }) => [path, text]));
+  /** Derives everything from the state. A solver works only if its question has changed. */
+  update() {
+    const s = this.scene = sceneOf(this.state, this.picture.profile);
+    const { job, facts, output, mode, log, view, point, projection, slope } = s;
+    showControls(this.state, s, this.trail); // it may hide the panel below, and so change the chart's size
+    this.equation.show();
+    const solved = mode === "curve" ? { ...view, a0: 0, a1: 1 } : view; // a curve has no second axis to solve
+    const wish = { job, facts, output, mode, log, view: solved, ...this.chart.size };
+    if (!this.typing) this.check.want(this.state.edits);
+    this.picture.want(wish);
+    this.answer.want({ job, facts, mode, point });
+    this.curve.want(facts.hasSpan && slope === null
+      ? { job, facts, point: mode === "map" ? point : { q: point.q, a: NaN }, projection } : null);
+    this.scan.want(slope === null ? null : { ...wish, slope });
+    if (!reaches(this.edges.answer, s))
+      this.edges.want(facts.edges && mode === "map" ? { job, facts, view, log, width: this.chart.room.w } : null);
+    this.drawing = this.drawing || requestAnimationFrame(() => this.draw());
   }
 
-  /** Takes a job with another formula, if the solver does: then it returns true.
-   * @param {Job} job */
-  async take(job) {
-    try {
-      this.state.facts = await this.clerk.take(JSON.stringify(job));
-    } catch (e) {
-      if (!(e instanceof Stopped)) this.equation.mark(/** @type {any} */ (e));
-      return false;
-    }
-    this.equation.mark(null);
-    this.state.job = job;
-    this.state.edges = null;
-    this.project(this.state.projection);
-    if (this.state.mode !== modeOf(job, this.state.facts, this.state.output)) this.select(this.state.output);
-    this.state.view = confine(this.state, this.state.view);
-    this.solve();
-    this.askPoint();
-    return true;
+  /** The scene with the answers that belong to it. The picture and the point's answers may be those of the moment
+   * before, and the page then says that it is solving.
+   * @returns {Display} */
+  get display() {
+    const { scene: s, picture: { raster, finer, profile }, edges: { answer: edges }, answer: { answer } } = this;
+    const fits = (/** @type {{wish: Wish} | null} */ part) =>
+      part !== null && part.wish.mode === s.mode && part.wish.output.name === s.output.name;
+    return {
+      ...s, state: this.state,
+      raster: fits(raster) ? raster : null, finer: fits(finer) ? finer : null, profile: fits(profile) ? profile : null,
+      edges: edges && isSame(edges.job, s.job) ? edges : null,
+      answer: answer && answer.mode === s.mode ? answer : null,
+      curve: this.curve.wanted && this.curve.answer, scan: this.scan.wanted && this.scan.answer,
+    };
   }
 
-  async answerPoint() {
-    const s = this.state;
-    s.answer = await askOutputs(this.clerk, s);
-    tellPoint(s, this.solver, this.chart.box);
-    s.curve = await askCurve(this.clerk, s);
-    this.draw();
-  }
-
-  async answerEdges() {
-    const edges = await askEdges(this.clerk, this.state, this.chart.box.w).catch(() => null); // some have none
-    this.state.edges = edges;
-    this.draw();
-  }
-
-  async answerScan() {
-    const s = this.state, width = Math.round(this.chart.box.w);
-    const scan = s.slope === null ? null : await askScan(this.clerk, s, s.slope, width);
-    s.scan = scan;
-    this.draw();
-  }
-
-  /** Draws once before the screen is next refreshed. */
   draw() {
-    if (this.drawing) return;
-    this.drawing = true;
-    requestAnimationFrame(() => {
-      this.drawing = false;
-      this.chart.draw(this.state);
-      this.below.draw(this.state);
-      tellPicture(this.state, this.picture);
-      $("back").disabled = !this.trail.views.length;
-    });
+    const { display, picture, answer, curve, scan } = this, lower = scan.wanted ? scan : curve;
+    this.drawing = 0;
+    this.chart.draw(display);
+    this.below.draw(display, lower.wanted && lower.error);
+    tellPoint(display, this.solver, answer.error);
+    tellPicture(display, picture, this.chart.painting.shade, this.mistake !== null);
+    $("point").setAttribute("aria-busy", String(answer.isBusy));
+    $("below").setAttribute("aria-busy", String(lower.isBusy));
+  }
+
+  /** Resolves when a condition holds, and the state is drawn and in the address.
+   * @param {() => boolean} condition */
+  async until(condition) {
+    while (!condition() || this.drawing) await new Promise(requestAnimationFrame);
+    this.note();
+  }
+
+  /** Resolves when everything is solved. */
+  settled() {
+    const workers = [this.picture, this.check, this.answer, this.curve, this.scan, this.edges];
+    return this.until(() => !this.typing && !this.check.hand.isBusy && !workers.some(({ isBusy }) => isBusy));
+  }
+
+  /** Resolves when the chart shows the current job and view, if coarsely. */
+  seen() { return this.until(() => this.picture.seen === this.picture.wanted); }
+
+  // ---- editing
+
+  /** Why the solver has refused the text of the fields, or null. */
+  get mistake() { return this.check.error; }
+
+  /** Whether the job has all that has been typed. */
+  get isAccepted() { return isSame(this.state.edits, this.state.model.edits); }
+
+  /** @param {string} path of a formula @param {string} text */
+  edit(path, text) {
+    clearTimeout(this.typing);
+    this.typing = 0;
+    this.change({ edits: { ...this.state.edits, [path]: text } });
+  }
+
+  /** The same, but the solver waits for a pause: on the way to a formula there are others.
+   * @param {string} path @param {string} text */
+  type(path, text) {
+    clearTimeout(this.typing);
+    this.typing = window.setTimeout(() => this.edit(path, text), PAUSE);
+    this.change({ edits: { ...this.state.edits, [path]: text } });
+  }
+
+  /** Resolves when the solver has accepted or refused all that has been typed. */
+  async checked() {
+    clearTimeout(this.typing);
+    this.typing = 0;
+    this.update();
+    if (this.check.isBusy) await this.until(() => !this.check.isBusy);
+  }
+
+  /** Whether the solver would accept another text for a formula.
+   * @param {string} path @param {string} text */
+  accepts(path, text) {
+    const edits = { ...this.state.edits, [path]: text };
+    return askModel(this.check.hand, this.given.job, edits).then(() => true, () => false);
+  }
+
+  /** With one parameter, the vertical axis depends on the output, and starts anew.
+   * @param {string} output */
+  select(output) {
+    const { view: { q0, q1 }, point } = this.state;
+    if (this.scene.mode === "map") return this.change({ output });
+    this.trail.clear();
+    return this.change({ output, view: q0 === undefined ? {} : { q0, q1 }, point: point && { q: point.q, a: NaN } });
   }
 
   // ---- moving
 
-  /** @param {View} view @param {boolean} whole a step by itself, not part of a longer move */
+  /** @param {View | null} view null: the whole chart
+   * @param {boolean} whole a step by itself, not part of a longer move */
   look(view, whole) {
-    if (!isFine(view)) return;
+    if (view && !isFine(view)) return;
     this.trail.leave(this.state.view, performance.now(), whole);
-    this.state.view = confine(this.state, view);
-    this.state.fitted = false;
-    this.solve();
+    this.change({ view: view || {} });
   }
 
   /** To a part of the view, in places of its axes.
-   * @param {number} x0 @param {number} x1 @param {number} y0 @param {number} y1 @param {boolean} whole */
-  lookAt(x0, x1, y0, y1, whole) { this.look(partOf(this.state.view, this.state.log, x0, x1, y0, y1), whole); }
+   * @param {number} x0 @param {number} x1 @param {number} y0 @param {number} y1 */
+  lookAt(x0, x1, y0, y1) { this.look(partOf(this.scene.view, this.scene.log, x0, x1, y0, y1), false); }
 
   /** @param {number} x @param {number} y parts of the chart by which it moves */
-  pan(x, y) { this.lookAt(x, 1 + x, y, 1 + y, false); }
+  pan(x, y) { this.lookAt(x, 1 + x, y, 1 + y); }
 
   /** @param {number} factor @param {number} x @param {number} y the place that stays */
-  zoom(factor, x, y) { this.lookAt(x - x * factor, x + (1 - x) * factor, y - y * factor, y + (1 - y) * factor, false); }
+  zoom(factor, x, y) { this.lookAt(x - x * factor, x + (1 - x) * factor, y - y * factor, y + (1 - y) * factor); }
+
+  /** Zooms to the box that has been drawn. On a curve, keys draw no height, and the vertical axis then stays. */
+  zoomToBox() {
+    const { box } = this.state, { view } = this.scene;
+    this.change({ box: null, drawsBox: false });
+    if (!box) return;
+    const [q0, q1] = [box.q0, box.q1].sort((x, y) => x - y);
+    const [a0, a1] = (isNaN(box.a0) ? [view.a0, view.a1] : [box.a0, box.a1]).sort((x, y) => x - y);
+    this.look({ q0, q1, a0, a1 }, true);
+  }
 
   back() {
     const view = this.trail.back();
-    if (!view) return;
-    this.state.view = view;
-    this.state.fitted = false;
-    this.solve();
-  }
-
-  home() {
-    this.look({ ...this.state.home }, true);
-    this.state.fitted = true;
-  }
-
-  /** Whether a drag draws a box to zoom to.
-   * @param {boolean} on */
-  drawBoxes(on) {
-    this.boxes = on;
-    $("box").setAttribute("aria-pressed", String(on));
+    if (view) this.change({ view });
   }
 
   // ---- the point
 
-  /** Its places on the axes of the view.
-   * @returns {[number, number]} */
-  get place() {
-    const { view: v, log, point } = this.state;
-    return [placeOf(log.q, v.q0, v.q1, point.q), placeOf(log.a, v.a0, v.a1, point.a)];
-  }
-
-  /** @param {Point} point */
-  go(point) {
-    this.state.point = point;
-    this.state.picked = true;
-    this.askPoint();
-    this.draw();
-  }
-
-  /** Keeps a point, or lets the kept one go.
+  /** The slope of the line through a point, as text for its field.
    * @param {Point} point */
-  keep(point) {
-    this.state.kept = !this.state.kept;
-    this.go(point);
-    if (this.state.slope !== null && this.state.kept && point.q) this.scan(point.a / point.q);
+  slopeThrough({ q, a }) {
+    const DIGITS = 1e-4;
+    return q ? String(a && roundedTo(a / q, Math.abs(a / q) * DIGITS)) : this.state.slope || "1";
   }
 
-  /** Moves the point by parts of the chart, which follows where it leaves it.
+  /** Pins a point, and lays the line through it.
+   * @param {Point} point */
+  pin(point) {
+    this.change({ point, isPinned: true, ...this.state.isScanning && { slope: this.slopeThrough(point) } });
+  }
+
+  /** Moves the point by parts of the chart, which follows where the point leaves it. A box grows with the point.
    * @param {number} dx @param {number} dy */
   step(dx, dy) {
-    const [x, y] = this.place.map(at => Math.min(1, Math.max(0, at))), { view, log } = this.state;
-    const { q0: q, a0: a } = partOf(view, log, x + dx, 2, y + dy, 2);
+    const [x, y] = placesOf(this.scene, this.scene.point).map(at => Math.min(1, Math.max(0, at)));
+    const point = pointAt(this.scene, x + dx, y + dy), { box } = this.state;
     const isOut = (/** @type {number} */ at) => at > 1 || at < 0;
     if (isOut(x + dx) || isOut(y + dy)) this.pan(isOut(x + dx) ? dx : 0, isOut(y + dy) ? dy : 0);
-    this.state.kept = false;
-    this.go({ q, a });
-    this.announce();
-  }
-
-  /** Tells the point to those who do not see it, once the keys rest. */
-  announce() {
-    clearTimeout(this.telling);
-    this.telling = window.setTimeout(() => say(sentence(this.state)), REST);
-  }
-
-  /** Draws the line a = slope q and the output along it; null: none.
-   * @param {number | null} slope */
-  scan(slope) {
-    this.state.slope = slope;
-    this.askScan();
-    this.draw();
-  }
-
-  // ---- leaving the page
-
-  /** The job of what is in view, in numbers that people would write. */
-  job() {
-    const { job, view: v, facts, home, log } = this.state;
-    if (v.q0 === home.q0 && v.q1 === home.q1 && v.a0 === home.a0 && v.a1 === home.a1) return job;
-    const [q0, q1] = [v.q0, v.q1].map(q => rounded(q, v.q0, v.q1, log.q));
-    const [a0, a1] = [v.a0, v.a1].map(a => rounded(a, v.a0, v.a1, log.a));
-    return jobOfView(job, { q0, q1, a0, a1 }, facts);
-  }
-
-  /** The same as people write it. */
-  text() { return this.solver.format(JSON.stringify(this.job())); }
-
-  /** The chart as a picture of its own. */
-  print() {
-    const { job } = this.state;
-    const formulas = formulasOf(job).map(({ label, text }) => label ? `${label} = ${text}` : text);
-    return this.chart.print(this.state, [equationOf(job), ...formulas].join(",  "));
+    this.change({ point, isPinned: false, box: box && { ...box, q1: point.q, a1: point.a } });
   }
 }

@@ -13,6 +13,10 @@ export function inks(screen) {
   return { ink, paper, soft, mark };
 }
 
+/** A canvas that is not in the document.
+ * @param {number} w @param {number} h */
+export const sheet = (w, h) => Object.assign(document.createElement("canvas"), { width: w, height: h });
+
 /** Makes a canvas as fine as its screen, and empty. Returns its pen, in CSS pixels.
  * @param {HTMLCanvasElement} canvas */
 export function fit(canvas) {
@@ -51,11 +55,18 @@ export function drawName(pen, runs, x, y, align) {
   return width;
 }
 
-/** The width that the labels of a vertical axis need left of the frame.
+/** The width that the labels of a vertical axis need beside the frame.
  * @param {Pen} pen @param {Tick[]} ticks */
 export function marginOf(pen, ticks) {
   pen.font = FONT;
   return Math.ceil(Math.max(0, ...ticks.map(tick => pen.measureText(tick.label).width))) + 10;
+}
+
+/** The ticks of a horizontal axis: fewer if their labels are long.
+ * @param {Pen} pen @param {Solver} solver @param {Scale} scale @param {number} width */
+export function ticksAcross(pen, solver, scale, width) {
+  const SPACING = 90, ticks = solver.ticks(scale, width / SPACING), needed = 1.2 * marginOf(pen, ticks);
+  return needed > SPACING ? solver.ticks(scale, width / needed) : ticks;
 }
 
 /** @param {Pen} pen @param {Box} box @param {Tick[]} xs @param {Tick[]} ys @param {string} ink */

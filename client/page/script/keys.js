@@ -4,10 +4,11 @@
  * @property {(x: number, y: number) => void} step moves the point by parts of the chart
  * @property {(x: number, y: number) => void} shift moves the chart by parts of itself
  * @property {(factor: number) => void} zoom
- * @property {() => void} keep
+ * @property {() => void} confirm pins or releases the point, or zooms to the box
  * @property {() => void} back
  * @property {() => void} home
- * @property {() => void} box */
+ * @property {() => void} box begins a box at the point
+ * @property {() => void} cancel */
 
 /** @param {HTMLElement} chart @param {Steps} steps */
 export function listenToKeys(chart, steps) {
@@ -16,7 +17,8 @@ export function listenToKeys(chart, steps) {
   /** @type {Record<string, () => void>} */
   const others = {
     "+": () => steps.zoom(0.8), "=": () => steps.zoom(0.8), "-": () => steps.zoom(1.25),
-    Enter: steps.keep, " ": steps.keep, Backspace: steps.back, Home: steps.home, b: steps.box, B: steps.box,
+    Enter: steps.confirm, " ": steps.confirm, Backspace: steps.back, Home: steps.home,
+    b: steps.box, B: steps.box, Escape: steps.cancel,
   };
   chart.onkeydown = e => {
     const arrow = ARROWS[e.key], POINT = 0.01, CHART = 0.1;

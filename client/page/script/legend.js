@@ -1,9 +1,11 @@
-import { FONT } from "./frame.js";
+import { drawName, FONT, sheet } from "./frame.js";
+import { MARK, MISSING } from "./marks.js";
 import { CRITERION } from "./mode.js";
-import { sheet } from "./picture.js";
+import { DASHES } from "./profile.js";
 
-/** The legend below the chart. */
+/** The legend below the chart, and the colour bar beside it. */
 
+export const BAR_WIDTH = 13; // pixels
 const SQUARE = 11, LINE = 20, TEXT_GAP = 6, ENTRY_GAP = 14; // pixels
 
 /** The pattern that marks values with an infinite error.
@@ -18,33 +20,41 @@ export function stipple(pen) {
 }
 
 /** The entries for what the chart shows.
- * @param {State} s @param {Picture} picture @returns {LegendEntry[]} */
-export function legendOf(s, { shade, unreliable }) {
-  if (!shade) return [];
-  const unstable = shade.criterion === CRITERION.TRACE
-    ? [{ text: "unstable (−)", colour: shade.negative }, { text: "unstable (+)", colour: shade.unstable }]
-    : [{ text: "unstable", colour: shade.unstable }];
-  const stability = [{ text: "stable", colour: shade.stable }, ...unstable];
-  return [
-    ...shade.criterion ? stability : [],
-    ...s.edges && s.edges.curves.length ? [{ text: "stability boundary" }] : [],
-    ...unreliable ? [{ text: "infinite error", colour: "#e4e4e4", stippled: true }] : [],
+ * @param {Display} s @param {import("./painting.js").Painting} painting @param {Palette} palette
+ * @returns {LegendEntry[]} */
+export function legendOf({ profile, edges }, { shade, survey }, palette) {
+  const has = (/** @type {number} */ mark) => survey ? survey.occurs[mark] : profile && profile.marks.includes(mark);
+  const criterion = shade ? shade.criterion : 0, isTrace = criterion === CRITERION.TRACE;
+  const isUndecided = criterion === CRITERION.FLAG || criterion === CRITERION.GROWTH && has(MARK.UNDECIDED);
+  /** @type {[any, LegendEntry][]} each after its condition */
+  const entries = [
+    [criterion, { text: "stable", colour: palette.stable }],
+    [isUndecided, { text: "undecided", colour: palette.undecided }],
+    [isTrace, { text: "unstable (−)", colour: palette.negative }],
+    [criterion, { text: isTrace ? "unstable (+)" : "unstable", colour: palette.unstable }],
+    [profile && profile.unstable.includes(1), { text: "unstable", isDashed: true }],
+    [edges && edges.curves.length, { text: "stability boundary" }],
+    [has(MARK.UNRELIABLE), { text: "infinite error", colour: palette.noValue, isStippled: true }],
+    [has(MARK.NO_VALUE), { text: MISSING[MARK.NO_VALUE], colour: palette.noValue }],
+    [has(MARK.FAILED), { text: MISSING[MARK.FAILED], colour: palette.failed }],
   ];
+  return entries.filter(([applies]) => applies).map(([, entry]) => entry);
 }
 
 /** @param {Pen} pen @param {LegendEntry} entry */
 const widthOf = (pen, { text, colour }) => (colour ? SQUARE : LINE) + TEXT_GAP + pen.measureText(text).width;
 
 /** @param {Pen} pen @param {LegendEntry} entry @param {number} x @param {number} y @param {string} ink */
-function drawMark(pen, { colour, stippled }, x, y, ink) {
+function drawMark(pen, { colour, isStippled, isDashed }, x, y, ink) {
   const top = Math.round(y - SQUARE / 2);
   pen.fillStyle = pen.strokeStyle = ink;
   pen.lineWidth = 1;
   if (!colour) {
-    pen.fillRect(x, Math.round(y), LINE, 1);
+    const [dash, gap] = isDashed ? DASHES : [LINE, 0];
+    for (let at = 0; at < LINE; at += dash + gap) pen.fillRect(x + at, Math.round(y), dash, 1);
     return;
   }
-  pen.fillStyle = stippled ? stipple(pen) : colour;
+  pen.fillStyle = isStippled ? stipple(pen) : colour;
   pen.fillRect(x, top, SQUARE, SQUARE);
   pen.strokeRect(x + 0.5, top + 0.5, SQUARE - 1, SQUARE - 1);
 }
@@ -69,4 +79,36 @@ export function drawLegend(pen, entries, right, y, room, ink) {
     x += widthOf(pen, entry) + ENTRY_GAP;
   }
   pen.restore();
+}
+
+/** Draws the colours that the solver has chosen last. A triangle at an end says that there are values beyond it.
+ * @param {Pen} pen @param {Solver} solver @param {Box} bar @param {Tick[]} ticks
+ * @param {{name: string, hasLower: boolean, hasHigher: boolean, ink: string}} look */
+export function drawBar(pen, solver, { x, y, w, h }, ticks, { name, hasLower, hasHigher, ink }) {
+  const TIP = 7, strip = sheet(1, h), pixels = new Uint32Array(solver.bar(h).buffer).reverse();
+  const bytes = new Uint8ClampedArray(pixels.buffer);
+  /** @type {Pen} */ (strip.getContext("2d")).putImageData(new ImageData(bytes, 1, h), 0, 0);
+  pen.drawImage(strip, x, y, w, h);
+  pen.strokeStyle = ink;
+  pen.lineWidth = 1;
+  pen.strokeRect(x - 0.5, y - 0.5, w + 1, h + 1);
+  for (const [row, tip] of [...hasHigher ? [[0, -TIP]] : [], ...hasLower ? [[h - 1, TIP]] : []]) {
+    const base = y + row + 0.5 + Math.sign(tip), triangle = new Path2D(`M${x} ${base} h${w} l${-w / 2} ${tip} z`);
+    pen.fillStyle = `rgb(${bytes.slice(4 * row, 4 * row + 3).join()})`;
+    pen.fill(triangle);
+    pen.stroke(triangle);
+  }
+  pen.fillStyle = ink;
+  drawName(pen, solver.typeset(name), x, y - 11, 0);
+  pen.font = FONT;
+  pen.textAlign = "left";
+  pen.textBaseline = "middle";
+  pen.beginPath();
+  for (const tick of ticks) {
+    const height = Math.round(y + (1 - tick.at) * h) - 0.5;
+    pen.moveTo(x + w + 1, height);
+    pen.lineTo(x + w + (tick.label ? 6 : 4), height);
+    pen.fillText(tick.label, x + w + 9, height);
+  }
+  pen.stroke();
 }

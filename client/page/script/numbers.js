@@ -1,4 +1,4 @@
-/** How numbers are written: by the solver's code, to as many digits as are known. */
+/** How numbers are written and rounded. A value has as many digits as are known, and a coordinate is exact. */
 
 /** @param {Solver} solver @param {number} error */
 export function errorText(solver, error) {
@@ -6,19 +6,18 @@ export function errorText(solver, error) {
   return error > 0 ? `± ${solver.label(10 ** Math.ceil(Math.log10(error)))}` : "exact";
 }
 
-/** What can be told apart on an axis of so many steps.
- * @param {number} value @param {number} lo @param {number} hi @param {boolean} log @param {number} steps */
-const unit = (value, lo, hi, log, steps) => Math.abs(log ? value * Math.log(hi / lo) : hi - lo) / steps;
+/** The shortest text that is read back as the same number.
+ * @param {number} value */
+export const exactText = value => String(value).replace(/^-/, "−");
 
-/** A coordinate to a tenth of a pixel.
- * @param {Solver} solver @param {number} value @param {number} lo @param {number} hi @param {boolean} log
- * @param {number} pixels */
-export const placeText = (solver, value, lo, hi, log, pixels) =>
-  solver.number(value, unit(value, lo, hi, log, 10 * pixels));
-
-/** The same for a job, without the digits that nobody meant.
- * @param {number} value @param {number} lo @param {number} hi @param {boolean} log */
-export function rounded(value, lo, hi, log) {
-  const digit = 10 ** Math.floor(Math.log10(unit(value, lo, hi, log, 20000)));
+/** The nearest multiple of the largest power of ten that does not exceed `unit`.
+ * @param {number} value @param {number} unit */
+export function roundedTo(value, unit) {
+  const digit = 10 ** Math.floor(Math.log10(unit));
   return Number((Math.round(value / digit) * digit).toPrecision(15));
 }
+
+/** A value without the digits that an axis of so many steps does not tell apart.
+ * @param {number} value @param {number} lo @param {number} hi @param {boolean} log @param {number} steps */
+export const rounded = (value, lo, hi, log, steps) =>
+  roundedTo(value, Math.abs(log ? value * Math.log(hi / lo) : hi - lo) / steps);

@@ -1,6 +1,6 @@
 /** How a picture becomes finer. Steps are distances between solved points, in pixels. */
 
-export const DEAR = 0.002; // ms of a point: where it takes less, many are solved at once
+const DEAR = 0.002; // ms of a point: where it takes less, many are solved at once
 const HURRY = 8; // ms until something is to be seen while one moves
 const PATIENCE = 250; // ms for which a finer picture may be waited for in one go
 const COARSEST = 64;

@@ -8,7 +8,7 @@ const STILL = 4; // pixels that a click may wander
  * @property {(dx: number, dy: number) => void} pan
  * @property {(factor: number, x: number, y: number) => void} zoom
  * @property {(box: Box | null) => void} frame while a box is drawn
- * @property {(box: Box) => void} zoomTo
+ * @property {() => void} zoomToFrame
  * @property {(x: number, y: number) => void} point
  * @property {(x: number, y: number) => void} click
  * @property {() => boolean} boxes whether a drag draws a box */
@@ -60,10 +60,10 @@ export function listenToPointer(canvas, inside, moves) {
     if (canvas.parentElement) canvas.parentElement.classList.remove("drag");
     const box = corner && boxTo(corner, e);
     corner = null;
-    moves.frame(null);
-    if (e.type === "pointercancel") return;
-    if (way < STILL) moves.click(e.offsetX, e.offsetY);
-    else if (box && box.w > STILL && box.h > STILL) moves.zoomTo(box);
+    const isDone = e.type === "pointerup";
+    if (isDone && box && box.w > STILL && box.h > STILL) moves.zoomToFrame();
+    else moves.frame(null);
+    if (isDone && way < STILL) moves.click(e.offsetX, e.offsetY);
   };
   canvas.addEventListener("wheel", e => {
     if (!isInside(e)) return;

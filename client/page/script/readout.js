@@ -1,86 +1,99 @@
-import { CRITERION, namesOf } from "./mode.js";
-import { errorText, placeText } from "./numbers.js";
+import { markOf, MISSING } from "./marks.js";
+import { CRITERION, modeOf, namesOf } from "./mode.js";
+import { errorText, exactText } from "./numbers.js";
+
+/** The texts beside the chart. */
 
 /** @param {string} id @returns {any} */
 export const $ = id => document.getElementById(id);
 
-/** What the outputs say of stability; "" when none does.
- * @param {State} s @param {Answer} answer
- * @param {Solver} solver */
-function verdict(s, answer, solver) {
-  const [mu, trace, stable] = [CRITERION.GROWTH, CRITERION.TRACE, CRITERION.FLAG].map(kind => {
-    const k = s.facts.criteria.findIndex(criterion => criterion.kind === kind);
-    return k < 0 ? null : { ...answer.values[k], ...s.facts.criteria[k] };
-  });
-  if (mu && mu.value > 0) return `unstable: e-folding time ${solver.number(1 / mu.value, 0.005 / mu.value)}`;
-  if (trace && Math.abs(trace.value) > trace.level + trace.error || stable && stable.value < 0) return "unstable";
-  const inside = trace && Math.abs(trace.value) < trace.level - trace.error;
-  return mu && mu.value <= 0 || inside || stable && stable.value > 0 ? "stable: bounded for all time" : "";
+/** Sets a text only if it differs: a change would close an open menu, and repeat an alert.
+ * @param {HTMLElement} element @param {string} text */
+export function write(element, text) {
+  if (element.textContent !== text) element.textContent = text;
+}
+
+/** The values -1, 0 and 1 of the output `stable`. */
+const VERDICTS = ["unstable", "undecided", "stable"];
+
+/** The solver's verdict on stability in words; "" if it gives none.
+ * @param {Facts} facts @param {Answer} answer @param {Solver} solver */
+function verdictText(facts, { verdict, values }, solver) {
+  const growth = facts.outputs.find(({ criterion }) => criterion === CRITERION.GROWTH);
+  const mu = growth && values[growth.name];
+  if (verdict === 0) return "undecided: the error allows both stability and instability";
+  if (verdict < 0 && mu && mu.value > mu.error)
+    return `unstable: e-folding time ${solver.number(1 / mu.value, Math.max(0.005, mu.error / mu.value) / mu.value)}`;
+  return VERDICTS[verdict + 1] || "";
 }
 
 /** Name, value and error of the point's coordinates and outputs. The output `stable` has its meaning, not an error.
- * @param {State} s @param {Solver} solver @param {Box} box @returns {string[][]} */
-export function rowsOf(s, solver, box) {
-  const { answer, view: v } = s, [x, y] = namesOf(s), FLAGS = ["(unstable)", "(undecided)", "(stable)"];
+ * @param {Display} s @param {Solver} solver @returns {string[][]} */
+export function rowsOf(s, solver) {
+  const { answer, job, facts, mode } = s, [x, y] = namesOf(s);
   if (!answer) return [];
   return [
-    [x, placeText(solver, answer.q, v.q0, v.q1, s.log.q, box.w), ""],
-    ...s.mode === "curve" ? [] : [[y, placeText(solver, answer.a, v.a0, v.a1, s.log.a, box.h), ""]],
-    ...s.facts.outputs.map((name, k) => {
-      const { value, error } = answer.values[k], isFlag = s.facts.criteria[k].kind === CRITERION.FLAG;
-      if (answer.failed) return [name, "no solution", ""];
-      return [name, solver.number(value, error), isFlag ? FLAGS[value + 1] : errorText(solver, error)];
+    [x, exactText(answer.q), ""],
+    ...mode === "curve" ? [] : [[y, exactText(answer.a), ""]],
+    ...facts.outputs.map(output => {
+      const { value, error, status } = answer.values[output.name];
+      if (isNaN(value)) return [output.name, MISSING[markOf(value, status)], ""];
+      const isLast = output.length > 1 && !(mode === "series" && modeOf(job, facts, output) === "series");
+      const note = output.criterion === CRITERION.FLAG ? `(${VERDICTS[value + 1]})` : errorText(solver, error);
+      return [output.name, solver.number(value, error), isLast ? `${note}, last value` : note];
     }),
   ];
 }
 
+/** Each cause once, after the names of the outputs that have it.
+ * @param {Display} s */
+function causesOf({ answer, facts }) {
+  const causes = facts.outputs.map(({ name }) => answer ? answer.values[name].cause : "");
+  return [...new Set(causes)].filter(Boolean).map(cause =>
+    `${facts.outputs.filter((_, k) => causes[k] === cause).map(({ name }) => name).join(", ")}: ${cause}`);
+}
+
 /** The point with its outputs, as a table.
- * @param {State} s @param {Solver} solver @param {Box} box */
-export function tellPoint(s, solver, box) {
-  const { answer } = s, rows = rowsOf(s, solver, box);
-  if (!answer) return;
-  $("values").replaceChildren(...rows.map(([name, value, error]) => {
-    const row = document.createElement("tr"), cells = [name, value].map(text => {
-      const cell = document.createElement("td");
-      cell.textContent = text;
-      return cell;
-    });
-    const small = document.createElement("small");
-    small.textContent = error;
-    cells[1].append(" ", small);
-    row.append(...cells);
-    return row;
-  }));
-  const words = verdict(s, answer, solver);
-  $("verdict").hidden = !words;
-  $("verdict").textContent = words;
-  $("verdict").classList.toggle("unstable", words.startsWith("unstable"));
+ * @param {Display} s @param {Solver} solver @param {Error | null} error why there is no answer */
+export function tellPoint(s, solver, error) {
+  const table = $("values"), rows = rowsOf(s, solver);
+  while (table.rows.length > rows.length) table.deleteRow(-1);
+  while (table.rows.length < rows.length) {
+    const row = table.insertRow();
+    row.insertCell();
+    row.insertCell().append(document.createElement("span"), " ", document.createElement("small"));
+  }
+  rows.forEach((texts, k) => {
+    const [name, cell] = table.rows[k].cells;
+    [name, ...cell.children].forEach((element, i) => write(element, texts[i]));
+  });
+  write($("cause"), error ? error.message : causesOf(s).join("\n"));
+  const words = s.answer ? verdictText(s.facts, s.answer, solver) : "";
+  write($("verdict"), words);
+  $("verdict").className = words.split(":")[0];
 }
 
 /** The same in a sentence, for those who hear it.
- * @param {State} s */
-export function sentence(s) {
+ * @param {State} state */
+export function sentence({ isPinned }) {
   const cells = [...$("values").rows].map(row => `${row.cells[0].textContent} ${row.cells[1].firstChild.textContent}`);
-  const words = $("verdict").hidden ? "" : `, ${$("verdict").textContent.split(":")[0]}`;
-  return `${s.kept ? "kept: " : ""}${cells.join(", ")}${words}`;
+  return `${isPinned ? "pinned: " : ""}${[...cells, $("verdict").className].filter(Boolean).join(", ")}`;
 }
 
-/** Shows whether the solver is working, and what the automatic choices of the menus are.
- * @param {State} s @param {Picture} picture */
-export function tellPicture(s, { busy, shade, clock: { fine, w, h } }) {
-  const write = (/** @type {HTMLElement} */ element, /** @type {string} */ text) => {
-    if (element.textContent !== text) element.textContent = text; // a change would close an open menu
-  };
-  $("busy").hidden = !busy;
-  $("chart").setAttribute("aria-busy", String(busy));
+/** Shows whether the chart is the one that the fields describe, and what the automatic choices of the menus are.
+ * @param {Display} s @param {import("./picture.js").Picture} picture @param {Shade | null} shade
+ * @param {boolean} hasMistake */
+export function tellPicture({ state }, { isBusy, failure, clock: { fine, w, h } }, shade, hasMistake) {
+  const notice = hasMistake ? "showing the last valid job" : failure;
+  write($("notice"), notice);
+  $("busy").hidden = !isBusy || notice !== "";
+  $("chart").setAttribute("aria-busy", String(isBusy));
   write($("cost"), fine ? `${h > 1 ? `${w} × ${h}` : w} points in ${Math.round(fine)} ms` : "");
-  for (const id of ["map", "scale"]) $(id).parentElement.hidden = s.mode === "curve";
-  $("line").hidden = s.mode !== "map";
   if (!shade) return;
   const map = ["viridis", "cividis", "blues-reds", "stability", "chaos"][shade.map];
   const scale = shade.kind ? "log" : "linear";
-  write($("map").options[0], s.map < 0 ? `automatic (${map})` : "automatic");
-  write($("scale").options[0], s.scale < 0 ? `automatic (${scale})` : "automatic");
+  write($("map").options[0], state.map < 0 ? `automatic (${map})` : "automatic");
+  write($("scale").options[0], state.scale < 0 ? `automatic (${scale})` : "automatic");
 }
 
 let hush = 0;

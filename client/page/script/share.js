@@ -1,4 +1,5 @@
-import { commandOf, fileName } from "./job.js";
+import { formulasOf } from "./formulas.js";
+import { commandOf, fileName, jobOfView } from "./job.js";
 import { say } from "./readout.js";
 
 /** What leaves the page: the picture, the job of what is in view, the command line that solves it. */
@@ -31,21 +32,40 @@ async function copyText(text, what, name) {
   }
 }
 
-/** @param {Job} job @param {string} text the same */
-export const copyJob = (job, text) => copyText(text, "job", `${fileName(job)}.json`);
+/** The job of what is in view, and its text. Nothing leaves the page while a field has a mistake.
+ * @param {Explorer} page */
+export async function jobToShare(page) {
+  await page.checked();
+  if (page.mistake) throw new Error("a field has a mistake; correct it first");
+  const job = jobOfView(page.scene);
+  return { job, text: page.solver.format(JSON.stringify(job)) };
+}
 
-/** @param {Job} job @param {string} text the same */
-export const copyCommand = (job, text) => copyText(commandOf(job, text), "command", `${fileName(job)}.sh`);
+/** The chart of the job, with its formulas in the title.
+ * @param {Explorer} page @param {Job} job */
+async function pictureOf(page, job) {
+  await page.seen();
+  const formulas = formulasOf(job).map(({ label, text }) => label ? `${label} = ${text}` : text);
+  return pngOf(page.chart.print(page.display, formulas.join(",  ")));
+}
 
-/** @param {HTMLCanvasElement} canvas @param {Job} job */
-export const savePicture = async (canvas, job) => save(await pngOf(canvas), `${fileName(job)}.png`);
+/** The action of a button, which says so if it fails.
+ * @param {(page: Explorer, job: Job, text: string) => Promise<void>} action */
+const sharing = action => (/** @type {Explorer} */ page) =>
+  jobToShare(page).then(({ job, text }) => action(page, job, text)).catch(e => say(e.message));
 
-/** @param {HTMLCanvasElement} canvas @param {Job} job */
-export async function copyPicture(canvas, job) {
+export const copyJob = sharing((_, job, text) => copyText(text, "job", `${fileName(job)}.json`));
+
+export const copyCommand = sharing((_, job, text) => copyText(commandOf(job, text), "command", `${fileName(job)}.sh`));
+
+export const savePicture = sharing(async (page, job) => save(await pictureOf(page, job), `${fileName(job)}.png`));
+
+export const copyPicture = sharing(async (page, job) => {
+  const picture = pictureOf(page, job);
   try {
-    await navigator.clipboard.write([new ClipboardItem({ "image/png": pngOf(canvas) })]);
+    await navigator.clipboard.write([new ClipboardItem({ "image/png": picture })]);
     say("picture copied");
   } catch (e) {
-    await savePicture(canvas, job);
+    save(await picture, `${fileName(job)}.png`);
   }
-}
+});

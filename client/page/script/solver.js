@@ -1,14 +1,13 @@
 /** What the solver refuses, in the words of the command line. */
 export class Refusal extends Error {
-  /** @param {{message: string, hint?: string, path?: string, kind?: string, subject?: string,
-   *   suggestsSpelling?: boolean}} why the last three are those of common/base/err.h */
-  constructor({ message, hint = "", path = "", kind = "", subject = "", suggestsSpelling = false }) {
+  /** @param {{message: string, hint?: string, path?: string, kind?: string, subject?: string}} why the last two are
+   * those of common/base/err.h */
+  constructor({ message, hint = "", path = "", kind = "", subject = "" }) {
     super(message);
     this.hint = hint;
     this.path = path;
     this.kind = kind;
     this.subject = subject;
-    this.suggestsSpelling = suggestsSpelling;
   }
 }
 
@@ -19,8 +18,11 @@ export class Solver {
     this.x = exports;
     this.x._initialize();
     this.page = this.x.page_create();
-    this.outputs = 0;
-    this.json = ""; // the job that points and curves are of
+    this.job = this.view = ""; // the jobs that the module has prepared: for points, and for pictures
+    /** @type {Output[]} of the first one */
+    this.outputs = [];
+    /** @type {Palette} */
+    this.palette = JSON.parse(this.text(this.x.page_palette(this.page)));
   }
 
   /** @param {number} at @param {number} count */
@@ -43,72 +45,66 @@ export class Solver {
     throw new Refusal(JSON.parse(this.text(this.x.page_error(this.page))));
   }
 
-  /** Lends bytes to a function of the module.
-   * @template T @param {Uint8Array} bytes @param {(at: number, length: number) => T} use */
-  lend(bytes, use) {
-    const at = this.x.page_alloc(bytes.length);
-    this.bytes(at, bytes.length).set(bytes);
-    try { return use(at, bytes.length); } finally { this.x.page_free(at); }
+  /** Lends a text or an array to a function of the module.
+   * @template T @param {string | ArrayBufferView} data @param {(at: number, bytes: number) => T} use */
+  lend(data, use) {
+    const { buffer, byteOffset, byteLength } = typeof data === "string" ? new TextEncoder().encode(data) : data;
+    const at = this.x.page_alloc(byteLength);
+    this.bytes(at, byteLength).set(new Uint8Array(buffer, byteOffset, byteLength));
+    try { return use(at, byteLength); } finally { this.x.page_free(at); }
   }
 
+  // ---- jobs
+
+  /** Prepares a job for points and curves, unless it is the same as before.
+   * @param {string} json */
+  use(json) { if (json !== this.job) this.describe(json); }
+
   /** @param {string} json @returns {Facts} */
-  job(json) {
-    const answer = this.lend(new TextEncoder().encode(json),
-      (at, length) => this.text(this.need(this.x.page_set_job(this.page, at, length))));
-    const facts = JSON.parse(answer);
-    this.outputs = facts.outputs.length;
-    this.json = json;
+  describe(json) {
+    this.lend(json, (at, length) => this.need(this.x.page_set_job(this.page, at, length)));
+    const facts = JSON.parse(this.text(this.x.page_describe(this.page)));
+    this.job = json;
+    this.outputs = facts.outputs;
     return facts;
   }
 
   /** A job as people write it, in short lines.
    * @param {string} json */
   format(json) {
-    return this.lend(new TextEncoder().encode(json),
-      (at, length) => this.text(this.need(this.x.page_format(this.page, at, length))));
+    return this.lend(json, (at, length) => this.text(this.need(this.x.page_format(this.page, at, length))));
   }
 
   /** @param {string} json */
   edges(json) {
-    return JSON.parse(this.lend(new TextEncoder().encode(json),
-      (at, length) => this.text(this.need(this.x.page_edges(this.page, at, length)))));
+    return JSON.parse(this.lend(json, (at, length) => this.text(this.need(this.x.page_edges(this.page, at, length)))));
   }
 
   // ---- pictures
 
-  /** @param {string} json */
-  view(json) {
-    const hasErrors = JSON.parse(json).errors;
-    this.lend(new TextEncoder().encode(json),
-      (at, length) => this.need(this.x.page_set_view(this.page, at, length, hasErrors) + 1));
+  /** @param {string} json @param {number} from @param {number} to @param {number} rows
+   * @param {number} verdict as in page_solve @returns {Strip} */
+  strip(json, from, to, rows, verdict) {
+    const start = performance.now(), count = (to - from) * rows;
+    if (json !== this.view) this.lend(json, (at, length) => this.need(this.x.page_set_view(this.page, at, length)));
+    this.view = json;
+    const { buffer } = this.bytes(this.need(this.x.page_solve(this.page, from, to, rows, verdict)), 9 * count).slice();
+    const values = new Float64Array(buffer, 0, count), marks = new Uint8Array(buffer, 8 * count);
+    return { from, to, values, marks, took: performance.now() - start };
   }
 
-  /** @param {number} from @param {number} to @param {string | null} view @param {Shade | null} shade null: as before
-   * @returns {Strip} */
-  strip(from, to, view, shade) {
-    const start = performance.now();
-    if (shade) this.colours(shade);
-    if (view) this.view(view);
-    this.need(this.x.page_solve(this.page, from, to) + 1);
-    const count = this.x.page_rows(this.page) * (to - from);
-    const pixels = this.bytes(this.x.page_paint(this.page, to - from), 4 * count).slice().buffer;
-    return { from, to, pixels, unreliable: this.x.page_unreliable(this.page), took: performance.now() - start };
+  /** Chooses the colours of the next two functions.
+   * @param {Float64Array} samples @param {number} map @param {number} scale @param {Output} output @returns {Shade} */
+  shade(samples, map, scale, { criterion, level }) {
+    return JSON.parse(this.lend(samples, at =>
+      this.text(this.x.page_choose_shade(this.page, at, samples.length, map, scale, criterion, level))));
   }
 
-  /** Colours for a picture of so many columns.
-   * @param {string} json @param {number} columns
-   * @param {number} map @param {number} scale @param {Criterion} criterion @returns {{shade: Shade, took: number}} */
-  choose(json, columns, map, scale, { kind, level }) {
-    this.view(json);
-    const start = performance.now();
-    this.need(this.x.page_solve(this.page, 0, columns) + 1);
-    const shade = JSON.parse(this.text(this.x.page_choose_shade(this.page, columns, map, scale, kind, level)));
-    return { shade, took: performance.now() - start };
-  }
-
-  /** @param {Shade} s */
-  colours(s) {
-    this.x.page_set_shade(this.page, s.map, s.kind, s.lo, s.hi, s.linear, s.low, s.high, s.criterion, s.level);
+  /** @param {Strip} strip @param {number} rows */
+  paint({ from, to, values, marks }, rows) {
+    const pixels = this.lend(values, at => this.lend(marks, marksAt =>
+      this.x.page_paint(this.page, at, marksAt, to - from, rows)));
+    return new Uint8ClampedArray(this.bytes(pixels, 4 * values.length).slice().buffer);
   }
 
   /** Pixels of the colour bar, from its lower end on.
@@ -117,51 +113,46 @@ export class Solver {
 
   // ---- points
 
-  /** @param {Float64Array} q @param {Float64Array} a
-   * @returns {{values: Float64Array[], errors: Float64Array[], status: Float64Array}} */
-  points(q, a) {
-    const n = q.length, both = new Float64Array(2 * n);
-    both.set(q);
-    both.set(a, n);
-    const all = this.lend(new Uint8Array(both.buffer), at =>
-      this.doubles(this.need(this.x.page_points(this.page, n, at, at + 8 * n)), (2 * this.outputs + 1) * n));
-    const part = (/** @type {number} */ k) => all.slice(k * n, (k + 1) * n);
-    const each = Array.from({ length: this.outputs }, (_, k) => k);
-    const values = each.map(k => part(2 * k)), errors = each.map(k => part(2 * k + 1));
-    return { values, errors, status: part(2 * this.outputs) };
+  /** @param {string} json @param {Float64Array} q @param {Float64Array} a @param {boolean} hasErrors
+   * @returns {Points} */
+  points(json, q, a, hasErrors) {
+    this.use(json);
+    const n = q.length, status = this.lend(q, qAt => this.lend(a, aAt =>
+      this.bytes(this.need(this.x.page_points(this.page, n, qAt, aAt, hasErrors)), n).slice()));
+    const values = this.outputs.map(({ length }, k) => this.doubles(this.x.page_values(this.page, k), n * length));
+    const errors = values.map(({ length }, k) => Float64Array.from(
+      new Float32Array(this.x.memory.buffer, this.x.page_errors(this.page, k), hasErrors ? length : 0)));
+    return { values, errors, status };
   }
 
-  /** Solves another job; the current one stays.
-   * @template T @param {string} json @param {() => T} solve */
-  withJob(json, solve) {
-    const current = this.json;
-    if (json === current) return solve();
-    this.job(json);
-    try { return solve(); } finally { if (current) this.job(current); }
+  /** The outputs at one point, by their names.
+   * @param {string} json @param {Point} p @param {number} index of the value of a series; -1: the last one
+   * @returns {Record<string, Value>} */
+  point(json, { q, a }, index) {
+    const { values, errors, status } = this.points(json, Float64Array.of(q), Float64Array.of(a), true);
+    return Object.fromEntries(this.outputs.map(({ name, length }, k) => {
+      const at = index < 0 ? length - 1 : Math.min(index, length - 1), value = values[k][at];
+      const cause = this.text(this.x.page_cause(this.page, q, a, k, at));
+      return [name, { value, error: errors[k][at], status: status[0], cause }];
+    }));
   }
 
-  /** @param {string} json @param {Float64Array} q @param {Float64Array} a */
-  pointsOf(json, q, a) { return this.withJob(json, () => this.points(q, a)); }
-
-  /** The values of a job's only output, a section of that length, point by point.
-   * @param {string} json @param {Float64Array} q @param {number} length */
-  sectionOf(json, q, length) {
-    return this.withJob(json, () => this.lend(new Uint8Array(q.buffer), at =>
-      this.doubles(this.need(this.x.page_section(this.page, q.length, at)), q.length * length)));
-  }
-
-  /** @param {Point} p @param {number} from @param {number} to @param {number} count
+  /** @param {string} json @param {Point} p @param {number} from @param {number} to @param {number} count
    * @param {number} variable @param {number} second the same index if only one variable is wanted
    * @returns {Curve} */
-  curve(p, from, to, count, variable, second) {
+  curve(json, p, from, to, count, variable, second) {
+    this.use(json);
     const at = this.need(this.x.page_curve(this.page, p.q, p.a, from, to, count, variable, second));
     const [z, error, other] = [0, 1, 2].map(k => this.doubles(at + 8 * k * count, count));
     return { ...p, from, to, z, error, other: second === variable ? null : other };
   }
 
   /** The first and the last time of a curve.
-   * @param {Point} p @returns {number[]} */
-  span(p) { return [...this.doubles(this.need(this.x.page_span(this.page, p.q, p.a)), 2)]; }
+   * @param {string} json @param {Point} p @returns {number[]} */
+  span(json, p) {
+    this.use(json);
+    return [...this.doubles(this.need(this.x.page_span(this.page, p.q, p.a)), 2)];
+  }
 
   // ---- ticks and numbers
 
@@ -174,8 +165,7 @@ export class Solver {
   /** A name as runs of text, each with its level: -1 is a subscript.
    * @param {string} name @returns {[string, number][]} */
   typeset(name) {
-    return JSON.parse(this.lend(new TextEncoder().encode(`${name}\0`),
-      at => this.text(this.x.page_typeset(this.page, at))));
+    return JSON.parse(this.lend(`${name}\0`, at => this.text(this.x.page_typeset(this.page, at))));
   }
 
   /** A value with the digits that its error leaves.

@@ -1,13 +1,144 @@
 /** Short names for what the comments of the scripts speak of. */
 type Pen = CanvasRenderingContext2D;
 type Solver = import("./solver.js").Solver;
+type Refusal = import("./solver.js").Refusal;
 type Hand = import("./crew.js").Hand;
-type Picture = import("./picture.js").Picture;
 type Chart = import("./chart.js").Chart;
 type Explorer = import("./explorer.js").Explorer;
 
-/** What is in view: the ends of both axes. q is the one to the right and a the one upwards, whatever the job calls
- * them. */
+// ---- the state
+
+/** All that the reader has chosen. Explorer.change replaces it; everything else derives from it. */
+interface State {
+  /** The texts of the fields as they were typed, with any mistakes. */
+  edits: Edits;
+  /** The job with the last edits that the solver has accepted. */
+  model: Model;
+  /** The ends that are missing are those of the whole chart. */
+  view: Partial<View>;
+  /** A name. This and other choices that the job does not offer give way to the default. */
+  output: string;
+  /** As in client/plot/shade.h; -1: whatever suits the values. */
+  map: number;
+  scale: number;
+  /** Under the pointer, or pinned. On a curve, its `a` is NaN. */
+  point: Point | null;
+  isPinned: boolean;
+  projection: Partial<Projection>;
+  /** Whether the output is drawn along the line a = slope q, and that slope as it was typed. */
+  isScanning: boolean;
+  slope: string;
+  /** Whether a drag draws a box to zoom to, and the box while it is drawn from (q0, a0) to (q1, a1). */
+  drawsBox: boolean;
+  box: View | null;
+}
+
+/** Texts by the paths of their formulas. */
+type Edits = Record<string, string>;
+
+interface Model {
+  edits: Edits;
+  job: Job;
+  facts: Facts;
+}
+
+/** The state with its defaults filled in: see scene.js. */
+interface Scene {
+  job: Job;
+  facts: Facts;
+  output: Output;
+  mode: Mode;
+  /** Which axes are logarithmic. */
+  log: { q: boolean; a: boolean };
+  home: View;
+  view: View;
+  point: Point;
+  projection: Projection;
+  /** Of the line; null: none. */
+  slope: number | null;
+}
+
+/** What is drawn: the scene, and the solver's answers that belong to it. */
+interface Display extends Scene {
+  state: State;
+  /** The last complete pass of the picture, and a finer one while it is solved. */
+  raster: Raster | null;
+  finer: Raster | null;
+  profile: Profile | null;
+  edges: Edges | null;
+  answer: Answer | null;
+  curve: (Curve & Projection) | null;
+  scan: Scan | null;
+}
+
+// ---- jobs
+
+/** A job as JSON: client/docs/job.md. */
+type Job = Record<string, any>;
+
+/** The job before any edit: see given.js. */
+interface Given extends Model {
+  /** The values of the axes that have become sliders. */
+  stops: Map<string, number[]>;
+}
+
+/** A text of the job that can be edited. */
+interface Formula {
+  /** As in the solver's messages: "equations[1]", "let.k". */
+  path: string;
+  keys: (string | number)[];
+  label: string;
+  text: string;
+}
+
+/** What the solver says of a job. */
+interface Facts {
+  axes: Axis[];
+  outputs: Output[];
+  variables: string[];
+  /** The index of the variable that is drawn at first. */
+  variable: number;
+  /** The first and the last of the job's times, and their number. */
+  from: number;
+  last: number;
+  timeCount: number;
+  /** Whether the job or an output names a later time than the first. */
+  hasFinalTime: boolean;
+  /** Whether there is a solution over time to draw. */
+  hasSpan: boolean;
+  /** Whether the job has "steady" or "find". */
+  searches: boolean;
+  /** Whether edges of stability can be had while one moves. */
+  edges: boolean;
+}
+
+interface Axis {
+  name: string;
+  count: number;
+  /** The least and the greatest value. */
+  from: number;
+  to: number;
+  isLog: boolean;
+  /** Empty unless the job has more than two axes. */
+  values: number[];
+}
+
+interface Output {
+  name: string;
+  text: string;
+  /** The number of its values at one point. */
+  length: number;
+  /** Whether it is a series at increasing times that depend on no parameter. */
+  isSeries: boolean;
+  isSection: boolean;
+  /** How it decides stability (client/plot/criterion.h); 0: it does not. */
+  criterion: number;
+  level: number;
+}
+
+// ---- places
+
+/** The ends of both axes. q is the one to the right and a the one upwards, whatever the job calls them. */
 interface View {
   q0: number;
   q1: number;
@@ -15,83 +146,20 @@ interface View {
   a1: number;
 }
 
-interface Axis {
-  name: string;
-  count: number;
-  from: number;
-  to: number;
+interface Point {
+  q: number;
+  a: number;
 }
 
 /** See mode.js. */
 type Mode = "map" | "series" | "curve";
 
-/** How an output decides stability (client/plot/criterion.h); kind 0: it does not. */
-interface Criterion {
-  kind: number;
-  level: number;
-}
-
-/** An output over the only parameter. */
-interface Profile {
-  output: string;
-  q: Float64Array;
-  /** The length of a section, which has that many values for each q and no errors; otherwise 0. */
-  section: number;
-  values: Float64Array;
-  errors: Float64Array;
-}
-
-/** A square of the colour, or a line if there is none. */
-interface LegendEntry {
-  text: string;
-  colour?: string;
-  stippled?: boolean;
-}
-
-/** What the solver says of a job. */
-interface Facts {
-  outputs: string[];
-  /** For each output. */
-  criteria: Criterion[];
-  /** For each output: 1 if it is a series whose times depend on no parameter. */
-  series: number[];
-  /** For each output: its length if it is a section, otherwise 0. */
-  sections: number[];
-  /** Whether the job has "equations". */
-  system: boolean;
-  variables: string[];
-  /** The index of the variable that is drawn at first. */
-  variable: number;
-  /** Whether the equation is known to be linear. */
-  linear: boolean;
-  axes: Axis[];
-  /** Where z begins, and the latest time that the job names. */
-  from: number;
-  to: number;
-  /** The last time of a series. */
-  last: number;
-  /** Of the drive; 0: none, or not known beforehand. */
-  period: number;
-  /** Whether edges of stability can be had while one moves. */
-  edges: boolean;
-}
-
-/** Colours for values, as client/plot/shade.h has them. */
-interface Shade {
-  map: number;
-  kind: number;
-  lo: number;
-  hi: number;
-  linear: number;
-  low: number;
-  high: number;
-  /** The criterion that the colours show. */
-  criterion: number;
-  level: number;
-  /** CSS colours for the legend. */
-  stable: string;
-  unstable: string;
-  negative: string;
+/** A rectangle on a canvas, in CSS pixels. */
+interface Box {
+  x: number;
+  y: number;
+  w: number;
+  h: number;
 }
 
 /** 0 linear, 1 logarithmic, 2 logarithmic on both sides of 0. */
@@ -109,20 +177,98 @@ interface Tick {
   label: string;
 }
 
-interface Point {
-  q: number;
-  a: number;
+// ---- pictures
+
+/** What a picture is to show, in w x h pixels. */
+interface Wish extends Pick<Scene, "job" | "facts" | "output" | "mode" | "log" | "view"> {
+  w: number;
+  h: number;
+}
+
+/** The columns [from, to) of a picture, column by column. */
+interface Strip {
+  from: number;
+  to: number;
+  values: Float64Array;
+  /** See marks.js. */
+  marks: Uint8Array;
+  /** How long it took, in ms. */
+  took: number;
+}
+
+/** One pass of a picture, with w x h values. */
+interface Raster {
+  wish: Wish;
+  w: number;
+  h: number;
+  strips: Strip[];
+  /** Whether it is the first of several passes. */
+  isPreview: boolean;
+}
+
+/** An output over the only parameter. */
+interface Profile {
+  wish: Wish;
+  q: Float64Array;
+  /** A section has all its values for each q, and no errors. */
+  values: Float64Array;
+  errors: Float64Array;
+  /** For each q: see marks.js. */
+  marks: Uint8Array;
+  /** For each q: 1 where the job's output `stable` says unstable. */
+  unstable: Uint8Array;
+}
+
+/** The range of the colour bar, and its colours as client/plot/shade.h has them. */
+interface Shade extends Scale {
+  map: number;
+  /** The criterion that the colours show. */
+  criterion: number;
+}
+
+/** CSS colours for the legend. */
+type Palette = Record<"stable" | "unstable" | "negative" | "undecided" | "failed" | "noValue", string>;
+
+/** A square of the colour, or a line if there is none. */
+interface LegendEntry {
+  text: string;
+  colour?: string;
+  isStippled?: boolean;
+  isDashed?: boolean;
+}
+
+/** Edges of stability at equidistant places of the axis of q. */
+interface Edges {
+  job: Job;
+  view: View;
+  q: number[];
+  curves: { name: string; pieces: { first: number; a: number[] }[] }[];
+}
+
+// ---- points
+
+/** For each output, all values of a point before those of the next one. */
+interface Points {
+  values: Float64Array[];
+  errors: Float64Array[];
+  status: Uint8Array;
 }
 
 interface Value {
   value: number;
   error: number;
+  /** Of its point: client/library/hillsweep.h. */
+  status: number;
+  /** Why the value is missing or its error infinite; otherwise "". */
+  cause: string;
 }
 
-/** A point with its outputs, in their order. */
+/** A point with its outputs. */
 interface Answer extends Point {
-  values: Value[];
-  failed: boolean;
+  mode: Mode;
+  values: Record<string, Value>;
+  /** The solver's output `stable`; NaN unless the job has an output of stability. */
+  verdict: number;
 }
 
 /** What is drawn of the solution at the point. */
@@ -146,85 +292,13 @@ interface Curve extends Point {
 
 /** One output along the line a = slope q. */
 interface Scan {
+  output: string;
   slope: number;
   q: Float64Array;
   values: Float64Array;
 }
 
-/** Edges of stability at equidistant places of the axis of q. */
-interface Edges {
-  view: View;
-  q: number[];
-  curves: { name: string; pieces: { first: number; a: number[] }[] }[];
-}
-
-/** A rectangle on a canvas, in CSS pixels. */
-interface Box {
-  x: number;
-  y: number;
-  w: number;
-  h: number;
-}
-
-/** The columns [from, to) of a picture. */
-interface Strip {
-  from: number;
-  to: number;
-  pixels: ArrayBuffer;
-  /** The number of values with an infinite error. */
-  unreliable: number;
-  /** How long it took, in ms. */
-  took: number;
-}
-
-/** A job as JSON: client/docs/job.md. */
-type Job = Record<string, any>;
-
-/** What a picture is to show. */
-interface Wish {
-  job: Job;
-  facts: Facts;
-  mode: Mode;
-  log: { q: boolean; a: boolean };
-  view: View;
-  output: string;
-  /** As in client/plot/shade.h; -1: whatever suits the values. */
-  map: number;
-  scale: number;
-  /** Pixels. */
-  w: number;
-  h: number;
-}
-
-/** Everything that is drawn and told. main.js changes it. */
-interface State {
-  job: Job;
-  facts: Facts;
-  mode: Mode;
-  /** Whether the vertical axis of a curve follows its values; false once the reader has moved the view. */
-  fitted: boolean;
-  /** Which axes are logarithmic. */
-  log: { q: boolean; a: boolean };
-  view: View;
-  home: View;
-  output: number;
-  map: number;
-  scale: number;
-  /** Under the pointer, or kept. */
-  point: Point;
-  kept: boolean;
-  /** Whether the reader has chosen a point. */
-  picked: boolean;
-  answer: Answer | null;
-  projection: Projection;
-  curve: (Curve & Projection) | null;
-  /** Of the line a = slope q; null: none. */
-  slope: number | null;
-  scan: Scan | null;
-  edges: Edges | null;
-  /** While a box is drawn to zoom to. */
-  frame: Box | null;
-}
+// ---- the browser
 
 interface Exports extends Record<string, any> {
   memory: WebAssembly.Memory;

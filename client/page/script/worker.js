@@ -8,10 +8,10 @@ export function serve() {
     try {
       if (name === "start") solver = await startSolver(args[0]);
       const value = name === "start" ? undefined : solver[name](...args);
-      postMessage({ id, value }, /** @type {any} */ (value && value.pixels ? [value.pixels] : []));
+      postMessage({ id, value }, /** @type {any} */ (name === "strip" ? [value.values.buffer] : []));
     } catch (e) {
-      const { message, hint, path, kind, subject, suggestsSpelling } = /** @type {any} */ (e);
-      postMessage({ id, error: { message, hint, path, kind, subject, suggestsSpelling } });
+      const { message, hint, path, kind, subject } = /** @type {any} */ (e);
+      postMessage({ id, error: { message, hint, path, kind, subject } });
     }
   };
   onmessage = ({ data }) => { turn = turn.then(() => answer(data)); };
