@@ -5,21 +5,31 @@ HILLSWEEP_PAGE=all adds the slower tests, and runs them all in Firefox as well a
 
 import glob
 import os
+import random
 import shutil
+import subprocess
 import unittest
 from pathlib import Path
 
 import numpy as np
 import pixels
 from house import ROOT
-from page_test import ALL, Page, example
+from page_test import ALL, SMALL, Page, example
 
-SMALL = 420, 600  # a window with few pixels to solve
 on_request = unittest.skipUnless(ALL, "on request: HILLSWEEP_PAGE=all")
+TINY = 320, 480
+UNIT = {"from": 0, "to": 1, "count": 30}
+DECAY = {"equations": "x' = a - b*x", "start": {"x": 0}, "t": 1, "grid": {"a": UNIT, "b": UNIT}, "output": {"F": "x(1)"}}
 
 
-class Drawing(Page):
-    name = "chromium"
+def read_number(text):
+    """Read a number as the page writes it, such as "-2.5×10⁻⁷" or "± 10⁻⁹"."""
+    text = text.removeprefix("± ").replace("×10", "e").replace("10⁻", "1e⁻")
+    return float(text.translate(str.maketrans("\N{MINUS SIGN}⁻⁰¹²³⁴⁵⁶⁷⁸⁹", "--0123456789")))
+
+
+class Screen(Page):
+    """Ways to look at the page."""
 
     def screenshot(self):
         self.solved()
@@ -32,26 +42,43 @@ class Drawing(Page):
         (left, top), (right, bottom) = self.place(0, 0), self.place(1, 1)
         return self.screenshot()[int(top) : int(bottom), int(left) : int(right)]
 
-    def choose(self, output):
-        self.browser.run(
-            "const menu = document.getElementById('output');"
-            f"menu.selectedIndex = [...menu.options].findIndex(o => o.text === '{output}');"
-            "menu.onchange()"
-        )
+    def choose(self, value, menu="output"):
+        self.browser.run(f'const m = document.getElementById("{menu}"); m.value = "{value}"; m.onchange()')
+        self.solved()
+
+    def value(self, element):
+        return self.browser.run(f"return document.getElementById(\"{element}\").value")
+
+    def table(self):
+        """Return the texts of the value and of the error in each row, by its name."""
+        self.solved()
+        rows = "[...values.rows].map(({cells: [name, cell]}) => [name, ...cell.children].map(x => x.textContent))"
+        return {name: rest for name, *rest in self.browser.run(f"return {rows}")}
+
+    def redraw(self):
+        """Return the texts on the canvas of the chart."""
+        self.record_texts()
+        self.browser.run("return hillsweep.show({})")
+        self.solved()
+        return self.browser.run("return texts")
 
     def record_texts(self):
         """Collect in `texts` what is written on a canvas from now on, with its horizontal extent."""
         self.browser.run("""
-            const pen = CanvasRenderingContext2D.prototype, fillText = pen.fillText;
+            const pen = CanvasRenderingContext2D.prototype, fillText = window.fillText ??= pen.fillText;
             window.texts = [];
             pen.fillText = function(text, x, y, most) {
               const width = Math.min(this.measureText(text).width, most ?? Infinity);
               const start = x - width * {left: 0, center: 0.5, right: 1}[this.textAlign];
               const [left, right] = [start, start + width].map(
                 at => this.getTransform().transformPoint({x: at}).x / this.canvas.width);
-              texts.push({text, left, right});
+              texts.push({text, left, right, squeezed: width < this.measureText(text).width});
               fillText.apply(this, arguments);
             }""")
+
+
+class Drawing(Screen):
+    name = "chromium"
 
     def test_stable_is_light_and_unstable_is_dark(self):
         job = pixels.mathieu()
@@ -81,7 +108,7 @@ class Drawing(Page):
             "grid": {"r": [0, 1]},
             "output": {"turns": "section(x, x*x' < 0, 6)"},  # r and -r in turn, after some padding
         }
-        self.explore(job, *SMALL)
+        self.explore(job)
         plot = pixels.find_plot(self.chart())
         np.testing.assert_allclose(self.view(), (0, 1, -1.08, 1.08), atol=1e-3)
         height, width, _ = plot.shape
@@ -96,7 +123,7 @@ class Drawing(Page):
         label = "document.querySelector('#below canvas').ariaLabel"
         self.wait_for(f"{label}.startsWith('z over time')")
         for menu, name in ("variable", "z'"), ("against", "z"):
-            self.browser.run(f'const m = document.getElementById("{menu}"); m.value = "{name}"; m.onchange()')
+            self.choose(name, menu)
         self.wait_for(f"""{label}.startsWith("z' against z")""")
         top = int(self.place(0, 1)[1])
         plot = pixels.find_plot(self.screenshot()[top : top + 280])
@@ -112,7 +139,7 @@ class Drawing(Page):
             "grid": {"Om": {"from": 0, "to": 3, "count": 10}},
             "output": {"end": "z(2)", "z": "z"},
         }
-        self.explore(job, *SMALL)
+        self.explore(job)
         plot = pixels.find_plot(self.chart())
         np.testing.assert_allclose(self.view(), (0, 3, -1.08, 1.08), atol=1e-3)
         height, width, _ = plot.shape
@@ -127,16 +154,11 @@ class Drawing(Page):
         z = np.cos(np.outer(np.linspace(2, 0, height), np.linspace(0, 3, width)))
         is_red = plot[..., 0] > plot[..., 2]
         np.testing.assert_array_equal(is_red[abs(z) > 0.1], z[abs(z) > 0.1] > 0)
-        self.wait_for("document.getElementById('values').rows.length === 4")
-        rows = self.browser.run(
-            "return [...document.getElementById('values').rows]"
-            ".map(row => [row.cells[0].textContent, row.cells[1].firstChild.textContent])"
-        )
-        point = {name: float(value.replace("\N{MINUS SIGN}", "-")) for name, value in rows}
-        self.assertAlmostEqual(point["z"], np.cos(point["Om"] * point["t"]), 2)
+        point = {name: read_number(value) for name, (value, _) in self.table().items()}
+        self.assertAlmostEqual(point["z"], np.cos(point["Om"] * point["t"]), 8)
         self.browser.run("return hillsweep.show({a0: -1, a1: 0.5})")
         self.assertEqual(self.view(), (0, 3, 0, 1.5))
-        self.assertEqual(self.browser.run("return hillsweep.job()")["t"], job["t"])
+        self.assertEqual(self.job()["t"], [0, 0.375, 0.75, 1.125, 1.5, 2])
 
     def test_the_equations_of_a_system_are_edited(self):
         job = {
@@ -146,32 +168,14 @@ class Drawing(Page):
             "grid": {"a": {"from": 1, "to": 2, "count": 4}, "q": {"from": 3, "to": 5, "count": 4}},
             "output": {"F": "x(2)"},
         }
-        self.explore(job, *SMALL)
+        self.explore(job)
         self.assertEqual(self.view(), (1, 2, 3, 5))  # the axes keep their order
         self.wait_for("document.querySelector('[aria-label^=\"x over time\"]')")
         self.assertAlmostEqual(self.browser.run("return hillsweep.at({a: 1, q: 4})")["F"]["value"], np.cos(4), 7)
         self.write_formula("equations[1]", "y' = -q*x*")
         self.wait_for("document.getElementById('equations[1]').ariaInvalid === 'true'")
         self.write_formula("equations[1]", "y' = -q*x/4")
-        self.wait_for("location.hash.includes('x%2F4') || location.hash.includes('x/4')")
         self.assertAlmostEqual(self.browser.run("return hillsweep.at({a: 1, q: 4})")["F"]["value"], np.cos(2), 7)
-
-    @on_request
-    def test_a_new_name_gets_a_slider(self):
-        self.explore(pixels.mathieu(), *SMALL)
-        for formula, name in ("-2*k*cos(2*t)", "k"), ("-2*amp*cos(2*t)", "amp"):
-            self.write_formula("equations[0]", f"z'' + (a + q*({formula}))*z = 0")
-            self.wait_for(f"location.hash.includes('let.{name}=1') && location.hash.includes('cos')")
-        self.assertEqual(self.browser.run("return hillsweep.job()")["let"], {"amp": 1})
-        self.write_formula("equations[0]", "z'' + (a - 2*A*q*cos(2*t))*z = 0")  # may be a misspelling of a
-        self.wait_for("document.getElementById('add').offsetParent && add.innerText.endsWith(' A')")
-        self.browser.run("add.click(); document.querySelector('input[aria-label=A]').focus()")
-        self.browser.press("End")
-        self.wait_for("location.hash.includes('let.A=2')")
-        mark = self.browser.run("return location.hash")
-        self.browser.open("about:blank")
-        self.explore(pixels.mathieu(), *SMALL, mark)
-        self.assertEqual(self.browser.run("return hillsweep.job()")["let"], {"A": 2})
 
     def test_on_a_phone(self):
         """The tapped point's value is on the chart, and no label is cut."""
@@ -182,9 +186,10 @@ class Drawing(Page):
         self.wait_for("['a_rather_long_name = ', 'at q'].every(s => texts.some(t => t.text.startsWith(s)))")
         for text in self.browser.run("return texts"):
             self.assertTrue(0 <= text["left"] <= text["right"] <= 1, text)
+        self.assertEqual(self.browser.run("return getComputedStyle(fields.querySelector('textarea')).fontSize"), "16px")
 
     def test_a_percent_sign_in_the_file_name(self):
-        self.explore(pixels.mathieu(), *SMALL)
+        self.explore(pixels.mathieu())
         shutil.copy(self.path("job.html"), self.path("100%.html"))
         self.browser.open(f"file://{self.path('100%.html')}", *SMALL)
         self.solved()
@@ -192,7 +197,7 @@ class Drawing(Page):
 
     def test_a_policy_that_forbids_webassembly_is_reported(self):
         """A second policy restricts the page as that of a host page restricts its frame."""
-        self.explore(pixels.mathieu(), *SMALL)
+        self.explore(pixels.mathieu())
         tag = '<meta http-equiv="Content-Security-Policy"'
         policy = f"""{tag} content="script-src 'unsafe-inline' blob:">"""
         page = Path(self.path("job.html")).read_text()
@@ -212,7 +217,7 @@ class Drawing(Page):
             "output": {"z": "z(400)"},
             "tolerance": 1e-3,
         }
-        self.explore(pixels.mathieu(), *SMALL)
+        self.explore(pixels.mathieu())
         self.wait_for("document.getElementById('busy').hidden")
         self.client("explore", self.write_job(job), "-o", "chaos.html", "--no-open", broker=False)
         self.browser.open(f"file://{self.path('chaos.html')}", *SMALL)
@@ -222,13 +227,13 @@ class Drawing(Page):
         self.assertFalse(self.browser.run("return document.getElementById('busy').hidden"))
 
     def test_an_equilibrium_needs_no_time_span(self):
-        self.explore(example("../searches/hopf"), *SMALL)
-        self.wait_for("document.getElementById('busy').hidden && values.rows.length > 1")
-        self.assertEqual(self.text("say"), "")
+        self.explore(example("../searches/hopf"))
+        self.assertEqual((list(self.table()), self.text("cause")), (["σ", "r"], ""))
+        self.assertEqual([x for x in ("below", "solution", "look", "line") if self.is_visible(x)], [])
 
     def test_every_example_has_a_page(self):
         """With HILLSWEEP_PAGE=all, each page is also opened until its first chart appears."""
-        self.explore(example("resonance"), *SMALL)
+        self.explore(example("resonance"))
         self.addCleanup(self.browser.open, "about:blank")
         refusals = {"hysteresis": '"carry"', "epidemic_sizes": "with noise", "gene_switch": "with noise",
                     "firing_rate": "with noise", "stochastic_resonance": "with noise", "junction_hysteresis": '"carry"'}
@@ -244,7 +249,285 @@ class Drawing(Page):
                 if ALL:
                     self.browser.open(f"file://{self.path(name)}", *SMALL)
                     self.wait_for("(await hillsweep.clock()).first > 0 && values.rows.length > 1")
-                    self.assertEqual(self.text("say"), "")
+                    self.assertEqual(self.text("notice"), "")
+                    self.assertIn("=", self.value("equations[0]"))
+
+
+class Truth(Screen):
+    """All that the page shows belongs to one job and one point."""
+
+    name = "chromium"
+
+    def test_the_colour_bar_follows_the_view(self):
+        self.explore(DECAY | {"output": {"F": "1 - x(1)"}}, mark="#q=0:0.01")
+        np.testing.assert_allclose(self.solved()["bar"], (0.99, 1), atol=1e-4)
+        self.click("home")  # the largest value stays
+        np.testing.assert_allclose(self.solved()["bar"], (0, 1), atol=0.01)
+        _, counts = np.unique(pixels.find_plot(self.chart()).reshape(-1, 3), axis=0, return_counts=True)
+        self.assertLess(counts.max(), 0.05 * counts.sum())
+
+    def test_a_new_name_needs_a_value_and_keeps_it(self):
+        self.explore(DECAY)
+        valid = self.table()
+        self.write_formula("equations[0]", "x' = a - g*b*x")
+        for _ in range(2):  # also once it has a field
+            self.assertIn('unknown name "g"', self.text("wrong"))
+            self.assertEqual((self.table(), self.text("notice")), (valid, "showing the last valid job"))
+            self.click("remedy")
+        self.click("copy-job")
+        self.assertIn("has a mistake", self.text("say"))
+        self.browser.press(*"0.15")
+        self.write_formula("equations[0]", "x' = a - gb*x")
+        self.write_formula("equations[0]", "x' = a - g*b*x")
+        self.assertEqual((self.job()["let"], self.text("notice")), ({"g": 0.15}, ""))
+        self.write_formula("equations[0]", DECAY["equations"])
+        self.assertNotIn("let", self.job())
+
+    @on_request
+    def test_edits_in_quick_succession_all_count(self):
+        self.explore(DECAY)
+        self.browser.run("""
+            for (const [id, value] of [["equations[0]", "x' = a + b*x"], ["start.x", "2"]])
+              Object.assign(document.getElementById(id), {value}).dispatchEvent(new Event("input"))""")
+        self.assertEqual([self.job()[key] for key in ("equations", "start")], [["x' = a + b*x"], {"x": 2}])
+
+    @on_request
+    def test_the_verdict_is_that_of_the_solver(self):
+        job = pixels.mathieu() | {"period": "pi", "output": ["mu"]}
+        for point, verdict in ("0.5:1", "unstable"), ("0.5:2.5", "stable"):
+            self.explore(job, mark=f"#point={point}")
+            self.assertEqual(self.text("verdict").partition(":")[0], verdict)
+        self.write_formula("equations[0]", "z'' + 0.2*z' + (a - 2*q*cos(2*t)) = 0")
+        self.assertRegex(self.text("verdict"), "^undecided")
+        self.assertIn("undecided", [text["text"] for text in self.redraw()])
+
+    @on_request
+    def test_the_line_goes_through_a_pinned_point(self):
+        self.explore(DECAY)
+        self.click("scan")
+        self.browser.drag(self.place(0.3, 0.3))
+        a, b = (read_number(self.table()[name][0]) for name in "ab")
+        self.assertAlmostEqual(float(self.value("slope")), b / a, 3)
+        label = self.browser.run("return document.querySelector('#below canvas').ariaLabel")
+        self.assertEqual(label, f"F along b = {self.value('slope')} a")
+
+    def check_missing(self, job, legend, cause):
+        """The point a = 0.9 has no value, with two axes and with one, and for the reason that `run` gives."""
+        stored = self.write_job(job | {"grid": {"a": [0.9], "b": [0.5]}}, "point.json")
+        said = self.client("run", stored, "--full", "--force", "-o", "point", code=None, broker=False).stderr
+        for grid in ({"b": UNIT}, {"b": [0.5]})[not ALL :]:
+            self.explore(job | {"grid": {"a": UNIT} | grid}, *TINY, "#point=0.9:0.5")
+            self.assertEqual(self.table()["F"], [legend, ""])
+            self.assertIn(cause, self.text("cause"))
+            self.assertIn(legend, [text["text"] for text in self.redraw()])
+            plot = pixels.find_plot(self.chart())
+            colour = (255, 0, 255) if legend == "failed" else (228, 228, 228)
+            self.assertGreater((plot == colour).all(axis=2).mean(), 0.1)
+        return said
+
+    def test_a_failed_point_has_its_cause(self):
+        cause = "the solution cannot be continued beyond t = "
+        job = DECAY | {"equations": "x' = 2*a*x^2 - b*x", "start": {"x": 1}, "tolerance": 1e-3}
+        said = self.check_missing(job, "failed", cause)
+        self.assertIn(self.text("cause").removeprefix("F: ").partition(" at a")[0], said)
+
+    @on_request
+    def test_a_point_without_a_solution_has_its_cause(self):
+        job = {"equations": "x' = b - a - x^2", "start": {"x": 1}, "steady": True, "output": {"F": "x(0)"}}
+        cause = "Newton's method does not converge"
+        self.assertIn(cause, self.check_missing(job, "no value", cause))
+
+    @on_request
+    def test_a_condition_that_never_holds(self):
+        self.check_missing(DECAY | {"output": {"F": "first(x > a^2 + 0.1)"}}, "no value", "F: the condition never holds")
+
+    @on_request
+    def test_an_unstable_branch_is_dashed(self):
+        self.explore(example("../searches/budworm"))
+        plot = pixels.find_plot(self.chart())
+        is_drawn = (plot[..., 2] - plot[..., 0] > 60).any(axis=0)
+        population = np.linspace(0.1, 8.5, len(is_drawn))
+        self.assertLess(is_drawn[(population > 1.3) & (population < 4.5)].mean(), 0.8)
+        self.assertGreater(is_drawn[population > 5].mean(), 0.97)
+
+    def test_sliders_follow_their_axes(self):
+        axes = {
+            "d": ({"from": 1, "to": 0, "count": 3}, [1, 0.5, 0]),
+            "k": ({"from": 1e-4, "to": 1, "count": 3, "scale": "log"}, [1e-4, 0.01, 1]),
+            "ph": ({"from": 0, "to": "2*pi", "count": 3}, [0, np.pi, 2 * np.pi]),
+            "l": ([1000.1, 1000.3, 1000.2], [1000.1, 1000.3, 1000.2]),
+        }
+        grid = {"a": UNIT} | {name: axis for name, (axis, _) in axes.items()} | {"b": UNIT}
+        self.explore(DECAY | {"equations": "x' = a - b*x + d + k*l + ph", "grid": grid}, *TINY)
+        for name, (_, values) in axes.items():
+            self.browser.run(f"document.querySelector('input[aria-label={name}]').focus()")
+            for value in values:
+                self.assertEqual((self.job()["let"][name], float(self.value(f"let.{name}"))), (value, value))
+                self.browser.press("ArrowRight")
+        self.write_formula("let.d", "0.6")
+        self.assertEqual(self.browser.run("return document.querySelector('input[aria-label=d]').value"), "1")
+
+    @on_request
+    def test_whole_numbers_stay_whole(self):
+        job = {
+            "index": {"j": "N"},
+            "equations": "u[j]' = m - c*a*u[j]^n",
+            "let": {"N": 3, "n": 2, "c": 40, "m": 1},
+            "start": {"u[j]": 1},
+            "grid": {"a": UNIT},
+            "output": {"F": "u[0](1)"},
+        }
+        self.explore(job)
+        for name in job["let"]:
+            self.slide(name, "ArrowRight")
+        self.assertEqual(self.job()["let"], {"N": 4, "n": 3, "c": 41, "m": 1.01})
+        self.write_formula("let.m", "1.5")
+        self.slide("m", "ArrowRight")
+        self.write_formula("start.u[j]", "0.5")
+        self.assertEqual((self.job()["let"]["m"], self.job()["start"]), (1.51, {"u[j]": 0.5}))
+
+    @on_request
+    def test_a_digit_in_a_name_is_no_number(self):
+        self.explore(DECAY | {"equations": "θ1' = a - b*θ1^3", "start": {"θ1": 0}, "output": "θ1(1)"})
+        self.slide("the number under the cursor", "ArrowLeft")
+        self.assertEqual(self.job()["equations"], ["θ1' = a - b*θ1^2"])
+
+    @on_request
+    def test_copied_commands_have_their_own_folders(self):
+        self.explore(DECAY)
+        for view in {"q1": 0.5}, {"q1": 0.25}, {}:
+            command = self.browser.run(f"await hillsweep.show({view}); return hillsweep.command()")
+            done = subprocess.run(["sh", "-c", command], env=self.env, cwd=self.folder, capture_output=True, text=True)
+            self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertEqual(sorted(np.load(x)[-1] for x in glob.glob(self.path("chart-*/a.npy"))), [0.25, 0.5])
+
+    @on_request
+    def test_values_and_labels_stay_legible(self):
+        self.explore(DECAY, mark="#q=0.5:0.500001&a=0.7:0.700001")
+        for text in self.redraw():
+            self.assertTrue(0 <= text["left"] <= text["right"] <= 1 and not text["squeezed"], text)
+        self.client("explore", f"{ROOT}/client/examples/systems/helicopter.json", "-o", "long.html", "--no-open", broker=False)
+        self.browser.open(f"file://{self.path('long.html')}", 1280, 800)
+        self.addCleanup(self.browser.open, "about:blank")
+        self.assertLess(self.browser.run("await hillsweep.ready; return point.getBoundingClientRect().bottom"), 800)
+
+    # ---- a random sequence of actions
+
+    def look(self):
+        """Return all that a reload must keep."""
+        controls = "[...document.querySelectorAll('select, textarea, #slope')].map(x => x.value)"
+        return self.view(), self.table(), self.browser.run(f"return {controls}")
+
+    def act(self, action, rng, typed):
+        """Do an action. `typed` has the texts that the fields should then have."""
+        place = [self.place(rng.uniform(0.25, 0.7), rng.uniform(0.15, 0.7)) for _ in range(2)]
+        if action in ("edit", "mistake"):
+            path = rng.choice(list(EDITS))
+            typed[path] = rng.choice(EDITS[path]) + (rng.choice(["*", "+ unknown", ")"]) if action == "mistake" else "")
+            self.write_formula(path, typed[path])
+        elif action == "slide":
+            self.slide(rng.choice("cd"), *rng.choices(["ArrowLeft", "ArrowRight", "Home", "End"], k=2))
+            typed |= {path: self.value(path) for path in ("let.c", "let.d")}
+        elif action == "zoom":
+            self.browser.wheel(*place[0], rng.choice([-400, -200, 100]))
+        elif action == "box":
+            self.browser.drag(*place, held="Shift")
+        elif action == "pin":
+            self.browser.drag(place[0])
+        elif action == "output":
+            self.choose(rng.choice(["F", "x"]))
+        elif action == "reload":
+            self.browser.drag(place[0])  # only a pinned point is kept
+            self.choose(rng.choice(["1", "0.5"]), "tail")
+            before, url = self.look(), self.browser.run("return location.href")
+            self.browser.open("about:blank")
+            self.browser.open(url, *SMALL)
+            if "point=" in url:
+                self.assertEqual(self.look(), before)
+        else:
+            self.click(action)
+
+    def solve(self, job):
+        self.client("run", self.write_job(job, "copied.json"), "-o", "copied", "--force", "--full", broker=False)
+        return lambda name: np.load(self.path(f"copied/{name}.npy"))
+
+    def check_point(self, job):
+        """The shown values are those of `run` at the shown coordinates, in all the digits that are shown."""
+        table = self.table()
+        t = {"t": sorted({0, read_number(table["t"][0]), 2})} if "t" in table else {}
+        stored = self.solve(job | t | {"grid": {name: [read_number(table[name][0])] for name in job["grid"]}})
+        for name in job["output"]:
+            at = t["t"].index(read_number(table["t"][0])) if t and name == "x" else -1
+            value, error = table[name][0], table[name][1].partition(",")[0].replace("exact", "0")
+            bound = 2 * read_number(error) + stored(f"{name}.error").flat[at] + 1e-12 * abs(read_number(value))
+            self.assertAlmostEqual(read_number(value), stored(name).flat[at], delta=bound)
+
+    def check_bar(self, job):
+        """The colour bar has the range of the copied job's values, which reach half a pixel further."""
+        shown, output = self.solved(), self.value("output")
+        is_map = len(job["grid"]) == 2
+        if not is_map and output == "F":
+            return self.assertIsNone(shown["bar"])
+        stored = self.solve(job)
+        values = stored(output)
+        if output == "x":
+            t, margin = stored("t"), 1e-3 * (shown["a1"] - shown["a0"])
+            values = values[..., -1] if is_map else values[:, (t > shown["a0"] - margin) & (t < shown["a1"] + margin)]
+        np.testing.assert_allclose(shown["bar"], (values.min(), values.max()), atol=0.03 * np.ptp(values))
+
+    def wander(self, grid, seed, rounds):
+        rng = random.Random(seed)
+        typed = {path: texts[0] for path, texts in EDITS.items()}
+        self.explore(WANDERING | {"grid": grid})
+        job = self.job()
+        for action in [x for _ in range(rounds) for x in rng.sample(ACTIONS, len(ACTIONS))]:
+            if action == "mistake":  # the page stays with the last valid job, whatever happens meanwhile
+                self.act(action, rng, dict(typed))
+                self.act(rng.choice(["pin", "zoom"]), rng, typed)
+                self.assertEqual(self.text("notice"), "showing the last valid job")
+                self.assertRaisesRegex(RuntimeError, "mistake", self.job)
+                self.check_point(job)
+                for path, text in typed.items():
+                    if self.value(path) != text:
+                        self.write_formula(path, text)
+            else:
+                self.act(action, rng, typed)
+            self.solved()
+            job = self.job()
+            copied = {"equations[0]": job["equations"][0], "start.x": job["start"]["x"]}
+            copied |= {f"let.{name}": value for name, value in job["let"].items()}
+            self.assertEqual({path: (str(copied[path]), self.value(path)) for path in typed},
+                             {path: (text, text) for path, text in typed.items()})
+            self.check_point(job)
+            self.check_bar(job)
+
+    @on_request
+    def test_random_actions_on_a_map(self):
+        self.wander({"a": UNIT, "d": [0.3, 0.2, 0.1], "b": UNIT}, seed=1, rounds=3)
+
+    @on_request
+    def test_random_actions_with_one_axis(self):
+        self.wander({"a": UNIT, "d": [0.3], "b": [0.5]}, seed=2, rounds=2)
+
+
+ACTIONS = ["edit", "edit", "mistake", "slide", "zoom", "box", "pin", "output", "reload", "home", "back"]
+EDITS = {
+    "equations[0]": ["x' = a - b*x + c*d*t", "x' = c + a*t - (b + d)*x", "x' = d*cos(t) - a*x + b + c"],
+    "start.x": ["1", "0.5", "a"],
+    "let.c": ["0.5", "2", "0.07"],
+}
+WANDERING = {
+    "equations": EDITS["equations[0]"][0],
+    "let": {"c": 0.5},
+    "start": {"x": 1},
+    "t": {"from": 0, "to": 2, "count": 30},
+    "output": {"F": "x(1) - 2*x(end)", "x": "x"},
+}
+
+
+@on_request
+class TruthInFirefox(Truth):
+    name = "firefox"
 
 
 @on_request

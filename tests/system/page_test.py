@@ -6,9 +6,11 @@ keyboard alone, on a phone, by script. What it shows is what `hillsweep run` sto
 
 from __future__ import annotations
 
+import functools
 import importlib
 import json
 import os
+import re
 import subprocess
 import sys
 import unittest
@@ -20,6 +22,7 @@ from browser import Browser, missing
 from house import BIN, ROOT, House, driven_by
 
 ALL = os.environ.get("HILLSWEEP_PAGE") == "all"
+SMALL = 420, 600  # a window with few pixels to solve
 CHART = "const b = document.querySelector('#chart canvas').getBoundingClientRect();"
 NOISY = {
     "equations": ["x' = a*x - x^3 + sin(y + t) + exp(-100*(t - 1)^2) + y*u", "y' = q - y + sqrt(y)*w"],
@@ -41,7 +44,7 @@ DELAYED = {
 SOLVE_IN_NODE = """
 const module = new WebAssembly.Module((await import("node:fs")).readFileSync(process.env.MODULE));
 const solver = await startSolver(module), { q, a } = JSON.parse(process.env.JOB).grid;
-const { values, errors } = solver.pointsOf(process.env.JOB, new Float64Array(q), new Float64Array(a));
+const { values, errors } = solver.points(process.env.JOB, new Float64Array(q), new Float64Array(a), true);
 console.log(JSON.stringify([...values, ...errors].map(x => [...x])));
 """
 
@@ -51,8 +54,16 @@ def example(name: str) -> dict[str, Any]:
         return dict(json.load(f))
 
 
+@functools.cache
+def start_browser(name: str) -> Browser:
+    browser = Browser(name)
+    unittest.addModuleCleanup(start_browser.cache_clear)
+    unittest.addModuleCleanup(browser.close)
+    return browser
+
+
 class Page(House):
-    """A browser for all tests of a class, and a page for each."""
+    """A browser for all tests, and a page for each."""
 
     browser: ClassVar[Browser]
     name = ""
@@ -62,20 +73,20 @@ class Page(House):
         if cls.name:
             if lacks := missing(cls.name):
                 raise unittest.SkipTest(f"{' and '.join(lacks)} is missing: deploy/install-deps")
-            cls.browser = Browser(cls.name)
-            cls.addClassCleanup(cls.browser.close)
+            cls.browser = start_browser(cls.name)
 
-    def explore(self, job: dict[str, Any], width: int = 1280, height: int = 860, mark: str = "") -> None:
+    def explore(self, job: dict[str, Any], width: int = SMALL[0], height: int = SMALL[1], mark: str = "") -> None:
         """Opens the page of a job. It is solved when this returns."""
         file = self.write_job(job)
         made = self.client("explore", file, "--no-open", code=None, broker=False)
         if "built without support for web pages" in made.stderr:
             self.skipTest(made.stderr.strip())
         self.assertEqual(made.returncode, 0, made.stderr)
+        self.browser.open("about:blank")  # or else a new mark would not load the new page
         self.browser.open(f"file://{self.path('job.html')}{mark}", width, height)
         self.solved()
 
-    def solved(self) -> dict[str, float]:
+    def solved(self) -> dict[str, Any]:
         return dict(self.browser.run("await hillsweep.ready; return hillsweep.solved()"))
 
     def view(self) -> tuple[float, float, float, float]:
@@ -93,13 +104,31 @@ class Page(House):
 
     def place(self, x: float, y: float) -> tuple[float, float]:
         """Pixels of a place of the chart, in parts of its canvas."""
-        left, top, width, height = self.browser.run(CHART + "return [b.left, b.top, b.width, b.height]")
+        left, top, width, height = self.browser.run("scrollTo(0, 0);" + CHART + "return [b.left, b.top, b.width, b.height]")
         return left + x * width, top + y * height
 
     def write_formula(self, path: str, text: str) -> None:
         """Types it, in the place of what is there."""
         self.browser.run(f"const f = document.getElementById('{path}'); f.focus(); f.select()")
-        self.browser.press(*text)
+        self.browser.press(*text or ["Backspace"])
+        self.solved()
+
+    def click(self, element: str) -> None:
+        self.browser.run(f"document.getElementById('{element}').click()")
+        self.solved()
+
+    def slide(self, name: str, *keys: str) -> None:
+        """Moves the slider of a parameter, or the one for the number under the cursor."""
+        self.browser.run(f"document.querySelector('input[aria-label=\"{name}\"]').focus()")
+        self.browser.press(*keys)
+        self.solved()
+
+    def is_visible(self, element: str) -> bool:
+        return bool(self.browser.run(f"return document.getElementById('{element}').offsetParent !== null"))
+
+    def job(self) -> dict[str, Any]:
+        """The job that would be copied."""
+        return dict(self.browser.run("return hillsweep.job()"))
 
     def run_grid(self, job: dict[str, Any]) -> dict[str, Any]:
         """The stored values and errors of a job's outputs."""
@@ -191,7 +220,6 @@ class Short(Page):
         self.browser.drag(self.place(0.5, 0.5), self.place(0.6, 0.5))
         self.assertLess(self.view()[0], -8)
         self.write_formula("equations[0]", "z'' + (a - 2*q*coss(2*t))*z = 0")
-        self.wait_for("!document.getElementById('wrong').hidden")
         self.assertIn("did you mean cos?", self.text("wrong"))
 
 
@@ -205,7 +233,7 @@ class Whole:
                 self.check_values(example(name))
 
     def test_mouse(self: Any) -> None:
-        self.explore(example("strutt"))
+        self.explore(example("strutt"), 1280, 860)
         q0, q1, _, a1 = home = self.view()
         self.assertEqual(home, (-8, 8, -6, 27))
         self.browser.drag(self.place(0.4, 0.4), self.place(0.5, 0.5))
@@ -224,16 +252,22 @@ class Whole:
         self.browser.run("document.getElementById('home').click()")
         self.assertEqual(self.view(), home)
 
-    def test_click_keeps_a_point(self: Any) -> None:
+    def test_a_click_pins_a_point(self: Any) -> None:
         self.explore(example("strutt"))
         self.browser.drag(self.place(0.5, 0.3))
-        self.wait_for("document.querySelector('#values tr td:last-child').textContent.trim() !== '2.88'")
-        kept = self.text("values")
-        self.assertIn("trace", kept)
-        self.browser.drag(self.place(0.6, 0.5), self.place(0.62, 0.5))  # does not take another
-        self.assertEqual(self.text("values"), kept)
+        self.solved()
+        pinned = self.text("values")
+        self.assertIn("trace", pinned)
+        self.browser.drag(self.place(0.6, 0.5), self.place(0.62, 0.5))  # a drag does not take another
+        self.solved()
+        self.assertEqual(self.text("values"), pinned)
         label = self.browser.run("return document.querySelector('#below canvas').getAttribute('aria-label')")
         self.assertRegex(label, r"^z over time at q = .*, a = .*, from 0 to 37\.7$")
+        for is_pinned in True, False:  # a click elsewhere pins that point, and a second one releases it
+            self.browser.drag(self.place(0.3, 0.6))
+            self.solved()
+            self.assertNotEqual(self.text("values"), pinned)
+            self.assertEqual("point=" in self.browser.run("return location.hash"), is_pinned)
 
     def test_keys_alone(self: Any) -> None:
         self.explore(example("strutt"))
@@ -250,9 +284,11 @@ class Whole:
         self.assertEqual(self.view(), home)
         before = self.text("values")
         self.browser.press("ArrowUp", "ArrowLeft", "Enter")
-        self.wait_for("document.getElementById('say').textContent.startsWith('kept: q ')")
+        self.wait_for("document.getElementById('say').textContent.startsWith('pinned: q ')")
         self.assertNotEqual(self.text("values"), before)
         self.assertRegex(self.text("say"), "trace .*, mu .*, (un)?stable")
+        self.browser.press("b", *["ArrowRight"] * 5, *["ArrowDown"] * 10, "Enter")
+        numpy.testing.assert_allclose(self.view(), (2.72, 3.52, 4.89, 8.19))
 
     def test_a_drive_is_changed(self: Any) -> None:
         job = driven_by("-2*cos(2*t)", t=None, period="pi", output={"mu": "mu"})
@@ -261,43 +297,42 @@ class Whole:
         refused = self.client("check", self.write_job(wrong, "wrong.json"), "--json", code=8, broker=False)
         said = json.loads(refused.stderr)
         self.write_formula("let.w", "-2*cos(2*tt)")
-        self.wait_for("!document.getElementById('wrong').hidden")
-        self.wait_for(f"document.getElementById('wrong').textContent.includes({json.dumps(said['message'])})")
         self.assertEqual(self.text("wrong"), f"let.w: {said['message']}; {said['hint']}")
         self.assertEqual(self.browser.run("return document.getElementById('let.w').ariaInvalid "
                                           "|| document.getElementById('let.w').getAttribute('aria-invalid')"), "true")
         self.write_formula("let.w", "-2*(cos(2*t) + 0.3*cos(4*t))")
-        self.wait_for("document.getElementById('wrong').hidden && location.hash.includes('0.3')")
-        self.solved()
-        changed = self.browser.run("return hillsweep.job()")
-        self.assertEqual(changed, {**job, "equations": [job["equations"]], "let": {"w": "-2*(cos(2*t) + 0.3*cos(4*t))"}})
-        self.check_values(changed)
-        self.write_formula("let.w", "cos(t)")  # which has not the period that the job names
-        self.wait_for("document.getElementById('period').value === 'find' && location.hash.includes('find')")
-        self.assertEqual(self.browser.run("return (await hillsweep.job()).period"), "find")
+        self.assertEqual(self.text("wrong"), "")
+        edited = {"format": 2, "equations": [job["equations"]], "let": {"w": "-2*(cos(2*t) + 0.3*cos(4*t))"}}
+        self.assertEqual(self.job(), job | edited)
+        self.check_values(self.job())
+
+    def test_a_wrong_period_is_removed_only_on_request(self: Any) -> None:
+        self.explore(driven_by("cos(2*t)", t=None, period="pi", output={"mu": "mu"}))
+        self.write_formula("let.w", "cos(3*t)")
+        self.assertIn("the stated period is wrong", self.text("wrong"))
+        self.write_formula("let.w", "cos(4*t)")
+        self.assertEqual(self.job()["period"], "pi")
+        self.write_formula("let.w", "cos(3*t)")
+        self.click("remedy")
+        self.assertNotIn("period", self.job())
 
     def test_a_number_is_slid(self: Any) -> None:
-        job = driven_by("-2*cos(2*t)", t=None, output={"mu": "mu"})
-        self.explore(job)
-        self.browser.run("document.getElementById('slider').focus()")
-        self.browser.press("ArrowRight", "ArrowRight")
-        self.wait_for("document.getElementById('let.w').value !== '-2*cos(2*t)'")
-        self.wait_for("location.hash.includes('let.w')")
-        changed = self.browser.run("return hillsweep.job()")
-        self.assertEqual(changed["let"]["w"], "-2.04*cos(2*t)")
-        self.check_values(changed)
+        self.explore(driven_by("-2*cos(2*t)", t=None, output={"mu": "mu"}))
+        self.browser.run("document.getElementById('let.w').focus()")
+        self.browser.press("Home")
+        self.solved()
+        self.slide("the number under the cursor", "ArrowRight", "ArrowRight")
+        self.assertEqual(self.job()["let"]["w"], "-2.02*cos(2*t)")
+        self.check_values(self.job())
 
     def test_names_have_sliders(self: Any) -> None:
         job = {"equations": "z'' + k*z' + (a - 2*q*cos(2*pi*t/T))*z = 0", "let": {"k": 0.1, "T": 3}, "start": {"z": 1, "z'": 0},
                "grid": {"q": {"from": 0, "to": 8, "count": 9}, "a": {"from": -2, "to": 12, "count": 9}},
                "output": {"z": "z(6)"}}
         self.explore(job)
-        self.browser.run("document.querySelector('input[aria-label=k]').focus()")
-        self.browser.press("ArrowLeft")
-        self.wait_for("location.hash.includes('let.k=0.099')")
-        changed = self.browser.run("return hillsweep.job()")
-        self.assertEqual(changed["let"], {"k": 0.099, "T": 3})
-        self.check_values(changed)
+        self.slide("k", "ArrowLeft")
+        self.assertEqual(self.job()["let"], {"k": 0.099, "T": 3})
+        self.check_values(self.job())
 
     def test_axes_of_any_names(self: Any) -> None:
         """The two longest are drawn, the other one has a slider."""
@@ -306,32 +341,41 @@ class Whole:
                         "k": {"from": 0, "to": 3, "count": 9}}}
         self.explore(job)
         self.assertEqual(self.view(), (0, 4, 0, 3))
-        self.browser.run("document.querySelector('input[aria-label=eps]').focus()")
-        self.browser.press("End")
-        self.wait_for("location.hash.includes('let.eps=1')")
-        changed = self.browser.run("return hillsweep.job()")
+        self.slide("eps", "End")
+        changed = self.job()
         self.assertEqual((changed["let"], list(changed["grid"])), ({"eps": 1}, ["g", "k"]))
         self.check_values(changed)
 
+    def test_a_job_keeps_its_format(self: Any) -> None:
+        """Format 1 has no translation where it keeps an old meaning, so the page's job is set directly."""
+        self.explore(example("strutt"))
+        self.assertEqual(self.job()["format"], 2)
+        with open(self.path("job.html")) as f:
+            head, tag, rest = f.read().partition('id="job">')
+        with open(self.path("old.html"), "w") as f:
+            f.write(head + tag + json.dumps(example("strutt") | {"format": 1}) + rest[rest.index("</script>"):])
+        self.browser.open(f"file://{self.path('old.html')}", *SMALL)
+        self.assertEqual(self.job()["format"], 1)
+
     def test_a_background_for_each_column(self: Any) -> None:
         job = example("axion")
-        self.explore(job, 420, 500)
+        self.explore(job)
         self.check_values(job)
 
     def test_constants_become_axes_only_without_a_grid(self: Any) -> None:
         job = {"equations": "z'' + damping*z' + z = cos(Om*t)", "let": {"damping": 0.1}, "start": {"z": 0, "z'": 0}, "t": 20,
                "grid": {"Om": {"from": 0.5, "to": 1.5, "count": 50}}, "output": {"z": "z(20)"}}
-        self.explore(job, 420, 500)
+        self.explore(job)
         self.assertEqual(self.browser.run("return Object.keys((await hillsweep.job()).grid)"), ["Om"])
         self.assertTrue(self.browser.run("return !!document.querySelector('input[aria-label=damping]')"))
-        self.explore({**job, "let": {"Om": 1, "damping": 0.1}, "grid": {}}, 420, 500)
+        self.explore({**job, "let": {"Om": 1, "damping": 0.1}, "grid": {}})
         self.assertEqual(self.view(), (0, 2, 0, 0.2))
-        self.check_values(self.browser.run("return hillsweep.job()"))
+        self.check_values(self.job())
 
     def test_a_series_is_drawn_at_its_last_time(self: Any) -> None:
         job = example("beats")
         grid = {**job["grid"], "k": [0, 1, 2]}
-        self.explore({**job, "grid": grid, "equations": "z'' + 0.03*z' + k*z = cos(Om*t)"}, 420, 500)
+        self.explore({**job, "grid": grid, "equations": "z'' + 0.03*z' + k*z = cos(Om*t)"})
         self.assertEqual(self.text("wrong"), "")
         self.assertGreater(self.solved()["fine"], 0)
 
@@ -339,8 +383,8 @@ class Whole:
         job = {**example("strutt"), "equations": "z'' + (a + q*w)*z = 0", "let": {"w": "-2*cos(2*t)"}}
         self.explore(job, mark="#q=0:1&a=-1:2&output=mu&let.w=-2*sin(2*t)")
         self.assertEqual(self.view(), (0, 1, -1, 2))
-        self.assertEqual(self.browser.run("return document.getElementById('output').selectedOptions[0].text"), "mu")
-        job = self.browser.run("return hillsweep.job()")
+        self.assertEqual(self.browser.run("return document.getElementById('output').value"), "mu")
+        job = self.job()
         self.assertEqual(job["let"]["w"], "-2*sin(2*t)")
         self.assertEqual(job["grid"]["q"], {"from": 0, "to": 1, "count": 481})
         self.client("check", self.write_job(job, "shown.json"), broker=False)
@@ -351,7 +395,7 @@ class Whole:
         done = subprocess.run(["sh", "-c", self.browser.run("return hillsweep.command()")], env=self.env,
                               cwd=self.folder, capture_output=True, text=True)
         self.assertEqual(done.returncode, 0, done.stderr)
-        folder = self.path("mathieus-equation-stability-chart")
+        (folder,) = (self.path(name) for name in os.listdir(self.folder) if re.match("mathieus-equation-.*", name))
         q, trace = (numpy.load(f"{folder}/{name}.npy") for name in ("q", "trace"))
         self.assertEqual((q[0], q[-1], trace.shape), (0.12346, 2, (9, 3)))
 
@@ -377,7 +421,7 @@ class Whole:
             frame = module.Page(f.read())._repr_html_()
         with open(self.path("notebook.html"), "w") as f:
             f.write(f"<!doctype html><title>notebook</title>{frame}")
-        self.browser.open(f"file://{self.path('notebook.html')}")
+        self.browser.open(f"file://{self.path('notebook.html')}", *SMALL)
         self.browser.enter_frame()
         self.wait_for("window.hillsweep")
         self.assertEqual(self.view(), (-8, 8, -6, 27))
@@ -385,7 +429,7 @@ class Whole:
 
     def test_a_general_equation_gets_finer(self: Any) -> None:
         job = {**example("pendulum"), "t": 4, "output": {"z": "z(4)"}}
-        self.explore(job, 420, 500)
+        self.explore(job)
         self.assertGreater(self.solved()["fine"], self.solved()["coarse"])
         self.check_values(job)
 
