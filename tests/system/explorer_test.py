@@ -55,6 +55,14 @@ class Screen(Page):
         rows = "[...values.rows].map(({cells: [name, cell]}) => [name, ...cell.children].map(x => x.textContent))"
         return {name: rest for name, *rest in self.browser.run(f"return {rows}")}
 
+    def share(self, button):
+        """Press a button that copies or saves, and return the page's reply."""
+        return self.browser.run(f"""
+            say.textContent = "";
+            const said = new Promise(done => new MutationObserver(() => done(say.textContent)).observe(say, {{childList: true}}));
+            document.getElementById("{button}").click();
+            return said""")
+
     def redraw(self):
         """Return the texts on the canvas of the chart."""
         self.record_texts()
@@ -274,8 +282,7 @@ class Truth(Screen):
             self.assertIn('unknown name "g"', self.text("wrong"))
             self.assertEqual((self.table(), self.text("notice")), (valid, "showing the last valid job"))
             self.click("remedy")
-        self.click("copy-job")
-        self.assertIn("has a mistake", self.text("say"))
+        self.assertIn("has a mistake", self.share("copy-job"))
         self.browser.press(*"0.15")
         self.write_formula("equations[0]", "x' = a - gb*x")
         self.write_formula("equations[0]", "x' = a - g*b*x")
@@ -320,9 +327,8 @@ class Truth(Screen):
             self.assertEqual(self.table()["F"], [legend, ""])
             self.assertIn(cause, self.text("cause"))
             self.assertIn(legend, [text["text"] for text in self.redraw()])
-            plot = pixels.find_plot(self.chart())
             colour = (255, 0, 255) if legend == "failed" else (228, 228, 228)
-            self.assertGreater((plot == colour).all(axis=2).mean(), 0.1)
+            self.assertGreater((self.chart() == colour).all(axis=2).mean(), 0.03)
         return said
 
     def test_a_failed_point_has_its_cause(self):
@@ -400,6 +406,19 @@ class Truth(Screen):
             done = subprocess.run(["sh", "-c", command], env=self.env, cwd=self.folder, capture_output=True, text=True)
             self.assertEqual(done.returncode, 0, done.stderr)
         self.assertEqual(sorted(np.load(x)[-1] for x in glob.glob(self.path("chart-*/a.npy"))), [0.25, 0.5])
+
+    @on_request
+    def test_the_buttons_take_what_has_just_been_typed(self):
+        self.explore(DECAY)
+        self.browser.run("""
+            navigator.clipboard.writeText = async text => { window.copied = text; };
+            HTMLAnchorElement.prototype.click = () => {};
+            Object.assign(document.getElementById("start.x"), {value: "2"}).dispatchEvent(new Event("input"))""")
+        self.assertEqual(self.share("copy-job"), "job copied")
+        self.assertEqual(self.browser.run("return JSON.parse(copied).start"), {"x": 2})
+        self.record_texts()
+        self.assertEqual(self.share("save-picture"), "saved as chart.png")
+        self.assertIn("x' = a - b*x,  initial x = 2", [text["text"] for text in self.browser.run("return texts")])
 
     @on_request
     def test_values_and_labels_stay_legible(self):

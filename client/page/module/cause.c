@@ -1,5 +1,5 @@
-/* Why a value at a point is missing or has an infinite error. Where `hillsweep run` gives a cause,
- * the page has the same words. */
+/* Why a value at a point is missing. Where `hillsweep run` gives a cause, the page has the same
+ * words. */
 #include "client/page/module/page.h"
 
 #include "client/library/plan.h"
@@ -31,25 +31,22 @@ static const char *explain_undefined(const struct job_output *output)
     return "it is undefined, like a value after a stop, or the time of a condition that never holds";
 }
 
-/* Returns the cause for value `at` of an output, or "" if the value needs none. page_points must
- * have solved the single point (q, a) just before, with its errors. */
+/* Returns the cause for value `at` of an output, or "" if it is not missing. page_points must have
+ * solved the single point (q, a) just before, with its errors. */
 EXPORT const char *page_cause(struct page *p, double q, double a, size_t output, size_t at)
 {
     const struct job *job = plan_get_job(p->job);
     const struct arrays *point = &p->points;
-    const double value = point->value[output][at];
+    if (!isnan(point->value[output][at]))
+        return "";
     if (point->status[0] == HILLSWEEP_POINT_FAILED)
         return find_reason(&p->error);
     buf_clear(&p->text);
-    if (isnan(value) && job_has_unknowns(job))
+    if (job_has_unknowns(job))
         search_query_explain(job, (double[]){q, a}, &p->text);
-    if (p->text.len > 0)
-        return buf_text(&p->text);
-    if (shade_is_unreliable(value, point->error[output][at])) {
+    if (p->text.len == 0 && isinf(point->error[output][at])) {
         buf_str(&p->text, "the error is infinite; ");
         cause_describe(plan_get_last_causes(), &p->text);
-    } else if (isnan(value)) {
-        buf_str(&p->text, explain_undefined(&job->outputs[output]));
     }
-    return buf_text(&p->text);
+    return p->text.len > 0 ? buf_text(&p->text) : explain_undefined(&job->outputs[output]);
 }

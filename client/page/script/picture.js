@@ -7,8 +7,9 @@ import { isSame } from "./query.js";
 
 const TILE = 262144, TILE_COLUMNS = 512; // what a job may have in one tile: client/docs/limits.md
 
-/** @param {Wish} wish */
-const showsFloquet = ({ output }) => output.criterion > 0;
+/** Whether the solver interpolates between points, as for the Floquet outputs of Hill's equation.
+ * @param {Wish} wish */
+const isInterpolated = ({ facts, output }) => facts.isHill && output.criterion > 0;
 
 /** The values of the chart. All hands solve the newest wish, coarsely at first; while one moves, the values that are
  * there stay to be drawn where they now belong. */
@@ -94,7 +95,7 @@ export class Picture {
     await this.pass(wish, step, null);
     this.noteCoarse(start);
     while (step > 1) {
-      step = nextStep(step, whole(), showsFloquet(wish));
+      step = nextStep(step, whole(), isInterpolated(wish));
       if (!await this.pass(wish, step, isOutdated)) return;
     }
     this.clock = { ...this.clock, fine: performance.now() - start, w: wish.w, h: wish.h };
@@ -109,7 +110,7 @@ export class Picture {
     const hands = this.hands.length, least = Math.max(Math.ceil(w * h / TILE), Math.ceil(w / TILE_COLUMNS));
     /** @type {Raster} */
     const raster = { wish, w, h, strips: [], isPreview: !isOutdated && step > 1 };
-    const strips = stripsOf(this.each, w * h / hands, raster.isPreview, showsFloquet(wish));
+    const strips = stripsOf(this.each, w * h / hands, raster.isPreview, isInterpolated(wish));
     const parts = Math.min(w, Math.max(least, hands * strips)), job = jobOfPicture(wish, w, h, parts);
     const verdict = wish.output.criterion === CRITERION.GROWTH ? 1 : 0;
     if (isOutdated && this.each * w * h / hands > SHORT) this.finer = raster;

@@ -108,6 +108,8 @@ interface Facts {
   hasSpan: boolean;
   /** Whether the job has "steady" or "find". */
   searches: boolean;
+  /** Whether the methods for Hill's equation apply. */
+  isHill: boolean;
   /** Whether edges of stability can be had while one moves. */
   edges: boolean;
 }
@@ -259,7 +261,7 @@ interface Value {
   error: number;
   /** Of its point: client/library/hillsweep.h. */
   status: number;
-  /** Why the value is missing or its error infinite; otherwise "". */
+  /** Why the value is missing; otherwise "". */
   cause: string;
 }
 
