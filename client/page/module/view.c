@@ -31,7 +31,7 @@ static enum page_mark choose_mark(const struct arrays *a, size_t point, size_t a
 /* Solves the columns [from, to) of the view, which have so many rows. Returns the values of the
  * first output as [column][row], and then a byte with the mark of each. With two axes a series is
  * taken at its last time. With one, the rows are its times but for the first and the last one.
- * If the output is a growth rate, `verdict` is the index of the output `stable`, and else 0. */
+ * `verdict` is the index of an output `stable` that judges the first one, a growth rate; or 0. */
 EXPORT const double *page_solve(struct page *p, size_t from, size_t to, size_t rows, size_t verdict)
 {
     const struct job *job = plan_get_job(p->view);

@@ -40,7 +40,8 @@ class Layer {
   paint(solver, raster, shade) {
     const { w, h, strips } = raster, pen = /** @type {Pen} */ (this.canvas.getContext("2d"));
     const isNew = raster !== this.painted.raster || shade !== this.painted.shade;
-    if (isNew) Object.assign(this.canvas, { width: w, height: h }); // this clears it
+    if (w !== this.canvas.width || h !== this.canvas.height) Object.assign(this.canvas, { width: w, height: h });
+    else if (isNew) pen.clearRect(0, 0, w, h);
     for (const strip of strips.slice(isNew ? 0 : this.painted.strips))
       pen.putImageData(new ImageData(solver.paint(strip, h), strip.to - strip.from, h), strip.from, 0);
     this.painted = { raster, shade, strips: strips.length };

@@ -1,6 +1,5 @@
 import { Stopped } from "./crew.js";
-import { jobOfPicture } from "./job.js";
-import { CRITERION } from "./mode.js";
+import { hasVerdict, jobOfPicture } from "./job.js";
 import { firstStep, nextStep, stripsOf } from "./passes.js";
 import { countsOf, solveProfile } from "./profile.js";
 import { isSame } from "./query.js";
@@ -112,7 +111,7 @@ export class Picture {
     const raster = { wish, w, h, strips: [], isPreview: !isOutdated && step > 1 };
     const strips = stripsOf(this.each, w * h / hands, raster.isPreview, isInterpolated(wish));
     const parts = Math.min(w, Math.max(least, hands * strips)), job = jobOfPicture(wish, w, h, parts);
-    const verdict = wish.output.criterion === CRITERION.GROWTH ? 1 : 0;
+    const verdict = hasVerdict(wish) ? 1 : 0;
     if (isOutdated && this.each * w * h / hands > SHORT) this.finer = raster;
     const order = Array.from({ length: parts }, (_, k) => k); // the middle first: that is where one looks
     order.sort((x, y) => Math.abs(x + 0.5 - parts / 2) - Math.abs(y + 0.5 - parts / 2));
