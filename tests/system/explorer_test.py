@@ -23,8 +23,8 @@ DECAY = {"equations": "x' = a - b*x", "start": {"x": 0}, "t": 1, "grid": {"a": U
 
 
 def read_number(text):
-    """Read a number as the page writes it, such as "-2.5×10⁻⁷" or "± 10⁻⁹"."""
-    text = text.removeprefix("± ").replace("×10", "e").replace("10⁻", "1e⁻")
+    """Read a number as the page writes it, with or without a power of ten."""
+    text = text.removeprefix("± ").replace("\N{MULTIPLICATION SIGN}10", "e").replace("10⁻", "1e⁻")
     return float(text.translate(str.maketrans("\N{MINUS SIGN}⁻⁰¹²³⁴⁵⁶⁷⁸⁹", "--0123456789")))
 
 
@@ -236,7 +236,7 @@ class Drawing(Screen):
 
     def test_an_equilibrium_needs_no_time_span(self):
         self.explore(example("../searches/hopf"))
-        self.assertEqual((list(self.table()), self.text("cause")), (["σ", "r"], ""))
+        self.assertEqual((list(self.table()), self.text("cause")), (["\N{GREEK SMALL LETTER SIGMA}", "r"], ""))
         self.assertEqual([x for x in ("below", "solution", "look", "line") if self.is_visible(x)], [])
 
     def test_every_example_has_a_page(self):
@@ -322,7 +322,7 @@ class Truth(Screen):
         """The point a = 0.9 has no value, with two axes and with one, and for the reason that `run` gives."""
         stored = self.write_job(job | {"grid": {"a": [0.9], "b": [0.5]}}, "point.json")
         said = self.client("run", stored, "--full", "--force", "-o", "point", code=None, broker=False).stderr
-        for grid in ({"b": UNIT}, {"b": [0.5]})[not ALL :]:
+        for grid in {"b": UNIT}, {"b": [0.5]}:
             self.explore(job | {"grid": {"a": UNIT} | grid}, *TINY, "#point=0.9:0.5")
             self.assertEqual(self.table()["F"], [legend, ""])
             self.assertIn(cause, self.text("cause"))
@@ -331,6 +331,7 @@ class Truth(Screen):
             self.assertGreater((self.chart() == colour).all(axis=2).mean(), 0.03)
         return said
 
+    @on_request
     def test_a_failed_point_has_its_cause(self):
         cause = "the solution cannot be continued beyond t = "
         job = DECAY | {"equations": "x' = 2*a*x^2 - b*x", "start": {"x": 1}, "tolerance": 1e-3}
@@ -356,6 +357,7 @@ class Truth(Screen):
         self.assertLess(is_drawn[(population > 1.3) & (population < 4.5)].mean(), 0.8)
         self.assertGreater(is_drawn[population > 5].mean(), 0.97)
 
+    @on_request
     def test_sliders_follow_their_axes(self):
         axes = {
             "d": ({"from": 1, "to": 0, "count": 3}, [1, 0.5, 0]),

@@ -28,7 +28,8 @@ static const char *explain_undefined(const struct job_output *output)
         return "the solution never crosses the section";
     if (is_call(output->text, "first(") || is_call(output->text, "last("))
         return "the condition never holds";
-    return "it is undefined, like a value after a stop, or the time of a condition that never holds";
+    return "it is undefined, like a value after a stop, or the time of a condition that never "
+           "holds";
 }
 
 /* Returns the cause for value `at` of an output, or "" if it is not missing. page_points must have
