@@ -1,4 +1,4 @@
-/* Stands in for common/table: a page reads no files, and explore has put the numbers of a w.file
+/* Stands in for common/table: a page reads no files, and explore has put the numbers of data files
  * into the job. */
 #include "common/table/table.h"
 
