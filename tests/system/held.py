@@ -1,15 +1,34 @@
 """Programs that stop at a known place of a job until the test releases them; see hold.h."""
 
+import json
+import os
+import shutil
 import signal
 from unittest import mock
 
-from house import HANGS_S, said_by, until
+from house import HANGS_S, program, said_by, until
 
 
 def start_held_worker(house, tiles, *options):
     """Starts a worker that solves so many tiles, and then holds the next one."""
     with mock.patch.dict(house.env, FAULTY_HOLD_AFTER=str(tiles)):
         return house.worker(*options, name="faulty_worker")
+
+
+def make_held_command(house, tiles):
+    """Returns a copy of `hillsweep` whose `run` starts workers that hold after so many tiles."""
+    house.env["FAULTY_HOLD_AFTER"] = str(tiles)
+    os.makedirs(house.path("held"), exist_ok=True)
+    for name, source in ("hillsweep",) * 2, ("hillsweep-broker",) * 2, ("hillsweep-worker", "faulty_worker"):
+        if not os.path.exists(house.path(f"held/{name}")):
+            shutil.copy(program(source), house.path(f"held/{name}"))
+    return house.path("held/hillsweep")
+
+
+def release_run(house, folder="./job"):
+    """Releases all workers that have joined the run of a held command."""
+    for worker in json.loads(house.client("workers", folder, "--json", broker=False).stdout)["workers"]:
+        os.kill(worker["pid"], signal.SIGUSR1)
 
 
 def await_hold(process):

@@ -10,7 +10,9 @@ import shutil
 import subprocess
 import time
 import unittest
+from unittest import mock
 
+from held import await_hold
 from house import SLOW, House, chirp, program, said_by, until
 
 JOB = chirp("hosts", 300)
@@ -99,10 +101,15 @@ class Hosts(House):
             self.assertEqual(f.readline(), "ready\n")
         return p
 
-    def start_worker(self, host, *more):
-        self.start(*self.on(host), program("hillsweep-worker"), "--broker", self.endpoint, "--keys",
-                   f"{self.keys}/{host}.key", "--name", host, "--threads", "1", "--full", "--log",
-                   "debug", *more)
+    def start_worker(self, host, name=None, file="hillsweep-worker"):
+        return self.start(*self.on(host), program(file), "--broker", self.endpoint, "--keys",
+                          f"{self.keys}/{host}.key", "--name", name or host, "--threads", "1", "--full",
+                          "--log", "debug")
+
+    def start_held_worker(self, host, name=None):
+        """It solves one tile, and then keeps its leases without finishing them."""
+        with mock.patch.dict(self.env, FAULTY_HOLD_AFTER="1"):
+            return self.start_worker(host, name, "faulty_worker")
 
     def name_broker(self, host, *addresses):
         """What the host finds in its /etc/hosts; it has no name server."""
@@ -155,9 +162,10 @@ class Hosts(House):
     def test_hosts_come_and_go(self):
         self.client("run", self.write_job(JOB), "-o", "here", "--full", broker=False)
         self.start_broker()
-        for host in ("one", "two", "three"):
-            self.start_worker(host, "--limit", "3%")
+        held_workers = [self.start_held_worker(host) for host in ("one", "two", "three")]
         self.ask("submit", "job.json")
+        for worker in held_workers:
+            await_hold(worker)
         until(lambda: self.at_work("one", "two", "three"), "all hosts work")
 
         two = self.workers()["two"]["worker"]
@@ -168,6 +176,7 @@ class Hosts(House):
         until(lambda: not self.to_send("broker", "two"), "its connection ends", ENDS_S)
         until(lambda: self.at_work("one", "three"), "the others work on")
         self.assertEqual(self.ask("status").count("running"), 1)
+        held_workers.append(self.start_held_worker("one", "spare"))
         until(lambda: self.tiles()[1], "what it had in hand goes out again")
 
         self.cable("two", "up")
@@ -197,8 +206,8 @@ class Hosts(House):
         self.assertLessEqual(set(lost), held[two])
         self.assertLessEqual(len(moved), len(held.get(number, ())))
 
-        for host in ("one", "two", "three"):  # they may hurry now: the sooner it is done
-            self.processes[1 + ("one", "two", "three").index(host)].terminate()
+        for worker in held_workers:
+            worker.terminate()
         for host in ("one", "two", "three"):
             self.start_worker(host)
         self.ask("wait", "last")

@@ -15,14 +15,15 @@ import sys
 import unittest
 from pathlib import Path
 
+from held import make_held_command, release_run
 from house import BIN, HANGS_S, ROOT, program, read_folder, said_by, until
 from long_points import make_long_point
 from ssh_test import REASON, SSHD
-from watched_run import WatchedRun
+from watched_run import ENDLESS, WatchedRun
 
 JOB = {"equations": "x'' + 0.3*x' + sin(x) = a*cos(w*t)", "start": {"x": 0, "x'": 0}, "t": 60, "output": "x(end)",
        "grid": {"a": {"from": 0, "to": 0.3, "count": 100}, "w": {"from": 1, "to": 2, "count": 100}}, "tiles": [10, 10]}
-ENDLESS = JOB | {"t": 1e6}
+HELD_TILES = 5
 IS_SHORT = "MACHINES_SHORT" in os.environ
 HIDE_LIBRARIES = 'for file in $LIBRARIES; do mount --bind /dev/null "$file"; done; exec "$@"'
 
@@ -82,11 +83,13 @@ class Machines(WatchedRun):
         subprocess.run([*inside(namespace), "ip", "-batch", "-"], input="\n".join(commands), text=True, check=True)
 
     def start_lab(self, k, *settings):
-        """Its server creates sockets that are open to everybody, so only their folder protects them."""
+        """Its server creates sockets that are open to everybody, so only their folder protects them.
+        A worker that comes from start_held_run holds there after HELD_TILES."""
         linked = subprocess.check_output(["ldd", program("hillsweep-worker")], text=True)
         libraries = " ".join(re.findall(r"lib(?:zmq|uv|sodium|stdc\+\+)\.so\S* => (\S+)", linked))
         settings += (f"AuthorizedKeysFile {self.path('user.pub')}", "StrictModes no", "PidFile none",
-                     "StreamLocalBindMask 0", f'SetEnv HOME="{self.home}" PATH={self.folder}/lab{k}:/usr/bin:/bin')
+                     "StreamLocalBindMask 0", f'SetEnv HOME="{self.home}" PATH={self.folder}/lab{k}:/usr/bin:/bin '
+                     f"FAULTY_HOLD_AFTER={HELD_TILES}")
         lab = self.start("env", f"LIBRARIES={libraries}", "unshare", "--net", "--mount", "sh", "-ec", HIDE_LIBRARIES, "sh",
                          SSHD, "-De", "-h", self.path("host"), "-f", self.write_job("\n".join(settings), f"sshd{k}.conf"))
         until(lambda: "Server listening" in said_by(lab), "sshd is up")
@@ -99,7 +102,11 @@ class Machines(WatchedRun):
         return self.start(*inside(self.office), command or program("hillsweep"), "run", self.write_job(job),
                           "--ssh", self.ssh, "-j", "1", "--full", "--limit", limit, *options)
 
-    def hold_local_worker(self):
+    def start_held_run(self, job, *options):
+        """The local worker solves nothing, and the others hold until release_run."""
+        return self.start_run(job, *options, limit="50%", command=make_held_command(self, 0))
+
+    def pause_local_worker(self):
         """Afterwards, only the other machines advance the job."""
         [worker] = until(lambda: list_workers(self.office), "the local worker runs")
         self.endpoint = read_option(worker, "--broker")
@@ -123,12 +130,8 @@ class Machines(WatchedRun):
         bare = subprocess.run([*inside(self.office), *self.ssh.split(), "-oRemoteCommand=none", "-T", "lab1",
                                f"'{program('hillsweep-worker')}' --version"], capture_output=True, text=True)
         self.assertIn("error while loading shared libraries", bare.stderr)
-        run = self.start_run(JOB, "--on", "lab1,lab2,lab3")
-        self.hold_local_worker()
-        until(lambda: list_workers(lab1) + list_workers(lab2), "the first worker runs")
-        self.client("pause", "1")
-        until(lambda: len(self.count_tiles()) == 3, "both have joined")
-        self.client("resume", "1")
+        run = self.start_held_run(JOB, "--on", "lab1,lab2,lab3")
+        self.pause_local_worker()
         until(lambda: all(map(self.count_tiles().get, ("lab1", "lab2"))), "both have solved something")
         self.ip(self.office, "link set lab2 down")
         self.client("workers", "pause", "all")
@@ -138,6 +141,8 @@ class Machines(WatchedRun):
         self.ip(self.office, "link set lab2 up")
         self.await_message(run, "lab2 is connected now")
         self.assertEqual(list_workers(lab1), first)  # the heartbeats have kept it alive
+        until(lambda: "lab2" in self.count_tiles(), "lab2 has joined again")
+        release_run(self)
         self.assertEqual(run.wait(3 * HANGS_S), 0)  # lab2 alone solves the rest
         self.assert_local_bytes()
         self.assertEqual(said_by(run).count("without lab3"), 1)
@@ -151,12 +156,9 @@ class Machines(WatchedRun):
         for k in 1, 2, 3:
             self.start_lab(k)
         job = JOB | {"start": {"x": "sqrt(0.299 - a)", "x'": 0}, "tiles": [100, 4]}  # the last row fails
-        run = self.start_run(job, "--on", "lab1,2/lab2,lab3", "--local", "0", limit="1%")
+        run = self.start_held_run(job, "--on", "lab1,2/lab2,lab3", "--local", "0")
         self.await_broker()
-        self.client("pause", "1")
-        until(lambda: len(self.answer("workers")["workers"]) == 3, "all have joined")
-        self.client("resume", "1")
-        self.await_eta(workers=3)
+        until(lambda: self.answer("status")["workers"] == 3, "all have work")
         until(lambda: self.status()["points_done"], "a point is stored")
         self.client("pause", "1")
         threads = {w["host"].split()[0]: w["threads"] for w in self.answer("top")["workers"]}
@@ -165,11 +167,17 @@ class Machines(WatchedRun):
         self.kill_paused(run)
         command = re.search(r"was killed(?s:.*)to resume it, run: (.*)", self.look("status"))[1]
         self.look("wait", code=1)
-        run = self.start(*inside(self.office), "sh", "-c", "exec nohup " + command.replace("--limit 1%", "--limit 100%"))
+        run = self.start(*inside(self.office), "sh", "-c", "exec nohup " + command)
         until(lambda: self.read_record().get("pid") == run.pid or run.poll(), "the run has resumed")
         self.assertEqual(self.answer("wait", code=3)["points_failed"], 100)
         self.assertEqual(run.wait(HANGS_S), 3)
         self.assert_local_bytes(code=3)
+
+    def test_the_status_has_an_eta_for_all_machines(self):
+        self.start_lab(1)
+        self.start_run(ENDLESS, "--on", "lab1")
+        self.await_broker()
+        self.await_eta(workers=2)
 
     def end_workers(self, lab, count, select):
         """Whenever a new worker solves the job, kills the process that `select` returns for it."""
@@ -276,17 +284,20 @@ class Machines(WatchedRun):
     def test_a_killed_run_leaves_nothing_and_resumes(self):
         lab = self.start_lab(1)
         options = "--hosts", self.write_job("# spare\r\nlab1 # upstairs\r\nlab1\n", "hosts")
-        run = self.start_run(JOB, *options)
-        self.hold_local_worker()
+        run = self.start_held_run(JOB, *options)
+        self.pause_local_worker()
         until(lambda: self.count_tiles().get("lab1") and self.status()["points_done"], "lab1 has solved something")
         [worker] = list_workers(lab)
-        self.assertEqual((os.getsid(worker), read_option(worker, "--limit")), (worker, "5%"))
+        self.assertEqual((os.getsid(worker), read_option(worker, "--limit")), (worker, "50%"))
         socket = Path(read_option(worker, "--broker").removeprefix("ipc://"))
         self.kill(run)
         until(lambda: all(list_processes(x) == [x.pid] for x in (lab, self.office)), "no process remains")
         self.assertFalse(socket.parent.exists())
         copied = (self.home / ".cache/hillsweep").stat().st_mtime_ns
-        run = self.start_run(JOB, *options, limit="20%")
+        run = self.start_held_run(JOB, *options)
+        self.pause_local_worker()
+        until(lambda: "lab1" in self.count_tiles(), "lab1 has joined again")
+        release_run(self)
         self.assertEqual(run.wait(3 * HANGS_S), 0)
         self.assertIn("resuming the unfinished job", said_by(run))
         self.assertEqual((self.home / ".cache/hillsweep").stat().st_mtime_ns, copied)
@@ -296,7 +307,7 @@ class Machines(WatchedRun):
         lab = self.start_lab(1)
         os.chmod(self.folder, 0o755)
         self.start_run(ENDLESS, "--on", "lab1")
-        self.hold_local_worker()
+        self.pause_local_worker()
         until(lambda: "lab1" in self.count_tiles(), "lab1 has joined")
         [worker], [broker] = list_workers(lab), list_processes(self.office, "hillsweep-broker")
         for endpoint in read_option(worker, "--broker"), read_option(broker, "--worker-socket"):
@@ -320,7 +331,7 @@ class Machines(WatchedRun):
     def test_machines_follow_a_restarted_or_moved_broker(self):
         self.start_lab(1)
         run = self.start_run(ENDLESS, "--on", "lab1")
-        self.hold_local_worker()
+        self.pause_local_worker()
         until(lambda: "lab1" in self.count_tiles(), "lab1 has joined")
         os.kill(*list_processes(self.office, "hillsweep-broker"), signal.SIGKILL)
         until(lambda: "lab1" in self.count_tiles(), "lab1 has joined the new broker")
@@ -348,7 +359,7 @@ class Machines(WatchedRun):
         shutil.copy(f"{command}-worker", f"{command}-worker-linux-riscv64")
         self.write_job("0.6.0+p5.s6", "bin/hillsweep-worker-linux-s390x")
         run = self.start_run(ENDLESS, "--on", "lab1,lab2", command=command)
-        self.hold_local_worker()
+        self.pause_local_worker()
         until(lambda: "lab1" in self.count_tiles(), "lab1 has joined")
         self.await_message(run, "without lab2: .*deploy/packages/worker linux-s390x")
 
@@ -358,7 +369,7 @@ class Machines(WatchedRun):
         self.env.update(PATH=f"{self.folder}:{os.environ['PATH']}", PYTHONPATH=f"{BIN}/../python", XDG_CACHE_HOME=self.folder)
         script = f"import hillsweep as hs; hs.solve({ENDLESS}, on=['lab1', 'lab3'], threads=1)"
         python = self.start(*inside(self.office), sys.executable, "-c", script)
-        self.hold_local_worker()
+        self.pause_local_worker()
         until(lambda: "lab1" in self.count_tiles(), "lab1 has joined")
         self.await_message(python, "RuntimeWarning: continuing without lab3")
         self.kill(python)

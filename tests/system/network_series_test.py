@@ -7,7 +7,8 @@ import unittest
 from pathlib import Path
 
 import numpy as np
-from house import HANGS_S, House, said_by, until
+from held import finish_despite_kills
+from house import House, said_by, until
 from kinds import read_arrays
 
 JOINT = 64  # the flag of a lease
@@ -85,16 +86,7 @@ class Series(House):
         self.kill(broker)
         broker = self.broker()
         self.assertEqual(client.wait(), 0)
-        done = 0
-        for victim in "worker", "broker":
-            worker = self.worker("--limit", "20%")
-            until(lambda done=done: self.status("1")["points_done"] > done, "tiles are stored", 10 * HANGS_S)
-            self.kill(worker if victim == "worker" else broker)
-            done = np.count_nonzero(np.load(self.path("data/jobs/1/status.npy")))
-        self.broker()
-        self.assertLess(self.status("1")["points_done"], 13)
-        self.worker()
-        self.client("wait", "1", timeout=10 * HANGS_S)
+        finish_despite_kills(self, broker, "1", tiles=1)
         self.assertEqual([path.name for path in Path(self.data, "jobs").iterdir()], ["1"])
         values = self.assert_same_bytes(job, 1)
         self.client("results", "1", "-o", "all.npy")

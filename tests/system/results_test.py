@@ -18,6 +18,7 @@ import numpy
 import xarray
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+from held import advance  # noqa: E402
 from house import HANGS_S, House, SLOW, driven, said_by, until  # noqa: E402
 
 MANY = 200000 if SLOW == 1 else 60000
@@ -159,13 +160,9 @@ class Results(House):
 
     def middle(self, job):
         """A job of which some rows are done and some are not, and nobody works on the rest."""
-        worker = self.worker("--full", "--limit", f"{SLOW / 2:g}%", yields=None)
         number = self.submit(job)
-        total = job["grid"]["q"]["count"] * job["grid"]["a"]["count"]
-        until(lambda: 0 < self.status(number)["rows_done"], "rows of its grid are solved")
-        self.kill(worker)
-        done = self.status(number)["points_done"]
-        self.assertLess(done, total, "the job was over too soon for this test")
+        while not self.status(number)["rows_done"]:
+            self.kill(advance(self, number, 10))
         return number
 
     def test_in_the_middle(self):

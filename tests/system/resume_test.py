@@ -6,8 +6,8 @@ import json
 import os
 import unittest
 
-from held import advance
-from house import SLOW, House, read_folder, said_by, until
+from held import advance, release
+from house import SLOW, House, read_folder, said_by
 
 JOB = {
     "equations": "z'' + 0.2*z' + sin(z) = f*cos(om*t)",
@@ -82,13 +82,14 @@ class Resume(House):
         self.assertEqual(self.finish(), cancelled["tiles_total"] - cancelled["tiles_done"])
 
     def test_cancel_and_resume_in_turn_while_workers_run(self):
-        for _ in range(2):
-            self.worker("--limit", "2%")
+        workers = []
         for _ in range(4):
-            done = self.status()["tiles_done"]
+            workers.append(advance(self, self.job, 5))
             self.client("cancel", self.job)
             self.client("resume", self.job)
-            until(lambda done=done: self.status()["tiles_done"] > done, "it continues")
+        for worker in workers:
+            release(worker)
+        self.client("wait", self.job)
         self.finish()
         self.assertIn("cannot be resumed", self.client("resume", self.job, code=2).stderr)
 

@@ -9,12 +9,11 @@ import unittest
 
 import numpy
 
-from house import HANGS_S, SLOW, House, driven, program, said_by, unsolvable, until
+from held import advance, make_held_command, release_run
+from house import HANGS_S, House, driven, program, said_by, unsolvable, until
 from terminal import Terminal
 
 SMALL = driven(grid__q__count=8, grid__a__count=5)
-# Work enough that a worker at this --limit is seen at it: 36 ns a point.
-LIMIT = f"{SLOW:g}%"
 LARGE = driven(grid__q__count=2000, grid__a__count=2000, solver="point")
 KINDS = {
     "truecolor": dict(TERM="xterm-256color", COLORTERM="truecolor"),
@@ -28,17 +27,20 @@ ESCAPE = "\x1b"
 
 
 class Terminals(House):
-    def run_in(self, kind, *args, columns=80, lines=24, locale="C.UTF-8"):
+    def run_in(self, kind, *args, columns=80, lines=24, locale="C.UTF-8", command=None):
         env = {k: v for k, v in self.env.items() if k not in ("COLORTERM", "NO_COLOR", "CLICOLOR",
                                                                "CLICOLOR_FORCE", "LC_CTYPE")}
         env.update(KINDS[kind], LC_ALL=locale, HILLSWEEP_BROKER=self.endpoint)
-        command = self.command(*args) if self.processes else [program("hillsweep"), *args]
-        return Terminal(command, env, self.folder, columns, lines)
+        words = self.command(*args) if self.processes else [command or program("hillsweep"), *args]
+        return Terminal(words, env, self.folder, columns, lines)
 
     def done_job(self, job=SMALL):
         self.broker()
         self.worker("--full")
         return self.client("submit", self.write_job(job), "--wait").stdout.strip()
+
+    def solve_a_quarter(self, job):
+        advance(self, job, self.status(job)["tiles_total"] // 4)
 
     def test_the_picture_in_every_depth(self):
         job = self.done_job()
@@ -111,11 +113,13 @@ class Terminals(House):
 
     def test_it_grows_and_ctrl_c_detaches(self):
         self.broker()
-        self.worker("--full", "--limit", LIMIT)
         t = self.run_in("truecolor", "submit", "--watch", self.write_job(LARGE))
+        t.until(lambda t: "queued]" in t.text(), "the job is submitted")
+        self.solve_a_quarter("1")
         t.until(lambda t: re.search(r"\[[\d,]+/4,000,000  \d+%", t.text()), "a progress line")
         t.until(lambda t: any("\u2580" in r for r in t.screen.display[2:18]), "the first cells")
         some = sum(row.count("\u2580") for row in t.screen.display)
+        self.solve_a_quarter("1")
         t.until(lambda t: sum(r.count("\u2580") for r in t.screen.display) > some + 5, "more cells")
         t.resize(50, 16)
         t.until(lambda t: re.search(r"^ +0 +q +4$", t.text(), re.M) and
@@ -130,8 +134,8 @@ class Terminals(House):
 
     def test_a_reconnect_shows_the_picture_again(self):
         broker = self.broker()
-        self.worker("--full", "--limit", LIMIT)
         job = self.submit(LARGE)
+        self.solve_a_quarter(job)
         t = self.run_in("truecolor", "watch", job)
         t.until(lambda t: any("\u2580" in r for r in t.screen.display[2:18]), "the first cells")
         self.kill(broker)
@@ -144,8 +148,9 @@ class Terminals(House):
 
     def test_run_shows_its_line_and_takes_it_away(self):
         path = self.write_job(driven(grid__q__count=600, grid__a__count=600, solver="point"))
-        t = self.run_in("truecolor", "run", "--full", path, "--limit", LIMIT)
+        t = self.run_in("truecolor", "run", "--full", path, command=make_held_command(self, 1))
         t.until(lambda t: re.search(r"\[[\d,]+/360,000  \d+%.*1 worker", t.text()), "its line")
+        release_run(self)
         self.assertEqual(t.finish(), 0)
         lines = t.text().splitlines()
         self.assertRegex(lines[0], r"^solved 360,000 points in .*; the results are in .*job/F.npy$")
@@ -181,14 +186,14 @@ class Terminals(House):
 
     def test_through_a_pipe_nothing_is_drawn(self):
         self.broker()
-        self.worker("--full", "--limit", LIMIT)
         job = self.submit(driven(grid__q__count=1500, grid__a__count=1500, solver="point"))
+        self.solve_a_quarter(job)
         self.env.update(KINDS["truecolor"])
         with open(self.path("out"), "wb") as out:
             p = self.start(*self.command("watch", job), stdout=out)
-        said = until(lambda: re.search(r"\[[\d,]+/2,250,000  \d+%|is done", said_by(p)), "a line")
+        until(lambda: re.search(r"\[[\d,]+/2,250,000  \d+%", said_by(p)), "a line")
         p.send_signal(signal.SIGINT)
-        self.assertEqual(p.wait(HANGS_S), 0 if said[0] == "is done" else 130)
+        self.assertEqual(p.wait(HANGS_S), 130)
         self.assertEqual(os.path.getsize(self.path("out")), 0)
         self.assertNotIn(ESCAPE, said_by(p))
         self.assertNotIn("\r", said_by(p))

@@ -10,6 +10,11 @@ from house import HANGS_S, House, until
 from json_test import CLOSED
 
 NOBODY = 65534
+# Its tiles end one after the other, but all of them take far longer than any test. The drive has no
+# period, so the solver cannot skip the settled part.
+ENDLESS = {"name": "swing", "equations": "x'' + 0.3*x' + sin(x) = a*cos(w*t) + 0.1*cos(sqrt(2)*w*t)", "t": 6000,
+           "start": {"x": 0, "x'": 0}, "output": "x(end)", "tiles": [1000, 50],
+           "grid": {"a": {"from": 0, "to": 0.2, "count": 1000}, "w": {"from": 1, "to": 2, "count": 1000}}}
 
 
 class WatchedRun(House):

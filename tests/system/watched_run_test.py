@@ -12,9 +12,10 @@ from pathlib import Path
 
 import numpy as np
 from crashes import FAULTS
+from held import make_held_command, release_run
 from house import HANGS_S, program, read_folder, said_by, stopped, until
 from terminal import Terminal
-from watched_run import WatchedRun
+from watched_run import ENDLESS, WatchedRun
 
 JOB = {"name": "swing", "equations": "x'' + 0.3*x' + sin(x) = a*cos(w*t)", "start": {"x": 0, "x'": 0}, "t": 60, "output": "x(end)",
        "grid": {"a": {"from": 0, "to": 0.3, "count": 100}, "w": {"from": 1, "to": 2, "count": 100}}, "tiles": [100, 1]}
@@ -34,9 +35,10 @@ def has_open_record(process):
 
 class Run(WatchedRun):
     def start_run(self, job=JOB, *arguments):
-        """Returns when the job has stored some points, and is paused."""
+        """Returns when the job has stored some points, and is paused. A job that could end needs release_run."""
         self.write_job(job)
-        run = self.start(program("hillsweep"), "run", "job.json", *arguments, "-j", "1", "--full", "--limit", "3%")
+        command = program("hillsweep") if job is ENDLESS else make_held_command(self, 20)
+        run = self.start(command, "run", "job.json", *arguments, "-j", "1", "--full", "--limit", "3%")
         self.await_broker()
         until(lambda: self.status()["points_done"], "a point is stored")
         self.client("pause", "1")
@@ -64,7 +66,7 @@ class Run(WatchedRun):
 
 class Alive(Run):
     def test_commands_ask_the_broker_and_build_no_model(self):
-        self.start_run()
+        self.start_run(ENDLESS)
         self.write_job("no job", "job/job.json")
         self.client("resume", "1")
         self.await_eta(workers=1)
@@ -94,6 +96,7 @@ class Alive(Run):
     def test_wait_returns_the_exit_code_and_the_record_goes(self):
         run = self.start_run(WITH_FAILURES)
         waiters = self.start_waiting(), self.start_waiting(command="watch")
+        release_run(self)
         self.client("resume", "1")
         self.assertEqual([p.wait(3 * HANGS_S) for p in (run, *waiters)], [3, 3, 3])
         self.assertRegex(said_by(waiters[0]), r"100 failed(?s:.*)reason for the first failed point: .*a = 0\.")
@@ -133,7 +136,7 @@ class Alive(Run):
 
     def test_a_waiter_follows_a_moved_broker(self):
         """A logout removes the folder of the socket, while a run under nohup goes on."""
-        run = self.start_run()
+        run = self.start_run(ENDLESS)
         waiter = self.start_waiting()
         old = self.endpoint
         until(lambda: "paused" in said_by(waiter), "the waiter has reached the broker")
@@ -225,7 +228,7 @@ class Starting(Run):
         self.provide_python()
         self.env.update(LD_PRELOAD=self.preloadable(str(FAULTS)), HILLSWEEP_FAULT="write:0",
                         HILLSWEEP_FAULT_IN="hillsweep-broker", HILLSWEEP_DISK_FLAG=self.path("flag"))
-        self.write_job(JOB)
+        self.write_job(ENDLESS)
         call = self.start("python", "-c", "import hillsweep as hs; from hillsweep import _machines as m; make = m._make_command; "
                           "m._make_command = lambda *x: [*make(*x), '--full', '--limit=1%']; hs.solve('job.json', folder='job')")
         until(lambda: self.read_record().get("endpoint"), "the broker has the job")
@@ -251,7 +254,7 @@ class Over(Run):
 
     def test_a_job_from_a_pipe_resumes_from_the_folder(self):
         self.write_job(TABLE)
-        run = self.start("sh", "-c", "exec hillsweep run - -o job -j 1 --full --limit 3% <job.json")
+        run = self.start("sh", "-c", 'exec "$0" run - -o job -j 1 --full --limit 3% <job.json', make_held_command(self, 20))
         self.await_broker()
         until(lambda: self.status()["points_done"], "a point is stored")
         self.kill(run)

@@ -43,13 +43,11 @@ static const char job_text[] =
     " \"output\": {\"F\": \"1 + z(t[157])\"}, \"tolerance\": 1e-9, \"solver\": \"point\","
     " \"tiles\": [8, 8]}";
 
-/* A tile takes a while. */
-static const char slow_text[] = "{\"equations\": \"z'' + (a + q*cos(2*t))*z = 0\","
-                                " \"start\": {\"z\": 1, \"z'\": 0}, \"t\": 300,"
-                                " \"grid\": {\"q\": {\"from\": 0, \"to\": 4, \"count\": 300},"
-                                "            \"a\": {\"from\": 5, \"to\": 7, \"count\": 300}},"
-                                " \"output\": {\"F\": \"z(300)\"}, \"tolerance\": 1e-9,"
-                                " \"solver\": \"point\", \"tiles\": [8, 8]}";
+/* A tile takes far longer than any test. The drive has no period, so nothing can be skipped. */
+static const char endless_text[] =
+    "{\"equations\": \"x'' + 0.3*x' + sin(x) = a*cos(t) + 0.1*cos(sqrt(2)*t)\", \"t\": 1e6,"
+    " \"start\": {\"x\": 0, \"x'\": 0}, \"output\": {\"F\": \"x(end)\"},"
+    " \"grid\": {\"a\": {\"from\": 0, \"to\": 0.2, \"count\": 64000}}, \"tiles\": [1, 8]}";
 
 struct bench {
     char folder[32], endpoint[64];
@@ -366,11 +364,10 @@ static inline int setup(void **state)
     return setup_with(state, &(struct worker_options){.share = 1});
 }
 
-/* A worker that rests for seconds after a millisecond's work: of many tiles it solves a few at
- * most. */
-static inline int setup_slow(void **state)
+/* A worker that rests for seconds after a millisecond's work, and finishes no tile. */
+static inline int setup_endless(void **state)
 {
-    if (stage(state, slow_text))
+    if (stage(state, endless_text))
         return -1;
     start_worker(*state, &(struct worker_options){.share = 0.0002, .lifeline = true});
     serve(*state);

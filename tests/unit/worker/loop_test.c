@@ -183,27 +183,26 @@ static void a_broker_that_was_started_again_gets_everything(void **state)
     expect(b, WIRE_HELLO);
 }
 
-enum { SLOW_TILES = 8, SOLVED_AT_ONCE = 3 };
+enum { ENDLESS_TILES = 8 };
 
 static void what_is_dropped_is_forgotten(void **state)
 {
     struct bench *b = *state;
-    begin(b, wide, 0, SLOW_TILES);
+    begin(b, wide, 0, ENDLESS_TILES);
     do
         expect(b, WIRE_HEARTBEAT);
     while (b->msg.heartbeat.progress.count == 0);
-    ack(b, WIRE_DROP, 0, SLOW_TILES);
+    ack(b, WIRE_DROP, 0, ENDLESS_TILES);
     do
         expect(b, WIRE_HEARTBEAT);
     while (b->msg.heartbeat.progress.count > 0);
 }
 
-/* RETURN messages until no more of the tiles is missing than may have been solved; then those are
- * acknowledged, whichever they are. */
-static void expect_returned(struct bench *b, uint32_t count, uint32_t solved, const char *reason)
+/* Waits for RETURN messages that cover all these tiles. */
+static void expect_returned(struct bench *b, uint32_t count, const char *reason)
 {
     uint32_t back = 0;
-    while (back + solved < count) {
+    while (back < count) {
         expect(b, WIRE_RETURN);
         assert_true(token_equal(b->msg.give_back.token, token));
         assert_int_equal(b->msg.give_back.job, JOB);
@@ -211,17 +210,16 @@ static void expect_returned(struct bench *b, uint32_t count, uint32_t solved, co
         assert_memory_equal(b->msg.give_back.reason.data, reason, strlen(reason));
         back += b->msg.give_back.tile_count;
     }
-    assert_true(back <= count);
-    ack(b, WIRE_ACK, 0, count);
+    assert_int_equal(back, count);
 }
 
 static void sigterm_gives_the_rest_back(void **state)
 {
     struct bench *b = *state;
-    begin(b, wide, 0, SLOW_TILES);
+    begin(b, wide, 0, ENDLESS_TILES);
     expect(b, WIRE_HEARTBEAT);
     kill(b->child, SIGTERM);
-    expect_returned(b, SLOW_TILES, SOLVED_AT_ONCE, strsignal(SIGTERM));
+    expect_returned(b, ENDLESS_TILES, strsignal(SIGTERM));
     expect(b, WIRE_BYE);
     assert_int_equal(await_end(b), 0);
 }
@@ -241,7 +239,7 @@ static void sigterm_does_not_wait_for_ever(void **state)
 static void the_lifelines_end_is_the_workers_end(void **state)
 {
     struct bench *b = *state;
-    begin(b, wide, 0, SLOW_TILES);
+    begin(b, wide, 0, ENDLESS_TILES);
     expect(b, WIRE_HEARTBEAT);
     close(b->lifeline);
     b->lifeline = -1;
@@ -251,16 +249,16 @@ static void the_lifelines_end_is_the_workers_end(void **state)
 static void a_pause_is_obeyed(void **state)
 {
     struct bench *b = *state;
-    begin(b, wide, 0, SLOW_TILES);
+    begin(b, wide, 0, ENDLESS_TILES);
     expect(b, WIRE_HEARTBEAT);
     b->paused = true;
     pong(b);
-    expect_returned(b, SLOW_TILES, SOLVED_AT_ONCE, "paused");
+    expect_returned(b, ENDLESS_TILES, "paused");
     do
         expect(b, WIRE_HEARTBEAT);
     while (b->msg.heartbeat.hold_bytes != 0 || b->msg.heartbeat.progress.count != 0);
     lease(b, 0, 1, token); /* crossed the pause on its way */
-    expect_returned(b, 1, 0, "paused");
+    expect_returned(b, 1, "paused");
     b->paused = false;
     pong(b);
     do
@@ -353,19 +351,19 @@ static void a_piece_is_some_points_of_a_tile(void **state)
 
 int main(void)
 {
-#define TEST(f)      cmocka_unit_test_setup_teardown(f, setup, teardown)
-#define SLOW_TEST(f) cmocka_unit_test_setup_teardown(f, setup_slow, teardown)
+#define TEST(f)         cmocka_unit_test_setup_teardown(f, setup, teardown)
+#define ENDLESS_TEST(f) cmocka_unit_test_setup_teardown(f, setup_endless, teardown)
     const struct CMUnitTest tests[] = {
         TEST(from_hello_to_bye),
         TEST(a_job_is_fetched_once),
         TEST(the_window_is_obeyed),
         TEST(silence_and_who_bring_hello_with_all_it_holds),
         TEST(a_broker_that_was_started_again_gets_everything),
-        SLOW_TEST(what_is_dropped_is_forgotten),
-        SLOW_TEST(sigterm_gives_the_rest_back),
+        ENDLESS_TEST(what_is_dropped_is_forgotten),
+        ENDLESS_TEST(sigterm_gives_the_rest_back),
         TEST(sigterm_does_not_wait_for_ever),
-        SLOW_TEST(the_lifelines_end_is_the_workers_end),
-        SLOW_TEST(a_pause_is_obeyed),
+        ENDLESS_TEST(the_lifelines_end_is_the_workers_end),
+        ENDLESS_TEST(a_pause_is_obeyed),
         TEST(refused_for_a_while_and_for_good),
         TEST(a_broker_of_another_version),
         TEST(a_job_that_cannot_be_built),
