@@ -8,6 +8,7 @@
 #include "worker/loop.h"
 
 #include "common/net/connector.h"
+#include "common/net/default_broker.h"
 #include "common/net/io_threads.h"
 #include "common/base/random.h"
 #include "worker/host/process.h"
@@ -93,7 +94,11 @@ static void report_waiting(struct loop *l)
     if (l->heard || l->waiting_reported || now_ms(l) < l->start_ms + REPORT_WAITING_MS)
         return;
     l->waiting_reported = true;
-    log_info("no broker answers at %s yet; the worker keeps trying", l->config->endpoint);
+    struct err why = {0};
+    err_set(&why, ERR_UNREACHABLE, "no broker answers at %s yet; the worker keeps trying",
+            l->config->endpoint);
+    default_broker_name_other(l->config->endpoint, &why);
+    log_info("%s", why.text);
 }
 
 /* A broker that cannot be joined is reported, once, and tried again: it may be mended. Only a key

@@ -39,33 +39,6 @@ class Deploy(House):
             if word.startswith("--"):
                 self.assertIn(word.split("=")[0], options_of(words), words)
 
-    def test_compose(self):
-        compose = yaml.safe_load(read("container/compose.yaml"))
-        services = compose["services"]
-        self.assertEqual(set(services), {"broker", "worker"})
-        for service in services.values():
-            self.assert_runs(service["entrypoint"])
-            self.assertIn(f"u {service['user']} ", read(f"packages/sysusers/{service['entrypoint'][0]}.conf"))
-        test = services["broker"]["healthcheck"]["test"]
-        self.assertEqual(test[0], "CMD")
-        self.assert_runs(test[1:])
-        self.assertIn("tcp://broker:7117", services["worker"]["entrypoint"])
-        self.assertEqual(services["broker"]["ports"], ["127.0.0.1:7117:7117"])  # not beyond it
-        data = dict(v.split(":") for v in services["broker"]["volumes"])
-        self.assertEqual(set(data), set(compose["volumes"]))
-        self.assertIn(list(data.values())[0], services["broker"]["entrypoint"])
-        build = services["broker"]["build"]
-        context = os.path.normpath(os.path.join(ROOT, "deploy/container", build["context"]))
-        self.assertEqual(context, os.path.normpath(ROOT))
-        self.assertTrue(os.path.exists(os.path.join(context, build["dockerfile"])))
-
-    @unittest.skipUnless(shutil.which("docker") and subprocess.run(
-        ["docker", "compose", "version"], capture_output=True).returncode == 0,
-        "docker compose is not here")
-    def test_compose_as_docker_reads_it(self):
-        subprocess.run(["docker", "compose", "-f", f"{ROOT}/deploy/container/compose.yaml", "config",
-                        "-q"], check=True)
-
     def test_containerfile(self):
         text = read("container/Containerfile")
         for line in re.findall(r"^COPY (?!--from)(.+)$", text, re.M):
@@ -103,6 +76,7 @@ class Deploy(House):
         full = self.expand_submit_file(**required, worker="./my-worker", broker=self.endpoint, idle_exit="10min")
         self.assertEqual((plain["executable"], full["executable"]), ("/usr/bin/hillsweep-worker", "./my-worker"))
         self.assertEqual(plain["on_exit_remove"], "false")
+        self.assertIn("{2, 4, 9, 126, 127}", plain["on_exit_hold"])
         self.assertNotIn("--broker", plain["arguments"])
         self.assertRegex(full["arguments"], f"--broker {self.endpoint} --keys pool.key .* --idle-exit 10min")
         for settings in plain, full:

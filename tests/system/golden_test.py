@@ -136,7 +136,6 @@ hillsweep-broker --log loud
 hillsweep-broker --ready-fd x
 hillsweep-broker here
 hillsweep-broker --completion tcsh
-hillsweep-worker
 hillsweep-worker --broker
 hillsweep-worker --broker nowhere
 hillsweep-worker --broker tcp://127.0.0.1:1 --threads 0
@@ -296,7 +295,7 @@ class Golden(House):
         return f"== {name}\n" + re.sub(rf"\b{number}\.json", "job.json", told)
 
     def test_command_lines(self):
-        del self.env["HILLSWEEP_BROKER"]  # the worker's usage error needs that
+        self.env["HILLSWEEP_BROKER"] = self.endpoint  # a key is read only for tcp://
         self.compare("commands.txt", self.each(self.typed, COMMANDS))
 
     def test_jobs(self):

@@ -5,7 +5,7 @@ import re
 import unittest
 from pathlib import Path
 
-from house import HANGS_S, ROOT, House, driven, free_port, program, said_by, until
+from house import HANGS_S, House, driven, free_port, program, said_by, until
 
 
 class Joining(House):
@@ -23,28 +23,6 @@ class Joining(House):
         settings.write_text(f"broker = ipc://{self.folder}/no-broker\n")
         self.start(program("hillsweep-worker"), "keys/lab3.key", "--full", "--threads", "1")
         self.client("submit", "--wait", self.write_job(driven()), broker=False, env={"HILLSWEEP_KEYS": "keys/me.key"})
-
-    def test_the_address_of_a_key_in_the_default_folder_precedes_the_fallback(self):
-        folder = Path(self.path("config/hillsweep/keys"))
-        folder.mkdir(parents=True)
-        for role in "worker", "client":
-            self.new_key(role, role, self.endpoint)
-            Path(self.path(f"keys/{role}.key")).rename(folder / f"{role}.key")
-        self.broker("--keys", "keys")
-        self.env["HILLSWEEP_FALLBACK_BROKER"] = self.env.pop("HILLSWEEP_BROKER")
-        worker = self.start(program("hillsweep-worker"), "--full", "--threads", "1")
-        until(lambda: "joined" in said_by(worker), "the worker has joined")
-        self.client("submit", "--wait", self.write_job(driven()), broker=False)
-
-    def test_the_services_fall_back_to_their_address(self):
-        self.broker()
-        del self.env["HILLSWEEP_BROKER"]
-        for unit in Path(ROOT, "deploy/systemd").rglob("hillsweep-worker.service"):
-            (variable,) = re.findall(r"(?m)^Environment=(\w+)=tcp:", unit.read_text())
-            self.env[variable] = self.endpoint
-        self.assertNotIn("HILLSWEEP_BROKER", self.env, "it would override the address of a key")
-        worker = self.start(program("hillsweep-worker"), "--keys", "none", "--threads", "1")
-        until(lambda: "joined" in said_by(worker), "the worker has joined")
 
     def test_a_given_address_overrides_that_of_the_key(self):
         for role in "worker", "client":

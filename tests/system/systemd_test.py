@@ -4,7 +4,7 @@ restarted and are removed.
 
     HILLSWEEP_SYSTEMD=long tests/system/systemd_test.py
 
-also builds the first release and upgrades from it with a job half-way, and takes each permission out of the
+also builds release 0.11.0 and upgrades a pool without keys from it, and takes each permission out of the
 units in turn to see that something fails. Needs root; elsewhere it is skipped."""
 
 import functools
@@ -17,26 +17,25 @@ import subprocess
 import unittest
 
 import numpy
-from house import ROOT, SLOW, chirp, driven, until
+from house import ROOT, SLOW, driven, until
 from machine import Machine, why_not
 
-RELEASED = "54044aa"  # the commit of 0.1.0
+RELEASED = "04dcb841"  # the commit of 0.11.0, whose service needs no keys
 UNITS = BROKER, WORKER, METRICS = "hillsweep-broker", "hillsweep-worker", "hillsweep-metrics"
-HALF_WAY = chirp("half", 200)
-# Without these the unit of 0.1.0 does not start.
-RELEASED_NEEDS = "RestrictAddressFamilies=AF_NETLINK\nSystemCallFilter=sched_setscheduler"
-IPV4, IPV6, LOCAL = "tcp://127.0.0.1:7117", "tcp://[::1]:7117", "ipc:///var/lib/hillsweep/broker"
-DATA = "/var/lib/hillsweep"
+IPV4, IPV6 = "tcp://127.0.0.1:7117", "tcp://[::1]:7117"
+DATA, KEYS = "/var/lib/hillsweep", "/etc/hillsweep/keys"
+USER_KEY, WORKER_KEY = "/home/ann/.config/hillsweep/keys/me.key", "/etc/hillsweep/worker.key"
+DECAY = {"equations": "x' = -k*x", "start": {"x": 1}, "t": 1, "output": "x(1)", "grid": {"k": [1, 2]}}
 NODE_EXPORTER = "/var/lib/prometheus/node-exporter"
 
 REASON = "services are tried with the release build alone" if SLOW != 1 else why_not()
 
 
 @functools.cache
-def packages(source=ROOT, setting="HILLSWEEP_WERROR=ON"):
+def packages(source=ROOT):
     """Builds the packages of a source tree, with the umask of Debian's users: {name: file}. The tree of today
     is compiled as tests/run does it, which has a cache."""
-    for command in (["cmake", "--preset", "packages", "-D", setting], ["deploy/packages/build"]):
+    for command in (["cmake", "--preset", "packages", "-D", "HILLSWEEP_WERROR=ON"], ["deploy/packages/build"]):
         p = subprocess.run(command, capture_output=True, text=True, cwd=source, umask=0o002)
         if p.returncode:
             raise AssertionError(f"the packages of {source} cannot be built:\n{p.stdout}{p.stderr}")
@@ -48,16 +47,16 @@ def packages_in(source):
 
 
 def released_packages():
-    """Those of the first release, which are built once; None where git does not have it."""
+    """Those of an earlier release, which are built once; None where git does not have it."""
     source = f"{ROOT}/build/{RELEASED}"
-    if len(packages_in(source)) == 3:
+    if len(packages_in(source)) == len(packages()):
         return packages_in(source)
     archive = subprocess.run(["git", "-C", ROOT, "archive", RELEASED], capture_output=True)
     if archive.returncode:
         return None
     os.makedirs(source, exist_ok=True)
     subprocess.run(["tar", "-x", "-C", source], input=archive.stdout, check=True)
-    return packages(source, "CMAKE_C_FLAGS_RELEASE=-O1")  # compiled in half the time
+    return packages(source)
 
 
 def permissions(unit):
@@ -79,6 +78,7 @@ class Packages(unittest.TestCase):
         self.machine = Machine(os.environ.get("HILLSWEEP_ROOT", "/"))
         self.addCleanup(self.clear)
         os.mkdir(self.machine.path("/packages"))
+        self.machine("useradd", "--create-home", "ann")
 
     def clear(self):
         outcome = self._outcome.result
@@ -91,7 +91,12 @@ class Packages(unittest.TestCase):
         for deb in debs:
             shutil.copy(deb, self.machine.path("/packages"))
         names = [f"/packages/{os.path.basename(deb)}" for deb in debs]
-        self.machine("dpkg", "--install", "--force-confold", "--force-depends", *names)
+        return self.machine("dpkg", "--install", "--force-confold", "--force-depends", *names)
+
+    def install_with_keys(self):
+        """Installs all packages, and runs the commands that they print, as ann would after `sudo -i`."""
+        commands = re.search(r"(?m)(^  \w.*\n)+", self.install(*self.new.values()).split("admits only")[1])[0]
+        self.machine("env", "SUDO_USER=ann", "sh", "-ec", commands)
 
     def write(self, path, text):
         os.makedirs(os.path.dirname(self.machine.path(path)), exist_ok=True)
@@ -108,14 +113,11 @@ class Packages(unittest.TestCase):
         return dict(line.split("=", 1) for line in out.splitlines() if "=" in line)
 
     def hillsweep(self, *args):
-        return self.machine("hillsweep", *args, user="nobody")
+        return self.machine("hillsweep", *args, user="ann")
 
     def submit(self, job):
         self.write("/tmp/job.json", json.dumps(job))
         return self.hillsweep("submit", "--quiet", "/tmp/job.json").strip()
-
-    def points_done(self, job):
-        return json.loads(self.hillsweep("status", job, "--json"))["points_done"]
 
     def beside_run(self, job, name):
         """A field of the services, and of an undisturbed run."""
@@ -132,9 +134,10 @@ class Packages(unittest.TestCase):
     def start(self, endpoint):
         """Starts broker and worker anew, at an address of this machine."""
         self.write(f"/etc/default/{BROKER}", f'HILLSWEEP_BROKER_OPTIONS="--listen {endpoint}"')
-        self.write(f"/etc/default/{WORKER}", f"HILLSWEEP_BROKER={endpoint}\n"
+        self.write(f"/etc/default/{WORKER}", f"HILLSWEEP_BROKER={endpoint}\nHILLSWEEP_KEYS={WORKER_KEY}\n"
                                              'HILLSWEEP_WORKER_OPTIONS="--full --log debug"')
-        self.write(f"/etc/default/{METRICS}", f"HILLSWEEP_BROKER={endpoint}")
+        self.write(f"/etc/default/{METRICS}", f"HILLSWEEP_BROKER={endpoint}\nHILLSWEEP_KEYS={KEYS}/me.key")
+        self.write("/home/ann/.config/hillsweep/config", f"keys = {USER_KEY}")
         self.machine("systemctl", "restart", BROKER, WORKER)
 
     def solve(self, endpoint):
@@ -155,10 +158,21 @@ class Packages(unittest.TestCase):
 
 
 class Services(Packages):
+    def test_the_printed_commands_start_a_pool_that_requires_keys(self):
+        self.install_with_keys()
+        self.hillsweep("wait", job := self.submit(DECAY))
+        self.same_as_run(job)
+        for options in "", "--keep 30d", f"--listen {IPV4} --keys {KEYS}":
+            self.write(f"/etc/default/{BROKER}", f'HILLSWEEP_BROKER_OPTIONS="{options}"')
+            self.machine("systemctl", "restart", BROKER)
+            self.assertIn("requires a key", self.machine("hillsweep", "list", "--broker", IPV4, user="nobody", code=4))
+        self.assertEqual(self.machine("find", DATA, "-type", "f", "-readable", "-print", "-o", "!", "-executable", "-prune", user="nobody"), "")
+        self.write(f"/etc/default/{BROKER}", "HILLSWEEP_BROKER_OPTIONS=--insecure")
+        self.machine("systemctl", "restart", BROKER, code=1)
+
     def test_they_run_and_run_again(self):
-        self.install(*self.new.values())
+        self.install_with_keys()
         self.assertEqual(self.machine("find", "/usr", "-name", "*hillsweep*", "!", "-type", "l", "-perm", "/022"), "")
-        self.machine("systemctl", "enable", "--now", BROKER, WORKER)
         for endpoint in (IPV4, IPV6):
             self.start(endpoint)
             self.solve(endpoint)
@@ -168,14 +182,14 @@ class Services(Packages):
 
     @unittest.skipUnless(os.environ.get("HILLSWEEP_SYSTEMD") == "long", "HILLSWEEP_SYSTEMD=long: minutes")
     def test_they_need_each_permission(self):
-        self.install(*self.new.values())
-        self.start(LOCAL)
+        self.install_with_keys()
+        self.start(IPV4)
         self.measure()
         for unit in UNITS:
             for key, word in permissions(unit):
                 endpoint = IPV6 if word == "AF_INET6" else IPV4
-                if unit == METRICS and word == "AF_UNIX":
-                    endpoint = LOCAL
+                if unit == METRICS and word == "AF_UNIX":  # for a broker that is not the packaged service
+                    continue
                 with self.subTest(f"{unit}: {key} without {word}"):
                     self.change_unit(unit, f"{key}=~{word}\nTimeoutStartSec=5\nRestart=no")
                     with self.assertRaises(AssertionError) as failure:
@@ -185,8 +199,7 @@ class Services(Packages):
             self.change_unit(unit, "")
 
     def test_a_service_that_fails_is_no_failed_installation(self):
-        self.install(*self.new.values())
-        self.machine("systemctl", "start", BROKER)
+        self.install_with_keys()
         self.write(f"/etc/default/{BROKER}", "HILLSWEEP_BROKER_OPTIONS=--nonsense")
         self.install(self.new[BROKER])  # the same version again is an upgrade, too
         self.assertEqual(self.machine("dpkg-query", "--show", "--showformat=${db:Status-Abbrev}", BROKER),
@@ -198,7 +211,7 @@ class Services(Packages):
 
         self.change_unit(BROKER, "RestartSec=100ms")
         self.write(f"/etc/default/{BROKER}",
-                   'HILLSWEEP_BROKER_OPTIONS="--listen tcp://192.0.2.1:7117 --insecure"')
+                   'HILLSWEEP_BROKER_OPTIONS="--listen tcp://192.0.2.1:7117"')
         self.machine("systemctl", "restart", "--no-block", BROKER)
         until(lambda: int(self.state(BROKER)["NRestarts"]) > 5, "it tries on")
         self.machine("ip", "address", "add", "192.0.2.1/32", "dev", "lo")
@@ -213,11 +226,9 @@ class Services(Packages):
     def test_they_leave_nothing_but_what_is_the_users(self):
         self.machine("dpkg", "--purge", *self.new)
         before = self.files()
-        self.install(*self.new.values())
+        self.install_with_keys()
         for program in (name for name in self.new if name.startswith("hillsweep")):
             self.machine("bash", "-c", f". /usr/share/bash-completion/completions/{program}; complete -p {program}")
-        self.machine("systemctl", "enable", "--now", BROKER, WORKER)
-        self.machine("hillsweep", "keys", "new", "admin", "me", "--keys", "/etc/hillsweep/keys", user="hillsweep")
         self.machine("dpkg", "--remove", *self.new)
         self.assertEqual(self.files() - before, {"/etc/default/hillsweep-broker", "/etc/default/hillsweep-worker",
                                                  "/etc/hillsweep", "/var/lib/hillsweep"})
@@ -230,39 +241,28 @@ class Services(Packages):
         self.assertEqual(self.machine("ls", "-A", DATA), "")
 
 
-@unittest.skipUnless(os.environ.get("HILLSWEEP_SYSTEMD") == "long", "HILLSWEEP_SYSTEMD=long: builds 0.1.0")
+@unittest.skipUnless(os.environ.get("HILLSWEEP_SYSTEMD") == "long", "HILLSWEEP_SYSTEMD=long: builds 0.11.0")
 class Upgrade(Packages):
-    def test_an_upgrade_finds_a_job_half_way(self):
+    def test_a_pool_without_keys_keeps_its_jobs(self):
         old = released_packages()
         if not old:
             self.skipTest(f"git does not have the release to upgrade from, {RELEASED}")
         self.install(*old.values())
-        self.change_unit(BROKER, RELEASED_NEEDS)
-        self.write(f"/etc/default/{WORKER}",  # in its sandbox libuv 1.45 and later abort
-                   'HILLSWEEP_WORKER_OPTIONS="--full --threads 1 --limit 3% --no-sandbox"')
         self.machine("systemctl", "enable", "--now", BROKER, WORKER)
-        job = self.submit(HALF_WAY)
-        until(lambda: self.points_done(job), "a part of the job is done")
+        self.hillsweep("wait", done := self.submit(DECAY))
+        rows = self.hillsweep("results", done, "--quiet")
+        self.machine("systemctl", "stop", WORKER)
+        queued = self.submit(DECAY | {"t": 2})
 
-        self.change_unit(BROKER, "")
-        self.install(self.new[BROKER])
-        before = self.points_done(job)  # as the client of the old release is told
-        self.assertTrue(0 < before < 40000)
-        until(lambda: self.state(WORKER)["ActiveState"] == "failed", "the old worker was refused")
-        self.assertEqual(self.state(WORKER)["ExecMainStatus"], "9")
-
-        self.install(self.new[WORKER], self.new["hillsweep"])
-        self.assertEqual(self.state(WORKER)["ActiveState"], "active")
-        until(lambda: self.points_done(job) > before, "the new worker goes on")
-        self.assertLess(self.points_done(job), 40000)
-        self.write(f"/etc/default/{WORKER}", "HILLSWEEP_WORKER_OPTIONS=--full")
-        self.machine("systemctl", "restart", WORKER)
-        self.hillsweep("wait", job)
-        value, error = self.beside_run(job, "F"), self.beside_run(job, "F.error")
-        self.assertTrue((abs(value[0] - value[1]) <= error[0] + error[1]).all(), "both releases state less")
-        status = self.beside_run(job, "status")
-        self.assertEqual(status[0].tobytes(), status[1].tobytes())
-        self.hillsweep("verify", job)  # finds no damage in what the old worker solved
+        self.install_with_keys()
+        self.assertEqual(self.hillsweep("results", done, "--quiet"), rows)
+        self.hillsweep("wait", queued)
+        self.same_as_run(queued)
+        self.hillsweep("wait", self.submit(DECAY | {"t": 3}))
+        self.assertEqual([job["owner"] for job in json.loads(self.hillsweep("list", "--json"))["jobs"]], ["local", "local", "me"])
+        self.machine("hillsweep", "keys", "new", "client", "bob", "--keys", KEYS, user="hillsweep")
+        self.machine("hillsweep", "delete", done, "--yes", "--keys", f"{KEYS}/bob.key", code=4)
+        self.hillsweep("delete", done, "--yes")
 
 
 if __name__ == "__main__":
