@@ -4,6 +4,9 @@
 #include "common/base/log.h"
 
 #include <inttypes.h>
+#include <limits.h>
+#include <stdio.h>
+#include <sys/stat.h>
 #include <time.h>
 
 void delete_job(struct server *s, struct catalogue_job *job)
@@ -22,12 +25,28 @@ int64_t delete_time_s(const struct server *s, const struct catalogue_job *job)
     return s->config->keep_s > 0 && job->finished_s > 0 ? job->finished_s + s->config->keep_s : 0;
 }
 
+/* The broker may have started under a wrong clock. The last time at which a job was added or has
+ * ended therefore counts as an earlier look at the clock. */
+static void look_at_start(struct server *s)
+{
+    char copies[PATH_MAX];
+    struct stat st;
+    snprintf(copies, sizeof copies, "%s/copies", s->config->data);
+    if (stat(copies, &st) == 0)
+        steady_look(&s->clock, st.st_ctime, s->now_ms);
+    if (steady_look(&s->clock, time(NULL), s->now_ms) != 0)
+        log_info("the automatic deletion of old jobs (--keep) begins in an hour, in case the "
+                 "system clock is wrong");
+}
+
 void delete_expired(struct server *s)
 {
     enum { LOOK_MS = 60000 };
     if (s->config->keep_s == 0 || s->now_ms < s->expired_ms)
         return;
     s->expired_ms = s->now_ms + LOOK_MS;
+    if (!s->clock.begun)
+        look_at_start(s);
     int64_t now_s = time(NULL), jump_s = steady_look(&s->clock, now_s, s->now_ms);
     if (jump_s != 0)
         log_warnx("the system clock jumped by %" PRId64

@@ -5,6 +5,7 @@
 #include "broker/scheduler/internal.h"
 
 #include "common/protocol/link.h"
+#include "common/base/printable.h"
 #include <stdio.h>
 #include <string.h>
 
@@ -23,9 +24,7 @@ static void copy_text(char *to, size_t size, const struct wire_span *from)
     size_t n = from->len < size - 1 ? from->len : size - 1;
     memcpy(to, from->data, n);
     to[n] = '\0';
-    for (size_t i = 0; i < n; i++)
-        if ((unsigned char)to[i] < ' ' || to[i] == 0x7f)
-            to[i] = '?';
+    printable_replace(to);
 }
 
 void scheduler_worker_heard(struct queue *q, int64_t now_ms, uint32_t worker)

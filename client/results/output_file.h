@@ -9,7 +9,7 @@
 
 /* A file that appears whole or not at all: bytes go to a temporary name beside it; commit syncs and
  * renames it (file and directory). What is not a regular file (a pipe, /dev/stdout) and "-"
- * (standard output) are written directly. */
+ * (standard output) are written directly. A file is no more public than the one that it replaces. */
 struct output_file {
     int fd;
     bool direct;

@@ -159,7 +159,8 @@ int args_parse(int argc, char *const *argv, const struct option_spec *own,
             break;
         if (word) {
             if (out->word_count == ARGS_WORDS_MAX)
-                return err_set(err, ERR_USAGE, "the command line has too many arguments");
+                return err_set(err, ERR_USAGE,
+                               "a command takes at most %d arguments; divide them among several commands", ARGS_WORDS_MAX);
             out->words[out->word_count++] = arg;
             continue;
         }

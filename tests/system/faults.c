@@ -10,6 +10,8 @@
  *   HILLSWEEP_DISK_FLAG=FILE    while it is there every write and sync fails, as its text says:
  *                               ENOSPC, EDQUOT, EIO or EROFS
  *   HILLSWEEP_NO_FOLDER_SYNC=1  in every program, fsync of a folder fails with EINVAL
+ *   HILLSWEEP_CLOCK_AHEAD=S     in every program, time() is ahead by so many seconds
+ *   HILLSWEEP_LOCK_GATE=PIPE    the first flock waits until this named pipe is opened and closed
  *   HILLSWEEP_NO_LOCKS=1        flock fails, as on some network file systems */
 #include <dlfcn.h>
 #include <errno.h>
@@ -24,6 +26,7 @@
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
+#include <time.h>
 #include <unistd.h>
 
 enum kind { ALLOC, WRITE, SYNC, RENAME, SQLITE, ZMQ, KINDS };
@@ -203,8 +206,31 @@ int rename(const char *from, const char *to)
     return file_fails(RENAME) ? -1 : (int)syscall(SYS_rename, from, to);
 }
 
+time_t time(time_t *out)
+{
+    const char *ahead_s = getenv("HILLSWEEP_CLOCK_AHEAD");
+    struct timespec now;
+    clock_gettime(CLOCK_REALTIME, &now);
+    now.tv_sec += ahead_s ? strtol(ahead_s, NULL, 10) : 0;
+    if (out)
+        *out = now.tv_sec;
+    return now.tv_sec;
+}
+
+static void pass_gate(void)
+{
+    static atomic_bool has_passed;
+    const char *gate = armed ? getenv("HILLSWEEP_LOCK_GATE") : NULL;
+    FILE *pipe = gate && !atomic_exchange(&has_passed, true) ? fopen(gate, "re") : NULL;
+    if (pipe) {
+        (void)fgetc(pipe);
+        fclose(pipe);
+    }
+}
+
 int flock(int fd, int operation)
 {
+    pass_gate();
     if (!armed || !getenv("HILLSWEEP_NO_LOCKS"))
         return (int)syscall(SYS_flock, fd, operation);
     errno = ENOLCK;

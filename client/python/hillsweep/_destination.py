@@ -55,6 +55,7 @@ class CsvFile:
             with new.open("w", encoding="utf-8", newline="") as file:
                 write_csv(chart, file)
             self._check_replaceable()
+            _folder.restrict_access([new], [self._path])
             new.replace(self._path)
 
 
@@ -62,17 +63,20 @@ class Folder:
     """As for `Chart.save`, with loading scripts. Replacing another job's results needs `force`."""
 
     def __init__(self, path: Path, source: Source, core: _core.Plan, force: bool) -> None:
-        self._path = path
+        self._path, self._core, self._force = path, core, force
         self._scripts = _core.format_loaders(source.text, source.folder)
         arrays = [*core.outputs, *(f"{x}.error" for x in core.outputs), *dict(core.axes)]
         arrays += ["status", "t"] if core.series_times else ["status"]
         names = [_folder.JOB_FILE, _labels.FILE, *self._scripts, *(f"{x}.npy" for x in arrays)]
         _storage.check_folder(path, names)
         _check_writable(path)
-        if not force and self._has_other_job(core):
+        self._check_replaceable()
+
+    def _check_replaceable(self) -> None:
+        if not self._force and self._has_other_job(self._core):
             raise FileExistsError(
-                f"the folder {path} holds the results of another job; add --force to replace "
-                "them, or give -o another folder"
+                f"the folder {self._path} holds the results of another job; add --force to "
+                "replace them, or give -o another folder"
             )
 
     def _has_other_job(self, core: _core.Plan) -> bool:
@@ -85,4 +89,5 @@ class Folder:
         return (stored.document(), stored.table()) != (core.document(), core.table())
 
     def write(self, chart: Chart) -> None:
+        self._check_replaceable()  # another run may have ended meanwhile
         _storage.save_folder(chart, str(self._path), self._scripts)

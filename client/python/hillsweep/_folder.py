@@ -6,7 +6,8 @@ import contextlib
 import itertools
 import os
 import shutil
-from collections.abc import Callable, Collection, Mapping
+import stat
+from collections.abc import Callable, Collection, Iterable, Mapping
 from pathlib import Path
 from typing import BinaryIO
 
@@ -43,8 +44,9 @@ def replace_files(folder: Path, writers: Mapping[str, Writer]) -> list[str]:
     created = [path for path in (staging.parent, folder) if not path.exists()]
     shutil.rmtree(staging, ignore_errors=True)  # left by a process that was killed
     try:
-        staging.mkdir(parents=True)
+        staging.mkdir(0o700, parents=True)
         new = [_stage(staging / name, write, sync) for name, write in writers.items()]
+        restrict_access([staging / x for x in writers], [folder / x for x in deleted | doubtful])
         backups = [_back_up(folder / name) for name in sorted(doubtful)]
         _manifest.write(folder, ours + new, sync=sync)
         # Without its job.json, a mixture of two charts cannot be loaded.
@@ -59,6 +61,19 @@ def replace_files(folder: Path, writers: Mapping[str, Writer]) -> list[str]:
             with contextlib.suppress(OSError):  # it is empty only after a failure
                 path.rmdir()
     return backups
+
+
+def restrict_access(new: Iterable[Path], replaced: Iterable[Path]) -> None:
+    """Keep everybody out of new files whom one of the files that they replace has kept out."""
+    rights = {(x.st_mode, x.st_gid) for x in (path.stat() for path in replaced if path.exists())}
+    for file in new:
+        own = file.stat()
+        mode = stat.S_IMODE(own.st_mode)
+        for old_mode, old_group in rights:
+            others = old_mode & 0o006
+            mode &= 0o700 | (old_mode & 0o060 if old_group == own.st_gid else others << 3) | others
+        if os.name != "nt" and mode != stat.S_IMODE(own.st_mode):
+            file.chmod(mode)
 
 
 def find_replaced(folder: Path, names: Collection[str]) -> tuple[list[Entry], set[str]]:

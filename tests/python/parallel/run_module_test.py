@@ -4,6 +4,7 @@ import contextlib
 import csv
 import io
 import json
+import os
 import runpy
 import subprocess
 import sys
@@ -17,6 +18,7 @@ import hillsweep as hs
 import numpy as np
 from engine_jobs import JOBS
 from hillsweep.__main__ import main
+from hillsweep._destination import Folder
 from local_pool import LocalPool
 from numpy.testing import assert_allclose, assert_equal
 
@@ -54,6 +56,27 @@ class Run(unittest.TestCase):
         messages = subprocess.run(command, capture_output=True, text=True, check=True).stderr
         self.assertRegex(messages, r"/2  \d+%\]\nsolved 2 points; the results are in job\n")
         assert_allclose(hs.load("job")["F"], np.exp([-1, -2]))
+
+    @unittest.skipIf(os.name == "nt", "Windows has no file modes")
+    def test_replaced_files_stay_private(self):
+        self.addCleanup(os.umask, os.umask(0o022))
+        for output, file in ("F.csv", Path("F.csv")), ("out", Path("out/F.npy")):
+            self.run_job(SWEEP, "-o", output)
+            for mode in 0o644, 0o640, 0o600:
+                file.chmod(mode)
+                self.run_job(SWEEP, "-o", output, "--force")
+                self.assertEqual(file.stat().st_mode & 0o777, mode)
+
+    def test_a_late_run_keeps_what_another_has_finished_meanwhile(self):
+        write = Folder.write
+
+        def write_late(folder, chart):
+            hs.solve(DECAY, k=[7]).save("job")
+            write(folder, chart)
+
+        with mock.patch.object(Folder, "write", write_late):
+            self.assertIn("another job", self.run_job(SWEEP, code=8))
+        assert_equal(hs.load("job").axes["k"], [7])
 
     def test_every_kind_of_job(self):
         for name, job in (JOBS | {"one point": DECAY | {"let": {"k": 1}}}).items():
