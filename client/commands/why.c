@@ -77,8 +77,7 @@ static void advise_listing(const struct facts *f, struct why_finding *found)
 static void advise_more_workers(const struct facts *f, struct why_finding *found)
 {
     if (f->folder && strncmp(f->endpoint, "tcp:", 4) == 0) /* only a sweep uses the network */
-        advise(found, "see the workers in `squeue`; to add some, interrupt the sweep, and repeat "
-                      "it with more --nodes");
+        advise(found, "`squeue` lists the workers, and why any of them wait; if none do, interrupt the sweep, and repeat it with more --nodes");
     else if (f->folder)
         advise(found, "to add machines, interrupt the run, and repeat it with more names in --on");
     else

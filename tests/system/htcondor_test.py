@@ -85,10 +85,10 @@ class HTCondor(House):
             self.assertEqual(p.returncode, code, p.stdout + p.stderr)
         return p.stdout
 
-    def submit_workers(self, key):
+    def submit_workers(self, key, worker=None):
         return self.condor("condor_submit", "-terse", self.submit_file,
                            f"broker={self.endpoint}", f"key={key}", "workers=1",
-                           f"worker={self.public_program('hillsweep-worker')}").split(".")[0]
+                           f"worker={worker or self.public_program('hillsweep-worker')}").split(".")[0]
 
     def workers(self):
         """Their processes."""
@@ -107,6 +107,11 @@ class HTCondor(House):
     def test_a_refused_worker_is_held(self):
         job = self.submit_workers(self.path("gone.key"))
         until(lambda: "refused for good" in self.condor("condor_q", job, "-af", "HoldReason"), "it is held")
+
+    def test_a_worker_that_cannot_start_is_held(self):
+        os.chmod(self.write_job("#!/bin/sh\nexit 127\n", "lacks-a-library"), 0o755)
+        job = self.submit_workers(f"{self.keys}/pool.key", self.path("lacks-a-library"))
+        until(lambda: "unable to start" in self.condor("condor_q", job, "-af", "HoldReason"), "it is held")
 
 
 if __name__ == "__main__":

@@ -2,7 +2,6 @@
 """deploy/slurm under a real Slurm: a munged, a slurmctld and a slurmd of our own, on free ports and in
 a folder of their own. Needs root and Debian's slurm-wlm and munge; elsewhere it is skipped."""
 
-import copy
 import glob
 import json
 import os
@@ -10,11 +9,15 @@ import shutil
 import socket
 import subprocess
 import unittest
+from pathlib import Path
 
+from held import make_held_command
 from house import HANGS_S, ROOT, SLOW, House, chirp, free_port, program, said_by, until
 
 TOOLS = ("munged", "slurmctld", "slurmd", "sbatch", "squeue", "scancel")
 JOB = chirp("cluster", 300)
+
+SMALL = {"equations": "x' = -k*x", "start": {"x": 1}, "t": 1, "output": "x(1)", "grid": {"k": [1, 2]}}
 
 CONF = """
 ClusterName=hillsweep
@@ -32,6 +35,7 @@ SlurmctldPidFile={folder}/slurmctld.pid
 SlurmdPidFile={folder}/slurmd.pid
 SelectType=select/cons_tres
 SelectTypeParameters=CR_Core
+DefMemPerCPU=100
 ProctrackType=proctrack/linuxproc
 TaskPlugin=task/none
 JobAcctGatherType=jobacct_gather/none
@@ -42,8 +46,9 @@ SlurmdParameters=config_overrides
 SchedulerParameters=sched_interval=1,batch_sched_delay=0
 KillWait=5
 MinJobAge=10
-NodeName={host} NodeAddr=127.0.0.1 CPUs=4 State=UNKNOWN
+NodeName={host} NodeAddr=127.0.0.1 CPUs=4 RealMemory=1000 State=UNKNOWN
 PartitionName=all Nodes=ALL Default=YES MaxTime=INFINITE State=UP
+PartitionName=short Nodes=ALL Hidden=YES MaxTime=30 State=UP
 """
 
 
@@ -103,18 +108,19 @@ class Slurm(House):
         return self.start(f"{ROOT}/deploy/slurm/sweep", self.write_job(job), "--address",
                           "127.0.0.1", "-o", self.path("out"), *args)
 
+    def hold_first_tasks(self, count):
+        """Returns the options of a sweep whose first tasks solve two tiles each, and then hold the next one."""
+        script = (f'#!/bin/sh\n[ "$SLURM_ARRAY_TASK_ID" -le {count} ] || exec "{program("hillsweep-worker")}" "$@"\n'
+                  f'FAULTY_HOLD_AFTER=2 exec "{program("faulty_worker")}" "$@"\n')
+        os.chmod(self.write_job(script, "worker"), 0o755)
+        return "--worker", self.path("worker")
+
     def asked(self, command):
         p = self.client(command, "./out", "--json", code=None, broker=False)
         return json.loads(p.stdout) if p.returncode == 0 else {}
 
     def status_of_sweep(self):
         return self.asked("status")
-
-    def pause_sweep(self):
-        """Only the administrator's key in the folder can do that."""
-        with open(self.path("out/.sweep/port")) as f:
-            self.endpoint = f"tcp://127.0.0.1:{f.read().strip()}"
-        self.client("--keys", self.path("out/.sweep/keys/me.key"), "pause", "1")
 
     def workers(self):
         return self.asked("workers").get("workers", [])
@@ -138,7 +144,7 @@ class Slurm(House):
 
     def test_a_sweep_outlives_its_allocations(self):
         """Two workers at a time; allocations end, the array's next tasks carry on."""
-        p = self.sweep("--nodes", "2", "--time", "5")
+        p = self.sweep("--nodes", "2", "--time", "5", *self.hold_first_tasks(2))
         until(lambda: len(self.workers()) == 2, "two workers")
         until(lambda: self.status_of_sweep().get("tiles_done", 0) > 0, "some tiles are done")
         last_status = self.follow_sweep()
@@ -159,11 +165,8 @@ class Slurm(House):
         self.assertGreaterEqual(sum("joined" in log for log in self.worker_logs()), 3)
 
     def test_a_controller_that_is_away_ends_nothing(self):
-        job = copy.deepcopy(JOB)
-        job["grid"]["q"]["count"] = 1500
-        p = self.sweep("--nodes", "1", job=job)
+        p = self.sweep(*self.hold_first_tasks(1))
         until(lambda: self.status_of_sweep().get("tiles_done", 0) > 0, "some tiles are done")
-        self.pause_sweep()  # still to be done when the controller is back
         self.controller.terminate()
         self.controller.wait()
         until(lambda: p.poll() is not None or "Unable to contact slurm controller" in said_by(p),
@@ -182,6 +185,25 @@ class Slurm(House):
         self.slurm("sbatch", "--array=1-50%1", "--output", self.path("task-%a"), f"{ROOT}/deploy/slurm/worker.sbatch")
         until(self.queue_is_empty, "the array is cancelled")
         self.assertEqual(glob.glob(self.path("task-*")), [self.path("task-1")])
+
+    def test_a_sweep_runs_within_an_allocation(self):
+        command = f"'{ROOT}/deploy/slurm/sweep' {self.write_job(SMALL)} --address 127.0.0.1 -o out"
+        self.assertEqual(self.start("sbatch", "--wait", "--mem=200M", "--wrap", command).wait(2 * HANGS_S), 0)
+        self.assert_as_run_here()
+
+    def test_the_name_of_the_folder_is_no_pattern(self):
+        for name in "noise_5%amplitude", "a\\b%j":
+            self.assertEqual(self.sweep("-o", name, job=SMALL).wait(HANGS_S), 0)
+            self.assertTrue([log for log in os.listdir(self.path(f"{name}/.sweep/log")) if log.startswith("worker-")])
+
+    def test_a_time_beyond_the_limit_of_a_partition_is_reported(self):
+        self.env.update(SQUEUE_PARTITION="all", SCANCEL_PARTITION="all")
+        p = self.sweep("--", "--partition=short", job=SMALL)
+        del self.env["SQUEUE_PARTITION"], self.env["SCANCEL_PARTITION"]
+        until(lambda: "PartitionTimeLimit" in said_by(p) or p.poll() is not None, "the reason is reported")
+        p.terminate()
+        self.assertEqual(p.wait(HANGS_S), 130)
+        until(self.queue_is_empty, "no worker is left behind")
 
     def commands_with(self, text):
         """Of the processes that run."""
@@ -210,11 +232,9 @@ class Slurm(House):
         return status["points_done"]
 
     def test_run_and_sweep_continue_each_other(self):
-        slow_worker = self.write_job(f'#!/bin/sh\nexec "{program("hillsweep-worker")}" --limit 5% "$@"\n', "worker")
-        os.chmod(slow_worker, 0o755)
-        run = self.start(program("hillsweep"), "run", self.write_job(JOB), "-o", "out", "--full", "-j", "1", "--limit", "5%")
+        run = self.start(make_held_command(self, 2), "run", self.write_job(JOB), "-o", "out", "--full", "-j", "1")
         by_run = self.interrupt(run, 0)
-        sweep = self.sweep("--nodes", "2", "--worker", slow_worker)
+        sweep = self.sweep("--nodes", "2", *self.hold_first_tasks(2))
         until(lambda: len(self.workers()) == 2, "two workers")
         self.assertEqual(self.status_of_sweep()["state"], "running")
         self.client("wait", "./out", "--timeout", "100ms", code=6, broker=False)
@@ -233,15 +253,14 @@ class Slurm(House):
     @unittest.skipUnless(LONG, "minutes, on request: HILLSWEEP_SLURM=long")
     def test_the_time_limit_is_honoured(self):
         """One worker, allocations of a minute: each leaves in time, none is killed."""
-        JOB["grid"]["q"]["count"] = 30000  # some minutes for one core
-        p = self.sweep("--nodes", "1", "--time", "1", "--", "--signal=TERM@30")
+        p = self.sweep("--nodes", "1", "--time", "1", *self.hold_first_tasks(1), "--", "--signal=B:TERM@30")
         last_status = self.follow_sweep()
         self.assertEqual(p.wait(600), 0)
         said = self.worker_logs()
         left = [t for t in said if "Terminated" in t]
         print(f"{len(said)} allocations, {len(left)} left in time")
         self.assertGreaterEqual(len(said), 2)
-        self.assertGreaterEqual(len(left), 1)
+        self.assertRegex(Path(self.path("out/.sweep/log/worker-1_1")).read_text(), "Terminated")
         self.assertFalse([t for t in said if "DUE TO TIME LIMIT" in t])
         self.assertEqual(last_status()["tiles_recomputed_after_ack"], 0)
         self.assert_as_run_here()
