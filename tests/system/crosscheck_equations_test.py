@@ -203,6 +203,13 @@ class Systems(House):
                 self.solve(json.loads((EXAMPLES / f"{name}.json").read_text()) | {"grid": grid})
                 self.assertEqual({o["verdict"] for o in self.check()["outputs"]}, {"agrees"})
 
+    def test_a_large_system_is_checked_unless_it_is_stiff(self):
+        job = {"index": {"j": 600}, "start": {"u[j]": 0}, "t": 1, "output": "u[0](1)", "tolerance": 1e-4}
+        self.solve(job | {"equations": "u[j]' = -1e6*(u[j] - t)"})
+        self.assertIn("limited to 500 variables", self.check(code=13)["gsl_failure"])
+        self.solve(job | {"equations": "u[j]' = t - u[j]^2"})
+        self.assertEqual(self.check()["verdict"], "agrees")
+
     def test_gsl_follows_impacts_until_they_accumulate(self):
         r = np.array(BALL["grid"]["r"])
         self.solve(BALL | {"solver": "gsl"})

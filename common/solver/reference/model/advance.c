@@ -14,7 +14,11 @@ enum {
     STALLED_STEPS_MAX = 2000,
     ITERATIONS_MAX = 200,
     STIFFNESS_INTERVAL = 1024, /* steps between two tests for stiffness */
+    EARLY_TEST_STEPS = 64,     /* see is_test_due */
     NOISE_DEPTH = 4,           /* equations through which rounding noise is followed */
+    /* bsimp factors dense matrices, so a point of this size takes several seconds. It also crashes
+     * if it cannot allocate them. */
+    STIFF_DIMENSION_MAX = 500,
 };
 
 #define ORDER       8.0
@@ -46,10 +50,12 @@ void advance_fini(struct advance *a)
 
 bool advance_open(struct advance *a)
 {
-    a->stepper = gsl_odeiv2_step_alloc(gsl_odeiv2_step_rk8pd, a->flow->hybrid->dimension);
-    a->stiff_stepper = gsl_odeiv2_step_alloc(gsl_odeiv2_step_bsimp, a->flow->hybrid->dimension);
+    const size_t n = a->flow->hybrid->dimension;
+    const bool is_large = n > STIFF_DIMENSION_MAX;
+    a->stepper = gsl_odeiv2_step_alloc(gsl_odeiv2_step_rk8pd, n);
+    a->stiff_stepper = is_large ? NULL : gsl_odeiv2_step_alloc(gsl_odeiv2_step_bsimp, n);
     a->finder = gsl_root_fsolver_alloc(gsl_root_fsolver_brent);
-    return a->stepper != NULL && a->stiff_stepper != NULL && a->finder != NULL;
+    return a->stepper != NULL && (is_large || a->stiff_stepper != NULL) && a->finder != NULL;
 }
 
 void advance_close(struct advance *a)
@@ -109,6 +115,16 @@ static int evaluate_jacobian(double t, const double y[], double *by_y, double by
     }
     memcpy(by_t, differentiate_rates(a, n), n * sizeof *by_t);
     return GSL_SUCCESS;
+}
+
+/* A large system fails if it is stiff, and should not take long to do so. Its first tests therefore
+ * come sooner, whenever the number of steps has doubled. */
+static bool is_test_due(const struct advance *a)
+{
+    const size_t count = a->steps + 1;
+    const bool is_power_of_two = (count & (count - 1)) == 0;
+    return count % STIFFNESS_INTERVAL == 0 ||
+           (a->stiff_stepper == NULL && count >= EARLY_TEST_STEPS && is_power_of_two);
 }
 
 /* Whether a fast decay limits the explicit steps so much that they could hardly finish. */
@@ -315,8 +331,10 @@ const char *advance_step(struct advance *a, double limit)
         if (!flow_evaluate_rates(f, &ahead, f->rate, NULL))
             return "the right-hand side of the equation is not finite";
     }
-    if (!a->is_stiff && a->steps % STIFFNESS_INTERVAL == STIFFNESS_INTERVAL - 1)
+    if (!a->is_stiff && is_test_due(a))
         a->is_stiff = detect_stiffness(a);
+    if (a->is_stiff && a->stiff_stepper == NULL)
+        return "the system is stiff, and GSL's implicit method is limited to 500 variables";
     limit = fmin(limit, f->knot);
     find_step(a, limit);
     a->steps += a->trial.t != limit;

@@ -14,11 +14,11 @@ struct advance {
     double tolerance;  /* of a step, relative to each component */
     double step, step_max;
     size_t steps, stalled_steps;
-    struct flow_state trial;    /* the end of the step, with its local errors */
-    struct guard_values guards; /* at `trial` */
-    double *estimate;           /* [dimension] GSL's estimate of the local error */
-    double *noise, *scratch;    /* [dimension], [2 dimension + 1] */
-    gsl_odeiv2_step *stepper, *stiff_stepper;
+    struct flow_state trial;                  /* the end of the step, with its local errors */
+    struct guard_values guards;               /* at `trial` */
+    double *estimate;                         /* [dimension] GSL's estimate of the local error */
+    double *noise, *scratch;                  /* [dimension], [2 dimension + 1] */
+    gsl_odeiv2_step *stepper, *stiff_stepper; /* the latter is NULL for a large system */
     bool is_stiff;
     gsl_root_fsolver *finder;
 };
