@@ -49,11 +49,10 @@ assert socket.gethostbyname("broker") == "127.0.0.1"
 with contextlib.ExitStack() as stack:
     os.environ["HOME"] = stack.enter_context(tempfile.TemporaryDirectory())
     os.chdir(os.environ["HOME"])
-    run("hillsweep", "new", "job.json")
+    follow_manual(stack)
     run("hillsweep", "run", "job.json")
     check_declines("libcairo2", "hillsweep", "plot", "job", "-o", "chart.png")
     check_declines("netcdf-bin", "hillsweep", "results", "job", "-o", "chart.nc")
-    follow_manual(stack)
     assert np.load("mu.npy").tobytes() == np.load("job/mu.npy").tobytes()
     assert np.load("mu.npy").max() > 0
 print("manual_pool: passed")

@@ -10,6 +10,7 @@ import shlex
 import shutil
 import subprocess
 import sys
+import tempfile
 import unittest
 
 from house import BIN, HANGS_S, ROOT, House, driven, program, said_by, until
@@ -56,24 +57,26 @@ def anchors(text):
 
 
 class Pages(House):
-    """Examples run in one folder, in which the gallery's jobs lie, too. Their addresses become the
-    test's own, and solving does not stand back for other tests."""
+    """The examples of a page run in a folder of their own, which stands for the top folder of the source. Their
+    addresses become the test's own, and solving does not stand back for other tests. readme_test.py changes nothing."""
+
+    def begin_page(self, folder):
+        self.folder = folder
+        os.symlink(ROOT + "/client", self.path("client"))
+        with open(self.path("scope.csv"), "w") as f:  # stands for the reader's own measurement
+            f.write("Time,CH1,CH2\n" + "".join(f"{t},1,{t % 3}.5\n" for t in range(13)))
 
     def test_examples(self):
         """Every block of the README and the manual, and the first block of each other page."""
-        for path in [ROOT + "/client/examples/two_stage.json", *glob.glob(ROOT + "/client/examples/oscillators/*.*")]:
-            shutil.copy(path, self.folder)
-        os.symlink(ROOT + "/client", self.path("client"))
-        with open(self.path("scope.csv"), "w") as f:
-            f.write("Time,CH1,CH2\n" + "".join(f"{t},1,{t % 3}.5\n" for t in range(13)))
         os.mkdir(self.path("offline"))  # the machines that the examples name must not be contacted
         os.symlink(shutil.which("false"), self.path("offline/ssh"))
         self.env["PATH"] = f"{self.path('offline')}:{self.env['PATH']}"
         self.provide_python()
-        texts, env = pages(), self.env
-        self.client("run", "two_stage.json", "--full", broker=False)  # reference pages begin with its results
+        texts, env, top = pages(), self.env, self.folder
+        self.addCleanup(setattr, self, "folder", top)
         for page in sorted(texts.keys() - {"client/docs/cellml.md"}):  # cellml_test has Myokit
             self.env = dict(env)
+            self.begin_page(tempfile.mkdtemp(dir=top))
             whole = page == "README.md" or page.startswith("client/docs/") and page not in FRAGMENTARY
             blocks = examples(texts[page].partition(OTHER_PACKAGES)[0])[:None if whole else 1]
             self.save_tables(texts[page])
@@ -108,7 +111,8 @@ class Pages(House):
         package = os.path.join(os.path.dirname(BIN), "python")
         p = subprocess.run([sys.executable, "-c", NO_JOB_WARNINGS + text + check], cwd=self.folder, timeout=HANGS_S, text=True,
                            capture_output=True,
-                           env={**os.environ, "PATH": self.env["PATH"], "PYTHONPATH": package, "MPLBACKEND": "agg"})
+                           env={**os.environ, "PATH": self.env["PATH"], "PYTHONPATH": package, "MPLBACKEND": "agg",
+                                "HILLSWEEP_BROKER": self.env["HILLSWEEP_BROKER"]})
         self.assertEqual(p.returncode, 0, p.stderr)
         expected = re.findall(r"^print\(.*\) +# (.*)$", text, re.M)
         if expected:
@@ -122,7 +126,7 @@ class Pages(House):
                 self.serve(*(word for word in words if word != "&"))
             elif words[0] == "export":
                 self.env.update(v.split("=", 1) for v in self.shell(line + "\nenv -0").split("\0") if v)
-            elif "hillsweep" in words:
+            elif "hillsweep" in words or words[0] == "cp":
                 self.shell(line.replace("hillsweep run", "hillsweep run --full"))
             else:
                 self.look(words)
@@ -134,6 +138,8 @@ class Pages(House):
         return p.stdout
 
     def serve(self, name, *options):
+        if name == "hillsweep-worker" and not self.processes:  # the page is about a worker of somebody's pool
+            self.client("keys", "new", "worker", "lab3", "--keys", "keys", "--address", self.endpoint, broker=False)
         for key in glob.glob(self.path("keys/*.key")):  # carried to where it is needed
             shutil.copy(key, self.folder)
         self.env["HILLSWEEP_BROKER"] = self.endpoint  # House's setting would override the address in a key
