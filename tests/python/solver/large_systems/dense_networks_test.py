@@ -318,6 +318,18 @@ class Sizes(Case):
         )
         self.check_last_point(chart, true.y[:, -1])
 
+    def test_a_stiff_network_that_would_take_hours_fails(self):
+        equations = "x[j]' = -1e9*(x[j] - cos(t)) + sum(sin(x[k]*x[j]), k)"
+        job = {
+            "index": {"j": 270, "k": 270},
+            "start": {"x": 1},
+            "output": "x[0](end)",
+            "threads": 1,
+        }
+        with self.assertWarnsRegex(hs.PointsWarning, "stiff and too large.*max_steps"):
+            self.assertTrue(np.isnan(hs.solve(equations, t=1, **job)["F"]))
+        assert_array_less(abs(hs.solve(equations, t=1e-7, **job)["F"] - 1), 1e-6)
+
     def test_refusals_name_their_cause(self):
         wide = {"index": {"j": 3000, "k": 3000}, "start": {"x": 1}}
         for job, text in (
