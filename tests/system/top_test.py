@@ -114,7 +114,7 @@ class Top(House):
     def test_text_of_users_cannot_control_the_terminal(self):
         self.broker()
         self.farm(["a\x9b2J\x1b]0;title\x07\u202eb\u00db"])
-        for locale, shown in (("C.UTF-8", "a?2J?]0;title?b\u00db"), ("C", "a?2J?]0;title?b?")):
+        for locale, shown in (("C.UTF-8", "a??2J?]0;title?b\u00db"), ("C", "a??2J?]0;title?b?")):
             top = self.top(locale)
             top.until(lambda t, shown=shown: shown in t.text(), shown)
             top.type(b"q")
@@ -122,7 +122,7 @@ class Top(House):
             ours = r"\033\[(\d+;1H|K|\?\d+[hl])|\r"
             self.assertNotRegex(re.sub(ours, "", top.raw()), "[\x00-\x1f\x7f-\x9f\u202e]")
         for command in ("top", "workers"):
-            self.assertIn("a?2J?]0;title?", self.client(command).stdout)
+            self.assertIn("a??2J?]0;title?", self.client(command).stdout)
 
     def test_wide_and_combining_characters_stay_aligned(self):
         self.broker()
