@@ -51,6 +51,21 @@ static PyObject *create_track(PyObject *module, PyObject *unused)
     return capsule;
 }
 
+static PyObject *list_steps(PyObject *module, PyObject *capsule)
+{
+    (void)module;
+    const struct track *track = dense_get_track(capsule);
+    if (track == NULL)
+        return NULL;
+    const size_t count = track_count_steps(track);
+    PyObject *bytes = PyBytes_FromStringAndSize(NULL, (Py_ssize_t)(2 * count * sizeof(double)));
+    for (size_t k = 0; bytes != NULL && k < count; k++) {
+        const double ends[] = {track_find_step(track, k)->start, track_find_step(track, k)->end};
+        memcpy(PyBytes_AsString(bytes) + k * sizeof ends, ends, sizeof ends);
+    }
+    return bytes;
+}
+
 static PyObject *sample_track(PyObject *module, PyObject *args)
 {
     enum { TIMES, VALUES, ERRORS, VIEWS };
@@ -210,6 +225,7 @@ static PyObject *sum_series(PyObject *module, PyObject *args)
 
 PyMethodDef dense_methods[] = {
     {"create_track", create_track, METH_NOARGS, NULL},
+    {"list_steps", list_steps, METH_O, NULL},
     {"sample_track", sample_track, METH_VARARGS, NULL},
     {"count_parts", count_parts, METH_VARARGS, NULL},
     {"sum_series", sum_series, METH_VARARGS, NULL},

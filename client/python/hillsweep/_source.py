@@ -155,6 +155,10 @@ class Source:
             self.text, self.label = plain, ""
         return plan
 
+    def prepare(self) -> None:
+        """Raises the errors of `create` now, and keeps the plan for it."""
+        self.prepared = self.text, self._create(0)
+
     def _create(self, steps_max: int) -> Plan:
         prepared, self.prepared = self.prepared, None
         if prepared is not None and prepared[0] == self.text:

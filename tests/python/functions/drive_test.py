@@ -1,5 +1,5 @@
-"""Python functions as drives: each result must agree, within the stated errors, with that of the
-same drive as a formula or a table.
+"""Python functions as drives, traced and sampled: each result must agree, within the stated errors,
+with that of the same drive as a formula or a table.
 
 DRIVE_SEEDS=2000 compares more random drives, DRIVE_FIRST=17 begins at another seed.
 """
@@ -9,13 +9,16 @@ import math
 import os
 import unittest
 import warnings
+from unittest import mock
 
 import hillsweep as hs
 import numpy as np
-from scipy import integrate, interpolate, optimize, signal
+from hillsweep import _traced_drive
+from numpy.testing import assert_allclose
+from scipy import integrate, interpolate, optimize, signal, special
 
-GRID = {"q": [0.2, 1], "a": [1, 9.5], "threads": 1}
-HILL = {"equations": "z'' + (a + q*W(t))*z = 0", "start": {"z": 1, "z'": 0}}
+HILL = {"equations": "z'' + (a + q*w(t))*z = 0", "start": {"z": 1, "z'": 0}}
+GRID = HILL | {"q": [0.2, 1], "a": [1, 9.5], "threads": 1}
 NUMPY_NAMES = vars(np) | {
     "abs": np.abs,
     "max": np.maximum,
@@ -24,7 +27,7 @@ NUMPY_NAMES = vars(np) | {
 
 
 def solve(w, end, **keywords):
-    return hs.solve(W=w, **HILL | GRID | {"t": end, "output": {"x": f"z({end!r})"}} | keywords)
+    return hs.solve(w=w, **GRID | {"t": end, "output": {"x": f"z({end!r})"}} | keywords)
 
 
 def distance(chart, reference):
@@ -74,16 +77,106 @@ def random_job(random):
     }
     variants = [
         {},
-        {"equations": "z'' + 0.1*z' + (a + q*W(t))*z = 0"},
+        {"equations": "z'' + 0.1*z' + (a + q*w(t))*z = 0"},
         {"a": [1e4, 1e6]},
-        {"equations": "z'' = -a*sin(z) - 0.2*z' + q*W(t)"},
-        {"equations": "z'' = -a*z + q*W(t)", "start": {"z": 0, "z'": 0}},
+        {"equations": "z'' = -a*sin(z) - 0.2*z' + q*w(t)"},
+        {"equations": "z'' = -a*z + q*w(t)", "start": {"z": 0, "z'": 0}},
         {"output": {"top": "max(z)", "mean": "mean(z^2)"}},
     ]
     return random_formula(random, first, last), job | variants[random.integers(len(variants))]
 
 
-class Agreement(unittest.TestCase):
+def compare_random_drives(case):
+    first, distances = int(os.environ.get("DRIVE_FIRST", 0)), []
+    for seed in range(first, first + int(os.environ.get("DRIVE_SEEDS", 12))):
+        formula, job = random_job(np.random.default_rng(seed))
+        with case.subTest(seed=seed, formula=formula, job=job):
+            chart = hs.solve(w=eval(f"lambda t: {formula}", dict(NUMPY_NAMES)), **job)
+            reference = hs.solve(w=formula, **job | {"tolerance": 1e-13})
+            distances.append(distance(chart, reference))
+            case.assertLessEqual(distances[-1], 1)
+    print(f"{len(distances)} drives, largest difference {max(distances):.2g} stated errors")
+
+
+class Sampling(unittest.TestCase):
+    """No drive is traced, so that the samples can be compared with simple formulas."""
+
+    def setUp(self):
+        self.enterContext(mock.patch.object(_traced_drive, "trace", return_value=None))
+
+
+class Tracing(unittest.TestCase):
+    def check(self, rate, true, **keys):
+        job = {"start": {"x": 0}, "t": 1000, "output": "x(end)", "threads": 1}
+        chart = hs.solve(f"x' = {rate}", **job | keys)
+        np.testing.assert_array_less(abs(chart["F"] - true), chart.error["F"] + 1e-9)
+        self.assertLess(chart.error["F"].max(), 1e-6)
+        return chart
+
+    def test_pulses_that_samples_would_miss(self):
+        def stimulus(t):
+            return 1000 if 337.3 < t < 337.301 else 0
+
+        def bell(t):
+            return np.exp(-(((t - 337.3) / 1e-4) ** 2)) / 1e-4
+
+        def triangle(t):
+            return np.interp(t, [337.3, 337.301, 337.302], [0, 1000, 0])
+
+        for drive, area in (stimulus, 1), (bell, np.sqrt(np.pi)), (triangle, 1):
+            with self.subTest(drive):
+                self.check("W(t)", area, W=drive)
+                self.check("W(t)", area, W={"is": drive, "t": [0, 1000]})
+                self.check("k*W(k*t - 1)", area, W=drive, k=[1, 2])
+        self.check("W(t) + 2*V(t)", 1 + 2 * np.sqrt(np.pi), W=stimulus, V=bell)
+
+    def test_only_a_part_is_sampled(self):
+        def drive(t):
+            return special.j1(t) + (1e5 if 3.373 < t < 3.37301 else 0)
+
+        self.check("W(t)", 2 - special.j0(10), W=drive, t=10)
+
+    def test_a_function_without_a_formula_is_sampled(self):
+        drive = np.vectorize(lambda t: optimize.brentq(lambda x: x - t, -1, 2))
+        self.assertIn("W", self.check("W(t)", 0.5, W=drive, t=1).job["data"])
+
+    def test_an_integrable_singularity_is_sampled(self):
+        chart = hs.solve(
+            "x' = W(t)",
+            W=lambda t: abs(t - np.pi) ** -0.25,
+            start={"x": 0},
+            t=2 * np.pi,
+            output="x(end)",
+        )
+        assert_allclose(chart["F"], 8 / 3 * np.pi**0.75, 1e-6)
+
+    def test_a_derivative_needs_a_table(self):
+        self.check("W'(t)", np.sin(3), W=np.sin, t=3)
+
+    def test_a_wrong_trace_is_not_used(self):
+        def drive(t):
+            return (0.5 if hasattr(t, "node") else 1) * (337 < t < 338)
+
+        self.check("W(t)", 1, W=drive)
+
+    def test_another_independent_variable(self):
+        chart = hs.solve("dm/dr = W(r)", W=lambda r: r**2, start={"m": 0}, r=3, output="m(3)")
+        assert_allclose(chart["F"], 9)
+
+    def test_a_plan_needs_no_span(self):
+        plan = hs.plan("x' = W(t)", W=math.cos, start={"x": 0}, t="T", output="x(T)")
+        assert_allclose(plan(T=[1, 70])["F"], np.sin([1, 70]), 1e-8)
+
+    def test_the_drive_of_a_job_is_replaced(self):
+        job = self.check("W(t)", 1000, W=lambda t: 1 + 0 * t).job
+        for drive in lambda t: 2, ([0, 500, 1000], [2, 2, 2]):
+            assert_allclose(hs.solve(job, W=drive)["F"], 2000)
+
+    def test_random_drives(self):
+        compare_random_drives(self)
+
+
+class Agreement(Sampling):
     def compare(self, function, same, end, useful=1e-8, **keywords):
         chart, reference = solve(function, end, **keywords), solve(same, end, **keywords)
         self.assertLessEqual(distance(chart, reference), 1)
@@ -116,7 +209,7 @@ class Agreement(unittest.TestCase):
     def test_jumps_and_kinks_are_located(self):
         chart = self.compare(signal.square, "sign(sin(t))", 100)
         jumps = np.pi * np.arange(1, 32)
-        breaks = np.array(chart.job["data"]["W"]["breaks"])
+        breaks = np.array(chart.job["data"]["w"]["breaks"])
         self.assertLess(abs(breaks[:, None] - jumps).min(axis=0).max(), 1e-13)
         self.compare(lambda t: abs(np.cos(t)), "abs(cos(t))", 50)
         self.compare(lambda t: 1 if t < 3 else -1, "1 - 2*step(t - 3)", 10)
@@ -133,7 +226,7 @@ class Agreement(unittest.TestCase):
         def rounded(t):
             return np.round(np.cos(t), 5)
 
-        for equation in {}, {"equations": "z'' = -a*sin(z) + q*W(t)"}:
+        for equation in {}, {"equations": "z'' = -a*sin(z) + q*w(t)"}:
             chart = solve(rounded, 10, tolerance=1e-6, **equation)
             exact = solve("cos(t)", 10, tolerance=1e-12, **equation)
             self.assertLessEqual(distance(chart, exact), 1)
@@ -150,18 +243,10 @@ class Agreement(unittest.TestCase):
         self.assertLess(next(calls), 200_000)
 
     def test_random_drives(self):
-        first, distances = int(os.environ.get("DRIVE_FIRST", 0)), []
-        for seed in range(first, first + int(os.environ.get("DRIVE_SEEDS", 12))):
-            formula, job = random_job(np.random.default_rng(seed))
-            with self.subTest(seed=seed, formula=formula, job=job):
-                chart = hs.solve(W=eval(f"lambda t: {formula}", dict(NUMPY_NAMES)), **job)
-                reference = hs.solve(W=formula, **job | {"tolerance": 1e-13})
-                distances.append(distance(chart, reference))
-                self.assertLessEqual(distances[-1], 1)
-        print(f"{len(distances)} drives, largest difference {max(distances):.2g} stated errors")
+        compare_random_drives(self)
 
 
-class Span(unittest.TestCase):
+class Span(Sampling):
     def test_times_and_periods_may_be_expressions(self):
         jobs = [
             {"period": "2*pi", "output": "trace"},
@@ -171,30 +256,32 @@ class Span(unittest.TestCase):
         ]
         for job in jobs:
             with self.subTest(job):
-                charts = [hs.solve(W=w, **HILL, **GRID, **job) for w in (np.cos, "cos(t)")]
+                charts = [hs.solve(w=w, **GRID, **job) for w in (np.cos, "cos(t)")]
                 self.assertLessEqual(distance(*charts), 1)
 
     def test_a_plan_can_be_given_the_span(self):
         job = HILL | {"t": "T", "q": 1, "a": 2, "output": "z(T)"}
         with self.assertRaisesRegex(hs.JobError, "state the time span"):
-            hs.plan(W=np.cos, **job)
-        plan = hs.plan(W={"is": np.cos, "t": [0, 8]}, **job)
-        self.assertAlmostEqual(plan(T=7)["F"], hs.solve(W="cos(t)", T=7, **job)["F"], 8)
+            hs.plan(w=np.cos, **job)
+        plan = hs.plan(w={"is": np.cos, "t": [0, 8]}, **job)
+        self.assertAlmostEqual(plan(T=7)["F"], hs.solve(w="cos(t)", T=7, **job)["F"], 8)
 
+
+class Periods(unittest.TestCase):
     def test_periods_are_checked(self):
-        job = HILL | GRID | {"output": "trace"}
+        job = GRID | {"output": "trace"}
         with warnings.catch_warnings():
             warnings.simplefilter("error")
-            saw = hs.solve(W=lambda t: t % 3, period=3, **job)
-            hs.solve(W=lambda t: np.cos(2 * t), period=3.14159, **job)
-        self.assertLessEqual(distance(saw, hs.solve(W="mod(t, 3)", period=3, **job)), 1)
+            saw = hs.solve(w=lambda t: t % 3, period=3, **job)
+            hs.solve(w=lambda t: np.cos(2 * t), period=3.14159, **job)
+        self.assertLessEqual(distance(saw, hs.solve(w="mod(t, 3)", period=3, **job)), 1)
         with self.assertRaisesRegex(hs.JobError, "not have the stated period"):
-            hs.solve(W=np.cos, period=3, **job)
+            hs.solve(w=np.cos, period=3, **job)
         with self.assertWarnsRegex(hs.JobWarning, "repeats the values of the first period"):
-            hs.solve(W=np.sin, period="pi", **job)
+            hs.solve(w=np.sin, period="pi", **job)
 
 
-class Arguments(unittest.TestCase):
+class Arguments(Sampling):
     def test_a_function_is_sampled_over_the_range_of_its_argument(self):
         k = np.array([-3, 0.5, 4])
         job = {"W": np.cos, "start": {"x": 0}, "t": 5, "output": {"F": "x(5)"}}
@@ -232,7 +319,7 @@ class Refusals(unittest.TestCase):
             (lambda t: None, "not finite"),
             (lambda t: 1 / t, "singularity at t = 0"),
             (np.tan, "singularity at t = 1.5707963"),
-            (lambda t: np.cos(1e8 * t), "too many oscillations"),
+            (lambda t: special.j0(1e8 * t), "too many oscillations"),
         ]
         for function, words in cases:
             with self.subTest(words), self.assertRaisesRegex(hs.JobError, words):

@@ -14,7 +14,7 @@
 | searches, pointwise | searches for a symbol; calls that are made for each parameter value |
 | handlers, domains | detect exceptions that only symbols cause, and those that only numbers cause |
 | staircase | finds the jumps of piecewise constant functions of time |
-| verify | compares the trace with the function |
+| verify, coverage | compare the trace with the function; choose samples in all branches |
 | scalar, batches | evaluate a trace quickly: at one point; if it is large |
 | text, matrices | write the job's expressions and arrays |
 | guards, inputs | decide whether a later call can reuse the trace; read its changing numbers |
