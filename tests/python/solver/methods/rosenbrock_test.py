@@ -305,7 +305,8 @@ class Features(Case):
         keys = {"start": start, "t": times, "output": {"F": "y2"}, "error_control": "local"}
         chart, work = solve_and_count(rates, **keys, fast=1e6, k=K, tolerance=TOLERANCE)
         assert_covers((chart["F"][0], 10 * TOLERANCE), true.y[2])
-        self.assertEqual(list_finishers(work), {"rosenbrock": K.size})
+        # Taylor series solve the point along which the trace is compared with the function.
+        self.assertEqual(list_finishers(work), {"rosenbrock": K.size, "taylor": 1})
 
     def test_a_state_with_a_tiny_unit(self) -> None:
         rates = {"x": "1e-15*cos(3*k*t)*k"}
