@@ -3,6 +3,7 @@
  * The models are kept for later calls with the same names. */
 #include "common/executor/internal.h"
 
+#include "common/model/rewrite/before_outputs.h"
 #include "common/results/point_status.h"
 #include "common/solver/sensitivity/chain_rule.h"
 #include <math.h>
@@ -177,7 +178,9 @@ bool curve_jacobian_solve(struct executor *e, const struct trajectory_request *r
                           uint8_t *status)
 {
     struct jacobian_request *j = r->jacobian;
-    struct curve_jacobian *c = e->plan->reference == NULL ? find_models(e, j) : NULL;
+    const bool applies =
+        e->plan->reference == NULL && !before_outputs_has_events(e->plan->model->model);
+    struct curve_jacobian *c = applies ? find_models(e, j) : NULL;
     *status = POINT_DONE;
     j->is_solved = false;
     if (c != NULL && c->model != NULL) {
