@@ -37,11 +37,6 @@ def write_job(file, settings, times):
     return job
 
 
-def solve(job, times):
-    chart = hs.solve(job | {"t": list(times)}, threads=1)
-    return np.array(list(chart.values())), np.array(list(chart.error.values())), chart.status
-
-
 def judge(file, seconds):
     case = file.parent
     settings = read_settings(case)
@@ -50,11 +45,10 @@ def judge(file, seconds):
     tolerances = float(settings["relative"][0]), float(settings["absolute"][0])
     job = write_job(file, settings, times)
     with limit_time(seconds):
-        values, errors, status = solve(job, times)
-        is_right = np.isclose(values, expected, *tolerances)
-        if "events" in job and not is_right.all():  # at an event, SBML has the value after the reset
-            later = solve(job, [0, *(times + 1e-9 * times[-1])])[0][:, 1:]
-            is_right |= np.isclose(later, expected, *tolerances).all(axis=0)
+        chart = hs.solve(job, threads=1)
+    values, errors = np.array(list(chart.values())), np.array(list(chart.error.values()))
+    status = chart.status
+    is_right = np.isclose(values, expected, *tolerances)
     if is_right.all() and np.isfinite(errors).all():
         return "right", ""
     is_admitted = abs(values - expected) <= errors + tolerances[0] * abs(expected) + tolerances[1]

@@ -237,6 +237,38 @@ class Events(Models):
         self.add_event("time >= 1.5 && time <= 1.5", x="3")
         self.check_refusal("only an instant")
 
+    def read_doses(self, trigger, was_true):
+        """A decays, and a dose adds 100. The dose triggers a second event, which counts it."""
+        self.begin(A=0, n=0, is_dosed=0, T=1)
+        self.add_rate("A", "-A/10")
+        self.add_event(trigger, was_true, A="A + 100", is_dosed="1")
+        self.add_event("is_dosed > 0.5", n="n + 1")
+        return self.read(output=["A", "n"])
+
+    def test_an_output_follows_the_events_whose_trigger_holds_at_its_time(self):
+        for trigger, was_true, time, is_seen in [
+            ("time >= 0", False, 0, True),
+            ("T > 0", False, 0, True),
+            ("time > 0", False, 0, False),
+            ("time >= 1", True, 1, True),
+            ("time == T", True, 1, True),
+            ("!(time < 0.7)", True, 0.7, True),
+            ("60*time >= 120", True, 2, True),
+            ("time >= 1 && time < 1.5", True, 1, True),
+            ("floor(time/1.5) > 0", True, 1.5, True),
+            ("time > 1", True, 1, False),
+            ("time > 1 && time <= 1.5", True, 1, False),
+        ]:
+            with self.subTest(trigger):
+                chart = hs.solve(self.read_doses(trigger, was_true))
+                is_after = time + (-1e-9 if is_seen else 1e-9) < T
+                assert_allclose(chart["A"], 100 * np.exp((time - T) / 10) * is_after, 1e-8)
+                assert_allclose(chart["n"], is_after)
+
+    def test_the_trough_ignores_the_state_before_an_initial_dose(self):
+        chart = hs.solve(self.read_doses("time >= 0", False), output="min(A)")
+        assert_allclose(chart["F"], 100 * np.exp(-0.2))
+
     def test_conflicting_initial_events(self):
         self.begin(x=1)
         self.add_event("V > 1", False, x="x + 1")
