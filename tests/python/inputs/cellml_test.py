@@ -258,6 +258,13 @@ class Specification(Case):
         variables = "time second, k dimensionless 1, x dimensionless 0"
         return self.read(write_cellml(write_component("a", variables, x=rate)), t)
 
+    def test_a_piecewise_is_undefined_where_no_condition_holds(self):
+        piece = f"<piece>{write_mathml(2)}{write_mathml(('lt', 'time', 'k'))}</piece>"
+        job = self.read_rate(f"<piecewise>{piece}</piecewise>")
+        with self.assertWarns(hs.PointsWarning):
+            chart = hs.solve(job, k=[0.5, 3], output="x(1)")
+        assert_allclose(chart["F"], [np.nan, 2])
+
     def test_each_component_has_its_own_unit_of_time(self):
         a = write_component("a", "time second, y volt 0", y=1)
         definitions = [("rate", ("diff", TIME, "x"))]

@@ -1,5 +1,5 @@
 """Converts a CellML file to Myokit's model, and adds what that conversion loses: the units of time
-of the components, and the meaning of an initial value that names a variable."""
+of the components, the meaning of an initial value that names a variable, and undefined cases."""
 
 from __future__ import annotations
 
@@ -11,6 +11,7 @@ from lxml import etree
 from myokit.formats import cellml
 from myokit.formats.cellml import v1, v2
 
+_MATHML = f"{{{cellml.NS_MATHML}}}"
 _PARSERS = {
     cellml.NS_CELLML_1_0: v1.CellMLParser,
     cellml.NS_CELLML_1_1: v1.CellMLParser,
@@ -139,6 +140,13 @@ def _write_initial_value(model: Any, declared: Any, named: Any) -> Any:
     return _scale(myokit.Name(variable), factor)
 
 
+def _complete_cases(root: Any) -> None:
+    """A piecewise is undefined where no condition holds, whereas Myokit would make it 0."""
+    for cases in list(root.iter(f"{_MATHML}piecewise")):
+        if cases.find(f"{_MATHML}otherwise") is None:
+            etree.SubElement(etree.SubElement(cases, f"{_MATHML}otherwise"), f"{_MATHML}notanumber")
+
+
 def read_model(path: Path) -> tuple[Any, dict[Any, Any]]:
     """Myokit's model, and the initial values that replace those of some states and constants. In
     these expressions, a state stands for its own initial value."""
@@ -148,6 +156,7 @@ def read_model(path: Path) -> tuple[Any, dict[Any, Any]]:
         raise ValueError(f"the XML is invalid: {error}") from None
     if (parser := _PARSERS.get(etree.QName(root).namespace)) is None:
         raise ValueError("the file is not a CellML document of version 1.0, 1.1 or 2.0")
+    _complete_cases(root)
     document = parser().parse(root)
     named = _take_initial_names(document)
     model = document.myokit_model()
