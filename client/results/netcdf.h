@@ -9,7 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Results as a NetCDF-4 file that describes itself (CF conventions 1.10): the axes as coordinates,
+/* Results as a NetCDF-4 file that describes itself: the axes as coordinates,
  * each field F(q, a) with its stored error "F.error"(q, a), status(q, a) with the meaning of
  * its flags, the drive w(t), and as attributes the whole job, its tolerance and the versions.
  * xarray opens it with open_dataset. The only place that knows NetCDF; the library is loaded when

@@ -108,7 +108,8 @@ class Results(House):
                 self.assertEqual(data[name].attrs["ancillary_variables"], f"{name}.error status")
                 self.assertEqual(data[name + ".error"].shape, values.shape)
             self.assertEqual(data.status.values.tolist(), status.tolist())
-            self.assertEqual(data.attrs["Conventions"], "CF-1.10")
+            self.assertNotIn("Conventions", data.attrs)  # CF would require monotonic axes
+            self.assertNotIn("units", data.F.attrs | data.q.attrs)
             self.assertEqual(data.attrs["tolerance"], 1e-9)
             self.assertEqual(json.loads(data.attrs["job"])["name"], "driven mode")
             # the label finds its point
