@@ -8,9 +8,8 @@
 #include "common/expr/supplied.h"
 #include "common/model/rewrite/scheduled_time.h"
 
-#define SWEEPS_MAX                                                                                 \
-    8 /* events that reset each other's conditions yield new nodes in every sweep                  \
-       */
+/* Events that reset each other's conditions yield new nodes in every sweep. */
+#define SWEEPS_MAX 8
 
 /* The time just before an instant lies this far back, relative to the times. A comparison reaches
  * one radius of an instant (0x1p-49), and a method merges times within about one more. That limit
