@@ -9,7 +9,7 @@
  * output, wherever the embedded estimate misses that error. */
 #define DEFECT_WEIGHT 2
 
-#define FOR_LANES(at) _Pragma("GCC unroll 8") for (size_t at = 0; (at) < lanes; (at) += WIDTH)
+#define FOR_VECTORS(at) _Pragma("GCC unroll 8") for (size_t at = 0; (at) < lanes; (at) += WIDTH)
 
 /* Passes the length of a row as a constant, so that the loops over the lanes are unrolled. */
 #define CALL_FOR_LANES(function, s, ...)                                                           \
@@ -23,7 +23,7 @@ enum { VECTORS_MAX = ROSENBROCK_LANES_MAX / WIDTH };
 
 ALWAYS_INLINE void subtract_product(size_t lanes, double *to, const double *a, const double *b)
 {
-    FOR_LANES (at)
+    FOR_VECTORS (at)
         store(to, at, load(to, at) - load(a, at) * load(b, at));
 }
 
@@ -35,7 +35,7 @@ ALWAYS_INLINE void factor_row(size_t lanes, const struct rosenbrock_step *s, str
     double *x = s->vector, *factor = s->factor, *negatives = s->negative_pivots;
     for (size_t i = r.first; i < r.end; i++) {
         const struct iteration_element e = element[i];
-        FOR_LANES (at)
+        FOR_VECTORS (at)
             store(x + e.column * lanes, at,
                   e.entry != NO_ENTRY
                       ? -load(length, at) * load(partial + (size_t)e.entry * lanes, at)
@@ -48,7 +48,7 @@ ALWAYS_INLINE void factor_row(size_t lanes, const struct rosenbrock_step *s, str
                              factor + j * lanes);
     }
     vector inverse[VECTORS_MAX];
-    FOR_LANES (at) {
+    FOR_VECTORS (at) {
         const vector pivot = load(x + r.state * lanes, at) + shift;
         inverse[at / WIDTH] = 1 / pivot + 0 * pivot; /* an overflow must not hide the errors */
         store(x + r.state * lanes, at, all(1));
@@ -56,7 +56,7 @@ ALWAYS_INLINE void factor_row(size_t lanes, const struct rosenbrock_step *s, str
     }
     for (size_t i = r.first; i < r.end; i++) {
         const double *own = x + element[i].column * lanes;
-        FOR_LANES (at)
+        FOR_VECTORS (at)
             store(factor + i * lanes, at, inverse[at / WIDTH] * load(own, at));
     }
 }
@@ -106,7 +106,7 @@ ALWAYS_INLINE void solve_rows(size_t lanes, const struct rosenbrock_step *s, dou
     for (const struct iteration_row *r = p.row; r < p.row + n; r++) {
         const size_t row = r->state * lanes;
         const double *inverse = factor + r->pivot * lanes;
-        FOR_LANES (at)
+        FOR_VECTORS (at)
             store(x + row, at,
                   (load(x + row, at) + sign * load(term + row, at)) * load(inverse, at));
     }
@@ -132,11 +132,11 @@ ALWAYS_INLINE void sum_stages(size_t lanes, const struct rosenbrock_step *s, siz
     for (size_t row = 0; row < end; row += lanes, k += ROSENBROCK_STAGES * lanes) {
         vector change[VECTORS_MAX] = {0}, coupled[VECTORS_MAX] = {0};
         for (size_t j = 0; j < stage; j++)
-            FOR_LANES (at) {
+            FOR_VECTORS (at) {
                 change[at / WIDTH] += c->state[j] * load(k + j * lanes, at);
                 coupled[at / WIDTH] += c->coupling[j] * load(k + j * lanes, at);
             }
-        FOR_LANES (at) {
+        FOR_VECTORS (at) {
             store(to + row, at, load(from + row, at) + load(length, at) * change[at / WIDTH]);
             store(x + row, at, coupled[at / WIDTH]);
         }
@@ -164,7 +164,7 @@ ALWAYS_INLINE void keep_stage(size_t lanes, const struct rosenbrock_step *s, siz
 {
     const double *x = s->vector, *end = x + s->system->states * lanes;
     for (double *k = s->stage + stage * lanes; x < end; x += lanes, k += ROSENBROCK_STAGES * lanes)
-        FOR_LANES (at)
+        FOR_VECTORS (at)
             store(k, at, load(x, at));
 }
 
@@ -205,7 +205,7 @@ ALWAYS_INLINE void sum_powers(size_t lanes, const struct rosenbrock_step *s, con
     const double *c = s->power, *from = s->start.state, *length = s->start.length;
     const size_t end = s->system->states * lanes;
     for (size_t row = 0; row < end; row += lanes, c += ROSENBROCK_DEGREE * lanes)
-        FOR_LANES (at) {
+        FOR_VECTORS (at) {
             const vector sum =
                 (weight[0] * load(c, at) + weight[1] * load(c + lanes, at)) +
                 (weight[2] * load(c + 2 * lanes, at) + weight[3] * load(c + 3 * lanes, at));

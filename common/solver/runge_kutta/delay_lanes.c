@@ -199,7 +199,7 @@ void rk_delays_stop_checking(struct rk_delays *d, size_t k)
 static size_t count_held_bytes(const struct rk_integrator *w)
 {
     size_t bytes = 0;
-    FOR_EACH (k, w->live) {
+    FOR_LANES (k, w->live) {
         const struct delay_lane *l = &w->delays->lane[k];
         bytes += l->breakpoints.heap.cap;
         for (const struct history *h = l->history; h < l->history + SOLUTIONS; h++)
@@ -229,7 +229,7 @@ static size_t forecast_ring_bytes(const struct history *h, double duration)
 static size_t forecast_growth_bytes(const struct rk_integrator *w)
 {
     double all = 0, largest = 0;
-    FOR_EACH (k, w->live) {
+    FOR_LANES (k, w->live) {
         const struct delay_lane *l = &w->delays->lane[k];
         const double duration = find_lesser(l->memory, w->lane[k].horizon - l->initial_time);
         double bytes = 0;
@@ -249,12 +249,12 @@ void rk_delays_limit_memory(struct rk_integrator *w)
         *growth_bytes = forecast_growth_bytes(w);
     if (count_held_bytes(w) <= LANES_BYTES_MAX)
         return;
-    FOR_EACH (k, w->live)
+    FOR_LANES (k, w->live)
         if (count_needed_bytes(&w->delays->lane[k]) > POINT_BYTES_MAX)
             w->lane[k].obstacle = RK_LONG_HISTORY;
     while ((w->live & (w->live - 1)) != 0 && count_held_bytes(w) > LANES_BYTES_MAX) {
         size_t last = (size_t)__builtin_ctz(w->live);
-        FOR_EACH (k, w->live)
+        FOR_LANES (k, w->live)
             if (rk_find_covered_share(&w->lane[k]) < rk_find_covered_share(&w->lane[last]))
                 last = k;
         rk_lane_postpone(w, last);

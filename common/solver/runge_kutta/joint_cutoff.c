@@ -52,7 +52,7 @@ static bool has_stopped(const struct rk_integrator *w, size_t k)
 uint32_t rk_joint_cutoff_find_stopped(const struct rk_integrator *w, uint32_t lanes)
 {
     uint32_t stopped = 0;
-    FOR_EACH (k, lanes)
+    FOR_LANES (k, lanes)
         stopped |= has_crossed_jump(w, k) && has_stopped(w, k) ? rk_lane_bit(k) : 0;
     return stopped;
 }
@@ -112,7 +112,7 @@ static void move_lane(struct rk_integrator *w, size_t k)
 
 void rk_joint_cutoff_move_states(struct rk_integrator *w, uint32_t lanes)
 {
-    FOR_EACH (k, lanes)
+    FOR_LANES (k, lanes)
         move_lane(w, k);
 }
 
@@ -121,7 +121,7 @@ void rk_joint_cutoff_screen(struct rk_integrator *w, uint32_t lanes)
 {
     for (size_t j = w->program->thresholds; j < w->program->signal_margins; j++) {
         struct margin_sets *sets = &w->margins.sets[j];
-        FOR_EACH (k, sets->has_halted & lanes)
+        FOR_LANES (k, sets->has_halted & lanes)
             if (w->margins.range[j * w->rows.lanes + k] != 0) {
                 sets->has_halted &= ~rk_lane_bit(k);
                 sets->is_leaving |= rk_lane_bit(k);

@@ -77,7 +77,7 @@ void rk_resting_prepare_start(struct rk_integrator *w, size_t k)
 void rk_resting_note_starts(struct rk_integrator *w, uint32_t lanes)
 {
     FOR_CUTOFFS (c, w->program->cutoffs)
-        FOR_EACH (k, lanes)
+        FOR_LANES (k, lanes)
             if (starts_beside_level(w, c, k) && rk_read_best_margin(w, c->margin, k) < 0 &&
                 w->probe[COARSE][c->state * w->rows.lanes + k] == 0)
                 begin_rest(w, c, k);
@@ -95,7 +95,7 @@ void rk_resting_screen(struct rk_integrator *w, uint32_t lanes)
     FOR_CUTOFFS (c, w->program->cutoffs) {
         struct margin_sets *sets = find_sets(w, c);
         sets->is_resting &= sets->is_stopped;
-        FOR_EACH (k, sets->is_resting & lanes)
+        FOR_LANES (k, sets->is_resting & lanes)
             for (size_t i = c->first_twin; stands_still(w, c->margin, k) && i < c->end_twin; i++)
                 w->margins.sets[w->program->cutoffs.twin[i]].is_near &= ~rk_lane_bit(k);
     }
@@ -120,7 +120,7 @@ static void continue_rest(struct rk_integrator *w, const struct rk_cutoff *c, si
 void rk_resting_commit(struct rk_integrator *w)
 {
     FOR_CUTOFFS (c, w->program->cutoffs)
-        FOR_EACH (k, find_sets(w, c)->is_resting & w->rows.accepted)
+        FOR_LANES (k, find_sets(w, c)->is_resting & w->rows.accepted)
             continue_rest(w, c, k);
 }
 
@@ -134,7 +134,7 @@ const uint32_t *rk_resting_find_signals(struct rk_integrator *w, uint32_t lanes)
     FOR_CUTOFFS (c, p->cutoffs)
         w->resting.of_state[c->state] = 0;
     FOR_CUTOFFS (c, p->cutoffs)
-        FOR_EACH (k, find_sets(w, c)->is_resting & lanes)
+        FOR_LANES (k, find_sets(w, c)->is_resting & lanes)
             if (r->state[COARSE][c->state * r->lanes + k] ==
                 w->margins.rest[c->margin * r->lanes + k]) /* a reset may have moved it */
                 w->resting.of_state[c->state] |= rk_lane_bit(k);
@@ -165,11 +165,11 @@ static void cancel_arrival(struct rk_integrator *w, const struct rk_cutoff *c, s
 static void check_strictness(struct rk_integrator *w, uint32_t lanes)
 {
     FOR_CUTOFFS (c, w->program->cutoffs)
-        FOR_EACH (k, find_sets(w, c)->is_arriving)
+        FOR_LANES (k, find_sets(w, c)->is_arriving)
             rk_crossing_set_side(w, c->margin, k, true);
     rk_step_evaluate_both(w, lanes);
     FOR_CUTOFFS (c, w->program->cutoffs)
-        FOR_EACH (k, find_sets(w, c)->is_arriving) {
+        FOR_LANES (k, find_sets(w, c)->is_arriving) {
             rk_crossing_set_side(w, c->margin, k, false);
             if (w->probe[COARSE][c->state * w->rows.lanes + k] == 0)
                 cancel_arrival(w, c, k);
@@ -191,7 +191,7 @@ static void search_places(struct rk_integrator *w, uint32_t lanes)
     for (int trial = 0; lanes != 0; trial++) {
         lanes = 0;
         FOR_CUTOFFS (c, w->program->cutoffs)
-            FOR_EACH (k, find_sets(w, c)->is_arriving) {
+            FOR_LANES (k, find_sets(w, c)->is_arriving) {
                 const int places = trial / 2 + (c->is_difference ? 1 : ROUNDED_PLACES);
                 if (trial > 0 && rk_read_best_margin(w, c->margin, k) < 0)
                     continue;
@@ -220,11 +220,11 @@ void rk_resting_move_states(struct rk_integrator *w, uint32_t lanes)
 {
     size_t undefined[RK_LANES_MAX];
     uint32_t defined = 0;
-    FOR_EACH (k, lanes)
+    FOR_LANES (k, lanes)
         undefined[k] = count_undefined(w, k);
     check_strictness(w, lanes);
     search_places(w, lanes);
-    FOR_EACH (k, lanes) {
+    FOR_LANES (k, lanes) {
         const struct rk_lane *l = &w->lane[k];
         defined |= count_undefined(w, k) <= undefined[k] ? rk_lane_bit(k) : 0;
         const double latest = l->direction * l->time + w->rows.end_error[k];
@@ -232,9 +232,9 @@ void rk_resting_move_states(struct rk_integrator *w, uint32_t lanes)
             l->direction * find_greater(latest, l->direction * w->resting.arrival[k]);
     }
     FOR_CUTOFFS (c, w->program->cutoffs) {
-        FOR_EACH (k, find_sets(w, c)->is_arriving & ~defined)
+        FOR_LANES (k, find_sets(w, c)->is_arriving & ~defined)
             cancel_arrival(w, c, k);
-        FOR_EACH (k, find_sets(w, c)->is_arriving)
+        FOR_LANES (k, find_sets(w, c)->is_arriving)
             begin_rest(w, c, k);
         find_sets(w, c)->is_arriving = 0;
     }

@@ -23,7 +23,7 @@ static void start_lanes(struct rk_integrator *w, struct point_table *points)
     struct rk_scales *s = &w->rows.scales;
     rk_integrator_begin(w, points);
     w->rows.checked = 0;
-    FOR_EACH (k, w->live) {
+    FOR_LANES (k, w->live) {
         s->tolerance[k] = s->peak_share[k] = TRIAL_TOLERANCE;
         s->floor_share[k] = TRIAL_TOLERANCE * TRIAL_TOLERANCE;
     }
@@ -42,14 +42,14 @@ bool rk_rosenbrock_finds_stiffness(const struct rk_program *p, const struct rk_c
     const size_t needed = (points.count + 1) / 2;
     start_lanes(w, &points);
     for (int step = 0; step < TRIAL_STEPS && stiff_count < needed; step++) {
-        FOR_EACH (k, w->live)
+        FOR_LANES (k, w->live)
             if (w->lane[k].obstacle != RK_NO_OBSTACLE ||
                 (w->instants.complete & rk_lane_bit(k)) != 0)
                 rk_lane_take_point(w, k);
         if (w->live == 0)
             break;
         rk_integrator_advance_lanes(w);
-        FOR_EACH (k, w->live)
+        FOR_LANES (k, w->live)
             if (is_stiff(w, k)) {
                 stiff_count++;
                 rk_lane_take_point(w, k);

@@ -112,6 +112,6 @@ void rk_signal_doubts_widen_errors(struct rk_integrator *w, uint32_t lanes)
 {
     lanes &= w->signal_doubts.lanes;
     for (size_t s = 0; lanes != 0 && s < w->program->observers->signal_count; s++)
-        FOR_EACH (k, lanes & w->signal_doubts.of_signal[s])
+        FOR_LANES (k, lanes & w->signal_doubts.of_signal[s])
             w->rows.signal_error[s * w->rows.lanes + k] = INFINITY;
 }
