@@ -8,7 +8,6 @@
 #define RK_TOLERANCE_MIN 0x1p-46
 #define RK_PEAK_SHARE    0.1 /* with global errors; see struct rk_scales */
 
-double rk_lane_find_first_tolerance(const struct rk_integrator *w);
 double rk_lane_find_floor_share(const struct rk_integrator *w, double tolerance);
 void rk_lane_set_tolerance(struct rk_integrator *w, size_t k, double tolerance);
 

@@ -1,6 +1,6 @@
-/* See rosenbrock.h. Every decision reads only the numbers of its own lane. */
+/* See stepper.h. Every decision reads only the numbers of its own lane. */
 #include "common/base/extremes.h"
-#include "common/solver/runge_kutta/integrator.h"
+#include "common/solver/runge_kutta/rosenbrock/stepper.h"
 
 /* The product of a step and an eigenvalue, up to which a mode is resolved. Its growth in the step
  * is then wrong by 4e-5 or by 2 %. */
@@ -43,21 +43,25 @@
 #define STEPS_PER_CHANGE     2   /* Radau steps, while a state changes by its own size */
 #define STEPS_AT_TOLERANCE_1 2   /* for each Radau step; more by the fifth root of the tolerance */
 
-void rk_rosenbrock_start(struct rk_integrator *w, size_t k)
+void rk_rosenbrock_start(struct rk_integrator *w, uint32_t lanes)
 {
-    w->rosenbrock->lane[k] = (struct rk_rosenbrock_lane){.tested_step = -INFINITY};
-    rk_rosenbrock_start_signals(w, k);
+    struct rk_rosenbrock *x = w->steps;
+    FOR_LANES (k, lanes) {
+        x->lane[k] = (struct rk_rosenbrock_lane){.tested_step = -INFINITY};
+        rk_rosenbrock_start_signals(w, k);
+    }
     for (size_t i = 0; i < w->program->states; i++)
-        w->rosenbrock->sunk[i] &= ~rk_lane_bit(k);
+        x->sunk[i] &= ~lanes;
 }
 
 /* After a discontinuity, the fast states relax to new values. A long step is accurate at its end,
  * but its dense output spreads this boundary layer over the whole step. */
-void rk_rosenbrock_check_layer(struct rk_integrator *w, size_t k)
+static void check_layer(struct rk_integrator *w, size_t k)
 {
     struct rk_rows *r = &w->rows;
     r->in_layer &= ~rk_lane_bit(k);
-    if (w->rosenbrock->lane[k].smooth_steps >= LAYER_STEPS || (r->checked & rk_lane_bit(k)) == 0)
+    if (rk_rosenbrock_get(w)->lane[k].smooth_steps >= LAYER_STEPS ||
+        (r->checked & rk_lane_bit(k)) == 0)
         return;
     r->in_layer |= rk_lane_bit(k);
     r->measures.state_excess[k] *= LAYER_STRICTNESS;
@@ -76,9 +80,9 @@ static bool is_test_due(const struct rk_lane *l, const struct rk_rosenbrock_lane
 /* An odd number of negative pivots proves that a real mode is unresolved. */
 static bool has_fast_growth(const struct rk_integrator *w, size_t k)
 {
-    struct rosenbrock_step *step = w->rosenbrock->step;
+    struct rosenbrock_step *step = rk_rosenbrock_get(w)->step;
     const double pivots = step->negative_pivots[k];
-    return pivots > w->rosenbrock->lane[k].harmless_pivots &&
+    return pivots > rk_rosenbrock_get(w)->lane[k].harmless_pivots &&
            ((int)pivots % 2 != 0 || !rosenbrock_step_has_harmless_modes(step, k, REAL_REACH, NULL));
 }
 
@@ -93,7 +97,7 @@ static bool has_fast_growth(const struct rk_integrator *w, size_t k)
 static void follow_pivots(struct rk_integrator *w, size_t k)
 {
     double *excess = &w->rows.measures.guard_excess[k];
-    const double decline = find_lesser(w->rosenbrock->step->decline[k], DECLINE_MAX);
+    const double decline = find_lesser(rk_rosenbrock_get(w)->step->decline[k], DECLINE_MAX);
     const double ratio = (decline - 1) / DECLINE_REACH;
     *excess = find_greater(ratio * ratio, *excess);
 }
@@ -105,7 +109,7 @@ static void follow_pivots(struct rk_integrator *w, size_t k)
 static void follow_seeds(struct rk_integrator *w, size_t k)
 {
     struct rk_rows *r = &w->rows;
-    const struct rosenbrock_step *step = w->rosenbrock->step;
+    const struct rosenbrock_step *step = rk_rosenbrock_get(w)->step;
     const struct iteration_pattern *p = &step->system->pattern;
     for (const struct iteration_row *row = p->row; row < p->row + w->program->states; row++) {
         const size_t place = row->state * r->lanes + k;
@@ -128,11 +132,11 @@ static void follow_seeds(struct rk_integrator *w, size_t k)
 
 /* The pivots show real modes in every step. The full test finds oscillating modes too. It runs only
  * now and then, so the point is given up if earlier steps may have damped such a mode. */
-void rk_rosenbrock_check_modes(struct rk_integrator *w, size_t k)
+static void check_modes(struct rk_integrator *w, size_t k)
 {
     const struct rk_lane *l = &w->lane[k];
-    struct rk_rosenbrock_lane *own = &w->rosenbrock->lane[k];
-    struct rosenbrock_step *step = w->rosenbrock->step;
+    struct rk_rosenbrock_lane *own = &rk_rosenbrock_get(w)->lane[k];
+    struct rosenbrock_step *step = rk_rosenbrock_get(w)->step;
     struct rk_measures *m = &w->rows.measures;
     follow_pivots(w, k);
     if (!rk_has_local_control(w))
@@ -158,18 +162,26 @@ void rk_rosenbrock_check_modes(struct rk_integrator *w, size_t k)
         w->lane[k].obstacle = RK_UNRESOLVED_MODE;
 }
 
+void rk_rosenbrock_check_trials(struct rk_integrator *w)
+{
+    FOR_LANES (k, w->live) {
+        check_layer(w, k);
+        check_modes(w, k);
+    }
+}
+
 /* ---- relapses ---- */
 
 /* Whether states that have not sunk supply the rate of this one. The Jacobian gives the rest. */
 static bool has_source(const struct rk_integrator *w, size_t i, size_t k)
 {
     const struct rk_rows *r = &w->rows;
-    const struct rosenbrock_step *step = w->rosenbrock->step;
+    const struct rosenbrock_step *step = rk_rosenbrock_get(w)->step;
     const struct partials *jacobian = &step->system->jacobian;
     double source = step->initial_rate[i * r->lanes + k], size = 0;
     for (size_t e = jacobian->first[i]; e < jacobian->first[i + 1]; e++) {
         const size_t j = jacobian->entry[e].column;
-        if ((w->rosenbrock->sunk[j] & rk_lane_bit(k)) == 0)
+        if ((rk_rosenbrock_get(w)->sunk[j] & rk_lane_bit(k)) == 0)
             continue;
         const double term = step->partial[e * r->lanes + k] * r->state[COARSE][j * r->lanes + k];
         source -= term;
@@ -181,7 +193,7 @@ static bool has_source(const struct rk_integrator *w, size_t i, size_t k)
 
 static void clear_supplied_states(struct rk_integrator *w, size_t k)
 {
-    uint32_t *sunk = w->rosenbrock->sunk;
+    uint32_t *sunk = rk_rosenbrock_get(w)->sunk;
     for (bool has_changed = true; has_changed;) {
         has_changed = false;
         for (size_t i = 0; i < w->program->states; i++)
@@ -197,9 +209,9 @@ static void clear_supplied_states(struct rk_integrator *w, size_t k)
 static bool has_emerged(const struct rk_integrator *w, size_t i, size_t k)
 {
     const struct rk_rows *r = &w->rows;
-    if ((w->rosenbrock->sunk[i] & rk_lane_bit(k)) == 0)
+    if ((rk_rosenbrock_get(w)->sunk[i] & rk_lane_bit(k)) == 0)
         return false;
-    const bool is_tested = w->rosenbrock->lane[k].tested_time == r->end[k];
+    const bool is_tested = rk_rosenbrock_get(w)->lane[k].tested_time == r->end[k];
     const double share =
         find_lesser(is_tested ? r->scales.tolerance[k] : 1, r->scales.peak_share[k]);
     return fabs(r->trial[i * r->lanes + k]) > share * rk_find_peak(r, i, k) + r->scales.floor[k];
@@ -211,7 +223,7 @@ static bool has_emerged(const struct rk_integrator *w, size_t i, size_t k)
 static bool rises_by_itself(struct rk_integrator *w, size_t k)
 {
     const struct rk_rows *r = &w->rows;
-    const struct rk_rosenbrock *x = w->rosenbrock;
+    const struct rk_rosenbrock *x = w->steps;
     clear_supplied_states(w, k); /* this mostly spares the test of the modes */
     for (size_t i = 0, place = k; i < w->program->states; i++, place += r->lanes) {
         if (!has_emerged(w, i, k))
@@ -238,7 +250,7 @@ static bool follow_states(struct rk_integrator *w, size_t k)
         const double floor = r->scales.peak_share[k] * peak + r->scales.floor[k];
         change = find_greater(fabs(next - x) / (find_greater(fabs(next), size) + floor), change);
         is_any_emerged |= has_emerged(w, i, k);
-        w->rosenbrock->sunk[i] |= size < SUNK_SHARE * floor ? rk_lane_bit(k) : 0;
+        rk_rosenbrock_get(w)->sunk[i] |= size < SUNK_SHARE * floor ? rk_lane_bit(k) : 0;
         if (fabs(next) < LEAST_SHARE * peak && next != 0)
             r->trial[place] = copysign(LEAST_SHARE * peak, next);
     }
@@ -250,7 +262,7 @@ static bool follow_states(struct rk_integrator *w, size_t k)
 
 static double find_fastest_decay(const struct rk_integrator *w, size_t k)
 {
-    const struct rosenbrock_step *step = w->rosenbrock->step;
+    const struct rosenbrock_step *step = rk_rosenbrock_get(w)->step;
     const struct iteration_pattern *p = &step->system->pattern;
     double decay = 0;
     for (const struct iteration_row *r = p->row; r < p->row + w->program->states; r++) {
@@ -267,7 +279,7 @@ static double find_fastest_decay(const struct rk_integrator *w, size_t k)
  * crossings, and must stay below the lag, which is the estimate of the error in time. */
 void rk_rosenbrock_check_lag(struct rk_integrator *w, size_t k, double lag)
 {
-    struct rk_rosenbrock_lane *own = &w->rosenbrock->lane[k];
+    struct rk_rosenbrock_lane *own = &rk_rosenbrock_get(w)->lane[k];
     const double share = lag > 0 ? lag / fabs(w->rows.length[k]) : 0;
     own->longest_lag = find_greater(lag, own->longest_lag);
     own->lag_error += share * lag;
@@ -298,7 +310,7 @@ static bool is_held_on_kink(const struct rk_integrator *w, size_t k)
 
 double rk_rosenbrock_count_decay_times(const struct rk_integrator *w, size_t k)
 {
-    const struct rk_rosenbrock_lane *own = &w->rosenbrock->lane[k];
+    const struct rk_rosenbrock_lane *own = &rk_rosenbrock_get(w)->lane[k];
     return own->decay_times + own->decay * fabs(w->lane[k].horizon - w->lane[k].time);
 }
 
@@ -314,7 +326,7 @@ static void review_cost(struct rk_integrator *w, size_t k)
     const double root = sqrt(sqrt(sqrt(w->rows.scales.tolerance[k]))); /* 3/16 stands for 1/5 */
     const double radau_steps = l->control.steps * root * sqrt(root) / STEPS_AT_TOLERANCE_1;
     const double forecast = find_lesser(1 / rk_find_covered_share(l) - 1, FORECAST_MAX);
-    const double explicit_steps = forecast * l->control.steps * w->rosenbrock->explicit_steps;
+    const double explicit_steps = forecast * l->control.steps * (w->stepper->stages / STAGE_RESULT);
     if (!w->choice->is_patient && is_under_way &&
         explicit_steps * EXPLICIT_DECAY_TIMES > decay_times)
         l->obstacle = RK_NOT_STIFF;
@@ -327,7 +339,7 @@ void rk_rosenbrock_review_step(struct rk_integrator *w, size_t k, bool is_accept
 {
     const struct rk_rows *r = &w->rows;
     const double decay = find_fastest_decay(w, k);
-    struct rk_rosenbrock_lane *own = &w->rosenbrock->lane[k];
+    struct rk_rosenbrock_lane *own = &rk_rosenbrock_get(w)->lane[k];
     own->decay = find_greater(decay, own->decay * (1 - 1.0 / DECAY_MEMORY));
     review_cost(w, k);
     if (is_accepted && follow_states(w, k) && rises_by_itself(w, k))

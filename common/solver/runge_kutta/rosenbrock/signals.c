@@ -1,11 +1,11 @@
-/* Finds the signals that Rosenbrock steps cannot resolve; see rosenbrock.h.
+/* Finds the signals that Rosenbrock steps cannot resolve; see stepper.h.
  *
  * The flux of a fast reaction is a small difference of large terms. It multiplies the error of the
  * dense output by the fast rate, and shorter steps hardly help. In each step, the signals are
  * therefore evaluated with and without the estimated error of the states. The change is compared
  * with the signal itself, both integrated over time, so that an initial transient cannot hide it.
  * The margins of events and of the switches in signals are treated alike. */
-#include "common/solver/runge_kutta/integrator.h"
+#include "common/solver/runge_kutta/rosenbrock/stepper.h"
 
 #define AMPLIFICATION_MAX 4 /* local tolerances */
 
@@ -32,14 +32,14 @@ static bool is_watched(const struct rk_integrator *w, size_t row, size_t k)
 
 void rk_rosenbrock_start_signals(struct rk_integrator *w, size_t k)
 {
-    const struct rk_rosenbrock_signals *s = &w->rosenbrock->signals;
+    const struct rk_rosenbrock_signals *s = &rk_rosenbrock_get(w)->signals;
     for (size_t row = 0, place = k; row < count_rows(w->program); row++, place += w->rows.lanes)
         s->size[place] = s->error[place] = 0;
 }
 
 void rk_rosenbrock_probe_signals(struct rk_integrator *w, size_t parts)
 {
-    const struct rk_rosenbrock *x = w->rosenbrock;
+    const struct rk_rosenbrock *x = w->steps;
     const struct code *code = w->program->signal_code;
     if (parts == PART_RATES || !has_signals(w->program))
         return;
@@ -50,7 +50,7 @@ void rk_rosenbrock_probe_signals(struct rk_integrator *w, size_t parts)
 
 void rk_rosenbrock_add_signals(struct rk_integrator *w, size_t k)
 {
-    const struct rk_rosenbrock_signals *s = &w->rosenbrock->signals;
+    const struct rk_rosenbrock_signals *s = &rk_rosenbrock_get(w)->signals;
     const double length = fabs(w->rows.end[k] - w->rows.start[k]);
     const size_t rows = has_signals(w->program) ? count_rows(w->program) : 0;
     for (size_t row = 0, place = k; row < rows; row++, place += w->rows.lanes) {
@@ -64,7 +64,7 @@ void rk_rosenbrock_add_signals(struct rk_integrator *w, size_t k)
 
 void rk_rosenbrock_check_signals(struct rk_integrator *w, size_t k)
 {
-    const struct rk_rosenbrock_signals *s = &w->rosenbrock->signals;
+    const struct rk_rosenbrock_signals *s = &rk_rosenbrock_get(w)->signals;
     const double limit = AMPLIFICATION_MAX * w->rows.scales.tolerance[k];
     for (size_t row = 0, place = k; row < count_rows(w->program); row++, place += w->rows.lanes)
         if (s->error[place] > limit * s->size[place])

@@ -1,6 +1,9 @@
-/* See chebyshev.h. Every decision reads only the numbers of its own lane. */
+/* See stepper.h. Every decision reads only the numbers of its own lane. */
+#include "common/solver/runge_kutta/chebyshev/stepper.h"
+
 #include "common/base/buf.h"
 #include "common/base/extremes.h"
+#include "common/solver/chebyshev/choice.h"
 #include "common/solver/runge_kutta/integrator.h"
 #include <float.h>
 #include <string.h>
@@ -21,27 +24,44 @@
 #define LOCAL_WEIGHT    4       /* see check_amplification */
 #define LOST_GROWTH_MAX 0.1
 
+#define INTERPOLATION_SHARE 0.25
+#define ONE_LANE_STATES                                                                            \
+    1000 /* from this size on: one lane never waits for the stages of others                       \
+          */
+
 _Static_assert(RK_LANES_MAX == CHEBYSHEV_LANES_MAX && ROW_TIME == 0, "the rows must agree");
 
-const struct tableau *rk_chebyshev_choose_tableau(const struct rk_program *p)
-{
-    return p->results == p->states ? &tableau_hermite : &tableau_lobatto;
-}
+/* Of the present attempt. */
+struct rk_chebyshev_lane {
+    struct chebyshev_outlook outlook;
+    double next_estimate; /* of the spectral radius; a number of steps */
+    double stages;        /* of the coarse solution so far, and the iterations of those estimates */
+    double decay_times;   /* that the accepted steps have covered */
+    double longest_step;  /* see limit_for_growth */
+    /* Of the last accepted step. The first two are maxima over the states. */
+    double speed, difference, length;
+    double lost_growth; /* see check_amplification */
+};
 
-struct rk_chebyshev *rk_chebyshev_create(const struct rk_rows *r, enum isa isa)
+struct rk_chebyshev {
+    struct chebyshev_step step;
+    struct chebyshev_radius radius;
+    struct rk_chebyshev_lane lane[RK_LANES_MAX];
+    double total_work; /* of all steps so far, in the units of chebyshev/choice.h */
+};
+
+static void *create_steps(const struct rk_integrator *w, enum isa isa)
 {
-    if (!rk_chebyshev_has_tableau(r->program, r->tableau))
-        return NULL;
+    const struct rk_rows *r = &w->rows;
     struct rk_chebyshev *x = mem_alloc(1, sizeof *x);
     chebyshev_step_init(&x->step, r->program->states, r->lanes, isa);
     chebyshev_radius_init(&x->radius, r->program->states, r->lanes);
     return x;
 }
 
-void rk_chebyshev_destroy(struct rk_chebyshev *x)
+static void destroy_steps(void *steps)
 {
-    if (x == NULL)
-        return;
+    struct rk_chebyshev *x = steps;
     chebyshev_step_fini(&x->step);
     chebyshev_radius_fini(&x->radius);
     mem_free(x);
@@ -77,7 +97,7 @@ static struct chebyshev_rates describe_rates(struct evaluation *e)
 
 static void estimate_radii(struct rk_integrator *w, uint32_t lanes)
 {
-    struct rk_chebyshev *x = w->chebyshev;
+    struct rk_chebyshev *x = w->steps;
     struct evaluation e = {w, COARSE, NULL};
     const struct chebyshev_rates rates = describe_rates(&e);
     rk_row length = {0};
@@ -98,9 +118,9 @@ static void estimate_radii(struct rk_integrator *w, uint32_t lanes)
 }
 
 /* The first step is one decay time, which damps the roughness of the initial conditions. */
-void rk_chebyshev_start(struct rk_integrator *w, uint32_t lanes)
+static void start_lanes(struct rk_integrator *w, uint32_t lanes)
 {
-    struct rk_chebyshev *x = w->chebyshev;
+    struct rk_chebyshev *x = w->steps;
     FOR_LANES (k, lanes) {
         x->lane[k] = (struct rk_chebyshev_lane){.longest_step = INFINITY};
         x->radius.value[k] = 0;
@@ -119,9 +139,9 @@ void rk_chebyshev_start(struct rk_integrator *w, uint32_t lanes)
     }
 }
 
-void rk_chebyshev_prepare_steps(struct rk_integrator *w)
+static void prepare_steps(struct rk_integrator *w)
 {
-    const struct rk_chebyshev *x = w->chebyshev;
+    const struct rk_chebyshev *x = w->steps;
     uint32_t due = 0;
     FOR_LANES (k, w->live)
         due |= w->lane[k].control.steps >= x->lane[k].next_estimate ? rk_lane_bit(k) : 0;
@@ -161,19 +181,21 @@ static void write_nodes(struct rk_integrator *w, const struct rk_substep *s, siz
         w->kernel->combine(r, &tableau_hermite.error, NULL, NULL, r->further_error);
 }
 
-void rk_chebyshev_run_stages(struct rk_integrator *w, const struct rk_substep *s, size_t parts,
-                             size_t later_parts)
+static void run_stages(struct rk_integrator *w, const struct rk_substep *s, size_t first,
+                       size_t end)
 {
+    (void)first, (void)end;
     const struct rk_rows *r = &w->rows;
-    struct rk_chebyshev *x = w->chebyshev;
+    struct rk_chebyshev *x = w->steps;
     struct evaluation e = {w, s->solution, s->solution == COARSE ? r->range : NULL};
     const struct chebyshev_rates rates = describe_rates(&e);
     const struct chebyshev_start start = {r->state[s->solution], r->rate[0], s->start, s->length,
                                           x->radius.value};
     const size_t count = rates.states * r->lanes;
+    const size_t later_parts = rk_step_count_parts(w, s, r->tableau->first_weighted);
     memcpy(rates.argument, start.state, count * sizeof(double));
     memcpy(rates.argument + count, s->start, r->lanes * sizeof(double));
-    rk_step_run_code(w, parts, s->solution, r->rate[0], e.ranges);
+    rk_step_run_code(w, rk_step_count_parts(w, s, 0), s->solution, r->rate[0], e.ranges);
     chebyshev_step_take(&x->step, &rates, &start, r->rate[STAGE_MEAN_RATE]);
     rk_step_run_code(w, later_parts, s->solution, r->rate[STAGE_END_RATE], e.ranges);
     if (r->tableau == &tableau_lobatto)
@@ -211,11 +233,12 @@ static double measure_seeds(const struct rk_integrator *w, size_t k, double prob
     return growth;
 }
 
-void rk_chebyshev_check_seeds(struct rk_integrator *w)
+/* Raises the excess of the guards on the lanes whose steps are too long for a growing mode. */
+static void check_seeds(struct rk_integrator *w)
 {
     struct rk_rows *r = &w->rows;
     const size_t count = w->program->states * r->lanes;
-    double *moved = w->chebyshev->step.change[0];
+    double *moved = ((struct rk_chebyshev *)w->steps)->step.change[0];
     rk_row probe = {0};
     uint32_t lanes = 0;
     FOR_LANES (k, w->live)
@@ -238,9 +261,9 @@ void rk_chebyshev_check_seeds(struct rk_integrator *w)
 
 /* A point is deferred once it has cost as much as Radau steps would. It is also deferred if it is
  * behind the order 8, and has used a good share of that price. */
-void rk_chebyshev_review_step(struct rk_integrator *w, size_t k, bool is_accepted)
+static void review_step(struct rk_integrator *w, size_t k, bool is_accepted)
 {
-    struct rk_chebyshev *x = w->chebyshev;
+    struct rk_chebyshev *x = w->steps;
     struct rk_chebyshev_lane *own = &x->lane[k];
     struct rk_lane *l = &w->lane[k];
     const double radius = x->radius.value[k] / CHEBYSHEV_RADIUS_MARGIN;
@@ -282,10 +305,10 @@ static bool check_amplification(struct rk_chebyshev_lane *own, double difference
     return own->lost_growth <= LOST_GROWTH_MAX;
 }
 
-void rk_chebyshev_follow_growth(struct rk_integrator *w, size_t k)
+static void follow_growth(struct rk_integrator *w, size_t k)
 {
+    struct rk_chebyshev_lane *own = &((struct rk_chebyshev *)w->steps)->lane[k];
     const struct rk_rows *r = &w->rows;
-    struct rk_chebyshev_lane *own = &w->chebyshev->lane[k];
     struct rk_lane *l = &w->lane[k];
     const double length = fabs(r->length[k]), noise = NOISE * r->scales.largest[k];
     const bool is_checked = (r->checked & rk_lane_bit(k)) != 0;
@@ -306,11 +329,34 @@ void rk_chebyshev_follow_growth(struct rk_integrator *w, size_t k)
     own->length = length;
 }
 
+struct rk_stepper rk_chebyshev_describe(const struct rk_program *p, const struct rk_choice *choice)
+{
+    return (struct rk_stepper){
+        .name = RK_CHEBYSHEV_NAME,
+        .tableau = p->results == p->states ? &tableau_hermite : &tableau_lobatto,
+        .order = 2,
+        .lanes = p->states >= ONE_LANE_STATES ? RK_PREFERS_ONE_LANE : RK_ANY_LANES,
+        .is_tentative = true,
+        .is_undamped = true,
+        .tolerance = chebyshev_choice_describe(p->model, choice->step_ratio).tolerance,
+        .displacement_share = 1,
+        .interpolation_share = INTERPOLATION_SHARE,
+        .run_stages = run_stages,
+        .check_trials = check_seeds,
+        .review_step = review_step,
+        .create = create_steps,
+        .destroy = destroy_steps,
+        .start = start_lanes,
+        .prepare_steps = prepare_steps,
+        .follow_step = follow_growth};
+}
+
 double rk_chebyshev_predict_work(const struct rk_integrator *w)
 {
-    double work = w->chebyshev->total_work;
+    const struct rk_chebyshev *x = w->steps;
+    double work = x->total_work;
     FOR_LANES (k, w->live)
         work += (1 - rk_find_covered_share(&w->lane[k])) *
-                chebyshev_choice_forecast_work(&w->chebyshev->lane[k].outlook);
+                chebyshev_choice_forecast_work(&x->lane[k].outlook);
     return work;
 }
