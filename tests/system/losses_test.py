@@ -73,6 +73,13 @@ class Losses(Solved):
         self.assert_spared("inputs/drive.csv", "curve", "inputs/driven.json", "k=2", "-o", "inputs/drive.csv")
         self.ask("curve", "inputs/driven.json", "k=2", "-o", self.write_job("of the same name", "drive.csv"))
 
+    def test_an_output_spares_the_data_of_a_job_in_the_current_folder(self):
+        self.write_job("t,w\n0,0\n1,1\n2,0\n", "drive.csv")
+        self.write_job("c\n1\n2\n", "points.csv")
+        self.write_job(DECAY | {"equations": "x' = c*W(t) - k*x", "data": {"W": {"file": "drive.csv"}}, "points": "points.csv"}, "driven.json")
+        for name in "drive.csv", "points.csv":
+            self.assert_spared(name, "curve", "driven.json", "k=2", "-o", name)
+
     @needs_faults
     def test_a_late_run_keeps_what_another_has_finished_meanwhile(self):
         os.mkfifo(self.path("gate"))
