@@ -229,6 +229,24 @@ class Events(Models):
         with self.assertWarns(hs.PointsWarning):
             assert_allclose(self.find_final("a", y_0=[-0.5, 0, 0.5]), [2, np.nan, 1])
 
+    def test_a_dose_triggers_an_event_by_crossing_its_threshold(self):
+        for trigger, time in ("time >= 0", 0), ("time >= 1", 1), ("time > 0.555", 0.555):
+            with self.subTest(trigger):
+                self.begin(A=0)
+                self.add_rate("A", "-A/10")
+                self.add_event(trigger, False, A="A + 10")
+                self.add_event("A > 5", A="A/4")
+                chart = hs.solve(self.read(output=["A"]))
+                assert_allclose(chart["A"], 2.5 * np.exp((time - T) / 10) * (time - 1e-9 < T), 1e-8)
+
+    def test_a_point_fails_where_a_dose_coincides_with_a_crossing(self):
+        self.begin(A=0)
+        self.add_rate("A", "1")
+        self.add_event("time >= 1", A="A + 10")
+        self.add_event("A > 5", A="A/4")
+        with self.assertWarns(hs.PointsWarning):
+            assert_allclose(self.find_final("A", A_0=[3, 4, 4.5]), [4.5, np.nan, 3.9375])
+
     def test_a_strict_trigger_comes_later(self):
         self.begin(x=0)
         self.add_event("time > 1", x="1")
