@@ -153,6 +153,12 @@ class Tracing(unittest.TestCase):
     def test_a_derivative_needs_a_table(self):
         self.check("W'(t)", np.sin(3), W=np.sin, t=3)
 
+    def test_the_derivative_of_another_drive_loses_no_pulse(self):
+        def pulse(t):
+            return 1e6 if 1.373 < t < 1.373001 else 0
+
+        self.check("W'(t) + V(t)", np.sin(3) + 1, W=np.sin, V=pulse, t=3)
+
     def test_a_wrong_trace_is_not_used(self):
         def drive(t):
             return (0.5 if hasattr(t, "node") else 1) * (337 < t < 338)
