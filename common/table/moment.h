@@ -5,7 +5,8 @@
 #include <stddef.h>
 
 /* Parses a date, a time of day, or both: 2024-01-31T12:00:00.5+01:00, 31.01.2024 12:00,
- * 1/31/2024 12:00:00 PM, 31-Jan-2024, 2024-01, 20240131T1200, 12:00:00.5 or 59:59.5. Pure. */
+ * 1/31/2024 12:00:00 PM, 31-Jan-2024, Jan 31, 2024, 2024-01, 20240131T1200, 12:00:00.5 or 59:59.5.
+ * Pure. */
 
 enum date_order { ORDER_YEAR_FIRST, ORDER_DAY_FIRST, ORDER_MONTH_FIRST, DATE_ORDERS };
 
