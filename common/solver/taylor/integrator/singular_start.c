@@ -9,6 +9,10 @@
 #define TRIAL_GROWTH   0x1p24
 #define PRODUCT_GROWTH 2
 
+/* The relative errors must then fall below the first number, within that share of the span. */
+#define FADED_ERROR  0x1p-8
+#define FADING_SHARE 0x1p-10
+
 #define NOISE_ROUNDINGS 64 /* a smaller rate may be 0, as that of (x - 1)/t at x = 1 */
 
 static void note_products(struct system_work *w, size_t k, double elapsed)
@@ -30,6 +34,18 @@ static bool have_products_grown(const struct system_work *w, size_t k, double el
     return true;
 }
 
+/* The error of a bridging step is as large as the state that it raises from 0. In x' = x/t + 1, it
+ * grows about as fast as that state, so the solution depends on the length of the step. A rate that
+ * depends on no state does not amplify errors. */
+static bool have_errors_faded(const struct system_work *w, size_t k)
+{
+    for (size_t i = 0; w->error_tangents > 0 && i < w->state_count; i++)
+        if (row_of(w, w->singular_start.product, i)[k] > 0 && w->program.rhs[i].partial_count > 0 &&
+            !(row_of(w, w->error, i)[k] <= FADED_ERROR * row_of(w, w->peak, i)[k]))
+            return false;
+    return true;
+}
+
 /* Returns false if the start fails its trial. */
 static bool continue_trial(struct system_work *w, size_t k, double elapsed)
 {
@@ -39,6 +55,8 @@ static bool continue_trial(struct system_work *w, size_t k, double elapsed)
         return true;
     if (!have_products_grown(w, k, elapsed))
         return false;
+    if (!have_errors_faded(w, k))
+        return elapsed < FADING_SHARE * w->span[k];
     w->singular_start.on_trial &= ~lane_bit(k);
     return true;
 }

@@ -6,7 +6,8 @@
 /* A rate such as x'/t or t^-0.5 has no finite value at the initial time, but a solution may still
  * start there. A bridging step (step/bridge.c) leaves the singularity, and the start is then *on
  * trial*. It passes if the integral of each rate converges toward the initial time, that is, if the
- * rate times the elapsed time rises like a power of that time.
+ * rate times the elapsed time rises like a power of that time. With global errors, the solution
+ * must also outgrow the error of the bridging step.
  *
  * A point that does not pass its trial starts again, and then fails at its initial time. */
 

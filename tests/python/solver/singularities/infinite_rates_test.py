@@ -19,6 +19,7 @@ SOLUTIONS = (
     ("x'' = 1/sqrt(t)", (0, 0), 4 / 3 * 3**1.5),
     ("x'' = log(t)", (0, 0), 4.5 * np.log(3) - 6.75),
     ("x' = 1 - x/t", (0,), 1.5),
+    ("x' = 1 + x/(2*t)", (0,), 6),
     ("x' = -x/sqrt(t)", (0,), 0),
 )
 FAILURES = (
@@ -82,6 +83,17 @@ class Failures(unittest.TestCase):
                     self.assertWarnsRegex(Warning, "not a finite number at t = 0"),
                 ):
                     self.assertTrue(np.isnan(solve(equation, start, error_control=control)[0]["F"]))
+
+    def test_the_solution_depends_on_the_first_step(self):
+        for equation, start in (
+            ("x' = x/t + 1", (0,)),
+            ("x' = 0.98*x/t + 1", (0,)),
+            ("x' = x/t + 1 + 1000*t", (0,)),
+            ("x' = 2*x/t + 1", (0,)),
+            ("x'' + x'/t + (1 - 4/t^2)*x = 1", (0, 0)),
+        ):
+            with self.subTest(equation), self.assertWarnsRegex(Warning, "finite number at t = 0"):
+                self.assertTrue(np.isnan(solve(equation, start)[0]["F"]))
 
     def test_only_the_divergent_points_of_a_chart_fail(self):
         grid = {
