@@ -179,6 +179,7 @@ class EdgeLists(Case):
         self.check(self.edges(write_edges("{} {} {} 1700000000"), columns=[1, 2, 3]), A)
         self.check(self.edges("source,target,note\n" + write_edges("{},{},old")), A != 0)
         self.refuse(self.edges("source,target,year\na,b,2020\n"), '"source", "target", "year"]')
+        self.refuse(self.edges("0,2,1,0.5\n1,0,2,1.5\n"), "[2, 3, 4] if the first column only")
         self.refuse(self.edges(text, columns=["from_bus", "end"]), 'no column "end"')
         self.refuse(self.edges(text, columns=[1]), "the sources, the targets")
 
