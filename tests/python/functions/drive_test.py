@@ -139,6 +139,9 @@ class Tracing(unittest.TestCase):
     def test_a_function_without_a_formula_is_sampled(self):
         drive = np.vectorize(lambda t: optimize.brentq(lambda x: x - t, -1, 2))
         self.assertIn("W", self.check("W(t)", 0.5, W=drive, t=1).job["data"])
+        self.check("W(mod(t, 1))", 1.125, W={"is": drive, "t": [0, 1]}, t=2.5)
+        with self.assertRaisesRegex(hs.JobError, "state the range"):
+            self.check("W(mod(t, 1))", 1.125, W=drive, t=2.5)
 
     def test_an_integrable_singularity_is_sampled(self):
         chart = hs.solve(

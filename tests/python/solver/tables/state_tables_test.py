@@ -209,6 +209,17 @@ class Jobs(Case):
         self.check(solve(256), 1)
         self.assertRaisesRegex(hs.JobError, "the limit is 256", solve, 257)
 
+    def test_the_errors_of_samples_count_for_any_function_of_time(self):
+        """The true drive may be the table plus its error, which makes x larger by 1e-5 t."""
+        table = {"t": [0, 2, 4], "w": [0, 2, 4], "error": [1e-5] * 3}
+        job = {"data": {"W": {"table": table, "interpolation": "linear"}}, "start": {"x": 0}}
+        for argument, integral in ("mod(t, 4)", 18), ("t^2/25", 40 / 3):
+            for solver in "taylor", "runge-kutta":
+                with self.subTest(argument, solver=solver):
+                    chart = self.solve(f"x' = W({argument})", "x(10)", t=10, solver=solver, **job)
+                    for shift in -1e-4, 1e-4:
+                        self.check(chart, integral + 0.999 * shift, 1e-2)
+
     def test_refusals(self):
         square = {"x": [0, 1], "y": [0, 1], "values": [[1, 2], [3, 4]]}
         for call, table, message in (
