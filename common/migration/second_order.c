@@ -15,6 +15,9 @@
 enum { EXPRESSION_BYTES_MAX = 4 * 4096 }; /* the old notation allowed 4,096 in each term */
 
 static const char INEXPRESSIBLE[] = "equations cannot express its drive, its times or its period";
+static const char UNREADABLE[] = "its data file is missing, ambiguous, or lacks \"time_unit\" in w";
+static const char DRIVE_KEYS[] =
+    "is table file columns step t time_unit interpolation knots breaks period";
 
 struct translation {
     const struct json *root, *y, *w, *z;
@@ -23,8 +26,10 @@ struct translation {
     /* What is written. */
     bool repeats;           /* w is its first period, repeated */
     const struct job *gate; /* the plain translation, if z waits until y reaches its initial time */
-    bool starts_with_y;     /* the initial time is known to be at most 0 */
-    bool fills_zeros;       /* constants of 0 get another value */
+    bool starts_with_y;     /* the initial time is at most 0 */
+    bool checks_period;     /* the outputs mention the period, so that the solver verifies it */
+    double old_period;      /* if the job did not state it, and another is derived today; or 0 */
+    bool fills_zeros;       /* constants of 0 get a negligible value */
     bool is_outline;        /* only the shapes of the results are right */
     bool has_two_times;     /* an outline, whose number of times depended on an axis */
     const char *unknown;    /* stands for z in the current expression */
@@ -156,9 +161,11 @@ static void put_rewritten(struct translation *s, struct json_out *to, const char
 {
     const bool is_comment = json_key(v) != NULL && job_is_comment(v);
     if (s->fills_zeros && json_number(v) == 0 && json_parent(v) == json_get(s->root, "let")) {
-        json_put_number(to, key, 1);
+        json_put_number(to, key, 1e-100);
     } else if (json_string(v) != NULL && !is_comment) {
-        json_put_string(to, key, rewrite(s, v, NULL));
+        const bool checks = s->checks_period && json_parent(v) == json_get(s->root, "output");
+        const char *text = rewrite(s, v, NULL);
+        json_put_string(to, key, checks ? print(s, "where(period > 0, %s, 0)", text) : text);
     } else if (json_type(v) == JSON_OBJECT) {
         const bool is_reset = strcmp(key, "set") == 0;
         to = json_put_object(to, key);
@@ -199,8 +206,7 @@ static const char *find_initial_time(struct translation *s)
 /* By default, y starts at 0, or with z if that is earlier. */
 static const char *find_background_time(struct translation *s)
 {
-    const char *of_z = find_initial_time(s);
-    return find_first(s, json_get(s->y, "t"), s->starts_with_y || *of_z == '-' ? of_z : "0");
+    return find_first(s, json_get(s->y, "t"), s->starts_with_y ? find_initial_time(s) : "0");
 }
 
 /* Returns NULL if the period is to be found. */
@@ -368,6 +374,8 @@ static struct json_out *translate(struct translation *s)
     put_times(s, out);
     if (s->period != NULL)
         json_put(out, "period", json_copy(s->period));
+    else if (s->old_period > 0)
+        json_put_number(out, "period", s->old_period);
     return out;
 }
 
@@ -406,12 +414,6 @@ static uint64_t find_observables(const struct model *m)
     return kinds;
 }
 
-/* Whether no output reads the solution, as the Floquet outputs do not. */
-static bool has_only_floquet_outputs(const struct model *m)
-{
-    return find_observables(m) % (UINT64_C(1) << OBSERVE_PERIOD) == 0;
-}
-
 static bool lacks_period(const struct model *m)
 {
     return !isfinite(period_verify(m, &m->state[1].rhs, 1, m->period, NULL));
@@ -444,31 +446,29 @@ static double *choose_point(double at[JOB_AXES_MAX])
     return at;
 }
 
-static double derive_period(struct model *m, const double *at)
-{
-    const node_id period = period_derive(m, &m->state[1].rhs, 1);
-    return period != NODE_NONE ? node_evaluate(&m->graph, period, at).value : 0;
-}
-
 /* The old notation took the shortest period of the whole equation, including its forcing and the
- * terms that a constant of 0 removes. */
-static bool had_other_period(const struct translation *s, const struct job_reader *r,
-                             const struct job *plain)
+ * terms that a constant of 0 removes. Returns its ratio to today's period, or NaN. */
+static double compare_periods(const struct translation *s, const struct job_reader *r,
+                              struct model *m)
 {
     const double *at = choose_point((double[JOB_AXES_MAX]){0});
-    struct model *m = plain->model;
     const double period = node_evaluate(&m->graph, m->period, at).value;
+    const unsigned divisor = period_guess_divisor(m, &m->state[1].rhs, 1, at, 0, period);
     struct translation full = *s;
     struct job *job = NULL;
+    double ratio = NAN;
     full.fills_zeros = true;
     full.result = NULL;
     full.texts = (struct buf){0};
-    const bool is_longer = read_translation(&full, r, &job) != 0 ||
-                           derive_period(parameter_table_base(job)->model, at) > 1.5 * period;
+    if (read_translation(&full, r, &job) == 0) {
+        m = parameter_table_base(job)->model;
+        const node_id whole = period_derive(m, &m->state[1].rhs, 1);
+        ratio = whole != NODE_NONE ? node_evaluate(&m->graph, whole, at).value / period : 1;
+    }
     job_destroy(job);
     json_destroy(full.result);
     release_texts(&full);
-    return is_longer || period_guess_divisor(m, &m->state[1].rhs, 1, at, 0, period) > 1;
+    return ratio < 1.5 ? 1.0 / divisor : divisor == 1 ? round(ratio) : NAN;
 }
 
 /* Whether z'' is finite for the initial values, at some distance from the initial time. */
@@ -500,9 +500,7 @@ static const char *find_obstacle(const struct translation *s, const struct job *
     if (s->uses_w && (!is_hill || s->gate != NULL) && !has_finite_rate(m, at, 0) &&
         has_finite_rate(m, at, 1))
         return "its drive is singular at the initial time";
-    if (s->repeats ? m->table_count == 0 && lacks_period(m)
-                   : find_period(s->w) != NULL && s->uses_y &&
-                         (find_observables(m) >> OBSERVE_PERIOD & 1) == 0)
+    if (s->repeats && m->table_count == 0 && lacks_period(m))
         return "equations cannot repeat its drive with the stated period";
     return NULL;
 }
@@ -511,21 +509,27 @@ static const char *find_obstacle(const struct translation *s, const struct job *
 static const char *revise_translation(struct translation *s, const struct job_reader *r,
                                       const struct job *plain)
 {
-    const struct model *m = plain->model;
-    s->starts_with_y = m->times.value != NULL && m->times.value[0] <= 0;
+    struct model *m = plain->model;
+    s->starts_with_y =
+        m->times.value != NULL ? m->times.value[0] <= 0 : *find_initial_time(s) == '-';
     if (s->uses_y && strcmp(find_initial_time(s), find_background_time(s)) != 0) {
         if (!allows_gate(s, plain))
             return "y starts before z, and the outputs need more than values at given times";
         s->gate = plain;
     }
     s->repeats = !s->uses_y && must_repeat(s, plain);
+    s->checks_period =
+        s->uses_y && find_period(s->w) != NULL && (find_observables(m) >> OBSERVE_PERIOD & 1) == 0;
+    if (s->period == NULL && s->uses_period && m->period != NODE_NONE) {
+        const double ratio = compare_periods(s, r, m);
+        if (ratio != 1 && (isnan(ratio) || m->graph.node[m->period].op != NODE_CONSTANT))
+            return "its outputs refer to another period than the one that is derived today";
+        s->old_period = ratio != 1 ? ratio * m->graph.node[m->period].value : 0;
+    }
     struct job *revised = NULL;
-    if ((s->repeats || s->gate != NULL) && read_translation(s, r, &revised) != 0 &&
-        !(m->table_count > 0 && has_only_floquet_outputs(m))) /* these need only one period */
+    const bool is_revised = s->repeats || s->gate != NULL || s->checks_period || s->old_period > 0;
+    if (is_revised && read_translation(s, r, &revised) != 0)
         return INEXPRESSIBLE;
-    if (s->period == NULL && s->uses_period && m->period != NODE_NONE &&
-        had_other_period(s, r, plain))
-        return "its outputs refer to another period than the one that is derived today";
     const char *obstacle =
         find_obstacle(s, revised != NULL ? parameter_table_base(revised) : plain);
     job_destroy(revised);
@@ -544,7 +548,7 @@ static int choose_translation(struct translation *s, const struct job_reader *r,
         *obstacle = find_obstacle(s, parameter_table_base(*job));
         return 0;
     }
-    *obstacle = strstr(r->err->path, ".file") ? "its data file cannot be read" : INEXPRESSIBLE;
+    *obstacle = strstr(r->err->path, ".file") ? UNREADABLE : INEXPRESSIBLE;
     s->is_outline = true;
     if (read_translation(s, r, job) == 0)
         return 0;
@@ -563,8 +567,7 @@ int second_order_translate(const struct job_reader *options, const struct json *
     const struct json *drive = s.w != NULL && json_type(s.w) == JSON_OBJECT ? s.w : NULL;
     if (check_keys(&r, s.y, "f ddy system start t") ||
         check_keys(&r, s.z, "ddz start t period u v damping") ||
-        check_keys(&r, drive, "is table file columns step t interpolation knots breaks period") ||
-        check_keys(&r, json_get(s.y, "system"), NULL) ||
+        check_keys(&r, drive, DRIVE_KEYS) || check_keys(&r, json_get(s.y, "system"), NULL) ||
         check_keys(&r, json_get(root, "grid"), NULL) || check_keys(&r, json_get(root, "let"), NULL))
         return -1;
     const int rc = choose_translation(&s, &r, &job, obstacle);

@@ -62,23 +62,45 @@ TRANSLATED = {
         {"w": {"table": TABLE}, "z": {"t": [0], "period": 4}},
         with_drive("W(mod(t, 4))") | {"data": {"W": {"table": TABLE}}},
     ),
+    "a repeated table with errors": (
+        {"w": {"table": TABLE | {"error": [1e-5] * 49}, "period": 4}, "output": {"F": "z(40)"}},
+        with_drive("W(mod(t, 4))")
+        | {"data": {"W": {"table": TABLE}}, "t": 40, "output": {"F": "z(40)"}},
+    ),
+    "a start after 0 that is written with a minus": (
+        {"let": {"s": -2}, "y": SINE, "w": "y", "z": {"t": ["-s", 10]}},
+        with_drive("sin(t)") | {"t": [2, 10]},
+    ),
+    "a periodic background": (
+        {"y": SINE, "w": {"is": "y^2", "period": "pi"}},
+        with_drive("sin(t)^2"),
+    ),
+    "the period of the forcing": (
+        {"z": {"ddz": "cos(t) - (a + q*w)*z", "start": [1, 0]}, "output": ["trace"]},
+        {"period": "2*pi", "output": ["trace"]},
+    ),
+    "the period of a vanishing term": (
+        {"w": "cos(2*t) + c*cos(t)", "let": {"c": 0}, "output": ["trace"]},
+        {"period": "2*pi", "output": ["trace"]},
+    ),
+    "a vanishing detuning": (
+        {"w": "cos((2 - c)*t)", "let": {"c": 0}, "output": ["trace"]},
+        {"output": ["trace"]},
+    ),
 }
 # The changes of OLD that equations cannot follow, and words of the cause.
 REFUSED = {
     "a swept index": ({"grid": GRID | {"n": [0, 1]}, "output": {"F": "z(t[n])"}}, "its times"),
-    "a repeated background": ({"y": SINE, "w": {"is": "y", "period": "pi"}}, "cannot repeat"),
-    "a shorter period": ({"w": "sin(t)^4 + cos(t)^4", "output": ["trace"]}, "another period"),
-    "the period of the forcing": (
-        {"z": {"ddz": "cos(t) - (a + q*w)*z", "start": [1, 0]}, "output": ["trace"]},
+    "a repeated background": ({"y": SINE, "w": {"is": "y", "period": "pi"}}, "not periodic"),
+    "a shorter period": ({"w": "sin(t)^4 + cos(t)^4", "output": ["trace"]}, "its period"),
+    "the swept period of the forcing": (
+        {
+            "w": "cos(2*k*t)",
+            "z": {"ddz": "cos(k*t) - (a + q*w)*z", "start": [1, 0]},
+            "grid": GRID | {"k": [1, 2]},
+            "output": ["trace"],
+        },
         "another period",
-    ),
-    "the period of a vanishing term": (
-        {"w": "cos(2*t) + c*cos(t)", "let": {"c": 0}, "output": ["trace"]},
-        "another period",
-    ),
-    "a repeated table with errors": (
-        {"w": {"table": TABLE | {"error": [1e-5] * 49}, "period": 4}},
-        "its drive",
     ),
 }
 
@@ -116,6 +138,14 @@ class Migration(unittest.TestCase):
             for stored in hs.load(path), pickle.loads(pickle.dumps(chart)):
                 np.testing.assert_array_equal(stored["F"], chart["F"])
                 self.assertRaisesRegex(hs.JobError, "its drive", hs.solve, stored.job)
+
+    def test_a_file_with_dates_is_translated_once_it_has_a_unit(self):
+        file = self.folder / "w.csv"
+        file.write_text("time,w\n" + "".join(f"2024-01-01 00:00:{t:02},{t}\n" for t in (0, 5, 10)))
+        old = OLD | {"format": 1, "w": {"file": str(file)}}
+        self.assertRaisesRegex(hs.JobError, "time_unit", hs.solve, old)
+        old["w"]["time_unit"] = "s"
+        assert_agree(hs.solve(old), hs.solve(NEW | with_drive("t")))
 
     def test_a_users_old_job_is_refused(self):
         file = self.folder / "job.json"
