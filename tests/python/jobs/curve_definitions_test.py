@@ -39,6 +39,20 @@ class Definitions(unittest.TestCase):
         self.assertEqual({type(x) for x in derived}, {np.ndarray})
         self.assertIs(type(curve.error.max()), np.float32)
 
+    def test_the_default_span_ends_at_the_last_known_time_of_an_output(self):
+        job = {"equations": ["z'' = -(a + y^2)*z", "y'' = -y"], "t": [0]}
+        job["start"] = {"z": 1, "z'": 0, "y": 1, "y'": 0}
+        plan = hs.plan(job, output={"F": "z(7)", "G": "z(100*period)"})
+        self.assertEqual(plan.curve(a=1).t[-1], 7)
+
+    def test_a_curve_needs_no_period_of_the_background(self):
+        """The stated period is that of y^2, but not of y."""
+        job = {"equations": ["z'' = -(a + y^2)*z", "y'' = -y"], "t": [0], "period": "pi"}
+        job["start"] = {"z": 1, "z'": 0, "y": 1, "y'": 0}
+        plan = hs.plan(job, output={"mu": "mu", "F": "z(7)"})
+        curve = plan.curve(a=1)
+        assert_allclose([curve["z"][-1], curve["y"][-1]], [plan(a=1)["F"], np.cos(7)])
+
     def test_elements_of_an_array(self):
         job = DECAY | {"index": {"j": 3}, "let": {"c[j]": "j*A"}}
         curve = hs.plan(job).curve(k=1, t=[1], wrt="k")
