@@ -88,8 +88,6 @@ static const struct {
     {"\xc3\xb7", "/ for division"},
     {"\xe2\x88\x9a", "sqrt(...)"},
     {"=", "only the right-hand side of the equation"},
-    {"''", "only the right-hand side of the equation, without z'' = or y'' ="},
-    {"'", "dz for z', and dy for y'"},
     {"|", "abs(...)"},
     {"[", "parentheses ( )"},
     {"{", "parentheses ( )"},
@@ -208,10 +206,6 @@ void expr_hint_name(struct err *err, const struct expr_scope *scope, const char 
     snprintf(word, sizeof word, "%.*s", EXPR_SHOW(((struct expr_word){name, len})));
     if (bracket == '=') {
         err_hint(err, "write only the right-hand side of the equation");
-        return;
-    }
-    if (strcmp(word, "dt") == 0) {
-        err_hint(err, "write dz instead of dz/dt, and dy instead of dy/dt");
         return;
     }
     const char *dot = strrchr(word, '.');

@@ -21,10 +21,6 @@ static const struct {
     {"stable", "the built-in test of stability"},
     {"trace", "the trace of the monodromy matrix"},
     {"lyapunov", "the Lyapunov exponent"},
-    {"z1", "a fundamental solution"},
-    {"z2", "a fundamental solution"},
-    {"dz1", "the derivative of a fundamental solution"},
-    {"dz2", "the derivative of a fundamental solution"},
 };
 
 const char *hidden_names_describe(const char *name)

@@ -154,6 +154,13 @@ class Migration(unittest.TestCase):
             for call in hs.solve, hs.plan, hs.boundaries, lambda job: hs.solve(job, a=3):
                 self.assertRaisesRegex(hs.JobError, "old.json > new.json", call, job)
 
+    def test_no_message_speaks_of_the_old_names(self):
+        with self.assertRaises(hs.JobError) as caught:
+            hs.solve(NEW | {"tolerance": "dt"})
+        self.assertNotIn("dz", str(caught.exception))
+        with warnings.catch_warnings(action="error"):
+            hs.solve(NEW | with_drive("z1") | {"points": {"z1": [1, 2]}})
+
     def test_malformed_old_jobs_are_refused(self):
         for key in "y", "w", "z", "grid", "let", "output", "events":
             for value in None, 1, "x", [], ["t[0]"], {"t": ["t[0]"]}, {"system": [1]}:
