@@ -38,25 +38,24 @@ static void describe_difference(const struct list *a, const struct list *b, size
     char first[128], second[128];
     buf_printf(out,
                "%s and %s have the same labels in different orders: \"%.40s\" in the first stands "
-               "where \"%.40s\" does in the second; arrays are combined by position, so sort them "
-               "alike",
+               "where \"%.40s\" does in the second",
                json_path(a->array, JSON_SELF, first, sizeof first),
                json_path(b->array, JSON_SELF, second, sizeof second),
                name_index_get(&a->labels, position), name_index_get(&b->labels, position));
 }
 
 void array_labels_compare(struct array_labels *seen, const struct json *v, const struct buf *labels,
-                          struct buf *warning)
+                          struct buf *fault)
 {
     struct list own = {.array = v};
     const char *text = (const char *)labels->data;
     for (size_t at = 0; at < labels->len; at += strlen(text + at) + 1)
         name_index_add(&own.labels, text + at, strlen(text + at));
     const struct list *list = (const void *)seen->lists.data;
-    for (size_t i = 0; warning->len == 0 && i < seen->lists.len / sizeof *list; i++) {
+    for (size_t i = 0; fault->len == 0 && i < seen->lists.len / sizeof *list; i++) {
         const size_t position = find_difference(&list[i].labels, &own.labels);
         if (position != NAME_INDEX_NONE && list[i].array != v)
-            describe_difference(&list[i], &own, position, warning);
+            describe_difference(&list[i], &own, position, fault);
     }
     buf_add(&seen->lists, &own, sizeof own);
 }

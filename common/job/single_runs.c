@@ -139,16 +139,15 @@ static int compare_hashes(const void *left, const void *right)
     return (a > b) - (a < b);
 }
 
-static size_t count_repeated_rows(const struct parameter_table *table)
+static size_t count_repeated_rows(const double *value, size_t row_count, size_t column_count)
 {
-    uint64_t *hash = mem_alloc(table->row_count, sizeof *hash);
-    const double *value = table->values;
+    uint64_t *hash = mem_alloc(row_count, sizeof *hash);
     size_t repeated = 0;
-    for (size_t row = 0; row < table->row_count; row++)
-        for (size_t column = 0; column < table->column_count; column++)
+    for (size_t row = 0; row < row_count; row++)
+        for (size_t column = 0; column < column_count; column++)
             hash[row] = fingerprint_mix(hash[row], bits_of(*value++ + 0.0));
-    qsort(hash, table->row_count, sizeof *hash, compare_hashes);
-    for (size_t row = 1; row < table->row_count; row++)
+    qsort(hash, row_count, sizeof *hash, compare_hashes);
+    for (size_t row = 1; row < row_count; row++)
         repeated += hash[row] == hash[row - 1];
     mem_free(hash);
     return repeated;
@@ -162,20 +161,27 @@ static bool has_samples(const struct job *job)
     return false;
 }
 
-void single_runs_check_rows(struct job_reader *r)
+void single_runs_check_repetitions(struct job_reader *r, const struct json *root)
 {
-    if (!job_has_noise(r->job) || r->points->values == NULL || !has_samples(r->job))
+    static const char fault[] = "which would give equal samples, because all points use the same "
+                                "random numbers";
+    static const char remedy[] =
+        "and write \"noise\": {..., \"seed\": \"k\"}; for equal ones, use the seed 0";
+    const struct job *job = r->job;
+    const struct parameter_table *table = r->points;
+    if (!job_has_noise(job) || job->system->noise->seed.text != NULL || !has_samples(job))
         return;
-    const size_t repeated = count_repeated_rows(r->points);
-    if (repeated == 0)
-        return;
-    struct buf text = {0};
-    buf_printf(
-        &text,
-        "%zu of the rows of \"points\" repeat%s another row, and will give the same samples, "
-        "because all points use the same random numbers; for independent samples, number "
-        "the rows in a column k, and set \"seed\": \"k\" in \"noise\"",
-        repeated, repeated == 1 ? "s" : "");
-    job_add_warning(r->job, buf_text(&text));
-    buf_fini(&text);
+    const bool is_stored = json_get(json_get(root, "points"), "crc32c") != NULL;
+    if (table != NULL && table->values != NULL && !is_stored &&
+        count_repeated_rows(table->values, table->row_count, table->column_count) > 0)
+        err_hint(job_refuse_ambiguous(r, json_get(root, "points"), "the table has equal rows, %s",
+                                      fault),
+                 "for independent samples, number the rows in a column k, %s", remedy);
+    for (size_t i = 0; i < job->axis_count && !job_has_carry(job); i++) {
+        const struct job_values *v = &job->axis[i].values;
+        if (v->listed && count_repeated_rows(v->values, v->count, 1) > 0)
+            err_hint(job_refuse_ambiguous(r, json_get(json_get(root, "grid"), job->axis[i].name),
+                                          "the axis has equal values, %s", fault),
+                     "for independent samples, number them by a further axis k, %s", remedy);
+    }
 }

@@ -23,7 +23,7 @@ struct json;
  * it cannot have them. */
 int single_runs_choose(struct job_reader *r, const struct json *root);
 
-/* Warns if the job has samples, and its table of points has equal rows. */
-void single_runs_check_rows(struct job_reader *r);
+/* Refuses a job that has samples but states no seed, if some of its points are equal. */
+void single_runs_check_repetitions(struct job_reader *r, const struct json *root);
 
 #endif

@@ -142,7 +142,7 @@ unsigned usage_count_subscripts(struct usage *u, const struct json *member)
     return flags == USED_WITH_ONE ? 1 : flags == USED_WITH_TWO ? 2 : 0;
 }
 
-/* ---- the names of the initial conditions ---- */
+/* ---- dependencies ---- */
 
 /* The entries of "let", grouped by their names without subscripts. */
 struct definitions {
@@ -196,6 +196,19 @@ static void list_dependencies(struct buf *text, const struct definitions *d, str
         if (k != NAME_INDEX_NONE)
             add_words(&d->texts[k], out);
     }
+}
+
+void usage_list_needed(const struct json *root, struct name_index *out)
+{
+    struct definitions definitions;
+    struct buf text = {0};
+    definitions_init(&definitions, json_get(root, "let"));
+    for (const struct json *m = json_first(root); m != NULL; m = json_next(m))
+        if (holds_expressions(m) && strcmp(json_key(m), "let") != 0)
+            join_expressions(m, &text);
+    list_dependencies(&text, &definitions, out);
+    buf_fini(&text);
+    definitions_fini(&definitions);
 }
 
 /* Sorts the expressions that determine the solution. */

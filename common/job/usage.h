@@ -25,6 +25,9 @@ bool usage_has_array(struct usage *u, const struct json *v, const char *name);
  * 1 or 2, or 0 if that is not evident. */
 unsigned usage_count_subscripts(struct usage *u, const struct json *member);
 
+/* Adds the names that any key of a job reads or names, directly or by way of "let". */
+void usage_list_needed(const struct json *root, struct name_index *out);
+
 /* Adds the names that act on the solution only through its initial conditions, directly or by way
  * of "let". `text` is a job in the plain notation; if it is not JSON, no name is added. */
 void usage_list_start_names(const char *text, size_t len, struct name_index *out);

@@ -72,6 +72,14 @@ static double find_finite_share(const struct trial *t)
     return (double)finite / (double)all;
 }
 
+static bool have_all_failed(const struct trial *t)
+{
+    bool have = true;
+    for (size_t i = 0; i < t->count; i++)
+        have &= t->results.status[i] == POINT_FAILED;
+    return have;
+}
+
 static int compare_controls(void *trial, struct err *err)
 {
     struct trial *t = trial;
@@ -86,11 +94,14 @@ static int compare_controls(void *trial, struct err *err)
         trial_time_first(t, without, TARGET_SHARE * budget_ns, LOCAL_SHARE * budget_ns);
     const bool suits_statistics = without->job.has_statistical_control && local.is_finished &&
                                   find_finite_share(t) >= FINITE_SHARE;
+    if (local.is_finished && have_all_failed(t)) /* a failure is quick, but no gain */
+        return 0;
     const struct trial_timing global = trial_time(t, with_errors, 0.9 * budget_ns);
+    const double least_ns = global.is_finished ? global.ns : fmin(global.ns, 0.9 * budget_ns);
     const bool gains_errors = suits_statistics && global.is_finished && find_finite_share(t) < 0.5;
     if (isfinite(local.ns) && isfinite(global.ns))
         *outcome = (struct control_trial){.point_ns = global.ns / (double)t->count,
-                                          .factor = global.ns / local.ns,
+                                          .factor = least_ns / local.ns,
                                           .is_lower_bound = !global.is_finished,
                                           .suits_statistics = suits_statistics,
                                           .gains_errors = gains_errors};

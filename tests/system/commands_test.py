@@ -191,7 +191,7 @@ class Figures(Commands):
             self.assertEqual(self.answer("plot", "job")["colours"] == "stability", damping == 0)
 
     def test_a_curve_is_linear_and_shows_the_variable_of_the_output(self):
-        growth = {"equations": ["y' = 0", "x' = 20*x"], "start": {"y": 1, "x": 1}, "t": 2}
+        growth = {"equations": ["y' = 0", "x' = 20*x"], "start": {"y": 1, "x": 1}, "t": 2, "grid": {}}
         command = [program("hillsweep"), "curve", self.write_job(LINE | growth)]
         for options, is_flat in ([], True), (["--log"], False):
             text = self.screen(command + options)

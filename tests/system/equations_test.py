@@ -95,17 +95,17 @@ class Results(Case):
         said = self.client("check", self.write_job(DECAY | {"output": "frequency(x)"}), broker=False).stdout
         self.assertIn("too few clear oscillations", said)
 
-    def test_run_warns_of_a_doubtful_reading(self):
+    def test_run_reports_a_doubtful_reading(self):
         table = {"D": {"x": [0, 5, 10], "values": [0, 1, 2]}}
         tank = {"equations": "x' = 0.25 - k*(x > 0)", "output": "duration(x > 0)"}
-        for number, (keys, text) in enumerate([
-            ({"equations": "x' = -k*D(x)", "data": table, "output": "max(D)"}, "write D(x)"),
-            ({"equations": ["x' = -k*f(x)", "f(u) = x^2"]}, "does not use its argument u"),
-            ({"output": "integral(x, t < 2*k)"}, "exceeds the time span for k = 2"),
-            ({"events": {"dose": {"at": -1, "set": {"x": 2}}}}, '"dose" is scheduled at t = -1'),
-            (tank, "duration(x > 1e-9)"),
+        for number, (keys, text, code) in enumerate([
+            ({"equations": "x' = -k*D(x)", "data": table, "output": "max(D)"}, "write D(x)", 8),
+            ({"equations": ["x' = -k*f(x)", "f(u) = x^2"]}, "does not use its argument u", 0),
+            ({"output": "integral(x, t < 2*k)"}, "exceeds the time span at k = 2", 3),
+            ({"events": {"dose": {"at": -1, "set": {"x": 2}}}}, '"dose" is scheduled at t = -1', 8),
+            (tank, "duration(x > 1e-9)", 0),
         ]):  # fmt: skip
-            done = self.client("run", self.write_job(DECAY | keys), "-o", f"r{number}", broker=False)
+            done = self.client("run", self.write_job(DECAY | keys), "-o", f"r{number}", code=code, broker=False)
             self.assertIn(text, " ".join(done.stderr.split()))
 
     def test_check_of_an_error_beyond_the_tolerance(self):

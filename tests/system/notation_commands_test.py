@@ -39,7 +39,7 @@ class Commands(House):
 
     def test_an_argument_without_effect_gets_a_warning(self):
         path = self.write_job(JOB | {"let": {"idle": 1}})
-        self.assertRegex(self.local("check", path, "idle=2,3"), "warning: the new value of idle has no effect")
+        self.assertRegex(self.local("check", path, "idle=2"), "warning: the new value of idle has no effect")
         self.assertNotIn("warning", self.local("check", path, "c=2"))
 
     def test_an_underflow_is_explained_under_local_control(self):

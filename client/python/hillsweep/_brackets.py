@@ -1,4 +1,4 @@
-"""Warns of x[3] in the outputs of a Python function, where it looks like an index but is a time."""
+"""Refuses x[3] in the outputs of a Python function, where it looks like an index but is a time."""
 
 from __future__ import annotations
 
@@ -6,13 +6,13 @@ import json
 import re
 from typing import Any
 
-from hillsweep._errors import warn
+from hillsweep._errors import job_error
 
 _SUBSCRIPT = re.compile(r"\b(\w+)('*)\s*\[\s*(-?\d+)\s*\]")
 
 
-def warn_of_subscripts(job: dict[str, Any]) -> None:
-    """With over two times, the library warns instead (common/model/builder/brackets.c)."""
+def refuse_subscripts(job: dict[str, Any]) -> None:
+    """With over two times, the library decides (common/model/builder/brackets.c)."""
     t = job.get("t")
     if (isinstance(t, list) and len(t) > 2) or (isinstance(t, dict) and t.get("count", 2) != 2):
         return
@@ -22,8 +22,9 @@ def warn_of_subscripts(job: dict[str, Any]) -> None:
     for name, primes, k in _SUBSCRIPT.findall(json.dumps(texts, ensure_ascii=False)):
         if name in variables and not int(k) == first == 0:
             x = name + primes
-            warn(
-                f"{x}[{k}] is the value at the time t = {k}, not an element of an array; write "
-                f"{x}(t[{k}]) for the output time with this index, or {x}({k}) for that time"
-            )
-            return
+            text = f"{x}[{k}] may mean an element of the time series, or the value at t = {k}"
+            hint = f"write {x}(t[{k}]) for the element, or {x}({k}) for that time"
+            if not -2 <= int(k) < 2:
+                text = f"{x}[{k}] looks like an element of the time series, which has only 2 times"
+                hint = f"write {x}({k}) for the value at t = {k}"
+            raise job_error("output", text, hint)

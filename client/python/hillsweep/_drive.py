@@ -17,7 +17,7 @@ from hillsweep._convert import (
     to_finite_floats,
     to_floats,
 )
-from hillsweep._errors import job_error, type_error, warn
+from hillsweep._errors import job_error, type_error
 from hillsweep._sample import Floats
 
 _FORMS = "a formula, a function of t, a file path, or a pair (times, values)"
@@ -31,6 +31,23 @@ def _decreases(column: Any) -> bool:
     return x.ndim == 1 and x.dtype.kind in "iufmM" and bool((x[1:] < x[:-1]).all())
 
 
+def is_monotonic(column: Any) -> bool:
+    return _decreases(column) or _decreases(np.asarray(column)[::-1])
+
+
+def _split_series(path: str, series: Any) -> tuple[Any, Any]:
+    """The index holds the times, unless it merely numbers the rows."""
+    index, name = series.index, path.removeprefix("data.").removesuffix(".table")
+    if index.nlevels > 1:
+        text = "the index of this series has several levels"
+        raise job_error(path, text, "select one point, so that only the times remain")
+    if index.name is None and type(index).__name__ == "RangeIndex":
+        text = "the index of this series may be the times, or may only number its rows"
+        hint = f"pass a pair: {name}=(series.index, series), or {name}=(times, series)"
+        raise job_error(path, text, hint)
+    return index, series.to_numpy()
+
+
 def has_time_second(data: Any) -> bool:
     """Whether the data are a frame of two columns, of which the second is named like a time."""
     names = [str(name) for name in getattr(data, "columns", ())]
@@ -38,7 +55,7 @@ def has_time_second(data: Any) -> bool:
 
 
 def _to_table(path: str, data: Any) -> dict[str, Any]:
-    """A table from a pair of arrays, from rows of (t, w), two columns, or a Series with dates."""
+    """A table from a pair of arrays, from rows of (t, w), two columns, or a Series."""
     if hasattr(data, "columns"):
         if len(data.columns) != 2:
             text = f"a table must have two columns, times and values, but has {len(data.columns)}"
@@ -46,8 +63,8 @@ def _to_table(path: str, data: Any) -> dict[str, Any]:
         has_dates = any(_dates.as_times(data[name]) is not None for name in data.columns)
         both = [data[name] for name in data.columns] if has_dates else to_floats(path, data).T
         data = both[:: -1 if has_time_second(data) else 1]
-    elif hasattr(data, "to_numpy") and _dates.as_times(getattr(data, "index", None)) is not None:
-        data = data.index, data.to_numpy()
+    elif hasattr(data, "iloc"):
+        data = _split_series(path, data)
     elif len(data) != 2:
         data = to_floats(path, data).T
     columns = list(data)
@@ -142,10 +159,12 @@ def _check_period(function: Function, table: _sample.Table, tolerance: float) ->
         text += f" and {table.w[-1]:.9g} one period later"
         raise job_error("period", text, f"correct the period; if w has a jump, add breaks=[{last}]")
     if mismatch > negligible:
-        warn(
-            f"w is not exactly periodic: w(t + period) differs from w(t) by {mismatch:.2g}; "
-            "hillsweep repeats the values of the first period"
+        text = f"w(t + period) differs from w(t) by {mismatch:.2g}"
+        hint = (
+            "correct the period; to repeat the first period, pass "
+            f"lambda t: w({first} + (t - {first}) % period)"
         )
+        raise job_error("period", text, hint)
 
 
 def sample_drive(

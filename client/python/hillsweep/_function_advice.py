@@ -1,4 +1,4 @@
-"""Warnings and hints for a Python function that does not match the rest of its call."""
+"""Refusals, warnings and hints for a Python function that does not match the rest of its call."""
 
 from __future__ import annotations
 
@@ -14,8 +14,8 @@ from hillsweep._notation import name_start_axis
 from hillsweep._trace.tracer import Trace
 
 
-def warn_of_order(function: Any, state: str, variables: Sequence[str]) -> None:
-    """Warn if the function unpacks the names of start in another order."""
+def check_order(function: Any, state: str, variables: Sequence[str]) -> None:
+    """Refuse a function that unpacks the names of start in another order."""
     code = getattr(function, "__code__", None)
     if code is not None and len({*variables} & {*code.co_varnames, *code.co_cellvars}) < 2:
         return  # a shortcut, because reading the bytecode is slow
@@ -25,11 +25,12 @@ def warn_of_order(function: Any, state: str, variables: Sequence[str]) -> None:
         return
     others = (x for x in variables if x not in own.values())
     meant = [own.get(k) or next(others) for k in range(len(variables))]
-    warn(
+    text = (
         f"the function receives the variables in the order of start, which is "
-        f"{', '.join(variables)}, but names them in another order; write start in the order "
-        f"{', '.join(meant)}"
+        f"{', '.join(variables)}, but names them in another order"
     )
+    hint = f"write start in the order {', '.join(meant)}, or rename the variables in the function"
+    raise job_error("start", text, hint)
 
 
 def _count_entries(trace: Trace) -> int:
@@ -175,11 +176,9 @@ def advise_on_inner_array(constants: Mapping[str, Any]) -> str:
     return ""
 
 
-def warn_of_default(name: str, default: Any) -> None:
+def check_default(name: str, default: Any) -> None:
     """For an argument that keeps its default, while its name has another meaning in the job."""
     if isinstance(default, int | float) and default != getattr(math, name, None):
-        warn(
-            f"your function uses its default {name}={default}, but elsewhere in the job {name} has "
-            f"another value; to use the same one in both, pass {name}={default} as a keyword; "
-            "otherwise rename the argument"
-        )
+        text = f"your function has the default {name}={default}, but the job's {name} differs"
+        hint = f"to use the default in both, pass {name}={default}; otherwise rename the argument"
+        raise job_error(name, text, hint)

@@ -1,4 +1,4 @@
-"""Arrays are combined by position. This module warns if their labels suggest another order."""
+"""Arrays are combined by position. This module refuses labels that suggest another order."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from typing import Any, NamedTuple
 import numpy as np
 
 from hillsweep._arrays import is_graph
-from hillsweep._errors import warn
+from hillsweep._errors import job_error
 
 Labels = tuple[str, ...]  # of one dimension; as text, because a CSV file's header is read as text
 
@@ -47,45 +47,46 @@ def _list_arrays(job: Mapping[str, Any], keywords: Mapping[str, Any]) -> Iterato
                 yield _Array(entry, entry, value)
 
 
-def _describe_difference(array: _Array, first_with: dict[Labels, tuple[str, Labels]]) -> str:
+def _compare_labels(array: _Array, first_with: dict[Labels, tuple[str, Labels]]) -> None:
     """Compare an array with the first one that had each set of labels, and record new sets."""
-    text = ""
     for labels in (tuple(map(str, x)) for x in _list_labels(array.value)):
         other, expected = first_with.setdefault(tuple(sorted(labels)), (array.path, labels))
-        if labels == expected or text:
+        if labels == expected:
             continue
         k = next(k for k, x in enumerate(labels) if x != expected[k])
         both = f"{other} and {array.path}" if other != array.path else f"the dimensions of {other}"
         text = (
             f"{both} have the same labels in different orders: position {k} is "
-            f"{expected[k]!r} in the first and {labels[k]!r} in the second; arrays are combined by "
-            "position, so sort them alike"
+            f"{expected[k]!r} in the first and {labels[k]!r} in the second"
         )
-    return text
+        hint = (
+            "to combine them by label, sort them alike, as with b.loc[a.index]; to combine them by "
+            "position, pass one without labels, as with b.to_numpy()"
+        )
+        raise job_error(array.entry, text, hint)
 
 
-def _describe_unsorted(array: _Array) -> str:
+def _check_nodes(array: _Array) -> None:
     """Numbered nodes look like subscripts. NetworkX reads those of a file as text."""
     nodes = list(array.value.nodes) if is_graph(array.value) else []
     if not all(isinstance(x, Real) or (isinstance(x, str) and x.isdecimal()) for x in nodes):
-        return ""
+        return
     for k, (node, expected) in enumerate(zip(nodes, sorted(nodes, key=float), strict=True)):
         if node != expected:
-            return (
-                f"the numbered nodes of {array.path} are not in ascending order: subscript {k} "
-                f"means node {node}, because subscripts follow graph.nodes; to sort the nodes, "
-                "pass networkx.to_scipy_sparse_array(graph, sorted(graph, key=int))"
+            text = (
+                f"the numbered nodes of {array.path} are not in ascending order, so subscript {k} "
+                f"may mean node {expected} or node {node}"
             )
-    return ""
+            hint = (
+                "for ascending order, pass networkx.to_scipy_sparse_array(graph, sorted(graph, "
+                "key=float)); for that of graph.nodes, pass networkx.to_scipy_sparse_array(graph)"
+            )
+            raise job_error(array.entry, text, hint)
 
 
-def warn_of_differences(job: Mapping[str, Any], keywords: Mapping[str, Any]) -> None:
-    """Warn of arrays that have the same labels in different orders, and of unsorted graphs."""
+def refuse_differences(job: Mapping[str, Any], keywords: Mapping[str, Any]) -> None:
+    """Refuse arrays that have the same labels in different orders, and unsorted graphs."""
     first_with: dict[Labels, tuple[str, Labels]] = {}
-    reported = set()
     for array in _list_arrays(job, keywords):
-        if array.entry in reported:
-            continue
-        if text := _describe_difference(array, first_with) or _describe_unsorted(array):
-            reported.add(array.entry)
-            warn(text)
+        _compare_labels(array, first_with)
+        _check_nodes(array)

@@ -16,7 +16,7 @@ import numpy as np
 from hillsweep import _arrays
 from hillsweep._arrays import Shape
 from hillsweep._convert import is_array
-from hillsweep._errors import job_error, warn
+from hillsweep._errors import job_error
 
 _KEY = re.compile(r"\s*(\w+)\s*\[(.*)\]\s*('*)\s*")
 _OUTER_COMMA = re.compile(r",(?![^(]*\))")
@@ -118,7 +118,7 @@ class Layout:
         return elements
 
     def _check_order(self, entries: list[Entry], general: Collection[str]) -> None:
-        """Refuses an ambiguous order of the variables, and warns of a surprising one."""
+        """Refuses an ambiguous order of the variables."""
         named = _group(x for x in entries if x.name not in general or self._is_general(x))
         for first, other in zip(_group(entries), named, strict=True):
             if first != other:
@@ -128,10 +128,9 @@ class Layout:
         for name in named.keys() - general:
             subscripts = [self._find_last("start", x) for x in named[name]]
             if subscripts != sorted(subscripts):
-                warn(
-                    f"the elements of {name} are not listed in the order of their subscripts, but "
-                    "the function receives the variables in the order of start"
-                )
+                text = f"the elements of {name} would reach the function in the order of start"
+                hint = "list them in the order of their subscripts, or give them names without any"
+                raise job_error("start", text, hint)
 
     def list_variables(
         self, start: Mapping[str, Any], shapes: Mapping[str, Shape]

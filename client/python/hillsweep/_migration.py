@@ -18,11 +18,20 @@ def translate_text(text: str, folder: str, is_stored: bool) -> str:
     return _core.translate(text, folder, is_stored)[0] or text
 
 
+def state_seed(job: dict[str, Any], points: _table.Columns) -> dict[str, Any]:
+    """Equal rows with samples now need a seed. The core translates a job without its table."""
+    noise = job.get("noise")
+    if not points or "sample" not in str(job.get("output")):
+        return job
+    noise = noise if isinstance(noise, dict) else {"white": noise} if noise else {}
+    return job | {"noise": {"seed": 0} | noise} if _table.has_equal_rows(points) else job
+
+
 def translate_job(job: dict[str, Any], points: _table.Columns, is_stored: bool) -> dict[str, Any]:
     """Return the translation of a job of format 1, whose table of points has these columns."""
     text = format_job(to_json("job", _table.with_first_row(job, points)))
     kept = {key: job[key] for key in ("points", "tiles") if key in job}
-    return parse_json(translate_text(text, ".", is_stored)) | kept
+    return state_seed(parse_json(translate_text(text, ".", is_stored)) | kept, points)
 
 
 def translate_given(job: dict[str, Any]) -> dict[str, Any]:

@@ -114,6 +114,13 @@ class Source:
         text, outline = translate(self.text, self.folder, True)
         self.text, self.outline = text or self.text, outline if outline != text else None
 
+    @classmethod
+    def derive(cls, job: dict[str, Any], folder: str) -> Source:
+        """An auxiliary job, which is never refused as ambiguous (job_allows_ambiguity)."""
+        source = cls("", folder, "")
+        source.set_job(job | {"// derived from another job": True})
+        return source
+
     def set_job(self, job: dict[str, Any]) -> None:
         """Takes the job in JSON form. With large matrices, its text is made only on demand."""
         job = state_format(job) if "tiles" in job else job  # or it might pass for an old job.json

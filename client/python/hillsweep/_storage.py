@@ -280,7 +280,8 @@ def read_arrays(stored: StoredJob, read_array: Callable[[str], NDArray[Any]]) ->
     )
     times = np.array(read_array("t.npy")) if has_series else None
     status = read_array("status.npy")
-    return Contents(values, error, status, axes, stored.job, times, sections, points, None, indices)
+    job = _migration.state_seed(stored.job, points)
+    return Contents(values, error, status, axes, job, times, sections, points, None, indices)
 
 
 def find_free_name(name: str, taken: Collection[str]) -> str:

@@ -81,7 +81,7 @@ def _list_dimensions(chart: Chart, name: str) -> tuple[tuple[str, int], ...]:
 
 
 def _name_row(chart: Chart, row: int) -> dict[str, str]:
-    if chart._labels is not None:
+    if _labels.have_names(chart._labels):
         name, labels = _labels.get_naming(chart._labels)
         return {name: "".join(x if x.isprintable() else " " for x in str(labels[row]))}
     if len(chart.points) > _COLUMNS_MAX:

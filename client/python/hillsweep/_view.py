@@ -65,7 +65,7 @@ def _name_rows(view: View, chart: Chart) -> View:
     """Give the view the names of the rows, and add the label of a selected row to its caption."""
     if len(columns := find_varying_columns(chart)) <= LIMITS["row columns"]:
         view = view._replace(columns=columns)
-    if chart._labels is None:
+    if not _labels.have_names(chart._labels):
         return view
     view = view._replace(naming=_labels.get_naming(chart._labels))
     if AXIS in view.captions and (label := view.name_row(view.place[0])):

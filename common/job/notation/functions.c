@@ -79,7 +79,7 @@ static int check_function(struct notation *n, const struct draft *v, const struc
         notation_refuse(n, v, NULL, "\"%.*s\" %s, so it cannot be a function", EXPR_SHOW(name),
                         expr_word_is(name, "t") ? "is the time" : "has a prime in the equations");
         return err_hint(n->err, "choose another name; an initial condition belongs in \"start\", "
-                                "and the derivative of a function must be written out");
+                                "and only a function of one argument can have a prime");
     }
     if (other != NULL)
         return notation_refuse_repeated(n, v, name, other);
@@ -390,7 +390,7 @@ static int check_uncalled(struct expansion *e, struct function *f)
     return status;
 }
 
-/* ---- warnings ---- */
+/* ---- arguments without effect ---- */
 
 /* Returns a definition in the body that uses the job's own quantity with the name of a parameter,
  * or an empty word. The argument of a call does not reach that definition. Another function counts
@@ -411,26 +411,30 @@ static struct expr_word find_bypass(const struct notation *n, const struct funct
 }
 
 /* A function of t may be constant, and check_arguments examines the quantities in its body. */
-static void check_parameter(struct notation *n, const struct function *f, size_t number)
+static int check_parameter(struct notation *n, const struct function *f, size_t number)
 {
     const struct expr_word x = f->head.parameter[number], name = f->head.name;
     const bool is_replaced = (f->replaced >> number & 1) != 0;
     const bool is_used = syntax_mentions(draft_string(f->body), x);
     if (expr_word_is(x, "t") || (is_used && !is_replaced))
-        return;
+        return 0;
     const struct expr_word bypass = find_bypass(n, f, x);
-    if (bypass.len > 0 && is_replaced)
-        notation_warn(n,
-                      "in the function %.64s, the argument %.*s does not reach \"%.*s\", which "
-                      "keeps using the job's own %.*s; give %.*s that argument too, or rename the "
-                      "argument of %.*s if that is intended",
-                      f->body->key, EXPR_SHOW(x), EXPR_SHOW(bypass), EXPR_SHOW(x),
-                      EXPR_SHOW(bypass), EXPR_SHOW(name));
-    else if (bypass.len == 0 && !is_used)
+    if (bypass.len > 0 && is_replaced && !job_allows_ambiguity(n->root->origin)) {
+        notation_refuse(n, f->body, NULL,
+                        "in the function %.64s, the argument %.*s does not reach \"%.*s\", which "
+                        "uses the job's own %.*s",
+                        f->body->key, EXPR_SHOW(x), EXPR_SHOW(bypass), EXPR_SHOW(x));
+        return err_hint(
+            n->err,
+            "to pass it on, give %.*s the argument %.*s too; otherwise rename the argument of %.*s",
+            EXPR_SHOW(bypass), EXPR_SHOW(x), EXPR_SHOW(name));
+    }
+    if (bypass.len == 0 && !is_used)
         notation_warn(n,
                       "the function %.64s does not use its argument %.*s; correct the name in its "
                       "formula, or remove the argument",
                       f->body->key, EXPR_SHOW(x));
+    return 0;
 }
 
 static int expand_job(struct expansion *e)
@@ -441,7 +445,8 @@ static int expand_job(struct expansion *e)
             return -1;
     for (size_t i = 0; i < e->names.count; i++)
         for (size_t k = 0; k < get_function(e, i)->head.parameter_count; k++)
-            check_parameter(e->n, get_function(e, i), k);
+            if (check_parameter(e->n, get_function(e, i), k) != 0)
+                return -1;
     for (size_t i = 0; i < e->names.count; i++)
         if (!get_function(e, i)->is_called && check_uncalled(e, get_function(e, i)) != 0)
             return -1;

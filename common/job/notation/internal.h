@@ -66,6 +66,7 @@ int chain_rule_find_factor(const struct notation *n, const struct draft *v,
 
 /* ---- the passes ---- */
 
+int primes_rewrite(struct notation *n);        /* V'(x), for a function V */
 int leibniz_rewrite(struct notation *n);       /* dx/dt becomes x' */
 int synonyms_rewrite(struct notation *n);      /* the r of dm/dr becomes t, and ifelse where */
 int constants_rewrite(struct notation *n);     /* "k": 2, "constants" and "parameters" */

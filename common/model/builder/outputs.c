@@ -98,17 +98,22 @@ int outputs_explain_builtin(struct builder *b, struct expr_word w)
                     EXPR_SHOW(w));
 }
 
-static void warn_if_hidden(struct builder *b, const struct named_output *o)
+/* A variable cannot be mistaken for a number such as "x": "x(end)", as max(x) shows. */
+static void check_hidden(struct builder *b, const struct named_output *o)
 {
-    bool differs = o->other_meaning != NODE_NONE;
-    for (size_t i = o->first; differs && i < o->first + o->count; i++)
-        differs = b->outputs->element[i].value.node.re != o->other_meaning;
+    const struct element *element = &b->outputs->element[o->first];
+    bool differs = o->other_meaning != NODE_NONE && (element->length == LENGTH_SERIES ||
+                                                     !node_varies(&b->m->graph, o->other_meaning));
+    for (size_t i = 0; differs && i < o->count; i++)
+        differs = element[i].value.node.re != o->other_meaning;
     if (differs)
-        build_warn(b,
-                   "in the other outputs, \"%.*s\" means the variable, parameter, definition or "
-                   "built-in quantity of that name, and not the output \"%.*s\"; rename the output "
-                   "to avoid confusion",
-                   EXPR_SHOW(o->name), EXPR_SHOW(o->name));
+        err_hint(build_note_ambiguity(b, &b->d->outputs.list[o->first],
+                                      "in another output, \"%.*s\" may mean this output, or the "
+                                      "quantity of the same name",
+                                      EXPR_SHOW(o->name)),
+                 "rename this output to %.*s_out; then write %.*s_out for it, and %.*s for the "
+                 "other quantity",
+                 EXPR_SHOW(o->name), EXPR_SHOW(o->name), EXPR_SHOW(o->name));
 }
 
 /* ---- references ---- */
@@ -209,7 +214,7 @@ int outputs_read(struct builder *b)
         if (read_output(b, &r->output[k]))
             return -1;
     for (size_t k = 0; k < r->output_count && !b->must_repeat; k++)
-        warn_if_hidden(b, &r->output[k]);
+        check_hidden(b, &r->output[k]);
     for (size_t i = 0; i < b->d->outputs.count; i++) {
         const struct element *e = &r->element[i];
         const bool is_series = e->length == LENGTH_SERIES;

@@ -31,12 +31,12 @@ static void add_part(struct builder *b, const struct model_event_text *text, nod
                      node_id time, node_id interval, node_id count)
 {
     struct model_event *e = model_add_event(b->m, text->when.name, condition);
-    if (!stages_are_steady(b)) /* a steady state includes the effect of all earlier periods */
-        overruns_note_event(b, text->when.name, time);
     e->is_scheduled = true;
     e->schedule[SCHEDULE_TIME] = time;
     e->schedule[SCHEDULE_INTERVAL] = interval;
     e->schedule[SCHEDULE_COUNT] = count;
+    if (!stages_are_steady(b)) /* a steady state includes the effect of all earlier periods */
+        overruns_check_event(b, text, e);
 }
 
 static int read_list(struct builder *b, const struct model_event_text *text, node_id direction,

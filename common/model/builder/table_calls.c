@@ -58,8 +58,8 @@ static struct expr_word find_argument(const char *call)
     return (struct expr_word){first, (size_t)(expr_skip_argument(first) - first)};
 }
 
-static void warn_of_time(const struct builder *b, const char *name, const char *call,
-                         const char *at_time, bool is_fixed)
+static void refuse_time(const struct builder *b, const char *name, const char *call,
+                        const char *at_time, bool is_fixed)
 {
     const struct expr_word x = find_argument(call), time = find_argument(at_time);
     char remedy[2 * CALL_BYTES];
@@ -69,13 +69,19 @@ static void warn_of_time(const struct builder *b, const char *name, const char *
     else
         snprintf(remedy, sizeof remedy, "write (%.*s) after each of its variables",
                  EXPR_SHOW(time));
-    build_warn(b, "%s reads the table %s at %.*s, and is not %s at that time; for the latter, %s%s",
-               at_time, name, EXPR_SHOW(time), call, remedy,
-               is_fixed ? "; for the former without this warning, give it a name in \"let\"" : "");
+    struct err *err = build_note_ambiguity(
+        b, b->faulty, "%s may mean %s at that time, or the table's value at the number %.*s",
+        at_time, call, EXPR_SHOW(time));
+    if (is_fixed)
+        err_hint(err, "for the former, %s; for the latter, give %s a name in \"let\"", remedy,
+                 at_time);
+    else
+        err_hint(err, "for the former, %s; for the latter, define f = %s(t), and write f(%.*s)",
+                 remedy, name, EXPR_SHOW(time));
 }
 
 /* A bare derivative such as r' may have been written as dr/dt, which needs the chain rule. */
-static void warn_of_bare_call(const struct builder *b, const char *call, const char *bare)
+static void refuse_bare_call(const struct builder *b, const char *call, const char *bare)
 {
     const struct expr_word x = find_argument(call);
     char remedy[8 * CALL_BYTES];
@@ -88,10 +94,10 @@ static void warn_of_bare_call(const struct builder *b, const char *call, const c
     else
         snprintf(remedy, sizeof remedy, "%s(%.*s) (a derivative by t also needs the chain rule)",
                  bare, EXPR_SHOW(x));
-    build_warn(b,
-               "%s without an argument means %s(t), although the job also calls that table as %s; "
-               "write %s, or %s(t) if you mean the time",
-               bare, bare, call, remedy, bare);
+    err_hint(build_note_ambiguity(
+                 b, b->faulty, "%s has no argument, although the job also calls that table as %s",
+                 bare, call),
+             "write %s, or %s(t) if you mean the time", remedy, bare);
 }
 
 void table_calls_note(struct builder *b, struct expr_word w, size_t table, node_id argument)
@@ -112,8 +118,8 @@ void table_calls_note(struct builder *b, struct expr_word w, size_t table, node_
         snprintf(text[kind], CALL_BYTES, "%s(...)", name);
     const char *bare = text[CALL_WITHOUT_ARGUMENT];
     if (*call != '\0' && *bare != '\0')
-        warn_of_bare_call(b, call, bare);
+        refuse_bare_call(b, call, bare);
     for (size_t k = CALL_AT_FOUND_TIME; k <= CALL_AT_FIXED_TIME; k++)
         if (*call != '\0' && text[k][0] != '\0')
-            warn_of_time(b, name, call, text[k], k == CALL_AT_FIXED_TIME);
+            refuse_time(b, name, call, text[k], k == CALL_AT_FIXED_TIME);
 }

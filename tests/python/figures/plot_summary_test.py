@@ -87,9 +87,8 @@ class Samples(Figures):
 
     def test_rows_and_indices_are_told_apart(self):
         self.assertEqual(legend(self.solve(points={"m": [1, 2]}).plot()), ["m = 1", "m = 2"])
-        self.assertEqual(
-            legend(self.solve(points={"m": [1, 1], "ID": ["A", "B"]}).plot()), ["A", "B"]
-        )
+        chart = self.solve(points={"m": [1, 1], "ID": ["A", "B"]}, noise={"white": "xi", "seed": 0})
+        self.assertEqual(legend(chart.plot()), ["A", "B"])
         chart = self.solve(points={"m": [1, 1], "c": [0, 1]}, start={"x": "c"})
         self.assertEqual(legend(chart.plot()), ["c = 0", "c = 1"])
         chart = self.solve(m=0, index={"j": 2}, output={"X[j]": "sample(x(1) + j, 64)"})

@@ -286,7 +286,7 @@ class Periods(unittest.TestCase):
         self.assertLessEqual(distance(saw, hs.solve(w="mod(t, 3)", period=3, **job)), 1)
         with self.assertRaisesRegex(hs.JobError, "not have the stated period"):
             hs.solve(w=np.cos, period=3, **job)
-        with self.assertWarnsRegex(hs.JobWarning, "repeats the values of the first period"):
+        with self.assertRaisesRegex(hs.JobError, "to repeat the first period"):
             hs.solve(w=np.sin, period="pi", **job)
 
 

@@ -154,7 +154,7 @@ class Faithfulness(unittest.TestCase):
 
         with self.assertWarnsRegex(hs.JobWarning, "assigns to force, is_far, log, peak"):
             for _ in range(3):
-                y, info = hs.odeint(f, [0, 1], T, full_output=True)
+                y, info = hs.odeint(f, [0, 1], T, full_output=True, fallback=False)
         assert_allclose(y[:, 0], np.sin(T), atol=1e-7)
         self.assertLess(info["error"].max(), 1e-7)
         self.assertEqual((peak, log[1], vars(spring)), (0, 0, {"is_far": False, "force": 1}))

@@ -1,4 +1,4 @@
-"""Each parameter must reach the equations, or a warning must say that it does not."""
+"""Each parameter must reach the equations, or a message must say that it does not."""
 
 import contextlib
 import unittest
@@ -58,11 +58,10 @@ class Defaults(Case):
         assert_allclose(chart["F"], -4)
 
     def test_a_default_that_cannot_be_bound(self):
-        with self.assert_warns_once("default e=0.5"):
+        with self.assertRaisesRegex(hs.JobError, "default e=0.5"):
             hs.solve(lambda y, t, e=0.5: -e * y, start={"x": "1 - e"}, t=T)
-        with self.assert_warns_once("default n=1"):
-            plan = hs.plan(lambda y, t, n=1: [-y[j] for j in range(n)], start={"x": "n"}, t=1)
-        assert_allclose(plan.curve(t=[1], n=2)["x"], 2 / np.e)
+        with self.assertRaisesRegex(hs.JobError, "default n=1"):
+            hs.plan(lambda y, t, n=1: [-y[j] for j in range(n)], start={"x": "n"}, t=1)
 
 
 class Replacements(Case):
@@ -74,13 +73,15 @@ class Replacements(Case):
     def test_a_frozen_constant(self):
         job = hs.solve(decay, n=2, k=1, c=1, start=[1, 1], t=1, output="y0(1)/n").job
         for keys in {"n": 3}, {"points": {"n": [3, 4]}}:
-            with self.assert_warns_once("new value of n has no effect on the equations"):
+            with self.assertRaisesRegex(
+                hs.JobError, "new value of n would not change the equations"
+            ):
                 hs.solve(job, **keys)
 
     def test_an_unused_constant(self):
         job = {"equations": "x' = -k*x", "let": {"k": 1, "c": 1}, "start": {"x": 1}, "t": 1}
         job["output"] = "x(end)"
-        for keys in {"c": 2}, {"c": [1, 2]}, {"let": {"c": 2}}:
+        for keys in {"c": 2}, {"let": {"c": 2}}:
             with self.subTest(**keys), self.assert_warns_once("new value of c has no effect"):
                 hs.solve(job, **keys)
         for keys in {"k": 2}, {"c": 2, "k": "c"}, {"c": 2, "t": "c"}, {"let": {"k": 2, "c": 1}}:
@@ -109,9 +110,8 @@ class Times(Case):
                 plan = hs.plan("c' = -c", start={"c": 0}, t=3, events=events, output="c(3)")
                 plan(lag=[])
                 call(0.0)
-                with self.assert_warns_once('"dose" is scheduled at t = -0.01 for lag = -0.01'):
+                with self.assertWarnsRegex(hs.PointsWarning, '"dose" precedes .* at lag = -0.01'):
                     call(-0.01)
-                    call(-0.02)
 
 
 if __name__ == "__main__":

@@ -94,12 +94,9 @@ class Layout(unittest.TestCase):
         assert_allclose(found, integrate(chain, [0, 1, 2, 1, 1, 1])[:3], 1e-7)
         assert_allclose(solve(chain, {"u": 1, "u'": 0}, "u"), np.cos(1))
 
-    def test_single_elements_keep_their_listed_order(self):
-        with self.assertWarnsRegex(hs.JobWarning, "not listed in the order"):
-            chart = hs.solve(
-                lambda t, y: [y[1], 0], start={"u[1]": 2, "u[0]": 1}, t=1, output="u[1](1)"
-            )
-        assert_allclose(chart["F"], 3)
+    def test_single_elements_out_of_order_are_refused(self):
+        with self.assertRaisesRegex(hs.JobError, "order of their subscripts"):
+            hs.solve(lambda t, y: [y[1], 0], start={"u[1]": 2, "u[0]": 1}, t=1, output="u[1](1)")
 
     def test_a_list_that_may_be_meant_as_a_sweep(self):
         def toggle(y, t):

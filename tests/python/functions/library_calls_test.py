@@ -32,7 +32,7 @@ class Case(unittest.TestCase):
 
     def check(self, function, ks=(0.6, 0.9), start=START):
         true = [integrate(function, k, start) for k in ks]
-        assert_allclose(solve(function, start, k=ks)["F"], true, 1e-5, 1e-5)
+        assert_allclose(solve(function, start, k=ks, output="y(end) + 0*k")["F"], true, 1e-5, 1e-5)
 
     def check_all(self, idioms):
         for name, function in idioms.items():

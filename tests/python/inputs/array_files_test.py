@@ -371,16 +371,16 @@ class LabelOrder(Case):
             for order in [0, 1, 2, 3], [0, 2, 1, 3]:
                 table = self.write(pandas.Series(W, [names[k] for k in order], name="w").to_csv())
                 for vector in table, {"file": table, "column": "w"}:
-                    with warnings.catch_warnings(record=True, action="always") as caught:
+                    if order[1] == 1:
                         self.read(entry, w=vector)
-                    messages = [str(x.message) for x in caught if x.category is hs.JobWarning]
-                    self.assertEqual(len(messages), order[1] == 2)
-                    self.assertTrue(
-                        all("let.A and let.w have the same labels" in x for x in messages)
-                    )
+                        continue
+                    with self.assertRaisesRegex(
+                        hs.JobError, "let.A and let.w have the same labels"
+                    ):
+                        self.read(entry, w=vector)
 
     def test_a_graph_and_a_series(self):
-        with self.assertWarnsRegex(hs.JobWarning, "let.A and let.w"):
+        with self.assertRaisesRegex(hs.JobError, "let.A and let.w"):
             self.read(networkx.path_graph("abcd"), w=pandas.Series(W, list("badc")))
 
 
@@ -460,20 +460,23 @@ class Pool(Case):
 class NodeOrder(Case):
     def test_unsorted_numbers(self):
         for edges in [(1, 2), (0, 1)], ["12", "01"]:
-            with self.assertWarnsRegex(hs.JobWarning, "ascending order: subscript 0 means node 1"):
-                self.check(networkx.Graph(edges), [[0, 1, 1], [1, 0, 0], [1, 0, 0]])
+            graph = networkx.Graph(edges)
+            with self.assertRaisesRegex(hs.JobError, "subscript 0 may mean node 0 or node 1"):
+                self.read(graph)
+            self.check(networkx.to_scipy_sparse_array(graph), [[0, 1, 1], [1, 0, 0], [1, 0, 0]])
+            ascending = networkx.to_scipy_sparse_array(graph, sorted(graph, key=float))
+            self.check(ascending, [[0, 1, 0], [1, 0, 1], [0, 1, 0]])
         for nodes in [1, 5], ["9", "10"], "ba":
             self.check(networkx.path_graph(nodes), [[0, 1], [1, 0]])
 
-    def test_an_ensemble_gets_one_warning(self):
+    def test_an_ensemble_is_compared_too(self):
         for orders, message in (
             (["abcd", "bacd", "cabd"], r"points.A\[0\] and points.A\[1\] .* different orders"),
             ([[1, 0, 2, 3]] * 3, r"points.A\[0\] are not in ascending order"),
         ):
             graphs = list(map(networkx.path_graph, orders))
-            with self.assertWarnsRegex(hs.JobWarning, message) as caught:
+            with self.assertRaisesRegex(hs.JobError, message):
                 hs.solve(EQUATION, points={"A": graphs}, g=1, **LINEAR)
-            self.assertEqual(len(caught.warnings), 1)
 
 
 if __name__ == "__main__":

@@ -340,7 +340,7 @@ class Specification(Case):
                 with self.subTest(rate):
                     job = self.read_rate(rate)
                     self.check(job, "x(1)", 1)
-                    self.check(job, "x(1)", [1, 1], k=[1, 2])
+                    self.check(job, "x(1) + 0*k", [1, 1], k=[1, 2])
 
     def test_nan_or_infinity_fails_where_it_is_selected(self):
         for value in NAN, INFINITY:

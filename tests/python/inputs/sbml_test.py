@@ -207,8 +207,10 @@ class Events(Models):
     def test_a_keyword_does_not_remove_events_silently(self):
         self.begin(x=1)
         self.add_event("time > 1", x="3*x")
-        with self.assertWarnsRegex(hs.JobWarning, "removes E0"):
-            self.assertEqual(self.find_final("x", events={"dose": {"at": 1, "set": {"x": 5}}}), 5)
+        dose = {"dose": {"at": 1, "set": {"x": 5}}}
+        with self.assertRaisesRegex(hs.JobError, "omits E0"):
+            self.find_final("x", events=dose)
+        self.assertEqual(self.find_final("x", events=dose | {"E0": None}), 5)
         with warnings.catch_warnings():
             warnings.simplefilter("error")
             self.assertEqual(self.find_final("x", events={"E0": {"at": 1, "set": {"x": 5}}}), 5)

@@ -388,7 +388,7 @@ class Files(Case):
 class LabelOrder(Case):
     AGES, SHUFFLED = ("young", "adult", "old"), ("young", "old", "adult")
 
-    def test_different_orders_cause_a_warning(self):
+    def test_different_orders_are_refused(self):
         series = pandas.Series(RATES, self.SHUFFLED)
         for first, keywords in (
             ("let.A", {"let": {"A": pandas.DataFrame(A, self.AGES, self.AGES), "c": series}}),
@@ -403,12 +403,15 @@ class LabelOrder(Case):
                 {"let": {"c": pandas.Series(RATES, [0, 2, 1])}, "start": {"x": pandas.Series(X0)}},
             ),
         ):
-            with self.assertWarnsRegex(hs.JobWarning, f"{first} and .* orders: position 1"):
-                self.check(solve(**keywords), X0 * np.exp(-RATES))
+            with self.assertRaisesRegex(hs.JobError, f"{first} and .* orders: position 1"):
+                solve(**keywords)
+        start = pandas.Series(X0, self.AGES)
+        for c, rates in (series.loc[start.index], RATES[[0, 2, 1]]), (series.to_numpy(), RATES):
+            self.check(solve(let={"c": c}, start={"x": start}), X0 * np.exp(-rates))
 
     def test_the_columns_of_an_entry_of_points(self):
         points = {"w": pandas.DataFrame(A, columns=self.AGES)}
-        with self.assertWarnsRegex(hs.JobWarning, "start.x and points.w"):
+        with self.assertRaisesRegex(hs.JobError, "start.x and points.w"):
             solve("x[j]' = w[j]", points=points, start={"x": pandas.Series(X0, self.SHUFFLED)})
 
     def test_equal_orders_and_other_labels_are_quiet(self):

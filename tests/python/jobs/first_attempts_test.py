@@ -128,7 +128,7 @@ class Functions(Attempts):
         start, keys = {"b": 0, "a": 1}, {"t": 1, "output": "b(1)"}
         for f in unpacks, indexes:
             found = self.find_advice(
-                hs.JobWarning, "start in the order (.*)", f, start=start, **keys
+                hs.JobError, "start in the order (.*), or", f, start=start, **keys
             )
             ordered = {name: start[name] for name in found[1].split(", ")}
             self.assert_gives(1 - np.exp(-1), f, start=ordered, **keys)

@@ -55,7 +55,7 @@ class Columns(WithoutWarnings):
 
     def test_a_total_in_a_data_frame(self):
         frame = pd.DataFrame({"c": [1, 2, 3]}, ["a", "b", "Total"])
-        with self.assertWarnsRegex(hs.JobWarning, 'labelled "Total"'):
+        with self.assertRaisesRegex(hs.JobError, 'labelled "Total"'):
             hs.solve("x' = c", points=frame, **RAMP)
 
 

@@ -112,7 +112,6 @@ class Definitions(Jobs):
             (["x' = y", "y = -x", "y = 1"], {}, "defined twice"),
             (["x' = y", "y = u", "u = cos(t)*x"], {"start": None, "output": "mu"}, "lack a prime"),
             (["x' = y", "y = cos(t) - x"], {"start": "periodic"}, "lack a prime"),
-            (["x' = -V'(x)", "V(x) = x^2"], {}, "cannot differentiate"),
             (["x' = -dV/dx", "V = x^2"], {}, "cannot differentiate"),
             (["dxdt = -x"], {}, "write x' ="),
             (["D(x) = -x"], {}, "primes, as in x' ="),
@@ -201,7 +200,11 @@ class Functions(Jobs):
             ({"k": 2, "f(k)": "k/D", "D": "1 + k"}, 'argument k does not reach "D"'),
         ]:
             for job in pair, make(pair, points={"a": [1, 2]}, start={"x": "a", "y": 2}):
-                with self.subTest(let=let), self.assertWarnsRegex(hs.JobWarning, pattern):
+                if "reach" in pattern:
+                    expected = self.assertRaisesRegex(hs.JobError, pattern)
+                else:
+                    expected = self.assertWarnsRegex(hs.JobWarning, pattern)
+                with self.subTest(let=let), expected:
                     hs.solve(make(job, let=let), threads=1)
         for let in (
             {"f(u)": "u/D", "D": "1 + x^2"},

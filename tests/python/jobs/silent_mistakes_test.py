@@ -2,7 +2,6 @@
 
 import copy
 import inspect
-import json
 import pickle
 import tempfile
 import unittest
@@ -27,7 +26,7 @@ def solve(**keywords):
 
 
 class Brackets(unittest.TestCase):
-    def test_an_integer_remains_a_time_but_causes_one_warning(self):
+    def test_an_integer_is_refused(self):
         for job in [
             SPRING,
             SPRING | {"output": "z[7] + 0*z'[8]", "t": [0, 1, 2, 10]},
@@ -38,29 +37,25 @@ class Brackets(unittest.TestCase):
             TRACED,
             TRACED | {"t": 10},
         ]:
-            with self.subTest(job):
-                value, (warning,) = solve(**{"t": T, "output": "z[7]"} | job)
-                assert_allclose(value, np.cos(7))
-                self.assertIn("write z(t[7]) for", warning)
+            with self.subTest(job), self.assertRaisesRegex(hs.JobError, r"z\(7\) for"):
+                solve(**{"t": T, "output": "z[7]"} | job)
 
     def test_derivatives_and_definitions(self):
         for name in "z'", "E":
-            _, (warning,) = solve(**SPRING, t=T, let={"E": "z^2"}, output=f"{name}[157]")
-            self.assertIn(f"{name}(t[157])", warning)
+            with self.assertRaisesRegex(hs.JobError, rf"{name}\(t\[157\]\)"):
+                solve(**SPRING, t=T, let={"E": "z^2"}, output=f"{name}[157]")
 
-    def test_unambiguous_outputs_cause_none(self):
+    def test_unambiguous_outputs_are_accepted(self):
         for output in "z(7)", "z[7.0]", "z[pi]", "z[t[140]]", "z(t[7])", "z[0]", "max(z[t])":
             for job in SPRING, TRACED:
                 self.assertEqual(solve(**job, t=T, output=output)[1], [], output)
         for t in 10, np.arange(11):
             self.assertEqual(solve(**SPRING, t=t, output="z[10]")[1], [])
 
-    def test_check_and_submit_warn(self):
+    def test_submit_refuses_it_too(self):
         job = SPRING | {"t": T.tolist(), "output": "1 + z[157]"}
         with LocalPool() as pool:
-            (pool.folder / "job.json").write_text(json.dumps(job))
-            self.assertIn("z(t[157])", pool.run("check", "job.json", "--json"))
-            self.assertWarnsRegex(hs.JobWarning, r"t\[157\]", pool.connect().submit, job)
+            self.assertRaisesRegex(hs.JobError, r"t\[157\]", pool.connect().submit, job)
 
 
 class DataOfPlans(unittest.TestCase):

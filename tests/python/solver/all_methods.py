@@ -58,7 +58,7 @@ def report_finished_calls():
 
 def solve(*arguments, **keywords):
     """As hs.solve, but on one thread unless the call says otherwise."""
-    chart, done = work.count(hs.solve, *arguments, **{"threads": 1} | keywords)
+    chart, done = work.count(work.solve, *arguments, **{"threads": 1} | keywords)
     steps = sum(x.steps for x in done.values())
     if IS_COMPARING and steps <= STEPS_MAX * chart.status.size and is_small(chart.job):
         with warnings.catch_warnings(action="ignore"):
@@ -275,7 +275,7 @@ class Comparison:
                 | {"output": "end"}
                 | {"solver": solver, "max_steps": STEPS_LIMIT}
             )
-            curve = hs.plan(plain).curve(t=[time], wrt=[parameter], **point)
+            curve = hs.plan(plain | work.DERIVED).curve(t=[time], wrt=[parameter], **point)
             finished["wrt"] += 1
             for name, x in zip(outputs, variables, strict=True):
                 found, true = curve.jacobian[x].ravel(), slopes[name][0].ravel()

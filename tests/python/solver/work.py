@@ -15,6 +15,7 @@ SOLVERS = {
     "stochastic Runge-Kutta steps for single runs": "single runs",
     "stochastic Runge-Kutta steps of two sizes": "many paths",
 }
+DERIVED = {"// derived from another job": True}  # such a job is never ambiguous
 
 
 @dataclasses.dataclass
@@ -32,8 +33,18 @@ def count(function, /, *arguments, **keywords):
     return result, collections.defaultdict(Work, work)
 
 
+def solve(*arguments, **keywords):
+    """As hs.solve, but an axis may have no effect, because a family of jobs shares one grid."""
+    try:
+        return hs.solve(*arguments, **keywords)
+    except hs.JobError as error:
+        if not (error.path.startswith("grid.") and arguments and isinstance(arguments[0], dict)):
+            raise
+    return hs.solve(arguments[0] | DERIVED, **keywords)
+
+
 def solve_and_count(*arguments, **keywords):
-    return count(hs.solve, *arguments, **keywords | {"threads": 1})
+    return count(solve, *arguments, **keywords | {"threads": 1})
 
 
 def list_finishers(work):

@@ -92,8 +92,6 @@ static void test_every_key_survives_text_and_document(void **state)
     assert_int_equal(job_output_values(job, 2), 1);
     for (size_t i = 0; i < job->output_count; i++)
         assert_int_equal(job->outputs[i].is_series, i == 0);
-    assert_false(job_uses_axis(job, 1));
-    assert_true(job_uses_axis(job, 2));
     assert_round_trips(job);
     job_destroy(job);
     buf_fini(&text);

@@ -243,7 +243,8 @@ static int evaluate_sum(struct builder *b, struct sum *s)
     const struct expr_value zero = value_real(node_constant(&b->m->graph, 0));
     s->coefficient = find_coefficient(a, s->term);
     const char *coefficient = s->coefficient.len > 0 ? s->coefficient.at : NULL;
-    if (s->op == NODE_ADD && product_parse_sum(b, s->term, s->index, coefficient, &s->value)) {
+    if (s->op == NODE_ADD && b->argument == NULL &&
+        product_parse_sum(b, s->term, s->index, coefficient, &s->value)) {
         s->length = b->length;
         return 0;
     }
@@ -307,6 +308,8 @@ int sum_parse(struct builder *b, struct expr_word w, struct expr_value *out)
         return err_hint(b->parser.err, "write sum(x[k], k), and declare k in \"index\"");
     }
     struct sum *s = create_sum(b->arrays, w, open, index);
+    if (b->argument != NULL) /* the term may use it, so no earlier value applies */
+        s->length = s->term_count = 0;
     const int status = s->length > 0 ? 0 : evaluate_sum(b, s);
     if (status == 0) {
         *find_latest(b->arrays, open) = *s;

@@ -23,7 +23,10 @@ def solve(job, output, **keys):
 
 
 def when(condition, **resets):
-    return {"E": {"when": condition} | ({"set": resets} if resets else {"stop": True})}
+    return {
+        "E": {"when": condition}
+        | ({"set": resets} if resets else {"stop": True, "at_start": "stop"})
+    }
 
 
 def bounce(condition):

@@ -144,7 +144,9 @@ class MeanField(unittest.TestCase):
         self.check(np.log(2) / G, events={"e": {"when": "m < 0.5", "stop": True}}, output="end")
 
     def test_a_stop_that_holds_initially(self):
-        self.check(0, events={"e": {"when": "m > 0.5", "stop": True}}, output="end")
+        self.check(
+            0, events={"e": {"when": "m > 0.5", "stop": True, "at_start": "stop"}}, output="end"
+        )
 
     def test_a_condition_that_starts_at_zero(self):
         for when, count in ("x[0] < 1.5", 1), ("x[0] > 1.5", 0):

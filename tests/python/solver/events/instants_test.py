@@ -135,9 +135,9 @@ class TimedEvents(Case):
         for timing, count, last in [
             ({"every": "tau", "count": 4}, 4, 4 * TAU),
             ({"every": "tau", "from": 0, "count": 4}, 4, 3 * TAU),
-            ({"every": "tau", "from": "-1.25*tau"}, 10, 9.75 * TAU),
+            ({"every": "tau", "from": "-1.25*tau", "earlier": "skip"}, 10, 9.75 * TAU),
             ({"at": "tau"}, 1, TAU),
-            ({"at": [1000, 10.1, "tau", -1, 0]}, 3, np.maximum(TAU, 10.1)),
+            ({"at": [1000, 10.1, "tau", -1, 0], "earlier": "skip"}, 3, np.maximum(TAU, 10.1)),
         ]:
             self.assert_right(dose("count(dose)", timing), count, str(timing))
             self.assert_right(dose("last(dose)", timing), last, str(timing))
@@ -148,16 +148,17 @@ class TimedEvents(Case):
             all_methods.solve(equations, start={"c": 0}, t=t, events=events, **keys)
 
         for timing, t, keys, text in [
-            ({"at": [3, 0, 0.5]}, [1, 2, 4], {}, '"dose" .* t = 0, .* time 1,.* begin "t" at 0$'),
+            ({"at": [3, 0, 0.5]}, [1, 2, 4], {}, '"dose" .* t = 0, .* time 1\n.* "t" at 0'),
             ({"every": 12, "from": 0}, [25, 30, 35], {}, "t = 0, .* initial time 25"),
-            ({"at": "T"}, [1, 2, 4], {"T": [3, 0.5]}, "t = 0.5 for T = 0.5,"),
-            ({"at": 1}, ["T", 3, 4], {"T": [0, 2]}, "t = 1 for T = 2,"),
             ({"at": 5}, [4, 2, 1], {}, "t = 5, .* initial time 4"),
             ({"at": 0}, [1, 2, 4], {"equations": lambda y, t: -y}, "t = 0,"),
             ({"at": -1}, [0, 1, 2], {"equations": "c' = -c(t - 2)"}, "t = -1,"),
         ]:
-            with self.subTest(timing), self.assertWarnsRegex(hs.JobWarning, text):
+            with self.subTest(timing), self.assertRaisesRegex(hs.JobError, text):
                 run(timing, t, **keys)
+        for at, t in ("T", [1, 2, 4]), (1, ["2.5 - T", 3, 4]):
+            with self.assertWarnsRegex(hs.PointsWarning, "1 of 2 .* initial time at T = 0.5"):
+                run({"at": at}, t, T=[2, 0.5])
         self.enterContext(warnings.catch_warnings(action="error"))
         for timing in {"every": 12}, {"at": [1, 9]}, {"every": 1, "from": "0.7 + 0.2 + 0.1"}:
             run(timing, [1, 2, 4])
@@ -171,7 +172,7 @@ class TimedEvents(Case):
         self.assert_right(dose("c(end)", {"every": "tau"}, [0, "-2*tau"]), (1 / DECAY + 1) / DECAY)
 
     def test_a_stop(self):
-        self.assert_right(dose("end", {"at": [-1, "tau"], "stop": True}), TAU)
+        self.assert_right(dose("end", {"at": [-1, "tau"], "stop": True, "earlier": "skip"}), TAU)
 
     def test_the_derivative_by_their_time(self):
         late = 0.1 * np.exp(-6)

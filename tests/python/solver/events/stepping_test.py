@@ -97,7 +97,7 @@ class SimultaneousEvents(Case):
             ({"when": "t > 0", "set": {"x": "x + 10"}}, "x(end)", 16),
             ({"when": "t >= 0", "set": {"x": "x + 10"}}, "x(end)", 6),
             ({"when": "t >= 0", "stop": True}, "end", 0),
-            ({"at": [-1, 2.5], "stop": True}, "x(end)", 2.5),
+            ({"at": [-1, 2.5], "stop": True, "earlier": "skip"}, "x(end)", 2.5),
             ({"when": "1 <= t <= 2 or 2 <= t < 3 or t > 5", "set": {"x": 0}}, "count(e)", 2),
             ({"when": "mod(t, 2) > 1 and t > 2", "set": {"x": "2*x"}}, "x(end)", 17),
             ({"when": "sqrt(t) > 2", "set": {"x": 0}}, "x(end)", 2),

@@ -96,6 +96,7 @@ class Passages(Statistics):
 
     def test_a_stop_at_the_start(self):
         job = noisy("x' = xi", {"x": "a"}, 1, events=stop(top="x > 1"), grid={"a": [1, 2]})
+        job["events"]["top"]["at_start"] = "stop"
         self.assert_covered(job, {"expect(end)": (0, 1e-9), "expect(max(x))": ([1, 2], 1e-5)})
 
 
@@ -295,7 +296,7 @@ class Schedules(Statistics):
             {"every": 0.1, "from": 0},
             {"every": 0.1, "count": 7},
             {"every": 0.01},
-            {"at": [-1, 0.3, 0.3, 0.7, 1]},
+            {"at": [-1, 0.3, 0.3, 0.7, 1], "earlier": "skip"},
             {"when": "t > 0"},
             {"when": "sin(40*t) > 0.9999"},
         ]:

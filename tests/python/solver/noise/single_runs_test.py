@@ -106,9 +106,8 @@ class Choice(unittest.TestCase):
 
     def test_equal_rows_of_points(self):
         job = RELAXATION | {"equations": "x' = a - x + xi", "output": "sample(x(10))"}
-        chart, said = solve_and_warn(job, points={"a": [1, 2, 1]})
-        self.assertEqual(chart["F"][0], chart["F"][2])
-        self.assertIn("will give the same samples", said)
+        with self.assertRaisesRegex(hs.JobError, "equal samples"):
+            solve(job, points={"a": [1, 2, 1]})
         chart, said = solve_and_warn(job, points={"a": [1, 2, 1], "k": [0, 1, 2]}, noise=SEEDED)
         self.assertNotEqual(chart["F"][0], chart["F"][2])
         self.assertEqual(said, "")
@@ -435,7 +434,7 @@ class Errors(unittest.TestCase):
 
     def test_points_without_noise(self):
         job = RELAXATION | {"equations": "x' = -x + s*xi", "start": {"x": 1}, "s": [0, 1, 0]}
-        chart = solve(job, output="sample(x(1), 2)")
+        chart = solve(job, output="sample(x(1), 2)", noise={"white": "xi", "seed": 0})
         assert_allclose(chart["F"][::2], np.exp(-1), 1e-6)
         self.assertNotEqual(*chart["F"][1])
 

@@ -122,7 +122,8 @@ class Integrals(Case):
 
     def test_a_window_beyond_the_span(self):
         for output in "integral(x, t < 24)", "duration(x > 0.5, t > -1)":
-            self.assertIn("exceeds the time span", solve(DECAY, output)[1])
+            with self.assertRaisesRegex(hs.JobError, "exceeds the time span"):
+                solve(DECAY, output)
         self.assertEqual(solve(DECAY, "integral(x, 0 < t < 9) + rms(x, t < 24)")[1], "")
 
     def test_a_window_outside_the_span(self):
@@ -133,16 +134,16 @@ class Integrals(Case):
             ("t < -T", {"t": [0, -3]}),
         ):
             warnings = solve(DECAY, f"integral(x, {window})", T=[1, 24], **keys)[1]
-            self.assertIn("lies outside the time span for T = 24", warnings)
+            self.assertRegex(warnings, "3 of 6 points failed: .* time span at k = 0.5, T = 24")
 
     def test_a_swept_window_beyond_the_span(self):
         window = "integral(x, t < T)"
         for output, keys, text in (
-            (window, {"T": [6, 24, 12]}, "span for T = 24, so only the times from 0 to 9"),
-            (window, {"grid": {"T": {"from": 12, "to": 3, "count": 4}}}, "for T = 12,"),
-            ("duration(x > 0.5, t < 6/k)", {}, '"duration" exceeds the time span for k = 0.5,'),
-            ("integral(x, t < 5)", {"t": "4*k"}, "for k = 0.5, so only the times from 0 to 2"),
-            ("integral(x, t > -T)", {"t": [0, -3], "T": [2, 4]}, "for T = 4,"),
+            (window, {"T": [6, 24, 12]}, "6 of 9 points"),
+            (window, {"grid": {"T": {"from": 12, "to": 3, "count": 4}}}, "3 of 12 points"),
+            ("duration(x > 0.5, t < 6/k)", {}, "1 of 3 points"),
+            ("integral(x, t < 5)", {"t": "4*k"}, "span at k = 0.5;"),
+            ("integral(x, t > -T)", {"t": [0, -3], "T": [2, 4]}, "T = 4;"),
             (window, {"t": "S", "points": {"T": [1] * 99 + [3], "S": [2] * 100}}, "T = 3, S = 2"),
         ):
             self.assertIn(text, solve(DECAY, output, **keys)[1])
@@ -175,7 +176,7 @@ class Integrals(Case):
             self.check_infinite(job, f"duration({condition})", "duration(x > 1e-9)")
         self.check(tank, "duration(x > 1e-9)", (1 - 1e-9) * 4 / 3)
         self.check(tank, "duration(x > 0, t < 1) + duration(x > 0 and t < 1)", 2)
-        self.check(tank, {"F": "mean(x > 0)", "G": "duration(x > 0)"}, 0.35)
+        self.check(tank, {"F": "mean(step(x))", "G": "duration(x > 0)"}, 0.35)
         self.check(full, "duration(x < 1)", 1)
         self.check(drained, "duration(x > 0)", 1)
         self.check(friction, "duration(x' == 0)", 20 - 2 * pi)
@@ -482,13 +483,11 @@ class Names(Case):
         self.refuse(DECAY, {"A": "max(x - A)"}, '"A" uses "A"')
         self.refuse(DECAY, ["y"], 'unknown name "y"')
 
-    def test_other_names_take_precedence(self):
+    def test_an_output_that_hides_another_name_is_refused(self):
         job = DECAY | {"let": {"h": 3}}
-        for name, true in ("h", 3), ("end", 9), ("e", np.e):
-            self.check(job, {name: "x(1)", "F": f"2*{name}"}, 2 * true)
-            self.assertIn(
-                f'not the output "{name}"', solve(job, {name: "x(1)", "F": f"2*{name}"})[1]
-            )
+        for name in "h", "end", "e":
+            with self.assertRaisesRegex(hs.JobError, f"rename this output to {name}_out"):
+                solve(job, {name: "x(1)", "F": f"2*{name}"})
         self.assertNotIn("rename", solve(job, {"h": "h", "x": "x", "F": "max(h*x)"})[1])
         self.assertEqual(solve(DECAY, {"x": "max(x)", "F": "x(1) + max(x')"})[1], "")
 

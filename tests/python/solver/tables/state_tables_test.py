@@ -445,38 +445,37 @@ class Advice(Case):
         timed = pd.read_csv(path).rename(columns={"T": "time"})
         for table in path, pd.read_csv(path):
             self.assertEqual(self.solve("x' = 0", "W(2)", W=table, start={"x": 2}, t=1)["F"], 5)
-        for call, table, is_warned in (
-            ("W(x)", path, False),
-            ("W(x)", timed, True),
-            ("W(t + 1)", timed, False),
-        ):
-            self.solve(f"x' = {call}/9", "x(1)", W=table, start={"x": 2}, t=1)
-            self.assertRegex(self.warnings, "second column" if is_warned else "^$")
+        keys = {"start": {"x": 2}, "t": 1}
+        for call, table in ("W(x)", path), ("W(x)", (timed.h, timed.time)), ("W(t + 1)", timed):
+            self.solve(f"x' = {call}/9", "x(1)", W=table, **keys)
+            self.assertEqual(self.warnings, "")
+        with self.assertRaisesRegex(hs.JobError, r"second.*\n.*W=\(arguments, values\)"):
+            self.solve("x' = W(x)/9", "x(1)", W=timed, **keys)
 
     def test_a_table_of_a_variable_that_is_read_at_a_time(self):
         job = {"data": {"D": linear([0, 300], [0, 30])}, "start": {"v": 250}, "t": 60}
-        bare = r"^D without an argument means D\(t\).* write D\(v\),"
+        bare = r"D has no argument.*\n.* write D\(v\),"
         for output, keys, pattern in (
             ("max(D)", {}, bare),
-            ("max(D')", {}, r"^D' without an argument.* D'\(v\) for its slope, D'\(v\)\*v' for"),
+            ("max(D')", {}, r"D' has no argument.*\n.* D'\(v\) for its slope, D'\(v\)\*v' for"),
             ("max(P)", {"let": {"P": "v*D"}}, bare),
             ("end", {"events": {"e": {"when": "D > 2", "stop": True}}}, bare),
-            ("D(end)", {}, r"^D\(end\) .* write D\(v\(end\)\)$"),
+            ("D(end)", {}, r"write D\(v\(end\)\);"),
             ("D(argmax(v))", {}, r"write D\(v\(argmax\(v\)\)\)"),
             ("v(60)*D(60)", {}, r"write D\(v\(60\)\).*let"),
-            ("v(60)*c", {"let": {"c": "D(60)"}}, "^$"),
-            ("max(D(v))/D(250) + D(v(end)) + max(D(t))", {}, "^$"),
         ):
-            self.solve("v' = -D(v)", output, **job, **keys)
-            self.assertRegex(self.warnings, pattern)
+            with self.assertRaisesRegex(hs.JobError, pattern):
+                self.solve("v' = -D(v)", output, **job, **keys)
+        self.solve("v' = -D(v)", "v(60)*c", **job, let={"c": "D(60)"})
+        self.solve("v' = -D(v)", "max(D(v))/D(250) + D(v(end)) + max(D(t))", **job)
         for equations, keys, pattern in (
             (["V' = D", "v' = -D(v)"], {"start": {"V": 0, "v": 250}}, bare),
             ("v' = -D(v(t - 1))", {}, r"write D\(v\(t - 1\)\),"),
             ("v[j]' = -D(v[j])", {"index": {"j": 2}}, r"write D\(v\[j\]\),"),
-            ("v' = -D(t + 1) - D", {}, "^$"),
         ):
-            self.check(self.solve(equations, "max(D)", **job | keys), 6)
-            self.assertRegex(self.warnings, pattern)
+            with self.assertRaisesRegex(hs.JobError, pattern):
+                self.solve(equations, "max(D)", **job | keys)
+        self.check(self.solve("v' = -D(t + 1) - D", "max(D)", **job), 6)
 
     def test_the_keyword_outside(self):
         with self.assertRaisesRegex(hs.JobError, r'W=\{.*"outside"'):

@@ -208,7 +208,7 @@ static void test_refusals(void **state)
          "only these can be given values: x"},
         {"x'' = 1; start dx: 0", "start", 0, "is not a variable",
          "only these can be given values: x x'"},
-        {"x' = 1; start x: 2*x", "start", 3, "must not depend on the variables", "parameters"},
+        {"x' = 1; start x: 2*x", "start", 0, "circular", "parameters"},
         {"x' = x^2; periodic:", "start", 0, "requires a linear system", "transient"},
         {"x' = 1; to: t", "to", 1, "a time must not depend on time", "parameters"},
         {"x' = cos(t)*x; period: 3", "period", 0, "the stated period is wrong", "remove"},

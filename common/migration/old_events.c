@@ -1,0 +1,98 @@
+/* See old_events.h. */
+#include "common/migration/old_events.h"
+
+#include "common/job/system.h"
+#include "common/job/parameter_table.h"
+#include "common/model/analysis/preconditions.h"
+#include "common/model/search.h"
+#include <math.h>
+
+static void enclose_values(const struct job_values *v, double *centre, double *radius)
+{
+    const double ends[] = {v->from, v->to}, *value = v->listed ? v->values : ends;
+    double least = value[0], greatest = value[0];
+    for (size_t k = 1; k < v->count && (v->listed || k < 2); k++) {
+        least = fmin(least, value[k]);
+        greatest = fmax(greatest, value[k]);
+    }
+    *centre = least / 2 + greatest / 2;
+    *radius = fmax(greatest - *centre, *centre - least);
+}
+
+static bool may_average_sticking(const struct job *job)
+{
+    const struct model *m =
+        job->model->search != NULL ? job->model->search->stage[SEARCH_RESULTS] : job->model;
+    bool has_condition = false, has_jump = false;
+    for (size_t i = 0; i < m->observable_count; i++)
+        has_condition |= m->observable[i].is_duration;
+    if (!has_condition || !job_system_uses(job, "mean"))
+        return false;
+    size_t count;
+    node_id *flow = search_list_flow(m, 0, &count);
+    bool *is_used = node_reachable(&m->graph, flow, m->state_count);
+    for (size_t n = 0; n < m->graph.count; n++)
+        has_jump |= is_used[n] && node_op_jumps(m->graph.node[n].op) &&
+                    (m->graph.node[n].uses & USES_STATE) != 0;
+    mem_free(is_used);
+    mem_free(flow);
+    return has_jump;
+}
+
+/* A table of points may not be loaded, so its columns count as unknown. A lean job without a model
+ * is never solved. */
+bool old_events_may_differ(const struct job *job)
+{
+    const struct job *base = parameter_table_base(job);
+    if (base->model == NULL)
+        return false;
+    const size_t count = base->axis_count;
+    double *centre = mem_alloc(2 * count + 1, sizeof *centre), *radius = centre + count;
+    for (size_t j = 0; j < count; j++) {
+        enclose_values(&base->axis[j].values, &centre[j], &radius[j]);
+        if (parameter_table_find(job->points, base->axis[j].name) >= 0)
+            radius[j] = INFINITY;
+    }
+    const bool may_differ = preconditions_may_fail(base->model, centre, radius);
+    mem_free(centre);
+    return may_differ || may_average_sticking(base);
+}
+
+static struct json_out *state_event(const struct json *event)
+{
+    struct json_out *out = json_copy(event);
+    const struct json *stop = json_get(event, "stop");
+    if (stop != NULL && json_bool(stop) && json_get(event, "when") && !json_get(event, "at_start"))
+        json_put_string(out, "at_start", "stop");
+    if ((json_get(event, "at") || json_get(event, "from")) && !json_get(event, "earlier"))
+        json_put_string(out, "earlier", "skip");
+    return out;
+}
+
+struct json *old_events_state_meaning(const struct json *root)
+{
+    const struct json *events = json_get(root, "events");
+    if (events == NULL || json_type(events) != JSON_OBJECT)
+        return NULL;
+    struct json_out *out = json_object(), *stated = json_put_object(out, "events");
+    for (const struct json *m = json_first(events); m != NULL; m = json_next(m))
+        json_put(stated, json_key(m), state_event(m));
+    for (const struct json *m = json_first(root); m != NULL; m = json_next(m))
+        if (m != events)
+            json_put(out, json_key(m), json_copy(m));
+    struct buf text = {0};
+    struct json *copy = NULL;
+    json_print(out, false, &text);
+    job_parse_json(buf_text(&text), text.len, &copy, NULL);
+    buf_fini(&text);
+    return copy;
+}
+
+bool old_events_are_stated(const struct job *job)
+{
+    const struct job *base = parameter_table_base(job);
+    for (size_t i = 0; i < base->event_count; i++)
+        if (base->events[i].at_start != NULL || base->events[i].skips_earlier)
+            return true;
+    return false;
+}

@@ -1,0 +1,19 @@
+#ifndef COMMON_MIGRATION_OLD_EVENTS_H
+#define COMMON_MIGRATION_OLD_EVENTS_H
+
+#include "common/job/job.h"
+#include "common/json/json.h"
+
+/* In format 1, a stop that held at the start ended the integration, an event before the initial
+ * time was omitted, and a window was cut to the time span. Today such points fail. The mean of a
+ * condition that stuck on its threshold had a finite error. */
+
+/* Whether that may happen to a point of the job's grid. */
+bool old_events_may_differ(const struct job *job);
+
+/* Returns an owned copy of a job that states the old meaning of each event, or NULL. */
+struct json *old_events_state_meaning(const struct json *root);
+/* Whether an event of the job states it. */
+bool old_events_are_stated(const struct job *job);
+
+#endif

@@ -1,0 +1,22 @@
+#ifndef COMMON_SOLVER_PLAN_PRECONDITION_CHECK_H
+#define COMMON_SOLVER_PLAN_PRECONDITION_CHECK_H
+
+#include "common/solver/method/method.h"
+
+/* Keeps the points that violate a precondition (model/analysis/preconditions.h) from the methods.
+ * Immutable after its initialisation, so threads may share it. */
+
+struct precondition_check {
+    struct model *model; /* NULL if no point can violate any */
+    struct evaluator *evaluator;
+};
+
+void precondition_check_init(struct precondition_check *c, const struct model_problem *problem);
+void precondition_check_fini(struct precondition_check *c);
+
+/* Fails these points, and solves the others with the method, as its `solve` would. */
+int precondition_check_solve(const struct precondition_check *c, const struct method *method,
+                             void *workspace, struct point_table *points,
+                             const struct progress *progress);
+
+#endif
