@@ -432,6 +432,17 @@ class Truth(Screen):
         self.addCleanup(self.browser.open, "about:blank")
         self.assertLess(self.browser.run("await hillsweep.ready; return point.getBoundingClientRect().bottom"), 800)
 
+    @on_request
+    def test_the_digits_agree_with_the_error(self):
+        self.explore(DECAY | {"output": {"F": "x(1) + 1.2345678901234567"}}, *TINY, "#point=0.5:0")
+        self.assertEqual(self.table()["F"], ["1.734567890123", "± 10⁻¹²"])
+        job = example("../systems/impact") | {"grid": {"Ω": [3.07, 3.09]}, "output": {"N": "count(impact)"}}
+        self.client("explore", self.write_job(job), "-o", "chaos.html", "--no-open", broker=False)
+        self.browser.open(f"file://{self.path('chaos.html')}#point=3.08", *TINY)
+        self.addCleanup(self.browser.open, "about:blank")
+        count = self.browser.run("return hillsweep.at({Ω: 3.08})")["N"]["value"]
+        self.assertEqual(self.text("values"), f"Ω3.08 N{count:.0f} infinite error")
+
     # ---- a random sequence of actions
 
     def look(self):
@@ -480,7 +491,8 @@ class Truth(Screen):
         for name in job["output"]:
             at = t["t"].index(read_number(table["t"][0])) if t and name == "x" else -1
             value, error = table[name][0], table[name][1].partition(",")[0].replace("exact", "0")
-            bound = 2 * read_number(error) + stored(f"{name}.error").flat[at] + 1e-12 * abs(read_number(value))
+            rounding = 0 if read_number(error) else 1e-12 * abs(read_number(value))  # of an exact value
+            bound = 2 * read_number(error) + stored(f"{name}.error").flat[at] + rounding
             self.assertAlmostEqual(read_number(value), stored(name).flat[at], delta=bound)
 
     def check_bar(self, job):

@@ -2,8 +2,16 @@
 
 /** @param {Solver} solver @param {number} error */
 export function errorText(solver, error) {
-  if (!isFinite(error)) return "error unknown";
+  if (!isFinite(error)) return isNaN(error) ? "error unknown" : "infinite error";
   return error > 0 ? `± ${solver.label(10 ** Math.ceil(Math.log10(error)))}` : "exact";
+}
+
+/** The texts of a value and of its error, which is never less than the last digit. An infinite error hides no digits.
+ * @param {Solver} solver @param {number} value @param {number} error */
+export function valueTexts(solver, value, error) {
+  const LEAST = 1e-13; // relative error that leaves the DIGITS_MAX of client/page/module/points.c
+  const shown = error > 0 ? Math.max(error, 1.001 * LEAST * Math.abs(value)) : error;
+  return [solver.number(value, isFinite(shown) ? shown : 0), errorText(solver, shown)];
 }
 
 /** The shortest text that is read back as the same number.

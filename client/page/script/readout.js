@@ -1,6 +1,6 @@
 import { markOf, MISSING } from "./marks.js";
 import { CRITERION, modeOf, namesOf } from "./mode.js";
-import { errorText, exactText } from "./numbers.js";
+import { exactText, valueTexts } from "./numbers.js";
 
 /** The texts beside the chart. */
 
@@ -39,8 +39,9 @@ export function rowsOf(s, solver) {
       const { value, error, status } = answer.values[output.name];
       if (isNaN(value)) return [output.name, MISSING[markOf(value, status)], ""];
       const isLast = output.length > 1 && !(mode === "series" && modeOf(job, facts, output) === "series");
-      const note = output.criterion === CRITERION.FLAG ? `(${VERDICTS[value + 1]})` : errorText(solver, error);
-      return [output.name, solver.number(value, error), isLast ? `${note}, last value` : note];
+      const [digits, bound] = valueTexts(solver, value, error);
+      const note = output.criterion === CRITERION.FLAG ? `(${VERDICTS[value + 1]})` : bound;
+      return [output.name, digits, isLast ? `${note}, last value` : note];
     }),
   ];
 }
