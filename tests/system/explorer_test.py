@@ -443,6 +443,12 @@ class Truth(Screen):
         count = self.browser.run("return hillsweep.at({Ω: 3.08})")["N"]["value"]
         self.assertEqual(self.text("values"), f"Ω3.08 N{count:.0f} infinite error")
 
+    @on_request
+    def test_a_list_of_powers_is_logarithmic(self):
+        self.explore(DECAY | {"grid": {"a": [0.5], "b": [10, 1, 0.1, 0.01]}})
+        self.browser.run("return hillsweep.show({q1: 1})")
+        self.assertEqual(self.job()["grid"], {"b": {"from": 0.01, "to": 1, "count": 4, "scale": "log"}})
+
     # ---- a random sequence of actions
 
     def look(self):
