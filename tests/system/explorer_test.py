@@ -449,6 +449,15 @@ class Truth(Screen):
         self.browser.run("return hillsweep.show({q1: 1})")
         self.assertEqual(self.job()["grid"], {"b": {"from": 0.01, "to": 1, "count": 4, "scale": "log"}})
 
+    @on_request
+    def test_an_axis_of_whole_numbers_stays_whole(self):
+        """A negative x has no fractional power."""
+        self.explore(DECAY | {"equations": "x' = -1 - a*x^n", "grid": {"n": [1, 3, 5], "a": UNIT}}, *TINY)
+        self.slide("n", "ArrowRight")
+        self.assertEqual([self.job()[key] for key in ("let", "grid")], [{"n": 3}, {"a": UNIT}])
+        self.assertNotIn("failed", [text["text"] for text in self.redraw()])
+        self.check_point(self.job())
+
     # ---- a random sequence of actions
 
     def look(self):

@@ -374,7 +374,7 @@ class Whole:
 
     def test_a_series_is_drawn_at_its_last_time(self: Any) -> None:
         job = example("beats")
-        grid = {**job["grid"], "k": [0, 1, 2]}
+        grid = {**job["grid"], "k": [0, 0.5, 2]}
         self.explore({**job, "grid": grid, "equations": "z'' + 0.03*z' + k*z = cos(Om*t)"})
         self.assertEqual(self.text("wrong"), "")
         self.assertGreater(self.solved()["fine"], 0)
@@ -390,7 +390,7 @@ class Whole:
         self.client("check", self.write_job(job, "shown.json"), broker=False)
 
     def test_the_command_solves_what_is_in_view(self: Any) -> None:
-        self.explore({**example("strutt"), "grid": {"q": {"from": -8, "to": 8, "count": 9}, "a": [0, 1, 5]}})
+        self.explore({**example("strutt"), "grid": {"q": {"from": -8, "to": 8, "count": 9}, "a": [0, 1.5, 5]}})
         self.browser.run("return hillsweep.show({q0: 0.1234567, q1: 2})")
         done = subprocess.run(["sh", "-c", self.browser.run("return hillsweep.command()")], env=self.env,
                               cwd=self.folder, capture_output=True, text=True)

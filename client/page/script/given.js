@@ -16,14 +16,25 @@ async function withConstantsAsAxes(job, describe) {
   return job;
 }
 
-/** The two longest axes stay. The others become constants of `let`, whose sliders have their values.
+/** The two longest axes. A short list of whole numbers, such as exponents or levels, may have no meaning between
+ * them, so it is drawn only if no other axis can be.
+ * @param {Job} job @param {Axis[]} axes */
+function axesToDraw(job, axes) {
+  const FEWEST = 3, MOST = 9; // two values may just be the ends of a range
+  const varying = axes.filter(({ count }) => count > 1).sort((x, y) => y.count - x.count);
+  const continuous = varying.filter(({ name, count, values }) =>
+    !(Array.isArray(job.grid[name]) && FEWEST <= count && count <= MOST && values.every(Number.isInteger)));
+  return (continuous.length ? continuous : varying).slice(0, 2);
+}
+
+/** The axes that are drawn stay. The others become constants of `let`, whose sliders have their values.
  * @param {Job} original @param {Hand} checker @returns {Promise<Given>} */
 export async function prepare(original, checker) {
   const describe = (/** @type {Job} */ job) => checker.call("describe", JSON.stringify(job));
   /** @type {Facts} */
   const { axes, outputs } = await describe(original);
-  const longest = axes.filter(({ count }) => count > 1).sort((x, y) => y.count - x.count).slice(0, 2);
-  const drawn = axes.filter(axis => longest.includes(axis)), others = axes.filter(axis => !longest.includes(axis));
+  const chosen = axesToDraw(original, axes);
+  const drawn = axes.filter(axis => chosen.includes(axis)), others = axes.filter(axis => !chosen.includes(axis));
   const constants = others.map(({ name, count, from, values }) => [name, count > 1 ? values[0] : from]);
   const reduced = {
     format: 2,

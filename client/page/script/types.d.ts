@@ -121,7 +121,7 @@ interface Axis {
   from: number;
   to: number;
   isLog: boolean;
-  /** Empty unless the job has more than two axes. */
+  /** Empty for a range, unless the job has more than two axes. */
   values: number[];
 }
 
