@@ -458,6 +458,20 @@ class Truth(Screen):
         self.assertNotIn("failed", [text["text"] for text in self.redraw()])
         self.check_point(self.job())
 
+    @on_request
+    def test_the_order_of_an_equation_can_change(self):
+        self.explore(DECAY, *TINY)
+        self.write_formula("equations[0]", "x'' = a - b*x")
+        self.click("remedy")
+        self.browser.press("2")
+        self.assertEqual(self.job()["start"], {"x": 0, "x'": 2})
+        self.write_formula("equations[0]", DECAY["equations"])
+        self.assertEqual(self.job()["start"], {"x": 0})
+        self.explore(DECAY | {"equations": "x'' = a - b*x", "start": {"x": 0, "x'": 2}}, *TINY)
+        self.write_formula("equations[0]", DECAY["equations"])
+        self.write_formula("start.x'", "")
+        self.assertEqual(self.job()["start"], {"x": 0})
+
     # ---- a random sequence of actions
 
     def look(self):

@@ -109,7 +109,7 @@ class Page(House):
 
     def write_formula(self, path: str, text: str) -> None:
         """Types it, in the place of what is there."""
-        self.browser.run(f"const f = document.getElementById('{path}'); f.focus(); f.select()")
+        self.browser.run(f"const f = document.getElementById({path!r}); f.focus(); f.select()")
         self.browser.press(*text or ["Backspace"])
         self.solved()
 

@@ -8,6 +8,10 @@ export const numberOf = text => /^\s*[-+]?[\d.]+(e[-+]?\d+)?\s*$/i.test(text) ? 
  * @param {string} text */
 export const isName = text => /^\p{L}[\p{L}\p{M}\p{N}_]*$/u.test(text);
 
+/** The same for a variable or one of its derivatives.
+ * @param {string} text */
+export const isVariable = text => isName(text.replace(/'+$/, ""));
+
 /** @param {Formula["keys"]} keys @param {string} label @param {any} value @returns {Formula[]} */
 function formulaAt(keys, label, value) {
   const path = keys.map(key => typeof key === "number" ? `[${key}]` : `.${key}`).join("").slice(1);
@@ -36,6 +40,7 @@ export function formulasOf(job) {
 }
 
 /** The formulas of a job after edits. An edit "let.NAME" adds that parameter, but only while a formula uses it.
+ * An edit "start.NAME" adds that initial condition, while a formula has the derivative of NAME.
  * @param {Job} given @param {Edits} edits */
 export function editedFormulas(given, edits) {
   const own = formulasOf(given).map(formula => ({ ...formula, text: edits[formula.path] ?? formula.text }));
@@ -43,8 +48,10 @@ export function editedFormulas(given, edits) {
   const texts = [...own.map(({ text }) => text), ...others.map(([, text]) => text)];
   const words = new Set(texts.flatMap(text => text.split(/[^\p{L}\p{M}\p{N}_]+/u)));
   const added = others.flatMap(([path, text]) => {
-    const name = path.replace(/^let\./, "");
-    return name !== path && isName(name) && words.has(name) ? formulaAt(["let", name], name, text) : [];
+    const [key, name = ""] = path.split(".");
+    if (key === "start" && isVariable(name) && texts.some(formula => formula.includes(`${name}'`)))
+      return formulaAt([key, name], `initial ${name}`, text);
+    return key === "let" && isName(name) && words.has(name) ? formulaAt([key, name], name, text) : [];
   });
   return { own, added };
 }
@@ -55,13 +62,14 @@ function replace(part, [key, ...rest], value) {
   return Object.assign(Array.isArray(part) ? [...part] : { ...part }, changed);
 }
 
-/** The job after edits. An empty field leaves an added parameter undefined, and the period to the solver.
+/** The job after edits. An empty field removes an added parameter, an initial condition or the period.
  * @param {Job} given @param {Edits} edits @returns {Job} */
 export function withEdits(given, edits) {
   const { own, added } = editedFormulas(given, edits);
   const changed = [...own.filter(({ path }) => path in edits), ...added.filter(({ text }) => text.trim())];
-  return changed.reduce((job, { path, keys, text }) => {
+  return changed.reduce((job, { keys, text }) => {
     const isNumber = ["let", "start", "period"].includes(String(keys[0])) && isFinite(numberOf(text));
-    return replace(job, keys, path === "period" && !text.trim() ? undefined : isNumber ? Number(text) : text);
+    const isRemoved = ["start", "period"].includes(String(keys[0])) && !text.trim();
+    return replace(job, keys, isRemoved ? undefined : isNumber ? Number(text) : text);
   }, given);
 }
