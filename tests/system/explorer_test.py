@@ -472,6 +472,15 @@ class Truth(Screen):
         self.write_formula("start.x'", "")
         self.assertEqual(self.job()["start"], {"x": 0})
 
+    @on_request
+    def test_a_solution_is_drawn_until_it_stops(self):
+        job = DECAY | {"t": 1e4, "events": {"full": {"when": "x > 1", "stop": True}}, "output": {"F": "end"}}
+        self.explore(job | {"grid": {"a": [0.4, 0.6], "b": [0]}}, *TINY, "#point=0.5")
+        for tail, first in ("1", 0), ("0.5", 1):
+            self.choose(tail, "tail")
+            words = self.browser.run("return document.querySelector('#below canvas').ariaLabel").split()
+            np.testing.assert_allclose([float(words[-3]), float(words[-1])], [first, 2], rtol=0.03)
+
     # ---- a random sequence of actions
 
     def look(self):
