@@ -481,6 +481,11 @@ class Truth(Screen):
             words = self.browser.run("return document.querySelector('#below canvas').ariaLabel").split()
             np.testing.assert_allclose([float(words[-3]), float(words[-1])], [first, 2], rtol=0.03)
 
+    @on_request
+    def test_a_narrow_axis_has_two_labels(self):
+        self.explore(DECAY | {"grid": {"a": [1500, 9500], "b": [1]}, "output": {"F": "x(1)/a"}}, 390, 480)
+        self.assertLessEqual({"4000", "6000"}, {text["text"] for text in self.redraw()})
+
     # ---- a random sequence of actions
 
     def look(self):

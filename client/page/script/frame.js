@@ -62,11 +62,12 @@ export function marginOf(pen, ticks) {
   return Math.ceil(Math.max(0, ...ticks.map(tick => pen.measureText(tick.label).width))) + 10;
 }
 
-/** The ticks of a horizontal axis: fewer if their labels are long.
+/** The ticks of a horizontal axis: fewer if their labels are long, and more if one label would stand alone.
  * @param {Pen} pen @param {Solver} solver @param {Scale} scale @param {number} width */
 export function ticksAcross(pen, solver, scale, width) {
   const SPACING = 90, ticks = solver.ticks(scale, width / SPACING), needed = 1.2 * marginOf(pen, ticks);
-  return needed > SPACING ? solver.ticks(scale, width / needed) : ticks;
+  const isAlone = ticks.filter(tick => tick.label).length < 2, MORE = 5;
+  return solver.ticks(scale, Math.min(width / needed, isAlone ? MORE : width / SPACING));
 }
 
 /** @param {Pen} pen @param {Box} box @param {Tick[]} xs @param {Tick[]} ys @param {string} ink */
