@@ -486,6 +486,14 @@ class Truth(Screen):
         self.explore(DECAY | {"grid": {"a": [1500, 9500], "b": [1]}, "output": {"F": "x(1)/a"}}, 390, 480)
         self.assertLessEqual({"4000", "6000"}, {text["text"] for text in self.redraw()})
 
+    @on_request
+    def test_an_axis_that_only_another_output_reads(self):
+        job = DECAY | {"equations": "x' = a", "let": {"cost": "b*x"}, "output": {"F": "x(1)", "G": "cost(1)"}}
+        self.explore(job, *TINY)
+        self.assertEqual(self.text("notice"), "")
+        self.check_point(self.job())
+        self.check_bar(self.job())
+
     # ---- a random sequence of actions
 
     def look(self):

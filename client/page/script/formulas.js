@@ -12,6 +12,10 @@ export const isName = text => /^\p{L}[\p{L}\p{M}\p{N}_]*$/u.test(text);
  * @param {string} text */
 export const isVariable = text => isName(text.replace(/'+$/, ""));
 
+/** The names and numbers in texts.
+ * @param {string[]} texts */
+export const wordsOf = texts => new Set(texts.flatMap(text => text.match(/[\p{L}\p{M}\p{N}_]+/gu) || []));
+
 /** @param {Formula["keys"]} keys @param {string} label @param {any} value @returns {Formula[]} */
 function formulaAt(keys, label, value) {
   const path = keys.map(key => typeof key === "number" ? `[${key}]` : `.${key}`).join("").slice(1);
@@ -46,7 +50,7 @@ export function editedFormulas(given, edits) {
   const own = formulasOf(given).map(formula => ({ ...formula, text: edits[formula.path] ?? formula.text }));
   const others = Object.entries(edits).filter(([path]) => !own.some(formula => formula.path === path));
   const texts = [...own.map(({ text }) => text), ...others.map(([, text]) => text)];
-  const words = new Set(texts.flatMap(text => text.split(/[^\p{L}\p{M}\p{N}_]+/u)));
+  const words = wordsOf(texts);
   const added = others.flatMap(([path, text]) => {
     const [key, name = ""] = path.split(".");
     if (key === "start" && isVariable(name) && texts.some(formula => formula.includes(`${name}'`)))
