@@ -85,8 +85,7 @@ static void tiles_partition_the_grid(void **state)
         "\"t\": 40, \"output\": {\"F\": \"z(40)\"}, \"tolerance\": 1e-14",
         "\"t\": 1e5, \"output\": {\"F\": \"z(1e5)\"}",
         "\"t\": 1e4, \"output\": {\"F\": \"z(1e4)\"}, \"solver\": \"point\"",
-        "\"t\": 3, \"output\": {\"F\": \"z(1)\", \"G\": \"z(2)\", \"H\": \"z(3)\", \"I\": "
-        "\"z'(3)\"}",
+        "\"t\": 3, \"output\": [\"z(1)\", \"z(2)\", \"z(3)\", \"z'(3)\"]",
     };
     static const size_t sides[] = {1, 2, 31, 100, 511, 512, 513, 1000, 1025};
     for (size_t m = 0; m < sizeof more / sizeof more[0]; m++)
