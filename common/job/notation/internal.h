@@ -64,6 +64,11 @@ const char *axes_name_start(const struct draft *v, char out[START_AXIS_BYTES]);
 int chain_rule_find_factor(const struct notation *n, const struct draft *v,
                            struct expr_word argument, unsigned order, struct draft_text *out);
 
+/* ---- primes.c ---- */
+
+/* Gives the derivatives of functions in a message the spelling of the job: V' for V_prime1. */
+void primes_restore(char *message);
+
 /* ---- the passes ---- */
 
 int primes_rewrite(struct notation *n);        /* V'(x), for a function V */

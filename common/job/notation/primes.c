@@ -7,6 +7,8 @@
 
 #include <string.h>
 
+#define SUFFIX "_prime"
+
 /* Writes the name of the only parameter, and returns false if the name is no such function. */
 static bool find_parameter(const struct notation *n, struct expr_word name, struct buf *out)
 {
@@ -51,7 +53,7 @@ static void rewrite_expression(struct notation *n, struct draft *v, struct draft
         if (order == 0 || !find_parameter(n, w, &parameter))
             continue;
         char suffix[32];
-        snprintf(suffix, sizeof suffix, "_prime%u", order);
+        snprintf(suffix, sizeof suffix, SUFFIX "%u", order);
         draft_text_copy(&out, &v->text, copied, w.at + w.len);
         draft_text_add(&out, suffix, &v->text, w.at + w.len);
         define_derivative(definitions, v, w, suffix, buf_text(&parameter), order);
@@ -83,4 +85,16 @@ int primes_rewrite(struct notation *n)
         draft_move(definitions->first, notation_section(n, "let"), definitions->first->key, NULL);
     draft_destroy(definitions);
     return 0;
+}
+
+void primes_restore(char *message)
+{
+    const size_t length = strlen(SUFFIX);
+    for (char *at = message; (at = strstr(at, SUFFIX)) != NULL; at++) {
+        const int order = at[length] - '0';
+        if (order < 1 || order > (int)length)
+            continue;
+        memset(at, '\'', (size_t)order);
+        memmove(at + order, at + length + 1, strlen(at + length + 1) + 1);
+    }
 }

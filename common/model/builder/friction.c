@@ -4,14 +4,15 @@
 #include "common/model/analysis/discrete.h"
 #include <math.h>
 
-enum { EQUALITIES_MAX = 16 }; /* that are examined, because each takes several passes */
+enum { SIGNS_MAX = 16 }; /* that are examined, because each takes several passes */
 
-static bool has_sign(struct expr_graph *g, node_id margin, size_t count)
+/* Any spelling of v == 0 compares v in both directions. */
+static bool has_both_comparisons(struct expr_graph *g, node_id margin, size_t count)
 {
+    size_t comparisons = 0;
     for (size_t n = 0; n < count; n++)
-        if (g->node[n].op == NODE_SIGN && truth_share_threshold(g, g->node[n].a, margin))
-            return true;
-    return false;
+        comparisons += g->node[n].op == NODE_STEP && truth_share_threshold(g, g->node[n].a, margin);
+    return comparisons > 1;
 }
 
 /* A constant may appear with either sign. */
@@ -52,14 +53,13 @@ static bool has_own_number(struct model *m, node_id margin)
 void friction_check(struct builder *b)
 {
     struct expr_graph *g = &b->m->graph;
-    const size_t count = expr_graph_contains(g, NODE_SIGN) ? g->count : 0;
-    for (size_t n = 0, examined = 0; n < count && examined < EQUALITIES_MAX; n++) {
-        const struct expr_node x = g->node[n];
-        if (x.op != NODE_MUL || (x.uses & USES_STATE) == 0 || !truth_is_equality(g, x))
+    const size_t count = g->count;
+    for (size_t n = 0, examined = 0; n < count && examined < SIGNS_MAX; n++) {
+        if (g->node[n].op != NODE_SIGN || (g->node[n].uses & USES_STATE) == 0)
             continue;
-        const node_id margin = g->node[x.a].a;
+        const node_id margin = g->node[n].a;
         examined++;
-        if (has_sign(g, margin, count) && !discrete_is_node(b->m, margin) &&
+        if (has_both_comparisons(g, margin, count) && !discrete_is_node(b->m, margin) &&
             has_own_number(b->m, margin))
             err_hint(build_note_ambiguity(b, b->d->equations.list,
                                           "the equations have sign(v) and a separate case for "

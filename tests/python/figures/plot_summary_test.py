@@ -85,6 +85,14 @@ class Samples(Figures):
         for options in {"xlabel": "X"}, {"alpha": 0.5, "fill": True}:
             self.assertEqual(len(many.plot(kind="histogram", **options).patches), 9)
 
+    def test_few_rows_on_a_grid_are_curves(self):
+        grid = {"a": [1, 2, 3, 4], "b": [1, 2, 3], "c": [1, 2]}
+        points = {"m": range(6), "n": range(6)}
+        keys = {"start": {"x": 0}, "t": 1, "points": points, "output": "x(1)"}
+        axes = np.ravel(hs.solve("x' = m + n + a*b*c", **grid, **keys).plot())
+        self.assertLessEqual(len(axes), 6)
+        self.assertEqual({x.get_xydata().shape[0] for ax in axes for x in ax.lines}, {4})
+
     def test_rows_and_indices_are_told_apart(self):
         self.assertEqual(legend(self.solve(points={"m": [1, 2]}).plot()), ["m = 1", "m = 2"])
         chart = self.solve(points={"m": [1, 1], "ID": ["A", "B"]}, noise={"white": "xi", "seed": 0})

@@ -99,6 +99,11 @@ class StopAtStart(Case):
                 self.fail_points(np.nan, SPELLINGS, **job, events=low(), output=end)
                 self.check(LATER, **job, events=low(at_start="wait"), output=end, atol=0.1)
 
+    def test_a_condition_on_the_history(self) -> None:
+        job = {"equations": "c' = 0", "start": {"c": "30 + s*t"}, "t": 2}
+        keys = {"s": [0, 10], "events": low(when="c(t - 1) < 25"), "output": "end"}
+        self.fail_points([2, np.nan], SPELLINGS, job, **keys)
+
     def test_searches_and_lines(self) -> None:
         search = {"find": {"dose": {"from": 1, "to": 99}}, "such_that": "end = 10*log(2)"}
         self.check(50, BOLUS | search, events=low(), output="dose")
@@ -153,6 +158,10 @@ class TimesOutsideTheSpan(Case):
         self.fail_points(true, ["t > max(T, t[0])"], job, T=bounds, output="integral(x, t > T)")
         true[0] = np.sin(11)
         self.check(true, job, T=bounds, output="integral(x, t > max(T, t[0]))")
+
+    def test_three_sampling_times_are_no_range(self) -> None:
+        with self.assertWarnsRegex(hs.JobWarning, "if you meant a range"):
+            self.check(np.exp([0, -0.6, -2.4]), DECAY | {"t": [0, 6, 24]}, k=0.1, output="x")
 
     def test_rounding_is_no_overrun(self) -> None:
         job = STORE | {"start": {"c": 1}, "t": [0.1, 0.3]}
@@ -228,6 +237,9 @@ class Outputs(Case):
         self.check([np.exp(-1), 0.5], DECAY, k=1, low=[0.1, 0.5], output="max(x(1), low)")
         self.check(2, DECAY, k=2, output="max(x(1), k)")
         self.check(K, DECAY, k=K, output="mean(max(x, k))")
+        noisy = DECAY | {"equations": "x' = -k*x + 1e-3*xi", "noise": "xi", "grid": {"k": K}}
+        self.check(np.exp(-K / 9), noisy, k=K / 9, output="expect(max(x(1), k))", atol=1e-3)
+        self.refuse(["max(k, expect(x(1)))"], noisy, output="max(expect(x(1)), k)")
 
     def test_other_reductions_over_an_axis(self) -> None:
         for name in "sum", "mean", "median":
@@ -280,6 +292,11 @@ class Equations(Case):
             "where(x' != 0, 0.3*sign(x'), max(-0.5, min(-x, 0.5)))",
         ):
             self.refuse(["exp(-abs(v)/0.001)"], f"x'' = -x - {force}", **SPRING)
+        self.refuse(
+            ["exp(-abs(v)/0.001)"],
+            lambda y, t: [y[1], -y[0] - (0.5 if y[1] == 0 else 0.3) * np.sign(y[1])],
+            **SPRING,
+        )
         self.check(0.4, "x'' = -x - (0.3 + 0.2*exp(-abs(x')/0.001))*sign(x')", **SPRING)
         for force in "0.3*sign(x')", "where(x' == 0, 0, 0.3*sign(x'))":
             self.check(0.2, f"x'' = -x - {force}", **SPRING)

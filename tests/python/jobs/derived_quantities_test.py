@@ -61,6 +61,7 @@ class Derivatives(unittest.TestCase):
             (["x'' + V'(x, 1) = 0", "V(u, n) = u^n"], "one argument"),
             (["x'' + V'(x) = 0", "V(x) = E", "E = x^2"], "does not reach"),
             (["x'' + V'''''(x) = 0", "V(u) = u^6"], "at most 4"),
+            (["x'' + V' = 0", "V(x) = x^2"], r"V'\(x\)"),
             (["x'' + E'(t) = 0", "E(t) = x^2"], ""),
             (["x'' + _derivative(_u) = 0"], "3 arguments"),
         ]:
