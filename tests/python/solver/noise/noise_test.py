@@ -157,7 +157,7 @@ class Roots(Statistics):
         self.assert_covered(
             job, {"expect(I(3) <= 0)": (truth, 0.12), "expect(min(I) < 0)": (0, 0.01)}
         )
-        stop = {"events": {"extinct": {"when": "I <= 0", "stop": True}}}
+        stop = {"events": {"extinct": {"when": "I <= 0", "stop": True, "at_start": "stop"}}}
         self.assert_covered(job | stop, {"expect(end < 3)": (truth, 0.12)})
 
     def test_fixation_at_an_upper_bound(self):

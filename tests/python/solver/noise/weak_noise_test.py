@@ -25,7 +25,7 @@ def solve(equations, start, output, paths=1, **keys):
 
 
 def stop(condition):
-    return {"last_event": {"when": condition, "stop": True}}
+    return {"last_event": {"when": condition, "stop": True, "at_start": "stop"}}
 
 
 class WeakNoise(unittest.TestCase):

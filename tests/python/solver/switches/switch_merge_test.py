@@ -51,9 +51,10 @@ class Spellings(unittest.TestCase):
             self.assert_all_agree("0.4*sign({w}) + 0.1*" + jump, "x(10)")
 
     def test_outputs(self):
+        """The mean of a number uses the sliding value, whereas that of a condition is undecided."""
         for signal in "{u} > 0", "{u} == 0", "{u} >= 0 and {w} <= 0", "sign({u})^2":
-            self.assert_all_agree("0.4*sign({w})", f"mean({signal})")
-        self.assert_all_agree("0.8*({u} > 0)", "mean({w} > 0)")
+            self.assert_all_agree("0.4*sign({w})", f"mean(1*({signal}))")
+        self.assert_all_agree("0.8*({u} > 0)", "mean(1*({w} > 0))")
         self.assert_all_agree("2*sign({w})", "max(sign({u}))")
 
     def test_functions_positive_factors_and_sums(self):
@@ -61,8 +62,8 @@ class Spellings(unittest.TestCase):
             ("0.5*sign({w}) - 0.2*sign({u})", "x(10)"),
             ("0.5*sign({w}) - 0.2*({u} > 0)", "x(10)"),
             ("0.5*sign({w}) - 0.2*{u}/abs({u})", "x(10)"),
-            ("0.4*sign({w})", "mean({u} > 0)"),
-            ("0.4*sign({u})", "mean({w} > 0) + mean({u} == 0)"),
+            ("0.4*sign({w})", "mean(1*({u} > 0))"),
+            ("0.4*sign({u})", "mean(1*({w} > 0)) + mean({u} == 0)"),
             ("2*sign({w})", "max(sign({u}))"),
         )
         for c, spelling, job in itertools.product(LEVELS, SAME_SIGN, jobs):
@@ -116,8 +117,8 @@ class Spellings(unittest.TestCase):
     def test_a_level_that_depends_on_the_factor(self):
         p = [0, *POSITIVE]
         self.assert_agrees(
-            solve("0.2*sign(v - 0.1/p) + 0.2*sign(p*v - 0.1)", "mean(10*p*v > 1)", p),
-            solve("0.4*sign(p*v - 0.1)", "mean(p*v > 0.1)", p),
+            solve("0.2*sign(v - 0.1/p) + 0.2*sign(p*v - 0.1)", "mean(1*(10*p*v > 1))", p),
+            solve("0.4*sign(p*v - 0.1)", "mean(1*(p*v > 0.1))", p),
         )
 
     def test_parallel_surfaces_stay_apart(self):
