@@ -5,8 +5,6 @@
 
 void warnings_say(const struct session *s, const struct job *job)
 {
-    if (s->quiet || s->json) /* session_say would print nothing, and finding them takes time */
-        return;
     struct warning_list list = warning_list_find(job);
     for (size_t i = 0; i < list.count; i++)
         session_say(s, "warning: %s", list.item[i].text);

@@ -87,12 +87,3 @@ struct json *old_events_state_meaning(const struct json *root)
     buf_fini(&text);
     return copy;
 }
-
-bool old_events_are_stated(const struct job *job)
-{
-    const struct job *base = parameter_table_base(job);
-    for (size_t i = 0; i < base->event_count; i++)
-        if (base->events[i].at_start != NULL || base->events[i].skips_earlier)
-            return true;
-    return false;
-}

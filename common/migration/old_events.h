@@ -13,7 +13,5 @@ bool old_events_may_differ(const struct job *job);
 
 /* Returns an owned copy of a job that states the old meaning of each event, or NULL. */
 struct json *old_events_state_meaning(const struct json *root);
-/* Whether an event of the job states it. */
-bool old_events_are_stated(const struct job *job);
 
 #endif

@@ -34,6 +34,13 @@ class Searches(House):
         other = job | {"steady": {"after": 1}}
         self.assertIn("steady.after", self.solve(other, "other", "--from", "chart", code=REFUSED))
 
+    def test_a_map_that_mostly_oscillates_gets_the_advice_to_omit_the_transient(self):
+        job = {"equations": "x'' - p*(1 - x^2)*x' + x = 0", "start": {"x": 0.5, "x'": "v"}, "steady": True, "output": "mu"}
+        for sign, expected in (1, 1), (-1, 0):
+            job["grid"] = {"v": {"from": 0, "to": 0.5, "count": 10000}, "p": {"from": sign, "to": 2 * sign, "count": 30000}}
+            advice = json.loads(self.local("check", self.write_job(job), "--json"))["advice"]
+            self.assertEqual(sum('"after": 0' in x["text"] for x in advice), expected, advice)
+
     def test_gsl_repeats_the_search(self):
         names = "steady_rotation", "find_unknown_length", "find_least_damping"
         for name in names:
@@ -55,10 +62,12 @@ class Searches(House):
         ):
             self.assertIn('"carry"', text)
 
-    def test_check_warns_of_a_jump_in_the_phase(self):
-        for t, is_shifted in ("20*period", False), (100, True):
-            report = self.local("check", self.write_job(change("carry_hysteresis", t=t)))
-            self.assertEqual("not a multiple" in report, is_shifted)
+    def test_check_refuses_an_ambiguous_handover(self):
+        job = change("carry_hysteresis", t=20, output="x(end)")
+        self.assertIn('set "at" to "period"', self.local("check", self.write_job(job), code=REFUSED))
+        for at in "period", "end":
+            self.solve(job | {"carry": job["carry"] | {"at": at}}, at)
+            self.assertEqual(json.loads(Path(self.path(at), "job.json").read_text())["carry"]["at"], at)
 
     def test_check_prints_the_laws(self):
         equations = ["A' = (B - k*A)/V", "B' = (k*A - B)/W", "q' = A^2"]

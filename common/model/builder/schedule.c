@@ -86,7 +86,12 @@ static int read_interval(struct builder *b, const struct model_event_text *text,
         check_constants(b, text, interval, count) != 0)
         return -1;
     const node_id zero = node_constant(g, 0), one = node_constant(g, 1);
-    const node_id first = text->from.text != NULL ? zero : one; /* index */
+    node_id first = text->from.text != NULL ? zero : one; /* index */
+    if (count == NODE_NONE && handover_may_pass_events(b)) {
+        const node_id lead = node_mul(g, direction, node_sub(g, origin, b->m->times.from));
+        const node_id delay = node_add(g, lead, node_mul(g, first, interval));
+        first = node_sub(g, first, handover_count_due_events(b, interval, delay));
+    }
     const node_id elapsed = node_sub(g, now, node_mul(g, direction, origin));
     const node_id written_interval = interval;
     interval = node_where(g, is_at_least(g, zero, interval), node_constant(g, NAN), interval);

@@ -168,6 +168,9 @@ void findings_derive(struct findings *f, const struct point_table *t, size_t poi
     if (p->needs_periodic_state && !periodic_state_solve(&f->periodic, value, error))
         f->failure = "the periodic solution is not unique or does not exist, because a Floquet "
                      "multiplier is 1; add damping, or eliminate conserved quantities";
+    else if (p->needs_periodic_state && p->model->needs_stable_start && f->growth.verdict < 0)
+        f->failure = "the periodic solution is unstable, so no other solution approaches it; to "
+                     "get it nevertheless, add the output stable";
 }
 
 bool findings_are_accurate(const struct findings *f)

@@ -103,14 +103,14 @@ static void confirm_attractors(struct guess_search *g, bool is_carried)
     search_points_prepare(g->points, s->at.state);
     if (is_carried)
         load_solutions(g, s->state_count);
-    steady_solve(g->steady);
+    steady_solve(g->steady, is_carried);
     for (size_t i = 0; i < g->points->count; i++)
         for (size_t j = 0; point[i].status == SEARCH_ACTIVE && j < s->find.count; j++) {
             const struct ball x = point[i].parameter[s->at.unknown + j], y = g->line[i].found[j];
             if (search_find_distance(x, y) > x.error + y.error)
                 search_point_end(&point[i], SEARCH_MISSING,
                                  "the transient does not approach the solution that meets the "
-                                 "conditions; omit \"after\", or give another start");
+                                 "conditions; set \"after\" to 0, or give another start");
         }
 }
 
@@ -124,7 +124,7 @@ static void find_unknowns(struct guess_search *g, bool is_carried)
     if (g->steady == NULL) {
         solve_conditions(g);
     } else if (s->find.count == 0) {
-        steady_solve(g->steady);
+        steady_solve(g->steady, is_carried);
     } else {
         steady_solve_any(g->steady);
         search_points_check(g->points);

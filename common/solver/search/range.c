@@ -63,7 +63,7 @@ static bool solve_trials(struct range_search *r, enum bracket_status last, enum 
     }
     if (r->steady != NULL) {
         search_points_prepare(&r->trials, r->search->at.state);
-        steady_solve(r->steady);
+        steady_solve(r->steady, false);
     }
     search_points_evaluate(&r->trials, stage);
     return has_trials && !r->points->context->progress.is_stopped;

@@ -12,8 +12,9 @@ struct steady;
 struct steady *steady_create(struct search_points *points);
 void steady_destroy(struct steady *s);
 
-/* Replaces the start in the parameters of each active point by its steady state. */
-void steady_solve(struct steady *s);
+/* Replaces the start in the parameters of each active point by its steady state. A start that is
+ * carried from another point may lie exactly on an unstable solution, but must not stay there. */
+void steady_solve(struct steady *s, bool is_carried);
 /* The same, but a transient only supplies the guess, and need not approach the solution. */
 void steady_solve_any(struct steady *s);
 

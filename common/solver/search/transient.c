@@ -26,7 +26,7 @@ void transients_init(struct transients *all, struct search_points *points)
     const struct search_context *c = points->context;
     const struct stage *stage = c->stage[SEARCH_TRANSIENT];
     const size_t values = stage != NULL ? stage_count_values(stage) : 1;
-    *all = (struct transients){points, mem_alloc(c->capacity, sizeof *all->of)};
+    *all = (struct transients){.points = points, .of = mem_alloc(c->capacity, sizeof *all->of)};
     all->of->output = mem_alloc(c->capacity * values, sizeof *all->of->output);
     for (size_t i = 1; i < c->capacity; i++)
         all->of[i].output = all->of->output + i * values;
@@ -43,17 +43,25 @@ void transients_start(struct transients *all, size_t index)
     const struct model_search *s = all->points->context->search;
     struct ball *parameter = all->points->point[index].parameter;
     struct transient *t = &all->of[index];
+    for (size_t i = 0; i < s->state_count; i++)
+        t->state[i].initial = parameter[s->at.state + i].value;
+    if (s->carry.has_previous) {
+        t->first_previous = parameter[s->at.previous].value;
+        parameter[s->at.previous] = parameter[s->carry.axis];
+    }
+    transient_rewind(s, t);
+}
+
+void transient_rewind(const struct model_search *s, struct transient *t)
+{
     t->has_failed = false;
     t->elapsed = 0;
+    t->previous = t->first_previous;
     memset(t->separations, 0, sizeof t->separations);
     memset(t->ends_apart, 0, sizeof t->ends_apart);
     for (size_t i = 0; i < s->state_count; i++) {
-        const double x = parameter[s->at.state + i].value;
+        const double x = t->state[i].initial;
         t->state[i] = (struct transient_state){x, {x, x}, x, x, x, fabs(x)};
-    }
-    if (s->carry.has_previous) {
-        t->previous = t->first_previous = parameter[s->at.previous].value;
-        parameter[s->at.previous] = parameter[s->carry.axis];
     }
 }
 
@@ -108,12 +116,6 @@ static bool load_fine(void *arg, size_t trial, struct ball *parameter)
     return load_part(arg, trial, parameter);
 }
 
-static const struct ball *get_checkpoints(const struct model_search *s, const struct ball *output,
-                                          size_t state)
-{
-    return output + s->state_count + state * search_count_checkpoints(s);
-}
-
 static void store_fine(void *arg, size_t trial, const struct trial_result *result)
 {
     const struct transients *all = arg;
@@ -125,15 +127,12 @@ static void store_fine(void *arg, size_t trial, const struct trial_result *resul
     t->elapsed += t->span;
     t->steps = result->steps;
     for (size_t i = 0; i < s->state_count; i++) {
-        const struct ball *checkpoint = get_checkpoints(s, t->output, i);
+        const struct transient_range range = transient_find_range(s, t->output, i);
         struct transient_state *x = &t->state[i];
         x->value = transient_wrap(s, i, t->output[i].value);
         x->peak = fmax(x->peak, transient_get_amplitude(s, t->output, i));
-        for (size_t k = 0; k < search_count_checkpoints(s); k++) {
-            const double value = transient_wrap(s, i, checkpoint[k].value);
-            x->low = fmin(x->low, value);
-            x->high = fmax(x->high, value);
-        }
+        x->low = fmin(x->low, range.low);
+        x->high = fmax(x->high, range.high);
         t->has_failed |= !isfinite(x->value);
     }
     t->is_running = !t->has_failed;
@@ -150,7 +149,7 @@ static bool leaves_rest(const struct model_search *s, const struct transient *t,
                         double perturbation)
 {
     const struct model *m = s->stage[SEARCH_TRANSIENT];
-    const struct ball *x = get_checkpoints(s, t->output, state);
+    const struct ball *x = transient_get_checkpoints(s, t->output, state);
     return fabs(x[1].value - x[0].value) <= fabs(perturbation * x[0].value) &&
            t->output[state].value != x[0].value && node_varies(&m->graph, m->state[state].rhs);
 }
@@ -180,8 +179,8 @@ static bool is_separated(const struct model_search *s, const struct transient *t
 {
     for (size_t i = 0; i < s->state_count; i++) {
         const struct transient_state *x = &t->state[i];
-        const struct ball own = get_checkpoints(s, first, i)[checkpoint];
-        const struct ball other = get_checkpoints(s, second, i)[checkpoint];
+        const struct ball own = transient_get_checkpoints(s, first, i)[checkpoint];
+        const struct ball other = transient_get_checkpoints(s, second, i)[checkpoint];
         const double gap = fabs(transient_wrap(s, i, own.value - other.value));
         const bool is_near = gap <= FAR_RANGE * (x->high - x->low) + FAR_PEAK * x->peak ||
                              gap <= transient_find_noise(s, t, i, other);
@@ -219,7 +218,7 @@ bool transients_advance(struct transients *all)
     const size_t count = all->points->count;
     if (stage_solve(c->stage[SEARCH_TRANSIENT], count, load_fine, store_fine, all) == 0)
         return false;
-    if (c->stage[SEARCH_COARSE] != NULL)
+    if (c->stage[SEARCH_COARSE] != NULL && !all->omits_copies)
         stage_solve(c->stage[SEARCH_COARSE], TRANSIENT_COPIES * count, load_copy, store_copy, all);
     for (size_t i = 0; c->search->carry.has_previous && i < count; i++)
         all->of[i].previous = all->points->point[i].parameter[c->search->carry.axis].value;
@@ -249,6 +248,11 @@ double transient_wrap(const struct model_search *s, size_t state, double x)
     return is_angle(s, state) ? x - 2 * M_PI * round(x / (2 * M_PI)) : x;
 }
 
+bool transient_tell_apart(const struct model_search *s, size_t state, struct ball x, struct ball y)
+{
+    return fabs(transient_wrap(s, state, x.value - y.value)) > 2 * (x.error + y.error);
+}
+
 double transient_find_noise(const struct model_search *s, const struct transient *t, size_t state,
                             struct ball sample)
 {
@@ -259,10 +263,28 @@ double transient_find_noise(const struct model_search *s, const struct transient
     return fmin(NOISE_ERRORS * error, NOISE_MAX * largest) + NOISE_MIN * t->state[state].peak;
 }
 
+const struct ball *transient_get_checkpoints(const struct model_search *s,
+                                             const struct ball *output, size_t state)
+{
+    return output + s->state_count + state * search_count_checkpoints(s);
+}
+
+struct transient_range transient_find_range(const struct model_search *s, const struct ball *output,
+                                            size_t state)
+{
+    const struct ball *checkpoint = transient_get_checkpoints(s, output, state);
+    struct transient_range r = {INFINITY, -INFINITY};
+    for (size_t k = 0; k < search_count_checkpoints(s); k++) {
+        const double value = transient_wrap(s, state, checkpoint[k].value);
+        r = (struct transient_range){fmin(r.low, value), fmax(r.high, value)};
+    }
+    return r;
+}
+
 double transient_get_amplitude(const struct model_search *s, const struct ball *output,
                                size_t state)
 {
-    const double amplitude = get_checkpoints(s, output, s->state_count)[state].value;
+    const double amplitude = transient_get_checkpoints(s, output, s->state_count)[state].value;
     return is_angle(s, state) ? fmin(amplitude, M_PI) : amplitude;
 }
 
@@ -271,6 +293,7 @@ struct ball transient_get_sample(const struct model_search *s, const struct ball
 {
     if (s->steady.kind == STEADY_EQUILIBRIUM)
         return output[signal];
-    const struct ball *samples = get_checkpoints(s, output, s->state_count) + s->state_count;
+    const struct ball *samples =
+        transient_get_checkpoints(s, output, s->state_count) + s->state_count;
     return samples[(signal + 1) * STEADY_SAMPLES - 1 - age];
 }

@@ -24,6 +24,10 @@ struct transient_state {
     double peak; /* the largest magnitude so far */
 };
 
+struct transient_range {
+    double low, high;
+};
+
 struct transient {
     /* The caller sets these three for the next part. A part that fails clears is_running. */
     bool is_running;
@@ -44,6 +48,7 @@ struct transient {
 struct transients {
     struct search_points *points;
     struct transient *of; /* [capacity] */
+    bool omits_copies;    /* set by the caller */
 };
 
 /* Borrows the points. */
@@ -52,6 +57,8 @@ void transients_fini(struct transients *all);
 
 /* Starts a trajectory from the parameters of its point. */
 void transients_start(struct transients *all, size_t index);
+/* Returns a trajectory to that start. */
+void transient_rewind(const struct model_search *s, struct transient *t);
 /* Integrates the next part of the running trajectories. Returns false if there were none. */
 bool transients_advance(struct transients *all);
 
@@ -72,13 +79,20 @@ bool transient_is_sensitive(const struct transient *t);
 /* Reduces a value or a difference of a state to [-pi, pi], if that state is an angle. */
 double transient_wrap(const struct model_search *s, size_t state, double x);
 
+/* Whether a state has different values in two solutions. */
+bool transient_tell_apart(const struct model_search *s, size_t state, struct ball x, struct ball y);
+
 /* Returns the distance within which a sample cannot be told from its rounding errors. */
 double transient_find_noise(const struct model_search *s, const struct transient *t, size_t state,
                             struct ball sample);
 
 /* These read the outputs of SEARCH_TRANSIENT. The amplitude of an angle is at most pi. A sample is
  * counted backward from the last one, and the time is the signal after the last state. The only
- * sample of an equilibrium's transient is its end. */
+ * sample of an equilibrium's transient is its end. The range is that of the checkpoints. */
+const struct ball *transient_get_checkpoints(const struct model_search *s,
+                                             const struct ball *output, size_t state);
+struct transient_range transient_find_range(const struct model_search *s, const struct ball *output,
+                                            size_t state);
 double transient_get_amplitude(const struct model_search *s, const struct ball *output,
                                size_t state);
 struct ball transient_get_sample(const struct model_search *s, const struct ball *output,

@@ -97,10 +97,10 @@ class Times(Case):
             hs.solve(equations, I=[2, 3], output="v[0](5)", error_control="local", **job, **keys)
 
         for reset in "t", "t + 0.1":
-            with self.assert_warns_once(r"^the event \S+ stores t[^.]*$"):
+            with self.assertRaisesRegex(hs.JobError, r"the event \S+ stores t in s"):
                 solve(reset, carry="I")
         solve("t")
-        solve("sin(t) - 2", carry="I")
+        solve("sin(t) - 2", carry={"along": "I", "at": "end"})
 
     def test_a_parameter_moves_a_dose_before_the_initial_time(self):
         calls = lambda x: plan(lag=x), lambda x: plan(lag=[2, x]), lambda x: plan.curve(lag=x)

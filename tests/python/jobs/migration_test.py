@@ -103,6 +103,21 @@ REFUSED = {
         "another period",
     ),
 }
+# Kinds of kinds-0.11.0-defaults, and how their jobs keep the old meaning.
+STATED = {
+    "steady": '"after": 0',
+    "steady-orbit": '"after": 0',
+    "steady-stability": '"after": 0',
+    "carry-phase": '"at": "end"',
+    "carry-doses": '"at": "end"',
+    "carry-two-tones": '"at": "end"',
+    "overshoot": '"interpolation": "cspline"',
+    "overshoot-plane": '"interpolation": "cspline"',
+    "find": '"count": 9',
+    "carry-stored-time": '"format": 1',
+    "shared-noise": '"format": 1',
+    "unstable-periodic": '"format": 1',
+}
 
 
 def assert_agree(a, b):
@@ -187,6 +202,37 @@ class Migration(unittest.TestCase):
         np.testing.assert_array_equal(chart["F"][is_stored], before["F"][is_stored])
         self.assertTrue(chart.status.all())
         self.assertEqual((chart.job["format"], (half / "job.json").read_text()), (2, text))
+
+    def test_a_changed_default_is_stated_or_keeps_the_format(self):
+        unpacked = self.unpack("0.11.0-defaults")
+        for kind, words in STATED.items():
+            for folder in "runs", "charts":
+                with self.subTest(kind=kind, folder=folder):
+                    text = json.dumps(hs.load(unpacked / folder / kind).job)
+                    self.assertIn(words, text)
+                    self.assertEqual(text.count('"format": 2'), "format" not in words)
+
+    def test_a_users_file_continues_a_folder_only_with_the_same_meaning(self):
+        unpacked = self.unpack("0.11.0-defaults")
+        for kind in "steady", "carry-phase", "carry-doses", "overshoot", "find":
+            with self.subTest(kind), self.assertRaisesRegex(Exception, "job.json -o"):
+                hs.solve(unpacked / f"jobs/{kind}.json", folder=unpacked / f"runs/{kind}-half")
+
+    def test_a_default_without_effect_is_not_stated(self):
+        job = {"format": 1, "equations": "x' = r*sin(t) - x", "start": {"x": 0}, "output": "x(0)"}
+        for keys in [
+            {"t": "5*period", "grid": {"r": [1, 2]}, "carry": "r"},
+            {"steady": {"section": "period"}, "find": {"r": 1}, "such_that": "x(0) = 1"},
+        ]:
+            stored = hs.solve(job | keys).job
+            self.assertEqual({key: stored[key] for key in keys}, keys)
+
+    def test_a_copy_of_an_old_job_has_both_meanings(self):
+        copy = {"equations": ["x' = r + x - x^3"], "start": {"x": 0.1}, "steady": {}}
+        copy |= {"grid": {"r": [0]}, "output": {"F": "x(0)"}, "errors": True, "tiles": [1, 1]}
+        self.assertRaisesRegex(hs.JobError, '"format": 1', hs.solve, copy)
+        found = [hs.solve(copy | {"format": number})["F"][0] for number in (1, 2)]
+        np.testing.assert_allclose(found, [0, 1], atol=1e-12)
 
     def test_everything_that_is_stored_states_the_format(self):
         chart = hs.solve(NEW)

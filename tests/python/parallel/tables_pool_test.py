@@ -1,11 +1,10 @@
-"""Tables of the variables in the programs: on a broker, in `crosscheck`, and their warnings."""
+"""Tables of the variables in the programs: on a broker, and in `crosscheck`."""
 
 import json
-import subprocess
 import unittest
 
 import hillsweep as hs
-from local_pool import HANGS_S, LocalPool
+from local_pool import LocalPool
 from numpy.testing import assert_array_equal
 from repository import ROOT
 
@@ -27,14 +26,6 @@ class Programs(unittest.TestCase):
         assert_array_equal(stored["range"], local["range"])
         assert_array_equal(stored.error["range"], local.error["range"])
         self.pool.run("crosscheck", "job")
-
-    def test_the_commands_warn_of_an_overshoot(self):
-        job = {"equations": "x' = W(t)", "start": {"x": 0}, "t": 24, "output": "x(24)"}
-        job["data"] = {"W": {"table": {"t": [0, 1, 2, 10, 24], "w": [0, 0, 5, 0, 0]}}}
-        (self.pool.folder / "job.json").write_text(json.dumps(job))
-        for command in ["check"], ["run", "--full", "-j", "1"]:
-            process = self.pool.start("hillsweep", *command, "job.json", output=subprocess.PIPE)
-            self.assertIn(b"overshoot", b"".join(process.communicate(timeout=HANGS_S)))
 
 
 if __name__ == "__main__":

@@ -181,9 +181,9 @@ class Load(Folder):
 
     def test_an_index_with_the_name_of_another_dimension(self) -> None:
         times = {"t": {"from": 0, "to": "a", "count": 3}, "output": {"F": "x"}}
-        noise = {"noise": "xi", "t": 1, "output": {"F[path]": "sample(x[path](1), 3)"}}
+        noise = {"noise": "xi[0]", "t": 1, "output": {"F[path]": "sample(x[path](1), 3)"}}
         for index, keys, last in ("path", noise, "path_"), ("time", times, "t"):
-            equation = f"x[{index}]' = -a*x[{index}]" + " + xi" * ("noise" in keys)
+            equation = f"x[{index}]' = -a*x[{index}]" + " + xi[0]" * ("noise" in keys)
             self.run_job(
                 {"index": {index: 2}, "equations": equation, "start": {"x": 1}}
                 | {"grid": {"a": [1, 2]}, **keys}

@@ -62,10 +62,10 @@ static void the_nodes_are_proportional_to_the_states(void **state)
         check_network(sizes[i], MEAN_FIELD, FINAL, 0);
     }
     check_network(64, "sum(" MATRIX "*x[k], k)", FINAL ", \"carry\": \"g\"", 1);
-    check_network(64, MEAN_FIELD " + xi",
-                  "\"noise\": \"xi\", \"output\": {\"F\": \"sample(x[0](end))\"}", 0);
-    check_network(32, MEAN_FIELD " + xi",
-                  "\"noise\": \"xi\", \"output\": {\"F\": \"expect(x[0](end))\"}", 0);
+    check_network(64, MEAN_FIELD " + xi[0]",
+                  "\"noise\": \"xi[0]\", \"output\": {\"F\": \"sample(x[0](end))\"}", 0);
+    check_network(32, MEAN_FIELD " + xi[0]",
+                  "\"noise\": \"xi[0]\", \"output\": {\"F\": \"expect(x[0](end))\"}", 0);
 }
 
 static void small_and_sparse_matrices_are_written_out(void **state)

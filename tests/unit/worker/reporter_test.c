@@ -55,7 +55,7 @@ static const char *const uneven_jobs[] = {
 static const char *const carried_jobs[] = {
     DUFFING LINES "`t`: `2*pi/w`, " OUTPUTS,
     DUFFING LINES LOCAL "`solver`: `runge-kutta`, `t`: `2*pi/w`, " OUTPUTS,
-    DUFFING CARRY "`points`: {`d`: [-1, 1]}, `grid`: {" AXIS "}, `t`: 3, " OUTPUTS,
+    DUFFING CARRY "`points`: {`d`: [-1, 1]}, `grid`: {" AXIS "}, `t`: 80, " OUTPUTS,
     DUFFING LINES "`steady`: {`section`: `period`}, `output`: `max(x)`",
     "`equations`: `x' = w - x + 0.1*xi`, `noise`: `xi`, `start`: {`x`: 0}, `t`: 1, " LINES
     "`output`: `sample(x(end))`",

@@ -11,30 +11,41 @@ struct past_switch {
     node_id margin, rate;
 };
 
+size_t past_switches_list(const struct expr_graph *g, const node_id *root, size_t root_count,
+                          node_id **step)
+{
+    bool *is_used = node_reachable(g, root, root_count);
+    bool *is_nonlinear = node_find_nonlinear_in_time(g);
+    size_t count = 0;
+    *step = mem_alloc(2 * g->count, sizeof **step);
+    for (node_id n = 0; n < (node_id)g->count; n++) {
+        const struct expr_node x = g->node[n];
+        if (is_used[n] && x.op == NODE_STEP && !is_nonlinear[x.a] &&
+            (x.uses & ~(unsigned)USES_PARAMETER) == USES_TIME)
+            (*step)[count++] = n;
+    }
+    mem_free(is_nonlinear);
+    mem_free(is_used);
+    return count;
+}
+
 void past_switches_remove(struct builder *b)
 {
     struct expr_graph *g = &b->m->graph;
-    const node_id end = (node_id)g->count;
-    size_t root_count, count = 0;
-    node_id *root = search_list_flow(b->m, 0, &root_count);
-    bool *is_used = node_reachable(g, root, root_count);
-    bool *is_nonlinear = node_find_nonlinear_in_time(g);
-    node_id *step = mem_alloc(2 * (size_t)end, sizeof *step), *final = step + end;
-    for (node_id n = 0; n < end; n++) {
-        const struct expr_node x = g->node[n];
-        if (!is_used[n] || x.op != NODE_STEP || is_nonlinear[x.a] ||
-            (x.uses & ~(unsigned)USES_PARAMETER) != USES_TIME)
-            continue;
-        const struct past_switch s = {x.a, node_derivative(g, x.a, node_variable(g, NODE_TIME, 0))};
+    size_t root_count;
+    node_id *root = search_list_flow(b->m, 0, &root_count), *step;
+    const size_t count = past_switches_list(g, root, root_count, &step);
+    node_id *final = step + count;
+    for (size_t k = 0; k < count; k++) {
+        const node_id margin = g->node[step[k]].a;
+        const struct past_switch s = {margin,
+                                      node_derivative(g, margin, node_variable(g, NODE_TIME, 0))};
         buf_add(&b->search->past_switches, &s, sizeof s);
-        step[count] = n;
-        final[count++] = node_apply(g, NODE_STEP, s.rate, NODE_NONE);
+        final[k] = node_apply(g, NODE_STEP, s.rate, NODE_NONE);
     }
     if (count > 0)
         model_substitute(b->m, step, final, count);
     mem_free(step);
-    mem_free(is_nonlinear);
-    mem_free(is_used);
     mem_free(root);
 }
 

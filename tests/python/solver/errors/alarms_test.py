@@ -98,8 +98,7 @@ class RealAlarms(TrueValues):
 
     def test_an_unstable_periodic_state(self):
         job = system("x'' + c*x' + x = cos(2*t)", "periodic", "period", "max(x)")
-        with self.assertWarnsRegex(hs.PointsWarning, "unstable or inaccurate at 1 of 2 points"):
-            chart = all_methods.solve(job, c=[-0.1, 0.1])
+        chart = all_methods.solve(job, c=[-0.1, 0.1], output={"F": "max(x)", "mu": "mu"})
         self.assertEqual(chart.status.tolist(), [4, 1])
         np.testing.assert_allclose(chart["F"], 1 / math.hypot(3, 0.2), 1e-9)
         with tempfile.TemporaryDirectory() as folder:

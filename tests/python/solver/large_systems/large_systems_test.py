@@ -74,10 +74,10 @@ class OrderParameters(unittest.TestCase):
     def test_the_series_of_a_long_sum_with_noise(self):
         t = np.linspace(0, 1, 40)
         chart = all_methods.solve(
-            "x[j]' = j + xi",
+            "x[j]' = j + xi[0]",
             index={"j": 20},
             start={"x[j]": 0},
-            noise="xi",
+            noise="xi[0]",
             t=t,
             output={"F": "expect(sum(x[j], j))"},
         )

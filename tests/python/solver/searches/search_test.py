@@ -166,7 +166,7 @@ class Steady(SearchCase):
     def test_the_hints_for_a_singular_jacobian(self):
         job = {"equations": "x' = s - x^2", "start": {"x": 0}, "output": "x(0)"}
         with self.assertWarnsRegex(hs.PointsWarning, 'at the start.*"after".*"conserved"$'):
-            all_methods.solve(job, steady=True, s=[1])
+            all_methods.solve(job, steady={"after": 0}, s=[1])
         with self.assertWarnsRegex(hs.PointsWarning, "degenerate, as at a bifurcation point"):
             all_methods.solve(job, steady={"after": 1}, s=[0])
 
@@ -322,7 +322,7 @@ REFUSALS = {
         ({"steady": {"section": "period/2"}}, "not a period"),
     ],
     "steady_limit_cycle": [
-        ({"steady": {"section": "x' < 0"}}, "after"),
+        ({"steady": {"section": "x' < 0", "after": 0}}, "cycle"),
         ({"steady": {"section": "x = 0", "after": 1}}, "inequality"),
         ({"start": {"x": "cycle", "x'": 0}}, "must not depend on cycle"),
         ({"output": "abs(multiplier[1])"}, "below 1"),

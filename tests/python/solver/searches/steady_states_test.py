@@ -299,7 +299,8 @@ class UnreadVariables(SearchCase):
         self.assert_covered(chart, "F", math.log(2), most=3)
         self.assertEqual(chart.status, LIMITED)
         self.assertEqual(solve(job, steady={"after": 10}, output="A(0)").status, DONE)
-        self.assertWarnsRegex(hs.PointsWarning, "a long time", hs.solve, job, steady=True)
+        self.assertWarnsRegex(hs.PointsWarning, "a long time", hs.solve, job, steady={"after": 0})
+        self.assertAlmostEqual(solve(job, steady=True)["F"], math.log(2), 5)
 
 
 class Inputs(SearchCase):

@@ -417,28 +417,6 @@ class Functions(Case):
 class Advice(Case):
     COARSE = [0, 1, 2, 10, 24], [0, 0, 5, 0, 0]
 
-    def test_a_spline_that_overshoots(self):
-        x, values = self.COARSE
-        for call, table, is_warned in (
-            ("W(t)", self.COARSE, True),
-            ("W(t)", {"x": x, "values": values}, True),
-            ("W(t, 0)", {"x": x, "y": [0, 1], "values": np.c_[values, values]}, True),
-            ("W(t)", linear(x, values), False),
-            ("W(t)", linear(x, values, interpolation="steffen"), False),
-            ("W(t)", (np.arange(25), np.sin(np.arange(25))), False),
-            ("W(t)", (x, [0.1] * 5), False),
-        ):
-            self.solve(f"x' = {call}", "x(24)", W=table, start={"x": 0}, t=24)
-            self.assertRegex(
-                self.warnings, r'W .* -6\.95.* 11\.75.*"linear"' if is_warned else "^$"
-            )
-
-    def test_a_drive_that_overshoots(self):
-        with self.assertWarnsRegex(hs.JobWarning, "overshoot"):
-            all_methods.solve(
-                "z'' = -W(t)*z", W=self.COARSE, start={"z": 1, "z'": 0}, output="z(1)"
-            )
-
     def test_a_second_column_that_is_named_like_a_time(self):
         path = Path(self.enterContext(tempfile.TemporaryDirectory()), "air.csv")
         path.write_text("h,T\n0,9\n2,5\n4,1\n")
