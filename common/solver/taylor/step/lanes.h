@@ -94,6 +94,18 @@ static inline vector min_step(const struct system_work *w, size_t at)
     return 0x1p-51 * larger(absolute(load(w->program.time, at)), load(w->time_floor, at));
 }
 
+/* Distant entries of a fundamental matrix rise from 0 like high powers of t, and relative accuracy
+ * would take hundreds of short steps. They have a floor until they first reach it. Unlike an atol,
+ * it costs a matrix that decays no digits. An entry that is small only by its units either feeds
+ * a larger one, whose series then limits the step, or affects no eigenvalue. */
+static inline vector find_state_floor(const struct system_work *w, size_t i, size_t at)
+{
+    if (!w->system->model->state[i].is_matrix_entry)
+        return all(w->floor[i]);
+    const vector floor = load(w->rise_floor, at);
+    return keep(load(row_of(w, w->peak, i), at) < floor, floor) + w->floor[i];
+}
+
 /* Rounds a step so that its end time is a double, and stores both. */
 static inline vector set_step(struct system_work *w, size_t at, bits lanes, vector step)
 {
