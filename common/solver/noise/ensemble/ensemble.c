@@ -136,6 +136,8 @@ static void take_coarse_step(struct ensemble *e, const struct turn *turn,
                          ALL_PATHS);
         if (l == fine && (turn->is_first_block || s->survey.layers != NULL))
             survey_observe(e->survey, l, time, turn->is_first_block);
+        if (e->divergence != NULL)
+            divergence_observe(e->divergence, l, time);
         if (in->timed != NULL)
             kernel->broadcast(l->rows, in->map.input_row + in->fixed_count, count_timed_inputs(s),
                               e->input_table + (step - turn->first) * ENTRIES + entry,
@@ -243,7 +245,8 @@ enum path_outcome ensemble_run(struct ensemble *e, size_t first, size_t count)
 {
     const struct mesh *mesh = e->mesh;
     struct turn turn = {.is_first_block = first == 0};
-    e->block_count = count;
+    e->first = first;
+    e->count = e->block_count = count;
     if (turn.is_first_block)
         survey_reset(e->survey);
     for (size_t level = 0; level < LEVELS; level++)
@@ -264,4 +267,17 @@ enum path_outcome ensemble_run(struct ensemble *e, size_t first, size_t count)
     if (turn.is_first_block)
         find_reach(e);
     return PATHS_DONE;
+}
+
+enum path_outcome ensemble_explain_divergence(struct ensemble *e, enum divergence_cause *cause)
+{
+    *cause = DIVERGENCE_UNCLEAR;
+    e->divergence = divergence_create(e->level);
+    if (e->divergence == NULL)
+        return PATHS_DIVERGED;
+    const enum path_outcome outcome = ensemble_run(e, e->first, e->count);
+    *cause = divergence_find_cause(e->divergence);
+    divergence_destroy(e->divergence);
+    e->divergence = NULL;
+    return outcome;
 }

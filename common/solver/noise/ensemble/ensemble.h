@@ -1,6 +1,7 @@
 #ifndef COMMON_SOLVER_NOISE_ENSEMBLE_ENSEMBLE_H
 #define COMMON_SOLVER_NOISE_ENSEMBLE_ENSEMBLE_H
 
+#include "common/solver/noise/ensemble/divergence.h"
 #include "common/solver/noise/paths/blocks.h"
 
 /* Integrates a *group* of blocks of paths, each path twice with the same Brownian motion: with the
@@ -21,9 +22,11 @@ struct ensemble {
     bool *is_gated; /* [state_count] see gates.h */
 
     /* Of the last group. */
-    double steps_taken; /* by its longest path */
+    size_t first, count; /* its blocks */
+    double steps_taken;  /* by its longest path */
     double time_reached;
 
+    struct divergence *divergence; /* NULL except in ensemble_explain_divergence */
     struct path_block *block;
     size_t block_count; /* those with running paths */
     path_row *normal;
@@ -37,5 +40,8 @@ void ensemble_fini(struct ensemble *e);
 /* Integrates count <= capacity blocks from number `first` on. Block 0 must be alone in its group,
  * and starts a new survey. */
 enum path_outcome ensemble_run(struct ensemble *e, size_t first, size_t count);
+
+/* Integrates the last group again, which has diverged. Returns its outcome. */
+enum path_outcome ensemble_explain_divergence(struct ensemble *e, enum divergence_cause *cause);
 
 #endif

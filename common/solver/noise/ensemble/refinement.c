@@ -2,10 +2,15 @@
 #include "common/solver/noise/ensemble/refinement.h"
 
 /* An unstable step overflows after a few steps, so the time of the overflow changes with the step
- * size. A solution that really becomes infinite does so at about the same time on every mesh. */
+ * size. A solution that really becomes infinite does so at about the same time on every mesh, but
+ * so do the steps of one that becomes stiff late. The path then decides (divergence.h). */
 #define BLOW_UP_TIME_RATIO 8.0
+#define INQUIRY_REFINEMENT 8.0 /* from which the path is examined */
+#define RUNAWAYS_MAX       3   /* attempts; a rare escape may spare the paths of the next one */
+
+/* If the cause is unclear, a point fails once the refinement and the work are both this large. */
 #define BLOW_UP_REFINEMENT 200.0
-#define BLOW_UP_WORK_NS    3e7 /* a cheaper attempt is always repeated */
+#define BLOW_UP_WORK_NS    3e7
 
 enum { GROUP_GROWTH = 4 }; /* of the number of paths, from one test of the bias to the next */
 
@@ -14,9 +19,10 @@ struct verdict {
     double factor; /* for the steps; 1 if the mesh is accepted */
 };
 
-/* Of the latest attempts that diverged at a similar time, the first one. */
-struct divergence {
-    double steps, duration;
+/* The latest attempts that have diverged at a similar time. */
+struct divergences {
+    double steps, duration; /* of the first one */
+    int runaways;
 };
 
 static struct verdict make_attempt(struct refinement *r, size_t blocks)
@@ -45,20 +51,27 @@ static struct verdict make_attempt(struct refinement *r, size_t blocks)
 }
 
 /* Decides whether smaller steps may cure a divergence. A job that sets max_steps tries them all. */
-static struct verdict judge_divergence(const struct refinement *r, struct divergence *first,
+static struct verdict judge_divergence(const struct refinement *r, struct divergences *similar,
                                        double factor)
 {
     const struct mesh *mesh = r->mesh;
-    const struct divergence now = {(double)mesh->steps,
-                                   r->ensemble->time_reached - mesh->scan.from};
-    if (!(now.duration < BLOW_UP_TIME_RATIO * first->duration &&
-          first->duration < BLOW_UP_TIME_RATIO * now.duration))
-        *first = now;
-    const double refinement = now.steps / first->steps;
-    const bool is_blow_up = refinement >= BLOW_UP_REFINEMENT &&
-                            mesh->scan.pace->work_ns - r->attempt_began_ns >= BLOW_UP_WORK_NS &&
-                            mesh->scheme->sde.model->steps_max == 0;
-    return (struct verdict){is_blow_up ? PATHS_DIVERGED : PATHS_DONE, refinement > 8 ? 2 : factor};
+    const double duration = r->ensemble->time_reached - mesh->scan.from;
+    if (!(duration < BLOW_UP_TIME_RATIO * similar->duration &&
+          similar->duration < BLOW_UP_TIME_RATIO * duration))
+        *similar = (struct divergences){(double)mesh->steps, duration, 0};
+    const double refinement = (double)mesh->steps / similar->steps;
+    const struct verdict retry = {PATHS_DONE, refinement > INQUIRY_REFINEMENT ? 2 : factor};
+    if (refinement <= INQUIRY_REFINEMENT || mesh->scheme->sde.model->steps_max != 0)
+        return retry;
+    const bool is_costly = refinement >= BLOW_UP_REFINEMENT &&
+                           mesh->scan.pace->work_ns - r->attempt_began_ns >= BLOW_UP_WORK_NS;
+    enum divergence_cause cause;
+    if (ensemble_explain_divergence(r->ensemble, &cause) == PATHS_CANCELLED)
+        return (struct verdict){PATHS_CANCELLED, 1};
+    similar->runaways += cause == DIVERGENCE_RUNAWAY;
+    const bool is_blow_up =
+        similar->runaways == RUNAWAYS_MAX || (is_costly && cause != DIVERGENCE_OVERSHOOT);
+    return is_blow_up ? (struct verdict){PATHS_DIVERGED, 1} : retry;
 }
 
 static bool is_accepted(struct verdict v)
@@ -82,7 +95,7 @@ static struct verdict confirm_mesh(struct refinement *r, struct point_table *poi
 
 enum path_outcome refinement_solve(struct refinement *r, struct point_table *points, size_t point)
 {
-    struct divergence divergence = {0};
+    struct divergences divergences = {0};
     enum path_outcome outcome = mesh_divide(r->mesh);
     estimates_begin_point(r->estimates);
     while (outcome == PATHS_DONE) {
@@ -92,7 +105,7 @@ enum path_outcome refinement_solve(struct refinement *r, struct point_table *poi
             v = confirm_mesh(r, points, point);
         }
         if (v.outcome == PATHS_DIVERGED)
-            v = judge_divergence(r, &divergence, v.factor);
+            v = judge_divergence(r, &divergences, v.factor);
         if (v.outcome != PATHS_DONE || is_accepted(v))
             return v.outcome;
         outcome = mesh_refine(r->mesh, v.factor, r->ensemble->steps_taken);

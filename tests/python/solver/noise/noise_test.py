@@ -5,6 +5,7 @@ import unittest
 import numpy as np
 from noisy_jobs import Statistics, covariance, noisy, quad, solve, time_average
 from scipy import linalg, special, stats
+from work import count
 
 
 class Additive(Statistics):
@@ -293,6 +294,27 @@ class HopelessPoints(Statistics):
         self.assert_fails(
             noisy("x' = x^2 + 0.1*xi", {"x": 1}, 2), "expect(x(2))", "becomes infinite"
         )
+
+    def test_a_blow_up_is_recognised_on_a_coarse_mesh(self):
+        for equation, start in (
+            ("x' = 2*x^3 - x + 0.3*xi", {"x": 0}),
+            ("x' = 50*x + xi", {"x": 0}),
+            ("x'' = x^2 - x - 0.2*x' + 0.6*xi", {"x": 0, "x'": 0}),
+        ):
+            with self.subTest(equation):
+                job = noisy(equation, start, 20, 256)
+                _, work = count(self.assert_fails, job, "expect(x(20))", "becomes infinite")
+                self.assertLess(work["many paths"].steps, 2e6)
+
+    def test_late_stiffness_is_no_blow_up(self):
+        """The last drift has a barrier, beyond which an unstable step may throw a path."""
+        for drift, output, true in (
+            ("-x^3", "x(6)^4", 1 / 6000),
+            ("-sinh(x)", "x(6)^2", 1 / 6000),
+            ("1 - x + 0.001*(x - 1)^3", "(x(6) - 1)^2", 1 / 6000),
+        ):
+            job = noisy(f"x' = where(t > 5, 3000, 1)*({drift}) + xi", {"x": 0}, 6, 256)
+            self.assert_covered(job, {f"expect({output})": (true, 1e-3)})
 
     def test_steps_that_pass_a_pole(self):
         job = noisy("r' = a/r + xi", {"r": 0.3}, 1, 1024, let={"a": 0.5})
