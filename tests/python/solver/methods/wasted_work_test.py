@@ -106,6 +106,27 @@ class TouchingKinks(unittest.TestCase):
                     self.assertLess(work[solver].steps, 1.5 * smooth_work[solver].steps)
 
 
+class Tangents(unittest.TestCase):
+    def test_a_fast_decay_that_has_died_out_shortens_few_steps(self):
+        def find_rates(t, y):
+            s, e, j, r = y
+            flux = 0.4 * (1 + 0.2 * np.cos(0.0172 * t)) * s * j
+            return [0.01 * r - flux, flux - 0.25 * e, 0.25 * e - 0.14 * j, 0.14 * j - 0.01 * r]
+
+        keys = {"start": {"y": [0.99, 0.005, 0.005, 0]}, "t": 730, "output": {"F": "y[2](730)"}}
+        chart, work = solve_and_count(find_rates, **keys)
+        _, local = solve_and_count(find_rates, error_control="local", **keys)
+        true = integrate(find_rates, keys["start"]["y"], 730).y[2, -1]
+        assert_all_done(chart, true, 1e-9, slack=1e-10)
+        self.assertLess(work["taylor"].steps, 1.9 * local["taylor"].steps)
+
+    def test_a_decay_keeps_its_relative_accuracy(self):
+        k = np.linspace(0.5, 2, 8)
+        chart, _ = solve_and_count("x' = -k*x", start={"x": 1}, t=40, k=k, output={"F": "x(40)"})
+        self.assertTrue((abs(chart["F"] - np.exp(-40 * k)) <= chart.error["F"]).all())
+        self.assertTrue((chart.error["F"] < 1e-6 * chart["F"]).all())
+
+
 class Forecasts(unittest.TestCase):
     def solve(self, equation, start, end):
         """Returns the chart, the attempts, and the steps relative to those under local control."""
