@@ -9,17 +9,6 @@
 static const struct observer_kind *const kinds[OBSERVE_PERIOD] = {
     TRAJECTORY_OBSERVABLES(OBSERVER_OF)};
 
-/* Returns the position of a node in a list, to which it is appended if it is new. */
-static size_t find_or_append(node_id **list, size_t *count, node_id node)
-{
-    for (size_t i = 0; i < *count; i++)
-        if ((*list)[i] == node)
-            return i;
-    *list = mem_resize(*list, *count + 1, sizeof **list);
-    (*list)[*count] = node;
-    return (*count)++;
-}
-
 static size_t add_signal(struct observer_plan *plan, node_id node, bool is_condition)
 {
     const size_t count = plan->signal_count + 1;
@@ -47,8 +36,20 @@ size_t observer_plan_condition(struct observer_plan *plan, node_id node)
 size_t observer_plan_point_node(struct observer_plan *plan, node_id node)
 {
     struct observer_shared *shared = plan->shared;
-    return node != NODE_NONE ? find_or_append(&shared->point_node, &shared->point_node_count, node)
-                             : NO_SLOT;
+    if (node == NODE_NONE)
+        return NO_SLOT;
+    const size_t count = shared->point_node_count;
+    if (node == shared->point_node[0] || node == shared->point_node[1])
+        return node != shared->point_node[0];
+    while (shared->slot_of.len <= (size_t)node * sizeof(uint32_t))
+        buf_add(&shared->slot_of, &(uint32_t){0}, sizeof(uint32_t));
+    uint32_t *slot = (uint32_t *)(void *)shared->slot_of.data + node;
+    if (*slot == 0) {
+        shared->point_node = mem_resize(shared->point_node, count + 1, sizeof node);
+        shared->point_node[count] = node;
+        *slot = (uint32_t)shared->point_node_count++;
+    }
+    return *slot;
 }
 
 static void plan_observer(struct observer_plan *plan, size_t index)
@@ -99,6 +100,7 @@ void observer_plan_fini(struct observer_plan *plan)
         mem_free(shared->setup);
         mem_free(shared->point_node);
         mem_free(shared->signal_of);
+        buf_fini(&shared->slot_of);
         expr_graph_fini(&shared->view.graph);
     }
     mem_free(shared);

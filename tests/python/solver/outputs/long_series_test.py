@@ -35,5 +35,22 @@ class Pieces(unittest.TestCase):
         self.assertTrue(np.isfinite(chart["x"][..., -1]).all())
 
 
+class Misfits(unittest.TestCase):
+    def test_many_values_in_any_order_equal_those_of_a_curve(self):
+        """The observers wait in groups, which these times interleave."""
+        t = np.linspace(0, 20, 300)
+        order = np.random.default_rng(1).permutation(t.size)
+        dose = {"dose": {"every": 3.3, "set": {"x": "x + 1"}}}
+        for solver in "taylor", "runge-kutta":
+            job = {"equations": "x'' = m*(1 - x^2)*x' - x", "start": {"x": 1, "x'": 0}}
+            job |= {"grid": {"m": list(np.linspace(0.5, 2, 40))}, "events": dose, "solver": solver}
+            curve = hs.solve(job, t=t, output="x")
+            for times in slice(None), order:
+                keys = {"index": {"j": t.size}, "let": {"T": t[times], "X": np.sin(t[times])}}
+                chart = hs.solve(job, t=20, output="sum((x(T[j]) - X[j])^2, j)", **keys)
+                true = ((curve["x"] - np.sin(t)) ** 2).sum(axis=1)
+                np.testing.assert_allclose(chart["F"], true, rtol=1e-7)
+
+
 if __name__ == "__main__":
     unittest.main()
