@@ -283,6 +283,22 @@ static void a_long_run_is_extrapolated(void **state)
     assert_true(ratio > 5 && ratio < 20);
 }
 
+/* The planner cannot tell how many steps and trials a search takes. */
+static void an_unfinished_search_has_a_lower_bound(void **state)
+{
+    (void)state;
+    static const char text[] =
+        "{\"equations\": \"x'' = cos(t) - 0.1*x' - k*x^3\", \"start\": {\"x\": 0, \"x'\": 0},"
+        " \"steady\": {\"section\": \"period\", \"after\": 1e9}, \"max_steps\": 1e9,"
+        " \"grid\": {\"k\": [1e6]}, \"output\": \"x(0)\"}";
+    struct job *job = read_job(text, sizeof text - 1);
+    const struct probe_report r = probe(job, 2);
+    assert_int_equal(r.samples.points, 0);
+    assert_true(r.is_lower_bound);
+    assert_true(r.seconds > 1 && r.seconds < 3);
+    job_destroy(job);
+}
+
 static double probe_point_ns(const char *beginning, int count)
 {
     struct buf text = {0};
@@ -345,6 +361,7 @@ int main(void)
         cmocka_unit_test(an_interpolated_chart_is_timed_by_tiles),
         cmocka_unit_test(a_long_line_is_sampled_all_along),
         cmocka_unit_test(a_long_run_is_extrapolated),
+        cmocka_unit_test(an_unfinished_search_has_a_lower_bound),
         cmocka_unit_test(a_continuation_is_timed_in_its_order),
         cmocka_unit_test(the_lines_of_a_tile_share_the_threads),
         cmocka_unit_test(a_long_lattice_is_extrapolated),
