@@ -37,6 +37,7 @@ if TYPE_CHECKING:
     from hillsweep._chart import Chart
 
 _CELLS = 2000  # in each direction; matplotlib needs seconds for so many
+_IMAGE_CELLS = 100_000  # from which an evenly spaced map is an image, which is drawn much faster
 _MARKED_CELLS = 300  # in each direction, of the stippled region
 _BOUNDARY_POINTS = 600  # in each direction, of the grid that boundaries=True solves
 _DOTS_AREA = 30_000  # of all dots of a scatter plot, in square points
@@ -48,6 +49,9 @@ _FAILED = 2  # point status
 
 def _take_means(x: Array, y: Array, values: Any, cells: int) -> tuple[Array, Array, Array]:
     """Sort both axes, and average neighbouring points until each axis has at most `cells`."""
+    if max(x.size, y.size) <= cells:
+        order = np.ix_(np.argsort(x), np.argsort(y))
+        return np.sort(x), np.sort(y), np.clip(values[order].astype(float), -_HUGE, _HUGE)
     i, j = (np.array_split(np.argsort(v), min(v.size, cells)) for v in (x, y))
     rows = np.stack([np.clip(values[part], -_HUGE, _HUGE).mean(axis=0) for part in i])
     means = np.stack([rows[:, part].mean(axis=1) for part in j], axis=1)
@@ -116,7 +120,29 @@ class Map:
         options.range, options.log = (float(low), float(high)), bool(options.log)
         return choose_shade(means, expression, damped, options)
 
+    def suits_image(self, x: Array, y: Array, style: dict[str, Any]) -> bool:
+        """Whether an image of the cells with these edges would look the same as a mesh."""
+        return (
+            x.size * y.size >= _IMAGE_CELLS
+            and style.keys() <= {"norm", "cmap", "alpha"}
+            and self.ax.name == "rectilinear"
+            and not (self.ax.xaxis_inverted() or self.ax.yaxis_inverted())
+            and self.ax.get_xscale() == self.ax.get_yscale() == "linear"
+            and all(np.ptp(np.diff(v)) < 1e-6 * (v[1] - v[0]) for v in (x, y))
+        )
+
     def draw_cells(self, x: Array, y: Array, means: Array, style: dict[str, Any]) -> Any:
+        if self.suits_image(x, y, style):
+            return self.ax.imshow(
+                means,
+                extent=(x[0], x[-1], y[0], y[-1]),
+                origin="lower",
+                aspect=self.ax.get_aspect(),
+                interpolation="nearest",
+                interpolation_stage="rgba",  # resampling the data would round them
+                zorder=1,
+                **style,
+            )
         if style.get("shading") in ("gouraud", "nearest"):  # they need the centres of the cells
             x, y = (x[:-1] + x[1:]) / 2, (y[:-1] + y[1:]) / 2
         return self.ax.pcolormesh(x, y, means, **{"rasterized": True, **style})

@@ -52,6 +52,21 @@ class Plot(unittest.TestCase):
                     self.assertEqual(len(ax.figure.axes), 1 if output == "stable" else 2)
         self.assertEqual(legend(damped.plot("trace")), ["stability boundary"])
 
+    def test_a_large_even_map_is_an_image_that_looks_like_the_mesh(self):
+        def solve(a):
+            keys = {"start": {"x": 0}, "t": 1, "output": {"F": "x(1) + sqrt(b - 0.2)"}}
+            return hs.solve("x' = a - b*x", a=a, b=np.linspace(0, 1, 300), **keys)
+
+        chart = solve(np.linspace(9, 1, 400))
+        for options in {}, {"log": True}, {"transpose": True}:
+            with self.subTest(**options):
+                image, mesh = chart.plot(**options), chart.plot(shading="flat", **options)
+                self.assertEqual((len(image.images), len(mesh.images)), (2, 1))  # one for NaN
+                self.assertEqual(image.axis(), mesh.axis())
+                differs = abs(crop(image).astype(float) - crop(mesh)) > 0.05 * crop(mesh).max()
+                self.assertLess(differs.mean(), 0.01)
+        self.assertFalse(solve(np.linspace(1, 3, 400) ** 2).plot().images)
+
     def test_errors_have_a_logarithmic_scale(self):
         ax = self.chart.plot("mu.error")
         mesh, errors = ax.collections[0], self.chart.error["mu"]
