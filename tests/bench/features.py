@@ -1,0 +1,216 @@
+#!/usr/bin/python3
+"""Times each feature against a twin job without it, at two sizes, on one thread.
+
+A ratio that grows with the size shows a cliff. The exit status is 1 if a measurement fails."""
+
+import argparse
+import sys
+import warnings
+from collections.abc import Callable
+from functools import partial
+from typing import Any
+
+import hillsweep as hs
+import numpy as np
+from blocks import format_header, format_row
+from budget import Budget
+from scipy import sparse
+from timing import SEVERAL_CASES, time_in_turns
+
+Keys = dict[str, Any]  # of hs.solve
+Pair = tuple[Keys, Keys]  # a job and its twin
+
+SECONDS_MAX = 120  # for one measurement
+NEIGHBOURS = "x[max(j - 1, 0)] + x[min(j + 1, N - 1)] - 2*x[j]"
+VAN_DER_POL = {
+    "equations": "x'' = m*(1 - x^2)*x' - x",
+    "start": {"x": 1, "x'": 0},
+    "m": np.linspace(0.5, 2, 256),
+}
+
+
+def make_chain(variables: int, force: str) -> Keys:
+    return {
+        "equations": f"x[j]'' = 0.3*({NEIGHBOURS}) - 0.1*x[j]' - x[j] + {force}",
+        "index": {"j": "N"},
+        "N": variables // 2,
+        "w": np.linspace(0.6, 2, 16),
+    }
+
+
+def make_noisy(drift: str, paths: int, **keys: Any) -> Keys:
+    noise = {"white": "xi", "paths": paths}
+    return {"equations": f"x' = {drift} + 0.3*xi", "noise": noise, "start": {"x": 0}} | keys
+
+
+def find_orbit(variables: int) -> Pair:
+    job = make_chain(variables, "0.2*((j == 0)*cos(w*t) - x[j]^3)") | {"start": {"x": 0, "x'": 0}}
+    orbit = {"steady": {"section": "period"}, "output": "x[0](0)"}
+    return job | orbit, job | {"t": 400, "output": "max(x[0], t > 380)"}
+
+
+def find_exponents(variables: int) -> Pair:
+    job = make_chain(variables, "0.5*cos(w*t)*x[j]")
+    solution = {"start": {"x": 1, "x'": 0}, "t": f"{variables}*2*pi/w", "output": "x[0](end)"}
+    return job | {"output": "mu"}, job | solution
+
+
+def damp_cavity(levels: int) -> Pair:
+    a, one = np.diag(np.sqrt(np.arange(1, levels)), 1), np.eye(levels)
+    n = a.T @ a
+
+    def commute(h: Any) -> Any:
+        return -1j * (np.kron(h, one) - np.kron(one, h.T))
+
+    loss = np.kron(a, a) - (np.kron(n, one) + np.kron(one, n)) / 2
+    fixed = sparse.csr_matrix(commute(0.3 * n @ n + 0.4 * (a + a.T)) + 0.2 * loss)
+    job = {
+        "equations": "r[j]' = sum(L[j,k]*r[k], k) + d*sum(D[j,k]*r[k], k)",
+        "index": {"j": levels**2, "k": levels**2},
+        "let": {"L": fixed, "D": sparse.csr_matrix(commute(n)), "n": n.ravel()},
+        "start": {"r[j]": "j == 0"},
+        "t": np.linspace(0, 20, 101),
+        "d": np.linspace(-2, 2, 8),
+        "output": "sum(n[j]*re(r[j]), j)",
+    }
+    return job, job | {"atol": 1e-12}
+
+
+def let_paths_diverge(points: int) -> Pair:
+    job = make_noisy("a*x^3 - x", 256, t=20, output="variance(x(20))")
+    good = np.linspace(-1, 0, points)
+    return job | {"a": np.where(np.arange(points) % 10 == 0, 2, good)}, job | {"a": good}
+
+
+def wash_out(species: int) -> Pair:
+    inflow = "where(j > 0, k[j - 1]*x[j - 1]/(1 + x[j - 1]), 0)"
+    job = {
+        "equations": [f"x[j]' = {inflow} - k[j]*x[j]/(1 + x[j])", f"y' = s - y + x[{species - 1}]"],
+        "index": {"j": species},
+        "let": {"k": np.geomspace(100, 0.3, species)},
+        "start": {"x": 1, "y": 0},
+        "s": np.linspace(1, 2, 16),
+    }
+    steady = {"steady": {"after": 1000}, "output": "y(0)"}
+    return job | steady, job | {"t": 1000, "output": "y(1000)"}
+
+
+def find_quantiles(times: int) -> Pair:
+    job = make_noisy("-k*x", 2048, t=np.linspace(0, 10, times), k=[1, 2])
+    band = {f"q{percent}": f"quantile(x, {percent / 100})" for percent in (5, 50, 95)}
+    return job | {"output": band}, job | {"output": "expect(x)"}
+
+
+def list_doses(count: int) -> Pair:
+    def give(schedule: Keys) -> Keys:
+        return {
+            "equations": ["a' = -k*a", "c' = k*a/30 - 0.7*c/(2 + c)"],
+            "events": {"dose": schedule | {"set": {"a": "a + 100"}}},
+            "start": {"a": 0, "c": 0},
+            "t": 12 * count - 1,
+            "k": np.linspace(0.5, 2, 64),
+            "output": "c(end)",
+        }
+
+    return give({"at": list(12.0 * np.arange(count))}), give({"every": 12, "from": 0})
+
+
+def sum_misfit(times: int) -> Pair:
+    t = np.linspace(0, 20, times)
+    data = {"index": {"j": times}, "let": {"T": t, "X": np.sin(t)}}
+    misfit = data | {"t": 20, "output": "sum((x(T[j]) - X[j])^2, j)"}
+    return VAN_DER_POL | misfit, VAN_DER_POL | {"t": t, "output": "x"}
+
+
+def sample_curve(times: int) -> Pair:
+    curve = {"t": np.linspace(0, 50, times), "output": "x"}
+    return VAN_DER_POL | curve, VAN_DER_POL | {"t": 50, "output": "x(50)"}
+
+
+def count_occupation(levels: int) -> Pair:
+    job = VAN_DER_POL | {"t": 20, "index": {"j": levels}, "let": {"c[j]": f"4*j/{levels} - 2"}}
+    shares, moments = {"A[j]": "mean(x > c[j])"}, {"A[j]": "mean((x - c[j])^2)"}
+    return job | {"output": shares}, job | {"output": moments}
+
+
+def look_up_force(samples: int) -> Pair:
+    x = np.linspace(-3, 3, samples)
+    table = {"x": x.tolist(), "values": np.sin(x).tolist(), "interpolation": "linear"}
+    job = {"start": {"x": 0, "x'": 0}, "t": 30, "a": np.linspace(0.1, 0.4, 256), "output": "x(30)"}
+    return (
+        job | {"equations": "x'' + 0.2*x' + U(x) = a*cos(t)", "data": {"U": table}},
+        job | {"equations": "x'' + 0.2*x' + sin(x) = a*cos(t)"},
+    )
+
+
+def clip_pulses(cells: int) -> Pair:
+    def drive(time: str) -> str:
+        pulse = f"min(1/(1 + 10*({time} - 10*j/N)^2), 0.8)"
+        return f"x[j]' = 0.5*tanh({NEIGHBOURS}) - x[j] + a*{pulse}"
+
+    job = {"index": {"j": "N"}, "N": cells, "t": 12, "a": np.linspace(1, 2, 16), "tolerance": 1e-6}
+    job |= {"output": "x[0](12)"}
+    return (
+        job | {"equations": drive("t"), "start": {"x": 0.1}},
+        job | {"equations": [drive("c"), "c' = 1"], "start": {"x": 0.1, "c": 0}},
+    )
+
+
+def trace_ring(cells: int) -> Pair:
+    def ring(t: float, x: Any, k: float) -> Any:
+        return 0.1 * np.sin(np.arange(cells) ** 2.0) + k * np.sin(np.roll(x, -1) - x)
+
+    job = {"t": 50, "k": [0.5], "tolerance": 1e-6, "output": "x[0](50)"}
+    text = f"x[j]' = 0.1*sin(j^2) + k*sin(x[(j + 1) % {cells}] - x[j])"
+    return (
+        job | {"equations": ring, "start": {"x": np.zeros(cells)}},
+        job | {"equations": text, "index": {"j": cells}, "start": {"x": 0}},
+    )
+
+
+# The jobs for a size, the twin in words, the two sizes, and their unit.
+FEATURES: dict[str, tuple[Callable[[int], Pair], str, tuple[int, int], str]] = {
+    "driven orbit": (find_orbit, "waiting out the transient", (8, 32), "variables"),
+    "Floquet chart": (find_exponents, "one period for each variable", (8, 32), "variables"),
+    "expectation value": (damp_cavity, "with `atol`", (6, 12), "levels"),
+    "a tenth of the noisy points diverge": (let_paths_diverge, "none does", (10, 100), "points"),
+    "`steady` after a washout": (wash_out, "a long integration", (4, 24), "species"),
+    "band of quantiles": (find_quantiles, "the mean curve", (101, 1001), "times"),
+    "list of doses": (list_doses, "`every`", (30, 250), "doses"),
+    "misfit as an output": (sum_misfit, "a curve", (500, 5000), "times"),
+    "curve": (sample_curve, "the final value", (101, 1001), "times"),
+    "time above many levels": (count_occupation, "as many smooth means", (10, 100), "levels"),
+    "table of a state": (look_up_force, "a formula", (11, 201), "samples"),
+    "clipped pulses in t": (clip_pulses, "a clock variable", (30, 200), "cells"),
+    "NumPy function": (trace_ring, "its text", (1000, 10_000), "variables"),
+}
+
+
+def solve(keys: Keys) -> None:
+    rest = {key: value for key, value in keys.items() if key != "equations"}
+    hs.solve(keys["equations"], threads=1, progress=False, **rest)
+
+
+def measure_ratio(make: Callable[[int], Pair], size: int) -> float:
+    warnings.simplefilter("ignore")  # about failed and limited points
+    sides = {side: partial(solve, keys) for side, keys in enumerate(make(size))}
+    seconds = time_in_turns(sides, SEVERAL_CASES).seconds
+    return seconds[0].divide(seconds[1])
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--only", metavar="TEXT", default="", help="the features that contain TEXT")
+    text, budget = parser.parse_args().only, Budget(SECONDS_MAX)
+    if not (names := [name for name in FEATURES if text in name]):
+        parser.error("no feature matches")
+    print(*format_header("feature", "twin", "sizes", "ratio, small", "ratio, large"), sep="\n")
+    for name in names:
+        make, twin, sizes, unit = FEATURES[name]
+        ratios = [budget.call(measure_ratio, make, size) for size in sizes]
+        print(format_row(name, twin, f"{sizes[0]:,} and {sizes[1]:,} {unit}", *ratios), flush=True)
+    return int(budget.failure_count > 0)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
