@@ -200,6 +200,7 @@ class Checkpoints(House):
         values = set()
         for solver in "taylor", "runge-kutta", "rosenbrock":
             definition = WITH_ERRORS | {"solver": solver, "error_control": "local", "tolerance": 1e-5}
+            definition["output"] = {"F": "max(x) + 0*d"}  # without "carry", nothing else uses d
             for kind in definition, {key: x for key, x in definition.items() if key != "carry"}:
                 job = self.submit(kind | {"tiles": [2, 1]})
                 self.assert_uninterrupted_bytes(job, kind, {})

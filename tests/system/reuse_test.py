@@ -153,7 +153,7 @@ class Run(Folders):
             ({"t": [0, 2, 3]}, "t"),
             ({"output": {"F": "x(3)"}}, "output.x"),
             ({"events": dict(reversed(events.items()))}, "events.b"),
-            ({"grid": FINE["grid"] | {"m": [1, 2]}}, "m"),
+            ({"grid": {"m": [1]} | FINE["grid"]}, "m"),
         ]:
             self.assertIn(f'"{named}"', self.refuse(job | change))
         self.assertIn("replace their source", self.refuse(job, "-o", "old", "--force", code=2))
