@@ -197,7 +197,7 @@ static void flips_in_a_done_job(struct rig *r)
     read_files(folder, &right);
     expect_clean(r, 1);
     for (unsigned i = 0; i < setting("FLIPS", 300); i++) {
-        size_t file = i % right.count, skip = 0;
+        size_t file = i / 3 % right.count, skip = 0;
         if (i % 3) { /* every bit with the same chance; else every file */
             uint64_t bit = draw(&seed, right.bits);
             for (file = 0; bit >= 8 * right.len[file]; file++)
