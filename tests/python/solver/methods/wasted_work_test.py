@@ -61,6 +61,13 @@ class Attempts(unittest.TestCase):
         chart, _ = self.solve_once("taylor", equations, **keys)
         assert_all_done(chart, 2 * np.sqrt(np.log(2)), 1e-5)
 
+    def test_nearly_empty_levels_do_not_repeat_an_expectation_value(self):
+        """The populations of a ladder follow Poisson's distribution."""
+        equation = "x[j]' = where(j > 0, x[j-1], 0) + (j + 1)*(where(j < 59, x[j+1], 0) - x[j])"
+        keys = {"index": {"j": 60}, "start": {"x[j]": "j == 0"}, "t": np.linspace(0, 1, 11)}
+        chart, _ = self.solve_once("runge-kutta", equation, output={"F": "sum(x[j]*j, j)"}, **keys)
+        assert_all_done(chart, -np.expm1(-keys["t"]), 1e-9, slack=1e-15)
+
     def test_only_an_output_that_reads_an_upstroke_repeats_a_point(self):
         def find_rates(t, y):
             v, w = y
