@@ -6,6 +6,9 @@
 
 #define JUMP_MIN 0x1p-36 /* of the terms of the adjacent pieces; less is a rounding error */
 
+/* A regular knot is compared with those at these distances. */
+enum { NEAREST = 3, FARTHEST = 5, CONTRAST_MAX = 4 };
+
 /* A number, and the size of the terms from which its rounding error comes. */
 struct measure {
     double value, size;
@@ -82,6 +85,26 @@ bool table_knots_have_jump(const struct model_table *t, unsigned order)
             if (table_knots_jump_at(t, axis, node_table_order(order, axis), knot))
                 return true;
     return false;
+}
+
+bool table_knots_is_regular(const struct model_table *t, int axis, size_t knot)
+{
+    const size_t pieces = table_axis(t, axis).pieces;
+    const unsigned order = (unsigned)t->terms - 1;
+    if (knot <= FARTHEST || knot + FARTHEST >= pieces)
+        return false;
+    for (size_t line = 0; line < table_count_coefficients(t) / (pieces * t->terms); line++) {
+        struct measure own = measure_jump(t, axis, order, knot, line);
+        double below = 0, above = 0;
+        for (size_t k = NEAREST; k <= FARTHEST; k++) {
+            below = fmax(below, measure_jump(t, axis, order, knot - k, line).value);
+            above = fmax(above, measure_jump(t, axis, order, knot + k, line).value);
+        }
+        own.value -= CONTRAST_MAX * fmin(below, above);
+        if (exceeds_rounding(own))
+            return false;
+    }
+    return true;
 }
 
 bool table_knots_is_jump(const struct model *m, node_id n)

@@ -18,6 +18,7 @@ struct rk_stepper {
     int order;                     /* for the control of the step size: 2, 5 or 8 */
     double stages;                 /* explicit ones that take as long as a step; 0: the tableau's */
     enum rk_lane_demand lanes;
+    const struct rk_stepper *inner; /* NULL unless these steps add rules to those */
 
     /* These steps take the deferred points. If it is NULL, another method does. */
     const struct rk_stepper *next;
@@ -30,6 +31,7 @@ struct rk_stepper {
     double peak_share, floor_share; /* see struct rk_scales; 0: the usual ones of lane.c */
     double displacement_share;      /* of the usual displacement of the coarse solution */
     double interpolation_share;     /* of the interpolants' difference, in the error of the fine */
+    double integrand_share;         /* the same for an integrand; 0: as for a state */
 
     /* Writes the stages from `first` up to `end`; a step that is not explicit writes all at once.
      * The coarse solution also extends the guards' ranges. */

@@ -12,6 +12,8 @@ SOLVERS = {
     "Runge-Kutta steps for delay equations": "runge-kutta",
     "Rosenbrock steps for stiff systems": "rosenbrock",
     "Chebyshev steps for stiff diffusion": "chebyshev",
+    "Runge-Kutta steps across the knots of tables": "passing",
+    "Rosenbrock steps across the knots of tables": "stiff passing",
     "stochastic Runge-Kutta steps for single runs": "single runs",
     "stochastic Runge-Kutta steps of two sizes": "many paths",
 }

@@ -39,7 +39,7 @@ static void *create_steps(const struct rk_integrator *w, enum isa isa)
     x->of_rates = create_ranges(0, rate_guards, lanes);
     x->of_signals = create_ranges(rate_guards, p->prepared.guards.count, lanes);
     x->end_rate = lanes_array((p->results + p->margins) * lanes);
-    const size_t places = (p->results - p->states + p->margins + 1) * lanes;
+    const size_t places = (p->results - p->states + p->margins + p->passed.count + 1) * lanes;
     double *rows = lanes_array(4 * places);
     x->signals =
         (struct rk_rosenbrock_signals){rows, rows + places, rows + 2 * places, rows + 3 * places};
@@ -82,7 +82,7 @@ static void write_stage(struct rk_integrator *w, size_t stage, size_t parts)
     const struct rk_rosenbrock *x = w->steps;
     const double node = r->tableau->node[stage];
     x->step->kernel->differentiate(x->step, node, r->rate[stage]);
-    if (parts == PART_RATES || p->results + p->margins == p->states)
+    if (parts == PART_RATES || p->results + p->margins + p->passed.count == p->states)
         return;
     rosenbrock_step_load(x->step, node);
     w->run(p->signal_code, parts - PART_RATES, x->step->start.code_rows,
