@@ -17,6 +17,8 @@ static void copy_results(const struct point_table *from, size_t i, struct point_
     to->deferral[k] = from->deferral[i];
     if (from->steps != NULL && to->steps != NULL)
         to->steps[k] = from->steps[i];
+    if (from->remnants != NULL && to->remnants != NULL)
+        to->remnants[k] = from->remnants[i];
     for (size_t j = 0; j < from->model->observable_count; j++) {
         const size_t n = from->model->observable[j].length, bytes = n * sizeof(double);
         memcpy(to->observed[j].value + k * n, from->observed[j].value + i * n, bytes);
@@ -80,6 +82,7 @@ static int solve_copies(const struct method *method, void *workspace, struct poi
     t.needs_small_values = points->needs_small_values;
     t.parameter_error = parameter_error;
     t.steps = points->steps != NULL ? steps : NULL;
+    t.remnants = points->remnants != NULL ? mem_alloc(count, sizeof *t.remnants) : NULL;
     t.steps_max = points->steps_max != NULL ? steps_max : NULL;
     for (size_t k = 0; k < count; k++) {
         steps_max[k] = points->steps_max != NULL ? points->steps_max[place[k]] : 0;
@@ -94,6 +97,7 @@ static int solve_copies(const struct method *method, void *workspace, struct poi
         copy_results(&t, k, points, place[k]);
     if (t.reason[0] != '\0')
         point_table_fail(points, place[t.first_failure], "%s", t.reason);
+    mem_free(t.remnants);
     point_table_fini(&t);
     mem_free(parameter_error);
     mem_free(steps);

@@ -58,8 +58,9 @@ int underflow_probe_points(const struct method *method, void *workspace, struct 
                            const struct progress *progress)
 {
     struct buf list = {0};
-    for (size_t i = 0; i < points->count; i++)
-        if (points->underflow[i].needs_probe)
+    for (size_t i = 0; i < points->count; i++) /* a caller that allows remnants verifies them */
+        if (points->underflow[i].needs_probe &&
+            (points->remnants == NULL || points->remnants[i] == 0))
             buf_add(&list, &i, sizeof i);
     const size_t *place = (const void *)list.data, count = list.len / sizeof *place;
     if (count == 0)

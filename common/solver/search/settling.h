@@ -34,8 +34,9 @@ void settling_plan(struct settling *s);
  * equilibrium or keep circling it. The others are rewound. Overwrites the solutions. */
 void settling_screen(struct settling *s);
 
-/* Finds the solutions of the three kinds above, for the active points whose shot has found none.
- * The last kind counts only if `may_be_unstable` is set. The other shots get their failures. */
+/* Finds the solutions of the three kinds above, for the started transients whose shot has found
+ * none. The last kind counts only if `may_be_unstable` is set. The other shots get their failures.
+ */
 void settling_finish(struct settling *s, bool may_be_unstable);
 
 #endif

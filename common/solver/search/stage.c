@@ -36,6 +36,7 @@ struct stage {
     size_t loaded;                  /* trials of the batch, and ... */
     size_t trial[BATCH_TRIALS];     /* ... their numbers */
     int steps[BATCH_TRIALS], steps_max[BATCH_TRIALS];
+    uint32_t remnants[BATCH_TRIALS];
     struct ball *parameter;  /* [parameter_count] of one trial */
     double *parameter_error; /* [parameter_count][capacity] */
     double *scalar;          /* [2][scalar_count][capacity] values, then errors, ... */
@@ -184,6 +185,7 @@ static struct trial_result collect_result(struct stage *s, size_t point)
     struct trial_result r = {.output = s->result,
                              .is_limited = t->is_limited[point],
                              .steps = s->steps[point],
+                             .remnants = s->remnants[point],
                              .output_causes = s->causes};
     if (t->has_failed[point])
         r.failure = t->first_failure == point ? t->reason : "the integration failed";
@@ -318,6 +320,11 @@ void stage_limit_steps(struct stage *s, int steps)
     s->steps_max[s->loaded] = steps;
 }
 
+void stage_allow_remnants(struct stage *s, bool is_allowed)
+{
+    s->table.remnants = is_allowed ? s->remnants : NULL;
+}
+
 void stage_carry_underflow(struct stage *s, const double *inherited, double *final)
 {
     s->table.underflow[s->loaded].inherited = inherited;
@@ -327,6 +334,7 @@ void stage_carry_underflow(struct stage *s, const double *inherited, double *fin
 static void add_trial(struct stage *s, size_t trial, trial_load_fn *load, void *arg)
 {
     s->steps[s->loaded] = s->steps_max[s->loaded] = 0;
+    s->remnants[s->loaded] = 0;
     stage_carry_underflow(s, NULL, NULL);
     if (!load(arg, trial, s->parameter))
         return;

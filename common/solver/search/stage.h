@@ -31,6 +31,7 @@ struct trial_result {
     const char *failure;       /* NULL unless the trial failed */
     bool is_limited;
     int steps;                      /* of the integration; 0 if they are not known */
+    uint32_t remnants;              /* see stage_allow_remnants */
     cause_set causes;               /* of the infinite errors among the outputs */
     const cause_set *output_causes; /* the same for each output */
 };
@@ -60,6 +61,10 @@ void stage_serve_table(struct stage *s, const struct point_table *points);
 
 /* Limits the steps of the trial that is being loaded. */
 void stage_limit_steps(struct stage *s, int steps);
+
+/* Lets later trials give up the digits of states that have decayed far below their peaks. The
+ * result of a trial then has a bit for each such state. */
+void stage_allow_remnants(struct stage *s, bool is_allowed);
 
 /* Lends the arrays of struct point_underflow to the trial that is being loaded. */
 void stage_carry_underflow(struct stage *s, const double *inherited, double *final);

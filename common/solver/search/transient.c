@@ -18,6 +18,8 @@
 #define NOISE_MAX    1e-6  /* ... but at most this share of the largest peak of all states */
 #define NOISE_MIN    1e-12 /* of the state's own peak */
 
+#define REMNANT_MAX 1e-15 /* of its peak: a dropped state that exceeds this has come back */
+
 /* A single separation may be a tiny shift in the time of a spike or a reset. */
 enum { SEPARATIONS_MAX = 1 };
 
@@ -55,6 +57,7 @@ void transients_start(struct transients *all, size_t index)
 void transient_rewind(const struct model_search *s, struct transient *t)
 {
     t->has_failed = false;
+    t->remnants = 0;
     t->elapsed = 0;
     t->previous = t->first_previous;
     memset(t->separations, 0, sizeof t->separations);
@@ -126,6 +129,7 @@ static void store_fine(void *arg, size_t trial, const struct trial_result *resul
            stage_count_values(c->stage[SEARCH_TRANSIENT]) * sizeof *t->output);
     t->elapsed += t->span;
     t->steps = result->steps;
+    t->remnants |= result->remnants;
     for (size_t i = 0; i < s->state_count; i++) {
         const struct transient_range range = transient_find_range(s, t->output, i);
         struct transient_state *x = &t->state[i];
@@ -133,7 +137,10 @@ static void store_fine(void *arg, size_t trial, const struct trial_result *resul
         x->peak = fmax(x->peak, transient_get_amplitude(s, t->output, i));
         x->low = fmin(x->low, range.low);
         x->high = fmax(x->high, range.high);
-        t->has_failed |= !isfinite(x->value);
+        const bool is_dropped = (t->remnants >> i & 1) != 0;
+        t->has_failed |=
+            !isfinite(x->value) || (is_dropped && fabs(x->value) > REMNANT_MAX * x->peak);
+        x->value = is_dropped ? 0 : x->value;
     }
     t->is_running = !t->has_failed;
 }
@@ -209,17 +216,27 @@ static void store_copy(void *arg, size_t trial, const struct trial_result *resul
     t->ends_apart[copy] = s->steady.kind == STEADY_EQUILIBRIUM &&
                           is_separated(s, t, t->output, result->output, STEADY_CHECKPOINTS - 1);
     for (size_t i = 0; i < s->state_count; i++)
-        t->state[i].copy[copy] = transient_wrap(s, i, result->output[i].value);
+        t->state[i].copy[copy] =
+            (t->remnants >> i & 1) != 0 ? 0 : transient_wrap(s, i, result->output[i].value);
+}
+
+static size_t solve_part(struct transients *all, struct stage *stage, size_t trials,
+                         trial_load_fn *load, trial_store_fn *store)
+{
+    stage_allow_remnants(stage, all->drops_remnants);
+    const size_t solved = stage_solve(stage, trials, load, store, all);
+    stage_allow_remnants(stage, false);
+    return solved;
 }
 
 bool transients_advance(struct transients *all)
 {
     const struct search_context *c = all->points->context;
     const size_t count = all->points->count;
-    if (stage_solve(c->stage[SEARCH_TRANSIENT], count, load_fine, store_fine, all) == 0)
+    if (solve_part(all, c->stage[SEARCH_TRANSIENT], count, load_fine, store_fine) == 0)
         return false;
     if (c->stage[SEARCH_COARSE] != NULL && !all->omits_copies)
-        stage_solve(c->stage[SEARCH_COARSE], TRANSIENT_COPIES * count, load_copy, store_copy, all);
+        solve_part(all, c->stage[SEARCH_COARSE], TRANSIENT_COPIES * count, load_copy, store_copy);
     for (size_t i = 0; c->search->carry.has_previous && i < count; i++)
         all->of[i].previous = all->points->point[i].parameter[c->search->carry.axis].value;
     return true;

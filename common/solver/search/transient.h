@@ -12,7 +12,11 @@
  * The exact solution may also stay on an invariant set that repels its neighbours, such as the
  * plane of a symmetry. Rounding errors then push every tolerance off it, often to the same side.
  * The rates of the copies are therefore perturbed in opposite directions, so that they leave to
- * opposite sides. One thread's workspace; transparent. */
+ * opposite sides.
+ *
+ * Following a decay down to underflow takes hundreds of steps. A trajectory may therefore *drop* a
+ * state that has died out, which sets it to 0. It fails if that state comes back. One thread's
+ * workspace; transparent. */
 
 #define TRANSIENT_TOLERANCE 1e-8 /* at most; local */
 #define TRANSIENT_COPIES    2
@@ -35,6 +39,7 @@ struct transient {
     int steps_max; /* 0: the limit of the job */
 
     bool has_failed;
+    uint32_t remnants;     /* a bit for each state that has been dropped */
     double elapsed;        /* the sum of the spans */
     int steps;             /* of the last part */
     struct ball *output;   /* of the last part */
@@ -47,8 +52,8 @@ struct transient {
 
 struct transients {
     struct search_points *points;
-    struct transient *of; /* [capacity] */
-    bool omits_copies;    /* set by the caller */
+    struct transient *of;              /* [capacity] */
+    bool omits_copies, drops_remnants; /* set by the caller */
 };
 
 /* Borrows the points. */

@@ -21,6 +21,8 @@ BRUSSELATOR = {
 # The radius of an oscillation decays below 1, and otherwise converges to 2.
 RADIAL = "e*(x^2 + y^2 - 1)*(4 - x^2 - y^2)/4"
 HARD_EXCITATION = [f"x' = {RADIAL}*x - y", f"y' = {RADIAL}*y + x"]
+CHAIN = "x[j]' = where(j > 0, k[j-1]*x[j-1]/(1 + x[j-1]), 0) - k[j]*x[j]/(1 + x[j])"
+CHAIN_KEYS = {"index": {"j": 12}, "let": {"k": np.geomspace(100, 0.3, 12)}, "output": "y(0)"}
 
 
 def settle(*job, output, steady=True, **keys):
@@ -79,6 +81,26 @@ class Equilibria(unittest.TestCase):
     def test_products_get_their_final_amounts(self):
         equations, start = ["a' = -4*a", "b' = a", "c' = 3*a"], {"a": 1, "b": 0, "c": 0}
         assert_allclose(settle(equations, start=start, output="b(0)"), 0.25, rtol=1e-6)
+
+
+class Remnants(unittest.TestCase):
+    """A stiff chain is washed out."""
+
+    def test_a_decay_is_not_followed_to_underflow(self):
+        job = CHAIN_KEYS | {
+            "equations": [CHAIN, "y' = 2 - y + x[11]"],
+            "start": {"x": 1, "y": 0},
+        }
+        for steady in True, {"after": 1000}:
+            chart, work = solve_and_count(**job, steady=steady)
+            assert_allclose(chart["F"], 2)
+            self.assertLess(sum(x.steps for x in work.values()), 2500)
+
+    def test_a_state_that_comes_back_keeps_its_sign(self):
+        equations = [CHAIN, "y' = r*y - y^3", "r' = (1 - r)/a"]
+        keys = CHAIN_KEYS | {"start": {"x": 1, "y": "y0", "r": -5}, "a": [1, 20, 50], "y0": [-1, 1]}
+        for steady in True, {"after": 1000}:
+            assert_allclose(settle(equations, steady=steady, **keys), [[-1, 1]] * 3)
 
 
 class WeakDamping(unittest.TestCase):
