@@ -53,7 +53,9 @@ bool old_events_may_differ(const struct job *job)
         if (parameter_table_find(job->points, base->axis[j].name) >= 0)
             radius[j] = INFINITY;
     }
-    const bool may_differ = preconditions_may_fail(base->model, centre, radius);
+    bool may_differ = preconditions_may_fail(base->model, centre, radius);
+    for (size_t k = 0; k < base->model->event_count; k++) /* a stop that awaits initial events */
+        may_differ |= base->model->event[k].fails_if_early && !base->model->event[k].is_scheduled;
     mem_free(centre);
     return may_differ || may_average_sticking(base);
 }

@@ -224,7 +224,7 @@ static void test_refusals_name_their_place(void **state)
         {GOOD "`events`: {`e`: `x > 1`}", "events.e", "object"},
         {GOOD "`data`: {`W`: 1}", "data.W", "has no data"},
         {GOOD "`data`: {`W`: {`file`: `w.csv`}}", "data.W.file", "cannot read a data file"},
-        {GOOD "`data`: {`W`: {`table`: {`t`: [0, 1], `w`: [0, 1]}}}", "data.W.table", "too few"},
+        {GOOD "`data`: {`W`: {`table`: {`t`: [0], `w`: [0]}}}", "data.W.table", "too few"},
         {GOOD "`data`: {`W`: {`breakpoints`: [0, 1, 2], `coefficients`: [1, 2, 3]}}",
          "data.W.coefficients", "cannot be divided"},
         {ONE "`start`: `steady`", "start", "periodic"},

@@ -90,8 +90,8 @@ static const struct wrong wrongs[] = {
      "not null", "numbers"},
     {DRIVE, TABULATED("{\"table\": ~{\"t\": [0, 1]}}"), "data.W.table.w", "\"w\" is missing",
      "as \"w\""},
-    {DRIVE, TABULATED("{\"table\": ~{\"t\": [0, 12], \"w\": [0, 1]}}"), "data.W.table",
-     "(2); the interpolation \"cspline\" needs at least 3", "linear"},
+    {DRIVE, TABULATED("{\"table\": ~{\"t\": [0, 12], \"w\": [0, 1]}, \"interpolation\": \"cspline\"}"),
+     "data.W.table", "(2); the interpolation \"cspline\" needs at least 3", "linear"},
     {DRIVE, TABULATED("{\"table\": ~{\"t\": [], \"w\": []}}"), "data.W.table", "too few rows (0)",
      "add rows"},
     {DRIVE,
@@ -349,8 +349,6 @@ static void wrong_files_are_refused(void **state)
          "the same columns"},
         {"", "0 1\n1 2 3\n", "data.W.file", "the file has the columns 1, 2, 3", "\"columns\": [1, 2]"},
         {"", "0 1\n1 2\n2 \x1b[31m\n", "data.W.file", "drive.txt:3: \"[31m\" is not", "#"},
-        {"", "0 1\n12 2\n", "data.W.file", "(2); the interpolation \"cspline\" needs at least 3",
-         "linear"},
     };
     int bad = 0;
     for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
