@@ -10,17 +10,16 @@
  * earlier one, the time between them is the length of a possible cycle, and the next cycle is a
  * *trial*. The trial succeeds if the cycle closes and is stable:
  *
- * - If errors are tracked, the stated ones are enlarged by CYCLE_ERROR_FACTOR during the trial. The
- *   cycle must map that ellipsoid into itself, with its local errors and the gap between its ends
- *   added. By induction, the errors of the trial then hold for all later cycles.
+ * - If errors are tracked, the stated ones are enlarged by a factor during the trial. The cycle
+ *   must map that ellipsoid into itself, with its local errors and the gap between its ends added.
+ *   By induction, the errors of the trial then hold for all later cycles.
  * - If a Lyapunov exponent is wanted, the largest Floquet exponent must be negative. It is found
  *   from the growth tangent at three samples, by Prony's method.
  *
  * The lane then moves ahead by as many cycles as the observers allow. A trial that fails changes
  * neither the state nor the tangents. */
 
-#define CYCLE_SAMPLES      16 /* that are kept */
-#define CYCLE_ERROR_FACTOR 2.0
+#define CYCLE_SAMPLES 16 /* that are kept */
 
 typedef double cycle_vector[PERIODICITY_STATES_MAX];
 
@@ -56,6 +55,7 @@ struct cycle_lane {
     struct cycle_sample previous, first; /* one cycle before its start, and at its start */
     cycle_vector turns;                  /* of the angles in one cycle */
     double limit;                        /* the time before which a skip must end */
+    double error_factor;                 /* by which the stated errors are enlarged */
     bool is_reliable;                    /* the lane has finite errors */
     struct cycle_errors errors;
 };

@@ -6,7 +6,7 @@ import unittest
 
 import all_methods
 import numpy as np
-from true_values import assert_all_done
+from true_values import assert_all_done, assert_covers
 
 LONG = 1e8  # far more steps than a point may take
 OMEGA = np.linspace(0.6, 2.4, 12)
@@ -41,6 +41,13 @@ class LimitCycles(unittest.TestCase):
         chart = solve(LINEAR, {"series": "x"}, t=times)
         true = np.stack([steady(t) * (t > 0) for t in times], axis=1)
         self.check_output(chart, "series", true, 1e-4)
+
+    def test_errors_of_a_few_roundings(self):
+        p = np.linspace(2.5, 4.5, 60)
+        equation, keys = "x'' + p*x' + 3*x = abs(x) + cos(t)", {"p": p, "tolerance": 1e-9}
+        early = solve(equation, "x(end)", t="40*pi + 1", **keys)
+        chart = solve(equation, "x(end)", t="2e7*pi + 1", max_steps=20000, **keys)
+        assert_covers(chart, early["F"], 1e-6, slack=1e-11)
 
     def test_reductions(self):
         amplitude = abs(RESPONSE)
