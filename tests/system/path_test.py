@@ -14,6 +14,7 @@ import numpy
 
 from held import advance, finish_despite_kills, release, start_held_worker
 from house import HANGS_S, ROOT, SLOW, House, driven, driven_by, program, read_folder, said_by, until
+from watched_run import ENDLESS
 
 LONG = os.environ.get("KILLS") == "long"
 
@@ -110,8 +111,8 @@ class Path(House):
 
     def test_jobs_are_listed_paused_cancelled_deleted(self):
         self.broker()
-        self.worker("--limit", "1%")
-        a = self.submit(driven(name="alpha", grid__q__count=4000, grid__a__count=2000))
+        self.worker("--limit", "10%")
+        a = self.submit(ENDLESS | {"name": "alpha"})
         b = self.submit(driven(name="beta"))
         self.assertEqual([j["name"] for j in json.loads(self.client("list", "--json").stdout)["jobs"]],
                          ["alpha", "beta"])
