@@ -25,7 +25,8 @@ static node_id insert_first_point(struct model *m, const struct model_axis *axes
     return node;
 }
 
-/* The evaluator gives 0, or 1 plus the number of the first violated precondition. */
+/* The evaluator gives 0, or 1 plus the number of the first violated precondition. It gives NaN if
+ * an earlier one is undefined. */
 void precondition_check_init(struct precondition_check *c, const struct model_problem *problem)
 {
     struct model *m = preconditions_derive(problem->model);
@@ -34,8 +35,11 @@ void precondition_check_init(struct precondition_check *c, const struct model_pr
         return;
     struct expr_graph *g = &m->graph;
     node_id number = node_constant(g, 0);
-    for (size_t k = m->output_count; k > 0; k--)
-        number = node_where(g, m->output[k - 1].node, node_constant(g, (double)k), number);
+    for (size_t k = m->output_count; k > 0; k--) {
+        const node_id violation = m->output[k - 1].node;
+        number =
+            node_where(g, violation, node_mul(g, node_constant(g, (double)k), violation), number);
+    }
     if (m->search != NULL)
         number = insert_first_point(m, problem->axis, number);
     c->evaluator = evaluator_create(m, &number, 1);

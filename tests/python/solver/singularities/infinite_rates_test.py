@@ -42,6 +42,15 @@ def solve(equation, start, output="x(3)", **keys):
 
 
 class Solutions(unittest.TestCase):
+    def test_noise(self):
+        keys = {"noise": "xi", "start": {"x": 0}, "t": 1, "output": "expect(x(1))"}
+        p = np.array([0.3, 0.8, 0.9, 1])
+        with self.assertWarnsRegex(hs.PointsWarning, "2 of 4 .* too singular"):
+            chart = hs.solve("x' = t^-p + xi", p=p, **keys)
+        self.assertTrue((abs(chart["F"][:2] - 1 / (1 - p[:2])) < chart.error["F"][:2]).all())
+        self.assertTrue(np.isnan(chart["F"][2:]).all())
+        assert_all_done(hs.solve("x' = -p*x/t + xi", p=p, **keys), 0 * p, 0.2)
+
     def test_closed_forms(self):
         for equation, start, true in SOLUTIONS:
             for solver in "auto", "runge-kutta":
