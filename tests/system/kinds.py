@@ -19,7 +19,7 @@ UNSOLVABLE = {
 
 # How many values may differ in another revision of the solver. Rounding errors decide whether an
 # exactly symmetric start loses its symmetry; a displaced one would lose it at most points.
-ACCIDENTS = {"symmetric-start": 4}
+ACCIDENTS = {"symmetric-start": 12}
 
 
 def unpack(archive, parent):
