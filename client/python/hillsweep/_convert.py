@@ -48,16 +48,11 @@ def _complex_error(path: str) -> Exception:
     return job_error(path, "this argument must be real, not complex", hint, JobTypeError)
 
 
-def _count_time_units(path: str, times: NDArray[Any]) -> NDArray[np.float64]:
-    """Dates or time differences in their own unit. Fractions of a second are refused: they are the
-    resolution in which pandas stores times, and not a unit that the user chose."""
-    unit = np.datetime_data(times.dtype)[0]
-    if unit in ("ms", "us", "ns", "ps", "fs", "as"):
-        what, x = ("time differences", "x") if times.dtype.kind == "m" else ("dates", "(x - x[0])")
-        text = f"these {what} would be read as numbers of {unit}"
-        hint = f'divide by the unit of time of the equations, as in {x} / np.timedelta64(1, "s")'
-        raise job_error(path, text, hint, JobTypeError)
-    return np.where(np.isnat(times), np.nan, times.astype(np.float64))
+def _time_error(path: str, times: NDArray[Any]) -> Exception:
+    """The resolution in which times are stored need not be the unit of the equations."""
+    what, x = ("time differences", "x") if times.dtype.kind == "m" else ("dates", "(x - x[0])")
+    hint = f'divide by the unit of time of the equations, as in {x} / np.timedelta64(1, "s")'
+    return job_error(path, f"this argument must have numbers, not {what}", hint, JobTypeError)
 
 
 def to_floats(path: str, value: Any) -> NDArray[np.float64]:
@@ -78,7 +73,7 @@ def to_floats(path: str, value: Any) -> NDArray[np.float64]:
             raise job_error(path, text, kind=JobTypeError) from None
         raise type_error(path, "a real number or an array", value) from None
     if array.dtype.kind in "mM":
-        return _count_time_units(path, array)
+        raise _time_error(path, array)
     if array.imag.any():
         raise _complex_error(path)
     return np.asarray(array.real, dtype=np.float64)

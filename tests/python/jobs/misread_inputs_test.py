@@ -62,9 +62,12 @@ class Columns(WithoutWarnings):
 class Objects(WithoutWarnings):
     def test_time_differences(self):
         days = np.arange(3).astype("m8[D]")
-        np.testing.assert_allclose(hs.solve("x' = c", c=days, **RAMP)["F"], [0, 2, 4])
+        numbers = days / np.timedelta64(1, "D")
+        np.testing.assert_allclose(hs.solve("x' = c", c=numbers, **RAMP)["F"], [0, 2, 4])
         fine = pd.to_timedelta(days.astype("m8[ns]"))
         for call in (
+            lambda: hs.solve("x' = c", c=days, **RAMP),
+            lambda: hs.solve("x' = 1", **RAMP | {"t": days + np.datetime64("2024-01-01")}),
             lambda: hs.solve("x' = c", points={"c": fine}, **RAMP),
             lambda: hs.solve("x' = c", c=np.timedelta64(1, "ms"), **RAMP),
             lambda: hs.solve("x' = c", c=list(fine.to_numpy()), **RAMP),
