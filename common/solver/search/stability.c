@@ -93,8 +93,7 @@ static void reduce_matrix(struct stability *s, const struct ball *jacobian)
     for (size_t i = 0; i < n; i++) {
         s->is_eliminated[i] = false;
         if (kind != STEADY_EQUILIBRIUM) /* the residual has A - I */
-            s->row[i][i] =
-                subtract_product(s->row[i][i], (struct ball){-1, 0}, (struct ball){1, 0});
+            s->row[i][i] = jacobian[stride * stride + i];
     }
     if (kind == STEADY_AUTONOMOUS)
         project_along_flow(s, n);

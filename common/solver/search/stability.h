@@ -12,7 +12,7 @@ struct stability *stability_create(const struct model_search *search);
 void stability_destroy(struct stability *s);
 
 /* Writes mu, stable and the eigenvalues to a point's parameters. `jacobian` is that of
- * SEARCH_SHOOTING, and `cycle` the period of an orbit. */
+ * SEARCH_SHOOTING, followed by its diagonal, and `cycle` is the period of an orbit. */
 void stability_analyse(struct stability *s, const struct ball *jacobian, struct ball cycle,
                        struct ball *parameter);
 

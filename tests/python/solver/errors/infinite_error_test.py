@@ -132,7 +132,7 @@ class Methods(Case):
     def test_searches(self):
         keys = {"find": {"k": 1}, "such_that": "x(1) = 0.8"}
         self.assert_cause("equal extrema", system("x'' = -k*x", SWING, 30, "argmax(x)", **keys))
-        stable = {"equations": ["x' = -30*x - x^3 + y", "y' = -40*y + cos(t)"]}
+        stable = {"equations": ["x' = -300*x - x^3 + y", "y' = -400*y + cos(t)"]}
         stable |= {"start": {"x": 0, "y": 0}, "steady": {"section": "period"}, "output": "mu"}
         self.assert_cause("multipliers", stable)
         keys = {"grid": {"a": [1.2] * 12}, "carry": "a"}

@@ -309,6 +309,21 @@ class Inputs(SearchCase):
         root = brentq(lambda x: 2 + x / math.expm1(-x), 1, 2, xtol=1e-15)
         self.assert_covered(solve(job, steady=True, p=[1, 2]), "F", [0, root])
 
+    def test_repeated_doses_give_the_period(self) -> None:
+        job = {"equations": "c' = -c/10", "start": {"c": 0}, "output": "max(c)"}
+        job |= {"steady": {"section": "period"}, "grid": {"T": K}}
+        dose = DOSE["dose"] | {"every": "T"}
+        chart = solve(job, events={"dose": dose, "again": dose})
+        self.assert_covered(chart, "F", -200 / np.expm1(-K / 10))
+        with self.assertRaisesRegex(hs.JobError, 'state it with the key "period"'):
+            solve(job, events=DOSE | {"other": dose})
+
+    def test_a_strongly_damped_orbit_keeps_its_exponent(self) -> None:
+        equations = ["x' = y - k*x + sin(t)", "y' = x - k*y"]
+        job = {"equations": equations, "start": {"x": 0, "y": 0}, "output": "mu"}
+        chart = solve(job, steady={"section": "period"}, k=20 * K)
+        self.assert_covered(chart, "mu", 1 - 20 * K)
+
     def test_the_time_in_a_timed_reset(self):
         def solve_doses(amount, section):
             events = {"dose": {"every": 12, "from": 0, "set": {"c": f"c + {amount}"}}}
