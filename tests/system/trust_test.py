@@ -50,7 +50,7 @@ class Trust(House):
         job = {"equations": "z'' = -z^3*sqrt(1 - q*t)", "start": {"z": 1, "z'": 0}, "t": 30,
                "grid": {"q": [0, 0.5]}, "output": {"x": "z(30)"}}
         said = self.client("run", self.write_job(job), broker=False, code=3).stderr
-        self.assertIn("1 points failed", said)
+        self.assertIn("1 point failed; its values", said)
         self.assertIn("cannot be continued beyond t = 2", said)
 
     def test_chaos(self) -> None:
