@@ -181,6 +181,20 @@ static void free_group(struct switch_group *group)
     mem_free(group->parts.node);
 }
 
+static void find_inputs(const struct time_switches *s, size_t number)
+{
+    struct switch_group *group = &s->group[number];
+    for (size_t i = 0; i < group->parts.count; i++) {
+        const struct expr_node *x = &s->model->graph.node[group->parts.node[i]];
+        if (x->op != NODE_STATE || x->index < s->first_state)
+            continue;
+        size_t owner = number;
+        while (owner > 0 && s->list[s->group[owner].first].variable > x->index - s->first_state)
+            owner--;
+        group->inputs |= (uint64_t)1 << owner;
+    }
+}
+
 static void compile_arguments(struct time_switches *s, struct expr_graph *g)
 {
     const node_id time = node_variable(g, NODE_TIME, 0), one = node_constant(g, 1);
@@ -193,13 +207,14 @@ static void compile_arguments(struct time_switches *s, struct expr_graph *g)
     node_differentiate(g, argument, s->count, &time, &one, 1, slope);
     node_differentiate(g, slope, s->count, &time, &one, 1, curvature);
     s->all = compile_group(s, argument, 0, s->count);
-    const size_t most = s->all.curvatures != NULL ? SWITCH_GROUPS_MAX : 1;
-    s->group_count = s->count < most ? s->count : most;
+    s->group_count = s->count < SWITCH_GROUPS_MAX ? s->count : SWITCH_GROUPS_MAX;
     s->group = mem_alloc(s->group_count, sizeof *s->group);
     s->group[0] = s->all;
-    for (size_t k = 0; s->group_count > 1 && k < s->group_count; k++)
+    for (size_t k = 0; s->group_count > 1 && k < s->group_count; k++) {
         s->group[k] = compile_group(s, argument, k * s->count / s->group_count,
                                     (k + 1) * s->count / s->group_count);
+        find_inputs(s, k);
+    }
     mem_free(argument);
 }
 

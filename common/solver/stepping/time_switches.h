@@ -24,6 +24,7 @@ struct switch_group {
     struct node_list parts;       /* the arguments and their subexpressions */
     struct evaluator *arguments;  /* each argument, followed by its derivative by the time */
     struct evaluator *curvatures; /* their second derivatives; NULL if all are 0 */
+    uint64_t inputs;              /* bit k: an argument contains a variable of the group k */
 };
 
 enum { SWITCH_GROUPS_MAX = 64 }; /* compiling a group takes a pass over the whole graph */
@@ -36,7 +37,7 @@ struct time_switches {
     bool are_nested;    /* an argument contains a discrete variable */
     struct switch_group all;
     /* A partition of `all`, so that a search need not evaluate the switches that are far from
-     * their thresholds. It is `all` itself if there is one switch, or if all are linear. */
+     * their thresholds. It is `all` itself if there is one switch. */
     struct switch_group *group;
     size_t group_count;
 };

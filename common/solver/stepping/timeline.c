@@ -4,8 +4,8 @@
  * because an argument is singular or a jump only touches its threshold, bisection takes over.
  *
  * Each group of switches has its own search, and the search that lags furthest behind takes the
- * next step. A segment therefore costs two or three evaluations of all arguments, and further ones
- * only for the groups that come near a threshold. */
+ * next step. The searches continue from one segment to the next, so a segment costs evaluations
+ * only for the groups that change, or come near a threshold. */
 #include "common/solver/stepping/timeline.h"
 
 #include "common/base/arena.h"
@@ -13,7 +13,6 @@
 #include "common/base/extremes.h"
 #include "common/model/table_value.h"
 #include "common/solver/observers/instant.h"
-#include <assert.h>
 #include <float.h>
 #include <string.h>
 
@@ -66,6 +65,7 @@ void timeline_init(struct timeline *l, const struct time_switches *switches)
     const struct node_list *parts = &switches->all.parts;
     l->range = mem_alloc(count > 0 ? parts->node[parts->count - 1] + 1 : 1, sizeof *l->range);
     l->values = mem_alloc(count + 1, sizeof *l->values);
+    l->search = mem_alloc(switches->group_count + 1, sizeof *l->search);
     l->value_places = mem_alloc(count * 2 * DERIVATIVES + 1, sizeof *l->value_places);
     l->error_places = l->value_places + count * DERIVATIVES;
     for (size_t j = 0; j < variables; j++)
@@ -84,6 +84,7 @@ void timeline_fini(struct timeline *l)
     mem_free(l->state);
     mem_free(l->range);
     mem_free(l->values);
+    mem_free(l->search);
     mem_free(l->value_places);
 }
 
@@ -171,17 +172,27 @@ double timeline_instant(const struct timeline *l, double time)
     return copysign(instant_radius(time, l->initial_time) + DBL_MIN, span) + INSTANT_MIN * span;
 }
 
-/* Each pass settles one more level of nested switches. */
-void timeline_probe(struct timeline *l, double time)
+/* Returns whether a variable has changed. Each pass settles one more level of nested switches. */
+static bool probe_group(struct timeline *l, const struct switch_group *g, double time)
 {
     const struct time_switches *set = l->switches;
-    for (bool changes = set->count > 0; changes; changes &= set->are_nested) {
-        evaluate_arguments(l, &set->all, time);
+    bool has_changed = false;
+    for (bool changes = g->count > 0; changes; changes &= set->are_nested) {
+        evaluate_arguments(l, g, time);
         changes = false;
-        for (const struct time_switch *s = set->list; s < set->list + set->count; s++)
-            changes |= update_switch(s, &l->values[s - set->list], &l->variable[s->variable],
+        for (size_t j = g->first; j < g->first + g->count; j++) {
+            const struct time_switch *s = &set->list[j];
+            changes |= update_switch(s, &l->values[j], &l->variable[s->variable],
                                      &l->variable_error[s->variable]);
+        }
+        has_changed |= changes;
     }
+    return has_changed;
+}
+
+void timeline_probe(struct timeline *l, double time)
+{
+    probe_group(l, &l->switches->all, time);
 }
 
 double timeline_find_sign(const struct timeline *l, size_t number, double time)
@@ -376,12 +387,13 @@ static void take_bisection_step(struct timeline *l, struct search *s)
 
 /* ---- the end of a segment ---- */
 
-/* Returns a length that probably includes the end of the segment, after a probe at `inside`. */
-static double guess_reach(const struct timeline *l, double inside)
+/* Returns a length that probably includes the next change of a group, after a probe at `inside`. */
+static double guess_reach(const struct timeline *l, const struct switch_group *g, double inside)
 {
     const double direction = find_direction(l);
     double reach = fabs(l->final_time - inside);
-    for (const struct switch_values *v = l->values; v < l->values + l->switches->count; v++) {
+    for (size_t j = g->first; j < g->first + g->count; j++) {
+        const struct switch_values *v = &l->values[j];
         const double speed = direction * v->value[SLOPE];
         const double gap = (speed > 0 ? v->high : v->low) - v->value[ARGUMENT];
         reach = gap / speed > 0 ? find_lesser(2 * gap / speed, reach) : reach;
@@ -389,19 +401,23 @@ static double guess_reach(const struct timeline *l, double inside)
     return find_greater(reach, fabs(timeline_instant(l, inside)));
 }
 
-/* The first Newton step of all groups uses the same evaluation. */
-static void start_searches(struct timeline *l, double inside, bool may_use_newton,
-                           struct search *search)
+/* A search continues if it is clearly ahead, and the variables that it has read are unchanged. */
+static void start_searches(struct timeline *l, double inside, bool may_use_newton)
 {
-    const struct time_switches *set = l->switches;
-    const double reach = guess_reach(l, inside);
-    assert(set->group_count > 0);
-    if (set->all.curvatures != NULL)
-        enclose_curvatures(l, &set->all, inside, find_direction(l) * reach);
-    for (size_t k = 0; k < set->group_count; k++) {
-        search[k] = (struct search){&set->group[k], inside, reach, .stage = SEARCH_NEWTON};
-        if (!may_use_newton || !take_newton_step(l, &search[k]))
-            start_bisection(l, &search[k], inside);
+    const double direction = find_direction(l);
+    uint64_t changed = 0;
+    for (size_t k = 0; k < l->switches->group_count; k++) {
+        const struct switch_group *g = &l->switches->group[k];
+        struct search *s = &l->search[k];
+        if (may_use_newton && (g->inputs & changed) == 0 &&
+            direction * (s->time - inside) > find_widest_instant(l, inside))
+            continue;
+        changed |= (uint64_t)probe_group(l, g, inside) << k;
+        *s = (struct search){g, inside, guess_reach(l, g, inside), .stage = SEARCH_NEWTON};
+        if (g->curvatures != NULL)
+            enclose_curvatures(l, g, inside, direction * s->reach);
+        if (!may_use_newton || !take_newton_step(l, s))
+            start_bisection(l, s, inside);
     }
 }
 
@@ -409,9 +425,8 @@ static void start_searches(struct timeline *l, double inside, bool may_use_newto
 static struct segment find_segment(struct timeline *l, double inside, bool may_use_newton)
 {
     const double direction = find_direction(l);
-    struct search search[SWITCH_GROUPS_MAX];
-    timeline_probe(l, inside);
-    start_searches(l, inside, may_use_newton, search);
+    struct search *search = l->search;
+    start_searches(l, inside, may_use_newton);
     for (;; cancel_poll()) {
         struct search *s = search;
         for (struct search *x = search + 1; x < search + l->switches->group_count; x++)
@@ -441,6 +456,8 @@ struct segment timeline_next(struct timeline *l, double time)
     const double instant = timeline_instant(l, time);
     if (l->switches->count == 0)
         return (struct segment){time + instant, find_direction(l) * INFINITY, 0};
+    for (size_t k = 0; time == l->initial_time && k < l->switches->group_count; k++)
+        l->search[k].time = time;
     for (double offset = instant; fabs(offset) <= find_widest_instant(l, time); offset *= 4) {
         const struct segment s = find_segment(l, time + offset, true);
         if (fabs(s.end - time) > 2 * fabs(offset))

@@ -13,7 +13,7 @@ struct segment {
     double end, end_error; /* `end` is infinite if nothing changes before the final time */
 };
 
-/* One thread's workspace. The caller sets the first three members for each point. */
+/* Follows one point at a time. The caller sets the first three members for each point. */
 struct timeline {
     struct evaluator_inputs point;
     double initial_time, final_time;
@@ -22,6 +22,7 @@ struct timeline {
 
     const struct time_switches *switches;
     struct switch_values *values;
+    struct search *search;     /* [group] */
     struct value_range *range; /* [node] */
     double **value_places, **error_places;
     size_t evaluations; /* of an argument or a bound so far, by which tests measure the work */
@@ -43,7 +44,7 @@ void timeline_probe(struct timeline *l, double time);
 double timeline_find_sign(const struct timeline *l, size_t number, double time);
 
 /* Returns the segment that begins at `time`, and sets the discrete variables to their values in it.
- */
+ * That time is the initial one, or else the end of the last segment, with no probe in between. */
 struct segment timeline_next(struct timeline *l, double time);
 
 /* Whether the end of a segment is much less certain than an instant. An argument then only touches

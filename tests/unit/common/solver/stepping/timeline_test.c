@@ -47,7 +47,7 @@ static struct walk walk_through(const char *drive, size_t cells)
     return w;
 }
 
-static void test_a_segment_takes_few_evaluations_of_each_switch(void **state)
+static void test_a_segment_evaluates_only_a_part_of_the_switches(void **state)
 {
     (void)state;
     static const struct example {
@@ -59,13 +59,21 @@ static void test_a_segment_takes_few_evaluations_of_each_switch(void **state)
         {"where(sin(u[j]) > 0, 1, 2)", 3, M_PI},
         {"min(exp(-(u[j] - 3)^2), exp(-1))", 2, 2},
         {"abs(abs(sin(u[j])) - sin(1.3))", 9, 1.3},
+        {"min(1/(1 + 10*(u[j] - 3)^2), 1/11)", 2, 2},
+        {"max(0, 1 - abs(u[j] - 3))", 3, 2},
     };
     for (const struct example *e = examples; e < examples + sizeof examples / sizeof *e; e++) {
         const struct walk w = walk_through(e->drive, 100);
         assert_int_equal(w.ends, 100 * e->ends);
         assert_true(fabs(w.first_end + 0.595 - e->last_phase) < 1e-13);
-        assert_in_range(w.evaluations, 1, 4 * w.ends * w.switches);
+        assert_in_range(w.evaluations, 1, w.ends * w.switches);
     }
+}
+
+static void test_a_shared_switch_restarts_the_searches_that_read_it(void **state)
+{
+    (void)state;
+    assert_int_equal(walk_through("abs(u[j] - 3*floor(t/3) - 0.7)", 100).ends, 4 * 100 + 3);
 }
 
 static void test_the_work_for_a_touch_does_not_grow_with_the_cells(void **state)
@@ -102,7 +110,8 @@ static void test_an_uncertain_parameter_is_no_rounding_error(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_segment_takes_few_evaluations_of_each_switch),
+        cmocka_unit_test(test_a_segment_evaluates_only_a_part_of_the_switches),
+        cmocka_unit_test(test_a_shared_switch_restarts_the_searches_that_read_it),
         cmocka_unit_test(test_the_work_for_a_touch_does_not_grow_with_the_cells),
         cmocka_unit_test(test_a_shallow_crossing_is_no_touch),
         cmocka_unit_test(test_an_uncertain_parameter_is_no_rounding_error)};
