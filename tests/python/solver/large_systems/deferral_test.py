@@ -65,6 +65,27 @@ class GatedCells(unittest.TestCase):
         self.assertGreater(series["taylor"].steps, 100)
         assert_covers(chart, true["F"], 1e-3, slack=true.error["F"])
 
+    def test_a_spiking_cable_repeats_its_rosenbrock_steps(self):
+        """The cells are those of Wang and Buzsaki. The first attempt misses the tolerance in the
+        shorter span, and its two solutions part in the longer one."""
+        equations = [
+            "r(x) = x/(1 - exp(-x))",
+            "m[j] = 1/(1 + 4*exp(-(V[j] + 60)/18)/r((V[j] + 35)/10))",
+            "V[j]' = 35*m[j]^3*h[j]*(55 - V[j]) - 9*n[j]^4*(V[j] + 90) - 0.1*(V[j] + 65)"
+            " + 1000*(V[max(j - 1, 0)] - 2*V[j] + V[min(j + 1, 39)]) + 20*(j < 4)",
+            "h[j]' = 0.35*exp(-(V[j] + 58)/20)*(1 - h[j]) - 5*h[j]/(1 + exp(-(V[j] + 28)/10))",
+            "n[j]' = 0.5*r((V[j] + 34)/10)*(1 - n[j]) - 0.625*exp(-(V[j] + 44)/80)*n[j]",
+        ]
+        keys = {"index": {"j": 40}, "start": {"V": -64, "h": 0.78, "n": 0.09}}
+        for t in 60, 100:
+            with self.subTest(t):
+                job = keys | {"t": t, "output": {"F": "V[39](end)"}}
+                chart, work = solve_and_count(equations, **job, tolerance=1e-3)
+                true, _ = solve_and_count(equations, **job, tolerance=1e-6, solver="taylor")
+                self.assertEqual(list_finishers(work), {"rosenbrock": 1})
+                self.assertGreater(work["rosenbrock"].attempts, 1)
+                assert_covers(chart, true["F"], 0.1, slack=true.error["F"])
+
 
 if __name__ == "__main__":
     unittest.main()
