@@ -5,9 +5,6 @@
 #include "common/model/builder/search/stages.h"
 #include <math.h>
 
-/* The sawtooth falls at this fraction of an interval, where no other event is likely to occur. */
-#define FALL 0.6180339887498949
-
 /* Leaves *out as it is if there is no text. */
 static int read_number(struct builder *b, const struct model_text *text, const char *what,
                        node_id *out)
@@ -95,7 +92,8 @@ static int read_interval(struct builder *b, const struct model_event_text *text,
     const node_id elapsed = node_sub(g, now, node_mul(g, direction, origin));
     const node_id written_interval = interval;
     interval = node_where(g, is_at_least(g, zero, interval), node_constant(g, NAN), interval);
-    node_id index = node_add(g, node_div(g, elapsed, interval), node_constant(g, 1 - FALL));
+    node_id index =
+        node_add(g, node_div(g, elapsed, interval), node_constant(g, 1 - SCHEDULE_FALL));
     const node_id lowest = node_add(g, first, node_constant(g, 0.5));
     index = node_apply(g, NODE_MAX, index, lowest);
     if (count != NODE_NONE) {

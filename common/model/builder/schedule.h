@@ -7,7 +7,7 @@
  * condition for an interval is the time since the nearest tick: a sawtooth that rises through zero
  * at each of them. It is NaN at a point whose times are not valid. */
 
-enum { SCHEDULE_TIMES_MAX = 256 }; /* every step must check each of them */
+enum { SCHEDULE_TIMES_MAX = 256 }; /* a step may have to check each of them */
 
 struct schedule {
     node_id time[SCHEDULE_TIMES_MAX]; /* at which each part fires */

@@ -45,7 +45,8 @@ static bool depends_discontinuously(const struct system_work *w, size_t part, si
 {
     const struct state_use *use = &w->system->state_use;
     const struct function *g = &w->program.monitor[part].argument;
-    const size_t at = w->system->model->event[part].first * w->state_count + state;
+    const size_t first = w->system->source_event[w->system->model->event[part].first];
+    const size_t at = first * w->state_count + state;
     bool in_rate = use->rate[at], in_reset = use->reset[at];
     for (size_t j = 0; in_rate && j < g->partial_count; j++)
         in_rate = !has_partial(&w->program.rhs[g->partial[j].state], state);

@@ -223,5 +223,35 @@ class Switches(unittest.TestCase):
             assert_covers(chart, 1, name="band", slack=1e-15)
 
 
+class LongLists(unittest.TestCase):
+    TIMES = np.round(np.cumsum(np.arange(40) % 3 + 0.1) - 0.1, 1)
+
+    def test_each_listed_time_has_its_dose(self):
+        for times in self.TIMES, self.TIMES[::-1], np.sort(np.r_[self.TIMES, self.TIMES[20]]):
+            for amount in "1", "where(t < 20, 1, 2)":
+                doses = np.where(times < 20, 1, 1 if amount == "1" else 2)
+                events = {
+                    "dose": {"at": list(times), "set": {"x": f"x + {amount}"}},
+                    "late": {"when": "t > 44 and x > 0"},
+                }
+                output = {"F": "x(50)", "doses": "count(dose)", "later": "count(late)"}
+                chart = all_methods.solve(
+                    "x' = -p*x/10", start={"x": 0}, t=50, p=P, events=events, output=output
+                )
+                assert_covers(chart, np.exp(np.outer(P / 10, times - 50)) @ doses, slack=1e-14)
+                assert_array_equal(chart["doses"], times.size)
+                assert_array_equal(chart["later"], 1)
+
+    def test_events_with_the_same_list_fire_together(self):
+        for factor in "0.5", "where(t < 20, 0.5, 0.25)", "1/(1 + t)":
+            events = {
+                "add": {"at": list(self.TIMES), "set": {"x": "x + p"}},
+                "scale": {"at": list(self.TIMES), "set": {"x": f"x*{factor}"}},
+            }
+            job = {"start": {"x": 0}, "t": 50, "p": P, "events": events}
+            chart = hs.solve("x' = -x", **job, output={"F": "x(last(scale)) - x(last(add))"})
+            assert_array_equal(chart["F"], 0)
+
+
 if __name__ == "__main__":
     unittest.main()
