@@ -3,6 +3,7 @@
 
 #include "common/base/buf.h"
 #include "common/solver/observers/average_lanes.h"
+#include "common/solver/observers/occupation.h"
 #include <assert.h>
 
 #define OBSERVER_OF(kind, observer, keyword, syntax) [kind] = &(observer),
@@ -73,7 +74,8 @@ static void plan_observer(struct observer_plan *plan, size_t index)
 void observer_plan_init(struct observer_plan *plan, const struct model *m)
 {
     struct observer_shared *shared = mem_alloc(1, sizeof *shared);
-    *plan = (struct observer_plan){.model = m, .shared = shared};
+    *plan = (struct observer_plan){
+        .model = m, .has_occupations = occupation_suits(m), .shared = shared};
     shared->view = *m;
     expr_graph_copy(&shared->view.graph, &m->graph);
     shared->signal_of = mem_alloc(m->graph.count, sizeof *shared->signal_of);

@@ -16,7 +16,8 @@ import rough_jobs
 from local_pool import BIN
 from numpy.testing import assert_allclose
 from scipy.integrate import solve_ivp
-from true_values import assert_all_done
+from true_values import assert_all_done, assert_covers
+from work import solve_and_count
 
 DONE = 1
 RING = "(x[(j + 1) % 60] + x[(j - 1) % 60])"
@@ -114,6 +115,26 @@ class Steps(unittest.TestCase):
         del job["grid"]
         idle = {"dose": {"every": 24, "set": {"x[0]": "x[0] + 0"}}}
         assert_allclose(solve(job | {"events": idle})["F"], solve(job)["F"], 1e-9, equal_nan=False)
+
+    def test_the_means_of_many_comparisons_end_no_steps(self):
+        w, c = np.linspace(0.5, 2, 5), np.linspace(-1.25, 1.25, 20)
+        above = np.arccos(np.clip(c, -1, 1)) / np.pi
+        within = np.maximum(1 - 2 * above, 0)
+        job = {"start": {"x": 1, "x'": 0}, "w": w, "index": {"j": c.size}, "let": {"c": c}}
+        for solver in "taylor", "runge-kutta":
+            job |= {"t": "12*pi/w", "solver": solver}
+            _, plain = solve_and_count("x'' = -w^2*x", **job, output="x(end)")
+            for condition, true in (
+                ("x > c[j]", above),
+                ("-2*x >= -2*c[j]", 1 - above),
+                ("abs(x) < c[j]", within),
+                ("abs(x) > c[j]", 1 - within),
+            ):
+                with self.subTest(condition, solver=solver):
+                    output = {"F[j]": f"mean({condition}, pi/w < t < end - pi/w)"}
+                    chart, work = solve_and_count("x'' = -w^2*x", **job, output=output)
+                    self.assertLess(work[solver].steps, 2 * plain[solver].steps)
+                    assert_covers(chart, true, 1e-7, slack=1e-15)
 
     def test_the_hint_for_a_fractional_order_works(self):
         keys = {"start": {"c": 0}, "t": 3, "output": "c(3)"}
