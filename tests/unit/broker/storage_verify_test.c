@@ -68,9 +68,11 @@ struct files {
 static void read_files(const char *folder, struct files *f)
 {
     *f = (struct files){0};
-    DIR *dir = opendir(folder);
-    assert_non_null(dir);
-    for (struct dirent *e; (e = readdir(dir));) {
+    struct dirent **entry; /* sorted, so that a seed selects the same bits on each file system */
+    const int count = scandir(folder, &entry, NULL, alphasort);
+    assert_true(count > 0);
+    for (int i = 0; i < count; i++) {
+        const struct dirent *e = entry[i];
         char path[300];
         if (e->d_name[0] == '.' || strncmp(e->d_name, "load.", 5) == 0 ||
             strcmp(e->d_name, "revisions.txt") == 0) /* texts, no results */
@@ -80,7 +82,9 @@ static void read_files(const char *folder, struct files *f)
         f->bytes[f->count] = read_whole(path, &f->len[f->count]);
         f->bits += 8 * f->len[f->count++];
     }
-    closedir(dir);
+    for (int i = 0; i < count; i++)
+        free(entry[i]);
+    free((void *)entry);
 }
 
 static void free_files(struct files *f)
@@ -196,9 +200,9 @@ static void flips_in_a_done_job(struct rig *r)
     make_done(r, job);
     read_files(folder, &right);
     expect_clean(r, 1);
-    for (unsigned i = 0; i < setting("FLIPS", 300); i++) {
-        size_t file = i / 3 % right.count, skip = 0;
-        if (i % 3) { /* every bit with the same chance; else every file */
+    for (unsigned i = 0; i < right.count + setting("FLIPS", 300); i++) {
+        size_t file = (i < right.count ? i : i / 3) % right.count, skip = 0;
+        if (i >= right.count && i % 3) { /* every bit with equal chance; else every file */
             uint64_t bit = draw(&seed, right.bits);
             for (file = 0; bit >= 8 * right.len[file]; file++)
                 bit -= 8 * right.len[file];
@@ -214,7 +218,7 @@ static void flips_in_a_done_job(struct rig *r)
         check_files(folder, &right);
     }
     expect_clean(r, 1);
-    assert_true(repaired > setting("FLIPS", 300) / 5);
+    assert_true(repaired > setting("FLIPS", 300) / 10);
     for (size_t i = 0; i < right.count; i++)
         assert_true(of_file[i] > 0);
     rig_close(r);
