@@ -19,7 +19,6 @@
 #include "common/base/log.h"
 #include "worker/selftest.h"
 #include "common/net/systemd.h"
-#include "worker/host/activity.h"
 #include "worker/session/session.h"
 #include "common/net/wakeup.h"
 #include "common/net/zmq_loop.h"

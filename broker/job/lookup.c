@@ -2,11 +2,8 @@
  * and then, with owner NULL, over all. */
 #include "broker/job/lookup.h"
 
-#include "common/expr/expr.h"
 #include "common/protocol/name_prefix.h"
 
-#include <stdlib.h>
-#include <string.h>
 #include <strings.h>
 
 /* Returns the next older READY job of the owner (NULL: of anyone) before place *at, or NULL. */

@@ -53,7 +53,6 @@ struct server {
     struct reading *readings; /* requests/read.c */
     bool pool_runs;           /* libuv's, since the first of them */
     struct buf out;           /* a frame being sent */
-    uint64_t dropped;         /* malformed messages */
 };
 
 #endif

@@ -1,12 +1,9 @@
 #include "broker/queue/action.h"
 
 #include "broker/queue/worker.h"
-#include "common/base/buf.h"
 #include "common/protocol/link.h"
 
-#include <stdarg.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 struct queue_action *action_add(struct queue *q, enum action_type type)
@@ -99,17 +96,11 @@ struct queue_action *action_pong(struct queue *q, const struct worker *w, uint64
 void action_note(struct queue *q, const char *fmt, ...)
 {
     struct queue_action *a = action_add(q, ACTION_NOTE);
-    va_list ap;
-    va_start(ap, fmt);
-    vsnprintf(a->text, sizeof a->text, fmt, ap);
-    va_end(ap);
+    FORMAT_ARGUMENTS(a->text, sizeof a->text, fmt);
 }
 
 void action_alarm(struct queue *q, const char *fmt, ...)
 {
     struct queue_action *a = action_add(q, ACTION_ALARM);
-    va_list ap;
-    va_start(ap, fmt);
-    vsnprintf(a->text, sizeof a->text, fmt, ap);
-    va_end(ap);
+    FORMAT_ARGUMENTS(a->text, sizeof a->text, fmt);
 }

@@ -14,10 +14,7 @@
  * reaches it. */
 #include "broker/queue/cost_map.h"
 
-#include "common/base/buf.h"
-
 #include <math.h>
-#include <stdlib.h>
 
 enum {
     CELLS_MAX = 1024,

@@ -48,10 +48,7 @@ void heap_put(struct heap *h, void *item)
 {
     if (*find_place(h, item))
         return;
-    if (h->count == h->cap) {
-        h->cap = h->cap ? 2 * h->cap : 64;
-        h->items = mem_resize(h->items, h->cap, sizeof *h->items);
-    }
+    MEM_RESERVE(h->items, h->cap, h->count + 1);
     set_item(h, ++h->count, item);
     heap_moved(h, item);
 }

@@ -3,12 +3,9 @@
 #include "broker/queue/action.h"
 #include "broker/queue/verify_list.h"
 #include "broker/queue/worker.h"
-#include "common/base/buf.h"
 #include "common/simd/crc32c.h"
 
-#include <stdarg.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 enum {
@@ -178,10 +175,7 @@ void host_quarantine(struct queue *q, uint32_t number, const char *fmt, ...)
     struct host *h = host_find(q, number);
     if (!h)
         return;
-    va_list ap;
-    va_start(ap, fmt);
-    vsnprintf(h->reason, sizeof h->reason, fmt, ap);
-    va_end(ap);
+    FORMAT_ARGUMENTS(h->reason, sizeof h->reason, fmt);
     unsigned doublings = h->quarantines < DOUBLINGS_MAX ? h->quarantines : DOUBLINGS_MAX;
     h->quarantines++;
     h->quarantine_until_ms = q->now_ms + ((int64_t)QUARANTINE_MS << doublings);

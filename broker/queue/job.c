@@ -14,10 +14,8 @@
 #include "broker/queue/piece.h"
 #include "broker/queue/ready.h"
 #include "broker/queue/verify_list.h"
-#include "common/base/buf.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 enum { NO = 0xff };

@@ -8,10 +8,8 @@
 #include "broker/queue/timer.h"
 #include "broker/queue/verify_list.h"
 #include "broker/queue/window.h"
-#include "common/base/buf.h"
 
 #include <math.h>
-#include <stdlib.h>
 
 static struct lease **find_bucket(const struct queue *q, struct token t)
 {

@@ -8,9 +8,7 @@
 #include "broker/queue/piece.h"
 
 #include "broker/queue/ready.h"
-#include "common/base/buf.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 enum { NO = 0xff };

@@ -3,11 +3,9 @@
 #include "broker/queue/share.h"
 
 #include "broker/queue/ready.h"
-#include "common/base/buf.h"
 
 #include <math.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 static struct share *find_share(const struct queue *q, const char *owner, int32_t priority)

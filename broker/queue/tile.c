@@ -13,9 +13,6 @@
  * and LEASED: a second result may be stored when the first one was rejected. */
 #include "broker/queue/tile.h"
 
-#include "common/base/buf.h"
-
-#include <stdlib.h>
 
 enum { NO = 0xff, BLOCK = 4096 /* tiles */ };
 

@@ -3,9 +3,6 @@
 #include "broker/queue/verify_list.h"
 
 #include "broker/queue/ready.h"
-#include "common/base/buf.h"
-
-#include <stdlib.h>
 
 enum { TRIES_MAX = 20 };
 

@@ -16,10 +16,8 @@
 #include "broker/queue/ready.h"
 #include "broker/queue/timer.h"
 #include "broker/queue/window.h"
-#include "common/base/buf.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 
 enum { NO = 0xff, FORGET_MS = 60000 /* a worker unheard of for this long may be forgotten */ };
 

@@ -2,8 +2,6 @@
  */
 #include "broker/requests/internal.h"
 
-#include <stdlib.h>
-
 /* A request whose job, or whose change of one, is on its way to the disk. */
 struct answer {
     struct answer *next;

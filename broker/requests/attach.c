@@ -4,10 +4,8 @@
  * job. */
 #include "broker/requests/internal.h"
 
-#include "common/base/disk.h"
 #include <fcntl.h>
 #include <limits.h>
-#include <string.h>
 #include <unistd.h>
 
 enum { ATTACHMENTS_MAX = 64, ATTACHMENTS_OF_USER = 16, IDLE_MS = 60000 };

@@ -3,7 +3,6 @@
 
 #include "broker/results/summary.h"
 #include "common/simd/crc32c.h"
-#include <string.h>
 
 /* Points that were given up after crashes of workers may succeed in a new job. */
 static bool can_continue(struct server *s, const struct catalogue_job *e, bool is_last)

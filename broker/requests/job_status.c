@@ -8,8 +8,6 @@
 #include <inttypes.h>
 #include <limits.h>
 #include <math.h>
-#include <stdio.h>
-#include <string.h>
 #include <time.h>
 
 static void put_time(cJSON *o, const char *key, int64_t unix_s)

@@ -2,12 +2,10 @@
  * They are no part of the job, so the broker only keeps their file and does not read it. */
 #include "broker/requests/internal.h"
 
-#include "common/base/disk.h"
 #include "common/job/point_labels.h"
 #include <fcntl.h>
 #include <inttypes.h>
 #include <limits.h>
-#include <stdlib.h>
 #include <unistd.h>
 
 enum { BLOCK_BYTES = 1 << 20 };

@@ -5,7 +5,6 @@
 #include "common/job/parameter_table.h"
 #include "common/protocol/revision.h"
 #include <inttypes.h>
-#include <stdlib.h>
 #include <time.h>
 
 const void *submit_find_upload(struct request *r, uint64_t key, size_t *len)

@@ -3,8 +3,6 @@
 #include "broker/requests/internal.h"
 
 #include <fts.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/stat.h>
 
 enum {

@@ -13,7 +13,6 @@
 #include "common/base/log.h"
 #include "common/migration/migration.h"
 #include <errno.h>
-#include <stdatomic.h>
 
 enum {
     VALIDATIONS_OF_USER = 64,

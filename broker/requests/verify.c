@@ -1,12 +1,7 @@
 /* See verify.h. */
 #include "broker/requests/verify.h"
 
-#include "common/base/buf.h"
 #include "common/base/search.h"
-
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
 enum { KEPT = 64, KEYS = 8, FILES = 64, LISTED = 1000, AWAY_MS = 120000 };
 
@@ -127,10 +122,7 @@ static void add_damage(struct verification *v, const struct storage_event *e)
         v->damage[at].fate = WAITING;
         return;
     }
-    if (v->damage_count == v->damage_room) {
-        v->damage_room = v->damage_room ? 2 * v->damage_room : 16;
-        v->damage = mem_resize(v->damage, v->damage_room, sizeof *v->damage);
-    }
+    MEM_RESERVE(v->damage, v->damage_room, v->damage_count + 1);
     memmove(v->damage + at + 1, v->damage + at, (v->damage_count++ - at) * sizeof *v->damage);
     v->damage[at] = (struct damage){e->tile, e->crc, WAITING};
 }

@@ -2,8 +2,6 @@
  * the last state at once, for ten seconds after their last request. */
 #include "broker/requests/internal.h"
 
-#include <stdlib.h>
-
 enum { WATCH_MS = 10000, PACE_MS = 250, WATCHERS_MAX = 1024 };
 
 struct watcher {

@@ -3,8 +3,6 @@
 #include "broker/requests/internal.h"
 
 #include "common/base/log.h"
-#include <stdlib.h>
-#include <string.h>
 
 static void add_worker(cJSON *list, const struct queue_worker_info *w)
 {

@@ -5,8 +5,6 @@
 
 #include "broker/results/derived.h"
 #include "broker/results/input_files.h"
-#include "common/base/buf.h"
-#include "common/base/npy.h"
 #include "common/job/parameter_table.h"
 #include "common/results/loaders.h"
 #include "common/base/log.h"
@@ -15,8 +13,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 #include <sys/stat.h>

@@ -5,7 +5,6 @@
 #include "common/results/point_status.h"
 #include "common/simd/crc32c.h"
 #include <fcntl.h>
-#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 

@@ -120,8 +120,7 @@ static void read_axis(const struct json *v, struct job_axis *axis)
     if (json_numbers(list) == NULL || json_length(list) != axis->values.count)
         return;
     axis->values.listed = true;
-    axis->values.values = mem_alloc(json_length(list), sizeof(double));
-    memcpy(axis->values.values, json_numbers(list), json_length(list) * sizeof(double));
+    axis->values.values = mem_copy(json_numbers(list), json_length(list), sizeof(double));
 }
 
 static void read_output(const struct json *v, struct job_output *output)
@@ -171,8 +170,7 @@ static void read_table(const struct json *root, struct job *job)
 {
     struct job *base = mem_alloc(1, sizeof *base);
     *base = *job;
-    job->axis = mem_alloc(base->axis_count, sizeof *job->axis);
-    memcpy(job->axis, base->axis, base->axis_count * sizeof *job->axis);
+    job->axis = mem_copy(base->axis, base->axis_count, sizeof *job->axis);
     base->axis[0].values.values = NULL;
     job->points = mem_alloc(1, sizeof *job->points);
     *job->points = (struct parameter_table){.row_count = job->axis[0].values.count,

@@ -8,6 +8,7 @@
  * every worker can solve every job. */
 #include "broker/scheduler/internal.h"
 
+#include "common/base/extremes.h"
 #include <math.h>
 
 enum {
@@ -20,11 +21,6 @@ enum {
 
 /* The part of their used time that tiles still need once they exceed their estimate. */
 #define OVERDUE_PART 0.03
-
-static double smaller(double a, double b)
-{
-    return a < b ? a : b;
-}
 
 /* Returns the cost of the job's tiles that no worker has. */
 static double remaining_ns(const struct job_entry *j)
@@ -40,7 +36,7 @@ static double share_remaining_ns(const struct share *s, double most_ns)
 {
     double ns = 0;
     for (const struct job_entry *j = s->jobs; j; j = j->share_next)
-        ns += job_is_live(j) ? smaller(remaining_ns(j), most_ns) : 0;
+        ns += job_is_live(j) ? find_lesser(remaining_ns(j), most_ns) : 0;
     return ns;
 }
 
@@ -51,7 +47,7 @@ static double work_until_end_ns(const struct queue *q, const struct job_entry *j
         if (s->priority > j->priority)
             ns += share_remaining_ns(s, INFINITY);
         else if (s->priority == j->priority && s != j->share)
-            ns += smaller(share_remaining_ns(s, INFINITY), own_ns);
+            ns += find_lesser(share_remaining_ns(s, INFINITY), own_ns);
     }
     return ns;
 }
@@ -84,10 +80,10 @@ static struct cost_left estimate_left(const struct queue *q, int64_t now_ms, con
     int64_t known_ms = l->reported_ms;
     if (used_ns <= 0 && w->processor.from_ms > known_ms)
         known_ms = w->processor.from_ms; /* it may have waited for the worker's last result */
-    used_ns +=
-        running * worker_thread_speed(w) * 1e6 * smaller((double)(now_ms - known_ms), REPORT_MS);
+    used_ns += running * worker_thread_speed(w) * 1e6 *
+               find_lesser((double)(now_ms - known_ms), REPORT_MS);
     cost.total_ns = fmax(cost.total_ns - used_ns, OVERDUE_PART * used_ns);
-    cost.largest_ns = smaller(cost.largest_ns - used_ns / running, cost.total_ns);
+    cost.largest_ns = find_lesser(cost.largest_ns - used_ns / running, cost.total_ns);
     return cost;
 }
 
@@ -107,7 +103,7 @@ static struct forecast forecast_turns(const struct queue *q, int64_t now_ms, con
         if (l->priority > lease->priority)
             work_ns += l->reserved_ns;
         else if (l != lease && l->priority == lease->priority)
-            work_ns += smaller(l->reserved_ns, lease_count_unsolved(l) * task_ns);
+            work_ns += find_lesser(l->reserved_ns, lease_count_unsolved(l) * task_ns);
     }
     const double thread_ns = fmax(work_ns / w->threads, task_ns);
     return (struct forecast){own_ns, thread_ns * 1e-9 / worker_thread_speed(w)};
@@ -152,7 +148,7 @@ static double rival_end_s(const struct queue *q, int64_t now_ms, const struct jo
     for (const struct lease *l = j->leases; l; l = l->job_next)
         if (l != lease && is_to_solve(l) && lease_has(l, j->id, tile) &&
             l->tile[tile - l->first_tile] == LEASE_PENDING)
-            end_s = smaller(end_s, forecast_lease(q, now_ms, l).end_s);
+            end_s = find_lesser(end_s, forecast_lease(q, now_ms, l).end_s);
     return end_s;
 }
 
@@ -183,7 +179,7 @@ static struct forecast forecast_leases(const struct queue *q, int64_t now_ms,
             one.end_s *= speed / best_speed;
         all.left_ns += one.left_ns;
         if (one.end_s > all.end_s)
-            all.end_s = fmax(all.end_s, smaller(one.end_s, rival_end_s(q, now_ms, j, l)));
+            all.end_s = fmax(all.end_s, find_lesser(one.end_s, rival_end_s(q, now_ms, j, l)));
     }
     return all;
 }

@@ -1,7 +1,6 @@
 #include "broker/scheduler/internal.h"
 
 #include <math.h>
-#include <stdlib.h>
 #include <string.h>
 
 const struct queue_table_view *scheduler_table_view(enum queue_table table)

@@ -2,7 +2,6 @@
 #include "broker/scheduler/internal.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 
 enum {
     PROBE_EVERY_MS = 500,

@@ -6,7 +6,6 @@
 
 #include "common/protocol/link.h"
 #include "common/base/printable.h"
-#include <stdio.h>
 #include <string.h>
 
 enum {

@@ -6,11 +6,7 @@
  * short rows takes a system call for each, and so waits longer, even if nothing else comes. */
 #include "broker/storage/internal.h"
 
-#include "common/base/buf.h"
 #include "common/base/clock.h"
-
-#include <stdlib.h>
-#include <string.h>
 
 #define LARGE_BYTES (64u << 10) /* of a tile, when stored */
 #define MOST_BYTES  (24u << 20) /* of what waits, as it came */
@@ -47,10 +43,7 @@ int band_patience_ms(const struct storage *s)
 static void keep_results(struct storage *s, struct order *o)
 {
     struct bands *b = &s->bands;
-    if (b->count + o->result_count > b->room) {
-        b->room = 2 * b->room + o->result_count;
-        b->list = mem_resize(b->list, b->room, sizeof *b->list);
-    }
+    MEM_RESERVE(b->list, b->room, b->count + o->result_count);
     for (struct result *r = o->results; r; r = r->next) {
         b->list[b->count++] = (struct waiting){r, b->arrivals++, clock_now_ms()};
         b->bytes += r->data_bytes;

@@ -2,14 +2,10 @@
  * copy, or a job of another data folder. It is left alone, and no job is given its number. */
 #include "broker/storage/internal.h"
 
-#include "common/base/buf.h"
-
 #include <dirent.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <limits.h>
-#include <stdio.h>
-#include <stdlib.h>
 
 /* Returns the number of the next folder that is named like a job's, or 0 at the end. */
 static uint32_t read_job_number(DIR *dir)

@@ -7,9 +7,6 @@
  * they are carried out again from the start, one after the other. */
 #include "broker/storage/internal.h"
 
-#include "common/base/buf.h"
-
-#include <stdlib.h>
 
 static void on_writer(void *storage)
 {

@@ -4,8 +4,6 @@
 #include "common/results/point_status.h"
 #include "common/results/job_states.h"
 
-#include <string.h>
-
 /* The broker holds pieces in memory. Beyond these limits, solved points are solved again. */
 enum { TILE_PIECES_MAX = 256, KEPT_BYTES_MAX = 256 << 20 };
 

@@ -49,7 +49,6 @@ void checkpointing_receive(struct server *s, uint32_t worker, const struct wire_
     const unsigned char *data = uploads_get(s->uploads, key, &bytes);
     for (struct checkpoint_run run; checkpoint_run_next(data, bytes, &offset, &run);)
         take_run(s, worker, &run);
-    s->dropped += offset < bytes;
     uploads_remove(s->uploads, key);
     send_to_worker(s, worker, &(struct wire_msg){.type = WIRE_CHECKPOINT_ACK, .tag = msg->tag});
 }

@@ -3,7 +3,6 @@
 
 #include "common/base/printable.h"
 #include <inttypes.h>
-#include <stdio.h>
 
 /* An abandoned point comes before all others, because it tells that `resume` can help. */
 static bool comes_before(const struct point_failure *a, const struct point_failure *b)

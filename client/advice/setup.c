@@ -3,7 +3,6 @@
 
 #include "client/terminal/text.h"
 #include "common/job/parameter_table.h"
-#include "common/model/model.h"
 
 #define QUIET_STATES_MAX 8192 /* these take about a second */
 

@@ -1,13 +1,11 @@
 /* cancel, pause, resume, delete, priority: commands that change each of the selected jobs. */
 #include "client/commands/batch.h"
 #include "client/commands/command.h"
-#include "client/connection/call.h"
 #include "client/connection/change.h"
 #include "client/results/caveats.h"
 #include "client/results/run_view.h"
 #include "client/terminal/text.h"
 
-#include <stdio.h>
 #include <unistd.h>
 
 struct control {

@@ -4,7 +4,6 @@
 #include "client/crosscheck/comparison.h"
 #include "common/base/number.h"
 #include <limits.h>
-#include <math.h>
 
 enum { POINTS_DEFAULT = 50, POINTS_MAX = 10000 };
 

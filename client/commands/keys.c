@@ -1,10 +1,8 @@
 /* keys: who may come in at a broker. Works on its folder of keys (key_folder.h), not on a broker:
  * it is typed where the broker runs, by whoever may write there. */
 #include "client/commands/command.h"
-#include "common/protocol/message/message.h"
 #include "common/net/key_folder.h"
 
-#include <stdio.h>
 #include <string.h>
 
 static int keys_new(struct session *s, const char *folder, struct err *err)

@@ -8,8 +8,6 @@
 
 #include <fnmatch.h>
 #include <locale.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 struct filter {

@@ -3,7 +3,6 @@
 #include "client/terminal/shell_word.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <string.h>
 
 static const char starter_job[] =

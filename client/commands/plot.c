@@ -8,22 +8,18 @@
 #include "client/plot/figure.h"
 #include "client/plot/histogram.h"
 #include "client/plot/label.h"
-#include "client/plot/line.h"
 #include "client/plot/section.h"
 #include "client/plot/view.h"
 #include "client/commands/command.h"
 #include "common/job/noise_key.h"
 #include "common/protocol/message/message.h"
-#include "common/base/number.h"
 #include "client/results/caveats.h"
 #include "client/results/default_file.h"
-#include "client/results/points.h"
 #include "client/results/output_file.h"
 #include "client/terminal/text.h"
 
 #include <math.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define FORMULA_MAX 60  /* bytes: the subtitle omits a longer expression */

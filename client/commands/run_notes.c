@@ -20,13 +20,12 @@ static bool is_repeated(const struct option_spec *option)
 /* A job that came through a pipe cannot be read again, but the folder has a copy. */
 static void format_job(const struct run_folder *folder, const struct args *args, struct buf *out)
 {
-    char stored[PATH_MAX];
     struct stat st;
     const char *file = args->words[0];
     if (strcmp(file, "-") != 0 && stat(file, &st) == 0 && S_ISREG(st.st_mode))
         buf_str(out, OVERRIDES_FORMAT(args));
     else
-        buf_str(out, SHELL_WORD(folder_path_join(folder->path, FILE_NAME_JOB, stored)));
+        buf_str(out, SHELL_WORD(FOLDER_PATH(folder->path, FILE_NAME_JOB)));
 }
 
 static void format_command(const struct run_folder *folder, const struct args *args,

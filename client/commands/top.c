@@ -9,7 +9,6 @@
 #include "common/cli/wrap.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
 #include <unistd.h>

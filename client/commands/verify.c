@@ -250,9 +250,8 @@ static int verify(struct verification *v, const char *word, struct err *err)
 
 static int verify_job(struct verification *v, const char *word, struct err *err)
 {
-    static const int SIGNALS[] = {SIGINT, SIGTERM, SIGHUP, 0};
     struct signals signals;
-    if (signals_open(&signals, SIGNALS, err))
+    if (signals_open(&signals, SIGNALS_ENDING, err))
         return -1;
     int rc = session_link(v->session, &v->connection, err);
     if (rc == 0) {

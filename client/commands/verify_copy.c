@@ -5,7 +5,6 @@
 #include "client/results/source.h"
 #include "client/terminal/text.h"
 #include "common/results/tile_checksums.h"
-#include <stdio.h>
 #include <string.h>
 
 enum { LISTED_MAX = 1000 }; /* damaged tiles, as in the report of a broker */

@@ -1,9 +1,7 @@
 /* wait and watch, and what other commands need of them. */
 #include "client/commands/wait.h"
 
-#include "client/connection/status.h"
 #include "common/base/clock.h"
-#include "client/commands/batch.h"
 #include "client/commands/command.h"
 #include "client/connection/follow.h"
 #include "client/local/signals.h"
@@ -57,9 +55,8 @@ static void add_hint(const struct job_status *view, const char *verb, struct err
 static int follow_watched(const struct follow *f, struct job_status *view, struct buf *json,
                           struct err *err)
 {
-    static const int SIGNALS[] = {SIGINT, SIGTERM, SIGHUP, 0};
     struct signals signals;
-    if (signals_open(&signals, SIGNALS, err))
+    if (signals_open(&signals, SIGNALS_ENDING, err))
         return -1;
     connection_watch(f->connection, signals.fd, signals_interrupt, &signals);
     int rc = follow_job(f, view, json, err);

@@ -75,11 +75,10 @@ static int read_when_due(struct waiter *w, struct err *err)
 
 static int pause_briefly(const struct waiter *w, struct err *err)
 {
-    static const int SIGNALS[] = {SIGINT, SIGTERM, SIGHUP, 0};
     struct signals signals;
     if (clock_now_ms() >= w->until_ms)
         return err_set(err, ERR_TIMED_OUT, "the time limit expired");
-    if (signals_open(&signals, SIGNALS, err))
+    if (signals_open(&signals, SIGNALS_ENDING, err))
         return -1;
     poll(&(struct pollfd){.fd = signals.fd, .events = POLLIN}, 1, POLL_MS);
     const int rc = signals_interrupt(&signals, err);

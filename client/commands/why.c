@@ -12,7 +12,6 @@
 #include "client/terminal/text.h"
 #include "common/results/point_failure.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -49,11 +48,8 @@ static struct why_finding *find(const struct facts *f, const char *kind, const c
 {
     struct why *why = f->why;
     struct why_finding *found = &why->findings[why->count < WHY_MAX ? why->count++ : WHY_MAX - 1];
-    va_list ap;
     *found = (struct why_finding){.kind = kind};
-    va_start(ap, fmt);
-    vsnprintf(found->text, sizeof found->text, fmt, ap);
-    va_end(ap);
+    FORMAT_ARGUMENTS(found->text, sizeof found->text, fmt);
     return found;
 }
 
@@ -62,10 +58,7 @@ static void advise(struct why_finding *found, const char *fmt, ...)
 
 static void advise(struct why_finding *found, const char *fmt, ...)
 {
-    va_list ap;
-    va_start(ap, fmt);
-    vsnprintf(found->advice, sizeof found->advice, fmt, ap);
-    va_end(ap);
+    FORMAT_ARGUMENTS(found->advice, sizeof found->advice, fmt);
 }
 
 static void advise_listing(const struct facts *f, struct why_finding *found)

@@ -4,7 +4,6 @@
 #include "common/protocol/wire.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 /* One message; a value takes at least two bytes. */

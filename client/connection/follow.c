@@ -5,7 +5,6 @@
 #include "common/base/clock.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 
 enum { WATCH_MS = 5000 /* a watch lasts 10 s */ };
 

@@ -3,7 +3,6 @@
 
 #include "client/terminal/text.h"
 
-#include <stdio.h>
 #include <string.h>
 
 enum {

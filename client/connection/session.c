@@ -1,14 +1,10 @@
 /* See session.h. */
 #include "client/connection/session.h"
 
-#include "client/connection/status.h"
 #include "client/terminal/config.h"
-#include "client/terminal/text.h"
+#include "common/cli/duration.h"
 #include "common/cli/wrap.h"
 
-#include <stdarg.h>
-#include <stdint.h>
-#include <stdio.h>
 
 /* Where the broker is, and the key that it is to see. */
 static int find_broker(const struct session *s, struct config *config, struct key *key, bool *have,
@@ -76,10 +72,7 @@ void session_say(const struct session *s, const char *fmt, ...)
         return;
     fflush(stdout); /* what was printed before comes before */
     char text[4096];
-    va_list ap;
-    va_start(ap, fmt);
-    vsnprintf(text, sizeof text, fmt, ap);
-    va_end(ap);
+    FORMAT_ARGUMENTS(text, sizeof text, fmt);
     wrap_line(stderr, text, 2);
 }
 

@@ -1,7 +1,8 @@
 #include "client/crosscheck/selection.h"
 
+#include "common/base/search.h"
+#include "common/simd/bits.h"
 #include <math.h>
-#include <stdlib.h>
 #include <string.h>
 
 enum { RANDOM_PER_WORST = 5, BATCHES_MAX = 64 };
@@ -88,16 +89,7 @@ static int rank_points(struct ranking *r, const struct points *all, struct err *
 /* SplitMix64 (Steele, Lea and Flood, 2014). */
 static uint64_t next_random(uint64_t *state)
 {
-    uint64_t x = *state += 0x9e3779b97f4a7c15U;
-    x = (x ^ x >> 30) * 0xbf58476d1ce4e5b9U;
-    x = (x ^ x >> 27) * 0x94d049bb133111ebU;
-    return x ^ x >> 31;
-}
-
-static int compare_points(const void *left, const void *right)
-{
-    uint64_t x = *(const uint64_t *)left, y = *(const uint64_t *)right;
-    return (x > y) - (x < y);
+    return bits_mix(*state += 0x9e3779b97f4a7c15U);
 }
 
 /* One point from each of `count` equal ranges, so that all differ and cover the grid. */
@@ -116,10 +108,10 @@ static int choose_worst(struct selection *s, const struct points *all, size_t co
     size_t random = s->count;
     int rc = rank_points(&r, all, err);
     for (size_t i = 0; i < r.count; i++)
-        if (bsearch(&r.top[i].point, s->point, random, sizeof *s->point, compare_points) == NULL)
+        if (bsearch(&r.top[i].point, s->point, random, sizeof *s->point, compare_u64) == NULL)
             s->point[s->count++] = r.top[i].point;
     s->by_error = s->count - random;
-    qsort(s->point, s->count, sizeof *s->point, compare_points);
+    qsort(s->point, s->count, sizeof *s->point, compare_u64);
     mem_free(r.top);
     return rc;
 }

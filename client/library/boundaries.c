@@ -2,7 +2,6 @@
 #include "client/library/internal.h"
 
 #include "client/library/entry.h"
-#include "common/base/buf.h"
 #include "common/hill/boundaries.h"
 
 struct result {

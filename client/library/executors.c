@@ -1,8 +1,5 @@
 #include "client/library/executors.h"
 
-#include <stdatomic.h>
-#include <stdlib.h>
-
 static void destroy_executor(struct executor *e)
 {
     if (e != NULL)

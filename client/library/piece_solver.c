@@ -26,10 +26,7 @@ static int solve_in_place(struct piece_solver *p, const struct part *part, struc
 {
     const size_t count = part_count_points(part);
     uint8_t *status = out.status;
-    if (count > p->status_capacity) {
-        p->status = mem_resize(p->status, count, sizeof *p->status);
-        p->status_capacity = count;
-    }
+    MEM_RESERVE(p->status, p->status_capacity, count);
     out.status = p->status;
     if (piece_solver_solve_part(p, part, &out, err) != 0)
         return -1;

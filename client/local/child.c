@@ -4,6 +4,7 @@
 
 #include "common/base/clock.h"
 
+#include "common/base/disk.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -108,8 +109,7 @@ static int lift(int fd)
 
 static void drop(int fd)
 {
-    if (fd >= 0)
-        close(fd);
+    disk_close(&fd);
 }
 
 /* The child's numbers may be in use by the very descriptors that become them, hence the copies. */

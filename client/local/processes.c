@@ -1,12 +1,10 @@
 /* See processes.h. */
 #include "client/local/processes.h"
 
-#include "common/base/clock.h"
-
+#include "common/base/disk.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
-#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/epoll.h>
@@ -268,13 +266,6 @@ int processes_start(struct processes *processes, const struct processes_plan *pl
     return rc;
 }
 
-static void close_fd(int *fd)
-{
-    if (*fd >= 0)
-        close(*fd);
-    *fd = -1;
-}
-
 void processes_dismiss(struct processes *processes)
 {
     child_signal(&processes->worker, SIGTERM);
@@ -292,7 +283,7 @@ void processes_end(struct processes *processes, bool hurry)
     child_await(&processes->broker, hurry ? BROKER_HURRY_MS : BROKER_END_MS);
     socket_folder_remove(&processes->dir);
     signals_close(&processes->signals);
-    close_fd(&processes->events_fd);
-    close_fd(&processes->lifeline[0]);
-    close_fd(&processes->lifeline[1]);
+    disk_close(&processes->events_fd);
+    disk_close(&processes->lifeline[0]);
+    disk_close(&processes->lifeline[1]);
 }

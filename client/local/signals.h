@@ -11,6 +11,8 @@ struct signals {
     sigset_t before;
 };
 
+#define SIGNALS_ENDING ((const int[]){SIGINT, SIGTERM, SIGHUP, 0})
+
 /* `list` ends with 0. */
 int signals_open(struct signals *s, const int *list, struct err *err);
 void signals_close(struct signals *s);

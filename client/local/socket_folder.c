@@ -2,6 +2,7 @@
  * symbolic link, and only the names that a run makes are removed from it. */
 #include "client/local/socket_folder.h"
 
+#include "common/base/disk.h"
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -140,7 +141,6 @@ void socket_folder_remove(struct socket_folder *dir)
         return;
     remove_files(dir->path);
     close(dir->lock_fd);
-    if (dir->watch_fd >= 0)
-        close(dir->watch_fd);
+    disk_close(&dir->watch_fd);
     dir->lock_fd = dir->watch_fd = -1;
 }

@@ -3,8 +3,6 @@
 
 #include "client/local/processes.h"
 #include "client/terminal/text.h"
-#include "common/base/buf.h"
-#include <stdio.h>
 #include <string.h>
 
 enum { NAME_BYTES_MAX = 255, FILE_BYTES_MAX = 1 << 20 };

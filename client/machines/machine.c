@@ -4,13 +4,12 @@
 #include "client/machines/scripts.h"
 #include "client/terminal/text.h"
 #include "common/base/clock.h"
+#include "common/base/disk.h"
 #include "common/protocol/revision.h"
 #include <assert.h>
 #include <limits.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 enum {
@@ -178,9 +177,7 @@ enum machine_news machine_poll(struct machine *m, const struct machine_settings 
 
 void machine_disconnect(struct machine *m)
 {
-    if (m->lifeline >= 0)
-        close(m->lifeline);
-    m->lifeline = -1;
+    disk_close(&m->lifeline);
 }
 
 void machine_fini(struct machine *m, int64_t deadline_ms)

@@ -1,10 +1,7 @@
 /* See axis.h. */
 #include "client/plot/axis.h"
 
-#include "common/base/buf.h"
-
 #include <math.h>
-#include <stdlib.h>
 
 struct item {
     double value;

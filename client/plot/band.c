@@ -1,23 +1,14 @@
 /* See band.h. */
 #include "client/plot/band.h"
 
-#include "client/plot/curve_scale.h"
-#include "common/base/buf.h"
-
+#include "common/base/search.h"
 #include <math.h>
-#include <stdlib.h>
 
 enum { LEVELS = 5, MEDIAN = LEVELS / 2 };
 static const double PROBABILITIES[LEVELS] = {0.05, 0.25, 0.5, 0.75, 0.95};
 /* The outer band, the inner band and the median. */
 static const struct rgb COLOURS[] = {{0xd2, 0xdf, 0xee}, {0x9a, 0xb7, 0xd8}, {0x1f, 0x5f, 0xa8}};
 static const struct rgb WHITE = {0xff, 0xff, 0xff};
-
-static int compare_values(const void *left, const void *right)
-{
-    const double a = *(const double *)left, b = *(const double *)right;
-    return (a > b) - (a < b);
-}
 
 static double find_quantile(const double *sorted, size_t count, double probability)
 {
@@ -36,7 +27,7 @@ static void find_percentiles(const struct family *family, double *out)
         for (size_t k = 0; k < family->count; k++)
             if (!isnan(family->y[k * family->length + i]))
                 column[count++] = family->y[k * family->length + i];
-        qsort(column, count, sizeof *column, compare_values);
+        qsort(column, count, sizeof *column, compare_doubles);
         for (size_t level = 0; level < LEVELS; level++)
             out[level * family->length + i] = find_quantile(column, count, PROBABILITIES[level]);
     }

@@ -3,6 +3,7 @@
 
 #include "common/base/buf.h"
 
+#include "common/base/search.h"
 #include <math.h>
 
 #define WHOLE_MAX    1e15 /* larger numbers are whole for lack of digits */
@@ -97,15 +98,7 @@ void bins_choose(const double *values, size_t count, size_t histograms,
 
 size_t bins_find(const struct bins *bins, double value)
 {
-    size_t low = 0, high = bins->count;
-    if (!(value >= bins->edges[low] && value <= bins->edges[high]))
+    if (!(value >= bins->edges[0] && value <= bins->edges[bins->count]))
         return bins->count;
-    while (high - low > 1) {
-        const size_t middle = (low + high) / 2;
-        if (value < bins->edges[middle])
-            high = middle;
-        else
-            low = middle;
-    }
-    return low;
+    return SEARCH_FIRST(1, bins->count, i, !(value < bins->edges[i])) - 1;
 }

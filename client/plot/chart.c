@@ -1,10 +1,7 @@
 /* See chart.h. Lengths are in units of the frame. */
 #include "client/plot/chart.h"
 
-#include "client/plot/legend.h"
-
 #include <math.h>
-#include <stdlib.h>
 #include <string.h>
 
 static const struct rgb PAPER = {0xff, 0xff, 0xff};

@@ -4,7 +4,6 @@
 #include "common/base/buf.h"
 
 #include <math.h>
-#include <stdbool.h>
 #include <stdlib.h>
 
 /* A mesh cell: corners 0 (left, below), 1 (right, below), 2 (right, above), 3 (left, above); edge k
@@ -16,10 +15,7 @@ struct cell {
 
 static void add(struct contour *c, struct contour_point p)
 {
-    if (c->count == c->room) {
-        c->room = c->room ? 2 * c->room : 1024;
-        c->points = mem_resize(c->points, c->room, sizeof *c->points);
-    }
+    MEM_RESERVE(c->points, c->room, c->count + 1);
     c->points[c->count++] = p;
 }
 

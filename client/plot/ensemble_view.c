@@ -1,8 +1,8 @@
 /* See ensemble_view.h. */
 #include "client/plot/ensemble_view.h"
 
+#include "common/base/search.h"
 #include <math.h>
-#include <stdlib.h>
 #include <string.h>
 
 enum { BATCH_VALUES = 1 << 23 }; /* 64 MiB; each batch makes several requests for each row */
@@ -12,12 +12,6 @@ size_t ensemble_view_batch(size_t rows)
     return rows < BATCH_VALUES ? BATCH_VALUES / rows : 1;
 }
 
-static int compare_values(const void *left, const void *right)
-{
-    const double a = *(const double *)left, b = *(const double *)right;
-    return (a > b) - (a < b);
-}
-
 /* Reorders the values. */
 static double find_median(double *values, size_t count)
 {
@@ -25,7 +19,7 @@ static double find_median(double *values, size_t count)
     for (size_t i = 0; i < count; i++)
         if (!isnan(values[i]))
             values[known++] = values[i];
-    qsort(values, known, sizeof *values, compare_values);
+    qsort(values, known, sizeof *values, compare_doubles);
     return known > 0 ? values[(known - 1) / 2] / 2 + values[known / 2] / 2 : (double)NAN;
 }
 

@@ -1,7 +1,6 @@
 /* See family.h. */
 #include "client/plot/family.h"
 
-#include "common/base/buf.h"
 #include "common/job/search_keys.h"
 
 #include <math.h>

@@ -2,7 +2,6 @@
 #include "client/plot/family_plot.h"
 
 #include "client/plot/label.h"
-#include "common/base/buf.h"
 
 #include <math.h>
 

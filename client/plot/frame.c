@@ -3,7 +3,6 @@
 
 #include "client/terminal/text.h"
 #include <math.h>
-#include <stdio.h>
 #include <string.h>
 
 const struct rgb FRAME_INK = {0x22, 0x22, 0x22};

@@ -3,7 +3,6 @@
 
 #include "common/results/point_status.h"
 #include <math.h>
-#include <stdlib.h>
 #include <string.h>
 
 enum { CELL_BYTES = 5 };
@@ -152,13 +151,13 @@ static void set_colour(enum terminal_colours colours, const struct ink *ink, boo
 /* The colours that the terminal has at the moment. */
 struct brush {
     enum terminal_colours colours;
-    bool unicode, used;
+    bool used;
     struct ink front, back;
 };
 
 static void brush_begin(struct brush *b, const struct terminal *t)
 {
-    *b = (struct brush){.colours = t->colours, .unicode = t->unicode};
+    *b = (struct brush){.colours = t->colours};
     b->front.blank = b->back.blank = true;
 }
 

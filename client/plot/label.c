@@ -3,7 +3,6 @@
 
 #include "common/base/buf.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -6,7 +6,6 @@
 #include <assert.h>
 #include <math.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 static const struct rgb HATCH = {0xb8, 0xb8, 0xb8}, WHITE = {0xff, 0xff, 0xff};
 

@@ -2,9 +2,7 @@
 #include "client/plot/line.h"
 
 #include "client/plot/scatter.h"
-#include "common/base/buf.h"
 #include <math.h>
-#include <stdlib.h>
 #include <string.h>
 
 static const struct rgb BLUE = {0x1f, 0x5f, 0xa8}, PALE = {0xa9, 0xc6, 0xe3},
@@ -30,8 +28,7 @@ static void include_errors(const struct line *l, struct scale *scale)
 
 void line_fit(struct line *l, const struct shade_wish *wish, struct shade *shade)
 {
-    double *values = mem_alloc(l->count, sizeof *values);
-    memcpy(values, l->y, l->count * sizeof *values);
+    double *values = mem_copy(l->y, l->count, sizeof *values);
     shade_choose(values, l->count, wish, shade);
     free(values);
     line_fit_to_shade(l, wish, shade);

@@ -3,7 +3,6 @@
 
 #include <math.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 enum { LABEL = 16, X_LABEL_ROOM = 12, LINES_A_LABEL = 4, COLUMNS_MIN = 16 };

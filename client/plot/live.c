@@ -3,13 +3,10 @@
 
 #include "client/results/output_choice.h"
 #include "common/base/clock.h"
-#include "common/expr/expr.h"
 #include "client/connection/call.h"
 #include "client/plot/live_sweep.h"
 #include "client/terminal/text.h"
 
-#include <math.h>
-#include <stdlib.h>
 #include <string.h>
 
 enum {

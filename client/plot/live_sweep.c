@@ -9,8 +9,6 @@
 #include "common/results/file_names.h"
 
 #include <math.h>
-#include <stdio.h>
-#include <stdlib.h>
 
 enum { POINTS_MAX = 512, CROSSINGS_MAX = 32 }; /* the sample fits one reply of the broker */
 

@@ -3,11 +3,9 @@
 #include "client/plot/raster.h"
 
 #include "client/plot/shade.h"
-#include "common/base/buf.h"
 #include "common/results/point_status.h"
 
 #include <math.h>
-#include <stdlib.h>
 #include <string.h>
 
 /* Stands for an infinite value in a mean: beyond every scale, and a million of them stay finite. */

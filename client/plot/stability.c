@@ -4,7 +4,6 @@
 #include "client/results/place.h"
 #include "common/hill/boundaries.h"
 #include <math.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define MESH_MAX 2000 /* lines of the mesh in each direction */

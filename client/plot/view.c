@@ -5,7 +5,6 @@
 #include "client/results/place.h"
 
 #include <math.h>
-#include <stdio.h>
 #include <string.h>
 
 enum { ASPECT_MAX = 20 }; /* of a map with square cells */

@@ -9,13 +9,12 @@ struct broker {
     struct hillsweep_broker *broker;
 };
 
-static PyObject *broker_new(PyTypeObject *type, PyObject *args, PyObject *kwargs)
+static PyObject *broker_new(PyTypeObject *type, PyObject *args, PyObject *Py_UNUSED(kwargs))
 {
     const char *endpoint, *keys;
     struct hillsweep_broker *broker;
     struct hillsweep_error error;
     int rc;
-    (void)kwargs;
     if (!PyArg_ParseTuple(args, "zz", &endpoint, &keys))
         return NULL;
     Py_BEGIN_ALLOW_THREADS
@@ -104,9 +103,8 @@ static PyObject *broker_read(PyObject *self, PyObject *args)
     return has_succeeded(broker, rc) ? PyLong_FromSize_t(got) : raise_error(&error);
 }
 
-static PyObject *broker_disconnect(PyObject *self, PyObject *unused)
+static PyObject *broker_disconnect(PyObject *self, PyObject *Py_UNUSED(unused))
 {
-    (void)unused;
     Py_BEGIN_ALLOW_THREADS
     hillsweep_broker_disconnect(((struct broker *)self)->broker);
     Py_END_ALLOW_THREADS

@@ -2,6 +2,7 @@
 #include "client/python/dense.h"
 
 #include "common/base/extremes.h"
+#include "common/base/search.h"
 #include "common/solver/method/track.h"
 #include <math.h>
 #include <string.h>
@@ -40,9 +41,8 @@ static void destroy_track(PyObject *capsule)
     track_destroy(dense_get_track(capsule));
 }
 
-static PyObject *create_track(PyObject *module, PyObject *unused)
+static PyObject *create_track(PyObject *Py_UNUSED(module), PyObject *Py_UNUSED(unused))
 {
-    (void)module, (void)unused;
     struct track *track = track_create();
     PyObject *capsule =
         track != NULL ? PyCapsule_New(track, TRACK_CAPSULE, destroy_track) : PyErr_NoMemory();
@@ -51,9 +51,8 @@ static PyObject *create_track(PyObject *module, PyObject *unused)
     return capsule;
 }
 
-static PyObject *list_steps(PyObject *module, PyObject *capsule)
+static PyObject *list_steps(PyObject *Py_UNUSED(module), PyObject *capsule)
 {
-    (void)module;
     const struct track *track = dense_get_track(capsule);
     if (track == NULL)
         return NULL;
@@ -66,12 +65,11 @@ static PyObject *list_steps(PyObject *module, PyObject *capsule)
     return bytes;
 }
 
-static PyObject *sample_track(PyObject *module, PyObject *args)
+static PyObject *sample_track(PyObject *Py_UNUSED(module), PyObject *args)
 {
     enum { TIMES, VALUES, ERRORS, VIEWS };
     PyObject *capsule;
     Py_buffer v[VIEWS];
-    (void)module;
     if (!PyArg_ParseTuple(args, "Oy*w*w*", &capsule, &v[TIMES], &v[VALUES], &v[ERRORS]))
         return NULL;
     const struct track *track = dense_get_track(capsule);
@@ -136,12 +134,11 @@ static bool raise_parts(const struct samples *s, uint8_t *parts)
     return needs_splitting;
 }
 
-static PyObject *count_parts(PyObject *module, PyObject *args)
+static PyObject *count_parts(PyObject *Py_UNUSED(module), PyObject *args)
 {
     enum { VALUES, ERRORS, MISFITS, WEIGHTS, ATOL, PARTS, VIEWS };
     Py_buffer v[VIEWS];
     struct samples s;
-    (void)module;
     if (!PyArg_ParseTuple(args, "y*y*y*y*dy*w*", &v[VALUES], &v[ERRORS], &v[MISFITS], &v[WEIGHTS],
                           &s.tolerance, &v[ATOL], &v[PARTS]))
         return NULL;
@@ -171,15 +168,7 @@ static PyObject *count_parts(PyObject *module, PyObject *args)
 /* Returns the interval that contains the time, or else the nearest one. */
 static size_t find_interval(const double *end, size_t count, double t)
 {
-    size_t low = 0, high = count;
-    while (high - low > 1) {
-        const size_t middle = (low + high) / 2;
-        if (end[middle] <= t)
-            low = middle;
-        else
-            high = middle;
-    }
-    return low;
+    return SEARCH_FIRST(1, count, i, end[i] <= t) - 1;
 }
 
 /* Clenshaw's recurrence. */
@@ -194,12 +183,11 @@ static double sum_terms(const double *coefficient, size_t terms, double x)
     return coefficient[0] - previous + x * sum;
 }
 
-static PyObject *sum_series(PyObject *module, PyObject *args)
+static PyObject *sum_series(PyObject *Py_UNUSED(module), PyObject *args)
 {
     enum { ENDS, SERIES, TIMES, VALUES, VIEWS };
     Py_buffer v[VIEWS];
     Py_ssize_t shape[3];
-    (void)module;
     if (!PyArg_ParseTuple(args, "y*y*(nnn)y*w*", &v[ENDS], &v[SERIES], &shape[0], &shape[1],
                           &shape[2], &v[TIMES], &v[VALUES]))
         return NULL;

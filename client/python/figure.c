@@ -22,15 +22,6 @@ static double *copy_doubles(PyObject *bytes, size_t *count)
     return copy;
 }
 
-/* Takes the item. Returns the list, or NULL after releasing it. */
-static PyObject *append_item(PyObject *list, PyObject *item)
-{
-    if (list && (!item || PyList_Append(list, item) != 0))
-        Py_CLEAR(list);
-    Py_XDECREF(item);
-    return list;
-}
-
 static PyObject *build_colour(struct rgb c)
 {
     return Py_BuildValue("ddd", c.r / 255.0, c.g / 255.0, c.b / 255.0);
@@ -42,7 +33,7 @@ static PyObject *build_shade(const struct shade *s)
     static const char *const CRITERIA[] = {NULL, "trace", "flag", "growth"};
     PyObject *colours = PyList_New(0);
     for (size_t i = 0; colours && i < SHADE_COLOURS; i++)
-        colours = append_item(colours, build_colour(s->colours[i]));
+        append_item(&colours, build_colour(s->colours[i]));
     return Py_BuildValue("sNsd(dd)(dd)zd", colour_map_name(s->map), colours, SCALES[s->scale.kind],
                          s->scale.linear, s->low, s->high, scale_at(&s->scale, s->low),
                          scale_at(&s->scale, s->high), CRITERIA[s->criterion.kind],
@@ -115,7 +106,7 @@ static PyObject *choose_bins(PyObject *Py_UNUSED(module), PyObject *args)
     free(values);
     PyObject *edges = PyList_New(0);
     for (size_t i = 0; edges && i <= bins.count; i++)
-        edges = append_item(edges, PyFloat_FromDouble(bins.edges[i]));
+        append_item(&edges, PyFloat_FromDouble(bins.edges[i]));
     return Py_BuildValue("(NN)", edges, PyBool_FromLong(bins.scale.kind == SCALE_LOG));
 }
 
@@ -139,7 +130,7 @@ static PyObject *make_ticks(PyObject *Py_UNUSED(module), PyObject *args)
     PyObject *list = PyList_New(0);
     for (const struct tick *t = ticks.items; list && t < ticks.items + ticks.count; t++)
         if (!t->minor)
-            list = append_item(list, Py_BuildValue("ds", t->value, t->label));
+            append_item(&list, Py_BuildValue("ds", t->value, t->label));
     return list;
 }
 
@@ -213,7 +204,7 @@ static PyObject *typeset(PyObject *Py_UNUSED(module), PyObject *args)
     label_parse(is_name ? label_of_name(text, name) : text, &label);
     PyObject *list = PyList_New(0);
     for (size_t i = 0; list && i < label.count; i++)
-        list = append_item(list, Py_BuildValue("si", label.runs[i].text, label.runs[i].level));
+        append_item(&list, Py_BuildValue("si", label.runs[i].text, label.runs[i].level));
     label_fini(&label);
     return list;
 }
@@ -298,7 +289,7 @@ static PyObject *build_choice(const struct choice_request *request)
     const char *refusal = choice_make(request, &c);
     PyObject *roles = PyList_New(0);
     for (size_t i = 0; roles && i < request->dimension_count; i++)
-        roles = append_item(roles, PyUnicode_FromString(ROLES[request->dimension[i].role]));
+        append_item(&roles, PyUnicode_FromString(ROLES[request->dimension[i].role]));
     return Py_BuildValue("zsNnNsn", refusal, FIGURE_TYPES[c.type], roles, (Py_ssize_t)c.columns,
                          PyBool_FromLong(c.is_overlay), CURVE_COLOURS[c.colours],
                          (Py_ssize_t)c.panels_per_row);

@@ -351,13 +351,11 @@ static PyObject *run_warning_query(struct query *q)
 {
     q->answer_text = answer_warnings;
     const size_t count = run_query(q) ? q->warnings.count : 0;
-    PyObject *list = PyErr_Occurred() == NULL ? PyList_New((Py_ssize_t)count) : NULL;
+    PyObject *list = PyErr_Occurred() == NULL ? PyList_New(0) : NULL;
     for (size_t i = 0; list != NULL && i < count; i++) {
         const struct warning *w = &q->warnings.item[i];
         PyObject *text = PyUnicode_DecodeUTF8(w->text, (Py_ssize_t)strlen(w->text), "replace");
-        PyObject *item = Py_BuildValue("ssN", w->kind, w->subject, text);
-        if (item == NULL || PyList_SetItem(list, (Py_ssize_t)i, item) != 0)
-            Py_CLEAR(list);
+        append_item(&list, Py_BuildValue("ssN", w->kind, w->subject, text));
     }
     arena_fini(&q->arena);
     return list;

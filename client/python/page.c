@@ -40,13 +40,12 @@ static PyObject *make_canonical(const struct job *job)
     return text;
 }
 
-static PyObject *format_page(PyObject *module, PyObject *args)
+static PyObject *format_page(PyObject *Py_UNUSED(module), PyObject *args)
 {
     const char *job, *folder;
     Py_ssize_t length;
     struct hillsweep_plan *plan;
     struct hillsweep_error error;
-    (void)module;
     if (!PyArg_ParseTuple(args, "s#s", &job, &length, &folder))
         return NULL;
     PyThreadState *state = PyEval_SaveThread();

@@ -273,17 +273,15 @@ static const struct zmq_functions FUNCTIONS = {
 
 /* ---- the choice; _core.pyi documents these ---- */
 
-static PyObject *load_zmq(PyObject *module, PyObject *args)
+static PyObject *load_zmq(PyObject *Py_UNUSED(module), PyObject *args)
 {
     const char *path;
     struct err err;
-    (void)module;
     return PyArg_ParseTuple(args, "z", &path) ? PyBool_FromLong(zmq_load(path, &err) == 0) : NULL;
 }
 
-static PyObject *use_pyzmq(PyObject *module, PyObject *call)
+static PyObject *use_pyzmq(PyObject *Py_UNUSED(module), PyObject *call)
 {
-    (void)module;
     if (!backend)
         backend = Py_NewRef(call);
     zmq_use(&FUNCTIONS);

@@ -2,7 +2,6 @@
 #include "client/results/edges.h"
 
 #include "common/base/number.h"
-#include "common/protocol/message/message.h"
 
 #include <stdio.h>
 

@@ -5,6 +5,7 @@
 
 #include <fcntl.h>
 #include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 
 const char *folder_path_join(const char *folder, const char *name, char path[PATH_MAX])
@@ -16,25 +17,22 @@ const char *folder_path_join(const char *folder, const char *name, char path[PAT
 
 bool folder_path_exists(const char *folder, const char *name)
 {
-    char path[PATH_MAX];
     struct stat st;
-    return lstat(folder_path_join(folder, name, path), &st) == 0;
+    return lstat(FOLDER_PATH(folder, name), &st) == 0;
 }
 
 bool folder_path_is_file(const char *folder, const char *name, struct stat *st)
 {
-    char path[PATH_MAX];
-    return lstat(folder_path_join(folder, name, path), st) == 0 && S_ISREG(st->st_mode);
+    return lstat(FOLDER_PATH(folder, name), st) == 0 && S_ISREG(st->st_mode);
 }
 
 bool folder_path_read(const char *folder, const char *name, size_t limit, struct buf *out)
 {
-    char path[PATH_MAX];
     struct stat st;
     buf_clear(out);
     if (!folder_path_is_file(folder, name, &st))
         return false;
-    int fd = open(folder_path_join(folder, name, path), O_RDONLY | O_CLOEXEC);
+    int fd = open(FOLDER_PATH(folder, name), O_RDONLY | O_CLOEXEC);
     if (fd < 0)
         return false;
     size_t len = (uint64_t)st.st_size < limit ? (size_t)st.st_size : limit;
@@ -42,4 +40,15 @@ bool folder_path_read(const char *folder, const char *name, size_t limit, struct
         len == 0 || disk_get(&disk_system, fd, buf_grow(out, len), len, 0) == (ssize_t)len;
     close(fd);
     return complete;
+}
+
+bool folder_path_holds(const char *folder, const char *name, size_t offset,
+                       const struct buf *expected)
+{
+    struct buf bytes = {0};
+    bool same = folder_path_read(folder, name, offset + expected->len + 1, &bytes) &&
+                bytes.len == offset + expected->len &&
+                memcmp(bytes.data + offset, expected->data, expected->len) == 0;
+    buf_fini(&bytes);
+    return same;
 }

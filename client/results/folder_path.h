@@ -19,11 +19,18 @@
  * accepts. */
 const char *folder_path_join(const char *folder, const char *name, char path[PATH_MAX]);
 
+/* The same in a buffer that lives as long as the enclosing block. */
+#define FOLDER_PATH(folder, name) folder_path_join(folder, name, (char[PATH_MAX]){0})
+
 /* Whether the name exists, also as a dangling link. */
 bool folder_path_exists(const char *folder, const char *name);
 
 /* Whether the name is a regular file; links are not followed. */
 bool folder_path_is_file(const char *folder, const char *name, struct stat *st);
+
+/* Whether the file consists of `offset` arbitrary bytes followed by the expected ones. */
+bool folder_path_holds(const char *folder, const char *name, size_t offset,
+                       const struct buf *expected);
 
 /* Replaces the contents of `out` with the first `limit` bytes of a regular file. Returns whether
  * they could be read. */

@@ -5,7 +5,6 @@
 #include "client/results/points.h"
 #include "client/results/stored_failure.h"
 #include "common/protocol/message/job_shape.h"
-#include "common/protocol/message/message.h"
 
 #include <stdio.h>
 

@@ -108,9 +108,8 @@ static void visit_results(struct conversion *c, file_name_fn *visit)
 
 static void sync_subfolder(struct conversion *c, const char *name)
 {
-    char path[PATH_MAX];
     if (c->rc == 0)
-        c->rc = disk_sync_folder(&disk_system, folder_path_join(c->folder, name, path), c->err);
+        c->rc = disk_sync_folder(&disk_system, FOLDER_PATH(c->folder, name), c->err);
 }
 
 /* --- the steps of a conversion --------------------------------------------------------------- */
@@ -152,7 +151,6 @@ static void move_data(struct conversion *c, const struct job *job)
 
 static void move_results(struct conversion *c)
 {
-    char path[PATH_MAX];
     const int lock_fd = lock_data(c, DATA_NAME "/" BROKER_LOCK_NAME);
     folder_path_join(c->folder, MOVED_RESULTS, c->results);
     sync_subfolder(c, ".");
@@ -162,8 +160,8 @@ static void move_results(struct conversion *c)
     if (c->rc == 0 && rmdir(c->results) != 0)
         c->rc = disk_fail(c->err, "remove", c->results);
     sync_subfolder(c, DATA_NAME "/jobs");
-    rmdir(folder_path_join(c->folder, DATA_NAME "/jobs", path));
-    unlink(folder_path_join(c->folder, SWEEP_NAME "/job", path));
+    rmdir(FOLDER_PATH(c->folder, DATA_NAME "/jobs"));
+    unlink(FOLDER_PATH(c->folder, SWEEP_NAME "/job"));
     if (lock_fd >= 0)
         close(lock_fd);
 }

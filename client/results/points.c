@@ -3,7 +3,6 @@
 
 #include "client/results/output_choice.h"
 #include "common/results/file_names.h"
-#include "common/expr/expr.h"
 #include "common/job/noise_key.h"
 
 #include <math.h>

@@ -8,7 +8,6 @@
 #include <errno.h>
 #include <ftw.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -144,7 +143,6 @@ static int fill_stash(const struct inventory *old, struct err *err)
 {
     static const char *const PARTS[] = {"", OURS, DOUBTFUL, STATE};
     char path[PATH_MAX];
-    char state[PATH_MAX];
     for (size_t i = 0; i < sizeof PARTS / sizeof *PARTS; i++)
         if (mkdir(stash_path(old->folder, STASHING, PARTS[i], path), 0700) != 0)
             return disk_fail(err, "make", path);
@@ -154,7 +152,7 @@ static int fill_stash(const struct inventory *old, struct err *err)
         if (move_file(old->folder, path, file->name, err))
             return -1;
     }
-    return move_all(folder_path_join(old->folder, DATA_NAME, state),
+    return move_all(FOLDER_PATH(old->folder, DATA_NAME),
                     stash_path(old->folder, STASHING, STATE, path), is_state, err);
 }
 
@@ -178,10 +176,9 @@ static int discard_stash(const char *folder, struct buf *renamed, struct err *er
     int rc = list_folder(stash_path(folder, DISCARDING, DOUBTFUL, stash), is_any_file, &names, err);
     for (const char *name; rc == 0 && (name = next_name(&names, &offset));) {
         char from[PATH_MAX];
-        char to[PATH_MAX];
         char backup[PATH_MAX];
         folder_path_join(stash, name, from);
-        if (disk_back_up(from, folder_path_join(folder, name, to), backup) != 0)
+        if (disk_back_up(from, FOLDER_PATH(folder, name), backup) != 0)
             rc = disk_fail(err, "move", from);
         else if (renamed)
             buf_printf(renamed, "%s%s", renamed->len ? ", " : "", backup + strlen(folder) + 1);
@@ -243,12 +240,11 @@ int replacement_remove_job(const char *folder, struct err *err)
 int replacement_clear_state(const char *folder, struct err *err)
 {
     char state[PATH_MAX];
-    char path[PATH_MAX];
     struct buf names = {0};
     size_t offset = 0;
     int rc = list_folder(folder_path_join(folder, DATA_NAME, state), is_state, &names, err);
     for (const char *name; rc == 0 && (name = next_name(&names, &offset));)
-        rc = remove_tree(folder_path_join(state, name, path), err);
+        rc = remove_tree(FOLDER_PATH(state, name), err);
     buf_fini(&names);
     return rc;
 }

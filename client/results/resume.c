@@ -4,7 +4,6 @@
 #include "common/simd/crc32c.h"
 #include "common/base/disk.h"
 
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 

@@ -1,18 +1,15 @@
 /* See rows.h. */
 #include "client/results/rows.h"
 
-#include "common/expr/expr.h"
-#include "common/base/number.h"
 #include "client/results/labels.h"
 #include "client/results/output_file.h"
-#include "client/results/points.h"
 #include "client/results/text_cell.h"
 #include "common/job/noise_key.h"
 #include "common/job/parameter_table.h"
 
+#include "common/results/point_status.h"
 #include <math.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 static const char *const NAMES[] = {"npy", "csv", "txt", "nc", "dat", NULL};

@@ -20,20 +20,12 @@ bool run_labels_are_ours(const char *folder)
     return are_ours;
 }
 
-static bool has_labels(const char *folder, const struct buf *labels)
-{
-    struct buf found = {0};
-    const bool has = folder_path_read(folder, POINT_LABELS_FILE, labels->len + 1, &found) &&
-                     found.len == labels->len && memcmp(found.data, labels->data, found.len) == 0;
-    buf_fini(&found);
-    return has;
-}
-
 int run_labels_store(const char *folder, const struct job *job, struct err *err)
 {
     const struct buf *labels = job->points != NULL ? &job->points->labels : NULL;
     char path[PATH_MAX];
-    if (labels == NULL || labels->len == 0 || has_labels(folder, labels))
+    if (labels == NULL || labels->len == 0 ||
+        folder_path_holds(folder, POINT_LABELS_FILE, 0, labels))
         return 0;
     folder_path_join(folder, POINT_LABELS_FILE, path);
     if (folder_path_exists(folder, POINT_LABELS_FILE) && !run_labels_are_ours(folder))

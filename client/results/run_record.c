@@ -64,8 +64,7 @@ bool run_record_has_room(int fd)
 
 void run_record_remove(const char *folder)
 {
-    char path[PATH_MAX];
-    unlink(folder_path_join(folder, RECORD_NAME, path));
+    unlink(FOLDER_PATH(folder, RECORD_NAME));
 }
 
 /* ---- reading ---- */
@@ -134,10 +133,9 @@ static enum run_state find_state(struct run_record *r)
 
 void run_record_open(struct run_record *record, const char *folder)
 {
-    char path[PATH_MAX];
     struct stat st;
-    const int fd = open(folder_path_join(folder, RECORD_NAME, path),
-                        O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    const int fd =
+        open(FOLDER_PATH(folder, RECORD_NAME), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
     *record = (struct run_record){.folder = folder, .fd = fd, .facts = cJSON_CreateObject()};
     record->is_own = fd >= 0 && fstat(fd, &st) == 0 && st.st_uid == geteuid();
     record->state = find_state(record);
@@ -145,8 +143,7 @@ void run_record_open(struct run_record *record, const char *folder)
 
 void run_record_close(struct run_record *record)
 {
-    if (record->fd >= 0)
-        close(record->fd);
+    disk_close(&record->fd);
     cJSON_Delete(record->facts);
 }
 

@@ -10,7 +10,6 @@
 #include "client/terminal/text.h"
 #include "common/base/disk.h"
 #include <limits.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -97,11 +96,10 @@ static bool is_on_network(const char *endpoint)
 int run_view_open_endpoint(const char *folder, const char *endpoint, int64_t connect_ms,
                            struct connection **out, struct err *err)
 {
-    char path[PATH_MAX];
     struct key key;
     if (!is_on_network(endpoint))
         return connection_open(endpoint, folder, NULL, connect_ms, out, err);
-    if (key_read(folder_path_join(folder, SWEEP_NAME "/keys/me.key", path), &key, err))
+    if (key_read(FOLDER_PATH(folder, SWEEP_NAME "/keys/me.key"), &key, err))
         return -1;
     const int rc = connection_open(endpoint, folder, &key, connect_ms, out, err);
     key_wipe(&key);

@@ -71,12 +71,6 @@ static bool is_near(const struct job_values *range, size_t i, double x, double s
     return distance <= ROUNDING * fmax(own, fmin(source_scale, SCALE_RATIO_MAX * own));
 }
 
-static int compare_doubles(const void *left, const void *right)
-{
-    const double *x = left, *y = right;
-    return (*x > *y) - (*x < *y);
-}
-
 static void adopt_range(struct job_values *range, const struct job *source, const char *name)
 {
     const struct coordinate c = find_coordinate(source, name);

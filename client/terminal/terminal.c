@@ -1,9 +1,9 @@
 /* See terminal.h. */
 #include "client/terminal/terminal.h"
 
+#include "common/base/buf.h"
 #include "common/cli/wrap.h"
 
-#include <stdarg.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -105,10 +105,7 @@ bool terminal_confirm(const char *fmt, ...)
     static const char CHOICE[] = "[y/N] ";
     char question[1024], answer[16] = "";
     const struct wrap page = wrap_open(stderr, SIZE_MAX, SIZE_MAX);
-    va_list ap;
-    va_start(ap, fmt);
-    vsnprintf(question, sizeof question, fmt, ap);
-    va_end(ap);
+    FORMAT_ARGUMENTS(question, sizeof question, fmt);
     if (strlen(question) + sizeof CHOICE + sizeof "y" > page.width)
         wrap_line(stderr, question, 2);
     else

@@ -4,8 +4,8 @@
 #include "client/terminal/table.h"
 #include "client/terminal/text.h"
 
+#include "common/base/extremes.h"
 #include <math.h>
-#include <stdlib.h>
 #include <string.h>
 
 enum {
@@ -27,11 +27,6 @@ struct group {
     unsigned threads;
     double rate;
 };
-
-static size_t least(size_t a, size_t b)
-{
-    return a < b ? a : b;
-}
 
 /* --- totals ---------------------------------------------------------------------------------- */
 
@@ -202,7 +197,7 @@ static void print_jobs_only(const struct overview *overview, size_t width, size_
 {
     size_t rows = height > TOTALS_LINES + TABLE_LINES ? height - TOTALS_LINES - TABLE_LINES : 0;
     print_totals(overview, out);
-    if (overview->job_count > 0 && rows >= least(overview->job_count, TABLE_ROWS_LEAST))
+    if (overview->job_count > 0 && rows >= find_min(overview->job_count, TABLE_ROWS_LEAST))
         print_jobs(overview, width, rows, out);
 }
 
@@ -217,10 +212,10 @@ void layout_print(const struct overview *overview, size_t width, size_t height, 
     size_t rows = height - FIXED_LINES, unfinished = 0;
     while (unfinished < overview->job_count && !status_ended(&overview->jobs[unfinished]))
         unfinished++;
-    size_t job_rows = least(least(unfinished + 2, overview->job_count), rows / 2);
+    size_t job_rows = find_min(find_min(unfinished + 2, overview->job_count), rows / 2);
     struct group *groups = mem_alloc(overview->worker_count, sizeof *groups);
     size_t group_count = group_workers(overview, rows - job_rows, groups);
-    size_t worker_rows = least(group_count, rows - job_rows);
+    size_t worker_rows = find_min(group_count, rows - job_rows);
     print_totals(overview, out);
     if (overview->job_count > 0)
         print_jobs(overview, width, rows - worker_rows, out);

@@ -5,7 +5,6 @@
 #include "client/connection/lists.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 static int rank_state(enum job_state state)

@@ -6,7 +6,6 @@
 #include <stdarg.h>
 #include <stdint.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 void *mem_alloc(size_t n, size_t size)
@@ -33,6 +32,11 @@ void *mem_resize(void *p, size_t n, size_t size)
 void mem_free(void *p)
 {
     arena_free(p);
+}
+
+void *mem_copy(const void *p, size_t n, size_t size)
+{
+    return p != NULL ? memcpy(mem_resize(NULL, n, size), p, n * size) : NULL;
 }
 
 char *mem_strndup(const char *s, size_t n)

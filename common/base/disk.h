@@ -69,4 +69,7 @@ int disk_fail(struct err *err, const char *verb, const char *path);
 /* "the disk is full" for ENOSPC, and so on; strerror's text for what has no better one. */
 const char *disk_words(int errnum);
 
+/* Closes a descriptor unless it is -1, and makes it -1. */
+void disk_close(int *fd);
+
 #endif

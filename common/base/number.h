@@ -2,11 +2,17 @@
 #define COMMON_BASE_NUMBER_H
 
 #include <locale.h>
+#include <stdbool.h>
 #include <stddef.h>
 
 /* Doubles as text, without regard to the process's locale, and back with the same bits. */
 
 #define NUMBER_TEXT 32 /* bytes that number_format may write, NUL included */
+
+static inline bool is_digit(char c)
+{
+    return c >= '0' && c <= '9';
+}
 
 /* Reads the decimal number at the start of text (JSON's grammar without the sign: digits, fraction,
  * exponent; ".5", "5." and "007" are accepted when `loose`). Returns the characters read, 0 when

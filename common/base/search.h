@@ -2,6 +2,7 @@
 #define COMMON_BASE_SEARCH_H
 
 #include <stddef.h>
+#include <stdint.h>
 
 /* Binary search of a sorted sequence, written where it is used so that nothing is called for a
  * comparison. The value is the first index in [from, to) that does not lie before what is looked
@@ -21,5 +22,19 @@
         }                                                                                          \
         search_low;                                                                                \
     })
+
+/* Comparisons for qsort and bsearch, in ascending order. */
+
+static inline int compare_doubles(const void *left, const void *right)
+{
+    const double x = *(const double *)left, y = *(const double *)right;
+    return (x > y) - (x < y);
+}
+
+static inline int compare_u64(const void *left, const void *right)
+{
+    const uint64_t x = *(const uint64_t *)left, y = *(const uint64_t *)right;
+    return (x > y) - (x < y);
+}
 
 #endif

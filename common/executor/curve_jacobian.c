@@ -4,7 +4,6 @@
 #include "common/executor/internal.h"
 
 #include "common/model/rewrite/before_outputs.h"
-#include "common/results/point_status.h"
 #include "common/solver/sensitivity/chain_rule.h"
 #include <math.h>
 #include <string.h>

@@ -4,7 +4,6 @@
 #include "common/executor/model_outputs.h"
 
 #include "common/base/arena.h"
-#include "common/base/buf.h"
 #include "common/model/averages.h"
 #include "common/simd/store.h"
 #include "common/results/point_status.h"
@@ -53,9 +52,8 @@ static void compile_output(struct compiled_output *c, const struct model *m)
         root[e] = c->element[e].node;
         c->uses_time |= (node[root[e]].uses & USES_TIME) != 0;
     }
-    bool *is_used = node_reachable(&m->graph, root, c->element_count);
-    for (node_id n = 0; (size_t)n < m->graph.count; n++)
-        if (is_used[n] && (node[n].uses & USES_OBSERVABLE) != 0)
+    FOR_REACHABLE (n, &m->graph, root, c->element_count)
+        if ((node[n].uses & USES_OBSERVABLE) != 0)
             buf_add(&c->nodes, &n, sizeof n);
     if (c->element_count > 1 || node[*root].op != NODE_OBSERVABLE ||
         m->observable[node[*root].index].length != c->element->length)
@@ -63,7 +61,6 @@ static void compile_output(struct compiled_output *c, const struct model *m)
     c->chunk = CHUNK;
     while (c->chunk > 1 && c->chunk * c->element_count > ARRAY_CHUNK_VALUES)
         c->chunk /= 2;
-    mem_free(is_used);
     mem_free(root);
 }
 

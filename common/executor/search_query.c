@@ -4,7 +4,6 @@
 #include "common/executor/internal.h"
 #include "common/model/compact.h"
 #include "common/model/search.h"
-#include "common/results/point_status.h"
 #include <math.h>
 #include <string.h>
 

@@ -2,7 +2,6 @@
 #include "common/expr/complex.h"
 
 #include <math.h>
-#include <stdlib.h>
 
 #define PI_ROUNDING 1.3e-16 /* pi - M_PI */
 
@@ -56,7 +55,7 @@ static node_id call(struct expr_graph *g, enum node_op op, node_id x)
 {
     if (node_is(g, x, 0))
         return node_constant(g, op == NODE_EXP || op == NODE_COS || op == NODE_COSH);
-    return node_apply(g, op, x, NODE_NONE);
+    return node_call(g, op, x);
 }
 
 static node_id find_modulus(struct expr_graph *g, struct node_pair z)
@@ -134,7 +133,7 @@ static struct node_pair combine_parts(struct expr_graph *g, struct node_pair z,
 
 static struct node_pair find_logarithm(struct expr_graph *g, struct node_pair z)
 {
-    node_id re = node_apply(g, NODE_LOG, find_modulus(g, z), NODE_NONE);
+    node_id re = node_call(g, NODE_LOG, find_modulus(g, z));
     return pair_of(g, re, pair_argument(g, z));
 }
 
@@ -233,7 +232,7 @@ static bool is_nonnegative(const struct expr_graph *g, node_id x)
 static struct node_pair join_cut(struct expr_graph *g, node_id margin, node_id inside, node_id re,
                                  node_id im)
 {
-    const node_id is_inside = node_apply(g, NODE_STEP, margin, NODE_NONE);
+    const node_id is_inside = node_call(g, NODE_STEP, margin);
     re = node_where(g, is_inside, inside, re);
     return pair_of(g, re, node_where(g, is_inside, node_constant(g, 0), im));
 }
@@ -256,8 +255,8 @@ static struct node_pair invert_on_axis(struct expr_graph *g, enum node_op op, no
 {
     const node_id one = node_constant(g, 1), size = call(g, NODE_ABS, x);
     const node_id margin = node_sub(g, one, size), right = node_div(g, pi, node_constant(g, 2));
-    const node_id area = node_apply(g, NODE_ACOSH, size, NODE_NONE);
-    const node_id inside = node_apply(g, op == NODE_ACOSH ? NODE_ACOS : op, x, NODE_NONE);
+    const node_id area = node_call(g, NODE_ACOSH, size);
+    const node_id inside = node_call(g, op == NODE_ACOSH ? NODE_ACOS : op, x);
     if (op == NODE_ATANH)
         return join_cut(g, margin, inside, call(g, op, node_div(g, one, x)), right);
     const node_id end = node_mul(g, right, call(g, NODE_SIGN, x));
@@ -273,7 +272,7 @@ static struct node_pair find_logarithm_on_axis(struct expr_graph *g, enum node_o
 {
     const bool is_shifted = op == NODE_LOG1P;
     const node_id a = is_shifted ? node_add(g, node_constant(g, 1), x) : x;
-    const node_id re = node_apply(g, is_shifted ? NODE_LOG : op, call(g, NODE_ABS, a), NODE_NONE);
+    const node_id re = node_call(g, is_shifted ? NODE_LOG : op, call(g, NODE_ABS, a));
     if (op == NODE_LOG2 || op == NODE_LOG10)
         pi = node_div(g, pi, call(g, NODE_LOG, node_constant(g, op == NODE_LOG2 ? 2 : 10)));
     return join_cut(g, a, is_shifted ? call(g, op, x) : re, re, pi);

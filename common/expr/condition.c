@@ -38,11 +38,6 @@ enum expr_relation parse_relation(struct expr_parser *p)
     return take_relation(&p->at);
 }
 
-static node_id is_at_least(struct expr_graph *g, node_id x, node_id y)
-{
-    return node_apply(g, NODE_STEP, node_sub(g, x, y), NODE_NONE);
-}
-
 /* 1 - truth. */
 static node_id negate_truth(struct expr_graph *g, node_id truth)
 {
@@ -54,9 +49,9 @@ static struct expr_value compare(struct expr_graph *g, node_id x, enum expr_rela
 {
     const bool is_reversed = relation == RELATION_LESS_EQUAL || relation == RELATION_GREATER;
     const bool has_equality = relation == RELATION_EQUAL || relation == RELATION_UNEQUAL;
-    node_id truth = is_reversed ? is_at_least(g, y, x) : is_at_least(g, x, y);
+    node_id truth = is_reversed ? node_at_least(g, y, x) : node_at_least(g, x, y);
     if (has_equality) /* both steps switch with x - y, so an equality ends as soon as that moves */
-        truth = node_mul(g, truth, is_at_least(g, y, x));
+        truth = node_mul(g, truth, node_at_least(g, y, x));
     if (relation == RELATION_LESS || relation == RELATION_GREATER || relation == RELATION_UNEQUAL)
         truth = negate_truth(g, truth);
     return (struct expr_value){pair_real(truth), true, has_equality};

@@ -1,11 +1,9 @@
 /* What somebody meant who wrote a name that is not there: a slip of the finger, or the habit of
  * another system that builtin.c does not accept. */
 #include "common/expr/internal.h"
-#include "common/base/buf.h"
 
 #include <ctype.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 

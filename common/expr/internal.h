@@ -24,11 +24,6 @@ static inline int expr_locate_error(struct err *err, int column)
     return -1;
 }
 
-static inline bool expr_is_digit(char c)
-{
-    return c >= '0' && c <= '9';
-}
-
 /* The operators, then the functions a text may call; order of the table in op.c. */
 enum {
     EXPR_NEG,

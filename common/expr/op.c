@@ -8,7 +8,6 @@
 #include "common/simd/elementary.h"
 
 #include <math.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define LN2           0.69314718055994530942

@@ -2,7 +2,6 @@
  * ends into equal *buckets*, and gives the place of the first row that reaches into each. */
 #include "common/expr/piecewise.h"
 
-#include "common/base/buf.h"
 #include "common/base/extremes.h"
 #include "common/expr/supplied.h"
 #include <math.h>

@@ -1,8 +1,6 @@
 /* See truth.h. */
 #include "common/expr/truth.h"
 
-#include "common/base/buf.h"
-
 /* The comparisons are listed from the last to the first, so that their successors are known. */
 struct listing {
     struct expr_graph *graph;
@@ -73,7 +71,7 @@ node_id truth_assume_sign(struct expr_graph *g, node_id truth, node_id margin, i
     step[1] = node_neg(g, reverse);
     step[3] = node_neg(g, margin);
     for (size_t i = 0; i < 4; i++) {
-        step[i] = node_apply(g, NODE_STEP, step[i], NODE_NONE);
+        step[i] = node_call(g, NODE_STEP, step[i]);
         value[i] = node_constant(g, i < 2 ? sign >= 0 : sign <= 0);
     }
     node_substitute(g, &truth, 1, step, value, 4, &truth);

@@ -1,13 +1,12 @@
 /* See scales.h. */
 #include "common/hill/scales.h"
 
-#include "common/base/buf.h"
 #include "common/model/hill_form/oscillator.h"
 #include "common/model/analysis/period.h"
 
 static node_id larger_size(struct expr_graph *g, node_id size, node_id x)
 {
-    node_id other = node_apply(g, NODE_ABS, x, NODE_NONE);
+    node_id other = node_call(g, NODE_ABS, x);
     return node_is(g, other, 0)  ? size
            : node_is(g, size, 0) ? other
                                  : node_apply(g, NODE_MAX, size, other);
@@ -28,7 +27,7 @@ static void add_jacobian_rates(struct model *m, size_t position, node_id *rate)
             node_id coupling = node_mul(g, find_partial(m, i, j), find_partial(m, j, i));
             node_id *to = &rate[i == position || j == position ? SCALE_FREQUENCY : SCALE_DRIVE];
             node_id size = larger_size(g, node_constant(g, 0), coupling);
-            *to = larger_size(g, *to, node_apply(g, NODE_SQRT, size, NODE_NONE));
+            *to = larger_size(g, *to, node_call(g, NODE_SQRT, size));
         }
     }
 }
@@ -36,14 +35,11 @@ static void add_jacobian_rates(struct model *m, size_t position, node_id *rate)
 static void add_drive_rates(struct model *m, const node_id *rhs, node_id *rate)
 {
     struct expr_graph *g = &m->graph;
-    size_t count = g->count;
-    bool *is_used = node_reachable(g, rhs, m->state_count);
-    for (size_t n = 0; n < count; n++) {
+    FOR_REACHABLE (n, g, rhs, m->state_count) {
         const struct expr_node x = g->node[n];
-        if (is_used[n] && (x.op == NODE_SIN || x.op == NODE_COS) && (x.uses & USES_TIME) != 0)
+        if ((x.op == NODE_SIN || x.op == NODE_COS) && (x.uses & USES_TIME) != 0)
             *rate = larger_size(g, *rate, node_derivative(g, x.a, node_variable(g, NODE_TIME, 0)));
     }
-    mem_free(is_used);
 }
 
 static node_id find_start(struct model *m, size_t i)
@@ -101,10 +97,10 @@ static node_id evaluate_at_start(struct model *m, node_id node, node_id when)
     g->is_literal = true;
     for (size_t i = 0; i < m->state_count; i++) {
         const node_id state = node_variable(g, NODE_STATE, i), start = find_start(m, i);
-        node_substitute(g, &node, 1, &state, &start, 1, &node);
+        node = node_replace(g, node, state, start);
     }
     const node_id time = node_variable(g, NODE_TIME, 0);
-    node_substitute(g, &node, 1, &time, &when, 1, &node);
+    node = node_replace(g, node, time, when);
     g->is_literal = false;
     return node;
 }
@@ -112,12 +108,9 @@ static node_id evaluate_at_start(struct model *m, node_id node, node_id when)
 /* The series of a power with a varying exponent, such as t^t, needs the logarithm of its base. */
 static node_id add_logarithms(struct expr_graph *g, node_id sum)
 {
-    const node_id end = (node_id)g->count;
-    bool *is_used = node_reachable(g, &sum, 1);
-    for (node_id n = 0; n < end; n++)
-        if (is_used[n] && g->node[n].op == NODE_POW && node_varies(g, g->node[n].b))
-            sum = node_add(g, sum, node_apply(g, NODE_LOG, g->node[n].a, NODE_NONE));
-    mem_free(is_used);
+    FOR_REACHABLE (n, g, &sum, 1)
+        if (g->node[n].op == NODE_POW && node_varies(g, g->node[n].b))
+            sum = node_add(g, sum, node_call(g, NODE_LOG, g->node[n].a));
     return sum;
 }
 

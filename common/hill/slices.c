@@ -3,7 +3,6 @@
  * there are at most two for each digit, and one more. */
 #include "common/hill/slices.h"
 
-#include "common/base/buf.h"
 #include <string.h>
 
 struct box {

@@ -3,7 +3,6 @@
 #include "common/job/internal.h"
 
 #include "common/job/parameter_table.h"
-#include <stdio.h>
 #include <string.h>
 
 static const struct {

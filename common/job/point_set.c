@@ -5,7 +5,6 @@
 #include "common/model/analysis/fingerprint.h"
 #include "common/simd/bits.h"
 #include <math.h>
-#include <stdlib.h>
 
 int point_set_check(const struct point_set *p, const struct job *job, struct err *err)
 {

@@ -2,6 +2,7 @@
 #include "common/job/random_events.h"
 
 #include "common/job/noise_key.h"
+#include "common/job/notation/syntax.h"
 #include "common/job/system.h"
 #include <string.h>
 
@@ -16,16 +17,11 @@ bool random_events_appear_in(const struct json *root)
     return false;
 }
 
-static bool is_same_word(struct expr_word a, struct expr_word b)
-{
-    return a.len == b.len && memcmp(a.at, b.at, a.len) == 0;
-}
-
 static bool has_derivative(const char *text, struct expr_word name)
 {
     for (struct expr_word w = expr_word_next(text); w.len > 0; w = expr_word_next(w.at + w.len)) {
         const char *end = w.at + w.len;
-        if (!is_same_word(w, name))
+        if (!syntax_is_same(w, name))
             continue;
         while (*end == '[' || (*end == ',' && end > w.at + w.len))
             end = expr_skip_argument(end + 1);
@@ -67,7 +63,7 @@ static const char *find_reset(const struct job *job, struct expr_word name)
     for (const struct model_event_text *e = job->events; e < job->events + job->event_count; e++)
         for (size_t k = 0; k < e->set.count; k++) {
             const char *key = e->set.list[k].name;
-            if (is_same_word(expr_word_at(key), name) &&
+            if (syntax_is_same(expr_word_at(key), name) &&
                 (found == NULL || (has_plain_indices(key) && !has_plain_indices(found))))
                 found = key;
         }

@@ -1,6 +1,7 @@
 /* See single_runs.h. */
 #include "common/job/single_runs.h"
 
+#include "common/base/search.h"
 #include "common/job/internal.h"
 #include "common/job/noise_key.h"
 #include "common/job/parameter_table.h"
@@ -11,7 +12,6 @@
 #include "common/model/noise.h"
 #include "common/model/sample.h"
 #include "common/simd/bits.h"
-#include <stdlib.h>
 
 static struct noise_text *find_noise(const struct job *job)
 {
@@ -133,12 +133,6 @@ int single_runs_choose(struct job_reader *r, const struct json *root)
 
 /* ---- equal rows ---- */
 
-static int compare_hashes(const void *left, const void *right)
-{
-    const uint64_t a = *(const uint64_t *)left, b = *(const uint64_t *)right;
-    return (a > b) - (a < b);
-}
-
 static size_t count_repeated_rows(const double *value, size_t row_count, size_t column_count)
 {
     uint64_t *hash = mem_alloc(row_count, sizeof *hash);
@@ -146,7 +140,7 @@ static size_t count_repeated_rows(const double *value, size_t row_count, size_t 
     for (size_t row = 0; row < row_count; row++)
         for (size_t column = 0; column < column_count; column++)
             hash[row] = fingerprint_mix(hash[row], bits_of(*value++ + 0.0));
-    qsort(hash, row_count, sizeof *hash, compare_hashes);
+    qsort(hash, row_count, sizeof *hash, compare_u64);
     for (size_t row = 1; row < row_count; row++)
         repeated += hash[row] == hash[row - 1];
     mem_free(hash);

@@ -2,7 +2,6 @@
  * to the model as text, and their values come back from its nodes. */
 #include "common/job/system.h"
 
-#include "common/base/arena.h"
 #include "common/model/evaluator.h"
 #include "common/model/search.h"
 #include <math.h>

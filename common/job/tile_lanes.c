@@ -2,6 +2,7 @@
  * a weighted mean over both. Only integers are used, so every machine chooses the same tiles. */
 #include "common/job/tile_lanes.h"
 
+#include "common/base/extremes.h"
 #include "common/job/internal.h"
 #include "common/model/delay.h"
 #include "common/simd/lanes.h"
@@ -17,11 +18,6 @@ enum {
 struct partition {
     size_t row_blocks, column_blocks;
 };
-
-static size_t divide_up(size_t n, size_t divisor)
-{
-    return (n + divisor - 1) / divisor;
-}
 
 static size_t round_up(size_t n, size_t multiple)
 {

@@ -3,8 +3,6 @@
 
 #include "common/job/parameter_table.h"
 #include "common/job/search_keys.h"
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 unsigned job_times_shape(const struct job *job, uint64_t shape[JOB_AXES_MAX + 1])

@@ -4,6 +4,7 @@
 
 #include "common/base/arena.h"
 #include "common/base/number.h"
+#include "common/base/search.h"
 #include <stdio.h>
 #include <string.h>
 
@@ -24,15 +25,7 @@ static size_t count_pieces(const struct draft_text *text)
 static size_t find_piece(const struct draft_text *text, size_t at)
 {
     const struct piece *piece = (const void *)text->pieces.data;
-    size_t low = 0;
-    for (size_t high = count_pieces(text); high - low > 1;) {
-        const size_t middle = low + (high - low) / 2;
-        if (piece[middle].begin <= at)
-            low = middle;
-        else
-            high = middle;
-    }
-    return low;
+    return SEARCH_FIRST(1, count_pieces(text), i, piece[i].begin <= at) - 1;
 }
 
 /* Returns the rest of the piece that holds this character. */

@@ -2,7 +2,6 @@
 #include "common/json/internal.h"
 
 #include <assert.h>
-#include <stdlib.h>
 #include <string.h>
 
 static int by_key(const void *a, const void *b)

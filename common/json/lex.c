@@ -5,7 +5,6 @@
 
 #include <ctype.h>
 #include <math.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -83,10 +82,7 @@ static void write_path(const struct json_reader *s, char *out, size_t size)
 int json_scan_fail(struct json_reader *s, size_t at, const char *hint, const char *fmt, ...)
 {
     char text[256];
-    va_list ap;
-    va_start(ap, fmt);
-    vsnprintf(text, sizeof text, fmt, ap);
-    va_end(ap);
+    FORMAT_ARGUMENTS(text, sizeof text, fmt);
     err_set(s->err, ERR_OTHER, "%s", text);
     if (hint)
         err_hint(s->err, "%s", hint);

@@ -16,10 +16,7 @@ static int new_node(struct json_reader *s, enum json_type type, size_t *index)
     if (d->node_count >= s->limits->values)
         return json_scan_fail(s, s->at, NULL, "the JSON text exceeds the limit of %zu values",
                               s->limits->values);
-    if (d->node_count == d->node_cap) {
-        d->node_cap = d->node_cap ? 2 * d->node_cap : 64;
-        d->nodes = mem_resize(d->nodes, d->node_cap, sizeof d->nodes[0]);
-    }
+    MEM_RESERVE(d->nodes, d->node_cap, d->node_count + 1);
     *index = d->node_count++;
     d->nodes[*index] = (struct json){.document = d, .type = (uint8_t)type, .at = (uint32_t)s->at};
     return 0;
@@ -32,10 +29,7 @@ static int push_number(struct json_reader *s, double value)
         return json_scan_fail(s, s->at, NULL,
                               "the JSON text exceeds the limit of %zu numbers in lists",
                               s->limits->numbers);
-    if (d->number_count == d->number_cap) {
-        d->number_cap = d->number_cap ? 2 * d->number_cap : 64;
-        d->numbers = mem_resize(d->numbers, d->number_cap, sizeof d->numbers[0]);
-    }
+    MEM_RESERVE(d->numbers, d->number_cap, d->number_count + 1);
     d->numbers[d->number_count++] = value;
     return 0;
 }

@@ -23,18 +23,16 @@ static bool may_average_sticking(const struct job *job)
 {
     const struct model *m =
         job->model->search != NULL ? job->model->search->stage[SEARCH_RESULTS] : job->model;
-    bool has_condition = false, has_jump = false;
+    bool has_condition = false;
     for (size_t i = 0; i < m->observable_count; i++)
         has_condition |= m->observable[i].is_duration;
     if (!has_condition || !job_system_uses(job, "mean"))
         return false;
     size_t count;
     node_id *flow = search_list_flow(m, 0, &count);
-    bool *is_used = node_reachable(&m->graph, flow, m->state_count);
-    for (size_t n = 0; n < m->graph.count; n++)
-        has_jump |= is_used[n] && node_op_jumps(m->graph.node[n].op) &&
-                    (m->graph.node[n].uses & USES_STATE) != 0;
-    mem_free(is_used);
+    const bool has_jump = ANY_REACHABLE(n, &m->graph, flow, m->state_count,
+                                        node_op_jumps(m->graph.node[n].op) &&
+                                            (m->graph.node[n].uses & USES_STATE) != 0);
     mem_free(flow);
     return has_jump;
 }

@@ -477,11 +477,10 @@ static bool has_finite_rate(struct model *m, const double *at, double delay)
     struct expr_graph *g = &m->graph;
     const node_id time = node_variable(g, NODE_TIME, 0);
     const node_id later = node_add(g, m->times.from, node_constant(g, delay));
-    node_id rate;
-    node_substitute(g, &m->state[1].rhs, 1, &time, &later, 1, &rate);
+    node_id rate = node_replace(g, m->state[1].rhs, time, later);
     for (size_t i = 0; i < m->state_count; i++) {
         const node_id state = node_variable(g, NODE_STATE, i);
-        node_substitute(g, &rate, 1, &state, &m->state[i].initial, 1, &rate);
+        rate = node_replace(g, rate, state, m->state[i].initial);
     }
     return isfinite(node_evaluate(g, rate, at).value);
 }

@@ -1,7 +1,6 @@
 /* See averages.h. The kinds are ordered so that a formula has the greatest kind of its parts. */
 #include "common/model/averages.h"
 
-#include "common/base/buf.h"
 #include "common/model/compact.h"
 #include "common/model/nesting.h"
 #include "common/model/sample.h"

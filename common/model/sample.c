@@ -1,7 +1,7 @@
 /* See sample.h. */
 #include "common/model/sample.h"
 
-#include "common/base/buf.h"
+#include "common/expr/node_map.h"
 #include "common/expr/supplied.h"
 
 static node_id observe_node(struct model *m, struct observable o, node_id node)
@@ -15,17 +15,11 @@ static node_id observe_delayed_terms(struct model *m, node_id node, struct obser
     struct expr_graph *g = &m->graph;
     if ((g->node[node].uses & USES_DELAY) == 0)
         return node;
-    bool *reached = node_reachable(g, &node, 1);
-    node_id *from = mem_alloc(2 * (size_t)node + 2, sizeof *from), *to = from + node + 1;
-    size_t count = 0;
-    for (node_id n = 0; n <= node; n++)
-        if (reached[n] && supplied_is_delayed(g, n)) {
-            from[count] = n;
-            to[count++] = observe_node(m, o, n);
-        }
-    node_substitute(g, &node, 1, from, to, count, &node);
-    mem_free(from);
-    mem_free(reached);
+    struct node_map map = {0};
+    FOR_REACHABLE (n, g, &node, 1)
+        if (supplied_is_delayed(g, n))
+            node_map_add(&map, n, observe_node(m, o, n));
+    node_map_apply(&map, g, &node, 1);
     return node;
 }
 
@@ -134,12 +128,8 @@ bool sample_is_found_time(const struct model *m, node_id node)
 
 bool *sample_find_observables(const struct model *m, const node_id *roots, size_t count)
 {
-    bool *reached = node_reachable(&m->graph, roots, count);
     bool *is_used = mem_alloc(m->observable_count + 1, sizeof *is_used);
-    for (size_t n = 0; n < m->graph.count; n++)
-        if (reached[n] && m->graph.node[n].op == NODE_OBSERVABLE)
-            is_used[m->graph.node[n].index] = true;
-    mem_free(reached);
+    node_mark_variables(&m->graph, roots, count, NODE_OBSERVABLE, is_used);
     return is_used;
 }
 

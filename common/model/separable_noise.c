@@ -1,8 +1,6 @@
 /* See separable_noise.h. The *driver* of a node is the noise that drives the states in it. */
 #include "common/model/separable_noise.h"
 
-#include "common/base/buf.h"
-
 /* Otherwise a driver is the number of its noise, plus 1. */
 #define NO_DRIVER       0
 #define SEVERAL_DRIVERS SIZE_MAX

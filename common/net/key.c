@@ -5,7 +5,6 @@
 #include "common/net/endpoint.h"
 #include "common/system/system.h"
 #include <dirent.h>
-#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -169,10 +169,8 @@ static int lock(const char *folder, struct err *err)
 {
     struct stat st;
     int fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (fd < 0) {
-        err_errno(err, ERR_STORAGE, "cannot open the key folder %s", folder);
-        return -1;
-    }
+    if (fd < 0)
+        return err_errno(err, ERR_STORAGE, "cannot open the key folder %s", folder);
     if (fstat(fd, &st) || (st.st_mode & 022)) {
         err_set(err, ERR_NOT_AUTHORISED, "the key folder %s is writable by other users (mode %04o)",
                 folder, (unsigned)st.st_mode & 07777);

@@ -2,7 +2,6 @@
 #include "common/net/internal.h"
 
 #include "common/protocol/wire.h"
-#include "common/net/endpoint.h"
 #include "common/system/system.h"
 #include <string.h>
 #include <zmq.h>

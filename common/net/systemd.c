@@ -1,9 +1,9 @@
 /* See systemd.h. */
 #include "common/net/systemd.h"
 
+#include "common/base/buf.h"
 #include "common/base/log.h"
 #include <errno.h>
-#include <stdarg.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -33,10 +33,7 @@ void systemd_notify(const char *fmt, ...)
     socklen_t len = address(&to);
     if (len == 0)
         return;
-    va_list args;
-    va_start(args, fmt);
-    vsnprintf(text, sizeof text, fmt, args);
-    va_end(args);
+    FORMAT_ARGUMENTS(text, sizeof text, fmt);
     int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd < 0)
         return;

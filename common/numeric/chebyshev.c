@@ -1,6 +1,5 @@
 #include "common/numeric/chebyshev.h"
 
-#include <math.h>
 #include <string.h>
 
 #define HALF_PI 1.5707963267948966

@@ -4,8 +4,6 @@
 #include "common/numeric/gauss.h"
 
 #include "common/numeric/gauss_kernel.h"
-#include <math.h>
-#include <stddef.h>
 
 static const double HALF4[] = {0.3399810435848562648, 0.86113631159405257522};
 static const double HALF8[] = {0.18343464249564980494, 0.52553240991632898582,

@@ -1,10 +1,8 @@
 /* See arrays.h. */
 #include "common/results/arrays.h"
 
-#include "common/base/buf.h"
 #include "common/results/point_status.h"
 #include <math.h>
-#include <stdlib.h>
 #include <string.h>
 
 void arrays_init(struct arrays *a, const struct job *job, size_t points, bool errors)

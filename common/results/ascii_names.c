@@ -92,8 +92,7 @@ struct ascii_names *ascii_names_create(const struct job *job)
         add_name(names, job->outputs[i].name, names->job.outputs[i].name);
     if (job->points != NULL) {
         names->table = *job->points;
-        names->table.name = memcpy(mem_alloc(columns, sizeof *job->points->name), job->points->name,
-                                   columns * sizeof *job->points->name);
+        names->table.name = mem_copy(job->points->name, columns, sizeof *job->points->name);
         names->job.points = &names->table;
         for (size_t i = 0; i < job->points->column_count; i++)
             add_name(names, job->points->name[i], names->table.name[i]);

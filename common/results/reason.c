@@ -1,18 +1,15 @@
 /* See reason.h. */
 #include "common/results/reason.h"
 
+#include "common/base/buf.h"
 #include "common/base/number.h"
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
 void reason_extend_fault(char *reason, size_t size, const char *format, ...)
 {
     char addition[128], remedy[256];
-    va_list arguments;
-    va_start(arguments, format);
-    vsnprintf(addition, sizeof addition, format, arguments);
-    va_end(arguments);
+    FORMAT_ARGUMENTS(addition, sizeof addition, format);
     const size_t fault = strcspn(reason, ";");
     snprintf(remedy, sizeof remedy, "%s", reason + fault);
     snprintf(reason + fault, size - fault, "%s%s", addition, remedy);

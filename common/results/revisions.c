@@ -1,14 +1,10 @@
 /* See revisions.h. */
 #include "common/results/revisions.h"
 
+#include "common/base/number.h"
 #include <string.h>
 
 static const char HEADING[] = "solver revisions:";
-
-static bool is_digit(char c)
-{
-    return c >= '0' && c <= '9';
-}
 
 bool revisions_parse(const char *text, struct revisions *out)
 {

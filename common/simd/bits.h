@@ -20,4 +20,12 @@ static inline double of_bits(uint64_t u)
     return x;
 }
 
+/* The finaliser of SplitMix64 (Steele, Lea and Flood, 2014), which is a bijection. */
+static inline uint64_t bits_mix(uint64_t x)
+{
+    x = (x ^ x >> 30) * 0xbf58476d1ce4e5b9;
+    x = (x ^ x >> 27) * 0x94d049bb133111eb;
+    return x ^ x >> 31;
+}
+
 #endif

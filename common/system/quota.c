@@ -5,7 +5,6 @@
 #include "common/system/seat.h"
 #include <math.h>
 #include <sched.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

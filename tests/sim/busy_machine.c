@@ -112,11 +112,6 @@ static double measure_ratio(struct sim *s, struct work (*submit)(struct sim *s))
     return (double)(s->now_ms - start_ms) / 1000 / find_ideal_s(s, work, slow_s);
 }
 
-static int compare_doubles(const void *a, const void *b)
-{
-    return (*(const double *)a > *(const double *)b) - (*(const double *)a < *(const double *)b);
-}
-
 static const struct scenario {
     const char *what;
     uint32_t workers, threads;

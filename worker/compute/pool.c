@@ -15,7 +15,6 @@
 #include "common/solver/method/liveness.h"
 #include "common/solver/method/lockstep.h"
 #include "common/base/log.h"
-#include "common/protocol/wire.h"
 #include "worker/compute/explain.h"
 #include "worker/compute/milestone.h"
 #include "worker/compute/semaphore.h"
@@ -29,8 +28,6 @@
 #include <math.h>
 #include <pthread.h>
 #include <signal.h>
-#include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 enum {

@@ -9,7 +9,6 @@
 #include "worker/compute/reporter.h"
 #include "worker/compute/tile_input.h"
 #include <stdio.h>
-#include <string.h>
 
 size_t solve_count_points(const struct task *task)
 {

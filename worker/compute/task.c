@@ -1,7 +1,5 @@
 #include "worker/compute/task.h"
 
-#include <stdlib.h>
-
 struct task *task_create(enum task_kind kind, struct job_solver *solver)
 {
     struct task *t = mem_alloc(1, sizeof *t);

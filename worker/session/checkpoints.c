@@ -1,8 +1,6 @@
 /* See checkpoints.h. */
 #include "worker/session/internal.h"
 
-#include "common/protocol/link.h"
-
 enum {
     INTERVAL_MS = 1400, /* from one checkpoint to the next request */
     ANSWER_MS = 100,    /* a report that takes longer goes with the next checkpoint */

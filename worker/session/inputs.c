@@ -2,7 +2,6 @@
 
 #include "common/protocol/link.h"
 #include "worker/session/leases.h"
-#include <string.h>
 
 enum {
     WINDOW = 16,     /* parts in flight, which bounds their data to 1 MiB */

@@ -2,7 +2,6 @@
 #include "client/page/module/page.h"
 
 #include "client/library/plan.h"
-#include "common/job/job.h"
 
 #include <math.h>
 #include <stdio.h>

@@ -4,12 +4,10 @@
 #include "common/hill/drive/breaks.h"
 
 #include "common/base/arena.h"
-#include "common/base/buf.h"
 #include "common/base/search.h"
 #include "common/numeric/root.h"
 #include <float.h>
 #include <math.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define NARROW  4e-5    /* of the whole time: checks (series_check.h) see what is wider */

@@ -42,14 +42,8 @@ void curve_add(struct curve *c, double t0, double t1, const double *coef, int n,
 {
     if (c->count % POLL_SEGMENTS == 0)
         cancel_poll();
-    if (c->count == c->cap) {
-        c->cap = c->cap != 0 ? 2 * c->cap : 16;
-        c->segments = mem_resize(c->segments, c->cap, sizeof *c->segments);
-    }
-    while (c->coef_count + (size_t)n > c->coef_cap) {
-        c->coef_cap = c->coef_cap != 0 ? 2 * c->coef_cap : 256;
-        c->coef = mem_resize(c->coef, c->coef_cap, sizeof *c->coef);
-    }
+    MEM_RESERVE(c->segments, c->cap, c->count + 1);
+    MEM_RESERVE(c->coef, c->coef_cap, c->coef_count + (size_t)n);
     memcpy(c->coef + c->coef_count, coef, (size_t)n * sizeof *coef);
     c->segments[c->count++] = (struct segment){.t0 = t0,
                                                .t1 = t1,
@@ -369,10 +363,7 @@ static int build(struct curve *c, const struct gauss *g, curve_fn *fn, void *arg
             most = fmax(most, half.segment.bound);
             d = half;
         }
-        if (c->count == cap) {
-            cap = cap != 0 ? 2 * cap : 64;
-            *noise = mem_resize(*noise, cap, sizeof **noise);
-        }
+        MEM_RESERVE(*noise, cap, c->count + 1);
         (*noise)[c->count] = d.noise;
         s->error += left_out(&d);
         const bool is_one_of_many = c->count >= CURVE_SEGMENTS_MAX && s->t1 == stop;
@@ -396,4 +387,12 @@ int curve_build(struct curve *c, const struct gauss *g, curve_fn *fn, void *arg,
         add_noise(c, noise, g->n, span);
     mem_free(noise);
     return rc;
+}
+
+double curve_find_peak(const struct curve *c)
+{
+    double peak = 0;
+    for (size_t k = 0; k < c->count; k++)
+        peak = fmax(peak, c->segments[k].bound);
+    return peak;
 }

@@ -111,4 +111,7 @@ double curve_tail(const double *coef, int n);
 #define CURVE_ROUNDING     2e-15 /* a series whose tail is below this (relative) is complete */
 #define CURVE_SEGMENTS_MAX 20000 /* of an adaptive curve, unless its job allows more */
 
+/* Returns the largest bound of a segment, or 0. */
+double curve_find_peak(const struct curve *c);
+
 #endif

@@ -1,7 +1,6 @@
 /* See curve_table.h. */
 #include "common/hill/drive/curve_table.h"
 
-#include "common/base/buf.h"
 #include <math.h>
 #include <string.h>
 

@@ -2,7 +2,6 @@
 #include "common/hill/drive/period_proof.h"
 
 #include "common/base/arena.h"
-#include "common/base/buf.h"
 #include "common/model/evaluator.h"
 #include "common/model/analysis/period.h"
 #include "common/hill/drive/terms.h"

@@ -24,14 +24,6 @@ static int clip(const struct stretch *x, const struct segment *s, double *t0, do
     return *t1 > *t0;
 }
 
-static double largest(const struct curve *c)
-{
-    double most = 0;
-    for (size_t k = 0; k < c->count; k++)
-        most = fmax(most, c->segments[k].bound);
-    return most;
-}
-
 /* Mean |f(t) - f(2 c - t)| over a period. */
 static double unevenness(const struct stretch *x, const struct curve *c, double centre)
 {
@@ -58,7 +50,7 @@ static double unevenness(const struct stretch *x, const struct curve *c, double 
 static int is_even(const struct stretch *x, const struct curve *c, double centre, double *uneven)
 {
     *uneven = unevenness(x, c, centre);
-    return *uneven <= ROUNDING * largest(c);
+    return *uneven <= ROUNDING * curve_find_peak(c);
 }
 
 static int all_even(const struct stretch *x, const struct drive *d, double centre,
@@ -85,7 +77,7 @@ static void add_harmonic(const struct stretch *x, const struct curve *c, size_t 
  * largest: k, or 0 when there is none. */
 static int harmonic(const struct stretch *x, const struct curve *c, double *phase)
 {
-    double omega = 2 * M_PI / x->period, whole = largest(c), most = NOTHING * whole, t0, t1;
+    double omega = 2 * M_PI / x->period, whole = curve_find_peak(c), most = NOTHING * whole, t0, t1;
     int found = 0;
     for (int k = 1; k <= HARMONICS && most < CLEAR * whole; k++) {
         double sum[2] = {0, 0};

@@ -1,7 +1,6 @@
 /* See term.h. */
 #include "common/hill/drive/term.h"
 
-#include "common/base/buf.h"
 #include "common/model/hill_form/form.h"
 #include <math.h>
 

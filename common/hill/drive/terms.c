@@ -73,9 +73,9 @@ static bool add_oscillation(struct terms *t)
         return false;
     node_id omega = node_constant(g, sqrt(det.value));
     if (node_mul(g, omega, omega) != square || det.rounding != 0)
-        omega = node_apply(g, NODE_SQRT, square, NODE_NONE);
+        omega = node_call(g, NODE_SQRT, square);
     const node_id phase = node_mul(g, omega, node_variable(g, NODE_TIME, 0));
-    t->root[t->count++] = node_apply(g, NODE_COS, phase, NODE_NONE);
+    t->root[t->count++] = node_call(g, NODE_COS, phase);
     return true;
 }
 
@@ -90,9 +90,8 @@ static bool conserves_energy(struct terms *t)
     for (size_t i = 0; i < 2; i++) {
         const node_id x = node_variable(g, NODE_STATE, 1 - i), opposite = node_neg(g, x);
         const node_id time = node_variable(g, NODE_TIME, 0);
-        node_id mirrored, wave;
-        node_substitute(g, &rate[i], 1, &x, &opposite, 1, &mirrored);
-        node_substitute(g, &rate[i], 1, &x, &time, 1, &wave);
+        const node_id mirrored = node_replace(g, rate[i], x, opposite);
+        const node_id wave = node_replace(g, rate[i], x, time);
         if ((g->node[wave].uses & USES_STATE) != 0)
             return false;
         if (period_derive(t->model, &wave, 1) != NODE_NONE &&

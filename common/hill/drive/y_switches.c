@@ -1,13 +1,10 @@
 /* See y_switches.h. */
 #include "common/hill/drive/y_switches.h"
 
-#include "common/base/buf.h"
 #include "common/numeric/root.h"
 #include "common/hill/drive/curve.h"
 #include "common/hill/drive/peak.h"
-#include <float.h>
 #include <math.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define BEYOND 0.02 /* of a step: so far a series is trusted after its end */

@@ -4,14 +4,13 @@
 #include "common/hill/drive/y_system.h"
 
 #include "common/base/arena.h"
-#include "common/base/buf.h"
+#include "common/base/extremes.h"
 #include "common/simd/exact.h"
 #include "common/hill/drive/series_check.h"
 #include "common/hill/drive/y_switches.h"
 #include <float.h>
 #include <math.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define ITERATIONS   40
@@ -55,17 +54,10 @@ struct piece {
     } series;
 };
 
-static double find_largest(const double *v, int n)
-{
-    double m = 0;
-    for (int i = 0; i < n; i++)
-        m = fabs(v[i]) > m ? fabs(v[i]) : m;
-    return m;
-}
-
 static double measure_size(const struct piece *p, size_t k)
 {
-    return find_largest(p->x[k], GAUSS_MAX) + p->h * find_largest(p->rate[k], GAUSS_MAX) + NOTHING;
+    return find_largest_size(p->x[k], (size_t)GAUSS_MAX) +
+           p->h * find_largest_size(p->rate[k], (size_t)GAUSS_MAX) + NOTHING;
 }
 
 static void list_inputs(const struct run *r, const struct piece *p, const double *in[])
@@ -151,7 +143,8 @@ static void measure_noise(const struct run *r, struct piece *p)
             grad[j] = term_uses(r->system->rates[k], j) ? slope[j] : NULL;
         term_linearise(r->system->rates[k], GAUSS_MAX, in, value, grad, p->noise[k]);
         for (size_t j = 0; j < r->count; j++)
-            steepest[k][j] = grad[1 + j] != NULL ? find_largest(slope[1 + j], GAUSS_MAX) : 0;
+            steepest[k][j] =
+                grad[1 + j] != NULL ? find_largest_size(slope[1 + j], (size_t)GAUSS_MAX) : 0;
         for (int i = 0; i < GAUSS_MAX; i++) {
             if (grad[0] != NULL)
                 p->noise[k][i] += fabs(slope[0][i] * p->at[i]) * 0.3 * DBL_EPSILON;
@@ -162,8 +155,9 @@ static void measure_noise(const struct run *r, struct piece *p)
     for (size_t k = 0; k < r->count; k++) {
         p->inherited[k] = 0;
         for (size_t j = 0; j < r->count; j++)
-            p->inherited[k] += steepest[k][j] * (p->h * find_largest(p->noise[j], GAUSS_MAX) +
-                                                 DBL_EPSILON * find_largest(p->x[j], GAUSS_MAX));
+            p->inherited[k] +=
+                steepest[k][j] * (p->h * find_largest_size(p->noise[j], (size_t)GAUSS_MAX) +
+                                  DBL_EPSILON * find_largest_size(p->x[j], (size_t)GAUSS_MAX));
     }
 }
 
@@ -199,7 +193,7 @@ static int eval_rate(void *arg, size_t n, const double *t, double *value, double
     }
     for (size_t i = 0; i < n; i++) {
         error[i] = 0;
-        noise[i] = find_largest(p->noise[l->rate], GAUSS_MAX);
+        noise[i] = find_largest_size(p->noise[l->rate], (size_t)GAUSS_MAX);
         if (!isfinite(value[i]))
             return -1;
     }
@@ -218,7 +212,7 @@ static int is_resolved(const struct run *r, const struct piece *p)
     span.touches.is_strict = true;
     for (size_t k = 0; k < r->count; k++) {
         struct look look = {r, p, k};
-        double coef[GAUSS_MAX], bound = find_largest(p->rate[k], GAUSS_MAX);
+        double coef[GAUSS_MAX], bound = find_largest_size(p->rate[k], (size_t)GAUSS_MAX);
         struct deviation seen;
         struct series_check check = {.span = &span,
                                      .fn = eval_rate,
@@ -265,9 +259,10 @@ static double judge_length(const struct run *r, struct piece *p)
     for (size_t k = 0; k < r->count; k++) {
         double *c = p->series.coef[k], size = measure_size(p, k);
         gauss_series(r->system->gauss, p->x[k], c);
-        double rounding = fmax(CURVE_ROUNDING * size + p->h * find_largest(p->noise[k], GAUSS_MAX),
-                               p->h * p->inherited[k]);
-        is_short &= find_largest(c + GAUSS_MAX - spare, spare) <= rounding;
+        double rounding =
+            fmax(CURVE_ROUNDING * size + p->h * find_largest_size(p->noise[k], (size_t)GAUSS_MAX),
+                 p->h * p->inherited[k]);
+        is_short &= find_largest_size(c + GAUSS_MAX - spare, (size_t)spare) <= rounding;
         length = fmin(length, predict_length(c, size, rounding / size));
     }
     length *= r->purpose == CHECK ? CHECK_LENGTH : 1;
@@ -421,7 +416,7 @@ static int integrate_all(struct y_solution *s, struct run *r, struct err *err)
                        : curve_refuse_count(&s->curves[0], r->breaks->t, r->breaks->count, err);
         for (size_t k = 0; k < r->count; k++)
             curve_add(&s->curves[k], r->t, end, p.series.coef[k], GAUSS_MAX, 0,
-                      find_largest(p.x[k], GAUSS_MAX));
+                      find_largest_size(p.x[k], (size_t)GAUSS_MAX));
         length = r->longer * p.h;
         r->t = end;
     }

@@ -2,13 +2,12 @@
  * judges a point: those that did not pass come as exceptions. */
 #include "common/hill/leaf/decoder.h"
 
-#include "common/base/buf.h"
+#include "common/base/extremes.h"
 #include "common/hill/outputs/fields.h"
 #include "common/hill/outputs/transpose.h"
 #include "common/results/reason.h"
 #include <math.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 _Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__, "numbers travel as they lie in memory");
@@ -92,14 +91,6 @@ static struct reader *reader_create(const struct leaf_decoder *e, enum span span
     return r;
 }
 
-static double largest(const double *axis, size_t n)
-{
-    double most = 0;
-    for (size_t i = 0; i < n; i++)
-        most = fabs(axis[i]) > most ? fabs(axis[i]) : most;
-    return most;
-}
-
 static void load_starts(struct leaf_decoder *e, const double *a, size_t count)
 {
     start_evaluate(&e->start, count, e->q, a, (double *[]){e->strip.start[0], e->strip.start[1]},
@@ -109,8 +100,8 @@ static void load_starts(struct leaf_decoder *e, const double *a, size_t count)
 /* What all tiles have in common. */
 static void prepare(struct leaf_decoder *e)
 {
-    e->a_most = largest(e->axis_a, e->spec.a_count);
-    e->q_most = largest(e->axis_q, e->spec.q_count);
+    e->a_most = find_largest_size(e->axis_a, e->spec.a_count);
+    e->q_most = find_largest_size(e->axis_q, e->spec.q_count);
     for (size_t i = 0; i < STRIP; i++)
         e->at[i] = (uint16_t)i;
     if (e->start.is_constant)

@@ -45,11 +45,6 @@ static void put32(struct leaf_encoder *out, size_t v)
     put(out, &word, sizeof word);
 }
 
-static void put64(struct leaf_encoder *out, double v)
-{
-    put(out, &v, sizeof v);
-}
-
 static void put_facts(struct leaf_encoder *out, const struct floquet_facts *f)
 {
     const double facts[] = {f->damping, f->damping_error, f->u_bound,  f->v_bound,
@@ -92,7 +87,7 @@ static void put_sheet(struct leaf_encoder *out, const struct surface *f, size_t 
     put(out, s->coef, (size_t)(s->na + 1) * (size_t)(s->nq + 1) * sizeof *s->coef);
     if (!errors)
         return;
-    put64(out, f->constant[i]);
+    put(out, &f->constant[i], sizeof(double));
     for (size_t r = 0; r < (size_t)nodes->in_q.n; r++)
         put(out, f->margin->probe[i].stated + r * NODE_STRIDE,
             (size_t)nodes->in_a.n * sizeof(double));

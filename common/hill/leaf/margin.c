@@ -1,8 +1,7 @@
 /* See margin.h. */
 #include "common/hill/leaf/margin.h"
 
-#include "common/base/buf.h"
-#include <stdlib.h>
+#include "common/base/extremes.h"
 #include <string.h>
 
 /* A place between two nodes: after node i, by a share of the way to the next. */
@@ -87,11 +86,6 @@ static void make_room(struct margin *m, size_t columns)
     }
 }
 
-static double larger(double a, double b)
-{
-    return a > b ? a : b;
-}
-
 static double at_spot(const double *node, struct spot s)
 {
     return s.share > 0 ? node[s.i] + s.share * (node[s.i + 1] - node[s.i]) : node[s.i];
@@ -108,12 +102,12 @@ static void spread(const struct margin *m, const double *node, double *knot)
         const struct place *p = &m->place[g];
         double low = at_spot(node, p->low), high = at_spot(node, p->high), peak = 0;
         for (int i = p->high.i + 1; i <= p->low.i; i++)
-            peak = larger(peak, node[i]);
+            peak = find_greater(peak, node[i]);
         double left = rising ? low : high, right = rising ? high : low;
         int cut_short = (g + 1) * KERNEL_KNOT > m->columns - 1;
-        if (!m->monotonic || cut_short || peak > larger(left, right))
-            left = right = larger(peak, larger(left, right));
-        knot[g] = larger(knot[g], left);
+        if (!m->monotonic || cut_short || peak > find_greater(left, right))
+            left = right = find_greater(peak, find_greater(left, right));
+        knot[g] = find_greater(knot[g], left);
         knot[g + 1] = right;
     }
 }

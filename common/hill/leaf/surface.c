@@ -1,8 +1,6 @@
 #include "common/hill/leaf/surface.h"
 
-#include "common/base/buf.h"
 #include <math.h>
-#include <stdlib.h>
 #include <string.h>
 
 struct surface *surface_create(const struct outputs *o, const struct leaf_kernel *kernel,

@@ -2,7 +2,6 @@
  * time. It solves a few points into a buffer, from which they are copied to their places. */
 #include "common/hill/methods/internal.h"
 
-#include "common/results/point_status.h"
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>

@@ -1,7 +1,6 @@
 /* See monodromy.h: the rare lanes whose entries are too large for a double, or had to be scaled. */
 #include "common/hill/outputs/monodromy.h"
 
-#include <math.h>
 #include <string.h>
 
 #define LARGE 0x1p+100

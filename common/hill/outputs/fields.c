@@ -1,13 +1,9 @@
 /* See fields.h. */
 #include "common/hill/outputs/fields.h"
 
-#include "common/base/buf.h"
 #include "common/results/reason.h"
-#include <float.h>
 #include <math.h>
-#include <stdbool.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define TOGETHER 8 /* values of a series: a cache line of each point */

@@ -2,13 +2,12 @@
  * turn into vectors. Only + - * / sqrt; what is chosen is chosen by value, not by branch. */
 #include "common/hill/outputs/monodromy.h"
 
+#include "common/base/extremes.h"
 #include <float.h>
-#include <math.h>
 
 #include "common/simd/loop.h"
 #include "common/simd/vector.h"
 
-#define GROUPS   (LANES / WIDTH)
 #define TOGETHER 4 /* vectors in flight: they hide the latency of a power's steps */
 
 #define UNIT   (0.5 * DBL_EPSILON)
@@ -19,16 +18,6 @@
 #define GROWN  40.0     /* e-folds after which the smaller multiplier no longer counts */
 
 enum { Z1, DZ1, Z2, DZ2 };
-
-static inline double larger_of(double x, double y)
-{
-    return x > y ? x : y;
-}
-
-static inline double smaller_of(double x, double y)
-{
-    return x < y ? x : y;
-}
 
 static int large(const struct entry e[4])
 {
@@ -43,7 +32,7 @@ static int moderate(const double *x, const double *y)
 {
     int64_t any = 0;
     for (int k = 0; k < LANES; k++) {
-        double size = larger_of(fabs(x[k]), fabs(y[k]));
+        double size = find_greater(fabs(x[k]), fabs(y[k]));
         any |= ((size < MONODROMY_MODEST) & (size > 1 / MONODROMY_MODEST)) ? 0 : 1;
     }
     return any == 0;
@@ -84,7 +73,7 @@ static void find_roots(const struct monodromy *m, int damped, struct roots *r)
         int from_x = free & !from_d;
         r->x[k] = from_d ? (x < 0 ? -root : root) : x;
         r->d[k] = from_x ? d : m->d[k];
-        r->slack[k] = free ? smaller_of(by_d, by_x) + 2 * UNIT * size : -1;
+        r->slack[k] = free ? find_lesser(by_d, by_x) + 2 * UNIT * size : -1;
     }
 }
 
@@ -121,12 +110,12 @@ static void half(struct monodromy *restrict m, const struct entry e[4],
         double z1 = e[Z1].value[k], e1 = e[Z1].error[k], dz1 = e[DZ1].value[k],
                de1 = e[DZ1].error[k], z2 = e[Z2].value[k], e2 = e[Z2].error[k],
                dz2 = e[DZ2].value[k], de2 = e[DZ2].error[k];
-        double size = larger_of(larger_of(fabs(z1), fabs(dz2)),
-                                larger_of(fabs(z2) * omega, fabs(dz1) * inverse));
+        double size = find_greater(find_greater(fabs(z1), fabs(dz2)),
+                                   find_greater(fabs(z2) * omega, fabs(dz1) * inverse));
         double least = m->exponent[k] == 0 ? 1 : 0;
         double uneven = (doubt->uneven + fabs(doubt->q[k]) * doubt->uneven_q +
                          fabs(doubt->a[k]) * doubt->uneven_a) *
-                        inverse * larger_of(size * size, least);
+                        inverse * find_greater(size * size, least);
         m->x[k] = z1 * dz2 + z2 * dz1;
         m->x11[k] = 0;
         m->m12[k] = 2 * (z2 * dz2);
@@ -203,7 +192,7 @@ static void power(const struct roots *r, uint64_t n, struct carry *l)
      * when it is done. */
     int64_t any = 0;
     for (int k = 0; k < l->lanes; k++)
-        any |= larger_of(fabs(r->x[k]) * 0x1p+12, fabs(r->d[k])) <= 0x1p+24 ? 0 : -1;
+        any |= find_greater(fabs(r->x[k]) * 0x1p+12, fabs(r->d[k])) <= 0x1p+24 ? 0 : -1;
     const int every = any == 0 ? 4 : 2;
     if (l->lanes == WIDTH)
         raise_groups(r, n, every, l, 0, 1);
@@ -227,7 +216,7 @@ static inline double two_to(double n)
 static void finish(const struct carry *l, double *value, double *error)
 {
     for (int k = 0; k < l->lanes; k++) {
-        double n = larger_of(-SHIFTED, smaller_of(SHIFTED, l->exponent[k]));
+        double n = find_greater(-SHIFTED, find_lesser(SHIFTED, l->exponent[k]));
         double some = (n * 0.5 + 0x1.8p+52) - 0x1.8p+52; /* a whole number */
         double first = two_to(some), second = two_to(n - some);
         value[k] = l->value[k] * first * second;
@@ -256,7 +245,7 @@ static inline struct drift drift_free(double x, double d, double slack, int leve
     double part = level ? 0.5 * n * n * s : n * c + x * s, turned = n * slack;
     return (struct drift){.c = turned * s,
                           .s = slack * part / (level ? x : d),
-                          .phase = turned * turned / larger_of(d, slack)};
+                          .phase = turned * turned / find_greater(d, slack)};
 }
 
 /* With damping, or scaled: each by itself. c1, s1 bound those of the power n - 1. */
@@ -264,7 +253,7 @@ static inline struct drift drift_both(double x, double d, double ex, double ed, 
                                       double c1, double s1, double s, double size)
 {
     double steep = level ? 0.25 * n * n * s / (x * x) : (n * c1 + s) / (2 * d);
-    double phase = n * (ex + ed / (2 * sqrt(larger_of(d, ed)))) / size;
+    double phase = n * (ex + ed / (2 * sqrt(find_greater(d, ed)))) / size;
     return (struct drift){
         .c = n * (c1 * ex + 0.5 * s1 * ed), .s = n * s1 * ex + ed * steep, .phase = phase * phase};
 }
@@ -286,12 +275,12 @@ __attribute__((always_inline)) static inline void carry_lane(const struct monodr
     double r0 = l->row[0][k], r1 = l->row[1][k], z0 = l->start[0][k], z1 = l->start[1][k];
     double x0 = x11 * z0 + m12 * z1, x1 = m21 * z0 - x11 * z1;
     double w0 = c * z0 + s * x0, w1 = c * z1 + s * x1; /* after n periods */
-    double x = fabs(r->x[k]), d = fabs(r->d[k]), square = larger_of(x * x, d);
+    double x = fabs(r->x[k]), d = fabs(r->d[k]), square = find_greater(x * x, d);
     int level = n * n * d < x * x; /* s is n x^(n - 1) or so */
     /* Envelopes of the power and of s along the phase. */
     double envelope = sqrt(c * c + d * (s * s)), flat = x * x / (1.44 * n * n);
     double along = envelope * sqrt(1 / (level ? flat : d));
-    double steep = r->d[k] < 0 ? larger_of(fabs(s), along) : fabs(s);
+    double steep = r->d[k] < 0 ? find_greater(fabs(s), along) : fabs(s);
     struct drift drift = drift_free(x, d, r->slack[k], level, n, fabs(c), fabs(s));
     if (!all_free) {
         double size = sqrt(square);

@@ -1,6 +1,5 @@
 #include "common/hill/outputs/strip.h"
 
-#include "common/base/buf.h"
 #include "common/simd/elementary.h"
 #include <float.h>
 #include <math.h>

@@ -1,7 +1,6 @@
 /* See accumulation.h. The change of state i is the dependent number `nodes + i`. */
 #include "common/model/analysis/accumulation.h"
 
-#include "common/base/buf.h"
 #include "common/expr/dependents.h"
 
 /* A reset such as n + 1 only adds to its state. Any other one erases or scales the old value. */

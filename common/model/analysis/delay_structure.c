@@ -2,7 +2,6 @@
  * differentiated. */
 #include "common/model/analysis/delay_structure.h"
 
-#include "common/base/buf.h"
 #include "common/model/delay.h"
 
 static void add_term(struct delay_structure *s, struct linear_term term, node_id coefficient)

@@ -1,16 +1,13 @@
 /* See homogeneous.h. */
 #include "common/model/analysis/homogeneous.h"
 
-#include "common/base/buf.h"
+#include <string.h>
 
 static bool depends_on_block(const struct model *m, node_id root, const bool *is_member)
 {
     const struct expr_graph *g = &m->graph;
-    bool *is_used = node_reachable(g, &root, 1), depends = false;
-    for (node_id n = 0; n <= root; n++)
-        depends |= is_used[n] && g->node[n].op == NODE_STATE && is_member[g->node[n].index];
-    mem_free(is_used);
-    return depends;
+    return ANY_REACHABLE(n, g, &root, 1,
+                         g->node[n].op == NODE_STATE && is_member[g->node[n].index]);
 }
 
 static void add_dependents(const struct model *m, bool *is_member)
@@ -48,12 +45,10 @@ bool *homogeneous_find_block(struct model *m, const node_id *node, size_t count)
         if (m->graph.node[node[j]].op != NODE_STATE || m->event_count > 0)
             return NULL;
     bool *is_member = mem_alloc(m->state_count, sizeof *is_member);
-    for (size_t i = 0; i < m->state_count; i++)
-        is_member[i] = true;
+    memset(is_member, true, m->state_count);
     if (is_homogeneous(m, is_member))
         return is_member;
-    for (size_t i = 0; i < m->state_count; i++)
-        is_member[i] = false;
+    memset(is_member, false, m->state_count);
     for (size_t j = 0; j < count; j++)
         is_member[m->graph.node[node[j]].index] = true;
     add_dependents(m, is_member);

@@ -1,7 +1,6 @@
 /* See period.h. The cycle of one term is multiplied until all terms are invariant. */
 #include "common/model/analysis/period.h"
 
-#include "common/base/buf.h"
 #include "common/model/analysis/shift.h"
 #include "common/model/analysis/structure.h"
 #include <math.h>
@@ -76,15 +75,9 @@ static node_id find_first_cycle(struct expr_graph *g, const node_id *roots, size
 /* Whether a tabulated function is used outside a periodic operation's argument, as in W(t). */
 static bool has_drifting_table(struct expr_graph *g, const node_id *roots, size_t count)
 {
-    const size_t end = g->count;
-    bool *reached = node_reachable(g, roots, count), found = false;
-    for (size_t i = 0; i < end && !found; i++) {
-        const struct expr_node n = g->node[i];
-        found = reached[i] && n.op == NODE_TABLE && n.uses & USES_TIME &&
-                find_first_cycle(g, &n.a, 1) == NODE_NONE;
-    }
-    mem_free(reached);
-    return found;
+    return ANY_REACHABLE(n, g, roots, count,
+                         g->node[n].op == NODE_TABLE && (g->node[n].uses & USES_TIME) != 0 &&
+                             find_first_cycle(g, (node_id[]){g->node[n].a}, 1) == NODE_NONE);
 }
 
 node_id period_derive(struct model *m, const node_id *roots, size_t count)
@@ -97,7 +90,7 @@ node_id period_derive(struct model *m, const node_id *roots, size_t count)
         struct shift_result r = shift_analyse(m, &q);
         if (r.is_invariant) {
             node_id period = node_mul(g, node_constant(g, q.factor), q.shift);
-            return node_apply(g, NODE_ABS, period, NODE_NONE);
+            return node_call(g, NODE_ABS, period);
         }
         if (r.denominator == 0 || (r.denominator == 1 && was_doubled))
             break;

@@ -1,7 +1,6 @@
 /* See proportion.h. */
 #include "common/model/analysis/proportion.h"
 
-#include "common/base/buf.h"
 #include <math.h>
 
 #define ROUNDING  0x1p-46 /* generous, so that coefficients may differ in their last bits */

@@ -1,8 +1,6 @@
 /* See rotation.h. */
 #include "common/model/analysis/rotation.h"
 
-#include "common/base/buf.h"
-
 typedef node_id state_vector[ROTATION_STATES_MAX + 1];
 
 struct averaged_system {
@@ -17,12 +15,10 @@ size_t rotation_list(struct model *m, node_id wave[ROTATIONS_MAX])
 {
     struct expr_graph *g = &m->graph;
     const node_id time = node_variable(g, NODE_TIME, 0);
-    state_vector rhs;
     size_t count = 0;
     if (m->state_count > ROTATION_STATES_MAX)
         return 0;
-    for (size_t i = 0; i < m->state_count; i++)
-        rhs[i] = m->state[i].rhs;
+    node_id *rhs = model_list_rates(m, 0);
     bool *is_used = node_reachable(g, rhs, m->state_count);
     for (node_id n = 0; n < (node_id)g->count && count <= ROTATIONS_MAX; n++) {
         const struct expr_node *x = &g->node[n];
@@ -34,6 +30,7 @@ size_t rotation_list(struct model *m, node_id wave[ROTATIONS_MAX])
             wave[count - 1] = n;
     }
     mem_free(is_used);
+    mem_free(rhs);
     return count <= ROTATIONS_MAX ? count : 0;
 }
 
@@ -54,12 +51,9 @@ static node_id find_rate(const struct averaged_system *s, node_id f)
 /* A tangent counts too: it has poles, and may share its series with a wave. */
 static bool may_jump(const struct expr_graph *g, const node_id *roots, size_t count)
 {
-    bool *is_used = node_reachable(g, roots, count), is_found = false;
-    for (node_id n = 0; n < (node_id)g->count; n++)
-        is_found |= is_used[n] && node_varies(g, n) &&
-                    (node_op_jumps(g->node[n].op) || g->node[n].op == NODE_TAN);
-    mem_free(is_used);
-    return is_found;
+    return ANY_REACHABLE(n, g, roots, count,
+                         node_varies(g, n) &&
+                             (node_op_jumps(g->node[n].op) || g->node[n].op == NODE_TAN));
 }
 
 /* Two further parameters stand for the waves while the equations are split. */
@@ -68,7 +62,7 @@ static bool split_equations(struct averaged_system *s, const struct model *m)
     struct expr_graph *g = s->graph;
     node_id symbol[2], zero[2];
     for (size_t j = 0; j < 2; j++) {
-        s->wave[j] = node_apply(g, j == 0 ? NODE_SIN : NODE_COS, s->angle, NODE_NONE);
+        s->wave[j] = node_call(g, j == 0 ? NODE_SIN : NODE_COS, s->angle);
         symbol[j] = node_variable(g, NODE_PARAMETER, m->parameter_count + j);
         zero[j] = node_constant(g, 0);
     }
@@ -98,7 +92,7 @@ static bool split_equations(struct averaged_system *s, const struct model *m)
 
 static void add_magnitude(struct expr_graph *g, node_id *sum, node_id x)
 {
-    *sum = node_add(g, *sum, node_apply(g, NODE_ABS, x, NODE_NONE));
+    *sum = node_add(g, *sum, node_call(g, NODE_ABS, x));
 }
 
 /* Writes A_1 to A_3 for S or for C. */

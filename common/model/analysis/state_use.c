@@ -1,29 +1,19 @@
 /* See state_use.h. */
 #include "common/model/analysis/state_use.h"
 
-#include "common/base/buf.h"
-
-static void flag_states(const struct model *m, const node_id *roots, size_t count, bool *is_used)
-{
-    bool *is_reached = node_reachable(&m->graph, roots, count);
-    for (size_t i = 0; i < m->graph.count; i++)
-        if (is_reached[i] && m->graph.node[i].op == NODE_STATE)
-            is_used[m->graph.node[i].index] = true;
-    mem_free(is_reached);
-}
-
 static void analyse_event(struct state_use *use, const struct model *m, size_t first)
 {
     const size_t n = m->state_count, parts = m->event[first].end - first;
     node_id *roots = mem_alloc(parts + n, sizeof *roots);
     for (size_t i = 0; i < parts; i++)
         roots[i] = m->event[first + i].condition;
-    flag_states(m, roots, parts, use->condition + first * n);
+    node_mark_variables(&m->graph, roots, parts, NODE_STATE, use->condition + first * n);
     for (size_t i = 0; i < n; i++)
         roots[i] = use->condition[first * n + i] ? m->state[i].rhs : NODE_NONE;
-    flag_states(m, roots, n, use->rate + first * n);
+    node_mark_variables(&m->graph, roots, n, NODE_STATE, use->rate + first * n);
     if (m->event[first].reset != NULL)
-        flag_states(m, m->event[first].reset, n, use->reset + first * n);
+        node_mark_variables(&m->graph, m->event[first].reset, n, NODE_STATE,
+                            use->reset + first * n);
     mem_free(roots);
 }
 
@@ -39,7 +29,8 @@ void state_use_init(struct state_use *use, const struct model *m)
     for (size_t i = 0; i < m->observable_count; i++) {
         const struct observable *o = &m->observable[i], *timing = observable_timing(m, o);
         const node_id roots[] = {o->node, timing->node, timing->trigger.node};
-        flag_states(m, roots, sizeof roots / sizeof *roots, use->observable + i * n);
+        node_mark_variables(&m->graph, roots, sizeof roots / sizeof *roots, NODE_STATE,
+                            use->observable + i * n);
     }
 }
 

@@ -2,7 +2,6 @@
  * leaves it if no other state of the background depends on the group and the rest stays linear. */
 #include "common/model/analysis/structure.h"
 
-#include "common/base/buf.h"
 #include "common/model/analysis/fingerprint.h"
 #include <string.h>
 
@@ -24,16 +23,6 @@ static bool is_rest_linear(struct model *m, const bool *is_background)
     return is_linear;
 }
 
-/* Sets the flags of the states that appear in the roots. */
-static void mark_states(const struct expr_graph *g, const node_id *roots, size_t count, bool *flag)
-{
-    bool *reached = node_reachable(g, roots, count);
-    for (size_t i = 0; i < g->count; i++)
-        if (reached[i] && g->node[i].op == NODE_STATE)
-            flag[g->node[i].index] = true;
-    mem_free(reached);
-}
-
 /* Returns owned flags: [i * n + j] is set if i = j or if state i depends on state j, directly or
  * indirectly (Warshall's algorithm). */
 static bool *find_closure(const struct model *m)
@@ -41,7 +30,7 @@ static bool *find_closure(const struct model *m)
     const size_t n = m->state_count;
     bool *depends = mem_alloc(n * n + 1, sizeof *depends);
     for (size_t i = 0; i < n; i++) {
-        mark_states(&m->graph, &m->state[i].rhs, 1, &depends[i * n]);
+        node_mark_variables(&m->graph, &m->state[i].rhs, 1, NODE_STATE, &depends[i * n]);
         depends[i * n + i] = true;
     }
     for (size_t k = 0; k < n; k++)
@@ -175,7 +164,7 @@ bool *structure_find_dependencies(const struct model *m, const node_id *roots, s
 {
     const size_t n = m->state_count;
     bool *needed = mem_alloc(n + 1, sizeof *needed), *depends = find_closure(m);
-    mark_states(&m->graph, roots, count, needed);
+    node_mark_variables(&m->graph, roots, count, NODE_STATE, needed);
     for (size_t i = 0; i < n; i++)
         for (size_t j = 0; needed[i] && j < n; j++)
             needed[j] |= depends[i * n + j];

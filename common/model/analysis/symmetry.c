@@ -4,7 +4,6 @@
  * One product of random factors tests all products up to its length at once. */
 #include "common/model/analysis/symmetry.h"
 
-#include "common/base/buf.h"
 #include "common/model/analysis/fingerprint.h"
 #include <string.h>
 

@@ -1,7 +1,6 @@
 /* See cascade.h. */
 #include "common/model/builder/cascade.h"
 
-#include "common/base/buf.h"
 #include "common/model/analysis/discrete.h"
 
 static bool is_reset_by_another(const struct model *m, size_t state, const struct model_event *own)
@@ -14,12 +13,10 @@ static bool is_reset_by_another(const struct model *m, size_t state, const struc
 
 bool cascade_may_change(const struct model *m, node_id condition, const struct model_event *own)
 {
-    bool *reached = node_reachable(&m->graph, &condition, 1), is_reset = false;
-    for (node_id n = 0; n <= condition && !is_reset; n++)
-        if (reached[n] && m->graph.node[n].op == NODE_STATE)
-            is_reset = is_reset_by_another(m, m->graph.node[n].index, own);
-    mem_free(reached);
-    return is_reset;
+    const struct expr_graph *g = &m->graph;
+    return ANY_REACHABLE(n, g, &condition, 1,
+                         g->node[n].op == NODE_STATE &&
+                             is_reset_by_another(m, g->node[n].index, own));
 }
 
 node_id cascade_add_clock(struct variational *v)
@@ -51,8 +48,8 @@ static node_id compare_distances(struct variational *v, node_id g)
     struct expr_graph *graph = &v->model->graph;
     const node_id elapsed = find_time_since_reset(v);
     const node_id change = node_mul(graph, elapsed, model_find_rate(v->model, g));
-    return node_mul(graph, node_apply(graph, NODE_SIGN, node_sub(graph, change, g), NODE_NONE),
-                    node_apply(graph, NODE_SIGN, node_add(graph, change, g), NODE_NONE));
+    return node_mul(graph, node_call(graph, NODE_SIGN, node_sub(graph, change, g)),
+                    node_call(graph, NODE_SIGN, node_add(graph, change, g)));
 }
 
 node_id cascade_find_surface(struct variational *v, node_id condition,
@@ -64,7 +61,7 @@ node_id cascade_find_surface(struct variational *v, node_id condition,
     if (discrete_is_node(v->model, condition))
         return find_time_since_reset(v);
     const node_id margin = node_neg(g, compare_distances(v, condition));
-    const node_id is_cascade = node_apply(g, NODE_STEP, margin, NODE_NONE);
+    const node_id is_cascade = node_call(g, NODE_STEP, margin);
     return node_where(g, is_cascade, find_time_since_reset(v), condition);
 }
 
@@ -78,5 +75,5 @@ node_id cascade_find_reset_surface(struct variational *v, const struct model_eve
 
 node_id cascade_is_crossing(struct variational *v, node_id g)
 {
-    return node_apply(&v->model->graph, NODE_STEP, compare_distances(v, g), NODE_NONE);
+    return node_call(&v->model->graph, NODE_STEP, compare_distances(v, g));
 }

@@ -2,8 +2,6 @@
  * has, and becomes 0 after the differentiation. It is affine in t, as a table may require. */
 #include "common/model/builder/derivatives.h"
 
-#include <math.h>
-
 #define INCREMENT_ORIGIN 0.7390851332151607
 
 enum { ORDER_MAX = 4 }; /* each order may multiply the size of the formula */
@@ -27,8 +25,7 @@ static node_id differentiate(struct expr_graph *g, node_id f, node_id increment,
     const node_id zero = node_constant(g, 0);
     for (unsigned k = 0; k < order && f != NODE_NONE; k++)
         f = node_derivative(g, f, increment);
-    node_substitute(g, &f, 1, &increment, &zero, 1, &f);
-    return f;
+    return node_replace(g, f, increment, zero);
 }
 
 int derivatives_parse(struct builder *b, struct expr_word w, struct expr_value *out)

@@ -33,7 +33,7 @@ static int split_condition(struct builder *b, const struct expr_value *x, struct
             list[i].is_paired && list[i].includes_zero && !discrete_is_node(b->m, list[i].margin);
     c->is_lone_pair = x->has_equality && c->count == 2 && list->is_paired;
     if (c->is_lone_pair && !list->includes_zero && !discrete_is_node(b->m, list->margin)) {
-        list->margin = node_apply(g, NODE_ABS, list[1].margin, NODE_NONE);
+        list->margin = node_call(g, NODE_ABS, list[1].margin);
         c->count = 1;
     }
     return 0;
@@ -184,7 +184,7 @@ static struct distance find_distance(struct model *m, const struct condition *c,
         is_needed = !truth_share_threshold(g, margin, c->comparison[j].margin);
     if (!is_needed)
         return (struct distance){node_constant(g, 1), node_constant(g, 0)};
-    const node_id side = node_apply(g, NODE_SIGN, margin, NODE_NONE);
+    const node_id side = node_call(g, NODE_SIGN, margin);
     const node_id matters = node_mul(g, side, find_influence(m, c->truth, margin));
     return (struct distance){node_mul(g, side, margin), matters};
 }

@@ -1,6 +1,7 @@
 /* See lookup_knots.h. */
 #include "common/model/builder/lookup_knots.h"
 
+#include "common/expr/node_map.h"
 #include "common/model/rewrite/lookup.h"
 #include "common/model/rewrite/lookup_range.h"
 #include "common/model/table_knots.h"
@@ -58,7 +59,7 @@ static node_id select_side(struct expr_graph *g, node_id x, double level, node_i
                            node_id above)
 {
     const node_id margin = node_sub(g, x, node_constant(g, level));
-    return node_where(g, node_apply(g, NODE_STEP, margin, NODE_NONE), above, below);
+    return node_where(g, node_call(g, NODE_STEP, margin), above, below);
 }
 
 /* Returns the lookup x for the pieces from `first` up to, but excluding, `end`. */
@@ -107,20 +108,13 @@ static bool is_expandable(const struct model *m, const struct expr_node *x)
 void lookup_knots_expand_jumps(struct model *m, node_id *roots, size_t count)
 {
     struct expr_graph *g = &m->graph;
-    const size_t end = g->count;
     bool *is_lookup = lookup_find_all(g);
     if (is_lookup == NULL)
         return;
-    bool *is_used = node_reachable(g, roots, count);
-    node_id *from = mem_alloc(2 * end, sizeof *from), *to = from + end;
-    size_t pairs = 0;
-    for (node_id n = 0; (size_t)n < end; n++)
-        if (is_used[n] && is_lookup[n] && is_expandable(m, &g->node[n])) {
-            from[pairs] = n;
-            to[pairs++] = expand_lookup(m, n);
-        }
-    node_substitute(g, roots, count, from, to, pairs, roots);
-    mem_free(from);
-    mem_free(is_used);
+    struct node_map map = {0};
+    FOR_REACHABLE (n, g, roots, count)
+        if (is_lookup[n] && is_expandable(m, &g->node[n]))
+            node_map_add(&map, n, expand_lookup(m, n));
+    node_map_apply(&map, g, roots, count);
     mem_free(is_lookup);
 }

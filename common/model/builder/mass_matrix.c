@@ -5,7 +5,6 @@
  * stable. */
 #include "common/model/builder/mass_matrix.h"
 
-#include "common/base/buf.h"
 #include "common/model/model.h"
 #include <math.h>
 

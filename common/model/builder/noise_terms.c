@@ -4,7 +4,6 @@
 #include "common/model/builder/noise_terms.h"
 
 #include "common/base/arena.h"
-#include "common/base/buf.h"
 #include "common/expr/supplied.h"
 #include <string.h>
 
@@ -137,11 +136,9 @@ static struct buf list_noisy_rows(const struct expr_graph *g, const node_id *roo
 {
     struct buf rows = {0};
     bool *is_noisy = flag_users(g, noises);
-    bool *is_used = node_reachable(g, root, count);
-    for (node_id n = 0; n < (node_id)g->count; n++)
-        if (is_used[n] && is_noisy[n] && supplied_is_row(g, n))
+    FOR_REACHABLE (n, g, root, count)
+        if (is_noisy[n] && supplied_is_row(g, n))
             buf_add(&rows, &n, sizeof n);
-    mem_free(is_used);
     mem_free(is_noisy);
     return rows;
 }
@@ -255,9 +252,7 @@ static struct buf add_products(struct model *m, const struct buf *direct, struct
 void noise_terms_find(struct model *m, size_t first)
 {
     const struct parameter_range noises = {first, first + m->noise->count};
-    node_id *rhs = mem_alloc(m->state_count, sizeof *rhs);
-    for (size_t i = 0; i < m->state_count; i++)
-        rhs[i] = m->state[i].rhs;
+    node_id *rhs = model_list_rates(m, 0);
     struct buf products = take_products(m, rhs, noises);
     struct buf terms = list_derivatives(&m->graph, rhs, m->state_count, noises);
     if (products.len > 0) {

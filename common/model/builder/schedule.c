@@ -19,11 +19,6 @@ static int read_number(struct builder *b, const struct model_text *text, const c
     return err_hint(b->parser.err, "state it with the key \"period\"");
 }
 
-static node_id is_at_least(struct expr_graph *g, node_id x, node_id y)
-{
-    return node_apply(g, NODE_STEP, node_sub(g, x, y), NODE_NONE);
-}
-
 static void add_part(struct builder *b, const struct model_event_text *text, node_id condition,
                      node_id time, node_id interval, node_id count)
 {
@@ -91,20 +86,20 @@ static int read_interval(struct builder *b, const struct model_event_text *text,
     }
     const node_id elapsed = node_sub(g, now, node_mul(g, direction, origin));
     const node_id written_interval = interval;
-    interval = node_where(g, is_at_least(g, zero, interval), node_constant(g, NAN), interval);
+    interval = node_where(g, node_at_least(g, zero, interval), node_constant(g, NAN), interval);
     node_id index =
         node_add(g, node_div(g, elapsed, interval), node_constant(g, 1 - SCHEDULE_FALL));
     const node_id lowest = node_add(g, first, node_constant(g, 0.5));
     index = node_apply(g, NODE_MAX, index, lowest);
     if (count != NODE_NONE) {
-        count = node_apply(g, NODE_ROUND, count, NODE_NONE);
+        count = node_call(g, NODE_ROUND, count);
         index = node_apply(g, NODE_MIN, index, node_add(g, count, node_sub(g, lowest, one)));
     }
-    index = node_apply(g, NODE_FLOOR, index, NODE_NONE);
+    index = node_call(g, NODE_FLOOR, index);
     const node_id offset = node_mul(g, index, interval);
     node_id condition = node_sub(g, elapsed, offset);
     if (count != NODE_NONE)
-        condition = node_where(g, is_at_least(g, count, one), condition, node_neg(g, one));
+        condition = node_where(g, node_at_least(g, count, one), condition, node_neg(g, one));
     add_part(b, text, condition, origin, written_interval, count);
     out->time[0] = node_add(g, origin, node_mul(g, direction, offset));
     out->origin = origin;
@@ -119,7 +114,7 @@ int schedule_read(struct builder *b, const struct model_event_text *text, struct
     const node_id direction =
         stages_are_steady(b)
             ? forward
-            : node_where(g, is_at_least(g, b->m->times.to, b->m->times.from), forward, backward);
+            : node_where(g, node_at_least(g, b->m->times.to, b->m->times.from), forward, backward);
     const node_id now = node_mul(g, direction, node_variable(g, NODE_TIME, 0));
     return text->at.count > 0 ? read_list(b, text, direction, now, out)
                               : read_interval(b, text, direction, now, out);

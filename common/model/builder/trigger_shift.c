@@ -20,11 +20,11 @@ static void keep_nearer(struct variational *v, struct threshold *nearest, node_i
         return;
     const node_id surface = cascade_find_surface(v, margin, own);
     struct threshold t = {.shift = sensitivity_shift(v, margin, own)};
-    t.distance = node_apply(g, NODE_ABS, surface, NODE_NONE);
-    t.speed = node_apply(g, NODE_ABS, model_find_rate(m, surface), NODE_NONE);
+    t.distance = node_call(g, NODE_ABS, surface);
+    t.speed = node_call(g, NODE_ABS, model_find_rate(m, surface));
     const node_id own_time = node_mul(g, t.distance, nearest->speed);
     const node_id lag = node_sub(g, own_time, node_mul(g, nearest->distance, t.speed));
-    const node_id is_farther = node_apply(g, NODE_STEP, lag, NODE_NONE);
+    const node_id is_farther = node_call(g, NODE_STEP, lag);
     nearest->distance = node_where(g, is_farther, nearest->distance, t.distance);
     nearest->speed = node_where(g, is_farther, nearest->speed, t.speed);
     nearest->shift = node_where(g, is_farther, nearest->shift, t.shift);

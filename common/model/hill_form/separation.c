@@ -2,8 +2,6 @@
  * The constructors of the graph identify equal factors. */
 #include "common/model/hill_form/separation.h"
 
-#include "common/base/buf.h"
-
 /* Each square doubles the number of factors, so the growth of the graph must be limited. */
 enum { ADDED_NODES_MAX = 4096 };
 

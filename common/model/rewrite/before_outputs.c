@@ -4,7 +4,6 @@
  * condition is a new node. */
 #include "common/model/rewrite/before_outputs.h"
 
-#include "common/base/buf.h"
 #include "common/expr/supplied.h"
 #include "common/model/rewrite/scheduled_time.h"
 
@@ -71,7 +70,7 @@ static node_id negate(struct expr_graph *g, node_id truth)
 
 static node_id is_nonnegative(struct expr_graph *g, node_id x)
 {
-    return node_apply(g, NODE_STEP, x, NODE_NONE);
+    return node_call(g, NODE_STEP, x);
 }
 
 /* Returns the time just before the instant t. Only a scheduled event can occur at the initial time,
@@ -80,9 +79,8 @@ static node_id look_back(struct model *m, bool is_scheduled)
 {
     struct expr_graph *g = &m->graph;
     const node_id t = node_variable(g, NODE_TIME, 0), first = m->times.from;
-    const node_id size = node_add(g, node_apply(g, NODE_ABS, t, NODE_NONE),
-                                  node_apply(g, NODE_ABS, first, NODE_NONE));
-    const node_id elapsed = node_apply(g, NODE_ABS, node_sub(g, t, first), NODE_NONE);
+    const node_id size = node_add(g, node_call(g, NODE_ABS, t), node_call(g, NODE_ABS, first));
+    const node_id elapsed = node_call(g, NODE_ABS, node_sub(g, t, first));
     node_id shift = node_mul(g, node_rounded(g, LOOK_BACK, LOOK_BACK_ERROR), size);
     if (is_scheduled)
         shift = node_add(g, shift, node_constant(g, 0x1p-200)); /* for t = 0 */
@@ -202,7 +200,7 @@ static node_id forbid_due_events(const struct unrolling *u)
         if (holds != NODE_NONE && holds != w.latest)
             due = node_add(g, due, node_mul(g, holds, negate(g, w.latest)));
     }
-    return node_apply(g, NODE_SQRT, node_neg(g, due), NODE_NONE);
+    return node_call(g, NODE_SQRT, node_neg(g, due));
 }
 
 node_id *before_outputs_find_states(struct model *m)

@@ -1,8 +1,6 @@
 /* See clipping.h. */
 #include "common/model/rewrite/clipping.h"
 
-#include "common/base/buf.h"
-
 node_id clipping_strip_factors(const struct expr_graph *g, node_id n, int *sign)
 {
     for (;;) {
@@ -70,7 +68,7 @@ bool clipping_is_found(struct expr_graph *g, node_id n)
 static node_id replace_jump(struct expr_graph *g, enum node_op op, struct clipped c)
 {
     const node_id one = node_constant(g, 1);
-    const node_id is_zero = node_apply(g, NODE_STEP, node_neg(g, c.core), NODE_NONE);
+    const node_id is_zero = node_call(g, NODE_STEP, node_neg(g, c.core));
     if (op == NODE_STEP)
         return c.sign > 0 ? one : is_zero;
     return c.sign > 0 ? node_sub(g, one, is_zero) : node_sub(g, is_zero, one);
@@ -86,7 +84,7 @@ node_id clipping_remove(struct expr_graph *g, node_id root)
             continue;
         const struct clipped c = find_core(g, x.a);
         if (c.core != NODE_NONE)
-            node_substitute(g, &root, 1, &n, (node_id[]){replace_jump(g, x.op, c)}, 1, &root);
+            root = node_replace(g, root, n, replace_jump(g, x.op, c));
     }
     mem_free(is_used);
     return root;

@@ -1,9 +1,7 @@
 /* See dose_sum.h. A long sum is expanded into its doses, which are added in the order of time. */
 #include "common/model/rewrite/dose_sum.h"
 
-#include "common/base/buf.h"
 #include <math.h>
-#include <stdlib.h>
 
 enum {
     DOSES_MIN = 12, /* fewer doses cost little */
@@ -125,7 +123,7 @@ static int compare_doses(const void *x, const void *y)
 
 static node_id make_decay(struct expr_graph *g, node_id rate, node_id from, node_id to)
 {
-    return node_apply(g, NODE_EXP, node_mul(g, rate, node_sub(g, to, from)), NODE_NONE);
+    return node_call(g, NODE_EXP, node_mul(g, rate, node_sub(g, to, from)));
 }
 
 /* Returns the sum of the doses. Before the first, its rate is 0, so that it cannot overflow. A sum
@@ -138,7 +136,7 @@ static node_id add_doses(struct expr_graph *g, struct term *dose, size_t count, 
     node_id total = zero, amplitude = zero, has_begun = zero, origin = node_constant(g, dose->time);
     bool is_branch = true;
     for (const struct term *d = dose; d < dose + count; d++) {
-        const node_id is_given = node_apply(g, NODE_STEP, node_sub(g, t, d->start), NODE_NONE);
+        const node_id is_given = node_call(g, NODE_STEP, node_sub(g, t, d->start));
         const node_id time = node_constant(g, d->time);
         if (d == dose)
             has_begun = is_given;
@@ -209,14 +207,11 @@ void dose_sum_rewrite(struct model *m)
         !expr_graph_contains(g, NODE_EXP))
         return;
     const node_id end = (node_id)g->count;
-    node_id *rhs = mem_alloc(m->state_count, sizeof *rhs);
-    for (size_t i = 0; i < m->state_count; i++)
-        rhs[i] = m->state[i].rhs;
-    bool *is_used = node_reachable(g, rhs, m->state_count);
+    node_id *rhs = model_list_rates(m, 0);
     bool *is_inner = mem_alloc(g->count, sizeof *is_inner);
     size_t *length = mem_alloc(g->count, sizeof *length);
-    for (node_id n = 0; n < end; n++)
-        if (is_used[n] && (g->node[n].uses & USES_TIME) != 0)
+    FOR_REACHABLE (n, g, rhs, m->state_count)
+        if ((g->node[n].uses & USES_TIME) != 0)
             length[n] = find_length(g, length, is_inner, n);
     for (node_id n = end; n-- > 0;) { /* outer sums first */
         const bool applies = length[n] >= DOSES_MIN && !is_inner[n] &&
@@ -229,6 +224,5 @@ void dose_sum_rewrite(struct model *m)
         m->state[i].rhs = rhs[i];
     mem_free(length);
     mem_free(is_inner);
-    mem_free(is_used);
     mem_free(rhs);
 }

@@ -47,10 +47,8 @@ bool epsilon_terms_exist(const struct model *m)
 
 bool epsilon_terms_are_harmful(const struct model *m, bool seeks_orbit)
 {
-    bool keeps_poles = seeks_orbit;
+    bool keeps_poles = seeks_orbit || model_has_observable(m, OBSERVE_LYAPUNOV);
     for (const struct model_state *x = m->state; x < m->state + m->state_count; x++)
         keeps_poles |= x->is_auxiliary || (m->graph.node[x->rhs].uses & USES_DELAY) != 0;
-    for (size_t i = 0; i < m->observable_count; i++)
-        keeps_poles |= m->observable[i].kind == OBSERVE_LYAPUNOV;
     return keeps_poles && m->noise == NULL && epsilon_terms_exist(m);
 }

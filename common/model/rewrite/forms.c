@@ -2,8 +2,8 @@
 #include "common/model/rewrite/forms.h"
 
 #include "common/base/arena.h"
+#include "common/expr/node_map.h"
 #include <math.h>
-#include <stdlib.h>
 #include <string.h>
 
 enum { POWER_MAX = 8 };
@@ -125,7 +125,7 @@ struct form forms_expand(struct expansion *e, struct expr_node x)
     if (x.op == NODE_POWI)
         return raise_form(e, forms_find(e, x.a), e->graph->node[x.b].value);
     if (is_exponential(e->graph, &x)) {
-        const struct form rate = forms_find(e, node_apply(e->graph, NODE_LOG, x.a, NODE_NONE));
+        const struct form rate = forms_find(e, node_call(e->graph, NODE_LOG, x.a));
         return apply_function(e, NODE_EXP, forms_combine(e, NODE_MUL, rate, forms_find(e, x.b)));
     }
     if (is_arithmetic(x.op))
@@ -253,22 +253,18 @@ void forms_apply_replacements(struct expr_graph *g, node_id *roots, size_t count
                               const node_id *replacement, size_t end)
 {
     int *storage = mem_alloc(end + 1, sizeof *storage), *level = storage + 1, levels = 0;
-    node_id *from = mem_alloc(2 * end, sizeof *from), *to = from + end;
     for (size_t n = 0; n < end; n++) {
         const int a = level[g->node[n].a], b = level[g->node[n].b], c = level[g->node[n].c];
         level[n] = (a > b && a > c ? a : b > c ? b : c) + (replacement[n] != NODE_NONE);
         levels = level[n] > levels ? level[n] : levels;
     }
     for (; levels > 0; levels--) {
-        size_t pairs = 0;
+        struct node_map map = {0};
         for (size_t n = 0; n < end; n++)
-            if (replacement[n] != NODE_NONE && level[n] == levels) {
-                from[pairs] = (node_id)n;
-                to[pairs++] = replacement[n];
-            }
-        node_substitute(g, roots, count, from, to, pairs, roots);
+            if (level[n] == levels)
+                node_map_add(&map, (node_id)n, replacement[n]);
+        node_map_apply(&map, g, roots, count);
     }
-    mem_free(from);
     mem_free(storage);
 }
 

@@ -1,8 +1,6 @@
 /* See idle_stop.h. */
 #include "common/model/rewrite/idle_stop.h"
 
-#include "common/base/buf.h"
-
 enum { OPERANDS_MIN = 16, OPERANDS_MAX = 8192 };
 
 static bool is_shared(const struct model *m, size_t event, node_id maximum, const node_id *signals,
@@ -15,9 +13,7 @@ static bool is_shared(const struct model *m, size_t event, node_id maximum, cons
         roots[count++] = m->state[i].rhs;
     for (size_t i = 0; i < m->event_count; i++)
         roots[count++] = i != event ? m->event[i].condition : NODE_NONE;
-    bool *is_used = node_reachable(&m->graph, roots, count);
-    const bool is_found = is_used[maximum];
-    mem_free(is_used);
+    const bool is_found = node_contains(&m->graph, roots, count, maximum);
     mem_free(roots);
     return is_found;
 }

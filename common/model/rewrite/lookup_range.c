@@ -61,7 +61,7 @@ static node_id restrict_to_window(struct expr_graph *g, const struct observable 
         if (later[i] == NODE_NONE || earlier[i] == NODE_NONE)
             continue;
         const node_id margin = node_sub(g, later[i], earlier[i]);
-        check = node_where(g, node_apply(g, NODE_STEP, margin, NODE_NONE), check, zero);
+        check = node_where(g, node_call(g, NODE_STEP, margin), check, zero);
     }
     return check;
 }
@@ -113,24 +113,6 @@ void lookup_range_enforce(struct model *m)
 
 /* ---- messages ---- */
 
-/* Returns owned flags for the nodes in the rates, the conditions and the observables. */
-static bool *find_monitored(const struct model *m)
-{
-    struct buf roots = {0};
-    for (size_t i = 0; i < m->state_count; i++)
-        buf_add(&roots, &m->state[i].rhs, sizeof(node_id));
-    for (size_t i = 0; i < m->event_count; i++)
-        buf_add(&roots, &m->event[i].condition, sizeof(node_id));
-    for (size_t i = 0; i < m->observable_count; i++) {
-        buf_add(&roots, &m->observable[i].node, sizeof(node_id));
-        buf_add(&roots, &m->observable[i].trigger.node, sizeof(node_id));
-    }
-    bool *reached =
-        node_reachable(&m->graph, (const void *)roots.data, roots.len / sizeof(node_id));
-    buf_fini(&roots);
-    return reached;
-}
-
 struct argument {
     const struct model_table *table;
     int axis;
@@ -141,7 +123,8 @@ struct argument {
 /* Appends the arguments that may exceed their tables, as struct argument. */
 static void list_arguments(const struct model *m, struct buf *list)
 {
-    bool *is_monitored = find_monitored(m);
+    bool *is_monitored =
+        model_find_used(m, MODEL_RATES | MODEL_CONDITIONS | MODEL_SIGNALS, (struct buf){0});
     for (size_t n = 0; n < m->graph.count; n++) {
         const struct expr_node *x = &m->graph.node[n];
         if (!is_monitored[n] || !is_bounded(m, x) ||

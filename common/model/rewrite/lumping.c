@@ -4,8 +4,6 @@
 #include "common/model/rewrite/lumping.h"
 
 #include "common/base/arena.h"
-#include "common/base/buf.h"
-#include <stdlib.h>
 
 #define ROUNDS_MAX 32 /* a long uniform chain would need one for each state */
 

@@ -2,7 +2,6 @@
 #include "common/model/rewrite/net_rate.h"
 
 #include "common/base/arena.h"
-#include "common/base/buf.h"
 
 struct term {
     node_id node;

@@ -2,7 +2,6 @@
 #include "common/model/rewrite/rest.h"
 
 #include "common/base/arena.h"
-#include "common/base/buf.h"
 #include "common/model/rewrite/one_sided.h"
 #include <string.h>
 
@@ -24,7 +23,7 @@ static node_id find_sign(struct expr_graph *g, node_id n)
     if (x.op == NODE_NEG)
         return node_neg(g, find_sign(g, x.a));
     if (x.op != NODE_MUL && x.op != NODE_DIV)
-        return node_apply(g, NODE_SIGN, n, NODE_NONE);
+        return node_call(g, NODE_SIGN, n);
     const node_id first = find_sign(g, x.a);
     return node_mul(g, first, find_sign(g, x.b));
 }
@@ -39,12 +38,11 @@ static node_id rewrite_switch(struct model *m, const node_id *rhs, node_id n)
     const node_id rate = model_find_rate(m, x.a);
     if ((g->node[rate].uses & USES_STATE) == 0 || !one_sided_limits_agree(g, &rate, 1, x.a))
         return NODE_NONE;
-    const node_id above = node_apply(g, NODE_STEP, x.a, NODE_NONE);
-    const node_id on_level =
-        node_mul(g, above, node_apply(g, NODE_STEP, node_neg(g, x.a), NODE_NONE));
+    const node_id above = node_call(g, NODE_STEP, x.a);
+    const node_id on_level = node_mul(g, above, node_call(g, NODE_STEP, node_neg(g, x.a)));
     const node_id one = node_constant(g, 1), span = node_sub(g, m->times.to, m->times.from);
     const node_id forward = find_sign(g, rate), backward = node_neg(g, forward);
-    node_id change = node_where(g, node_apply(g, NODE_STEP, span, NODE_NONE), forward, backward);
+    node_id change = node_where(g, node_call(g, NODE_STEP, span), forward, backward);
     if (x.op == NODE_STEP)
         change = node_mul(g, node_sub(g, change, one), node_constant(g, 0.5));
     return node_add(g, n, node_mul(g, on_level, change));
@@ -54,15 +52,12 @@ void rest_rewrite(struct model *m, node_id *nodes, size_t count)
 {
     struct expr_graph *g = &m->graph;
     const size_t states = m->state_count, end = g->count;
-    node_id *root = mem_alloc(states + count + 2 * end, sizeof *root);
+    node_id *root = model_list_rates(m, count + 2 * end);
     node_id *from = root + states + count, *to = from + end;
-    for (size_t i = 0; i < states; i++)
-        root[i] = m->state[i].rhs;
     memcpy(root + states, nodes, count * sizeof *nodes);
-    bool *is_used = node_reachable(g, root, states + count);
     size_t pairs = 0;
-    for (node_id n = 0; (size_t)n < end; n++) {
-        if (!is_used[n] || !(is_switch(&g->node[n]) || is_equality(g, &g->node[n])))
+    FOR_REACHABLE (n, g, root, states + count) {
+        if (!(is_switch(&g->node[n]) || is_equality(g, &g->node[n])))
             continue;
         from[pairs] = n;
         to[pairs] = is_switch(&g->node[n]) ? rewrite_switch(m, root, n) : n;
@@ -73,6 +68,5 @@ void rest_rewrite(struct model *m, node_id *nodes, size_t count)
     for (size_t i = 0; i < states; i++)
         m->state[i].rhs = root[i];
     memcpy(nodes, root + states, count * sizeof *nodes);
-    mem_free(is_used);
     mem_free(root);
 }

@@ -123,15 +123,11 @@ static void remove_epsilon(struct search *s, struct expansion *e, node_id n, str
 static bool drives_variable(const struct search *s, const struct expansion *e, node_id n)
 {
     const struct expr_graph *g = e->graph;
-    bool *is_read = node_reachable(g, &e->variable, 1);
     struct buf rates = {0};
-    for (node_id k = 0; k <= e->variable; k++)
-        if (is_read[k] && g->node[k].op == NODE_STATE && g->node[k].index < s->rate_count)
+    FOR_REACHABLE (k, g, &e->variable, 1)
+        if (g->node[k].op == NODE_STATE && g->node[k].index < s->rate_count)
             buf_add(&rates, &s->rates[g->node[k].index], sizeof(node_id));
-    bool *is_used = node_reachable(g, (const void *)rates.data, rates.len / sizeof(node_id));
-    const bool drives = is_used[n];
-    mem_free(is_used);
-    mem_free(is_read);
+    const bool drives = node_contains(g, (const void *)rates.data, rates.len / sizeof(node_id), n);
     buf_fini(&rates);
     return drives;
 }

@@ -2,8 +2,6 @@
  * instant, toward the side that has the value of the threshold itself. */
 #include "common/model/rewrite/scheduled_time.h"
 
-#include "common/base/buf.h"
-
 #define INSTANT 0x1p-49 /* relative to the time, as in solver/observers/instant.h */
 
 struct substitution {
@@ -11,11 +9,6 @@ struct substitution {
     node_id variable, time, radius;
     node_id *image; /* [node] for those that the roots use */
 };
-
-static node_id call(struct expr_graph *g, enum node_op op, node_id x)
-{
-    return node_apply(g, op, x, NODE_NONE);
-}
 
 /* Takes an argument as it was written. Its rate is evaluated slightly later, so that it is finite
  * even for sqrt(t) at t = 0. */
@@ -26,14 +19,14 @@ static node_id find_slack(const struct substitution *s, node_id argument)
         return node_constant(g, 0);
     node_id rate = node_derivative(g, argument, s->variable);
     const node_id later = node_add(g, s->time, node_add(g, s->radius, node_constant(g, 0x1p-200)));
-    node_substitute(g, &rate, 1, &s->variable, &later, 1, &rate);
-    return node_mul(g, call(g, NODE_ABS, rate), s->radius);
+    rate = node_replace(g, rate, s->variable, later);
+    return node_mul(g, node_call(g, NODE_ABS, rate), s->radius);
 }
 
 static node_id make_sign(struct expr_graph *g, node_id x, node_id slack)
 {
-    const node_id is_nonnegative = call(g, NODE_STEP, node_add(g, x, slack));
-    return node_sub(g, is_nonnegative, call(g, NODE_STEP, node_sub(g, slack, x)));
+    const node_id is_nonnegative = node_call(g, NODE_STEP, node_add(g, x, slack));
+    return node_sub(g, is_nonnegative, node_call(g, NODE_STEP, node_sub(g, slack, x)));
 }
 
 static node_id replace_mod(const struct substitution *s, struct expr_node x)
@@ -41,7 +34,7 @@ static node_id replace_mod(const struct substitution *s, struct expr_node x)
     struct expr_graph *g = s->graph;
     const node_id a = s->image[x.a], b = s->image[x.b];
     const node_id slack = find_slack(s, node_div(g, x.a, x.b));
-    const node_id whole = call(g, NODE_FLOOR, node_add(g, node_div(g, a, b), slack));
+    const node_id whole = node_call(g, NODE_FLOOR, node_add(g, node_div(g, a, b), slack));
     return node_sub(g, a, node_mul(g, whole, b));
 }
 
@@ -54,13 +47,13 @@ static node_id replace_operation(const struct substitution *s, struct expr_node 
     switch (x.op) {
     case NODE_STEP:
     case NODE_FLOOR:
-        return call(g, x.op, node_add(g, a, slack));
+        return node_call(g, x.op, node_add(g, a, slack));
     case NODE_CEIL:
-        return call(g, x.op, node_sub(g, a, slack));
+        return node_call(g, x.op, node_sub(g, a, slack));
     case NODE_ROUND:
-        return call(g, x.op, node_add(g, a, node_mul(g, call(g, NODE_SIGN, a), slack)));
+        return node_call(g, x.op, node_add(g, a, node_mul(g, node_call(g, NODE_SIGN, a), slack)));
     case NODE_SIGN:
-        return node_is(g, slack, 0) ? call(g, x.op, a) : make_sign(g, a, slack);
+        return node_is(g, slack, 0) ? node_call(g, x.op, a) : make_sign(g, a, slack);
     case NODE_MOD:
         return replace_mod(s, x);
     case NODE_WHERE:
@@ -74,8 +67,8 @@ void scheduled_time_substitute(struct expr_graph *g, node_id *roots, size_t coun
                                node_id origin)
 {
     struct substitution s = {.graph = g, .variable = node_variable(g, NODE_TIME, 0), .time = time};
-    const node_id end = (node_id)g->count, size = call(g, NODE_ABS, time);
-    const node_id scale = node_add(g, size, call(g, NODE_ABS, origin));
+    const node_id end = (node_id)g->count, size = node_call(g, NODE_ABS, time);
+    const node_id scale = node_add(g, size, node_call(g, NODE_ABS, origin));
     s.radius = node_mul(g, node_constant(g, INSTANT), scale);
     s.image = mem_alloc((size_t)end, sizeof *s.image);
     bool *is_used = node_reachable(g, roots, count);

@@ -1,7 +1,7 @@
 /* See sign_quotient.h. */
 #include "common/model/rewrite/sign_quotient.h"
 
-#include "common/base/buf.h"
+#include "common/expr/node_map.h"
 
 enum { FACTOR_DEPTH_MAX = 5 };
 
@@ -26,8 +26,8 @@ static struct expr_node split_magnitude(struct expr_graph *g, node_id n)
     struct expr_node x = g->node[inner != NODE_NONE ? inner : n];
     if (inner == NODE_NONE || (x.op != NODE_MUL && x.op != NODE_DIV && x.op != NODE_NEG))
         return g->node[n];
-    x.a = node_apply(g, NODE_ABS, x.a, NODE_NONE);
-    x.b = x.op == NODE_NEG ? node_constant(g, 1) : node_apply(g, NODE_ABS, x.b, NODE_NONE);
+    x.a = node_call(g, NODE_ABS, x.a);
+    x.b = x.op == NODE_NEG ? node_constant(g, 1) : node_call(g, NODE_ABS, x.b);
     x.op = x.op == NODE_NEG ? NODE_MUL : x.op;
     return x;
 }
@@ -46,7 +46,7 @@ static node_id cancel(struct expr_graph *g, node_id n, node_id divisor, int dept
     const bool is_signed = find_signed(g, divisor) == n;
     node_id rest = NODE_NONE;
     if (is_signed || find_signed(g, n) == divisor)
-        return node_apply(g, NODE_SIGN, is_signed ? n : divisor, NODE_NONE);
+        return node_call(g, NODE_SIGN, is_signed ? n : divisor);
     if (depth == FACTOR_DEPTH_MAX)
         return NODE_NONE;
     if (x.op == NODE_NEG || x.op == NODE_MUL || x.op == NODE_DIV)
@@ -91,7 +91,7 @@ node_id sign_quotient_rewrite(struct expr_graph *g, node_id root)
     for (node_id n = (node_id)end; n-- > 0;) { /* outer ones first, so that inner ones remain */
         const node_id product = is_used[n] ? cancel_quotient(g, g->node[n]) : NODE_NONE;
         if (product != NODE_NONE)
-            node_substitute(g, &root, 1, &n, &product, 1, &root);
+            root = node_replace(g, root, n, product);
     }
     mem_free(is_used);
     return root;
@@ -99,19 +99,9 @@ node_id sign_quotient_rewrite(struct expr_graph *g, node_id root)
 
 void sign_quotient_rewrite_all(struct expr_graph *g, node_id *roots, size_t count)
 {
-    const node_id end = (node_id)g->count;
-    bool *is_used = node_reachable(g, roots, count);
-    node_id *from = mem_alloc(2 * g->count, sizeof *from), *to = from + end;
-    size_t pairs = 0;
-    for (node_id n = 0; n < end; n++) {
-        if (!is_used[n] || (g->node[n].uses & USES_STATE) == 0)
-            continue;
-        from[pairs] = n;
-        to[pairs] = cancel_quotient(g, g->node[n]);
-        pairs += to[pairs] != NODE_NONE;
-    }
-    if (pairs > 0)
-        node_substitute(g, roots, count, from, to, pairs, roots);
-    mem_free(from);
-    mem_free(is_used);
+    struct node_map map = {0};
+    FOR_REACHABLE (n, g, roots, count)
+        if ((g->node[n].uses & USES_STATE) != 0)
+            node_map_add(&map, n, cancel_quotient(g, g->node[n]));
+    node_map_apply(&map, g, roots, count);
 }

@@ -1,7 +1,6 @@
 /* See staircase.h. */
 #include "common/model/rewrite/staircase.h"
 
-#include "common/base/buf.h"
 #include <math.h>
 
 enum { RANGE_DEPTH = 8 };
@@ -57,13 +56,13 @@ static node_id write_floor(struct expr_graph *g, node_id x)
     const struct range range = find_range(g, x, RANGE_DEPTH);
     const double lowest = floor(range.low) + 1, highest = ceil(range.high) - 1;
     if (lowest > highest)
-        return node_apply(g, NODE_FLOOR, x, NODE_NONE);
-    node_id nearest = node_apply(g, NODE_ROUND, x, NODE_NONE);
+        return node_call(g, NODE_FLOOR, x);
+    node_id nearest = node_call(g, NODE_ROUND, x);
     if (isfinite(lowest))
         nearest = node_apply(g, NODE_MAX, nearest, node_constant(g, lowest));
     if (isfinite(highest))
         nearest = node_apply(g, NODE_MIN, nearest, node_constant(g, highest));
-    const node_id step = node_apply(g, NODE_STEP, node_sub(g, x, nearest), NODE_NONE);
+    const node_id step = node_call(g, NODE_STEP, node_sub(g, x, nearest));
     return node_add(g, node_sub(g, nearest, node_constant(g, 1)), step);
 }
 

@@ -3,9 +3,7 @@
  */
 #include "common/model/rewrite/step_table.h"
 
-#include "common/base/buf.h"
 #include <math.h>
-#include <stdlib.h>
 
 enum {
     TERMS_MIN = 64, /* fewer steps cost little */
@@ -234,9 +232,7 @@ void step_table_rewrite(struct model *m)
         steps += !isnan(find_step_time(g, &g->node[n]));
     if (steps < TERMS_MIN || m->event_count > 0)
         return;
-    node_id *rhs = mem_alloc(m->state_count, sizeof *rhs);
-    for (size_t i = 0; i < m->state_count; i++)
-        rhs[i] = m->state[i].rhs;
+    node_id *rhs = model_list_rates(m, 0);
     size_t *uses = count_uses(g, rhs, m->state_count);
     struct buf list = {0};
     for (node_id n = (node_id)g->count; n-- > 0;) { /* outer sums first */

@@ -76,7 +76,7 @@ static node_id remove_magnitude(struct expr_graph *g, node_id a, node_id b)
     const node_id core = switch_scale_strip(g, a), one = node_constant(g, 1);
     if (g->node[core].op == NODE_ABS &&
         one_sided_compare_signs(g, g->node[core].a, switch_scale_strip(g, b)) != 0)
-        node_substitute(g, &a, 1, &core, &one, 1, &a);
+        a = node_replace(g, a, core, one);
     return a;
 }
 
@@ -92,11 +92,11 @@ static node_id reduce_node(struct expr_graph *g, node_id n, int depth)
     switch (x.op) {
     case NODE_NEG:
     case NODE_ABS:
-        return node_apply(g, x.op, reduce_node(g, x.a, depth + 1), NODE_NONE);
+        return node_call(g, x.op, reduce_node(g, x.a, depth + 1));
     case NODE_MUL: {
         const node_id a = reduce_node(g, x.a, depth + 1), b = reduce_node(g, x.b, depth + 1);
         if (a == b)
-            return node_apply(g, NODE_ABS, a, NODE_NONE);
+            return node_call(g, NODE_ABS, a);
         const node_id left = remove_magnitude(g, a, b);
         return node_mul(g, left, remove_magnitude(g, b, left));
     }
@@ -106,7 +106,7 @@ static node_id reduce_node(struct expr_graph *g, node_id n, int depth)
     }
     case NODE_POWI:
         if (exponent > 0 && fmod(exponent, 2) == 0)
-            return node_apply(g, NODE_ABS, reduce_node(g, x.a, depth + 1), NODE_NONE);
+            return node_call(g, NODE_ABS, reduce_node(g, x.a, depth + 1));
         return exponent > 0 ? reduce_node(g, x.a, depth + 1) : n;
     case NODE_POW:
     case NODE_SQRT:

@@ -2,7 +2,7 @@
  * abs(x / p) keep their common switch. */
 #include "common/model/rewrite/switch_scale.h"
 
-#include "common/base/buf.h"
+#include "common/expr/node_map.h"
 
 /* Returns u for -u, c u and u / c, where u varies and c does not; otherwise NODE_NONE. */
 static node_id find_scaled(const struct expr_graph *g, const struct expr_node *x)
@@ -40,7 +40,7 @@ static node_id find_sign(struct expr_graph *g, struct expr_node x, node_id scale
     node_id factor = scaled == x.a ? x.b : x.a;
     if (x.op == NODE_DIV) /* x / 0 has the sign of x */
         factor = node_where(g, factor, factor, node_constant(g, 1));
-    return node_apply(g, NODE_SIGN, factor, NODE_NONE);
+    return node_call(g, NODE_SIGN, factor);
 }
 
 /* Returns the node with a factor of magnitude 1 or 0, or NODE_NONE if it has no such factor. */
@@ -97,19 +97,11 @@ static bool is_unscaled(const struct expr_graph *g, node_id n)
 
 void switch_scale_unify(struct expr_graph *g, node_id *roots, size_t count)
 {
-    const node_id end = (node_id)g->count;
-    bool *is_used = node_reachable(g, roots, count);
-    node_id *from = mem_alloc(2 * g->count, sizeof *from), *to = from + end;
-    size_t pairs = 0;
-    for (node_id n = 0; n < end; n++) {
+    struct node_map map = {0};
+    FOR_REACHABLE (n, g, roots, count) {
         const struct expr_node x = g->node[n];
-        if (!is_used[n] || (x.op != NODE_SIGN && x.op != NODE_STEP) || is_unscaled(g, x.a))
-            continue;
-        from[pairs] = n;
-        to[pairs++] = node_apply(g, x.op, keep_signs(g, x.a), NODE_NONE);
+        if ((x.op == NODE_SIGN || x.op == NODE_STEP) && !is_unscaled(g, x.a))
+            node_map_add(&map, n, node_call(g, x.op, keep_signs(g, x.a)));
     }
-    if (pairs > 0)
-        node_substitute(g, roots, count, from, to, pairs, roots);
-    mem_free(from);
-    mem_free(is_used);
+    node_map_apply(&map, g, roots, count);
 }

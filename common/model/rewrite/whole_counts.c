@@ -62,11 +62,10 @@ static bool *find_counts(const struct model *m)
 static node_id round_if_near(struct expr_graph *g, node_id x)
 {
     /* Unlike round, this never gives -0. */
-    const node_id whole =
-        node_apply(g, NODE_FLOOR, node_add(g, x, node_constant(g, 0.5)), NODE_NONE);
-    const node_id distance = node_apply(g, NODE_ABS, node_sub(g, x, whole), NODE_NONE);
+    const node_id whole = node_call(g, NODE_FLOOR, node_add(g, x, node_constant(g, 0.5)));
+    const node_id distance = node_call(g, NODE_ABS, node_sub(g, x, whole));
     const node_id margin = node_sub(g, node_constant(g, DISTANCE_MAX), distance);
-    const node_id is_near = node_apply(g, NODE_STEP, margin, NODE_NONE);
+    const node_id is_near = node_call(g, NODE_STEP, margin);
     const node_id low_digits = node_apply(g, NODE_MOD, distance, node_constant(g, RESIDUE_UNIT));
     return node_where(g, is_near, node_where(g, low_digits, x, whole), x);
 }

@@ -1,7 +1,6 @@
 /* See choice.h. The constants were measured on planes, volumes and lines of textbook equations. */
 #include "common/solver/chebyshev/choice.h"
 
-#include "common/base/buf.h"
 #include "common/base/extremes.h"
 #include "common/model/evaluator.h"
 #include "common/solver/method/loose_steps.h"
@@ -34,13 +33,9 @@ static bool has_state_switches(const struct model *m)
     node_id *root = mem_alloc(count, sizeof *root);
     for (size_t i = 0; i < count; i++)
         root[i] = i < m->state_count ? m->state[i].rhs : plan.signal[i - m->state_count];
-    bool *is_used = node_reachable(&m->graph, root, count), has_switch = false;
-    for (size_t n = 0; n < m->graph.count; n++) {
-        const struct expr_node *x = &m->graph.node[n];
-        has_switch |= is_used[n] && (x->uses & USES_STATE) != 0 &&
-                      (x->op == NODE_TABLE || time_switches_handle(x->op));
-    }
-    mem_free(is_used);
+    const struct expr_node *x = m->graph.node;
+    const bool has_switch = ANY_REACHABLE(
+        n, &m->graph, root, count, (x[n].uses & USES_STATE) != 0 && time_switches_handle(x[n].op));
     mem_free(root);
     observer_plan_fini(&plan);
     return has_switch;

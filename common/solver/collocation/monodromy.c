@@ -3,8 +3,8 @@
  * to the matrix of these equations, so a delay may be arbitrarily short. */
 #include "common/solver/collocation/monodromy.h"
 
-#include "common/base/buf.h"
 #include "common/base/extremes.h"
+#include "common/base/search.h"
 #include "common/numeric/lu.h"
 #include "common/solver/method/liveness.h"
 #include <math.h>
@@ -84,12 +84,9 @@ static void look_up(const struct monodromy_operator *u, size_t p, double time, s
 {
     const struct partition *m = u->partition;
     const double periods = fmax(-floor(time / m->period), 0);
-    size_t low = 0, high = periods > 0 ? m->count : p + 1;
     time += periods * m->period;
-    while (high - low > 1) {
-        const size_t middle = (low + high) / 2;
-        *(m->piece[middle].from <= time ? &low : &high) = middle;
-    }
+    const size_t low =
+        SEARCH_FIRST(1, periods > 0 ? m->count : p + 1, i, m->piece[i].from <= time) - 1;
     const struct piece *found = &m->piece[low];
     const double x = (time - found->from) / (found->to - found->from);
     l->back = (size_t)periods * m->count + p - low;

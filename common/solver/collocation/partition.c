@@ -5,8 +5,6 @@
  * the mean of M. */
 #include "common/solver/collocation/partition.h"
 
-#include "common/base/buf.h"
-#include "common/base/extremes.h"
 #include <assert.h>
 #include <math.h>
 #include <string.h>

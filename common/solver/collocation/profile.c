@@ -2,7 +2,6 @@
 #include "common/solver/collocation/profile.h"
 
 #include "common/base/arena.h"
-#include "common/base/buf.h"
 #include "common/base/extremes.h"
 #include <math.h>
 #include <string.h>

@@ -1,8 +1,6 @@
 /* See background.h. */
 #include "common/solver/floquet/background.h"
 
-#include "common/base/buf.h"
-
 /* Returns the shift of a state under which all terms are invariant, or the constant 0. */
 static node_id find_cycle(struct model *m, const struct period_terms *terms, node_id state)
 {
@@ -15,15 +13,6 @@ static node_id find_cycle(struct model *m, const struct period_terms *terms, nod
     const node_id cycle = period_derive(m, root, terms->count);
     mem_free(root);
     return cycle != NODE_NONE ? cycle : node_constant(g, 0);
-}
-
-static void mark_parameters(const struct model *m, const node_id *roots, size_t count, bool *flag)
-{
-    bool *reached = node_reachable(&m->graph, roots, count);
-    for (size_t i = 0; i < m->graph.count; i++)
-        if (reached[i] && m->graph.node[i].op == NODE_PARAMETER)
-            flag[m->graph.node[i].index] = true;
-    mem_free(reached);
 }
 
 /* signal holds the states, then their right-hand sides. */
@@ -69,9 +58,9 @@ int background_init(struct background *b, const struct linear_problem *p, struct
     b->node = mem_alloc(b->node_count, sizeof *b->node);
     find_point_nodes(b, signal);
     b->depends_on = mem_alloc(m->parameter_count + 1, sizeof *b->depends_on);
-    mark_parameters(m, b->node, 1 + 2 * n, b->depends_on);
-    mark_parameters(m, signal, 2 * n, b->depends_on);
-    mark_parameters(m, &m->times.from, 1, b->depends_on);
+    node_mark_variables(&m->graph, b->node, 1 + 2 * n, NODE_PARAMETER, b->depends_on);
+    node_mark_variables(&m->graph, signal, 2 * n, NODE_PARAMETER, b->depends_on);
+    node_mark_variables(&m->graph, &m->times.from, 1, NODE_PARAMETER, b->depends_on);
     derived_observe(&b->orbit, OBSERVE_VALUE, signal, 2 * n);
     mem_free(signal);
     return derived_finish(&b->orbit, &p->source, p->terms.is_background,

@@ -1,7 +1,6 @@
 /* See findings.h. */
 #include "common/solver/floquet/findings.h"
 
-#include "common/base/buf.h"
 #include "common/base/extremes.h"
 #include <float.h>
 #include <math.h>

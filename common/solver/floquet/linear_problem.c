@@ -1,7 +1,6 @@
 /* See linear_problem.h. */
 #include "common/solver/floquet/linear_problem.h"
 
-#include "common/base/buf.h"
 #include "common/model/analysis/fingerprint.h"
 
 /* ---- the observables ---- */

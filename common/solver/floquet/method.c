@@ -1,7 +1,6 @@
 /* See method.h. Points that interpolation leaves unsolved are integrated directly. */
 #include "common/solver/floquet/method.h"
 
-#include "common/base/buf.h"
 #include "common/solver/floquet/interpolator.h"
 #include "common/solver/method/lockstep.h"
 #include "common/solver/method/point_listener.h"

@@ -2,7 +2,6 @@
  * d <= |B^-1| (e + E |x| + E d), componentwise and so in any units. */
 #include "common/solver/floquet/periodic_state.h"
 
-#include "common/base/buf.h"
 #include "common/numeric/lu.h"
 #include <math.h>
 #include <string.h>

@@ -1,8 +1,6 @@
 /* See point_values.h. */
 #include "common/solver/floquet/point_values.h"
 
-#include "common/base/buf.h"
-
 void point_values_init(struct point_values *v, const struct model *m, const node_id *nodes,
                        size_t count, size_t capacity)
 {

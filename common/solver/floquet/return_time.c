@@ -4,7 +4,6 @@
  * search therefore ends as soon as the minima repeat, as they do on the way to a limit cycle. */
 #include "common/solver/floquet/return_time.h"
 
-#include "common/base/buf.h"
 #include "common/model/analysis/fingerprint.h"
 #include "common/numeric/eigen.h"
 #include "common/simd/bits.h"

@@ -1,17 +1,13 @@
 /* See runs.h. */
 #include "common/solver/floquet/runs.h"
 
-#include "common/base/buf.h"
 #include <string.h>
 
 #define FIRST_CAPACITY 256
 
 static struct run *add_run(struct runs *r, uint64_t grid_index)
 {
-    if (r->count == r->capacity) {
-        r->capacity *= 2;
-        r->run = mem_resize(r->run, r->capacity, sizeof *r->run);
-    }
+    MEM_RESERVE(r->run, r->capacity, r->count + 1);
     struct run *run = &r->run[r->count++];
     run->grid_index = grid_index;
     run->length = 0;

@@ -2,8 +2,6 @@
  * states. Parameters and all other factors of unknown sign are assumed to be positive. */
 #include "common/solver/method/blow_up.h"
 
-#include "common/base/buf.h"
-
 #define EXPONENTIAL_DEGREE 1000 /* finite, so that it cancels in a quotient */
 
 /* A multiple of a power of one state. */

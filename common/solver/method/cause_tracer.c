@@ -1,7 +1,6 @@
 /* See cause_tracer.h. */
 #include "common/solver/method/cause_tracer.h"
 
-#include "common/base/buf.h"
 #include <math.h>
 
 struct cause_tracer {

@@ -23,7 +23,7 @@ static double find_distance(const struct disc *x, const struct disc *y)
 struct multiplier multiplier_classify(struct disc disc, bool is_isolated, bool is_matrix_real,
                                       enum symmetry symmetry)
 {
-    struct multiplier m = {.disc = disc, .is_isolated = is_isolated};
+    struct multiplier m = {.disc = disc};
     m.is_real = is_matrix_real && is_isolated && fabs(disc.im) <= disc.radius;
     m.is_paired = is_matrix_real && is_isolated && !m.is_real;
     m.disc.im = m.is_real ? 0 : disc.im;

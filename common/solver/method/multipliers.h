@@ -15,7 +15,6 @@
 struct multiplier {
     struct disc disc;
     double modulus;
-    bool is_isolated; /* within its subsystem */
     bool is_real;     /* proven, like the next */
     bool is_on_circle;
     bool is_paired;                  /* with its complex conjugate, which is another multiplier */

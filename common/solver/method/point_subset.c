@@ -1,7 +1,6 @@
 /* See point_subset.h. */
 #include "common/solver/method/point_subset.h"
 
-#include "common/base/buf.h"
 #include "common/solver/method/point_listener.h"
 #include <math.h>
 #include <string.h>

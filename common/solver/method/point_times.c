@@ -1,7 +1,6 @@
 /* See point_times.h. */
 #include "common/solver/method/point_times.h"
 
-#include "common/base/buf.h"
 #include "common/simd/elementary.h"
 #include <float.h>
 #include <math.h>

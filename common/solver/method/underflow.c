@@ -1,7 +1,6 @@
 /* See underflow.h. */
 #include "common/solver/method/underflow.h"
 
-#include "common/base/buf.h"
 #include "common/model/analysis/perturbation.h"
 #include "common/model/delay.h"
 #include "common/model/noise.h"

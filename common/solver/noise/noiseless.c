@@ -2,7 +2,6 @@
 #include "common/solver/noise/noiseless.h"
 
 #include "common/solver/method/cause_tracer.h"
-#include "common/base/buf.h"
 #include "common/model/averages.h"
 #include "common/model/compact.h"
 #include "common/model/noise.h"

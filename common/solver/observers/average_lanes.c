@@ -2,10 +2,8 @@
  * that *open* block on all lanes at once. */
 #include "common/solver/observers/average_lanes.h"
 
-#include "common/base/buf.h"
 #include "common/base/extremes.h"
 #include "common/model/averages.h"
-#include "common/solver/observers/time_average.h"
 
 struct average_lane {
     struct time_average record;

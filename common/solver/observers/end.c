@@ -1,10 +1,6 @@
 /* The time at which the integration ends, or a node at that time: the final time, or that of an
  * event that stops the trajectory. The node is taken before any reset by that event. */
-#include "common/solver/observers/sampler.h"
-
-struct end_workspace {
-    struct sampler sampler;
-};
+#include "common/solver/observers/observer.h"
 
 static void plan_end(struct observer_plan *plan, const struct observable *what, void *setup)
 {
@@ -15,15 +11,8 @@ static void plan_end(struct observer_plan *plan, const struct observable *what, 
 
 static void create_end(struct observer *ob)
 {
-    struct end_workspace *w = ob->workspace;
     if (ob->what->kind == OBSERVE_VALUE_AT)
-        sampler_init(&w->sampler, ob->owner, ob->what->node);
-}
-
-static void destroy_end(struct observer *ob)
-{
-    struct end_workspace *w = ob->workspace;
-    sampler_fini(&w->sampler);
+        observer_create_sampler(ob);
 }
 
 static bool start_end(struct observer *ob, size_t lane)
@@ -36,9 +25,8 @@ static bool start_end(struct observer *ob, size_t lane)
 static void record_end(struct observer *ob, const struct dense_step *step, size_t lane,
                        struct uncertain time)
 {
-    struct end_workspace *w = ob->workspace;
     if (ob->what->kind == OBSERVE_VALUE_AT)
-        observer_store(ob, lane, sampler_read_one(&w->sampler, ob->owner, step, lane, time));
+        observer_store(ob, lane, sampler_read_one(&ob->sampler, ob->owner, step, lane, time));
     else
         observer_store(ob, lane, time);
     observer_complete(ob, lane);
@@ -70,10 +58,8 @@ static void finish_end(struct observer *ob, size_t lane, enum trajectory_end end
         observer_store(ob, lane, missing_value(end));
 }
 
-const struct observer_kind end_observer = {.workspace_bytes = sizeof(struct end_workspace),
-                                           .plan = plan_end,
+const struct observer_kind end_observer = {.plan = plan_end,
                                            .create = create_end,
-                                           .destroy = destroy_end,
                                            .start = start_end,
                                            .step = reach_end,
                                            .event = note_event,

@@ -2,7 +2,6 @@
  * The error is infinite if an undecided zone could change which transition that is. If the computed
  * trajectory has no transition but the true one may have, the result is a guess with an infinite
  * error, since NaN would claim that there is no such time. */
-#include "common/solver/observers/sampler.h"
 #include "common/solver/observers/trigger.h"
 
 struct first_last_lane {
@@ -14,7 +13,6 @@ struct first_last_lane {
 struct first_last_workspace {
     struct trigger_follower trigger;
     struct first_last_lane lane[OBSERVER_LANES_MAX];
-    struct sampler sampler;
 };
 
 static void plan_first_last(struct observer_plan *plan, const struct observable *what, void *setup)
@@ -26,17 +24,9 @@ static void plan_first_last(struct observer_plan *plan, const struct observable 
 
 static void create_first_last(struct observer *ob)
 {
-    struct first_last_workspace *w = ob->workspace;
     trigger_create(ob);
     if (ob->what->kind == OBSERVE_VALUE_AT)
-        sampler_init(&w->sampler, ob->owner, ob->what->node);
-}
-
-static void destroy_first_last(struct observer *ob)
-{
-    struct first_last_workspace *w = ob->workspace;
-    trigger_destroy(ob);
-    sampler_fini(&w->sampler);
+        observer_create_sampler(ob);
 }
 
 static void record_transition(struct observer *ob, const struct transition *t)
@@ -47,7 +37,7 @@ static void record_transition(struct observer *ob, const struct transition *t)
     if (t->kind == TRANSITION_DOUBT && ob->what->kind == OBSERVE_VALUE_AT)
         time.value = t->step->start[t->lane];
     l->result = ob->what->kind == OBSERVE_VALUE_AT
-                    ? sampler_read_one(&w->sampler, ob->owner, t->step, t->lane, time)
+                    ? sampler_read_one(&ob->sampler, ob->owner, t->step, t->lane, time)
                     : time;
     l->zone = t->zone;
     l->is_found = t->kind != TRANSITION_DOUBT;
@@ -118,7 +108,7 @@ const struct observer_kind first_last_observer = {.setup_bytes = sizeof(struct t
                                                       sizeof(struct first_last_workspace),
                                                   .plan = plan_first_last,
                                                   .create = create_first_last,
-                                                  .destroy = destroy_first_last,
+                                                  .destroy = trigger_destroy,
                                                   .start = start_first_last,
                                                   .step = step_first_last,
                                                   .event = note_event,

@@ -3,7 +3,6 @@
  * or at the zero of a root, the node has the error of ordinary interval arithmetic. */
 #include "common/solver/observers/joint_error.h"
 
-#include "common/base/buf.h"
 #include "common/base/extremes.h"
 #include "common/expr/enclosure.h"
 #include "common/expr/operation.h"

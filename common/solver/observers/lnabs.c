@@ -1,6 +1,6 @@
 /* ln|node| at a time. The logarithm is taken of the scaled signal, so it stays finite where the
  * node itself overflows or underflows. */
-#include "common/solver/observers/sampler.h"
+#include "common/solver/observers/observer.h"
 
 #include "common/simd/elementary.h"
 #include <float.h>
@@ -8,16 +8,9 @@
 #define LN2 0.69314718055994530942
 
 struct lnabs_workspace {
-    struct sampler sampler;
     bool is_homogeneous; /* the node has the scale of the signals */
     struct uncertain time[OBSERVER_LANES_MAX];
 };
-
-static void plan_lnabs(struct observer_plan *plan, const struct observable *what, void *setup)
-{
-    (void)setup;
-    sampler_plan(plan, what->node);
-}
 
 /* The modulus of a complex variable scales like the states. */
 static bool is_modulus(const struct expr_graph *g, node_id n)
@@ -29,15 +22,9 @@ static bool is_modulus(const struct expr_graph *g, node_id n)
 static void create_lnabs(struct observer *ob)
 {
     struct lnabs_workspace *w = ob->workspace;
-    sampler_init(&w->sampler, ob->owner, ob->what->node);
+    observer_create_sampler(ob);
     w->is_homogeneous =
-        w->sampler.evaluator == NULL || is_modulus(&ob->owner->plan->model->graph, ob->what->node);
-}
-
-static void destroy_lnabs(struct observer *ob)
-{
-    struct lnabs_workspace *w = ob->workspace;
-    sampler_fini(&w->sampler);
+        ob->sampler.evaluator == NULL || is_modulus(&ob->owner->plan->model->graph, ob->what->node);
 }
 
 static bool start_lnabs(struct observer *ob, size_t lane)
@@ -70,7 +57,7 @@ static void step_lnabs(struct observer *ob, const struct dense_step *step, uint3
     while (lanes != 0) {
         const size_t lane = take_lane(&lanes);
         const struct uncertain x =
-            sampler_read_one(&w->sampler, ob->owner, &scaled, lane, w->time[lane]);
+            sampler_read_one(&ob->sampler, ob->owner, &scaled, lane, w->time[lane]);
         if (fabs(x.value) <= x.error && isfinite(x.error))
             observer_give_up(ob, lane, CAUSE_SINGULAR_OUTPUT);
         observer_store(ob, lane, take_logarithm(x, keeps_scale ? step->exponent[lane] : 0));
@@ -85,9 +72,8 @@ static void finish_lnabs(struct observer *ob, size_t lane, enum trajectory_end e
 }
 
 const struct observer_kind lnabs_observer = {.workspace_bytes = sizeof(struct lnabs_workspace),
-                                             .plan = plan_lnabs,
+                                             .plan = observer_plan_sampler,
                                              .create = create_lnabs,
-                                             .destroy = destroy_lnabs,
                                              .start = start_lnabs,
                                              .step = step_lnabs,
                                              .finish = finish_lnabs};

@@ -1,7 +1,6 @@
 /* See moment.h. */
 #include "common/solver/observers/moment.h"
 
-#include "common/base/buf.h"
 #include <string.h>
 
 struct moment_signal *moment_create(size_t lanes)

@@ -1,7 +1,6 @@
 /* See peel.h. */
 #include "common/solver/observers/peel.h"
 
-#include "common/base/buf.h"
 #include "common/model/rewrite/one_sided.h"
 #include "common/model/rewrite/switch_merge.h"
 #include "common/model/rewrite/switch_reduce.h"
@@ -103,7 +102,7 @@ static struct layer find_signed_layer(struct expr_graph *g, node_id node, node_i
         !(n.op == NODE_MUL || (n.op == NODE_DIV && layer.inner == n.a)) ||
         !has_exact_sign(g, layer.other, 0))
         return layer;
-    const node_id own = node_apply(g, NODE_SIGN, layer.other, NODE_NONE);
+    const node_id own = node_call(g, NODE_SIGN, layer.other);
     *sign = *sign != NODE_NONE ? node_mul(g, *sign, own) : own;
     layer.slope = 1;
     return layer;
@@ -163,10 +162,9 @@ static node_id invert_layer(struct expr_graph *g, enum node_op op, struct layer 
     case NODE_DIV:
         return node_mul(g, level, layer.other);
     case NODE_SQRT:
-        return node_mul(g, level, node_apply(g, NODE_ABS, level, NODE_NONE));
+        return node_mul(g, level, node_call(g, NODE_ABS, level));
     case NODE_EXP:
-        return sign_of_constant(g, level) > 0 ? node_apply(g, NODE_LOG, level, NODE_NONE)
-                                              : NODE_NONE;
+        return sign_of_constant(g, level) > 0 ? node_call(g, NODE_LOG, level) : NODE_NONE;
     case NODE_SIGN:
     case NODE_POWI:
     case NODE_CBRT:
@@ -204,7 +202,7 @@ struct peeled peel_condition(struct expr_graph *g, node_id node, node_id *level)
         if (layer.inner != NODE_NONE && op == NODE_ABS)
             return (struct peeled){layer.inner, f.sign, true};
         if (op == NODE_POWI && node_is(g, layer.other, 2) && sign_of_constant(g, *level) > 0) {
-            *level = node_apply(g, NODE_SQRT, *level, NODE_NONE);
+            *level = node_call(g, NODE_SQRT, *level);
             return (struct peeled){layer.inner, f.sign, true};
         }
         const node_id inner_level =

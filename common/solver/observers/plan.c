@@ -1,7 +1,6 @@
 /* Chooses an observer for each observable of the trajectory, and collects what they need. */
 #include "common/solver/observers/observer.h"
 
-#include "common/base/buf.h"
 #include "common/solver/observers/average_lanes.h"
 #include "common/solver/observers/occupation.h"
 #include <assert.h>

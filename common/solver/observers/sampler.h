@@ -1,7 +1,9 @@
 #ifndef COMMON_SOLVER_OBSERVERS_SAMPLER_H
 #define COMMON_SOLVER_OBSERVERS_SAMPLER_H
 
-#include "common/solver/observers/observer.h"
+#include "common/solver/method/point_times.h"
+#include "common/solver/observers/kernel.h"
+#include "common/solver/observers/observers.h"
 
 /* Evaluates a node at times within a step. A polynomial in the states is a signal of its own. Any
  * other node is evaluated from samples of the states, so that its kinks and poles between the

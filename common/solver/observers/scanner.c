@@ -1,7 +1,6 @@
 /* See scanner.h. */
 #include "common/solver/observers/scanner.h"
 
-#include "common/base/buf.h"
 #include "common/numeric/polynomial.h"
 
 _Static_assert(DENSE_ORDER_MAX <= POLYNOMIAL_DEGREE_MAX, "the root finder takes every step");
@@ -11,12 +10,9 @@ static bool has_timed_jump(const struct expr_graph *g, node_id node)
 {
     if ((g->node[node].uses & USES_TIME) == 0)
         return false;
-    bool *is_used = node_reachable(g, &node, 1), has = false;
-    for (node_id n = 0; n <= node; n++)
-        has |= is_used[n] && node_op_jumps(g->node[n].op) && node_varies(g, n) &&
-               (g->node[n].uses & USES_STATE) == 0;
-    mem_free(is_used);
-    return has;
+    return ANY_REACHABLE(n, g, &node, 1,
+                         node_op_jumps(g->node[n].op) && node_varies(g, n) &&
+                             (g->node[n].uses & USES_STATE) == 0);
 }
 
 size_t scanner_plan(struct observer_plan *plan, node_id node)

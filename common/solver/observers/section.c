@@ -3,7 +3,6 @@
  *
  * A doubtful firing would shift all earlier entries, so their errors become infinite, as do
  * those of the padding. */
-#include "common/solver/observers/sampler.h"
 #include "common/solver/observers/trigger.h"
 
 #include "common/base/extremes.h"
@@ -24,7 +23,6 @@ struct section_lane {
 struct section_workspace {
     struct trigger_follower trigger;
     struct section_lane lane[OBSERVER_LANES_MAX];
-    struct sampler sampler;
 };
 
 static bool is_stroboscopic(const struct observable *what)
@@ -43,16 +41,8 @@ static void plan_section(struct observer_plan *plan, const struct observable *wh
 
 static void create_section(struct observer *ob)
 {
-    struct section_workspace *w = ob->workspace;
     trigger_create(ob);
-    sampler_init(&w->sampler, ob->owner, ob->what->node);
-}
-
-static void destroy_section(struct observer *ob)
-{
-    struct section_workspace *w = ob->workspace;
-    trigger_destroy(ob);
-    sampler_fini(&w->sampler);
+    observer_create_sampler(ob);
 }
 
 static void add_entry(struct observer *ob, const struct dense_step *step, size_t lane,
@@ -60,7 +50,7 @@ static void add_entry(struct observer *ob, const struct dense_step *step, size_t
 {
     struct section_workspace *w = ob->workspace;
     const struct observed ring = observer_result(ob, lane);
-    const struct uncertain x = sampler_read_one(&w->sampler, ob->owner, step, lane, time);
+    const struct uncertain x = sampler_read_one(&ob->sampler, ob->owner, step, lane, time);
     const size_t at = w->lane[lane].count++ % ob->what->length;
     ring.value[at] = x.value;
     ring.error[at] = x.error;
@@ -291,7 +281,7 @@ const struct observer_kind section_observer = {.setup_bytes = sizeof(struct trig
                                                .workspace_bytes = sizeof(struct section_workspace),
                                                .plan = plan_section,
                                                .create = create_section,
-                                               .destroy = destroy_section,
+                                               .destroy = trigger_destroy,
                                                .start = start_section,
                                                .step = step_section,
                                                .event = note_event,

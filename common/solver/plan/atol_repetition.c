@@ -1,9 +1,7 @@
 /* See atol_repetition.h. */
 #include "common/solver/plan/atol_repetition.h"
 
-#include "common/base/buf.h"
 #include "common/solver/method/atol_watch.h"
-#include "common/solver/method/point_listener.h"
 #include "common/solver/method/point_subset.h"
 #include "common/solver/method/track.h"
 #include <string.h>

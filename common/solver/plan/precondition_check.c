@@ -1,7 +1,6 @@
 /* See precondition_check.h. */
 #include "common/solver/plan/precondition_check.h"
 
-#include "common/base/buf.h"
 #include "common/model/analysis/preconditions.h"
 #include "common/model/search.h"
 #include "common/solver/method/point_listener.h"
@@ -19,10 +18,9 @@ static node_id insert_first_point(struct model *m, const struct model_axis *axes
     if (carry->direction >= 0) {
         const node_id direction = node_variable(g, NODE_PARAMETER, (size_t)carry->direction);
         const node_id last = node_constant(g, axis->value[axis->count - 1]);
-        first = node_where(g, node_apply(g, NODE_STEP, direction, NODE_NONE), first, last);
+        first = node_where(g, node_call(g, NODE_STEP, direction), first, last);
     }
-    node_substitute(g, &node, 1, &parameter, &first, 1, &node);
-    return node;
+    return node_replace(g, node, parameter, first);
 }
 
 /* The evaluator gives 0, or 1 plus the number of the first violated precondition. It gives NaN if

@@ -1,7 +1,6 @@
 /* See underflow_probe.h. */
 #include "common/solver/plan/underflow_probe.h"
 
-#include "common/base/buf.h"
 #include <math.h>
 
 static bool is_borrowed(const struct point_table *t, size_t observable)

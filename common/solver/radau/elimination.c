@@ -11,10 +11,7 @@ enum { REPORT_UPDATES = 1000 }; /* a pivot with fewer takes only microseconds */
 /* Adds an off-diagonal zero, and returns its index. The elements may move. */
 static int insert_element(struct elimination *e, unsigned row, unsigned column)
 {
-    if (e->count == e->capacity) {
-        e->element = mem_resize(e->element, 2 * e->capacity, sizeof *e->element);
-        e->capacity *= 2;
-    }
+    MEM_RESERVE(e->element, e->capacity, e->count + 1);
     const int index = (int)e->count++;
     e->element[index] = (struct elimination_element){
         0, row, column, NO_ENTRY, e->element[row].next_in_row, e->element[column].next_in_column};

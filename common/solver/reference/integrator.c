@@ -2,7 +2,6 @@
 #include "common/solver/reference/integrator.h"
 
 #include "common/base/arena.h"
-#include "common/base/buf.h"
 #include "common/solver/reference/model/advance.h"
 #include "common/solver/reference/model/recorder.h"
 #include "common/solver/method/point_times.h"

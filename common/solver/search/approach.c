@@ -1,7 +1,6 @@
 /* See approach.h. */
 #include "common/solver/search/approach.h"
 
-#include "common/base/buf.h"
 #include <float.h>
 #include <math.h>
 

@@ -2,7 +2,6 @@
  * early. */
 #include "common/solver/search/ensemble.h"
 
-#include "common/base/buf.h"
 #include <math.h>
 #include <string.h>
 

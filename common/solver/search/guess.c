@@ -1,12 +1,10 @@
 /* See guess.h. */
 #include "common/solver/search/guess.h"
 
-#include "common/base/buf.h"
 #include "common/solver/search/level_set.h"
 #include "common/solver/search/newton.h"
 #include "common/solver/search/steady.h"
 #include <math.h>
-#include <string.h>
 
 struct line {
     bool has_solution;

@@ -7,7 +7,6 @@
  * A reduction with more than four inner results always needs 16. */
 #include "common/solver/search/nested.h"
 
-#include "common/base/buf.h"
 #include "common/model/nesting.h"
 #include "common/solver/method/point_listener.h"
 #include "common/solver/search/nested_values.h"

@@ -3,7 +3,7 @@
 #include "common/solver/search/nested_level.h"
 
 #include "common/base/arena.h"
-#include "common/base/buf.h"
+#include "common/expr/node_map.h"
 #include "common/expr/supplied.h"
 #include "common/model/analysis/fingerprint.h"
 #include "common/model/averages.h"
@@ -61,13 +61,10 @@ static void add_signal_inputs(struct nested_level *l, struct nested_observable *
 static bool reads_reset_state(const struct model *m, const struct observable *o,
                               const struct model_event *e)
 {
-    bool *is_used = node_reachable(&m->graph, (node_id[]){o->node, o->trigger.node}, 2);
-    bool reads = false;
-    for (size_t n = 0; n < m->graph.count; n++)
-        reads |= is_used[n] && m->graph.node[n].op == NODE_STATE &&
-                 model_find_reset(e, m->graph.node[n].index) != NODE_NONE;
-    mem_free(is_used);
-    return reads;
+    const struct expr_node *x = m->graph.node;
+    const node_id root[] = {o->node, o->trigger.node};
+    return ANY_REACHABLE(n, &m->graph, root, 2,
+                         x[n].op == NODE_STATE && model_find_reset(e, x[n].index) != NODE_NONE);
 }
 
 /* Whether a bound of the window is the time of a crossing or an event at which o itself changes. */
@@ -240,19 +237,16 @@ enum input_place nested_level_choose_place(const struct nested_input *input, siz
 static node_id replace_inputs(struct expr_graph *g, const struct nested_observable *o, size_t copy,
                               enum input_role role, node_id root)
 {
-    node_id *from = mem_alloc(2 * o->input_count + 1, sizeof *from), *to = from + o->input_count;
-    size_t count = 0;
+    struct node_map map = {0};
     for (size_t j = 0; j < o->input_count; j++)
-        if (o->input[j].role == role) {
-            from[count] = o->input[j].node;
-            to[count++] = node_variable(g, NODE_PARAMETER,
-                                        o->input[j].parameter +
-                                            nested_level_choose_place(&o->input[j], copy));
-        }
-    if (count > 0)
-        node_substitute(g, &root, 1, from, to, count, &root);
-    mem_free(from);
-    if (count == 0 || role > ROLE_CONDITION || o->gate == NO_GATE)
+        if (o->input[j].role == role)
+            node_map_add(&map, o->input[j].node,
+                         node_variable(g, NODE_PARAMETER,
+                                       o->input[j].parameter +
+                                           nested_level_choose_place(&o->input[j], copy)));
+    const bool has_none = map.from.len == 0;
+    node_map_apply(&map, g, &root, 1);
+    if (has_none || role > ROLE_CONDITION || o->gate == NO_GATE)
         return root;
     const node_id gate = node_variable(g, NODE_PARAMETER, o->gate);
     return node_where(g, gate, root, node_constant(g, 1));

@@ -1,7 +1,6 @@
 /* See range.h. */
 #include "common/solver/search/range.h"
 
-#include "common/base/buf.h"
 #include "common/solver/search/bracket.h"
 #include "common/solver/search/steady.h"
 #include <math.h>

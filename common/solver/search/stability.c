@@ -3,7 +3,6 @@
  * the direction of the flow. The neutral directions are removed by elimination, with errors. */
 #include "common/solver/search/stability.h"
 
-#include "common/base/buf.h"
 #include "common/solver/method/multipliers.h"
 #include <float.h>
 #include <math.h>

@@ -1,7 +1,6 @@
 /* See stage.h. Scalar outputs are evaluated across a batch, and the others trial by trial. */
 #include "common/solver/search/stage.h"
 
-#include "common/base/buf.h"
 #include "common/model/sample.h"
 #include "common/solver/method/cause_tracer.h"
 #include "common/solver/method/point_listener.h"

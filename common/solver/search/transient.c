@@ -2,7 +2,6 @@
 #include "common/solver/search/transient.h"
 
 #include "common/model/analysis/perturbation.h"
-#include "common/base/buf.h"
 #include <math.h>
 #include <string.h>
 

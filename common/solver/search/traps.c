@@ -1,10 +1,7 @@
 /* See traps.h. */
 #include "common/solver/search/traps.h"
 
-#include "common/base/buf.h"
 #include "common/solver/method/underflow.h"
-#include <math.h>
-#include <stdlib.h>
 
 #define ROUNDING          0x1p-50 /* relative; numbers that differ less count as equal */
 #define SCALE_MIN         0x1p-20 /* of a state's magnitude, so that its seed survives rounding */

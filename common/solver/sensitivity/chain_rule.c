@@ -145,20 +145,11 @@ static void take_limits(const struct chain_rule *c, const struct sampled_curve *
 
 /* ---- the sums ---- */
 
-/* NaN counts as 0. */
-static double find_peak(const double *value, size_t count)
-{
-    double peak = 0;
-    for (size_t k = 0; k < count; k++)
-        peak = find_greater(fabs(value[k]), peak);
-    return peak;
-}
-
 /* Compares the effect of each state's errors on an output with the accuracy of that state. */
 static bool keeps_digits(const struct chain_rule *c, const struct sampled_curve *curve,
                          const double *value, size_t output)
 {
-    const double peak = find_peak(value + output * curve->count, curve->count);
+    const double peak = find_largest_size(value + output * curve->count, curve->count);
     for (size_t e = c->partials.first[output]; e < c->partials.first[output + 1]; e++) {
         const size_t state = c->partials.entry[e].column;
         if (state >= c->variables.states)
@@ -170,7 +161,7 @@ static bool keeps_digits(const struct chain_rule *c, const struct sampled_curve 
             effect = find_greater(fabs(slope[k]) * curve->error[state][k], effect);
         }
         const double accuracy =
-            find_greater(error / find_peak(curve->value[state], curve->count), curve->tolerance);
+            find_greater(error / find_largest_size(curve->value[state], curve->count), curve->tolerance);
         if (effect > AMPLIFICATION_MAX * accuracy * peak)
             return false;
     }

@@ -42,12 +42,8 @@ static struct rate_inputs select_inputs(const struct linear_rates *r, const stru
 
 static bool has_state_switches(const struct expr_graph *g, const node_id *roots, size_t count)
 {
-    bool *is_used = node_reachable(g, roots, count), is_found = false;
-    for (size_t n = 0; n < g->count; n++)
-        is_found |=
-            is_used[n] && node_op_jumps(g->node[n].op) && (g->node[n].uses & USES_STATE) != 0;
-    mem_free(is_used);
-    return is_found;
+    return ANY_REACHABLE(n, g, roots, count,
+                         node_op_jumps(g->node[n].op) && (g->node[n].uses & USES_STATE) != 0);
 }
 
 /* The track has resolved all poles and roots, however small their terms are. */

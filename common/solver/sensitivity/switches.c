@@ -92,12 +92,8 @@ bool switches_list_moving(struct model *m, const node_id *rate, const struct var
 
 bool switches_jump_in_time(const struct model *m, const node_id *roots, size_t count)
 {
-    bool *is_used = node_reachable(&m->graph, roots, count), jumps = false;
-    for (size_t n = 0; n < m->graph.count && !jumps; n++) {
-        const struct expr_node *x = &m->graph.node[n];
-        jumps = is_used[n] && (x->uses & (USES_TIME | USES_STATE)) == USES_TIME &&
-                is_discontinuous(m, x);
-    }
-    mem_free(is_used);
-    return jumps;
+    const struct expr_node *x = m->graph.node;
+    return ANY_REACHABLE(n, &m->graph, roots, count,
+                         (x[n].uses & (USES_TIME | USES_STATE)) == USES_TIME &&
+                             is_discontinuous(m, &x[n]));
 }

@@ -3,7 +3,6 @@
 #include "common/solver/smoothing/table_fit.h"
 
 #include "common/base/arena.h"
-#include "common/base/buf.h"
 #include "common/base/extremes.h"
 #include "common/base/search.h"
 #include "common/numeric/gauss.h"

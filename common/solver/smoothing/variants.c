@@ -1,7 +1,6 @@
 /* See variants.h. */
 #include "common/solver/smoothing/variants.h"
 
-#include "common/base/buf.h"
 #include "common/solver/method/point_listener.h"
 #include "common/solver/method/point_subset.h"
 

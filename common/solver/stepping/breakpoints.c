@@ -2,6 +2,7 @@
 #include "common/solver/stepping/breakpoints.h"
 
 #include "common/base/extremes.h"
+#include "common/base/search.h"
 #include <math.h>
 #include <string.h>
 
@@ -45,18 +46,12 @@ static struct breakpoint pop(struct breakpoints *b)
     return first;
 }
 
-static int compare_numbers(const void *a, const void *b)
-{
-    const double x = *(const double *)a, y = *(const double *)b;
-    return (x > y) - (x < y);
-}
-
 void breakpoints_start(struct breakpoints *b, const double *lag, size_t count, double tolerance,
                        double end)
 {
     buf_clear(&b->heap);
     b->lag = memcpy(mem_resize(b->lag, count, sizeof *lag), lag, count * sizeof *lag);
-    qsort(b->lag, count, sizeof *lag, compare_numbers);
+    qsort(b->lag, count, sizeof *lag, compare_doubles);
     b->lag_count = 0;
     for (size_t j = 0; j < count; j++)
         if (b->lag[j] > (b->lag_count > 0 ? b->lag[b->lag_count - 1] : 0))

@@ -1,7 +1,6 @@
 /* See conditions.h. The comparisons are listed first, and then get their thresholds. */
 #include "common/solver/stepping/conditions.h"
 
-#include "common/base/buf.h"
 #include "common/model/rewrite/switch_scale.h"
 #include <assert.h>
 
@@ -162,11 +161,11 @@ static void widen_instants(struct expr_graph *g, struct threshold *t)
         return;
     const struct expr_node x = g->node[remainder];
     const node_id divisor = x.op == NODE_MOD ? x.b : node_constant(g, 1);
-    const node_id size = node_add(g, node_apply(g, NODE_ABS, dividend, NODE_NONE),
-                                  node_apply(g, NODE_ABS, divisor, NODE_NONE));
+    const node_id size =
+        node_add(g, node_call(g, NODE_ABS, dividend), node_call(g, NODE_ABS, divisor));
     node_id width = node_mul(g, node_constant(g, BRIEF_SHARE), size);
-    node_substitute(g, &t->margin, 1, &remainder, (node_id[]){width}, 1, &width);
-    t->margin = node_add(g, t->margin, node_apply(g, NODE_ABS, width, NODE_NONE));
+    width = node_replace(g, t->margin, remainder, width);
+    t->margin = node_add(g, t->margin, node_call(g, NODE_ABS, width));
 }
 
 void conditions_init(struct conditions *c, struct model *m, bool includes_observables)

@@ -1,8 +1,6 @@
 /* See extrema.h, and expr/truth.h for the form of a condition. */
 #include "common/solver/stepping/extrema.h"
 
-#include "common/base/buf.h"
-#include "common/expr/truth.h"
 #include "common/solver/stepping/conditions.h"
 
 #define KINKS_MIN 4 /* fewer cost little */
@@ -31,7 +29,7 @@ static node_id compare(struct expansion *e, node_id left, node_id right)
     const bool is_left = is_extremum(&g->node[left]);
     const struct expr_node x = g->node[is_left ? left : right];
     if (!is_extremum(&x) || e->kinks++ >= TRUTH_COMPARISONS_MAX)
-        return node_apply(g, NODE_STEP, node_sub(g, left, right), NODE_NONE);
+        return node_call(g, NODE_STEP, node_sub(g, left, right));
     const node_id operand[] = {x.a, x.op == NODE_ABS ? node_neg(g, x.a) : x.b};
     const bool needs_both = (x.op == NODE_MIN) == is_left;
     node_id truth[2];

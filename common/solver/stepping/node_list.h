@@ -46,11 +46,8 @@ static inline struct node_list node_list_expand(const struct expr_graph *g, cons
                                                 size_t count)
 {
     struct node_list list = {0};
-    bool *is_used = node_reachable(g, roots, count);
-    for (size_t n = 0; n < g->count; n++)
-        if (is_used[n])
-            node_list_add(&list, (node_id)n);
-    mem_free(is_used);
+    FOR_REACHABLE (n, g, roots, count)
+        node_list_add(&list, (node_id)n);
     return list;
 }
 

@@ -9,11 +9,6 @@
 #define STAIR_SCALE 12 /* a step may cover a quarter of the distance between two jumps */
 #define BELOW_ZERO  0x1p-1000
 
-static node_id call(struct expr_graph *g, enum node_op op, node_id a)
-{
-    return node_apply(g, op, a, NODE_NONE);
-}
-
 static node_id scale(struct expr_graph *g, double factor, node_id a)
 {
     return node_mul(g, node_constant(g, factor), a);
@@ -48,7 +43,7 @@ node_id state_switches_find_truth(const struct state_switches *s, struct expr_gr
                                   size_t number)
 {
     const node_id selector = node_variable(g, NODE_STATE, state_switches_find_selector(s, number));
-    return call(g, NODE_STEP, node_add(g, s->margins.node[number], selector));
+    return node_call(g, NODE_STEP, node_add(g, s->margins.node[number], selector));
 }
 
 static node_id make_step(struct state_switches *s, struct expr_graph *g, node_id margin)
@@ -79,14 +74,14 @@ static node_id make_extremum(struct state_switches *s, struct expr_graph *g, enu
  * frozen, the result stays constant until x is 1/2 beyond its integer. */
 static node_id make_floor(struct state_switches *s, struct expr_graph *g, node_id x)
 {
-    const node_id nearest = call(g, NODE_FLOOR, shift(g, x, 0.5));
+    const node_id nearest = node_call(g, NODE_FLOOR, shift(g, x, 0.5));
     const node_id is_odd =
-        node_sub(g, nearest, scale(g, 2, call(g, NODE_FLOOR, scale(g, 0.5, nearest))));
+        node_sub(g, nearest, scale(g, 2, node_call(g, NODE_FLOOR, scale(g, 0.5, nearest))));
     const node_id distance = node_sub(g, x, nearest);
     const node_id falling = node_sub(g, node_constant(g, -BELOW_ZERO), distance);
     const node_id is_even = make_step(s, g, node_where(g, is_odd, falling, distance));
     const node_id pair =
-        call(g, NODE_FLOOR, scale(g, 0.5, node_add(g, shift(g, x, -0.5), is_even)));
+        node_call(g, NODE_FLOOR, scale(g, 0.5, node_add(g, shift(g, x, -0.5), is_even)));
     node_list_add(&s->stairs, scale(g, STAIR_SCALE, x));
     return node_sub(g, shift(g, scale(g, 2, pair), 1), is_even);
 }

@@ -1,7 +1,6 @@
 /* See time_switches.h. */
 #include "common/solver/stepping/time_switches.h"
 
-#include "common/base/buf.h"
 #include "common/solver/stepping/kink_spelling.h"
 #include <math.h>
 #include <string.h>
@@ -34,7 +33,7 @@ static node_id replace_table(struct time_switches *s, struct model *m, const str
 
 static node_id make_step(struct time_switches *s, struct expr_graph *g, node_id a)
 {
-    return node_apply(g, NODE_STEP, add_switch(s, g, SWITCH_SIGN, a), NODE_NONE);
+    return node_call(g, NODE_STEP, add_switch(s, g, SWITCH_SIGN, a));
 }
 
 static node_id add_kink(struct time_switches *s, struct expr_graph *g, node_id argument)
@@ -47,15 +46,15 @@ static node_id add_kink(struct time_switches *s, struct expr_graph *g, node_id a
 static node_id make_extremum(struct time_switches *s, struct expr_graph *g, enum node_op op,
                              node_id a, node_id b)
 {
-    const node_id is_first = node_apply(g, NODE_STEP, add_kink(s, g, node_sub(g, a, b)), NODE_NONE);
+    const node_id is_first = node_call(g, NODE_STEP, add_kink(s, g, node_sub(g, a, b)));
     return op == NODE_MAX ? node_where(g, is_first, a, b) : node_where(g, is_first, b, a);
 }
 
 node_id time_switches_continue_angle(struct expr_graph *g, node_id y, node_id x, node_id is_upper)
 {
-    const node_id turns = node_sub(g, is_upper, node_apply(g, NODE_STEP, y, NODE_NONE));
+    const node_id turns = node_sub(g, is_upper, node_call(g, NODE_STEP, y));
     const node_id zero = node_constant(g, 0), turn = node_rounded(g, 2 * M_PI, 0x1p-51);
-    const node_id is_right = node_apply(g, NODE_STEP, x, NODE_NONE);
+    const node_id is_right = node_call(g, NODE_STEP, x);
     const node_id correction = node_where(g, is_right, zero, node_mul(g, turn, turns));
     return node_add(g, node_apply(g, NODE_ATAN2, y, x), correction);
 }

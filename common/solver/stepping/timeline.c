@@ -9,7 +9,6 @@
 #include "common/solver/stepping/timeline.h"
 
 #include "common/base/arena.h"
-#include "common/base/buf.h"
 #include "common/base/extremes.h"
 #include "common/model/table_value.h"
 #include "common/solver/observers/instant.h"

@@ -1,8 +1,6 @@
 /* The largest and least z, or |z|. */
 #include "common/hill/methods/extrema/internal.h"
 
-#include <float.h>
-
 /* y of the wish. */
 static double value_of(const struct wish *wish, double z)
 {

@@ -1,8 +1,6 @@
 /* 32 points from node to node. */
 #include "common/hill/methods/extrema/internal.h"
 
-#include "common/base/buf.h"
-#include <stdlib.h>
 #include <string.h>
 
 #define NUDGE 1e-100 /* what starts at rest has the sign of z' that it gets */

@@ -5,6 +5,7 @@
 #include "common/hill/methods/phase/internal.h"
 
 #include "common/base/arena.h"
+#include "common/base/extremes.h"
 #include "common/simd/elementary.h"
 #include "common/simd/exact.h"
 #include <float.h>
@@ -72,17 +73,6 @@ static void complete(const struct phase *p, enum phase_curve c, const double *se
     to_powers(p, series, s->taylor[c]);
 }
 
-/* As gauss_series, which sums in the same order, for one length. */
-static void series_of(const struct phase *p, const double *value, double *series)
-{
-    for (int k = 0; k < GAUSS_MAX; k++) {
-        double sum = 0;
-        for (int i = 0; i < GAUSS_MAX; i++)
-            sum += p->gauss.series[k][i] * value[i];
-        series[k] = sum;
-    }
-}
-
 /* The damping within an atom, and what it makes of u. */
 static void add_damping(const struct phase *p, const struct phase_atom *atom,
                         struct phase_coefficients *s)
@@ -103,14 +93,6 @@ static void add_damping(const struct phase *p, const struct phase_atom *atom,
     s->d[1] = d[0][17];
     s->d_mean = series[0];
     drive_bounds(&p->drive->damping, s->t0, s->t1, 0, &unused, &s->d_error);
-}
-
-static double largest(const double *x, int n)
-{
-    double most = 0;
-    for (int i = 0; i < n; i++)
-        most = fmax(most, fabs(x[i]));
-    return most;
 }
 
 /* How many Taylor coefficients matter anywhere on the grid. */
@@ -145,9 +127,9 @@ void phase_coefficients_read(const struct phase *p, double t0, double t1,
             read_piece(p, &atom.curve[c], order, t0, t1, s->value[c][order]);
         if (c == PHASE_U && p->has_damping)
             add_damping(p, &atom, s);
-        s->bound[c] = largest(s->value[c][0], PHASE_POINTS);
+        s->bound[c] = find_largest_size(s->value[c][0], (size_t)PHASE_POINTS);
         drive_bounds(curve_of(p, (enum phase_curve)c), t0, t1, 0, &unused, &s->error[c]);
-        series_of(p, s->value[c][0], series);
+        gauss_series(&p->gauss, s->value[c][0], series);
         if (s->support > 0)
             to_powers(p, series, s->taylor[c]);
         else
@@ -365,7 +347,7 @@ int phase_coefficients_fit(const struct phase *p, size_t first, size_t last,
             s->jump[c][d] = sqrt(count * g.squares[c][d]);
         s->off[c] = g.off[c];
         s->sharp[c] = g.sharp[c];
-        s->bound[c] = largest(s->value[c][0], PHASE_POINTS);
+        s->bound[c] = find_largest_size(s->value[c][0], (size_t)PHASE_POINTS);
         drive_bounds(curve_of(p, (enum phase_curve)c), s->t0, s->t1, 0, &bound, &s->error[c]);
         useful &= g.off[c] <= USEFUL * s->bound[c];
     }

@@ -2,21 +2,13 @@
 #include "common/hill/methods/phase/internal.h"
 
 #include "common/base/arena.h"
-#include "common/base/buf.h"
 #include "common/base/search.h"
 #include <float.h>
 #include <math.h>
 #include <stdatomic.h>
-#include <stdlib.h>
 #include <string.h>
 
 /* ---- atoms: between the joints of all curves, and output times ---- */
-
-static int by_time(const void *x, const void *y)
-{
-    double a = *(const double *)x, b = *(const double *)y;
-    return (a > b) - (a < b);
-}
 
 static size_t add_joints(const struct curve *c, double from, double last, double *at)
 {
@@ -41,7 +33,7 @@ static void make_atoms(struct phase *p)
     n += add_joints(&d->damping, from, last, p->atom + n);
     for (size_t k = 0; k < o->record_count; k++)
         p->atom[n++] = o->record[k];
-    qsort(p->atom, n, sizeof *p->atom, by_time);
+    qsort(p->atom, n, sizeof *p->atom, compare_doubles);
     size_t distinct = 1;
     for (size_t k = 1; k < n; k++)
         if (p->atom[k] > p->atom[distinct - 1])
@@ -79,10 +71,7 @@ static size_t middle_of(const struct phase *p, size_t first, size_t last, int le
 
 size_t phase_add_span(struct phase *p, const struct phase_span *span)
 {
-    if (p->span_count == p->span_cap) {
-        p->span_cap = p->span_cap != 0 ? 2 * p->span_cap : 64;
-        p->span = mem_resize(p->span, p->span_cap, sizeof *p->span);
-    }
+    MEM_RESERVE(p->span, p->span_cap, p->span_count + 1);
     size_t at = p->span_count++;
     struct phase_span *s = &p->span[at];
     *s = *span;

@@ -5,7 +5,6 @@
 #include <float.h>
 #include <limits.h>
 #include <math.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define MODERATE 0x1p+200 /* a start between its inverse and this is left as it is */

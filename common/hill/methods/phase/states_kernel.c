@@ -2,7 +2,6 @@
  * backwards with a row vector. A state has a power of two of its own, so that barriers of any
  * height are crossed. Compiled once per instruction set. */
 #include "common/hill/methods/phase/kernel.h"
-
 #include "common/simd/double_double.h"
 
 #define LARGE 0x1p+200

@@ -4,10 +4,7 @@
 #include "common/hill/methods/phase/internal.h"
 
 #include "common/base/arena.h"
-#include "common/base/buf.h"
-#include <float.h>
 #include <math.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define PHASE_DEPTH 64 /* halvings of an atom; what is left then is a few ulps of time */

@@ -1,11 +1,9 @@
 /* See parameter.h. */
 #include "common/hill/methods/problem/parameter.h"
 
-#include "common/base/buf.h"
 #include "common/hill/outputs/strip.h"
 #include <math.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 /* 32 numbers follow that may be read. */

@@ -2,7 +2,6 @@
  * inexact drive, the status therefore comes from a second model, whose tables count as exact. */
 #include "common/hill/methods/problem/slice_integrator.h"
 
-#include "common/base/buf.h"
 #include "common/hill/methods/problem/input_errors.h"
 #include "common/hill/methods/problem/slice_model.h"
 #include <math.h>

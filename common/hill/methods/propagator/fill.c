@@ -3,13 +3,11 @@
 #include "common/hill/methods/propagator/internal.h"
 
 #include "common/base/arena.h"
-#include "common/base/buf.h"
 #include "common/numeric/chebyshev.h"
 #include "common/hill/methods/propagator/majorant.h"
 #include "common/hill/methods/propagator/series.h"
 #include <float.h>
 #include <math.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define STEP_REACH   3.0  /* sqrt(max |K|) * length that 16 points resolve to rounding */

@@ -7,11 +7,9 @@
  * damping may have done. */
 #include "common/hill/methods/propagator/lanes.h"
 
-#include "common/base/buf.h"
 #include "common/hill/methods/propagator/dense.h"
 #include <float.h>
 #include <math.h>
-#include <stdlib.h>
 #include <string.h>
 
 /* Matrices and states take 1.5 kB for each part. Beyond this many parts, only those of one section

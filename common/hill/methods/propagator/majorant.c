@@ -3,7 +3,6 @@
 #include "common/hill/methods/propagator/majorant.h"
 
 #include "common/hill/methods/propagator/series.h"
-#include <math.h>
 
 enum { TERMS = 2 * SERIES_SIDE };
 

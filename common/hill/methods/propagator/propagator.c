@@ -1,11 +1,9 @@
 /* Where the parts end. What a part looks like inside is in fill.c. */
 #include "common/hill/methods/propagator/propagator.h"
 
-#include "common/base/buf.h"
 #include "common/hill/methods/propagator/internal.h"
 #include <float.h>
 #include <math.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define CELLS 64 /* resolution at which lengths of parts follow w */
@@ -69,10 +67,7 @@ static double parts_needed(double sum, double reach)
 
 static void add_part(struct parts *p, size_t *cap, double t0, double t1)
 {
-    if (p->count == *cap) {
-        *cap = *cap != 0 ? 2 * *cap : 16;
-        p->part = mem_resize(p->part, *cap, sizeof *p->part);
-    }
+    MEM_RESERVE(p->part, *cap, p->count + 1);
     p->part[p->count++] = (struct part){.t0 = t0, .t1 = t1};
 }
 

@@ -1,7 +1,6 @@
 #include "common/hill/methods/propagator/workspace.h"
 
 #include <math.h>
-#include <stdlib.h>
 
 void workspace_fini(struct workspace *w)
 {

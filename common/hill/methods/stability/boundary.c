@@ -3,13 +3,10 @@
  */
 #include "common/hill/methods/stability/internal.h"
 
-#include "common/base/buf.h"
 #include "common/base/search.h"
-#include "common/hill/drive/symmetry.h"
 #include <float.h>
 #include <math.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define UNEVEN   10.0      /* the most of a solution's square against its mean, more or less */
@@ -70,10 +67,7 @@ struct boundary_curve *tracer_curve(struct tracer *t, enum boundary_kind kind, i
         err_hint(t->err, "narrow the range of a, or use fewer values of q");
         return NULL;
     }
-    if (b->count == b->cap) {
-        b->cap = b->cap != 0 ? 2 * b->cap : 16;
-        b->curve = mem_resize(b->curve, b->cap, sizeof *b->curve);
-    }
+    MEM_RESERVE(b->curve, b->cap, b->count + 1);
     struct boundary_curve *c = &b->curve[k];
     memmove(c + 1, c, (b->count - k) * sizeof *c);
     b->count++;

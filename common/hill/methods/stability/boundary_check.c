@@ -2,7 +2,6 @@
  * is not negative on average. */
 #include "common/hill/methods/stability/internal.h"
 
-#include <float.h>
 #include <math.h>
 #include <stdio.h>
 

@@ -8,10 +8,8 @@
 #include "common/hill/methods/stability/shooting.h"
 
 #include "common/base/arena.h"
-#include "common/base/buf.h"
 #include "common/hill/methods/propagator/kernel.h"
 #include <math.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define FINEST     0x1p-57 /* what rounding leaves of an entry of a part */

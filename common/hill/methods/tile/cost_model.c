@@ -3,9 +3,7 @@
  * decide which way is taken, never what a number is worth. */
 #include "common/hill/methods/tile/cost_model.h"
 
-#include "common/base/buf.h"
 #include <math.h>
-#include <stdlib.h>
 
 #define SAMPLES        4       /* of the curves in each fine part */
 #define DEGREE_MAX     47      /* in a; two blocks of lanes are the nodes then */

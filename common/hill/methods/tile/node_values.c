@@ -1,10 +1,8 @@
 /* Nodes are solved with every digit there is: their errors are roundings and those of w. */
 #include "common/hill/methods/tile/node_values.h"
 
-#include "common/base/buf.h"
 #include <float.h>
 #include <math.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define BETWEEN   1.1 /* errors between nodes against those at the nodes */

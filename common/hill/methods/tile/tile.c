@@ -1,8 +1,6 @@
 #include "common/hill/methods/tile/tile.h"
 
-#include "common/base/buf.h"
 #include "common/hill/methods/tile/plan.h"
-#include <stdlib.h>
 
 struct tile {
     const struct ivp *ivp;

@@ -1,8 +1,6 @@
 /* See factoring.h. A factor that depends on neither index counts as one of the row. */
 #include "common/model/builder/arrays/factoring.h"
 
-#include "common/base/buf.h"
-
 enum {
     VISITS_MAX = 200, /* bounds the time and the depth of the recursion */
     POWER_MAX = 4,
@@ -101,11 +99,11 @@ static node_id expand_wave(struct expr_graph *g, enum node_op op, const node_id 
     if (count == 1 && node_is(g, part[0], 0))
         return node_constant(g, op == NODE_COS);
     if (count == 1)
-        return node_apply(g, op, part[0], NODE_NONE);
+        return node_call(g, op, part[0]);
     const node_id same = expand_wave(g, op, part + 1, count - 1);
     const node_id other = expand_wave(g, op == NODE_SIN ? NODE_COS : NODE_SIN, part + 1, count - 1);
-    const node_id first = node_mul(g, node_apply(g, NODE_COS, part[0], NODE_NONE), same);
-    const node_id second = node_mul(g, node_apply(g, NODE_SIN, part[0], NODE_NONE), other);
+    const node_id first = node_mul(g, node_call(g, NODE_COS, part[0]), same);
+    const node_id second = node_mul(g, node_call(g, NODE_SIN, part[0]), other);
     return op == NODE_SIN ? node_add(g, first, second) : node_sub(g, first, second);
 }
 

@@ -1,7 +1,6 @@
 /* See arrays.h. These functions only scan a text; the parser reports its syntax errors later. */
 #include "common/model/builder/arrays/arrays.h"
 
-#include <stdio.h>
 #include <string.h>
 
 /* ---- indices ---- */

@@ -2,6 +2,7 @@
 #include "common/model/builder/arrays/sparse.h"
 
 #include "common/base/buf.h"
+#include "common/base/search.h"
 #include <stdint.h>
 
 static int compare_places(const struct sparse_entry *a, const struct sparse_entry *b)
@@ -72,15 +73,8 @@ const struct sparse_entry *sparse_seek(const struct sparse_matrix *m, unsigned d
                                        size_t line, size_t position)
 {
     const struct sparse_entry wanted = {line, position, 0, 0};
-    const struct sparse_entry *low = m->sorted[dimension], *high = low + m->count;
-    while (low < high) {
-        const struct sparse_entry *middle = low + (high - low) / 2;
-        if (compare_places(middle, &wanted) < 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    const struct sparse_entry *entry = m->sorted[dimension];
+    return entry + SEARCH_FIRST(0, m->count, i, compare_places(&entry[i], &wanted) < 0);
 }
 
 struct sparse_entry sparse_get(const struct sparse_matrix *m, size_t row, size_t column)

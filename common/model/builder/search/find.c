@@ -84,7 +84,7 @@ static int read_range(struct builder *b)
     stages_set_first_value(b, at->range, from);
     stages_set_first_value(b, stages_add_parameter(b, "to", 0), to);
     stages_set_first_value(b, at->unknown, node_is(g, to, 0) ? from : to);
-    const node_id width = node_apply(g, NODE_ABS, node_sub(g, to, from), NODE_NONE);
+    const node_id width = node_call(g, NODE_ABS, node_sub(g, to, from));
     if (!text->find.is_logarithmic)
         return stages_require(b, &text->range_end, width,
                               "the range in \"find\" is empty; give two different, finite ends");

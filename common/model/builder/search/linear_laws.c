@@ -11,7 +11,6 @@
 #include "common/model/builder/search/monomials.h"
 #include "common/model/evaluator.h"
 #include <math.h>
-#include <stdlib.h>
 
 /* Bounds on rounding errors become very pessimistic in a dense elimination, so they are capped. */
 #define ZERO_MAX     1e-12 /* of a sum that counts as zero, relative to its terms */

@@ -171,16 +171,12 @@ void monomials_init(struct monomials *m, const struct expr_graph *g, const node_
     struct expansion e = {.out = m, .source = g, .fingerprint = find_fingerprints(g)};
     e.one.coefficient = node_constant(&m->graph, 1);
     e.minus_one.coefficient = node_constant(&m->graph, -1);
-    bool *is_used = node_reachable(g, roots, count);
-    for (node_id n = 0; (size_t)n < g->count; n++) {
-        if (!is_used[n])
-            continue;
+    FOR_REACHABLE (n, g, roots, count) {
         cancel_poll();
         m->sum[n] = expand_operation(&e, n);
         if (m->sum[n].count == 0)
             m->sum[n] = scale(&e, (struct monomial_sum){&e.one, 1}, make_atom(&e, n));
     }
-    mem_free(is_used);
     mem_free(e.fingerprint);
 }
 

@@ -14,18 +14,16 @@ struct past_switch {
 size_t past_switches_list(const struct expr_graph *g, const node_id *root, size_t root_count,
                           node_id **step)
 {
-    bool *is_used = node_reachable(g, root, root_count);
     bool *is_nonlinear = node_find_nonlinear_in_time(g);
     size_t count = 0;
     *step = mem_alloc(2 * g->count, sizeof **step);
-    for (node_id n = 0; n < (node_id)g->count; n++) {
+    FOR_REACHABLE (n, g, root, root_count) {
         const struct expr_node x = g->node[n];
-        if (is_used[n] && x.op == NODE_STEP && !is_nonlinear[x.a] &&
+        if (x.op == NODE_STEP && !is_nonlinear[x.a] &&
             (x.uses & ~(unsigned)USES_PARAMETER) == USES_TIME)
             (*step)[count++] = n;
     }
     mem_free(is_nonlinear);
-    mem_free(is_used);
     return count;
 }
 
@@ -41,7 +39,7 @@ void past_switches_remove(struct builder *b)
         const struct past_switch s = {margin,
                                       node_derivative(g, margin, node_variable(g, NODE_TIME, 0))};
         buf_add(&b->search->past_switches, &s, sizeof s);
-        final[k] = node_apply(g, NODE_STEP, s.rate, NODE_NONE);
+        final[k] = node_call(g, NODE_STEP, s.rate);
     }
     if (count > 0)
         model_substitute(b->m, step, final, count);
@@ -63,14 +61,14 @@ int past_switches_require(struct builder *b)
     const node_id t = node_variable(g, NODE_TIME, 0);
     for (size_t k = 0; k < count; k++) {
         node_id lead = node_mul(g, s[k].margin, s[k].rate);
-        node_substitute(g, &lead, 1, &t, &times.from, 1, &lead);
-        const node_id is_past = node_mul(g, node_apply(g, NODE_STEP, lead, NODE_NONE),
-                                         node_apply(g, NODE_ABS, s[k].rate, NODE_NONE));
+        lead = node_replace(g, lead, t, times.from);
+        const node_id is_past =
+            node_mul(g, node_call(g, NODE_STEP, lead), node_call(g, NODE_ABS, s[k].rate));
         if (stages_require(b, NULL, is_past, reason) != 0)
             return -1;
     }
     const node_id span = node_sub(g, times.to, times.from);
-    return stages_require(b, NULL, node_apply(g, NODE_STEP, span, NODE_NONE),
+    return stages_require(b, NULL, node_call(g, NODE_STEP, span),
                           "a steady state whose drive is switched on cannot be integrated "
                           "backward; let the times in \"t\" increase");
 }

@@ -43,9 +43,7 @@ static bool is_read(struct model *m, size_t state)
     node_id *root = search_list_flow(m, m->event_count, &count);
     for (size_t k = 0; k < m->event_count; k++)
         root[count++] = m->event[k].rate;
-    bool *is_used = node_reachable(&m->graph, root, count);
-    const bool reads = is_used[x];
-    mem_free(is_used);
+    const bool reads = node_contains(&m->graph, root, count, x);
     mem_free(root);
     return reads;
 }

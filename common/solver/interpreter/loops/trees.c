@@ -3,7 +3,6 @@
 #include "common/solver/interpreter/loops/trees.h"
 
 #include "common/solver/interpreter/lowering.h"
-#include <stdlib.h>
 #include <string.h>
 
 enum {

@@ -3,7 +3,6 @@
 
 #include "common/base/extremes.h"
 #include "common/solver/noise/scheme/vanishing.h"
-#include <string.h>
 
 struct jump_reach {
     const struct model *model;

@@ -1,8 +1,6 @@
 /* See blocks.h. */
 #include "common/solver/noise/paths/blocks.h"
 
-#include "common/simd/bits.h"
-
 static size_t count_rows(const struct scheme *s)
 {
     return s->sde.size + s->watches.distance.count;

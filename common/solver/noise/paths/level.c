@@ -1,8 +1,6 @@
 /* See level.h. */
 #include "common/solver/noise/paths/level.h"
 
-#include <string.h>
-
 #define CLOCK_ROUNDING 1e-12
 
 /* Measured for 64 paths with AVX2. */

@@ -1,9 +1,6 @@
 /* See mesh.h. */
 #include "common/solver/noise/paths/mesh.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 #define FINE_STEPS_MAX 0x1p23 /* of a path, unless the job sets max_steps */
 #define RUN_STEPS_MAX  0x1p29 /* the same for a single run, which is 64 times cheaper */
 #define MESH_STEPS_MAX 0x1p50 /* if the paths may end early */

@@ -1,8 +1,6 @@
 /* See survey.h. */
 #include "common/solver/noise/paths/survey.h"
 
-#include <string.h>
-
 #define ROUGHNESS_MAX    0.5  /* a sine then has nine steps per period */
 #define STEPS_MIN        16   /* of an average path */
 #define HAZARD_STEPS     4096 /* of a mesh whose first step is short enough to show a hazard */

@@ -19,7 +19,7 @@
 #define SCALE(c, a)    node_mul(g, NUMBER(c), a)
 #define LARGER(a, b)   node_apply(g, NODE_MAX, a, b)
 #define SMALLER(a, b)  node_apply(g, NODE_MIN, a, b)
-#define CALL(op, a)    node_apply(g, op, a, NODE_NONE)
+#define CALL(op, a)    node_call(g, op, a)
 #define WHERE(c, a, b) node_where(g, c, a, b)
 #define AT_LEAST(a, b) CALL(NODE_STEP, SUB(a, b))
 #define EXCEEDS(a, b)  SUB(NUMBER(1), AT_LEAST(b, a))
@@ -63,11 +63,8 @@ static inline bool has_plateaus(enum node_op op)
 static inline bool contains_operation(const struct expr_graph *g, const node_id *roots,
                                       size_t count, bool (*matches)(enum node_op), unsigned uses)
 {
-    bool *is_used = node_reachable(g, roots, count), is_found = false;
-    for (size_t n = 0; n < g->count && !is_found; n++)
-        is_found = is_used[n] && (g->node[n].uses & uses) != 0 && matches(g->node[n].op);
-    mem_free(is_used);
-    return is_found;
+    return ANY_REACHABLE(n, g, roots, count,
+                         (g->node[n].uses & uses) != 0 && matches(g->node[n].op));
 }
 
 #endif

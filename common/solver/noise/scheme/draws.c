@@ -34,19 +34,15 @@ static void list_variates(const struct model *m, const struct model_event *e, si
 {
     if (e->reset == NULL || first == end)
         return;
-    bool *is_reached = node_reachable(&m->graph, e->reset, m->state_count);
     bool *is_read = mem_alloc(m->state_count, sizeof *is_read);
     struct buf list = {0};
-    for (size_t n = 0; n < m->graph.count; n++)
-        if (is_reached[n] && m->graph.node[n].op == NODE_STATE)
-            is_read[m->graph.node[n].index] = true;
+    node_mark_variables(&m->graph, e->reset, m->state_count, NODE_STATE, is_read);
     for (size_t i = first; i < end; i++)
         if (is_read[i])
             buf_add(&list, &i, sizeof i);
     out->variate = (void *)list.data;
     out->variate_count = list.len / sizeof *out->variate;
     mem_free(is_read);
-    mem_free(is_reached);
 }
 
 void draws_init(struct draws *d, struct model *m, bool has_steps)

@@ -24,7 +24,7 @@ static bool tabulate_resets(struct model *m, const struct model_event *event, st
             return false;
         node_id *term = row->term[row->count];
         term[0] = node_derivative(g, reset, x);
-        node_substitute(g, &reset, 1, &x, &zero, 1, &term[1]);
+        term[1] = node_replace(g, reset, x, zero);
         if (node_varies(g, term[0]) || node_varies(g, term[1]))
             return false;
         row->state[row->count++] = i;

@@ -3,7 +3,6 @@
 #include "common/solver/noise/scheme/kernel.h"
 
 #include "common/simd/vector.h"
-#include <string.h>
 
 #define MAGNITUDE_MAX 1e150
 

@@ -3,6 +3,7 @@
 
 #include "common/base/buf.h"
 #include "common/model/noise.h"
+#include "common/simd/bits.h"
 #include "common/simd/isa.h"
 
 /* The loops over the 64 paths of a block, compiled once per instruction set. A *row* has a number
@@ -36,10 +37,7 @@ static inline path_row *path_rows_create(size_t count)
 /* Returns number `index` of the sequence of Steele, Lea and Flood's SplitMix64 (2014). */
 static inline uint64_t split_mix(uint64_t seed, uint64_t index)
 {
-    uint64_t z = seed + 0x9e3779b97f4a7c15 * index;
-    z = (z ^ z >> 30) * 0xbf58476d1ce4e5b9;
-    z = (z ^ z >> 27) * 0x94d049bb133111eb;
-    return z ^ z >> 31;
+    return bits_mix(seed + 0x9e3779b97f4a7c15 * index);
 }
 
 /* Blackman and Vigna's xoshiro128++ (2021), with one stream for each path. */

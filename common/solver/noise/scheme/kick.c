@@ -2,7 +2,6 @@
 #include "common/solver/noise/scheme/kick.h"
 
 #include "common/expr/supplied.h"
-#include <string.h>
 
 #define PRODUCT_ENTRIES_MIN 4096
 

@@ -1,7 +1,6 @@
 /* See origins.h. */
 #include "common/solver/noise/scheme/origins.h"
 
-#include "common/base/buf.h"
 #include "common/model/averages.h"
 
 struct origin *origins_create(struct model *m)

@@ -7,7 +7,6 @@
 #include "common/solver/noise/scheme/ties.h"
 #include "common/solver/noise/scheme/walls.h"
 #include <assert.h>
-#include <string.h>
 
 static bool is_extremum(const struct observable *o)
 {

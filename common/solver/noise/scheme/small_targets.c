@@ -3,8 +3,6 @@
  * distance from a small target grows in both. */
 #include "common/solver/noise/scheme/small_targets.h"
 
-#include <string.h>
-
 /* In standard deviations of a step. A path within one of them from a point target is reported. */
 #define PROBE_LENGTH  1.7320508075688772
 #define NEAR_DISTANCE 2.0
@@ -44,8 +42,7 @@ static node_id probe_tangent(const struct sde *e, const struct columns *c, node_
 {
     const struct model_noise *noise = e->model->noise;
     struct expr_graph *g = e->graph;
-    node_id *x = mem_alloc(e->size, sizeof *x);
-    memcpy(x, e->variable, e->size * sizeof *x);
+    node_id *x = mem_copy(e->variable, e->size, sizeof *x);
     for (size_t r = 0; r < c->count; r++) {
         const node_id normal_part = DIV(MUL(c->slope[j], c->slope[r]), c->intensity);
         const node_id weight = MUL(length, SUB(NUMBER(r == j), normal_part));

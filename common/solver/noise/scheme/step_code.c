@@ -7,7 +7,6 @@
 
 #include "common/model/separable_noise.h"
 #include "common/solver/noise/scheme/kick.h"
-#include <string.h>
 
 #define STEP_NODES_MAX (8 * (size_t)MODEL_NODES_MAX)
 /* The times at the ends of a step differ from those of its states by the offset. That falsifies a

@@ -2,7 +2,6 @@
 #include "common/solver/noise/scheme/scheme.h"
 
 #include "common/solver/noise/scheme/small_targets.h"
-#include <string.h>
 
 /* A state is in the boundary layer if its edge is within so many standard deviations of a step. */
 #define LAYER_DEVIATIONS 2.0
@@ -85,12 +84,10 @@ static node_id is_in_layer(const struct sde *e, const struct sde_edge *edge)
 static node_id *move_to_edges(const struct sde *e)
 {
     struct expr_graph *g = e->graph;
-    node_id *x = mem_alloc(e->size, sizeof *x);
-    memcpy(x, e->bounded, e->size * sizeof *x);
+    node_id *x = mem_copy(e->bounded, e->size, sizeof *x);
     for (const struct sde_edge *edge = e->edge; edge < e->edge + e->edge_count; edge++) {
         const size_t i = edge->state;
-        node_id drift;
-        node_substitute(g, &e->drift[i], 1, &e->variable[i], &edge->level, 1, &drift);
+        node_id drift = node_replace(g, e->drift[i], e->variable[i], edge->level);
         const node_id returns =
             WHERE(edge->side, EXCEEDS(MUL(edge->side, drift), NUMBER(0)), NUMBER(1));
         x[i] = WHERE(MUL(returns, is_in_layer(e, edge)), edge->level, x[i]);
@@ -228,7 +225,7 @@ static node_id test_extremum(const struct sde *e, node_id argument, node_id extr
     const node_id signal = e->model->observable[g->node[extremum].index].node;
     struct node_list zeros = {0};
     node_id sum = NUMBER(0);
-    node_substitute(g, &argument, 1, &extremum, &signal, 1, &argument);
+    argument = node_replace(g, argument, extremum, signal);
     add_singularities(e, argument, &zeros);
     for (const node_id *zero = zeros.node; zero < zeros.node + zeros.count; zero++)
         sum = ADD(sum, ADD(small_targets_test(e, *zero), small_targets_test(e, NEG(*zero))));

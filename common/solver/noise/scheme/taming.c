@@ -10,12 +10,8 @@
 /* Whether the rate of any state but i contains the node. */
 static bool is_shared(const struct sde *e, size_t i, node_id node)
 {
-    bool *before = node_reachable(e->graph, e->drift, i);
-    bool *after = node_reachable(e->graph, e->drift + i + 1, e->size - i - 1);
-    const bool is_found = before[node] || after[node];
-    mem_free(before);
-    mem_free(after);
-    return is_found;
+    return node_contains(e->graph, e->drift, i, node) ||
+           node_contains(e->graph, e->drift + i + 1, e->size - i - 1, node);
 }
 
 /* Returns the factor of an exponential in a drift, or NODE_NONE unless it enters linearly. */
@@ -23,20 +19,14 @@ static node_id find_weight(const struct sde *e, node_id drift, node_id exponenti
 {
     struct expr_graph *g = e->graph;
     const node_id spare = ROW(e->size);
-    node_substitute(g, &drift, 1, &exponential, &spare, 1, &drift);
+    drift = node_replace(g, drift, exponential, spare);
     const node_id weight = node_derivative(g, drift, spare);
-    bool *is_used = node_reachable(g, &weight, 1);
-    const bool is_linear = !is_used[spare] && !node_is(g, weight, 0);
-    mem_free(is_used);
-    return is_linear ? weight : NODE_NONE;
+    return node_contains(g, &weight, 1, spare) || node_is(g, weight, 0) ? NODE_NONE : weight;
 }
 
 static bool depends_on(const struct sde *e, node_id n, size_t i)
 {
-    bool *is_used = node_reachable(e->graph, &n, 1);
-    const bool depends = is_used[e->variable[i]];
-    mem_free(is_used);
-    return depends;
+    return node_contains(e->graph, &n, 1, e->variable[i]);
 }
 
 /* If the node grows like exp(u) for a large u, returns u. Otherwise returns NODE_NONE. */
@@ -76,7 +66,7 @@ static void tame_term(struct sde *e, size_t i, node_id condition, node_id expone
         return;
     const node_id applies = EXCEEDS(gain, NUMBER(0));
     const node_id omitted = WHERE(applies, NUMBER(0), exponential);
-    node_substitute(g, &e->slow_drift[i], 1, &exponential, &omitted, 1, &e->slow_drift[i]);
+    e->slow_drift[i] = node_replace(g, e->slow_drift[i], exponential, omitted);
     /* The limit exceeds the opposing terms, which would otherwise form a false equilibrium. */
     const node_id opposition = LARGER(MUL(NEG(slope), e->slow_drift[i]), NUMBER(0));
     const node_id gap =
@@ -84,7 +74,7 @@ static void tame_term(struct sde *e, size_t i, node_id condition, node_id expone
     const node_id rise = LARGER(gap, NUMBER(RISE_MIN));
     const node_id limit = DIV(ADD(DIV(rise, e->step), opposition), gain);
     const node_id tamed = WHERE(applies, SMALLER(exponential, limit), exponential);
-    node_substitute(g, &e->drift[i], 1, &exponential, &tamed, 1, &e->drift[i]);
+    e->drift[i] = node_replace(g, e->drift[i], exponential, tamed);
     const node_id excess = DIV(ADD(exponent, CALL(NODE_LOG, MUL(e->step, gain))), slope);
     const node_id onset = SUB(e->variable[i], excess);
     const node_id earlier =

@@ -3,7 +3,6 @@
  */
 #include "common/solver/noise/scheme/ties.h"
 
-#include "common/base/buf.h"
 #include "common/model/noise.h"
 #include <math.h>
 
@@ -20,7 +19,7 @@ struct widening {
 
 static node_id magnitude(struct expr_graph *g, node_id n)
 {
-    return node_apply(g, NODE_ABS, n, NODE_NONE);
+    return node_call(g, NODE_ABS, n);
 }
 
 static bool is_whole(const struct expr_node *x)
@@ -148,7 +147,7 @@ static node_id find_image(const struct widening *w, node_id n)
     const struct expr_node x = g->node[n];
     const node_id *image = w->image;
     if (x.op == NODE_STEP || x.op == NODE_FLOOR || x.op == NODE_CEIL)
-        return node_apply(g, x.op, shift_margin(w, x.a, x.op != NODE_CEIL), NODE_NONE);
+        return node_call(g, x.op, shift_margin(w, x.a, x.op != NODE_CEIL));
     if (image[x.a] == x.a && image[x.b] == x.b && image[x.c] == x.c)
         return n;
     if (x.op == NODE_TABLE)

@@ -1,8 +1,6 @@
 /* See vanishing.h. The graph folds the nodes, once their parameters are constants. */
 #include "common/solver/noise/scheme/vanishing.h"
 
-#include "common/base/buf.h"
-
 bool *vanishing_find(const struct model *m, const struct variable_values *parameter,
                      const node_id *nodes, size_t count)
 {

@@ -48,7 +48,7 @@ void walls_bound_state(const struct sde *e, size_t state, node_id *lower, node_i
             !node_is_affine(g, &margin, 1, &x, 1))
             continue;
         const node_id slope = node_derivative(g, margin, x);
-        node_substitute(g, &margin, 1, &x, &zero, 1, &margin);
+        margin = node_replace(g, margin, x, zero);
         if (g->node[slope].op != NODE_CONSTANT || node_varies(g, margin))
             continue;
         const node_id level = SUB(zero, DIV(margin, slope));

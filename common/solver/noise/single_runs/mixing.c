@@ -1,8 +1,6 @@
 /* See mixing.h. */
 #include "common/solver/noise/single_runs/mixing.h"
 
-#include "common/base/buf.h"
-
 /* What a node reads. */
 struct dependence {
     size_t first, end; /* the range of its states, which is empty if `end` is 0 */

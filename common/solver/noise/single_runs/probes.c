@@ -7,7 +7,6 @@
 
 #include "common/base/extremes.h"
 #include "common/solver/noise/single_runs/mixing.h"
-#include <string.h>
 
 #define TOLERANCE_DEFAULT 1e-6
 #define TOLERANCE_MAX     1e-4 /* longer steps would make the twins unstable */

@@ -2,8 +2,6 @@
 #include "common/solver/noise/single_runs/run_errors.h"
 
 #include "common/base/extremes.h"
-#include "common/solver/observers/time_average.h"
-#include <string.h>
 
 /* Times the largest distance from the twin. Where the motion amplifies a single error, the twin may
  * have missed it by chance, so a value needs a large factor. */

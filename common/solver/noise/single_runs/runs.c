@@ -4,7 +4,6 @@
 
 #include "common/solver/noise/single_runs/run_block.h"
 #include "common/solver/noise/single_runs/supervisor.h"
-#include <stdlib.h>
 
 /* Wide rows are slower than narrow ones if most of their runs have less than this share of the
  * longest run's steps. */

@@ -4,7 +4,6 @@
 #include "common/base/arena.h"
 #include "common/solver/noise/statistics/frequent.h"
 #include "common/solver/noise/statistics/quantile.h"
-#include <string.h>
 
 #define BIAS_ALLOWED   2.0  /* standard errors */
 #define MARGIN_ALLOWED 0.25 /* of the root mean square of a margin */

@@ -3,7 +3,6 @@
  * absolute tolerance. */
 #include "common/solver/reference/model/advance.h"
 
-#include "common/base/buf.h"
 #include "common/solver/reference/model/modes.h"
 #include <float.h>
 #include <gsl/gsl_errno.h>

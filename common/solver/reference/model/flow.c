@@ -1,7 +1,6 @@
 /* See flow.h. */
 #include "common/solver/reference/model/flow.h"
 
-#include "common/base/buf.h"
 #include <float.h>
 #include <gsl/gsl_interp.h>
 #include <string.h>

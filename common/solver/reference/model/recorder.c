@@ -1,9 +1,6 @@
 /* See recorder.h: windows, and the storage of results. */
 #include "common/solver/reference/model/recorder.h"
 
-#include "common/base/buf.h"
-#include "common/solver/observers/instant.h"
-
 static const struct recorder_kind *choose_kind(const struct observable *o)
 {
     switch (o->kind) {
