@@ -72,8 +72,8 @@ static struct user *add_user(struct auth *a)
 static bool set_rights(struct auth *a, const struct key_folder *k)
 {
     bool changed = false;
-    unsigned *roles = mem_alloc(a->count + k->count + 1, sizeof *roles);
-    bool *named = mem_alloc(a->count + k->count + 1, sizeof *named);
+    unsigned *roles AUTO_FREE = mem_alloc(a->count + k->count + 1, sizeof *roles);
+    bool *named AUTO_FREE = mem_alloc(a->count + k->count + 1, sizeof *named);
     for (size_t i = 0; i < k->count; i++) {
         const struct key_folder_entry *e = &k->entries[i];
         struct user *u = find_user(a, e->public);
@@ -90,8 +90,6 @@ static bool set_rights(struct auth *a, const struct key_folder *k)
         changed = changed || a->users[i].roles != roles[i];
         a->users[i].roles = roles[i];
     }
-    free(roles);
-    free(named);
     return changed;
 }
 

@@ -5,7 +5,7 @@
 
 void reply_json(struct server *s, const struct route *to, uint64_t tag, cJSON *json)
 {
-    struct buf text = {0};
+    struct buf text AUTO_FINI = {0};
     message_print(json, &text);
     struct wire_msg m = {.type = WIRE_REPLY, .tag = tag};
     m.reply.json = (struct wire_span){text.data, text.len};
@@ -18,18 +18,16 @@ void reply_json(struct server *s, const struct route *to, uint64_t tag, cJSON *j
     } else {
         send_message(s, to, &m);
     }
-    buf_fini(&text);
 }
 
 void reply_error(struct server *s, const struct route *to, uint64_t tag, const struct err *err)
 {
-    struct buf text = {0};
+    struct buf text AUTO_FINI = {0};
     message_print(message_error(err), &text);
     struct wire_msg m = {.type = WIRE_REPLY, .tag = tag};
     m.reply.code = (uint16_t)err->code;
     m.reply.json = (struct wire_span){text.data, text.len};
     send_message(s, to, &m);
-    buf_fini(&text);
 }
 
 void reply_refused(struct server *s, const struct route *to, uint64_t tag, const struct err *why,

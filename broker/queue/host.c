@@ -61,7 +61,7 @@ static int compare_age(const void *a, const void *b)
 
 static void find_old(struct queue *q)
 {
-    bool *needed = mark_needed(q);
+    bool *needed AUTO_FREE = mark_needed(q);
     q->old_hosts = mem_resize(q->old_hosts, HOSTS_MAX, sizeof *q->old_hosts);
     for (uint32_t number = 1; number <= q->host_count; number++) {
         int64_t seen_ms = q->hosts[number - 1].seen_ms;
@@ -69,7 +69,6 @@ static void find_old(struct queue *q)
             q->old_hosts[q->old_host_count++] = (struct old_host){number, seen_ms};
     }
     qsort(q->old_hosts, q->old_host_count, sizeof *q->old_hosts, compare_age);
-    free(needed);
     if (q->old_host_count > 0)
         return;
     q->old_hosts_ms = q->now_ms + LOOK_MS;

@@ -19,17 +19,15 @@ static bool can_continue(struct server *s, const struct catalogue_job *e, bool i
 
 static bool has_document(const struct catalogue_job *e, const struct buf *document)
 {
-    struct buf own = {0};
-    const bool is_same = summary_write_document(e->job, &own, NULL) == 0 &&
-                         own.len == document->len && memcmp(own.data, document->data, own.len) == 0;
-    buf_fini(&own);
-    return is_same;
+    struct buf own AUTO_FINI = {0};
+    return summary_write_document(e->job, &own, NULL) == 0 && own.len == document->len &&
+           memcmp(own.data, document->data, own.len) == 0;
 }
 
 const struct catalogue_job *identical_find(struct server *s, const char *user,
                                            const struct job *job)
 {
-    struct buf document = {0};
+    struct buf document AUTO_FINI = {0};
     job_encode_stored(job, &document);
     const uint32_t crc = crc32c(0, document.data, document.len);
     const struct catalogue_job *found = NULL;
@@ -42,6 +40,5 @@ const struct catalogue_job *identical_find(struct server *s, const char *user,
             found = e;
         is_last = false;
     }
-    buf_fini(&document);
     return found;
 }

@@ -99,20 +99,18 @@ static void put_interrupted_line(cJSON *to, const struct job *job,
                                  const struct queue_interruptions *x)
 {
     size_t place[JOB_AXES_MAX];
-    struct buf at = {0};
+    struct buf at AUTO_FINI = {0};
     job_row_place(job, job_tile(job, x->tile).row0 + x->line, place);
     for (size_t i = 0; i + 1 < job->axis_count; i++) {
-        double *values = mem_alloc(job->axis[i].values.count, sizeof *values);
+        double *values AUTO_FREE = mem_alloc(job->axis[i].values.count, sizeof *values);
         job_values_write(&job->axis[i].values, values);
         buf_printf(&at, "%s%s = %.10g", i > 0 ? ", " : "", job->axis[i].name, values[place[i]]);
-        mem_free(values);
     }
     cJSON *o = message_put_object(to, "interrupted_line");
     message_put_string(o, "at", buf_text(&at));
     message_put_integer(o, "count", x->count);
     message_put_number(o, "longest_s", x->longest_ns / 1e9);
     message_put_number(o, "needed_s", x->needed_ns / 1e9);
-    buf_fini(&at);
 }
 
 static void put_slow_points(cJSON *to, struct slow_points *slow, int64_t now_ms)

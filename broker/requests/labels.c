@@ -24,13 +24,12 @@ struct labelling {
 /* Returns 0, or -1 with errno. */
 static int copy_file(int from, int to)
 {
-    void *block = mem_alloc(BLOCK_BYTES, 1);
+    void *block AUTO_FREE = mem_alloc(BLOCK_BYTES, 1);
     ssize_t length;
     for (uint64_t at = 0; (length = disk_get(&disk_system, from, block, BLOCK_BYTES, at)) > 0;
          at += (uint64_t)length)
         if (disk_put(&disk_system, to, block, (size_t)length, at) != 0)
             break;
-    mem_free(block);
     return length == 0 ? 0 : -1;
 }
 

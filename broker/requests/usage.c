@@ -118,7 +118,7 @@ static size_t merge_owners(struct owner_usage *entries, size_t count)
 static cJSON *format_usage(const struct measurement *m)
 {
     size_t count = catalogue_count(m->s->catalogue);
-    struct owner_usage *entries = mem_alloc(count, sizeof *entries);
+    struct owner_usage *entries AUTO_FREE = mem_alloc(count, sizeof *entries);
     add_up_jobs(m, entries);
     count = merge_owners(entries, count);
     cJSON *answer = cJSON_CreateObject(), *owners = message_put_array(answer, "owners");
@@ -129,7 +129,6 @@ static cJSON *format_usage(const struct measurement *m)
         message_put_integer(owner, "bytes", (int64_t)entries[i].bytes);
     }
     message_put_integer(answer, "total_bytes", (int64_t)m->total_bytes);
-    free(entries);
     return answer;
 }
 

@@ -69,12 +69,11 @@ static int64_t watcher_tick(struct server *s, struct watcher *w)
         return w->until_ms;
     if (!job_state_is_over(info.state) && s->now_ms < w->sent_ms + PACE_MS)
         return w->sent_ms + PACE_MS;
-    struct buf text = {0};
+    struct buf text AUTO_FINI = {0};
     message_print(job_status_format(s, job), &text);
     struct wire_msg m = {.type = WIRE_NOTICE, .tag = w->tag};
     m.reply.json = (struct wire_span){text.data, text.len};
     int rc = send_message(s, &w->route, &m);
-    buf_fini(&text);
     note_status(w, &info, s->now_ms);
     return rc ? 0 : w->until_ms;
 }

@@ -110,7 +110,7 @@ static int copy_attached(struct making *m, uint64_t at, uint64_t bytes, struct e
 {
     enum { BLOCK_BYTES = 1 << 20 };
     const struct made *file = &m->files[m->count - 1];
-    void *block = mem_alloc(BLOCK_BYTES, 1);
+    void *block AUTO_FREE = mem_alloc(BLOCK_BYTES, 1);
     int rc = 0;
     while (rc == 0 && bytes > 0 && !feof(m->attachment)) {
         size_t len = fread(block, 1, bytes < BLOCK_BYTES ? bytes : BLOCK_BYTES, m->attachment);
@@ -119,7 +119,6 @@ static int copy_attached(struct making *m, uint64_t at, uint64_t bytes, struct e
         at += len;
         bytes -= len;
     }
-    free(block);
     return rc;
 }
 

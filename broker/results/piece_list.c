@@ -27,10 +27,8 @@ static bool read_file(const char *path, enum piece_kind kind, size_t bytes, stru
 
 static bool is_list(const char *path, enum piece_kind kind)
 {
-    struct buf start = {0};
-    const bool has_magic = read_file(path, kind, PIECE_RECORD_START, &start);
-    buf_fini(&start);
-    return has_magic;
+    struct buf start AUTO_FINI = {0};
+    return read_file(path, kind, PIECE_RECORD_START, &start);
 }
 
 void piece_list_load(struct piece_list *list, uint64_t uid)

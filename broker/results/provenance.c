@@ -36,13 +36,12 @@ int provenance_record(struct result_folder *f, bool has_results, struct err *err
         revisions_add(&revisions, 0);
     int rc = 0;
     if (!is_foreign && revisions_add(&revisions, REVISION_SOLVER)) {
-        struct buf text = {0};
+        struct buf text AUTO_FINI = {0};
         if (has_results)
             revisions_format(&revisions, &text);
         else
             provenance_format_new(&text);
         rc = disk_write_file(f->disk, path, text.data, text.len, DISK_SHARED, err);
-        buf_fini(&text);
     }
     f->has_revision = rc == 0;
     return rc;

@@ -235,7 +235,7 @@ static int read_document(const struct summarised_job *s, struct buf *out, struct
 {
     const struct summary_source *from = &s->source;
     struct database_job row = {0};
-    struct buf memory = {0};
+    struct buf memory AUTO_FINI = {0};
     bool is_found = false;
     for (int stage = BACKUP_NEW; stage <= BACKUP_DELETED && !is_found; stage++)
         is_found = backup_read_stage(from->disk, from->data, from->job, (enum backup_stage)stage,
@@ -243,7 +243,6 @@ static int read_document(const struct summarised_job *s, struct buf *out, struct
                    summary_has_document(&s->job, row.document, row.document_bytes);
     if (is_found)
         buf_add(out, row.document, row.document_bytes);
-    buf_fini(&memory);
     if (is_found)
         return 0;
     return err_set(err, ERR_STORAGE, "the broker's file copies/%u.job is missing or damaged",
@@ -267,10 +266,9 @@ struct summary_file summary_describe_document(const struct job *job)
     const struct summarised_job *s = as_summarised(job);
     if (s != NULL)
         return s->description;
-    struct buf document = {0};
+    struct buf document AUTO_FINI = {0};
     job_encode_stored(job, &document);
     const struct summary_file file = {document.len, crc32c(0, document.data, document.len)};
-    buf_fini(&document);
     return file;
 }
 
@@ -292,12 +290,11 @@ struct job *summary_expand(const struct job *job, struct err *err)
     struct job *real = NULL;
     if (s == NULL)
         return job_share(job);
-    struct buf document = {0};
+    struct buf document AUTO_FINI = {0};
     if (summary_write_document(job, &document, err) == 0) {
         const struct migration_input input = {document.data, document.len, .is_stored = true,
                                               .is_lean = true};
         migration_decode(input, &real, err);
     }
-    buf_fini(&document);
     return real;
 }

@@ -35,7 +35,7 @@ static void check_job(const struct queue *q, const struct job_entry *j)
     uint32_t in_state[TILE_CUT + 1] = {0}, leases = 0, holders = 0;
     uint64_t done = 0;
     double reserved_ns = 0;
-    uint8_t *held = mem_alloc(j->tiles.count, 1);
+    uint8_t *held AUTO_FREE = mem_alloc(j->tiles.count, 1);
     for (size_t i = 0; i < q->worker_count; i++) {
         bool holds = false;
         for (const struct lease *l = q->workers[i]->first; l; l = l->next) {
@@ -80,7 +80,6 @@ static void check_job(const struct queue *q, const struct job_entry *j)
         assert(in_state[TILE_DONE] == j->tiles.count);
     if (j->state == JOB_FAILED || j->state == JOB_CANCELLED)
         assert(leases == 0);
-    free(held);
 }
 
 static void check_worker(const struct queue *q, const struct worker *w)

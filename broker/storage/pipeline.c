@@ -82,7 +82,7 @@ static void put_sync(struct storage *s)
     for (const struct group *g = s->under_way; g; g = g->next)
         for (size_t i = 0; i < g->run_count; i++)
             g->entries[g->runs[i].first].job->touched = true;
-    int *fds = NULL;
+    int *fds AUTO_FREE = NULL;
     size_t count = 0;
     for (size_t i = 0; i < s->job_count; i++) {
         struct storage_job *j = s->jobs[i];
@@ -99,7 +99,6 @@ static void put_sync(struct storage *s)
     }
     s->committed = false;
     writer_sync(s->writer, fds, count, commit_under_way, s);
-    free(fds);
 }
 
 static struct group **find_end(struct group **list)

@@ -19,7 +19,7 @@ struct control {
 
 static int change_job(struct connection *connection, const struct control *c, struct batch_job *job)
 {
-    struct buf request = {0}, answer = {0};
+    struct buf request AUTO_FINI = {0}, answer AUTO_FINI = {0};
     cJSON *args = status_request_args(&job->view);
     if (c->priority)
         message_put_integer(args, "priority", *c->priority);
@@ -29,8 +29,6 @@ static int change_job(struct connection *connection, const struct control *c, st
         job->err = (struct err){0}; /* the refusal of a repeated request is not a failure */
         rc = batch_update(job, &answer, &job->err);
     }
-    buf_fini(&request);
-    buf_fini(&answer);
     return rc;
 }
 

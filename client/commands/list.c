@@ -154,7 +154,7 @@ int command_list(struct session *s, struct err *err)
         session_answer(s, list);
         return 0;
     }
-    struct job_status *views = status_read_list(list, &count);
+    struct job_status *views AUTO_FREE = status_read_list(list, &count);
     if (args_has(s->args, "names"))
         print_names(views, count);
     else
@@ -163,7 +163,6 @@ int command_list(struct session *s, struct err *err)
         session_say(s, "no job matches the filters; the broker has %zu in total", removed);
     else if (count == 0)
         session_say(s, "the broker has no jobs; submit one with: hillsweep submit JOB.json");
-    free(views);
     cJSON_Delete(list);
     return 0;
 }

@@ -244,7 +244,7 @@ static int read_medians(struct part *p, struct err *err)
 static int read_points(struct part *p, struct err *err)
 {
     const struct job *job = p->source.job;
-    struct buf status = {0}, values = {0}, errors = {0};
+    struct buf status AUTO_FINI = {0}, values AUTO_FINI = {0}, errors AUTO_FINI = {0};
     uint64_t all = job_points(job), most = points_batch(&p->points);
     int rc = points_open(&p->points, NULL, err);
     for (uint64_t first = 0; first < all && rc == 0; first += most) {
@@ -253,9 +253,6 @@ static int read_points(struct part *p, struct err *err)
         for (size_t k = 0; k < p->points.count && rc == 0; k++)
             rc = read_field(p, k, first, count, status.data, &values, &errors, err);
     }
-    buf_fini(&status);
-    buf_fini(&values);
-    buf_fini(&errors);
     return rc;
 }
 
@@ -319,7 +316,7 @@ static int read_part(struct part *p, struct err *err)
 static void choose_map_shade(const struct plot *p, size_t k, struct shade *out)
 {
     const struct panel *first = &p->parts->panels[k];
-    struct buf means = {0};
+    struct buf means AUTO_FINI = {0};
     for (size_t i = 0; i < p->part_count; i++) {
         const struct raster *r = &p->parts[i].panels[k].raster;
         double *own = buf_grow(&means, r->width * r->height * sizeof *own);
@@ -330,7 +327,6 @@ static void choose_map_shade(const struct plot *p, size_t k, struct shade *out)
     struct shade_wish wish = first->wish;
     wish.criterion = first->criterion;
     shade_choose((void *)means.data, means.len / sizeof(double), &wish, out);
-    buf_fini(&means);
 }
 
 /* The maps of a field have a common scale in all panels, and so have its curves. */
@@ -820,7 +816,7 @@ static void free_part(struct part *p)
 
 int command_plot(struct session *s, struct err *err)
 {
-    struct plot *p = mem_alloc(1, sizeof *p);
+    struct plot *p AUTO_FREE = mem_alloc(1, sizeof *p);
     struct connection *connection = NULL;
     p->session = s;
     int rc = read_wishes(p, err);
@@ -838,7 +834,6 @@ int command_plot(struct session *s, struct err *err)
     source_close(&p->source);
     canvas_close(p->canvas);
     buf_fini(&p->picture);
-    free(p);
     connection_close(connection);
     return rc;
 }

@@ -46,7 +46,7 @@ static void format_command(const struct run_folder *folder, const struct args *a
 int run_notes_begin(const struct run_folder *folder, const struct args *args, const struct job *job)
 {
     char directory[PATH_MAX];
-    struct buf command = {0};
+    struct buf command AUTO_FINI = {0};
     cJSON *facts = cJSON_CreateObject();
     if (args_has(args, "sweep-command"))
         buf_str(&command, args_value(args, "sweep-command"));
@@ -59,7 +59,6 @@ int run_notes_begin(const struct run_folder *folder, const struct args *args, co
     if (args_has(args, "end-with-parent"))
         message_put_string(facts, "caller", "Python");
     message_put(facts, "job", job_outline_format(job));
-    buf_fini(&command);
     return run_record_create(folder->path, facts);
 }
 

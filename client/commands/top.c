@@ -114,7 +114,7 @@ static int on_event(void *arg, struct err *err)
 /* Ends only with an error, which may be the user's interruption. */
 static void refresh_screen(struct top *top, struct err *err)
 {
-    struct buf notice = {0};
+    struct buf notice AUTO_FINI = {0};
     for (int64_t pause_ms = PERIOD_MS;;) {
         draw_screen(top);
         if (connection_pause(top->connection, pause_ms, &notice, err) < 0)
@@ -126,7 +126,6 @@ static void refresh_screen(struct top *top, struct err *err)
         pause_ms = pause_ms < PERIOD_MS ? PERIOD_MS : pause_ms;
         pause_ms = pause_ms > PERIOD_MAX_MS ? PERIOD_MAX_MS : pause_ms;
     }
-    buf_fini(&notice);
 }
 
 static int show_live(struct top *top, struct err *err)

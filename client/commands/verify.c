@@ -105,7 +105,7 @@ static int look_for_end(struct verification *v, const char *job, bool *over, str
 {
     struct report *r = &v->report;
     struct job_status view;
-    struct buf status = {0};
+    struct buf status AUTO_FINI = {0};
     *over = strcmp(r->state, "failed") == 0;
     if (strcmp(r->state, "done") != 0)
         return 0;
@@ -114,7 +114,6 @@ static int look_for_end(struct verification *v, const char *job, bool *over, str
     if (whole)
         r->repaired += r->forgotten;
     *over = whole || (rc == 0 && status_ended(&view));
-    buf_fini(&status);
     return rc;
 }
 
@@ -144,7 +143,7 @@ static int follow(struct verification *v, uint32_t id, struct err *err)
 {
     char key[24], job[16];
     bool over = false;
-    struct buf notice = {0};
+    struct buf notice AUTO_FINI = {0};
     int64_t pause = FIRST_MS;
     snprintf(job, sizeof job, "%" PRIu32, id);
     snprintf(key, sizeof key, "%016" PRIx64, random_u64() | 1);
@@ -169,7 +168,6 @@ static int follow(struct verification *v, uint32_t id, struct err *err)
             break;
         pause = 2 * pause < LONGEST_MS ? 2 * pause : LONGEST_MS;
     }
-    buf_fini(&notice);
     if (rc != 0 && err->code == ERR_UNREACHABLE && clock_now_ms() >= v->until_ms)
         rc = timed_out(v, err);
     return rc;

@@ -40,14 +40,13 @@ static int check_tiles(struct session *session, const struct source *source, str
 {
     char text[TEXT_MAX];
     const uint32_t tiles = job_tile_count(source->job);
-    uint32_t *damaged = mem_alloc(tiles, sizeof *damaged);
+    uint32_t *damaged AUTO_FREE = mem_alloc(tiles, sizeof *damaged);
     const size_t count = tile_checksums_find_damage(source->folder, source->job, 0, tiles, damaged);
     if (session->json)
         session_answer(session, format_report(tiles, damaged, count));
     else if (count == 0)
         printf("%s: %s tile%s checked, and all are intact\n", source->label,
                count_format(tiles, text), tiles == 1 ? "" : "s");
-    mem_free(damaged);
     if (count == 0)
         return 0;
     return err_set(err, ERR_STORAGE,

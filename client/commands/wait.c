@@ -96,17 +96,15 @@ static int follow_to_end(struct session *s, struct connection *connection, int64
 int wait_follow(struct session *s, struct connection *connection, int64_t until_ms,
                 const struct wait_show *show, struct job_status *view, struct err *err)
 {
-    struct buf json = {0};
-    const int rc = follow_to_end(s, connection, until_ms, show, view, &json, err);
-    buf_fini(&json);
-    return rc;
+    struct buf json AUTO_FINI = {0};
+    return follow_to_end(s, connection, until_ms, show, view, &json, err);
 }
 
 int wait_for_job(struct session *s, struct connection *connection, const struct job_status *job,
                  int64_t until_ms, const struct wait_show *show, struct err *err)
 {
     struct job_status view = *job;
-    struct buf json = {0};
+    struct buf json AUTO_FINI = {0};
     int rc = follow_to_end(s, connection, until_ms, show, &view, &json, err);
     if (rc == 0) {
         if (s->json)
@@ -114,7 +112,6 @@ int wait_for_job(struct session *s, struct connection *connection, const struct 
         say_end(s, connection, &view, until_ms);
         rc = status_exit_code(&view);
     }
-    buf_fini(&json);
     return rc;
 }
 
@@ -122,7 +119,7 @@ int wait_for_job(struct session *s, struct connection *connection, const struct 
 static void follow_batch(struct session *s, struct connection *connection, int64_t until_ms,
                          struct batch *batch)
 {
-    struct buf json = {0};
+    struct buf json AUTO_FINI = {0};
     for (size_t i = 0; i < batch->count; i++) {
         struct batch_job *job = &batch->jobs[i];
         buf_clear(&json);
@@ -136,7 +133,6 @@ static void follow_batch(struct session *s, struct connection *connection, int64
             break;
         }
     }
-    buf_fini(&json);
 }
 
 /* Returns the exit code of the worst end among the jobs. */

@@ -423,7 +423,7 @@ static void print_why(const struct why *why)
 {
     char done[TEXT_MAX], total[TEXT_MAX], rate[TEXT_MAX];
     const struct job_status *v = &why->view;
-    struct buf line = {0};
+    struct buf line AUTO_FINI = {0};
     buf_str(&line, STATUS_LABEL(v));
     if (*v->name)
         buf_printf(&line, " \"%s\"", v->name);
@@ -444,7 +444,6 @@ static void print_why(const struct why *why)
         else if (*found->advice)
             wrap_line(stdout, buf_text(&line), 4);
     }
-    buf_fini(&line);
 }
 
 static void print_why_json(const struct session *s, const cJSON *facts, const struct why *why)
@@ -470,10 +469,9 @@ static void add_infinite_errors(void *why, const char *text)
 
 static void judge_solutions(struct connection *connection, struct why *why)
 {
-    struct buf text = {0};
+    struct buf text AUTO_FINI = {0};
     if (caveats_describe_job(connection, &why->view, CAVEATS_EXPLAIN, &text) > 0)
         find(&(struct facts){.why = why}, "no_solution", "%s", buf_text(&text));
-    buf_fini(&text);
     caveats_describe_infinite_errors(connection, &why->view, add_infinite_errors, why);
 }
 
@@ -488,13 +486,12 @@ static void print_answer(const struct session *s, const cJSON *facts, const stru
 static void judge_stored_solutions(const char *folder, struct why *why)
 {
     struct source results;
-    struct buf text = {0};
+    struct buf text AUTO_FINI = {0};
     if (source_open_folder(folder, &results, NULL) != 0)
         return;
     if (caveats_describe_missing(&results, CAVEATS_EXPLAIN, &text) > 0)
         find(&(struct facts){.why = why}, "no_solution", "%s", buf_text(&text));
     infinite_errors_describe(&results, add_infinite_errors, why);
-    buf_fini(&text);
     source_close(&results);
 }
 

@@ -27,7 +27,7 @@ static void add_row(struct table *table, const cJSON *w)
 {
     char number[24], host[HOST_TEXT], threads[24], rate[TEXT_MAX], tiles[24], ago[TEXT_MAX];
     char job[24] = "";
-    struct buf why = {0};
+    struct buf why AUTO_FINI = {0};
     const char *state = message_get_string(w, "state", "?");
     snprintf(number, sizeof number, "%lld", (long long)message_get_integer(w, "worker", 0));
     snprintf(threads, sizeof threads, "%lld", (long long)message_get_integer(w, "threads", 0));
@@ -45,7 +45,6 @@ static void add_row(struct table *table, const cJSON *w)
                                  tiles,         message_get_string(w, "isa", ""),
                                  buf_text(&why)};
     table_add(table, cells);
-    buf_fini(&why);
 }
 
 static void say_none(const struct session *s, bool some_lost)

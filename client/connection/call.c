@@ -29,22 +29,19 @@ cJSON *call_args_for_word(const char *word)
 int call_send(struct connection *connection, const char *op, cJSON *args, struct buf *answer,
               struct err *err)
 {
-    struct buf text = {0};
+    struct buf text AUTO_FINI = {0};
     message_print(args ? args : cJSON_CreateObject(), &text);
-    int rc = connection_call(connection, op, buf_text(&text), answer, err);
-    buf_fini(&text);
-    return rc;
+    return connection_call(connection, op, buf_text(&text), answer, err);
 }
 
 int call_broker(struct connection *connection, const char *op, cJSON *args, cJSON **reply,
                 struct err *err)
 {
-    struct buf text = {0};
+    struct buf text AUTO_FINI = {0};
     *reply = NULL;
     int rc = call_send(connection, op, args, &text, err);
     if (rc == 0)
         rc = call_parse_reply(&text, reply, err);
-    buf_fini(&text);
     return rc;
 }
 

@@ -55,7 +55,7 @@ int change_request(struct connection *connection, const char *op, const char *js
                    struct buf *answer, struct err *err)
 {
     const struct change *change = find_change(op);
-    struct buf lookup = {0}, before = {0};
+    struct buf lookup AUTO_FINI = {0}, before AUTO_FINI = {0};
     uint32_t id;
     enum job_state was;
     char request[24];
@@ -72,7 +72,5 @@ int change_request(struct connection *connection, const char *op, const char *js
         if (rc && connection_repeated(connection) && !leads_to(change, was))
             rc = check_refusal(connection, change, request, &before, answer, err);
     }
-    buf_fini(&lookup);
-    buf_fini(&before);
     return rc;
 }

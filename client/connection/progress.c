@@ -83,7 +83,7 @@ void progress_line(const struct job_status *view, const struct progress *p, bool
 void progress_add_long_reason(struct progress *p, const struct job_status *view, int width,
                               struct buf *out)
 {
-    struct buf line = {0}, topic = {0};
+    struct buf line AUTO_FINI = {0}, topic AUTO_FINI = {0};
     progress_line(view, p, p->terminal.unicode, width, &line);
     for (const char *c = view->reason; !strchr(",;", *c); c++)
         if (*c < '0' || *c > '9')
@@ -93,8 +93,6 @@ void progress_add_long_reason(struct progress *p, const struct job_status *view,
         buf_printf(out, "\x1b[J%s\n", view->reason);
         snprintf(p->shown_reason, sizeof p->shown_reason, "%s", buf_text(&topic));
     }
-    buf_fini(&line);
-    buf_fini(&topic);
 }
 
 static void show_plain(struct progress *p, const struct job_status *view, int64_t now_ms)
@@ -107,11 +105,10 @@ static void show_plain(struct progress *p, const struct job_status *view, int64_
         p->next_ms = now_ms + PLAIN_FIRST_MS;
     if (now_ms < p->next_ms + (still ? STILL_MS - PLAIN_MS : 0) && !(news && trouble))
         return;
-    struct buf line = {0};
+    struct buf line AUTO_FINI = {0};
     progress_line(view, p, p->terminal.unicode, 0, &line);
     fprintf(p->out, "%s\n", buf_text(&line));
     fflush(p->out);
-    buf_fini(&line);
     p->next_ms = now_ms + PLAIN_MS;
     p->shown_state = view->state;
     p->shown_done = view->points_done;
@@ -123,12 +120,11 @@ static void show_redrawn(struct progress *p, const struct job_status *view, int6
 {
     if (now_ms < p->next_ms)
         return;
-    struct buf line = {0};
+    struct buf line AUTO_FINI = {0};
     progress_add_long_reason(p, view, p->terminal.width - MARGIN, &line);
     progress_line(view, p, p->terminal.unicode, p->terminal.width - MARGIN, &line);
     fprintf(p->out, "\r%s\x1b[K", buf_text(&line));
     fflush(p->out);
-    buf_fini(&line);
     p->next_ms = now_ms + REDRAW_MS;
     p->drawn = true;
 }

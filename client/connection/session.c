@@ -54,7 +54,7 @@ int session_worker_options(const struct session *s, char out[SESSION_OPTIONS_MAX
 bool session_note_unused_options(struct session *s)
 {
     static const char *const options[] = {"broker", "keys", "connect-timeout"};
-    struct buf unused = {0};
+    struct buf unused AUTO_FINI = {0};
     for (size_t i = 0; !s->is_link_settled && i < sizeof options / sizeof *options; i++)
         if (args_has(s->args, options[i]))
             buf_printf(&unused, "%s--%s", unused.len > 0 ? " and " : "", options[i]);
@@ -62,7 +62,6 @@ bool session_note_unused_options(struct session *s)
     if (warns)
         session_say(s, "warning: ignoring %s, because no broker is contacted", buf_text(&unused));
     s->is_link_settled = true;
-    buf_fini(&unused);
     return warns;
 }
 
@@ -99,11 +98,10 @@ void session_print_json(const struct buf *json)
 
 void session_answer(const struct session *s, cJSON *answer)
 {
-    struct buf text = {0};
+    struct buf text AUTO_FINI = {0};
     session_put_job(s, answer);
     message_print(answer, &text);
     session_print_json(&text);
-    buf_fini(&text);
 }
 
 void session_progress(const struct session *s, struct progress *progress)
@@ -115,7 +113,7 @@ static void report_plain(const struct session *s, const struct err *err)
 {
     static const char NAME[] = "hillsweep:";
     const struct wrap page = wrap_open(stderr, 0, SIZE_MAX);
-    struct buf line = {0}, hint = {0};
+    struct buf line AUTO_FINI = {0}, hint AUTO_FINI = {0};
     if (s->file && err->code == ERR_JOB_REFUSED) {
         buf_printf(&line, "%s:", s->file);
         if (err->line > 0)
@@ -133,8 +131,6 @@ static void report_plain(const struct session *s, const struct err *err)
         fprintf(stderr, "%s\n", buf_text(&line));
     if (*err->hint)
         wrap_line(stderr, buf_text(&hint), 8);
-    buf_fini(&line);
-    buf_fini(&hint);
 }
 
 void session_report(const struct session *s, const struct err *err)
@@ -143,8 +139,7 @@ void session_report(const struct session *s, const struct err *err)
         report_plain(s, err);
         return;
     }
-    struct buf text = {0};
+    struct buf text AUTO_FINI = {0};
     message_print(message_error(err), &text);
     fprintf(stderr, "%s\n", buf_text(&text));
-    buf_fini(&text);
 }

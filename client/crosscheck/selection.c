@@ -51,7 +51,7 @@ static void rank_point(struct ranking *r, uint64_t point, double error)
 static int rank_batch(struct ranking *r, const struct points *all, uint64_t first, size_t count,
                       struct batch_buffers *b, struct err *err)
 {
-    double *largest = mem_alloc(count, sizeof *largest);
+    double *largest AUTO_FREE = mem_alloc(count, sizeof *largest);
     int rc = points_status(all, first, count, &b->status, err);
     for (size_t k = 0; rc == 0 && k < all->count; k++) {
         rc = read_output(all, k, first, count, b, err);
@@ -66,7 +66,6 @@ static int rank_batch(struct ranking *r, const struct points *all, uint64_t firs
     for (size_t i = 0; rc == 0 && i < count; i++)
         if (largest[i] > 0)
             rank_point(r, first + i, largest[i]);
-    mem_free(largest);
     return rc;
 }
 

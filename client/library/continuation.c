@@ -80,7 +80,7 @@ static int fill_open_points(struct collector *c, const struct part *part, struct
     const struct job *job = c->solver->job;
     const size_t total = part_count_points(part), line = find_line_length(job);
     const size_t unit = line * JOB_NARROW_LANES, most = (arrays_count_batch(job) / unit + 1) * unit;
-    uint64_t *index = mem_alloc(most < total ? most : total, sizeof *index);
+    uint64_t *index AUTO_FREE = mem_alloc(most < total ? most : total, sizeof *index);
     int rc = 0;
     for (size_t i = 0; rc == 0 && i < total;) {
         size_t count = 0;
@@ -91,7 +91,6 @@ static int fill_open_points(struct collector *c, const struct part *part, struct
         c->early.points_left = count;
         rc = count > 0 ? piece_solver_fill_list(c->solver, index, count, c->grid, err) : 0;
     }
-    mem_free(index);
     return rc;
 }
 

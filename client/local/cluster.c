@@ -32,10 +32,9 @@ static bool is_port_free(const char *host, unsigned long port)
 /* Returns 0 if there was no earlier sweep. */
 static unsigned long read_previous_port(const char *folder)
 {
-    struct buf text = {0};
+    struct buf text AUTO_FINI = {0};
     folder_path_read(folder, PORT_FILE, 16, &text);
     const unsigned long port = strtoul(buf_text(&text), NULL, 10);
-    buf_fini(&text);
     return port;
 }
 

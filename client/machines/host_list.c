@@ -82,11 +82,10 @@ static int check_not_empty(const char *option, const char *text, struct err *err
 
 static int add_option(struct host_list *list, const char *text, struct err *err)
 {
-    char *copy = mem_strdup(text), *rest = copy;
+    char *copy AUTO_FREE = mem_strdup(text), *rest = copy;
     int rc = check_not_empty("on", text, err);
     for (char *word; rc == 0 && (word = strtok_r(rest, SEPARATORS, &rest));)
         rc = add_host(list, word, err);
-    mem_free(copy);
     return rc;
 }
 

@@ -79,10 +79,9 @@ static cJSON *describe_machine(const struct machine *m)
 static void report_fault(const struct session *session, const struct machine *m)
 {
     if (session->json && !session->quiet) {
-        struct buf text = {0};
+        struct buf text AUTO_FINI = {0};
         message_print(describe_machine(m), &text);
         fprintf(stderr, "%s\n", buf_text(&text));
-        buf_fini(&text);
     }
     session_say(session, "warning: continuing without %s%s: %s", m->host,
                 m->state == MACHINE_FAILED ? "" : " until it can be reached", m->fault.text);

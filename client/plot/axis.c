@@ -73,9 +73,9 @@ static double *edges_of(const struct item *items, size_t n, bool logarithmic)
 void axis_init(struct axis *axis, const struct job_values *values)
 {
     size_t n = values->count;
-    struct item *items = sorted(values);
+    struct item *items AUTO_FREE = sorted(values);
     bool logarithmic = is_log(values, items);
-    double *edges = edges_of(items, n, logarithmic);
+    double *edges AUTO_FREE = edges_of(items, n, logarithmic);
     *axis = (struct axis){
         .scale = {.kind = logarithmic ? SCALE_LOG : SCALE_LINEAR, .lo = edges[0], .hi = edges[n]},
         .count = n,
@@ -91,8 +91,6 @@ void axis_init(struct axis *axis, const struct job_values *values)
         axis->place[i] = scale_at(&axis->scale, items[k].value);
         axis->order[k] = i;
     }
-    free(edges);
-    free(items);
 }
 
 void axis_fini(struct axis *axis)

@@ -21,7 +21,7 @@ static double find_quantile(const double *sorted, size_t count, double probabili
 
 static void find_percentiles(const struct family *family, double *out)
 {
-    double *column = mem_alloc(family->count, sizeof *column);
+    double *column AUTO_FREE = mem_alloc(family->count, sizeof *column);
     for (size_t i = 0; i < family->length; i++) {
         size_t count = 0;
         for (size_t k = 0; k < family->count; k++)
@@ -31,7 +31,6 @@ static void find_percentiles(const struct family *family, double *out)
         for (size_t level = 0; level < LEVELS; level++)
             out[level * family->length + i] = find_quantile(column, count, PROBABILITIES[level]);
     }
-    mem_free(column);
 }
 
 static void fill_legend(struct legend *legend, const struct family *family)

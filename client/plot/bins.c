@@ -23,7 +23,7 @@ static void align_to_whole_numbers(struct bins *bins)
 static size_t choose_scale(const double *values, size_t count, const struct shade_wish *wish,
                            struct scale *scale, bool *are_whole)
 {
-    double *finite = mem_alloc(count + 1, sizeof *finite), least = (double)INFINITY;
+    double *finite AUTO_FREE = mem_alloc(count + 1, sizeof *finite), least = (double)INFINITY;
     size_t n = 0;
     *are_whole = true;
     for (const double *x = values; x < values + count; x++)
@@ -34,7 +34,6 @@ static size_t choose_scale(const double *values, size_t count, const struct shad
         }
     struct shade shade;
     shade_choose(finite, n, wish, &shade);
-    mem_free(finite);
     *scale = shade.scale;
     scale->lo =
         wish->has_range ? shade.low : fmin(shade.low, least); /* a colour bar omits a tail */

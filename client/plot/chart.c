@@ -36,12 +36,11 @@ static void draw_points(const struct frame *f, const struct chart *c)
 {
     const struct raster *r = c->raster;
     size_t columns = c->transposed ? r->height : r->width, rows = r->width + r->height - columns;
-    struct rgb *pixels = mem_alloc(columns * rows, sizeof *pixels);
+    struct rgb *pixels AUTO_FREE = mem_alloc(columns * rows, sizeof *pixels);
     for (size_t y = 0; y < rows; y++)
         for (size_t x = 0; x < columns; x++)
             pixels[y * columns + x] = choose_colour(f, c, x, rows - 1 - y);
     canvas_image(f->canvas, pixels, columns, rows, f->area.x, f->area.y, f->area.w, f->area.h);
-    free(pixels);
 }
 
 /* Dark with a pale rim, to be seen on every colour. The stability map needs no rim. */
@@ -73,13 +72,12 @@ static void draw_bar_colours(const struct frame *f, const struct chart *c, doubl
 {
     const struct shade *s = c->shade;
     size_t n = (size_t)(f->area.h * canvas_sharpness(f->canvas));
-    struct rgb *pixels = mem_alloc(n, sizeof *pixels);
+    struct rgb *pixels AUTO_FREE = mem_alloc(n, sizeof *pixels);
     for (size_t i = 0; i < n; i++) {
         double at = high - (high - low) * ((double)i + 0.5) / (double)n;
         pixels[i] = shade_at(s, scale_value(&s->scale, at));
     }
     canvas_image(f->canvas, pixels, 1, n, x, f->area.y, BAR_WIDTH * f->u, f->area.h);
-    free(pixels);
     canvas_frame(f->canvas, x + 0.5, f->area.y + 0.5, BAR_WIDTH * f->u - 1, f->area.h - 1, f->u,
                  FRAME_INK);
 }

@@ -76,17 +76,15 @@ void curve_scale_choose(const double *values, size_t count, size_t length, struc
                         const struct shade_wish *wish, struct shade *out)
 {
     const size_t size = count * length;
-    double *scratch = mem_alloc(size + 1, sizeof *scratch);
+    double *scratch AUTO_FREE = mem_alloc(size + 1, sizeof *scratch);
     memcpy(scratch, values, size * sizeof *scratch);
     shade_choose(scratch, size, wish, out);
     const bool is_free = !wish->has_scale && !wish->has_range;
     if (is_free && out->scale.kind == SCALE_LINEAR && along.is_logarithmic && !along.is_time &&
         resembles_power_law(values, size, out))
         choose_with_scale(values, size, SCALE_LOG, scratch, out);
-    if (!is_free || out->scale.kind == SCALE_LINEAR) {
-        mem_free(scratch);
+    if (!is_free || out->scale.kind == SCALE_LINEAR)
         return;
-    }
     const double least = along.is_time ? find_floor_over_time(values, count, length, wish, scratch)
                                        : find_floor(values, size, out);
     if (least == 0) {
@@ -96,5 +94,4 @@ void curve_scale_choose(const double *values, size_t count, size_t length, struc
     } else {
         out->scale.linear = fmax(out->scale.linear, pow(10, floor(log10(least))));
     }
-    mem_free(scratch);
 }

@@ -60,7 +60,7 @@ int ensemble_view_read(const struct points *points, size_t k, size_t rows, uint6
 {
     struct source *source = points->source;
     const uint64_t origin = source->first, elements = source->elements > 0 ? source->elements : 1;
-    double *all = mem_alloc(count * rows, sizeof *all); /* [point][row] */
+    double *all AUTO_FREE = mem_alloc(count * rows, sizeof *all); /* [point][row] */
     double *medians = refill(&out->values, 0, count * sizeof *medians);
     const uint8_t *status = refill(&out->status, POINT_DONE, count);
     refill(&out->errors, 0, count * sizeof(float));
@@ -78,7 +78,6 @@ int ensemble_view_read(const struct points *points, size_t k, size_t rows, uint6
     for (size_t i = 0; rc == 0 && i < count; i++)
         medians[i] = status[i] == POINT_OPEN ? (double)NAN : find_median(all + i * rows, rows);
     ensemble_view_fini(&row);
-    mem_free(all);
     return rc;
 }
 

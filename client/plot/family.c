@@ -116,7 +116,7 @@ static int read_beside(const struct family *f, const struct points *points, size
                            .fields = {output},
                            .values = {each},
                            .time = points->time};
-    struct buf status = {0}, values = {0};
+    struct buf status AUTO_FINI = {0}, values AUTO_FINI = {0};
     const uint64_t all = job_points(other.source->job), most = points_batch(&other);
     int rc = points_open(&other, NULL, err);
     for (uint64_t first = 0; first < all && rc == 0; first += most) {
@@ -130,8 +130,6 @@ static int read_beside(const struct family *f, const struct points *points, size
                 memcpy(&out[at], values.data + i * sizeof *out, sizeof *out);
         }
     }
-    buf_fini(&status);
-    buf_fini(&values);
     return rc;
 }
 
@@ -145,14 +143,13 @@ static int read_stability(struct family *f, const struct points *points, size_t 
     if (output == job->output_count || output == points->fields[k] || points->values[k] > 1 ||
         f->curves->is_dotted || points->source->elements > 0)
         return 0;
-    double *flags = mem_alloc(size, sizeof *flags);
+    double *flags AUTO_FREE = mem_alloc(size, sizeof *flags);
     const int rc = read_beside(f, points, k, output, flags, err);
     f->is_unstable = mem_alloc(size, sizeof *f->is_unstable);
     for (size_t i = 0; i < size; i++)
         f->is_unstable[i] = flags[i] < 0;
     for (size_t i = 0; i < f->count; i++)
         f->curves[i].is_unstable = f->is_unstable + i * f->length;
-    mem_free(flags);
     return rc;
 }
 
@@ -160,14 +157,13 @@ static int read_stability(struct family *f, const struct points *points, size_t 
 static void write_times(struct family *f, const struct job *job)
 {
     const size_t count = job_times_count(job);
-    double *times = mem_alloc(count, sizeof *times);
+    double *times AUTO_FREE = mem_alloc(count, sizeof *times);
     job_times_write(job, times);
     for (size_t i = 0; i < count; i++) {
         const size_t at = locate_point(f, i);
         if (at != SIZE_MAX)
             f->x[at] = times[i];
     }
-    mem_free(times);
 }
 
 int family_complete(struct family *family, const struct points *points, size_t k, struct err *err)

@@ -140,10 +140,9 @@ static void fill_legend(const struct curves *c, struct legend *legend)
     uint64_t unreliable = 0;
     for (size_t i = 0; colours == COLOURS_BY_CURVE && c->count > 1 && i < c->count; i++) {
         const size_t k = find_named_curve(c, i);
-        struct buf text = {0};
+        struct buf text AUTO_FINI = {0};
         name_curve(c, k, &text);
         legend_add(legend, LEGEND_LINE, choose_colour(c, k), buf_text(&text));
-        buf_fini(&text);
     }
     for (size_t i = 0; colours == COLOURS_BY_OUTPUT && entries > 1 && i < entries; i++) {
         const size_t output = i * (c->outputs - 1) / (entries - 1);
@@ -176,13 +175,12 @@ static void draw_finite_errors(const struct line *l, const struct frame *f, stru
 {
     if (l->error == NULL)
         return;
-    float *errors = mem_alloc(l->count, sizeof *errors);
+    float *errors AUTO_FREE = mem_alloc(l->count, sizeof *errors);
     for (size_t i = 0; i < l->count; i++)
         errors[i] = isfinite(l->error[i]) ? l->error[i] : NAN;
     struct line finite = *l;
     finite.error = errors;
     line_stroke_errors(&finite, f, colour);
-    mem_free(errors);
 }
 
 static void draw_crosses(const struct line *l, const struct frame *f, struct rgb colour)
@@ -210,7 +208,7 @@ static void draw_curve(const struct line *l, const struct frame *f, struct rgb c
         line_stroke(l, f, colour, opacity);
         return;
     }
-    double *y = mem_alloc(l->count, sizeof *y);
+    double *y AUTO_FREE = mem_alloc(l->count, sizeof *y);
     for (size_t i = 0; i < l->count; i++)
         y[i] = is_unreliable(l, i) ? (double)NAN : l->y[i];
     struct line reliable = *l;
@@ -219,7 +217,6 @@ static void draw_curve(const struct line *l, const struct frame *f, struct rgb c
     line_stroke(&reliable, f, colour, opacity);
     if (unreliable <= CROSSES_MAX)
         draw_crosses(l, f, colour);
-    mem_free(y);
 }
 
 void family_plot_draw(const struct family *families, size_t outputs, struct canvas *canvas,

@@ -44,13 +44,12 @@ static bool is_known(uint8_t status, double value)
 void heatmap_shade(const struct heatmap *map, struct shade *shade)
 {
     static const struct shade_wish NONE = {0};
-    double *known = mem_alloc(map->q * map->a + 1, sizeof *known);
+    double *known AUTO_FREE = mem_alloc(map->q * map->a + 1, sizeof *known);
     size_t n = 0;
     for (size_t i = 0; i < map->q * map->a; i++)
         if (is_known(map->status[i], (double)map->values[i]))
             known[n++] = (double)map->values[i];
     shade_choose(known, n, &NONE, shade);
-    free(known);
 }
 
 /* --- colours --------------------------------------------------------------------------------- */

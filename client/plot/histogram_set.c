@@ -66,12 +66,11 @@ static void fill_legend(const struct histogram_set *set, struct legend *legend)
     for (size_t i = 0; i < entries; i++) {
         const size_t k = i * (set->count - 1) / (entries - 1);
         char number[TEXT_MAX];
-        struct buf text = {0};
+        struct buf text AUTO_FINI = {0};
         view_name_value(set->view, view_only_axis(set->view), k, &text);
         if (entries == set->count && set->missing[k] > 0)
             buf_printf(&text, " (no value: %s)", count_format(set->missing[k], number));
         legend_add(legend, LEGEND_LINE, family_plot_choose_colour(k, set->count), buf_text(&text));
-        buf_fini(&text);
     }
     add_counts(set, entries == set->count ? NULL : &WHITE, legend);
 }

@@ -80,13 +80,12 @@ static void draw_square(const struct frame *f, const struct legend_entry *e, dou
 {
     double side = round(SQUARE * f->u), sharpness = canvas_sharpness(f->canvas);
     size_t n = (size_t)ceil(side * sharpness);
-    struct rgb *pixels = mem_alloc(n * n, sizeof *pixels);
+    struct rgb *pixels AUTO_FREE = mem_alloc(n * n, sizeof *pixels);
     for (size_t i = 0; i < n * n; i++)
         pixels[i] = legend_pattern(e->mark, e->colour, i % n, n - i / n, f->u * sharpness);
     x = round(x);
     y = round(y - side / 2);
     canvas_image(f->canvas, pixels, n, n, x, y, side, side);
-    free(pixels);
     canvas_frame(f->canvas, x + 0.5, y + 0.5, side - 1, side - 1, 0.8 * f->u, f->pale.colour);
 }
 

@@ -90,7 +90,7 @@ static void add_dashes(struct contour *out, struct contour_point a, struct conto
 
 void line_trace(const struct line *l, size_t columns, struct contour *out)
 {
-    struct contour_point *p = find_places(l);
+    struct contour_point *p AUTO_FREE = find_places(l);
     const struct contour_point *pen = NULL; /* up */
     double phase = 0;
     for (size_t i = 0, end, low, high; i < l->count; i = end) {
@@ -114,7 +114,6 @@ void line_trace(const struct line *l, size_t columns, struct contour *out)
             pen = to;
         }
     }
-    free(p);
 }
 
 void line_trace_errors(const struct line *l, size_t columns, size_t rows, struct contour *out)
@@ -256,7 +255,7 @@ void line_fill_between(const struct line *l, const double *low, const double *hi
                        const struct frame *f, struct rgb colour)
 {
     const struct frame_rect *a = &f->area;
-    struct contour_point *corners = mem_alloc(2 * l->count, sizeof *corners);
+    struct contour_point *corners AUTO_FREE = mem_alloc(2 * l->count, sizeof *corners);
     for (size_t first = 0, end; first < l->count; first = end + 1) {
         size_t count = 0;
         for (end = first; end < l->count && isfinite(low[end]) && isfinite(high[end]); end++)
@@ -266,5 +265,4 @@ void line_fill_between(const struct line *l, const double *low, const double *hi
         if (count > 0)
             canvas_clipped_polygon(f->canvas, corners, count, a->x, a->y, a->w, a->h, colour);
     }
-    mem_free(corners);
 }

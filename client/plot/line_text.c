@@ -74,8 +74,8 @@ static int label_lines(const struct line *l, int lines, char (*labels)[LABEL])
 /* The floor with its ticks, and the line of their labels. */
 static void print_floor(const struct line *l, const struct sheet *s, int margin, struct buf *out)
 {
-    char *labels = mem_alloc((size_t)s->columns + LABEL, 1), label[LABEL];
-    bool *is_tick = mem_alloc((size_t)s->columns, sizeof *is_tick);
+    char *labels AUTO_FREE = mem_alloc((size_t)s->columns + LABEL, 1), label[LABEL];
+    bool *is_tick AUTO_FREE = mem_alloc((size_t)s->columns, sizeof *is_tick);
     struct ticks ticks;
     int end = 0; /* of the labels so far */
     ticks_make(&l->x_scale, (size_t)(s->columns / X_LABEL_ROOM + 1), &ticks);
@@ -96,8 +96,6 @@ static void print_floor(const struct line *l, const struct sheet *s, int margin,
     for (int x = 0; x < s->columns; x++)
         buf_str(out, is_tick[x] ? s->style->floor_tick : s->style->floor);
     buf_printf(out, "\n%*s%.*s\n", margin + 1, "", end > 0 ? end - 1 : 0, labels);
-    free(labels);
-    free(is_tick);
 }
 
 void line_text_print(const struct line *l, const char *title, const struct terminal *t, int height,

@@ -108,14 +108,13 @@ static int margin(const struct live_picture *w)
 
 static void add_title(const struct live_picture *w, int width, struct buf *out)
 {
-    struct buf text = {0};
+    struct buf text AUTO_FINI = {0};
     const struct job_output *o = &w->job->outputs[w->field];
     if (*w->job->name)
         buf_printf(&text, "%s:  ", w->job->name);
     buf_printf(&text, "%s%s = %s", o->indices.rank ? "last element of " : "", o->name, o->text);
     buf_add(out, buf_text(&text), text_cut(buf_text(&text), (size_t)width));
     buf_str(out, "\n");
-    buf_fini(&text);
 }
 
 static void add_picture(const struct live_picture *w, const struct shade *shade, int columns,
@@ -203,7 +202,7 @@ static void add_progress(struct live_picture *w, const struct job_status *view, 
 static void show(struct live_picture *w, struct buf *frame, int lines,
                  const struct job_status *view)
 {
-    struct buf out = {0};
+    struct buf out AUTO_FINI = {0};
     buf_str(&out, "\r");
     if (w->drawn_lines > 0)
         buf_printf(&out, "\x1b[%dA", w->drawn_lines);
@@ -219,7 +218,6 @@ static void show(struct live_picture *w, struct buf *frame, int lines,
     fflush(w->out);
     w->drawn_lines = lines;
     w->line_drawn = true;
-    buf_fini(&out);
 }
 
 /* 1: there is a picture; 0: not just now; -1: no broker, or the watcher's word. */
@@ -231,7 +229,7 @@ static int fetch(struct live_picture *w, uint32_t job, int columns, int lines, s
     a = a < high ? a : high;
     if (a > CELLS_MAX / q)
         a = CELLS_MAX / q;
-    struct buf answer = {0};
+    struct buf answer AUTO_FINI = {0};
     cJSON *args = call_args_for_job(job);
     message_put_string(args, "field", w->job->outputs[w->field].name);
     message_put_integer(args, "q", (int64_t)q);
@@ -241,14 +239,13 @@ static int fetch(struct live_picture *w, uint32_t job, int columns, int lines, s
         rc = 0; /* its own reasons: the files are being renamed, say */
     else if (rc == 0)
         rc = heatmap_read(&w->map, q, a, answer.data, answer.len, NULL) ? 0 : 1;
-    buf_fini(&answer);
     return rc;
 }
 
 static int draw(struct live_picture *w, const struct job_status *view, struct err *err)
 {
     int columns, lines;
-    struct buf frame = {0};
+    struct buf frame AUTO_FINI = {0};
     terminal_measure(&w->terminal, 2);
     int rc = 0;
     lines = 0;
@@ -268,7 +265,6 @@ static int draw(struct live_picture *w, const struct job_status *view, struct er
     w->shown |= rc > 0;
     if (rc > 0 || (rc == 0 && w->drawn_lines == 0))
         show(w, &frame, rc > 0 ? lines : 0, view);
-    buf_fini(&frame);
     return rc < 0 ? -1 : 0;
 }
 
@@ -306,13 +302,12 @@ int live_seen(void *arg, const struct job_status *view, const struct buf *json, 
 void live_silent(void *arg, const struct job_status *view)
 {
     struct live_picture *w = arg;
-    struct buf line = {0};
+    struct buf line AUTO_FINI = {0};
     if (!w->line_drawn)
         return;
     add_progress(w, view, &line);
     fprintf(w->out, "\r%s\x1b[K", buf_text(&line));
     fflush(w->out);
-    buf_fini(&line);
 }
 
 void live_break(struct live_picture *w)

@@ -65,7 +65,7 @@ static void draw_sample(const struct live_picture *live, struct sample *s, int h
 {
     const struct job_axis *axis = live_sweep_axis(live->job);
     size_t count = s->points * s->crossings;
-    double *x = mem_alloc(count, sizeof *x), *y = (void *)s->values.data;
+    double *x AUTO_FREE = mem_alloc(count, sizeof *x), *y = (void *)s->values.data;
     for (size_t i = 0; i < count; i++) {
         x[i] = axis->values.values[i / s->crossings * s->stride];
         if (s->status.data[i / s->crossings] == POINT_OPEN)
@@ -82,7 +82,6 @@ static void draw_sample(const struct live_picture *live, struct sample *s, int h
              live->job->outputs[live->field].name, axis->name);
     title[text_cut(title, (size_t)live->terminal.width / 2)] = '\0';
     line_text_print(&line, title, &live->terminal, height, out);
-    free(x);
 }
 
 int live_sweep_draw(const struct live_picture *live, uint32_t job, int height, struct buf *out,

@@ -172,7 +172,7 @@ static void hold_constant_axes(struct plot_layout *l, const struct points *point
 
 static void mark_start_axes(struct plot_layout *l)
 {
-    struct buf text = {0};
+    struct buf text AUTO_FINI = {0};
     struct name_index names = {0};
     job_format(l->job, &text);
     usage_list_start_names(buf_text(&text), text.len, &names);
@@ -180,7 +180,6 @@ static void mark_start_axes(struct plot_layout *l)
         l->dimension[d].sets_only_start =
             name_index_find(&names, l->name[d], strlen(l->name[d])) != NAME_INDEX_NONE;
     name_index_fini(&names);
-    buf_fini(&text);
 }
 
 /* Returns the job's next section of the same shape as the only field, or 0. */
@@ -355,7 +354,7 @@ static size_t find_held_position(const struct plot_layout *l, size_t d)
 /* Tells of values that are not what was typed. */
 static void say_held_values(const struct plot_layout *l, const struct session *s)
 {
-    struct buf first = {0}, nearest = {0};
+    struct buf first AUTO_FINI = {0}, nearest AUTO_FINI = {0};
     for (size_t d = 0; d < l->job->axis_count; d++) {
         const double x = plot_layout_get_value(l, d, find_held_position(l, d));
         struct buf *list = isnan(l->given[d]) ? &first : &nearest;
@@ -369,8 +368,6 @@ static void say_held_values(const struct plot_layout *l, const struct session *s
                     buf_text(&nearest));
     if (first.len > 0)
         session_say(s, "you did not give a value for every parameter; using %s", buf_text(&first));
-    buf_fini(&first);
-    buf_fini(&nearest);
 }
 
 static void say_map_option(const struct plot_layout *l, const struct session *s)

@@ -23,7 +23,7 @@ static int find_output(const struct job *job, const char *option, const char *na
     *output = name != NULL ? output_choice_find(job, name, strlen(name)) : -1;
     if (name == NULL || *output >= 0 || is_parameter(job, name))
         return 0;
-    struct buf known = {0};
+    struct buf known AUTO_FINI = {0};
     for (size_t k = 0; k < job->output_count; k++)
         buf_printf(&known, "%s%s", k > 0 ? ", " : "", job->outputs[k].name);
     for (size_t i = 0; i < job->axis_count; i++)
@@ -32,7 +32,6 @@ static int find_output(const struct job *job, const char *option, const char *na
             "--%s must name an output, a parameter or t, but the job has no \"%.60s\"", option,
             name);
     err_hint(err, "add it to the outputs of the job, or use one of: %.200s", buf_text(&known));
-    buf_fini(&known);
     return -1;
 }
 

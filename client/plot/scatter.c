@@ -94,7 +94,7 @@ static uint8_t blend(uint8_t paper, uint8_t ink, double opacity)
 static void draw_dots(const struct scatter *s, const struct frame *f)
 {
     const double unit = f->u * canvas_sharpness(f->canvas);
-    struct rgb *pixels = mem_alloc(s->width * s->height, sizeof *pixels);
+    struct rgb *pixels AUTO_FREE = mem_alloc(s->width * s->height, sizeof *pixels);
     for (size_t i = 0; i < s->width * s->height; i++) {
         struct rgb paper = choose_background(s, i % s->width, i / s->width, unit);
         double opacity = 1 - pow(1 - DOT_OPACITY, s->count[i]);
@@ -103,7 +103,6 @@ static void draw_dots(const struct scatter *s, const struct frame *f)
     }
     canvas_image(f->canvas, pixels, s->width, s->height, f->area.x, f->area.y, f->area.w,
                  f->area.h);
-    mem_free(pixels);
 }
 
 void scatter_draw(const struct scatter *s, struct canvas *canvas, const struct frame_names *names)

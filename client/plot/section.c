@@ -50,7 +50,7 @@ static void mark_point(struct section_figure *f, uint64_t point, uint8_t status,
 static int visit_dots(struct section_figure *f, dot_fn *visit, void *arg, struct err *err)
 {
     struct points *p = &f->points;
-    struct buf status = {0}, values[2] = {0};
+    struct buf status AUTO_FINI = {0}, values[2] = {0};
     uint64_t all = job_points(p->source->job), most = points_batch(p);
     int rc = points_open(p, NULL, err);
     for (uint64_t first = 0; first < all && rc == 0; first += most) {
@@ -67,7 +67,6 @@ static int visit_dots(struct section_figure *f, dot_fn *visit, void *arg, struct
                 mark_point(f, first + i, status.data[i], x + at, second);
         }
     }
-    buf_fini(&status);
     buf_fini(&values[0]);
     buf_fini(&values[1]);
     return rc;
@@ -169,7 +168,7 @@ int section_read(struct section_figure *f, const struct view *view, const struct
 /* Appends all values of the first field, and its errors if it has any. */
 static int read_samples(struct points *p, struct buf *values, struct buf *errors, struct err *err)
 {
-    struct buf status = {0}, batch = {0};
+    struct buf status AUTO_FINI = {0}, batch AUTO_FINI = {0};
     const uint64_t all = job_points(p->source->job), most = points_batch(p);
     int rc = points_open(p, NULL, err);
     for (uint64_t first = 0; first < all && rc == 0; first += most) {
@@ -184,8 +183,6 @@ static int read_samples(struct points *p, struct buf *values, struct buf *errors
             buf_add(errors, batch.data, batch.len);
         }
     }
-    buf_fini(&status);
-    buf_fini(&batch);
     return rc;
 }
 
@@ -193,7 +190,7 @@ int section_read_histograms(struct section_figure *f, const struct view *view,
                             const struct points *points, size_t k, const struct shade_wish *wish,
                             struct err *err)
 {
-    struct buf values = {0}, errors = {0};
+    struct buf values AUTO_FINI = {0}, errors AUTO_FINI = {0};
     *f = (struct section_figure){
         .points = {.source = points->source}, .low = INFINITY, .high = -INFINITY};
     add_field(&f->points, points, k);
@@ -213,8 +210,6 @@ int section_read_histograms(struct section_figure *f, const struct view *view,
             histogram_init(&f->histogram, x, error, count, wish);
         f->scale = view_count(view) > 1 ? f->histograms.bins.scale : f->histogram.bins.scale;
     }
-    buf_fini(&values);
-    buf_fini(&errors);
     return rc;
 }
 

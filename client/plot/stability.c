@@ -37,15 +37,13 @@ static void free_mesh(struct lines *l)
 static int read_row(const struct points *p, size_t row, const struct lines *a, double *out,
                     struct err *err)
 {
-    struct buf status = {0}, values = {0};
+    struct buf status AUTO_FINI = {0}, values AUTO_FINI = {0};
     const size_t width = job_columns(p->source->job);
     int rc = points_status(p, row * width, width, &status, err);
     if (rc == 0)
         rc = points_values(p, 0, row * width, width, status.data, &values, err);
     for (size_t j = 0; j < a->count && rc == 0; j++)
         out[j] = ((const double *)values.data)[a->index[j]];
-    buf_fini(&status);
-    buf_fini(&values);
     return rc;
 }
 
@@ -63,13 +61,12 @@ int stability_find(struct source *source, const struct axis *q, const struct axi
     const struct criterion *criterion = &criteria[points.fields[0]];
     *label = criterion_label(criterion);
     struct lines across = make_mesh(q), up = make_mesh(a);
-    double *mesh = mem_alloc(across.count * up.count, sizeof *mesh);
+    double *mesh AUTO_FREE = mem_alloc(across.count * up.count, sizeof *mesh);
     int rc = points_open(&points, NULL, err);
     for (size_t i = 0; i < across.count && rc == 0; i++)
         rc = read_row(&points, across.index[i], &up, mesh + i * up.count, err);
     if (rc == 0)
         contour_add_boundary(out, criterion, mesh, across.place, across.count, up.place, up.count);
-    free(mesh);
     free_mesh(&across);
     free_mesh(&up);
     return rc;

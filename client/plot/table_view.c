@@ -16,12 +16,12 @@ void table_view_add_column(struct table_view *view, const struct parameter_table
 static int add_named_column(struct table_view *view, const struct parameter_table *table,
                             size_t most, const char *word, struct err *err)
 {
-    const char **names = (const char **)mem_alloc(table->column_count, sizeof *names), *value;
+    const char **names AUTO_FREE = (const char **)mem_alloc(table->column_count, sizeof *names),
+                       *value;
     size_t column;
     for (size_t i = 0; i < table->column_count; i++)
         names[i] = table->name[i];
     const int rc = place_find(word, names, table->column_count, &column, &value, err);
-    mem_free((void *)names);
     if (rc != 0)
         return -1;
     if (view->count == most)

@@ -40,7 +40,7 @@ static void append_value(const struct plot_layout *l, size_t d, size_t position,
     const bool is_held = l->dimension[d].role == ROLE_HELD;
     const bool has_rows = l->dimension[d].kind == DIMENSION_ROWS;
     char name[LABEL_NAME_MAX];
-    struct buf label = {0};
+    struct buf label AUTO_FINI = {0};
     if (has_rows && !is_held)
         row_name_append(&l->rows, position, out);
     else
@@ -48,21 +48,19 @@ static void append_value(const struct plot_layout *l, size_t d, size_t position,
                    plot_layout_get_value(l, d, position));
     if (has_rows && is_held && row_name_append_label(&l->rows, position, &label))
         buf_printf(out, " (%s)", buf_text(&label));
-    buf_fini(&label);
 }
 
 /* Writes the values of the axes and indices that have this role. */
 static void write_values(const struct plot_layout *l, const size_t *position, enum dimension_role role,
                          char out[VIEW_TEXT_MAX])
 {
-    struct buf text = {0};
+    struct buf text AUTO_FINI = {0};
     for (size_t d = 0; d < l->job->axis_count + l->indices.rank; d++)
         if (l->dimension[d].role == role) {
             buf_str(&text, text.len > 0 ? ", " : "");
             append_value(l, d, position[d], &text);
         }
     snprintf(out, VIEW_TEXT_MAX, "%s", buf_text(&text));
-    buf_fini(&text);
 }
 
 /* ---- the time ---- */

@@ -180,16 +180,13 @@ static PyObject *find_boundary(PyObject *Py_UNUSED(module), PyObject *args)
     const struct criterion criterion = criterion_of(expression, false);
     struct contour contour = {0};
     size_t count, nx, ny;
-    double *values = copy_doubles(value_bytes, &count);
-    double *x = copy_doubles(x_bytes, &nx), *y = copy_doubles(y_bytes, &ny);
+    double *values AUTO_FREE = copy_doubles(value_bytes, &count);
+    double *x AUTO_FREE = copy_doubles(x_bytes, &nx), *y AUTO_FREE = copy_doubles(y_bytes, &ny);
     if (nx > 1 && ny > 1 && count == nx * ny)
         contour_add_boundary(&contour, &criterion, values, x, nx, y, ny);
     PyObject *points = PyBytes_FromStringAndSize(
         (const char *)contour.points, (Py_ssize_t)(contour.count * sizeof *contour.points));
     contour_fini(&contour);
-    free(values);
-    free(x);
-    free(y);
     return points;
 }
 

@@ -55,7 +55,7 @@ void default_file_seal(struct buf *data)
 
 static bool has_seal(const struct buf *data)
 {
-    struct buf seal = {0};
+    struct buf seal AUTO_FINI = {0};
     bool png = is_png(data);
     format_seal(png, 0, &seal); /* for its length */
     size_t tail = seal.len + (png ? PNG_END_BYTES : 0);
@@ -65,17 +65,14 @@ static bool has_seal(const struct buf *data)
         format_seal(png, crc32_update(0, data->data, data->len - tail), &seal);
         sealed = memcmp(data->data + data->len - tail, seal.data, seal.len) == 0;
     }
-    buf_fini(&seal);
     return sealed;
 }
 
 static bool is_ours(const char *path)
 {
-    struct buf data = {0};
-    bool ours =
-        folder_path_read(*path == '/' ? "" : ".", path, FILE_BYTES_MAX, &data) && has_seal(&data);
-    buf_fini(&data);
-    return ours;
+    struct buf data AUTO_FINI = {0};
+    return folder_path_read(*path == '/' ? "" : ".", path, FILE_BYTES_MAX, &data) &&
+           has_seal(&data);
 }
 
 static int keep_foreign(const struct session *session, const char *path, struct err *err)

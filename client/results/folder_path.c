@@ -45,10 +45,8 @@ bool folder_path_read(const char *folder, const char *name, size_t limit, struct
 bool folder_path_holds(const char *folder, const char *name, size_t offset,
                        const struct buf *expected)
 {
-    struct buf bytes = {0};
-    bool same = folder_path_read(folder, name, offset + expected->len + 1, &bytes) &&
-                bytes.len == offset + expected->len &&
-                memcmp(bytes.data + offset, expected->data, expected->len) == 0;
-    buf_fini(&bytes);
-    return same;
+    struct buf bytes AUTO_FINI = {0};
+    return folder_path_read(folder, name, offset + expected->len + 1, &bytes) &&
+           bytes.len == offset + expected->len &&
+           memcmp(bytes.data + offset, expected->data, expected->len) == 0;
 }

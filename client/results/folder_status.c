@@ -13,7 +13,7 @@ static int count_points(struct source *source, struct job_status *status, uint64
                         struct err *err)
 {
     struct points points = {.source = source};
-    struct buf batch = {0};
+    struct buf batch AUTO_FINI = {0};
     int rc = points_open(&points, NULL, err);
     for (uint64_t first = 0; first < status->points_total && rc == 0; first += POINTS_BATCH) {
         uint64_t left = status->points_total - first;
@@ -24,7 +24,6 @@ static int count_points(struct source *source, struct job_status *status, uint64
                 *first_failed = first + i;
         }
     }
-    buf_fini(&batch);
     return rc;
 }
 

@@ -16,15 +16,13 @@ static int find_name(const char *const *names, const char *name)
 /* "end the file in .csv, .json or .txt, or say --format csv|json|txt" */
 static int hint_formats(const char *const *names, struct err *err)
 {
-    struct buf endings = {0}, formats = {0};
+    struct buf endings AUTO_FINI = {0}, formats AUTO_FINI = {0};
     for (size_t i = 0; names[i]; i++) {
         buf_printf(&endings, "%s.%s", i == 0 ? "" : names[i + 1] ? ", " : " or ", names[i]);
         buf_printf(&formats, "%s%s", i == 0 ? "" : "|", names[i]);
     }
     err_hint(err, "use a file name ending in %s, or add --format %s", buf_text(&endings),
              buf_text(&formats));
-    buf_fini(&endings);
-    buf_fini(&formats);
     return -1;
 }
 

@@ -31,7 +31,7 @@ static int scan_output(struct source *source, size_t output, uint64_t first, siz
                        const uint8_t *status, struct affected *found)
 {
     struct points p = {.source = source, .count = 1, .fields = {output}};
-    struct buf errors = {0};
+    struct buf errors AUTO_FINI = {0};
     const size_t length = job_output_length(source->job, output);
     points_choose_time(&p, length - 1);
     const size_t each = p.values[0] = job_output_values(source->job, output) - (length - 1);
@@ -51,7 +51,6 @@ static int scan_output(struct source *source, size_t output, uint64_t first, siz
                 found->first = first + at + i;
         }
     }
-    buf_fini(&errors);
     return rc;
 }
 
@@ -59,7 +58,7 @@ static int scan_output(struct source *source, size_t output, uint64_t first, siz
 static int scan_outputs(struct source *source, struct affected *found, uint64_t *first_limited)
 {
     struct points p = {.source = source, .count = 1};
-    struct buf status = {0};
+    struct buf status AUTO_FINI = {0};
     const uint64_t all = job_points(source->job);
     points_choose_time(&p, 0);
     int rc = points_open(&p, NULL, NULL);
@@ -75,7 +74,6 @@ static int scan_outputs(struct source *source, struct affected *found, uint64_t 
         for (size_t k = 0; rc == 0 && source->job->errors && k < source->job->output_count; k++)
             rc = scan_output(source, k, at, n, status.data, &found[k]);
     }
-    buf_fini(&status);
     return rc;
 }
 
@@ -98,7 +96,7 @@ static void find_causes(struct source *source, uint64_t point, int64_t deadline_
 /* Appends the values of the axes at a point, if there are any. */
 static void append_place(const struct job *job, uint64_t point, struct buf *text)
 {
-    struct buf place = {0};
+    struct buf place AUTO_FINI = {0};
     double at[JOB_AXES_MAX] = {0};
     parameter_table_find_coordinates(job, point, at);
     for (size_t i = 0; i < job->axis_count; i++)
@@ -106,7 +104,6 @@ static void append_place(const struct job *job, uint64_t point, struct buf *text
             place_add(&place, job->axis[i].name, at[i]);
     if (place.len > 0)
         buf_printf(text, "; the first is at %s", buf_text(&place));
-    buf_fini(&place);
 }
 
 /* Appends a sentence if the point is limited because of an underflow. */

@@ -64,12 +64,11 @@ int label_fields_take(struct label_fields *f, const struct session *session, str
 
 void label_fields_suggest(const struct label_fields *f, struct err *err)
 {
-    struct buf hint = {0};
+    struct buf hint AUTO_FINI = {0};
     if (f->labels.count == 0 || f->count > 0)
         return;
     buf_printf(&hint, "%s The columns of labels are:", err->hint);
     for (size_t k = 0; k < f->labels.count; k++)
         buf_printf(&hint, "%s %s", k > 0 ? "," : "", f->labels.columns[k].name);
     err_hint(err, "%s", buf_text(&hint));
-    buf_fini(&hint);
 }

@@ -36,10 +36,9 @@ static bool describe_file(const char *folder, const char *name, off_t summed_byt
     snprintf(e->time, FIELD_ROOM, "%" PRIu64,
              (uint64_t)st.st_mtim.tv_sec * 1000000000U + (uint64_t)st.st_mtim.tv_nsec);
     snprintf(e->checksum, FIELD_ROOM, "-");
-    struct buf bytes = {0};
+    struct buf bytes AUTO_FINI = {0};
     if (st.st_size <= summed_bytes && folder_path_read(folder, name, (size_t)st.st_size, &bytes))
         snprintf(e->checksum, FIELD_ROOM, "%08" PRIx32, crc32_update(0, bytes.data, bytes.len));
-    buf_fini(&bytes);
     return true;
 }
 
@@ -72,14 +71,13 @@ bool manifest_check(const char *folder, manifest_fn *fn, void *arg)
 {
     struct buf bytes = {0};
     bool found = folder_path_read(folder, MANIFEST_PATH, MANIFEST_BYTES_MAX, &bytes);
-    char *text = buf_take(&bytes);
+    char *text AUTO_FREE = buf_take(&bytes);
     found = found && strncmp(text, HEADER, strlen(HEADER)) == 0;
     char *line = found ? text + strlen(HEADER) : NULL;
     for (char *end; line && (end = strchr(line, '\n')); line = end + 1) {
         *end = '\0';
         check_line(folder, line, fn, arg);
     }
-    free(text);
     return found;
 }
 
@@ -105,13 +103,11 @@ void manifest_write(const char *folder, const struct buf *entries)
 
 void manifest_extend(const char *folder, const char *name)
 {
-    struct buf text = {0}, entries = {0};
+    struct buf text AUTO_FINI = {0}, entries AUTO_FINI = {0};
     if (folder_path_read(folder, MANIFEST_PATH, MANIFEST_BYTES_MAX, &text) &&
         strncmp(buf_text(&text), HEADER, strlen(HEADER)) == 0) {
         buf_str(&entries, buf_text(&text) + strlen(HEADER));
         manifest_add(&entries, folder, name);
         manifest_write(folder, &entries);
     }
-    buf_fini(&text);
-    buf_fini(&entries);
 }

@@ -11,7 +11,7 @@
 /* Reads statuses, and leaves only the points without a solution limited. */
 static int read_missing(const struct points *p, uint64_t first, size_t count, struct buf *status)
 {
-    struct buf values = {0};
+    struct buf values AUTO_FINI = {0};
     int rc = points_status(p, first, count, status, NULL);
     for (size_t k = 0; rc == 0 && k < p->count && memchr(status->data, POINT_LIMITED, count); k++) {
         rc = points_values(p, k, first, count, status->data, &values, NULL);
@@ -19,15 +19,13 @@ static int read_missing(const struct points *p, uint64_t first, size_t count, st
         for (size_t i = 0; rc == 0 && i < count; i++)
             status->data[i] = isnan(value[i]) ? status->data[i] : POINT_DONE;
     }
-    buf_fini(&values);
     return rc;
 }
 
 static void explain_point(const struct job *job, uint64_t point, struct buf *reason)
 {
-    double *coordinate = parameter_table_expand_index(job, point);
+    double *coordinate AUTO_FREE = parameter_table_expand_index(job, point);
     search_query_explain(parameter_table_base(job), coordinate, reason);
-    mem_free(coordinate);
 }
 
 /* Opens the first value of every output. */
@@ -64,7 +62,7 @@ uint64_t missing_count_points(struct source *source, struct buf *reason)
 
 static bool batch_has_undefined(const struct points *p, uint64_t first, size_t count)
 {
-    struct buf status = {0}, values = {0}, errors = {0};
+    struct buf status AUTO_FINI = {0}, values AUTO_FINI = {0}, errors AUTO_FINI = {0};
     const bool has_errors = p->source->job->errors;
     const bool is_read =
         points_status(p, first, count, &status, NULL) == 0 &&
@@ -78,9 +76,6 @@ static bool batch_has_undefined(const struct points *p, uint64_t first, size_t c
         is_found = (state == POINT_DONE || state == POINT_LIMITED) && isnan(value[i]) &&
                    !(has_errors && isinf(error[i]));
     }
-    buf_fini(&status);
-    buf_fini(&values);
-    buf_fini(&errors);
     return is_found;
 }
 
@@ -102,12 +97,11 @@ bool missing_has_undefined(struct source *source, size_t output)
 int missing_exclude_points(struct source *source, uint64_t first, size_t count, uint8_t *status)
 {
     struct points p = {.source = source};
-    struct buf missing = {0};
+    struct buf missing AUTO_FINI = {0};
     if (!job_has_unknowns(source->job))
         return 0;
     const int rc = open_outputs(&p) == 0 ? read_missing(&p, first, count, &missing) : -1;
     for (size_t i = 0; rc == 0 && i < count; i++)
         status[i] = missing.data[i] == POINT_LIMITED ? POINT_DONE : status[i];
-    buf_fini(&missing);
     return rc;
 }

@@ -18,12 +18,12 @@ static int list_folder(const char *folder, struct dirent ***entries)
 char *nearest_path(const char *path, bool (*suits)(const char *path))
 {
     const char *slash = strrchr(path, '/'), *name = slash ? slash + 1 : path;
-    char *folder = mem_strndup(path, (size_t)(name - path));
-    struct dirent **entries = NULL;
+    char *folder AUTO_FREE = mem_strndup(path, (size_t)(name - path));
+    struct dirent **entries AUTO_FREE = NULL;
     int count = list_folder(folder, &entries);
-    const char **names = mem_alloc((size_t)count + 1, sizeof *names);
+    const char **names AUTO_FREE = mem_alloc((size_t)count + 1, sizeof *names);
     size_t suiting = 0;
-    struct buf whole = {0};
+    struct buf whole AUTO_FINI = {0};
     for (int i = 0; i < count; i++) {
         buf_clear(&whole);
         buf_printf(&whole, "%s%s", folder, entries[i]->d_name);
@@ -36,9 +36,5 @@ char *nearest_path(const char *path, bool (*suits)(const char *path))
     char *out = near ? mem_strdup(buf_text(&whole)) : NULL;
     for (int i = 0; i < count; i++)
         free(entries[i]);
-    free(entries);
-    free(names);
-    free(folder);
-    buf_fini(&whole);
     return out;
 }

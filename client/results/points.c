@@ -290,13 +290,12 @@ static int repeat_status(const struct points *p, const struct items *f, uint64_t
     struct source *s = p->source;
     const uint64_t shared = s->index_axes == 2 ? job_points(s->job) : job_columns(s->job);
     const uint64_t from = first / shared, step = s->index_axes == 2 ? 0 : s->step[0] / s->elements;
-    struct buf own = {0};
+    struct buf own AUTO_FINI = {0};
     int rc = read_run(s, f, s->first / s->elements + from * step, step > 0 ? step : 1,
                       (size_t)((first + count - 1) / shared - from + 1), &own, err);
     buf_clear(out);
     for (size_t i = 0; rc == 0 && i < count; i++)
         buf_add(out, &own.data[(first + i) / shared - from], 1);
-    buf_fini(&own);
     return rc;
 }
 
@@ -313,7 +312,7 @@ int points_count_status(struct source *from, enum point_status wanted, uint64_t 
 {
     enum { BATCH = 1 << 20 };
     struct points p = {.source = from, .count = 1};
-    struct buf status = {0};
+    struct buf status AUTO_FINI = {0};
     const uint64_t points = job_points(from->job);
     *found = 0;
     points_choose_time(&p, 0);
@@ -324,7 +323,6 @@ int points_count_status(struct source *from, enum point_status wanted, uint64_t 
         for (size_t i = 0; rc == 0 && i < n; i++)
             *found += status.data[i] == wanted;
     }
-    buf_fini(&status);
     return rc;
 }
 
@@ -357,13 +355,12 @@ int points_values(const struct points *p, size_t k, uint64_t first, size_t count
     }
     if (!p->is_error[k])
         return read_field(p, k, false, sizeof nothing, &nothing, first, count, status, out, err);
-    struct buf errors = {0};
+    struct buf errors AUTO_FINI = {0};
     int rc = points_errors(p, k, first, count, status, &errors, err);
     const float *error = (const void *)errors.data;
     buf_clear(out);
     for (size_t i = 0; i < errors.len / sizeof *error; i++)
         buf_add(out, &(double){(double)error[i]}, sizeof(double));
-    buf_fini(&errors);
     return rc;
 }
 

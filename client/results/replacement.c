@@ -130,12 +130,11 @@ static const char *next_name(const struct buf *names, size_t *offset)
 
 static int move_all(const char *from, const char *to, entry_filter *filter, struct err *err)
 {
-    struct buf names = {0};
+    struct buf names AUTO_FINI = {0};
     size_t offset = 0;
     int rc = list_folder(from, filter, &names, err);
     for (const char *name; rc == 0 && (name = next_name(&names, &offset));)
         rc = move_file(from, to, name, err);
-    buf_fini(&names);
     return rc;
 }
 
@@ -240,11 +239,10 @@ int replacement_remove_job(const char *folder, struct err *err)
 int replacement_clear_state(const char *folder, struct err *err)
 {
     char state[PATH_MAX];
-    struct buf names = {0};
+    struct buf names AUTO_FINI = {0};
     size_t offset = 0;
     int rc = list_folder(folder_path_join(folder, DATA_NAME, state), is_state, &names, err);
     for (const char *name; rc == 0 && (name = next_name(&names, &offset));)
         rc = remove_tree(FOLDER_PATH(state, name), err);
-    buf_fini(&names);
     return rc;
 }

@@ -11,32 +11,28 @@
 
 uint32_t resume_identity(const struct points *p, enum format format)
 {
-    struct buf text = {0};
+    struct buf text AUTO_FINI = {0};
     job_format(p->source->job, &text);
     buf_printf(&text, "format %d", (int)format);
     for (size_t k = 0; k < p->count; k++)
         buf_printf(&text, " field %zu", p->fields[k]);
-    uint32_t crc = crc32c(0, text.data, text.len);
-    buf_fini(&text);
-    return crc;
+    return crc32c(0, text.data, text.len);
 }
 
 static bool has_head(const struct output_file *s, const struct buf *head)
 {
     if (head->len == 0)
         return true;
-    unsigned char *there = mem_alloc(head->len, 1);
-    bool same = disk_get(&disk_system, s->fd, there, head->len, 0) == (ssize_t)head->len &&
-                memcmp(there, head->data, head->len) == 0;
-    free(there);
-    return same;
+    unsigned char *there AUTO_FREE = mem_alloc(head->len, 1);
+    return disk_get(&disk_system, s->fd, there, head->len, 0) == (ssize_t)head->len &&
+           memcmp(there, head->data, head->len) == 0;
 }
 
 /* The end of the last of `most` runs of so many lines from `at` on; *runs counts them. */
 static uint64_t end_of_lines(const struct output_file *s, uint64_t at, size_t run, uint64_t most,
                              uint64_t *runs)
 {
-    char *block = mem_alloc(BLOCK, 1);
+    char *block AUTO_FREE = mem_alloc(BLOCK, 1);
     uint64_t end = at;
     size_t lines = 0;
     ssize_t n;
@@ -53,7 +49,6 @@ static uint64_t end_of_lines(const struct output_file *s, uint64_t at, size_t ru
         }
         at += (uint64_t)n;
     }
-    free(block);
     return end;
 }
 

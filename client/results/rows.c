@@ -282,7 +282,7 @@ void row_writer_points(const struct row_writer *w, uint64_t first, size_t count,
     const size_t width = job_columns(w->job), lines = array_count_elements(&w->indices) * w->lines;
     const size_t room = (count * lines * numbers + 1) * NUMBER_TEXT + count +
                         lines * measure_labels(w, first, count) + count * lines * sizeof ",[]";
-    char *place = mem_alloc(numbers, NUMBER_TEXT);
+    char *place AUTO_FREE = mem_alloc(numbers, NUMBER_TEXT);
     size_t row = (size_t)(first / width), column = (size_t)(first % width),
            place_len = write_row_place(w, row, place);
     char *start = buf_grow(out, room), *to = start;
@@ -312,5 +312,4 @@ void row_writer_points(const struct row_writer *w, uint64_t first, size_t count,
             *to++ = '\n';
     }
     out->len -= room - (size_t)(to - start);
-    mem_free(place);
 }

@@ -7,18 +7,17 @@
 
 static void describe_fault(const struct err *fault, bool is_final, cJSON *absence)
 {
-    struct buf reason = {0};
+    struct buf reason AUTO_FINI = {0};
     buf_printf(&reason, "%s%s%s", fault->text, *fault->hint ? "; " : "", fault->hint);
     message_put_string(absence, "state", is_final ? "dropped" : "unreachable");
     message_put_string(absence, "reason", buf_text(&reason));
-    buf_fini(&reason);
 }
 
 void run_absences_record(int record_fd, const char *host, const struct err *fault, bool is_final)
 {
     if (!run_record_has_room(record_fd))
         return;
-    struct buf key = {0};
+    struct buf key AUTO_FINI = {0};
     cJSON *facts = cJSON_CreateObject();
     buf_printf(&key, KEY_PREFIX "%s", host);
     if (fault->code == ERR_NONE)
@@ -26,7 +25,6 @@ void run_absences_record(int record_fd, const char *host, const struct err *faul
     else
         describe_fault(fault, is_final, message_put_object(facts, buf_text(&key)));
     run_record_append(record_fd, facts);
-    buf_fini(&key);
 }
 
 static void add_entry(const char *host, const cJSON *absence, cJSON *list)

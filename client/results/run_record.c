@@ -47,13 +47,12 @@ int run_record_create(const char *folder, cJSON *facts)
 
 void run_record_append(int fd, cJSON *facts)
 {
-    struct buf line = {0};
+    struct buf line AUTO_FINI = {0};
     struct stat st;
     message_print(facts, &line);
     buf_str(&line, "\n");
     if (fd >= 0 && fstat(fd, &st) == 0)
         disk_put(&disk_system, fd, line.data, line.len, (uint64_t)st.st_size);
-    buf_fini(&line);
 }
 
 bool run_record_has_room(int fd)
@@ -95,13 +94,12 @@ static void read_new_lines(struct run_record *r)
         st.st_size > BYTES_MAX)
         return;
     const size_t size = (size_t)(st.st_size - r->bytes_read);
-    char *text = mem_alloc(size + 1, 1);
+    char *text AUTO_FREE = mem_alloc(size + 1, 1);
     disk_get(&disk_system, r->fd, text, size, (uint64_t)r->bytes_read);
     for (const char *line = text, *end; (end = strchr(line, '\n')); line = end + 1) {
         merge_line(r->facts, line, (size_t)(end - line));
         r->bytes_read += end + 1 - line;
     }
-    mem_free(text);
 }
 
 /* On a file system without locks, the process number has to do. */

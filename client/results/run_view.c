@@ -237,11 +237,10 @@ static void apply_record(const struct run_view *view, struct run_status *s)
     struct buf reason = {0};
     const enum job_state state =
         is_over ? describe_stopped(view, &reason) : describe_running(view, &reason);
-    char *text = buf_take(&reason);
+    char *text AUTO_FREE = buf_take(&reason);
     text_replace_controls(text);
     replace_string(s->json, "state", job_state_name(state));
     replace_string(s->json, "reason", text);
-    mem_free(text);
     if (is_over)
         format_resume(view, &s->resume);
 }
@@ -255,10 +254,9 @@ static int finish_status(const struct run_view *view, struct run_status *s, stru
     if (view->record.state != RUN_UNRECORDED)
         replace_string(s->json, "host", get_fact(view, "host"));
     if (s->resume.len > 0) {
-        struct buf reason = {0};
+        struct buf reason AUTO_FINI = {0};
         buf_printf(&reason, "%s; to resume it, run: %s", s->job.reason, buf_text(&s->resume));
         replace_string(s->json, "reason", buf_text(&reason));
-        buf_fini(&reason);
     }
     s->is_running = view->record.state == RUN_ALIVE || s->job.state == JOB_RUNNING;
     if (s->job.state == JOB_DONE || view->record.state != RUN_ENDED)

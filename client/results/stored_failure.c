@@ -23,12 +23,10 @@ static bool decode_failure(struct buf *file, struct point_failure *out)
 
 bool stored_failure_read(const char *folder, struct point_failure *out)
 {
-    struct buf file = {0};
-    const bool is_sound =
-        folder_path_read(folder, DATA_NAME "/copies/1.failure", REASON_AT + sizeof *out, &file) &&
-        decode_failure(&file, out);
-    buf_fini(&file);
-    return is_sound;
+    struct buf file AUTO_FINI = {0};
+    return folder_path_read(folder, DATA_NAME "/copies/1.failure", REASON_AT + sizeof *out,
+                            &file) &&
+           decode_failure(&file, out);
 }
 
 void stored_failure_explain(const char *folder, const struct job *job, uint64_t point, char *text,

@@ -79,12 +79,10 @@ static const struct json *find_difference(const struct json *a, const struct jso
 
 static int parse_canonical(const struct job *job, struct json **out, struct err *err)
 {
-    struct buf text = {0};
+    struct buf text AUTO_FINI = {0};
     job_format(job, &text);
     const struct json_limits limits = {text.len, text.len, text.len};
-    const int rc = json_parse(buf_text(&text), text.len, &limits, out, err);
-    buf_fini(&text);
-    return rc;
+    return json_parse(buf_text(&text), text.len, &limits, out, err);
 }
 
 static int refuse_key(const char *prefix, const char *key, struct err *err)

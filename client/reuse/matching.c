@@ -78,7 +78,7 @@ static void adopt_range(struct job_values *range, const struct job *source, cons
     const struct job_values *axis =
         c.values != NULL ? &source->axis[c.dimension].values : &constant;
     const bool is_linear = c.values == axis->values && !axis->listed && !axis->log;
-    double *sorted = mem_alloc(axis->count, sizeof *sorted);
+    double *sorted AUTO_FREE = mem_alloc(axis->count, sizeof *sorted);
     for (size_t i = 0; i < axis->count; i++)
         sorted[i] = get_value(&c, i);
     qsort(sorted, axis->count, sizeof *sorted, compare_doubles);
@@ -93,17 +93,15 @@ static void adopt_range(struct job_values *range, const struct job *source, cons
             range->listed = true;
         }
     }
-    mem_free(sorted);
 }
 
 /* A number of a long list takes eight bytes of the document. The margin covers the short lists. */
 static bool has_room_for_list(const struct job *job, size_t count)
 {
     enum { MARGIN = 10000 };
-    struct buf document = {0};
+    struct buf document AUTO_FINI = {0};
     job_encode(job, &document);
     const size_t listed = document.len / sizeof(double);
-    buf_fini(&document);
     return listed + count + MARGIN <= JOB_LISTED_MAX;
 }
 

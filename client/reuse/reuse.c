@@ -90,12 +90,11 @@ static int check_revision(const struct loaded_source *s, struct err *err)
 
 static int load_job(struct loaded_source *s, struct err *err)
 {
-    struct buf text = {0};
+    struct buf text AUTO_FINI = {0};
     int rc = read_file(s, FILE_NAME_JOB, 0, JOB_DATA_MAX + JOB_JSON_MAX, &text, err);
     const struct migration_input input = {buf_text(&text), text.len, .is_stored = true};
     if (rc == 0)
         rc = migration_parse(input, &s->job, err);
-    buf_fini(&text);
     return rc;
 }
 
@@ -239,7 +238,7 @@ static size_t add_block(const struct loaded_source *s, const struct matching *ma
 {
     uint32_t crc;
     const size_t start = out->len, points = job_tile_points(job, tile);
-    uint64_t *reused = mem_alloc(points, sizeof *reused);
+    uint64_t *reused AUTO_FREE = mem_alloc(points, sizeof *reused);
     buf_grow(out, sizeof crc);
     const size_t count =
         match_tile(s, matching, job_tile(job, tile), buf_grow(out, points), reused);
@@ -249,7 +248,6 @@ static size_t add_block(const struct loaded_source *s, const struct matching *ma
     memcpy(out->data + start, &crc, sizeof crc);
     if (count == 0)
         out->len = start;
-    mem_free(reused);
     return count;
 }
 

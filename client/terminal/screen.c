@@ -40,7 +40,7 @@ void screen_close(const struct screen *screen)
 static void add_line(const struct terminal *terminal, int row, const char *text, size_t len,
                      struct buf *frame)
 {
-    char *line = mem_strndup(text, len);
+    char *line AUTO_FREE = mem_strndup(text, len);
     text_replace_controls(line);
     line[text_cut(line, (size_t)terminal->width)] = '\0';
     buf_printf(frame, "\033[%d;1H\033[K", row);
@@ -52,12 +52,11 @@ static void add_line(const struct terminal *terminal, int row, const char *text,
             buf_add(frame, at, c.bytes);
         at += c.bytes;
     }
-    free(line);
 }
 
 void screen_draw(const struct screen *screen, const char *text, const char *footer)
 {
-    struct buf frame = {0};
+    struct buf frame AUTO_FINI = {0};
     for (int row = 1; row < screen->terminal.height; row++) {
         size_t len = strcspn(text, "\n");
         add_line(&screen->terminal, row, text, len, &frame);
@@ -67,5 +66,4 @@ void screen_draw(const struct screen *screen, const char *text, const char *foot
     buf_str(&frame, "\r");
     fwrite(frame.data, 1, frame.len, stdout);
     fflush(stdout);
-    buf_fini(&frame);
 }

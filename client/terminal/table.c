@@ -123,11 +123,10 @@ static void print_text(const struct view *v, const char *text, size_t at, size_t
 static size_t print_cell(const char *cell, size_t width, FILE *out)
 {
     const char *mark = text_columns(cell) > width ? "..." : "";
-    char *shown = mem_strndup(cell, text_cut(cell, width - strlen(mark)));
+    char *shown AUTO_FREE = mem_strndup(cell, text_cut(cell, width - strlen(mark)));
     const struct direction d = direction_of(shown, out);
     size_t columns = text_columns(shown) + strlen(mark);
     fprintf(out, "%s%s%s%s", d.before, shown, d.after, mark);
-    free(shown);
     return columns;
 }
 
@@ -164,7 +163,7 @@ void table_print(const struct table *t, FILE *out)
 
 void table_print_within(const struct table *t, size_t width, FILE *out)
 {
-    const char **names = mem_alloc(t->count, sizeof *names);
+    const char **names AUTO_FREE = mem_alloc(t->count, sizeof *names);
     struct view v = {t, out, mem_alloc(t->count, sizeof *v.widths), width};
     for (size_t i = 0; i < t->count; i++) {
         names[i] = t->columns[i].name;
@@ -181,5 +180,4 @@ void table_print_within(const struct table *t, size_t width, FILE *out)
     for (size_t row = 0; row < t->rows; row++)
         print_row(&v, (const char *const *)&t->cells[row * t->count]);
     free(v.widths);
-    free(names);
 }

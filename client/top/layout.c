@@ -213,7 +213,7 @@ void layout_print(const struct overview *overview, size_t width, size_t height, 
     while (unfinished < overview->job_count && !status_ended(&overview->jobs[unfinished]))
         unfinished++;
     size_t job_rows = find_min(find_min(unfinished + 2, overview->job_count), rows / 2);
-    struct group *groups = mem_alloc(overview->worker_count, sizeof *groups);
+    struct group *groups AUTO_FREE = mem_alloc(overview->worker_count, sizeof *groups);
     size_t group_count = group_workers(overview, rows - job_rows, groups);
     size_t worker_rows = find_min(group_count, rows - job_rows);
     print_totals(overview, out);
@@ -221,5 +221,4 @@ void layout_print(const struct overview *overview, size_t width, size_t height, 
         print_jobs(overview, width, rows - worker_rows, out);
     if (group_count > 0)
         print_workers(overview, groups, group_count, width, worker_rows, out);
-    free(groups);
 }

@@ -42,6 +42,18 @@ char *mem_strdup(const char *s);
 char *mem_strndup(const char *s, size_t n);
 void mem_free(void *p); /* also takes blocks of malloc */
 
+/* These follow the name of a local pointer or buf, and free it at the end of its scope:
+ *     bool *is_used AUTO_FREE = node_reachable(g, roots, count); */
+#define AUTO_FREE __attribute__((cleanup(mem_free_variable)))
+#define AUTO_FINI __attribute__((cleanup(buf_fini)))
+
+static inline void mem_free_variable(const void *variable)
+{
+    void *block;
+    __builtin_memcpy((void *)&block, variable, sizeof block);
+    mem_free(block);
+}
+
 /* Gives an array room for at least `count` elements. Its capacity, an integer, grows by doubling.
  */
 #define MEM_RESERVE(array, capacity, count)                                                        \

@@ -216,10 +216,9 @@ int args_choice(const struct args *args, const char *name, const char *const *wo
                 struct err *err)
 {
     const char *text = args_value(args, name);
-    struct buf list = {0};
+    struct buf list AUTO_FINI = {0};
     for (int i = 0; text && words[i]; i++) {
         if (strcmp(text, words[i]) == 0) {
-            buf_fini(&list);
             *place = i;
             return 0;
         }
@@ -228,7 +227,6 @@ int args_choice(const struct args *args, const char *name, const char *const *wo
     if (text)
         err_set(err, ERR_USAGE, "the value of --%s must be %s, not \"%s\"", name, buf_text(&list),
                 text);
-    buf_fini(&list);
     return text ? -1 : 0;
 }
 

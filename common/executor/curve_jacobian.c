@@ -58,12 +58,10 @@ static void adopt_settings(struct curve_jacobian *c, const struct plan *plan)
 
 static struct evaluator *create_evaluator(const struct model *m)
 {
-    node_id *node = mem_alloc(m->output_count, sizeof *node);
+    node_id *node AUTO_FREE = mem_alloc(m->output_count, sizeof *node);
     for (size_t k = 0; k < m->output_count; k++)
         node[k] = m->output[k].node;
-    struct evaluator *e = evaluator_create(m, node, m->output_count);
-    mem_free(node);
-    return e;
+    return evaluator_create(m, node, m->output_count);
 }
 
 static struct curve_jacobian *create(const struct plan *plan, const struct jacobian_request *j)
@@ -71,7 +69,7 @@ static struct curve_jacobian *create(const struct plan *plan, const struct jacob
     const size_t count = j->names.count;
     const bool is_for_outputs = j->output_derivative != NULL;
     struct curve_jacobian *c = mem_alloc(1, sizeof *c);
-    size_t *parameter = mem_alloc(count, sizeof *parameter);
+    size_t *parameter AUTO_FREE = mem_alloc(count, sizeof *parameter);
     c->model = varied_model_build(plan->job, j->names, is_for_outputs, parameter);
     if (c->model != NULL)
         adopt_settings(c, plan);
@@ -81,7 +79,6 @@ static struct curve_jacobian *create(const struct plan *plan, const struct jacob
         c->sensitivity = sensitivity_create(c->model, parameter, count, isa_default());
         c->names = create_evaluator(c->model);
     }
-    mem_free(parameter);
     return c;
 }
 
@@ -109,9 +106,9 @@ static struct curve_jacobian *find_models(struct executor *e, const struct jacob
 static double *find_magnitudes(const struct curve_jacobian *c)
 {
     const struct model *m = c->model;
-    struct variable_values *parameter = mem_alloc(m->parameter_count, sizeof *parameter);
+    struct variable_values *parameter AUTO_FREE = mem_alloc(m->parameter_count, sizeof *parameter);
     double *magnitude = mem_alloc(m->output_count, sizeof *magnitude);
-    double **row = mem_alloc(m->output_count, sizeof *row);
+    double **row AUTO_FREE = mem_alloc(m->output_count, sizeof *row);
     for (size_t i = 0; i < m->parameter_count; i++)
         parameter[i].value = &c->coordinates[i];
     for (size_t k = 0; k < m->output_count; k++)
@@ -119,8 +116,6 @@ static double *find_magnitudes(const struct curve_jacobian *c)
     evaluator_run(c->names, &(struct evaluator_inputs){.parameter = parameter}, 1, row, NULL);
     for (size_t k = 0; k < m->output_count; k++)
         magnitude[k] = fabs(magnitude[k]);
-    mem_free(row);
-    mem_free(parameter);
     return magnitude;
 }
 
@@ -153,7 +148,7 @@ static bool solve_states(struct executor *e, struct trajectory_request r,
                          struct sampled_curve curve, uint8_t *status)
 {
     const struct curve_jacobian *c = e->cache->jacobian;
-    double *magnitude = find_magnitudes(c);
+    double *magnitude AUTO_FREE = find_magnitudes(c);
     r.coordinates = c->coordinates;
     bool is_solved = solve_with_tolerance(e, &r, &curve, magnitude, status);
     const double amplification =
@@ -169,7 +164,6 @@ static bool solve_states(struct executor *e, struct trajectory_request r,
         e->reason[0] = '\0';
         e->causes = CAUSE_NONE;
     }
-    mem_free(magnitude);
     return is_solved;
 }
 

@@ -47,7 +47,7 @@ struct model_outputs {
 static void compile_output(struct compiled_output *c, const struct model *m)
 {
     const struct expr_node *node = m->graph.node;
-    node_id *root = mem_alloc(c->element_count, sizeof *root);
+    node_id *root AUTO_FREE = mem_alloc(c->element_count, sizeof *root);
     for (size_t e = 0; e < c->element_count; e++) {
         root[e] = c->element[e].node;
         c->uses_time |= (node[root[e]].uses & USES_TIME) != 0;
@@ -61,7 +61,6 @@ static void compile_output(struct compiled_output *c, const struct model *m)
     c->chunk = CHUNK;
     while (c->chunk > 1 && c->chunk * c->element_count > ARRAY_CHUNK_VALUES)
         c->chunk /= 2;
-    mem_free(root);
 }
 
 struct model_outputs *model_outputs_create(const struct model *m, enum isa isa)
@@ -157,11 +156,10 @@ static void trace_causes(const struct transfer *t, size_t point)
 {
     struct compiled_output *c = t->compiled;
     if (c->tracer == NULL) {
-        node_id *root = mem_alloc(c->element_count, sizeof *root);
+        node_id *root AUTO_FREE = mem_alloc(c->element_count, sizeof *root);
         for (size_t e = 0; e < c->element_count; e++)
             root[e] = c->element[e].node;
         c->tracer = cause_tracer_create(t->outputs->model, root, c->element_count);
-        mem_free(root);
     }
     if (c->traced_point != point)
         c->causes |= cause_tracer_run(c->tracer, t->points, point);

@@ -47,7 +47,7 @@ static int solve_round(struct round *r, enum early_stage stage, struct model_sol
                        struct progress progress)
 {
     struct early_batch *b = r->batch;
-    bool *is_selected = mem_alloc(b->table->count, sizeof *is_selected);
+    bool *is_selected AUTO_FREE = mem_alloc(b->table->count, sizeof *is_selected);
     for (size_t i = 0; i < b->table->count; i++) {
         is_selected[i] = b->stage[i] == stage;
         progress.done += b->stage[i] >= EARLY_FINISHED;
@@ -56,10 +56,8 @@ static int solve_round(struct round *r, enum early_stage stage, struct model_sol
     r->has_postponed = false;
     b->running = (struct running_points){0};
     b->group_ms = b->blocked_ms = 0;
-    const int status = point_subset_solve(&(struct method){.solve = run_solver}, solver, b->table,
-                                          is_selected, &progress);
-    mem_free(is_selected);
-    return status;
+    return point_subset_solve(&(struct method){.solve = run_solver}, solver, b->table, is_selected,
+                              &progress);
 }
 
 int postponement_solve(struct early_batch *batch, struct model_solver *solver,

@@ -180,8 +180,8 @@ static const char *translate(const char *word)
 static void list_names(struct err *err, const struct expr_scope *scope, const char *word,
                        bool functions)
 {
-    struct buf text = {0};
-    const char **names = all_names(scope);
+    struct buf text AUTO_FINI = {0};
+    const char **names AUTO_FREE = all_names(scope);
     size_t own = count_own(scope);
     buf_str(&text, functions ? "the functions are: where" : "the known names are:");
     for (size_t i = functions ? own : 0; names[i]; i++) {
@@ -193,8 +193,6 @@ static void list_names(struct err *err, const struct expr_scope *scope, const ch
     if (!functions && strcmp(word, "t") != 0)
         buf_printf(&text, "; to define a new constant, add \"let\": {\"%s\": 1}", word);
     err_hint_as(err, functions ? ERR_HINT_FUNCTIONS : ERR_HINT_NAMES, "%s", buf_text(&text));
-    mem_free(names);
-    buf_fini(&text);
 }
 
 void expr_hint_name(struct err *err, const struct expr_scope *scope, const char *name, size_t len,

@@ -22,7 +22,7 @@ node_id piecewise_add(struct expr_graph *g, const double *rows, size_t pieces, s
     const size_t count = HEAD + pieces * width + last + 1;
     const double start = rows[PIECE_END],
                  scale = (double)last / (rows[(pieces - 2) * width] - start);
-    double *list = mem_alloc(count, sizeof *list), *first = list + HEAD + pieces * width;
+    double *list AUTO_FREE = mem_alloc(count, sizeof *list), *first = list + HEAD + pieces * width;
     memcpy(list, (double[]){-1, (double)pieces, (double)terms, scale}, HEAD * sizeof *list);
     memcpy(list + HEAD, rows, pieces * width * sizeof *rows);
     list[HEAD + (pieces - 1) * width + PIECE_END] = NAN; /* no argument reaches it */
@@ -31,10 +31,7 @@ node_id piecewise_add(struct expr_graph *g, const double *rows, size_t pieces, s
             k++;
         first[b] = (double)(k * width);
     }
-    const node_id leaf =
-        supplied_add_term(g, &(struct supplied_term){SUPPLIED_LIST, count, 1, list});
-    mem_free(list);
-    return leaf;
+    return supplied_add_term(g, &(struct supplied_term){SUPPLIED_LIST, count, 1, list});
 }
 
 node_id piecewise_differentiate(struct expr_graph *g, const double *list)
@@ -42,16 +39,14 @@ node_id piecewise_differentiate(struct expr_graph *g, const double *list)
     const size_t pieces = (size_t)list[HEAD_PIECES], terms = (size_t)list[HEAD_TERMS];
     if (terms == 1)
         return NODE_NONE;
-    double *rows = mem_alloc(pieces * (PIECE_COEFFICIENTS + terms - 1), sizeof *rows);
+    double *rows AUTO_FREE = mem_alloc(pieces * (PIECE_COEFFICIENTS + terms - 1), sizeof *rows);
     for (size_t i = 0; i < pieces; i++) {
         const double *from = list + HEAD + i * (PIECE_COEFFICIENTS + terms);
         double *to = memcpy(rows + i * (PIECE_COEFFICIENTS + terms - 1), from, 2 * sizeof *rows);
         for (size_t k = 1; k < terms; k++)
             to[PIECE_COEFFICIENTS + k - 1] = (double)k * from[PIECE_COEFFICIENTS + k];
     }
-    const node_id leaf = piecewise_add(g, rows, pieces, terms - 1);
-    mem_free(rows);
-    return leaf;
+    return piecewise_add(g, rows, pieces, terms - 1);
 }
 
 static inline __attribute__((always_inline)) void

@@ -57,7 +57,8 @@ static void sample_rates(struct model *m, const node_id *rate, node_id *scale)
                    {0, 1, 0, true},     {0.5, 1, 0, true},       {1, 1, 0, true}};
     struct expr_graph *g = &m->graph;
     size_t n = m->state_count;
-    node_id *from = mem_alloc(2 * (n + 1), sizeof *from), *to = from + n + 1, value[SCALES];
+    node_id *from AUTO_FREE = mem_alloc(2 * (n + 1), sizeof *from), *to = from + n + 1,
+                  value[SCALES];
     node_id span = node_sub(g, scale[SCALE_END], scale[SCALE_START]);
     for (size_t k = 0; k < sizeof samples / sizeof *samples; k++) {
         from[n] = node_variable(g, NODE_TIME, 0);
@@ -74,7 +75,6 @@ static void sample_rates(struct model *m, const node_id *rate, node_id *scale)
         for (size_t i = SCALE_FREQUENCY; !samples[k].is_peak && i < SCALE_PEAK; i++)
             scale[i] = larger_size(g, scale[i], value[i]);
     }
-    mem_free(from);
 }
 
 static node_id find_end(struct model *m, node_id period)
@@ -118,7 +118,8 @@ void scales_find(struct model *m, node_id scale[SCALES])
 {
     struct oscillator o;
     const bool is_found = oscillator_find(m, &o);
-    node_id *rhs = mem_alloc(m->state_count, sizeof *rhs), rate[SCALES], period = m->period;
+    node_id *rhs AUTO_FREE = mem_alloc(m->state_count, sizeof *rhs), rate[SCALES],
+                 period = m->period;
     for (size_t i = 0; i < SCALES; i++)
         scale[i] = rate[i] = node_constant(&m->graph, 0);
     for (size_t i = 0; i < m->state_count; i++) {
@@ -136,5 +137,4 @@ void scales_find(struct model *m, node_id scale[SCALES])
     const node_id sum = add_logarithms(&m->graph, scale[SCALE_INITIAL_RATES]);
     scale[SCALE_INITIAL_RATES] = evaluate_at_start(m, sum, m->times.from);
     scale[SCALE_LATER_RATES] = evaluate_at_start(m, sum, scale[SCALE_END]);
-    mem_free(rhs);
 }

@@ -27,10 +27,8 @@ size_t job_measure_base_name(const char *name)
 
 int job_check_indexed_name(struct job_reader *r, const struct json *v, const char *name)
 {
-    char *base = mem_strndup(name, job_measure_base_name(name));
-    const int status = job_check_name_text(r, v, base);
-    mem_free(base);
-    return status;
+    char *base AUTO_FREE = mem_strndup(name, job_measure_base_name(name));
+    return job_check_name_text(r, v, base);
 }
 
 /* ---- entries ---- */

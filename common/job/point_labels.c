@@ -27,7 +27,7 @@ void point_labels_format(struct parameter_table *table, const struct buf *texts)
 {
     if (texts->len == 0)
         return;
-    struct buf *out = &table->labels, levels = {0};
+    struct buf *out = &table->labels, levels AUTO_FINI = {0};
     const char *text = (const char *)texts->data, *end = text + texts->len;
     buf_str(out, POINT_LABELS_START);
     for (const char *comma = ""; text < end; comma = ", ") {
@@ -44,7 +44,6 @@ void point_labels_format(struct parameter_table *table, const struct buf *texts)
     buf_add(out, levels.data, levels.len);
     buf_printf(out, "], \"index_levels\": 0, \"table_crc32\": %" PRIu32 "}",
                point_labels_checksum(table));
-    buf_fini(&levels);
 }
 
 uint32_t point_labels_checksum(const struct parameter_table *table)

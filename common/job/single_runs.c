@@ -99,17 +99,15 @@ static bool has_growth_rate(const struct model *m)
         is_multiplicative |= (g->node[m->noise->term[k].factor].uses & USES_STATE) != 0;
     if (!is_multiplicative)
         return false;
-    struct buf arguments = {0};
+    struct buf arguments AUTO_FINI = {0};
     for (const struct expr_node *x = g->node; x < g->node + g->count; x++)
         if (x->op == NODE_LOG || x->op == NODE_LOG2 || x->op == NODE_LOG10)
             buf_add(&arguments, &x->a, sizeof x->a);
-    bool *is_used =
+    bool *is_used AUTO_FREE =
         sample_find_observables(m, (void *)arguments.data, arguments.len / sizeof(node_id));
     for (size_t i = 0; i < m->observable_count; i++)
         is_found |= is_used[i] && (m->observable[i].kind == OBSERVE_VALUE ||
                                    m->observable[i].kind == OBSERVE_SERIES);
-    mem_free(is_used);
-    buf_fini(&arguments);
     return is_found;
 }
 
@@ -135,7 +133,7 @@ int single_runs_choose(struct job_reader *r, const struct json *root)
 
 static size_t count_repeated_rows(const double *value, size_t row_count, size_t column_count)
 {
-    uint64_t *hash = mem_alloc(row_count, sizeof *hash);
+    uint64_t *hash AUTO_FREE = mem_alloc(row_count, sizeof *hash);
     size_t repeated = 0;
     for (size_t row = 0; row < row_count; row++)
         for (size_t column = 0; column < column_count; column++)
@@ -143,7 +141,6 @@ static size_t count_repeated_rows(const double *value, size_t row_count, size_t 
     qsort(hash, row_count, sizeof *hash, compare_u64);
     for (size_t row = 1; row < row_count; row++)
         repeated += hash[row] == hash[row - 1];
-    mem_free(hash);
     return repeated;
 }
 

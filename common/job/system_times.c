@@ -135,10 +135,9 @@ static bool *find_time_nodes(const struct model *m)
 static int check_known(struct job_reader *r, const struct json *t)
 {
     const struct model *m = r->job->model;
-    bool *is_used = find_time_nodes(m), uses_observable = false;
+    bool *is_used AUTO_FREE = find_time_nodes(m), uses_observable = false;
     for (size_t n = 0; n < m->graph.count; n++)
         uses_observable |= is_used[n] && m->graph.node[n].op == NODE_OBSERVABLE;
-    mem_free(is_used);
     if (!uses_observable)
         return 0;
     job_refuse(r, t, "the output times use \"period\", but the job does not state a period");
@@ -189,19 +188,18 @@ int job_settle_times(struct job_reader *r, const struct json *t)
 uint64_t job_system_time_axes(const struct job *job)
 {
     const struct expr_graph *g = &job->model->graph;
-    bool *is_used = find_time_nodes(job->model);
+    bool *is_used AUTO_FREE = find_time_nodes(job->model);
     uint64_t axes = 0;
     for (size_t n = 0; n < g->count; n++)
         if (is_used[n] && g->node[n].op == NODE_PARAMETER && g->node[n].index < job->axis_count)
             axes |= UINT64_C(1) << (g->node[n].index < 63 ? g->node[n].index : 63);
-    mem_free(is_used);
     return axes;
 }
 
 void job_system_times_write(const struct job *job, double *out)
 {
-    double *point = mem_alloc(job->axis_count + FIND_UNKNOWNS_MAX, sizeof *point);
-    double **values = (double **)mem_alloc(job->axis_count, sizeof *values);
+    double *point AUTO_FREE = mem_alloc(job->axis_count + FIND_UNKNOWNS_MAX, sizeof *point);
+    double **values AUTO_FREE = (double **)mem_alloc(job->axis_count, sizeof *values);
     const size_t slices = job_times_count(job) / job->times.count;
     struct clock c;
     clock_init(&c, job->model);
@@ -213,7 +211,5 @@ void job_system_times_write(const struct job *job, double *out)
     }
     for (size_t i = 0; i < job->axis_count; i++)
         mem_free(values[i]);
-    mem_free((void *)values);
-    mem_free(point);
     clock_fini(&c);
 }

@@ -201,13 +201,12 @@ static void list_dependencies(struct buf *text, const struct definitions *d, str
 void usage_list_needed(const struct json *root, struct name_index *out)
 {
     struct definitions definitions;
-    struct buf text = {0};
+    struct buf text AUTO_FINI = {0};
     definitions_init(&definitions, json_get(root, "let"));
     for (const struct json *m = json_first(root); m != NULL; m = json_next(m))
         if (holds_expressions(m) && strcmp(json_key(m), "let") != 0)
             join_expressions(m, &text);
     list_dependencies(&text, &definitions, out);
-    buf_fini(&text);
     definitions_fini(&definitions);
 }
 
@@ -230,7 +229,7 @@ void usage_list_start_names(const char *text, size_t len, struct name_index *out
     if (job_parse_json(text, len, &root, &ignored) != 0)
         return;
     struct definitions definitions;
-    struct buf start = {0}, dynamics = {0};
+    struct buf start AUTO_FINI = {0}, dynamics AUTO_FINI = {0};
     struct name_index in_start = {0}, in_dynamics = {0};
     definitions_init(&definitions, json_get(root, "let"));
     split_expressions(root, &start, &dynamics);
@@ -243,8 +242,6 @@ void usage_list_start_names(const char *text, size_t len, struct name_index *out
     }
     name_index_fini(&in_start);
     name_index_fini(&in_dynamics);
-    buf_fini(&start);
-    buf_fini(&dynamics);
     definitions_fini(&definitions);
     json_destroy(root);
 }

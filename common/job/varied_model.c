@@ -18,7 +18,7 @@ static char *format_output(const struct job *job, const char *name)
 static struct model *build(const struct job *job, struct varied_names names, bool keeps_outputs)
 {
     const size_t kept = keeps_outputs ? job->system->outputs.count : 0;
-    struct model_text *output = mem_alloc(kept + names.count, sizeof *output);
+    struct model_text *output AUTO_FREE = mem_alloc(kept + names.count, sizeof *output);
     for (size_t k = 0; k < kept; k++)
         output[k] = job->system->outputs.list[k];
     for (size_t k = 0; k < names.count; k++)
@@ -27,7 +27,6 @@ static struct model *build(const struct job *job, struct varied_names names, boo
     struct model *m = job_rebuild_model(job, (struct model_texts){output, kept + names.count});
     for (size_t k = 0; k < names.count; k++)
         mem_free((char *)output[kept + k].text);
-    mem_free(output);
     return m;
 }
 

@@ -14,7 +14,8 @@ static int by_key(const void *a, const void *b)
 /* The first member, in the order of the text, whose key was there before; NULL if none. */
 static const struct json *repeated_key(const struct json *object)
 {
-    const struct json **members = mem_alloc(object->count, sizeof *members), *found = NULL;
+    const struct json **members AUTO_FREE = mem_alloc(object->count, sizeof *members),
+                                *found = NULL;
     size_t n = 0;
     for (const struct json *m = json_first(object); m; m = json_next(m))
         members[n++] = m;
@@ -23,7 +24,6 @@ static const struct json *repeated_key(const struct json *object)
         if (strcmp(members[i - 1]->key, members[i]->key) == 0)
             if (!found || members[i]->key_at < found->key_at)
                 found = members[i];
-    mem_free(members);
     return found;
 }
 

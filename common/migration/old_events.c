@@ -29,12 +29,10 @@ static bool may_average_sticking(const struct job *job)
     if (!has_condition || !job_system_uses(job, "mean"))
         return false;
     size_t count;
-    node_id *flow = search_list_flow(m, 0, &count);
-    const bool has_jump = ANY_REACHABLE(n, &m->graph, flow, m->state_count,
-                                        node_op_jumps(m->graph.node[n].op) &&
-                                            (m->graph.node[n].uses & USES_STATE) != 0);
-    mem_free(flow);
-    return has_jump;
+    node_id *flow AUTO_FREE = search_list_flow(m, 0, &count);
+    return ANY_REACHABLE(n, &m->graph, flow, m->state_count,
+                         node_op_jumps(m->graph.node[n].op) &&
+                             (m->graph.node[n].uses & USES_STATE) != 0);
 }
 
 /* A table of points may not be loaded, so its columns count as unknown. A lean job without a model
@@ -45,7 +43,7 @@ bool old_events_may_differ(const struct job *job)
     if (base->model == NULL)
         return false;
     const size_t count = base->axis_count;
-    double *centre = mem_alloc(2 * count + 1, sizeof *centre), *radius = centre + count;
+    double *centre AUTO_FREE = mem_alloc(2 * count + 1, sizeof *centre), *radius = centre + count;
     for (size_t j = 0; j < count; j++) {
         enclose_values(&base->axis[j].values, &centre[j], &radius[j]);
         if (parameter_table_find(job->points, base->axis[j].name) >= 0)
@@ -54,7 +52,6 @@ bool old_events_may_differ(const struct job *job)
     bool may_differ = preconditions_may_fail(base->model, centre, radius);
     for (size_t k = 0; k < base->model->event_count; k++) /* a stop that awaits initial events */
         may_differ |= base->model->event[k].fails_if_early && !base->model->event[k].is_scheduled;
-    mem_free(centre);
     return may_differ || may_average_sticking(base);
 }
 
@@ -80,10 +77,9 @@ struct json *old_events_state_meaning(const struct json *root)
     for (const struct json *m = json_first(root); m != NULL; m = json_next(m))
         if (m != events)
             json_put(out, json_key(m), json_copy(m));
-    struct buf text = {0};
+    struct buf text AUTO_FINI = {0};
     struct json *copy = NULL;
     json_print(out, false, &text);
     job_parse_json(buf_text(&text), text.len, &copy, NULL);
-    buf_fini(&text);
     return copy;
 }

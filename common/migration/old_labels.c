@@ -63,11 +63,10 @@ bool old_labels_match(const char *label, const char *text)
     static const char *const rare[] = {"?", "??"};
     bool matches = false;
     for (size_t i = 0; i < sizeof rare / sizeof *rare; i++) {
-        struct buf spelling = {0};
+        struct buf spelling AUTO_FINI = {0};
         simplify_label(label, rare[i], &spelling);
         matches |=
             strcmp(buf_text(&spelling), text) == 0 || matches_unwrapped(buf_text(&spelling), text);
-        buf_fini(&spelling);
     }
     return matches;
 }

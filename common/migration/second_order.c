@@ -386,7 +386,7 @@ static int read_translation(struct translation *s, const struct job_reader *opti
                             struct job **out)
 {
     struct job_reader r = *options;
-    struct buf text = {0};
+    struct buf text AUTO_FINI = {0};
     struct json *root = NULL;
     r.lean = false;
     json_print(translate(s), true, &text);
@@ -399,7 +399,6 @@ static int read_translation(struct translation *s, const struct job_reader *opti
     }
     json_destroy(is_valid ? s->result : root);
     s->result = is_valid ? root : s->result;
-    buf_fini(&text);
     return is_valid ? 0 : -1;
 }
 

@@ -52,7 +52,7 @@ static struct kinds classify_observable(const struct model *m, const struct obse
  * nesting. */
 enum average_error *averages_classify_nodes(const struct model *m)
 {
-    struct kinds *of_node = mem_alloc(m->graph.count, sizeof *of_node);
+    struct kinds *of_node AUTO_FREE = mem_alloc(m->graph.count, sizeof *of_node);
     for (int pass = 0; pass <= NESTING_LEVEL_MAX; pass++)
         for (size_t n = 0; n < m->graph.count; n++) {
             const struct expr_node *x = &m->graph.node[n];
@@ -63,28 +63,25 @@ enum average_error *averages_classify_nodes(const struct model *m)
     enum average_error *kind = mem_alloc(m->graph.count, sizeof *kind);
     for (size_t n = 0; n < m->graph.count; n++)
         kind[n] = of_node[n].own;
-    mem_free(of_node);
     return kind;
 }
 
 enum average_error *averages_classify_outputs(const struct model *m)
 {
     const struct model *source = m->search != NULL ? m->search->stage[SEARCH_RESULTS] : m;
-    enum average_error *of_node = averages_classify_nodes(source);
+    enum average_error *of_node AUTO_FREE = averages_classify_nodes(source);
     enum average_error *kind = mem_alloc(m->output_count + 1, sizeof *kind);
     for (size_t k = 0; k < m->output_count; k++)
         kind[k] = of_node[source->output[k].node];
-    mem_free(of_node);
     return kind;
 }
 
 size_t averages_count_outputs(const struct model *m, enum average_error kind)
 {
-    enum average_error *of_output = averages_classify_outputs(m);
+    enum average_error *of_output AUTO_FREE = averages_classify_outputs(m);
     size_t count = 0;
     for (size_t k = 0; k < m->output_count; k++)
         count += of_output[k] == kind;
-    mem_free(of_output);
     return count;
 }
 
@@ -126,7 +123,7 @@ static struct contents describe_observable(const struct model *m, const struct o
 static struct contents *list_contents(const struct model *m)
 {
     struct contents *contents = mem_alloc(m->graph.count, sizeof *contents);
-    unsigned *level = nesting_find_levels(m);
+    unsigned *level AUTO_FREE = nesting_find_levels(m);
     for (size_t n = 0; n < m->graph.count; n++) {
         const struct expr_node *x = &m->graph.node[n];
         const node_id operand[] = {x->a, x->b, x->c};
@@ -140,7 +137,6 @@ static struct contents *list_contents(const struct model *m)
         }
         own->averages = own->averages < 2 ? own->averages : 2;
     }
-    mem_free(level);
     return contents;
 }
 
@@ -148,7 +144,7 @@ static struct contents *list_contents(const struct model *m)
 static void list_formulas(const struct model *m, struct buf *formulas)
 {
     struct contents *contents = list_contents(m);
-    bool *is_reached = mem_alloc(m->graph.count, sizeof *is_reached);
+    bool *is_reached AUTO_FREE = mem_alloc(m->graph.count, sizeof *is_reached);
     for (size_t k = 0; k < m->output_count; k++)
         is_reached[m->output[k].node] = true;
     for (node_id n = (node_id)m->graph.count; n-- > 0;) {
@@ -161,21 +157,19 @@ static void list_formulas(const struct model *m, struct buf *formulas)
         for (size_t k = 0; contents[n].has_others && k < 3 && operand[k] != NODE_NONE; k++)
             is_reached[operand[k]] = true;
     }
-    mem_free(is_reached);
     mem_free(contents);
 }
 
 /* out[k] is formula[k] with each sample replaced by its argument. */
 static void unwrap_samples(struct model *m, const node_id *formula, size_t count, node_id *out)
 {
-    node_id *from = mem_alloc(2 * m->observable_count, sizeof *from);
+    node_id *from AUTO_FREE = mem_alloc(2 * m->observable_count, sizeof *from);
     node_id *to = from + m->observable_count;
     for (size_t i = 0; i < m->observable_count; i++) {
         from[i] = node_variable(&m->graph, NODE_OBSERVABLE, i);
         to[i] = m->observable[i].kind == OBSERVE_SAMPLE ? m->observable[i].node : from[i];
     }
     node_substitute(&m->graph, formula, count, from, to, m->observable_count, out);
-    mem_free(from);
 }
 
 void averages_join_formulas(struct model *m)
@@ -187,7 +181,7 @@ void averages_join_formulas(struct model *m)
         return;
     const node_id *formula = (const void *)list.data;
     const size_t count = list.len / sizeof *formula;
-    node_id *joined = mem_alloc(count, sizeof *joined);
+    node_id *joined AUTO_FREE = mem_alloc(count, sizeof *joined);
     unwrap_samples(m, formula, count, joined);
     for (size_t k = 0; k < count; k++) {
         struct observable o = observable_of(m->noise != NULL ? OBSERVE_SAMPLE : OBSERVE_FORMULA);
@@ -195,6 +189,5 @@ void averages_join_formulas(struct model *m)
         joined[k] = model_add_observable(m, &o);
     }
     model_substitute(m, formula, joined, count);
-    mem_free(joined);
     buf_fini(&list);
 }

@@ -31,18 +31,16 @@ static node_id observe_states(struct model *m, node_id node, struct observable o
     if (g->node[node].op == NODE_STATE || supplied_is_delayed(g, node))
         return observe_node(m, o, node);
     node = observe_delayed_terms(m, node, o);
-    node_id *from = mem_alloc(2 * (m->state_count + 1), sizeof *from);
+    node_id *from AUTO_FREE = mem_alloc(2 * (m->state_count + 1), sizeof *from);
     node_id *to = from + m->state_count + 1;
     for (size_t i = 0; i < m->state_count; i++)
         from[i] = node_variable(g, NODE_STATE, i);
-    bool *reached = node_reachable(g, &node, 1);
+    bool *reached AUTO_FREE = node_reachable(g, &node, 1);
     for (size_t i = 0; i < m->state_count; i++)
         to[i] = reached[from[i]] ? observe_node(m, o, from[i]) : from[i];
     from[m->state_count] = node_variable(g, NODE_TIME, 0);
     to[m->state_count] = time;
     node_substitute(g, &node, 1, from, to, m->state_count + 1, &node);
-    mem_free(reached);
-    mem_free(from);
     return node;
 }
 
@@ -139,9 +137,8 @@ bool sample_is_point_node(const struct model *m, node_id node)
     bool is_point = (uses & (USES_TIME | USES_STATE)) == 0;
     if (!is_point || (uses & USES_OBSERVABLE) == 0)
         return is_point;
-    bool *is_used = sample_find_observables(m, &node, 1);
+    bool *is_used AUTO_FREE = sample_find_observables(m, &node, 1);
     for (size_t i = 0; i < m->observable_count; i++)
         is_point &= !is_used[i] || m->observable[i].kind == OBSERVE_PERIOD;
-    mem_free(is_used);
     return is_point;
 }

@@ -31,14 +31,12 @@ bool separable_noise_applies(const struct model *m)
     const struct noise_term *first = m->noise->term, *end = first + m->noise->term_count;
     if (!noise_has_runs(m->noise) || m->noise->count < 2)
         return false;
-    size_t *of_state = mem_alloc(m->state_count, sizeof *of_state);
+    size_t *of_state AUTO_FREE = mem_alloc(m->state_count, sizeof *of_state);
     for (const struct noise_term *t = first; t < end; t++)
         of_state[t->state] = join_drivers(of_state[t->state], t->noise + 1);
-    size_t *driver = find_drivers(m, of_state);
+    size_t *driver AUTO_FREE = find_drivers(m, of_state);
     bool is_separable = true;
     for (const struct noise_term *t = first; t < end; t++)
         is_separable &= join_drivers(driver[t->factor], of_state[t->state]) == t->noise + 1;
-    mem_free(driver);
-    mem_free(of_state);
     return is_separable;
 }

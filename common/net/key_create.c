@@ -18,7 +18,7 @@ void key_make(struct key *key)
 
 int key_write(const char *path, const struct key *key, bool fresh, struct err *err)
 {
-    struct buf text = {0};
+    struct buf text AUTO_FINI = {0};
     buf_printf(&text, "# a secret key of hillsweep: keep it 0600\nrole = %s\n",
                role_name(key->role));
     if (*key->name)
@@ -32,6 +32,5 @@ int key_write(const char *path, const struct key *key, bool fresh, struct err *e
     int rc = disk_write_file(&disk_system, path, text.data, text.len,
                              fresh ? DISK_PRIVATE_NEW : DISK_PRIVATE, err);
     explicit_bzero(text.data, text.len);
-    buf_fini(&text);
     return rc;
 }

@@ -125,7 +125,7 @@ void key_folder_fini(struct key_folder *k)
 static int write_allowed(const char *folder, const struct key_folder *k, struct err *err)
 {
     char path[PATH_SIZE];
-    struct buf text = {0};
+    struct buf text AUTO_FINI = {0};
     if (path_in(folder, "allowed", "", path, err))
         return -1;
     buf_str(&text, HEAD);
@@ -134,9 +134,7 @@ static int write_allowed(const char *folder, const struct key_folder *k, struct 
         buf_printf(&text, "%s %s %s %s\n", e->role ? role_name(e->role) : "revoked", e->name,
                    e->public, e->since);
     }
-    int rc = disk_write_file(&disk_system, path, text.data, text.len, DISK_PRIVATE, err);
-    buf_fini(&text);
-    return rc;
+    return disk_write_file(&disk_system, path, text.data, text.len, DISK_PRIVATE, err);
 }
 
 /* What cannot be read is not written over. */

@@ -28,7 +28,7 @@ static double slope_change(const struct knots *p, size_t left, size_t right)
 static void solve_spline(const struct knots *p, int periodic, double *half)
 {
     size_t last = p->n - 1;
-    double *pivot = mem_alloc(3 * p->n, sizeof *pivot);
+    double *pivot AUTO_FREE = mem_alloc(3 * p->n, sizeof *pivot);
     double *next = pivot + p->n, *ring = next + p->n; /* row k's factors for knots k + 1 and last */
     double ring_pivot = 0, ring_bend = 0;
     for (size_t k = 1; k < last; k++) {
@@ -54,12 +54,11 @@ static void solve_spline(const struct knots *p, int periodic, double *half)
     for (size_t k = last; k-- > 1;)
         half[k] = half[k] / pivot[k] - next[k] * half[k + 1] - ring[k] * half[last];
     half[0] = half[last];
-    mem_free(pivot);
 }
 
 static void fit_spline(const struct knots *p, int periodic, struct cubic *piece)
 {
-    double *half = mem_alloc(p->n, sizeof *half);
+    double *half AUTO_FREE = mem_alloc(p->n, sizeof *half);
     solve_spline(p, periodic, half);
     for (size_t k = 0; k + 1 < p->n; k++) {
         double h = width_of(p, k);
@@ -67,7 +66,6 @@ static void fit_spline(const struct knots *p, int periodic, struct cubic *piece)
         piece[k].c = half[k];
         piece[k].d = (half[k + 1] - half[k]) / (3 * h);
     }
-    mem_free(half);
 }
 
 /* Slope at the knot between the intervals of m[0] and m[1], by the two on either side; `corner`
@@ -82,7 +80,7 @@ static double akima_slope(const double *m, double corner)
 static void fit_akima(const struct knots *p, struct cubic *piece)
 {
     size_t count = p->n - 1;
-    double *slopes = mem_alloc(count + 4, sizeof *slopes), *m = slopes + 2;
+    double *slopes AUTO_FREE = mem_alloc(count + 4, sizeof *slopes), *m = slopes + 2;
     for (size_t k = 0; k < count; k++)
         m[k] = slope_of(p, k);
     m[-1] = 2 * m[0] - m[1];
@@ -96,7 +94,6 @@ static void fit_akima(const struct knots *p, struct cubic *piece)
         piece[k].c = (3 * m[k] - 2 * from - to) / h;
         piece[k].d = (from + to - 2 * m[k]) / (h * h);
     }
-    mem_free(slopes);
 }
 
 /* Steffen's monotonic interpolation: no slope that makes a cubic overshoot its knots. */

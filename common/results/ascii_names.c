@@ -58,7 +58,7 @@ static void add_suffix(char *name, const char *text, uint16_t number)
 static void convert_name(struct ascii_names *names, size_t k)
 {
     char *name = names->name[k].ascii;
-    struct buf spelled = {0};
+    struct buf spelled AUTO_FINI = {0};
     spell_name(name, &spelled);
     const char *text = buf_text(&spelled);
     if (strcmp(text, name) != 0) {
@@ -67,7 +67,6 @@ static void convert_name(struct ascii_names *names, size_t k)
         for (uint16_t number = 2; !take_name(names, name); number++)
             add_suffix(name, text, number);
     }
-    buf_fini(&spelled);
 }
 
 static void add_name(struct ascii_names *names, const char *original, char *copy)

@@ -91,13 +91,11 @@ static int solve_points(void *arg, const size_t *points, size_t count, const str
     const uint64_t columns = job_columns(c->call->job);
     if (report_progress(c, c->progress.done) != 0)
         return progress_stopped(c->err);
-    uint64_t *index = mem_alloc(count, sizeof *index);
+    uint64_t *index AUTO_FREE = mem_alloc(count, sizeof *index);
     for (size_t i = 0; i < count; i++)
         index[i] =
             (c->bounds.row0 + points[i] / width) * columns + c->bounds.column0 + points[i] % width;
-    const int rc = executor_subset(c->call->executor, index, count, out, &c->progress, c->err);
-    mem_free(index);
-    return rc;
+    return executor_subset(c->call->executor, index, count, out, &c->progress, c->err);
 }
 
 /* Puts the results of a cell into the slot, unless they are there. */

@@ -110,14 +110,12 @@ struct stencil *refine_axis_create(const double *values, size_t count)
     struct stencil *stencils = mem_alloc(count, sizeof *stencils);
     if (count < CELLS_AXIS_MIN || !is_monotonic(values, count))
         return stencils;
-    double *x = find_coordinates(values, count);
-    size_t *node = mem_alloc(2 * count, sizeof *node), *finer = node + count;
+    double *x AUTO_FREE = find_coordinates(values, count);
+    size_t *node AUTO_FREE = mem_alloc(2 * count, sizeof *node), *finer = node + count;
     size_t nodes = place_coarse_nodes(count, node);
     for (unsigned level = 1; level <= REFINE_LEVELS; level++) {
         nodes = bisect_gaps(stencils, x, level, node, nodes, finer);
         memcpy(node, finer, nodes * sizeof *node);
     }
-    mem_free(node);
-    mem_free(x);
     return stencils;
 }

@@ -13,10 +13,9 @@ static int forecast(void *trial, struct err *err)
 {
     const struct trial *t = trial;
     struct job_model *m = job_model_create(parameter_table_base(t->job));
-    double *parameter = parameter_table_expand_index(t->job, 0);
+    double *parameter AUTO_FREE = parameter_table_expand_index(t->job, 0);
     (void)err;
     *(bool *)t->outcome = planner_gains_chebyshev_steps(m->model, parameter, LOOSE_TOLERANCE);
-    mem_free(parameter);
     job_model_destroy(m);
     return 0;
 }

@@ -200,7 +200,7 @@ static struct range apply_range(enum node_op op, struct range a, struct range b)
 /* The range of sums and products of sines, by interval arithmetic without outward rounding. */
 static struct range find_range(const struct term *e)
 {
-    struct range *all = mem_alloc((size_t)e->node + 1, sizeof *all);
+    struct range *all AUTO_FREE = mem_alloc((size_t)e->node + 1, sizeof *all);
     for (node_id n = 0; n <= e->node; n++) {
         const struct expr_node *x = &e->graph->node[n];
         if (x->a != NODE_NONE)
@@ -209,9 +209,7 @@ static struct range find_range(const struct term *e)
             all[n] = x->op == NODE_CONSTANT ? (struct range){x->value, x->value}
                                             : (struct range){-INFINITY, INFINITY};
     }
-    const struct range range = all[e->node];
-    mem_free(all);
-    return range;
+    return all[e->node];
 }
 
 struct search {
@@ -449,7 +447,7 @@ int breaks_find(struct breaks *b, const struct function *f, const struct gauss *
                 double to, struct err *err)
 {
     int rc = 0;
-    struct term_switch *list = term_list_switches(f->term);
+    struct term_switch *list AUTO_FREE = term_list_switches(f->term);
     for (size_t i = 0; list[i].argument != NULL; i++) {
         const struct term_switch w = list[i];
         if (rc != 0 || !is_known(f, w.argument)) {
@@ -472,7 +470,6 @@ int breaks_find(struct breaks *b, const struct function *f, const struct gauss *
         breaks_fini(&s.found);
         term_destroy(w.argument);
     }
-    mem_free(list);
     return rc;
 }
 

@@ -381,11 +381,10 @@ static int build(struct curve *c, const struct gauss *g, curve_fn *fn, void *arg
 int curve_build(struct curve *c, const struct gauss *g, curve_fn *fn, void *arg,
                 const struct curve_span *span, struct err *err)
 {
-    double *noise = NULL;
+    double *noise AUTO_FREE = NULL;
     int rc = build(c, g, fn, arg, span, &noise, err);
     if (rc == 0)
         add_noise(c, noise, g->n, span);
-    mem_free(noise);
     return rc;
 }
 

@@ -31,7 +31,7 @@ struct period_proof *period_proof_create(const struct drive_spec *spec)
     p->repeats = p->always_repeats + p->count;
     p->enclosure = mem_alloc(2 * p->count, sizeof *p->enclosure);
     p->row = mem_alloc(2 * p->count, sizeof *p->row);
-    node_id *all = mem_alloc(p->count, sizeof *all);
+    node_id *all AUTO_FREE = mem_alloc(p->count, sizeof *all);
     for (size_t n = 0; n < p->count; n++) {
         all[n] = (node_id)n;
         p->always_repeats[n] = (m->graph.node[n].uses & USES_TIME) == 0 ||
@@ -41,7 +41,6 @@ struct period_proof *period_proof_create(const struct drive_spec *spec)
     for (size_t i = 0; i < 2 * p->count; i++)
         p->row[i] = &p->enclosure[i];
     p->evaluator = evaluator_create(m, all, p->count);
-    mem_free(all);
     return p;
 }
 

@@ -112,7 +112,7 @@ struct term_switch *term_list_switches(const struct term *t)
 {
     struct expr_graph *g = t->graph;
     struct term_switch *list = mem_alloc((size_t)t->node + 2, sizeof *list), *next = list;
-    bool *is_used = node_reachable(g, &t->node, 1);
+    bool *is_used AUTO_FREE = node_reachable(g, &t->node, 1);
     for (node_id n = 0; n <= t->node; n++) {
         const enum node_op op = g->node[n].op;
         const node_id argument = is_used[n] ? find_argument(g, g->node[n]) : NODE_NONE;
@@ -120,7 +120,6 @@ struct term_switch *term_list_switches(const struct term *t)
             *next++ = (struct term_switch){term_create(g, argument), rules[op].kind, rules[op].at,
                                            rules[op].every, node_op_jumps(op)};
     }
-    mem_free(is_used);
     return list;
 }
 
@@ -139,10 +138,9 @@ static double count_products(const struct expr_graph *g, const struct expr_node 
 bool term_is_resolved(const struct term *t)
 {
     enum { PRODUCTS_MAX = 4 };
-    bool *is_used = node_reachable(t->graph, &t->node, 1);
+    bool *is_used AUTO_FREE = node_reachable(t->graph, &t->node, 1);
     double products = 0;
     for (node_id n = 0; n <= t->node; n++)
         products += is_used[n] ? count_products(t->graph, &t->graph->node[n]) : 0;
-    mem_free(is_used);
     return products <= PRODUCTS_MAX;
 }

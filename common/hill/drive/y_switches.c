@@ -44,10 +44,9 @@ void y_switches_init(struct y_switches *s, struct term *const *rates, size_t cou
 {
     *s = (struct y_switches){0};
     for (size_t i = 0; i < count; i++) {
-        struct term_switch *list = term_list_switches(rates[i]);
+        struct term_switch *list AUTO_FREE = term_list_switches(rates[i]);
         for (const struct term_switch *w = list; w->argument != NULL; w++)
             add_switch(s, w);
-        mem_free(list);
     }
 }
 

@@ -103,7 +103,7 @@ static int evaluate(struct notation *n, const struct draft *v, double *out)
     *out = v->number;
     if (v->type == JSON_NUMBER)
         return 0;
-    struct buf list = {0};
+    struct buf list AUTO_FINI = {0};
     for (const struct draft *m = draft_first_member(draft_get(n->root, "let")); m; m = m->next)
         if (syntax_is_scalar(m) && draft_get(draft_get(n->root, "find"), m->key) == NULL)
             buf_add(&list, &(struct expr_name){m->key, draft_string(m), m->number},
@@ -113,7 +113,6 @@ static int evaluate(struct notation *n, const struct draft *v, double *out)
     struct expr_summary result;
     const bool is_constant =
         v->type == JSON_STRING && scope_evaluate(draft_string(v), &scope, NULL, &result, NULL) == 0;
-    buf_fini(&list);
     if (is_constant) {
         *out = result.value;
         return 0;
@@ -177,13 +176,12 @@ static struct draft *create_count(const struct notation *n, const struct draft *
         const struct draft *v = draft_get(range, keys[i]);
         text[i] = v->type == JSON_STRING ? draft_string(v) : job_show(v->number, number[i]);
     }
-    struct buf formula = {0};
+    struct buf formula AUTO_FINI = {0};
     buf_printf(&formula, "1 + round(1e6*abs(((%s) - (%s))/(%s)))/1e6", text[0], text[1], text[2]);
     const bool may_change = name_table_search(&n->names, buf_text(&formula), NAME_DEFINED).len > 0;
     struct draft *count = may_change ? draft_create_string(buf_text(&formula), origin)
                                      : draft_create(JSON_NUMBER, origin);
     count->number = value;
-    buf_fini(&formula);
     return count;
 }
 

@@ -129,9 +129,8 @@ static int list_functions(struct expansion *e, struct draft *removed)
             return -1;
         n->is_changed = true;
         if (defines_quantity(n, &f.head)) {
-            char *name = mem_strndup(f.head.name.at, f.head.name.len);
+            char *name AUTO_FREE = mem_strndup(f.head.name.at, f.head.name.len);
             draft_set_key(v, name);
-            mem_free(name);
             continue;
         }
         draft_move(v, removed, v->key, NULL);
@@ -321,7 +320,7 @@ static int expand_call(struct expansion *e, const struct frame *frame, const cha
                         CALL_DEPTH_MAX);
         return err_hint(e->n->err, "give the results of the inner calls names in \"let\"");
     }
-    struct draft_text *argument = mem_alloc(f->head.parameter_count, sizeof *argument);
+    struct draft_text *argument AUTO_FREE = mem_alloc(f->head.parameter_count, sizeof *argument);
     e->depth++;
     draft_text_add(out, "(", &frame->source->text, *at);
     const int status =
@@ -330,7 +329,6 @@ static int expand_call(struct expansion *e, const struct frame *frame, const cha
     e->depth--;
     for (size_t i = 0; i < f->head.parameter_count; i++)
         draft_text_fini(&argument[i]);
-    mem_free(argument);
     return status != 0 ? -1 : 0;
 }
 

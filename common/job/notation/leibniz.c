@@ -336,7 +336,7 @@ static int rewrite_expressions(struct leibniz *l)
 static void rewrite_keys(struct leibniz *l, const struct draft *object)
 {
     struct quotient q;
-    struct buf key = {0};
+    struct buf key AUTO_FINI = {0};
     for (struct draft *m = draft_first_member(object); m != NULL; m = m->next) {
         if (!parse_quotient(expr_word_at(m->key), &q) || *q.end != '\0' ||
             q.order != q.denominator_order || q.argument_end != q.subscripts_end ||
@@ -348,7 +348,6 @@ static void rewrite_keys(struct leibniz *l, const struct draft *object)
         draft_set_key(m, buf_text(&key));
         l->n->is_changed = true;
     }
-    buf_fini(&key);
 }
 
 static int rewrite_job(struct leibniz *l)

@@ -45,12 +45,11 @@ static void add_default_output(struct notation *n, const struct draft *start)
 /* Returns whether the name was still free. */
 static bool take_name(struct naming *g, const char *name, size_t length)
 {
-    char *lower = mem_strndup(name, length);
+    char *lower AUTO_FREE = mem_strndup(name, length);
     for (char *c = lower; *c != '\0'; c++)
         *c = (char)(*c >= 'A' && *c <= 'Z' ? *c - 'A' + 'a' : *c);
     const size_t count = g->taken.count;
     name_index_add(&g->taken, lower, length);
-    mem_free(lower);
     return g->taken.count > count;
 }
 
@@ -135,7 +134,7 @@ static bool keeps_name(struct naming *g, const struct draft *v)
 static bool name_entries(struct naming *g, const struct draft *list)
 {
     bool differs = false;
-    struct buf name = {0};
+    struct buf name AUTO_FINI = {0};
     for (const struct draft *m = draft_first_member(draft_get(g->n->root, "grid")); m; m = m->next)
         take_name(g, m->key, strlen(m->key));
     for (struct draft *v = list->first; v != NULL; v = v->next)
@@ -152,7 +151,6 @@ static bool name_entries(struct naming *g, const struct draft *list)
         add_free_indices(g->n, draft_string(v), &name);
         draft_set_key(v, buf_text(&name));
     }
-    buf_fini(&name);
     return differs;
 }
 

@@ -31,21 +31,19 @@ static void define_derivative(struct draft *definitions, const struct draft *use
                               struct expr_word function, const char *suffix, const char *parameter,
                               unsigned order)
 {
-    struct buf key = {0}, body = {0};
+    struct buf key AUTO_FINI = {0}, body AUTO_FINI = {0};
     buf_printf(&key, "%.*s%s(%s)", EXPR_SHOW(function), suffix, parameter);
     buf_printf(&body, "_derivative(%.*s(_u), %s, %u)", EXPR_SHOW(function), parameter, order);
     if (draft_get(definitions, buf_text(&key)) == NULL)
         draft_move(draft_create_string(buf_text(&body), use->origin), definitions, buf_text(&key),
                    NULL);
-    buf_fini(&key);
-    buf_fini(&body);
 }
 
 static void rewrite_expression(struct notation *n, struct draft *v, struct draft *definitions)
 {
     const char *copied = draft_string(v);
     struct draft_text out = {0};
-    struct buf parameter = {0};
+    struct buf parameter AUTO_FINI = {0};
     for (struct expr_word w = expr_word_next(copied); w.len > 0; w = expr_word_next(w.at + w.len)) {
         const char *end = w.at + w.len;
         const unsigned order = expr_take_primes(&end);
@@ -59,7 +57,6 @@ static void rewrite_expression(struct notation *n, struct draft *v, struct draft
         define_derivative(definitions, v, w, suffix, buf_text(&parameter), order);
         copied = end;
     }
-    buf_fini(&parameter);
     if (out.bytes.len == 0)
         return;
     draft_text_copy(&out, &v->text, copied, copied + strlen(copied));

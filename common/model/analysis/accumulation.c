@@ -50,8 +50,8 @@ static bool affects_itself(struct dependents *d, const node_id *x, int nodes, si
 
 bool accumulation_occurs(struct model *m, size_t count)
 {
-    node_id *x = mem_alloc(count, sizeof *x);
-    bool *may_accumulate = mem_alloc(count, sizeof *may_accumulate), occurs = false;
+    node_id *x AUTO_FREE = mem_alloc(count, sizeof *x);
+    bool *may_accumulate AUTO_FREE = mem_alloc(count, sizeof *may_accumulate), occurs = false;
     for (size_t i = 0; i < count; i++) {
         x[i] = node_variable(&m->graph, NODE_STATE, i);
         may_accumulate[i] = !is_erased(m, i);
@@ -65,12 +65,9 @@ bool accumulation_occurs(struct model *m, size_t count)
     }
     for (size_t i = 0; i < count; i++)
         may_accumulate[i] &= link_change(d, m, i, nodes + (int)i);
-    size_t *queue = mem_alloc(2 * count, sizeof *queue);
+    size_t *queue AUTO_FREE = mem_alloc(2 * count, sizeof *queue);
     for (size_t i = 0; i < count && !occurs; i++)
         occurs = may_accumulate[i] && !affects_itself(d, x, nodes, i, queue, queue + count);
-    mem_free(queue);
     dependents_destroy(d);
-    mem_free(may_accumulate);
-    mem_free(x);
     return occurs;
 }

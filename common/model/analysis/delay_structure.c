@@ -19,8 +19,9 @@ bool delay_structure_init(struct delay_structure *s, struct model *m)
     struct expr_graph *g = &m->graph;
     const size_t n = m->state_count;
     size_t count;
-    struct delayed_term *delayed = delay_list_terms(m, &count);
-    node_id *rate = mem_alloc(3 * n + count, sizeof *rate), *column = rate + n, *x = column + n;
+    struct delayed_term *delayed AUTO_FREE = delay_list_terms(m, &count);
+    node_id *rate AUTO_FREE = mem_alloc(3 * n + count, sizeof *rate), *column = rate + n,
+                  *x = column + n;
     const node_id one = node_constant(g, 1);
     *s = (struct delay_structure){0};
     for (size_t i = 0; i < n; i++)
@@ -37,8 +38,6 @@ bool delay_structure_init(struct delay_structure *s, struct model *m)
             if (!node_is(g, column[i], 0))
                 add_term(s, (struct linear_term){i, state, lag}, column[i]);
     }
-    mem_free(rate);
-    mem_free(delayed);
     return is_linear;
 }
 

@@ -23,7 +23,7 @@ static void add_dependents(const struct model *m, bool *is_member)
 static bool is_homogeneous(struct model *m, const bool *is_member)
 {
     struct expr_graph *g = &m->graph;
-    node_id *state = mem_alloc(3 * m->state_count, sizeof *state);
+    node_id *state AUTO_FREE = mem_alloc(3 * m->state_count, sizeof *state);
     node_id *zero = state + m->state_count, *rhs = zero + m->state_count;
     size_t n = 0;
     for (size_t i = 0; i < m->state_count; n += is_member[i++]) {
@@ -35,7 +35,6 @@ static bool is_homogeneous(struct model *m, const bool *is_member)
     node_substitute(g, rhs, n, state, zero, n, rhs);
     for (size_t i = 0; i < n; i++)
         result &= node_is(g, rhs[i], 0);
-    mem_free(state);
     return result;
 }
 

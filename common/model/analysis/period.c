@@ -53,8 +53,8 @@ static node_id find_own_cycle(struct expr_graph *g, node_id id)
 static node_id find_first_cycle(struct expr_graph *g, const node_id *roots, size_t count)
 {
     const size_t end = g->count;
-    bool *reached = node_reachable(g, roots, count);
-    node_id *first = mem_alloc(end, sizeof *first), cycle = NODE_NONE;
+    bool *reached AUTO_FREE = node_reachable(g, roots, count);
+    node_id *first AUTO_FREE = mem_alloc(end, sizeof *first), cycle = NODE_NONE;
     for (size_t i = 0; i < end; i++) {
         const node_id operand[] = {g->node[i].a, g->node[i].b, g->node[i].c};
         first[i] = NODE_NONE;
@@ -67,8 +67,6 @@ static node_id find_first_cycle(struct expr_graph *g, const node_id *roots, size
     }
     for (size_t i = 0; i < count && cycle == NODE_NONE; i++)
         cycle = first[roots[i]];
-    mem_free(first);
-    mem_free(reached);
     return cycle;
 }
 
@@ -118,7 +116,7 @@ double period_verify(const struct model *m, const node_id *roots, size_t count, 
 static void find_secular_arguments(struct expr_graph *g, const node_id *operation, size_t count,
                                    node_id *argument)
 {
-    node_id *trend = mem_alloc(count + 1, sizeof *trend);
+    node_id *trend AUTO_FREE = mem_alloc(count + 1, sizeof *trend);
     for (size_t i = 0; i < count; i++) {
         const struct expr_node n = g->node[operation[i]];
         const bool is_stair = n.op == NODE_FLOOR || n.op == NODE_CEIL || n.op == NODE_ROUND;
@@ -126,15 +124,15 @@ static void find_secular_arguments(struct expr_graph *g, const node_id *operatio
         argument[i] = n.a;
     }
     node_substitute(g, argument, count, operation, trend, count, argument);
-    mem_free(trend);
 }
 
 bool period_is_exact(struct model *m, const node_id *roots, size_t count)
 {
     struct expr_graph *g = &m->graph;
     const size_t end = g->count;
-    bool *reached = node_reachable(g, roots, count), is_exact = true, has_first = false;
-    node_id *operation = mem_alloc(2 * end + 1, sizeof *operation), *argument = operation + end;
+    bool *reached AUTO_FREE = node_reachable(g, roots, count), is_exact = true, has_first = false;
+    node_id *operation AUTO_FREE = mem_alloc(2 * end + 1, sizeof *operation),
+                       *argument = operation + end;
     size_t periodic = 0;
     uint32_t first = 0;
     for (node_id i = 0; i < (node_id)end; i++)
@@ -151,8 +149,6 @@ bool period_is_exact(struct model *m, const node_id *roots, size_t count)
         first = cycle;
         has_first = true;
     }
-    mem_free(operation);
-    mem_free(reached);
     return is_exact;
 }
 

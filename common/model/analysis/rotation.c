@@ -18,8 +18,8 @@ size_t rotation_list(struct model *m, node_id wave[ROTATIONS_MAX])
     size_t count = 0;
     if (m->state_count > ROTATION_STATES_MAX)
         return 0;
-    node_id *rhs = model_list_rates(m, 0);
-    bool *is_used = node_reachable(g, rhs, m->state_count);
+    node_id *rhs AUTO_FREE = model_list_rates(m, 0);
+    bool *is_used AUTO_FREE = node_reachable(g, rhs, m->state_count);
     for (node_id n = 0; n < (node_id)g->count && count <= ROTATIONS_MAX; n++) {
         const struct expr_node *x = &g->node[n];
         bool is_new = is_used[n] && (x->op == NODE_SIN || x->op == NODE_COS) &&
@@ -29,8 +29,6 @@ size_t rotation_list(struct model *m, node_id wave[ROTATIONS_MAX])
         if (is_new && count++ < ROTATIONS_MAX)
             wave[count - 1] = n;
     }
-    mem_free(is_used);
-    mem_free(rhs);
     return count <= ROTATIONS_MAX ? count : 0;
 }
 

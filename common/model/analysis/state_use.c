@@ -4,7 +4,7 @@
 static void analyse_event(struct state_use *use, const struct model *m, size_t first)
 {
     const size_t n = m->state_count, parts = m->event[first].end - first;
-    node_id *roots = mem_alloc(parts + n, sizeof *roots);
+    node_id *roots AUTO_FREE = mem_alloc(parts + n, sizeof *roots);
     for (size_t i = 0; i < parts; i++)
         roots[i] = m->event[first + i].condition;
     node_mark_variables(&m->graph, roots, parts, NODE_STATE, use->condition + first * n);
@@ -14,7 +14,6 @@ static void analyse_event(struct state_use *use, const struct model *m, size_t f
     if (m->event[first].reset != NULL)
         node_mark_variables(&m->graph, m->event[first].reset, n, NODE_STATE,
                             use->reset + first * n);
-    mem_free(roots);
 }
 
 void state_use_init(struct state_use *use, const struct model *m)

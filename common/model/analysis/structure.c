@@ -11,16 +11,15 @@ enum { SEARCHED_STATES_MAX = 256 };
 /* Whether the right-hand sides of the states outside the background are affine in those states. */
 static bool is_rest_linear(struct model *m, const bool *is_background)
 {
-    node_id *rhs = mem_alloc(2 * m->state_count + 1, sizeof *rhs), *x = rhs + m->state_count;
+    node_id *rhs AUTO_FREE = mem_alloc(2 * m->state_count + 1, sizeof *rhs),
+                 *x = rhs + m->state_count;
     size_t count = 0;
     for (size_t i = 0; i < m->state_count; i++)
         if (!is_background[i]) {
             rhs[count] = m->state[i].rhs;
             x[count++] = node_variable(&m->graph, NODE_STATE, i);
         }
-    bool is_linear = node_is_affine(&m->graph, rhs, count, x, count);
-    mem_free(rhs);
-    return is_linear;
+    return node_is_affine(&m->graph, rhs, count, x, count);
 }
 
 /* Returns owned flags: [i * n + j] is set if i = j or if state i depends on state j, directly or
@@ -63,7 +62,7 @@ static void find_background(struct model *m, bool *is_background)
     memset(is_background, true, n);
     if (n > SEARCHED_STATES_MAX && !m->state[SEARCHED_STATES_MAX].is_auxiliary)
         return;
-    bool *depends = find_closure(m), *smaller = mem_alloc(n, sizeof *smaller);
+    bool *depends AUTO_FREE = find_closure(m), *smaller AUTO_FREE = mem_alloc(n, sizeof *smaller);
     for (size_t most = 1; most > 0;) {
         size_t best = 0;
         most = 0;
@@ -75,15 +74,13 @@ static void find_background(struct model *m, bool *is_background)
         if (most > 0 && try_release(m, depends, is_background, best, smaller) > 0)
             memcpy(is_background, smaller, n);
     }
-    mem_free(smaller);
-    mem_free(depends);
 }
 
 static void find_coefficients(struct structure *s, struct model *m)
 {
     struct expr_graph *g = &m->graph;
     const size_t n = s->count;
-    node_id *rhs = mem_alloc(4 * n + 1, sizeof *rhs), *x = rhs + n, *zero = x + n;
+    node_id *rhs AUTO_FREE = mem_alloc(4 * n + 1, sizeof *rhs), *x = rhs + n, *zero = x + n;
     node_id *column = zero + n, one = node_constant(g, 1);
     for (size_t i = 0; i < n; i++) {
         rhs[i] = m->state[s->state[i]].rhs;
@@ -96,7 +93,6 @@ static void find_coefficients(struct structure *s, struct model *m)
             s->matrix[i * n + j] = column[i];
     }
     node_substitute(g, rhs, n, x, zero, n, s->forcing);
-    mem_free(rhs);
 }
 
 /* Replaces the nodes that vanish identically by the constant 0. Returns their fingerprints, owned.
@@ -146,9 +142,8 @@ void structure_init(struct structure *s, struct model *m)
     mem_free(remove_zeros(&m->graph, s->forcing, s->count));
     for (size_t i = 0; i < s->count; i++)
         s->is_forced = s->is_forced || !node_is(&m->graph, s->forcing[i], 0);
-    uint64_t *fingerprint = remove_zeros(&m->graph, s->matrix, s->count * s->count);
+    uint64_t *fingerprint AUTO_FREE = remove_zeros(&m->graph, s->matrix, s->count * s->count);
     s->is_complex = is_complex_linear(s, m, fingerprint);
-    mem_free(fingerprint);
 }
 
 void structure_fini(struct structure *s)
@@ -163,11 +158,10 @@ void structure_fini(struct structure *s)
 bool *structure_find_dependencies(const struct model *m, const node_id *roots, size_t count)
 {
     const size_t n = m->state_count;
-    bool *needed = mem_alloc(n + 1, sizeof *needed), *depends = find_closure(m);
+    bool *needed = mem_alloc(n + 1, sizeof *needed), *depends AUTO_FREE = find_closure(m);
     node_mark_variables(&m->graph, roots, count, NODE_STATE, needed);
     for (size_t i = 0; i < n; i++)
         for (size_t j = 0; needed[i] && j < n; j++)
             needed[j] |= depends[i * n + j];
-    mem_free(depends);
     return needed;
 }

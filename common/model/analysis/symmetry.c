@@ -97,7 +97,7 @@ enum symmetry symmetry_classify(const struct expr_graph *g, const node_id *matri
                                 bool is_complex, uint64_t zeros, size_t *degree)
 {
     const size_t size = n * n;
-    uint64_t *a = mem_alloc((2 + PRODUCT_COUNT) * size, sizeof *a), *next = a + size;
+    uint64_t *a AUTO_FREE = mem_alloc((2 + PRODUCT_COUNT) * size, sizeof *a), *next = a + size;
     uint64_t *product[PRODUCT_COUNT];
     for (size_t p = 0; p < PRODUCT_COUNT; p++) {
         product[p] = next + (p + 1) * size;
@@ -125,6 +125,5 @@ enum symmetry symmetry_classify(const struct expr_graph *g, const node_id *matri
     *degree = is_reciprocal ? find_minimal_degree(n, product[FORWARD], is_complex, next)
               : is_complex  ? n / 2
                             : n;
-    mem_free(a);
     return is_unitary ? SYMMETRY_UNITARY : is_reciprocal ? SYMMETRY_RECIPROCAL : SYMMETRY_NONE;
 }

@@ -41,20 +41,19 @@ bool *dependence_find_affected(const struct variational *v)
 /* Sets the flags of the states that appear in the roots. Returns whether any was not set. */
 static bool mark_states(const struct model *m, const node_id *roots, size_t count, bool *flag)
 {
-    bool *reached = node_reachable(&m->graph, roots, count), has_changed = false;
+    bool *reached AUTO_FREE = node_reachable(&m->graph, roots, count), has_changed = false;
     for (size_t n = 0; n < m->graph.count; n++)
         if (reached[n] && m->graph.node[n].op == NODE_STATE) {
             has_changed |= !flag[m->graph.node[n].index];
             flag[m->graph.node[n].index] = true;
         }
-    mem_free(reached);
     return has_changed;
 }
 
 bool *dependence_find_needed(const struct model *m, node_id g, const node_id *surface)
 {
     bool *is_needed = mem_alloc(m->state_count, sizeof *is_needed);
-    struct buf roots = {0};
+    struct buf roots AUTO_FINI = {0};
     mark_states(m, &g, 1, is_needed);
     do {
         buf_clear(&roots);
@@ -68,23 +67,20 @@ bool *dependence_find_needed(const struct model *m, node_id g, const node_id *su
                             2 * sizeof(node_id));
         }
     } while (mark_states(m, (const void *)roots.data, roots.len / sizeof(node_id), is_needed));
-    buf_fini(&roots);
     return is_needed;
 }
 
 bool dependence_is_moved(const struct variational *v, node_id condition)
 {
-    bool *is_affected = dependence_find_affected(v);
-    const bool result = is_affected[condition];
-    mem_free(is_affected);
-    return result;
+    bool *is_affected AUTO_FREE = dependence_find_affected(v);
+    return is_affected[condition];
 }
 
 bool dependence_is_discrete(const struct variational *v, node_id n)
 {
     const struct model *m = v->model;
-    bool *is_used = mem_alloc(m->state_count, sizeof *is_used), result = true;
-    struct buf roots = {0};
+    bool *is_used AUTO_FREE = mem_alloc(m->state_count, sizeof *is_used), result = true;
+    struct buf roots AUTO_FINI = {0};
     buf_add(&roots, &n, sizeof n);
     while (result && mark_states(m, (const void *)roots.data, roots.len / sizeof n, is_used))
         for (size_t i = 0; i < m->state_count; i++) {
@@ -95,11 +91,9 @@ bool dependence_is_discrete(const struct variational *v, node_id n)
             for (const struct model_event *e = m->event; e < m->event + m->event_count; e++)
                 buf_add(&roots, (node_id[]){model_find_reset(e, i)}, sizeof n);
         }
-    bool *reached = node_reachable(&m->graph, (const void *)roots.data, roots.len / sizeof n);
+    bool *reached AUTO_FREE =
+        node_reachable(&m->graph, (const void *)roots.data, roots.len / sizeof n);
     for (size_t i = 0; i < m->graph.count; i++)
         result &= !reached[i] || ((node_id)i != v->parameter && m->graph.node[i].op != NODE_TIME);
-    mem_free(reached);
-    mem_free(is_used);
-    buf_fini(&roots);
     return result;
 }

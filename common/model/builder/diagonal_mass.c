@@ -71,7 +71,7 @@ bool diagonal_mass_solve(struct expr_graph *g, const struct mass_block *block, s
                          const node_id *residual, const node_id *right, const node_id *unknown,
                          size_t n, node_id *solution)
 {
-    node_id *direction = mem_alloc(3 * n, sizeof *direction);
+    node_id *direction AUTO_FREE = mem_alloc(3 * n, sizeof *direction);
     node_id *const column[] = {direction + n, direction + 2 * n};
     bool is_regular = true;
     for (size_t k = 0; k < 2; k++) {
@@ -89,6 +89,5 @@ bool diagonal_mass_solve(struct expr_graph *g, const struct mass_block *block, s
                                    : solve_pair(g, column[0] + i, column[1] + i, right + i,
                                                 solution + b->unknown);
     }
-    mem_free(direction);
     return is_regular;
 }

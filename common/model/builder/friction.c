@@ -38,15 +38,13 @@ static bool has_own_number(struct model *m, node_id margin)
     const node_id beside[] = {truth_assume_sign(g, rates, margin, -1),
                               truth_assume_sign(g, rates, margin, 1), node_constant(g, 0),
                               node_constant(g, 1)};
-    bool *is_on = node_reachable(g, &on, 1), has = false;
-    bool *is_beside = node_reachable(g, beside, sizeof beside / sizeof *beside);
+    bool *is_on AUTO_FREE = node_reachable(g, &on, 1), has = false;
+    bool *is_beside AUTO_FREE = node_reachable(g, beside, sizeof beside / sizeof *beside);
     for (size_t n = 0; n < g->count && !has; n++) {
         const struct expr_node x = g->node[n];
         has = is_on[n] && !is_beside[n] && (x.op == NODE_CONSTANT || x.op == NODE_PARAMETER) &&
               !has_leaf(g, is_beside, x);
     }
-    mem_free(is_on);
-    mem_free(is_beside);
     return has;
 }
 

@@ -103,7 +103,7 @@ static node_id balance_truth(struct expr_graph *g, node_id truth)
     struct expr_node x = g->node[truth];
     if (x.op != NODE_MUL)
         return x.op == NODE_SUB ? node_sub(g, x.a, balance_truth(g, x.b)) : truth;
-    struct buf factors = {0}; /* from the last to the first */
+    struct buf factors AUTO_FINI = {0}; /* from the last to the first */
     for (; x.op == NODE_MUL; x = g->node[truth]) {
         buf_add(&factors, &(node_id){balance_truth(g, x.b)}, sizeof truth);
         truth = x.a;
@@ -112,7 +112,6 @@ static node_id balance_truth(struct expr_graph *g, node_id truth)
     }
     buf_add(&factors, &(node_id){balance_truth(g, truth)}, sizeof truth);
     truth = multiply_pairwise(g, (const void *)factors.data, factors.len / sizeof truth);
-    buf_fini(&factors);
     return truth;
 }
 

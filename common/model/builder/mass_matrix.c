@@ -129,7 +129,7 @@ static bool is_singular_at(const struct elimination *e, int sample)
 {
     struct expr_graph *g = e->g, folded = {0};
     const size_t n = e->n, entries = n * (n + 1);
-    node_id *image = mem_alloc(g->count + entries, sizeof *image), *a = image + g->count;
+    node_id *image AUTO_FREE = mem_alloc(g->count + entries, sizeof *image), *a = image + g->count;
     for (size_t i = 0; i < g->count; i++) {
         const struct expr_node *x = &g->node[i];
         const bool is_supplied = x->op == NODE_BIND; /* it counts as a variable of its own */
@@ -150,7 +150,6 @@ static bool is_singular_at(const struct elimination *e, int sample)
         }
     bool is_singular = is_generic && !eliminate(&at);
     mem_free(at.unknown);
-    mem_free(image);
     expr_graph_fini(&folded);
     return is_singular;
 }
@@ -170,7 +169,8 @@ static bool is_singular(const struct elimination *e)
 /* Whether the remaining rows connect more than MASS_BLOCK_MAX unknowns. */
 static bool has_large_block(const struct elimination *e)
 {
-    size_t *block = mem_alloc(e->n + 1, sizeof *block), size = 0; /* 1 + its latest row, or 0 */
+    size_t *block AUTO_FREE = mem_alloc(e->n + 1, sizeof *block),
+                  size = 0; /* 1 + its latest row, or 0 */
     for (size_t i = e->k; i < e->n && size <= MASS_BLOCK_MAX; i++) {
         size = 0;
         for (size_t j = e->k; j < e->n; j++) {
@@ -184,7 +184,6 @@ static bool has_large_block(const struct elimination *e)
                 }
         }
     }
-    mem_free(block);
     return size > MASS_BLOCK_MAX;
 }
 
@@ -216,7 +215,7 @@ static node_id multiply_columns(const struct elimination *e, size_t left, size_t
 static void solve_by_gram_schmidt(const struct elimination *e, node_id *y)
 {
     const size_t n = e->n;
-    node_id *r = mem_alloc(n * (n + 1), sizeof *r);
+    node_id *r AUTO_FREE = mem_alloc(n * (n + 1), sizeof *r);
     for (size_t c = e->k; c < n; c++) {
         node_id norm = multiply_columns(e, c, c);
         for (size_t j = c + 1; j <= n; j++) {
@@ -230,7 +229,6 @@ static void solve_by_gram_schmidt(const struct elimination *e, node_id *y)
         for (size_t j = c + 1; j < n; j++)
             y[c] = subtract_product(e->g, y[c], r[c * (n + 1) + j], y[j]);
     }
-    mem_free(r);
 }
 
 static void substitute_backward(const struct elimination *e, node_id *y)
@@ -248,7 +246,7 @@ enum mass_matrix_status mass_matrix_solve(struct expr_graph *g, node_id *system,
                                           node_id *x)
 {
     struct elimination e = {.g = g, .unknown = mem_alloc(n + 1, sizeof(size_t)), .n = n};
-    node_id *y = mem_alloc(n + 1, sizeof *y);
+    node_id *y AUTO_FREE = mem_alloc(n + 1, sizeof *y);
     e.a = system;
     for (size_t j = 0; j < n; j++)
         e.unknown[j] = j;
@@ -264,7 +262,6 @@ enum mass_matrix_status mass_matrix_solve(struct expr_graph *g, node_id *system,
         for (size_t j = 0; j < n; j++)
             x[e.unknown[j]] = y[j];
     }
-    mem_free(y);
     mem_free(e.unknown);
     return status;
 }

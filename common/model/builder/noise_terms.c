@@ -44,10 +44,10 @@ static struct buf *find_pattern(const struct expr_graph *g, const node_id *root,
                                 struct parameter_range all)
 {
     struct buf *column = mem_alloc(all.end - all.first + 1, sizeof *column);
-    bool *uses = flag_users(g, all);
-    size_t *visitor =
+    bool *uses AUTO_FREE = flag_users(g, all);
+    size_t *visitor AUTO_FREE =
         mem_alloc(g->count, sizeof *visitor); /* 1 + the last root that has reached it */
-    node_id *stack = mem_alloc(g->count, sizeof *stack);
+    node_id *stack AUTO_FREE = mem_alloc(g->count, sizeof *stack);
     for (size_t i = 0; i < count; i++) {
         stack[0] = root[i];
         for (size_t depth = uses[root[i]]; depth > 0;) {
@@ -65,9 +65,6 @@ static struct buf *find_pattern(const struct expr_graph *g, const node_id *root,
         }
         cancel_poll();
     }
-    mem_free(stack);
-    mem_free(visitor);
-    mem_free(uses);
     return column;
 }
 
@@ -89,8 +86,8 @@ static bool differentiate_columns(struct expr_graph *g, const node_id *root, siz
                                   struct parameter_range all, struct buf *column)
 {
     const size_t columns = all.end - all.first;
-    struct noise_term **owner = (struct noise_term **)mem_alloc(count, sizeof *owner);
-    node_id *factor = mem_alloc(count + 2 * columns, sizeof *factor);
+    struct noise_term **owner AUTO_FREE = (struct noise_term **)mem_alloc(count, sizeof *owner);
+    node_id *factor AUTO_FREE = mem_alloc(count + 2 * columns, sizeof *factor);
     node_id *parameter = factor + count, *direction = parameter + columns;
     size_t chosen = 0;
     for (size_t j = 0; j < columns; j++)
@@ -104,8 +101,6 @@ static bool differentiate_columns(struct expr_graph *g, const node_id *root, siz
     for (size_t i = 0; i < count; i++)
         if (owner[i] != NULL)
             owner[i]->factor = factor[i];
-    mem_free(factor);
-    mem_free((void *)owner);
     return chosen > 0;
 }
 
@@ -114,7 +109,7 @@ static bool differentiate_columns(struct expr_graph *g, const node_id *root, siz
 static struct buf list_derivatives(struct expr_graph *g, const node_id *root, size_t count,
                                    struct parameter_range all)
 {
-    struct buf *column = find_pattern(g, root, count, all), terms = {0};
+    struct buf *column AUTO_FREE = find_pattern(g, root, count, all), terms = {0};
     while (differentiate_columns(g, root, count, all, column))
         cancel_poll();
     for (size_t j = 0; j < all.end - all.first; j++) {
@@ -124,7 +119,6 @@ static struct buf list_derivatives(struct expr_graph *g, const node_id *root, si
                 buf_add(&terms, &term[k], sizeof *term);
         buf_fini(&column[j]);
     }
-    mem_free(column);
     return terms;
 }
 
@@ -135,11 +129,10 @@ static struct buf list_noisy_rows(const struct expr_graph *g, const node_id *roo
                                   struct parameter_range noises)
 {
     struct buf rows = {0};
-    bool *is_noisy = flag_users(g, noises);
+    bool *is_noisy AUTO_FREE = flag_users(g, noises);
     FOR_REACHABLE (n, g, root, count)
         if (is_noisy[n] && supplied_is_row(g, n))
             buf_add(&rows, &n, sizeof n);
-    mem_free(is_noisy);
     return rows;
 }
 
@@ -147,18 +140,16 @@ bool noise_terms_accept_vector(struct model *m, size_t first, node_id vector)
 {
     struct expr_graph *g = &m->graph;
     const size_t count = m->noise->count;
-    struct buf rows =
+    struct buf rows AUTO_FINI =
         list_noisy_rows(g, &vector, 1, (struct parameter_range){first, first + count});
     const bool is_nested = rows.len > 0;
-    node_id *noise = mem_alloc(2 * count, sizeof *noise), *zero = noise + count;
+    node_id *noise AUTO_FREE = mem_alloc(2 * count, sizeof *noise), *zero = noise + count;
     for (size_t j = 0; j < count; j++) {
         noise[j] = node_variable(g, NODE_PARAMETER, first + j);
         zero[j] = node_constant(g, 0);
     }
     node_id drift;
     node_substitute(g, &vector, 1, noise, zero, count, &drift);
-    mem_free(noise);
-    buf_fini(&rows);
     const unsigned uses = g->node[drift].uses;
     return drift != vector && !is_nested && (uses == USES_SUPPLIED || (uses & USES_STATE) != 0);
 }
@@ -173,10 +164,9 @@ static struct noisy_product *find_product(struct expr_graph *g, struct buf *prod
         if (known[i].vector == added.vector)
             return &known[i];
     const size_t columns = g->term[g->node[row].index].columns;
-    node_id *element = mem_alloc(columns, sizeof *element);
+    node_id *element AUTO_FREE = mem_alloc(columns, sizeof *element);
     supplied_list_operands(g, added.vector, element);
     added.inputs = list_derivatives(g, element, columns, noises);
-    mem_free(element);
     return memcpy(buf_grow(products, sizeof added), &added, sizeof added);
 }
 
@@ -191,19 +181,17 @@ static struct buf take_products(struct model *m, node_id *rhs, struct parameter_
     if (count == 0)
         return products;
     const struct parameter_range standing = {m->parameter_count, m->parameter_count + count};
-    node_id *parameter = mem_alloc(count, sizeof *parameter);
+    node_id *parameter AUTO_FREE = mem_alloc(count, sizeof *parameter);
     for (size_t r = 0; r < count; r++)
         parameter[r] = node_variable(g, NODE_PARAMETER, standing.first + r);
     node_substitute(g, rhs, m->state_count, row, parameter, count, rhs);
-    struct buf terms = list_derivatives(g, rhs, m->state_count, standing);
+    struct buf terms AUTO_FINI = list_derivatives(g, rhs, m->state_count, standing);
     for (size_t k = 0; k < COUNT(terms, struct noise_term); k++) {
         struct noise_term output = ((struct noise_term *)(void *)terms.data)[k];
         output.noise = (size_t)row[output.noise];
         buf_add(&find_product(g, &products, (node_id)output.noise, noises)->outputs, &output,
                 sizeof output);
     }
-    buf_fini(&terms);
-    mem_free(parameter);
     buf_fini(&rows);
     return products;
 }
@@ -231,7 +219,7 @@ static struct buf add_products(struct model *m, const struct buf *direct, struct
     const struct noise_term *term = (const void *)direct->data;
     struct noisy_product *product = (void *)products->data;
     struct buf terms = {0};
-    node_id *column = mem_alloc(m->state_count, sizeof *column);
+    node_id *column AUTO_FREE = mem_alloc(m->state_count, sizeof *column);
     const node_id zero = node_constant(g, 0);
     for (size_t j = 0, next = 0; j < m->noise->count; j++) {
         cancel_poll();
@@ -245,15 +233,14 @@ static struct buf add_products(struct model *m, const struct buf *direct, struct
             if (!node_is(g, column[i], 0))
                 buf_add(&terms, &(struct noise_term){j, i, column[i]}, sizeof *term);
     }
-    mem_free(column);
     return terms;
 }
 
 void noise_terms_find(struct model *m, size_t first)
 {
     const struct parameter_range noises = {first, first + m->noise->count};
-    node_id *rhs = model_list_rates(m, 0);
-    struct buf products = take_products(m, rhs, noises);
+    node_id *rhs AUTO_FREE = model_list_rates(m, 0);
+    struct buf products AUTO_FINI = take_products(m, rhs, noises);
     struct buf terms = list_derivatives(&m->graph, rhs, m->state_count, noises);
     if (products.len > 0) {
         struct buf direct = terms;
@@ -267,6 +254,4 @@ void noise_terms_find(struct model *m, size_t first)
         buf_fini(&product[k].inputs);
         buf_fini(&product[k].outputs);
     }
-    buf_fini(&products);
-    mem_free(rhs);
 }

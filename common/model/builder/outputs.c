@@ -134,12 +134,11 @@ bool outputs_have_name(struct builder *b, struct expr_word w)
 
 static int refuse_circle(struct builder *b, struct expr_word w, const struct named_output *first)
 {
-    struct buf names = {0};
+    struct buf names AUTO_FINI = {0};
     for (const struct named_output *o = first; o != NULL; o = o->needed)
         buf_printf(&names, "\"%.*s\"%s uses ", EXPR_SHOW(o->name), o == first ? "" : ", which");
     parse_fail(&b->parser, w.at, "the outputs are circular: %s\"%.*s\"", buf_text(&names),
                EXPR_SHOW(first->name));
-    buf_fini(&names);
     if (first->array != NULL && first->needed == NULL)
         return err_hint(b->parser.err, "an element may use only earlier elements of its output");
     return err_hint(b->parser.err,

@@ -47,9 +47,9 @@ node_id trigger_shift_find(struct variational *v, const struct observable *o)
     if (!o->is_logical)
         return sensitivity_shift(v, o->trigger.node, NULL);
     size_t count;
-    struct truth_comparison *list = truth_list_comparisons(g, g->node[o->trigger.node].a, &count);
+    struct truth_comparison *list AUTO_FREE =
+        truth_list_comparisons(g, g->node[o->trigger.node].a, &count);
     for (size_t i = 0; i < count; i++)
         keep_nearer(v, &nearest, list[i].margin, NULL);
-    mem_free(list);
     return nearest.shift;
 }

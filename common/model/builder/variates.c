@@ -30,13 +30,13 @@ static bool *find_used(const struct builder *b, const node_id *nodes, size_t cou
 {
     const struct expr_graph *g = &b->m->graph;
     const size_t first = find_first_parameter(b), end = first + count_variates(b);
-    bool *is_reached = node_reachable(g, nodes, count), *is_used = mem_alloc(end - first, 1);
+    bool *is_reached AUTO_FREE = node_reachable(g, nodes, count),
+                     *is_used = mem_alloc(end - first, 1);
     for (size_t n = 0; n < g->count; n++) {
         const struct expr_node *x = &g->node[n];
         if (is_reached[n] && x->op == NODE_PARAMETER && x->index >= first && x->index < end)
             is_used[x->index - first] = true;
     }
-    mem_free(is_reached);
     return is_used;
 }
 
@@ -44,11 +44,10 @@ int variates_forbid(struct builder *b, const node_id *nodes, size_t count)
 {
     if (count_variates(b) == 0)
         return 0;
-    bool *is_used = find_used(b, nodes, count);
+    bool *is_used AUTO_FREE = find_used(b, nodes, count);
     size_t v = 0;
     while (v < count_variates(b) && !is_used[v])
         v++;
-    mem_free(is_used);
     if (v == count_variates(b))
         return 0;
     const char *name = b->m->parameter[find_first_parameter(b) + v];
@@ -63,7 +62,7 @@ int variates_forbid(struct builder *b, const node_id *nodes, size_t count)
 static node_id *list_variates(struct builder *b, const node_id *nodes, size_t count,
                               struct variate_list *out)
 {
-    bool *is_used = find_used(b, nodes, count);
+    bool *is_used AUTO_FREE = find_used(b, nodes, count);
     node_id *parameter = mem_alloc(count_variates(b), sizeof *parameter);
     for (size_t v = 0; v < count_variates(b); v++) {
         if (!is_used[v])
@@ -72,7 +71,6 @@ static node_id *list_variates(struct builder *b, const node_id *nodes, size_t co
         parameter[out->count++] =
             node_variable(&b->m->graph, NODE_PARAMETER, find_first_parameter(b) + v);
     }
-    mem_free(is_used);
     return parameter;
 }
 
@@ -80,12 +78,13 @@ static void finish_resets(struct builder *b)
 {
     struct model *m = b->m;
     struct variate_list *list = &m->noise->reset_variates;
-    struct buf resets = {0};
+    struct buf resets AUTO_FINI = {0};
     for (const struct model_event *e = m->event; e < m->event + m->event_count; e++)
         if (e->reset != NULL)
             buf_add(&resets, e->reset, m->state_count * sizeof *e->reset);
-    node_id *from = list_variates(b, (const void *)resets.data, resets.len / sizeof *from, list);
-    node_id *to = mem_alloc(list->count, sizeof *to);
+    node_id *from AUTO_FREE =
+        list_variates(b, (const void *)resets.data, resets.len / sizeof *from, list);
+    node_id *to AUTO_FREE = mem_alloc(list->count, sizeof *to);
     for (size_t v = 0; v < list->count; v++) {
         to[v] = model_add_state(m, m->parameter[m->graph.node[from[v]].index]);
         struct model_state *state = &m->state[m->state_count - 1];
@@ -94,9 +93,6 @@ static void finish_resets(struct builder *b)
     for (struct model_event *e = m->event; e < m->event + m->event_count; e++)
         if (e->reset != NULL)
             node_substitute(&m->graph, e->reset, m->state_count, from, to, list->count, e->reset);
-    mem_free(to);
-    mem_free(from);
-    buf_fini(&resets);
 }
 
 static void finish_start(struct builder *b)
@@ -104,12 +100,12 @@ static void finish_start(struct builder *b)
     struct model *m = b->m;
     struct model_noise *noise = m->noise;
     const size_t n = noise->variable_count;
-    node_id *initial = mem_alloc(n, sizeof *initial);
+    node_id *initial AUTO_FREE = mem_alloc(n, sizeof *initial);
     for (size_t i = 0; i < n; i++)
         initial[i] = m->state[i].initial;
-    node_id *from = list_variates(b, initial, n, &noise->start_variates);
+    node_id *from AUTO_FREE = list_variates(b, initial, n, &noise->start_variates);
     const size_t count = noise->start_variates.count;
-    node_id *to = mem_alloc(2 * count, sizeof *to), *typical = to + count;
+    node_id *to AUTO_FREE = mem_alloc(2 * count, sizeof *to), *typical = to + count;
     for (size_t v = 0; v < count; v++) {
         to[v] = node_variable(&m->graph, NODE_STATE, v);
         typical[v] = node_constant(&m->graph, TYPICAL_VALUE);
@@ -121,9 +117,6 @@ static void finish_start(struct builder *b)
     }
     for (size_t i = 0; i < n; i++)
         m->state[i].initial = initial[i];
-    mem_free(to);
-    mem_free(from);
-    mem_free(initial);
 }
 
 void variates_finish(struct builder *b)

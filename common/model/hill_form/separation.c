@@ -219,9 +219,9 @@ static bool separate_operation(struct expr_graph *g, node_id n, struct separatio
 bool separation_find(struct expr_graph *g, node_id root,
                      const struct separated_variables *variables, struct separation *out)
 {
-    bool *is_used = node_reachable(g, &root, 1), is_separable = true;
+    bool *is_used AUTO_FREE = node_reachable(g, &root, 1), is_separable = true;
     size_t limit = g->count + ADDED_NODES_MAX;
-    struct separation *sum = mem_alloc((size_t)root + 1, sizeof *sum);
+    struct separation *sum AUTO_FREE = mem_alloc((size_t)root + 1, sizeof *sum);
     for (node_id n = 0; is_separable && n <= root; n++) {
         if (is_used[n] && g->node[n].op >= NODE_CONSTANT)
             sum[n] = separate_leaf(g, n, variables);
@@ -229,7 +229,5 @@ bool separation_find(struct expr_graph *g, node_id root,
             is_separable = separate_operation(g, n, sum) && g->count <= limit;
     }
     *out = sum[root];
-    mem_free(sum);
-    mem_free(is_used);
     return is_separable;
 }

@@ -38,7 +38,7 @@ bool before_outputs_has_events(const struct model *m)
 static void substitute_states(struct expr_graph *g, const node_id *state, size_t state_count,
                               const node_id *roots, size_t count, node_id *out)
 {
-    node_id *image = mem_alloc(g->count, sizeof *image);
+    node_id *image AUTO_FREE = mem_alloc(g->count, sizeof *image);
     for (node_id n = 0; n < (node_id)g->count; n++) {
         const struct expr_node *x = &g->node[n];
         if (x->op == NODE_STATE && x->index < state_count)
@@ -47,7 +47,6 @@ static void substitute_states(struct expr_graph *g, const node_id *state, size_t
             image[n] = (x->uses & USES_STATE) == 0 || supplied_is_delayed(g, n) ? n : NODE_NONE;
     }
     node_transfer(g, g, roots, count, image, out);
-    mem_free(image);
 }
 
 node_id before_outputs_substitute(struct model *m, const node_id *after, size_t count, node_id node)

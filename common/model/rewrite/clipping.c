@@ -77,7 +77,7 @@ static node_id replace_jump(struct expr_graph *g, enum node_op op, struct clippe
 node_id clipping_remove(struct expr_graph *g, node_id root)
 {
     const size_t end = g->count;
-    bool *is_used = node_reachable(g, &root, 1);
+    bool *is_used AUTO_FREE = node_reachable(g, &root, 1);
     for (node_id n = (node_id)end; n-- > 0;) { /* outer ones first, so that inner ones remain */
         const struct expr_node x = g->node[n];
         if (!is_used[n] || (x.op != NODE_STEP && x.op != NODE_SIGN))
@@ -86,6 +86,5 @@ node_id clipping_remove(struct expr_graph *g, node_id root)
         if (c.core != NODE_NONE)
             root = node_replace(g, root, n, replace_jump(g, x.op, c));
     }
-    mem_free(is_used);
     return root;
 }

@@ -157,7 +157,7 @@ static node_id add_doses(struct expr_graph *g, struct term *dose, size_t count, 
 static node_id rewrite_sum(struct expr_graph *g, const size_t *length, node_id sum)
 {
     struct term t = {node_constant(g, 1), sum, NODE_NONE, -INFINITY, false}, part[2];
-    struct buf stack = {0}, doses = {0};
+    struct buf stack AUTO_FINI = {0}, doses AUTO_FINI = {0};
     node_id rest = node_constant(g, 0), rate = NODE_NONE, origin = NODE_NONE;
     buf_add(&stack, &t, sizeof t);
     while (stack.len > 0 && rest != NODE_NONE) {
@@ -178,8 +178,6 @@ static node_id rewrite_sum(struct expr_graph *g, const size_t *length, node_id s
     }
     if (rest != NODE_NONE && doses.len > sizeof t)
         sum = node_add(g, rest, add_doses(g, (void *)doses.data, doses.len / sizeof t, rate));
-    buf_fini(&doses);
-    buf_fini(&stack);
     return sum;
 }
 
@@ -207,9 +205,9 @@ void dose_sum_rewrite(struct model *m)
         !expr_graph_contains(g, NODE_EXP))
         return;
     const node_id end = (node_id)g->count;
-    node_id *rhs = model_list_rates(m, 0);
-    bool *is_inner = mem_alloc(g->count, sizeof *is_inner);
-    size_t *length = mem_alloc(g->count, sizeof *length);
+    node_id *rhs AUTO_FREE = model_list_rates(m, 0);
+    bool *is_inner AUTO_FREE = mem_alloc(g->count, sizeof *is_inner);
+    size_t *length AUTO_FREE = mem_alloc(g->count, sizeof *length);
     FOR_REACHABLE (n, g, rhs, m->state_count)
         if ((g->node[n].uses & USES_TIME) != 0)
             length[n] = find_length(g, length, is_inner, n);
@@ -222,7 +220,4 @@ void dose_sum_rewrite(struct model *m)
     }
     for (size_t i = 0; i < m->state_count; i++)
         m->state[i].rhs = rhs[i];
-    mem_free(length);
-    mem_free(is_inner);
-    mem_free(rhs);
 }

@@ -252,7 +252,7 @@ static uint64_t find_divisor_sources(const struct expansion *e, const bool *is_u
 void forms_apply_replacements(struct expr_graph *g, node_id *roots, size_t count,
                               const node_id *replacement, size_t end)
 {
-    int *storage = mem_alloc(end + 1, sizeof *storage), *level = storage + 1, levels = 0;
+    int *storage AUTO_FREE = mem_alloc(end + 1, sizeof *storage), *level = storage + 1, levels = 0;
     for (size_t n = 0; n < end; n++) {
         const int a = level[g->node[n].a], b = level[g->node[n].b], c = level[g->node[n].c];
         level[n] = (a > b && a > c ? a : b > c ? b : c) + (replacement[n] != NODE_NONE);
@@ -265,13 +265,12 @@ void forms_apply_replacements(struct expr_graph *g, node_id *roots, size_t count
                 node_map_add(&map, (node_id)n, replacement[n]);
         node_map_apply(&map, g, roots, count);
     }
-    mem_free(storage);
 }
 
 void forms_rewrite(struct expr_graph *g, node_id *roots, size_t count, bool of_parameters,
                    form_visitor *visit, void *context)
 {
-    bool *is_used = node_reachable(g, roots, count);
+    bool *is_used AUTO_FREE = node_reachable(g, roots, count);
     struct expansion e = {.graph = g, .end = g->count, .sources = find_sources(g, of_parameters)};
     const uint64_t in_divisors = find_divisor_sources(&e, is_used);
     node_id *replacement = e.replacement = mem_alloc(e.end, sizeof *replacement);
@@ -295,5 +294,4 @@ void forms_rewrite(struct expr_graph *g, node_id *roots, size_t count, bool of_p
     mem_free(e.place);
     mem_free(replacement);
     mem_free(e.sources);
-    mem_free(is_used);
 }

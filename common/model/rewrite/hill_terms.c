@@ -67,11 +67,9 @@ static node_id rewrite_term(struct expr_graph *g, struct expr_node x)
 void hill_terms_rewrite(struct expr_graph *g, node_id *roots, size_t count)
 {
     const size_t end = g->count;
-    bool *is_used = node_reachable(g, roots, count);
-    node_id *replacement = mem_alloc(end, sizeof *replacement);
+    bool *is_used AUTO_FREE = node_reachable(g, roots, count);
+    node_id *replacement AUTO_FREE = mem_alloc(end, sizeof *replacement);
     for (size_t n = 0; n < end; n++)
         replacement[n] = is_used[n] ? rewrite_term(g, g->node[n]) : NODE_NONE;
     forms_apply_replacements(g, roots, count, replacement, end);
-    mem_free(replacement);
-    mem_free(is_used);
 }

@@ -6,16 +6,14 @@ enum { OPERANDS_MIN = 16, OPERANDS_MAX = 8192 };
 static bool is_shared(const struct model *m, size_t event, node_id maximum, const node_id *signals,
                       size_t count)
 {
-    node_id *roots = mem_alloc(count + m->state_count + m->event_count, sizeof *roots);
+    node_id *roots AUTO_FREE = mem_alloc(count + m->state_count + m->event_count, sizeof *roots);
     for (size_t i = 0; i < count; i++)
         roots[i] = signals[i];
     for (size_t i = 0; i < m->state_count; i++)
         roots[count++] = m->state[i].rhs;
     for (size_t i = 0; i < m->event_count; i++)
         roots[count++] = i != event ? m->event[i].condition : NODE_NONE;
-    const bool is_found = node_contains(&m->graph, roots, count, maximum);
-    mem_free(roots);
-    return is_found;
+    return node_contains(&m->graph, roots, count, maximum);
 }
 
 /* Writes at most OPERANDS_MAX operands of nested maxima, and returns their number. */
@@ -34,14 +32,13 @@ static size_t list_operands(const struct expr_graph *g, node_id maximum, node_id
 /* The floors lie between 1/3 and 2/3 of the threshold. */
 static node_id add_floors(struct expr_graph *g, node_id maximum, double threshold)
 {
-    node_id *operand = mem_alloc(OPERANDS_MAX, sizeof *operand);
+    node_id *operand AUTO_FREE = mem_alloc(OPERANDS_MAX, sizeof *operand);
     const size_t count = list_operands(g, maximum, operand);
     for (size_t i = 0; count >= OPERANDS_MIN && i < count; i++) {
         const node_id least = node_constant(g, threshold / 3 * (2 - (double)i / (double)count));
         const node_id term = node_apply(g, NODE_MAX, operand[i], least);
         maximum = i == 0 ? term : node_apply(g, NODE_MAX, maximum, term);
     }
-    mem_free(operand);
     return maximum;
 }
 

@@ -100,14 +100,14 @@ void lookup_range_enforce(struct model *m)
     bool *is_lookup = lookup_find_all(g);
     if (is_lookup == NULL)
         return;
-    struct checks *storage = mem_alloc(g->count + 1, sizeof *storage), *known = storage + 1;
+    struct checks *storage AUTO_FREE = mem_alloc(g->count + 1, sizeof *storage),
+                           *known = storage + 1;
     known[NODE_NONE].all = known[NODE_NONE].hidden = node_constant(g, 0);
     for (node_id n = 0; n < end; n++)
         known[n] = collect_checks(m, n, is_lookup[n], known);
     const node_id sum = sum_checks(m, known);
     struct model_state *state = choose_state(m);
     state->rhs = node_add(g, state->rhs, sum);
-    mem_free(storage);
     mem_free(is_lookup);
 }
 
@@ -123,7 +123,7 @@ struct argument {
 /* Appends the arguments that may exceed their tables, as struct argument. */
 static void list_arguments(const struct model *m, struct buf *list)
 {
-    bool *is_monitored =
+    bool *is_monitored AUTO_FREE =
         model_find_used(m, MODEL_RATES | MODEL_CONDITIONS | MODEL_SIGNALS, (struct buf){0});
     for (size_t n = 0; n < m->graph.count; n++) {
         const struct expr_node *x = &m->graph.node[n];
@@ -135,14 +135,13 @@ static void list_arguments(const struct model *m, struct buf *list)
             buf_add(list, &a, sizeof a);
         }
     }
-    mem_free(is_monitored);
 }
 
 static void evaluate_arguments(const struct model *m, const struct evaluator_inputs *in,
                                struct argument *a, size_t count)
 {
-    node_id *node = mem_alloc(count, sizeof *node);
-    double **place = (double **)mem_alloc(count, sizeof *place);
+    node_id *node AUTO_FREE = mem_alloc(count, sizeof *node);
+    double **place AUTO_FREE = (double **)mem_alloc(count, sizeof *place);
     for (size_t i = 0; i < count; i++) {
         node[i] = a[i].node;
         place[i] = &a[i].value;
@@ -150,8 +149,6 @@ static void evaluate_arguments(const struct model *m, const struct evaluator_inp
     struct evaluator *e = evaluator_create(m, node, count);
     evaluator_run(e, in, 1, place, NULL);
     evaluator_destroy(e);
-    mem_free((void *)place);
-    mem_free(node);
 }
 
 const struct model_table *lookup_range_find_exceeded(const struct model *m,
@@ -159,7 +156,7 @@ const struct model_table *lookup_range_find_exceeded(const struct model *m,
                                                      double *argument)
 {
     const struct model_table *found = NULL;
-    struct buf list = {0};
+    struct buf list AUTO_FINI = {0};
     list_arguments(m, &list);
     struct argument *a = (void *)list.data;
     const size_t count = list.len / sizeof *a;
@@ -171,7 +168,6 @@ const struct model_table *lookup_range_find_exceeded(const struct model *m,
         if (*argument < along.breakpoint[0] || *argument > along.breakpoint[along.pieces])
             found = a[i].table;
     }
-    buf_fini(&list);
     return found;
 }
 

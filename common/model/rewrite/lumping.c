@@ -45,7 +45,7 @@ static void hash_nodes(const struct expr_graph *g, const size_t *leader, size_t 
 /* Splits the classes by their rates. Returns the number of states that are not leaders. */
 static size_t refine_classes(const struct model *m, size_t *leader)
 {
-    uint64_t *hash = mem_alloc(m->graph.count, sizeof *hash);
+    uint64_t *hash AUTO_FREE = mem_alloc(m->graph.count, sizeof *hash);
     struct member *member = mem_alloc(m->state_count, sizeof *member);
     size_t followers = 0;
     hash_nodes(&m->graph, leader, m->state_count, hash);
@@ -58,7 +58,6 @@ static size_t refine_classes(const struct model *m, size_t *leader)
         followers += follows;
     }
     mem_free(member);
-    mem_free(hash);
     cancel_poll();
     return followers;
 }
@@ -89,7 +88,7 @@ static void merge_classes(struct model *m, const size_t *leader, node_id *roots,
 {
     struct expr_graph *g = &m->graph;
     const size_t n = m->state_count;
-    node_id *from = mem_alloc(3 * n + m->observable_count, sizeof *from), *to = from + n;
+    node_id *from AUTO_FREE = mem_alloc(3 * n + m->observable_count, sizeof *from), *to = from + n;
     node_id *rate = to + n, *observed = rate + n;
     bool is_exact = true;
     for (size_t i = 0; i < n; i++) {
@@ -109,13 +108,11 @@ static void merge_classes(struct model *m, const size_t *leader, node_id *roots,
             m->observable[i].node = observed[i];
         node_substitute(g, roots, count, from, to, n, roots);
     }
-    mem_free(from);
 }
 
 void lumping_rewrite(struct model *m, node_id *roots, size_t count)
 {
-    size_t *leader = mem_alloc(m->state_count, sizeof *leader);
+    size_t *leader AUTO_FREE = mem_alloc(m->state_count, sizeof *leader);
     if (m->event_count == 0 && find_classes(m, leader))
         merge_classes(m, leader, roots, count);
-    mem_free(leader);
 }

@@ -52,7 +52,7 @@ void rest_rewrite(struct model *m, node_id *nodes, size_t count)
 {
     struct expr_graph *g = &m->graph;
     const size_t states = m->state_count, end = g->count;
-    node_id *root = model_list_rates(m, count + 2 * end);
+    node_id *root AUTO_FREE = model_list_rates(m, count + 2 * end);
     node_id *from = root + states + count, *to = from + end;
     memcpy(root + states, nodes, count * sizeof *nodes);
     size_t pairs = 0;
@@ -68,5 +68,4 @@ void rest_rewrite(struct model *m, node_id *nodes, size_t count)
     for (size_t i = 0; i < states; i++)
         m->state[i].rhs = root[i];
     memcpy(nodes, root + states, count * sizeof *nodes);
-    mem_free(root);
 }

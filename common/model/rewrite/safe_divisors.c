@@ -123,13 +123,11 @@ static void remove_epsilon(struct search *s, struct expansion *e, node_id n, str
 static bool drives_variable(const struct search *s, const struct expansion *e, node_id n)
 {
     const struct expr_graph *g = e->graph;
-    struct buf rates = {0};
+    struct buf rates AUTO_FINI = {0};
     FOR_REACHABLE (k, g, &e->variable, 1)
         if (g->node[k].op == NODE_STATE && g->node[k].index < s->rate_count)
             buf_add(&rates, &s->rates[g->node[k].index], sizeof(node_id));
-    const bool drives = node_contains(g, (const void *)rates.data, rates.len / sizeof(node_id), n);
-    buf_fini(&rates);
-    return drives;
+    return node_contains(g, (const void *)rates.data, rates.len / sizeof(node_id), n);
 }
 
 static bool is_constant(const struct laurent *series)

@@ -71,7 +71,7 @@ void scheduled_time_substitute(struct expr_graph *g, node_id *roots, size_t coun
     const node_id scale = node_add(g, size, node_call(g, NODE_ABS, origin));
     s.radius = node_mul(g, node_constant(g, INSTANT), scale);
     s.image = mem_alloc((size_t)end, sizeof *s.image);
-    bool *is_used = node_reachable(g, roots, count);
+    bool *is_used AUTO_FREE = node_reachable(g, roots, count);
     for (node_id n = 0; n < end; n++) {
         const struct expr_node x = g->node[n];
         if (!is_used[n] || (x.uses & USES_TIME) == 0 || x.op == NODE_TABLE)
@@ -81,6 +81,5 @@ void scheduled_time_substitute(struct expr_graph *g, node_id *roots, size_t coun
     }
     for (size_t i = 0; i < count; i++)
         roots[i] = roots[i] != NODE_NONE ? s.image[roots[i]] : NODE_NONE;
-    mem_free(is_used);
     mem_free(s.image);
 }

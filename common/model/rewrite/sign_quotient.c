@@ -87,13 +87,12 @@ bool sign_quotient_may_apply(const struct expr_graph *g)
 node_id sign_quotient_rewrite(struct expr_graph *g, node_id root)
 {
     const size_t end = g->count;
-    bool *is_used = node_reachable(g, &root, 1);
+    bool *is_used AUTO_FREE = node_reachable(g, &root, 1);
     for (node_id n = (node_id)end; n-- > 0;) { /* outer ones first, so that inner ones remain */
         const node_id product = is_used[n] ? cancel_quotient(g, g->node[n]) : NODE_NONE;
         if (product != NODE_NONE)
             root = node_replace(g, root, n, product);
     }
-    mem_free(is_used);
     return root;
 }
 

@@ -88,8 +88,8 @@ static node_id write_operation(struct expr_graph *g, struct expr_node x)
 void staircase_rewrite(struct expr_graph *g, node_id *roots, size_t count)
 {
     const node_id end = (node_id)g->count;
-    bool *is_used = node_reachable(g, roots, count);
-    node_id *image = mem_alloc(g->count, sizeof *image);
+    bool *is_used AUTO_FREE = node_reachable(g, roots, count);
+    node_id *image AUTO_FREE = mem_alloc(g->count, sizeof *image);
     for (node_id n = 0; n < end; n++) {
         struct expr_node x = g->node[n];
         image[n] = n;
@@ -102,6 +102,4 @@ void staircase_rewrite(struct expr_graph *g, node_id *roots, size_t count)
     }
     for (size_t i = 0; i < count; i++)
         roots[i] = image[roots[i]];
-    mem_free(image);
-    mem_free(is_used);
 }

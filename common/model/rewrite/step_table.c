@@ -232,9 +232,9 @@ void step_table_rewrite(struct model *m)
         steps += !isnan(find_step_time(g, &g->node[n]));
     if (steps < TERMS_MIN || m->event_count > 0)
         return;
-    node_id *rhs = model_list_rates(m, 0);
-    size_t *uses = count_uses(g, rhs, m->state_count);
-    struct buf list = {0};
+    node_id *rhs AUTO_FREE = model_list_rates(m, 0);
+    size_t *uses AUTO_FREE = count_uses(g, rhs, m->state_count);
+    struct buf list AUTO_FINI = {0};
     for (node_id n = (node_id)g->count; n-- > 0;) { /* outer sums first */
         if (uses[n] == 0 || !is_sum(&g->node[n]))
             continue;
@@ -248,7 +248,4 @@ void step_table_rewrite(struct model *m)
     }
     for (size_t i = 0; i < m->state_count; i++)
         m->state[i].rhs = rhs[i];
-    buf_fini(&list);
-    mem_free(uses);
-    mem_free(rhs);
 }

@@ -62,16 +62,14 @@ node_id switch_scale_strip(const struct expr_graph *g, node_id n)
 
 void switch_scale_remove(struct expr_graph *g, node_id *roots, size_t values, size_t conditions)
 {
-    bool *is_used = node_reachable(g, roots, values + conditions);
-    bool *matters = find_magnitudes(g, roots, values, is_used);
+    bool *is_used AUTO_FREE = node_reachable(g, roots, values + conditions);
+    bool *matters AUTO_FREE = find_magnitudes(g, roots, values, is_used);
     /* Outer nodes come first, so that inner ones keep their ids. */
     for (node_id n = (node_id)g->count; n-- > 0;) {
         const node_id plain = is_used[n] && !matters[n] ? remove_factor(g, g->node[n]) : NODE_NONE;
         if (plain != NODE_NONE)
             node_substitute(g, roots, values + conditions, &n, &plain, 1, roots);
     }
-    mem_free(matters);
-    mem_free(is_used);
 }
 
 /* ---- jumps with a common function ---- */

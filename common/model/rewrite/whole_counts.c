@@ -43,7 +43,7 @@ static unsigned classify_node(const struct expr_node *x, const unsigned *flags)
 static bool *find_counts(const struct model *m)
 {
     const struct expr_graph *g = &m->graph;
-    unsigned *flags = mem_alloc(g->count, sizeof *flags);
+    unsigned *flags AUTO_FREE = mem_alloc(g->count, sizeof *flags);
     bool *is_count = mem_alloc(m->state_count, sizeof *is_count);
     for (size_t n = 0; n < g->count; n++)
         flags[n] = classify_node(&g->node[n], flags);
@@ -55,7 +55,6 @@ static bool *find_counts(const struct model *m)
         }
     for (size_t k = 0; k < m->noise->term_count; k++)
         is_count[m->noise->term[k].state] = false;
-    mem_free(flags);
     return is_count;
 }
 
@@ -92,8 +91,9 @@ static void substitute_in_uses(struct model *m, const node_id *from, const node_
 
 void whole_counts_round(struct model *m)
 {
-    bool *is_count = find_counts(m);
-    node_id *from = mem_alloc(2 * m->state_count, sizeof *from), *to = from + m->state_count;
+    bool *is_count AUTO_FREE = find_counts(m);
+    node_id *from AUTO_FREE = mem_alloc(2 * m->state_count, sizeof *from),
+                  *to = from + m->state_count;
     size_t pairs = 0;
     for (size_t i = 0; i < m->noise->variable_count; i++) {
         if (!is_count[i] || m->state[i].initial == NODE_NONE)
@@ -105,6 +105,4 @@ void whole_counts_round(struct model *m)
             m->noise->start[i] = round_if_near(&m->graph, m->noise->start[i]);
     }
     substitute_in_uses(m, from, to, pairs);
-    mem_free(from);
-    mem_free(is_count);
 }

@@ -278,7 +278,7 @@ void message_put_integer(cJSON *object, const char *key, int64_t value)
 /* One text for the whole array: a node for each element would take five times the memory. */
 void message_put_numbers(cJSON *object, const char *key, const double *values, size_t count)
 {
-    struct buf text = {0};
+    struct buf text AUTO_FINI = {0};
     buf_str(&text, "[");
     for (size_t i = 0; i < count; i++) {
         char number[NUMBER_TEXT];
@@ -288,7 +288,6 @@ void message_put_numbers(cJSON *object, const char *key, const double *values, s
     }
     buf_str(&text, "]");
     message_put(object, key, cJSON_CreateRaw(buf_text(&text)));
-    buf_fini(&text);
 }
 
 void message_add(cJSON *array, cJSON *value)

@@ -30,13 +30,12 @@ static bool has_state_switches(const struct model *m)
     struct observer_plan plan;
     observer_plan_init(&plan, m);
     const size_t count = m->state_count + plan.signal_count;
-    node_id *root = mem_alloc(count, sizeof *root);
+    node_id *root AUTO_FREE = mem_alloc(count, sizeof *root);
     for (size_t i = 0; i < count; i++)
         root[i] = i < m->state_count ? m->state[i].rhs : plan.signal[i - m->state_count];
     const struct expr_node *x = m->graph.node;
     const bool has_switch = ANY_REACHABLE(
         n, &m->graph, root, count, (x[n].uses & USES_STATE) != 0 && time_switches_handle(x[n].op));
-    mem_free(root);
     observer_plan_fini(&plan);
     return has_switch;
 }

@@ -103,9 +103,8 @@ static bool is_invariant(const struct arnoldi *a, size_t size)
 static bool find_ritz_values(struct arnoldi *a)
 {
     const double scale = a->norm > 0 ? a->norm : 1;
-    double *h = copy_hessenberg(a, 1 / scale);
+    double *h AUTO_FREE = copy_hessenberg(a, 1 / scale);
     const bool has_converged = real_qr_find_eigenvalues(a->dimension, h, a->ritz);
-    mem_free(h);
     a->radius = 0;
     for (size_t i = 0; has_converged && i < a->dimension; i++) {
         a->ritz.re[i] *= scale;
@@ -185,9 +184,10 @@ enum arnoldi_status arnoldi_run(struct arnoldi *a, const struct linear_map *u, d
 static double estimate_resolvent(const struct arnoldi *a, double z_re, double z_im)
 {
     const size_t k = a->dimension;
-    double *re = copy_hessenberg(a, -1 / a->norm), *im = mem_alloc(k * k + 2 * k, sizeof *im);
+    double *re AUTO_FREE = copy_hessenberg(a, -1 / a->norm),
+               *im AUTO_FREE = mem_alloc(k * k + 2 * k, sizeof *im);
     double *x = im + k * k, square = INFINITY;
-    size_t *pivot = mem_alloc(k, sizeof *pivot);
+    size_t *pivot AUTO_FREE = mem_alloc(k, sizeof *pivot);
     uint64_t seed = 2;
     for (size_t i = 0; i < k; i++) {
         re[i * k + i] += z_re / a->norm;
@@ -202,9 +202,6 @@ static double estimate_resolvent(const struct arnoldi *a, double z_re, double z_
             square += multiply(x, x, 2 * k);
         }
     }
-    mem_free(pivot);
-    mem_free(im);
-    mem_free(re);
     return sqrt(square / 2);
 }
 

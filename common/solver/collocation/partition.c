@@ -264,7 +264,8 @@ bool partition_build(struct partition *m, const struct profile *s, double shift,
 {
     const struct delay_equation *e = s->equation;
     const size_t n = e->model->state_count;
-    double *storage = mem_alloc(2 * n * n + n + s->cell_count + breakpoints, sizeof *storage);
+    double *storage AUTO_FREE =
+        mem_alloc(2 * n * n + n + s->cell_count + breakpoints, sizeof *storage);
     struct moduli b = {n, storage, storage + n * n, storage + 2 * n * n};
     m->shift = shift;
     m->count = 0;
@@ -279,7 +280,6 @@ bool partition_build(struct partition *m, const struct profile *s, double shift,
         qsort(m->piece, m->count, sizeof *m->piece, compare_pieces);
         balance(m, &b, &e->structure);
     }
-    mem_free(storage);
     return fits;
 }
 

@@ -8,10 +8,9 @@ static node_id find_cycle(struct model *m, const struct period_terms *terms, nod
     const node_id time = node_variable(g, NODE_TIME, 0);
     const node_id from[] = {state, time};
     const node_id to[] = {time, node_variable(g, NODE_STATE, m->state_count)};
-    node_id *root = mem_alloc(terms->count, sizeof *root);
+    node_id *root AUTO_FREE = mem_alloc(terms->count, sizeof *root);
     node_substitute(g, terms->root, terms->count, from, to, 2, root);
     const node_id cycle = period_derive(m, root, terms->count);
-    mem_free(root);
     return cycle != NODE_NONE ? cycle : node_constant(g, 0);
 }
 
@@ -47,7 +46,7 @@ int background_init(struct background *b, const struct linear_problem *p, struct
     for (size_t i = 0; i < m->state_count; i++)
         b->count += p->terms.is_background[i];
     const size_t n = b->count;
-    node_id *signal = mem_alloc(2 * n + 1, sizeof *signal);
+    node_id *signal AUTO_FREE = mem_alloc(2 * n + 1, sizeof *signal);
     for (size_t i = 0, k = 0; i < m->state_count; i++) {
         if (p->terms.is_background[i]) {
             signal[k] = node_variable(&m->graph, NODE_STATE, i);
@@ -62,7 +61,6 @@ int background_init(struct background *b, const struct linear_problem *p, struct
     node_mark_variables(&m->graph, signal, 2 * n, NODE_PARAMETER, b->depends_on);
     node_mark_variables(&m->graph, &m->times.from, 1, NODE_PARAMETER, b->depends_on);
     derived_observe(&b->orbit, OBSERVE_VALUE, signal, 2 * n);
-    mem_free(signal);
     return derived_finish(&b->orbit, &p->source, p->terms.is_background,
                           model_add_parameter(m, "duration"), err);
 }

@@ -145,7 +145,7 @@ static int solve(void *workspace, struct point_table *points, const struct progr
 {
     struct workspace *w = workspace;
     struct progress progress = *from;
-    bool *is_solved = mem_alloc(points->count + 1, sizeof *is_solved);
+    bool *is_solved AUTO_FREE = mem_alloc(points->count + 1, sizeof *is_solved);
     int status = 0;
     lockstep_note_separate_work(); /* a point has a solution for each state */
     if (w->interpolator != NULL && points->is_on_grid)
@@ -157,7 +157,6 @@ static int solve(void *workspace, struct point_table *points, const struct progr
                 w->index[count++] = i;
         status = solve_directly(w, points, count, &progress);
     }
-    mem_free(is_solved);
     return status;
 }
 

@@ -63,7 +63,7 @@ void runs_init(struct runs *r, const struct chart_plan *plan, const struct point
     size_t slots = 1;
     while (slots < 2 * t->count)
         slots *= 2;
-    uint32_t *slot = stride > 1 ? mem_alloc(slots, sizeof *slot) : NULL;
+    uint32_t *slot AUTO_FREE = stride > 1 ? mem_alloc(slots, sizeof *slot) : NULL;
     *r = (struct runs){.run = mem_resize(NULL, FIRST_CAPACITY, sizeof *r->run),
                        .capacity = FIRST_CAPACITY};
     for (size_t i = 0, inner = 0, outer = 0; i < t->count;) {
@@ -87,7 +87,6 @@ void runs_init(struct runs *r, const struct chart_plan *plan, const struct point
         i += count;
         inner += count;
     }
-    mem_free(slot);
 }
 
 void runs_fini(struct runs *r)

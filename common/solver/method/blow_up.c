@@ -75,7 +75,7 @@ static bool is_reset(const struct model *m, size_t state)
 
 size_t blow_up_count_states(const struct model *m)
 {
-    struct term *storage = mem_alloc(m->graph.count + 1, sizeof *storage);
+    struct term *storage AUTO_FREE = mem_alloc(m->graph.count + 1, sizeof *storage);
     struct term *leading = storage + 1; /* [node], also for NODE_NONE */
     for (size_t n = 0; n < m->graph.count; n++)
         leading[n] = find_leading_term(&m->graph, &m->graph.node[n], leading);
@@ -84,6 +84,5 @@ size_t blow_up_count_states(const struct model *m)
         const struct term rate = leading[m->state[i].rhs];
         count += rate.state == i && rate.degree > 1 && !rate.is_negative && is_reset(m, i);
     }
-    mem_free(storage);
     return count;
 }

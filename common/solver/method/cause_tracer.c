@@ -13,14 +13,13 @@ struct cause_tracer {
 struct cause_tracer *cause_tracer_create(const struct model *m, const node_id *roots, size_t count)
 {
     struct cause_tracer *c = mem_alloc(1, sizeof *c);
-    bool *is_used = node_reachable(&m->graph, roots, count);
+    bool *is_used AUTO_FREE = node_reachable(&m->graph, roots, count);
     for (size_t n = 0; n < m->graph.count; n++) {
         const struct expr_node *x = &m->graph.node[n];
         c->has_guard |= is_used[n] && x->op == NODE_CONSTANT && isinf(x->rounding);
         if (is_used[n] && x->op == NODE_OBSERVABLE)
             buf_add(&c->observables, &x->index, sizeof x->index);
     }
-    mem_free(is_used);
     return c;
 }
 

@@ -15,7 +15,7 @@
 struct multiplier {
     struct disc disc;
     double modulus;
-    bool is_real;     /* proven, like the next */
+    bool is_real; /* proven, like the next */
     bool is_on_circle;
     bool is_paired;                  /* with its complex conjugate, which is another multiplier */
     double argument, argument_error; /* the error is infinite if the argument may wrap around */

@@ -74,8 +74,8 @@ static int solve_copies(const struct method *method, void *workspace, struct poi
                         const size_t *place, size_t count, const struct progress *progress)
 {
     struct point_table t;
-    int *steps = mem_alloc(2 * count, sizeof *steps), *steps_max = steps + count;
-    double *parameter_error = gather_errors(points, place, count);
+    int *steps AUTO_FREE = mem_alloc(2 * count, sizeof *steps), *steps_max = steps + count;
+    double *parameter_error AUTO_FREE = gather_errors(points, place, count);
     point_table_init(&t, points->model, count);
     point_table_reset(&t, count);
     t.needs_small_values = points->needs_small_values;
@@ -98,15 +98,13 @@ static int solve_copies(const struct method *method, void *workspace, struct poi
         point_table_fail(points, place[t.first_failure], "%s", t.reason);
     mem_free(t.remnants);
     point_table_fini(&t);
-    mem_free(parameter_error);
-    mem_free(steps);
     return status;
 }
 
 int point_subset_solve(const struct method *method, void *workspace, struct point_table *points,
                        const bool *is_selected, const struct progress *progress)
 {
-    size_t *place = mem_alloc(points->count + 1, sizeof *place), count = 0;
+    size_t *place AUTO_FREE = mem_alloc(points->count + 1, sizeof *place), count = 0;
     for (size_t i = 0; i < points->count; i++)
         if (is_selected[i])
             place[count++] = i;
@@ -115,7 +113,6 @@ int point_subset_solve(const struct method *method, void *workspace, struct poin
         status = method->solve(workspace, points, progress);
     else if (count > 0)
         status = solve_copies(method, workspace, points, place, count, progress);
-    mem_free(place);
     return status;
 }
 

@@ -81,7 +81,8 @@ static bool is_dose(const struct expr_graph *g, node_id reset, node_id state)
 
 unsigned *underflow_find_gain_uses(struct expr_graph *g, const node_id *rate, size_t n)
 {
-    node_id *state = mem_alloc(3 * n, sizeof *state), *direction = state + n, *gain = state + 2 * n;
+    node_id *state AUTO_FREE = mem_alloc(3 * n, sizeof *state), *direction = state + n,
+                   *gain = state + 2 * n;
     for (size_t i = 0; i < n; i++) {
         state[i] = node_variable(g, NODE_STATE, i);
         direction[i] = node_constant(g, perturbation_weigh(i));
@@ -90,7 +91,6 @@ unsigned *underflow_find_gain_uses(struct expr_graph *g, const node_id *rate, si
     unsigned *uses = mem_alloc(n, sizeof *uses);
     for (size_t i = 0; i < n; i++)
         uses[i] = g->node[gain[i]].uses;
-    mem_free(state);
     return uses;
 }
 
@@ -117,13 +117,12 @@ static void analyse_model(struct underflow_watch *w)
     if (w->model != NULL)
         return;
     w->model = model_copy(w->points->model);
-    node_id *rate = mem_alloc(w->state_count, sizeof *rate);
+    node_id *rate AUTO_FREE = mem_alloc(w->state_count, sizeof *rate);
     for (size_t i = 0; i < w->state_count; i++)
         rate[i] = w->model->state[i].rhs;
     delay_neglect(&w->model->graph, rate, w->state_count);
     find_gains(w, rate);
     w->rates = evaluator_create(w->model, rate, w->state_count);
-    mem_free(rate);
 }
 
 /* A linear decay with constant coefficients stays stable, and needs no probe. */
@@ -140,9 +139,9 @@ static void unmark_supplied_states(struct underflow_watch *w, size_t lane, doubl
                                    struct state_rows states, double smallest_source)
 {
     const size_t n = w->state_count;
-    double *x = mem_alloc(2 * n, sizeof *x);
-    double **rate = (double **)mem_alloc(n, sizeof *rate);
-    struct variable_values *input = mem_alloc(n, sizeof *input);
+    double *x AUTO_FREE = mem_alloc(2 * n, sizeof *x);
+    double **rate AUTO_FREE = (double **)mem_alloc(n, sizeof *rate);
+    struct variable_values *input AUTO_FREE = mem_alloc(n, sizeof *input);
     for (size_t i = 0; i < n; i++) {
         const double value = *state_rows_locate(states, i, lane);
         x[i] = fabs(value) >= smallest_source ? value : 0;
@@ -165,9 +164,6 @@ static void unmark_supplied_states(struct underflow_watch *w, size_t lane, doubl
             has_changed = true;
         }
     }
-    mem_free(input);
-    mem_free((void *)rate);
-    mem_free(x);
 }
 
 /* ---- a lane ---- */

@@ -44,28 +44,25 @@ static bool noise_vanishes(const struct model *m, const struct variable_values *
         if (x->op == NODE_CONSTANT && x->value != 0)
             return false;
     }
-    node_id *factor = mem_alloc(count, sizeof *factor);
+    node_id *factor AUTO_FREE = mem_alloc(count, sizeof *factor);
     for (size_t k = 0; k < count; k++)
         factor[k] = m->noise->term[k].factor;
-    bool *vanishes = vanishing_find(m, parameter, factor, count), all_vanish = true;
+    bool *vanishes AUTO_FREE = vanishing_find(m, parameter, factor, count), all_vanish = true;
     for (size_t k = 0; k < count; k++)
         all_vanish &= vanishes[k];
-    mem_free(vanishes);
-    mem_free(factor);
     return all_vanish;
 }
 
 /* Whether no random event can occur, and no other event could draw a variate. */
 static bool draws_vanish(const struct model *m, const struct variable_values *parameter)
 {
-    bool *vanishes = vanishing_find_events(m, parameter), all_vanish = true;
+    bool *vanishes AUTO_FREE = vanishing_find_events(m, parameter), all_vanish = true;
     for (size_t k = 0; k < m->event_count; k++) {
         const struct model_event *e = &m->event[k];
         all_vanish &= e->rate != NODE_NONE
                           ? vanishes[k]
                           : e->reset == NULL || m->noise->reset_variates.count == 0;
     }
-    mem_free(vanishes);
     return all_vanish;
 }
 

@@ -47,12 +47,11 @@ static double explain_nan(const struct observer *ob, size_t point)
 {
     const struct model *m = ob->owner->plan->model;
     const struct observed *observed = ob->owner->points->observed;
-    bool *is_part = sample_find_observables(m, &ob->what->formula, 1);
+    bool *is_part AUTO_FREE = sample_find_observables(m, &ob->what->formula, 1);
     double error = NAN;
     for (size_t i = 0; i < m->observable_count; i++)
         if (is_part[i] && isnan(observed[i].value[point]))
             error = fmax(error, observed[i].error[point]);
-    mem_free(is_part);
     return error;
 }
 

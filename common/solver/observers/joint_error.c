@@ -35,8 +35,8 @@ struct joint_formula *joint_error_create(const struct model *m, const struct exp
         g->node[root].a == NODE_NONE)
         return NULL;
     struct joint_formula *f = mem_alloc(1, sizeof *f);
-    bool *is_used = node_reachable(g, &root, 1), is_scalar = true;
-    node_id *storage = mem_alloc((size_t)root + 2, sizeof *storage), *place = storage + 1;
+    bool *is_used AUTO_FREE = node_reachable(g, &root, 1), is_scalar = true;
+    node_id *storage AUTO_FREE = mem_alloc((size_t)root + 2, sizeof *storage), *place = storage + 1;
     struct buf list = {0};
     place[NODE_NONE] = NODE_NONE;
     for (node_id n = 0; n <= root; n++) {
@@ -55,8 +55,6 @@ struct joint_formula *joint_error_create(const struct model *m, const struct exp
         is_scalar &= o->length == 1;
     }
     f->node = (void *)list.data;
-    mem_free(storage);
-    mem_free(is_used);
     if (is_scalar && f->average_count > 1)
         return f;
     joint_error_destroy(f);

@@ -119,12 +119,11 @@ static bool may_slide(struct model *m, node_id node)
     struct expr_graph *g = &m->graph;
     bool is_found = false;
     for (size_t i = 0; is_jump_of_state(&g->node[node]) && i < m->state_count && !is_found; i++) {
-        bool *is_used = node_reachable(g, &m->state[i].rhs, 1);
+        bool *is_used AUTO_FREE = node_reachable(g, &m->state[i].rhs, 1);
         const node_id own = switch_reduce(g, g->node[node].a);
         for (node_id n = 0; n <= m->state[i].rhs; n++)
             is_found |= is_used[n] && is_jump_of_state(&g->node[n]) &&
                         switch_merge_applies(g, switch_reduce(g, g->node[n].a), own);
-        mem_free(is_used);
     }
     return is_found;
 }

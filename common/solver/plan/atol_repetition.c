@@ -170,12 +170,11 @@ int atol_repetition_solve(struct atol_repetition *r, const struct model_problem 
     struct progress solved = *progress;
     solved.done += points->count;
     const struct progress waiting = progress_waiting(&solved);
-    bool *is_selected = status == 0 ? select_ruined(points) : NULL;
+    bool *is_selected AUTO_FREE = status == 0 ? select_ruined(points) : NULL;
     if (is_selected != NULL && set_up(r, problem, isa))
         status = solve_again(problem->planner, r->workspace, points, is_selected, &waiting);
     memset(points->atol, 0, points->count * sizeof *points->atol);
     if (is_selected != NULL && status == 0)
         status = renew_reason(method, workspace, points, is_selected, &waiting);
-    mem_free(is_selected);
     return status;
 }

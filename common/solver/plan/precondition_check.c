@@ -72,16 +72,13 @@ int precondition_check_solve(const struct precondition_check *c, const struct me
 {
     if (c->model == NULL)
         return method->solve(workspace, points, progress);
-    double *number = mem_alloc(points->count + 1, sizeof *number);
-    bool *is_valid = mem_alloc(points->count + 1, sizeof *is_valid);
+    double *number AUTO_FREE = mem_alloc(points->count + 1, sizeof *number);
+    bool *is_valid AUTO_FREE = mem_alloc(points->count + 1, sizeof *is_valid);
     point_table_evaluate(points, c->evaluator, 0, points->count, &number, NULL);
     for (size_t i = 0; i < points->count; i++) {
         is_valid[i] = !(number[i] > 0); /* the methods explain an undefined start */
         if (!is_valid[i])
             fail_point(points, i, c->model->output[(size_t)number[i] - 1].name);
     }
-    const int status = point_subset_solve(method, workspace, points, is_valid, progress);
-    mem_free(is_valid);
-    mem_free(number);
-    return status;
+    return point_subset_solve(method, workspace, points, is_valid, progress);
 }

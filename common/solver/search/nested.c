@@ -80,14 +80,12 @@ static int check_parameters(const struct model *stage, struct err *err)
 
 static int plan_level(const struct model_problem *problem, struct planned_level *l, struct err *err)
 {
-    struct model_axis *axis = create_axes(problem, l);
+    struct model_axis *axis AUTO_FREE = create_axes(problem, l);
     struct model_problem stage = *problem;
     stage.model = l->level.model;
     stage.axis = axis;
     stage.is_nested_stage = true;
-    const int status = problem->planner->setup(&stage, &l->plan, err);
-    mem_free(axis);
-    return status;
+    return problem->planner->setup(&stage, &l->plan, err);
 }
 
 static void destroy(void *shared)
@@ -104,7 +102,7 @@ static void destroy(void *shared)
 static int set_up(const struct model_problem *problem, void **shared, struct err *err)
 {
     struct shared *s = mem_alloc(1, sizeof *s);
-    unsigned *level_of = nesting_find_levels(problem->model);
+    unsigned *level_of AUTO_FREE = nesting_find_levels(problem->model);
     const unsigned depth = nesting_find_depth(problem->model);
     bool has_failed = false;
     s->problem = problem;
@@ -114,7 +112,6 @@ static int set_up(const struct model_problem *problem, void **shared, struct err
         has_failed =
             (k > 0 && check_parameters(l->level.model, err)) || plan_level(problem, l, err);
     }
-    mem_free(level_of);
     *shared = has_failed ? NULL : s;
     if (has_failed)
         destroy(s);
@@ -199,8 +196,8 @@ static void solve_level(struct workspace *w, size_t k, struct point_table *point
                         size_t count)
 {
     const struct nested_level *l = &w->shared->of[k].level;
-    double *numbers = mem_alloc(2 * l->row_count * count, sizeof *numbers);
-    double **row = mem_alloc(2 * l->row_count, sizeof *row);
+    double *numbers AUTO_FREE = mem_alloc(2 * l->row_count * count, sizeof *numbers);
+    double **row AUTO_FREE = mem_alloc(2 * l->row_count, sizeof *row);
     for (size_t j = 0; j < 2 * l->row_count; j++)
         row[j] = numbers + j * count;
     struct nested_point p = {
@@ -209,8 +206,6 @@ static void solve_level(struct workspace *w, size_t k, struct point_table *point
     stage_serve_table(w->stage[k], points);
     stage_solve(w->stage[k], count * l->trial_count, load_trial, store_trial,
                 &(struct group){p, w->stage[k], k == 0});
-    mem_free(row);
-    mem_free(numbers);
 }
 
 static int solve(void *workspace, struct point_table *points, const struct progress *progress)

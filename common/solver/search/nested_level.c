@@ -36,7 +36,8 @@ static void add_signal_inputs(struct nested_level *l, struct nested_observable *
     const struct expr_graph *g = &l->owner->graph;
     if (!uses_results(g, signal))
         return;
-    bool *is_reached = mem_alloc((size_t)signal + 1, sizeof *is_reached), needs_gate = false;
+    bool *is_reached AUTO_FREE = mem_alloc((size_t)signal + 1, sizeof *is_reached),
+                     needs_gate = false;
     is_reached[signal] = true;
     for (node_id n = signal; n >= 0; n--) {
         if (!is_reached[n])
@@ -51,7 +52,6 @@ static void add_signal_inputs(struct nested_level *l, struct nested_observable *
         for (size_t k = 0; k < 3 && operand[k] != NODE_NONE; k++)
             is_reached[operand[k]] = uses_results(g, operand[k]);
     }
-    mem_free(is_reached);
     if (needs_gate && o->gate == NO_GATE) {
         o->gate = l->model->parameter_count;
         model_add_parameter(l->model, "gate");
@@ -132,13 +132,13 @@ static void add_rows(const struct model *owner, struct nested_observable *o, str
     for (size_t j = 0; j < o->input_count; j++)
         buf_add(rows, &o->input[j].node, sizeof(node_id));
     const node_id *row = (const void *)rows->data;
-    bool *is_used = sample_find_observables(owner, row + o->first_row + ROW_INPUTS, o->input_count);
+    bool *is_used AUTO_FREE =
+        sample_find_observables(owner, row + o->first_row + ROW_INPUTS, o->input_count);
     for (size_t i = 0; i < owner->observable_count; i++)
         if (is_used[i]) {
             o->inner = mem_resize(o->inner, o->inner_count + 1, sizeof *o->inner);
             o->inner[o->inner_count++] = i;
         }
-    mem_free(is_used);
 }
 
 /* ---- samples ---- */
@@ -148,7 +148,7 @@ static void add_rows(const struct model *owner, struct nested_observable *o, str
 static bool has_moving_switch(const struct nested_level *l)
 {
     struct expr_graph *g = &l->model->graph;
-    node_id *signal = mem_alloc(l->observable_count, sizeof *signal), unused;
+    node_id *signal AUTO_FREE = mem_alloc(l->observable_count, sizeof *signal), unused;
     for (size_t k = 0; k < l->observable_count; k++) {
         const struct observable *o = &l->owner->observable[l->observable[k].index];
         if (uses_results(g, o->trigger.node))
@@ -158,15 +158,13 @@ static bool has_moving_switch(const struct nested_level *l)
         else
             signal[k] = o->node;
     }
-    bool *is_used = node_reachable(g, signal, l->observable_count), has = false;
+    bool *is_used AUTO_FREE = node_reachable(g, signal, l->observable_count), has = false;
     for (node_id n = 0; (size_t)n < g->count; n++) {
         const enum node_op op = g->node[n].op;
         has |= is_used[n] && uses_results(g, n) && node_varies(g, n) &&
                (node_op_jumps(op) || op == NODE_ABS || op == NODE_MIN || op == NODE_MAX ||
                 op == NODE_TABLE);
     }
-    mem_free(is_used);
-    mem_free(signal);
     return has;
 }
 
@@ -175,7 +173,7 @@ static bool has_moving_switch(const struct nested_level *l)
 static void add_parameters(struct nested_level *l, struct nested_observable *o,
                            const struct nested_input **known)
 {
-    bool *is_taken = mem_alloc(l->inputs_max + 1, sizeof *is_taken);
+    bool *is_taken AUTO_FREE = mem_alloc(l->inputs_max + 1, sizeof *is_taken);
     size_t vacant = 0;
     for (size_t j = o->input_count; j-- > 0;) { /* the times come first, but choose last */
         struct nested_input *x = &o->input[j];
@@ -192,19 +190,17 @@ static void add_parameters(struct nested_level *l, struct nested_observable *o,
         if (may_share && twin == NULL)
             known[x->node] = x;
     }
-    mem_free(is_taken);
 }
 
 static void flag_errors(struct nested_level *l)
 {
     const struct model *owner = l->owner;
-    enum average_error *kind =
+    enum average_error *kind AUTO_FREE =
         owner->has_statistical_control ? averages_classify_nodes(owner) : NULL;
     for (struct nested_observable *o = l->observable; o < l->observable + l->observable_count; o++)
         for (size_t j = 0; j < o->input_count; j++)
             o->input[j].has_error = kind != NULL ? kind[o->input[j].node] != AVERAGE_ERROR_NONE
                                                  : !owner->has_local_control;
-    mem_free(kind);
 }
 
 static size_t count_samples(const struct nested_observable *o)
@@ -290,7 +286,7 @@ static void add_observable(struct nested_level *l, size_t index, bool is_nested,
 static void add_samples(struct nested_level *l)
 {
     const bool needs_trials = l->inputs_max > NESTED_EXHAUSTIVE_INPUTS || has_moving_switch(l);
-    const struct nested_input **known =
+    const struct nested_input **known AUTO_FREE =
         (const struct nested_input **)mem_alloc(2 * l->owner->graph.count, sizeof *known);
     l->place_count = needs_trials ? 1 : INPUT_PLACES;
     l->trial_count = 1;
@@ -307,7 +303,6 @@ static void add_samples(struct nested_level *l)
             add_copy(l, o, copy);
         cancel_poll();
     }
-    mem_free((void *)known);
 }
 
 static void flag_thresholds(struct nested_level *l)
@@ -325,7 +320,7 @@ static void flag_thresholds(struct nested_level *l)
 static void add_formulas(struct nested_level *l, const unsigned *level_of)
 {
     const struct model *owner = l->owner;
-    bool *is_nested = mem_alloc(owner->graph.count, sizeof *is_nested);
+    bool *is_nested AUTO_FREE = mem_alloc(owner->graph.count, sizeof *is_nested);
     for (size_t n = 0; n < owner->graph.count; n++) {
         const struct expr_node *x = &owner->graph.node[n];
         const node_id operand[] = {x->a, x->b, x->c};
@@ -336,13 +331,12 @@ static void add_formulas(struct nested_level *l, const unsigned *level_of)
     for (const struct model_output *o = owner->output; o < owner->output + owner->output_count; o++)
         if (!is_nested[o->node] && sample_observable(owner, o->node) == NULL)
             model_add_output(l->model, o->name, o->node, o->length);
-    mem_free(is_nested);
 }
 
 void nested_level_init(struct nested_level *l, const struct model *owner, const unsigned *level_of,
                        unsigned level)
 {
-    struct buf rows = {0};
+    struct buf rows AUTO_FINI = {0};
     *l = (struct nested_level){.owner = owner, .model = model_copy(owner)};
     l->observable = mem_alloc(owner->observable_count, sizeof *l->observable);
     model_remove_outputs(l->model);
@@ -358,7 +352,6 @@ void nested_level_init(struct nested_level *l, const struct model *owner, const 
     model_compact(l->model, l->model->parameter_count);
     l->row_count = rows.len / sizeof(node_id);
     l->evaluator = evaluator_create(owner, (const void *)rows.data, l->row_count);
-    buf_fini(&rows);
 }
 
 void nested_level_fini(struct nested_level *l)

@@ -48,7 +48,7 @@ struct stage {
 static void compile_outputs(struct stage *s)
 {
     const struct model *m = s->model;
-    node_id *scalar = mem_alloc(m->output_count, sizeof *scalar);
+    node_id *scalar AUTO_FREE = mem_alloc(m->output_count, sizeof *scalar);
     s->output = mem_alloc(m->output_count, sizeof *s->output);
     for (size_t k = 0; k < m->output_count; k++) {
         s->value_count += m->output[k].length;
@@ -58,7 +58,6 @@ static void compile_outputs(struct stage *s)
             s->output[k].series = evaluator_create(m, &m->output[k].node, 1);
     }
     s->scalars = evaluator_create(m, scalar, s->scalar_count);
-    mem_free(scalar);
 }
 
 static size_t choose_capacity(const struct stage *s)

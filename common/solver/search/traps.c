@@ -40,7 +40,7 @@ static void spread_flags(const struct expr_graph *g, bool *flag)
 static void find_free_states(struct traps *t)
 {
     const struct model *m = t->model;
-    bool *jumps = mem_alloc(m->graph.count, sizeof *jumps);
+    bool *jumps AUTO_FREE = mem_alloc(m->graph.count, sizeof *jumps);
     for (size_t n = 0; n < m->graph.count; n++)
         jumps[n] = node_op_jumps(m->graph.node[n].op) && (m->graph.node[n].uses & USES_STATE) != 0;
     spread_flags(&m->graph, jumps);
@@ -49,7 +49,6 @@ static void find_free_states(struct traps *t)
         for (size_t e = 0; e < m->event_count; e++)
             t->is_free[i] &= model_find_reset(&m->event[e], i) == NODE_NONE;
     }
-    mem_free(jumps);
 }
 
 /* A linear relaxation with constant coefficients stays stable. The rate of a position is linear
@@ -58,11 +57,11 @@ static void find_varying_gains(struct traps *t)
 {
     const struct expr_graph *g = &t->model->graph;
     struct model *copy = model_copy(t->model);
-    node_id *rate = mem_alloc(t->count, sizeof *rate);
+    node_id *rate AUTO_FREE = mem_alloc(t->count, sizeof *rate);
     for (size_t i = 0; i < t->count; i++)
         rate[i] = copy->state[i].rhs;
-    unsigned *uses = underflow_find_gain_uses(&copy->graph, rate, t->count);
-    bool *varies = mem_alloc(g->count, sizeof *varies);
+    unsigned *uses AUTO_FREE = underflow_find_gain_uses(&copy->graph, rate, t->count);
+    bool *varies AUTO_FREE = mem_alloc(g->count, sizeof *varies);
     for (size_t n = 0; n < g->count; n++)
         varies[n] = g->node[n].op == NODE_STATE && g->node[n].index < t->count &&
                     uses[g->node[n].index] != 0;
@@ -70,9 +69,6 @@ static void find_varying_gains(struct traps *t)
     t->has_varying_gain = mem_alloc(t->count, sizeof *t->has_varying_gain);
     for (size_t i = 0; i < t->count; i++)
         t->has_varying_gain[i] = uses[i] != 0 || varies[t->model->state[i].rhs];
-    mem_free(varies);
-    mem_free(uses);
-    mem_free(rate);
     model_destroy(copy);
 }
 

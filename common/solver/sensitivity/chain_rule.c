@@ -43,7 +43,7 @@ struct chain_rule *chain_rule_create(const struct model *m, size_t outputs, cons
                                      size_t count)
 {
     struct chain_rule *c = mem_alloc(1, sizeof *c);
-    struct buf nodes = {0};
+    struct buf nodes AUTO_FINI = {0};
     *c = (struct chain_rule){.model = model_copy(m), .outputs = outputs};
     if (list_outputs(c->model, outputs, &nodes)) {
         variables_init(&c->variables, &c->model->graph, m->state_count, parameter, count);
@@ -56,7 +56,6 @@ struct chain_rule *chain_rule_create(const struct model *m, size_t outputs, cons
         chain_rule_destroy(c);
         c = NULL;
     }
-    buf_fini(&nodes);
     return c;
 }
 
@@ -75,9 +74,10 @@ void chain_rule_destroy(struct chain_rule *c)
 static double *evaluate(const struct chain_rule *c, const struct sampled_curve *curve)
 {
     const size_t states = c->variables.states, count = c->outputs + c->partials.count;
-    struct variable_values *input = mem_alloc(states + c->model->parameter_count, sizeof *input);
+    struct variable_values *input AUTO_FREE =
+        mem_alloc(states + c->model->parameter_count, sizeof *input);
     double *value = mem_alloc(count, curve->count * sizeof *value);
-    double **row = mem_alloc(count, sizeof *row);
+    double **row AUTO_FREE = mem_alloc(count, sizeof *row);
     for (size_t i = 0; i < states; i++)
         input[i] = (struct variable_values){curve->value[i], NULL, 1};
     for (size_t k = 0; k < c->model->parameter_count; k++)
@@ -86,8 +86,6 @@ static double *evaluate(const struct chain_rule *c, const struct sampled_curve *
         row[j] = value + j * curve->count;
     const struct evaluator_inputs in = {{curve->time, NULL, 1}, input, input + states, NULL};
     evaluator_run(c->evaluator, &in, curve->count, row, NULL);
-    mem_free(row);
-    mem_free(input);
     return value;
 }
 
@@ -108,18 +106,15 @@ static bool is_absent(const struct chain_rule *c, const struct sampled_curve *cu
 static double *evaluate_with_traces(const struct chain_rule *c, struct sampled_curve curve,
                                     const double *derivative, double trace)
 {
-    double *storage = mem_alloc(c->variables.states, curve.count * sizeof *storage);
-    double **row = mem_alloc(c->variables.states, sizeof *row);
+    double *storage AUTO_FREE = mem_alloc(c->variables.states, curve.count * sizeof *storage);
+    double **row AUTO_FREE = mem_alloc(c->variables.states, sizeof *row);
     for (size_t i = 0; i < c->variables.states; i++) {
         row[i] = storage + i * curve.count;
         for (size_t k = 0; k < curve.count; k++)
             row[i][k] = is_absent(c, &curve, derivative, i, k) ? trace : curve.value[i][k];
     }
     curve.value = row;
-    double *value = evaluate(c, &curve);
-    mem_free(row);
-    mem_free(storage);
-    return value;
+    return evaluate(c, &curve);
 }
 
 /* The partials of (c/K)^n are infinite or NaN at c = 0. If c is absent, its own partial has no
@@ -127,7 +122,7 @@ static double *evaluate_with_traces(const struct chain_rule *c, struct sampled_c
 static void take_limits(const struct chain_rule *c, const struct sampled_curve *curve,
                         const double *derivative, double trace, double *value)
 {
-    double *limit = NULL;
+    double *limit AUTO_FREE = NULL;
     for (size_t e = 0; e < c->partials.count; e++) {
         const struct jacobian_entry entry = c->partials.entry[e];
         for (size_t k = 0, at = (c->outputs + e) * curve->count; k < curve->count; k++, at++) {
@@ -140,7 +135,6 @@ static void take_limits(const struct chain_rule *c, const struct sampled_curve *
             value[at] = has_no_effect || fabs(limit[at]) < LIMIT_MIN ? 0 : limit[at];
         }
     }
-    mem_free(limit);
 }
 
 /* ---- the sums ---- */
@@ -160,8 +154,8 @@ static bool keeps_digits(const struct chain_rule *c, const struct sampled_curve 
             error = find_greater(curve->error[state][k], error);
             effect = find_greater(fabs(slope[k]) * curve->error[state][k], effect);
         }
-        const double accuracy =
-            find_greater(error / find_largest_size(curve->value[state], curve->count), curve->tolerance);
+        const double accuracy = find_greater(
+            error / find_largest_size(curve->value[state], curve->count), curve->tolerance);
         if (effect > AMPLIFICATION_MAX * accuracy * peak)
             return false;
     }
@@ -185,7 +179,7 @@ bool chain_rule_apply(const struct chain_rule *c, const struct sampled_curve *cu
                       const double *derivative, double *out)
 {
     const size_t times = curve->count, count = c->variables.parameters;
-    double *value = evaluate(c, curve);
+    double *value AUTO_FREE = evaluate(c, curve);
     bool is_valid = true;
     for (int exponent = -900; exponent < -50;
          exponent /= 4) /* (K/c)^n overflows for small traces */
@@ -198,6 +192,5 @@ bool chain_rule_apply(const struct chain_rule *c, const struct sampled_curve *cu
         is_valid &= keeps_digits(c, curve, value, j);
     for (size_t i = 0; i < c->outputs * times * count; i++)
         is_valid &= isfinite(out[i]) || isnan(curve->value[0][i / count % times]);
-    mem_free(value);
     return is_valid;
 }

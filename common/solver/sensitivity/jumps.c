@@ -112,8 +112,8 @@ static void list_functions(struct jumps *j, struct buf *nodes)
 static void compile(struct jumps *j, struct model *m, const node_id *rate,
                     const struct variables *v)
 {
-    struct buf switches = {0}, nodes = {0};
-    node_id *branch = mem_alloc(j->switch_count + 1, sizeof *branch);
+    struct buf switches AUTO_FINI = {0}, nodes AUTO_FINI = {0};
+    node_id *branch AUTO_FREE = mem_alloc(j->switch_count + 1, sizeof *branch);
     for (size_t s = 0; s < j->switch_count; s++) {
         buf_add(&switches, &j->moving[s].node, sizeof(node_id));
         branch[s] = node_variable(&m->graph, NODE_STATE, v->states + s);
@@ -129,14 +129,11 @@ static void compile(struct jumps *j, struct model *m, const node_id *rate,
     results_init(&j->frozen, m, &nodes);
     add_margins(j, &switches);
     results_init(&j->probe, m, &switches);
-    buf_fini(&switches);
-    buf_fini(&nodes);
-    mem_free(branch);
 }
 
 static void compile_surfaces(struct jumps *j)
 {
-    struct buf nodes = {0};
+    struct buf nodes AUTO_FINI = {0};
     for (size_t s = 0; s < j->switch_count; s++)
         if (j->moving[s].speed[0] != NODE_NONE) {
             buf_add(&nodes, &j->model->graph.node[j->moving[s].node].a, sizeof(node_id));
@@ -145,7 +142,6 @@ static void compile_surfaces(struct jumps *j)
         }
     if (j->surface_count > 0)
         results_init(&j->surfaces, j->model, &nodes);
-    buf_fini(&nodes);
 }
 
 /* Whether the solution jumps at the zero of a margin, other than on a schedule. */
@@ -159,15 +155,12 @@ static bool is_trigger(const struct jumps *j, size_t margin)
 
 static bool has_jumping_margin(const struct jumps *j)
 {
-    struct buf nodes = {0};
+    struct buf nodes AUTO_FINI = {0};
     add_margins(j, &nodes);
     for (size_t e = 0; e < j->model->event_count; e++)
         if (is_trigger(j, j->switch_count + e))
             buf_add(&nodes, &j->model->event[e].condition, sizeof(node_id));
-    const bool jumps =
-        switches_jump_in_time(j->model, (const void *)nodes.data, nodes.len / sizeof(node_id));
-    buf_fini(&nodes);
-    return jumps;
+    return switches_jump_in_time(j->model, (const void *)nodes.data, nodes.len / sizeof(node_id));
 }
 
 struct jumps *jumps_create(struct model *m, const node_id *rate, const struct variables *v,

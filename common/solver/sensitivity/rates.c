@@ -15,28 +15,26 @@
  * of rounding errors, which no step could resolve. */
 static void clear_cancelled_columns(struct partials *p, struct expr_graph *g, size_t columns)
 {
-    bool *has_effect = mem_alloc(columns, sizeof *has_effect);
+    bool *has_effect AUTO_FREE = mem_alloc(columns, sizeof *has_effect);
     for (size_t e = 0; e < p->count; e++)
         if (!has_effect[p->entry[e].column])
             has_effect[p->entry[e].column] = !fingerprint_vanishes(g, p->node[e]);
     for (size_t e = 0; e < p->count; e++)
         if (!has_effect[p->entry[e].column])
             p->node[e] = node_constant(g, 0);
-    mem_free(has_effect);
 }
 
 static struct rate_inputs select_inputs(const struct linear_rates *r, const struct model *m,
                                         const struct row_map *map, bool are_drives)
 {
     struct rate_inputs in = {.row = mem_alloc(map->input_count + 1, sizeof *in.row)};
-    node_id *node = mem_alloc(map->input_count + 1, sizeof *node);
+    node_id *node AUTO_FREE = mem_alloc(map->input_count + 1, sizeof *node);
     for (size_t i = 0; i < map->input_count; i++)
         if (node_varies(&m->graph, map->input[i]) == are_drives) {
             node[in.count] = map->input[i];
             in.row[in.count++] = r->state[map->input_row[i]].at;
         }
     in.evaluator = evaluator_create(m, node, in.count);
-    mem_free(node);
     return in;
 }
 
@@ -63,7 +61,7 @@ static void compile(struct linear_rates *r, struct model *m)
 {
     const size_t entries = linear_rates_count(r), count = entries + r->guards.count;
     struct row_map map = {.count = m->state_count};
-    node_id *result = mem_alloc(count + 1, sizeof *result);
+    node_id *result AUTO_FREE = mem_alloc(count + 1, sizeof *result);
     memcpy(result, r->by_state.node, r->by_state.count * sizeof *result);
     memcpy(result + r->by_state.count, r->by_parameter.node,
            r->by_parameter.count * sizeof *result);
@@ -78,7 +76,6 @@ static void compile(struct linear_rates *r, struct model *m)
     r->constants = select_inputs(r, m, &map, false);
     r->drives = select_inputs(r, m, &map, true);
     row_map_fini(&map);
-    mem_free(result);
 }
 
 void linear_rates_init(struct linear_rates *r, struct model *m, const node_id *rate,

@@ -24,7 +24,7 @@ static bool *find_moving_jumps(const struct model *m, const node_id *roots, size
 {
     const struct expr_graph *g = &m->graph;
     bool *is_jump = node_reachable(g, roots, count);
-    unsigned *storage = mem_alloc(g->count + 1, sizeof *storage);
+    unsigned *storage AUTO_FREE = mem_alloc(g->count + 1, sizeof *storage);
     unsigned *flags = storage + 1; /* NODE_NONE has none */
     for (size_t j = 0; j < v->states + v->parameters; j++)
         flags[v->node[j]] = IS_VARIED;
@@ -36,23 +36,20 @@ static bool *find_moving_jumps(const struct model *m, const node_id *roots, size
         flags[n] |= flags[x->a] | flags[x->b] | flags[x->c];
         is_jump[n] = is_jump[n] && flags[n] == (IS_VARIED | IS_FLOWING) && is_discontinuous(m, x);
     }
-    mem_free(storage);
     return is_jump;
 }
 
 /* A schedule's condition jumps only between two firings. */
 static bool has_jumping_condition(const struct model *m, const struct variables *v)
 {
-    node_id *condition = mem_alloc(m->event_count + 1, sizeof *condition);
+    node_id *condition AUTO_FREE = mem_alloc(m->event_count + 1, sizeof *condition);
     for (size_t e = 0; e < m->event_count; e++) {
         const struct model_event *event = &m->event[e];
         condition[e] = event->is_scheduled || event->reset == NULL ? NODE_NONE : event->condition;
     }
-    bool *is_jump = find_moving_jumps(m, condition, m->event_count, v), has_jump = false;
+    bool *is_jump AUTO_FREE = find_moving_jumps(m, condition, m->event_count, v), has_jump = false;
     for (size_t n = 0; n < m->graph.count; n++)
         has_jump |= is_jump[n];
-    mem_free(is_jump);
-    mem_free(condition);
     return has_jump;
 }
 
@@ -80,13 +77,12 @@ bool switches_list_moving(struct model *m, const node_id *rate, const struct var
                           const struct buf *seams, struct buf *list)
 {
     const node_id end = (node_id)m->graph.count, *seam = (const void *)seams->data;
-    bool *is_jump = find_moving_jumps(m, rate, m->state_count, v);
+    bool *is_jump AUTO_FREE = find_moving_jumps(m, rate, m->state_count, v);
     bool is_regular = !has_jumping_condition(m, v);
     for (size_t i = 0; i < seams->len / sizeof *seam; i++)
         is_jump[seam[i]] = false;
     for (node_id n = 0; is_regular && n < end; n++)
         is_regular = !is_jump[n] || add_switch(m, rate, n, list);
-    mem_free(is_jump);
     return is_regular;
 }
 

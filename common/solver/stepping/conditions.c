@@ -36,10 +36,8 @@ static struct condition *add_compound(struct conditions *c, struct buf *listed,
                                       struct expr_graph *g, node_id truth)
 {
     size_t count;
-    struct truth_comparison *comparison = truth_list_comparisons(g, truth, &count);
-    struct condition *condition = add_condition(c, listed, comparison, count);
-    mem_free(comparison);
-    return condition;
+    struct truth_comparison *comparison AUTO_FREE = truth_list_comparisons(g, truth, &count);
+    return add_condition(c, listed, comparison, count);
 }
 
 static void add_observables(struct conditions *c, struct buf *listed, struct model *m)

@@ -47,7 +47,7 @@ static inline struct node_list node_list_expand(const struct expr_graph *g, cons
 {
     struct node_list list = {0};
     FOR_REACHABLE (n, g, roots, count)
-        node_list_add(&list, (node_id)n);
+        node_list_add(&list, n);
     return list;
 }
 

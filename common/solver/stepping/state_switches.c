@@ -158,7 +158,7 @@ void state_switches_replace(struct state_switches *s, struct expr_graph *g, node
 {
     const node_id zero = node_constant(g, 0), end = (node_id)g->count;
     enum use *use = find_uses(g, roots, count, zero);
-    node_id *storage = mem_alloc((size_t)end + 1, sizeof *storage), *image = storage + 1;
+    node_id *storage AUTO_FREE = mem_alloc((size_t)end + 1, sizeof *storage), *image = storage + 1;
     for (node_id n = NODE_NONE; n < end; n++)
         image[n] = n;
     for (node_id n = 0; n < end; n++) {
@@ -178,7 +178,6 @@ void state_switches_replace(struct state_switches *s, struct expr_graph *g, node
     for (size_t i = 0; i < count; i++)
         roots[i] = image[roots[i]];
     mem_free(use);
-    mem_free(storage);
 }
 
 void state_switches_fini(struct state_switches *s)

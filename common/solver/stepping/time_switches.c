@@ -133,8 +133,8 @@ static bool *find_used(const struct expr_graph *g, const node_id *roots, size_t 
 static void replace_roots(struct time_switches *s, struct model *m, node_id *roots, size_t count)
 {
     const node_id zero = node_constant(&m->graph, 0), end = (node_id)m->graph.count;
-    node_id *storage = mem_alloc((size_t)end + 1, sizeof *storage), *image = storage + 1;
-    bool *is_used = find_used(&m->graph, roots, count, zero);
+    node_id *storage AUTO_FREE = mem_alloc((size_t)end + 1, sizeof *storage), *image = storage + 1;
+    bool *is_used AUTO_FREE = find_used(&m->graph, roots, count, zero);
     for (node_id n = NODE_NONE; n < end; n++)
         image[n] = n;
     for (node_id n = 0; n < end; n++) {
@@ -148,8 +148,6 @@ static void replace_roots(struct time_switches *s, struct model *m, node_id *roo
     }
     for (size_t i = 0; i < count; i++)
         roots[i] = image[roots[i]];
-    mem_free(is_used);
-    mem_free(storage);
 }
 
 /* `derivative` has the arguments of all switches, their slopes, and their curvatures. */
@@ -159,7 +157,7 @@ static struct switch_group compile_group(const struct time_switches *s, const no
     const struct model *m = s->model;
     const node_id *argument = derivative + first, *slope = argument + s->count;
     struct switch_group group = {.first = first, .count = end - first};
-    node_id *pairs = mem_alloc(2 * group.count, sizeof *pairs);
+    node_id *pairs AUTO_FREE = mem_alloc(2 * group.count, sizeof *pairs);
     bool is_linear = true;
     for (size_t j = 0; j < group.count; j++) {
         pairs[2 * j] = argument[j];
@@ -169,7 +167,6 @@ static struct switch_group compile_group(const struct time_switches *s, const no
     group.parts = node_list_expand(&m->graph, argument, group.count);
     group.arguments = evaluator_create(m, pairs, 2 * group.count);
     group.curvatures = is_linear ? NULL : evaluator_create(m, slope + s->count, group.count);
-    mem_free(pairs);
     return group;
 }
 
@@ -197,7 +194,7 @@ static void find_inputs(const struct time_switches *s, size_t number)
 static void compile_arguments(struct time_switches *s, struct expr_graph *g)
 {
     const node_id time = node_variable(g, NODE_TIME, 0), one = node_constant(g, 1);
-    node_id *argument = mem_alloc(3 * s->count, sizeof *argument);
+    node_id *argument AUTO_FREE = mem_alloc(3 * s->count, sizeof *argument);
     node_id *slope = argument + s->count, *curvature = slope + s->count;
     for (size_t j = 0; j < s->count; j++) {
         argument[j] = s->list[j].argument;
@@ -214,14 +211,13 @@ static void compile_arguments(struct time_switches *s, struct expr_graph *g)
                                     (k + 1) * s->count / s->group_count);
         find_inputs(s, k);
     }
-    mem_free(argument);
 }
 
 void time_switches_init(struct time_switches *s, struct model *m, const struct conditions *c,
                         size_t first_state, node_id *roots, size_t count)
 {
     const size_t timed = c->threshold_count - c->moving_count;
-    node_id *all = mem_alloc(count + timed, sizeof *all), *margin = all + count;
+    node_id *all AUTO_FREE = mem_alloc(count + timed, sizeof *all), *margin = all + count;
     *s = (struct time_switches){.model = m, .first_state = first_state};
     memcpy(all, roots, count * sizeof *all);
     for (size_t j = 0; j < timed; j++)
@@ -232,7 +228,6 @@ void time_switches_init(struct time_switches *s, struct model *m, const struct c
         add_switch(s, &m->graph, SWITCH_SIGN, margin[j]);
     if (s->count > 0)
         compile_arguments(s, &m->graph);
-    mem_free(all);
 }
 
 void time_switches_fini(struct time_switches *s)

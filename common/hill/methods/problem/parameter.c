@@ -39,7 +39,7 @@ static void fill_gaps(const struct parameter *p, double *taken, size_t count)
 /* The values that the grid's become, and the largest share of one that is rounded away. */
 static int take_axis(struct parameter *p, struct err *err)
 {
-    double *rounding = mem_alloc(p->count, sizeof *rounding), most = 0;
+    double *rounding AUTO_FREE = mem_alloc(p->count, sizeof *rounding), most = 0;
     int rc = 0;
     p->taken = mem_alloc(p->count + LANES, sizeof *p->taken);
     evaluate(p, p->axis, p->count, p->taken, rounding);
@@ -59,7 +59,6 @@ static int take_axis(struct parameter *p, struct err *err)
             p->error = fmax(p->error, rounding[i] / fmax(fabs(p->taken[i]), LEAST * most));
     if (rc != 0 && err != NULL)
         snprintf(err->path, sizeof err->path, "equations");
-    mem_free(rounding);
     return rc;
 }
 

@@ -638,7 +638,7 @@ void parts_allocate_weights(struct parts *p, const struct drive *d, size_t count
 
 int parts_fill(struct parts *p, const struct frame *f, struct err *err)
 {
-    struct filler *s = mem_alloc(1, sizeof *s);
+    struct filler *s AUTO_FREE = mem_alloc(1, sizeof *s);
     int rc = 0;
     s->work = mem_resize(NULL, 1, sizeof *s->work);
     s->parts = p;
@@ -658,6 +658,5 @@ int parts_fill(struct parts *p, const struct frame *f, struct err *err)
         mem_free(s->stack[i].product_force);
     }
     mem_free(s->work);
-    mem_free(s);
     return rc;
 }

@@ -76,14 +76,13 @@ bool indices_advance(const struct arrays_builder *a, index_set indices, bool is_
 int indices_explain(struct builder *b, const struct index_values *values)
 {
     struct err *err = b->parser.err;
-    struct buf text = {0};
+    struct buf text AUTO_FINI = {0};
     for (size_t i = 0; i < b->arrays->index_count; i++)
         if (values->of[i] != INDEX_NONE)
             buf_printf(&text, "%s %s = %d", text.len == 0 ? "for" : " and",
                        b->arrays->index_name[i], (int)values->of[i]);
     buf_printf(&text, "%s%s", text.len > 0 ? ", " : "", err->text);
     err_abridge(err->text, sizeof err->text, "%s", buf_text(&text));
-    buf_fini(&text);
     return -1;
 }
 
@@ -145,9 +144,8 @@ static int evaluate_subscript(const struct arrays_builder *a, const struct subsc
     struct err unused;
     for (size_t i = 0; i < INDICES_MAX; i++)
         value[i] = values->of[i];
-    char *text = mem_strndup(s->text.at, s->text.len);
+    char *text AUTO_FREE = mem_strndup(s->text.at, s->text.len);
     const int status = scope_evaluate(text, &a->scope, value, &result, &unused);
-    mem_free(text);
     *out = result.value;
     return status != 0 || (result.uses & ~(uint64_t)s->indices) != 0 ? -1 : 0;
 }

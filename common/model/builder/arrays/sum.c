@@ -307,7 +307,7 @@ int sum_parse(struct builder *b, struct expr_word w, struct expr_value *out)
         parse_fail(&b->parser, w.at, "\"sum\" takes 2 arguments: a term and an index");
         return err_hint(b->parser.err, "write sum(x[k], k), and declare k in \"index\"");
     }
-    struct sum *s = create_sum(b->arrays, w, open, index);
+    struct sum *s AUTO_FREE = create_sum(b->arrays, w, open, index);
     if (b->argument != NULL) /* the term may use it, so no earlier value applies */
         s->length = s->term_count = 0;
     const int status = s->length > 0 ? 0 : evaluate_sum(b, s);
@@ -317,6 +317,5 @@ int sum_parse(struct builder *b, struct expr_word w, struct expr_value *out)
         b->length = s->length;
         b->parser.at = end + 1;
     }
-    mem_free(s);
     return status;
 }

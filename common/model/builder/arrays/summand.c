@@ -162,16 +162,14 @@ static node_id find_part(const struct summand *s, size_t leaf, size_t row, size_
 
 node_id summand_find_node(const struct summand *s, node_id node, size_t value)
 {
-    node_id *image = mem_alloc(s->graph.count, sizeof *image);
-    bool *is_used = node_reachable(&s->graph, &node, 1);
+    node_id *image AUTO_FREE = mem_alloc(s->graph.count, sizeof *image);
+    bool *is_used AUTO_FREE = node_reachable(&s->graph, &node, 1);
     for (size_t n = 0; n < s->graph.count; n++) {
         const struct expr_node *x = &s->graph.node[n];
         const bool is_leaf = is_used[n] && x->op == NODE_PARAMETER;
         image[n] = is_leaf ? find_part(s, x->index, value, value) : NODE_NONE;
     }
     node_transfer(&s->builder->m->graph, &s->graph, &node, 1, image, &node);
-    mem_free(is_used);
-    mem_free(image);
     return node;
 }
 
@@ -238,7 +236,8 @@ bool summand_evaluate_row(struct summand *s, node_id node, size_t row, double *e
 {
     const uint64_t leaves = node_find_variables(&s->graph, &node, 1, NODE_PARAMETER);
     struct variable_values leaf[2 * SUMMAND_PIECES_MAX];
-    double *number = mem_resize(NULL, 2 * s->piece_count * s->columns + 1, sizeof *number);
+    double *number AUTO_FREE =
+        mem_resize(NULL, 2 * s->piece_count * s->columns + 1, sizeof *number);
     const double *coefficient = NULL;
     bool is_valid = true;
     for (size_t i = 0; is_valid && i < 2 * s->piece_count; i++) {
@@ -257,6 +256,5 @@ bool summand_evaluate_row(struct summand *s, node_id node, size_t row, double *e
         is_valid = isfinite(entry[k]);
     }
     evaluator_destroy(e);
-    mem_free(number);
     return is_valid;
 }

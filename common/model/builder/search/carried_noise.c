@@ -10,13 +10,12 @@ void carried_noise_clear_drift(const struct builder *b, struct model *stage)
     if (stage->noise == NULL)
         return;
     const size_t count = stage->noise->count;
-    node_id *from = mem_alloc(2 * count, sizeof *from), *to = from + count;
+    node_id *from AUTO_FREE = mem_alloc(2 * count, sizeof *from), *to = from + count;
     for (size_t j = 0; j < count; j++) {
         from[j] = node_variable(&stage->graph, NODE_PARAMETER, b->d->parameter_count + j);
         to[j] = node_constant(&stage->graph, 0);
     }
     model_substitute(stage, from, to, count);
-    mem_free(from);
 }
 
 /* Only the first point of a line draws its initial values. */

@@ -26,11 +26,10 @@ bool find_has_relation(const char *text)
 static int read_side(struct builder *b, const struct model_text *text, const char *from,
                      const char *to, node_id *out)
 {
-    char *part = mem_strndup(text->text, (size_t)(to - text->text));
+    char *part AUTO_FREE = mem_strndup(text->text, (size_t)(to - text->text));
     const struct model_text side = {.text = memset(part, ' ', (size_t)(from - text->text))};
     const int status = build_read_real(b, &side, "each side of a comparison", 0, out);
     b->faulty = b->faulty == &side ? text : b->faulty;
-    mem_free(part);
     if (status != 0 || b->stage != STAGE_OUTPUTS || b->length == 1)
         return status;
     return stages_refuse(b, text,

@@ -20,8 +20,8 @@ struct samples {
 static struct samples sample_node(const struct model *m, node_id node)
 {
     const size_t count = 1 + m->state_count + m->parameter_count;
-    struct variable_values *variable = mem_alloc(count, sizeof *variable);
-    double *sample = mem_alloc(count * SAMPLES, sizeof *sample);
+    struct variable_values *variable AUTO_FREE = mem_alloc(count, sizeof *variable);
+    double *sample AUTO_FREE = mem_alloc(count * SAMPLES, sizeof *sample);
     struct samples out;
     for (size_t i = 0; i < count * SAMPLES; i++)
         sample[i] = 0x1p-52 * (double)(fingerprint_mix(1, i) >> 11);
@@ -32,8 +32,6 @@ static struct samples sample_node(const struct model *m, node_id node)
     struct evaluator *e = evaluator_create(m, &node, 1);
     evaluator_run(e, &in, SAMPLES, (double *[]){out.value}, (double *[]){out.error});
     evaluator_destroy(e);
-    mem_free(sample);
-    mem_free(variable);
     return out;
 }
 
@@ -84,12 +82,11 @@ static uint32_t find_unread_states(const struct builder *b)
     const struct search_builder *s = b->search;
     const struct model *m = b->m;
     size_t count;
-    node_id *root = search_list_flow(m, s->search->steady.law_count + 1, &count);
+    node_id *root AUTO_FREE = search_list_flow(m, s->search->steady.law_count + 1, &count);
     root[count++] = s->section;
     for (size_t k = 0; k < s->search->steady.law_count; k++)
         root[count++] = s->law[k];
     uint64_t used = node_find_variables(&m->graph, root, count, NODE_STATE);
-    mem_free(root);
     for (size_t k = 0; k < m->event_count; k++)
         for (size_t i = 0; i < m->state_count; i++)
             used |= (uint64_t)(model_find_reset(&m->event[k], i) != NODE_NONE) << i;

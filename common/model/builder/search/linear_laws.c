@@ -140,7 +140,7 @@ static node_id *list_changes(struct model *m)
 static void build_matrix(struct elimination *e, struct model *m)
 {
     const size_t n = m->state_count, count = n * (1 + m->event_count);
-    node_id *change = list_changes(m);
+    node_id *change AUTO_FREE = list_changes(m);
     monomials_init(&e->monomials, &m->graph, change, count);
     for (size_t k = 0; k < count; k++)
         e->entry_count += e->monomials.sum[change[k]].count;
@@ -151,7 +151,6 @@ static void build_matrix(struct elimination *e, struct model *m)
             *next++ = (struct entry){fingerprint_mix(k / n, x->key), k % n, 0, x->coefficient};
     }
     sort_entries(e->entry, e->entry_count);
-    mem_free(change);
 }
 
 /* ---- the elimination ---- */
@@ -315,8 +314,9 @@ static void simplify_law(struct elimination *e, struct row *row)
 static bool vanishes_at_all_scales(const struct elimination *e, node_id node)
 {
     const size_t count = e->monomials.symbol_count;
-    struct variable_values *symbol = mem_alloc(count, sizeof *symbol);
-    double *sample = mem_alloc(count * CHECKS, sizeof *sample), value[CHECKS], error[CHECKS];
+    struct variable_values *symbol AUTO_FREE = mem_alloc(count, sizeof *symbol);
+    double *sample AUTO_FREE = mem_alloc(count * CHECKS, sizeof *sample), value[CHECKS],
+                   error[CHECKS];
     for (size_t i = 0; i < count * CHECKS; i++) {
         const int octaves = i % CHECKS > 0 ? CHECK_OCTAVES : 0;
         sample[i] = ldexp(draw_number(1, i), (int)((2 * draw_number(2, i) - 3) * octaves));
@@ -330,8 +330,6 @@ static bool vanishes_at_all_scales(const struct elimination *e, node_id node)
     for (size_t i = 0; i < CHECKS; i++)
         differs |= fabs(value[i]) > 8 * error[i];
     evaluator_destroy(evaluator);
-    mem_free(sample);
-    mem_free(symbol);
     return !differs;
 }
 

@@ -154,11 +154,10 @@ static struct monomial_sum expand_operation(struct expansion *e, node_id n)
 static uint64_t *find_fingerprints(const struct expr_graph *g)
 {
     uint64_t *fingerprint = mem_alloc(g->count, sizeof *fingerprint);
-    node_id *all = mem_alloc(g->count, sizeof *all);
+    node_id *all AUTO_FREE = mem_alloc(g->count, sizeof *all);
     for (size_t n = 0; n < g->count; n++)
         all[n] = (node_id)n;
     fingerprint_evaluate(g, all, g->count, (struct fingerprint_sample){0}, fingerprint);
-    mem_free(all);
     return fingerprint;
 }
 
@@ -236,12 +235,11 @@ node_id monomials_cancel_factors(struct monomials *m, node_id coefficient)
 
 node_id monomials_export(const struct monomials *m, node_id coefficient, struct expr_graph *g)
 {
-    node_id *image = mem_alloc(m->graph.count, sizeof *image);
+    node_id *image AUTO_FREE = mem_alloc(m->graph.count, sizeof *image);
     for (size_t n = 0; n < m->graph.count; n++) {
         const struct expr_node *x = &m->graph.node[n];
         image[n] = x->op == NODE_PARAMETER ? m->symbol[x->index] : NODE_NONE;
     }
     node_transfer(g, &m->graph, &coefficient, 1, image, &coefficient);
-    mem_free(image);
     return coefficient;
 }

@@ -14,7 +14,7 @@ struct past_switch {
 size_t past_switches_list(const struct expr_graph *g, const node_id *root, size_t root_count,
                           node_id **step)
 {
-    bool *is_nonlinear = node_find_nonlinear_in_time(g);
+    bool *is_nonlinear AUTO_FREE = node_find_nonlinear_in_time(g);
     size_t count = 0;
     *step = mem_alloc(2 * g->count, sizeof **step);
     FOR_REACHABLE (n, g, root, root_count) {
@@ -23,7 +23,6 @@ size_t past_switches_list(const struct expr_graph *g, const node_id *root, size_
             (x.uses & ~(unsigned)USES_PARAMETER) == USES_TIME)
             (*step)[count++] = n;
     }
-    mem_free(is_nonlinear);
     return count;
 }
 
@@ -31,7 +30,7 @@ void past_switches_remove(struct builder *b)
 {
     struct expr_graph *g = &b->m->graph;
     size_t root_count;
-    node_id *root = search_list_flow(b->m, 0, &root_count), *step;
+    node_id *root AUTO_FREE = search_list_flow(b->m, 0, &root_count), *step;
     const size_t count = past_switches_list(g, root, root_count, &step);
     node_id *final = step + count;
     for (size_t k = 0; k < count; k++) {
@@ -44,7 +43,6 @@ void past_switches_remove(struct builder *b)
     if (count > 0)
         model_substitute(b->m, step, final, count);
     mem_free(step);
-    mem_free(root);
 }
 
 int past_switches_require(struct builder *b)

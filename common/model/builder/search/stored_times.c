@@ -40,12 +40,10 @@ static bool is_read(struct model *m, size_t state)
 {
     const node_id x = node_variable(&m->graph, NODE_STATE, state);
     size_t count;
-    node_id *root = search_list_flow(m, m->event_count, &count);
+    node_id *root AUTO_FREE = search_list_flow(m, m->event_count, &count);
     for (size_t k = 0; k < m->event_count; k++)
         root[count++] = m->event[k].rate;
-    const bool reads = node_contains(&m->graph, root, count, x);
-    mem_free(root);
-    return reads;
+    return node_contains(&m->graph, root, count, x);
 }
 
 void stored_times_check(struct builder *b)

@@ -32,7 +32,7 @@ static void number_ranges(struct compiler *c, struct statement *s, size_t count)
 static void write_trees(struct compiler *c, const struct statement *s, size_t count)
 {
     const enum loop_kind kind = (enum loop_kind)s->kind;
-    uint32_t *all = mem_alloc(2 * count, sizeof *all), *rest = all + count;
+    uint32_t *all AUTO_FREE = mem_alloc(2 * count, sizeof *all), *rest = all + count;
     size_t rest_count = 0;
     drafts_write(&c->drafts, &c->forest, s, count);
     for (uint32_t tree = 0; tree < count; tree++)
@@ -53,7 +53,6 @@ static void write_trees(struct compiler *c, const struct statement *s, size_t co
     if (rest_count > 0)
         writer_add_trees(&c->writer, kind,
                          &(struct tree_selection){&c->drafts, rest, rest_count, false});
-    mem_free(all);
 }
 
 static void write_group(struct compiler *c, struct statement *s, size_t count)

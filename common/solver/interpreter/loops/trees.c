@@ -283,7 +283,7 @@ static void visit_roots(struct finder *f)
 {
     const struct code_source *source = f->forest->source;
     const node_id *root = source->root;
-    struct buf stack = {0};
+    struct buf stack AUTO_FINI = {0};
     uint32_t results = 0, ranges = 0;
     for (uint32_t part = 0; part < source->part_count; part++) {
         const struct code_part *p = &source->part[part];
@@ -298,7 +298,6 @@ static void visit_roots(struct finder *f)
                                       .target = is_range ? TO_RANGE : TO_RESULT, .index = index});
         }
     }
-    buf_fini(&stack);
 }
 
 /* ---- the whole ---- */

@@ -200,7 +200,7 @@ void writer_add_trees(struct loop_writer *w, enum loop_kind kind, const struct t
                           .first_step = COUNT(w->steps, struct loop_step),
                           .first_list = COUNT(w->lists, uint32_t),
                           .scratch_count = t->drafts->scratch_count};
-    struct loop_step *body = mem_alloc(t->drafts->steps + 1, sizeof *body);
+    struct loop_step *body AUTO_FREE = mem_alloc(t->drafts->steps + 1, sizeof *body);
     size_t length = 0;
     for (size_t k = 0; k < t->drafts->steps; k++) {
         append_step(body, &length, make_step(&l, k));
@@ -211,19 +211,16 @@ void writer_add_trees(struct loop_writer *w, enum loop_kind kind, const struct t
     add_loop(w, (struct loop){kind, (uint32_t)t->count, .first_step = l.first_step});
     w->scratch_count = l.scratch_count > w->scratch_count ? l.scratch_count : w->scratch_count;
     mem_free(l.address);
-    mem_free(body);
 }
 
 /* ---- totals and matrices ---- */
 
 static uint32_t list_rows(struct loop_writer *w, const struct forest *f, struct sum_nodes nodes)
 {
-    uint32_t *address = mem_alloc(nodes.count, sizeof *address);
+    uint32_t *address AUTO_FREE = mem_alloc(nodes.count, sizeof *address);
     for (size_t j = 0; j < nodes.count; j++)
         address[j] = f->node[nodes.node[j]].row;
-    const uint32_t start = add_list(w, address, nodes.count, COUNT(w->lists, uint32_t));
-    mem_free(address);
-    return start;
+    return add_list(w, address, nodes.count, COUNT(w->lists, uint32_t));
 }
 
 void writer_add_product(struct loop_writer *w, const struct forest *f, const struct statement *s,

@@ -232,13 +232,12 @@ static void find_reach(struct ensemble *e)
         const bool may_differ = (e->is_gated[i] && has_moved) || noise_has_random_start(m, i);
         reach->state[i] = spread == 0 && may_differ ? REACH_UNKNOWN : spread;
     }
-    bool *is_impossible = vanishing_find_events(m, e->mesh->parameter);
+    bool *is_impossible AUTO_FREE = vanishing_find_events(m, e->mesh->parameter);
     for (size_t k = 0; k < m->event_count; k++) {
         const size_t clock = sde->draws.event[k].clock;
         const bool is_gated = clock != 0 && has_moved && survey_is_at_rest(e->survey, clock);
         reach->count[k] = is_impossible[k] ? 0 : is_gated ? REACH_UNKNOWN : reach->has_random_times;
     }
-    mem_free(is_impossible);
 }
 
 enum path_outcome ensemble_run(struct ensemble *e, size_t first, size_t count)

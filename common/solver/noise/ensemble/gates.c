@@ -51,7 +51,7 @@ bool *gates_find_states(const struct sde *e)
     bool *is_random = mem_alloc(m->state_count, sizeof *is_random);
     if (!has_thresholds(e))
         return is_random;
-    bool *uses = mem_alloc(m->graph.count + 1, sizeof *uses);
+    bool *uses AUTO_FREE = mem_alloc(m->graph.count + 1, sizeof *uses);
     for (size_t i = 0; i < m->state_count; i++) /* the hidden states are variates and clocks */
         is_random[i] = i >= m->noise->variable_count || noise_has_random_start(m, i);
     for (size_t k = 0; k < m->noise->term_count; k++)
@@ -64,6 +64,5 @@ bool *gates_find_states(const struct sde *e)
     }
     for (size_t i = 0; i < m->state_count && pass == PASSES_MAX; i++)
         is_random[i] = true;
-    mem_free(uses);
     return is_random;
 }

@@ -106,7 +106,7 @@ static void tabulate_changes(struct direct *d)
 {
     const struct jump_code *code = d->code;
     const size_t count = code->channel_count * code->width, spare = d->mesh->scheme->row.advance;
-    double **column = (double **)mem_alloc(2 * count, sizeof *column);
+    double **column AUTO_FREE = (double **)mem_alloc(2 * count, sizeof *column);
     for (size_t k = 0; k < count + code->width; k++) {
         const size_t row = k < count && code->state[k] != NO_INDEX ? code->state[k] : spare;
         d->change[k] = (struct jump_change){.row = d->level->rows[row]};
@@ -118,7 +118,6 @@ static void tabulate_changes(struct direct *d)
     if (code->terms != NULL)
         evaluator_run(code->terms, &(struct evaluator_inputs){.parameter = d->mesh->parameter}, 1,
                       column, NULL);
-    mem_free((void *)column);
 }
 
 /* ---- lanes ---- */

@@ -96,7 +96,7 @@ void jump_reach_find(const struct jump_reach *r, const struct jump_change *chang
     }
     if (!is_random)
         return;
-    bool *is_impossible = vanishing_find_events(m, r->mesh->parameter);
+    bool *is_impossible AUTO_FREE = vanishing_find_events(m, r->mesh->parameter);
     for (size_t c = 0; c < j->channel_count; c++)
         if (!is_impossible[j->channel[c].event])
             add_channel(r, c, change, out);
@@ -105,5 +105,4 @@ void jump_reach_find(const struct jump_reach *r, const struct jump_change *chang
             out->count[k] = 1;
             add_unknown_resets(r, k, out->state);
         }
-    mem_free(is_impossible);
 }

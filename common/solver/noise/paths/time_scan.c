@@ -103,7 +103,7 @@ void time_functions_init(struct time_functions *f, const struct scheme *s)
 {
     struct expr_graph *g = s->sde.graph;
     const struct guards *all = &s->prepared.guards;
-    struct dependence *dependences = find_dependences(&s->sde, all);
+    struct dependence *dependences AUTO_FREE = find_dependences(&s->sde, all);
     *f = (struct time_functions){.scheme = s,
                                  .phase = mem_alloc(all->count, sizeof *f->phase),
                                  .pulse = mem_alloc(all->count, sizeof *f->pulse)};
@@ -123,7 +123,6 @@ void time_functions_init(struct time_functions *f, const struct scheme *s)
     }
     f->phase_parts = list_parts(g, f->phase, f->phase_count);
     f->pulse_parts = list_parts(g, f->pulse, f->pulse_count);
-    mem_free(dependences);
 }
 
 void time_functions_fini(struct time_functions *f)

@@ -34,7 +34,7 @@ static void list_variates(const struct model *m, const struct model_event *e, si
 {
     if (e->reset == NULL || first == end)
         return;
-    bool *is_read = mem_alloc(m->state_count, sizeof *is_read);
+    bool *is_read AUTO_FREE = mem_alloc(m->state_count, sizeof *is_read);
     struct buf list = {0};
     node_mark_variables(&m->graph, e->reset, m->state_count, NODE_STATE, is_read);
     for (size_t i = first; i < end; i++)
@@ -42,7 +42,6 @@ static void list_variates(const struct model *m, const struct model_event *e, si
             buf_add(&list, &i, sizeof i);
     out->variate = (void *)list.data;
     out->variate_count = list.len / sizeof *out->variate;
-    mem_free(is_read);
 }
 
 void draws_init(struct draws *d, struct model *m, bool has_steps)
@@ -110,9 +109,9 @@ static void draw_initial_values(const struct draws *d, const struct path_streams
 {
     const struct model_noise *noise = d->model->noise;
     const struct variate_list list = noise->start_variates;
-    path_row *value = path_rows_create(list.count);
-    struct variable_values *variate = mem_alloc(list.count, sizeof *variate);
-    double **column = (double **)mem_alloc(noise->variable_count, sizeof *column);
+    path_row *value AUTO_FREE = path_rows_create(list.count);
+    struct variable_values *variate AUTO_FREE = mem_alloc(list.count, sizeof *variate);
+    double **column AUTO_FREE = (double **)mem_alloc(noise->variable_count, sizeof *column);
     for (size_t k = 0; k < PATH_LANES; k++) {
         double counter = start_counter(streams, k, d->model->event_count);
         for (size_t v = 0; v < list.count; v++)
@@ -124,9 +123,6 @@ static void draw_initial_values(const struct draws *d, const struct path_streams
         column[i] = rows[i];
     evaluator_run(d->start, &(struct evaluator_inputs){.state = variate, .parameter = parameter},
                   PATH_LANES, column, NULL);
-    mem_free((void *)column);
-    mem_free(variate);
-    mem_free(value);
 }
 
 void draws_start(const struct draws *d, const struct path_streams *streams,

@@ -52,13 +52,13 @@ static struct rewriting rewrite_node(struct expr_graph *g, node_id n, const stru
 void empty_rates_rewrite(struct expr_graph *g, node_id *rate, size_t count)
 {
     const struct node_list parts = node_list_expand(g, rate, count);
-    struct rewriting *storage = mem_alloc(g->count + 1, sizeof *storage), *r = storage + 1;
+    struct rewriting *storage AUTO_FREE = mem_alloc(g->count + 1, sizeof *storage),
+                              *r = storage + 1;
     r[NODE_NONE].image = NODE_NONE;
     for (size_t k = 0; k < parts.count; k++)
         r[parts.node[k]] = rewrite_node(g, parts.node[k], r);
     for (size_t k = 0; k < count; k++)
         rate[k] = r[rate[k]].image;
-    mem_free(storage);
     mem_free(parts.node);
 }
 

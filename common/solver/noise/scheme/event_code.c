@@ -21,7 +21,7 @@ static struct node_list write_measure(struct scheme *s)
     const struct watches *w = &s->watches;
     struct expr_graph *g = e->graph;
     struct node_list results = {0};
-    node_id *rate = mem_alloc(w->moving_count, sizeof *rate);
+    node_id *rate AUTO_FREE = mem_alloc(w->moving_count, sizeof *rate);
     sde_find_rates(e, w->distance.node, w->moving_count, e->drift, rate);
     node_list_append(&results, w->distance.node, w->distance.count);
     for (size_t k = 0; k < e->peak.count; k++) {
@@ -31,7 +31,6 @@ static struct node_list write_measure(struct scheme *s)
     }
     for (size_t c = 0; c < w->moving_count; c++)
         node_list_add(&results, w->variate[c] == 0 ? rate[c] : NUMBER(0));
-    mem_free(rate);
     return results;
 }
 
@@ -44,7 +43,8 @@ static struct node_list write_departure(const struct scheme *s)
     const size_t count = s->watches.moving_count;
     const node_id *distance = s->watches.distance.node;
     struct node_list results = {0};
-    node_id *drift = mem_alloc(e->size + 2 * count, sizeof *drift), *rate = drift + e->size;
+    node_id *drift AUTO_FREE = mem_alloc(e->size + 2 * count, sizeof *drift),
+                   *rate = drift + e->size;
     for (size_t i = 0; i < e->size; i++)
         drift[i] = i < m->noise->variable_count ? m->state[i].rhs : NUMBER(0);
     for (size_t k = 0; k < m->noise->term_count; k++)
@@ -58,7 +58,6 @@ static struct node_list write_departure(const struct scheme *s)
     for (size_t c = 0; is_possible && c < count; c++)
         node_list_add(&results,
                       WHERE(distance[c], NUMBER(0), WHERE(rate[c], rate[c], rate[count + c])));
-    mem_free(drift);
     return results;
 }
 
@@ -66,7 +65,7 @@ static void list_bridged_noises(struct scheme *s)
 {
     const struct watches *w = &s->watches;
     const struct model_noise *noise = s->sde.model->noise;
-    bool *is_reset = mem_alloc(s->sde.size + noise->count, sizeof *is_reset);
+    bool *is_reset AUTO_FREE = mem_alloc(s->sde.size + noise->count, sizeof *is_reset);
     bool *is_bridged = is_reset + s->sde.size;
     for (size_t i = 0; i < w->count; i++) {
         const struct reset *reset = &w->conditions.condition[i].reset;
@@ -81,7 +80,6 @@ static void list_bridged_noises(struct scheme *s)
     for (size_t j = 0; j < noise->count; j++)
         if (is_bridged[j])
             s->events.bridged_noise[s->events.bridged_count++] = j;
-    mem_free(is_reset);
 }
 
 /* Sets the shifts of the bridged noises. The flux through a threshold is proportional to the rate
@@ -94,7 +92,8 @@ static void write_bridges(struct scheme *s, node_id *shift)
     struct expr_graph *g = e->graph;
     if (s->events.bridged_count == 0)
         return;
-    node_id *rate = mem_alloc(2 * w->moving_count, sizeof *rate), *slope = rate + w->moving_count;
+    node_id *rate AUTO_FREE = mem_alloc(2 * w->moving_count, sizeof *rate),
+                  *slope = rate + w->moving_count;
     sde_find_rates(e, w->distance.node, w->moving_count, e->drift, rate);
     for (size_t k = 0, first = 0; k < s->events.bridged_count; k++) {
         const size_t j = s->events.bridged_noise[k];
@@ -111,7 +110,6 @@ static void write_bridges(struct scheme *s, node_id *shift)
                      WHERE(EXCEEDS(tilt, NUMBER(0)), limit, NEG(limit)));
         shift[j] = SUB(ROW(s->row.bridge + j), tilt);
     }
-    mem_free(rate);
 }
 
 /* Of all changes of the increments that remove a miss, the smallest is the most likely one. */
@@ -123,7 +121,7 @@ static struct node_list write_locate(struct scheme *s)
     struct expr_graph *g = e->graph;
     const node_id advance = ROW(s->row.advance);
     struct node_list results = {0};
-    node_id *shift = mem_alloc(noise->count, sizeof *shift);
+    node_id *shift AUTO_FREE = mem_alloc(noise->count, sizeof *shift);
     for (size_t j = 0; j < noise->count; j++)
         shift[j] = NUMBER(0);
     write_bridges(s, shift);
@@ -144,7 +142,6 @@ static struct node_list write_locate(struct scheme *s)
     for (size_t j = 0; j < noise->count; j++)
         node_list_add(&results,
                       ADD(MUL(SUB(NUMBER(1), advance), ROW(s->row.increment + j)), shift[j]));
-    mem_free(shift);
     return results;
 }
 
@@ -170,7 +167,7 @@ static void resume_peaks(struct scheme *s, node_id *end, node_id end_time)
     const struct sde *e = &s->sde;
     struct expr_graph *g = e->graph;
     const size_t count = e->peak.count;
-    node_id *old_end = mem_alloc(e->size + 2 * count, sizeof *old_end);
+    node_id *old_end AUTO_FREE = mem_alloc(e->size + 2 * count, sizeof *old_end);
     node_id *last = old_end + e->size, *old_last = last + count;
     for (size_t i = 0; i < e->size; i++)
         old_end[i] = ROW(s->row.end_state + i);
@@ -182,7 +179,6 @@ static void resume_peaks(struct scheme *s, node_id *end, node_id end_time)
         const node_id peak = scheme_find_peak(s, k, e->peak.node[k], last[k], variance);
         end[i] = LARGER(WHERE(SUB(last[k], old_last[k]), peak, old_end[i]), ROW(i));
     }
-    mem_free(old_end);
 }
 
 /* A state that was reset takes an Euler-Maruyama step. The others keep their more accurate result,
@@ -194,7 +190,8 @@ static struct node_list write_resume(struct scheme *s)
     const size_t moving = s->watches.moving_count;
     const node_id end_time = ADD(e->time, e->offset);
     struct node_list results = {0};
-    node_id *change = find_euler_changes(s), *old = mem_alloc(2 * e->size + moving, sizeof *old);
+    node_id *change AUTO_FREE = find_euler_changes(s),
+                    *old AUTO_FREE = mem_alloc(2 * e->size + moving, sizeof *old);
     node_id *old_change = old + e->size, *distance = old_change + e->size;
     for (size_t i = 0; i < e->size; i++)
         old[i] = ROW(s->row.old_state + i);
@@ -207,8 +204,6 @@ static struct node_list write_resume(struct scheme *s)
     resume_peaks(s, results.node, end_time);
     sde_evaluate(e, s->watches.distance.node, moving, results.node, end_time, distance);
     node_list_append(&results, distance, moving);
-    mem_free(old);
-    mem_free(change);
     return results;
 }
 

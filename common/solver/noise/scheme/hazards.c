@@ -47,25 +47,24 @@ static void evaluate_after_step(const struct sde *e, const node_id *roots, size_
                                 node_id *out)
 {
     struct expr_graph *g = e->graph;
-    node_id *x = mem_alloc(e->size, sizeof *x);
+    node_id *x AUTO_FREE = mem_alloc(e->size, sizeof *x);
     for (size_t i = 0; i < e->size; i++)
         x[i] = ADD(ROW(i), MUL(e->step, e->drift[i]));
     sde_evaluate(e, roots, count, x, ADD(e->time, e->step), out);
-    mem_free(x);
 }
 
 /* ---- sticking ---- */
 
 static bool has_discontinuous_lookup(const struct model *m)
 {
-    bool *is_checked = mem_alloc(m->table_count + 1, sizeof *is_checked), is_found = false;
+    bool *is_checked AUTO_FREE = mem_alloc(m->table_count + 1, sizeof *is_checked),
+                     is_found = false;
     for (const struct expr_node *x = m->graph.node; x < m->graph.node + m->graph.count; x++) {
         if (x->op != NODE_TABLE || (x->uses & USES_STATE) == 0 || is_checked[x->index])
             continue;
         is_checked[x->index] = true;
         is_found |= table_knots_have_jump(&m->table[x->index], 0);
     }
-    mem_free(is_checked);
     return is_found;
 }
 
@@ -121,7 +120,7 @@ static struct node_list list_sign_tests(const struct scheme *s, struct node_list
     for (size_t k = 0; k < of_means.count; k++)
         node_list_add(shares_surface(e->graph, of_means.node[k], drift_jumps) ? &shared : &roots,
                       of_means.node[k]);
-    int *degree = find_degrees(e->graph, shared);
+    int *degree AUTO_FREE = find_degrees(e->graph, shared);
     node_list_append(&roots, e->peak.node, e->peak.count);
     node_list_append(&roots, s->watches.distance.node, s->watches.moving_count);
     for (size_t i = 0; i < s->watches.count; i++)
@@ -136,7 +135,6 @@ static struct node_list list_sign_tests(const struct scheme *s, struct node_list
     mem_free(roots.node);
     mem_free(of_means.node);
     mem_free(shared.node);
-    mem_free(degree);
     return tests;
 }
 
@@ -202,7 +200,7 @@ static struct guards list_timer_guards(const struct sde *e)
         if (node_varies(g, e->drift[i]) || node_is(g, e->drift[i], 0))
             node_list_add(&others, ROW(i));
     guards_add(&list, g, e->drift, e->size, false);
-    int *degree = find_degrees(g, others);
+    int *degree AUTO_FREE = find_degrees(g, others);
     size_t kept = 0;
     for (size_t j = 0; j < list.count; j++) {
         node_id n = list.node[j];
@@ -216,7 +214,6 @@ static struct guards list_timer_guards(const struct sde *e)
         }
     }
     list.count = kept;
-    mem_free(degree);
     mem_free(others.node);
     return list;
 }
@@ -260,14 +257,13 @@ static node_id test_transients(const struct scheme *s)
     const struct sde *e = &s->sde;
     struct expr_graph *g = e->graph;
     struct guards list = list_timer_guards(e);
-    node_id *x = rewind_timers(s), *last = mem_alloc(list.count, sizeof *last), sum = NUMBER(0);
+    node_id *x AUTO_FREE = rewind_timers(s), *last AUTO_FREE = mem_alloc(list.count, sizeof *last),
+               sum = NUMBER(0);
     evaluate_after_step(e, list.node, list.count, last);
     sde_evaluate(e, list.node, list.count, x, e->time, list.node);
     for (size_t j = 0; j < list.count; j++)
         sum = ADD(sum, test_guard(g, list.kind[j], list.node[j], last[j]));
     guards_fini(&list);
-    mem_free(last);
-    mem_free(x);
     return sum;
 }
 
@@ -305,9 +301,8 @@ static bool predict_arrival(const struct scheme *s, const struct condition *c, s
     out->error = DIV(MUL(MUL(e->step, e->step), d[2]), d[1]);
     out->is_due = MUL(EXCEEDS(d[0], NUMBER(0)), EXCEEDS(MUL(SCALE(-2, e->step), d[1]), d[0]));
     const struct node_list noisy = list_noisy_states(e);
-    int *degree = find_degrees(g, noisy);
+    int *degree AUTO_FREE = find_degrees(g, noisy);
     const bool is_smooth = degree[out->time] == INDEPENDENT && degree[out->error] == INDEPENDENT;
-    mem_free(degree);
     mem_free(noisy.node);
     return is_smooth;
 }

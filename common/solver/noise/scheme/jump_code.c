@@ -35,7 +35,7 @@ static bool tabulate_resets(struct model *m, const struct model_event *event, st
 static void write_table(struct jump_code *j, struct model *m)
 {
     struct expr_graph *g = &m->graph;
-    struct table_row *row = mem_alloc(j->channel_count, sizeof *row);
+    struct table_row *row AUTO_FREE = mem_alloc(j->channel_count, sizeof *row);
     struct node_list terms = {0};
     for (size_t c = 0; c < j->channel_count; c++) {
         struct channel *channel = &j->channel[c];
@@ -55,7 +55,6 @@ static void write_table(struct jump_code *j, struct model *m)
     if (terms.count > 0)
         j->terms = evaluator_create(m, terms.node, terms.count);
     mem_free(terms.node);
-    mem_free(row);
 }
 
 /* ---- the code ---- */

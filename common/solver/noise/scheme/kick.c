@@ -31,7 +31,7 @@ static void add_product(const struct scheme *s, const node_id *factor, node_id *
     const size_t rows = noise->variable_count, columns = noise->count;
     const struct supplied_term matrix = {SUPPLIED_PRODUCT, rows, columns,
                                          mem_alloc(rows * columns, sizeof(double))};
-    node_id *vector = mem_alloc(columns, sizeof *vector), scale = NODE_NONE;
+    node_id *vector AUTO_FREE = mem_alloc(columns, sizeof *vector), scale = NODE_NONE;
     size_t entries = 0;
     for (size_t j = 0; j < columns; j++)
         vector[j] = NUMBER(0);
@@ -53,7 +53,6 @@ static void add_product(const struct scheme *s, const node_id *factor, node_id *
     } else {
         memset(is_added, 0, noise->term_count * sizeof *is_added);
     }
-    mem_free(vector);
     mem_free(matrix.entry);
 }
 
@@ -61,7 +60,7 @@ void kick_add(const struct scheme *s, const node_id *factor, node_id *x)
 {
     struct expr_graph *g = s->sde.graph;
     const struct model_noise *noise = s->sde.model->noise;
-    bool *is_added = mem_alloc(noise->term_count, sizeof *is_added);
+    bool *is_added AUTO_FREE = mem_alloc(noise->term_count, sizeof *is_added);
     if (s->has_runs && noise->term_count >= PRODUCT_ENTRIES_MIN && noise->count > 1 &&
         2 * noise->term_count >= noise->variable_count * noise->count)
         add_product(s, factor, x, is_added);
@@ -71,5 +70,4 @@ void kick_add(const struct scheme *s, const node_id *factor, node_id *x)
             x[term->state] =
                 ADD(x[term->state], MUL(factor[k], ROW(s->row.increment + term->noise)));
     }
-    mem_free(is_added);
 }

@@ -64,7 +64,7 @@ static bool is_random(const struct scheme *s, node_id n)
 {
     const struct sde *e = &s->sde;
     const struct condition *c = s->watches.conditions.condition;
-    bool *is_reached = mem_alloc(e->graph->count, sizeof *is_reached);
+    bool *is_reached AUTO_FREE = mem_alloc(e->graph->count, sizeof *is_reached);
     struct node_list open = {0};
     for (node_list_add(&open, n); open.count > 0;) {
         n = open.node[--open.count];
@@ -81,7 +81,6 @@ static bool is_random(const struct scheme *s, node_id n)
     for (size_t w = 0; w < s->watches.count; w++)
         for (size_t j = 0; j < c[w].reset.count; j++)
             is_found |= is_reached[e->variable[c[w].reset.state[j]]];
-    mem_free(is_reached);
     mem_free(open.node);
     return is_found;
 }
@@ -536,12 +535,11 @@ static void search_formulas(struct pulse_search *p)
                                     (x.b != NODE_NONE && p->notes[x.b].has_turn);
     }
     const struct node_list integrands = {.node = e->slow_drift + states, .count = e->size - states};
-    node_id *window = find_windows(e, g, &integrands);
+    node_id *window AUTO_FREE = find_windows(e, g, &integrands);
     while (p->formula < roots.count) {
         const size_t k = p->formula++;
         search_formula(p, roots.node[k], k >= first_mean ? window : NULL);
     }
-    mem_free(window);
     pulse_profile_destroy(p->profile);
     mem_free(p->notes);
     mem_free(parts.node);
@@ -579,7 +577,7 @@ static void search_tables(struct pulse_search *p, const struct model *m, bool is
     const struct node_list parts = node_list_expand(&m->graph, roots.node, roots.count);
     struct buf peaks = {0};
     struct expr_node scanned = {0};
-    node_id *window = is_mean ? find_windows(&p->scheme->sde, &m->graph, &roots) : NULL;
+    node_id *window AUTO_FREE = is_mean ? find_windows(&p->scheme->sde, &m->graph, &roots) : NULL;
     for (const node_id *n = parts.node; n < parts.node + parts.count; n++) {
         const struct expr_node x = m->graph.node[*n];
         if (x.op != NODE_TABLE || (x.uses & USES_STATE) == 0)
@@ -592,7 +590,6 @@ static void search_tables(struct pulse_search *p, const struct model *m, bool is
         p->window = is_mean ? window[*n] : NODE_NONE;
         add_peaks(p, (node_id[]){x.a, x.b}, &peaks);
     }
-    mem_free(window);
     buf_fini(&peaks);
     mem_free(parts.node);
     mem_free(roots.node);
@@ -670,7 +667,7 @@ void narrow_pulses_write_tests(struct scheme *s, const struct model *m)
     struct node_list tests = {0};
     for (size_t k = 0; k < p.candidates.len / sizeof *c; k++)
         node_list_add(&tests, write_test(&s->sde, c[k], r, motion));
-    bool *is_listed = mem_alloc(p.graph->count, sizeof *is_listed);
+    bool *is_listed AUTO_FREE = mem_alloc(p.graph->count, sizeof *is_listed);
     for (size_t is_score = 0; is_score < 2; is_score++)
         for (size_t k = 0; k < tests.count; k++)
             if ((c[k].credit > 0) == is_score && !is_listed[tests.node[k]]) {
@@ -678,7 +675,6 @@ void narrow_pulses_write_tests(struct scheme *s, const struct model *m)
                 node_list_add(&s->pulse_tests, tests.node[k]);
                 s->score_count += is_score;
             }
-    mem_free(is_listed);
     mem_free(tests.node);
     mem_free(motion.offset);
     buf_fini(&p.candidates);

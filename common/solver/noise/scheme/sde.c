@@ -50,14 +50,13 @@ static void convert_to_ito(struct sde *e)
 {
     struct expr_graph *g = e->graph;
     const struct model_noise *noise = e->model->noise;
-    node_id *correction = noise_find_corrections(e->model);
+    node_id *correction AUTO_FREE = noise_find_corrections(e->model);
     /* A positive floor gives the product of a root and its slope the right limit. */
     truncation_floor_roots(g, correction, noise->term_count, TINY);
     for (size_t k = 0; k < noise->term_count; k++) {
         node_id *drift = &e->drift[noise->term[k].state];
         *drift = ADD(*drift, SCALE(0.5, correction[k]));
     }
-    mem_free(correction);
 }
 
 void sde_init(struct sde *e, const struct model *m, bool has_steps)
@@ -119,15 +118,13 @@ static node_id *append_time(const struct sde *e, const node_id *of_states, node_
 void sde_evaluate(const struct sde *e, const node_id *roots, size_t count, const node_id *x,
                   node_id time, node_id *out)
 {
-    node_id *value = append_time(e, x, time);
+    node_id *value AUTO_FREE = append_time(e, x, time);
     node_substitute(e->graph, roots, count, e->variable, value, e->size + 1, out);
-    mem_free(value);
 }
 
 void sde_find_rates(const struct sde *e, const node_id *roots, size_t count, const node_id *rate,
                     node_id *out)
 {
-    node_id *direction = append_time(e, rate, node_constant(e->graph, 1));
+    node_id *direction AUTO_FREE = append_time(e, rate, node_constant(e->graph, 1));
     node_differentiate(e->graph, roots, count, e->variable, direction, e->size + 1, out);
-    mem_free(direction);
 }

@@ -42,7 +42,7 @@ static node_id probe_tangent(const struct sde *e, const struct columns *c, node_
 {
     const struct model_noise *noise = e->model->noise;
     struct expr_graph *g = e->graph;
-    node_id *x = mem_copy(e->variable, e->size, sizeof *x);
+    node_id *x AUTO_FREE = mem_copy(e->variable, e->size, sizeof *x);
     for (size_t r = 0; r < c->count; r++) {
         const node_id normal_part = DIV(MUL(c->slope[j], c->slope[r]), c->intensity);
         const node_id weight = MUL(length, SUB(NUMBER(r == j), normal_part));
@@ -51,7 +51,6 @@ static node_id probe_tangent(const struct sde *e, const struct columns *c, node_
             x[noise->term[k].state] = ADD(x[noise->term[k].state], MUL(weight, e->factor[k]));
     }
     sde_evaluate(e, &distance, 1, x, e->time, &distance);
-    mem_free(x);
     return distance;
 }
 

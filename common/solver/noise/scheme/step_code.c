@@ -106,7 +106,8 @@ static void probe_column(const struct step_writer *w, struct column column, cons
     const struct model_noise *noise = e->model->noise;
     struct expr_graph *g = e->graph;
     const size_t count = noise->term_count;
-    node_id *value = mem_alloc(2 * count + e->size, sizeof *value), *moved = value + 2 * count;
+    node_id *value AUTO_FREE = mem_alloc(2 * count + e->size, sizeof *value),
+                   *moved = value + 2 * count;
     memcpy(moved, x, e->size * sizeof *moved);
     for (size_t side = 0; side < 2; side++) {
         for (size_t k = column.first; k < column.end; k++) {
@@ -120,7 +121,6 @@ static void probe_column(const struct step_writer *w, struct column column, cons
         if (factor[k] != NODE_NONE)
             add_differences(w, k, noise->term[contains_term(column, k) ? k : column.first].noise,
                             value[k], value[count + k]);
-    mem_free(value);
 }
 
 /* A column probes its own factors after an Euler step, and the others at the beginning. */
@@ -130,7 +130,7 @@ static bool add_platen_terms(const struct step_writer *w)
     const struct model_noise *noise = e->model->noise;
     const size_t count = noise->term_count;
     const size_t nodes_max = e->graph->count + STEP_NODES_MAX;
-    node_id *own = mem_alloc(2 * count, sizeof *own), *other = own + count;
+    node_id *own AUTO_FREE = mem_alloc(2 * count, sizeof *own), *other = own + count;
     bool is_constant = true;
     for (size_t k = 0; k < count; k++)
         is_constant &= !node_varies(e->graph, e->factor[k]);
@@ -151,7 +151,6 @@ static bool add_platen_terms(const struct step_writer *w)
         if (has_other)
             probe_column(w, c, other, e->variable, w->begin);
     }
-    mem_free(own);
     return e->graph->count <= nodes_max;
 }
 
@@ -185,8 +184,8 @@ static void update_peaks(const struct step_writer *w, const node_id *variance)
     struct expr_graph *g = e->graph;
     const size_t count = e->peak.count;
     sde_find_rates(e, e->peak.node, count, e->slow_drift, w->scratch);
-    node_id *value = evaluate_at_ends(w, e->peak.node, count);
-    node_id *rate = evaluate_at_ends(w, w->scratch, count);
+    node_id *value AUTO_FREE = evaluate_at_ends(w, e->peak.node, count);
+    node_id *rate AUTO_FREE = evaluate_at_ends(w, w->scratch, count);
     for (size_t k = 0, i = e->size - count; k < count; k++, i++) {
         const node_id first = value[k], last = value[count + k];
         const node_id bulge = MUL(SCALE(0.5, e->step), SUB(rate[k], rate[count + k]));
@@ -198,8 +197,6 @@ static void update_peaks(const struct step_writer *w, const node_id *variance)
                   EXCEEDS(SCALE(SINGULAR_OFFSETS, e->offset), e->step), NUMBER(0));
         w->result[i] = WHERE(is_skipped, ROW(i), LARGER(ADD(peak, cap), ROW(i)));
     }
-    mem_free(value);
-    mem_free(rate);
 }
 
 /* ---- the step ---- */
@@ -265,13 +262,12 @@ static node_id detect_pole(const struct step_writer *w, const node_id *distance)
     if (divisors.count == 0)
         return passages;
     sde_evaluate(e, divisors.node, divisors.count, e->bounded, e->time, divisors.node);
-    node_id *value = evaluate_at_ends(w, divisors.node, divisors.count);
+    node_id *value AUTO_FREE = evaluate_at_ends(w, divisors.node, divisors.count);
     for (size_t k = 0; k < divisors.count; k++)
         passages = ADD(passages, EXCEEDS(NUMBER(0), MUL(value[k], value[divisors.count + k])));
     for (size_t c = 0; c < moving; c++)
         passages =
             WHERE(EXCEEDS(NUMBER(0), MUL(distance[c], distance[moving + c])), NUMBER(0), passages);
-    mem_free(value);
     mem_free(divisors.node);
     return passages;
 }
@@ -282,8 +278,8 @@ static struct node_list list_results(const struct step_writer *w)
     struct expr_graph *g = w->sde->graph;
     const size_t moving = watches->moving_count;
     struct node_list results = {0};
-    node_id *variance = find_variances(w);
-    node_id *distance = evaluate_at_ends(w, watches->distance.node, moving);
+    node_id *variance AUTO_FREE = find_variances(w);
+    node_id *distance AUTO_FREE = evaluate_at_ends(w, watches->distance.node, moving);
     update_peaks(w, variance + moving);
     node_list_append(&results, w->result, w->sde->size);
     node_list_append(&results, distance + moving, moving);
@@ -301,8 +297,6 @@ static struct node_list list_results(const struct step_writer *w)
                      results.node + results.count - tests.count);
         read_times_from_rows(w->scheme, results);
     }
-    mem_free(distance);
-    mem_free(variance);
     return results;
 }
 
@@ -311,7 +305,8 @@ bool step_code_write(struct scheme *s)
     const struct sde *e = &s->sde;
     struct expr_graph *g = e->graph;
     const size_t n = e->size;
-    node_id *room = mem_alloc((STAGES + 3) * n + e->model->noise->term_count, sizeof *room);
+    node_id *room AUTO_FREE =
+        mem_alloc((STAGES + 3) * n + e->model->noise->term_count, sizeof *room);
     const struct step_writer w = {.scheme = s,
                                   .sde = e,
                                   .begin = ADD(e->time, e->offset),
@@ -326,6 +321,5 @@ bool step_code_write(struct scheme *s)
     add_stages(&w);
     if (add_platen_terms(&w))
         s->step = scheme_compile(s, &s->step_inputs, list_results(&w));
-    mem_free(room);
     return s->step != NULL;
 }

@@ -47,7 +47,7 @@ static struct node_list write_rates(struct scheme *s)
     const struct sde *e = &s->sde;
     struct expr_graph *g = e->graph;
     struct node_list results = {0}, switches = list_switches(s);
-    node_id *probe = mem_alloc(e->size, sizeof *probe);
+    node_id *probe AUTO_FREE = mem_alloc(e->size, sizeof *probe);
     for (size_t i = 0; i < e->size; i++)
         probe[i] = ADD(ROW(i), MUL(ROW(s->row.duration), e->drift[i]));
     sde_evaluate(e, e->slow_drift, e->size, probe, ADD(e->time, e->offset), probe);
@@ -61,7 +61,6 @@ static struct node_list write_rates(struct scheme *s)
         node_list_add(&results, s->hazard);
     s->survey.switch_count = switches.count;
     mem_free(switches.node);
-    mem_free(probe);
     return results;
 }
 
@@ -164,7 +163,7 @@ static struct node_list list_zeros(const struct scheme *s, node_id argument)
 static node_id count_sign_changes(const struct sde *e, struct node_list zeros, const node_id *moved)
 {
     struct expr_graph *g = e->graph;
-    node_id *here = mem_alloc(2 * zeros.count, sizeof *here), *there = here + zeros.count;
+    node_id *here AUTO_FREE = mem_alloc(2 * zeros.count, sizeof *here), *there = here + zeros.count;
     node_id sum = NUMBER(0);
     sde_evaluate(e, zeros.node, zeros.count, e->bounded, e->time, here);
     sde_evaluate(e, zeros.node, zeros.count, moved, e->time, there);
@@ -172,7 +171,6 @@ static node_id count_sign_changes(const struct sde *e, struct node_list zeros, c
         if (here[k] != there[k])
             sum =
                 ADD(sum, CALL(NODE_ABS, SUB(CALL(NODE_SIGN, here[k]), CALL(NODE_SIGN, there[k]))));
-    mem_free(here);
     return sum;
 }
 
@@ -183,7 +181,8 @@ static node_id join_distances(const struct scheme *s, const struct condition *co
 {
     const struct watches *w = &s->watches;
     struct expr_graph *g = s->sde.graph;
-    node_id *joined = mem_alloc(condition->end_clause - condition->first_clause, sizeof *joined);
+    node_id *joined AUTO_FREE =
+        mem_alloc(condition->end_clause - condition->first_clause, sizeof *joined);
     node_id d = NODE_NONE;
     for (size_t k = condition->end_clause; k-- > condition->first_clause;) {
         const struct clause *c = &w->conditions.clause[k];
@@ -194,7 +193,6 @@ static node_id join_distances(const struct scheme *s, const struct condition *co
             d = SMALLER(d, joined[c->next[false] - condition->first_clause]);
         joined[k - condition->first_clause] = d;
     }
-    mem_free(joined);
     return d;
 }
 
@@ -261,7 +259,7 @@ static struct node_list write_layers(struct scheme *s)
     struct expr_graph *g = e->graph;
     const bool has_targets = m->noise->count > 1 && s->watches.variate_count > 1;
     struct node_list results = {0};
-    node_id *moved = move_to_edges(e), *test = test_watches(s);
+    node_id *moved AUTO_FREE = move_to_edges(e), *test AUTO_FREE = test_watches(s);
     s->survey.statistic = mem_alloc(m->observable_count, sizeof *s->survey.statistic);
     for (size_t i = 0; i < m->observable_count; i++) {
         const struct observable *o = &m->observable[i];
@@ -278,8 +276,6 @@ static struct node_list write_layers(struct scheme *s)
             node_list_add(&results, sum);
         }
     }
-    mem_free(test);
-    mem_free(moved);
     return results;
 }
 
@@ -319,7 +315,7 @@ struct node_list scheme_list_divisors(const struct sde *e)
     struct node_list open = {0}, divisors = {0};
     for (size_t i = 0; i < e->model->state_count; i++)
         node_list_add(&open, e->model->state[i].rhs);
-    bool *is_visited = mem_alloc(g->count, sizeof *is_visited);
+    bool *is_visited AUTO_FREE = mem_alloc(g->count, sizeof *is_visited);
     for (size_t k = 0; k < open.count; k++) {
         const node_id n = open.node[k];
         if (n == NODE_NONE || is_visited[n] || !uses_states(g, n))
@@ -332,7 +328,6 @@ struct node_list scheme_list_divisors(const struct sde *e)
         if (x.op <= NODE_POWI)
             node_list_append(&open, (node_id[]){x.a, x.op == NODE_DIV ? NODE_NONE : x.b}, 2);
     }
-    mem_free(is_visited);
     mem_free(open.node);
     return divisors;
 }
@@ -341,14 +336,13 @@ static struct node_list write_poles(const struct sde *e)
 {
     struct expr_graph *g = e->graph;
     struct node_list results = {0}, now = scheme_list_divisors(e);
-    node_id *first = mem_alloc(now.count, sizeof *first), count = NUMBER(0);
+    node_id *first AUTO_FREE = mem_alloc(now.count, sizeof *first), count = NUMBER(0);
     sde_evaluate(e, now.node, now.count, e->initial, e->model->times.from, first);
     sde_evaluate(e, now.node, now.count, e->bounded, e->time, now.node);
     for (size_t k = 0; k < now.count; k++)
         count = ADD(count, EXCEEDS(NUMBER(0), MUL(now.node[k], first[k])));
     if (now.count > 0)
         node_list_add(&results, count);
-    mem_free(first);
     mem_free(now.node);
     return results;
 }

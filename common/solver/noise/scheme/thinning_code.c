@@ -149,7 +149,7 @@ static struct bounds bound_operation(const struct writer *w, struct expr_node x)
 static node_id *bound_rates(struct scheme *s, struct node_list *rates)
 {
     struct expr_graph *g = s->sde.graph;
-    unsigned *storage = mem_alloc(g->count + 1, sizeof *storage), *uses = storage + 1;
+    unsigned *storage AUTO_FREE = mem_alloc(g->count + 1, sizeof *storage), *uses = storage + 1;
     const struct writer w = {g, &s->jumps.thinning, uses, mem_alloc(g->count, sizeof *w.bounds)};
     const struct node_list parts = node_list_expand(g, rates->node, rates->count);
     for (const node_id *n = parts.node; n < parts.node + parts.count; n++) {
@@ -171,7 +171,6 @@ static node_id *bound_rates(struct scheme *s, struct node_list *rates)
     empty_rates_rewrite(g, high, rates->count);
     mem_free(parts.node);
     mem_free(w.bounds);
-    mem_free(storage);
     return high;
 }
 
@@ -203,7 +202,7 @@ void thinning_code_write(struct scheme *s, node_id *rates)
         return;
     t->rate_count = thinned.count;
     t->first_row = s->row_count;
-    node_id *bound = bound_rates(s, &thinned);
+    node_id *bound AUTO_FREE = bound_rates(s, &thinned);
     for (size_t c = 0; c < s->jumps.channel_count; c++)
         if (s->jumps.channel[c].thinned_rate != NO_INDEX)
             rates[c] = bound[s->jumps.channel[c].thinned_rate];
@@ -211,7 +210,6 @@ void thinning_code_write(struct scheme *s, node_id *rates)
     t->parts = node_list_expand(s->sde.graph, t->factors.node, t->factors.count);
     t->values = evaluator_create(s->sde.model, t->factors.node, t->factors.count);
     t->rates = scheme_compile(s, &s->step_inputs, thinned);
-    mem_free(bound);
 }
 
 void thinning_code_fini(struct thinning_code *t)

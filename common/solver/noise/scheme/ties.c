@@ -184,7 +184,7 @@ void ties_widen(struct model *m)
     w.state_scale = mem_alloc(m->state_count, sizeof *w.state_scale);
     if (find_state_scales(&w)) {
         const node_id end = (node_id)m->graph.count;
-        node_id *storage = mem_alloc(2 * ((size_t)end + 1), sizeof *storage);
+        node_id *storage AUTO_FREE = mem_alloc(2 * ((size_t)end + 1), sizeof *storage);
         w.scale = storage + 1;
         w.image = w.scale + end + 1;
         for (node_id n = NODE_NONE; n < end; n++)
@@ -195,7 +195,6 @@ void ties_widen(struct model *m)
         for (node_id n = 0; n < end; n++)
             w.image[n] = find_image(&w, n);
         replace_roots(&w);
-        mem_free(storage);
     }
     mem_free(w.state_scale);
 }

@@ -15,13 +15,12 @@ static bool is_recorded(const struct model *m, size_t event)
 static bool resets_noisy_margin(const struct sde *e, const struct model_event *event)
 {
     const struct model *m = e->model;
-    bool *is_read = node_reachable(e->graph, &event->condition, 1);
+    bool *is_read AUTO_FREE = node_reachable(e->graph, &event->condition, 1);
     bool is_confined = true, is_noisy = false;
     for (size_t i = 0; i < m->state_count; i++)
         is_confined &= event->reset[i] == NODE_NONE || is_read[e->variable[i]];
     for (size_t k = 0; k < m->noise->term_count; k++)
         is_noisy |= event->reset[m->noise->term[k].state] != NODE_NONE;
-    mem_free(is_read);
     return is_confined && is_noisy;
 }
 

@@ -56,7 +56,7 @@ static void find_bridges(struct watches *w, const struct sde *e)
     const struct model_noise *noise = e->model->noise;
     const size_t count = w->moving_count + e->peak.count;
     /* Two bridges have the same noise if they have the same node as their `signature`. */
-    node_id *distance = mem_alloc(3 * count, sizeof *distance);
+    node_id *distance AUTO_FREE = mem_alloc(3 * count, sizeof *distance);
     node_id *slope = distance + count, *signature = slope + count;
     struct buf slopes = {0};
     struct node_list signatures = {0};
@@ -86,7 +86,6 @@ static void find_bridges(struct watches *w, const struct sde *e)
     w->slope = (void *)slopes.data;
     w->slope_count = slopes.len / sizeof *w->slope;
     mem_free(signatures.node);
-    mem_free(distance);
 }
 
 /* Two noisy comparisons in one condition may form a corner, which their bridges do not describe. */

@@ -39,7 +39,7 @@ void control_run_judge(const struct control_run *c, const struct time_average *c
     const struct unsteady_mean *mean = (const void *)c->means.data;
     const struct control_sample *sample = (const void *)c->samples.data;
     const double *of_path = (const void *)c->errors.data;
-    bool *is_random = mem_alloc(count, sizeof *is_random);
+    bool *is_random AUTO_FREE = mem_alloc(count, sizeof *is_random);
     for (size_t k = 0; k < c->means.len / sizeof *mean; k++)
         is_random[mean[k].observable] = !is_reproduced(&mean[k].record, record[mean[k].observable]);
     for (size_t k = 0; k < c->samples.len / sizeof *sample; k++) {
@@ -50,7 +50,6 @@ void control_run_judge(const struct control_run *c, const struct time_average *c
             sample[k].error[j] = fmin(of_path[j], sample[k].error[j]);
         of_path += sample[k].length;
     }
-    mem_free(is_random);
 }
 
 void control_run_fini(struct control_run *c)

@@ -43,7 +43,7 @@ static bool reads_another_state(const struct dependence *all, const struct noise
 bool *mixing_find_states(const struct model *m)
 {
     const struct model_noise *noise = m->noise;
-    struct dependence *all = find_dependences(&m->graph);
+    struct dependence *all AUTO_FREE = find_dependences(&m->graph);
     bool *is_mixed = NULL;
     for (size_t first = 0, end; first < noise->term_count; first = end) {
         size_t count = 0;
@@ -56,6 +56,5 @@ bool *mixing_find_states(const struct model *m)
         for (size_t k = first; k < end; k++)
             is_mixed[noise->term[k].state] = true;
     }
-    mem_free(all);
     return is_mixed;
 }

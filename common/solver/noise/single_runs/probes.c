@@ -110,7 +110,8 @@ struct probes {
 static bool *find_rough_states(const struct sde *e)
 {
     const struct expr_graph *g = e->graph;
-    bool *jumps = mem_alloc(g->count, sizeof *jumps), *is_rough = mem_alloc(e->size, sizeof(bool));
+    bool *jumps AUTO_FREE = mem_alloc(g->count, sizeof *jumps),
+                *is_rough = mem_alloc(e->size, sizeof(bool));
     for (size_t n = 0; n < g->count; n++) {
         const struct expr_node *x = &g->node[n];
         const node_id operand[] = {x->a, x->b, x->c};
@@ -121,7 +122,6 @@ static bool *find_rough_states(const struct sde *e)
     for (size_t i = 0; i < e->size; i++)
         is_rough[i] =
             jumps[e->drift[i]] || e->edge_count > 0 || (i < e->model->state_count && e->is_tamed);
-    mem_free(jumps);
     return is_rough;
 }
 
@@ -131,8 +131,8 @@ static double *find_crossing_shares(const struct scheme *s)
 {
     const struct model_noise *noise = s->sde.model->noise;
     double *share = mem_alloc(s->watches.count, sizeof *share);
-    double *of_state = mem_alloc(s->sde.size, sizeof *of_state);
-    bool *is_bridged = mem_alloc(noise->count, sizeof *is_bridged);
+    double *of_state AUTO_FREE = mem_alloc(s->sde.size, sizeof *of_state);
+    bool *is_bridged AUTO_FREE = mem_alloc(noise->count, sizeof *is_bridged);
     for (size_t k = 0; k < s->events.bridged_count; k++)
         is_bridged[s->events.bridged_noise[k]] = true;
     for (size_t i = 0; i < s->sde.size; i++)
@@ -148,8 +148,6 @@ static double *find_crossing_shares(const struct scheme *s)
         for (size_t j = 0; j < c->reset.count; j++)
             share[i] = fmin(share[i], of_state[c->reset.state[j]]);
     }
-    mem_free(of_state);
-    mem_free(is_bridged);
     return share;
 }
 

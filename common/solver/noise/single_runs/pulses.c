@@ -40,16 +40,15 @@ static struct evaluator *compile_product(struct pulses *p, const struct sde *e, 
                                          unsigned uses)
 {
     struct expr_graph *g = &p->view.graph;
-    node_id *vector = mem_alloc(2 * p->count, sizeof *vector), *product = vector + p->count;
+    node_id *vector AUTO_FREE = mem_alloc(2 * p->count, sizeof *vector),
+                    *product = vector + p->count;
     bool is_needed = false;
     for (size_t i = 0; i < p->count; i++)
         vector[i] = ROW(p->state_count + i);
     node_differentiate(g, rate, p->count, e->variable, vector, p->count, product);
     for (size_t i = 0; i < p->count; i++)
         is_needed |= (g->node[product[i]].uses & uses) != 0;
-    struct evaluator *evaluator = is_needed ? evaluator_create(&p->view, product, p->count) : NULL;
-    mem_free(vector);
-    return evaluator;
+    return is_needed ? evaluator_create(&p->view, product, p->count) : NULL;
 }
 
 /* The slope of a root at an edge is infinite, and says nothing about the step. */
@@ -57,14 +56,12 @@ static struct evaluator *compile_noise(struct pulses *p, const struct sde *e)
 {
     struct expr_graph *g = &p->view.graph;
     const struct model_noise *noise = e->model->noise;
-    node_id *sum = mem_alloc(p->count, sizeof *sum);
+    node_id *sum AUTO_FREE = mem_alloc(p->count, sizeof *sum);
     for (size_t i = 0; i < p->count; i++)
         sum[i] = NUMBER(0);
     for (size_t k = 0; e->edge_count == 0 && k < noise->term_count; k++)
         sum[noise->term[k].state] = ADD(sum[noise->term[k].state], e->factor[k]);
-    struct evaluator *evaluator = compile_product(p, e, sum, USES_TIME);
-    mem_free(sum);
-    return evaluator;
+    return compile_product(p, e, sum, USES_TIME);
 }
 
 /* Whether an event at a known time may change the Jacobian, by setting a variable. */

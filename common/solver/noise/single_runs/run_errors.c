@@ -522,7 +522,8 @@ static bool store_sample(struct run_errors *e, const struct quantity *q, uint64_
 static cause_set repair_sample(struct run_errors *e, const struct quantity *q, uint64_t lane,
                                struct sample s)
 {
-    double *centre = mem_alloc(2 * q->length, sizeof *centre), *radius = centre + q->length;
+    double *centre AUTO_FREE = mem_alloc(2 * q->length, sizeof *centre),
+                   *radius = centre + q->length;
     const cause_set causes = evaluate_sample(e, q, lane, centre, radius);
     cause_set remaining = CAUSE_NONE;
     for (size_t j = 0; j < q->length; j++) {
@@ -533,7 +534,6 @@ static cause_set repair_sample(struct run_errors *e, const struct quantity *q, u
             remaining = causes != CAUSE_NONE ? causes : CAUSE_SINGULAR_OUTPUT;
         }
     }
-    mem_free(centre);
     return remaining;
 }
 
@@ -624,10 +624,9 @@ void run_errors_store(struct run_errors *e, uint64_t lane, cause_set doubts,
 void run_errors_revise(const struct run_errors *e, uint64_t lane, const struct control_run *control)
 {
     const size_t count = find_model(e)->observable_count;
-    const struct time_average **record =
+    const struct time_average **record AUTO_FREE =
         (const struct time_average **)mem_alloc(count, sizeof *record);
     for (const size_t *i = e->averaged; i < e->averaged + e->average_count; i++)
         record[*i] = &e->average[*i][lane].record;
     control_run_judge(control, record, count);
-    mem_free((void *)record);
 }

@@ -173,7 +173,7 @@ static size_t count_postponed(const struct runs *r, struct run *const *run, size
 /* Attempts the runs of this stage until none is left. */
 static int complete_stage(struct runs *r, struct run *run, size_t total, enum run_stage stage)
 {
-    struct run **pending = (struct run **)mem_alloc(total, sizeof *pending);
+    struct run **pending AUTO_FREE = (struct run **)mem_alloc(total, sizeof *pending);
     int status = 0;
     for (size_t count = total; count > 0 && status == 0;) {
         count = 0;
@@ -188,7 +188,6 @@ static int complete_stage(struct runs *r, struct run *run, size_t total, enum ru
             status = attempt_block(r, pending + i, block, stage);
         }
     }
-    mem_free((void *)pending);
     return status;
 }
 

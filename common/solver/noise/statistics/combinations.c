@@ -315,7 +315,7 @@ static void store_combination(struct jackknife *j, const double *times)
 {
     const struct combination *c = j->combination;
     const size_t roots = c->root_count;
-    double *root_rows = mem_alloc(roots * (j->row_length + BOUNDS), sizeof *root_rows);
+    double *root_rows AUTO_FREE = mem_alloc(roots * (j->row_length + BOUNDS), sizeof *root_rows);
     j->input_rows = mem_alloc(c->input_count * j->row_length, sizeof *j->input_rows);
     j->input_error = mem_alloc(c->input_count, sizeof *j->input_error);
     j->root_row = (double **)mem_alloc(2 * roots, sizeof *j->root_row);
@@ -338,7 +338,6 @@ static void store_combination(struct jackknife *j, const double *times)
     mem_free((void *)j->root_row);
     mem_free(j->input_error);
     mem_free(j->input_rows);
-    mem_free(root_rows);
 }
 
 void combinations_store(const struct combinations *c, const struct batched_means *means,

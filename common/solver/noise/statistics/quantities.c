@@ -76,11 +76,10 @@ void quantities_init(struct quantities *q, const struct scheme *s)
 {
     const struct model *m = s->sde.model;
     *q = (struct quantities){.combinations = combinations_create(s->sde.model)};
-    node_id *argument = copy_arguments(q, m);
+    node_id *argument AUTO_FREE = copy_arguments(q, m);
     for (size_t i = 0; i < m->observable_count; i++)
         if (argument[i] != NODE_NONE)
             add_quantity(q, &s->sde, i, argument[i], false);
-    mem_free(argument);
 }
 
 void quantities_fini(struct quantities *q)
@@ -135,8 +134,8 @@ static double find_signal_reach(const struct path_group *group, node_id signal)
         return group->reach.state[m->graph.node[signal].index];
     const bool is_flat = contains_operation(&m->graph, &signal, 1, has_plateaus, USES_STATE);
     const double radius = (mesh->scan.to - mesh->scan.from) / 2, middle = mesh->scan.from + radius;
-    struct variable_values *state = mem_alloc(m->state_count, sizeof *state);
-    double *error = mem_alloc(m->state_count, sizeof *error), value, reach;
+    struct variable_values *state AUTO_FREE = mem_alloc(m->state_count, sizeof *state);
+    double *error AUTO_FREE = mem_alloc(m->state_count, sizeof *error), value, reach;
     for (size_t i = 0; i < m->state_count; i++) {
         error[i] = group->reach.state[i];
         error[i] = is_flat && error[i] > 0 ? REACH_UNKNOWN : error[i];
@@ -147,8 +146,6 @@ static double find_signal_reach(const struct path_group *group, node_id signal)
         {&middle, is_flat ? &radius : NULL, 0}, state, mesh->parameter, NULL};
     evaluator_run(evaluator, &in, 1, (double *[]){&value}, (double *[]){&reach});
     evaluator_destroy(evaluator);
-    mem_free(error);
-    mem_free(state);
     return reach < REACH_UNKNOWN ? reach : REACH_UNKNOWN;
 }
 
@@ -170,13 +167,12 @@ double quantities_find_reach(const struct quantity *q, size_t element,
     const struct model *m = group->mesh->scheme->sde.model;
     const struct evaluator_inputs in =
         find_inputs(q, element, group->level[LEVEL_FINE], observable);
-    double *error = mem_alloc(q->input_count, sizeof *error), value, reach;
+    double *error AUTO_FREE = mem_alloc(q->input_count, sizeof *error), value, reach;
     for (size_t j = 0; j < q->input_count; j++) {
         error[j] = find_observable_reach(group, &m->observable[q->input[j]], element);
         error[j] = q->has_plateaus && error[j] > 0 ? REACH_UNKNOWN : error[j];
         observable[q->input[j]].error = &error[j];
     }
     evaluator_run(q->evaluator, &in, 1, (double *[]){&value}, (double *[]){&reach});
-    mem_free(error);
     return reach < UNKNOWN_LEAST ? reach : INFINITY;
 }

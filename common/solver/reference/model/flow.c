@@ -20,7 +20,7 @@ static void compile_functions(struct flow *f)
 {
     const struct hybrid *h = f->hybrid;
     const struct model *m = h->model;
-    node_id *node = mem_alloc(m->state_count + 2 * h->guard_count + 1, sizeof *node);
+    node_id *node AUTO_FREE = mem_alloc(m->state_count + 2 * h->guard_count + 1, sizeof *node);
     for (size_t i = 0; i < h->guard_count; i++) {
         node[i] = h->guard[i].node;
         node[h->guard_count + i] = h->guard[i].rate;
@@ -31,7 +31,6 @@ static void compile_functions(struct flow *f)
     f->initial_code = evaluator_create(m, node, m->state_count);
     f->rate_code = evaluator_create(m, h->rate, h->dimension);
     f->lookup_code = evaluator_create(m, h->argument, 2 * h->lookup_count);
-    mem_free(node);
 }
 
 void flow_init(struct flow *f, const struct hybrid *h)
