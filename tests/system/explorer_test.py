@@ -341,7 +341,7 @@ class Truth(Screen):
     @on_request
     def test_a_point_without_a_solution_has_its_cause(self):
         job = {"equations": "x' = b - a - x^2", "start": {"x": 1}, "steady": True, "output": {"F": "x(0)"}}
-        cause = "Newton's method does not converge"
+        cause = "the solution oscillates, diverges or settles too slowly"
         self.assertIn(cause, self.check_missing(job, "no value", cause))
 
     @on_request
