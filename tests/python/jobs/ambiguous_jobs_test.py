@@ -112,6 +112,15 @@ class StopAtStart(Case):
         keys = {"r": [0, 1], "carry": "r", "events": events, "output": "x(end)"}
         self.fail_points([np.nan, np.nan, 1, 2, 1, 2], SPELLINGS, job, **keys)
 
+    def test_a_first_dose_precedes_the_stop(self) -> None:
+        job = {"equations": "c' = -0.1*c", "start": {"c": 0}, "t": 100}
+        dose, keys = {"dose": {"at": 0, "set": {"c": "c + D"}}}, {"D": [20, 50], "output": "end"}
+        time, phrases = 10 * np.log(2), ["after the initial events", *SPELLINGS]
+        self.fail_points([np.nan, time], phrases, job, events=dose | low(), **keys)
+        self.check([100, time], job, events=dose | low(at_start="wait"), **keys)
+        self.check([0, time], job | {"start": {"c": "D"}}, events=low(at_start="stop"), **keys)
+        self.refuse(['remove "at_start"'], job, events=dose | low(at_start="stop"), **keys)
+
     def test_ordinary_stops(self) -> None:
         ball = {"equations": "z'' = -1", "start": {"z": 0, "z'": "v"}, "t": 10}
         hit = {"hit": {"when": "z < 0", "stop": True}}
