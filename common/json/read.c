@@ -59,6 +59,16 @@ static int enter(struct json_reader *s, bool array)
     return 0;
 }
 
+/* A long list that turns out to contain a string needs its nodes, so it is read again. */
+static void rewind_list(struct json_reader *s, size_t a)
+{
+    node(s, a)->separate = false;
+    node(s, a)->count = 0;
+    s->frames[s->depth - 1].index = 0;
+    s->at = node(s, a)->at + 1;
+    json_scan_blanks(s);
+}
+
 /* The next element of array `a`. While all elements are numbers they are also written down as
  * numbers; from the JSON_SHORT_LIST-th on, only so, and the nodes made until then are given back.
  */
@@ -67,6 +77,8 @@ static int scan_element(struct json_reader *s, size_t a)
     struct json_document *d = s->d;
     int c = json_scan_peek(s);
     bool number = c == '-' || (c >= '0' && c <= '9');
+    if (c == '"' && node(s, a)->separate)
+        rewind_list(s, a);
     if (!number && node(s, a)->separate)
         return json_scan_unexpected(s, "a number, like the preceding elements,", NULL);
     if (!number && node(s, a)->listed) {

@@ -305,7 +305,7 @@ static void long_lists_cost_no_nodes(void **state)
 
     /* What is not a number in the middle of a long list has a place, too. */
     text.len -= 1000;
-    buf_str(&text, ", \"x\"]}");
+    buf_str(&text, ", null]}");
     assert_int_equal(json_parse((char *)text.data, text.len, &limits, &v, &err), -1);
     assert_non_null(strstr(err.text, "a number, like the preceding elements"));
     assert_memory_equal(err.path, "list[8", 6);
@@ -337,6 +337,29 @@ static void list_lengths(void **state)
             assert_true((json_first(list) != NULL) == (n > 0 && n <= JSON_SHORT_LIST));
         }
         assert_string_equal(json_string(json_at(v, 1)), "x");
+        json_destroy(v);
+        buf_fini(&text);
+    }
+}
+
+static void a_string_may_follow_any_count_of_numbers(void **state)
+{
+    (void)state;
+    for (size_t n = 0; n <= 2 * JSON_SHORT_LIST; n++) {
+        struct buf text = {0};
+        buf_str(&text, "[[7], [ ");
+        for (size_t i = 0; i < n; i++)
+            buf_printf(&text, "%zu, ", i);
+        buf_str(&text, "\"x\", 5], [8]]");
+        struct json *v = parse(buf_text(&text));
+        const struct json *list = json_at(v, 1);
+        assert_null(json_numbers(list));
+        assert_int_equal(json_length(list), n + 2);
+        for (size_t i = 0; i < n; i++)
+            assert_true(json_number(json_at(list, i)) == (double)i);
+        assert_string_equal(json_string(json_at(list, n)), "x");
+        assert_true(json_number(json_at(list, n + 1)) == 5);
+        assert_true(json_numbers(json_at(v, 0))[0] == 7 && json_numbers(json_at(v, 2))[0] == 8);
         json_destroy(v);
         buf_fini(&text);
     }
@@ -435,6 +458,7 @@ int main(void)
         cmocka_unit_test(reads_a_tree),
         cmocka_unit_test(long_lists_cost_no_nodes),
         cmocka_unit_test(list_lengths),
+        cmocka_unit_test(a_string_may_follow_any_count_of_numbers),
         cmocka_unit_test(writes),
         cmocka_unit_test(every_double_survives),
     };
