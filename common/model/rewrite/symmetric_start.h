@@ -11,6 +11,9 @@
  * rate depends on no state, such as a flag, a counter or a clock, stays exact. So does the whole
  * start if the displacement would pass a threshold or the edge of a function's domain.
  *
+ * Rounding erases the displacement if the states grow from small values, or if the units first
+ * approach each other. The rates are therefore scaled by the same factors, which keep parting them.
+ *
  * A delay equation keeps its start, because its tangent could not be renewed after the growth of
  * the displacement (solver/method/balance.h). */
 void symmetric_start_displace(struct model *m);

@@ -49,6 +49,20 @@ class Displaced(unittest.TestCase):
                 with self.subTest(solver, start=start):
                     assert_covers(solve(PAIR, start, **grid, solver=solver), -1, 0.01)
 
+    def test_a_toggle_switch_that_starts_from_small_values(self):
+        equations = ["x' = 4/(1 + y^2) - x", "y' = 4/(1 + x^2) - y"]
+        keys = {"a": np.geomspace(1e-12, 0.1, 12), "output": {"G": "x(10) - y(10)"}}
+        for solver in SOLVERS:
+            chart = solve(equations, {"x": "a", "y": "a"}, 400, solver=solver, **keys)
+            assert_covers(chart, -0.5, 0.01)
+            assert_covers(chart, 0, 1e-8, name="G")
+
+    def test_units_that_first_approach_each_other(self):
+        equations = [text.replace("2*", "2*tanh(t - 10)*") for text in PAIR]
+        for solver in SOLVERS:
+            keys = {"a": np.linspace(1, 2, 20), "solver": solver}
+            assert_covers(solve(equations, {"x": "a", "y": "a"}, 400, **keys), -1, 0.01)
+
     def test_the_mode_that_has_grown_hides_no_slower_one(self):
         equations = ["x' = x*(1 - x)", "y' = -0.1*y"]
         for solver in SOLVERS:
