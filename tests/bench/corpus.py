@@ -24,7 +24,7 @@ from peers.comparison import Comparison
 from peers.model import SETUP_SPAN, SOLVED, Entry, Model
 from timing import NOT_MEASURED, SEVERAL_CASES, Median, time_briefly, time_in_turns
 
-CORPUS, EXTENDED = (Path(__file__).parent / "models" / name for name in ("corpus.json", "extended.json"))
+CORPUS, EXTENDED, UNTUNED = (Path(__file__).parent / "models" / f"{name}.json" for name in ("corpus", "extended", "untuned"))
 TARGETS = LOOSE, TIGHT = 1e-4, 1e-9
 TOLERANCES = [10.0**-k for k in (2, 3, 4, 6, 7, 8, 9, 10, 11)]
 LOCAL_TOLERANCES = [10.0**-k for k in range(5, 15)]
@@ -121,8 +121,8 @@ def tabulate(rows: list[Row], cells: list[tuple[int, int]]) -> list[str]:
     return lines
 
 
-def list_nonstiff_ratios(rows: list[Row]) -> list[Ratio]:
-    return [Ratio("nonstiff", f"{row.name} at {c}", row.ratios.get(c, NOT_MEASURED).rounds) for row in rows for c in ("1e-9", "1e-4")]
+def list_ratios(topic: str, rows: list[Row]) -> list[Ratio]:
+    return [Ratio(topic, f"{row.name} at {c}", row.ratios.get(c, NOT_MEASURED).rounds) for row in rows for c in ("1e-9", "1e-4")]
 
 
 def load(path: Path, texts: list[str]) -> list[Entry]:
@@ -134,19 +134,24 @@ def report(budget: Budget, is_smoke: bool) -> Blocks:
     cells = refine.SAMPLE[:1] if is_smoke else refine.SAMPLE
     rows = [measure(budget, entry, cells) for entry in load(CORPUS, ["Brusselator"] if is_smoke else [])]
     refined = [Ratio("refine", row.name, row.ratios.get("refine", NOT_MEASURED).rounds) for row in rows]
-    return {"corpus": tabulate(rows, cells), "headlines": list_nonstiff_ratios(rows) + refined}
+    return {"corpus": tabulate(rows, cells), "headlines": list_ratios("nonstiff", rows) + refined}
 
 
 def report_extended(budget: Budget, is_smoke: bool) -> Blocks:
     entries = load(EXTENDED, ["Robertson"] if is_smoke else [])
     rows = [measure(budget, entry, []) for entry in entries]
     nonstiff = [row for row, entry in zip(rows, entries, strict=True) if not entry.get("stiff")]
-    return {"extended": tabulate(rows, []), "headlines": list_nonstiff_ratios(nonstiff)}
+    return {"extended": tabulate(rows, []), "headlines": list_ratios("nonstiff", nonstiff)}
+
+
+def report_untuned(budget: Budget, is_smoke: bool) -> Blocks:
+    rows = [measure(budget, entry, []) for entry in load(UNTUNED, ["ship"] if is_smoke else [])]
+    return {"untuned": tabulate(rows, []), "headlines": list_ratios("untuned", rows)}
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("files", metavar="FILE", nargs="*", type=Path, default=[CORPUS, EXTENDED],
+    parser.add_argument("files", metavar="FILE", nargs="*", type=Path, default=[CORPUS, EXTENDED, UNTUNED],
                         help="corpus files; by default, those in tests/bench/models")
     parser.add_argument("--only", metavar="TEXT", nargs="+", default=[], help="the models whose names contain a TEXT")
     parser.add_argument("--no-refine", action="store_true", help="skip the large charts")

@@ -57,7 +57,8 @@ TOPICS = {
     "refined_cells": Topic("scans of cardiac cells at 128 points with `refine`", "sparse CVODE (KLU), solving every point"),
     "refined_cells_gain": Topic("the same scans", "hillsweep, solving every point", has_peer=False),
     "jacobians": Topic("Jacobians for fits of published models", "central differences in hillsweep", has_peer=False),
-    "nonstiff": Topic("non-stiff nonlinear systems, at errors of 1e-9 and 1e-4", "the faster of heyoka and DOP853"),
+    "nonstiff": Topic("non-stiff nonlinear systems, at errors of 1e-9 and 1e-4", "the faster of heyoka, in batches, and DOP853"),
+    "untuned": Topic("ten new sweeps, at errors of 1e-9 and 1e-4", "the faster of heyoka and DOP853, or CVODE"),
     "refine": Topic("nonlinear charts of a million points with `refine`", "the faster of heyoka and DOP853, solving every point"),
     "peaks": Topic("peaks of small nonlinear systems at 1,024 points with `refine`", "hillsweep, solving every point", has_peer=False),
     "networks": Topic("networks of 24 to 1,000 states, at errors of 1e-8 and 1e-4", "the faster of Tsit5 and DOP853, or CVODE"),
@@ -75,7 +76,7 @@ TOPICS = {
     "two_workers": Topic("a scan of a few seconds on two workers", "hillsweep on two threads", has_peer=False),
     "short": Topic("a job of about 10 ms on two workers", "hillsweep on one thread", has_peer=False),
 }
-README_TOPICS = ("script_sweeps", "planes", "adaptive", "tightened", "fixed")
+README_TOPICS = ("script_sweeps", "planes", "adaptive", "tightened", "nonstiff")
 
 
 def compute_mean(ratios: list[Median]) -> Median:
@@ -108,13 +109,21 @@ def select_for_readme(ratios: list[Ratio]) -> list[str]:
     return [name for name in README_TOPICS if name not in worst] + worst
 
 
-# Selects the topics of each block of the pages.
-BLOCKS: dict[str, Callable[[list[Ratio]], Iterable[str]]] = {"headlines": lambda _: TOPICS, "selected_headlines": select_for_readme}
+def summarize_topic(name: str, ratios: list[Ratio]) -> tuple[str, str]:
+    return summarize(TOPICS[name], [ratio for ratio in ratios if ratio.topic == name])
 
 
-def tabulate(ratios: list[Ratio], block: str) -> list[str]:
+def tabulate(ratios: list[Ratio], names: Iterable[str] = TOPICS) -> list[str]:
     lines = [format_row("problem", "compared with", "hillsweep is typically", "at worst"), format_row(*["---"] * 4)]
-    for name in BLOCKS[block](ratios):
-        topic = TOPICS[name]
-        lines.append(format_row(topic.problem, topic.peers, *summarize(topic, [ratio for ratio in ratios if ratio.topic == name])))
-    return lines
+    return lines + [format_row(TOPICS[name].problem, TOPICS[name].peers, *summarize_topic(name, ratios)) for name in names]
+
+
+def write_for_readme(ratios: list[Ratio]) -> list[str]:
+    typical, worst = summarize_topic("untuned", ratios)
+    sentences = (f"Ten small systems were written after the last tuning. Compared with {TOPICS['untuned'].peers}, "
+                 f"hillsweep is typically {typical} on them, and at worst {worst}.")
+    return [*tabulate(ratios, select_for_readme(ratios)), "", sentences]
+
+
+# Writes each block of the pages that summarises the ratios.
+BLOCKS: dict[str, Callable[[list[Ratio]], list[str]]] = {"headlines": tabulate, "selected_headlines": write_for_readme}

@@ -57,6 +57,7 @@ PARTS = {
     "jacobians": (jacobians.report, 1620),
     "corpus": (corpus.report, 2000),
     "extended": (corpus.report_extended, 2200),
+    "untuned": (corpus.report_untuned, 2300),
     "scripts": (scripts.report, 2500),
     "pdes": (pdes.report, 2930),
     "pool": (pool.report, 3160),
@@ -112,7 +113,7 @@ def write_pages(results: dict[str, Blocks], folder: Path) -> None:
         key = "headlines" if name in headlines.BLOCKS else name
         lines = [line for part in ("machine", *PARTS) for line in results.get(part, {}).get(key, [])]
         if key == "headlines":
-            lines = headlines.tabulate([headlines.Ratio(*fields) for fields in lines], name)
+            lines = headlines.BLOCKS[name]([headlines.Ratio(*fields) for fields in lines])
         text = "\n".join(x if x.startswith("|") else textwrap.fill(x, 120, break_on_hyphens=False) for x in lines)
         return f"<!-- {name} -->\n{text or 'Not measured for this version.'}\n<!-- end -->"
 

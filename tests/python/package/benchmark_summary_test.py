@@ -10,7 +10,7 @@ from repository import ROOT
 
 sys.path.insert(0, str(ROOT / "tests/bench"))
 
-from headlines import TOPICS, Ratio, select_for_readme, summarize
+from headlines import TOPICS, Ratio, select_for_readme, summarize, write_for_readme
 from rounding import describe_speed
 from timing import Effort, Median, take_turns
 
@@ -79,11 +79,11 @@ class Selection(unittest.TestCase):
         ]
         self.assertEqual(
             select_for_readme(ratios),
-            ["script_sweeps", "planes", "adaptive", "tightened", "fixed", "published"],
+            ["script_sweeps", "planes", "adaptive", "tightened", "nonstiff", "published"],
         )
         self.assertEqual(
             select_for_readme([*ratios, Ratio("adaptive", "a case", [3])]),
-            ["script_sweeps", "planes", "tightened", "fixed", "adaptive"],
+            ["script_sweeps", "planes", "tightened", "nonstiff", "adaptive"],
         )
 
     def test_any_worst_class_fits_within_six_rows(self):
@@ -93,7 +93,14 @@ class Selection(unittest.TestCase):
                 rows = select_for_readme(ratios)
                 self.assertEqual(rows[-1], worst)
                 self.assertLessEqual(len(rows), 6)
-                self.assertLessEqual({"adaptive", "tightened", "fixed"}, set(rows))
+                self.assertLessEqual({"adaptive", "tightened", "nonstiff"}, set(rows))
+
+    def test_the_readme_gives_the_figure_of_the_new_sweeps(self):
+        ratios = [Ratio("untuned", f"case {k}", [k] * 3) for k in (2, 4, 8)]
+        self.assertRegex(
+            write_for_readme([*ratios, Ratio("rough", "another case", [9] * 3)])[-1],
+            r"typically 4(\.0)? times slower on them, and at worst 8(\.0)? times slower \(case 8\)",
+        )
 
 
 if __name__ == "__main__":
