@@ -183,7 +183,8 @@ static int lost_worker(uint64_t seeds, enum loss how, const char *what, double b
     snprintf(text, sizeof text, "a worker is %s: until it is noticed", what);
     int missed = figures_report(text, noticed / 1000, bound, "s");
     snprintf(text, sizeof text, "a worker is %s: from then until its tiles are out again", what);
-    return missed + figures_report(text, again / 1000, 0.5, "s");
+    /* The other workers may first finish a lease of half a second, and one further tile. */
+    return missed + figures_report(text, again / 1000, 0.75, "s");
 }
 
 static bool all_at_work(struct sim *s)

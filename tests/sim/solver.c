@@ -16,6 +16,7 @@ struct thread {
     int64_t start_ms, end_ms; /* INT64_MAX: it hangs */
     enum fate fate;
     int64_t starved; /* as its worker was when these times were set; at least 1 */
+    double share;    /* as its pool had when the task began */
     size_t workspace;
     int64_t recalled_ms; /* when its task was suspended */
 };
@@ -229,7 +230,12 @@ static void return_task(struct pool *c, struct task *t)
 static void start_thread(struct pool *c, struct thread *th, struct task *t, int64_t at_ms)
 {
     const struct sim_worker *w = &c->s->workers[c->worker];
-    *th = (struct thread){t, at_ms, at_ms + BUILD_MS, FATE_WELL, w->starved > 1 ? w->starved : 1,
+    *th = (struct thread){t,
+                          at_ms,
+                          at_ms + BUILD_MS,
+                          FATE_WELL,
+                          w->starved > 1 ? w->starved : 1,
+                          .share = c->share,
                           .workspace = MEMBERS};
     if (t->cancel) {
         th->end_ms = at_ms;
@@ -351,7 +357,7 @@ static void progress(struct pool *c, int64_t now_ms)
         if (!th->task || th->task->kind != TASK_SOLVE)
             continue;
         double ran = (double)(now_ms - th->start_ms);
-        th->task->cpu_ns = (uint64_t)(ran * c->share * 1e6 / (w->starved > 1 ? w->starved : 1));
+        th->task->cpu_ns = (uint64_t)(ran * th->share * 1e6 / (w->starved > 1 ? w->starved : 1));
         if (th->fate == FATE_HANG || th->fate == FATE_NO_MEMORY)
             continue;
         const struct sim_job *j = th->task->solver->job;
