@@ -145,7 +145,7 @@ class Alive(Run):
         self.await_broker()
         self.client("resume", "1")
         self.await_eta(workers=1)
-        self.client("cancel", "1")
+        self.start(*self.command("cancel", "1"))  # the run may stop its broker before that has answered
         self.assertEqual((run.wait(HANGS_S), waiter.wait(HANGS_S)), (10, 10))
         self.assertEqual(self.answer("wait", code=10)["state"], "cancelled")
 
