@@ -117,10 +117,8 @@ def tabulate_details(budget: Budget, names: list[str]) -> tuple[list[str], list[
 
 def compare_with_peers(model: Network, row: Row) -> Row:
     warnings.simplefilter("ignore")
-    job = trace(model)
+    job = trace(model, events=model.list_events()) if isinstance(model, Spiking) else trace(model)
     comparison = Comparison(model, compile_spiking(model) if isinstance(model, Spiking) else None)
-    if isinstance(model, Spiking):
-        job["events"] = model.list_events()
     compare_times(job, model, comparison, row)
     return row
 

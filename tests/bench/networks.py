@@ -52,11 +52,11 @@ class Row:
         return format_row(self.name, f"{self.states:,}", self.setup_ms, self.peer_microseconds, *self.list_ratios())
 
 
-def trace(model: Network) -> Job:
+def trace(model: Network, **keys: Any) -> Job:
     """Solves over a negligible span, and returns the job for the whole span."""
     output = {"order": f"mean({model.order}, t > T/2)"} | {f"final{j}": f"re(y{j}(T))" for j in model.final_states}
     job = hs.solve(lambda y, t, p: model.function(y, t, p), start=model.start, t="T", p=model.points,
-                   T=[SETUP_SPAN * model.span], output=output, tolerance=1e-6, atol=1e-6 * model.scale, threads=1).job
+                   T=[SETUP_SPAN * model.span], output=output, tolerance=1e-6, atol=1e-6 * model.scale, threads=1, **keys).job
     return job | {"grid": {"p": job["grid"]["p"]}, "let": job.get("let", {}) | {"T": model.span}}
 
 
