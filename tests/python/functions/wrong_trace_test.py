@@ -9,7 +9,7 @@ from unittest import mock
 import hillsweep as hs
 import numpy as np
 from bouncing_ball import FALL, K, bounce, vary
-from hillsweep._trace import sandbox
+from hillsweep._trace import coverage, sandbox
 from numpy.testing import assert_allclose
 
 MISMATCH = "do not match it"
@@ -101,6 +101,44 @@ class Branches(unittest.TestCase):
 
         self.check(rates, -np.arange(1.0, 41), 50)
 
+    def test_a_branch_that_the_equations_lack(self):
+        def dose(t):
+            return np.interp(t, [0, 337.3, 337.301, 337.302, 1000], [0, 0, 1, 0, 0])
+
+        for name, term in {
+            "dose": lambda y, t, k: k if 337.3 < t < 337.301 else 0,
+            "contact": lambda y, t, k: 1e6 * k * max(y[0] - 0.999999, 0) * (t < 3),
+            "pulse": lambda y, t, k: k * math.exp(-(((t - 337.3) / 1e-3) ** 2)),
+            "table": lambda y, t, k: k * dose(t),
+        }.items():
+            with self.subTest(name):
+                self.check(lambda y, t, k, f=term: [y[1], f(y, t, lose(k, 0)) - y[0]], [0, 1], 1000)
+
+    def test_a_lost_dose_beside_many_unused_terms(self):
+        def rates(y, t, k):
+            return 0 * np.abs(y).max() + lose(k, 0) * (3.3 < t < 3.301) - y
+
+        self.check(rates, np.linspace(-1, 1, 100), 10)
+
+    def test_a_term_that_is_switched_off_adds_few_steps(self):
+        def rates(y, t):
+            return 0 * np.maximum(np.sin(1000 * t + y), 0) - y
+
+        with mock.patch.object(coverage, "check", wraps=coverage.check) as check:
+            hs.odeint(rates, np.linspace(0, 1, 200), [0, 100], fallback=False)
+        plain, probed = (call.args[3].times.size for call in check.call_args_list)
+        self.assertLess(probed, 2 * plain + 1000)
+
+    def test_an_unused_term_may_be_undefined(self):
+        def rates(y, t, k, stiffness):
+            with np.errstate(invalid="ignore"):
+                np.abs(np.sqrt(1 - t))
+            return contact(y, t, k) if stiffness else [y[1], -9.81]
+
+        self.check(lambda y, t, k: rates(y, t, k, True), [100, 0], 6)
+        y = hs.odeint(rates, [100, 0], [0, 6], (1.0, False), fallback=False)
+        assert_allclose(y[-1], [100 - 9.81 * 18, -9.81 * 6])
+
     def test_a_global_variable_that_changes_in_a_loop(self):
         global GLOBAL_K
 
@@ -123,7 +161,7 @@ class Jobs(unittest.TestCase):
         with self.subTest(keys), warnings.catch_warnings(action="ignore"):
             self.assertRaisesRegex(hs.TraceError, MISMATCH, hs.solve, rates, **job)
 
-    def test_keys_of_the_job(self):
+    def check_keys(self, rates):
         random = {"kick": {"rate": 1, "set": {"v": "v + U"}}}
         for keys in [
             {"k": None, "points": {"k": K, "h": [100, 90, 80]}, "start": {"x": "h", "v": 0}},
@@ -144,7 +182,13 @@ class Jobs(unittest.TestCase):
                 "n": "expect(count(kick))",
             },
         ]:
-            self.check(contact, **keys)
+            self.check(rates, **keys)
+
+    def test_keys_of_the_job(self):
+        self.check_keys(contact)
+
+    def test_keys_of_a_job_whose_equations_lack_the_branch(self):
+        self.check_keys(lambda y, t, k: [y[1], -9.81 + lose(k, 0) * (abs(t - 2.3) < 1e-4)])
 
     def test_the_coefficient_of_a_noise(self):
         def rates(y, t, k, xi):
