@@ -29,7 +29,7 @@ with socket.create_server(("127.0.0.1", 0)) as silent:
         assert "no broker answers" in str(e), e
 
 try:
-    hs.solve("strutt.json").explore().save(sys.argv[1])
+    hs.solve("oscillators/strutt.json").explore().save(sys.argv[1])
 except FileNotFoundError as e:
     assert "install a wheel" in str(e), e
     print(f"no page: {e}")
