@@ -9,7 +9,7 @@ from unittest import mock
 import hillsweep as hs
 import numpy as np
 from bouncing_ball import FALL, K, bounce, vary
-from hillsweep._trace import coverage, sandbox
+from hillsweep._trace import coverage, gates, sandbox
 from numpy.testing import assert_allclose
 
 MISMATCH = "do not match it"
@@ -128,6 +128,30 @@ class Branches(unittest.TestCase):
             hs.odeint(rates, np.linspace(0, 1, 200), [0, 100], fallback=False)
         plain, probed = (call.args[3].times.size for call in check.call_args_list)
         self.assertLess(probed, 2 * plain + 1000)
+        self.assertEqual(len(gates.list_gates(check.call_args.args[2])), 32)
+
+    def test_a_lost_dose_beside_a_recorded_peak(self):
+        peak = 0.0
+
+        def rates(y, t, k):
+            nonlocal peak
+            peak = max(peak, y[0])
+            return [lose(k, 0) * (3.3 < t < 3.301) - y[0]]
+
+        with warnings.catch_warnings(action="ignore"):
+            self.check(rates, [1], 10)
+
+    def test_a_dose_that_is_switched_on_in_a_loop(self):
+        global GLOBAL_K
+
+        def rates(y, t):
+            return [lose(GLOBAL_K, 0) * (3.3 < t < 3.301) - y[0]]
+
+        GLOBAL_K = 0.0
+        assert_allclose(hs.odeint(rates, [1], [0, 4], fallback=False)[-1], math.exp(-4), 1e-6)
+        GLOBAL_K = 1.0
+        with self.assertRaisesRegex(hs.TraceError, MISMATCH):
+            hs.odeint(rates, [1], [0, 4], fallback=False)
 
     def test_an_unused_term_may_be_undefined(self):
         def rates(y, t, k, stiffness):
