@@ -7,7 +7,7 @@
 
 /* Samples of noisy paths along the only axis of a view: a histogram for each value, in common bins.
  * They are drawn as outlines, or as the columns of a map. Chart.plot follows the same rules, in
- * _plot_samples.py. */
+ * _plot/samples.py. */
 
 struct histogram_set {
     const struct view *view; /* borrowed */

@@ -17,14 +17,17 @@ True
 
 from hillsweep._boundaries import Boundaries, boundaries
 from hillsweep._broker import Broker, Job, connect
-from hillsweep._chart import Chart, load, solve
+from hillsweep._chart import Chart, load
 from hillsweep._core import JobError
 from hillsweep._core import version as __version__
+from hillsweep._curve import Curve
 from hillsweep._errors import JobWarning
 from hillsweep._ivp.arguments import axis
 from hillsweep._ivp.fallback import FallbackWarning
 from hillsweep._ivp.interface import odeint, solve_ivp
-from hillsweep._plan import Curve, Plan, Points, PointsWarning, plan
+from hillsweep._plan import Plan, plan
+from hillsweep._points import Points, PointsWarning
+from hillsweep._solve import solve
 from hillsweep._trace.errors import TraceError
 from hillsweep.cellml import read_cellml
 from hillsweep.sbml import read_sbml

@@ -12,9 +12,9 @@ import warnings
 from pathlib import Path
 
 from hillsweep import _core, _storage
-from hillsweep._chart import solve_prepared
 from hillsweep._destination import CsvFile, Folder
 from hillsweep._job import read
+from hillsweep._solve import solve_prepared
 
 # The exit codes of the command hillsweep, by the first exception that matches.
 _EXIT_CODES = {

@@ -12,7 +12,8 @@ from hillsweep._convert import to_key
 from hillsweep._errors import job_error
 from hillsweep._hints import extra_arguments
 from hillsweep._job import JobLike, read
-from hillsweep._plan import are_equal, prepare
+from hillsweep._plan import prepare
+from hillsweep._points import are_equal
 from hillsweep._tracebacks import with_short_traceback
 
 Floats = NDArray[np.float64]

@@ -12,7 +12,7 @@ import numpy as np
 
 from hillsweep import _core
 from hillsweep._errors import add_note
-from hillsweep._plan import make_arrays
+from hillsweep._points import make_arrays
 
 
 class GridResults:

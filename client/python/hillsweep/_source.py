@@ -12,8 +12,8 @@ from typing import Any, NamedTuple
 import numpy as np
 from numpy.typing import NDArray
 
-from hillsweep import _hints
-from hillsweep._core import JobError, Plan, find_causes, listed_max, translate
+from hillsweep import _hints, _pickles
+from hillsweep._core import JobError, Plan, find_causes, listed_max
 from hillsweep._errors import warn
 from hillsweep._formulas import list_formulas
 from hillsweep._job_text import (
@@ -84,8 +84,7 @@ class Source:
     messages ("" if the text was generated, so that line numbers are meaningless).
     """
 
-    # A text and its plan, which create() takes. Sources pickled by 0.2.0 lack the attribute.
-    prepared: tuple[str, Plan] | None = None
+    prepared: tuple[str, Plan] | None = None  # a text and its plan, which create() takes
     labels: Labels | None = None  # of the rows of "points"
     unused_columns: tuple[str, ...] = ()  # of "points", which the library does not receive
     table_checksum = 0  # of the table that these labels belong to
@@ -95,6 +94,7 @@ class Source:
     written_output: Any = None  # the key "output", if the text has been rewritten already
     outline: str | None = None  # of a pickled job without a translation; see _core.translate
     _parts: _Parts | None = None  # the job, until its text is needed
+    __setstate__ = _pickles.restore
 
     def __init__(self, text: str, folder: str, label: str) -> None:
         self.text = text
@@ -107,12 +107,6 @@ class Source:
         other = Source.__new__(Source)
         vars(other).update(vars(self))
         return other
-
-    def __setstate__(self, state: dict[str, Any]) -> None:
-        """A pickled plan is stored data."""
-        vars(self).update(state)
-        text, outline = translate(self.text, self.folder, True)
-        self.text, self.outline = text or self.text, outline if outline != text else None
 
     @classmethod
     def derive(cls, job: dict[str, Any], folder: str) -> Source:

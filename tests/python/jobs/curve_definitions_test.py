@@ -34,10 +34,6 @@ class Definitions(unittest.TestCase):
         curve = hs.plan(DECAY, let=LET).curve(k=2, t=[1, 0.5])
         for name in "A", "C":
             np.testing.assert_array_equal(curve.error[name], curve.errors[name])
-        np.testing.assert_array_equal(curve.error, curve.errors["A"])
-        derived = curve.error[::-1], 2 * curve.error, pickle.loads(pickle.dumps(curve.error))
-        self.assertEqual({type(x) for x in derived}, {np.ndarray})
-        self.assertIs(type(curve.error.max()), np.float32)
 
     def test_the_default_span_ends_at_the_last_known_time_of_an_output(self):
         job = {"equations": ["z'' = -(a + y^2)*z", "y'' = -y"], "t": [0]}

@@ -238,7 +238,6 @@ class Plans(unittest.TestCase):
             curve["y"]
         rotation = hs.plan("c' = i*k*c", start={"c": 1}, t=3, output="abs(c(3))")
         assert_allclose(rotation.curve(k=2, t=T)["c"], np.exp(2j * T), atol=1e-8)
-        assert_array_equal(curve["x"], curve.z)
 
 
 class ErrorEstimates(unittest.TestCase):

@@ -52,11 +52,12 @@ class Jacobians(unittest.TestCase):
                 curve = plan.curve(k=2, t=t, wrt="k")
                 np.testing.assert_array_equal(curve.t, t)
                 decay = np.exp(-2 * curve.t)
-                assert_allclose([curve["x"], curve.z], [decay, decay], rtol=1e-6)
+                assert_allclose(curve["x"], decay, rtol=1e-6)
                 assert_allclose(curve.jacobian["x"][:, 0], -curve.t * decay, rtol=1e-6)
                 np.testing.assert_array_less(abs(curve["x"] - decay), curve.errors["x"] + 1e-15)
         curve = hs.plan("z'' = -k*z", start={"z": 1, "z'": 0}, t=3).curve(k=1, t=[2, 1, 2])
-        assert_allclose([curve.z, curve.dz], [np.cos([2, 1, 2]), -np.sin([2, 1, 2])], atol=1e-7)
+        assert_allclose(curve["z"], np.cos([2, 1, 2]), atol=1e-7)
+        assert_allclose(curve["z'"], -np.sin([2, 1, 2]), atol=1e-7)
         for t, text in ([-1, 1], "both sides"), ([2, 2, np.nan, 1], "index 2 is not a finite"):
             with self.assertRaisesRegex(hs.JobError, text):
                 plan.curve(k=2, t=t)

@@ -23,7 +23,7 @@ from typing import Any
 
 import hillsweep as hs
 import numpy as np
-from hillsweep import _boundaries, _chart, _plan
+from hillsweep import _boundaries, _chart, _plan, _solve
 from hillsweep._ivp import arguments, interface
 from repository import ROOT
 
@@ -50,7 +50,7 @@ def page_examples() -> list[str]:
 def load_tests(
     loader: unittest.TestLoader, tests: unittest.TestSuite, pattern: str | None
 ) -> unittest.TestSuite:
-    for module in (hs, _boundaries, _chart, _plan, arguments, interface):
+    for module in (hs, _boundaries, _chart, _plan, _solve, arguments, interface):
         tests.addTests(doctest.DocTestSuite(module, extraglobs={"__name__": "__main__"}))
     return tests
 
@@ -336,19 +336,19 @@ class Plans(unittest.TestCase):
     def test_outputs_may_be_left_out(self) -> None:
         swing = hs.plan("z'' = -k*z", start=START, t=[0, 1, 2])
         np.testing.assert_allclose(swing(k=1)["z"], np.cos([0, 1, 2]), atol=1e-9)
-        np.testing.assert_allclose(swing.curve(k=4).z, np.cos([0, 2, 4]), atol=1e-9)
+        np.testing.assert_allclose(swing.curve(k=4)["z"], np.cos([0, 2, 4]), atol=1e-9)
 
     def test_curves_follow_the_solution(self) -> None:
         t = np.linspace(0.5, 9, 50)
         swing = hs.plan("z'' = -k*z", start=START, t=5, output="z(5)")
-        self.assertEqual(swing.curve(k=4).z.shape, (1001,))
+        self.assertEqual(swing.curve(k=4)["z"].shape, (1001,))
         curve = hs.plan(**MATHIEU).curve(q=0, a=4, t=t)
-        self.assertTrue((np.abs(curve.z - np.cos(2 * t)) <= curve.error).all())
-        self.assertTrue((np.abs(curve.dz + 2 * np.sin(2 * t)) <= curve.dz_error).all())
+        self.assertTrue((np.abs(curve["z"] - np.cos(2 * t)) <= curve.error["z"]).all())
+        self.assertTrue((np.abs(curve["z'"] + 2 * np.sin(2 * t)) <= curve.error["z'"]).all())
         t = np.linspace(0, 10, 1201)
         with self.assertWarnsRegex(hs.PointsWarning, "1 of 1 points failed"):
             plan = hs.plan("z'' = -z*sqrt(a - t)", start=START, t=10, output="z(10)")
-            self.assertTrue(np.isnan(plan.curve(a=5, t=t).z[601:]).all())
+            self.assertTrue(np.isnan(plan.curve(a=5, t=t)["z"][601:]).all())
 
     def test_plans_are_shared_and_sent(self) -> None:
         plan = hs.plan(DRIVEN)

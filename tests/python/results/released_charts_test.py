@@ -83,11 +83,15 @@ class Released(unittest.TestCase):
         last = {name: chart.axes[name][-1] for name in plan.parameters}
         assert_agree(old["points"], plan(**last))
         new = plan.curve(**last, t=np.array(curve.t))
-        if kind == "singular-start":  # the release could not solve this curve
-            self.assertTrue(np.isnan(curve.z[1:]).all() and np.isfinite(new.z).all())
-            return
-        assert_within_errors(curve.z, curve.error, new.z, new.error, "z")
-        assert_within_errors(curve.dz, curve.dz_error, new.dz, new.dz_error, "dz")
+        self.assertFalse(hasattr(curve, "dz"))
+        self.assertTrue(curve.error)
+        for old_name in curve.error:
+            x = old_name if old_name in new.error else f"{old_name[1:]}'"  # dz is now z'
+            if kind == "singular-start":  # the release could not solve this curve
+                self.assertTrue(np.isnan(curve[old_name][1:]).all() and np.isfinite(new[x]).all())
+            else:
+                values, errors = curve[old_name], curve.error[old_name]
+                assert_within_errors(values, errors, new[x], new.error[x], x)
 
     def test_saved_charts(self):
         self.for_each_kind(self.check_saved_charts)

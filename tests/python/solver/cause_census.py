@@ -5,7 +5,7 @@ import re
 import unittest
 from unittest import mock
 
-from hillsweep import _plan
+from hillsweep import _points
 
 UNKNOWN_SHARE = 0.02
 
@@ -15,7 +15,7 @@ def begin():
 
     A warning with any unknown cause counts as unknown for all its values.
     """
-    counts, warn = collections.Counter(), _plan.warn
+    counts, warn = collections.Counter(), _points.warn
 
     def count(text, *arguments):
         if found := re.search(r"([\d,]+) values? ha\w+ an infinite error", text):
@@ -30,6 +30,6 @@ def begin():
         if counts[False] > UNKNOWN_SHARE * counts.total():
             raise AssertionError(summary)
 
-    patch = mock.patch.object(_plan, "warn", count)
+    patch = mock.patch.object(_points, "warn", count)
     patch.start()
     unittest.addModuleCleanup(report)

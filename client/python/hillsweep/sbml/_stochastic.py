@@ -5,9 +5,9 @@ from __future__ import annotations
 import re
 from typing import Any
 
-from hillsweep._chart import solve
 from hillsweep._core import outputs_max
 from hillsweep._errors import warn
+from hillsweep._solve import solve
 from hillsweep.sbml._formula import refuse
 from hillsweep.sbml._system import System, find_names
 

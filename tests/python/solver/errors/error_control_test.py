@@ -102,8 +102,9 @@ class Interfaces(unittest.TestCase):
                 assert_allclose(plan(k=k)["x"], true(k=k)["x"], 1e-7)
                 assert_equal(plan(k=k).error["x"], np.nan)
             curve = plan.curve(k=1.5)
-            assert_allclose(curve.z, true.curve(k=1.5).z, 1e-7)
-            assert_equal(np.array([curve.error, curve.dz_error]), np.nan)
+            name = next(iter(curve.error))
+            assert_allclose(curve[name], true.curve(k=1.5)[name], 1e-7)
+            assert_equal(np.array(list(curve.error.values())), np.nan)
 
     def test_odeint(self):
         for k, argument in (1.5, 1.5), (K, hs.axis(K)):

@@ -366,7 +366,7 @@ class Outputs(unittest.TestCase):
             assert_array_equal(other["F"], grid["F"])
             assert_array_equal(other.error["F"], grid.error["F"])
             assert_array_equal(other.status, DONE)
-        assert_equal(plan.curve(m=1.0, t=[0, 1]).error, np.nan)
+        assert_equal(plan.curve(m=1.0, t=[0, 1]).error["x"], np.nan)
 
     def test_results_record_their_kind_of_error(self):
         chart = solve(CYCLE, m=[1, 2], output="mean(x^2, t > 50)")

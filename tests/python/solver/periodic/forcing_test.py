@@ -15,8 +15,8 @@ class VanishingForcing(unittest.TestCase):
     def test_a_curve_with_zero_amplitude_decays_to_zero(self):
         plan = hs.plan(DAMPED + " + F*cos(t)", start={"z": 0.3, "z'": 0}, t=[0, 2000])
         curve = plan.curve(a=5.5, q=0, F=0, t=np.linspace(0, 2000, 11))
-        self.assertLess(abs(curve.z[-1]), 1e-300)
-        self.assertLess(curve.error[-1], 1e-9)
+        self.assertLess(abs(curve["z"][-1]), 1e-300)
+        self.assertLess(curve.error["z"][-1], 1e-9)
 
     def test_forcing_that_sets_in_after_a_long_decay(self):
         for count in 2, 101:

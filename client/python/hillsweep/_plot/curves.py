@@ -17,9 +17,8 @@ from matplotlib.colors import ListedColormap, LogNorm, Normalize, to_rgb
 from matplotlib.lines import Line2D
 from numpy.typing import NDArray
 
-from hillsweep import _plot_indices
-from hillsweep._plot_choice import CROSSING, Choice
-from hillsweep._plot_frame import (
+from hillsweep._plot.choice import CROSSING, Choice
+from hillsweep._plot.frame import (
     Array,
     Options,
     draw_legend,
@@ -30,8 +29,9 @@ from hillsweep._plot_frame import (
     set_curve_scale,
     typeset,
 )
+from hillsweep._plot.indices import set_integer_ticks
+from hillsweep._plot.view import LIMITS, View
 from hillsweep._table import AXIS
-from hillsweep._view import LIMITS, View
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -184,7 +184,7 @@ class Curves:
         figure: Any = ax.figure
         bar = figure.colorbar(colours, ax=ax, label=typeset(name))
         if name not in self.chart.job.get("grid", ()) and (values % 1 == 0).all():
-            _plot_indices.set_integer_ticks(bar.ax.yaxis)
+            set_integer_ticks(bar.ax.yaxis)
         return [{"color": tuple(x)} for x in colours.to_rgba(values)]
 
     # ---- drawing

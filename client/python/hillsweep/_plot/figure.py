@@ -19,23 +19,16 @@ from matplotlib.lines import Line2D
 from matplotlib.patches import Patch
 from numpy.typing import NDArray
 
-from hillsweep import (
-    _labels,
-    _plot_band,
-    _plot_choice,
-    _plot_ensemble,
-    _plot_indices,
-    _plot_samples,
-    _section_plot,
-    _table,
-)
-from hillsweep._colours import LEGEND
+from hillsweep import _labels, _table
 from hillsweep._convert import is_array, to_text_list
 from hillsweep._errors import job_error, type_error, warn
 from hillsweep._formulas import find_name
-from hillsweep._plot_choice import Request
-from hillsweep._plot_curves import Curves
-from hillsweep._plot_frame import (
+from hillsweep._plot.band import draw_band
+from hillsweep._plot.choice import Request, choose, take_kind
+from hillsweep._plot.colours import LEGEND
+from hillsweep._plot.curves import Curves
+from hillsweep._plot.ensemble import take_medians
+from hillsweep._plot.frame import (
     ERROR,
     Array,
     Options,
@@ -49,10 +42,12 @@ from hillsweep._plot_frame import (
     take_options,
     typeset,
 )
-from hillsweep._plot_map import Map, Scatter, draw_maps, find_edges
-from hillsweep._plot_montage import Montage, check_output
-from hillsweep._plot_samples import Histograms
-from hillsweep._view import LIMITS, View
+from hillsweep._plot.indices import add_axes, is_index, make_cells_square, set_integer_ticks
+from hillsweep._plot.maps import Map, Scatter, draw_maps, find_edges
+from hillsweep._plot.montage import Montage, check_output
+from hillsweep._plot.samples import COUNT_LABEL, Histograms, describe_samples, draw_histogram
+from hillsweep._plot.section import Dots, collect_dots, draw_dots, get_noun
+from hillsweep._plot.view import LIMITS, View
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -107,7 +102,7 @@ def _draw_section(
     ax: Axes,
     chart: Chart,
     view: View,
-    dots: _section_plot.Dots,
+    dots: Dots,
     options: Options,
     style: dict[str, Any],
 ) -> None:
@@ -117,7 +112,7 @@ def _draw_section(
     if options.log:
         set_value_scale(ax, across, dots.y, options)
     x, y = (dots.y, dots.x) if options.transpose else (dots.x, dots.y)
-    _section_plot.draw(ax, x, y, style, along if view.axes else None)
+    draw_dots(ax, x, y, style, along if view.axes else None)
     _show_grid_points(ax, view, dots.failed, options.transpose)
     if options.range is not None:
         ax.set(**{f"{across}lim": options.range})
@@ -143,7 +138,7 @@ def _choose_outputs(chart: Chart, output: Any) -> list[str]:
     ]
     sections = sum(name.removesuffix(ERROR) in chart.sections for name in names)
     if sections and is_array(output) and not sections == len(names) == 2:
-        noun = _section_plot.get_noun(chart)
+        noun = get_noun(chart)
         text = f"this argument must name one output or two {noun}s, not {output!r}"
         raise job_error("output", text, f"the {noun.split()[-1]}s are: {', '.join(chart.sections)}")
     for name in names:
@@ -211,7 +206,7 @@ def _request_outputs(chart: Chart, request: Request, given: dict[str, Any]) -> l
     names = request.names
     if len(names) == 1 or names[0].removesuffix(ERROR) in chart.sections:
         return [request]
-    kind = _plot_choice.take_kind(dict(given), chart.axes)
+    kind = take_kind(dict(given), chart.axes)
     are_series = all(_is_series(chart, name) for name in names) and not request.map_axes
     if kind == "curves" or (kind is None and are_series and not {"t", "columns"} & {*given}):
         if len({chart[name.removesuffix(ERROR)].shape for name in names}) > 1:
@@ -263,7 +258,7 @@ class _Group:
         for name in request.names:
             chart = _add_errors(chart, name) if name.endswith(ERROR) else chart
         self.request, self.style = request, dict(given)
-        self.choice = choice = _plot_choice.choose(chart, request, self.style)
+        self.choice = choice = choose(chart, request, self.style)
         are_apart = choice.type == "curves" and not choice.is_overlay
         self.rows = [  # each has a common scale
             [self._describe(_Plot(choice.chart, names, view)) for view in choice.list_views()]
@@ -279,9 +274,7 @@ class _Group:
             plot.labels = [plot.content.x_name, "value" if others else name]
             plot.summary = plot.content.describe_sample()
         elif choice.type == "section":
-            dots = _section_plot.collect(
-                plot.chart, plot.names, view, may_pair=self.request.may_pair
-            )
+            dots = collect_dots(plot.chart, plot.names, view, may_pair=self.request.may_pair)
             plot.content, plot.labels = dots, [dots.x_name, dots.y_name]
         elif choice.type == "band":
             along = choice.find("x", "family").index(choice.find("x")[0])
@@ -293,7 +286,7 @@ class _Group:
             plot.labels = list(view.axes)
             if choice.find("median"):
                 plot.summary = f"median of {len(plot.chart.status):,} rows of points"
-                plot.chart, plot.view, missing = _plot_ensemble.take_medians(plot.chart, name, view)
+                plot.chart, plot.view, missing = take_medians(plot.chart, name, view)
                 plot.summary += f" (missing values: {missing:,})" if missing else ""
         else:
             self._describe_histogram(plot)
@@ -311,8 +304,8 @@ class _Group:
             plot.labels = [name, "number of points"]
             return
         is_map = self.choice.type == "histogram map"
-        plot.summary = _plot_samples.describe(view) if view.axes else ""
-        plot.labels = [*view.axes, name] if is_map else [name, _plot_samples.COUNT_LABEL]
+        plot.summary = describe_samples(view) if view.axes else ""
+        plot.labels = [*view.axes, name] if is_map else [name, COUNT_LABEL]
 
     def _take_options(self) -> Options:
         choice, name = self.choice, self.request.names[0]
@@ -347,16 +340,16 @@ class _Group:
     def is_lattice(self, whole: Chart) -> bool:
         """Whether the plots are maps of two indices of that chart."""
         labels = self.rows[0][0].labels
-        return self.choice.type == "map" and all(_plot_indices.is_index(whole, x) for x in labels)
+        return self.choice.type == "map" and all(is_index(whole, x) for x in labels)
 
     def _draw_one(self, ax: Axes, plot: _Plot) -> None:
         chart, name, view, options = plot.chart, plot.names[0], plot.view, self.options
         if self.choice.type == "section":
             _draw_section(ax, chart, view, plot.content, options, self.style)
         elif self.choice.type == "band":
-            _plot_band.draw(ax, chart, name, view, plot.labels[0], options, self.style)
+            draw_band(ax, chart, name, view, plot.labels[0], options, self.style)
         elif self.choice.type == "histogram":
-            _plot_samples.draw_histogram(ax, chart, name, view, options, self.style)
+            draw_histogram(ax, chart, name, view, options, self.style)
         elif self.choice.type == "histograms":
             Histograms.count(chart, name, view, options).draw_outlines(ax, options, self.style)
         else:
@@ -420,7 +413,7 @@ def _draw_montage(chart: Chart, output: Any, ax: Axes | None, given: dict[str, A
         output = next((x for x in chart if len(chart.indices.get(x, ())) == 2), None)
     name, *_ = names = _choose_outputs(chart, output)
     axes = check_output(chart, names, given)
-    chart = _plot_indices.add_axes(chart, name.removesuffix(ERROR))
+    chart = add_axes(chart, name.removesuffix(ERROR))
     montage = Montage(
         _add_errors(chart, name) if name.endswith(ERROR) else chart, name, axes, given
     )
@@ -433,10 +426,10 @@ def _draw_montage(chart: Chart, output: Any, ax: Axes | None, given: dict[str, A
 def _adapt_to_indices(chart: Chart, ax: Axes, group: _Group, plot: _Plot) -> None:
     names = plot.labels[::-1] if group.options.transpose else plot.labels
     for axis, name in zip((ax.xaxis, ax.yaxis), names, strict=True):
-        if _plot_indices.is_index(chart, name) or (chart.points and name == _table.AXIS):
-            _plot_indices.set_integer_ticks(axis)
+        if is_index(chart, name) or (chart.points and name == _table.AXIS):
+            set_integer_ticks(axis)
     if group.is_lattice(chart):
-        _plot_indices.make_cells_square(ax, plot.view)
+        make_cells_square(ax, plot.view)
 
 
 def _draw_groups(
@@ -478,7 +471,7 @@ def plot(
         raise type_error("ax", "matplotlib axes", ax)
     if chart.points and isinstance(given.get(_table.AXIS), str):
         given[_table.AXIS] = _labels.find_row(chart._labels, given[_table.AXIS])
-    if _plot_choice.take_kind(others := dict(given), chart.axes) == "panels":
+    if take_kind(others := dict(given), chart.axes) == "panels":
         return _draw_montage(chart, output, ax, others)
     chart = _add_labels(chart, given)
     requests = _make_requests(chart, output, given, LIMITS["panels"] if ax is None else 1)

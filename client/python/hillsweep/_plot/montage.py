@@ -9,9 +9,8 @@ import matplotlib
 import numpy as np
 from matplotlib.collections import QuadMesh
 
-from hillsweep import _plot_indices
 from hillsweep._errors import job_error
-from hillsweep._plot_frame import (
+from hillsweep._plot.frame import (
     ERROR,
     fit_text,
     make_figure,
@@ -19,8 +18,9 @@ from hillsweep._plot_frame import (
     take_options,
     typeset,
 )
-from hillsweep._plot_map import Map
-from hillsweep._view import View, select, take_positions
+from hillsweep._plot.indices import make_cells_square, set_integer_ticks
+from hillsweep._plot.maps import Map
+from hillsweep._plot.view import View, select, take_positions
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -167,8 +167,8 @@ class Montage:
         if is_first:
             ax.set_ylabel(typeset(y) if self.options.ylabel is None else self.options.ylabel)
         for axis in ax.xaxis, ax.yaxis:
-            _plot_indices.set_integer_ticks(axis, intervals=3)
-        _plot_indices.make_cells_square(ax, self.view)
+            set_integer_ticks(axis, intervals=3)
+        make_cells_square(ax, self.view)
 
     def _draw_maps(self, maps: list[Map]) -> None:
         """Draw all maps with one scale, one colour bar and one legend."""

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any
 import numpy as np
 from matplotlib.patches import Patch
 
-from hillsweep._plot_frame import (
+from hillsweep._plot.frame import (
     Array,
     Options,
     draw_legend,
@@ -16,7 +16,7 @@ from hillsweep._plot_frame import (
     list_counts,
     set_curve_scale,
 )
-from hillsweep._view import View
+from hillsweep._plot.view import View
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -51,7 +51,7 @@ def _draw_percentiles(
     return [median, *(Patch(color=colour, alpha=a, lw=0, label=text) for text, a in bands)]
 
 
-def draw(
+def draw_band(
     ax: Axes,
     chart: Chart,
     name: str,

@@ -10,14 +10,14 @@ from matplotlib.ticker import MaxNLocator
 
 from hillsweep._convert import to_number
 from hillsweep._errors import job_error
-from hillsweep._plot_frame import ERROR
+from hillsweep._plot.frame import ERROR
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
     from matplotlib.axis import Axis
 
     from hillsweep._chart import Chart
-    from hillsweep._view import View
+    from hillsweep._plot.view import View
 
 _ASPECT_MAX = 20  # of a map with square cells, as in client/plot/view.c
 

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from hillsweep._view import View
+from hillsweep._plot.view import View
 
 if TYPE_CHECKING:
     from hillsweep._chart import Chart

@@ -16,11 +16,13 @@ import numpy as np
 from matplotlib.collections import PathCollection
 from matplotlib.lines import Line2D
 
-from hillsweep import _core, _names, _plot_indices, _section_plot, _view
+from hillsweep import _core, _names
 from hillsweep._errors import job_error
-from hillsweep._plot_frame import ERROR, get_expression, name_value
+from hillsweep._plot.frame import ERROR, get_expression, name_value
+from hillsweep._plot.indices import unfold
+from hillsweep._plot.section import complete_pair
+from hillsweep._plot.view import View, find_varying_columns, select, take_positions
 from hillsweep._table import AXIS
-from hillsweep._view import View
 
 if TYPE_CHECKING:
     from hillsweep._chart import Chart
@@ -70,7 +72,7 @@ class Choice:
 
     def _select(self, panel: dict[str, int]) -> View:
         is_along_time = self.type == "curves" and self.roles.get("t") == "x"
-        view = _view.select(self.chart, list(self.roles), self.held | panel, is_along_time)
+        view = select(self.chart, list(self.roles), self.held | panel, is_along_time)
         for name, position in panel.items():
             whole = view._replace(axes={name: self.chart.axes[name]})
             view.captions[name] = name_value(whole, name, position)
@@ -176,15 +178,15 @@ def _refuse_empty(given: Collection[str]) -> ValueError:
 def choose(whole: Chart, request: Request, options: dict[str, Any]) -> Choice:
     """Choose the figure. Removes the options that take part in the choice."""
     outputs = [name for name in (request.x, *request.names) if name is not None and name in whole]
-    chart = _plot_indices.unfold(whole, [x.removesuffix(ERROR) for x in outputs], options)
+    chart = unfold(whole, [x.removesuffix(ERROR) for x in outputs], options)
     chart, dimensions = _list_dimensions(chart, outputs, request.x is not None)
     kind = take_kind(options, chart.axes)
     columns = _take_columns(chart, outputs[0], options) if request.x is None else []
-    given = _view.take_positions(chart, dimensions, options)
+    given = take_positions(chart, dimensions, options)
     roles = {name: "held" if name in given else "free" for name in dimensions}
     _place_parameters(chart, request, roles)
     is_pair = outputs[0] in chart.sections and request.x is None
-    has_partner = is_pair and len(_section_plot.complete_pair(chart, outputs, request.may_pair)) > 1
+    has_partner = is_pair and len(complete_pair(chart, outputs, request.may_pair)) > 1
     starts = _names.list_start_names(chart.job) if request.x is not None else []
     answer = _core.choose_figure(
         [(_find_kind(whole, x), chart.axes[x].size, roles[x], x in starts) for x in dimensions],
@@ -196,7 +198,7 @@ def choose(whole: Chart, request: Request, options: dict[str, Any]) -> Choice:
         ),
         (
             len(chart.points),
-            len(_view.find_varying_columns(chart)),
+            len(find_varying_columns(chart)),
             len(columns),
             any("[" in name for name in chart.points),
         ),

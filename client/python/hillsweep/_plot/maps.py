@@ -15,9 +15,11 @@ from matplotlib.path import Path
 from matplotlib.ticker import LogFormatterSciNotation
 
 from hillsweep import _core, _table
-from hillsweep._colours import LEGEND, Shade
 from hillsweep._errors import warn
-from hillsweep._plot_frame import (
+from hillsweep._grid_results import GridResults
+from hillsweep._job import read
+from hillsweep._plot.colours import LEGEND, Shade
+from hillsweep._plot.frame import (
     Array,
     Options,
     choose_shade,
@@ -29,7 +31,9 @@ from hillsweep._plot_frame import (
     may_be_damped,
     typeset,
 )
-from hillsweep._view import View
+from hillsweep._plot.view import View
+from hillsweep._points import PointsWarning
+from hillsweep._storage import has_errors
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -226,10 +230,8 @@ class Map:
         for colour, hatch in ("white", "..."), (_INK, ".."):
             self.ax.add_artist(PathPatch(region, fill=False, lw=0, edgecolor=colour, hatch=hatch))
 
-    def solve_boundary(self) -> tuple[Chart, tuple[Any, ...]]:
-        """Solve a fine grid over the view for a stability criterion."""
-        from hillsweep._chart import solve
-
+    def solve_criterion(self, criterion: str) -> tuple[Array, list[Array]]:
+        """Solve a fine grid over the view. Return the criterion of stability, and the two axes."""
         grid: dict[str, Any] = {name: [value] for name, value in self.view.fixed.items()}
         for name, x in self.view.axes.items():
             space = np.geomspace if is_logarithmic(self.chart, name, x) else np.linspace
@@ -239,24 +241,33 @@ class Map:
         if self.chart.points:
             row = int(job["grid"].pop(_table.AXIS)[0])
             job["points"] = {name: x[row : row + 1] for name, x in self.chart.points.items()}
-        job["output"] = {"criterion": "stable" if may_be_damped(self.chart) else "trace"}
-        fine = solve(job)
-        return fine, tuple(slice(None) if name in self.view.axes else 0 for name in fine.axes)
+        core = read(job | {"output": {"criterion": criterion}}, {}).create()
+        shape = tuple(np.frombuffer(values).size for _, values in core.axes)
+        results = GridResults(core, shape, has_errors(job))
+        if reason := core.solve(*results.arrays, 0, None):
+            warn(reason, PointsWarning)
+        index = tuple(slice(None) if name in self.view.axes else 0 for name, _ in core.axes)
+        return results.values["criterion"][index], [np.array(grid[x]) for x in self.view.axes]
 
     def draw_boundary(self) -> None:
         chart, index = self.chart, self.view.place[: self.chart.status.ndim]
         if sum(isinstance(place, slice) for place in index) < 2:  # one of the axes is time
             return
-        if self.options.boundaries:
-            chart, index = self.solve_boundary()
+        is_damped = may_be_damped(chart)
         expressions = [get_expression(chart, name) for name in chart]
-        chosen = _core.choose_criterion(expressions, may_be_damped(chart))
+        if self.options.boundaries:
+            expressions = ["stable" if is_damped else "trace"]
+        chosen = _core.choose_criterion(expressions, is_damped)
         if chosen is None:
             return
-        axes = [chart.axes[name] for name in self.view.axes]
+        if self.options.boundaries:
+            mesh, axes = self.solve_criterion(expressions[0])
+        else:
+            mesh = chart[list(chart)[chosen[0]]][index]
+            axes = [chart.axes[name] for name in self.view.axes]
         i, j = (np.argsort(v)[:: -(-v.size // _CELLS)] for v in axes)
-        mesh = chart[list(chart)[chosen[0]]][index][np.ix_(i, j)]
-        arrays = (np.asarray(a, dtype=float).tobytes() for a in (mesh, axes[0][i], axes[1][j]))
+        parts = mesh[np.ix_(i, j)], axes[0][i], axes[1][j]
+        arrays = (np.asarray(a, dtype=float).tobytes() for a in parts)
         pieces = np.frombuffer(_core.find_boundary(expressions[chosen[0]], *arrays))
         if pieces.size:
             segments = pieces.reshape(-1, 2, 2)[..., :: -1 if self.options.transpose else 1]

@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from matplotlib.axes import Axes
 
     from hillsweep._chart import Chart
-    from hillsweep._view import View
+    from hillsweep._plot.view import View
 
 _FAILED = 2  # point status
 _INK = "#0b2a55"
@@ -71,7 +71,7 @@ def _check_pair(chart: Chart, names: list[str], view: View) -> None:
         raise job_error("output", text, "select two of the same length")
 
 
-def collect(chart: Chart, names: list[str], view: View, *, may_pair: bool) -> Dots:
+def collect_dots(chart: Chart, names: list[str], view: View, *, may_pair: bool) -> Dots:
     """Return the dots of one or two sections. With `may_pair`, a map looks for a second section."""
     names = complete_pair(chart, names, may_pair and not view.axes)
     name, values = names[0], chart[names[0]][view.place]
@@ -90,7 +90,7 @@ def collect(chart: Chart, names: list[str], view: View, *, may_pair: bool) -> Do
     return dots._replace(x=dots.x[is_finite], y=dots.y[is_finite])
 
 
-def draw(
+def draw_dots(
     ax: Axes,
     x: NDArray[np.float64],
     y: NDArray[np.float64],

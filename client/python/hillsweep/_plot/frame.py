@@ -18,11 +18,11 @@ from matplotlib.transforms import ScaledTranslation
 from numpy.typing import NDArray
 
 from hillsweep import _core
-from hillsweep._colours import Shade
 from hillsweep._convert import is_array, to_floats, to_number, to_text
 from hillsweep._errors import job_error, type_error
+from hillsweep._plot.colours import Shade
+from hillsweep._plot.view import View
 from hillsweep._table import AXIS
-from hillsweep._view import View
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes

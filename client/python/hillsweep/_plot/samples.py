@@ -12,9 +12,9 @@ import numpy as np
 from matplotlib.patches import Patch
 
 from hillsweep import _core
-from hillsweep._colours import LEGEND
-from hillsweep._plot_curves import choose_colours
-from hillsweep._plot_frame import (
+from hillsweep._plot.colours import LEGEND
+from hillsweep._plot.curves import choose_colours
+from hillsweep._plot.frame import (
     Array,
     Options,
     choose_shade,
@@ -26,8 +26,8 @@ from hillsweep._plot_frame import (
     set_value_scale,
     typeset,
 )
-from hillsweep._plot_map import find_edges
-from hillsweep._view import View
+from hillsweep._plot.maps import find_edges
+from hillsweep._plot.view import View
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -147,7 +147,7 @@ class Histograms:
             draw_legend(ax, handles)
 
 
-def describe(view: View) -> str:
+def describe_samples(view: View) -> str:
     """The line of the title."""
     (axis,) = view.axes
     return f"a histogram for each value of {typeset(axis)}"

@@ -1,0 +1,1 @@
+"""The figures of Chart.plot. This package imports matplotlib, so it is loaded only for them."""
