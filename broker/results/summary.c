@@ -19,6 +19,7 @@ struct summarised_job {
     struct summary_file files[SUMMARY_FILES_MAX];
     struct summary_file description; /* of the document */
     struct summary_source source;
+    bool is_outdated;
     unsigned char document[]; /* unless it is large */
 };
 
@@ -189,6 +190,7 @@ static struct job *read_job(const struct json *root, const void *document, size_
         *file++ = (struct summary_file){get_size(v, "bytes"), (uint32_t)get_size(v, "crc")};
     s->description = (struct summary_file){bytes, (uint32_t)get_size(root, "document_crc")};
     s->source = source;
+    s->is_outdated = get_size(root, "revision") < REVISION_SOLVER;
     memcpy(s->document, document, kept);
     snprintf(s->job.name, sizeof s->job.name, "%s", json_get_string(root, "name", ""));
     read_layout(root, &s->job);
@@ -282,6 +284,12 @@ const struct summary_file *summary_get_file(const struct job *job, size_t index)
 {
     const struct summarised_job *s = as_summarised(job);
     return s != NULL && index < SUMMARY_FILES_MAX ? &s->files[index] : NULL;
+}
+
+bool summary_is_outdated(const struct job *job)
+{
+    const struct summarised_job *s = as_summarised(job);
+    return s != NULL && s->is_outdated;
 }
 
 struct job *summary_expand(const struct job *job, struct err *err)

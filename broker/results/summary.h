@@ -50,6 +50,9 @@ bool summary_has_document(const struct job *job, const void *document, size_t by
 /* Returns file number `index` of those given to summary_encode. Returns NULL for a real job. */
 const struct summary_file *summary_get_file(const struct job *job, size_t index);
 
+/* Whether the summary comes from an earlier solver revision, whose jobs may now be read-only. */
+bool summary_is_outdated(const struct job *job);
+
 /* Returns the real job, owned, as job_decode_lean does; or NULL with err. */
 struct job *summary_expand(const struct job *job, struct err *err);
 

@@ -13,7 +13,7 @@ void job_set_stored(struct job *job, const struct job_stored *from)
     *copy = (struct job_stored){
         .text = from->text != NULL ? mem_strdup(from->text) : NULL,
         .has_drive_file = from->has_drive_file,
-        .why_unsolvable = from->why_unsolvable,
+        .read_only = from->read_only,
         .untranslated = from->untranslated != NULL ? mem_strdup(from->untranslated) : NULL};
     buf_add(&copy->document, from->document.data, from->document.len);
     job_stored_destroy(job->stored);
@@ -32,12 +32,12 @@ void job_stored_destroy(struct job_stored *stored)
 
 int job_check_solvable(const struct job *job, struct err *err)
 {
-    const char *cause = job_get_stored(job)->why_unsolvable;
-    if (cause == NULL)
+    const struct job_read_only *why = &job_get_stored(job)->read_only;
+    if (why->cause == NULL)
         return 0;
-    err_set(err, ERR_JOB_REFUSED,
-            "the results of this job of an earlier release can be read, but it cannot be solved, "
-            "because %s",
-            cause);
-    return err_hint(err, "finish it with release 0.11, or write a new job with \"equations\"");
+    err_set(err, ERR_JOB_REFUSED, "this job of an earlier release is read-only, because %s",
+            why->cause);
+    if (why->change == NULL)
+        return err_hint(err, "finish it with release 0.11, or write a new job with \"equations\"");
+    return err_hint(err, "remove \"format\" to solve it anew; %s", why->change);
 }

@@ -3,17 +3,23 @@
 
 #include "common/job/job.h"
 
-/* What a job keeps if common/migration has read it from format 1. The job itself is the
+/* Why a job of an earlier release is never solved again. Both texts are static. */
+struct job_read_only {
+    const char *cause;  /* NULL for any other job */
+    const char *change; /* what the job means without "format"; NULL if it then has no meaning */
+};
+
+/* What a job keeps if common/migration has read it from an earlier format. The job itself is the
  * translation. Its files are checked against the bytes that were stored, which never change. */
 struct job_stored {
     char *text;          /* of its job.json; NULL unless the job comes from stored results */
     struct buf document; /* as its broker holds it; empty if only the text was read */
     bool has_drive_file; /* its folder may have the file w.npy */
+    struct job_read_only read_only;
 
-    /* A job without a faithful translation has stand-in equations, with which only the shapes of
-     * its results are right. Both members are NULL for any other job. */
-    const char *why_unsolvable; /* static text */
-    char *untranslated;         /* its text, with "format": 1 */
+    /* The text of a job with stand-in equations, with which only the shapes of its results are
+     * right. It has "format": 1. NULL for any other job. */
+    char *untranslated;
 };
 
 /* Returns the record of a job, or an empty one. */
@@ -24,7 +30,7 @@ void job_set_stored(struct job *job, const struct job_stored *from);
 
 void job_stored_destroy(struct job_stored *stored);
 
-/* Refuses a job that has stand-in equations, and names the cause. */
+/* Refuses a read-only job, and names the cause. */
 int job_check_solvable(const struct job *job, struct err *err);
 
 #endif

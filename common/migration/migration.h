@@ -3,8 +3,8 @@
 
 #include "common/job/job.h"
 
-/* Reads a job of any format; every front end reads its jobs here. Releases up to 0.11 stored
- * format 1, which is translated to today's notation with its old meaning (README.md). */
+/* Reads a job of any format; every front end reads its jobs here. An earlier
+ * format is translated to today's notation with its old meaning (README.md). */
 
 struct migration_input {
     const void *bytes; /* a text or a document (job.h) */
@@ -23,11 +23,11 @@ int migration_decode(struct migration_input document, struct job **out, struct e
 /* The same for either a text or a document. */
 int migration_read(struct migration_input input, struct job **out, struct err *err);
 
-/* Appends the translation of a text of format 1, and nothing for any other text. A caller that
- * edits a job, or hands it on as a user's, takes this text instead. A job that cannot be translated
- * is refused, unless it is stored: then it keeps its notation, with "format": 1. Unless `outline`
- * is NULL, it receives a text in today's notation whose results have the same shapes, in either
- * case. */
+/* Appends the translation of a text of an earlier format, and nothing for any other text. A caller
+ * that edits a job, or hands it on as a user's, takes this text instead. A read-only job is
+ * refused, unless it is stored: then it keeps its format and its notation. Unless `outline` is
+ * NULL, it receives a text in today's notation whose results have the same shapes, in either case.
+ */
 int migration_translate(struct migration_input text, struct buf *out, struct buf *outline,
                         struct err *err);
 

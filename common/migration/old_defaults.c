@@ -31,7 +31,7 @@ bool old_defaults_may_affect_search(const struct json *root)
 bool old_defaults_affect_search(const struct job *job)
 {
     const struct model *m = parameter_table_base(job)->model;
-    return m == NULL || m->search->steady.is_automatic || m->search->carry.keeps_phase;
+    return m->search->steady.is_automatic || m->search->carry.keeps_phase;
 }
 
 /* The copy has no members unless v is an object. */
@@ -78,14 +78,19 @@ static struct json_out *state_in_members(const struct json *v)
     return out;
 }
 
-struct json_out *old_defaults_state(const struct json *member, bool with_search)
+struct json_out *old_defaults_state_search(const struct json *member, const struct job *old)
 {
+    (void)old;
     const char *key = json_key(member);
-    if (with_search && strcmp(key, "steady") == 0)
-        return state_transient(member);
-    if (with_search && strcmp(key, "carry") == 0)
-        return state_handover(member);
-    if ((strcmp(key, "find") == 0 || strcmp(key, "data") == 0) && json_type(member) == JSON_OBJECT)
-        return state_in_members(member);
-    return json_copy(member);
+    return strcmp(key, "steady") == 0  ? state_transient(member)
+           : strcmp(key, "carry") == 0 ? state_handover(member)
+                                       : NULL;
+}
+
+struct json_out *old_defaults_state_members(const struct json *member, const struct job *old)
+{
+    (void)old;
+    const char *key = json_key(member);
+    const bool has_defaults = strcmp(key, "find") == 0 || strcmp(key, "data") == 0;
+    return has_defaults && json_type(member) == JSON_OBJECT ? state_in_members(member) : NULL;
 }

@@ -11,8 +11,9 @@ bool old_defaults_may_affect_search(const struct json *root);
 /* Whether such a default does affect a job that has been read without the old one. */
 bool old_defaults_affect_search(const struct job *job);
 
-/* Returns an owned copy of a member of a job, which states the old defaults. It states "after" and
- * "at" only if `with_search` is set. */
-struct json_out *old_defaults_state(const struct json *member, bool with_search);
+/* These return an owned copy of a member of a job, or NULL for one that they do not concern. The
+ * first states "after" and "at", and the second the defaults within "find" and "data". */
+struct json_out *old_defaults_state_search(const struct json *member, const struct job *old);
+struct json_out *old_defaults_state_members(const struct json *member, const struct job *old);
 
 #endif

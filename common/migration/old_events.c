@@ -6,6 +6,7 @@
 #include "common/model/analysis/preconditions.h"
 #include "common/model/search.h"
 #include <math.h>
+#include <string.h>
 
 static void enclose_values(const struct job_values *v, double *centre, double *radius)
 {
@@ -35,13 +36,10 @@ static bool may_average_sticking(const struct job *job)
                              (m->graph.node[n].uses & USES_STATE) != 0);
 }
 
-/* A table of points may not be loaded, so its columns count as unknown. A lean job without a model
- * is never solved. */
+/* A table of points may not be loaded, so its columns count as unknown. */
 bool old_events_may_differ(const struct job *job)
 {
     const struct job *base = parameter_table_base(job);
-    if (base->model == NULL)
-        return false;
     const size_t count = base->axis_count;
     double *centre AUTO_FREE = mem_alloc(2 * count + 1, sizeof *centre), *radius = centre + count;
     for (size_t j = 0; j < count; j++) {
@@ -66,20 +64,13 @@ static struct json_out *state_event(const struct json *event)
     return out;
 }
 
-struct json *old_events_state_meaning(const struct json *root)
+struct json_out *old_events_state_meaning(const struct json *member, const struct job *old)
 {
-    const struct json *events = json_get(root, "events");
-    if (events == NULL || json_type(events) != JSON_OBJECT)
+    (void)old;
+    if (strcmp(json_key(member), "events") != 0 || json_type(member) != JSON_OBJECT)
         return NULL;
-    struct json_out *out = json_object(), *stated = json_put_object(out, "events");
-    for (const struct json *m = json_first(events); m != NULL; m = json_next(m))
-        json_put(stated, json_key(m), state_event(m));
-    for (const struct json *m = json_first(root); m != NULL; m = json_next(m))
-        if (m != events)
-            json_put(out, json_key(m), json_copy(m));
-    struct buf text AUTO_FINI = {0};
-    struct json *copy = NULL;
-    json_print(out, false, &text);
-    job_parse_json(buf_text(&text), text.len, &copy, NULL);
-    return copy;
+    struct json_out *out = json_object();
+    for (const struct json *m = json_first(member); m != NULL; m = json_next(m))
+        json_put(out, json_key(m), state_event(m));
+    return out;
 }

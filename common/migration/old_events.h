@@ -11,7 +11,8 @@
 /* Whether that may happen to a point of the job's grid. */
 bool old_events_may_differ(const struct job *job);
 
-/* Returns an owned copy of a job that states the old meaning of each event, or NULL. */
-struct json *old_events_state_meaning(const struct json *root);
+/* Returns an owned copy of the member "events" that states the old meaning of each event, or NULL
+ * for any other member. */
+struct json_out *old_events_state_meaning(const struct json *member, const struct job *old);
 
 #endif

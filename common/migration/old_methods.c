@@ -25,11 +25,6 @@ bool old_methods_keep_tiles(struct job *job)
     return true;
 }
 
-bool old_methods_has_kept_tiles(const struct job *job)
-{
-    return job->why_unrefined == UNREFINED;
-}
-
 bool old_methods_adopt_paths(struct job *job, const struct job *stored)
 {
     if (stored->stored == NULL || !job_has_single_runs(job) || !job_has_ensembles(stored) ||

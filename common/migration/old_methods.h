@@ -10,7 +10,6 @@
  * Returns whether the job is one of these. It then keeps format 1, although its meaning is
  * unchanged. */
 bool old_methods_keep_tiles(struct job *job);
-bool old_methods_has_kept_tiles(const struct job *job);
 
 /* Releases up to 0.8.0 simulated whole blocks of paths for every job, and stored that number. If
  * the job has single runs, and `stored` has the paths that those releases gave it, the job takes

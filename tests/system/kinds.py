@@ -8,18 +8,15 @@ import numpy
 ARCHIVES = sorted((Path(__file__).parents[1] / "fixtures").glob("kinds-*.tar.xz"))
 ROUNDING = 8 * 2.0**-52  # an output's error does not cover the rounding of a period that was found
 
-# The kinds of kinds-0.11.0-notation that have no faithful translation, and words of each cause.
+# The kinds that are read-only, and words of each cause.
 UNSOLVABLE = {
     "late-series": "y starts before z",
     "late-reduction": "y starts before z",
     "swept-samples": "cannot express its drive",
     "singular-drive": "singular at the initial time",
     "few-knots": "interpolated between knots",
+    "symmetric-start": "did not separate units",
 }
-
-# How many values may differ in another revision of the solver. Rounding errors decide whether an
-# exactly symmetric start loses its symmetry; a displaced one would lose it at most points.
-ACCIDENTS = {"symmetric-start": 12}
 
 
 def unpack(archive, parent):
@@ -35,7 +32,7 @@ def read_arrays(folder):
     return {path.stem.replace(".partial", ""): numpy.load(path) for path in Path(folder).glob("*.npy")}
 
 
-def assert_within_errors(old, old_error, new, new_error, what, accidents=0):
+def assert_within_errors(old, old_error, new, new_error, what):
     """The errors must be finite, or the comparison would hold for any value."""
     old, new = numpy.asarray(old), numpy.asarray(new)
     assert old.shape == new.shape, what
@@ -45,15 +42,15 @@ def assert_within_errors(old, old_error, new, new_error, what, accidents=0):
     assert numpy.isfinite(allowed).all(), f"{what}: an error is not finite"
     excess = abs(new - old)[has_value] - allowed
     differing = numpy.sum(~(excess <= 0))
-    assert differing <= accidents, f"{what}: {differing} values differ by more than their errors"
+    assert differing == 0, f"{what}: {differing} values differ by more than their errors"
 
 
-def assert_same_results(old, new, accidents=0):
+def assert_same_results(old, new):
     """Compares two results of read_arrays."""
     assert old.keys() == new.keys(), old.keys() ^ new.keys()
     outputs = [name.removesuffix(".error") for name in old if name.endswith(".error")]
     assert outputs
     for name in outputs:
-        assert_within_errors(old[name], old[f"{name}.error"], new[name], new[f"{name}.error"], name, accidents)
+        assert_within_errors(old[name], old[f"{name}.error"], new[name], new[f"{name}.error"], name)
     numpy.testing.assert_array_equal(new["status"] == 2, old["status"] == 2, "failed points")
     assert new["status"].all(), "some points are not done"

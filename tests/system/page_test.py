@@ -302,7 +302,7 @@ class Whole:
                                           "|| document.getElementById('let.w').getAttribute('aria-invalid')"), "true")
         self.write_formula("let.w", "-2*(cos(2*t) + 0.3*cos(4*t))")
         self.assertEqual(self.text("wrong"), "")
-        edited = {"format": 2, "equations": [job["equations"]], "let": {"w": "-2*(cos(2*t) + 0.3*cos(4*t))"}}
+        edited = {"format": 3, "equations": [job["equations"]], "let": {"w": "-2*(cos(2*t) + 0.3*cos(4*t))"}}
         self.assertEqual(self.job(), job | edited)
         self.check_values(self.job())
 

@@ -1,14 +1,14 @@
 #!/usr/bin/python3
 """Every kind of job that a release has stored opens and continues: in a broker's data folder, and in a folder
 of `run`. Stored tiles keep their bytes, and new tiles agree with the release's within the stated errors.
-A job without a faithful translation opens, and is refused with the cause."""
+A read-only job opens, and is refused with the cause."""
 
 import json
 import unittest
 
 import numpy
 from house import SLOW, House, read_folder, said_by
-from kinds import ACCIDENTS, ARCHIVES, UNSOLVABLE, assert_same_results, read_arrays, unpack
+from kinds import ARCHIVES, UNSOLVABLE, assert_same_results, read_arrays, unpack
 from peer import SOLVER
 
 STORED = ["name", "points_total", "points_done", "points_failed", "tiles_total", "tiles_done", "fields", "shape"]
@@ -26,7 +26,7 @@ class Kinds(House):
         for error in (name for name in before if name.endswith(".error")):
             for name in "status", error, error.removesuffix(".error"):
                 self.assertEqual(after[name][stored].tobytes(), before[name][stored].tobytes(), name)
-        assert_same_results(finished, after, ACCIDENTS.get(kind, 0))
+        assert_same_results(finished, after)
 
     def check_run(self, folder, kind):
         finished, half = str(folder / f"runs/{kind}"), str(folder / f"runs/{kind}-half")

@@ -14,7 +14,7 @@ from hillsweep._job_text import format_job, parse_json
 
 
 def translate_text(text: str, folder: str, is_stored: bool) -> str:
-    """Return the translation of a text of format 1, and any other text as it is."""
+    """Return the translation of a text of an earlier format, and any other text as it is."""
     return _core.translate(text, folder, is_stored)[0] or text
 
 
@@ -28,7 +28,7 @@ def state_seed(job: dict[str, Any], points: _table.Columns) -> dict[str, Any]:
 
 
 def translate_job(job: dict[str, Any], points: _table.Columns, is_stored: bool) -> dict[str, Any]:
-    """Return the translation of a job of format 1, whose table of points has these columns."""
+    """Return the translation of an older job, whose table of points has these columns."""
     text = format_job(to_json("job", _table.with_first_row(job, points)))
     kept = {key: job[key] for key in ("points", "tiles") if key in job}
     return state_seed(parse_json(translate_text(text, ".", is_stored)) | kept, points)
@@ -36,7 +36,7 @@ def translate_job(job: dict[str, Any], points: _table.Columns, is_stored: bool) 
 
 def translate_given(job: dict[str, Any]) -> dict[str, Any]:
     """Return a user's job in today's notation, or raise JobError."""
-    if isinstance(job.get("format"), int) and job["format"] == 1:
+    if isinstance(job.get("format"), int) and 0 < job["format"] < _core.job_format:
         return translate_job(job, getattr(job.get("points"), "columns", {}), False)
     if "format" not in job and ("z" in job or job.keys() >= {"errors", "tiles"}):
         # Only the core can tell whether the job was written for format 1. It then refuses the job.
@@ -48,7 +48,7 @@ def translate_pickled(
     job: dict[str, Any], points: _table.Columns, samples: Samples
 ) -> dict[str, Any]:
     """Return the job of a pickled chart. The samples of the key w had no name."""
-    if not job or "format" in job:
+    if not job or job.get("format") == _core.job_format:
         return job
     if drive := dict[Any, Any](samples).get(None):
         t, w = (np.frombuffer(x).tolist() for x in drive)

@@ -318,7 +318,7 @@ def _load_netcdf(file: str) -> Contents:
         data.load()
     job = parse_job(data.attrs["job"])
     points = _table.from_coordinates(job.get("points", {}).get("columns", ()), data)
-    if "format" not in job:
+    if job.get("format") != _core.job_format:
         job = _migration.translate_job(job, points, True)
     outputs = _list_outputs(job)
     values = {name: data[name].values for name in outputs if name in data}

@@ -419,11 +419,11 @@ class OldMeaning(Case):
 
     def test_events_state_it(self) -> None:
         bolus = BOLUS | {"events": low(), "grid": {"dose": [20, 50]}}
-        self.check_old([0, 10 * np.log(2)], bolus, "end", 2)
+        self.check_old([0, 10 * np.log(2)], bolus, "end", 3)
         early = {"dose": {"at": "T", "set": {"c": 1}}}
         job = {"equations": "c' = 0", "start": {"c": 0}, "t": [1, 2], "events": early}
-        self.check_old(0, job | {"let": {"T": 0}}, "c(end)", 2)
-        self.check_old([0, 1], job | {"grid": {"T": [0, 1.5]}}, "c(end)", 2)
+        self.check_old(0, job | {"let": {"T": 0}}, "c(end)", 3)
+        self.check_old([0, 1], job | {"grid": {"T": [0, 1.5]}}, "c(end)", 3)
 
     def test_an_unambiguous_job_stays_as_it_is(self) -> None:
         job = BOLUS | {"events": low(), "grid": {"dose": [30, 50]}, "output": "end"}

@@ -8,15 +8,15 @@ import warnings
 
 import hillsweep as hs
 import numpy as np
-from kinds import ACCIDENTS, ARCHIVES, UNSOLVABLE, assert_within_errors, read_arrays, unpack
+from kinds import ARCHIVES, UNSOLVABLE, assert_within_errors, read_arrays, unpack
 from numpy.testing import assert_array_equal
 
 
-def assert_agree(old, new, part=..., accidents=0):
+def assert_agree(old, new, part=...):
     assert list(old) == list(new)
     for name in old:
         values, errors = np.asarray(old[name])[part], np.asarray(old.error[name])[part]
-        assert_within_errors(values, errors, new[name], new.error[name], name, accidents)
+        assert_within_errors(values, errors, new[name], new.error[name], name)
 
 
 class Released(unittest.TestCase):
@@ -61,7 +61,7 @@ class Released(unittest.TestCase):
             if chart.job != solved_job:
                 axes = {} if part is ... else {"v": chart.axes["v"][part]}
                 solved_job, solved = chart.job, hs.solve(chart.job, threads=1, **axes)
-            assert_agree(chart, solved, part, ACCIDENTS.get(kind, 0))
+            assert_agree(chart, solved, part)
         with self.assertRaises(FileNotFoundError):
             hs.load(folder / f"runs/{kind}-half")
 
@@ -75,12 +75,14 @@ class Released(unittest.TestCase):
             self.assertIn(type(value).__name__, repr(value))
         if kind in UNSOLVABLE:
             self.assertRaisesRegex(hs.JobError, UNSOLVABLE[kind], hs.solve, chart.job)
-            self.assertRaisesRegex(hs.JobError, UNSOLVABLE[kind], lambda: old["plan"](q=1, a=1))
-        if "plan" not in old or kind in UNSOLVABLE:
+        if "plan" not in old:
             return
 
         plan, curve = old["plan"], old["curve"]
         last = {name: chart.axes[name][-1] for name in plan.parameters}
+        if kind in UNSOLVABLE:
+            self.assertRaisesRegex(hs.JobError, UNSOLVABLE[kind], plan, **last)
+            return
         assert_agree(old["points"], plan(**last))
         new = plan.curve(**last, t=np.array(curve.t))
         self.assertFalse(hasattr(curve, "dz"))

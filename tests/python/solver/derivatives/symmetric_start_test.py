@@ -91,10 +91,9 @@ class Exact(unittest.TestCase):
     def test_a_job_of_format_1(self):
         job = {"format": 1, "equations": PAIR, "t": 1, "grid": {"a": [1, 2]}}
         job["output"] = {"F": "x(1) - y(1)", "G": "lyapunov"}
-        chart = hs.solve(job | {"start": {"x": "a", "y": "a"}})
-        assert_array_equal(chart["F"], 0)
-        self.assertEqual(chart.job["format"], 1)
-        self.assertEqual(hs.solve(job | {"start": {"x": "a", "y": 0}}).job["format"], 2)
+        with self.assertRaisesRegex(hs.JobError, "read-only"):
+            hs.solve(job | {"start": {"x": "a", "y": "a"}})
+        self.assertEqual(hs.solve(job | {"start": {"x": "a", "y": 0}}).job["format"], 3)
 
     def test_a_flag(self):
         """The exponent is that of the flag, 0. If the flag were not 1, it would be 1."""
