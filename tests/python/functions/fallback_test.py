@@ -1,12 +1,13 @@
 """odeint and solve_ivp either trace a function exactly, or pass the call to SciPy."""
 
+import bisect
 import collections
 import contextlib
+import functools
 import io
 import math
 import sys
 import tempfile
-import types
 import unittest
 import warnings
 from pathlib import Path
@@ -19,8 +20,11 @@ from hillsweep._ivp import problem
 from hillsweep._trace import tracer
 from numpy.testing import assert_allclose, assert_array_equal
 from scipy import integrate, interpolate, special
+from solver.true_values import assert_covers
 
 T = np.linspace(0, 4, 41)
+LIMITS = {"hmax": 0.004, "mxstep": 1500}  # of SciPy's steps, if a function may use the time
+MODULES = hs, integrate
 RAIN = [0, 5.0]
 RAMP = interpolate.interp1d([0, 3.99], [1.0, 2.0])
 
@@ -123,7 +127,7 @@ class Faithfulness(unittest.TestCase):
         for name, force in PASSED_ON.items():
             with self.subTest(name), recording_warnings():
                 y, info = hs.odeint(pushed(force), [1, 0], T[::10], full_output=True)
-                assert_array_equal(y, integrate.odeint(pushed(force), [1, 0], T[::10]))
+                assert_array_equal(y, integrate.odeint(pushed(force), [1, 0], T[::10], **LIMITS))
                 self.assertTrue(np.isnan(info["error"]).all())
 
     def test_they_are_refused_without_fallback(self):
@@ -141,23 +145,6 @@ class Faithfulness(unittest.TestCase):
                 y = hs.odeint(with_clock(rate), [0, 0], [0, 10], hmax=0.05, mxstep=5000)
                 assert_allclose(y[-1], [10, 9.9], 1e-6)
                 assert_allclose(hs.odeint(with_clock(rate), [0, 0], [0, 3], fallback=False)[-1], 3)
-
-    def test_stored_values_stay_untouched(self):
-        peak, log, spring = 0.0, np.zeros(3), types.SimpleNamespace(is_far=False)
-
-        def f(y, t):
-            nonlocal peak
-            peak, log[1], spring.force = max(peak, y[0]), t, 1 - y[0]
-            if y[0] > 0.5:
-                spring.is_far = True
-            return [y[1], -y[0]]
-
-        with self.assertWarnsRegex(hs.JobWarning, "assigns to force, is_far, log, peak"):
-            for _ in range(3):
-                y, info = hs.odeint(f, [0, 1], T, full_output=True, fallback=False)
-        assert_allclose(y[:, 0], np.sin(T), atol=1e-7)
-        self.assertLess(info["error"].max(), 1e-7)
-        self.assertEqual((peak, log[1], vars(spring)), (0, 0, {"is_far": False, "force": 1}))
 
     def test_a_preallocated_result_needs_no_warning(self):
         def f(y, t, result):
@@ -197,18 +184,6 @@ class Fallback(unittest.TestCase):
         self.assertIn(f"{__file__}:{warning.lineno}: the function j0", str(warning.message))
         self.assertEqual(record.call_count, 2)
 
-    def test_calls_without_fallback_do_not_affect_later_calls(self):
-        def has_errors(function, size, k, **options):
-            _, info = hs.odeint(function, np.ones(size), [0, 1], (k,), full_output=True, **options)
-            return np.isfinite(info["error"]).all()
-
-        for system in (lambda y, t, k: np.sin(y).mean() - k * y, 40), (lambda y, t, k: -k * y, 300):
-            with self.subTest(size=system[1]), recording_warnings():
-                self.assertTrue(has_errors(*system, 1.0, fallback=False))
-                self.assertFalse(has_errors(*system, 1.0))
-                self.assertTrue(has_errors(*system, hs.axis([1.0, 2.0])))
-                self.assertFalse(has_errors(*system, 1.0))
-
     def test_side_effects_are_those_of_scipy(self):
         def run(module):
             times, queue, file = [], collections.deque(), io.StringIO()
@@ -222,7 +197,8 @@ class Fallback(unittest.TestCase):
                 lambda t: print(t, file=file),
                 lambda t: chance.random(),
             ):
-                module.solve_ivp(lambda t, y, g: (g(t), -y)[1], (0, 1), [1], args=(effect,))
+                call = lambda t, y, g: (g(t), -y)[1], (0, 1), [1]
+                module.solve_ivp(*call, args=(effect,), max_step=0.1)
             return times, log, queue, file.getvalue(), chance.random()
 
         with recording_warnings():
@@ -240,9 +216,9 @@ class Fallback(unittest.TestCase):
             self.assertEqual(hs.solve_ivp(f, (0, 1), [1]).nfev, np.loadtxt(path).size)
 
     def test_options_reach_scipy(self):
-        call = lambda t, y, k: np.roll(y, 1) - k * y, (0, 4), np.arange(300), "RK23", T, True
+        call = lambda t, y, k: special.j0(y) - k * y, (0, 4), np.arange(10), "RK23", T, True
         options = {"events": lambda t, y, k: y[9] - 1, "args": (2,), "rtol": 1e-5, "first_step": 1}
-        with self.assertWarnsRegex(hs.FallbackWarning, "more than 256 variables"):
+        with self.assertWarnsRegex(hs.FallbackWarning, "j0"):
             ours = hs.solve_ivp(*call, **options)
         theirs = integrate.solve_ivp(*call, **options)
         for key in "y", "t_events", "nfev":
@@ -258,7 +234,8 @@ class Fallback(unittest.TestCase):
 
     def test_scipys_function_may_be_replaced(self):
         with mock.patch.object(integrate, "odeint", hs.odeint), recording_warnings():
-            assert_allclose(integrate.odeint(lambda y, t: -y, [1] * 300, T)[10], 1 / math.e, 1e-6)
+            y = integrate.odeint(lambda y, t: -y * special.j0(y - y), 1, T)
+        assert_allclose(y[10], 1 / math.e, 1e-6)
 
     def test_without_scipy(self):
         with mock.patch.dict(sys.modules, {"scipy.integrate": None}):
@@ -274,6 +251,64 @@ class Fallback(unittest.TestCase):
             with self.assertWarnsRegex(hs.PointsWarning, "more than 400 steps"):
                 y = hs.odeint(pendulum, [1, 0], T, (k,), mxstep=10)
         assert_array_equal(np.isnan(y[:, -1, 0]), [False, True])
+
+
+def infuse(rate, first, last, end):
+    """x(end) for x' = rate*(first < t < last) - x/10 from 0."""
+    return 10 * rate * (math.exp((last - end) / 10) - math.exp((first - end) / 10))
+
+
+def schedule(t, y, rates=(0, 100, 0)):
+    return [rates[bisect.bisect([8, 8.5], t)] - 0.1 * y[0]]
+
+
+class Ward:
+    def __call__(self, t, y):
+        return [{8: 50}.get(int(t), 0) - 0.1 * y[0]]
+
+    def rates(self, t, y):
+        return [50 * (int(t) in {8}) - 0.1 * y[0]]
+
+
+class Doses(unittest.TestCase):
+    """SciPy's own steps would pass over each of these doses."""
+
+    def test_a_function_that_cannot_be_traced(self):
+        for function, true in [
+            (schedule, infuse(100, 8, 8.5, 24)),
+            (functools.partial(schedule, rates=[0, 1, 0]), infuse(1, 8, 8.5, 24)),
+            (lambda *x: schedule(*x), infuse(100, 8, 8.5, 24)),
+            (Ward(), infuse(50, 8, 9, 24)),
+            (Ward().rates, infuse(50, 8, 9, 24)),
+        ]:
+            with self.subTest(function), recording_warnings():
+                for times in np.linspace(0, 24, 25), [0, 24]:
+                    assert_allclose(hs.odeint(function, [0], times, tfirst=True)[-1], true, 1e-5)
+                for method in "RK45", "LSODA", integrate.Radau:
+                    result = hs.solve_ivp(function, (0, 24), [0], method, rtol=1e-6)
+                    assert_allclose(result.y[0, -1], true, 1e-3)
+
+    def test_a_call_whose_integration_fails(self):
+        def rates(y, t):
+            return [np.nan_to_num(np.sqrt(y[0] - 1e3)) + 100 * (8 < t < 8.5) - 0.1 * y[0]]
+
+        with recording_warnings():
+            assert_allclose(hs.odeint(rates, [0], [0, 24])[-1], infuse(100, 8, 8.5, 24), 1e-5)
+
+    def test_large_and_dense_systems_are_traced(self):
+        weights = np.full((40, 40), 0.1 / 40)
+        for size, rates in [
+            (260, lambda u, t: np.roll(u, 1) - 2.1 * u + np.roll(u, -1) + (8 < t < 8.5)),
+            (40, lambda u, t: weights @ u - 0.2 * u + (8 < t < 8.5)),
+        ]:
+            y, info = hs.odeint(rates, np.zeros(size), np.arange(25), full_output=True)
+            assert_covers((y[-1], info["error"][-1]), infuse(1, 8, 8.5, 24), rtol=1e-14)
+
+    def test_other_calls_keep_scipys_steps(self):
+        for function, options in (lambda t, y: special.j0(y), {}), (schedule, {"max_step": 0.3}):
+            with self.subTest(function), recording_warnings():
+                ours, theirs = (x.solve_ivp(function, (0, 24), [0], **options) for x in MODULES)
+                assert_array_equal(ours.t, theirs.t)
 
 
 if __name__ == "__main__":

@@ -45,7 +45,7 @@ class TracingBudget(unittest.TestCase):
             ):
                 for k in np.linspace(1, 2, 20):
                     call = f, 1, TIMES[:3], (k,)
-                    assert_array_equal(hs.odeint(*call), integrate.odeint(*call))
+                    assert_array_equal(hs.odeint(*call, hmax=1), integrate.odeint(*call, hmax=1))
             self.assertLess(run.call_count, 20)
 
     def test_it_applies_only_if_scipy_can_take_over(self):
@@ -64,6 +64,10 @@ class TracingBudget(unittest.TestCase):
 
         info = hs.odeint(lambda y, t: pulses(t) if y[0] < 9 else 0, 0, [0, 2], full_output=True)[1]
         self.assertLess(info["error"].max(), 1e-6)
+
+    def test_formulas_for_all_pairs_of_variables_exceed_it(self):
+        with self.assertWarnsRegex(hs.FallbackWarning, "3,000 operations"):
+            hs.odeint(lambda u, t: np.tanh(u - u[:, None]).mean(1), np.arange(70), [0, 1])
 
     def test_a_large_function_without_branches_is_traced(self):
         matrix = -np.eye(50)

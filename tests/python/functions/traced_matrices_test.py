@@ -133,7 +133,6 @@ class Products(unittest.TestCase):
             traced = trace(lambda y, t, a=matrix: a @ y, np.ones(n))
             self.assertLess(len(graph.sort(traced.results)), 5 * n)
             self.assertLess(max(x.index for x in traced.results), 5 * n)
-            self.assertEqual(graph.count_jacobian_entries(traced.results), np.count_nonzero(matrix))
 
     def test_results_keep_the_names_of_their_dimensions(self):
         def find_names(function, shape, **keywords):

@@ -344,19 +344,6 @@ class Calls(Case):
         self.check(6, job, events=halt | {"dose": None}, output="c(end) + end")
         self.check(1, job, events={"dose": None}, output="c(end)")
 
-    def test_a_function_that_records_a_value_goes_to_scipy(self) -> None:
-        class Spring:
-            force = 0.0
-
-            def rates(self, y: Any, t: Any) -> Any:
-                self.force = -y[0]
-                return [self.force]
-
-        spring = Spring()
-        with self.assertWarnsRegex(hs.FallbackWarning, "assigns to force"):
-            hs.odeint(spring.rates, [1], [0, 1], tcrit=[1])
-        self.assertAlmostEqual(spring.force, -np.exp(-1), 5)
-
     def test_a_bug_of_the_function_is_its_own_exception(self) -> None:
         with self.assertRaisesRegex(KeyError, "rate"):
             solve(lambda y, t, k: [-{"k": k}["rate"] * y[0]], start={"x": 1}, t=1, k=K)

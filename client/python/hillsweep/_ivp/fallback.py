@@ -1,10 +1,7 @@
 """Passes a call to SciPy if hillsweep cannot reproduce it.
 
-A single call is also passed on where SciPy is often faster:
-
-* The system has more than 256 variables, or its average equation uses more than 32 (cache.py).
-* The repeated runs of the function during tracing exceed 100,000 operations (_trace/budget.py).
-* The integration has taken 100,000 steps and about a second, and `mxstep` is not set (problem.py).
+That includes a function whose tracing exceeds its budget (_trace/budget.py), and an integration
+that has taken 100,000 steps and about a second, unless `mxstep` is set (problem.py).
 """
 
 from __future__ import annotations
@@ -31,9 +28,11 @@ from hillsweep._errors import (
 )
 from hillsweep._ivp.call import Call
 from hillsweep._trace.errors import TraceError, is_library, is_raised_by_user
+from hillsweep._trace.inspection import may_read
 
 _DEFINING_MODULES = {"odeint": "_odepack_py", "solve_ivp": "_ivp.ivp"}
 _JOB_ERRORS = {ValueError: JobError, TypeError: JobTypeError, RuntimeError: JobRuntimeError}
+STEPS_MIN = 1000  # that SciPy must take if the function may depend on the time
 _RESCUE_EVALUATIONS = 200_000  # a few seconds; solve_ivp has no limit of its own
 
 # Makes the original call of SciPy with this right-hand side.
@@ -73,6 +72,15 @@ def is_possible(call: Call) -> bool:
     except ImportError:
         return False
     return True
+
+
+def limit_step(call: Call) -> float:
+    """The largest step for SciPy, which would otherwise step over a dose while a solution rests."""
+    position = 0 if call.form.is_time_first else 1
+    step = abs(call.times[1] - call.times[0]) / STEPS_MIN
+    is_resolvable = step > 1e3 * math.ulp(call.times[0])
+    has_time = any(may_read(function, position) for function in call.functions)
+    return step if is_resolvable and has_time else math.inf
 
 
 def call_odeint(*arguments: Any) -> Any:

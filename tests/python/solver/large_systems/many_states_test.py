@@ -60,14 +60,11 @@ class Case(unittest.TestCase):
 
 
 class DenseCoupling(Case):
-    def test_a_single_call_goes_to_scipy_unless_that_is_forbidden(self):
+    def test_a_mean_field(self):
         def mean_field(t, y):
             return np.sin(y).mean() - y
 
-        with self.assertWarnsRegex(hs.FallbackWarning, "more than 32 variables"):
-            self.assertTrue(np.isnan(hs.solve_ivp(mean_field, (0, 1), scatter(40)).error).all())
         self.compare(mean_field, scatter(40), 1)
-        self.assertTrue(np.isfinite(hs.solve_ivp(mean_field, (0, 1), scatter(32)).error).all())
 
 
 class Networks(Case):

@@ -1,0 +1,38 @@
+"""What a function may do, judged from its bytecode. In doubt, the answer is yes."""
+
+from __future__ import annotations
+
+import dis
+import functools
+import inspect
+from types import CodeType
+from typing import Any
+
+_READ_ALL_VARIABLES = frozenset({"locals", "vars", "eval", "exec"})
+
+
+@functools.lru_cache(maxsize=256)
+def _loads(code: CodeType, name: str) -> bool:
+    if name in code.co_cellvars or not _READ_ALL_VARIABLES.isdisjoint(code.co_names):
+        return True
+    # From Python 3.13 on, an instruction such as LOAD_FAST_LOAD_FAST has two names.
+    loads = (x.argval for x in dis.get_instructions(code) if "LOAD_FAST" in x.opname)
+    return any(name in (x if type(x) is tuple else (x,)) for x in loads)
+
+
+def may_read(function: Any, argument: int | str) -> bool:
+    """Whether a function reads the argument that has this position in a call, or this name."""
+    function, bound = getattr(function, "py_func", function), 0  # of numba.njit
+    if isinstance(function, functools.partial):
+        function, bound = function.func, len(function.args)
+    if not inspect.isroutine(function):
+        function, bound = type(function).__call__, bound + 1
+    elif inspect.ismethod(function):
+        function, bound = function.__func__, bound + 1
+    if not inspect.isfunction(function):
+        return True
+    code = function.__code__
+    if isinstance(argument, str):
+        return argument not in code.co_varnames or _loads(code, argument)
+    position = bound + argument
+    return position >= code.co_argcount or _loads(code, code.co_varnames[position])
