@@ -11,6 +11,7 @@
 #include "common/base/arena.h"
 #include "common/base/clock.h"
 #include "common/base/log.h"
+#include "common/job/inputs.h"
 #include "common/migration/migration.h"
 #include <errno.h>
 
@@ -23,6 +24,7 @@ struct validation {
     struct validation *next; /* in the order of arrival */
     struct server *server;
     struct submit_terms terms;
+    struct buf inputs;  /* the record that came with the request (common/job/inputs.h) */
     struct route route; /* of the latest request, which gets the answer */
     uint64_t sender, tag;
     bool is_running, is_trial, has_had_trial;
@@ -82,6 +84,7 @@ static void remove_validation(struct validation *v)
     *at = v->next;
     job_destroy(v->job);
     buf_fini(&v->document);
+    buf_fini(&v->inputs);
     mem_free(v);
 }
 
@@ -104,6 +107,8 @@ static void store_validated(struct validation *v)
     v->job = NULL;
     v->terms.setup_ns = (double)(v->end_ns - v->start_ns);
     uploads_remove(r.s->uploads, access_own_id(r.from, v->terms.key));
+    if (job != NULL)
+        inputs_merge(&job->inputs, &v->inputs);
     if (job == NULL)
         reply_error(r.s, r.from, r.tag, &v->err);
     else if (submit_store(&r, &v->terms, job) != 0)
@@ -189,6 +194,7 @@ int validation_begin(struct request *r, const struct submit_terms *terms, const 
     v->terms = *terms;
     v->work.data = v;
     buf_add(&v->document, document, bytes);
+    buf_str(&v->inputs, message_get_string(r->args, "inputs", ""));
     note_request(v, r);
     if (read_check_pool(r->s, &(struct err){0}) == 0) {
         start_waiting(r->s);

@@ -5,6 +5,7 @@
 
 #include "broker/results/derived.h"
 #include "broker/results/input_files.h"
+#include "common/job/inputs.h"
 #include "common/job/parameter_table.h"
 #include "common/results/loaders.h"
 #include "common/base/log.h"
@@ -170,6 +171,16 @@ static int make_unless_present(struct making *m, const char *name, struct buf *t
     return rc;
 }
 
+/* A record that is already there belongs to results that were removed by hand. */
+static int make_inputs(struct making *m, struct err *err)
+{
+    const struct buf *record = &m->f->job->inputs;
+    char path[PATH_MAX];
+    folder_path(m->f, INPUTS_FILE, path);
+    unlink(path);
+    return record->len > 0 ? make_file(m, INPUTS_FILE, record->data, record->len, 0, err) : 0;
+}
+
 /* Adds the scripts and the list of solver revisions. */
 static int make_texts(struct making *m, struct err *err)
 {
@@ -246,7 +257,7 @@ static int make_all(struct making *m, struct err *err)
     for (unsigned slot = 0; slot < folder_slot_count(job); slot++)
         if (folder_has_slot(job, slot) && make_slot(m, slot, err) != 0)
             return -1;
-    if (make_reused(m, err) != 0 || make_texts(m, err) != 0)
+    if (make_reused(m, err) != 0 || make_texts(m, err) != 0 || make_inputs(m, err) != 0)
         return -1;
     for (size_t i = 0; i < m->count; i++)
         if (m->f->disk->fsync(m->files[i].fd) != 0)
@@ -285,7 +296,7 @@ int create_files(struct result_folder *f, FILE *attachment, struct err *err)
         rmdir(f->path);
         return -1;
     }
-    unsigned most = folder_slot_count(f->job) + folder_constants(f->job) + LOADERS + 2;
+    unsigned most = folder_slot_count(f->job) + folder_constants(f->job) + LOADERS + 3;
     struct making m = {f, attachment, .files = mem_alloc(most, sizeof *m.files)};
     int rc = make_all(&m, err);
     for (size_t i = 0; i < m.count; i++) {

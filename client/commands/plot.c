@@ -16,6 +16,7 @@
 #include "client/results/caveats.h"
 #include "client/results/default_file.h"
 #include "client/results/output_file.h"
+#include "client/results/overwrite.h"
 #include "client/terminal/text.h"
 
 #include <math.h>
@@ -822,6 +823,8 @@ int command_plot(struct session *s, struct err *err)
     int rc = read_wishes(p, err);
     if (rc == 0)
         rc = source_open(s, s->args->words[0], &p->source, &connection, err);
+    if (rc == 0)
+        rc = overwrite_prepare(p->source.job, s->args->words[0], p->file, err);
     if (rc == 0)
         rc = plot_fields(p, err);
     if (rc == 0)

@@ -25,6 +25,10 @@ int job_file_read_text(const char *path, bool may_print, struct job_file *out, s
 int job_file_parse(struct job_file *f, const char *path, struct err *err);
 void job_file_fini(struct job_file *f);
 
+/* Adds a job file to the job's inputs, as job_file_parse does. The job.json of a folder of results
+ * also brings the inputs that are recorded there. */
+void job_file_add_inputs(struct job *job, const char *path);
+
 /* Whether a stored text is exactly the file's job, so that its model need not be built again. */
 bool job_file_has_text(const struct job_file *f, const struct buf *text);
 

@@ -4,65 +4,71 @@
 #include "client/results/folder_path.h"
 #include "client/results/inventory.h"
 #include "common/base/disk.h"
+#include "common/job/inputs.h"
+
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
-struct target {
-    const char *path, *name; /* the name is the last part of the path */
-    struct stat st;
-};
-
-static bool is_target(const struct target *t, const char *path)
+/* Returns the group that a new file in the folder gets. The folder need not exist yet. */
+static gid_t predict_group(const char *folder)
 {
+    char parent[PATH_MAX];
     struct stat st;
-    return stat(path, &st) == 0 && st.st_dev == t->st.st_dev && st.st_ino == t->st.st_ino;
+    if (stat(folder, &st) == 0)
+        return (st.st_mode & S_ISGID) ? st.st_gid : getegid();
+    return strcmp(disk_folder_of(folder, parent), folder) != 0 ? predict_group(parent) : getegid();
 }
 
-static bool is_stored_file(const struct target *t)
+void overwrite_restrict_umask(const struct job *job, const char *folder)
 {
-    char folder[PATH_MAX], path[PATH_MAX];
-    if (!folder_path_exists(disk_folder_of(t->path, folder), FILE_NAME_STATUS))
+    umask(umask(077) | inputs_choose_umask(&job->inputs, predict_group(folder)));
+}
+
+static bool is_stored_file(const char *folder, const struct stat *target)
+{
+    if (!folder_path_exists(folder, FILE_NAME_STATUS))
         return false;
     struct inventory stored;
+    struct stat st;
     bool is_found = false;
     inventory_take(folder, NULL, INVENTORY_QUICK, &stored);
     for (size_t i = 0; i < stored.count && !is_found; i++)
-        is_found = is_target(t, folder_path_join(folder, stored.files[i].name, path));
+        is_found = folder_path_is_file(folder, stored.files[i].name, &st) &&
+                   st.st_dev == target->st_dev && st.st_ino == target->st_ino;
     inventory_fini(&stored);
     return is_found;
 }
 
-/* Whether a string in the job's file is a path to the target. The job is not parsed, because that
- * would build its model and read its data a second time. */
-static bool is_data_file(const struct target *t, const char *job_file)
+/* A folder without a record of inputs may still lie beside the job file that it is named after. */
+static bool is_input_of_neighbour(const char *source, const char *target)
 {
-    char folder[PATH_MAX], path[PATH_MAX];
-    struct buf text = {0};
-    bool is_found = false;
-    char *real = realpath(job_file, NULL);
-    if (real != NULL)
-        folder_path_read("", real, JOB_DATA_MAX + JOB_JSON_MAX, &text);
-    free(real);
-    disk_folder_of(job_file, folder);
-    for (char *rest = (char *)buf_text(&text); rest != NULL && !is_found;) {
-        const char *string = strsep(&rest, "\"");
-        is_found = strstr(string, t->name) != NULL &&
-                   is_target(t, *string == '/' ? string : folder_path_join(folder, string, path));
-    }
-    buf_fini(&text);
-    return is_found;
+    char *folder AUTO_FREE = realpath(source, NULL);
+    if (folder == NULL || !folder_path_exists(folder, FILE_NAME_JOB) ||
+        folder_path_exists(folder, INPUTS_FILE))
+        return false;
+    struct buf path AUTO_FINI = {0};
+    struct job_file file;
+    buf_printf(&path, "%s.json", folder);
+    const bool is_input = job_file_load(buf_text(&path), false, &file, &(struct err){0}) == 0 &&
+                          inputs_contain(&file.job->inputs, target);
+    job_file_fini(&file);
+    return is_input;
 }
 
-int overwrite_check(const char *target, const char *source, struct err *err)
+int overwrite_prepare(const struct job *job, const char *source, const char *target,
+                      struct err *err)
 {
-    const char *slash = strrchr(target, '/');
-    struct target t = {.path = target, .name = slash ? slash + 1 : target};
-    if (strcmp(target, "-") == 0 || stat(target, &t.st) != 0 || !S_ISREG(t.st.st_mode))
+    char folder[PATH_MAX];
+    struct stat st;
+    overwrite_restrict_umask(job, disk_folder_of(target, folder));
+    if (strcmp(target, "-") == 0 || stat(target, &st) != 0 || !S_ISREG(st.st_mode))
         return 0;
-    if (is_target(&t, source) || is_data_file(&t, source))
-        err_set(err, ERR_USAGE, "the output would overwrite %s, which the command reads", target);
-    else if (is_stored_file(&t))
+    if (is_stored_file(folder, &st))
         err_set(err, ERR_USAGE, "the output would overwrite %s, which belongs to stored results",
+                target);
+    else if (inputs_contain(&job->inputs, target) || is_input_of_neighbour(source, target))
+        err_set(err, ERR_USAGE, "the output would overwrite %s, which is an input of the job",
                 target);
     else
         return 0;

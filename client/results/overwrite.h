@@ -1,13 +1,18 @@
 #ifndef CLIENT_RESULTS_OVERWRITE_H
 #define CLIENT_RESULTS_OVERWRITE_H
 
-#include "common/base/err.h"
+#include "common/job/job.h"
 
-/* Keeps a command from writing its output over a file that cannot be written again: the job that it
- * reads, a data file of that job, or a stored file in any folder of results. */
+/* Protects the inputs of a job (common/job/inputs.h) from the output of a command. The output must
+ * replace neither an input nor a stored file in any folder of results, and it must be no more
+ * readable than the inputs. */
 
-/* `target` is the file to be written, and `source` is the command's first argument. ERR_USAGE if
- * the target is such a file. */
-int overwrite_check(const char *target, const char *source, struct err *err);
+/* Restricts the umask, for files that this process and its children create in the folder. */
+void overwrite_restrict_umask(const struct job *job, const char *folder);
+
+/* Prepares for writing `target`, which may be "-": restricts the umask, and fails with ERR_USAGE if
+ * that file must not be replaced. `source` is the argument that has named the job. */
+int overwrite_prepare(const struct job *job, const char *source, const char *target,
+                      struct err *err);
 
 #endif

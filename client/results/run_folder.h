@@ -57,6 +57,10 @@ int run_folder_replace(struct run_folder *f, const struct job *job, struct err *
  * the results that were set aside, and records the job's files in the manifest. */
 void run_folder_accept(struct run_folder *f, const struct job *job, bool finished);
 
+/* Extends the record of inputs in a folder that holds the job, which other files may have given
+ * this time. A read-only folder stays as it is. */
+void run_folder_add_inputs(const char *path, const struct job *job);
+
 /* Removes the files of a job that has produced nothing in a FRESH folder, and restores the previous
  * results, if any. Returns whether it succeeded. */
 bool run_folder_abandon(struct run_folder *f);

@@ -292,10 +292,11 @@ def stopped(pid):
 
 
 def read_folder(folder):
+    """Returns the files of a folder, except the record of inputs, which is no part of the results."""
     files = {}
     for name in sorted(os.listdir(folder)):
         path = os.path.join(folder, name)
-        if os.path.isfile(path):
+        if os.path.isfile(path) and name != ".hillsweep-inputs":
             with open(path, "rb") as f:
                 files[name] = f.read()
     return files

@@ -37,7 +37,7 @@ class Verify(House):
         """Flips bits one at a time; `verify` runs the command and returns its report."""
         dice = random.Random(7)
         right = as_stored(read_folder(folder))
-        names = sorted(os.listdir(folder))
+        names = sorted(set(os.listdir(folder)) - {".hillsweep-inputs"})
         names = [n for n in names if os.path.isfile(os.path.join(folder, n))
                  and not n.startswith(("load.", "revisions."))]  # texts, which their user may change
         damaged = 0

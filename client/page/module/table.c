@@ -2,6 +2,7 @@
  * into the job. */
 #include "common/table/table.h"
 
+#include "common/job/inputs.h"
 #include "common/table/array_file.h"
 
 int table_read(const struct table_source *source, const struct table_request *request,
@@ -18,6 +19,11 @@ int array_file_read(const struct table_source *source, const struct array_reques
     (void)source, (void)out;
     err_set(err, ERR_JOB_REFUSED, "the web page cannot read the file %s", request->name);
     return err_hint(err, "list the file's numbers in the job");
+}
+
+void inputs_add_file(struct buf *record, FILE *file)
+{
+    (void)record, (void)file;
 }
 
 void table_fini(struct table *table)
