@@ -214,7 +214,7 @@ static int conclude(struct verification *v, struct err *err)
     }
     if (r->repaired < r->damaged) {
         err_set(err, ERR_STORAGE,
-                "%s was cancelled or has failed, so %" PRId64
+                "%s was cancelled, has failed or is read-only, so %" PRId64
                 " damaged tiles (blocks of the grid) cannot be recomputed",
                 v->label, r->damaged - r->repaired);
         return err_hint(err, "the points in those tiles are marked as unsolved (0) in status.npy");

@@ -1,11 +1,13 @@
 """Reads the archives of fixtures/make_kinds, and compares results within their stated errors."""
 
+import os
 import tarfile
 from pathlib import Path
 
 import numpy
 
-ARCHIVES = sorted((Path(__file__).parents[1] / "fixtures").glob("kinds-*.tar.xz"))
+FIXTURES = Path(__file__).parents[1] / "fixtures"
+ARCHIVES = sorted(FIXTURES.glob(f"kinds-{os.environ.get('KINDS', '*')}.tar.xz"))
 ROUNDING = 8 * 2.0**-52  # an output's error does not cover the rounding of a period that was found
 
 # The kinds that are read-only, and words of each cause.
@@ -16,7 +18,12 @@ UNSOLVABLE = {
     "singular-drive": "singular at the initial time",
     "few-knots": "interpolated between knots",
     "symmetric-start": "did not separate units",
+    "lyapunov-zeros": "did not separate units",
+    "oscillating-stability": "chose its solution by another rule",
 }
+
+# The other kinds of release 0.12 whose text now has another meaning, or is refused.
+CHANGED: set[str] = set()
 
 
 def unpack(archive, parent):

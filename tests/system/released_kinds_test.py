@@ -4,11 +4,12 @@ of `run`. Stored tiles keep their bytes, and new tiles agree with the release's 
 A read-only job opens, and is refused with the cause."""
 
 import json
+import os
 import unittest
 
 import numpy
-from house import SLOW, House, read_folder, said_by
-from kinds import ARCHIVES, UNSOLVABLE, assert_same_results, read_arrays, unpack
+from house import SLOW, House, read_folder, said_by, until
+from kinds import ARCHIVES, CHANGED, FIXTURES, UNSOLVABLE, assert_same_results, read_arrays, unpack
 from peer import SOLVER
 
 STORED = ["name", "points_total", "points_done", "points_failed", "tiles_total", "tiles_done", "fields", "shape"]
@@ -58,6 +59,42 @@ class Kinds(House):
                 with self.subTest(archive=archive.name, kind=kind):
                     self.check_run(folder, kind)
 
+    def test_an_unchanged_file_continues_its_folder_unless_its_meaning_has_changed(self):
+        for archive in FIXTURES.glob("kinds-0.12.0-*"):
+            folder, kinds = unpack(archive, self.folder)
+            for kind in kinds[::int(SLOW)]:
+                with self.subTest(archive=archive.name, kind=kind):
+                    half = folder / f"runs/{kind}-half"
+                    before, files = read_arrays(half), read_folder(half)
+                    run = self.client("run", str(folder / f"jobs/{kind}.json"), "-o", str(half), "-j", "1", code=None, broker=False)
+                    self.assertEqual(run.returncode == 8, kind in CHANGED or kind in UNSOLVABLE, run.stderr)
+                    if run.returncode == 8:
+                        self.assertEqual(read_folder(half), files)
+                    else:
+                        self.assert_continued(kind, before, read_arrays(half), read_arrays(folder / f"runs/{kind}"))
+
+    def test_no_command_solves_a_read_only_job(self):
+        folder = unpack(FIXTURES / "kinds-0.12.0-rules.tar.xz", self.folder)[0]
+        run, cause = folder / "runs/lyapunov-zeros", UNSOLVABLE["lyapunov-zeros"]
+        job = json.loads((run / "job.json").read_text())
+        copy = self.write_job(job, "copy.json")
+        for words in (("curve", str(run), "v=1", "c=0.1"), ("crosscheck", str(run)), ("explore", str(run), "-o", "page.html"),
+                      ("check", copy), ("run", copy, "-o", "again"), ("run", str(run / "job.json"), "-o", "again")):
+            with self.subTest(words[0]):
+                self.assertIn(cause, self.client(*words, code=8, broker=False).stderr)
+        self.assertFalse(os.path.exists(self.path("again")))
+
+        self.assertIn('remove "format"', self.client("check", copy, code=8, broker=False).stderr)
+        del job["format"]
+        self.client("run", self.write_job(job, "copy.json"), "-o", "again", broker=False)
+
+        data = bytearray((run / "F.npy").read_bytes())
+        data[-1] ^= 1
+        (run / "F.npy").write_bytes(data)
+        before = read_arrays(run)
+        self.assertIn("read-only", self.client("verify", str(run), code=None, broker=False).stderr)
+        self.assertEqual(read_arrays(run)["F"][:-1].tobytes(), before["F"][:-1].tobytes())
+
     def check_data(self, folder, kinds):
         self.data = str(folder / "data")
         jobs = {job["name"]: job for job in json.loads((folder / "status.json").read_text())}
@@ -68,6 +105,8 @@ class Kinds(House):
         for name, was in jobs.items():
             now = self.status(name)
             self.assertEqual({key: now[key] for key in STORED}, {key: was[key] for key in STORED})
+        for kind in UNSOLVABLE.keys() & kinds:  # no worker has seen them
+            until(lambda kind=kind: self.status(f"{kind}-half")["state"] == "failed", f"{kind} has failed")
         worker = self.worker()
         for kind in kinds:
             with self.subTest(archive=folder.name, kind=kind):
@@ -94,7 +133,7 @@ class Kinds(House):
             self.check_data(*unpack(archive, self.folder))
 
     def test_pieces_move_from_the_database_to_their_job(self):
-        data = unpack(next(a for a in ARCHIVES if "0.4.1" in a.name), self.folder)[0] / "data"
+        data = unpack(FIXTURES / "kinds-0.4.1-sweeps.tar.xz", self.folder)[0] / "data"
         self.data = str(data)
         broker = self.broker()
         before = self.status("pieces-half")
@@ -110,7 +149,7 @@ class Kinds(House):
 
     def test_a_damaged_tile_is_recomputed_within_its_errors(self):
         """The new bits of that tile are reported once, and the other tiles keep theirs."""
-        run = unpack(next(a for a in ARCHIVES if a.name == "kinds-0.2.0.tar.xz"), self.folder)[0] / "runs/phase"
+        run = unpack(FIXTURES / "kinds-0.2.0.tar.xz", self.folder)[0] / "runs/phase"
         before, data = read_arrays(run), bytearray((run / "F.npy").read_bytes())
         data[-1] ^= 1
         (run / "F.npy").write_bytes(data)

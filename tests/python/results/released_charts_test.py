@@ -8,7 +8,7 @@ import warnings
 
 import hillsweep as hs
 import numpy as np
-from kinds import ARCHIVES, UNSOLVABLE, assert_within_errors, read_arrays, unpack
+from kinds import ARCHIVES, CHANGED, FIXTURES, UNSOLVABLE, assert_within_errors, read_arrays, unpack
 from numpy.testing import assert_array_equal
 
 
@@ -94,6 +94,19 @@ class Released(unittest.TestCase):
             else:
                 values, errors = curve[old_name], curve.error[old_name]
                 assert_within_errors(values, errors, new[x], new.error[x], x)
+
+    def test_an_unchanged_script_loads_its_folder(self):
+        folder, kinds = unpack(FIXTURES / "kinds-0.12.0-rules.tar.xz", self.scratch)
+        for kind in kinds:
+            job, run = (
+                json.loads((folder / f"jobs/{kind}.json").read_text()),
+                folder / "runs" / kind,
+            )
+            with self.subTest(kind):
+                if kind in CHANGED or kind in UNSOLVABLE:
+                    self.assertRaises(hs.JobError, hs.solve, job, folder=run)
+                else:
+                    assert_array_equal(hs.solve(job, folder=run)["F"], read_arrays(run)["F"])
 
     def test_saved_charts(self):
         self.for_each_kind(self.check_saved_charts)
