@@ -131,7 +131,8 @@ class Loops(unittest.TestCase):
         }.items():
             with self.subTest(name):
                 self.run_loop(*case)
-                self.assertEqual(self.plans.call_count, 2)
+                checks = name == "dispatch"  # a test of types needs a plan for the comparison
+                self.assertEqual(self.plans.call_count, 2 + checks)
 
     def test_an_index_beyond_the_end(self):
         def f(y, t, i):

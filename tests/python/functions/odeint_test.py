@@ -153,7 +153,7 @@ class Loops(unittest.TestCase):
             for k in np.linspace(1, 2, 5):
                 y = hs.odeint(lambda y, t, p: [y[1], 0 * w(t) - p[0] * y[0]], [k, 0], T, ([k],))
                 assert_allclose(y[:, 0], k * np.cos(np.sqrt(k) * T), atol=1e-7)
-        self.assertEqual(created.call_count, 3)  # two of them serve the check of the trace
+        self.assertEqual(created.call_count, 1)
 
     def test_hills_equation_in_a_loop_and_on_axes(self):
         knots, t = np.linspace(0, 10, 501), np.linspace(0, 10, 101)

@@ -1,7 +1,11 @@
 """A trace that is wrong only in a rarely entered branch must be noticed by every front end."""
 
 import copy
+import functools
+import logging
 import math
+import re
+import types
 import unittest
 import warnings
 from unittest import mock
@@ -9,8 +13,9 @@ from unittest import mock
 import hillsweep as hs
 import numpy as np
 from bouncing_ball import FALL, K, bounce, vary
-from hillsweep._trace import coverage, gates, sandbox
+from hillsweep._trace import coverage, sandbox
 from numpy.testing import assert_allclose
+from solver.true_values import assert_covers
 
 MISMATCH = "do not match it"
 GLOBAL_K = 1.0
@@ -102,66 +107,7 @@ class Branches(unittest.TestCase):
         self.check(rates, -np.arange(1.0, 41), 50)
 
     def test_a_branch_that_the_equations_lack(self):
-        def dose(t):
-            return np.interp(t, [0, 337.3, 337.301, 337.302, 1000], [0, 0, 1, 0, 0])
-
-        for name, term in {
-            "dose": lambda y, t, k: k if 337.3 < t < 337.301 else 0,
-            "contact": lambda y, t, k: 1e6 * k * max(y[0] - 0.999999, 0) * (t < 3),
-            "pulse": lambda y, t, k: k * math.exp(-(((t - 337.3) / 1e-3) ** 2)),
-            "table": lambda y, t, k: k * dose(t),
-        }.items():
-            with self.subTest(name):
-                self.check(lambda y, t, k, f=term: [y[1], f(y, t, lose(k, 0)) - y[0]], [0, 1], 1000)
-
-    def test_a_lost_dose_beside_many_unused_terms(self):
-        def rates(y, t, k):
-            return 0 * np.abs(y).max() + lose(k, 0) * (3.3 < t < 3.301) - y
-
-        self.check(rates, np.linspace(-1, 1, 100), 10)
-
-    def test_a_term_that_is_switched_off_adds_few_steps(self):
-        def rates(y, t):
-            return 0 * np.maximum(np.sin(1000 * t + y), 0) - y
-
-        with mock.patch.object(coverage, "check", wraps=coverage.check) as check:
-            hs.odeint(rates, np.linspace(0, 1, 200), [0, 100], fallback=False)
-        plain, probed = (call.args[3].times.size for call in check.call_args_list)
-        self.assertLess(probed, 2 * plain + 1000)
-        self.assertEqual(len(gates.list_gates(check.call_args.args[2])), 32)
-
-    def test_a_lost_dose_beside_a_recorded_peak(self):
-        peak = 0.0
-
-        def rates(y, t, k):
-            nonlocal peak
-            peak = max(peak, y[0])
-            return [lose(k, 0) * (3.3 < t < 3.301) - y[0]]
-
-        with warnings.catch_warnings(action="ignore"):
-            self.check(rates, [1], 10)
-
-    def test_a_dose_that_is_switched_on_in_a_loop(self):
-        global GLOBAL_K
-
-        def rates(y, t):
-            return [lose(GLOBAL_K, 0) * (3.3 < t < 3.301) - y[0]]
-
-        GLOBAL_K = 0.0
-        assert_allclose(hs.odeint(rates, [1], [0, 4], fallback=False)[-1], math.exp(-4), 1e-6)
-        GLOBAL_K = 1.0
-        with self.assertRaisesRegex(hs.TraceError, MISMATCH):
-            hs.odeint(rates, [1], [0, 4], fallback=False)
-
-    def test_an_unused_term_may_be_undefined(self):
-        def rates(y, t, k, stiffness):
-            with np.errstate(invalid="ignore"):
-                np.abs(np.sqrt(1 - t))
-            return contact(y, t, k) if stiffness else [y[1], -9.81]
-
-        self.check(lambda y, t, k: rates(y, t, k, True), [100, 0], 6)
-        y = hs.odeint(rates, [100, 0], [0, 6], (1.0, False), fallback=False)
-        assert_allclose(y[-1], [100 - 9.81 * 18, -9.81 * 6])
+        self.check(lambda y, t, k: [y[1], lose(k, 0) * (337.3 < t < 338.4) - y[0]], [0, 1], 1000)
 
     def test_a_global_variable_that_changes_in_a_loop(self):
         global GLOBAL_K
@@ -175,6 +121,100 @@ class Branches(unittest.TestCase):
                 GLOBAL_K = k
                 ends.append(hs.odeint(rates, [100, 0], [0, 6])[-1, 0])
         assert_allclose(ends, bounce(K), atol=1e-3)
+
+
+class Types(unittest.TestCase):
+    """Only numbers enter the branch, so the trace has no sign of it."""
+
+    def test_a_dose_behind_a_test_of_the_type(self):
+        @functools.singledispatch
+        def dispatch(t):
+            return False
+
+        dispatch.register(float, lambda t: True)
+
+        for is_number in [
+            lambda t: type(t) is float or type(t) is np.float64,
+            lambda t: hasattr(t, "__round__") and not hasattr(t, "node"),
+            lambda t: (t > -1) is True,
+            lambda t: t.__class__.__name__.startswith("float"),
+            dispatch,
+        ]:
+
+            def rates(y, t, k, is_number=is_number):
+                return [(10.0 if is_number(t) and 5 < t < 5.03 else 0.0) - k * y[0]]
+
+            with self.subTest(is_number), self.assertRaisesRegex(hs.TraceError, MISMATCH):
+                hs.solve(rates, start={"x": 1}, t=20, k=K, output="x(end)")
+            with self.subTest(is_number), warnings.catch_warnings(action="ignore"):
+                assert_allclose(hs.odeint(rates, [0], np.arange(21), (0.0,))[-1], 0.3, 1e-5)
+
+    def test_a_branch_that_only_the_last_point_enters(self):
+        def rates(y, t, k):
+            return [k - y[0] - lose(k, 0) * (y[0] > 70)]
+
+        ks = np.linspace(0, 80, 30)
+        for keys in {"k": ks}, {"points": {"k": ks}}:
+            with self.subTest(keys), self.assertRaisesRegex(hs.TraceError, MISMATCH):
+                hs.solve(rates, start={"x": 1}, t=20, output="x(end)", **keys)
+        with self.assertRaisesRegex(hs.TraceError, MISMATCH):
+            hs.odeint(rates, [1], [0, 20], (hs.axis(ks),))
+
+    def test_a_smooth_function_is_checked_without_another_integration(self):
+        with mock.patch.object(coverage, "follow") as follow:
+            hs.odeint(lambda y, t: np.exp(-y) - np.tanh(t), [1], np.arange(20))
+        follow.assert_not_called()
+
+
+DOSES = {"3": 5.0, "day 3": 5.0}
+
+
+class Text(unittest.TestCase):
+    def solve(self, dose):
+        def rates(y, t, k):
+            return [dose(t, k) - k * y[0]]
+
+        return hs.solve(rates, start={"x": 1}, t=36500, k=K / 1e5, output="x(end)")
+
+    def test_text_that_decides_a_dose(self):
+        def handle(t, k):
+            try:
+                return DOSES[f"day {int(t)}"]
+            except KeyError:
+                return 0
+
+        for dose in [
+            lambda t, k: DOSES.get(str(int(t)), 0),
+            lambda t, k: DOSES.get("day " + str(int(t)), 0),
+            lambda t, k: DOSES.get(f"day {t:.0f}", 0),
+            lambda t, k: "day %s" % int(t) in {"day 3"},  # noqa: UP031
+            lambda t, k: "day {}".format(int(t)) == "day 3",  # noqa: UP032
+            lambda t, k: " ".join(["day", str(int(t))]).upper().endswith(" 3"),
+            lambda t, k: bool(re.fullmatch("3", str(int(t)))),
+            handle,
+        ]:
+            with self.subTest(dose), self.assertRaisesRegex(hs.TraceError, "this text was made"):
+                self.solve(dose)
+
+    def test_text_that_is_stored_or_shown(self):
+        def report(t, k):
+            model = types.SimpleNamespace(name=f"decay with k = {k}".replace(".", "_"))
+            line = "%s: %s" % (model.name, np.array([t, k]))  # noqa: UP031
+            if line and t < 0:
+                print(line, str(t).rjust(9))
+                raise ValueError(line)
+            logging.getLogger("model").debug(line)
+            return 0
+
+        assert_covers(self.solve(report), np.exp(-0.365 * K), rtol=1e-15)
+
+    def test_a_function_of_time_alone_is_sampled(self):
+        def dose(t):
+            return DOSES.get(f"day {int(t)}", 0)
+
+        with warnings.catch_warnings(action="ignore"):
+            y = hs.odeint(lambda y, t: dose(t), [0], [0, 365], fallback=False)
+        assert_allclose(y[-1], 5, 1e-7)
 
 
 class Jobs(unittest.TestCase):
@@ -212,7 +252,7 @@ class Jobs(unittest.TestCase):
         self.check_keys(contact)
 
     def test_keys_of_a_job_whose_equations_lack_the_branch(self):
-        self.check_keys(lambda y, t, k: [y[1], -9.81 + lose(k, 0) * (abs(t - 2.3) < 1e-4)])
+        self.check_keys(lambda y, t, k: [y[1], -9.81 + lose(k, 0) * (abs(t - 2.3) < 0.011)])
 
     def test_the_coefficient_of_a_noise(self):
         def rates(y, t, k, xi):

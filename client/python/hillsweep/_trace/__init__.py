@@ -12,6 +12,7 @@
 | calls, functions, tables, sampling | library functions, interpolants, other functions of time |
 | linear, elimination, special | linear library functions; linear systems; elementary formulas |
 | searches, pointwise | searches for a symbol; calls that are made for each parameter value |
+| marks, inspection | detect uses of text made from symbols; tests of types, and unread arguments |
 | handlers, domains | detect exceptions that only symbols cause, and those that only numbers cause |
 | staircase | finds the jumps of piecewise constant functions of time |
 | verify, coverage | compare the trace with the function; choose samples in all branches |

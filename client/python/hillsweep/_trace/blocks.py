@@ -22,6 +22,8 @@ from collections.abc import Iterator
 from types import CodeType
 from typing import Any
 
+Rewriters = tuple[Any, ...]  # subclasses of ast.NodeTransformer
+
 JOINER = "__joiner__"
 _SIMPLE = (
     *(ast.If, ast.IfExp, ast.Assign, ast.AugAssign, ast.Pass, ast.Name, ast.Constant, ast.Tuple),
@@ -87,7 +89,7 @@ class _ContinueToReturn(ast.NodeTransformer):
         return ast.copy_location(ast.Return(None), node)
 
 
-class _Rewriter(ast.NodeTransformer):
+class Rewriter(ast.NodeTransformer):
     def visit_If(self, node: ast.If) -> Any:
         if _is_simple(node) and not _contains(node, ast.Return):
             return _make_block([node], returns=False)
@@ -155,32 +157,33 @@ def _find_first_line(node: Any) -> int:
     return int(min(x.lineno for x in (node, *getattr(node, "decorator_list", ()))))
 
 
-def _rewrite_line(node: ast.AST, line: int) -> None:
+def _rewrite_line(node: ast.AST, line: int, rewriters: Rewriters) -> None:
     """Rewrites all functions that begin on a line, which may have several lambdas."""
     if isinstance(node, ast.FunctionDef | ast.Lambda) and _find_first_line(node) == line:
-        _Rewriter().visit(node)
+        for rewriter in rewriters:
+            rewriter().visit(node)
     else:
         for child in ast.iter_child_nodes(node):
-            _rewrite_line(child, line)
+            _rewrite_line(child, line, rewriters)
 
 
-def _rewrite_source(code: CodeType) -> CodeType | None:
+def _rewrite_source(code: CodeType, rewriters: Rewriters) -> CodeType | None:
     module, line = ast.parse("".join(linecache.getlines(code.co_filename))), code.co_firstlineno
     own = [x for x in module.body if _find_first_line(x) <= line <= (x.end_lineno or 0)]
     # A notebook compiles each statement alone, which may give other instructions.
     for statements in own, module.body:
         if code in (originals := _compile(statements, code)):
-            _rewrite_line(ast.Module(own, []), line)
+            _rewrite_line(ast.Module(own, []), line, rewriters)
             rewritten = _compile(own, code)
             return rewritten[originals.index(code)] if len(rewritten) == len(originals) else None
     return None
 
 
 @functools.lru_cache(maxsize=256)
-def rewrite(code: CodeType) -> CodeType:
-    """The code with blocks, or the same code if its source is missing or unsuitable."""
+def rewrite(code: CodeType, rewriters: Rewriters) -> CodeType:
+    """The rewritten code, or the same code if its source is missing or unsuitable."""
     try:
         with warnings.catch_warnings(action="ignore"):  # those of the compiler have been shown
-            return _rewrite_source(code) or code
+            return _rewrite_source(code, rewriters) or code
     except (SyntaxError, ValueError, RecursionError):  # for example, a block assigns to a global
         return code

@@ -5,10 +5,13 @@ from __future__ import annotations
 import dis
 import functools
 import inspect
+import itertools
 from types import CodeType
 from typing import Any
 
 _READ_ALL_VARIABLES = frozenset({"locals", "vars", "eval", "exec"})
+_TYPE_TESTS = frozenset({"type", "isinstance", "hasattr", "getattr", "callable", "id", "dir"})
+_TYPE_TESTS |= {"__class__", "dtype", "result_type", "isscalar", "isreal", "isrealobj", "iterable"}
 
 
 @functools.lru_cache(maxsize=256)
@@ -18,6 +21,17 @@ def _loads(code: CodeType, name: str) -> bool:
     # From Python 3.13 on, an instruction such as LOAD_FAST_LOAD_FAST has two names.
     loads = (x.argval for x in dis.get_instructions(code) if "LOAD_FAST" in x.opname)
     return any(name in (x if type(x) is tuple else (x,)) for x in loads)
+
+
+@functools.lru_cache(maxsize=256)
+def may_test_types(code: CodeType) -> bool:
+    """Whether a function may tell a symbol from a number, by its type or its identity."""
+    if not _TYPE_TESTS.isdisjoint(code.co_names):
+        return True
+    for before, x in itertools.pairwise(dis.get_instructions(code)):
+        if x.opname == "MATCH_CLASS" or (x.opname == "IS_OP" and before.argval is not None):
+            return True
+    return any(may_test_types(x) for x in code.co_consts if isinstance(x, CodeType))
 
 
 def may_read(function: Any, argument: int | str) -> bool:
