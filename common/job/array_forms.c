@@ -25,6 +25,9 @@ static int refuse_asymmetry(struct job_reader *r, const struct json *v, const st
         job_refuse(r, v, "the entry in row %zu and column %zu is %s, but its mirror image is %s",
                    entry->line + first, entry->position + first, JOB_SHOW(entry->value),
                    JOB_SHOW(mirrored));
+    if (from != NULL && to != NULL)
+        return err_hint(r->err, "write \"repeated\": \"add\" if they are parallel edges, or "
+                                "\"symmetric\": false if they are directed");
     return err_hint(r->err, "list only one of the two, or do not declare the matrix symmetric");
 }
 

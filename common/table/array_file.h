@@ -6,6 +6,9 @@
 /* Reads a vector or a matrix of finite numbers from a file: rows of text, a .npy file, one column
  * of a table, a list of edges, or the Matrix Market format. */
 
+/* What an edge means that is listed more than once. */
+enum repeated_edges { REPEATED_UNSTATED, REPEATED_ADD, REPEATED_ONCE };
+
 struct array_request {
     const char *name;    /* of the file, for messages */
     unsigned subscripts; /* how many the job gives the array; 0: not known */
@@ -13,8 +16,11 @@ struct array_request {
     bool is_edge_list;
     struct table_selector columns[3]; /* of the sources, targets and weights; may be absent */
     bool has_symmetry;                /* the job states whether the edges are symmetric */
-    bool has_first;                   /* the job states the number of the first node, ... */
-    size_t first;                     /* ... which is otherwise 0 */
+    bool is_symmetric;                /* it states that they are */
+    enum repeated_edges repeated;
+    const struct json *missing; /* the list of markers (missing.h), or NULL */
+    bool has_first;             /* the job states the number of the first node, ... */
+    size_t first;               /* ... which is otherwise 0 */
     /* Whether an index of the job may have this size. NULL if the job has no indices. */
     bool (*has_index)(const void *context, size_t size);
     const void *context;

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#define ISO_HINT "write dates as year-month-day, as in 2024-01-31"
+#define ISO_HINT "write dates as year-month-day, as in 2024-01-31; or, " EVEN_HINT
 
 struct survey {
     struct dates *dates;
@@ -51,7 +51,7 @@ static int read_moment(struct dates *d, struct moment *m)
         return 0;
     return table_refuse(
         &d->reader->file, d->sheet->line.number,
-        "write hours, minutes and seconds: 12:01:00 or 00:12:01",
+        "write hours, minutes and seconds: 12:01:00 or 00:12:01; or, " EVEN_HINT,
         "a time such as 12:01 is ambiguous: it may be hours and minutes, or minutes "
         "and seconds");
 }
@@ -59,7 +59,7 @@ static int read_moment(struct dates *d, struct moment *m)
 static bool lacks_time(const struct dates *d)
 {
     const struct cell c = cells_get(&d->sheet->row, d->column);
-    return c.len == 0 || cell_kind(&c) == CELL_MISSING;
+    return cell_is_blank(&c);
 }
 
 /* Without a date, a time that falls by more than half a day has passed midnight. */
@@ -72,6 +72,76 @@ static struct instant follow_moment(struct dates *d, const struct moment *m)
     at.seconds += d->added_s;
     d->has_last = true;
     return d->last = at;
+}
+
+/* ---- dates and times of day in two columns ---- */
+
+/* Whether the current row has only a time of day in the column, or only a date. */
+static bool has_part(const struct sheet *s, size_t column, bool has_clock)
+{
+    const struct cell c = cells_get(&s->row, column);
+    struct moment m;
+    return moment_read(c.at, c.len, &m) && m.has_clock == has_clock && (m.orders == 0) == has_clock;
+}
+
+size_t dates_find_column(struct sheet *s, bool has_clock)
+{
+    sheet_cut_first_row(s);
+    for (size_t k = 0; k < s->row.count; k++)
+        if (cell_kind(&s->row.all[k]) == CELL_MOMENT && has_part(s, k, has_clock))
+            return k;
+    return COLUMN_NONE;
+}
+
+/* Returns the column that may complete the given one. An adjoining one is preferred. */
+static size_t find_partner(struct sheet *s, size_t column, bool has_clock)
+{
+    const size_t first = dates_find_column(s, has_clock);
+    const size_t usual = has_clock ? column + 1 : column - 1, other = 2 * column - usual;
+    return first == COLUMN_NONE            ? first
+           : has_part(s, usual, has_clock) ? usual
+           : has_part(s, other, has_clock) ? other
+                                           : first;
+}
+
+/* Times of day may also be those of a sunrise or a gust, which do not belong to the dates. If they
+ * are all equal, both readings give the same times. */
+static bool completes_dates(const struct dates *d, size_t clock)
+{
+    struct sheet *s = d->sheet;
+    const struct cell *name = &s->column[clock].name;
+    if ((clock + 1 == d->column || clock == d->column + 1) &&
+        (name->len == 0 || cell_is_among(name, "time,zeit,uhrzeit,heure,hora,ora,tijd,")))
+        return true;
+    return (sheet_compare_rows(s, d->column) & COLUMN_REPEATS) != 0 ||
+           ((sheet_compare_rows(s, clock) & COLUMN_VARIES) == 0 && s->reader->sample.whole &&
+            !d->reader->request->shares_origin);
+}
+
+static int join_columns(struct dates *d)
+{
+    struct sheet *s = d->sheet;
+    const struct table_request *request = d->reader->request;
+    if (request->lists_time_columns)
+        return request->clock.text != NULL ? selector_find(s, &request->clock, &d->clock) : 0;
+    sheet_cut_first_row(s);
+    const bool is_clock = has_part(s, d->column, true), is_date = has_part(s, d->column, false);
+    const size_t partner = is_clock || is_date ? find_partner(s, d->column, is_date) : COLUMN_NONE;
+    if (partner == COLUMN_NONE)
+        return 0;
+    d->clock = is_clock ? d->column : partner;
+    d->column = is_clock ? partner : d->column;
+    if (is_clock || completes_dates(d, partner))
+        return 0;
+    table_refuse(
+        s->reader, s->first + 1, "",
+        "the times of day in column %zu (\"%.*s\") may belong to the dates, or be other data",
+        partner + 1, CELL_SHOW(&s->column[partner].title));
+    return err_hint(
+        s->reader->err,
+        "to join them, write \"columns\": [[%zu, %zu], %zu]; for the dates alone, write "
+        "\"columns\": [[%zu], %zu]",
+        d->column + 1, partner + 1, d->values + 1, d->column + 1, d->values + 1);
 }
 
 /* ---- the order of day, month and year ---- */
@@ -189,11 +259,21 @@ int dates_prepare(struct dates *d)
         return table_refuse(file, d->sheet->first + 1, "add \"time_unit\": " CALENDAR_UNITS,
                             "the times are dates or times of day, but the unit of the job's time "
                             "is not known");
-    if (find_order(d) != 0 || sheet_visit(d->sheet, include_row, d) != 0)
+    if (join_columns(d) != 0 || find_order(d) != 0 || sheet_visit(d->sheet, include_row, d) != 0)
         return -1;
     d->added_s = 0;
     d->has_last = false;
     return 0;
+}
+
+int dates_refuse_form(struct sheet *s, size_t column)
+{
+    const struct cell c = cells_get(&s->row, column);
+    if (cell_is_quantity(&c) || !cell_is_ascii(&c))
+        return table_refuse_number(s->reader, s->line.number, &c);
+    return table_refuse(s->reader, s->line.number, ISO_HINT,
+                        "the time \"%.*s\" is neither a number nor a date in a known form",
+                        CELL_SHOW(&c));
 }
 
 int dates_read(struct dates *d, double *t)

@@ -27,7 +27,9 @@ static bool is_value(enum cell_kind kind)
 
 static enum cell_kind get_kind(const struct sheet *s, size_t column)
 {
-    return column < s->row.count ? cell_kind(&s->row.all[column]) : CELL_EMPTY;
+    const struct cell c = cells_get(&s->row, column);
+    const enum cell_kind kind = cell_kind(&c);
+    return kind == CELL_TEXT && missing_lists(s->reader, &c) ? CELL_MISSING : kind;
 }
 
 void layout_cut(struct sheet *s, const struct line *line)
@@ -82,7 +84,7 @@ static unsigned rate_row(const struct sheet *s)
         const enum cell_kind kind = cell_kind(c);
         numbers += kind == CELL_NUMBER || kind == CELL_PERCENTAGE;
         texts += kind == CELL_TEXT;
-        quantities += kind == CELL_TEXT && units_follow_number(c);
+        quantities += kind == CELL_TEXT && cell_is_quantity(c);
         miscut += kind == CELL_TEXT && is_miscut(s, c);
     }
     if (s->request.has_edges)
@@ -298,7 +300,7 @@ static struct comparison compare_row(const struct sheet *s)
         c.first = c.columns++ == 0 ? k : c.first;
         c.kinds[kind]++;
         c.alike += is_value(kind) && (kind == CELL_MOMENT) == (s->column[k].typical == CELL_MOMENT);
-        c.quantities += kind == CELL_TEXT && units_follow_number(&s->row.all[k]);
+        c.quantities += kind == CELL_TEXT && cell_is_quantity(&s->row.all[k]);
     }
     return c;
 }
@@ -320,9 +322,8 @@ bool layout_may_be_row(const struct sheet *s)
             return true;
     }
     const struct cell first = cells_get(&s->row, 0);
-    return first.len > 0 && is_value(s->column[0].typical) &&
-           (units_follow_number(&first) ||
-            (cell_has_any(&first, "0123456789") && strchr("0123456789.+-<>", *first.at) != NULL));
+    return first.len > 0 && is_value(s->column[0].typical) && cell_has_any(&first, "0123456789") &&
+           strchr("0123456789.+-<>", *first.at) != NULL;
 }
 
 bool layout_is_empty_cell(const struct sheet *s)

@@ -9,17 +9,6 @@
 
 /* ---- words and numbers in a line ---- */
 
-/* Returns the position of a word in any letter case, not preceded by a letter; or NULL. */
-static const char *find_word(const struct line *line, const char *word)
-{
-    size_t len = strlen(word);
-    for (size_t i = 0; i + len <= line->len; i++)
-        if (strncasecmp(line->at + i, word, len) == 0 &&
-            (i == 0 || !isalpha((unsigned char)line->at[i - 1])))
-            return line->at + i;
-    return NULL;
-}
-
 static bool is_digit_at(const char *at, const char *end)
 {
     return at < end && isdigit((unsigned char)*at);
@@ -49,7 +38,7 @@ static bool take_number(const struct line *line, const char **at, char decimal, 
 
 static bool read_after(const struct line *line, const char *label, char decimal, double *value)
 {
-    const char *at = find_word(line, label);
+    const char *at = line_find_word(line, label);
     if (!at)
         return false;
     at += strlen(label);
@@ -59,7 +48,7 @@ static bool read_after(const struct line *line, const char *label, char decimal,
 /* Reads the number in front of a word, as in "40 sps". */
 static bool read_before(const struct line *line, const char *word, double *value)
 {
-    const char *end = find_word(line, word);
+    const char *end = line_find_word(line, word);
     while (end && end > line->at && end[-1] == ' ')
         end--;
     const char *at = end;
@@ -106,7 +95,7 @@ static void set_rate(struct record_header *out, double rate)
 /* Takes the first time, if there is one, from the lines above the data. */
 static void set_step(const struct sample *s, size_t data, double step, struct record_header *out)
 {
-    out->steps = steps_find(s, data);
+    out->steps = steps_find(s, data, 0);
     out->steps.known = true;
     out->steps.step = step;
     out->steps.other_step = 0;
@@ -117,7 +106,7 @@ static void set_step(const struct sample *s, size_t data, double step, struct re
 static bool read_peer_line(const struct line *line, double *count, double *step)
 {
     const char *at = line->at;
-    if (!find_word(line, "NPTS") || !find_word(line, "DT"))
+    if (!line_find_word(line, "NPTS") || !line_find_word(line, "DT"))
         return false;
     if (read_after(line, "NPTS", '.', count))
         return read_after(line, "DT", ',', step);
@@ -128,7 +117,7 @@ static bool find_peer(const struct sample *s, size_t data, struct record_header 
 {
     for (size_t i = 0; i < s->count && i <= data; i++) {
         const struct line *line = &s->lines[i];
-        const char *units = find_word(line, "UNITS OF ");
+        const char *units = line_find_word(line, "UNITS OF ");
         double count;
         double step;
         if (units)
@@ -150,11 +139,11 @@ static bool find_slist(const struct sample *s, size_t data, struct record_header
         const char *end = line->at + line->len;
         double count;
         double rate;
-        if (!find_word(line, "TIMESERIES") || !find_word(line, "SLIST") ||
+        if (!line_find_word(line, "TIMESERIES") || !line_find_word(line, "SLIST") ||
             !read_before(line, "samples", &count) || !read_before(line, "sps", &rate) ||
             !is_count(count) || rate <= 0)
             continue;
-        const char *field = find_word(line, "SLIST"); /* then the number type, then the unit */
+        const char *field = line_find_word(line, "SLIST"); /* then the number type, then the unit */
         for (int k = 0; k < 2 && field; k++)
             field = memchr(field + 1, ',', (size_t)(end - field - 1));
         if (field)
@@ -193,16 +182,16 @@ static bool find_knet(const struct sample *s, size_t data, struct record_header 
     for (size_t i = 0; i < s->count && (i < data || i < KNET_LINES); i++) {
         const struct line *line = &s->lines[i];
         double value;
-        has_origin |= find_word(line, "Origin Time") != NULL;
+        has_origin |= line_find_word(line, "Origin Time") != NULL;
         if (read_after(line, "Sampling Freq(Hz)", '.', &value))
             rate = value;
         if (read_after(line, "Duration Time(s)", '.', &value))
             duration = value;
-        if (find_word(line, "Scale Factor") && rate > 0) {
+        if (line_find_word(line, "Scale Factor") && rate > 0) {
             has_scale = true;
             read_knet_scale(line, out);
         }
-        if (has_scale && (out->lines == 0 || find_word(line, "Memo.")))
+        if (has_scale && (out->lines == 0 || line_find_word(line, "Memo.")))
             out->lines = i + 1;
     }
     if (!has_scale || !has_origin)
@@ -240,7 +229,7 @@ static bool find_smc(const struct sample *s, size_t data, struct record_header *
         return false;
     out->lines = at + (is_count(comments) && comments < (double)s->count ? (size_t)comments : 0);
     out->count = (uint64_t)count;
-    if (rate > 0 && rate < undefined_real && !find_word(&s->lines[0], "SPECTR"))
+    if (rate > 0 && rate < undefined_real && !line_find_word(&s->lines[0], "SPECTR"))
         set_rate(out, rate);
     return true;
 }

@@ -89,7 +89,7 @@ class DataFormats(House):
             self.assert_read(LABVIEW + WITH_TIMES, [0, 0.25, 3], [5.5, 6.5, 7.5], columns=columns)
         segment = LABVIEW[LABVIEW.index("Channels") :] + WITHOUT_TIMES
         self.assert_refused(LABVIEW + WITHOUT_TIMES + segment, "second segment", columns=["F"])
-        self.assert_refused(LABVIEW + WITHOUT_TIMES, '"columns": ["F"]')
+        self.assert_refused(LABVIEW + WITHOUT_TIMES, '"columns": [VALUES]')
         self.assert_refused(LABVIEW, "no numbers")
 
 

@@ -173,13 +173,13 @@ class EdgeLists(Case):
 
     def test_further_columns(self):
         text = "line,from_bus,to_bus,year,load\n" + write_edges("{n},{},{},1999,{}")
-        self.refuse(self.edges(text), '"columns": ["from_bus", "to_bus"]')
+        self.refuse(self.edges(text), '2 "from_bus", 3 "to_bus", 4 "year"')
         self.check(self.edges(text, columns=["from_bus", "to_bus"]), A != 0)
         self.check(self.edges(text, columns=["to_bus", 2, "load"]), A.T)
         self.check(self.edges(write_edges("{} {} {} 1700000000"), columns=[1, 2, 3]), A)
         self.check(self.edges("source,target,note\n" + write_edges("{},{},old")), A != 0)
-        self.refuse(self.edges("source,target,year\na,b,2020\n"), '"source", "target", "year"]')
-        self.refuse(self.edges("0,2,1,0.5\n1,0,2,1.5\n"), "[2, 3, 4] if the first column only")
+        self.refuse(self.edges("source,target,year\na,b,2020\n"), "unclear which")
+        self.refuse(self.edges("0,2,1,0.5\n1,0,2,1.5\n"), "columns 1, 2, 3, 4")
         self.refuse(self.edges(text, columns=["from_bus", "end"]), 'no column "end"')
         self.refuse(self.edges(text, columns=[1]), "the sources, the targets")
 
@@ -242,13 +242,13 @@ class EdgeLists(Case):
             ("from,to,weight\n#covid,mask,1.5\na,b,2\n", {}, ":2: this line could be a comment"),
             ("a b c\nb c d\n", {}, '"c" is not'),
             ("a,b\nb,c,1\nc,a,2\n", {}, ":1: this line names a node"),
-            ("a,b,x\nb,c,1\n", {}, "which is the weight"),
+            ("a,b,x\nb,c,1\n", {}, "unclear which"),
             ("a,b,x\nb,c,1.5\n", {}, ":1: this line names a node"),
             ("a,b,NA\nb,c,1\n", {}, 'missing ("NA")'),
             ("a,,1\nb,c,1\n", {}, "no target"),
             ("0;1;1,234\n", {}, "thousands"),
             ("0.5 1\n", {}, "neither a whole number nor a name"),
-            ("0 1 1 99\n", {}, "which is the weight"),
+            ("0 1 1 99\n", {}, "unclear which"),
             ("0 99999999999\n", {}, "too large"),
             ("a b\nb c\n", {}, "A has the columns 0 to 2"),
             ("# nothing\n", {}, "no edges"),

@@ -44,15 +44,16 @@ class DataFile(unittest.TestCase):
             with self.subTest(text):
                 self.assertAlmostEqual(hs.solve(self.job(text))["area"], AREA)
 
-    def test_a_hint_offers_no_row_numbers_as_values(self) -> None:
-        for text, hint in (
-            (",time,a,b\n0.5,0,1,9\n1.5,0.5,3,9\n2.5,1,2,9\n", '["time", "a"]'),
-            (",s,i\n0,9,1\n2,8,3\n4,7,2\n", "unclear which hold the times"),
-            ("Unnamed: 0,time,a\n7,0,1\n2,0.5,3\n4,1,2\n", '["time", "a"]'),
-            ("0,2024-01-01,1\n1,2024-01-02,3\n2,2024-01-03,2\n", "[2, 3]"),
-            ("0,0.0,1\n1,0.5,3\n2,1.0,2\n", "[2, 3] if the first column only numbers the rows"),
+    def test_further_columns_are_listed_and_none_is_proposed(self) -> None:
+        for text in (
+            ",time,a,b\n0.5,0,1,9\n1.5,0.5,3,9\n2.5,1,2,9\n",
+            ",s,i\n0,9,1\n2,8,3\n4,7,2\n",
+            "Unnamed: 0,time,a\n7,0,1\n2,0.5,3\n4,1,2\n",
+            "0,2024-01-01,1\n1,2024-01-02,3\n2,2024-01-03,2\n",
+            "0,0.0,1\n1,0.5,3\n2,1.0,2\n",
         ):
-            with self.subTest(text), self.assertRaisesRegex(hs.JobError, re.escape(hint)):
+            hint = re.escape('"columns": [TIMES, VALUES]')
+            with self.subTest(text), self.assertRaisesRegex(hs.JobError, hint):
                 hs.solve(self.job(text))
 
     def test_rows_of_other_channels_are_skipped(self) -> None:

@@ -252,8 +252,8 @@ static const struct refusal refusals[] = {
     {"numbered columns", "0,1\n", "", "0.5,0.5\n1,-1.75\n1.5,-0.25\n", "w:1:", "pandas"},
     {"columns and rows", "2 3\n3 1\n4 5\n5 2\n", "", "", "w:1:", "numbers of rows"},
     {"a wrong count", "8\n", "T W\n", "", "w:1:", "only one number"},
-    {"three columns", "", "T W 7\n", "", "unclear", "\"columns\": [1, 2]"},
-    {"three names", "t,A,B\n", "T,W,7\n", "", "3 \"B\"", "\"columns\": [\"t\", \"A\"]"},
+    {"three columns", "", "T W 7\n", "", "columns 1, 2, 3", "\"columns\": [TIMES, VALUES]"},
+    {"three names", "t,A,B\n", "T,W,7\n", "", "3 \"B\"", "\"columns\": [TIMES, VALUES]"},
     {"either may be the argument", "soc,Time\n", "T,T\n", "", "ambiguous", "[2, 1]"},
     {"an error of Excel", "", "T,W\n", "#VALUE!,0.5\n5,1\n", "w:10:", "#VALUE!"},
     {"an overload", "", "T,W\n", "5,-9.9E37\n", "w:10:", "overload"},
@@ -350,6 +350,18 @@ static void long_files_are_streamed(void **state)
     }
 }
 
+/* Each return is a line. Scanning the rest of the run for each one would take many minutes. */
+static void a_run_of_returns_is_read_in_linear_time(void **state)
+{
+    (void)state;
+    enum { RETURNS = 1000000 };
+    struct buf text = {0};
+    write_drive(&clean, &text);
+    memset(buf_grow(&text, RETURNS), '\r', RETURNS);
+    assert_true(has_drive(&text, (struct table_request){0}, 0, 0.5));
+    buf_fini(&text);
+}
+
 static void doubts_are_refused(void **state)
 {
     (void)state;
@@ -379,9 +391,12 @@ static void doubts_are_refused(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(forms_give_the_same),     cmocka_unit_test(files_are_understood),
-        cmocka_unit_test(columns_are_chosen),      cmocka_unit_test(doubts_are_refused),
+        cmocka_unit_test(forms_give_the_same),
+        cmocka_unit_test(files_are_understood),
+        cmocka_unit_test(columns_are_chosen),
+        cmocka_unit_test(doubts_are_refused),
         cmocka_unit_test(long_files_are_streamed),
+        cmocka_unit_test(a_run_of_returns_is_read_in_linear_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -109,7 +109,7 @@ static const struct example refused[] = {
     {"w\n-\n0.5\n1\n", "w:2: the dash", {.step = 1}},
     {"t0 = -1 ms\n0.5\n1\n", "start time (ms)", {.step = 1}},
     {"# dt = 1\n# dx = 0.1\n" ONE, "two steps", {0}},
-    {XYZ, "columns, or consecutive samples", {.step = 0.5}},
+    {XYZ, "consecutive samples", {.step = 0.5}},
     {"0.5\n1\n\n3\n", "w:3: this empty line", {.step = 1}},
     {"0.5\n\n1\n3\n", "w:2: this empty line", {.step = 1}},
     {"1.5 2 3\n4 5 6\n\n1 8 9\n1\n", "w:3: this empty line", {.step = 1}},
@@ -130,7 +130,7 @@ static const struct example refused[] = {
     {"OVLD OVLD 1\n" THREE, "w:1:", {.step = 0.01}},
     {"x,y,z\n1,OVLD,2\n" XYZ, "w:2:", {.step = 0.01, .columns[1].text = "y"}},
     {"x,y,z\n1,#VALUE!,2\n" XYZ, "w:2:", {.step = 0.01, .columns[1].text = "y"}},
-    {"t,v,v\n" ROWS("", ",", ",9\n"), "\"columns\": [\"t\", 2]", {0}},
+    {"t,v,v\n" ROWS("", ",", ",9\n"), "2 \"v\", 3 \"v\"", {0}},
     {"# dt = 1 / 100\n" ONE, "the times are missing", {0}},
     {"# dt = 2 pi\n" ONE, "the times are missing", {0}},
     {"w\n0.1\n0.7\n\"\"\n0.9\n0.2\n", "w:4:", {.step = 0.01}},
@@ -148,24 +148,20 @@ static const struct example refused[] = {
     {"9 0.01\n" ONE, "announces 9 values, but the file has 7", {0}},
     {"7 1\n" ONE, "w:2: this line has 1 values, but line 1 has 2", {.step = 0.01}},
     {ONE, "add \"step\"", {0}},
-    {THREE, "add \"step\"", {0}},
-    {XYZ, "add \"step\"", {0}},
-    {"x,y,z\n" XYZ, "\"columns\": [\"x\"], and add \"step\"", {0}},
-    {"x,y,z\n" XYZ, "\"columns\": [\"x\"]", {.step = 0.01}},
+    {THREE, "\"step\"", {0}},
+    {XYZ, "and \"step\"", {0}},
+    {"x,y,z\n" XYZ, "\"columns\": [VALUES] and \"step\"", {0}},
+    {"x,y,z\n" XYZ, "\"columns\": [VALUES]", {.step = 0.01}},
     {"0,1,2\n" XYZ, "pandas", {.step = 0.01, .columns[1].text = "2"}},
     {XYZ "1,,3\n" XYZ, "w:8:", {.step = 0.01, .columns[1].text = "2"}},
     {ROWS("", " ", "\n"), "remove \"step\"", {.step = 0.01}},
     {ROWS("", " ", "\n") "0.07\n", "the first column seems to contain times", {.step = 0.01}},
     {"# dt = 0.5\n" ONE, "the file's header states a time step of 0.5", {.step = 0.01}},
-    {ONE "nan\n" ONE, "would shift all later samples in time", {.step = 0.01}},
+    {ONE "nan\n" ONE, "\"missing\": [\"\"]", {.step = 0.01}},
     {"nan 1 2\n" THREE, "w:1: \"nan\" is not a number", {.step = 0.01}},
-    {"1.5,,2\n1,2,3\n1,2\n", "select the column", {.step = 0.01}},
+    {"1.5,,2\n1,2,3\n1,2\n", "select the values", {.step = 0.01}},
     {"1,234\n2,345\n", "ambiguous", {.step = 0.01}},
-    {"time,seconds_elapsed,z,x\n17000,0,1,5\n17001,0.1,3,4\n17002,0.2,2,6\n",
-     "\"columns\": [\"seconds_elapsed\", \"z\"]",
-     {0}},
-    {"1.5 0 7\n3 1 5\n2 2 6\n", "\"columns\": [2, 1]", {0}},
-    {CHANNELS, "\"columns\": [\"x-axis\", {\"position\": 2}]", {0}},
+    {CHANNELS, "1 \"x-axis\", 2 \"1\", 3 \"2\"", {0}},
     {CHANNELS, "no column \"3\"", {.columns = {{.text = "x-axis"}, {"3", TABLE_BY_NAME}}}},
 };
 
@@ -290,7 +286,7 @@ static void an_array_takes_its_times_from_the_step(void **state)
     buf_str(&file, head);
     buf_add(&file, VALUES, sizeof VALUES);
     assert_int_equal(read_text(file.data, file.len, (struct table_request){0}, &table, &said), -1);
-    assert_non_null(strstr(buf_text(&said), "add the key \"step\""));
+    assert_non_null(strstr(buf_text(&said), "add \"step\""));
     struct table_request request = {.step = 0.01};
     assert_int_equal(read_text(file.data, file.len, request, &table, &said), 0);
     assert_true(has_samples(&table));

@@ -1,0 +1,343 @@
+"""What the columns and values of a data file mean: missing values, names, clocks, steps and edges.
+
+The layouts are those of real files, and the values are invented. A file with two readings is
+refused, and each spelling in the hint must give its reading.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+import tempfile
+import unittest
+import warnings
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+import hillsweep as hs
+import numpy as np
+from numpy.testing import assert_allclose
+
+Content = str | bytes | np.ndarray
+
+
+class Case(unittest.TestCase):
+    def setUp(self) -> None:
+        self.file = Path(self.enterContext(tempfile.TemporaryDirectory()), "given.txt")
+        self.enterContext(warnings.catch_warnings(action="error"))
+        warnings.filterwarnings("ignore", "the job does not use these columns")
+
+    def solve(self, content: Content, **job: Any) -> hs.Chart:
+        with self.file.open("wb") as file:
+            if isinstance(content, np.ndarray):
+                np.save(file, content)
+            else:
+                file.write(content.encode() if isinstance(content, str) else content)
+        return hs.solve({"equations": "x' = 0", "start": {"x": 1}, "t": 1, **job}, threads=1)
+
+    def function(self, content: Content, **keys: Any) -> list[list[float]]:
+        """The times and the values that a saved chart has."""
+        data = {"W": {"file": self.file, "outside": "constant", **keys}}
+        self.solve(content, data=data, output="W(0.5)").save(self.file.with_name("chart"))
+        table = hs.load(self.file.with_name("chart")).job["data"]["W"]
+        self.assertNotIn("missing", table)
+        return [table["table"]["t"], table["table"]["w"]]
+
+    def points(self, content: Content, **keys: Any) -> Any:
+        return self.solve(content, points={"file": self.file, **keys}, output={"F": "k"})["F"]
+
+    def vector(self, content: Content, **keys: Any) -> Any:
+        let = {"A": {"file": self.file, **keys}}
+        return self.solve(content, index={"j": 3}, let=let, output={"F[j]": "A[j]"})["F"]
+
+    def edges(self, content: Content, **keys: Any) -> dict[tuple[int, int], float]:
+        let = {"A": {"edges": self.file, "symmetric": False, **keys}}
+        a = self.solve(content, index={"j": 3, "k": 3}, let=let, output={"F[j,k]": "A[j,k]"})["F"]
+        return {(j, k): a[j, k] for j, k in np.argwhere(a).tolist()}
+
+    def check(self, read: Callable[..., Any], content: Content, true: Any, **keys: Any) -> None:
+        with self.subTest(content, **keys):
+            if isinstance(true, dict):
+                self.assertEqual(read(content, **keys), true)
+            else:
+                assert_allclose(read(content, **keys), true, rtol=1e-7)
+
+    def refuse(self, read: Callable[..., Any], content: Content, **keys: Any) -> hs.JobError:
+        with self.assertRaises(hs.JobError, msg=content) as caught:
+            read(content, **keys)
+        return caught.exception
+
+    def follow(
+        self, read: Callable[..., Any], content: Content, key: str, *readings: Any, **keys: Any
+    ) -> None:
+        """The file is refused, and the values of the key in the hint give these readings."""
+        hint = self.refuse(read, content, **keys).hint
+        starts = [match.end() for match in re.finditer(f'"{key}": ', hint)]
+        self.assertEqual(len(starts), len(readings), hint)
+        for start, true in zip(starts, readings, strict=True):
+            value, _ = json.JSONDecoder().raw_decode(hint, start)
+            self.check(read, content, true, **keys | {key: value})
+
+
+class MissingValues(Case):
+    def test_usual_markers(self) -> None:
+        for x in -9999, -999, -99, -99.99, -9.99, -7999, -999.25, 99, 999.9, 9999, 99999.99:
+            skipped, kept = [[0, 2, 3], [3, 4, 4.5]], [[0, 1, 2, 3], [3, x, 4, 4.5]]
+            for content, keys in (
+                (f"t,T\n0,3\n1,{x}\n2,4\n3,4.5\n", {}),
+                (f"t;T\n0;3\n1;{x}\n2;4\n3;4.5\n".replace(".", ","), {}),
+                ("".join(f"7 20210301 {w:9.2f} 0\n" for w in kept[1]), {"columns": [3], "step": 1}),
+                (f"4 1.0\n3 {x} 4\n4.5\n", {}),
+                (np.array(kept), {}),
+                (np.array(kept, np.float32).T, {}),
+            ):
+                self.follow(self.function, content, "missing", skipped, kept, **keys)
+
+    def test_a_marker_that_the_header_declares(self) -> None:
+        for header, x in ("# missing_value = -999", -999), ("Missing data are -1.", -1):
+            text = f"{header}\nday,T\n1,-700\n2,{x}\n3,14.5\n"
+            readings = [[1, 3], [-700, 14.5]], [[1, 2, 3], [-700, x, 14.5]]
+            self.follow(self.function, text, "missing", *readings)
+
+    def test_one_hint_has_all_kinds_of_gap(self) -> None:
+        text = "t,w\n0,1\n1,\n2,Ice\n3,-9999\n4,NA\n5,-999\n6,#VALUE!\n7\n8,7\n"
+        readings = [[0, 8], [1, 7]], [[0, 3, 5, 8], [1, -9999, -999, 7]]
+        self.follow(self.function, text, "missing", *readings)
+        self.assertIn(":4: ", self.refuse(self.function, text, missing=["", -9999]).text)
+
+    def test_a_gap_keeps_the_times_of_later_samples(self) -> None:
+        true = [[0, 1], [1.5, 2.5]]
+        for content in "1.5\nnan\n2.5\n", np.array([1.5, np.nan, 2.5]):
+            self.follow(self.function, content, "missing", true, step=0.5)
+        self.check(self.function, "1.5\nM\n2.5\n", true, step=0.5, missing=["M"])
+        self.check(self.function, "1.5\n-1.0\n2.5\n", true, step=0.5, missing=["-1"])
+
+    def test_a_marker_does_not_apply_to_the_times(self) -> None:
+        self.check(self.function, "t,w\n0,1\n1,0\n2,3\n", [[0, 2], [1, 3]], missing=[0])
+
+    def test_values_that_resemble_markers(self) -> None:
+        for values in [-997, -998, -999], [-80, -99, 20], [10, 60, 99], [999, 999, 999]:
+            text = "t,w\n" + "".join(f"{t},{w}\n" for t, w in enumerate(values))
+            self.check(self.function, text, [[0, 1, 2], values])
+        self.check(self.points, "town,k\nA,99\nB,299\nC,999\n", [99, 299, 999])
+        self.check(self.points, np.array([1, -999, 2]), [1, -999, 2], columns=["k"])
+        text = "t,fast,slow\n0,1,10\n1,2,\n2,3,14\n"
+        self.check(self.function, text, [[0, 2], [10, 14]], columns=["t", "slow"])
+
+    def test_points(self) -> None:
+        text = "id,k,other\na,1.5,-9999\nb,-999,1\nc,,1\nd,2,\n"
+        self.follow(self.points, text, "missing", [1.5, 2], [1.5, -999, 2])
+        chart = self.solve(
+            text, points={"file": self.file, "missing": [-999, ""]}, output={"F": "k"}
+        )
+        self.assertEqual(list(chart.labels["id"]), ["a", "d"])
+        self.assertEqual(hs.solve(chart.job), chart)
+        self.follow(self.points, np.array([1, np.nan, 2], "f4"), "missing", [1, 2], columns=["k"])
+
+    def test_arrays(self) -> None:
+        self.follow(self.vector, "n\n5\n-9999\n7\n", "missing", [5, -9999, 7])
+        error = self.refuse(self.vector, "n\n5\n-9999\n7\n", missing=[-9999])
+        self.assertEqual(error.path, "let.A.missing")
+        readings = {(0, 1): 2}, {(0, 1): 2, (1, 2): -999}
+        self.follow(self.edges, "0 1 2\n1 2 -999\n2 0 NA\n", "missing", *readings)
+
+    def test_wrong_keys(self) -> None:
+        for missing in [[1]], [None], list(range(100)):
+            error = self.refuse(self.function, "0 1\n1 2\n", missing=missing)
+            self.assertEqual(error.path, "data.W.missing")
+
+
+class ColumnsOfText(Case):
+    def test_they_may_hold_the_times_or_the_values(self) -> None:
+        for text in (
+            "date,total,new\nMar 1,0,0\nMar 2,5,5\nMar 3,14,9\n",
+            "week,cases,deaths\n2020-W10,0,0\n2020-W11,5,2\n2020-W12,14,9\n",
+            "Jan,0,0\nFeb,5,5\nMar,14,9\n",
+        ):
+            self.assertIn('[VALUES] and "step"', self.refuse(self.function, text).hint)
+            self.check(self.function, text, [[0, 1, 2], [0, 5, 14]], columns=[2], step=1)
+        for text in (
+            "t,flow,gauge\n0,5.5e,1\n1,6.5e,1\n2,7.0,1\n",
+            "t,gauge,flow\n0,1,5.5e\n1,1,6.5e\n2,1,7.0\n",
+        ):
+            self.assertIn('"flow"', self.refuse(self.function, text).text)
+        self.refuse(
+            self.function, "day,time,c\nMar 1,08:00:00,1\nMar 3,09:00:00,2\n", time_unit="h"
+        )
+
+    def test_labels_and_remarks_do_not(self) -> None:
+        for text in (
+            "specimen,strain,stress\nsteel,0,1.5\nsteel,1,2.5\n",
+            "id,time,conc\n1a,0,1.5\n2b,1,2.5\n",
+            "time,conc,remark\n0,1.5,1st dose\n1,2.5,2nd dose\n",
+            "x,y,note\n0,1.5,start\n1,2.5,\n",
+        ):
+            self.check(self.function, text, [[0, 1], [1.5, 2.5]])
+        text = "station,date,flow,quality\nUpper,2023-05-01,1.5,good\nUpper,2023-05-02,2.5,fair\n"
+        self.check(self.function, text, [[0, 1], [1.5, 2.5]], time_unit="day")
+
+    def test_an_unknown_form_of_date_is_named(self) -> None:
+        for keys in {}, {"columns": [1, 2]}:
+            error = self.refuse(self.function, "week,n\n2020-W10,3\n2020-W11,5\n", **keys)
+            self.assertIn("date in a known form", error.text)
+        text = "time,G\n20180101:0010,1\n20180101:0110,2\n"
+        self.check(self.function, text, [[0, 1], [1, 2]], time_unit="h")
+
+
+class Names(Case):
+    def test_further_lines_may_follow_the_names(self) -> None:
+        for header in (
+            "time,speed,torque\ns,rpm,Nm\n",
+            "time,speed,torque\nF8.1,15s,14n\n",
+            '"TOA5","site","logger","1"\n"time","speed","torque"\n"TS","RN","Nm"\n"","Avg","Tot"\n',
+            "# time speed torque\n# s 1/min Nm\n",
+            "time,speed,torque\ns,\xb0/s,Nm\n",
+            "time (s),speed (rpm),torque (N m)\n",
+            "time/s,speed/rpm,torque / Nm\n",
+            "time,speed,torque\ns,torque,Nm\n",
+        ):
+            content = (header + "0,900,1.5\n1,950,2.5\n").encode("cp1252")
+            self.check(self.function, content, [[0, 1], [1.5, 2.5]], columns=["time", "torque"])
+            for keys in {}, {"columns": ["time", "power"]}:
+                self.assertRegex(self.refuse(self.function, content, **keys).text, '2 "speed')
+
+    def test_a_river_gauge(self) -> None:
+        text = (
+            "# a gauge\nagency\tsite_no\tdatetime\t07_00060\t07_00060_cd\n5s\t15s\t20d\t14n\t10s\n"
+        )
+        text += "".join(f"ABCD\t01234500\t2015-01-0{d}\t{200 + d}\tA\n" for d in (1, 2))
+        keys = {"columns": ["datetime", "07_00060"], "time_unit": "day"}
+        self.check(self.function, text, [[0, 1], [201, 202]], **keys)
+
+    def test_units_are_known_by_their_place(self) -> None:
+        for units in "Nm,psi", "furlong,", "-,kcal", "1/fortnight,m^2":
+            self.check(self.points, f"k,p\n{units}\n1.5,1\n2.5,1\n", [1.5, 2.5])
+        self.check(
+            self.function, "p,U,V\nm,V,A\n0,7,1\n1,8,2\n", [[0, 1], [1, 2]], columns=[1, "V"]
+        )
+        self.follow(self.points, "id,k,p\nA,failed,failed\nB,2,1\n", "missing", [2])
+
+    def test_a_title_or_units_may_have_the_name_in_another_column(self) -> None:
+        text = "# p U V\n# m V A\n0 7 1\n1 8 2\n"
+        self.assertIn("ambiguous", self.refuse(self.function, text, columns=[1, "V"]).text)
+        self.check(self.function, text, [[0, 1], [1, 2]], columns=[1, 3])
+        self.assertIn("ambiguous", self.refuse(self.points, "# k sweep\n# mass k\n1 2\n").text)
+
+    def test_a_name_in_brackets_is_not_another_name(self) -> None:
+        text = "time\tV(n10)\tI(R1)\n0\t1.5\t7\n1\t2.5\t8\n"
+        for name in "V(out)", "V(n1)", "V(n100)":
+            self.refuse(self.function, text, columns=["time", name])
+        self.check(self.function, text, [[0, 1], [1.5, 2.5]], columns=["time", "v(N10)"])
+
+
+class TimesOfDay(Case):
+    ROWS = "2024-03-01,08:00,10\n2024-03-02,20:00,4\n2024-03-04,08:00,1\n"
+    JOINED, ALONE = [[0, 36, 72], [10, 4, 1]], [[0, 24, 72], [10, 4, 1]]
+
+    def test_a_clock_that_belongs_to_the_dates(self) -> None:
+        for header in "date,time,c\n", "Datum,Uhrzeit (MEZ),c\n", "":
+            self.check(self.function, header + self.ROWS, self.JOINED, time_unit="h")
+        for time in "Start", ["Date", "Start"]:
+            text = "Date,Start,c\n" + self.ROWS
+            self.check(self.function, text, self.JOINED, columns=[time, "c"], time_unit="h")
+        text = "DATE,MST,G\n10/14/2018,00:00,1\n10/14/2018,00:30,2\n"
+        self.check(self.function, text, [[0, 0.5], [1, 2]], columns=["DATE", "G"], time_unit="h")
+
+    def test_any_other_clock_is_ambiguous(self) -> None:
+        for text in (
+            "Date,Sampling time,c\n" + self.ROWS,
+            "Date,Sampling time,c\n" + self.ROWS.replace("-", ""),
+            "Date,c,Time of maximum gust\n" + re.sub(r"(,\d+:00)(,\d+)", r"\2\1", self.ROWS),
+        ):
+            keys = {"columns": ["Date", "c"], "time_unit": "h"}
+            self.follow(self.function, text, "columns", self.JOINED, self.ALONE, **keys)
+        text = "date,sunshine,T\n" + self.ROWS
+        self.follow(self.function, text, "columns", self.JOINED, self.ALONE, time_unit="h")
+
+    def test_each_date_has_its_own_clock(self) -> None:
+        text = "from,time,to,time,c\n" + "".join(
+            f"2024-02-01,01:00,{x}\n" for x in self.ROWS.split()
+        )
+        for time in "to", 4:
+            self.check(self.function, text, self.JOINED, columns=[time, "c"], time_unit="h")
+
+
+class Steps(Case):
+    def test_parameters_in_a_header_are_no_times(self) -> None:
+        for header, keys, first, step in (
+            ("# T0 = -2\n# dt = 1\n", {}, 0, 1),
+            ("# x0 = 3\n# dt = 1\n", {}, 0, 1),
+            ("# T0 = -2\n", {"step": 2}, 0, 2),
+            ("# delta = 0.25\n# gamma = 0.3\n", {"step": 2}, 0, 2),
+            ("# dx = 0.25\n# dt = 2\n", {"step": 2}, 0, 2),
+            ("# T0 = 20\n# dT = 5\n", {"step": 2}, 0, 2),
+            ("# dx = 0.5\n", {}, 0, 0.5),
+            ("# station = ABC\n# delta = 0.01\n", {}, 0, 0.01),
+            ("x0,-1\ndelta x,0.5\n", {}, -1, 0.5),
+            ("# T0 = -1\n# DT = 0.5\n", {}, -1, 0.5),
+            ("X,CH1,Start,Increment,\nSequence,Volt,-2,1\n", {}, -2, 1),
+        ):
+            rows = "0,1.5,\n1,2.5,\n2,0.5,\n" if "CH1" in header else "1.5\n2.5\n0.5\n4.5\n3\n"
+            values = [1.5, 2.5, 0.5, 4.5, 3][: rows.count("\n")]
+            true = [first + step * np.arange(len(values)), values]
+            self.check(self.function, header + rows, true, **keys)
+
+
+class Edges(Case):
+    def test_positions_that_the_header_contradicts(self) -> None:
+        for text, columns in (
+            ("id,u,v,weight\n0,2,1,2\n1,0,2,1\n", ["u", "v", "weight"]),
+            ("i,weight,j\n2,2,1\n0,1,2\n", ["i", "j", "weight"]),
+            ("# weight i j\n2 2 1\n1 0 2\n", [2, 3, 1]),
+            ("target,regulator,weight\n1,2,2\n2,0,1\n", ["regulator", "target", "weight"]),
+        ):
+            self.assertIn("[SOURCE, TARGET]", self.refuse(self.edges, text).hint)
+            self.check(self.edges, text, {(2, 1): 2, (0, 2): 1}, columns=columns)
+        self.refuse(self.edges, '"1",2,1\n"2",3,1\n"3",3,2\n', first=1)
+        self.refuse(self.edges, "id,u,v\ne1,a,e2\ne2,a,e1\n")
+
+    def test_positions_that_it_permits(self) -> None:
+        for text in (
+            "i,j,weight\n0,1,0.5\n1,2,1.5\n",
+            "u,v,weight,length\n0,1,0.5,120\n1,2,1.5,80\n",
+            "source,destination,weight\n0,1,0.5\n1,2,1.5\n",
+            "u,v,key,weight\n0,1,0,0.25\n0,1,1,0.25\n1,2,0,1.5\n",
+        ):
+            self.check(self.edges, text, {(0, 1): 0.5, (1, 2): 1.5})
+
+    def test_repeated_edges(self) -> None:
+        text = "From Bus,To Bus,B\n0,1,0.5\n0,1,0.5\n1,2,1.5\n"
+        readings = {(0, 1): 1, (1, 2): 1.5}, {(0, 1): 0.5, (1, 2): 1.5}
+        self.follow(self.edges, text, "repeated", *readings)
+        text = "0 1 0.5\n0 1 0.25\n"
+        self.follow(self.edges, text, "repeated", {(0, 1): 0.75}, repeated="once")
+        self.assertEqual(self.refuse(self.edges, text, repeated="sum").path, "let.A.repeated")
+
+    def test_opposite_edges_of_a_symmetric_network(self) -> None:
+        true = {(0, 1): 3, (1, 0): 3, (1, 2): 1, (2, 1): 1}
+        self.follow(self.edges, "0 1 1\n1 0 2\n1 2 1\n", "repeated", true, symmetric=True)
+        for text in "0 1 1.5\n1 0 1.5\n1 2 1\n", "0 1 1\n0 1 2\n1 0 3\n1 2 1\n2 1 1\n":
+            self.check(self.edges, text, true, symmetric=True, repeated="add")
+
+
+class NumPyFiles(Case):
+    def test_all_readers_take_every_type_and_order(self) -> None:
+        rows = np.array([[0, 5], [1, 3], [2, 4]])
+        for dtype in "<f8", ">f8", "<f4", "<i8", ">i2", "u1":
+            for order in "CF":
+                array = rows.astype(dtype, order)
+                self.check(self.function, array, rows.T)
+                self.check(self.function, array.T, rows.T)
+                self.check(self.points, array, rows[:, 1], columns=["j", "k"])
+                self.check(self.vector, array[:, 1:].T, rows[:, 1])
+
+    def test_an_array_of_several_blocks(self) -> None:
+        rows = np.arange(600_000).reshape(-1, 300)
+        columns = [*(f"c{k}" for k in range(299)), "k"]
+        for order in "CF":
+            assert_allclose(self.points(rows.astype(float, order), columns=columns), rows[:, -1])
+
+
+if __name__ == "__main__":
+    unittest.main()
