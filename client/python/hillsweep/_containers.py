@@ -13,7 +13,7 @@ import inspect
 import itertools
 import re
 import types
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from typing import Any
 
 from hillsweep._convert import is_array
@@ -144,7 +144,7 @@ def _find_fault(output: str, grid: dict[str, Any]) -> JobError | None:
     return None
 
 
-def _is_available(name: str) -> bool:
+def is_available(name: str) -> bool:
     """Whether this is a valid name to which the library gives no meaning of its own."""
     if _find_fault(name, {name: [1]}) or not (fault := _find_fault(name, {})):
         return False
@@ -161,7 +161,7 @@ def _suggest_names(place: Place) -> Iterator[str]:
 
 
 class Containers:
-    """The arguments of a function that have axes inside."""
+    """The arguments of the functions that have axes inside."""
 
     def __init__(self) -> None:
         self.arguments: dict[str, Any] = {}  # copies, whose axes have names
@@ -179,7 +179,7 @@ class Containers:
         def name_axis(place: Place, axis: Axis) -> Axis:
             taken = {x.lower() for x in (*_RESERVED, *keywords, *self.places, *list_taken())}
             name = next(
-                x for x in _suggest_names(place) if x.lower() not in taken and _is_available(x)
+                x for x in _suggest_names(place) if x.lower() not in taken and is_available(x)
             )
             plain[name], self.places[name] = _get_values(place[0], axis), place
             return Axis(axis.values, name)
@@ -193,9 +193,16 @@ class Containers:
                 plain[key] = value
         return plain
 
+    def select(self, arguments: Collection[str]) -> Containers:
+        """Those among the arguments of one function."""
+        part = Containers()
+        part.arguments = {key: x for key, x in self.arguments.items() if key in arguments}
+        part.places = {name: x for name, x in self.places.items() if x[0] in arguments}
+        return part
+
     def fill(self, keywords: dict[str, Any], is_traced: bool) -> None:
-        """Moves the axes' values into the containers. In tracing, the sandbox has done that."""
-        values = {name: keywords.pop(name) for name in self.places}
+        """Puts the axes' values into the containers. In tracing, the sandbox has done that."""
+        values = {name: keywords[name] for name in self.places}
         for key in () if is_traced else self.arguments:
             keywords[key] = _replace_axes(key, keywords[key], lambda _, x: values.get(x.name, x))
 
@@ -210,7 +217,7 @@ class Containers:
 def find_inner_arrays(value: Any, depth: int = 0) -> Iterator[Any]:
     """The keys of the lists and arrays of numbers inside a container."""
     for key, x in _list_parts(value).items():
-        if is_array(x) and is_flat(x):
+        if not isinstance(x, Axis) and is_array(x) and is_flat(x):
             yield key
         elif depth < 2 and _is_plain(x):
             yield from find_inner_arrays(x, depth + 1)

@@ -145,8 +145,6 @@ def to_json(path: str, value: Any, depth: int = 0) -> Any:
             "pass the right-hand side as the first argument, and a function of time as w= or "
             "in data="
         )
-        if path.startswith("events"):
-            hint = 'write the condition as text: events={"hit": {"when": "x < 0", "stop": True}}'
         raise job_error(path, "a Python function is not allowed here", hint, JobTypeError)
     if not is_array(value):
         return _scalar_to_json(path, value)

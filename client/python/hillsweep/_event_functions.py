@@ -1,59 +1,108 @@
-"""Refuses events that are Python functions in SciPy's style, and shows the same events as text."""
+"""SciPy's event functions as the events of a job, which have a condition in one direction."""
 
 from __future__ import annotations
 
-import contextlib
-import warnings
-from collections.abc import Mapping
-from typing import Any
+from collections.abc import Collection
+from typing import Any, NamedTuple
 
-from hillsweep._convert import is_array, is_function
-from hillsweep._errors import JobTypeError, job_error
-from hillsweep._function import Context, RightHandSide
+import numpy as np
 
+from hillsweep._containers import is_available
+from hillsweep._convert import is_function, to_integer, to_number
+from hillsweep._errors import job_error
+from hillsweep._function import Written
+from hillsweep._trace.graph import Node
 
-def _examine(
-    function: Any, start: Mapping[str, Any], values: Mapping[str, Any]
-) -> tuple[str, float]:
-    """The formula of an event function and its initial value, or "..." and 0 if that fails."""
-    with warnings.catch_warnings(action="ignore"), contextlib.suppress(Exception):
-        event = RightHandSide(function, None)
-        parameters = {name: values.get(name) for name in event.required}
-        context = Context(None, event.names, 0, None, (), ())
-        keys = event.trace(start, {}, parameters, context)
-        system = event.make_system(start, {}, parameters, context)
-        if keys.keys() == {"equations"}:
-            return keys["equations"][0].partition(" = ")[2], float(system(0, system.start)[0])
-    return "...", 0
+# SciPy also counts a function that jumps to exactly 0, as in ``0 if y[0] < 0 else 1``. This level
+# is beyond 0 at all times but the first, and below the smallest number that a variable can hold.
+_ELAPSED = "((t - t[0])/(t[-1] - t[0]))"
+NEAR_ZERO = f"1e-275*{_ELAPSED}^2"
+_JUMPS = {"lt", "eq", "sign", "floor", "ceil", "round"}
 
 
-def _write_event(name: str, function: Any, formula: str, initial: float) -> str:
-    """A condition has one direction, so an event function without one may need two events."""
-    direction = getattr(function, "direction", 0)
-    relations = {name: ">" if (direction or -initial) > 0 else "<"}
-    if direction == 0 and not getattr(function, "terminal", False):
-        relations = {f"{name}_down": "<", f"{name}_up": ">"}
-    stop = ', "stop": True' if getattr(function, "terminal", False) else ""
-    return ", ".join(
-        f'"{key}": {{"when": "{formula} {x} 0"{stop}}}' for key, x in relations.items()
-    )
+class Event(NamedTuple):
+    """The attributes of an event function."""
+
+    direction: float
+    terminal: int  # the occurrence that ends the integration; 0: none
 
 
-def _name_functions(events: Any) -> dict[str, Any]:
-    if isinstance(events, Mapping):
-        return {str(name): x for name, x in events.items() if is_function(x)}
-    functions = filter(is_function, events if isinstance(events, list | tuple) else [events])
-    names = [(getattr(x, "__name__", ""), x) for x in functions]
-    return {name if name.isidentifier() else f"event{k}": x for k, (name, x) in enumerate(names)}
+def describe(function: Any) -> Event:
+    terminal = getattr(function, "terminal", None)
+    if terminal is None or isinstance(terminal, np.bool_ | float):
+        number = to_number("events.terminal", terminal or 0)
+        if number % 1:
+            raise job_error("events.terminal", "the value must be True, False or a whole number")
+        terminal = int(number)
+    direction = to_number("events.direction", getattr(function, "direction", 0))
+    return Event(direction, to_integer("events.terminal", terminal, 0, 2**31))
 
 
-def check_events(events: Any, start: Any, values: Mapping[str, Any]) -> None:
-    """Raise a JobError if the events are a function, or a list or dictionary with functions."""
-    if not isinstance(start, Mapping) or not start or not (functions := _name_functions(events)):
-        return
-    scalars = {name: None if is_array(x) else x for name, x in start.items()}
-    entries = [
-        _write_event(name, x, *_examine(x, scalars, values)) for name, x in functions.items()
-    ]
-    hint = f"write the condition as text: events={{{', '.join(entries)}}}"
-    raise job_error("events", "a Python function is not allowed here", hint, JobTypeError)
+def choose_name(function: Any, taken: Collection[str], other: str) -> str:
+    """The function's own name, if a job can use it."""
+    name = getattr(function, "__name__", "")
+    return name if name.isidentifier() and name not in taken and is_available(name) else other
+
+
+def name_events(events: Any, taken: Collection[str]) -> Any:
+    """A function or a list of functions as a dictionary; any other value as it is."""
+    functions = events if isinstance(events, list | tuple) else [events]
+    if not all(map(is_function, functions)):
+        return events
+    named: dict[str, Any] = {}
+    for k, function in enumerate(functions):
+        named[choose_name(function, {*taken, *named}, f"event{k}")] = function
+    return named
+
+
+class Expansion(NamedTuple):
+    events: dict[str, Any]
+    variables: list[str]  # flags and counters, which start at 0
+
+
+def _tests_ends(node: Node, span: Collection[float]) -> bool:
+    """Whether the node compares the time with its first or last value."""
+    values = {x.value for x in node.operands if x.op in ("variable", "constant")}
+    return node.op in ("lt", "eq") and "t" in values and not values.isdisjoint(span)
+
+
+def _write_crossings(direction: float, formula: str, written: Written) -> dict[str, str]:
+    """The conditions, by their directions.
+
+    In ``1 if t == 0 else y[0]``, SciPy sees no zero just after the start, so neither must they.
+    """
+    nodes = written.trace.nodes
+    level = NEAR_ZERO if any(x.op in _JUMPS for x in nodes) else "0"
+    is_guarded = any(_tests_ends(x, written.system.times) for x in nodes)
+    guard = f" or {_ELAPSED} < 1e-20" if is_guarded else ""
+    conditions = {"up": f"{formula} > -{level}{guard}"} if direction >= 0 else {}
+    return conditions | ({"down": f"{formula} < {level}{guard}"} if direction <= 0 else {})
+
+
+def expand(
+    name: str, event: Event, formula: str, written: Written, used: Collection[str]
+) -> Expansion:
+    """The job's events for the zeros of a formula. `used` are the names in its expressions.
+
+    If the event has both directions, and its occurrences are counted or named, each crossing
+    raises a flag, and the flag triggers the event.
+    """
+    stem = name[:20]  # names have a limited length
+    conditions = _write_crossings(event.direction, formula, written)
+    events: dict[str, Any] = {
+        f"{stem}_{key}_" if event.direction == 0 else name: {"when": x}
+        for key, x in conditions.items()
+    }
+    flag, counter, variables = f"{stem}_flag_", f"{stem}_count_", []
+    if name not in events and (name in used or event.terminal > 1):
+        events = {key: x | {"set": {flag: 1}} for key, x in events.items()}
+        events[name] = {"when": f"{flag} > 0.5", "set": {flag: 0}}
+        variables.append(flag)
+    if event.terminal > 1:
+        events[name]["set"] = events[name].get("set", {}) | {counter: f"{counter} + 1"}
+        events[f"{stem}_stop_"] = {"when": f"{counter} > {event.terminal - 0.5}", "stop": True}
+        variables.append(counter)
+    elif event.terminal:
+        for key in [name] if name in events else events:
+            events[key] |= {"stop": True, "at_start": "wait"}
+    return Expansion(events, variables)

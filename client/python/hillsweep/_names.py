@@ -8,6 +8,7 @@ from __future__ import annotations
 import itertools
 import json
 import math
+import re
 from collections.abc import Collection, Mapping
 from typing import Any, NamedTuple
 
@@ -15,6 +16,7 @@ from hillsweep import _core
 from hillsweep._errors import job_error
 
 _DEPTH_MAX = _core.depth_max - 2  # a little less than the job format allows
+_BRACKET = re.compile(r"[][()]")
 _MARK = "\x7f"  # begins a reference, and is in no valid expression
 
 
@@ -112,6 +114,20 @@ def find_names(value: Any) -> set[str]:
         return list_names({"output": value}).used
     except _core.JobError as error:  # its path is not that of the user's job
         raise job_error("", error.text, error.hint) from None
+
+
+def find_arguments(name: str, value: Any) -> set[str]:
+    """The arguments with which the expressions in a JSON value call a function."""
+    text = json.dumps(value, ensure_ascii=False)
+    arguments = set()
+    for call in re.finditer(rf"(?<!\w){re.escape(name)}'*\s*[(\[]", text):
+        depth = 1
+        for bracket in _BRACKET.finditer(text, call.end()):
+            depth += 1 if bracket[0] in "([" else -1
+            if depth == 0:
+                arguments.add(text[call.end() : bracket.start()].strip())
+                break
+    return arguments
 
 
 def set_parameters(

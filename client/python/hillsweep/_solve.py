@@ -43,6 +43,8 @@ def solve(
     start: Any = None,
     t: Any = None,
     output: Any = None,
+    events: Any = None,
+    steady: Any = None,
     threads: int = 0,
     progress: Progress = None,
     **keywords: Any,
@@ -63,6 +65,11 @@ def solve(
         The initial conditions, the final time or an array of times, and the quantities to store.
         An array of initial values for a scalar variable x is swept, as the axis ``x_start``.
         Without `output`, all variables are stored at all times.
+    events : dict, callable or list of callables, optional
+        As in a job file, such as ``{"hit": {"when": "x < 0", "stop": True}}``; or SciPy's event
+        functions, with their attributes ``terminal`` and ``direction``.
+    steady : bool, str or dict, optional
+        As in a job file: True finds the steady state on which the solution settles.
     threads : int
         The default, 0, uses every core that is available to the process.
     progress : callable or bool, optional
@@ -99,8 +106,8 @@ def solve(
         function is traced if possible, and otherwise sampled. Samples can miss a pulse that is
         narrower than 1/20,000 of the time span, unless ``breaks`` lists its edges.
 
-        Keys such as ``equations``, ``let``, ``events`` and ``tolerance`` have the same meaning as
-        in a job file. ``steady`` finds a steady state, ``find`` and ``such_that`` solve for unknown
+        Keys such as ``equations``, ``let`` and ``tolerance`` have the same meaning as
+        in a job file. ``find`` and ``such_that`` solve for unknown
         parameters, and ``carry`` follows a hysteresis loop. ``noise="xi"`` makes the name xi a
         white noise, and an event with a ``rate`` occurs at random. ``max_steps`` is the number of
         integration steps after which a point fails. With ``error_control="local"``, the tolerance
@@ -123,6 +130,11 @@ def solve(
     If ``start`` is a list, they are named y0, y1 and so on. Matrices and other objects are passed
     to the function unchanged. ``chart.job`` holds the traced equations as a job that the command
     line can solve.
+
+    A Python function may stand for a formula in `start`, ``let``, `output` and `events`. It takes
+    the arguments of the right-hand side, or those of them that it names, as in
+    ``let={"E": lambda y, k: y[1]**2 + k*y[0]**2}``. A function in `start` takes only parameters; if
+    it cannot be traced, it is called with numbers at each point.
 
     A Python function of time that cannot be traced is sampled over the range that its argument
     covers. If it is a coefficient of Hill's equation, and you give a ``period``, one period is
@@ -150,7 +162,7 @@ def solve(
     """
     if args:
         raise extra_arguments()
-    keywords = add_keywords(keywords, start=start, t=t, output=output)
+    keywords = add_keywords(keywords, start=start, t=t, output=output, events=events, steady=steady)
     with show_setup() if progress is True else contextlib.nullcontext():
         source = read(job, keywords, options=_OPTIONS)
         check_broker_options(source.options.get("broker"), source.options)

@@ -39,7 +39,7 @@ def trace(
         if "data" in keys:
             keys["data"] = {key: x.to_json() for key, x in keys["data"].items()}
         job = keys | {"start": {_INTEGRAL: 0}, "t": list(times)}
-        is_singular = _function_check.check(Written(system, traced, keys, {}), job, {}, ".")
+        is_singular = _function_check.check([Written(system, traced, keys, {})], job, {}, ".")
     except JobError:
         return None
     if is_singular and span is not None:  # samples can pass an integrable singularity

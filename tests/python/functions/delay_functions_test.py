@@ -115,8 +115,10 @@ class Functions(Twins):
             table = hs.solve(equations, H=([-1, -0.5, 0], [0, 1, 2]), **job)
             sampled = hs.solve(equations, H={"is": math.cos, "t": [-1, 0]}, **job)
             assert_allclose([table["F"], sampled["F"]], [1, 1 - math.sin(1)])
-        with self.assertRaisesRegex(hs.JobError, r"(?s)start.x: .*H\(t\)"):
-            hs.solve(decay, **job | {"start": {"x": math.cos}})
+        traced = hs.solve(decay, **job | {"start": {"x": lambda t: math.cos(t)}})
+        assert_allclose(traced["F"], 1 - math.sin(1))
+        with self.assertRaisesRegex(hs.TraceError, r"H\(t\)"):
+            hs.solve(decay, **job | {"start": {"x": lambda t: math.gamma(t + 3)}})
 
     def test_the_job_shows_the_delay(self):
         job = hs.solve(

@@ -128,7 +128,6 @@ class Layout(unittest.TestCase):
             ({"u[j]": 0, "u[3]": 2}, r"u\[3\]"),
             ({"u[n]": 0}, "unknown name"),
             ({"u": 1, "u'": 0}, "does not return u'"),
-            (lambda a: {"u": a}, "(?s)^start: .*Python function.*expressions of the parameters"),
         ):
             with self.subTest(words), self.assertRaisesRegex(hs.JobError, words):
                 solve(couple, start, "u", index={"j": 3})

@@ -160,19 +160,16 @@ class Functions(Attempts):
             wrapped = eval(found[1], {"growth": growth})
             self.assert_gives(3 * np.e - 2, wrapped, **DECAY, rate=1, supply=2)
 
-    def test_an_event_as_a_function(self):
-        def half(t, y, k):
-            return y[0] - 1 / k
-
-        half.terminal = True
-        decay, keys = lambda t, y, k: -k * y, DECAY | {"output": "end", "k": 2}
-        for direction, events in (-1, half), (0, [half]):
-            half.direction = direction
-            found = self.find_advice(hs.JobError, "events=.*", decay, events=events, **keys)
-            self.assert_gives(np.log(2) / 2, decay, **keys, **read_keywords(found[0]))
-
 
 class Texts(Attempts):
+    def test_a_range_of_times_as_a_tuple(self):
+        job = {"start": {"x": 0}, "output": "x(end)"}
+        pattern = "write (t=.*); for the three times, write (t=.*)"
+        found = self.find_advice(hs.JobError, pattern, "x' = 1", **job, t=(0, 10, 200))
+        for advice, end in zip(found.groups(), (10, 200), strict=True):
+            self.assert_gives(end, "x' = 1", **job, **read_keywords(advice))
+        self.assert_gives(3, "x' = 1", **job, t=(0, 1, 3))
+
     def test_lists_of_equal_length(self):
         keys = SPRING | {"start": {"x": X0, "x'": -X0}}
         pattern = r"write (start=.*); then add grid=(\{.*?\}) for .* points="
