@@ -1,8 +1,11 @@
 /* See spline.h. */
 #include "common/numeric/spline.h"
 
+#include "common/base/arena.h"
 #include "common/base/buf.h"
+#include "common/numeric/overshoot.h"
 #include <math.h>
+#include <string.h>
 
 static double width_of(const struct knots *p, size_t k)
 {
@@ -108,15 +111,83 @@ static double steffen_slope(const struct knots *p, size_t knot)
     return (left < 0) != (right < 0) ? 0 : copysign(2 * least, left);
 }
 
+struct cubic spline_make_hermite(double secant, const double slope[2], double width)
+{
+    return (struct cubic){slope[0], (3 * secant - 2 * slope[0] - slope[1]) / width,
+                          (slope[0] + slope[1] - 2 * secant) / width / width};
+}
+
 static void fit_steffen(const struct knots *p, struct cubic *piece)
 {
     for (size_t k = 0; k + 1 < p->n; k++) {
-        double h = width_of(p, k), m = slope_of(p, k);
-        double from = steffen_slope(p, k), to = steffen_slope(p, k + 1);
-        piece[k].b = from;
-        piece[k].c = (3 * m - 2 * from - to) / h;
-        piece[k].d = (from + to - 2 * m) / h / h;
+        const double slope[] = {steffen_slope(p, k), steffen_slope(p, k + 1)};
+        piece[k] = spline_make_hermite(slope_of(p, k), slope, width_of(p, k));
     }
+}
+
+/* Finds the slopes of the natural spline that has Steffen's slope at each limited knot, and a
+ * continuous second derivative at all others. The system is tridiagonal. */
+static void solve_slopes(const struct knots *p, const bool *is_limited, double *slope)
+{
+    double *next AUTO_FREE = mem_alloc(p->n, sizeof *next); /* row k's factor for knot k + 1 */
+    for (size_t k = 0; k < p->n; k++) {
+        if (is_limited[k]) {
+            slope[k] = steffen_slope(p, k);
+            continue;
+        }
+        const double before = k > 0 ? 1 / width_of(p, k - 1) : 0;
+        const double after = k + 1 < p->n ? 1 / width_of(p, k) : 0;
+        const double pivot = 2 * (before + after) - (k > 0 ? before * next[k - 1] : 0);
+        const double left = k > 0 ? before * (3 * slope_of(p, k - 1) - slope[k - 1]) : 0;
+        slope[k] = (left + (k + 1 < p->n ? after * 3 * slope_of(p, k) : 0)) / pivot;
+        next[k] = after / pivot;
+    }
+    for (size_t k = p->n - 1; k-- > 0;)
+        slope[k] -= next[k] * slope[k + 1];
+}
+
+/* Limits the knots of the pieces that overshoot. Returns whether that has added any knot. */
+static bool limit_pieces(const struct knots *p, const double *slope, bool *is_limited)
+{
+    const struct extent table = overshoot_find_extent(p->w, p->n);
+    bool has_changed = false;
+    for (size_t k = 0; k + 1 < p->n; k++) {
+        const struct cubic piece = spline_make_hermite(slope_of(p, k), slope + k, width_of(p, k));
+        if ((!is_limited[k] || !is_limited[k + 1]) && overshoot_occurs(p, k, piece, table))
+            has_changed = is_limited[k] = is_limited[k + 1] = true;
+    }
+    return has_changed;
+}
+
+bool spline_overshoots(const struct knots *p)
+{
+    double *slope AUTO_FREE = mem_alloc(p->n, sizeof *slope);
+    bool *is_limited AUTO_FREE = mem_alloc(p->n, sizeof *is_limited);
+    solve_slopes(p, is_limited, slope);
+    return limit_pieces(p, slope, is_limited);
+}
+
+/* Solving again also removes the ringing that a step has spread over the pieces around it. */
+double *spline_find_bounded_slopes(const struct knots *p)
+{
+    enum { ROUNDS_MAX = 64 }; /* after them, all knots are limited; noise needs about ten */
+    double *slope = mem_alloc(p->n, sizeof *slope);
+    bool *is_limited AUTO_FREE = mem_alloc(p->n, sizeof *is_limited);
+    int round = 0;
+    do {
+        cancel_poll();
+        if (round++ == ROUNDS_MAX)
+            memset(is_limited, true, p->n);
+        solve_slopes(p, is_limited, slope);
+    } while (limit_pieces(p, slope, is_limited));
+    return slope;
+}
+
+static void fit_bounded(const struct knots *p, struct cubic *piece)
+{
+    double *slope AUTO_FREE = spline_find_bounded_slopes(p);
+    for (size_t k = 0; k + 1 < p->n; k++)
+        piece[k] = spline_make_hermite(slope_of(p, k), slope + k, width_of(p, k));
 }
 
 struct cubic *spline_fit(enum spline_kind kind, const struct knots *p)
@@ -126,6 +197,8 @@ struct cubic *spline_fit(enum spline_kind kind, const struct knots *p)
         fit_akima(p, piece);
     else if (kind == SPLINE_STEFFEN)
         fit_steffen(p, piece);
+    else if (kind == SPLINE_BOUNDED)
+        fit_bounded(p, piece);
     else
         fit_spline(p, kind == SPLINE_PERIODIC, piece);
     return piece;

@@ -23,7 +23,7 @@ UNSOLVABLE = {
 }
 
 # The other kinds of release 0.12 whose text now has another meaning, or is refused.
-CHANGED: set[str] = set()
+CHANGED = {"overshoot", "overshoot-plane", "arrhenius", "arrhenius-plane"}
 
 
 def unpack(archive, parent):

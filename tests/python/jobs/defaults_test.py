@@ -32,13 +32,13 @@ class Tables(unittest.TestCase):
             solve(INTAKE, t=30, W=(t, np.sin(t)), output="max(W, 6 < t < 9)"), 1, rtol=3e-3
         )
 
-    def test_two_arguments_are_judged_by_the_range_of_the_whole_table(self):
+    def test_two_arguments_get_the_natural_spline_unless_it_overshoots(self):
         x, y = np.linspace(0, 1, 11), np.linspace(0, 40, 9)
         job = {"equations": "z' = U(s, 17)", "start": {"z": 0}, "t": 1, "output": "z(1)"}
         for values, interpolation in [
-            (np.outer(np.exp(-8 * x), 1 + (y / 20) ** 2).round(3), "cspline"),
-            (np.outer(x > 0.3, 1 + y), "linear"),
-            (np.outer(1 + x, y > 18), "linear"),
+            (np.outer(np.exp(-4 * x), 2 + y / 20).round(3), "cspline"),
+            (np.outer(x > 0.3, 1 + y), "bounded"),
+            (np.outer(1 + x, y > 18), "bounded"),
         ]:
             table = {"x": x, "y": y, "values": values}
             stated = table | {"interpolation": interpolation}
