@@ -37,12 +37,17 @@ static int check_quota(struct request *r, const char *user, const struct job *jo
             "use fewer points or a shorter time span, or restart the broker with a larger --quota");
     }
     const struct catalogue_usage used = catalogue_measure(r->s->catalogue, user);
-    if (used.jobs < JOBS_MAX && used.bytes < documents_max)
+    if (used.jobs >= JOBS_MAX) {
+        err_set(&r->err, ERR_JOB_REFUSED, "the queue is full: it holds %zu unfinished jobs",
+                used.jobs);
+        return err_hint(&r->err, "wait until some have finished, or cancel some");
+    }
+    if (used.bytes < documents_max)
         return 0;
     err_set(&r->err, ERR_JOB_REFUSED,
-            "the broker has no room for another job: it already holds %zu jobs that are yours or "
-            "unfinished, whose definitions take %" PRIu64 " MiB",
-            used.jobs, used.bytes >> 20);
+            "the broker has no room for another job: the definitions of the jobs that are yours or "
+            "unfinished take %" PRIu64 " MiB",
+            used.bytes >> 20);
     return err_hint(&r->err, "delete old jobs with `hillsweep delete JOB`");
 }
 

@@ -50,7 +50,7 @@ static bool is_input_of_neighbour(const char *source, const char *target)
     struct buf path AUTO_FINI = {0};
     struct job_file file;
     buf_printf(&path, "%s.json", folder);
-    const bool is_input = job_file_load(buf_text(&path), false, &file, &(struct err){0}) == 0 &&
+    const bool is_input = job_file_load(buf_text(&path), NULL, &file, &(struct err){0}) == 0 &&
                           inputs_contain(&file.job->inputs, target);
     job_file_fini(&file);
     return is_input;

@@ -32,21 +32,20 @@ class Commands(House):
 
 
 class UsersFiles(Commands):
-    def test_every_command_refuses_an_old_file_and_prints_its_translation(self):
+    def test_every_command_refuses_an_old_file_and_names_the_conversion(self):
         self.broker()
         file = self.write_job(OLD)  # its name is job.json, but its folder has no results
-        translation = self.run_alone("check", file, code=8).stdout
-        for words in ["run"], ["run", "q=2"], ["submit"], ["curve", "q=1", "a=1"], ["boundaries"], ["explore", "--no-open"]:
+        for words in ["run"], ["run", "q=2"], ["check", "q=2"], ["submit"], ["curve", "q=1", "a=1"], ["boundaries"], ["explore", "--no-open"]:
             with self.subTest(words):
                 refusal = self.client(words[0], file, *words[1:], code=8)
-                self.assertEqual(refusal.stdout, translation)
+                self.assertEqual(refusal.stdout, "")
                 self.assertIn("hillsweep check old.json > new.json", refusal.stderr)
         refusal = self.run_alone("check", file, "--json", code=8)
         self.assertEqual((refusal.stdout, json.loads(refusal.stderr)["name"]), ("", "job_refused"))
         self.assertEqual(json.loads(self.client("list", "--json").stdout)["jobs"], [])
 
     def test_the_converted_file_is_the_same_job(self):
-        self.write_job(self.run_alone("check", self.write_job(OLD, "old.json"), code=8).stdout, "new.json")
+        self.write_job(self.run_alone("check", self.write_job(OLD, "old.json")).stdout, "new.json")
         self.run_alone("run", "new.json")
         by_hand = driven(grid={"q": [0.5, 1], "a": [1, 2, 3]}, t=10, output={"F": "z'(10)"})
         self.run_alone("run", self.write_job(by_hand, "hand.json"))
@@ -56,7 +55,7 @@ class UsersFiles(Commands):
     def test_a_converted_file_still_names_its_data_file(self):
         Path(self.path("w.txt")).write_text("0 1\n5 2\n10 1\n15 0\n")
         old = self.write_job({"w": {"file": "w.txt"}, **{key: OLD[key] for key in ("z", "grid", "output")}})
-        converted = self.run_alone("check", old, code=8).stdout
+        converted = self.run_alone("check", old).stdout
         self.assertIn('"file": "w.txt"', converted)
         self.run_alone("run", self.write_job(converted, "new.json"))
 
@@ -121,7 +120,7 @@ class StoredResults(Commands):
 
     def test_the_converted_file_continues_the_folder(self):
         half, files = self.runs / "repeated-table-half", read_folder(self.runs / "repeated-table")
-        self.write_job(self.run_alone("check", str(self.runs.parent / "jobs/repeated-table.json"), code=8).stdout)
+        self.write_job(self.run_alone("check", str(self.runs.parent / "jobs/repeated-table.json")).stdout)
         self.assertIn("resuming", self.run_alone("run", "job.json", "-o", str(half)).stderr)
         self.assertEqual([read_folder(half)[name] for name in ("job.json", "w.npy")], [files["job.json"], files["w.npy"]])
 

@@ -34,7 +34,7 @@ class Readme(PrivateMachine):
             self.assertEqual(shell.wait(10 * HANGS_S), 0, said_by(shell))  # the workers give way to other tests
             self.assertRegex(said_by(shell), r"job 1 .*: (queued|running|done)")
             home = self.home(user)
-            self.assertEqual([job.name for job in (home / "queue/jobs").iterdir()], ["1"])
+            self.assertEqual([job.name for job in (home / ".local/state/hillsweep/jobs").iterdir()], ["1"])
             self.assertTrue((home / "F.npy").read_bytes() == (home / "two_stage/F.npy").read_bytes())
             self.assertTrue((home / "chart.png").exists() and (home / "sir_curves.png").exists())
 

@@ -211,7 +211,7 @@ static void test_the_oldest_deleted_names_are_forgotten(void **state)
     deleted_jobs_fini(&d);
 }
 
-static void test_finished_jobs_count_only_against_their_owner(void **state)
+static void test_finished_jobs_count_only_towards_their_owners_bytes(void **state)
 {
     (void)state;
     struct catalogue *c = catalogue_create();
@@ -219,7 +219,8 @@ static void test_finished_jobs_count_only_against_their_owner(void **state)
         add_for(c, id, "ann", "fit");
         catalogue_get(c, id)->finished_s = id < 3 ? 1000 : 0;
     }
-    assert_int_equal(catalogue_measure(c, "ann").jobs, 3);
+    assert_int_equal(catalogue_measure(c, "ann").jobs, 1);
+    assert_int_equal(catalogue_measure(c, "ann").bytes, 3 * catalogue_get(c, 3)->document_bytes);
     assert_int_equal(catalogue_measure(c, "bob").jobs, 1);
     assert_int_equal(catalogue_measure(c, "bob").bytes, catalogue_get(c, 3)->document_bytes);
     catalogue_destroy(c);
@@ -235,7 +236,7 @@ int main(void)
         cmocka_unit_test(test_own_jobs_come_first),
         cmocka_unit_test(test_a_repeated_deletion_finds_no_other_job),
         cmocka_unit_test(test_the_oldest_deleted_names_are_forgotten),
-        cmocka_unit_test(test_finished_jobs_count_only_against_their_owner),
+        cmocka_unit_test(test_finished_jobs_count_only_towards_their_owners_bytes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
