@@ -137,6 +137,7 @@ static void run_turn(struct loop *l)
     struct err err;
     check_connector(l);
     arm_timer(l, session_tick(l->session, now_ms(l)));
+    connector_suspend(l->connector, session_is_refused(l->session));
     if (session_has_ended(l->session, &err))
         uv_stop(&l->uv);
     report_waiting(l);

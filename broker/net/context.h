@@ -19,8 +19,9 @@
 struct server {
     const struct server_config *config;
     uv_loop_t loop;
-    uv_timer_t timer, watchdog, crowd_timer;
+    uv_timer_t timer, watchdog, socket_timer;
     bool holding; /* new connections wait: there are too many */
+    uint64_t crowd_warning_ms; /* when that may be logged again */
     struct wakeup storage_wake, auth_wake;
     uv_idle_t more_work; /* there was no time to dispatch all work */
     struct loop_latency latency;

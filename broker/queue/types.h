@@ -25,6 +25,7 @@ struct queue_config {
     uint32_t lease_bytes;    /* results of one lease at most: 4 MiB */
     uint64_t storage_bytes;  /* results granted and not yet durable, over all workers: 32 MiB */
     uint32_t frontier_ahead; /* tiles, at least, by which the persisted frontier runs ahead: 16 */
+    uint32_t workers_max;    /* further workers are refused for a while; 0: no limit */
     bool one_worker;         /* there is one at a time: what it has not when it comes, nobody has */
     uint32_t verify_one_in;  /* of so many tiles one is computed again elsewhere: 256; 0: none */
     uint64_t (*random)(void *arg); /* unpredictable in the broker, seeded in tests */

@@ -245,6 +245,20 @@ static bool is_host_sound(struct queue *q, const struct wire_msg *hello, uint32_
     return false;
 }
 
+/* Refuses a surplus worker. The delays are spread, so that such workers do not return together. */
+static bool has_room(struct queue *q, const struct worker *known, uint32_t *retry_ms,
+                     struct err *err)
+{
+    enum { RETRY_MS = 30000 };
+    if (q->config.workers_max == 0 || q->workers_up < q->config.workers_max ||
+        (known && known->state != WORKER_GONE))
+        return true;
+    err_set(err, ERR_OTHER, "the broker has room for only %u workers", q->config.workers_max);
+    err_hint(err, "raise its limit on open files, or run fewer workers with more threads each");
+    *retry_ms = RETRY_MS + (uint32_t)(q->config.random(q->config.random_arg) % RETRY_MS);
+    return false;
+}
+
 int scheduler_worker_check_version(struct queue *q, int64_t now_ms, const struct wire_msg *hello,
                                    struct err *err)
 {
@@ -304,9 +318,9 @@ uint32_t scheduler_worker_hello(struct queue *q, int64_t now_ms, uint64_t sessio
 {
     q->now_ms = now_ms;
     *retry_ms = 0;
-    if (!is_host_sound(q, hello, retry_ms, err))
-        return 0;
     struct worker *w = worker_by_session(q, session, false);
+    if (!is_host_sound(q, hello, retry_ms, err) || !has_room(q, w, retry_ms, err))
+        return 0;
     bool is_new = !w;
     if (is_new) {
         w = worker_by_session(q, session, true);

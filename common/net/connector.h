@@ -17,6 +17,9 @@ int connector_open(void *zmq_ctx, const char *endpoint, const struct key *key,
 void *connector_socket(const struct connector *d); /* borrowed until connector_close */
 void connector_close(struct connector *d, int linger_ms);
 
+/* Gives up the connection for as long as `is_suspended` holds, and connects again afterwards. */
+void connector_suspend(struct connector *d, bool is_suspended);
+
 /* What stands between this program and the broker, from the socket's monitor. Libzmq gives a
  * connection up for good when the other side speaks another mechanism or refuses the key (this
  * tries again every second), and when it cannot read what comes, or has no memory for it (this

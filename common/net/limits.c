@@ -3,6 +3,7 @@
 
 #include <arpa/inet.h>
 #include <linux/filter.h>
+#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
@@ -11,34 +12,51 @@
 #include <unistd.h>
 #include <zmq.h>
 
-enum { OWN = 64 }; /* our own descriptors: files, database, pipes */
+enum { DESCRIPTORS = 65536 }; /* as the systemd service has */
 
-unsigned limits_raise(unsigned peers)
+static rlim_t get_limit(void)
 {
     struct rlimit limit;
-    if (getrlimit(RLIMIT_NOFILE, &limit))
-        return 0;
-    rlim_t want = ((rlim_t)peers + OWN) * 4 / 3 + 1;
-    if (limit.rlim_cur < want) {
-        limit.rlim_cur = limit.rlim_max < want ? limit.rlim_max : want;
-        if (setrlimit(RLIMIT_NOFILE, &limit))
-            getrlimit(RLIMIT_NOFILE, &limit);
-    }
-    rlim_t room = limit.rlim_cur / 4 * 3 > OWN ? limit.rlim_cur / 4 * 3 - OWN : 0;
-    return room < peers ? (unsigned)room : peers;
+    return getrlimit(RLIMIT_NOFILE, &limit) == 0 && limit.rlim_cur < DESCRIPTORS ? limit.rlim_cur
+                                                                                 : DESCRIPTORS;
 }
 
-/* The kernel gives the lowest number that is free: it tells how many are taken. */
-enum limits_load limits_load(void)
+unsigned limits_raise(void)
 {
     struct rlimit limit;
-    int fd = eventfd(0, EFD_CLOEXEC);
+    if (getrlimit(RLIMIT_NOFILE, &limit) == 0 && limit.rlim_cur < DESCRIPTORS) {
+        limit.rlim_cur = limit.rlim_max < DESCRIPTORS ? limit.rlim_max : DESCRIPTORS;
+        setrlimit(RLIMIT_NOFILE, &limit);
+    }
+    return (unsigned)(get_limit() * 5 / 8);
+}
+
+/* The kernel gives out the lowest free number, so at least that many descriptors are in use. */
+bool limits_is_full(void)
+{
+    const int fd = eventfd(0, EFD_CLOEXEC);
     if (fd < 0)
-        return LIMITS_FULL;
+        return true;
     close(fd);
-    if (getrlimit(RLIMIT_NOFILE, &limit) || (rlim_t)fd < limit.rlim_cur / 2)
-        return LIMITS_QUIET;
-    return (rlim_t)fd < limit.rlim_cur / 4 * 3 ? LIMITS_BETWEEN : LIMITS_FULL;
+    return (rlim_t)fd >= get_limit() * 3 / 4;
+}
+
+/* The threshold lies below that of limits_is_full, and above the share of the workers. */
+bool limits_has_room(void)
+{
+    enum { BLOCK = 256 };
+    const rlim_t limit = get_limit();
+    struct pollfd block[BLOCK];
+    rlim_t used = 0;
+    for (rlim_t first = 0; first < limit; first += BLOCK) {
+        const nfds_t count = limit - first < BLOCK ? limit - first : BLOCK;
+        for (nfds_t i = 0; i < count; i++)
+            block[i] = (struct pollfd){.fd = (int)(first + i)};
+        poll(block, count, 0);
+        for (nfds_t i = 0; i < count; i++)
+            used += !(block[i].revents & POLLNVAL);
+    }
+    return used < limit * 47 / 64;
 }
 
 static bool listens_on(int fd, unsigned port)
@@ -63,15 +81,16 @@ void limits_hold_back(void *socket, bool hold)
 {
     char endpoint[256];
     size_t len = sizeof endpoint;
-    struct rlimit limit;
     if (zmq_getsockopt(socket, ZMQ_LAST_ENDPOINT, endpoint, &len) ||
-        strncmp(endpoint, "tcp:", 4) != 0 || getrlimit(RLIMIT_NOFILE, &limit))
+        strncmp(endpoint, "tcp:", 4) != 0)
         return;
     unsigned port = (unsigned)strtoul(strrchr(endpoint, ':') + 1, NULL, 10);
     struct sock_filter nothing = {.code = BPF_RET | BPF_K};
     struct sock_fprog filter = {1, &nothing};
-    for (int fd = 0; (rlim_t)fd < limit.rlim_cur; fd++)
-        if (listens_on(fd, port))
+    for (int fd = 0, end = (int)get_limit(); fd < end; fd++)
+        if (listens_on(fd, port)) {
             setsockopt(fd, SOL_SOCKET, hold ? SO_ATTACH_FILTER : SO_DETACH_FILTER, &filter,
                        sizeof filter);
+            return;
+        }
 }

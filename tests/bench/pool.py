@@ -196,6 +196,16 @@ def measure_dispatch(tiles: int) -> dict[str, str]:
     return {"tiles stored per second, from 1,000 simulated workers that answer immediately": format_number(float(rate[1]))}
 
 
+def measure_crowd(workers: int) -> dict[str, str]:
+    with open_house() as house:
+        done = house.program("dispatch_bench", "--crowd", str(workers), "--under", house.folder)
+    if done.returncode or not (found := re.search(r"(\S+) MB/s, (\S+) cores, (\d+) MiB", done.stdout)):
+        raise RuntimeError(f"dispatch_bench failed: {done.stderr}")
+    rate, cores = (format_number(float(x)) for x in found.groups()[:2])
+    label = f"bytes stored, from {workers:,} connected simulated workers with tiles of 13 kB"
+    return {label: f"{rate} MB/s (the broker takes {cores} cores and {found[3]} MiB)"}
+
+
 def report_jobs(budget: Budget, is_smoke: bool, is_long: bool) -> tuple[list[str], list[Ratio]]:
     rows = format_header("job", "solving", "all workers", "broker and client", "share of solving", "points assigned", "points delivered")
     ratios = []
@@ -218,7 +228,7 @@ def report(budget: Budget, is_smoke: bool) -> Blocks:
     job_rows, job_ratios = report_jobs(budget, is_smoke, is_long=False)
     wall_row, wall_ratio = report_two_workers(budget, is_smoke)
     short_rows, short_ratio = report_short_job(budget)
-    measurements = {"tiles per second": (measure_dispatch, count // 5),
+    measurements = {"tiles per second": (measure_dispatch, count // 5), "bytes per second": (measure_crowd, count // 100),
                     "a table of points": (points.measure, count), "effect on other programs": (measure_slowdown, effort)}
     figures = {}
     for label, (function, argument) in measurements.items():

@@ -39,6 +39,12 @@ class DefaultBroker(PrivateMachine):
     def assert_own_result(self, user, script):
         self.assertAlmostEqual(float(self.run_as(user, script).split()[-1]), math.exp(-RATES[user]))
 
+    def assert_nobody_connects(self):
+        """Another user creates the folder, and listens there."""
+        listen = (f"import os, socket; s = socket.socket(socket.AF_UNIX); s.bind('{FOLDER}/broker'); os.chmod('{FOLDER}/broker', 0o777);"
+                  "s.listen(); s.settimeout(3); s.accept()")
+        self.assertIn("TimeoutError", self.run_as(BOB, f'mkdir -m 777 {FOLDER}; {PYTHON} "{listen}"', code=1))
+
     def test_each_user_has_a_queue(self):
         for user in RATES:
             self.start_broker(user)
@@ -69,12 +75,32 @@ class DefaultBroker(PrivateMachine):
 
     def test_a_waiting_worker_does_not_enter_a_folder_that_another_user_creates(self):
         worker = self.serve(ANN, WORKER, "no broker answers")
-        listen = (f"import os, socket; s = socket.socket(socket.AF_UNIX); s.bind('{FOLDER}/broker'); os.chmod('{FOLDER}/broker', 0o777);"
-                  "s.listen(); s.settimeout(3); s.accept()")
-        self.assertIn("TimeoutError", self.run_as(BOB, f'mkdir -m 777 {FOLDER}; {PYTHON} "{listen}"', code=1))
+        self.assert_nobody_connects()
         self.run_as(BOB, f"rm -r {FOLDER}")
         self.start_broker(ANN)
         until(lambda: "joined" in said_by(worker), "the worker has joined its own broker")
+
+    def test_a_worker_that_has_lost_its_broker_does_not_enter_such_a_folder_either(self):
+        self.run_as(ANN, "hillsweep-broker 2>/dev/null & echo $! >pid")
+        worker = self.serve(ANN, WORKER, "joined")
+        self.run_as(ANN, f"kill -KILL $(cat pid); rm -r {FOLDER}")
+        until(lambda: "reconnecting" in said_by(worker), "the worker misses its broker")
+        self.assert_nobody_connects()
+
+    def test_a_removed_socket_is_created_again(self):
+        self.start_broker(ANN)
+        self.start_as(ANN, WORKER)
+        for removed in f"{FOLDER}/broker", FOLDER:
+            self.run_as(ANN, f"rm -r {removed}")
+            self.assert_own_result(ANN, SOLVE)
+        self.assertEqual(self.run_as(ANN, f"stat -c %a {FOLDER}").strip(), "700")
+
+    def test_the_hint_leads_back_to_the_same_queue(self):
+        self.run_as(ANN, "hillsweep-broker & hillsweep submit job.json; kill -HUP $!; wait")
+        self.assertIn("start `hillsweep-broker`", self.run_as(ANN, f"hillsweep list {SOON}", code=7))
+        self.start_broker(ANN, "")
+        self.assertNotIn("--data", self.run_as(ANN, "hillsweep-broker", code=11))
+        self.run_as(ANN, "hillsweep status 1")
 
     def test_each_default_address_names_the_other(self):
         for setting, tried, other in ("", OWN, SHARED), (f"export HILLSWEEP_BROKER={SHARED};", SHARED, OWN):

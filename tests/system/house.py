@@ -300,3 +300,11 @@ def read_folder(folder):
             with open(path, "rb") as f:
                 files[name] = f.read()
     return files
+
+
+def as_stored(files):
+    """Returns the files without the parts of tiles.crc that say in which commit a tile became durable."""
+    files = dict(files)
+    records = files.pop("tiles.crc")
+    files["records"] = b"".join(records[i:i + 24] for i in range(0, len(records), 32))
+    return files

@@ -6,7 +6,7 @@ import os
 import random
 import unittest
 
-from house import SLOW, House, driven, driven_by, read_folder, said_by
+from house import SLOW, House, as_stored, driven, driven_by, read_folder, said_by
 
 FLIPS = int(os.environ.get("FLIPS", "9" if SLOW == 1 else "4"))
 HEAD = 4096
@@ -18,14 +18,6 @@ def flip(path, bit):
         byte = f.read(1)[0]
         f.seek(bit // 8)
         f.write(bytes([byte ^ 1 << bit % 8]))
-
-
-def as_stored(files):
-    """Of tiles.crc the number of the commit, and so the sum, may be others."""
-    files = dict(files)
-    records = files.pop("tiles.crc")
-    files["records"] = b"".join(records[i:i + 24] for i in range(0, len(records), 32))
-    return files
 
 
 class Verify(House):

@@ -63,6 +63,9 @@ void session_leave(struct session *s, int64_t now_ms, int64_t wait_ms, const cha
 /* The broker does not let this worker in: the conversation is over, with that error. */
 void session_refuse(struct session *s, const struct err *why);
 
+/* Whether the broker has refused this worker for a while. It needs no connection until then. */
+bool session_is_refused(const struct session *s);
+
 /* Whether the conversation is over; err has code ERR_NONE when it ended in order, else why. */
 bool session_has_ended(const struct session *s, struct err *err);
 

@@ -68,6 +68,8 @@ struct farm_config {
     unsigned together;     /* paced ones answer all of a lease together, or so many; 0: 64 */
     bool of_libzmq;        /* not plain peers (peer.h); with a key, always */
     const struct job *job; /* NULL: tiles of one point; else its tiles, of random bytes */
+    uint32_t only_job;     /* they decline every other job; 0: none */
+    bool competes;         /* they do not give way (give_way), which a busy machine would starve */
 };
 
 enum { FARM_TOGETHER = 64, FARM_TYPES = 32 };
@@ -130,6 +132,13 @@ void run_aside(void *(*run)(void *), void *arg);
 /* loads: tiles a second, with commas between; 0: as fast as all can. */
 int scale_bench(const char *under, unsigned workers, unsigned jobs, const char *loads,
                 double seconds);
+
+/* --- crowd.c --------------------------------------------------------------------------------- */
+
+/* Prints the rate at which a broker stores tiles of 13 kB from so many connected workers. */
+int crowd_bench(const char *under, unsigned workers);
+/* Works for job 1 of a running broker, until standard input ends. */
+void crowd_join(const char *endpoint, unsigned workers, double tiles_per_s);
 
 double seconds_now(void);
 

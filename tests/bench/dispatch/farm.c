@@ -25,6 +25,14 @@ static void make_noise(struct farm *f)
     }
 }
 
+static void run_for(const struct farm *f, void *(*work)(void *), void *arg)
+{
+    if (f->config.competes)
+        work(arg);
+    else
+        run_aside(work, arg);
+}
+
 static void *open_all(void *arg)
 {
     struct farm *f = arg;
@@ -49,7 +57,7 @@ struct farm *farm_create(const struct farm_config *config)
     f->asks = mem_alloc(ASKS, sizeof *f->asks);
     if (config->job)
         make_noise(f);
-    run_aside(open_all, f);
+    run_for(f, open_all, f);
     return f;
 }
 
@@ -186,7 +194,7 @@ static void *run(void *arg)
 bool farm_run(struct farm *f, double seconds, farm_until *until, void *arg)
 {
     struct run r = {f, seconds, until, arg, false};
-    run_aside(run, &r);
+    run_for(f, run, &r);
     return r.reached;
 }
 

@@ -24,6 +24,7 @@ struct hand {
     unsigned in_flight;
     unsigned to_ask, asking; /* farm_chatter: questions to ask yet, and under way */
     double beat_s;           /* of its next heartbeat */
+    double retry_s;          /* it was refused, and must leave until then; 0: it was not */
     double asked_s;          /* since when it has had nothing; 0: it has something */
     double solved;           /* tiles that it might have answered by now, when it is not at once */
     double paced_s;          /* as of then */

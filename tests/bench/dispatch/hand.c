@@ -65,6 +65,14 @@ static void on_lease(struct farm *f, struct hand *w, const struct wire_msg *m)
     double now_s = seconds_now();
     if (w->calling)
         return; /* it was sent before our HELLO had come, which has not named it */
+    if (f->config.only_job != 0 && m->lease.job != f->config.only_job) {
+        struct wire_msg failure = {.type = WIRE_JOB_FAIL, .tag = m->lease.token.hi};
+        failure.job_fail.job = m->lease.job;
+        failure.job_fail.code = ERR_OTHER;
+        failure.job_fail.text = wire_str("it is only simulated");
+        hand_post(f, w, &failure);
+        return;
+    }
     note_ask(f, w, now_s);
     if (f->figures.leases++ == 0)
         f->figures.first_s = now_s;
@@ -74,7 +82,7 @@ static void on_lease(struct farm *f, struct hand *w, const struct wire_msg *m)
         w->leases = mem_resize(w->leases, w->room, sizeof *w->leases);
     }
     uint32_t n = m->lease.tile_count;
-    assert(m->lease.count == 0); /* nobody dies here, so there are no pieces */
+    assert(m->lease.count == 0); /* tiles are neither slow nor fatal here, so there are no pieces */
     w->leases[w->count++] =
         (struct held){m->lease.token, m->lease.job, m->lease.first_tile, n, 0, n, 0, 0};
     w->in_flight += n;
@@ -203,6 +211,10 @@ static void hear(struct farm *f, struct hand *w, const struct wire_msg *m)
         hand_hello(f, w);
         break;
     case WIRE_REFUSED:
+        if (m->refused.retry_ms > 0) {
+            w->retry_s = seconds_now() + 1e-3 * m->refused.retry_ms;
+            break;
+        }
         fprintf(stderr, "refused: %.*s\n", (int)m->refused.text.len,
                 (const char *)m->refused.text.data);
         exit(1);
@@ -235,8 +247,10 @@ void hand_hear(struct farm *f, struct hand *w)
 {
     struct hearing h = {f, w};
     bool was_there = w->peer.state == PEER_READY;
-    if (!peer_hear(&f->peers, &w->peer, heard, &h)) {
+    if (!peer_hear(&f->peers, &w->peer, heard, &h) || w->retry_s > 0) {
         f->figures.broken++;
+        w->beat_s = w->retry_s > 0 ? w->retry_s : w->beat_s;
+        w->retry_s = 0;
         forget_all(f, w);
         peer_close(&w->peer); /* farm.c opens it anew at the next beat */
         return;

@@ -5,6 +5,10 @@
  *                  [--libzmq] [--bundle 256] [--jobs 1] [--solve-us 1] [--under DIR]
  *                  [--raw-seconds 0.5] [--detail]
  *   dispatch_bench --scale 5000 [--jobs 1000] [--loads 5000,20000,50000,100000,0] [--under DIR]
+ *   dispatch_bench --crowd 10000 [--under DIR]
+ *                        tiles of 13 kB from so many workers, as fast as all can
+ *   dispatch_bench --crowd 10000 --join ENDPOINT --rate 5000
+ *                        so many tiles a second for job 1 of that broker, until the input ends
  *   dispatch_bench --chart 1e8 [--rounds 5] [--alone] [--tcp]
  *                        a chart of so many points on disk, by ipc:// as `hillsweep run` has it, or
  *                        by TCP; --alone: without the programs that only write
@@ -30,10 +34,10 @@
 enum { COUNTS_MAX = 16, ROUNDS_MAX = 64, SIDE = 1000, HOSTS = 64, LOAD_SECONDS = 8, BETWEEN = 3 };
 
 struct options {
-    unsigned workers[COUNTS_MAX], count, tiles, bundle, jobs, solve_us, rounds, scale;
+    unsigned workers[COUNTS_MAX], count, tiles, bundle, jobs, solve_us, rounds, scale, crowd;
     bool curve, tcp, libzmq, detail, alone;
-    const char *under, *loads;
-    double raw_seconds, chart, load;
+    const char *under, *loads, *join;
+    double raw_seconds, chart, load, rate;
 };
 
 static void take_workers(struct options *o, const char *text)
@@ -55,6 +59,7 @@ static int usage(void)
         "[--under DIR]\n"
         "                      [--raw-seconds S] [--detail]\n"
         "       dispatch_bench --scale WORKERS [--jobs N] [--loads RATE,...] [--under DIR]\n"
+        "       dispatch_bench --crowd WORKERS [--under DIR | --join ENDPOINT --rate RATE]\n"
         "       dispatch_bench --chart POINTS [--rounds N] [--alone] [--tcp] [--under DIR]\n");
     return 2;
 }
@@ -69,11 +74,14 @@ static bool take_option(struct options *o, const char *name, const char *value)
                    {"--jobs", &o->jobs, NULL},     {"--solve-us", &o->solve_us, NULL},
                    {"--rounds", &o->rounds, NULL}, {"--scale", &o->scale, NULL},
                    {"--chart", NULL, &o->chart},   {"--raw-seconds", NULL, &o->raw_seconds},
-                   {"--load", NULL, &o->load}};
+                   {"--load", NULL, &o->load},     {"--crowd", &o->crowd, NULL},
+                   {"--rate", NULL, &o->rate}};
     if (strcmp(name, "--workers") == 0)
         return take_workers(o, value), true;
     if (strcmp(name, "--under") == 0)
         return o->under = value, true;
+    if (strcmp(name, "--join") == 0)
+        return o->join = value, true;
     if (strcmp(name, "--loads") == 0)
         return o->loads = value, true;
     for (size_t i = 0; i < sizeof options / sizeof *options; i++) {
@@ -303,9 +311,13 @@ int main(int argc, char **argv)
     signal(SIGPIPE, SIG_IGN);
     if (!take_options(&o, argc, argv))
         return usage();
-    limits_raise(1u << 20);
+    limits_raise();
     mallopt(M_MMAP_THRESHOLD, 4 << 20); /* as the broker: frames are not to cost page faults */
     mallopt(M_TRIM_THRESHOLD, 64 << 20);
+    if (o.join != NULL)
+        return crowd_join(o.join, o.crowd, o.rate), 0;
+    if (o.crowd > 0)
+        return crowd_bench(o.under, o.crowd) ? 1 : 0;
     if (o.chart > 0)
         return chart_bench(o.under, o.chart, o.rounds ? o.rounds : 5, o.tcp ? HOUSE_TCP : HOUSE_IPC,
                            o.alone)
