@@ -6,7 +6,7 @@
 enum model_waiver {
     WAIVER_NONE,
     /* Averages, counts and extrema cut their windows to the time span, `end` needs no span, and a
-     * parameter may hide a built-in output. */
+     * parameter may hide a built-in output. A factor e is Euler's number. */
     WAIVER_PARTIAL,
     WAIVER_FULL, /* no job is ambiguous */
 };

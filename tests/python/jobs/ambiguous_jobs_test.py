@@ -432,7 +432,7 @@ class OldMeaning(Case):
         self.check_old([6, 12], job | {"grid": {"T": [6, 24]}}, "integral(x, t < T)", 1)
         self.check_old([1, 1], job | {"grid": {"c": [1, 2]}}, "x(1)", 1)
         self.check_old(K, DECAY | {"grid": {"k": K.tolist()}}, "max(x(1), k)", 1)
-        self.check_old(7, job | {"let": {"y": 1, "D": "5*y", "f(y)": "y + D"}}, "f(2)", 1)
+        self.check_old(7, job | {"let": {"y": 1, "D": "5*y", "f(y)": "y + D"}}, "f(2)", 3)
 
 
 if __name__ == "__main__":

@@ -22,9 +22,8 @@ class Columns(WithoutWarnings):
     def test_a_column_that_hides_a_name_wins_with_a_warning(self):
         for name, equation, output in [
             ("i", "x' = i*a/2", "re(x(2))"),
-            ("e", "x' = e*a/2", "x(2)"),
             ("end", "x' = a", "end"),
-            ("mu", "x' = (cos(t) - a)*x", "mu"),
+            ("mu", "x' = (cos(t) - a)*x", "1*mu"),
         ]:
             with self.assertWarnsRegex(hs.JobWarning, f'"{name}" .* hides .* remove'):
                 keys = RAMP | {"output": {"F": output}}
