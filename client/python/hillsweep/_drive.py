@@ -174,8 +174,15 @@ def sample_drive(
     tolerance: float,
     is_one_period: bool,
     probes: int = _sample.PROBES,
+    steps: float = 0,
 ) -> dict[str, Any]:
-    """The drive with its function replaced by a table over [first, last]."""
+    """The drive with its function replaced by a table over [first, last].
+
+    If the function may look up its values in so many equal steps of time, each gets a sample.
+    If they are too many for that, the samples must at least show that there is a signal.
+    """
+    is_resolved = 1.5 * steps <= _sample.PROBES_MAX  # see _sample.PROBES
+    probes = max(probes, int(1.5 * steps)) if is_resolved else probes
     drive = dict(drive)
     for key in ("table", "file", "interpolation"):
         if key in drive:
@@ -196,6 +203,13 @@ def sample_drive(
         )
         hint = "increase the tolerance, shorten the time span, or pass data as w=(t, values)"
         raise job_error("w", text, hint) from None
+    if not is_resolved and breaks.size == 0 and np.ptp(table.w) == 0:
+        text = f"all samples of the function are {table.w[0]:g}, but a pulse may lie between them"
+        hint = (
+            'list the times at which its pulses begin and end, as in {"is": f, "breaks": [...]}; '
+            f'if it has none, pass the formula "{table.w[0]:.17g}"'
+        )
+        raise job_error("w", text, hint)
     if is_one_period and not np.isin([first, last], breaks).any():
         _check_period(function, table, tolerance)
     return drive | {

@@ -24,7 +24,7 @@ _EPS = float(np.finfo(np.float64).eps)
 _TERMS = _core.terms_max  # of the longest polynomial
 PROBES = 1 << 15  # their largest gap is 1.5 / PROBES of the span: less than 1 / 20,000
 _BLOCK = 4096  # times that are evaluated together, so that they stay in the cache
-_PROBES_MAX = 1 << 21
+PROBES_MAX = 1 << 21
 _PIECES_MAX = 60_000
 _NUMBERS_MAX = 500_000  # in the table; a job needs further numbers for its times and axes
 _FINEST = 2e-14  # relative accuracy of the first attempt: a little above the rounding noise
@@ -235,7 +235,7 @@ class _Sampler:
             raise UnresolvedError
         pieces = self.refine(ends[:-1], ends[1:], [])
         count = self.probes
-        while count <= _PROBES_MAX:
+        while count <= PROBES_MAX:
             if 3 * pieces.count_terms().sum() + len(pieces) > _NUMBERS_MAX:
                 break
             t, w = self.draw_probes(count)

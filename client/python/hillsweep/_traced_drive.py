@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Collection
 from typing import Any
 
@@ -22,9 +23,10 @@ def _invoke(_: int, function: Any, t: Any, *unused: Any) -> Any:
 
 def trace(
     function: Any, name: str, span: Span | None, taken: Collection[str], index_count: int
-) -> dict[str, Any] | None:
-    """The keys "let", "data" and "index" that define the name; None if it must be sampled whole.
+) -> dict[str, Any] | float:
+    """The keys "let", "data" and "index" that define the name.
 
+    If the function must be sampled whole, the result is the argument `steps` of sample_drive.
     `span` is the range of its argument. The last two arguments are as for Trace.write.
     """
     times = (span.first, span.last) if span else (0, 1)
@@ -33,16 +35,16 @@ def trace(
     )
     try:
         traced = tracer.trace(system)
-        if isinstance(traced.results[0].value, Sampled):
-            return None
+        if isinstance(sampled := traced.results[0].value, Sampled):
+            return sampled.steps or math.inf
         keys = traced.write(taken, index_count)[0]
         if "data" in keys:
             keys["data"] = {key: x.to_json() for key, x in keys["data"].items()}
         job = keys | {"start": {_INTEGRAL: 0}, "t": list(times)}
         is_singular = _function_check.check([Written(system, traced, keys, {})], job, {}, ".")
     except JobError:
-        return None
+        return 0
     if is_singular and span is not None:  # samples can pass an integrable singularity
-        return None
+        return 0
     formula = keys.pop("equations")[0].partition(" = ")[2]
     return keys | {"let": keys.get("let", {}) | {name: formula}}

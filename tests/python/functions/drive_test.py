@@ -4,6 +4,7 @@ with that of the same drive as a formula or a table.
 DRIVE_SEEDS=2000 compares more random drives, DRIVE_FIRST=17 begins at another seed.
 """
 
+import datetime
 import itertools
 import math
 import os
@@ -16,6 +17,7 @@ import numpy as np
 from hillsweep import _traced_drive
 from numpy.testing import assert_allclose
 from scipy import integrate, interpolate, optimize, signal, special
+from solver.true_values import assert_covers
 
 HILL = {"equations": "z'' + (a + q*w(t))*z = 0", "start": {"z": 1, "z'": 0}}
 GRID = HILL | {"q": [0.2, 1], "a": [1, 9.5], "threads": 1}
@@ -102,7 +104,7 @@ class Sampling(unittest.TestCase):
     """No drive is traced, so that the samples can be compared with simple formulas."""
 
     def setUp(self):
-        self.enterContext(mock.patch.object(_traced_drive, "trace", return_value=None))
+        self.enterContext(mock.patch.object(_traced_drive, "trace", return_value=0))
 
 
 class Tracing(unittest.TestCase):
@@ -274,6 +276,40 @@ class Span(Sampling):
             hs.plan(w=np.cos, **job)
         plan = hs.plan(w={"is": np.cos, "t": [0, 8]}, **job)
         self.assertAlmostEqual(plan(T=7)["F"], hs.solve(w="cos(t)", T=7, **job)["F"], 8)
+
+
+class Lookups(unittest.TestCase):
+    """A dose of one minute in 90 days."""
+
+    MINUTES = (1001, 50001, 77777, 120003)
+
+    def integrate(self, equation="x' = W(t)", **keywords):
+        return hs.solve(equation, start={"x": 0}, output="x(end)", **{"t": 129_600} | keywords)
+
+    def test_each_step_of_a_rounded_time_is_sampled(self):
+        for minute in self.MINUTES:
+            doses = {minute: 1.0}
+            assert_covers(self.integrate(W=lambda t, x=doses: x.get(int(t), 0)), 1, 1e-8)
+            chart = self.integrate(t=90, W=lambda t, x=doses: x.get(round(1440 * t), 0))
+            assert_covers(chart, 1 / 1440, 1e-10)
+        assert_covers(self.integrate(W=lambda t: {}.get(int(t), 0)), 0)
+
+    def test_a_helper_of_the_right_hand_side(self):
+        def dose(t):
+            return {1001: 1.0}.get(int(t // 60), 0)
+
+        assert_covers(self.integrate(lambda t, y: dose(t), t=60 * 129_600), 60, 1e-5)
+
+    def test_samples_without_a_signal_are_refused(self):
+        def dose(t):
+            return float(datetime.timedelta(minutes=t) // datetime.timedelta(seconds=1) == 60060)
+
+        with self.assertRaisesRegex(hs.JobError, r'(?s)^data.W: .*"breaks".*formula "0"'):
+            self.integrate(W=dose)
+        assert_covers(
+            self.integrate(W={"is": dose, "breaks": [1001, 1001 + 1 / 60]}), 1 / 60, slack=1e-7
+        )
+        assert_covers(self.integrate(W="0"), 0)
 
 
 class Periods(unittest.TestCase):

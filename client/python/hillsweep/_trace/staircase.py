@@ -63,6 +63,16 @@ def find_jumps(roots: list[Node], span: Floats) -> Floats | None:
     return np.unique(np.concatenate(jumps)) if continuous.isdisjoint(roots) else None
 
 
+def count_steps(roundings: list[Node], span: Floats) -> float:
+    """About how many values the finest of these rounded times has, as in doses.get(int(t))."""
+    width = 1e-6  # of the span; the median of several slopes ignores a jump, as that of t % 24
+    fractions = np.array([0.113, 0.382, 0.541, 0.707, 0.866]) + np.array([[0], [width]])
+    operands = [x.operands[0] for x in roundings]
+    values = graph.evaluate(graph.sort(operands), {"t": span[0] + fractions * np.diff(span)})
+    steps = (np.median(np.abs(np.diff(values[x], axis=0))) / width for x in operands)
+    return float(max(filter(np.isfinite, steps), default=0))
+
+
 def split_index(index: Node, count: int) -> tuple[Node, Floats] | None:
     """If an index is a rounded affine function of time, returns that function, and its values at
     which the elements 0 to count - 1 begin and end."""
