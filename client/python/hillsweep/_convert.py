@@ -141,10 +141,9 @@ def to_json(path: str, value: Any, depth: int = 0) -> Any:
     if is_symbolic(value):
         return _from_sympy(path, value)
     if callable(value):
-        hint = (
-            "pass the right-hand side as the first argument, and a function of time as w= or "
-            "in data="
-        )
+        hint = "define a name by the function in let, and write that name here"
+        if path.startswith("events"):
+            hint = 'give each event a name, as in events={"hit": f, "dose": {...}}'
         raise job_error(path, "a Python function is not allowed here", hint, JobTypeError)
     if not is_array(value):
         return _scalar_to_json(path, value)

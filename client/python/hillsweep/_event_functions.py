@@ -41,7 +41,9 @@ def describe(function: Any) -> Event:
 def choose_name(function: Any, taken: Collection[str], other: str) -> str:
     """The function's own name, if a job can use it."""
     name = getattr(function, "__name__", "")
-    return name if name.isidentifier() and name not in taken and is_available(name) else other
+    if name.isidentifier() and name not in taken and is_available(name):
+        return name
+    return other if other not in taken else choose_name(None, taken, f"{other}_")
 
 
 def name_events(events: Any, taken: Collection[str]) -> Any:
@@ -57,7 +59,7 @@ def name_events(events: Any, taken: Collection[str]) -> Any:
 
 class Expansion(NamedTuple):
     events: dict[str, Any]
-    variables: list[str]  # flags and counters, which start at 0
+    variables: list[str]  # flags and counters, which start at 1: at 0, they get no relative error
 
 
 def _tests_ends(node: Node, span: Collection[float]) -> bool:
@@ -80,14 +82,13 @@ def _write_crossings(direction: float, formula: str, written: Written) -> dict[s
 
 
 def expand(
-    name: str, event: Event, formula: str, written: Written, used: Collection[str]
+    name: str, event: Event, formula: str, written: Written, used: Collection[str], stem: str
 ) -> Expansion:
     """The job's events for the zeros of a formula. `used` are the names in its expressions.
 
     If the event has both directions, and its occurrences are counted or named, each crossing
-    raises a flag, and the flag triggers the event.
+    raises a flag, and the flag triggers the event. Further names begin with `stem`.
     """
-    stem = name[:20]  # names have a limited length
     conditions = _write_crossings(event.direction, formula, written)
     events: dict[str, Any] = {
         f"{stem}_{key}_" if event.direction == 0 else name: {"when": x}
@@ -95,12 +96,12 @@ def expand(
     }
     flag, counter, variables = f"{stem}_flag_", f"{stem}_count_", []
     if name not in events and (name in used or event.terminal > 1):
-        events = {key: x | {"set": {flag: 1}} for key, x in events.items()}
-        events[name] = {"when": f"{flag} > 0.5", "set": {flag: 0}}
+        events = {key: x | {"set": {flag: 2}} for key, x in events.items()}
+        events[name] = {"when": f"{flag} > 1.5", "set": {flag: 1}}
         variables.append(flag)
     if event.terminal > 1:
         events[name]["set"] = events[name].get("set", {}) | {counter: f"{counter} + 1"}
-        events[f"{stem}_stop_"] = {"when": f"{counter} > {event.terminal - 0.5}", "stop": True}
+        events[f"{stem}_stop_"] = {"when": f"{counter} > {event.terminal + 0.5}", "stop": True}
         variables.append(counter)
     elif event.terminal:
         for key in [name] if name in events else events:

@@ -6,6 +6,7 @@ import enum
 import inspect
 import itertools
 import math
+import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
@@ -20,6 +21,7 @@ from hillsweep._trace.inspection import may_read
 from hillsweep._trace.symbol import has_symbols, to_objects
 
 _TIME, _STATE, _UNREAD = "(time)", "(state)", "(unread)"  # what an argument receives, if no name
+_HEAD = re.compile(r"([(\[])(.*)([])])")
 
 
 class Kind(enum.Enum):
@@ -36,6 +38,7 @@ class Scope(NamedTuple):
     time: str  # the independent variable
     variables: Sequence[str]  # with arrays as their elements
     parameters: Collection[str]
+    indices: Collection[str]
     is_free: bool  # any other name is a parameter too, as in a plan
 
 
@@ -46,13 +49,25 @@ def _flatten(result: Any) -> tuple[Shape, list[Any]]:
     return shape if math.prod(shape) == len(elements) else (len(elements),), elements
 
 
+def _pass_on(keys: dict[str, Any], arguments: str) -> dict[str, Any]:
+    """Gives the intermediate definitions of a trace the arguments or the subscripts of its key."""
+    names = {name: name + arguments for name, x in keys["let"].items() if isinstance(x, str)}
+
+    def extend(x: Any) -> Any:
+        return re.sub(r"\w+", lambda m: names.get(m[0], m[0]), x) if isinstance(x, str) else x
+
+    let = {extend(name): extend(x) for name, x in keys["let"].items()}
+    return {"let": let, "formulas": list(map(extend, keys["formulas"]))}
+
+
 class FormulaFunction(Function):
     """It takes the arguments of the right-hand side, or those of them that it names."""
 
     has_rates = False
 
-    def __init__(self, function: Any, path: str, kind: Kind) -> None:
+    def __init__(self, function: Any, path: str, kind: Kind, key: str) -> None:
         super().__init__(function, path)
+        self._head = _HEAD.search(key)
         self.kind = kind
         self._declared = list_arguments(function)
         self.names = [x.name for x in self._declared if is_named(x)]  # until `bind` sorts them
@@ -127,8 +142,22 @@ class FormulaFunction(Function):
             is_open = not self._sources[name] and source not in self._sources.values()
             if is_open and self.kind is Kind.CROSSING and len(positional) == len(offered):
                 self._sources[name] = source
-        if any(x.kind == x.VAR_POSITIONAL for x in self._declared):
+        if not self._rest and any(x.kind == x.VAR_POSITIONAL for x in self._declared):
             self._rest = [x for x in offered if x not in self._sources.values()]
+
+    def _match_formals(self, positional: list[str], scope: Scope) -> None:
+        """A key such as f(x) or w[j] has arguments of its own, which hide the job's names."""
+        words = re.findall(r"[^\W\d]\w*", self._head[2]) if self._head else []
+        is_call = self._head is not None and self._head[1] == "("
+        formals = [x for x in dict.fromkeys(words) if is_call or x in scope.indices]
+        sources = {x: _TIME if x == scope.time else x for x in formals}
+        self._sources |= {x: sources[x] for x in self._sources.keys() & formals}
+        for name, formal in zip(positional, formals, strict=False):
+            if not self._sources[name] and formal not in self._sources:
+                self._sources[name] = sources[formal]
+        if formals and any(x.kind == x.VAR_POSITIONAL for x in self._declared):
+            self._rest = [x for x in sources.values() if x not in self._sources.values()]
+        self.formals = [x for x in formals if x in (*self._sources.values(), *self._rest)]
 
     def bind(self, scope: Scope) -> None:
         """Decides what each argument receives, and so which parameters the function has."""
@@ -136,7 +165,8 @@ class FormulaFunction(Function):
         own_defaults = {x.name: x.default for x in named if x.default is not x.empty}
         positional = [x.name for x in named if x.kind != x.KEYWORD_ONLY and x.default is x.empty]
         self._sources = {x.name: self._match_name(x.name, scope) or "" for x in named}
-        self._variables, self._shapes = {}, None
+        self._variables, self._shapes, self._rest = {}, None, []
+        self._match_formals(positional, scope)
         for name in positional[2 if self.kind is Kind.CROSSING else 0 :]:
             if not self._sources[name] and self._take_variable(name, scope):
                 self._sources[name] = name
@@ -205,9 +235,10 @@ class FormulaFunction(Function):
         roots = condition.operands if condition else trace.results
         taken = {*context.taken, *trace.names}
         formulas, keys = text.write(roots, trace.nodes, trace.names, taken, context.index_count)
-        return {key: x for key, x in keys.items() if x} | {
-            "formulas": [condition.format(formulas)] if condition else formulas
-        }
+        keys["formulas"] = [condition.format(formulas)] if condition else formulas
+        if self.formals and self._head:
+            keys |= _pass_on(keys, f"{self._head[1]}{', '.join(self.formals)}{self._head[3]}")
+        return {key: x for key, x in keys.items() if x}
 
     def arrange(self, formulas: Sequence[Any]) -> dict[str | None, Any]:
         """The formulas in the form of the result. Unless that is a dictionary, its key is None."""

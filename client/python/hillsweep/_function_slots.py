@@ -74,7 +74,7 @@ def put(job: dict[str, Any], slot: Slot, results: Results, variables: list[str] 
     if slot.place[-2] in ("start", "set"):
         entries = _list_elements(entries)
     elif slot.place[0] == "output" and isinstance(results[None], list):
-        name = f"{key[:20]}_values_"
+        name = f"output{list(job['output']).index(key)}_"
         job, entries = job | {"let": job["let"] | {name: results[None]}}, {key: name}
     return _replace(job, slot.place, entries)
 
@@ -82,8 +82,9 @@ def put(job: dict[str, Any], slot: Slot, results: Results, variables: list[str] 
 def put_crossings(job: dict[str, Any], slot: Slot, formula: str, used: Collection[str]) -> Any:
     """The job with the events for an event function of SciPy, and with their variables."""
     assert slot.event is not None and slot.function.written is not None
-    written = slot.function.written
-    events, variables = _event_functions.expand(slot.place[1], slot.event, formula, written, used)
+    name, written = slot.place[1], slot.function.written
+    stem = f"event{list(job['events']).index(name)}"
+    events, variables = _event_functions.expand(name, slot.event, formula, written, used, stem)
     job = _replace(job, slot.place, events)
     if not variables:
         return job
@@ -91,7 +92,7 @@ def put_crossings(job: dict[str, Any], slot: Slot, formula: str, used: Collectio
     equations = [equations] if isinstance(equations, str) else equations
     return job | {
         "equations": [*equations, *(f"{name}' = 0" for name in variables)],
-        "start": job["start"] | dict.fromkeys(variables, 0),
+        "start": job["start"] | dict.fromkeys(variables, 1),
     }
 
 
@@ -100,7 +101,8 @@ class Slots(list[Slot]):
 
     def _add(self, function: Any, place: Place, kind: Kind) -> None:
         event = _event_functions.describe(function) if kind is Kind.CROSSING else None
-        self.append(Slot(FormulaFunction(function, ".".join(place), kind), place, event))
+        formula = FormulaFunction(function, ".".join(place), kind, place[-1])
+        self.append(Slot(formula, place, event))
 
     def take_entries(self, table: Any, place: Place, kind: Kind = Kind.VALUE) -> Any:
         if not isinstance(table, Mapping) or not any(map(is_function, table.values())):

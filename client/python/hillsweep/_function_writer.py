@@ -285,7 +285,7 @@ class FunctionWriter(Writer):
 
     def _prepare_call(self, function: Function, job: dict[str, Any], outer: set[str]) -> _Call:
         """`outer` are the parameters that the job defines outside let and grid."""
-        values, used = self._list_values(), find_names(job)
+        values, used = self._list_values() | {x: x for x in function.formals}, find_names(job)
         objects = self.constants | self.containers.arguments
         constants = {name: objects[name] for name in function.names if name in objects}
         self._pass_arrays(function, constants, values, self.free or "diff" in used)
@@ -400,7 +400,11 @@ class FunctionWriter(Writer):
 
         def evaluate(row: list[float]) -> list[Any]:
             parameters = dict(zip(call.parameters, row, strict=True))
-            return function.evaluate(call.constants, parameters | given)
+            try:
+                return function.evaluate(call.constants, parameters | given)
+            except (TypeError, IndexError):  # a seed or an index must be an integer
+                whole = {name: int(x) for name, x in parameters.items() if x.is_integer()}
+                return function.evaluate(call.constants, parameters | whole | given)
 
         keys = _point_values.tabulate(evaluate, axes, rows, function.path, call.context.taken)
         function.fixed, function.written = frozenset(needed & self.let.keys()), None
@@ -412,7 +416,8 @@ class FunctionWriter(Writer):
         known = {*outer, *self.constants, *self.containers.arguments}
         known.update(x.partition("[")[0] for x in self._list_values())
         signature = self.function.signature if self.function else None
-        function.bind(Scope(signature, self.independent, variables, known, self.free))
+        indices = to_dict("index", self.job.get("index", {}))
+        function.bind(Scope(signature, self.independent, variables, known, indices, self.free))
         function.take_containers(self.containers)
         return outer
 
@@ -428,7 +433,7 @@ class FunctionWriter(Writer):
             if function.takes_solution and function.kind is Kind.START:
                 hint = 'for a history, write "H(t)", and pass H={"is": f, "t": [-10, 0]}'
                 raise trace_error(error.text, hint, (error.file, error.line)) from error
-            if function.takes_solution or function.kind not in (Kind.START, Kind.VALUE):
+            if function.takes_solution or function.formals or function.kind is Kind.CONDITION:
                 raise
             keys = self._evaluate_at_points(function, call, error)
         formulas: list[str] = keys.pop("formulas")
@@ -512,7 +517,7 @@ class FunctionWriter(Writer):
                 self._trace_functions()
                 self._complete()
                 job, unbound = self._assemble(), self._unbound
-        written = [x.written for x in self.functions if x.written is not None]
+        written = [x.written for x in self.functions if x.written is not None and not x.formals]
         if along := [x for x in written if x.system.names != list(_NO_STATE)]:
             _function_check.check(along, job, self.columns, self.source.folder)
         if unbound:

@@ -185,6 +185,21 @@ class Values(Case):
         chart = hs.solve(spring, start={"x": 1, "v": 0}, t=2, w=W, let=let, output="R(end)")
         assert_covers(chart, W, 1e-6, slack=1e-15)
 
+    def test_keys_with_arguments_or_indices(self):
+        def square(u, k):
+            return (k + u) * (k + u)
+
+        for key, function in (
+            ("f(x)", square),
+            ("f(y)", lambda k, y: square(y, k)),
+            ("f(u)", square),
+        ):
+            self.check((K + 3) ** 2, let={key: function}, output="f(3*x(0))")
+        self.check(np.tanh(3), let={"f(u)": np.tanh}, output="f(3*x(0))")
+        job = {"index": {"j": 3}, "start": {"u[j]": lambda j, k: square(j, k)}}
+        job |= {"let": {"w[j]": lambda n, k: square(n, k)}, "output": "u[2](0) + w[1]"}
+        self.check((K + 2) ** 2 + (K + 1) ** 2, "u[j]' = -w[j]", **job)
+
     def test_tables_and_sampled_functions_of_time(self):
         line = CubicSpline([-2, 0, 2], [-4, 0, 4])
         let = {"a": lambda y: line(y[0]), "b": lambda t: math.gamma(t + 2)}
@@ -259,6 +274,13 @@ class Start(Case):
         start = {"x": lambda a, b, k: cube_root(a * b + k), "v": 0}
         true = np.cbrt((a * b)[:, None] + K)
         self.check(true, start=start, points={"a": a, "b": b}, output="x(0)")
+
+    def test_seeds(self):
+        def draw(seed):
+            return np.random.default_rng(seed).normal(size=2)
+
+        chart = hs.solve(spring, start=draw, t=1, k=1, seed=range(3), output="y1(0)")
+        assert_array_equal(chart["F"], [draw(seed)[1] for seed in range(3)])
 
     def test_complex_values(self):
         start = {"z": lambda k: 1j * cube_root(k) + 1}
@@ -376,6 +398,13 @@ class EventFunctions(Case):
             self.check(phase * np.pi / W, events=event, t=20, output={"F": "end"})
         chart = hs.solve(spring, **SPRING | {"t": [0, 0.1, 0.2]}, events=event)
         self.assertEqual(list(chart), ["x", "v"])
+
+    def test_carry_and_derivatives(self):
+        events = {"hit": lambda t, y: y[0]}
+        self.check([1, 1, 2], events=events, carry="k", output="count(hit)")
+        self.check(
+            -np.pi / 4 / W**3, events=mark(events["hit"], terminal=True), output="diff(end, k)"
+        )
 
     def test_names_and_arguments_as_in_scipy(self):
         def ground(time, x, stiffness):
