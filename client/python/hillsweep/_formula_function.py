@@ -114,8 +114,6 @@ class FormulaFunction(Function):
     def _match_pair(self, positional: list[str], scope: Scope) -> None:
         """Finds the time and the state among the first two arguments, whatever their names."""
         first, sources = positional[:2], self._sources
-        if self.kind is Kind.CROSSING and len(first) == 2:  # always takes both
-            sources |= {x: "" for x in first if sources[x] not in (_TIME, _STATE)}
         is_time_first = scope.signature is None or scope.signature.is_time_first
         roles = [_TIME, _STATE] if is_time_first else [_STATE, _TIME]
         roles = [x for x in roles if x not in sources.values()]
@@ -128,7 +126,7 @@ class FormulaFunction(Function):
             unknown = [x for x in unknown if not may_read(self._function, x)]
         elif len(unknown) == 1 and _STATE in roles:
             roles = [_STATE]
-        elif len(unknown) == 1 and len(first) == 2 and self.kind is not Kind.CROSSING:
+        elif len(unknown) == 1 and self.kind is not Kind.CROSSING:
             is_time = first.index(unknown[0]) != is_time_first
             roles = roles if is_time or not may_read(self._function, unknown[0]) else []
         sources |= zip(unknown, roles, strict=False)
@@ -138,9 +136,10 @@ class FormulaFunction(Function):
         names = scope.signature.names if scope.signature else [scope.time, "y"]
         offered = [self._match_name(x, scope) or _STATE for x in names]
         offered = offered[2:] if self.kind is Kind.START else offered
+        optional = len(scope.signature.defaults) if scope.signature else 0
+        takes_all = self.kind is Kind.CROSSING and len(positional) >= len(offered) - optional
         for name, source in zip(positional, offered, strict=False):
-            is_open = not self._sources[name] and source not in self._sources.values()
-            if is_open and self.kind is Kind.CROSSING and len(positional) == len(offered):
+            if takes_all and not self._sources[name] and source not in self._sources.values():
                 self._sources[name] = source
         if not self._rest and any(x.kind == x.VAR_POSITIONAL for x in self._declared):
             self._rest = [x for x in offered if x not in self._sources.values()]
@@ -167,7 +166,13 @@ class FormulaFunction(Function):
         self._sources = {x.name: self._match_name(x.name, scope) or "" for x in named}
         self._variables, self._shapes, self._rest = {}, None, []
         self._match_formals(positional, scope)
-        for name in positional[2 if self.kind is Kind.CROSSING else 0 :]:
+        for k, name in enumerate(positional):
+            if (
+                self.kind is Kind.CROSSING
+                and scope.signature
+                and k == scope.signature.is_time_first
+            ):
+                continue  # SciPy passes the state here
             if not self._sources[name] and self._take_variable(name, scope):
                 self._sources[name] = name
         if self.kind is not Kind.START:

@@ -399,6 +399,13 @@ class EventFunctions(Case):
         chart = hs.solve(spring, **SPRING | {"t": [0, 0.1, 0.2]}, events=event)
         self.assertEqual(list(chart), ["x", "v"])
 
+    def test_only_the_arguments_that_it_names(self):
+        true, output = np.arccos(K / 10) / W, {"F": "end"}
+        self.check(true, events=mark(lambda y, k: y[0] - k / 10, terminal=True), output=output)
+        self.check(1 / K, events=mark(lambda t, k: t - 1 / k, terminal=True), output=output)
+        self.check(true, TEXT, events=mark(lambda x, k: x - k / 10, terminal=True), output=output)
+        self.refuse("events.event0", events=lambda x, v: x)
+
     def test_carry_and_derivatives(self):
         events = {"hit": lambda t, y: y[0]}
         self.check([1, 1, 2], events=events, carry="k", output="count(hit)")
