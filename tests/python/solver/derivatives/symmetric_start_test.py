@@ -57,6 +57,16 @@ class Displaced(unittest.TestCase):
             assert_covers(chart, -0.5, 0.01)
             assert_covers(chart, 0, 1e-8, name="G")
 
+    def test_units_that_start_at_zero(self):
+        toggle, a = ["u' = a/(1 + v^2) - u", "v' = a/(1 + u^2) - v"], np.array([5, 10.0])
+        ring = "p[j]' = a/(1 + p[(j + 2) % 3]^4) - p[j]"
+        for solver in SOLVERS:
+            keys = {"t": 1000, "a": a, "solver": solver}
+            assert_covers(solve(toggle, {"u": 0, "v": 0}, **keys), 2 / a - 1, 0.01)
+            chart = solve(toggle, {"u": "b", "v": 0}, b=[0, 1], **keys)
+            assert_covers(chart, 2 / a - 1, 0.01)
+            assert_covers(solve(ring, {"p": 0}, index={"j": 3}, **keys), 0, 0.01)
+
     def test_units_that_first_approach_each_other(self):
         equations = [text.replace("2*", "2*tanh(t - 10)*") for text in PAIR]
         for solver in SOLVERS:
@@ -95,6 +105,10 @@ class Exact(unittest.TestCase):
             hs.solve(job | {"start": {"x": "a", "y": "a"}})
         self.assertEqual(hs.solve(job | {"start": {"x": "a", "y": 0}}).job["format"], 3)
 
+    def test_a_swept_start_beside_a_zero(self):
+        job = {"start": {"x": "a", "x'": 0}, "t": 500, "a": np.linspace(0.2, 3, 8)}
+        assert_array_equal(solve("x'' + sin(x) = 0", **job, output={"G": "x(end)"}).status, 1)
+
     def test_a_flag(self):
         """The exponent is that of the flag, 0. If the flag were not 1, it would be 1."""
         equations = ["x' = where(on == 1, -2*x, x)", "on' = 0", "y' = -y"]
@@ -104,6 +118,12 @@ class Exact(unittest.TestCase):
     def test_zeros(self):
         equations = ["x' = x*(1 - x)", "y' = 2*y*(1 - y)"]
         assert_covers(solve(equations, {"x": "a", "y": "a"}, a=[0, 0.5]), [2, -1], 0.01)
+
+    def test_an_equilibrium_or_an_absent_species_at_zero(self):
+        chart = solve("x'' + 0.3*x' - x + x^3 = 0", {"x": 0, "x'": 0}, 400)
+        assert_covers(chart, np.sqrt(1.0225) - 0.15, 0.01)
+        equations = ["N' = N*(1 - N - a - b)", "a' = a*(N - 0.2)", "b' = b*(N - 3)"]
+        assert_covers(solve(equations, {"N": 0.5, "a": 0, "b": 0}, 300), 0.8, 0.01)
 
     def test_thresholds_and_the_edges_of_domains(self):
         for rate, true in (
