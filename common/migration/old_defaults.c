@@ -31,7 +31,8 @@ bool old_defaults_may_affect_search(const struct json *root)
 bool old_defaults_affect_search(const struct job *job)
 {
     const struct model *m = parameter_table_base(job)->model;
-    return m->search->steady.is_automatic || m->search->carry.keeps_phase;
+    return (m->search->steady.is_automatic && !m->search->steady.prefers_newton) ||
+           m->search->carry.keeps_phase;
 }
 
 /* The copy has no members unless v is an object. */

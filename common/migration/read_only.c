@@ -10,10 +10,11 @@
 #define EQUAL_SIZES 1e-13 /* relative; today's model has displaced equal initial values by less */
 
 /* A point that did not settle had the solution that Newton's method found from the start. A linear
- * system has no other one. */
+ * system has no other one, and a search for a loss of stability still prefers that solution. */
 static bool has_stability_of_newton(const struct model *m)
 {
-    return m->search != NULL && m->search->steady.falls_back && !m->search->steady.is_linear;
+    return m->search != NULL && m->search->steady.falls_back && !m->search->steady.is_linear &&
+           !m->search->steady.prefers_newton;
 }
 
 static int compare_numbers(const void *first, const void *second)

@@ -55,6 +55,11 @@ void search_points_prepare(struct search_points *p, size_t first);
 /* Only checks the requirements, for the present values of all parameters. */
 void search_points_check(struct search_points *p);
 
+/* Loads one of the 1 + 2 search_count_unknowns trials of a point: its solution, and then each
+ * unknown displaced by its error to either side. Returns false if the trial is not needed. */
+bool search_point_load_displaced(const struct search_context *c, const struct search_point *point,
+                                 size_t trial, struct ball *parameter);
+
 /* Computes the results of a stage. Their errors include the effects of the errors of the unknowns.
  */
 void search_points_evaluate(struct search_points *p, enum search_stage stage);

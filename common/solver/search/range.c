@@ -12,6 +12,7 @@
 struct range_point {
     struct bracket bracket;
     bool has_result;
+    bool is_waiting;                     /* for the second attempts of other points */
     double magnitude[STEADY_STATES_MAX]; /* the largest of each steady state so far */
 };
 
@@ -21,6 +22,7 @@ struct range_search {
     struct search_points trials; /* the same points, at one value of the unknown */
     struct steady *steady;       /* of the trials; may be NULL */
     struct range_point *state;   /* [capacity] */
+    bool omits_transient;
 };
 
 struct range_search *range_search_create(struct search_points *points)
@@ -62,7 +64,10 @@ static bool solve_trials(struct range_search *r, enum bracket_status last, enum 
     }
     if (r->steady != NULL) {
         search_points_prepare(&r->trials, r->search->at.state);
-        steady_solve(r->steady, false);
+        if (r->omits_transient)
+            steady_solve_directly(r->steady);
+        else
+            steady_solve(r->steady, false);
     }
     search_points_evaluate(&r->trials, stage);
     return has_trials && !r->points->context->progress.is_stopped;
@@ -85,13 +90,13 @@ static void update_bracket(struct range_search *r, size_t index)
                      p->bracket.failure != NULL ? p->bracket.failure : cause);
 }
 
-/* A transient may truly jump to another attractor. If Newton's method alone jumps to another
- * branch, that says nothing about the system. */
+/* A transient may truly jump to another attractor. If Newton's method jumps to another branch, that
+ * says nothing about the system. A loss of stability is sought along one branch too. */
 static bool changes_branch(const struct range_search *r, size_t index)
 {
     const struct ball *x = r->points->point[index].parameter + r->search->at.state;
     const struct ball *y = r->trials.point[index].parameter + r->search->at.state;
-    if (r->steady == NULL || r->search->steady.has_transient)
+    if (r->steady == NULL || (r->search->steady.has_transient && !r->search->steady.prefers_newton))
         return false;
     for (size_t i = 0; i < r->search->state_count; i++)
         if (fabs(x[i].value - y[i].value) >
@@ -151,11 +156,11 @@ static void solve_results(struct range_search *r)
     }
 }
 
-void range_search_solve(struct range_search *r)
+static void search_ranges(struct range_search *r)
 {
     for (size_t i = 0; i < r->points->count; i++) {
         const struct ball *end = r->points->point[i].parameter + r->search->at.range;
-        r->state[i] = (struct range_point){.has_result = false};
+        r->state[i] = (struct range_point){.is_waiting = r->state[i].is_waiting};
         bracket_start(&r->state[i].bracket, &r->search->find, end[0].value, end[1].value,
                       r->points->context->accuracy);
     }
@@ -164,4 +169,25 @@ void range_search_solve(struct range_search *r)
             if (r->trials.point[i].status != SEARCH_IDLE)
                 update_bracket(r, i);
     solve_results(r);
+}
+
+void range_search_solve(struct range_search *r)
+{
+    struct search_point *point = r->points->point;
+    r->omits_transient = r->search->steady.prefers_newton;
+    search_ranges(r);
+    if (!r->omits_transient)
+        return;
+    for (size_t i = 0; i < r->points->count; i++) {
+        r->state[i].is_waiting = point[i].status == SEARCH_ACTIVE;
+        if (r->state[i].is_waiting)
+            point[i].status = SEARCH_IDLE;
+        else if (point[i].status == SEARCH_MISSING)
+            point[i].status = SEARCH_ACTIVE;
+    }
+    r->omits_transient = false;
+    search_ranges(r);
+    for (size_t i = 0; i < r->points->count; i++)
+        if (r->state[i].is_waiting)
+            point[i].status = SEARCH_ACTIVE;
 }

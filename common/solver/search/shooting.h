@@ -2,6 +2,7 @@
 #define COMMON_SOLVER_SEARCH_SHOOTING_H
 
 #include "common/solver/search/newton.h"
+#include "common/solver/search/transient.h"
 
 /* Turns guesses into steady states. It runs Newton's method, rejects solutions of the shooting
  * equations that are no steady states, reduces an orbit that is traversed several times, and finds
@@ -28,6 +29,7 @@ struct shooting {
     struct newton newton;
     struct stability *stability;
     struct shot *shot;    /* [capacity] */
+    struct ball *scratch; /* [parameter_count] */
     bool needs_attractor; /* set by the caller: a solution must be stable and near its guess */
 };
 
@@ -40,6 +42,16 @@ void shooting_fini(struct shooting *s);
 void shooting_start(struct shooting *s, size_t index, const struct ball *transient);
 /* Finishes the running shots. */
 void shooting_solve(struct shooting *s);
+
+/* Finds the stability and the accuracy of the equilibrium in the parameters of a point, without
+ * Newton's method. `output` is that of SEARCH_SHOOTING there. Returns false if an event excludes
+ * the equilibrium. */
+bool shooting_examine(struct shooting *s, size_t index, const struct ball *output);
+
+/* Whether only those states could leave a solution that have always been exactly 0. Overwrites its
+ * Jacobian. */
+bool shooting_is_unstable_only_in_zeros(struct shooting *s, size_t index,
+                                        const struct transient_state *state);
 
 /* These describe a solution. The period of an equilibrium is 0. */
 struct ball shooting_get_cycle(const struct shooting *s, size_t index);

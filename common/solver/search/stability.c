@@ -6,6 +6,7 @@
 #include "common/solver/method/multipliers.h"
 #include <float.h>
 #include <math.h>
+#include <string.h>
 
 enum { STATES = STEADY_STATES_MAX };
 
@@ -80,8 +81,7 @@ static void eliminate_state(struct stability *s, size_t n, size_t normal_row)
     }
 }
 
-/* Writes the matrix without its neutral directions. */
-static void reduce_matrix(struct stability *s, const struct ball *jacobian)
+static void load_rows(struct stability *s, const struct ball *jacobian)
 {
     const enum steady_kind kind = s->search->steady.kind;
     const size_t n = s->search->state_count, size = n + search_count_neutral(s->search);
@@ -89,20 +89,26 @@ static void reduce_matrix(struct stability *s, const struct ball *jacobian)
     for (size_t i = 0; i < size; i++)
         for (size_t j = 0; j < n + (kind == STEADY_AUTONOMOUS); j++)
             s->row[i][j] = jacobian[i * stride + j];
-    for (size_t i = 0; i < n; i++) {
-        s->is_eliminated[i] = false;
-        if (kind != STEADY_EQUILIBRIUM) /* the residual has A - I */
-            s->row[i][i] = jacobian[stride * stride + i];
-    }
-    if (kind == STEADY_AUTONOMOUS)
-        project_along_flow(s, n);
-    for (size_t k = size; k-- > n;)
+    for (size_t i = 0; kind != STEADY_EQUILIBRIUM && i < n; i++) /* the residual has A - I */
+        s->row[i][i] = jacobian[stride * stride + i];
+}
+
+/* Removes the neutral directions from the rows, and encloses the eigenvalues. Returns their number.
+ */
+static size_t find_eigenvalues(struct stability *s)
+{
+    const size_t n = s->search->state_count, neutral = search_count_neutral(s->search);
+    memset(s->is_eliminated, 0, sizeof s->is_eliminated);
+    for (size_t k = n + neutral; k-- > n;)
         eliminate_state(s, n, k);
     for (size_t k = 0, entries = 0; k < n * n; k++)
         if (!s->is_eliminated[k / n] && !s->is_eliminated[k % n]) {
             s->value[entries] = s->row[k / n][k % n].value;
             s->error[entries++] = s->row[k / n][k % n].error;
         }
+    eigen_enclose(s->eigen, &(struct uncertain_matrix){n - neutral, s->value, NULL, s->error},
+                  s->disc);
+    return n - neutral;
 }
 
 static void write_spectrum(struct stability *s, size_t count, struct ball *to)
@@ -145,15 +151,16 @@ void stability_analyse(struct stability *s, const struct ball *jacobian, struct 
                        struct ball *parameter)
 {
     const struct search_layout *at = &s->search->at;
-    const size_t count = s->search->state_count - search_count_neutral(s->search);
     const bool is_orbit = s->search->steady.kind != STEADY_EQUILIBRIUM;
-    if (count == 0) {
+    if (search_count_neutral(s->search) == s->search->state_count) {
         parameter[at->mu] = (struct ball){-INFINITY, 0};
         parameter[at->stable] = (struct ball){1, 0};
         return;
     }
-    reduce_matrix(s, jacobian);
-    eigen_enclose(s->eigen, &(struct uncertain_matrix){count, s->value, NULL, s->error}, s->disc);
+    load_rows(s, jacobian);
+    if (s->search->steady.kind == STEADY_AUTONOMOUS)
+        project_along_flow(s, s->search->state_count);
+    const size_t count = find_eigenvalues(s);
     const struct growth_bounds g = bound_growth(s->disc, count, is_orbit);
     const struct ball growth = {g.value, fmax(g.high - g.value, g.value - g.low)};
     const int verdict = (g.high < 0) - (g.low > 0);
@@ -161,4 +168,34 @@ void stability_analyse(struct stability *s, const struct ball *jacobian, struct 
     parameter[at->stable] = (struct ball){verdict, verdict == 0};
     if (s->search->steady.uses_eigenvalues)
         write_spectrum(s, count, parameter + at->eigenvalue);
+}
+
+static void keep_better(struct ball *x, struct ball y)
+{
+    if (y.error < x->error)
+        *x = y;
+}
+
+void stability_refine(struct stability *s, const struct ball *jacobian,
+                      const struct ball *transverse, struct ball cycle, struct ball *parameter)
+{
+    const size_t n = s->search->state_count;
+    const struct ball scale = transverse[n * n];
+    load_rows(s, jacobian);
+    for (size_t k = 0; k < n * n; k++)
+        s->row[k / n][k % n] = transverse[k];
+    const size_t count = find_eigenvalues(s);
+    const struct growth_bounds g = bound_growth(s->disc, count, true);
+    const struct ball growth = {scale.value + g.value,
+                                scale.error + fmax(g.high - g.value, g.value - g.low)};
+    keep_better(&parameter[s->search->at.mu], divide(growth, cycle));
+    if (!s->search->steady.uses_eigenvalues)
+        return;
+    struct ball part[2 * STATES];
+    const double factor = exp(scale.value);
+    const struct ball negative = {-factor, factor * expm1(scale.error + DBL_EPSILON) + DBL_MIN};
+    write_spectrum(s, count, part);
+    for (size_t k = 0; k < 2 * count; k++)
+        keep_better(&parameter[s->search->at.eigenvalue + k],
+                    subtract_product((struct ball){0, 0}, negative, part[k]));
 }

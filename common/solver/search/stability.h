@@ -16,4 +16,9 @@ void stability_destroy(struct stability *s);
 void stability_analyse(struct stability *s, const struct ball *jacobian, struct ball cycle,
                        struct ball *parameter);
 
+/* Replaces those results of a limit cycle that are more accurate from `transverse`, the outputs of
+ * SEARCH_TRANSVERSE. */
+void stability_refine(struct stability *s, const struct ball *jacobian,
+                      const struct ball *transverse, struct ball cycle, struct ball *parameter);
+
 #endif

@@ -17,5 +17,7 @@ void steady_destroy(struct steady *s);
 void steady_solve(struct steady *s, bool is_carried);
 /* The same, but a transient only supplies the guess, and need not approach the solution. */
 void steady_solve_any(struct steady *s);
+/* The same by Newton's method from the start, even if the search has a transient. */
+void steady_solve_directly(struct steady *s);
 
 #endif

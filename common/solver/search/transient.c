@@ -17,7 +17,11 @@
 #define NOISE_MAX    1e-6  /* ... but at most this share of the largest peak of all states */
 #define NOISE_MIN    1e-12 /* of the state's own peak */
 
-#define REMNANT_MAX 1e-15 /* of its peak: a dropped state that exceeds this has come back */
+#define REMNANT_MAX 1e-15  /* of its peak: a dropped state that exceeds this has come back */
+#define FAINT_MAX   1e-100 /* of its peak: below this, a state may underflow between checkpoints */
+
+#define DETOUR_MIN 1.5  /* of the net change of a state: the path of an oscillation is longer */
+#define EDGE       1e-9 /* of the range of an oscillation, which may pass that near a saddle */
 
 /* A single separation may be a tiny shift in the time of a spike or a reset. */
 enum { SEPARATIONS_MAX = 1 };
@@ -63,7 +67,7 @@ void transient_rewind(const struct model_search *s, struct transient *t)
     memset(t->ends_apart, 0, sizeof t->ends_apart);
     for (size_t i = 0; i < s->state_count; i++) {
         const double x = t->state[i].initial;
-        t->state[i] = (struct transient_state){x, {x, x}, x, x, x, fabs(x)};
+        t->state[i] = (struct transient_state){x, {x, x}, x, x, x, fabs(x), false};
     }
 }
 
@@ -118,6 +122,25 @@ static bool load_fine(void *arg, size_t trial, struct ball *parameter)
     return load_part(arg, trial, parameter);
 }
 
+/* Adds the checkpoints of the last part to the range of a state. Returns false if the state has
+ * lost its sign in an underflow. */
+static bool extend_range(const struct model_search *s, struct transient *t, size_t state)
+{
+    struct transient_state *x = &t->state[state];
+    const struct ball *checkpoint = transient_get_checkpoints(s, t->output, state);
+    const double least = REMNANT_MAX * x->peak;
+    for (size_t k = 0; k < search_count_checkpoints(s); k++) {
+        const double value = transient_wrap(s, state, checkpoint[k].value);
+        if (x->is_faint &&
+            ((value < -least && x->low >= -least) || (value > least && x->high <= least)))
+            return false;
+        x->low = fmin(x->low, value);
+        x->high = fmax(x->high, value);
+        x->is_faint |= value != 0 && fabs(value) < FAINT_MAX * fmax(x->high, -x->low);
+    }
+    return true;
+}
+
 static void store_fine(void *arg, size_t trial, const struct trial_result *result)
 {
     const struct transients *all = arg;
@@ -130,12 +153,10 @@ static void store_fine(void *arg, size_t trial, const struct trial_result *resul
     t->steps = result->steps;
     t->remnants |= result->remnants;
     for (size_t i = 0; i < s->state_count; i++) {
-        const struct transient_range range = transient_find_range(s, t->output, i);
         struct transient_state *x = &t->state[i];
         x->value = transient_wrap(s, i, t->output[i].value);
         x->peak = fmax(x->peak, transient_get_amplitude(s, t->output, i));
-        x->low = fmin(x->low, range.low);
-        x->high = fmax(x->high, range.high);
+        t->has_failed |= !extend_range(s, t, i);
         const bool is_dropped = (t->remnants >> i & 1) != 0;
         t->has_failed |=
             !isfinite(x->value) || (is_dropped && fabs(x->value) > REMNANT_MAX * x->peak);
@@ -254,6 +275,50 @@ bool transient_is_sensitive(const struct transient *t)
     return has_separated(t) || t->ends_apart[0] || t->ends_apart[1];
 }
 
+bool transient_may_have_underflowed(const struct model_search *s, const struct transient *t)
+{
+    bool may = false;
+    for (const struct transient_state *x = t->state; x < t->state + s->state_count; x++)
+        may |= x->is_faint || (x->value == 0 && x->peak > 0);
+    return may;
+}
+
+struct transient_range transient_get_extrema(const struct model_search *s,
+                                             const struct transient *t, size_t state)
+{
+    const struct ball *x = transient_get_checkpoints(s, t->output, s->state_count) + s->state_count;
+    return (struct transient_range){x[2 * state].value, x[2 * state + 1].value};
+}
+
+/* The checkpoints may miss every spike, so the extrema give a second bound on the path. */
+bool transient_oscillates(const struct model_search *s, const struct transient *t, size_t state)
+{
+    const struct ball *x = transient_get_checkpoints(s, t->output, state);
+    const double change = fabs(x[STEADY_CHECKPOINTS - 1].value - x[0].value);
+    double path = 0;
+    for (size_t k = 1; k < STEADY_CHECKPOINTS; k++)
+        path += fabs(x[k].value - x[k - 1].value);
+    if (s->steady.falls_back) {
+        const struct transient_range r = transient_get_extrema(s, t, state);
+        path = fmax(path, 2 * (r.high - r.low) - change);
+    }
+    return path > DETOUR_MIN * change + TRANSIENT_REST * t->state[state].peak;
+}
+
+size_t transient_count_outside(const struct model_search *s, const struct transient *t,
+                               const struct ball *solution)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < s->state_count; i++) {
+        const struct transient_range r = transient_get_extrema(s, t, i);
+        const double rest = TRANSIENT_REST * t->state[i].peak + solution[i].error;
+        const double margin = r.high - r.low <= rest ? rest : -EDGE * (r.high - r.low);
+        count += !search_omits(s, i) &&
+                 !(solution[i].value >= r.low - margin && solution[i].value <= r.high + margin);
+    }
+    return count;
+}
+
 static bool is_angle(const struct model_search *s, size_t state)
 {
     return (s->steady.angles >> state & 1) != 0;
@@ -277,6 +342,19 @@ double transient_find_noise(const struct model_search *s, const struct transient
         largest = search_omits(s, i) ? largest : fmax(largest, t->state[i].peak);
     const double error = isfinite(sample.error) ? sample.error : 0;
     return fmin(NOISE_ERRORS * error, NOISE_MAX * largest) + NOISE_MIN * t->state[state].peak;
+}
+
+/* The products of opposite entries of the Jacobian do not depend on the units of the states. */
+double transient_find_rate(const struct model_search *s, const struct ball *shooting)
+{
+    const size_t size = search_count_equations(s);
+    const struct ball *jacobian = shooting + size;
+    double square = 0;
+    for (size_t i = 0; i < s->state_count; i++)
+        for (size_t j = 0; j <= i; j++)
+            square =
+                fmax(square, fabs(jacobian[i * size + j].value * jacobian[j * size + i].value));
+    return isnormal(square) ? sqrt(square) : 1;
 }
 
 const struct ball *transient_get_checkpoints(const struct model_search *s,

@@ -15,17 +15,20 @@
  * opposite sides.
  *
  * Following a decay down to underflow takes hundreds of steps. A trajectory may therefore *drop* a
- * state that has died out, which sets it to 0. It fails if that state comes back. One thread's
- * workspace; transparent. */
+ * state that has died out, which sets it to 0. It fails if that state comes back, or if a state
+ * that has always had one sign returns from underflow with the other. One thread's workspace;
+ * transparent. */
 
 #define TRANSIENT_TOLERANCE 1e-8 /* at most; local */
 #define TRANSIENT_COPIES    2
+#define TRANSIENT_REST      1e-6 /* of its peak: a state that changes less has almost stopped */
 
 struct transient_state {
     double value, copy[TRANSIENT_COPIES]; /* at the end of the last part */
     double low, high;                     /* of all checkpoints so far */
     double initial;
-    double peak; /* the largest magnitude so far */
+    double peak;   /* the largest magnitude so far */
+    bool is_faint; /* it has been so small that it may have underflowed */
 };
 
 struct transient_range {
@@ -81,6 +84,18 @@ bool transient_separates(const struct model_search *s, const struct transient *t
 /* Whether the course of the trajectory depends on the integration errors. */
 bool transient_is_sensitive(const struct transient *t);
 
+/* Whether any state has come near underflow, or to exactly 0. */
+bool transient_may_have_underflowed(const struct model_search *s, const struct transient *t);
+
+/* Whether a state oscillates in the last part of a transient to an equilibrium. */
+bool transient_oscillates(const struct model_search *s, const struct transient *t, size_t state);
+/* These need an equilibrium that falls back. They return the extrema of a state in the last part,
+ * and the number of states in which a solution lies outside those. */
+struct transient_range transient_get_extrema(const struct model_search *s,
+                                             const struct transient *t, size_t state);
+size_t transient_count_outside(const struct model_search *s, const struct transient *t,
+                               const struct ball *solution);
+
 /* Reduces a value or a difference of a state to [-pi, pi], if that state is an angle. */
 double transient_wrap(const struct model_search *s, size_t state, double x);
 
@@ -90,6 +105,9 @@ bool transient_tell_apart(const struct model_search *s, size_t state, struct bal
 /* Returns the distance within which a sample cannot be told from its rounding errors. */
 double transient_find_noise(const struct model_search *s, const struct transient *t, size_t state,
                             struct ball sample);
+
+/* Returns the fastest rate of the Jacobian among the outputs of SEARCH_SHOOTING, or else 1. */
+double transient_find_rate(const struct model_search *s, const struct ball *shooting);
 
 /* These read the outputs of SEARCH_TRANSIENT. The amplitude of an angle is at most pi. A sample is
  * counted backward from the last one, and the time is the signal after the last state. The only

@@ -2,6 +2,7 @@
 #include "common/model/builder/inner_results.h"
 #include "common/model/builder/search/stages.h"
 
+#include "common/model/sample.h"
 #include <string.h>
 
 /* ---- comparisons ---- */
@@ -32,6 +33,10 @@ static int read_side(struct builder *b, const struct model_text *text, const cha
     b->faulty = b->faulty == &side ? text : b->faulty;
     if (status != 0 || b->stage != STAGE_OUTPUTS || b->length == 1)
         return status;
+    if (b->length == LENGTH_SERIES && stages_seek_equilibrium(b)) {
+        *out = sample_at(b->m, *out, b->m->times.from);
+        return 0;
+    }
     return stages_refuse(b, text,
                          "each side of a condition must be a single number, not a series; use a "
                          "value or a reduction, as in x(10) or max(x)");

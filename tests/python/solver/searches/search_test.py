@@ -113,7 +113,7 @@ class Steady(SearchCase):
         chart = solve(equation, start={"x": -1, "x'": 0}, steady=True, p=[-2, 0], output="x(0)")
         self.assert_covered(chart, "F", [-2, None])
         chart = solve("x'' + x' + x + sign(x) = 0", start=REST, steady=True, output="mu")
-        self.assertTrue(np.isnan(chart["mu"]))
+        self.assertEqual(chart.error["mu"], np.inf)
 
     def test_a_cycle_with_a_flag(self):
         job = describe_relay("h > 0.5", "h < 0.5")

@@ -1,6 +1,5 @@
 """Without the length of a transient, "steady" gives the solution on which the start settles."""
 
-import re
 import unittest
 import warnings
 
@@ -73,8 +72,6 @@ class Equilibria(unittest.TestCase):
 
     def test_a_solution_at_rest_gets_the_true_cause(self):
         keys = {"start": {"x": 0.9, "y": 0.1}, "output": "x(0)"}
-        with self.assertWarnsRegex(hs.PointsWarning, "singular.*conserved"):
-            hs.solve(["x' = -x*y", "y' = x*y - y/3"], steady=True, **keys)
         with self.assertWarnsRegex(hs.PointsWarning, "rest instead of oscillating"):
             hs.solve(["x' = y", "y' = -y - x"], steady={"section": "y < 0"}, **keys)
 
@@ -202,17 +199,6 @@ class Stability(unittest.TestCase):
         )
         assert_array_equal(settle(**job, output="returns"), [1, 2, 2])
 
-    def test_both_meanings_of_an_ambiguous_point(self):
-        with self.assertWarns(hs.PointsWarning) as caught:
-            chart = hs.solve(LOGISTIC, steady=True, r=2, output={"F": "x(0)", "s": "stable"})
-        self.assertTrue(np.isnan(chart["F"]))
-        first, second = re.search(
-            r'to (\d) for the first, or to "(\w+)"', str(caught.warning)
-        ).groups()
-        for after, rate in (int(first), 2), (second, -2):
-            keys = {"steady": {"after": after}, "output": "re(eigenvalue[0])"}
-            assert_allclose(settle(LOGISTIC, r=2, **keys), rate)
-
     def test_an_output_of_stability_never_changes_a_value(self):
         wells, start = "x'' + c*x' - x + x^3 = 0.1", {"x": "a", "x'": "v"}
         grid = {"c": [1e-5, 0.02, 0.3, 3], "a": [-0.9, 0.05, 1.1], "v": [0, 1.5, 6]}
@@ -225,9 +211,9 @@ class Stability(unittest.TestCase):
             {"equations": spiral, "start": seed, "grid": {"e": [0.03, 0.1, 0.3]}},
         ):
             plain, read = settle(job, output="x(0)"), settle(job, output="x(0) + (stable > 1)")
-            has_both = np.isfinite(plain + read)
-            self.assertGreater(np.isfinite(plain).mean(), 0.6)
-            assert_allclose(read[has_both], plain[has_both])
+            is_settled = np.isfinite(plain)
+            self.assertGreater(is_settled.mean(), 0.6)
+            assert_allclose(read[is_settled], plain[is_settled])
 
     def test_a_map_takes_few_steps_where_it_oscillates(self):
         job = BRUSSELATOR | {"steady": True, "grid": {"b": np.linspace(1.9, 3, 23)}}

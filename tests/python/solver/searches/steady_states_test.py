@@ -124,10 +124,12 @@ class Kinks(SearchCase):
         chart = solve(equation, start=REST, k=[1, 100], steady={"after": 200}, output="x(0)")
         self.assert_covered(chart, "F", [1, 1], most=1e-12)
 
-    def test_a_fold_or_a_continuum_on_a_kink_is_no_solution(self):
-        for rate in "abs(x - 0.5)", "abs(x - 0.5) + 1e-17", "max(0.5 - x, 0)":
-            chart = solve(f"x' = {rate}", start={"x": 0.1}, steady=True, output="x(0)")
-            self.assert_covered(chart, "F", np.nan)
+    def test_only_a_transient_finds_a_fold_or_a_continuum_on_a_kink(self):
+        rates = {"abs(x - 0.5)": 0.5, "abs(x - 0.5) + 1e-17": None, "max(0.5 - x, 0)": 0.5}
+        for rate, true in rates.items():
+            job = {"equations": f"x' = {rate}", "start": {"x": 0.1}, "output": "x(0)"}
+            self.assert_covered(solve(job, steady=True), "F", true)
+            self.assert_covered(solve(job, steady={"after": 0}), "F", np.nan)
 
 
 class InvariantSets(SearchCase):
