@@ -10,6 +10,7 @@
 #include "common/executor/cause_query.h"
 #include "common/executor/search_query.h"
 #include "common/job/free_names.h"
+#include "common/job/inputs.h"
 #include "common/job/notation/name_list.h"
 #include "common/job/notation/parameters.h"
 #include "common/job/search_keys.h"
@@ -320,6 +321,18 @@ static PyObject *translate(PyObject *Py_UNUSED(module), PyObject *args)
     return answer;
 }
 
+static int answer_input(struct query *q, struct err *Py_UNUSED(err))
+{
+    inputs_add_path(&q->text, q->job);
+    return 0;
+}
+
+static PyObject *describe_input(PyObject *Py_UNUSED(module), PyObject *args)
+{
+    struct query q = {.answer_text = answer_input};
+    return PyArg_ParseTuple(args, "y", &q.job) ? run_text_query(&q) : NULL;
+}
+
 static int answer_is_stored(struct query *q, struct err *Py_UNUSED(err))
 {
     q->is_stored = migration_is_stored_file(q->folder, q->job);
@@ -379,6 +392,7 @@ PyMethodDef job_query_methods[] = {
     {"get_last_causes", get_last_causes, METH_NOARGS, NULL},
     {"select_underflow", select_underflow, METH_VARARGS, NULL},
     {"describe_causes", describe_causes, METH_VARARGS, NULL},
+    {"describe_input", describe_input, METH_VARARGS, NULL},
     {"explain_missing", explain_missing, METH_VARARGS, NULL},
     {"format_loaders", format_loaders, METH_VARARGS, NULL},
     {"is_stored_file", is_stored_file, METH_VARARGS, NULL},

@@ -40,20 +40,22 @@ static bool is_stored_file(const char *folder, const struct stat *target)
     return is_found;
 }
 
-/* A folder without a record of inputs may still lie beside the job file that it is named after. */
+/* A folder may lie beside the job file that it is named after. The record of a folder from Python
+ * may lack that file, and the folder of an earlier release has no record at all. */
 static bool is_input_of_neighbour(const char *source, const char *target)
 {
     char *folder AUTO_FREE = realpath(source, NULL);
-    if (folder == NULL || !folder_path_exists(folder, FILE_NAME_JOB) ||
-        folder_path_exists(folder, INPUTS_FILE))
+    if (folder == NULL || !folder_path_exists(folder, FILE_NAME_JOB))
         return false;
-    struct buf path AUTO_FINI = {0};
-    struct job_file file;
+    struct buf path AUTO_FINI = {0}, inputs AUTO_FINI = {0};
+    struct job_file file = {0};
     buf_printf(&path, "%s.json", folder);
-    const bool is_input = job_file_load(buf_text(&path), NULL, &file, &(struct err){0}) == 0 &&
-                          inputs_contain(&file.job->inputs, target);
+    inputs_add_path(&inputs, buf_text(&path));
+    if (!folder_path_exists(folder, INPUTS_FILE) &&
+        job_file_load(buf_text(&path), NULL, &file, &(struct err){0}) == 0)
+        inputs_merge(&inputs, &file.job->inputs);
     job_file_fini(&file);
-    return is_input;
+    return inputs_contain(&inputs, target);
 }
 
 int overwrite_prepare(const struct job *job, const char *source, const char *target,

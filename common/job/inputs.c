@@ -87,13 +87,21 @@ static FILE *open_regular(const char *path, struct stat *st)
     return is_regular ? fopen(path, "rb") : NULL;
 }
 
+static void close_file(void *file)
+{
+    fclose(file);
+}
+
 void inputs_add_path(struct buf *record, const char *path)
 {
     struct stat st;
     FILE *file = open_regular(path, &st);
     if (file == NULL)
         return;
+    struct arena_cleanup cleanup;
+    arena_cleanup_push(&cleanup, close_file, file);
     inputs_add_file(record, file);
+    arena_cleanup_pop(&cleanup);
     fclose(file);
 }
 

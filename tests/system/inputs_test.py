@@ -7,7 +7,7 @@ import unittest
 from pathlib import Path
 
 import numpy as np
-from house import HANGS_S, House, read_folder
+from house import HANGS_S, House, read_folder, said_by
 
 DECAY = {"equations": "x' = -k*x", "start": {"x": 1}, "t": 1, "grid": {"k": [1, 2, 3]}, "output": {"F": "x(1)"}}
 DRIVEN = DECAY | {"equations": "x' = U(t) - k*x", "data": {"U": {"file": "scope.csv", "columns": ["Time", "CH1"]}}}
@@ -29,6 +29,11 @@ class Inputs(House):
         before = Path(self.path(name)).read_bytes()
         self.assertIn("would overwrite", self.client(*words, code=2).stderr)
         self.assertEqual(Path(self.path(name)).read_bytes(), before)
+
+    def run_python(self, script):
+        self.provide_python()
+        process = self.start("python", "-c", f"import hillsweep as hs; {script}")
+        self.assertEqual(process.wait(HANGS_S), 0, said_by(process))
 
     def solve_on_broker(self, file):
         broker = self.broker()
@@ -112,6 +117,12 @@ class Survival(Inputs):
         self.assertEqual(self.program("hillsweep-broker", "--data", "queue", "--listen", f"ipc://{file}", timeout=HANGS_S).returncode, 2)
         self.assertEqual(Path(file).read_text(), "how I start my queue")
 
+    def test_a_folder_from_python_knows_its_inputs(self):
+        self.run_python("hs.solve('patients.json', t=2).save('saved'); hs.load('saved').save('copy'); hs.solve('patients.json', folder='patients')")
+        for folder in "./saved", "./copy", "./patients":
+            for name in "patients.csv", "patients.json":
+                self.assert_spared(name, "results", folder, "-o", name)
+
 
 class Privacy(Inputs):
     def modes(self, name):
@@ -136,6 +147,18 @@ class Privacy(Inputs):
             if "without support for web pages" in self.client("explore", source, "--no-open", code=None).stderr:
                 self.skipTest("built without support for web pages")
             self.assertEqual(self.modes(page), {0o600})
+
+    def test_charts_of_python_follow_the_data(self):
+        os.chmod(self.path("scope.csv"), 0o600)
+        self.solve_on_broker("driven.json")
+        self.run_python(f"""import os; from hillsweep import _page; hs._chart.make_page = lambda job: _page.Page("")
+chart = hs.solve("driven.json"); chart.save("saved"); chart.save("F.nc"); chart.explore().save("F.html")
+hs.load("saved").save("copy"); hs.solve("patients.json").save("public")
+hs.connect("{self.endpoint}").job(1).result().save("fetched")
+os.system("python -m hillsweep run driven.json -o F.csv")""")
+        for name in "saved", "F.nc", "F.html", "copy", "fetched", "F.csv":
+            self.assertEqual(self.modes(name), {0o600}, name)
+        self.assertEqual(self.modes("public"), {0o644})
 
     def test_downloads_follow_a_private_job_file(self):
         os.chmod(self.path("patients.json"), 0o600)

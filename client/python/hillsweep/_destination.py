@@ -9,7 +9,7 @@ import os
 import tempfile
 from pathlib import Path
 
-from hillsweep import _core, _folder, _labels, _storage
+from hillsweep import _core, _folder, _inputs, _labels, _storage
 from hillsweep._chart import Chart
 from hillsweep._job import read
 from hillsweep._long_table import write_csv
@@ -55,7 +55,7 @@ class CsvFile:
             with new.open("w", encoding="utf-8", newline="") as file:
                 write_csv(chart, file)
             self._check_replaceable()
-            _folder.restrict_access([new], [self._path])
+            _inputs.restrict_access([new], chart._inputs, [self._path])
             new.replace(self._path)
 
 

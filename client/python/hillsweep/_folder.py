@@ -6,12 +6,11 @@ import contextlib
 import itertools
 import os
 import shutil
-import stat
-from collections.abc import Callable, Collection, Iterable, Mapping
+from collections.abc import Callable, Collection, Mapping
 from pathlib import Path
 from typing import BinaryIO
 
-from hillsweep import _manifest
+from hillsweep import _inputs, _manifest
 from hillsweep._manifest import Entry, Origin
 
 JOB_FILE = "job.json"
@@ -19,7 +18,7 @@ JOB_FILE = "job.json"
 Writer = Callable[[BinaryIO], object]
 
 
-def replace_files(folder: Path, writers: Mapping[str, Writer]) -> list[str]:
+def replace_files(folder: Path, writers: Mapping[str, Writer], inputs: str = "") -> list[str]:
     """Write files into a folder, in place of those that hillsweep wrote there before.
 
     The new files are complete before the first old one is deleted. After a crash at any point the
@@ -31,6 +30,8 @@ def replace_files(folder: Path, writers: Mapping[str, Writer]) -> list[str]:
         Created if it is missing.
     writers : mapping of str to callable
         For each file name, a function that writes the contents.
+    inputs : str
+        The record of the job's inputs, which is stored too, and limits the permissions.
 
     Returns
     -------
@@ -46,12 +47,14 @@ def replace_files(folder: Path, writers: Mapping[str, Writer]) -> list[str]:
     try:
         staging.mkdir(0o700, parents=True)
         new = [_stage(staging / name, write, sync) for name, write in writers.items()]
-        restrict_access([staging / x for x in writers], [folder / x for x in deleted | doubtful])
+        replaced = [folder / x for x in deleted | doubtful]
+        _inputs.restrict_access([staging / x for x in writers], inputs, replaced)
         backups = [_back_up(folder / name) for name in sorted(doubtful)]
         _manifest.write(folder, ours + new, sync=sync)
         # Without its job.json, a mixture of two charts cannot be loaded.
         for name in sorted(deleted, key=lambda name: name != JOB_FILE):
             (folder / name).unlink()
+        _inputs.store(folder, inputs)
         for name in sorted(writers, key=lambda name: name == JOB_FILE):
             (staging / name).rename(folder / name)
         _manifest.write(folder, new, sync=sync)
@@ -61,19 +64,6 @@ def replace_files(folder: Path, writers: Mapping[str, Writer]) -> list[str]:
             with contextlib.suppress(OSError):  # it is empty only after a failure
                 path.rmdir()
     return backups
-
-
-def restrict_access(new: Iterable[Path], replaced: Iterable[Path]) -> None:
-    """Keep everybody out of new files whom one of the files that they replace has kept out."""
-    rights = {(x.st_mode, x.st_gid) for x in (path.stat() for path in replaced if path.exists())}
-    for file in new:
-        own = file.stat()
-        mode = stat.S_IMODE(own.st_mode)
-        for old_mode, old_group in rights:
-            others = old_mode & 0o006
-            mode &= 0o700 | (old_mode & 0o060 if old_group == own.st_gid else others << 3) | others
-        if os.name != "nt" and mode != stat.S_IMODE(own.st_mode):
-            file.chmod(mode)
 
 
 def find_replaced(folder: Path, names: Collection[str]) -> tuple[list[Entry], set[str]]:

@@ -9,7 +9,7 @@ import subprocess
 from pathlib import Path
 from typing import Any
 
-from hillsweep import _core
+from hillsweep import _core, _inputs
 from hillsweep._convert import to_path
 from hillsweep._errors import warn
 from hillsweep._files import may_name_files
@@ -21,6 +21,8 @@ _TEMPLATE = Path(_core.__file__).with_name("page.html")
 
 class Page:
     """One HTML document with the solver in it. A notebook shows it; ``save`` writes it."""
+
+    _inputs = ""  # the record of the files whose data it contains
 
     def __init__(self, text: str) -> None:
         self.text = text
@@ -34,7 +36,9 @@ class Page:
 
     def save(self, path: str | os.PathLike[str]) -> None:
         """Write the page, to be opened in any browser, mailed, or put beside a paper."""
-        Path(to_path("path", path)).write_text(self.text, encoding="utf-8", newline="\n")
+        file = Path(to_path("path", path))
+        _inputs.prepare_file(file, self._inputs)
+        file.write_text(self.text, encoding="utf-8", newline="\n")
 
 
 def make_page(job: dict[str, Any]) -> Page:

@@ -17,6 +17,7 @@ State = dict[str, Any]  # the attributes of an object
 
 def _convert_chart(state: State) -> State:
     state = {"sections": (), "points": {}, "indices": {}, "_samples": {}, "_labels": None} | state
+    state.setdefault("_inputs", "")
     job = _migration.translate_pickled(state["job"], dict(state["points"]), state["_samples"])
     return state | {"job": job}
 

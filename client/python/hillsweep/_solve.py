@@ -181,8 +181,13 @@ def solve_prepared(source: Source, core: _core.Plan, threads: int, progress: Pro
     else:
         return _solve_locally(source, core, threads, progress)
     chart._formulas.update(source.formulas)
+    chart._inputs = _list_inputs(source, core)
     chart._warn(reason)
     return chart
+
+
+def _list_inputs(source: Source, core: _core.Plan) -> str:
+    return core.inputs + source.job_file_record
 
 
 def _solve_locally(source: Source, core: _core.Plan, threads: int, progress: Progress) -> Chart:
@@ -227,4 +232,5 @@ def _assemble_chart(
     chart._formulas.update(source.formulas)
     chart.indices = _arrays.name_indices(core)
     chart._samples = copy_samples(written, core)
+    chart._inputs = _list_inputs(source, core)
     return chart

@@ -87,6 +87,7 @@ class Source:
     prepared: tuple[str, Plan] | None = None  # a text and its plan, which create() takes
     labels: Labels | None = None  # of the rows of "points"
     unused_columns: tuple[str, ...] = ()  # of "points", which the library does not receive
+    job_file_record = ""  # see _inputs.py
     table_checksum = 0  # of the table that these labels belong to
     fixed: frozenset[str] = frozenset()  # names in let whose values a traced function has built in
     exemptions: Collection[tuple[str, str]] = ()  # kinds and subjects of warnings that are omitted

@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Any, BinaryIO, NamedTuple
 import numpy as np
 from numpy.typing import NDArray
 
-from hillsweep import _arrays, _core, _folder, _labels, _manifest, _migration, _table
+from hillsweep import _arrays, _core, _folder, _inputs, _labels, _manifest, _migration, _table
 from hillsweep._convert import to_path
 from hillsweep._errors import warn
 from hillsweep._folder import JOB_FILE
@@ -56,6 +56,7 @@ class Contents(NamedTuple):
     points: _table.Columns
     labels: _labels.Labels | None = None
     indices: _arrays.Indices | None = None
+    inputs: str = ""
 
 
 class StoredJob(NamedTuple):
@@ -97,7 +98,9 @@ def _save_netcdf(chart: Chart, file: str) -> None:
         raise FileNotFoundError(
             errno.ENOENT, f"cannot write {file}: the folder {folder} does not exist; create it"
         )
-    chart.to_xarray().to_netcdf(file)
+    dataset = chart.to_xarray()
+    _inputs.prepare_file(Path(file).expanduser(), chart._inputs)
+    dataset.to_netcdf(file)
 
 
 def holds_run(folder: Path) -> bool:
@@ -152,7 +155,7 @@ def save_folder(chart: Chart, path: str, scripts: Mapping[str, str]) -> None:
         texts[_labels.FILE] = _labels.encode(labels, _labels.compute_checksum(chart.points))
     texts[JOB_FILE] = json.dumps(chart._complete_job(), indent=2)
     writers |= {name: functools.partial(_write_text, text=text) for name, text in texts.items()}
-    if backups := _folder.replace_files(folder, writers):
+    if backups := _folder.replace_files(folder, writers, chart._inputs):
         message = (
             f"some files in {folder} may contain your own changes, so they were kept as "
             f"{', '.join(backups)}"
@@ -177,7 +180,8 @@ def load(path: str | os.PathLike[str], partial: bool = False) -> Contents:
     except FileNotFoundError as e:
         hint = "" if partial else "; to read its finished points, add partial=True"
         raise FileNotFoundError(f"the run in {folder} is not finished: {e}{hint}") from None
-    return contents._replace(labels=_labels.read(folder, contents.points))
+    labels = _labels.read(folder, contents.points)
+    return contents._replace(labels=labels, inputs=_inputs.read_stored(folder))
 
 
 def _copy_finished_points(folder: Path, job: StoredJob) -> Contents:
