@@ -18,7 +18,7 @@ struct array_request {
     bool has_symmetry;                /* the job states whether the edges are symmetric */
     bool is_symmetric;                /* it states that they are */
     enum repeated_edges repeated;
-    const struct json *missing; /* the list of markers (missing.h), or NULL */
+    struct table_options options;
     bool has_first;             /* the job states the number of the first node, ... */
     size_t first;               /* ... which is otherwise 0 */
     /* Whether an index of the job may have this size. NULL if the job has no indices. */

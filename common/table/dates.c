@@ -56,10 +56,10 @@ static int read_moment(struct dates *d, struct moment *m)
         "and seconds");
 }
 
-static bool lacks_time(const struct dates *d)
+bool dates_lack_time(const struct dates *d)
 {
     const struct cell c = cells_get(&d->sheet->row, d->column);
-    return cell_is_blank(&c);
+    return cell_is_blank(&c) || missing_lists(&d->reader->file, &c);
 }
 
 /* Without a date, a time that falls by more than half a day has passed midnight. */
@@ -152,7 +152,7 @@ static int survey_row(void *context)
     struct dates *d = v->dates;
     const struct cell c = cells_get(&d->sheet->row, d->column);
     struct moment m;
-    if (lacks_time(d))
+    if (dates_lack_time(d))
         return 0;
     if (read_moment(d, &m) != 0)
         return -1;
@@ -205,7 +205,7 @@ static int include_row(void *context)
 {
     struct dates *d = context;
     struct moment m;
-    if (lacks_time(d))
+    if (dates_lack_time(d))
         return 0;
     if (read_moment(d, &m) != 0)
         return -1;

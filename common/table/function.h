@@ -73,7 +73,8 @@ size_t dates_find_column(struct sheet *s, bool has_clock);
 int dates_prepare(struct dates *d);
 /* Refuses a time that is neither a number nor a known form of date. */
 int dates_refuse_form(struct sheet *s, size_t column);
-/* Reads the time of the current row. */
+/* These read the time of the current row. */
+bool dates_lack_time(const struct dates *d);
 int dates_read(struct dates *d, double *t);
 
 /* ---- the formats ---- */

@@ -240,7 +240,7 @@ static void detect_mixture(struct sheet *s)
     }
     s->is_mixed = are_pairs && has_point && is_needed;
     s->separator = s->is_mixed ? SEPARATOR_BLANK : separator;
-    s->decimal = s->is_mixed ? '.' : '\0';
+    s->decimal = s->is_mixed ? '.' : s->decimal;
 }
 
 /* ---- the typical row ---- */
@@ -481,6 +481,11 @@ void layout_find(struct sheet *s)
          !choose_separator(s) && !r->sample.whole && bytes <= SAMPLE_BYTES_MAX; bytes *= 8) {
         sample_take(&r->sample, r->source, bytes);
     }
+    s->decimal = r->options.decimal;
+    if (s->decimal != '\0' && s->ambiguous_line != NULL) {
+        s->separator = s->decimal == ',' ? SEPARATOR_BLANK : SEPARATOR_COMMA;
+        s->ambiguous_line = NULL;
+    }
     if (request->is_lenient && !request->prefers_one_column && s->ambiguous_line == NULL)
         detect_mixture(s);
     find_typical_row(s);
@@ -491,5 +496,6 @@ void layout_find(struct sheet *s)
         find_first_row(s);
     survey_rows(s);
     header_read(s);
-    check_double_commas(s);
+    if (r->options.decimal != '.')
+        check_double_commas(s);
 }

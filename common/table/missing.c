@@ -2,11 +2,15 @@
 #include "common/table/missing.h"
 
 #include "common/base/number.h"
-#include "common/json/json.h"
 #include <math.h>
 #include <string.h>
 
 /* ---- the list of the job ---- */
+
+static const struct json *get_first(const struct table_reader *r)
+{
+    return r->options.missing != NULL ? json_first(r->options.missing) : NULL;
+}
 
 /* A marker such as -999.9 is also recognised in single precision. */
 static bool is_same(double value, double marker)
@@ -17,7 +21,7 @@ static bool is_same(double value, double marker)
 
 static bool lists_number(const struct table_reader *r, double value)
 {
-    for (const struct json *m = r->missing ? json_first(r->missing) : NULL; m; m = json_next(m)) {
+    for (const struct json *m = get_first(r); m != NULL; m = json_next(m)) {
         double marker = json_number(m);
         if (json_string(m) != NULL)
             cell_read_number(&(struct cell){json_string(m), json_length(m)}, &marker);
@@ -29,7 +33,7 @@ static bool lists_number(const struct table_reader *r, double value)
 
 bool missing_lists(const struct table_reader *r, const struct cell *c)
 {
-    for (const struct json *m = r->missing ? json_first(r->missing) : NULL; m; m = json_next(m))
+    for (const struct json *m = get_first(r); m != NULL; m = json_next(m))
         if (json_string(m) != NULL &&
             (json_length(m) == 0 ? cell_is_blank(c) : cell_is(c, json_string(m))))
             return true;
@@ -56,8 +60,8 @@ int missing_defer(struct table_reader *r, const struct cell *c)
 {
     char entry[48] = "\"\"";
     if (!cell_is_blank(c)) {
-        if ((cell_kind(c) != CELL_FAILED && cell_has_any(c, "0123456789")) ||
-            cell_has_any(c, "\"\\") || c->len > 20 || !table_is_utf8(c->at, c->len))
+        const bool is_limit = cell_kind(c) == CELL_FAILED || strchr("<>", *c->at) != NULL;
+        if ((!is_limit && cell_has_any(c, "0123456789")) || cell_has_any(c, "\"\\") || c->len > 20 || !table_is_utf8(c->at, c->len))
             return -1;
         snprintf(entry, sizeof entry, "\"%.*s\"", CELL_SHOW(c));
     }
@@ -102,7 +106,7 @@ bool missing_take(const struct table_reader *r, struct markers *m, double value,
 {
     if (isnan(value) || lists_number(r, value))
         return true;
-    if (m == NULL || r->missing != NULL)
+    if (m == NULL || r->options.missing != NULL)
         return false;
     double *reach = &m->reach[value > 0];
     if ((value == 0 || value != r->declared_marker) &&
@@ -156,15 +160,19 @@ int missing_check(struct table_reader *r, const char *key, const struct markers 
     const struct marker *suspect = list_suspects(r, m, count, all);
     if (*all == '\0')
         return 0;
-    if (*r->unlisted != '\0')
+    const bool cannot_skip = key == NULL && suspect != NULL;
+    key = key != NULL ? key : "file";
+    if (*r->unlisted != '\0' && !cannot_skip)
         *r->err = r->deferred;
     else
         table_refuse(r, suspect->line, "", "%.8g may be a value, or the marker of a missing one",
                      suspect->value);
-    if (key == NULL)
-        return err_hint(r->err, "if it is a value, write {\"file\": ..., \"missing\": []}; "
-                                "otherwise fill in the value, since an array can have no gaps");
-    if (r->missing != NULL)
+    if (cannot_skip)
+        return err_hint(r->err,
+                        "if it is a value, write {\"file\": ..., \"missing\": [%.*s]}; otherwise "
+                        "fill in the value, since an array can have no gaps",
+                        LIST_SHOW(r->unlisted));
+    if (r->options.missing != NULL)
         return err_hint(r->err, "to skip such rows, add %.*s to \"missing\"", LIST_SHOW(all));
     if (suspect == NULL)
         return err_hint(r->err, "to skip such rows, write {\"%s\": ..., \"missing\": [%.*s]}", key,

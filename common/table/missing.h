@@ -28,14 +28,14 @@ void missing_read_header(struct table_reader *r, size_t lines);
 /* Whether the job lists the text of the cell. "" stands for every blank cell. */
 bool missing_lists(const struct table_reader *r, const struct cell *c);
 /* Call this after a cell has been refused. Returns 0 and postpones the refusal if the cell may
- * stand for a missing value, as "NA" or "Ice" may. Otherwise returns -1. */
+ * stand for a missing value, as "NA", "Ice" or "<0.1" may. Otherwise returns -1. */
 int missing_defer(struct table_reader *r, const struct cell *c);
 /* Whether the value is NaN or listed. Otherwise it is added to the survey `m`, which may be NULL.
  */
 bool missing_take(const struct table_reader *r, struct markers *m, double value, size_t line);
 
 /* Refuses the gaps that are not listed, and the likely markers of `count` columns. `key` names the
- * file in the job; it is NULL for an array that cannot skip rows. */
+ * file in the job; it is NULL for an array that cannot skip values. */
 int missing_check(struct table_reader *r, const char *key, const struct markers *m, size_t count);
 
 #endif

@@ -142,10 +142,37 @@ class MissingValues(Case):
         readings = {(0, 1): 2}, {(0, 1): 2, (1, 2): -999}
         self.follow(self.edges, "0 1 2\n1 2 -999\n2 0 NA\n", "missing", *readings)
 
+    def test_rows_without_a_time_or_a_node(self) -> None:
+        for time in "", "NA", "#DIV/0!":
+            self.follow(self.function, f"t,w\n0,1\n{time},2\n2,3\n", "missing", [[0, 2], [1, 3]])
+        text = "t,w\n2020-01-01,1\n,2\n2020-01-03,3\n"
+        self.follow(self.function, text, "missing", [[0, 2], [1, 3]], time_unit="day")
+        text = "from,to,weight\na,b,2\nb,c,1\nTotal,,3\n"
+        self.follow(self.edges, text, "missing", {(0, 1): 2, (1, 2): 1})
+
+    def test_summaries(self) -> None:
+        for end in "Total,6\n", "mean,2\nsd,1\n", "\nMEAN:,2\nN,3\n":
+            text = "id,k\n0,1\n1,2\n2,3\n" + end
+            self.follow(self.points, text, "missing", [1, 2, 3])
+            self.follow(self.vector, text, "missing", [1, 2, 3], column="k")
+            self.follow(self.function, text, "missing", [[0, 1, 2], [1, 2, 3]])
+        self.follow(self.points, "id,k\na,1\nb,-999\nSum,1\n", "missing", [1], [1, -999])
+
     def test_wrong_keys(self) -> None:
         for missing in [[1]], [None], list(range(100)):
             error = self.refuse(self.function, "0 1\n1 2\n", missing=missing)
             self.assertEqual(error.path, "data.W.missing")
+
+
+class DecimalMarks(Case):
+    def test_the_job_decides_where_the_file_does_not(self) -> None:
+        self.follow(self.points, 'id,k\na,"52,000"\nb,"1,500"\n', "decimal", [52000, 1500], [52, 1.5])
+        text = "a;1.250\nb;2.500\nc;7\n"
+        self.follow(self.vector, text, "decimal", [1.25, 2.5, 7], [1250, 2500, 7])
+        text = "0,95\n1,12\n2,50\n"
+        self.check(self.function, text, [[0, 1, 2], [95, 12, 50]], decimal=".")
+        self.check(self.vector, text, [0.95, 1.12, 2.5], decimal=",")
+        self.assertIn("decimal mark", self.refuse(self.points, "k;j\n1.5;1\n", decimal=",").text)
 
 
 class ColumnsOfText(Case):

@@ -110,8 +110,10 @@ class Files(unittest.TestCase):
     def test_files_without_a_header(self):
         for text in "A 0.5 3\nB 0.25 7", "# m c\n1,0.5,3\n2,0.25,7\n", ";0,5;3\r\n;0,25;7\r\n":
             self.assertEqual(self.read(text, ["id", "c", "m"]), TABLE)
+        text = "Devices\nName,Decay rate,m (kg)\n,1/s,kg\nA,0.5,3\nB,0.25,7\n"
+        self.assertEqual(self.read(text, ["id", "c", "m"]), TABLE)
         for text, columns, message in [
-            ("m,c\n1,2\n", "cm", "without a header"),
+            ("m,c\n1,2\n", "cm", 'header has "m" in column 1'),
             ("1,2,3\n", "cm", "3 columns, but the job names 2"),
             ("1,2\n", "c", "2 columns, but the job names 1"),
             ("1,2,3\n1,2\n", "cmk", "2: this row has 2 columns"),

@@ -259,7 +259,7 @@ static const struct refusal refusals[] = {
     {"an overload", "", "T,W\n", "5,-9.9E37\n", "w:10:", "overload"},
     {"one column", "", "W\n", "", "only one column", "\"step\""},
     {"decimal commas, one column", "0,95\n1,02\n2,50\n", "", "", "only one column", "\"step\""},
-    {"decimal commas, or two columns", "0,95\n1,12\n2,50\n", "", "", "decimal comma", "header"},
+    {"decimal commas, or two columns", "0,95\n1,12\n2,50\n", "", "", "decimal comma", "\"decimal\""},
     {"commas in both roles", "0,5,1,05\n1,5,2,25\n", "", "", "w:1:", "decimal comma"},
     {"two sets", "", "T W\n", "\n\n4.25 1\n4.75 2\n", "w:12:", "two sets"},
     {"steps of LTspice", "time\tV(a)\nStep Information: R=1\n", "T\tW\n",
