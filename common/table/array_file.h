@@ -19,8 +19,8 @@ struct array_request {
     bool is_symmetric;                /* it states that they are */
     enum repeated_edges repeated;
     struct table_options options;
-    bool has_first;             /* the job states the number of the first node, ... */
-    size_t first;               /* ... which is otherwise 0 */
+    bool has_first; /* the job states the number of the first node, ... */
+    size_t first;   /* ... which is otherwise 0 */
     /* Whether an index of the job may have this size. NULL if the job has no indices. */
     bool (*has_index)(const void *context, size_t size);
     const void *context;

@@ -61,7 +61,8 @@ int missing_defer(struct table_reader *r, const struct cell *c)
     char entry[48] = "\"\"";
     if (!cell_is_blank(c)) {
         const bool is_limit = cell_kind(c) == CELL_FAILED || strchr("<>", *c->at) != NULL;
-        if ((!is_limit && cell_has_any(c, "0123456789")) || cell_has_any(c, "\"\\") || c->len > 20 || !table_is_utf8(c->at, c->len))
+        if ((!is_limit && cell_has_any(c, "0123456789")) || cell_has_any(c, "\"\\") ||
+            c->len > 20 || !table_is_utf8(c->at, c->len))
             return -1;
         snprintf(entry, sizeof entry, "\"%.*s\"", CELL_SHOW(c));
     }
@@ -158,11 +159,11 @@ int missing_check(struct table_reader *r, const char *key, const struct markers 
     char all[MISSING_LIST];
     memcpy(all, r->unlisted, sizeof all);
     const struct marker *suspect = list_suspects(r, m, count, all);
-    if (*all == '\0')
+    if (suspect == NULL && *r->unlisted == '\0')
         return 0;
     const bool cannot_skip = key == NULL && suspect != NULL;
     key = key != NULL ? key : "file";
-    if (*r->unlisted != '\0' && !cannot_skip)
+    if (suspect == NULL || (*r->unlisted != '\0' && !cannot_skip))
         *r->err = r->deferred;
     else
         table_refuse(r, suspect->line, "", "%.8g may be a value, or the marker of a missing one",

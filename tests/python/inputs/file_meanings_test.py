@@ -166,7 +166,9 @@ class MissingValues(Case):
 
 class DecimalMarks(Case):
     def test_the_job_decides_where_the_file_does_not(self) -> None:
-        self.follow(self.points, 'id,k\na,"52,000"\nb,"1,500"\n', "decimal", [52000, 1500], [52, 1.5])
+        self.follow(
+            self.points, 'id,k\na,"52,000"\nb,"1,500"\n', "decimal", [52000, 1500], [52, 1.5]
+        )
         text = "a;1.250\nb;2.500\nc;7\n"
         self.follow(self.vector, text, "decimal", [1.25, 2.5, 7], [1250, 2500, 7])
         text = "0,95\n1,12\n2,50\n"
@@ -221,6 +223,7 @@ class Names(Case):
             "# time speed torque\n# s 1/min Nm\n",
             "time,speed,torque\ns,\xb0/s,Nm\n",
             "time (s),speed (rpm),torque (N m)\n",
+            '"time\n(s)","speed\n(rpm)","torque\n(Nm)"\n',
             "time/s,speed/rpm,torque / Nm\n",
             "time,speed,torque\ns,torque,Nm\n",
         ):
