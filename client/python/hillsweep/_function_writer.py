@@ -7,7 +7,8 @@ import copy
 import functools
 import numbers
 import re
-from collections.abc import Collection, Mapping, Sequence
+import sys
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
 import numpy as np
@@ -63,6 +64,16 @@ def _spell_imaginary(value: Any) -> Any:
 def _to_number(formula: str) -> float | str:
     """A formula that is a plain number as such."""
     return float(formula) if re.fullmatch(r"-?[\d.]+(e[-+]?\d+)?", formula) else formula
+
+
+@contextlib.contextmanager
+def _hiding_tracebacks() -> Iterator[None]:
+    """fsolve prints the exception that a symbol causes, although numbers will then succeed."""
+    hook, sys.excepthook = sys.excepthook, lambda *_: None
+    try:
+        yield
+    finally:
+        sys.excepthook = hook
 
 
 class FunctionWriter(Writer):
@@ -428,7 +439,8 @@ class FunctionWriter(Writer):
         if function.kind is Kind.START or not function.takes_solution:
             variables, context = _NO_STATE, context._replace(span=None, points=None)
         try:
-            keys = self._run_tracer(function, variables, call._replace(context=context))
+            with _hiding_tracebacks():
+                keys = self._run_tracer(function, variables, call._replace(context=context))
         except TraceError as error:
             if function.takes_solution and function.kind is Kind.START:
                 hint = 'for a history, write "H(t)", and pass H={"is": f, "t": [-10, 0]}'

@@ -1,8 +1,10 @@
 """Python functions in start, let, output and events."""
 
+import contextlib
 import dataclasses
 import functools
 import inspect
+import io
 import math
 import tempfile
 import unittest
@@ -249,7 +251,9 @@ class Start(Case):
             def __init__(self, k):
                 self.size = fsolve(lambda x, k: x**3 - k, [1.0], (k,), xtol=1e-12)
 
-        chart = hs.solve(spring, start=lambda k: [Orbit(k).size, 0], t=2, k=K, output="y0(end)")
+        with contextlib.redirect_stderr(io.StringIO()) as printed:
+            chart = hs.solve(spring, start=lambda k: [Orbit(k).size, 0], t=2, k=K, output="y0(end)")
+        self.assertEqual(printed.getvalue(), "")
         assert_allclose(chart["F"], np.cbrt(K) * np.cos(2 * W))
         assert_array_equal(chart.axes["k"], K)
         assert_array_equal(hs.solve(chart.job, k=K[1:])["F"], chart["F"][1:])
