@@ -23,7 +23,7 @@ from hillsweep._chart import Chart
 from hillsweep._files import copy_samples
 from hillsweep._grid_results import GridResults, continue_or_create
 from hillsweep._hints import check_broker_options, extra_arguments
-from hillsweep._job import JobLike, add_keywords, read
+from hillsweep._job import JobLike, add_keywords, noting_order, read
 from hillsweep._points import (
     to_threads,
 )
@@ -36,6 +36,7 @@ _OPTIONS = "broker", "executor", "folder", "on", "priority", "reuse"
 
 
 @with_short_traceback
+@noting_order
 def solve(
     job: JobLike = None,
     /,

@@ -164,6 +164,8 @@ class Arguments(Case):
             self.assertLessEqual(
                 {"events", "steady"}, inspect.signature(function).parameters.keys()
             )
+        chart = hs.solve("x' = k*events", start={"x": 0}, t=1, k=K, events=[1, 2], output="x(1)")
+        self.assertEqual(list(chart.axes), ["k", "events"])
 
 
 class Values(Case):
