@@ -3,6 +3,7 @@
 
 #include "common/base/extremes.h"
 #include "common/base/search.h"
+#include "common/model/model.h"
 #include "common/solver/method/track.h"
 #include <math.h>
 #include <string.h>
@@ -63,6 +64,22 @@ static PyObject *list_steps(PyObject *Py_UNUSED(module), PyObject *capsule)
         memcpy(PyBytes_AsString(bytes) + k * sizeof ends, ends, sizeof ends);
     }
     return bytes;
+}
+
+PyObject *dense_list_events(const struct model *m, PyObject *capsule)
+{
+    const struct track *track = dense_get_track(capsule);
+    if (track == NULL)
+        return NULL;
+    if (track->is_full || track_count_steps(track) == 0)
+        Py_RETURN_NONE;
+    const size_t *event = (const void *)track->events.data;
+    const double *time = (const void *)track->times.data;
+    PyObject *list = PyList_New(0);
+    for (size_t k = 0; k < track->events.len / sizeof *event; k++, time += 2)
+        if (event[k] < m->event_count) /* a method may add events of its own */
+            append_item(&list, Py_BuildValue("(sdd)", m->event[event[k]].name, time[0], time[1]));
+    return list;
 }
 
 static PyObject *sample_track(PyObject *Py_UNUSED(module), PyObject *args)

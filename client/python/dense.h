@@ -10,4 +10,9 @@ extern PyMethodDef dense_methods[];
 /* Returns the track in a result of create_track, borrowed; or NULL with an exception. */
 struct track *dense_get_track(PyObject *capsule);
 
+/* Returns the events in a track of this model as a list of (name, time, its error), or None if
+ * steps are missing; or NULL with an exception. */
+struct model;
+PyObject *dense_list_events(const struct model *m, PyObject *capsule);
+
 #endif

@@ -28,13 +28,15 @@ class Event(NamedTuple):
 
 
 def describe(function: Any) -> Event:
-    terminal = getattr(function, "terminal", None)
+    terminal, direction = getattr(function, "terminal", None), getattr(function, "direction", 0)
+    if type(terminal) is bool and type(direction) is int:  # a shortcut for loops
+        return Event(direction, terminal)
     if terminal is None or isinstance(terminal, np.bool_ | float):
         number = to_number("events.terminal", terminal or 0)
         if number % 1:
             raise job_error("events.terminal", "the value must be True, False or a whole number")
         terminal = int(number)
-    direction = to_number("events.direction", getattr(function, "direction", 0))
+    direction = to_number("events.direction", direction)
     return Event(direction, to_integer("events.terminal", terminal, 0, 2**31))
 
 

@@ -11,6 +11,6 @@ void tracker_start(const struct observers *o);
 void tracker_await_steps(struct observers *o);
 /* Also awaits the next one. */
 void tracker_add_step(struct observers *o, const struct dense_step *step);
-void tracker_add_event(const struct observers *o, size_t event);
+void tracker_add_event(const struct observers *o, size_t event, struct uncertain time);
 
 #endif

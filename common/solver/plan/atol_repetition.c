@@ -28,7 +28,7 @@ static void transfer_bytes(struct backup *b, void *place, size_t count)
 /* A table with a track has only one point, so nothing follows a track that is skipped. */
 static void transfer_track(struct backup *b, struct track *t)
 {
-    struct buf *const part[] = {&t->steps, &t->numbers, &t->events};
+    struct buf *const part[] = {&t->steps, &t->numbers, &t->events, &t->times};
     transfer_bytes(b, &t->is_full, sizeof t->is_full);
     for (size_t i = 0; i < sizeof part / sizeof(struct buf *); i++) {
         size_t length = part[i]->len;

@@ -214,7 +214,7 @@ class Loops(unittest.TestCase):
         for k in RATES:
             result = hs.solve_ivp(lambda t, y: -1, (0, 2 * k), [k], events=lambda t, y: y[0])
             assert_allclose(result.t_events, [[k]])
-        self.assertEqual(self.plans.call_count, 3)
+        self.assertEqual(self.plans.call_count, 1)
 
     def test_output_times_with_a_table(self):
         knots = np.linspace(0, 12, 121)

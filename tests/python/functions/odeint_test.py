@@ -11,9 +11,10 @@ import numpy as np
 import scipy.integrate
 import trace_idioms
 from hillsweep import _core, axis
-from hillsweep._ivp import problem
+from hillsweep._ivp import dense, problem
 from numpy.testing import assert_allclose, assert_array_equal
 from scipy.interpolate import CubicSpline, interp1d
+from solver.true_values import assert_covers
 
 T = np.linspace(0, 3, 31)
 TIGHT = {"rtol": 1e-10, "atol": 1e-12}
@@ -394,6 +395,39 @@ class SolveIvp(unittest.TestCase):
         solve(event(lambda t, y: y[0], terminal=True), lambda t, y: y[1], t_eval=T)
         solve(event(lambda t, y: y[0] + 0.5, terminal=True, direction=1))  # positive at the start
         solve(event(lambda t, y: y[0] - 2, terminal=True))
+
+    def test_a_single_call_with_events_integrates_once(self):
+        ground = event(lambda t, y, g: y[0], terminal=True, direction=-1)
+        options = {"events": (ground, lambda t, y, g: y[1]), "args": (10.0,), **TIGHT}
+        for keys in {}, {"t_eval": [1, 2, 8]}, {"dense_output": True}:
+            hs.solve_ivp(falling, (0, 9), [0, 10], **options, **keys)  # checks the trace
+            with mock.patch.object(problem.Problem, "_check_steps") as after_integration:
+                result = hs.solve_ivp(falling, (0, 9), [0, 15], **options, **keys)
+            after_integration.assert_called_once()
+            assert_allclose(result.t_events, [[3], [1.5]])
+            assert_allclose(result.y_events, [[[0, -15]], [[11.25, 0]]], atol=1e-12)
+            assert_covers(
+                (result.y[0], result.error[0]), 5 * result.t * (3 - result.t), slack=1e-14
+            )
+
+    def test_events_of_a_solution_with_too_many_steps_to_keep(self):
+        third = event(lambda t, y: y[0], terminal=3)
+        call = lambda t, y: oscillator(y, t), (0, 20), [1, 0]
+        with mock.patch.object(problem.Problem, "list_events", return_value=None):
+            result = hs.solve_ivp(*call, events=(third, lambda t, y: y[0] - 0.5), **TIGHT)
+        assert_allclose(result.t_events, np.pi * np.array([[3, 9, 15], [2, 10, 14]]) / 6)
+        assert_allclose(result.y_events[1][:, 0], 0.5)
+
+    def test_dense_output_resolves_many_cycles_or_raises(self):
+        call = lambda t, y: oscillator(y, t), (0, 3000), [1, 0]
+        self.enterContext(mock.patch.object(dense, "_ADDED_MAX", 100))
+        t = np.linspace(0, 3000, 999)
+        assert_allclose(hs.solve_ivp(*call, dense_output=True).sol(t)[0], np.cos(t), atol=2e-3)
+        with mock.patch.object(dense, "_DENSE_VALUES_MAX", 2000):
+            with self.assertRaises(hs.JobError) as caught:
+                hs.solve_ivp(*call, dense_output=True)
+            self.assertEqual(caught.exception.path, "dense_output")
+            assert_allclose(hs.solve_ivp(*call, t_eval=t).y[0], np.cos(t), atol=2e-3)
 
     def test_an_event_function_that_jumps_to_zero(self):
         below = event(lambda t, y: 0 if y[0] < 0 else 1, terminal=True)
