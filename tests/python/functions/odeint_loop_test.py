@@ -21,6 +21,7 @@ from hillsweep._ivp import problem, slow_loops
 from hillsweep._trace import guards, tracer
 from numpy.testing import assert_allclose
 from scipy import interpolate, special
+from solver.true_values import assert_covers
 
 T = np.linspace(0, 1, 21)
 RATES = np.linspace(1.1, 2.9, 12)
@@ -215,6 +216,45 @@ class Loops(unittest.TestCase):
             result = hs.solve_ivp(lambda t, y: -1, (0, 2 * k), [k], events=lambda t, y: y[0])
             assert_allclose(result.t_events, [[k]])
         self.assertEqual(self.plans.call_count, 1)
+
+    def test_a_new_spline_in_each_call_keeps_the_trace(self):
+        def make_dense(x, y):
+            rate = y[-1] / x[-1]
+            return hs.solve_ivp(lambda t, u: rate, (0, 4), [0], dense_output=True).sol
+
+        for name, (make, read) in {
+            "cubic": (interpolate.CubicSpline, lambda w, t, x: w(t)),
+            "linear": (interpolate.interp1d, lambda w, t, x: 2 * w(t / 2)),
+            "derivative": (interpolate.make_interp_spline, lambda w, t, x: t * w(t, 1)),
+            "of a state": (interpolate.PchipInterpolator, lambda w, t, x: w(x)),
+            "dense output": (make_dense, lambda w, t, x: w(t)[0]),
+        }.items():
+            knots = [np.linspace(0, 4, 100 + k) for k in range(30)]
+            splines = [make(x, k * x) for k, x in enumerate(knots, 1)]
+            self.traces.reset_mock()
+            with self.subTest(name), warnings.catch_warnings(action="error"):
+                for k, w in enumerate(splines, 1):
+                    call = lambda y, t, w, f: [1, f(w, t, y[0])], [0, 0], T, (w, read)
+                    y, info = hs.odeint(*call, full_output=True)
+                    assert_covers((y[:, 1], info["error"][:, 1]), k * T**2 / 2, slack=1e-9)
+                self.assertEqual(self.traces.call_count, 1)
+
+    def test_a_spline_that_is_more_than_a_table_is_traced_again(self):
+        """The uses differ only in a brief interval, which the comparison does not notice."""
+        knots = np.linspace(0, 4, 100)
+        for name, read in {
+            "number": lambda w, other, t: w(t) + w(1.0) * (abs(t - 1) < 1e-3),
+            "attribute": lambda w, other, t: w(t) + w.c[-2, 0] * (abs(t - 1) < 1e-3),
+            "equal at first": lambda w, other, t: (
+                w(t) + (other(t) + w(t)) * (abs(t - 1) < 1e-3) / 2
+            ),
+        }.items():
+            first = interpolate.CubicSpline(knots, knots)
+            for k in 1, 2, 3:
+                args = interpolate.CubicSpline(knots, k * knots), first, read
+                y = hs.odeint(lambda y, t, w, other, f: f(w, other, t), 0, [0, 2], args)
+                extra = (k + 1) / 2 if name == "equal at first" else k
+                assert_allclose(y[-1], 2 * k + 2e-3 * extra, 1e-7, err_msg=name)
 
     def test_output_times_with_a_table(self):
         knots = np.linspace(0, 12, 121)

@@ -202,8 +202,7 @@ class Loops(unittest.TestCase):
         t = np.linspace(500, 501.03, 5)
 
         def integrate(rate, times):
-            create = mock.Mock(wraps=problem.Source)
-            with mock.patch.object(problem, "Source", create):
+            with mock.patch.object(_core, "Plan", side_effect=_core.Plan) as create:
                 y = hs.odeint(lambda y, t: record(rate(t)), 0, times, rtol=1e-12, atol=1e-12)
             fine = np.linspace(times[0], times[-1], 10301)
             values = record(rate(fine))

@@ -1,15 +1,18 @@
-"""The "data" of a traced function, as JSON text for the time span of each call.
+"""The "data" of a traced function, for the time span of each call.
 
 A record is often much longer than the span of one call, and the library would read all of it.
 """
 
 from __future__ import annotations
 
+import copy
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 
-from hillsweep._job_text import format_job
+import numpy as np
+
+from hillsweep._job_text import format_job, make_document
 from hillsweep._trace.tables import Floats, Table
 
 Pieces = tuple[int, int]  # the first piece of a table, and the end
@@ -23,43 +26,65 @@ def _find_pieces(times: Floats, low: float, high: float, block: int) -> Pieces:
     return max(first - 2, 0) // block * block, min((end // block + 1) * block, times.size - 1)
 
 
-class _TableText:
-    """A member of "data". It is cut if it is an interpolant of t itself."""
-
-    def __init__(self, name: str, function: Any, expressions: str) -> None:
-        self._name = name
-        is_of_time = not re.search(rf"\b{name}\((?!t\))", expressions)
-        self._table = function if is_of_time and isinstance(function, Table) else None
-        self._last = (0, 0), "" if self._table else self._format(function)
-
-    def _format(self, function: Any) -> str:
-        return format_job({self._name: function.to_json()})[1:-1]
-
-    def select(self, low: float, high: float, block: int) -> Pieces:
-        return _find_pieces(self._table.breakpoints, low, high, block) if self._table else (0, 0)
-
-    def format(self, first: int, end: int) -> str:
-        """The last text is kept for further calls with the same pieces."""
-        table, (pieces, text) = self._table, self._last
-        if table is not None and (first, end) != pieces:
-            times, coefficients = table.breakpoints[first : end + 1], table.coefficients[first:end]
-            text = self._format(Table(times, coefficients, table.outside))
-            self._last = (first, end), text
-        return text
+def _cut(table: Table, first: int, end: int) -> dict[str, Any]:
+    breakpoints, coefficients = table.breakpoints[first : end + 1], table.coefficients[first:end]
+    return {
+        "breakpoints": breakpoints,
+        "coefficients": coefficients.ravel(),
+        "outside": table.outside,
+    }
 
 
-class DataText:
+class Data:
     """The tables of a job, given all expressions that call them."""
 
     def __init__(self, data: Mapping[str, Any], expressions: Iterable[str]) -> None:
         joined = " ".join(expressions)
-        self._tables = [_TableText(name, table, joined) for name, table in data.items()]
+        self._tables = {name: x for name, x in data.items() if isinstance(x, Table)}
+        self._others = {name: x.to_json() for name, x in data.items() if name not in self._tables}
+        # Only an interpolant of t itself is cut.
+        self._of_time = {x for x in self._tables if not re.search(rf"\b{x}\((?!t\))", joined)}
+
+    def replace(self, replacements: Mapping[Table, Table]) -> Data:
+        new = copy.copy(self)
+        new._tables = {name: replacements.get(x, x) for name, x in self._tables.items()}
+        return new
 
     def select(self, first: float, last: float, block: int = 1) -> tuple[Pieces, ...]:
         """The parts of the tables between these times, in whole blocks of pieces."""
         low, high = sorted((first, last))
-        return tuple([table.select(low, high, block) for table in self._tables])
+        return tuple(
+            _find_pieces(x.breakpoints, low, high, block)
+            if name in self._of_time
+            else (0, len(x.coefficients))
+            for name, x in self._tables.items()
+        )
 
-    def format(self, parts: tuple[Pieces, ...]) -> str:
-        """The members of "data" for a result of `select`, without braces."""
-        return ", ".join([x.format(*part) for x, part in zip(self._tables, parts, strict=True)])
+    def write(self, parts: tuple[Pieces, ...]) -> dict[str, Any]:
+        """The key "data" for a result of `select`. Its lists may be arrays."""
+        pairs = zip(self._tables.items(), parts, strict=True)
+        return self._others | {name: _cut(table, *part) for (name, table), part in pairs}
+
+
+def _convert_arrays(value: Any, convert: Callable[[Floats], Any]) -> Any:
+    if isinstance(value, dict):
+        return {key: _convert_arrays(x, convert) for key, x in value.items()}
+    return convert(value) if isinstance(value, np.ndarray) else value
+
+
+def format_text(job: dict[str, Any]) -> str:
+    """The text of a job whose "t" and "data" may have arrays."""
+    part = {key: job[key] for key in ("t", "data") if key in job}
+    return format_job(job | _convert_arrays(part, np.ndarray.tolist))
+
+
+def format_document(job: dict[str, Any]) -> bytes:
+    """The same in binary form, which is much faster to write and to read."""
+    arrays = [np.empty(0)]
+
+    def store(array: Floats) -> Any:
+        arrays.append(array)
+        return {"data": [sum(x.size for x in arrays[:-1]), array.size]}
+
+    part = {key: job[key] for key in ("t", "data") if key in job}
+    return make_document(format_job(job | _convert_arrays(part, store)), np.concatenate(arrays))

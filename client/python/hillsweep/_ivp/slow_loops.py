@@ -49,8 +49,8 @@ def blame_blind_spot(description: str) -> Cause:
 def blame_data(names: list[str]) -> Cause:
     return Cause(
         f"the changing value of {', '.join(names)} cannot become a parameter of the equations",
-        "keep interpolants, lengths and slices constant, and pass only the numbers that the "
-        "function needs, as floats or as arrays of up to 1,024 floats",
+        "keep lengths and slices constant, and pass the data that change as floats, as arrays of "
+        "up to 1,024 floats, or as a spline that is made outside the function",
     )
 
 

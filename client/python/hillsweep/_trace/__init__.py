@@ -19,4 +19,5 @@
 | scalar, batches | evaluate a trace quickly: at one point; if it is large |
 | text, matrices | write the job's expressions and arrays |
 | guards, inputs | decide whether a later call can reuse the trace; read its changing numbers |
+| lookups | replaces the data of its interpolants |
 """
