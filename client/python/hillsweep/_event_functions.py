@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Collection, Iterable
 from typing import Any, NamedTuple
 
 import numpy as np
@@ -64,21 +64,19 @@ class Expansion(NamedTuple):
     variables: list[str]  # flags and counters, which start at 1: at 0, they get no relative error
 
 
-def _tests_ends(node: Node, span: Collection[float]) -> bool:
-    """Whether the node compares the time with its first or last value."""
-    values = {x.value for x in node.operands if x.op in ("variable", "constant")}
-    return node.op in ("lt", "eq") and "t" in values and not values.isdisjoint(span)
+def list_tested_times(nodes: Iterable[Node]) -> set[Any]:
+    """The constants with which these nodes compare the time."""
+    tests = (x.operands for x in nodes if x.op in ("lt", "eq"))
+    values = ({x.value for x in pair if x.op in ("variable", "constant")} for pair in tests)
+    return {x for pair in values if "t" in pair for x in pair}
 
 
-def _write_crossings(direction: float, formula: str, written: Written) -> dict[str, str]:
+def write_crossings(direction: float, formula: str, level: str, tests_ends: bool) -> dict[str, str]:
     """The conditions, by their directions.
 
     In ``1 if t == 0 else y[0]``, SciPy sees no zero just after the start, so neither must they.
     """
-    nodes = written.trace.nodes
-    level = NEAR_ZERO if any(x.op in _JUMPS for x in nodes) else "0"
-    is_guarded = any(_tests_ends(x, written.system.times) for x in nodes)
-    guard = f" or {_ELAPSED} < 1e-20" if is_guarded else ""
+    guard = f" or {_ELAPSED} < 1e-20" if tests_ends else ""
     conditions = {"up": f"{formula} > -{level}{guard}"} if direction >= 0 else {}
     return conditions | ({"down": f"{formula} < {level}{guard}"} if direction <= 0 else {})
 
@@ -91,7 +89,9 @@ def expand(
     If the event has both directions, and its occurrences are counted or named, each crossing
     raises a flag, and the flag triggers the event. Further names begin with `stem`.
     """
-    conditions = _write_crossings(event.direction, formula, written)
+    level = NEAR_ZERO if any(x.op in _JUMPS for x in written.trace.nodes) else "0"
+    tests_ends = not list_tested_times(written.trace.nodes).isdisjoint(written.system.times)
+    conditions = write_crossings(event.direction, formula, level, tests_ends)
     events: dict[str, Any] = {
         f"{stem}_{key}_" if event.direction == 0 else name: {"when": x}
         for key, x in conditions.items()

@@ -39,6 +39,7 @@ from hillsweep._source import Source
 from hillsweep._trace import history, pointwise
 from hillsweep._trace.errors import TraceError, trace_error
 from hillsweep._trace.sampling import Span
+from hillsweep._trace.text import mention
 from hillsweep._writer import Writer
 
 _LATER_ARGUMENT = re.compile(r",\s*(\w+(?:\[[^]]*\])?)")
@@ -349,6 +350,15 @@ class FunctionWriter(Writer):
             keys["index"] = to_dict("index", self.job.get("index", {})) | keys["index"]
         self.job |= keys
 
+    def _mention_ignored(self, function: Function) -> str:
+        """Terms for the axes that the function reads to no effect, if nothing else needs them."""
+        if function.written is None or not function.written.trace.ignored:
+            return ""
+        job = self._assemble()
+        needed = self._find_needed(job | {"let": {}, "grid": {}})
+        idle = {k for k, x in job["grid"].items() if not isinstance(x, list) or len(x) > 1} - needed
+        return mention(x for x in function.written.trace.ignored if idle & self._find_needed([x]))
+
     def _trace_equations(self, function: RightHandSide) -> dict[str, Any]:
         """Returns the variables, with typical initial values."""
         job = self._assemble()
@@ -373,6 +383,7 @@ class FunctionWriter(Writer):
                     _function_advice.warn_of_unswept(name, len(variables))
         keys["equations"] += self._make_layout().declare_dimensions(job["start"])
         self._add_traced(keys)
+        self.job["equations"][0] += self._mention_ignored(function)
         _brackets.refuse_subscripts(job | {"equations": self.job["equations"]})
         assert function.written is not None
         system = function.written.system
@@ -450,6 +461,8 @@ class FunctionWriter(Writer):
             keys = self._evaluate_at_points(function, call, error)
         formulas: list[str] = keys.pop("formulas")
         self._add_traced(keys)
+        if function.kind is not Kind.CONDITION and formulas:
+            formulas[0] += self._mention_ignored(function)
         return _spell_imaginary(formulas) if self.has_index_j else formulas
 
     def _fill(self, slot: Slot, variables: dict[str, Any]) -> None:

@@ -428,6 +428,11 @@ class SolveIvp(unittest.TestCase):
             self.assertEqual(caught.exception.path, "dense_output")
             assert_allclose(hs.solve_ivp(*call, t_eval=t).y[0], np.cos(t), atol=2e-3)
 
+    def test_an_event_function_that_skips_the_start(self):
+        turn = event(lambda t, y: -y[1] if t > 0 else 1, terminal=True)
+        result = hs.solve_ivp(lambda t, y: oscillator(y, t), (0, 9), [1, 0], events=turn, **TIGHT)
+        assert_allclose(result.t_events[0], [np.pi])
+
     def test_an_event_function_that_jumps_to_zero(self):
         below = event(lambda t, y: 0 if y[0] < 0 else 1, terminal=True)
         result = hs.solve_ivp(lambda t, y: [-1.0], (0, 3), [1], events=below)

@@ -200,6 +200,25 @@ class IdleInputs(Case):
         with self.assertRaisesRegex(hs.JobError, "no effect"):
             hs.odeint(rates, [1], [0, 1], (1, hs.axis([1, 2])))
 
+    def test_an_argument_whose_factor_is_zero(self) -> None:
+        amplitude, w, true = 0.0, [1, 2, 3], np.exp([-1, -1, -1])
+
+        def skip(y: Any, t: Any, w: Any) -> Any:
+            return [(np.cos(w * t) if amplitude else 0) - y[0]]
+
+        def unpack(y: Any, t: Any, p: Any) -> Any:
+            return [amplitude * np.cos(p["w"] * t) - y[0]]
+
+        keys = {"start": {"x": 1}, "t": 1, "output": "x(1)"}
+        for rates in skip, lambda y, t, w: [amplitude * np.cos(w * t) - y[0]]:
+            self.check(true, rates, w=w, **keys)
+            self.check(true, rates, w="2*pi*nu0", nu0=w, **keys)
+            assert_allclose(hs.odeint(rates, [1], [0, 1], (hs.axis(w),))[:, -1, 0], true, 1e-7)
+        self.check(true, unpack, p={"w": hs.axis(w)}, **keys)
+        y = hs.odeint(unpack, [1], [0, 1], ({"w": hs.axis(w)},))
+        assert_allclose(y[:, -1, 0], true, 1e-7)
+        self.check(true, "x' = -x", w=w, **keys | {"start": {"x": lambda w: 1 + amplitude * w}})
+
     def test_axes_that_only_other_keys_use(self) -> None:
         search = {"find": {"k": "guess"}, "such_that": "x(1) = level"}
         self.check([1, 2] * 2, DECAY | search, guess=[0.5, 1], level=np.exp([-1, -2]), output="k")

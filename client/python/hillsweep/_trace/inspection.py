@@ -47,6 +47,7 @@ def may_read(function: Any, argument: int | str) -> bool:
         return True
     code = function.__code__
     if isinstance(argument, str):
-        return argument not in code.co_varnames or _loads(code, argument)
+        has_keywords = bool(code.co_flags & inspect.CO_VARKEYWORDS)
+        return _loads(code, argument) or (has_keywords and argument not in code.co_varnames)
     position = bound + argument
     return position >= code.co_argcount or _loads(code, code.co_varnames[position])
