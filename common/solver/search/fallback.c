@@ -192,25 +192,44 @@ static bool is_wholly_outside(const struct fallback *f, size_t index, const stru
            s->state_count - (size_t)__builtin_popcount(s->steady.omitted);
 }
 
-/* A state that only follows an oscillation may stay to one side of its equilibrium. So the best
- * solution is the one that lies outside in the fewest states. */
+/* Returns how far a solution lies outside the last part, in units of the ranges of the states. */
+static double measure_gap(const struct fallback *f, size_t index, const struct ball *solution)
+{
+    const struct transient *t = &f->transients->of[index];
+    double gap = 0;
+    for (size_t i = 0; i < f->search->state_count; i++) {
+        const struct transient_range r = transient_get_extrema(f->search, t, i);
+        const double excess = fmax(r.low - solution[i].value, solution[i].value - r.high);
+        if (!search_omits(f->search, i) && excess > TRANSIENT_REST * t->state[i].peak)
+            gap += excess / (r.high - r.low + excess);
+    }
+    return gap;
+}
+
+/* A slow state may stay to one side of its equilibrium. So the best solution is the one that lies
+ * outside in the fewest states, and then by clearly the least. A state that seems to diverge may
+ * only be on its way to the oscillation, which a solution wholly inside shows. */
 static bool is_better_centre(const struct fallback *f, size_t index)
 {
     const struct model_search *s = f->search;
-    const struct transient *t = &f->transients->of[index];
     const struct fallback_point *p = &f->of[index];
     const struct ball *x = f->points->point[index].parameter + s->at.state;
     const struct ball *y = p->chosen.parameter + s->at.state;
-    const size_t outside = transient_count_outside(s, t, x);
-    if (is_wholly_outside(f, index, x))
+    const size_t outside[] = {transient_count_outside(s, &f->transients->of[index], x),
+                              transient_count_outside(s, &f->transients->of[index], y)};
+    if (is_wholly_outside(f, index, x) || (p->diverges && outside[0] > 0))
         return false;
-    if (p->chosen.shot.status != SHOT_FOUND || outside < transient_count_outside(s, t, y))
+    if (p->chosen.shot.status != SHOT_FOUND)
         return true;
+    const double gap[] = {measure_gap(f, index, x), measure_gap(f, index, y)};
+    if (outside[0] != outside[1])
+        return outside[0] < outside[1];
+    if (2 * fmin(gap[0], gap[1]) < fmax(gap[0], gap[1]))
+        return gap[0] < gap[1];
     const bool is_direct =
         p->direct.shot.status == SHOT_FOUND &&
         memcmp(y, p->direct.parameter + s->at.state, s->state_count * sizeof *y) == 0;
-    return !is_direct && outside == transient_count_outside(s, t, y) &&
-           measure_distance(f, index, x) < measure_distance(f, index, y);
+    return !is_direct && measure_distance(f, index, x) < measure_distance(f, index, y);
 }
 
 /* The guesses are the checkpoints of the last part, their mean, and points that approach the
@@ -257,7 +276,7 @@ static void find_centres(struct fallback *f)
     }
     for (size_t i = 0; i < f->points->count; i++) {
         struct solution *c = &f->of[i].chosen;
-        if (f->of[i].seeks_centre && c->parameter[at->stable].value < 0 &&
+        if (f->of[i].seeks_centre && !f->of[i].diverges && c->parameter[at->stable].value < 0 &&
             is_wholly_outside(f, i, c->parameter + at->state))
             c->shot = (struct shot){.failure = SETTLING_FAILS};
     }
@@ -290,7 +309,7 @@ static bool plan_equilibrium(struct fallback *f, size_t index, bool is_carried)
         p->seeks_centre = !is_stable && !(is_found && p->has_visited);
         return !is_carried || is_stable || !p->has_visited;
     }
-    p->seeks_centre = !p->diverges && oscillates(f, index);
+    p->seeks_centre = oscillates(f, index);
     return p->diverges || p->seeks_centre ||
            (!is_carried && is_found && rests_on_direct_solution(f, index));
 }

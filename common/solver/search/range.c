@@ -14,6 +14,7 @@ struct range_point {
     bool has_result;
     bool is_waiting;                     /* for the second attempts of other points */
     double magnitude[STEADY_STATES_MAX]; /* the largest of each steady state so far */
+    double solution[STEADY_STATES_MAX];  /* the last one from a transient */
 };
 
 struct range_search {
@@ -22,7 +23,7 @@ struct range_search {
     struct search_points trials; /* the same points, at one value of the unknown */
     struct steady *steady;       /* of the trials; may be NULL */
     struct range_point *state;   /* [capacity] */
-    bool omits_transient;
+    enum { FROM_START, FROM_TRANSIENT, FROM_SOLUTION } origin; /* of Newton's guesses */
 };
 
 struct range_search *range_search_create(struct search_points *points)
@@ -46,6 +47,19 @@ void range_search_destroy(struct range_search *r)
     mem_free(r);
 }
 
+static void solve_steady_states(struct range_search *r)
+{
+    const size_t first = r->search->at.state;
+    search_points_prepare(&r->trials, first);
+    for (size_t k = 0; r->origin == FROM_SOLUTION && k < r->trials.count; k++)
+        for (size_t i = 0; i < r->search->state_count; i++)
+            r->trials.point[k].parameter[first + i].value = r->state[k].solution[i];
+    if (r->search->steady.prefers_newton && r->origin != FROM_TRANSIENT)
+        steady_solve_directly(r->steady);
+    else
+        steady_solve(r->steady, false);
+}
+
 /* Solves the active points whose bracket has at most this status, at its next value. Returns false
  * if there are none. */
 static bool solve_trials(struct range_search *r, enum bracket_status last, enum search_stage stage)
@@ -62,13 +76,8 @@ static bool solve_trials(struct range_search *r, enum bracket_status last, enum 
         trial->parameter[r->search->at.unknown].value = r->state[i].bracket.next;
         has_trials |= is_needed;
     }
-    if (r->steady != NULL) {
-        search_points_prepare(&r->trials, r->search->at.state);
-        if (r->omits_transient)
-            steady_solve_directly(r->steady);
-        else
-            steady_solve(r->steady, false);
-    }
+    if (r->steady != NULL)
+        solve_steady_states(r);
     search_points_evaluate(&r->trials, stage);
     return has_trials && !r->points->context->progress.is_stopped;
 }
@@ -78,9 +87,11 @@ static void update_bracket(struct range_search *r, size_t index)
     const struct search_point *trial = &r->trials.point[index];
     struct range_point *p = &r->state[index];
     const bool is_solved = trial->status == SEARCH_ACTIVE;
-    for (size_t i = 0; is_solved && r->steady != NULL && i < r->search->state_count; i++)
-        p->magnitude[i] =
-            fmax(p->magnitude[i], fabs(trial->parameter[r->search->at.state + i].value));
+    for (size_t i = 0; is_solved && r->steady != NULL && i < r->search->state_count; i++) {
+        const double x = trial->parameter[r->search->at.state + i].value;
+        p->magnitude[i] = fmax(p->magnitude[i], fabs(x));
+        p->solution[i] = r->origin == FROM_TRANSIENT ? x : p->solution[i];
+    }
     bracket_update(&p->bracket, is_solved ? trial->result[0] : (struct ball){NAN, NAN});
     if (p->bracket.status != BRACKET_NONE)
         return;
@@ -90,13 +101,13 @@ static void update_bracket(struct range_search *r, size_t index)
                      p->bracket.failure != NULL ? p->bracket.failure : cause);
 }
 
-/* A transient may truly jump to another attractor. If Newton's method jumps to another branch, that
- * says nothing about the system. A loss of stability is sought along one branch too. */
+/* A transient may truly jump to another attractor. If Newton's method alone jumps to another
+ * branch, that says nothing about the system. */
 static bool changes_branch(const struct range_search *r, size_t index)
 {
     const struct ball *x = r->points->point[index].parameter + r->search->at.state;
     const struct ball *y = r->trials.point[index].parameter + r->search->at.state;
-    if (r->steady == NULL || (r->search->steady.has_transient && !r->search->steady.prefers_newton))
+    if (r->steady == NULL || r->origin == FROM_TRANSIENT)
         return false;
     for (size_t i = 0; i < r->search->state_count; i++)
         if (fabs(x[i].value - y[i].value) >
@@ -156,28 +167,31 @@ static void solve_results(struct range_search *r)
     }
 }
 
-static void search_ranges(struct range_search *r)
+static void start_brackets(struct range_search *r)
 {
     for (size_t i = 0; i < r->points->count; i++) {
         const struct ball *end = r->points->point[i].parameter + r->search->at.range;
-        r->state[i] = (struct range_point){.is_waiting = r->state[i].is_waiting};
+        r->state[i] = (struct range_point){.has_result = false};
         bracket_start(&r->state[i].bracket, &r->search->find, end[0].value, end[1].value,
                       r->points->context->accuracy);
     }
-    while (solve_trials(r, BRACKET_REFINING, SEARCH_CONDITIONS))
+}
+
+/* Advances the brackets until they are beyond this status. */
+static void advance_brackets(struct range_search *r, enum bracket_status last)
+{
+    while (solve_trials(r, last, SEARCH_CONDITIONS))
         for (size_t i = 0; i < r->points->count; i++)
             if (r->trials.point[i].status != SEARCH_IDLE)
                 update_bracket(r, i);
-    solve_results(r);
 }
 
-void range_search_solve(struct range_search *r)
+/* Transients are slow near a bifurcation, so they only find the branch and an interval. Newton's
+ * method then searches that interval from the last solution. */
+static void retry_missing(struct range_search *r)
 {
     struct search_point *point = r->points->point;
-    r->omits_transient = r->search->steady.prefers_newton;
-    search_ranges(r);
-    if (!r->omits_transient)
-        return;
+    start_brackets(r);
     for (size_t i = 0; i < r->points->count; i++) {
         r->state[i].is_waiting = point[i].status == SEARCH_ACTIVE;
         if (r->state[i].is_waiting)
@@ -185,9 +199,28 @@ void range_search_solve(struct range_search *r)
         else if (point[i].status == SEARCH_MISSING)
             point[i].status = SEARCH_ACTIVE;
     }
-    r->omits_transient = false;
-    search_ranges(r);
+    r->origin = FROM_TRANSIENT;
+    advance_brackets(r, BRACKET_AT_EDGE);
+    for (size_t i = 0; i < r->points->count; i++) {
+        struct bracket *b = &r->state[i].bracket;
+        if (point[i].status == SEARCH_ACTIVE)
+            bracket_start(b, &r->search->find, b->b.x, b->a.x, r->points->context->accuracy);
+    }
+    r->origin = FROM_SOLUTION;
+    advance_brackets(r, BRACKET_REFINING);
+    solve_results(r);
     for (size_t i = 0; i < r->points->count; i++)
         if (r->state[i].is_waiting)
             point[i].status = SEARCH_ACTIVE;
+}
+
+void range_search_solve(struct range_search *r)
+{
+    const struct steady_search *steady = &r->search->steady;
+    r->origin = steady->has_transient && !steady->prefers_newton ? FROM_TRANSIENT : FROM_START;
+    start_brackets(r);
+    advance_brackets(r, BRACKET_REFINING);
+    solve_results(r);
+    if (steady->prefers_newton)
+        retry_missing(r);
 }

@@ -67,6 +67,12 @@ class Displaced(unittest.TestCase):
             assert_covers(chart, 2 / a - 1, 0.01)
             assert_covers(solve(ring, {"p": 0}, index={"j": 3}, **keys), 0, 0.01)
 
+    def test_zeros_of_different_variables_change_no_exponent(self):
+        driven = "x'' + 0.2*x' + x + x^3 = 0.1*cos(2*t)"
+        assert_covers(solve(driven, {"x": 0, "x'": 0}, 1000), -0.1, 0.01)
+        lorenz = ["x' = 10*(y - x)", "y' = x*(28 - z) - y", "z' = x*y - 8/3*z"]
+        assert_covers(solve(lorenz, {"x": 0, "y": 1, "z": 0}, 2000), 0.9056, 0.1)
+
     def test_units_that_first_approach_each_other(self):
         equations = [text.replace("2*", "2*tanh(t - 10)*") for text in PAIR]
         for solver in SOLVERS:

@@ -111,6 +111,12 @@ class UnsettledPoints(unittest.TestCase):
         chart = solve(equations, {"x": 0.5, "y": 0.5, "w": 0, "q": 0}, "w", "mu", K=[3.1, 5])
         assert_all_done(chart, 1, 1e-12)
 
+    def test_a_food_chain_keeps_its_top_predator(self):
+        equations = ["x' = x*(1 - x) - f", "y' = f - g - 0.4*y", "z' = g - 0.01*z"]
+        keys = {"let": {"f": "5*x*y/(1 + b*x)", "g": "0.1*y*z/(1 + 2*y)"}, "b": [2.5, 3, 3.35, 4]}
+        chart = solve(equations, {"x": 0.42, "y": 0.73, "z": 0.18}, "y", "mu", **keys)
+        assert_all_done(chart, 0.125, 1e-12)
+
     def test_lorenz_stays_on_one_branch(self):
         r = np.array([5, 20, 22, 26, 28, 40.0])
         for start in {"x": 1, "y": 1, "z": 1}, {"x": 0, "y": 1, "z": 0}:
@@ -124,6 +130,18 @@ class UnsettledPoints(unittest.TestCase):
         equations = ["v' = v - v^3/3 - w", "w' = a*(v - 1.3*w)"]
         chart = solve(equations, {"v": 0.8, "w": 0.6}, "v", "stable", a=[0.02, 0.05])
         assert_all_done(chart, np.sqrt(3 - 3 / 1.3), 1e-12)
+
+    def test_a_centre_and_a_relaxation_oscillation(self):
+        k = np.array([0.5, 1, 3])
+        chart = solve(
+            ["x' = x*(k - y)", "y' = y*(x - 1)"], {"x": 1.2, "y": "1.1*k"}, "y", "mu", k=k
+        )
+        assert_covers(chart, k, 1e-12)
+        v = np.array([-1.2, -1, -0.8, 0.4, 1.1])
+        equations = [NEURON[0].replace("0.5", "I"), NEURON[1]]
+        chart = solve(equations, {"v": -1, "w": -0.5}, "mu", I=(v + 0.7) / 0.8 - v + v**3 / 3)
+        true = [np.linalg.eigvals([[1 - x * x, -1], [0.08, -0.064]]).real.max() for x in v]
+        assert_all_done(chart, true, 1e-12, slack=1e-14)
 
     def test_a_divergence_keeps_the_solution_of_newton(self):
         k = np.array([0.5, 1, 3])
