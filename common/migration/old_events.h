@@ -3,16 +3,24 @@
 
 #include "common/job/job.h"
 #include "common/json/json.h"
+#include "common/model/builder/build.h"
 
-/* In format 1, a stop that held at the start ended the integration, an event before the initial
- * time was omitted, and a window was cut to the time span. Today such points fail. The mean of a
- * condition that stuck on its threshold had a finite error. */
+/* In formats 1 and 2, a reset whose condition held at the start waited, even for ever. In format 1,
+ * such a stop ended the integration, an event before the initial time was omitted, and a window was
+ * cut to the time span. The mean of a condition that stuck on its threshold had a finite error. */
 
-/* Whether that may happen to a point of the job's grid. */
-bool old_events_may_differ(const struct job *job);
+/* Whether a job that has been read in today's format may fail at a point that had a value. */
+bool old_events_may_lose_points(const struct job *job, bool is_first_format);
 
-/* Returns an owned copy of the member "events" that states the old meaning of each event, or NULL
- * for any other member. */
-struct json_out *old_events_state_meaning(const struct json *member, const struct job *old);
+/* Both return an owned copy of the member "events", or NULL if a member needs no change. The first
+ * states "at_start" wherever today's rule may decide otherwise on the grid of `old`, which is the
+ * job in its own format. The second lets all schedules skip their early times. */
+struct json_out *old_events_state_starts(const struct json *member, const struct job *old);
+struct json_out *old_events_state_schedules(const struct json *member, const struct job *old);
+
+/* Returns an owned, shallow copy of the events of a stored job, for a comparison with another job.
+ * All resets of an earlier format wait, so they get the key that says so if the other job has it.
+ */
+struct model_event_text *old_events_adopt_waiting(const struct job *stored, const struct job *job);
 
 #endif

@@ -23,7 +23,7 @@ UNSOLVABLE = {
 }
 
 # The other kinds of release 0.12 whose text now has another meaning, or is refused.
-CHANGED = {"overshoot", "overshoot-plane", "arrhenius", "arrhenius-plane", "hidden-output"}
+CHANGED = {"cold-room", "spike-at-start", "overshoot", "overshoot-plane", "arrhenius", "arrhenius-plane", "hidden-output"}
 
 
 def unpack(archive, parent):

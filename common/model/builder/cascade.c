@@ -14,6 +14,9 @@ static bool is_reset_by_another(const struct model *m, size_t state, const struc
 bool cascade_may_change(const struct model *m, node_id condition, const struct model_event *own)
 {
     const struct expr_graph *g = &m->graph;
+    if (own != NULL && own->start.occurs != NODE_NONE && !node_is(g, own->start.occurs, 0) &&
+        !discrete_is_node(m, condition))
+        return true;
     return ANY_REACHABLE(n, g, &condition, 1,
                          g->node[n].op == NODE_STATE &&
                              is_reset_by_another(m, g->node[n].index, own));

@@ -10,7 +10,8 @@
  * the zero of g or at that of t - clock, whichever is nearer. The usual formulas (sensitivity.h)
  * apply to that function, and give the clock the sensitivity of the event's time. */
 
-/* Whether an event other than `own` resets a state of the condition. `own` may be NULL. */
+/* Whether an event other than `own` resets a state of the condition, or `own` may occur at the
+ * initial time, at which the clock starts. `own` may be NULL. */
 bool cascade_may_change(const struct model *m, node_id condition, const struct model_event *own);
 
 /* Returns the clock, and adds it if necessary. */

@@ -1,6 +1,7 @@
 /* See variates.h. */
 #include "common/model/builder/variates.h"
 
+#include "common/expr/node_map.h"
 #include "common/model/builder/noise_text.h"
 #include "common/model/noise.h"
 
@@ -119,6 +120,22 @@ static void finish_start(struct builder *b)
         m->state[i].initial = initial[i];
 }
 
+/* The start rule examines typical values. */
+static void finish_start_rule(struct builder *b)
+{
+    struct expr_graph *g = &b->m->graph;
+    for (struct model_event *e = b->m->event; e < b->m->event + b->m->event_count; e++) {
+        node_id node[] = {e->start.occurs, e->start.is_ambiguous};
+        struct node_map map = {0};
+        for (size_t v = 0; e->start.occurs != NODE_NONE && v < count_variates(b); v++)
+            node_map_add(&map, node_variable(g, NODE_PARAMETER, find_first_parameter(b) + v),
+                         node_constant(g, TYPICAL_VALUE));
+        node_map_apply(&map, g, node, 2);
+        e->start.occurs = node[0];
+        e->start.is_ambiguous = node[1];
+    }
+}
+
 void variates_finish(struct builder *b)
 {
     if (b->m->noise == NULL)
@@ -128,4 +145,5 @@ void variates_finish(struct builder *b)
         return;
     finish_start(b);
     finish_resets(b);
+    finish_start_rule(b);
 }

@@ -120,6 +120,16 @@ static node_id find_time_crossing(struct model *m, const struct model_event *e)
     return crosses;
 }
 
+/* Returns a node that is 1 at the initial time if the event occurs there without a crossing. */
+static node_id find_first_occurrence(struct model *m, const struct model_event *e)
+{
+    struct expr_graph *g = &m->graph;
+    const node_id zero = node_constant(g, 0), t = node_variable(g, NODE_TIME, 0);
+    if (!e->is_before_outputs || e->start.occurs == NODE_NONE)
+        return zero;
+    return node_where(g, node_sub(g, t, m->times.from), zero, e->start.occurs);
+}
+
 /* An event without the key can be triggered by a reset, but the time reaches its threshold only
  * after the outputs. */
 static struct watched_event watch_event(struct model *m, size_t k)
@@ -132,8 +142,10 @@ static struct watched_event watch_event(struct model *m, size_t k)
     const node_id truth = model_is_compound(e) ? e->whole : find_comparison(&m->graph, e);
     const node_id before = evaluate_at(m, truth, look_back(m, e->is_scheduled));
     const node_id now = node_variable(&m->graph, NODE_TIME, 0);
+    const node_id latest =
+        node_where(&m->graph, find_first_occurrence(m, e), node_constant(&m->graph, 0), before);
     return (struct watched_event){e->is_before_outputs ? evaluate_at(m, truth, now) : before,
-                                  before};
+                                  latest};
 }
 
 /* ---- resets ---- */
@@ -216,8 +228,10 @@ node_id *before_outputs_find_states(struct model *m)
     node_id is_instant = node_constant(g, 0);
     for (size_t k = 0; k < m->event_count; k++) {
         u.watched[k] = watch_event(m, k);
-        if (u.watched[k].condition != NODE_NONE && m->event[k].is_before_outputs)
-            is_instant = node_apply(g, NODE_MAX, is_instant, find_time_crossing(m, &m->event[k]));
+        if (u.watched[k].condition == NODE_NONE || !m->event[k].is_before_outputs)
+            continue;
+        is_instant = node_apply(g, NODE_MAX, is_instant, find_time_crossing(m, &m->event[k]));
+        is_instant = node_add(g, is_instant, find_first_occurrence(m, &m->event[k]));
     }
     for (int sweep = 0; sweep < SWEEPS_MAX && sweep_events(&u); sweep++)
         continue;

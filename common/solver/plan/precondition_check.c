@@ -2,26 +2,9 @@
 #include "common/solver/plan/precondition_check.h"
 
 #include "common/model/analysis/preconditions.h"
-#include "common/model/search.h"
 #include "common/solver/method/point_listener.h"
 #include "common/solver/method/point_subset.h"
 #include <math.h>
-
-/* A line of "carry" fails as a whole if its first point does. */
-static node_id insert_first_point(struct model *m, const struct model_axis *axes, node_id node)
-{
-    struct expr_graph *g = &m->graph;
-    const struct carry_search *carry = &m->search->carry;
-    const struct model_axis *axis = &axes[carry->axis];
-    const node_id parameter = node_variable(g, NODE_PARAMETER, (size_t)carry->axis);
-    node_id first = node_constant(g, axis->value[0]);
-    if (carry->direction >= 0) {
-        const node_id direction = node_variable(g, NODE_PARAMETER, (size_t)carry->direction);
-        const node_id last = node_constant(g, axis->value[axis->count - 1]);
-        first = node_where(g, node_call(g, NODE_STEP, direction), first, last);
-    }
-    return node_replace(g, node, parameter, first);
-}
 
 /* The evaluator gives 0, or 1 plus the number of the first violated precondition. It gives NaN if
  * an earlier one is undefined. */
@@ -38,8 +21,6 @@ void precondition_check_init(struct precondition_check *c, const struct model_pr
         number =
             node_where(g, violation, node_mul(g, node_constant(g, (double)k), violation), number);
     }
-    if (m->search != NULL)
-        number = insert_first_point(m, problem->axis, number);
     c->evaluator = evaluator_create(m, &number, 1);
 }
 
@@ -66,19 +47,46 @@ static void fail_point(struct point_table *t, size_t point, const char *reason)
     point_listener_report(t, point);
 }
 
-int precondition_check_solve(const struct precondition_check *c, const struct method *method,
-                             void *workspace, struct point_table *points,
-                             const struct progress *progress)
+static void fail_violations(const struct precondition_check *c, struct point_table *points,
+                            bool *is_valid)
 {
-    if (c->model == NULL)
-        return method->solve(workspace, points, progress);
     double *number AUTO_FREE = mem_alloc(points->count + 1, sizeof *number);
-    bool *is_valid AUTO_FREE = mem_alloc(points->count + 1, sizeof *is_valid);
-    point_table_evaluate(points, c->evaluator, 0, points->count, &number, NULL);
+    if (c->model != NULL)
+        point_table_evaluate(points, c->evaluator, 0, points->count, &number, NULL);
     for (size_t i = 0; i < points->count; i++) {
-        is_valid[i] = !(number[i] > 0); /* the methods explain an undefined start */
+        is_valid[i] = c->model == NULL || !(number[i] > 0); /* the methods explain a NaN */
         if (!is_valid[i])
             fail_point(points, i, c->model->output[(size_t)number[i] - 1].name);
     }
+}
+
+static int fail_endless_waits(struct start_probe *probe, struct point_table *points, bool *is_valid,
+                              const struct progress *progress)
+{
+    const struct model_event **culprit AUTO_FREE =
+        mem_alloc(points->count + 1, sizeof(const struct model_event *));
+    if (start_probe_run(probe, points, culprit, progress) != 0)
+        return -1;
+    for (size_t i = 0; i < points->count; i++) {
+        if (culprit[i] == NULL || !is_valid[i])
+            continue;
+        struct buf reason AUTO_FINI = {0};
+        preconditions_explain_start(culprit[i], &reason);
+        fail_point(points, i, buf_text(&reason));
+        is_valid[i] = false;
+    }
+    return 0;
+}
+
+int precondition_check_solve(const struct precondition_check *c, struct start_probe *probe,
+                             const struct method *method, void *workspace,
+                             struct point_table *points, const struct progress *progress)
+{
+    if (c->model == NULL && probe == NULL)
+        return method->solve(workspace, points, progress);
+    bool *is_valid AUTO_FREE = mem_alloc(points->count + 1, sizeof *is_valid);
+    fail_violations(c, points, is_valid);
+    if (probe != NULL && fail_endless_waits(probe, points, is_valid, progress) != 0)
+        return -1;
     return point_subset_solve(method, workspace, points, is_valid, progress);
 }

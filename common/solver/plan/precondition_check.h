@@ -1,7 +1,7 @@
 #ifndef COMMON_SOLVER_PLAN_PRECONDITION_CHECK_H
 #define COMMON_SOLVER_PLAN_PRECONDITION_CHECK_H
 
-#include "common/solver/method/method.h"
+#include "common/solver/plan/start_probe.h"
 
 /* Keeps the points that violate a precondition (model/analysis/preconditions.h) from the methods.
  * Immutable after its initialisation, so threads may share it. */
@@ -14,9 +14,10 @@ struct precondition_check {
 void precondition_check_init(struct precondition_check *c, const struct model_problem *problem);
 void precondition_check_fini(struct precondition_check *c);
 
-/* Fails these points, and solves the others with the method, as its `solve` would. */
-int precondition_check_solve(const struct precondition_check *c, const struct method *method,
-                             void *workspace, struct point_table *points,
-                             const struct progress *progress);
+/* Fails these points, and those that the probe rejects, which may be NULL. Solves the others with
+ * the method, as its `solve` would. */
+int precondition_check_solve(const struct precondition_check *c, struct start_probe *probe,
+                             const struct method *method, void *workspace,
+                             struct point_table *points, const struct progress *progress);
 
 #endif

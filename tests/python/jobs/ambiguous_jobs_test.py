@@ -21,7 +21,7 @@ METHODS = ("taylor", "runge-kutta", "rosenbrock")
 DECAY = {"equations": "x' = -k*x", "start": {"x": 1}, "t": 1}
 K = np.array([1.0, 2.0, 3.0])
 ORAL = {"equations": ["g' = -g", "c' = g - 0.1*c"], "start": {"g": 100, "c": 0}, "t": 100}
-BOLUS = {"equations": "c' = -0.1*c", "start": {"c": "dose"}, "t": 100}
+BOLUS = {"equations": "c' = -0.1*c + (t > 200)", "start": {"c": "dose"}, "t": 100}  # it could rise
 SPELLINGS = ['"at_start": "stop"', '"at_start": "wait"']
 LATER = 10 * np.log(1000 / 9 / 25)
 STORE = {"equations": "c' = 0", "start": {"c": 0}}
@@ -107,7 +107,7 @@ class StopAtStart(Case):
     def test_searches_and_lines(self) -> None:
         search = {"find": {"dose": {"from": 1, "to": 99}}, "such_that": "end = 10*log(2)"}
         self.check(50, BOLUS | search, events=low(), output="dose")
-        job = {"equations": "x' = 1", "start": {"x": 0}, "t": 1, "grid": {"a": [-1, 5, 6]}}
+        job = {"equations": "x' = t < 9", "start": {"x": 0}, "t": 1, "grid": {"a": [-1, 5, 6]}}
         events = {"high": {"when": "x > a + 3*r", "stop": True}}
         keys = {"r": [0, 1], "carry": "r", "events": events, "output": "x(end)"}
         self.fail_points([np.nan, np.nan, 1, 2, 1, 2], SPELLINGS, job, **keys)
@@ -131,6 +131,8 @@ class StopAtStart(Case):
         self.refuse(["requires"], ORAL, events={"a": {"at": 1, "at_start": "wait"}})
         self.refuse(["requires"], ORAL, events=low(earlier="skip"))
         self.refuse(['"wait"'], ORAL, events=low(at_start="later"))
+        self.refuse(['"at_start": "stop"'], ORAL, events=low(at_start="set"))
+        self.refuse(['"at_start": "set"'], ORAL, events=low(at_start="stop", stop=False))
 
 
 class TimesOutsideTheSpan(Case):

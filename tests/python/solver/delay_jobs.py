@@ -126,6 +126,7 @@ class Generator:
             reset = self.rng.choice([f"{y} - {sign}*0.9", round(sign * (level - 0.7), 4)])
             signal = self.rng.choice([y, y, self.draw_delayed()])
             events["spike"] = {"when": f"{sign}*{signal} - {level} > 0", "set": {y: reset}}
+            events["spike"]["at_start"] = "wait"
         if "stops" in self.features:
             signal = self.draw_value()
             events["halt"] = {"when": f"0.4*t - 2 + 0.5*sin({signal}) > 0", "stop": True}

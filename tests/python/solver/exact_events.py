@@ -74,7 +74,10 @@ class Generator:
             {"at": [self.draw_time(2, 4), f"(3 + p)*{tick}"]},
         ]
         event = rng.choices(triggers, [3, 1, 1])[0]
-        if rng.random() < 0.1:
+        stops = rng.random() < 0.1
+        if "when" in event:
+            event["at_start"] = rng.choice(["wait", "stop" if stops else "set"])
+        if stops:
             return event | {"stop": True}
         amounts = ["1", "1 + p", "where(n > 0, 2, 1)"]
         if "when" not in event:
@@ -99,6 +102,7 @@ def draw_case(rng: random.Random) -> Case:
         outputs[f"{name}_event"] = f"{name}(A, {window})"
         outputs[f"{name}_true"] = f"{name}({condition})"
     job = {
+        "// derived from another job": True,  # so an event may precede the first doses
         "equations": [f"x' = {-1 / tick}*{speed}", "n' = 0", "s' = 0*p", "y' = n"],
         "start": {"x": 4, "n": rng.randint(0, 2), "s": 0, "y": 0},
         "t": [0, float(TICKS * tick)],
@@ -173,11 +177,13 @@ class Solution:
     def pass_instant(self) -> bool:
         """Fires the events of this instant. Returns False after a stop."""
         before, held = self.find_true(-TINY), self.find_true(TINY)
+        due = []
         if self.state["t"] == 0:
-            before = {k for k in self.find_true(0) if "stop" not in self.events[k]}
+            before = self.find_true(0)
+            due = [k for k in sorted(before) if self.events[k]["at_start"] != "wait"]
             if self.evaluate(self.case.condition):
                 self.add_interval(Fraction(0))
-        due = [
+        due += [
             k
             for k, e in self.events.items()
             for _ in range(self.count_scheduled(e) + (k in held - before))

@@ -203,6 +203,9 @@ void instant_start(struct level *l)
         FOR_PATHS (k, s->sde.draws.start != NULL || l->points != NULL ? *l->block.live : 1)
             if (!isfinite(l->rows[i][k]) || isnan(level_find_mesh(l, k)->seed))
                 l->outcome = PATHS_UNDEFINED_START;
+    FOR_PATHS (k, l->points != NULL ? *l->block.live : 1)
+        events_load_start(&l->events, l->points != NULL ? path_bit(k) : ALL_PATHS, s->sde.model,
+                          level_find_mesh(l, k)->occurs_at_start);
     start_comparisons(l, false);
     start_comparisons(l, true);
     for (size_t i = 0; i < s->watches.count; i++)

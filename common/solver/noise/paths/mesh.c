@@ -1,6 +1,8 @@
 /* See mesh.h. */
 #include "common/solver/noise/paths/mesh.h"
 
+#include "common/model/analysis/start_rule.h"
+
 #define FINE_STEPS_MAX 0x1p23 /* of a path, unless the job sets max_steps */
 #define RUN_STEPS_MAX  0x1p29 /* the same for a single run, which is 64 times cheaper */
 #define MESH_STEPS_MAX 0x1p50 /* if the paths may end early */
@@ -10,12 +12,13 @@
 /* Short segments are refined too, at the price of at most this part more steps. */
 #define SHORT_SEGMENTS_SHARE 0.25
 
-/* The numbers of a point are these, three for each state, and two for each observable. */
+/* The numbers of a point are these, three for each state, two for each observable, and one for each
+ * event. */
 enum { NUMBER_SEED, NUMBER_STEP, NUMBER_POSITION, NUMBER_FROM, NUMBER_TO, NUMBER_STATES };
 
 static struct node_list list_numbers(const struct sde *e)
 {
-    const struct model *m = e->model;
+    struct model *m = e->model;
     struct node_list list = {0};
     const struct model_noise *noise = m->noise;
     const node_id step = noise->step != NODE_NONE ? noise->step : noise->seed; /* or any number */
@@ -31,6 +34,8 @@ static struct node_list list_numbers(const struct sde *e)
         node_list_add(&list, first != NODE_NONE ? first : m->times.from);
         node_list_add(&list, o->to != NODE_NONE ? o->to : m->times.to);
     }
+    for (size_t k = 0; k < m->event_count; k++)
+        node_list_add(&list, start_rule_find_occurrence(m, &m->event[k]));
     return list;
 }
 
@@ -59,6 +64,7 @@ void mesh_init(struct mesh *mesh, const struct model *m, const struct scheme *s,
         mesh->parameter[m->parameter_count + j].value = &unknown;
     mesh->lower = mesh->initial + s->sde.model->state_count;
     mesh->upper = mesh->lower + s->sde.model->state_count;
+    mesh->occurs_at_start = mesh->number + numbers.count - s->sde.model->event_count;
     for (size_t j = 0; j < numbers.count; j++)
         mesh->column[j] = mesh->number + j;
     mem_free(numbers.node);

@@ -45,6 +45,7 @@ struct mesh {
     struct variable_values *parameter;
     double seed, position, stated_step;    /* as in struct model_noise */
     const double *initial, *lower, *upper; /* [state_count] */
+    const double *occurs_at_start;         /* [event_count] */
     const double *times;                   /* of the series */
     struct mark *mark;
     struct mesh_window *window;   /* [observable_count] */

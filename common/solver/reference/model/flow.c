@@ -36,8 +36,8 @@ static void compile_functions(struct flow *f)
 void flow_init(struct flow *f, const struct hybrid *h)
 {
     const size_t n = h->dimension;
-    const size_t width =
-        n + h->model->observable_count + 2 * (h->guard_count + h->lookup_count) + 1;
+    const size_t width = n + h->model->observable_count + h->model->event_count +
+                         2 * (h->guard_count + h->lookup_count) + 1;
     double *vectors = mem_alloc(4 * n + 1, sizeof *vectors);
     *f = (struct flow){.hybrid = h,
                        .now = {.y = vectors, .error = vectors + n},

@@ -34,6 +34,7 @@ struct hybrid {
     node_id *rate; /* [dimension] of the states, then of the integrals for means */
     size_t dimension;
     struct signed_guard *event;    /* [event_count] the conditions */
+    node_id *occurs_at_start;      /* [event_count] see start_rule_find_occurrence */
     struct signed_guard *observed; /* [observable_count] the trigger, or the node of an extremum */
     size_t *integral;              /* [observable_count] the component of a mean */
     size_t *table;                 /* [lookup_count] the table of each lookup, and ... */

@@ -19,10 +19,11 @@ struct event_state {
 struct events {
     struct flow *flow; /* borrowed */
     struct event_state *event;
-    size_t fired;      /* groups at this instant */
-    bool stops;        /* the firing group does */
-    double time_error; /* of this instant */
-    double last_until; /* the latest time that the last reset may really have */
+    size_t fired;                 /* groups at this instant */
+    bool stops;                   /* the firing group does */
+    double time_error;            /* of this instant */
+    double last_until;            /* the latest time that the last reset may really have */
+    struct evaluator *start_code; /* of hybrid->occurs_at_start */
     double *scratch;
 };
 

@@ -20,6 +20,9 @@ double firing_find_error(const struct system_work *w, const struct function *g, 
 /* Whether a margin passes through zero in this instant, after tape_run_second. */
 bool firing_crosses_now(const struct system_work *w, const struct function *g, size_t k);
 
+/* Whether the event of this part occurs if its condition holds at the initial time. */
+bool firing_occurs_at_start(const struct system_work *w, size_t part, size_t k);
+
 /* Makes the lane unreliable, in a way that a tighter tolerance may remedy. */
 void firing_mark_unreliable(struct system_work *w, size_t k, cause_set cause);
 

@@ -55,6 +55,8 @@ def solve_with_gsl(job):
     with tempfile.TemporaryDirectory() as folder:
         Path(folder, "job.json").write_text(json.dumps(job | {"solver": "gsl"}))
         subprocess.run(command, cwd=folder, capture_output=True, timeout=600, check=False)
+        if not Path(folder, "out").exists():  # the command refuses events before the first doses
+            return dict.fromkeys(job["output"], (np.full(3, np.nan), np.full(3, np.inf)))
         chart = hs.load(Path(folder, "out"))
         error = np.where(np.isin(chart.status, (1, 4)), 1e-8, np.inf)
         return {name: (np.array(chart[name]), error) for name in job["output"]}

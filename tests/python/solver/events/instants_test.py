@@ -52,6 +52,8 @@ class Order(Case):
     def test_the_initial_zero_of_a_switch_causes_no_event(self):
         events = {"e": {"when": "x >= 0.5", "set": {"x'": "x' + 1"}}}
         push = "x'' = sign(sin(pi*t)) - 0.15", {"x": 0.5, "x'": 0}, 0.5
+        self.assert_right(solve(*push, "count(e)", events=events), 1)
+        events["e"]["at_start"] = "wait"
         self.assert_right(solve(*push, "count(e)", events=events), 0)
 
     def test_troughs_and_peaks_of_repeated_doses(self):

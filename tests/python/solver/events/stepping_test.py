@@ -95,7 +95,8 @@ class SimultaneousEvents(Case):
     def test_timed_conditions_in_both_methods(self):
         for event, output, true in (
             ({"when": "t > 0", "set": {"x": "x + 10"}}, "x(end)", 16),
-            ({"when": "t >= 0", "set": {"x": "x + 10"}}, "x(end)", 6),
+            ({"when": "t >= 0", "set": {"x": "x + 10"}}, "x(end)", 16),
+            ({"when": "t >= 0", "set": {"x": "x + 10"}, "at_start": "wait"}, "x(end)", 6),
             ({"when": "t >= 0", "stop": True}, "end", 0),
             ({"at": [-1, 2.5], "stop": True, "earlier": "skip"}, "x(end)", 2.5),
             ({"when": "1 <= t <= 2 or 2 <= t < 3 or t > 5", "set": {"x": 0}}, "count(e)", 2),

@@ -54,7 +54,8 @@ static void format_events(const struct random_job *job, struct buf *json)
         buf_printf(json, "%s\"e%zu\": {\"when\": \"%s > 0\", ", i > 0 ? ", " : " \"events\": {", i,
                    e->condition);
         if (e->reset[0] != '\0')
-            buf_printf(json, "\"set\": {\"%s\": \"%s\"}}", job->state[e->state].name, e->reset);
+            buf_printf(json, "\"at_start\": \"wait\", \"set\": {\"%s\": \"%s\"}}",
+                       job->state[e->state].name, e->reset);
         else
             buf_str(json, "\"stop\": true}");
     }

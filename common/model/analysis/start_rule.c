@@ -1,0 +1,618 @@
+/* See start_rule.h. The rule examines the initial state, the state after the *doses*, which are the
+ * timed events of the initial time, and the direction in which the solution then moves. */
+#include "common/model/analysis/start_rule.h"
+
+#include "common/model/delay.h"
+#include "common/model/noise.h"
+
+/* Euler steps show the direction of motion. The first only passes the initial time, and takes the
+ * states off 0. The others have a share of the span, and matter only for a start at rest. */
+enum { EULER_STEPS = 3 };
+#define FIRST_STEP_SHARE 0x1p-44 /* of the initial time */
+#define FIRST_STEP_MIN   0x1p-300
+#define LATER_STEP_SHARE 0x1p-30
+#define STEP_NODES_SHARE                                                                           \
+    0.125 /* of the limit: each step copies the rates, so a large model has none */
+
+/* An *instant* is an array with a point node for each state, and then one for the time. */
+struct rule {
+    struct model *model;
+    struct expr_graph *graph;
+    node_id zero, one;
+    node_id direction, span;    /* of the integration; its length */
+    node_id *initial, *dosed;   /* instants */
+    node_id *moved;             /* [EULER_STEPS] instants, or NULL until they are needed */
+    node_id *margin;            /* [event_count] at the initial instant */
+    bool *is_read, *is_changed; /* [state_count] by the dynamics; by events or noise */
+};
+
+/* A truth value for one comparison of a condition. */
+typedef node_id part_test_fn(struct rule *r, const struct model_event *part);
+
+/* ---- truth values ---- */
+
+static node_id is_positive(struct expr_graph *g, node_id x)
+{
+    return node_where(g, node_call(g, NODE_STEP, node_neg(g, x)), node_constant(g, 0),
+                      node_constant(g, 1));
+}
+
+static node_id negate(const struct rule *r, node_id a)
+{
+    return node_where(r->graph, a, r->zero, r->one);
+}
+
+static node_id both(const struct rule *r, node_id a, node_id b)
+{
+    return node_where(r->graph, a, b, r->zero);
+}
+
+static node_id either(const struct rule *r, node_id a, node_id b)
+{
+    return node_where(r->graph, a, r->one, b);
+}
+
+static node_id differ(const struct rule *r, node_id a, node_id b)
+{
+    return a == b ? r->zero : either(r, node_sub(r->graph, a, b), r->zero);
+}
+
+static node_id compare(const struct rule *r, const struct model_event *part, node_id margin)
+{
+    return part->includes_zero ? negate(r, is_positive(r->graph, node_neg(r->graph, margin)))
+                               : is_positive(r->graph, margin);
+}
+
+/* Joins the tests of the comparisons as the condition joins the comparisons themselves. */
+static node_id join(struct rule *r, const struct model_event *e, part_test_fn *test)
+{
+    node_id *value AUTO_FREE = mem_alloc(e->end, sizeof *value), next[2];
+    for (size_t k = e->end; k-- > e->first;) {
+        const struct model_event *part = &r->model->event[k];
+        for (size_t holds = 0; holds < 2; holds++) {
+            const size_t j = part->next[holds];
+            next[holds] = j < e->end ? value[j] : j == TRUTH_TRUE ? r->one : r->zero;
+        }
+        value[k] = node_where(r->graph, test(r, part), next[true], next[false]);
+    }
+    return value[e->first];
+}
+
+/* ---- instants ---- */
+
+static node_id insert_history(struct model *m, node_id node)
+{
+    struct expr_graph *g = &m->graph;
+    if (node == NODE_NONE || (g->node[node].uses & USES_DELAY) == 0)
+        return node;
+    const node_id time = node_variable(g, NODE_TIME, 0);
+    size_t count;
+    struct delayed_term *term AUTO_FREE = delay_list_terms(m, &count);
+    for (size_t j = 0; j < count && (g->node[node].uses & USES_DELAY) != 0; j++) {
+        const struct model_state *x = &m->state[term[j].state];
+        const node_id value = x->history != NODE_NONE ? x->history : x->initial;
+        const node_id earlier = node_sub(g, time, term[j].lag);
+        node = node_replace(g, node, term[j].node, node_replace(g, value, time, earlier));
+    }
+    return node;
+}
+
+/* Evaluates the roots in place. An entry NODE_NONE of the instant keeps its variable. */
+static void insert_all(struct model *m, const node_id *instant, node_id *roots, size_t count)
+{
+    const size_t n = m->state_count;
+    node_id *variable AUTO_FREE = mem_alloc(n + 1, sizeof *variable);
+    for (size_t i = 0; i <= n; i++)
+        variable[i] = node_variable(&m->graph, i < n ? NODE_STATE : NODE_TIME, i < n ? i : 0);
+    for (size_t k = 0; k < count; k++)
+        roots[k] = insert_history(m, roots[k]);
+    node_substitute(&m->graph, roots, count, variable, instant, n + 1, roots);
+}
+
+static node_id insert(struct model *m, const node_id *instant, node_id node)
+{
+    insert_all(m, instant, &node, 1);
+    return node;
+}
+
+/* Returns the owned instant of the initial conditions at a time. */
+static node_id *create_instant(const struct model *m, node_id time)
+{
+    node_id *instant = mem_alloc(m->state_count + 1, sizeof *instant);
+    for (size_t i = 0; i < m->state_count; i++)
+        instant[i] = m->state[i].initial;
+    instant[m->state_count] = time;
+    return instant;
+}
+
+static void apply_reset(const struct rule *r, const struct model_event *e, node_id occurs,
+                        node_id *instant)
+{
+    const size_t n = r->model->state_count;
+    if (e->reset == NULL || occurs == r->zero)
+        return;
+    node_id *value AUTO_FREE = mem_copy(e->reset, n, sizeof *value);
+    insert_all(r->model, instant, value, n);
+    for (size_t i = 0; i < n; i++)
+        if (value[i] != NODE_NONE)
+            instant[i] = node_where(r->graph, occurs, value[i], instant[i]);
+}
+
+/* ---- the direction of motion ---- */
+
+static void take_euler_steps(struct rule *r)
+{
+    struct model *m = r->model;
+    struct expr_graph *g = r->graph;
+    const size_t n = m->state_count;
+    const bool moves = (double)g->count < STEP_NODES_SHARE * (double)model_limit_nodes(m);
+    const node_id rounding =
+        node_mul(g, node_constant(g, FIRST_STEP_SHARE), node_call(g, NODE_ABS, m->times.from));
+    const node_id length[] = {node_add(g, rounding, node_constant(g, FIRST_STEP_MIN)),
+                              node_mul(g, node_constant(g, LATER_STEP_SHARE), r->span)};
+    node_id *now AUTO_FREE = mem_copy(r->dosed, n + 1, sizeof *now);
+    r->moved = mem_alloc(EULER_STEPS * (n + 1), sizeof *r->moved);
+    for (size_t k = 0; k < EULER_STEPS; k++) {
+        const node_id step = node_mul(g, r->direction, length[k > 0]);
+        node_id *rate AUTO_FREE = model_list_rates(m, 0);
+        now[n] = node_add(g, now[n], step);
+        insert_all(m, now, rate, moves ? n : 0);
+        for (size_t i = 0; moves && i < n; i++)
+            now[i] = node_add(g, now[i], node_mul(g, step, rate[i]));
+        for (size_t i = 0; i <= n; i++)
+            r->moved[k * (n + 1) + i] = now[i];
+    }
+}
+
+/* Returns a node that is positive if the margin rises, and 0 if it rests. Noise and random events
+ * do not count. */
+static node_id find_motion(struct rule *r, const struct model_event *part)
+{
+    struct model *m = r->model;
+    if (r->moved == NULL)
+        take_euler_steps(r);
+    const node_id rate = model_find_rate(m, insert_history(m, part->condition));
+    node_id motion = insert(m, r->moved, rate);
+    for (size_t k = 1; k < EULER_STEPS; k++)
+        motion = node_where(r->graph, motion, motion,
+                            insert(m, r->moved + k * (m->state_count + 1), rate));
+    return node_mul(r->graph, r->direction, motion);
+}
+
+static node_id is_noisy(struct rule *r, const struct model_event *part)
+{
+    struct model *m = r->model;
+    node_id is = r->zero;
+    bool *is_tested AUTO_FREE = mem_alloc(m->state_count + 1, sizeof *is_tested);
+    node_mark_variables(r->graph, &part->condition, 1, NODE_STATE, is_tested);
+    for (size_t k = 0; m->noise != NULL && k < m->noise->term_count; k++)
+        if (is_tested[m->noise->term[k].state])
+            is = either(r, insert(m, r->dosed, m->noise->term[k].factor), is);
+    return is;
+}
+
+/* ---- tests of one comparison ---- */
+
+static node_id get_initial_margin(const struct rule *r, const struct model_event *part)
+{
+    return r->margin[part - r->model->event];
+}
+
+static node_id holds(struct rule *r, const struct model_event *part)
+{
+    return compare(r, part, part->condition);
+}
+
+static node_id holds_initially(struct rule *r, const struct model_event *part)
+{
+    return compare(r, part, get_initial_margin(r, part));
+}
+
+static node_id find_dosed_margin(const struct rule *r, const struct model_event *part)
+{
+    return r->dosed == r->initial ? get_initial_margin(r, part)
+                                  : insert(r->model, r->dosed, part->condition);
+}
+
+static node_id holds_after_doses(struct rule *r, const struct model_event *part)
+{
+    return compare(r, part, find_dosed_margin(r, part));
+}
+
+/* Returns 1 or -1 if the solution moves from the threshold into or out of the comparison, and
+ * otherwise 0. Noise takes it inside at once. */
+static node_id find_passage(struct rule *r, const struct model_event *part)
+{
+    struct expr_graph *g = r->graph;
+    const node_id is_off = differ(r, get_initial_margin(r, part), r->zero);
+    if (!part->includes_zero || is_off == r->one)
+        return r->zero;
+    const node_id drift = node_where(g, is_noisy(r, part), r->one, find_motion(r, part));
+    const node_id jump = find_dosed_margin(r, part);
+    return node_where(g, is_off, r->zero,
+                      node_call(g, NODE_SIGN, node_where(g, jump, jump, drift)));
+}
+
+static node_id holds_just_before(struct rule *r, const struct model_event *part)
+{
+    const node_id enters = is_positive(r->graph, find_passage(r, part));
+    return both(r, holds_initially(r, part), negate(r, enters));
+}
+
+static node_id holds_just_after(struct rule *r, const struct model_event *part)
+{
+    const node_id leaves = is_positive(r->graph, node_neg(r->graph, find_passage(r, part)));
+    return both(r, holds_initially(r, part), negate(r, leaves));
+}
+
+static bool is_timed(const struct rule *r, const struct model_event *part)
+{
+    return (r->graph->node[part->condition].uses & USES_STATE) == 0;
+}
+
+/* Whether the solution is not on its way out of the comparison. A lone comparison need not hold,
+ * so that the result also serves the other paths of a random start. */
+static node_id stays(struct rule *r, const struct model_event *part)
+{
+    const node_id is_inside = model_is_compound(part) ? holds_initially(r, part) : r->one;
+    if (is_timed(r, part))
+        return is_inside;
+    const node_id falls = is_positive(r->graph, node_neg(r->graph, find_motion(r, part)));
+    return both(r, is_inside, negate(r, falls));
+}
+
+/* ---- comparisons that cannot become true again ---- */
+
+/* Returns the time or the state that is the only changing variable in the roots; NODE_NONE if there
+ * are several or none, or if events or noise change it. */
+static node_id find_lone_variable(const struct rule *r, const node_id *roots, size_t count)
+{
+    const struct expr_graph *g = r->graph;
+    node_id variable = NODE_NONE;
+    size_t found = 0;
+    FOR_REACHABLE (n, g, roots, count) {
+        const struct expr_node *x = &g->node[n];
+        if ((x->uses & USES_DELAY) != 0 || (x->op == NODE_STATE && r->is_changed[x->index]))
+            return NODE_NONE;
+        if (x->op == NODE_TIME ||
+            (x->op == NODE_STATE && !node_is(g, r->model->state[x->index].rhs, 0))) {
+            variable = n;
+            found++;
+        }
+    }
+    return found == 1 ? variable : NODE_NONE;
+}
+
+static bool is_monotonic(enum node_op op)
+{
+    return op == NODE_NEG || op == NODE_ADD || op == NODE_SUB || op == NODE_MUL || op == NODE_DIV ||
+           op == NODE_SQRT || op == NODE_CBRT || op == NODE_EXP || op == NODE_LOG ||
+           op == NODE_LOG2 || op == NODE_LOG10 || op == NODE_TANH || op == NODE_POW;
+}
+
+/* Whether the margin is positive on only one interval of the variable, as 1 - abs(x) is. */
+static bool has_one_interval(struct expr_graph *g, node_id margin, node_id variable)
+{
+    for (node_id n = margin; !node_is_affine(g, &n, 1, &variable, 1);) {
+        const struct expr_node x = g->node[n];
+        const bool is_in_a = node_contains(g, &x.a, 1, variable);
+        if (is_in_a == node_contains(g, &x.b, 1, variable))
+            return false;
+        if (x.op == NODE_ABS || (x.op == NODE_POWI && node_is(g, x.b, 2))) {
+            const struct expr_node top = g->node[margin];
+            if (top.op != NODE_SUB || top.b != n)
+                return false;
+        } else if (!is_monotonic(x.op)) {
+            return false;
+        }
+        n = is_in_a ? x.a : x.b;
+    }
+    return true;
+}
+
+/* A variable whose rate reads no other one cannot turn. */
+static bool is_passed_once(const struct rule *r, const struct model_event *part)
+{
+    struct expr_graph *g = r->graph;
+    const node_id variable = find_lone_variable(r, &part->condition, 1);
+    if (variable == NODE_NONE) /* a constant leaves the time as the lone variable */
+        return (g->node[part->condition].uses & USES_TIME) == 0 &&
+               find_lone_variable(r, (node_id[]){part->condition, node_variable(g, NODE_TIME, 0)},
+                                  2) != NODE_NONE;
+    const struct expr_node x = g->node[variable];
+    const node_id root[] = {variable, x.op == NODE_STATE ? r->model->state[x.index].rhs : variable};
+    return find_lone_variable(r, root, 2) == variable &&
+           has_one_interval(g, part->condition, variable);
+}
+
+/* Adds the nodes that must vanish for a state to stay 0. */
+static void list_sources(struct rule *r, size_t state, struct buf *sources)
+{
+    const struct model *m = r->model;
+    buf_add(sources, &m->state[state].rhs, sizeof(node_id));
+    for (size_t k = 0; m->noise != NULL && k < m->noise->term_count; k++)
+        if (m->noise->term[k].state == state)
+            buf_add(sources, &m->noise->term[k].factor, sizeof(node_id));
+    for (const struct model_event *e = m->event; e < m->event + m->event_count; e++) {
+        node_id source = model_find_reset(e, state);
+        if (source != NODE_NONE && !e->is_scheduled)
+            source = both(r, e->rate != NODE_NONE ? e->rate : join(r, e, holds), source);
+        buf_add(sources, &source, source != NODE_NONE ? sizeof source : 0);
+    }
+}
+
+/* Whether the tested states are 0 and must remain so, as an extinct population does. */
+static node_id is_extinct(struct rule *r, const struct model_event *part)
+{
+    struct model *m = r->model;
+    if ((r->graph->node[part->condition].uses & (USES_TIME | USES_DELAY)) != 0)
+        return r->zero;
+    bool *is_tested AUTO_FREE = mem_alloc(m->state_count + 1, sizeof *is_tested);
+    node_id *instant AUTO_FREE = create_instant(m, NODE_NONE), is = r->one;
+    struct buf sources AUTO_FINI = {0};
+    node_mark_variables(r->graph, &part->condition, 1, NODE_STATE, is_tested);
+    for (size_t i = 0; i < m->state_count; i++) {
+        instant[i] = is_tested[i] ? r->zero : NODE_NONE;
+        is = is_tested[i] ? both(r, negate(r, r->initial[i]), is) : is;
+    }
+    for (size_t i = 0; is != r->zero && i < m->state_count; i++)
+        if (is_tested[i])
+            list_sources(r, i, &sources);
+    node_id *source = (void *)sources.data;
+    const size_t count = sources.len / sizeof *source;
+    insert_all(m, instant, source, count);
+    for (size_t k = 0; k < count; k++)
+        is = node_is(r->graph, source[k], 0) ? is : r->zero;
+    return is;
+}
+
+static node_id holds_for_the_last_time(struct rule *r, const struct model_event *part)
+{
+    return both(r, holds_initially(r, part),
+                is_passed_once(r, part) ? r->one : is_extinct(r, part));
+}
+
+/* ---- resets ---- */
+
+/* What an event does, together with the others that have its condition. */
+struct effect {
+    node_id changes;   /* anything but counters and records */
+    node_id clears;    /* it makes its condition false */
+    node_id is_switch; /* it only sets flags to constants */
+    bool is_undone;    /* another event gives one of these flags another value */
+};
+
+static bool acts_with(const struct model_event *e, const struct model_event *other)
+{
+    return other == e || (model_is_same_trigger(e, other) && !other->stops &&
+                          other->start.choice == AT_START_RULE);
+}
+
+static bool is_undone(const struct model *m, const struct model_event *e, size_t state)
+{
+    for (const struct model_event *x = m->event; x < m->event + m->event_count; x++)
+        if (model_find_reset(x, state) != NODE_NONE && x->reset[state] != e->reset[state])
+            return true;
+    return false;
+}
+
+/* A population whose rate is 0, because only random events change it, is no flag. */
+static bool is_population(const struct model *m, size_t state)
+{
+    for (const struct model_event *e = m->event; e < m->event + m->event_count; e++)
+        if (e->rate != NODE_NONE && model_find_reset(e, state) != NODE_NONE)
+            return true;
+    return false;
+}
+
+/* A counter or a record has the rate 0, gets a varying value such as n + 1 or t, and is read by
+ * neither the dynamics nor the condition. */
+static void add_changes(const struct rule *r, const struct model_event *e, const node_id *after,
+                        const bool *is_tested, struct effect *effect)
+{
+    const struct model *m = r->model;
+    for (size_t i = 0; e->reset != NULL && i < m->state_count; i++) {
+        if (e->reset[i] == NODE_NONE)
+            continue;
+        const bool is_discrete = node_is(r->graph, m->state[i].rhs, 0) && !is_population(m, i);
+        const bool is_flag = is_discrete && !node_varies(r->graph, e->reset[i]);
+        if (is_discrete && !is_flag && !r->is_read[i] && !is_tested[i])
+            continue;
+        const node_id changes = differ(r, after[i], r->initial[i]);
+        effect->changes = either(r, changes, effect->changes);
+        if (is_flag)
+            effect->is_undone |= is_undone(m, e, i);
+        else
+            effect->is_switch = both(r, negate(r, changes), effect->is_switch);
+    }
+}
+
+static struct effect find_effect(struct rule *r, const struct model_event *e)
+{
+    struct model *m = r->model;
+    const node_id truth = join(r, e, holds);
+    struct effect effect = {r->zero, r->zero, r->one, false};
+    node_id *after AUTO_FREE = create_instant(m, m->times.from);
+    bool *is_tested AUTO_FREE = mem_alloc(m->state_count + 1, sizeof *is_tested);
+    node_mark_variables(r->graph, &truth, 1, NODE_STATE, is_tested);
+    for (size_t k = 0; k < m->event_count; k = m->event[k].end)
+        apply_reset(r, &m->event[k], acts_with(e, &m->event[k]) ? r->one : r->zero, after);
+    for (size_t k = 0; k < m->event_count; k = m->event[k].end)
+        if (acts_with(e, &m->event[k]))
+            add_changes(r, &m->event[k], after, is_tested, &effect);
+    const node_id still_holds = insert(m, after, truth);
+    if (still_holds != join(r, e, holds_initially))
+        effect.clears = negate(r, still_holds);
+    return effect;
+}
+
+/* ---- the rule ---- */
+
+/* The first of these that holds decides. If none does, the event is ambiguous. */
+struct verdict {
+    node_id waits, occurs;
+};
+
+static struct verdict judge_reset(struct rule *r, const struct model_event *e)
+{
+    const struct effect effect = find_effect(r, e);
+    bool reads_only_time = true, is_repeated = false;
+    for (const struct model_event *part = e; part < r->model->event + e->end; part++) {
+        reads_only_time &= is_timed(r, part);
+        is_repeated |= reads_only_time && !is_passed_once(r, part);
+    }
+    const bool is_clock = reads_only_time && is_repeated;
+    const node_id acts = both(r, effect.changes, is_clock ? effect.is_switch : r->one);
+    const bool may_switch = effect.is_switch != r->zero && (reads_only_time || effect.is_undone);
+    const node_id switches = may_switch ? both(r, effect.is_switch, join(r, e, stays)) : r->zero;
+    return (struct verdict){negate(r, acts), either(r, effect.clears, switches)};
+}
+
+static void judge_event(struct rule *r, const struct model_event *e, struct event_start *s)
+{
+    const node_id is_true = join(r, e, holds_initially);
+    const node_id remains = join(r, e, holds_after_doses);
+    struct verdict v = e->stops ? (struct verdict){r->zero, join(r, e, holds_for_the_last_time)}
+                                : judge_reset(r, e);
+    v.waits = either(r, v.waits, s->follows_dose ? negate(r, remains) : r->zero);
+    const node_id before = join(r, e, holds_just_before), after = join(r, e, holds_just_after);
+    if (after != is_true)
+        v.waits = either(r, v.waits, both(r, is_true, negate(r, after)));
+    if (before != is_true)
+        v.occurs = either(r, v.occurs, both(r, is_true, negate(r, before)));
+    /* An ambiguous stop matters in the trials of a search, and on the paths of a random start. */
+    s->occurs = both(r, negate(r, v.waits), e->stops && !s->follows_dose ? r->one : v.occurs);
+    s->is_ambiguous = both(r, is_true, negate(r, either(r, v.waits, v.occurs)));
+}
+
+static void decide_event(struct rule *r, struct model_event *e)
+{
+    const node_id is_true = join(r, e, holds_initially);
+    if (is_true == r->zero)
+        return;
+    struct event_start s = e->start;
+    s.follows_dose = is_true != join(r, e, holds_after_doses);
+    s.deadline =
+        node_add(r->graph, r->model->times.from, node_mul(r->graph, r->direction, r->span));
+    if (s.choice == AT_START_RULE)
+        judge_event(r, e, &s);
+    else
+        s.occurs = r->one;
+    s.is_ambiguous = s.is_ambiguous != r->zero ? s.is_ambiguous : NODE_NONE;
+    for (struct model_event *part = e; part < r->model->event + e->end; part++) {
+        part->start = s;
+        s.is_ambiguous = NODE_NONE;
+    }
+}
+
+/* Flags the states that the dynamics read, and those that they change other than by a rate. */
+static void find_uses(struct rule *r)
+{
+    const struct model *m = r->model;
+    const size_t n = m->state_count;
+    struct buf roots AUTO_FINI = {0};
+    r->is_read = mem_alloc(2 * n + 1, sizeof *r->is_read);
+    r->is_changed = r->is_read + n;
+    for (size_t i = 0; i < n; i++)
+        buf_add(&roots, &m->state[i].rhs, sizeof(node_id));
+    for (size_t k = 0; m->noise != NULL && k < m->noise->term_count; k++) {
+        buf_add(&roots, &m->noise->term[k].factor, sizeof(node_id));
+        r->is_changed[m->noise->term[k].state] = true;
+    }
+    for (const struct model_event *e = m->event; e < m->event + m->event_count; e++) {
+        buf_add(&roots, &e->rate, sizeof(node_id));
+        for (size_t i = 0; e->reset != NULL && !e->stops && i < n; i++) {
+            r->is_changed[i] |= e->reset[i] != NODE_NONE;
+            if (e->reset[i] != NODE_NONE && !node_is(r->graph, m->state[i].rhs, 0))
+                buf_add(&roots, &e->reset[i], sizeof(node_id));
+        }
+    }
+    node_mark_variables(r->graph, (const void *)roots.data, roots.len / sizeof(node_id), NODE_STATE,
+                        r->is_read);
+}
+
+static void give_doses(struct rule *r)
+{
+    const struct model *m = r->model;
+    r->dosed = r->initial;
+    for (const struct model_event *e = m->event; e < m->event + m->event_count; e++) {
+        const node_id is_due = e->is_scheduled ? negate(r, get_initial_margin(r, e)) : r->zero;
+        if (is_due != r->zero && r->dosed == r->initial)
+            r->dosed = create_instant(m, m->times.from);
+        apply_reset(r, e, is_due, r->dosed);
+    }
+}
+
+static bool is_known(const struct model *m, node_id node)
+{
+    return node != NODE_NONE && (m->graph.node[node].uses & USES_OBSERVABLE) == 0;
+}
+
+static void decide_events(struct model *m)
+{
+    struct expr_graph *g = &m->graph;
+    struct rule r = {m, g, .zero = node_constant(g, 0), .one = node_constant(g, 1)};
+    const node_id span =
+        is_known(m, m->times.to) ? node_sub(g, m->times.to, m->times.from) : r.zero;
+    r.span = node_call(g, NODE_ABS, span);
+    r.direction = node_where(g, is_positive(g, node_neg(g, span)), node_constant(g, -1), r.one);
+    r.initial = create_instant(m, m->times.from);
+    r.margin = mem_alloc(m->event_count, sizeof *r.margin);
+    for (size_t k = 0; k < m->event_count; k++)
+        r.margin[k] = m->event[k].condition;
+    insert_all(m, r.initial, r.margin, m->event_count);
+    give_doses(&r);
+    find_uses(&r);
+    for (struct model_event *e = m->event; e < m->event + m->event_count; e = m->event + e->end)
+        if (!e->is_scheduled && e->start.choice != AT_START_WAIT)
+            decide_event(&r, e);
+    void *const arrays[] = {r.dosed != r.initial ? r.dosed : NULL, r.initial, r.moved, r.margin,
+                            r.is_read};
+    for (size_t i = 0; i < sizeof arrays / sizeof *arrays; i++)
+        mem_free(arrays[i]);
+}
+
+/* A start that is missing, or found numerically, leaves the defaults. */
+void start_rule_apply(struct model *m)
+{
+    bool has_conditions = false, has_start = is_known(m, m->times.from);
+    for (const struct model_event *e = m->event; e < m->event + m->event_count; e++)
+        has_conditions |= !e->is_scheduled && e->rate == NODE_NONE;
+    for (size_t i = 0; i < m->state_count; i++)
+        has_start &= is_known(m, m->state[i].initial);
+    if (has_conditions && has_start)
+        decide_events(m);
+}
+
+void start_rule_restrict(struct model *m, node_id is_start)
+{
+    struct expr_graph *g = &m->graph;
+    for (struct model_event *e = m->event; e < m->event + m->event_count; e++) {
+        struct event_start *s = &e->start;
+        const bool ends = e->stops && (s->choice == AT_START_OCCUR || !s->follows_dose);
+        if (s->occurs != NODE_NONE)
+            s->occurs = node_where(g, is_start, s->occurs, node_constant(g, ends));
+        s->is_ambiguous = s->is_ambiguous != NODE_NONE && e->stops
+                              ? node_where(g, is_start, s->is_ambiguous, node_constant(g, 0))
+                              : NODE_NONE;
+    }
+}
+
+node_id start_rule_find_truth(struct model *m, const struct model_event *e)
+{
+    struct expr_graph *g = &m->graph;
+    return join(&(struct rule){m, g, .zero = node_constant(g, 0), .one = node_constant(g, 1)}, e,
+                holds);
+}
+
+node_id start_rule_insert_start(struct model *m, node_id node, node_id time)
+{
+    node_id *instant AUTO_FREE = create_instant(m, time);
+    return insert(m, instant, node);
+}
+
+node_id start_rule_find_occurrence(struct model *m, const struct model_event *part)
+{
+    const bool ends = part->stops && !part->is_scheduled && part->start.choice != AT_START_WAIT;
+    return part->start.occurs != NODE_NONE ? part->start.occurs : node_constant(&m->graph, ends);
+}

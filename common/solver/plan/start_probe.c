@@ -1,0 +1,178 @@
+/* See start_probe.h. The probe's model has an output for each watched event: the first time at
+ * which its condition is false. With noise, one path on which that happens is enough. */
+#include "common/solver/plan/start_probe.h"
+
+#include "common/model/analysis/preconditions.h"
+#include "common/model/compact.h"
+#include "common/model/noise.h"
+#include <math.h>
+
+struct start_probe {
+    const struct model_problem *problem;
+    enum isa isa;
+    size_t count, *event;        /* the watched events */
+    struct evaluator *ambiguity; /* of each of them */
+    struct model *model;         /* NULL until it is needed */
+    void *shared, *workspace;    /* NULL if the methods refuse that model */
+};
+
+/* The levels of a nested result have been probed together. */
+struct start_probe *start_probe_create(const struct model_problem *problem, enum isa isa)
+{
+    const struct model *m = problem->model;
+    struct start_probe p = {problem, isa, .event = mem_alloc(m->event_count + 1, sizeof *p.event)};
+    node_id *node AUTO_FREE = mem_alloc(m->event_count + 1, sizeof *node);
+    for (size_t k = 0; k < m->event_count && !problem->is_nested_stage; k++)
+        if (!m->event[k].stops && preconditions_may_be_ambiguous(m, &m->event[k])) {
+            node[p.count] = m->event[k].start.is_ambiguous;
+            p.event[p.count++] = k;
+        }
+    if (p.count == 0) {
+        mem_free(p.event);
+        return NULL;
+    }
+    p.ambiguity = evaluator_create(m, node, p.count);
+    return mem_copy(&p, 1, sizeof p);
+}
+
+void start_probe_destroy(struct start_probe *p)
+{
+    if (p == NULL)
+        return;
+    if (p->workspace != NULL) {
+        p->problem->planner->workspace_destroy(p->workspace);
+        p->problem->planner->destroy(p->shared);
+    }
+    model_destroy(p->model);
+    evaluator_destroy(p->ambiguity);
+    mem_free(p->event);
+    mem_free(p);
+}
+
+/* ---- the model ---- */
+
+/* A curve may be shorter or longer than its job. */
+static void set_span(struct model *m, node_id deadline)
+{
+    struct expr_graph *g = &m->graph;
+    const node_id from = m->times.from;
+    node_id to = (g->node[m->times.to].uses & USES_OBSERVABLE) == 0 ? m->times.to : deadline;
+    const node_id own = node_call(g, NODE_ABS, node_sub(g, to, from));
+    const node_id whole = node_call(g, NODE_ABS, node_sub(g, deadline, from));
+    to = node_where(g, node_at_least(g, own, whole), to, deadline);
+    mem_free(m->times.value);
+    mem_free(m->times.node);
+    m->times = (struct model_times){.count = 2, .from = from, .to = to};
+}
+
+static void add_release(struct model *m, const struct model_event *e)
+{
+    struct expr_graph *g = &m->graph;
+    struct observable o = observable_of(OBSERVE_FIRST);
+    o.trigger = (struct trigger){TRIGGER_POSITIVE, node_neg(g, e->condition), 0, !e->includes_zero};
+    o.is_logical = model_is_compound(e);
+    if (o.is_logical) {
+        const node_id is_false = node_sub(g, node_constant(g, 1), e->whole);
+        o.trigger.node = node_where(g, is_false, node_constant(g, 1), node_constant(g, -1));
+        o.trigger.includes_zero = false;
+    }
+    node_id time = model_add_observable(m, &o);
+    if (m->noise != NULL) {
+        o = observable_of(OBSERVE_SAMPLES);
+        o.node = time;
+        o.length = NOISE_BLOCK_PATHS;
+        time = model_add_observable(m, &o);
+    }
+    model_add_output(m, e->name, time, o.length);
+}
+
+static void set_up(struct start_probe *p)
+{
+    struct model_problem problem = *p->problem;
+    struct model *m = p->model = model_copy(problem.model);
+    model_remove_outputs(m);
+    model_remove_auxiliaries(m);
+    set_span(m, m->event[p->event[0]].start.deadline);
+    m->has_statistical_control = false;
+    if (m->noise != NULL)
+        m->noise->paths = m->noise->simulated_paths = m->noise->sampled_paths = NOISE_BLOCK_PATHS;
+    for (size_t j = 0; j < p->count; j++)
+        add_release(m, &m->event[p->event[j]]);
+    for (size_t k = 0; k < m->event_count; k++)
+        m->event[k].start.is_ambiguous = NODE_NONE;
+    model_add_output(m, "span", node_sub(&m->graph, m->times.to, m->times.from), 1);
+    model_compact(m, m->parameter_count);
+    problem.model = m;
+    if (problem.planner->setup(&problem, &p->shared, &(struct err){0}) == 0)
+        p->workspace = problem.planner->workspace_create(p->shared, p->isa);
+}
+
+/* ---- solving ---- */
+
+/* A point that fails or stays undecided is left to the job's own methods. */
+static bool always_holds(const struct point_table *t, size_t point, size_t watched)
+{
+    const struct model_output *output = &t->model->output[watched];
+    const struct observed *time = &t->observed[t->model->graph.node[output->node].index];
+    bool holds = !t->has_failed[point];
+    for (size_t i = point * output->length; i < (point + 1) * output->length; i++)
+        holds &= isnan(time->value[i]) && !isinf(time->error[i]);
+    return holds;
+}
+
+/* Without a time span, no output follows the events. */
+static double *find_spans(const struct point_table *t)
+{
+    double *span = mem_alloc(t->count, sizeof *span);
+    const struct model *m = t->model;
+    struct evaluator *e = evaluator_create(m, &m->output[m->output_count - 1].node, 1);
+    point_table_evaluate(t, e, 0, t->count, &span, NULL);
+    evaluator_destroy(e);
+    return span;
+}
+
+/* Lists the points at which any event is ambiguous, and returns their number. */
+static size_t select_points(const struct start_probe *p, double *const *is_ambiguous, size_t count,
+                            size_t *place)
+{
+    size_t selected = 0;
+    for (size_t i = 0; i < count; i++) {
+        bool is_any = false;
+        for (size_t j = 0; j < p->count; j++)
+            is_any |= is_ambiguous[j][i] > 0;
+        place[selected] = i;
+        selected += is_any;
+    }
+    return selected;
+}
+
+int start_probe_run(struct start_probe *p, const struct point_table *points,
+                    const struct model_event **culprit, const struct progress *progress)
+{
+    double **is_ambiguous AUTO_FREE = mem_alloc(p->count, sizeof *is_ambiguous);
+    double *rows AUTO_FREE = mem_alloc(p->count * points->count + 1, sizeof *rows);
+    size_t *place AUTO_FREE = mem_alloc(points->count + 1, sizeof *place);
+    for (size_t j = 0; j < p->count; j++)
+        is_ambiguous[j] = rows + j * points->count;
+    point_table_evaluate(points, p->ambiguity, 0, points->count, is_ambiguous, NULL);
+    const size_t count = select_points(p, is_ambiguous, points->count, place);
+    if (count > 0 && p->model == NULL)
+        set_up(p);
+    if (count == 0 || p->workspace == NULL)
+        return 0;
+    struct point_table t;
+    point_table_init(&t, p->model, count);
+    point_table_reset(&t, count);
+    for (size_t j = 0; j < p->model->parameter_count; j++)
+        for (size_t k = 0; k < count; k++)
+            t.parameter[j][k] = points->parameter[j][place[k]];
+    const struct progress waiting = progress_waiting(progress);
+    const int status = p->problem->planner->solve(p->workspace, &t, &waiting);
+    double *span AUTO_FREE = find_spans(&t);
+    for (size_t k = 0; status == 0 && k < count; k++)
+        for (size_t j = p->count; j-- > 0;)
+            if (is_ambiguous[j][place[k]] > 0 && span[k] != 0 && always_holds(&t, k, j))
+                culprit[place[k]] = &p->problem->model->event[p->event[j]];
+    point_table_fini(&t);
+    return status;
+}
