@@ -93,7 +93,7 @@ def expand(
     tests_ends = not list_tested_times(written.trace.nodes).isdisjoint(written.system.times)
     conditions = write_crossings(event.direction, formula, level, tests_ends)
     events: dict[str, Any] = {
-        f"{stem}_{key}_" if event.direction == 0 else name: {"when": x}
+        f"{stem}_{key}_" if event.direction == 0 else name: {"when": x, "at_start": "wait"}
         for key, x in conditions.items()
     }
     flag, counter, variables = f"{stem}_flag_", f"{stem}_count_", []
@@ -107,5 +107,5 @@ def expand(
         variables.append(counter)
     elif event.terminal:
         for key in [name] if name in events else events:
-            events[key] |= {"stop": True, "at_start": "wait"}
+            events[key]["stop"] = True
     return Expansion(events, variables)
