@@ -44,6 +44,11 @@ class SingularJacobian(unittest.TestCase):
         chart = settle(rates, {"S": 9.9e5, "E": 0, "I": 1e4, "Q": 0}, "Q", r=R)
         assert_all_done(chart, 1e6 * (1 - FINAL_SIZE), 1e-3, rtol=1e-13)
 
+    def test_an_event_at_the_start_is_part_of_the_path(self):
+        events = {"vaccination": {"when": "S > 0.9", "set": {"S": 0.6}}}
+        true = -lambertw(-0.6 * R * np.exp(-0.61 * R)).real / R
+        assert_covers(settle(EPIDEMIC, SEEDED, "S", R=R, events=events), true, 1e-10, rtol=1e-14)
+
     def test_a_final_size_is_a_condition(self):
         search = {"find": {"R": {"from": 0.7, "to": 5}}, "such_that": "S = 0.2"}
         assert_covers(settle(EPIDEMIC, SEEDED, "R", **search), np.log(0.99 / 0.2) / 0.8, 1e-7)
