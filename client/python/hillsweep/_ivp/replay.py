@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
 from typing import Any
 
 import numpy as np
@@ -42,8 +41,12 @@ def replay(problem: Problem, times: Floats, values: NDArray[Any], last: float) -
         times, values = np.append(further[0], times), np.hstack([further[1], values])
     order = np.argsort(abs(times - call.times[0]), kind="stable")
     order = order[np.isfinite(values).all(axis=0)[order]]
-    system = call.make_system(entry.level)
+    states = values.T[order, :, None] if call.form.is_vectorized else values.T[order]
     with np.errstate(all="ignore"):
-        for t, y in zip(times[order].tolist(), values.T[order], strict=True):
-            with contextlib.suppress(ArithmeticError, ValueError):  # rounding may leave a domain
-                system(t, y)
+        for t, y in zip(times[order].tolist(), states, strict=True):
+            arguments = (t, y, *call.args) if call.form.is_time_first else (y, t, *call.args)
+            for function in call.functions:
+                try:  # noqa: SIM105
+                    function(*arguments)
+                except (ArithmeticError, ValueError):  # rounding may leave its domain
+                    pass
