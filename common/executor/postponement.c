@@ -37,9 +37,16 @@ static int on_yield(void *round, size_t points_done)
     return r->has_postponed;
 }
 
-static int run_solver(void *solver, struct point_table *points, const struct progress *progress)
+struct subset_call {
+    struct model_solver *solver;
+    bool is_on_grid; /* a subset of the batch must be interpolated as the whole would be */
+};
+
+static int run_solver(void *arg, struct point_table *points, const struct progress *progress)
 {
-    return model_solver_run(solver, points, progress);
+    const struct subset_call *call = arg;
+    points->is_on_grid = call->is_on_grid;
+    return model_solver_run(call->solver, points, progress);
 }
 
 /* Solves the points of one stage. */
@@ -56,8 +63,9 @@ static int solve_round(struct round *r, enum early_stage stage, struct model_sol
     r->has_postponed = false;
     b->running = (struct running_points){0};
     b->group_ms = b->blocked_ms = 0;
-    return point_subset_solve(&(struct method){.solve = run_solver}, solver, b->table, is_selected,
-                              &progress);
+    return point_subset_solve(&(struct method){.solve = run_solver},
+                              &(struct subset_call){solver, b->table->is_on_grid}, b->table,
+                              is_selected, &progress);
 }
 
 int postponement_solve(struct early_batch *batch, struct model_solver *solver,

@@ -173,7 +173,7 @@ static int visit_cells(void *arg, struct err *err)
 
 bool refine_applies(const struct plan *plan)
 {
-    return cells_apply(plan->job) && plan_of_grid(plan)->grid == PLAN_MODEL;
+    return plan_of_grid(plan)->is_refined;
 }
 
 bool refine_would_apply(const struct job *job, const struct plan *plan)

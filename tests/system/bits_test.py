@@ -47,6 +47,13 @@ ROUGH_NETWORK = dict(
     NETWORK, equations=[f"{x} + max(x{(j + 2) % 40}, 0)/4 - (x{(j + 3) % 40} > 1)/9" for j, x in enumerate(NETWORK["equations"])],
     events={"e": {"when": "x0 > 0.3*k", "set": {"x0": "x0 - 1"}}}, output={"F": "x0", "G": "mean(abs(x1))", "L": "lyapunov"})
 
+# Interpolated with a bound. They have several cells.
+LINEAR = {"equations": ["y'' + (1 + 0.3*cos(1.7*t))*y = 0", "z'' + a*(1 + q*y)*z = 0"], "start": {"y": 1, "y'": 0, "z": 1, "z'": 0},
+          "t": 8, "grid": {"q": {"from": 0, "to": 0.6, "count": 200}, "a": {"from": -2, "to": 7, "count": 300}}, "tiles": [5, 3],
+          "output": {"F": "z(8) + y(8)", "G": "log(mean(z^2))"}}
+FLOQUET = {"equations": ["x'' + x'/20 + (a + q*cos(t))*x = (y - x)/3", "y'' + 2*y = (x - y)/3"], "output": {"F": "mu"},
+           "grid": LINEAR["grid"], "tiles": [5, 3]}
+
 # Instruction set and threads; jobs and ways of solving.
 WAYS = (("portable", 1), ("avx2", 2), ("avx512", 1), ("avx512", 2)) if SLOW == 1 else (("portable", 2),)
 CASES = (("exact", "point"), ("exact", "tile"), ("exact", "auto"), ("cspline", "auto"), ("long", "auto"),
@@ -124,6 +131,13 @@ class Bits(Runs):
     def test_a_network(self):
         for job in NETWORK, ROUGH_NETWORK:
             self.assertIn("Runge-Kutta", self.client("check", self.write_job(job), "--json").stdout)
+            first = self.run_job(job)
+            for isa, threads in WAYS:
+                self.assertEqual(self.run_job(job, threads, {"HILLSWEEP_ISA": isa}), first)
+
+    def test_interpolated_charts(self):
+        self.assertIn("interpolation with a bound", self.client("check", self.write_job(LINEAR), "--json").stdout)
+        for job in LINEAR, FLOQUET:
             first = self.run_job(job)
             for isa, threads in WAYS:
                 self.assertEqual(self.run_job(job, threads, {"HILLSWEEP_ISA": isa}), first)

@@ -37,6 +37,14 @@ ONE_ENDLESS_ROW = {
     "error_control": "local",
     "max_steps": 2**31 - 1,
 }
+INTERPOLATED = {
+    "equations": ["x' = -k*x", "y' = k*x - m*y + x/(m - 0.5)"],  # the pole leaves points to integrate
+    "start": {"x": 1, "y": 0},
+    "t": 20,
+    "grid": {"k": {"from": 0.1, "to": 1, "count": 200}, "m": {"from": 0.1, "to": 1, "count": 300}},
+    "tiles": [2, 1],
+    "output": {"F": "mean(y)"},
+}
 FIRST_REVISION = 36  # the offset in checkpoint.crc, if the first run has only the status "done"
 
 
@@ -193,6 +201,15 @@ class Checkpoints(House):
         self.broker()
         self.assertEqual(list(np.load(self.find_folder(job) / "status.npy")[:3]), [2, 2, 1])
         self.assertIn(b"r = 28.25", Path(self.data, "copies", f"{job}.failure").read_bytes())
+
+    def test_an_interpolated_chart_survives_a_kill(self):
+        self.broker()
+        job = self.submit(INTERPOLATED)
+        self.kill(self.advance([job]))
+        stored = read_stored(self.find_folder(job))
+        self.assertLess(len(stored), 200 * 300)
+        self.worker(threads=2)
+        self.assert_uninterrupted_bytes(job, INTERPOLATED, stored)
 
     def test_each_method_gives_the_bytes_of_a_run(self):
         self.broker()

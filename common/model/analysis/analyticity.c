@@ -54,7 +54,7 @@ static bool has_fixed_times(const struct model *m, const bool *depends, const bo
     for (size_t k = 0; m->times.node != NULL && k < m->times.count; k++)
         holds &= !has(depends, m->times.node[k]);
     for (const struct model_event *e = m->event; e != m->event + m->event_count; e++)
-        holds &= e->is_scheduled && !e->stops && !has(depends, e->condition);
+        holds &= !e->stops && !has(depends, e->condition) && !has(depends, e->start.occurs);
     for (const struct observable *o = m->observable; o < m->observable + m->observable_count; o++)
         holds &= (o->kind == OBSERVE_VALUE || o->kind == OBSERVE_SERIES || o->kind == OBSERVE_END ||
                   (o->kind == OBSERVE_MEAN && o->moment == 0)) &&

@@ -158,7 +158,13 @@ static void enclose_nodes(struct centre *s, size_t parts, double start)
     evaluator_run(s->nodes, &in, n, out, out + s->node_count);
 }
 
-/* Finds the pieces that touch each window, on both sides of an event at its edge. `time` is that of
+/* Whether a window that ends at this time goes beyond piece k, or may see an event at its end. */
+static bool needs_next(const struct centre *s, size_t k, double time)
+{
+    return s->end[k] < time || (k > 0 && s->kicks[k] > 0 && s->end[k] <= (1 + TIME_SLACK) * time);
+}
+
+/* Finds the pieces that touch each window. `time` is that of
  * compile_times. */
 static void find_windows(struct centre *s, const double *time)
 {
@@ -178,8 +184,7 @@ static void find_windows(struct centre *s, const double *time)
                 k++;
             *w = (struct field_window){
                 k, k + 1, m->observable[j].kind == OBSERVE_MEAN ? fabs(edge[1] - edge[0]) : 0};
-            while (w->end < s->pieces &&
-                   s->end[w->end - 1] <= (1 + TIME_SLACK) * find_greater(edge[0], edge[1]))
+            while (w->end < s->pieces && needs_next(s, w->end - 1, find_greater(edge[0], edge[1])))
                 w->end++;
         }
 }

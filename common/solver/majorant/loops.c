@@ -168,9 +168,12 @@ static void bound_loop(const struct loops *s, const struct loop *l, const struct
     for (const size_t *i = l->state; i < l->state + l->count; i++) {
         distance +=
             (m->state[*i].is_matrix_entry + c->row[m->state[*i].initial].radius[0]) / unit[*i];
-        for (size_t e = 0; e < m->event_count; e++)
-            if (model_find_reset(&m->event[e], *i) != NODE_NONE)
-                kick += c->row[m->event[e].reset[*i]].radius[0] / unit[*i];
+        for (const struct model_event *e = m->event; e != m->event + m->event_count; e++) {
+            const node_id reset = model_find_reset(e, *i);
+            const double change = reset != NODE_NONE ? c->row[reset].radius[0] / unit[*i] : 0;
+            kick += change;
+            distance += e->start.occurs != NODE_NONE ? change : 0;
+        }
     }
     for (size_t k = 0; k < c->pieces; k++) {
         const double before = distance, length = k > 0 ? c->end[k] - c->end[k - 1] : 0;

@@ -18,8 +18,9 @@ struct plan_summary {
 /* The planner's decision for the grid. */
 struct plan_report {
     struct plan_summary summary;
-    double point_ns;   /* expected on this machine */
-    size_t peak_bytes; /* of memory, while the plan was made */
+    double point_ns;    /* expected on this machine */
+    double saved_share; /* of the time of integrating every point, by interpolation */
+    size_t peak_bytes;  /* of memory, while the plan was made */
 };
 
 #endif

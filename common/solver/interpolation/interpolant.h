@@ -1,0 +1,27 @@
+#ifndef COMMON_SOLVER_INTERPOLATION_INTERPOLANT_H
+#define COMMON_SOLVER_INTERPOLATION_INTERPOLANT_H
+
+#include "common/solver/method/method.h"
+
+/* Interpolates the observables of a linear system over one or two axes of a grid (plane.h), in
+ * cells (cell_tree.h) that are planned and fitted on demand. A point is integrated instead if its
+ * error exceeds what the tolerance allows at the adjacent nodes, or if an output needs more of its
+ * digits (method/output_check.h). One thread's workspace. */
+
+#define INTERPOLANT_NAME "interpolation with a bound"
+
+struct interpolant;
+
+/* Borrows the problem. Returns owned, or NULL if no axis qualifies. */
+struct interpolant *interpolant_create(const struct model_problem *problem, enum isa isa);
+void interpolant_destroy(struct interpolant *s);
+
+/* Fills in the points of the grid that it can interpolate, and passes the others to the method. */
+int interpolant_solve(struct interpolant *s, const struct method *method, void *workspace,
+                      struct point_table *points, const struct progress *progress);
+
+/* Plans the plane in the middle of the grid. Returns the expected cost of its points over that of
+ * integrating them, which is 1 if none is interpolated. It depends on the problem alone. */
+double interpolant_forecast_share(const struct model_problem *problem);
+
+#endif
