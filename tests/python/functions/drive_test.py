@@ -229,7 +229,8 @@ class Agreement(Sampling):
         t = np.linspace(0, 10, 2001)
         w = np.cos(2 * t) + np.random.default_rng(1).normal(0, 0.01, t.size)
         self.compare(interpolate.interp1d(t, w), {"table": (t, w), "interpolation": "linear"}, 10)
-        self.compare(interpolate.CubicSpline(t, w, bc_type="natural"), (t, w), 10)
+        natural = {"table": (t, w), "interpolation": "cspline"}
+        self.compare(interpolate.CubicSpline(t, w, bc_type="natural"), natural, 10)
         decay = integrate.solve_ivp(lambda t, y: -y, [0, 10], [1], dense_output=True).sol
         np.testing.assert_allclose(solve(decay, 10)["x"], solve("exp(-t)", 10)["x"], atol=0.01)
 

@@ -41,7 +41,7 @@ class HiddenOutput(unittest.TestCase):
         assert_allclose(chart["mu"], [0.6, 0.4])
 
     def test_a_definition_that_reads_the_state(self):
-        chart = hs.solve(["x' = x*(mu - 1)", "mu = a/(1 + x)"], output={"F": "mu(0)"}, **CHEMOSTAT)
+        chart = hs.solve(["x' = x*(mu - 1)", "mu = a/(1 + x)"], output={"F": "mu"}, **CHEMOSTAT)
         assert_allclose(np.ravel(chart["F"]), 1)
 
 

@@ -29,6 +29,11 @@ class SingularJacobian(unittest.TestCase):
             assert_array_equal(chart["mu"], 0)
             assert_covers(chart, 0, 1e-10, name="mu")
 
+    def test_a_yield_does_not_start_from_a_carried_guess(self):
+        k = np.array([1.0, 2, 3])
+        chart = settle(["a' = -a - k*a^2", "b' = a"], {"a": 1, "b": 0}, "b", k=k, carry="k")
+        assert_covers(chart, np.log1p(k) / k, 1e-9, rtol=1e-14)
+
     def test_every_method_and_tolerance(self):
         for solver in "taylor", "runge-kutta":
             for tolerance in 1e-3, 1e-7:
