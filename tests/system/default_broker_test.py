@@ -87,6 +87,12 @@ class DefaultBroker(PrivateMachine):
         until(lambda: "reconnecting" in said_by(worker), "the worker misses its broker")
         self.assert_nobody_connects()
 
+    def test_the_socket_of_a_killed_broker_is_replaced(self):
+        self.run_as(ANN, f"hillsweep-broker & hillsweep list; kill -KILL $!; wait; test -S {FOLDER}/broker")
+        self.start_broker(ANN)
+        self.start_as(ANN, WORKER)
+        self.assert_own_result(ANN, SOLVE)
+
     def test_a_removed_socket_is_created_again(self):
         self.start_broker(ANN)
         self.start_as(ANN, WORKER)

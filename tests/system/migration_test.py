@@ -59,6 +59,12 @@ class UsersFiles(Commands):
         self.assertIn('"file": "w.txt"', converted)
         self.run_alone("run", self.write_job(converted, "new.json"))
 
+    def test_format_1_keeps_the_nearest_equilibrium(self):
+        job = {"equations": "x' = x*(1 - x/k)", "start": {"x": 0.1}, "grid": {"k": [1, 2]}, "steady": True, "output": {"F": "x(0)"}}
+        for number, expected in (1, [0, 0]), (2, [1, 2]):
+            self.run_alone("run", self.write_job(job | {"format": number}), "-o", f"format{number}")
+            self.assertEqual(read_arrays(self.path(f"format{number}"))["F"].round(8).tolist(), expected)
+
     def test_a_file_without_a_translation_gets_the_cause(self):
         late = OLD | {"z": {"t": [5, 15]}, "output": {"F": "max(z)"}}
         for job, cause in (late, "y starts before z"), (OLD | {"z": {"t": 10, "dzz": 1}}, 'unknown key "dzz"'):
