@@ -89,6 +89,7 @@ class Units:
 
     def convert_event(self, event):
         rules = {"when": self.convert_condition, "set": self.convert_values, "stop": bool}
+        rules["at_start"] = str
         return {key: rules.get(key, self.convert_times)(value) for key, value in event.items()}
 
     def convert_table(self, data):

@@ -1,5 +1,6 @@
 """Events whose conditions hold at the initial time. The classes follow the table in events.md."""
 
+import itertools
 import json
 import subprocess
 import tempfile
@@ -308,6 +309,39 @@ class Features(Case):
                 command = [BIN / "hillsweep", "run", "job.json", "-o", "out", "-j1"]
                 subprocess.run(command, cwd=folder, check=True, capture_output=True)
                 assert_allclose(hs.load(Path(folder, "out"))["F"], true, atol=1e-7)
+
+    def test_all_outputs_treat_it_as_a_timed_event(self) -> None:
+        outputs = [
+            "x",
+            "x(T)",
+            "x(T + 1)",
+            "max(x)",
+            "min(x)",
+            "max(x, t > T)",
+            "argmax(x)",
+            "mean(x)",
+        ]
+        outputs += ["count(e)", "count(e, t > T)", "count(e, t >= T)", "first(e)", "x(first(e))"]
+        outputs += ["first(x < 3)", "count(x < 3)", "duration(x > 3)", "section(x, e, 1)"]
+        job = {"equations": "x'' = -x", "start": {"x": "a", "x'": 0}, "tolerance": 1e-6}
+        job |= {"grid": {"a": np.linspace(4, 5, 16)}, "t": {"from": "T", "to": "T + 2", "count": 5}}
+        job["output"] = {f"F{k}": x for k, x in enumerate(outputs)}
+        for method, time in itertools.product(METHODS, [0, "1/3"]):
+            keys = {"solver": method, "let": {"T": time}}
+            chart, true = (
+                all_methods.solve_quietly(job | keys | {"events": {"e": x | {"set": {"x": "x/2"}}}})
+                for x in ({"when": "x > 3"}, {"at": "T"})
+            )
+            for name, text in job["output"].items():
+                with self.subTest(text, method=method, time=time):
+                    error = true.error[name]
+                    assert_covers(chart, true[name], 10 * error + 1e-4, name=name, slack=error)
+
+    def test_a_series_of_several_points(self) -> None:
+        k, times = np.linspace(1, 2, 16), np.arange(0, 13, 2.0)
+        job = system("x'' = -k^2*x", {"x": 4, "x'": 0}, times, "x*x'")
+        chart = hs.solve(job, k=k, events={"e": event("x > 3", x="x/2")}, threads=1)
+        assert_covers(chart, -2 * k[:, None] * np.sin(2 * np.outer(k, times)), slack=1e-13)
 
     def test_a_delay(self) -> None:
         job = self.NEURON | {"equations": "v' = 1 + v(t - 1) - v0"}
