@@ -14,7 +14,7 @@ from pathlib import Path
 import all_methods
 import hillsweep as hs
 import numpy as np
-from true_values import TrueValues, system
+from true_values import TrueValues, assert_all_done, system
 
 BIN = Path(os.environ.get("HILLSWEEP_BIN", Path(__file__).parents[4] / "build/release/bin"))
 
@@ -89,6 +89,13 @@ class NeedlessAlarms(TrueValues):
         for y, dy in (1, 0), (0, "w/sqrt(2)"):
             start = {"y": y, "y'": dy, "x": 1, "x'": 0, "u": 0, "u'": 0}
             self.assert_done(system(equations, start, 1, "w*period", grid={"w": [1e-9, 1e9]}), true)
+
+    def test_doses_into_a_fast_compartment(self):
+        k, equations = np.array([100, 1e4]), ["g' = -k*g", "c' = k*g - 0.1*c"]
+        for timing in {"every": 24, "from": 0}, {"at": list(range(0, 1440, 24))}:
+            events = {"dose": timing | {"set": {"g": "g + 1"}}}
+            job = system(equations, {"g": 0, "c": 0}, 1440, "c(end)", events=events)
+            assert_all_done(hs.solve(job, k=k), k / (k - 0.1) / np.expm1(2.4), 1e-10, slack=1e-15)
 
 
 class RealAlarms(TrueValues):
