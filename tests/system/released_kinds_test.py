@@ -73,6 +73,15 @@ class Kinds(House):
                     else:
                         self.assert_continued(kind, before, read_arrays(half), read_arrays(folder / f"runs/{kind}"))
 
+    def test_a_file_whose_resets_wait_continues_its_folder(self):
+        folder = unpack(FIXTURES / "kinds-0.12.0-rules.tar.xz", self.folder)[0]
+        for kind in "cold-room", "warm-room":
+            job, half = json.loads((folder / f"jobs/{kind}.json").read_text()), folder / f"runs/{kind}-half"
+            job["events"] = {name: event | {"at_start": "wait"} for name, event in job["events"].items()}
+            before = read_arrays(half)
+            self.client("run", self.write_job(job, "waits.json"), "-o", str(half), "-j", "1", broker=False)
+            self.assert_continued(kind, before, read_arrays(half), read_arrays(folder / f"runs/{kind}"))
+
     def test_no_command_solves_a_read_only_job(self):
         folder = unpack(FIXTURES / "kinds-0.12.0-rules.tar.xz", self.folder)[0]
         run, cause = folder / "runs/lyapunov-zeros", UNSOLVABLE["lyapunov-zeros"]

@@ -59,7 +59,7 @@ class Case(unittest.TestCase):
     def check(
         self, true: Any, *job: Any, grid: Any = None, slack: float = 1e-12, **keys: Any
     ) -> None:
-        """Checks a job with each method. The first also gets its points one by one, as constants."""
+        """Checks a job with each method, and then its points one by one, as constants."""
         whole = system(*job, **keys) | ({"grid": grid} if grid else {})
         for method in METHODS:
             with self.subTest(method):
