@@ -39,20 +39,22 @@ double overshoot_find_allowance(double sample, struct extent table)
     return fmin(SAMPLE_SHARE * fabs(sample), RANGE_SHARE * (table.high - table.low));
 }
 
-/* Returns the value that sign*w may reach in interval k. */
+/* Returns the value that sign*w may reach in interval k. An end of the table may hide a peak, but
+ * it may also be the smallest part of a table that spans decades. */
 static double find_ceiling(const struct knots *p, size_t k, struct extent table, double sign)
 {
     const double *t = p->t + k, *w = p->w + k, range = table.high - table.low;
     const double top = fmax(sign * w[0], sign * w[1]);
     const double ordinary = top + overshoot_find_allowance(top, table);
-    if (k == 0 || k + 2 == p->n)
-        return ordinary;
-    const double rise = (t[1] - t[0]) * fmin(sign * (w[0] - w[-1]) / (t[0] - t[-1]),
-                                             sign * (w[1] - w[2]) / (t[2] - t[1]));
+    const double before = k > 0 ? sign * (w[0] - w[-1]) / (t[0] - t[-1]) : INFINITY;
+    const double after = k + 2 < p->n ? sign * (w[1] - w[2]) / (t[2] - t[1]) : INFINITY;
+    const double rise = (t[1] - t[0]) * fmin(before, after);
     if (rise <= 0)
         return ordinary;
-    const double peak =
-        fmax(ordinary, top + fmin(PEAK_RISE_SHARE * rise, PEAK_RANGE_SHARE * range));
+    double excess = fmin(PEAK_RISE_SHARE * rise, PEAK_RANGE_SHARE * range);
+    if (k == 0 || k + 2 == p->n)
+        excess = fmin(excess, SAMPLE_SHARE * fabs(top));
+    const double peak = fmax(ordinary, top + excess);
     const bool has_one_sign = fmax(sign * table.low, sign * table.high) <= 0;
     return has_one_sign ? fmin(peak, fmin(SIGN_RISE_SHARE * rise, SIGN_RANGE_SHARE * range)) : peak;
 }

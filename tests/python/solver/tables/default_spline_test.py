@@ -99,6 +99,12 @@ class TwoArguments(unittest.TestCase):
             energy = rng.uniform(3e3, 2e4) * (1 + rng.uniform(-0.15, 0.3) * y)
             self.assert_within_cells(KELVIN, y, np.exp(-energy / KELVIN[:, None]))
 
+    def test_a_coarse_wave_gets_the_natural_spline(self):
+        x = np.linspace(0, 6, 10)
+        arguments = x, x, np.sin(x[:, None] + x), subdivide(x, 2), subdivide(x, 2)
+        natural = interpolate_plane(*arguments, interpolation="cspline")
+        assert_array_equal(interpolate_plane(*arguments), natural)
+
     def test_a_diagonal_step(self):
         x = np.arange(8.0)
         self.assert_within_cells(x, x, 1.0 * (x[:, None] + 0.7 * x > 6))
