@@ -8,14 +8,16 @@
 #include <string.h>
 #include <sys/stat.h>
 #ifdef __linux__
+#include <limits.h>
 #include <sys/xattr.h>
+#include <unistd.h>
 #endif
 
 enum { GROUP_READS = 040, OTHERS_READ = 04, LINE_BYTES = 64 };
 
 struct input {
     unsigned long long size;
-    unsigned long crc, readers, group;
+    unsigned long crc, readers, group, place;
 };
 
 /* Reads the line at *at, and advances *at to the next one. Returns false at the end. */
@@ -32,6 +34,7 @@ static bool read_line(const struct buf *record, size_t *at, struct input *out)
     out->crc = strtoul(rest, &rest, 16);
     out->readers = strtoul(rest, &rest, 8);
     out->group = strtoul(rest, &rest, 10);
+    out->place = strtoul(rest, &rest, 16);
     return true;
 }
 
@@ -40,10 +43,10 @@ static void add_input(struct buf *record, const struct input *input)
     struct input old;
     for (size_t at = 0; read_line(record, &at, &old);)
         if (old.size == input->size && old.crc == input->crc && old.readers == input->readers &&
-            old.group == input->group)
+            old.group == input->group && old.place == input->place)
             return;
-    buf_printf(record, "%llu %08lx %02lo %lu\n", input->size, input->crc, input->readers,
-               input->group);
+    buf_printf(record, "%llu %08lx %02lo %lu %08lx\n", input->size, input->crc, input->readers,
+               input->group, input->place);
 }
 
 static uint32_t compute_crc(FILE *file)
@@ -72,12 +75,28 @@ static unsigned find_readers(FILE *file, const struct stat *st)
     return readers;
 }
 
+/* Returns the checksum of the file's real path, or 0. Only Linux has commands that replace files.
+ */
+static uint32_t find_place(FILE *file)
+{
+#ifdef __linux__
+    char link[32], path[PATH_MAX];
+    snprintf(link, sizeof link, "/proc/self/fd/%d", fileno(file));
+    const ssize_t length = readlink(link, path, sizeof path);
+    return length > 0 ? crc32c(0, path, (size_t)length) : 0;
+#else
+    (void)file;
+    return 0;
+#endif
+}
+
 void inputs_add_file(struct buf *record, FILE *file)
 {
     struct stat st;
     if (fstat(fileno(file), &st) == 0)
         add_input(record, &(struct input){(unsigned long long)st.st_size, compute_crc(file),
-                                          find_readers(file, &st), (unsigned long)st.st_gid});
+                                          find_readers(file, &st), (unsigned long)st.st_gid,
+                                          find_place(file)});
 }
 
 /* A file without a name is a temporary copy, such as a shell makes for standard input. */
@@ -120,9 +139,11 @@ bool inputs_contain(const struct buf *record, const char *path)
     FILE *file = open_regular(path, &st);
     if (file == NULL)
         return false;
+    const uint32_t place = find_place(file);
     bool is_found = false;
     for (size_t at = 0; !is_found && read_line(record, &at, &input);)
-        is_found = input.size == (unsigned long long)st.st_size && input.crc == compute_crc(file);
+        is_found = (place != 0 && input.place == place) ||
+                   (input.size == (unsigned long long)st.st_size && input.crc == compute_crc(file));
     fclose(file);
     return is_found;
 }

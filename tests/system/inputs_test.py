@@ -50,6 +50,13 @@ class Survival(Inputs):
                 self.assert_spared(name, "results", source, "-o", name)
         self.assert_spared("patients.csv", "results", "./patients", "patients.csv")
 
+    def test_an_input_that_has_been_edited_since_is_spared(self):
+        self.solve_on_broker("patients.json")
+        self.client("run", "patients.json")
+        os.rename(self.write_job(TABLE + "D,4,59.0\n", "edited.csv"), self.path("patients.csv"))
+        for source in "./patients", "last":
+            self.assert_spared("patients.csv", "results", source, "-o", "patients.csv")
+
     def test_every_command_spares_the_data_of_a_moved_folder(self):
         self.client("run", "driven.json", "k=1,2", "-o", "out")
         os.rename(self.path("out"), self.path("moved"))

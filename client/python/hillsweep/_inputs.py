@@ -30,7 +30,7 @@ def _list_rights(record: str) -> Iterable[tuple[int, int]]:
     """Yield the permissions and the group of each input. Those who may read it may also write."""
     for line in record.splitlines():
         with contextlib.suppress(ValueError):
-            _, _, readers, group = line.split()
+            _, _, readers, group, _ = line.split()
             yield int(readers, 8) | int(readers, 8) >> 1, int(group)
 
 
