@@ -433,6 +433,16 @@ class SolveIvp(unittest.TestCase):
         result = hs.solve_ivp(lambda t, y: oscillator(y, t), (0, 9), [1, 0], events=turn, **TIGHT)
         assert_allclose(result.t_events[0], [np.pi])
 
+    def test_an_event_function_that_starts_false_goes_to_scipy(self):
+        arguments = (lambda t, y: [y[1], -10], (0, 2), [0.0, 20.0])
+        for function in (
+            lambda t, y: y[0] > 15,
+            lambda t, y: 1.0 if y[0] > 15 else 0.0,
+        ):
+            with self.assertWarnsRegex(hs.FallbackWarning, "not isolated"):
+                result = hs.solve_ivp(*arguments, events=function, max_step=0.01)
+            self.assertAlmostEqual(result.t_events[0][-1], 1, delta=0.011)
+
     def test_an_event_function_that_jumps_to_zero(self):
         below = event(lambda t, y: 0 if y[0] < 0 else 1, terminal=True)
         result = hs.solve_ivp(lambda t, y: [-1.0], (0, 3), [1], events=below)
