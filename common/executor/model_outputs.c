@@ -9,6 +9,7 @@
 #include "common/results/point_status.h"
 #include "common/solver/method/cause_tracer.h"
 #include "common/solver/method/point_times.h"
+#include "common/solver/method/postcondition_check.h"
 #include <math.h>
 #include <string.h>
 
@@ -37,6 +38,7 @@ struct model_outputs {
     size_t output_count;
     enum average_error *error_kind; /* of each model_output; NULL without statistical control */
     struct point_times *times;
+    struct evaluator *postconditions;
     double *chunk;      /* [2][element_count][chunk] values, then errors, ... */
     double **row;       /* ... and its rows */
     float *absence;     /* [node] see find_absence; it holds for ... */
@@ -70,6 +72,7 @@ struct model_outputs *model_outputs_create(const struct model *m, enum isa isa)
     o->model = m;
     o->kernel = store_kernel_for(isa);
     o->times = point_times_create(m, 1);
+    o->postconditions = postcondition_check_compile(m);
     o->error_kind = m->has_statistical_control ? averages_classify_outputs(m) : NULL;
     o->output = mem_alloc(m->output_count + 1, sizeof *o->output);
     for (size_t k = 0; k < m->output_count; k++) {
@@ -99,6 +102,7 @@ void model_outputs_destroy(struct model_outputs *o)
         cause_tracer_destroy(o->output[k].tracer);
     }
     point_times_destroy(o->times);
+    evaluator_destroy(o->postconditions);
     mem_free(o->chunk);
     mem_free(o->row);
     mem_free(o->absence);
@@ -343,6 +347,7 @@ void model_outputs_evaluate(struct model_outputs *o, struct point_table *points,
     const struct model *m = o->model;
     if (m->has_statistical_control) /* the tolerance does not apply to its errors */
         memset(points->is_limited, 0, points->count * sizeof *points->is_limited);
+    postcondition_check_run(o->postconditions, points);
     write_statuses(points, to->status);
     for (size_t k = 0; k < o->output_count; k++) {
         struct compiled_output *c = &o->output[k];

@@ -59,5 +59,8 @@ struct job_read_only read_only_find_cause(const struct job *job)
         return (struct job_read_only){
             "lyapunov did not separate units that start from equal values",
             "such units then part if their synchronous motion is unstable"};
+    if (m->static_friction_count > 0)
+        return (struct job_read_only){"a case for v == 0 applied only at the start",
+                                      "such static friction then holds a mass whenever it stops"};
     return (struct job_read_only){0};
 }

@@ -101,11 +101,17 @@ node_id sample_end(struct model *m)
 
 void sample_find_window(struct model *m, const struct observable *o, node_id bound[2])
 {
-    const node_id end = sample_end(m), given[] = {o->from, o->to};
+    struct expr_graph *g = &m->graph;
+    const node_id given[] = {o->from, o->to};
+    node_id end = sample_end(m);
+    if (o->passes_final_time) { /* the times are constants */
+        const node_id far = given[g->node[m->times.to].value > g->node[m->times.from].value];
+        end = end == m->times.to ? far : node_where(g, node_sub(g, end, m->times.to), end, far);
+    }
     for (int i = 0; i < 2; i++) {
-        bound[i] = node_apply(&m->graph, i == 0 ? NODE_MIN : NODE_MAX, m->times.from, end);
+        bound[i] = node_apply(g, i == 0 ? NODE_MIN : NODE_MAX, m->times.from, end);
         if (given[i] != NODE_NONE)
-            bound[i] = node_apply(&m->graph, i == 0 ? NODE_MAX : NODE_MIN, given[i], bound[i]);
+            bound[i] = node_apply(g, i == 0 ? NODE_MAX : NODE_MIN, given[i], bound[i]);
     }
 }
 

@@ -101,7 +101,7 @@ class Results(Case):
         for number, (keys, text, code) in enumerate([
             ({"equations": "x' = -k*D(x)", "data": table, "output": "max(D)"}, "write D(x)", 8),
             ({"equations": ["x' = -k*f(x)", "f(u) = x^2"]}, "does not use its argument u", 0),
-            ({"output": "integral(x, t < 2*k)"}, "exceeds the time span at k = 2", 3),
+            ({"output": "integral(x, t < 2*k)"}, "within the window of an output at k = 2", 3),
             ({"events": {"dose": {"at": -1, "set": {"x": 2}}}}, '"dose" is scheduled at t = -1', 8),
             (tank, "duration(x > 1e-9)", 0),
         ]):  # fmt: skip

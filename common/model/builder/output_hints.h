@@ -9,8 +9,8 @@
 /* For a call of the unknown function w, such as auc(c). Returns whether it knows a formula. */
 bool output_hints_suggest_formula(struct builder *b, struct expr_word w);
 
-/* For the reduction w, whose parenthesis is at `open`, if its window has been refused because it is
- * a condition on the variables, as in min(t, c < 1). */
-void output_hints_replace_window(struct builder *b, struct expr_word w, const char *open);
+/* For the reduction w, if its window has been refused because it is a condition on the variables,
+ * as in min(t, c < 1). */
+void output_hints_replace_window(struct builder *b, struct expr_word w);
 
 #endif

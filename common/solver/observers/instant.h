@@ -17,4 +17,14 @@ static inline double instant_radius(double time, double initial_time)
     return 0x1p-49 * (fabs(time) + fabs(initial_time));
 }
 
+/* A longer span stands for an endless one, which a stop will end. */
+#define INSTANT_ENDLESS_SPAN 1e30
+
+/* Returns the length to which an integrator relates its steps and its resolution. That is the time
+ * span, or for an endless one a multiple of the elapsed time. */
+static inline double instant_find_scale(double span, double elapsed)
+{
+    return span > INSTANT_ENDLESS_SPAN ? fmin(span, fmax(1, 0x1p10 * fabs(elapsed))) : span;
+}
+
 #endif

@@ -7,8 +7,8 @@ static double find_inset(const struct window *w, const struct observer *ob, size
 {
     const double length = fabs(w->end.value - w->begin.value);
     /* The time 0 has no rounding error, but an integrator resolves only a fraction of the span. */
-    const double radius =
-        observer_instant(ob, lane, bound) + (bound.value == 0 ? 0x1p-90 * length : 0);
+    const double radius = observer_instant(ob, lane, bound) +
+                          (bound.value == 0 ? 0x1p-90 * instant_find_scale(length, 0) : 0);
     return ob->owner->direction[lane] * fmin(radius, length / 4);
 }
 
@@ -28,8 +28,9 @@ bool window_start(struct window *w, struct observer *ob, size_t lane)
     }
     if (end != NO_SLOT) {
         const struct uncertain bound = observer_point_value(o, end, lane);
-        const bool has_span = l->final.value != l->initial.value;
-        w->includes_end = has_span && observer_precedes(ob, lane, l->final.value, bound.value);
+        const bool is_clipped =
+            l->final.value != l->initial.value && !ob->timing->passes_final_time;
+        w->includes_end = is_clipped && observer_precedes(ob, lane, l->final.value, bound.value);
         w->end = w->includes_end ? w->end : bound;
     }
     if (!observer_precedes(ob, lane, w->begin.value, w->end.value)) {

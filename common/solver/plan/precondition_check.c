@@ -4,7 +4,6 @@
 #include "common/model/analysis/preconditions.h"
 #include "common/solver/method/point_listener.h"
 #include "common/solver/method/point_subset.h"
-#include <math.h>
 
 /* The evaluator gives 0, or 1 plus the number of the first violated precondition. It gives NaN if
  * an earlier one is undefined. */
@@ -32,18 +31,7 @@ void precondition_check_fini(struct precondition_check *c)
 
 static void fail_point(struct point_table *t, size_t point, const char *reason)
 {
-    point_table_fail(t, point, "%s", reason);
-    for (size_t j = 0; j < t->model->observable_count; j++) {
-        const size_t length = t->model->observable[j].length;
-        float *borrowed_error = t->series != NULL ? t->series->error[j] : NULL;
-        for (size_t i = point * length; i < (point + 1) * length; i++) {
-            t->observed[j].value[i] = NAN;
-            if (t->observed[j].error != NULL)
-                t->observed[j].error[i] = NAN;
-            if (borrowed_error != NULL)
-                borrowed_error[i] = NAN;
-        }
-    }
+    point_table_reject(t, point, reason);
     point_listener_report(t, point);
 }
 

@@ -5,6 +5,7 @@
 #include "common/solver/method/cause_tracer.h"
 #include "common/solver/method/point_listener.h"
 #include "common/solver/method/point_times.h"
+#include "common/solver/method/postcondition_check.h"
 #include <math.h>
 
 enum { BATCH_TRIALS = 512, BATCH_BYTES = 8 << 20 };
@@ -27,7 +28,7 @@ struct stage {
     bool is_alone; /* as in the table that it serves */
     struct point_times *times;
     struct stage_output *output;
-    struct evaluator *scalars;
+    struct evaluator *scalars, *postconditions;
     size_t scalar_count, value_count;
     struct point_listener listener; /* of the table */
     size_t trial_count;             /* of the present call */
@@ -58,6 +59,7 @@ static void compile_outputs(struct stage *s)
             s->output[k].series = evaluator_create(m, &m->output[k].node, 1);
     }
     s->scalars = evaluator_create(m, scalar, s->scalar_count);
+    s->postconditions = postcondition_check_compile(m);
 }
 
 static size_t choose_capacity(const struct stage *s)
@@ -107,6 +109,7 @@ void stage_destroy(struct stage *s)
     point_table_fini(&s->table);
     point_times_destroy(s->times);
     evaluator_destroy(s->scalars);
+    evaluator_destroy(s->postconditions);
     void *const arrays[] = {s->output, s->parameter, s->parameter_error, s->scalar, s->scalar_row,
                             s->series, s->result,    s->causes,          s};
     for (size_t i = 0; i < sizeof arrays / sizeof *arrays; i++)
@@ -296,6 +299,7 @@ static void solve_batch(struct stage *s, size_t count, trial_store_fn *store, vo
     p->work += s->weight * (double)count;
     if (p->is_stopped)
         return;
+    postcondition_check_run(s->postconditions, &s->table);
     const struct evaluator_inputs in = point_table_inputs(&s->table, 0);
     attach_errors(s, 0);
     evaluator_run(s->scalars, &in, count, s->scalar_row, s->scalar_row + s->scalar_count);

@@ -168,7 +168,8 @@ static bool update_switch(const struct time_switch *s, struct switch_values *v, 
 double timeline_instant(const struct timeline *l, double time)
 {
     const double span = l->final_time - l->initial_time;
-    return copysign(instant_radius(time, l->initial_time) + DBL_MIN, span) + INSTANT_MIN * span;
+    const double least = INSTANT_MIN * instant_find_scale(fabs(span), 0);
+    return copysign(instant_radius(time, l->initial_time) + DBL_MIN + least, span);
 }
 
 /* Returns whether a variable has changed. Each pass settles one more level of nested switches. */

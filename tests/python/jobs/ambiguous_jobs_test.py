@@ -25,7 +25,6 @@ BOLUS = {"equations": "c' = -0.1*c + (t > 200)", "start": {"c": "dose"}, "t": 10
 SPELLINGS = ['"at_start": "stop"', '"at_start": "wait"']
 LATER = 10 * np.log(1000 / 9 / 25)
 STORE = {"equations": "c' = 0", "start": {"c": 0}}
-SPRING = {"start": {"x": 0.4, "x'": 0}, "t": 20, "output": "x(end)"}
 
 
 def solve(*job: Any, **keys: Any) -> Any:
@@ -154,22 +153,6 @@ class TimesOutsideTheSpan(Case):
         self.fail_points([np.nan, 1, 1, 0], remedy, STORE, events=self.dose(at="T"), **keys)
         self.check([0, 1, 1, 0], STORE, events=self.dose(at="T", earlier="skip"), **keys)
 
-    def test_a_window(self) -> None:
-        job = {"equations": "x'' + x = 0", "start": {"x": 1, "x'": 0}, "t": [1, 12]}
-        self.refuse(['extend "t" to 24', "t < 12"], job, output="integral(x, t < 24)")
-        self.refuse(['extend "t" to 0', "t > 1"], job, output="duration(x > 0, t > 0)")
-        self.check(np.sin(23), job, t=[1, 24], output="integral(x, t < 24)")
-        self.check(np.sin(11), job, output="integral(x, t < 12)")
-        self.check(1, job, output="max(x, t < 24)")
-        bounds = [6, 12, 24]
-        true = np.sin([5, 11, np.nan])
-        self.fail_points(true, ["t < min(T, end)"], job, T=bounds, output="integral(x, t < T)")
-        self.check(np.sin([5, 11, 11]), job, T=bounds, output="integral(x, t < min(T, end))")
-        true, bounds = np.sin(11) - np.sin([np.nan, 1]), [0, 2]
-        self.fail_points(true, ["t > max(T, t[0])"], job, T=bounds, output="integral(x, t > T)")
-        true[0] = np.sin(11)
-        self.check(true, job, T=bounds, output="integral(x, t > max(T, t[0]))")
-
     def test_three_sampling_times_are_no_range(self) -> None:
         with self.assertWarnsRegex(hs.JobWarning, "if you meant a range"):
             self.check(np.exp([0, -0.6, -2.4]), DECAY | {"t": [0, 6, 24]}, k=0.1, output="x")
@@ -259,19 +242,7 @@ class IdleInputs(Case):
 
 
 class Outputs(Case):
-    def test_a_maximum_over_an_axis(self) -> None:
-        remedies = ["max(k, x(1))", 'chart["F"].max(axis=1)']
-        self.refuse(remedies, DECAY, start={"x": "a"}, a=[1, 2], k=K, output="max(x(1), k)")
-        self.check(K, DECAY, k=K, output="max(k, x(1))")
-        self.refuse(["min(axis=0)"], "z'' + (k + cos(t))*z = 0", k=K, output="min(mu, k)")
-        self.check([np.exp(-1), 0.5], DECAY, k=1, low=[0.1, 0.5], output="max(x(1), low)")
-        self.check(2, DECAY, k=2, output="max(x(1), k)")
-        self.check(K, DECAY, k=K, output="mean(max(x, k))")
-        noisy = DECAY | {"equations": "x' = -k*x + 1e-3*xi", "noise": "xi", "grid": {"k": K}}
-        self.check(np.exp(-K / 9), noisy, k=K / 9, output="expect(max(x(1), k))", atol=1e-3)
-        self.refuse(["max(k, expect(x(1)))"], noisy, output="max(expect(x(1)), k)")
-
-    def test_other_reductions_over_an_axis(self) -> None:
+    def test_reductions_over_an_axis(self) -> None:
         for name in "sum", "mean", "median":
             self.refuse([f'np.{name}(chart["F"], axis=0)'], DECAY, k=K, output=f"{name}(x(1), k)")
         self.refuse(['trapezoid(chart["F"], x=k, axis=0)'], DECAY, k=K, output="integral(x(1), k)")
@@ -315,21 +286,6 @@ class Equations(Case):
         )
         self.check(12, job, let={"D(x)": "5*x", "f(x)": "x + D(x)"}, output="y(1)")
         self.check(7, job, let={"x": 1, "D": "5*x", "f(u)": "u + D"}, output="y(1)")
-
-    def test_static_friction(self) -> None:
-        for force in (
-            "where(x' == 0, 0.5, 0.3)*sign(x')",
-            "where(x' != 0, 0.3*sign(x'), max(-0.5, min(-x, 0.5)))",
-        ):
-            self.refuse(["exp(-abs(v)/0.001)"], f"x'' = -x - {force}", **SPRING)
-        self.refuse(
-            ["exp(-abs(v)/0.001)"],
-            lambda y, t: [y[1], -y[0] - (0.5 if y[1] == 0 else 0.3) * np.sign(y[1])],
-            **SPRING,
-        )
-        self.check(0.4, "x'' = -x - (0.3 + 0.2*exp(-abs(x')/0.001))*sign(x')", **SPRING)
-        for force in "0.3*sign(x')", "where(x' == 0, 0, 0.3*sign(x'))":
-            self.check(0.2, f"x'' = -x - {force}", **SPRING)
 
     def test_a_mass_at_rest_does_not_move_forward(self) -> None:
         job = {"equations": "x'' = -x - 0.3*sign(x')", "start": {"x": 1, "x'": 0}, "t": 20}
@@ -394,13 +350,6 @@ class Tables(Case):
         true = solve(job, W=lambda t: scipy.special.j0(np.sin(t)))["mu"]
         self.check(true, job, W=lambda t: w(t % np.pi), output="mu")
 
-    def test_a_summary_row(self) -> None:
-        frame = pandas.DataFrame({"k": [1, 2, 3]}, ["a", "b", "Total"])
-        self.refuse(["remove the row", "label"], DECAY, points=frame)
-        self.check(np.exp(-K[:2]), DECAY, points=frame[:-1], output="x(1)")
-        self.check(np.exp(-K), DECAY, points=frame.rename({"Total": "c"}), output="x(1)")
-        self.check(np.exp(-K), DECAY, points=frame.rename({"a": "mean"}), output="x(1)")
-
     def test_an_unused_column_is_kept(self) -> None:
         with self.assertWarnsRegex(hs.JobWarning, "ignored"):
             chart = solve(DECAY, points={"k": K, "wl": [500, 400, 600]}, output="x(1)")
@@ -452,8 +401,8 @@ class OldMeaning(Case):
         self.check_old(12, job, "integral(x, t < 24)", 1)
         self.check_old([6, 12], job | {"grid": {"T": [6, 24]}}, "integral(x, t < T)", 1)
         self.check_old([1, 1], job | {"grid": {"c": [1, 2]}}, "x(1)", 1)
-        self.check_old(K, DECAY | {"grid": {"k": K.tolist()}}, "max(x(1), k)", 1)
         self.check_old(7, job | {"let": {"y": 1, "D": "5*y", "f(y)": "y + D"}}, "f(2)", 3)
+        self.check_old(K, DECAY | {"grid": {"k": K.tolist()}}, "max(x(1), k)", 3)
 
 
 if __name__ == "__main__":

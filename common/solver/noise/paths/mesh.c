@@ -100,7 +100,7 @@ static bool add_window(struct mesh *mesh, size_t i, double from, double to)
     const bool opens_before = o->from == NODE_NONE || o->is_closed[0] || from < first;
     const bool closes_after = o->is_closed[1] && to < last;
     from = from < first ? first : from;
-    to = to > last ? last : to;
+    to = to > last && !o->passes_final_time ? last : to;
     add_mark(mesh, (struct mark){from, opens_before ? MARK_OPEN_BEFORE : MARK_OPEN_AFTER, i, 0});
     add_mark(mesh, (struct mark){to, closes_after ? MARK_CLOSE_AFTER : MARK_CLOSE_BEFORE, i, 0});
     return to - from > time_scan_margin(&mesh->scan, to);

@@ -171,7 +171,8 @@ static void find_window(struct recorder *r)
         bound.value *= f->direction;
         s->closes_late = r->timing->is_closed[f->direction > 0] &&
                          bound.value < s->to.value - 2 * instant_radius(bound.value, f->start);
-        s->to = bound.value > s->to.value && s->to.value != f->start ? s->to : bound;
+        const bool is_clipped = s->to.value != f->start && !r->timing->passes_final_time;
+        s->to = bound.value > s->to.value && is_clipped ? s->to : bound;
     }
 }
 

@@ -45,6 +45,8 @@ enum jump_policy jump_policy_choose(const struct model *m, const node_id *jump, 
     for (size_t j = 0; j < count; j++)
         if (m->graph.node[jump[j]].op != NODE_STEP)
             return JUMPS_SLIDE;
-    return count == 0 || has_perturbation(m) || are_mechanical(m, jump, count) ? JUMPS_SLIDE
-                                                                               : JUMPS_PASS;
+    return count == 0 || m->static_friction_count > 0 || has_perturbation(m) ||
+                   are_mechanical(m, jump, count)
+               ? JUMPS_SLIDE
+               : JUMPS_PASS;
 }

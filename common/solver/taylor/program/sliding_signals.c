@@ -59,11 +59,13 @@ static int translate_term(const struct terms *s, node_id n)
     struct translation *t = s->translation;
     struct graph *g = t->graph;
     const int unheld = translate(t, n);
+    const struct expr_node *node = t->system->model->graph.node;
+    const bool is_equality = node[n].op == NODE_MUL && is_term(s, node, n);
     int value = unheld;
     for (const struct surface *f = s->surface; f < s->surface + s->surface_count; f++) {
         int lower, upper;
-        translate_on_surface(t, f->sign, -1, &n, 1, &lower);
-        translate_on_surface(t, f->sign, 1, &n, 1, &upper);
+        (is_equality ? translate_on_surface : sticking_translate)(t, f->sign, -1, &n, 1, &lower);
+        (is_equality ? translate_on_surface : sticking_translate)(t, f->sign, 1, &n, 1, &upper);
         if (lower == upper && lower != unheld && f->redundant != GRAPH_NONE) { /* an equality */
             int on_level;
             translate_on_surface(t, f->sign, 0, &n, 1, &on_level);
@@ -76,7 +78,7 @@ static int translate_term(const struct terms *s, node_id n)
         const int share = graph_multiply(g, f->weight, jump);
         int change = graph_add(g, graph_subtract(g, lower, unheld), share);
         /* A product such as step(p v) step(-v) is an equality for one sign of p only. */
-        if (t->system->model->graph.node[n].op == NODE_MUL)
+        if (is_equality)
             change = graph_hold(g, jump, graph_constant(g, 0), change);
         value = graph_add(g, value, graph_hold(g, f->held, graph_constant(g, 0), change));
     }
@@ -103,9 +105,15 @@ static struct translation hold_terms(const struct terms *s, const node_id *node,
     bool *is_used = node_reachable(g, node, count);
     struct translation held = *t;
     held.image = allocate_nodes(g->count);
+    /* In a force of static friction, an equality holds only while that friction does. */
+    node_id *rate AUTO_FREE = model_list_rates(t->system->model, 0);
+    bool *is_force AUTO_FREE =
+        node_reachable(g, rate, t->system->friction_count > 0 ? t->system->model->state_count : 0);
     for (node_id n = 0; n < (node_id)g->count; n++) {
-        const bool is_own_term =
-            is_used[n] && (g->node[n].uses & USES_STATE) != 0 && is_term(s, g->node, n);
+        const struct expr_node *x = &g->node[n];
+        const bool is_own_term = is_used[n] && (x->uses & USES_STATE) != 0 &&
+                                 (is_term(s, g->node, n) || (is_force[n] && is_sum_or_product(x) &&
+                                                             find_dependence(s, x) != DEPENDS_NOT));
         s->dependence[n] = is_own_term ? DEPENDS_SIMPLY : find_dependence(s, &g->node[n]);
         if (is_own_term)
             held.image[n] = translate_term(s, n);

@@ -124,7 +124,7 @@ class Integrals(Case):
         for output in "integral(x, t < 24)", "duration(x > 0.5, t > -1)":
             with self.assertRaisesRegex(hs.JobError, "exceeds the time span"):
                 solve(DECAY, output)
-        self.assertEqual(solve(DECAY, "integral(x, 0 < t < 9) + rms(x, t < 24)")[1], "")
+        self.assertEqual(solve(DECAY, "integral(x, 0 < t < 9) + first(x < 0.5, t < 24)")[1], "")
 
     def test_a_window_outside_the_span(self):
         for window, keys in (
@@ -134,7 +134,7 @@ class Integrals(Case):
             ("t < -T", {"t": [0, -3]}),
         ):
             warnings = solve(DECAY, f"integral(x, {window})", T=[1, 24], **keys)[1]
-            self.assertRegex(warnings, "3 of 6 points failed: .* time span at k = 0.5, T = 24")
+            self.assertRegex(warnings, "3 of 6 points failed: .*window.* at k = 0.5, T = 24")
 
     def test_a_swept_window_beyond_the_span(self):
         window = "integral(x, t < T)"
@@ -142,7 +142,7 @@ class Integrals(Case):
             (window, {"T": [6, 24, 12]}, "6 of 9 points"),
             (window, {"grid": {"T": {"from": 12, "to": 3, "count": 4}}}, "3 of 12 points"),
             ("duration(x > 0.5, t < 6/k)", {}, "1 of 3 points"),
-            ("integral(x, t < 5)", {"t": "4*k"}, "span at k = 0.5;"),
+            ("integral(x, t < 5)", {"t": "4*k"}, "output at k = 0.5;"),
             ("integral(x, t > -T)", {"t": [0, -3], "T": [2, 4]}, "T = 4;"),
             (window, {"t": "S", "points": {"T": [1] * 99 + [3], "S": [2] * 100}}, "T = 3, S = 2"),
         ):
@@ -515,7 +515,7 @@ class Hints(Case):
         self.follow(SINE, "min(x, x' < -0.6)", -0.8, -1)
         self.follow(SINE, "mean(x, x < 0)", -2 / pi, -2 / (7 * pi))
         self.follow(SINE, "count(x > 0.5, x' < -0.9)", 0, 3)
-        self.refuse(SINE, "max(x, 2*t > 1)", "write t > 300")
+        self.refuse(SINE, "max(x, t^2 > 1)", "write t > 300")
 
     def test_unknown_functions(self):
         for output in "trapz(c)", "AUC(c)", "np.trapz(c, t)", "trapz(t, c)", {"auc": "auc(c)"}:

@@ -7,6 +7,7 @@ import hillsweep as hs
 import numpy as np
 from numpy.testing import assert_allclose, assert_array_equal
 from scipy.integrate import solve_ivp
+from scipy.special import sindg
 
 # From 0, x equals (sin(t) - cos(t) + exp(-t))/2 times r.
 FILTER = {"equations": "x' = r*sin(t) - x", "start": {"x": 0}, "t": 70, "grid": {"r": [1, 2]}}
@@ -51,7 +52,7 @@ class Phase(unittest.TestCase):
         for keys in {}, {"error_control": "local"}, {"solver": "runge-kutta"}:
             assert_allclose(solve(**job, **keys), true, atol=0.01)
 
-    def test_jobs_that_hand_over_after_the_last_period(self):
+    def test_the_time_of_the_handover(self):
         kick = {"kick": {"every": "pi", "from": 0, "set": {"x": "x + 1"}}}
         for change, time in [
             ({}, LAST_PERIOD),
@@ -62,12 +63,36 @@ class Phase(unittest.TestCase):
             ({"events": {"kick": {"at": [0, 80], "set": {"x": "x + 1"}}}}, LAST_PERIOD),
             ({"events": {"halt": {"when": "x > 9", "stop": True}}}, LAST_PERIOD),
             ({"events": kick}, LAST_PERIOD),
+            ({"t": 10}, 2 * np.pi),
+            (
+                {"equations": [FILTER["equations"], "s' = x^2"], "start": {"x": 0, "s": 0}},
+                LAST_PERIOD,
+            ),
+            ({"t": 3}, 3),
+            ({"events": {"washout": {"at": 69.5, "set": {"x": 0}}}}, 70),
+            ({"events": {"washout": {"when": "t > 69.5", "set": {"x": 0}}}}, 70),
+            ({"equations": "x' = r*sin(t) + (t > 69.5) - x"}, 70),
             ({"equations": "x' = r*(t > 5) + t/70 - x"}, 70),
+            ({"equations": "x' = r*sin(exp(-t)) - x/70"}, 70),
             ({"equations": "x' = r*sin(t)*t/9 - x", "t": "6*pi"}, 6 * np.pi),
         ]:
             with self.subTest(change):
                 job = FILTER | change
                 assert_allclose(find_handover(job), sample_first_point(job, time), rtol=1e-7)
+
+    def test_a_sweep_from_the_frequency_zero(self):
+        def respond(w, x):
+            """Returns x(10), and x after the last whole period."""
+            last = np.floor(10 * w / (2 * np.pi)) * 2 * np.pi / w if w > 0.7 else 10
+            t = np.array([10, last])
+            return (np.cos(w * t) + w * np.sin(w * t) - np.exp(-t)) / (1 + w**2) + x * np.exp(-t)
+
+        frequencies, x, true = [0, 0.1, 1, 2], 0, []
+        for w in frequencies:
+            final, x = respond(w, x)
+            true.append(final)
+        job = {"equations": "x' = cos(w*t) - x", "start": {"x": 0}, "t": 10, "carry": "w"}
+        assert_allclose(solve(job, w=frequencies, output="x(end)"), true, rtol=1e-8)
 
     def test_a_frequency_from_a_table_of_points(self):
         job = FILTER | {"equations": "x' = r*sin(w*t) - x", "carry": "r"}
@@ -88,32 +113,47 @@ class Ambiguities(unittest.TestCase):
             find_handover(job, at=at) for at in re.findall(r'to "(\w+)"', str(caught.exception))
         ]
 
-    def test_both_meanings(self):
-        total = {"equations": [FILTER["equations"], "s' = x"], "start": {"x": 0, "s": 0}}
-        counted = total | {"equations": [FILTER["equations"], "s' = 0"]}
-        counted["events"] = {"rise": {"when": "x > 0.1", "set": {"s": "s + 1"}}}
-        for change, time in [
-            ({"t": 10}, 2 * np.pi),
-            ({"events": {"washout": {"at": 69.5, "set": {"x": 0}}}}, LAST_PERIOD),
-            ({"events": {"washout": {"when": "t > 69.5", "set": {"x": 0}}}}, LAST_PERIOD),
-            ({"equations": "x' = r*sin(t) + (t > 69.5) - x"}, LAST_PERIOD),
-            ({"equations": "x' = r*sin(t)*(1 - exp(-t/9)) - x"}, LAST_PERIOD),
-            (total, LAST_PERIOD),
-            (counted, LAST_PERIOD),
-        ]:
-            with self.subTest(change):
-                job = FILTER | change
-                true = [sample_first_point(job, x) for x in (time, job["t"])]
-                assert_allclose(self.follow(job), true, rtol=1e-7)
+    def test_both_meanings_of_an_envelope(self):
+        job = FILTER | {"equations": "x' = r*sin(t)*(1 - exp(-t/9)) - x"}
+        true = [sample_first_point(job, x) for x in (LAST_PERIOD, 70)]
+        assert_allclose(self.follow(job), true, rtol=1e-7)
 
     def test_without_a_common_period_only_the_end_is_offered(self):
-        for change in {"t": 3}, {"equations": "x' = r*sin(t) + sin(sqrt(2)*t) - x"}:
-            job = FILTER | change
-            assert_allclose(self.follow(job), [sample_first_point(job, job["t"])], rtol=1e-7)
-            self.assertRaisesRegex(hs.JobError, "no common period", find_handover, job, at="period")
+        for drive in "sin(t) + 0.001*sin(sqrt(2)*t)", "sin(t^2/70)":
+            job = FILTER | {"equations": f"x' = r*({drive}) - x"}
+            assert_allclose(self.follow(job), [sample_first_point(job, 70)], rtol=1e-7)
+            self.assertRaisesRegex(hs.JobError, "period", find_handover, job, at="period")
+
+    def test_a_sampled_drive_needs_its_period(self):
+        times = np.linspace(0, 70, 1401)
+        job = FILTER | {"equations": "x' = r*W(t) - x"}
+        for drive in lambda t: float(sindg(np.degrees(t))), (times, np.sin(times)):
+            keys = {"W": drive, "output": "x(t[0])"}
+            with self.assertRaisesRegex(hs.JobError, 'key "period".* "at" to "end"'):
+                solve(job, carry="r", **keys)
+            for change, time in [
+                ({"carry": {"along": "r", "at": "end"}}, 70),
+                ({"carry": "r", "period": "2*pi"}, LAST_PERIOD),
+                ({"carry": "r", "t": LAST_PERIOD}, LAST_PERIOD),
+                ({"carry": "r", "format": 2}, 70),
+            ]:
+                with self.subTest(change):
+                    found = solve(job | change, **keys)[1]
+                    assert_allclose(found, sample_first_point(FILTER, time), atol=1e-5)
+
+    def test_a_table_that_does_not_jump_in_phase(self):
+        times = np.linspace(0, 70, 1401)
+        job = FILTER | {"equations": "x' = r*W(t) - x/70"}
+        for values in (
+            times**2,
+            np.exp(-times / 9),
+            np.sin(times) * np.exp(-((times - 35) ** 2) / 99),
+        ):
+            found = solve(job, W=(times, values), carry="r", output="x(t[0])")[1]
+            assert_allclose(found, solve(job, W=(times, values), r=1, output="x(70)"), rtol=1e-6)
 
     def test_only_the_points_after_an_ambiguous_one_fail(self):
-        job = {"equations": "x' = sin(w*t) - x", "start": {"x": 0}, "t": "2*pi", "carry": "w"}
+        job = {"equations": "x' = t*sin(w*t) - x", "start": {"x": 0}, "t": "2*pi", "carry": "w"}
         with self.assertWarnsRegex(hs.PointsWarning, '"at" to "period"'):
             found = solve(job, w=[1, 2, 2.5, 3], output="x(0)")
         assert_array_equal(np.isnan(found), [False, False, False, True])
@@ -173,7 +213,7 @@ class Doses(unittest.TestCase):
 
     def test_a_total_includes_every_dose_that_was_given(self):
         job = COUNTER | {"t": 20.5, "events": {"dose": DOSE}}
-        self.assertRaisesRegex(hs.JobError, '"at"', solve, job, output="n(end)")
+        assert_array_equal(solve(job, output="n(end)"), [20, 40, 60])
 
 
 if __name__ == "__main__":
