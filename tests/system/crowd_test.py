@@ -29,7 +29,7 @@ from house import (
 )
 
 WORKERS = int(os.environ.get("CROWD_WORKERS", "300"))
-TILE_S = 2  # that a simulated worker takes
+TILE_S = max(2, WORKERS / 2000)  # that a simulated worker takes
 SIDE = 1000
 # Simulated workers answer 1 + 1/(tile + 1), so a real worker that repeats one of their tiles agrees with them.
 LOAD = {"equations": "x' = q + a", "start": {"x": 0}, "t": 1, "output": {"F": f"1 + 1/({SIDE}*q + a + 1)"}, "errors": False,
