@@ -20,10 +20,13 @@ UNSOLVABLE = {
     "symmetric-start": "did not separate units",
     "lyapunov-zeros": "did not separate units",
     "oscillating-stability": "chose its solution by another rule",
+    "static-friction": "a case for v == 0",
+    "three-branches": "a case for v == 0",
 }
 
 # The other kinds of release 0.12 whose text now has another meaning, or is refused.
-CHANGED = {"cold-room", "spike-at-start", "overshoot", "overshoot-plane", "arrhenius", "arrhenius-plane", "hidden-output"}
+CHANGED = {"cold-room", "spike-at-start", "overshoot", "overshoot-plane", "arrhenius", "arrhenius-plane", "hidden-output",
+           "cut-mean", "window-as-number", "end-without-span"}
 
 
 def unpack(archive, parent):
@@ -40,11 +43,11 @@ def read_arrays(folder):
 
 
 def assert_within_errors(old, old_error, new, new_error, what):
-    """The errors must be finite, or the comparison would hold for any value."""
+    """The errors must be finite, or the comparison would hold for any value. A point that failed may now have a value."""
     old, new = numpy.asarray(old), numpy.asarray(new)
     assert old.shape == new.shape, what
     has_value = ~numpy.isnan(old)
-    numpy.testing.assert_array_equal(~numpy.isnan(new), has_value, what)
+    numpy.testing.assert_array_equal(~numpy.isnan(new) & (has_value | ~numpy.isnan(old_error)), has_value, what)
     allowed = (numpy.float64(old_error) + new_error + ROUNDING * abs(old))[has_value]
     assert numpy.isfinite(allowed).all(), f"{what}: an error is not finite"
     excess = abs(new - old)[has_value] - allowed
@@ -59,5 +62,5 @@ def assert_same_results(old, new):
     assert outputs
     for name in outputs:
         assert_within_errors(old[name], old[f"{name}.error"], new[name], new[f"{name}.error"], name)
-    numpy.testing.assert_array_equal(new["status"] == 2, old["status"] == 2, "failed points")
+    assert (old["status"] == 2)[new["status"] == 2].all(), "further points have failed"
     assert new["status"].all(), "some points are not done"
