@@ -144,6 +144,13 @@ class OtherMethods(unittest.TestCase):
             with self.subTest(change), self.assertRaisesRegex(hs.JobError, "static friction"):
                 hs.solve(job | change, output="x(end)")
 
+    def test_a_derivative_would_miss_the_sticking(self) -> None:
+        job = {"equations": "v' = where(v == 0 and t < 1, 0, -t)", "start": {"v": "v0"}, "t": 3}
+        with self.assertRaisesRegex(hs.JobError, "static friction"):
+            hs.solve(job, v0=[0.1, 0.2], output="diff(v(3), v0)")
+        with self.assertRaisesRegex(hs.JobError, "static friction"):
+            hs.plan(job).curve(v0=0.1, wrt=["v0"])
+
     def test_the_smooth_friction_that_a_refusal_offers(self) -> None:
         job = spring(
             FORCES[1], equations=["x' = v", "v' = -x - friction + 1e-6*xi"], noise="xi", t=6
