@@ -15,6 +15,74 @@
 
 #define NOISE_ROUNDINGS 64 /* a smaller rate may be 0, as that of (x - 1)/t at x = 1 */
 
+/* A state is lifted to the value that it reaches in about this many of the shortest steps. */
+#define LIFT_STEPS 256
+#define LIFT_FADING                                                                                \
+    0x1p20 /* times that time: the error of the lift is then a small share of the state */
+enum { LIFT_EXPONENT_MAX = 300 }; /* of that value, and of its reciprocal */
+
+/* ---- a pole in a state ---- */
+
+/* Returns the only state of the system whose rate is not finite, if it is 0; otherwise NO_INDEX. A
+ * switch may guard the pole, an event may test that 0, and the integral of an infinite signal may
+ * diverge, so none of these is allowed. */
+static size_t find_pole(const struct system_work *w, size_t k)
+{
+    const struct program *p = &w->program;
+    size_t state = NO_INDEX, count = 0;
+    for (size_t i = 0; i < w->state_count; i++)
+        if (!isfinite(rate_of(w, i, k)) && !w->system->model->state[i].is_auxiliary) {
+            state = i;
+            count++;
+        }
+    for (const struct monitor *m = p->monitor; count == 1 && m < p->monitor + p->monitor_count; m++)
+        count += m->side != NULL && (m->event == NO_INDEX || m->argument.series[k] == 0);
+    for (size_t s = 0; count == 1 && s < w->system->observers.signal_count; s++)
+        count += !isfinite(p->signal[s].series[k]);
+    return count == 1 && p->state[state][k] == 0 ? state : NO_INDEX;
+}
+
+/* Sets a state, and returns its rate in the direction of integration. */
+static double try_value(struct system_work *w, size_t state, size_t k, double value)
+{
+    w->program.state[state][k] = value;
+    tape_run_start(w->program.tape);
+    return copysign(1, w->program.unit[k]) * rate_of(w, state, k);
+}
+
+/* The solution reaches the new value within the time value / rate, since the rate falls. */
+static void lift_state(struct system_work *w, size_t state, size_t k)
+{
+    const double time = LIFT_STEPS * step_min_length(w, k);
+    int low = -LIFT_EXPONENT_MAX, high = LIFT_EXPONENT_MAX;
+    while (high - low > 1) {
+        const int middle = low + (high - low) / 2;
+        const double value = ldexp(1, middle);
+        *(value >= time * fabs(try_value(w, state, k, value)) ? &high : &low) = middle;
+    }
+    const double value = ldexp(1, high), earlier = try_value(w, state, k, value / 2);
+    const double rate = try_value(w, state, k, value);
+    if (!(rate > 0 && earlier > rate && value <= 64 * time * rate && step_has_finite_rates(w, k))) {
+        try_value(w, state, k, 0);
+        return;
+    }
+    row_of(w, w->peak, state)[k] = value;
+    w->lane[k].lift_duration = LIFT_FADING * time;
+    for (size_t i = 0; i < w->state_count; i++)
+        row_of(w, w->local, i)[k] += fabs(rate_of(w, i, k)) * (value / rate);
+}
+
+void singular_start_leave_poles(struct system_work *w)
+{
+    FOR_LANES (k, w->fresh & w->live) {
+        const size_t state = find_pole(w, k);
+        if (state != NO_INDEX && w->span[k] > 0)
+            lift_state(w, state, k);
+    }
+}
+
+/* ---- a pole in the time ---- */
+
 static void note_products(struct system_work *w, size_t k, double elapsed)
 {
     w->lane[k].first_regular_time = elapsed;

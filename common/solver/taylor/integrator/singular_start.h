@@ -11,6 +11,11 @@
  *
  * A point that does not pass its trial starts again, and then fails at its initial time. */
 
+/* A rate such as 1/x is infinite where its own state x is 0. On the fresh lanes, this gives such a
+ * state a tiny positive value with an error of its size, if the rate then carries it further. The
+ * tape must have been evaluated. */
+void singular_start_leave_poles(struct system_work *w);
+
 /* Once the rates of a round are known: returns the lanes whose start has turned out invalid. */
 uint32_t singular_start_check(struct system_work *w);
 

@@ -7,7 +7,8 @@ import all_methods
 import numpy as np
 from numpy.testing import assert_array_equal, assert_array_less
 from scipy.integrate import quad
-from true_values import assert_covers
+from scipy.optimize import brentq
+from true_values import assert_covers, system
 
 DONE = 1
 
@@ -106,6 +107,34 @@ class Photolysis(unittest.TestCase):
         for name, true in ("average", mean), ("peak", np.exp(-k)):
             assert_array_less(abs(chart[name] - true), chart.error[name] + 1e-14 * true)
             assert_array_less(chart.error[name], 1e-8 * true)
+
+
+class PoleInAState(unittest.TestCase):
+    def solve(self, rate, output, t=1, **keys):
+        return all_methods.solve_quietly(system(f"x' = {rate}", {"x": 0}, t, output, **keys))
+
+    def test_layers_that_grow_from_nothing(self):
+        infiltration = brentq(lambda x: x - 2 * np.log(1 + x / 2) - 1, 0.1, 9, xtol=1e-15)
+        for rate, true in [
+            ("1 + 2/x", infiltration),
+            ("1/x^2", 3 ** (1 / 3)),
+            ("x*sqrt(0.3/x^3 + 0.7)", (3 / 7 * np.sinh(1.5 * 0.7**0.5) ** 2) ** (1 / 3)),
+        ]:
+            with self.subTest(rate):
+                assert_covers(self.solve(rate, "x(1)"), true, 1e-9, slack=1e-15)
+
+    def test_outputs_scales_and_initial_times(self):
+        k, t = np.array([1e-12, 1, 1e12]), np.array([0, 1e-20, 0.5, 1])
+        true = np.sqrt(2 * np.outer(k, t))
+        assert_covers(self.solve("k/x", "x", t, grid={"k": k}), true, 1e-9 * true[:, -1:])
+        assert_covers(self.solve("k/x", "diff(x(1), k)", grid={"k": [2]}), 0.5, 1e-9)
+        assert_covers(self.solve("1/x", "x(end)", [5, 7]), 2, 1e-9)
+        assert_covers(self.solve("-1/x", "x(end)", [0, -2]), 2, 1e-9)
+
+    def test_what_has_no_value(self):
+        for rate, output in ("-1/x", "x(1)"), ("1/x", "integral(1/x^2)"), ("-x*log(x)", "x(1)"):
+            with self.subTest(rate):
+                self.assertTrue(np.isnan(self.solve(rate, output)["F"]))
 
 
 class Onset(unittest.TestCase):
