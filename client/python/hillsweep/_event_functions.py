@@ -61,7 +61,7 @@ def name_events(events: Any, taken: Collection[str]) -> Any:
 
 class Expansion(NamedTuple):
     events: dict[str, Any]
-    variables: list[str]  # flags and counters, which start at 1: at 0, they get no relative error
+    variables: list[str]  # flags, which start at 1: at 0, they get no relative error
 
 
 def list_tested_times(nodes: Iterable[Node]) -> set[Any]:
@@ -96,16 +96,14 @@ def expand(
         f"{stem}_{key}_" if event.direction == 0 else name: {"when": x, "at_start": "wait"}
         for key, x in conditions.items()
     }
-    flag, counter, variables = f"{stem}_flag_", f"{stem}_count_", []
+    flag, variables = f"{stem}_flag_", []
     if name not in events and (name in used or event.terminal > 1):
         events = {key: x | {"set": {flag: 2}} for key, x in events.items()}
         events[name] = {"when": f"{flag} > 1.5", "set": {flag: 1}}
         variables.append(flag)
     if event.terminal > 1:
-        events[name]["set"] = events[name].get("set", {}) | {counter: f"{counter} + 1"}
-        events[f"{stem}_stop_"] = {"when": f"{counter} > {event.terminal + 0.5}", "stop": True}
-        variables.append(counter)
-    elif event.terminal:
+        events[name]["count"] = event.terminal
+    if event.terminal:
         for key in [name] if name in events else events:
             events[key]["stop"] = True
     return Expansion(events, variables)

@@ -67,6 +67,14 @@ def _to_number(formula: str) -> float | str:
     return float(formula) if re.fullmatch(r"-?[\d.]+(e[-+]?\d+)?", formula) else formula
 
 
+def _list_changed(job: Mapping[str, Any]) -> set[str]:
+    """The parameters that an event sets."""
+    events = job["events"].values() if isinstance(job.get("events"), dict) else ()
+    changes = [x.get("set") for x in events if isinstance(x, dict)]
+    names = {name for x in changes for name in _notation.list_keys(x)}
+    return names & {*job.get("let", ()), *job.get("grid", ())}
+
+
 @contextlib.contextmanager
 def _hiding_tracebacks() -> Iterator[None]:
     """fsolve prints the exception that a symbol causes, although numbers will then succeed."""
@@ -266,12 +274,13 @@ class FunctionWriter(Writer):
         taken = {*used, *job.get("data", ()), *defined, *self._arguments}
         calls = find_arguments("diff", self._list_expressions()) if "diff" in used else ()
         differentiated = {x for call in calls for x in _LATER_ARGUMENT.findall(call)}
+        symbolic = differentiated | _list_changed(job)
         return Context(
             span,
             taken,
             len(job.get("index", ())),
-            None if self.free or differentiated else self._list_points,
-            differentiated,
+            None if self.free or symbolic else self._list_points,
+            symbolic,
             self._keywords,
             "events" in job,
             bool(used & _HILL_OUTPUTS - defined),
@@ -412,7 +421,7 @@ class FunctionWriter(Writer):
         """Calls a function of the parameters with numbers. `error` says why it has no trace."""
         needed = self._find_needed(list(call.parameters))
         axes = [x for x in (*self.grid, *self.columns) if x.partition("[")[0] in needed]
-        if (self.free and axes) or not needed.isdisjoint(call.context.differentiated):
+        if (self.free and axes) or not needed.isdisjoint(call.context.symbolic):
             raise error
         try:
             rows = self._solve_constants([*axes, *call.parameters], _point_values.VALUES_MAX)
@@ -509,7 +518,7 @@ class FunctionWriter(Writer):
         for slot in later:
             self._fill(slot, variables)
         if not self.job.get("output") and (self.free or default_output != self._default_output()):
-            self.job["output"] = default_output  # without the flags and counters of events
+            self.job["output"] = default_output  # without the flags of events
         self._note_fixed()
         if self.containers.places:
             self.containers.refuse_unused(find_names(self._assemble() | {"grid": {}}))

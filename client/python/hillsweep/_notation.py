@@ -32,8 +32,14 @@ def is_range(value: object) -> bool:
     return isinstance(value, Mapping) and "from" in value
 
 
+def is_rows(table: Any) -> bool:
+    return isinstance(table, list | tuple) and all(isinstance(x, Mapping) for x in table or [0])
+
+
 def list_keys(table: Any) -> list[str]:
-    """The names in a dictionary, a data frame or a structured array."""
+    """The names in a dictionary, a list of them, a data frame or a structured array."""
+    if is_rows(table):
+        return list(dict.fromkeys(str(name) for row in table for name in row))
     names = (
         table.keys()
         if hasattr(table, "keys")

@@ -77,6 +77,7 @@ int synonyms_rewrite(struct notation *n);      /* the r of dm/dr becomes t, and 
 int constants_rewrite(struct notation *n);     /* "k": 2, "constants" and "parameters" */
 int definitions_move(struct notation *n);      /* "k = 2*c" moves from "equations" to "let" */
 int definitions_check(struct notation *n);     /* refuses those that may lack a prime */
+int rows_rewrite(struct notation *n);          /* a list of rows in "points" */
 int axes_rewrite_start(struct notation *n);    /* a list in "start" becomes an axis */
 int output_names_rewrite(struct notation *n);  /* the default output, and a list of formulas */
 int functions_expand(struct notation *n);      /* "f(u)": "u^2" */

@@ -49,7 +49,7 @@ static int refuse_event(struct builder *b, const struct model_text *when)
                     "directions, use two events; for fixed times, use \"at\" or \"every\"");
 }
 
-static void add_parts(struct model *m, const char *name, const struct condition *c)
+static void add_parts(struct model *m, const char *name, const struct condition *c, bool has_limit)
 {
     const size_t first = m->event_count;
     for (size_t i = 0; i < c->count; i++) {
@@ -60,10 +60,15 @@ static void add_parts(struct model *m, const char *name, const struct condition 
             e->next[holds] = next < c->count ? first + next : next;
         }
     }
+    for (struct model_event *e = m->event + first; has_limit && e < m->event + m->event_count; e++)
+        for (size_t holds = 0; holds < 2; holds++)
+            e->next[holds] = e->next[holds] == TRUTH_TRUE ? m->event_count : e->next[holds];
+    if (has_limit)
+        model_add_event(m, name, node_constant(&m->graph, 1))->includes_zero = true;
     model_join_events(m, first, c->truth);
 }
 
-int logic_read_event(struct builder *b, const struct model_text *when)
+int logic_read_event(struct builder *b, const struct model_text *when, bool has_limit)
 {
     struct expr_value x;
     struct condition c;
@@ -76,7 +81,7 @@ int logic_read_event(struct builder *b, const struct model_text *when)
         return refuse_event(b, when);
     if (split_condition(b, &x, &c))
         return -1;
-    add_parts(b->m, when->name, &c);
+    add_parts(b->m, when->name, &c, has_limit);
     mem_free(c.comparison);
     if (!c.has_moving_equality)
         return 0;

@@ -55,14 +55,12 @@ static int read_list(struct builder *b, const struct model_event_text *text, nod
     return 0;
 }
 
-static int check_constants(struct builder *b, const struct model_event_text *text, node_id interval,
-                           node_id count)
+int schedule_read_count(struct builder *b, const struct model_event_text *text, node_id *out)
 {
-    const struct expr_node *node = b->m->graph.node;
-    if (node[interval].op == NODE_CONSTANT && !(node[interval].value > 0))
-        return build_fail(b, &text->every, "the interval of an event must be positive");
-    if (count != NODE_NONE && node[count].op == NODE_CONSTANT &&
-        node[count].value != fabs(floor(node[count].value)))
+    if (read_number(b, &text->count, "the count of an event", out) != 0)
+        return -1;
+    const struct expr_node *x = text->count.text != NULL ? &b->m->graph.node[*out] : NULL;
+    if (x != NULL && x->op == NODE_CONSTANT && x->value != fabs(floor(x->value)))
         return build_fail(b, &text->count, "the count of an event must be a non-negative integer");
     return 0;
 }
@@ -74,9 +72,10 @@ static int read_interval(struct builder *b, const struct model_event_text *text,
     node_id interval = NODE_NONE, origin = b->m->times.from, count = NODE_NONE;
     if (read_number(b, &text->every, "the interval of an event", &interval) != 0 ||
         read_number(b, &text->from, "the first time of an event", &origin) != 0 ||
-        read_number(b, &text->count, "the count of an event", &count) != 0 ||
-        check_constants(b, text, interval, count) != 0)
+        schedule_read_count(b, text, &count) != 0)
         return -1;
+    if (g->node[interval].op == NODE_CONSTANT && !(g->node[interval].value > 0))
+        return build_fail(b, &text->every, "the interval of an event must be positive");
     const node_id zero = node_constant(g, 0), one = node_constant(g, 1);
     node_id first = text->from.text != NULL ? zero : one; /* index */
     if (count == NODE_NONE && handover_may_pass_events(b)) {

@@ -18,4 +18,7 @@ struct schedule {
  * must have its times. */
 int schedule_read(struct builder *b, const struct model_event_text *text, struct schedule *out);
 
+/* Reads the key "count" of any event. Leaves *out as it is if there is none. */
+int schedule_read_count(struct builder *b, const struct model_event_text *text, node_id *out);
+
 #endif

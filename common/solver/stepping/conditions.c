@@ -1,6 +1,7 @@
 /* See conditions.h. The comparisons are listed first, and then get their thresholds. */
 #include "common/solver/stepping/conditions.h"
 
+#include "common/model/analysis/discrete.h"
 #include "common/model/rewrite/switch_scale.h"
 #include <assert.h>
 
@@ -101,13 +102,23 @@ static size_t count_conditions(const struct model_event *e)
     return model_is_compound(e) ? 1 : e->end - e->first;
 }
 
+/* One crossing also triggers conditions that only begin alike, such as x > 2 with and without a
+ * count. Otherwise the first reset would hide it from the second event. */
+static bool occur_together(const struct model *m, const struct model_event *a,
+                           const struct model_event *b)
+{
+    return model_is_same_trigger(a, b) || (a->condition == b->condition && a->first != b->first &&
+                                           (m->graph.node[a->condition].uses & USES_STATE) != 0 &&
+                                           !discrete_is_node(m, a->condition));
+}
+
 /* Two events with the same list of times are linked at each of these times. */
-static void link_simultaneous(struct conditions *c, size_t first)
+static void link_simultaneous(struct conditions *c, const struct model *m, size_t first)
 {
     for (size_t i = first; i < c->count; i += count_conditions(c->condition[i].event)) {
         const struct model_event *e = c->condition[i].event;
         size_t j = i + count_conditions(e);
-        while (j < c->count && !model_is_same_trigger(e, c->condition[j].event))
+        while (j < c->count && !occur_together(m, e, c->condition[j].event))
             j += count_conditions(c->condition[j].event);
         for (size_t k = 0; j < c->count && k < count_conditions(e); k++)
             c->condition[i + k].next_together = j + k;
@@ -175,7 +186,7 @@ void conditions_init(struct conditions *c, struct model *m, bool includes_observ
         add_observables(c, &listed, m);
     const size_t first_event = c->count;
     add_events(c, &listed, m);
-    link_simultaneous(c, first_event);
+    link_simultaneous(c, m, first_event);
     c->clause = mem_alloc(c->clause_count + 1, sizeof *c->clause);
     c->threshold = mem_alloc(c->clause_count + 1, sizeof *c->threshold);
     if (listed.data == NULL)

@@ -205,7 +205,7 @@ class TimedEvents(Case):
             ({}, "exactly one"),
             ({"at": []}, "exactly one"),
             ({"every": 1, "when": "c < 0"}, "exactly one"),
-            ({"at": 1, "count": 2}, 'require the key "every"'),
+            ({"at": 1, "count": 2}, 'requires "every"'),
             ({"every": 0}, "must be positive"),
             ({"every": 1, "count": 2.5}, "integer"),
             ({"every": "c"}, "interval"),

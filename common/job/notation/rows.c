@@ -1,0 +1,68 @@
+/* A list of rows in "points" becomes a list for each column. A column replaces the constant of its
+ * name, whose value fills the gaps. */
+#include "common/job/notation/internal.h"
+
+#include <string.h>
+
+static bool is_given(const struct draft *v)
+{
+    return v != NULL && v->type != JSON_NULL;
+}
+
+static struct draft *copy_constant(const struct draft *constant)
+{
+    if (draft_string(constant) != NULL)
+        return draft_create_string(draft_string(constant), constant->origin);
+    struct draft *v = draft_create(JSON_NUMBER, constant->origin);
+    v->number = constant->number;
+    return v;
+}
+
+static int refuse_gap(struct notation *n, const struct draft *row, const char *name)
+{
+    notation_refuse(n, row, NULL, "this row has no value of \"%.64s\"", name);
+    return err_hint(n->err, "add it, or give a default, as in \"let\": {\"%.64s\": 1}", name);
+}
+
+/* Moves the values of a column out of the rows. A missing label is empty. */
+static int fill_column(struct notation *n, const struct draft *rows, struct draft *column)
+{
+    struct draft *constant = draft_get(draft_get(n->root, "let"), column->key);
+    const bool has_default = constant != NULL && syntax_is_scalar(constant);
+    const bool is_used = name_table_has(&n->names, expr_word_at(column->key), NAME_MENTIONED);
+    for (const struct draft *row = rows->first; row != NULL; row = row->next) {
+        struct draft *v = draft_get(row, column->key);
+        if (!is_given(v) && is_used && !has_default)
+            return refuse_gap(n, row, column->key);
+        if (!is_given(v))
+            v = has_default ? copy_constant(constant) : draft_create_string("", row->origin);
+        draft_move(v, column, NULL, NULL);
+    }
+    if (has_default)
+        draft_destroy(constant);
+    return 0;
+}
+
+int rows_rewrite(struct notation *n)
+{
+    struct draft *rows = draft_get(n->root, "points");
+    if (rows == NULL || rows->type != JSON_ARRAY || rows->first == NULL)
+        return 0;
+    struct draft *columns = draft_create(JSON_OBJECT, rows->origin);
+    draft_move(columns, n->root, "points", rows);
+    for (const struct draft *row = rows->first; row != NULL; row = row->next) {
+        if (row->type != JSON_OBJECT) {
+            notation_refuse(n, row, NULL, "a row of \"points\" must be an object");
+            return err_hint(n->err, "name its values, as in {\"case\": \"mutant\", \"k\": 2}");
+        }
+        for (const struct draft *v = row->first; v != NULL; v = v->next)
+            if (!syntax_is_comment(v) && draft_get(columns, v->key) == NULL)
+                draft_move(draft_create(JSON_ARRAY, v->origin), columns, v->key, NULL);
+    }
+    for (struct draft *column = columns->first; column != NULL; column = column->next)
+        if (fill_column(n, rows, column) != 0)
+            return -1;
+    draft_destroy(rows);
+    n->is_changed = true;
+    return 0;
+}
