@@ -52,10 +52,9 @@ class Columns(WithoutWarnings):
             with self.assertRaisesRegex(hs.JobError, "if you meant a product"):
                 hs.solve(f"x' = {name} + {name}(1 - x)", points={name: [1]}, **RAMP)
 
-    def test_a_total_in_a_data_frame(self):
+    def test_a_total_in_a_data_frame_is_one_more_point(self):
         frame = pd.DataFrame({"c": [1, 2, 3]}, ["a", "b", "Total"])
-        with self.assertRaisesRegex(hs.JobError, 'labelled "Total"'):
-            hs.solve("x' = c", points=frame, **RAMP)
+        np.testing.assert_allclose(hs.solve("x' = c", points=frame, **RAMP)["F"], [2, 4, 6])
 
 
 class Objects(WithoutWarnings):
