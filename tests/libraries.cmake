@@ -11,7 +11,7 @@ set(TEST_LIBRARIES
     "unit/common/net_test                                       broker_lib"
     "unit/common/(seat|solver/solver_truth)_test                worker_lib"
     "unit/common/model/(build|variational)_test                 solver"
-    "unit/common/(leaves|slices|tile_result)_test               sweep"
+    "unit/common/(slices|tile_result)_test                      sweep"
     "unit/common/(executor|extrapolation|hill|probe|solver|trials) library reference"
     "fuzz/(checkpoint|recover|result)_                          broker_lib"
     "fuzz/leaves_                                               sweep"

@@ -23,6 +23,20 @@ struct summarised_job {
     unsigned char document[]; /* unless it is large */
 };
 
+/* Summaries store the number of a solver. This one is retired, and its jobs have the default. */
+enum { RETIRED_SOLVER = 2 };
+
+static int encode_solver(enum job_method solver)
+{
+    return (int)solver + ((int)solver >= RETIRED_SOLVER);
+}
+
+static enum job_method decode_solver(size_t number)
+{
+    return number == RETIRED_SOLVER ? JOB_AUTO
+                                    : (enum job_method)(number - (number > RETIRED_SOLVER));
+}
+
 /* Returns NULL for a real job, which has either no system or at least one equation. */
 static const struct summarised_job *as_summarised(const struct job *job)
 {
@@ -73,7 +87,7 @@ static void put_layout(struct json_out *out, const struct job *job)
 static void put_kind(struct json_out *out, const struct job *job)
 {
     json_put_number(out, "point_cost_ns", job_point_cost_ns(job));
-    json_put_integer(out, "solver", job->solver);
+    json_put_integer(out, "solver", encode_solver(job->solver));
     json_put_bool(out, "is_refined", cells_apply(job));
     json_put_bool(out, "has_noise", job_has_noise(job));
     json_put_bool(out, "has_unknowns", job_has_unknowns(job));
@@ -157,7 +171,7 @@ static void read_kind(const struct json *root, struct job *job)
 {
     job->system = mem_alloc(1, sizeof *job->system);
     job->system->point_cost_ns = json_number(json_get(root, "point_cost_ns"));
-    job->solver = (enum job_method)get_size(root, "solver");
+    job->solver = decode_solver(get_size(root, "solver"));
     job->why_unrefined = get_flag(root, "is_refined") ? NULL : "";
     if (get_flag(root, "has_noise"))
         job->system->noise = mem_alloc(1, sizeof *job->system->noise);

@@ -15,14 +15,14 @@
 
 enum {
     HUGE_PAGE = 2 << 20,
-    PIECE_BYTES = 2 << 20, /* of a large lot */
+    PIECE_BYTES = 2 << 20, /* of a long stretch */
     TASKS = 4 * WRITER_LOTS,
     THREADS = 6,
     SYNCS = 4, /* threads for a sync, so that others write lots */
 };
 
 struct task {
-    size_t steps, begun, ended; /* one, or those of a large lot or of a sync */
+    size_t steps, begun, ended; /* one, or those of long stretches or of a sync */
     unsigned char *lot;         /* NULL: none */
     void *taken;                /* to be freed */
     struct writer_stretch *stretches;
@@ -46,10 +46,6 @@ struct writer {
     pthread_cond_t work, news;
     unsigned char *free[WRITER_LOTS];
     size_t free_count;
-    struct {
-        unsigned char *memory; /* owned; NULL: none */
-        bool taken;
-    } large[WRITER_LARGE];
     struct task tasks[TASKS]; /* a ring */
     size_t first, count;
     enum writer_state state;
@@ -174,22 +170,11 @@ static struct task *find_task(struct writer *w)
     return NULL;
 }
 
-static void return_lot(struct writer *w, unsigned char *lot)
-{
-    for (size_t i = 0; i < WRITER_LARGE; i++) {
-        if (lot == w->large[i].memory) {
-            w->large[i].taken = false;
-            return;
-        }
-    }
-    w->free[w->free_count++] = lot;
-}
-
 /* Returns the task's memory and removes tasks that are done from the ring, in order. */
 static void finish_task(struct writer *w, struct task *t)
 {
     if (t->lot)
-        return_lot(w, t->lot);
+        w->free[w->free_count++] = t->lot;
     free_task(t);
     for (; w->count > 0 && is_task_done(&w->tasks[w->first]); w->count--)
         w->first = (w->first + 1) % TASKS;
@@ -282,17 +267,6 @@ struct writer *writer_create(const struct disk *disk, void (*done)(void *arg), v
     return NULL;
 }
 
-/* Frees large lots that are not in use. */
-static void drop_large(struct writer *w)
-{
-    for (size_t i = 0; i < WRITER_LARGE; i++) {
-        if (w->large[i].taken)
-            continue;
-        free(w->large[i].memory);
-        w->large[i].memory = NULL;
-    }
-}
-
 void writer_destroy(struct writer *w)
 {
     if (!w)
@@ -306,48 +280,22 @@ void writer_destroy(struct writer *w)
     pthread_mutex_destroy(&w->mutex);
     pthread_cond_destroy(&w->work);
     pthread_cond_destroy(&w->news);
-    drop_large(w);
     free(w->memory);
     free(w);
 }
 
-static bool has_lot(const struct writer *w, size_t bytes)
+unsigned char *writer_lot(struct writer *w)
 {
-    for (size_t i = 0; i < WRITER_LARGE && bytes > WRITER_LOT_BYTES; i++)
-        if (!w->large[i].taken)
-            return true;
-    return bytes <= WRITER_LOT_BYTES && w->free_count > 0;
-}
-
-static unsigned char *take_large(struct writer *w)
-{
-    size_t i = 0;
-    while (w->large[i].taken)
-        i++;
-    if (!w->large[i].memory && !(w->large[i].memory = allocate_memory(WRITER_LARGE_BYTES)))
-        abort();
-    if (w->free_count == WRITER_LOTS) /* no small one is in use: they need no memory now */
-        madvise(w->memory, (size_t)WRITER_LOTS * WRITER_LOT_BYTES, MADV_DONTNEED);
-    w->large[i].taken = true;
-    return w->large[i].memory;
-}
-
-unsigned char *writer_lot(struct writer *w, size_t bytes)
-{
-    unsigned char *lot = NULL;
     pthread_mutex_lock(&w->mutex);
-    if (bytes <= WRITER_LOT_BYTES)
-        drop_large(w);
-    if (has_lot(w, bytes))
-        lot = bytes > WRITER_LOT_BYTES ? take_large(w) : w->free[--w->free_count];
+    unsigned char *lot = w->free_count > 0 ? w->free[--w->free_count] : NULL;
     pthread_mutex_unlock(&w->mutex);
     return lot;
 }
 
-void writer_rest(struct writer *w, size_t bytes)
+void writer_rest(struct writer *w)
 {
     pthread_mutex_lock(&w->mutex);
-    while (!has_lot(w, bytes) && w->state != WRITER_SYNCED && w->state != WRITER_FAILED)
+    while (w->free_count == 0 && w->state != WRITER_SYNCED && w->state != WRITER_FAILED)
         pthread_cond_wait(&w->news, &w->mutex);
     pthread_mutex_unlock(&w->mutex);
 }
@@ -378,8 +326,8 @@ static size_t cut_stretch(const struct writer_stretch *s, struct writer_stretch 
     return n;
 }
 
-/* Cuts a large lot into pieces, which several threads write at once, so that the disk does not wait
- * between them. */
+/* Cuts long stretches into pieces, which several threads write at once, so that the disk does not
+ * wait between them. */
 static void put_pieces(struct task *t, const struct writer_stretch *stretches, size_t count,
                        size_t bytes)
 {

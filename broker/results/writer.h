@@ -8,8 +8,7 @@
 
 /* Threads that write long stretches of files while their owner makes the next ones. Stretches are
  * made in *lots*, a few MiB of memory each that belong to the writer: the owner takes one, fills it
- * and puts it. For data that have to be made in one piece there are two large lots, which take
- * memory only while no small one is asked for. Whole pages go past the page cache (O_DIRECT), which
+ * and puts it. Whole pages go past the page cache (O_DIRECT), which
  * costs a fifth of the processor time and no memory; parts of a first or last page go through the
  * cache, as all pages do where the file system has no O_DIRECT.
  *
@@ -25,8 +24,6 @@ enum {
     WRITER_PAGE = 4096,
     WRITER_LOTS = 3,
     WRITER_LOT_BYTES = 2 << 20,
-    WRITER_LARGE = 2,
-    WRITER_LARGE_BYTES = 12 << 20,
 };
 
 /* A stretch of a file. */
@@ -48,11 +45,10 @@ struct writer *writer_create(const struct disk *disk, void (*done)(void *arg), v
                              struct err *err);
 void writer_destroy(struct writer *w); /* writes what was put; NULL is fine */
 
-/* Returns an empty lot for so many bytes, WRITER_LARGE_BYTES at most, on a page's boundary; NULL:
- * none is free. */
-unsigned char *writer_lot(struct writer *w, size_t bytes);
+/* Returns an empty lot on a page's boundary; NULL: none is free. */
+unsigned char *writer_lot(struct writer *w);
 /* Waits until there is one, or a sync has ended, or a failure. */
-void writer_rest(struct writer *w, size_t bytes);
+void writer_rest(struct writer *w);
 
 /* Has the stretches written, and takes the lot back (NULL: none). `taken` is other memory that they
  * are in, freed afterwards. */

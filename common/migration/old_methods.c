@@ -7,8 +7,15 @@
 #include "common/job/system.h"
 #include "common/job/tiles.h"
 #include "common/model/builder/noise_text.h"
+#include <string.h>
 
 static const char UNREFINED[] = "the key \"tiles\" divides the grid for solving every point";
+
+bool old_methods_is_tile_solver(const struct json *value)
+{
+    return value != NULL && json_type(value) == JSON_STRING &&
+           strcmp(json_string(value), "tile") == 0;
+}
 
 bool old_methods_keep_tiles(struct job *job)
 {

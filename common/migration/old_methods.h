@@ -2,8 +2,12 @@
 #define COMMON_MIGRATION_OLD_METHODS_H
 
 #include "common/job/job.h"
+#include "common/json/json.h"
 
 /* Some stored jobs were begun with a method that today's release would not choose. They keep it. */
+
+/* Releases up to 0.12 had the solver "tile". `value` is that of the key "solver", or NULL. */
+bool old_methods_is_tile_solver(const struct json *value);
 
 /* Releases up to 0.7.0 solved every point of a piecewise smooth job with "refine", and stored tiles
  * for that. Such a job continues in the same way, because each tile could cost a whole cell.

@@ -8,8 +8,8 @@
  * elementwise IEEE operations in a fixed order, without fused multiply-add, so they give the same
  * bits.
  *
- *     kernel.h    ISA_DECLARE(leaf_kernel)                 declares leaf_kernel_for(isa)
- *     kernel.c    ISA_DEFINE(leaf_kernel) = {evaluate};    defines this variant's table */
+ *     kernel.h    ISA_DECLARE(output_kernel)                 declares output_kernel_for(isa)
+ *     kernel.c    ISA_DEFINE(output_kernel) = {evaluate};    defines this variant's table */
 
 enum isa { ISA_PORTABLE, ISA_AVX2, ISA_AVX512, ISA_COUNT };
 

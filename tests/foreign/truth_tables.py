@@ -30,11 +30,8 @@ def check_table(file, tolerance, method):
 
 
 points = 0
-for table, tolerance, method in itertools.product(
-    TABLES, (1e-6, 1e-9, 1e-12), ("point", "auto", "tile")
-):
-    if not (method == "tile" and table.name.startswith("fast")):
-        points += check_table(table, tolerance, method)
+for table, tolerance in itertools.product(TABLES, (1e-6, 1e-9, 1e-12)):
+    points += check_table(table, tolerance, "auto")
 assert points > 0
 system = " ".join(platform.libc_ver()).strip() or platform.system()
 print(f"{len(TABLES)} tables, {points} points, on {system}")

@@ -149,7 +149,7 @@ static void of_tiles(void **state)
 {
     (void)state;
     fail_each("{\"equations\": \"z'' + (a + q*cos(2*t))*z = 0\", \"period\": \"pi\", " START
-              ", " GRID ", \"solver\": \"tile\", \"output\": {\"mu\": \"mu\"}}");
+              ", " GRID ", \"output\": {\"mu\": \"mu\"}}");
 }
 
 static void of_any_equation(void **state)

@@ -100,12 +100,6 @@ const struct job *job_solver_job(const struct job_solver *p)
     return p->job ? &p->job->shape : NULL;
 }
 
-bool job_solver_uses_monodromy(const struct job_solver *s)
-{
-    (void)s;
-    return false;
-}
-
 /* Returns the job that the document names, and reads its uid. NULL: there is no such job. */
 static const struct sim_job *find_job(const struct sim *s, struct job_solver *p)
 {

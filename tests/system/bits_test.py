@@ -7,13 +7,11 @@ sets it when it has built both."""
 
 import hashlib
 import os
-import re
-import socket
 import subprocess
 import unittest
 
 import numpy as np
-from house import BIN, SLOW, House, driven, driven_by, free_port, read_folder
+from house import BIN, SLOW, House, driven, driven_by, read_folder
 
 ISAS = ("portable", "avx2", "avx512")  # one that the processor lacks becomes the best it has
 OTHER = os.environ.get("HILLSWEEP_OTHER_BIN", "")
@@ -56,42 +54,8 @@ FLOQUET = {"equations": ["x'' + x'/20 + (a + q*cos(t))*x = (y - x)/3", "y'' + 2*
 
 # Instruction set and threads; jobs and ways of solving.
 WAYS = (("portable", 1), ("avx2", 2), ("avx512", 1), ("avx512", 2)) if SLOW == 1 else (("portable", 2),)
-CASES = (("exact", "point"), ("exact", "tile"), ("exact", "auto"), ("cspline", "auto"), ("long", "auto"),
+CASES = (("exact", "auto"), ("cspline", "auto"), ("long", "auto"),
          ("fast", "auto"))
-
-# Charts whose tiles are polynomials: values at a time, what follows from a period (some points of which are
-# solved by themselves), no errors, outputs with elementary functions.
-CHART = dict(grid__q__count=256, grid__a__count=600, tiles=[2, 2])
-LEAVES = {
-    "values": driven(**CHART),
-    "outputs": driven(output={"E": "exp(z(3))*cos(q)", "L": "lnabs(z(7.85))"}, errors=False, **CHART),
-    "period": driven_by("-2*cos(2*t)", t=None, output={"T": "trace", "M": "mu", "S": "stable"}, tolerance=1e-11, **CHART),
-}
-K, B = {"from": 1.5, "to": 3, "count": 256}, {"from": 0.1, "to": 0.4, "count": 300}
-MATHIEU = {"equations": "z'' + (k + b*cos(2*t))*z = 0", "start": {"z": 1, "z'": 0}, "t": 10, "grid": {"k": K, "b": B},
-           "output": {"F": "k*z(10)"}, "solver": "tile"}
-EQUATIONS = {"equations": "x'' + (k + b*cos(Om*t))*x = 0", "start": {"x": 1, "x'": 0}, "t": "5*Om",
-             "grid": {"k": K, "Om": [2], "b": B}, "output": {"F": "Om*x(5*Om)"}, "solver": "tile"}
-TRANSPOSED = dict(MATHIEU, equations="z'' + (k + b*W(t))*z = 0", data={"W": sample(lambda t: np.cos(2 * t), 20, 400)},
-                  t=20, tiles=[2, 3], output={"F": "k*z(20)", "G": "z'(7)"})
-ONE_COLUMN = {"k": K, "b": B, "c": [2]}
-SPELLED_LEAVES = {
-    "a first, and an interpolated w": TRANSPOSED,
-    "a last axis with one value": dict(MATHIEU, grid=ONE_COLUMN, output={"F": "c*z(10)"}),
-    "both": dict(TRANSPOSED, grid=ONE_COLUMN, output={"F": "c*z(20)"}, tiles=[4, 1]),
-    "few columns": dict(MATHIEU, grid={"k": dict(K, count=40000), "b": dict(B, count=9)}),
-    "few columns, and points that are solved by themselves": dict(
-        LEAVES["period"], grid={"q": dict(K, count=20000), "a": dict(K, count=9)}, solver="tile", tiles=[20, 1]),
-    "a first": MATHIEU,
-    "a period that no output needs": dict(MATHIEU, period="pi"),
-    "equations with an axis of one value": EQUATIONS,
-}
-UNCERTAIN = {"t": list(range(21)), "w": np.cos(2 * np.arange(21)).tolist(), "error": [0.1] * 21}
-NO_LEAVES = {
-    "parts of rows": dict(SPELLED_LEAVES["both"], tiles=[7, 1]),
-    "limited by the drive": dict(TRANSPOSED, data={"W": {"table": UNCERTAIN}}, grid={"b": B, "k": K}),
-}
-LEAVES_SETS = (("portable", "avx512"), ("avx512", "avx2")) if SLOW == 1 else (("avx2", "portable"),)
 
 
 def results_of(folder):
@@ -156,67 +120,6 @@ class Bits(Runs):
                 self.assertEqual(results_of(os.path.join(self.data, "jobs", number)), first)
                 for p in crew:
                     self.kill(p)
-
-    def arrived(self, broker):
-        """Bytes of each answer by what it came as."""
-        with open(broker.log_path) as f:
-            found = re.findall(r"arrived .* bytes=(\d+) leaves=(\d)", f.read())
-        return {kind: [int(n) for n, k in found if int(k) == kind] for kind in (0, 1)}
-
-    def over_a_wire(self, job, take, name, solves="", expands=""):
-        """The results of a broker that takes leaves from `take`, and of a worker that calls itself `name`;
-        and what has arrived."""
-        self.count += 1
-        self.data = self.path(f"data{self.count}")
-        self.endpoint = f"tcp://127.0.0.1:{free_port()}"
-        plain = self.env
-        self.env = dict(plain, HILLSWEEP_ISA=expands)
-        broker = self.broker("--leaves", take)
-        self.env = dict(plain, HILLSWEEP_ISA=solves)
-        worker = self.worker("--name", name, threads=2)
-        self.env = plain
-        number = self.submit(job)
-        self.client("wait", number, "--timeout", "60s")
-        self.kill(worker)
-        self.kill(broker)
-        return results_of(os.path.join(self.data, "jobs", number)), self.arrived(broker)
-
-    def test_leaves(self):
-        """Storage expands what another machine's worker has fitted: same bytes, a hundredth of them sent."""
-        for name, job in LEAVES.items():
-            points, _ = self.over_a_wire(job, "none", "elsewhere")
-            for solves, expands in LEAVES_SETS:
-                with self.subTest(name, solves=solves, expands=expands):
-                    files, arrived = self.over_a_wire(job, "auto", "elsewhere", solves, expands)
-                    self.assertEqual(files, points)
-                    self.assertEqual(arrived[0], [])
-                    cells = job["grid"]["q"]["count"] * job["grid"]["a"]["count"]
-                    self.assertLess(sum(arrived[1]), cells)
-
-    def test_leaves_of_other_spellings(self):
-        for name, job in SPELLED_LEAVES.items():
-            with self.subTest(name):
-                points, _ = self.over_a_wire(job, "none", "elsewhere")
-                files, arrived = self.over_a_wire(job, "auto", "elsewhere")
-                self.assertEqual(files, points)
-                self.assertTrue(arrived[1])
-
-    def test_tiles_that_leaves_cannot_express(self):
-        for name, job in NO_LEAVES.items():
-            with self.subTest(name):
-                points, _ = self.over_a_wire(job, "none", "elsewhere")
-                self.assertEqual(self.over_a_wire(job, "auto", "elsewhere")[0], points)
-
-    def test_who_sends_leaves(self):
-        """On the broker's own machine what is derived from a period comes as points."""
-        here = socket.gethostname()
-        for chart, take, name, kind in (("values", "auto", here, 1), ("period", "auto", here, 0),
-                                        ("period", "all", here, 1), ("values", "none", "elsewhere", 0)):
-            with self.subTest(chart, take=take, name=name):
-                _, arrived = self.over_a_wire(LEAVES[chart], take, name)
-                self.assertTrue(arrived[kind])
-                self.assertFalse(arrived[1 - kind])
-        self.assertTrue(self.over_a_wire(SPELLED_LEAVES["a period that no output needs"], "auto", here)[1][1])
 
     @unittest.skipUnless(OTHER, "HILLSWEEP_OTHER_BIN names no other build")
     def test_another_compiler(self):

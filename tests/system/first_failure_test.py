@@ -6,7 +6,7 @@ import json
 import os
 import unittest
 
-from house import House, driven_by, said_by
+from house import House, driven_by
 
 # Solutions blow up for large b z(0)^2. The first such point is in the last tile of the first band.
 JOB = {
@@ -49,27 +49,25 @@ class FirstFailure(House):
         for key in ("points_done", "points_failed", "first_failure"):
             self.assertEqual(again.get(key), first[key], key)
 
-    def test_an_output_that_is_not_a_number_in_a_tile_of_polynomials(self):
-        broker = self.broker()
+    def test_an_output_that_is_not_a_number_in_a_chart_of_hills_equation(self):
+        self.broker()
         self.worker()
         grid = {"q": {"from": 0, "to": 4, "count": 201}, "a": {"from": 0, "to": 4, "count": 300}}
         outputs = {"F": "z(3)", "G": "log(z(3) + 1)", "H": "z'(3)"}
         job = self.submit(driven_by("cos(2*t)", t=3, grid=grid, output=outputs))
         said = self.client("run", "job.json", "-j", "1", broker=False, code=3).stderr
         self.client("wait", job, code=3)
-        self.assertIn("leaves=1", said_by(broker))
         self.assertRegex(self.status()["first_failure"], "^the output G evaluates to NaN at q = ")
         self.assertIn(f"first failed point: {self.status()['first_failure']}\n", said)
 
     def test_the_same_in_a_transposed_tile(self):
-        broker = self.broker()
+        self.broker()
         self.worker()
         grid = {"k": {"from": 0, "to": 4, "count": 201}, "b": {"from": 0, "to": 2, "count": 201}}
-        job = {"equations": "z'' + (k + b*cos(2*t))*z = 0", "start": {"z": 1, "z'": 0}, "grid": grid, "solver": "tile"}
+        job = {"equations": "z'' + (k + b*cos(2*t))*z = 0", "start": {"z": 1, "z'": 0}, "grid": grid}
         number = self.submit(job | {"output": {"G": "z(3)*sqrt(3.005 - k - b)"}})
         self.client("wait", number, code=3)
-        self.assertIn("leaves=1", said_by(broker))
-        self.assertRegex(self.status()["first_failure"], "NaN at b = 1.99, k = 1.02$")
+        self.assertRegex(self.status()["first_failure"], "NaN at k = 1.02, b = 1.99$")
 
 
 if __name__ == "__main__":

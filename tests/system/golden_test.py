@@ -225,7 +225,8 @@ def jobs():
         "tolerance 1": dict(tolerance=1),
         "tolerance as text": dict(tolerance="small"),
         "errors as text": dict(errors="yes"),
-        "solver misspelt": dict(solver="tiles"),
+        "solver misspelt": dict(solver="points"),
+        "solver removed": dict(solver="tile"),
     }.items():
         yield name, json.dumps(driven(**changes))
     table = {"t": [0, 4, 8, 12], "w": [0, 1, 2, 3]}

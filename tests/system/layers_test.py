@@ -43,7 +43,7 @@ def call(user, definition, check=check_solver):
 
 class Layers(unittest.TestCase):
     def test_parser_is_refused_in_the_solver(self):
-        for user in "hill/drive/x.c", "solver/taylor/integrator/x.c", "hill/outputs/x.c", "hill/leaf/x.c", "solver/reference/x.c":
+        for user in "hill/drive/x.c", "solver/taylor/integrator/x.c", "hill/outputs/x.c", "solver/reference/x.c":
             for header in "expr/scope.h", "expr/parser.h", "model/builder/build.h", "job/job.h":
                 self.assertRegex(*include(user, header), "may not parse")
             self.assertEqual(include(user, "expr/graph.h"), [])
@@ -67,11 +67,11 @@ class Layers(unittest.TestCase):
     def test_planner_sees_only_the_top_of_a_method(self):
         for method in METHODS:
             self.assertEqual(include("solver/plan/planner.c", f"solver/{method}/x.h"), [])
-        for header in "solver/taylor/x.h", "hill/methods/tile/x.h":
+        for header in "solver/taylor/x.h", "hill/methods/phase/x.h":
             self.assertRegex(*include("solver/plan/planner.c", header), "and the planner alone")
 
     def test_hill_methods_are_separate_from_the_others(self):
-        for header in "hill/methods/x.h", "hill/methods/tile/x.h":
+        for header in "hill/methods/x.h", "hill/methods/phase/x.h":
             for user in "executor/x.c", "solver/observers/x.c", "solver/method/x.c", "solver/plan/model_plan.c", "hill/x.c":
                 self.assertRegex(*include(user, header), "and the planner alone")
         self.assertRegex(*include("hill/methods/x.c", "solver/floquet/x.h"), "and the planner alone")
@@ -80,19 +80,19 @@ class Layers(unittest.TestCase):
     def test_table_refuses_upward_dependencies(self):
         for user, header in (("solver/plan", "hill/hill"), ("solver/search", "job/job"), ("solver/steady", "model/builder/x"),
                              ("solver", "model/hill_form/x"), ("model", "model/analysis/x"), ("hill", "executor/executor"),
-                             ("hill/leaf", "results/arrays"), ("hill/drive", "solver/plan/x"), ("executor", "sweep/sweep")):
+                             ("hill/outputs", "results/arrays"), ("hill/drive", "solver/plan/x"), ("executor", "sweep/sweep")):
             self.assertRegex(*include(f"{user}/x.c", f"{header}.h", check_folders), "does not allow")
         self.assertRegex(*call("base/x.c", "job/x.c", check_folders), "refers to f, which .* does not allow for base")
         self.assertRegex(*include("other/x.c", "base/err.h", check_folders), "has no row")
 
     def test_table_allows_indirect_dependencies(self):
-        for user, header in (("sweep", "base/err"), ("hill/leaf", "results/point_status"), ("hill/methods", "solver/method/x"),
+        for user, header in (("sweep", "base/err"), ("hill/outputs", "results/point_status"), ("hill/methods", "solver/method/x"),
                              ("solver/steady", "solver/search/x"), ("solver/search", "numeric/lu")):
             self.assertEqual(include(f"{user}/x.c", f"{header}.h", check_folders), [])
 
     def test_only_interfaces_are_public(self):
         for user in "executor/x.c", "sweep/x.c", "../client/x.c":
-            for header in "hill", "boundaries", "leaf/encoder", "leaf/decoder":
+            for header in "hill", "boundaries":
                 self.assertEqual(include(user, f"hill/{header}.h", check_folders), [])
             for header in "internal", "slices", "methods/solver", "outputs/kernel":
                 self.assertRegex(*include(user, f"hill/{header}.h", check_folders), "private to common/hill")

@@ -116,7 +116,7 @@ static inline void job_run_planned(struct solver_job *j)
     memcpy(out.value, j->field, sizeof j->field);
     memcpy(out.error, j->error, sizeof j->error);
     executor_init(&e, plan);
-    assert_int_equal(executor_block(&e, &all, &out, NULL, &(struct progress){0}, &err), 0);
+    assert_int_equal(executor_block(&e, &all, &out, &(struct progress){0}, &err), 0);
     executor_fini(&e);
     plan_destroy(plan);
 }

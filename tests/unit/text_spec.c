@@ -215,8 +215,6 @@ int text_slice_init(struct text_slice *s, const struct text_spec *t, struct err 
         return -1;
     struct formulation *f = &s->slice->formulation;
     f->requested = t->method;
-    f->axis[HILL_Q].blocks = t->q_blocks;
-    f->axis[HILL_A].blocks = t->a_blocks;
     if (t->tolerance > 0)
         s->slice->numbers.tolerance = t->tolerance;
     return 0;

@@ -32,7 +32,6 @@ struct text_spec {
     const double *times, *q, *a;
     struct table_rows table; /* the function W, if it has rows */
     enum hill_method method;
-    uint32_t q_blocks, a_blocks;
 };
 
 /* As job_parse_plan. */

@@ -1,4 +1,4 @@
-/* Points that lie on no grid. They are never interpolated, and each lane may have its own q. */
+/* Points that lie on no grid. Each lane may have its own q. */
 #include "common/hill/methods/internal.h"
 
 #include <string.h>

@@ -10,7 +10,7 @@
 
 struct fields {
     const struct outputs *outputs;
-    const struct leaf_kernel *kernel;
+    const struct output_kernel *kernel;
     struct variable_values *observable; /* the inputs of an evaluator */
     double value[TOGETHER][STRIP]; /* of a series, on their way to its points */
     float error[TOGETHER][STRIP];
@@ -59,7 +59,7 @@ struct fields *fields_create(const struct outputs *o, enum isa isa)
 {
     struct fields *f = mem_alloc(1, sizeof *f);
     f->outputs = o;
-    f->kernel = leaf_kernel_for(isa);
+    f->kernel = output_kernel_for(isa);
     f->observable = mem_alloc(o->demand_count + 1, sizeof *f->observable);
     for (size_t k = 0; k < o->count; k++)
         f->has_series |= o->output[k].values > 1;

@@ -58,8 +58,8 @@ static bool has_fixed_times(const struct model *m, const bool *depends, const bo
     for (const struct observable *o = m->observable; o < m->observable + m->observable_count; o++)
         holds &= (o->kind == OBSERVE_VALUE || o->kind == OBSERVE_SERIES || o->kind == OBSERVE_END ||
                   (o->kind == OBSERVE_MEAN && o->moment == 0)) &&
-                 !has(is_rough, o->node) && !has(depends, o->time) && !has(depends, o->from) &&
-                 !has(depends, o->to);
+                 !o->passes_final_time && !has(is_rough, o->node) && !has(depends, o->time) &&
+                 !has(depends, o->from) && !has(depends, o->to);
     return holds;
 }
 

@@ -128,6 +128,8 @@ static void enclose_states(struct centre *s, size_t parts, double start, double 
 static void enclose_ends(const struct centre *s, double *out)
 {
     const size_t n = s->pieces;
+    for (size_t e = 0; e < s->model->event_count; e++) /* it may follow the last recorded step */
+        s->kicks[n - 1] += s->model->event[e].is_before_outputs;
     for (size_t i = 0; i < s->model->state_count; i++)
         for (size_t e = 0; e < 2; e++) {
             double *x = out + 2 * (i + 1) * n + e * (n - 1);

@@ -227,6 +227,11 @@ class Migration(unittest.TestCase):
             stored = hs.solve(job | keys).job
             self.assertEqual({key: stored[key] for key in keys}, keys)
 
+    def test_the_solver_tile_is_the_default_of_an_old_job(self):
+        job = {"equations": "z'' = -a*z", "start": {"z": 1, "z'": 0}, "t": 1, "grid": {"a": [1, 2]}}
+        self.assertRaisesRegex(hs.JobError, "remove the key", hs.solve, job, solver="tile")
+        self.assertEqual(hs.solve(job | {"format": 2, "solver": "tile"}).job, hs.solve(job).job)
+
     def test_a_copy_of_an_old_job_has_both_meanings(self):
         copy = {"equations": ["x' = r + x - x^3"], "start": {"x": 0.1}, "steady": {}}
         copy |= {"grid": {"r": [0]}, "output": {"F": "x(0)"}, "errors": True, "tiles": [1, 1]}

@@ -207,7 +207,7 @@ class OtherMethods(Case):
 
     def test_hills_equation(self):
         grid = {"q": list(np.linspace(0, 1e-3, 8)), "a": list(np.linspace(1, 1.001, 8))}
-        for solver in "auto", "tile", "point":
+        for solver in "auto", "point":
             chart = hs.solve(JOB | MATHIEU | {"grid": grid, "solver": solver, "period": "pi"})
             self.assert_variance(chart, 0.5 - np.sin(2) / 4)
 

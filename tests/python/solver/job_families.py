@@ -128,7 +128,7 @@ def backgrounds(draw):
     )
     force = draw.choice(f"-(a + q*({w}))*z", f"-q*({w})^2/9*z' - a*z", f"-a*z + q*({w})")
     job = {"equations": [*equations, f"z'' = {force}"], "start": start | draw.start()}
-    job |= {"grid": draw.grid(rows=3), "solver": "tile"}  # so that the Hill methods take the grid
+    job |= {"grid": draw.grid(rows=3)}
     return with_series(draw, job, [0, draw(3, 16)], 200)
 
 

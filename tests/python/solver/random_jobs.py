@@ -377,7 +377,7 @@ def tolerance(d):
 def options(d):
     tiles = [d.randint(1, 2), d.randint(1, 2)]
     d.job |= d.choice(
-        [{"solver": "point"}, {"solver": "tile"}, {"errors": False}, {"tiles": tiles}]
+        [{"solver": "point"}, {"solver": "auto"}, {"errors": False}, {"tiles": tiles}]
     )
 
 

@@ -28,8 +28,7 @@ static int64_t group_end(struct model *m, size_t tiles)
 {
     const struct costs *c = &m->setup.costs;
     double bytes = (double)tiles * stored_bytes(m);
-    double cpu_ns = 1e3 * ((double)tiles * c->storage_tile + bytes * c->storage_byte) +
-                    (double)tiles * m->tile_points * m->setup.kind->expand_ns;
+    double cpu_ns = 1e3 * ((double)tiles * c->storage_tile + bytes * c->storage_byte);
     int64_t wrote = model_serve(m, SERVER_SINK, cpu_ns);
     int64_t disk = model_serve(m, SERVER_DISK, 1e9 * bytes / m->setup.disk_bytes_per_s);
     return (wrote > disk ? wrote : disk) + (int64_t)(1e3 * c->storage_commit);

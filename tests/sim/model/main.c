@@ -50,22 +50,18 @@ enum {
     HARD_POINTS,
     SLOW_TILES,
     CHART_POINTS,
-    CHART_LEAVES,
     TRACE_POINTS,
-    TRACE_LEAVES,
     KINDS
 };
 
 /* Nanoseconds a point of a solver thread, points along a side of a tile, bytes a point on the wire
- * and on disk, nanoseconds to expand one from its leaf. */
+ * and on disk. */
 static const struct kind kinds[KINDS] = {
-    [NULL_TILES] = {"null tiles of one point", 1e3, 1, 9, 9, 0},
-    [HARD_POINTS] = {"a hard point of 10 ms", 10e6, 1, 13, 13, 0},
-    [SLOW_TILES] = {"64 x 64 points of 5 us (nonlinear)", 5e3, 64, 12, 13, 0},
-    [CHART_POINTS] = {"chart of z(T), points", 3, 512, 12, 13, 0},
-    [CHART_LEAVES] = {"chart of z(T), leaves", 0.8, 512, 0.018, 13, 2.0},
-    [TRACE_POINTS] = {"chart of trace and mu, points", 22, 512, 24, 25, 0},
-    [TRACE_LEAVES] = {"chart of trace and mu, leaves", 22, 512, 0.06, 25, 22.4},
+    [NULL_TILES] = {"null tiles of one point", 1e3, 1, 9, 9},
+    [HARD_POINTS] = {"a hard point of 10 ms", 10e6, 1, 13, 13},
+    [SLOW_TILES] = {"64 x 64 points of 5 us (nonlinear)", 5e3, 64, 12, 13},
+    [CHART_POINTS] = {"chart of z(T), points", 3, 512, 12, 13},
+    [TRACE_POINTS] = {"chart of trace and mu, points", 22, 512, 24, 25},
 };
 
 static const struct {

@@ -23,7 +23,6 @@ struct kind { /* of tiles */
     double point_ns;                 /* of a solver thread */
     uint32_t side;                   /* points: side x side */
     double wire_bytes, stored_bytes; /* a point */
-    double expand_ns;                /* a point: of storage, where leaves travel */
 };
 
 struct setup {

@@ -331,9 +331,9 @@ static void answer_all(struct world *w, size_t bytes)
     world_act(w);
 }
 
-/* A worker that may hold one tile as points: answered as leaves it gets the next one while the
+/* A worker that may hold one tile as points: answered briefly, it gets the next one while the
  * first is not yet durable, until storage has enough to do. */
-static void test_what_came_as_leaves_makes_room_for_more(void **state)
+static void test_a_short_answer_makes_room_for_more(void **state)
 {
     enum { TILES = 40, ENOUGH = 24, POINT_BYTES = 3 }; /* 768 KiB a tile, 1 MiB in hand at most */
     struct world *w = *state;
@@ -378,7 +378,7 @@ int main(void)
         SCENARIO(test_parts_of_what_nobody_wants_give_their_window_back),
         SCENARIO(test_room_for_short_answers_comes_in_large_helpings),
         SCENARIO(test_short_answers_do_not_wait_for_storage),
-        SCENARIO(test_what_came_as_leaves_makes_room_for_more),
+        SCENARIO(test_a_short_answer_makes_room_for_more),
         SCENARIO(test_what_came_as_points_does_not),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

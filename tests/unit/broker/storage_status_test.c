@@ -122,7 +122,7 @@ static void store(struct rig *r, uint32_t id, const struct job *job, uint32_t ti
 static void store_in_stream(struct rig *r, uint32_t id, const struct job *job, uint32_t tile)
 {
     struct result *result = make_result(job, id, tile, &plain, tile);
-    result->room_bytes = r->config.long_bytes;
+    result->data_bytes = r->config.long_bytes;
     storage_store(r->storage, result);
 }
 

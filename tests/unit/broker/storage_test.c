@@ -4,8 +4,6 @@
 #include "tests/unit/broker/storage_rig.h"
 #include "tests/unit/skip.h"
 
-#include "common/hill/leaf/encoder.h"
-
 static void check_small_files(const struct job *job, const char *folder)
 {
     char path[300], shape[64];
@@ -355,134 +353,6 @@ static void test_malformed_results_are_dropped(void **state)
     job_destroy(job);
 }
 
-/* One leaf on which the field is the tile's number and a quarter, with an error of 2^-40, coded by
- * hand. */
-static struct result *make_leaves(const struct job *job, uint32_t tile, unsigned parts)
-{
-    struct job_tile t = job_tile(job, tile);
-    const uint32_t head[3] = {0x314c5348, 1 | LEAVES_ERRORS << 16, 0};
-    const uint16_t sides[4] = {0, (uint16_t)(t.row1 - t.row0), 0,
-                               (uint16_t)(t.column1 - t.column0)};
-    const uint8_t degrees[4] = {0};
-    const double coef = tile + 0.25, off = 0x1p-40, stated = 0;
-    struct buf b = {0};
-    buf_add(&b, head, sizeof head);
-    buf_add(&b, sides, sizeof sides);
-    buf_add(&b, degrees, sizeof degrees); /* of the nodes, of the polynomial */
-    buf_add(&b, &coef, sizeof coef);
-    buf_add(&b, &off, sizeof off);
-    buf_add(&b, &stated, sizeof stated);
-    struct result *r = mem_alloc(1, sizeof *r);
-    *r = (struct result){.job = 1, .tile = tile, .worker = 7, .release = release_result};
-    r->room_bytes = job_tile_points(job, tile) * job_point_bytes(job);
-    atomic_fetch_add(&rig_results, 1);
-    for (unsigned i = 0; i < parts; i++) {
-        size_t at = b.len * i / parts, end = b.len * (i + 1) / parts;
-        add_part(r,
-                 (struct result_part){.count = (uint32_t)job_tile_points(job, tile),
-                                      .plane = WIRE_LEAVES_PLANE(1),
-                                      .coding = WIRE_LEAVES,
-                                      .offset = (uint32_t)at,
-                                      .len = end - at},
-                 b.data + at);
-    }
-    buf_fini(&b);
-    return r;
-}
-
-static void check_tile_of_leaves(const struct job *job, uint32_t tile, const double *values,
-                                 const float *errors, const uint8_t *status)
-{
-    struct job_tile t = job_tile(job, tile);
-    for (size_t q = t.row0; q < t.row1; q++) {
-        for (size_t a = t.column0; a < t.column1; a++) {
-            size_t i = q * job_columns(job) + a;
-            assert_true(values[i] == tile + 0.25 && status[i] == 1);
-            assert_true(errors[i] >= 0x1p-40f && errors[i] < 0x1.2p-40f); /* and some rounding */
-        }
-    }
-}
-
-/* The tiles come from the last one to the first; then they come again, one by one, and have the
- * same checksums. */
-static void become_planes(struct rig *r, size_t q, size_t a, bool in_bands)
-{
-    struct job *job = make_job(q, a, 1, true, 5);
-    char folder[160], shape[40];
-    snprintf(shape, sizeof shape, "(%zu, %zu)", q, a);
-    folder_of(r, 1, folder);
-    rig_open(r);
-    rig_submit(r, 1, job);
-    uint32_t tiles = job_tile_count(job);
-    assert_int_equal(in_bands, job->column_blocks > 1);
-    for (uint32_t i = 0; i < tiles; i++)
-        storage_store(r->storage, make_leaves(job, tiles - 1 - i, 1 + i % 3));
-    for (uint32_t i = 0; i < tiles; i++)
-        rig_wait(r, STORAGE_DURABLE);
-    for (uint32_t i = 0; i < tiles; i++)
-        assert_int_equal(next_of(r, make_leaves(job, i, 1)), STORAGE_SAME);
-    rig_close(r);
-    size_t n = q * a;
-    unsigned char *values = read_npy(folder, "field_0.partial.npy", "<f8", shape, 8 * n);
-    unsigned char *errors = read_npy(folder, "field_0.error.npy", "<f4", shape, 4 * n);
-    unsigned char *status = read_npy(folder, "status.npy", "|u1", shape, n);
-    for (uint32_t i = 0; i < tiles; i++)
-        check_tile_of_leaves(job, i, (double *)(void *)values, (float *)(void *)errors, status);
-    free(values);
-    free(errors);
-    free(status);
-    job_destroy(job);
-}
-
-static void test_leaves_become_planes(void **state)
-{
-    become_planes(*state, 40, 30, false);
-}
-
-/* In the writer's large lots: more of them than there are, none of which ends with a page. */
-static void test_leaves_become_planes_in_a_stream(void **state)
-{
-    struct rig *r = *state;
-    r->config.long_bytes = 1;
-    become_planes(r, 197, 9001, true);
-}
-
-static void drop_what_are_no_leaves(struct rig *r, size_t long_bytes)
-{
-    struct job *job = make_job(40, 30, 1, true, 5);
-    r->config.long_bytes = long_bytes;
-    rig_open(r);
-    rig_submit(r, 1, job);
-    struct result *bad = make_leaves(job, 0, 1);
-    ((unsigned char *)(uintptr_t)bad->parts[0].data)[4] = 2; /* leaves that are not there */
-    assert_int_equal(next_of(r, bad), STORAGE_DROPPED);
-    bad = make_leaves(job, 0, 2);
-    bad->parts[1].offset++;
-    assert_int_equal(next_of(r, bad), STORAGE_DROPPED);
-    bad = make_leaves(job, 0, 2);
-    bad->part_count = 1;
-    free(bad->parts[1].owner);
-    assert_int_equal(next_of(r, bad), STORAGE_DROPPED);
-    bad = make_leaves(job, 0, 1);
-    bad->parts[0].coding = WIRE_RAW;
-    assert_int_equal(next_of(r, bad), STORAGE_DROPPED);
-    bad = make_leaves(job, 0, 1);
-    bad->tile = job_tile_count(job);
-    assert_int_equal(next_of(r, bad), STORAGE_DROPPED);
-    assert_int_equal(next_of(r, make_leaves(job, 0, 2)), STORAGE_DURABLE);
-    job_destroy(job);
-}
-
-static void test_what_are_no_leaves_is_dropped(void **state)
-{
-    drop_what_are_no_leaves(*state, 0);
-}
-
-static void test_what_are_no_leaves_is_dropped_in_a_stream(void **state)
-{
-    drop_what_are_no_leaves(*state, 1);
-}
-
 /* --- a run ----------------------------------------------------------------------------------- */
 
 static bool waits_for_more(struct storage *s)
@@ -540,10 +410,6 @@ int main(void)
         TEST(test_duplicates_within_a_group),
         TEST(test_malformed_results_are_dropped),
         TEST(test_a_run_gathers_results),
-        TEST(test_leaves_become_planes),
-        TEST(test_leaves_become_planes_in_a_stream),
-        TEST(test_what_are_no_leaves_is_dropped),
-        TEST(test_what_are_no_leaves_is_dropped_in_a_stream),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -158,11 +158,11 @@ static unsigned char byte_at(int file, uint64_t at)
     return (unsigned char)((at * 2654435761u >> 11) + (unsigned)file * 101);
 }
 
-static unsigned char *lot_of(struct rig *r, size_t bytes)
+static unsigned char *lot_of(struct rig *r)
 {
     unsigned char *lot;
-    while (!(lot = writer_lot(r->w, bytes)))
-        writer_rest(r->w, bytes);
+    while (!(lot = writer_lot(r->w)))
+        writer_rest(r->w);
     return lot;
 }
 
@@ -171,11 +171,11 @@ static long put_all(struct rig *r)
 {
     long bytes = 0;
     for (uint64_t at = 0, len; at < FILE_BYTES; at += len) {
-        bool own = mood(4) == 0, large = !own && mood(4) == 0;
+        bool own = mood(4) == 0, large = own && mood(4) == 0;
         len = 1 + mood(large ? LARGE_PART : mood(2) ? 20000 : 700000);
         len = len < FILE_BYTES - at ? len : FILE_BYTES - at;
-        unsigned char *lot = own ? aligned_alloc(WRITER_PAGE, 2u << 20)
-                                 : lot_of(r, large ? WRITER_LARGE_BYTES : WRITER_LOT_BYTES);
+        unsigned char *lot = own ? aligned_alloc(WRITER_PAGE, large ? 12u << 20 : 2u << 20)
+                                 : lot_of(r);
         unsigned char *to = lot;
         struct writer_stretch s[FILES];
         for (int i = 0; i < FILES; i++) {

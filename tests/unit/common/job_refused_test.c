@@ -197,7 +197,7 @@ static const struct wrong wrongs[] = {
     {"1e-9", "~-1e-9", "tolerance", "is out of range", "default"},
     {"1e-9", "~1e-15", "tolerance", "is out of range", "default"},
     {"1e-9", "1e-9, \"solver\": ~\"fast\"", "solver", "is not a valid value",
-     "\"auto\", \"point\", \"tile\""},
+     "\"auto\", \"point\", \"gsl\""},
     {"1e-9", "1e-9, \"errors\": ~1", "errors", "\"errors\" is a number, but must be true or false",
      "\"errors\": true"},
     {"1e-9", "1e-9, \"tiles\": ~[1]", "tiles", "must be two numbers", "[8, 8]"},

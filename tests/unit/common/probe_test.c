@@ -92,7 +92,6 @@ static void a_large_grid_is_sampled(void **state)
     const struct probe_report r = probe(job, 2);
     assert_true(r.samples.points > 0 && r.samples.points < 30000000);
     assert_true(r.wire_bytes > 0);
-    assert_true(r.wire_bytes < 900000000 / 10); /* it is sent as leaves */
     assert_true(r.seconds > 0);
     job_destroy(job);
 }
@@ -105,9 +104,9 @@ static void an_expensive_region_counts_by_its_area(void **state)
     (void)state;
 #define HILL(k, rows)                                                                              \
     "{\"equations\": \"z'' = -k^2*(1 + x*cos(t))*z\", \"start\": {\"z\": 1, \"z'\": 0}, "          \
-    "\"t\": 20, \"solver\": \"tile\", \"tiles\": [" #rows ", 1], \"grid\": {\"k\": " k ", "        \
-    "\"x\": {\"from\": 0.1, \"to\": 0.5, \"count\": 8192}}, \"output\": \"mean(z^2)\"}"
-    static const char uneven[] = HILL("[0.1, 0.11, 0.12, 0.13, 0.14, 0.15, 0.16, 0.17, 99]", 9);
+    "\"t\": 20, \"period\": \"2*pi\", \"tiles\": [" #rows ", 1], \"grid\": {\"k\": " k ", "        \
+    "\"x\": {\"from\": 0.1, \"to\": 0.5, \"count\": 8192}}, \"output\": \"nu\"}"
+    static const char uneven[] = HILL("[0.1, 0.11, 0.12, 0.13, 0.14, 0.15, 0.16, 0.17, 600]", 9);
     static const char cheap[] = HILL("[0.1, 0.11, 0.12, 0.13, 0.14, 0.15, 0.16, 0.17]", 8);
     struct job *a = read_job(uneven, strlen(uneven)), *b = read_job(cheap, strlen(cheap));
     const struct probe_report r = probe(a, 2);

@@ -58,7 +58,7 @@ static void solve_rectangle(struct solved *s, struct job_tile r)
     uint8_t *status = calloc(points, 1);
     const struct arrays out = {{field}, {error}, status};
     struct err err;
-    assert_int_equal(executor_block(&s->executor, &r, &out, NULL, &(struct progress){0}, &err), 0);
+    assert_int_equal(executor_block(&s->executor, &r, &out, &(struct progress){0}, &err), 0);
     for (size_t i = 0; i < points; i++) {
         size_t at = (r.row0 + i / width) * job_columns(s->job) + r.column0 + i % width;
         s->field[at] = field[i];
@@ -190,13 +190,14 @@ static void test_pieces_are_the_whole(void **state)
     }
 }
 
-/* Slices without a sweep fail, and say at which values; the others are solved. */
+/* Slices without a sweep fail, and say at which values; the others are solved. The
+ * tolerance keeps the job from the general solver. */
 static void test_slices_fail_alone(void **state)
 {
     (void)state;
     struct solved s = solved_create(
         "{" JOB("-(a + q*sqrt(c - t))*z", 1,
-                0) ", \"t\": 2, \"solver\": \"tile\", \"grid\": {"
+                0) ", \"t\": 2, \"tolerance\": 1e-14, \"grid\": {"
                    "\"c\": [3, 1, 2], \"q\": [1, 2], \"a\": [1]}, \"output\": {\"F\": \"z(2)\"}}");
     const struct job_tile all = {0, 6, 0, 1};
     solve_rectangle(&s, all);

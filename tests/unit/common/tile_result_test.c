@@ -1,6 +1,5 @@
 /* An answer comes back bit for bit from its parts, and constant planes are one element. */
 #include "common/simd/crc32c.h"
-#include "common/hill/leaf/encoder.h"
 #include "common/sweep/tile_result.h"
 
 #include <math.h>
@@ -163,68 +162,6 @@ static void a_small_window_cuts_parts(void **state)
     tile_result_destroy(p);
 }
 
-/* Leaves that are shorter stand for all planes; others, or none, leave them as they are. */
-static void leaves_stand_for_all_planes(void **state)
-{
-    (void)state;
-    struct tile_result_part part;
-    struct tile_result *p = make(true);
-    assert_null(tile_result_leaves(p));
-    tile_result_offer_leaves(p);
-    struct leaf_encoder *out = tile_result_leaves(p);
-    assert_true(out->room > 1000 && out->room <= tile_result_bytes(p) / 4);
-    memset(out->data, 'x', out->len = 1000);
-    tile_result_code(p, 5);
-    tile_result_trim(p);
-    tile_result_trim(p);
-    assert_null(tile_result_leaves(p));
-    assert_int_equal(tile_result_bytes(p), 1000);
-    for (int again = 0; again < 2; again++) {
-        assert_true(tile_result_part(p, again ? tile_result_last(p) : (struct tile_result_place){0},
-                                     5000, &part));
-        assert_int_equal(part.plane, WIRE_LEAVES_PLANE(FIELDS));
-        assert_int_equal(part.coding, WIRE_LEAVES);
-        assert_true(part.plane_bytes == 1000 && part.len == 1000 && part.data[999] == 'x');
-        assert_true(tile_result_all_sent(p, tile_result_after(p, &part)));
-    }
-    assert_true(tile_result_all_sent(p, tile_result_end(p)));
-    struct buf data = {0};
-    uint8_t codings[255], count;
-    assert_true(tile_result_whole(p, 5000, &data, codings, &count));
-    assert_true(count == 1 && codings[0] == WIRE_LEAVES && data.len == 1000);
-    buf_fini(&data);
-    tile_result_destroy(p);
-
-    p = make(true);
-    tile_result_offer_leaves(p); /* nobody writes any */
-    tile_result_code(p, 5);
-    tile_result_trim(p);
-    struct seen seen;
-    read_parts(p, UINT64_MAX, &seen);
-    assert_int_equal(seen.total, POINTS * 8 + POINTS * 4 + 8 + 4 + 1);
-    forget(&seen);
-    tile_result_destroy(p);
-
-    p = make(true);
-    memset(tile_result_field(p, 0), 0, POINTS * sizeof(double));
-    memset(tile_result_errors(p, 1), 0, POINTS * sizeof(float));
-    tile_result_offer_leaves(p);
-    tile_result_leaves(p)->len = 25; /* as long as the planes, one number each */
-    tile_result_code(p, 5);
-    assert_true(tile_result_part(p, (struct tile_result_place){0}, 5000, &part));
-    assert_int_equal(part.coding, WIRE_SAME);
-    tile_result_destroy(p);
-
-    p = make(true);
-    tile_result_offer_leaves(p);
-    tile_result_leaves(p)->len = 25;
-    tile_result_leaves(p)->alone = true; /* whatever is in the planes */
-    tile_result_code(p, 5);
-    assert_true(tile_result_part(p, (struct tile_result_place){0}, 5000, &part));
-    assert_true(part.coding == WIRE_LEAVES && part.len == 25);
-    tile_result_destroy(p);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -232,7 +169,6 @@ int main(void)
         cmocka_unit_test(same_means_the_same_bits),
         cmocka_unit_test(no_errors_means_no_error_planes),
         cmocka_unit_test(a_small_window_cuts_parts),
-        cmocka_unit_test(leaves_stand_for_all_planes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -92,7 +92,6 @@ static void test_pieces(void **state)
 {
     (void)state;
     check_method("point");
-    check_method("tile");
     check_method("auto");
 }
 

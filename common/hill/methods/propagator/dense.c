@@ -314,10 +314,10 @@ static bool deliver_buffers(const struct pass *pass, size_t end)
                 value[i] = ldexp(value[i], s->exponent[k]);
                 error[i] = ldexp(error[i], s->exponent[k]);
             }
-            are_finite &=
-                d->kernel->leaf->deliver(value, error, series->sign, series->constant, count,
-                                         series->field + at,
-                                         series->errors != NULL ? series->errors + at : NULL) != 0;
+            are_finite &= d->kernel->output->deliver(value, error, series->sign, series->constant,
+                                                     count, series->field + at,
+                                                     series->errors != NULL ? series->errors + at
+                                                                            : NULL) != 0;
         }
     return are_finite;
 }

@@ -465,5 +465,5 @@ static int read(const double *state, const double *sum, size_t lanes, struct rea
 }
 
 ISA_DEFINE(kernel) = {
-    ISA_COMPILED, &ISA_TABLE(leaf_kernel), contract, contract_rows, propagate,  propagate_each,
+    ISA_COMPILED, &ISA_TABLE(output_kernel), contract, contract_rows, propagate,  propagate_each,
     forward,      forward_forced,          backward, conditioning,  accumulate, read};

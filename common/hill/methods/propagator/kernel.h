@@ -44,7 +44,7 @@ enum { KERNEL_CARRY = 10 };
 
 struct kernel {
     enum isa isa;
-    const struct leaf_kernel *leaf; /* of the same instruction set */
+    const struct output_kernel *output; /* of the same instruction set */
     /* The polynomials in (a, q) at one q, whose powers are `weight`
      * (parts_weights): row[parts->row_count]. */
     void (*contract)(const struct parts *p, const double *weight, double *row);

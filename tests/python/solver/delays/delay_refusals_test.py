@@ -47,7 +47,7 @@ class OtherMethods(unittest.TestCase):
         job = MATHIEU | {"equations": "x'' + (a + 0*q*cos(2*t))*x = q*x(t - 3)", "output": "x(3)"}
         q = np.linspace(0, 1, 30)[:, None]
         true = q / a + (1 - q / a) * np.cos(3 * np.sqrt(a))
-        for solver in "auto", "point", "tile":
+        for solver in "auto", "point":
             self.check(true, job, grid={"q": q.ravel(), "a": a}, solver=solver)
 
     def test_the_delay_of_a_background(self):

@@ -23,7 +23,7 @@ KILL_AFTER_S = 20  # of processor time: SIGVTALRM has no handler, so it ends a t
 
 
 def solve(output: str, p: ArrayLike, tolerance: float) -> tuple[Array, Array]:
-    """Returns values and errors. The solver "tile" keeps the job from the model plan."""
+    """Returns values and errors."""
     with warnings.catch_warnings():
         warnings.simplefilter("ignore")
         chart = all_methods.solve(
@@ -33,7 +33,6 @@ def solve(output: str, p: ArrayLike, tolerance: float) -> tuple[Array, Array]:
             p=p,
             tolerance=tolerance,
             output={"F": output},
-            solver="tile",
         )
     return chart["F"], chart.error["F"].astype(float)
 
@@ -107,7 +106,7 @@ class SingularStarts(unittest.TestCase):
     ) -> None:
         for tolerance, useful in (1e-4, 0.1), (1e-13, 1e-4):
             with self.subTest(output=output, tolerance=tolerance):
-                job = z | {"output": {"F": output}, "solver": "tile"}
+                job = z | {"output": {"F": output, "nu": "nu"}, "period": 1}  # nu needs slices
                 chart = all_methods.solve(job, a=LONG, tolerance=tolerance)
                 assert_covers(chart, true, useful if is_useful else math.inf)
 

@@ -280,9 +280,9 @@ class ChoiceOfMethod(unittest.TestCase):
                 "equations": "z'' = -sqrt(c)*z' - (k + b*cos(2*t))*z",  # the slice c = -1 fails
                 "start": START,
                 "t": np.linspace(0, 3, count),
-                "output": {"x": "z", "energy": "z^2 + z'^2", "last": "z(3)"},
+                "output": {"x": "z", "energy": "z^2 + z'^2", "last": "z(3)", "nu": "nu"},
+                "period": "pi",  # with nu, the Hill methods take the grid
                 "errors": errors,
-                "solver": "tile",
             }
             expected = None
             for order in itertools.permutations(axes):

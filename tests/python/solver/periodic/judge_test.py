@@ -45,8 +45,7 @@ def change_tolerance(job, draw):
 
 
 def change_method(job, draw):
-    has_tiles = not re.search(r"sin\(z\)|z\^3|q\*W\(t\)$", job["equations"][-1])
-    job["solver"] = draw.choice("point", "tile") if has_tiles else "point"
+    job["solver"] = "point"
 
 
 def add_output(job, draw):

@@ -201,7 +201,7 @@ class Periods(unittest.TestCase):
         job = oscillator("-c*z' - (k + b*cos(2*t))*z", output={"x": "z"})
         job |= {"t": np.linspace(0, 5000, 2000), "k": np.linspace(1, 3, 7), "c": [0, 0.01]}
         job |= {"b": np.linspace(0.1, 0.4, 6), "threads": 1}
-        unstated, stated = hs.solve(**job), hs.solve(**job, period="pi", solver="tile")
+        unstated, stated = hs.solve(**job), hs.solve(**job, period="pi")
         limited = stated.status == 4
         self.assertTrue(limited.any())
         np.testing.assert_array_equal(unstated.status, 1)

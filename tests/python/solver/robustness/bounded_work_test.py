@@ -84,7 +84,7 @@ class LongDrives(Bounded):
 class Refusals(Bounded):
     def assert_fails(self, reason, **changes):
         with self.subTest(str(changes)), self.assertWarnsRegex(hs.PointsWarning, reason):
-            self.assertTrue(np.isnan(hs.solve(JOB, solver="tile", **changes)["F"]).all())
+            self.assertTrue(np.isnan(hs.solve(JOB, **changes)["F"]).all())
 
     def test_jumps_that_are_too_dense(self):
         for w in "mod(1, t)", "floor(1/t)", "tan(1/t)":
@@ -103,8 +103,8 @@ class Refusals(Bounded):
     def test_a_table_with_30000_breaks(self):
         t = np.linspace(0, 10, 30000)
         data = {"W": {"table": {"t": t, "w": t}, "interpolation": "linear", "breaks": t[1:-1]}}
-        many = hs.solve(JOB, w="W(t)", data=data, solver="tile")["F"].item()
-        self.assertAlmostEqual(many, hs.solve(JOB, w="t", solver="tile")["F"].item(), 9)
+        many = hs.solve(JOB, w="W(t)", data=data)["F"].item()
+        self.assertAlmostEqual(many, hs.solve(JOB, w="t")["F"].item(), 9)
 
     def test_reductions_beyond_the_step_limit(self):
         self.assert_fails("more than 20000000 steps", t=1e9, output="max(z)")
@@ -114,7 +114,6 @@ class Refusals(Bounded):
             t=1e9,
             output={"F": "max(z, t < 10)", "G": "lnabs(z(1e9))"},
             period="pi",
-            solver="tile",
         )
         self.assertTrue(np.isfinite([early["F"], early["G"]]).all())
 
@@ -124,7 +123,7 @@ class Refusals(Bounded):
 
     def test_a_coefficient_whose_square_overflows(self):
         job = JOB | {"equations": DAMPED, "t": 3, "output": "z(1e-310)"}
-        self.assertEqual(hs.solve(job, c=1e308, solver="tile")["F"].item(), 1)
+        self.assertEqual(hs.solve(job, c=1e308)["F"].item(), 1)
 
     def test_a_period_search_from_a_huge_time(self):
         times, output = [1e20, 2e20], {"F": "trace"}
@@ -229,7 +228,7 @@ class Interrupts(Bounded):
 
     def test_searching_for_breakpoints(self):
         w = " + ".join(f"abs(sin({100 + k}*t))" for k in range(40))
-        job = JOB | {"let": {"w": w + " + 1/t"}, "solver": "tile"}  # it is refused after the search
+        job = JOB | {"let": {"w": w}, "tolerance": 1e-14}  # the Hill methods take it
         self.assert_interrupted(lambda: hs.plan(job))
 
     def test_searching_for_a_period(self):

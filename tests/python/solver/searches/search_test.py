@@ -314,7 +314,6 @@ REFUSALS = {
         ({"output": "max(mu*x)", "t": 1}, "move them outside"),
         ({"equations": ["x' = y", "y' = -x - b*sign(y)"]}, "dry friction"),
         ({"error_control": "local"}, "error_control"),
-        ({"solver": "tile"}, "cannot be combined"),
         ({"find": {"k": 1}, "such_that": "mu = 0"}, "range"),
     ],
     "steady_forced_three_orbits": [

@@ -25,9 +25,9 @@ def solve_hill(w):
 
 
 def solve_background(force):
-    """z'' = -y, so that z = (y - 1)/1.5 + 1 if y'' = -1.5 y. The Hill methods integrate y."""
+    """z'' = -y, so that z = (y - 1)/1.5 + 1 if y'' = -1.5 y. The tolerance asks for slices."""
     job = {"start": {"y": 1, "y'": 0, "z": 1, "z'": 0}, "t": END, "output": {"o": f"z({END})"}}
-    return all_methods.solve([f"y'' = {force}", "z'' = -y"], solver="tile", **job)
+    return all_methods.solve([f"y'' = {force}", "z'' = -y"], tolerance=1e-14, **job)
 
 
 class Touch(unittest.TestCase):

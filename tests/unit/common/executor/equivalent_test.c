@@ -29,8 +29,8 @@ static void solve_text(struct solved *s, const char *text)
     const struct job *job = s->rig.job;
     const struct job_tile all = {0, job_rows(job), 0, job_columns(job)};
     arrays_init(&s->out, job, job_points(job), true);
-    assert_int_equal(
-        executor_block(&s->rig.executor, &all, &s->out, NULL, &(struct progress){0}, &err), 0);
+    assert_int_equal(executor_block(&s->rig.executor, &all, &s->out, &(struct progress){0}, &err),
+                     0);
 }
 
 static void solve(struct solved *s, const char *z, const char *grid, const char *output)
@@ -221,7 +221,7 @@ static void test_interleaved_slices_stay_cached(void **state)
                                                         ", `c`: {`from`: 0, `to`: 1, `count`: "
                                                         "300}, " B "}}");
     arrays_init(&out, r.job, (size_t)SLICES * SIDE, true);
-    assert_int_equal(executor_block(&r.executor, &(struct job_tile){0, SLICES, 0, SIDE}, &out, NULL,
+    assert_int_equal(executor_block(&r.executor, &(struct job_tile){0, SLICES, 0, SIDE}, &out,
                                     &(struct progress){0}, &err),
                      0);
     assert_int_equal(r.executor.cache->hill->slice_count, SLICES);

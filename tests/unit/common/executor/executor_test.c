@@ -28,7 +28,7 @@ static int solve_grid(struct rig *r, struct solution *s, struct progress progres
 {
     const struct job_tile all = {0, job_rows(r->job), 0, job_columns(r->job)};
     const struct arrays out = arrays_of(s);
-    return executor_block(&r->executor, &all, &out, NULL, &progress, err);
+    return executor_block(&r->executor, &all, &out, &progress, err);
 }
 
 static void list_grid_points(const struct job *job, double coordinate[3][POINTS])

@@ -30,7 +30,7 @@ static int solve(struct rig *r, struct job_tile part, const struct arrays *all,
 {
     const struct arrays out = arrays_from(all, r->job, part.row0 * COLUMNS + part.column0);
     struct err err;
-    return sweep_tile(&r->executor, r->job, &part, &out, NULL, progress, &err);
+    return sweep_tile(&r->executor, r->job, &part, &out, progress, &err);
 }
 
 static void test_parts_have_the_bytes_and_the_cost_of_the_whole(void **state)

@@ -194,7 +194,7 @@ static void test_a_swept_background_reaches_a_tight_tolerance(void **state)
                          "`grid`: {" TEN("p", "0.5", "1.6") "}");
     const struct job_tile all = {0, job_rows(r.job), 0, job_columns(r.job)};
     arrays_init(&out, r.job, job_points(r.job), true);
-    assert_int_equal(executor_block(&r.executor, &all, &out, NULL, &progress, &err), 0);
+    assert_int_equal(executor_block(&r.executor, &all, &out, &progress, &err), 0);
     for (size_t i = 0; i < job_points(r.job); i++)
         assert_int_equal(out.status[i], POINT_DONE); /* only slices reach the tolerance */
     arrays_fini(&out);
@@ -208,7 +208,7 @@ static void test_a_job_too_long_for_the_propagator_is_solved_as_a_model(void **s
         "`t`: 800, `output`: {`top`: `max(abs(x))`}, "
         "`grid`: {" TEN("q", "0.01", "0.02") ", " TEN("a", "1e4", "2e4") "}",
         MATHIEU "`start`: {`x`: 1, `x'`: 0}, `t`: {`from`: 0, `to`: 10, `count`: 20000}, "
-                "`solver`: `tile`, `output`: [`x`], "
+                "`output`: [`x`], "
                 "`grid`: {" TEN("q", "0", "1") ", " TEN("a", "1", "2") "}"};
     (void)state;
     for (size_t i = 0; i < sizeof jobs / sizeof *jobs; i++) {

@@ -14,27 +14,22 @@ static const struct choice {
     int side;
     double a_from;
     const char *method, *reducer;
-    const char *why_no_tiles; /* part of the reason; NULL if they or a model plan are chosen */
+    const char *why_not_hill; /* part of the reason for a model plan, or NULL */
 } choices[] = {
-    {MATHIEU, VALUE, 300, 0, "tile interpolation", NULL, NULL},
-    {MATHIEU, VALUE, 5, 0, "polynomial propagator", NULL, "no time would be saved"},
-    {MATHIEU ", `solver`: `tile`", VALUE, 5, 0, "tile interpolation", NULL, NULL},
-    {MATHIEU ", `solver`: `point`", VALUE, 300, 0, "polynomial propagator", NULL,
-     "each point separately"},
-    {MATHIEU, VALUE, 5, 1e8, "phase function", NULL, "too many oscillations"},
-    {MATHIEU ", `period`: `pi`", "[`nu`]", 300, 0, "polynomial propagator", NULL,
-     "nu requires counting"},
-    {MATHIEU, "{`m`: `max(abs(z))`}", 20, 0, "polynomial propagator", "turning points",
-     "no output"},
+    {MATHIEU, VALUE, 300, 0, "polynomial propagator", NULL, NULL},
+    {MATHIEU, VALUE, 5, 0, "polynomial propagator", NULL, NULL},
+    {MATHIEU, VALUE, 5, 1e8, "phase function", NULL, NULL},
+    {MATHIEU ", `period`: `pi`", "[`nu`]", 300, 0, "polynomial propagator", NULL, NULL},
+    {MATHIEU, "{`m`: `max(abs(z))`}", 20, 0, "polynomial propagator", "turning points", NULL},
+    {MATHIEU, "{`m`: `mean(z^2)`}", 300, 0, "interpolation with a bound", NULL, "step-by-step"},
+    {MATHIEU ", `solver`: `point`", "{`m`: `mean(z^2)`}", 300, 0, "Taylor", NULL, "step-by-step"},
     {MATHIEU, "{`m`: `mean(z^2)`}", 5, 0, "Taylor series", NULL, "step-by-step"},
     {"`equations`: [`y'' = -sin(y)`, `z'' = -(a + y + q*y^2)*z`], "
      "`start`: {`y`: 1, `y'`: 0, `z`: 1, `z'`: 0}, `t`: 5",
      "{`m`: `max(z)`}", 5, 0, "Taylor series", NULL, "step-by-step"},
     {FORCED, VALUE, 5, 0, "Taylor series", NULL, "on such a small grid"},
-    {FORCED, VALUE, 30, 0, "polynomial propagator", NULL, "no time would be saved"},
+    {FORCED, VALUE, 30, 0, "polynomial propagator", NULL, NULL},
     {FORCED, "{`m`: `max(z)`}", 30, 0, "Taylor series", NULL, "step-by-step"},
-    {FORCED ", `solver`: `tile`", "{`m`: `max(z)`}", 30, 0, "polynomial propagator", "Taylor",
-     "no output"},
     {"`equations`: `z'' = -a*sin(z) + q`, " START, VALUE, 5, 0, "Taylor series", NULL,
      "is nonlinear"},
 };
@@ -72,9 +67,8 @@ static void test_choices(void **state)
         rig_init(&r, text);
         assert_contains(text, r.report.summary.method, choices[i].method);
         assert_contains(text, r.report.summary.reducer, choices[i].reducer);
-        const char *faster =
-            r.plan->grid == PLAN_MODEL ? "the methods for Hill's equation" : "tile interpolation";
-        assert_contains(text, find_reason(&r.report.summary, faster), choices[i].why_no_tiles);
+        const char *faster = "the methods for Hill's equation";
+        assert_contains(text, find_reason(&r.report.summary, faster), choices[i].why_not_hill);
         assert_true(r.report.point_ns > 0);
         rig_fini(&r);
     }

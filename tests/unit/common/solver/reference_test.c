@@ -23,7 +23,7 @@ static double solve(const char *equation, const char *output, uint8_t *status, c
     if (strcmp(plan->method, "floquet") != 0) /* which uses the given integrator */
         assert_string_equal(plan->method, "GSL");
     const struct arrays out = {{&value}, {NULL}, status};
-    assert_int_equal(executor_block(&r.executor, &(struct job_tile){0, 1, 0, 1}, &out, NULL,
+    assert_int_equal(executor_block(&r.executor, &(struct job_tile){0, 1, 0, 1}, &out,
                                     &(struct progress){0}, &err),
                      0);
     memcpy(reason, r.executor.reason, sizeof r.executor.reason);

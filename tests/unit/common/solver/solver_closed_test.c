@@ -14,7 +14,7 @@
 #define U     0x1p-53
 #define CLOSE 1e-11 /* of the scale of a point */
 
-static const enum hill_method METHODS[] = {HILL_POINTWISE, HILL_TILE, HILL_AUTO, HILL_PHASE};
+static const enum hill_method METHODS[] = {HILL_AUTO, HILL_PHASE};
 #define METHOD_COUNT (sizeof METHODS / sizeof *METHODS)
 
 static void check_close(const struct solver_job *j, int k, size_t i, double want, double scale)

@@ -19,7 +19,7 @@
 #define TABLES    64
 #define RATIO_MAX 512
 
-static const char *const METHODS[] = {"point", "auto", "tile"};
+static const char *const METHODS[] = {"auto"};
 #ifdef SANITIZED
 static const double TOLERANCES[] = {1e-9};
 #else
@@ -177,8 +177,7 @@ static void test_table(void **state)
     struct truth truth;
     truth_read(&truth, name);
     assert_true(truth.count >= 100 && truth.job[TRUTH_U][0] == '{');
-    /* Thousands of oscillations are not a matter of tiles. */
-    size_t methods = sizeof METHODS / sizeof *METHODS - (strncmp(name, "fast", 4) == 0);
+    size_t methods = sizeof METHODS / sizeof *METHODS;
     for (size_t m = 0; m < methods; m++)
         for (size_t t = 0; t < sizeof TOLERANCES / sizeof *TOLERANCES; t++)
             check_table(name, &truth, TOLERANCES[t], METHODS[m]);

@@ -79,7 +79,7 @@ static void init(struct solver_job *j, const struct kind *kind)
     j->spec.v = kind->v;
     j->spec.z_start[0] = kind->start != NULL ? kind->start : "1";
     j->spec.z_start[1] = kind->velocity != NULL ? kind->velocity : "0";
-    j->spec.method = kind->method == HILL_PHASE ? HILL_PHASE : HILL_POINTWISE;
+    j->spec.method = kind->method == HILL_PHASE ? HILL_PHASE : HILL_AUTO;
     j->spec.tolerance = kind->tolerance > 0 ? kind->tolerance : 1e-9;
     j->outputs[0] = (struct output_text){"x", kind->function[0] != NULL ? kind->function[0] : "z"};
     j->outputs[1] = (struct output_text){"y", kind->function[1] != NULL ? kind->function[1] : "z'"};
@@ -288,7 +288,7 @@ static void test_a_long_series_takes_little_memory(void **state)
     job_init(&j, -3, 0, 2, 4, 9, COUNT);
     set_times(&j, end, times);
     j.spec.w = "1";
-    j.spec.method = HILL_POINTWISE;
+    j.spec.method = HILL_AUTO;
     j.spec.tolerance = 1e-13;
     j.outputs[0].text = "z";
     assert_int_equal(arena_run(&arena, run_job, &j, NULL), 0);
@@ -314,7 +314,7 @@ static void test_a_long_span_takes_little_memory(void **state)
     job_init(&j, 0, 4, 2, 0, 7, COUNT);
     set_times(&j, END, 2);
     j.spec.w = "cos(3*t + 1e-6*t^2)";
-    j.spec.method = HILL_POINTWISE;
+    j.spec.method = HILL_AUTO;
     j.outputs[0].text = "z(8000)";
     assert_int_equal(arena_run(&arena, run_job, &j, NULL), 0);
     assert_true(j.error[0][0] < 1e-6F);

@@ -38,7 +38,6 @@ struct chart {
     const struct drive_kind *kind;
     size_t side, outputs;
     double q0, q1, a0, a1, tolerance, times[2];
-    enum hill_method method;
     char text[3][64];
 };
 
@@ -53,7 +52,7 @@ static void make_chart(struct chart *c, uint64_t seed)
     c->a0 = draw(&seed, -8, 20);
     c->a1 = c->a0 + draw(&seed, 0.01, 20);
     c->tolerance = pow(10, -draw(&seed, 3, 11));
-    c->method = draw(&seed, 0, 1) < 0.5 ? HILL_TILE : HILL_AUTO;
+    draw(&seed, 0, 1); /* keeps the later numbers of the known seeds */
     c->outputs = draw(&seed, 0, 1) < 0.7 ? 6 : 7;
     c->times[0] = 0;
     c->times[1] = period;
@@ -75,7 +74,6 @@ static void solve_chart(const struct chart *c, int exactly, struct solver_job *j
     j->spec.times = c->times;
     j->spec.time_count = 2;
     j->spec.tolerance = exactly ? 1e-13 : c->tolerance;
-    j->spec.method = exactly ? HILL_POINTWISE : c->method;
     for (size_t k = 0; k < c->outputs; k++)
         j->outputs[k] = (struct output_text){"x", texts[k]};
     j->spec.output_count = c->outputs;

@@ -88,53 +88,6 @@ static void test_exponents(void **state)
 
 /* ---- by tiles ---- */
 
-static void solve_chart(struct solver_job *j, enum hill_method method, const char *w, double to)
-{
-    job_init(j, -8, 8, 65, -6, 27, 129);
-    j->spec.w = w;
-    j->spec.period = to;
-    j->spec.method = method;
-    j->outputs[0].text = "stable";
-    j->outputs[1] = (struct output_text){"mu", "mu"};
-    j->outputs[2] = (struct output_text){"trace", "trace"};
-    j->outputs[3] = (struct output_text){"l", "lnabs(z(1000))"};
-    j->outputs[4] = (struct output_text){"z", "z(100)"};
-    j->spec.output_count = 5;
-    job_run(j);
-}
-
-/* What is said by tiles is what is said by points, but for what both state. */
-static void compare_charts(const char *w, double to)
-{
-    struct solver_job point, other;
-    size_t n = 65 * 129, undecided[2] = {0}, opposite = 0;
-    solve_chart(&point, HILL_POINTWISE, w, to);
-    solve_chart(&other, HILL_TILE, w, to);
-    for (size_t i = 0; i < n; i++) {
-        double x = point.field[0][i], y = other.field[0][i];
-        undecided[0] += x == 0;
-        undecided[1] += y == 0;
-        opposite += x * y < 0;
-        for (size_t k = 1; k < 5; k++)
-            job_check_apart(&point, &other, k, i);
-        if (x == -1 && (double)point.error[1][i] < point.field[1][i])
-            assert_true(point.field[1][i] > 0);
-    }
-    if (getenv("FLOQUET_SHOW") != NULL)
-        print_message("%s: undecided %zu by points, %zu by tiles\n", w, undecided[0], undecided[1]);
-    assert_int_equal(opposite, 0);
-    assert_true(undecided[0] <= 2 && undecided[1] <= 2);
-    job_fini(&point);
-    job_fini(&other);
-}
-
-static void test_tiles(void **state)
-{
-    (void)state;
-    compare_charts("-2*cos(2*t)", M_PI);
-    compare_charts("cos(2*t) + 0.3*sin(4*t + 1)", M_PI);
-}
-
 /* ---- the rotation number ---- */
 
 static void test_rotation_number(void **state)
@@ -272,7 +225,6 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_exponents),
-        cmocka_unit_test(test_tiles),
         cmocka_unit_test(test_rotation_number),
         cmocka_unit_test(test_zeros_at_a_spike),
         cmocka_unit_test(test_fast),

@@ -82,7 +82,7 @@ static void test_tables_that_repeat_themselves(void **state)
 
 /* ---- long times ---- */
 
-static const enum hill_method METHODS[] = {HILL_POINTWISE, HILL_TILE, HILL_AUTO};
+static const enum hill_method METHODS[] = {HILL_AUTO};
 
 static int by_size(const void *x, const void *y)
 {
@@ -155,19 +155,18 @@ static void test_interpolated(void **state)
 {
     static const enum interpolation kinds[] = {INTERPOLATION_CSPLINE, INTERPOLATION_PERIODIC};
     (void)state;
-    for (int n = 0; n < 4; n++) {
+    for (int n = 0; n < 2; n++) {
         struct solver_job j[2];
         double most = 0;
         for (int k = 0; k < 2; k++) {
             job_init(&j[k], 0, 4, 100, -2, 7, 100);
             j[k].spec.period = M_PI;
-            j[k].spec.method = n < 2 ? HILL_POINTWISE : HILL_AUTO;
             j[k].spec.tolerance = k == 0 ? 1e-9 : 1e-12;
             j[k].outputs[0].text = "trace";
             j[k].outputs[1] = (struct output_text){"l", "200*mu"};
             j[k].spec.output_count = 2;
             if (k == 0)
-                job_tabulate(&j[k], kinds[n % 2], 201, M_PI);
+                job_tabulate(&j[k], kinds[n], 201, M_PI);
             job_run(&j[k]);
         }
         for (size_t i = 0; i < 100 * 100; i++) {
@@ -263,7 +262,6 @@ static void test_what_is_promised(void **state)
         struct solver_job *s = kind == 0 ? &j : &rough;
         job_init(s, -8, 8, 60, -6, 27, 60);
         s->spec.period = M_PI;
-        s->spec.method = kind == 0 ? HILL_POINTWISE : HILL_TILE;
         s->spec.tolerance = kind == 0 ? 1e-13 : 1e-4;
         s->outputs[0].text = "z(1.97*pi)";
         s->outputs[1] = (struct output_text){"d", "z'(1.97*pi)"};
@@ -306,7 +304,6 @@ static void check_forced(const char *damping, enum hill_method method, double la
     whole.times = NULL;
     whole.spec.outputs = whole.outputs;
     whole.spec.tolerance = 1e-13;
-    whole.spec.method = HILL_POINTWISE;
     j.spec.period = 2 * M_PI;
     job_run(&j);
     job_run(&whole);

@@ -43,7 +43,7 @@ static void test_points(void **state)
     job_init(&j, 0, 1, 20, 0.1, 2, 10);
     j.spec.q_label = (struct text_label){.name = "c", .taken = "2*c"};
     j.spec.a_label = (struct text_label){.name = "k", .taken = "k^2"};
-    j.spec.method = HILL_POINTWISE;
+    j.spec.method = HILL_AUTO;
     job_run(&j);
     for (size_t i = 0; i < 200; i++) {
         q[i] = j.q[i / 10];
@@ -90,8 +90,7 @@ static void check_gap(enum hill_method method, double period)
 static void test_gaps(void **state)
 {
     (void)state;
-    check_gap(HILL_POINTWISE, 0);
-    check_gap(HILL_TILE, 0);
+    check_gap(HILL_AUTO, 0);
     check_gap(HILL_AUTO, M_PI);
 }
 

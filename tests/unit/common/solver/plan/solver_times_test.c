@@ -15,8 +15,7 @@ struct kind {
 };
 
 static const struct kind kinds[] = {
-    {.name = "points", .method = HILL_POINTWISE, .a = 7},
-    {.name = "tiles", .method = HILL_TILE, .a = 7},
+    {.name = "points", .method = HILL_AUTO, .a = 7},
     {.name = "phases", .method = HILL_PHASE, .a = 1e6},
     {.name = "periods", .a = 7, .period = M_PI},
     {.name = "integrator", .method = HILL_INTEGRATOR, .a = 7},

@@ -1,15 +1,14 @@
-/* Tiles solved as a whole against the same points solved by themselves with every digit: drives,
+/* Charts against the same points solved with every digit: drives,
  * spans and ranges at random from a seed. The stated errors must cover the difference, the contract
  * must hold, and the bits may depend neither on the pieces nor on the instruction set.
  *
- * TILE_SEEDS=800 takes more drives than the few dozen of every day; TILE_SEED=17 that one alone. */
+ * CHART_SEEDS=800 takes more drives than the usual few dozen; CHART_SEED=17 that one alone. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
 
 #include "common/hill/methods/internal.h"
-#include "common/hill/methods/tile/plan.h"
 #include "tests/unit/solver_job.h"
 #include "tests/unit/setting.h"
 #include <math.h>
@@ -76,12 +75,11 @@ static void draw(struct solver_job *j, struct drawn *d, unsigned long seed)
     }
 }
 
-/* The same job, solved point by point with every digit. */
+/* The same job, solved with every digit. */
 static void judge_of(struct solver_job *judge, const struct solver_job *j)
 {
     memset(judge, 0, sizeof *judge);
     judge->spec = j->spec;
-    judge->spec.method = HILL_POINTWISE;
     judge->spec.tolerance = 1e-14;
     job_create(judge);
     job_solve_with(judge, isa_default());
@@ -123,15 +121,14 @@ static void free_judge(struct solver_job *judge)
 static void test_drives_at_random(void **state)
 {
     (void)state;
-    long first = setting("TILE_SEED", 1), last = first;
+    long first = setting("CHART_SEED", 1), last = first;
     size_t points = 0, uncovered = 0;
-    if (getenv("TILE_SEED") == NULL)
-        last = setting("TILE_SEEDS", 40);
+    if (getenv("CHART_SEED") == NULL)
+        last = setting("CHART_SEEDS", 40);
     for (long seed = first; seed <= last; seed++) {
         struct solver_job j, judge;
         struct drawn d;
         draw(&j, &d, seed);
-        j.spec.method = HILL_TILE;
         if (seed == 530) /* y'/2 that explodes: more parts than a job may have */
             j.spec.w = "y";
         job_run(&j);
@@ -146,7 +143,7 @@ static void test_drives_at_random(void **state)
     assert_true((double)uncovered <= 1e-5 * 3 * (double)points);
 }
 
-/* A chart that has all forms of leaves: surfaces and points. */
+/* A chart that has growth and oscillations. */
 static void rich(struct solver_job *j, double tolerance, double span)
 {
     job_init(j, 0, 4, 150, -2, 7, 300);
@@ -159,9 +156,6 @@ static void rich(struct solver_job *j, double tolerance, double span)
     j->outputs[1] = (struct output_text){"L", "lnabs(z(t[1]))"};
     j->spec.output_count = 2;
     j->spec.tolerance = tolerance;
-    j->spec.method = HILL_TILE;
-    j->spec.q_blocks = 1;
-    j->spec.a_blocks = 2;
 }
 
 static void assert_same(const struct solver_job *x, const struct solver_job *y)
@@ -213,7 +207,7 @@ static void in_pieces(double span, const char *start)
     rich(&pieces, 1e-12, span);
     whole.spec.z_start[0] = pieces.spec.z_start[0] = start;
     whole.spec.force[FORCE_BY_Q] = pieces.spec.force[FORCE_BY_Q] = "cos(t)";
-    for (size_t i = 0; i < 300; i++) /* what follows a leaf grows more */
+    for (size_t i = 0; i < 300; i++) /* later columns grow more */
         whole.a[i] = pieces.a[i] = 7 - 9 * (double)i / 299;
     job_run(&whole);
     job_create(&pieces);
@@ -223,8 +217,7 @@ static void in_pieces(double span, const char *start)
     job_fini(&pieces);
 }
 
-/* Of huge starts some lanes are rescaled on the way and their neighbours are not, nor what follows
- * a leaf. */
+/* Of huge starts some lanes are rescaled on the way and their neighbours are not. */
 static void test_pieces(void **state)
 {
     (void)state;
@@ -258,52 +251,11 @@ static void test_instruction_sets(void **state)
     job_fini(&first);
 }
 
-/* Every point of a tile is in one leaf, and ranges are those of the axes. */
-static void count_leaves(double span, size_t forms[2])
-{
-    struct solver_job j;
-    rich(&j, 1e-12, span);
-    job_create(&j);
-    struct leaf tile;
-    struct buf leaves = {0};
-    unsigned char *seen = calloc(150 * 300, 1);
-    for (size_t a = 0; a < 300; a = tile.a1) {
-        const struct hill *h = j.sweep->hill;
-        tile = hill_find_tile(h->ivp, 0, a);
-        size_t n = plan_root(h->cost_model, &tile, h->ivp->q, h->ivp->a, &leaves);
-        for (size_t k = 0; k < n; k++) {
-            const struct leaf *l = (const struct leaf *)(const void *)leaves.data + k;
-            forms[l->form]++;
-            assert_true(l->q_low == j.q[l->q0] && l->q_high == j.q[l->q1 - 1]);
-            assert_true(l->a_low == j.a[l->a0] && l->a_high == j.a[l->a1 - 1]);
-            for (size_t q = l->q0; q < l->q1; q++)
-                for (size_t i = l->a0; i < l->a1; i++)
-                    seen[q * 300 + i]++;
-        }
-    }
-    for (size_t i = 0; i < 150 * 300; i++)
-        assert_int_equal(seen[i], 1);
-    free(seen);
-    buf_fini(&leaves);
-    job_fini(&j);
-}
-
-static void test_leaves_cover_the_tile(void **state)
-{
-    (void)state;
-    size_t brief[2] = {0}, lengthy[2] = {0};
-    count_leaves(4, brief);
-    count_leaves(40, lengthy);
-    assert_true(brief[LEAF_SURFACE] > 0);
-    assert_true(lengthy[LEAF_POINTS] > 0);
-}
-
 /* Axes as users write them: lists without order, repeated values, one value, logarithms; starts
  * that depend on a. */
 static void against_points(struct solver_job *j, const char *what)
 {
     struct solver_job judge;
-    j->spec.method = HILL_TILE;
     job_run(j);
     judge_of(&judge, j);
     size_t n = j->spec.q_count * j->spec.a_count;
@@ -352,8 +304,7 @@ static void test_axes(void **state)
     }
 }
 
-/* The error of a table reaches, through the nodes, every point of a leaf: the judge has
- * the exact one. */
+/* The error of a table reaches every point: the judge has the exact one. */
 static void test_interpolated_drive(void **state)
 {
     (void)state;
@@ -364,7 +315,6 @@ static void test_interpolated_drive(void **state)
         rich(&j, 1e-9, spans[i]);
         rich(&judge, 1e-12, spans[i]);
         job_tabulate(&j, INTERPOLATION_CSPLINE, 400, 45);
-        judge.spec.method = HILL_POINTWISE;
         job_run(&j);
         job_run(&judge);
         for (size_t n = 0; n < j.spec.q_count * j.spec.a_count; n++) {
@@ -380,29 +330,6 @@ static void test_interpolated_drive(void **state)
     }
 }
 
-/* Where 16 u kappa is the larger term of the contract a tile says so as points do, but for a few
- * at the very edge of it; and no point is off by more than the contract allows elsewhere. */
-static void test_limited(void **state)
-{
-    (void)state;
-    struct solver_job tiles, points;
-    size_t found = 0, missed = 0, extra = 0, n = 150 * 300;
-    rich(&tiles, 1e-12, 40);
-    rich(&points, 1e-12, 40);
-    points.spec.method = HILL_POINTWISE;
-    job_run(&tiles);
-    job_run(&points);
-    for (size_t i = 0; i < n; i++) {
-        found += points.status[i] == POINT_LIMITED;
-        missed += points.status[i] == POINT_LIMITED && tiles.status[i] != POINT_LIMITED;
-        extra += points.status[i] != POINT_LIMITED && tiles.status[i] == POINT_LIMITED;
-    }
-    assert_true(found > 50);
-    assert_true(missed <= found / 20 && extra <= found / 20);
-    job_fini(&tiles);
-    job_fini(&points);
-}
-
 /* Outputs that only shift a number take a shorter way; their bits are those of the expression. */
 static void test_shifts(void **state)
 {
@@ -413,7 +340,6 @@ static void test_shifts(void **state)
     for (int k = 0; k < 3; k++)
         j.outputs[k] = (struct output_text){k == 0 ? "F" : k == 1 ? "G" : "H", short_way[k]};
     j.spec.output_count = 3;
-    j.spec.method = HILL_TILE;
     job_run(&j);
     for (size_t i = 0; i < 60 * 77; i++) {
         double z = j.field[2][i];
@@ -430,10 +356,8 @@ int main(void)
         cmocka_unit_test(test_drives_at_random),
         cmocka_unit_test(test_pieces),
         cmocka_unit_test(test_instruction_sets),
-        cmocka_unit_test(test_leaves_cover_the_tile),
         cmocka_unit_test(test_axes),
         cmocka_unit_test(test_interpolated_drive),
-        cmocka_unit_test(test_limited),
         cmocka_unit_test(test_shifts),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
