@@ -481,5 +481,15 @@ class OldFormats(Case):
             self.assertEqual(keys, {"stop": key})
 
 
+class FromRest(unittest.TestCase):
+    def test_a_reset_on_the_threshold_occurs_once(self):
+        job = {"start": {"h": 500, "h'": 0, "k": 0}, "t": 1, "output": {"F": "h'(end)"}}
+        for solver, when in itertools.product(METHODS[:2], ("h < 500", "h <= 500")):
+            with self.subTest(solver=solver, when=when):
+                keys = {"events": {"open": event(when, k=2)}, "solver": solver}
+                chart = hs.solve(["h'' = -10 - k*h'", "k' = 0"], **job, **keys)
+                assert_covers(chart, 5 * np.expm1(-2), 1e-6, rtol=1e-15)
+
+
 if __name__ == "__main__":
     unittest.main()
