@@ -8,6 +8,8 @@
  * the rate of v on each side and on the surface, whatever comparisons select it. It is symbolic:
  * only an evident identity counts. */
 
+enum { STATIC_FRICTION_MAX = 16 }; /* contacts that a method can hold */
+
 /* How a sliding motion obeys such a branch. Its nodes belong to the model's graph. */
 struct static_friction {
     node_id margin; /* v */

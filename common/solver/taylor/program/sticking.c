@@ -5,6 +5,8 @@
 #include "common/base/buf.h"
 #include "common/model/rewrite/static_friction.h"
 
+_Static_assert(STATIC_FRICTION_MAX <= SURFACES_MAX, "each contact needs a surface");
+
 const struct static_friction *sticking_find(struct translation *t, int surface)
 {
     const struct system *s = t->system;

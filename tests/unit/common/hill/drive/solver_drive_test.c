@@ -56,9 +56,11 @@ static const struct {
 
 static const gsl_interp_type *type_of(enum interpolation kind)
 {
-    const gsl_interp_type *types[] = {gsl_interp_cspline, gsl_interp_linear,
-                                      gsl_interp_cspline, gsl_interp_akima,
-                                      gsl_interp_steffen, gsl_interp_cspline_periodic};
+    const gsl_interp_type *types[] = {[INTERPOLATION_LINEAR] = gsl_interp_linear,
+                                      [INTERPOLATION_CSPLINE] = gsl_interp_cspline,
+                                      [INTERPOLATION_AKIMA] = gsl_interp_akima,
+                                      [INTERPOLATION_STEFFEN] = gsl_interp_steffen,
+                                      [INTERPOLATION_PERIODIC] = gsl_interp_cspline_periodic};
     return types[kind];
 }
 
