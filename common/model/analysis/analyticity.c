@@ -63,11 +63,20 @@ static bool has_fixed_times(const struct model *m, const bool *depends, const bo
     return holds;
 }
 
+/* These include delayed values. */
+static bool has_supplied_terms(const struct expr_graph *g)
+{
+    bool has_one = g->term_count > 0;
+    for (size_t k = 0; k < g->count; k++)
+        has_one |= (g->node[k].uses & (USES_DELAY | USES_SUPPLIED)) != 0;
+    return has_one;
+}
+
 bool *analyticity_analyse(const struct model *m, uint64_t parameters, uint64_t *source)
 {
     const struct expr_graph *g = &m->graph;
     if (m->state_count > ANALYTIC_STATES_MAX || m->parameter_count > MODEL_PARAMETERS_MAX ||
-        g->term_count > 0 || m->noise != NULL || m->search != NULL || m->observable_count == 0)
+        has_supplied_terms(g) || m->noise != NULL || m->search != NULL || m->observable_count == 0)
         return NULL;
     node_id *root AUTO_FREE = mem_alloc(m->event_count + 2, sizeof *root);
     bool *depends = mem_alloc(2 * g->count, sizeof *depends), *is_rough = depends + g->count;

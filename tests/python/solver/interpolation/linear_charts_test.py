@@ -69,6 +69,12 @@ class OrdinaryModels(unittest.TestCase):
             self.check(equations, "x0(3) + mean(x1*x2)", start=start, t=4, **grid)
 
 
+class OtherModels(unittest.TestCase):
+    def test_a_linear_delay_equation_is_integrated(self) -> None:
+        keys: dict[str, Any] = {"start": {"x": 1}, "t": 3, "a": L(0, 1, 70), "b": L(0, 1, 70)}
+        self.assertEqual(compare_with_points("x' = -a*x - b*x(t - 1)", "x(3)", **keys), 0)
+
+
 class NarrowFeatures(unittest.TestCase):
     """Each lies at a random place of an axis that is fine enough to be interpolated."""
 
