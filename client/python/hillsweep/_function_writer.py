@@ -68,9 +68,10 @@ def _to_number(formula: str) -> float | str:
 
 
 def _list_changed(job: Mapping[str, Any]) -> set[str]:
-    """The parameters that an event sets."""
+    """The parameters that an event sets, or that have other values at rest."""
     events = job["events"].values() if isinstance(job.get("events"), dict) else ()
     changes = [x.get("set") for x in events if isinstance(x, dict)]
+    changes += [job["steady"].get("before")] if isinstance(job.get("steady"), dict) else []
     names = {name for x in changes for name in _notation.list_keys(x)}
     return names & {*job.get("let", ()), *job.get("grid", ())}
 

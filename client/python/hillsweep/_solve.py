@@ -70,7 +70,8 @@ def solve(
         As in a job file, such as ``{"hit": {"when": "x < 0", "stop": True}}``; or SciPy's event
         functions, with their attributes ``terminal`` and ``direction``.
     steady : bool, str or dict, optional
-        As in a job file: True finds the steady state on which the solution settles.
+        As in a job file: True finds the steady state on which the solution settles, and "before"
+        starts from the rest before a stimulus.
     threads : int
         The default, 0, uses every core that is available to the process.
     progress : callable or bool, optional

@@ -31,7 +31,7 @@ static int add_counter(struct builder *b, const struct model_event_text *text)
 {
     const struct search_text *search = b->d->search;
     struct buf name AUTO_FINI = {0};
-    if (search == NULL || (!search->is_steady && search->carry.length == 0))
+    if (search == NULL || (search->is_steady == search->is_before && search->carry.length == 0))
         return symbols_add_variable(b, &text->count, name_counter(text, &name), 1);
     build_fail(b, &text->count, "an event with \"when\" cannot have \"count\" in a job with \"%s\"",
                search->is_steady ? "steady" : "carry");

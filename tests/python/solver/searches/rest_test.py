@@ -1,0 +1,232 @@
+"""A run that starts from the rest before its stimulus: "steady": "before"."""
+
+import json
+import subprocess
+import tempfile
+import unittest
+import warnings
+from pathlib import Path
+from typing import Any
+
+import hillsweep as hs
+import numpy as np
+from local_pool import BIN, LocalPool
+from numpy import exp, log, sqrt
+from numpy.testing import assert_array_equal
+from scipy.integrate import solve_ivp
+from scipy.linalg import expm
+from scipy.optimize import brentq, fsolve
+from true_values import assert_covers, event
+
+K, T = np.array([0.01, 0.5, 2.0, 30.0]), np.linspace(0, 5, 11)
+STEP = "x' = 1 + 3*(t > 0) - k*x"
+BINDING = ["a' = 2*b - L*a", "b' = L*a - 2*b"]
+SBML = """<sbml xmlns="http://www.sbml.org/sbml/level3/version2/core" level="3" version="2"><model>
+<listOfParameters><parameter id="x" value="0" constant="false"/>
+<parameter id="k" value="1" constant="true"/><parameter id="s" value="4" constant="true"/>
+</listOfParameters><listOfRules><rateRule variable="x">
+<math xmlns="http://www.w3.org/1998/Math/MathML"><apply><minus/><ci>s</ci><apply><times/>
+<ci>k</ci><ci>x</ci></apply></apply></math></rateRule></listOfRules></model></sbml>"""
+
+
+def respond(t: Any, k: Any = K[:, None]) -> Any:
+    return (4 - 3 * exp(-k * t)) / k
+
+
+def solve(equations: Any, output: str, **keys: Any) -> hs.Chart:
+    keys = {"start": {"x": 0}, "steady": "before", "t": T} | keys
+    return hs.solve(equations, output={"F": output}, **keys)
+
+
+def check(true: Any, equations: Any, output: str, rtol: float = 1e-14, **keys: Any) -> None:
+    size = np.max(np.abs(true))
+    assert_covers(solve(equations, output, **keys), true, 1e-5 * size, slack=rtol * size)
+
+
+def before(**values: Any) -> dict[str, Any]:
+    return {"before": values}
+
+
+def neuron(t: float, y: Any, current: float, leak: float) -> list[Any]:
+    v, m, h, n = y
+    am, bm = 0.1 * (v + 40) / (1 - exp(-(v + 40) / 10)), 4 * exp(-(v + 65) / 18)
+    ah, bh = 0.07 * exp(-(v + 65) / 20), 1 / (1 + exp(-(v + 35) / 10))
+    an, bn = 0.01 * (v + 55) / (1 - exp(-(v + 55) / 10)), 0.125 * exp(-(v + 65) / 80)
+    ions = 120 * m**3 * h * (v - 50) + 36 * n**4 * (v + 77) + leak * (v + 54.4)
+    return [current - ions, am * (1 - m) - bm * m, ah * (1 - h) - bh * h, an * (1 - n) - bn * n]
+
+
+class Stimuli(unittest.TestCase):
+    def test_every_spelling_of_a_step(self) -> None:
+        steps = "(t > 0)", "(t >= 0)", "step(t)", "where(t < 0, 0, 1)", "(1 + sign(t))/2"
+        for u in (*steps, "(1 - (t <= 0))", "(mod(t, 10) < 6)"):
+            with self.subTest(u):
+                check(respond(T), f"x' = 1 + 3*{u} - k*x", "x", k=K)
+
+    def test_other_values_of_parameters(self) -> None:
+        for amplitude in 3, "6/2":
+            check(respond(T), "x' = 1 + A - k*x", "x", steady=before(A=0), k=K, A=amplitude)
+        check(respond(T, 2), "x' = s - 2*x", "x", steady=before(s="r"), s=[4.0], r=1)
+        check(respond(T), "x' = s - k*x", "x", steady=before(A=0), k=K, s="1 + A", A=3)
+
+    def test_python_functions(self) -> None:
+        def stepped(t: float, y: Any, k: float) -> list[float]:
+            return [1 + (3 if t > 0 else 0) - k * y[0]]
+
+        def branching(t: float, y: Any, k: float, dose: float) -> list[float]:
+            return [1 + (3 if dose == 3 else 0) - k * y[0]]
+
+        check(respond(T), stepped, "x", k=K)
+        check(respond(T), branching, "x", steady=before(dose=0), k=K, dose=3)
+
+    def test_a_swept_onset_with_an_irreversible_reaction(self) -> None:
+        on = np.array([0, 1, 2.5])
+        equations = ["s' = -s*e*(t > on)", "e' = 2 - e^2"]
+        check(exp(-sqrt(2) * (5 - on)), equations, "s(5)", start={"s": 1, "e": 0}, on=on)
+
+    def test_doses(self) -> None:
+        events = {"dose": {"every": 2, "from": 0, "set": {"x": "x + 1"}}}
+        check(1 / K + exp(-5 * K) + exp(-3 * K) + exp(-K), "x' = 1 - k*x", "x(5)", k=K, events=events)
+
+    def test_tables(self) -> None:
+        jump = {"table": ([-2, -1, 1, 5], [0, 0, 3, 3]), "interpolation": "piecewise", "breaks": [0]}
+        ramp = {"x": [0, 5], "values": [2, 7], "interpolation": "linear"}
+        k = K[:, None]
+        check(respond(T), "x' = 1 + u(t) - k*x", "x", u=jump, k=K)
+        check((2 + T) / k + np.expm1(-k * T) / k**2, "x' = u(t) - k*x", "x", 1e-13, data={"u": ramp}, k=K)
+
+    def test_a_stop_that_holds_at_rest(self) -> None:
+        events = {"dose": {"at": 0, "set": {"x": "x + 1"}}, "gone": {"when": "x < 0.1", "stop": True}}
+        check(log(10) / K, "x' = -k*x", "end", start={"x": 1}, t=1000, k=K, events=events)
+
+    def test_an_event_that_sets_a_parameter(self) -> None:
+        events = {"on": {"at": 0, "set": {"s": 4}}}
+        check(respond(T), "x' = s - k*x", "x", k=K, s=1, events=events)
+        events = {"off": {"at": 1, "set": {"s": 0}}}
+        true = respond(1, K) * exp(-K)
+        check(true, "x' = s - k*x", "x(2)", steady=before(s=1), k=K, s=4, events=events)
+
+    def test_only_unlimited_resets_act_at_rest(self) -> None:
+        job = {"start": {"x": 0}, "s": 2}
+        check(0.5, "x' = s - x", "x(0)", events={"e": event("x > 1", s=0.5)}, **job)
+        limited = {"e": event("x > 3", x=0) | {"count": 1}}
+        check(6 - 6 * exp(log(4 / 3) - 5), "x' = s + 4*(t > 0) - x", "x(5)", events=limited, **job)
+
+
+class Rests(unittest.TestCase):
+    def test_a_conserved_total(self) -> None:
+        true = K[:, None] * (3 / 5 + (1 / 3 - 3 / 5) * exp(-5 * T))
+        check(true, BINDING, "b", start={"a": "n", "b": 0}, steady=before(L=1), n=K, L=3)
+
+    def test_the_start_chooses_among_several(self) -> None:
+        events = {"kick": {"at": 0, "set": {"x": "x/2"}}}
+        true = np.array([-1, 1, 1]) / sqrt(1 + 3 * exp(-2))
+        check(true, "x' = x - x^3", "x(1)", start={"x": "g"}, g=[-0.1, 0.1, 3], events=events)
+
+    def test_a_continuum_at_some_points(self) -> None:
+        equations, basal = ["s' = -L*s*e", "e' = 2 - e^2"], np.array([0, 1])
+        true = np.array([exp(-sqrt(2)), 0])
+        check(true, equations, "s(1)", start={"s": 1, "e": 0}, steady=before(L="r"), L=1, r=basal)
+
+    def test_a_rest_that_depends_on_the_path(self) -> None:
+        final = brentq(lambda s: log(s / 0.9) + 2 * (1 - s), 0.01, 0.5, xtol=1e-16)
+        equations = ["s' = -2*s*u + (t > 0)", "u' = 2*s*u - u"]
+        check(final, equations, "s(0)", start={"s": 0.9, "u": 0.1}, t=0.1)
+
+    def test_an_integral_begins_at_its_start(self) -> None:
+        true = 7 + (20 - 3 * (1 - exp(-5 * K)) / K) / K
+        check(true, [STEP, "area' = x"], "area(5)", 1e-12, start={"x": 0, "area": 7}, k=K)
+
+    def test_an_array(self) -> None:
+        matrix = np.diag(np.ones(7), -1) - np.diag(2.0 + np.arange(8))
+        rest = -np.linalg.inv(matrix)[:, 0]
+        equations = ["x[j]' = x[j-1] - (2 + j)*x[j]", "x[0]' = 1 + A*(t > 0) - 2*x[0]"]
+        true = rest[3] + K * (rest - expm(matrix) @ rest)[3]
+        check(true, equations, "x[3](1)", index={"j": 8}, start={"x[j]": 0}, A=K)
+
+    def test_hodgkin_and_huxley_at_several_tolerances(self) -> None:
+        guess, leaks = [-60, 0.1, 0.5, 0.3], [0.1, 0.6]
+        true = []
+        for leak in leaks:
+            rest = fsolve(lambda y, g: neuron(0, y, 0, g), guess, (leak,), xtol=1e-13)
+            options = {"args": (10, leak), "rtol": 1e-13, "atol": 1e-14}
+            true.append(solve_ivp(neuron, (0, 5), rest, "DOP853", T, **options).y[0])
+        job = {"start": dict(zip("vmhn", guess, strict=True)), "steady": before(current=0)}
+        for tolerance in 1e-3, 1e-6, 1e-10:
+            chart = solve(neuron, "v", leak=leaks, current=10, tolerance=tolerance, **job)
+            assert_covers(chart, true, 1e4 * tolerance, slack=1e-9)
+
+    def test_an_sbml_model(self) -> None:
+        path = Path(self.enterContext(tempfile.TemporaryDirectory()), "model.xml")
+        path.write_text(SBML)
+        chart = hs.solve(hs.read_sbml(path, t=T), steady=before(s=1), k=K)
+        assert_covers(chart, respond(T), 1e-5, name="x", rtol=1e-14)
+
+
+class OtherFeatures(unittest.TestCase):
+    def test_derivatives(self) -> None:
+        equation, r = "x' = s*(t < 0) - x^2", K**-0.5  # x = 1/(t + r)
+        job = {"start": {"x": 1}, "s": K}
+        check(0.5 * r, equation, "diff(x(0), s)", **job)
+        check(0.5 * r**3 / (1 + r) ** 2, equation, "diff(x(1), s)", **job)
+        check(0.375 * r**5, equation, "diff(diff(diff(x(0), s), s), s)", **job)
+        job = {"start": {"a": "n", "b": 0}, "steady": before(L=1), "n": K, "L": 3}
+        check(3 / 5 + (1 / 3 - 3 / 5) * exp(-5), BINDING, "diff(b(1), n)", **job)
+        check(1 - exp(-1), "x' = s - x", "diff(x(1), s)", steady=before(s=1), s=4)
+
+    def test_a_threshold_to_find(self) -> None:
+        for how in {"from": 0, "to": 200}, 1:
+            job = {"find": {"A": how}, "such_that": "x(1) = 2*x(0)", "k": K[:3], "t": 1}
+            check(-1 / np.expm1(-K[:3]), "x' = 1 + A*(t > 0) - k*x", "A", 1e-13, **job)
+
+    def test_a_delay(self) -> None:
+        k = np.array([0.5, 1])
+        check(1 / k + 6 - 1.5 * k, STEP + "(t - 1)", "x(2)", k=k)
+        check(3.5, STEP + "(t - 1)", "x(2)", k=2, steady={"before": {}, "after": 0})
+
+    def test_white_noise(self) -> None:
+        chart = solve(STEP + " + xi", "expect(x(1))", t=1, k=K[:3], noise="xi")
+        assert_covers(chart, respond(1, K[:3]), 0.2)
+
+    def test_a_broker_and_crosscheck(self) -> None:
+        job = {"equations": "x' = s - k*x^2", "start": {"x": 1}, "t": 1, "let": {"s": 0}}
+        job |= {"steady": before(s=1), "grid": {"k": [1, 4]}, "output": {"F": "x(1)"}}
+        with LocalPool() as pool:
+            pool.start_worker()
+            assert_covers(hs.solve(job, broker=pool.address), [1 / 2, 1 / 6], 1e-8, rtol=1e-15)
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        Path(folder, "job.json").write_text(json.dumps(job))
+        for command in ["run", "job.json"], ["crosscheck", "job"]:
+            subprocess.run([BIN / "hillsweep", *command], cwd=folder, check=True, capture_output=True)
+
+
+class Refusals(unittest.TestCase):
+    def test_points_without_a_rest_fail(self) -> None:
+        with warnings.catch_warnings():
+            warnings.simplefilter("ignore", hs.PointsWarning)
+            equation = "x'' - p*(1 - x^2)*x' + x = (t > 0)"
+            oscillator = solve(equation, "x(1)", start={"x": 0.5, "x'": 0}, p=[-1, 1])
+            delayed = solve(STEP + "(t - 1)", "x(2)", k=[1, 2])
+        assert_array_equal(oscillator.status, [1, 2])
+        assert_array_equal(delayed.status, [1, 2])
+
+    def test_refused_jobs(self) -> None:
+        transit = ["x' = y - x", "y' = x(t - 1) - y"]
+        for path, equations, output, keys in [
+            ("steady", STEP, "x", {"t": [1, 2, 5]}),
+            ("steady", STEP, "x", {"t": [0, -1]}),
+            ("steady", STEP, "x", {"steady": "after"}),
+            ("steady", STEP, "x", {"steady": before() | {"section": "x > 0"}}),
+            ("steady", STEP, "x(1)", {"k": [1, 2], "carry": "k"}),
+            ("steady.before.x", STEP, "x", {"steady": before(x=1)}),
+            ("output", STEP, "diff(diff(diff(diff(x(1), k), k), k), k)", {}),
+            ("steady", "x' = 1 - k*x(t - 1)^2", "x", {}),
+            ("steady", transit, "k*x", {"start": {"x": 1, "y": 0}, "steady": before() | {"after": 0}}),
+        ]:
+            with self.subTest(keys, output=output), self.assertRaises(hs.JobError) as caught:
+                solve(equations, output, **{"k": 1} | keys)
+            self.assertEqual(caught.exception.path, path)
+
+
+if __name__ == "__main__":
+    unittest.main()
