@@ -72,8 +72,8 @@ def _list_changed(job: Mapping[str, Any]) -> set[str]:
     events = job["events"].values() if isinstance(job.get("events"), dict) else ()
     changes = [x.get("set") for x in events if isinstance(x, dict)]
     changes += [job["steady"].get("before")] if isinstance(job.get("steady"), dict) else []
-    names = {name for x in changes for name in _notation.list_keys(x)}
-    return names & {*job.get("let", ()), *job.get("grid", ())}
+    names = {name for x in changes for name in _notation.list_keys(x) if name.isidentifier()}
+    return names - {name.partition("[")[0] for name in _notation.list_keys(job.get("start"))}
 
 
 @contextlib.contextmanager
@@ -498,10 +498,18 @@ class FunctionWriter(Writer):
         if "y" in _names.list_names(self._list_expressions()).subscripted:
             self.let["y"] = names
 
+    def _define_changed(self) -> None:
+        """The default of an argument becomes a constant if the job changes that value."""
+        job, defaults = self._assemble(), self.function.defaults if self.function else {}
+        for name in sorted(_list_changed(job) & defaults.keys() - self._list_declared(job)):
+            if name not in self.parameters and isinstance(defaults[name], numbers.Real):
+                self.let.setdefault(name, defaults[name])
+
     def _trace_functions(self) -> None:
         """The start may need definitions of the parameters, and it gives the others their state."""
         self._unbound, start = {}, self.job.get("start")
         entries = list(start) if isinstance(start, dict) else []
+        self._define_changed()
         first = [x for x in self.slots if x.place[0] == "let"]
         for slot in first:
             self._bind(slot.function, entries)
@@ -526,6 +534,9 @@ class FunctionWriter(Writer):
 
     def _note_fixed(self) -> None:
         self.source.fixed = frozenset().union(*(x.fixed for x in self.functions))
+        for name in sorted(self.source.fixed & _list_changed(self.job)):
+            text = f"a function needs {name} as a number, so an event cannot set it"
+            raise job_error("events", text, f'name it in the event, as in "set": {{"{name}": ...}}')
         earlier = str(self.job.get(_frozen.COMMENT, "")).replace(",", " ").split()
         if self.source.fixed:
             self.job[_frozen.COMMENT] = ", ".join(sorted(self.source.fixed.union(earlier)))

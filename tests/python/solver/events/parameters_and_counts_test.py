@@ -57,6 +57,19 @@ class Parameters(Case):
             chart = hs.solve(rate, start={"x": 1}, t=3, events=WASH, k=k, output="x(3)")
             assert_covers(chart, exp(-2), 1e-8, rtol=1e-15)
 
+    def test_the_default_of_an_argument(self) -> None:
+        chart = hs.solve(lambda t, y, k=4: [k], start={"x": 0}, t=3, events=WASH, output="x(3)")
+        assert_covers(chart, 6, 1e-8)
+
+    def test_a_function_that_needs_the_number_is_refused(self) -> None:
+        def rate(t: float, y: Any, n: int) -> list[float]:
+            return [sum(1 for _ in range(n))]
+
+        for reset in {"n": 3}, lambda t, y: {"n": 3}:
+            with self.assertRaises(hs.JobError):
+                events = {"e": {"at": 1, "set": reset}}
+                hs.solve(rate, start={"x": 0}, t=3, events=events, n=2, output="x(3)")
+
     def test_definitions_follow_and_times_take_the_first_value(self) -> None:
         let = {"rate": "2*k", "T": "4/rate"}
         self.check(
@@ -142,6 +155,7 @@ class Counts(Case):
         assert_covers(hs.solve(job), 3, 0.05)
 
     def test_refusals(self) -> None:
+        self.assert_refused("output.F", self.grow("lyapunov", count=1))
         self.assert_refused("events.dilute.count", self.grow("x(end)", count=1.5))
         self.assert_refused("events.dilute.count", self.grow("x(end)", count=1) | {"steady": True})
 

@@ -86,17 +86,33 @@ class Stimuli(unittest.TestCase):
 
     def test_doses(self) -> None:
         events = {"dose": {"every": 2, "from": 0, "set": {"x": "x + 1"}}}
-        check(1 / K + exp(-5 * K) + exp(-3 * K) + exp(-K), "x' = 1 - k*x", "x(5)", k=K, events=events)
+        check(
+            1 / K + exp(-5 * K) + exp(-3 * K) + exp(-K), "x' = 1 - k*x", "x(5)", k=K, events=events
+        )
 
     def test_tables(self) -> None:
-        jump = {"table": ([-2, -1, 1, 5], [0, 0, 3, 3]), "interpolation": "piecewise", "breaks": [0]}
+        jump = {
+            "table": ([-2, -1, 1, 5], [0, 0, 3, 3]),
+            "interpolation": "piecewise",
+            "breaks": [0],
+        }
         ramp = {"x": [0, 5], "values": [2, 7], "interpolation": "linear"}
         k = K[:, None]
         check(respond(T), "x' = 1 + u(t) - k*x", "x", u=jump, k=K)
-        check((2 + T) / k + np.expm1(-k * T) / k**2, "x' = u(t) - k*x", "x", 1e-13, data={"u": ramp}, k=K)
+        check(
+            (2 + T) / k + np.expm1(-k * T) / k**2,
+            "x' = u(t) - k*x",
+            "x",
+            1e-13,
+            data={"u": ramp},
+            k=K,
+        )
 
     def test_a_stop_that_holds_at_rest(self) -> None:
-        events = {"dose": {"at": 0, "set": {"x": "x + 1"}}, "gone": {"when": "x < 0.1", "stop": True}}
+        events = {
+            "dose": {"at": 0, "set": {"x": "x + 1"}},
+            "gone": {"when": "x < 0.1", "stop": True},
+        }
         check(log(10) / K, "x' = -k*x", "end", start={"x": 1}, t=1000, k=K, events=events)
 
     def test_an_event_that_sets_a_parameter(self) -> None:
@@ -174,6 +190,14 @@ class OtherFeatures(unittest.TestCase):
         check(3 / 5 + (1 / 3 - 3 / 5) * exp(-5), BINDING, "diff(b(1), n)", **job)
         check(1 - exp(-1), "x' = s - x", "diff(x(1), s)", steady=before(s=1), s=4)
 
+    def test_a_curve_with_derivatives(self) -> None:
+        plan = hs.plan("x' = s - k*x", start={"x": 0}, t=T, steady=before(s=1), output="x")
+        curve = plan.curve(s=4, k=2, wrt=["s", "k"])
+        decay = exp(-2 * T)
+        np.testing.assert_allclose(curve["x"], respond(T, 2), 1e-8)
+        by_rate = (3 * T * decay - respond(T, 2)) / 2
+        np.testing.assert_allclose(curve.jacobian["x"], np.c_[(1 - decay) / 2, by_rate], 0, 1e-8)
+
     def test_a_threshold_to_find(self) -> None:
         for how in {"from": 0, "to": 200}, 1:
             job = {"find": {"A": how}, "such_that": "x(1) = 2*x(0)", "k": K[:3], "t": 1}
@@ -197,7 +221,9 @@ class OtherFeatures(unittest.TestCase):
         folder = self.enterContext(tempfile.TemporaryDirectory())
         Path(folder, "job.json").write_text(json.dumps(job))
         for command in ["run", "job.json"], ["crosscheck", "job"]:
-            subprocess.run([BIN / "hillsweep", *command], cwd=folder, check=True, capture_output=True)
+            subprocess.run(
+                [BIN / "hillsweep", *command], cwd=folder, check=True, capture_output=True
+            )
 
 
 class Refusals(unittest.TestCase):
@@ -221,7 +247,12 @@ class Refusals(unittest.TestCase):
             ("steady.before.x", STEP, "x", {"steady": before(x=1)}),
             ("output", STEP, "diff(diff(diff(diff(x(1), k), k), k), k)", {}),
             ("steady", "x' = 1 - k*x(t - 1)^2", "x", {}),
-            ("steady", transit, "k*x", {"start": {"x": 1, "y": 0}, "steady": before() | {"after": 0}}),
+            (
+                "steady",
+                transit,
+                "k*x",
+                {"start": {"x": 1, "y": 0}, "steady": before() | {"after": 0}},
+            ),
         ]:
             with self.subTest(keys, output=output), self.assertRaises(hs.JobError) as caught:
                 solve(equations, output, **{"k": 1} | keys)
