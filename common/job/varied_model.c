@@ -52,13 +52,30 @@ static bool find_parameters(const struct model *m, struct varied_names names, si
     return true;
 }
 
+/* A parameter that an event sets is a state, so its output must become its first value. */
+static bool take_first_values(struct model *m, struct varied_names names)
+{
+    struct model_output *output = m->output + m->output_count - names.count;
+    for (size_t k = 0; k < names.count; k++) {
+        for (const struct model_state *x = m->state; x < m->state + m->state_count; x++)
+            if (strcmp(x->name, names.name[k]) == 0) {
+                output[k].node = x->initial;
+                output[k].length = 1;
+            }
+        if ((m->graph.node[output[k].node].uses & USES_OBSERVABLE) != 0)
+            return false;
+    }
+    return true;
+}
+
 struct model *varied_model_build(const struct job *job, struct varied_names names,
                                  bool keeps_outputs, size_t *parameter)
 {
     if (job->search != NULL || job->system->noise != NULL)
         return NULL;
     struct model *m = build(job, names, keeps_outputs);
-    if (m != NULL && have_same_states(m, job->model) && find_parameters(m, names, parameter))
+    if (m != NULL && have_same_states(m, job->model) && find_parameters(m, names, parameter) &&
+        take_first_values(m, names))
         return m;
     model_destroy(m);
     return NULL;

@@ -12,7 +12,7 @@ import hillsweep as hs
 import numpy as np
 from local_pool import BIN, LocalPool
 from numpy import exp, log
-from numpy.testing import assert_array_equal
+from numpy.testing import assert_allclose, assert_array_equal
 from true_values import assert_covers, event, system
 
 METHODS = ("taylor", "runge-kutta", "rosenbrock")
@@ -56,6 +56,12 @@ class Parameters(Case):
         for k in 2, [2.0]:
             chart = hs.solve(rate, start={"x": 1}, t=3, events=WASH, k=k, output="x(3)")
             assert_covers(chart, exp(-2), 1e-8, rtol=1e-15)
+
+    def test_a_curve_with_derivatives(self) -> None:
+        job = self.job | {"output": "x"}
+        for plan, point in (hs.plan(job), {"k": 2}), (hs.plan(job, let={"k": 2}), {}):
+            curve = plan.curve(t=[0, 3], wrt="k", **point)
+            assert_allclose(curve.jacobian["x"].ravel(), [1, -2 * exp(-3)], 1e-7)
 
     def test_the_default_of_an_argument(self) -> None:
         chart = hs.solve(lambda t, y, k=4: [k], start={"x": 0}, t=3, events=WASH, output="x(3)")
