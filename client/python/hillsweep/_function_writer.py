@@ -67,7 +67,7 @@ def _to_number(formula: str) -> float | str:
     return float(formula) if re.fullmatch(r"-?[\d.]+(e[-+]?\d+)?", formula) else formula
 
 
-def _list_changed(job: Mapping[str, Any]) -> set[str]:
+def list_changed(job: Mapping[str, Any]) -> set[str]:
     """The parameters that an event sets, or that have other values at rest."""
     events = job["events"].values() if isinstance(job.get("events"), dict) else ()
     changes = [x.get("set") for x in events if isinstance(x, dict)]
@@ -275,7 +275,7 @@ class FunctionWriter(Writer):
         taken = {*used, *job.get("data", ()), *defined, *self._arguments}
         calls = find_arguments("diff", self._list_expressions()) if "diff" in used else ()
         differentiated = {x for call in calls for x in _LATER_ARGUMENT.findall(call)}
-        symbolic = differentiated | _list_changed(job)
+        symbolic = differentiated | list_changed(job)
         return Context(
             span,
             taken,
@@ -501,7 +501,7 @@ class FunctionWriter(Writer):
     def _define_changed(self) -> None:
         """The default of an argument becomes a constant if the job changes that value."""
         job, defaults = self._assemble(), self.function.defaults if self.function else {}
-        for name in sorted(_list_changed(job) & defaults.keys() - self._list_declared(job)):
+        for name in sorted(list_changed(job) & defaults.keys() - self._list_declared(job)):
             if name not in self.parameters and isinstance(defaults[name], numbers.Real):
                 self.let.setdefault(name, defaults[name])
 
@@ -534,7 +534,7 @@ class FunctionWriter(Writer):
 
     def _note_fixed(self) -> None:
         self.source.fixed = frozenset().union(*(x.fixed for x in self.functions))
-        for name in sorted(self.source.fixed & _list_changed(self.job)):
+        for name in sorted(self.source.fixed & list_changed(self.job)):
             text = f"a function needs {name} as a number, so an event cannot set it"
             raise job_error("events", text, f'name it in the event, as in "set": {{"{name}": ...}}')
         earlier = str(self.job.get(_frozen.COMMENT, "")).replace(",", " ").split()

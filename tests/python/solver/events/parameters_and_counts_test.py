@@ -186,5 +186,12 @@ class Programs(unittest.TestCase):
         assert_covers(chart, 4 * log(4) / np.array([0.5, 1]) - 3, 1e-7, rtol=1e-15)
 
 
+class SampledParameter(unittest.TestCase):
+    def test_an_axis_that_is_set_can_be_sampled(self):
+        job = {"start": {"x": 0}, "t": 3, "events": {"wash": {"at": 1, "set": {"k": "k/4"}}}}
+        chart = hs.solve("x' = 1 - k*x", k=[0.5, 2], output={"F": "k(0) + k(end)"}, **job)
+        assert_covers(chart, [0.625, 2.5], 1e-12)
+
+
 if __name__ == "__main__":
     unittest.main()
