@@ -90,7 +90,7 @@ static bool may_extend(const struct model *m, enum window_need need, node_id beg
     const double last = get_number(m, m->times.to), bound = get_number(m, end);
     const double opening = get_number(m, begin);
     const double length = fabs(bound - (isnan(opening) ? get_number(m, m->times.from) : opening));
-    bool may = fabs(bound - last) < EXTENSION_MAX * length &&
+    bool may = fabs(bound - last) <= EXTENSION_MAX * (1 + SPACING_SLACK) * length &&
                (bound - last) / find_spacing(&m->times) <= 1 + SPACING_SLACK &&
                (need != WINDOW_INTEGRAL || sample_end_is_fixed(m));
     for (const struct model_table *t = m->table; t < m->table + m->table_count; t++)
