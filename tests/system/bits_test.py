@@ -94,13 +94,13 @@ class Bits(Runs):
 
     def test_a_network(self):
         for job in NETWORK, ROUGH_NETWORK:
-            self.assertIn("Runge-Kutta", self.client("check", self.write_job(job), "--json").stdout)
+            self.assertIn("Runge-Kutta", self.client("check", self.write_job(job), "--json", broker=False).stdout)
             first = self.run_job(job)
             for isa, threads in WAYS:
                 self.assertEqual(self.run_job(job, threads, {"HILLSWEEP_ISA": isa}), first)
 
     def test_interpolated_charts(self):
-        self.assertIn("interpolation with a bound", self.client("check", self.write_job(LINEAR), "--json").stdout)
+        self.assertIn("interpolation with a bound", self.client("check", self.write_job(LINEAR), "--json", broker=False).stdout)
         for job in LINEAR, FLOQUET:
             first = self.run_job(job)
             for isa, threads in WAYS:
