@@ -295,6 +295,24 @@ static node_id find_coefficient(const struct surface *s, node_id rate_at_rest)
     return agree(s, jump, zero) || agree(s, jump, kinetic) ? zero : node_at_least(g, jump, kinetic);
 }
 
+/* Whether the rate on the surface only adds or omits terms of the two sides, as in
+ * a*(v >= 0) + b*(v <= 0). Reversing its switches then mirrors it about the mean of the limits. */
+static bool is_overlap(const struct surface *s, node_id rate)
+{
+    struct expr_graph *g = s->graph;
+    struct node_map reversed = {0};
+    FOR_REACHABLE (n, g, &rate, 1) {
+        if (!has_margin(g, n, s->margin))
+            continue;
+        const node_id sum =
+            node_add(g, evaluate_switch(g, n, s->margin, -1), evaluate_switch(g, n, s->margin, 1));
+        node_map_add(&reversed, n, node_sub(g, sum, evaluate_switch(g, n, s->margin, 0)));
+    }
+    node_map_apply(&reversed, g, &rate, 1);
+    return !find_choice(s, s->rate[ON], &(struct choice){0}) &&
+           agree(s, node_add(g, rate, s->rate[ON]), node_add(g, s->rate[BELOW], s->rate[ABOVE]));
+}
+
 /* Returns a truth value: whether a branch with a number of its own pushes the solution back harder
  * than the limit from the present side does. */
 static node_id find_opposition(const struct surface *s)
@@ -328,7 +346,7 @@ static struct static_friction examine_margin(struct model *m, node_id margin, co
             f.kind = STATIC_FRICTION_COEFFICIENT;
             f.applies = find_coefficient(&s, rate_at_rest);
         }
-        if (node_is(g, f.applies, 0)) {
+        if (node_is(g, f.applies, 0) && !is_overlap(&s, model_find_rate(m, margin))) {
             f.kind = STATIC_FRICTION_OPPOSITION;
             f.applies = find_opposition(&s);
         }
