@@ -296,7 +296,7 @@ static node_id find_coefficient(const struct surface *s, node_id rate_at_rest)
 }
 
 /* Whether the rate on the surface only adds or omits terms of the two sides, as in
- * a*(v >= 0) + b*(v <= 0). Reversing its switches then mirrors it about the mean of the limits. */
+ * a*(v > 0) + b*(v < 0). Reversing its switches then mirrors it about the mean of the limits. */
 static bool is_overlap(const struct surface *s, node_id rate)
 {
     struct expr_graph *g = s->graph;
@@ -341,12 +341,14 @@ static struct static_friction examine_margin(struct model *m, node_id margin, co
         node_id rate_at_rest = model_find_rate(m, margin);
         f.equality = list_equalities(&s, root, count, &on_surface);
         node_map_apply(&on_surface, g, &rate_at_rest, 1);
-        f.applies = find_balance(&s, s.rate[ON]);
+        const bool has_case = !is_overlap(&s, model_find_rate(m, margin));
+        if (has_case)
+            f.applies = find_balance(&s, s.rate[ON]);
         if (node_is(g, f.applies, 0)) {
             f.kind = STATIC_FRICTION_COEFFICIENT;
             f.applies = find_coefficient(&s, rate_at_rest);
         }
-        if (node_is(g, f.applies, 0) && !is_overlap(&s, model_find_rate(m, margin))) {
+        if (node_is(g, f.applies, 0) && has_case) {
             f.kind = STATIC_FRICTION_OPPOSITION;
             f.applies = find_opposition(&s);
         }

@@ -178,5 +178,13 @@ class OtherMethods(unittest.TestCase):
             hs.solve(spring(FORCES[0], format=2, output="x(end)", grid={"Fs": [0.7]}))
 
 
+class NoCase(unittest.TestCase):
+    def test_a_gap_between_two_comparisons_is_crossed(self):
+        for rate in "(x < 1) + 2*(x > 1)", "(x <= 1) + 2*(x >= 1)":
+            for solver in "taylor", "runge-kutta":
+                job = {"start": {"x": 0}, "t": 3, "solver": solver, "output": {"F": "x(end)"}}
+                assert_covers(hs.solve(f"x' = {rate}", **job), 5, 1e-6)
+
+
 if __name__ == "__main__":
     unittest.main()
