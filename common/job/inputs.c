@@ -43,7 +43,7 @@ static void add_input(struct buf *record, const struct input *input)
     struct input old;
     for (size_t at = 0; read_line(record, &at, &old);)
         if (old.size == input->size && old.crc == input->crc && old.readers == input->readers &&
-            old.group == input->group && old.place == input->place)
+            old.group == input->group)
             return;
     buf_printf(record, "%llu %08lx %02lo %lu %08lx\n", input->size, input->crc, input->readers,
                input->group, input->place);
