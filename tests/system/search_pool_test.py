@@ -64,6 +64,7 @@ class Searches(House):
 
     def test_check_refuses_an_ambiguous_handover(self):
         job = change("carry_hysteresis", t=20, output="x(end)")
+        job["equations"] = "x'' + 0.1*x' + x + x^3 = 0.3*exp(-t/50)*cos(p*t)"
         self.assertIn('set "at" to "period"', self.local("check", self.write_job(job), code=REFUSED))
         for at in "period", "end":
             self.solve(job | {"carry": job["carry"] | {"at": at}}, at)
