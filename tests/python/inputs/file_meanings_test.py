@@ -1,6 +1,6 @@
 """What the columns and values of a data file mean: missing values, names, clocks, steps and edges.
 
-The layouts are those of real files, and the values are invented. A file with two readings is
+The layouts are those of real files, and the values are invented. An ambiguous file is
 refused, and each spelling in the hint must give its reading.
 """
 
