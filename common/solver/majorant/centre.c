@@ -44,8 +44,8 @@ static int set_up_curve(struct centre *s, const struct model_problem *problem, e
         return -1;
     s->solver = s->planner->workspace_create(s->plan, isa);
     point_table_init_borrowing(&s->table, s->curve);
-    s->table.series->track = s->track = track_create();
-    return s->track != NULL ? 0 : -1;
+    s->table.series->track = s->track = track_allocate();
+    return 0;
 }
 
 bool centre_init(struct centre *s, const struct model_problem *problem, const node_id *roots,

@@ -145,7 +145,7 @@ static void test_long_times(void **state)
     (void)state;
     truth_read(&truth, "mathieu_long");
     assert_int_equal(truth.count, 100);
-    for (size_t m = 0; m < 3; m++)
+    for (size_t m = 0; m < sizeof METHODS / sizeof *METHODS; m++)
         for (size_t t = 0; t < 3; t++)
             check_long(&truth, tolerances[t], METHODS[m], t == 1 ? 2 * M_PI : M_PI);
 }
