@@ -321,7 +321,7 @@ static void check_forced(const char *damping, enum hill_method method, double la
 static void test_forced_long(void **state)
 {
     (void)state;
-    for (size_t m = 0; m < 3; m++) {
+    for (size_t m = 0; m < sizeof METHODS / sizeof *METHODS; m++) {
         check_forced(NULL, METHODS[m], 40);
         check_forced("0.05 + 0.02*cos(t)", METHODS[m], 150);
     }
