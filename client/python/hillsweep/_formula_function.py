@@ -239,7 +239,9 @@ class FormulaFunction(Function):
         condition = _conditions.Condition(self.path, trace.results[0]) if is_condition else None
         roots = condition.operands if condition else trace.results
         taken = {*context.taken, *trace.names}
-        formulas, keys = text.write(roots, trace.nodes, trace.names, taken, context.index_count)
+        formulas, keys = text.write(
+            roots, trace.nodes, trace.names, taken, context.index_count, is_output=True
+        )
         keys["formulas"] = [condition.format(formulas)] if condition else formulas
         if self.formals and self._head:
             keys |= _pass_on(keys, f"{self._head[1]}{', '.join(self.formals)}{self._head[3]}")

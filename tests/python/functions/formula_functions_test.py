@@ -454,5 +454,21 @@ class Elsewhere(Case):
             self.assertEqual(hs.solve(hs.load(f"{folder}/chart").job), chart)
 
 
+class ConditionsAsNumbers(unittest.TestCase):
+    def test_a_maximum_with_a_condition_is_no_window(self):
+        job = {"start": {"x": 0.5}, "t": [0, 0.5, 2]}
+        chart = hs.solve("x' = 0", output={"F": lambda t, x: np.maximum(x, t > 1)}, **job)
+        assert_array_equal(chart["F"], [0.5, 0.5, 1])
+
+    def test_any_in_an_event_of_solve_ivp(self):
+        def extinct(t, y):
+            return np.any(y < 0.1) - 1
+
+        extinct.terminal = True
+        arguments = (lambda t, y: -y * [1, 2, 3], (0, 9), [1, 1, 1])
+        result = hs.solve_ivp(*arguments, events=extinct, fallback=False)
+        assert_allclose(result.t_events[0], [np.log(10) / 3], rtol=1e-3)
+
+
 if __name__ == "__main__":
     unittest.main()
