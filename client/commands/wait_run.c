@@ -130,6 +130,7 @@ static void say_done(const struct session *s, const char *folder, const struct j
     caveats_say_missing(s, &results, CAVEATS_EXPLAIN);
     caveats_say_interpolated(s, &results);
     caveats_say_infinite_errors(s, &results);
+    caveats_say_limited(s, &results);
     source_close(&results);
 }
 

@@ -5,8 +5,8 @@
 #include "client/results/infinite_errors.h"
 
 /* Tells the user what the state "done" conceals: results of an older solver, infinite errors,
- * interpolated points, and points at which a search has found no solution. Nothing here fails; what
- * cannot be read is not reported. */
+ * limited and interpolated points, and points at which a search has found no solution. Nothing here
+ * fails; what cannot be read is not reported. */
 
 /* Explaining a missing solution repeats the search at one point, which may take long. */
 enum caveats_detail { CAVEATS_COUNT, CAVEATS_EXPLAIN };
@@ -14,24 +14,26 @@ enum caveats_detail { CAVEATS_COUNT, CAVEATS_EXPLAIN };
 /* Warns if stored results come from an older solver revision, and says how to solve them again. */
 void caveats_say_revision(const struct session *s, struct source *source);
 
-/* Reports the points without a solution, and returns their number; 0 in a silent session. With
- * noise, it explains the statistics that are NaN. */
-uint64_t caveats_say_missing(const struct session *s, struct source *source,
-                             enum caveats_detail detail);
+/* Reports the points without a solution. With noise, it explains the statistics that are NaN. */
+void caveats_say_missing(const struct session *s, struct source *source,
+                         enum caveats_detail detail);
 
-/* Appends that report instead, and returns the number. */
+/* Appends that report instead, and returns the number of these points. */
 uint64_t caveats_describe_missing(struct source *source, enum caveats_detail detail,
                                   struct buf *out);
 
 /* Reports the outputs that have infinite errors, with their causes. */
 void caveats_say_infinite_errors(const struct session *s, struct source *source);
 
+/* Reports the other limited points, and how many correct digits they have. */
+void caveats_say_limited(const struct session *s, struct source *source);
+
 /* For a finished job with "refine", reports how many points are interpolated, or why none is. */
 void caveats_say_interpolated(const struct session *s, struct source *source);
 
-/* Does all this for a job on a broker. Solutions are counted only if it is done. Infinite errors
- * and interpolated points also need CAVEATS_EXPLAIN, and results that are small enough to be read
- * in passing. */
+/* Does all this for a job on a broker. Solutions are counted only if it is done. Infinite errors,
+ * and limited and interpolated points, also need CAVEATS_EXPLAIN, and results that are small enough
+ * to be read in passing. */
 void caveats_say_job(const struct session *s, struct connection *connection,
                      const struct job_status *job, enum caveats_detail detail);
 

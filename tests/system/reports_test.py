@@ -39,6 +39,22 @@ class Reports(House):
         self.client("check", job, "tolerance=1e-6,1e-9", code=2, broker=False)
         self.client("check", job, "tolerance=5", code=8, broker=False)
 
+    def test_every_summary_gives_the_digits_of_limited_points(self):
+        job = CHAOS | {"t": {"from": 0, "to": 20, "count": 3}, "grid": {"r": [1, 28, 30, 35]}}
+        job |= {"output": {"x": "x", "F": "z(end)"}, "tolerance": 1e-12}
+        said = [self.client("run", self.write_job(job), "-o", "out", broker=False).stderr]
+        status = np.load(self.path("out/status.npy"))
+        errors = [np.load(self.path(f"out/{name}.error.npy")).reshape(4, -1).max(1) for name in "xF"]
+        values = [abs(np.load(self.path(f"out/{name}.npy"))).reshape(4, -1).max(1) for name in "xF"]
+        worst = int(np.log10(np.divide(values, errors)[:, status == 4].min()))
+        self.assertGreater(worst, 0)
+        self.broker()
+        self.worker()
+        number = self.submit(job)
+        said += self.client("wait", "./out", broker=False).stderr, self.client("wait", number).stderr
+        for text in said:
+            self.assertRegex(text, rf"limited at {np.sum(status == 4)} .*(at least|at worst) {worst}\b")
+
     def test_a_table_that_exceeds_the_memory(self):
         if SLOW > 1:
             self.skipTest("the sanitizers need an unlimited address space")

@@ -6,13 +6,14 @@ Outputs with few values are listed with their errors. Of the others, only the ra
 from __future__ import annotations
 
 import decimal
+import functools
 import html
 import math
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 import numpy as np
 
-from hillsweep import _labels, _table
+from hillsweep import _labels, _search, _table
 
 if TYPE_CHECKING:
     from hillsweep._chart import Chart
@@ -25,7 +26,8 @@ _COLUMNS_MAX = 4  # of a table of points; the rows of a wider one are numbered
 _PLAIN_EXPONENTS = range(-4, 6)  # of the numbers that are written without one
 _DOUBLE_DIGITS = 17
 _BATCH = 1 << 20  # values that are examined at once, since the arrays may be mapped files
-_OPEN, _DONE = 0, 1  # statuses
+_DIGITS_MAX = 16  # correct ones
+_OPEN, _DONE, _LIMITED = 0, 1, 4  # statuses
 _STATUS_NAMES = ("not computed", "done", "failed", "overflow", "limited", "interpolated")
 
 
@@ -162,6 +164,47 @@ def _tabulate_ranges(chart: Chart, names: list[str]) -> _Table:
     return _Table([header[k] for k in used], [[row[k] for k in used] for row in rows])
 
 
+# ---- limited points
+
+
+def _count_digits(chart: Chart, name: str, points: Any) -> Any:
+    """An output's correct digits at these points, or NaN; see client/results/limited.h."""
+    values, errors = (x[name].reshape(chart.status.size, -1) for x in (chart, chart.error))
+    digits = []
+    for part in np.array_split(points, math.ceil(points.size * values.shape[1] / _BATCH)):
+        magnitude = np.fmax.reduce(abs(values[part]), axis=1, initial=0)
+        error = np.fmax.reduce(errors[part], axis=1)
+        with np.errstate(all="ignore"):
+            ratio = np.where(magnitude > 0, magnitude / error, np.nan)
+            digits.append(np.where(np.isinf(error), 0, np.log10(ratio).clip(0, _DIGITS_MAX) // 1))
+    return np.concatenate(digits)
+
+
+def _describe_digits(chart: Chart, points: Any) -> list[str]:
+    """A sentence on the accuracy of these limited points, unless they have no digits to count."""
+    if points.size == 0 or not chart.error:
+        return []
+    digits = functools.reduce(np.fmin, (_count_digits(chart, x, points) for x in chart.error))
+    digits = np.sort(digits[~np.isnan(digits)]).astype(int)
+    if digits.size == 0:
+        return []
+    worst, median = digits[0], digits[digits.size // 2]
+    noun = "correct digit" if median == 1 else "correct digits"
+    if median == 0:
+        return ["Some limited values have no certain digit."]
+    if worst == median:
+        return [f"The limited values have at least {worst} {noun}."]
+    return [f"The limited values typically have {median} {noun}, and at worst {worst}."]
+
+
+def _describe_limited(chart: Chart) -> list[str]:
+    is_missing = _search.has_unknowns(chart.job) and _search.find_missing(chart, chart.status)
+    sentences = _describe_digits(chart, np.flatnonzero((chart.status == _LIMITED) ^ is_missing))
+    if count := np.count_nonzero(is_missing):
+        sentences.insert(0, f"No solution was found at {count:,} of the limited points.")
+    return sentences
+
+
 # ---- the whole
 
 
@@ -183,28 +226,22 @@ def _make_tables(chart: Chart) -> list[_Table]:
 
 def _count_statuses(chart: Chart) -> str:
     total = chart.status.size
-    counts = {
-        name: np.count_nonzero(chart.status == status)
-        for status, name in enumerate(_STATUS_NAMES)
-        if status != _DONE
-    }
-    others = sum(counts.values())
-    if others == 0:
+    counts = {name: np.count_nonzero(chart.status == k) for k, name in enumerate(_STATUS_NAMES)}
+    if counts["done"] == total:
         return "The point is done." if total == 1 else f"All {total:,} points are done."
-    parts = ", ".join(f"{count:,} {name}" for name, count in counts.items() if count > 0)
     if total == 1:
-        return f"The point is not done: {parts.removeprefix('1 ')}."
-    return f"{others:,} of {total:,} points {'is' if others == 1 else 'are'} not done: {parts}."
+        return f"Status of the point: {_STATUS_NAMES[chart.status.item()]}."
+    parts = ", ".join(f"{count:,} {name}" for name, count in counts.items() if count > 0)
+    return f"Status of the {total:,} points: {parts}."
 
 
 def _write_footer(chart: Chart) -> str:
+    sentences = [_count_statuses(chart), *_describe_limited(chart)]
     if not chart.error:
-        return f"{_count_statuses(chart)} The chart has no errors."
-    if chart.job.get("error_control") == "statistical":
-        return (
-            f"{_count_statuses(chart)} The errors are statistical, and only time averages have one."
-        )
-    return _count_statuses(chart)
+        sentences.append("The chart has no errors.")
+    elif chart.job.get("error_control") == "statistical":
+        sentences.append("The errors are statistical, and only time averages have one.")
+    return " ".join(sentences)
 
 
 def _format_text(table: _Table) -> str:

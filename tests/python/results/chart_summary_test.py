@@ -43,7 +43,7 @@ class Summaries(unittest.TestCase):
         header, done, failed, count = list_lines(chart)
         self.assertEqual((header, failed), ("k F status", "0.1 nan failed"))
         self.assertRegex(done, r"^0\.01 1\.2(50|49)\d+ ± \S+ done$")
-        self.assertEqual(count, "1 of 2 points is not done: 1 failed.")
+        self.assertEqual(count, "Status of the 2 points: 1 done, 1 failed.")
         self.assertEqual(str(chart).split("\n")[0], repr(chart))
 
     def test_rows_indices_and_times_are_named(self):
@@ -68,9 +68,28 @@ class Summaries(unittest.TestCase):
             list_lines(make_chart(values, errors, status))[1:],
             [
                 "F 2 98 0.25 2 with an infinite error, 1 NaN",
-                "5 of 100 points are not done: 2 not computed, 1 failed, 2 limited.",
+                "Status of the 100 points: 2 not computed, 95 done, 1 failed, 2 limited. "
+                "Some limited values have no certain digit.",
             ],
         )
+
+    def test_limited_points_have_their_digits_counted(self):
+        for values, errors, text in (
+            (
+                [2, -3e5, 0, np.nan],
+                [1e-8, 1e-4, 1e-12, 0],
+                "typically have 9 correct digits, and at worst 8.",
+            ),
+            ([2, 3], [0.1, 0.1], "have at least 1 correct digit."),
+            ([2, 3, 4], [np.inf, 1e-5, 0], "typically have 5 correct digits, and at worst 0."),
+            ([0, 0], [1e-9, 0], "2 limited."),
+        ):
+            with self.subTest(text):
+                self.assertTrue(list_lines(make_chart(values, errors, 4))[-1].endswith(text))
+
+    def test_points_without_a_solution_have_no_digits(self):
+        chart = make_chart([np.nan, 2], [np.inf, 1e-8], 4, steady=True)
+        self.assertRegex(list_lines(chart)[-1], "No solution was found at 1 .* at least 8 correct")
 
     def test_statistical_errors_are_called_so(self):
         lines = list_lines(make_chart(range(30), np.nan, error_control="statistical"))
