@@ -216,11 +216,16 @@ void safe_divisors_lift_conditions(struct expr_graph *g, node_id *roots, size_t 
         run_search(g, roots, count, false);
 }
 
+bool safe_divisors_is_error(const struct expr_node *x)
+{
+    return x->op == NODE_CONSTANT && x->value > 0 &&
+           x->value == NEGLIGIBLE / ERROR_FACTOR * x->rounding;
+}
+
 bool safe_divisors_has_errors(const struct expr_graph *g)
 {
     for (const struct expr_node *x = g->node; x < g->node + g->count; x++)
-        if (x->op == NODE_CONSTANT && x->value > 0 &&
-            x->value == NEGLIGIBLE / ERROR_FACTOR * x->rounding)
+        if (safe_divisors_is_error(x))
             return true;
     return false;
 }

@@ -16,7 +16,8 @@ void safe_divisors_lift_conditions(struct expr_graph *g, node_id *roots, size_t 
  * result is thus valid only for a method that propagates the rounding errors of constants. */
 bool safe_divisors_remove_epsilons(struct expr_graph *g, node_id *rates, size_t count);
 
-/* Whether the graph has such a constant z. */
+/* Whether the node is such a constant z, and whether the graph has one. */
+bool safe_divisors_is_error(const struct expr_node *x);
 bool safe_divisors_has_errors(const struct expr_graph *g);
 
 #endif

@@ -29,6 +29,7 @@ struct model_problem {
     const struct method *planner;
     bool is_search_stage; /* the model is a stage of a search */
     bool is_nested_stage; /* it is a level of a nested result */
+    bool is_variant;      /* it is a variant with or without its epsilons (smoothing/epsilon.h) */
 };
 
 struct method {

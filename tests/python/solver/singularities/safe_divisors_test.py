@@ -1,14 +1,16 @@
 """Quotients that their authors have protected from being 0/0, by a condition or an epsilon."""
 
+import itertools
 import unittest
 import warnings
 
 import all_methods
 import hillsweep as hs
 import numpy as np
+import work
 from numpy.testing import assert_allclose
 from scipy import integrate, special
-from true_values import TrueValues, system
+from true_values import TrueValues, assert_all_done, system
 
 SPEEDS = np.linspace(1.1, 9, 12)
 CONDITIONS = [
@@ -74,6 +76,13 @@ class Epsilons(TrueValues):
                 job = passing(rate.format(1e-12), tolerance=1e-7, max_steps=40)
                 self.assert_done(job, find_principal_values())
 
+    def test_other_integrators_pass_too(self):
+        job = passing("u/(d + 1e-12)", tolerance=1e-6)
+        for solver in "runge-kutta", "rosenbrock":
+            chart, done = work.solve_and_count(job, solver=solver)
+            assert_all_done(chart, find_principal_values(), 1e-4)
+            self.assertEqual(work.list_finishers(done), {solver: len(SPEEDS)})
+
     def test_errors_cover_the_model_with_and_without_its_epsilon(self):
         for epsilon in 1e-14, 1e-9, -1e-7, 1e-6:
             for tolerance in 1e-4, 1e-11:
@@ -105,11 +114,10 @@ class Epsilons(TrueValues):
             return (gap + t * t) / (1e-11 - np.expm1(-gap - t * t))
 
         true = [2 * quad(rate, 0, 1, args=(gap,), points=places) for gap in gaps]
-        for tolerance in 1e-3, 1e-6, 1e-9:
-            job = system("s' = u/(1e-11 - expm1(-u))", {"s": 0}, 2, "s(2)", tolerance=tolerance)
-            self.assert_done(
-                job | {"let": {"u": "c + (t - 1)^2"}, "grid": {"c": list(gaps)}}, true, 1e-2
-            )
+        job = system("s' = u/(1e-11 - expm1(-u))", {"s": 0}, 2, "s(2)", grid={"c": list(gaps)})
+        job |= {"let": {"u": "c + (t - 1)^2"}}
+        for solver, tolerance in itertools.product(("auto", "runge-kutta"), (1e-3, 1e-6, 1e-9)):
+            self.assert_done(job | {"solver": solver, "tolerance": tolerance}, true, 1e-2)
 
     def test_a_switch_still_stops_its_variable(self):
         job = system(
