@@ -9,6 +9,7 @@ import numpy as np
 from numpy.testing import assert_array_less
 from scipy.optimize import brentq
 from scipy.special import beta
+from true_values import assert_covers
 
 RAMPS = ["max(m, 0)", "where(m > 0, m, 0)", "(m + abs(m))/2", "(-min(-m, 0))"]
 
@@ -114,10 +115,11 @@ class Rectifiers(unittest.TestCase):
         times, frequencies = np.linspace(0, 10, 20001), np.linspace(0.7, 2.5, 12)
         equations = ["x' = K*max(s - x, 0) - x/10", "s' = p*c", "c' = -p*s"]
         keys = {"start": {"x": 0.5, "s": 0, "c": 1}, "t": times, "p": frequencies}
-        for rate in 1e12, 1e13:
+        for rate, finite_share in (1e12, 1), (1e13, 0.5):
             value, error = solve(equations, "x", K=rate, tolerance=1e-3, **keys)
             true = np.array([rectify(rate, p, 0.1, times) for p in frequencies])
-            assert_array_less(abs(value - true), error + 4e-15)
+            assert_covers((value, error), true, np.inf, slack=4e-15)
+            self.assertGreaterEqual(np.isfinite(error).mean(), finite_share)
 
     def test_a_solution_that_follows_its_kink_keeps_its_errors(self):
         p = np.linspace(0.7, 2.5, 24)
