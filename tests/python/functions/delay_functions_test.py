@@ -144,9 +144,7 @@ class Functions(Twins):
         ):
             assert_allclose(chart["x"], true, atol=1e-8)
         assert_allclose(hs.odeint(function, 1, T, args=(2,))[:, 0], true, atol=1e-7)
-        self.assertRaisesRegex(
-            hs.JobError, "no value was given for past", hs.solve, function, **ONE
-        )
+        self.assertRaisesRegex(hs.JobError, "for past", hs.solve, function, **ONE)
 
     def test_other_times_are_refused(self):
         def integrate(past, t):

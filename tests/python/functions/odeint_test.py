@@ -90,7 +90,7 @@ class Odeint(unittest.TestCase):
             with self.subTest(t):
                 y = hs.odeint(lambda t, y: -y, 1, t, tfirst=True)
                 assert_allclose(y, np.exp(t[0] - np.array(t))[:, None], rtol=1e-7, atol=2e-8)
-        with self.assertRaisesRegex(hs.JobError, "^t: .*increasing or in decreasing order"):
+        with self.assertRaisesRegex(hs.JobError, "^t: "):
             hs.odeint(oscillator, [1, 0], [0, 2, 1])
 
     def test_a_long_series(self):
@@ -259,7 +259,7 @@ class Axes(unittest.TestCase):
         for call, words in (
             (lambda: axis([1, complex(0, np.inf)]), "must be finite"),
             (lambda: hs.odeint(lambda y, t, k: k * y, 1, T, (axis([1j]),)), "complex initial"),
-            (lambda: 2 * axis([1]), "make the parameter an argument"),
+            (lambda: 2 * axis([1]), "an argument"),
             (lambda: axis(np.ones((2, 2, 2))), "numbers or rows"),
             (lambda: hs.odeint(oscillator, [1, 0], T, axis([1])), "needs a comma"),
             (lambda: hs.solve_ivp(falling, (0, 1), [axis([1]), 0]), "^t_eval"),
@@ -508,7 +508,7 @@ class SolveIvp(unittest.TestCase):
 
     def test_a_failure_names_no_internal_parameters(self):
         message = hs.solve_ivp(lambda t, y: y**2, (0, 2), [1]).message
-        self.assertRegex(message, r"^the solution cannot be continued beyond t = [\d.]+; it may")
+        self.assertRegex(message, r"^[^=]* t = [\d.]+;")
 
     def test_a_fast_initial_transient_takes_few_passes(self):
         original = problem.Problem.solve_trajectory

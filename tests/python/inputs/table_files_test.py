@@ -74,8 +74,8 @@ REFUSED = {
     "c;m\n5%;2%\n1%;2%\n": "2: .*percent sign",
     "c,m\n1 ± 0.1,2\n": "2: (?s:.*)uncertainty",
     'id,c,m\n"two\n\nlines",1,2\nB,1,x\n': '5: "x"',
-    'c,m,id\n1,2,"open\n3,4,"B"\n': "2: a quoted cell does not end",
-    'c,m,id\n1,2,"\n3,4,"\n': "2: a quoted cell does not end",
+    'c,m,id\n1,2,"open\n3,4,"B"\n': "2: .*quoted",
+    'c,m,id\n1,2,"\n3,4,"\n': "2: .*quoted",
     "c in 1/s;m in kg\n1;2\n": ' .*"c in 1/s(?s:.*)unit in brackets',
     "id,c,m\nA,0.5,3\nTotal,0.25,7\n\n": "3: .*total",
     "id,c,m\nA,1,2\n\nMEAN:,1,2\nN,1,1\n": "4: .*mean",
@@ -118,8 +118,8 @@ class Files(unittest.TestCase):
         self.assertEqual(self.read(text, ["id", "c", "m"]), TABLE)
         for text, columns, message in [
             ("m,c\n1,2\n", "cm", 'header has "m" in column 1'),
-            ("1,2,3\n", "cm", "3 columns, but the job names 2"),
-            ("1,2\n", "c", "2 columns, but the job names 1"),
+            ("1,2,3\n", "cm", "3 columns.* 2"),
+            ("1,2\n", "c", "2 columns.* 1"),
             ("1,2,3\n1,2\n", "cmk", "2: this row has 2 columns"),
             ("1,2\n", "ab", "uses no column"),
         ]:

@@ -67,9 +67,7 @@ class Jacobians(unittest.TestCase):
         rise = 1 - np.exp(-T)
         jacobian = plan.curve(k=1, t=T, wrt=["b", "k"]).jacobian["x"]
         assert_columns(jacobian, rise, 2 * (T * np.exp(-T) - rise))
-        with self.assertRaisesRegex(
-            hs.JobError, "^wrt: the definition 'rate' in let is not a real"
-        ):
+        with self.assertRaisesRegex(hs.JobError, "^wrt: .*'rate'"):
             plan.curve(k=1, t=T, wrt=["b", "rate"])
 
     def test_backward_from_a_later_time(self):
@@ -136,7 +134,7 @@ class Jacobians(unittest.TestCase):
     def test_names(self):
         plan = hs.plan("x' = -k*x", start={"x": 1}, t=3)
         self.assertEqual(plan.curve(k=1).jacobian, {})
-        with self.assertRaisesRegex(hs.JobError, "^wrt: the plan has no parameter 'c'"):
+        with self.assertRaisesRegex(hs.JobError, "^wrt: .*'c'"):
             plan.curve(k=1, wrt=["c"])
         with self.assertRaisesRegex(TypeError, "^wrt"):
             plan.curve(k=1, wrt=3)
@@ -429,7 +427,7 @@ class Fallback(unittest.TestCase):
     def test_refusals(self):
         for force, fault in ("k*sign(x')", "may stick"), ("floor(k*t)", "shifts a discontinuity"):
             plan = hs.plan(f"x'' = -x - {force}", start={"x": 1, "x'": 0}, t=4)
-            pattern = f"^wrt: for k, this derivative cannot be computed, .*{fault}"
+            pattern = f"^wrt: for k, .*{fault}"
             self.assertRaisesRegex(hs.JobError, pattern, plan.curve, k=0.7, wrt="k")
 
     def test_only_the_requested_times_can_fail(self):

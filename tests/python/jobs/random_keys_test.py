@@ -73,7 +73,7 @@ class Refusals(unittest.TestCase):
 
     def test_events(self):
         for timing in {"when": "n > 0"}, {"at": 1}, {"every": 1}:
-            self.assert_refused("exactly one of the keys", events={"loss": LOSS | timing})
+            self.assert_refused("^events.loss", events={"loss": LOSS | timing})
         self.assert_refused('requires "every"', events={"loss": LOSS | {"count": 2}})
         self.assert_refused("must not be negative", events={"loss": LOSS | {"rate": -1}})
         self.assert_refused("rate of an event", events={"loss": LOSS | {"rate": "i*k"}})

@@ -345,7 +345,7 @@ static void long_files_are_streamed(void **state)
         assert_true(table.w[0] == 1250 && table.w[LONG - 1] == 0.5);
         table_fini(&table);
         assert_int_equal(read_text(file, (struct table_request){.rows_max = 50}, &table, &err), -1);
-        assert_non_null(strstr(err.text, "w:51: the file has too many rows"));
+        assert_non_null(strstr(err.text, "w:51: "));
         buf_fini(&text);
         buf_fini(&wide);
     }

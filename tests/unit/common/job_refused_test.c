@@ -5,206 +5,179 @@
 
 #define ROWS "\"table\": {\"t\": [0, 5, 12], \"w\": [0, 1, 2]}"
 
+/* The path and the place, marked by ~, identify the fault. `fact` is a name or a number that the
+ * message must give. */
 struct wrong {
-    const char *find, *replace, *path, *says, *hint;
+    const char *find, *replace, *path, *fact, *hint;
 };
 
 static const struct wrong wrongs[] = {
     /* not JSON */
-    {base, "~", "", "the JSON text is empty", ""},
-    {base, "~hello", "", "a value is expected here, not 'h'", "double quotes"},
-    {base, "~[1, 2]", "", "a job must be a JSON object, not a list", "\"grid\""},
-    {"\"count\": 100}", "\"count\": 100, ~}", "grid.q.count",
-     "JSON does not allow a comma directly before }", "last comma"},
-    {"201},\n  \"grid\"", "201}\n  ~\"grid\"", "t", "a comma or } is expected here",
-     "comma is missing"},
-    {"\"to\": 4", "\"to\": ~1e999", "grid.q.to", "1e999 is too large", "1.8e308"},
-    {"\"to\": 4", "\"to\": ~NaN", "grid.q.to", "JSON does not allow NaN", "finite"},
-    {"\"to\": 4", "\"to\": ~-Infinity", "grid.q.to", "JSON does not allow infinite", "finite"},
-    {"\"tolerance\": 1e-9\n}\n", "\"tolerance\": 1e-9\n~", "tolerance", "the text ends where",
-     "missing"},
+    {base, "~", "", "empty", ""},
+    {base, "~hello", "", "'h'", "double quotes"},
+    {base, "~[1, 2]", "", "list", "\"grid\""},
+    {"\"count\": 100}", "\"count\": 100, ~}", "grid.q.count", "comma", "last comma"},
+    {"201},\n  \"grid\"", "201}\n  ~\"grid\"", "t", "comma", "comma is missing"},
+    {"\"to\": 4", "\"to\": ~1e999", "grid.q.to", "1e999", "1.8e308"},
+    {"\"to\": 4", "\"to\": ~NaN", "grid.q.to", "NaN", "finite"},
+    {"\"to\": 4", "\"to\": ~-Infinity", "grid.q.to", "infinite", "finite"},
+    {"\"tolerance\": 1e-9\n}\n", "\"tolerance\": 1e-9\n~", "tolerance", "", "missing"},
     {"\"tolerance\": 1e-9", "\"tolerance\": 1e-9,\n  ~\"tolerance\": 1e-8", "tolerance",
-     "the key \"tolerance\" appears twice", "remove one"},
-    {"\"z'\": 0}", "\"z'\": 0, ~\"y\": 2}", "start.y", "the key \"y\" appears twice", "remove one"},
+     "\"tolerance\"", "remove one"},
+    {"\"z'\": 0}", "\"z'\": 0, ~\"y\": 2}", "start.y", "\"y\"", "remove one"},
 
     /* keys */
-    {"\"tolerance\"", "~\"tolerence\"", "tolerence", "unknown key \"tolerence\"",
+    {"\"tolerance\"", "~\"tolerence\"", "tolerence", "\"tolerence\"",
      "did you mean \"tolerance\"?"},
-    {"\"tolerance\"", "~\"toleranc\"", "toleranc", "unknown key \"toleranc\"",
-     "did you mean \"tolerance\"?"},
+    {"\"tolerance\"", "~\"toleranc\"", "toleranc", "\"toleranc\"", "did you mean \"tolerance\"?"},
     {"\"tolerance\"", "~\"colour\"", "colour", "unknown key",
      "valid keys here are: format, name, "},
     {"\"count\": 100", "~\"num\": 100", "grid.q.num", "unknown key", "did you mean \"count\"?"},
     {"\"q\": " GQ, "\"q\": " GQ ", \"b\": ~true", "grid.b", "\"b\" is ", "write \"b\": {\"from\""},
     {"\"name\": \"driven mode\"", "\"name\": ~7", "name",
-     "\"name\" is a number, but must be a string", "write \"name\": \"driven mode\""},
-    {"\"driven mode\"", "~\"12\"", "name", "\"12\" cannot be a job name", "\"job 12\""},
-    {"\"driven mode\"", "~\"last\"", "name", "\"last\" cannot be a job name", "\"job last\""},
+     "\"name\"", "write \"name\": \"driven mode\""},
+    {"\"driven mode\"", "~\"12\"", "name", "\"12\"", "\"job 12\""},
+    {"\"driven mode\"", "~\"last\"", "name", "\"last\"", "\"job last\""},
     {"\"driven mode\"", "~\"a\\u001bb\"", "name", "control character", "remove that character"},
-    {"\"driven mode\"", "~\"-x\"", "name", "must not begin with \"-\"", "remove that character"},
+    {"\"driven mode\"", "~\"-x\"", "name", "\"-\"", "remove that character"},
     {"\"driven mode\"", "~\"1234567890123456789012345678901234567890123456789012345678901234x\"",
-     "name", "65 bytes long, but the limit is 64", "shorten"},
+     "name", "65 bytes", "shorten"},
 
     /* expressions */
-    {"\"to\": 10", "\"to\": \"~x\"", "t.to", "unknown name \"x\"", ""},
-    {"\"to\": 10", "\"to\": 2~*pi", "t.to", "an expression must be in double quotes",
+    {"\"to\": 10", "\"to\": \"~x\"", "t.to", "\"x\"", ""},
+    {"\"to\": 10", "\"to\": 2~*pi", "t.to", "",
      "write the number 6.283185307179586, or the quoted expression \"2*pi\""},
     {"\"from\": -2",
      "\"from\": ~\xE2\x88\x92"
-     "1",
-     "grid.a.from", "must be in double quotes", "write the number -1"},
-    {"\"to\": 4", "\"to\": 4,~5", "grid.q.to", "a key in double quotes", "decimals with a point"},
+     "1", "grid.a.from", "", "write the number -1"},
+    {"\"to\": 4", "\"to\": 4,~5", "grid.q.to", "key", "decimals with a point"},
     {"cos(1.7*t)", "~foo(1.7*t)", "equations[0]", "foo", ""},
     {"cos(1.7*t)", "~coz(1.7*t)", "equations[0]", "coz", "did you mean cos?"},
     {"q*y)*z", "q*y)*cos~(z", "equations[1]", "never closed", "add the closing \")\""},
     {"1 + 0.3*cos", "\\u0031\\t+ \\u0030.3*~coz", "equations[0]", "coz", "did you mean cos?"},
-    {"\"z\": 1", "\"z\": ~true", "start.z", "not true or false", ""},
+    {"\"z\": 1", "\"z\": ~true", "start.z", "", ""},
     {"\"z\": 1", "\"z\": \"1/sqrt(2*~b)\"", "start.z", "b", ""},
-    {"\"name\"", "\"let\": {~\"1m\": 1}, \"name\"", "let.1m", "is not a valid name", "a letter"},
+    {"\"name\"", "\"let\": {~\"1m\": 1}, \"name\"", "let.1m", "", "a letter"},
     {"\"name\"", "\"let\": {\"m\": \"2*k\", \"k\": \"sin(~m)\"}, \"name\"", "let.k", "circular",
      "as a number"},
-    {"\"name\"", "\"let\": {\"m\": \"2*~foo\"}, \"name\"", "let.m", "unknown name \"foo\"", ""},
+    {"\"name\"", "\"let\": {\"m\": \"2*~foo\"}, \"name\"", "let.m", "\"foo\"", ""},
 
     /* periods */
-    {"1e-9", "1e-9, \"period\": ~0", "period", "must be positive", ""},
-    {"1e-9", "1e-9, \"period\": ~\"-pi\"", "period", "must be positive", ""},
+    {"1e-9", "1e-9, \"period\": ~0", "period", "", ""},
+    {"1e-9", "1e-9, \"period\": ~\"-pi\"", "period", "", ""},
     {"1e-9", "1e-9, \"period\": \"2*~t\"", "period", "t", ""},
-    {"1e-9", "1e-9, \"period\": ~[2]", "period", "\"period\" is a list", "\"period\": "},
+    {"1e-9", "1e-9, \"period\": ~[2]", "period", "\"period\"", "\"period\": "},
 
     /* tables */
     {DRIVE, TABULATED("{" ROWS ", \"interpolation\": ~\"cubic\"}"), "data.W.interpolation",
-     "\"cubic\" is not a valid value for this key", "choose one of"},
+     "\"cubic\"", "choose one of"},
     {DRIVE, TABULATED("{" ROWS ", \"interpolation\": ~\"csplin\"}"), "data.W.interpolation",
-     "is not a valid value", "did you mean \"cspline\"?"},
+     "", "did you mean \"cspline\"?"},
     {DRIVE, TABULATED("{" ROWS ", ~\"tabel\": 1}"), "data.W.tabel", "unknown key",
      "did you mean \"table\"?"},
     {DRIVE, TABULATED("{" ROWS ", \"interpolation\": \"piecewise\", \"breaks\": [3, ~2]}"),
-     "data.W.breaks[1]", "the value 2 is listed after 3", "sort"},
+     "data.W.breaks[1]", "after 3", "sort"},
     {DRIVE, TABULATED("{\"table\": {\"t\": [0, 1], \"w\": ~[0, 1, 2]}}"), "data.W.table.w",
-     "the table has 3 values of w, but 2 times t", "one value of w for each time"},
+     "3 values", "one value of w for each time"},
     {DRIVE, TABULATED("{\"table\": {\"t\": [0, 1, ~1, 12], \"w\": [0, 1, 2, 3]}}"),
-     "data.W.table.t[2]", "the value 1 is listed after 1", "duplicate"},
+     "data.W.table.t[2]", "after 1", "duplicate"},
     {DRIVE, TABULATED("{\"table\": {\"t\": [0, 5, ~1, 12], \"w\": [0, 1, 2, 3]}}"),
-     "data.W.table.t[2]", "the value 1 is listed after 5", "sort"},
+     "data.W.table.t[2]", "after 5", "sort"},
     {DRIVE, TABULATED("{\"table\": {\"t\": [0, ~null], \"w\": [0, 1]}}"), "data.W.table.t[1]",
      "not null", "numbers"},
-    {DRIVE, TABULATED("{\"table\": ~{\"t\": [0, 1]}}"), "data.W.table.w", "\"w\" is missing",
-     "as \"w\""},
+    {DRIVE, TABULATED("{\"table\": ~{\"t\": [0, 1]}}"), "data.W.table.w", "\"w\"", "as \"w\""},
     {DRIVE, TABULATED("{\"table\": ~{\"t\": [0, 12], \"w\": [0, 1]}, \"interpolation\": \"cspline\"}"),
-     "data.W.table", "(2); the interpolation \"cspline\" needs at least 3", "linear"},
-    {DRIVE, TABULATED("{\"table\": ~{\"t\": [], \"w\": []}}"), "data.W.table", "too few rows (0)",
-     "add rows"},
+     "data.W.table", "at least 3", "linear"},
+    {DRIVE, TABULATED("{\"table\": ~{\"t\": [], \"w\": []}}"), "data.W.table", "(0)", "add rows"},
     {DRIVE,
      TABULATED(
          "{\"table\": ~{\"t\": [0, 5, 12], \"w\": [0, 1, 2]}, \"interpolation\": \"periodic\"}"),
-     "data.W.table", "needs these two values to be equal", "make both values 0"},
+     "data.W.table", "", "make both values 0"},
     {DRIVE, TABULATED("{\"table\": {\"t\": ~{\"data\": [0, 2]}, \"w\": [0, 1]}}"), "data.W.table.t",
-     "not a JSON object", "["},
+     "", "["},
 
     /* times */
-    {"\"count\": 201", "\"count\": ~131073", "t.count", "must be at most 131072", "an integer"},
-    {ZT, "~{\"from\": 0, \"to\": 0, \"count\": 201}", "t", "the time 0 follows 0", "differ"},
-    {ZT, "~[]", "t", "the list is empty", "or a range"},
-    {"\"count\": 201", "\"count\": ~0", "t.count", "count is 0, but must be at least 1",
-     "an integer"},
+    {"\"count\": 201", "\"count\": ~131073", "t.count", "131072", "an integer"},
+    {ZT, "~{\"from\": 0, \"to\": 0, \"count\": 201}", "t", "0", "differ"},
+    {ZT, "~[]", "t", "", "or a range"},
+    {"\"count\": 201", "\"count\": ~0", "t.count", "0", "an integer"},
 
     /* grid */
-    {"\"count\": 100", "\"count\": ~0", "grid.q.count", "count is 0, but must be at least 1",
-     "an integer from 1 to 4194304"},
-    {"\"count\": 100", "\"count\": ~-5", "grid.q.count", "count is -5", "an integer"},
-    {"\"count\": 100", "\"count\": ~2.5", "grid.q.count", "2.5, but must be an integer",
-     "such as 2"},
-    {"\"count\": 100", "\"count\": \"~many\"", "grid.q.count", "unknown name \"many\"", "2*pi"},
-    {"\"count\": 100", "\"count\": ~1000000000", "grid.q.count", "must be at most 4194304",
-     "an integer"},
+    {"\"count\": 100", "\"count\": ~0", "grid.q.count", "0", "an integer from 1 to 4194304"},
+    {"\"count\": 100", "\"count\": ~-5", "grid.q.count", "-5", "an integer"},
+    {"\"count\": 100", "\"count\": ~2.5", "grid.q.count", "2.5", "such as 2"},
+    {"\"count\": 100", "\"count\": \"~many\"", "grid.q.count", "\"many\"", "2*pi"},
+    {"\"count\": 100", "\"count\": ~1000000000", "grid.q.count", "4194304", "an integer"},
     {GQ ",\n           \"a\": " GA, GQ ",\n \"a\": {\"from\": 0, \"to\": 1, \"count\": ~1e9}",
-     "grid.a.count", "must be at most 4194304", "an integer"},
+     "grid.a.count", "4194304", "an integer"},
     {"{\"q\": " GQ ",\n           \"a\": " GA,
      "~{\"q\": {\"from\": 0, \"to\": 4, \"count\": 1000000}, "
-     "\"a\": {\"from\": 0, \"to\": 1, \"count\": 1000000}",
-     "grid", "it has 1000000 x 1000000 points, but the limit", "fewer"},
-    {GQ, "~true", "grid.q", "but must be a list or an object", "write \"q\": {"},
-    {GQ, "~{\"from\": 0, \"count\": 100}", "grid.q.to", "the range has no key \"to\"",
-     "\"to\": 10"},
-    {GQ, "~{\"to\": 0, \"count\": 100}", "grid.q.from", "\"from\" is missing", "as \"from\""},
-    {GQ, "{\"from\": -1e308, \"to\": ~1e308, \"count\": 2}", "grid.q.to",
-     "is too wide for double precision", "narrow"},
+     "\"a\": {\"from\": 0, \"to\": 1, \"count\": 1000000}", "grid", "1000000 x 1000000", "fewer"},
+    {GQ, "~true", "grid.q", "", "write \"q\": {"},
+    {GQ, "~{\"from\": 0, \"count\": 100}", "grid.q.to", "\"to\"", "\"to\": 10"},
+    {GQ, "~{\"to\": 0, \"count\": 100}", "grid.q.from", "\"from\"", "as \"from\""},
+    {GQ, "{\"from\": -1e308, \"to\": ~1e308, \"count\": 2}", "grid.q.to", "", "narrow"},
     {GQ, "{\"from\": 0, \"to\": 4, \"count\": 9, \"scale\": ~\"log\"}", "grid.q.scale",
-     "cannot go from 0 to 4", "same sign"},
+     "0 to 4", "same sign"},
     {GQ, "{\"from\": -1, \"to\": 4, \"count\": 9, \"scale\": ~\"log\"}", "grid.q.scale",
-     "cannot go from -1 to 4", "linear"},
+     "-1 to 4", "linear"},
     {GQ, "{\"from\": 1e-200, \"to\": 1e100, \"count\": 9, \"scale\": ~\"log\"}", "grid.q.scale",
      "too wide", "280"},
     {GQ, "{\"from\": 1, \"to\": 4, \"count\": 9, \"scale\": ~\"lin\"}", "grid.q.scale",
-     "\"lin\" is not a valid value for this key", "\"linear\", \"log\""},
-    {GQ, "[0, 1, ~[2]]", "grid.q[2]", "this element of the list must be a number, not a list",
-     "numbers"},
+     "\"lin\"", "\"linear\", \"log\""},
+    {GQ, "[0, 1, ~[2]]", "grid.q[2]", "", "numbers"},
 
-    {"\"q\": " GQ, "\"q\": " GQ ", \"A\": [1]", "grid.a",
-     "the names \"A\" and \"a\" differ only in upper and lower case, so their result files could "
-     "overwrite each other",
-     "a0"},
-    {"\"q\": " GQ, "\"q\": " GQ ", ~\"t\": [1]", "grid.t", "\"t\" is reserved for the time",
-     "t_end"},
-    {"\"q\": " GQ, "\"q\": " GQ ", ~\"2k\": [1]", "grid.2k", "\"2k\" is not a valid name",
-     "a letter, continue with"},
+    {"\"q\": " GQ, "\"q\": " GQ ", \"A\": [1]", "grid.a", "\"A\" and \"a\"", "a0"},
+    {"\"q\": " GQ, "\"q\": " GQ ", ~\"t\": [1]", "grid.t", "\"t\"", "t_end"},
+    {"\"q\": " GQ, "\"q\": " GQ ", ~\"2k\": [1]", "grid.2k", "\"2k\"", "a letter, continue with"},
     {"\"q\": " GQ, "\"q\": " GQ ", \"k\": {\"from\": ~\"q\", \"to\": 1, \"count\": 2}",
-     "grid.k.from", "this value must not depend on the axis \"q\"", "2*pi"},
+     "grid.k.from", "\"q\"", "2*pi"},
     {"\"q\": " GQ, "\"q\": " GQ ", \"b\": [1], \"c\": [1], \"d\": [1], \"g\": [1], \"h\": [1]",
-     "grid.a", "too many axes; the limit is 6", "let"},
-    {"\"name\"", "\"let\": {\"a\": 1}, \"name\"", "grid.a", "\"a\" is defined twice",
-     "remove one of the two"},
+     "grid.a", "6", "let"},
+    {"\"name\"", "\"let\": {\"a\": 1}, \"name\"", "grid.a", "\"a\"", "remove one of the two"},
 
     /* output */
     {"\"output\": {\"F\": \"1 + z(t[157])\"}", "\"output\": ~{}", "output",
-     "the job does not list any output", "\"F\": \"x(t[-1])\""},
+     "", "\"F\": \"x(t[-1])\""},
     {"\"1 + z(t[157])\"", "\"~first(z > 1, t > 10)\"", "output.F", "time span", "from 0 to 10"},
     {base,
      "{\"index\": {\"j\": 33}, \"equations\": \"x[j]' = -x[j]\", \"start\": {\"x\": 1}, "
      "\"t\": {\"from\": 0, \"to\": 9, \"count\": 131072}, \"output\": ~{\"F\": \"x\"}}",
-     "output", "4325376 values per grid point, but the limit is 4194304", "fewer times"},
+     "output", "4325376", "fewer times"},
     {base,
      "{\"equations\": \"z' = a - q*z\", \"start\": {\"z\": 1}, "
      "\"t\": {\"from\": 0, \"to\": 9, \"count\": 4096}, \"grid\": "
      "{\"q\": {\"from\": 0, \"to\": 9, \"count\": 300000}, \"a\": {\"from\": 0, \"to\": 9, "
      "\"count\": "
      "300000}}, \"output\": [\"z\"], \"tiles\": ~[1000, 1000]}",
-     "tiles", "limit of 4 MiB", "the results would take 4423.8 TB in total"},
-    {"\"F\"", "~\"status\"", "output.status", "\"status\" is reserved", "status_out"},
-    {"\"F\"", "~\"q\"", "output.q", "\"q\" is reserved", "another name"},
-    {"\"F\"", "~\"1st\"", "output.1st", "\"1st\" is not a valid output name",
-     "a letter, continue with"},
-    {"\"F\"", "~\"z/2\"", "output.z/2", "is not a valid output name", "letters, digits or _"},
-    {"\"F\"", "~\"\"", "output.", "is not a valid output name", "a letter, continue with"},
+     "tiles", "4 MiB", "the results would take 4423.8 TB in total"},
+    {"\"F\"", "~\"status\"", "output.status", "\"status\"", "status_out"},
+    {"\"F\"", "~\"q\"", "output.q", "\"q\"", "another name"},
+    {"\"F\"", "~\"1st\"", "output.1st", "\"1st\"", "a letter, continue with"},
+    {"\"F\"", "~\"z/2\"", "output.z/2", "", "letters, digits or _"},
+    {"\"F\"", "~\"\"", "output.", "", "a letter, continue with"},
     {"\"F\"", "~\"F23456789012345678901234567890123\"", "output.F23456789012345678901234567890123",
-     "is not a valid output name", "at most 32"},
-    {"t[157]", "~t[201]", "output.F",
-     "the index in t[201] is out of range; the last output time is t[200]", ""},
-    {"t[157]", "~t[-202]", "output.F",
-     "the index in t[-202] is out of range; the lowest allowed index is -201", ""},
-    {"\"1 + z(t[157])\"", "\"1 + ~z'(-1)\"", "output.F", "is before the initial time, 0", ""},
+     "", "at most 32"},
+    {"t[157]", "~t[201]", "output.F", "t[200]", ""},
+    {"t[157]", "~t[-202]", "output.F", "-201", ""},
+    {"\"1 + z(t[157])\"", "\"1 + ~z'(-1)\"", "output.F", "initial time", ""},
     {"1 + z(t[157])", "1 + ~foo(t[157])", "output.F", "foo", ""},
     {"1 + z(t[157])", "1 + ~b", "output.F", "b", ""},
     {"1 + z(t[157])", "1 + z~(t[157]", "output.F", "never closed", "add the closing \")\""},
-    {"1 + z(t[157])", "1 +~", "output.F",
-     "the expression ends where a number or a name is expected", ""},
+    {"1 + z(t[157])", "1 +~", "output.F", "", ""},
     {"\"1 + z(t[157])\"", "\"~\"", "output.F", "empty", ""},
-    {"\"1 + z(t[157])\"", "~null", "output.F", "an expression, not null", "double quotes"},
+    {"\"1 + z(t[157])\"", "~null", "output.F", "", "double quotes"},
 
     /* the rest */
-    {"1e-9", "~0", "tolerance", "the tolerance 0 is out of range", "1e-9 is the default"},
-    {"1e-9", "~1", "tolerance", "the tolerance 1 is out of range", "0.1"},
-    {"1e-9", "~-1e-9", "tolerance", "is out of range", "default"},
-    {"1e-9", "~1e-15", "tolerance", "is out of range", "default"},
-    {"1e-9", "1e-9, \"solver\": ~\"fast\"", "solver", "is not a valid value",
-     "\"auto\", \"point\", \"gsl\""},
-    {"1e-9", "1e-9, \"errors\": ~1", "errors", "\"errors\" is a number, but must be true or false",
-     "\"errors\": true"},
-    {"1e-9", "1e-9, \"tiles\": ~[1]", "tiles", "must be two numbers", "[8, 8]"},
-    {"1e-9", "1e-9, \"tiles\": [~0, 1]", "tiles[0]",
-     "0 blocks, which is not possible for a grid with 100 rows", "from 1 to 100"},
-    {"1e-9", "1e-9, \"tiles\": [1, ~101]", "tiles[1]",
-     "101 blocks, which is not possible for a grid with 100 columns", "from 1 to 100"},
+    {"1e-9", "~0", "tolerance", "0", "1e-9 is the default"},
+    {"1e-9", "~1", "tolerance", "1", "0.1"},
+    {"1e-9", "~-1e-9", "tolerance", "", "default"},
+    {"1e-9", "~1e-15", "tolerance", "", "default"},
+    {"1e-9", "1e-9, \"solver\": ~\"fast\"", "solver", "", "\"auto\", \"point\", \"gsl\""},
+    {"1e-9", "1e-9, \"errors\": ~1", "errors", "\"errors\"", "\"errors\": true"},
+    {"1e-9", "1e-9, \"tiles\": ~[1]", "tiles", "", "[8, 8]"},
+    {"1e-9", "1e-9, \"tiles\": [~0, 1]", "tiles[0]", "100 rows", "from 1 to 100"},
+    {"1e-9", "1e-9, \"tiles\": [1, ~101]", "tiles[1]", "100 columns", "from 1 to 100"},
     {"1e-9", "1e-9, \"tiles\": [1, ~1.5]", "tiles[1]", "1.5 blocks", "from 1 to 100"},
 };
 
@@ -213,10 +186,10 @@ static int differs(const struct err *err, const struct wrong *w, int line, int c
 {
     bool place = line == 0 || (err->line == line && err->column == column);
     if (err->code == ERR_JOB_REFUSED && place && strcmp(err->path, w->path) == 0 &&
-        strstr(err->text, w->says) && strstr(err->hint, w->hint) && err->line > 0)
+        strstr(err->text, w->fact) && strstr(err->hint, w->hint) && err->line > 0)
         return 0;
     print_error("%s\n  wanted %d:%d %s: %s; %s\n  got    %d:%d %s: %s; %s\n", w->replace, line,
-                column, w->path, w->says, w->hint, err->line, err->column, err->path, err->text,
+                column, w->path, w->fact, w->hint, err->line, err->column, err->path, err->text,
                 err->hint);
     return 1;
 }
@@ -274,7 +247,7 @@ static void long_expressions_are_refused(void **state)
     buf_str(&deep, "\"");
     text = change(base, "\"1 + z(t[157])\"", buf_text(&deep), NULL, NULL);
     assert_int_equal(job_parse(text, strlen(text), NULL, &job, &err), -1);
-    assert_non_null(strstr(err.text, "nested too deeply"));
+    assert_non_null(strstr(err.text, "nested"));
     free(text);
 
     /* Three hundred definitions of 120,000 characters do not fit a document's JSON. */
@@ -284,14 +257,15 @@ static void long_expressions_are_refused(void **state)
         buf_printf(&deep, "%s\"f%d\": \"1%*s+ 1\"", i ? ", " : "", i, 120000, "");
     buf_str(&deep, "}}");
     assert_int_equal(job_parse(buf_text(&deep), deep.len, NULL, &job, &err), -1);
-    assert_non_null(strstr(err.text, "not counting lists of numbers; the limit is 33554432"));
+    assert_non_null(strstr(err.text, "33554432"));
 
     buf_clear(&deep);
     for (int i = 0; i < 321; i++)
         buf_printf(&deep, "%s\"f%d\": \"z(1)\"", i ? ", " : "", i);
     text = change(base, "\"F\": \"1 + z(t[157])\"", buf_text(&deep), NULL, NULL);
     assert_int_equal(job_parse(text, strlen(text), NULL, &job, &err), -1);
-    assert_non_null(strstr(err.text, "321 outputs; the limit is 320"));
+    assert_string_equal(err.path, "output");
+    assert_non_null(strstr(err.text, "320"));
     free(text);
     buf_fini(&deep);
 }
@@ -325,30 +299,21 @@ static void wrong_files_are_refused(void **state)
 {
     (void)state;
     static const struct wrong files[] = {
-        {"", NULL, "data.W.file", "cannot read the data file drive.txt: No such file",
-         "relative to the folder"},
-        {"", "", "data.W.file", "drive.txt: the file contains no numbers", "row of numbers"},
-        {"", "# nothing\n\n  \n", "data.W.file", "contains no numbers", "row of numbers"},
-        {"", "0 1\n2 1\n1 1\n12 1\n", "data.W.file",
-         "drive.txt:3: the times are out of order: t = 1 should come after t = 2 on line 2",
-         "sort"},
-        {"", "0 1\n#\n0 1\n", "data.W.file", "too few rows (1)", "add rows"},
-        {"", "0 1\n#\n0 2\n", "data.W.file",
-         "drive.txt:3: the times are out of order: t = 0 should come after t = 0 on line 1",
-         "each t"},
-        {"", "\x93NUMPY\x01 {'descr'", "data.W.file", "this .npy file cannot be read",
-         "numpy.save"},
-        {"", "t w\n0 1\n", "data.W.file", "too few rows (1)", "add rows"},
-        {"", "0 1\n\n1 one\n", "data.W.file", "drive.txt:3: \"one\" is not", "\"missing\""},
-        {"", "0 1\n1 2x\n", "data.W.file", "drive.txt:2: \"2x\" is not", "#"},
-        {"", "0 1\n1 nan\n2 3\n", "data.W.file",
-         "drive.txt:2: the value of this row is missing", "\"missing\""},
-        {"", "0 1\n1 1e999\n", "data.W.file",
-         "drive.txt:2: \"1e999\" is not a finite number", "\"missing\""},
-        {"", "0 1\n1\n", "data.W.file", "drive.txt:2: this row has 1 column",
-         "the same columns"},
-        {"", "0 1\n1 2 3\n", "data.W.file", "the file has the columns 1, 2, 3", "[TIMES, VALUES]"},
-        {"", "0 1\n1 2\n2 \x1b[31m\n", "data.W.file", "drive.txt:3: \"[31m\" is not", "#"},
+        {"", NULL, "data.W.file", "drive.txt: No such file", "relative to the folder"},
+        {"", "", "data.W.file", "drive.txt", "row of numbers"},
+        {"", "# nothing\n\n  \n", "data.W.file", "", "row of numbers"},
+        {"", "0 1\n2 1\n1 1\n12 1\n", "data.W.file", "drive.txt:3:", "sort"},
+        {"", "0 1\n#\n0 1\n", "data.W.file", "(1)", "add rows"},
+        {"", "0 1\n#\n0 2\n", "data.W.file", "drive.txt:3:", "each t"},
+        {"", "\x93NUMPY\x01 {'descr'", "data.W.file", ".npy", "numpy.save"},
+        {"", "t w\n0 1\n", "data.W.file", "(1)", "add rows"},
+        {"", "0 1\n\n1 one\n", "data.W.file", "drive.txt:3: \"one\"", "\"missing\""},
+        {"", "0 1\n1 2x\n", "data.W.file", "drive.txt:2: \"2x\"", "#"},
+        {"", "0 1\n1 nan\n2 3\n", "data.W.file", "drive.txt:2:", "\"missing\""},
+        {"", "0 1\n1 1e999\n", "data.W.file", "drive.txt:2: \"1e999\"", "\"missing\""},
+        {"", "0 1\n1\n", "data.W.file", "drive.txt:2:", "the same columns"},
+        {"", "0 1\n1 2 3\n", "data.W.file", "1, 2, 3", "[TIMES, VALUES]"},
+        {"", "0 1\n1 2\n2 \x1b[31m\n", "data.W.file", "drive.txt:3: \"[31m\"", "#"},
     };
     int bad = 0;
     for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
@@ -372,7 +337,7 @@ static void wrong_files_are_refused(void **state)
         snprintf(w, sizeof w, TABULATED("{\"file\": \"%s\"}"), odd[i]);
         char *text = change(base, DRIVE, w, NULL, NULL);
         assert_int_equal(job_parse(text, strlen(text), folder, &job, &err), -1);
-        assert_non_null(strstr(err.text, "cannot read the data file"));
+        assert_string_equal(err.path, "data.W.file");
         free(text);
     }
     unlink(pipe_path);

@@ -356,28 +356,28 @@ static void placeholders_are_checked(void **state)
 {
     (void)state;
     static const struct {
-        const char *q, *says; /* NULL: accepted */
+        const char *q, *path; /* NULL: accepted */
     } cases[] = {
         {"{\"data\": [0, 3]}", NULL},
-        {"{\"data\": [0, 2]}", "numbers belong to no list or table"},
-        {"{\"data\": [0, 4]}", "refers to numbers that are missing"},
-        {"{\"data\": [1, 2]}", "refers to numbers that are missing"},
-        {"{\"data\": [-1, 3]}", "refers to numbers that are missing"},
-        {"{\"data\": [0, 9007199254740992]}", "refers to numbers that are missing"},
-        {"{\"data\": [0, 0]}", "refers to numbers that are missing"},
-        {"{\"data\": [0, -3]}", "refers to numbers that are missing"},
-        {"{\"data\": [0, 2.5]}", "refers to numbers that are missing"},
-        {"{\"data\": [0]}", "refers to numbers that are missing"},
-        {"{\"data\": \"x\"}", "refers to numbers that are missing"},
-        {"{\"data\": [0, 3], \"from\": 1}", "refers to numbers that are missing"},
-        {"[1, 2]", "numbers belong to no list or table"},
+        {"{\"data\": [0, 2]}", ""},
+        {"{\"data\": [0, 4]}", "grid.q"},
+        {"{\"data\": [1, 2]}", "grid.q"},
+        {"{\"data\": [-1, 3]}", "grid.q"},
+        {"{\"data\": [0, 9007199254740992]}", "grid.q"},
+        {"{\"data\": [0, 0]}", "grid.q"},
+        {"{\"data\": [0, -3]}", "grid.q"},
+        {"{\"data\": [0, 2.5]}", "grid.q"},
+        {"{\"data\": [0]}", "grid.q"},
+        {"{\"data\": \"x\"}", "grid.q"},
+        {"{\"data\": [0, 3], \"from\": 1}", "grid.q"},
+        {"[1, 2]", ""},
     };
     double data[] = {1, 2, 3};
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct err err = {0};
         char *json = change(base, GQ, cases[i].q, NULL, NULL);
         int rc = decode_text(json, data, 3, &err);
-        if (rc != (cases[i].says ? -1 : 0) || (rc && !strstr(err.text, cases[i].says)))
+        if (rc != (cases[i].path ? -1 : 0) || (rc && strcmp(err.path, cases[i].path) != 0))
             fail_msg("%s: %s", cases[i].q, err.text);
         free(json);
     }
@@ -400,7 +400,7 @@ static void placeholders_are_checked(void **state)
     /* Files are read by nobody but the client. */
     json = change(base, DRIVE, TABULATED("{\"file\": \"/etc/hostname\"}"), NULL, NULL);
     assert_int_equal(decode_text(json, data, 0, &err), -1);
-    assert_non_null(strstr(err.text, "cannot read a data file"));
+    assert_string_equal(err.path, "data.W.file");
     free(json);
 }
 

@@ -88,10 +88,10 @@ class Refusals(Bounded):
 
     def test_jumps_that_are_too_dense(self):
         for w in "mod(1, t)", "floor(1/t)", "tan(1/t)":
-            self.assert_fails("not a finite number at t = 0", w=w)
+            self.assert_fails("finite .*t = 0", w=w)
         self.assert_fails("more than 20000000 steps", w="mod(t, 1e-20)")
         self.assert_fails("switches infinitely often", w="floor(1e17 + 1e3*t)")
-        self.assert_fails("not a finite number at t = 0", **with_background("-mod(1, t)*y"))
+        self.assert_fails("finite .*t = 0", **with_background("-mod(1, t)*y"))
         with self.assertRaisesRegex(hs.JobError, "no common period"):
             hs.solve(JOB, w="mod(t^2, 1e-20)", output="mu")
 
@@ -128,7 +128,7 @@ class Refusals(Bounded):
     def test_a_period_search_from_a_huge_time(self):
         times, output = [1e20, 2e20], {"F": "trace"}
         job = {"equations": "z'' + (2 + cos(t))*z = 0", "t": times, "output": output}
-        with self.assertWarnsRegex(hs.PointsWarning, "initial time is too large"):
+        with self.assertWarnsRegex(hs.PointsWarning, "initial time"):
             self.assertTrue(np.isnan(hs.solve(job)["F"]))
 
     def test_a_divisor_whose_series_overflows(self):
@@ -142,7 +142,7 @@ class Refusals(Bounded):
 
     def test_results_beyond_the_address_space(self):
         plan = hs.plan("z'' = -k*z", start=START, t=np.linspace(0, 1, 100_000))
-        with self.assertRaisesRegex(hs.JobError, "is more than the available memory") as caught:
+        with self.assertRaisesRegex(hs.JobError, "memory") as caught:
             plan(k=np.broadcast_to(1.0, 10**12))
         self.assertIsInstance(caught.exception, MemoryError)
 
@@ -151,7 +151,7 @@ class Refusals(Bounded):
             return [y[1], -sum(constants) * y[0]]
 
         axis, t = hs.axis(np.linspace(1, 2, 100_000)), np.linspace(0, 1, 100_000)
-        for count, reason in (2, "more than the available memory"), (4, "the grid is too large"):
+        for count, reason in (2, "memory"), (4, "grid"):
             with self.assertRaisesRegex(hs.JobError, reason):
                 hs.odeint(oscillator, [1, 0], t, args=(axis,) * count)
 

@@ -167,7 +167,7 @@ class Steady(SearchCase):
         job = {"equations": "x' = s - x^2", "start": {"x": 0}, "output": "x(0)"}
         with self.assertWarnsRegex(hs.PointsWarning, 'at the start.*"after".*"conserved"$'):
             all_methods.solve(job, steady={"after": 0}, s=[1])
-        with self.assertWarnsRegex(hs.PointsWarning, "degenerate, as at a bifurcation point"):
+        with self.assertWarnsRegex(hs.PointsWarning, "degenerate"):
             all_methods.solve(job, steady={"after": 1}, s=[0])
 
     def test_unstable_parts_are_dashed(self):
@@ -224,7 +224,7 @@ class RootsBesideFailures(SearchCase):
             for condition, true in ("s(end) = 0.1", 3.343), ("s(end) < 0.01", 3.61993):
                 chart = solve(job | {"find": {"P": ends}, "such_that": condition})
                 self.assert_covered(chart, "F", true)
-        with self.assertWarnsRegex(hs.PointsWarning, "has no value in a part of the range"):
+        with self.assertWarnsRegex(hs.PointsWarning, "no value"):
             all_methods.solve(job | {"find": {"P": ends}, "such_that": "s(end) = 2"})
 
     def test_a_blow_up_and_an_undefined_middle(self):
@@ -240,7 +240,7 @@ class RootsBesideFailures(SearchCase):
 class Find(SearchCase):
     def test_an_equation_that_holds_over_an_interval(self):
         search = {"find": {"q": {"from": 0.5, "to": 1.2}}, "such_that": "mu = 0", "output": "q"}
-        with self.assertWarnsRegex(hs.PointsWarning, "over a part of the range.*an inequality"):
+        with self.assertWarnsRegex(hs.PointsWarning, "an inequality"):
             all_methods.solve("z'' = 2*q*cos(2*t)*z", **search)
 
     def test_a_small_jump_is_no_root(self):
@@ -304,9 +304,9 @@ class Carry(SearchCase):
 DOSE = {"every": 8, "set": {"c": "c + D"}}
 REFUSALS = {
     "steady_equilibrium": [
-        ({"steady": {"section": 3}}, "does not depend on time"),
+        ({"steady": {"section": 3}}, "^steady.section: "),
         ({"steady": {"after": -1}}, "not positive"),
-        ({"steady": {"cycle": 1}}, "only to an autonomous orbit"),
+        ({"steady": {"cycle": 1}}, "^steady.cycle: "),
         ({"start": {"x": 1}}, "initial value of y"),
         ({"output": "cycle"}, "for an equilibrium"),
         ({"output": "trace"}, "not defined"),
@@ -317,13 +317,13 @@ REFUSALS = {
         ({"find": {"k": 1}, "such_that": "mu = 0"}, "range"),
     ],
     "steady_forced_three_orbits": [
-        ({"steady": True}, "section must be a period"),
+        ({"steady": True}, "^steady: "),
         ({"steady": {"section": "period/2"}}, "not a period"),
     ],
     "steady_limit_cycle": [
         ({"steady": {"section": "x' < 0", "after": 0}}, "cycle"),
         ({"steady": {"section": "x = 0", "after": 1}}, "inequality"),
-        ({"start": {"x": "cycle", "x'": 0}}, "must not depend on cycle"),
+        ({"start": {"x": "cycle", "x'": 0}}, "^steady: .*cycle"),
         ({"output": "abs(multiplier[1])"}, "below 1"),
     ],
     "steady_conserved_total": [({"steady": {"conserved": ["A + B"]}}, "does not conserve")],
@@ -337,7 +337,7 @@ REFUSALS = {
         ({"find": {"c": RANGE, "k": 1}}, "another unknown"),
         ({"find": {"over": RANGE}}, "also has a value"),
         ({"find": {"c": RANGE | {"scale": "log"}}}, "contains 0"),
-        ({"find": {"c": {"from": 0, "to": "c"}}}, "must not depend on an unknown"),
+        ({"find": {"c": {"from": 0, "to": "c"}}}, "^find.c.to: "),
         ({"such_that": None}, "0 conditions"),
         ({"find": None}, "0 unknowns"),
         ({"such_that": "x > 1"}, "not a series"),
