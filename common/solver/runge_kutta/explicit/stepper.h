@@ -6,7 +6,4 @@
 /* Steps of an explicit pair (tableau.h), which give a point up if it is stiff. */
 struct rk_stepper rk_explicit_describe(const struct rk_program *p, const struct tableau *t);
 
-/* Whether the points of a program should begin with tableau_5. */
-bool rk_explicit_prefers_low_order(const struct rk_program *p);
-
 #endif

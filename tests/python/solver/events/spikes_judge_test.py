@@ -1,6 +1,5 @@
-"""Random spiking networks, which take Runge-Kutta steps of order 5, against those of order 8.
+"""The errors of random spiking networks cover their solutions at a tight tolerance.
 
-A job gets the higher order if it has a guard against pulses, which an idle variable provides.
 JUDGE_JOBS sets the number of networks, and JUDGE_SEED selects other ones.
 """
 
@@ -46,11 +45,6 @@ def draw_job(rng: np.random.Generator, neuron: tuple[str, str]) -> dict[str, Any
     }
 
 
-def require_order_8(job: dict[str, Any]) -> dict[str, Any]:
-    equations = [*job["equations"], "idle' = exp(-idle)"]
-    return job | {"equations": equations, "start": job["start"] | {"idle": 1}}
-
-
 class Spikes(unittest.TestCase):
     def test_errors_cover_the_true_values(self) -> None:
         warnings.simplefilter("ignore")
@@ -59,7 +53,7 @@ class Spikes(unittest.TestCase):
             rng = np.random.default_rng([SEED, number])
             job = draw_job(rng, NEURONS[number % len(NEURONS)])
             tolerance = 10.0 ** -rng.integers(3, 9)
-            true = hs.solve(require_order_8(job), tolerance=1e-10, threads=1)
+            true = hs.solve(job, tolerance=1e-10, threads=1)
             chart = hs.solve(job, tolerance=tolerance, threads=1)
             for name, text in job["output"].items():
                 error = np.add(true.error[name], chart.error[name], dtype=float)

@@ -6,7 +6,7 @@ by more than their errors, and *lost* if only the extended job has no finite err
 arrays are compared with Python functions in the same way (array_twins.py). Lyapunov exponents
 are compared with known values (known_exponents.py), also in other units (other_units.py).
 
-The Runge-Kutta method is judged in each of its layouts, and with its pair of order 5.
+The Runge-Kutta method is judged in each of its layouts.
 
 JUDGE_JOBS sets the number of jobs for each extension, and JUDGE_SEED selects other jobs.
 """
@@ -151,8 +151,6 @@ class Methods(unittest.TestCase):
             self.assertGreaterEqual(counts[kind], JOBS // len(rough_jobs.KINDS) // 2, kind)
 
     def test_runge_kutta_steps_beside_spikes(self):
-        """The steps have the order 5, unless the job has a guard or meets a difficulty."""
-
         def draw(rng, number, tolerance):
             job = rough_jobs.draw_job(rng, rough_jobs.KINDS[number % len(rough_jobs.KINDS)])
             chart = solve(rough_jobs.add_spikes(rough_jobs.enlarge(job)), tolerance)
