@@ -16,8 +16,8 @@
  * - If a Lyapunov exponent is wanted, the largest Floquet exponent must be negative. It is found
  *   from the growth tangent at three samples, by Prony's method.
  *
- * The lane then moves ahead by as many cycles as the observers allow. A trial that fails changes
- * neither the state nor the tangents. */
+ * The lane then moves ahead by as many cycles as the observers and the scheduled events allow. A
+ * trial that fails changes neither the state nor the tangents. */
 
 #define CYCLE_SAMPLES 16 /* that are kept */
 

@@ -213,5 +213,56 @@ class LimitCycles(unittest.TestCase):
         np.testing.assert_allclose(chart["n"], 500, atol=1)
 
 
+class Schedules(unittest.TestCase):
+    """Each event adds 1 to a decaying x. A point may take far fewer steps than it has events."""
+
+    def check(self, schedules, times, t=(0, 4e4 + 0.3)):
+        events = {f"e{k}": x | {"set": {"x": "x + 1"}} for k, x in enumerate(schedules)}
+        equation = f"x' = {np.sign(t[0] - t[1])}*p*x"
+        keys = {"start": {"x": 0}, "t": list(t), "events": events, "max_steps": 5000}
+        chart = solve(equation, {"F": "x(end)", "A": "integral(x)"}, tolerance=1e-6, **keys)
+        left = np.exp(-np.outer(OMEGA, abs(t[1] - np.array(times, float)))).sum(axis=1)
+        assert_all_done(chart, left, 1e-5, slack=1e-300, rtol=1e-11)
+        assert_covers((abs(chart["A"]), chart.error["A"]), (len(times) - left) / OMEGA, rtol=1e-13)
+
+    def test_with_and_without_the_initial_time(self):
+        self.check([{"every": 2, "from": 0}], range(0, 40001, 2))
+        self.check([{"every": 2}], range(2, 40001, 2))
+
+    def test_a_late_beginning_and_an_early_end(self):
+        self.check([{"every": 2, "from": 9001, "count": 15499}], range(9001, 39999, 2))
+        self.check([{"every": 2, "count": 19998}], range(2, 39997, 2))
+
+    def test_single_times_between_the_cycles(self):
+        extra = [101.5, 20000, 39996.5]
+        self.check([{"every": 2}, {"at": extra}], [*range(2, 40001, 2), *extra])
+
+    def test_one_schedule_follows_another(self):
+        schedules = [{"every": 2, "count": 9000}, {"every": 4, "from": 18001}]
+        self.check(schedules, [*range(2, 18001, 2), *range(18001, 40001, 4)])
+
+    def test_backward_in_time(self):
+        schedule = {"every": 2, "from": -1001, "count": 19498}
+        self.check([schedule], range(-1001, -39997, -2), t=(0, -4e4 - 0.3))
+
+    def test_a_count_that_is_swept(self):
+        count = np.array([0, 1, 500, 19999, 20000, 30000])
+        events = {"dose": {"every": 2, "count": "p", "set": {"x": "x + 1"}}}
+        keys = {"start": {"x": 0}, "t": 40001, "events": events, "max_steps": 5000}
+        chart = solve("x' = 1 - x", {"F": "count(dose)"}, p=count, **keys)
+        assert_all_done(chart, np.minimum(count, 20000), 0.5)
+
+    def test_events_that_set_a_parameter_or_are_counted(self):
+        # The third peak halves the dose, and a late event doubles the rate of decay.
+        events = {
+            "dose": {"every": 2, "set": {"x": "x + D"}},
+            "peak": {"when": "x > 0.9", "count": 3, "set": {"D": "D - 1/6"}},
+            "late": {"at": [300], "set": {"k": 2}},
+        }
+        keys = {"start": {"x": 0}, "t": 601, "events": events, "let": {"D": 1, "k": 1}}
+        chart = solve("x' = -k*p*x", "x(end)", p=np.array([0.6, 0.65]), **keys)
+        assert_all_done(chart, 0.25 / np.sinh(np.array([1.2, 1.3])), 1e-6, rtol=1e-14)
+
+
 if __name__ == "__main__":
     unittest.main()
