@@ -4,15 +4,15 @@
 #include "common/model/analysis/symmetry.h"
 #include "common/simd/isa.h"
 #include "common/solver/floquet/characteristic.h"
+#include "common/solver/interpolation/runs.h"
 
-/* From interpolated characteristic polynomials to multipliers, on vectors. A *run* is RUN_LENGTH
- * consecutive values of the inner axis, from a multiple of RUN_LENGTH on. A result depends on its
- * own run alone, and only on the part up to its own position.
+/* From interpolated characteristic polynomials to multipliers, on vectors. A result depends on its
+ * own run (interpolation/runs.h) alone, and only on the part up to its own position.
  *
  * A *sheet* holds RUN_LANES runs, one after the other, and is aligned for vectors. A *row* has one
  * number for each of those runs. */
 
-enum { RUN_LENGTH = 32, RUN_LANES = 8, RUN_SHEET = RUN_LENGTH * RUN_LANES };
+enum { RUN_LANES = 8, RUN_SHEET = RUN_LENGTH * RUN_LANES };
 
 /* A weighted sum of rows of any length and alignment, from the last row to the first. */
 struct combination {

@@ -96,7 +96,7 @@ static void *workspace_create(const void *shared, enum isa isa)
     const struct shared *s = w->shared = shared;
     fundamental_work_init(&w->fundamental, &s->fundamental, isa);
     findings_init(&w->findings, &s->problem);
-    if (s->chart.axis[INNER] != NO_AXIS)
+    if (s->chart.plane.plane_count > 0)
         w->interpolator = interpolator_create(&s->chart, &w->fundamental, &w->findings, isa);
     w->index = mem_alloc(w->fundamental.capacity, sizeof *w->index);
     return w;
@@ -171,11 +171,11 @@ static double point_cost_ns(const void *shared)
     if (f->column_count > 0)
         direct_ns += (double)f->column_count *
                      s->problem.source.integrator->point_cost_ns(f->columns.shared);
-    if (s->chart.axis[INNER] == NO_AXIS)
+    if (s->chart.plane.plane_count == 0)
         return direct_ns + eigen_ns;
     double share = 1;
     for (int d = OUTER; d <= INNER; d++)
-        share *= fmin(1, 24 / fmin((double)s->chart.count[d], 512));
+        share *= fmin(1, 24 / fmin((double)s->chart.plane.count[d], 512));
     return share * direct_ns + (s->chart.reduction == REDUCE_NOTHING    ? eigen_ns
                                 : s->chart.reduction == REDUCE_TO_ROOTS ? 50 + 10 * n * n
                                                                         : 50);

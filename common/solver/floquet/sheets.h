@@ -1,8 +1,8 @@
 #ifndef COMMON_SOLVER_FLOQUET_SHEETS_H
 #define COMMON_SOLVER_FLOQUET_SHEETS_H
 
-#include "common/solver/floquet/cells.h"
-#include "common/solver/floquet/runs.h"
+#include "common/solver/floquet/chart_cells.h"
+#include "common/solver/floquet/kernel.h"
 
 /* Evaluates the fits of up to RUN_LANES runs, and whatever follows from their characteristic
  * polynomials, in sheets (kernel.h). One thread's workspace; the first group of members is public.
@@ -10,12 +10,12 @@
 
 struct lane {
     const struct run *run;
-    const struct cell *cell; /* fitted */
+    const struct cell_series *cell;
 };
 
 /* Some fields of a cell along one of its rows, as series in the inner axis. */
 struct row_series {
-    const struct cell *cell; /* NULL: none yet */
+    const struct cell_series *cell; /* NULL: none yet */
     size_t row;
     size_t first_field, field_count;
     double *coefficient; /* [field_count][CHEBYSHEV_MAX] */

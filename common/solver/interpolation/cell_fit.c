@@ -8,41 +8,45 @@
 
 #define ROUNDING 0x1p-47 /* of the weights and the sums, relative to the value at a node */
 
-enum { BLOCKS_MAX = 32 };
+enum { BLOCKS_MAX = 128 };
 
 struct node_axis {
     size_t count;
     double node[CELL_NODES_MAX], product[CELL_NODES_MAX];
 };
 
-/* The weights of CELL_RUN_MAX columns. */
+/* The weights of the columns of a run. */
 struct weight_block {
-    size_t number;              /* counts from 1; 0 if the block is empty */
-    uint8_t left[CELL_RUN_MAX]; /* the node before each column */
-    double *weight;             /* [nodes][CELL_RUN_MAX] */
+    size_t number;            /* counts from 1; 0 if the block is empty */
+    uint8_t left[RUN_LENGTH]; /* the node before each column */
+    double weight[];          /* [nodes][RUN_LENGTH] */
+};
+
+struct fit_field {
+    double truncation;
+    bool is_constant; /* all nodes have the same value, which is then copied */
 };
 
 struct cell_fit {
-    const struct plane *plane;
-    const struct plane_cell *cell;
+    struct cell_tree *tree;
+    const struct cell *cell;
     struct node_axis axis[2];
-    struct node_values nodes; /* [field][outer node][inner node] */
-    bool *is_constant;        /* [field] all nodes have the same value, which is then copied */
-    struct cell_run run;
+    struct node_values nodes; /* [field][outer node][inner node]; NULL until they are solved */
+    size_t row_index;
     struct node_values row; /* [field][inner node] in the row of the run */
-    size_t block_count;
-    struct weight_block block[BLOCKS_MAX];
+    struct weight_block *block[BLOCKS_MAX], *run;
+    struct fit_field field[];
 };
 
 /* ---- one axis ---- */
 
 static void place_nodes(const struct cell_fit *f, size_t d, struct node_axis *a)
 {
-    const struct plane_cell *c = f->cell;
+    const struct cell *c = f->cell;
     const double half = (c->high[d] - c->low[d]) / 2;
-    const size_t n = a->count = c->nodes[d];
+    const size_t n = a->count;
     if (n == c->count[d]) {
-        memcpy(a->node, plane_get_values(f->plane, d) + c->first[d], n * sizeof *a->node);
+        memcpy(a->node, f->tree->plane->coordinate[d] + c->first[d], n * sizeof *a->node);
         return;
     }
     for (size_t i = 0; i + 1 < n; i++)
@@ -61,8 +65,8 @@ static size_t find_weights(const struct cell_fit *f, size_t d, size_t index, dou
                            size_t stride)
 {
     const struct node_axis *a = &f->axis[d];
-    const double x = plane_get_values(f->plane, d)[f->cell->first[d] + index];
-    size_t left = a->count == f->cell->count[d] ? index : 0;
+    const double x = f->tree->plane->coordinate[d][index];
+    size_t left = a->count == f->cell->count[d] ? index - f->cell->first[d] : 0;
     while (a->count < f->cell->count[d] && left + 1 < a->count && a->node[left + 1] <= x)
         left++;
     const bool is_node = a->node[left] == x;
@@ -80,72 +84,76 @@ static size_t find_weights(const struct cell_fit *f, size_t d, size_t index, dou
 
 static void add_errors(struct cell_fit *f, size_t field)
 {
-    const size_t size = f->axis[0].count * f->axis[1].count;
+    const size_t size = f->axis[OUTER].count * f->axis[INNER].count;
     const double *value = f->nodes.value + field * size;
     bool is_constant = true;
     for (size_t k = 0; k < size; k++)
         is_constant &= value[k] == value[0];
-    f->is_constant[field] = is_constant;
+    f->field[field].is_constant = is_constant;
     for (size_t k = 0; k < size; k++)
         f->nodes.error[field * size + k] +=
-            f->cell->truncation[field] + (is_constant ? 0 : ROUNDING * fabs(value[k]));
+            f->field[field].truncation + (is_constant ? 0 : ROUNDING * fabs(value[k]));
 }
 
-struct cell_fit *cell_fit_create(const struct plane_cell *cell, struct node_solver *solver,
-                                 const struct progress *progress)
+static int solve_nodes(struct cell_fit *f, struct node_solver *solver,
+                       const struct progress *progress)
 {
-    const size_t inner = cell->nodes[1], size = cell->nodes[0] * inner,
+    const size_t inner = f->axis[INNER].count, size = f->axis[OUTER].count * inner,
                  fields = solver->plane->fields;
     double *at AUTO_FREE = mem_alloc(2 * size, sizeof *at);
-    double *row = mem_alloc(3 * fields * inner, sizeof *row);
-    struct cell_fit *f = mem_alloc(1, sizeof *f);
-    f->plane = solver->plane;
-    f->cell = cell;
-    f->is_constant = mem_alloc(fields, sizeof *f->is_constant);
-    f->run.index[0] = SIZE_MAX;
-    f->row = (struct node_values){row, row + fields * inner, row + 2 * fields * inner};
-    f->block_count = find_min(divide_up(cell->count[1], CELL_RUN_MAX), BLOCKS_MAX);
-    for (size_t d = 0; d < 2; d++) {
+    struct node_values nodes;
+    for (size_t d = OUTER; d <= INNER; d++) {
         place_nodes(f, d, &f->axis[d]);
         for (size_t k = 0; k < size; k++)
-            at[2 * k + d] = f->axis[d].node[d == 0 ? k / inner : k % inner];
+            at[2 * k + d] = f->axis[d].node[d == OUTER ? k / inner : k % inner];
     }
-    if (node_solver_run(solver, cell->origin, at, size, &f->nodes, progress) != 0) {
-        cell_fit_destroy(f);
-        return NULL;
+    if (node_solver_run(solver, f->cell->origin, at, size, &nodes, progress) != 0) {
+        mem_free(nodes.value);
+        return -1;
     }
+    double *row = mem_alloc(3 * fields * inner, sizeof *row);
+    f->nodes = nodes;
+    f->row = (struct node_values){row, row + fields * inner, row + 2 * fields * inner};
+    f->tree->bytes += 3 * fields * (size + inner) * sizeof *row;
     for (size_t field = 0; field < fields; field++)
         add_errors(f, field);
+    return 0;
+}
+
+struct cell_fit *cell_fit_create(struct cell_tree *tree, const struct cell *cell,
+                                 const size_t nodes[2], const double *truncation)
+{
+    const size_t bytes = sizeof(struct cell_fit) + tree->plane->fields * sizeof(struct fit_field);
+    struct cell_fit *f = mem_alloc(1, bytes);
+    *f = (struct cell_fit){
+        tree, cell, {{.count = nodes[OUTER]}, {.count = nodes[INNER]}}, .row_index = SIZE_MAX};
+    for (size_t field = 0; field < tree->plane->fields; field++)
+        f->field[field].truncation = truncation[field];
+    tree->bytes += bytes;
     return f;
 }
 
-void cell_fit_destroy(struct cell_fit *f)
+void cell_fit_destroy(void *fit)
 {
+    struct cell_fit *f = fit;
     if (f == NULL)
         return;
-    for (size_t k = 0; k < f->block_count; k++)
-        mem_free(f->block[k].weight);
+    for (size_t k = 0; k < BLOCKS_MAX; k++)
+        mem_free(f->block[k]);
     mem_free(f->nodes.value);
     mem_free(f->row.value);
-    mem_free(f->is_constant);
     mem_free(f);
-}
-
-size_t cell_fit_count_bytes(const struct cell_fit *f)
-{
-    const size_t rows =
-        3 * f->plane->fields * (f->axis[0].count + 1) + f->block_count * CELL_RUN_MAX;
-    return sizeof *f + rows * f->axis[1].count * sizeof(double);
 }
 
 /* ---- runs ---- */
 
 static void load_row(struct cell_fit *f, size_t index)
 {
-    const size_t outer = f->axis[0].count, n = f->axis[1].count;
+    const size_t outer = f->axis[OUTER].count, n = f->axis[INNER].count;
     double weight[CELL_NODES_MAX];
-    const size_t left = find_weights(f, 0, index, weight, 1), right = left + (outer > 1);
-    for (size_t field = 0; field < f->plane->fields; field++) {
+    const size_t left = find_weights(f, OUTER, index, weight, 1), right = left + (outer > 1);
+    f->row_index = index;
+    for (size_t field = 0; field < f->tree->plane->fields; field++) {
         double *restrict value = memset(f->row.value + field * n, 0, n * sizeof *value);
         double *restrict error = memset(f->row.error + field * n, 0, n * sizeof *error);
         const size_t first = field * outer * n;
@@ -161,40 +169,49 @@ static void load_row(struct cell_fit *f, size_t index)
     }
 }
 
-void cell_fit_select(struct cell_fit *f, struct cell_run run)
+static void load_block(struct cell_fit *f, size_t first)
 {
-    const size_t number = run.index[1] / CELL_RUN_MAX, first = number * CELL_RUN_MAX;
-    struct weight_block *b = &f->block[number % f->block_count];
-    if (f->run.index[0] != run.index[0])
-        load_row(f, run.index[0]);
-    f->run = run;
-    if (b->number == number + 1)
-        return;
-    if (b->weight == NULL)
-        b->weight = mem_alloc(f->axis[1].count * CELL_RUN_MAX, sizeof *b->weight);
-    b->number = number + 1;
-    for (size_t k = 0; k < CELL_RUN_MAX && first + k < f->cell->count[1]; k++)
-        b->left[k] = (uint8_t)find_weights(f, 1, first + k, b->weight + k, CELL_RUN_MAX);
+    const size_t number = first / RUN_LENGTH;
+    const size_t bytes = sizeof *f->run + f->axis[INNER].count * RUN_LENGTH * sizeof(double);
+    struct weight_block **b = &f->block[number % BLOCKS_MAX];
+    if (*b == NULL)
+        *b = mem_alloc(1, bytes), f->tree->bytes += bytes;
+    f->run = *b;
+    for (size_t k = 0; f->run->number != number + 1 && k < RUN_LENGTH; k++)
+        if (first + k - f->cell->first[INNER] < f->cell->count[INNER])
+            f->run->left[k] =
+                (uint8_t)find_weights(f, INNER, first + k, f->run->weight + k, RUN_LENGTH);
+    f->run->number = number + 1;
+}
+
+int cell_fit_select(struct cell_fit *f, const struct run *run, struct node_solver *solver,
+                    const struct progress *progress)
+{
+    if (f->nodes.value == NULL && solve_nodes(f, solver, progress) != 0)
+        return -1;
+    if (f->row_index != run->place.index[OUTER])
+        load_row(f, run->place.index[OUTER]);
+    load_block(f, run->place.index[INNER]);
+    return 0;
 }
 
 void cell_fit_evaluate(const struct cell_fit *f, size_t field, struct cell_values *restrict out)
 {
-    const size_t n = f->axis[1].count, count = f->run.count, first = f->run.index[1] % CELL_RUN_MAX;
-    const struct weight_block *b = &f->block[f->run.index[1] / CELL_RUN_MAX % f->block_count];
+    const size_t n = f->axis[INNER].count;
     const double *allowed = f->row.allowed + field * n;
-    for (size_t k = 0; k < count; k++) {
-        const size_t left = b->left[first + k];
+    for (size_t k = 0; k < RUN_LENGTH; k++) {
+        const size_t left = f->run->left[k];
         out->value[k] = out->error[k] = 0;
         out->allowed[k] = find_lesser(allowed[left], allowed[left + 1]);
     }
     for (size_t j = 0; j < n; j++) {
-        const double *weight = b->weight + j * CELL_RUN_MAX + first;
+        const double *weight = f->run->weight + j * RUN_LENGTH;
         const double value = f->row.value[field * n + j], error = f->row.error[field * n + j];
-        for (size_t k = 0; k < count; k++) {
+        for (size_t k = 0; k < RUN_LENGTH; k++) {
             out->value[k] += weight[k] * value;
             out->error[k] += fabs(weight[k]) * error;
         }
     }
-    for (size_t k = 0; f->is_constant[field] && k < count; k++)
-        out->value[k] = f->nodes.value[field * f->axis[0].count * n];
+    for (size_t k = 0; f->field[field].is_constant && k < RUN_LENGTH; k++)
+        out->value[k] = f->nodes.value[field * f->axis[OUTER].count * n];
 }

@@ -1,37 +1,51 @@
 #ifndef COMMON_SOLVER_INTERPOLATION_CELL_TREE_H
 #define COMMON_SOLVER_INTERPOLATION_CELL_TREE_H
 
-#include "common/solver/interpolation/node_solver.h"
-#include "common/solver/majorant/majorant.h"
+#include "common/solver/interpolation/plane.h"
 
-/* Divides a plane into *cells*, which depend on the problem alone. A bound (majorant/majorant.h)
- * gives the nodes that a cell needs, before any is solved. A cell is interpolated only if that
- * saves time, and is halved if that saves more. Costs are in integrated points. */
+/* The division of each plane into rectangular *cells*, for linear charts and for Floquet charts. A
+ * cell is fitted, left to direct solution, or split. The owner of the tree decides that when the
+ * cell is first needed, from the problem alone, and the tree keeps the decision. One thread's
+ * workspace; transparent. */
 
-enum { CELL_NODES_MAX = 128 };
+enum { CELL_TREE_BYTES_MAX = 128 << 20 };
 
-/* Transparent. */
-struct plane_cell {
-    enum { PLANE_CELL_DIRECT, PLANE_CELL_INTERPOLATED, PLANE_CELL_SPLIT } kind;
+struct cell {
+    enum { CELL_UNDECIDED, CELL_DIRECT, CELL_FITTED, CELL_SPLIT } kind;
     uint64_t origin; /* of its plane */
     size_t first[2], count[2];
-    double low[2], high[2], cost;
+    double low[2], high[2]; /* of the coordinates */
+    void *fit;              /* the owner's, or NULL */
 
-    size_t nodes[2];      /* along each axis; if that is `count`, they are the axis's own values */
-    double *truncation;   /* [field] the sum of the bounds for both directions */
-    struct cell_fit *fit; /* see cell_fit.h; NULL until the cell is used */
-
-    size_t direction;        /* in which it changes most */
-    struct plane_cell *part; /* [2], or NULL */
+    size_t direction, part_size; /* only the last part may be smaller */
+    struct cell *part;           /* or NULL */
 };
 
-/* Returns the owned root of the plane with that origin, or NULL if the progress callback stopped
- * it. The majorant is that of the solver's plane. */
-struct plane_cell *cell_tree_create(struct node_solver *solver, struct majorant *majorant,
-                                    uint64_t origin, const struct progress *progress);
-void cell_tree_destroy(struct plane_cell *root);
+struct cell_tree {
+    const struct plane *plane;
+    /* Sets the kind of a cell. Returns -1 if the progress callback stopped it. */
+    int (*decide)(void *owner, struct cell *c, const struct progress *progress);
+    void (*destroy_fit)(void *fit);
+    void *owner;
 
-/* Returns the undivided cell of a point, borrowed. */
-struct plane_cell *cell_tree_find(struct plane_cell *root, const size_t index[2]);
+    struct cell **root; /* [plane_count]; NULL until it is needed */
+    size_t bytes;       /* the owner adds those of its fits */
+};
+
+/* Forgets all cells. The tree remains usable. */
+void cell_tree_clear(struct cell_tree *t);
+
+/* Returns the fitted or direct cell of a point, borrowed until cell_tree_clear. Returns NULL if the
+ * progress callback stopped it. */
+struct cell *cell_tree_find(struct cell_tree *t, const struct plane_place *place,
+                            const struct progress *progress);
+
+/* Cuts a cell into undecided parts, which have `size` values in direction d. */
+void cell_tree_split(struct cell_tree *t, struct cell *c, size_t d, size_t size);
+
+static inline double cell_count_points(const struct cell *c)
+{
+    return (double)c->count[OUTER] * (double)c->count[INNER];
+}
 
 #endif

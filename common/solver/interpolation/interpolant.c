@@ -2,100 +2,50 @@
 #include "common/solver/interpolation/interpolant.h"
 
 #include "common/base/extremes.h"
-#include "common/solver/interpolation/cell_fit.h"
+#include "common/solver/interpolation/cell_plan.h"
 #include "common/solver/method/output_check.h"
 #include "common/solver/method/point_listener.h"
 #include "common/solver/method/point_subset.h"
 #include <math.h>
 #include <string.h>
 
-enum { CACHE_BYTES_MAX = 128 << 20 };
-
 struct interpolant {
     struct plane plane;
-    struct node_solver solver;
-    struct majorant *majorant;
+    struct cell_plan cells;
     struct output_check *check; /* NULL until it is needed */
-    struct plane_cell **root;   /* [plane_count]; NULL until it is needed */
-    size_t bytes;               /* of the roots and the fits */
 };
 
-/* Consecutive points of a table that are a run of one cell. */
-struct table_run {
-    struct plane_cell *cell;
-    struct cell_run run;
+/* The positions of a run that lie in one cell. */
+struct run_part {
+    const struct run *run;
+    size_t first, end;
+    struct cell_fit *fit;
 };
 
 struct interpolant *interpolant_create(const struct model_problem *problem, enum isa isa)
 {
     struct interpolant *s = mem_alloc(1, sizeof *s);
     if (plane_choose(&s->plane, problem))
-        s->majorant = majorant_create(problem, s->plane.axis, isa);
-    if (s->majorant == NULL) {
+        s->cells.majorant = majorant_create(problem, s->plane.axis, isa);
+    if (s->cells.majorant == NULL) {
         mem_free(s);
         return NULL;
     }
-    node_solver_init(&s->solver, &s->plane, isa);
-    s->root = (struct plane_cell **)mem_alloc(s->plane.plane_count, sizeof *s->root);
+    s->cells.solver = (struct node_solver){&s->plane, .isa = isa};
+    s->cells.tree =
+        (struct cell_tree){&s->plane, cell_plan_decide, cell_fit_destroy, .owner = &s->cells};
     return s;
-}
-
-static void clear_cells(struct interpolant *s)
-{
-    for (size_t k = 0; k < s->plane.plane_count; k++) {
-        cell_tree_destroy(s->root[k]);
-        s->root[k] = NULL;
-    }
-    s->bytes = 0;
 }
 
 void interpolant_destroy(struct interpolant *s)
 {
     if (s == NULL)
         return;
-    clear_cells(s);
-    majorant_destroy(s->majorant);
-    node_solver_fini(&s->solver);
+    cell_tree_clear(&s->cells.tree);
+    majorant_destroy(s->cells.majorant);
+    node_solver_fini(&s->cells.solver);
     output_check_destroy(s->check);
-    mem_free((void *)s->root);
     mem_free(s);
-}
-
-/* Returns NULL if the progress callback stopped it. */
-static struct plane_cell *find_root(struct interpolant *s, struct plane_place place,
-                                    const struct progress *progress)
-{
-    if (s->root[place.number] == NULL) {
-        s->root[place.number] = cell_tree_create(&s->solver, s->majorant, place.origin, progress);
-        s->bytes += sizeof(struct plane_cell) + s->plane.fields * sizeof(double);
-    }
-    return s->root[place.number];
-}
-
-/* Finds the run that begins with point k, and fits its cell if necessary. */
-static int find_run(struct interpolant *s, const struct point_table *t, size_t k,
-                    struct table_run *r, const struct progress *progress)
-{
-    const struct plane_place place = plane_locate(&s->plane, t->grid_index[k]);
-    const uint64_t stride = s->plane.stride[s->plane.axis[1]];
-    struct plane_cell *c = find_root(s, place, progress);
-    if (c == NULL)
-        return -1;
-    c = cell_tree_find(c, place.index);
-    const size_t column = place.index[1] - c->first[1];
-    const size_t most = find_min(
-        find_min(CELL_RUN_MAX - column % CELL_RUN_MAX, c->count[1] - column), t->count - k);
-    size_t count = 1;
-    while (count < most && t->grid_index[k + count] == t->grid_index[k] + count * stride)
-        count++;
-    *r = (struct table_run){c, {{place.index[0] - c->first[0], column}, count}};
-    if (c->kind != PLANE_CELL_INTERPOLATED || c->fit != NULL)
-        return 0;
-    c->fit = cell_fit_create(c, &s->solver, progress);
-    if (c->fit == NULL)
-        return -1;
-    s->bytes += cell_fit_count_bytes(c->fit);
-    return 0;
 }
 
 static bool has_enough_digits(struct interpolant *s, const struct point_table *t, size_t k)
@@ -105,47 +55,63 @@ static bool has_enough_digits(struct interpolant *s, const struct point_table *t
     return output_check_point(s->check, t, k) == OUTPUTS_ACCURATE;
 }
 
-/* Writes the points from k on, and marks those that must be integrated in misses[run]. */
-static void fill_run(struct interpolant *s, struct table_run r, struct point_table *t, size_t k,
-                     bool *misses)
+/* Writes the points of a part, and clears misses[point] for those that need no integration. */
+static void fill_part(struct interpolant *s, struct run_part r, struct point_table *t, bool *misses)
 {
     const double tolerance = t->model->tolerance;
-    bool has_small_value[CELL_RUN_MAX] = {0};
+    const uint32_t *point = r.run->point;
+    bool is_inaccurate[RUN_LENGTH] = {0}, has_small_value[RUN_LENGTH] = {0};
     struct cell_values v;
-    cell_fit_select(r.cell->fit, r.run);
     for (size_t j = 0, field = 0; j < t->model->observable_count; j++)
         for (size_t i = 0, length = t->model->observable[j].length; i < length; i++) {
-            double *value = t->observed[j].value + k * length + i;
-            double *error = t->observed[j].error + k * length + i;
-            cell_fit_evaluate(r.cell->fit, field++, &v);
-            for (size_t p = 0; p < r.run.count; p++) {
-                value[p * length] = v.value[p];
-                error[p * length] = v.error[p];
-                misses[p] |= !(v.error[p] <= v.allowed[p]);
+            double *value = t->observed[j].value + i, *error = t->observed[j].error + i;
+            cell_fit_evaluate(r.fit, field++, &v);
+            for (size_t p = r.first; p < r.end; p++) {
+                if (point[p] == NO_POINT)
+                    continue;
+                value[point[p] * length] = v.value[p];
+                error[point[p] * length] = v.error[p];
+                is_inaccurate[p] |= !(v.error[p] <= v.allowed[p]);
                 has_small_value[p] |= v.error[p] > tolerance * fabs(v.value[p]);
             }
         }
-    for (size_t p = 0; p < r.run.count; p++)
-        misses[p] = misses[p] || (has_small_value[p] && !has_enough_digits(s, t, k + p));
+    for (size_t p = r.first; p < r.end; p++)
+        if (point[p] != NO_POINT)
+            misses[point[p]] =
+                is_inaccurate[p] || (has_small_value[p] && !has_enough_digits(s, t, point[p]));
+}
+
+static int fill_run(struct interpolant *s, const struct run *run, struct point_table *t,
+                    bool *misses, const struct progress *progress)
+{
+    struct plane_place place = run->place;
+    for (size_t first = 0, end; first < run->length; first = end) {
+        place.index[INNER] = run->place.index[INNER] + first;
+        const struct cell *c = cell_tree_find(&s->cells.tree, &place, progress);
+        if (c == NULL)
+            return -1;
+        end = find_min(c->first[INNER] + c->count[INNER] - run->place.index[INNER], run->length);
+        if (c->kind != CELL_FITTED)
+            continue;
+        if (cell_fit_select(c->fit, run, &s->cells.solver, progress) != 0)
+            return -1;
+        fill_part(s, (struct run_part){run, first, end, c->fit}, t, misses);
+    }
+    return 0;
 }
 
 int interpolant_solve(struct interpolant *s, const struct method *method, void *workspace,
                       struct point_table *points, const struct progress *progress)
 {
     const struct progress waiting = progress_waiting(progress);
-    bool *misses AUTO_FREE = mem_alloc(points->count + 1, sizeof *misses);
+    bool *misses AUTO_FREE = memset(mem_alloc(points->count + 1, 1), true, points->count);
+    struct run *run AUTO_FREE = runs_find(&s->plane, points);
     struct progress rest = *progress;
-    struct table_run r;
-    if (s->bytes > CACHE_BYTES_MAX)
-        clear_cells(s);
-    for (size_t k = 0; k < points->count; k += r.run.count) {
-        if (find_run(s, points, k, &r, &waiting) != 0)
+    if (s->cells.tree.bytes > CELL_TREE_BYTES_MAX)
+        cell_tree_clear(&s->cells.tree);
+    for (const struct run *r = run; r->length > 0; r++)
+        if (fill_run(s, r, points, misses, &waiting) != 0)
             return -1;
-        if (r.cell->kind == PLANE_CELL_INTERPOLATED)
-            fill_run(s, r, points, k, misses + k);
-        else
-            memset(misses + k, true, r.run.count);
-    }
     for (size_t k = 0; k < points->count; k++)
         if (!misses[k]) {
             point_listener_report(points, k);
@@ -164,9 +130,9 @@ double interpolant_forecast_share(const struct model_problem *problem)
         return 1;
     for (size_t j = 0; j < problem->model->parameter_count; j++)
         middle += problem->axis[j].count / 2 * s->plane.stride[j];
-    const struct plane_cell *root =
-        find_root(s, plane_locate(&s->plane, middle), &(struct progress){0});
-    const double share = root->cost / ((double)root->count[0] * (double)root->count[1]);
+    const struct plane_place place = plane_locate(&s->plane, middle);
+    cell_tree_find(&s->cells.tree, &place, &(struct progress){0});
+    const double share = s->cells.share;
     interpolant_destroy(s);
     return share;
 }

@@ -4,7 +4,7 @@
 #include "common/solver/method/method.h"
 
 /* Interpolates the observables of a linear system over one or two axes of a grid (plane.h), in
- * cells (cell_tree.h) that are planned and fitted on demand. A point is integrated instead if its
+ * cells (cell_plan.h) that are planned and fitted on demand. A point is integrated instead if its
  * error exceeds what the tolerance allows at the adjacent nodes, or if an output needs more of its
  * digits (method/output_check.h). One thread's workspace. */
 

@@ -7,11 +7,6 @@
 #define NODE_TOLERANCE     1e-3 /* of the job's, ... */
 #define NODE_TOLERANCE_MIN 1e-13
 
-void node_solver_init(struct node_solver *s, const struct plane *plane, enum isa isa)
-{
-    *s = (struct node_solver){.plane = plane, .isa = isa};
-}
-
 void node_solver_fini(struct node_solver *s)
 {
     if (s->plan != NULL) {

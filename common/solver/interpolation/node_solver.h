@@ -6,9 +6,9 @@
 /* Integrates points of a plane at a tighter tolerance than the job's. One thread's workspace. */
 
 struct node_solver {
-    const struct plane *plane;
+    const struct plane *plane; /* borrowed */
     enum isa isa;
-    struct model *model;
+    struct model *model; /* this and the rest begin as NULL */
     void *plan, *solver;
 };
 
@@ -18,8 +18,6 @@ struct node_values {
     double *value, *error, *allowed;
 };
 
-/* Borrows the plane. */
-void node_solver_init(struct node_solver *s, const struct plane *plane, enum isa isa);
 void node_solver_fini(struct node_solver *s);
 
 /* Makes the plan, unless it exists. Returns whether nodes can be solved. */

@@ -1,9 +1,14 @@
 /* See runs.h. */
-#include "common/solver/floquet/runs.h"
+#include "common/solver/interpolation/runs.h"
 
 #include <string.h>
 
 #define FIRST_CAPACITY 256
+
+struct runs {
+    struct run *run;
+    size_t count, capacity;
+};
 
 static struct run *add_run(struct runs *r, uint64_t grid_index)
 {
@@ -33,13 +38,6 @@ static struct run *find_run(struct runs *r, uint32_t *slot, size_t slots, uint64
     return add_run(r, grid_index);
 }
 
-static size_t find_index(const struct chart_plan *plan, uint64_t grid_index, int d)
-{
-    return plan->axis[d] != NO_AXIS
-               ? (size_t)(grid_index / plan->stride[plan->axis[d]] % plan->count[d])
-               : 0;
-}
-
 /* Counts the points from `first` on that follow each other on the inner axis, up to `max`. */
 static size_t count_neighbours(const struct point_table *t, size_t first, size_t max,
                                uint64_t stride)
@@ -57,27 +55,25 @@ static size_t count_neighbours(const struct point_table *t, size_t first, size_t
     return count;
 }
 
-void runs_init(struct runs *r, const struct chart_plan *plan, const struct point_table *t)
+struct run *runs_find(const struct plane *plane, const struct point_table *t)
 {
-    const uint64_t stride = plan->stride[plan->axis[INNER]];
+    const uint64_t stride = plane->stride[plane->axis[INNER]];
     size_t slots = 1;
     while (slots < 2 * t->count)
         slots *= 2;
     uint32_t *slot AUTO_FREE = stride > 1 ? mem_alloc(slots, sizeof *slot) : NULL;
-    *r = (struct runs){.run = mem_resize(NULL, FIRST_CAPACITY, sizeof *r->run),
-                       .capacity = FIRST_CAPACITY};
-    for (size_t i = 0, inner = 0, outer = 0; i < t->count;) {
+    struct runs r = {mem_resize(NULL, FIRST_CAPACITY, sizeof *r.run), .capacity = FIRST_CAPACITY};
+    struct plane_place place = {0};
+    for (size_t i = 0; i < t->count;) {
         /* Most points follow the one before, which saves the divisions. */
-        if (i == 0 || inner == plan->count[INNER] ||
-            t->grid_index[i] != t->grid_index[i - 1] + stride) {
-            inner = find_index(plan, t->grid_index[i], INNER);
-            outer = find_index(plan, t->grid_index[i], OUTER);
-        }
-        const size_t position = inner % RUN_LENGTH;
-        struct run *run = find_run(r, slot, slots, t->grid_index[i] - position * stride);
-        run->index[OUTER] = outer;
-        run->index[INNER] = inner - position;
-        const size_t rest = plan->count[INNER] - run->index[INNER];
+        if (i == 0 || place.index[INNER] == plane->count[INNER] ||
+            t->grid_index[i] != t->grid_index[i - 1] + stride)
+            place = plane_locate(plane, t->grid_index[i]);
+        const size_t position = place.index[INNER] % RUN_LENGTH;
+        struct run *run = find_run(&r, slot, slots, t->grid_index[i] - position * stride);
+        run->place = place;
+        run->place.index[INNER] -= position;
+        const size_t rest = plane->count[INNER] - run->place.index[INNER];
         const size_t end = rest < RUN_LENGTH ? rest : RUN_LENGTH;
         const size_t count = count_neighbours(t, i, end - position, stride);
         run->is_consecutive = run->length == 0 && position == 0;
@@ -85,12 +81,8 @@ void runs_init(struct runs *r, const struct chart_plan *plan, const struct point
             run->point[position + k] = (uint32_t)(i + k);
         run->length = position + count > run->length ? position + count : run->length;
         i += count;
-        inner += count;
+        place.index[INNER] += count;
     }
-}
-
-void runs_fini(struct runs *r)
-{
-    mem_free(r->run);
-    *r = (struct runs){0};
+    add_run(&r, 0);
+    return r.run;
 }
