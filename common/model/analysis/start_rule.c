@@ -468,6 +468,27 @@ static struct verdict judge_reset(struct rule *r, const struct model_event *e)
     return (struct verdict){negate(r, acts), either(r, effect.clears, switches)};
 }
 
+/* Whether the solution touches a threshold at rest, and the reset sets its velocity. */
+static node_id grazes(struct rule *r, const struct model_event *e)
+{
+    struct model *m = r->model;
+    node_id is = r->zero;
+    for (const struct model_event *part = e; e->reset != NULL && part < m->event + e->end; part++) {
+        const node_id rate = model_find_rate(m, insert_history(m, part->condition));
+        bool *is_velocity AUTO_FREE = mem_alloc(m->state_count + 1, sizeof *is_velocity);
+        bool is_steered = false;
+        node_mark_variables(r->graph, &rate, 1, NODE_STATE, is_velocity);
+        for (size_t i = 0; i < m->state_count; i++)
+            is_steered |= is_velocity[i] && e->reset[i] != NODE_NONE;
+        if (is_steered) {
+            const node_id is_off =
+                either(r, get_initial_margin(r, part), insert(m, r->dosed, rate));
+            is = either(r, is, negate(r, is_off));
+        }
+    }
+    return is;
+}
+
 static void judge_event(struct rule *r, const struct model_event *e, struct event_start *s)
 {
     const node_id is_true = join(r, e, holds_initially);
@@ -478,8 +499,13 @@ static void judge_event(struct rule *r, const struct model_event *e, struct even
     const node_id before = join(r, e, holds_just_before), after = join(r, e, holds_just_after);
     if (after != is_true)
         v.waits = either(r, v.waits, both(r, is_true, negate(r, after)));
-    if (before != is_true)
-        v.occurs = either(r, v.occurs, both(r, is_true, negate(r, before)));
+    if (before != is_true) {
+        /* The bounce of a ball at rest changes nothing, but the ball must not sink unnoticed. */
+        const node_id enters = both(r, is_true, negate(r, before));
+        const node_id sinks = e->stops ? r->zero : both(r, enters, both(r, v.waits, grazes(r, e)));
+        v.waits = both(r, negate(r, sinks), v.waits);
+        v.occurs = either(r, v.occurs, both(r, negate(r, sinks), enters));
+    }
     /* An ambiguous stop matters in the trials of a search, and on the paths of a random start. */
     s->occurs = both(r, negate(r, v.waits), e->stops && !s->follows_dose ? r->one : v.occurs);
     s->is_ambiguous = both(r, is_true, negate(r, either(r, v.waits, v.occurs)));

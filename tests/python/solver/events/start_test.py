@@ -141,6 +141,15 @@ class OnTheThreshold(Case):
             events = {"bounce": event(when, **{"y'": "-y'/2"})}
             self.check([1, 3], *job, events=events, grid={"v": [-4, 4]})
 
+    def test_a_ball_at_rest_does_not_sink_through_the_floor(self) -> None:
+        job = system("y'' = -2", {"y": "h", "y'": 0}, 1, "y(end)", grid={"h": [0, 1.5, 2]})
+        for when in "y < 0", "y <= 0", "y <= 0 and y' <= 0":
+            with self.subTest(when), self.assertWarns(hs.PointsWarning):
+                chart = hs.solve(job, events={"bounce": event(when, **{"y'": "-y'/2"})})
+            assert_allclose(chart["F"], [np.nan, 0.5, 1])
+        events = {"bounce": event("y <= 0", **{"y'": "-y'/2"})}
+        assert_allclose(hs.solve(job, equations="y'' = 0", events=events)["F"], [0, 1.5, 2])
+
     def test_a_backward_integration(self) -> None:
         job = "y'' = -2", {"y": 0, "y'": "v"}, [0, -20], "end"
         self.check([-4, 0], *job, events=stop("y <= 0"), grid={"v": [-4, 4]})
