@@ -71,6 +71,16 @@ def list_tested_times(nodes: Iterable[Node]) -> set[Any]:
     return {x for pair in values if "t" in pair for x in pair}
 
 
+def list_levels(node: Node) -> set[Any]:
+    """The values of a function that only switches between constants; otherwise none."""
+    if node.op == "where":
+        branches = [list_levels(x) for x in node.operands[1:]]
+        return set().union(*branches) if all(branches) else set()
+    if node.op == "constant":
+        return {node.value}
+    return {0, 1} if node.op in ("lt", "eq", "not", "and", "or") else set()
+
+
 def write_crossings(direction: float, formula: str, level: str, tests_ends: bool) -> dict[str, str]:
     """The conditions, by their directions.
 
@@ -91,6 +101,8 @@ def expand(
     """
     level = NEAR_ZERO if any(x.op in _JUMPS for x in written.trace.nodes) else "0"
     tests_ends = not list_tested_times(written.trace.nodes).isdisjoint(written.system.times)
+    if list_levels(written.trace.results[-1]) == {0, 1}:  # a truth value switches in both ways
+        formula, level = f"({formula} - 0.5)", "0"
     conditions = write_crossings(event.direction, formula, level, tests_ends)
     events: dict[str, Any] = {
         f"{stem}_{key}_" if event.direction == 0 else name: {"when": x, "at_start": "wait"}

@@ -398,6 +398,12 @@ class EventFunctions(Case):
         self.compare(mark(lambda t, y, k: -y[1] if t > 0 else 1, terminal=True))
         self.compare(lambda t, y, k: -1 if t == 0 else y[1])
 
+    def test_truth_values(self):
+        for function in lambda t, y, k: y[0] < 0, lambda t, y, k: y[0] > 0:
+            self.check(np.pi / 2 / W, events=mark(function, terminal=True), output={"F": "end"})
+        event = mark(lambda t, y, k: y[0] < 0, direction=-1, terminal=True)
+        self.check(1.5 * np.pi / W, events=event, t=20, output={"F": "end"})
+
     def test_a_later_occurrence_ends_the_integration(self):
         for direction, phase in (0, 2.5), (-1, 4.5):
             event = mark(lambda t, y, k: y[0], direction=direction, terminal=3)
