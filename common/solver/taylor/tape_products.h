@@ -74,76 +74,26 @@ ALWAYS_INLINE void sum_two_orders(const double *a, const double *b, ptrdiff_t n,
     }
 }
 
-/* Orders 0 and n of the operands of a product. `factor` is used only if a is affine. */
-struct operands {
-    const double *a, *b, *new_a, *new_b, *value, *factor;
-};
-
-ALWAYS_INLINE struct operands find_operands(const struct tape_code *c, int at, bool is_affine)
-{
-    const double *a = FROM(c->a, at), *b = FROM(c->b, at);
-    return (struct operands){a,
-                             b,
-                             FROM(a + c->n * ROW, 0),
-                             FROM(b + c->n * ROW, 0),
-                             is_affine ? FROM(c->to2, at) : a,
-                             is_affine ? FROM(c->factor, at) : NULL};
-}
-
-/* Completes order n + r of a product, given the sum of its terms without a[0] and b[0]. The newest
- * coefficients come last, so that the others need not wait for them. */
-ALWAYS_INLINE vector add_outer_terms(struct operands o, int g, vector sum, vector first,
-                                     vector last, bool is_affine)
-{
-    return is_affine ? (sum + last) * get(o.factor, g) + first : sum + (first + last);
-}
-
-ALWAYS_INLINE void multiply_pair(const struct tape_code *c, bool has_two_orders, bool is_affine)
+/* The newest coefficients come last, so that the other terms need not wait for them. */
+CONVOLUTION void product_pair(const struct tape_code *c)
 {
     const double scale = c->scale;
     GROUPS
     {
-        const struct operands o = find_operands(c, at, is_affine);
+        const double *a = FROM(c->a, at), *new_a = FROM(a + c->n * ROW, 0);
+        const double *b = FROM(c->b, at), *new_b = FROM(b + c->n * ROW, 0);
         vector x[FLIGHT], y[FLIGHT];
-        sum_two_orders(FROM(o.a + ROW, 0), o.new_b - ROW, c->n - 2, 2, x, y);
+        sum_two_orders(FROM(a + ROW, 0), new_b - ROW, c->n - 2, 2, x, y);
         double *to = FROM(c->to, at);
         EACH
         {
-            const vector u = get_once(o.new_a, g), v = get_once(o.new_b, g);
-            const vector a = get_once(o.value, g), b = get_once(o.b, g);
-            x[g] = add_outer_terms(o, g, x[g], a * v, u * b, is_affine);
-            y[g] += get(o.a + ROW, g) * v + u * get(o.b + ROW, g);
-            if (has_two_orders)
-                y[g] = add_outer_terms(o, g, y[g], a * get(o.new_b + ROW, g),
-                                       get(o.new_a + ROW, g) * b, is_affine);
-            put(to, g, has_two_orders || is_affine ? x[g] : x[g] * scale);
+            const vector u = get_once(new_a, g), v = get_once(new_b, g);
+            x[g] += get(a, g) * v + u * get(b, g);
+            y[g] += get(a + ROW, g) * v + u * get(b + ROW, g);
+            put(to, g, x[g] * scale);
             put(to + ROW, g, y[g]);
         }
     }
-}
-
-/* One function with four branches would save and restore more registers in each call. */
-#define DEFINE_PRODUCT_PAIR(name, has_two_orders, is_affine)                                       \
-    CONVOLUTION void name(const struct tape_code *c)                                               \
-    {                                                                                              \
-        multiply_pair(c, has_two_orders, is_affine);                                               \
-    }
-
-DEFINE_PRODUCT_PAIR(affine_product_two_orders, true, true)
-DEFINE_PRODUCT_PAIR(affine_product_one_order, false, true)
-DEFINE_PRODUCT_PAIR(product_two_orders, true, false)
-DEFINE_PRODUCT_PAIR(product_one_order, false, false)
-
-static inline void product_pair(const struct tape_code *c)
-{
-    if (c->factor != NULL && c->has_two_orders)
-        affine_product_two_orders(c);
-    else if (c->factor != NULL)
-        affine_product_one_order(c);
-    else if (c->has_two_orders)
-        product_two_orders(c);
-    else
-        product_one_order(c);
 }
 
 CONVOLUTION void square_pair(const struct tape_code *c)
@@ -166,29 +116,17 @@ CONVOLUTION void square_pair(const struct tape_code *c)
             y[g] += get(a + ROW, g) * u;
             put(to, g, x[g] + (x[g] + get(middle, g) * get(middle, g)));
         }
-        if (c->has_two_orders)
-            EACH y[g] += get(a, g) * get(newest + ROW, g);
         EACH put(to + ROW, g, y[g] + y[g]);
     }
 }
 
-ALWAYS_INLINE void multiply_rest(const struct tape_code *c, bool is_affine)
-{
-    const struct operands o = find_operands(c, 0, is_affine);
-    double *to = c->to, scale = is_affine ? 1 : c->scale;
-    for (int g = 0; g < VECTORS; g++)
-        put(to, g,
-            add_outer_terms(o, g, get(to, g), get(o.value, g) * get(o.new_b, g),
-                            get(o.new_a, g) * get(o.b, g), is_affine) *
-                scale);
-}
-
 static void product_rest(const struct tape_code *c)
 {
-    if (c->factor != NULL)
-        multiply_rest(c, true);
-    else
-        multiply_rest(c, false);
+    const double *a = FROM(c->a, 0), *new_a = FROM(a + c->n * ROW, 0);
+    const double *b = FROM(c->b, 0), *new_b = FROM(b + c->n * ROW, 0);
+    double *to = c->to, scale = c->scale;
+    for (int g = 0; g < VECTORS; g++)
+        put(to, g, (get(to, g) + (get(a, g) * get(new_b, g) + get(new_a, g) * get(b, g))) * scale);
 }
 
 #endif

@@ -8,65 +8,15 @@
 #include "common/solver/taylor/tape_products.h"
 
 /* Stores an order of the sine and of the cosine, given their sums of products. */
-static inline void put_turn(double *s, double *o, int g, vector scale, vector *sine, vector *cosine)
+static inline void put_turn(double *s, double *o, int g, vector scale, vector sine, vector cosine)
 {
-    put(s, g, *sine *= scale);
-    put(o, g, *cosine *= -scale);
+    put(s, g, sine * scale);
+    put(o, g, cosine * -scale);
 }
 
 static inline vector find_turn_scale(const struct tape_code *c, int g)
 {
     return c->a != NULL ? get(c->a, g) * reciprocal[c->n] : all(reciprocal[c->n]);
-}
-
-/* Of an argument that grows steadily. */
-static void sweep_turn(const struct tape_code *c, int last)
-{
-    const double *first = reciprocal + TAPE_SWEEP_FIRST, *end = first + count_swept(c, last);
-    GROUPS
-    {
-        double *s = c->to + (TAPE_SWEEP_FIRST - 1) * ROW,
-               *o = c->to2 + (TAPE_SWEEP_FIRST - 1) * ROW;
-        vector rate[FLIGHT], sine[FLIGHT], cosine[FLIGHT];
-        EACH rate[g] = get(c->b, at + g);
-        EACH sine[g] = get(s, at + g);
-        EACH cosine[g] = get(o, at + g);
-        for (const double *inverse = first; inverse < end; inverse++) {
-            vector scale = all(*inverse);
-            s += ROW;
-            o += ROW;
-            EACH
-            {
-                vector d = rate[g] * scale, next = d * cosine[g];
-                put(o, at + g, cosine[g] = -d * sine[g]);
-                put(s, at + g, sine[g] = next);
-            }
-        }
-    }
-}
-
-/* The same for a multiple of the sine or of the cosine alone, from x'' = -rate^2 x. */
-static void sweep_wave(const struct tape_code *c, int last)
-{
-    const double *first = reciprocal + TAPE_SWEEP_FIRST, *end = first + count_swept(c, last);
-    GROUPS
-    {
-        double *to = c->to + (TAPE_SWEEP_FIRST - 1) * ROW;
-        vector square[FLIGHT], older[FLIGHT], newer[FLIGHT];
-        EACH square[g] = get(c->b, at + g) * -get(c->b, at + g);
-        EACH older[g] = get(c->a, at + g) * get(c->factor, at + g);
-        EACH newer[g] = get(to, at + g);
-        for (const double *inverse = first; inverse < end; inverse++) {
-            vector scale = all(inverse[0] * inverse[-1]);
-            to += ROW;
-            EACH
-            {
-                vector next = square[g] * scale * older[g];
-                older[g] = newer[g];
-                put(to, at + g, newer[g] = next);
-            }
-        }
-    }
 }
 
 static void run_turn(const struct tape_code *c)
@@ -83,7 +33,7 @@ static void run_turn(const struct tape_code *c)
                 x[g] += d * get(o - (j + 1) * ROW, at + g);
                 y[g] += d * get(s - (j + 1) * ROW, at + g);
             }
-        EACH put_turn(s, o, at + g, find_turn_scale(c, at + g), &x[g], &y[g]);
+        EACH put_turn(s, o, at + g, find_turn_scale(c, at + g), x[g], y[g]);
     }
 }
 
@@ -118,12 +68,12 @@ ALWAYS_INLINE void sum_turns(const double *d, const double *s, const double *o, 
     }
 }
 
-/* Orders k = n and k + 1 of sin x and cos x from d = x'. Unless it has two orders, the terms of
- * k + 1 with d[0] and d[k] are added at its turn. The newest coefficients come last. */
+/* Orders k = n and k + 1 of sin x and cos x from d = x'. The terms of k + 1 with d[0] and
+ * d[k] are added at its turn. The newest coefficients come last. */
 ALWAYS_INLINE void turn_two_orders(const struct tape_code *c, bool has_unit)
 {
     const ptrdiff_t k = c->n;
-    const double *inverse = FROM(reciprocal + k, 0), *unit = c->a, *newest = c->b + (k - 1) * ROW;
+    const double *unit = c->a, *newest = c->b + (k - 1) * ROW;
     double *s0 = c->to, *o0 = c->to2;
     for (const double *end = s0 + SPAN; s0 != end;) {
         struct turn_sums sum[FEW];
@@ -136,22 +86,13 @@ ALWAYS_INLINE void turn_two_orders(const struct tape_code *c, bool has_unit)
                 sum[g].cosine[r] += u * get(s0 + r * ROW, g);
             }
         }
-        const vector first = all(inverse[0]), second = all(inverse[1]);
-        FOR_EACH (g, FEW)
-            put_turn(s, o, g, has_unit ? get(unit, g) * first : first, sum[g].sine, sum[g].cosine);
-        if (c->has_two_orders)
-            FOR_EACH (g, FEW) {
-                const vector u = get_once(newest + ROW, g);
-                vector sine = sum[g].sine[1] + u * get(o0, g) + sum[g].rate * sum[g].cosine[0];
-                vector cosine = sum[g].cosine[1] + u * get(s0, g) + sum[g].rate * sum[g].sine[0];
-                put_turn(s + ROW, o + ROW, g, has_unit ? get(unit, g) * second : second, &sine,
-                         &cosine);
-            }
-        else
-            FOR_EACH (g, FEW) {
-                put(s + ROW, g, sum[g].sine[1]);
-                put(o + ROW, g, sum[g].cosine[1]);
-            }
+        const vector inverse = all(reciprocal[k]);
+        FOR_EACH (g, FEW) {
+            put_turn(s, o, g, has_unit ? get(unit, g) * inverse : inverse, sum[g].sine[0],
+                     sum[g].cosine[0]);
+            put(s + ROW, g, sum[g].sine[1]);
+            put(o + ROW, g, sum[g].cosine[1]);
+        }
         if (FEW == VECTORS)
             break;
         s0 = FROM(s0, FEW);
@@ -178,7 +119,7 @@ static void turn_rest(const struct tape_code *code)
         vector d0 = get_once(c->b, g), last = get_once(c->b + (k - 1) * ROW, g);
         vector x = get(s, g) + last * get(c->to2, g) + d0 * get(o - ROW, g);
         vector y = get(o, g) + last * get(c->to, g) + d0 * get(s - ROW, g);
-        put_turn(s, o, g, find_turn_scale(c, g), &x, &y);
+        put_turn(s, o, g, find_turn_scale(c, g), x, y);
     }
 }
 

@@ -78,7 +78,7 @@ static void run(const struct value_program *p, size_t batch_count)
             run_arithmetic(p->rows, c, b.count, VALUE_QUOTIENT);
         else if (b.op == VALUE_OTHER)
             for (size_t i = 0; i < b.count; i++)
-                p->block->run(p->other + c[i].b, p->other + c[i].b + 1, p->term + c[i].a, 0, 0);
+                p->block->run(p->other + c[i].b, p->other + c[i].b + 1, p->term + c[i].a, 0);
         else
             for (size_t i = 0; i < b.count;)
                 i += run_functions(p, c + i, b.count - i, b.op == VALUE_POWER);

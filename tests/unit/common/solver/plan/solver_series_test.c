@@ -128,12 +128,13 @@ static void test_series(void **state)
                                    .state_count = 1,
                                    .want = want,
                                    .want_count = wanted,
-                                   .time_unit = GRAPH_NONE};
+                                   .time_unit = graph_constant(&g, 1)};
     struct tape *t = tape_build(&g, &spec);
     for (int k = 0; k < LANES; k++)
         tape_row_of(t, GRAPH_T)[k] = 0.401 + 0.002 * k;
     set_switches(&g, t);
-    tape_run(t);
+    tape_run_start(t);
+    tape_run_full(t);
     const double *dz = tape_row_of(t, integral);
     for (int k = 0; k < LANES; k++)
         for (double s = -0.004; s < 0.005; s += 0.004) {

@@ -33,7 +33,7 @@ static void build_tape(struct fixture *f, int node)
                                    .state_count = 1,
                                    .want = &(struct tape_want){node, TAPE_ALL},
                                    .want_count = 1,
-                                   .time_unit = GRAPH_NONE};
+                                   .time_unit = graph_constant(&f->graph, 1)};
     f->tape = tape_build(&f->graph, &spec);
 }
 
@@ -43,7 +43,8 @@ static void run_tape(const struct fixture *f, double x, double parameter)
         tape_row_of(f->tape, f->x)[k] = x;
         tape_row_of(f->tape, f->parameter)[k] = parameter;
     }
-    tape_run(f->tape);
+    tape_run_start(f->tape);
+    tape_run_full(f->tape);
 }
 
 static void release_fixture(struct fixture *f)
@@ -113,7 +114,7 @@ static void nested_factors_and_divisors_are_combined(void **state)
 }
 
 /* (p - 3 x) x^2 = p exp(2 t) - 3 exp(3 t), also where the value of the first factor is 0. */
-static void a_product_reads_an_affine_factor_through_its_part(void **state)
+static void a_product_has_the_series_of_its_expansion(void **state)
 {
     struct fixture f;
     struct graph *g = begin_graph(&f);
@@ -147,7 +148,8 @@ static void a_branch_is_computed_only_if_a_lane_takes_it(void **state)
     assert_true(tape_row_of(f.tape, cube)[0] == 8 && tape_row_of(f.tape, cube)[LANES] == 0);
 
     tape_row_of(f.tape, f.parameter)[LANES - 1] = 1;
-    tape_run(f.tape);
+    tape_run_start(f.tape);
+    tape_run_full(f.tape);
     expect_exponential(&f, selection, 0, 4, 2);
     expect_exponential(&f, selection, LANES - 1, 8, 3);
 
@@ -181,7 +183,7 @@ int main(void)
         cmocka_unit_test(powers_have_their_series_at_any_scale),
         cmocka_unit_test(a_power_of_a_polynomial_has_the_binomial_series),
         cmocka_unit_test(nested_factors_and_divisors_are_combined),
-        cmocka_unit_test(a_product_reads_an_affine_factor_through_its_part),
+        cmocka_unit_test(a_product_has_the_series_of_its_expansion),
         cmocka_unit_test(a_branch_is_computed_only_if_a_lane_takes_it),
         cmocka_unit_test(any_number_of_selections_may_be_nested)};
     return cmocka_run_group_tests(tests, NULL, NULL);
