@@ -168,6 +168,65 @@ def trace_ring(cells: int) -> Pair:
     )
 
 
+def stimulate_rest(cells: int) -> Pair:
+    job = {
+        "equations": f"x[j]' = 0.5*({NEIGHBOURS}) + b*(1 + j/N) - x[j] - x[j]^3 + (j == 0)*u",
+        "index": {"j": "N"},
+        "let": {"N": cells, "u": 2},
+        "start": {"x": 0},
+        "b": np.linspace(0.2, 1, 32),
+        "output": "x[1](5)",
+    }
+    early = {"let": {"N": cells, "u": "2*(t > 0)"}, "t": [-25, 5]}
+    return job | {"steady": {"before": {"u": 0}}, "t": 5}, job | early
+
+
+def switch_parameter(count: int) -> Pair:
+    events = {"change": {"every": 50 / count, "set": {"f": "1 - f"}}}
+    job = VAN_DER_POL | {"t": 50, "events": events, "output": "x(50)"}
+    equation = "x'' = m*(1 - x^2)*x' - (1 + f)*x"
+    return (
+        job | {"equations": equation, "f": 0},
+        job | {"equations": [equation, "f' = 0"], "start": {"x": 1, "x'": 0, "f": 0}},
+    )
+
+
+def count_kicks(count: int) -> Pair:
+    job = VAN_DER_POL | {"t": 8 * count, "output": "x(end)"}
+    kick = {"when": "x > 0", "set": {"x'": "x' + 0.1"}}
+    return job | {"events": {"e": kick | {"count": count}}}, job | {"events": {"e": kick}}
+
+
+def name_cases(count: int) -> Pair:
+    job = {key: x for key, x in VAN_DER_POL.items() if key != "m"} | {"t": 20, "output": "x(20)"}
+    values = np.linspace(0.5, 2, count).tolist()
+    rows = [{"case": f"c{k}", "m": m} for k, m in enumerate(values)]
+    return job | {"points": rows}, job | {"m": values}
+
+
+def write_functions(points: int) -> Pair:
+    job = {"equations": "x'' = -g - 0.1*x'", "t": 3, "g": np.linspace(5, 10, points)}
+    text = {"start": {"x": "g/2", "x'": 0}, "let": {"E": "g*x"}, "output": "max(E, t > 2)"}
+    functions = {"start": {"x": lambda g: g / 2, "x'": 0}, "let": {"E": lambda x, g: g * x}}
+    bounce = {"when": "x < 0", "set": {"x'": "-0.9*x'"}}
+    return (
+        job | text | functions | {"events": {"e": bounce | {"when": lambda x: x < 0}}},
+        job | text | {"events": {"e": bounce}},
+    )
+
+
+def chart_linear_system(side: int) -> Pair:
+    job = {
+        "equations": ["x'' + 0.1*x' + (a + q*cos(t))*x = y", "y' = x' - y + (t < 3)"],
+        "start": {"x": 1, "x'": 0, "y": 0},
+        "t": 10,
+        "a": np.linspace(0.5, 3, side),
+        "q": np.linspace(0, 1, side),
+        "output": {"X": "x(10)", "Y": "mean(y)"},
+    }
+    return job, job | {"solver": "point"}
+
+
 # The jobs for a size, the twin in words, the two sizes, and their unit.
 FEATURES: dict[str, tuple[Callable[[int], Pair], str, tuple[int, int], str]] = {
     "driven orbit": (find_orbit, "waiting out the transient", (8, 32), "variables"),
@@ -183,6 +242,12 @@ FEATURES: dict[str, tuple[Callable[[int], Pair], str, tuple[int, int], str]] = {
     "table of a state": (look_up_force, "a formula", (11, 201), "samples"),
     "clipped pulses in t": (clip_pulses, "a clock variable", (30, 200), "cells"),
     "NumPy function": (trace_ring, "its text", (1000, 10_000), "variables"),
+    "response from rest": (stimulate_rest, "an early start", (4, 30), "variables"),
+    "event that sets a parameter": (switch_parameter, "a flag", (10, 200), "events"),
+    "`when` with `count`": (count_kicks, "no limit", (3, 30), "events"),
+    "named cases": (name_cases, "an axis", (20, 5000), "points"),
+    "functions for formulas": (write_functions, "their text", (100, 10_000), "points"),
+    "linear chart": (chart_linear_system, "solving every point", (30, 300), "values per axis"),
 }
 
 
