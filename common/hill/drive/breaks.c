@@ -381,8 +381,14 @@ static int search_segment(struct search *s, const struct curve *c, size_t k)
     s->slope = slope_of(&s->value);
     s->bend = slope_of(&s->slope);
     double most = bound_of(&s->value), rest = most - fabs(s->value.coef[0]);
-    if (rest <= CURVE_ROUNDING * most + s->at->error || s->at->t1 - s->at->t0 < NOISE * s->near)
+    if (s->at->t1 - s->at->t0 < NOISE * s->near)
         return 0;
+    if (rest <= CURVE_ROUNDING * most + s->at->error) {
+        const double distance = fabs(s->value.coef[0] - nearest_level(w, s->value.coef[0]));
+        s->known->rests_on_jump |=
+            s->jumps && w->argument->inputs > 1 && distance <= CURVE_ROUNDING * most + s->at->error;
+        return 0;
+    }
     double low = s->value.coef[0] - rest, high = s->value.coef[0] + rest;
     if (!(w->every > 0)) {
         if (low <= w->at && w->at <= high)
@@ -433,16 +439,6 @@ static int search_argument(struct search *s, const struct gauss *g, struct err *
     return rc;
 }
 
-/* Whether an argument can be evaluated: that of a rate of y depends on y, which is to come. */
-static int is_known(const struct function *f, const struct term *argument)
-{
-    const struct y_solution *s = f->solution;
-    int known = 1;
-    for (size_t k = 0; k < s->count && s->curves[0].count == 0; k++)
-        known &= !term_uses(argument, 1 + k);
-    return known;
-}
-
 int breaks_find(struct breaks *b, const struct function *f, const struct gauss *g, double from,
                 double to, struct err *err)
 {
@@ -450,12 +446,12 @@ int breaks_find(struct breaks *b, const struct function *f, const struct gauss *
     struct term_switch *list AUTO_FREE = term_list_switches(f->term);
     for (size_t i = 0; list[i].argument != NULL; i++) {
         const struct term_switch w = list[i];
-        if (rc != 0 || !is_known(f, w.argument)) {
+        if (rc != 0) {
             term_destroy(w.argument);
             continue;
         }
         struct search s = {.known = b,
-                           .argument = {.term = w.argument, .solution = f->solution},
+                           .argument = {.term = w.argument, .background = f->background},
                            .s = &w,
                            .from = from,
                            .to = to,

@@ -12,6 +12,7 @@ struct breaks {
     size_t count, cap;
     size_t count_max; /* at which a search stops; CURVE_SEGMENTS_MAX unless it is raised */
     struct touches touches;
+    bool rests_on_jump; /* the background stays on the level of a jump for some time */
 };
 
 #define BREAKS_OFF_UNKNOWN -1.0 /* until a function that breaks there, too, tells */

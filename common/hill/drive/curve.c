@@ -118,12 +118,15 @@ double curve_next_stop(const double *stops, size_t stop_count, double t, double 
     return next < stop_count && stops[next] < to ? stops[next] : to;
 }
 
-double curve_segment_end(double t, double length, double stop)
+/* Where a segment ends that starts at t and is to have this length: at the stop, if hardly more
+ * than nothing would be left before it. */
+static double curve_segment_end(double t, double length, double stop)
 {
     return t + length < stop - REST * length ? t + length : stop;
 }
 
-int curve_is_stalled(const struct curve *c)
+/* Whether the last segments of c cover next to nothing of the time before them. */
+static int curve_is_stalled(const struct curve *c)
 {
     double end = c->segments[c->count - 1].t1;
     return end - c->segments[c->count - c->count / 10 - 1].t0 < STALLED * (end - c->segments[0].t0);
@@ -138,8 +141,9 @@ bool curve_exceeds_limit(const struct curve *c, double to, size_t segments_max)
            (double)c->count * (to - from) > (double)segments_max * (end - from);
 }
 
-int curve_refuse_count(const struct curve *c, const double *stops, size_t stop_count,
-                       struct err *err)
+/* Refuses a function whose curve c has exceeded its limit, with the reason. Returns -1. */
+static int curve_refuse_count(const struct curve *c, const double *stops, size_t stop_count,
+                              struct err *err)
 {
     double from = c->segments[0].t0, t = c->segments[c->count - 1].t1;
     size_t first = SEARCH_FIRST(0, stop_count, i, !(stops[i] > from));
@@ -159,7 +163,8 @@ int curve_refuse_count(const struct curve *c, const double *stops, size_t stop_c
     return err_hint(err, "shorten the time span, or state \"period\" if the equation is periodic");
 }
 
-double curve_tail(const double *coef, int n)
+/* What the last coefficients say about those that follow. */
+static double curve_tail(const double *coef, int n)
 {
     double last = fabs(coef[n - 1]), before = fabs(coef[n - 2]);
     return last > before ? last : before;
@@ -221,8 +226,6 @@ static int look_closer(const struct curve_span *span, int n, curve_fn *fn, void 
                                  .t1 = s->t1,
                                  .coef = d->coef,
                                  .n = n,
-                                 .is_smooth = 1,
-                                 .factor = 1,
                                  .rounding = rounding_of(d)};
     if (series_check(&check, &seen, err) != 0)
         return -1;

@@ -8,7 +8,7 @@
 #include <stdint.h>
 
 /* A function of time cut into segments, on each of which it is a Legendre series of at most 16
- * terms with an error estimate: how w(t), u, v, the damping and y(t) are kept. The segments are in
+ * terms with an error estimate: how w(t), u, v and the damping are kept. The segments are in
  * order and without gaps. Transparent; a curve of zeros is empty and valid. */
 
 struct segment {
@@ -62,7 +62,6 @@ struct touches {
         bool is_exact;   /* the exact argument is known not to cross the level */
     } *list;             /* in the order of time */
     size_t count;
-    bool is_strict; /* only the plateaus of exact touches are ignored */
 };
 
 /* Cuts a function over [from, to] into segments of 16 points each, short enough that the series
@@ -88,25 +87,10 @@ int curve_build(struct curve *c, const struct gauss *g, curve_fn *fn, void *arg,
 /* The end of the run that starts at t: the first stop after t, or `to`. */
 double curve_next_stop(const double *stops, size_t stop_count, double t, double to);
 
-/* Where a segment ends that starts at t and is to have this length: at the stop, if hardly more
- * than nothing would be left before it. */
-double curve_segment_end(double t, double length, double stop);
-
-/* Whether the last segments of c cover next to nothing of the time before them. */
-int curve_is_stalled(const struct curve *c);
-
 /* Whether a curve that is being built up to the time `to` must be given up. It may always have
  * CURVE_SEGMENTS_MAX segments. It may have more as long as segments of its mean length would reach
  * `to` within `segments_max`, so a hopeless function is refused just as soon. */
 bool curve_exceeds_limit(const struct curve *c, double to, size_t segments_max);
-
-/* Refuses a function whose curve c has exceeded its limit, with the reason: a place that
- * cannot be resolved, too many stops, or too many oscillations. Returns -1. */
-int curve_refuse_count(const struct curve *c, const double *stops, size_t stop_count,
-                       struct err *err);
-
-/* What the last coefficients say about those that follow. */
-double curve_tail(const double *coef, int n);
 
 #define CURVE_ROUNDING     2e-15 /* a series whose tail is below this (relative) is complete */
 #define CURVE_SEGMENTS_MAX 20000 /* of an adaptive curve, unless its job allows more */

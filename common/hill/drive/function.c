@@ -3,6 +3,8 @@
 #include "common/hill/drive/function.h"
 
 #include "common/base/arena.h"
+#include "common/base/search.h"
+#include "common/model/hill_form/form.h"
 #include <assert.h>
 #include <float.h>
 #include <math.h>
@@ -13,55 +15,46 @@
 
 struct inputs { /* of a batch, without the time */
     const double *low; /* what rounding has taken from the times; NULL: unknown */
-    double value[Y_VARIABLES_MAX][BATCH], error[Y_VARIABLES_MAX][BATCH];
-    double slope[Y_VARIABLES_MAX][BATCH]; /* of the function, by each of them */
-    double noise[Y_VARIABLES_MAX][BATCH]; /* by the rounding of the time, where that matters */
+    double value[HILL_BACKGROUND_MAX][BATCH], error[HILL_BACKGROUND_MAX][BATCH];
+    double slope[HILL_BACKGROUND_MAX][BATCH]; /* of the function, by each of them */
+    double noise[HILL_BACKGROUND_MAX][BATCH]; /* from rounding */
 };
 
-/* A typical magnitude of the derivative in a segment. */
-static double estimate_speed(const struct curve *c, const struct segment *s)
+/* Evaluates variable k at the times [from, to), which all lie in the step. */
+static void read_variable(const struct track *y, const struct track_step *step, size_t k,
+                          const double *fraction, size_t from, size_t to, struct inputs *in)
 {
-    double sum = 0;
-    for (uint32_t k = 1; k < s->n; k++)
-        sum += k * fabs(c->coef[s->at + k]);
-    return 2 * sum / (s->t1 - s->t0);
-}
-
-/* Evaluates variable k at the times [from, to), which all lie in the segment f->hint. */
-static void read_variable(const struct function *f, size_t k, const double *t, size_t from,
-                          size_t to, struct inputs *in)
-{
-    enum { SIDE_BY_SIDE_MIN = 4 };
-    const struct curve *c = &f->solution->curves[k];
-    const struct segment *s = &c->segments[f->hint];
-    const double speed = estimate_speed(c, s);
-    const double covered = fmax(s->error, CURVE_ROUNDING * s->bound);
-    double x[BATCH];
-    for (size_t i = from; i < to; i++) {
-        const double noise = speed * fabs(t[i]) * TIME_ROUNDING;
-        const double low = noise > covered && in->low != NULL ? in->low[i] : 0;
-        x[i] = ((t[i] - s->t0) - (s->t1 - t[i]) + 2 * low) / (s->t1 - s->t0);
-        in->error[k][i] = s->error;
-        in->noise[k][i] = noise > covered && in->low == NULL ? noise : 0;
-        if (to - from < SIDE_BY_SIDE_MIN)
-            in->value[k][i] = legendre_eval(c->coef + s->at, (int)s->n, x[i]);
+    const double *coefficient = track_find_polynomials(y, step) + k * step->terms;
+    const double time = fmax(fabs(step->start), fabs(step->end)) / (step->end - step->start);
+    double size = 0, change = 0;
+    for (size_t i = from; i < to; i++)
+        in->value[k][i] = 0;
+    for (size_t j = step->terms; j-- > 0;) {
+        size += fabs(coefficient[j]);
+        change += (double)j * fabs(coefficient[j]);
+        for (size_t i = from; i < to; i++)
+            in->value[k][i] = in->value[k][i] * fraction[i] + coefficient[j];
     }
-    if (to - from >= SIDE_BY_SIDE_MIN)
-        legendre_eval_batch(c->coef + s->at, (int)s->n, to - from, x + from, in->value[k] + from);
+    for (size_t i = from; i < to; i++) {
+        in->error[k][i] = track_find_errors(y, step)[k];
+        in->noise[k][i] = TIME_ROUNDING * (size + (in->low == NULL ? change * time : change));
+    }
 }
 
-/* The values of the variables that the function uses. */
-static void read_solution(struct function *f, size_t n, const double *t, struct inputs *in)
+/* Evaluates the variables that the function uses. */
+static void read_background(const struct function *f, size_t n, const double *t, struct inputs *in)
 {
-    const struct y_solution *s = f->solution;
-    for (size_t from = 0, to; from < n; from = to) {
-        f->hint = curve_find(&s->curves[0], t[from], f->hint);
-        const struct segment *here = &s->curves[0].segments[f->hint];
-        for (to = from + 1; to < n && t[to] >= here->t0 && t[to] < here->t1;)
-            to++;
-        for (size_t k = 0; k < s->count; k++)
+    const struct track *y = f->background;
+    double fraction[BATCH];
+    for (size_t from = 0, to = 0; from < n; from = to) {
+        const struct track_step *step = track_find_step(
+            y, SEARCH_FIRST(0, track_count_steps(y) - 1, i, track_find_step(y, i)->end <= t[from]));
+        for (; to == from || (to < n && t[to] >= step->start && t[to] < step->end); to++)
+            fraction[to] = ((t[to] - step->start) + (in->low != NULL ? in->low[to] : 0)) /
+                           (step->end - step->start);
+        for (size_t k = 0; k < y->states; k++)
             if (term_uses(f->term, 1 + k))
-                read_variable(f, k, t, from, to, in);
+                read_variable(y, step, k, fraction, from, to, in);
     }
 }
 
@@ -70,8 +63,8 @@ static void read_solution(struct function *f, size_t n, const double *t, struct 
 static double enclose_noise(const struct function *f, const double *const *in, size_t i)
 {
     const double time_error = fabs(in[0][i]) * TIME_ROUNDING;
-    double at[1 + Y_VARIABLES_MAX], noise;
-    for (size_t k = 0; k <= Y_VARIABLES_MAX; k++)
+    double at[1 + HILL_BACKGROUND_MAX], noise;
+    for (size_t k = 0; k <= HILL_BACKGROUND_MAX; k++)
         at[k] = in[k] != NULL ? in[k][i] : 0;
     const double value = term_value(f->term, at, time_error, &noise);
     return isfinite(noise) ? fmax(noise, DBL_EPSILON * fabs(value)) : DBL_EPSILON * fabs(value);
@@ -84,11 +77,11 @@ static int eval_batch(struct function *f, size_t n, const double *t, const doubl
     struct inputs inputs;
     inputs.low = low;
     double dt_w[BATCH];
-    const double *in[1 + Y_VARIABLES_MAX] = {t};
-    double *grad[1 + Y_VARIABLES_MAX] = {dt_w};
-    size_t count = f->solution->curves[0].count > 0 ? f->solution->count : 0;
+    const double *in[1 + HILL_BACKGROUND_MAX] = {t};
+    double *grad[1 + HILL_BACKGROUND_MAX] = {dt_w};
+    size_t count = f->background != NULL ? f->background->states : 0;
     if (count > 0)
-        read_solution(f, n, t, &inputs);
+        read_background(f, n, t, &inputs);
     for (size_t k = 0; k < count; k++)
         if (term_uses(f->term, 1 + k)) {
             in[1 + k] = inputs.value[k];

@@ -1,15 +1,15 @@
 #ifndef COMMON_HILL_DRIVE_FUNCTION_H
 #define COMMON_HILL_DRIVE_FUNCTION_H
 
+#include "common/hill/drive/curve.h"
 #include "common/hill/drive/term.h"
-#include "common/hill/drive/y_solution.h"
+#include "common/solver/method/track.h"
 
 /* An expression of t and the variables of y as a function of time. Transparent. */
 
 struct function {
     struct term *term;
-    const struct y_solution *solution; /* without variables when the job has no y */
-    size_t hint;
+    const struct track *background; /* NULL if the job has none */
     bool corrects_time; /* see function_eval_exact */
 };
 
@@ -19,9 +19,9 @@ void function_fini(struct function *f);
 int function_eval(void *arg, size_t n, const double *t, double *value, double *error, double *noise,
                   struct err *err);
 
-/* A curve_exact_fn, for up to GAUSS_MAX times. The variables of y are read at the exact times
- * wherever their rounding would matter. With `corrects_time`, the expression's own dependence on t
- * is corrected to first order; its noise stays, because the expression rounds multiples of t. */
+/* A curve_exact_fn, for up to GAUSS_MAX times. The variables of y are read at the exact times.
+ * With `corrects_time`, the expression's own dependence on t is corrected to first order; its noise
+ * stays, because the expression rounds multiples of t. */
 int function_eval_exact(void *arg, size_t n, const double *t, const double *low, double *value,
                         double *error, double *noise, struct err *err);
 

@@ -37,12 +37,12 @@ static int compare_places(const struct series_check *check, const struct places 
         x[i] = ((p->t[i] - check->t0) - (check->t1 - p->t[i])) / (check->t1 - check->t0);
     legendre_eval_batch(check->coef, check->n, n, x, series);
     for (size_t i = 0; i < n; i++) {
-        double off = fabs(check->factor * value[i] - series[i]);
-        const double height = fabs(check->factor * value[n - 1] - series[n - 1]);
+        double off = fabs(value[i] - series[i]);
+        const double height = fabs(value[n - 1] - series[n - 1]);
         if (p->share[i] < p->plateau && fabs(off - height) <= FLATNESS * height)
             continue;
-        seen->size = fmax(seen->size, p->share[i] * fabs(check->factor * value[i]));
-        if (off > ALLOWED * (check->rounding + check->factor * (error[i] + noise[i])))
+        seen->size = fmax(seen->size, p->share[i] * fabs(value[i]));
+        if (off > ALLOWED * (check->rounding + (error[i] + noise[i])))
             seen->off = fmax(seen->off, p->share[i] * off);
     }
     return 0;
@@ -66,7 +66,7 @@ static int is_stop(const struct curve_span *s, double t)
 static double find_plateau(const struct touches *all, double t)
 {
     const size_t at = SEARCH_FIRST(0, all->count, i, all->list[i].t + all->list[i].width < t);
-    if (at == all->count || (all->is_strict && !all->list[at].is_exact))
+    if (at == all->count)
         return 0;
     return all->list[at].t - all->list[at].width < t ? all->list[at].width : 0;
 }
@@ -114,11 +114,11 @@ int series_check(const struct series_check *check, struct deviation *seen, struc
     *seen = (struct deviation){0, 0};
     if (is_stop(check->span, check->t0))
         look_near(check, check->t0, check->t1 - check->t0, seen);
-    else if (check->is_smooth)
+    else
         look_at(check, check->t0, seen);
     if (is_stop(check->span, check->t1))
         look_near(check, check->t1, check->t0 - check->t1, seen);
-    else if (check->is_smooth)
+    else
         look_at(check, check->t1, seen);
     return check->span->has_all_stops ? 0 : look_between(check, seen, err);
 }

@@ -13,14 +13,13 @@ struct series_check {
     curve_fn *fn;
     void *arg;
     double t0, t1;      /* of a segment; where one of them is a stop, also close to it */
-    const double *coef; /* its series of `factor` times the function */
+    const double *coef; /* its series */
     int n;
-    double factor, rounding; /* of the series */
-    int is_smooth;           /* at t0 and t1, unless they are stops: it is evaluated there */
+    double rounding; /* of the series */
 };
 
 /* The largest deviation seen that is neither rounding nor an error of the function (0: none), and
- * the largest value, both times the factor; close to a stop also times the share of the segment
+ * the largest value; close to a stop both times the share of the segment
  * that is as close, for there both may be infinite and hardly count. Nothing is evaluated at a
  * stop. Returns -1 when the function cannot be evaluated, but for the places close to a stop. */
 struct deviation {

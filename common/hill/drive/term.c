@@ -122,25 +122,3 @@ struct term_switch *term_list_switches(const struct term *t)
     }
     return list;
 }
-
-/* Returns by how much an operation can sharpen its operands; infinite if there is no bound. */
-static double count_products(const struct expr_graph *g, const struct expr_node *x)
-{
-    if (x->op == NODE_POWI) {
-        const double exponent = g->node[x->b].value;
-        return exponent < 0 || exponent > 4 ? INFINITY : ceil(exponent / 2);
-    }
-    const bool is_mild =
-        x->op <= NODE_MUL || x->op == NODE_SIN || x->op == NODE_COS || x->op >= NODE_CONSTANT;
-    return is_mild ? (double)(x->op == NODE_MUL) : INFINITY;
-}
-
-bool term_is_resolved(const struct term *t)
-{
-    enum { PRODUCTS_MAX = 4 };
-    bool *is_used AUTO_FREE = node_reachable(t->graph, &t->node, 1);
-    double products = 0;
-    for (node_id n = 0; n <= t->node; n++)
-        products += is_used[n] ? count_products(t->graph, &t->graph->node[n]) : 0;
-    return products <= PRODUCTS_MAX;
-}

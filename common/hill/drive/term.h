@@ -47,8 +47,4 @@ struct term_switch {
  * destroys the arguments. */
 struct term_switch *term_list_switches(const struct term *t);
 
-/* Whether samples that resolve its inputs show all of the term: sums, sines and low powers have no
- * peaks between them. */
-bool term_is_resolved(const struct term *t);
-
 #endif

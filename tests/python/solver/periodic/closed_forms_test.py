@@ -216,7 +216,6 @@ class ClosedForms(unittest.TestCase):
         assert_all_done(chart, ellipj(15 * amplitudes, 0.5)[1:3], 1e-8, slack=1e-13)
 
     def test_a_narrow_pulse_in_a_linear_background(self):
-        """The integrator for nonlinear backgrounds would leave no digit of this chart."""
         equations = ["y'' = -(1 + 1e4*exp(-((t - 3)/1e-5)^2))*y", "z'' = -(a + q*y)*z"]
         job = system(equations, {"y": 1, "y'": 0, "z": 1, "z'": 0}, 10, "z(10)")
         job["grid"] = {"q": np.linspace(0, 1, 40), "a": np.linspace(1, 7, 40)}

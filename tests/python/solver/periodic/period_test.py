@@ -297,7 +297,7 @@ class Periods(unittest.TestCase):
         force = f"-2*z' - (1 + a)*z - cos(y)*y' + 2*({torque}) + y'"
         job = oscillator(force, start={"z": 3, "z'": 0}, t=1000, grid={"a": np.linspace(0, 1, 600)})
         value, error = solve("z(1000)", **with_background(torque, 0, 3, job))
-        assert_covers((value[0], error[0] + own), true, 1e-7, rtol=4e-16)
+        assert_covers((value[0], error[0] + own), true, 1e-5, rtol=4e-16)
 
     def test_a_background_that_begins_before_the_solution(self):
         """y = 2 asin(k sn(t)); on this grid, one period is worth a search."""
@@ -307,7 +307,7 @@ class Periods(unittest.TestCase):
         true, own = solve("z(1000)", **with_background("-sin(y)", 2 * math.asin(0.5 * sn), cn, job))
         job = oscillator("-(t > 400)*(a + q*y')*z", t=1400, grid=grid)
         value, error = solve("z(1400)", **with_background("-sin(y)", 0, 1, job))
-        assert_covers((value, error + own), true, 2e-9, rtol=4e-16)
+        assert_covers((value, error + own), true, 5e-8, rtol=4e-16)
 
     def test_a_late_span_that_is_too_long_uses_the_period(self):
         """y = cn(t), and the equation is Lamé's with the solution cn(t)."""

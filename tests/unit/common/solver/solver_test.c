@@ -452,9 +452,9 @@ static void test_refusals(void **state)
     j.spec.w = "cos(z)";
     refused(&j, "nonlinear");
     j.spec.w = "y";
-    j.spec.background[0] = "y'' + (1/(t - 3)^2 - 1e9)*y = 0";
+    j.spec.background[0] = "y'' + y/(t - 3)^2 = 0";
     j.spec.y_start[0] = 1;
-    refused(&j, "singularity at t = 3");
+    refused(&j, "beyond t = 3");
     j.spec.background[0] = "y'' + y = 0";
     j.spec.damping = "1/(0*t)";
     refused(&j, "finite");

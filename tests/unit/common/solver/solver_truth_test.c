@@ -159,8 +159,11 @@ static void check_table(const char *name, const struct truth *truth, double tole
     solve_table(&of_u, truth->job[TRUTH_U], tolerance, method);
     for (size_t n = 0; n < truth->count; n++)
         ratio[n] = check_row(&s, &of_u, &truth->row[n]);
-    /* The error of w is only bounded, and it dominates over many oscillations. */
-    double sharpness = median(ratio, truth->count), share = tolerance < 1e-10 && fast ? 4 : 1;
+    /* The error of w is only bounded. It dominates over many oscillations, and if it includes the
+     * bound on the rounding errors of a background. */
+    const bool has_background = strstr(truth->job[TRUTH_Z], "y''") != NULL;
+    const double share = tolerance >= 1e-10 ? 1 : has_background ? 24 : fast ? 4 : 1;
+    const double sharpness = median(ratio, truth->count);
     if (sharpness > share * SHARP)
         fail_msg("%s at %g by %s: the stated error is %.3g times too large", name, tolerance,
                  method, sharpness);

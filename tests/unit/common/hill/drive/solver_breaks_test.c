@@ -46,12 +46,11 @@ static struct expr *compile(struct function *f, const char *text)
 
 static void expressions_show_their_breaks(void **state)
 {
-    const struct y_solution none = {0};
     struct gauss g;
     (void)state;
     gauss_init(&g, GAUSS_MAX);
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-        struct function f = {.solution = &none};
+        struct function f = {0};
         struct breaks b;
         breaks_init(&b, NULL, 0);
         struct expr *e = compile(&f, cases[i].text);
@@ -70,8 +69,7 @@ static void expressions_show_their_breaks(void **state)
 static void listed_ones_stay(void **state)
 {
     static const double listed[] = {2.5, 5};
-    const struct y_solution none = {0};
-    struct function f = {.solution = &none};
+    struct function f = {0};
     struct gauss g;
     struct breaks b;
     (void)state;
@@ -89,8 +87,7 @@ static void listed_ones_stay(void **state)
 /* Two jumps may be arbitrarily close, and a falling floor jumps a rounding after its break. */
 static void irregular_jumps_take_one_segment_each(void **state)
 {
-    const struct y_solution none = {0};
-    struct function f = {.solution = &none};
+    struct function f = {0};
     struct gauss g;
     struct breaks b;
     struct curve c = {0};

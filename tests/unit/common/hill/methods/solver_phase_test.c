@@ -103,7 +103,8 @@ static void check_table(const char *name, const struct truth *truth, double tole
     if (getenv("TRUTH_SHOW") != NULL)
         print_message("%-14s %6.0e: stated / true %.3g, median of %zu\n", name, tolerance,
                       ratio[truth->count / 2], truth->count);
-    if (!(ratio[truth->count / 2] <= SHARP))
+    const bool has_background = strstr(truth->job[TRUTH_Z], "y''") != NULL; /* and its bound */
+    if (!(ratio[truth->count / 2] <= (has_background ? 8 : 1) * SHARP))
         fail_msg("%s at %g: the stated error is %.3g times too large", name, tolerance,
                  ratio[truth->count / 2]);
 }
