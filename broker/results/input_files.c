@@ -38,7 +38,7 @@ int input_files_check_table(struct result_folder *f, struct err *err)
     if (f->job->points == NULL)
         return 0;
     const uint64_t bytes = parameter_table_bytes(f->job);
-    void *block = mem_alloc(CHECK_BYTES, 1);
+    void *block AUTO_FREE = mem_alloc(CHECK_BYTES, 1);
     uint32_t crc = 0;
     bool is_complete = true;
     for (uint64_t at = 0; is_complete && at < bytes; at += CHECK_BYTES) {
@@ -46,7 +46,6 @@ int input_files_check_table(struct result_folder *f, struct err *err)
         is_complete = read_bytes(f->path, PARAMETER_TABLE_FILE, NPY_HEAD_BYTES + at, len, block);
         crc = crc32c(crc, block, len);
     }
-    mem_free(block);
     if (is_complete && crc == f->job->points->crc)
         return 0;
     f->lost = true;

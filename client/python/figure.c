@@ -66,9 +66,8 @@ static PyObject *choose_shade(PyObject *Py_UNUSED(module), PyObject *args)
     wish.criterion = criterion_of(expression, damped);
     struct shade shade;
     size_t count;
-    double *values = copy_doubles(bytes, &count);
+    double *values AUTO_FREE = copy_doubles(bytes, &count);
     shade_choose(values, count, &wish, &shade);
-    free(values);
     return build_shade(&shade);
 }
 
@@ -84,10 +83,9 @@ static PyObject *choose_curve_scale(PyObject *Py_UNUSED(module), PyObject *args)
         return NULL;
     struct shade shade;
     size_t count;
-    double *values = copy_doubles(bytes, &count);
+    double *values AUTO_FREE = copy_doubles(bytes, &count);
     curve_scale_choose(values, (size_t)curves, curves > 0 ? count / (size_t)curves : 0,
                        (struct curve_axis){is_time, is_logarithmic}, &wish, &shade);
-    free(values);
     return build_shade(&shade);
 }
 
@@ -101,9 +99,8 @@ static PyObject *choose_bins(PyObject *Py_UNUSED(module), PyObject *args)
         return NULL;
     struct bins bins;
     size_t count;
-    double *values = copy_doubles(bytes, &count);
+    double *values AUTO_FREE = copy_doubles(bytes, &count);
     bins_choose(values, count, (size_t)histograms, &wish, &bins);
-    free(values);
     PyObject *edges = PyList_New(0);
     for (size_t i = 0; edges && i <= bins.count; i++)
         append_item(&edges, PyFloat_FromDouble(bins.edges[i]));

@@ -33,13 +33,12 @@ static void format_seal(bool png, uint32_t checksum, struct buf *out)
         return;
     }
     static const char TYPE_AND_KEYWORD[] = "tEXthillsweep crc32"; /* a NUL ends the keyword */
-    struct buf chunk = {0};
+    struct buf chunk AUTO_FINI = {0};
     buf_add(&chunk, TYPE_AND_KEYWORD, sizeof TYPE_AND_KEYWORD);
     buf_printf(&chunk, "%08" PRIx32, checksum);
     add_big_endian(out, (uint32_t)chunk.len - 4);
     buf_add(out, chunk.data, chunk.len);
     add_big_endian(out, crc32_update(0, chunk.data, chunk.len));
-    buf_fini(&chunk);
 }
 
 void default_file_seal(struct buf *data)

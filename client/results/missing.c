@@ -41,7 +41,7 @@ uint64_t missing_count_points(struct source *source, struct buf *reason)
 {
     const struct job *job = source->job;
     struct points p = {.source = source};
-    struct buf status = {0};
+    struct buf status AUTO_FINI = {0};
     uint64_t count = 0, first = 0;
     int rc = job_has_unknowns(job) ? open_outputs(&p) : -1;
     for (uint64_t at = 0; rc == 0 && at < job_points(job); at += points_batch(&p)) {
@@ -52,7 +52,6 @@ uint64_t missing_count_points(struct source *source, struct buf *reason)
             if (status.data[i] == POINT_LIMITED && count++ == 0)
                 first = at + i;
     }
-    buf_fini(&status);
     if (reason == NULL)
         return rc == 0 ? count : 0;
     if (rc == 0 && count > 0 && source_load_table(source, NULL) == 0)

@@ -170,7 +170,7 @@ static int restore_stash(const char *folder, struct err *err)
 static int discard_stash(const char *folder, struct buf *renamed, struct err *err)
 {
     char stash[PATH_MAX];
-    struct buf names = {0};
+    struct buf names AUTO_FINI = {0};
     size_t offset = 0;
     int rc = list_folder(stash_path(folder, DISCARDING, DOUBTFUL, stash), is_any_file, &names, err);
     for (const char *name; rc == 0 && (name = next_name(&names, &offset));) {
@@ -182,7 +182,6 @@ static int discard_stash(const char *folder, struct buf *renamed, struct err *er
         else if (renamed)
             buf_printf(renamed, "%s%s", renamed->len ? ", " : "", backup + strlen(folder) + 1);
     }
-    buf_fini(&names);
     return rc ? rc : remove_tree(stash_path(folder, DISCARDING, "", stash), err);
 }
 

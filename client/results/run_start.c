@@ -41,12 +41,11 @@ static void resolve_path(const char *folder, struct buf *path)
 /* Returns a new socket or -1, and the address for the folder. */
 static int open_socket(const char *folder, struct sockaddr_un *address)
 {
-    struct buf path = {0};
+    struct buf path AUTO_FINI = {0};
     resolve_path(folder, &path);
     *address = (struct sockaddr_un){.sun_family = AF_UNIX};
     snprintf(address->sun_path + 1, sizeof address->sun_path - 1, "hillsweep-start.%u.%08x",
              geteuid(), crc32c(0, path.data, path.len));
-    buf_fini(&path);
     return socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 }
 

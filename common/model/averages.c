@@ -143,7 +143,7 @@ static struct contents *list_contents(const struct model *m)
 /* Appends the largest parts of the outputs that are formulas of several averages. */
 static void list_formulas(const struct model *m, struct buf *formulas)
 {
-    struct contents *contents = list_contents(m);
+    struct contents *contents AUTO_FREE = list_contents(m);
     bool *is_reached AUTO_FREE = mem_alloc(m->graph.count, sizeof *is_reached);
     for (size_t k = 0; k < m->output_count; k++)
         is_reached[m->output[k].node] = true;
@@ -157,7 +157,6 @@ static void list_formulas(const struct model *m, struct buf *formulas)
         for (size_t k = 0; contents[n].has_others && k < 3 && operand[k] != NODE_NONE; k++)
             is_reached[operand[k]] = true;
     }
-    mem_free(contents);
 }
 
 /* out[k] is formula[k] with each sample replaced by its argument. */

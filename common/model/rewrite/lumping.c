@@ -46,7 +46,7 @@ static void hash_nodes(const struct expr_graph *g, const size_t *leader, size_t 
 static size_t refine_classes(const struct model *m, size_t *leader)
 {
     uint64_t *hash AUTO_FREE = mem_alloc(m->graph.count, sizeof *hash);
-    struct member *member = mem_alloc(m->state_count, sizeof *member);
+    struct member *member AUTO_FREE = mem_alloc(m->state_count, sizeof *member);
     size_t followers = 0;
     hash_nodes(&m->graph, leader, m->state_count, hash);
     for (size_t i = 0; i < m->state_count; i++)
@@ -57,7 +57,6 @@ static size_t refine_classes(const struct model *m, size_t *leader)
         leader[member[i].state] = follows ? leader[member[i - 1].state] : member[i].state;
         followers += follows;
     }
-    mem_free(member);
     cancel_poll();
     return followers;
 }

@@ -132,7 +132,7 @@ static struct piece *tabulate_sum(const struct expr_graph *g, struct expr_graph 
 static node_id add_table(struct model *m, const struct term *term, size_t count)
 {
     struct expr_graph values = {0};
-    struct piece *piece = tabulate_sum(&m->graph, &values, term, count);
+    struct piece *piece AUTO_FREE = tabulate_sum(&m->graph, &values, term, count);
     const size_t n = count_pieces(piece);
     char name[] = "step";
     struct model_table t = {.name = name,
@@ -151,7 +151,6 @@ static node_id add_table(struct model *m, const struct term *term, size_t count)
     t.breakpoint[n] = t.breakpoint[n - 1] + fabs(t.breakpoint[n - 1]);
     model_add_table(m, &t);
     model_table_fini(&t);
-    mem_free(piece);
     expr_graph_fini(&values);
     return node_table(&m->graph, m->table_count - 1, 0, node_variable(&m->graph, NODE_TIME, 0));
 }

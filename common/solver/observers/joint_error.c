@@ -251,7 +251,7 @@ static struct term select_branch(const struct term *condition, const struct term
 double joint_error_find(const struct joint_formula *f, const struct joint_inputs *in)
 {
     const double lenience = sqrt(fmax((double)f->average_count / STRICT_PARTS, 1));
-    struct term *term = mem_alloc(f->count, sizeof *term);
+    struct term *term AUTO_FREE = mem_alloc(f->count, sizeof *term);
     for (size_t n = 0; n < f->count; n++) {
         const struct expr_node *x = &f->node[n];
         if (x->op == NODE_CONSTANT)
@@ -266,6 +266,5 @@ double joint_error_find(const struct joint_formula *f, const struct joint_inputs
             term[n] = apply_operation(x, term);
     }
     const double error = term[f->count - 1].error;
-    mem_free(term);
     return isnan(error) ? INFINITY : error;
 }

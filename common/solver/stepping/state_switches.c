@@ -157,7 +157,7 @@ void state_switches_replace(struct state_switches *s, struct expr_graph *g, node
                             size_t count)
 {
     const node_id zero = node_constant(g, 0), end = (node_id)g->count;
-    enum use *use = find_uses(g, roots, count, zero);
+    enum use *use AUTO_FREE = find_uses(g, roots, count, zero);
     node_id *storage AUTO_FREE = mem_alloc((size_t)end + 1, sizeof *storage), *image = storage + 1;
     for (node_id n = NODE_NONE; n < end; n++)
         image[n] = n;
@@ -177,7 +177,6 @@ void state_switches_replace(struct state_switches *s, struct expr_graph *g, node
     }
     for (size_t i = 0; i < count; i++)
         roots[i] = image[roots[i]];
-    mem_free(use);
 }
 
 void state_switches_fini(struct state_switches *s)

@@ -108,10 +108,8 @@ struct graph_factors graph_factor(struct graph *g, int node)
 {
     if (!g->node[node].is_exponential)
         return (struct graph_factors){node, graph_constant(g, 0)};
-    struct graph_factors *known = mem_alloc((size_t)node + 1, sizeof *known);
-    const struct graph_factors factors = factor_node(g, node, known);
-    mem_free(known);
-    return factors;
+    struct graph_factors *known AUTO_FREE = mem_alloc((size_t)node + 1, sizeof *known);
+    return factor_node(g, node, known);
 }
 
 int graph_factor_ratio(struct graph *g, int a, int b)

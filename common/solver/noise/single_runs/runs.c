@@ -196,7 +196,7 @@ int runs_solve(struct runs *r, struct point_table *points, const size_t *list, s
 {
     const struct model_noise *noise = r->model->noise;
     const size_t paths = noise->paths, total = count * paths;
-    struct run *run = mem_alloc(total, sizeof *run);
+    struct run *run AUTO_FREE = mem_alloc(total, sizeof *run);
     r->points = points;
     for (size_t j = 0; j < r->mesh_count; j++)
         r->mesh_point[j] = NO_INDEX;
@@ -210,6 +210,5 @@ int runs_solve(struct runs *r, struct point_table *points, const size_t *list, s
             outcome[run[i].point] = run[i].outcome;
         control_run_fini(&run[i].control);
     }
-    mem_free(run);
     return is_complete ? 0 : -1;
 }

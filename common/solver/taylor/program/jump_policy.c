@@ -9,13 +9,14 @@
 static bool are_mechanical(const struct model *m, const node_id *jump, size_t count)
 {
     const struct expr_graph *g = &m->graph;
-    bool *is_coordinate = mem_alloc(m->state_count, sizeof *is_coordinate);
+    bool *is_coordinate AUTO_FREE = mem_alloc(m->state_count, sizeof *is_coordinate);
     for (size_t i = 0; i < m->state_count; i++) {
         const struct expr_node *rate = &g->node[m->state[i].rhs];
         if (rate->op == NODE_STATE)
             is_coordinate[i] = is_coordinate[rate->index] = true;
     }
-    bool *storage = mem_alloc(g->count + 1, sizeof *storage), *uses_coordinate = storage + 1;
+    bool *storage AUTO_FREE = mem_alloc(g->count + 1, sizeof *storage),
+                  *uses_coordinate = storage + 1;
     for (size_t n = 0; n < g->count; n++) {
         const struct expr_node *x = &g->node[n];
         uses_coordinate[n] =
@@ -25,8 +26,6 @@ static bool are_mechanical(const struct model *m, const node_id *jump, size_t co
     bool are_all = true;
     for (size_t j = 0; j < count; j++)
         are_all &= uses_coordinate[jump[j]];
-    mem_free(storage);
-    mem_free(is_coordinate);
     return are_all;
 }
 

@@ -102,7 +102,7 @@ static struct translation hold_terms(const struct terms *s, const node_id *node,
 {
     const struct translation *t = s->translation;
     const struct expr_graph *g = &t->system->model->graph;
-    bool *is_used = node_reachable(g, node, count);
+    bool *is_used AUTO_FREE = node_reachable(g, node, count);
     struct translation held = *t;
     held.image = allocate_nodes(g->count);
     /* In a force of static friction, an equality holds only while that friction does. */
@@ -122,7 +122,6 @@ static struct translation hold_terms(const struct terms *s, const node_id *node,
         if (is_used[n] && s->dependence[n] != DEPENDS_NOT)
             zero_held_rate(s, &held, n);
     }
-    mem_free(is_used);
     return held;
 }
 
@@ -146,7 +145,7 @@ int sliding_translate_literally(struct translation *t, const struct surface *sur
     const struct expr_graph *g = &t->system->model->graph;
     const struct terms s = {t, surface, surface_count, mem_alloc(g->count, sizeof *s.dependence)};
     struct translation held = hold_terms(&s, &truth, 1), literal = *t;
-    bool *is_logical = mem_alloc(g->count, sizeof *is_logical);
+    bool *is_logical AUTO_FREE = mem_alloc(g->count, sizeof *is_logical);
     literal.image = allocate_nodes(g->count);
     is_logical[truth] = true;
     for (node_id n = truth; n >= 0; n--) {
@@ -162,7 +161,6 @@ int sliding_translate_literally(struct translation *t, const struct surface *sur
             literal.image[n] = translate(&held, n);
     }
     const int image = translate(&literal, truth);
-    mem_free(is_logical);
     mem_free(literal.image);
     mem_free(held.image);
     mem_free(s.dependence);
