@@ -43,14 +43,14 @@ def measure(batches: list[int]) -> Blocks:
         "floquet": [*format_header("solver", "seconds", "points timed", "true error"),
                     format_row("heyoka, with NumPy's eigenvalues", "≈" + format_number(peer_seconds), f"{len(model.points):,}", errors[1]),
                     format_row("**`hs.solve`**", seconds, f"{SIDE**2:,}", errors[0])],
-        "headlines": [Ratio("linear", "a Floquet chart", seconds.divide(peer_seconds).rounds)],
+        "headlines": [Ratio("floquet", "two Mathieu oscillators", seconds.divide(peer_seconds).rounds)],
     }
 
 
 def report(budget: Budget, is_smoke: bool) -> Blocks:
     result = budget.call(measure, [8] if is_smoke else [4, 8, 16])
     if isinstance(result, Failure):
-        return {"floquet": [f"Not measured ({result})."], "headlines": [Ratio("linear", "a Floquet chart", NOT_MEASURED.rounds)]}
+        return {"floquet": [f"Not measured ({result})."], "headlines": [Ratio("floquet", "two Mathieu oscillators", NOT_MEASURED.rounds)]}
     return result
 
 

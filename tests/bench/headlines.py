@@ -36,7 +36,11 @@ class Topic(NamedTuple):
 ADAPTIVE_PEERS, FIXED_PEERS = "compiled adaptive loops, at the script's tolerance", "compiled loops with the script's fixed or capped step"
 # The README may show any row that has a peer, so such a row must not refer to its neighbours.
 TOPICS = {
-    "scipy": Topic("the two-stage problem at 10,000 points", "the fastest plain loop over SciPy's `odeint`"),
+    "two_stage": Topic("the two-stage problem at 480,000 points", "heyoka, in batches"),
+    "linear": Topic("twelve other linear charts of 90,000 points", "heyoka, in batches"),
+    "floquet": Topic("a Floquet chart", "heyoka, with NumPy's eigenvalues"),
+    "boost": Topic("whole programs for the two-stage problem at 10,000 points", "Boost.odeint"),
+    "scipy": Topic("whole programs for the two-stage problem at 10,000 points", "the fastest plain loop over SciPy's `odeint`"),
     "script_sweeps": Topic("the calls of eight SciPy scripts at 1,000 points, with `hs.solve`", "a loop over the script's own call"),
     "scripts": Topic("eight SciPy scripts with only the import changed", "SciPy's `odeint` or `solve_ivp`"),
     "planes": Topic("four stiff PDEs on planes at 1e-3, without the setup", "SciPy's sparse BDF, or RK45 where that is faster"),
@@ -47,7 +51,6 @@ TOPICS = {
     "fixed": Topic("12 other research sweeps, with global errors", FIXED_PEERS),
     "fixed_best": Topic("12 other research sweeps, each with its fastest error control", FIXED_PEERS),
     "calls": Topic("two networks at 256 points, including setup and compilation", "the fastest of a SciPy loop, Numba and diffrax"),
-    "linear": Topic("two charts of linear equations", "Boost.odeint or heyoka"),
     "published": Topic("published models, mostly stiff", "the faster of dense and sparse CVODE", " (at 128 points)"),
     "cells": Topic("paced cardiac cells with global errors, at 1e-6", "the faster of dense and sparse CVODE", " (at 128 points)"),
     "loose_cells": Topic("scans of cardiac cells with global errors, at 1e-3", "sparse CVODE (KLU)"),
@@ -76,7 +79,7 @@ TOPICS = {
     "two_workers": Topic("a scan of a few seconds on two workers", "hillsweep on two threads", has_peer=False),
     "short": Topic("a job of about 10 ms on two workers", "hillsweep on one thread", has_peer=False),
 }
-README_TOPICS = ("script_sweeps", "planes", "adaptive", "tightened", "nonstiff")
+README_TOPICS = ("two_stage", "linear", "script_sweeps", "planes", "adaptive", "tightened", "nonstiff")
 
 
 def compute_mean(ratios: list[Median]) -> Median:

@@ -30,6 +30,7 @@ import floquet
 import headlines
 import hillsweep as hs
 import jacobians
+import linear
 import networks
 import noise
 import pdes
@@ -52,6 +53,7 @@ OUTPUT = Path(ROOT, "build/bench")
 # Each part's function, and the seconds after the start by which it must end.
 PARTS = {
     "two_stage": (two_stage.report, 200),
+    "linear": (linear.report, 320),
     "research": (research.report, 1460),
     "floquet": (floquet.report, 1500),
     "jacobians": (jacobians.report, 1620),

@@ -140,7 +140,7 @@ def list_ratios(results: dict[Program, Result | Failure]) -> list[Ratio]:
 
     return [Ratio("scipy", "against that loop", compare(COUPLED)),
             Ratio("scipy", "against SciPy with all points as one system", compare(VECTOR), is_typical=False),
-            Ratio("linear", "the two-stage problem", compare(BOOST))]
+            Ratio("boost", "against that program", compare(BOOST))]
 
 
 def report(budget: Budget, is_smoke: bool) -> Blocks:
