@@ -157,7 +157,8 @@ def _check_period(function: Function, table: _sample.Table, tolerance: float) ->
     if abs(table.w[-1] - table.w[0]) > negligible:
         text = f"w does not have the stated period: it is {table.w[0]:.9g} at t = {first:g}"
         text += f" and {table.w[-1]:.9g} one period later"
-        raise job_error("period", text, f"correct the period; if w has a jump, add breaks=[{last}]")
+        hint = f'correct the period; if w has a jump, pass {{"is": f, "breaks": [{last}]}}'
+        raise job_error("period", text, hint)
     if mismatch > negligible:
         text = f"w(t + period) differs from w(t) by {mismatch:.2g}"
         hint = (

@@ -321,8 +321,10 @@ class Periods(unittest.TestCase):
             saw = hs.solve(w=lambda t: t % 3, period=3, **job)
             hs.solve(w=lambda t: np.cos(2 * t), period=3.14159, **job)
         self.assertLessEqual(distance(saw, hs.solve(w="mod(t, 3)", period=3, **job)), 1)
-        with self.assertRaisesRegex(hs.JobError, "not have the stated period"):
+        with self.assertRaisesRegex(hs.JobError, r'"is": f, "breaks": \[3.0\]'):
             hs.solve(w=np.cos, period=3, **job)
+        repeated = hs.solve(w={"is": np.cos, "breaks": [3.0]}, period=3, **job)
+        self.assertLessEqual(distance(repeated, hs.solve(w="cos(mod(t, 3))", period=3, **job)), 1)
         with self.assertRaisesRegex(hs.JobError, "to repeat the first period"):
             hs.solve(w=np.sin, period="pi", **job)
 

@@ -20,6 +20,7 @@ class HiddenOutput(unittest.TestCase):
             with self.subTest(keys):
                 self.assert_refused(DAMPED, a=[2, 3], output={"F": "mu"}, **keys)
         self.assert_refused("x' = x*(a - mu*x)", mu=0.1, output=["mu"], **CHEMOSTAT)
+        self.assert_refused(DAMPED, a=2, mu=[0.1, 0.2], output="mu")
 
     def test_a_python_function(self):
         def rates(t, y, a, mu):
