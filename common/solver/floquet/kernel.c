@@ -269,6 +269,8 @@ INLINE void load_polynomial(const struct run_polynomials *p, size_t n, size_t at
         it->c[k] = c;
         it->c_error[k] = error + 4 * (double)n * UNIT_ROUNDOFF * (absolute(c.re) + absolute(c.im));
     }
+    if (n == 2 && p->is_unimodular)
+        it->c[1].re = all(1), it->c_error[1] = all(0);
     const double factor = p->is_centred ? 0 : (double)n;
     if (p->is_centred) {
         it->centre = it->c[0];

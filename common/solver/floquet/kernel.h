@@ -43,7 +43,8 @@ struct run_polynomials {
     size_t length; /* of the part of them that is needed */
     size_t degree;
     bool is_complex, is_centred;
-    bool is_rotation; /* the matrix is in SU(2), so its two roots are conjugate */
+    bool is_unimodular; /* a real quadratic whose last coefficient is 1, and has no field */
+    bool is_rotation;   /* the matrix is in SU(2), so its two roots are conjugate */
     enum symmetry symmetry;
     double tolerance;
     const double *coefficient;           /* sheets, in the order of characteristic_find */
