@@ -6,6 +6,8 @@
 #include "common/simd/scalar.h"
 #include <string.h>
 
+#define WEIGHT_MIN 1e-4
+
 enum { BALANCE_SWEEPS = 4 };
 
 /* The entries (i, j) and (j, i) of the matrix of a loop, for i <= j. */
@@ -19,6 +21,12 @@ struct loop {
     size_t count, state[ANALYTIC_STATES_MAX];
     struct buf couplings;
     node_id *list; /* all nodes that it needs */
+};
+
+/* The units in which the states of a loop are measured. They may depend on the parameters. */
+struct units {
+    double least[ANALYTIC_STATES_MAX], most[ANALYTIC_STATES_MAX];
+    bool is_rotation; /* in these units, the real parts of every coupling cancel */
 };
 
 #define FOR_COUPLINGS(c, l)                                                                        \
@@ -130,62 +138,108 @@ static void balance(const struct centre *s, const struct loop *l, double *unit)
     }
 }
 
-/* Gershgorin's bound on the Hermitian part of the balanced matrix. */
-static double find_growth(const struct centre *s, const struct loop *l, const double *unit,
-                          size_t k)
+/* An oscillator with a constant stiffness is balanced for each value of the parameters, so that a
+ * change of its frequency counts as no growth. */
+static void choose_units(const struct expr_graph *g, const struct centre *s, const struct loop *l,
+                         struct units *u)
 {
-    double sum[ANALYTIC_STATES_MAX], most = -INFINITY;
-    for (size_t i = 0; i < l->count; i++)
-        sum[l->state[i]] = 0;
+    balance(s, l, u->most);
+    memcpy(u->least, u->most, sizeof u->least);
+    u->is_rotation = false;
     FOR_COUPLINGS (c, l) {
         const struct enclosure *a = &s->row[c->entry[0]], *b = &s->row[c->entry[1]];
-        const double p = unit[c->state[1]] / unit[c->state[0]], q = 1 / p;
-        const double centre = p * a->value[k] + q * b->value[k];
-        double twice = c->state[0] == c->state[1] ? s->direction * centre : fabs(centre);
+        const double p = fabs(a->value[0]), dp = a->width[0] + a->radius[0];
+        const double q = fabs(b->value[0]), dq = b->width[0] + b->radius[0];
+        if (l->count != 2 || c->is_skew || node_varies(g, c->entry[0]) ||
+            node_varies(g, c->entry[1]) || !(a->value[0] * b->value[0] < 0 && dp < p && dq < q))
+            continue;
+        u->least[c->state[0]] = u->most[c->state[0]] = 1;
+        u->least[c->state[1]] = sqrt((q - dq) / (p + dp));
+        u->most[c->state[1]] = sqrt((q + dq) / (p - dp));
+        u->is_rotation = true;
+    }
+}
+
+/* Gershgorin's bound on the Hermitian part of the balanced matrix, with or without the positive
+ * weights of the states. Each call moves these towards Perron's vector, which is the best choice.
+ */
+static double find_growth(const struct centre *s, const struct loop *l, const struct units *u,
+                          double *weight, size_t k)
+{
+    struct {
+        double diagonal, plain, weighted;
+    } row[ANALYTIC_STATES_MAX];
+    double plain = -INFINITY, weighted = -INFINITY, largest = 0;
+    for (const size_t *i = l->state; i < l->state + l->count; i++)
+        row[*i].diagonal = row[*i].plain = row[*i].weighted = 0;
+    FOR_COUPLINGS (c, l) {
+        const struct enclosure *a = &s->row[c->entry[0]], *b = &s->row[c->entry[1]];
+        const double p = u->most[c->state[1]] / u->least[c->state[0]];
+        const double q = u->most[c->state[0]] / u->least[c->state[1]];
+        if (c->state[0] == c->state[1]) {
+            row[c->state[0]].diagonal = s->direction * a->value[k] + a->width[k] + a->radius[k];
+            continue;
+        }
+        double twice = fabs(p * a->value[k] + q * b->value[k]);
         twice += p * (a->width[k] + a->radius[k]) + q * (b->width[k] + b->radius[k]);
         if (c->is_skew)
             twice = fabs(p - q) * (fabs(a->value[k]) + a->width[k] + a->radius[k]) +
                     (p + q) * a->height[k];
-        sum[c->state[0]] += twice / 2;
-        sum[c->state[1]] += c->state[0] != c->state[1] ? twice / 2 : 0;
+        else if (u->is_rotation)
+            twice = p * a->height[k] + q * b->height[k];
+        for (size_t e = 0; e < 2; e++) {
+            row[c->state[e]].plain += twice / 2;
+            row[c->state[e]].weighted += twice / 2 * weight[c->state[!e]] / weight[c->state[e]];
+        }
     }
-    for (size_t i = 0; i < l->count; i++)
-        most = find_greater(most, spread_limit(sum[l->state[i]], INFINITY));
-    return most;
+    for (const size_t *i = l->state; i < l->state + l->count; i++) {
+        plain = find_greater(plain, spread_limit(row[*i].diagonal + row[*i].plain, INFINITY));
+        weighted =
+            find_greater(weighted, spread_limit(row[*i].diagonal + row[*i].weighted, INFINITY));
+    }
+    for (const size_t *i = l->state; i < l->state + l->count; i++) {
+        weight[*i] *= 1 + spread_limit(row[*i].weighted / (weighted - row[*i].diagonal), 1);
+        largest = find_greater(largest, weight[*i]);
+    }
+    for (const size_t *i = l->state; i < l->state + l->count; i++)
+        weight[*i] = find_greater(weight[*i] / largest, WEIGHT_MIN);
+    return find_lesser(plain, weighted);
 }
 
 static void bound_loop(const struct loops *s, const struct loop *l, const struct centre *c,
                        const bool *depends)
 {
     const struct model *m = s->model;
-    double unit[ANALYTIC_STATES_MAX], distance = 0, kick = 0;
+    struct units u;
+    double weight[ANALYTIC_STATES_MAX], distance = 0, kick = 0;
     for (const size_t *i = l->state; i < l->state + l->count; i++) {
+        weight[*i] = 1;
         memset(c->row[s->state_node[*i]].radius, 0, c->pieces * sizeof(double));
         memset(c->row[s->state_node[*i]].height, 0, c->pieces * sizeof(double));
     }
     spread_propagate(&m->graph, l->list, depends, c->row, c->pieces);
-    balance(c, l, unit);
+    choose_units(&m->graph, c, l, &u);
     for (const size_t *i = l->state; i < l->state + l->count; i++) {
         distance +=
-            (m->state[*i].is_matrix_entry + c->row[m->state[*i].initial].radius[0]) / unit[*i];
+            (m->state[*i].is_matrix_entry + c->row[m->state[*i].initial].radius[0]) / u.least[*i];
         for (const struct model_event *e = m->event; e != m->event + m->event_count; e++) {
             const node_id reset = model_find_reset(e, *i);
-            const double change = reset != NODE_NONE ? c->row[reset].radius[0] / unit[*i] : 0;
+            const double change = reset != NODE_NONE ? c->row[reset].radius[0] / u.least[*i] : 0;
             kick += change;
             distance += e->start.occurs != NODE_NONE ? change : 0;
         }
     }
     for (size_t k = 0; k < c->pieces; k++) {
         const double before = distance, length = k > 0 ? c->end[k] - c->end[k - 1] : 0;
-        const double x = find_growth(c, l, unit, k) * length, factor = scalar_exp(x);
+        const double x = find_growth(c, l, &u, weight, k) * length, factor = scalar_exp(x);
         double force = 0;
         for (const size_t *i = l->state; i < l->state + l->count; i++)
-            force += c->row[m->state[*i].rhs].radius[k] / unit[*i];
+            force += c->row[m->state[*i].rhs].radius[k] / u.least[*i];
         distance = factor * before + force * length * (fabs(x) < 1e-3 ? 1.001 : (factor - 1) / x);
         distance = spread_limit(distance + kick * c->kicks[k], INFINITY);
         for (const size_t *i = l->state; i < l->state + l->count; i++) {
             const struct enclosure *r = &c->row[s->state_node[*i]];
-            r->radius[k] = r->height[k] = find_greater(before, distance) * unit[*i];
+            r->radius[k] = r->height[k] = find_greater(before, distance) * u.most[*i];
         }
     }
 }

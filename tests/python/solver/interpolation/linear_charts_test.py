@@ -40,6 +40,22 @@ class OrdinaryModels(unittest.TestCase):
         for output in "c", "d^2":
             self.check(BODY, output, start={"d": 1, "c": 1}, t=L(0, 48, 9), events=events, **RATES)
 
+    def test_a_long_run_of_a_damped_oscillator(self) -> None:
+        grid = {"c": L(0.2, 1, 150), "k": L(0.5, 3, 150)}
+        self.check("x'' + c*x' + k*x = cos(1.3*t)", "x(end)", start=REST, t=70, **grid)
+
+    def test_a_long_run_of_compartments(self) -> None:
+        equations = ["c' = 1 + sin(t^1.1) - (k + 0.3)*c + 0.1*p", "p' = 0.3*a*c - 0.1*p"]
+        grid = {"a": L(0.5, 1, 60), "k": L(0.3, 0.6, 60)}
+        self.check(equations, "c(end)", start={"c": 0, "p": 0}, t=400, **grid)
+
+    def test_random_oscillators(self) -> None:
+        for random in list_seeds(4):
+            c, k, b = random.uniform(-0.05, 0.3), random.uniform(0.05, 2), random.uniform(0, 1)
+            equations = [f"x' = (0.5 + {b}*m)*v", f"v' = {k}*(1 + w)^2*(1 - x) - {c}*(1 + sin(t))*v"]
+            start, grid = {"x": "m", "v": 1}, {"m": L(0, 1, 150), "w": L(0, 1, 150)}
+            self.check(equations, "x(end) + mean(v^2)", start=start, t=20, **grid)
+
     def test_an_event_of_a_nonlinear_background(self) -> None:
         equations = ["v' = 1 + v^2", "d' = -a*d", "c' = a*d - k*c"]
         events = {"spike": {"when": "v > 3", "set": {"v": 0, "d": "d + 1"}}}
