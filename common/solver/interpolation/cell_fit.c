@@ -17,9 +17,9 @@ struct node_axis {
 
 /* The weights of the columns of a run. */
 struct weight_block {
-    size_t number;            /* counts from 1; 0 if the block is empty */
-    uint8_t left[RUN_LENGTH]; /* the node before each column */
-    double weight[];          /* [nodes][RUN_LENGTH] */
+    size_t number;                /* counts from 1; 0 if the block is empty */
+    uint8_t left[RUN_LENGTH];     /* the node before each column */
+    _Alignas(64) double weight[]; /* [nodes][RUN_LENGTH] */
 };
 
 struct fit_field {
@@ -175,7 +175,7 @@ static void load_block(struct cell_fit *f, size_t first)
     const size_t bytes = sizeof *f->run + f->axis[INNER].count * RUN_LENGTH * sizeof(double);
     struct weight_block **b = &f->block[number % BLOCKS_MAX];
     if (*b == NULL)
-        *b = mem_alloc(1, bytes), f->tree->bytes += bytes;
+        *b = mem_alloc_aligned(64, bytes), f->tree->bytes += bytes;
     f->run = *b;
     for (size_t k = 0; f->run->number != number + 1 && k < RUN_LENGTH; k++)
         if (first + k - f->cell->first[INNER] < f->cell->count[INNER])
@@ -195,23 +195,16 @@ int cell_fit_select(struct cell_fit *f, const struct run *run, struct node_solve
     return 0;
 }
 
-void cell_fit_evaluate(const struct cell_fit *f, size_t field, struct cell_values *restrict out)
+void cell_fit_evaluate(const struct cell_fit *f, size_t field, enum isa isa,
+                       struct run_values *restrict out)
 {
     const size_t n = f->axis[INNER].count;
     const double *allowed = f->row.allowed + field * n;
-    for (size_t k = 0; k < RUN_LENGTH; k++) {
-        const size_t left = f->run->left[k];
-        out->value[k] = out->error[k] = 0;
-        out->allowed[k] = find_lesser(allowed[left], allowed[left + 1]);
-    }
-    for (size_t j = 0; j < n; j++) {
-        const double *weight = f->run->weight + j * RUN_LENGTH;
-        const double value = f->row.value[field * n + j], error = f->row.error[field * n + j];
-        for (size_t k = 0; k < RUN_LENGTH; k++) {
-            out->value[k] += weight[k] * value;
-            out->error[k] += fabs(weight[k]) * error;
-        }
-    }
+    const struct run_nodes nodes = {n, f->row.value + field * n, f->row.error + field * n,
+                                    f->run->weight, f->tree->plane->problem->model->tolerance};
+    for (size_t k = 0; k < RUN_LENGTH; k++)
+        out->allowed[k] = find_lesser(allowed[f->run->left[k]], allowed[f->run->left[k] + 1]);
+    interpolation_kernel_for(isa)->sum(&nodes, out);
     for (size_t k = 0; f->field[field].is_constant && k < RUN_LENGTH; k++)
         out->value[k] = f->nodes.value[field * f->axis[OUTER].count * n];
 }

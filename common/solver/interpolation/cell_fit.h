@@ -2,19 +2,13 @@
 #define COMMON_SOLVER_INTERPOLATION_CELL_FIT_H
 
 #include "common/solver/interpolation/cell_tree.h"
+#include "common/solver/interpolation/kernel.h"
 #include "common/solver/interpolation/node_solver.h"
-#include "common/solver/interpolation/runs.h"
 
 /* Lagrange's interpolant of the fields of a cell, in Chebyshev points of the second kind. The error
  * of a value sums those of the nodes and the cell's truncation, with the moduli of its weights. */
 
 enum { CELL_NODES_MAX = 128 };
-
-/* One field along a run. Only the positions within the cell have a meaning. */
-struct cell_values {
-    double value[RUN_LENGTH], error[RUN_LENGTH];
-    double allowed[RUN_LENGTH]; /* the least error that an adjacent node allows */
-};
 
 struct cell_fit;
 
@@ -28,6 +22,10 @@ void cell_fit_destroy(void *fit);
  * call solves the nodes. Returns -1 if the progress callback stopped it. */
 int cell_fit_select(struct cell_fit *f, const struct run *run, struct node_solver *solver,
                     const struct progress *progress);
-void cell_fit_evaluate(const struct cell_fit *f, size_t field, struct cell_values *restrict out);
+
+/* Only the positions within the cell have a meaning. Each allows the lesser error of those that the
+ * adjacent nodes allow. */
+void cell_fit_evaluate(const struct cell_fit *f, size_t field, enum isa isa,
+                       struct run_values *restrict out);
 
 #endif

@@ -3,7 +3,7 @@
 
 #include "common/base/extremes.h"
 #include "common/simd/scalar.h"
-#include <math.h>
+#include "common/solver/majorant/spread.h"
 
 #define TRUNCATION_SHARE 1e-3 /* of the least error that is allowed at the pilot points */
 #define NODE_COST        1.5
@@ -36,14 +36,14 @@ struct judgement {
 /* ---- one cell ---- */
 
 /* Solves a few scattered points, which cluster at the edges as the nodes do. They give the targets
- * and the missed share, and affect no bound. */
+ * and the missed share, and affect no bound. A pilot that comes near its allowed error stands for
+ * neighbours that exceed it. */
 static int solve_pilots(struct cell_plan *s, const struct cell *c, struct judgement *j,
                         const struct progress *progress)
 {
     const struct plane *p = s->tree.plane;
-    double at[2 * PILOTS];
+    double at[2 * PILOTS], risk[PILOTS] = {0};
     struct node_values pilot;
-    uint32_t misses = 0;
     for (size_t k = 0; k < 2 * PILOTS; k++) {
         const size_t d = k % 2, place = d == 0 ? k / 2 * 13 % PILOTS : k / 2;
         const double x = (1 - scalar_cos(M_PI * (double)place / (PILOTS - 1))) / 2;
@@ -56,10 +56,12 @@ static int solve_pilots(struct cell_plan *s, const struct cell *c, struct judgem
         for (size_t k = 0; k < PILOTS; k++)
             least = find_lesser(least, allowed[k]), noise += error[k] / PILOTS;
         for (size_t k = 0; k < PILOTS; k++)
-            misses |= 2 * (error[k] + noise) <= allowed[k] ? 0 : (uint32_t)1 << k;
+            risk[k] = find_greater(
+                risk[k], spread_limit(2 * (error[k] + noise) / (allowed[k] + 0x1p-1000), 1));
         j->target[f] = TRUNCATION_SHARE * least + noise / 16 + 0x1p-1000;
     }
-    j->missed = (double)__builtin_popcount(misses) / PILOTS;
+    for (size_t k = 0; k < PILOTS; k++)
+        j->missed += risk[k] * risk[k] / PILOTS;
     mem_free(pilot.value);
     return status;
 }
@@ -81,7 +83,7 @@ static void choose_kind(struct cell_tree *tree, struct cell *c, struct judgement
 {
     const double fields = (double)tree->plane->fields, outer = (double)j->nodes[OUTER],
                  inner = (double)j->nodes[INNER];
-    const double sum_ns = fields * inner * (0.5 + 0.5 * outer / (double)c->count[INNER]);
+    const double sum_ns = fields * inner * (0.15 + 0.5 * outer / (double)c->count[INNER]);
     const double cost =
         NODE_COST * outer * inner + (j->missed + sum_ns / j->point_ns) * cell_count_points(c);
     if (cost <= COST_SHARE_MAX * cell_count_points(c) && outer <= CELL_NODES_MAX &&
@@ -96,6 +98,8 @@ static size_t choose_direction(const struct cell_plan *s, const struct cell *c,
     const size_t longer = c->count[INNER] >= c->count[OUTER], shorter = 1 - longer;
     if (c->count[shorter] < PLANE_SIDE_MIN)
         return longer;
+    if ((j->nodes[longer] > CELL_NODES_MAX) != (j->nodes[shorter] > CELL_NODES_MAX))
+        return j->nodes[longer] > CELL_NODES_MAX ? longer : shorter;
     const double change = majorant_find_change(s->majorant, j->half, longer, j->target);
     return majorant_find_change(s->majorant, j->half, shorter, j->target) > change ? shorter
                                                                                    : longer;
@@ -142,7 +146,8 @@ static bool may_gain_from_halves(const struct cell_plan *s, const struct cell *c
 {
     return s->budget >= 2 * j->effort && c->count[j->direction] >= PLANE_SIDE_MIN &&
            j->cost >= SPLIT_JUDGEMENTS * j->effort &&
-           (j->missed > 0 || j->cost >= GOOD_SHARE * cell_count_points(c));
+           (j->missed * cell_count_points(c) > 4 * j->effort ||
+            j->cost >= GOOD_SHARE * cell_count_points(c));
 }
 
 /* Adds the cell's cost to *cost. The first half may use only half of the remaining budget. */

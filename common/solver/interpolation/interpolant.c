@@ -55,30 +55,34 @@ static bool has_enough_digits(struct interpolant *s, const struct point_table *t
     return output_check_point(s->check, t, k) == OUTPUTS_ACCURATE;
 }
 
+static void copy_part(struct run_part r, const double *from, double *to, size_t stride)
+{
+    const uint32_t *point = r.run->point;
+    if (r.run->is_consecutive && stride == 1)
+        memcpy(to + point[r.first], from + r.first, (r.end - r.first) * sizeof *to);
+    else
+        for (size_t p = r.first; p < r.end; p++)
+            if (point[p] != NO_POINT)
+                to[point[p] * stride] = from[p];
+}
+
 /* Writes the points of a part, and clears misses[point] for those that need no integration. */
 static void fill_part(struct interpolant *s, struct run_part r, struct point_table *t, bool *misses)
 {
-    const double tolerance = t->model->tolerance;
-    const uint32_t *point = r.run->point;
-    bool is_inaccurate[RUN_LENGTH] = {0}, has_small_value[RUN_LENGTH] = {0};
-    struct cell_values v;
+    uint32_t inaccurate = 0, small = 0;
+    struct run_values v;
     for (size_t j = 0, field = 0; j < t->model->observable_count; j++)
         for (size_t i = 0, length = t->model->observable[j].length; i < length; i++) {
-            double *value = t->observed[j].value + i, *error = t->observed[j].error + i;
-            cell_fit_evaluate(r.fit, field++, &v);
-            for (size_t p = r.first; p < r.end; p++) {
-                if (point[p] == NO_POINT)
-                    continue;
-                value[point[p] * length] = v.value[p];
-                error[point[p] * length] = v.error[p];
-                is_inaccurate[p] |= !(v.error[p] <= v.allowed[p]);
-                has_small_value[p] |= v.error[p] > tolerance * fabs(v.value[p]);
-            }
+            cell_fit_evaluate(r.fit, field++, s->cells.solver.isa, &v);
+            copy_part(r, v.value, t->observed[j].value + i, length);
+            copy_part(r, v.error, t->observed[j].error + i, length);
+            inaccurate |= v.inaccurate, small |= v.small;
         }
-    for (size_t p = r.first; p < r.end; p++)
-        if (point[p] != NO_POINT)
-            misses[point[p]] =
-                is_inaccurate[p] || (has_small_value[p] && !has_enough_digits(s, t, point[p]));
+    for (size_t p = r.first; p < r.end; p++) {
+        const uint32_t point = r.run->point[p];
+        if (point != NO_POINT && (inaccurate >> p & 1) == 0)
+            misses[point] = (small >> p & 1) != 0 && !has_enough_digits(s, t, point);
+    }
 }
 
 static int fill_run(struct interpolant *s, const struct run *run, struct point_table *t,

@@ -52,7 +52,10 @@ class OrdinaryModels(unittest.TestCase):
     def test_random_oscillators(self) -> None:
         for random in list_seeds(4):
             c, k, b = random.uniform(-0.05, 0.3), random.uniform(0.05, 2), random.uniform(0, 1)
-            equations = [f"x' = (0.5 + {b}*m)*v", f"v' = {k}*(1 + w)^2*(1 - x) - {c}*(1 + sin(t))*v"]
+            equations = [
+                f"x' = (0.5 + {b}*m)*v",
+                f"v' = {k}*(1 + w)^2*(1 - x) - {c}*(1 + sin(t))*v",
+            ]
             start, grid = {"x": "m", "v": 1}, {"m": L(0, 1, 150), "w": L(0, 1, 150)}
             self.check(equations, "x(end) + mean(v^2)", start=start, t=20, **grid)
 
