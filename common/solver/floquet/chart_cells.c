@@ -127,7 +127,7 @@ static enum verdict fit_cell(struct chart_cells *c, struct cell *cell, int *dire
                              const struct progress *progress)
 {
     const struct plane *p = &c->plan->plane;
-    struct fit f = {0};
+    struct fit f = {.cell = cell};
     double corner[2], point[MODEL_PARAMETERS_MAX];
     for (size_t d = OUTER; d <= INNER; d++) {
         corner[d] = p->problem->axis[p->axis[d]].value[cell->first[d]];

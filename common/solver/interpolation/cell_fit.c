@@ -22,6 +22,10 @@ struct weight_block {
     _Alignas(64) double weight[]; /* [nodes][RUN_LENGTH] */
 };
 
+struct node_values {
+    double *value, *error, *allowed;
+};
+
 struct fit_field {
     double truncation;
     bool is_constant; /* all nodes have the same value, which is then copied */
@@ -82,17 +86,40 @@ static size_t find_weights(const struct cell_fit *f, size_t d, size_t index, dou
 
 /* ---- the nodes ---- */
 
-static void add_errors(struct cell_fit *f, size_t field)
+struct node_list {
+    struct node_solver *solver;
+    uint64_t origin;
+    double *at; /* [node][2] */
+};
+
+static int solve_group(void *list, size_t first, size_t count, double *out,
+                       const struct progress *progress)
 {
-    const size_t size = f->axis[OUTER].count * f->axis[INNER].count;
-    const double *value = f->nodes.value + field * size;
+    const struct node_list *l = list;
+    return node_solver_run(l->solver, l->origin, l->at + 2 * first, count, (void *)out, progress);
+}
+
+static void keep_field(struct cell_fit *f, size_t field, const struct node_value *node)
+{
+    const size_t size = f->axis[OUTER].count * f->axis[INNER].count,
+                 fields = f->tree->plane->fields;
     bool is_constant = true;
     for (size_t k = 0; k < size; k++)
-        is_constant &= value[k] == value[0];
+        is_constant &= node[k * fields].value == node->value;
     f->field[field].is_constant = is_constant;
-    for (size_t k = 0; k < size; k++)
-        f->nodes.error[field * size + k] +=
-            f->field[field].truncation + (is_constant ? 0 : ROUNDING * fabs(value[k]));
+    for (size_t k = field * size; k < (field + 1) * size; k++, node += fields) {
+        f->nodes.value[k] = node->value;
+        f->nodes.error[k] = node->error + f->field[field].truncation +
+                            (is_constant ? 0 : ROUNDING * fabs(node->value));
+        f->nodes.allowed[k] = node->allowed;
+    }
+}
+
+static struct node_values allocate_values(struct cell_tree *tree, size_t count)
+{
+    double *block = mem_alloc(3 * count, sizeof *block);
+    tree->bytes += 3 * count * sizeof *block;
+    return (struct node_values){block, block + count, block + 2 * count};
 }
 
 static int solve_nodes(struct cell_fit *f, struct node_solver *solver,
@@ -101,22 +128,20 @@ static int solve_nodes(struct cell_fit *f, struct node_solver *solver,
     const size_t inner = f->axis[INNER].count, size = f->axis[OUTER].count * inner,
                  fields = solver->plane->fields;
     double *at AUTO_FREE = mem_alloc(2 * size, sizeof *at);
-    struct node_values nodes;
+    struct node_value *node AUTO_FREE = mem_alloc(size * fields, sizeof *node);
+    const struct node_task task = {f->cell, size, fields * sizeof *node / sizeof(double),
+                                   solve_group, &(struct node_list){solver, f->cell->origin, at}};
     for (size_t d = OUTER; d <= INNER; d++) {
         place_nodes(f, d, &f->axis[d]);
         for (size_t k = 0; k < size; k++)
             at[2 * k + d] = f->axis[d].node[d == OUTER ? k / inner : k % inner];
     }
-    if (node_solver_run(solver, f->cell->origin, at, size, &nodes, progress) != 0) {
-        mem_free(nodes.value);
+    if (node_store_solve(solver->store, &task, (void *)node, progress) != 0)
         return -1;
-    }
-    double *row = mem_alloc(3 * fields * inner, sizeof *row);
-    f->nodes = nodes;
-    f->row = (struct node_values){row, row + fields * inner, row + 2 * fields * inner};
-    f->tree->bytes += 3 * fields * (size + inner) * sizeof *row;
+    f->nodes = allocate_values(f->tree, fields * size);
+    f->row = allocate_values(f->tree, fields * inner);
     for (size_t field = 0; field < fields; field++)
-        add_errors(f, field);
+        keep_field(f, field, node + field);
     return 0;
 }
 

@@ -43,27 +43,28 @@ static int solve_pilots(struct cell_plan *s, const struct cell *c, struct judgem
 {
     const struct plane *p = s->tree.plane;
     double at[2 * PILOTS], risk[PILOTS] = {0};
-    struct node_values pilot;
+    struct node_value *pilot AUTO_FREE = mem_alloc(PILOTS * p->fields, sizeof *pilot);
     for (size_t k = 0; k < 2 * PILOTS; k++) {
         const size_t d = k % 2, place = d == 0 ? k / 2 * 13 % PILOTS : k / 2;
         const double x = (1 - scalar_cos(M_PI * (double)place / (PILOTS - 1))) / 2;
         at[k] = p->coordinate[d][c->first[d] + (size_t)(x * (double)(c->count[d] - 1))];
     }
-    const int status = node_solver_run(&s->solver, c->origin, at, PILOTS, &pilot, progress);
-    for (size_t f = 0; status == 0 && f < p->fields; f++) {
-        const double *error = pilot.error + f * PILOTS, *allowed = pilot.allowed + f * PILOTS;
+    if (node_solver_run(&s->solver, c->origin, at, PILOTS, pilot, progress) != 0)
+        return -1;
+    for (size_t f = 0; f < p->fields; f++) {
         double least = INFINITY, noise = 0;
-        for (size_t k = 0; k < PILOTS; k++)
-            least = find_lesser(least, allowed[k]), noise += error[k] / PILOTS;
-        for (size_t k = 0; k < PILOTS; k++)
-            risk[k] = find_greater(
-                risk[k], spread_limit(2 * (error[k] + noise) / (allowed[k] + 0x1p-1000), 1));
+        for (size_t k = f; k < PILOTS * p->fields; k += p->fields)
+            least = find_lesser(least, pilot[k].allowed), noise += pilot[k].error / PILOTS;
+        for (size_t k = 0; k < PILOTS; k++) {
+            const struct node_value *x = &pilot[k * p->fields + f];
+            const double ratio = 2 * (x->error + noise) / (x->allowed + 0x1p-1000);
+            risk[k] = find_greater(risk[k], spread_limit(ratio, 1));
+        }
         j->target[f] = TRUNCATION_SHARE * least + noise / 16 + 0x1p-1000;
     }
     for (size_t k = 0; k < PILOTS; k++)
         j->missed += risk[k] * risk[k] / PILOTS;
-    mem_free(pilot.value);
-    return status;
+    return 0;
 }
 
 static void count_nodes(const struct cell_plan *s, const struct cell *c, struct judgement *j,

@@ -22,7 +22,8 @@ struct run_part {
     struct cell_fit *fit;
 };
 
-struct interpolant *interpolant_create(const struct model_problem *problem, enum isa isa)
+struct interpolant *interpolant_create(const struct model_problem *problem,
+                                       struct node_store *store, enum isa isa)
 {
     struct interpolant *s = mem_alloc(1, sizeof *s);
     if (plane_choose(&s->plane, problem))
@@ -31,7 +32,7 @@ struct interpolant *interpolant_create(const struct model_problem *problem, enum
         mem_free(s);
         return NULL;
     }
-    s->cells.solver = (struct node_solver){&s->plane, .isa = isa};
+    s->cells.solver = (struct node_solver){&s->plane, store, .isa = isa};
     s->cells.tree =
         (struct cell_tree){&s->plane, cell_plan_decide, cell_fit_destroy, .owner = &s->cells};
     return s;
@@ -128,7 +129,7 @@ int interpolant_solve(struct interpolant *s, const struct method *method, void *
 
 double interpolant_forecast_share(const struct model_problem *problem)
 {
-    struct interpolant *s = interpolant_create(problem, isa_default());
+    struct interpolant *s = interpolant_create(problem, NULL, isa_default());
     uint64_t middle = 0;
     if (s == NULL)
         return 1;

@@ -1,7 +1,7 @@
 #ifndef COMMON_SOLVER_INTERPOLATION_INTERPOLANT_H
 #define COMMON_SOLVER_INTERPOLATION_INTERPOLANT_H
 
-#include "common/solver/method/method.h"
+#include "common/solver/interpolation/node_store.h"
 
 /* Interpolates the observables of a linear system over one or two axes of a grid (plane.h), in
  * cells (cell_plan.h) that are planned and fitted on demand. A point is integrated instead if its
@@ -12,8 +12,9 @@
 
 struct interpolant;
 
-/* Borrows the problem. Returns owned, or NULL if no axis qualifies. */
-struct interpolant *interpolant_create(const struct model_problem *problem, enum isa isa);
+/* Borrows the problem and the store. Returns owned, or NULL if no axis qualifies. */
+struct interpolant *interpolant_create(const struct model_problem *problem,
+                                       struct node_store *store, enum isa isa);
 void interpolant_destroy(struct interpolant *s);
 
 /* Fills in the points of the grid that it can interpolate, and passes the others to the method. */

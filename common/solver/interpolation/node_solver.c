@@ -33,29 +33,26 @@ bool node_solver_prepare(struct node_solver *s)
 }
 
 static void read_nodes(const struct node_solver *s, const struct point_table *t,
-                       const struct node_values *out)
+                       struct node_value *out)
 {
     const double tolerance = s->plane->problem->model->tolerance;
     const double slack = tolerance / s->model->tolerance;
-    for (size_t j = 0, at = 0; j < s->model->observable_count; j++)
-        for (size_t i = 0, length = s->model->observable[j].length; i < length; i++)
-            for (size_t k = 0; k < t->count; k++, at++) {
+    for (size_t k = 0; k < t->count; k++)
+        for (size_t j = 0; j < s->model->observable_count; j++)
+            for (size_t i = 0, length = s->model->observable[j].length; i < length; i++) {
                 const double value = t->observed[j].value[k * length + i];
                 const double error = t->observed[j].error[k * length + i];
-                out->value[at] = value;
-                out->error[at] = !t->has_failed[k] && fabs(value) + error < INFINITY ? error : NAN;
-                out->allowed[at] =
-                    find_greater(t->is_limited[k] ? 0 : slack * error, tolerance * fabs(value));
+                *out++ = (struct node_value){
+                    value, !t->has_failed[k] && fabs(value) + error < INFINITY ? error : NAN,
+                    find_greater(t->is_limited[k] ? 0 : slack * error, tolerance * fabs(value))};
             }
 }
 
 int node_solver_run(struct node_solver *s, uint64_t origin, const double *at, size_t count,
-                    struct node_values *out, const struct progress *progress)
+                    struct node_value *out, const struct progress *progress)
 {
-    const size_t size = s->plane->fields * count;
-    double *block = mem_alloc(3 * size, sizeof *block), point[MODEL_PARAMETERS_MAX];
+    double point[MODEL_PARAMETERS_MAX];
     struct point_table t;
-    *out = (struct node_values){block, block + size, block + 2 * size};
     point_table_init(&t, s->model, count);
     point_table_reset(&t, count);
     for (size_t k = 0; k < count; k++) {
