@@ -130,9 +130,10 @@ static int judge(struct cell_plan *s, struct cell *c, struct judgement *j,
     if (steps == 0 || j->point_ns * j->cost < SETUP_JUDGEMENTS * JUDGEMENT_NS ||
         !node_solver_prepare(&s->solver))
         return 0;
-    j->effort = JUDGEMENT_COST + JUDGEMENT_NS / j->point_ns;
     if (solve_pilots(s, c, j, progress) != 0)
         return -1;
+    const double skipping = s->solver.steps > 0 ? (double)steps / s->solver.steps : 1;
+    j->effort = JUDGEMENT_COST * find_greater(skipping, 1) + JUDGEMENT_NS / j->point_ns;
     for (size_t d = OUTER; d <= INNER; d++)
         count_nodes(s, c, j, d);
     choose_kind(&s->tree, c, j);

@@ -55,6 +55,7 @@ int node_solver_run(struct node_solver *s, uint64_t origin, const double *at, si
     struct point_table t;
     point_table_init(&t, s->model, count);
     point_table_reset(&t, count);
+    int *steps AUTO_FREE = t.steps = mem_alloc(count, sizeof *steps);
     for (size_t k = 0; k < count; k++) {
         plane_write_point(s->plane, origin, at + 2 * k, point);
         for (size_t j = 0; j < s->model->parameter_count; j++)
@@ -63,6 +64,9 @@ int node_solver_run(struct node_solver *s, uint64_t origin, const double *at, si
     const int status = s->plane->problem->planner->solve(s->solver, &t, progress);
     if (status == 0)
         read_nodes(s, &t, out);
+    s->steps = 0;
+    for (size_t k = 0; k < count; k++)
+        s->steps += steps[k] / (double)count;
     point_table_fini(&t);
     return status;
 }

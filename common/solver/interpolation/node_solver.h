@@ -11,6 +11,7 @@ struct node_solver {
     enum isa isa;
     struct model *model; /* this and the rest begin as NULL */
     void *plan, *solver;
+    double steps; /* the mean over the latest nodes, or 0 if their method counts none */
 };
 
 /* One field. The error of a failed node is NaN. A node that meets its own

@@ -11,6 +11,10 @@ const double majorant_ellipse[] = {.05,  .09, .15, .24, .36, .52, .72, 1,
 
 enum { FIRST_ELLIPSE = 7 };
 
+/* The centre skips no cycles, so it may take far longer than other points. It gets these steps, and
+ * one more for each point. */
+enum { CENTRE_STEPS = 2000 };
+
 struct majorant {
     struct model *model; /* with the matrices of the loops */
     struct loops loops;
@@ -41,7 +45,10 @@ struct majorant *majorant_create(const struct model_problem *problem, const size
     struct majorant *s = mem_alloc(1, sizeof *s);
     struct model *m = s->model = model_copy(problem->model);
     const struct model_problem own = {m, problem->axis, .planner = problem->planner};
+    const size_t points =
+        problem->axis[axis[1]].count * (axis[0] != axis[1] ? problem->axis[axis[0]].count : 1);
     struct buf roots AUTO_FINI = {0};
+    m->steps_max = find_min(m->steps_max > 0 ? m->steps_max : SIZE_MAX, CENTRE_STEPS + points);
     for (size_t d = 0; d < 2; d++)
         s->axis_node[d] = node_variable(&m->graph, NODE_PARAMETER, axis[d]);
     buf_add(&roots, s->axis_node, sizeof s->axis_node);
