@@ -4,66 +4,72 @@
 #include "client/library/entry.h"
 #include "client/library/internal.h"
 #include "common/base/buf.h"
-#include "common/job/page_outputs.h"
-#include "common/job/parameter_table.h"
-#include "common/job/search_keys.h"
+#include "common/job/page_job.h"
+
+#include <string.h>
 
 struct formatting {
     const struct job *job;
+    const char *written;
     struct buf text, omitted;
 };
 
-static int format_job(void *arg, struct err *err)
+static int write_canonical(void *arg, struct err *err)
 {
     struct formatting *f = arg;
     (void)err;
-    page_outputs_format_job(f->job, &f->text);
-    page_outputs_list_omitted(f->job, &f->omitted);
+    job_format(f->job, &f->text);
+    return 0;
+}
+
+static int write_page(void *arg, struct err *err)
+{
+    struct formatting *f = arg;
+    if (page_job_check(f->job, err) != 0)
+        return -1;
+    page_job_format_written(f->job, f->written, &f->text);
+    page_job_list_omitted(f->job, &f->omitted);
     buf_text(&f->omitted);
     return 0;
 }
 
-/* Returns the canonical text, which holds the tables of data files instead of their names, and
- * the names of the outputs that it omits. */
-static PyObject *make_canonical(const struct job *job)
+/* Returns the text that `write` makes of a job, and the names of the outputs that it omits. */
+static PyObject *format_job(PyObject *args, int (*write)(void *, struct err *))
 {
-    struct formatting f = {.job = job};
+    struct formatting f = {0};
+    const char *folder;
+    struct hillsweep_plan *plan;
+    struct hillsweep_error error;
+    if (!PyArg_ParseTuple(args, "ss", &f.written, &folder))
+        return NULL;
+    PyThreadState *state = PyEval_SaveThread();
+    int rc = hillsweep_plan_create(f.written, strlen(f.written), folder, &plan, &error);
+    PyEval_RestoreThread(state);
+    if (rc != 0)
+        return raise_error(&error);
     struct arena arena = {0};
     struct entry entry;
+    struct err err;
+    f.job = plan->job;
     entry_begin(&entry, NULL, NULL);
-    int rc = arena_run(&arena, format_job, &f, NULL);
+    rc = result_give(arena_run(&arena, write, &f, &err), &err, &error);
     entry_end(&entry);
-    if (rc != 0)
-        return PyErr_NoMemory();
-    PyObject *text = Py_BuildValue("(s#s)", f.text.data, (Py_ssize_t)f.text.len, f.omitted.data);
+    PyObject *text =
+        rc != 0 ? raise_error(&error)
+                : Py_BuildValue("(s#s)", f.text.data, (Py_ssize_t)f.text.len, f.omitted.data);
     arena_fini(&arena);
+    hillsweep_plan_destroy(plan);
     return text;
 }
 
 static PyObject *format_page(PyObject *Py_UNUSED(module), PyObject *args)
 {
-    const char *job, *folder;
-    Py_ssize_t length;
-    struct hillsweep_plan *plan;
-    struct hillsweep_error error;
-    if (!PyArg_ParseTuple(args, "s#s", &job, &length, &folder))
-        return NULL;
-    PyThreadState *state = PyEval_SaveThread();
-    int rc = hillsweep_plan_create(job, (size_t)length, folder, &plan, &error);
-    PyEval_RestoreThread(state);
-    struct err err;
-    if (rc == 0 && (parameter_table_refuse(plan->job, "the web page", &err) != 0 ||
-                    job_refuse_carry(plan->job, "the web page", &err) != 0 ||
-                    page_outputs_check(plan->job, &err) != 0))
-        rc = result_give(-1, &err, &error);
-    PyObject *text = rc == 0 ? make_canonical(plan->job) : raise_error(&error);
-    hillsweep_plan_destroy(plan);
-    return text;
+    return format_job(args, write_page);
 }
 
-static PyObject *format_canonical(PyObject *module, PyObject *args)
+static PyObject *format_canonical(PyObject *Py_UNUSED(module), PyObject *args)
 {
-    PyObject *both = format_page(module, args);
+    PyObject *both = format_job(args, write_canonical);
     PyObject *text = both != NULL ? PySequence_GetItem(both, 0) : NULL;
     Py_XDECREF(both);
     return text;

@@ -4,6 +4,7 @@
 HILLSWEEP_PAGE=all adds the slower tests, and runs them all in Firefox as well as in Chromium."""
 
 import glob
+import json
 import os
 import random
 import shutil
@@ -48,6 +49,9 @@ class Screen(Page):
 
     def value(self, element):
         return self.browser.run(f"return document.getElementById(\"{element}\").value")
+
+    def field(self, path):
+        return self.value(f"field.{path}")
 
     def table(self):
         """Return the texts of the value and of the error in each row, by its name."""
@@ -181,7 +185,7 @@ class Drawing(Screen):
         self.wait_for("document.querySelector('[aria-label^=\"x over time\"]')")
         self.assertAlmostEqual(self.browser.run("return hillsweep.at({a: 1, q: 4})")["F"]["value"], np.cos(4), 7)
         self.write_formula("equations[1]", "y' = -q*x*")
-        self.wait_for("document.getElementById('equations[1]').ariaInvalid === 'true'")
+        self.wait_for("document.getElementById('field.equations[1]').ariaInvalid === 'true'")
         self.write_formula("equations[1]", "y' = -q*x/4")
         self.assertAlmostEqual(self.browser.run("return hillsweep.at({a: 1, q: 4})")["F"]["value"], np.cos(2), 7)
 
@@ -258,7 +262,7 @@ class Drawing(Screen):
                     self.browser.open(f"file://{self.path(name)}", *SMALL)
                     self.wait_for("(await hillsweep.clock()).first > 0 && values.rows.length > 1")
                     self.assertEqual(self.text("notice"), "")
-                    self.assertIn("=", self.value("equations[0]"))
+                    self.assertIn("=", self.browser.run("return fields.querySelector('textarea').value"))
 
 
 class Truth(Screen):
@@ -277,26 +281,26 @@ class Truth(Screen):
     def test_a_new_name_needs_a_value_and_keeps_it(self):
         self.explore(DECAY)
         valid = self.table()
-        self.write_formula("equations[0]", "x' = a - g*b*x")
+        self.write_formula("equations", "x' = a - g*b*x")
         for _ in range(2):  # also once it has a field
             self.assertIn('unknown name "g"', self.text("wrong"))
             self.assertEqual((self.table(), self.text("notice")), (valid, "showing the last valid job"))
             self.click("remedy")
         self.assertIn("has a mistake", self.share("copy-job"))
         self.browser.press(*"0.15")
-        self.write_formula("equations[0]", "x' = a - gb*x")
-        self.write_formula("equations[0]", "x' = a - g*b*x")
+        self.write_formula("equations", "x' = a - gb*x")
+        self.write_formula("equations", "x' = a - g*b*x")
         self.assertEqual((self.job()["let"], self.text("notice")), ({"g": 0.15}, ""))
-        self.write_formula("equations[0]", DECAY["equations"])
+        self.write_formula("equations", DECAY["equations"])
         self.assertNotIn("let", self.job())
 
     @on_request
     def test_edits_in_quick_succession_all_count(self):
         self.explore(DECAY)
         self.browser.run("""
-            for (const [id, value] of [["equations[0]", "x' = a + b*x"], ["start.x", "2"]])
+            for (const [id, value] of [["field.equations", "x' = a + b*x"], ["field.start.x", "2"]])
               Object.assign(document.getElementById(id), {value}).dispatchEvent(new Event("input"))""")
-        self.assertEqual([self.job()[key] for key in ("equations", "start")], [["x' = a + b*x"], {"x": 2}])
+        self.assertEqual([self.job()[key] for key in ("equations", "start")], ["x' = a + b*x", {"x": 2}])
 
     @on_request
     def test_the_verdict_is_that_of_the_solver(self):
@@ -304,7 +308,7 @@ class Truth(Screen):
         for point, verdict in ("0.5:1", "unstable"), ("0.5:2.5", "stable"):
             self.explore(job, mark=f"#point={point}")
             self.assertEqual(self.text("verdict").partition(":")[0], verdict)
-        self.write_formula("equations[0]", "z'' + 0.2*z' + (a - 2*q*cos(2*t)) = 0")
+        self.write_formula("equations", "z'' + 0.2*z' + (a - 2*q*cos(2*t)) = 0")
         self.assertRegex(self.text("verdict"), "^undecided")
         self.assertIn("undecided", [text["text"] for text in self.redraw()])
 
@@ -370,9 +374,9 @@ class Truth(Screen):
         for name, (_, values) in axes.items():
             self.browser.run(f"document.querySelector('input[aria-label={name}]').focus()")
             for value in values:
-                self.assertEqual((self.job()["let"][name], float(self.value(f"let.{name}"))), (value, value))
+                self.assertEqual((self.job()["let"][name], float(self.field(f"grid.{name}"))), (value, value))
                 self.browser.press("ArrowRight")
-        self.write_formula("let.d", "0.6")
+        self.write_formula("grid.d", "0.6")
         self.assertEqual(self.browser.run("return document.querySelector('input[aria-label=d]').value"), "1")
 
     @on_request
@@ -398,7 +402,7 @@ class Truth(Screen):
     def test_a_digit_in_a_name_is_no_number(self):
         self.explore(DECAY | {"equations": "θ1' = a - b*θ1^3", "start": {"θ1": 0}, "output": "θ1(1)"})
         self.slide("the number under the cursor", "ArrowLeft")
-        self.assertEqual(self.job()["equations"], ["θ1' = a - b*θ1^2"])
+        self.assertEqual(self.job()["equations"], "θ1' = a - b*θ1^2")
 
     @on_request
     def test_copied_commands_have_their_own_folders(self):
@@ -415,12 +419,12 @@ class Truth(Screen):
         self.browser.run("""
             navigator.clipboard.writeText = async text => { window.copied = text; };
             HTMLAnchorElement.prototype.click = () => {};
-            Object.assign(document.getElementById("start.x"), {value: "2"}).dispatchEvent(new Event("input"))""")
+            Object.assign(document.getElementById("field.start.x"), {value: "2"}).dispatchEvent(new Event("input"))""")
         self.assertEqual(self.share("copy-job"), "job copied")
         self.assertEqual(self.browser.run("return JSON.parse(copied).start"), {"x": 2})
         self.record_texts()
         self.assertEqual(self.share("save-picture"), "saved as chart.png")
-        self.assertIn("x' = a - b*x,  initial x = 2", [text["text"] for text in self.browser.run("return texts")])
+        self.assertIn("x' = a - b*x,  initial x = 2,  t = 1", [text["text"] for text in self.browser.run("return texts")])
 
     @on_request
     def test_values_and_labels_stay_legible(self):
@@ -461,14 +465,11 @@ class Truth(Screen):
     @on_request
     def test_the_order_of_an_equation_can_change(self):
         self.explore(DECAY, *TINY)
-        self.write_formula("equations[0]", "x'' = a - b*x")
+        self.write_formula("equations", "x'' = a - b*x")
         self.click("remedy")
         self.browser.press("2")
         self.assertEqual(self.job()["start"], {"x": 0, "x'": 2})
-        self.write_formula("equations[0]", DECAY["equations"])
-        self.assertEqual(self.job()["start"], {"x": 0})
-        self.explore(DECAY | {"equations": "x'' = a - b*x", "start": {"x": 0, "x'": 2}}, *TINY)
-        self.write_formula("equations[0]", DECAY["equations"])
+        self.write_formula("equations", DECAY["equations"])
         self.write_formula("start.x'", "")
         self.assertEqual(self.job()["start"], {"x": 0})
 
@@ -510,7 +511,7 @@ class Truth(Screen):
             self.write_formula(path, typed[path])
         elif action == "slide":
             self.slide(rng.choice("cd"), *rng.choices(["ArrowLeft", "ArrowRight", "Home", "End"], k=2))
-            typed |= {path: self.value(path) for path in ("let.c", "let.d")}
+            typed |= {path: self.field(path) for path in ("let.c", "grid.d")}
         elif action == "zoom":
             self.browser.wheel(*place[0], rng.choice([-400, -200, 100]))
         elif action == "box":
@@ -572,15 +573,15 @@ class Truth(Screen):
                 self.assertRaisesRegex(RuntimeError, "mistake", self.job)
                 self.check_point(job)
                 for path, text in typed.items():
-                    if self.value(path) != text:
+                    if self.field(path) != text:
                         self.write_formula(path, text)
             else:
                 self.act(action, rng, typed)
             self.solved()
             job = self.job()
-            copied = {"equations[0]": job["equations"][0], "start.x": job["start"]["x"]}
+            copied = {"equations": job["equations"], "start.x": job["start"]["x"], "grid.d": job["let"]["d"]}
             copied |= {f"let.{name}": value for name, value in job["let"].items()}
-            self.assertEqual({path: (str(copied[path]), self.value(path)) for path in typed},
+            self.assertEqual({path: (str(copied[path]), self.field(path)) for path in typed},
                              {path: (text, text) for path, text in typed.items()})
             self.check_point(job)
             self.check_bar(job)
@@ -596,17 +597,266 @@ class Truth(Screen):
 
 ACTIONS = ["edit", "edit", "mistake", "slide", "zoom", "box", "pin", "output", "reload", "home", "back"]
 EDITS = {
-    "equations[0]": ["x' = a - b*x + c*d*t", "x' = c + a*t - (b + d)*x", "x' = d*cos(t) - a*x + b + c"],
+    "equations": ["x' = a - b*x + c*d*t", "x' = c + a*t - (b + d)*x", "x' = d*cos(t) - a*x + b + c"],
     "start.x": ["1", "0.5", "a"],
     "let.c": ["0.5", "2", "0.07"],
 }
 WANDERING = {
-    "equations": EDITS["equations[0]"][0],
+    "equations": EDITS["equations"][0],
     "let": {"c": 0.5},
     "start": {"x": 1},
     "t": {"from": 0, "to": 2, "count": 30},
     "output": {"F": "x(1) - 2*x(end)", "x": "x"},
 }
+
+
+KICKED = {
+    "equations": "x'' + c*x' + sin(x) = 0",
+    "start": {"x": 0.1, "x'": 0},
+    "t": {"from": 0, "to": 20, "count": 21},
+    "let": {"c": 0.2},
+    "events": {"kick": {"at": [5, 10], "set": {"x'": "x' + J"}}, "over": {"when": "x > pi", "stop": True}},
+    "grid": {"J": {"from": 0, "to": 3, "count": 4}},
+    "output": {"late": "x(15)", "x": "x", "turn": "2*first(x > 1)", "T": "end"},
+}
+
+
+class Editing(Screen):
+    """The page shows the job as it was written, takes any key, and loses no edit."""
+
+    name = "chromium"
+
+    def fields(self):
+        """Return each field's label and text."""
+        row = "x => `${x.firstChild.textContent} ${x.lastChild.value}`.trim()"
+        return self.browser.run(f"return [...fields.children].map({row})")
+
+    def rewrite(self, old, new):
+        """Type over a part of the whole job's text."""
+        self.assertIn(old, self.value("text"))
+        self.browser.run(f"""
+            const old = {json.dumps(old)}, at = text.value.indexOf(old);
+            whole.open = true; text.focus(); text.setSelectionRange(at, at + old.length)""")
+        self.browser.press(*new or ["Backspace"])
+        self.solved()
+
+    def reload(self, url=None):
+        url = url or self.browser.run("return location.href")
+        self.browser.open("about:blank")
+        self.browser.open(url, *TINY)
+        self.solved()
+
+    def at(self, name="F", **point):
+        return self.browser.run(f"return hillsweep.at({json.dumps(point)})")[name]["value"]
+
+    def check_run(self, **point):
+        """The page's values at a point are those of `run` for the copied job."""
+        job = self.job() | {"grid": {name: [value] for name, value in point.items()}}
+        stored = self.run_grid(job)
+        for name in job["output"]:
+            self.assertAlmostEqual(self.at(name, **point), stored[name].flat[-1], 7)
+
+    def save_picture(self):
+        """Return the texts of a saved picture."""
+        self.browser.run("HTMLAnchorElement.prototype.click = () => {}")
+        self.record_texts()
+        self.assertIn("saved as", self.share("save-picture"))
+        return self.browser.run("return texts")
+
+    @on_request
+    def test_a_parameter_must_not_hide_an_output(self):
+        self.explore(pixels.mathieu(), *TINY)
+        self.write_formula("equations", "z'' + mu*z' + (a - 2*q*cos(2*t))*z = 0")
+        self.click("remedy")
+        self.browser.press(*"0.1")
+        self.solved()
+        self.assertRegex(self.text("wrong"), "^output.*rename")
+        self.write_formula("equations", "z'' + c*z' + (a - 2*q*cos(2*t))*z = 0")
+        self.click("remedy")
+        self.browser.press(*"0.1")
+        self.assertAlmostEqual(self.at("mu", q=0, a=2), -0.05)
+
+    @on_request
+    def test_a_parameter_is_no_verdict(self):
+        job = {"equations": "z'' + stable*z' + (a - 2*q*cos(2*t))*z = 0", "let": {"stable": 1}, "output": ["mu"]}
+        self.explore(pixels.mathieu() | job, *TINY, "#point=1:-2")
+        self.assertGreater(read_number(self.table()["mu"][0]), 0)
+        self.assertEqual(self.text("verdict"), "")
+
+    def test_a_reload_keeps_all_edits(self):
+        self.explore(DECAY, *TINY)
+        url = self.browser.run("""
+            Object.assign(document.getElementById("field.t"), {value: "3"}).dispatchEvent(new Event("input"));
+            return location.href""")
+        self.reload(url)
+        self.write_formula("equations", "x' = a - k*b*x")
+        self.write_formula("start.x", "2")
+        self.reload()
+        self.assertEqual(self.fields(), ["x' = a - k*b*x", "initial x = 2", "t = 3"])
+        self.assertEqual(self.text("notice"), "showing the last valid job")
+        self.assertIn("from 0 to 3", self.browser.run("return document.querySelector('#below canvas').ariaLabel"))
+        self.assertTrue(self.is_visible("remedy"))
+
+    @on_request
+    def test_a_reload_keeps_a_text_that_is_no_json(self):
+        self.explore(DECAY, *TINY)
+        self.write_formula("start.x", "2")
+        self.rewrite('"t": 1', '"t": [0,')
+        typed, message = self.value("text"), self.text("wrong")
+        self.reload()
+        self.assertEqual((self.value("text"), self.text("wrong")), (typed, message))
+        self.assertTrue(message and self.browser.run("return fields.disabled"))
+        self.rewrite("[0,", "[0, 4]")
+        self.assertEqual(self.fields(), ["x' = a - b*x", "initial x = 2", "t = [0, 4]"])
+
+    @on_request
+    def test_every_key_of_an_event_has_a_field(self):
+        self.explore(KICKED, *TINY)
+        events = ["kick: at [5, 10]", "kick: set x' = x' + J", "over: when x > pi", "over: stop true"]
+        self.assertEqual(self.fields()[-4:], events)
+        caption = " ".join(text["text"] for text in self.save_picture())
+        self.assertEqual([event for event in events if event not in caption], [])
+        self.write_formula("events.kick.at", "[2, 10]")
+        self.write_formula("events.over.stop", "")
+        self.assertEqual(self.job()["events"], {"kick": KICKED["events"]["kick"] | {"at": [2, 10]}, "over": {"when": "x > pi"}})
+
+    @on_request
+    def test_a_point_has_a_value_for_any_axis(self):
+        self.explore(DECAY | {"equations": "x' = a + b + d", "grid": {"a": UNIT, "d": [0.5, 2], "b": UNIT}}, *TINY)
+        self.assertAlmostEqual(self.at(a=1, b=1), 2.5)
+        self.assertAlmostEqual(self.at(a=1, b=1, d=7), 9)
+        self.assertRaisesRegex(RuntimeError, "unknown axis e", self.at, a=1, b=1, e=7)
+        self.assertRaisesRegex(RuntimeError, "axis b needs", self.at, a=1)
+
+    def test_the_fields_have_the_notation_of_the_author(self):
+        lines = ["d2x/dt2 + c*x' + V'(x) = 0", "V(u) = k*u^4/4"]
+        job = {"equations": lines, "let": {"c": 0.1}, "k": 2, "start": {"x": [0.5, 1], "x'": 0}, "t": 1, "output": ["max(x)"]}
+        self.explore(job, *TINY)
+        self.assertEqual(self.fields(), [*lines, "c = 0.1", "k = 2", "initial x = [0.5, 1]", "initial x' = 0", "t = 1"])
+        self.assertEqual(self.job(), {"format": 3} | job)
+        self.write_formula("equations[0]", lines[0])
+        self.write_formula("equations[1]", "V(u) = -k*u")
+        self.slide("c", "Home")
+        self.assertAlmostEqual(self.at("max_x", x_start=1), 2)
+        self.browser.run("return hillsweep.show({q1: 0.75})")
+        self.assertEqual(self.job()["grid"], {"x_start": {"from": 0.5, "to": 0.75, "count": 2}})
+
+    @on_request
+    def test_a_table_leaves_the_notation_alone(self):
+        Path(self.path("w.txt")).write_text("".join(f"{t} {-9999 if t == 1 else t}\n" for t in range(200)))
+        data = {"W": {"file": "w.txt", "missing": [-9999]}}
+        self.explore(DECAY | {"equations": ["dx/dt = f(W)", "f(u) = a + b*u"], "data": data}, *TINY)
+        self.assertEqual(self.fields()[:2], ["dx/dt = f(W)", "f(u) = a + b*u"])
+        self.rewrite("a + b*u", "a - b*u")
+        self.assertLess(len(self.browser.run("return location.hash")), 1000)
+        self.reload()
+        self.assertAlmostEqual(self.at(a=2, b=1), 1.5)
+        self.check_run(a=2, b=1)
+
+    @on_request
+    def test_a_missing_value_names_the_stop(self):
+        self.explore(KICKED, *TINY, "#output=x&point=3:17")
+        names, _, time = self.text("cause").partition(': the event "over" stopped the solution at t = ')
+        self.assertEqual(names, "late, x")
+        self.assertAlmostEqual(float(time), self.at("T", J=3), 4)
+        self.explore(KICKED, *TINY, "#point=0")
+        self.assertEqual(self.text("cause"), "turn: the condition never holds")
+        job = {"index": {"j": 2}, "equations": "x[j]' = a + b - j", "events": {"full[j]": {"when": "x[j] > 1", "stop": True}}}
+        self.explore(DECAY | job | {"output": {"F": "x[1](1)"}}, *TINY, "#point=1:1")
+        self.assertEqual(self.text("cause"), 'F: the event "full[j]" stopped the solution at t = 0.5')
+
+    @on_request
+    def test_tab_keeps_the_number_under_the_cursor(self):
+        self.explore(DECAY | {"equations": "x' = a - 0.5*b*x", "let": {"c": 1}}, *TINY)
+        self.browser.run("document.getElementById('field.equations').focus()")
+        self.browser.press("Home")
+        while self.browser.run("return document.activeElement.id") != "slider":
+            self.browser.press("Tab")
+        self.browser.press("ArrowRight")
+        self.assertEqual(self.job()["equations"], "x' = a - 0.51*b*x")
+
+    @on_request
+    def test_a_saved_picture_wraps_its_formulas(self):
+        equation = "x'' + c*x' + sin(x) = " + " + ".join(f"0.001*cos({k}*t)" for k in range(1, 6))
+        self.explore(KICKED | {"equations": equation, "name": "A pendulum that is kicked twice, and may turn over"}, 360, 640)
+        texts = self.save_picture()
+        self.assertIn(equation, " ".join(text["text"] for text in texts))
+        for text in texts:
+            self.assertTrue(0 <= text["left"] <= text["right"] <= 1 and not text["squeezed"], text)
+
+    @on_request
+    def test_a_key_that_a_message_asks_for(self):
+        job = {"events": {"low": {"when": "x < 0.1", "stop": True}}, "output": {"F": "end"}}
+        self.explore(DECAY | job | {"equations": ["x' = y - a*x", "y' = -b*y"], "start": {"x": 0, "y": 1}}, *TINY)
+        self.assertIn('"at_start": "wait"', self.text("cause"))
+        self.rewrite("true", 'true, "at_start": "wait"')
+        self.assertEqual((self.text("cause"), self.fields()[-1]), ("", "low: at_start wait"))
+        self.write_formula("events.low.at_start", "stop")
+        self.assertIn('"at_start": "stop"', self.value("text"))
+        self.assertEqual(self.at(a=1, b=1), 0)
+
+    @on_request
+    def test_counted_events_set_parameters_after_a_rest(self):
+        self.explore(DECAY | {"equations": "x' = a + u - b*x", "let": {"u": 0}, "grid": {"a": [1, 2], "b": [1, 2]}}, *TINY)
+        self.rewrite('"t": 1', '"t": 1, "steady": "before", "events": {"on": {"when": "t > 0.5", "count": 1, "set": {"u": 1}}}')
+        self.assertEqual(self.fields()[-4:], ["steady = before", "on: when t > 0.5", "on: count 1", "on: set u = 1"])
+        self.assertAlmostEqual(self.at(a=1, b=1), 2 - np.exp(-0.5))
+        self.assertEqual((self.text("notice"), self.text("cause")), ("", ""))
+        self.check_run(a=1, b=2)
+
+    @on_request
+    def test_other_axes_start_with_the_whole_chart(self):
+        self.explore(DECAY | {"let": {"c": 1}}, *TINY, "#q=0.25:0.5")
+        self.rewrite('"a": {"from": 0, "to": 1, "count": 30}', '"a": [2]')
+        self.assertEqual((self.view()[:2], self.field("grid.a")), ((0, 1), "2"))
+
+    @on_request
+    def test_named_cases(self):
+        rows = [{"case": "wild"}, {"case": "mutant", "k": 3}]
+        self.explore(DECAY | {"equations": "x' = k*a + b", "let": {"k": 2}, "points": rows}, *TINY)
+        self.assertEqual(self.value("case"), "wild")
+        self.write_formula("let.k", "5")
+        self.assertAlmostEqual(self.at(a=1, b=1), 6)
+        self.choose("mutant", "case")
+        self.reload()
+        self.assertEqual(self.value("case"), "mutant")
+        self.assertAlmostEqual(self.at(a=1, b=1), 4)
+        self.check_run(a=1, b=1)
+        Path(self.path("cases.csv")).write_text("case,k\nwild,2\nmutant,3\n")
+        self.explore(DECAY | {"equations": "x' = k*a + b", "points": "cases.csv"}, *TINY, "#points=mutant")
+        self.assertAlmostEqual(self.at(a=1, b=1), 4)
+
+    @on_request
+    def test_an_edit_cannot_make_a_job_read_only(self):
+        self.explore(DECAY, *TINY)
+        self.rewrite('"format": 3', '"format": 2')
+        self.rewrite('"x": 0', '"x": 1, "x\'": 0')
+        self.write_formula("equations", "x'' = -a*x - where(x' == 0, 2, 1)*b*sign(x')")
+        self.assertIn('remove "format"', self.text("wrong"))
+        self.rewrite('"format": 2,', "")
+        self.assertEqual(self.text("wrong"), "")
+
+    @on_request
+    def test_an_error_keeps_its_first_digit(self):
+        job = DECAY | {"equations": "x' = 1e4*cos(9*t)*(a + b) - x^2/1e4", "tolerance": 1e-2}
+        self.explore(job, *TINY, "#point=0.5:0.5")
+        error = self.browser.run("return hillsweep.at({a: 0.5, b: 0.5})")["F"]["error"]
+        unit = 10 ** np.floor(np.log10(error))
+        self.assertLess(error, 9 * unit)
+        self.assertAlmostEqual(read_number(self.table()["F"][1]) / unit, np.ceil(error / unit))
+
+    @on_request
+    def test_a_zoomed_curve_stays_in_view(self):
+        self.explore(DECAY | {"equations": "x' = a", "grid": {"a": UNIT}}, *TINY, "#q=0.4:0.6&a=0.45:0.55")
+        self.write_formula("start.x", "0.01")
+        self.assertEqual(self.view(), (0.4, 0.6, 0.45, 0.55))
+        self.write_formula("start.x", "5")
+        np.testing.assert_allclose(self.view(), (0.4, 0.6, 5.4, 5.6), atol=0.01)
+
+
+@on_request
+class EditingInFirefox(Editing):
+    name = "firefox"
 
 
 @on_request

@@ -82,7 +82,7 @@ class IndexedOutputs(House):
         self.solve(JOB)
         done = self.local("explore", "job.json", "-o", "-")
         self.assertIn("omits x, F, row\n", done.stderr)
-        self.assertIn('"output": {"one": "x[0,0](1)"}', done.stdout)
+        self.assertIn('"one": "x[0,0](1)"', done.stdout)
         self.write_job(JOB | {"output": {"F": "x(1)"}})
         self.assertIn("indexed output", self.local("explore", "job.json", code=8).stderr)
 

@@ -96,7 +96,7 @@ class NewResults(Commands):
         page = self.run_alone("explore", self.write_job(driven(**SMALL)), "-o", "-", code=None)
         if "without support for web pages" in page.stderr:
             self.skipTest("built without support for web pages")
-        self.assertIn('>{"format": 3,"name": "driven mode"', page.stdout)
+        self.assertRegex(page.stdout, r'>{\s*"format": 3,\s*"name": "driven mode"')
 
 
 class StoredResults(Commands):

@@ -109,7 +109,7 @@ class Page(House):
 
     def write_formula(self, path: str, text: str) -> None:
         """Types it, in the place of what is there."""
-        self.browser.run(f"const f = document.getElementById({path!r}); f.focus(); f.select()")
+        self.browser.run(f"const f = document.getElementById({'field.' + path!r}); f.focus(); f.select()")
         self.browser.press(*text or ["Backspace"])
         self.solved()
 
@@ -219,7 +219,7 @@ class Short(Page):
         self.check_values(job)
         self.browser.drag(self.place(0.5, 0.5), self.place(0.6, 0.5))
         self.assertLess(self.view()[0], -8)
-        self.write_formula("equations[0]", "z'' + (a - 2*q*coss(2*t))*z = 0")
+        self.write_formula("equations", "z'' + (a - 2*q*coss(2*t))*z = 0")
         self.assertIn("did you mean cos?", self.text("wrong"))
 
 
@@ -298,11 +298,11 @@ class Whole:
         said = json.loads(refused.stderr)
         self.write_formula("let.w", "-2*cos(2*tt)")
         self.assertEqual(self.text("wrong"), f"let.w: {said['message']}; {said['hint']}")
-        self.assertEqual(self.browser.run("return document.getElementById('let.w').ariaInvalid "
-                                          "|| document.getElementById('let.w').getAttribute('aria-invalid')"), "true")
+        self.assertEqual(self.browser.run("return document.getElementById('field.let.w').ariaInvalid "
+                                          "|| document.getElementById('field.let.w').getAttribute('aria-invalid')"), "true")
         self.write_formula("let.w", "-2*(cos(2*t) + 0.3*cos(4*t))")
         self.assertEqual(self.text("wrong"), "")
-        edited = {"format": 3, "equations": [job["equations"]], "let": {"w": "-2*(cos(2*t) + 0.3*cos(4*t))"}}
+        edited = {"format": 3, "let": {"w": "-2*(cos(2*t) + 0.3*cos(4*t))"}}
         self.assertEqual(self.job(), job | edited)
         self.check_values(self.job())
 
@@ -313,12 +313,12 @@ class Whole:
         self.write_formula("let.w", "cos(4*t)")
         self.assertEqual(self.job()["period"], "pi")
         self.write_formula("let.w", "cos(3*t)")
-        self.click("remedy")
+        self.write_formula("period", "")
         self.assertNotIn("period", self.job())
 
     def test_a_number_is_slid(self: Any) -> None:
         self.explore(driven_by("-2*cos(2*t)", t=None, output={"mu": "mu"}))
-        self.browser.run("document.getElementById('let.w').focus()")
+        self.browser.run("document.getElementById('field.let.w').focus()")
         self.browser.press("Home")
         self.solved()
         self.slide("the number under the cursor", "ArrowRight", "ArrowRight")
@@ -349,7 +349,7 @@ class Whole:
     def test_a_job_keeps_its_format(self: Any) -> None:
         """Format 1 has no translation where it keeps an old meaning, so the page's job is set directly."""
         self.explore(example("strutt"))
-        self.assertEqual(self.job()["format"], 2)
+        self.assertEqual(self.job()["format"], 3)
         with open(self.path("job.html")) as f:
             head, tag, rest = f.read().partition('id="job">')
         with open(self.path("old.html"), "w") as f:

@@ -124,8 +124,7 @@ class Local(House):
             np.testing.assert_allclose([plot["least"], plot["greatest"]], [shown.min(), shown.max()])
         for words in ("plot", "out"), ("results", "out"), ("check", "job.json"):
             self.assertIn("c is a column", self.local(*words, "c=1", code=2).stderr)
-        for command in "explore", "boundaries":
-            self.assertIn('with "points"', self.local(command, "job.json", code=8).stderr)
+        self.assertIn('with "points"', self.local("boundaries", "job.json", code=8).stderr)
         with self.subTest("Octave"):
             script = "run('out/load.m'); printf('%.17g ', data.k, data.x(3, 2, 2), data.F(2, 1))"
             numbers = [float(x) for x in self.octave(script).split()]

@@ -4,6 +4,7 @@
 
 #include "common/job/inputs.h"
 #include "common/table/array_file.h"
+#include "common/table/named_columns.h"
 
 int table_read(const struct table_source *source, const struct table_request *request,
                struct table *out, struct err *err)
@@ -19,6 +20,19 @@ int array_file_read(const struct table_source *source, const struct array_reques
     (void)source, (void)out;
     err_set(err, ERR_JOB_REFUSED, "the web page cannot read the file %s", request->name);
     return err_hint(err, "list the file's numbers in the job");
+}
+
+int named_columns_read(const struct table_source *source,
+                       const struct named_columns_request *request, struct named_columns *out,
+                       struct err *err)
+{
+    (void)out;
+    return array_file_read(source, &(struct array_request){.name = request->file_name}, NULL, err);
+}
+
+void named_columns_note(struct buf *list, const char *name)
+{
+    buf_printf(list, "%s\"%s\"", list->len > 0 ? ", " : "", name);
 }
 
 void inputs_add_file(struct buf *record, FILE *file)

@@ -1,22 +1,37 @@
-/** The address of the page keeps the state, so that a reload and a bookmark show the same. Of the edits it keeps
- * those that the solver has accepted, and of the point only a pinned one. */
+import { isSame } from "./query.js";
+
+/** The address of the page keeps the state, so that a reload and a bookmark show the same. It has the edits as they
+ * were typed, and also the last valid ones if these differ. Of the point it keeps only a pinned one. */
+
+/** @param {string} text */
+const parseQuery = text => Object.fromEntries(new URLSearchParams(text));
 
 /** @param {State} state */
-export function remember({ model, view: v, output, map, scale, point, isPinned, projection, isScanning, slope }) {
+export function remember(state) {
+  const { edits, model, view: v, output, map, scale, point, isPinned, projection, isScanning, slope } = state;
   const choices = {
     q: "q0" in v && `${v.q0}:${v.q1}`, a: "a0" in v && `${v.a0}:${v.a1}`, output,
     map: map >= 0 && `${map}`, scale: scale >= 0 && `${scale}`, point: isPinned && point && `${point.q}:${point.a}`,
     ...projection, slope: isScanning && slope,
+    valid: !isSame(edits, model.edits) && `?${new URLSearchParams(model.edits)}`,
   };
   const chosen = Object.entries(choices).filter(([, value]) => value).map(([key, value]) => [key, String(value)]);
-  const all = new URLSearchParams([...chosen, ...Object.entries(model.edits)]);
-  try { history.replaceState(null, "", `#${all}`); } catch (e) { /* a frame in a notebook has no address */ }
+  const hash = `#${new URLSearchParams([...chosen, ...Object.entries(edits)])}`;
+  if (hash === (location.hash || "#")) return;
+  try { history.replaceState(null, "", hash); } catch (e) { /* a frame in a notebook has no address */ }
+}
+
+/** The last valid edits. */
+export function recallValid() {
+  const { valid } = parseQuery(location.hash.slice(1));
+  return valid ? parseQuery(valid) : recall().edits;
 }
 
 /** @returns {Omit<State, "model" | "drawsBox" | "box">} */
 export function recall() {
-  const all = Object.fromEntries(new URLSearchParams(location.hash.slice(1)));
-  const { q, a, output = "", map, scale, point, variable, against, tail, slope = "", ...edits } = all;
+  const { q, a, output = "", map, scale, point, variable, against, tail, slope = "", ...edits } =
+    parseQuery(location.hash.slice(1));
+  delete edits.valid;
   const [[q0, q1], [a0, a1], [x, y = NaN]] = [q, a, point].map((pair = "") => pair.split(":").map(parseFloat));
   const oneOf = (/** @type {number[]} */ offered, /** @type {string} */ text) => offered.find(n => `${n}` === text);
   return {

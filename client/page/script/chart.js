@@ -1,5 +1,5 @@
 import { placeOf, valueAt } from "./axis.js";
-import { drawFrame, drawName, fit, FONT, inks, marginOf, NAMES, sheet, ticksAcross } from "./frame.js";
+import { drawFrame, drawName, fit, FONT, inks, marginOf, NAMES, sheet, ticksAcross, wrap } from "./frame.js";
 import { BAR_WIDTH, drawBar, drawLegend, legendOf, stipple } from "./legend.js";
 import { MARK } from "./marks.js";
 import { CRITERION, namesOf } from "./mode.js";
@@ -7,7 +7,6 @@ import { Painting } from "./painting.js";
 import { drawGaps, drawProfile } from "./profile.js";
 import { rowsOf } from "./readout.js";
 
-const HEAD = 50; // above a saved picture: its title
 const NARROW = 720; // a narrower canvas has the legend on a row of its own
 
 /** The chart: picture, edges of stability, line, point, axes and colour bar. */
@@ -74,19 +73,27 @@ export class Chart {
   }
 
   /** The chart for a paper or a talk: with its title, on white, twice as fine.
-   * @param {Display} s @param {string} equation */
-  print(s, equation) {
-    const w = this.canvas.clientWidth, h = this.canvas.clientHeight, out = sheet(2 * w, 2 * (h + HEAD));
-    const pen = /** @type {Pen} */ (out.getContext("2d")), colours = inks(false);
-    pen.setTransform(2, 0, 0, 2, 0, 2 * HEAD);
-    pen.fillStyle = colours.paper;
-    pen.fillRect(0, -HEAD, w, h + HEAD);
-    pen.fillStyle = colours.ink;
-    pen.font = FONT.replace("12px", "bold 15px");
-    pen.fillText(s.job.name || "", this.box.x, -22, w - this.box.x);
-    pen.fillStyle = colours.soft;
-    pen.font = FONT;
-    pen.fillText(equation, this.box.x, -4, w - this.box.x);
+   * @param {Display} s @param {string[]} formulas */
+  print(s, formulas) {
+    const LINE = 17, MOST = 30, MARGIN = 10; // pixels, lines, pixels
+    const w = this.canvas.clientWidth, h = this.canvas.clientHeight, out = sheet(1, 1), { x } = this.box;
+    const pen = /** @type {Pen} */ (out.getContext("2d")), { paper, ink, soft } = inks(false);
+    /** @param {string[]} parts @param {string} font @param {string} fillStyle */
+    const typeset = (parts, font, fillStyle) =>
+      wrap(Object.assign(pen, { font }), parts, w - x - MARGIN).map(text => ({ text, font, fillStyle }));
+    const lines = [
+      ...typeset([s.job.name || ""], FONT.replace("12px", "bold 15px"), ink),
+      ...typeset(formulas.map((text, k) => k + 1 < formulas.length ? `${text},  ` : text), FONT, soft),
+    ];
+    if (lines.length > MOST) lines.splice(MOST - 1, Infinity, ...typeset(["…"], FONT, soft));
+    const head = MARGIN + LINE * lines.length;
+    Object.assign(out, { width: 2 * w, height: 2 * (h + head) });
+    pen.setTransform(2, 0, 0, 2, 0, 2 * head);
+    pen.fillStyle = paper;
+    pen.fillRect(0, -head, w, h + head);
+    pen.textAlign = "left";
+    lines.forEach(({ text, ...style }, k) =>
+      Object.assign(pen, style).fillText(text, x, LINE * (k + 1 - lines.length)));
     this.drawAll(pen, s, false);
     return out;
   }

@@ -26,7 +26,8 @@ const showChoice = (id, chosen, applies) =>
  * @param {State} state @param {Scene} s @param {import("./trail.js").Trail} trail */
 export function showControls(state, s, trail) {
   const { facts, output, mode, slope, projection: { variable, against, tail } } = s, [x, y] = namesOf(s);
-  const hasColours = mode !== "curve", drawsSolution = facts.hasSpan && slope === null;
+  const hasColours = mode !== "curve", drawsSolution = facts.hasSpan && slope === null, { cases, row } = state.model;
+  showMenu("case", cases, cases[row] ?? "", true);
   showMenu("output", facts.outputs.map(({ name }) => name), output.name, true);
   showChoice("map", state.map, hasColours);
   showChoice("scale", state.scale, hasColours && (output.criterion !== CRITERION.FLAG || state.map >= 0));
@@ -111,6 +112,8 @@ export function listen(page) {
   $("home").onclick = () => page.look(null, true);
   $("back").onclick = () => page.back();
   $("box").onclick = () => page.change({ drawsBox: !page.state.drawsBox, box: null });
+  $("case").onchange = () => page.edit("points", $("case").value);
+  $("equation").onchange = () => page.note(); // a slider has been released
   $("output").onchange = () => page.select($("output").value);
   $("map").onchange = () => page.change({ map: Number($("map").value) });
   $("scale").onchange = () => page.change({ scale: Number($("scale").value) });

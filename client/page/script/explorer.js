@@ -4,7 +4,8 @@ import { Below } from "./below.js";
 import { Chart } from "./chart.js";
 import { showControls } from "./controls.js";
 import { Equation } from "./equation.js";
-import { withEdits } from "./formulas.js";
+import { withEdit } from "./formulas.js";
+import { askModel } from "./model.js";
 import { roundedTo } from "./numbers.js";
 import { Picture } from "./picture.js";
 import { isSame, Query } from "./query.js";
@@ -13,14 +14,7 @@ import { $, tellPicture, tellPoint } from "./readout.js";
 import { initialState, placesOf, pointAt, sceneOf } from "./scene.js";
 import { Trail } from "./trail.js";
 
-const PAUSE = 300; // ms without a change until typed text is checked, or the address written
-
-/** The job after edits, if the solver accepts it.
- * @param {Hand} checker @param {Job} given @param {Edits} edits @returns {Promise<Model>} */
-export async function askModel(checker, given, edits) {
-  const job = withEdits(given, edits);
-  return { edits, job, facts: await checker.call("describe", JSON.stringify(job)) };
-}
+const PAUSE = 300; // ms without a change until typed text is checked; and at most until the address is written
 
 /** Holds the state. Data flow one way: an action calls `change`, which derives the scene and the questions to the
  * solvers from the new state. `draw` then shows the scene with the answers, and never changes the state. */
@@ -37,13 +31,14 @@ export class Explorer {
     this.trail = new Trail();
     this.typing = this.noting = this.drawing = 0; // timers, or 0
     /** @type {Query<Edits, Model>} */
-    this.check = new Query(checker, (hand, edits) => askModel(hand, given.job, edits),
-      () => this.change({ model: this.check.answer || this.state.model }));
+    this.check = new Query(checker, (hand, edits) => askModel(hand, given, edits), () => this.adopt(this.check.answer));
     this.answer = new Query(clerk, askAnswer, update);
     this.curve = new Query(clerk, askCurve, update);
     this.scan = new Query(clerk, askScan, update);
     this.edges = new Query(clerk, askEdges, update);
-    this.picture = new Picture(hands, update);
+    this.picture = new Picture(hands, () => this.followCurve());
+    /** @type {Job | null} the job of the last curve */
+    this.followed = null;
     this.chart = new Chart($("chart").firstElementChild, solver);
     this.below = new Below($("below").firstElementChild, solver, this.chart);
     this.equation = new Equation(this);
@@ -56,8 +51,7 @@ export class Explorer {
    * @param {Partial<State>} part */
   change(part) {
     this.state = { ...this.state, ...part };
-    clearTimeout(this.noting);
-    this.noting = window.setTimeout(() => this.note(), PAUSE); // browsers limit how often an address may change
+    this.noting = this.noting || window.setTimeout(() => this.note(), PAUSE); // browsers limit changes of addresses
     this.update();
   }
 
@@ -131,6 +125,27 @@ export class Explorer {
 
   // ---- editing
 
+  /** Takes the job that the solver has accepted, if any. Other axes start with the whole chart.
+   * @param {Model | null} model */
+  adopt(model) {
+    if (!model) return this.update();
+    const old = this.state.model, [before, after] = [old, model].map(({ facts }) => facts.axes.map(({ name }) => name));
+    const job = isSame(model.job, old.job) ? old.job : model.job; // the same object is quick to compare
+    if (isSame(before, after)) return this.change({ model: { ...model, job } });
+    this.trail.clear();
+    return this.change({ model, view: {}, point: null, isPinned: false });
+  }
+
+  /** Shows a new picture. If an edit has moved a curve out of view, the vertical axis starts anew.
+   * @returns {void} */
+  followCurve() {
+    const { profile } = this.picture, { q0, q1, a0 = NaN, a1 = NaN } = this.state.view;
+    if (!profile || profile.wish.job === this.followed) return this.update();
+    this.followed = profile.wish.job;
+    const isOut = !profile.values.some(value => value >= a0) || !profile.values.some(value => value <= a1);
+    return isOut && !isNaN(a0) ? this.change({ view: q0 === undefined ? {} : { q0, q1 } }) : this.update();
+  }
+
   /** Why the solver has refused the text of the fields, or null. */
   get mistake() { return this.check.error; }
 
@@ -141,7 +156,7 @@ export class Explorer {
   edit(path, text) {
     clearTimeout(this.typing);
     this.typing = 0;
-    this.change({ edits: { ...this.state.edits, [path]: text } });
+    this.change({ edits: withEdit(this.state.edits, path, text) });
   }
 
   /** The same, but the solver waits for a pause: on the way to a formula there are others.
@@ -149,7 +164,8 @@ export class Explorer {
   type(path, text) {
     clearTimeout(this.typing);
     this.typing = window.setTimeout(() => this.edit(path, text), PAUSE);
-    this.change({ edits: { ...this.state.edits, [path]: text } });
+    this.change({ edits: withEdit(this.state.edits, path, text) });
+    this.note();
   }
 
   /** Resolves when the solver has accepted or refused all that has been typed. */
@@ -163,8 +179,7 @@ export class Explorer {
   /** Whether the solver would accept another text for a formula.
    * @param {string} path @param {string} text */
   accepts(path, text) {
-    const edits = { ...this.state.edits, [path]: text };
-    return askModel(this.check.hand, this.given.job, edits).then(() => true, () => false);
+    return askModel(this.check.hand, this.given, withEdit(this.state.edits, path, text)).then(() => true, () => false);
   }
 
   /** With one parameter, the vertical axis depends on the output, and starts anew.

@@ -1,8 +1,25 @@
-/** The texts of a job that can be edited, and the job with its edits. */
+/** The fields of a job, which may have any notation, and the job with their edits. */
+
+/** These keys have no fields. Like all others, they can be edited in the text of the whole job. */
+const WITHOUT_FIELDS = ["format", "name", "comment", "data", "grid", "points", "output", "errors", "tiles"];
+/** The members of these keys are constants or definitions. */
+const DEFINITIONS = ["let", "constants", "parameters"];
 
 /** The number that a text is, or NaN.
  * @param {string} text */
 export const numberOf = text => /^\s*[-+]?[\d.]+(e[-+]?\d+)?\s*$/i.test(text) ? Number(text) : NaN;
+
+/** What the text of a field stands for: a number, any other JSON, or else a formula.
+ * @param {string} text */
+export function valueOf(text) {
+  if (isFinite(numberOf(text))) return Number(text);
+  try { return JSON.parse(text); } catch (e) { return text; }
+}
+
+/** The converse, in one line.
+ * @param {any} value */
+const textOf = value => typeof value === "string" ? value
+  : JSON.stringify(value, null, 1).replace(/,\n +/g, ", ").replace(/\n\s+|\n/g, "");
 
 /** Whether a text can be the name of a parameter.
  * @param {string} text */
@@ -12,68 +29,76 @@ export const isName = text => /^\p{L}[\p{L}\p{M}\p{N}_]*$/u.test(text);
  * @param {string} text */
 export const isVariable = text => isName(text.replace(/'+$/, ""));
 
-/** The names and numbers in texts.
- * @param {string[]} texts */
-export const wordsOf = texts => new Set(texts.flatMap(text => text.match(/[\p{L}\p{M}\p{N}_]+/gu) || []));
+/** @param {Formula["keys"]} keys */
+function labelOf([key, name, part, variable]) {
+  if (key === "equations") return "";
+  if (name === undefined) return `${key} =`;
+  if (key === "events") return `${name}: ${part}${variable ? ` ${variable} =` : ""}`;
+  return key === "start" ? `initial ${name} =` : `${name} =`;
+}
 
-/** @param {Formula["keys"]} keys @param {string} label @param {any} value @returns {Formula[]} */
-function formulaAt(keys, label, value) {
+/** @param {Formula["keys"]} keys @param {any} value @returns {Formula} */
+function formulaAt(keys, value) {
   const path = keys.map(key => typeof key === "number" ? `[${key}]` : `.${key}`).join("").slice(1);
-  return ["string", "number"].includes(typeof value) ? [{ path, keys, label, text: String(value) }] : [];
+  const name = keys.length === 1 || DEFINITIONS.includes(String(keys[0])) ? String(keys[keys.length - 1]) : "";
+  return { path, keys, name, label: labelOf(keys), text: textOf(value), isNumber: isFinite(numberOf(textOf(value))) };
 }
 
-/** The entries of an object of a job, without its comments.
- * @param {any} object @returns {[string, any][]} */
-const entriesOf = object =>
-  typeof object === "object" ? Object.entries(object).filter(([key]) => !/^(\/\/|[#_])/.test(key)) : [];
-
-/** In the order of their fields. An equation needs no label.
- * @param {Job} job @returns {Formula[]} */
-export function formulasOf(job) {
-  return [
-    ...entriesOf(job.equations).map(([k, text]) => formulaAt(["equations", Number(k)], "", text)),
-    ...entriesOf(job.let).map(([name, text]) => formulaAt(["let", name], name, text)),
-    ...entriesOf(job.start).map(([name, text]) => formulaAt(["start", name], `initial ${name}`, text)),
-    formulaAt(["period"], "period", job.period),
-    ...entriesOf(job.events).flatMap(([event, { when, set }]) => [
-      formulaAt(["events", event, "when"], event, when),
-      ...entriesOf(set).map(([name, text]) =>
-        formulaAt(["events", event, "set", name], `${name} after ${event}`, text)),
-    ]),
-  ].flat();
+/** Whether each member of a value has a field of its own.
+ * @param {Formula["keys"]} keys @param {any} value */
+function isGroup([key, name, part, variable], value) {
+  if (typeof value !== "object" || !value) return false;
+  if (key === "events") return part === undefined || part === "set" && variable === undefined;
+  return name === undefined && [undefined, "equations", "start", ...DEFINITIONS].some(group => group === key);
 }
 
-/** The formulas of a job after edits. An edit "let.NAME" adds that parameter, but only while a formula uses it.
- * An edit "start.NAME" adds that initial condition, while a formula has the derivative of NAME.
- * @param {Job} given @param {Edits} edits */
-export function editedFormulas(given, edits) {
-  const own = formulasOf(given).map(formula => ({ ...formula, text: edits[formula.path] ?? formula.text }));
-  const others = Object.entries(edits).filter(([path]) => !own.some(formula => formula.path === path));
-  const texts = [...own.map(({ text }) => text), ...others.map(([, text]) => text)];
-  const words = wordsOf(texts);
+/** The fields of a job or of a part of it, in the order of the text. Comments and long lists have none.
+ * @param {any} value @param {Formula["keys"]} keys of that part @returns {Formula[]} */
+export function formulasOf(value, keys = []) {
+  const LONG = 200; // characters
+  if (value === undefined) return [];
+  if (!isGroup(keys, value))
+    return typeof value === "string" || textOf(value).length < LONG ? [formulaAt(keys, value)] : [];
+  return Object.entries(value)
+    .filter(([key]) => !/^(\/\/|[#_])/.test(key) && (keys.length || !WITHOUT_FIELDS.includes(key)))
+    .flatMap(([key, part]) => formulasOf(part, [...keys, Array.isArray(value) ? Number(key) : key]));
+}
+
+/** The fields of a job after edits. An edit "start.NAME" adds that initial condition. An edit "let.NAME" adds that
+ * parameter, but only while the job uses it.
+ * @param {Job} base @param {Edits} edits */
+export function editedFormulas(base, edits) {
+  const own = formulasOf(base).map(formula => ({ ...formula, text: edits[formula.path] ?? formula.text }));
+  const others = Object.entries(edits).filter(([path]) => path !== "text" && !own.some(each => each.path === path));
+  const outputs = JSON.stringify(base.output ?? "").replace(/"\w+"/g, ""); // a name alone is a built-in output
+  const texts = [...own.map(({ text }) => text), ...others.map(([, text]) => text), outputs];
+  const words = new Set(texts.join(" ").match(/[\p{L}\p{M}\p{N}_]+/gu));
   const added = others.flatMap(([path, text]) => {
     const [key, name = ""] = path.split(".");
-    if (key === "start" && isVariable(name) && texts.some(formula => formula.includes(`${name}'`)))
-      return formulaAt([key, name], `initial ${name}`, text);
-    return key === "let" && isName(name) && words.has(name) ? formulaAt([key, name], name, text) : [];
+    const isAdded = key === "start" ? isVariable(name) : key === "let" && isName(name) && words.has(name);
+    return isAdded ? [{ ...formulaAt([key, name], text), isNumber: true }] : [];
   });
   return { own, added };
 }
 
-/** @param {any} part @param {Formula["keys"]} keys @param {string | number | undefined} value @returns {any} */
+/** @param {any} part @param {Formula["keys"]} keys @param {any} value @returns {any} */
 function replace(part, [key, ...rest], value) {
-  const changed = { [key]: rest.length ? replace(part[key], rest, value) : value };
-  return Object.assign(Array.isArray(part) ? [...part] : { ...part }, changed);
+  const copy = Array.isArray(part) ? [...part] : { ...typeof part === "object" && part };
+  return Object.assign(copy, { [key]: rest.length ? replace(copy[key], rest, value) : value });
 }
 
-/** The job after edits. An empty field removes an added parameter, an initial condition or the period.
- * @param {Job} given @param {Edits} edits @returns {Job} */
-export function withEdits(given, edits) {
-  const { own, added } = editedFormulas(given, edits);
+/** The job after the edits of its fields. An empty field removes its key, but not an equation.
+ * @param {Job} base @param {Edits} edits @returns {Job} */
+export function withEdits(base, edits) {
+  const { own, added } = editedFormulas(base, edits);
   const changed = [...own.filter(({ path }) => path in edits), ...added.filter(({ text }) => text.trim())];
-  return changed.reduce((job, { keys, text }) => {
-    const isNumber = ["let", "start", "period"].includes(String(keys[0])) && isFinite(numberOf(text));
-    const isRemoved = ["start", "period"].includes(String(keys[0])) && !text.trim();
-    return replace(job, keys, isRemoved ? undefined : isNumber ? Number(text) : text);
-  }, given);
+  return changed.reduce((job, { keys, text }) =>
+    replace(job, keys, keys[0] === "equations" ? text : text.trim() ? valueOf(text) : undefined), base);
+}
+
+/** The edits after one more. The text of the whole job shows the edits of its fields, and so takes their place.
+ * @param {Edits} edits @param {string} path @param {string} text @returns {Edits} */
+export function withEdit(edits, path, text) {
+  const kept = Object.entries(edits).filter(([key]) => path !== "text" || /^(grid\.|points$)/.test(key));
+  return { ...Object.fromEntries(kept), [path]: text };
 }

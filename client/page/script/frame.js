@@ -55,6 +55,17 @@ export function drawName(pen, runs, x, y, align) {
   return width;
 }
 
+/** Breaks a text into lines. It breaks between its parts if possible, else at spaces, and else anywhere.
+ * @param {Pen} pen @param {string[]} parts each with its following space @param {number} width */
+export function wrap(pen, parts, width) {
+  const fits = (/** @type {string} */ text) => pen.measureText(text.trimEnd()).width <= width, lines = [""];
+  const words = parts.flatMap(part => fits(part) ? [part] : part.split(/(?<= )/));
+  for (const piece of words.flatMap(word => fits(word) ? [word] : [...word]))
+    if (fits(lines[lines.length - 1] + piece)) lines[lines.length - 1] += piece;
+    else lines.push(piece);
+  return lines.map(line => line.trim()).filter(Boolean);
+}
+
 /** The width that the labels of a vertical axis need beside the frame.
  * @param {Pen} pen @param {Tick[]} ticks */
 export function marginOf(pen, ticks) {

@@ -1,9 +1,10 @@
-import { nameOfFile, recall } from "./address.js";
+import { nameOfFile, recallValid } from "./address.js";
 import { listen } from "./controls.js";
 import { Hand } from "./crew.js";
-import { askModel, Explorer } from "./explorer.js";
-import { prepare } from "./given.js";
+import { Explorer } from "./explorer.js";
+import { Given } from "./given.js";
 import { commandOf } from "./job.js";
+import { askModel } from "./model.js";
 import { askAnswer } from "./questions.js";
 import { $ } from "./readout.js";
 import { jobToShare } from "./share.js";
@@ -27,12 +28,26 @@ async function open() {
   /** @type {Job} */
   const job = JSON.parse($("job").textContent);
   $("name").textContent = document.title = job.name || nameOfFile();
-  const { solver, workers } = await startAll(), given = await prepare(job, workers[0]);
-  const model = await askModel(workers[0], given.job, recall().edits).catch(() => given);
+  const { solver, workers } = await startAll(), given = new Given(job, solver);
+  const model = await askModel(workers[0], given, recallValid()).catch(() => askModel(workers[0], given, {}));
   const page = new Explorer(given, model, solver, workers);
   listen(page);
   await page.until(() => !page.answer.isBusy);
   return page;
+}
+
+/** The job for a point. An axis that is not drawn has the value of its slider, unless the point has another.
+ * @param {Explorer} page @param {Record<string, number>} coordinates */
+async function modelAt(page, coordinates) {
+  await page.checked();
+  const { edits, facts, sliders } = page.state.model, axes = [...facts.axes, ...sliders].map(({ name }) => name);
+  const names = [...Object.keys(coordinates), ...facts.axes.map(({ name }) => name)];
+  const wrong = names.find(name => !axes.includes(name) || !Number.isFinite(coordinates[name]));
+  if (wrong && axes.includes(wrong)) throw new Error(`the axis ${wrong} needs a number`);
+  if (wrong) throw new Error(`unknown axis ${wrong}; available: ${axes.join(", ")}`);
+  const moved = sliders.filter(({ name }) => name in coordinates)
+    .map(({ name }) => [`grid.${name}`, `${coordinates[name]}`]);
+  return askModel(page.check.hand, page.given, { ...edits, ...Object.fromEntries(moved) });
 }
 
 /** What scripts and tests call: `await hillsweep.at({q: 1.5, a: 0.5})`, with the job's names for its axes. */
@@ -46,9 +61,8 @@ function offer() {
     ready: ready.then(() => undefined),
     /** All outputs at a point: {trace: {value, error}, ...}. */
     async at(/** @type {Record<string, number>} */ coordinates) {
-      const page = await ready;
-      await page.checked();
-      const { job, facts } = page.scene, [q, a] = facts.axes.map(axis => coordinates[axis.name]);
+      const page = await ready, { job, facts } = await modelAt(page, coordinates);
+      const [q, a] = facts.axes.map(axis => coordinates[axis.name]);
       const { values } = await askAnswer(page.answer.hand, { job, facts, mode: "map", point: { q, a } });
       return Object.fromEntries(facts.outputs.map(({ name }) =>
         [name, { value: values[name].value, error: values[name].error }]));

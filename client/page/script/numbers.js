@@ -1,17 +1,23 @@
 /** How numbers are written and rounded. A value has as many digits as are known, and a coordinate is exact. */
 
-/** @param {Solver} solver @param {number} error */
+/** The place of the first digit of a number, as a power of ten.
+ * @param {number} size */
+const unitOf = size => Number(`1e${size.toExponential().split("e")[1]}`);
+
+/** An error, rounded up to one digit.
+ * @param {Solver} solver @param {number} error */
 export function errorText(solver, error) {
   if (!isFinite(error)) return isNaN(error) ? "error unknown" : "infinite error";
-  return error > 0 ? `± ${solver.label(10 ** Math.ceil(Math.log10(error)))}` : "exact";
+  return error > 0 ? `± ${solver.label(Math.ceil(error / unitOf(error)) * unitOf(error))}` : "exact";
 }
 
-/** The texts of a value and of its error, which is never less than the last digit. An infinite error hides no digits.
+/** The texts of a value and of its error, which end at the same digit. An infinite error hides no digits.
  * @param {Solver} solver @param {number} value @param {number} error */
 export function valueTexts(solver, value, error) {
-  const LEAST = 1e-13; // relative error that leaves the DIGITS_MAX of client/page/module/points.c
-  const shown = error > 0 ? Math.max(error, 1.001 * LEAST * Math.abs(value)) : error;
-  return [solver.number(value, isFinite(shown) ? shown : 0), errorText(solver, shown)];
+  const LEAST = 1e-12; // relative error that leaves the DIGITS_MAX of client/page/module/points.c
+  if (!(error > 0 && isFinite(error + value))) return [solver.number(value, 0), errorText(solver, error)];
+  const shown = Math.max(error, value && unitOf(LEAST * Math.abs(value)));
+  return [solver.number(value, unitOf(shown) / 2), errorText(solver, shown)];
 }
 
 /** The shortest text that is read back as the same number.

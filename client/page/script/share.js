@@ -1,5 +1,5 @@
 import { formulasOf } from "./formulas.js";
-import { commandOf, fileName, jobOfView } from "./job.js";
+import { changesOfView, commandOf, fileName, withChanges } from "./job.js";
 import { say } from "./readout.js";
 
 /** What leaves the page: the picture, the job of what is in view, the command line that solves it. */
@@ -32,21 +32,25 @@ async function copyText(text, what, name) {
   }
 }
 
-/** The job of what is in view, and its text. Nothing leaves the page while a field has a mistake.
+/** The job of what is in view, and its text. It keeps the author's notation, unless that defines an axis or the times
+ * in another place than the changes do. Nothing leaves the page while a field has a mistake.
  * @param {Explorer} page */
 export async function jobToShare(page) {
   await page.checked();
   if (page.mistake) throw new Error("a field has a mistake; correct it first");
-  const job = jobOfView(page.scene);
-  return { job, text: page.solver.format(JSON.stringify(job)) };
+  const { given, scene, state: { model } } = page, view = changesOfView(scene);
+  const written = [...model.changes, view].reduce(withChanges, model.written);
+  const job = await page.check.hand.call("read", given.expand(written))
+    .then(() => written, () => withChanges(model.job, view));
+  return { job, text: page.solver.format(given.expand(job)) };
 }
 
 /** The chart of the job, with its formulas in the title.
  * @param {Explorer} page @param {Job} job */
 async function pictureOf(page, job) {
   await page.seen();
-  const formulas = formulasOf(job).map(({ label, text }) => label ? `${label} = ${text}` : text);
-  return pngOf(page.chart.print(page.display, formulas.join(",  ")));
+  const formulas = formulasOf(job).map(({ label, text }) => `${label} ${text}`.trim());
+  return pngOf(page.chart.print(page.display, formulas));
 }
 
 /** The action of a button, which says so if it fails.

@@ -69,16 +69,20 @@ export class Solver {
     return facts;
   }
 
+  /** Calls a function of the module that answers one text with another.
+   * @param {Function} answer @param {string} json */
+  ask(answer, json) { return this.lend(json, (at, length) => this.text(this.need(answer(this.page, at, length)))); }
+
   /** A job as people write it, in short lines.
    * @param {string} json */
-  format(json) {
-    return this.lend(json, (at, length) => this.text(this.need(this.x.page_format(this.page, at, length))));
-  }
+  format(json) { return this.ask(this.x.page_format, json); }
+
+  /** A job of any notation in the plain one.
+   * @param {string} json */
+  read(json) { return this.ask(this.x.page_read, json); }
 
   /** @param {string} json */
-  edges(json) {
-    return JSON.parse(this.lend(json, (at, length) => this.text(this.need(this.x.page_edges(this.page, at, length)))));
-  }
+  edges(json) { return JSON.parse(this.ask(this.x.page_edges, json)); }
 
   // ---- pictures
 

@@ -3,6 +3,7 @@ type Pen = CanvasRenderingContext2D;
 type Solver = import("./solver.js").Solver;
 type Refusal = import("./solver.js").Refusal;
 type Hand = import("./crew.js").Hand;
+type Given = import("./given.js").Given;
 type Chart = import("./chart.js").Chart;
 type Explorer = import("./explorer.js").Explorer;
 
@@ -33,13 +34,24 @@ interface State {
   box: View | null;
 }
 
-/** Texts by the paths of their formulas. */
+/** Texts by the paths of their fields. "text" is the whole job, and "points" the name of a case. */
 type Edits = Record<string, string>;
 
+/** See model.js. */
 interface Model {
   edits: Edits;
+  /** The job after these edits, in its author's notation. */
+  written: Job;
+  /** The arguments of withChanges that leave it one case, and one or two axes. */
+  changes: Job[];
+  /** The job with these changes, in the plain notation. */
   job: Job;
   facts: Facts;
+  /** The axes that are not drawn. */
+  sliders: Axis[];
+  /** The names of the rows of "points", and the chosen one. */
+  cases: string[];
+  row: number;
 }
 
 /** The state with its defaults filled in: see scene.js. */
@@ -76,19 +88,24 @@ interface Display extends Scene {
 /** A job as JSON: client/docs/job.md. */
 type Job = Record<string, any>;
 
-/** The job before any edit: see given.js. */
-interface Given extends Model {
-  /** The values of the axes that have become sliders. */
-  stops: Map<string, number[]>;
-}
-
 /** A text of the job that can be edited. */
 interface Formula {
   /** As in the solver's messages: "equations[1]", "let.k". */
   path: string;
   keys: (string | number)[];
+  /** Of a constant or a definition; also any key at the top of the job. Otherwise "". */
+  name: string;
   label: string;
   text: string;
+  /** Whether it was a number before its field was edited. */
+  isNumber: boolean;
+}
+
+/** A formula or an axis as it is shown. */
+interface Field extends Pick<Formula, "path" | "name" | "label" | "text"> {
+  /** Whether it has a slider of its own, and the values of its axis. */
+  slides: boolean;
+  stops: number[] | null;
 }
 
 /** What the solver says of a job. */

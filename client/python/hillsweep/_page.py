@@ -2,21 +2,20 @@
 
 from __future__ import annotations
 
-import contextlib
 import html
 import os
 import subprocess
+from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
 from hillsweep import _core, _inputs
 from hillsweep._convert import to_path
 from hillsweep._errors import warn
-from hillsweep._files import may_name_files
 from hillsweep._job_text import format_job
-from hillsweep._storage import list_axes
 
 _TEMPLATE = Path(_core.__file__).with_name("page.html")
+_TOO_MANY_ROWS = 1001  # PAGE_JOB_ROWS_MAX + 1
 
 
 class Page:
@@ -41,46 +40,31 @@ class Page:
         file.write_text(self.text, encoding="utf-8", newline="\n")
 
 
+def list_points(columns: Mapping[str, Any], labels: Mapping[str, Any]) -> dict[str, list[Any]]:
+    """The key "points" as lists. A long table is cut, but stays too long for the page."""
+    texts = {name: [str(label) for label in x[:_TOO_MANY_ROWS]] for name, x in labels.items()}
+    return texts | {name: x[:_TOO_MANY_ROWS].tolist() for name, x in columns.items()}
+
+
 def make_page(job: dict[str, Any]) -> Page:
     """The page of a job, as `hillsweep explore` writes it."""
-    if "noise" in job:
-        raise RuntimeError("a job with noise is too slow for the web page; use plot instead")
-    if not _TEMPLATE.is_file():
-        return _ask_command(job)
-    text = format_job(job)
     try:
-        canonical, omitted = _core.format_page(text, ".")
+        text, omitted = _core.format_page(format_job(job), ".")
     except _core.JobError as e:
         raise RuntimeError(f"the page cannot solve this job: {e}") from None
-    if not _has_parameter(job):
-        raise RuntimeError(
-            "the page needs a parameter to vary, but the job has none; "
-            "add an axis, or draw the single solution with plot"
-        )
+    if not _TEMPLATE.is_file():
+        return _ask_command(text)
     if omitted:
         warn(f"the page cannot show indexed outputs, so it omits {omitted}")
-    if omitted or may_name_files(text):  # else formulas are best shown as their author wrote them
-        text = canonical
     text = text.replace("<", "\\u003c")  # "</script>" would end the job, even inside a string
     return Page(_TEMPLATE.read_text(encoding="utf-8").replace("@JOB@", text, 1))
 
 
-def _has_parameter(job: dict[str, Any]) -> bool:
-    """Whether the job has an axis, or a number in "let" that the page can make one."""
-    for value in job.get("let", {}).values():
-        with contextlib.suppress(TypeError, ValueError):
-            float(value)
-            return True
-    return bool(list_axes(job))
-
-
-def _ask_command(job: dict[str, Any]) -> Page:
+def _ask_command(text: str) -> Page:
     """Get the page from the hillsweep command, for a package that was built without it."""
     command = ["hillsweep", "explore", "-", "-o", "-"]
     try:
-        done = subprocess.run(
-            command, input=format_job(job), capture_output=True, text=True, encoding="utf-8"
-        )
+        done = subprocess.run(command, input=text, capture_output=True, encoding="utf-8")
     except FileNotFoundError:
         raise FileNotFoundError(
             "this package was built without support for web pages; install a wheel, or build "

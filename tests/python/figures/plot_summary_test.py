@@ -194,7 +194,6 @@ class Lattices(Figures):
         with self.assertWarnsRegex(hs.JobWarning, "omits u$"):
             page = self.solve(a=[1, 2], b=1).explore()
         self.assertIn('"first": "u[0,0](end)"', page.text)
-        self.assertNotIn('"u(end)"', page.text)
 
 
 class Labels(Figures):

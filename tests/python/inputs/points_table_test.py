@@ -91,7 +91,8 @@ class Points(unittest.TestCase):
             self.assertRaisesRegex(hs.JobError, message, hs.solve, DECAY, points=points)
         self.assertRaisesRegex(hs.JobError, "twice", hs.solve, DECAY, points=TABLE, c=[1, 2])
         self.assertRaisesRegex(hs.JobError, "a plan cannot", hs.plan, DECAY, points=TABLE)
-        self.assertRaisesRegex(RuntimeError, "web page", hs.solve(DECAY, points=TABLE).explore)
+        long = hs.solve(DECAY, points={name: np.resize(x, 1001) for name, x in TABLE.items()})
+        self.assertRaisesRegex(RuntimeError, "web page", long.explore)
 
     def test_a_broker_and_all_files_give_the_same_chart(self):
         job = DECAY | {"t": [0, 0.5, 1], "output": {"F": "g*x(1)", "x": "x"}}

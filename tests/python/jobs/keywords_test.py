@@ -167,7 +167,7 @@ class Objects(Case):
                 self.assert_same(hs.solve(job, a=3), solve(a=3))
         command = [BIN / "hillsweep", "explore", file, "-o", "-"]
         page = subprocess.run(command, capture_output=True, check=True).stdout
-        self.assertIn(b">" + text[1:].encode(), page)
+        self.assertIn(b'id="job">{', page)
         file.write_text(text, encoding="utf-16")
         with self.assertRaisesRegex(hs.JobError, "not UTF-8"):
             hs.solve(file)

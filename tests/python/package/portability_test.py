@@ -140,6 +140,12 @@ class Pages(Case):
         (self.folder / "w.txt").unlink()
         self.assert_same(hs.solve(job), chart)
 
+    def test_named_cases_are_embedded(self):
+        rows = [{"case": "slow", "k": 1}, {"case": "fast", "k": 2}]
+        chart = hs.solve("x' = k", start={"x": 0}, t=1, output="x(1)", points=rows)
+        points = read_job_of(chart.explore().text)["points"]
+        self.assertEqual(points, {"case": ["slow", "fast"], "k": [1, 2]})
+
     def test_a_parameter_is_required(self):
         job = {"equations": "z'' = -k*z", "start": {"z": 1, "z'": 0}, "t": 1, "output": "z(1)"}
         hs.solve(**job, k=2).explore()

@@ -75,6 +75,7 @@ class Released(unittest.TestCase):
             self.assertIn(type(value).__name__, repr(value))
         if kind in UNSOLVABLE:
             self.assertRaisesRegex(hs.JobError, UNSOLVABLE[kind], hs.solve, chart.job)
+            self.assertRaisesRegex(RuntimeError, UNSOLVABLE[kind], chart.explore)
         if "plan" not in old:
             return
 
