@@ -63,6 +63,33 @@ void lu_solve(size_t n, const double *factors, const size_t *pivot, double *b)
     }
 }
 
+/* Subtracts multiples of the rows [first, end) of x from a row. */
+static void subtract_rows(size_t n, const double *factor, const double *x, size_t first, size_t end,
+                          double *row)
+{
+    for (size_t j = first; j < end; j++) {
+        const double f = factor[j];
+        for (size_t k = 0; f != 0 && k < n; k++)
+            row[k] -= f * x[j * n + k];
+    }
+}
+
+/* Does what lu_solve does, for all columns at once. */
+void lu_invert(size_t n, const double *factors, const size_t *pivot, double *inverse)
+{
+    for (size_t k = 0; k < n * n; k++)
+        inverse[k] = k % (n + 1) == 0;
+    for (size_t i = 0; i < n; i++) {
+        exchange(&inverse[i * n], &inverse[pivot[i] * n], n);
+        subtract_rows(n, &factors[i * n], inverse, 0, i, &inverse[i * n]);
+    }
+    for (size_t i = n; i-- > 0;) {
+        subtract_rows(n, &factors[i * n], inverse, i + 1, n, &inverse[i * n]);
+        for (size_t k = 0; k < n; k++)
+            inverse[i * n + k] /= factors[i * n + i];
+    }
+}
+
 /* x = x y */
 static void multiply(double *x_re, double *x_im, double y_re, double y_im)
 {

@@ -17,4 +17,7 @@ void lu_solve(size_t n, const double *factors, const size_t *pivot, double *b);
 void lu_solve_complex(size_t n, const double *re, const double *im, const size_t *pivot,
                       double *b_re, double *b_im);
 
+/* Writes inverse[n][n]. Sparse factors take less time. */
+void lu_invert(size_t n, const double *factors, const size_t *pivot, double *inverse);
+
 #endif

@@ -27,7 +27,7 @@ struct model_problem {
     const struct method *reference; /* the same if it is the reference method; otherwise NULL */
     /* All methods as one, for derived models with any observables. Its setup copies the problem. */
     const struct method *planner;
-    bool is_search_stage; /* the model is a stage of a search */
+    bool is_search_stage; /* a search continues from the results of the model */
     bool is_nested_stage; /* it is a level of a nested result */
     bool is_variant;      /* it is a variant with or without its epsilons (smoothing/epsilon.h) */
 };

@@ -16,8 +16,9 @@ static void copy_results(const struct point_table *from, size_t i, struct point_
     to->deferral[k] = from->deferral[i];
     if (from->steps != NULL && to->steps != NULL)
         to->steps[k] = from->steps[i];
+    const size_t states = from->model->state_count;
     if (from->remnants != NULL && to->remnants != NULL)
-        to->remnants[k] = from->remnants[i];
+        memcpy(to->remnants + k * states, from->remnants + i * states, states);
     for (size_t j = 0; j < from->model->observable_count; j++) {
         const size_t n = from->model->observable[j].length, bytes = n * sizeof(double);
         memcpy(to->observed[j].value + k * n, from->observed[j].value + i * n, bytes);
@@ -81,7 +82,7 @@ static int solve_copies(const struct method *method, void *workspace, struct poi
     t.needs_small_values = points->needs_small_values;
     t.parameter_error = parameter_error;
     t.steps = points->steps != NULL ? steps : NULL;
-    t.remnants = points->remnants != NULL ? mem_alloc(count, sizeof *t.remnants) : NULL;
+    t.remnants = points->remnants != NULL ? mem_alloc(count, t.model->state_count) : NULL;
     t.steps_max = points->steps_max != NULL ? steps_max : NULL;
     for (size_t k = 0; k < count; k++) {
         steps_max[k] = points->steps_max != NULL ? points->steps_max[place[k]] : 0;

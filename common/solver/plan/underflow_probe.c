@@ -2,6 +2,7 @@
 #include "common/solver/plan/underflow_probe.h"
 
 #include <math.h>
+#include <string.h>
 
 static bool is_borrowed(const struct point_table *t, size_t observable)
 {
@@ -56,10 +57,12 @@ static void give_up_errors(struct point_table *t, size_t point)
 int underflow_probe_points(const struct method *method, void *workspace, struct point_table *points,
                            const struct progress *progress)
 {
+    const size_t states = points->model->state_count;
     struct buf list = {0};
     for (size_t i = 0; i < points->count; i++) /* a caller that allows remnants verifies them */
         if (points->underflow[i].needs_probe &&
-            (points->remnants == NULL || points->remnants[i] == 0))
+            (points->remnants == NULL ||
+             memchr(points->remnants + i * states, true, states) == NULL))
             buf_add(&list, &i, sizeof i);
     const size_t *place = (const void *)list.data, count = list.len / sizeof *place;
     if (count == 0)

@@ -21,11 +21,16 @@ void approaches_init(struct approaches *all, struct search_points *points)
 {
     transients_init(&all->transients, points);
     all->of = mem_alloc(points->context->capacity, sizeof *all->of);
+    const size_t n = points->context->search->state_count;
+    double *next = mem_alloc(2 * n * points->context->capacity, sizeof *next);
+    for (size_t i = 0; i < points->context->capacity; i++, next += 2 * n)
+        all->of[i] = (struct approach){.goal = next, .solution = next + n};
 }
 
 void approaches_fini(struct approaches *all)
 {
     transients_fini(&all->transients);
+    mem_free(all->of->goal);
     mem_free(all->of);
 }
 
@@ -42,7 +47,7 @@ double approaches_measure_excess(const struct approaches *all, size_t index,
         for (size_t i = 0; i < s->state_count; i++) {
             const struct ball x = transient_get_sample(s, output, i, age);
             const double gap = transient_wrap(s, i, x.value - parameter[s->at.state + i].value);
-            const double goal = all->of[index].goal[i] + transient_find_noise(s, t, i, x);
+            const double goal = all->of[index].goal[i] + transient_find_noise(t, i, x);
             if (!search_omits(s, i))
                 excess = isnan(gap) ? INFINITY : fmax(excess, fabs(gap) / goal);
         }
@@ -113,19 +118,18 @@ void approaches_start(struct approaches *all, size_t index, const struct transie
 {
     const struct model_search *s = all->transients.points->context->search;
     const struct ball *solution = all->transients.points->point[index].parameter + s->at.state;
-    if (is_refuted(s, &all->of[index], from, solution)) {
-        all->of[index].status = APPROACH_REFUTED;
+    struct approach *a = &all->of[index];
+    if (is_refuted(s, a, from, solution)) {
+        a->status = APPROACH_REFUTED;
         return;
     }
     struct transient *copy = &all->transients.of[index];
-    struct ball *output = copy->output;
-    *copy = *from;
-    copy->output = output;
+    transient_copy(s, copy, from);
     copy->steps_max = (int)fmin(STEPS_FREE + STEPS_FACTOR * (double)from->steps, STEPS_MAX);
-    all->of[index] = (struct approach){.status = APPROACH_RUNNING, .cycle = cycle};
+    *a = (struct approach){APPROACH_RUNNING, a->goal, .cycle = cycle, .solution = a->solution};
     for (size_t i = 0; i < s->state_count; i++) {
-        all->of[index].solution[i] = solution[i].value;
-        all->of[index].goal[i] = find_goal(s, from, i, solution[i]);
+        a->solution[i] = solution[i].value;
+        a->goal[i] = find_goal(s, from, i, solution[i]);
     }
     judge_part(all, index, from);
 }

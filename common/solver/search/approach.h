@@ -18,11 +18,11 @@ struct approach {
         APPROACH_UNFINISHED, /* the integration has failed, or needs too many steps */
         APPROACH_UNDECIDED,  /* the integration errors may have chosen the solution (ensemble.h) */
     } status;
-    double goal[STEADY_STATES_MAX]; /* the distance that each state must reach */
-    double excess;                  /* the largest ratio of a distance to its goal */
-    double cycle;                   /* the period of an orbit */
+    double *goal;  /* the distance that each state must reach */
+    double excess; /* the largest ratio of a distance to its goal */
+    double cycle;  /* the period of an orbit */
     int parts;
-    double solution[STEADY_STATES_MAX];
+    double *solution;
     double
         refuted_until; /* the elapsed span of the transient; the caller clears it for a new one */
 };

@@ -20,7 +20,7 @@ enum {
 struct member {
     bool is_running;
     double excess; /* see struct approach */
-    double state[STEADY_STATES_MAX];
+    double *state;
 };
 
 struct ensemble {
@@ -45,6 +45,10 @@ struct ensembles *ensembles_create(struct approaches *approaches)
     struct ensembles *all = mem_alloc(1, sizeof *all);
     *all = (struct ensembles){.approaches = approaches, .context = c};
     all->of = mem_alloc(c->capacity, sizeof *all->of);
+    const size_t n = c->search->state_count;
+    double *state = mem_alloc(c->capacity * WAVE * n, sizeof *state);
+    for (size_t k = 0; k < c->capacity * WAVE; k++)
+        all->of[k / WAVE].member[k % WAVE].state = state + k * n;
     all->output = mem_alloc(coarse != NULL ? stage_count_values(coarse) : 1, sizeof *all->output);
     return all;
 }
@@ -53,6 +57,7 @@ void ensembles_destroy(struct ensembles *all)
 {
     if (all == NULL)
         return;
+    mem_free(all->of->member->state);
     mem_free(all->of);
     mem_free(all->output);
     mem_free(all);
@@ -95,7 +100,7 @@ static void store_perturbed(void *arg, size_t trial, const struct trial_result *
         e->separated_twins += transient_separates(c->search, t, all->output, result->output);
         return;
     }
-    *m = (struct member){.is_running = true};
+    *m = (struct member){.is_running = true, .state = m->state};
     store_state(c->search, result->output, m);
     memcpy(all->output, result->output,
            stage_count_values(c->stage[SEARCH_COARSE]) * sizeof *all->output);

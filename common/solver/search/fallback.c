@@ -34,9 +34,9 @@ struct fallback_point {
     bool has_visited;  /* the transient has come very near to that solution */
     bool is_undecided; /* see fallback_note_undecided */
     bool is_unsettled, seeks_centre;
-    double elapsed;                   /* of the transient, at the last note */
-    double change[STEADY_STATES_MAX]; /* of each state in the last part */
-    double peak[STEADY_STATES_MAX];   /* until its end */
+    double elapsed; /* of the transient, at the last note */
+    double *change; /* of each state in the last part */
+    double *peak;   /* until its end */
     bool diverges;
 };
 
@@ -48,6 +48,7 @@ struct fallback {
     struct settling *settling;
     struct fallback_point *of; /* [capacity] */
     struct ball *parameter;    /* [capacity][2][parameter_count] */
+    double *course;            /* [capacity][2][state_count] */
 };
 
 struct fallback *fallback_create(struct shooting *shooting, struct transients *transients,
@@ -55,9 +56,10 @@ struct fallback *fallback_create(struct shooting *shooting, struct transients *t
 {
     const struct search_context *c = shooting->points->context;
     struct fallback *f = mem_alloc(1, sizeof *f);
-    *f = (struct fallback){c->search, shooting->points, shooting, transients, settling, NULL, NULL};
+    *f = (struct fallback){c->search, shooting->points, shooting, transients, settling, .of = NULL};
     f->of = mem_alloc(c->capacity, sizeof *f->of);
     f->parameter = mem_alloc(2 * c->capacity * c->search->parameter_count, sizeof *f->parameter);
+    f->course = mem_alloc(2 * c->capacity * c->search->state_count, sizeof *f->course);
     return f;
 }
 
@@ -66,6 +68,7 @@ void fallback_destroy(struct fallback *f)
     if (f == NULL)
         return;
     mem_free(f->parameter);
+    mem_free(f->course);
     mem_free(f->of);
     mem_free(f);
 }
@@ -89,7 +92,8 @@ static void restore_solution(const struct fallback *f, size_t index, const struc
 /* The transients have their own copies of the start. */
 void fallback_start(struct fallback *f)
 {
-    const size_t size = f->search->parameter_count;
+    const size_t size = f->search->parameter_count, n = f->search->state_count;
+    memset(f->course, 0, 2 * n * f->points->count * sizeof *f->course);
     f->shooting->needs_attractor = false;
     for (size_t i = 0; i < f->points->count; i++)
         if (f->transients->of[i].is_running)
@@ -97,7 +101,9 @@ void fallback_start(struct fallback *f)
     shooting_solve(f->shooting);
     for (size_t i = 0; i < f->points->count; i++) {
         f->of[i] = (struct fallback_point){.direct.parameter = f->parameter + 2 * i * size,
-                                           .chosen.parameter = f->parameter + (2 * i + 1) * size};
+                                           .chosen.parameter = f->parameter + (2 * i + 1) * size,
+                                           .change = f->course + 2 * i * n,
+                                           .peak = f->course + (2 * i + 1) * n};
         save_solution(f, i, &f->of[i].direct);
     }
     settling_screen(f->settling);
@@ -189,7 +195,7 @@ static bool is_wholly_outside(const struct fallback *f, size_t index, const stru
 {
     const struct model_search *s = f->search;
     return transient_count_outside(s, &f->transients->of[index], solution) ==
-           s->state_count - (size_t)__builtin_popcount(s->steady.omitted);
+           s->state_count - search_count_states(s, s->steady.omitted);
 }
 
 /* Returns how far a solution lies outside the last part, in units of the ranges of the states. */
@@ -347,7 +353,8 @@ void fallback_finish(struct fallback *f, bool is_carried)
 {
     const struct search_point *point = f->points->point;
     struct shot *shot = f->shooting->shot;
-    const bool shows_only_stability = f->search->steady.shown == 0 && f->search->find.count == 0;
+    const bool shows_only_stability =
+        search_count_states(f->search, f->search->steady.shown) == 0 && f->search->find.count == 0;
     for (size_t i = 0; i < f->points->count; i++) {
         f->of[i].is_unsettled =
             point[i].status == SEARCH_ACTIVE &&

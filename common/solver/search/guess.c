@@ -8,10 +8,10 @@
 
 struct line {
     bool has_solution;
-    struct ball solution[SEARCH_EQUATIONS_MAX]; /* the unknowns of the last one, and ... */
-    struct ball axis;                           /* ... its value of the carried axis */
-    struct ball found[FIND_UNKNOWNS_MAX];       /* see confirm_attractors */
-    bool is_waiting;                            /* for the second attempts of other points */
+    struct ball *solution;                /* the unknowns of the last one, and ... */
+    struct ball axis;                     /* ... its value of the carried axis */
+    struct ball found[FIND_UNKNOWNS_MAX]; /* see confirm_attractors */
+    bool is_waiting;                      /* for the second attempts of other points */
 };
 
 struct guess_search {
@@ -30,6 +30,10 @@ struct guess_search *guess_search_create(struct search_points *points)
     g->points = points;
     g->steady = steady_create(points);
     g->line = mem_alloc(c->capacity, sizeof *g->line);
+    const size_t unknowns = search_count_unknowns(c->search);
+    struct ball *solution = mem_alloc(c->capacity * unknowns, sizeof *solution);
+    for (size_t i = 0; i < c->capacity; i++)
+        g->line[i].solution = solution + i * unknowns;
     if (g->steady == NULL)
         newton_init(&g->newton, c, c->stage[SEARCH_CONDITIONS]);
     return g;
@@ -41,6 +45,7 @@ void guess_search_destroy(struct guess_search *g)
         return;
     steady_destroy(g->steady);
     newton_fini(&g->newton);
+    mem_free(g->line->solution);
     mem_free(g->line);
     mem_free(g);
 }

@@ -26,7 +26,7 @@ static void store_step(void *arg, size_t trial, const struct trial_result *resul
     const struct ball *residual = result->output + first;
     const struct ball *gradient = result->output + size + first * size;
     struct ball *x = p->point[trial].parameter + s->at.state;
-    double gram[STEADY_STATES_MAX * STEADY_STATES_MAX] = {0}, factor[STEADY_STATES_MAX];
+    double *gram AUTO_FREE = mem_alloc(laws * laws, sizeof *gram), factor[STEADY_STATES_MAX];
     size_t pivot[STEADY_STATES_MAX];
     bool is_needed = false;
     for (size_t k = 0; k < laws; k++) {

@@ -2,7 +2,6 @@
 #include "common/solver/search/limit.h"
 
 #include <float.h>
-#include <string.h>
 
 /* The *tail* of a state is its largest distance from its final value since a checkpoint. From about
  * a quarter of the span to half of it, the tail must shrink by this factor, for which a power of t
@@ -19,14 +18,19 @@ enum { QUARTER = STEADY_CHECKPOINTS - 5, HALF = STEADY_CHECKPOINTS - 3 };
 /* Without a transient, the span is unknown, and begins at the fastest time scale. */
 enum { ATTEMPTS = 2, ATTEMPTS_WITHOUT_TRANSIENT = 12, STEPS_MAX = 100000 };
 
+struct limit_state {
+    struct ball x;
+    bool is_needed;
+    bool drifts; /* it has not converged, but no output shows it */
+};
+
 struct limit {
     enum { LIMIT_IDLE, LIMIT_AT_START, LIMIT_RUNNING, LIMIT_CONVERGED } status;
-    uint32_t omitted;  /* the requested states; 0 for the whole state */
-    uint32_t drifting; /* states that have not converged, but that no output shows */
-    bool was_limited;  /* the point, without the errors of those states */
-    int attempts;      /* that are left */
+    bool is_partial;  /* only some omitted states are requested */
+    bool was_limited; /* the point, without the errors of those states */
+    int attempts;     /* that are left */
     double span;
-    struct ball state[STEADY_STATES_MAX];
+    struct limit_state *state;
 };
 
 struct limits {
@@ -42,11 +46,15 @@ struct limits *limits_create(struct shooting *shooting, struct transients *trans
     struct limits *all = mem_alloc(1, sizeof *all);
     *all = (struct limits){c->search, shooting, transients, NULL};
     all->of = mem_alloc(c->capacity, sizeof *all->of);
+    struct limit_state *state = mem_alloc(c->capacity * c->search->state_count, sizeof *state);
+    for (size_t i = 0; i < c->capacity; i++)
+        all->of[i].state = state + i * c->search->state_count;
     return all;
 }
 
 void limits_destroy(struct limits *all)
 {
+    mem_free(all->of->state);
     mem_free(all->of);
     mem_free(all);
 }
@@ -59,26 +67,23 @@ void limits_request_omitted(struct limits *all, size_t index, const struct trans
     const struct model_search *s = all->search;
     struct search_point *point = &all->shooting->points->point[index];
     struct limit *l = &all->of[index];
-    const uint32_t resting = shooting_find_resting(all->shooting, index);
     const double time = continued->elapsed - DECAY_SPAN / point->parameter[s->at.mu].value;
-    *l = (struct limit){.was_limited = point->is_limited, .attempts = ATTEMPTS, .span = 2 * time};
+    *l = (struct limit){.was_limited = point->is_limited,
+                        .attempts = ATTEMPTS,
+                        .span = 2 * time,
+                        .state = l->state};
     for (size_t i = 0; i < s->state_count; i++) {
         const struct transient_state *x = &continued->state[i];
-        if ((resting >> i & 1) == 0 || x->high == x->low)
+        l->state[i].is_needed = x->high != x->low && shooting_is_resting(all->shooting, index, i);
+        if (!l->state[i].is_needed)
             continue;
         if (s->steady.is_automatic)
             point->parameter[s->at.state + i].value = x->value;
         point->parameter[s->at.state + i].error += 2 * (x->high - x->low);
-        point->is_limited = true;
-        l->omitted |= UINT32_C(1) << i;
+        point->is_limited = l->is_partial = true;
     }
-    if (l->omitted != 0 && s->stage[SEARCH_LIMIT] != NULL)
+    if (l->is_partial && s->stage[SEARCH_LIMIT] != NULL)
         l->status = LIMIT_RUNNING;
-}
-
-static bool is_shown(const struct model_search *s, size_t state)
-{
-    return (s->steady.shown >> state & 1) != 0;
 }
 
 static bool has_almost_stopped(const struct model_search *s, const struct transient *t)
@@ -92,7 +97,7 @@ static bool has_almost_stopped(const struct model_search *s, const struct transi
             continue;
         if (r.high - r.low <= TRANSIENT_REST * t->state[i].peak)
             has_any = true;
-        else if (is_shown(s, i) || transient_oscillates(s, t, i))
+        else if (s->steady.shown[i] || transient_oscillates(s, t, i))
             return false;
     }
     return has_any;
@@ -105,13 +110,13 @@ void limits_request_state(struct limits *all, size_t index)
     struct limit *l = &all->of[index];
     if (s->stage[SEARCH_LIMIT] == NULL)
         return;
-    *l = (struct limit){.status = LIMIT_AT_START, .span = t->elapsed};
+    *l = (struct limit){.status = LIMIT_AT_START, .span = t->elapsed, .state = l->state};
     if (!s->steady.has_transient)
         l->attempts = ATTEMPTS_WITHOUT_TRANSIENT;
     else if (has_almost_stopped(s, t))
         l->attempts = ATTEMPTS;
     for (size_t i = 0; i < s->state_count; i++)
-        l->state[i] = (struct ball){t->state[i].initial, 0};
+        l->state[i] = (struct limit_state){{t->state[i].initial, 0}, !search_omits(s, i), false};
 }
 
 /* ---- the integration ---- */
@@ -159,17 +164,18 @@ static void store_transient(void *arg, size_t trial, const struct trial_result *
     const struct steady_search *steady = &all->search->steady;
     struct transient_state *state = all->transients->of[trial].state;
     struct limit *l = &all->of[trial];
-    uint32_t converged = 0, moving = 0;
+    bool has_converged = false, shows_drift = false;
     for (size_t i = 0; i < all->search->state_count; i++) {
         const struct ball x = find_limit(result->output + i * STEADY_CHECKPOINTS, &state[i]);
-        *(isfinite(x.error) ? &converged : &moving) |= UINT32_C(1) << i;
-        l->state[i] = isfinite(x.error) ? x : (struct ball){state[i].initial, 0};
+        struct limit_state *own = &l->state[i];
+        own->x = isfinite(x.error) ? x : (struct ball){state[i].initial, 0};
+        own->drifts = own->is_needed && !isfinite(x.error);
+        has_converged |= own->is_needed && !own->drifts;
+        shows_drift |= own->drifts && steady->shown[i];
     }
-    const uint32_t needed = l->omitted != 0 ? l->omitted : ~steady->omitted;
-    l->drifting = moving & needed;
     if (result->failure != NULL)
         l->status = LIMIT_IDLE;
-    else if ((converged & needed) != 0 && (l->drifting & steady->shown) == 0)
+    else if (has_converged && !shows_drift)
         l->status = LIMIT_CONVERGED;
     else
         try_longer(l);
@@ -185,8 +191,8 @@ static bool load_state(void *arg, size_t trial, struct ball *parameter)
         return false;
     transients_load_repetition(all->transients, trial, 0, parameter);
     for (size_t i = 0; i < all->search->state_count; i++)
-        parameter[all->search->at.state + i] = (struct ball){
-            l->state[i].value, (l->drifting >> i & 1) != 0 ? ANYWHERE : l->state[i].error};
+        parameter[all->search->at.state + i] =
+            (struct ball){l->state[i].x.value, l->state[i].drifts ? ANYWHERE : l->state[i].x.error};
     for (size_t k = 0; k < all->search->steady.law_count; k++)
         parameter[all->search->at.slack + k].value = 0;
     return true;
@@ -198,8 +204,8 @@ static void adopt_omitted(const struct limits *all, size_t index)
     const struct limit *l = &all->of[index];
     point->is_limited = l->was_limited;
     for (size_t i = 0; i < all->search->state_count; i++) {
-        const struct ball x = l->state[i];
-        if ((l->omitted >> i & 1) == 0)
+        const struct ball x = l->state[i].x;
+        if (!l->state[i].is_needed)
             continue;
         point->parameter[all->search->at.state + i] = x;
         point->is_limited |=
@@ -214,8 +220,8 @@ static void adopt_state(const struct limits *all, size_t index, const struct bal
     const struct search_layout *at = &all->search->at;
     struct ball *parameter = all->shooting->points->point[index].parameter,
                 *mu = parameter + at->mu;
-    memcpy(parameter + at->state, all->of[index].state,
-           all->search->state_count * sizeof *parameter);
+    for (size_t i = 0; i < all->search->state_count; i++)
+        parameter[at->state + i] = all->of[index].state[i].x;
     if (!shooting_examine(all->shooting, index, output))
         return;
     if (parameter[at->stable].value == 0)
@@ -233,7 +239,7 @@ static bool is_at_rest(const struct model_search *s, const struct limit *l, cons
     const struct ball *jacobian = rate + size;
     bool is = true;
     for (size_t j = 0; j < s->state_count; j++) {
-        const bool drifts = (l->drifting >> j & 1) != 0;
+        const bool drifts = l->state[j].drifts;
         is &= drifts || fabs(rate[j].value) <= (l->status == LIMIT_AT_START ? 0 : rate[j].error);
         for (size_t i = 0; drifts && i < s->state_count; i++)
             is &= jacobian[i * size + j].value == 0 && jacobian[i * size + j].error == 0;
@@ -246,11 +252,11 @@ static void store_state(void *arg, size_t trial, const struct trial_result *resu
     const struct limits *all = arg;
     struct limit *l = &all->of[trial];
     const bool rests = is_at_rest(all->search, l, result->output);
-    if (l->omitted != 0)
+    if (l->is_partial)
         adopt_omitted(all, trial);
     else if (rests)
         adopt_state(all, trial, result->output);
-    if (l->omitted != 0 || rests || l->attempts == 0) {
+    if (l->is_partial || rests || l->attempts == 0) {
         l->status = LIMIT_IDLE;
     } else if (l->status == LIMIT_AT_START) {
         l->status = LIMIT_RUNNING;

@@ -25,6 +25,7 @@ struct search_point {
         SEARCH_ACTIVE,
         SEARCH_MISSING, /* no solution was found */
         SEARCH_FAILED,
+        SEARCH_INTERRUPTED, /* the run from rest has failed, but its earlier results hold */
     } status;
     bool is_limited;
     struct ball *parameter; /* the axes and the hidden parameters */

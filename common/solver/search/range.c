@@ -12,9 +12,9 @@
 struct range_point {
     struct bracket bracket;
     bool has_result;
-    bool is_waiting;                     /* for the second attempts of other points */
-    double magnitude[STEADY_STATES_MAX]; /* the largest of each steady state so far */
-    double solution[STEADY_STATES_MAX];  /* the last one from a transient */
+    bool is_waiting;   /* for the second attempts of other points */
+    double *magnitude; /* the largest of each steady state so far */
+    double *solution;  /* the last one from a transient */
 };
 
 struct range_search {
@@ -23,6 +23,7 @@ struct range_search {
     struct search_points trials; /* the same points, at one value of the unknown */
     struct steady *steady;       /* of the trials; may be NULL */
     struct range_point *state;   /* [capacity] */
+    double *numbers;             /* [capacity][2][state_count] */
     enum { FROM_START, FROM_TRANSIENT, FROM_SOLUTION } origin; /* of Newton's guesses */
 };
 
@@ -34,6 +35,7 @@ struct range_search *range_search_create(struct search_points *points)
     search_points_init(&r->trials, points->context);
     r->steady = steady_create(&r->trials);
     r->state = mem_alloc(points->context->capacity, sizeof *r->state);
+    r->numbers = mem_alloc(2 * points->context->capacity * r->search->state_count, sizeof(double));
     return r;
 }
 
@@ -44,6 +46,7 @@ void range_search_destroy(struct range_search *r)
     steady_destroy(r->steady);
     search_points_fini(&r->trials);
     mem_free(r->state);
+    mem_free(r->numbers);
     mem_free(r);
 }
 
@@ -169,9 +172,11 @@ static void solve_results(struct range_search *r)
 
 static void start_brackets(struct range_search *r)
 {
+    const size_t n = r->search->state_count;
     for (size_t i = 0; i < r->points->count; i++) {
+        double *numbers = memset(r->numbers + 2 * i * n, 0, 2 * n * sizeof *numbers);
         const struct ball *end = r->points->point[i].parameter + r->search->at.range;
-        r->state[i] = (struct range_point){.has_result = false};
+        r->state[i] = (struct range_point){.magnitude = numbers, .solution = numbers + n};
         bracket_start(&r->state[i].bracket, &r->search->find, end[0].value, end[1].value,
                       r->points->context->accuracy);
     }

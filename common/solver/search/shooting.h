@@ -55,7 +55,7 @@ bool shooting_is_unstable_only_in_zeros(struct shooting *s, size_t index,
 
 /* These describe a solution. The period of an equilibrium is 0. */
 struct ball shooting_get_cycle(const struct shooting *s, size_t index);
-/* Returns a bit for each of the `reported` states (steady_search) whose rate vanishes. */
-uint32_t shooting_find_resting(const struct shooting *s, size_t index);
+/* Whether a state is `reported` (steady_search), and its rate vanishes. */
+bool shooting_is_resting(const struct shooting *s, size_t index, size_t state);
 
 #endif

@@ -8,30 +8,43 @@
 #include <math.h>
 #include <string.h>
 
+#define CLEAR_DECAY  0x1p-36 /* of the largest entry of the Jacobian; see is_evident */
+#define CLEAR_GROWTH 0x1p-16 /* rounding splits a Jordan block, always to the unstable side too */
+
 enum { STATES = STEADY_STATES_MAX };
 
 struct stability {
     const struct model_search *search;
     struct eigen *eigen;
-    struct ball row[2 * STATES][STATES + 1];
+    struct ball *row[2 * STATES]; /* of state_count + 1 entries */
     bool is_eliminated[STATES];
-    double value[STATES * STATES], error[STATES * STATES];
-    struct disc disc[STATES];
-    struct multiplier multiplier[STATES];
+    double *value, *error; /* of the matrix that remains */
+    struct disc *disc;
+    struct multiplier *multiplier;
 };
 
 struct stability *stability_create(const struct model_search *search)
 {
+    const size_t n = search->state_count, rows = n + search_count_neutral(search);
     struct stability *s = mem_alloc(1, sizeof *s);
     s->search = search;
-    s->eigen = eigen_create(search->state_count);
+    s->eigen = eigen_create(n);
+    s->row[0] = mem_alloc(rows * (n + 1), sizeof **s->row);
+    for (size_t i = 1; i < rows; i++)
+        s->row[i] = s->row[i - 1] + n + 1;
+    s->value = mem_alloc(2 * n * n, sizeof *s->value);
+    s->error = s->value + n * n;
+    s->disc = mem_alloc(n, sizeof *s->disc);
+    s->multiplier = mem_alloc(n, sizeof *s->multiplier);
     return s;
 }
 
 void stability_destroy(struct stability *s)
 {
     eigen_destroy(s->eigen);
-    mem_free(s);
+    void *const arrays[] = {s->row[0], s->value, s->disc, s->multiplier, s};
+    for (size_t i = 0; i < sizeof arrays / sizeof *arrays; i++)
+        mem_free(arrays[i]);
 }
 
 /* Returns x - y z. */
@@ -53,7 +66,7 @@ static struct ball divide(struct ball x, struct ball y)
 /* Turns the monodromy matrix into the derivative of the Poincaré map, A - f g'A / g'f. */
 static void project_along_flow(struct stability *s, size_t n)
 {
-    struct ball normal[STATES + 1] = {{0, 0}}; /* -g'A, then -g'f */
+    struct ball normal[ORBIT_STATES_MAX + 1] = {{0, 0}}; /* -g'A, then -g'f */
     for (size_t j = 0; j <= n; j++)
         for (size_t i = 0; i < n; i++)
             normal[j] = subtract_product(normal[j], s->row[n][i], s->row[i][j]);
@@ -93,6 +106,54 @@ static void load_rows(struct stability *s, const struct ball *jacobian)
         s->row[i][i] = jacobian[stride * stride + i];
 }
 
+/* If no output shows the stability of an equilibrium, it only guides the search. Estimates of the
+ * eigenvalues then suffice where their verdict is clear. They are far cheaper than enclosures,
+ * which also become useless for transport along many cells. */
+static bool is_evident(struct stability *s, const struct uncertain_matrix *a, struct disc *disc)
+{
+    const struct steady_search *steady = &s->search->steady;
+    if (steady->uses_spectrum || steady->kind != STEADY_EQUILIBRIUM ||
+        !eigen_estimate(s->eigen, a, disc))
+        return false;
+    double mu = -INFINITY, largest = 0, error = 0;
+    for (size_t k = 0; k < a->n * a->n; k++) {
+        largest = fmax(largest, fabs(a->re[k]));
+        error += a->error[k];
+    }
+    for (size_t i = 0; i < a->n; i++)
+        mu = fmax(mu, disc[i].re);
+    return mu < -CLEAR_DECAY * largest - error ||
+           mu > CLEAR_GROWTH * largest + sqrt(error * largest);
+}
+
+/* Whether a state reads no other one that remains, or none of them reads it, as in a cascade. Its
+ * diagonal entry is then an eigenvalue. */
+static bool is_separable(const struct stability *s, size_t n, size_t i)
+{
+    bool reads = false, is_read = false;
+    for (size_t j = 0; j < n && !(reads && is_read); j++)
+        if (j != i && !s->is_eliminated[j]) {
+            reads |= s->row[i][j].value != 0 || s->row[i][j].error != 0;
+            is_read |= s->row[j][i].value != 0 || s->row[j][i].error != 0;
+        }
+    return !(reads && is_read);
+}
+
+/* Eliminates the separable states, and writes their discs. Returns their number. */
+static size_t separate_states(struct stability *s, size_t n)
+{
+    size_t count = 0;
+    for (size_t before = SIZE_MAX; count != before;) {
+        before = count;
+        for (size_t i = 0; i < n; i++)
+            if (!s->is_eliminated[i] && is_separable(s, n, i)) {
+                s->is_eliminated[i] = true;
+                s->disc[count++] = (struct disc){s->row[i][i].value, 0, s->row[i][i].error};
+            }
+    }
+    return count;
+}
+
 /* Removes the neutral directions from the rows, and encloses the eigenvalues. Returns their number.
  */
 static size_t find_eigenvalues(struct stability *s)
@@ -101,13 +162,15 @@ static size_t find_eigenvalues(struct stability *s)
     memset(s->is_eliminated, 0, sizeof s->is_eliminated);
     for (size_t k = n + neutral; k-- > n;)
         eliminate_state(s, n, k);
+    const size_t known = separate_states(s, n);
     for (size_t k = 0, entries = 0; k < n * n; k++)
         if (!s->is_eliminated[k / n] && !s->is_eliminated[k % n]) {
             s->value[entries] = s->row[k / n][k % n].value;
             s->error[entries++] = s->row[k / n][k % n].error;
         }
-    eigen_enclose(s->eigen, &(struct uncertain_matrix){n - neutral, s->value, NULL, s->error},
-                  s->disc);
+    const struct uncertain_matrix a = {n - neutral - known, s->value, NULL, s->error};
+    if (a.n > 0 && !is_evident(s, &a, s->disc + known))
+        eigen_enclose(s->eigen, &a, s->disc + known);
     return n - neutral;
 }
 
@@ -191,7 +254,7 @@ void stability_refine(struct stability *s, const struct ball *jacobian,
     keep_better(&parameter[s->search->at.mu], divide(growth, cycle));
     if (!s->search->steady.uses_eigenvalues)
         return;
-    struct ball part[2 * STATES];
+    struct ball part[2 * ORBIT_STATES_MAX];
     const double factor = exp(scale.value);
     const struct ball negative = {-factor, factor * expm1(scale.error + DBL_EPSILON) + DBL_MIN};
     write_spectrum(s, count, part);

@@ -7,6 +7,7 @@
 #include "common/solver/method/point_times.h"
 #include "common/solver/method/postcondition_check.h"
 #include <math.h>
+#include <string.h>
 
 enum { BATCH_TRIALS = 512, BATCH_BYTES = 8 << 20 };
 
@@ -36,7 +37,7 @@ struct stage {
     size_t loaded;                  /* trials of the batch, and ... */
     size_t trial[BATCH_TRIALS];     /* ... their numbers */
     int steps[BATCH_TRIALS], steps_max[BATCH_TRIALS];
-    uint32_t remnants[BATCH_TRIALS];
+    bool *remnants;          /* [capacity][state_count] */
     struct ball *parameter;  /* [parameter_count] of one trial */
     double *parameter_error; /* [parameter_count][capacity] */
     double *scalar;          /* [2][scalar_count][capacity] values, then errors, ... */
@@ -84,6 +85,7 @@ struct stage *stage_create(const struct model *m, const struct method *method, c
     s->table.needs_small_values = true;
     s->table.steps = s->steps;
     s->table.steps_max = s->steps_max;
+    s->remnants = mem_alloc(capacity * m->state_count, sizeof *s->remnants);
     s->parameter = mem_alloc(m->parameter_count, sizeof *s->parameter);
     s->parameter_error = mem_alloc(m->parameter_count * capacity, sizeof *s->parameter_error);
     s->scalar = mem_alloc(2 * s->scalar_count * capacity + 1, sizeof *s->scalar);
@@ -110,8 +112,8 @@ void stage_destroy(struct stage *s)
     point_times_destroy(s->times);
     evaluator_destroy(s->scalars);
     evaluator_destroy(s->postconditions);
-    void *const arrays[] = {s->output, s->parameter, s->parameter_error, s->scalar, s->scalar_row,
-                            s->series, s->result,    s->causes,          s};
+    void *const arrays[] = {s->output, s->parameter, s->parameter_error, s->scalar,   s->scalar_row,
+                            s->series, s->result,    s->causes,          s->remnants, s};
     for (size_t i = 0; i < sizeof arrays / sizeof *arrays; i++)
         mem_free(arrays[i]);
 }
@@ -186,7 +188,7 @@ static struct trial_result collect_result(struct stage *s, size_t point)
     struct trial_result r = {.output = s->result,
                              .is_limited = t->is_limited[point],
                              .steps = s->steps[point],
-                             .remnants = s->remnants[point],
+                             .remnants = s->remnants + point * s->model->state_count,
                              .output_causes = s->causes};
     if (t->has_failed[point])
         r.failure = t->first_failure == point ? t->reason : "the integration failed";
@@ -309,12 +311,17 @@ static void solve_batch(struct stage *s, size_t count, trial_store_fn *store, vo
     }
 }
 
+void stage_propagate_errors(struct stage *s)
+{
+    s->table.parameter_error = s->parameter_error;
+}
+
 void stage_serve_table(struct stage *s, const struct point_table *points)
 {
     s->keeps_partial_results = true;
     s->is_alone = points->is_alone;
     s->table.needs_small_values = points->needs_small_values;
-    s->table.parameter_error = s->parameter_error;
+    stage_propagate_errors(s);
 }
 
 void stage_limit_steps(struct stage *s, int steps)
@@ -336,7 +343,7 @@ void stage_carry_underflow(struct stage *s, const double *inherited, double *fin
 static void add_trial(struct stage *s, size_t trial, trial_load_fn *load, void *arg)
 {
     s->steps[s->loaded] = s->steps_max[s->loaded] = 0;
-    s->remnants[s->loaded] = 0;
+    memset(s->remnants + s->loaded * s->model->state_count, 0, s->model->state_count);
     stage_carry_underflow(s, NULL, NULL);
     if (!load(arg, trial, s->parameter))
         return;

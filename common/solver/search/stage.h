@@ -31,7 +31,7 @@ struct trial_result {
     const char *failure;       /* NULL unless the trial failed */
     bool is_limited;
     int steps;                      /* of the integration; 0 if they are not known */
-    uint32_t remnants;              /* see stage_allow_remnants */
+    const bool *remnants;           /* see stage_allow_remnants */
     cause_set causes;               /* of the infinite errors among the outputs */
     const cause_set *output_causes; /* the same for each output */
 };
@@ -54,16 +54,19 @@ size_t stage_count_values(const struct stage *s);
 /* Whether the outputs are plain expressions, whose errors then include those of the parameters. */
 bool stage_is_algebraic(const struct stage *s);
 
+/* Passes the errors of the parameters to the initial conditions and the observers too. */
+void stage_propagate_errors(struct stage *s);
+
 /* Makes the trials stand for the points of a table, instead of steps toward a solution. They then
- * get the accuracy that the table needs, keep the results that precede a failure, and pass the
- * errors of their parameters to the observers. */
+ * get the accuracy that the table needs, keep the results that precede a failure, and propagate
+ * errors. */
 void stage_serve_table(struct stage *s, const struct point_table *points);
 
 /* Limits the steps of the trial that is being loaded. */
 void stage_limit_steps(struct stage *s, int steps);
 
 /* Lets later trials give up the digits of states that have decayed far below their peaks. The
- * result of a trial then has a bit for each such state. */
+ * result of a trial then has a flag for each such state. */
 void stage_allow_remnants(struct stage *s, bool is_allowed);
 
 /* Lends the arrays of struct point_underflow to the trial that is being loaded. */

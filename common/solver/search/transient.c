@@ -33,13 +33,17 @@ void transients_init(struct transients *all, struct search_points *points)
     const size_t values = stage != NULL ? stage_count_values(stage) : 1;
     *all = (struct transients){.points = points, .of = mem_alloc(c->capacity, sizeof *all->of)};
     all->of->output = mem_alloc(c->capacity * values, sizeof *all->of->output);
-    for (size_t i = 1; i < c->capacity; i++)
+    all->of->state = mem_alloc(c->capacity * c->search->state_count, sizeof *all->of->state);
+    for (size_t i = 1; i < c->capacity; i++) {
         all->of[i].output = all->of->output + i * values;
+        all->of[i].state = all->of->state + i * c->search->state_count;
+    }
 }
 
 void transients_fini(struct transients *all)
 {
     mem_free(all->of->output);
+    mem_free(all->of->state);
     mem_free(all->of);
 }
 
@@ -59,16 +63,24 @@ void transients_start(struct transients *all, size_t index)
 
 void transient_rewind(const struct model_search *s, struct transient *t)
 {
-    t->has_failed = false;
-    t->remnants = 0;
-    t->elapsed = 0;
+    t->has_failed = t->has_remnants = false;
+    t->elapsed = t->largest_peak = 0;
     t->previous = t->first_previous;
     memset(t->separations, 0, sizeof t->separations);
     memset(t->ends_apart, 0, sizeof t->ends_apart);
     for (size_t i = 0; i < s->state_count; i++) {
         const double x = t->state[i].initial;
-        t->state[i] = (struct transient_state){x, {x, x}, x, x, x, fabs(x), false};
+        t->state[i] = (struct transient_state){x, {x, x}, x, x, x, fabs(x), false, false};
     }
+}
+
+void transient_copy(const struct model_search *s, struct transient *to,
+                    const struct transient *from)
+{
+    const struct transient own = *to;
+    *to = *from;
+    to->output = own.output;
+    to->state = memcpy(own.state, from->state, s->state_count * sizeof *own.state);
 }
 
 /* ---- one part ---- */
@@ -151,16 +163,17 @@ static void store_fine(void *arg, size_t trial, const struct trial_result *resul
            stage_count_values(c->stage[SEARCH_TRANSIENT]) * sizeof *t->output);
     t->elapsed += t->span;
     t->steps = result->steps;
-    t->remnants |= result->remnants;
     for (size_t i = 0; i < s->state_count; i++) {
         struct transient_state *x = &t->state[i];
         x->value = transient_wrap(s, i, t->output[i].value);
         x->peak = fmax(x->peak, transient_get_amplitude(s, t->output, i));
+        t->largest_peak = fmax(t->largest_peak, search_omits(s, i) ? 0 : x->peak);
         t->has_failed |= !extend_range(s, t, i);
-        const bool is_dropped = (t->remnants >> i & 1) != 0;
+        x->is_dropped |= result->remnants[i];
+        t->has_remnants |= x->is_dropped;
         t->has_failed |=
-            !isfinite(x->value) || (is_dropped && fabs(x->value) > REMNANT_MAX * x->peak);
-        x->value = is_dropped ? 0 : x->value;
+            !isfinite(x->value) || (x->is_dropped && fabs(x->value) > REMNANT_MAX * x->peak);
+        x->value = x->is_dropped ? 0 : x->value;
     }
     t->is_running = !t->has_failed;
 }
@@ -210,7 +223,7 @@ static bool is_separated(const struct model_search *s, const struct transient *t
         const struct ball other = transient_get_checkpoints(s, second, i)[checkpoint];
         const double gap = fabs(transient_wrap(s, i, own.value - other.value));
         const bool is_near = gap <= FAR_RANGE * (x->high - x->low) + FAR_PEAK * x->peak ||
-                             gap <= transient_find_noise(s, t, i, other);
+                             gap <= transient_find_noise(t, i, other);
         if (!is_near && !search_omits(s, i))
             return true;
     }
@@ -237,7 +250,7 @@ static void store_copy(void *arg, size_t trial, const struct trial_result *resul
                           is_separated(s, t, t->output, result->output, STEADY_CHECKPOINTS - 1);
     for (size_t i = 0; i < s->state_count; i++)
         t->state[i].copy[copy] =
-            (t->remnants >> i & 1) != 0 ? 0 : transient_wrap(s, i, result->output[i].value);
+            t->state[i].is_dropped ? 0 : transient_wrap(s, i, result->output[i].value);
 }
 
 static size_t solve_part(struct transients *all, struct stage *stage, size_t trials,
@@ -319,14 +332,9 @@ size_t transient_count_outside(const struct model_search *s, const struct transi
     return count;
 }
 
-static bool is_angle(const struct model_search *s, size_t state)
-{
-    return (s->steady.angles >> state & 1) != 0;
-}
-
 double transient_wrap(const struct model_search *s, size_t state, double x)
 {
-    return is_angle(s, state) ? x - 2 * M_PI * round(x / (2 * M_PI)) : x;
+    return s->steady.angles[state] ? x - 2 * M_PI * round(x / (2 * M_PI)) : x;
 }
 
 bool transient_tell_apart(const struct model_search *s, size_t state, struct ball x, struct ball y)
@@ -334,14 +342,11 @@ bool transient_tell_apart(const struct model_search *s, size_t state, struct bal
     return fabs(transient_wrap(s, state, x.value - y.value)) > 2 * (x.error + y.error);
 }
 
-double transient_find_noise(const struct model_search *s, const struct transient *t, size_t state,
-                            struct ball sample)
+double transient_find_noise(const struct transient *t, size_t state, struct ball sample)
 {
-    double largest = 0;
-    for (size_t i = 0; i < s->state_count; i++)
-        largest = search_omits(s, i) ? largest : fmax(largest, t->state[i].peak);
     const double error = isfinite(sample.error) ? sample.error : 0;
-    return fmin(NOISE_ERRORS * error, NOISE_MAX * largest) + NOISE_MIN * t->state[state].peak;
+    return fmin(NOISE_ERRORS * error, NOISE_MAX * t->largest_peak) +
+           NOISE_MIN * t->state[state].peak;
 }
 
 /* The products of opposite entries of the Jacobian do not depend on the units of the states. */
@@ -379,7 +384,7 @@ double transient_get_amplitude(const struct model_search *s, const struct ball *
                                size_t state)
 {
     const double amplitude = transient_get_checkpoints(s, output, s->state_count)[state].value;
-    return is_angle(s, state) ? fmin(amplitude, M_PI) : amplitude;
+    return s->steady.angles[state] ? fmin(amplitude, M_PI) : amplitude;
 }
 
 struct ball transient_get_sample(const struct model_search *s, const struct ball *output,

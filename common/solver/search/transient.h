@@ -29,6 +29,7 @@ struct transient_state {
     double initial;
     double peak;   /* the largest magnitude so far */
     bool is_faint; /* it has been so small that it may have underflowed */
+    bool is_dropped;
 };
 
 struct transient_range {
@@ -42,15 +43,16 @@ struct transient {
     int steps_max; /* 0: the limit of the job */
 
     bool has_failed;
-    uint32_t remnants;     /* a bit for each state that has been dropped */
+    bool has_remnants;     /* a state has been dropped */
     double elapsed;        /* the sum of the spans */
+    double largest_peak;   /* of the states that are searched, after a part */
     int steps;             /* of the last part */
     struct ball *output;   /* of the last part */
     double previous;       /* the value of that parameter (search_layout) in the next part */
     double first_previous; /* the same in the first part */
     size_t separations[TRANSIENT_COPIES]; /* checkpoints at which each copy was far away */
     bool ends_apart[TRANSIENT_COPIES];    /* from a trajectory that is to come to rest */
-    struct transient_state state[STEADY_STATES_MAX];
+    struct transient_state *state;
 };
 
 struct transients {
@@ -67,6 +69,9 @@ void transients_fini(struct transients *all);
 void transients_start(struct transients *all, size_t index);
 /* Returns a trajectory to that start. */
 void transient_rewind(const struct model_search *s, struct transient *t);
+/* Continues another trajectory, whose last outputs are not copied. */
+void transient_copy(const struct model_search *s, struct transient *to,
+                    const struct transient *from);
 /* Integrates the next part of the running trajectories. Returns false if there were none. */
 bool transients_advance(struct transients *all);
 
@@ -103,8 +108,7 @@ double transient_wrap(const struct model_search *s, size_t state, double x);
 bool transient_tell_apart(const struct model_search *s, size_t state, struct ball x, struct ball y);
 
 /* Returns the distance within which a sample cannot be told from its rounding errors. */
-double transient_find_noise(const struct model_search *s, const struct transient *t, size_t state,
-                            struct ball sample);
+double transient_find_noise(const struct transient *t, size_t state, struct ball sample);
 
 /* Returns the fastest rate of the Jacobian among the outputs of SEARCH_SHOOTING, or else 1. */
 double transient_find_rate(const struct model_search *s, const struct ball *shooting);

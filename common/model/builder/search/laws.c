@@ -39,24 +39,25 @@ static struct samples sample_node(const struct model *m, node_id node)
 
 /* The gradients of the laws so far at each sample, in row echelon form. */
 struct gradients {
-    double row[SAMPLES][STATES][STATES];
-    size_t pivot[SAMPLES][STATES];
+    double *row;   /* [SAMPLES][state_count][state_count] */
+    size_t *pivot; /* [SAMPLES][state_count] */
 };
 
 /* Reduces row k by the earlier rows. Returns whether the rest is finite and not zero. */
-static bool reduce_gradient(double row[][STATES], size_t *pivot, size_t k, size_t n)
+static bool reduce_gradient(double *rows, size_t *pivot, size_t k, size_t n)
 {
+    double *row = rows + k * n;
     for (size_t j = 0; j < k; j++) {
-        const double factor = row[k][pivot[j]] / row[j][pivot[j]];
+        const double factor = row[pivot[j]] / rows[j * n + pivot[j]];
         for (size_t i = 0; i < n; i++) {
-            const double rest = row[k][i] - factor * row[j][i];
-            row[k][i] = fabs(rest) < CANCELLATION * fabs(row[k][i]) ? 0 : rest;
+            const double rest = row[i] - factor * rows[j * n + i];
+            row[i] = fabs(rest) < CANCELLATION * fabs(row[i]) ? 0 : rest;
         }
     }
     double sum = 0;
     for (size_t i = 0; i < n; i++) {
-        sum += fabs(row[k][i]);
-        pivot[k] = fabs(row[k][i]) > fabs(row[k][pivot[k]]) ? i : pivot[k];
+        sum += fabs(row[i]);
+        pivot[k] = fabs(row[i]) > fabs(row[pivot[k]]) ? i : pivot[k];
     }
     return sum > 0 && isfinite(sum);
 }
@@ -64,20 +65,22 @@ static bool reduce_gradient(double row[][STATES], size_t *pivot, size_t k, size_
 /* Makes a law number k. Returns whether it is independent of the earlier ones. */
 static bool set_gradient(struct gradients *g, struct model *m, size_t k, node_id law)
 {
-    for (size_t i = 0; i < m->state_count; i++) {
+    const size_t n = m->state_count;
+    for (size_t i = 0; i < n; i++) {
         const node_id x = node_variable(&m->graph, NODE_STATE, i);
         const struct samples slope = sample_node(m, node_derivative(&m->graph, law, x));
         for (size_t j = 0; j < SAMPLES; j++)
-            g->row[j][k][i] = fabs(slope.value[j]) < slope.error[j] ? 0 : slope.value[j];
+            g->row[(j * n + k) * n + i] =
+                fabs(slope.value[j]) < slope.error[j] ? 0 : slope.value[j];
     }
     bool is_independent = false;
     for (size_t j = 0; j < SAMPLES; j++)
-        is_independent |= reduce_gradient(g->row[j], g->pivot[j], k, m->state_count);
+        is_independent |= reduce_gradient(g->row + j * n * n, g->pivot + j * n, k, n);
     return is_independent;
 }
 
-/* Returns the states that nothing in the search reads, and that no event sets. */
-static uint32_t find_unread_states(const struct builder *b)
+/* Finds the states that nothing in the search reads, and that no event sets. */
+static void find_unread_states(const struct builder *b, bool *unread)
 {
     const struct search_builder *s = b->search;
     const struct model *m = b->m;
@@ -86,12 +89,14 @@ static uint32_t find_unread_states(const struct builder *b)
     root[count++] = s->section;
     for (size_t k = 0; k < s->search->steady.law_count; k++)
         root[count++] = s->law[k];
-    uint64_t used = node_find_variables(&m->graph, root, count, NODE_STATE);
+    bool used[STATES] = {0};
+    node_mark_variables(&m->graph, root, count, NODE_STATE, used);
     for (size_t k = 0; k < m->event_count; k++)
         for (size_t i = 0; i < m->state_count; i++)
-            used |= (uint64_t)(model_find_reset(&m->event[k], i) != NODE_NONE) << i;
-    const uint64_t all = (UINT64_C(1) << m->state_count) - 1;
-    return used != 0 ? (uint32_t)(all & ~used) : 0; /* something must remain to be searched */
+            used[i] |= model_find_reset(&m->event[k], i) != NODE_NONE;
+    const bool has_used = search_count_states(s->search, used) > 0; /* something must be searched */
+    for (size_t i = 0; i < m->state_count; i++)
+        unread[i] = has_used && !used[i];
 }
 
 static bool has_room(const struct model_search *s)
@@ -104,30 +109,38 @@ void laws_complete(struct builder *b)
 {
     struct search_builder *s = b->search;
     struct steady_search *steady = &s->search->steady;
-    const uint32_t unread = find_unread_states(b);
-    const bool has_declared = steady->law_count > 0;
-    struct gradients *gradients = mem_alloc(1, sizeof *gradients);
-    struct linear_law found[STATES];
+    const size_t n = b->m->state_count, declared = steady->law_count;
+    double *rows AUTO_FREE = mem_alloc(declared > 0 ? SAMPLES * n * n : 0, sizeof *rows);
+    size_t *pivots AUTO_FREE = mem_alloc(SAMPLES * n, sizeof *pivots);
+    struct gradients gradients = {rows, pivots};
+    bool unread[STATES], is_determined[STATES] = {0};
+    node_id found[STATES];
+    find_unread_states(b, unread);
     const size_t count = linear_laws_find(b->m, unread, found);
-    uint32_t undetermined = unread;
-    for (size_t k = 0; count > 0 && k < steady->law_count; k++)
-        set_gradient(gradients, b->m, k, s->law[k]);
+    for (size_t k = 0; count > 0 && k < declared; k++)
+        set_gradient(&gradients, b->m, k, s->law[k]);
     for (size_t k = 0; k < count && has_room(s->search); k++) {
-        const uint32_t own = found[k].states & unread;
-        if ((own & (own - 1)) != 0) {
-            steady->products |= own != found[k].states ? own : 0;
-        } else if (!has_declared ||
-                   set_gradient(gradients, b->m, steady->law_count, found[k].node)) {
-            s->law[steady->law_count++] = found[k].node;
-            undetermined &= ~own;
+        bool own[STATES] = {0};
+        node_mark_variables(&b->m->graph, &found[k], 1, NODE_STATE, own);
+        const size_t contained = search_count_states(s->search, own);
+        for (size_t i = 0; i < n; i++)
+            own[i] &= unread[i];
+        const size_t own_count = search_count_states(s->search, own);
+        const bool is_added =
+            own_count <= 1 &&
+            (declared == 0 || set_gradient(&gradients, b->m, steady->law_count, found[k]));
+        if (is_added)
+            s->law[steady->law_count++] = found[k];
+        for (size_t i = 0; i < n; i++) {
+            is_determined[i] |= own[i] && is_added;
+            steady->products[i] |= own[i] && own_count > 1 && own_count < contained;
         }
     }
-    mem_free(gradients);
-    for (size_t i = 0; i < b->m->state_count && has_room(s->search); i++)
-        if ((undetermined >> i & 1) != 0) {
+    for (size_t i = 0; i < n && has_room(s->search); i++) {
+        steady->omitted[i] = unread[i] && !is_determined[i];
+        if (steady->omitted[i])
             s->law[steady->law_count++] = node_variable(&b->m->graph, NODE_STATE, i);
-            steady->omitted |= UINT32_C(1) << i;
-        }
+    }
 }
 
 /* ---- laws that are declared ---- */

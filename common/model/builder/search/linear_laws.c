@@ -10,14 +10,17 @@
 #include "common/model/analysis/fingerprint.h"
 #include "common/model/builder/search/monomials.h"
 #include "common/model/evaluator.h"
+#include <float.h>
 #include <math.h>
+#include <string.h>
 
 /* Bounds on rounding errors become very pessimistic in a dense elimination, so they are capped. */
 #define ZERO_MAX     1e-12 /* of a sum that counts as zero, relative to its terms */
 #define ROUNDING_MAX 1e-8  /* relative; of a number that counts as a simple fraction */
+#define NOISE        1e-10 /* relative; of the elimination in plain numbers */
 #define FRACTION_MAX 1000  /* of the numerator and the denominator of a simple fraction */
 
-enum { STATES = STEADY_STATES_MAX, CHECKS = 32, CHECK_OCTAVES = 100 };
+enum { STATES = STEADY_STATES_MAX, SYMBOLIC_STATES = 32, CHECKS = 32, CHECK_OCTAVES = 100 };
 
 struct entry {
     uint64_t column;
@@ -33,12 +36,12 @@ struct elimination {
     struct monomials monomials;
     struct expr_graph *graph; /* theirs */
     node_id zero;
-    uint32_t leading;
+    const bool *leading;
     double *sample;           /* [symbol_count] */
     struct expr_graph values; /* of constants */
     struct buf value;         /* of node_id: the value of each node at the sample */
     struct entry *entry;      /* by columns */
-    struct row row[STATES];
+    struct row *row;          /* [state_count] */
     size_t entry_count, row_count, state_count;
 };
 
@@ -185,7 +188,7 @@ static void subtract_row(struct elimination *e, struct row *row, node_id factor,
 static bool has_leading_state(const struct elimination *e, size_t row)
 {
     for (size_t i = 0; i < e->state_count; i++)
-        if ((e->leading >> i & 1) != 0 && e->row[row].of[i] != e->zero)
+        if (e->leading[i] && e->row[row].of[i] != e->zero)
             return true;
     return false;
 }
@@ -224,6 +227,7 @@ static void find_null_space(struct elimination *e)
 {
     node_id weight[STATES] = {0};
     double size;
+    e->row_count = e->state_count;
     for (size_t r = 0; r < e->row_count; r++)
         for (size_t i = 0; i < e->state_count; i++)
             e->row[r].of[i] = node_constant(e->graph, r == i);
@@ -238,12 +242,54 @@ static void find_null_space(struct elimination *e)
     }
 }
 
+/* The same elimination in plain numbers, for one column. Returns the number of rows that remain. */
+static size_t eliminate_numbers(struct elimination *e, double *row, size_t count,
+                                const struct entry *column)
+{
+    const size_t n = e->state_count;
+    double weight[STATES] = {0}, size[STATES] = {0}, pivot[STATES];
+    for (const struct entry *x = column; x < column + column->column_size; x++) {
+        const double coefficient = evaluate(e, x->coefficient).value;
+        for (size_t r = 0; r < count; r++) {
+            weight[r] += row[r * n + x->state] * coefficient;
+            size[r] += fabs(row[r * n + x->state] * coefficient);
+        }
+    }
+    size_t best = 0;
+    for (size_t r = 0; r < count; r++) {
+        weight[r] = fabs(weight[r]) > NOISE * size[r] ? weight[r] : 0;
+        best = fabs(weight[r]) > fabs(weight[best]) ? r : best;
+    }
+    if (weight[best] == 0)
+        return count;
+    memcpy(pivot, row + best * n, n * sizeof *row);
+    for (size_t r = 0; r < count; r++)
+        for (size_t i = 0; weight[r] != 0 && i < n; i++) {
+            const double x = row[r * n + i], rest = x - weight[r] / weight[best] * pivot[i];
+            row[r * n + i] = fabs(rest) > NOISE * fabs(x) ? rest : 0;
+        }
+    memmove(row + best * n, row + (count - 1) * n, n * sizeof *row);
+    return count - 1;
+}
+
+static void estimate_null_space(struct elimination *e)
+{
+    const size_t n = e->row_count = e->state_count;
+    double *row AUTO_FREE = mem_alloc(n * n, sizeof *row);
+    for (size_t r = 0; r < n; r++)
+        row[r * n + r] = 1;
+    for (size_t k = 0; k < e->entry_count; k += e->entry[k].column_size)
+        e->row_count = eliminate_numbers(e, row, e->row_count, &e->entry[k]);
+    for (size_t k = 0; k < e->row_count * n; k++)
+        e->row[k / n].of[k % n] = node_rounded(e->graph, row[k], NOISE * fabs(row[k]));
+}
+
 static void reduce_to_echelon_form(struct elimination *e)
 {
     node_id weight[STATES] = {0};
     for (size_t k = 0, done = 0; k < 2 * e->state_count; k++) {
         const size_t state = k % e->state_count;
-        if (((e->leading >> state & 1) != 0) != (k < e->state_count))
+        if (e->leading[state] != (k < e->state_count))
             continue;
         for (size_t r = 0; r < e->row_count; r++)
             weight[r] = e->row[r].of[state];
@@ -291,7 +337,7 @@ static int extract_power(struct elimination *e, node_id *coefficient, size_t ind
 static void simplify_law(struct elimination *e, struct row *row)
 {
     struct expr_graph *g = e->graph;
-    struct row powers;
+    struct row powers = {{0}};
     for (size_t i = 0; i < e->state_count; i++)
         powers.of[i] = node_constant(g, 1);
     for (size_t j = 0; j < e->monomials.symbol_count; j++) {
@@ -345,10 +391,25 @@ static bool verify_law(struct elimination *e, const struct row *row)
     return true;
 }
 
-static struct linear_law export_law(struct elimination *e, const struct row *row,
-                                    struct expr_graph *g)
+/* The symbolic elimination may create a node for each of its n^3 operations. Most laws have simple
+ * fractions as coefficients, which plain numbers reveal. Returns whether these are all laws. */
+static bool find_simple_laws(struct elimination *e)
 {
-    struct linear_law law = {node_constant(g, 0), 0};
+    estimate_null_space(e);
+    reduce_to_echelon_form(e);
+    for (const struct row *row = e->row; row < e->row + e->row_count; row++) {
+        for (const node_id *x = row->of; x < row->of + e->state_count; x++)
+            if (e->graph->node[*x].rounding > DBL_EPSILON * measure(e, *x))
+                return false;
+        if (!verify_law(e, row))
+            return false;
+    }
+    return true;
+}
+
+static node_id export_law(struct elimination *e, const struct row *row, struct expr_graph *g)
+{
+    node_id law = node_constant(g, 0);
     for (size_t i = 0; i < e->state_count; i++) {
         if (row->of[i] == e->zero)
             continue;
@@ -360,24 +421,25 @@ static struct linear_law export_law(struct elimination *e, const struct row *row
                         : coefficient;
         const node_id x = node_variable(g, NODE_STATE, i);
         const node_id term = node_mul(g, monomials_export(&e->monomials, size, g), x);
-        law.node = is_negative ? node_sub(g, law.node, term) : node_add(g, law.node, term);
-        law.states |= UINT32_C(1) << i;
+        law = is_negative ? node_sub(g, law, term) : node_add(g, law, term);
     }
     return law;
 }
 
-size_t linear_laws_find(struct model *m, uint32_t leading, struct linear_law *law)
+size_t linear_laws_find(struct model *m, const bool *leading, node_id *law)
 {
-    struct elimination e = {
-        .leading = leading, .row_count = m->state_count, .state_count = m->state_count};
+    struct elimination e = {.leading = leading, .state_count = m->state_count};
+    e.row = mem_alloc(e.state_count, sizeof *e.row);
     build_matrix(&e, m);
     e.graph = &e.monomials.graph;
     e.zero = node_constant(e.graph, 0);
     e.sample = mem_alloc(e.monomials.symbol_count + 1, sizeof *e.sample);
     for (size_t j = 0; j < e.monomials.symbol_count; j++)
         e.sample[j] = draw_number(0, j);
-    find_null_space(&e);
-    reduce_to_echelon_form(&e);
+    if (e.state_count <= SYMBOLIC_STATES || !find_simple_laws(&e)) {
+        find_null_space(&e);
+        reduce_to_echelon_form(&e);
+    }
     size_t count = 0;
     for (struct row *row = e.row; row < e.row + e.row_count; row++) {
         simplify_law(&e, row);
@@ -389,5 +451,6 @@ size_t linear_laws_find(struct model *m, uint32_t leading, struct linear_law *la
     buf_fini(&e.value);
     mem_free(e.sample);
     mem_free(e.entry);
+    mem_free(e.row);
     return count;
 }

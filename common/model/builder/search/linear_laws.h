@@ -7,13 +7,8 @@
  * rounding errors of the constants. Their coefficients may depend on the parameters. A law that
  * holds only for special parameters, or by an identity between functions, is not found. */
 
-struct linear_law {
-    node_id node;
-    uint32_t states; /* a bit for each one that it contains */
-};
-
 /* Writes a basis of the laws, and returns its size. It is in reduced row echelon form, with the
  * `leading` states as the first columns. The model has at most STEADY_STATES_MAX states. */
-size_t linear_laws_find(struct model *m, uint32_t leading, struct linear_law *law);
+size_t linear_laws_find(struct model *m, const bool *leading, node_id *law);
 
 #endif

@@ -23,7 +23,7 @@ struct exterior_products {
 bool transverse_applies(const struct builder *b)
 {
     const struct model_search *s = b->search->search;
-    const size_t omitted = (size_t)__builtin_popcount(s->steady.omitted);
+    const size_t omitted = search_count_states(s, s->steady.omitted);
     const size_t count = s->state_count - omitted;
     return s->steady.kind == STEADY_AUTONOMOUS &&
            (s->steady.uses_mu || s->steady.uses_eigenvalues) && b->m->event_count == 0 &&
@@ -42,7 +42,7 @@ static node_id add_product(struct expr_graph *g, node_id sum, node_id x, node_id
 
 static node_id find_initial_rate(const struct model_search *s, struct model *m, size_t index)
 {
-    node_id state[STEADY_STATES_MAX], initial[STEADY_STATES_MAX], rate = m->state[index].rhs;
+    node_id state[ORBIT_STATES_MAX], initial[ORBIT_STATES_MAX], rate = m->state[index].rhs;
     for (size_t i = 0; i < s->state_count; i++) {
         state[i] = get_state(m, i);
         initial[i] = m->state[i].initial;

@@ -17,6 +17,7 @@ from scipy.integrate import solve_ivp
 from scipy.linalg import expm
 from scipy.optimize import brentq, fsolve
 from true_values import assert_covers, event
+from work import solve_and_count
 
 K, T = np.array([0.01, 0.5, 2.0, 30.0]), np.linspace(0, 5, 11)
 STEP = "x' = 1 + 3*(t > 0) - k*x"
@@ -177,6 +178,46 @@ class Rests(unittest.TestCase):
         path.write_text(SBML)
         chart = hs.solve(hs.read_sbml(path, t=T), steady=before(s=1), k=K)
         assert_covers(chart, respond(T), 1e-5, name="x", rtol=1e-14)
+
+
+class Runs(unittest.TestCase):
+    def test_the_run_amplifies_the_error_of_the_rest(self) -> None:
+        final = brentq(lambda s: log(s / 0.9) + 2 * (1 - s), 0.01, 0.5, xtol=1e-17)
+        equations = ["s' = where(t > 0, 20*(s - c), -2*s*u)", "u' = 2*s*u - u"]
+        job = {"start": {"s": 0.9, "u": 0.1}, "c": final, "t": 1}
+        rest = solve(equations, "s(0)", **job).error["F"]
+        for solver in "taylor", "runge-kutta":
+            chart = solve(equations, "s(1)", solver=solver, **job)
+            assert_covers(chart, final, 0.1, slack=1e-16 * exp(20))
+            self.assertGreater(chart.error["F"], rest * exp(20) / 2)
+
+    def test_results_before_a_failure_remain(self) -> None:
+        with self.assertWarns(hs.PointsWarning):
+            chart = solve("x' = where(t > 0, x^2, 1 - x)", "x", t=[0, 0.5, 2])
+        np.testing.assert_allclose(chart["F"], [1, 2, np.nan])
+
+    def test_stimuli_share_their_rest(self) -> None:
+        job = {"start": {"x": 1}, "steady": before(A=0), "t": 1, "output": {"F": "x(1)"}}
+        doses, runs = np.linspace(1, 2, 200), []
+        for count in 2, 200:
+            chart, work = solve_and_count("x' = k + A - x^2", k=K, A=doses[:count], **job)
+            runs.append(work["taylor"].finished - count * K.size)
+        self.assertEqual(runs[0], runs[1])
+        root = sqrt(K[:, None] + doses)
+        true = root * np.tanh(root + np.arctanh(sqrt(K[:, None]) / root))
+        assert_covers(chart, true, 1e-8, rtol=1e-14)
+
+    def test_a_shared_rest_has_the_same_bits(self) -> None:
+        equations = ["s' = -k*s*u + A", "u' = k*s*u - u"]
+        job = {"start": {"s": 0.9, "u": 0.1}, "steady": before(A=0), "t": 0.1}
+        forward, backward = (solve(equations, "s", k=[2, 3], A=x, **job) for x in (K, K[::-1]))
+        assert_array_equal(forward["F"], backward["F"][:, ::-1])
+        assert_array_equal(forward.error["F"], backward.error["F"][:, ::-1])
+
+    def test_more_rests_than_are_remembered(self) -> None:
+        k = np.linspace(1, 2, 5000)
+        chart = solve("x' = 1 + A - k*x", "x(1)", steady=before(A=0), A=[3, 3], k=k, threads=1)
+        assert_covers(chart, respond(1, k), 1e-8, rtol=1e-14)
 
 
 class OtherFeatures(unittest.TestCase):
