@@ -191,6 +191,15 @@ class Runs(unittest.TestCase):
             assert_covers(chart, final, 0.1, slack=1e-16 * exp(20))
             self.assertGreater(chart.error["F"], rest * exp(20) / 2)
 
+    def test_species_that_are_absent_or_have_died_out(self) -> None:
+        equations = ["r' = 1 - r - r*m + c", "m' = A - m - r*m + c - m^2", "c' = r*m - 2*c"]
+        for m in 0, 1:
+            job = {"start": {"r": 0.3, "m": m, "c": 0}, "steady": before(A=0), "A": [0, 1]}
+            chart = solve(equations, "m", **job)
+            assert_covers((chart["F"][0], chart.error["F"][0]), 0, 1e-15 * m)
+            assert_array_equal(chart.status, 1)
+            self.assertLess(chart.error["F"].max(), 1e-9)
+
     def test_results_before_a_failure_remain(self) -> None:
         with self.assertWarns(hs.PointsWarning):
             chart = solve("x' = where(t > 0, x^2, 1 - x)", "x", t=[0, 0.5, 2])
@@ -209,7 +218,7 @@ class Runs(unittest.TestCase):
 
     def test_a_shared_rest_has_the_same_bits(self) -> None:
         equations = ["s' = -k*s*u + A", "u' = k*s*u - u"]
-        job = {"start": {"s": 0.9, "u": 0.1}, "steady": before(A=0), "t": 0.1}
+        job = {"start": {"s": 0.9, "u": 0.1}, "steady": before(A=0), "t": T / 50}
         forward, backward = (solve(equations, "s", k=[2, 3], A=x, **job) for x in (K, K[::-1]))
         assert_array_equal(forward["F"], backward["F"][:, ::-1])
         assert_array_equal(forward.error["F"], backward.error["F"][:, ::-1])
