@@ -37,7 +37,7 @@ ADAPTIVE_PEERS, FIXED_PEERS = "compiled adaptive loops, at the script's toleranc
 # The README may show any row that has a peer, so such a row must not refer to its neighbours.
 TOPICS = {
     "two_stage": Topic("the two-stage problem at 480,000 points", "heyoka, in batches"),
-    "linear": Topic("twelve other linear charts of 90,000 points", "heyoka, in batches"),
+    "linear": Topic("24 other linear charts of 90,000 points", "heyoka, in batches"),
     "floquet": Topic("a Floquet chart", "heyoka, with NumPy's eigenvalues"),
     "boost": Topic("whole programs for the two-stage problem at 10,000 points", "Boost.odeint"),
     "scipy": Topic("whole programs for the two-stage problem at 10,000 points", "the fastest plain loop over SciPy's `odeint`"),
