@@ -171,8 +171,8 @@ bool curve_jacobian_solve(struct executor *e, const struct trajectory_request *r
                           uint8_t *status)
 {
     struct jacobian_request *j = r->jacobian;
-    const bool applies =
-        e->plan->reference == NULL && !before_outputs_has_events(e->plan->model->model);
+    const bool applies = e->plan->reference == NULL && e->plan->model->model->eliminated == NULL &&
+                         !before_outputs_has_events(e->plan->model->model);
     struct curve_jacobian *c = applies ? find_models(e, j) : NULL;
     *status = POINT_DONE;
     j->is_solved = false;

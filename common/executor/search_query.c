@@ -80,15 +80,15 @@ void search_query_span(struct executor *e, const double *coordinates, double spa
 }
 
 /* Returns a stage whose outputs are the requested series, after `extra` values at the start. */
-static struct model *derive_series(const struct model *results, struct trajectory_request r,
-                                   double start, size_t extra)
+static struct model *derive_series(const struct executor *e, const struct model *results,
+                                   struct trajectory_request r, double start, size_t extra)
 {
     double *time = mem_alloc(r.count + extra, sizeof *time);
     time[0] = start;
     memcpy(time + extra, r.t, r.count * sizeof *time);
     r.t = time;
     r.count += extra;
-    struct model *m = model_trajectory_derive(results, &r, start);
+    struct model *m = model_trajectory_derive(e, results, &r, start);
     m->times.value = time;
     return m;
 }
@@ -99,7 +99,7 @@ int search_query_curve(struct executor *e, const struct trajectory_request *r, d
     const struct model_search *search = e->plan->model->model->search;
     const size_t extra = r->t[0] != start;
     struct query q;
-    struct model *series = derive_series(search->stage[SEARCH_RESULTS], *r, start, extra);
+    struct model *series = derive_series(e, search->stage[SEARCH_RESULTS], *r, start, extra);
     const int rc = run_query(&q, e->plan->model, series, r->coordinates, err);
     *status = q.table.is_limited[0] ? POINT_LIMITED : POINT_DONE;
     for (size_t k = 0; rc == 0 && k < r->variable_count; k++)

@@ -56,7 +56,8 @@ static int check_statistical(struct job_reader *r, const struct json *v)
 {
     const struct job *job = r->job;
     if (job_has_unknowns(job)) {
-        job_refuse(r, v, "\"steady\" and \"find\" cannot be combined with statistical errors");
+        job_refuse(r, v, "%s cannot be combined with statistical errors",
+                   job_name_search(job, "\"steady\" and \"find\""));
         return err_hint(r->err, "remove the key \"" KEY "\"; \"find\" with a range also accepts "
                                 "\"local\", which is faster");
     }
@@ -81,8 +82,7 @@ int error_control_check(struct job_reader *r, const struct json *root)
         return check_statistical(r, v);
     if (!r->job->has_local_control || error_control_may_be_local(r->job))
         return 0;
-    job_refuse(r, v,
-               "\"steady\", and \"find\" with a guess, need the errors that local error control "
-               "omits");
+    job_refuse(r, v, "local error control omits the errors that a job needs if it has %s",
+               job_name_search(r->job, "\"steady\", or \"find\" with a guess"));
     return err_hint(r->err, "remove the key \"" KEY "\"");
 }

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import re
+from collections.abc import Iterable
 from typing import Any
 
 from hillsweep._errors import job_error
@@ -11,13 +12,13 @@ from hillsweep._errors import job_error
 _SUBSCRIPT = re.compile(r"\b(\w+)('*)\s*\[\s*(-?\d+)\s*\]")
 
 
-def refuse_subscripts(job: dict[str, Any]) -> None:
+def refuse_subscripts(job: dict[str, Any], names: Iterable[str]) -> None:
     """With over two times, the library decides (common/model/builder/brackets.c)."""
     t = job.get("t")
     if (isinstance(t, list) and len(t) > 2) or (isinstance(t, dict) and t.get("count", 2) != 2):
         return
     first = t.get("from", 0) if isinstance(t, dict) else t[0] if isinstance(t, list) and t else 0
-    variables = {text.partition("'")[0] for text in job["equations"]}
+    variables = {name.rstrip("'") for name in names}
     texts = [job.get(key) for key in ("output", "such_that", "let")]
     for name, primes, k in _SUBSCRIPT.findall(json.dumps(texts, ensure_ascii=False)):
         if name in variables and not int(k) == first == 0:

@@ -391,12 +391,13 @@ class FunctionWriter(Writer):
                 choices = self._list_variables(job, job["start"]), variables
                 if all(function.accepts_length(x, *call) for x in choices):
                     _function_advice.warn_of_unswept(name, len(variables))
-        keys["equations"] += self._make_layout().declare_dimensions(job["start"])
+        lines = self._make_layout().declare_dimensions(job["start"])
+        keys["equations"] += [x for x in lines if x.partition("[")[0] not in function.algebraic]
         self._add_traced(keys)
         self.job["equations"][0] += self._mention_ignored(function)
-        _brackets.refuse_subscripts(job | {"equations": self.job["equations"]})
         assert function.written is not None
         system = function.written.system
+        _brackets.refuse_subscripts(job, system.names)
         return dict(zip(system.names, system.start.tolist(), strict=True))
 
     def _list_variables_of_text(self) -> dict[str, Any]:

@@ -61,7 +61,8 @@ def solve(
         traced, as by `odeint`. Of its first two arguments, the time is the one called t or time, or
         else the one that the function does not index or unpack; ``tfirst`` overrides this choice.
         The other arguments are given as keywords. If one called ``past`` has no value,
-        ``past(t - tau)`` returns the state at that earlier time.
+        ``past(t - tau)`` returns the state at that earlier time. For the variables that the keyword
+        ``algebraic`` names, the function returns the residual g of a constraint 0 = g instead.
     start, t, output : optional
         The initial conditions, the final time or an array of times, and the quantities to store.
         An array of initial values for a scalar variable x is swept, as the axis ``x_start``.

@@ -95,7 +95,9 @@ static int check_function(struct notation *n, const struct draft *v, const struc
     if (!is_constraint(n, head, draft_string(v)))
         return 0;
     notation_refuse(n, v, NULL, "%.64s = ... is an algebraic constraint, not a definition", v->key);
-    return err_hint(n->err, "solve it for one name, and write that name alone on the left side");
+    return err_hint(
+        n->err,
+        "write it among the equations as 0 = ..., and give its unknown a guess in \"start\"");
 }
 
 /* E(t) = x^2 defines the quantity E. The model's builder then gives E(0) its meaning, whereas an

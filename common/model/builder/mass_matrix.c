@@ -242,6 +242,22 @@ static void substitute_backward(const struct elimination *e, node_id *y)
     }
 }
 
+void mass_matrix_assemble(struct expr_graph *g, const node_id *residual, const node_id *unknown,
+                          size_t n, node_id *system)
+{
+    node_id *zero AUTO_FREE = mem_alloc(2 * n, sizeof *zero), *column = zero + n;
+    const node_id one = node_constant(g, 1);
+    for (size_t j = 0; j < n; j++)
+        zero[j] = node_constant(g, 0);
+    for (size_t j = 0; j <= n; j++) {
+        if (j < n)
+            node_differentiate(g, residual, n, &unknown[j], &one, 1, column);
+        node_substitute(g, j < n ? column : residual, n, unknown, zero, n, column);
+        for (size_t i = 0; i < n; i++)
+            system[i * (n + 1) + j] = j < n ? column[i] : node_neg(g, column[i]);
+    }
+}
+
 enum mass_matrix_status mass_matrix_solve(struct expr_graph *g, node_id *system, size_t n,
                                           node_id *x)
 {

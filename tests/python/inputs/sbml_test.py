@@ -324,12 +324,34 @@ class Delays(Models):
         self.check_refusal('parameter "x": .*initial assignment depends on the time')
 
 
+class AlgebraicRules(Models):
+    def test_the_unknown_is_what_nothing_else_changes(self):
+        for rule, true in ("2*z - x", np.exp(-1) / 2), ("z^2 - x", -np.exp(-0.5)):
+            self.begin(x=1, z=-3)
+            self.add_rate("x", "-x/2")
+            fill(self.model.createAlgebraicRule(), Math=rule)
+            self.assertAlmostEqual(self.find_final("z"), true)
+
+    def test_a_rule_for_a_compartment_dilutes_its_species(self):
+        self.begin()
+        self.add_species("A", InitialAmount=6)
+        fill(self.model.createAlgebraicRule(), Math="V - 1 - time")
+        self.assertAlmostEqual(self.find_final("A"), 2)
+
+    def test_an_initial_value_cannot_use_the_guess(self):
+        self.begin()
+        self.add_species("A", InitialConcentration=6)
+        fill(self.model.createAlgebraicRule(), Math="V - 1 - time")
+        with self.assertRaisesRegex(hs.JobError, 'compartment "V"'):
+            self.read()
+
+
 class Files(Models):
     def test_unsupported_elements(self):
         for message, add in {
             "only constant delays": lambda: self.add_rate("x", "delay(x, 1 + x)"),
             "rateOf cannot be delayed": lambda: self.add_rate("V", "delay(rateOf(x), 1)"),
-            "algebraicRule in line": lambda: fill(self.model.createAlgebraicRule(), Math="x"),
+            "algebraicRule in line": lambda: fill(self.model.createAlgebraicRule(), Math="x + V"),
             '"E0": .*delay': lambda: fill(self.add_event("x > 1", x="0").createDelay(), Math="1"),
             'species "A": .*no finite': lambda: (self.add_species("A"), self.add_rate("x", "A")),
         }.items():

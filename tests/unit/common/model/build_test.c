@@ -135,7 +135,7 @@ static void test_mass_matrices(void **state)
     static const char *const singular[] = {
         "x' - x' = 1",
         "0.1*x' + 0.3*y' = 0; x' + 3*y' = 1",
-        "cos(x)*x' + q*y' = 1; a*cos(x)*x' + q*a*y' = x",
+        "cos(x)*x' + q*y' = 1; a*cos(x)*x' + q*a*y' = t",
         "x' + t*y' + z' = 0; y*x' + y' = 0; (1 + y)*x' + (t + 1)*y' + z' = 1",
         "re(c') = 1; start c: i",
     };
@@ -177,7 +177,7 @@ static void test_refusals(void **state)
     } cases[] = {
         {"x' + y' = 1", "equations", 0, "1 equation for 2 variables (x, y)", "for each name"},
         {"x' = 1; y = 2*x", "equations", 0, "2 equations for 1 variable", "into \"let\""},
-        {"x' + y' = 1; x = y", "equation", 0, "highest derivative of any variable", "0 = g"},
+        {"x' + y' = 1; x = y", "equation", 0, "highest derivative of any variable", "0 = ..."},
         {"dx/dt = 1", "equation", 0, "no derivative", "with primes"},
         {"x' = x; start x: 1; out: lnabs(10)", "out", 1, "not a time", "lnabs(x(10))"},
         {"x' + x", "equation", 7, "has no \"=\"", "both sides"},
