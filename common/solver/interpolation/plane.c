@@ -7,7 +7,7 @@ enum {
     POINTS_MIN = 1024,
     STATES_MIN = 4096, /* of all points of a plane */
     FIELDS_MAX = 2048, /* of all interleaved planes, whose cells are in use at the same time */
-    INTERLEAVED_MAX = 256,
+    INTERLEAVED_MAX = 2048,
     PLANES_MAX = 1 << 20,
 };
 

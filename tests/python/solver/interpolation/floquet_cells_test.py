@@ -62,6 +62,12 @@ class Polynomials(unittest.TestCase):
                 share = compare_with_points(equations, "mu", a=L(0.2, 3, 120), q=L(0, 1, 100))
                 self.assertGreater(share, 0.9)
 
+    def test_an_axis_in_a_table_leaves_the_other(self) -> None:
+        equations = ["x'' + x'/20 + (W(a) + q*cos(2*t))*x = y/3", "y'' + 3*y = x/3"]
+        data = {"W": {"x": [0, 1, 2, 3], "values": [0, 1.1, 1.9, 3.2]}}
+        share = compare_with_points(equations, "mu", data=data, q=L(0, 1, 300), a=L(0.5, 3, 30))
+        self.assertGreater(share, 0.9)
+
     def test_a_frequency_as_an_axis(self) -> None:
         equations = ["x'' + x'/50 + x + q*cos(w*t)*y = 0", "y'' + y'/40 + 3*y + q*cos(w*t)*x = 0"]
         share = compare_with_points(equations, "mu", q=L(0, 1, 100), w=L(1.5, 4, 120))
