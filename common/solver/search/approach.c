@@ -20,18 +20,12 @@ enum { STEPS_FREE = 200000, STEPS_FACTOR = 8, STEPS_MAX = 1 << 29 };
 void approaches_init(struct approaches *all, struct search_points *points)
 {
     transients_init(&all->transients, points);
-    all->of = mem_alloc(points->context->capacity, sizeof *all->of);
+    all->of = search_allocate(points->context, points->context->capacity, sizeof *all->of);
     const size_t n = points->context->search->state_count;
-    double *next = mem_alloc(2 * n * points->context->capacity, sizeof *next);
+    double *next =
+        search_allocate(points->context, 2 * n * points->context->capacity, sizeof *next);
     for (size_t i = 0; i < points->context->capacity; i++, next += 2 * n)
         all->of[i] = (struct approach){.goal = next, .solution = next + n};
-}
-
-void approaches_fini(struct approaches *all)
-{
-    transients_fini(&all->transients);
-    mem_free(all->of->goal);
-    mem_free(all->of);
 }
 
 double approaches_measure_excess(const struct approaches *all, size_t index,

@@ -34,7 +34,6 @@ struct approaches {
 
 /* Borrows the points. */
 void approaches_init(struct approaches *all, struct search_points *points);
-void approaches_fini(struct approaches *all);
 
 /* Returns the excess of the nearest sample of the last cycle, among outputs of SEARCH_TRANSIENT.
  * It is infinite if there is no sample. */

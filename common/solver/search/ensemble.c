@@ -40,27 +40,18 @@ struct ensembles {
 
 struct ensembles *ensembles_create(struct approaches *approaches)
 {
-    const struct search_context *c = approaches->transients.points->context;
+    struct search_context *c = approaches->transients.points->context;
     const struct stage *coarse = c->stage[SEARCH_COARSE];
-    struct ensembles *all = mem_alloc(1, sizeof *all);
+    struct ensembles *all = search_allocate(c, 1, sizeof *all);
     *all = (struct ensembles){.approaches = approaches, .context = c};
-    all->of = mem_alloc(c->capacity, sizeof *all->of);
+    all->of = search_allocate(c, c->capacity, sizeof *all->of);
     const size_t n = c->search->state_count;
-    double *state = mem_alloc(c->capacity * WAVE * n, sizeof *state);
+    double *state = search_allocate(c, c->capacity * WAVE * n, sizeof *state);
     for (size_t k = 0; k < c->capacity * WAVE; k++)
         all->of[k / WAVE].member[k % WAVE].state = state + k * n;
-    all->output = mem_alloc(coarse != NULL ? stage_count_values(coarse) : 1, sizeof *all->output);
+    all->output =
+        search_allocate(c, coarse != NULL ? stage_count_values(coarse) : 1, sizeof *all->output);
     return all;
-}
-
-void ensembles_destroy(struct ensembles *all)
-{
-    if (all == NULL)
-        return;
-    mem_free(all->of->member->state);
-    mem_free(all->of);
-    mem_free(all->output);
-    mem_free(all);
 }
 
 /* ---- the perturbed transients: each member is followed by its twin ---- */

@@ -18,9 +18,8 @@
 
 struct ensembles;
 
-/* Borrows the approaches; returns owned. */
+/* Borrows the approaches. */
 struct ensembles *ensembles_create(struct approaches *approaches);
-void ensembles_destroy(struct ensembles *all);
 
 /* Tests the confirmed approaches that have a sensitive transient. Those that do not pass get the
  * status APPROACH_UNDECIDED. */

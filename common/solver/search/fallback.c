@@ -54,23 +54,14 @@ struct fallback {
 struct fallback *fallback_create(struct shooting *shooting, struct transients *transients,
                                  struct settling *settling)
 {
-    const struct search_context *c = shooting->points->context;
-    struct fallback *f = mem_alloc(1, sizeof *f);
+    struct search_context *c = shooting->points->context;
+    struct fallback *f = search_allocate(c, 1, sizeof *f);
     *f = (struct fallback){c->search, shooting->points, shooting, transients, settling, .of = NULL};
-    f->of = mem_alloc(c->capacity, sizeof *f->of);
-    f->parameter = mem_alloc(2 * c->capacity * c->search->parameter_count, sizeof *f->parameter);
-    f->course = mem_alloc(2 * c->capacity * c->search->state_count, sizeof *f->course);
+    f->of = search_allocate(c, c->capacity, sizeof *f->of);
+    f->parameter =
+        search_allocate(c, 2 * c->capacity * c->search->parameter_count, sizeof *f->parameter);
+    f->course = search_allocate(c, 2 * c->capacity * c->search->state_count, sizeof *f->course);
     return f;
-}
-
-void fallback_destroy(struct fallback *f)
-{
-    if (f == NULL)
-        return;
-    mem_free(f->parameter);
-    mem_free(f->course);
-    mem_free(f->of);
-    mem_free(f);
 }
 
 static void save_solution(const struct fallback *f, size_t index, struct solution *to)

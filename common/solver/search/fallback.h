@@ -14,10 +14,9 @@
 
 struct fallback;
 
-/* Borrows the arguments; returns owned. */
+/* Borrows the arguments. */
 struct fallback *fallback_create(struct shooting *shooting, struct transients *transients,
                                  struct settling *settling);
-void fallback_destroy(struct fallback *f);
 
 /* Finds the direct solutions of the running transients, and ends those that need no search. */
 void fallback_start(struct fallback *f);

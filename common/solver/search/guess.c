@@ -24,30 +24,19 @@ struct guess_search {
 
 struct guess_search *guess_search_create(struct search_points *points)
 {
-    const struct search_context *c = points->context;
-    struct guess_search *g = mem_alloc(1, sizeof *g);
+    struct search_context *c = points->context;
+    struct guess_search *g = search_allocate(c, 1, sizeof *g);
     g->search = c->search;
     g->points = points;
     g->steady = steady_create(points);
-    g->line = mem_alloc(c->capacity, sizeof *g->line);
+    g->line = search_allocate(c, c->capacity, sizeof *g->line);
     const size_t unknowns = search_count_unknowns(c->search);
-    struct ball *solution = mem_alloc(c->capacity * unknowns, sizeof *solution);
+    struct ball *solution = search_allocate(c, c->capacity * unknowns, sizeof *solution);
     for (size_t i = 0; i < c->capacity; i++)
         g->line[i].solution = solution + i * unknowns;
     if (g->steady == NULL)
         newton_init(&g->newton, c, c->stage[SEARCH_CONDITIONS]);
     return g;
-}
-
-void guess_search_destroy(struct guess_search *g)
-{
-    if (g == NULL)
-        return;
-    steady_destroy(g->steady);
-    newton_fini(&g->newton);
-    mem_free(g->line->solution);
-    mem_free(g->line);
-    mem_free(g);
 }
 
 static void solve_conditions(struct guess_search *g)

@@ -9,9 +9,8 @@
 
 struct guess_search;
 
-/* Borrows the points; returns owned. */
+/* Borrows the points. */
 struct guess_search *guess_search_create(struct search_points *points);
-void guess_search_destroy(struct guess_search *g);
 
 /* Computes the results of the active points, which must have been prepared. `position` counts the
  * earlier points of their lines. */

@@ -42,21 +42,15 @@ struct limits {
 
 struct limits *limits_create(struct shooting *shooting, struct transients *transients)
 {
-    const struct search_context *c = shooting->points->context;
-    struct limits *all = mem_alloc(1, sizeof *all);
+    struct search_context *c = shooting->points->context;
+    struct limits *all = search_allocate(c, 1, sizeof *all);
     *all = (struct limits){c->search, shooting, transients, NULL};
-    all->of = mem_alloc(c->capacity, sizeof *all->of);
-    struct limit_state *state = mem_alloc(c->capacity * c->search->state_count, sizeof *state);
+    all->of = search_allocate(c, c->capacity, sizeof *all->of);
+    struct limit_state *state =
+        search_allocate(c, c->capacity * c->search->state_count, sizeof *state);
     for (size_t i = 0; i < c->capacity; i++)
         all->of[i].state = state + i * c->search->state_count;
     return all;
-}
-
-void limits_destroy(struct limits *all)
-{
-    mem_free(all->of->state);
-    mem_free(all->of);
-    mem_free(all);
 }
 
 /* ---- requests ---- */

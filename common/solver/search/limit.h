@@ -14,9 +14,8 @@
 
 struct limits;
 
-/* Borrows both arguments; returns owned. */
+/* Borrows both arguments. */
 struct limits *limits_create(struct shooting *shooting, struct transients *transients);
-void limits_destroy(struct limits *all);
 
 /* Requests the final values of the omitted states that come to rest, once the `continued` transient
  * has confirmed the solution of a point. Until they are known, their errors cover their ranges. */

@@ -49,8 +49,7 @@ struct newton {
 };
 
 /* Borrows the context and the stage. */
-void newton_init(struct newton *n, const struct search_context *context, struct stage *stage);
-void newton_fini(struct newton *n);
+void newton_init(struct newton *n, struct search_context *context, struct stage *stage);
 
 /* Starts an iteration from the parameters of a point. The caller may then raise the scales of the
  * unknowns, narrow their bounds and reduce the number of trials. */

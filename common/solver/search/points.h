@@ -2,13 +2,14 @@
 #define COMMON_SOLVER_SEARCH_POINTS_H
 
 #include "common/model/search.h"
+#include "common/numeric/eigen.h"
 #include "common/solver/search/stage.h"
 #include <math.h>
 
 /* The points that are searched together, and the steps that all searches share. Each step applies
  * to the active points, and every decision about a point reads only that point. Transparent. */
 
-/* Shared by all parts of one thread's workspace. */
+/* Shared by all parts of one thread's workspace. It owns their memory. */
 struct search_context {
     const struct model_search *search;
     struct stage *stage[SEARCH_STAGES];
@@ -16,7 +17,9 @@ struct search_context {
     double tolerance; /* the job's, which decides the status */
     double accuracy;  /* the relative accuracy at which an iteration aims */
     bool has_local_control;
-    size_t capacity; /* points */
+    size_t capacity;     /* points */
+    struct buf blocks;   /* pointers to what search_allocate has returned */
+    struct eigen *eigen; /* may be NULL */
 };
 
 struct search_point {
@@ -40,8 +43,11 @@ struct search_points {
     size_t count;
 };
 
+/* As mem_alloc, but the memory is borrowed until search_context_fini. */
+void *search_allocate(struct search_context *c, size_t count, size_t size);
+void search_context_fini(struct search_context *c);
+
 void search_points_init(struct search_points *p, struct search_context *context);
-void search_points_fini(struct search_points *p);
 
 /* Ends the search of a point, and copies the reason. */
 void search_point_end(struct search_point *point, enum search_status status, const char *reason);

@@ -29,25 +29,15 @@ struct range_search {
 
 struct range_search *range_search_create(struct search_points *points)
 {
-    struct range_search *r = mem_alloc(1, sizeof *r);
+    struct range_search *r = search_allocate(points->context, 1, sizeof *r);
     r->search = points->context->search;
     r->points = points;
     search_points_init(&r->trials, points->context);
     r->steady = steady_create(&r->trials);
-    r->state = mem_alloc(points->context->capacity, sizeof *r->state);
-    r->numbers = mem_alloc(2 * points->context->capacity * r->search->state_count, sizeof(double));
+    r->state = search_allocate(points->context, points->context->capacity, sizeof *r->state);
+    r->numbers = search_allocate(
+        points->context, 2 * points->context->capacity * r->search->state_count, sizeof(double));
     return r;
-}
-
-void range_search_destroy(struct range_search *r)
-{
-    if (r == NULL)
-        return;
-    steady_destroy(r->steady);
-    search_points_fini(&r->trials);
-    mem_free(r->state);
-    mem_free(r->numbers);
-    mem_free(r);
 }
 
 static void solve_steady_states(struct range_search *r)

@@ -8,9 +8,8 @@
 
 struct range_search;
 
-/* Borrows the points; returns owned. */
+/* Borrows the points. */
 struct range_search *range_search_create(struct search_points *points);
-void range_search_destroy(struct range_search *r);
 
 /* Computes the results of the active points, which must have been prepared. Their errors cover both
  * sides of the change. */

@@ -34,24 +34,16 @@ struct rest_cache *rest_cache_create(struct search_points *points)
 {
     const size_t capacity = points->context->capacity;
     const struct model_search *s = points->context->search;
-    struct rest_cache *c = mem_alloc(1, sizeof *c);
+    struct rest_cache *c = search_allocate(points->context, 1, sizeof *c);
     c->points = points;
     c->missing.context = points->context;
-    c->is_read = mem_alloc(s->parameter_count, sizeof *c->is_read);
-    c->rest = mem_alloc(GROUPS * capacity, sizeof *c->rest);
-    c->parameter = mem_alloc(GROUPS * capacity * s->parameter_count, sizeof *c->parameter);
-    c->place = mem_alloc(capacity, sizeof *c->place);
+    c->is_read = search_allocate(points->context, s->parameter_count, sizeof *c->is_read);
+    c->rest = search_allocate(points->context, GROUPS * capacity, sizeof *c->rest);
+    c->parameter = search_allocate(points->context, GROUPS * capacity * s->parameter_count,
+                                   sizeof *c->parameter);
+    c->place = search_allocate(points->context, capacity, sizeof *c->place);
     find_read_parameters(s, c->is_read);
     return c;
-}
-
-void rest_cache_destroy(struct rest_cache *c)
-{
-    if (c == NULL)
-        return;
-    void *const arrays[] = {c->is_read, c->rest, c->parameter, c->place, c};
-    for (size_t i = 0; i < sizeof arrays / sizeof *arrays; i++)
-        mem_free(arrays[i]);
 }
 
 struct search_points *rest_cache_get_missing(struct rest_cache *c)

@@ -9,9 +9,8 @@
 
 struct rest_cache;
 
-/* Borrows the points; returns owned. */
+/* Borrows the points. */
 struct rest_cache *rest_cache_create(struct search_points *points);
-void rest_cache_destroy(struct rest_cache *c);
 
 /* Returns the points that the caller searches between the next two calls, borrowed. */
 struct search_points *rest_cache_get_missing(struct rest_cache *c);

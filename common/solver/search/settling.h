@@ -20,9 +20,8 @@
 
 struct settling;
 
-/* Borrows both arguments; returns owned. */
+/* Borrows both arguments. */
 struct settling *settling_create(struct shooting *shooting, struct transients *transients);
-void settling_destroy(struct settling *s);
 
 /* Plans the first part of the running transients. */
 void settling_start(struct settling *s);

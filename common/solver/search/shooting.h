@@ -35,7 +35,6 @@ struct shooting {
 
 /* Borrows the points. */
 void shooting_init(struct shooting *s, struct search_points *points);
-void shooting_fini(struct shooting *s);
 
 /* Starts from the parameters of a point. `transient` has the outputs of SEARCH_TRANSIENT, whose
  * amplitudes become the scales of the states, or is NULL. */

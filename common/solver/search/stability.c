@@ -23,28 +23,21 @@ struct stability {
     struct multiplier *multiplier;
 };
 
-struct stability *stability_create(const struct model_search *search)
+struct stability *stability_create(struct search_context *c)
 {
+    const struct model_search *search = c->search;
     const size_t n = search->state_count, rows = n + search_count_neutral(search);
-    struct stability *s = mem_alloc(1, sizeof *s);
+    struct stability *s = search_allocate(c, 1, sizeof *s);
     s->search = search;
-    s->eigen = eigen_create(n);
-    s->row[0] = mem_alloc(rows * (n + 1), sizeof **s->row);
+    s->eigen = c->eigen = eigen_create(n);
+    s->row[0] = search_allocate(c, rows * (n + 1), sizeof **s->row);
     for (size_t i = 1; i < rows; i++)
         s->row[i] = s->row[i - 1] + n + 1;
-    s->value = mem_alloc(2 * n * n, sizeof *s->value);
+    s->value = search_allocate(c, 2 * n * n, sizeof *s->value);
     s->error = s->value + n * n;
-    s->disc = mem_alloc(n, sizeof *s->disc);
-    s->multiplier = mem_alloc(n, sizeof *s->multiplier);
+    s->disc = search_allocate(c, n, sizeof *s->disc);
+    s->multiplier = search_allocate(c, n, sizeof *s->multiplier);
     return s;
-}
-
-void stability_destroy(struct stability *s)
-{
-    eigen_destroy(s->eigen);
-    void *const arrays[] = {s->row[0], s->value, s->disc, s->multiplier, s};
-    for (size_t i = 0; i < sizeof arrays / sizeof *arrays; i++)
-        mem_free(arrays[i]);
 }
 
 /* Returns x - y z. */

@@ -7,9 +7,8 @@
 
 struct stability;
 
-/* Borrows the search; returns owned. */
-struct stability *stability_create(const struct model_search *search);
-void stability_destroy(struct stability *s);
+/* Borrows the context. */
+struct stability *stability_create(struct search_context *c);
 
 /* Writes mu, stable and the eigenvalues to a point's parameters. `jacobian` is that of
  * SEARCH_SHOOTING, followed by its diagonal, and `cycle` is the period of an orbit. */

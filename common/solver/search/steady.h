@@ -8,9 +8,8 @@
 
 struct steady;
 
-/* Borrows the points; returns owned, or NULL if the search has no steady state. */
+/* Borrows the points. Returns NULL if the search has no steady state. */
 struct steady *steady_create(struct search_points *points);
-void steady_destroy(struct steady *s);
 
 /* Replaces the start in the parameters of each active point by its steady state. A start that is
  * carried from another point may lie exactly on an unstable solution, but must not stay there. */

@@ -28,23 +28,18 @@ enum { SEPARATIONS_MAX = 1 };
 
 void transients_init(struct transients *all, struct search_points *points)
 {
-    const struct search_context *c = points->context;
+    struct search_context *c = points->context;
     const struct stage *stage = c->stage[SEARCH_TRANSIENT];
     const size_t values = stage != NULL ? stage_count_values(stage) : 1;
-    *all = (struct transients){.points = points, .of = mem_alloc(c->capacity, sizeof *all->of)};
-    all->of->output = mem_alloc(c->capacity * values, sizeof *all->of->output);
-    all->of->state = mem_alloc(c->capacity * c->search->state_count, sizeof *all->of->state);
+    *all = (struct transients){.points = points,
+                               .of = search_allocate(c, c->capacity, sizeof *all->of)};
+    all->of->output = search_allocate(c, c->capacity * values, sizeof *all->of->output);
+    all->of->state =
+        search_allocate(c, c->capacity * c->search->state_count, sizeof *all->of->state);
     for (size_t i = 1; i < c->capacity; i++) {
         all->of[i].output = all->of->output + i * values;
         all->of[i].state = all->of->state + i * c->search->state_count;
     }
-}
-
-void transients_fini(struct transients *all)
-{
-    mem_free(all->of->output);
-    mem_free(all->of->state);
-    mem_free(all->of);
 }
 
 void transients_start(struct transients *all, size_t index)

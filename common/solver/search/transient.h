@@ -63,7 +63,6 @@ struct transients {
 
 /* Borrows the points. */
 void transients_init(struct transients *all, struct search_points *points);
-void transients_fini(struct transients *all);
 
 /* Starts a trajectory from the parameters of its point. */
 void transients_start(struct transients *all, size_t index);
