@@ -815,16 +815,19 @@ class Editing(Screen):
         rows = [{"case": "wild"}, {"case": "mutant", "k": 3}]
         self.explore(DECAY | {"equations": "x' = k*a + b", "let": {"k": 2}, "points": rows}, *TINY)
         self.assertEqual(self.value("case"), "wild")
-        self.write_formula("let.k", "5")
+        self.write_formula("points.0.k", "5")
         self.assertAlmostEqual(self.at(a=1, b=1), 6)
         self.choose("mutant", "case")
         self.reload()
-        self.assertEqual(self.value("case"), "mutant")
+        self.assertEqual((self.value("case"), self.fields()[1:3]), ("mutant", ["k = 3", "initial x = 0"]))
+        self.assertAlmostEqual(self.at(a=1, b=1, k=7), 8)
         self.assertAlmostEqual(self.at(a=1, b=1), 4)
         self.check_run(a=1, b=1)
         Path(self.path("cases.csv")).write_text("case,k\nwild,2\nmutant,3\n")
         self.explore(DECAY | {"equations": "x' = k*a + b", "points": "cases.csv"}, *TINY, "#points=mutant")
         self.assertAlmostEqual(self.at(a=1, b=1), 4)
+        self.explore(DECAY | {"grid": {}, "points": {"a": [1, 2], "b": [3, 4]}}, *TINY, "#points=1")
+        self.assertEqual((self.view(), self.fields()[1]), ((0, 4, 0, 8), "initial x = 0"))
 
     @on_request
     def test_an_edit_cannot_make_a_job_read_only(self):

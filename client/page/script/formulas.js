@@ -99,6 +99,6 @@ export function withEdits(base, edits) {
 /** The edits after one more. The text of the whole job shows the edits of its fields, and so takes their place.
  * @param {Edits} edits @param {string} path @param {string} text @returns {Edits} */
 export function withEdit(edits, path, text) {
-  const kept = Object.entries(edits).filter(([key]) => path !== "text" || /^(grid\.|points$)/.test(key));
+  const kept = Object.entries(edits).filter(([key]) => path !== "text" || /^(grid\.|points\b)/.test(key));
   return { ...Object.fromEntries(kept), [path]: text };
 }

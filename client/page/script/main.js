@@ -40,13 +40,12 @@ async function open() {
  * @param {Explorer} page @param {Record<string, number>} coordinates */
 async function modelAt(page, coordinates) {
   await page.checked();
-  const { edits, facts, sliders } = page.state.model, axes = [...facts.axes, ...sliders].map(({ name }) => name);
+  const { edits, facts, fixed } = page.state.model, axes = [...facts.axes, ...fixed].map(({ name }) => name);
   const names = [...Object.keys(coordinates), ...facts.axes.map(({ name }) => name)];
   const wrong = names.find(name => !axes.includes(name) || !Number.isFinite(coordinates[name]));
   if (wrong && axes.includes(wrong)) throw new Error(`the axis ${wrong} needs a number`);
   if (wrong) throw new Error(`unknown axis ${wrong}; available: ${axes.join(", ")}`);
-  const moved = sliders.filter(({ name }) => name in coordinates)
-    .map(({ name }) => [`grid.${name}`, `${coordinates[name]}`]);
+  const moved = fixed.filter(({ name }) => name in coordinates).map(({ path, name }) => [path, `${coordinates[name]}`]);
   return askModel(page.check.hand, page.given, { ...edits, ...Object.fromEntries(moved) });
 }
 

@@ -1,5 +1,6 @@
 import { formulasOf, numberOf, valueOf, withEdits } from "./formulas.js";
 import { withChanges } from "./job.js";
+import { tidy } from "./slider.js";
 
 /** Turns the edited job into one that the page can draw: it has the plain notation, and one or two axes. */
 
@@ -41,25 +42,30 @@ async function makeAxes(job, kept, describe) {
   return changes;
 }
 
-/** The job after edits, if the solver accepts it. The edit "points" chooses a case, and "grid.NAME" is the value of
- * an axis that is not drawn.
+/** The job after edits, if the solver accepts it. The edit "points" chooses a case, and "points.ROW.NAME" changes one
+ * of its values. The edit "grid.NAME" is the value of an axis that is not drawn.
  * @param {Hand} checker @param {Given} given @param {Edits} edits @returns {Promise<Model>} */
 export async function askModel(checker, given, edits) {
   /** @type {(job: Job) => Promise<Facts>} */
   const describe = job => checker.call("describe", JSON.stringify(job));
-  const base = given.baseOf(edits), written = withEdits(base, edits);
+  const written = withEdits(given.baseOf(edits), edits);
   const plain = JSON.parse(await checker.call("read", given.expand(written)));
   const { cases, row, constants } = chooseCase(plain.points || {}, edits.points);
   /** @type {Job[]} */
   const changes = [{ let: constants, points: undefined, tiles: undefined }]; // tiles may not fit another grid
   const changed = () => changes.reduce(withChanges, plain), whole = await describe(changed());
-  const drawn = axesToDraw(plain, whole.axes), sliders = whole.axes.filter(axis => !drawn.includes(axis));
-  for (const { name, from, values: [first = from] } of sliders)
-    changes.push({ let: { [name]: valueOf(edits[`grid.${name}`] ?? `${first}`) }, grid: { [name]: undefined } });
+  const drawn = axesToDraw(plain, whole.axes);
+  const fixed = [
+    ...Object.entries(constants).map(([name, value]) => ({ path: `points.${row}.${name}`, name, value, stops: null })),
+    ...whole.axes.filter(axis => !drawn.includes(axis)).map(({ name, count, from, values }) =>
+      ({ path: `grid.${name}`, name, value: values[0] ?? from, stops: count > 1 ? values.map(tidy) : null })),
+  ];
+  for (const { path, name, value } of fixed)
+    changes.push({ let: { [name]: path in edits ? valueOf(edits[path]) : value }, grid: { [name]: undefined } });
   if (!drawn.length) {
-    const edited = [...formulasOf(base), ...formulasOf(written)].filter(({ path }) => path in edits);
+    const edited = [...fixed, ...formulasOf(written)].filter(({ path }) => path in edits);
     changes.push(await makeAxes(changed(), edited.map(({ name }) => name), describe));
   }
   const job = changed(), facts = changes.length > 1 ? await describe(job) : whole;
-  return { edits, written, changes, job, facts, sliders, cases, row };
+  return { edits, written, changes, job, facts, fixed: fixed.filter(({ name }) => !(name in job.grid)), cases, row };
 }

@@ -47,8 +47,8 @@ interface Model {
   /** The job with these changes, in the plain notation. */
   job: Job;
   facts: Facts;
-  /** The axes that are not drawn. */
-  sliders: Axis[];
+  /** The columns and the axes that are not drawn, each with its value before any edit. */
+  fixed: (Pick<Field, "path" | "name" | "stops"> & { value: number })[];
   /** The names of the rows of "points", and the chosen one. */
   cases: string[];
   row: number;
