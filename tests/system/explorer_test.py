@@ -805,6 +805,22 @@ class Editing(Screen):
         self.check_run(a=1, b=2)
 
     @on_request
+    def test_a_constraint_is_added_and_its_unknown_drawn(self):
+        job = {"equations": ["x' = -a*x"], "start": {"x": 2}, "grid": {"a": UNIT}, "output": {"x": "x", "F": "x(1)"}}
+        self.explore(DECAY | job, *TINY)
+        self.rewrite("-a*x\"", '-a*z", "0 = 2*z - x"')
+        self.rewrite('"x": 2', '"x": 2, "z": 1')
+        for constraint, x in ("0 = 2*z - x", 2 * np.exp(-0.5)), ("0 = z^2 - x", (np.sqrt(2) - 0.5) ** 2):
+            self.write_formula("equations[1]", constraint)
+            self.assertAlmostEqual(self.at(a=1), x)
+            self.choose("z", "variable")
+            self.assertEqual([self.text(part) for part in ("wrong", "notice", "cause")], ["", "", ""])
+            self.assertRegex(self.browser.run("return document.querySelector('#below canvas').ariaLabel"), "^z over.* to 1$")
+            np.testing.assert_allclose(self.solved()["bar"], (x, 2), atol=0.02)
+        self.write_formula("equations[1]", "0 = z^2 + x")
+        self.assertIn("constraint", self.text("cause"))
+
+    @on_request
     def test_other_axes_start_with_the_whole_chart(self):
         self.explore(DECAY | {"let": {"c": 1}}, *TINY, "#q=0.25:0.5")
         self.rewrite('"a": {"from": 0, "to": 1, "count": 30}', '"a": [2]')
