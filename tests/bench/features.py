@@ -181,6 +181,15 @@ def stimulate_rest(cells: int) -> Pair:
     return job | {"steady": {"before": {"u": 0}}, "t": 5}, job | early
 
 
+def constrain_chain(cells: int) -> Pair:
+    job = {"index": {"j": "N"}, "N": cells, "t": 20, "a": np.linspace(1, 3, 64), "output": "x[0](20)"}
+    rate = f"x[j]' = 0.5*({NEIGHBOURS}) + a*(j == 0)*sin(t) - z[j]"
+    return (
+        job | {"equations": [rate, "0 = sinh(z[j]) - x[j]"], "start": {"x": 1, "z": 0}},
+        job | {"equations": rate, "let": {"z[j]": "asinh(x[j])"}, "start": {"x": 1}},
+    )
+
+
 def switch_parameter(count: int) -> Pair:
     events = {"change": {"every": 50 / count, "set": {"f": "1 - f"}}}
     job = VAN_DER_POL | {"t": 50, "events": events, "output": "x(50)"}
@@ -243,6 +252,7 @@ FEATURES: dict[str, tuple[Callable[[int], Pair], str, tuple[int, int], str]] = {
     "clipped pulses in t": (clip_pulses, "a clock variable", (30, 200), "cells"),
     "NumPy function": (trace_ring, "its text", (1000, 10_000), "variables"),
     "response from rest": (stimulate_rest, "an early start", (4, 30), "variables"),
+    "nonlinear constraints": (constrain_chain, "their solution", (3, 40), "constraints"),
     "event that sets a parameter": (switch_parameter, "a flag", (10, 200), "events"),
     "`when` with `count`": (count_kicks, "no limit", (3, 30), "events"),
     "named cases": (name_cases, "an axis", (20, 5000), "points"),
