@@ -34,6 +34,51 @@ def check(true: Any, equations: Any, output: str, rtol: float = 1e-14, **keys: A
     assert_covers(chart, true, 1e-5 * size, slack=rtol * size)
 
 
+# The WSCC grid of nine buses, with three classical machines.
+LINES = [(0, 3, 0.0576j, 0), (1, 6, 0.0625j, 0), (2, 8, 0.0586j, 0), (3, 4, 0.01 + 0.085j, 0.176)]
+LINES += [
+    (3, 5, 0.017 + 0.092j, 0.158),
+    (4, 6, 0.032 + 0.161j, 0.306),
+    (5, 8, 0.039 + 0.17j, 0.358),
+]
+LINES += [(6, 7, 0.0085 + 0.072j, 0.149), (7, 8, 0.0119 + 0.1008j, 0.209)]
+Y = np.zeros((9, 9), complex)
+for *ends, impedance, charging in LINES:
+    Y[np.ix_(ends, ends)] += np.array([[1, -1], [-1, 1]]) / impedance + 0.5j * charging * np.eye(2)
+X, H = np.array([0.0608, 0.1198, 0.1813]), np.array([23.64, 6.4, 3.01])
+E, POWER = np.array([1.0566, 1.0502, 1.017]), np.array([0.716, 1.63, 0.85])
+GRID_START = {f"d{j}": x for j, x in enumerate(np.radians([2.2717, 19.7315, 13.1752]))}
+GRID_START |= {
+    f"{x}{j}": float(x == "a") for x, n in [("w", 3), ("a", 9), ("b", 9)] for j in range(n)
+}
+
+
+def grid(t: float, y: Any, has_power_loads: bool) -> list[Any]:
+    """The load of bus 5 rises steadily. Loads have a constant power, or a constant impedance."""
+    d, w, a, b = y[:3], y[3:6], y[6:15], y[15:]
+    real, imag = list(Y.real @ a - Y.imag @ b), list(Y.real @ b + Y.imag @ a)
+    for j, p, q in (4, 1.25 + t / 4, 0.5), (5, 0.9, 0.3), (7, 1, 0.35):
+        square = a[j] ** 2 + b[j] ** 2 if has_power_loads else 1
+        real[j] += (p * a[j] + q * b[j]) / square
+        imag[j] += (p * b[j] - q * a[j]) / square
+    for j in range(3):
+        real[j] -= (E[j] * np.sin(d[j]) - b[j]) / X[j]
+        imag[j] += (E[j] * np.cos(d[j]) - a[j]) / X[j]
+    electric = E * (a[:3] * np.sin(d) - b[:3] * np.cos(d)) / X
+    return [*w, *((POWER - electric) * 60 * np.pi / H - w), *real, *imag]
+
+
+def solve_grid_by_scipy(has_power_loads: bool) -> float:
+    start = np.array(list(GRID_START.values()))
+
+    def rate(t: float, x: Any) -> list[Any]:
+        z = fsolve(lambda z: grid(t, np.append(x, z), has_power_loads)[6:], start[6:], xtol=1e-13)
+        return grid(t, np.append(x, z), has_power_loads)[:6]
+
+    x = solve_ivp(rate, (0, 0.3), start[:6], "DOP853", rtol=1e-12, atol=1e-12).y[:, -1]
+    return float(x[1] - x[0])
+
+
 class Published(unittest.TestCase):
     def compare(self, true: list[float], rtol: float, equations: list[str], **keys: Any) -> None:
         names = list(keys["start"])
@@ -138,6 +183,10 @@ class Nonlinear(unittest.TestCase):
         equations = ["b' = 0.1", "b + h = 1e-14/h + 1e-7/(1e-6 + h)"]
         check(true, equations, "-log10(h)", 1e-11, start={"b": 0, "h": 1e-3})
 
+    def test_a_steep_ramp(self) -> None:
+        for ramp in "min(max((t - 1)/1e-6, 0), 1)", "(1 + tanh(1e6*(t - 1)))/2":
+            check(3, ["x' = 0", f"z^2 = x + 5*{ramp}"], "z(2)")
+
     def test_a_start_from_rest(self) -> None:
         k = K[1:, None]
         true = (4 - 3 * exp(-k * T)) / k - T**2 + 2 * T / k + 2 * np.expm1(-k * T) / k**2
@@ -162,7 +211,12 @@ class Nonlinear(unittest.TestCase):
         check(9 - 1.75, equations, "y(4)", **keys)
 
     def test_points_fail_with_their_reason(self) -> None:
-        for g, x, reason in ("z^2", -1, "guesses"), ("z^2", 1, "fold"), ("max(z, -z)", 1, "fold"):
+        for g, x, reason in (
+            ("z^2", -1, "guesses"),
+            ("z^2", 1, "fold"),
+            ("max(z, -z)", 1, "fold"),
+            ("abs(z)", 1, "fold"),
+        ):
             with self.subTest(g), self.assertWarnsRegex(hs.PointsWarning, reason):
                 chart = hs.solve(["x' = -1", f"{g} = x"], start={"x": x, "z": 2}, t=[0, 0.75, 2])
                 self.assertTrue(np.isnan(chart["z"][2]))
@@ -223,6 +277,12 @@ class Both(unittest.TestCase):
             check(0, root, "z(1)", algebraic="w", k=K)
         self.assertEqual(caught.exception.path, "algebraic")
 
+    def test_a_power_grid(self) -> None:
+        for has_power_loads in False, True:
+            true = solve_grid_by_scipy(has_power_loads)
+            keys = {"start": GRID_START, "algebraic": list(GRID_START)[6:]}
+            check(true, grid, "d1(0.3) - d0(0.3)", 1e-10, has_power_loads=has_power_loads, **keys)
+
     def test_a_broker_and_crosscheck(self) -> None:
         folder, pool = (
             self.enterContext(tempfile.TemporaryDirectory()),
@@ -249,7 +309,7 @@ class Refusals(unittest.TestCase):
 
     def test_jumps(self) -> None:
         recipe = r"1e-8\*z' = g"
-        for jump in "(t > 1)", "mod(t, 1)", "floor(x)":
+        for jump in "(t > 1)", "mod(t, 1)", "floor(x)", "(t - 1)/abs(t - 1)", "atan(1/(t - 1))":
             self.refuse("equations", recipe, ["x' = 1", f"z^2 = x + {jump}"])
         self.refuse("events.dose.set.x", recipe, ROOT, k=1, events=DOSE)
         equations = ["x' = 1 - x", "z^2 = L*x"]
@@ -274,6 +334,11 @@ class Refusals(unittest.TestCase):
         self.refuse("equations", "noise", ["x' = xi", "z^2 = x"], noise="xi", output="expect(x(1))")
         for key, value in ("error_control", "local"), ("solver", "gsl"), ("solver", "rosenbrock"):
             self.refuse(key, "constraints", ROOT, k=K, **{key: value})
+
+    def test_too_many_constraints(self) -> None:
+        for size, power in (257, 1), (129, 3):
+            equations = ["x[j]' = -z[j]", f"0 = z[j]^{power} - x[j]"]
+            self.refuse("equations", "at most 256", equations, index={"j": size}, output="x[0](2)")
 
     def test_a_higher_index(self) -> None:
         start = {"x": 1, "y": 0, "x'": 0, "y'": 0, "f": 0}
