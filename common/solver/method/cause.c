@@ -79,7 +79,7 @@ static const struct {
     {CAUSE_FEW_OSCILLATIONS, "the time window has too few clear oscillations for frequency",
      "lengthen the window; frequency(x) counts the rises of x through the middle of its range, so "
      "write frequency(x' < 0) for the rate of its peaks, as in a decaying oscillation, or "
-     "frequency(v > 0) for that of the crossings of a fixed threshold"},
+     "where(count(v > 0) < 3, 0, frequency(v > 0)) for a firing rate that may be 0"},
     {CAUSE_INNER_RESULT,
      "the error of an inner result leaves a time, a window or a crossing undecided, as for t > "
      "argmax(x) if x has no peak before the end",

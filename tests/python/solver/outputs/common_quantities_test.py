@@ -80,6 +80,7 @@ CASES = {
     "energy drift": [(PULSE | {"let": {"E": "x"}}, abs(GAIN) / np.e)],
     "FWHM": [(PULSE, np.ptp(cross_pulse(0.5))), (GAUSSIAN, 2 * np.sqrt(log(2)))],
     "firing rate": [(SPIKES, 1 / (2 * pi))],
+    "f-I curve": [(SPIKES, 1 / (2 * pi)), (CELL, 0)],
     "rate of an event": [(NEURON, 1 / log(2))],
     "APD90": [(CELL, np.ptp(cross_pulse(0.1)))],
     "APD90 of the last beat": [(PACED, np.ptp(cross_pulse(0.1)))],
