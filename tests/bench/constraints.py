@@ -19,7 +19,7 @@ from peers.cvode import FLAGS
 from peers.model import Array
 from timing import SEVERAL_CASES, time_in_turns
 
-POINTS, TIMES, ERRORS = 64, 21, (1e-4, 1e-8)
+POINTS, TIMES, ERRORS = 128, 21, (1e-4, 1e-8)
 LOOP = """
 #include <ida/ida.h>
 #include <nvector/nvector_serial.h>
@@ -59,8 +59,8 @@ void solve(long count, const double *points, const double *start, const double *
     IDASetUserData(ida, &p);
     IDASetLinearSolver(ida, linear, m);
     IDASetJacFn(ida, on_jacobian);
-    IDASetMaxNumSteps(ida, 20000);
-    for (long n = 0; n < count; n++, start += 2 * N, atol += N) {
+    IDASetMaxNumSteps(ida, 200000);
+    for (long n = 0; n < count && (n == 0 || t == times[TIMES - 1]); n++, start += 2 * N, atol += N) {
         p = points[n];
         EACH NV_Ith_S(y, i) = start[i], NV_Ith_S(dy, i) = start[N + i], NV_Ith_S(scale, i) = atol[i];
         IDAReInit(ida, 0, y, dy);

@@ -13,6 +13,7 @@ from typing import Any
 
 import hillsweep as hs
 import numpy as np
+import work
 from local_pool import BIN, LocalPool
 from numpy import exp, log, sqrt
 from numpy.testing import assert_allclose
@@ -182,6 +183,11 @@ class Nonlinear(unittest.TestCase):
         true = [brentq(balance, 0, 14, (t,), xtol=1e-14) for t in T]
         equations = ["b' = 0.1", "b + h = 1e-14/h + 1e-7/(1e-6 + h)"]
         check(true, equations, "-log10(h)", 1e-11, start={"b": 0, "h": 1e-3})
+
+    def test_a_start_at_zero_is_integrated_once(self) -> None:
+        equations = ["x' = k - z", "0 = exp(z) - 1 - x"]
+        chart, done = work.solve_and_count(equations, start={"x": 0, "z": 0}, t=T, k=K)
+        self.assertEqual((chart.status.max(), done["taylor"].finished), (1, K.size))
 
     def test_a_steep_ramp(self) -> None:
         for ramp in "min(max((t - 1)/1e-6, 0), 1)", "(1 + tanh(1e6*(t - 1)))/2":
