@@ -2,6 +2,7 @@
  * name, whose value fills the gaps. */
 #include "common/job/notation/internal.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 static bool is_given(const struct draft *v)
@@ -21,13 +22,34 @@ static struct draft *copy_constant(const struct draft *constant)
 static int refuse_gap(struct notation *n, const struct draft *row, const char *name)
 {
     notation_refuse(n, row, NULL, "this row has no value of \"%.64s\"", name);
-    return err_hint(n->err, "add it, or give a default, as in \"let\": {\"%.64s\": 1}", name);
+    if (draft_get(draft_get(n->root, "start"), name) != NULL)
+        return err_hint(n->err,
+                        "to vary an initial value, write \"start\": {\"%.64s\": \"s0\"}, give s0 a "
+                        "default in \"let\", and set s0 in the rows",
+                        name);
+    return err_hint(n->err, "add it, or give it a default in \"let\"");
+}
+
+/* Returns the entry of "let" with this name, or the element of a list for a name such as A[0,1]. */
+static struct draft *find_constant(const struct notation *n, const char *name)
+{
+    struct draft *let = draft_get(n->root, "let"), *v = draft_get(let, name);
+    char array[JOB_FIELD_MAX + 1], *next = strchr(name, '[');
+    if (v != NULL || next == NULL)
+        return v;
+    snprintf(array, sizeof array, "%.*s", (int)(next - name), name);
+    for (v = draft_get(let, array); v != NULL && (*next == '[' || *next == ',');) {
+        v = v->type == JSON_ARRAY ? v->first : NULL;
+        for (size_t i = strtoul(next + 1, &next, 10); v != NULL && i > 0; i--)
+            v = v->next;
+    }
+    return *next == ']' ? v : NULL;
 }
 
 /* Moves the values of a column out of the rows. A missing label is empty. */
 static int fill_column(struct notation *n, const struct draft *rows, struct draft *column)
 {
-    struct draft *constant = draft_get(draft_get(n->root, "let"), column->key);
+    struct draft *constant = find_constant(n, column->key);
     const bool has_default = constant != NULL && syntax_is_scalar(constant);
     const bool is_used = name_table_has(&n->names, expr_word_at(column->key), NAME_MENTIONED);
     for (const struct draft *row = rows->first; row != NULL; row = row->next) {
@@ -38,7 +60,7 @@ static int fill_column(struct notation *n, const struct draft *rows, struct draf
             v = has_default ? copy_constant(constant) : draft_create_string("", row->origin);
         draft_move(v, column, NULL, NULL);
     }
-    if (has_default)
+    if (has_default && constant->parent->type == JSON_OBJECT)
         draft_destroy(constant);
     return 0;
 }

@@ -55,6 +55,20 @@ class Rows(unittest.TestCase):
                 solve(JOB | {"s": 1, "points": ROWS})
             self.assertEqual(caught.exception.path, "points[0]")
 
+    def test_a_gap_is_the_element_of_an_array(self) -> None:
+        job = JOB | {"equations": "x' = k[1]*A[1,0]", "let": {"k": [1, 2], "A": [[1, 1], [5, 1]]}}
+        rows = [{"case": "wild"}, {"k[1]": 3}, {"A[1,0]": 7}]
+        assert_allclose(self.solve_file(job | {"points": rows})["F"], [10, 15, 14])
+        assert_allclose(hs.solve(job, points=[{"case": "wild"}, {"k": [1, 3]}])["F"], [10, 15])
+
+    def test_the_hint_for_an_initial_value_works(self) -> None:
+        job = JOB | {"let": {"k": 1, "s": 1, "s0": 0}}
+        for solve in hs.solve, self.solve_file:
+            with self.assertRaisesRegex(hs.JobError, "s0"):
+                solve(job | {"points": [{"case": "wild"}, {"x": 3}]})
+        chart = hs.solve(job, start={"x": "s0"}, points=[{"case": "wild"}, {"s0": 3}])
+        assert_allclose(chart["F"], [1, 4])
+
     def test_other_lists_are_refused(self) -> None:
         for points in [], [1, 2], [[1, 2]], [{"k": 1}, 2], [{}]:
             for solve in hs.solve, self.solve_file:
