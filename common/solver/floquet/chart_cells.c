@@ -36,13 +36,13 @@ static bool is_affordable(const struct cell *cell, size_t nodes)
     return (double)(nodes * POINTS_PER_NODE) <= cell_count_points(cell);
 }
 
-/* Whether the errors of the matrix are within the tolerance at all points. */
+/* Whether the errors of the matrix, summed over a row, are within the tolerance at all points. */
 static bool is_accurate(const struct chart_cells *c, const struct fit *f)
 {
     const struct linear_problem *p = c->plan->fundamental->problem;
     const struct fitted_field *entry = f->field + p->record.re;
     for (size_t k = 0; k < p->order * p->structure.count; k++)
-        if (!(2 * entry[k].error <= p->model->tolerance * f->norm_min))
+        if (!(2 * (double)p->order * entry[k].error <= p->model->tolerance * f->norm_min))
             return false;
     return true;
 }
