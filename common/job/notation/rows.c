@@ -30,38 +30,43 @@ static int refuse_gap(struct notation *n, const struct draft *row, const char *n
     return err_hint(n->err, "add it, or give it a default in \"let\"");
 }
 
-/* Returns the entry of "let" with this name, or the element of a list for a name such as A[0,1]. */
-static struct draft *find_constant(const struct notation *n, const char *name)
+/* Returns an owned copy of the entry of "let" with this name, or of the element of a list for a
+ * name such as A[0,1]. Returns NULL unless that is a number or a formula. */
+static struct draft *copy_default(const struct notation *n, const char *name)
 {
-    struct draft *let = draft_get(n->root, "let"), *v = draft_get(let, name);
     char array[JOB_FIELD_MAX + 1], *next = strchr(name, '[');
-    if (v != NULL || next == NULL)
-        return v;
-    snprintf(array, sizeof array, "%.*s", (int)(next - name), name);
-    for (v = draft_get(let, array); v != NULL && (*next == '[' || *next == ',');) {
-        v = v->type == JSON_ARRAY ? v->first : NULL;
-        for (size_t i = strtoul(next + 1, &next, 10); v != NULL && i > 0; i--)
+    const struct draft *let = draft_get(n->root, "let"), *v = draft_get(let, name);
+    snprintf(array, sizeof array, "%.*s", (int)strcspn(name, "["), name);
+    next = v == NULL ? next : NULL;
+    for (v = v != NULL ? v : draft_get(let, array); v != NULL && next != NULL && *next != ']';) {
+        size_t index = strtoul(next + 1, &next, 10);
+        if (v->type != JSON_ARRAY || (*next != ',' && *next != ']'))
+            return NULL;
+        if (v->numbers != NULL && index < json_length(v->origin))
+            return copy_constant(&(struct draft){.number = v->numbers[index], .origin = v->origin});
+        for (v = v->first; v != NULL && index > 0; index--)
             v = v->next;
     }
-    return *next == ']' ? v : NULL;
+    return v != NULL && syntax_is_scalar(v) ? copy_constant(v) : NULL;
 }
 
 /* Moves the values of a column out of the rows. A missing label is empty. */
 static int fill_column(struct notation *n, const struct draft *rows, struct draft *column)
 {
-    struct draft *constant = find_constant(n, column->key);
-    const bool has_default = constant != NULL && syntax_is_scalar(constant);
+    struct draft *constant = copy_default(n, column->key);
     const bool is_used = name_table_has(&n->names, expr_word_at(column->key), NAME_MENTIONED);
     for (const struct draft *row = rows->first; row != NULL; row = row->next) {
         struct draft *v = draft_get(row, column->key);
-        if (!is_given(v) && is_used && !has_default)
+        if (!is_given(v) && is_used && constant == NULL)
             return refuse_gap(n, row, column->key);
         if (!is_given(v))
-            v = has_default ? copy_constant(constant) : draft_create_string("", row->origin);
+            v = constant != NULL ? copy_constant(constant) : draft_create_string("", row->origin);
         draft_move(v, column, NULL, NULL);
     }
-    if (has_default && constant->parent->type == JSON_OBJECT)
+    if (constant != NULL) {
         draft_destroy(constant);
+        draft_destroy(draft_get(draft_get(n->root, "let"), column->key));
+    }
     return 0;
 }
 
