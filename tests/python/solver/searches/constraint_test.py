@@ -160,6 +160,18 @@ class Nonlinear(unittest.TestCase):
         true = [-2 * exp(-T / 2), 2 * exp(-T / 2)]
         check(true, ROOT, "z", k=1, start={"x": 4, "z": "g"}, g=[-9, 0.1])
 
+    def test_a_guess_of_zero(self) -> None:
+        keys: dict[str, Any] = {"start": {"x": 0, "z": 0}, "v": np.geomspace(0.1, 1000, 50)}
+        v, diode = keys["v"], "(v - x - z)/1000 = 1e-12*(exp(z/0.026) - 1)"
+        true = [
+            brentq(lambda z, v=u: z + 1e-9 * np.expm1(z / 0.026) - v, 0, 1, xtol=1e-16) for u in v
+        ]
+        check(true, ["1e-6*x' = (v - x - z)/1000", diode], "z(0)", 1e-13, **keys)
+        for g, true in ("z*abs(z)", sqrt(v)), ("200*log(z)", exp(v / 200)), ("z^3", np.cbrt(v)):
+            check(true, ["x' = 1", f"{g} = x + v"], "z(0)", **keys)
+        with self.assertWarnsRegex(hs.PointsWarning, "unique"):
+            self.assertTrue(np.isnan(hs.solve(ROOT, start={"x": 4, "z": 0}, t=T, k=1)["z"]).all())
+
     def test_a_diode(self) -> None:
         equations, true = ["u' = z - u", "u - z = exp(z) - 1"], 2 * log(np.e - 1) - 1 + log(2)
         check(true, equations, "first(u < 1 + log(2))", start={"u": "e", "z": 0}, t=9)
@@ -211,6 +223,16 @@ class Nonlinear(unittest.TestCase):
         check(sqrt(4 + wave), ["x' = 0", "z^2 = x + abs(mod(t, 1) - 0.5)"], "z")
         check(T**2 / 4, ["x' = t", "z + max(z, 0) = x - 4"], "z")
 
+    def test_kinks_allow_a_rest_and_derivatives(self) -> None:
+        valve = ["x' = q - z", "z*abs(z) = x"]
+        check(K**2, valve, "x(0)", q=0, k=K, steady={"before": {"q": "k"}})
+        equations, keys = ["x' = -1 - z", "z + max(z, 0) = x - k"], {"k": K + 1.5}
+        crossing = 2 * log(1 + (4 - keys["k"]) / 2)
+        slope = -2 * exp(crossing - 2) / (6 - keys["k"])
+        check(slope, equations, "diff(z(2), k)", **keys)
+        with self.assertRaisesRegex(hs.JobError, "kink"):
+            check(0, equations, "diff(first(z < 0), k)", **keys)
+
     def test_an_event_and_friction_outside_the_constraint(self) -> None:
         equations, start = ["x' = 0", "y' = -sign(y)", "z^2 = x + t"], {"x": 0, "y": 1, "z": 1}
         keys = {"start": start, "t": [1, 4], "events": {"e": {"when": "z > 1.5", "set": {"y": 9}}}}
@@ -250,6 +272,9 @@ class Both(unittest.TestCase):
         check(log(4 + T), ["x' = 1", "exp(z) = x"], "z")
         check(log(4 + T), ["dx/dt = v", "v = 1", "exp(z) = x"], "z")
         check(log(4 + T), ["x' = 1", "f(z) = x"], "z", let={"f(u)": "exp(u)"})
+        for rate in "x'", "dx/dt":
+            check(log(4 + T), [f"{rate} = 1", "x = exp(z)"], "z")
+        check(sqrt(4 + T), ["x' = 1", "z - 0 = x/z"], "z")
         check(log(4 - T), ["x' = 1", "exp(z) = x"], "z", t=-T)
 
     def test_arrays(self) -> None:
@@ -356,6 +381,7 @@ class Refusals(unittest.TestCase):
 
     def test_the_use_of_an_unknown(self) -> None:
         self.refuse("equations[1]", "0 = ", ["x' = z", "z = -x"])
+        self.refuse("equations[1]", "0 = ", ["x' + z' = 1", "z = -2*x"])
         self.refuse("equations", "guess", ROOT, k=1, start={"x": 1})
         self.refuse("start.x", "guess", ROOT, k=1, start={"x": "z", "z": 1})
         for equations, _ in BOTH:
