@@ -14,6 +14,8 @@ enum first_integrator solver_key_get_integrator(const struct job *job)
         return FIRST_ROSENBROCK;
     case JOB_CHEBYSHEV:
         return FIRST_CHEBYSHEV;
+    case JOB_BDF:
+        return FIRST_BDF;
     default:
         return FIRST_AUTO;
     }

@@ -52,7 +52,7 @@ ALWAYS_INLINE void factor_row(size_t lanes, const struct rosenbrock_step *s, str
         const vector pivot = load(x + r.state * lanes, at) + shift;
         inverse[at / WIDTH] = 1 / pivot + 0 * pivot; /* an overflow must not hide the errors */
         store(x + r.state * lanes, at, all(1));
-        store(negatives, at, load(negatives, at) + choose(pivot < 0, all(1), all(0)));
+        store(negatives, at, load(negatives, at) + choose(pivot < s->least_pivot, all(1), all(0)));
     }
     for (size_t i = r.first; i < r.end; i++) {
         const double *own = x + element[i].column * lanes;
@@ -95,9 +95,8 @@ static void compare_pivots(const struct rosenbrock_step *s)
     }
 }
 
-/* Replaces `vector` by the solution for the right-hand side `vector` + sign * `term`. */
-ALWAYS_INLINE void solve_rows(size_t lanes, const struct rosenbrock_step *s, double sign,
-                              const double *term)
+ALWAYS_INLINE void solve_rows(size_t lanes, const struct rosenbrock_step *s, const double *first,
+                              double sign, const double *term)
 {
     const struct iteration_pattern p = s->system->pattern;
     const size_t n = p.sparsity->n;
@@ -108,7 +107,7 @@ ALWAYS_INLINE void solve_rows(size_t lanes, const struct rosenbrock_step *s, dou
         const double *inverse = factor + r->pivot * lanes;
         FOR_VECTORS (at)
             store(x + row, at,
-                  (load(x + row, at) + sign * load(term + row, at)) * load(inverse, at));
+                  (load(first + row, at) + sign * load(term + row, at)) * load(inverse, at));
     }
     const struct substitution *u = p.substitution, *end = u + (p.element_count - n);
     for (; u < end; u++)
@@ -116,9 +115,10 @@ ALWAYS_INLINE void solve_rows(size_t lanes, const struct rosenbrock_step *s, dou
                          x + u->from * lanes);
 }
 
-static void solve(const struct rosenbrock_step *s, double sign, const double *term)
+static void solve(const struct rosenbrock_step *s, const double *first, double sign,
+                  const double *term)
 {
-    CALL_FOR_LANES(solve_rows, s, sign, term);
+    CALL_FOR_LANES(solve_rows, s, first, sign, term);
 }
 
 /* ---- stages ---- */
@@ -172,7 +172,7 @@ static void finish_stage(const struct rosenbrock_step *s, size_t stage, const do
 {
     if (rosenbrock_stages[stage].drift != 0)
         add_drift(s, rosenbrock_stages[stage].drift);
-    solve(s, 1, rate);
+    solve(s, s->vector, 1, rate);
     CALL_FOR_LANES(keep_stage, s, stage);
 }
 
@@ -231,7 +231,7 @@ static void differentiate(const struct rosenbrock_step *s, double share, double 
 static void estimate_error(const struct rosenbrock_step *s, double *error)
 {
     const size_t lanes = s->lanes;
-    solve(s, -1, s->rate);
+    solve(s, s->vector, -1, s->rate);
     for (size_t i = 0; i < s->system->states; i++) {
         const double *last = s->stage + ((i + 1) * ROSENBROCK_STAGES - 1) * lanes;
         for (size_t at = 0, place = i * lanes; at < lanes; at += WIDTH, place += WIDTH) {
@@ -243,6 +243,7 @@ static void estimate_error(const struct rosenbrock_step *s, double *error)
 
 ISA_DEFINE(rosenbrock_kernel) = {clear_undefined_partials,
                                  factor,
+                                 solve,
                                  compare_pivots,
                                  begin_stage,
                                  finish_stage,

@@ -18,6 +18,7 @@ struct rk_stepper {
     int order;                     /* for the control of the step size: 2, 5 or 8 */
     double stages;                 /* explicit ones that take as long as a step; 0: the tableau's */
     enum rk_lane_demand lanes;
+    size_t lanes_max;               /* for RK_NEEDS_MANY_LANES; 0: no limit */
     const struct rk_stepper *inner; /* NULL unless these steps add rules to those */
 
     /* These steps take the deferred points. If it is NULL, another method does. */
@@ -25,13 +26,19 @@ struct rk_stepper {
     bool is_tentative; /* any difficulty defers a point, even if no other method could take it */
     bool is_explicit;  /* an explicit pair, whose stages have the exact slopes */
     bool is_implicit;  /* the steps damp fast states, with their rounding errors and seeds */
-    bool is_undamped;  /* they hardly damp a rough displacement, so they get none (kernel.h) */
+    bool is_undamped;  /* a rough displacement would persist, so they get none (kernel.h) */
 
     double tolerance;               /* the local one of a first attempt */
     double peak_share, floor_share; /* see struct rk_scales; 0: the usual ones of lane.c */
     double displacement_share;      /* of the usual displacement of the coarse solution */
     double interpolation_share;     /* of the interpolants' difference, in the error of the fine */
+    double error_margin;            /* a further factor of the errors of the signals; 0: none */
     double integrand_share;         /* the same for an integrand; 0: as for a state */
+
+    /* Only for a multistep method, which needs neither stages nor the next three functions. It
+     * takes, judges and commits the planned steps of both solutions, and writes their polynomials.
+     */
+    void (*take_steps)(struct rk_integrator *w);
 
     /* Writes the stages from `first` up to `end`; a step that is not explicit writes all at once.
      * The coarse solution also extends the guards' ranges. */

@@ -11,6 +11,7 @@ SOLVERS = {
     "Runge-Kutta steps for large systems": "runge-kutta",
     "Runge-Kutta steps for delay equations": "runge-kutta",
     "Rosenbrock steps for stiff systems": "rosenbrock",
+    "BDF steps for stiff systems": "bdf",
     "Chebyshev steps for stiff diffusion": "chebyshev",
     "Runge-Kutta steps across the knots of tables": "passing",
     "Rosenbrock steps across the knots of tables": "stiff passing",

@@ -2,16 +2,10 @@
 #include "common/base/extremes.h"
 #include "common/solver/runge_kutta/rosenbrock/stepper.h"
 
-/* The product of a step and an eigenvalue, up to which a mode is resolved. Its growth in the step
- * is then wrong by 4e-5 or by 2 %. */
-#define REAL_REACH     1
-#define COMPLEX_REACH  2
-#define FORGIVEN_REACH 6 /* a mode that is found beyond it may have been damped already */
-#define SHORTER_STEP   4 /* the excess that halves a step */
+#define SHORTER_STEP 4 /* the excess that halves a step */
 
-/* The modes are tested again after a discontinuity, after so many steps, or after this share of the
+/* The modes are tested again after a discontinuity, after some steps, or after this share of the
  * span. */
-#define TEST_INTERVAL 16
 #define TEST_SHARE    0x1p-4
 #define FURTHER_TESTS 4 /* after a failure, so that the steps cannot grow back unnoticed */
 
@@ -43,6 +37,13 @@
 #define STEPS_PER_CHANGE     2   /* Radau steps, while a state changes by its own size */
 #define STEPS_AT_TOLERANCE_1 2   /* for each Radau step; more by the fifth root of the tolerance */
 
+/* The growth of a resolved mode in a step is wrong by 4e-5 if it is real, and otherwise by 2 %. */
+static const struct rk_mode_limits mode_limits = {.real_reach = 1,
+                                                  .complex_reach = 2,
+                                                  .forgiven_reach = 6,
+
+                                                  .test_interval = 16};
+
 void rk_rosenbrock_start(struct rk_integrator *w, uint32_t lanes)
 {
     struct rk_rosenbrock *x = w->steps;
@@ -69,21 +70,23 @@ static void check_layer(struct rk_integrator *w, size_t k)
 
 /* ---- growing modes ---- */
 
-static bool is_test_due(const struct rk_lane *l, const struct rk_rosenbrock_lane *own, double end)
+static bool is_test_due(const struct rk_lane *l, const struct rk_rosenbrock_lane *own, double end,
+                        double interval)
 {
     return own->pending_tests > 0 || own->smooth_steps == 0 ||
-           l->control.steps >= own->tested_step + TEST_INTERVAL ||
+           l->control.steps >= own->tested_step + interval ||
            fabs(end - own->tested_time) >= TEST_SHARE * fabs(l->horizon - l->initial_time) ||
            end == l->horizon;
 }
 
 /* An odd number of negative pivots proves that a real mode is unresolved. */
-static bool has_fast_growth(const struct rk_integrator *w, size_t k)
+static bool has_fast_growth(const struct rk_integrator *w, size_t k, double reach)
 {
     struct rosenbrock_step *step = rk_rosenbrock_get(w)->step;
     const double pivots = step->negative_pivots[k];
     return pivots > rk_rosenbrock_get(w)->lane[k].harmless_pivots &&
-           ((int)pivots % 2 != 0 || !rosenbrock_step_has_harmless_modes(step, k, REAL_REACH, NULL));
+           (((int)pivots % 2 != 0 && step->least_pivot == 0) ||
+            !rosenbrock_step_has_harmless_modes(step, k, reach, NULL));
 }
 
 /* A step divides its defect by the decay rates at its start. If one of them collapses within it, as
@@ -132,41 +135,40 @@ static void follow_seeds(struct rk_integrator *w, size_t k)
 
 /* The pivots show real modes in every step. The full test finds oscillating modes too. It runs only
  * now and then, so the point is given up if earlier steps may have damped such a mode. */
-static void check_modes(struct rk_integrator *w, size_t k)
+bool rk_rosenbrock_check_modes(struct rk_integrator *w, size_t k,
+                               const struct rk_mode_limits *limits)
 {
     const struct rk_lane *l = &w->lane[k];
     struct rk_rosenbrock_lane *own = &rk_rosenbrock_get(w)->lane[k];
     struct rosenbrock_step *step = rk_rosenbrock_get(w)->step;
-    struct rk_measures *m = &w->rows.measures;
-    follow_pivots(w, k);
-    if (!rk_has_local_control(w))
-        follow_seeds(w, k);
-    if (!(m->state_excess[k] <= 1 && m->guard_excess[k] <= 1))
-        return;
-    if (has_fast_growth(w, k)) {
-        m->guard_excess[k] = SHORTER_STEP;
-        return;
-    }
+    if (has_fast_growth(w, k, limits->real_reach))
+        return false;
     own->harmless_pivots = step->negative_pivots[k];
-    if (!is_test_due(l, own, w->rows.end[k]))
-        return;
+    if (!is_test_due(l, own, w->rows.end[k], limits->test_interval))
+        return true;
     own->tested_step = l->control.steps;
     own->tested_time = w->rows.end[k];
-    if (rosenbrock_step_has_harmless_modes(step, k, COMPLEX_REACH, NULL)) {
+    if (rosenbrock_step_has_harmless_modes(step, k, limits->complex_reach, NULL)) {
         own->pending_tests -= own->pending_tests > 0;
-        return;
+        return true;
     }
-    m->guard_excess[k] = SHORTER_STEP;
     own->pending_tests = FURTHER_TESTS;
-    if (!rosenbrock_step_has_harmless_modes(step, k, FORGIVEN_REACH, NULL))
+    if (!rosenbrock_step_has_harmless_modes(step, k, limits->forgiven_reach, NULL))
         w->lane[k].obstacle = RK_UNRESOLVED_MODE;
+    return false;
 }
 
 void rk_rosenbrock_check_trials(struct rk_integrator *w)
 {
+    struct rk_measures *m = &w->rows.measures;
     FOR_LANES (k, w->live) {
         check_layer(w, k);
-        check_modes(w, k);
+        follow_pivots(w, k);
+        if (!rk_has_local_control(w))
+            follow_seeds(w, k);
+        if (m->state_excess[k] <= 1 && m->guard_excess[k] <= 1 &&
+            !rk_rosenbrock_check_modes(w, k, &mode_limits))
+            m->guard_excess[k] = SHORTER_STEP;
     }
 }
 
@@ -183,7 +185,7 @@ static bool has_source(const struct rk_integrator *w, size_t i, size_t k)
         const size_t j = jacobian->entry[e].column;
         if ((rk_rosenbrock_get(w)->sunk[j] & rk_lane_bit(k)) == 0)
             continue;
-        const double term = step->partial[e * r->lanes + k] * r->state[COARSE][j * r->lanes + k];
+        const double term = step->partial[e * r->lanes + k] * step->start.state[j * r->lanes + k];
         source -= term;
         size += fabs(term);
     }
@@ -229,7 +231,8 @@ static bool rises_by_itself(struct rk_integrator *w, size_t k)
         if (!has_emerged(w, i, k))
             continue;
         const double first = fabs(r->state[COARSE][place]), last = fabs(r->trial[place]);
-        const double growth = 2 * (last - first) / (last + first) / r->cut[k];
+        const double growth = 2 * (last - first) / (last + first) / r->cut[k] *
+                              (x->step->start.length[k] / r->length[k]);
         if (growth > 0 &&
             !rosenbrock_step_has_harmless_modes(x->step, k, GROWTH_SHARE * growth, x->sunk))
             return true;
@@ -239,7 +242,7 @@ static bool rises_by_itself(struct rk_integrator *w, size_t k)
 }
 
 /* Updates the sunk states, and the estimate of the Radau steps. Returns whether one has emerged. */
-static bool follow_states(struct rk_integrator *w, size_t k)
+static bool follow_states(struct rk_integrator *w, size_t k, double steps)
 {
     const struct rk_rows *r = &w->rows;
     double change = 0;
@@ -254,7 +257,7 @@ static bool follow_states(struct rk_integrator *w, size_t k)
         if (fabs(next) < LEAST_SHARE * peak && next != 0)
             r->trial[place] = copysign(LEAST_SHARE * peak, next);
     }
-    w->lane[k].control.taylor_steps += STEPS_PER_CHANGE * change;
+    w->lane[k].control.taylor_steps += STEPS_PER_CHANGE * steps * change;
     return is_any_emerged;
 }
 
@@ -335,23 +338,29 @@ static void review_cost(struct rk_integrator *w, size_t k)
         l->obstacle = RK_SHORT_STEPS;
 }
 
+void rk_rosenbrock_review_states(struct rk_integrator *w, size_t k, double steps)
+{
+    struct rk_rosenbrock_lane *own = &rk_rosenbrock_get(w)->lane[k];
+    const double decay = find_fastest_decay(w, k);
+    own->decay = find_greater(decay, own->decay * (1 - steps / DECAY_MEMORY));
+    review_cost(w, k);
+    if (follow_states(w, k, steps) && rises_by_itself(w, k))
+        w->lane[k].obstacle = RK_RELAPSE;
+    own->last_decay_times = decay * fabs(w->rows.end[k] - w->rows.start[k]);
+    own->decay_times += steps * own->last_decay_times;
+}
+
 void rk_rosenbrock_review_step(struct rk_integrator *w, size_t k, bool is_accepted)
 {
     const struct rk_rows *r = &w->rows;
-    const double decay = find_fastest_decay(w, k);
     struct rk_rosenbrock_lane *own = &rk_rosenbrock_get(w)->lane[k];
-    own->decay = find_greater(decay, own->decay * (1 - 1.0 / DECAY_MEMORY));
-    review_cost(w, k);
-    if (is_accepted && follow_states(w, k) && rises_by_itself(w, k))
-        w->lane[k].obstacle = RK_RELAPSE;
     if (!is_accepted)
         return;
-    if ((r->checked & rk_lane_bit(k)) != 0 && decay * fabs(r->length[k]) > 1 &&
+    rk_rosenbrock_review_states(w, k, 1);
+    if ((r->checked & rk_lane_bit(k)) != 0 && own->last_decay_times > r->cut[k] &&
         is_held_on_kink(w, k))
         w->lane[k].obstacle = RK_LONG_LAG;
     rk_rosenbrock_add_signals(w, k);
     const bool is_cut = r->cut[k] < 1 || r->end[k] == w->lane[k].segment.end;
     own->smooth_steps = is_cut ? 0 : own->smooth_steps + 1;
-    own->last_decay_times = decay * fabs(r->end[k] - r->start[k]);
-    own->decay_times += own->last_decay_times;
 }

@@ -57,13 +57,18 @@ static void destroy_steps(void *steps)
         mem_free(arrays[i]);
 }
 
+double rk_rosenbrock_estimate_stage_cost(const struct rk_program *p)
+{
+    return code_cost(p->code) + STATE_COST * (double)p->states;
+}
+
 static double estimate_stages(const struct rk_program *p)
 {
     const struct iteration_pattern *pattern = &p->rosenbrock->pattern;
     const double solutions = ROSENBROCK_STAGES + 1;
     const double products =
         2 * (double)pattern->product_count + solutions * (double)pattern->element_count;
-    const double stage = code_cost(p->code) + STATE_COST * (double)p->states;
+    const double stage = rk_rosenbrock_estimate_stage_cost(p);
     return solutions + (code_cost(p->rosenbrock->code) + PRODUCT_COST * products) / stage;
 }
 

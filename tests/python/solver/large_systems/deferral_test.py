@@ -31,11 +31,12 @@ class Transport(unittest.TestCase):
         assert_all_done(chart, self.find_drift(3, 3), 1e-6, slack=1e-12)
 
     def test_stiff_diffusion_keeps_radau_steps(self):
-        c = [3, 1000, 4]
-        chart, work = solve_ring(self.DRIFT, t=3, c=c)
+        """The mean rules out BDF steps."""
+        c, keys = [3, 1000, 4], {"t": 3, "output": {"F": "u[0](end)", "G": "mean(u[0])"}}
+        chart, work = solve_ring(self.DRIFT, c=c, **keys)
         self.assertEqual(list_finishers(work), {"runge-kutta": 2, "taylor": 1})
         assert_all_done(chart, self.find_drift(c, 3), 1e-6, slack=1e-12)
-        self.assertEqual(chart["F"][2], solve_ring(self.DRIFT, t=3, c=[4])[0]["F"][0])
+        self.assertEqual(chart["F"][2], solve_ring(self.DRIFT, c=[4], **keys)[0]["F"][0])
 
     def test_waves_return(self):
         frequency = 2 * N * np.sin(ANGLE / 2)
@@ -51,7 +52,7 @@ class Transport(unittest.TestCase):
 
 
 class GatedCells(unittest.TestCase):
-    def test_a_wave_gets_rosenbrock_steps(self):
+    def test_a_wave_gets_bdf_or_rosenbrock_steps(self):
         """Each cell passes the removable singularity of its gate, where a Radau step would end."""
         equations = [
             f"u[j]' = c*{CURVATURE} + u[j]*(1 - u[j]^2) + 0.5*m[j]",
@@ -59,15 +60,16 @@ class GatedCells(unittest.TestCase):
         ]
         keys = {"index": {"j": "N"}, "N": 140, "start": {"u[j]": "2*(j < 9) - 0.8", "m": 0.4}}
         keys |= {"t": 30, "c": [4], "output": {"F": "u[60](end)"}, "tolerance": 1e-4, "atol": 1e-7}
-        chart, work = solve_and_count(equations, **keys)
         true, series = solve_and_count(equations, **keys, solver="taylor")
-        self.assertEqual(list_finishers(work), {"rosenbrock": 1})
         self.assertGreater(series["taylor"].steps, 100)
-        assert_covers(chart, true["F"], 1e-3, slack=true.error["F"])
+        for solver, more in ("bdf", {}), ("rosenbrock", {"G": "mean(u[0])"}):
+            chart, work = solve_and_count(equations, **keys | {"output": keys["output"] | more})
+            self.assertEqual(list_finishers(work), {solver: 1})
+            assert_covers(chart, true["F"], 1e-3, slack=true.error["F"])
 
     def test_a_spiking_cable_repeats_its_rosenbrock_steps(self):
         """The cells are those of Wang and Buzsaki. The first attempt misses the tolerance in the
-        shorter span, and its two solutions part in the longer one."""
+        shorter span, and its two solutions part in the longer one. The mean rules out BDF steps."""
         equations = [
             "r(x) = x/(1 - exp(-x))",
             "m[j] = 1/(1 + 4*exp(-(V[j] + 60)/18)/r((V[j] + 35)/10))",
@@ -79,7 +81,7 @@ class GatedCells(unittest.TestCase):
         keys = {"index": {"j": 40}, "start": {"V": -64, "h": 0.78, "n": 0.09}}
         for t in 60, 100:
             with self.subTest(t):
-                job = keys | {"t": t, "output": {"F": "V[39](end)"}}
+                job = keys | {"t": t, "output": {"F": "V[39](end)", "G": "mean(V[0])"}}
                 chart, work = solve_and_count(equations, **job, tolerance=1e-3)
                 true, _ = solve_and_count(equations, **job, tolerance=1e-6, solver="taylor")
                 self.assertEqual(list_finishers(work), {"rosenbrock": 1})

@@ -1,7 +1,7 @@
-"""The global errors of Chebyshev steps cover the solutions of Taylor series and Radau steps.
+"""The global errors of Chebyshev and BDF steps cover the results of Taylor series and Radau steps.
 
 The models are small planes, volumes and lines from textbooks, with random parameters. All values
-are checked, but only those count whose point was finished by Chebyshev steps.
+are checked, but only those count whose point was finished by the steps in question.
 """
 
 import collections
@@ -194,7 +194,14 @@ def make_job(function, rng):
 
 
 class Judge(unittest.TestCase):
-    def test_the_errors_cover(self):
+    def test_chebyshev_steps(self):
+        self.judge("chebyshev", [1e-2, 1e-3, 1e-4])
+
+    def test_bdf_steps(self):
+        """They follow no formula over time."""
+        self.judge("bdf", [1e-2, 1e-3, 1e-5, 1e-7], omitted="H")
+
+    def judge(self, solver, tolerances, omitted=None):
         warnings.simplefilter("ignore")
         counted, worst = collections.Counter(), 0
         for round_number in itertools.count():
@@ -202,14 +209,16 @@ class Judge(unittest.TestCase):
                 rng = np.random.default_rng([SEED, round_number, number])
                 job = make_job(function, rng)
                 equations = job.pop("equations")
+                if omitted in job["output"]:
+                    job["output"] = {"F": "y"}
                 true, _ = solve_and_count(equations, **job, solver="taylor", tolerance=1e-9)
-                tolerance = rng.choice([1e-2, 1e-3, 1e-4])
+                tolerance = rng.choice(tolerances)
                 job |= {"tolerance": tolerance, "atol": rng.choice([0, 1e-3]) * tolerance}
-                chart, work = solve_and_count(equations, **job, solver="chebyshev")
+                chart, work = solve_and_count(equations, **job, solver=solver)
                 for name in chart:
                     with self.subTest(function.__name__, round=round_number, output=name):
                         assert_covers(chart, true[name], np.inf, name=name, slack=true.error[name])
-                    if "chebyshev" in list_finishers(work):
+                    if solver in list_finishers(work):
                         counted[function.__name__] += chart[name].size
                         share = abs(chart[name] - true[name]) / (
                             chart.error[name] + true.error[name] + 1e-300

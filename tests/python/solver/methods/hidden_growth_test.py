@@ -54,7 +54,12 @@ class Seasons(unittest.TestCase):
         season = "x' = G*pi/2*max(sin(pi*(t - 1)), 0)*(1 < t < 2)*x*(1 - x)"
         growth = np.linspace(20, 25, 32)
         job = {"start": {"x": 1e-12, "s": 1}, "t": 50, "G": growth, "output": {"F": "x(end)"}}
-        for solver, rate in ("rosenbrock", 1e5), ("runge-kutta", 0.01), ("taylor", 1e5):
+        for solver, rate in (
+            ("rosenbrock", 1e5),
+            ("bdf", 1e5),
+            ("runge-kutta", 0.01),
+            ("taylor", 1e5),
+        ):
             with self.subTest(solver):
                 keys = {"solver": solver, "tolerance": 1e-3, "atol": 1e-6}
                 chart, work = solve_and_count([season, f"s' = {rate}*(1 + x - s)"], **job, **keys)

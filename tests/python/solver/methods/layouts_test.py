@@ -58,6 +58,10 @@ def list_jobs() -> dict[str, Job]:
         "Chebyshev steps under local control": make_job(
             diffusion, ends, **chebyshev, error_control="local"
         ),
+        "BDF steps": make_job(
+            diffusion, [*ends[:2], "x[4]", "max(x[5])"], solver="bdf", tolerance=1e-4
+        )
+        | {"equations": f"x[j]' = {diffusion}"},
         "values": make_job(f"p*({RING}) - x[j]^3", ends),
         "observers": make_job(waves, observers),
         "local control": make_job(waves, observers, error_control="local"),

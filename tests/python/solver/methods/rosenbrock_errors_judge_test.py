@@ -1,7 +1,7 @@
-"""The global errors of Rosenbrock steps cover the solutions of Radau steps at a tight tolerance.
+"""The global errors of Rosenbrock and BDF steps cover the accurate results of Radau steps.
 
-All values are checked, but only those count whose job was finished by Rosenbrock steps alone.
-JUDGE_NUMBERS sets their number for each of the three families, and JUDGE_SEED selects other jobs.
+All values are checked, but only those count whose job was finished by those steps alone.
+JUDGE_NUMBERS sets their number for each family, and JUDGE_SEED selects other jobs.
 """
 
 import collections
@@ -46,7 +46,7 @@ OUTPUTS = {
 }
 
 
-def draw_reactions(rng):
+def draw_reactions(rng, features=FEATURES, outputs=OUTPUTS):
     """A chain of reversible reactions, of which about half are fast. It ends in the species z."""
     size = rng.randint(3, 7)
     rates, fluxes = collections.defaultdict(str), []
@@ -58,10 +58,10 @@ def draw_reactions(rng):
         rates[f"x{j + 1}"] += f" + {fluxes[-1]}"
     exit_flux = f"{rng.choice(['p', 'K'])}*x{size - 1}"  # K makes that species a trace
     rates[f"x{size - 1}"] += f" - {exit_flux}"
-    feature = rng.choice(list(FEATURES))
+    feature = rng.choice(list(features))
     rates["x0"] += " + " + FEATURES[feature][0]
     rates |= {"z": f"{exit_flux} - z/2", "clock": "p"}
-    kind, unit = rng.choice(list(OUTPUTS)), rng.choice([1, 1, 1e-6, 1e-12])
+    kind, unit = rng.choice(list(outputs)), rng.choice([1, 1, 1e-6, 1e-12])
     job = {
         "equations": [f"{x}' = {rate}" for x, rate in rates.items()],
         "let": {"U": unit, "flux": rng.choice(fluxes)},
@@ -71,9 +71,19 @@ def draw_reactions(rng):
             "p": [rng.uniform(0.5, 2) for _ in range(4)],
             "K": [10 ** rng.uniform(2, 7) for _ in range(4)],
         },
-        "output": {"F": rng.choice(OUTPUTS[kind]), "G": f"x{rng.randrange(size)}"},
+        "output": {"F": rng.choice(outputs[kind]), "G": f"x{rng.randrange(size)}"},
     }
     return job | FEATURES[feature][1], [feature, kind, "tiny" if unit < 1 else "plain"]
+
+
+def draw_smooth_reactions(rng):
+    features = "constant", "infusion", "pulse", "table", "doses"
+    outputs = {
+        "series": OUTPUTS["series"][:4],
+        "value": OUTPUTS["value"],
+        "extremum": OUTPUTS["extremum"][:3],
+    }
+    return draw_reactions(rng, features, outputs)
 
 
 def draw_oscillator(rng):
@@ -86,19 +96,19 @@ def draw_rough_job(rng):
 
 
 class Judge(unittest.TestCase):
-    def judge(self, draw):
+    def judge(self, draw, solver="rosenbrock", tolerances=TOLERANCES):
         warnings.simplefilter("ignore")
         counts, worst = collections.Counter(), 0
         for number in itertools.takewhile(lambda _: counts["values"] < NUMBERS, itertools.count()):
             self.assertGreaterEqual(3 * counts["finished"] + 20, number, "most jobs are deferred")
             rng = random.Random(f"{draw.__name__} {SEED} {number}")
             job, kinds = draw(rng)
-            job |= {"tolerance": rng.choice(TOLERANCES), "max_steps": 50_000}
-            chart, work = solve_and_count(job, solver="rosenbrock")
-            if not work["rosenbrock"].finished:
+            job |= {"tolerance": rng.choice(tolerances), "max_steps": 50_000}
+            chart, work = solve_and_count(job, solver=solver)
+            if not work[solver].finished:
                 continue
             true = hs.solve(job, solver="taylor", tolerance=1e-10, threads=1)
-            is_finished = list(list_finishers(work)) == ["rosenbrock"]
+            is_finished = list(list_finishers(work)) == [solver]
             counts.update(["finished", *kinds] * is_finished)
             for name in chart:
                 is_known = np.isfinite(true.error[name]) & has_finite_error(chart, name)
@@ -118,6 +128,9 @@ class Judge(unittest.TestCase):
         counts = self.judge(draw_reactions)
         for kind in *FEATURES, *OUTPUTS, "tiny":
             self.assertGreaterEqual(counts[kind], counts["finished"] // 200, kind)
+
+    def test_reactions_with_bdf_steps(self):
+        self.judge(draw_smooth_reactions, "bdf", [*TOLERANCES, 1e-7, 1e-8])
 
     def test_oscillators(self):
         self.judge(draw_oscillator)

@@ -94,6 +94,9 @@ class Selection(unittest.TestCase):
             ("rosenbrock", {"tolerance": 1e-9}, "error_control"),
             ("chebyshev", {"tolerance": 1e-9}, "error_control"),
             ("chebyshev", {"equations": "x' = -k*abs(x)"}, "kink"),
+            ("bdf", {"error_control": "local"}, "global"),
+            ("bdf", {"equations": "x' = -k*abs(x)"}, "kink"),
+            ("bdf", {"output": "mean(x)"}, "mean"),
             ("chebyshev", {"carry": "k"}, "carry"),
             ("chebyshev", {"output": "x(argmin(x)/2)"}, "nested"),
         ):

@@ -31,7 +31,7 @@ def make_plan(rates, start, end, output=None, **keys):
         t={"from": 0, "to": end, "count": 101},
         output={"F": output or next(iter(rates))},
         tolerance=1e-6,
-        **keys,
+        **{"solver": "taylor"} | keys,
     )
 
 

@@ -1,0 +1,93 @@
+"""BDF steps: which points get them, their cost, and the points that they give up."""
+
+import unittest
+
+import hillsweep as hs
+import numpy as np
+from true_values import assert_all_done, assert_covers
+from work import count, list_finishers, solve_and_count
+
+N = 40
+RATES = np.linspace(1, 2, 5)
+TIMES = np.linspace(0, 1, 11)
+HEAT = {
+    "equations": "u[j]' = p*N^2*(u[(j + 1) % N] - 2*u[j] + u[(j - 1) % N])/10",
+    "index": {"j": "N"},
+    "let": {"N": N},
+    "start": {"u[j]": "2 + cos(2*pi*j/N)"},
+    "t": TIMES.tolist(),
+    "output": {"F": "u[0]"},
+    "tolerance": 1e-3,
+}
+DECAY = 0.4 * N**2 * np.sin(np.pi / N) ** 2
+CHAIN = {f"h{j}": f"1e4*({f'h{j - 1}' if j else 1} - h{j})" for j in range(12)}
+
+
+def solve_beside_chain(rates, start, **keys):
+    equations = [f"{x}' = {rate}" for x, rate in (rates | CHAIN).items()]
+    return solve_and_count(equations, start=dict.fromkeys(CHAIN, 1) | start, **keys)
+
+
+class Choice(unittest.TestCase):
+    def test_a_stiff_sweep_begins_with_them(self):
+        for tolerance, steps in (1e-3, 120), (1e-6, 250), (1e-9, 700):
+            with self.subTest(tolerance):
+                chart, work = solve_and_count(HEAT, p=10 * RATES, tolerance=tolerance)
+                self.assertEqual(list(work), ["bdf"])
+                self.assertLess(work["bdf"].steps, 1.5 * steps * RATES.size)
+                true = 2 + np.exp(-DECAY * np.outer(10 * RATES, TIMES))
+                assert_all_done(chart, true, 3 * tolerance)
+
+    def test_other_jobs_keep_their_methods(self):
+        for keys in (
+            {"p": RATES / 100},
+            {"p": RATES, "error_control": "local"},
+            {"p": RATES, "output": {"F": "mean(u[0]^2)"}},
+        ):
+            with self.subTest(keys):
+                self.assertNotIn("bdf", solve_and_count(HEAT, **keys)[1])
+
+    def test_a_plan_gets_them_for_the_points_that_prove_stiff(self):
+        plan = hs.plan(HEAT, tolerance=1e-6, atol=1e-9, let={"N": 300}, t=TIMES / 100)
+        decay = 0.4 * (300 * np.sin(np.pi / 300)) ** 2
+        chart, work = count(plan, p=[0.01, 100], threads=1)
+        self.assertEqual(list_finishers(work), {"runge-kutta": 1, "bdf": 1})
+        assert_all_done(chart, 2 + np.exp(-decay * np.outer([0.01, 100], TIMES / 100)), 3e-6)
+
+    def test_threads_give_equal_bytes(self):
+        one, many = (hs.solve(HEAT, p=np.linspace(1, 9, 70), threads=n) for n in (1, 3))
+        self.assertEqual(one["F"].tobytes(), many["F"].tobytes())
+        self.assertEqual(one.error["F"].tobytes(), many.error["F"].tobytes())
+
+
+class Errors(unittest.TestCase):
+    def test_backward_in_time(self):
+        chart, work = solve_and_count(HEAT, p=-RATES, t=-TIMES, solver="bdf")
+        self.assertEqual(list_finishers(work), {"bdf": RATES.size})
+        assert_all_done(chart, 2 + np.exp(-DECAY * np.outer(RATES, TIMES)), 3e-3)
+
+    def test_a_narrow_pulse(self):
+        rates = {"z": "x", "x": "1e5*(exp(-((t - 6.3)/w)^2)/w - x)"}
+        keys = {"t": 10, "w": np.geomspace(1e-4, 0.1, 8), "output": {"F": "z(end)"}}
+        chart, work = solve_beside_chain(rates, {"z": 1, "x": 0}, **keys, tolerance=1e-4)
+        self.assertEqual(list_finishers(work), {"bdf": 8})
+        assert_all_done(chart, 1 + np.sqrt(np.pi), 3e-4)
+
+    def test_early_values_of_a_long_span(self):
+        times = np.r_[0, np.geomspace(1e-5, 1e10, 31)]
+        keys = {"t": times, "k": RATES, "output": {"F": "x"}, "tolerance": 1e-6}
+        chart, work = solve_beside_chain({"x": "k*(1 - x)^2"}, {"x": 0}, **keys)
+        self.assertEqual(list_finishers(work), {"bdf": RATES.size})
+        growth = np.outer(RATES, times)
+        assert_covers(chart, growth / (1 + growth), 1e-6)
+
+    def test_an_oscillation_is_given_up_early(self):
+        keys = {"t": 50, "w": 20 * RATES, "output": {"F": "x(end)"}, "tolerance": 1e-6}
+        chart, work = solve_beside_chain({"x": "-w*y", "y": "w*x"}, {"x": 1, "y": 0}, **keys)
+        self.assertEqual(work["bdf"].finished, 0)
+        self.assertLess(work["bdf"].steps, 2500 * RATES.size)
+        assert_all_done(chart, np.cos(1000 * RATES), 1e-6)
+
+
+if __name__ == "__main__":
+    unittest.main()
