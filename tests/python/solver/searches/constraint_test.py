@@ -160,6 +160,14 @@ class Nonlinear(unittest.TestCase):
         true = [-2 * exp(-T / 2), 2 * exp(-T / 2)]
         check(true, ROOT, "z", k=1, start={"x": 4, "z": "g"}, g=[-9, 0.1])
 
+    def test_a_sweep_stays_on_the_root_of_its_guess(self) -> None:
+        k = np.geomspace(1e-12, 1e-3, 40)
+        true = (9e-6 - k + sqrt((9e-6 - k) ** 2 + 4e-5 * k)) / 2
+        equations = ["x[j]' = -z[j]", "z[j] + c[j] = x[j]", "k*c[j] = z[j]*(1e-6 - c[j])"]
+        for size in 1, 2:
+            keys = {"index": {"j": size}, "start": {"x": 1e-5, "z": 0, "c": 0}}
+            check(true, equations, "z[0](0)", 1e-13, k=k, **keys)
+
     def test_a_guess_of_zero(self) -> None:
         keys: dict[str, Any] = {"start": {"x": 0, "z": 0}, "v": np.geomspace(0.1, 1000, 50)}
         v, diode = keys["v"], "(v - x - z)/1000 = 1e-12*(exp(z/0.026) - 1)"
