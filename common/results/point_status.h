@@ -10,7 +10,7 @@ enum point_status {
     POINT_DONE = 1,
     POINT_FAILED = 2,
     POINT_OVERFLOW = 3, /* finite in the mathematics, not in a double: the field is +-inf */
-    POINT_LIMITED = 4,  /* rounding, not the tolerance, decides the error: u kappa */
+    POINT_LIMITED = 4,  /* the tolerance is not assured; the errors are valid */
     POINT_INTERPOLATED = 5, /* by "solver": "refine", between points that are done */
 };
 
