@@ -32,6 +32,7 @@
 #define PATIENT_SHARE 0x1p-10
 
 #define EXPLICIT_DECAY_TIMES 5.3 /* in one explicit step */
+#define MULTISTEP_PATIENCE   2 /* explicit steps are shorter at the tight tolerances of BDF steps */
 #define FORECAST_MAX         3 /* the remaining steps, over those so far; a transient suggests more */
 #define DECAY_MEMORY         512 /* steps; a cell is far less stiff in its upstroke than at rest */
 #define STEPS_PER_CHANGE     2   /* Radau steps, while a state changes by its own size */
@@ -323,7 +324,8 @@ double rk_rosenbrock_count_decay_times(const struct rk_integrator *w, size_t k)
 static void review_cost(struct rk_integrator *w, size_t k)
 {
     struct rk_lane *l = &w->lane[k];
-    const double decay_times = rk_rosenbrock_count_decay_times(w, k);
+    const double decay_times =
+        (w->choice->is_multistep ? MULTISTEP_PATIENCE : 1) * rk_rosenbrock_count_decay_times(w, k);
     const bool is_under_way = l->attempt.number == 1 && l->control.steps > PATIENT_STEPS &&
                               rk_find_covered_share(l) > PATIENT_SHARE;
     const double root = sqrt(sqrt(sqrt(w->rows.scales.tolerance[k]))); /* 3/16 stands for 1/5 */
