@@ -845,6 +845,14 @@ class Editing(Screen):
         self.explore(DECAY | {"grid": {}, "points": {"a": [1, 2], "b": [3, 4]}}, *TINY, "#points=1")
         self.assertEqual((self.view(), self.fields()[1]), ((0, 4, 0, 8), "initial x = 0"))
 
+    def test_cases_of_a_linear_oscillator_and_a_further_output(self):
+        job = {"equations": "x'' = b - a*x", "start": {"x": 1, "x'": 0}, "t": 1, "output": {"F": "x(1)"}}
+        self.explore(job | {"points": {"a": [1, 2], "b": [1, 4]}}, *TINY)
+        self.browser.run("window.faults = []; onerror = onunhandledrejection = x => faults.push(String(x))")
+        self.rewrite('"F": "x(1)"', '"F": "x(1)", "G": "x(0)"')
+        self.assertEqual(self.browser.run("return faults"), [])
+        self.assertAlmostEqual(self.at(a=1, b=1), 1)
+
     @on_request
     def test_an_edit_cannot_make_a_job_read_only(self):
         self.explore(DECAY, *TINY)

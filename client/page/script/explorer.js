@@ -87,11 +87,12 @@ export class Explorer {
     const { scene: s, picture: { raster, finer, profile }, edges: { answer: edges }, answer: { answer } } = this;
     const fits = (/** @type {{wish: Wish} | null} */ part) =>
       part !== null && part.wish.mode === s.mode && part.wish.output.name === s.output.name;
+    const hasOutputs = (/** @type {Answer} */ { values }) => s.facts.outputs.every(({ name }) => name in values);
     return {
       ...s, state: this.state,
       raster: fits(raster) ? raster : null, finer: fits(finer) ? finer : null, profile: fits(profile) ? profile : null,
       edges: edges && isSame(edges.job, s.job) ? edges : null,
-      answer: answer && answer.mode === s.mode ? answer : null,
+      answer: answer && answer.mode === s.mode && hasOutputs(answer) ? answer : null,
       curve: this.curve.wanted && this.curve.answer, scan: this.scan.wanted && this.scan.answer,
     };
   }
