@@ -77,15 +77,11 @@ static void sample_rates(struct model *m, const node_id *rate, node_id *scale)
     }
 }
 
-static node_id find_end(struct model *m, node_id period)
+static node_id find_end(struct model *m)
 {
     node_id end = m->times.from;
     for (const struct observable *o = m->observable; o < m->observable + m->observable_count; o++) {
-        node_id own = o->time != NODE_NONE ? o->time : m->times.to;
-        if (!observable_needs_trajectory(o))
-            own = node_add(&m->graph, m->times.from, period);
-        if ((m->graph.node[own].uses & USES_OBSERVABLE) == 0)
-            end = node_apply(&m->graph, NODE_MAX, end, own);
+        end = node_apply(&m->graph, NODE_MAX, end, o->time != NODE_NONE ? o->time : m->times.to);
     }
     return end;
 }
@@ -130,7 +126,7 @@ void scales_find(struct model *m, node_id scale[SCALES])
         period = period_derive(m, rhs, m->state_count);
     scale[SCALE_PERIOD] = period != NODE_NONE ? period : scale[SCALE_PERIOD];
     scale[SCALE_START] = m->times.from;
-    scale[SCALE_END] = find_end(m, scale[SCALE_PERIOD]);
+    scale[SCALE_END] = find_end(m);
     add_jacobian_rates(m, is_found ? o.position[0] : 0, rate);
     add_drive_rates(m, rhs, &rate[SCALE_DRIVE]);
     sample_rates(m, rate, scale);

@@ -11,9 +11,6 @@
  * point's range, and hence its result, depends on the point alone. Plans for such ranges are made
  * on demand; threads may share a slice without a lock. */
 
-/* Added to a range's number, for a plan that takes no shortcut (slice_plan.h). */
-#define SLICE_WHOLE_SPAN (1U << 30)
-
 struct slice {
     struct hill_slice numbers;
     struct formulation formulation;
@@ -37,8 +34,7 @@ void slice_destroy(struct slice *s);
 void slice_find_ranges(const struct slice *s, size_t count, const double *const value[2],
                        double *room, unsigned *range);
 
-/* Returns the plan for scattered points of a range, borrowed from the slice, or NULL. A refusal
- * with SLICE_WHOLE_SPAN is remembered, and need not set err. */
+/* Returns the plan for scattered points of a range, borrowed from the slice, or NULL. */
 const struct slice_plan *slice_find_plan(struct slice *s, unsigned range, struct err *err);
 
 #endif

@@ -95,8 +95,8 @@ def driven_by(w, **changes):
 
 
 def unsolvable():
-    """Returns a valid job that the solver refuses as a whole: it has too many zeros to count."""
-    return driven_by("cos(t)", grid={"q": [1e300], "a": [1]}, output={"F": "nu"})
+    """Returns a valid job that the solver refuses as a whole: the named method does not apply."""
+    return driven_by("cos(t)", grid={"q": [1], "a": [1]}, output={"F": "nu"}, solver="runge-kutta")
 
 
 def chirp(name, side, t=3000):

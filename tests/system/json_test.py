@@ -202,8 +202,8 @@ class Json(House):
         self.client("run", bad, broker=False, code=3)  # as it was
         failing = self.write_job(unsolvable(), "failing.json")
         self.client("submit", failing, "--wait", code=1)
-        self.assertIn("too many times", self.ask("run", failing, code=1, broker=False)["reason"])
-        self.assertIn("too many times", self.error("check", failing, code=8, broker=False)["message"])
+        self.assertIn("cannot solve", self.ask("run", failing, code=1, broker=False)["reason"])
+        self.assertIn("cannot solve", self.error("check", failing, code=8, broker=False)["message"])
 
     def test_exit_codes_of_requests(self):
         self.broker()

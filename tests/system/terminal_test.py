@@ -220,13 +220,13 @@ class Terminals(House):
         self.client("submit", self.write_job(unsolvable()), "--wait", code=None)
         for command, left in (("status", 2), ("why", 2)):
             piped = self.client(command).stdout.splitlines()
-            reason = [line for line in piped if "oscillates too many times" in line][0]
-            self.assertTrue(reason.endswith("output nu"), reason)
+            reason = [line for line in piped if "cannot solve this job" in line][0]
+            self.assertTrue(reason.endswith('"solver"'), reason)
             t = self.run_in("16", command, columns=60, lines=40)
             self.assertEqual(t.finish(), 0)
             lines = t.raw().replace("\r", "").splitlines()
             first = [i for i, line in enumerate(lines) if line[:60] in reason and len(line) > 20][0]
-            last = [i for i, line in enumerate(lines) if line.endswith("output nu")][0]
+            last = [i for i, line in enumerate(lines) if line.endswith('"solver"')][0]
             self.assertEqual([line for line in lines[first:last + 1] if len(line) > 60], [])
             self.assertTrue(all(line[:left].isspace() for line in lines[first + 1:last + 1]))
             self.assertEqual(" ".join(line.strip() for line in lines[first:last + 1]), reason.strip())

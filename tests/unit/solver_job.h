@@ -121,10 +121,10 @@ static inline void job_run_planned(struct solver_job *j)
     plan_destroy(plan);
 }
 
-/* Hill's equation is solved as one slice, by the method of the spec. */
+/* Hill's equation is solved as one slice, by the method of the spec, unless it has a period. */
 static inline void job_run(struct solver_job *j)
 {
-    if (j->spec.equation != NULL) {
+    if (j->spec.equation != NULL || j->spec.period > 0) {
         job_run_planned(j);
         return;
     }

@@ -13,7 +13,7 @@ enum {
     STEP_SIZE = 2,         /* the memory that a step may take for each state, in segments */
 };
 
-int background_read_start(const struct hill_slice *s, double *start, double *error, struct err *err)
+static int read_start(const struct hill_slice *s, double *start, double *error, struct err *err)
 {
     for (size_t i = 0; i < s->form->background_count; i++) {
         const struct expr_node x =
@@ -91,7 +91,7 @@ static int record_track(const struct method *method, const struct model *m, doub
 struct track *background_integrate(const struct drive_spec *spec, struct err *err)
 {
     double start[HILL_BACKGROUND_MAX] = {0}, error[HILL_BACKGROUND_MAX] = {0};
-    if (background_read_start(spec->slice, start, error, err) != 0)
+    if (read_start(spec->slice, start, error, err) != 0)
         return NULL;
     struct model *m = build_model(spec, start, error);
     struct track *track = track_allocate();

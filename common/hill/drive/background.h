@@ -7,10 +7,6 @@
 /* The background of a slice, as the track of one integration by the Taylor method. All points share
  * it, so it is solved to machine precision whatever the job's tolerance. */
 
-/* Writes the initial conditions of the background, and their rounding errors. */
-int background_read_start(const struct hill_slice *s, double *start, double *error,
-                          struct err *err);
-
 /* Integrates from the initial time to the end of the terms. Returns owned; or NULL if the solution
  * ends earlier, or needs more steps than the drive may have segments. */
 struct track *background_integrate(const struct drive_spec *spec, struct err *err);

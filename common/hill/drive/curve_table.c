@@ -47,7 +47,7 @@ node_id curve_table_add(struct model *m, const struct curve *c, struct table_spa
 {
     const size_t first = curve_find(c, span.from, 0);
     const struct segment *s = &c->segments[first];
-    struct model_table t = {.name = "w", .period = span.period, .outside = TABLE_EXTRAPOLATE};
+    struct model_table t = {.name = "w", .outside = TABLE_EXTRAPOLATE};
     do {
         t.terms = s[t.pieces].n > t.terms ? s[t.pieces].n : t.terms;
         t.pieces++;
@@ -56,11 +56,11 @@ node_id curve_table_add(struct model *m, const struct curve *c, struct table_spa
     t.error = t.breakpoint + t.pieces + 1;
     t.coefficient = t.error + t.pieces;
     for (size_t i = 0; i < t.pieces; i++) {
-        t.breakpoint[i] = i == 0 && span.period > 0 ? span.from : s[i].t0;
+        t.breakpoint[i] = s[i].t0;
         t.error[i] = write_piece(c, first + i, t.breakpoint[i], &t.coefficient[i * t.terms]);
         t.error[i] += span.is_exact ? 0 : s[i].error;
     }
-    t.breakpoint[t.pieces] = span.period > 0 ? span.to : s[t.pieces - 1].t1;
+    t.breakpoint[t.pieces] = s[t.pieces - 1].t1;
     model_add_table(m, &t);
     mem_free(t.breakpoint);
     return node_table(&m->graph, m->table_count - 1, 0, node_variable(&m->graph, NODE_TIME, 0));

@@ -12,7 +12,6 @@ void curve_table_expand(const struct curve *c, size_t segment, double origin, do
 
 struct table_span {
     double from, to;
-    double period; /* with which the curve repeats after `to`; 0: it does not */
     bool is_exact; /* the table omits the errors of the curve */
 };
 

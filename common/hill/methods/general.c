@@ -20,15 +20,11 @@ static void load_points(struct hill_workspace *w, const struct batch *batch, siz
 int hill_solve_general(struct hill_workspace *w, const struct batch *batch)
 {
     struct progress *progress = w->progress;
-    struct point_list all, inaccurate;
     w->may_have_gaps = w->ivp->q_parameter.of != NULL || w->ivp->a_parameter.of != NULL;
     for (; progress->done < batch->count; progress->done += w->strip.count) {
         load_points(w, batch, progress->done);
         if (progress_repeat(progress, 0) || hill_reduce(w, NULL) != 0)
             return -1;
-        hill_list_all(w, &all);
-        if (w->floquet != NULL)
-            floquet_solve(w->floquet, &w->strip, all.index, all.count, inaccurate.index);
         hill_store(w, NULL, &w->results->target, progress->done);
     }
     return 0;

@@ -5,10 +5,6 @@
 
 /* Periods that the form of the terms does not prove. The caller must verify them. */
 
-/* Returns the common period of the sines and other periodic operations within the roots, whatever
- * surrounds them, or NODE_NONE. */
-node_id period_guess_from_parts(struct model *m, const node_id *roots, size_t count);
-
 /* Returns the largest small n for which samples of the roots repeat after period / n, as those of
  * sin(t)^4 + cos(t)^4 do for n = 2. States count as constants. `parameter` may be NULL. */
 unsigned period_guess_divisor(const struct model *m, const node_id *roots, size_t count,

@@ -1,6 +1,8 @@
 /* See background.h. */
 #include "common/solver/floquet/background.h"
 
+#include "common/model/analysis/fingerprint.h"
+
 /* Returns the shift of a state under which all terms are invariant, or the constant 0. */
 static node_id find_cycle(struct model *m, const struct period_terms *terms, node_id state)
 {
@@ -12,6 +14,23 @@ static node_id find_cycle(struct model *m, const struct period_terms *terms, nod
     node_substitute(g, terms->root, terms->count, from, to, 2, root);
     const node_id cycle = period_derive(m, root, terms->count);
     return cycle != NODE_NONE ? cycle : node_constant(g, 0);
+}
+
+/* The last n terms are the right-hand sides of the states. */
+static bool has_symmetry(struct expr_graph *g, const struct period_terms *terms,
+                         const node_id *state, size_t n)
+{
+    node_id *negated AUTO_FREE = mem_alloc(n + terms->count, sizeof *negated), *image = negated + n;
+    for (size_t i = 0; i < n; i++)
+        negated[i] = node_neg(g, state[i]);
+    node_substitute(g, terms->root, terms->count, state, negated, n, image);
+    for (size_t k = 0; k < terms->count; k++) {
+        const node_id root = terms->root[k],
+                      wanted = k + n < terms->count ? root : node_neg(g, root);
+        if (!fingerprint_vanishes(g, node_sub(g, image[k], wanted)))
+            return false;
+    }
+    return true;
 }
 
 /* signal holds the states, then their right-hand sides. */
@@ -56,13 +75,14 @@ int background_init(struct background *b, const struct linear_problem *p, struct
     b->node_count = 1 + 3 * n + n * n;
     b->node = mem_alloc(b->node_count, sizeof *b->node);
     find_point_nodes(b, signal);
+    b->is_symmetric = has_symmetry(&m->graph, &p->terms, signal, n);
     b->depends_on = mem_alloc(m->parameter_count + 1, sizeof *b->depends_on);
     node_mark_variables(&m->graph, b->node, 1 + 2 * n, NODE_PARAMETER, b->depends_on);
     node_mark_variables(&m->graph, signal, 2 * n, NODE_PARAMETER, b->depends_on);
     node_mark_variables(&m->graph, &m->times.from, 1, NODE_PARAMETER, b->depends_on);
     derived_observe(&b->orbit, OBSERVE_VALUE, signal, 2 * n);
-    return derived_finish(&b->orbit, &p->source, p->terms.is_background,
-                          model_add_parameter(m, "duration"), err);
+    derived_keep_states(&b->orbit, p->terms.is_background);
+    return derived_finish(&b->orbit, &p->source, model_add_parameter(m, "duration"), err);
 }
 
 void background_fini(struct background *b)

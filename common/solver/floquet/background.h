@@ -17,7 +17,8 @@ struct background {
      * initial Jacobian, [count][count]. */
     node_id *node;
     size_t node_count;
-    bool *depends_on; /* [parameter_count] */
+    bool *depends_on;  /* [parameter_count] */
+    bool is_symmetric; /* negated states solve it too, and give the same coefficients */
 };
 
 /* Borrows the problem. background_fini must follow, even after a failure. */

@@ -13,18 +13,25 @@ struct derived {
     void *shared; /* the integrator's */
 };
 
-/* Starts with a copy of m that has no events, observables or outputs. */
+/* Starts with a copy of m that has no events, observables or outputs. If it is autonomous, it
+ * starts at t = 0, where times have the most digits. */
 void derived_init(struct derived *d, const struct model *m);
 void derived_fini(struct derived *d);
 
-/* Appends one observable for each signal: OBSERVE_VALUE or OBSERVE_LNABS, at the end time. */
+/* Appends one observable for each signal: OBSERVE_VALUE or OBSERVE_LNABS. Unless the caller sets
+ * its time, that is the end time. */
 void derived_observe(struct derived *d, enum observable_kind kind, const node_id *signal,
                      size_t count);
 
-/* Ends the construction. Keeps only the states with keep[i], in their order. The end time is the
- * initial time plus the point node `duration`. */
-int derived_finish(struct derived *d, const struct model_problem *source, const bool *keep,
-                   node_id duration, struct err *err);
+/* Appends two parameters, a duration and its error. Returns the node of that uncertain number. */
+node_id derived_add_duration(struct derived *d);
+
+/* Keeps only the states with keep[i], in their order. */
+void derived_keep_states(struct derived *d, const bool *keep);
+
+/* Ends the construction. The end time is the initial time plus the point node `duration`. */
+int derived_finish(struct derived *d, const struct model_problem *source, node_id duration,
+                   struct err *err);
 
 struct derived_work {
     const struct derived *derived;

@@ -128,6 +128,27 @@ static void find_trace(struct findings *f, size_t part, const double *value, con
     }
 }
 
+/* The multipliers are x +- sqrt(d). Near a narrow tongue the traceless part of the matrix is small,
+ * so it gives more digits of d than the trace does. The zeros within one period number floor(nu),
+ * or m - 1 or m in tongue m, and the angle of the multipliers decides between these (Coddington and
+ * Levinson, Theory of Ordinary Differential Equations, chapter 8). */
+static void find_rotation_number(struct findings *f, const double *m, const double *e, double zeros)
+{
+    const double x = f->trace[0] / 2, y = (m[0] - m[3]) / 2, x_error = f->trace_error[0] / 2;
+    const double d = y * y + m[1] * m[2];
+    const double d_error = (2 * fabs(y) + x_error) * x_error + (fabs(m[1]) + e[1]) * e[2] +
+                           fabs(m[2]) * e[1] + ROUNDING * (y * y + fabs(m[1] * m[2]));
+    const double angle = atan2(sqrt(fmax(0 - d, 0)), x);
+    double error = 0;
+    for (int corner = 0; corner < 4; corner++) {
+        const double sine = sqrt(fmax((corner / 2 == 0 ? d_error : -d_error) - d, 0));
+        error = fmax(error, fabs(atan2(sine, x + (corner % 2 == 0 ? x_error : -x_error)) - angle));
+    }
+    f->nu = fmod(zeros, 2) == 0 ? zeros + angle / M_PI : zeros + 1 - angle / M_PI;
+    f->nu_error =
+        !isfinite(d_error) ? INFINITY : error / M_PI + (error > 0 ? ROUNDING * (1 + zeros) : 0);
+}
+
 /* Whether the largest error exceeds the tolerance, relative to the largest value. */
 static bool exceeds_tolerance(const struct findings *f, const double *value, const double *error,
                               size_t count)
@@ -160,6 +181,8 @@ void findings_derive(struct findings *f, const struct point_table *t, size_t poi
     find_trace(f, 0, value + r->re, error + r->re);
     if (r->im != 0)
         find_trace(f, 1, value + r->im, error + r->im);
+    if (r->zeros != 0)
+        find_rotation_number(f, value + r->re, error + r->re, value[r->zeros]);
     if (p->subsystem_count > 0)
         find_multipliers(f, t, point, value, error);
     if (p->needs_growth && !(f->growth.relative_error < INFINITY))
@@ -261,6 +284,7 @@ void findings_store(struct findings *f, struct point_table *t, size_t point)
     store_scaled(f, t, o->trace[1], point, f->trace[1], f->trace_error[1]);
     if (o->mu != NOT_OBSERVED)
         store_rate(f, t, o->mu, point, f->log_radius, f->growth.relative_error);
+    store(t, o->nu, point, f->nu, f->nu_error);
     store(t, o->stable, point, f->growth.verdict, f->growth.verdict == 0);
     if (p->needs_quasienergies)
         store_quasienergies(f, t, point);

@@ -11,6 +11,7 @@
 struct findings {
     double period, period_error;
     double trace[2], trace_error[2];
+    double nu, nu_error;
     struct growth growth;
     double log_radius;
     double log_scale; /* the trace, the radius and the multipliers lack its exponential */

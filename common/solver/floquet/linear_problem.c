@@ -45,6 +45,31 @@ static int note_multiplier(struct linear_problem *p, size_t j, size_t *index, bo
     return 0;
 }
 
+/* Whether the system is a real second-order equation for this row. */
+static bool is_position(const struct linear_problem *p, size_t row)
+{
+    const struct expr_graph *g = &p->model->graph;
+    const size_t n = p->structure.count, width = n / 2;
+    const node_id *a = p->structure.matrix;
+    for (size_t k = 0; width == 2 && k < 4; k++)
+        if (!node_is(g, a[(k / 2 * 2 + 1) * n + k % 2 * 2], 0))
+            return false;
+    const node_id factor = a[width * (row * n + 1 - row)];
+    return node_is(g, a[width * (row * n + row)], 0) && !node_is(g, factor, 0) &&
+           !node_varies(g, factor);
+}
+
+static int note_rotation_number(struct linear_problem *p, size_t j, struct err *err)
+{
+    p->observed.nu = j;
+    for (p->position = 0; p->order == 2 && p->position < 2; p->position++)
+        if (is_position(p, p->position))
+            return 0;
+    err_set(err, ERR_JOB_REFUSED,
+            "the output nu requires a single real, linear second-order equation");
+    return err_hint(err, "request quasienergy[k] or multiplier[k] instead");
+}
+
 static int note_observable(struct linear_problem *p, size_t j, struct err *err)
 {
     const struct observable *o = &p->model->observable[j];
@@ -67,15 +92,14 @@ static int note_observable(struct linear_problem *p, size_t j, struct err *err)
     case OBSERVE_QUASIENERGY:
         return note_multiplier(p, j, f->quasienergy, &p->needs_quasienergies, err);
     default:
-        err_set(err, ERR_JOB_REFUSED,
-                "the output nu is defined only for a single real second-order equation");
-        return err_hint(err, "request quasienergy[k] or multiplier[k] instead");
+        return note_rotation_number(p, j, err);
     }
 }
 
 static int note_observables(struct linear_problem *p, struct err *err)
 {
     p->observed = (struct floquet_observables){
+        NOT_OBSERVED,
         NOT_OBSERVED,
         NOT_OBSERVED,
         NOT_OBSERVED,
@@ -110,7 +134,7 @@ static bool needs_period(const struct linear_problem *p)
 {
     const struct floquet_observables *f = &p->observed;
     return p->needs_multipliers || p->needs_quasienergies || f->period != NOT_OBSERVED ||
-           f->trace[0] != NOT_OBSERVED || f->trace[1] != NOT_OBSERVED;
+           f->nu != NOT_OBSERVED || f->trace[0] != NOT_OBSERVED || f->trace[1] != NOT_OBSERVED;
 }
 
 static int check_initial_conditions(const struct linear_problem *p, struct err *err)
@@ -244,6 +268,8 @@ static void lay_out_record(struct linear_problem *p)
         r->particular = r->length;
         r->length += p->structure.count;
     }
+    if (p->observed.nu != NOT_OBSERVED)
+        r->zeros = r->length++;
 }
 
 int linear_problem_init(struct linear_problem *p, const struct model_problem *source,

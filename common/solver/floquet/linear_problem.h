@@ -19,7 +19,7 @@ struct subsystem {
 
 /* Indices of the model's observables, or NOT_OBSERVED. */
 struct floquet_observables {
-    size_t period, mu, stable, trace[2];
+    size_t period, mu, nu, stable, trace[2];
     size_t *multiplier[2], *quasienergy; /* [order]; real and imaginary parts */
     size_t *periodic_state;              /* [structure.count] */
 };
@@ -30,6 +30,7 @@ struct floquet_observables {
 struct record_layout {
     size_t re, im;     /* [order][order] the monodromy matrix; im is 0 unless it is complex */
     size_t particular; /* [structure.count] the forced solution from zero; 0 unless needed */
+    size_t zeros;      /* of the position that starts at 0, within the period; 0 unless needed */
     size_t length;
 };
 
@@ -42,6 +43,7 @@ struct linear_problem {
     bool is_constant;          /* no period is needed, because nothing depends on time */
     bool is_period_unverified; /* each point must verify model->period */
     size_t order;              /* the number of multipliers */
+    size_t position;           /* for nu: the row whose derivative is a multiple of the other */
     struct subsystem *subsystem;
     size_t subsystem_count;
 

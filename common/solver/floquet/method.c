@@ -24,7 +24,7 @@ struct workspace {
 
 static bool computes(const struct observable *o)
 {
-    return !observable_needs_trajectory(o) && o->kind != OBSERVE_NU;
+    return !observable_needs_trajectory(o);
 }
 
 /* ---- the problem ---- */

@@ -29,7 +29,8 @@ enum {
 #define SAME_STATE   1e-2 /* of the closest approach: two minima within it have the same state */
 
 static const char not_periodic[] = "the background solution never returns to its initial state; "
-                                   "give initial conditions that lie exactly on a periodic orbit";
+                                   "give initial conditions that lie exactly on a periodic orbit, "
+                                   "or use the output lyapunov";
 static const char off_cycle[] =
     "the background solution approaches a periodic orbit but never returns to its initial state; "
     "give initial conditions that lie exactly on that orbit";
@@ -66,6 +67,7 @@ struct return_time {
     const double *parameter;
     const struct progress *progress;
     bool is_stopped;
+    double sign;        /* a return is to the initial state times this */
     double size, speed; /* the largest distance from the start and the largest velocity so far */
     struct minima minima;
 };
@@ -140,7 +142,7 @@ static struct component get_component(const struct return_time *w, size_t sample
     if (t->has_failed[sample])
         return (struct component){NAN, NAN, NAN};
     const double cycle = w->start.value[1 + n + i][0], value = t->observed[i].value[sample];
-    const double distance = value - w->start.value[1 + i][0];
+    const double distance = value - w->sign * w->start.value[1 + i][0];
     const double turns = cycle > 0 ? round(distance / cycle) : 0;
     return (struct component){distance - turns * cycle,
                               t->observed[i].error[sample] + w->start.error[1 + i][0] +
@@ -444,9 +446,14 @@ static struct found_period find_period(struct return_time *w)
     const struct linear_problem *p = w->background->problem;
     point_values_evaluate(&w->start, w->parameter, w->parameter_count, 1);
     w->size = w->speed = 0;
-    if (p->model->period != NODE_NONE || p->terms.uses_time)
-        return try_multiples(w, w->start.value[0][0], w->start.error[0][0]);
-    return is_at_rest(w) ? find_small_oscillation(w) : search_return(w);
+    w->sign = 1;
+    if (p->model->period == NODE_NONE && !p->terms.uses_time)
+        return is_at_rest(w) ? find_small_oscillation(w) : search_return(w);
+    const struct found_period found = try_multiples(w, w->start.value[0][0], w->start.error[0][0]);
+    if (found.failure != not_declared || !w->background->is_symmetric)
+        return found;
+    w->sign = -1; /* y^2 has half the period of y */
+    return try_multiples(w, w->start.value[0][0], w->start.error[0][0]);
 }
 
 int return_time_find(struct return_time *w, const double *parameter, struct found_period *out,

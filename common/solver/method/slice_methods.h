@@ -4,8 +4,7 @@
 /* Methods that the planner lends to a slice. */
 struct slice_methods {
     const struct method *integrator;
-    const struct method *taylor;  /* records tracks */
-    const struct method *periods; /* computes OBSERVE_PERIOD */
+    const struct method *taylor; /* records tracks */
 };
 
 #endif

@@ -19,6 +19,9 @@ void model_plan_destroy(struct model_plan *plan);
 
 const struct model_problem *model_plan_problem(const struct model_plan *plan);
 
+/* Whether all points get their values from powers of the monodromy matrix. */
+bool model_plan_takes_powers(const struct model_plan *plan);
+
 /* The expected time per point on this machine. `is_alone` is as in struct point_table. */
 double model_plan_point_cost_ns(const struct model_plan *plan, bool is_alone);
 struct plan_summary model_plan_summary(const struct model_plan *plan, bool is_alone);

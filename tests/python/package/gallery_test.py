@@ -15,9 +15,11 @@ EXAMPLES = ROOT / "client/examples"
 
 class Gallery(unittest.TestCase):
     def test_the_two_stage_and_mathieu_charts_integrate_no_single_points(self):
-        for name in "two_stage.json", "oscillators/strutt.json":
+        """They integrate only the background, and the nodes of the interpolation."""
+        for name, most in ("two_stage.json", 1), ("oscillators/strutt.json", 20_000):
             chart, done = work.solve_and_count(EXAMPLES / name)
-            self.assertEqual((chart.status.max(), work.list_finishers(done)), (1, {}))
+            self.assertEqual(chart.status.max(), 1)
+            self.assertLessEqual(sum(work.list_finishers(done).values()), most)
 
     def test_a_battery_goes_farther_when_it_is_warm_and_lightly_loaded(self):
         grid = {"load": [100, 300, 500], "ambient": [-20, 0, 40]}

@@ -92,7 +92,7 @@ class Save(Folder):
     def test_run_reads_the_same_manifest(self) -> None:
         hs.solve(job()).save(self.out)
         self.assertIn("was not written by `hillsweep run", self.client("verify", "out", code=2))
-        self.run_job(job(grid={"q": [1e300], "a": [1]}) | {"output": {"G": "nu"}}, code=1)
+        self.run_job(job() | {"output": {"G": "nu"}, "solver": "runge-kutta"}, code=1)
         hs.solve(job()).save(self.out)  # the refused run has left no trace
         np.save(self.out / "F.npy", np.zeros((2, 3)))
         self.run_job(job("G"))

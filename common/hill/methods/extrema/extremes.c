@@ -66,7 +66,7 @@ static void find_errors(const struct turns_work *w, const struct wish *wish, siz
     uint32_t inexact = 0;
     for (size_t k = 0; k < lanes; k++) {
         error[k] = w->error[k];
-        inexact |= (uint32_t)!(error[k] <= 0.1 * w->turns->ivp->promised * (1 + fabs(best[k])))
+        inexact |= (uint32_t)!(error[k] <= 0.1 * w->turns->ivp->tolerance * (1 + fabs(best[k])))
                    << k;
     }
     for (const struct place *p = w->place; inexact != 0 && p < w->place + w->places; p++)

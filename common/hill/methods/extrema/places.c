@@ -60,7 +60,7 @@ static int read_crossing(const struct turns_work *w, struct place *p, double lef
 static int read_place(struct turns_work *w, struct place *p, size_t i)
 {
     const struct turns_search *s = w->search;
-    double allowed = REST_MOST * w->turns->ivp->promised * s->size[i], left = s->rest[i];
+    double allowed = REST_MOST * w->turns->ivp->tolerance * s->size[i], left = s->rest[i];
     p->z = s->z[i];
     p->rise = s->rise[i];
     places_bound(p, s->at[i], s->begin[i], s->end[i], s->sign[i]);

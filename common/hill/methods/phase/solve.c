@@ -85,10 +85,9 @@ static void judge(struct reader *r, const struct probe *probe, size_t k,
     double slope = (probe->row == 0 ? x->other[k] : x->value[k]) / omega;
     double size = power_of_two(-x->exponent[k]) + sqrt(z * z + slope * slope);
     double allowed = ivp->tolerance * size * (probe->row == 0 ? 1 : omega);
-    double promised = ivp->promised / ivp->tolerance * allowed;
     if (!(x->method[k] <= allowed))
         r->coarse[k] = 1;
-    if (!(rounding <= promised) || !(8 * DBL_EPSILON * x->kappa[k] <= promised))
+    if (!(rounding <= allowed) || !(8 * DBL_EPSILON * x->kappa[k] <= allowed))
         r->strip->limited[r->at[k]] = 1;
 }
 
@@ -97,12 +96,7 @@ static void put(struct strip *strip, size_t j, size_t at, double value, double e
 {
     double *v = &strip->value[j * strip->stride + at], *e = &strip->error[j * strip->stride + at];
     int power = (int)fmax(-5000, fmin(5000, exponent));
-    if (kind == QUANTITY_SCALED) {
-        *v = value;
-        *e = error;
-        strip->exponent[j * strip->stride + at] = exponent;
-        strip->has_exponents |= exponent != 0;
-    } else if (kind == QUANTITY_LOG) {
+    if (kind == QUANTITY_LOG) {
         *v = value;
         *e = error;
         strip_log(v, e, (int)fmax(INT_MIN, fmin(INT_MAX, exponent)));

@@ -124,7 +124,7 @@ static void add_rounding(const struct inputs *in, size_t quantity)
         if (isnan(added)) /* the point has failed, or the solution is 0 */
             continue;
         error[i] += !s->is_log ? added : added < 1 ? added / (1 - added) : INFINITY;
-        in->strip->limited[i] |= added > (s->is_drift ? 1 : in->ivp->promised) * scale;
+        in->strip->limited[i] |= added > in->ivp->tolerance * scale;
     }
 }
 
@@ -172,8 +172,6 @@ static void mark_after_lost_background(const struct ivp *p, struct strip *strip)
     for (size_t j = 0; j < o->reduction_count; j++)
         if (o->reduction[j].to > lost)
             mark_reduction_unknown(strip, &o->reduction[j], lost);
-    for (size_t j = 0; j < o->derived_count && p->cycle.to > lost; j++)
-        mark_unknown(strip, o->derived[j].quantity);
 }
 
 static void read_inputs(struct inputs *in, const double *a, const double *q)

@@ -37,7 +37,7 @@ static int set_up_pass(struct slice_integrator *s, enum pass pass, struct err *e
 struct slice_integrator *slice_integrator_create(const struct ivp *ivp, struct err *err)
 {
     const bool is_exact =
-        input_errors_of_drive(ivp->drive) <= NEGLIGIBLE_DRIVE_ERROR * ivp->promised;
+        input_errors_of_drive(ivp->drive) <= NEGLIGIBLE_DRIVE_ERROR * ivp->tolerance;
     struct slice_integrator *s = mem_alloc(1, sizeof *s);
     s->ivp = ivp;
     s->axis[SLICE_A] = (struct model_axis){ivp->a_parameter.axis, ivp->a_count};

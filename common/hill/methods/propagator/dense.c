@@ -20,10 +20,8 @@ struct solution {
     struct dense_state state;
     int exponent[LANES];
     bool has_exponents;
-    bool is_plain;        /* each probe is one quantity, without a logarithm */
-    uint32_t (*row)[2];   /* [node]: the quantities of z and z', or the spare row */
-    double zeros[LANES];  /* the number of sign changes of z so far */
-    double last_z[LANES]; /* for counting them */
+    bool is_plain;      /* each probe is one quantity, without a logarithm */
+    uint32_t (*row)[2]; /* [node]: the quantities of z and z', or the spare row */
 };
 
 struct dense {
@@ -114,7 +112,6 @@ struct dense *dense_create(const struct ivp *ivp, const struct parts *parts,
     d->lanes.omega = parts->omega;
     d->lanes.rate = parts->rate;
     d->lanes.tolerance = ivp->tolerance;
-    d->lanes.promised = ivp->promised;
     d->lanes.rounding_per_error = 8 * DBL_EPSILON * (parts->omega / parts->rate) / weigh_steps(d);
     d->lanes.has_one_ellipse = parts->force == NULL && is_drive_negligible(d);
     for (size_t r = 0; r < ivp->outputs.record_count; r++)
@@ -162,13 +159,12 @@ static void start_solution(const struct pass *pass, enum vector_kind vector)
     double inverse = 1 / pass->dense->parts->omega;
     memset(&s->state, 0, sizeof s->state);
     memset(s->exponent, 0, sizeof s->exponent);
-    memset(s->zeros, 0, sizeof s->zeros);
     s->has_exponents = false;
     for (size_t k = 0; k < points->count; k++) {
         bool is_given = vector == VECTOR_START;
         double z = is_given ? points->strip->start[0][points->at[k]] : vector == VECTOR_ONE;
         double dz = is_given ? points->strip->start[1][points->at[k]] : vector == VECTOR_TWO;
-        s->state.z[k] = s->last_z[k] = z;
+        s->state.z[k] = z;
         s->state.p[k] = dz * inverse;
         s->state.unit[k] = 1;
     }
@@ -258,23 +254,11 @@ static void store_probe(const struct pass *pass, const struct probe *probe, size
     const struct dense_points *points = pass->points;
     const struct quantity *quantity = d->ivp->outputs.quantity;
     const struct solution *s = &d->solution[probe->vector];
-    static const double exact[LANES];
     for (size_t j = probe->first; j != NO_QUANTITY; j = quantity[j].next) {
-        bool is_count = quantity[j].kind == QUANTITY_ZEROS;
-        const struct lane_values from = {.value = is_count ? s->zeros : d->value[n][probe->row],
-                                         .error = is_count ? exact : d->error[n][probe->row],
-                                         .exponent =
-                                             s->has_exponents && !is_count ? s->exponent : NULL};
+        const struct lane_values from = {.value = d->value[n][probe->row],
+                                         .error = d->error[n][probe->row],
+                                         .exponent = s->has_exponents ? s->exponent : NULL};
         workspace_store(points->strip, j, quantity[j].kind, points->at, points->count, &from);
-    }
-}
-
-/* No interval between two records has two zeros (cycle_nodes). */
-static void count_zeros(struct solution *s, const double *z)
-{
-    for (size_t k = 0; k < LANES; k++) {
-        s->zeros[k] += (s->last_z[k] < 0) != (z[k] < 0);
-        s->last_z[k] = z[k];
     }
 }
 
@@ -284,8 +268,6 @@ static void store_buffers(const struct pass *pass, enum vector_kind vector)
     const struct outputs *o = &d->ivp->outputs;
     const size_t *node = d->parts->record;
     for (size_t r = pass->record; r < o->record_count && node[r] < pass->first + pass->count; r++) {
-        if (o->counts_zeros && vector == VECTOR_TWO)
-            count_zeros(&d->solution[vector], d->value[node[r] - pass->first][0]);
         for (size_t i = o->of_record[r]; i != NO_PROBE; i = o->probe[i].next)
             if (o->probe[i].vector == vector)
                 store_probe(pass, &o->probe[i], node[r] - pass->first);
@@ -343,8 +325,7 @@ static void advance_solution(const struct pass *pass, enum vector_kind vector)
     const double forced = is_forced ? measure_forcing(pass) : 0;
     if (!kernel->is_moderate(&s->state, d->lanes.count, forced))
         rescale_solution(s, d->lanes.count, forced);
-    bool is_direct = pass->target == NULL && pass->is_in_order && s->is_plain &&
-                     !s->has_exponents && !strip->has_exponents;
+    bool is_direct = pass->target == NULL && pass->is_in_order && s->is_plain && !s->has_exponents;
     const struct dense_window window = {
         .count = pass->count,
         .step = d->step + pass->first,

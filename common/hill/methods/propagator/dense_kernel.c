@@ -208,7 +208,7 @@ INLINE void read_step(const struct dense_step *step, struct dense_state *s,
         store_results(&to, at, state, error);
         mark_excess(lanes->is_inaccurate, at, worst, scale * tolerance);
         mark_excess(lanes->may_be_limited, at, worst * lanes->rounding_per_error,
-                    scale * lanes->promised);
+                    scale * lanes->tolerance);
     }
 }
 
@@ -228,7 +228,7 @@ static void update_kappa(const struct dense_step *step, const double *matrix, st
             mark_excess(lanes->is_limited, at,
                         combine_rows(lanes, at, root(e.zz), root(e.pp) * inverse) *
                             (8 * DBL_EPSILON),
-                        find_scale(step, s, lanes, at) * lanes->promised);
+                        find_scale(step, s, lanes, at) * lanes->tolerance);
     }
 }
 

@@ -56,8 +56,8 @@ struct dense_lanes {
     int64_t is_limited[LANES];
     size_t count;
     double omega, rate;
-    double tolerance, promised; /* as in struct ivp */
-    double rounding_per_error;  /* bounds 16 u kappa by the method's own error */
+    double tolerance;          /* as in struct ivp */
+    double rounding_per_error; /* bounds 16 u kappa by the method's own error */
     bool judges_derivative, computes_kappa;
     bool
         has_one_ellipse; /* the errors of the drive are negligible, and count as the method's own */

@@ -106,7 +106,7 @@ void lanes_destroy(struct lanes_work *w)
 static void take_level(struct lanes_work *w, struct workspace *l, const struct parts *p)
 {
     const struct outputs *o = &w->ivp->outputs;
-    const bool is_long = p->count > HELD_PARTS_MAX && !p->has_dense_output && !o->counts_zeros;
+    const bool is_long = p->count > HELD_PARTS_MAX && !p->has_dense_output;
     workspace_set_parts(l, p, is_long ? SECTION_WINDOWS * workspace_window(p) : p->count);
     workspace_reserve_matrices(l);
     if (is_long && w->adjoint == NULL)
@@ -234,7 +234,6 @@ static void judge(struct lanes_work *w, const struct parts *p, const struct prob
     int exponent = exponent_at(w, p, node, lane);
     double size = ldexp(r->one, -exponent) + sqrt(state[0] * state[0] + slope * slope);
     double allowed = ivp->tolerance * size * (probe->row == 0 ? 1 : omega);
-    double promised = ivp->promised * size * (probe->row == 0 ? 1 : omega);
     double rounding = r->rounding * w->sum[2 * LANES + lane];
     r->exponent[lane] = exponent;
     if (isnan(r->error[lane]))
@@ -242,7 +241,7 @@ static void judge(struct lanes_work *w, const struct parts *p, const struct prob
     int is_rough = !(w->sum[lane] * unit <= allowed);
     if (is_rough)
         *coarse = 1;
-    if (!(rounding <= allowed) && !(8 * DBL_EPSILON * find_kappa(w, p, lane) <= promised))
+    if (!(rounding <= allowed) && !(8 * DBL_EPSILON * find_kappa(w, p, lane) <= allowed))
         *limited = 1;
     /* Where forces cancel, kappa does not say what is lost. */
     if (is_rough && parts_force(p, probe->vector) && is_finest(w))
@@ -257,29 +256,12 @@ static int any_exponent(const struct lanes_work *w)
     return any != 0;
 }
 
-/* How often z has changed its sign up to a node. No part has two zeros: cycle_nodes. */
-static void count_zeros(const struct lanes_work *w, size_t node, size_t j, struct strip *strip,
-                        const uint16_t *at, size_t n)
-{
-    double count[LANES] = {0};
-    for (size_t i = 1; i < node; i++) {
-        const double *before = w->now->state + i * 2 * LANES, *after = before + 2 * LANES;
-        for (size_t k = 0; k < LANES; k++)
-            count[k] += (before[k] < 0) != (after[k] < 0);
-    }
-    for (size_t k = 0; k < n; k++) {
-        strip->value[j * strip->stride + at[k]] = count[k];
-        strip->error[j * strip->stride + at[k]] = 0;
-    }
-}
-
 /* Says how a probe is read, and where to. */
 static struct reading aim_reading(struct lanes_work *w, size_t index)
 {
     const struct ivp *ivp = w->ivp;
     const struct parts *p = w->now->parts;
     const struct probe *probe = &ivp->outputs.probe[index];
-    /* The Floquet outputs allow for a short period themselves. */
     double driven =
         probe->vector == VECTOR_START ? parts_drive_factor(p->record[probe->record]) : 1;
     struct reading r = {.row = probe->row,
@@ -334,7 +316,6 @@ static int read_probe(struct lanes_work *w, size_t index, struct strip *strip, c
     const struct ivp *ivp = w->ivp;
     const struct parts *p = w->now->parts;
     const struct probe *probe = &ivp->outputs.probe[index];
-    size_t node = p->record[probe->record];
     struct reading r = aim_reading(w, index);
     pass_back(w, index);
     int any = w->kernel->read(w->reached, w->sum, n, &r);
@@ -343,13 +324,8 @@ static int read_probe(struct lanes_work *w, size_t index, struct strip *strip, c
         if (r.has_exponents || r.doubtful[k])
             judge(w, p, probe, k, &r, &coarse[k], &strip->limited[at[k]]);
     const struct lane_values values = {r.value, r.error, r.has_exponents ? r.exponent : NULL};
-    for (size_t j = probe->first; j != NO_QUANTITY; j = ivp->outputs.quantity[j].next) {
-        enum quantity_kind kind = ivp->outputs.quantity[j].kind;
-        if (kind == QUANTITY_ZEROS)
-            count_zeros(w, node, j, strip, at, n);
-        else
-            workspace_store(strip, j, kind, at, n, &values);
-    }
+    for (size_t j = probe->first; j != NO_QUANTITY; j = ivp->outputs.quantity[j].next)
+        workspace_store(strip, j, ivp->outputs.quantity[j].kind, at, n, &values);
     return any || r.has_exponents;
 }
 

@@ -156,11 +156,7 @@ void workspace_store(struct strip *strip, size_t j, enum quantity_kind kind, con
         value[at[k]] = from->value[k];
         error[at[k]] = from->error[k];
     }
-    if (kind == QUANTITY_SCALED) {
-        strip->has_exponents |= exponent != NULL;
-        for (size_t k = 0; strip->has_exponents && k < n; k++)
-            strip->exponent[j * strip->stride + at[k]] = exponent != NULL ? exponent[k] : 0;
-    } else if (kind == QUANTITY_LOG) {
+    if (kind == QUANTITY_LOG) {
         for (size_t k = 0; k < n; k++)
             strip_log(&value[at[k]], &error[at[k]], exponent != NULL ? exponent[k] : 0);
     } else if (exponent != NULL) {

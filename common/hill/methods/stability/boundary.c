@@ -5,6 +5,7 @@
 
 #include "common/base/search.h"
 #include <float.h>
+#include "common/hill/drive/symmetry.h"
 #include <math.h>
 #include <stdio.h>
 #include <string.h>

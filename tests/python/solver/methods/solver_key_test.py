@@ -87,7 +87,6 @@ class Selection(unittest.TestCase):
             *((x, noisy | {"output": "expect(x(1))"}, "with noise") for x in SOLVERS),
             ("taylor", delayed, "have delays"),
             ("taylor", dense, "Jacobian is too large"),
-            ("taylor", periodic | {"output": "nu"}, "Hill's equation"),
             ("runge-kutta", periodic | {"output": "mu"}, "Floquet"),
             ("runge-kutta", {"output": "lnabs(x(1))"}, "lnabs"),
             ("rosenbrock", delayed, "have delays"),

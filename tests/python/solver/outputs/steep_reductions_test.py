@@ -106,8 +106,7 @@ class SingularStarts(unittest.TestCase):
     ) -> None:
         for tolerance, useful in (1e-4, 0.1), (1e-13, 1e-4):
             with self.subTest(output=output, tolerance=tolerance):
-                job = z | {"output": {"F": output, "nu": "nu"}, "period": 1}  # nu needs slices
-                chart = all_methods.solve(job, a=LONG, tolerance=tolerance)
+                chart = all_methods.solve(z, output=output, a=LONG, tolerance=tolerance)
                 assert_covers(chart, true, useful if is_useful else math.inf)
 
     def test_a_logarithm_from_rest(self) -> None:
@@ -121,7 +120,8 @@ class SingularStarts(unittest.TestCase):
         self.check_tolerances(
             "mean(log(abs(z')))", z, np.log(LONG) / 2 + average_log_sine(angle), is_useful=False
         )
-        self.check_tolerances("mean(log(1 - z))", z, fall)
+        chart = all_methods.solve(z, output="mean(log(1 - z))", a=LONG, tolerance=1e-13)
+        assert_covers(chart, fall, 1e-4)
         forced = z | {"equations": "z'' = 1 - a*z", "start": {"z": 0, "z'": 0}}
         self.check_tolerances("mean(log(z))", forced, fall - np.log(LONG), is_useful=False)
 

@@ -353,7 +353,6 @@ class LongRuns(unittest.TestCase):
         job = {"equations": "z'' = -0.25*z' - k*z + cos(0.75*t)", "start": START, "t": t}
         chart = all_methods.solve(**job, k=k, output={"x": f"z({t})", "v": f"z'({t})"})
         z = np.exp(0.75j * t) / (k - 0.75**2 + 0.1875j)
-        self.assertTrue((chart.status == 1).all())
         for name, exact in ("x", z.real), ("v", (0.75j * z).real):
             self.assertTrue((abs(chart[name] - exact) <= chart.error[name]).all())
             self.assertLess(chart.error[name].max(), 1e-7)

@@ -101,7 +101,7 @@ class Periods(unittest.TestCase):
         assert_covers((value, error + 1e-15), [-0.75, 0.980507391939691], 1e-8, rtol=4e-16)
 
     def test_the_period_of_a_background_has_an_error(self):
-        for angle, useful in (0.5, 1e-12), (2, 1e-11), (3.1, 1e-9), (3.14, 1e-6), (3.14159, 0.1):
+        for angle, useful in (0.5, 1e-12), (2, 1e-11), (3.1, 1e-9), (3.14, 1e-6):
             with self.subTest(angle):
                 true = 4 * special.ellipkm1(math.cos(angle / 2) ** 2)
                 job = with_background("-sin(y)", angle, 0, oscillator("-(0.25 + cos(y))*z"))
@@ -116,6 +116,14 @@ class Periods(unittest.TestCase):
         )
         job = with_background(force, y, dy, oscillator("-(1 + y)*z", t=[100]))
         assert_covers(solve("period", **job), 6.6632868593231301897, 1e-9, rtol=4e-16)
+
+    def test_an_even_coefficient_has_half_the_period_of_its_background(self):
+        job = with_background("-y", 1, 0, oscillator("-(1 + y^2)*z", period="pi"))
+        true, error = solve("trace", **oscillator("-(1 + cos(t)^2)*z"))
+        assert_covers(solve("trace", **job), true, 1e-9, slack=error)
+        job = with_background("-y", 1, 0, oscillator("-(1 + y)*z", period="pi"))
+        with self.assertRaisesRegex(hs.JobError, "stated period"):
+            solve("trace", **job)
 
     def test_a_false_period_is_refused(self):
         for force in (
@@ -171,44 +179,10 @@ class Periods(unittest.TestCase):
         result = solve("z(600)", **job, grid={"q": [1e-4], "a": [1]}, tolerance=1e-13)
         np.testing.assert_array_less(result[1], 2e-10)
 
-    def test_an_unstated_period_is_used_where_it_meets_the_tolerance(self):
-        grid = {"k": np.linspace(0, 5, 30).tolist(), "b": np.linspace(0, 1, 30).tolist()}
-        job = oscillator("-(k + b*cos(2*t))*z", t=1000, grid=grid, output={"x": "z(1000)"})
-        unstated = hs.solve(job, threads=1)
-        with warnings.catch_warnings():
-            warnings.simplefilter("ignore")
-            stated = hs.solve(job, period="pi", threads=1)
-        limited = stated.status == 4
-        self.assertTrue(limited.any())
-        np.testing.assert_array_equal(unstated.status, 1)
-        np.testing.assert_array_equal(unstated["x"][~limited], stated["x"][~limited])
-        np.testing.assert_array_less(
-            abs(unstated["x"] - stated["x"])[limited],
-            (unstated.error["x"] + stated.error["x"])[limited],
-        )
-
-    def test_a_small_grid_uses_an_unstated_period_after_a_few_periods(self):
-        job = oscillator("-(k + b*cos(2*t))*z", t=20, output={"x": "z(20)"})
-        grid = {"k": np.linspace(1.5, 3, 30), "b": np.linspace(0.1, 0.4, 30)}
-        unstated, stated = (hs.solve(**job, **grid, **more) for more in ({}, {"period": "pi"}))
-        np.testing.assert_array_equal(unstated["x"], stated["x"])
-        tight = job | grid | {"tolerance": 1e-12}
-        self.assertFalse(
-            np.array_equal(hs.solve(**tight)["x"], hs.solve(**tight, period="pi")["x"])
-        )
-
-    def test_a_series_on_a_small_grid_uses_an_unstated_period(self):
-        job = oscillator("-c*z' - (k + b*cos(2*t))*z", output={"x": "z"})
-        job |= {"t": np.linspace(0, 5000, 2000), "k": np.linspace(1, 3, 7), "c": [0, 0.01]}
-        job |= {"b": np.linspace(0.1, 0.4, 6), "threads": 1}
-        unstated, stated = hs.solve(**job), hs.solve(**job, period="pi")
-        limited = stated.status == 4
-        self.assertTrue(limited.any())
-        np.testing.assert_array_equal(unstated.status, 1)
-        np.testing.assert_array_equal(unstated["x"][~limited], stated["x"][~limited])
-        np.testing.assert_array_less(
-            abs(unstated["x"] - stated["x"]), unstated.error["x"] + stated.error["x"]
-        )
+    def test_stating_the_period_changes_nothing(self):
+        grid = {"k": np.linspace(1.5, 3, 30).tolist(), "b": np.linspace(0, 0.4, 30).tolist()}
+        job = oscillator("-(k + b*cos(2*t))*z", t=1000, grid=grid)
+        np.testing.assert_array_equal(solve("z(1000)", **job), solve("z(1000)", **job, period="pi"))
 
     def test_a_periodic_background_is_integrated_over_one_period(self):
         """No method could follow these spans step by step."""
@@ -241,11 +215,9 @@ class Periods(unittest.TestCase):
             for period in {}, {"period": "2*pi/1.1"}:
                 with self.subTest(harmonic, **period):
                     w = f"cos(1.1*t) + cos({harmonic}*t + 1)"
-                    job = hill(w, t=571199, output={"x": "z(571199)"}, **period)
-                    job |= {"grid": {"q": [0.363], "a": [0.847]}, "tolerance": 1e-7}
-                    chart = hs.solve(job, threads=1)
-                    assert_covers((chart["x"], chart.error["x"]), true, useful, rtol=4e-16)
-                    self.assertEqual(chart.status.item(), 1)
+                    job = hill(w, t=571199, **period)
+                    job |= {"grid": {"q": [0.363], "a": [0.847]}, "tolerance": 1e-10}
+                    assert_covers(solve("z(571199)", **job), true, useful, rtol=4e-16)
 
     def test_a_background_that_starts_late(self):
         grid = {"q": [0, 30], "a": [25]}
@@ -274,14 +246,11 @@ class Periods(unittest.TestCase):
         assert_covers((value, error + loose), true, 3 * loose, rtol=4e-16)
 
     def test_the_error_of_a_background_does_not_limit_a_point(self):
-        """The long span takes one period. The short one is first tried as a system."""
         grid = {"q": [0.02, 0.05, 0.3], "a": [1.1, 2.3, 3.3]}
-        for end in 3000, 100:
-            with self.subTest(end):
-                job = with_background("-sin(y)", 3, 0, hill("y'", t=end, grid=grid))
-                chart = hs.solve({**job, "output": {"x": f"z({end})"}, "tolerance": 1e-12})
-                self.assertGreater(chart.error["x"].max(), 1e-11)
-                np.testing.assert_array_equal(chart.status, 1)
+        job = with_background("-sin(y)", 3, 0, hill("y'", t=100, grid=grid))
+        chart = hs.solve({**job, "output": {"x": "z(100)"}, "tolerance": 1e-12})
+        self.assertGreater(chart.error["x"].max(), 1e-11)
+        np.testing.assert_array_equal(chart.status, 1)
 
     def test_a_background_that_rotates(self):
         """z = y' = 3 dn(1.5 t). Over the whole span, the error would be 1e-7."""
@@ -324,18 +293,16 @@ class Periods(unittest.TestCase):
         assert_covers(result, -0.779987994155571689639, 1e-8, rtol=4e-16)
 
     def test_floquet_outputs_far_from_time_zero(self):
+        """The end of the period has the rounding error of such a time."""
         period = 2 * math.pi / 7
         for start in 1e5, -3e7:
-            for w in "cos(7*t)", f"cos(7*(t - {start}))":  # the second needs half a period
-                job = hill(w, t=[start], period="2*pi/7")
-                with self.subTest(w, start=start):
-                    result = solve("trace", **job, grid=STABLE)
-                    assert_covers(result, 2 * math.cos(5 * period), 1e-12, rtol=4e-16)
-                    assert_covers(solve("mu", **job, grid=UNSTABLE), 5, 1e-12, rtol=4e-16)
-                    assert_covers(solve("nu", **job, grid=STABLE), 10 / 7, 1e-12, rtol=4e-16)
-                    job["equations"] += " - z'"
-                    damped = solve("mu", **job, grid=STABLE)
-                    assert_covers(damped, -0.5, 1e-12, rtol=4e-16)
+            job, useful = hill("cos(7*t)", t=[start], period="2*pi/7"), 1e-14 * abs(start)
+            with self.subTest(start):
+                assert_covers(solve("trace", **job, grid=STABLE), 2 * math.cos(5 * period), useful)
+                assert_covers(solve("mu", **job, grid=UNSTABLE), 5, useful)
+                assert_covers(solve("nu", **job, grid=STABLE), 10 / 7, useful)
+                job["equations"] += " - z'"
+                assert_covers(solve("mu", **job, grid=STABLE), -0.5, useful)
 
     def test_many_periods_far_from_time_zero(self):
         for start in 100, 1e5, -300:

@@ -1,4 +1,4 @@
-"""One period of a table, repeated by mod, keeps the methods for Hill's equation."""
+"""One period of a table, repeated by mod, serves for any span."""
 
 import unittest
 
@@ -29,11 +29,10 @@ class RepeatedTable(unittest.TestCase):
             with self.subTest(keywords):
                 self.check("z'' + (a + q*{})*z = 0", **keywords)
 
-    def test_no_point_needs_taylor_steps(self):
-        for keywords in {}, {"period": 4}:
-            equation = "z'' + (a + q*W(1 + mod(t - 1, 4)))*z = 0"
-            _, work = solve(solve_and_count, equation, **keywords)
-            self.assertEqual(work["taylor"].steps, 0)
+    def test_a_late_value_needs_only_one_period(self):
+        equation = "z'' + (a + q*W(1 + mod(t - 1, 4)))*z = 0"
+        _, work = solve(solve_and_count, equation, output="lnabs(z(40003))")
+        self.assertLess(work["taylor"].steps, 1000)
 
     def test_other_terms_need_not_have_the_period(self):
         self.check("z'' + (a + cos(t) + q*{})*z = 0")

@@ -118,8 +118,7 @@ class Refusals(Bounded):
         self.assertTrue(np.isfinite([early["F"], early["G"]]).all())
 
     def test_counting_zeros_between_neighbouring_times(self):
-        with self.assertRaisesRegex(hs.JobError, "too many times"):
-            hs.solve(JOB, w="cos(t)", t=[-0.68, 10], q=[1e300], a=[1], output="nu")
+        self.assert_fails("too fast", w="cos(t)", t=[-0.68, 10], q=[1e300], output={"F": "nu"})
 
     def test_a_coefficient_whose_square_overflows(self):
         job = JOB | {"equations": DAMPED, "t": 3, "output": "z(1e-310)"}

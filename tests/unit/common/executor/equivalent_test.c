@@ -68,7 +68,6 @@ static void test_the_last_axis_is_on_the_lanes(void **state)
         const char *z, *output;
     } cases[] = {
         {MATHIEU, "k*z(20) - b"},
-        {MATHIEU, "mu"},
         {"`equations`: `z'' = -(k + b*cos(2*t))*z`, `start`: {`z`: `k`, `z'`: `b^2`}", "z(20)"},
         {HILL("-0.1*z' - (k^2 + 2*sin(t) + exp(b)*cos(2*t))*z"), "z'(7)"},
         {HILL("-(k + b*cos(2*t))*z + k*sin(t) + b*t + 1"), "z(5)"},
@@ -201,7 +200,7 @@ static void test_a_period_that_no_output_needs_is_ignored(void **state)
     (void)state;
     solve(&without, MATHIEU, B ", " K, "z(10)");
     solve(&with, MATHIEU ", `period`: `pi`", B ", " K, "z(10)");
-    assert_true(with.rig.plan->hill->shared->grid->ivp.cycle.period == 0);
+    assert_true(with.rig.plan->hill->shared->numbers.period == 0);
     for (size_t i = 0; i < POINTS; i++)
         assert_point_agrees(&without, i, &with, i);
     solved_fini(&without);

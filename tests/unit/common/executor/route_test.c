@@ -91,7 +91,6 @@ static void test_hill_equation_is_recognised_in_any_form(void **state)
 {
     static const char *const jobs[] = {
         MATHIEU START VALUE CHART,
-        MATHIEU "`output`: [`mu`, `stable`, `trace`], " CHART,
         MATHIEU START "`output`: {`L`: `lnabs(x(10))`, `E`: `x'(3)^2 + a*x(7)^2`}, " CHART,
         MATHIEU START "`output`: {`top`: `max(abs(x))`, `T`: `first(x > 1.5)`}, " CHART,
         MATHIEU "`start`: {`x`: `1 + i*q`, `x'`: `-2*i`}, `t`: 10, "
@@ -107,8 +106,8 @@ static void test_hill_equation_is_recognised_in_any_form(void **state)
         "`grid`: {`k`: {`from`: 0, `to`: 2, `count`: 90}, `g`: {`from`: 0, `to`: 2, `count`: 90}}",
         "`equations`: [`y'' + (1 + 0.3*cos(1.7*t))*y = 0`, `x'' + (a + q*y)*x = 0`], " VALUE
         "`start`: {`y`: 1, `y'`: 0, `x`: 1, `x'`: 0}, `t`: 10, " CHART,
-        "`equations`: [`x'' + (a + q*f^2)*x = 0`, `f'' = -f^3`], `start`: {`f`: 1, `f'`: 0}, "
-        "`output`: [`mu`], " CHART,
+        "`equations`: [`x'' + (a + q*f^2)*x = 0`, `f'' = -f^3`], " VALUE
+        "`start`: {`f`: 1, `f'`: 0, `x`: 1, `x'`: 0}, `t`: 10, " CHART,
         "`equations`: `x'' + (a + q*W(t))*x = 0`, " START VALUE
         "`data`: {`W`: {`table`: {`t`: [0, 2, 5, 7, 10], `w`: [0, 1, -1, 0.5, 0]}}}, " CHART,
         "`equations`: `x'' + (a + q*W(t))*x = 0`, " START VALUE
@@ -174,8 +173,7 @@ static void test_many_small_slices_are_solved_as_a_model(void **state)
         "`start`: {`y`: `y0`, `y'`: 0, `x`: 1, `x'`: 0}, "
         "`output`: {`F`: `x(9)`}, `grid`: {`y0`: {`from`: 0.1, `to`: 2, `count`: 500}}",
         COSINE UNIT "`t`: 30, `output`: {`m`: `mean(x^2)`, `top`: `max(x', t > 5)`}, " CHART,
-        "`equations`: `x'' + (a + q*cos(f*t)^2)*x = 0`, `output`: [`mu`, `trace`, `period`], "
-        "`grid`: {`q`: [0.5], `a`: [1.3], `f`: {`from`: 1, `to`: 2, `count`: 500}}",
+        MATHIEU START "`output`: {`F`: `x(1000)`}, `grid`: {`q`: [0.1, 0.2], `a`: [2, 3]}",
         NULL};
     (void)state;
     expect_way(jobs, PLAN_MODEL, true);

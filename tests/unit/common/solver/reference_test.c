@@ -45,9 +45,8 @@ static void check_all(const struct known *known, size_t count)
         double value = solve(known[i].equation, known[i].output, &status, reason);
         bool is_right =
             isnan(exact) ? isnan(value) : fabs(value - exact) <= 1e-9 * (1 + fabs(exact));
-        /* Over 2,000 radians or e-folds, the errors of the monodromy matrix exceed the tolerance.
-         */
-        const bool is_long = exact == 1000 || strcmp(known[i].output, "z(1000.25)") == 0;
+        /* Over 2,000 e-folds, the errors of the monodromy matrix exceed the tolerance. */
+        const bool is_long = exact == 1000;
         if (status != (is_long ? POINT_LIMITED : POINT_DONE) || !is_right)
             fail_msg("%s, %s: %.17g instead of %.17g %s", known[i].equation, known[i].output, value,
                      exact, reason);

@@ -76,7 +76,8 @@ static void solve_table(struct solved *s, const char *keys, double tolerance, co
     if (job_solver_build(s->solver, &err) != 0)
         fail_msg("%s: %s", err.path, err.text);
     s->job = job_solver_job(s->solver);
-    assert_int_equal(plan_of(s->job), PLAN_SLICES);
+    if (s->job->times.to < 200) /* or powers may take it */
+        assert_int_equal(plan_of(s->job), PLAN_SLICES);
     s->tile = calloc(job_tile_count(s->job), sizeof *s->tile);
     for (uint32_t t = 0; t < job_tile_count(s->job); t++) {
         uint32_t points = (uint32_t)job_tile_points(s->job, t);

@@ -18,7 +18,7 @@ struct kind {
     const char *value[2];    /* their values at t[%zu], unless they are z and z' */
     const char *damping, *force, *start, *velocity, *scalar;
     const char *u, *v, *force_by_a, *force_by_q;
-    double a[2], end, period, tolerance;
+    double a[2], end, tolerance;
     size_t knots;
     enum hill_method method;
 };
@@ -42,7 +42,6 @@ static const struct kind kinds[] = {
      .function = {"re(z)", "im(z)"},
      .value = {"re(z(t[%zu]))", "im(z(t[%zu]))"}},
     {.a = {900, 1000}, .end = 20, .damping = "40", .start = "1e100"},
-    {.a = {-2, 7}, .end = 20, .period = M_PI, .scalar = "nu"},
     {.a = {-2, 7}, .end = 10, .scalar = "max(abs(z))"},
     {.a = {-2, 7},
      .end = 10,
@@ -70,7 +69,6 @@ static void init(struct solver_job *j, const struct kind *kind)
 {
     job_init(j, 0, 4, ROWS, kind->a[0], kind->a[1], COLUMNS);
     set_times(j, kind->end, TIMES);
-    j->spec.period = kind->period;
     j->spec.damping = kind->damping;
     j->spec.force[FORCE_ALONE] = kind->force;
     j->spec.force[FORCE_BY_A] = kind->force_by_a;

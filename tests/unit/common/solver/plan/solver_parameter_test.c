@@ -57,17 +57,16 @@ static void test_points(void **state)
 }
 
 /* 1/k at 0 is none: that point fails, on the grid and off it, and no other. */
-static void check_gap(enum hill_method method, double period)
+static void test_gaps(void **state)
 {
+    (void)state;
     struct solver_job own, plain;
     job_init(&own, 0, 1, 9, 0, 4, 81);
     job_init(&plain, 0, 1, 9, 0, 4, 81);
     own.spec.a_label = (struct text_label){.name = "k", .taken = "1/k"};
     for (size_t i = 0; i < 81; i++)
         plain.a[i] = i > 0 ? 1 / own.a[i] : 1;
-    own.outputs[0].text = plain.outputs[0].text = period > 0 ? "trace" : "z(10)";
-    own.spec.method = plain.spec.method = method;
-    own.spec.period = plain.spec.period = period;
+    own.outputs[0].text = plain.outputs[0].text = "z(10)";
     job_run(&own);
     job_run(&plain);
     for (size_t i = 0; i < 9 * 81; i++) {
@@ -85,13 +84,6 @@ static void check_gap(enum hill_method method, double period)
     solver_destroy(s);
     job_fini(&own);
     job_fini(&plain);
-}
-
-static void test_gaps(void **state)
-{
-    (void)state;
-    check_gap(HILL_AUTO, 0);
-    check_gap(HILL_AUTO, M_PI);
 }
 
 /* a = k^2 is rounded: after ten million radians that is off by more than all else. */

@@ -11,13 +11,12 @@ enum { SIDE = 20, TIMES = 4, POINTS = SIDE * SIDE };
 struct kind {
     const char *name;
     enum hill_method method;
-    double a, period;
+    double a;
 };
 
 static const struct kind kinds[] = {
     {.name = "points", .method = HILL_AUTO, .a = 7},
     {.name = "phases", .method = HILL_PHASE, .a = 1e6},
-    {.name = "periods", .a = 7, .period = M_PI},
     {.name = "integrator", .method = HILL_INTEGRATOR, .a = 7},
 };
 
@@ -29,7 +28,6 @@ static void init(struct solver_job *j, const struct kind *kind)
     j->spec.times = j->times;
     j->spec.time_count = TIMES;
     j->spec.method = kind->method;
-    j->spec.period = kind->period;
 }
 
 static void check_near(double x, double y, double apart)

@@ -5,21 +5,23 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/hill/drive/common_period.h"
+#include "common/hill/boundaries.h"
 #include "tests/unit/solver_job.h"
 
 static struct text_spec make_spec(const char *background, const char *w, double y)
 {
-    return (struct text_spec){.w = w, .background = {background}, .y_start = {y, 0}};
+    static const double small[] = {1e-11, 2e-11}; /* so that a long period has few oscillations */
+    return (struct text_spec){.w = w, .q = small, .q_count = 2, .a = small, .a_count = 2, .background = {background}, .y_start = {y, 0}};
 }
 
 static int find_period(const struct text_spec *spec, double *period, struct err *err)
 {
-    struct text_slice p;
-    int rc = text_slice_init(&p, spec, err) || common_period_find(&p.slice->formulation.drive, err);
-    if (rc == 0)
-        *period = p.slice->formulation.drive.period;
-    text_slice_fini(&p);
+    struct job *job = NULL;
+    struct boundaries edges = {0};
+    const int rc = text_spec_parse(spec, &job, err) || boundaries_trace(job, &edges, err);
+    *period = edges.period;
+    boundaries_fini(&edges);
+    job_destroy(job);
     return rc;
 }
 
@@ -89,7 +91,7 @@ static void check_point(double phi, double k, double period, double trace)
     j.outputs[0] = (struct output_text){"trace", "trace"};
     j.outputs[1] = (struct output_text){"period", "period"};
     j.spec.output_count = 2;
-    job_run(&j);
+    job_run_planned(&j);
     double off = fabs(j.field[0][0] - trace), stated = (double)j.error[0][0];
     if (getenv("TRUTH_SHOW"))
         print_message("phi %4g k %4g: off %.1e, stated %.1e; period off %.1e\n", phi, k, off,

@@ -1,0 +1,58 @@
+#ifndef COMMON_SOLVER_FLOQUET_LATE_PROBLEM_H
+#define COMMON_SOLVER_FLOQUET_LATE_PROBLEM_H
+
+#include "common/model/analysis/structure.h"
+#include "common/solver/floquet/derived.h"
+
+/* A model whose trajectory is observed only at given times, and only in states that obey a linear
+ * system with a period. That period must be stated or proven, because no search could exclude a
+ * weak damping of a background. Reductions may accompany those values if their windows end early.
+ * Immutable; transparent. */
+
+enum { LATE_SLOTS_MAX = 16 };
+
+/* The point nodes. The initial conditions follow, and then the distinct times of single values. */
+enum { LATE_FROM, LATE_LAST, LATE_PERIOD, LATE_INITIAL };
+
+struct late_problem {
+    const struct model_problem *source;
+    /* The states that the observables need. Its observable j has their signal j, or a constant. */
+    struct derived system;
+    struct structure structure;
+    struct model *early; /* with reductions: the source, with its values at the initial time */
+
+    node_id *node;
+    size_t time_count;  /* of single values */
+    size_t *time;       /* [observable_count] its number, for those observables */
+    size_t total_times; /* with those of the series */
+    /* An integration gives one column at the end of the period, and at slots - 1 other times. */
+    size_t columns, slots;
+    double periods_min; /* fewer are not worth the shortcut */
+
+    bool finds_period; /* each point must find or verify it, so its node is only an estimate */
+    bool may_drift;    /* the terms have the period only to machine precision */
+    bool is_reducible; /* some state does not depend on all the others */
+    bool is_uniform;   /* all points have the same times and the same period */
+};
+
+static inline bool late_problem_computes(const struct observable *o)
+{
+    return o->kind <= OBSERVE_LNABS;
+}
+
+/* Borrows the problem. Returns owned; or NULL if it is of another kind, or too short. */
+struct late_problem *late_problem_create(const struct model_problem *source);
+void late_problem_destroy(struct late_problem *p);
+
+/* Of one column over one period, for each point. */
+double late_problem_count_integrations(const struct late_problem *p);
+
+/* A typical time, without interpolation. */
+double late_problem_point_cost_ns(const struct late_problem *p);
+
+/* Derives the model of the columns, whose observables are [slots][states]. Its parameters are the
+ * number of the column, those of the source, and a duration with its error for each slot. So each
+ * column is a whole grid. derived_fini must follow. */
+int late_problem_derive_columns(const struct late_problem *p, struct derived *d);
+
+#endif
