@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Compares hillsweep with SciPy on discretised PDEs. Both sides get the same Python function.
+"""Compares hillsweep with SciPy on discretised PDEs. Both sides get the same Python function. Lines are also solved by CVODE.
 
 README.md describes the method. The exit status is 1 if a measurement fails."""
 
@@ -14,6 +14,7 @@ from blocks import Blocks, format_header, format_row, print_blocks
 from budget import Budget, Failure
 from headlines import Ratio
 from models.pdes import Pde, allen_cahn, brusselator, fisher_front, gray_scott, hot_plate
+from peers.cvode import compile_line
 from peers.model import SETUP_SPAN, Array
 from scipy.integrate import odeint, solve_ivp
 from timing import NOT_MEASURED, ONE_ROUND, SEVERAL_CASES, Effort, Median, time_call, time_in_turns
@@ -51,15 +52,19 @@ def measure(name: str, effort: Effort) -> tuple[list[object], Median]:
         return plans[control](p=pde.values, threads=1)["F"]
 
     sides = {"SciPy": partial(solve_with_scipy, pde, pde.values)} | {control: partial(solve, control) for control in CONTROLS}
+    if pde.code:
+        sides["CVODE"] = partial(compile_line(pde.code, pde.start, pde.span, pde.peer["ml"]), pde.values, RTOL, ATOL)
     times, results = time_in_turns(sides, effort)
     reference = solve_with_scipy(pde, pde.values[-1:], REFERENCE_FACTOR)
     errors = [f"{abs(results[side][-1] - reference).max() / abs(reference).max():.0e}" for side in sides]
     ratios = [times[control].divide(times["SciPy"]) for control in CONTROLS]
-    return [len(pde.values), pde.peer.get("method", "banded `odeint`"), times["SciPy"], setup, *ratios, *errors], ratios[0]
+    of_cvode = [errors.pop(), times["global"].divide(times["CVODE"])] if pde.code else ["-", "-"]
+    return [len(pde.values), pde.peer.get("method", "banded `odeint`"), times["SciPy"], setup, *ratios, *errors, *of_cvode], ratios[0]
 
 
 def report(budget: Budget, is_smoke: bool) -> Blocks:
-    titles = ["points", "peer", "SciPy, s", "hillsweep's setup, s", *CONTROLS, *(f"true error, {side}" for side in ("SciPy", *CONTROLS))]
+    titles = ["points", "peer", "SciPy, s", "hillsweep's setup, s", *CONTROLS, *(f"true error, {side}" for side in ("SciPy", *CONTROLS, "CVODE")),
+              "global over CVODE"]
     lines, ratios = format_header("model", *titles), []
     for name in list(MODELS)[: 1 if is_smoke else None]:
         result = budget.call(measure, name, ONE_ROUND if is_smoke else SEVERAL_CASES)

@@ -16,6 +16,7 @@ class Pde(NamedTuple):
     span: float
     values: Array
     peer: dict[str, Any]  # the options of solve_ivp, or the band of odeint
+    code: str = ""  # the rates of a line in C, for CVODE
 
 
 def make_laplacian(n: int, is_periodic: bool) -> sparse.csr_matrix:
@@ -60,7 +61,8 @@ def fisher_front(n: int) -> Pde:
     def rates(t: float, y: Array, p: float) -> Array:
         return np.diff(np.concatenate([y[:1], y, y[-1:]]), 2) / h**2 + p * y * (1 - y)
 
-    return Pde(rates, 1 / (1 + np.exp(2 * (h * np.arange(n) - 10))), 20, np.linspace(0.5, 1, 16), {"ml": 1, "mu": 1})
+    code = f"EACH f[i] = (y[MAX(i - 1, 0)] - 2 * y[i] + y[MIN(i + 1, N - 1)]) * {h**-2} + p[0] * y[i] * (1 - y[i]);"
+    return Pde(rates, 1 / (1 + np.exp(2 * (h * np.arange(n) - 10))), 20, np.linspace(0.5, 1, 16), {"ml": 1, "mu": 1}, code)
 
 
 def gray_scott(n: int) -> Pde:
@@ -76,4 +78,9 @@ def gray_scott(n: int) -> Pde:
 
     u = np.cos(x) - np.cos(2 * x) + np.cos(6 * x)
     start = np.column_stack([(u - u.min()) / np.ptp(u), 0.125 + 0.2 * np.cos(x) + 0.125 * np.cos(2 * x)]).ravel()
-    return Pde(rates, start, 200, np.linspace(0.022, 0.026, 16), {"ml": 2, "mu": 2})
+    code = f"""for (int i = 0; i < N; i += 2) {{
+        const double *left = y + (i > 0 ? i - 2 : 2), *right = y + (i < N - 2 ? i + 2 : i - 2), u = y[i], v = y[i + 1];
+        f[i] = p[0] * (1 - u) - u * v * v + {0.05 / h**2} * (left[0] - 2 * u + right[0]);
+        f[i + 1] = u * v * v - (p[0] + 0.055) * v + {0.01 / h**2} * (left[1] - 2 * v + right[1]);
+    }}"""
+    return Pde(rates, start, 200, np.linspace(0.022, 0.026, 16), {"ml": 2, "mu": 2}, code)

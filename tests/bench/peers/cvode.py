@@ -1,6 +1,7 @@
 """SUNDIALS' CVODE in a compiled loop: BDF with an analytic Jacobian, which is banded if possible."""
 
 import sys
+from collections.abc import Callable
 from pathlib import Path
 
 import numpy as np
@@ -22,6 +23,7 @@ static int on_rates(double t, N_Vector y, N_Vector f, void *p)
     return 0;
 }
 
+#ifdef PATTERN
 static int on_jacobian(double t, N_Vector y, N_Vector f, SUNMatrix m, void *p, N_Vector a, N_Vector b, N_Vector c)
 {
     static const int at[][2] = {PATTERN};
@@ -31,6 +33,9 @@ static int on_jacobian(double t, N_Vector y, N_Vector f, SUNMatrix m, void *p, N
         *(IS_BANDED ? &SM_ELEMENT_B(m, at[k][0], at[k][1]) : &SM_ELEMENT_D(m, at[k][0], at[k][1])) = values[k];
     return 0;
 }
+#else
+#define on_jacobian NULL /* CVODE takes difference quotients */
+#endif
 
 static void integrate(void *cvode, N_Vector state, N_Vector sample, const double *times, double *out, double *peak)
 {
@@ -82,6 +87,19 @@ def make_macros(times: Array, pattern: list[tuple[int, int]]) -> dict[str, objec
     """Returns the macros of LOOP. The pattern has the row and the column of each entry of the Jacobian."""
     return {"TIMES": len(times), "PATTERN": ", ".join(f"{{{i}, {j}}}" for i, j in pattern),
             "BANDWIDTH": max(abs(i - j) for i, j in pattern)}
+
+
+def compile_line(rates: str, start: Array, span: float, band: int) -> Callable[[Array, float, float], Array]:
+    """Returns a function of the parameters, rtol and atol that gives the final states. `rates` is C code that sets f from y and p[0]."""
+    source = f"static void rates(double t, const double *y, const double *p, double *restrict f) {{{rates}}}" + LOOP
+    solve = compile_solver({}, source, len(start), {"TIMES": 1, "BANDWIDTH": band}, *FLAGS)
+
+    def solve_points(values: Array, rtol: float, atol: float) -> Array:
+        out = np.full((len(values), len(start)), np.nan)
+        solve(len(values), np.repeat(values, 2), start, np.array([span], float), rtol, np.full_like(out, atol), out, np.zeros_like(out))
+        return out
+
+    return solve_points
 
 
 class Cvode:
