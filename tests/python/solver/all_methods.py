@@ -38,7 +38,7 @@ STEPS_LIMIT = 20_000  # after so many steps, the other methods defer a point
 NOISY_STEPS_LIMIT = 2000
 TEXT_MAX = 20_000  # characters of a small job, with its tables
 SIZE_MAX = 40  # of an index
-LEAST_TOLERANCES = {"runge-kutta": 1e-10, "rosenbrock": 1e-5, "chebyshev": 1e-3}
+LEAST_TOLERANCES = {"runge-kutta": 1e-10, "rosenbrock": 1e-5, "chebyshev": 1e-3, "bdf": 1e-6}
 LOCAL = {"error_control": "local", "tolerance": 1e-7}
 # These are shares of the largest value of an output.
 USEFUL_ERROR = 1e-3  # a larger one is hardly lost if it becomes infinite

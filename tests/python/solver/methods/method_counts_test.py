@@ -18,6 +18,7 @@ LEAST_CALLS = {
     "rosenbrock under local control": 1000,
     "chebyshev": 400,
     "chebyshev under local control": 400,
+    "bdf": 400,
     "single runs": 300,
     "many paths": 300,
     "wrt": 2000,
