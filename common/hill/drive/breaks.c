@@ -24,16 +24,11 @@
  * some that it does not reach. */
 enum { LEVELS_PER_BREAK = 16 };
 
-void breaks_init(struct breaks *b, const double *t, size_t count)
+void breaks_init(struct breaks *b)
 {
-    memset(b, 0, sizeof *b);
-    b->cap = count + 16;
+    *b = (struct breaks){.cap = 16, .count_max = CURVE_SEGMENTS_MAX};
     b->t = mem_alloc(b->cap, sizeof *b->t);
     b->off = mem_alloc(b->cap, sizeof *b->off);
-    b->count = count;
-    b->count_max = CURVE_SEGMENTS_MAX;
-    if (count > 0)
-        memcpy(b->t, t, count * sizeof *t);
 }
 
 void breaks_fini(struct breaks *b)
@@ -459,7 +454,7 @@ int breaks_find(struct breaks *b, const struct function *f, const struct gauss *
                            .narrow = NARROW * (to - from),
                            .jumps = w.jumps,
                            .range = find_range(w.argument)};
-        breaks_init(&s.found, NULL, 0);
+        breaks_init(&s.found);
         /* Steps come in order: those within the argument have been looked at. */
         rc = search_argument(&s, g, err);
         merge_breaks(b, &s.found);

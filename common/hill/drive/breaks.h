@@ -17,7 +17,7 @@ struct breaks {
 
 #define BREAKS_OFF_UNKNOWN -1.0 /* until a function that breaks there, too, tells */
 
-void breaks_init(struct breaks *b, const double *t, size_t count); /* copies t, increasing */
+void breaks_init(struct breaks *b);
 void breaks_fini(struct breaks *b);
 
 /* Adds one, unless there is one already, give or take `near`. */

@@ -160,7 +160,7 @@ static int curve_refuse_count(const struct curve *c, const double *stops, size_t
             "the function has too many %s to be approximated: the limit of %zu polynomial pieces "
             "is reached at t = %.6g",
             passed > c->count / 2 ? "jumps and kinks" : "oscillations", c->count - 1, t);
-    return err_hint(err, "shorten the time span, or state \"period\" if the equation is periodic");
+    return err_hint(err, "shorten the time span");
 }
 
 /* What the last coefficients say about those that follow. */

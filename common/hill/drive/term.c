@@ -69,13 +69,6 @@ static struct evaluator_inputs list_inputs(const struct term *t, const double *c
     return (struct evaluator_inputs){.time = {in[0], NULL, 1}, .state = state};
 }
 
-void term_evaluate(const struct term *t, size_t n, const double *const *in, double *value)
-{
-    struct variable_values state[HILL_BACKGROUND_MAX];
-    const struct evaluator_inputs inputs = list_inputs(t, in, state);
-    evaluator_run(t->evaluator, &inputs, n, &value, NULL);
-}
-
 void term_linearise(const struct term *t, size_t n, const double *const *in, double *value,
                     double *const *slope, double *rounding)
 {

@@ -20,10 +20,8 @@ static inline bool term_uses(const struct term *t, size_t input)
     return (t->inputs >> input & 1) != 0;
 }
 
-/* These take in[input][i] for i < n, and read only the inputs that the term uses. */
-void term_evaluate(const struct term *t, size_t n, const double *const *in, double *value);
-
-/* Also writes the rounding errors, and each partial derivative whose slope[input] is not NULL. */
+/* Takes in[input][i] for i < n, and reads only the inputs that the term uses. Writes the values,
+ * their rounding errors, and each partial derivative whose slope[input] is not NULL. */
 void term_linearise(const struct term *t, size_t n, const double *const *in, double *value,
                     double *const *slope, double *rounding);
 

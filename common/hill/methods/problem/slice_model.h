@@ -5,8 +5,8 @@
 #include "common/hill/methods/problem/ivp.h"
 
 /* A slice as a model, with the curves of its drive as tabulated functions. The integrator can thus
- * solve equations whose drive no formula expresses: an interpolated or periodically continued one,
- * or one whose background starts earlier or at a singular point. */
+ * solve equations whose drive no formula expresses: an interpolated one, or one whose background
+ * starts earlier or at a singular point. */
 
 /* The parameters of the model: the values of the axes, and the coefficients of Hill's form. */
 enum {

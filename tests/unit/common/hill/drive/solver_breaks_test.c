@@ -52,7 +52,7 @@ static void expressions_show_their_breaks(void **state)
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct function f = {0};
         struct breaks b;
-        breaks_init(&b, NULL, 0);
+        breaks_init(&b);
         struct expr *e = compile(&f, cases[i].text);
         breaks_find(&b, &f, &g, 0, cases[i].to, NULL);
         print_message("%s\n", cases[i].text);
@@ -65,25 +65,6 @@ static void expressions_show_their_breaks(void **state)
     }
 }
 
-/* Those that a job lists stay; one that is found again does not come twice. */
-static void listed_ones_stay(void **state)
-{
-    static const double listed[] = {2.5, 5};
-    struct function f = {0};
-    struct gauss g;
-    struct breaks b;
-    (void)state;
-    gauss_init(&g, GAUSS_MAX);
-    breaks_init(&b, listed, 2);
-    struct expr *e = compile(&f, "abs(t - 5) + abs(t - 4)");
-    breaks_find(&b, &f, &g, 0, 10, NULL);
-    assert_int_equal(b.count, 3);
-    assert_true(b.t[0] == 2.5 && b.t[1] == 4 && b.t[2] == 5);
-    breaks_fini(&b);
-    function_fini(&f);
-    expr_destroy(e);
-}
-
 /* Two jumps may be arbitrarily close, and a falling floor jumps a rounding after its break. */
 static void irregular_jumps_take_one_segment_each(void **state)
 {
@@ -93,7 +74,7 @@ static void irregular_jumps_take_one_segment_each(void **state)
     struct curve c = {0};
     (void)state;
     gauss_init(&g, GAUSS_MAX);
-    breaks_init(&b, NULL, 0);
+    breaks_init(&b);
     struct expr *e = compile(&f, "mod(floor(-10*t - sin(t/7)), 2) + mod(floor(-9.1*t), 2)/2");
     assert_int_equal(breaks_find(&b, &f, &g, 7300, 7400, NULL), 0);
     const struct curve_span span = {.from = 7300, .to = 7400, .stops = b.t, .stop_count = b.count};
@@ -128,7 +109,6 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(expressions_show_their_breaks),
-        cmocka_unit_test(listed_ones_stay),
         cmocka_unit_test(switches_know_their_inputs),
         cmocka_unit_test(irregular_jumps_take_one_segment_each),
     };
