@@ -112,7 +112,9 @@ class Touch(unittest.TestCase):
             with self.subTest(force):
                 self.check(solve_background(force), exact, 0, 1e-9)
         chart = solve_background("-(1.5 + step(exp(-(t - 3)^2) - 1))*y")
-        self.check(chart, exact, 1e-9, 1e-4)
+        # The rounded argument is 0 for about 1e-8 around its maximum.
+        self.assertLess(abs(chart["o"].item() - exact), 1e-9)
+        self.assertTrue(1e-9 <= chart.error["o"].item() <= 1e-3)
 
 
 if __name__ == "__main__":
