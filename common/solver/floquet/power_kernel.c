@@ -257,7 +257,7 @@ INLINE void store_state(struct shape s, const struct state *x, const vector *uni
 
 INLINE void run_vector(struct shape s, struct power_batch *b, size_t at)
 {
-    vector unit[POWER_ORDER_MAX];
+    vector unit[POWER_ORDER_MAX] = {0};
     struct matrix p;
     struct state x;
     find_units(s, &b->monodromy, at, unit);

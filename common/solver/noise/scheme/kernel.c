@@ -220,7 +220,7 @@ static inline void accumulate_rates(struct jump_round *r, size_t first, vector *
 {
     path_row *rates = r->rate;
     vector least[HELD];
-    FOR_HELD (v, at, first)
+    for (size_t v = 0; v < HELD; v++)
         total[v] = least[v] = all(0);
     for (size_t j = 0, count = r->rate_count; j < count; j++)
         FOR_HELD (v, at, first) {
