@@ -27,8 +27,15 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     container:
-      image: debian:12
+      image: gcc:16
       options: --init --privileged # some suites create namespaces and mount file systems
     steps:
       - uses: actions/checkout@v5
+      - uses: actions/setup-python@v6
+        with:
+          python-version: "3.15"
+      - uses: actions/setup-node@v6
+        with:
+          node-version: "26"
+      - run: pip install "cmake==4.4.*"
       - run: .ci/run

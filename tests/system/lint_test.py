@@ -10,7 +10,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).parents[2]
 COPIED = ["tests/lint", "tests/lint_cache.py", ".clang-format", ".clang-tidy", "pyproject.toml", "CMakePresets.json",
-          "client/page/.eslintrc.json", "client/page/jsconfig.json"]
+          "tests/eslint.config.cjs", "client/page/jsconfig.json"]
 GOOD_C = "int main(void)\n{\n    return 0;\n}\n"
 BAD_HEADER = "static inline int same(int x)\n{\n    return x - x;\n}\n"
 BAD_SHELL = "#!/bin/sh\nrm $1\n"

@@ -47,7 +47,7 @@ class BuildBackend(House):
                 "scikit_build_core.build.prepare_metadata_for_build_wheel(sys.argv[1])")
         done = subprocess.run([PYTHON_TOOLS / "python", "-c", code, self.folder], cwd=ROOT, capture_output=True, text=True)
         self.assertEqual(done.returncode, 0, done.stderr)
-        self.assertEqual(done.stdout.split()[0], requirement.split(">=")[1] + ".0", "deploy/install-deps must pin it")
+        self.assertEqual(done.stdout.split()[0], requirement.split(">=")[1], "deploy/install-deps must pin it")
         [metadata] = Path(self.folder).glob("*.dist-info/METADATA")
         self.assertIn("License-Expression: GPL-3.0-or-later", metadata.read_text())
 

@@ -18,7 +18,7 @@ export function remember(state) {
   const chosen = Object.entries(choices).filter(([, value]) => value).map(([key, value]) => [key, String(value)]);
   const hash = `#${new URLSearchParams([...chosen, ...Object.entries(edits)])}`;
   if (hash === (location.hash || "#")) return;
-  try { history.replaceState(null, "", hash); } catch (e) { /* a frame in a notebook has no address */ }
+  try { history.replaceState(null, "", hash); } catch { /* a frame in a notebook has no address */ }
 }
 
 /** The last valid edits. */
@@ -46,5 +46,5 @@ export function recall() {
 /** The name of the page's file without its ending, or "hillsweep". */
 export function nameOfFile() {
   const [, name = "hillsweep"] = /([^/]+)\.html$/.exec(location.pathname) || [];
-  try { return decodeURIComponent(name); } catch (e) { return name; } // a bare % is no valid escape
+  try { return decodeURIComponent(name); } catch { return name; } // a bare % is no valid escape
 }

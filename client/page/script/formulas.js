@@ -13,7 +13,7 @@ export const numberOf = text => /^\s*[-+]?[\d.]+(e[-+]?\d+)?\s*$/i.test(text) ? 
  * @param {string} text */
 export function valueOf(text) {
   if (isFinite(numberOf(text))) return Number(text);
-  try { return JSON.parse(text); } catch (e) { return text; }
+  try { return JSON.parse(text); } catch { return text; }
 }
 
 /** The converse, in one line.

@@ -27,7 +27,7 @@ async function copyText(text, what, name) {
   try {
     await navigator.clipboard.writeText(text);
     say(`${what} copied`);
-  } catch (e) {
+  } catch {
     save(new Blob([text], { type: "text/plain" }), name);
   }
 }
@@ -69,7 +69,7 @@ export const copyPicture = sharing(async (page, job) => {
   try {
     await navigator.clipboard.write([new ClipboardItem({ "image/png": picture })]);
     say("picture copied");
-  } catch (e) {
+  } catch {
     save(await picture, `${fileName(job)}.png`);
   }
 });
