@@ -129,8 +129,7 @@ static void say_done(const struct session *s, const char *folder, const struct j
         return;
     caveats_say_missing(s, &results, CAVEATS_EXPLAIN);
     caveats_say_interpolated(s, &results);
-    caveats_say_infinite_errors(s, &results);
-    caveats_say_limited(s, &results);
+    caveats_say_accuracy(s, &results);
     source_close(&results);
 }
 

@@ -22,11 +22,9 @@ void caveats_say_missing(const struct session *s, struct source *source,
 uint64_t caveats_describe_missing(struct source *source, enum caveats_detail detail,
                                   struct buf *out);
 
-/* Reports the outputs that have infinite errors, with their causes. */
-void caveats_say_infinite_errors(const struct session *s, struct source *source);
-
-/* Reports the other limited points, and how many correct digits they have. */
-void caveats_say_limited(const struct session *s, struct source *source);
+/* Reports the outputs that have infinite errors, with their causes, and then how many correct
+ * digits the limited points have. */
+void caveats_say_accuracy(const struct session *s, struct source *source);
 
 /* For a finished job with "refine", reports how many points are interpolated, or why none is. */
 void caveats_say_interpolated(const struct session *s, struct source *source);

@@ -121,15 +121,14 @@ static void describe_underflow(struct source *source, uint64_t point, int64_t de
     append_place(source->job, point, text);
 }
 
-void infinite_errors_describe(struct source *source, infinite_errors_report_fn *report, void *arg)
+bool infinite_errors_describe(struct source *source, infinite_errors_report_fn *report, void *arg)
 {
     const struct job *job = source->job;
     struct affected found[JOB_OUTPUTS_MAX] = {0};
     cause_set causes[JOB_OUTPUTS_MAX] = {0};
     uint64_t first_limited = UINT64_MAX;
-    if (!(job->errors || job->has_local_control) ||
-        scan_outputs(source, found, &first_limited) != 0)
-        return;
+    if (scan_outputs(source, found, &first_limited) != 0)
+        return false;
     const int64_t deadline_ns = clock_cpu_ns() + (int64_t)SOLVING_S * CLOCK_S_NS;
     for (size_t k = 0; k < job->output_count; k++) {
         if (found[k].count == 0)
@@ -156,4 +155,5 @@ void infinite_errors_describe(struct source *source, infinite_errors_report_fn *
     if (text.len > 0)
         report(arg, buf_text(&text));
     buf_fini(&text);
+    return first_limited != UINT64_MAX;
 }

@@ -92,16 +92,14 @@ static void describe_digits(const uint64_t *histogram, uint64_t rated, struct bu
 
 void limited_describe(struct source *source, struct buf *text)
 {
-    uint64_t histogram[UNRATED + 1] = {0}, count = 0;
+    uint64_t histogram[UNRATED + 1] = {0};
     char number[TEXT_MAX];
-    /* The statuses alone are read in far larger batches. */
-    if (points_count_status(source, POINT_LIMITED, &count) != 0 || count == 0 ||
-        rate_points(source, histogram) != 0)
+    if (rate_points(source, histogram) != 0)
         return;
     uint64_t rated = 0;
     for (size_t digits = 0; digits <= DIGITS_MAX; digits++)
         rated += histogram[digits];
-    count = rated + histogram[UNRATED];
+    const uint64_t count = rated + histogram[UNRATED];
     if (count == 0)
         return;
     buf_printf(text, "the status is limited at %s grid point%s: ", count_format(count, number),
