@@ -8,6 +8,7 @@ from pathlib import Path
 from house import BIN, HANGS_S, House, said_by, until
 
 ANN, BOB = 200001, 200002  # they have no accounts
+SYSTEM_PYTHON = "/usr/bin/python3"  # they may be unable to read the environment that runs the tests
 BOOT = """ip link set lo up
 [ ! -d /etc/hillsweep ] || mount -t tmpfs none /etc/hillsweep
 mount --bind "$0" /tmp

@@ -3,12 +3,11 @@
 
 import re
 import shutil
-import sys
 import unittest
 from pathlib import Path
 
 from house import HANGS_S, ROOT, said_by
-from private_machine import ANN, BOB, PrivateMachine
+from private_machine import ANN, BOB, SYSTEM_PYTHON, PrivateMachine
 
 BUILD_COMMANDS = "deploy/quickstart", "tests/run"
 
@@ -20,7 +19,7 @@ def read_script():
             script += f"cat >>readme.py <<'END'\n{text}END\n"
         else:
             script += "".join(line for line in text.splitlines(True) if not line.startswith(BUILD_COMMANDS))
-    return script + f"'{sys.executable}' readme.py\n"
+    return script + f"{SYSTEM_PYTHON} readme.py\n"
 
 
 class Readme(PrivateMachine):
