@@ -11,12 +11,10 @@
 #include <math.h>
 #include <string.h>
 
-#define PERIODS_MIN          32   /* that repay the setup */
-#define PERIODS_PER_COLUMN   2    /* for each integration of a column */
-#define SEARCHED_PERIODS_MIN 128  /* that repay the search for the period of a background */
-#define FORCED_PERIODS_MIN   1e4  /* if the job names its solver, or has reductions */
-#define PERIOD_NS            3000 /* of a column, at about ten steps */
-#define POWER_NS             200
+#define PERIODS_MIN          32          /* that repay the setup */
+#define PERIODS_PER_COLUMN   2           /* for each integration of a column */
+#define SEARCHED_PERIODS_MIN 128         /* that repay the search for the period of a background */
+#define FORCED_PERIODS_MIN   1e4         /* if the job names its solver, or has reductions */
 #define MISMATCH_MAX         DBL_EPSILON /* relative, between the periods of two terms */
 
 enum { SOURCE_STATES_MAX = 32 };
@@ -298,11 +296,6 @@ void late_problem_destroy(struct late_problem *p)
     mem_free(p->node);
     mem_free(p->time);
     mem_free(p);
-}
-
-double late_problem_point_cost_ns(const struct late_problem *p)
-{
-    return PERIOD_NS * late_problem_count_integrations(p) + POWER_NS * (double)p->total_times;
 }
 
 /* ---- the columns ---- */

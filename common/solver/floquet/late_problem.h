@@ -47,9 +47,6 @@ void late_problem_destroy(struct late_problem *p);
 /* Of one column over one period, for each point. */
 double late_problem_count_integrations(const struct late_problem *p);
 
-/* A typical time, without interpolation. */
-double late_problem_point_cost_ns(const struct late_problem *p);
-
 /* Derives the model of the columns, whose observables are [slots][states]. Its parameters are the
  * number of the column, those of the source, and a duration with its error for each slot. So each
  * column is a whole grid. derived_fini must follow. */

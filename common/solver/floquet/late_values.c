@@ -4,6 +4,7 @@
 
 #include "common/base/extremes.h"
 #include "common/solver/floquet/fundamental.h"
+#include "common/solver/floquet/late_problem.h"
 #include "common/solver/floquet/power_kernel.h"
 #include "common/solver/interpolation/interpolant.h"
 #include "common/solver/method/lockstep.h"
@@ -28,6 +29,9 @@
 /* The errors of the columns cover a rounding of each term's phase within the first period. If the
  * terms drift apart, every period adds so much to those. */
 #define DRIFT_PER_PERIOD 2.0
+
+#define PERIOD_NS 3000 /* of a column, at about ten steps */
+#define POWER_NS  200
 
 enum { ROWS_MAX = 2048 };
 
@@ -77,9 +81,9 @@ static size_t count_nodes(const struct late_problem *p)
     return LATE_INITIAL + p->structure.count + p->time_count;
 }
 
-struct late_values *late_values_create(const struct late_problem *p, struct node_store *nodes,
-                                       enum isa isa)
+static void *workspace_create(const void *shared, struct node_store *nodes, enum isa isa)
 {
+    const struct late_problem *p = shared;
     struct late_values *w = mem_alloc(1, sizeof *w);
     *w = (struct late_values){.problem = p,
                               .nodes = nodes,
@@ -92,10 +96,9 @@ struct late_values *late_values_create(const struct late_problem *p, struct node
     return w;
 }
 
-void late_values_destroy(struct late_values *w)
+static void workspace_destroy(void *workspace)
 {
-    if (w == NULL)
-        return;
+    struct late_values *w = workspace;
     point_table_fini(&w->interpolated);
     interpolant_destroy(w->interpolant);
     model_destroy(w->chart_model);
@@ -487,9 +490,10 @@ static bool needs_whole_span(const struct late_values *w, size_t point)
            (may_succeed || miss > fmin(JORDAN_ERROR * periods * periods, ERROR_MAX));
 }
 
-int late_values_solve(struct late_values *w, const struct method *method, void *workspace,
-                      struct point_table *points, const struct progress *progress)
+static int solve(void *own, const struct method *method, void *workspace,
+                 struct point_table *points, const struct progress *progress)
 {
+    struct late_values *w = own;
     if (point_table_find_track(points) != NULL || points->steps != NULL)
         return method->solve(workspace, points, progress);
     bool *is_open AUTO_FREE = mem_alloc(points->count + 1, sizeof *is_open);
@@ -516,3 +520,39 @@ int late_values_solve(struct late_values *w, const struct method *method, void *
     }
     return point_subset_solve(method, workspace, points, is_open, &rest);
 }
+
+/* ---- the problem ---- */
+
+static void *create(const struct model_problem *problem)
+{
+    return late_problem_create(problem);
+}
+
+static void destroy(void *shared)
+{
+    late_problem_destroy(shared);
+}
+
+static bool takes_all(const void *shared)
+{
+    const struct late_problem *p = shared;
+    return p->is_uniform;
+}
+
+/* A typical time, without interpolation. */
+static double point_cost_ns(const void *shared)
+{
+    const struct late_problem *p = shared;
+    return PERIOD_NS * late_problem_count_integrations(p) + POWER_NS * (double)p->total_times;
+}
+
+const struct shortcut late_values_shortcut = {
+    .name = "powers of the monodromy matrix",
+    .create = create,
+    .destroy = destroy,
+    .takes_all = takes_all,
+    .point_cost_ns = point_cost_ns,
+    .workspace_create = workspace_create,
+    .workspace_destroy = workspace_destroy,
+    .solve = solve,
+};

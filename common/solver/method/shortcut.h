@@ -1,0 +1,25 @@
+#ifndef COMMON_SOLVER_METHOD_SHORTCUT_H
+#define COMMON_SOLVER_METHOD_SHORTCUT_H
+
+#include "common/solver/method/method.h"
+
+struct node_store;
+
+/* A way to compute the observables of a trajectory without integrating its whole span. It stands
+ * before the last method of a chain, and passes it the points that it does not take. The members
+ * are as in struct method, unless they have a comment. */
+struct shortcut {
+    const char *name;
+    /* Borrows the problem. Returns the owned shared state, or NULL if it takes no point. */
+    void *(*create)(const struct model_problem *problem);
+    void (*destroy)(void *shared);
+    bool (*takes_all)(const void *shared); /* but for single difficult points */
+    double (*point_cost_ns)(const void *shared);
+    /* Borrows a store for the nodes of its interpolation. */
+    void *(*workspace_create)(const void *shared, struct node_store *nodes, enum isa isa);
+    void (*workspace_destroy)(void *workspace);
+    int (*solve)(void *workspace, const struct method *next, void *next_workspace,
+                 struct point_table *points, const struct progress *progress);
+};
+
+#endif
