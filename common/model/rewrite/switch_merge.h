@@ -12,7 +12,8 @@
 bool switch_merge_applies(const struct expr_graph *g, node_id a, node_id b);
 
 /* Where the switching function of a jump has several spellings in the roots, replaces each by a
- * factor times one common node. A root may itself be such a spelling. */
+ * factor times one common node. A root may itself be such a spelling. The sign of a product is
+ * split if a factor is such a function. */
 void switch_merge_rewrite(struct expr_graph *g, node_id *roots, size_t count);
 
 /* Gives the jumps on one surface equal or opposite arguments, for a method that must see them cross

@@ -96,6 +96,14 @@ class ArbitrarySides(unittest.TestCase):
                 assert_allclose(chart["F"], method(plain)["F"], rtol=0, atol=1e-8)
                 self.assertLess(chart.error["F"].max(), 1e-7)
 
+    def test_the_sign_of_a_product_shares_the_surface_of_its_factor(self):
+        p = np.linspace(0.35, 0.9, 200)
+        plain = solve("(0.4 + 0.1*abs(x))*sign(v)", p=p)
+        for product in "sign(x*v)", "sign(-2*v*x)*(-1)", "sign((x*v)/p)":
+            with self.subTest(product):
+                chart = solve(f"0.4*sign(v) + 0.1*x*{product}", p=p)
+                assert_covers(chart, plain["F"], 1e-7, slack=plain.error["F"])
+
     def test_a_crossing_without_a_rate_is_no_overflow(self):
         """The mass breaks away from the level of both x and v. A point may fail there."""
         force = "sign(v)*(0.3 + 0.2*((x > 0)*(v > 0) + (x < 0)*(v < 0)))"
