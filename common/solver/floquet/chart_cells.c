@@ -73,19 +73,43 @@ static size_t count_coefficients(const struct fit *f)
     return count;
 }
 
+static void trace_winding(const struct linear_problem *p, const struct fit *f,
+                          struct cell_series *s)
+{
+    double basis[CHEBYSHEV_MAX], coefficient[2][CHEBYSHEV_MAX] = {0};
+    struct winding_series curve[2];
+    s->winding_x = f->anchor.x[INNER];
+    chebyshev_values(s->winding_x, (int)f->terms[INNER], basis);
+    for (size_t j = 0; j < 2; j++) {
+        const size_t field = linear_problem_find_counted(p, j);
+        for (size_t k = 0; k < f->terms[OUTER] * f->terms[INNER]; k++)
+            coefficient[j][k / f->terms[INNER]] +=
+                f->coefficient[k * f->count + field] * basis[k % f->terms[INNER]];
+        curve[j] = (struct winding_series){coefficient[j], f->terms[OUTER], f->field[field].error};
+    }
+    if (fabs(f->anchor.position) > 2 * curve[1].error)
+        winding_trace(s->winding, curve, f->anchor.x[OUTER], f->anchor.half_plane);
+}
+
 static void keep_fits(struct chart_cells *c, struct cell *cell, const struct fit *polynomial,
                       const struct fit *record)
 {
     const size_t count =
         record->count + count_coefficients(polynomial) + count_coefficients(record);
+    const struct linear_problem *p = c->plan->fundamental->problem;
     const size_t fields = c->plan->plane.fields;
-    const size_t bytes =
-        sizeof(struct cell_series) + fields * sizeof(struct fitted_field) + count * sizeof(double);
+    const size_t bytes = sizeof(struct cell_series) + fields * sizeof(struct fitted_field) +
+                         count * sizeof(double) +
+                         (p->record.zeros != 0 ? sizeof(struct winding) : 0);
     struct cell_series *s = cell->fit = mem_alloc(1, bytes);
     double *next = s->storage = (void *)(s->field + fields);
     for (size_t j = 0; j < record->count; j++)
         *next++ = record->field[j].error;
-    keep_fields(s, record, polynomial->count, keep_fields(s, polynomial, 0, next));
+    next = keep_fields(s, record, polynomial->count, keep_fields(s, polynomial, 0, next));
+    if (p->record.zeros != 0) {
+        s->winding = (void *)next;
+        trace_winding(p, record, s);
+    }
     memcpy(s->range, record->range, sizeof s->range);
     c->tree.bytes += bytes;
     cell->kind = CELL_FITTED;

@@ -2,6 +2,7 @@
 #define COMMON_SOLVER_FLOQUET_CHART_CELLS_H
 
 #include "common/solver/floquet/resolution.h"
+#include "common/solver/floquet/winding.h"
 #include "common/solver/interpolation/cell_tree.h"
 
 /* Decides and fits the cells of a Floquet chart. The inner range of each starts at a multiple of
@@ -10,8 +11,11 @@
 /* The fit of a cell, as one block. */
 struct cell_series {
     struct fit_range range[2];
-    size_t terms[2];             /* no field has more */
-    double *storage;             /* the errors of the record, then all coefficients */
+    size_t terms[2]; /* no field has more */
+    double *storage; /* the errors of the record, then all coefficients */
+    /* For nu: the counted solution along the outer axis, at this x of the inner one. */
+    struct winding *winding;
+    double winding_x;
     struct fitted_field field[]; /* [plane.fields] */
 };
 

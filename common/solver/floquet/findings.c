@@ -132,9 +132,12 @@ static void find_trace(struct findings *f, size_t part, const double *value, con
  * so it gives more digits of d than the trace does. The zeros within one period number floor(nu),
  * or m - 1 or m in tongue m, and the angle of the multipliers decides between these (Coddington and
  * Levinson, Theory of Ordinary Differential Equations, chapter 8). */
-static void find_rotation_number(struct findings *f, const double *m, const double *e, double zeros)
+static void find_rotation_number(struct findings *f, const double *record, const double *errors)
 {
-    const double x = f->trace[0] / 2, y = (m[0] - m[3]) / 2, x_error = f->trace_error[0] / 2;
+    const struct record_layout *r = &f->problem->record;
+    const double *m = record + r->re, *e = errors + r->re, zeros = record[r->zeros];
+    const double x = (m[0] + m[3]) / 2, y = (m[0] - m[3]) / 2;
+    const double x_error = (e[0] + e[3]) / 2 + 0x1p-52 * (fabs(m[0]) + fabs(m[3]));
     const double d = y * y + m[1] * m[2];
     const double d_error = (2 * fabs(y) + x_error) * x_error + (fabs(m[1]) + e[1]) * e[2] +
                            fabs(m[2]) * e[1] + ROUNDING * (y * y + fabs(m[1] * m[2]));
@@ -145,8 +148,9 @@ static void find_rotation_number(struct findings *f, const double *m, const doub
         error = fmax(error, fabs(atan2(sine, x + (corner % 2 == 0 ? x_error : -x_error)) - angle));
     }
     f->nu = fmod(zeros, 2) == 0 ? zeros + angle / M_PI : zeros + 1 - angle / M_PI;
-    f->nu_error =
-        !isfinite(d_error) ? INFINITY : error / M_PI + (error > 0 ? ROUNDING * (1 + zeros) : 0);
+    f->nu_error = !isfinite(d_error + zeros)
+                      ? INFINITY
+                      : error / M_PI + (error > 0 ? ROUNDING * (1 + zeros) : 0);
 }
 
 /* Whether the largest error exceeds the tolerance, relative to the largest value. */
@@ -182,7 +186,7 @@ void findings_derive(struct findings *f, const struct point_table *t, size_t poi
     if (r->im != 0)
         find_trace(f, 1, value + r->im, error + r->im);
     if (r->zeros != 0)
-        find_rotation_number(f, value + r->re, error + r->re, value[r->zeros]);
+        find_rotation_number(f, value, error);
     if (p->subsystem_count > 0)
         find_multipliers(f, t, point, value, error);
     if (p->needs_growth && !(f->growth.relative_error < INFINITY))
@@ -201,7 +205,7 @@ bool findings_are_accurate(const struct findings *f)
     const double tolerance = p->model->tolerance;
     if (f->failure != NULL || f->is_limited)
         return false;
-    if (p->needs_growth && !(f->growth.relative_error <= tolerance))
+    if ((p->needs_growth && !(f->growth.relative_error <= tolerance)) || f->nu_error > tolerance)
         return false;
     for (size_t i = 0; (p->needs_multipliers || p->needs_quasienergies) && i < p->order; i++)
         if (!(f->multiplier[i].disc.radius <= tolerance * f->growth.radius))
@@ -251,6 +255,14 @@ static void store_quasienergies(struct findings *f, struct point_table *t, size_
     multipliers_find_phases(f->multiplier, n, phase, error, error + n);
     for (size_t k = 0; k < n; k++)
         store_rate(f, t, f->problem->observed.quasienergy[k], point, phase[k], error[k]);
+}
+
+bool findings_store_rotation_number(struct findings *f, struct point_table *t, size_t point,
+                                    const double *value, const double *error)
+{
+    find_rotation_number(f, value, error);
+    store(t, f->problem->observed.nu, point, f->nu, f->nu_error);
+    return f->nu_error <= f->problem->model->tolerance;
 }
 
 void findings_store_multipliers(struct findings *f, struct point_table *t, size_t point)

@@ -36,12 +36,16 @@ void findings_fini(struct findings *f);
 void findings_derive(struct findings *f, const struct point_table *t, size_t point,
                      const double *value, const double *error, double log_scale);
 
-/* Whether the multipliers that are needed have errors within the tolerance, relative to the largest
- * one. */
+/* Whether nu is within the tolerance, and the multipliers that are needed are so relative to the
+ * largest one. */
 bool findings_are_accurate(const struct findings *f);
 
 /* Writes the observables of a point, or marks it as failed. */
 void findings_store(struct findings *f, struct point_table *t, size_t point);
+
+/* Derives and stores only nu. Returns whether it is within the tolerance. */
+bool findings_store_rotation_number(struct findings *f, struct point_table *t, size_t point,
+                                    const double *value, const double *error);
 
 /* The part of findings_store for the multipliers, which it sorts. */
 void findings_store_multipliers(struct findings *f, struct point_table *t, size_t point);

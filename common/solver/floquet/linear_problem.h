@@ -58,6 +58,13 @@ int linear_problem_init(struct linear_problem *p, const struct model_problem *so
                         struct err *err);
 void linear_problem_fini(struct linear_problem *p);
 
+/* For nu: returns the index in a record of the velocity (0) or the position (1) of the solution
+ * whose zeros are counted. */
+static inline size_t linear_problem_find_counted(const struct linear_problem *p, size_t k)
+{
+    return p->record.re + 2 * (k == 1 ? p->position : 1 - p->position) + 1 - p->position;
+}
+
 /* Sets the symmetry and the degree of s for points at which the parameters in the bit set are 0. */
 void linear_problem_find_symmetry(const struct linear_problem *p, uint64_t zeros,
                                   struct subsystem *s);

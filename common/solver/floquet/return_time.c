@@ -12,13 +12,13 @@
 #include <string.h>
 
 enum {
-    SAMPLES = 32,     /* intervals per octave of time; also the most periods of a driving term */
-    ZOOM_SAMPLES = 7, /* intervals of a bracket */
-    OCTAVES_MAX = 24, /* beyond the time in which the velocity first changes */
-    EARLY_OCTAVES_MAX = 64, /* before that time */
-    MINIMA_MAX = 48,        /* that are not returns */
-    BLURRED_MAX = 7,        /* octaves whose samples do not resolve an oscillation */
-    REPEATS_MAX = 2,        /* minima at the state of an earlier one */
+    SAMPLES = RETURN_PERIODS_MAX, /* intervals per octave of time */
+    ZOOM_SAMPLES = 7,             /* intervals of a bracket */
+    OCTAVES_MAX = 24,             /* beyond the time in which the velocity first changes */
+    EARLY_OCTAVES_MAX = 64,       /* before that time */
+    MINIMA_MAX = 48,              /* that are not returns */
+    BLURRED_MAX = 7,              /* octaves whose samples do not resolve an oscillation */
+    REPEATS_MAX = 2,              /* minima at the state of an earlier one */
     CACHE_SIZE = 1024,
 };
 
@@ -34,8 +34,9 @@ static const char not_periodic[] = "the background solution never returns to its
 static const char off_cycle[] =
     "the background solution approaches a periodic orbit but never returns to its initial state; "
     "give initial conditions that lie exactly on that orbit";
-static const char not_declared[] = "the background solution does not have the stated period; "
-                                   "remove the key \"period\", or change the initial conditions";
+const char return_time_not_declared[] =
+    "the background solution does not have the stated period; "
+    "remove the key \"period\", or change the initial conditions";
 static const char at_rest[] =
     "the background has no period, because it starts at an equilibrium about which it cannot "
     "oscillate; state the period with the key \"period\"";
@@ -110,6 +111,11 @@ void return_time_destroy(struct return_time *w)
     mem_free(w->cache);
     mem_free(w->cache_key);
     mem_free(w);
+}
+
+static struct found_period fail(const char *failure)
+{
+    return (struct found_period){NAN, NAN, .failure = failure};
 }
 
 /* ---- samples ---- */
@@ -202,7 +208,7 @@ static bool refine_return(struct return_time *w, double time, struct found_perio
             return false;
         time += correction;
         if (fabs(correction) <= error) {
-            *out = (struct found_period){time, error, NULL};
+            *out = (struct found_period){time, .error = error};
             return has_returned(w, 0, error);
         }
     }
@@ -295,7 +301,7 @@ static void prefer_submultiple(struct return_time *w, struct found_period *p)
     for (size_t k = 0; k < SAMPLES; k++) {
         const double error = p->error / (double)(SAMPLES + 1 - k) + 0x1p-52 * time[k];
         if (has_returned(w, k, error)) {
-            *p = (struct found_period){time[k], error, NULL};
+            *p = (struct found_period){time[k], .error = error};
             return;
         }
     }
@@ -384,8 +390,7 @@ static struct found_period search_return(struct return_time *w)
             break; /* it has come to rest, or the solution is lost */
         from *= 2;
     }
-    return (struct found_period){NAN, NAN,
-                                 w->minima.repeats < REPEATS_MAX ? not_periodic : off_cycle};
+    return fail(w->minima.repeats < REPEATS_MAX ? not_periodic : off_cycle);
 }
 
 static bool is_at_rest(const struct return_time *w)
@@ -407,38 +412,49 @@ static struct found_period find_small_oscillation(struct return_time *w)
     for (size_t i = 0; i < n; i++)
         fastest = w->disc[i].im > fastest.im ? w->disc[i] : fastest;
     if (!(fastest.im > 2 * fastest.radius))
-        return (struct found_period){NAN, NAN, at_rest};
+        return fail(at_rest);
     const double period = 2 * M_PI / fastest.im;
-    return (struct found_period){period, period * (2 * fastest.radius / fastest.im + 0x1p-51),
-                                 NULL};
+    return (struct found_period){period,
+                                 .error = period * (2 * fastest.radius / fastest.im + 0x1p-51)};
 }
 
 /* ---- a given period ---- */
 
-/* Tries multiples of the period of the time-dependent terms, or the declared period itself. */
-static struct found_period try_multiples(struct return_time *w, double period, double error)
+/* Whether the background returns after this time. The mismatch of an autonomous one becomes the
+ * error of the time. */
+static bool try_time(struct return_time *w, struct found_period *time)
 {
-    const struct linear_problem *p = w->background->problem;
-    const bool is_declared = p->model->period != NODE_NONE;
-    sample_evenly(w, period / 8, period / 8, 8); /* for the size of the orbit */
+    struct found_period found;
+    sample_evenly(w, time->value / 8, time->value / 8, 8); /* for the size of the orbit */
     for (size_t k = 0; k < 8; k++)
         measure_sample(w, k);
-    if (has_returned(w, 7, error + 0x1p-52 * period))
-        return (struct found_period){period, error, NULL};
-    struct found_period found;
-    if (!p->terms.uses_time && refine_return(w, period, &found) &&
-        fabs(found.value - period) <= MISMATCH_MAX * period)
-        return (struct found_period){period, fabs(found.value - period) + found.error, NULL};
-    if (is_declared)
-        return (struct found_period){NAN, NAN, not_declared};
-    sample_evenly(w, 0, period, SAMPLES + 1);
+    if (has_returned(w, 7, time->error + 0x1p-52 * time->value))
+        return true;
+    if (w->background->problem->terms.uses_time || !refine_return(w, time->value, &found) ||
+        !(fabs(found.value - time->value) <= MISMATCH_MAX * time->value))
+        return false;
+    time->error = fabs(found.value - time->value) + found.error;
+    return true;
+}
+
+/* Tries multiples of the period of the time-dependent terms, or of the declared period. */
+static struct found_period try_multiples(struct return_time *w, struct found_period period)
+{
+    const bool is_declared = w->background->problem->model->period != NODE_NONE;
+    const double error = period.error + 0x1p-53 * period.value;
+    bool is_near[SAMPLES + 1];
+    sample_evenly(w, 0, period.value, SAMPLES + 1);
+    for (size_t k = 2; k <= SAMPLES; k++)
+        is_near[k] =
+            has_returned(w, k, (double)k * (error + is_declared * MISMATCH_MAX * period.value));
     for (size_t k = 2; k <= SAMPLES; k++) {
-        found =
-            (struct found_period){(double)k * period, (double)k * (error + 0x1p-53 * period), NULL};
-        if (has_returned(w, k, found.error))
-            return found;
+        struct found_period time = {(double)k * period.value, .error = (double)k * error};
+        if (is_near[k] && !is_declared)
+            return time;
+        if (is_near[k] && try_time(w, &time))
+            return (struct found_period){period.value, time.error / (double)k, .count = k};
     }
-    return (struct found_period){NAN, NAN, not_periodic};
+    return fail(is_declared ? return_time_not_declared : not_periodic);
 }
 
 static struct found_period find_period(struct return_time *w)
@@ -449,11 +465,14 @@ static struct found_period find_period(struct return_time *w)
     w->sign = 1;
     if (p->model->period == NODE_NONE && !p->terms.uses_time)
         return is_at_rest(w) ? find_small_oscillation(w) : search_return(w);
-    const struct found_period found = try_multiples(w, w->start.value[0][0], w->start.error[0][0]);
-    if (found.failure != not_declared || !w->background->is_symmetric)
-        return found;
+    struct found_period given = {w->start.value[0][0], .error = w->start.error[0][0]};
+    if (try_time(w, &given))
+        return given;
     w->sign = -1; /* y^2 has half the period of y */
-    return try_multiples(w, w->start.value[0][0], w->start.error[0][0]);
+    if (p->model->period != NODE_NONE && w->background->is_symmetric && try_time(w, &given))
+        return given;
+    w->sign = 1;
+    return try_multiples(w, given);
 }
 
 int return_time_find(struct return_time *w, const double *parameter, struct found_period *out,

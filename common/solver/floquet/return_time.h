@@ -7,10 +7,17 @@
  * its errors, and at which the time-dependent terms repeat. A background at rest has the period of
  * its fastest small oscillation. A declared period is verified instead. One thread's workspace. */
 
+enum { RETURN_PERIODS_MAX = 32 };
+
 struct found_period {
     double value, error;
     const char *failure; /* a static text, or NULL */
+    /* If above 1, the background returns only after so many declared periods. The coefficients may
+     * then lack the period (recurrence.h). */
+    size_t count;
 };
+
+extern const char return_time_not_declared[];
 
 struct return_time;
 

@@ -17,6 +17,7 @@ struct lane {
 struct row_series {
     const struct cell_series *cell; /* NULL: none yet */
     size_t row;
+    double x; /* of that row, from -1 to 1 */
     size_t first_field, field_count;
     double *coefficient; /* [field_count][CHEBYSHEV_MAX] */
     size_t *terms;       /* [field_count] */
@@ -39,6 +40,7 @@ struct sheets {
     const struct chart_plan *plan;
     const struct floquet_kernel *kernel;
     struct row_series leading, record; /* the fields up to the period, and from the period on */
+    struct winding winding;            /* for nu, along the row of the record */
     double *x, *error;                 /* in one block from x on */
     struct result_sheets period, trace, mu, stable, quasienergy;
 };
@@ -52,7 +54,8 @@ void sheets_forget_cells(struct sheets *w);
 
 void sheets_solve(struct sheets *w, const struct lane *lane, size_t count);
 
-/* Writes the record at the place `at` of the sheets, which belongs to this lane. */
+/* Writes the record at the place `at` of the sheets, which belongs to this lane. Its count of zeros
+ * is NaN if that is uncertain. */
 void sheets_evaluate_record(struct sheets *w, const struct lane *lane, size_t at, double *record);
 
 #endif

@@ -141,10 +141,11 @@ class Backgrounds(Case):
         start = {"y": 1, "y'": 0}
         self.check(self.solve("y'' = -y", start, period="4*pi"), "period", 4 * np.pi)
         self.check(self.solve("y'' = -y", start, period=6.283185), "period", 2 * np.pi, 1e-6)
+        self.check(self.solve("y'' = -y", start, period="pi"), "period", np.pi)  # that of cos(y)
         with self.assertRaisesRegex(
             hs.JobError, "background solution does not have the stated period"
         ):
-            self.solve("y'' = -y", start, period="pi")
+            self.solve("y'' = -y", start, period="2*pi/3")
 
     def test_a_background_without_a_period_is_refused(self):
         for equation in ("y'' = -y - 1e-8*y'", "y'' = -y - 3*y'", "y'' = -sin(y) + cos(t)"):

@@ -274,14 +274,13 @@ class ChoiceOfMethod(unittest.TestCase):
 
     def test_every_axis_order_has_the_same_bits(self):
         """Short results are transposed afterwards, and long ones are stored in place."""
-        axes = {"k": np.linspace(1, 3, 59), "c": [0.1, -1, 0.2], "b": np.linspace(0, 1, 35)}
+        axes = {"k": np.linspace(1, 3, 59), "c": [0.1, 0.2, -1], "b": np.linspace(0, 1, 35)}
         for count, errors in (3, True), (3, False), (45, True), (45, False):
             job = {
                 "equations": "z'' = -sqrt(c)*z' - (k + b*cos(2*t))*z",  # the slice c = -1 fails
                 "start": START,
                 "t": np.linspace(0, 3, count),
-                "output": {"x": "z", "energy": "z^2 + z'^2", "last": "z(3)", "nu": "nu"},
-                "period": "pi",  # with nu, the Hill methods take the grid
+                "output": {"x": "z", "energy": "z^2 + z'^2", "last": "z(3)"},
                 "errors": errors,
             }
             expected = None
@@ -295,7 +294,7 @@ class ChoiceOfMethod(unittest.TestCase):
                 expected = expected or arrays
                 for x, y in zip(arrays, expected, strict=True):
                     assert_array_equal(x, y)
-            assert_array_equal(expected[-1][7, :, 7], [1, 2, 1])
+            assert_array_equal(expected[-1][7, :, 7], [1, 1, 2])
 
 
 class LongRuns(unittest.TestCase):

@@ -1,6 +1,7 @@
 """Periods: found ones are the shortest, declared ones are verified over the span for which they are
 used, and the error of a period is part of every result."""
 
+import itertools
 import math
 import unittest
 import warnings
@@ -124,6 +125,20 @@ class Periods(unittest.TestCase):
         job = with_background("-y", 1, 0, oscillator("-(1 + y)*z", period="pi"))
         with self.assertRaisesRegex(hs.JobError, "stated period"):
             solve("trace", **job)
+
+    def test_a_stated_period_that_only_the_coefficients_have(self):
+        """4 y^3 - 3 y = cos(3 t). A weak term or a narrow pulse destroys its period."""
+        grid = {"q": [0.4, 1.3], "a": [0.5, 1.5, 4]}
+        for output, period in itertools.product(("trace", "z(1000)"), ("2*pi/3", "4*pi/3")):
+            with self.subTest(output=output, period=period):
+                keys = {"grid": grid, "period": period, "t": 1000}
+                true, error = solve(output, **hill("cos(3*t)", **keys))
+                job = with_background("-y", 1, 0, hill("4*y^3 - 3*y", **keys))
+                assert_covers(solve(output, **job), true, 1e-6 * (1 + abs(true)), slack=error)
+        for term in "1e-9*y", "(y > 0.999999)", "exp(1e6*(y - 1))":
+            job = hill(f"4*y^3 - 3*y + {term}", grid=grid, period="2*pi/3")
+            with self.subTest(term), self.assertRaisesRegex(hs.JobError, "stated period"):
+                solve("trace", **with_background("-y", 1, 0, job))
 
     def test_a_false_period_is_refused(self):
         for force in (
