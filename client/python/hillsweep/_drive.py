@@ -149,7 +149,7 @@ def _check_period(function: Function, table: _sample.Table, tolerance: float) ->
     try:
         with np.errstate(all="ignore"):
             # The quantile ignores the odd time that rounding moves across a jump.
-            mismatch = np.quantile(np.abs(function(t + (last - first)) - function(t)), 0.99)
+            mismatch = float(np.quantile(np.abs(function(t + (last - first)) - function(t)), 0.99))
     except Exception:  # it may be defined on one period only, as an interpolant is
         mismatch = np.nan
     if mismatch <= negligible:

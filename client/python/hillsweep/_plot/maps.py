@@ -234,7 +234,7 @@ class Map:
         """Solve a fine grid over the view. Return the criterion of stability, and the two axes."""
         grid: dict[str, Any] = {name: [value] for name, value in self.view.fixed.items()}
         for name, x in self.view.axes.items():
-            space = np.geomspace if is_logarithmic(self.chart, name, x) else np.linspace
+            space: Any = np.geomspace if is_logarithmic(self.chart, name, x) else np.linspace
             grid[name] = space(x.min(), x.max(), _BOUNDARY_POINTS).tolist()
         job = {key: value for key, value in self.chart._complete_job().items() if key != "tiles"}
         job["grid"] = {name: grid[name] for name in self.chart.axes if name != "t"}
