@@ -31,7 +31,13 @@ FIRST = int(os.environ.get("ARGUMENT_FIRST", "0"))
 SEEDS = int(os.environ.get("ARGUMENT_SEEDS", "2000"))
 
 SCALARS = [None, True, 0, -1, 3, 10**400, 0.5, -0.0, np.nan, np.inf, 1j, Fraction(1, 3)]
-SCALARS += [Decimal("NaN"), np.float32(2), np.int8(1), np.datetime64("2020"), np.timedelta64(1)]
+SCALARS += [
+    Decimal("NaN"),
+    np.float32(2),
+    np.int8(1),
+    np.datetime64("2020"),
+    np.timedelta64(1, "s"),
+]
 TEXTS = ["", "x", "1", "a\0b", "\ud800", "{", b"z", Path("missing"), np.str_("t")]
 SYMBOLIC = [sympy.Symbol("x"), sympy.I, sympy.zoo, sympy.Matrix([1, 2]), sympy.Eq(1, sympy.pi)]
 OBJECTS = [object(), np, ..., slice(1), {1, 2}, range(0), range(2), print, lambda: 1]

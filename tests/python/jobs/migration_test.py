@@ -91,7 +91,7 @@ TRANSLATED = {
 # The changes of OLD that equations cannot follow, and words of the cause.
 REFUSED = {
     "a swept index": ({"grid": GRID | {"n": [0, 1]}, "output": {"F": "z(t[n])"}}, "its times"),
-    "a repeated background": ({"y": SINE, "w": {"is": "y", "period": "pi"}}, "not periodic"),
+    "a repeated background": ({"y": SINE, "w": {"is": "y", "period": "pi"}}, "stated period"),
     "a shorter period": ({"w": "sin(t)^4 + cos(t)^4", "output": ["trace"]}, "its period"),
     "the swept period of the forcing": (
         {
