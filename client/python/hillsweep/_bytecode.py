@@ -14,6 +14,7 @@ from typing import Any, NamedTuple
 
 _LOADS = ("LOAD_FAST", "LOAD_DEREF")
 _STORES = ("STORE_FAST", "STORE_DEREF")
+_CONSTANTS = ("LOAD_CONST", "LOAD_SMALL_INT", "LOAD_COMMON_CONSTANT")
 _UNPACKS = ("UNPACK_SEQUENCE", "UNPACK_EX")
 
 
@@ -43,7 +44,7 @@ def _list_operations(code: CodeType) -> Iterator[_Operation]:
             verbs = [word.lower() for word in x.opname.split("_") if word in ("LOAD", "STORE")]
             names = x.argval if len(verbs) > 1 else [x.argval]
             yield from map(_Operation, verbs, names, [place, (None, None)])
-        elif x.opname in ("LOAD_CONST", "LOAD_SMALL_INT"):
+        elif x.opname in _CONSTANTS:
             yield _Operation("constant", x.argval, place)
         elif x.opname in ("BINARY_SUBSCR", "BINARY_SLICE") or x.argrepr == "[]":
             yield _Operation("subscript", None, place)

@@ -23,11 +23,12 @@ from hillsweep._ivp.arguments import Axis
 from hillsweep._job_text import format_job
 from hillsweep._trace.classes import is_generated
 from hillsweep._trace.guards import is_flat
+from hillsweep._versions import DICTS
 
 Place = tuple[Any, ...]  # an argument's name, followed by keys, indices and attributes
 
 _PLAIN = (
-    dict,
+    *DICTS,
     collections.OrderedDict,
     collections.defaultdict,
     list,
@@ -40,7 +41,7 @@ _DEPTH_MAX = 16
 
 def _list_parts(value: Any) -> Mapping[Any, Any]:
     """The elements or attributes of any object, by their keys."""
-    if isinstance(value, dict):
+    if isinstance(value, DICTS):
         return value
     if isinstance(value, list | tuple):
         keys = getattr(value, "_fields", itertools.count())
@@ -73,12 +74,11 @@ def _is_plain(value: Any) -> bool:
 def _copy_with(value: Any, changes: dict[Any, Any]) -> Any:
     if isinstance(value, list | tuple):
         return getattr(value, "_make", type(value))({**_list_parts(value), **changes}.values())
+    if isinstance(value, DICTS):
+        return value | changes
     result = copy.copy(value)
-    if isinstance(value, dict):
-        result.update(changes)
-    else:
-        for name, x in changes.items():
-            object.__setattr__(result, name, x)  # a dataclass may be frozen
+    for name, x in changes.items():
+        object.__setattr__(result, name, x)  # a dataclass may be frozen
     return result
 
 

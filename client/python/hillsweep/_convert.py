@@ -21,6 +21,7 @@ from numpy.typing import NDArray
 from hillsweep import _core
 from hillsweep._errors import JobTypeError, job_error, type_error
 from hillsweep._job_text import check_size
+from hillsweep._versions import find_signature
 
 
 def is_symbolic(value: object) -> bool:
@@ -258,7 +259,7 @@ def check_signature(path: str, function: Any, *arguments: str) -> None:
     if code and code.co_argcount == len(arguments) and not code.co_kwonlyargcount:
         return  # a shortcut, because inspect.signature is slow
     try:
-        signature = inspect.signature(function, follow_wrapped=False)
+        signature = find_signature(function, follow_wrapped=False)
     except (TypeError, ValueError):  # compiled functions may have none
         return
     try:

@@ -7,6 +7,7 @@ from typing import Any
 
 from hillsweep._convert import is_array, to_dict
 from hillsweep._errors import job_error
+from hillsweep._versions import DICTS
 
 SECTIONS = ("parameters", "constants")
 
@@ -20,12 +21,19 @@ def mark_step_ranges(keywords: Mapping[str, Any]) -> dict[str, Any]:
     marked: dict[str, Any] = {
         name: StepRange(x)
         for name, x in keywords.items()
-        if type(x) is dict and name != "t" and x.keys() >= {"from", "step"}
+        if type(x) in DICTS and name != "t" and x.keys() >= {"from", "step"}
     }
     for key in "grid", "parameters":
         if isinstance(keywords.get(key), dict) and (inner := mark_step_ranges(keywords[key])):
             marked[key] = keywords[key] | inner
     return marked
+
+
+def thaw(value: Any, depth: int = 4) -> Any:
+    """A part of a job, with a dict in place of each frozendict down to this depth."""
+    if type(value) not in DICTS or depth == 0:
+        return value
+    return {key: thaw(x, depth - 1) if type(x) in DICTS else x for key, x in value.items()}
 
 
 def is_range(value: object) -> bool:

@@ -10,7 +10,7 @@ from typing import Any
 import numpy as np
 
 from hillsweep._errors import job_error
-from hillsweep._trace.sandbox import find_globals, is_users
+from hillsweep._trace.sandbox import find_globals, get_global, is_users
 
 
 def _find_numbers(function: Any, seen: set[Any]) -> Iterator[tuple[str, Any]]:
@@ -21,7 +21,7 @@ def _find_numbers(function: Any, seen: set[Any]) -> Iterator[tuple[str, Any]]:
     if not is_users(function) or function in seen:
         return
     seen.add(function)
-    outer = {name: function.__globals__.get(name) for name in find_globals(function.__code__)}
+    outer = {x: get_global(function.__globals__, x) for x in find_globals(function.__code__)}
     for name, cell in zip(function.__code__.co_freevars, function.__closure__ or (), strict=True):
         with contextlib.suppress(ValueError):  # the variable has not been assigned
             outer[name] = cell.cell_contents

@@ -149,12 +149,12 @@ class Names(unittest.TestCase):
         if sys.version_info >= (3, 15):
             exec("lazy import numpy as np", namespace)
         else:
-            self.enterContext(mock.patch.object(sandbox, "_LAZY_IMPORT", Placeholder))
+            self.enterContext(mock.patch.object(sandbox, "LAZY_IMPORT", Placeholder))
             Placeholder.where = staticmethod(
                 np.where
             )  # Python would resolve it in an ordinary call
         exec("f = lambda y, t: sum(np.where(t > k, 1, 0) for k in range(2))", namespace)
-        self.assertIs(sandbox._get_global(namespace, "np"), np)
+        self.assertIs(sandbox.get_global(namespace, "np"), np)
         assert_allclose(hs.odeint(namespace["f"], 0, [0, 2], fallback=False)[-1], 3)
 
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import inspect
 from collections.abc import Callable, Iterable
 from typing import Any
 
@@ -10,6 +9,7 @@ import numpy as np
 
 from hillsweep._trace import graph, outer
 from hillsweep._trace.symbol import Composite, Symbol, apply, elementwise, to_objects
+from hillsweep._versions import find_signature
 
 NAME = "past"
 
@@ -22,7 +22,7 @@ def is_awaited(function: Any, positional_count: int) -> bool:
     if code is None or NAME not in code.co_varnames:
         return False  # a shortcut, because inspect.signature is slow
     try:
-        signature = inspect.signature(getattr(function, "py_func", function), follow_wrapped=False)
+        signature = find_signature(getattr(function, "py_func", function), follow_wrapped=False)
         bound = signature.bind_partial(*range(positional_count))
     except (TypeError, ValueError):
         return False

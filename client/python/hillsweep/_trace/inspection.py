@@ -9,6 +9,8 @@ import itertools
 from types import CodeType
 from typing import Any
 
+from hillsweep._versions import PLACEHOLDER
+
 _READ_ALL_VARIABLES = frozenset({"locals", "vars", "eval", "exec"})
 _TYPE_TESTS = frozenset({"type", "isinstance", "hasattr", "getattr", "callable", "id", "dir"})
 _TYPE_TESTS |= {"__class__", "dtype", "result_type", "isscalar", "isreal", "isrealobj", "iterable"}
@@ -23,13 +25,23 @@ def _loads(code: CodeType, name: str) -> bool:
     return any(name in (x if type(x) is tuple else (x,)) for x in loads)
 
 
+def _is_harmless_operand(x: dis.Instruction) -> bool:
+    """Whether the right operand of `is` cannot be a number.
+
+    From Python 3.14 on, a call such as any(x for ...) first tests whether `any` is the built-in.
+    """
+    if x.opname == "LOAD_COMMON_CONSTANT":
+        return x.argrepr not in ("True", "False", "-1")
+    return x.argval is None
+
+
 @functools.lru_cache(maxsize=256)
 def may_test_types(code: CodeType) -> bool:
     """Whether a function may tell a symbol from a number, by its type or its identity."""
     if not _TYPE_TESTS.isdisjoint(code.co_names):
         return True
     for before, x in itertools.pairwise(dis.get_instructions(code)):
-        if x.opname == "MATCH_CLASS" or (x.opname == "IS_OP" and before.argval is not None):
+        if x.opname == "MATCH_CLASS" or (x.opname == "IS_OP" and not _is_harmless_operand(before)):
             return True
     return any(may_test_types(x) for x in code.co_consts if isinstance(x, CodeType))
 
@@ -38,6 +50,8 @@ def may_read(function: Any, argument: int | str) -> bool:
     """Whether a function reads the argument that has this position in a call, or this name."""
     function, bound = getattr(function, "py_func", function), 0  # of numba.njit
     if isinstance(function, functools.partial):
+        if PLACEHOLDER and any(x is PLACEHOLDER for x in function.args):
+            return True
         function, bound = function.func, len(function.args)
     if not inspect.isroutine(function):
         function, bound = type(function).__call__, bound + 1

@@ -263,6 +263,8 @@ class SparseMatrix(Composite):
 
     @_prefers_scipy
     def __matmul__(self, x: Any) -> Any:
+        if self.ndim == 1:  # from SciPy 1.15 on, a row of a sparse array is a vector
+            return self.toarray() @ x
         if np.shape(x)[:1] != self.shape[1:]:
             raise ValueError(f"cannot multiply the shapes {self.shape} and {np.shape(x)}")
         if isinstance(x, SparseMatrix):

@@ -101,7 +101,7 @@ def _squareform(X: Any, *, checks: bool = True) -> Any:  # noqa: N803
     return square
 
 
-def _sort(a: Any, axis: int | None = -1, kind: Any = None) -> Any:
+def _sort(a: Any, axis: int | None = -1, kind: Any = None, *, stable: Any = None) -> Any:
     """By Batcher's merge exchange (Knuth, TAOCP 5.2.2, algorithm M), with min and max."""
     values = _to_array(a).ravel().copy() if axis is None else _to_array(a).copy()
     line = np.moveaxis(values, axis or 0, 0)
@@ -126,6 +126,7 @@ def _median(a: Any, axis: int | None = None) -> Any:
 FUNCTIONS: dict[str, Function] = {
     "softmax": _softmax,
     "log_softmax": lambda x, axis=None: _to_array(x) - _log_sum_exp(x, axis, keepdims=True),
+    "softplus": lambda x: np.logaddexp(0, _to_array(x)),
     "logsumexp": _log_sum_exp,
     "average": _average,
     "nansum": _skip_nan("sum", 0),
