@@ -31,12 +31,26 @@ class Transport(unittest.TestCase):
         assert_all_done(chart, self.find_drift(3, 3), 1e-6, slack=1e-12)
 
     def test_stiff_diffusion_keeps_radau_steps(self):
-        """The mean rules out BDF steps."""
-        c, keys = [3, 1000, 4], {"t": 3, "output": {"F": "u[0](end)", "G": "mean(u[0])"}}
+        """The mean of a formula rules out BDF steps."""
+        c, keys = [3, 1000, 2.5], {"t": 3, "output": {"F": "u[0](end)", "G": "mean(u[0]^2)"}}
         chart, work = solve_ring(self.DRIFT, c=c, **keys)
         self.assertEqual(list_finishers(work), {"runge-kutta": 2, "taylor": 1})
         assert_all_done(chart, self.find_drift(c, 3), 1e-6, slack=1e-12)
-        self.assertEqual(chart["F"][2], solve_ring(self.DRIFT, c=[4], **keys)[0]["F"][0])
+        self.assertEqual(chart["F"][2], solve_ring(self.DRIFT, c=c[2:], **keys)[0]["F"][0])
+
+    def test_steps_below_the_limit_of_stability_do_not_keep_a_stiff_column(self):
+        """At a tight tolerance, the stiffness reduces the order of the explicit steps."""
+        equations = [
+            "r[j] = 200*(18*c[j]/(1 + 2*c[j]) - q[j])",
+            "b[j] = where(j > 0, c[j - 1], 1)",
+            "c[j]' = 225*(c[min(j + 1, 149)] - c[j]) + 375*(b[j] - c[j]) - 1.5*r[j]",
+            "q[j]' = r[j]",
+        ]
+        keys = {"index": {"j": 150}, "start": {"c": 0, "q": 0}, "t": 30}
+        chart, work = solve_and_count(equations, **keys, output={"F": "q[149](end)"})
+        self.assertEqual(list_finishers(work), {"taylor": 1})
+        self.assertLess(work["runge-kutta"].steps, 2000)
+        assert_all_done(chart, 6, 1e-7)
 
     def test_waves_return(self):
         frequency = 2 * N * np.sin(ANGLE / 2)
@@ -62,14 +76,14 @@ class GatedCells(unittest.TestCase):
         keys |= {"t": 30, "c": [4], "output": {"F": "u[60](end)"}, "tolerance": 1e-4, "atol": 1e-7}
         true, series = solve_and_count(equations, **keys, solver="taylor")
         self.assertGreater(series["taylor"].steps, 100)
-        for solver, more in ("bdf", {}), ("rosenbrock", {"G": "mean(u[0])"}):
+        for solver, more in ("bdf", {}), ("rosenbrock", {"G": "mean(u[0]^2)"}):
             chart, work = solve_and_count(equations, **keys | {"output": keys["output"] | more})
             self.assertEqual(list_finishers(work), {solver: 1})
             assert_covers(chart, true["F"], 1e-3, slack=true.error["F"])
 
     def test_a_spiking_cable_repeats_its_rosenbrock_steps(self):
         """The cells are those of Wang and Buzsaki. The first attempt misses the tolerance in the
-        shorter span, and its two solutions part in the longer one. The mean rules out BDF steps."""
+        shorter span, and its two solutions part in the longer one. G rules out BDF steps."""
         equations = [
             "r(x) = x/(1 - exp(-x))",
             "m[j] = 1/(1 + 4*exp(-(V[j] + 60)/18)/r((V[j] + 35)/10))",
@@ -81,7 +95,7 @@ class GatedCells(unittest.TestCase):
         keys = {"index": {"j": 40}, "start": {"V": -64, "h": 0.78, "n": 0.09}}
         for t in 60, 100:
             with self.subTest(t):
-                job = keys | {"t": t, "output": {"F": "V[39](end)", "G": "mean(V[0])"}}
+                job = keys | {"t": t, "output": {"F": "V[39](end)", "G": "mean(V[0]^2)"}}
                 chart, work = solve_and_count(equations, **job, tolerance=1e-3)
                 true, _ = solve_and_count(equations, **job, tolerance=1e-6, solver="taylor")
                 self.assertEqual(list_finishers(work), {"rosenbrock": 1})
