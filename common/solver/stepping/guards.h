@@ -14,6 +14,7 @@ enum guard_kind {
     GUARD_LOGISTIC, /* the same, but twice as wide */
     GUARD_DIVISOR,
     GUARD_ROOT,        /* branch points, at which a solution may start */
+    GUARD_WEAK_POLE,   /* a divisor that may pass through 0, but must not turn near it unseen */
     GUARD_PHASE,       /* an oscillation */
     GUARD_PULSE_PHASE, /* an oscillation within the argument of another guard */
     GUARD_KINDS,

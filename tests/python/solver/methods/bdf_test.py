@@ -42,6 +42,7 @@ class Choice(unittest.TestCase):
         for keys in (
             {"p": RATES / 100},
             {"p": RATES, "error_control": "local"},
+            {"p": 1e4 * RATES, "let": {"N": 12}, "tolerance": 1e-9},
             {"p": RATES, "output": {"F": "mean(u[0]^2)"}},
         ):
             with self.subTest(keys):
@@ -53,6 +54,39 @@ class Choice(unittest.TestCase):
         chart, work = count(plan, p=[0.01, 100], threads=1)
         self.assertEqual(list_finishers(work), {"runge-kutta": 1, "bdf": 1})
         assert_all_done(chart, 2 + np.exp(-decay * np.outer([0.01, 100], TIMES / 100)), 3e-6)
+
+    def test_a_mean_of_a_variable(self):
+        chart, work = solve_and_count(
+            HEAT, p=10 * RATES, output={"F": "mean(u[0])"}, tolerance=1e-7
+        )
+        self.assertEqual(list(work), ["bdf"])
+        assert_all_done(chart, 2 - np.expm1(-10 * DECAY * RATES) / (10 * DECAY * RATES), 3e-7)
+
+    def test_only_a_value_outside_a_field_is_solved_again_for_its_digits(self):
+        job = {
+            "equations": ["u[j]' = 1e5*(v[j] - u[j])", "v[j]' = -p*j/30*v[j]"],
+            "index": {"j": 300},
+            "start": {"u": 1, "v": 1},
+            "t": 2,
+            "tolerance": 1e-3,
+        }
+        true = np.exp(-np.outer(RATES, np.arange(300)) / 15)
+        chart, work = solve_and_count(job, p=RATES, output={"F": "v(end)"})
+        self.assertEqual(list_finishers(work), {"bdf": RATES.size})
+        assert_all_done(chart, true, 1e-3)
+        chart, work = solve_and_count(job, p=RATES, output={"F": "v[299](end)", "G": "v[0](end)"})
+        self.assertEqual(list_finishers(work), {"taylor": RATES.size})
+        assert_all_done(chart, true[:, -1], 1e-9)
+
+    def test_a_front_that_grows_from_its_tail_needs_one_attempt(self):
+        def rates(t, y, p):
+            return 25 * np.diff(np.concatenate([y[:1], y, y[-1:]]), 2) + p * y * (1 - y)
+
+        keys = {"start": {"y": 1 / (1 + np.exp(0.4 * np.arange(300) - 10))}, "t": 20}
+        keys |= {"p": RATES / 2, "output": {"F": "y(end)"}, "solver": "bdf"}
+        for tolerance in 1e-3, 1e-6:
+            _, work = solve_and_count(rates, **keys, tolerance=tolerance, atol=1e-3 * tolerance)
+            self.assertEqual((work["bdf"].finished, work["bdf"].attempts), (RATES.size,) * 2)
 
     def test_threads_give_equal_bytes(self):
         one, many = (hs.solve(HEAT, p=np.linspace(1, 9, 70), threads=n) for n in (1, 3))
@@ -76,17 +110,17 @@ class Errors(unittest.TestCase):
     def test_early_values_of_a_long_span(self):
         times = np.r_[0, np.geomspace(1e-5, 1e10, 31)]
         keys = {"t": times, "k": RATES, "output": {"F": "x"}, "tolerance": 1e-6}
-        chart, work = solve_beside_chain({"x": "k*(1 - x)^2"}, {"x": 0}, **keys)
+        chart, work = solve_beside_chain({"x": "k*(1 - x)^2"}, {"x": 0}, **keys, solver="bdf")
         self.assertEqual(list_finishers(work), {"bdf": RATES.size})
         growth = np.outer(RATES, times)
         assert_covers(chart, growth / (1 + growth), 1e-6)
 
     def test_an_oscillation_is_given_up_early(self):
-        keys = {"t": 50, "w": 20 * RATES, "output": {"F": "x(end)"}, "tolerance": 1e-6}
+        keys = {"t": 50, "w": 20 * RATES, "output": {"F": "x(end)"}, "tolerance": 2e-6}
         chart, work = solve_beside_chain({"x": "-w*y", "y": "w*x"}, {"x": 1, "y": 0}, **keys)
         self.assertEqual(work["bdf"].finished, 0)
-        self.assertLess(work["bdf"].steps, 2500 * RATES.size)
-        assert_all_done(chart, np.cos(1000 * RATES), 1e-6)
+        self.assertTrue(0 < work["bdf"].steps < 2500 * RATES.size, work)
+        assert_all_done(chart, np.cos(1000 * RATES), 2e-6)
 
 
 if __name__ == "__main__":

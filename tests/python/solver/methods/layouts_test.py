@@ -59,7 +59,7 @@ def list_jobs() -> dict[str, Job]:
             diffusion, ends, **chebyshev, error_control="local"
         ),
         "BDF steps": make_job(
-            diffusion, [*ends[:2], "x[4]", "max(x[5])"], solver="bdf", tolerance=1e-4
+            diffusion, [*ends[:2], "x[4]", "max(x[5])", "mean(x[6])"], solver="bdf", tolerance=1e-4
         )
         | {"equations": f"x[j]' = {diffusion}"},
         "values": make_job(f"p*({RING}) - x[j]^3", ends),

@@ -82,6 +82,7 @@ def draw_smooth_reactions(rng):
         "series": OUTPUTS["series"][:4],
         "value": OUTPUTS["value"],
         "extremum": OUTPUTS["extremum"][:3],
+        "average": ["mean(x2)", "integral(x0)", "mean(x1, t > 3.7)", "std(z)"],
     }
     return draw_reactions(rng, features, outputs)
 

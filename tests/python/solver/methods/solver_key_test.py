@@ -95,7 +95,7 @@ class Selection(unittest.TestCase):
             ("chebyshev", {"equations": "x' = -k*abs(x)"}, "kink"),
             ("bdf", {"error_control": "local"}, "global"),
             ("bdf", {"equations": "x' = -k*abs(x)"}, "kink"),
-            ("bdf", {"output": "mean(x)"}, "mean"),
+            ("bdf", {"output": "mean(x^2)"}, "formula"),
             ("chebyshev", {"carry": "k"}, "carry"),
             ("chebyshev", {"output": "x(argmin(x)/2)"}, "nested"),
         ):

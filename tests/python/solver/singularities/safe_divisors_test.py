@@ -78,10 +78,12 @@ class Epsilons(TrueValues):
 
     def test_other_integrators_pass_too(self):
         job = passing("u/(d + 1e-12)", tolerance=1e-6)
-        for solver in "runge-kutta", "rosenbrock":
+        for solver in "runge-kutta", "rosenbrock", "bdf":
             chart, done = work.solve_and_count(job, solver=solver)
             assert_all_done(chart, find_principal_values(), 1e-4)
             self.assertEqual(work.list_finishers(done), {solver: len(SPEEDS)})
+            plain = work.solve_and_count(passing("u/d", tolerance=1e-6), solver=solver)[1]
+            self.assertLess(done[solver].steps, 2 * plain[solver].steps)
 
     def test_errors_cover_the_model_with_and_without_its_epsilon(self):
         for epsilon in 1e-14, 1e-9, -1e-7, 1e-6:
@@ -116,8 +118,10 @@ class Epsilons(TrueValues):
         true = [2 * quad(rate, 0, 1, args=(gap,), points=places) for gap in gaps]
         job = system("s' = u/(1e-11 - expm1(-u))", {"s": 0}, 2, "s(2)", grid={"c": list(gaps)})
         job |= {"let": {"u": "c + (t - 1)^2"}}
-        for solver, tolerance in itertools.product(("auto", "runge-kutta"), (1e-3, 1e-6, 1e-9)):
-            self.assert_done(job | {"solver": solver, "tolerance": tolerance}, true, 1e-2)
+        solvers = "auto", "runge-kutta", "bdf"
+        for solver, tolerance in itertools.product(solvers, (1e-3, 1e-6, 1e-9)):
+            with self.subTest(solver, tolerance=tolerance):
+                self.assert_done(job | {"solver": solver, "tolerance": tolerance}, true, 1e-2)
 
     def test_a_switch_still_stops_its_variable(self):
         job = system(
