@@ -40,11 +40,11 @@ static bool is_affordable(const struct cell *cell, size_t nodes)
 static bool is_accurate(const struct chart_cells *c, const struct fit *f)
 {
     const struct linear_problem *p = c->plan->fundamental->problem;
-    const struct fitted_field *entry = f->field + p->record.re;
-    for (size_t k = 0; k < p->order * p->structure.count; k++)
-        if (!(2 * (double)p->order * entry[k].error <= p->model->tolerance * f->norm_min))
-            return false;
-    return true;
+    double *error AUTO_FREE = mem_alloc(f->count, sizeof *error);
+    for (size_t k = 0; k < f->count; k++)
+        error[k] = f->field[k].error;
+    return 2 * (double)p->order * linear_problem_find_norm(p, error, f->unit) <=
+           p->model->tolerance * f->norm_min;
 }
 
 /* Copies the fields of a fit without their negligible terms. Returns the end of the coefficients.

@@ -179,8 +179,10 @@ void findings_derive(struct findings *f, const struct point_table *t, size_t poi
     f->is_limited = !p->needs_matrix && exceeds_tolerance(f, value, error, 1);
     if (!p->needs_matrix)
         return;
-    f->is_limited =
-        exceeds_tolerance(f, value + r->re, error + r->re, p->order * p->structure.count);
+    linear_problem_find_units(p, error, f->scratch);
+    const double largest = linear_problem_find_norm(p, error, f->scratch);
+    f->is_limited = largest == INFINITY ||
+                    largest > p->model->tolerance * linear_problem_find_norm(p, value, f->scratch);
     f->trace[0] = f->trace[1] = f->trace_error[0] = f->trace_error[1] = 0;
     find_trace(f, 0, value + r->re, error + r->re);
     if (r->im != 0)

@@ -13,7 +13,7 @@
 
 #define PERIODS_MIN          32          /* that repay the setup */
 #define PERIODS_PER_COLUMN   2           /* for each integration of a column */
-#define SEARCHED_PERIODS_MIN 128         /* that repay the search for the period of a background */
+#define SEARCHED_PERIODS_MIN 128         /* that repay each point's search for a period */
 #define FORCED_PERIODS_MIN   1e4         /* if the job names its solver, or has reductions */
 #define MISMATCH_MAX         DBL_EPSILON /* relative, between the periods of two terms */
 
@@ -202,8 +202,14 @@ static void list_nodes(struct late_problem *p)
     p->time = mem_alloc(source->observable_count, sizeof *p->time);
     p->node[LATE_FROM] = source->times.from;
     p->node[LATE_LAST] = has_series ? source->times.to : source->times.from;
-    for (size_t i = 0; i < n; i++)
+    node_id trace = node_constant(&m->graph, 0);
+    for (size_t i = 0; i < n; i++) {
         p->node[LATE_INITIAL + i] = m->state[p->structure.state[i]].initial;
+        trace = node_add(&m->graph, trace, p->structure.matrix[i * (n + 1)]);
+    }
+    p->has_constant_trace = !node_varies(&m->graph, trace);
+    p->node[LATE_TRACE] = p->has_constant_trace ? trace : node_constant(&m->graph, 0);
+    p->has_logarithms = !p->structure.is_forced && model_has_observable(source, OBSERVE_LNABS);
     node_id *time = p->node + LATE_INITIAL + n;
     for (size_t j = 0; j < source->observable_count; j++) {
         const struct observable *o = &source->observable[j];
@@ -238,11 +244,23 @@ static struct model *derive_early_model(const struct model *source)
     return m;
 }
 
+static bool shares_background(const struct late_problem *p)
+{
+    const struct model *m = p->system.model;
+    const struct expr_node *x = m->graph.node;
+    unsigned uses = 0;
+    for (size_t i = 0; i < m->state_count; i++)
+        if (p->structure.is_background[i])
+            uses |= x[m->state[i].rhs].uses | x[m->state[i].initial].uses;
+    return (uses & USES_PARAMETER) == 0;
+}
+
 static double count_periods_needed(const struct late_problem *p)
 {
     const bool is_forced = p->early != NULL || p->source->reference != NULL ||
                            p->source->model->first_integrator != FIRST_AUTO;
-    const bool is_searched = p->finds_period && p->system.model->period == NODE_NONE;
+    const bool is_searched =
+        p->finds_period && p->system.model->period == NODE_NONE && !shares_background(p);
     return PERIODS_PER_COLUMN * late_problem_count_integrations(p) + (is_forced ? FORCED_PERIODS_MIN
                                                                       : is_searched
                                                                           ? SEARCHED_PERIODS_MIN
@@ -256,14 +274,11 @@ static bool judge_span(struct late_problem *p)
     const struct expr_node *x = m->graph.node;
     bool is_constant = true;
     p->periods_min = count_periods_needed(p);
-    for (size_t k = 0; k < LATE_INITIAL; k++)
+    for (size_t k = 0; k <= LATE_PERIOD; k++)
         is_constant = is_constant && x[p->node[k]].op == NODE_CONSTANT;
-    p->is_uniform =
-        is_constant && (p->total_times == p->time_count || p->source->model->times.value != NULL);
-    for (size_t i = 0; p->finds_period && i < m->state_count; i++)
-        if (p->structure.is_background[i])
-            p->is_uniform &=
-                ((x[m->state[i].rhs].uses | x[m->state[i].initial].uses) & USES_PARAMETER) == 0;
+    p->is_uniform = is_constant &&
+                    (p->total_times == p->time_count || p->source->model->times.value != NULL) &&
+                    (!p->finds_period || shares_background(p));
     return !is_constant || x[p->node[LATE_LAST]].value - x[p->node[LATE_FROM]].value >=
                                p->periods_min * x[p->node[LATE_PERIOD]].value;
 }
@@ -349,11 +364,13 @@ int late_problem_derive_columns(const struct late_problem *p, struct derived *d)
             node_add(g, rhs[i], node_mul(g, select_column(g, column, s->count), forcing[i]));
         state->is_matrix_entry = true;
     }
-    for (size_t k = 0; k < p->slots; k++) {
+    for (size_t k = 0; k < p->slots; k++)
         duration[k] = derived_add_duration(d);
-        derived_observe(d, OBSERVE_VALUE, x, s->count);
+    for (size_t k = 0; k < (1 + p->has_logarithms) * p->slots; k++) {
+        derived_observe(d, k < p->slots ? OBSERVE_VALUE : OBSERVE_LNABS, x, s->count);
         for (size_t i = 0; i < s->count; i++)
-            m->observable[k * s->count + i].time = node_add(g, m->times.from, duration[k]);
+            m->observable[k * s->count + i].time =
+                node_add(g, m->times.from, duration[k % p->slots]);
     }
     const int rc = derived_finish(d, p->source, duration[0], NULL);
     memmove(d->axis + 1, d->axis, p->source->model->parameter_count * sizeof *d->axis);

@@ -11,8 +11,9 @@
 
 enum { LATE_SLOTS_MAX = 16 };
 
-/* The point nodes. The initial conditions follow, and then the distinct times of single values. */
-enum { LATE_FROM, LATE_LAST, LATE_PERIOD, LATE_INITIAL };
+/* The point nodes. The trace is that of the system's matrix, or 0 if it varies. The initial
+ * conditions follow, and then the distinct times of single values. */
+enum { LATE_FROM, LATE_LAST, LATE_PERIOD, LATE_TRACE, LATE_INITIAL };
 
 struct late_problem {
     const struct model_problem *source;
@@ -32,7 +33,9 @@ struct late_problem {
     bool finds_period; /* each point must find or verify it, so its node is only an estimate */
     bool may_drift;    /* the terms have the period only to machine precision */
     bool is_reducible; /* some state does not depend on all the others */
-    bool is_uniform;   /* all points have the same times and the same period */
+    bool has_constant_trace;
+    bool has_logarithms; /* the columns are also observed beyond overflow */
+    bool is_uniform;     /* all points have the same times and the same period */
 };
 
 static inline bool late_problem_computes(const struct observable *o)
@@ -47,9 +50,10 @@ void late_problem_destroy(struct late_problem *p);
 /* Of one column over one period, for each point. */
 double late_problem_count_integrations(const struct late_problem *p);
 
-/* Derives the model of the columns, whose observables are [slots][states]. Its parameters are the
- * number of the column, those of the source, and a duration with its error for each slot. So each
- * column is a whole grid. derived_fini must follow. */
+/* Derives the model of the columns, whose observables are [slots][states], and then their
+ * logarithms if it has them. Its parameters are the number of the column, those of the source, and
+ * a duration with its error for each slot. So each column is a whole grid. derived_fini must
+ * follow. */
 int late_problem_derive_columns(const struct late_problem *p, struct derived *d);
 
 #endif

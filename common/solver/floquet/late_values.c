@@ -19,6 +19,7 @@
 #define SPAN_PERIODS_MAX 2e6   /* more would exceed the limit on the steps */
 #define PERIOD_ERROR_MIN 1e-14 /* relative; what each period adds, by either way */
 #define LATE_START       16 /* periods from t = 0; each power repeats the rounding of such a time */
+#define LOGARITHM_MAX    500   /* of an entry of a matrix that needs no exponent */
 #define CELL_TOLERANCE   1e-10 /* its nodes have the accuracy of the direct columns */
 #define CELL_ERROR       3e-13 /* the usual relative error of an interpolated matrix */
 
@@ -164,7 +165,10 @@ static bool set_up(struct late_values *w)
         w->group = mem_alloc(ROWS_MAX / p->columns, sizeof *w->group);
         w->reduced = mem_alloc(ROWS_MAX / p->columns * p->slots, sizeof *w->reduced);
         w->batch = mem_alloc_aligned(64, sizeof *w->batch);
-        *w->batch = (struct power_batch){.states = p->structure.count, .order = p->columns};
+        *w->batch = (struct power_batch){
+            .states = p->structure.count,
+            .order = p->columns,
+            .is_oscillator = p->columns == 2 && p->structure.count == 2 && !p->is_reducible};
     }
     return w->batch != NULL;
 }
@@ -262,28 +266,81 @@ static void run_batch(struct late_values *w)
     w->lane_count = 0;
 }
 
+/* Returns the binary exponent of the largest entry of a slot's matrix if that is extreme, or 0. */
+static double find_exponent(const struct late_values *w, const struct observed *logarithm,
+                            size_t group)
+{
+    const size_t n = w->problem->structure.count;
+    double largest = -INFINITY;
+    for (size_t k = 0; k < n * n; k++)
+        largest = fmax(largest, logarithm[k / n].value[group + k % n * w->group_count]);
+    return isfinite(largest) && fabs(largest) > LOGARITHM_MAX ? round(largest / M_LN2) : 0;
+}
+
+/* An entry that has overflowed or underflowed still has its sign, and a logarithm. */
+static void load_matrix(const struct late_values *w, const struct point_table *rows, size_t group,
+                        size_t slot, double weight, struct power_matrix *to)
+{
+    const struct late_problem *p = w->problem;
+    const size_t n = p->structure.count, m = p->columns, lane = w->lane_count;
+    const bool has_logarithms = p->has_logarithms && rows == &w->direct.table;
+    const struct observed *entry = &rows->observed[slot * n],
+                          *logarithm = entry + has_logarithms * p->slots * n;
+    const double exponent = to->exponent[lane] =
+        has_logarithms ? find_exponent(w, logarithm, group) : 0;
+    for (size_t i = 0; i < n; i++)
+        for (size_t k = i * m, row = group; k < (i + 1) * m; k++, row += w->group_count) {
+            double value = entry[i].value[row], error = entry[i].error[row];
+            if (exponent != 0) {
+                const double size = exp(logarithm[i].value[row] - exponent * M_LN2);
+                value = copysign(size, value);
+                error =
+                    size > 0
+                        ? size * expm1(logarithm[i].error[row] + 2 * DBL_EPSILON * fabs(exponent))
+                        : 0;
+            }
+            to->value[k][lane] = value;
+            to->error[k][lane] = weight * error;
+        }
+}
+
+/* Liouville's formula. */
+static void load_determinant(const struct late_values *w, size_t point, double weight)
+{
+    struct power_batch *b = w->batch;
+    const size_t lane = w->lane_count;
+    const double trace = w->value[LATE_TRACE][point], period = w->value[LATE_PERIOD][point];
+    const double shift = 2 * M_LN2 * b->monodromy.exponent[lane],
+                 logarithm = trace * period - shift;
+    const double error = w->error[LATE_TRACE][point] * period +
+                         fabs(trace) * w->error[LATE_PERIOD][point] +
+                         DBL_EPSILON * (fabs(trace * period) + fabs(shift) + (logarithm != 0));
+    b->determinant[lane] = logarithm != 0 ? exp(logarithm) : 1;
+    b->determinant_error[lane] =
+        w->problem->has_constant_trace
+            ? weight * 2 * error * b->determinant[lane] + DBL_TRUE_MIN * (logarithm < -700)
+            : INFINITY;
+}
+
 static void load_lane(struct late_values *w, const struct point_table *rows, size_t group,
                       size_t slot)
 {
     const struct late_problem *p = w->problem;
     const struct group *g = &w->group[group];
-    const size_t n = p->structure.count, m = p->columns, lane = w->lane_count++;
+    const size_t lane = w->lane_count;
     const double weight = p->may_drift ? 1 + DRIFT_PER_PERIOD * g->time[slot].periods : 1;
     struct power_batch *b = w->batch;
     w->lane_point[lane] = g->point;
     w->lane_time[lane] = g->first_time + slot - 1;
     b->periods[lane] = g->time[slot].periods;
-    for (size_t i = 0; i < n; i++) {
-        const struct observed *end = &rows->observed[i], *within = &rows->observed[slot * n + i];
+    for (size_t i = 0; i < p->structure.count; i++) {
         b->value[i][lane] = w->value[LATE_INITIAL + i][g->point];
         b->error[i][lane] = w->error[LATE_INITIAL + i][g->point];
-        for (size_t k = i * m, row = group; k < (i + 1) * m; k++, row += w->group_count) {
-            b->monodromy.value[k][lane] = end->value[row];
-            b->monodromy.error[k][lane] = weight * end->error[row];
-            b->remainder.value[k][lane] = within->value[row];
-            b->remainder.error[k][lane] = weight * within->error[row];
-        }
     }
+    load_matrix(w, rows, group, 0, weight, &b->monodromy);
+    load_matrix(w, rows, group, slot, weight, &b->remainder);
+    load_determinant(w, g->point, weight);
+    w->lane_count++;
 }
 
 static int leave_unsolved(void *workspace, struct point_table *points,
@@ -467,6 +524,7 @@ static bool may_interpolate(struct late_values *w)
     if (w->chart_model == NULL) {
         w->chart_model = model_copy(w->columns.model);
         w->chart_model->tolerance = CELL_TOLERANCE;
+        w->chart_model->observable_count = p->slots * p->structure.count;
         point_table_init(&w->interpolated, w->chart_model, ROWS_MAX);
     }
     return w->constant == NULL || w->interpolant != NULL;

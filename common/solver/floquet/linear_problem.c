@@ -1,7 +1,9 @@
 /* See linear_problem.h. */
 #include "common/solver/floquet/linear_problem.h"
 
+#include "common/base/extremes.h"
 #include "common/model/analysis/fingerprint.h"
+#include <math.h>
 
 /* ---- the observables ---- */
 
@@ -192,6 +194,38 @@ static int check_events(const struct linear_problem *p, struct err *err)
         }
     }
     return 0;
+}
+
+/* ---- units ---- */
+
+/* The error of entry (i, j) is about proportional to unit[i] / unit[j]. */
+void linear_problem_find_units(const struct linear_problem *p, const double *error, double *unit)
+{
+    const size_t n = p->order;
+    double largest = 0;
+    for (size_t i = 0; i < n; i++) {
+        double row = 0, column = 0;
+        for (size_t j = 0; j < p->structure.count; j++) {
+            const double *part = error + (j < n ? p->record.re : p->record.im);
+            row += part[i * n + j % n], column += part[j % n * n + i];
+        }
+        unit[i] = isnormal(row / column) ? sqrt(row / column) : 1;
+        largest = find_greater(unit[i], largest);
+    }
+    for (size_t i = 0; i < n; i++)
+        unit[i] /= largest;
+}
+
+double linear_problem_find_norm(const struct linear_problem *p, const double *record,
+                                const double *unit)
+{
+    const double *entry = record + p->record.re;
+    double norm = 0;
+    for (size_t i = 0; i < p->structure.count; i++)
+        for (size_t j = 0; j < p->order; j++, entry++)
+            norm = isnan(*entry) ? INFINITY
+                                 : find_greater(fabs(*entry) * unit[j] / unit[i % p->order], norm);
+    return norm;
 }
 
 /* ---- subsystems ---- */

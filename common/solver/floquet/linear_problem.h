@@ -65,6 +65,13 @@ static inline size_t linear_problem_find_counted(const struct linear_problem *p,
     return p->record.re + 2 * (k == 1 ? p->position : 1 - p->position) + 1 - p->position;
 }
 
+/* Writes unit[order], at most 1, in which the errors of a record's matrix are balanced. */
+void linear_problem_find_units(const struct linear_problem *p, const double *error, double *unit);
+
+/* Returns the largest entry of a record's matrix in those units, or infinity if one is NaN. */
+double linear_problem_find_norm(const struct linear_problem *p, const double *record,
+                                const double *unit);
+
 /* Sets the symmetry and the degree of s for points at which the parameters in the bit set are 0. */
 void linear_problem_find_symmetry(const struct linear_problem *p, uint64_t zeros,
                                   struct subsystem *s);

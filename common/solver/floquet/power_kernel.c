@@ -6,7 +6,10 @@
  * Then P D has the forms (P A P', B), and D P has (A, P' B P), without any loss. By the
  * Cauchy-Schwarz inequality, a sum of errors has the sums of their forms. A term may be (w A, B/w)
  * for any w, and the sum is tightest if the two traces of each term are equal. The error of a
- * vector has only the first form, and lies in an ellipsoid. */
+ * vector has only the first form, and lies in an ellipsoid.
+ *
+ * Those forms overstate the errors of a skewed matrix. An oscillator avoids them by a normal form.
+ */
 #include "common/solver/floquet/power_kernel.h"
 
 #include "common/simd/vector.h"
@@ -138,7 +141,7 @@ INLINE void load_matrix(struct shape s, const struct power_matrix *from, size_t 
             p->left[i * m + i] += error;
             p->right[j * m + j] += error;
         }
-    p->exponent = all(0);
+    p->exponent = load(from->exponent, at);
     normalise_matrix(m, p);
 }
 
@@ -219,6 +222,116 @@ INLINE void load_state(struct shape s, const struct power_batch *b, size_t at, c
         x->form[k] = k % (m + 1) == 0 ? sum * error[k / m] : all(0);
 }
 
+/* ---- an oscillator ---- */
+
+struct uncertain_vector {
+    vector value, error;
+};
+
+INLINE struct uncertain_vector add_products(const struct uncertain_vector *a,
+                                            const struct uncertain_vector *b)
+{
+    struct uncertain_vector sum = {all(0), all(0)};
+    for (size_t k = 0; k < 2; k++) {
+        const vector term = a[k].value * b[k].value;
+        sum.value += term;
+        sum.error += a[k].error * (absolute(b[k].value) + b[k].error) +
+                     absolute(a[k].value) * b[k].error + 2 * UNIT_ROUNDOFF * absolute(term);
+    }
+    return sum;
+}
+
+/* Returns the power of 2 by which it has multiplied the entries. */
+INLINE vector load_entries(const struct power_matrix *from, size_t at, const vector *unit,
+                           struct uncertain_vector *entry, vector *exponent)
+{
+    const vector factor[] = {all(1), unit[1] / unit[0], unit[0] / unit[1], all(1)};
+    vector value[4];
+    for (size_t k = 0; k < 4; k++)
+        value[k] = load(from->value[k], at) * factor[k];
+    *exponent = load(from->exponent, at);
+    const vector scale = find_scale(4, value, exponent);
+    for (size_t k = 0; k < 4; k++)
+        entry[k] = (struct uncertain_vector){value[k] * scale,
+                                             load(from->error[k], at) * factor[k] * scale};
+    return scale;
+}
+
+/* Replaces c by the first column of C^N, where C = (c[0], ratio c[1]; c[1], c[0]). */
+INLINE void raise_normal_form(vector *c, vector ratio, vector periods, vector *exponent)
+{
+    vector p[] = {c[0], c[1]}, own = *exponent;
+    c[0] = all(1), c[1] = *exponent = all(0);
+    for (bits digits = (bits)(periods + 0x1p52) & 0xfffffffffffff; any(digits != 0); digits >>= 1) {
+        const vector scale = find_scale(2, p, &own), a = p[0] * scale, b = p[1] * scale;
+        const bits is_set = (digits & 1) != 0;
+        const vector first = a * c[0] + ratio * b * c[1];
+        c[1] = choose(is_set, b * c[0] + a * c[1], c[1]);
+        c[0] = choose(is_set, first, c[0]);
+        *exponent += choose(is_set, own, all(0));
+        p[0] = a * a + ratio * b * b, p[1] = 2 * a * b, own *= 2;
+    }
+}
+
+/* Writes F M^N x to y, and the envelope of its oscillation from period to period.
+ *
+ * M = h I + K with K^2 = D I. In the basis of x and K x / s, M is C = (h, D/s; s, h). For s^2 = |D|
+ * that matrix is normal, however skewed M is, so an error d of C changes C^N by N d / |C| of its
+ * norm. Near a double multiplier s stays at |h| / (N + 1), which costs at most a factor of 3. */
+INLINE void run_oscillator(const struct power_batch *b, size_t at, const vector *unit,
+                           struct state *y, vector *envelope)
+{
+    struct uncertain_vector k[4], f[4], x[2], image[2];
+    vector exponent, last, value[2];
+    const vector periods = load(b->periods, at);
+    const vector scale = load_entries(&b->monodromy, at, unit, k, &exponent);
+    load_entries(&b->remainder, at, unit, f, &last);
+    const vector h = (k[0].value + k[3].value) / 2, half = (k[0].value - k[3].value) / 2;
+    const vector h_error =
+        (k[0].error + k[3].error) / 2 + UNIT_ROUNDOFF * (absolute(h) + absolute(half));
+    k[0] = (struct uncertain_vector){half, h_error},
+    k[3] = (struct uncertain_vector){-half, h_error};
+    struct uncertain_vector d = add_products(k, (struct uncertain_vector[]){k[0], k[2]});
+    const vector determinant = load(b->determinant, at) * scale * scale;
+    const vector other_error = (2 * absolute(h) + h_error) * h_error +
+                               load(b->determinant_error, at) * scale * scale +
+                               2 * UNIT_ROUNDOFF * (h * h + determinant);
+    d.value = choose(other_error < d.error, h * h - determinant, d.value);
+    d.error = choose(other_error < d.error, other_error, d.error);
+    const vector natural = root(absolute(d.value)),
+                 s = larger(natural, absolute(h) / (periods + 1) + TINY);
+    vector c[] = {h, s};
+    raise_normal_form(c, d.value / s / s, periods, &exponent);
+    const vector norm = choose(d.value < 0, root(h * h + s * s), absolute(h) + s);
+    const vector size =
+        choose(d.value < 0, root(c[0] * c[0] + c[1] * c[1]), absolute(c[0]) + absolute(c[1]));
+    const vector error = choose(s > natural, 3 * size, size) * periods *
+                         ((h_error + d.error / s) / norm + 8 * UNIT_ROUNDOFF);
+    for (size_t i = 0; i < 2; i++)
+        value[i] = load(b->value[i], at) / unit[i];
+    y->exponent = exponent + last;
+    const vector start_scale = find_scale(2, value, &y->exponent);
+    for (size_t i = 0; i < 2; i++)
+        x[i] = (struct uncertain_vector){value[i] * start_scale,
+                                         load(b->error[i], at) / unit[i] * start_scale};
+    for (size_t i = 0; i < 2; i++) {
+        image[i] = add_products(k + 2 * i, x);
+        image[i].error = (image[i].error + UNIT_ROUNDOFF * absolute(image[i].value)) / s;
+        image[i].value /= s;
+    }
+    for (size_t i = 0; i < 2; i++) {
+        const struct uncertain_vector row[] = {add_products(f + 2 * i, x),
+                                               add_products(f + 2 * i, image)};
+        const struct uncertain_vector sum =
+            add_products(row, (struct uncertain_vector[]){{c[0], all(0)}, {c[1], all(0)}});
+        const vector length = root(row[0].value * row[0].value + row[1].value * row[1].value);
+        const vector total = sum.error + error * (length + row[0].error + row[1].error);
+        y->value[i] = sum.value;
+        y->form[3 * i] = total * total;
+        envelope[i] = choose(d.value < 0, size * length, all(0));
+    }
+}
+
 /* ---- a batch ---- */
 
 /* The errors of M show how large each state becomes within a period, beside the others. */
@@ -275,12 +388,23 @@ INLINE void run_vector(struct shape s, struct power_batch *b, size_t at)
     store_state(s, &x, unit, at, b);
 }
 
-/* The loops of a single oscillator are unrolled. */
+INLINE void run_oscillators(struct power_batch *b, size_t at)
+{
+    const struct shape s = {2, 2};
+    vector unit[2], envelope[2];
+    struct state x;
+    find_units(s, &b->monodromy, at, unit);
+    run_oscillator(b, at, unit, &x, envelope);
+    store_state(s, &x, unit, at, b);
+    for (size_t i = 0; i < 2; i++)
+        store(b->amplitude[i], at, larger(load(b->amplitude[i], at), envelope[i] * unit[i]));
+}
+
 static void run(struct power_batch *b)
 {
     for (size_t at = 0; at < POWER_LANES; at += WIDTH)
-        if (b->states == 2 && b->order == 2)
-            run_vector((struct shape){2, 2}, b, at);
+        if (b->is_oscillator)
+            run_oscillators(b, at);
         else
             run_vector((struct shape){b->states, b->order}, b, at);
 }

@@ -2,6 +2,7 @@
 #define COMMON_SOLVER_FLOQUET_POWER_KERNEL_H
 
 #include "common/simd/isa.h"
+#include <stdbool.h>
 #include <stddef.h>
 
 /* Computes F M^N x by repeated squaring, on lanes, with a bound on the effect of the errors of F, M
@@ -15,6 +16,7 @@ typedef double power_row[POWER_LANES];
 struct power_matrix {
     power_row value[POWER_STATES_MAX * POWER_ORDER_MAX]; /* [states][order] */
     power_row error[POWER_STATES_MAX * POWER_ORDER_MAX];
+    power_row exponent; /* both are to be multiplied by 2^exponent; 0 with a forcing term */
 };
 
 struct power_batch {
@@ -24,7 +26,11 @@ struct power_batch {
     /* x; then the result, which is to be multiplied by 2^exponent. */
     power_row value[POWER_STATES_MAX], error[POWER_STATES_MAX], exponent;
     power_row amplitude[POWER_STATES_MAX]; /* about the largest value within the last period */
-    size_t states, order;                  /* the order includes the forcing term */
+    /* Two states that act on each other, without a forcing term. Then the determinant of the values
+     * of M may be known better than they are. If it is unknown, its error is infinite. */
+    bool is_oscillator;
+    power_row determinant, determinant_error;
+    size_t states, order; /* the order includes the forcing term */
 };
 
 struct power_kernel {

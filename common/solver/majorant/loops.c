@@ -220,8 +220,9 @@ static void bound_loop(const struct loops *s, const struct loop *l, const struct
     spread_propagate(&m->graph, l->list, depends, c->row, c->pieces);
     choose_units(&m->graph, c, l, &u);
     for (const size_t *i = l->state; i < l->state + l->count; i++) {
+        const struct enclosure *start = &c->row[m->state[*i].initial];
         distance +=
-            (m->state[*i].is_matrix_entry + c->row[m->state[*i].initial].radius[0]) / u.least[*i];
+            (m->state[*i].is_matrix_entry * fabs(start->value[0]) + start->radius[0]) / u.least[*i];
         for (const struct model_event *e = m->event; e != m->event + m->event_count; e++) {
             const node_id reset = model_find_reset(e, *i);
             const double change = reset != NODE_NONE ? c->row[reset].radius[0] / u.least[*i] : 0;

@@ -7,6 +7,7 @@ import hillsweep as hs
 import mpmath as mp
 import numpy as np
 from numpy.testing import assert_array_equal
+from scipy.optimize import brentq
 from true_values import FINITE, assert_covers
 from work import solve_and_count
 
@@ -60,6 +61,57 @@ class LateValues(unittest.TestCase):
                 for i in range(n):
                     assert_covers(chart, true[i], FINITE, name=f"F{i}")
 
+    def test_oscillators_whose_matrices_are_skewed_or_nearly_defective(self):
+        """Meissner's equation with damping, in bands that are narrow and at their edges."""
+
+        def find_matrix(a, q, c, rest=2):
+            halves = [
+                mp.expm(mp.matrix([[0, 1], [-mp.mpf(a) - sign * mp.mpf(q), -c]]) * length)
+                for sign, length in ((1, min(rest, 1)), (-1, max(rest - 1, 0)))
+            ]
+            return halves[1] * halves[0]
+
+        random = np.random.default_rng(2)
+        for case in range(40):
+            q, c = random.choice([0.5, 4, 20]), random.choice([0, 0, 2.0**-12])
+            periods, rest = int(10 ** random.uniform(1.7, 5)), random.choice([0, 0.25, 1.5])
+            offset = random.choice([0, 1e-12, 1e-8, 1e-4, 0.5, -1e-12, -1e-8])
+            unit, end = 2.0 ** random.integers(-40, 40), 2 * periods + rest
+
+            trace = (-1) ** case * (2 - offset)
+
+            def miss(a, q=q, trace=trace):
+                k = np.sqrt(complex(a + q)), np.sqrt(complex(a - q))
+                mixed = (k[0] / k[1] + k[1] / k[0]) * np.prod(np.sin(k))
+                return (2 * np.prod(np.cos(k)) - mixed).real - trace
+
+            axis = np.linspace(0.01 - q, 30, 3000)
+            k = np.flatnonzero(np.diff(np.sign([miss(a) for a in axis])))[0]
+            a = brentq(miss, axis[k], axis[k + 1], xtol=1e-15)
+            with mp.workdps(60):
+                power = find_matrix(a, q, c, rest) * find_matrix(a, q, c) ** periods
+                true = power * mp.matrix([1, 0.5])
+            with self.subTest(a=a, q=q, c=c, end=end), warnings.catch_warnings(action="ignore"):
+                chart = hs.solve(
+                    [f"x' = v/{unit}", f"v' = -{c}*v - {unit}*(a + {q}*sign(1 - mod(t, 2)))*x"],
+                    start={"x": 1, "v": unit / 2},
+                    t=end,
+                    a=[a],
+                    output={"F": f"x({end})", "G": f"v({end})/{unit}"},
+                )
+                assert_covers(chart, float(true[0]), FINITE)
+                assert_covers(chart, float(true[1]), FINITE, name="G")
+
+    def test_narrow_bands_and_slow_motions_meet_the_tolerance(self):
+        for force, end, a, q in (
+            ("a + 2500*q*cos(50*t)", 100, [-9.83, -9.5], [0.0908]),
+            ("a + q*(cos(2*t) + cos(3*t))", 1000, [-0.0588], [0.7395, 0.9244]),
+        ):
+            job = {"start": {"z": 1, "z'": 0}, "t": end, "output": f"z({end})", "a": a, "q": q}
+            chart = hs.solve(f"z'' = -({force})*z", **job)
+            assert_array_equal(chart.status, 1)
+            self.assertLess(chart.error["F"].max(), 1e-9)
+
     def test_the_steps_do_not_grow_with_the_span(self):
         job = {
             "start": {"a": 1, "b": 0},
@@ -101,6 +153,17 @@ class LateValues(unittest.TestCase):
         k = np.array([-0.5, 0.25])
         chart = hs.solve("x' = (k + cos(t))*x", start={"x": 1}, t=1e8, k=k, output="lnabs(x(1e8))")
         assert_covers(chart, 1e8 * k + np.sin(1e8), 1e-4)
+
+    def test_a_single_period_beyond_overflow(self):
+        k = np.array([-300, 0.25, 300])
+        chart = hs.solve("x' = (k + cos(t))*x", start={"x": -1}, t=1e6, k=k, output="lnabs(x(1e6))")
+        assert_covers(chart, 1e6 * k + np.sin(1e6), 1e-3, rtol=2e-16)
+        job = {"start": {"z": 1, "z'": 0}, "t": 1e6, "period": "pi", "output": "lnabs(z(1e6))"}
+        chart = hs.solve("z'' = k^2*z", k=k, **job)
+        assert_covers(chart, 1e6 * abs(k) - np.log(2), 1e-3, rtol=2e-16)
+        job |= {"start": {"z": 1, "v": 0}, "period": 3}
+        chart = hs.solve(["z' = k*z + v", "v' = k*v - z"], k=k, **job)
+        assert_covers(chart, 1e6 * k + np.log(abs(np.cos(1e6))), 1e-3, rtol=2e-16)
 
 
 if __name__ == "__main__":

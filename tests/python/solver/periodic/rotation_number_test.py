@@ -36,6 +36,14 @@ class RotationNumber(unittest.TestCase):
         grid = {"q": np.linspace(2, 2.4, 100), "a": np.linspace(-2.2, -1.2, 200)}
         self.compare_with_points("z'' + (a - 2*q*cos(2*t))*z = 0", period="2*pi", **grid)
 
+    def test_the_unit_of_time_costs_no_digits(self) -> None:
+        grid = {"q": np.linspace(0, 0.9, 60), "a": np.linspace(-0.1, 0.2, 60)}
+        plain = hs.solve("z'' + (a - 2*q*cos(2*t))*z = 0", output=["nu", "trace"], **grid)
+        trap = "z'' + 2^48*(a - 2*q*cos(2^25*t))*z = 0"
+        chart, work = solve_and_count(trap, output=["nu", "trace"], **grid)
+        assert_covers(chart, plain["trace"], 1e-10, name="trace", slack=plain.error["trace"])
+        self.assertLess(work["taylor"].finished, chart.status.size)
+
     def test_the_tiles_change_nothing(self) -> None:
         job = {"equations": "z'' + (a - 2*q*cos(2*t))*z = 0", "output": ["nu"]} | GRID
         a, b = hs.solve(**job, threads=1), hs.solve(**job, threads=2, tiles=[7, 3])

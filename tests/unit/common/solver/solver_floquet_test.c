@@ -128,12 +128,12 @@ static void test_zeros_at_a_spike(void **state)
     job_fini(&j);
 }
 
-/* Lanes of different exponents in one batch: the growth in a period is from 1 to e^628. */
+/* Lanes of different exponents in one batch: the growth in a period is from 1 to e^942. */
 static void test_scales(void **state)
 {
     struct solver_job j;
     (void)state;
-    job_init(&j, 0, 0, 1, -40000, 27, 200);
+    job_init(&j, 0, 0, 1, -90000, 27, 200);
     j.spec.period = M_PI;
     j.outputs[0].text = "mu";
     j.outputs[1] = (struct output_text){"l", "lnabs(z(3e9))"};

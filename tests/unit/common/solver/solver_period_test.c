@@ -131,7 +131,7 @@ static void check_long(const struct truth *truth, double tolerance, enum hill_me
     if (getenv("FLOQUET_SHOW") != NULL)
         print_message("%g, method %d, period %.3g: stated / true %.3g\n", tolerance, (int)method,
                       period, sharpness);
-    if (!(sharpness < 400)) /* at 1e-12 roundings are what is stated */
+    if (!(sharpness < 300)) /* at 1e-12 roundings are what is stated */
         fail_msg("%g: the stated error is %.3g times too large", tolerance, sharpness);
     job_fini(&j);
     job_fini(&pair);
