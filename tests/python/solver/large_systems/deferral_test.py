@@ -81,6 +81,25 @@ class GatedCells(unittest.TestCase):
             self.assertEqual(list_finishers(work), {solver: 1})
             assert_covers(chart, true["F"], 1e-3, slack=true.error["F"])
 
+    def test_radau_steps_return_a_cable_whose_seams_cost_more_than_its_stiffness(self):
+        """The cells are those of Hodgkin and Huxley. G rules out BDF steps."""
+        equations = [
+            "r(x) = x/(1 - exp(-x))",
+            "V[j]' = 120*m[j]^3*h[j]*(50 - V[j]) - 36*n[j]^4*(V[j] + 77) - 0.3*(V[j] + 54.4)"
+            " + 120*(V[max(j - 1, 0)] - 2*V[j] + V[min(j + 1, 49)])"
+            " + 400*(j < 3)*exp(-4*(t - 2)^2)",
+            "m[j]' = r((V[j] + 40)/10)*(1 - m[j]) - 4*exp(-(V[j] + 65)/18)*m[j]",
+            "h[j]' = 0.07*exp(-(V[j] + 65)/20)*(1 - h[j]) - h[j]/(1 + exp(-(V[j] + 35)/10))",
+            "n[j]' = 0.1*r((V[j] + 55)/10)*(1 - n[j]) - 0.125*exp(-(V[j] + 65)/80)*n[j]",
+        ]
+        job = {"index": {"j": 50}, "start": {"V": -65, "m": 0.053, "h": 0.596, "n": 0.318}, "t": 25}
+        job |= {"output": {"F": "V[49](end)", "G": "mean(V[0]^2)"}, "tolerance": 1e-8}
+        chart, work = solve_and_count(equations, **job)
+        true, series = solve_and_count(equations, **job, solver="taylor")
+        self.assertEqual(list_finishers(work), {"runge-kutta": 1})
+        self.assertTrue(0 < work["taylor"].steps < series["taylor"].steps / 2, work)
+        assert_covers(chart, true["F"], 1e-6, slack=true.error["F"])
+
     def test_a_spiking_cable_repeats_its_rosenbrock_steps(self):
         """The cells are those of Wang and Buzsaki. The first attempt misses the tolerance in the
         shorter span, and its two solutions part in the longer one. G rules out BDF steps."""
