@@ -39,12 +39,13 @@ def find_radius(exponent, g, seed):
     return np.exp(g[:, None] * exponent(TIMES)) / np.sqrt(seed[:, None] ** -2 + 2 * integral)
 
 
-def compare(rng, count, kind, frequencies, centre, cells=1, **keys):
+def compare(rng, count, kind, frequencies, centre, cells=1, kept=slice(None), **keys):
     """Returns the largest true error of each point over the stated one, and the work."""
     text, exponent = GROWTH[kind]
     w = np.exp(rng.uniform(*np.log(frequencies), count))
     seed = (centre + 10 ** rng.uniform(-9, -3, count)) - centre
     g = np.log(10 ** rng.uniform(-2, 0, count) / seed) / exponent(TIMES[-1])
+    w, seed, g = w[kept], seed[kept], g[kept]
     rate = f"(g*{text} - (x[k] - c)^2 - (y[k] - c)^2)"
     mixing = f"1e3*(z[(k + 1) % {cells}] + z[(k - 1) % {cells}] - 2*z[k])" if cells > 1 else "0"
     equations = [
@@ -92,6 +93,14 @@ class Judge(unittest.TestCase):
     def test_seeds_below_the_atol_that_grow_in_few_steps(self):
         variants = GROWTH, [(0.1, 0.5)], [1e-2, 1e-3, 1e-4], [1, 3]
         self.assertGreater(self.judge(variants, centre=0, atol=1e-6), 0.5)
+
+    def test_seeds_that_depend_on_the_order(self):
+        """These are missed if the choice of the order follows the coarse solution too."""
+        warnings.simplefilter("ignore")
+        rng, keys = np.random.default_rng([2, 0, 6]), {"tolerance": 1e-2, "atol": 1e-6}
+        ratio, work = compare(rng, 25_000, "ramp", (0.1, 0.5), 0, kept=[2517, 14485, 21273], **keys)
+        self.assertGreaterEqual(work["bdf"].attempts, 3)
+        self.assertLess(ratio.max(), 1)
 
 
 if __name__ == "__main__":

@@ -110,10 +110,9 @@ class Errors(unittest.TestCase):
     def test_early_values_of_a_long_span(self):
         times = np.r_[0, np.geomspace(1e-5, 1e10, 31)]
         keys = {"t": times, "k": RATES, "output": {"F": "x"}, "tolerance": 1e-6}
-        chart, work = solve_beside_chain({"x": "k*(1 - x)^2"}, {"x": 0}, **keys, solver="bdf")
+        chart, work = solve_beside_chain({"x": "k*(1 - x)^3"}, {"x": 0}, **keys, solver="bdf")
         self.assertEqual(list_finishers(work), {"bdf": RATES.size})
-        growth = np.outer(RATES, times)
-        assert_covers(chart, growth / (1 + growth), 1e-6)
+        assert_covers(chart, -np.expm1(-np.log1p(2 * np.outer(RATES, times)) / 2), 1e-6)
 
     def test_an_oscillation_is_given_up_early(self):
         keys = {"t": 50, "w": 20 * RATES, "output": {"F": "x(end)"}, "tolerance": 2e-6}
