@@ -120,8 +120,7 @@ class SingularStarts(unittest.TestCase):
         self.check_tolerances(
             "mean(log(abs(z')))", z, np.log(LONG) / 2 + average_log_sine(angle), is_useful=False
         )
-        chart = all_methods.solve(z, output="mean(log(1 - z))", a=LONG, tolerance=1e-13)
-        assert_covers(chart, fall, 1e-4)
+        self.check_tolerances("mean(log(1 - z))", z, fall)
         forced = z | {"equations": "z'' = 1 - a*z", "start": {"z": 0, "z'": 0}}
         self.check_tolerances("mean(log(z))", forced, fall - np.log(LONG), is_useful=False)
 

@@ -111,10 +111,9 @@ class Touch(unittest.TestCase):
         for force in "-(1 + sign(1 - cos(t))/2)*y", "-y - sign(1 - cos(t))*y/2 + 1e-30*y^3":
             with self.subTest(force):
                 self.check(solve_background(force), exact, 0, 1e-9)
-        chart = solve_background("-(1.5 + step(exp(-(t - 3)^2) - 1))*y")
-        # The rounded argument is 0 for about 1e-8 around its maximum.
-        self.assertLess(abs(chart["o"].item() - exact), 1e-9)
-        self.assertTrue(1e-9 <= chart.error["o"].item() <= 1e-3)
+        for time in 2.1, 3, 5.5, 7:  # the rounded argument is 0 for about 1e-8 around its maximum
+            chart = solve_background(f"-(1.5 + step(exp(-(t - {time})^2) - 1))*y")
+            self.check(chart, exact, 0, 1e-10)
 
 
 if __name__ == "__main__":
