@@ -33,6 +33,15 @@ static bool has_symmetry(struct expr_graph *g, const struct period_terms *terms,
     return true;
 }
 
+static size_t find_position(const struct expr_graph *g, const node_id *signal, size_t n)
+{
+    for (size_t i = 0; n == 2 && i < n; i++)
+        if (signal[n + i] == signal[1 - i] &&
+            !node_contains(g, &signal[n + 1 - i], 1, signal[1 - i]))
+            return i;
+    return n;
+}
+
 /* signal holds the states, then their right-hand sides. */
 static void find_point_nodes(struct background *b, node_id *signal)
 {
@@ -75,6 +84,7 @@ int background_init(struct background *b, const struct linear_problem *p, struct
     b->node_count = 1 + 3 * n + n * n;
     b->node = mem_alloc(b->node_count, sizeof *b->node);
     find_point_nodes(b, signal);
+    b->position = find_position(&m->graph, signal, n);
     b->is_symmetric = has_symmetry(&m->graph, &p->terms, signal, n);
     b->depends_on = mem_alloc(m->parameter_count + 1, sizeof *b->depends_on);
     node_mark_variables(&m->graph, b->node, 1 + 2 * n, NODE_PARAMETER, b->depends_on);

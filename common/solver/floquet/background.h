@@ -17,7 +17,9 @@ struct background {
      * initial Jacobian, [count][count]. */
     node_id *node;
     size_t node_count;
-    bool *depends_on;  /* [parameter_count] */
+    bool *depends_on; /* [parameter_count] */
+    size_t
+        position; /* of y if the background is y'' = f(y), which is reversible; otherwise `count` */
     bool is_symmetric; /* negated states solve it too, and give the same coefficients */
 };
 

@@ -6,6 +6,7 @@
 #include "common/model/analysis/period.h"
 #include "common/model/delay.h"
 #include "common/model/nesting.h"
+#include "common/solver/floquet/point_values.h"
 #include "common/solver/floquet/power_kernel.h"
 #include <float.h>
 #include <math.h>
@@ -15,6 +16,7 @@
 #define PERIODS_PER_COLUMN   2           /* for each integration of a column */
 #define SEARCHED_PERIODS_MIN 128         /* that repay each point's search for a period */
 #define FORCED_PERIODS_MIN   1e4         /* if the job names its solver, or has reductions */
+#define SPAN_MARGIN          1.001       /* for the rounding of its middle */
 #define MISMATCH_MAX         DBL_EPSILON /* relative, between the periods of two terms */
 
 enum { SOURCE_STATES_MAX = 32 };
@@ -159,6 +161,43 @@ static node_id prove_period(struct late_problem *p, const node_id *root, size_t 
     return period;
 }
 
+/* Replaces each pulse or step that is constant over the span by that constant.
+ * It may have underflowed, which only a logarithm could show. */
+static void remove_idle_terms(struct late_problem *p)
+{
+    struct model *m = p->system.model;
+    struct expr_graph *g = &m->graph;
+    const struct expr_node from = g->node[p->node[LATE_FROM]], last = g->node[p->node[LATE_LAST]];
+    if (from.op != NODE_CONSTANT || last.op != NODE_CONSTANT ||
+        model_has_observable(p->source->model, OBSERVE_LNABS))
+        return;
+    const double middle = from.value / 2 + last.value / 2;
+    const double reach = SPAN_MARGIN * fabs(last.value - middle) + from.rounding + last.rounding;
+    const struct evaluator_inputs span = {.time = {&middle, &reach}};
+    node_id *rate AUTO_FREE = model_list_rates(m, 0);
+    node_id *term AUTO_FREE = mem_alloc(2 * g->count, sizeof *term), *constant = term + g->count;
+    size_t count = 0;
+    FOR_REACHABLE (n, g, rate, m->state_count)
+        if (g->node[n].uses == USES_TIME &&
+            (g->node[n].op == NODE_EXP || g->node[n].op == NODE_STEP))
+            term[count++] = n;
+    if (count == 0)
+        return;
+    struct point_values v;
+    point_values_init(&v, m, term, count, 1);
+    evaluator_run(v.evaluator, &span, 1, v.value, v.error);
+    size_t idle = 0;
+    for (size_t k = 0; k < count; k++)
+        if (v.error[k][0] <= DBL_MIN) {
+            term[idle] = term[k];
+            constant[idle++] = node_rounded(g, v.value[k][0], v.error[k][0]);
+        }
+    point_values_fini(&v);
+    node_substitute(g, rate, m->state_count, term, constant, idle, rate);
+    for (size_t i = 0; i < m->state_count; i++)
+        m->state[i].rhs = rate[i];
+}
+
 static node_id find_period(struct late_problem *p)
 {
     const struct model *source = p->source->model;
@@ -293,6 +332,7 @@ struct late_problem *late_problem_create(const struct model_problem *source)
         list_nodes(p);
         p->early = derive_early_model(source->model);
         p->is_reducible = is_reducible(p->system.model, &p->structure);
+        remove_idle_terms(p);
         p->node[LATE_PERIOD] = find_period(p);
         if (p->node[LATE_PERIOD] != NODE_NONE && judge_span(p))
             return p;

@@ -90,11 +90,12 @@ INLINE vector find_scale(size_t count, const vector *x, vector *exponent)
 /* ---- matrices and states with errors ---- */
 
 /* Finds the units of the states in which the errors of M are balanced, as Osborne's method does.
- * A coupling in only one direction is brought to the size of the diagonal. */
+ * A coupling in only one direction is brought to the size of the diagonal, which includes the 1 of
+ * a forcing term. */
 INLINE void find_units(struct shape s, const struct power_matrix *p, size_t at, vector *unit)
 {
     const size_t m = s.order;
-    vector diagonal = all(TINY);
+    vector diagonal = all(m > s.states ? UNIT_ROUNDOFF : TINY);
     for (size_t i = 0; i < m; i++) {
         unit[i] = all(1);
         diagonal += i < s.states ? load(p->error[i * m + i], at) / (double)s.states : all(0);

@@ -22,11 +22,12 @@ enum {
     CACHE_SIZE = 1024,
 };
 
-#define MISMATCH_MAX 1e-6 /* of a declared period */
-#define ERROR_MAX    1e-5 /* of a state, relative to the size of the orbit */
-#define DELAY_MAX    1e-7 /* of a return, relative to its time */
-#define ERROR_FACTOR 4    /* a state has returned if it is within this many errors */
-#define SAME_STATE   1e-2 /* of the closest approach: two minima within it have the same state */
+#define MISMATCH_MAX     1e-6  /* of a declared period */
+#define ERROR_MAX        1e-5  /* of a state, relative to the size of the orbit */
+#define DELAY_MAX        1e-7  /* of a return, relative to its time */
+#define PERIOD_ERROR_MAX 1e-11 /* relative; beyond it, half a period is tried */
+#define ERROR_FACTOR     4     /* a state has returned if it is within this many errors */
+#define SAME_STATE       1e-2 /* of the closest approach: two minima within it have the same state */
 
 static const char not_periodic[] = "the background solution never returns to its initial state; "
                                    "give initial conditions that lie exactly on a periodic orbit, "
@@ -68,6 +69,7 @@ struct return_time {
     const double *parameter;
     const struct progress *progress;
     bool is_stopped;
+    size_t ignored;     /* a state that need not return, or the number of states */
     double sign;        /* a return is to the initial state times this */
     double size, speed; /* the largest distance from the start and the largest velocity so far */
     struct minima minima;
@@ -147,6 +149,8 @@ static struct component get_component(const struct return_time *w, size_t sample
     const struct point_table *t = &w->orbit.table;
     if (t->has_failed[sample])
         return (struct component){NAN, NAN, NAN};
+    if (i == w->ignored)
+        return (struct component){0};
     const double cycle = w->start.value[1 + n + i][0], value = t->observed[i].value[sample];
     const double distance = value - w->sign * w->start.value[1 + i][0];
     const double turns = cycle > 0 ? round(distance / cycle) : 0;
@@ -393,6 +397,22 @@ static struct found_period search_return(struct return_time *w)
     return fail(w->minima.repeats < REPEATS_MAX ? not_periodic : off_cycle);
 }
 
+/* Each passage near a saddle amplifies the errors. A solution of y'' = f(y) that starts at a
+ * turning point reaches the next one after half its period, with one passage less. */
+static struct found_period search_period(struct return_time *w)
+{
+    const struct background *b = w->background;
+    const struct found_period whole = search_return(w);
+    if (whole.error <= PERIOD_ERROR_MAX * whole.value || b->position == b->count ||
+        w->start.value[2 - b->position][0] != 0 || w->start.error[2 - b->position][0] != 0)
+        return whole;
+    w->ignored = b->position;
+    const struct found_period half = search_return(w);
+    return half.failure != NULL || whole.error < 2 * half.error
+               ? whole
+               : (struct found_period){2 * half.value, .error = 2 * half.error};
+}
+
 static bool is_at_rest(const struct return_time *w)
 {
     const size_t n = w->background->count;
@@ -462,9 +482,10 @@ static struct found_period find_period(struct return_time *w)
     const struct linear_problem *p = w->background->problem;
     point_values_evaluate(&w->start, w->parameter, w->parameter_count, 1);
     w->size = w->speed = 0;
+    w->ignored = w->background->count;
     w->sign = 1;
     if (p->model->period == NODE_NONE && !p->terms.uses_time)
-        return is_at_rest(w) ? find_small_oscillation(w) : search_return(w);
+        return is_at_rest(w) ? find_small_oscillation(w) : search_period(w);
     struct found_period given = {w->start.value[0][0], .error = w->start.error[0][0]};
     if (try_time(w, &given))
         return given;

@@ -149,6 +149,17 @@ class LateValues(unittest.TestCase):
         assert_covers(chart, np.exp(np.sin(1e8)), 1e-4)
         self.assertAlmostEqual(chart["G"].item(), np.e, delta=1e-9)
 
+    def test_only_a_pulse_outside_the_span_is_ignored(self):
+        job = {"start": {"x": 1}, "t": 1000, "output": "x(1000)"}
+        for term, gain in (
+            ("exp(-(t - 5000)^2) + (t > 2000)", 0),
+            ("exp(-(t - 1000)^2)", np.sqrt(np.pi) / 2),
+            ("(t > 999.5)", 0.5),
+        ):
+            chart, work = solve_and_count(f"x' = (cos(t) + {term})*x", **job)
+            assert_covers(chart, np.exp(np.sin(1000) + gain), 1e-8, rtol=4e-16)
+            self.assertEqual(work["taylor"].steps < 100, gain == 0)
+
     def test_a_logarithm_beyond_overflow(self):
         k = np.array([-0.5, 0.25])
         chart = hs.solve("x' = (k + cos(t))*x", start={"x": 1}, t=1e8, k=k, output="lnabs(x(1e8))")

@@ -102,7 +102,7 @@ class Periods(unittest.TestCase):
         assert_covers((value, error + 1e-15), [-0.75, 0.980507391939691], 1e-8, rtol=4e-16)
 
     def test_the_period_of_a_background_has_an_error(self):
-        for angle, useful in (0.5, 1e-12), (2, 1e-11), (3.1, 1e-9), (3.14, 1e-6):
+        for angle, useful in (0.5, 1e-12), (2, 1e-11), (3.1, 1e-9), (3.14, 1e-6), (3.14159, 0.1):
             with self.subTest(angle):
                 true = 4 * special.ellipkm1(math.cos(angle / 2) ** 2)
                 job = with_background("-sin(y)", angle, 0, oscillator("-(0.25 + cos(y))*z"))
