@@ -31,6 +31,9 @@
  * terms drift apart, every period adds so much to those. */
 #define DRIFT_PER_PERIOD 2.0
 
+#define STIFF_DECAY       1e4 /* e-folds in a period */
+#define STIFF_PERIODS_MIN 1e4
+
 #define PERIOD_NS 3000 /* of a column, at about ten steps */
 #define POWER_NS  200
 
@@ -482,14 +485,22 @@ static void evaluate_nodes(struct late_values *w)
     point_table_evaluate(w->points, w->evaluator, 0, count, w->value, w->error);
 }
 
+/* Each column of a stiff system resolves a transient, which the whole span has only once. */
+static bool spans_enough(const struct late_values *w, size_t point)
+{
+    const double decay = -w->value[LATE_TRACE][point] * w->value[LATE_PERIOD][point];
+    const double periods = count_periods(w, point);
+    return periods >= w->problem->periods_min &&
+           (decay < STIFF_DECAY || periods >= STIFF_PERIODS_MIN);
+}
+
 /* Flags the points that span enough periods, and finds those if necessary. */
 static int open_points(struct late_values *w, bool *is_open, const struct progress *progress)
 {
     const struct point_table *t = w->points;
     for (size_t i = 0; i < t->count; i++) {
         w->miss[i] = NAN;
-        is_open[i] =
-            !t->has_failed[i] && count_periods(w, i) >= w->problem->periods_min && set_up(w);
+        is_open[i] = !t->has_failed[i] && spans_enough(w, i) && set_up(w);
         if (!is_open[i] || !w->problem->finds_period)
             continue;
         for (size_t j = 0; j < t->model->parameter_count; j++)

@@ -160,6 +160,14 @@ class LateValues(unittest.TestCase):
             assert_covers(chart, np.exp(np.sin(1000) + gain), 1e-8, rtol=4e-16)
             self.assertEqual(work["taylor"].steps < 100, gain == 0)
 
+    def test_a_stiff_system_takes_powers_only_over_very_many_periods(self):
+        equations = ["u' = 1e4*(sin(t) - u)", "w' = 1e5*(u - w)"]
+        for end, integrations in (1000, 1), (1e6, 3):
+            job = {"start": {"u": 1, "w": 0}, "t": end, "output": f"w({end})"}
+            chart, work = solve_and_count(equations, **job)
+            assert_covers(chart, (np.exp(1j * end) / (1 + 1e-4j) / (1 + 1e-5j)).imag, 1e-8)
+            self.assertEqual(work["taylor"].finished, integrations)
+
     def test_a_logarithm_beyond_overflow(self):
         k = np.array([-0.5, 0.25])
         chart = hs.solve("x' = (k + cos(t))*x", start={"x": 1}, t=1e8, k=k, output="lnabs(x(1e8))")
