@@ -15,6 +15,14 @@
 
 #include <cmocka.h>
 
+/* Solves a block into plain arrays. */
+static inline int solver_block(struct solver *s, const struct block *b, double *const *fields,
+                 float *const *errors, uint8_t *status, solver_yield_fn *yield, void *arg)
+{
+    const struct target to = {.fields = fields, .errors = errors, .status = status};
+    return solver_fill_block(s, b, &to, yield, arg);
+}
+
 #define JOB_FIELDS 8
 
 struct solver_job {

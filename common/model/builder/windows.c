@@ -94,7 +94,7 @@ static bool may_extend(const struct model *m, enum window_need need, node_id beg
                (bound - last) / find_spacing(&m->times) <= 1 + SPACING_SLACK &&
                (need != WINDOW_INTEGRAL || sample_end_is_fixed(m));
     for (const struct model_table *t = m->table; t < m->table + m->table_count; t++)
-        may &= t->outside != TABLE_ERROR || t->period > 0 ||
+        may &= t->outside != TABLE_ERROR ||
                !(t->breakpoint[0] <= last && last <= t->breakpoint[t->pieces]) ||
                (t->breakpoint[0] <= bound && bound <= t->breakpoint[t->pieces]);
     return may;

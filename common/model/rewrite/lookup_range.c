@@ -6,8 +6,7 @@
 
 static bool is_bounded(const struct model *m, const struct expr_node *x)
 {
-    return x->op == NODE_TABLE && m->table[x->index].outside == TABLE_ERROR &&
-           !(m->table[x->index].period > 0);
+    return x->op == NODE_TABLE && m->table[x->index].outside == TABLE_ERROR;
 }
 
 /* A derivative whose order exceeds the degree has exactly these values. */

@@ -7,8 +7,7 @@
 static bool is_discontinuous(const struct model *m, const struct expr_node *x)
 {
     if (x->op == NODE_TABLE)
-        return m->table[x->index].period > 0 ||
-               table_knots_have_jump(&m->table[x->index], x->order);
+        return table_knots_have_jump(&m->table[x->index], x->order);
     return node_op_jumps(x->op) || (x->op == NODE_ATAN && m->graph.node[x->a].op == NODE_TAN);
 }
 

@@ -209,12 +209,11 @@ void flow_evaluate_guards(struct flow *f, const struct flow_state *at, double *v
 static double find_breakpoint(const struct model_table *table, double x, bool is_above)
 {
     const double *at = table->breakpoint;
-    const double shift = table->period > 0 ? table->period * floor((x - at[0]) / table->period) : 0;
-    if (table->period <= 0 && x < at[0])
+    if (x < at[0])
         return is_above ? at[0] : -INFINITY;
-    if (table->period <= 0 && x >= at[table->pieces])
+    if (x >= at[table->pieces])
         return is_above ? INFINITY : at[table->pieces];
-    return shift + at[gsl_interp_bsearch(at, x - shift, 0, table->pieces) + is_above];
+    return at[gsl_interp_bsearch(at, x, 0, table->pieces) + is_above];
 }
 
 bool flow_pass_knot(struct flow *f)

@@ -28,8 +28,6 @@ static double find_boundary(const struct model_table *t, size_t i)
 /* An argument that is on a boundary gets the piece that it is about to enter. */
 static ptrdiff_t find_piece(const struct model_table *t, double x, bool falls)
 {
-    const double periods = t->period > 0 ? floor((x - t->breakpoint[0]) / t->period) : 0;
-    x -= periods * t->period;
     size_t low = 0, high = t->pieces + 1; /* the boundaries below x are [0, low) */
     while (low < high) {
         size_t middle = low + (high - low) / 2;
@@ -39,7 +37,7 @@ static ptrdiff_t find_piece(const struct model_table *t, double x, bool falls)
         else
             high = middle;
     }
-    return (ptrdiff_t)periods * (ptrdiff_t)t->pieces + (ptrdiff_t)low - 1;
+    return (ptrdiff_t)low - 1;
 }
 
 static bool is_outside(const struct model_table *t, ptrdiff_t piece)
@@ -67,10 +65,7 @@ void tables_describe_piece(const struct system_work *w, size_t node, ptrdiff_t i
     const struct model_table *t = find_table(w, node);
     const size_t order = find_node(w, node)->order; /* of the derivative that the node takes */
     double c[MODEL_TABLE_TERMS];
-    const double periods = t->period > 0 ? floor((double)index / (double)t->pieces) : 0;
-    const double shift = periods * t->period;
     p->index = (double)index;
-    index -= (ptrdiff_t)periods * (ptrdiff_t)t->pieces;
     size_t inner = read_piece(t, index, c);
     for (size_t j = 0; j < (size_t)w->program.table[node].terms; j++) {
         double value = j + order < t->terms ? c[j + order] : 0;
@@ -78,16 +73,15 @@ void tables_describe_piece(const struct system_work *w, size_t node, ptrdiff_t i
             value *= (double)factor;
         p->coefficient[j] = value;
     }
-    p->origin = shift + t->breakpoint[inner];
+    p->origin = t->breakpoint[inner];
     p->length = t->breakpoint[inner + 1] - t->breakpoint[inner];
     p->error = t->error != NULL && order == 0 ? t->error[inner] : 0;
     p->ripple[0] = t->ripple != NULL ? t->ripple[2 * inner] : INFINITY;
     /* A switch or an event would make the ripple at its time a lasting error. */
     p->ripple[1] =
         t->ripple != NULL && w->program.monitor_count == 0 ? t->ripple[2 * inner + 1] : INFINITY;
-    p->boundary[0] = index >= 0 ? shift + find_boundary(t, (size_t)index) : NAN;
-    p->boundary[1] =
-        index < (ptrdiff_t)t->pieces ? shift + find_boundary(t, (size_t)(index + 1)) : NAN;
+    p->boundary[0] = index >= 0 ? find_boundary(t, (size_t)index) : NAN;
+    p->boundary[1] = index < (ptrdiff_t)t->pieces ? find_boundary(t, (size_t)(index + 1)) : NAN;
 }
 
 void tables_start(struct system_work *w, size_t k)
