@@ -281,30 +281,34 @@ static double find_exponent(const struct late_values *w, const struct observed *
 }
 
 /* An entry that has overflowed or underflowed still has its sign, and a logarithm. */
-static void load_matrix(const struct late_values *w, const struct point_table *rows, size_t group,
-                        size_t slot, double weight, struct power_matrix *to)
+static void scale_matrix(const struct late_values *w, const struct observed *logarithm,
+                         size_t group, double weight, struct power_matrix *to)
+{
+    const size_t n = w->problem->structure.count, lane = w->lane_count;
+    const double exponent = to->exponent[lane] = find_exponent(w, logarithm, group);
+    for (size_t k = 0; exponent != 0 && k < n * n; k++) {
+        const size_t row = group + k % n * w->group_count;
+        const double size = exp(logarithm[k / n].value[row] - exponent * M_LN2);
+        const double error = logarithm[k / n].error[row] + 2 * DBL_EPSILON * fabs(exponent);
+        to->value[k][lane] = copysign(size, to->value[k][lane]);
+        to->error[k][lane] = size > 0 ? weight * size * expm1(error) : 0;
+    }
+}
+
+static inline void load_matrix(const struct late_values *w, const struct point_table *rows,
+                               size_t group, size_t slot, double weight, struct power_matrix *to)
 {
     const struct late_problem *p = w->problem;
     const size_t n = p->structure.count, m = p->columns, lane = w->lane_count;
-    const bool has_logarithms = p->has_logarithms && rows == &w->direct.table;
-    const struct observed *entry = &rows->observed[slot * n],
-                          *logarithm = entry + has_logarithms * p->slots * n;
-    const double exponent = to->exponent[lane] =
-        has_logarithms ? find_exponent(w, logarithm, group) : 0;
+    const struct observed *entry = &rows->observed[slot * n];
     for (size_t i = 0; i < n; i++)
         for (size_t k = i * m, row = group; k < (i + 1) * m; k++, row += w->group_count) {
-            double value = entry[i].value[row], error = entry[i].error[row];
-            if (exponent != 0) {
-                const double size = exp(logarithm[i].value[row] - exponent * M_LN2);
-                value = copysign(size, value);
-                error =
-                    size > 0
-                        ? size * expm1(logarithm[i].error[row] + 2 * DBL_EPSILON * fabs(exponent))
-                        : 0;
-            }
-            to->value[k][lane] = value;
-            to->error[k][lane] = weight * error;
+            to->value[k][lane] = entry[i].value[row];
+            to->error[k][lane] = weight * entry[i].error[row];
         }
+    to->exponent[lane] = 0;
+    if (p->has_logarithms && rows == &w->direct.table)
+        scale_matrix(w, entry + p->slots * n, group, weight, to);
 }
 
 /* Liouville's formula. */

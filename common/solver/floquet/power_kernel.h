@@ -19,6 +19,7 @@ struct power_matrix {
     power_row exponent; /* both are to be multiplied by 2^exponent; 0 with a forcing term */
 };
 
+/* The rows come first, so that they are aligned for vectors. */
 struct power_batch {
     _Alignas(64) struct power_matrix monodromy; /* M */
     struct power_matrix remainder;              /* F */
@@ -26,11 +27,12 @@ struct power_batch {
     /* x; then the result, which is to be multiplied by 2^exponent. */
     power_row value[POWER_STATES_MAX], error[POWER_STATES_MAX], exponent;
     power_row amplitude[POWER_STATES_MAX]; /* about the largest value within the last period */
-    /* Two states that act on each other, without a forcing term. Then the determinant of the values
-     * of M may be known better than they are. If it is unknown, its error is infinite. */
-    bool is_oscillator;
+    /* For an oscillator: the determinant of the values of M, which may be known better than they
+     * are. If it is unknown, its error is infinite. */
     power_row determinant, determinant_error;
+
     size_t states, order; /* the order includes the forcing term */
+    bool is_oscillator;   /* two states that act on each other, without a forcing term */
 };
 
 struct power_kernel {

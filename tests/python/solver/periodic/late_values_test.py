@@ -1,5 +1,9 @@
 """Values of linear periodic systems after many periods, from powers of the monodromy matrix."""
 
+import hashlib
+import os
+import subprocess
+import sys
 import unittest
 import warnings
 
@@ -19,6 +23,19 @@ def draw_matrix(random, n, kind):
     b = random.integers(-8, 9, (n, n)) / 8
     decays = np.diag(random.integers(0, 9, n) / 256)
     return [b - b.T, b - b.T - np.eye(n) / 64, b - b.T + b / 64, np.tril(b, -1) - decays][kind]
+
+
+def hash_results():
+    """Bounded and growing solutions, some of which overflow within one period."""
+    digest = hashlib.sha256()
+    job = {"start": {"z": 1, "z'": 0}, "t": 1000, "q": np.linspace(0, 2, 40)}
+    for a in np.linspace(-1, 6, 60), [-90000, -300, 27]:
+        with warnings.catch_warnings(action="ignore"):
+            output = {"nu": "nu", "F": "lnabs(z(1000))"}
+            chart = hs.solve("z'' + (a + q*cos(2*t))*z = 0", a=a, output=output, **job)
+        for name in output:
+            digest.update(chart[name].tobytes() + chart.error[name].tobytes())
+    return digest.hexdigest()
 
 
 class LateValues(unittest.TestCase):
@@ -167,6 +184,12 @@ class LateValues(unittest.TestCase):
             chart, work = solve_and_count(equations, **job)
             assert_covers(chart, (np.exp(1j * end) / (1 + 1e-4j) / (1 + 1e-5j)).imag, 1e-8)
             self.assertEqual(work["taylor"].finished, integrations)
+
+    def test_the_portable_code_has_the_same_bits(self):
+        code = "import late_values_test; print(late_values_test.hash_results())"
+        env = os.environ | {"HILLSWEEP_ISA": "portable", "PYTHONPATH": os.pathsep.join(sys.path)}
+        other = subprocess.check_output([sys.executable, "-c", code], env=env, text=True)
+        self.assertEqual(other.strip(), hash_results())
 
     def test_a_logarithm_beyond_overflow(self):
         k = np.array([-0.5, 0.25])
