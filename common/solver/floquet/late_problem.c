@@ -173,7 +173,7 @@ static void remove_idle_terms(struct late_problem *p)
         return;
     const double middle = from.value / 2 + last.value / 2;
     const double reach = SPAN_MARGIN * fabs(last.value - middle) + from.rounding + last.rounding;
-    const struct evaluator_inputs span = {.time = {&middle, &reach}};
+    const struct evaluator_inputs span = {.time = {&middle, &reach, 0}};
     node_id *rate AUTO_FREE = model_list_rates(m, 0);
     node_id *term AUTO_FREE = mem_alloc(2 * g->count, sizeof *term), *constant = term + g->count;
     size_t count = 0;

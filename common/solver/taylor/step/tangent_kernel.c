@@ -87,8 +87,9 @@ SPECIALISED void reflect_row(struct system_work *w, size_t at, size_t n, size_t 
         x[m] *= shrink;
     const vector square = dot(x, x, n) + (own * own + 0x1p-200), norm = root(square);
     const vector diagonal = keep(square > 0x1p-200, norm * reciprocal_binade(shrink));
-    FOR_EACH (m, n - i)
-        store(entry, (i + m) * next, m == 0 ? diagonal : all(0));
+    FOR_EACH (m, n)
+        if (m >= i)
+            store(entry, m * next, m == i ? diagonal : all(0));
     store(w->error, place, sum + diagonal);
     if (i + 1 == n)
         return;
