@@ -22,7 +22,7 @@ class Lint(unittest.TestCase):
         for name in COPIED:
             self.write(name, "")
             shutil.copy(ROOT / name, self.tree / name)
-        self.write("CMakeLists.txt", "project(small C)\nset(CMAKE_EXPORT_COMPILE_COMMANDS ON)\n"
+        self.write("CMakeLists.txt", "cmake_minimum_required(VERSION 3.25)\nproject(small C)\nset(CMAKE_EXPORT_COMPILE_COMMANDS ON)\n"
                                      "add_executable(old old.c)\n")
         self.write("old.c", "int main(void){return 0;}\n")
         self.write("old.h", BAD_HEADER)
@@ -66,7 +66,7 @@ class Lint(unittest.TestCase):
             self.assertIn(f"lint: {tool} failed", output)
 
     def test_a_header_is_checked_beside_its_source(self):
-        self.write("CMakeLists.txt", "project(small C)\nset(CMAKE_EXPORT_COMPILE_COMMANDS ON)\n"
+        self.write("CMakeLists.txt", "cmake_minimum_required(VERSION 3.25)\nproject(small C)\nset(CMAKE_EXPORT_COMPILE_COMMANDS ON)\n"
                                      "include_directories(.)\nadd_executable(old old.c)\n")
         modules = {
             "macro": ("#define TWICE(x) x * 2\n", "", "bugprone-macro-parentheses"),
@@ -82,7 +82,7 @@ class Lint(unittest.TestCase):
             self.assertRegex(output, rf"module/{name}\.h:.*{finding}")
 
     def test_every_variant_of_conditional_code_is_checked(self):
-        self.write("CMakeLists.txt", "project(small C)\nset(CMAKE_EXPORT_COMPILE_COMMANDS ON)\n"
+        self.write("CMakeLists.txt", "cmake_minimum_required(VERSION 3.25)\nproject(small C)\nset(CMAKE_EXPORT_COMPILE_COMMANDS ON)\n"
                                      "foreach(width 1 2 3)\nadd_library(v${width} kernel.c)\n"
                                      "target_compile_definitions(v${width} PRIVATE WIDTH=${width})\nendforeach()\n")
         self.write("kernel.c", f"#if WIDTH == 2\n{BAD_HEADER}#endif\n")
@@ -90,7 +90,7 @@ class Lint(unittest.TestCase):
 
     def prepare_cache(self):
         """Returns the environment of an empty cache, for a tree in which src/new.c passes."""
-        self.write("CMakeLists.txt", "project(small C)\nset(CMAKE_EXPORT_COMPILE_COMMANDS ON)\n"
+        self.write("CMakeLists.txt", "cmake_minimum_required(VERSION 3.25)\nproject(small C)\nset(CMAKE_EXPORT_COMPILE_COMMANDS ON)\n"
                                      "include_directories(.)\nadd_executable(new src/new.c)\n")
         self.write("old.h", '#include "divisor.h"\n')
         self.write("divisor.h", "#ifndef DIVISOR\n#define DIVISOR 1\n#endif\n")
