@@ -121,7 +121,7 @@ class Trial:
         command = [loader, "--library-path", f"{system}/lib64:{system}/usr/lib64:{home}/lib"]
         if self.target.name == "linux-aarch64":
             command = ["qemu-aarch64", "-cpu", "cortex-a72", *command]
-        return [*command, home / "bin/python3.12"], env | {"PYTHONHOME": str(home)}
+        return [*command, home / "bin/python3.14"], env | {"PYTHONHOME": str(home)}
 
     def run_python(self, *arguments, env=None, check=True):
         command, base = self.prepare_python()
@@ -225,7 +225,7 @@ def inspect(trial):
     with zipfile.ZipFile(trial.wheel) as archive:
         (name,) = (name for name in archive.namelist() if name.endswith("/WHEEL"))
         assert re.findall(r"Tag: (\S+)", archive.read(name).decode()) == [tag]
-    options = ["--platform", trial.target.tag, "--python-version", "3.12", "--only-binary", ":all:"]
+    options = ["--platform", trial.target.tag, "--python-version", "3.14", "--only-binary", ":all:"]
     pip = CACHE / "wheel/bin/pip"
     trial.run(pip, "install", "--no-deps", *options, "--target", trial.site, trial.wheel)
     package = trial.site / "hillsweep"

@@ -50,7 +50,7 @@ typedef _locale_t locale_t;
 
 /* Without a frame, longjmp restores the registers and does not unwind the stack. */
 #undef _setjmp
-#define _setjmp(target) __intrinsic_setjmpex(target, NULL)
+#define _setjmp(target) _setjmp(target, NULL)
 #define _longjmp        longjmp
 
 #define localtime_r(time, out) (localtime_s(out, time) == 0 ? (out) : NULL)

@@ -39,6 +39,3 @@ set(CMAKE_MODULE_LINKER_FLAGS_INIT -s)
 set(CMAKE_SHARED_LINKER_FLAGS_INIT -s)
 set(CMAKE_LINK_DEPENDS_USE_LINKER OFF)
 set(CMAKE_INSTALL_NAME_TOOL false CACHE FILEPATH "Never needed, but CMake insists on one")
-
-# zig disables every feature that is not named, even the one that -mavx512f implies in clang.
-set(HILLSWEEP_AVX512_FLAGS -mevex512)
