@@ -14,6 +14,7 @@ from peers.model import Array
 from peers.numba_steppers import Rates
 
 LOOP = """
+#include <cstdint> // CyRK uses SIZE_MAX without it
 #include <vector>
 #include "c_lsoda.cpp"
 #include "c_lu.cpp"
