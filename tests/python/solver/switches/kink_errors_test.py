@@ -115,11 +115,11 @@ class Rectifiers(unittest.TestCase):
         times, frequencies = np.linspace(0, 10, 20001), np.linspace(0.7, 2.5, 12)
         equations = ["x' = K*max(s - x, 0) - x/10", "s' = p*c", "c' = -p*s"]
         keys = {"start": {"x": 0.5, "s": 0, "c": 1}, "t": times, "p": frequencies}
-        for rate, finite_share in (1e12, 1), (1e13, 0.5):
+        for rate, useful_share in (1e12, 1), (1e13, 0.5):
             value, error = solve(equations, "x", K=rate, tolerance=1e-3, **keys)
             true = np.array([rectify(rate, p, 0.1, times) for p in frequencies])
             assert_covers((value, error), true, np.inf, slack=4e-15)
-            self.assertGreaterEqual(np.isfinite(error).mean(), finite_share)
+            self.assertGreaterEqual(np.mean(error < 0.05), useful_share)
 
     def test_a_solution_that_follows_its_kink_keeps_its_errors(self):
         p = np.linspace(0.7, 2.5, 24)
