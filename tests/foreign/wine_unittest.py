@@ -28,8 +28,6 @@ NEEDS_LINUX = {
     "test_plans_are_shared_and_sent": "forks",
     "test_result_times_out_while_the_broker_is_stopped": "waits for a process to stop",
     "test_run_reads_the_same_manifest": "compares file times to the nanosecond",
-    "test_a_call_continues_a_folder_of_format_1": "folder= needs the command",
-    "test_a_users_file_continues_a_folder_only_with_the_same_meaning": "folder= needs the command",
     "test_a_decimal_comma": "runs localedef; portability_test has a case for Windows",
 }
 LINUX_SIGNALS = {"SIGKILL": 9, "SIGCONT": 18, "SIGSTOP": 19}  # for the Linux programs

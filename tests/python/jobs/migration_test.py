@@ -1,7 +1,8 @@
-"""Jobs of format 1 keep their old meaning, or are refused. The package writes format 2."""
+"""Jobs of format 1 keep their old meaning, or are refused. The package writes format 3."""
 
 import json
 import pickle
+import sys
 import tempfile
 import unittest
 import warnings
@@ -192,6 +193,7 @@ class Migration(unittest.TestCase):
                 old["F"][:, 2], old["F.error"][:, 2], new["F"], new.error["F"], "F"
             )
 
+    @unittest.skipUnless(sys.platform == "linux", "the command hillsweep needs Linux")
     def test_a_call_continues_a_folder_of_format_1(self):
         unpacked = self.unpack("0.11.0-defaults")
         half, job = unpacked / "runs/three-times-half", unpacked / "jobs/three-times.json"
@@ -212,6 +214,7 @@ class Migration(unittest.TestCase):
                     self.assertIn(words, text)
                     self.assertEqual(text.count('"format": 3'), "format" not in words)
 
+    @unittest.skipUnless(sys.platform == "linux", "the command hillsweep needs Linux")
     def test_a_users_file_continues_a_folder_only_with_the_same_meaning(self):
         unpacked = self.unpack("0.11.0-defaults")
         for kind in "steady", "carry-phase", "carry-doses", "overshoot", "find":

@@ -12,6 +12,7 @@ import mpmath as mp
 import numpy as np
 from numpy.testing import assert_array_equal
 from scipy.optimize import brentq
+from second_python import needs_second_python
 from true_values import FINITE, assert_covers
 from work import solve_and_count
 
@@ -185,6 +186,7 @@ class LateValues(unittest.TestCase):
             assert_covers(chart, (np.exp(1j * end) / (1 + 1e-4j) / (1 + 1e-5j)).imag, 1e-8)
             self.assertEqual(work["taylor"].finished, integrations)
 
+    @needs_second_python
     def test_the_portable_code_has_the_same_bits(self):
         code = "import late_values_test; print(late_values_test.hash_results())"
         env = os.environ | {"HILLSWEEP_ISA": "portable", "PYTHONPATH": os.pathsep.join(sys.path)}
