@@ -14,7 +14,6 @@ set(TEST_LIBRARIES
     "unit/common/(slices|tile_result)_test                      sweep"
     "unit/common/(executor|extrapolation|hill|probe|solver|trials) library reference"
     "fuzz/(checkpoint|recover|result)_                          broker_lib"
-    "fuzz/leaves_                                               sweep"
     "fuzz/message_                                              common_message"
     ".                                                          common")
 
