@@ -34,7 +34,7 @@ def unpack(archive, parent):
     folder = Path(parent, archive.name.removesuffix(".tar.xz"))
     with tarfile.open(archive) as tar:
         tar.extractall(folder, [member for member in tar if member.isfile() or member.isdir()])
-    return folder, sorted(path.stem for path in (folder / "jobs").iterdir())
+    return folder, sorted(path.stem for path in folder.glob("jobs/*.json"))
 
 
 def read_arrays(folder):

@@ -2,6 +2,7 @@
 
 import json
 import pickle
+import sys
 import tempfile
 import unittest
 import warnings
@@ -17,6 +18,14 @@ def assert_agree(old, new, part=...):
     for name in old:
         values, errors = np.asarray(old[name])[part], np.asarray(old.error[name])[part]
         assert_within_errors(values, errors, new[name], new.error[name], name)
+
+
+def list_columns(job):
+    points = job.get("points", {})
+    if isinstance(points, dict):
+        return points
+    rows = [job["let"] | row for row in points]
+    return {name: [row[name] for row in rows] for name, x in rows[0].items() if type(x) is not str}
 
 
 class Released(unittest.TestCase):
@@ -43,7 +52,7 @@ class Released(unittest.TestCase):
             assert_array_equal(chart.error.get(name), stored.get(f"{name}.error"))
         for name in job.get("grid", ()):
             assert_array_equal(chart.axes[name], stored[name])
-        for name, column in job.get("points", {}).items():
+        for name, column in list_columns(job).items():
             if (kind, name) != ("idle-column", "C"):  # an unused column is not stored
                 assert_array_equal(chart.points[name], column)
         assert_array_equal(chart.times, stored.get("t"))
@@ -96,6 +105,7 @@ class Released(unittest.TestCase):
                 values, errors = curve[old_name], curve.error[old_name]
                 assert_within_errors(values, errors, new[x], new.error[x], x)
 
+    @unittest.skipUnless(sys.platform == "linux", "the command hillsweep needs Linux")
     def test_an_unchanged_script_loads_its_folder(self):
         folder, kinds = unpack(FIXTURES / "kinds-0.12.0-rules.tar.xz", self.scratch)
         for kind in kinds:
