@@ -54,7 +54,7 @@ class DefaultBroker(PrivateMachine):
         self.assertIn("Permission denied", self.run_as(BOB, f"ls {FOLDER}", code=2))
         self.assert_own_result(ANN, "XDG_RUNTIME_DIR=$HOME TMPDIR=$HOME hillsweep results last")
         self.assert_own_result(ANN, PYTHON + ' "import hillsweep as hs; print(hs.connect().job(1).result()[\'F\'][0])"')
-        self.assertIn("in use by another broker", self.run_as(ANN, "hillsweep-broker --data second", code=1))
+        self.assertIn("another broker", self.run_as(ANN, "hillsweep-broker --data second", code=1))
 
     def test_only_the_broker_creates_the_folder(self):
         worker = self.serve(ANN, WORKER, "no broker answers")

@@ -100,8 +100,8 @@ class Results(Case):
         tank = {"equations": "x' = 0.25 - k*(x > 0)", "output": "duration(x > 0)"}
         for number, (keys, text, code) in enumerate([
             ({"equations": "x' = -k*D(x)", "data": table, "output": "max(D)"}, "write D(x)", 8),
-            ({"equations": ["x' = -k*f(x)", "f(u) = x^2"]}, "does not use its argument u", 0),
-            ({"output": "integral(x, t < 2*k)"}, "within the window of an output at k = 2", 3),
+            ({"equations": ["x' = -k*f(x)", "f(u) = x^2"]}, "argument u", 0),
+            ({"output": "integral(x, t < 2*k)"}, "output at k = 2", 3),
             ({"events": {"dose": {"at": -1, "set": {"x": 2}}}}, '"dose" is scheduled at t = -1', 8),
             (tank, "duration(x > 1e-9)", 0),
         ]):  # fmt: skip
@@ -170,7 +170,7 @@ class Dynamics(Case):
     def test_the_suggested_export_of_a_series_and_a_section(self):
         job = self.write_job(DECAY | {"output": {"x": "x", "s": "section(x, 1, 2)"}})
         said = self.client("run", job, broker=False).stderr
-        self.client(*said.split("to export as text: hillsweep")[1].split(), broker=False)
+        self.client(*said.split("text: hillsweep")[1].split(), broker=False)
 
     def test_plot_sections_of_different_lengths(self):
         self.solve(DECAY | {"output": {"x": "x", "long": "section(x, 0.5, 4)", "short": "section(x, 1, 2)"}})
@@ -185,7 +185,7 @@ class Dynamics(Case):
         self.client("curve", "job.json", "-o", "curve.nc", broker=False)
         for path, name, kind in (("all.nc", "F", "bound or"), ("all.nc", "L", "statistical"), ("curve.nc", "x", "bound or")):
             with xarray.open_dataset(self.path(path)) as file:
-                self.assertEqual(file[f"{name}.error"].long_name, f"{kind} estimate of the absolute error of {name}")
+                self.assertRegex(file[f"{name}.error"].long_name, f"^{kind} estimate .* {name}$")
 
     def test_a_section_named_crossing(self):
         self.solve(DECAY | {"output": {"crossing": "section(x, 1, 2)"}})

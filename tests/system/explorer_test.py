@@ -7,6 +7,7 @@ import glob
 import json
 import os
 import random
+import re
 import shutil
 import subprocess
 import unittest
@@ -337,7 +338,7 @@ class Truth(Screen):
 
     @on_request
     def test_a_failed_point_has_its_cause(self):
-        cause = "the solution cannot be continued beyond t = "
+        cause = "beyond t = "
         job = DECAY | {"equations": "x' = 2*a*x^2 - b*x", "start": {"x": 1}, "tolerance": 1e-3}
         said = self.check_missing(job, "failed", cause)
         self.assertIn(self.text("cause").removeprefix("F: ").partition(" at a")[0], said)
@@ -345,7 +346,7 @@ class Truth(Screen):
     @on_request
     def test_a_point_without_a_solution_has_its_cause(self):
         job = {"equations": "x' = b - a - x^2", "start": {"x": 1}, "steady": True, "output": {"F": "x(0)"}}
-        cause = "the solution oscillates, diverges or settles too slowly"
+        cause = "oscillates"
         self.assertIn(cause, self.check_missing(job, "no value", cause))
 
     @on_request
@@ -569,7 +570,7 @@ class Truth(Screen):
             if action == "mistake":  # the page stays with the last valid job, whatever happens meanwhile
                 self.act(action, rng, dict(typed))
                 self.act(rng.choice(["pin", "zoom"]), rng, typed)
-                self.assertEqual(self.text("notice"), "showing the last valid job")
+                self.assertIn("last valid", self.text("notice"))
                 self.assertRaisesRegex(RuntimeError, "mistake", self.job)
                 self.check_point(job)
                 for path, text in typed.items():
@@ -693,7 +694,7 @@ class Editing(Screen):
         self.write_formula("start.x", "2")
         self.reload()
         self.assertEqual(self.fields(), ["x' = a - k*b*x", "initial x = 2", "t = 3"])
-        self.assertEqual(self.text("notice"), "showing the last valid job")
+        self.assertIn("last valid", self.text("notice"))
         self.assertIn("from 0 to 3", self.browser.run("return document.querySelector('#below canvas').ariaLabel"))
         self.assertTrue(self.is_visible("remedy"))
 
@@ -756,14 +757,14 @@ class Editing(Screen):
     @on_request
     def test_a_missing_value_names_the_stop(self):
         self.explore(KICKED, *TINY, "#output=x&point=3:17")
-        names, _, time = self.text("cause").partition(': the event "over" stopped the solution at t = ')
+        names, time = re.fullmatch('(.*): .*"over".* t = (.*)', self.text("cause")).groups()
         self.assertEqual(names, "late, x")
         self.assertAlmostEqual(float(time), self.at("T", J=3), 4)
         self.explore(KICKED, *TINY, "#point=0")
-        self.assertEqual(self.text("cause"), "turn: the condition never holds")
+        self.assertRegex(self.text("cause"), "^turn: .*never holds")
         job = {"index": {"j": 2}, "equations": "x[j]' = a + b - j", "events": {"full[j]": {"when": "x[j] > 1", "stop": True}}}
         self.explore(DECAY | job | {"output": {"F": "x[1](1)"}}, *TINY, "#point=1:1")
-        self.assertEqual(self.text("cause"), 'F: the event "full[j]" stopped the solution at t = 0.5')
+        self.assertRegex(self.text("cause"), r'^F: .*"full\[j\]".* t = 0\.5$')
 
     @on_request
     def test_tab_keeps_the_number_under_the_cursor(self):

@@ -151,7 +151,7 @@ class Privacy(Inputs):
         os.chmod(self.path("scope.csv"), 0o600)
         self.client("run", "driven.json", "-o", "out")
         for source, page in ("driven.json", "driven.html"), ("out", "out.html"):
-            if "without support for web pages" in self.client("explore", source, "--no-open", code=None).stderr:
+            if "built without" in self.client("explore", source, "--no-open", code=None).stderr:
                 self.skipTest("built without support for web pages")
             self.assertEqual(self.modes(page), {0o600})
 

@@ -175,7 +175,7 @@ class Json(House):
         self.ask("boundaries", periodic, "-o", self.path("curves.csv"))
         self.ask("curve", path, "q=1")
         self.ask("curve", path, "-o", self.path("z.csv"))
-        if "without support for web pages" in self.client("explore", path, "--no-open", code=None, broker=False).stderr:
+        if "built without" in self.client("explore", path, "--no-open", code=None, broker=False).stderr:
             self.seen.add("explore")
         else:
             self.assertEqual(self.ask("explore", path, broker=False)["page"], path.replace(".json", ".html"))

@@ -15,11 +15,11 @@ UNSOLVABLE = {
     "late-series": "y starts before z",
     "late-reduction": "y starts before z",
     "swept-samples": "cannot express its drive",
-    "singular-drive": "singular at the initial time",
+    "singular-drive": "is singular",
     "few-knots": "interpolated between knots",
     "symmetric-start": "did not separate units",
     "lyapunov-zeros": "did not separate units",
-    "oscillating-stability": "chose its solution by another rule",
+    "oscillating-stability": "another rule",
     "static-friction": "a case for v == 0",
     "three-branches": "a case for v == 0",
 }

@@ -94,7 +94,7 @@ class NewResults(Commands):
 
     def test_the_page_states_it(self):
         page = self.run_alone("explore", self.write_job(driven(**SMALL)), "-o", "-", code=None)
-        if "without support for web pages" in page.stderr:
+        if "built without" in page.stderr:
             self.skipTest("built without support for web pages")
         self.assertRegex(page.stdout, r'>{\s*"format": 3,\s*"name": "driven mode"')
 

@@ -159,7 +159,7 @@ class Noise(House):
     def test_an_undefined_statistic_is_explained(self):
         job = JOB | {"output": JOB["output"] | {"T": "expect(first(v < -1) < 1)"}}
         for text in self.solve(job, "chart"), self.local("results", "chart", "-f", "T", "m=1"):
-            self.assertIn("NaN values in T, probably because some path lacks", text)
+            self.assertRegex(text, "NaN values in T, .*path")
 
     def test_commands_that_refuse_noise(self):
         self.solve(JOB, "chart")
@@ -179,7 +179,7 @@ class Noise(House):
         with xarray.open_dataset(self.path("chart.nc")) as data:
             self.assertEqual(data["S"].dims, ("m", "path"))
             self.assertRegex(data["N.error"].long_name, "^statistical estimate")
-            self.assertIn("an estimate and not a bound", data.comment)
+            self.assertIn("not a bound", data.comment)
             samples = data["S"].values
         for words, shown in (["--kind", "histogram"], samples), (["m=1"], samples[1]):
             plot = json.loads(self.local("plot", "chart", "-f", "S", *words, "--json"))

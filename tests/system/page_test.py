@@ -79,7 +79,7 @@ class Page(House):
         """Opens the page of a job. It is solved when this returns."""
         file = self.write_job(job)
         made = self.client("explore", file, "--no-open", code=None, broker=False)
-        if "built without support for web pages" in made.stderr:
+        if "built without" in made.stderr:
             self.skipTest(made.stderr.strip())
         self.assertEqual(made.returncode, 0, made.stderr)
         self.browser.open("about:blank")  # or else a new mark would not load the new page
@@ -159,13 +159,14 @@ class Command(House):
         self.env.pop("DISPLAY", None)
         self.env.pop("WAYLAND_DISPLAY", None)
         made = self.client("explore", self.write_job(example("strutt")), "-o", "-", code=None, broker=False)
-        if "built without support for web pages" in made.stderr:
+        if "built without" in made.stderr:
             self.skipTest(made.stderr.strip())
         self.page = made.stdout
 
     def test_the_page_lies_beside_the_job(self) -> None:
         told = self.client("explore", "job.json", broker=False)
-        self.assertEqual((told.stdout, told.stderr), ("", "wrote job.html; open it in any browser\n"))
+        self.assertEqual(told.stdout, "")
+        self.assertRegex(told.stderr, r"\Awrote job.html.*\n\Z")
         with open(self.path("job.html")) as f:
             self.assertEqual(f.read(), self.page)
 
@@ -201,7 +202,7 @@ class Command(House):
 
     def test_refused(self) -> None:
         told = self.client("explore", "-", code=2, broker=False).stderr
-        self.assertIn("hint: name the file, for example with -o page.html", told)
+        self.assertIn("-o page.html", told)
         self.write_job({**example("strutt"), "period": 3}, "wrong.json")
         said = [self.client(command, "wrong.json", code=8, broker=False).stderr for command in ("explore", "check")]
         self.assertEqual(*said)

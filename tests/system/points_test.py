@@ -53,13 +53,13 @@ FAULTY_JOBS = [
     ({"points": {"c": [1, None], "k": [1, 2]}}, r"points.c\[1\]: .*must be a number"),
     ({"points": {"c": [], "k": []}}, "points.c: .*at least one number"),
     ({"points": {}}, "uses no column"),
-    ({"points": "none.csv"}, "cannot read the data file none.csv"),
-    ({"points": "long.npy"}, "the array has 2 columns, but the job names 0"),
+    ({"points": "none.csv"}, "points: .*none.csv"),
+    ({"points": "long.npy"}, "points: .*2 columns.* 0"),
     ({"points": {"file": "long.npy", "columns": ["c", "k"]}}, "long.npy: .*too many rows"),
-    ({"grid": {"c": [1]}}, 'grid.c: .*twice, in "points" and in "grid"'),
-    ({"let": {"c": 1}}, 'points.c: .*twice, in "let" and in "points"'),
+    ({"grid": {"c": [1]}}, 'grid.c: .*"points".*"grid"'),
+    ({"let": {"c": 1}}, 'points.c: .*"let".*"points"'),
     ({"output": {"point": "x(1)"}}, 'can be named "point"'),
-    ({"t": [0, "k"], "output": ["x"]}, 'cannot depend on the column "k"'),
+    ({"t": [0, "k"], "output": ["x"]}, 'points: .*times.*column "k"'),
 ]
 
 

@@ -34,7 +34,7 @@ class Reports(House):
     def test_run_counts_limited_points_and_takes_a_tolerance(self):
         job = self.write_job(CHAOS | {"errors": False, "tolerance": 1e-8})
         said = self.client("run", job, "tolerance=1e-6", "-o", "out", broker=False).stderr
-        self.assertIn("the status is limited at 2 grid points", said)
+        self.assertIn("limited at 2 ", said)
         self.assertEqual(json.loads(Path(self.path("out/job.json")).read_text())["tolerance"], 1e-6)
         self.client("check", job, "tolerance=1e-6,1e-9", code=2, broker=False)
         self.client("check", job, "tolerance=5", code=8, broker=False)

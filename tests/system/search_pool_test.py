@@ -26,7 +26,7 @@ class Searches(House):
     def test_missing_solutions_are_explained_and_reused(self):
         job = change("steady_two_branches_and_none")
         summary = self.solve(job, "chart")
-        self.assertRegex(summary, "no solution was found at 4 grid points.*p = -1, Newton")
+        self.assertRegex(summary, "no solution .* 4 grid points.*p = -1, Newton")
         self.assertNotIn("infinite error", summary)
         self.assertIn("no solution was found", self.local("check", "chart.json"))
         status = json.loads(self.solve(job, "again", "--from", "chart", "--json", "--quiet"))

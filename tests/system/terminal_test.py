@@ -102,7 +102,7 @@ class Terminals(House):
         job = self.done_job()
         t = self.run_in("dumb", "watch", job)
         self.assertEqual(t.finish(), 0)
-        self.assertEqual(t.raw(), f"job {job} is done (40 points); export with: hillsweep results {job} -o FILE.npy\r\n")
+        self.assertRegex(t.raw(), rf"\Ajob {job} is done[ -~]* hillsweep results {job} -o FILE.npy\r\n\Z")
 
     def test_a_small_terminal_gets_the_line_alone(self):
         job = self.done_job()

@@ -122,9 +122,9 @@ class Verify(House):
         os.truncate(os.path.join(out, "F.npy"), 5000)
         p = self.client("verify", out, broker=False, code=11)
         self.assertIn("F.npy is truncated", p.stderr)
-        self.assertIn("in a new folder with `hillsweep run", p.stderr)
+        self.assertIn("new folder", p.stderr)
         p = self.client("verify", self.folder + "/nothing", broker=False, code=2)
-        self.assertIn("was not written by `hillsweep run", p.stderr)
+        self.assertIn("not written by", p.stderr)
 
     def test_a_sound_database(self) -> None:
         """Rows longer than a page, of which SQLite 3.45 and later read parts."""

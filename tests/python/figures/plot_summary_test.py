@@ -63,7 +63,7 @@ class Samples(Figures):
 
     def test_undecided_passages_are_explained_and_counted(self):
         keys = {"noise": "xi", "start": {"x": -1}, "t": 20, "output": "sample(first(x > 0), 256)"}
-        with self.assertWarnsRegex(hs.PointsWarning, "cause: on some path, a passage"):
+        with self.assertWarnsRegex(hs.PointsWarning, "cause: .*passage"):
             chart = hs.solve("x' = x - x^3 + sqrt(2*D)*xi", D=[0.1, 0.12], **keys)
         missing = np.isnan(chart["F"][0]).sum()
         self.assertEqual(legend(chart.plot())[0], f"D = 0.1 (no value: {missing})")

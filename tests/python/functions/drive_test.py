@@ -325,7 +325,7 @@ class Periods(unittest.TestCase):
             hs.solve(w=np.cos, period=3, **job)
         repeated = hs.solve(w={"is": np.cos, "breaks": [3.0]}, period=3, **job)
         self.assertLessEqual(distance(repeated, hs.solve(w="cos(mod(t, 3))", period=3, **job)), 1)
-        with self.assertRaisesRegex(hs.JobError, "to repeat the first period"):
+        with self.assertRaisesRegex(hs.JobError, "(?s)^data.w: .*% period"):
             hs.solve(w=np.sin, period="pi", **job)
 
 

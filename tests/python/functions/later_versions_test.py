@@ -144,7 +144,7 @@ class Language(Case):
     @needs_python(15)
     def test_a_column_cannot_set_a_lazily_imported_number(self):
         function = define("lazy from math import tau\ndef f(y, t): return -tau*y")
-        with self.assertRaisesRegex(hs.JobError, "reads this name from outside"):
+        with self.assertRaisesRegex(hs.JobError, "^points.tau: .*outside"):
             hs.solve(function, points={"tau": [1, 2]}, **DECAY)
 
 

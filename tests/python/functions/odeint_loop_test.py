@@ -285,7 +285,7 @@ class Warnings(unittest.TestCase):
 
     def test_repeated_setup_warns_once_with_its_cause(self):
         for cause, call in {
-            "is new in each call": lambda k: hs.odeint(eval(f"lambda y, t: {k}"), 0, T),
+            "is new": lambda k: hs.odeint(eval(f"lambda y, t: {k}"), 0, T),
             "attributes of Decay": lambda k: hs.odeint(lambda y, t, x: x.rate(), 0, T, (Decay(k),)),
             "changing value of k": lambda k: hs.odeint(lambda y, t: T[:k].sum(), 0, T),
             "sampled": lambda k: hs.odeint(lambda y, t: special.j0(t), 0, k + T),

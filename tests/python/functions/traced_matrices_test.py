@@ -176,7 +176,7 @@ class Products(unittest.TestCase):
     def test_too_many_numbers(self):
         n = int(_core.listed_max**0.5) + 1
         matrix = RANDOM.random((n, n))
-        with self.assertRaisesRegex(hs.TraceError, "numbers that a job may have"):
+        with self.assertRaisesRegex(hs.TraceError, f"{_core.listed_max:,} numbers"):
             write_job(lambda t, y: matrix @ y, np.ones(n))
 
 

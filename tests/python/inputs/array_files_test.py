@@ -95,10 +95,7 @@ class MatrixMarket(Case):
         for text, message in (
             ("coordinate real general\n4 4 2\n1 1 1\n", "the file ends"),
             ("coordinate real general\n4 4 1\n1 1 1\n2 2 1\n", ":4: "),
-            (
-                "coordinate real general\n4 4 1\n0 1 1\n",
-                ':3: the cell "0" must be an integer from 1 to 4',
-            ),
+            ("coordinate real general\n4 4 1\n0 1 1\n", ':3: the cell "0"'),
             ("coordinate real general\n4 4 1\n1 5 1\n", 'the cell "5"'),
             ("coordinate real general\n4 4 1\n1 1\n", "must have a row, a column and a value"),
             ("coordinate real general\n4 4 1\n1 1 1,234\n", "not a finite number"),

@@ -26,7 +26,7 @@ class Case(unittest.TestCase):
     def setUp(self) -> None:
         self.file = Path(self.enterContext(tempfile.TemporaryDirectory()), "given.txt")
         self.enterContext(warnings.catch_warnings(action="error"))
-        warnings.filterwarnings("ignore", "the job does not use these columns")
+        warnings.filterwarnings("ignore", '.*columns of "points"')
 
     def solve(self, content: Content, **job: Any) -> hs.Chart:
         with self.file.open("wb") as file:
@@ -209,7 +209,8 @@ class ColumnsOfText(Case):
     def test_an_unknown_form_of_date_is_named(self) -> None:
         for keys in {}, {"columns": [1, 2]}:
             error = self.refuse(self.function, "week,n\n2020-W10,3\n2020-W11,5\n", **keys)
-            self.assertIn("date in a known form", error.text)
+            self.assertEqual(error.path, "data.W.file")
+            self.assertIn("date", error.text)
         text = "time,G\n20180101:0010,1\n20180101:0110,2\n"
         self.check(self.function, text, [[0, 1], [1, 2]], time_unit="h")
 

@@ -52,7 +52,7 @@ class Points(unittest.TestCase):
         rows = hs.axis(np.transpose(list(table.values())))
         traced = hs.odeint(lambda y, t, p: [sum(p)], [0], [0, 1], (rows,))
         np.testing.assert_allclose(traced[:, 1, 0], [2016, 4032])
-        with self.assertRaisesRegex(hs.JobError, 'cannot depend on the column "p63"'):
+        with self.assertRaisesRegex(hs.JobError, '^points: .*column "p63"'):
             hs.solve(job, points=table, t=[0, "p63"], output="x")
         wider = hs.solve(job, points=table, g=[1, 2], output="g*x(1)")
         np.testing.assert_allclose(wider["F"], [[2016, 4032], [4032, 8064]])

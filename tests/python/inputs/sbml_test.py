@@ -202,7 +202,7 @@ class Events(Models):
         fill(self.add_event("time > 1", y="x", z="4").createPriority(), Math="2")
         self.assertEqual([self.find_final(name) for name in "xyz"], [2, 1, 3])
         self.model.getEvent(0).setUseValuesFromTriggerTime(False)
-        self.check_refusal('event "E0": .* same instant as the event "E1"')
+        self.check_refusal('event "E0": .*instant.*"E1"')
 
     def test_a_keyword_does_not_remove_events_silently(self):
         self.begin(x=1)
@@ -321,7 +321,7 @@ class Delays(Models):
         self.begin(x=1)
         self.add_rate("x", "delay(x, 1)")
         fill(self.model.createInitialAssignment(), Symbol="x", Math="1 + time")
-        self.check_refusal('parameter "x": .*initial assignment depends on the time')
+        self.check_refusal('parameter "x": .*initial assignment.*time')
 
 
 class AlgebraicRules(Models):

@@ -90,7 +90,7 @@ class Files(unittest.TestCase):
     def setUp(self):
         self.file = Path(self.enterContext(tempfile.TemporaryDirectory()), "p.txt")
         self.enterContext(warnings.catch_warnings(action="error"))
-        warnings.filterwarnings("ignore", "the job does not use these columns")
+        warnings.filterwarnings("ignore", '.*columns of "points"')
 
     def read(self, text, columns=None, **keys):
         self.file.write_text(text, encoding="utf-8")

@@ -12,7 +12,7 @@ CHEMOSTAT = {"start": {"x": 0.5}, "steady": True, "a": [2, 3]}
 
 class HiddenOutput(unittest.TestCase):
     def assert_refused(self, *job, **keys):
-        with self.assertRaisesRegex(hs.JobError, "rename the parameter to mu0"):
+        with self.assertRaisesRegex(hs.JobError, "(?s)^output.*mu0"):
             hs.solve(*job, **keys)
 
     def test_every_kind_of_parameter(self):

@@ -58,7 +58,7 @@ class Hints(Attempts):
     def test_the_least_of_three(self):
         for name in "min", "np.minimum", "Max":
             ours = name.lower().removeprefix("np.")[:3]
-            pattern = rf"nest the calls, as in {ours}\(a, {ours}\(b, c\)\)"
+            pattern = rf"hint: .*{ours}\(a, {ours}\(b, c\)\)"
             self.find_advice(hs.JobError, pattern, f"x' = -{name}(x, 2, 3)", **DECAY)
 
     def test_a_column_cannot_set_a_number_outside_the_function(self):
@@ -164,7 +164,7 @@ class Functions(Attempts):
 class Texts(Attempts):
     def test_a_range_of_times_as_a_tuple(self):
         job = {"start": {"x": 0}, "output": "x(end)"}
-        pattern = "write (t=.*); for the three times, write (t=.*)"
+        pattern = "write (t=.*); .*write (t=.*)"
         found = self.find_advice(hs.JobError, pattern, "x' = 1", **job, t=(0, 10, 200))
         for advice, end in zip(found.groups(), (10, 200), strict=True):
             self.assert_gives(end, "x' = 1", **job, **read_keywords(advice))

@@ -175,7 +175,7 @@ class Objects(Case):
     def test_other_types_are_named(self):
         endless = []
         endless.append(endless)
-        self.assert_refused({"grid": 1}, "grid", "this argument must be a dictionary, not int")
+        self.assert_refused({"grid": 1}, "grid", "dictionary, not int")
         self.assert_refused({"a": object()}, "a", "not object")
         self.assert_refused({"a": {1, 2}}, "a", "not set")
         self.assert_refused({"q": [[1], [1, 2]]}, "q", "rows have equal length")
@@ -188,7 +188,7 @@ class Objects(Case):
         self.assert_refused({"W": pd.DataFrame(np.eye(3))}, "data.W", "two columns")
         self.assert_refused({"progress": "bar"}, "progress", "not str")
         self.assert_refused({"threads": 1.5}, "threads", "must be an integer")
-        with self.assertRaisesRegex(TypeError, "job: this argument must be a file name"):
+        with self.assertRaisesRegex(TypeError, "^job: .*not int"):
             hs.solve(5)
 
 

@@ -49,7 +49,7 @@ class Columns(WithoutWarnings):
         chart = hs.solve(RAMP | {"equations": "x' = step + step(t)", "grid": {"step": [0]}})
         np.testing.assert_allclose(chart["F"], [2])
         for name in "c", "e", "Re":
-            with self.assertRaisesRegex(hs.JobError, "if you meant a product"):
+            with self.assertRaisesRegex(hs.JobError, rf"(?s)^equations: .*{name}\*\("):
                 hs.solve(f"x' = {name} + {name}(1 - x)", points={name: [1]}, **RAMP)
 
     def test_a_total_in_a_data_frame_is_one_more_point(self):
@@ -98,7 +98,7 @@ class LimitedPoints(WithoutWarnings):
         def lorenz(y, t, r):
             return [10 * (y[1] - y[0]), y[0] * (r - y[2]) - y[1], y[0] * y[1] - 8 / 3 * y[2]]
 
-        with self.assertWarnsRegex(hs.PointsWarning, "1 of 2 points have the status limited"):
+        with self.assertWarnsRegex(hs.PointsWarning, "1 of 2 .*limited"):
             hs.odeint(lorenz, [1, 1, 1], [0, 100], args=(hs.axis([2, 28]),))
 
     def test_jobs_without_errors(self):

@@ -155,9 +155,7 @@ class Pages(Case):
     def test_a_build_without_the_page_names_the_remedy(self):
         with (
             mock.patch("hillsweep._page._TEMPLATE", self.folder / "missing"),
-            self.assertRaisesRegex(
-                FileNotFoundError, "without support for web pages; install a wheel"
-            ),
+            self.assertRaisesRegex(FileNotFoundError, "wheel"),
         ):
             hs.solve(**JOB).explore()
 

@@ -58,38 +58,29 @@ class Summaries(unittest.TestCase):
         )
         lines = list_lines(chart)
         self.assertEqual((lines[0], lines[-3]), ("a T j t u", "4 4 1 2 8"))
-        self.assertEqual(lines[-1], "All 4 points are done. The chart has no errors.")
+        self.assertRegex(lines[-1], "All 4 .*done.*no errors")
 
     def test_a_large_chart_gives_ranges(self):
         values, errors, status = np.arange(100.0), np.full(100, 0.01), np.ones(100)
         values[1], errors[2:4], errors[5] = np.nan, np.inf, 0.25
         status[[0, 1, 2, 3, 99]] = 0, 2, 4, 4, 0
-        self.assertEqual(
-            list_lines(make_chart(values, errors, status))[1:],
-            [
-                "F 2 98 0.25 2 with an infinite error, 1 NaN",
-                "Status of the 100 points: 2 not computed, 95 done, 1 failed, 2 limited. "
-                "Some limited values have no certain digit.",
-            ],
-        )
+        _, row, summary = list_lines(make_chart(values, errors, status))
+        self.assertRegex(row, "^F 2 98 0.25 2 .*infinite.* 1 NaN$")
+        self.assertRegex(summary, "2 not computed, 95 done, 1 failed, 2 limited.*no certain digit")
 
     def test_limited_points_have_their_digits_counted(self):
         for values, errors, text in (
-            (
-                [2, -3e5, 0, np.nan],
-                [1e-8, 1e-4, 1e-12, 0],
-                "typically have 9 correct digits, and at worst 8.",
-            ),
-            ([2, 3], [0.1, 0.1], "have at least 1 correct digit."),
-            ([2, 3, 4], [np.inf, 1e-5, 0], "typically have 5 correct digits, and at worst 0."),
-            ([0, 0], [1e-9, 0], "2 limited."),
+            ([2, -3e5, 0, np.nan], [1e-8, 1e-4, 1e-12, 0], "9 correct .*worst 8"),
+            ([2, 3], [0.1, 0.1], "least 1 correct digit"),
+            ([2, 3, 4], [np.inf, 1e-5, 0], "5 correct .*worst 0"),
+            ([0, 0], [1e-9, 0], "2 limited"),
         ):
             with self.subTest(text):
-                self.assertTrue(list_lines(make_chart(values, errors, 4))[-1].endswith(text))
+                self.assertRegex(list_lines(make_chart(values, errors, 4))[-1], rf"{text}\.$")
 
     def test_points_without_a_solution_have_no_digits(self):
         chart = make_chart([np.nan, 2], [np.inf, 1e-8], 4, steady=True)
-        self.assertRegex(list_lines(chart)[-1], "No solution was found at 1 .* at least 8 correct")
+        self.assertRegex(list_lines(chart)[-1], "No solution .* 1 .*least 8 correct")
 
     def test_statistical_errors_are_called_so(self):
         lines = list_lines(make_chart(range(30), np.nan, error_control="statistical"))

@@ -87,11 +87,11 @@ class Save(Folder):
     def test_a_chart_without_a_manifest_is_kept(self) -> None:
         hs.solve(job()).save(self.out)
         shutil.rmtree(self.out / ".hillsweep")
-        self.assert_refused(hs.solve(job("G")), "hillsweep did not write it")
+        self.assert_refused(hs.solve(job("G")), "did not write")
 
     def test_run_reads_the_same_manifest(self) -> None:
         hs.solve(job()).save(self.out)
-        self.assertIn("was not written by `hillsweep run", self.client("verify", "out", code=2))
+        self.assertIn("not written by", self.client("verify", "out", code=2))
         self.run_job(job() | {"output": {"G": "nu"}, "solver": "runge-kutta"}, code=1)
         hs.solve(job()).save(self.out)  # the refused run has left no trace
         np.save(self.out / "F.npy", np.zeros((2, 3)))

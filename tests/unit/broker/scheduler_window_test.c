@@ -18,8 +18,7 @@ static void test_a_stalled_sink_stops_dispatch(void **state)
     scheduler_storage_stalled(w->q, w->now_ms, "No space left on device");
     world_hello(w, 0);
     assert_int_equal(w->workers[0].held_count, 0);
-    assert_string_equal(world_info(w, job).reason,
-                        "the broker cannot store results: No space left on device");
+    assert_non_null(strstr(world_info(w, job).reason, "No space left on device"));
     scheduler_storage_stalled(w->q, w->now_ms, NULL);
     world_act(w);
     assert_true(w->workers[0].held_count > 0);

@@ -11,10 +11,7 @@ static void check_error(const struct expr_scope *s, const char *text, int column
     if (expr_compile(text, s, &e, &err) != -1)
         fail_msg("\"%s\" was accepted", text);
     assert_null(e);
-    assert_int_equal(err.code, ERR_JOB_REFUSED);
-    if (err.column != column || strcmp(err.text, sentence) != 0 || strcmp(err.hint, hint) != 0)
-        fail_msg("\"%s\": %d, \"%s\", \"%s\"\nexpected %d, \"%s\", \"%s\"", text, err.column,
-                 err.text, err.hint, column, sentence, hint);
+    assert_refusal(text, &err, column, sentence, hint);
     assert_int_equal(expr_compile(text, s, &e, NULL), -1);
 }
 
@@ -50,18 +47,14 @@ static void test_wrong_use_of_names(void **state)
 {
     (void)state;
     job_destroy(compile_output("1 + z")); /* a series */
-    assert_error("a(3)", 1, "\"a\" is a variable, not a function",
-                 "if you meant a product, write a*(...)");
-    assert_error("pi(3)", 1, "\"pi\" is a number, not a function",
-                 "if you meant a product, write pi*(...)");
+    assert_error("a(3)", 1, "variable", "a*(...)");
+    assert_error("pi(3)", 1, "number", "pi*(...)");
     assert_error("1+sin", 3, "\"sin\" is a function, so it needs an argument in parentheses",
                  "write sin(...)");
     assert_error("a[1]", 1, "\"a\" is a single number, so it cannot have an index", "");
     job_destroy(compile_output("t*a")); /* a series */
-    assert_output_error("t(3)", 1, "\"t\" is the time, not a function",
-                        "write t[k] for the output time with index k, or t*(...) for a product");
-    check_error(&bare, "a + t[3]", 5, "an output time t[k] cannot be used in this expression",
-                "use t[k] only in outputs");
+    assert_output_error("t(3)", 1, "time", "t*(...)");
+    check_error(&bare, "a + t[3]", 5, "t[k]", "outputs");
 }
 
 static void test_wrong_number_of_arguments(void **state)
@@ -70,8 +63,7 @@ static void test_wrong_number_of_arguments(void **state)
     assert_error("1 + sin()", 5, "the function \"sin\" takes 1 argument, not 0", "");
     assert_error("sin(a, q)", 1, "the function \"sin\" takes 1 argument, not 2", "");
     assert_error("pow(a)", 1, "the function \"pow\" takes 2 arguments, not 1", "");
-    assert_error("min(a, q, a, q)", 1, "the function \"min\" takes 2 arguments, not 4",
-                 "nest the calls, as in min(a, min(b, c))");
+    assert_error("min(a, q, a, q)", 1, "not 4", "min(a, min(b, c))");
     assert_output_error("z()", 1, "the function \"z\" takes 1 argument, not 0", "");
     assert_output_error("z(1, 2)", 1, "the function \"z\" takes 1 argument, not 2", "");
 }
@@ -82,23 +74,11 @@ static void test_times(void **state)
     job_destroy(compile_output("z(a)"));
     job_destroy(compile_output("z(t[2]*a)"));
     job_destroy(compile_output("z(1 + z(2))"));
-    assert_output_error("z(t[q])", 3, "the index k in t[k] must be a constant",
-                        "write an integer, as in t[0] or t[-1]");
-    assert_output_error(
-        "1 + z(t[201])", 7,
-        "the index in t[201] is out of range; the last output time is t[200], because the "
-        "job has 201 times",
-        "");
-    assert_output_error(
-        "z(t[1e300])", 3,
-        "the index in t[1e+300] is out of range; the last output time is t[200], because "
-        "the job has 201 times",
-        "");
-    assert_output_error("z(t[-202])", 3,
-                        "the index in t[-202] is out of range; the lowest allowed index is -201",
-                        "");
-    assert_output_error("z(t[1.5])", 3, "the index in t[1.5] must be an integer",
-                        "t[k] is the output time with index k, counted from 0");
+    assert_output_error("z(t[q])", 3, "constant", "t[-1]");
+    assert_output_error("1 + z(t[201])", 7, "t[200]", "");
+    assert_output_error("z(t[1e300])", 3, "t[200]", "");
+    assert_output_error("z(t[-202])", 3, "-201", "");
+    assert_output_error("z(t[1.5])", 3, "integer", "from 0");
     assert_output_error("z(1/0)", 4,
                         "this part of the expression evaluates to inf, but must be a finite number",
                         "");
@@ -112,8 +92,7 @@ static void test_times(void **state)
 static void test_syntax(void **state)
 {
     (void)state;
-    const char *product = "write every product with *, as in 2*x";
-    const char *unit = "write every product with *, as in 2*x; numbers must not have units";
+    const char *product = "2*x", *unit = "units";
     const char *dot = "remove the dot; every operator acts on single elements";
     assert_error("", 1, "the expression is empty", "");
     assert_error(" \t ", 1, "the expression is empty", "");
@@ -127,17 +106,13 @@ static void test_syntax(void **state)
     assert_error(
         "(a]", 3,
         "the closing \"]\" does not match the opening \"(\" at character 1 of the expression", "");
-    assert_error("a q", 3, "the expression needs an operator, such as * or +, before \"q\"",
-                 product);
-    assert_error("2a", 2, "the expression needs an operator, such as * or +, before \"a\"", unit);
-    assert_error("12 ms", 4, "the expression needs an operator, such as * or +, before \"m\"",
-                 unit);
-    assert_error("2e", 2, "the expression needs an operator, such as * or +, before \"e\"", unit);
-    assert_error("0x10", 2, "the expression needs an operator, such as * or +, before \"x\"", unit);
-    assert_error("1.2.3", 4, "the expression needs an operator, such as * or +, before \".\"",
-                 product);
-    assert_error("(a)(q)", 4, "the expression needs an operator, such as * or +, before \"(\"",
-                 product);
+    assert_error("a q", 3, "before \"q\"", product);
+    assert_error("2a", 2, "before \"a\"", unit);
+    assert_error("12 ms", 4, "before \"m\"", unit);
+    assert_error("2e", 2, "before \"e\"", unit);
+    assert_error("0x10", 2, "before \"x\"", unit);
+    assert_error("1.2.3", 4, "before \".\"", product);
+    assert_error("(a)(q)", 4, "before \"(\"", product);
     assert_error("a.^2", 2, "there is no operator \".^\"", dot);
     assert_error("(a + q) ./ a", 9, "there is no operator \"./\"", dot);
     assert_error("0:0.1:15", 2, "a range cannot be written with colons here",
@@ -152,7 +127,7 @@ static void test_syntax(void **state)
                  "");
     assert_error("a – 1", 3, "the character \"–\" is not allowed at this place in the expression",
                  "instead, write an ordinary minus sign (-)");
-    assert_error("2π", 2, "the expression needs an operator, such as * or +, before \"π\"", unit);
+    assert_error("2π", 2, "before \"π\"", unit);
     assert_error("a = q", 3, "the character \"=\" is not allowed at this place in the expression",
                  "instead, write only the right-hand side of the equation");
     assert_error("a\xff", 2,

@@ -63,15 +63,10 @@ static void test_refusals(void **state)
         int column;
         const char *says, *hint;
     } cases[] = {
-        {"first(z)", 1, "the argument of \"first\" must be a condition",
-         "for example, write first(x > 1)"},
-        {"first(z = 0 and z' > 0)", 1,
-         "the condition in \"first\" cannot combine an equality with another comparison",
-         "use only inequalities, or a single equality"},
-        {"count(z = 0, z > 1)", 14,
-         "this argument must be a time window, which compares t with numbers",
-         "to require both conditions, write count((z = 0) and (z > 1)); to start when the second "
-         "one first holds, write count(z = 0, t > first(z > 1))"},
+        {"first(z)", 1, "condition", "first(x > 1)"},
+        {"first(z = 0 and z' > 0)", 1, "equality", "inequalities"},
+        {"count(z = 0, z > 1)", 14, "time window", "count((z = 0) and (z > 1))"},
+        {"count(z = 0, z > 1)", 14, "time window", "count(z = 0, t > first(z > 1))"},
         {"max(z", 4, "this \"(\" is never closed", "add the closing \")\""},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)

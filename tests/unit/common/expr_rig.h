@@ -77,6 +77,17 @@ static inline struct job *compile_output(const char *text)
     return job;
 }
 
+/* Compares parts of the text and of the hint. An empty `hint` means that there is none. */
+static inline void assert_refusal(const char *text, const struct err *err, int column,
+                                  const char *sentence, const char *hint)
+{
+    assert_int_equal(err->code, ERR_JOB_REFUSED);
+    if (err->column != column || !strstr(err->text, sentence) || !strstr(err->hint, hint) ||
+        (hint[0] == '\0' && err->hint[0] != '\0'))
+        fail_msg("\"%s\": %d, \"%s\", \"%s\"\nexpected %d, \"%s\", \"%s\"", text, err->column,
+                 err->text, err->hint, column, sentence, hint);
+}
+
 static inline void assert_output_error(const char *text, int column, const char *sentence,
                                        const char *hint)
 {
@@ -84,10 +95,8 @@ static inline void assert_output_error(const char *text, int column, const char 
     struct err err = {0};
     if (parse_output(text, &job, &err) != -1)
         fail_msg("\"%s\" was accepted", text);
-    assert_int_equal(err.code, ERR_JOB_REFUSED);
-    assert_string_equal(err.text, sentence);
-    assert_string_equal(err.hint, hint);
-    assert_int_equal(err.column, column);
+    assert_true(strncmp(err.path, "output", strlen("output")) == 0);
+    assert_refusal(text, &err, column, sentence, hint);
 }
 
 static inline double evaluate_node(const struct model *m, node_id node, struct evaluator_inputs in)

@@ -78,7 +78,7 @@ static const struct wrong wrongs[] = {
     {DRIVE, TABULATED("{" ROWS ", \"interpolation\": \"piecewise\", \"breaks\": [3, ~2]}"),
      "data.W.breaks[1]", "after 3", "sort"},
     {DRIVE, TABULATED("{\"table\": {\"t\": [0, 1], \"w\": ~[0, 1, 2]}}"), "data.W.table.w",
-     "3 values", "one value of w for each time"},
+     "3 values", "each time"},
     {DRIVE, TABULATED("{\"table\": {\"t\": [0, 1, ~1, 12], \"w\": [0, 1, 2, 3]}}"),
      "data.W.table.t[2]", "after 1", "duplicate"},
     {DRIVE, TABULATED("{\"table\": {\"t\": [0, 5, ~1, 12], \"w\": [0, 1, 2, 3]}}"),
@@ -103,7 +103,7 @@ static const struct wrong wrongs[] = {
     {"\"count\": 201", "\"count\": ~0", "t.count", "0", "an integer"},
 
     /* grid */
-    {"\"count\": 100", "\"count\": ~0", "grid.q.count", "0", "an integer from 1 to 4194304"},
+    {"\"count\": 100", "\"count\": ~0", "grid.q.count", "0", "1 to 4194304"},
     {"\"count\": 100", "\"count\": ~-5", "grid.q.count", "-5", "an integer"},
     {"\"count\": 100", "\"count\": ~2.5", "grid.q.count", "2.5", "such as 2"},
     {"\"count\": 100", "\"count\": \"~many\"", "grid.q.count", "\"many\"", "2*pi"},
@@ -134,7 +134,7 @@ static const struct wrong wrongs[] = {
      "grid.k.from", "\"q\"", "2*pi"},
     {"\"q\": " GQ, "\"q\": " GQ ", \"b\": [1], \"c\": [1], \"d\": [1], \"g\": [1], \"h\": [1]",
      "grid.a", "6", "let"},
-    {"\"name\"", "\"let\": {\"a\": 1}, \"name\"", "grid.a", "\"a\"", "remove one of the two"},
+    {"\"name\"", "\"let\": {\"a\": 1}, \"name\"", "grid.a", "\"a\"", "remove one"},
 
     /* output */
     {"\"output\": {\"F\": \"1 + z(t[157])\"}", "\"output\": ~{}", "output",

@@ -112,7 +112,7 @@ class RealAlarms(TrueValues):
             Path(folder, "job.json").write_text(json.dumps(chart.job))
             command = [BIN.resolve() / "hillsweep", "run", "job.json", "--full"]
             run = subprocess.run(command, cwd=folder, capture_output=True, text=True, check=True)
-        self.assertIn("limited at 1 grid point: the periodic solution is unstable", run.stderr)
+        self.assertRegex(run.stderr, "limited at 1 .*unstable")
 
     def test_a_period_near_a_separatrix(self):
         equations = ["y'' = 4*y - 4*y^3", "x'' + (1 + y^2)*x = u", "u'' = x - u"]

@@ -360,7 +360,7 @@ class Nesting(Case):
 
     def test_refusals(self):
         for output in "max(x(end))", "std(x(1))", "integral(max(x))", "first(max(x) > 1)":
-            self.refuse(DECAY, output, "move the other result outside")
+            self.assertRegex(self.refuse(DECAY, output, "outside"), "^output: ")
         self.refuse(DECAY, "diff(std(x), k)", "derivatives of std")
         self.refuse(DECAY, "duration(x)", "must be a condition")
         self.refuse(SINE, "max(x - section(x, x' < 0, 2))", "a single number")

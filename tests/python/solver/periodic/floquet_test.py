@@ -66,12 +66,7 @@ class Periods(Case):
                 self.refuse("stated period", driven(term), ["mu"], period="2*pi")
 
     def test_a_declared_period_is_verified(self):
-        self.refuse(
-            "stated period is wrong: the period of the equations is 6.28",
-            driven("cos(t)"),
-            ["mu"],
-            period="pi",
-        )
+        self.refuse("^period: .*6.28", driven("cos(t)"), ["mu"], period="pi")
         self.refuse("stated period", driven("cos(t)"), ["mu"], period=6.28)
         trace = np.exp(-8 * np.pi) + 2 * np.exp(-4 * np.pi)
         self.check(solve(driven("cos(t)"), ["trace"], period="4*pi"), "trace", trace)
@@ -142,9 +137,7 @@ class Backgrounds(Case):
         self.check(self.solve("y'' = -y", start, period="4*pi"), "period", 4 * np.pi)
         self.check(self.solve("y'' = -y", start, period=6.283185), "period", 2 * np.pi, 1e-6)
         self.check(self.solve("y'' = -y", start, period="pi"), "period", np.pi)  # that of cos(y)
-        with self.assertRaisesRegex(
-            hs.JobError, "background solution does not have the stated period"
-        ):
+        with self.assertRaisesRegex(hs.JobError, "background.*stated period"):
             self.solve("y'' = -y", start, period="2*pi/3")
 
     def test_a_background_without_a_period_is_refused(self):

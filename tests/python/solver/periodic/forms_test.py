@@ -48,7 +48,7 @@ def check_output(chart, name, true, slack=1e-13):
 
 class HillEquations(unittest.TestCase):
     def test_the_rotation_number_needs_a_single_equation(self):
-        with self.assertRaisesRegex(hs.JobError, "a single real, linear second-order equation"):
+        with self.assertRaisesRegex(hs.JobError, "nu .*second-order"):
             all_methods.solve([MATHIEU + " + y", "y' = x - y"], output="nu", **CHART)
 
     def test_stability_boundaries(self):

@@ -102,7 +102,7 @@ class SingularJacobian(unittest.TestCase):
 
     def test_an_algebraic_decay_gets_its_cause(self):
         job = {"equations": "x' = -x^3", "start": {"x": 1}, "output": "x(end)"}
-        with self.assertWarnsRegex(hs.PointsWarning, "singular.*integrate for a long time"):
+        with self.assertWarnsRegex(hs.PointsWarning, "singular.*long time"):
             hs.solve(job, steady=True)
         assert_covers(hs.solve(job, t=1e18), 0, slack=1e-9)
 

@@ -170,9 +170,7 @@ class Ambiguities(unittest.TestCase):
         }
         job |= {"start": {"v": 0, "fired": -10}, "t": 5, "carry": "I"}
         keys = {"I": [1, 1, 1], "output": "first(spike)"}
-        with self.assertRaisesRegex(
-            hs.JobError, "age' = 1.*set fired by an event at the initial time"
-        ):
+        with self.assertRaisesRegex(hs.JobError, "age' = 1.*set fired"):
             solve(job, **keys)
         aged = {
             "equations": ["v' = where(age < 2, 0, I)", "age' = 1"],

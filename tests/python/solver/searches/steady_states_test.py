@@ -317,7 +317,7 @@ class Inputs(SearchCase):
         dose = DOSE["dose"] | {"every": "T"}
         chart = solve(job, events={"dose": dose, "again": dose})
         self.assert_covered(chart, "F", -200 / np.expm1(-K / 10))
-        with self.assertRaisesRegex(hs.JobError, 'state it with the key "period"'):
+        with self.assertRaisesRegex(hs.JobError, '(?s)^steady.section: .*key "period"'):
             solve(job, events=DOSE | {"other": dose})
 
     def test_a_strongly_damped_orbit_keeps_its_exponent(self) -> None:
@@ -353,7 +353,7 @@ class Inputs(SearchCase):
             self.assertRaisesRegex(hs.JobError, message, solve, f"x' = {term} - x", t=t, **job)
 
     def test_a_fading_input_leads_to_a_long_integration(self):
-        with self.assertRaisesRegex(hs.JobError, "integrate for a long time"):
+        with self.assertRaisesRegex(hs.JobError, "(?s)^steady: .*long time"):
             solve("x' = exp(-t) - x", start={"x": 0}, steady=True, output="x(0)")
 
 

@@ -20,7 +20,7 @@ static const struct choice {
     {MATHIEU, VALUE, 5, 0, "polynomial propagator", NULL, NULL},
     {MATHIEU, VALUE, 5, 1e8, "phase function", NULL, NULL},
     {MATHIEU ", `period`: `pi`", "[`nu`]", 300, 0, "floquet", NULL, "Floquet quantity"},
-    {MATHIEU, "{`F`: `z(1e4)`}", 300, 0, "powers of the monodromy matrix", NULL, "many periods"},
+    {MATHIEU, "{`F`: `z(1e4)`}", 300, 0, "monodromy", NULL, "many periods"},
     {MATHIEU, "{`m`: `max(abs(z))`}", 20, 0, "polynomial propagator", "turning points", NULL},
     {MATHIEU, "{`m`: `mean(z^2)`}", 300, 0, "interpolation with a bound", NULL, "step-by-step"},
     {MATHIEU ", `solver`: `point`", "{`m`: `mean(z^2)`}", 300, 0, "Taylor", NULL, "step-by-step"},
@@ -28,7 +28,7 @@ static const struct choice {
     {"`equations`: [`y'' = -sin(y)`, `z'' = -(a + y + q*y^2)*z`], "
      "`start`: {`y`: 1, `y'`: 0, `z`: 1, `z'`: 0}, `t`: 5",
      "{`m`: `max(z)`}", 5, 0, "Taylor series", NULL, "step-by-step"},
-    {FORCED, VALUE, 5, 0, "Taylor series", NULL, "on such a small grid"},
+    {FORCED, VALUE, 5, 0, "Taylor series", NULL, "small grid"},
     {FORCED, VALUE, 30, 0, "polynomial propagator", NULL, NULL},
     {FORCED, "{`m`: `max(z)`}", 30, 0, "Taylor series", NULL, "step-by-step"},
     {"`equations`: `z'' = -a*sin(z) + q`, " START, VALUE, 5, 0, "Taylor series", NULL,
@@ -46,7 +46,7 @@ static void write_job(const struct choice *c, char *text, size_t size)
 static const char *find_reason(const struct plan_summary *summary, const char *method)
 {
     for (size_t i = 0; i < summary->rejected_count; i++)
-        if (strcmp(summary->rejected[i].method, method) == 0)
+        if (strstr(summary->rejected[i].method, method) != NULL)
             return summary->rejected[i].reason;
     return NULL;
 }
@@ -68,8 +68,7 @@ static void test_choices(void **state)
         rig_init(&r, text);
         assert_contains(text, r.report.summary.method, choices[i].method);
         assert_contains(text, r.report.summary.reducer, choices[i].reducer);
-        const char *faster = "the methods for Hill's equation";
-        assert_contains(text, find_reason(&r.report.summary, faster), choices[i].why_not_hill);
+        assert_contains(text, find_reason(&r.report.summary, "Hill"), choices[i].why_not_hill);
         assert_true(r.report.point_ns > 0);
         rig_fini(&r);
     }

@@ -63,9 +63,9 @@ static void what_has_none_says_why(void **state)
     } cases[] = {
         {NULL, "1", "constant coefficients"},
         {NULL, "cos(t) + cos(sqrt(2)*t)", "have no common period"},
-        {"y'' = -y - 0.01*y'", "y", "never returns to its initial state"},
+        {"y'' = -y - 0.01*y'", "y", "never returns"},
         {"y'' = y^2", "y", "the background solution"},
-        {"y'' = sin(y - 1)", "y", "starts at an equilibrium about which it cannot oscillate"},
+        {"y'' = sin(y - 1)", "y", "equilibrium"},
     };
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {

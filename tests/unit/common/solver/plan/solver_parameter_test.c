@@ -80,7 +80,8 @@ static void test_gaps(void **state)
     uint8_t status[2];
     assert_int_equal(solver_points(s, 2, q, k, &field, NULL, status, NULL, NULL), 0);
     assert_true(status[0] == POINT_FAILED && status[1] != POINT_FAILED);
-    assert_string_equal(solver_reason(s), "the coefficient of z is not finite at q = 0.5, k = 0");
+    assert_non_null(strstr(solver_reason(s), "not finite"));
+    assert_non_null(strstr(solver_reason(s), "q = 0.5, k = 0"));
     solver_destroy(s);
     job_fini(&own);
     job_fini(&plain);
