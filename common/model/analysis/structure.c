@@ -165,3 +165,21 @@ bool *structure_find_dependencies(const struct model *m, const node_id *roots, s
             needed[j] |= depends[i * n + j];
     return needed;
 }
+
+void structure_substitute_phases(struct model *m)
+{
+    struct expr_graph *g = &m->graph;
+    const size_t n = m->state_count;
+    node_id *rate AUTO_FREE = model_list_rates(m, 0);
+    for (size_t i = 0; i < n; i++) {
+        const node_id x = node_variable(g, NODE_STATE, i), initial = m->state[i].initial;
+        if (initial == NODE_NONE || node_varies(g, rate[i]) ||
+            (!node_is(g, rate[i], 0) && node_is_affine(g, rate, n, &x, 1)))
+            continue;
+        const node_id elapsed = node_sub(g, node_variable(g, NODE_TIME, 0), m->times.from);
+        const node_id solution = node_add(g, initial, node_mul(g, rate[i], elapsed));
+        node_substitute(g, rate, n, &x, &solution, 1, rate);
+    }
+    for (size_t i = 0; i < n; i++)
+        m->state[i].rhs = rate[i];
+}

@@ -32,4 +32,9 @@ static inline size_t structure_count_multipliers(const struct structure *s)
  * right-hand sides of those states. */
 bool *structure_find_dependencies(const struct model *m, const node_id *roots, size_t count);
 
+/* Writes a state with a constant rate, such as the phase of a drive, as a function of the time in
+ * the equations. A linear ramp remains a state, because it would have no period. The model must
+ * have no events. */
+void structure_substitute_phases(struct model *m);
+
 #endif

@@ -59,6 +59,7 @@ static bool extract_system(struct late_problem *p)
     node_id *signal AUTO_FREE = mem_alloc(count, sizeof *signal);
     derived_init(&p->system, source);
     struct model *m = p->system.model;
+    structure_substitute_phases(m);
     for (size_t j = 0; j < count; j++)
         signal[j] = late_problem_computes(&source->observable[j]) ? source->observable[j].node
                                                                   : m->times.from;
@@ -171,8 +172,9 @@ static void remove_idle_terms(struct late_problem *p)
     if (from.op != NODE_CONSTANT || last.op != NODE_CONSTANT ||
         model_has_observable(p->source->model, OBSERVE_LNABS))
         return;
-    const double middle = from.value / 2 + last.value / 2;
-    const double reach = SPAN_MARGIN * fabs(last.value - middle) + from.rounding + last.rounding;
+    const double half = last.value / 2 - from.value / 2;
+    const double middle = g->node[m->times.from].value + half; /* the system may start at 0 */
+    const double reach = SPAN_MARGIN * fabs(half) + from.rounding + last.rounding;
     const struct evaluator_inputs span = {.time = {&middle, &reach, 0}};
     node_id *rate AUTO_FREE = model_list_rates(m, 0);
     node_id *term AUTO_FREE = mem_alloc(2 * g->count, sizeof *term), *constant = term + g->count;
@@ -215,7 +217,8 @@ static node_id find_period(struct late_problem *p)
                                       ? number
                                       : node_call(g, NODE_SQRT, o.determinant);
         root[n] = node_call(g, NODE_COS, node_mul(g, frequency, node_variable(g, NODE_TIME, 0)));
-        if (node_is(g, o.trace, 0) && node_is_affine(g, o.rate, 2, o.state, 2) &&
+        const bool oscillates = period_derive(m, &root[n], 1) != NODE_NONE; /* or else drifts */
+        if (oscillates && node_is(g, o.trace, 0) && node_is_affine(g, o.rate, 2, o.state, 2) &&
             node_find_variables(g, o.rate, 2, NODE_TIME) == 0)
             period = prove_period(p, root, n + 1);
         p->finds_period = period == NODE_NONE && !uses_time && conserves_energy(m, &o);
