@@ -4,9 +4,12 @@
 A ratio that grows with the size shows a cliff. The exit status is 1 if a measurement fails."""
 
 import argparse
+import json
+import resource
 import sys
+import tempfile
 import warnings
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from functools import partial
 from typing import Any
 
@@ -14,13 +17,15 @@ import hillsweep as hs
 import numpy as np
 from blocks import format_header, format_row
 from budget import Budget
+from programs import open_house
 from scipy import sparse
-from timing import SEVERAL_CASES, time_in_turns
+from timing import SEVERAL_CASES, take_turns, time_in_turns
 
 Keys = dict[str, Any]  # of hs.solve
 Pair = tuple[Keys, Keys]  # a job and its twin
 
 SECONDS_MAX = 120  # for one measurement
+SOME_POINTS_FAILED = 3  # an exit code of the command
 NEIGHBOURS = "x[max(j - 1, 0)] + x[min(j + 1, N - 1)] - 2*x[j]"
 VAN_DER_POL = {
     "equations": "x'' = m*(1 - x^2)*x' - x",
@@ -41,6 +46,22 @@ def make_chain(variables: int, force: str) -> Keys:
 def make_noisy(drift: str, paths: int, **keys: Any) -> Keys:
     noise = {"white": "xi", "paths": paths}
     return {"equations": f"x' = {drift} + 0.3*xi", "noise": noise, "start": {"x": 0}} | keys
+
+
+def make_mathieu(drive: str, side: int) -> Keys:
+    return {
+        "equations": [f"x'' + 0.01*x' + (a + q*{drive})*x = 0"],
+        "start": {"x": 1, "x'": 0},
+        "a": np.linspace(1.3, 3.7, side),
+        "q": np.linspace(0, 0.4, side),
+    }
+
+
+def write_file(lines: Iterable[str]) -> str:
+    """Returns the path. The budget removes the file."""
+    with tempfile.NamedTemporaryFile("w", suffix=".csv", delete=False) as file:
+        file.write("\n".join(lines) + "\n")
+    return file.name
 
 
 def find_orbit(variables: int) -> Pair:
@@ -236,6 +257,122 @@ def chart_linear_system(side: int) -> Pair:
     return job, job | {"solver": "point"}
 
 
+def chart_floquet_exponent(side: int) -> Pair:
+    job = make_mathieu("(cos(2*t) + 0.3*sin(6*t))", side) | {"output": "mu"}
+    return job, job | {"solver": "point"}
+
+
+def take_late_values(periods: int) -> Pair:
+    job = make_mathieu("cos(2*t)", 45) | {"output": "x(end)"}
+    return job | {"t": periods * np.pi + 1}, job | {"t": 3 * np.pi + 1}
+
+
+def drive_by_phase(periods: int) -> Pair:
+    late = {"t": periods * np.pi + 1, "output": "x(end)"}
+    job = make_mathieu("cos(y)", 45) | late
+    phase = {"equations": [*job["equations"], "y' = 2"], "start": job["start"] | {"y": 0}}
+    return job | phase, make_mathieu("cos(2*t)", 45) | late
+
+
+def diffuse_stiffly(cells: int) -> Pair:
+    job = {
+        "equations": f"x[j]' = 0.3*N^2*({NEIGHBOURS}) - k*x[j]^2/(1 + x[j]) + 1 + cos(3*j/N)",
+        "index": {"j": "N"},
+        "N": cells,
+        "start": {"x": 0.1},
+        "t": 30,
+        "k": np.linspace(1, 4, 45),
+        "tolerance": 1e-6,
+        "output": "x[0](end)",
+    }
+    return job, job | {"solver": "taylor"}
+
+
+def settle_chain(cells: int) -> Pair:
+    job = stimulate_rest(cells)[0]
+    del job["steady"], job["t"]
+    return job | {"steady": True, "output": "x[1](0)"}, job | {"t": 25, "output": "x[1](25)"}
+
+
+def stop_by_function(points: int) -> Pair:
+    def fall(t: float, y: Any, g: float) -> Any:
+        return [y[1], -g + 0.1 * y[1] ** 2]
+
+    def ground(t: float, y: Any, g: float) -> Any:
+        return y[0]
+
+    vars(ground).update(terminal=True, direction=-1)
+    job = {"equations": fall, "start": {"x": 9, "v": 0}, "t": 9, "g": np.linspace(5, 10, points)}
+    job |= {"output": "v(end)"}
+    return job | {"events": ground}, job | {"events": {"ground": {"when": "x < 0", "stop": True}}}
+
+
+def assign_outside(cells: int) -> Pair:
+    last = {}
+
+    def decay(t: float, x: Any, k: float) -> Any:
+        return np.roll(x, 1) - k * x**3
+
+    def log_decay(t: float, x: Any, k: float) -> Any:
+        last["x"] = x
+        return decay(t, x, k)
+
+    job = {"start": {"x": np.linspace(1, 2, cells)}, "t": 9, "k": np.linspace(1, 2, 45), "output": "x[0](9)"}
+    return job | {"equations": log_decay}, job | {"equations": decay}
+
+
+def start_untraceably(points: int) -> Pair:
+    job = VAN_DER_POL | {"t": 9, "m": np.linspace(0.5, 2, points), "output": "x(9)"}
+    return job | {"start": {"x": lambda m: float(str(m)), "x'": 0}}, job | {"start": {"x": "m", "x'": 0}}
+
+
+def fire_at_start(points: int) -> Pair:
+    job = {
+        "equations": ["v' = v^2 + b - w", "w' = 0.1*(v - w)"],
+        "events": {"spike": {"when": "v > 5", "set": {"v": -1, "w": "w + 0.2"}}},
+        "t": 9,
+        "b": np.linspace(1, 3, points),
+        "output": "w(9)",
+    }
+    return job | {"start": {"v": 6, "w": 0}}, job | {"start": {"v": -1, "w": 0.2}}
+
+
+def make_driven(table: Keys) -> Keys:
+    job = {"equations": "x' = W(t) - k*x^3", "start": {"x": 0}, "t": 90, "k": [1, 2], "output": "x(90)"}
+    return job | {"data": {"W": table}}
+
+
+def skip_markers(rows: int) -> Pair:
+    lines = [f"{k},{-9999 if k % 7 == 3 else round(2 + np.sin(k / 9), 5)}" for k in range(rows)]
+    marked = {"file": write_file(["t,W", *lines]), "missing": [-9999]}
+    clean = {"file": write_file(["t,W", *(line for line in lines if "-9999" not in line)])}
+    return make_driven(marked), make_driven(clean)
+
+
+def join_times_of_day(rows: int) -> Pair:
+    stamps = np.datetime64("2020-01-01T00:00") + np.arange(rows).astype("timedelta64[h]")
+    lines = [f"{stamp},{2 + np.sin(k / 9):.5f}" for k, stamp in enumerate(stamps)]
+    files = ["date,time,W", *(line.replace("T", ",") for line in lines)], ["date,W", *lines]
+    apart, joined = (make_driven({"file": write_file(x), "time_unit": "h"}) for x in files)
+    return apart, joined
+
+
+def repeat_edges(nodes: int) -> Pair:
+    def couple(lines: list[str], **keys: str) -> Keys:
+        return {
+            "equations": "x[j]' = g*sum(A[j,k]*tanh(x[k]), k) - x[j]",
+            "index": {"j": nodes, "k": nodes},
+            "let": {"A": {"edges": write_file(["source,target", *lines]), "symmetric": True} | keys},
+            "start": {"x[j]": "sin(j)"},
+            "t": 2,
+            "g": [0.1, 0.2],
+            "output": "x[0](2)",
+        }
+
+    edges = [f"{j},{(j + step) % nodes}" for j in range(nodes) for step in (1, 7, 31)]
+    return couple(2 * edges, repeated="once"), couple(edges)
+
+
 # The jobs for a size, the twin in words, the two sizes, and their unit.
 FEATURES: dict[str, tuple[Callable[[int], Pair], str, tuple[int, int], str]] = {
     "driven orbit": (find_orbit, "waiting out the transient", (8, 32), "variables"),
@@ -258,31 +395,76 @@ FEATURES: dict[str, tuple[Callable[[int], Pair], str, tuple[int, int], str]] = {
     "named cases": (name_cases, "an axis", (20, 5000), "points"),
     "functions for formulas": (write_functions, "their text", (100, 10_000), "points"),
     "linear chart": (chart_linear_system, "solving every point", (30, 300), "values per axis"),
+    "fine Floquet chart": (chart_floquet_exponent, "solving every point", (37, 410), "values per axis"),
+    "late values": (take_late_values, "3 periods", (70, 7000), "periods"),
+    "late values with a phase variable": (drive_by_phase, "a formula in t", (70, 7000), "periods"),
+    "BDF steps": (diffuse_stiffly, "Taylor series and Radau steps", (37, 170), "variables"),
+    "large equilibrium": (settle_chain, "a long integration", (45, 230), "variables"),
+    "SciPy's event function": (stop_by_function, "its text", (170, 17_000), "points"),
+    "function that assigns outside": (assign_outside, "a pure function", (7, 230), "variables"),
+    "untraceable start": (start_untraceably, "a formula", (170, 17_000), "points"),
+    "condition that holds at the start": (fire_at_start, "a start after the reset", (70, 3700), "points"),
+    "file with `missing`": (skip_markers, "a file without those rows", (700, 70_000), "rows"),
+    "column of times of day": (join_times_of_day, "one column of dates", (700, 70_000), "rows"),
+    "edges with `repeated`": (repeat_edges, "each edge once", (130, 3700), "nodes"),
 }
 
 
-def solve(keys: Keys) -> None:
+def solve(keys: Keys) -> hs.Chart:
     rest = {key: value for key, value in keys.items() if key != "equations"}
-    hs.solve(keys["equations"], threads=1, progress=False, **rest)
+    return hs.solve(keys["equations"], threads=1, progress=False, **rest)
 
 
-def measure_ratio(make: Callable[[int], Pair], size: int) -> float:
+def write_job(keys: Keys) -> str:
+    """Returns the text for the command. A chart's job renames its files, so those entries are restored."""
+    job = dict(solve(keys).job) | {key: keys[key] for key in keys.keys() & {"points"}}
+    for section in ("data", "let"):
+        for name, entry in keys.get(section, {}).items():
+            if isinstance(entry, dict) and entry.keys() & {"file", "edges"}:
+                job[section][name] = entry
+    return json.dumps(job)
+
+
+def time_programs(interface: str, job: str) -> float:
+    """Returns the processor time of all programs, from their start to their end."""
+    before = sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2])
+    with open_house() as house:
+        if interface == "broker":
+            house.broker("--log", "info")
+            house.worker("--log", "info")
+            client = house.client("submit", "--wait", house.write_job(job), code=None)
+        else:
+            client = house.client("run", "-j", "1", house.write_job(job), code=None, broker=False)
+    if client.returncode not in (0, SOME_POINTS_FAILED):
+        raise RuntimeError(client.stderr)
+    return sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2]) - before
+
+
+def measure_ratio(make: Callable[[int], Pair], size: int, interface: str) -> float:
     warnings.simplefilter("ignore")  # about failed and limited points
-    sides = {side: partial(solve, keys) for side, keys in enumerate(make(size))}
-    seconds = time_in_turns(sides, SEVERAL_CASES).seconds
+    jobs = dict(enumerate(make(size)))
+    if interface == "python":
+        sides = {side: partial(solve, keys) for side, keys in jobs.items()}
+        seconds = time_in_turns(sides, SEVERAL_CASES).seconds
+    else:
+        timers = {side: partial(time_programs, interface, write_job(keys)) for side, keys in jobs.items()}
+        seconds = take_turns(timers, SEVERAL_CASES)
     return seconds[0].divide(seconds[1])
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--only", metavar="TEXT", default="", help="the features that contain TEXT")
-    text, budget = parser.parse_args().only, Budget(SECONDS_MAX)
-    if not (names := [name for name in FEATURES if text in name]):
+    parser.add_argument("--interface", choices=("python", "command", "broker"), default="python")
+    parser.add_argument("--scale", metavar="FACTOR", type=float, default=1, help="multiplies the sizes")
+    options, budget = parser.parse_args(), Budget(SECONDS_MAX)
+    if not (names := [name for name in FEATURES if options.only in name]):
         parser.error("no feature matches")
     print(*format_header("feature", "twin", "sizes", "ratio, small", "ratio, large"), sep="\n")
     for name in names:
-        make, twin, sizes, unit = FEATURES[name]
-        ratios = [budget.call(measure_ratio, make, size) for size in sizes]
+        make, twin, usual, unit = FEATURES[name]
+        sizes = [round(options.scale * size) for size in usual]
+        ratios = [budget.call(measure_ratio, make, size, options.interface) for size in sizes]
         print(format_row(name, twin, f"{sizes[0]:,} and {sizes[1]:,} {unit}", *ratios), flush=True)
     return int(budget.failure_count > 0)
 
