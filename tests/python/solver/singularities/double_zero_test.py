@@ -122,6 +122,37 @@ class Bridges(unittest.TestCase):
                 assert_array_less(abs(charts[0]["F"] - charts[1]["F"]), 1e-6)
 
 
+class HardCores(unittest.TestCase):
+    """From afar, the divisor seems to vanish, and the force is below the rounding error."""
+
+    def scatter(self, n, start, output, **grid):
+        equations = [f"{x}'' = {n}*s^{n}*{x}/(x^2 + y^2)^{n // 2 + 1}" for x in "xy"]
+        return solve(equations, start=start, t=6, output={"F": output}, **grid)
+
+    def test_a_central_collision_reverses_the_velocity(self):
+        start = {"x": 3, "x'": -1, "y": 0.9, "y'": -0.3}
+        for n in 4, 6, 12, 24:
+            with self.subTest(n):
+                chart = self.scatter(n, start, "y'(end)", s=np.geomspace(1e-5, 3e-3, 9))
+                assert_covers(chart, 0.3, 1e-7)
+
+    def test_a_wall_in_one_dimension(self):
+        job = {"start": {"x": 3, "x'": -1}, "t": 6, "s": np.geomspace(1e-5, 0.1, 9)}
+        chart = solve("x'' = 12*s^12*x/x^14", output={"F": "x'(end)"}, **job)
+        assert_covers(chart, 1, 1e-9, slack=1e-15)
+
+    def test_a_weak_deflection_is_the_integral_along_the_straight_path(self):
+        distance, speed = np.linspace(0.2, 0.3, 50), np.hypot(1, 0.3)
+        kick = 12 * (0.03 / distance) ** 12 * np.pi * 231 / 1024 / speed
+        start = {"x": -3, "x'": 1, "y": "b", "y'": 0.3}
+        chart = self.scatter(12, start, "x'(end)", s=0.03, b=distance * speed - 0.9)
+        assert_covers(chart, 1 - kick * 0.3 / speed, 1e-12, slack=1e-15)
+
+    def test_a_removable_singularity_of_high_order_is_still_passed(self):
+        job = {"start": {"x": -1, "z": -2, "y": 0}, "t": 2, "output": {"F": "y(end)"}}
+        assert_covers(solve(["x' = 1", "z' = 2", "y' = z^6/x^6"], **job), 128, 1e-8)
+
+
 class ComplexScales(unittest.TestCase):
     def test_a_part_that_consists_of_rounding_errors_meets_the_tolerance(self):
         chart = solve(RABI, start={"u": 1, "v": 0}, t=5, k=K, d=0.3, output={"P": "abs(v(5))^2"})
