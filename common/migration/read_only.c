@@ -3,6 +3,7 @@
 
 #include "common/base/buf.h"
 #include "common/job/parameter_table.h"
+#include "common/model/delay.h"
 #include "common/model/search.h"
 #include <math.h>
 #include <stdlib.h>
@@ -23,7 +24,8 @@ static int compare_numbers(const void *first, const void *second)
     return (a > b) - (a < b);
 }
 
-/* Format 1 displaced no initial value, and format 2 no zeros (model/rewrite/symmetric_start.h). */
+/* Format 1 separated no units, and format 2 none at 0 or with delays
+ * (model/rewrite/symmetric_start.h). */
 static bool has_symmetric_start(const struct model *m, unsigned format)
 {
     const struct model *run = m->search != NULL ? m->search->stage[SEARCH_RESULTS] : m;
@@ -41,10 +43,11 @@ static bool has_symmetric_start(const struct model *m, unsigned format)
             size[count++] = fabs(node_evaluate(&m->graph, s->initial, size).value);
     }
     qsort(size, count, sizeof *size, compare_numbers);
+    const bool was_exact = format == 1 || delay_is_in_model(run);
     bool is_symmetric =
-        format == 1 && (variable > 1 || (variable == 1 && count > 0 && size[count - 1] > 0));
+        was_exact && (variable > 1 || (variable == 1 && count > 0 && size[count - 1] > 0));
     for (size_t i = 1; i < count; i++)
-        is_symmetric |= size[i] == 0 || (format == 1 && size[i - 1] > (1 - EQUAL_SIZES) * size[i]);
+        is_symmetric |= size[i] == 0 || (was_exact && size[i - 1] > (1 - EQUAL_SIZES) * size[i]);
     return is_symmetric;
 }
 

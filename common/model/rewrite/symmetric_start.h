@@ -15,8 +15,7 @@
  * if the units first approach each other. The rates are therefore scaled by the same factors, which
  * keep parting them.
  *
- * A delay equation keeps its start, because its tangent could not be renewed after the growth of
- * the displacement (solver/method/balance.h). */
+ * In a delay equation only the rates are scaled, because the start must join its history. */
 void symmetric_start_displace(struct model *m);
 
 #endif

@@ -42,12 +42,11 @@ struct balance_lane {
     bool is_renewed;
 };
 
-struct balance *balance_create(size_t states, size_t lanes, bool may_renew)
+struct balance *balance_create(size_t states, size_t lanes)
 {
     struct balance *b = mem_alloc(1, sizeof *b);
     b->states = states;
     b->lanes = lanes;
-    b->may_renew = may_renew;
     b->weight = lanes_array((2 * states + 1) * lanes + 8); /* a vector may read beyond one lane */
     b->amplification = b->weight + states * lanes;
     b->due = b->amplification + states * lanes;
@@ -109,7 +108,7 @@ static void watch_for_decay(struct balance *b, size_t k, const struct balance_sa
 {
     struct balance_lane *l = &b->lane[k];
     const double norm = measure_norm(b, k, s->tangent), log_norm = s->log_scale + scalar_log(norm);
-    if (!b->may_renew || l->is_renewed || !isnormal(norm))
+    if (l->is_renewed || !isnormal(norm))
         return;
     l->is_renewed =
         l->log_peak - l->log_trough > RENEWAL_GROWTH && l->log_peak - log_norm > RENEWAL_DECAY;

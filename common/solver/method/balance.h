@@ -31,7 +31,6 @@ struct balance {
     double *due;    /* a row: the elapsed time from which the next sample is wanted */
 
     size_t states, lanes;
-    bool may_renew;
     double *amplification; /* [state] rows */
     struct balance_lane *lane;
 };
@@ -43,8 +42,8 @@ struct balance_sample {
     double elapsed, steps;
 };
 
-/* Returns owned. A tangent with a history must not be renewed, because it would jump. */
-struct balance *balance_create(size_t states, size_t lanes, bool may_renew);
+/* Returns owned. */
+struct balance *balance_create(size_t states, size_t lanes);
 void balance_destroy(struct balance *b);
 
 /* Sets the weights of a lane to 1, for a new point. */

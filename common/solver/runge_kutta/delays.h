@@ -130,6 +130,8 @@ void rk_delays_obey_guards(struct rk_integrator *w);
 void rk_delays_load_trial(struct rk_integrator *w, const double *state);
 /* Appends the substep, which ends at the times `end`, to the histories of the accepted lanes. */
 void rk_delays_append(struct rk_integrator *w, const struct rk_substep *s, const double *end);
+/* Makes a piece of the coarse history end at the present state, which has been displaced. */
+void rk_delays_join(const struct rk_integrator *w, size_t k, size_t piece, size_t first_source);
 
 /* ---- delay_instant.c ---- */
 

@@ -6,6 +6,7 @@ import hillsweep as hs
 import numpy as np
 from numpy.testing import assert_array_equal
 from scipy.integrate import solve_ivp
+from scipy.special import lambertw
 from true_values import assert_covers
 
 SOLVERS = "taylor", "runge-kutta"
@@ -87,6 +88,15 @@ class Displaced(unittest.TestCase):
             chart = solve(equations, {"x": "a", "y": 1}, 600, a=[1e-20, 1e-100], solver=solver)
             assert_covers(chart, -0.1, 0.01)
 
+    def test_delay_equations(self):
+        true = lambertw(-0.1).real / 0.1
+        pair = ["x' = -x(t - 0.1) + g", "y' = -y(t - 0.1) - g"]
+        keys = {"let": {"g": "2*(x - y) - (x - y)^3"}, "a": np.linspace(0.1, 5, 12)}
+        for history in "a", "a*cos(t)":
+            assert_covers(solve(pair, {"x": history, "y": history}, **keys), true, 0.01)
+        equations = ["x' = x*(1 - x(t - 0.1))", "y' = -0.1*y"]
+        assert_covers(solve(equations, {"x": "a", "y": 1}, 600, a=[1e-20, 1e-100]), -0.1, 0.01)
+
     def test_other_outputs_cover_the_exact_start(self):
         output = {"G": "x(1e-9)", "H": "x(3) - y(3)"}
         for solver in SOLVERS:
@@ -110,6 +120,13 @@ class Exact(unittest.TestCase):
         with self.assertRaisesRegex(hs.JobError, "read-only"):
             hs.solve(job | {"start": {"x": "a", "y": "a"}})
         self.assertEqual(hs.solve(job | {"start": {"x": "a", "y": 0}}).job["format"], 3)
+
+    def test_a_delay_equation_of_format_2(self):
+        job = {"format": 2, "equations": ["x' = -y(t - 1)", "y' = -x(t - 1)"], "t": 1}
+        job["output"] = {"F": "lyapunov"}
+        with self.assertRaisesRegex(hs.JobError, "read-only"):
+            hs.solve(job | {"start": {"x": 1, "y": 1}})
+        self.assertEqual(hs.solve(job | {"start": {"x": 1, "y": 2}}).job["format"], 3)
 
     def test_a_swept_start_beside_a_zero(self):
         job = {"start": {"x": "a", "x'": 0}, "t": 500, "a": np.linspace(0.2, 3, 8)}
