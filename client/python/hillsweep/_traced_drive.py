@@ -43,8 +43,8 @@ def trace(
         job = keys | {"start": {_INTEGRAL: 0}, "t": list(times)}
         is_singular = _function_check.check([Written(system, traced, keys, {})], job, {}, ".")
     except JobError:
-        return 0
+        return math.inf
     if is_singular and span is not None:  # samples can pass an integrable singularity
-        return 0
+        return math.inf
     formula = keys.pop("equations")[0].partition(" = ")[2]
     return keys | {"let": keys.get("let", {}) | {name: formula}}

@@ -312,6 +312,10 @@ class Lookups(unittest.TestCase):
         )
         assert_covers(self.integrate(W="0"), 0)
 
+    def test_a_function_that_parses_the_time_is_refused_without_a_signal(self):
+        with self.assertRaisesRegex(hs.JobError, r'(?s)^data.W: .*"breaks"'):
+            self.integrate(t=100, W=lambda t: float(1.00001 < float(str(t)) < 1.00002))
+
 
 class Periods(unittest.TestCase):
     def test_periods_are_checked(self):
