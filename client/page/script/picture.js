@@ -6,10 +6,6 @@ import { isSame } from "./query.js";
 
 const TILE = 262144, TILE_COLUMNS = 512; // what a job may have in one tile: client/docs/limits.md
 
-/** Whether the solver interpolates between points, as for the Floquet outputs of Hill's equation.
- * @param {Wish} wish */
-const isInterpolated = ({ facts, output }) => facts.isHill && output.criterion > 0;
-
 /** The values of the chart. All hands solve the newest wish, coarsely at first; while one moves, the values that are
  * there stay to be drawn where they now belong. */
 export class Picture {
@@ -94,7 +90,7 @@ export class Picture {
     await this.pass(wish, step, null);
     this.noteCoarse(start);
     while (step > 1) {
-      step = nextStep(step, whole(), isInterpolated(wish));
+      step = nextStep(step, whole());
       if (!await this.pass(wish, step, isOutdated)) return;
     }
     this.clock = { ...this.clock, fine: performance.now() - start, w: wish.w, h: wish.h };
@@ -109,7 +105,7 @@ export class Picture {
     const hands = this.hands.length, least = Math.max(Math.ceil(w * h / TILE), Math.ceil(w / TILE_COLUMNS));
     /** @type {Raster} */
     const raster = { wish, w, h, strips: [], isPreview: !isOutdated && step > 1 };
-    const strips = stripsOf(this.each, w * h / hands, raster.isPreview, isInterpolated(wish));
+    const strips = stripsOf(this.each, w * h / hands, raster.isPreview);
     const parts = Math.min(w, Math.max(least, hands * strips)), job = jobOfPicture(wish, w, h, parts);
     const verdict = hasVerdict(wish) ? 1 : 0;
     if (isOutdated && this.each * w * h / hands > SHORT) this.finer = raster;

@@ -126,7 +126,6 @@ interface Facts {
   /** Whether the job has "steady" or "find". */
   searches: boolean;
   /** Whether the methods for Hill's equation apply. */
-  isHill: boolean;
   /** Whether edges of stability can be had while one moves. */
   edges: boolean;
 }
