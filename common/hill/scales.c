@@ -3,6 +3,7 @@
 
 #include "common/model/hill_form/oscillator.h"
 #include "common/model/analysis/period.h"
+#include "common/model/analysis/structure.h"
 
 static node_id larger_size(struct expr_graph *g, node_id size, node_id x)
 {
@@ -114,6 +115,7 @@ void scales_find(struct model *m, node_id scale[SCALES])
 {
     struct oscillator o;
     const bool is_found = oscillator_find(m, &o);
+    structure_substitute_phases(m);
     node_id *rhs AUTO_FREE = mem_alloc(m->state_count, sizeof *rhs), rate[SCALES],
                  period = m->period;
     for (size_t i = 0; i < SCALES; i++)

@@ -35,6 +35,14 @@ class PhaseVariables(unittest.TestCase):
         chart, _ = solve_and_count(equations, output="x(end) + y(end)", **job)
         assert_covers(chart, np.exp(np.sin(4000 * w) / w) + 4000 * w, 1e-5, rtol=4e-16)
 
+    def test_hills_equation_takes_powers_too(self):
+        job = {"t": 3000, "a": [1.3, 2.1], "q": [0.1, 0.4], "output": "x(end)"}
+        hill, start = "x'' + (a + q*cos({}))*x = 0", {"x": 1, "x'": 0}
+        twin, wanted = solve_and_count(hill.format("2*t"), start=start, **job)
+        chart, work = solve_and_count([hill.format("y"), "y' = 2"], start=start | {"y": 0}, **job)
+        self.assertEqual(work["taylor"], wanted["taylor"])
+        assert_covers(chart, twin["F"], 1e-9, slack=twin.error["F"])
+
     def test_a_background_that_drifts_lacks_the_period_of_the_drive(self):
         job = {"start": {"x": 1, "y": 0, "y'": 0.75}, "t": 256, "output": "x(end)"}
         ends = {"0": 192, "(0.1*0.3 - 0.03)*y": 192, "1/256": 320, "y/256^2": 192 * np.sinh(1)}
