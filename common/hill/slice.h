@@ -20,13 +20,13 @@ struct slice {
 };
 
 /* Returns a slice without plans, owned, or NULL if the job is invalid there. It borrows the job and
- * the form. `at` may be NULL for the first values, and `reference` for the usual integrator. */
+ * the form. `at` may be NULL for the first values. */
 struct slice *slice_describe(const struct job *job, const struct hill_form *form, const double *at,
-                             const struct method *reference, struct err *err);
+                             struct err *err);
 
 /* The same with the plan of its grid. */
 struct slice *slice_create(const struct job *job, const struct hill_form *form, const double *at,
-                           const struct method *reference, struct err *err);
+                           struct err *err);
 void slice_destroy(struct slice *s);
 
 /* Writes the range number of `count` points with the parameter values (q, a). `room` holds 2 count

@@ -9,7 +9,7 @@ import tempfile
 import unittest
 
 LAYERS = runpy.run_path(os.path.join(os.path.dirname(os.path.abspath(__file__)), "layers"))
-METHODS = ["taylor/integrator", "floquet", "smoothing"]
+METHODS = ["taylor/integrator", "floquet", "epsilon"]
 
 
 def check_solver(found):
@@ -60,7 +60,7 @@ class Layers(unittest.TestCase):
         for method in METHODS:
             for user in "executor/x.c", "solver/observers/x.c", "solver/method/x.c", "solver/plan/model_plan.c":
                 self.assertRegex(*include(user, f"solver/{method}/x.h"), "and the planner alone")
-        for user, method in ("floquet", "taylor/integrator"), ("smoothing", "taylor/integrator"):
+        for user, method in ("floquet", "taylor/integrator"), ("epsilon", "taylor/integrator"):
             self.assertRegex(*include(f"solver/{user}/x.c", f"solver/{method}/x.h"), "and the planner alone")
         self.assertRegex(*call("executor/x.c", "solver/floquet/x.c"), "refers to f, which is for")
 

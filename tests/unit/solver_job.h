@@ -7,6 +7,7 @@
 #include "common/executor/executor.h"
 #include "common/hill/methods/internal.h"
 #include "common/hill/methods/solver.h"
+#include "common/job/hill_form.h"
 #include "tests/unit/text_spec.h"
 #include <math.h>
 #include <stdio.h>
@@ -129,10 +130,22 @@ static inline void job_run_planned(struct solver_job *j)
     plan_destroy(plan);
 }
 
-/* Hill's equation is solved as one slice, by the method of the spec, unless it has a period. */
+static inline bool spec_suits_slice(const struct text_spec *spec)
+{
+    struct job *job;
+    if (spec->equation != NULL || spec->period > 0 || text_spec_parse(spec, &job, NULL) != 0)
+        return false;
+    struct hill_form *form = job_find_form(job, job->model, NULL);
+    const bool suits = form != NULL && !form->has_reductions && !form->terms.is_forced;
+    hill_form_destroy(form);
+    job_destroy(job);
+    return suits;
+}
+
+/* Values of Hill's equation without a period are solved as one slice, by the method of the spec. */
 static inline void job_run(struct solver_job *j)
 {
-    if (j->spec.equation != NULL || j->spec.period > 0) {
+    if (!spec_suits_slice(&j->spec)) {
         job_run_planned(j);
         return;
     }

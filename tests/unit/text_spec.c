@@ -210,7 +210,7 @@ int text_slice_init(struct text_slice *s, const struct text_spec *t, struct err 
     const int a = (int)s->job->axis_count - 1, q = a - 1;
     if (s->form->terms.axis[HILL_Q] != q || s->form->terms.axis[HILL_A] != a)
         return err_set(err, ERR_JOB_REFUSED, "the inner axes are not q and a");
-    s->slice = slice_describe(s->job, s->form, NULL, NULL, err);
+    s->slice = slice_describe(s->job, s->form, NULL, err);
     if (s->slice == NULL)
         return -1;
     struct formulation *f = &s->slice->formulation;

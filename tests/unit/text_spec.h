@@ -10,6 +10,8 @@
 #include <stdio.h>
 #include <string.h>
 
+enum { FORCE_ALONE, FORCE_BY_A, FORCE_BY_Q, FORCES };
+
 struct output_text {
     const char *name, *text;
 };

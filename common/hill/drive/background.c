@@ -95,7 +95,7 @@ struct track *background_integrate(const struct drive_spec *spec, struct err *er
         return NULL;
     struct model *m = build_model(spec, start, error);
     struct track *track = track_allocate();
-    const int rc = record_track(spec->methods.taylor, m, spec->w_to, track, err);
+    const int rc = record_track(spec->taylor, m, spec->w_to, track, err);
     model_destroy(m);
     if (rc == 0)
         return track;

@@ -41,8 +41,7 @@ static int solve_strip(struct hill_workspace *w, const struct block *b, size_t r
     struct point_list inaccurate;
     unsigned char is_retried[STRIP];
     const size_t offset = row * (b->a1 - b->a0) + column;
-    hill_offer_target(w, &w->results->target, offset);
-    if (solve_first_pass(w, &inaccurate) != 0 || hill_reduce(w, NULL) != 0)
+    if (solve_first_pass(w, &inaccurate) != 0)
         return -1;
     size_t retries = schedule_retries(w, &inaccurate, row, column, is_retried);
     hill_store(w, retries > 0 ? is_retried : NULL, &w->results->target, offset);
@@ -55,11 +54,7 @@ static void prepare_row(struct hill_workspace *w, size_t q, size_t first, size_t
 {
     const double *value = w->ivp->q + q;
     size_t ahead = end - q < WORKSPACE_ROWS ? end - q : WORKSPACE_ROWS;
-    bool starts_group = (q - first) % WORKSPACE_ROWS == 0;
-    bool uses_lanes = w->phase == NULL;
-    if (starts_group && w->extrema != NULL)
-        turns_make_rows(w->extrema, value, ahead);
-    if (starts_group && uses_lanes)
+    if ((q - first) % WORKSPACE_ROWS == 0 && w->phase == NULL)
         lanes_ahead(w->lanes, LEVEL_COARSE, value, ahead);
 }
 
@@ -70,9 +65,9 @@ int hill_solve_block(struct hill_workspace *w, const struct block *b)
     w->progress->done = 0;
     for (size_t q = b->q0; q < b->q1; q++) {
         prepare_row(w, q, b->q0, b->q1);
-        for (size_t a = b->a0; a < b->a1; a += w->strip.stride) {
+        for (size_t a = b->a0; a < b->a1; a += STRIP) {
             hill_load_row(w, w->ivp->q_parameter.axis[q], w->ivp->a_parameter.axis + a,
-                          hill_fit_strip(w, b->a1 - a));
+                          hill_fit_strip(b->a1 - a));
             if (solve_strip(w, b, q - b->q0, a - b->a0) != 0)
                 return -1;
         }

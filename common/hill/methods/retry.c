@@ -10,8 +10,8 @@ static void allocate_results(struct hill_workspace *w)
     w->retry_field = mem_alloc(o->count + 1, sizeof *w->retry_field);
     w->retry_error = mem_alloc(o->count + 1, sizeof *w->retry_error);
     for (size_t k = 0; k < o->count; k++) {
-        w->retry_field[k] = mem_alloc(w->strip.stride * o->output[k].values, sizeof(double));
-        w->retry_error[k] = mem_alloc(w->strip.stride * o->output[k].values, sizeof(float));
+        w->retry_field[k] = mem_alloc(STRIP * o->output[k].values, sizeof(double));
+        w->retry_error[k] = mem_alloc(STRIP * o->output[k].values, sizeof(float));
     }
 }
 
@@ -46,7 +46,7 @@ static int solve_strip(struct hill_workspace *w, const struct block *b,
         w->gathered_a[i] = w->ivp->a_parameter.axis[b->a0 + points[i].column];
     hill_load_row(w, w->ivp->q_parameter.axis[b->q0 + points->row], w->gathered_a, count);
     hill_list_all(w, &all);
-    if (hill_solve_level(w, LEVEL_FINE, &all) != 0 || hill_reduce(w, NULL) != 0)
+    if (hill_solve_level(w, LEVEL_FINE, &all) != 0)
         return -1;
     hill_store(w, NULL, &packed, 0);
     scatter_results(w, b, points, status);
@@ -77,8 +77,8 @@ int hill_solve_retries(struct hill_workspace *w, const struct block *b)
         size_t first = list->row_start[row], end = list->row_start[row + 1];
         if (row >= prepared && first < end)
             prepared = prepare_rows(w, b, row);
-        for (size_t i = first; i < end; i += w->strip.stride)
-            if (solve_strip(w, b, list->sorted + i, hill_fit_strip(w, end - i)) != 0)
+        for (size_t i = first; i < end; i += STRIP)
+            if (solve_strip(w, b, list->sorted + i, hill_fit_strip(end - i)) != 0)
                 return -1;
     }
     return 0;

@@ -12,7 +12,7 @@ static bool needs_rows(const struct hill_workspace *w)
 /* Loads as many of the points as fit a strip. */
 static void load_strip(struct hill_workspace *w, const double *q, const double *a, size_t count)
 {
-    size_t n = hill_fit_strip(w, count);
+    size_t n = hill_fit_strip(count);
     for (size_t i = 1; needs_rows(w) && i < n; i++)
         if (q[i] != q[0])
             n = i;
@@ -49,9 +49,7 @@ int hill_solve_scattered(struct hill_workspace *w, const struct batch *batch)
         load_strip(w, batch->q + first, batch->a + first, batch->count - first);
         const double *q_coefficient =
             needs_rows(w) ? NULL : parameter_take(q, w->q, w->strip.count, w->coefficient[0]);
-        w->strip.each_q = q_coefficient;
-        hill_offer_target(w, &w->results->target, first);
-        if (solve_strip(w, q_coefficient) != 0 || hill_reduce(w, q_coefficient) != 0)
+        if (solve_strip(w, q_coefficient) != 0)
             return -1;
         hill_store(w, NULL, &w->results->target, first);
         progress->done += w->strip.count;

@@ -14,46 +14,11 @@ struct fields {
     struct variable_values *observable; /* the inputs of an evaluator */
     double value[TOGETHER][STRIP]; /* of a series, on their way to its points */
     float error[TOGETHER][STRIP];
-    size_t place[STRIP + 1];   /* of the points at hand in the target, if they need put_series */
+    size_t place[STRIP];   /* of the points at hand in the target, if they need put_series */
     uint8_t status[STRIP]; /* of those points, if the target is strided */
     bool has_series;
-    struct shifted_series *series; /* [output]; NULL unless all are such */
-    struct series_target series_target;
     char reason[FIELDS_REASON_BYTES];
 };
-
-/* Returns the row of the solution that a shifted output has at every recorded time, or -1. */
-static int find_series_row(const struct outputs *all, const struct output *o)
-{
-    int row = -1;
-    for (size_t k = 0; o->values == all->record_count && k < o->values; k++) {
-        const size_t j = o->quantity[k * o->quantity_count];
-        if (all->quantity[j].kind != QUANTITY_VALUE)
-            return -1;
-        const struct probe *probe = &all->probe[all->quantity[j].probe];
-        if (probe->vector != VECTOR_START || probe->record != k || (k > 0 && probe->row != row))
-            return -1;
-        row = probe->row;
-    }
-    return row;
-}
-
-/* Returns owned, or NULL if an output is not a shifted series. */
-static struct shifted_series *list_shifted_series(const struct fields *f)
-{
-    const struct outputs *o = f->outputs;
-    struct shifted_series *series = mem_alloc(o->count, sizeof *series);
-    for (size_t k = 0; k < o->count; k++) {
-        const struct shift *shift = &o->output[k].shift;
-        const int row = shift->sign != 0 ? find_series_row(o, &o->output[k]) : -1;
-        if (row < 0) {
-            mem_free(series);
-            return NULL;
-        }
-        series[k] = (struct shifted_series){row, shift->sign, shift->constant, NULL, NULL};
-    }
-    return series;
-}
 
 struct fields *fields_create(const struct outputs *o, enum isa isa)
 {
@@ -63,7 +28,6 @@ struct fields *fields_create(const struct outputs *o, enum isa isa)
     f->observable = mem_alloc(o->demand_count + 1, sizeof *f->observable);
     for (size_t k = 0; k < o->count; k++)
         f->has_series |= o->output[k].values > 1;
-    f->series = f->has_series ? list_shifted_series(f) : NULL;
     return f;
 }
 
@@ -71,7 +35,6 @@ void fields_destroy(struct fields *f)
 {
     if (f == NULL)
         return;
-    mem_free(f->series);
     mem_free(f->observable);
     mem_free(f);
 }
@@ -124,11 +87,11 @@ static void run_evaluator(struct fields *f, const struct column *c, const struct
     const struct outputs *all = f->outputs;
     const struct output *o = &all->output[c->output];
     const struct variable_values axes[] = {[HILL_Q] = {p->q, NULL, 1}, [HILL_A] = {p->a, NULL, 1}};
-    const struct evaluator_inputs in = {.time.value = &all->times[all->first_time + c->value],
+    const struct evaluator_inputs in = {.time.value = &all->times[c->value],
                                         .parameter = axes,
                                         .observable = f->observable};
     for (size_t i = 0; i < o->quantity_count; i++) {
-        const size_t at = column_quantities(f, c)[i] * p->stride;
+        const size_t at = column_quantities(f, c)[i] * STRIP;
         f->observable[o->observable[i]] = (struct variable_values){p->value + at, p->error + at, 1};
     }
     evaluator_run(o->evaluator, &in, p->count, &c->field, &error);
@@ -152,7 +115,7 @@ static int evaluate(struct fields *f, const struct column *c, const struct point
     double error[STRIP];
     const struct shift *shift = &o->shift;
     if (shift->sign != 0) { /* like 1 + z(T), which most are */
-        size_t quantity = column_quantities(f, c)[0], at = quantity * points->stride;
+        size_t quantity = column_quantities(f, c)[0], at = quantity * STRIP;
         if (f->outputs->quantity[quantity].kind != QUANTITY_VALUE)
             mark_unbounded(points, points->error + at, status);
         return f->kernel->deliver(points->value + at, points->error + at, shift->sign,
@@ -178,19 +141,6 @@ static void find_fault(const struct fields *f, const struct points *p, size_t k,
         snprintf(what, size, "the output %.64s evaluates to NaN", f->outputs->output[k].name);
 }
 
-/* Whether a value of point i is no number because a reduction has none: there is no such time. */
-static int is_absent(const struct fields *f, const struct points *p, const struct column *c,
-                     size_t i)
-{
-    for (size_t j = 0; j < f->outputs->output[c->output].quantity_count; j++) {
-        size_t q = column_quantities(f, c)[j];
-        if (f->outputs->quantity[q].kind == QUANTITY_REDUCED &&
-            isnan(p->value[q * p->stride + i]) && p->error[q * p->stride + i] == 0)
-            return 1;
-    }
-    return 0;
-}
-
 static void blame(struct fields *f, const struct points *p, size_t i, const char *what)
 {
     const double at[] = {p->q[i], p->a[i]};
@@ -214,12 +164,6 @@ static void check(struct fields *f, const struct column *c, const struct points 
             continue;
         if (p->later != NULL && p->later[i])
             continue;
-        if (isnan(field[i]) && is_absent(f, p, c, i)) {
-            field[i] = NAN;
-            if (error != NULL)
-                error[i] = 0;
-            continue;
-        }
         find_fault(f, p, c->output, i, field[i], what, sizeof what);
         if (what[0] != '\0') {
             blame(f, p, i, what);
@@ -233,35 +177,11 @@ static void check(struct fields *f, const struct column *c, const struct points 
     }
 }
 
-/* Stores a series such as 1 + z directly. Returns false if put_series has to look at it. */
-static bool put_shifted_series(const struct fields *f, size_t k, const struct points *p,
-                               const struct target *to)
-{
-    const struct output *o = &f->outputs->output[k];
-    if (o->shift.sign == 0 || o->values < TOGETHER || p->stride % TOGETHER != 0)
-        return false;
-    const struct series_delivery delivery = {.points = p->count,
-                                             .times = o->values,
-                                             .value = p->value,
-                                             .error = p->error,
-                                             .stride = p->stride,
-                                             .quantity = o->quantity,
-                                             .quantity_stride = o->quantity_count,
-                                             .sign = o->shift.sign,
-                                             .constant = o->shift.constant,
-                                             .place = f->place,
-                                             .field = to->fields[k],
-                                             .errors = to->errors != NULL ? to->errors[k] : NULL};
-    return f->kernel->deliver_series(&delivery);
-}
-
 /* Columns of a series become stretches of its points. */
 static void put_series(struct fields *f, size_t k, const struct points *p, int starts_finite,
                        const struct target *to, uint8_t *status)
 {
     size_t values = f->outputs->output[k].values;
-    if (starts_finite && put_shifted_series(f, k, p, to))
-        return;
     for (size_t first = 0; first < values; first += TOGETHER) {
         size_t n = values - first < TOGETHER ? values - first : TOGETHER;
         for (size_t j = 0; j < n; j++) {
@@ -276,22 +196,6 @@ static void put_series(struct fields *f, size_t k, const struct points *p, int s
             for (size_t j = 0; j < n; j++)
                 to->errors[k][f->place[i] * values + first + j] = f->error[j][i];
     }
-}
-
-const struct series_target *fields_find_series(struct fields *f, const struct target *to,
-                                               size_t offset, size_t count)
-{
-    const struct outputs *o = f->outputs;
-    if (f->series == NULL)
-        return NULL;
-    for (size_t k = 0; k < o->count; k++) {
-        f->series[k].field = to->fields[k];
-        f->series[k].errors = to->errors != NULL ? to->errors[k] : NULL;
-    }
-    for (size_t i = 0; i <= count; i++)
-        f->place[i] = layout_place(&to->layout, offset + i);
-    f->series_target = (struct series_target){f->series, o->count, o->record_count, f->place};
-    return &f->series_target;
 }
 
 static void set_statuses(uint8_t *restrict status, const unsigned char *restrict limited, size_t n)
@@ -310,7 +214,7 @@ void fields_put(struct fields *f, const struct points *p, const struct target *t
     set_statuses(status, p->limited, p->count);
     for (size_t i = 0; (is_strided || f->has_series) && i < p->count; i++)
         f->place[i] = layout_place(&to->layout, offset + i);
-    for (size_t k = 0; !p->is_stored && k < f->outputs->count; k++) {
+    for (size_t k = 0; k < f->outputs->count; k++) {
         if (is_strided || f->outputs->output[k].values > 1) {
             put_series(f, k, p, starts_finite, to, status);
             continue;

@@ -19,12 +19,10 @@ struct points {
     const double *q, *a;
     const double *start[2];           /* z, z' at the first time */
     int starts_finite;                /* known to be */
-    const double *value, *error;      /* [quantity][stride] */
-    size_t stride;
+    const double *value, *error;      /* [quantity][STRIP] */
     const unsigned char *limited;     /* rounding decides */
     const unsigned char *later;       /* points that will be stored again; NULL: none */
     const char (*fault)[FAULT_BYTES]; /* why a point could not be solved, or ""; NULL: all were */
-    bool is_stored; /* through a series target: only the status is left */
 };
 
 struct fields;
@@ -35,11 +33,6 @@ void fields_destroy(struct fields *f);
 
 /* Forgets the reason of an earlier block. */
 void fields_begin(struct fields *f);
-
-/* Returns the series target of `count` points of the block from `offset` on, or NULL if an output is
- * of another kind. Borrowed until the next call. */
-const struct series_target *fields_find_series(struct fields *f, const struct target *to,
-                                               size_t offset, size_t count);
 
 /* Points of the block from `offset` on, in its C order. */
 void fields_put(struct fields *f, const struct points *p, const struct target *to, size_t offset);

@@ -37,19 +37,4 @@ struct target {
     struct layout layout;
 };
 
-/* An output that is sign * z + constant (row 0), or the same of z' (row 1), at every time. */
-struct shifted_series {
-    int row;
-    double sign, constant;
-    double *field; /* [place][times] */
-    float *errors; /* the same, or NULL */
-};
-
-/* Where some points go if all outputs are such series. A method may write them itself. */
-struct series_target {
-    const struct shifted_series *series;
-    size_t count, times;
-    const size_t *place; /* [point], and one more: where the next point is likely to go */
-};
-
 #endif

@@ -29,7 +29,7 @@ struct model_problem {
     const struct method *planner;
     bool is_search_stage; /* a search continues from the results of the model */
     bool is_nested_stage; /* it is a level of a nested result */
-    bool is_variant;      /* it is a variant with or without its epsilons (smoothing/epsilon.h) */
+    bool is_variant;      /* it is a variant with or without its epsilons (epsilon/method.h) */
 };
 
 struct method {

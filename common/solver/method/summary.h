@@ -7,8 +7,7 @@
 enum { PLAN_ALTERNATIVES_MAX = 8 };
 struct plan_summary {
     const char *method;
-    const char *reducer;    /* what computes reductions, if the method does not; else NULL */
-    const char *integrator; /* the same for the trajectories of a model */
+    const char *integrator; /* what computes trajectories, if the method does not; else NULL */
     struct {
         const char *method, *reason;
     } rejected[PLAN_ALTERNATIVES_MAX];

@@ -79,22 +79,17 @@ static void forces_are_found(void **state)
 #define FORCED(rhs, grid)                                                                          \
     "{\"equations\": \"z'' = " rhs "\", \"start\": {\"z\": 0, \"z'\": 0}, \"t\": 10,"              \
     " \"output\": {\"x\": \"z(10)\"}, \"grid\": {" grid "}}"
-    static const struct {
-        const char *text;
-        bool is_forced[3]; /* by itself, by a, by q */
-    } jobs[] = {
-        {FORCED("-0.1*z' - a*z + cos(t)", "\"q\": [1], \"a\": [2]"), {true, false, false}},
-        {FORCED("-k*z + F*cos(t) - 9.81", "\"F\": [1, 2], \"k\": [2, 3]"), {true, false, true}},
-        {FORCED("k^2*(sin(t) - z)", "\"k\": [2, 3]"), {false, true, false}},
+    static const char *const texts[] = {
+        FORCED("-0.1*z' - a*z + cos(t)", "\"q\": [1], \"a\": [2]"),
+        FORCED("-k*z + F*cos(t) - 9.81", "\"F\": [1, 2], \"k\": [2, 3]"),
+        FORCED("k^2*(sin(t) - z)", "\"k\": [2, 3]"),
     };
     (void)state;
-    for (size_t i = 0; i < sizeof jobs / sizeof *jobs; i++) {
-        struct job *job = parse(jobs[i].text);
+    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
+        struct job *job = parse(texts[i]);
         struct hill_form *form = job_find_form(job, job->model, NULL);
         assert_non_null(form);
-        assert_true(form->is_forced);
-        for (int k = 0; k < 3; k++)
-            assert_int_equal(form->terms.term[TERM_FORCE + k] != NODE_NONE, jobs[i].is_forced[k]);
+        assert_true(form->terms.is_forced);
         hill_form_destroy(form);
         job_destroy(job);
     }

@@ -22,19 +22,18 @@ static const struct curve *curve_of(const struct phase *p, enum phase_curve c)
     return c == PHASE_W ? &d->w : c == PHASE_U ? &d->u : &d->v;
 }
 
-/* The values of a piece, or of one of its derivatives, at the points of [t0, t1]. */
-static void read_piece(const struct phase *p, const struct phase_piece *s, int order, double t0,
-                       double t1, double *value)
+/* The values of a piece at the points of [t0, t1]. */
+static void read_piece(const struct phase *p, const struct phase_piece *s, double t0, double t1,
+                       double *value)
 {
-    const double *coef = order == 0 ? s->coef : s->derivative[order - 1];
     double x[PHASE_POINTS], b1[PHASE_POINTS] = {0}, b2[PHASE_POINTS] = {0};
     for (int i = 0; i < PHASE_POINTS; i++) { /* as in curve_eval_after */
         double t = i < 17 ? t0 : t1, delay = i < PHASE_NODES ? p->gauss.x[i] * (t1 - t0) : 0;
         x[i] = ((t - s->t0) - (s->t1 - t) + 2 * delay) / (s->t1 - s->t0);
     }
-    for (int k = s->n - 1 - order; k >= 0; k--) {
+    for (int k = s->n - 1; k >= 0; k--) {
         for (int i = 0; i < PHASE_POINTS; i++) {
-            double b0 = coef[k] + LEGENDRE_RISE[k] * x[i] * b1[i] - LEGENDRE_FALL[k] * b2[i];
+            double b0 = s->coef[k] + LEGENDRE_RISE[k] * x[i] * b1[i] - LEGENDRE_FALL[k] * b2[i];
             b2[i] = b1[i];
             b1[i] = b0;
         }
@@ -77,18 +76,12 @@ static void complete(const struct phase *p, enum phase_curve c, const double *se
 static void add_damping(const struct phase *p, const struct phase_atom *atom,
                         struct phase_coefficients *s)
 {
-    double d[4][PHASE_POINTS], series[GAUSS_MAX], unused, (*u)[PHASE_POINTS] = s->value[PHASE_U];
-    for (int order = 0; order < (s->support > 0 ? 4 : 1); order++)
-        read_piece(p, &atom->damping, order, s->t0, s->t1, d[order]);
+    double d[2][PHASE_POINTS], series[GAUSS_MAX], unused, (*u)[PHASE_POINTS] = s->value[PHASE_U];
+    read_piece(p, &atom->damping, s->t0, s->t1, d[0]);
     gauss_series(&p->gauss, d[0], series);
-    if (s->support == 0)
-        expand(p, series, 1, 2 / (s->t1 - s->t0), d[1]);
+    expand(p, series, 1, 2 / (s->t1 - s->t0), d[1]);
     for (int i = 0; i < PHASE_POINTS; i++)
         u[0][i] -= 0.25 * d[0][i] * d[0][i] + 0.5 * d[1][i];
-    for (int i = 0; s->support > 0 && i < PHASE_POINTS; i++) {
-        u[1][i] -= 0.5 * (d[0][i] * d[1][i] + d[2][i]);
-        u[2][i] -= 0.5 * (d[1][i] * d[1][i] + d[0][i] * d[2][i] + d[3][i]);
-    }
     s->d[0] = d[0][16];
     s->d[1] = d[0][17];
     s->d_mean = series[0];
@@ -118,41 +111,23 @@ void phase_coefficients_read(const struct phase *p, double t0, double t1,
     s->t0 = t0;
     s->t1 = t1;
     s->whole = 1;
-    s->support = atom.support;
     s->taylor[PHASE_V][0] = 1;
     for (int c = 0; c < PHASE_CURVES; c++) {
         if (!p->has[c])
             continue;
-        for (int order = 0; order < (s->support > 0 ? 3 : 1) && order < atom.curve[c].n; order++)
-            read_piece(p, &atom.curve[c], order, t0, t1, s->value[c][order]);
+        if (atom.curve[c].n > 0)
+            read_piece(p, &atom.curve[c], t0, t1, s->value[c][0]);
         if (c == PHASE_U && p->has_damping)
             add_damping(p, &atom, s);
         s->bound[c] = find_largest_size(s->value[c][0], (size_t)PHASE_POINTS);
         drive_bounds(curve_of(p, (enum phase_curve)c), t0, t1, 0, &unused, &s->error[c]);
         gauss_series(&p->gauss, s->value[c][0], series);
-        if (s->support > 0)
-            to_powers(p, series, s->taylor[c]);
-        else
-            complete(p, (enum phase_curve)c, series, t1 - t0, s);
+        complete(p, (enum phase_curve)c, series, t1 - t0, s);
     }
     count_terms(p, s);
 }
 
-/* P_k' = (2k - 1) P_{k-1} + (2k - 5) P_{k-3} + ... */
-static void differentiate(struct phase_piece *s)
-{
-    const double *coef = s->coef, scale = 2 / (s->t1 - s->t0);
-    for (int order = 0; order < 3; coef = s->derivative[order++]) {
-        double sum[2] = {0, 0};
-        for (int k = s->n - 2 - order; k >= 0; k--) {
-            sum[k % 2] += coef[k + 1];
-            s->derivative[order][k] = (2 * k + 1) * scale * sum[k % 2];
-        }
-    }
-}
-
-static void take_piece(const struct curve *c, double t, struct phase_atom *atom,
-                       struct phase_piece *out)
+static void take_piece(const struct curve *c, double t, struct phase_piece *out)
 {
     static const struct segment none = {.t1 = 1};
     const struct segment *s = c->count > 0 ? &c->segments[curve_find(c, t, 0)] : &none;
@@ -160,19 +135,13 @@ static void take_piece(const struct curve *c, double t, struct phase_atom *atom,
     out->n = (int)s->n;
     out->t0 = s->t0;
     out->t1 = s->t1;
-    if (c->count == 0 || atom->support == 0)
-        return;
-    atom->support = fmin(atom->support, s->t1 - s->t0);
-    differentiate(out);
 }
 
-/* The pieces are large, so *out is not cleared. */
 void phase_coefficients_find_atom(const struct phase *p, double t, struct phase_atom *out)
 {
-    out->support = p->has_short_atoms ? (double)INFINITY : 0;
     for (int c = 0; c < PHASE_CURVES; c++)
-        take_piece(curve_of(p, (enum phase_curve)c), t, out, &out->curve[c]);
-    take_piece(&p->drive->damping, t, out, &out->damping);
+        take_piece(curve_of(p, (enum phase_curve)c), t, &out->curve[c]);
+    take_piece(&p->drive->damping, t, &out->damping);
 }
 
 /* ---- several atoms ---- */
@@ -364,7 +333,6 @@ void phase_coefficients_combine(const struct phase *p, const struct phase_coeffi
     memset(out, 0, sizeof *out);
     out->h = h;
     out->slowest = p->ivp->slowest;
-    out->support = s->support;
     out->h_low = add_exactly(s->t1, -s->t0).low;
     out->has_v = p->has[PHASE_V];
     out->terms = s->terms;

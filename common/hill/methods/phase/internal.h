@@ -17,7 +17,6 @@ struct phase_coefficients {
         jump[PHASE_CURVES][4];                       /* see struct phase_stretch */
     double bound[PHASE_CURVES], error[PHASE_CURVES]; /* mean errors */
     double d[2], d_mean, d_error;
-    double support; /* see struct phase_atom */
     int whole;
 };
 
@@ -43,7 +42,6 @@ struct phase {
     struct drive own_drive; /* borrows all of the problem's but the segments of w, u and v */
     double a_most, q_most;
     int has[PHASE_CURVES], has_damping;
-    bool has_short_atoms; /* it needs phase_atom.support */
     struct gauss gauss;
     struct phase_tables tables;
     double legendre[3][GAUSS_MAX][PHASE_POINTS]; /* P_k and its derivatives at the points */
@@ -73,7 +71,7 @@ void phase_coefficients_combine(const struct phase *p, const struct phase_coeffi
 struct phase_pack {
     double (*entry)[PHASE_ENTRIES][LANES]; /* [n], lane k has count[k] of them */
     size_t cap, count[LANES], most;        /* most: of the counts */
-    size_t *record;                        /* [record][32]: stretches before it; NULL in one pass */
+    size_t *record;                        /* [record][32]: stretches before it */
 };
 
 #define PHASE_PACKS (STRIP / LANES)
@@ -90,7 +88,6 @@ struct phase_work {
     double (
         *state)[3][LANES]; /* z, z' and exponent of a pack before each stretch, and at the end */
     size_t state_cap;
-    struct phase_forward *forward;          /* [pack][vector], instead of the states, in one pass */
     double phases, leaves, visits;          /* of lanes; visits are stretches that were tried */
     double limit;                           /* of visits: the walk is broken off */
     struct phase *look;                     /* p, in its first look; else NULL */
@@ -99,9 +96,6 @@ struct phase_work {
 
 /* Crosses all stretches for the lanes' a. */
 void phase_subdivide(struct phase_work *w);
-
-/* Empties the packs, and crosses the stretches that lead to one record. */
-void phase_subdivide_record(struct phase_work *w, size_t record);
 
 /* The curves on the atom that holds t. */
 void phase_coefficients_find_atom(const struct phase *p, double t, struct phase_atom *out);

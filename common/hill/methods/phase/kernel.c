@@ -165,7 +165,7 @@ static inline void iterate(const struct phase_tables *t, const struct phase_stre
     vector seen = all(0.1 * 256 * 256) / (stretch * stretch);
     vector at_ends = END_GAIN / (stretch * stretch * stretch);
     w->method += unit * tail_of(t, w->r) * (smaller(all(1), seen) + at_ends);
-    vector support = larger(OF(h), all(s->support)) * psi;
+    vector support = OF(h) * psi;
     vector roundings = choose(w->varies, END_ROUNDINGS / (support * support), all(0));
     w->end_roundings = smaller(roundings, all(END_ALLOWED));
     w->method += UNIT * (roundings - w->end_roundings);

@@ -44,7 +44,6 @@ void phase_legendre(double x, double *p, double *first, double *second);
 struct phase_stretch {
     double h, h_low; /* its length, in two doubles */
     double slowest;  /* the reciprocal of the job's time span */
-    double support;  /* see struct phase_atom */
     /* u + q w with its rounding, first and second derivative, at the points */
     double k[PHASE_POINTS], k_low[PHASE_POINTS], k1[PHASE_POINTS], k2[PHASE_POINTS];
     int has_v; /* v is not 1 throughout */
@@ -120,15 +119,10 @@ struct phase_piece {
     const double *coef; /* n of them; 0: the function is 0 */
     int n;
     double t0, t1;
-    double derivative[3][GAUSS_MAX]; /* the series of the first three; see phase_atom.support */
 };
 
 struct phase_atom {
     struct phase_piece curve[PHASE_CURVES], damping;
-    /* If not 0, derivatives are read from the segments' own series, and this is the length of the
-     * shortest segment. Otherwise the values on the stretch are differentiated, which is cheaper
-     * but amplifies their rounding errors the more, the shorter the stretch is. */
-    double support;
 };
 
 /* A Taylor coefficient of K does not matter if its product with h and the time span is less. */

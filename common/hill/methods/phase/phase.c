@@ -40,20 +40,6 @@ static void make_atoms(struct phase *p)
             p->atom[distinct++] = p->atom[k];
 }
 
-#define SHORT_ATOM_ERROR 5e-12 /* at most, from differentiating its values (kernel.c) */
-
-/* Whether output times cut the segments into so many atoms that those errors would add up to the
- * tolerance. All points would then be solved again, by Taylor series. */
-static bool has_short_atoms(const struct ivp *ivp)
-{
-    enum { TIMES_PER_SEGMENT = 2 };
-    const size_t times = ivp->outputs.record_count;
-    const struct drive *d = ivp->drive;
-    const size_t segments = d->w.count + d->u.count + d->v.count + d->damping.count;
-    return ivp_has_many_times(ivp) && times > TIMES_PER_SEGMENT * segments &&
-           (double)times * SHORT_ATOM_ERROR > ivp->tolerance;
-}
-
 /* ---- the tree ---- */
 
 /* Atoms that shrink geometrically towards t = 0 would make the tree a thousand levels deep. */
@@ -216,7 +202,6 @@ struct phase *phase_create(const struct ivp *ivp)
     p->has[PHASE_V] = ivp->drive->v.count != 0;
     p->a_most = fmax(fabs(ivp->grid.a_min), fabs(ivp->grid.a_max));
     p->q_most = fmax(fabs(ivp->grid.q_min), fabs(ivp->grid.q_max));
-    p->has_short_atoms = has_short_atoms(ivp);
     init_tables(p);
     make_atoms(p);
     make_spans(p);

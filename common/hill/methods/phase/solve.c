@@ -1,6 +1,6 @@
 /* From the propagators of all stretches to the numbers of a point, their errors, and what is said
  * about them (states_kernel.c goes the way itself). */
-#include "common/hill/methods/phase/forward.h"
+#include "common/hill/methods/phase/internal.h"
 
 #include <float.h>
 #include <limits.h>
@@ -18,7 +18,6 @@ static double power_of_two(double e)
 struct reader {
     struct phase_work *w;
     const struct phase_pack *pack;
-    struct phase_forward *forward; /* [vector] in one pass, else NULL */
     size_t lanes;
     const double *a;
     struct strip *strip;
@@ -94,7 +93,7 @@ static void judge(struct reader *r, const struct probe *probe, size_t k,
 static void put(struct strip *strip, size_t j, size_t at, double value, double error,
                 double exponent, enum quantity_kind kind)
 {
-    double *v = &strip->value[j * strip->stride + at], *e = &strip->error[j * strip->stride + at];
+    double *v = &strip->value[j * STRIP + at], *e = &strip->error[j * STRIP + at];
     int power = (int)fmax(-5000, fmin(5000, exponent));
     if (kind == QUANTITY_LOG) {
         *v = value;
@@ -120,10 +119,7 @@ static void read_probe(struct reader *r, size_t index)
 {
     const struct outputs *o = &r->w->p->ivp->outputs;
     struct phase_arrival x;
-    if (r->forward != NULL)
-        phase_forward_read(&r->forward[o->probe[index].vector], r->lanes, o->probe[index].row, &x);
-    else
-        backwards(r, &o->probe[index], &x);
+    backwards(r, &o->probe[index], &x);
     for (size_t k = 0; k < r->lanes; k++) {
         /* Roundings of different stretches on the way there are independent and half cancel. */
         double share = fmax(0.25, fmin(1, 3.5 / sqrt(x.last[k])));
@@ -178,44 +174,6 @@ static void make_states(struct phase_work *w)
     w->state = (double(*)[3][LANES])(void *)lanes_array(w->state_cap * 3 * LANES);
 }
 
-static void solve_with_adjoints(struct phase_work *w, struct reader *reader, size_t packs)
-{
-    phase_subdivide(w);
-    make_states(w);
-    for (size_t i = 0; i < packs; i++)
-        read_pack(&reader[i]);
-}
-
-/* Crosses the stretches in a reader's pack, which lead to a record, and reads its probes. */
-static void read_record(struct reader *r, size_t record)
-{
-    const struct outputs *o = &r->w->p->ivp->outputs;
-    for (int v = 0; v < VECTOR_COUNT; v++)
-        if (o->uses[v])
-            phase_forward_cross(&r->forward[v], r->pack, r->lanes);
-    for (size_t i = o->of_record[record]; i != NO_PROBE; i = o->probe[i].next)
-        read_probe(r, i);
-}
-
-static void solve_in_one_pass(struct phase_work *w, struct reader *reader, size_t packs)
-{
-    if (w->forward == NULL)
-        w->forward = mem_alloc((size_t)PHASE_PACKS * VECTOR_COUNT, sizeof *w->forward);
-    for (size_t i = 0; i < packs; i++) {
-        struct reader *r = &reader[i];
-        r->forward = w->forward + i * VECTOR_COUNT;
-        for (enum vector_kind v = 0; v < VECTOR_COUNT; v++)
-            for (size_t k = 0; k < r->lanes; k++)
-                phase_forward_start(&r->forward[v].lane[k], read_start(r, v, 0, k),
-                                    read_start(r, v, 1, k));
-    }
-    for (size_t record = 0; record < w->p->ivp->outputs.record_count; record++) {
-        phase_subdivide_record(w, record);
-        for (size_t i = 0; i < packs; i++)
-            read_record(&reader[i], record);
-    }
-}
-
 size_t phase_solve(struct phase_work *w, struct strip *strip, const uint16_t *at, size_t n,
                    int level, uint16_t *again)
 {
@@ -235,10 +193,10 @@ size_t phase_solve(struct phase_work *w, struct strip *strip, const uint16_t *at
                                         .a = w->a + from,
                                         .strip = strip,
                                         .at = at + from};
-    if (ivp_has_many_times(w->p->ivp))
-        solve_in_one_pass(w, reader, packs);
-    else
-        solve_with_adjoints(w, reader, packs);
+    phase_subdivide(w);
+    make_states(w);
+    for (size_t i = 0; i < packs; i++)
+        read_pack(&reader[i]);
     for (size_t k = 0; k < n; k++)
         if (reader[k / LANES].coarse[k % LANES])
             again[count++] = at[k];

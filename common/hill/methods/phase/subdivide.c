@@ -24,7 +24,7 @@ struct phase_work *phase_work_create(const struct phase *p, enum isa isa)
     w->states_kernel = phase_states_kernel_for(isa);
     w->limit = INFINITY;
     w->a = lanes_array(STRIP);
-    for (int i = 0; !ivp_has_many_times(p->ivp) && i < PHASE_PACKS; i++)
+    for (int i = 0; i < PHASE_PACKS; i++)
         w->pack[i].record = mem_alloc((p->ivp->outputs.record_count + 1) * LANES, sizeof(size_t));
     return w;
 }
@@ -39,7 +39,6 @@ void phase_work_destroy(struct phase_work *w)
     }
     mem_free(w->a);
     mem_free(w->state);
-    mem_free(w->forward);
     mem_free(w);
 }
 
@@ -224,12 +223,6 @@ static void cross_to_record(struct phase_work *w, size_t record)
     cross(w, &(struct place){w->p->span[root].t0, w->p->span[root].t1, root, 0}, lane, w->lanes);
 }
 
-void phase_subdivide_record(struct phase_work *w, size_t record)
-{
-    empty_packs(w);
-    cross_to_record(w, record);
-}
-
 void phase_subdivide(struct phase_work *w)
 {
     empty_packs(w);
@@ -252,29 +245,20 @@ void phase_subdivide(struct phase_work *w)
 
 #define RECORD_VISITS 16 /* an interval of a few periods must be bisected */
 
-#define FORWARD_PASSES 20 /* a stretch with its error ellipses, in units of NS_ENTRY */
-
 static double sample_of_axis(const double *x, size_t n, size_t i)
 {
     return x[i * (n - 1) / (SAMPLES - 1)];
 }
 
-/* Of a long series, a sample of the intervals is enough. An odd stride meets both of two kinds of
- * interval that alternate. The first two are always taken, since they may span many time scales. */
 static void walk_row(struct phase_work *w, double q)
 {
-    enum { FIRST = 2, SAMPLED_MIN = 2048 };
-    const size_t records = w->p->ivp->outputs.record_count, stride = records / SAMPLED_MIN | 1;
+    const size_t records = w->p->ivp->outputs.record_count;
     w->q = q;
     w->phases = w->leaves = w->visits = 0;
     w->limit = (double)SAMPLES * (PHASE_MOST + RECORD_VISITS * (double)records);
-    for (size_t r = 0, count; r < records && !(w->visits > w->limit); r += count) {
-        const double phases = w->phases, leaves = w->leaves, visits = w->visits;
-        count = r < FIRST ? 1 : stride < records - r ? stride : records - r;
-        phase_subdivide_record(w, r + count / 2);
-        w->phases += (double)(count - 1) * (w->phases - phases);
-        w->leaves += (double)(count - 1) * (w->leaves - leaves);
-        w->visits += (double)(count - 1) * (w->visits - visits);
+    for (size_t r = 0; r < records && !(w->visits > w->limit); r++) {
+        empty_packs(w);
+        cross_to_record(w, r);
     }
 }
 
@@ -282,11 +266,10 @@ static void walk_row(struct phase_work *w, double q)
 static double walk_samples(struct phase_work *w, double *stretches)
 {
     const struct ivp *ivp = w->p->ivp;
-    const bool is_one_pass = ivp_has_many_times(ivp);
-    double passes = is_one_pass ? 0 : (double)ivp->outputs.probe_count, ns = 0;
+    double passes = (double)ivp->outputs.probe_count, ns = 0;
     *stretches = 0;
     for (int v = 0; v < VECTOR_COUNT; v++)
-        passes += ivp->outputs.uses[v] * (is_one_pass ? FORWARD_PASSES : 1);
+        passes += ivp->outputs.uses[v];
     for (size_t i = 0; i < SAMPLES && ns < INFINITY; i++) {
         const double q = sample_of_axis(ivp->q, ivp->q_count, i);
         if (i == 0 || q != w->q) /* a short axis has the same sample several times */

@@ -47,10 +47,10 @@ bool input_errors_affect_start(const struct ivp *p)
     return false;
 }
 
-double input_errors_of_drive(const struct drive *d)
+/* Returns the largest mean relative error of the drive's curves. */
+static double measure_drive_error(const struct drive *d)
 {
-    const struct curve *const curves[] = {&d->w,        &d->u,        &d->v,       &d->damping,
-                                          &d->force[0], &d->force[1], &d->force[2]};
+    const struct curve *const curves[] = {&d->w, &d->u, &d->v, &d->damping};
     double largest = 0;
     for (size_t i = 0; i < sizeof curves / sizeof(struct curve *); i++) {
         double bound, error;
@@ -63,7 +63,7 @@ double input_errors_of_drive(const struct drive *d)
 
 bool input_errors_may_dominate(const struct drive *d)
 {
-    return input_errors_of_drive(d) > DRIVE_ROUNDING;
+    return measure_drive_error(d) > DRIVE_ROUNDING;
 }
 
 /* ---- a strip ---- */
@@ -78,16 +78,16 @@ struct inputs {
 
 static double *errors_of(const struct strip *strip, size_t quantity)
 {
-    return strip->error + quantity * strip->stride;
+    return strip->error + quantity * STRIP;
 }
 
 /* A bound of |quantity| at point i. For a logarithm it is relative to the solution `of`. */
 static double find_size(const struct strip *strip, size_t quantity, size_t of, bool is_log,
                         size_t i)
 {
-    const double value = strip->value[quantity * strip->stride + i];
+    const double value = strip->value[quantity * STRIP + i];
     if (is_log)
-        return exp(value - strip->value[of * strip->stride + i]);
+        return exp(value - strip->value[of * STRIP + i]);
     return fabs(value) + errors_of(strip, quantity)[i];
 }
 
@@ -103,7 +103,7 @@ static double propagate_inputs(const struct inputs *in, size_t quantity, size_t 
         return error;
     double rate = find_size(in->strip, s->other_row, quantity, s->is_log, i);
     if (s->row == 1) /* z'' by the equation */
-        rate = in->omega[i] * in->omega[i] * rate + in->ivp->force_bound +
+        rate = in->omega[i] * in->omega[i] * rate +
                in->damping * find_size(in->strip, quantity, quantity, false, i);
     return error + s->time_error * rate;
 }
@@ -111,7 +111,7 @@ static double propagate_inputs(const struct inputs *in, size_t quantity, size_t 
 /* What the tolerance is relative to, as far as one quantity shows it. */
 static double find_scale(const struct inputs *in, size_t quantity, int row, size_t i)
 {
-    return (row == 0 ? 1 : in->omega[i]) + fabs(in->strip->value[quantity * in->strip->stride + i]);
+    return (row == 0 ? 1 : in->omega[i]) + fabs(in->strip->value[quantity * STRIP + i]);
 }
 
 static void add_rounding(const struct inputs *in, size_t quantity)
@@ -147,31 +147,13 @@ static void mark_unknown(struct strip *strip, size_t quantity)
     }
 }
 
-/* An event that was not seen may exist, and one that came before the loss is known. */
-static void mark_reduction_unknown(struct strip *strip, const struct reduction *r, double lost)
-{
-    double *value = strip->value + r->quantity * strip->stride;
-    double *error = errors_of(strip, r->quantity);
-    for (size_t i = 0; i < strip->count; i++) {
-        if (r->what->kind == OBSERVE_FIRST && value[i] < lost)
-            continue;
-        value[i] = isnan(value[i]) && error[i] == 0 ? r->to : value[i];
-        error[i] = INFINITY;
-        strip->limited[i] = 1;
-    }
-}
-
 static void mark_after_lost_background(const struct ivp *p, struct strip *strip)
 {
     const struct outputs *o = &p->outputs;
     const double lost = p->drive->background_lost;
     for (size_t j = 0; j < o->quantity_count; j++)
-        if (o->quantity[j].probe != NO_PROBE &&
-            o->record[o->probe[o->quantity[j].probe].record] > lost)
+        if (o->record[o->probe[o->quantity[j].probe].record] > lost)
             mark_unknown(strip, j);
-    for (size_t j = 0; j < o->reduction_count; j++)
-        if (o->reduction[j].to > lost)
-            mark_reduction_unknown(strip, &o->reduction[j], lost);
 }
 
 static void read_inputs(struct inputs *in, const double *a, const double *q)
@@ -189,12 +171,6 @@ static void read_inputs(struct inputs *in, const double *a, const double *q)
     drive_bounds(&p->drive->damping, p->from, p->last, 0, &in->damping, &unused);
     start_evaluate(&p->start, in->strip->count, q, a, (double *const[]){room[0], room[1]},
                    (double *const[]){in->start_error[0], in->start_error[1]});
-}
-
-bool input_errors_apply(const struct ivp *p)
-{
-    return p->drive->background_lost < INFINITY || p->outputs.has_sensitivities ||
-           p->has_inexact_drive;
 }
 
 void input_errors_add(const struct ivp *p, const double *a, const double *q, struct strip *strip)

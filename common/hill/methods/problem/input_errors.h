@@ -12,14 +12,8 @@
 /* Returns whether the initial conditions lose more than a few roundings somewhere on the grid. */
 bool input_errors_affect_start(const struct ivp *p);
 
-/* Returns the largest mean relative error of the drive's curves. */
-double input_errors_of_drive(const struct drive *d);
-
 /* Returns whether the drive is so inexact that its error may reach the size of the solution. */
 bool input_errors_may_dominate(const struct drive *d);
-
-/* Returns whether input_errors_add has anything to do. */
-bool input_errors_apply(const struct ivp *p);
 
 /* Adds these errors to a solved strip, and marks the points that they limit. a and q are the values
  * of the axes. */

@@ -181,9 +181,7 @@ static void propagate_each(const struct parts *p, const double *weight, const do
     }
 }
 
-/* `unit` multiplies the forcing term, or is NULL. It must stay finite, so a forced state is scaled
- * up only once. */
-static bits rescale(struct lanes *state, const struct lanes *unit, struct lanes *scale, int groups)
+static bits rescale(struct lanes *state, struct lanes *scale, int groups)
 {
     vector zero = {0}, one = zero + 1;
     bits any = {0};
@@ -191,8 +189,6 @@ static bits rescale(struct lanes *state, const struct lanes *unit, struct lanes 
         vector size = absolute(state[0].v[g]) + absolute(state[1].v[g]);
         vector factor = choose(size > KERNEL_LARGE, zero + KERNEL_SHRINK, one);
         bits grows = (size < KERNEL_SMALL) & (size > zero);
-        if (unit != NULL)
-            grows &= unit->v[g] <= one;
         factor = choose(grows, zero + KERNEL_GROW, factor);
         state[0].v[g] = state[0].v[g] * factor;
         state[1].v[g] = state[1].v[g] * factor;
@@ -217,37 +213,7 @@ static int forward(const struct parts *p, const double *matrix, size_t lanes, do
             now[3].v[g] = m[2].v[g] * z + m[3].v[g] * s;
         }
         if (--wait == 0) {
-            any |= rescale(now + 2, NULL, lanes_out(scale + (n + 1) / p->every * LANES), groups);
-            wait = p->every;
-        }
-    }
-    for (int k = 0; k < WIDTH; k++)
-        found |= any[k] != 0;
-    return found;
-}
-
-static int forward_forced(const struct parts *p, const double *matrix, const double *column,
-                          size_t lanes, double *state, double *scale, double *one)
-{
-    size_t wait = p->every;
-    int groups = groups_of(lanes), found = 0;
-    bits any = {0};
-    struct lanes *unit = lanes_out(one);
-    for (size_t n = 0; n < p->count; n++) {
-        const struct lanes *m = lanes_in(matrix + n * 4 * LANES);
-        const struct lanes *f = lanes_in(column + n * 2 * LANES);
-        struct lanes *now = lanes_out(state + n * 2 * LANES);
-        for (int g = 0; g < groups; g++) {
-            vector z = now[0].v[g], s = now[1].v[g];
-            now[2].v[g] = m[0].v[g] * z + m[1].v[g] * s + f[0].v[g] * unit->v[g];
-            now[3].v[g] = m[2].v[g] * z + m[3].v[g] * s + f[1].v[g] * unit->v[g];
-        }
-        if (--wait == 0) {
-            struct lanes *factor = lanes_out(scale + (n + 1) / p->every * LANES);
-            any |= rescale(now + 2, unit, factor, groups);
-            for (int g = 0; g < groups; g++)
-                unit[1].v[g] = unit->v[g] * factor->v[g];
-            unit++;
+            any |= rescale(now + 2, lanes_out(scale + (n + 1) / p->every * LANES), groups);
             wait = p->every;
         }
     }
@@ -267,20 +233,16 @@ static int forward_forced(const struct parts *p, const double *matrix, const dou
             pass(__VA_ARGS__, g++, 1);                                                             \
         }
 
-/* What a part may lose of a forced state that cannot be scaled up any further. */
-#define UNDERFLOW_ERROR 0x1p-1000
-
 /* One vector of lanes on its way back. */
 struct back {
-    vector z, p;                   /* the row */
-    vector cross, weighted;        /* sums */
-    vector most;                   /* the largest |row| |state| */
-    vector force_own, force_drive; /* the same for a force */
+    vector z, p;            /* the row */
+    vector cross, weighted; /* sums */
+    vector most;            /* the largest |row| |state| */
 };
 
-/* Back over part n, the one that ends at node n + 1. `one` is NULL without a force. */
+/* Back over part n, the one that ends at node n + 1. */
 INLINE void step_back(struct back *b, const struct parts *p, const struct backward_pass *pass,
-                      size_t n, const struct lanes *one, int g)
+                      size_t n, int g)
 {
     const struct lanes *m = lanes_in(pass->matrix + (n - pass->first) * 4 * LANES);
     const struct lanes *before = lanes_in(pass->state + (n - pass->first) * 2 * LANES);
@@ -292,11 +254,6 @@ INLINE void step_back(struct back *b, const struct parts *p, const struct backwa
     b->cross += late * size * p->cross[n];
     b->most = larger(b->most, early * size);
     b->weighted += early * size * pass->node[n];
-    if (one == NULL)
-        return;
-    b->force_own += late * one->v[g] * p->force->own[n];
-    b->force_own += late * choose(one->v[g] > 1, all(UNDERFLOW_ERROR), all(0));
-    b->force_drive += (late * one->v[g] + early * one->v[g]) * p->force->drive[n];
 }
 
 /* The matrices and states of a long job do not stay in the cache. */
@@ -325,8 +282,7 @@ INLINE struct back begin_back(const struct backward_pass *pass, int g)
 {
     if (pass->passed > 0) {
         const struct lanes *c = lanes_in(pass->carry);
-        return (struct back){c[0].v[g], c[1].v[g], c[2].v[g], c[3].v[g],
-                             c[4].v[g], c[5].v[g], c[6].v[g]};
+        return (struct back){c[0].v[g], c[1].v[g], c[2].v[g], c[3].v[g], c[4].v[g]};
     }
     const struct lanes *end = lanes_in(pass->state + (pass->at - pass->first) * 2 * LANES);
     const vector size = absolute(end[0].v[g]) + absolute(end[1].v[g]);
@@ -338,12 +294,12 @@ INLINE struct back begin_back(const struct backward_pass *pass, int g)
 
 INLINE void keep_back(const struct backward_pass *pass, const struct back *b, int g)
 {
-    const vector row[] = {b->z, b->p, b->cross, b->weighted, b->most, b->force_own, b->force_drive};
+    const vector row[] = {b->z, b->p, b->cross, b->weighted, b->most};
     for (int i = 0; pass->carry != NULL && i < CARRY_BACK; i++)
         lanes_out(pass->carry)[i].v[g] = row[i];
 }
 
-INLINE void pass_backward(const struct parts *p, const struct backward_pass *pass, bool is_forced,
+INLINE void pass_backward(const struct parts *p, const struct backward_pass *pass,
                           double *sum, int g, int count)
 {
     struct back b[TOGETHER];
@@ -357,15 +313,14 @@ INLINE void pass_backward(const struct parts *p, const struct backward_pass *pas
                 b[k].p *= factor->v[g + k];
             }
         }
-        const struct lanes *one = is_forced ? lanes_in(pass->one + scaling * LANES) : NULL;
         if (n - pass->first >= FAR_NODE)
             prefetch_node(pass, n - pass->first - NODES_AHEAD, g, count);
         for (int k = 0; k < count; k++)
-            step_back(&b[k], p, pass, n, one, g + k);
+            step_back(&b[k], p, pass, n, g + k);
     }
     for (int k = 0; k < count; k++) {
-        lanes_out(sum)[0].v[g + k] = b[k].cross + b[k].force_own;
-        lanes_out(sum)[1].v[g + k] = b[k].weighted + b[k].force_drive;
+        lanes_out(sum)[0].v[g + k] = b[k].cross;
+        lanes_out(sum)[1].v[g + k] = b[k].weighted;
         lanes_out(sum)[2].v[g + k] = b[k].most;
         keep_back(pass, &b[k], g + k);
     }
@@ -373,11 +328,7 @@ INLINE void pass_backward(const struct parts *p, const struct backward_pass *pas
 
 static void backward(const struct parts *p, const struct backward_pass *pass, double *sum)
 {
-    if (pass->one != NULL) {
-        FOR_GROUPS(pass->lanes, pass_backward, p, pass, true, sum)
-    } else {
-        FOR_GROUPS(pass->lanes, pass_backward, p, pass, false, sum)
-    }
+    FOR_GROUPS (pass->lanes, pass_backward, p, pass, sum)
 }
 
 INLINE void pass_conditioning(const struct parts *p, const struct backward_pass *pass,
@@ -429,18 +380,6 @@ static void conditioning(const struct parts *p, const struct backward_pass *pass
     FOR_GROUPS (pass->lanes, pass_conditioning, p, pass, kappa_squared)
 }
 
-static void accumulate(double *out, const double *c, size_t c_stride, const double *row, size_t n,
-                       size_t width)
-{
-    loose *to = (loose *)(void *)out;
-    for (size_t i = 0; i < (width + WIDTH - 1) / WIDTH; i++) {
-        vector sum = to[i];
-        for (size_t j = 0; j < n; j++)
-            sum = sum + *((const loose *)(const void *)(row + j * 64) + i) * c[j * c_stride];
-        to[i] = sum;
-    }
-}
-
 static int read(const double *state, const double *sum, size_t lanes, struct reading *r)
 {
     const struct lanes *z = lanes_in(state), *cross = lanes_in(sum);
@@ -448,7 +387,7 @@ static int read(const double *state, const double *sum, size_t lanes, struct rea
     for (int g = 0; g < groups_of(lanes); g++) {
         vector by_z = absolute(z[0].v[g]), by_slope = absolute(z[1].v[g]) * r->slope;
         vector most = larger(by_z, by_slope), sum_of_both = by_z + by_slope;
-        vector size = larger(most, sum_of_both * ROOT_HALF) + r->one, allowed = size * r->tolerance;
+        vector size = larger(most, sum_of_both * ROOT_HALF) + 1, allowed = size * r->tolerance;
         vector own = cross[0].v[g] * r->unit, rounding = cross[2].v[g] * r->rounding;
         bits doubt = ~((own <= allowed) & (rounding <= allowed));
         vector error = own + cross[1].v[g] * (r->unit * r->driven);
@@ -464,6 +403,5 @@ static int read(const double *state, const double *sum, size_t lanes, struct rea
     return found != 0;
 }
 
-ISA_DEFINE(kernel) = {
-    ISA_COMPILED, &ISA_TABLE(output_kernel), contract, contract_rows, propagate,  propagate_each,
-    forward,      forward_forced,          backward, conditioning,  accumulate, read};
+ISA_DEFINE(kernel) = {contract, contract_rows, propagate,    propagate_each,
+                      forward,  backward,      conditioning, read};

@@ -1,8 +1,8 @@
 #ifndef COMMON_HILL_METHODS_PROPAGATOR_KERNEL_H
 #define COMMON_HILL_METHODS_PROPAGATOR_KERNEL_H
 
-#include "common/hill/outputs/kernel.h"
 #include "common/hill/methods/propagator/propagator.h"
+#include "common/simd/isa.h"
 
 /* The loops that run for every point, over 32 virtual lanes: 32 values of a with one q, of which
  * the first `lanes` count. The same source is compiled once for each instruction set (kernel.c);
@@ -17,7 +17,6 @@
 struct reading {
     int row;                                 /* 0: z, 1: z' */
     double unit, slope, tolerance, rounding; /* of the number; omega of p over that of the point */
-    double one;                              /* of S: 1, or less where a force says what is small */
     double driven;                           /* times what comes of the drive's errors */
     double *value, *error;                   /* times 2^exponent */
     double *size;                            /* S */
@@ -32,7 +31,6 @@ struct backward_pass {
     size_t lanes;
     const double *matrix, *state; /* from the node `first` on */
     const double *scale;
-    const double *one;  /* NULL: this solution has no force */
     const double *node; /* the weights of the drive's errors */
     size_t at;          /* the node from which it starts */
     int row;
@@ -40,11 +38,9 @@ struct backward_pass {
     double *carry;        /* [KERNEL_CARRY][32]; NULL if there is only one section */
 };
 
-enum { KERNEL_CARRY = 10 };
+enum { KERNEL_CARRY = 8 };
 
 struct kernel {
-    enum isa isa;
-    const struct output_kernel *output; /* of the same instruction set */
     /* The polynomials in (a, q) at one q, whose powers are `weight`
      * (parts_weights): row[parts->row_count]. */
     void (*contract)(const struct parts *p, const double *weight, double *row);
@@ -62,24 +58,16 @@ struct kernel {
      * whether any of them is not 1. */
     int (*forward)(const struct parts *p, const double *matrix, size_t lanes, double *state,
                    double *scale);
-    /* The same where a force adds column[count][2][32] to the states. one[node / every][32], of
-     * which the first 32 are given, is what it is multiplied by. */
-    int (*forward_forced)(const struct parts *p, const double *matrix, const double *column,
-                          size_t lanes, double *state, double *scale, double *one);
     /* From a node back to the start with row 0 (z) or 1 (p) at that node, and the states of
      * forward: sum[0][32] = sum over parts of cross[n] |row after n| |state before n|, sum[1][32] =
      * sum over nodes of node[n] |row| |state|, sum[2][32] = the largest |row| |state|. Norms are
-     * 1-norms, and everything is relative to the scale of the state at the node. A force adds
-     * own[n] and drive[n] of its parts to sum[0] and sum[1]. */
+     * 1-norms, and everything is relative to the scale of the state at the node. */
     void (*backward)(const struct parts *p, const struct backward_pass *pass, double *sum);
     /* kappa^2 of the pass, a number for each lane, relative to the scale of the state at its node:
      * the largest |row of P(at, s)|^2 |(z, z')(s)|^2 over the nodes s, Euclidean norms of z and
      * z' / p->rate. */
     void (*conditioning)(const struct parts *p, const struct backward_pass *pass,
                          double *kappa_squared);
-    /* out[i] += sum over j < n of c[j * c_stride] row[j][i], i < width at least; rows of 64. */
-    void (*accumulate)(double *out, const double *c, size_t c_stride, const double *row, size_t n,
-                       size_t width);
     /* Reads a number off the state[2][32] at a node and the sums that backward came home with;
      * returns whether any lane is doubtful. */
     int (*read)(const double *state, const double *sum, size_t lanes, struct reading *r);

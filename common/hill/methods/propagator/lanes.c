@@ -7,7 +7,6 @@
  * damping may have done. */
 #include "common/hill/methods/propagator/lanes.h"
 
-#include "common/hill/methods/propagator/dense.h"
 #include <float.h>
 #include <math.h>
 #include <string.h>
@@ -27,7 +26,6 @@ struct lanes_work {
     struct levels *levels;
     const struct kernel *kernel;
     struct workspace level[LEVELS], *now;
-    struct dense *dense[LEVELS]; /* of the levels with dense output */
     double *x, *sum;             /* [32], [3][32] */
     double *value, *error;       /* [32] of a number */
     double *size;                /* [32] */
@@ -87,10 +85,8 @@ void lanes_destroy(struct lanes_work *w)
 {
     if (w == NULL)
         return;
-    for (int l = 0; l < LEVELS; l++) {
+    for (int l = 0; l < LEVELS; l++)
         workspace_fini(&w->level[l]);
-        dense_destroy(w->dense[l]);
-    }
     mem_free(w->x);
     mem_free(w->sum);
     mem_free(w->kappa);
@@ -106,9 +102,8 @@ void lanes_destroy(struct lanes_work *w)
 static void take_level(struct lanes_work *w, struct workspace *l, const struct parts *p)
 {
     const struct outputs *o = &w->ivp->outputs;
-    const bool is_long = p->count > HELD_PARTS_MAX && !p->has_dense_output;
-    workspace_set_parts(l, p, is_long ? SECTION_WINDOWS * workspace_window(p) : p->count);
-    workspace_reserve_matrices(l);
+    const bool is_long = p->count > HELD_PARTS_MAX;
+    workspace_init(l, p, is_long ? SECTION_WINDOWS * workspace_window(p) : p->count);
     if (is_long && w->adjoint == NULL)
         w->adjoint = mem_alloc_aligned(64, o->probe_count * sizeof *w->adjoint);
 }
@@ -119,8 +114,6 @@ static int has_level(struct lanes_work *w, enum level level)
     const struct parts *p = l->parts != NULL ? l->parts : levels_parts(w->levels, level);
     if (p != NULL && l->parts == NULL)
         take_level(w, l, p);
-    if (p != NULL && p->has_dense_output && w->dense[level] == NULL)
-        w->dense[level] = dense_create(w->ivp, p, w->kernel);
     return p != NULL;
 }
 
@@ -215,12 +208,6 @@ static double find_kappa(struct lanes_work *w, const struct parts *p, size_t lan
     return sqrt(w->kappa[lane]);
 }
 
-static int is_finest(const struct lanes_work *w)
-{
-    return w->now == &w->level[LEVEL_FINE] ||
-           (w->now == &w->level[LEVEL_COARSE] && w->levels->fine_is_coarse);
-}
-
 /* Looks closely at one lane: its exponent, whether its error is within the tolerance, and whether
  * it is rounding that decides. */
 static void judge(struct lanes_work *w, const struct parts *p, const struct probe *probe,
@@ -232,19 +219,15 @@ static void judge(struct lanes_work *w, const struct parts *p, const struct prob
     double omega = ivp_omega(ivp, w->a[lane], w->q != NULL ? w->own_q[lane] : w->now->q);
     double unit = probe->row == 0 ? 1 : p->omega, slope = state[LANES] * p->omega / omega;
     int exponent = exponent_at(w, p, node, lane);
-    double size = ldexp(r->one, -exponent) + sqrt(state[0] * state[0] + slope * slope);
+    double size = ldexp(1, -exponent) + sqrt(state[0] * state[0] + slope * slope);
     double allowed = ivp->tolerance * size * (probe->row == 0 ? 1 : omega);
     double rounding = r->rounding * w->sum[2 * LANES + lane];
     r->exponent[lane] = exponent;
     if (isnan(r->error[lane]))
         r->error[lane] = INFINITY;
-    int is_rough = !(w->sum[lane] * unit <= allowed);
-    if (is_rough)
+    if (!(w->sum[lane] * unit <= allowed))
         *coarse = 1;
     if (!(rounding <= allowed) && !(8 * DBL_EPSILON * find_kappa(w, p, lane) <= allowed))
-        *limited = 1;
-    /* Where forces cancel, kappa does not say what is lost. */
-    if (is_rough && parts_force(p, probe->vector) && is_finest(w))
         *limited = 1;
 }
 
@@ -268,7 +251,6 @@ static struct reading aim_reading(struct lanes_work *w, size_t index)
                         .unit = probe->row == 0 ? 1 : p->omega,
                         .slope = p->omega / w->now->omega,
                         .tolerance = ivp->tolerance,
-                        .one = parts_unit(ivp, p, probe),
                         .driven = driven,
                         .value = w->value,
                         .error = w->error,
@@ -286,7 +268,6 @@ static struct backward_pass plan_pass(const struct lanes_work *w, const struct p
                                   .matrix = l->matrix,
                                   .state = l->state,
                                   .scale = l->scale,
-                                  .one = parts_force(l->parts, probe->vector) ? l->one : NULL,
                                   .node = l->node,
                                   .at = l->parts->record[probe->record],
                                   .row = probe->row};
@@ -329,9 +310,9 @@ static int read_probe(struct lanes_work *w, size_t index, struct strip *strip, c
     return any || r.has_exponents;
 }
 
-/* Evaluates `count` parts from `first` on, whose polynomials at the row's q are `row`. */
-static void evaluate_parts(const struct lanes_work *w, const struct parts *all, const double *row,
-                           size_t first, size_t count, double *out)
+/* Evaluates `count` parts from `first` on. */
+static void evaluate_parts(const struct lanes_work *w, const struct parts *all, size_t first,
+                           size_t count, double *out)
 {
     const struct parts some = {.part = all->part + first,
                                .count = count,
@@ -340,21 +321,17 @@ static void evaluate_parts(const struct lanes_work *w, const struct parts *all, 
     if (w->q != NULL)
         w->kernel->propagate_each(&some, w->weight, w->x, w->lanes, out);
     else
-        w->kernel->propagate(&some, row, w->x, w->lanes, out);
+        w->kernel->propagate(&some, w->now->row, w->x, w->lanes, out);
 }
 
 /* Carries the states through the section that begins with part `from`, and returns whether any was
  * rescaled. The matrices are evaluated window by window, so that they are still in the cache when
  * they are first used. */
-static int carry(struct lanes_work *w, const struct parts *p, enum vector_kind vector, size_t from,
-                 bool has_matrices)
+static int carry(struct lanes_work *w, const struct parts *p, size_t from, bool has_matrices)
 {
     struct workspace *to = w->now;
-    const bool is_forced = parts_force(p, vector);
     const size_t window = workspace_window(p);
     int any = 0;
-    for (size_t k = 0; is_forced && k < LANES; k++)
-        to->one[k] = ldexp(1, -w->exponent[k]);
     for (size_t first = from; first < p->count && first - from < to->section; first += window) {
         const size_t scaled = first / p->every * LANES;
         const struct parts some = {.count = p->count - first < window ? p->count - first : window,
@@ -362,15 +339,8 @@ static int carry(struct lanes_work *w, const struct parts *p, enum vector_kind v
         double *matrix = to->matrix + (first - from) * 4 * LANES;
         double *state = to->state + (first - from) * 2 * LANES;
         if (!has_matrices)
-            evaluate_parts(w, p, to->row, first, some.count, matrix);
-        if (!is_forced) {
-            any |= w->kernel->forward(&some, matrix, w->lanes, state, to->scale + scaled);
-            continue;
-        }
-        evaluate_parts(w, &p->force->pairs, to->force_row, first / 2, (some.count + 1) / 2,
-                       to->column);
-        any |= w->kernel->forward_forced(&some, matrix, to->column, w->lanes, state,
-                                         to->scale + scaled, to->one + scaled);
+            evaluate_parts(w, p, first, some.count, matrix);
+        any |= w->kernel->forward(&some, matrix, w->lanes, state, to->scale + scaled);
     }
     return any;
 }
@@ -407,11 +377,11 @@ static int cross_sections(struct lanes_work *w, const struct parts *p, enum vect
         if (i > 0)
             memcpy(l->state, l->state + l->section * STATE, STATE * sizeof(double));
         memcpy(l->checkpoint + i * STATE, l->state, STATE * sizeof(double));
-        any |= carry(w, p, vector, i * l->section, false);
+        any |= carry(w, p, i * l->section, false);
     }
     for (size_t i = sections; i-- > 0;) {
         memcpy(l->state, l->checkpoint + i * STATE, STATE * sizeof(double));
-        carry(w, p, vector, i * l->section, false);
+        carry(w, p, i * l->section, false);
         pass_section(w, vector, i * l->section);
     }
     return any;
@@ -435,7 +405,7 @@ static int solve_with_adjoints(struct lanes_work *w, struct strip *strip, const 
         start(w, p, (enum vector_kind)v);
         w->rescaled = w->now->checkpoint != NULL
                           ? cross_sections(w, p, (enum vector_kind)v)
-                          : carry(w, p, (enum vector_kind)v, 0, has_matrices);
+                          : carry(w, p, 0, has_matrices);
         w->rescaled |= any_exponent(w);
         has_matrices = true;
         for (size_t i = 0; i < o->probe_count; i++)
@@ -443,22 +413,6 @@ static int solve_with_adjoints(struct lanes_work *w, struct strip *strip, const 
                 any |= read_probe(w, i, strip, at, n, coarse);
     }
     return any;
-}
-
-static void solve_in_one_pass(struct lanes_work *w, struct strip *strip, const uint16_t *at,
-                              size_t n, unsigned char *coarse)
-{
-    for (size_t k = 0; w->q == NULL && k < n; k++)
-        w->own_q[k] = w->now->q;
-    const struct dense_points points = {.strip = strip,
-                                        .at = at,
-                                        .count = n,
-                                        .a = w->a,
-                                        .q = w->own_q,
-                                        .x = w->x,
-                                        .weight = w->q != NULL ? w->weight : NULL,
-                                        .is_finest = is_finest(w)};
-    dense_solve(w->dense[w->now - w->level], w->now, &points, coarse);
 }
 
 size_t lanes_sweep(struct lanes_work *w, struct strip *strip, const uint16_t *at, size_t n,
@@ -476,9 +430,7 @@ size_t lanes_sweep(struct lanes_work *w, struct strip *strip, const uint16_t *at
             w->own_q[k] = w->q[at[k < n ? k : n - 1]];
         parts_weights_each(p, w->own_q, w->weight);
     }
-    if (p->has_dense_output)
-        solve_in_one_pass(w, strip, at, n, coarse);
-    else if (!solve_with_adjoints(w, strip, at, n, coarse))
+    if (!solve_with_adjoints(w, strip, at, n, coarse))
         return 0;
     for (size_t k = 0; k < n; k++)
         if (coarse[k])

@@ -28,6 +28,14 @@ static double largest(double a, double b)
     return fmax(fabs(a), fabs(b));
 }
 
+/* Returns a bound on the radians per unit of time. */
+static double bound_rate(const struct drive *d, const struct grid *g, double t0, double t1)
+{
+    double a = largest(g->a_min, g->a_max), q = largest(g->q_min, g->q_max);
+    struct curve_bounds b = bounds_over(d, t0, t1);
+    return sqrt(b.u + a * b.v + q * b.w) + b.d;
+}
+
 static bool has_joint(const struct drive *d, double t0, double t1)
 {
     const struct curve *const curves[] = {&d->w, &d->u, &d->v, &d->damping};
@@ -42,21 +50,14 @@ static double measure(const struct drive *d, const struct grid *g, double t0, do
                       double cell[CELLS])
 {
     const bool varies = has_joint(d, t0, t1);
-    const double rate = varies ? 0 : parts_bound_rate(d, g, t0, t1);
+    const double rate = varies ? 0 : bound_rate(d, g, t0, t1);
     double sum = 0;
     for (int i = 0; i < CELLS; i++) {
         double from = t0 + (t1 - t0) / CELLS * i, to = t0 + (t1 - t0) / CELLS * (i + 1);
-        cell[i] = (to - from) * (varies ? parts_bound_rate(d, g, from, to) : rate);
+        cell[i] = (to - from) * (varies ? bound_rate(d, g, from, to) : rate);
         sum += cell[i];
     }
     return sum;
-}
-
-double parts_bound_rate(const struct drive *d, const struct grid *g, double t0, double t1)
-{
-    double a = largest(g->a_min, g->a_max), q = largest(g->q_min, g->q_max);
-    struct curve_bounds b = bounds_over(d, t0, t1);
-    return sqrt(b.u + a * b.v + q * b.w) + b.d;
 }
 
 static double parts_needed(double sum, double reach)
@@ -110,23 +111,11 @@ static int refuse_cut(const struct drive *d, struct err *err)
 static int cut(struct parts *p, const struct drive *d, const struct grid *g, double from,
                const double *record, size_t record_count, struct err *err)
 {
-    size_t cap = 0, in_step = 0; /* parts of the last step, if it may have dense output */
-    double t = from, longest = -1;
-    if (p->has_dense_output)
-        longest = PARTS_DENSE_REACH / parts_bound_rate(d, g, from, record[record_count - 1]);
+    size_t cap = 0;
+    double t = from;
     for (size_t k = 0; k < record_count; k++) {
-        if (in_step > 0 && in_step < PARTS_DENSE_MAX &&
-            record[k] - p->part[p->count - 1].t0 <= longest) {
-            p->part[p->count - 1].is_dense = true;
-            add_part(p, &cap, p->part[p->count - 1].t0, record[k]);
-            in_step++;
-        } else if (record[k] > t) {
-            in_step = record[k] - t <= longest;
-            if (in_step > 0)
-                add_part(p, &cap, t, record[k]);
-            else if (cut_interval(p, &cap, d, g, t, record[k], PARTS_MAX + k) != 0)
-                return refuse_cut(d, err);
-        }
+        if (record[k] > t && cut_interval(p, &cap, d, g, t, record[k], PARTS_MAX + k) != 0)
+            return refuse_cut(d, err);
         t = record[k];
         p->record[k] = p->count;
     }
@@ -154,15 +143,11 @@ static void centre(struct parts *p, const struct grid *g, struct frame *f)
     f->a_most = largest(g->a_min, g->a_max);
 }
 
-struct parts *parts_begin(const struct drive *d, const struct grid *g, double from,
-                          const double *record, size_t record_count, const struct parts *wanted,
-                          struct frame *f)
+/* Sets the frame, and the units of a plan that has its reach and its target. */
+static void choose_units(struct parts *p, const struct drive *d, const struct grid *g, double from,
+                         double last, struct frame *f)
 {
-    struct parts *p = mem_alloc(1, sizeof *p);
-    double last = record_count > 0 ? record[record_count - 1] : from;
-    *f = (struct frame){.drive = d, .target = wanted->target};
-    *p = *wanted;
-    p->record = mem_alloc(record_count + 1, sizeof *p->record);
+    *f = (struct frame){.drive = d, .target = p->target};
     centre(p, g, f);
     double slowest = last > from ? 1 / (last - from) : 1;
     p->omega = power_of_two(fmax(
@@ -171,15 +156,17 @@ struct parts *parts_begin(const struct drive *d, const struct grid *g, double fr
     /* A part multiplies by less than e^reach times a few; states are kept between 2^-300 and 2^300.
      */
     p->every = (size_t)(200 / (p->reach + 3));
-    return p;
 }
 
-static int build_parts(const struct drive *d, const struct grid *g, double from,
-                       const double *record, size_t record_count, const struct parts *wanted,
-                       struct parts **out, struct err *err)
+int parts_create(const struct drive *d, const struct grid *g, double from, const double *record,
+                 size_t record_count, double reach, double target, struct parts **out,
+                 struct err *err)
 {
     struct frame f;
-    struct parts *p = parts_begin(d, g, from, record, record_count, wanted, &f);
+    struct parts *p = mem_alloc(1, sizeof *p);
+    *p = (struct parts){.reach = reach, .target = target};
+    p->record = mem_alloc(record_count + 1, sizeof *p->record);
+    choose_units(p, d, g, from, record_count > 0 ? record[record_count - 1] : from, &f);
     if (cut(p, d, g, from, record, record_count, err) != 0 || parts_fill(p, &f, err) != 0) {
         parts_destroy(p);
         return -1;
@@ -188,47 +175,21 @@ static int build_parts(const struct drive *d, const struct grid *g, double from,
     return 0;
 }
 
-int parts_create(const struct drive *d, const struct grid *g, double from, const double *record,
-                 size_t record_count, double reach, double target, struct parts **out,
-                 struct err *err)
-{
-    const struct parts wanted = {.reach = reach, .target = target};
-    return build_parts(d, g, from, record, record_count, &wanted, out, err);
-}
-
-int parts_create_dense(const struct ivp *ivp, double reach, double target, struct parts **out,
-                       struct err *err)
-{
-    const struct outputs *o = &ivp->outputs;
-    const struct parts wanted = {.reach = reach, .target = target, .has_dense_output = true};
-    return build_parts(ivp->drive, &ivp->grid, ivp->from, o->record, o->record_count, &wanted, out,
-                       err);
-}
-
 void parts_destroy(struct parts *p)
 {
     if (p == NULL)
         return;
     mem_free(p->part);
     mem_free(p->coef_block);
-    mem_free(p->taylor_step);
     mem_free(p->record);
     mem_free(p->cross);
     mem_free(p->node);
     mem_free(p->node_q);
-    if (p->force != NULL) {
-        mem_free(p->force->pairs.part);
-        mem_free(p->force->pairs.coef_block);
-        mem_free(p->force->own);
-        mem_free(p->force->drive);
-        mem_free(p->force->size);
-        mem_free(p->force);
-    }
     mem_free(p);
 }
 
 /* The first `done` parts need so many coefficients. Doubling would waste much memory on a long
- * series, so its total is extrapolated. */
+ * span, so its total is extrapolated. */
 static size_t choose_capacity(const struct parts *p, size_t done, size_t needed)
 {
     enum { SAMPLE_MIN = 1024 };
@@ -238,7 +199,7 @@ static size_t choose_capacity(const struct parts *p, size_t done, size_t needed)
 }
 
 /* The block is resized in place where possible, so that its coefficients are never held twice. */
-void parts_reserve(struct parts *p, size_t capacity)
+static void reserve_coefficients(struct parts *p, size_t capacity)
 {
     enum { ALIGNMENT = 64 };
     const size_t before = p->coef != NULL ? (size_t)((char *)p->coef - (char *)p->coef_block) : 0;
@@ -259,7 +220,8 @@ double *parts_room(struct parts *p, struct part *part)
     part->width = PART_BLOCK * (uint32_t)(part->na / 2 + 1);
     part->size = (uint32_t)count;
     if (p->coef_count + count > p->coef_cap)
-        parts_reserve(p, choose_capacity(p, (size_t)(part - p->part) + 1, p->coef_count + count));
+        reserve_coefficients(
+            p, choose_capacity(p, (size_t)(part - p->part) + 1, p->coef_count + count));
     part->coef = p->coef_count;
     part->row = p->row_count;
     p->coef_count += count;
@@ -281,8 +243,6 @@ void parts_weights_each(const struct parts *p, const double *q, double *weight)
     int degree = 1;
     for (size_t n = 0; n < p->count; n++)
         degree = p->part[n].nq > degree ? p->part[n].nq : degree;
-    for (size_t n = 0; p->force != NULL && n < p->force->pairs.count; n++)
-        degree = p->force->pairs.part[n].nq > degree ? p->force->pairs.part[n].nq : degree;
     for (size_t k = 0; k < LANES; k++) {
         weight[k] = 1;
         weight[LANES + k] = y[k] = (q[k] - p->q0) * p->q_inverse;
@@ -297,15 +257,9 @@ void parts_weights_each(const struct parts *p, const double *q, double *weight)
 
 double parts_operations(const struct parts *p)
 {
-    enum { TAYLOR_STEP = 600, TAYLOR_SUM = 130 };
     double sum = 0;
     for (size_t n = 0; n < p->count; n++)
-        if (p->taylor_step != NULL)
-            sum += TAYLOR_SUM + (p->part[n].is_dense ? 0 : TAYLOR_STEP);
-        else
-            sum += 4 * p->part[n].na + 20;
-    for (size_t n = 0; p->force != NULL && n < p->force->pairs.count; n++)
-        sum += 4 * p->force->pairs.part[n].na + 20;
+        sum += 4 * p->part[n].na + 20;
     return sum;
 }
 
@@ -333,21 +287,16 @@ static int degree(double r, double target)
 }
 
 /* Adds, for each of n reaches, the number of parts, and finds the longest of them by that measure.
- * Returns the number of intervals that are short enough for dense output. */
-static double count_parts(const struct drive *d, const struct grid *g, double from,
-                          const double *record, size_t record_count, size_t n, const double *reach,
-                          double *parts, double *longest)
+ */
+static void count_parts(const struct drive *d, const struct grid *g, double from,
+                        const double *record, size_t record_count, size_t n, const double *reach,
+                        double *parts, double *longest)
 {
-    double cell[CELLS], t = from, dense = 0;
-    double rate = record_count > 0 ? parts_bound_rate(d, g, from, record[record_count - 1]) : 0;
+    double cell[CELLS], t = from;
     for (size_t k = 0; k < record_count; k++) {
         if (!(record[k] > t))
             continue;
-        double sum = (record[k] - t) * rate;
-        if (sum <= PARTS_DENSE_REACH)
-            dense++;
-        else
-            sum = measure(d, g, t, record[k], cell);
+        const double sum = measure(d, g, t, record[k], cell);
         for (size_t i = 0; i < n; i++) {
             double needed = parts_needed(sum, reach[i]);
             parts[i] += needed;
@@ -355,15 +304,6 @@ static double count_parts(const struct drive *d, const struct grid *g, double fr
         }
         t = record[k];
     }
-    return dense;
-}
-
-double parts_estimate(const struct drive *d, const struct grid *g, double from,
-                      const double *record, size_t record_count, double reach)
-{
-    double parts = 0, longest = 0;
-    count_parts(d, g, from, record, record_count, 1, &reach, &parts, &longest);
-    return parts;
 }
 
 double parts_target(double tolerance, double share, double count)
@@ -380,8 +320,8 @@ struct subdivision parts_subdivide(const struct drive *d, const struct grid *g, 
     enum { CHOICES = 8 };
     static const double reach[CHOICES] = {2, 2.5, 3, 4, 5, 6, 8, 10};
     double parts[CHOICES] = {0}, longest[CHOICES] = {0}, best_cost = INFINITY;
-    double dense = count_parts(d, g, from, record, record_count, CHOICES, reach, parts, longest);
-    struct subdivision best = {reach[0], parts[0], dense, POINT_NS};
+    count_parts(d, g, from, record, record_count, CHOICES, reach, parts, longest);
+    struct subdivision best = {reach[0], parts[0], POINT_NS};
     for (size_t c = 0; c < CHOICES; c++) {
         /* Rounding grows with the terms of the series; it may have a part of the tolerance. */
         if (c > 0 && 32 * DBL_EPSILON * growth(reach[c]) > 0.1 * tolerance)
@@ -392,16 +332,9 @@ struct subdivision parts_subdivide(const struct drive *d, const struct grid *g, 
         double cost = parts[c] * ((4 * n + 20) * g->points + setup);
         if (cost < best_cost) {
             best_cost = cost;
-            best = (struct subdivision){reach[c], parts[c], dense,
+            best = (struct subdivision){reach[c], parts[c],
                                         POINT_NS + OPERATION_NS * parts[c] * (4 * n + 20)};
         }
     }
     return best;
-}
-
-double parts_unit(const struct ivp *p, const struct parts *parts, const struct probe *probe)
-{
-    if (!parts_force(parts, probe->vector))
-        return 1;
-    return fmin(1, fmax(p->start_size, parts->force->size[parts->record[probe->record]]));
 }

@@ -11,19 +11,11 @@
  *
  * The entries are Taylor series about the middle of the grid, economised to the degree that the
  * error target needs (Chebyshev series in a, cut, and back to powers for Horner). Parts end where
- * an output asks for the solution. Only + - * / sqrt: the bits are the same on every machine.
- *
- * A force adds a column to each matrix, what it makes of (0, 0). That is a polynomial, too, of one
- * degree more where a or q is a factor of the force.
- *
- * With dense output, output times that are close together share a step. The parts that end at them
- * all begin where the step does, and only the last one advances the solution. Errors thus
- * accumulate with the number of steps, not of output times. */
+ * an output asks for the solution. Only + - * / sqrt: the bits are the same on every machine. */
 
 struct part {
     double t0, t1;
     int na, nq, degree; /* in a, in q, and in both together */
-    bool is_dense;      /* the next part has the same t0 */
     uint32_t width;     /* of a row: [na + 1][4], and zeros up to a multiple of PART_BLOCK */
     uint32_t size;      /* the number of its coefficients */
     size_t coef, row;   /* its offsets in parts.coef and in a row */
@@ -58,13 +50,11 @@ static inline void part_find_offsets(const struct part *part, size_t *offset)
 struct parts {
     double reach;  /* largest sqrt(max |K|) * length of a part */
     double target; /* of the truncation error of each entry */
-    bool has_dense_output;
     struct part *part;
     size_t count;
     double *coef; /* entries in the order zz, zp, pz, pp; innermost; aligned to 64 bytes */
     void *coef_block; /* owns them */
     size_t coef_count, coef_cap, row_count;
-    struct taylor_step *taylor_step; /* NULL unless the parts are those of taylor_parts.h */
     size_t *record; /* node (number of parts before it) of each recorded time */
     double a0, a_inverse, q0, q_inverse; /* x = (a - a0) * a_inverse */
     double omega; /* a power of two, at least sqrt(max |K|) and 1 over the time covered */
@@ -75,26 +65,7 @@ struct parts {
     double *cross;
     /* of w, u, v and the damping, times |row| |state| at a node: node[n] + |q| node_q[n] */
     double *node, *node_q;
-    struct force_parts *force; /* NULL: there is none */
 };
-
-/* The columns of a force. Those of two parts that follow each other, of z and p each, are as one
- * part of four entries, so that kernels take them for such. */
-struct force_parts {
-    struct parts pairs;
-    double *own, *drive; /* by part: what its column and what the force are off by, times |row| */
-    double *size; /* by node: the largest that a force makes of (0, 0) within a part so far */
-};
-
-/* The force belongs to the solution that is asked for, not to the fundamental ones. */
-static inline int parts_force(const struct parts *p, enum vector_kind vector)
-{
-    return p->force != NULL && vector == VECTOR_START;
-}
-
-/* The 1 in S of the error contract. With a force it is no more than what the solution may have come
- * to by then, so that the unit of z does not matter. */
-double parts_unit(const struct ivp *p, const struct parts *parts, const struct probe *probe);
 
 /* Errors of the drive cancel less over a few steps than over many. Returns the factor for that. */
 static inline double parts_drive_factor(size_t steps)
@@ -108,16 +79,12 @@ static inline double parts_drive_factor(size_t steps)
 int parts_create(const struct drive *d, const struct grid *g, double from, const double *record,
                  size_t record_count, double reach, double target, struct parts **out,
                  struct err *err);
-/* The same with dense output, for dense.h. */
-int parts_create_dense(const struct ivp *ivp, double reach, double target, struct parts **out,
-                       struct err *err);
 void parts_destroy(struct parts *p);
 
 /* The subdivision that solves the grid at the least estimated cost for this tolerance. */
 struct subdivision {
     double reach;    /* the phase of one subinterval, in radians */
     double count;    /* of subintervals */
-    double dense;    /* how many of them are short enough for dense output */
     double point_ns; /* on the reference machine */
 };
 struct subdivision parts_subdivide(const struct drive *d, const struct grid *g, double from,
@@ -126,10 +93,6 @@ struct subdivision parts_subdivide(const struct drive *d, const struct grid *g, 
 /* The target of each of `count` parts: `share` of the tolerance, or less if their errors would add
  * up to it. */
 double parts_target(double tolerance, double share, double count);
-
-/* The number of parts of a given reach. */
-double parts_estimate(const struct drive *d, const struct grid *g, double from,
-                      const double *record, size_t record_count, double reach);
 
 /* Room for the coefficients of a part whose degrees are set, zeroed; borrowed until the next call.
  */

@@ -120,43 +120,6 @@ static int take_step(struct series *out, struct series_work *work, const struct 
     return 0;
 }
 
-static pair apply_any_step(const struct step *s, const double *r, double *z)
-{
-    return s->n == 4   ? apply_step(s, 4, r, z)
-           : s->n == 8 ? apply_step(s, 8, r, z)
-                       : apply_step(s, GAUSS_MAX, r, z);
-}
-
-static void take_force(struct series *out, struct series_work *work, const struct series_step *s,
-                       int n, double force[3][GAUSS_MAX])
-{
-    double load[3][GAUSS_MAX];
-    struct perturbation p;
-    scale_points(load[0], s, force[0]);
-    p.has_x = scale_points(p.by_x, s, s->ka);
-    p.has_y = scale_points(p.by_y, s, s->kq);
-    p.has_x |= scale_points(load[1], s, force[1]);
-    p.has_y |= scale_points(load[2], s, force[2]);
-    out->n = n;
-    out->q = p.has_y ? n : 0;
-    for (int j = 0; j <= out->q; j++)
-        for (int i = 0; i <= n - j; i++) {
-            double r[GAUSS_MAX];
-            const double *own = i + j > 1 ? NULL : load[i + 2 * j];
-            if (i > 0 && !p.has_x) {
-                QUAD(out->c[j][i]) = (quad){0};
-                continue;
-            }
-            for (int l = 0; l < s->rule->n; l++) {
-                r[l] = own != NULL ? -own[l] : 0;
-                r[l] += i > 0 ? p.by_x[l] * work->forced[j][i - 1][l] : 0;
-                r[l] += j > 0 ? p.by_y[l] * work->forced[j - 1][i][l] : 0;
-            }
-            const pair end = apply_any_step(&work->step, r, work->forced[j][i]);
-            store_term(out->c[j][i], end, (pair){0}, s->h * s->omega);
-        }
-}
-
 /* ---- products ---- */
 
 /* Adds the term (i, j) of the left factor times the right one. */
@@ -175,19 +138,17 @@ INLINE void multiply_term(struct series *out, const double term[4], int i, int j
         }
 }
 
-static void carry(struct series *out, int n, const struct series *late, const struct series *early,
-                  const struct series *more)
+static void carry(struct series *out, int n, const struct series *late, const struct series *early)
 {
     out->n = n;
     out->q = late->q + early->q < n ? late->q + early->q : n;
-    out->q = more->q > out->q ? more->q : out->q;
     for (int j = 0; j <= out->q; j++)
         for (int i = 0; i <= n - j; i++) {
             quad sum = {0};
             if (j <= early->q && i + j <= early->n)
                 sum += READ_QUAD(early->c[j][i]);
-            if (j <= more->q && i + j <= more->n)
-                sum += READ_QUAD(more->c[j][i]);
+            if (j <= late->q && i + j <= late->n)
+                sum += READ_QUAD(late->c[j][i]);
             QUAD(out->c[j][i]) = sum;
         }
     for (int j = 0; j <= late->q; j++)
@@ -195,4 +156,4 @@ static void carry(struct series *out, int n, const struct series *late, const st
             multiply_term(out, late->c[j][i], i, j, early);
 }
 
-ISA_DEFINE(series_kernel) = {take_step, take_force, carry};
+ISA_DEFINE(series_kernel) = {take_step, carry};

@@ -28,7 +28,6 @@ struct series {
 struct series_work {
     struct step step;
     double z[SERIES_SIDE][SERIES_SIDE][2][GAUSS_MAX]; /* [j][i][solution][point] */
-    double forced[SERIES_SIDE][SERIES_SIDE][GAUSS_MAX];
 };
 
 /* One collocation step: k0 = u + a0 v + q0 w, ka = a_scale v, kq = q_scale w and the damping d
@@ -42,16 +41,9 @@ struct series_step {
 struct series_kernel {
     /* Fills *out to total degree n. Returns -1 if the step is singular. */
     int (*step)(struct series *out, struct series_work *work, const struct series_step *s, int n);
-    /* What a force adds to (z, p) in the step that `work` has just taken, a series as P is one: the
-     * first column of *out. force: at the points of the step, by 1, x and y. */
-    void (*force)(struct series *out, struct series_work *work, const struct series_step *s, int n,
-                  double force[3][GAUSS_MAX]);
-    /* out := late * early + early + more, truncated at total degree n (at least that of all), where
-     * `late` is the propagator of a stretch of time. What a force adds over two stretches comes of
-     * what it adds in each, and the propagator of both, less 1, of theirs, less 1, with more = late.
-     * out is none of them. */
-    void (*carry)(struct series *out, int n, const struct series *late, const struct series *early,
-                  const struct series *more);
+    /* out := late * early + early + late, truncated at total degree n (at least that of both). That
+     * is the propagator of two stretches of time, less 1. out is neither of them. */
+    void (*carry)(struct series *out, int n, const struct series *late, const struct series *early);
 };
 
 ISA_DECLARE(series_kernel)

@@ -21,27 +21,17 @@ struct workspace {
     double *scale;
     size_t section;     /* the number of its parts */
     double *checkpoint; /* [section][2][32]: the state at which each begins; NULL if there is one */
-    /* the same of a force; its columns are those of one window */
-    double *force_rows[WORKSPACE_ROWS], *column, *one;
-    const double *force_row;
-    size_t row_cap, force_cap, column_cap, node_cap, matrix_cap, scale_cap;
 };
 
-/* The number of parts that are evaluated together: two stretches between rescalings, which is even,
- * as the columns of a force need. */
+/* The number of parts that are evaluated together: two stretches between rescalings. */
 static inline size_t workspace_window(const struct parts *p)
 {
     return 2 * p->every;
 }
 
+/* Makes room for the matrices and states of `section` parts: all, or a multiple of the window. */
+void workspace_init(struct workspace *w, const struct parts *p, size_t section);
 void workspace_fini(struct workspace *w);
-
-/* Makes room for the states of `section` parts: all, or else a multiple of the window, which is
- * possible only once. */
-void workspace_set_parts(struct workspace *w, const struct parts *p, size_t section);
-
-/* Makes room for their matrices. */
-void workspace_reserve_matrices(struct workspace *w);
 
 /* Makes the rows of q[0..n), n <= WORKSPACE_ROWS, which are wanted next: together they cost less.
  */

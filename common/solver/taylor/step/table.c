@@ -74,12 +74,7 @@ void tables_describe_piece(const struct system_work *w, size_t node, ptrdiff_t i
         p->coefficient[j] = value;
     }
     p->origin = t->breakpoint[inner];
-    p->length = t->breakpoint[inner + 1] - t->breakpoint[inner];
     p->error = t->error != NULL && order == 0 ? t->error[inner] : 0;
-    p->ripple[0] = t->ripple != NULL ? t->ripple[2 * inner] : INFINITY;
-    /* A switch or an event would make the ripple at its time a lasting error. */
-    p->ripple[1] =
-        t->ripple != NULL && w->program.monitor_count == 0 ? t->ripple[2 * inner + 1] : INFINITY;
     p->boundary[0] = index >= 0 ? find_boundary(t, (size_t)index) : NAN;
     p->boundary[1] = index < (ptrdiff_t)t->pieces ? find_boundary(t, (size_t)(index + 1)) : NAN;
 }
@@ -98,9 +93,7 @@ void tables_start(struct system_work *w, size_t k)
         const struct model_table *t = find_table(w, i);
         struct table_piece piece;
         tables_describe_piece(w, i, find_piece(t, slope * time + offset, falls), &piece);
-        w->table[i].has_ripple = t->ripple != NULL;
         w->table_kernel->enter(w, i, &piece, k);
-        w->table[i].entry[k] = time;
     }
     _Alignas(64) tape_row unused = {0};
     w->table_kernel->find_stops(w, lane_bit(k), unused);

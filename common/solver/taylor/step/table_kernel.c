@@ -38,12 +38,6 @@ static inline void load_piece(struct system_work *w, size_t node, const struct t
     store_lanes(rows->piece, at, lanes, all(p->index));
     store_lanes(rows->origin, at, lanes, all(p->origin));
     store_lanes(rows->error, at, lanes, all(p->error));
-    if (!rows->has_ripple)
-        return;
-    store_lanes(rows->length, at, lanes, all(p->length));
-    store_lanes(rows->ripple[0], at, lanes, all(p->ripple[0]));
-    store_lanes(rows->ripple[1], at, lanes, all(p->ripple[1]));
-    store_lanes(rows->entry, at, lanes, all(INFINITY));
 }
 
 static void enter_piece(struct system_work *w, size_t node, const struct table_piece *p, size_t k)
@@ -109,26 +103,6 @@ static uint32_t find_stops(struct system_work *w, uint32_t lanes, double *error)
 
 /* ---- series ---- */
 
-/* Returns the constant error that has the same lasting effect as that of the table. An error that
- * oscillates much faster than the solution acts only through its integral, the ripple: by partial
- * integration, a few times per step. Integrating by parts again leaves the second integral, times
- * the square of the radians in a step, and the ripple at both ends of the integration. That at the
- * initial time needs the first bound; that at the current time is in find_ripple_error.
- *
- * An implicit step is long beside the decay time of the solution, which may then follow the error
- * itself. */
-static vector find_table_error(const struct system_work *w, const struct table_lanes *rows,
-                               size_t at, vector slope)
-{
-    vector step = smaller(absolute(slope * load(w->program.unit, at)), load(rows->length, at));
-    vector error = load(rows->error, at), inverse = 1 / step;
-    vector once = smaller(4 * load(rows->ripple[0], at) * inverse, error);
-    vector twice = smaller(32 * load(rows->ripple[1], at) * inverse * inverse, once);
-    vector elapsed = absolute(load(w->program.time, at) - load(rows->entry, at));
-    bits has_just_started = elapsed <= 2 * absolute(load(w->program.unit, at));
-    return choose(lane_mask(w->implicit, at), error, choose(has_just_started, once, twice));
-}
-
 /* Shifts the polynomial of each piece to the lane's time, by Horner's rule. */
 SPECIALISED void expand_vector(struct system_work *w, size_t node, size_t at, int terms)
 {
@@ -151,14 +125,9 @@ SPECIALISED void expand_vector(struct system_work *w, size_t node, size_t at, in
     }
     const vector x_error = a.slope_error * absolute(time) + a.offset_error +
                            UNIT_ROUNDOFF * (2 * absolute(a.slope * time) + absolute(a.offset));
-    const vector error =
-        rows->has_ripple ? find_table_error(w, rows, at, a.slope) : load(rows->error, at);
+    const vector error = load(rows->error, at);
     const vector noise = 2 * size + (error + absolute(c[1]) * x_error) * (1 / UNIT_ROUNDOFF);
-    const vector gain =
-        rows->has_ripple ? load(rows->ripple[0], at) / (absolute(a.slope) * noise) : all(0);
     store(input->noise, at, noise);
-    store(w->ripple_gain, at,
-          larger(keep(gain < INFINITY, gain), node > 0 ? load(w->ripple_gain, at) : all(0)));
 }
 
 /* Linear and cubic pieces stay in registers. */

@@ -273,9 +273,8 @@ class ChoiceOfMethod(unittest.TestCase):
         check_output(middle, "x", last["x"].swapaxes(1, 2), last.error["x"].swapaxes(1, 2))
 
     def test_every_axis_order_has_the_same_bits(self):
-        """Short results are transposed afterwards, and long ones are stored in place."""
         axes = {"k": np.linspace(1, 3, 59), "c": [0.1, 0.2, -1], "b": np.linspace(0, 1, 35)}
-        for count, errors in (3, True), (3, False), (45, True), (45, False):
+        for count, errors in (3, True), (3, False), (10, True), (10, False):
             job = {
                 "equations": "z'' = -sqrt(c)*z' - (k + b*cos(2*t))*z",  # the slice c = -1 fails
                 "start": START,

@@ -65,7 +65,6 @@ class LongDrives(Bounded):
         self.assertLess(chart.error["F"][-1, 0], 1e-6)
 
     def test_a_maximum_over_8000_jumps(self):
-        """The model plan would also leave points limited."""
         jumps = 200 * np.arange(8001) / (np.sqrt(np.arange(8001) + 1e6) + 1000)
         end = float(jumps[-2] + jumps[-1]) / 2
         q, a = np.linspace(0, 0.1, 16), np.linspace(1, 2, 16)
@@ -76,7 +75,7 @@ class LongDrives(Bounded):
             z, dz = c * z + s / rate * dz, c * dz - rate * s * z
             peak = max(peak, math.hypot(z, dz / rate) if before * dz < 0 else abs(z))
         w = "mod(floor(t*(t + 400000)/40000), 2)"
-        chart = hs.solve(HILL, w=w, t=end, q=q, a=a, output={"F": "max(abs(z))"}, tolerance=1e-10)
+        chart = hs.solve(HILL, w=w, t=end, q=q, a=a, output={"F": "max(abs(z))"})
         self.assertLess(abs(chart["F"][-1, -1] - peak), chart.error["F"][-1, -1])
         np.testing.assert_array_equal(chart.status, 1)
 

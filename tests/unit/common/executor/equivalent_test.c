@@ -59,7 +59,6 @@ static void assert_point_agrees(const struct solved *x, size_t i, const struct s
 static void assert_same_methods(const struct solved *x, const struct solved *y)
 {
     assert_string_equal(x->rig.report.summary.method, y->rig.report.summary.method);
-    assert_ptr_equal(x->rig.report.summary.reducer, y->rig.report.summary.reducer);
 }
 
 static void test_the_last_axis_is_on_the_lanes(void **state)
@@ -70,7 +69,6 @@ static void test_the_last_axis_is_on_the_lanes(void **state)
         {MATHIEU, "k*z(20) - b"},
         {"`equations`: `z'' = -(k + b*cos(2*t))*z`, `start`: {`z`: `k`, `z'`: `b^2`}", "z(20)"},
         {HILL("-0.1*z' - (k^2 + 2*sin(t) + exp(b)*cos(2*t))*z"), "z'(7)"},
-        {HILL("-(k + b*cos(2*t))*z + k*sin(t) + b*t + 1"), "z(5)"},
     };
     (void)state;
     for (size_t c = 0; c < sizeof cases / sizeof *cases; c++) {

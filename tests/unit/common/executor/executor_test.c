@@ -129,38 +129,12 @@ static void test_usable_after_cancellation(void **state)
     rig_fini(&r);
 }
 
-static int set_up_slice(void *arg, struct err *err)
-{
-    static const double at[JOB_AXES_MAX];
-    const struct job *job = arg;
-    return slice_create(job, job_find_form(job, job->model, NULL), at, NULL, err) != NULL ? 0 : -1;
-}
-
-/* A periodic drive is repeated for the Taylor reducer only as far as a point can get. */
-static void test_memory_does_not_grow_with_the_periods(void **state)
-{
-    static const char text[] =
-        "{\"equations\": \"z'' + (a + q*cos(2*t))*z = 0\", \"period\": \"pi\","
-        " \"start\": {\"z\": 1, \"z'\": 0}, \"t\": 1e7,"
-        " \"grid\": {\"q\": [0.1], \"a\": [0.3]}, \"output\": {\"F\": \"mean(z^2)\"}}";
-    struct arena arena = {0};
-    struct job *job;
-    struct err err;
-    (void)state;
-    assert_int_equal(job_parse(text, strlen(text), NULL, &job, &err), 0);
-    assert_int_equal(arena_run(&arena, set_up_slice, job, &err), 0);
-    assert_in_range(arena.peak_bytes, 1, 64 << 20);
-    arena_fini(&arena);
-    job_destroy(job);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_points_equal_the_grid_in_any_order),
         cmocka_unit_test(test_points_and_trajectories_off_the_grid),
         cmocka_unit_test(test_usable_after_cancellation),
-        cmocka_unit_test(test_memory_does_not_grow_with_the_periods),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

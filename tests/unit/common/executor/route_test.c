@@ -16,7 +16,6 @@ enum { TEXT_MAX = 2048, SAMPLES = 3 };
 #define START               UNIT "`t`: 10, "
 #define VALUE               "`output`: {`F`: `x(10)`}, "
 #define MATHIEU             "`equations`: `x'' + (a - 2*q*cos(2*t))*x = 0`, "
-#define COSINE              "`equations`: `x'' + (a + q*cos(2*t))*x = 0`, "
 #define TEN(name, from, to) "`" name "`: {`from`: " from ", `to`: " to ", `count`: 10}"
 
 static void rig_init_members(struct rig *r, const char *members)
@@ -92,14 +91,12 @@ static void test_hill_equation_is_recognised_in_any_form(void **state)
     static const char *const jobs[] = {
         MATHIEU START VALUE CHART,
         MATHIEU START "`output`: {`L`: `lnabs(x(10))`, `E`: `x'(3)^2 + a*x(7)^2`}, " CHART,
-        MATHIEU START "`output`: {`top`: `max(abs(x))`, `T`: `first(x > 1.5)`}, " CHART,
         MATHIEU "`start`: {`x`: `1 + i*q`, `x'`: `-2*i`}, `t`: 10, "
                 "`output`: {`n`: `abs(x(10))^2`, `v`: `im(x'(4))`}, " CHART,
         "`equations`: [`x' = v`, `v' = -a*x - q*x*cos(t)`], `start`: {`x`: 1, `v`: 0}, " VALUE
         "`t`: 10, " CHART,
         "`equations`: [`p' = -3*(a + q*cos(t))*x`, `x' = p/3`], `start`: {`x`: 1, `p`: 2}, "
         "`t`: 10, `output`: {`F`: `x(10)`, `G`: `p(5)`}, " CHART,
-        "`equations`: `x'' + 0.1*x' + (a + q*cos(t))*x = sin(1.3*t)`, " START VALUE CHART,
         "`equations`: `t^2*x'' + t*x' + (a*t^2 - q)*x = 0`, `start`: {`x`: 1, `x'`: 0}, "
         "`t`: [1, 10], " VALUE CHART,
         "`equations`: `x'' + (k^2 + g^2*cos(t)^2)*x = 0`, " START VALUE
@@ -133,7 +130,6 @@ static void test_a_table_may_have_factors_and_offsets(void **state)
                                        TABULATED("x'' + (a + (q - 1)*W(t)/2 + cos(t))*x")
                                            VALUE CHART,
                                        TABULATED("x'' + (q + a^2*(W(t) + 2)/9)*x") VALUE CHART,
-                                       TABULATED("x'' + (a - 2*q*W(t))*x - q*sin(t)") VALUE CHART,
                                        TABULATED("x'' + (a - 0.4*W(t))*x") VALUE SCAN,
                                        TABULATED("x'' + a*(1 + 1e-6*W(t))*x") VALUE SCAN,
                                        NULL};
@@ -141,7 +137,7 @@ static void test_a_table_may_have_factors_and_offsets(void **state)
     expect_way(jobs, PLAN_SLICES, true);
 }
 
-static void test_other_equations_are_not_taken_for_it(void **state)
+static void test_other_jobs_are_not_taken_for_it(void **state)
 {
     static const char *const jobs[] = {
         "`equations`: `x'' + (a + q*cos(t))*sin(x) = 0`, " START VALUE CHART,
@@ -154,6 +150,8 @@ static void test_other_equations_are_not_taken_for_it(void **state)
         "`t`: 10, " VALUE CHART,
         MATHIEU START VALUE "`events`: {`wall`: {`when`: `x < 0`, `set`: {`x'`: `-x'`}}}, " CHART,
         MATHIEU "`start`: {`x`: 1, `x'`: 0}, `t`: [20, 10], " VALUE CHART,
+        MATHIEU START "`output`: {`top`: `max(abs(x))`, `T`: `first(x > 1.5)`}, " CHART,
+        "`equations`: `x'' + 0.1*x' + (a + q*cos(t))*x = sin(1.3*t)`, " START VALUE CHART,
         TABULATED("x'' + (a + q*t*W(t))*x") VALUE CHART,
         TABULATED("x'' + (a + q*W(t)^2)*x") VALUE CHART,
         NULL};
@@ -167,14 +165,12 @@ static void test_many_small_slices_are_solved_as_a_model(void **state)
         "`equations`: `x'' = -c*x' - (k + b*cos(f*t))*x`, " UNIT "`t`: 20, "
         "`output`: {`X`: `x(20)`, `v`: `x'(3)`}, `grid`: {`b`: [0.3], " TEN("k", "1", "3") ", " TEN(
             "c", "0", "0.2") ", " TEN("f", "1", "2") "}",
-        "`equations`: `x'' + 0.1*x' + x = cos(f*t)`, " UNIT "`t`: `8*pi/f`, "
+        "`equations`: `x'' + 0.1*x' + x = x*cos(f*t)`, " UNIT "`t`: `8*pi/f`, "
         "`output`: {`X`: `x(t[-1])`}, `grid`: {`f`: {`from`: 1, `to`: 2, `count`: 500}}",
         "`equations`: [`y'' = -sin(y)`, `x'' = -(0.25 + cos(y))*x`], `t`: 9, "
         "`start`: {`y`: `y0`, `y'`: 0, `x`: 1, `x'`: 0}, "
         "`output`: {`F`: `x(9)`}, `grid`: {`y0`: {`from`: 0.1, `to`: 2, `count`: 500}}",
-        COSINE UNIT "`t`: 30, `output`: {`m`: `mean(x^2)`, `top`: `max(x', t > 5)`}, " CHART,
-        MATHIEU START "`output`: {`F`: `x(1000)`}, `grid`: {`q`: [0.1, 0.2], `a`: [2, 3]}",
-        NULL};
+        MATHIEU START "`output`: {`F`: `x(1000)`}, `grid`: {`q`: [0.1, 0.2], `a`: [2, 3]}", NULL};
     (void)state;
     expect_way(jobs, PLAN_MODEL, true);
 }
@@ -215,57 +211,6 @@ static void test_a_job_too_long_for_the_propagator_is_solved_as_a_model(void **s
         assert_int_equal(r.plan->grid, PLAN_MODEL);
         rig_fini(&r);
     }
-}
-
-static void test_constant_coefficients_keep_the_search_for_extrema(void **state)
-{
-    static const char *const equations[] = {"3*x'' + (a + q*cos(2*t))*x = 0",
-                                            "x'' = -(0.3 + a + q*cos(2*t))*x",
-                                            "x'' + (a - 0.3 + q*cos(2*t))*x = 0"};
-    (void)state;
-    for (size_t i = 0; i < sizeof equations / sizeof *equations; i++) {
-        char job[TEXT_MAX];
-        struct rig r;
-        snprintf(job, sizeof job,
-                 "`equations`: `%s`, " UNIT "`t`: 20, "
-                 "`output`: {`top`: `max(abs(x))`, `late`: `a*x(20)`}, `grid`: {`q`: [0.1, 0.2], "
-                 "`a`: {`from`: 1.5, `to`: 3, `count`: 1000}}",
-                 equations[i]);
-        rig_init_members(&r, job);
-        assert_int_equal(r.plan->grid, PLAN_SLICES);
-        assert_true(slice_plan_finds_extrema(r.plan->hill->shared->grid));
-        compare_ways(&r, job);
-        rig_fini(&r);
-    }
-}
-
-static void test_a_factor_on_an_axis_keeps_the_search_for_extrema(void **state)
-{
-    static const char job[] =
-        "`equations`: `x'' = -(k + b*cos(2*t))*x/m`, " UNIT "`t`: 20, "
-        "`output`: {`top`: `k*max(abs(x))`}, "
-        "`grid`: {`m`: [3], `k`: {`from`: 1.5, `to`: 3, `count`: 1000}, `b`: [0.1, 0.2]}";
-    struct rig r;
-    (void)state;
-    rig_init_members(&r, job);
-    assert_int_equal(r.plan->grid, PLAN_SLICES);
-    assert_true(slice_plan_finds_extrema(r.plan->hill->shared->grid));
-    compare_ways(&r, job);
-    rig_fini(&r);
-}
-
-static void test_a_long_span_keeps_the_search_for_extrema(void **state)
-{
-    static const char job[] =
-        COSINE UNIT "`t`: 7000, `output`: {`top`: `max(abs(x))`}, `grid`: {`q`: "
-                    "[0.1, 0.2], `a`: {`from`: 1.5, `to`: 3, `count`: 1000}}";
-    struct rig r;
-    (void)state;
-    rig_init_members(&r, job);
-    assert_int_equal(r.plan->grid, PLAN_SLICES);
-    assert_true(slice_plan_finds_extrema(r.plan->hill->shared->grid));
-    assert_in_range(r.report.peak_bytes, 1, 32 << 20);
-    rig_fini(&r);
 }
 
 static void test_a_long_curve_takes_little_memory(void **state)
@@ -315,13 +260,10 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_hill_equation_is_recognised_in_any_form),
         cmocka_unit_test(test_a_table_may_have_factors_and_offsets),
-        cmocka_unit_test(test_other_equations_are_not_taken_for_it),
+        cmocka_unit_test(test_other_jobs_are_not_taken_for_it),
         cmocka_unit_test(test_many_small_slices_are_solved_as_a_model),
         cmocka_unit_test(test_a_swept_background_reaches_a_tight_tolerance),
         cmocka_unit_test(test_a_job_too_long_for_the_propagator_is_solved_as_a_model),
-        cmocka_unit_test(test_constant_coefficients_keep_the_search_for_extrema),
-        cmocka_unit_test(test_a_factor_on_an_axis_keeps_the_search_for_extrema),
-        cmocka_unit_test(test_a_long_span_keeps_the_search_for_extrema),
         cmocka_unit_test(test_a_long_curve_takes_little_memory),
         cmocka_unit_test(test_long_curves_off_the_grid),
     };

@@ -13,26 +13,23 @@ static const struct choice {
     const char *equation, *output;
     int side;
     double a_from;
-    const char *method, *reducer;
+    const char *method;
     const char *why_not_hill; /* part of the reason for a model plan, or NULL */
 } choices[] = {
-    {MATHIEU, VALUE, 300, 0, "polynomial propagator", NULL, NULL},
-    {MATHIEU, VALUE, 5, 0, "polynomial propagator", NULL, NULL},
-    {MATHIEU, VALUE, 5, 1e8, "phase function", NULL, NULL},
-    {MATHIEU ", `period`: `pi`", "[`nu`]", 300, 0, "floquet", NULL, "Floquet quantity"},
-    {MATHIEU, "{`F`: `z(1e4)`}", 300, 0, "monodromy", NULL, "many periods"},
-    {MATHIEU, "{`m`: `max(abs(z))`}", 20, 0, "polynomial propagator", "turning points", NULL},
-    {MATHIEU, "{`m`: `mean(z^2)`}", 300, 0, "interpolation with a bound", NULL, "step-by-step"},
-    {MATHIEU ", `solver`: `point`", "{`m`: `mean(z^2)`}", 300, 0, "Taylor", NULL, "step-by-step"},
-    {MATHIEU, "{`m`: `mean(z^2)`}", 5, 0, "Taylor series", NULL, "step-by-step"},
+    {MATHIEU, VALUE, 300, 0, "polynomial propagator", NULL},
+    {MATHIEU, VALUE, 5, 0, "polynomial propagator", NULL},
+    {MATHIEU, VALUE, 5, 1e8, "phase function", NULL},
+    {MATHIEU ", `period`: `pi`", "[`nu`]", 300, 0, "floquet", "Floquet quantity"},
+    {MATHIEU, "{`F`: `z(1e4)`}", 300, 0, "monodromy", "many periods"},
+    {MATHIEU, "{`m`: `max(abs(z))`}", 20, 0, "Taylor series", "step-by-step"},
+    {MATHIEU, "{`m`: `mean(z^2)`}", 300, 0, "interpolation with a bound", "step-by-step"},
+    {MATHIEU ", `solver`: `point`", "{`m`: `mean(z^2)`}", 300, 0, "Taylor", "step-by-step"},
+    {MATHIEU, "{`m`: `mean(z^2)`}", 5, 0, "Taylor series", "step-by-step"},
     {"`equations`: [`y'' = -sin(y)`, `z'' = -(a + y + q*y^2)*z`], "
      "`start`: {`y`: 1, `y'`: 0, `z`: 1, `z'`: 0}, `t`: 5",
-     "{`m`: `max(z)`}", 5, 0, "Taylor series", NULL, "step-by-step"},
-    {FORCED, VALUE, 5, 0, "Taylor series", NULL, "small grid"},
-    {FORCED, VALUE, 30, 0, "polynomial propagator", NULL, NULL},
-    {FORCED, "{`m`: `max(z)`}", 30, 0, "Taylor series", NULL, "step-by-step"},
-    {"`equations`: `z'' = -a*sin(z) + q`, " START, VALUE, 5, 0, "Taylor series", NULL,
-     "is nonlinear"},
+     "{`m`: `max(z)`}", 5, 0, "Taylor series", "step-by-step"},
+    {FORCED, VALUE, 300, 0, "interpolation with a bound", "forcing term"},
+    {"`equations`: `z'' = -a*sin(z) + q`, " START, VALUE, 5, 0, "Taylor series", "is nonlinear"},
 };
 
 static void write_job(const struct choice *c, char *text, size_t size)
@@ -67,7 +64,6 @@ static void test_choices(void **state)
         write_job(&choices[i], text, sizeof text);
         rig_init(&r, text);
         assert_contains(text, r.report.summary.method, choices[i].method);
-        assert_contains(text, r.report.summary.reducer, choices[i].reducer);
         assert_contains(text, find_reason(&r.report.summary, "Hill"), choices[i].why_not_hill);
         assert_true(r.report.point_ns > 0);
         rig_fini(&r);

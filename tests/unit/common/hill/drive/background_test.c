@@ -76,7 +76,7 @@ static const struct drive_spec *describe(const struct system *s, double to, stru
     buf_fini(&b);
     out->form = job_find_form(out->job, out->job->model, NULL);
     assert_non_null(out->form);
-    out->slice = slice_describe(out->job, out->form, NULL, NULL, NULL);
+    out->slice = slice_describe(out->job, out->form, NULL, NULL);
     return &out->slice->formulation.drive;
 }
 

@@ -63,11 +63,7 @@ static void draw(struct solver_job *j, struct drawn *d, unsigned long seed)
         j->spec.damping = "0.1 + 0.05*sin(t)";
         j->spec.v = "1 + 0.2*cos(t)";
     }
-    if (uniform(0, 1) < 0.3) {
-        j->spec.force[FORCE_ALONE] = "cos(1.3*t)";
-        j->spec.force[FORCE_BY_A] = uniform(0, 1) < 0.5 ? "0.1*y" : NULL;
-        j->spec.force[FORCE_BY_Q] = uniform(0, 1) < 0.5 ? "exp(-(t - 1)^2)" : NULL;
-    } else if (seed % 2 == 0) { /* the fundamental solutions */
+    if (seed % 2 == 0) { /* the fundamental solutions */
         j->spec.z_start[1] = "0.3 + i";
         j->outputs[0].text = "re(z(t[2]))";
         j->outputs[1].text = "re(z'(t[2]))";
@@ -206,7 +202,6 @@ static void in_pieces(double span, const char *start)
     rich(&whole, 1e-12, span);
     rich(&pieces, 1e-12, span);
     whole.spec.z_start[0] = pieces.spec.z_start[0] = start;
-    whole.spec.force[FORCE_BY_Q] = pieces.spec.force[FORCE_BY_Q] = "cos(t)";
     for (size_t i = 0; i < 300; i++) /* later columns grow more */
         whole.a[i] = pieces.a[i] = 7 - 9 * (double)i / 299;
     job_run(&whole);
@@ -235,14 +230,12 @@ static void test_instruction_sets(void **state)
     static const enum isa names[] = {ISA_PORTABLE, ISA_AVX2, ISA_AVX512};
     struct solver_job first, other;
     rich(&first, 1e-10, 40);
-    first.spec.force[FORCE_BY_A] = "cos(t)";
     job_create(&first);
     job_solve_with(&first, ISA_PORTABLE);
     for (int i = 1; i < 3; i++) {
         if (!isa_is_supported(names[i]))
             continue;
         rich(&other, 1e-10, 40);
-        other.spec.force[FORCE_BY_A] = "cos(t)";
         job_create(&other);
         job_solve_with(&other, names[i]);
         assert_same(&first, &other);

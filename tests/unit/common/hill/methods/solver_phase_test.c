@@ -74,7 +74,7 @@ static void solve_rows(const struct truth *truth, int which, double tolerance, s
     assert_int_equal(job_parse(text, (size_t)len, NULL, &job, &err), 0);
     struct hill_form *form = job_find_form(job, job->model, NULL);
     assert_non_null(form);
-    struct slice *slice = slice_describe(job, form, NULL, NULL, &err);
+    struct slice *slice = slice_describe(job, form, NULL, &err);
     assert_non_null(slice);
     slice->formulation.requested = HILL_PHASE;
     assert_int_equal(slice_plan_create(&slice->formulation, &sweep, &err), 0);

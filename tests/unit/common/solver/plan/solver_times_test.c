@@ -17,7 +17,6 @@ struct kind {
 static const struct kind kinds[] = {
     {.name = "points", .method = HILL_AUTO, .a = 7},
     {.name = "phases", .method = HILL_PHASE, .a = 1e6},
-    {.name = "integrator", .method = HILL_INTEGRATOR, .a = 7},
 };
 
 static void init(struct solver_job *j, const struct kind *kind)

@@ -1,8 +1,8 @@
-/* See epsilon.h. */
-#include "common/solver/smoothing/epsilon.h"
+/* See method.h. */
+#include "common/solver/epsilon/method.h"
 
 #include "common/model/rewrite/epsilon_terms.h"
-#include "common/solver/smoothing/variants.h"
+#include "common/solver/epsilon/variants.h"
 #include <limits.h>
 #include <math.h>
 

@@ -1,5 +1,5 @@
-#ifndef COMMON_SOLVER_SMOOTHING_EPSILON_H
-#define COMMON_SOLVER_SMOOTHING_EPSILON_H
+#ifndef COMMON_SOLVER_EPSILON_METHOD_H
+#define COMMON_SOLVER_EPSILON_METHOD_H
 
 #include "common/solver/method/method.h"
 

@@ -1,5 +1,5 @@
 /* See variants.h. */
-#include "common/solver/smoothing/variants.h"
+#include "common/solver/epsilon/variants.h"
 
 #include "common/solver/method/point_listener.h"
 #include "common/solver/method/point_subset.h"

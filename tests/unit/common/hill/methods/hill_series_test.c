@@ -1,4 +1,4 @@
-/* Long time series, which the Hill methods solve in one pass with forward error bounds. */
+/* Time series and long spans in the Hill methods. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -8,16 +8,13 @@
 #include "tests/unit/setting.h"
 #include "tests/unit/solver_job.h"
 
-enum { ROWS = 3, COLUMNS = 37, POINTS = ROWS * COLUMNS, TIMES = 201, SAMPLES = 3 };
-
-/* So many times on so few points take Taylor series in time instead of polynomials in (a, q). */
-enum { MANY_TIMES = 8 * (TIMES - 1) + 1 };
+enum { ROWS = 3, COLUMNS = 37, POINTS = ROWS * COLUMNS, TIMES = 61, SAMPLES = 3 };
 
 struct kind {
     const char *function[2]; /* the series; z and z' by default */
     const char *value[2];    /* their values at t[%zu], unless they are z and z' */
-    const char *damping, *force, *start, *velocity, *scalar;
-    const char *u, *v, *force_by_a, *force_by_q;
+    const char *damping, *start, *velocity, *scalar;
+    const char *u, *v;
     double a[2], end, tolerance;
     size_t knots;
     enum hill_method method;
@@ -26,12 +23,11 @@ struct kind {
 static const struct kind kinds[] = {
     {.a = {-2, 7}, .end = 10},
     {.a = {-2, 7}, .end = 10, .tolerance = 1e-13, .start = "a*q"},
-    {.a = {-2, 7}, .end = 0.5, .tolerance = 1e-14, .damping = "1 + sin(3*t)"}, /* 4 Gauss points */
-    {.a = {-2, 7}, .end = 2, .tolerance = 1e-14, .damping = "sin(40*t)"}, /* too fast for those */
-    {.a = {0, 400}, .end = 100, .tolerance = 1e-5, .u = "0.01*t"},        /* q = 0 is not exact */
+    {.a = {-2, 7}, .end = 0.5, .tolerance = 1e-14, .damping = "1 + sin(3*t)"},
+    {.a = {-2, 7}, .end = 2, .tolerance = 1e-14, .damping = "sin(40*t)"},
+    {.a = {0, 400}, .end = 100, .tolerance = 1e-5, .u = "0.01*t"}, /* q = 0 is not exact */
     {.a = {1, 7}, .end = 10, .knots = 300},
-    {.a = {1, 7}, .end = 10, .damping = "0.3", .force = "sin(t)", .scalar = "z(2.5)"},
-    {.a = {1, 7}, .end = 10, .force = "1e-200*step(t - 3)", .start = "0"},
+    {.a = {1, 7}, .end = 10, .damping = "0.3", .scalar = "z(2.5)"},
     {.a = {-900, 7},
      .end = 40,
      .function = {"log(abs(z))", "z"},
@@ -42,14 +38,12 @@ static const struct kind kinds[] = {
      .function = {"re(z)", "im(z)"},
      .value = {"re(z(t[%zu]))", "im(z(t[%zu]))"}},
     {.a = {900, 1000}, .end = 20, .damping = "40", .start = "1e100"},
-    {.a = {-2, 7}, .end = 10, .scalar = "max(abs(z))"},
     {.a = {-2, 7},
      .end = 10,
      .velocity = "i",
      .function = {"re(z)", "im(z')"},
      .value = {"re(z(t[%zu]))", "im(z'(t[%zu]))"}},
     {.a = {1, 7}, .end = 10, .u = "abs(t - 4)", .v = "2 + sin(t)", .tolerance = 1e-13},
-    {.a = {1, 7}, .end = 10, .force_by_a = "cos(3*t)", .force_by_q = "sign(t - 2)"},
     {.a = {1e6, 1e8}, .end = 10, .method = HILL_PHASE},
     {.a = {-1e4, 1e4},
      .end = 10,
@@ -70,9 +64,6 @@ static void init(struct solver_job *j, const struct kind *kind)
     job_init(j, 0, 4, ROWS, kind->a[0], kind->a[1], COLUMNS);
     set_times(j, kind->end, TIMES);
     j->spec.damping = kind->damping;
-    j->spec.force[FORCE_ALONE] = kind->force;
-    j->spec.force[FORCE_BY_A] = kind->force_by_a;
-    j->spec.force[FORCE_BY_Q] = kind->force_by_q;
     j->spec.u = kind->u;
     j->spec.v = kind->v;
     j->spec.z_start[0] = kind->start != NULL ? kind->start : "1";
@@ -102,8 +93,8 @@ static double compare_values(const struct solver_job *series, size_t k, size_t a
 /* Returns the geometric mean of the series' errors over those of single times. */
 static double compare_with_single_times(const struct solver_job *series, const struct kind *kind)
 {
-    static const size_t time[SAMPLES] = {3, 102, 200};
-    const size_t times = series->spec.time_count, step = (times - 1) / (TIMES - 1);
+    static const size_t time[SAMPLES] = {3, 32, TIMES - 1};
+    const size_t times = series->spec.time_count;
     char text[2 * SAMPLES][32];
     struct solver_job single;
     double sum = 0;
@@ -119,7 +110,7 @@ static double compare_with_single_times(const struct solver_job *series, const s
     job_run(&single);
     for (size_t n = 0; n < POINTS; n++) {
         for (size_t i = 0; i < 2 * (size_t)SAMPLES; i++)
-            sum += compare_values(series, i % 2, n * times + time[i / 2] * step, &single, i, n);
+            sum += compare_values(series, i % 2, n * times + time[i / 2], &single, i, n);
         if (kind->scalar != NULL)
             compare_values(series, 2, n, &single, 2 * (size_t)SAMPLES, n);
     }
@@ -130,17 +121,12 @@ static double compare_with_single_times(const struct solver_job *series, const s
 static void test_series_agree_with_single_times(void **state)
 {
     (void)state;
-    for (size_t n = 0; n < 2 * sizeof kinds / sizeof *kinds; n++) {
-        const size_t i = n / 2;
-        if (n % 2 != 0 && kinds[i].method == HILL_PHASE)
-            continue;
+    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
         struct solver_job series;
         struct kind precise = kinds[i];
         precise.tolerance = 1e-14;
         precise.knots = 0;
         init(&series, &kinds[i]);
-        if (n % 2 != 0)
-            set_times(&series, kinds[i].end, MANY_TIMES);
         job_run(&series);
         compare_with_single_times(&series, &precise);
         double ratio = compare_with_single_times(&series, &kinds[i]);
@@ -157,8 +143,8 @@ static void check_scattered_points(const struct solver_job *j, size_t first, siz
     const double q[] = {j->q[first / COLUMNS], j->q[second / COLUMNS]};
     const double a[] = {j->a[first % COLUMNS], j->a[second % COLUMNS]};
     const size_t times = j->spec.time_count;
-    static double value[3][2 * MANY_TIMES];
-    static float error[3][2 * MANY_TIMES];
+    static double value[3][2 * TIMES];
+    static float error[3][2 * TIMES];
     uint8_t status[2];
     struct solver *s = solver_create(j->sweep, ISA_PORTABLE);
     solver_points(s, 2, q, a, (double *[]){value[0], value[1], value[2]},
@@ -167,63 +153,22 @@ static void check_scattered_points(const struct solver_job *j, size_t first, siz
     for (size_t i = 0; i < 4; i++) {
         size_t k = i / 2, own = i % 2 * times, grid = point[i % 2] * times;
         assert_memory_equal(value[k] + own, j->field[k] + grid, times * sizeof(double));
-        assert_memory_equal(error[k] + own, j->error[k] + grid, times * sizeof(float));
+        for (size_t n = 0; n < times; n++) /* scattered points assume the largest |q| */
+            assert_true(error[k][own + n] >= j->error[k][grid + n]);
         assert_int_equal(status[i % 2], j->status[point[i % 2]]);
     }
 }
 
-static void test_bits_depend_on_the_point_alone(void **state)
+static void test_values_depend_on_the_point_alone(void **state)
 {
     (void)state;
-    for (size_t n = 0; n < 2 * sizeof kinds / sizeof *kinds; n++) {
+    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
         struct solver_job j;
-        const size_t many = kinds[n / 2].method == HILL_PHASE ? FEWER(MANY_TIMES, 67) : MANY_TIMES;
-        init(&j, &kinds[n / 2]);
-        set_times(&j, kinds[n / 2].end, n % 2 == 0 ? TIMES : many);
+        init(&j, &kinds[i]);
         job_run(&j);
         check_scattered_points(&j, POINTS - 1, 0);
         check_scattered_points(&j, COLUMNS + 30, COLUMNS + 2);
         job_fini(&j);
-    }
-}
-
-/* Shifted series alone are written straight into the results. Another output at one of their times
- * changes no step, but sends all of them through the strip. */
-static void compare_with_the_strip(const struct kind *kind, size_t times, size_t outputs)
-{
-    struct solver_job j[2];
-    for (size_t i = 0; i < 2; i++) {
-        init(&j[i], kind);
-        set_times(&j[i], kind->end, times);
-        j[i].outputs[2] = (struct output_text){"F", "3 - z"};
-        j[i].outputs[outputs] = (struct output_text){"G", "z(t[5])"};
-        j[i].spec.output_count = outputs + i;
-        job_run(&j[i]);
-    }
-    for (size_t k = 0; k < outputs; k++) {
-        assert_memory_equal(j[0].field[k], j[1].field[k], POINTS * times * sizeof(double));
-        assert_memory_equal(j[0].error[k], j[1].error[k], POINTS * times * sizeof(float));
-    }
-    assert_memory_equal(j[0].status, j[1].status, POINTS);
-    job_fini(&j[0]);
-    job_fini(&j[1]);
-}
-
-static void test_direct_series_have_the_bits_of_the_strip(void **state)
-{
-    (void)state;
-    static const struct kind direct[] = {
-        {.a = {-2, 7}, .end = 10, .function = {"1 - z", "z' + 2"}, .start = "q"},
-        {.a = {-2, 7}, .end = 90, .tolerance = 1e-13},  /* retries and kappa */
-        {.a = {-300, 7}, .end = 12, .tolerance = 1e-3}, /* rescaled states */
-        {.a = {-900, 7}, .end = 30},                    /* overflow */
-        {.a = {300, 400}, .end = 20, .damping = "20", .function = {"z'", "z"}}, /* decay */
-        {.a = {1, 7}, .end = 10, .force = "sin(t)"},
-    };
-    for (size_t i = 0; i < sizeof direct / sizeof *direct; i++) {
-        compare_with_the_strip(&direct[i], 43, 1 + i % 3);
-        compare_with_the_strip(&direct[i], 1003, 3 - i % 3);
-        compare_with_the_strip(&direct[i], MANY_TIMES, 2);
     }
 }
 
@@ -252,56 +197,6 @@ static int run_job(void *job, struct err *err)
     return 0;
 }
 
-/* Errors accumulate with the steps, of which there are far fewer than output times. */
-static void test_the_longest_series(void **state)
-{
-    (void)state;
-    enum { LONGEST = 131072 };
-    struct solver_job j;
-    struct arena arena = {0};
-    job_init(&j, 0, 0, 1, 1, 4, 2);
-    set_times(&j, 100, LONGEST);
-    j.spec.w = "0";
-    j.outputs[0].text = "z";
-    assert_int_equal(arena_run(&arena, run_job, &j, NULL), 0);
-    assert_in_range(arena.peak_bytes / LONGEST, 1, 2500);
-    arena_release(&arena);
-    for (size_t k = 0; k < LONGEST; k += 97) {
-        double error = (double)j.error[0][LONGEST + k];
-        assert_true(fabsl(j.field[0][LONGEST + k] - cosl(2.0L * j.times[k])) <= error);
-        assert_true(error < 1e-9);
-    }
-    job_fini(&j);
-}
-
-/* Rounding errors are coherent over the equal steps of z = cos(sqrt(a) t). */
-static void test_a_long_series_takes_little_memory(void **state)
-{
-    (void)state;
-    enum { COUNT = 16 };
-    const double end = 3000;
-    const size_t times = 40000;
-    struct solver_job j;
-    struct arena arena = {0};
-    job_init(&j, -3, 0, 2, 4, 9, COUNT);
-    set_times(&j, end, times);
-    j.spec.w = "1";
-    j.spec.method = HILL_AUTO;
-    j.spec.tolerance = 1e-13;
-    j.outputs[0].text = "z";
-    assert_int_equal(arena_run(&arena, run_job, &j, NULL), 0);
-    assert_in_range(arena.peak_bytes, 1, 40 << 20);
-    arena_release(&arena);
-    for (size_t n = 0; n < 2 * (size_t)COUNT; n++)
-        for (size_t k = times - 1; k < times; k -= 997) {
-            const long double omega = sqrtl((long double)j.q[n / COUNT] + j.a[n % COUNT]);
-            const double error = (double)j.error[0][n * times + k];
-            assert_true(fabsl(j.field[0][n * times + k] - cosl(omega * j.times[k])) <= error / 2);
-            assert_true(error < 2e-14 * end);
-        }
-    job_fini(&j);
-}
-
 /* The errors at a = q = 0 grow with the square of the time, and need the fine level. */
 static void test_a_long_span_takes_little_memory(void **state)
 {
@@ -327,11 +222,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_series_agree_with_single_times),
-        cmocka_unit_test(test_bits_depend_on_the_point_alone),
-        cmocka_unit_test(test_direct_series_have_the_bits_of_the_strip),
+        cmocka_unit_test(test_values_depend_on_the_point_alone),
         cmocka_unit_test(test_an_ill_conditioned_series_is_limited),
-        cmocka_unit_test(test_the_longest_series),
-        cmocka_unit_test(test_a_long_series_takes_little_memory),
         cmocka_unit_test(test_a_long_span_takes_little_memory),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
