@@ -136,6 +136,12 @@ class Systems(House):
                 self.assertEqual({o["agreeing"] for o in self.check(code=12)["outputs"]}, {0})
                 shutil.rmtree(self.path("out"))
 
+    def test_gsl_leaves_a_singular_start(self):
+        """The terms x'/t and x/t^2 of Bessel's equation cancel only along the solution."""
+        job = {"equations": "x'' + x'/t + (1 - 1/t^2)*x = 0", "start": {"x": 0, "x'": 0.5}, "t": 5}
+        self.solve(job | {"output": {"J1": "x(5)"}, "solver": "gsl"})
+        self.assertAlmostEqual(np.load(self.path("out/J1.npy")).item(), -0.3275791375914652, 10)
+
     def test_chaos_is_checked_until_it_takes_over(self):
         lorenz = {
             "equations": ["x' = 10*(y - x)", "y' = x*(28 - z) - y", "z' = x*y - 8/3*z"],

@@ -138,7 +138,8 @@ static bool detect_stiffness(struct advance *a)
 }
 
 /* A locked function such as sqrt(abs(x)) is undefined beyond its level. If a stage fails, the step
- * is therefore Euler's, which is accepted only if it is very short. */
+ * is therefore Euler's, which is accepted only if it is very short. So is the step from a
+ * singular point, where the stages would amplify rounding errors at any step size. */
 static void try_step(struct advance *a, double end)
 {
     struct flow *f = a->flow;
@@ -149,7 +150,7 @@ static void try_step(struct advance *a, double end)
     const int status = gsl_odeiv2_step_apply(a->is_stiff ? a->stiff_stepper : a->stepper, f->now.t,
                                              h, a->trial.y, a->estimate, f->rate, NULL, &system);
     for (size_t i = 0; i < n; i++) {
-        if (status != GSL_SUCCESS) {
+        if (status != GSL_SUCCESS || a->is_singular) {
             a->trial.y[i] = f->now.y[i] + h * f->rate[i];
             a->estimate[i] = h <= flow_resolution(f) ? 0 : INFINITY;
         }
@@ -324,11 +325,16 @@ const char *advance_step(struct advance *a, double limit)
 {
     struct flow *f = a->flow;
     flow_rescale(f);
-    if (!flow_evaluate_rates(f, &f->now, f->rate, NULL)) {
-        /* The singularity may be removable, as that of sin(t)/t is. */
-        const struct flow_state ahead = {.t = f->now.t + flow_instant(f), .y = f->now.y};
+    a->is_singular = !flow_evaluate_rates(f, &f->now, f->rate, NULL);
+    if (a->is_singular) {
+        /* The singularity may be removable, as that of sin(t)/t is. That of x'/t - x/t^2 is
+         * removable only along the solution. */
+        const struct flow_state ahead = {.t = f->now.t + flow_instant(f), .y = a->scratch};
+        for (size_t i = 0; i < f->hybrid->dimension; i++)
+            ahead.y[i] = f->now.y[i] + (isfinite(f->rate[i]) ? flow_instant(f) * f->rate[i] : 0);
         if (!flow_evaluate_rates(f, &ahead, f->rate, NULL))
             return "the right-hand side of the equation is not finite";
+        a->step = 0;
     }
     if (!a->is_stiff && is_test_due(a))
         a->is_stiff = detect_stiffness(a);

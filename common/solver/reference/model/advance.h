@@ -20,6 +20,7 @@ struct advance {
     double *noise, *scratch;                  /* [dimension], [2 dimension + 1] */
     gsl_odeiv2_step *stepper, *stiff_stepper; /* the latter is NULL for a large system */
     bool is_stiff;
+    bool is_singular; /* a rate is not finite where the step starts */
     gsl_root_fsolver *finder;
 };
 
