@@ -171,7 +171,9 @@ bool balance_add_sample(struct balance *b, size_t k, const struct balance_sample
 {
     struct balance_lane *l = &b->lane[k];
     b->due[k] = SAMPLE_RATIO * sample->elapsed;
+    const bool was_renewed = l->is_renewed;
     watch_for_decay(b, k, sample);
+    b->has_renewed = l->is_renewed && !was_renewed;
     if (l->stage != BALANCE_FIXED && !record_sample(b, k, sample))
         l->stage = BALANCE_FIXED;
     const bool ends_pilot = sample->elapsed >= l->pilot_end || sample->steps >= PILOT_STEPS ||

@@ -27,8 +27,9 @@
 #define LYAPUNOV_STEP_MAX 0x1p-7
 
 struct balance {
-    double *weight; /* [state] rows; the largest weight of a lane is 1 */
-    double *due;    /* a row: the elapsed time from which the next sample is wanted */
+    double *weight;   /* [state] rows; the largest weight of a lane is 1 */
+    double *due;      /* a row: the elapsed time from which the next sample is wanted */
+    bool has_renewed; /* the last sample, of any lane, has renewed its tangent */
 
     size_t states, lanes;
     double *amplification; /* [state] rows */

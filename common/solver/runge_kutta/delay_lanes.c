@@ -130,6 +130,11 @@ static void add_history_jump(struct rk_integrator *w, size_t k, double time, dou
     }
 }
 
+void rk_delays_add_tangent_jump(struct rk_integrator *w, size_t k, double time)
+{
+    add_history_jump(w, k, time, 0, w->delays->terms->own_count, w->delays->terms->count);
+}
+
 /* Any switch of a function counts as a jump of all of them. A tangent starts with a jump. */
 static void list_history_jumps(struct rk_integrator *w, size_t k)
 {
@@ -137,7 +142,7 @@ static void list_history_jumps(struct rk_integrator *w, size_t k)
     const struct delay_terms *t = d->terms;
     struct delay_lane *l = &d->lane[k];
     const struct breakpoints *b = &l->breakpoints;
-    add_history_jump(w, k, l->initial_time, 0, t->own_count, t->count);
+    rk_delays_add_tangent_jump(w, k, l->initial_time);
     if (t->switches.count == 0 || b->lag_count == 0)
         return;
     d->timeline.point = point_table_inputs(w->points, l->point);
@@ -163,6 +168,7 @@ bool rk_delays_start(struct rk_integrator *w, size_t k)
     l->undefined_time = NAN;
     l->side = SIDE_LITERAL;
     l->is_at_breakpoint = true;
+    l->has_tangent_impulse = false;
     rk_integrator_evaluate(w, k, d->terms->start, 0, false);
     if (lane->direction < 0 || !load_terms(w, k)) {
         point_table_fail(w->points, l->point, "%s",

@@ -44,7 +44,8 @@ struct delay_lane {
     double memory;     /* the longest delay that reaches the initial time within the span */
     double time_scale; /* see delay_find_slack */
     double initial_time, step_start;
-    double undefined_time; /* at which a function before the initial time was NaN; else NaN */
+    bool has_tangent_impulse; /* see tangent.c */
+    double undefined_time;    /* at which a function before the initial time was NaN; else NaN */
     size_t point;
     enum delay_side side;
     bool is_at_breakpoint;
@@ -110,6 +111,8 @@ void rk_delays_evaluate_history(struct rk_delays *d, size_t k, size_t solution, 
 /* Starts the history of a lane whose states and times are set. Returns false after marking
  * the point as failed. */
 bool rk_delays_start(struct rk_integrator *w, size_t k);
+/* Makes steps end where the delays repeat a jump of the tangent at this time. */
+void rk_delays_add_tangent_jump(struct rk_integrator *w, size_t k, double time);
 /* Releases the history of a lane. */
 void rk_delays_clear(struct rk_delays *d, size_t k);
 /* Makes the fine history the only one. */
@@ -130,8 +133,6 @@ void rk_delays_obey_guards(struct rk_integrator *w);
 void rk_delays_load_trial(struct rk_integrator *w, const double *state);
 /* Appends the substep, which ends at the times `end`, to the histories of the accepted lanes. */
 void rk_delays_append(struct rk_integrator *w, const struct rk_substep *s, const double *end);
-/* Makes a piece of the coarse history end at the present state, which has been displaced. */
-void rk_delays_join(const struct rk_integrator *w, size_t k, size_t piece, size_t first_source);
 
 /* ---- delay_instant.c ---- */
 

@@ -377,6 +377,13 @@ class Chaos(Delays):
         self.assertLess(abs(chart["F"] - 0.00727), chart.error["F"] + 3e-4)
         self.assertLess(chart.error["F"], 4e-3)
 
+    def test_lyapunov_from_a_constant_history_is_not_that_of_a_shift_in_time(self):
+        """The attractor has the exponent 0.005. The delayed term is flat at the last two starts."""
+        job = {"start": {"x": "x0"}, "x0": [0.5, 1.2, 3, 10], "output": "lyapunov(t > 1000)"}
+        chart = solve("x' = 0.2*x(t - 17)/(1 + x(t - 17)^10) - 0.1*x", t=4000, **job)
+        assert_array_less(abs(chart["F"] - 0.005), chart.error["F"])
+        assert_array_less(0.003, chart["F"])
+
 
 class Batches(unittest.TestCase):
     def check(self, equation, **job):
