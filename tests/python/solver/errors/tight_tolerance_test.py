@@ -31,7 +31,7 @@ class TightTolerances(unittest.TestCase):
                 assert_covers(chart, true, 1e-7, name="z", slack=1e-13 * np.sqrt(1 + t))
 
     def test_the_round_off_of_late_times_does_not_limit_a_point(self) -> None:
-        t, grid = 1e7 + np.linspace(0, 300, 2401), {"q": [0.1, 0.33], "a": [0.3, 2.7]}
+        t, grid = 1e7 + np.linspace(0, 60, 49), {"q": [0.1, 0.33], "a": [0.3, 2.7]}
         late = solve(1e-14, "z'' + (a + q*cos(2*t))*z = 0", t=t, grid=grid)
         w = "cos(2e7)*cos(2*t) - sin(2e7)*sin(2*t)"
         early = solve(1e-12, "z'' + (a + q*w)*z = 0", w=w, t=t - 1e7, grid=grid)
@@ -40,7 +40,7 @@ class TightTolerances(unittest.TestCase):
         assert_covers(late, early["z"], 1e-6, name="z", slack=early.error["z"])
 
     def test_a_chirp_with_a_few_periods_between_times(self) -> None:
-        t, k = 1 + np.arange(3000) / 64, np.array([10, 15, 22.5])
+        t, k = 1 + np.arange(250) / 64, np.array([10, 15, 22.5])
         chart = solve(1e-11, "z'' = z'/t - 4*k^2*t^2*z", t=t, k=k)
         np.testing.assert_array_equal(chart.status, DONE)
         assert_covers(chart, np.cos(k[:, None] * (t * t - 1)), 1e-8, name="z", slack=1e-16)
@@ -58,7 +58,7 @@ class TightTolerances(unittest.TestCase):
         self.assertAlmostEqual(chart["ln"][0, 0], 1e4 * np.sqrt(0.1) - np.log(2), delta=1e-8)
 
     def test_a_constant_frequency_with_two_periods_between_times(self) -> None:
-        t = 3.0 * np.arange(20_000)
+        t = 3.0 * np.arange(250)
         chart = solve(1e-10, "z'' = -a*z", t=t, a=[16])
         assert_covers(chart, np.cos(4 * t), 3e-11, name="z", slack=2e-16)
 

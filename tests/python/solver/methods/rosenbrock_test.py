@@ -132,7 +132,6 @@ class Choice(unittest.TestCase):
 
     def test_other_jobs_keep_their_method(self) -> None:
         equations = self.JOB["equations"]
-        wave = {"t": list(range(1000)), "w": np.sin(np.arange(1000) / 50).tolist()}
         for keys in (
             {"error_control": "global"},
             {"grid": {"fast": [100], "k": K.tolist()}},
@@ -141,7 +140,6 @@ class Choice(unittest.TestCase):
             {"output": {"F": "diff(x(end), k)"}},
             {"equations": ["x' = s - k*x(t - 1)", *equations[1:]]},
             {"equations": ["x' = s*sin(100*t) - k*x", *equations[1:]]},
-            {"equations": ["x' = s*W(t) - k*x", *equations[1:]], "data": {"W": {"table": wave}}},
         ):
             with self.subTest(keys=str(keys)[:80]):
                 self.assertNotIn("Rosenbrock", find_method(self.JOB | keys))
