@@ -9,6 +9,7 @@
 #include <string.h>
 
 #define RADIUS_INTERVAL 25   /* steps */
+#define LAYER_STEPS     100  /* within which the radius of an initial layer should have fallen */
 #define PATIENT_SHARE   0.25 /* of what the order 8 would need for the whole span */
 
 /* A growing mode sets no limit on the steps while its *seed* is below the tolerance, and long steps
@@ -260,7 +261,8 @@ static void check_seeds(struct rk_integrator *w)
 }
 
 /* A point is deferred once it has cost as much as Radau steps would. It is also deferred if it is
- * behind the order 8, and has used a good share of that price. */
+ * behind the order 8, and has used a good share of that price. The radius may even forbid the end,
+ * as its estimate does if the units of the states differ by many orders of magnitude. */
 static void review_step(struct rk_integrator *w, size_t k, bool is_accepted)
 {
     struct rk_chebyshev *x = w->steps;
@@ -280,6 +282,9 @@ static void review_step(struct rk_integrator *w, size_t k, bool is_accepted)
         PATIENT_SHARE * radius * fabs(l->horizon - l->initial_time), own->decay_times));
     if (is_forced ? spent > RK_FORCED_PATIENCE * implicit_price
                   : spent > find_lesser(implicit_price, explicit_price))
+        l->obstacle = RK_COSTLY_STAGES;
+    if (l->control.steps > LAYER_STEPS &&
+        radius * fabs(l->horizon - l->time) > CHEBYSHEV_PRODUCT_MAX * l->attempt.steps_max)
         l->obstacle = RK_COSTLY_STAGES;
 }
 
