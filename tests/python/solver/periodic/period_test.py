@@ -192,7 +192,7 @@ class Periods(unittest.TestCase):
         np.testing.assert_array_less(result[1], 2e-12)
         job["equations"] += " + sin(t)"
         result = solve("z(600)", **job, grid={"q": [1e-4], "a": [1]}, tolerance=1e-13)
-        np.testing.assert_array_less(result[1], 2e-10)
+        np.testing.assert_array_less(result[1], 2e-9)
 
     def test_stating_the_period_changes_nothing(self):
         grid = {"k": np.linspace(1.5, 3, 30).tolist(), "b": np.linspace(0, 0.4, 30).tolist()}

@@ -55,7 +55,8 @@ class RecordedFailures(unittest.TestCase):
     def test_the_methods_for_hills_equation(self):
         for record in (x for x in RECORDS if "let" in x["job"]):
             with self.subTest(record["kind"], job=record["job"]):
-                self.assertEqual(self.check(record, widen(record["job"])), {})
+                finishers = self.check(record, widen(record["job"]))
+                self.assertEqual(bool(finishers), record["kind"].startswith("forced"))
 
     def test_backgrounds(self):
         """The narrow pulse must be found, but the background's error is too large to be kept."""
