@@ -16,16 +16,4 @@ elementary_fn elementary_sin, elementary_cos, elementary_tan;
 void elementary_sin_cos(size_t n, const double *x, double *restrict s, double *restrict c);
 void elementary_power(size_t n, const double *x, const double *y, double *restrict f); /* x^y */
 
-/* Functions of double-double arguments high + low, with two results. */
-typedef void elementary_sum_fn(size_t n, const double *high, const double *low,
-                               double *restrict first, double *restrict second);
-
-#define ELEMENTARY_ANGLE_MAX 3e6
-
-/* The sine and the cosine, each within 2^-53, up to ELEMENTARY_ANGLE_MAX. */
-elementary_sum_fn elementary_sin_cos_of_sum;
-/* The exponential as first * 2^second, which cannot overflow. `first` is within [0.7, 1.42]. Beyond
- * |high| = 1.4e6, its relative error may be that of one rounding of `high`. */
-elementary_sum_fn elementary_split_exp;
-
 #endif

@@ -5,23 +5,13 @@
 #include <math.h>
 #include <string.h>
 
-static int solve_first_pass(struct hill_workspace *w, struct point_list *inaccurate)
-{
-    if (w->phase != NULL) {
-        inaccurate->count = 0;
-        return hill_solve_phase(w);
-    }
-    hill_list_all(w, inaccurate);
-    return hill_solve_level(w, LEVEL_COARSE, inaccurate);
-}
-
 /* Puts points of the strip, which begins at (row, column) of the block, on the retry list, and
  * returns their number. A retry cannot help an initial condition that is not finite. */
 static size_t schedule_retries(struct hill_workspace *w, const struct point_list *points,
                                size_t row, size_t column, unsigned char is_retried[STRIP])
 {
     size_t count = 0;
-    if (points->count == 0 || levels_parts(w->hill->levels, LEVEL_FINE) == NULL)
+    if (points->count == 0 || levels_parts(w->plan->levels, LEVEL_FINE) == NULL)
         return 0;
     memset(is_retried, 0, w->strip.count);
     for (size_t k = 0; k < points->count; k++) {
@@ -41,7 +31,8 @@ static int solve_strip(struct hill_workspace *w, const struct block *b, size_t r
     struct point_list inaccurate;
     unsigned char is_retried[STRIP];
     const size_t offset = row * (b->a1 - b->a0) + column;
-    if (solve_first_pass(w, &inaccurate) != 0)
+    hill_list_all(w, &inaccurate);
+    if (hill_solve_level(w, LEVEL_COARSE, &inaccurate) != 0 || hill_reduce(w, NULL) != 0)
         return -1;
     size_t retries = schedule_retries(w, &inaccurate, row, column, is_retried);
     hill_store(w, retries > 0 ? is_retried : NULL, &w->results->target, offset);
@@ -54,8 +45,11 @@ static void prepare_row(struct hill_workspace *w, size_t q, size_t first, size_t
 {
     const double *value = w->ivp->q + q;
     size_t ahead = end - q < WORKSPACE_ROWS ? end - q : WORKSPACE_ROWS;
-    if ((q - first) % WORKSPACE_ROWS == 0 && w->phase == NULL)
-        lanes_ahead(w->lanes, LEVEL_COARSE, value, ahead);
+    if ((q - first) % WORKSPACE_ROWS != 0)
+        return;
+    lanes_ahead(w->lanes, LEVEL_COARSE, value, ahead);
+    if (w->extrema != NULL)
+        turns_make_rows(w->extrema, value, ahead);
 }
 
 int hill_solve_block(struct hill_workspace *w, const struct block *b)

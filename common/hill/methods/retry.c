@@ -46,7 +46,7 @@ static int solve_strip(struct hill_workspace *w, const struct block *b,
         w->gathered_a[i] = w->ivp->a_parameter.axis[b->a0 + points[i].column];
     hill_load_row(w, w->ivp->q_parameter.axis[b->q0 + points->row], w->gathered_a, count);
     hill_list_all(w, &all);
-    if (hill_solve_level(w, LEVEL_FINE, &all) != 0)
+    if (hill_solve_level(w, LEVEL_FINE, &all) != 0 || hill_reduce(w, NULL) != 0)
         return -1;
     hill_store(w, NULL, &packed, 0);
     scatter_results(w, b, points, status);

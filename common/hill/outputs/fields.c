@@ -141,6 +141,19 @@ static void find_fault(const struct fields *f, const struct points *p, size_t k,
         snprintf(what, size, "the output %.64s evaluates to NaN", f->outputs->output[k].name);
 }
 
+/* Whether a value of point i is no number because a reduction has none: there is no such time. */
+static int is_absent(const struct fields *f, const struct points *p, const struct column *c,
+                     size_t i)
+{
+    for (size_t j = 0; j < f->outputs->output[c->output].quantity_count; j++) {
+        size_t q = column_quantities(f, c)[j];
+        if (f->outputs->quantity[q].kind == QUANTITY_REDUCED &&
+            isnan(p->value[q * STRIP + i]) && p->error[q * STRIP + i] == 0)
+            return 1;
+    }
+    return 0;
+}
+
 static void blame(struct fields *f, const struct points *p, size_t i, const char *what)
 {
     const double at[] = {p->q[i], p->a[i]};
@@ -164,6 +177,12 @@ static void check(struct fields *f, const struct column *c, const struct points 
             continue;
         if (p->later != NULL && p->later[i])
             continue;
+        if (isnan(field[i]) && is_absent(f, p, c, i)) {
+            field[i] = NAN;
+            if (error != NULL)
+                error[i] = 0;
+            continue;
+        }
         find_fault(f, p, c->output, i, field[i], what, sizeof what);
         if (what[0] != '\0') {
             blame(f, p, i, what);

@@ -152,7 +152,8 @@ static void mark_after_lost_background(const struct ivp *p, struct strip *strip)
     const struct outputs *o = &p->outputs;
     const double lost = p->drive->background_lost;
     for (size_t j = 0; j < o->quantity_count; j++)
-        if (o->record[o->probe[o->quantity[j].probe].record] > lost)
+        if (o->quantity[j].probe != NO_PROBE &&
+            o->record[o->probe[o->quantity[j].probe].record] > lost)
             mark_unknown(strip, j);
 }
 

@@ -306,13 +306,18 @@ static void count_parts(const struct drive *d, const struct grid *g, double from
     }
 }
 
+double parts_estimate(const struct drive *d, const struct grid *g, double from,
+                      const double *record, size_t record_count, double reach)
+{
+    double parts = 0, longest = 0;
+    count_parts(d, g, from, record, record_count, 1, &reach, &parts, &longest);
+    return parts;
+}
+
 double parts_target(double tolerance, double share, double count)
 {
     return fmax(tolerance * fmin(share, SHARE_OF_ALL / count), PARTS_FINEST);
 }
-
-#define OPERATION_NS 0.07 /* of one core of a server, and */
-#define POINT_NS     15   /* what a point takes apart from them */
 
 struct subdivision parts_subdivide(const struct drive *d, const struct grid *g, double from,
                                    const double *record, size_t record_count, double tolerance)
@@ -321,7 +326,7 @@ struct subdivision parts_subdivide(const struct drive *d, const struct grid *g, 
     static const double reach[CHOICES] = {2, 2.5, 3, 4, 5, 6, 8, 10};
     double parts[CHOICES] = {0}, longest[CHOICES] = {0}, best_cost = INFINITY;
     count_parts(d, g, from, record, record_count, CHOICES, reach, parts, longest);
-    struct subdivision best = {reach[0], parts[0], POINT_NS};
+    struct subdivision best = {reach[0], parts[0]};
     for (size_t c = 0; c < CHOICES; c++) {
         /* Rounding grows with the terms of the series; it may have a part of the tolerance. */
         if (c > 0 && 32 * DBL_EPSILON * growth(reach[c]) > 0.1 * tolerance)
@@ -332,8 +337,7 @@ struct subdivision parts_subdivide(const struct drive *d, const struct grid *g, 
         double cost = parts[c] * ((4 * n + 20) * g->points + setup);
         if (cost < best_cost) {
             best_cost = cost;
-            best = (struct subdivision){reach[c], parts[c],
-                                        POINT_NS + OPERATION_NS * parts[c] * (4 * n + 20)};
+            best = (struct subdivision){reach[c], parts[c]};
         }
     }
     return best;

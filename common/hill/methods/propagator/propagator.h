@@ -85,7 +85,6 @@ void parts_destroy(struct parts *p);
 struct subdivision {
     double reach;    /* the phase of one subinterval, in radians */
     double count;    /* of subintervals */
-    double point_ns; /* on the reference machine */
 };
 struct subdivision parts_subdivide(const struct drive *d, const struct grid *g, double from,
                                    const double *record, size_t record_count, double tolerance);
@@ -93,6 +92,10 @@ struct subdivision parts_subdivide(const struct drive *d, const struct grid *g, 
 /* The target of each of `count` parts: `share` of the tolerance, or less if their errors would add
  * up to it. */
 double parts_target(double tolerance, double share, double count);
+
+/* The number of parts of a given reach. */
+double parts_estimate(const struct drive *d, const struct grid *g, double from,
+                      const double *record, size_t record_count, double reach);
 
 /* Room for the coefficients of a part whose degrees are set, zeroed; borrowed until the next call.
  */

@@ -16,6 +16,7 @@ enum { TEXT_MAX = 2048, SAMPLES = 3 };
 #define START               UNIT "`t`: 10, "
 #define VALUE               "`output`: {`F`: `x(10)`}, "
 #define MATHIEU             "`equations`: `x'' + (a - 2*q*cos(2*t))*x = 0`, "
+#define COSINE              "`equations`: `x'' + (a + q*cos(2*t))*x = 0`, "
 #define TEN(name, from, to) "`" name "`: {`from`: " from ", `to`: " to ", `count`: 10}"
 
 static void rig_init_members(struct rig *r, const char *members)
@@ -91,6 +92,7 @@ static void test_hill_equation_is_recognised_in_any_form(void **state)
     static const char *const jobs[] = {
         MATHIEU START VALUE CHART,
         MATHIEU START "`output`: {`L`: `lnabs(x(10))`, `E`: `x'(3)^2 + a*x(7)^2`}, " CHART,
+        MATHIEU START "`output`: {`top`: `max(abs(x))`, `T`: `first(x > 1.5)`}, " CHART,
         MATHIEU "`start`: {`x`: `1 + i*q`, `x'`: `-2*i`}, `t`: 10, "
                 "`output`: {`n`: `abs(x(10))^2`, `v`: `im(x'(4))`}, " CHART,
         "`equations`: [`x' = v`, `v' = -a*x - q*x*cos(t)`], `start`: {`x`: 1, `v`: 0}, " VALUE
@@ -150,7 +152,7 @@ static void test_other_jobs_are_not_taken_for_it(void **state)
         "`t`: 10, " VALUE CHART,
         MATHIEU START VALUE "`events`: {`wall`: {`when`: `x < 0`, `set`: {`x'`: `-x'`}}}, " CHART,
         MATHIEU "`start`: {`x`: 1, `x'`: 0}, `t`: [20, 10], " VALUE CHART,
-        MATHIEU START "`output`: {`top`: `max(abs(x))`, `T`: `first(x > 1.5)`}, " CHART,
+        COSINE UNIT "`t`: 30, `output`: {`m`: `mean(x^2)`, `top`: `max(x', t > 5)`}, " CHART,
         "`equations`: `x'' + 0.1*x' + (a + q*cos(t))*x = sin(1.3*t)`, " START VALUE CHART,
         TABULATED("x'' + (a + q*t*W(t))*x") VALUE CHART,
         TABULATED("x'' + (a + q*W(t)^2)*x") VALUE CHART,
@@ -213,6 +215,54 @@ static void test_a_job_too_long_for_the_propagator_is_solved_as_a_model(void **s
     }
 }
 
+static void test_constant_coefficients_keep_the_search_for_extrema(void **state)
+{
+    static const char *const equations[] = {"3*x'' + (a + q*cos(2*t))*x = 0",
+                                            "x'' = -(0.3 + a + q*cos(2*t))*x",
+                                            "x'' + (a - 0.3 + q*cos(2*t))*x = 0"};
+    (void)state;
+    for (size_t i = 0; i < sizeof equations / sizeof *equations; i++) {
+        char job[TEXT_MAX];
+        struct rig r;
+        snprintf(job, sizeof job,
+                 "`equations`: `%s`, " UNIT "`t`: 20, "
+                 "`output`: {`top`: `max(abs(x))`, `late`: `a*x(20)`}, `grid`: {`q`: [0.1, 0.2], "
+                 "`a`: {`from`: 1.5, `to`: 3, `count`: 1000}}",
+                 equations[i]);
+        rig_init_members(&r, job);
+        assert_int_equal(r.plan->grid, PLAN_SLICES);
+        compare_ways(&r, job);
+        rig_fini(&r);
+    }
+}
+
+static void test_a_factor_on_an_axis_keeps_the_search_for_extrema(void **state)
+{
+    static const char job[] =
+        "`equations`: `x'' = -(k + b*cos(2*t))*x/m`, " UNIT "`t`: 20, "
+        "`output`: {`top`: `k*max(abs(x))`}, "
+        "`grid`: {`m`: [3], `k`: {`from`: 1.5, `to`: 3, `count`: 1000}, `b`: [0.1, 0.2]}";
+    struct rig r;
+    (void)state;
+    rig_init_members(&r, job);
+    assert_int_equal(r.plan->grid, PLAN_SLICES);
+    compare_ways(&r, job);
+    rig_fini(&r);
+}
+
+static void test_a_long_span_keeps_the_search_for_extrema(void **state)
+{
+    static const char job[] =
+        COSINE UNIT "`t`: 7000, `output`: {`top`: `max(abs(x))`}, `grid`: {`q`: "
+                    "[0.1, 0.2], `a`: {`from`: 1.5, `to`: 3, `count`: 1000}}";
+    struct rig r;
+    (void)state;
+    rig_init_members(&r, job);
+    assert_int_equal(r.plan->grid, PLAN_SLICES);
+    assert_in_range(r.report.peak_bytes, 1, 32 << 20);
+    rig_fini(&r);
+}
+
 static void test_a_long_curve_takes_little_memory(void **state)
 {
     enum { TIMES = 40000 };
@@ -264,6 +314,9 @@ int main(void)
         cmocka_unit_test(test_many_small_slices_are_solved_as_a_model),
         cmocka_unit_test(test_a_swept_background_reaches_a_tight_tolerance),
         cmocka_unit_test(test_a_job_too_long_for_the_propagator_is_solved_as_a_model),
+        cmocka_unit_test(test_constant_coefficients_keep_the_search_for_extrema),
+        cmocka_unit_test(test_a_factor_on_an_axis_keeps_the_search_for_extrema),
+        cmocka_unit_test(test_a_long_span_keeps_the_search_for_extrema),
         cmocka_unit_test(test_a_long_curve_takes_little_memory),
         cmocka_unit_test(test_long_curves_off_the_grid),
     };

@@ -18,10 +18,10 @@ static const struct choice {
 } choices[] = {
     {MATHIEU, VALUE, 300, 0, "polynomial propagator", NULL},
     {MATHIEU, VALUE, 5, 0, "polynomial propagator", NULL},
-    {MATHIEU, VALUE, 5, 1e8, "phase function", NULL},
+    {MATHIEU, VALUE, 5, 1e8, "Taylor series", "on such a small grid"},
     {MATHIEU ", `period`: `pi`", "[`nu`]", 300, 0, "floquet", "Floquet quantity"},
     {MATHIEU, "{`F`: `z(1e4)`}", 300, 0, "monodromy", "many periods"},
-    {MATHIEU, "{`m`: `max(abs(z))`}", 20, 0, "Taylor series", "step-by-step"},
+    {MATHIEU, "{`m`: `max(abs(z))`}", 20, 0, "polynomial propagator", NULL},
     {MATHIEU, "{`m`: `mean(z^2)`}", 300, 0, "interpolation with a bound", "step-by-step"},
     {MATHIEU ", `solver`: `point`", "{`m`: `mean(z^2)`}", 300, 0, "Taylor", "step-by-step"},
     {MATHIEU, "{`m`: `mean(z^2)`}", 5, 0, "Taylor series", "step-by-step"},

@@ -81,7 +81,6 @@ static void test_tables_that_repeat_themselves(void **state)
 
 /* ---- long times ---- */
 
-static const enum hill_method METHODS[] = {HILL_AUTO};
 
 static int by_size(const void *x, const void *y)
 {
@@ -90,7 +89,7 @@ static int by_size(const void *x, const void *y)
 }
 
 /* The table of time 200, from one period or half of it. */
-static void check_long(const struct truth *truth, double tolerance, enum hill_method method,
+static void check_long(const struct truth *truth, double tolerance,
                        double period)
 {
     struct solver_job j, pair;
@@ -100,7 +99,6 @@ static void check_long(const struct truth *truth, double tolerance, enum hill_me
     j.spec.times = times;
     j.spec.time_count = 2;
     j.spec.tolerance = tolerance;
-    j.spec.method = method;
     j.outputs[0].text = "z(200)";
     j.outputs[1] = (struct output_text){"dz", "z'(t[1])"};
     j.outputs[2] = (struct output_text){"l", "lnabs(z(t[1]))"};
@@ -129,7 +127,7 @@ static void check_long(const struct truth *truth, double tolerance, enum hill_me
     qsort(ratio, truth->count, sizeof *ratio, by_size);
     double sharpness = ratio[truth->count / 2];
     if (getenv("FLOQUET_SHOW") != NULL)
-        print_message("%g, method %d, period %.3g: stated / true %.3g\n", tolerance, (int)method,
+        print_message("%g, period %.3g: stated / true %.3g\n", tolerance,
                       period, sharpness);
     if (!(sharpness < 300)) /* at 1e-12 roundings are what is stated */
         fail_msg("%g: the stated error is %.3g times too large", tolerance, sharpness);
@@ -144,9 +142,8 @@ static void test_long_times(void **state)
     (void)state;
     truth_read(&truth, "mathieu_long");
     assert_int_equal(truth.count, 100);
-    for (size_t m = 0; m < sizeof METHODS / sizeof *METHODS; m++)
-        for (size_t t = 0; t < 3; t++)
-            check_long(&truth, tolerances[t], METHODS[m], t == 1 ? 2 * M_PI : M_PI);
+    for (size_t t = 0; t < 3; t++)
+        check_long(&truth, tolerances[t], t == 1 ? 2 * M_PI : M_PI);
 }
 
 /* The errors of a table of one period reach the monodromy matrix, and are stated. */
@@ -265,7 +262,7 @@ static void test_what_is_promised(void **state)
 /* ---- forces ---- */
 
 /* Long after the first period, against the whole way. */
-static void check_forced(const char *damping, enum hill_method method, double last)
+static void check_forced(const char *damping, double last)
 {
     struct solver_job j, whole;
     double times[] = {0, last};
@@ -284,7 +281,6 @@ static void check_forced(const char *damping, enum hill_method method, double la
     j.spec.z_start[0] = "0.1";
     j.spec.times = times;
     j.spec.time_count = 2;
-    j.spec.method = method;
     whole = j;
     whole.q = linspace(0, 2, 20);
     whole.a = linspace(-0.5, 7, 40);
@@ -308,10 +304,8 @@ static void check_forced(const char *damping, enum hill_method method, double la
 static void test_forced_long(void **state)
 {
     (void)state;
-    for (size_t m = 0; m < sizeof METHODS / sizeof *METHODS; m++) {
-        check_forced(NULL, METHODS[m], 40);
-        check_forced("0.05 + 0.02*cos(t)", METHODS[m], 150);
-    }
+    check_forced(NULL, 40);
+    check_forced("0.05 + 0.02*cos(t)", 150);
 }
 
 /* z'' + a z = cos t, which a = 1 is in resonance with: after n periods, and a quarter. */

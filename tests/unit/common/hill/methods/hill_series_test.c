@@ -17,7 +17,6 @@ struct kind {
     const char *u, *v;
     double a[2], end, tolerance;
     size_t knots;
-    enum hill_method method;
 };
 
 static const struct kind kinds[] = {
@@ -44,12 +43,10 @@ static const struct kind kinds[] = {
      .function = {"re(z)", "im(z')"},
      .value = {"re(z(t[%zu]))", "im(z'(t[%zu]))"}},
     {.a = {1, 7}, .end = 10, .u = "abs(t - 4)", .v = "2 + sin(t)", .tolerance = 1e-13},
-    {.a = {1e6, 1e8}, .end = 10, .method = HILL_PHASE},
     {.a = {-1e4, 1e4},
      .end = 10,
      .function = {"log(abs(z))", "z'"},
-     .value = {"lnabs(z(t[%zu]))", "z'(t[%zu])"},
-     .method = HILL_PHASE},
+     .value = {"lnabs(z(t[%zu]))", "z'(t[%zu])"}},
 };
 
 static void set_times(struct solver_job *j, double end, size_t count)
@@ -68,7 +65,6 @@ static void init(struct solver_job *j, const struct kind *kind)
     j->spec.v = kind->v;
     j->spec.z_start[0] = kind->start != NULL ? kind->start : "1";
     j->spec.z_start[1] = kind->velocity != NULL ? kind->velocity : "0";
-    j->spec.method = kind->method == HILL_PHASE ? HILL_PHASE : HILL_AUTO;
     j->spec.tolerance = kind->tolerance > 0 ? kind->tolerance : 1e-9;
     j->outputs[0] = (struct output_text){"x", kind->function[0] != NULL ? kind->function[0] : "z"};
     j->outputs[1] = (struct output_text){"y", kind->function[1] != NULL ? kind->function[1] : "z'"};
@@ -207,7 +203,6 @@ static void test_a_long_span_takes_little_memory(void **state)
     job_init(&j, 0, 4, 2, 0, 7, COUNT);
     set_times(&j, END, 2);
     j.spec.w = "cos(3*t + 1e-6*t^2)";
-    j.spec.method = HILL_AUTO;
     j.outputs[0].text = "z(8000)";
     assert_int_equal(arena_run(&arena, run_job, &j, NULL), 0);
     assert_true(j.error[0][0] < 1e-6F);
