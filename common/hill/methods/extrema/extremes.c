@@ -17,12 +17,14 @@ static double best_of(const struct wish *wish, double low, double high)
 }
 
 /* Lists the turns of an extreme that may be further out than any node, where these are on both
- * sides of 0: maxima of |z|; else they may be minima. */
+ * sides of 0: maxima of |z|; else they may be minima. The lane's error is that at the end, which
+ * may far exceed that of an early turn, so it only widens the search. */
 void extremes_find(struct turns_work *w, size_t index)
 {
     const struct wish *wish = &w->turns->wish[index];
     struct turns_tops *t = &w->tops[index];
     int out = (wish->kind == OBSERVE_MAX) == (wish->sign > 0) ? 1 : -1, dips = 0;
+    _Alignas(64) double above[LANES] = {0};
     int is_least = wish->is_size && wish->kind == OBSERVE_MIN, side = wish->is_size ? 0 : out;
     w->loops->tops(&w->way, wish->from, wish->to, side, t);
     for (size_t k = 0; k < w->way.lanes; k++) {
@@ -32,13 +34,14 @@ void extremes_find(struct turns_work *w, size_t index)
         double least = t->low[k] > 0 ? t->low[k] : t->high[k] < 0 ? -t->high[k] : -INFINITY;
         double e = w->error[k];
         int is_dip = is_least || best < 0;
-        w->beyond[k] = is_dip ? INFINITY : find_greater(best + e, t->sure[k] - e);
+        w->beyond[k] = is_dip ? INFINITY : find_greater(best, t->sure[k]) - e;
         w->below[k] = is_dip ? least - e : -INFINITY;
+        above[k] = is_dip ? least + e : -INFINITY;
         dips |= is_dip;
     }
     w->loops->choose(&w->way, wish->from, wish->to, side, t, w->beyond, NULL, w->found);
     if (dips)
-        w->loops->dips(&w->way, wish->from, wish->to, w->below, w->below, w->found);
+        w->loops->dips(&w->way, wish->from, wish->to, w->below, above, w->found);
 }
 
 /* Whether a value of z in interval n may be better than `best`, given its error. The test with the

@@ -154,13 +154,13 @@ static bool has_overflowed(const struct turns_work *w, size_t k)
     return size > OVERFLOW_SIZE && error_at(w, n - 1, k) < 0.5 * size;
 }
 
-/* Gives an overflowing point infinite extrema.
- * Returns false if the point still needs the integrator. */
+/* Gives an overflowing point infinite maxima of |z|. Returns false if the point still needs the
+ * general solver. */
 static bool settle_overflow(const struct turns_work *w, struct strip *strip, size_t point, size_t k)
 {
     const struct turns *t = w->turns;
     for (size_t i = 0; i < t->count; i++)
-        if (t->wish[i].kind > OBSERVE_MIN)
+        if (t->wish[i].kind != OBSERVE_MAX || !t->wish[i].is_size || t->wish[i].factor < 0)
             return false;
     if (!has_overflowed(w, k))
         return false;

@@ -363,6 +363,15 @@ class LongRuns(unittest.TestCase):
                 assert_allclose(plan.curve(t=t, k=k)["x"], np.exp(k * t + np.sin(t)), rtol=1e-9)
             self.assertEqual(plan.curve(t=t, k=1)["x"][-1], np.inf)
 
+    def test_an_early_minimum_of_a_growing_solution(self):
+        job = {"start": START, "t": 20, "q": np.linspace(0, 4, 9), "a": np.linspace(-3, -1, 9)}
+        chart, general = (
+            hs.solve("z'' + (a + q*cos(2*t))*z = 0", **job, output={"least": "min(z)"}, solver=name)
+            for name in ("auto", "taylor")
+        )
+        stated = chart.error["least"] + general.error["least"]
+        self.assertTrue(np.all(abs(chart["least"] - general["least"]) <= stated))
+
     def test_a_bilinear_spring(self):
         equation = "z'' = -(0.1045 + 0.0048685*cos(t))*z - 0.7*0.1045*abs(z)"
         chart = all_methods.solve(equation, start={"z": 0, "z'": 1}, t=1e6, output={"x": "z(1e6)"})
