@@ -125,7 +125,6 @@ interface Facts {
   hasSpan: boolean;
   /** Whether the job has "steady" or "find". */
   searches: boolean;
-  /** Whether the methods for Hill's equation apply. */
   /** Whether edges of stability can be had while one moves. */
   edges: boolean;
 }
