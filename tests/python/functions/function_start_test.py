@@ -37,6 +37,13 @@ class Layout(unittest.TestCase):
         self.check({"u[j]": 1, "u[N - 1]": 5}, [1, 1, 5], index={"j": "N"}, N=3)
         self.check({"u": 1, "u[2*j]": 5}, [5, 1, 5], index={"j": 2})
 
+    def test_a_start_in_the_job(self):
+        for start, name in ({"u": [1, 2]}, "u[1]"), ([1, 2], "y1"):
+            job = {"start": start, "t": 1, "output": {"F": f"{name}(end)"}}
+            for chart in hs.solve(job | {"equations": couple}), hs.solve(job, equations=couple):
+                assert_allclose(chart["F"], integrate(couple, [1, 2])[1], 1e-7)
+            self.assertIs(job["start"], start)
+
     def test_two_dimensions(self):
         index = {"j": 2, "k": 3}
         self.check({"u[j,k]": "10*j + k"}, [0, 1, 2, 10, 11, 12], index=index)
