@@ -19,7 +19,8 @@ ADDRESS_SPACE = 1 << 30
 # Inputs that once hung workers or took gigabytes.
 HARD_JOBS = {
     "hang-levels": driven_by("mod(1, t)", t=10, grid=ONE_POINT, output={"F": "z(10)"}),
-    "slow-break": driven_by("cos(t) + (t > 1e-300)", t=2, grid={"q": [1], "a": [1e16]}, output={"F": "z(2)"}),
+    "slow-break": driven_by("cos(t) + (t > 1e-300)", t=2, grid={"q": [1], "a": [1e16]}, output={"F": "z(2)"},
+                            max_steps=100_000),
     "slow-infinite": driven_by("cos(2*t)", t=10, grid={"q": [1], "a": [0, 1]}, output={"F": "max(z^2 + z'^2/a)"}),
     "memory-periods": driven_by("cos(2*t)", t=1e9, grid=ONE_POINT, output={"F": "max(z)"}),
     "memory-series": driven_by("cos(2*t)", t={"from": 0, "to": 100, "count": 4001}, output=["z"],
