@@ -180,11 +180,11 @@ static void a_subnormal_error_is_kept(void **state)
                           ", \"t\": 1, \"output\": {\"F\": \"1.05e-34*z(1)\"}}");
 }
 
-/* A thousand segments of geometrically growing length follow the jump. */
+/* A thousand bisections of the span lie between its end and the jump. */
 static void deep_subdivisions_need_little_stack(void **state)
 {
     (void)state;
-    solve_on_small_stack("{\"equations\": \"z'' = -(1e16 + cos(t) + step(t - 1e-300))*z\", " START
+    solve_on_small_stack("{\"equations\": \"z'' = -(1e4 + cos(t) + step(t - 1e-300))*z\", " START
                          ", \"t\": 2, \"output\": {\"F\": \"z(2)\"}}");
 }
 
