@@ -1,4 +1,8 @@
-"""The progress of a call: the user's callback, or a line on standard error."""
+"""The progress of a call: the user's callback, or a line on standard error.
+
+Standard error flushes itself at a carriage return. An explicit flush would wait for a thread of a
+notebook's kernel, and an interrupt during that wait can block the kernel's output for good.
+"""
 
 from __future__ import annotations
 
@@ -82,14 +86,14 @@ class _Line:
     def _draw(self, text: str) -> None:
         if text != self._shown.rstrip():
             self._shown = text.ljust(len(self._shown))
-            print(f"\r{self._shown}", end="", file=sys.stderr, flush=True)
+            print(f"\r{self._shown}", end="", file=sys.stderr)
 
     def end(self) -> None:
         """Move to a new line, so that other output can follow."""
         if self._shown:
             self._shown = ""
             with contextlib.suppress(OSError):  # the terminal has been closed
-                print(file=sys.stderr, flush=True)
+                print(file=sys.stderr)
 
 
 def follow(progress: Progress) -> Report | None:

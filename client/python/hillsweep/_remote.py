@@ -40,7 +40,7 @@ def _wait(job: Job, progress: Progress, adviser: Adviser | None) -> None:
                     explained.add(kind)
                     shown = ""
                 if (bar := _format_bar(job)) != shown:
-                    print(f"\r{bar}", end="", file=sys.stderr, flush=True)
+                    print(f"\r{bar}", end="", file=sys.stderr)
                     shown = bar
             if is_done:
                 return

@@ -1,6 +1,7 @@
 """The progress of hs.solve, and Ctrl-C, in a real terminal and in a real Jupyter kernel."""
 
 import os
+import queue
 import re
 import select
 import subprocess
@@ -107,7 +108,10 @@ class Notebook(unittest.TestCase):
     def read_until(self, pattern):
         text = ""
         while not re.search(pattern, text):
-            content = self.client.get_iopub_msg(timeout=HANGS_S)["content"]
+            try:
+                content = self.client.get_iopub_msg(timeout=HANGS_S)["content"]
+            except queue.Empty:
+                self.fail(f"the kernel's output ends with {text!r}")
             text += content.get("text", "") + "\n".join(content.get("traceback", ()))
         return text
 
