@@ -371,6 +371,7 @@ class LongRuns(unittest.TestCase):
         )
         stated = chart.error["least"] + general.error["least"]
         self.assertTrue(np.all(abs(chart["least"] - general["least"]) <= stated))
+        np.testing.assert_array_less(stated, 1e-7 * (1 + abs(general["least"])))
 
     def test_a_bilinear_spring(self):
         equation = "z'' = -(0.1045 + 0.0048685*cos(t))*z - 0.7*0.1045*abs(z)"
