@@ -14,8 +14,9 @@ import numpy as np
 from numpy.testing import assert_array_equal, assert_array_less
 
 K = np.linspace(0.5, 2, 8)
-# Processor time. SIGVTALRM has no handler, so it ends a test that hangs.
-KILL_AFTER_S = 30 * int(os.environ.get("HILLSWEEP_SLOW", "1"))
+# Processor time. SIGVTALRM has no handler, so it ends a test that hangs. The sanitizers slow the
+# solver's steps far more than they slow whole programs, for which HILLSWEEP_SLOW is meant.
+KILL_AFTER_S = 30 * int(os.environ.get("HILLSWEEP_SLOW", "1")) ** 2
 
 
 def solve(equations, start, end, output, k=K, **keys):
