@@ -140,7 +140,7 @@ def solve(
     it cannot be traced, it is called with numbers at each point.
 
     A Python function of time that cannot be traced is sampled over the range that its argument
-    covers. If it is a coefficient of Hill's equation, and you give a ``period``, one period is
+    covers. If the job has a ``period`` and no time span, as for Floquet outputs, one period is
     sampled. To set the range yourself, write ``W={"is": f, "t": [0, 50]}``. A plan needs this if
     its times depend on parameters. Such a function is refused if it has more than about 40,000
     jumps and kinks, or if its values scatter by more than 20 times the tolerance.

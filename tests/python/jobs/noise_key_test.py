@@ -220,7 +220,7 @@ class OtherMethods(Case):
         chart = hs.solve(job, a=[2 * np.pi], output="variance(x(period)*period)")
         self.assert_variance(chart)
 
-    def test_a_table_that_would_be_smoothed(self):
+    def test_a_finely_sampled_table(self):
         t = np.linspace(0, 1, 3000)
         self.assert_variance(hs.solve(JOB | {"equations": "x' = -x + W(t) + xi"}, W=(t, np.sin(t))))
 

@@ -8,8 +8,8 @@
  * diffusion. The integrator sees the cubic Hermite interpolant of a step as the stages of a
  * tableau, so errors, dense output and observers work as usual. The program must have no margins.
  *
- * These steps never give up on a number. A point with any difficulty starts again with the explicit
- * pairs, and so does one for which the forecast shows no gain. */
+ * These steps never give up on a number. A point with any difficulty starts again with the pair of
+ * order 8, and so does one for which the forecast shows no gain. */
 
 #define RK_CHEBYSHEV_NAME "Chebyshev steps for stiff diffusion"
 

@@ -43,7 +43,7 @@ class StrongDamping(unittest.TestCase):
                 self.check_last_times(chart, "z", steady.real)
                 self.check_last_times(chart, "dz", -FREQUENCY * steady.imag)
 
-    def test_the_phase_function_rounds_a_constant_damping_alike_at_all_times(self) -> None:
+    def test_a_constant_damping_of_a_fast_oscillation(self) -> None:
         """The drive is chosen so that z = exp(sin(FREQUENCY t) / 8)."""
         t, rate = np.array([0, 256, 512], np.longdouble), FREQUENCY / 8
         z = np.exp(np.sin(FREQUENCY * t) / 8)

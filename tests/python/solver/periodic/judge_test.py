@@ -62,7 +62,7 @@ def transform_variable(job, draw):
     """Solves for scale * z + shift. Powers of two keep the coefficients exact."""
     has_period, texts = "growth" in job["output"], job["output"]
     scale, shift = 2.0 ** draw.choice(-20, -3, 5, 30), 0 if has_period else draw.choice(0, 1)
-    shift = 0 if "n" in job["grid"] else shift * scale  # a forcing term excludes the phase method
+    shift = 0 if "n" in job["grid"] else shift * scale  # Hill's methods decline a forcing term
 
     def restore(match):
         is_shifted = shift and not match[1]
@@ -223,7 +223,7 @@ class Judge(unittest.TestCase):
         for family, seed in (phase, 70002), (outputs, 70075), (outputs, 80010), flat_minimum:
             self.assertEqual(list(judge_job(Tally(), family, seed)), [])
 
-    def test_short_stretches_of_the_phase_method(self):
+    def test_short_stretches_of_a_fast_oscillation(self):
         self.assertEqual(list(judge_job(Tally(), job_families.phase, 4473)), [])
 
     def test_close_output_times(self):
