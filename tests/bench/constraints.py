@@ -5,6 +5,7 @@ IDA has an analytic Jacobian, and is given consistent initial values and derivat
 loosest tolerance that reaches a true error, relative to the peak of each variable."""
 
 import re
+import sys
 import warnings
 from collections.abc import Callable
 from functools import partial
@@ -13,11 +14,12 @@ from typing import Any
 import hillsweep as hs
 import numpy as np
 import sympy
-from blocks import format_header, format_row
+from blocks import Blocks, format_header, format_row, print_blocks
+from budget import Budget, Failure
 from peers.compiled import compile_solver, make_symbols
 from peers.cvode import FLAGS
 from peers.model import Array
-from timing import SEVERAL_CASES, time_in_turns
+from timing import ONE_ROUND, SEVERAL_CASES, Effort, time_in_turns
 
 POINTS, TIMES, ERRORS = 128, 21, (1e-4, 1e-8)
 LOOP = """
@@ -78,13 +80,13 @@ void solve(long count, const double *points, const double *start, const double *
 
 # The keywords of hs.solve. The swept parameter is p.
 SWEEPS: dict[str, dict[str, Any]] = {
-    "Robertson (linear)": {
+    "Robertson (a linear constraint)": {
         "equations": ["a' = -p*a + 1e4*b*c", "b' = p*a - 1e4*b*c - 3e7*b^2", "a + b + c = 1"],
         "start": {"a": 1, "b": 0, "c": 0},
         "t": np.append(0, np.geomspace(1e-3, 1e5, TIMES - 1)),
         "p": np.linspace(0.02, 0.08, POINTS),
     },
-    "Akzo Nobel (linear)": {
+    "Akzo Nobel (a linear constraint)": {
         "equations": ["a' = -2*r1 + r2 - r3 - r4", "b' = -r1/2 - r4 - r5/2 + p*(0.9/737 - b)", "c' = r1 - r2 + r3",
                       "d' = -r2 + r3 - 2*r4", "f' = r2 - r3 + r5", "0 = 115.83*a*d - g"],
         "let": {"r1": "18.7*a^4*sqrt(b)", "r2": "0.58*c*d", "r3": "0.58/34.4*a*f", "r4": "0.09*a*d^2",
@@ -93,14 +95,14 @@ SWEEPS: dict[str, dict[str, Any]] = {
         "t": np.linspace(0, 180, TIMES),
         "p": np.linspace(2, 5, POINTS),
     },
-    "rectifier (nonlinear)": {
+    "rectifier (a nonlinear constraint)": {
         "equations": ["p*u' = j - u/1000", "0 = 5*sin(100*pi*t) - u - 100*j - v"],
         "let": {"j": "1e-9*(exp(v/0.026) - 1)"},
         "start": {"u": 0, "v": 0},
         "t": np.linspace(0, 0.105, TIMES),
         "p": np.geomspace(1e-5, 1e-4, POINTS),
     },
-    "transistor amplifier (singular mass matrix)": {
+    "transistor amplifier (a singular mass matrix)": {
         "equations": ["1e-6*(y2' - y1') = (y1 - 0.1*sin(200*pi*t))/1000", "1e-6*(y1' - y2') = (2*y2 - 6)/p + 0.01*i1",
                       "-2e-6*y3' = y3/p - i1", "3e-6*(y5' - y4') = (y4 - 6)/p + 0.99*i1",
                       "3e-6*(y4' - y5') = (2*y5 - 6)/p + 0.01*i2", "-4e-6*y6' = y6/p - i2",
@@ -148,20 +150,32 @@ def find_tolerance(side: Callable[[float], Array], true: Array, error: float) ->
     return next((x for x in tolerances if (abs(side(x) - true) <= error * abs(true).max(1)[:, None]).all()), None)
 
 
-def main() -> None:
+def measure(name: str, effort: Effort) -> list[object]:
+    """Returns the cell of each true error."""
     warnings.simplefilter("ignore")  # about limited points
-    print(*format_header("sweep", "true error", "hillsweep, ms per point", "IDA", "speed-up"), sep="\n")
-    for name, keys in SWEEPS.items():
-        true = solve(keys, 1e-12)
-        sides = {"hillsweep": partial(solve, keys), "IDA": make_ida(keys, true)}
-        for error in ERRORS:
-            tolerances = {side: find_tolerance(run, true, error) for side, run in sides.items()}
-            calls = {side: partial(sides[side], x) for side, x in tolerances.items() if x is not None}
-            seconds = time_in_turns(calls, SEVERAL_CASES).seconds
-            cells = [f"{1000 * seconds[x] / POINTS:.2g}" if x in seconds else "fails" for x in sides]
-            gain = f"{seconds['IDA'].divide(seconds['hillsweep']):.2g}" if len(seconds) == 2 else ""
-            print(format_row(name, f"{error:g}", *cells, gain), flush=True)
+    keys, cells = SWEEPS[name], list[object]()
+    true = solve(keys, 1e-12)
+    sides = {"hillsweep": partial(solve, keys), "IDA": make_ida(keys, true)}
+    for error in ERRORS:
+        tolerances = {side: find_tolerance(run, true, error) for side, run in sides.items()}
+        calls = {side: partial(sides[side], x) for side, x in tolerances.items() if x is not None}
+        if missing := [side for side in sides if side not in calls]:
+            cells.append(f"missed by {' and '.join(missing)}")
+        else:
+            seconds = time_in_turns(calls, effort).seconds
+            cells.append(seconds["IDA"].divide(seconds["hillsweep"]))
+    return cells
+
+
+def report(budget: Budget, is_smoke: bool) -> Blocks:
+    lines = format_header("sweep", *(f"true error {error:.0e}" for error in ERRORS))
+    for name in list(SWEEPS)[: 1 if is_smoke else None]:
+        result = budget.call(measure, name, ONE_ROUND if is_smoke else SEVERAL_CASES)
+        lines.append(format_row(name, *([result, "-"] if isinstance(result, Failure) else result)))
+    return {"constraints": lines}
 
 
 if __name__ == "__main__":
-    main()
+    limits = Budget()
+    print_blocks(report(limits, is_smoke=False))
+    sys.exit(int(limits.failure_count > 0))

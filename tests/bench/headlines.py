@@ -123,7 +123,7 @@ def tabulate(ratios: list[Ratio], names: Iterable[str] = TOPICS) -> list[str]:
 
 def write_for_readme(ratios: list[Ratio]) -> list[str]:
     typical, worst = summarize_topic("untuned", ratios)
-    sentences = (f"Ten small systems were written after the last tuning. Compared with {TOPICS['untuned'].peers}, "
+    sentences = (f"Ten small systems were not used for tuning. Compared with {TOPICS['untuned'].peers}, "
                  f"hillsweep is typically {typical} on them, and at worst {worst}.")
     return [*tabulate(ratios, select_for_readme(ratios)), "", sentences]
 

@@ -24,6 +24,7 @@ from pathlib import Path
 import calls
 import cell_scans
 import cliffs
+import constraints
 import corpus
 import delays
 import floquet
@@ -74,11 +75,12 @@ PARTS = {
     "cell_scans": (cell_scans.report, 4800),
     "published": (published.report, 5900),
     "long_pool": (pool.report_long, 6100),
+    "constraints": (constraints.report, 6300),
 }
 PUBLISHED_PARTS = {"published", "cell_scans", "jacobians"}  # they take the models of --published
 MEASUREMENT_SECONDS = 180
 PACKAGES = ("SciPy", "heyoka", "Numba", "Cython", "CyRK", "diffrax", "rebop")
-DEBIAN_PACKAGES = {"GCC": "gcc", "Boost": "libboost-dev"}
+VERSION_COMMANDS = {"GCC": ["gcc", "-dumpfullversion"], "Boost": ["dpkg-query", "-W", "-f", "${Version}", "libboost-dev"]}
 
 
 def describe_machine() -> str:
@@ -87,8 +89,8 @@ def describe_machine() -> str:
     simd = " with AVX-512" if "avx512f" in cpuinfo else " with AVX2" if "avx2" in cpuinfo else ""
     versions = [f"{name} {importlib.metadata.version(name)}" for name in PACKAGES]
     versions.append("SUNDIALS " + (SUNDIALS / "versions").read_text().strip())
-    for name, package in DEBIAN_PACKAGES.items():
-        version = subprocess.check_output(["dpkg-query", "-W", "-f", "${Version}", package], text=True)
+    for name, command in VERSION_COMMANDS.items():
+        version = subprocess.check_output(command, text=True)
         versions.append(name + " " + re.findall(r"\d+\.\d+", version)[0])
     return (f"Measured on {datetime.date.today()} with hillsweep {hs.__version__}, on {len(os.sched_getaffinity(0))} "
             f"{'virtual ' * ('hypervisor' in cpuinfo)}cores ({processor}{simd}) under "
