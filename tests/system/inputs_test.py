@@ -7,7 +7,7 @@ import unittest
 from pathlib import Path
 
 import numpy as np
-from house import HANGS_S, House, read_folder, said_by
+from house import HANGS_S, SLOW, House, read_folder, said_by
 
 DECAY = {"equations": "x' = -k*x", "start": {"x": 1}, "t": 1, "grid": {"k": [1, 2, 3]}, "output": {"F": "x(1)"}}
 DRIVEN = DECAY | {"equations": "x' = U(t) - k*x", "data": {"U": {"file": "scope.csv", "columns": ["Time", "CH1"]}}}
@@ -124,6 +124,7 @@ class Survival(Inputs):
         self.assertEqual(self.program("hillsweep-broker", "--data", "queue", "--listen", f"ipc://{file}", timeout=HANGS_S).returncode, 2)
         self.assertEqual(Path(file).read_text(), "how I start my queue")
 
+    @unittest.skipIf(SLOW > 1, "a package with sanitizers needs their libraries preloaded")
     def test_a_folder_from_python_knows_its_inputs(self):
         self.run_python("hs.solve('patients.json', t=2).save('saved'); hs.load('saved').save('copy'); hs.solve('patients.json', folder='patients')")
         for folder in "./saved", "./copy", "./patients":
@@ -155,6 +156,7 @@ class Privacy(Inputs):
                 self.skipTest("built without support for web pages")
             self.assertEqual(self.modes(page), {0o600})
 
+    @unittest.skipIf(SLOW > 1, "a package with sanitizers needs their libraries preloaded")
     def test_charts_of_python_follow_the_data(self):
         os.chmod(self.path("scope.csv"), 0o600)
         self.solve_on_broker("driven.json")
