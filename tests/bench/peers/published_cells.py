@@ -9,7 +9,7 @@ from peers.model import Entry
 from peers.published_model import CHECKED, SCAN
 
 # The name of each file in the repository myokit/models, and the swept conductance.
-CELLS = {"beeler-1977": "gsBar", "courtemanche-1998": "gKr", "mahajan-2008": "gKr", "ohara-2011": "gKr",
+CELLS = {"beeler-1977": "gs", "courtemanche-1998": "gKr", "mahajan-2008": "gKr", "ohara-2011": "gKr",
          "tentusscher-2006": "gKr", "tomek-2020": "gKr"}
 BEATS = 2
 LEVEL = -60  # mV, at which the duration of an action potential is measured

@@ -46,6 +46,7 @@ def write(rows):
             f1.write("{} {} {}\n".format(*row))
 
 
+mp.set_start_method("fork")  # otherwise every process would import SciPy again
 manager = mp.Manager()
 tasks, rows = manager.Queue(), manager.Queue()
 for q in np.linspace(0.0, 4.0, nq):
