@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Solves the SBML files in a folder and its subfolders, and compares values and times with libRoadRunner.
 
 A value *contradicts* libRoadRunner if they differ by more than its stored error plus the uncertainty of

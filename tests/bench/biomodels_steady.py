@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Finds the equilibria of SBML models with "after" alone, and compares them with long integrations by libRoadRunner.
 
 Models are drawn until --sample of them are accepted by "steady" and *settle*: their species are the same at the

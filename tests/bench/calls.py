@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Times whole sweeps of two networks, with their setup and compilation, against SciPy, Numba and diffrax.
 
 README.md describes the method. The exit status is 1 if a measurement fails."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Checks hs.read_cellml on published cell models, over their first 600 ms.
 
 The reference shares only Myokit's parser: SciPy's LSODA integrates the Python code that Myokit writes, with Myokit's pacing.

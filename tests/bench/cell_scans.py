@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Compares scans of paced cardiac cells with sparse CVODE, at a loose tolerance and under local error control.
 
 README.md describes the method. The exit status is 1 if a measurement fails."""

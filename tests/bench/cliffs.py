@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Measures what a harmless detail costs a network, and compares rough networks with compiled loops.
 
 README.md describes the method. The exit status is 1 if a measurement or a point fails."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Times sweeps with algebraic constraints against SUNDIALS' IDA in a compiled loop, on one thread.
 
 IDA has an analytic Jacobian, and is given consistent initial values and derivatives. Each side gets the

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Compares sweeps of textbook models with heyoka, DOP853 and CVODE at the same true error.
 
 A language model wrote the models from memory; they have not been checked against their sources.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Compares delay equations with a C loop, in time per point at equal true errors.
 
     delays [MODEL...]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Times each feature against a twin job without it, at two sizes, on one thread.
 
 A ratio that grows with the size shows a cliff. The exit status is 1 if a measurement fails."""

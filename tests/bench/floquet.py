@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Compares a Floquet chart of two coupled Mathieu oscillators with heyoka and NumPy."""
 
 import operator

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Compares the Jacobian for a fit of a published model with one sweep of central differences.
 
 README.md describes the method. The exit status is 1 if a measurement fails."""

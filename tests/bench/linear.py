@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Compares the two-stage problem and other charts of linear equations with heyoka."""
 
 import json

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Compares sweeps of networks and lattices with Tsit5, DOP853 and CVODE at the same true error.
 
 README.md describes the method, and models/networks.py has the models. The exit status is 1 if a measurement

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Compares the key `noise` with hand-written loops, in processor time at equal accuracy.
 
     noise [PROBLEM...]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Compares hillsweep with SciPy on discretised PDEs. Both sides get the same Python function. Lines are also solved by CVODE.
 
 README.md describes the method. The exit status is 1 if a measurement fails."""

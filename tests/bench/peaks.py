@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Compares refined scans of the peaks of small models with solving every point.
 
 README.md describes the method. The exit status is 1 if a measurement or a point fails."""

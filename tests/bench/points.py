@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Measures tables of one and ten million points on a broker with two workers."""
 
 import resource

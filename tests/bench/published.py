@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Compares hillsweep with CVODE on published models, by their size.
 
 README.md describes the method, and peers/published_model.py the format of the corpus file.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Compares random events with other programs for Gillespie's method, in time per reaction.
 
     reactions [MODEL...]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Compares the processor time of the shipped examples with that of an earlier release.
 
     tests/bench/run released BUILD [--seconds S] [--run] [EXAMPLE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Measures every figure of tests/bench/README.md and of the main README, and writes both pages.
 
 A page has blocks between the lines <!-- NAME --> and <!-- end -->, which are all replaced. A measurement

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Compares samples of long research sweeps with plain compiled loops, under each error control.
 
 A language model wrote the sweeps, and they were used to tune hillsweep.

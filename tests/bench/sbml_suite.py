@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Runs the time-course cases of the SBML Test Suite, whose folder cases/semantic you must supply.
 
 A case is *right* if all samples meet its own tolerances, *flagged* if the point fails or the stored

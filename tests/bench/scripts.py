@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Times whole SciPy scripts before and after changing only their import of odeint or solve_ivp,
 and a loop over each script's call against one call of hs.solve.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Compares random events at a seasonal rate with the same events at a constant rate.
 
 README.md describes the method. The exit status is 1 if a measurement fails."""

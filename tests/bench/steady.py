@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Compares `steady` with a transient that is just long enough, in processor time on one thread."""
 
 import time

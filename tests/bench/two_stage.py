@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Times whole programs (side/) that solve the README's two-stage problem at 100 x 100 points."""
 
 import re

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Bugs put into the queue and the worker on purpose: the simulator has to find each one, and the
 number of the seed alone has to bring it back.
 

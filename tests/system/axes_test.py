@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Jobs whose axes have names of their own: files, exports, scripts, charts, edges of stability, and
 what programs are told."""
 

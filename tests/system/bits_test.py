@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The stored bytes do not depend on who computed them: instruction sets, number of threads and workers,
 leases, compilers, and glibc's variants of sin and exp.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Edges of stability through the command: an ion trap's apex, polylines, every form and every place
 that a job can be in, and what is refused."""
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The claims by which machines with a shared home decide which of them receives the worker."""
 
 import os

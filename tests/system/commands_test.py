@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Everyday commands: a starter job, parameters as arguments, parts of results, and their errors."""
 
 import io

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The time and the memory that `check` predicts for a worker."""
 
 import json

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """crosscheck and "solver": "gsl" for jobs with "equations"."""
 
 import json

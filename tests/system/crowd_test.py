@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A broker serves its clients beside a crowd of simulated workers, and keeps room for them if the crowd is too large.
 
 CROWD_WORKERS sets the size of the busy crowd. The test then also prints the broker's processor time and memory."""

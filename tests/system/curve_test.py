@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """One point over time through the command: against the outputs of a run at the same times, in every
 form, from every place that a job can be in; and what is refused."""
 

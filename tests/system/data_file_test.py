@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The keys that describe the file of a tabulated function."""
 
 import unittest

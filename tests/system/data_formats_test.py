@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Data files with gaps, dates or LabVIEW headers are read correctly, or their fault is reported."""
 
 import json

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Without an address, each user has a private broker. With keys, the default is a port of this machine."""
 
 import json

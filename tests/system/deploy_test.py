@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The files below deploy/ for engines that are not here agree with themselves and with the programs:
 every program, option, file, volume and secret that they name exists, and what they run is run, with
 addresses and folders of the test's own."""

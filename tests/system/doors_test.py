@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Nobody gets in without a key, no message can hurt, no job can take the house over: real programs
 against peers made by hand. What is refused must leave nothing with the queue: no job, no worker."""
 

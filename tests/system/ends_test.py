@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """To the very end of a table: SciPy's LSODA steps past it and fails there when w is an interpolant that has
 bounds; hillsweep evaluates nothing outside the table, and its numbers are right there."""
 

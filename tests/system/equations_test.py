@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Jobs with "equations" through the commands: run, check, curve, exports and figures."""
 
 import json

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What the page of `hillsweep explore` draws, and how it responds.
 
 HILLSWEEP_PAGE=all adds the slower tests, and runs them all in Firefox as well as in Chromium."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The figures of `hillsweep plot`, measured on their pixels."""
 
 import json

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A queued job says why its first point failed, in the words of `run`."""
 
 import glob

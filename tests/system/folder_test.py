@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The folder of a run where it cannot be written, is too deep, or leaves in the middle."""
 
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What a wrong command line and a wrong job are told, word by word: tests/system/golden/*.txt.
 
   golden_test.py             compares

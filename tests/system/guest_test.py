@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A guest nobody notices: what hillsweep workers wishes is obeyed within a second, and the worker's
 own rules are."""
 

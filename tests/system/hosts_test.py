@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Several hosts, each with an address of its own: a broker, three workers and a client with keys, in
 network namespaces that a cable each joins to a switch. A host is unplugged and plugged in again; a
 host gets another address; names lead to IPv4 and IPv6. Needs root; elsewhere it is skipped."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """deploy/htcondor under a real HTCondor: a pool of one machine, on free ports and in a folder of its own.
 Needs HTCondor (Debian 13: minicondor); elsewhere it is skipped."""
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """No job is taken for another after a restore or an edit, and no worker for one of another revision."""
 
 import shutil

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """No command replaces a file that its job has read, and no output is more readable than such a file."""
 
 import os

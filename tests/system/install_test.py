@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """cmake --install --prefix ANY: what is installed works where it lies, for a user who may only read it."""
 
 import glob

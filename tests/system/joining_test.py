@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A machine joins the pool with its key file alone, and leaves it on request."""
 
 import re

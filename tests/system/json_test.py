@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """--json of every command against client/schema.json, which documents every key there is, and every
 exit code of every cause, each with its error as an object."""
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The labels of the rows of `points` in folders, on a broker and in exports."""
 
 import csv

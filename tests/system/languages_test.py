@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The manual's examples for R and Octave, which call `python -m hillsweep run`."""
 
 import re

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The rules of `layers` fire on small trees that break them, by an include and by a symbol."""
 
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Who holds a lease, and who he is: nobody answers for another, who is revoked is out, keys change
 under way, and a worker is in its sandbox. Real programs against peers made by hand."""
 

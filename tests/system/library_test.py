@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """libhillsweep as it is installed: found by pkg-config and CMake from outside, used from C and C++, and
 as part of another project."""
 

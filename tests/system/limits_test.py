@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Where a system gives less than usual: no more processes, no home, no network."""
 
 import os

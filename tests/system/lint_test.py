@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """tests/lint rejects faulty new files and ignores exempt ones, in a small tree without git history."""
 
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """No other worker will join `run` or `verify` of a folder, so they end with a reason when their one
 worker cannot do the job."""
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """No command replaces costly results unasked, overwrites its own source, or makes a private file public."""
 
 import json

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """`hillsweep run --on` and Python's keyword `on`, with real ssh servers in network namespaces of our own.
 
 lab1 and lab2 share a home folder, and have neither ZeroMQ nor libuv. No route leads to lab3, unless a test starts it.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """hillsweep status --metrics: text that Prometheus reads, and what it says."""
 
 import json

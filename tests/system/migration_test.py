@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The commands write format 2, read stored jobs of format 1, and convert a user's file with the keys y, w and z."""
 
 import json

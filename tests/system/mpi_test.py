@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The keyword executor on mpi4py and MPICH, with three processes on this machine."""
 
 import os

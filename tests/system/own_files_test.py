@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """`run` and the broker delete only files that hillsweep wrote and that are unchanged, and `run`
 only once the new job has been accepted."""
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The page of `hillsweep explore`, from a file and without a network, as its readers use it: by mouse, by
 keyboard alone, on a phone, by script. What it shows is what `hillsweep run` stores.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The whole path with real programs: submit, solve, poll, read the results; kills in the middle.
 
 KILLS=long: the longest job has four times as many points."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """deploy/quickstart draws its chart before it builds the rest. The script runs in a small project whose targets,
 installer and command only record that they were called. tests/platforms runs it on the real source."""
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The blocks of the README work as typed, in their order, for two ordinary users at once."""
 
 import re

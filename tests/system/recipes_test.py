@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The manual's recipes for SALib, emcee and QuTiP, in the environment that deploy/install-deps creates for them."""
 
 import os

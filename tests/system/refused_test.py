@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Wrong jobs: each is refused with line, column, key, reason and what to do; exit code 8; nothing of
 it remains, neither at a broker nor in a folder."""
 

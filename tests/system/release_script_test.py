@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """deploy/packages/release refuses a wrong tag, a used folder and a changed source before it builds anything."""
 
 import shutil

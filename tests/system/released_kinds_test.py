@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Every kind of job that a release has stored opens and continues: in a broker's data folder, and in a folder
 of `run`. Stored tiles keep their bytes, and new tiles agree with the release's within the stated errors.
 A read-only job opens, and is refused with the cause."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The folders of `run` that the first release wrote (fixtures/runs-0.1.0.tar.xz) open with their values, and their
 jobs give these values again."""
 

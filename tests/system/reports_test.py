@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What `check` and `run` say about schedules, large errors and a lack of memory."""
 
 import json

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Declared requirements are sufficient: the memory that the cluster files give a worker, and the oldest build
 backend that pyproject.toml allows."""
 

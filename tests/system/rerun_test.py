@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A job is changed and run again: what is replaced, what is kept, and who is asked. Several jobs in
 one command."""
 

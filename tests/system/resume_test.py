@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """resume continues a cancelled job from what is stored."""
 
 import glob

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Jobs that stall or exhaust memory, on a broker with two workers: the job behind them finishes with the
 right bytes, and no worker needs a restart."""
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Series: results with one more dimension, from a broker's workers as from `run`, and as text and
 NetCDF."""
 

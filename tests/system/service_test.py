@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Broker and worker as services: what they tell the service manager, and the units that start
 them."""
 

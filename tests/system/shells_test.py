@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Completion in the shells themselves, and manual pages without a warning."""
 
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Jobs with outer axes: tiles that end anywhere have the numbers of whole slices."""
 
 import unittest

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Jobs that take far longer than estimated: progress, pieces, pauses and evictions."""
 
 import contextlib

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """deploy/slurm under a real Slurm: a munged, a slurmctld and a slurmd of our own, on free ports and in
 a folder of their own. Needs root and Debian's slurm-wlm and munge; elsewhere it is skipped."""
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """deploy/ssh against a real sshd of our own, on 127.0.0.1 and a free port."""
 
 import glob

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The figures of `hillsweep plot` for samples, ensembles, lattices and labelled rows."""
 
 import json

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Skipped suites and cases reach the summary of tests/run with their reasons, through a real CTest."""
 
 import subprocess

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The packages on a machine with a real systemd: broker and worker run as their units say, solve, are
 restarted and are removed.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What a person sees: progress, watch and errors in a pseudo-terminal of every kind, and none of it
 through a pipe."""
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """tests/run and .ci/run run each suite of their tier once, and report every failure. The scripts run in a small
 project whose suites, linters and installer only record that they were called."""
 

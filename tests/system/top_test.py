@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """hillsweep top in a real terminal of 80 x 24, and off a terminal."""
 
 import json

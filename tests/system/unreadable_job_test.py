@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A stored job that the broker cannot parse, as after a downgrade."""
 
 import glob

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """hillsweep usage agrees with du."""
 
 import glob

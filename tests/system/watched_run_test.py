@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """status, watch, wait, why, workers and top for the folder of a run. machines_test.py adds other machines."""
 
 import json

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What the user reads is true: examples of the documentation work as they stand, commands and options
 that it names exist, and `run` answers alike whether it has just solved a job or finds it done."""
 

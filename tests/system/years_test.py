@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What a broker needs over the years, by the commands of deploy/README.md: a backup while it runs, its
 return, disk use, and jobs that are kept for a time."""
 
