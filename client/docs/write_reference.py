@@ -3,8 +3,6 @@
 PYTHONPATH=build/release/python python3 client/docs/write_reference.py
 """
 
-from __future__ import annotations
-
 import inspect
 import re
 import textwrap

@@ -1,5 +1,5 @@
 /* See core.h: chooses ZeroMQ's library, or implements its functions with pyzmq, whose wheels for
- * Windows have no library that can be loaded. hillsweep/_zmq.py is the other half.
+ * Windows have no library that can be loaded. _remote/zeromq.py is the other half.
  *
  * The functions are called without the interpreter lock. An exception other than ZeroMQ's, such as
  * KeyboardInterrupt, stays set, and makes all further calls fail until broker.c raises it. */
@@ -13,7 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-static PyObject *backend; /* _zmq.Backend.call */
+static PyObject *backend; /* zeromq.Backend.call */
 static _Thread_local int last_error;
 
 /* The contents of a zmq_msg_t, and the reply to a call. */

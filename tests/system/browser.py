@@ -4,8 +4,6 @@
         browser.open("file:///tmp/strutt.html")
         browser.run("return hillsweep.at({q: 1.5, a: 0.5})")"""
 
-from __future__ import annotations
-
 import base64
 import contextlib
 import json

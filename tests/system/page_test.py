@@ -4,8 +4,6 @@ keyboard alone, on a phone, by script. What it shows is what `hillsweep run` sto
 
     HILLSWEEP_PAGE=all tests/system/page_test.py    all of it in both browsers; else some seconds of it"""
 
-from __future__ import annotations
-
 import functools
 import importlib
 import json

@@ -15,22 +15,22 @@ submits jobs to other machines, and `load` reads stored results.
 True
 """
 
-from hillsweep._boundaries import Boundaries, boundaries
-from hillsweep._broker import Broker, Job, connect
-from hillsweep._chart import Chart, load
 from hillsweep._core import JobError
 from hillsweep._core import version as __version__
-from hillsweep._curve import Curve
 from hillsweep._errors import JobWarning
-from hillsweep._ivp.arguments import axis
-from hillsweep._ivp.fallback import FallbackWarning
-from hillsweep._ivp.interface import odeint, solve_ivp
-from hillsweep._plan import Plan, plan
-from hillsweep._points import Points, PointsWarning
-from hillsweep._solve import solve
-from hillsweep._trace.errors import TraceError
-from hillsweep.cellml import read_cellml
-from hillsweep.sbml import read_sbml
+lazy from hillsweep._boundaries import Boundaries, boundaries
+lazy from hillsweep._chart import Chart, load
+lazy from hillsweep._curve import Curve
+lazy from hillsweep._ivp.arguments import axis
+lazy from hillsweep._ivp.fallback import FallbackWarning
+lazy from hillsweep._ivp.interface import odeint, solve_ivp
+lazy from hillsweep._plan import Plan, plan
+lazy from hillsweep._points import Points, PointsWarning
+lazy from hillsweep._remote.broker import Broker, Job, connect
+lazy from hillsweep._solve import solve
+lazy from hillsweep._trace.errors import TraceError
+lazy from hillsweep.cellml import read_cellml
+lazy from hillsweep.sbml import read_sbml
 
 __all__ = [
     "Boundaries",

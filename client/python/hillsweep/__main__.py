@@ -1,7 +1,5 @@
 """Solve a job file with the Python package alone, on any operating system."""
 
-from __future__ import annotations
-
 import argparse
 import ctypes
 import math
@@ -11,10 +9,11 @@ import time
 import warnings
 from pathlib import Path
 
-from hillsweep import _core, _storage
-from hillsweep._destination import CsvFile, Folder
-from hillsweep._job import read
+from hillsweep import _core
+from hillsweep._job.reading import read
 from hillsweep._solve import solve_prepared
+from hillsweep._storage import charts
+from hillsweep._storage.destination import CsvFile, Folder
 
 # The exit codes of the command hillsweep, by the first exception that matches.
 _EXIT_CODES = {
@@ -70,7 +69,7 @@ def _parse_arguments() -> argparse.Namespace:
     if args.output is None:
         is_json = args.job.suffix == ".json"
         args.output = args.job.with_suffix("") if is_json else Path(f"{args.job}.results")
-    elif args.output.suffix.lower() in {*_storage.FILE_SUFFIXES} - {".csv"}:
+    elif args.output.suffix.lower() in {*charts.FILE_SUFFIXES} - {".csv"}:
         run.error("-o must name a folder or a .csv file")
     return args
 

@@ -1,11 +1,9 @@
 """The advice on ``max_steps`` and ``error_control`` early in a long call of `solve`."""
 
-from __future__ import annotations
-
 import time
 
 from hillsweep import _core
-from hillsweep._hints import to_keywords
+from hillsweep._job.hints import to_keywords
 from hillsweep._source import Source
 
 

@@ -1,7 +1,5 @@
 """Arrays in a job: their JSON form, and the names of their elements."""
 
-from __future__ import annotations
-
 import json
 import os
 import re
@@ -11,9 +9,9 @@ from typing import Any, NamedTuple
 import numpy as np
 
 from hillsweep import _core
-from hillsweep._convert import is_array, to_finite_floats, to_json
 from hillsweep._errors import job_error
-from hillsweep._files import names_file
+from hillsweep._job.convert import is_array, to_finite_floats, to_json
+from hillsweep._job.files import names_file
 
 Shape = tuple[int, ...]
 Indices = dict[str, tuple[str, ...]]  # for each indexed output, the names of its indices

@@ -1,17 +1,15 @@
 """Stability boundaries as curves, as `hillsweep boundaries` traces them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Any
 
 import numpy as np
 from numpy.typing import NDArray
 
-from hillsweep._convert import to_key
 from hillsweep._errors import job_error
-from hillsweep._hints import extra_arguments
-from hillsweep._job import JobLike, read
+from hillsweep._job.convert import to_key
+from hillsweep._job.hints import extra_arguments
+from hillsweep._job.reading import JobLike, read
 from hillsweep._plan import prepare
 from hillsweep._points import are_equal
 from hillsweep._tracebacks import with_short_traceback

@@ -3,8 +3,6 @@
 A hidden checksum file beside the job reveals later edits.
 """
 
-from __future__ import annotations
-
 import argparse
 import contextlib
 import hashlib
@@ -38,7 +36,7 @@ def _may_have_edits(path: Path, job: dict[str, Any]) -> bool:
     try:
         stored = json.loads(path.read_bytes())
         end = stored["t"]["to"]
-    except (ValueError, KeyError, TypeError):
+    except ValueError, KeyError, TypeError:
         return True
     record = _name_record(path)
     if record.is_file():

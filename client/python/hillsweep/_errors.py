@@ -1,10 +1,7 @@
 """Errors and warnings that the package raises itself, in the same form as those of the library."""
 
-from __future__ import annotations
-
 import inspect
 import re
-import sys
 import warnings
 from types import FrameType
 
@@ -53,13 +50,6 @@ def memory_error(count: int) -> JobError:
         "fewer points or times, or write them to disk with hillsweep run"
     )
     return job_error("", text, hint, JobMemoryError)
-
-
-def add_note(error: BaseException, text: str) -> None:
-    """Older versions of IPython, such as Debian 12's, display only an exception's message."""
-    error.add_note(text)
-    if not error.args and getattr(sys.modules.get("IPython"), "version_info", (9,)) < (8, 14):
-        error.args = (text,)
 
 
 def _is_own(frame: FrameType) -> bool:

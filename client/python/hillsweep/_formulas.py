@@ -1,7 +1,5 @@
 """Selects an output by the text of its formula, as in chart["max(x)"]."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Any
 

@@ -2,16 +2,13 @@
 identical call can continue them; see client/library/continuation.h.
 """
 
-from __future__ import annotations
-
 import contextlib
-import hashlib
 from collections.abc import Iterator
+lazy import hashlib
 
 import numpy as np
 
 from hillsweep import _core
-from hillsweep._errors import add_note
 from hillsweep._points import make_arrays
 
 
@@ -44,10 +41,9 @@ def _keep(core: _core.Plan, results: GridResults, error: BaseException) -> None:
     results.kept = int(np.count_nonzero(results.status))
     if results.kept > 0:
         _interrupted[compute_checksum(core)] = results
-        add_note(
-            error,
+        error.add_note(
             f"{results.kept:,} of {results.status.size:,} points are kept; repeat the call in this "
-            'Python process to continue. With folder="name", a call stores its points on disk',
+            'Python process to continue. With folder="name", a call stores its points on disk'
         )
 
 

@@ -1,17 +1,15 @@
 """What the translations of SBML and CellML models into jobs have in common."""
 
-from __future__ import annotations
-
 import difflib
 import itertools
 import re
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Any
 
-from hillsweep._convert import is_array, to_text, to_values
 from hillsweep._core import JobError, outputs_max
 from hillsweep._errors import job_error, type_error, warn
-from hillsweep._renamed import NAME_MAX
+from hillsweep._job.convert import is_array, to_text, to_values
+from hillsweep._job.renamed import NAME_MAX
 
 _TIME_COUNT = 101
 

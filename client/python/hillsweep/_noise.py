@@ -1,7 +1,5 @@
 """Jobs with noise or random events, and their statistics that have no value."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from typing import Any
 

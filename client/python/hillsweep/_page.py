@@ -1,7 +1,5 @@
 """The chart as a page that solves it anew as one moves in it."""
 
-from __future__ import annotations
-
 import html
 import os
 import subprocess
@@ -9,10 +7,11 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
-from hillsweep import _core, _inputs
-from hillsweep._convert import to_path
+from hillsweep import _core
 from hillsweep._errors import warn
-from hillsweep._job_text import format_job
+from hillsweep._job.convert import to_path
+from hillsweep._job.text import format_job
+lazy from hillsweep._storage import inputs
 
 _TEMPLATE = Path(_core.__file__).with_name("page.html")
 _TOO_MANY_ROWS = 1001  # PAGE_JOB_ROWS_MAX + 1
@@ -36,7 +35,7 @@ class Page:
     def save(self, path: str | os.PathLike[str]) -> None:
         """Write the page, to be opened in any browser, mailed, or put beside a paper."""
         file = Path(to_path("path", path))
-        _inputs.prepare_file(file, self._inputs)
+        inputs.prepare_file(file, self._inputs)
         file.write_text(self.text, encoding="utf-8", newline="\n")
 
 

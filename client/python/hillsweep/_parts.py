@@ -1,7 +1,5 @@
 """A complex variable is integrated as two real states."""
 
-from __future__ import annotations
-
 import functools
 from typing import Any
 

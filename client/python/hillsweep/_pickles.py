@@ -1,16 +1,16 @@
 """Converts the objects that earlier releases have pickled.
 
 A pickle names classes and functions by their modules, so these names must remain importable:
-`_chart.Chart`, `_curve.Curve`, `_curve.Solution`, `_job.Source`, `_source.Source`, and `Curve`,
-`Plan`, `Points` and `warn_of_points` in `_plan`.
+`_job.Source`; `Curve`, `Plan`, `Points` and `warn_of_points` in `_plan`; and the classes of
+`_arrays`, `_chart`, `_curve`, `_definitions`, `_formulas`, `_labels`, `_points`, `_source` and
+`_table`.
 """
-
-from __future__ import annotations
 
 from collections.abc import Callable
 from typing import Any
 
-from hillsweep import _core, _migration
+from hillsweep import _core
+from hillsweep._job import migration
 
 State = dict[str, Any]  # the attributes of an object
 
@@ -18,7 +18,7 @@ State = dict[str, Any]  # the attributes of an object
 def _convert_chart(state: State) -> State:
     state = {"sections": (), "points": {}, "indices": {}, "_samples": {}, "_labels": None} | state
     state.setdefault("_inputs", "")
-    job = _migration.translate_pickled(state["job"], dict(state["points"]), state["_samples"])
+    job = migration.translate_pickled(state["job"], dict(state["points"]), state["_samples"])
     return state | {"job": job}
 
 

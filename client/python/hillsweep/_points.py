@@ -1,7 +1,5 @@
 """The arrays of solved points, and the warning about points that are doubtful."""
 
-from __future__ import annotations
-
 import itertools
 import math
 from collections.abc import Callable, Iterable, Iterator, Mapping
@@ -11,8 +9,8 @@ import numpy as np
 from numpy.typing import NDArray
 
 from hillsweep import _arrays, _core
-from hillsweep._convert import to_integer, to_key
 from hillsweep._errors import memory_error, warn
+from hillsweep._job.convert import to_integer, to_key
 
 OVERFLOW, LIMITED = 3, 4  # statuses
 _HUGE_PAGE = 2 << 20  # bytes; numpy requests such pages for arrays of twice that size or more
@@ -137,7 +135,7 @@ class Points(Mapping[str, Any]):
     def __getitem__(self, name: str) -> Any:
         try:
             return self._values[name]
-        except (KeyError, TypeError):
+        except KeyError, TypeError:
             to_key(name)
         raise KeyError(f"unknown output {name!r}; available: {', '.join(self)}")
 

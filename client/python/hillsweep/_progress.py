@@ -4,8 +4,6 @@ Standard error flushes itself at a carriage return. An explicit flush would wait
 notebook's kernel, and an interrupt during that wait can block the kernel's output for good.
 """
 
-from __future__ import annotations
-
 import contextlib
 import math
 import os
@@ -17,8 +15,8 @@ from collections.abc import Callable
 import numpy as np
 
 from hillsweep._adviser import Adviser
-from hillsweep._convert import check_signature, is_array
 from hillsweep._errors import type_error, warn
+from hillsweep._job.convert import check_signature, is_array
 
 Report = Callable[[int, int], object]
 Progress = Report | bool | None

@@ -1,7 +1,5 @@
 """Shows that a large job is being traced and built, before any point can report progress."""
 
-from __future__ import annotations
-
 import contextlib
 import sys
 import threading

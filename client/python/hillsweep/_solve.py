@@ -1,29 +1,19 @@
 """hs.solve: a whole grid, solved here or on other machines."""
 
-from __future__ import annotations
-
 import contextlib
 from typing import Any
 
 import numpy as np
 from numpy.typing import NDArray
 
-from hillsweep import (
-    _arrays,
-    _core,
-    _executor,
-    _labels,
-    _machines,
-    _remote,
-    _storage,
-    _table,
-)
+from hillsweep import _arrays, _core, _labels, _table
 from hillsweep._adviser import Adviser
 from hillsweep._chart import Chart
-from hillsweep._files import copy_samples
 from hillsweep._grid_results import GridResults, continue_or_create
-from hillsweep._hints import check_broker_options, extra_arguments
-from hillsweep._job import JobLike, add_keywords, noting_order, read
+from hillsweep._job.files import copy_samples
+from hillsweep._job.hints import check_broker_options, extra_arguments
+from hillsweep._job.reading import JobLike, add_keywords, noting_order, read
+from hillsweep._job.text import has_errors
 from hillsweep._points import (
     to_threads,
 )
@@ -31,6 +21,8 @@ from hillsweep._progress import Monitor, Progress
 from hillsweep._setup_progress import show_setup
 from hillsweep._source import Source
 from hillsweep._tracebacks import with_short_traceback
+lazy from hillsweep._remote import executor as _executor
+lazy from hillsweep._remote import machines, submission
 
 _OPTIONS = "broker", "executor", "folder", "on", "priority", "reuse"
 
@@ -169,7 +161,8 @@ def solve(
     with show_setup() if progress is True else contextlib.nullcontext():
         source = read(job, keywords, options=_OPTIONS)
         check_broker_options(source.options.get("broker"), source.options)
-        _executor.check_executor(source.options.get("executor"), source.options.get("broker"))
+        if (executor := source.options.get("executor")) is not None:
+            _executor.check_executor(executor, source.options.get("broker"))
         core = source.create()
     return solve_prepared(source, core, threads, progress)
 
@@ -178,9 +171,9 @@ def solve_prepared(source: Source, core: _core.Plan, threads: int, progress: Pro
     """Solve a job where its options say, and warn of doubtful results."""
     source.issue_warnings(core.list_warnings())
     if source.options.get("on") is not None or source.options.get("folder") is not None:
-        chart, reason = _machines.solve(source, core, threads, progress)
+        chart, reason = machines.solve(source, core, threads, progress)
     elif (broker := source.options.get("broker")) is not None:
-        chart, reason = _remote.solve(source, broker, progress, Adviser(source, core))
+        chart, reason = submission.solve(source, broker, progress, Adviser(source, core))
     else:
         return _solve_locally(source, core, threads, progress)
     chart._formulas.update(source.formulas)
@@ -197,7 +190,7 @@ def _solve_locally(source: Source, core: _core.Plan, threads: int, progress: Pro
     written = source.read_job(core.outputs[0])
     axes = {name: np.frombuffer(values).copy() for name, values in core.axes}
     shape = tuple(x.size for x in axes.values())
-    layout, threads = (core, shape, _storage.has_errors(written)), to_threads(threads)
+    layout, threads = (core, shape, has_errors(written)), to_threads(threads)
     monitor = Monitor(progress, Adviser(source, core))
     if (executor := source.options.get("executor")) is not None:
         results = GridResults(*layout)

@@ -1,7 +1,5 @@
 """The text of a job, and how errors in it are reported."""
 
-from __future__ import annotations
-
 import contextlib
 import functools
 from collections.abc import Collection, Iterator, Mapping
@@ -12,11 +10,12 @@ from typing import Any, NamedTuple
 import numpy as np
 from numpy.typing import NDArray
 
-from hillsweep import _hints, _pickles
+from hillsweep import _pickles
 from hillsweep._core import JobError, Plan, find_causes, listed_max
 from hillsweep._errors import warn
 from hillsweep._formulas import list_formulas
-from hillsweep._job_text import (
+from hillsweep._job import hints
+from hillsweep._job.text import (
     expand_output,
     format_job,
     make_document,
@@ -87,7 +86,7 @@ class Source:
     prepared: tuple[str, Plan] | None = None  # a text and its plan, which create() takes
     labels: Labels | None = None  # of the rows of "points"
     unused_columns: tuple[str, ...] = ()  # of "points", which the library does not receive
-    job_file_record = ""  # see _inputs.py
+    job_file_record = ""  # see _storage/inputs.py
     table_checksum = 0  # of the table that these labels belong to
     fixed: frozenset[str] = frozenset()  # names in let whose values a traced function has built in
     exemptions: Collection[tuple[str, str]] = ()  # kinds and subjects of warnings that are omitted
@@ -102,7 +101,7 @@ class Source:
         self.folder = folder
         self.label = label
         self.has_keywords = False
-        self.options: dict[str, Any] = {}  # keywords for the caller; see _job.read
+        self.options: dict[str, Any] = {}  # keywords for the caller; see _job.reading.read
 
     def __copy__(self) -> Source:
         other = Source.__new__(Source)
@@ -177,7 +176,7 @@ class Source:
             if (kind, subject) in self.exemptions:
                 continue
             # The kind "file" may quote the user's own files.
-            warn(_hints.to_keywords(text) if self.has_keywords and kind != "file" else text)
+            warn(hints.to_keywords(text) if self.has_keywords and kind != "file" else text)
 
     def find_causes(self, point: int, seconds: float = 10) -> int:
         """The causes of the infinite errors at one point, which is solved again."""
@@ -194,5 +193,5 @@ class Source:
             else:
                 e.line = e.column = 0
             if self.has_keywords or self.unused_columns:
-                _hints.rewrite_hint(e, parse_job(self.text), self.unused_columns)
+                hints.rewrite_hint(e, parse_job(self.text), self.unused_columns)
             raise

@@ -3,8 +3,6 @@
 Outputs with few values are listed with their errors. Of the others, only the range is given.
 """
 
-from __future__ import annotations
-
 import decimal
 import functools
 import html
@@ -247,7 +245,9 @@ def _write_footer(chart: Chart) -> str:
 def _format_text(table: _Table) -> str:
     lines = [table.header, *table.rows]
     widths = [max(map(len, column)) for column in zip(*lines, strict=True)]
-    return "\n".join("   ".join(map(str.ljust, line, widths)).rstrip() for line in lines)
+    return "\n".join(
+        "   ".join(map(str.ljust, line, widths, strict=False)).rstrip() for line in lines
+    )
 
 
 def _format_html(table: _Table) -> str:

@@ -4,22 +4,15 @@ A JobError is a fault of the job, so only the user's lines help to find it. Ever
 keeps its whole traceback.
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Callable
 from types import TracebackType
-from typing import ParamSpec, TypeVar
 
 from hillsweep._core import JobError
-
-_Parameters = ParamSpec("_Parameters")
-_Result = TypeVar("_Result")
+lazy from hillsweep._trace.errors import is_library
 
 
 def _keep_user_frames(traceback: TracebackType | None) -> TracebackType | None:
-    from hillsweep._trace.errors import is_library
-
     entries = []
     while traceback is not None:
         if not is_library(traceback.tb_frame.f_globals.get("__name__")):
@@ -37,13 +30,13 @@ def _shorten(error: JobError) -> None:
     error.__cause__ = None  # this also hides the context
 
 
-def with_short_traceback(
-    function: Callable[_Parameters, _Result],
-) -> Callable[_Parameters, _Result]:
+def with_short_traceback[**Parameters, Result](
+    function: Callable[Parameters, Result],
+) -> Callable[Parameters, Result]:
     """Decorate a public function that may raise a JobError."""
 
     @functools.wraps(function)
-    def call(*args: _Parameters.args, **keywords: _Parameters.kwargs) -> _Result:
+    def call(*args: Parameters.args, **keywords: Parameters.kwargs) -> Result:
         try:
             return function(*args, **keywords)
         except JobError as error:

@@ -5,17 +5,13 @@ contain sin or cos, and otherwise by up to 1.3 in large batches. The stack is al
 there are four positions. The position of an ordinary call differs between processes and between call
 sites, and the best position differs between equations. Positions are set on x86-64 only."""
 
-from __future__ import annotations
-
 import ctypes
 import platform
 import time
 from collections.abc import Callable, Iterable
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
 import numpy as np
-
-T = TypeVar("T")
 
 ROUNDS_MIN, ROUNDS_MAX, TRIAL_SECONDS = 2, 12, 0.2  # before any candidate is dropped
 LINE_BYTES = 64
@@ -33,7 +29,7 @@ def read_position() -> int:
     return int(context[STACK_POINTER_INDEX]) % LINE_BYTES
 
 
-def call_at(position: int, function: Callable[..., T], *arguments: Any) -> T:
+def call_at[T](position: int, function: Callable[..., T], *arguments: Any) -> T:
     """Calls the function at a stack position, whatever the position of the caller is."""
     if len(POSITIONS) == 1:
         return function(*arguments)

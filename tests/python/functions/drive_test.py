@@ -14,7 +14,7 @@ from unittest import mock
 
 import hillsweep as hs
 import numpy as np
-from hillsweep import _traced_drive
+from hillsweep._function import traced_drive
 from numpy.testing import assert_allclose
 from scipy import integrate, interpolate, optimize, signal, special
 from solver.true_values import assert_covers
@@ -104,7 +104,7 @@ class Sampling(unittest.TestCase):
     """No drive is traced, so that the samples can be compared with simple formulas."""
 
     def setUp(self):
-        self.enterContext(mock.patch.object(_traced_drive, "trace", return_value=0))
+        self.enterContext(mock.patch.object(traced_drive, "trace", return_value=0))
 
 
 class Tracing(unittest.TestCase):

@@ -1,17 +1,15 @@
-"""Functions that use what Python has added since 3.11, NumPy since 1.24, and SciPy since 1.10."""
+"""Functions that use recent features of Python, NumPy and SciPy."""
 
-import builtins
 import copy
 import dataclasses
 import functools
 import math
-import sys
 import unittest
 
 import hillsweep as hs
 import numpy as np
 from bouncing_ball import K
-from hillsweep import _bytecode
+from hillsweep._function import bytecode
 from hillsweep._trace.inspection import may_read, may_test_types
 from numpy.testing import assert_allclose
 from scipy import integrate, linalg, sparse, special
@@ -20,15 +18,10 @@ T = np.linspace(0, 1, 5)
 DECAY = {"start": {"x": 1}, "t": 1, "output": "x(1)", "threads": 1}
 M = np.array([[2.0, 1, 0], [0, 3, 1], [1, 0, 4]])
 STACK = np.stack([M, 2 * M, M.T])
-frozendict = getattr(builtins, "frozendict", None)
-
-
-def needs_python(minor):
-    return unittest.skipIf(sys.version_info < (3, minor), f"it needs Python 3.{minor}")
 
 
 def define(text):
-    """Runs a script that an earlier Python could not, and returns its function f."""
+    """Runs a script in a namespace of its own, and returns its function f."""
     namespace = {"__name__": "script"}
     exec(text, namespace)
     return namespace["f"]
@@ -63,12 +56,10 @@ class Identity(Case):
 
         self.check_modes(Mode(), Mode())
 
-    @needs_python(15)
     def test_sentinels(self):
-        self.check_modes(builtins.sentinel("SLOW"), builtins.sentinel("FAST"))
+        self.check_modes(sentinel("SLOW"), sentinel("FAST"))
 
 
-@needs_python(15)
 class FrozenDictionaries(Case):
     def test_as_an_argument(self):
         def match(y, t, p):
@@ -106,7 +97,6 @@ class FrozenDictionaries(Case):
 
 
 class Language(Case):
-    @needs_python(14)
     def test_annotations_with_undefined_names(self):
         decay = define("def f(y: Array, t: Time, k: Rate, c: Rate = 1) -> Array: return -c*k*y")
         self.check(decay, 1)
@@ -114,7 +104,6 @@ class Language(Case):
         delayed = define("def f(y: Array, t: Time, past: History): return -past(t - 1)")
         assert_allclose(hs.odeint(delayed, 1, T)[:, 0], 1 - T, atol=1e-7)
 
-    @needs_python(14)
     def test_placeholders_of_a_partial_function(self):
         gap = functools.Placeholder
         function = functools.partial(lambda y, t, c, k: -c * k * y + t, gap, gap, 2)
@@ -125,7 +114,6 @@ class Language(Case):
         assert_allclose(chart["F"], np.exp(-2 * K), atol=1e-7)
         self.assertTrue(may_read(functools.partial(lambda y, t, c, k: t, gap, gap, 2), 1))
 
-    @needs_python(13)
     def test_a_replaced_field_keeps_an_earlier_assignment(self):
         @dataclasses.dataclass
         class Settings:
@@ -141,7 +129,6 @@ class Language(Case):
         base = Settings()
         self.check(decay, 1.0, 2.0)
 
-    @needs_python(15)
     def test_a_column_cannot_set_a_lazily_imported_number(self):
         function = define("lazy from math import tau\ndef f(y, t): return -tau*y")
         with self.assertRaisesRegex(hs.JobError, "^points.tau: .*outside"):
@@ -158,7 +145,7 @@ class Bytecode(unittest.TestCase):
             first, last, second = y[0], y[-1], y[1]
             return first + last + second
 
-        self.assertEqual(_bytecode.name_elements(f, "y"), {0: "first", 1: "second"})
+        self.assertEqual(bytecode.name_elements(f, "y"), {0: "first", 1: "second"})
 
 
 class Libraries(Case):
@@ -178,10 +165,6 @@ class Libraries(Case):
             "sparse row": lambda y: sparse.csr_array(M)[0] @ y,
         }.items():
             with self.subTest(name):
-                try:
-                    term(np.ones(3))
-                except (AttributeError, TypeError, ValueError, NotImplementedError) as error:
-                    self.skipTest(f"this version of the library lacks it: {error}")
                 self.check(lambda y, t, k, term=term: 0.1 * term(y) - k * y, 1.0)
 
 

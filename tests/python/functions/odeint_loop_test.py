@@ -57,7 +57,7 @@ Frozen = dataclasses.dataclass(frozen=True)(type("Frozen", (), {"__annotations__
 
 
 class LazyDocstring:
-    """Python 3.15 gives an undocumented dataclass such a descriptor."""
+    """Python gives an undocumented dataclass such a descriptor."""
 
     def __get__(self, instance, owner):
         return owner.__name__

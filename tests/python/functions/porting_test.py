@@ -1,7 +1,6 @@
 """The way from a SciPy loop to hillsweep: bounded work, long series, default names and hints."""
 
 import json
-import sys
 import tempfile
 import unittest
 import warnings
@@ -10,7 +9,7 @@ from unittest import mock
 import hillsweep as hs
 import numpy as np
 from hillsweep._ivp import driver, problem
-from hillsweep._names import find_names
+from hillsweep._job.names import find_names
 from hillsweep._trace import branches, budget, sandbox
 from numpy.testing import assert_allclose, assert_array_equal
 from scipy import integrate
@@ -139,20 +138,8 @@ class Names(unittest.TestCase):
         self.assertEqual(find_names(job), {"x", "ω", "k_1", "e2", "y", "b"})
 
     def test_a_lazy_import(self):
-        """Before Python 3.15, a class stands in for the placeholder of the module."""
-
-        class Placeholder:
-            def resolve(self):
-                return np
-
-        namespace = {"__name__": "script", "np": Placeholder()}
-        if sys.version_info >= (3, 15):
-            exec("lazy import numpy as np", namespace)
-        else:
-            self.enterContext(mock.patch.object(sandbox, "LAZY_IMPORT", Placeholder))
-            Placeholder.where = staticmethod(
-                np.where
-            )  # Python would resolve it in an ordinary call
+        namespace = {"__name__": "script"}
+        exec("lazy import numpy as np", namespace)
         exec("f = lambda y, t: sum(np.where(t > k, 1, 0) for k in range(2))", namespace)
         self.assertIs(sandbox.get_global(namespace, "np"), np)
         assert_allclose(hs.odeint(namespace["f"], 0, [0, 2], fallback=False)[-1], 3)

@@ -7,7 +7,7 @@ import hillsweep as hs
 import numpy as np
 from numpy.testing import assert_allclose, assert_array_equal
 from scipy import integrate
-from scipy.integrate._odepack_py import ODEintWarning  # older versions do not export it
+from scipy.integrate import ODEintWarning
 
 
 def rotate(t, y):

@@ -7,7 +7,8 @@ from unittest import mock
 import hillsweep as hs
 import numpy as np
 import scipy.sparse
-from hillsweep import _core, _job, _job_text
+from hillsweep import _core
+from hillsweep._job import reading, text
 from hillsweep._trace import graph, linear
 from numpy.testing import assert_allclose
 from scipy import ndimage
@@ -29,7 +30,7 @@ def integrate(function, start, *args):
 
 def write_job(function, start=START, **keywords):
     keywords = {"start": {"y": start}, "t": 0.5, "output": "re(y(end))"} | keywords
-    return json.loads(_job.read(function, keywords).text)
+    return json.loads(reading.read(function, keywords).text)
 
 
 def list_matrices(job):
@@ -163,11 +164,11 @@ class Products(unittest.TestCase):
         keywords = {"start": {"y": start}, "t": 0.1, "output": "y(end)", "tolerance": 1e-5}
         indexed = {"index": {"j": 100, "k": 100}, "let": {"A": matrix}}
         for equations, more in (lambda t, y: matrix @ y, {}), (LINEAR, indexed):
-            source = _job.read(equations, keywords | more)
+            source = reading.read(equations, keywords | more)
             source.create()
             job = source.read_job("F")
             self.assertNotIn("text", vars(source))
-            self.assertEqual(job, _job_text.parse_job(source.text))
+            self.assertEqual(job, text.parse_job(source.text))
             charts = hs.solve(equations, **keywords | more), hs.solve(source.text)
             self.assertEqual(*(x["F"].tobytes() for x in charts))
         with self.assertRaisesRegex(hs.JobError, 'unknown name "c"'):

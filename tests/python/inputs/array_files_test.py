@@ -213,7 +213,7 @@ class EdgeLists(Case):
 
     def test_symmetry(self):
         rows, columns, values = map(list, zip(*EDGES, (1, 0, 1.5), (2, 2, 7), strict=True))
-        text = "".join(map("{} {} {}\n".format, rows, columns, values))
+        text = "".join(map("{} {} {}\n".format, rows, columns, values, strict=False))
         for entry in self.edges(text), {"rows": rows, "columns": columns, "values": values}:
             self.check(entry | {"symmetric": True}, A + A.T + np.diag([0, 0, 7, 0]))
             self.assertEqual(self.read(entry | {"symmetric": False})[2, 0], 0)

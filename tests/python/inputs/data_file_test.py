@@ -1,7 +1,5 @@
 """Data files in Python: their keys, percentages, and their place in saved charts."""
 
-from __future__ import annotations
-
 import itertools
 import re
 import tempfile

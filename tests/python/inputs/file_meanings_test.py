@@ -4,8 +4,6 @@ The layouts are those of real files, and the values are invented. An ambiguous f
 refused, and each spelling in the hint must give its reading.
 """
 
-from __future__ import annotations
-
 import json
 import re
 import tempfile

@@ -8,7 +8,7 @@ from unittest import mock
 
 import hillsweep as hs
 import numpy as np
-from hillsweep._job_text import format_job, parse_job
+from hillsweep._job.text import format_job, parse_job
 
 DRIVEN = {"equations": "x' = f(t)", "start": {"x": 0}, "t": 1, "output": "x(1)", "threads": 1}
 
@@ -29,7 +29,7 @@ class LargeJobs(unittest.TestCase):
         ):
             with (
                 self.subTest(text),
-                mock.patch("hillsweep._job_text.json", None),
+                mock.patch("hillsweep._job.text.json", None),
                 self.assertRaisesRegex(hs.JobError, f"^{text}.*at most 1,150,000"),
             ):
                 hs.solve(**keywords)

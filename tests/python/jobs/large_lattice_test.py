@@ -113,7 +113,7 @@ class Lattices(unittest.TestCase):
         self.assertRaisesRegex(hs.JobError, "66248 variables.*65536", hs.solve, job)
         with self.assertRaisesRegex(hs.JobError, "65537 real variables.*65536"):
             hs.solve(lambda t, y: np.roll(y, 1), start={"x": np.zeros(65537)}, t=1, output="x(1)")
-        self.enterContext(mock.patch("hillsweep._function_writer.Layout", None))  # names them
+        self.enterContext(mock.patch("hillsweep._function.writer.Layout", None))  # names them
         for start in np.zeros(980_000), dict.fromkeys("uv", np.zeros((700, 700))):
             with self.assertRaisesRegex(hs.JobError, "980000 real variables"):
                 hs.solve(lambda t, y: -y, start=start, t=1)

@@ -10,7 +10,8 @@ from unittest import mock
 
 import hillsweep as hs
 import numpy as np
-from hillsweep import _core, _writer
+from hillsweep import _core
+from hillsweep._job import writer
 from numpy.testing import assert_allclose, assert_array_equal
 
 DECAY = {"equations": "x' = -x", "start": {"x": 1}, "t": 1, "output": "x(1)"}
@@ -542,7 +543,7 @@ class Plans(Jobs):
     def test_a_plan_finds_all_its_parameters_at_once(self):
         names = tuple(f"k{j}" for j in range(40))
         equations = [f"dx/dt = -loss*({' + '.join(names)})", "loss = mu*x/(a - b)"]
-        with mock.patch.object(_writer, "Plan", wraps=_core.Plan) as compile_job:
+        with mock.patch.object(writer, "Plan", wraps=_core.Plan) as compile_job:
             plan = hs.plan(equations, start={"x": "x0"}, t="T", output="x(end) + e*c")
         self.assertEqual(plan.parameters, ("mu", "a", "b", *names, "T", "x0", "c"))
         self.assertEqual(compile_job.call_count, 2)

@@ -15,7 +15,8 @@ from local_pool import HANGS_S
 # A call without the keyword k would take minutes.
 SETUP = """
 import hillsweep as hs, numpy as np
-hs._progress.DELAY_S = 0
+from hillsweep import _progress
+_progress.DELAY_S = 0
 def solve(k=np.linspace(1, 2, 10**6), **keys):
     hs.solve("x'' = -k*sin(x)", start={"x": 1, "x'": 0}, t=1000, k=k, output="x(end)",
              threads=1, **keys)
@@ -37,7 +38,7 @@ if __name__ == "__main__":
         pool.submit(solve_few, 3).result()
     solve_few(4, progress=False)
     solve_few(5)
-    hs._progress.DELAY_S = 1e9
+    _progress.DELAY_S = 1e9
     solve_few(6)
     print("finished")
 """

@@ -1,7 +1,5 @@
 """The Python package: its examples, what the command line says of the same jobs, and bad input."""
 
-from __future__ import annotations
-
 import contextlib
 import doctest
 import io

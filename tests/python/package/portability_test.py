@@ -66,7 +66,7 @@ class Files(Case):
     def test_a_mapped_chart_is_replaced_whole_or_not_at_all(self):
         old, new = hs.solve(**JOB), hs.solve(**JOB | {"a": [4]})
         old.save(self.folder)
-        with mock.patch("hillsweep._storage._READ_BYTES_MAX", 0):
+        with mock.patch("hillsweep._storage.charts._READ_BYTES_MAX", 0):
             loaded = hs.load(self.folder)
         if os.name == "nt":
             with self.assertRaisesRegex(PermissionError, "in use"):

@@ -25,7 +25,7 @@ from unittest import mock
 import hillsweep as hs
 import matplotlib
 import numpy as np
-from hillsweep import _machines
+from hillsweep._remote import machines
 from local_pool import BIN
 from numpy import exp, pi, sqrt
 from scipy import interpolate, optimize, special
@@ -345,7 +345,7 @@ def polytropes():
     job = {"equations": "u'' + 2/t*u' + abs(u)^n = 0", "start": {"u": 1, "u'": 0}, "t": [1e-8, 10]}
     events = {"surface": {"when": "u < 0", "stop": True}}
     chart = hs.solve(job, points={"n": [1, 3]}, events=events, output="end")
-    yield from map(Comparison, chart["end"], chart.error["end"], [pi, "6.89684862"])
+    yield from map(Comparison, chart["end"], chart.error["end"], [pi, "6.89684862"], strict=False)
 
 
 # ---- Long sweeps and several machines ----
@@ -356,12 +356,12 @@ def blasius_in_a_folder():
     """The value of `blasius`, from the scaling law of the equation."""
     if sys.platform != "linux":
         raise unittest.SkipTest("the keyword folder needs Linux")
-    make = _machines._make_command  # at idle priority, the other tests would starve the run
+    make = machines._make_command  # at idle priority, the other tests would starve the run
     with (
         tempfile.TemporaryDirectory() as folder,
         contextlib.chdir(folder),
         mock.patch.dict(os.environ, PATH=str(BIN)),
-        mock.patch.object(_machines, "_make_command", lambda *x: [*make(*x), "--full"]),
+        mock.patch.object(machines, "_make_command", lambda *x: [*make(*x), "--full"]),
     ):
         hs.solve(BLASIUS, s=[0.5, 1, 2], output="s/u'(end)^1.5", folder="sweep")
         yield compare(hs.load("sweep"), "F", 0.3320573362151963)

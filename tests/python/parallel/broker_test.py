@@ -1,7 +1,5 @@
 """Jobs on a broker from Python, with keys: a real broker and worker on this machine."""
 
-from __future__ import annotations
-
 import itertools
 import json
 import os
@@ -69,8 +67,8 @@ class Away(unittest.TestCase):
         found = [ConnectionError, ConnectionError, chart]
         hours = mock.Mock(monotonic=mock.Mock(side_effect=itertools.count(0, 3600)))
         with (
-            mock.patch("hillsweep._broker.time", hours),
-            mock.patch("hillsweep._broker._POLL_S", 0),
+            mock.patch("hillsweep._remote.broker.time", hours),
+            mock.patch("hillsweep._remote.broker._POLL_S", 0),
             mock.patch.object(hs.Broker, "_read_chart", side_effect=found),
             mock.patch.object(hs.Job, "_check_integrity"),
             mock.patch.object(hs.Broker, "_read_revision", return_value=hs._core.revision),

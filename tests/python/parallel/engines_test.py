@@ -12,7 +12,8 @@ from unittest import mock
 import hillsweep as hs
 import numpy as np
 from engine_jobs import GRID, JOBS, PENDULUM, check_jobs, record, spread
-from hillsweep import _core, _executor
+from hillsweep import _core
+from hillsweep._remote import executor as _executor
 from local_pool import LocalPool, until
 
 THREADS = Path("/proc/self/task")

@@ -10,7 +10,7 @@ from unittest import mock
 import hillsweep as hs
 import numpy as np
 from engine_jobs import JOBS, PENDULUM, check_jobs, record
-from hillsweep import _machines
+from hillsweep._remote import machines
 from local_pool import BIN
 
 
@@ -40,7 +40,7 @@ class On(unittest.TestCase):
                 raise KeyboardInterrupt
 
         points = {"c": np.linspace(0.1, 1, 5000), "k": np.linspace(1, 2, 5000)}
-        self.enterContext(mock.patch.object(_machines, "_REFRESH_S", 0.001))
+        self.enterContext(mock.patch.object(machines, "_REFRESH_S", 0.001))
         with self.assertRaises(KeyboardInterrupt):
             hs.solve(PENDULUM, points=points, on=[], progress=interrupt)
         seen = []

@@ -22,7 +22,9 @@ REPEATED = (
 
 
 def setUpModule():
-    unittest.enterModuleContext(mock.patch("hillsweep._zmq._find_library", lambda: "missing.so"))
+    unittest.enterModuleContext(
+        mock.patch("hillsweep._remote.zeromq._find_library", lambda: "missing.so")
+    )
 
 
 class ThroughPyzmq(broker_test.Brokers):
@@ -44,7 +46,8 @@ class ThroughPyzmq(broker_test.Brokers):
 
     def test_the_interpreter_exits_with_open_connections(self):
         script = f"""
-            hs._zmq._find_library = lambda: "missing.so"
+            from hillsweep._remote import zeromq
+            zeromq._find_library = lambda: "missing.so"
             brokers = [hs.connect(), hs.connect()]
             print(brokers[0].submit({str(DRIVEN)!r}).id)
         """

@@ -18,7 +18,7 @@ import hillsweep as hs
 import numpy as np
 from engine_jobs import JOBS
 from hillsweep.__main__ import main
-from hillsweep._destination import Folder
+from hillsweep._storage.destination import Folder
 from local_pool import LocalPool
 from numpy.testing import assert_allclose, assert_equal
 

@@ -6,7 +6,7 @@ import math
 import unittest
 from typing import NamedTuple
 
-from hillsweep._task_sizes import TASK_S, TaskSizes, Workers
+from hillsweep._remote.task_sizes import TASK_S, TaskSizes, Workers
 
 
 class Run(NamedTuple):

@@ -14,7 +14,7 @@ import hillsweep as hs
 import numpy as np
 import pandas as pd
 from engine_jobs import JOBS, PENDULUM, record
-from hillsweep import _machines
+from hillsweep._remote import machines
 from local_pool import BIN
 
 SMALL = JOBS["series"]
@@ -29,10 +29,10 @@ class Folder(unittest.TestCase):
     def setUp(self):
         self.enterContext(contextlib.chdir(self.enterContext(tempfile.TemporaryDirectory())))
         self.enterContext(mock.patch.dict(os.environ, PATH=str(BIN)))
-        self.enterContext(mock.patch.object(_machines, "_REFRESH_S", 0.01))
-        make = _machines._make_command  # at idle priority, the other tests would starve the run
+        self.enterContext(mock.patch.object(machines, "_REFRESH_S", 0.01))
+        make = machines._make_command  # at idle priority, the other tests would starve the run
         self.enterContext(
-            mock.patch.object(_machines, "_make_command", lambda *x: [*make(*x), "--full"])
+            mock.patch.object(machines, "_make_command", lambda *x: [*make(*x), "--full"])
         )
 
     @contextlib.contextmanager
@@ -43,7 +43,7 @@ class Folder(unittest.TestCase):
         os.symlink(BIN / "hillsweep-broker", "bin/hillsweep-broker")
         os.symlink(BIN / "faulty_worker", "bin/hillsweep-worker")
         with (
-            mock.patch.object(_machines, "_find_command", lambda _: command),
+            mock.patch.object(machines, "_find_command", lambda _: command),
             mock.patch.dict(os.environ, FAULTY_HOLD_AFTER="2"),
         ):
             yield

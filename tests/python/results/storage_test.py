@@ -1,7 +1,5 @@
 """Saving a chart never destroys a user's file, and whatever hillsweep wrote can be loaded."""
 
-from __future__ import annotations
-
 import itertools
 import json
 import os
@@ -15,7 +13,7 @@ from unittest import mock
 
 import hillsweep as hs
 import numpy as np
-from hillsweep import _manifest
+from hillsweep._storage import manifest
 from local_pool import BIN
 
 
@@ -77,7 +75,7 @@ class Save(Folder):
         self.assertFalse(np.load(self.out / "F.npy").any())
 
     def test_large_files_are_identified_by_their_time(self) -> None:
-        with mock.patch.object(_manifest, "_SUMMED_BYTES_MAX", 0):
+        with mock.patch.object(manifest, "_SUMMED_BYTES_MAX", 0):
             hs.solve(job()).save(self.out)
         os.utime(self.out / "F.npy", (0, 0))
         with self.assertWarnsRegex(UserWarning, "kept as F.npy.bak$"):
@@ -97,10 +95,10 @@ class Save(Folder):
         np.save(self.out / "F.npy", np.zeros((2, 3)))
         self.run_job(job("G"))
         self.assertEqual({name for name in self.files() if "F" in name or "bak" in name}, {"F.npy"})
-        entries = _manifest.read(self.out) or []
+        entries = manifest.read(self.out) or []
         self.assertEqual({entry.name for entry in entries}, set(self.files()) - {"F.npy"})
         for entry in entries:
-            self.assertEqual(entry, _manifest.describe(self.out / entry.name))
+            self.assertEqual(entry, manifest.describe(self.out / entry.name))
         self.assert_refused(hs.solve(job("H")), "results of `hillsweep run`")
 
     def test_a_failure_while_writing_keeps_the_old_chart(self) -> None:

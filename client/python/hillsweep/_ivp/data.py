@@ -3,8 +3,6 @@
 A record is often much longer than the span of one call, and the library would read all of it.
 """
 
-from __future__ import annotations
-
 import copy
 import re
 from collections.abc import Callable, Iterable, Mapping
@@ -12,7 +10,7 @@ from typing import Any
 
 import numpy as np
 
-from hillsweep._job_text import format_job, make_document
+from hillsweep._job.text import format_job, make_document
 from hillsweep._trace.tables import Floats, Table
 
 Pieces = tuple[int, int]  # the first piece of a table, and the end

@@ -4,8 +4,6 @@ That includes a function whose tracing exceeds its budget (_trace/budget.py), an
 that has taken 100,000 steps and about a second, unless `mxstep` is set (problem.py).
 """
 
-from __future__ import annotations
-
 import importlib
 import math
 import sys
@@ -39,7 +37,7 @@ _RESCUE_EVALUATIONS = 200_000  # a few seconds; solve_ivp has no limit of its ow
 SciPyCall = Callable[[Callable[..., Any]], Any]
 
 _reported: set[tuple[Any, ...]] = set()
-_rescue_lock = threading.RLock()  # neither older versions of odeint nor filters are thread-safe
+_rescue_lock = threading.RLock()  # the filters of warnings are not thread-safe
 
 
 class FallbackWarning(JobWarning):

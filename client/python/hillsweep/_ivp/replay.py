@@ -1,7 +1,5 @@
 """Calls a function along its solution, because a script may read the values that it assigns."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import numpy as np
@@ -48,5 +46,5 @@ def replay(problem: Problem, times: Floats, values: NDArray[Any], last: float) -
             for function in call.functions:
                 try:  # noqa: SIM105
                     function(*arguments)
-                except (ArithmeticError, ValueError):  # rounding may leave its domain
+                except ArithmeticError, ValueError:  # rounding may leave its domain
                     pass

@@ -4,8 +4,6 @@ The decision rests on counts, not on times, so a script always gives the same wa
 of time that is slow to sample gets a warning at its first call; see Effort in _trace/sampling.py.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Hashable
 from typing import Any, NamedTuple

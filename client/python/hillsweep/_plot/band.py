@@ -1,7 +1,5 @@
 """The median of a family of curves and its percentile bands, as in client/plot/band.c."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any
 
 import numpy as np

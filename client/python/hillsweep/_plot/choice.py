@@ -4,8 +4,6 @@ The library chooses it, as it does for the command (client/plot/choice.h). This 
 chart and the options to the library, and turns its answer into views.
 """
 
-from __future__ import annotations
-
 import copy
 import dataclasses
 import itertools
@@ -16,8 +14,9 @@ import numpy as np
 from matplotlib.collections import PathCollection
 from matplotlib.lines import Line2D
 
-from hillsweep import _core, _names
+from hillsweep import _core
 from hillsweep._errors import job_error
+from hillsweep._job.names import list_start_names
 from hillsweep._plot.frame import ERROR, get_expression, name_value
 from hillsweep._plot.indices import unfold
 from hillsweep._plot.section import complete_pair
@@ -187,7 +186,7 @@ def choose(whole: Chart, request: Request, options: dict[str, Any]) -> Choice:
     _place_parameters(chart, request, roles)
     is_pair = outputs[0] in chart.sections and request.x is None
     has_partner = is_pair and len(complete_pair(chart, outputs, request.may_pair)) > 1
-    starts = _names.list_start_names(chart.job) if request.x is not None else []
+    starts = list_start_names(chart.job) if request.x is not None else []
     answer = _core.choose_figure(
         [(_find_kind(whole, x), chart.axes[x].size, roles[x], x in starts) for x in dimensions],
         (

@@ -1,7 +1,5 @@
 """The colours and scales of `hillsweep plot` (client/plot/shade.h) as matplotlib objects."""
 
-from __future__ import annotations
-
 from typing import Any, NamedTuple
 
 import numpy as np

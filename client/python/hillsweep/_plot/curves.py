@@ -3,8 +3,6 @@
 A quantity is an output, an axis, a column of the table of points, or the time.
 """
 
-from __future__ import annotations
-
 import math
 from typing import TYPE_CHECKING, Any
 

@@ -3,8 +3,6 @@
 The elements of such an array make no useful axes, so the map shows the median over the rows.
 """
 
-from __future__ import annotations
-
 import copy
 from typing import TYPE_CHECKING, Any
 

@@ -4,8 +4,6 @@ The layout, colours, scales, boundaries and the typesetting of names come from t
 code (figure.c). This module imports matplotlib, so it is loaded only when a figure is drawn.
 """
 
-from __future__ import annotations
-
 import contextlib
 import copy
 import dataclasses
@@ -20,9 +18,9 @@ from matplotlib.patches import Patch
 from numpy.typing import NDArray
 
 from hillsweep import _labels, _table
-from hillsweep._convert import is_array, to_text_list
 from hillsweep._errors import job_error, type_error, warn
 from hillsweep._formulas import find_name
+from hillsweep._job.convert import is_array, to_text_list
 from hillsweep._plot.band import draw_band
 from hillsweep._plot.choice import Request, choose, take_kind
 from hillsweep._plot.colours import LEGEND

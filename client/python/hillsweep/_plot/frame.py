@@ -1,7 +1,5 @@
 """What all figures of Chart.plot share: their options, size, labels, legends and scales."""
 
-from __future__ import annotations
-
 import contextlib
 import dataclasses
 import math
@@ -18,8 +16,8 @@ from matplotlib.transforms import ScaledTranslation
 from numpy.typing import NDArray
 
 from hillsweep import _core
-from hillsweep._convert import is_array, to_floats, to_number, to_text
 from hillsweep._errors import job_error, type_error
+from hillsweep._job.convert import is_array, to_floats, to_number, to_text
 from hillsweep._plot.colours import Shade
 from hillsweep._plot.view import View
 from hillsweep._table import AXIS

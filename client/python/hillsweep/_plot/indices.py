@@ -1,15 +1,13 @@
 """Indexed outputs are drawn as if their indices were further axes of the grid."""
 
-from __future__ import annotations
-
 import copy
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
 from matplotlib.ticker import MaxNLocator
 
-from hillsweep._convert import to_number
 from hillsweep._errors import job_error
+from hillsweep._job.convert import to_number
 from hillsweep._plot.frame import ERROR
 
 if TYPE_CHECKING:

@@ -1,7 +1,5 @@
 """Maps: an output over two axes, or over two columns of a table of points."""
 
-from __future__ import annotations
-
 import collections
 import dataclasses
 from typing import TYPE_CHECKING, Any
@@ -17,7 +15,8 @@ from matplotlib.ticker import LogFormatterSciNotation
 from hillsweep import _core, _table
 from hillsweep._errors import warn
 from hillsweep._grid_results import GridResults
-from hillsweep._job import read
+from hillsweep._job.reading import read
+from hillsweep._job.text import has_errors
 from hillsweep._plot.colours import LEGEND, Shade
 from hillsweep._plot.frame import (
     Array,
@@ -33,7 +32,6 @@ from hillsweep._plot.frame import (
 )
 from hillsweep._plot.view import View
 from hillsweep._points import PointsWarning
-from hillsweep._storage import has_errors
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes

@@ -1,7 +1,5 @@
 """kind="panels": a map of an output's two indices for each value of one or two axes."""
 
-from __future__ import annotations
-
 import math
 from typing import TYPE_CHECKING, Any
 

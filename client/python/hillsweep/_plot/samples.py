@@ -3,8 +3,6 @@
 The latter are drawn as outlines or as a map, as in client/plot/histogram_set.c.
 """
 
-from __future__ import annotations
-
 import dataclasses
 from typing import TYPE_CHECKING, Any
 

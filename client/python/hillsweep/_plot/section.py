@@ -4,8 +4,6 @@ Over one axis it is a bifurcation diagram. At a single point it is a Poincaré m
 or the return map of one.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 import matplotlib

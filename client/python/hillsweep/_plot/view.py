@@ -1,7 +1,5 @@
 """The part of a chart that a figure shows: some axes, with the others held fixed."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Collection, Mapping
 from types import MappingProxyType
@@ -11,7 +9,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from hillsweep import _core, _labels
-from hillsweep._convert import to_number
+from hillsweep._job.convert import to_number
 from hillsweep._table import AXIS
 
 if TYPE_CHECKING:

@@ -3,8 +3,6 @@
 A batch consists of the nodes that have the same depth and the same operation.
 """
 
-from __future__ import annotations
-
 import itertools
 import operator
 from collections.abc import Iterable, Mapping

@@ -11,7 +11,6 @@ A conditional is simple if it only computes, assigns and returns values. It beco
 This needs the function's source, which is used only if it compiles to the function's code.
 """
 
-from __future__ import annotations
 import __future__
 
 import ast
@@ -185,5 +184,5 @@ def rewrite(code: CodeType, rewriters: Rewriters) -> CodeType:
     try:
         with warnings.catch_warnings(action="ignore"):  # those of the compiler have been shown
             return _rewrite_source(code, rewriters) or code
-    except (SyntaxError, ValueError, RecursionError):  # for example, a block assigns to a global
+    except SyntaxError, ValueError, RecursionError:  # for example, a block assigns to a global
         return code

@@ -5,8 +5,6 @@ must fail wherever that is untrue. It does so by itself if the undefined value r
 other values, the trace gets a condition whose changes the solver locates, however brief they are.
 """
 
-from __future__ import annotations
-
 import functools
 import math
 import sys

@@ -1,7 +1,5 @@
 """Linear systems whose matrix has symbols. The formulas have no branches, so they stay smooth."""
 
-from __future__ import annotations
-
 import functools
 from typing import Any
 

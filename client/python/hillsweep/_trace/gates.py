@@ -1,7 +1,5 @@
 """The *gates* of a graph: the operations that can switch a term on and off along a solution."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from hillsweep._trace.graph import STATE, TIME, Node

@@ -3,8 +3,6 @@
 If a line raises for symbols but not for numbers, a trace would record its handler by mistake.
 """
 
-from __future__ import annotations
-
 import dis
 import functools
 import sys

@@ -1,15 +1,13 @@
 """The argument `past` of a function, which returns the state at an earlier time."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from typing import Any
 
 import numpy as np
 
+from hillsweep._job.convert import find_signature
 from hillsweep._trace import graph, outer
 from hillsweep._trace.symbol import Composite, Symbol, apply, elementwise, to_objects
-from hillsweep._versions import find_signature
 
 NAME = "past"
 
@@ -24,7 +22,7 @@ def is_awaited(function: Any, positional_count: int) -> bool:
     try:
         signature = find_signature(getattr(function, "py_func", function), follow_wrapped=False)
         bound = signature.bind_partial(*range(positional_count))
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         return False
     bound.apply_defaults()
     return NAME in signature.parameters and NAME not in bound.arguments

@@ -1,15 +1,11 @@
 """What a function may do, judged from its bytecode. In doubt, the answer is yes."""
 
-from __future__ import annotations
-
 import dis
 import functools
 import inspect
 import itertools
 from types import CodeType
 from typing import Any
-
-from hillsweep._versions import PLACEHOLDER
 
 _READ_ALL_VARIABLES = frozenset({"locals", "vars", "eval", "exec"})
 _TYPE_TESTS = frozenset({"type", "isinstance", "hasattr", "getattr", "callable", "id", "dir"})
@@ -20,7 +16,7 @@ _TYPE_TESTS |= {"__class__", "dtype", "result_type", "isscalar", "isreal", "isre
 def _loads(code: CodeType, name: str) -> bool:
     if name in code.co_cellvars or not _READ_ALL_VARIABLES.isdisjoint(code.co_names):
         return True
-    # From Python 3.13 on, an instruction such as LOAD_FAST_LOAD_FAST has two names.
+    # An instruction such as LOAD_FAST_LOAD_FAST has two names.
     loads = (x.argval for x in dis.get_instructions(code) if "LOAD_FAST" in x.opname)
     return any(name in (x if type(x) is tuple else (x,)) for x in loads)
 
@@ -28,7 +24,7 @@ def _loads(code: CodeType, name: str) -> bool:
 def _is_harmless_operand(x: dis.Instruction) -> bool:
     """Whether the right operand of `is` cannot be a number.
 
-    From Python 3.14 on, a call such as any(x for ...) first tests whether `any` is the built-in.
+    A call such as any(x for ...) first tests whether `any` is the built-in.
     """
     if x.opname == "LOAD_COMMON_CONSTANT":
         return x.argrepr not in ("True", "False", "-1")
@@ -50,7 +46,7 @@ def may_read(function: Any, argument: int | str) -> bool:
     """Whether a function reads the argument that has this position in a call, or this name."""
     function, bound = getattr(function, "py_func", function), 0  # of numba.njit
     if isinstance(function, functools.partial):
-        if PLACEHOLDER and any(x is PLACEHOLDER for x in function.args):
+        if any(x is functools.Placeholder for x in function.args):
             return True
         function, bound = function.func, len(function.args)
     if not inspect.isroutine(function):

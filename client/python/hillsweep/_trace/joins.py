@@ -5,8 +5,6 @@ place then receives one symbol, which selects among its values. If that is impos
 runs once more as ordinary code, and its conditions divide the paths of the whole function.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from types import CellType
 from typing import Any, NamedTuple

@@ -3,8 +3,6 @@
 That works if each call of such an interpolant is a plain *lookup* in a table of the job's "data".
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Any, NamedTuple
 

@@ -4,8 +4,6 @@ Such text is an instance of MarkedText. Python loses that type when it joins str
 f"day {n}". So a function that makes such text is traced again, with `mark` around its expressions.
 """
 
-from __future__ import annotations
-
 import ast
 import sys
 from collections.abc import Callable

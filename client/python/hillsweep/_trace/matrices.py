@@ -7,8 +7,6 @@ The rows that multiply one vector form a matrix. With n rows, the job gets these
     "v1[j]": "sum(A1[j,k]*u1[k], k)"
 """
 
-from __future__ import annotations
-
 import functools
 import itertools
 from collections.abc import Collection, Iterator, Sequence

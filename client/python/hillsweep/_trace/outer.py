@@ -5,8 +5,6 @@ on the way to a vector. It is kept as a sum of terms of the form left[j]*A[j,k]*
 add up to products of constant matrices with vectors. Any other use computes its elements.
 """
 
-from __future__ import annotations
-
 import copy
 import functools
 from collections.abc import Callable, Iterable

@@ -4,8 +4,6 @@ A call such as scipy.special.gamma(k) is made for each value that k has in the j
 k then select the result. For any other value of k, the result is undefined.
 """
 
-from __future__ import annotations
-
 import contextlib
 import math
 import types

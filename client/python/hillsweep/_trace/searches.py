@@ -4,8 +4,6 @@ np.searchsorted(times, t - delay) is a staircase function of its argument, and s
 as u[np.searchsorted(times, t - delay) - 1]. Both become tables.
 """
 
-from __future__ import annotations
-
 import bisect
 import math
 from typing import Any

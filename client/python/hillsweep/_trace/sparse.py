@@ -1,7 +1,5 @@
 """SciPy's sparse matrices in a traced function, at a cost proportional to their entries."""
 
-from __future__ import annotations
-
 import functools
 import itertools
 import operator
@@ -263,7 +261,7 @@ class SparseMatrix(Composite):
 
     @_prefers_scipy
     def __matmul__(self, x: Any) -> Any:
-        if self.ndim == 1:  # from SciPy 1.15 on, a row of a sparse array is a vector
+        if self.ndim == 1:  # a row of a sparse array is a vector
             return self.toarray() @ x
         if np.shape(x)[:1] != self.shape[1:]:
             raise ValueError(f"cannot multiply the shapes {self.shape} and {np.shape(x)}")

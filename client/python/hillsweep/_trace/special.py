@@ -1,7 +1,5 @@
 """Functions of SciPy and NumPy that have elementary formulas, on arrays of symbols."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable
 from typing import Any

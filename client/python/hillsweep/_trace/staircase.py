@@ -3,8 +3,6 @@
 One value for each piece describes such a function exactly, so it needs no adaptive sampling.
 """
 
-from __future__ import annotations
-
 import numpy as np
 from numpy.typing import NDArray
 

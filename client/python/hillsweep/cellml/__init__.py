@@ -1,19 +1,19 @@
 """Translates CellML and Myokit models into jobs. Myokit is imported only when a model is read."""
 
-from __future__ import annotations
-
 import importlib.util
 import os
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
-from hillsweep._convert import to_path
 from hillsweep._errors import job_error
 from hillsweep._imported import to_identifiers, to_times
-from hillsweep._job_text import format_job
+from hillsweep._job.convert import to_path
+from hillsweep._job.text import format_job
 from hillsweep._source import Source
 from hillsweep._tracebacks import with_short_traceback
+lazy from hillsweep.cellml._document import read_document
+lazy from hillsweep.cellml._job import write_job
 
 __all__ = ["read_cellml"]
 
@@ -43,8 +43,6 @@ def read_cellml(
         raise ModuleNotFoundError(
             "reading CellML requires Myokit; install the Python package myokit", name="myokit"
         )
-    from hillsweep.cellml._document import read_document
-    from hillsweep.cellml._job import write_job
 
     times, identifiers = to_times(t), to_identifiers(output)
     try:

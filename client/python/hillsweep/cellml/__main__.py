@@ -1,7 +1,5 @@
 """Translate a CellML or Myokit model into a job file for hillsweep run, submit or explore."""
 
-from __future__ import annotations
-
 from hillsweep._converter import convert, make_parser
 from hillsweep.cellml import read_cellml
 

@@ -1,8 +1,6 @@
 """Converts a CellML file to Myokit's model, and adds what that conversion loses: the units of time
 of the components, the meaning of an initial value that names a variable, and undefined cases."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Reads a file with Myokit, and refuses the models whose gaps Myokit would fill by guessing."""
 
-from __future__ import annotations
-
 import re
 import warnings
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Writes Myokit's expressions in the notation of a job."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping
 from typing import Any
@@ -105,7 +103,7 @@ class FormulaWriter:
         form, precedence, needed = self._operators[kind]
         if kind == "Remainder" and self._clock is not None and _is_scaled(e[0], self._clock):
             form = "mod({}, abs({}))"
-        return form.format(*map(self.write, e, needed)), precedence
+        return form.format(*map(self.write, e, needed, strict=False)), precedence
 
     def _write_cases(self, parts: list[Any]) -> str:
         """The parts are pairs of a condition and a value, and then the default."""

@@ -1,7 +1,5 @@
 """Assembles the job of a model that Myokit has read."""
 
-from __future__ import annotations
-
 import collections
 import contextlib
 import math
@@ -11,8 +9,10 @@ from typing import Any
 import myokit
 import numpy as np
 
-from hillsweep import _imported, _renamed
+from hillsweep import _imported
 from hillsweep._errors import job_error
+from hillsweep._job.renamed import KEY as RENAMED_KEY
+from hillsweep._job.renamed import NAME_MAX
 from hillsweep.cellml._document import Document
 from hillsweep.cellml._formula import WORDS, FormulaWriter
 from hillsweep.cellml._pacing import write_pacing
@@ -46,7 +46,7 @@ class _Translation:
         for x in self.variables:
             name = x.name()
             is_unique = (state_counts if x.is_state() else counts)[name] == 1
-            is_usable = name[0].isalpha() and len(name) <= _renamed.NAME_MAX
+            is_usable = name[0].isalpha() and len(name) <= NAME_MAX
             keeps_name = is_unique and is_usable and name not in _RESERVED
             self.names[x] = name if keeps_name else self._qualify(x)
 
@@ -55,7 +55,7 @@ class _Translation:
 
     def _qualify(self, variable: Any) -> str:
         """Puts the component before the name, and shortens the component if it must."""
-        if len(variable.name()) > _renamed.NAME_MAX // 2:
+        if len(variable.name()) > NAME_MAX // 2:
             return self.make_name(variable.name())
         return self.make_name(variable.parent().qname(), f"_{variable.name()}")
 
@@ -110,7 +110,7 @@ def write_job(document: Document, times: Any, identifiers: Sequence[str] | None)
     if identifiers is None:
         identifiers = _imported.limit_outputs(list(start))
     renamed = {x.qname(): names[x] for x in job.variables if names[x] != x.name()}
-    return ({_renamed.KEY: renamed} if renamed else {}) | {
+    return ({RENAMED_KEY: renamed} if renamed else {}) | {
         "equations": [f"{names[x]}' = {job.write(x, x.rhs())}" for x in states],
         "let": job.let,
         "start": start,

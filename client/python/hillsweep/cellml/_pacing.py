@@ -1,7 +1,5 @@
 """Writes a pacing protocol as a formula of t. Each event of a protocol is a train of pulses."""
 
-from __future__ import annotations
-
 import itertools
 import re
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Translate an SBML model into a job file for hillsweep run, submit or explore."""
 
-from __future__ import annotations
-
 from hillsweep._converter import convert, make_parser
 from hillsweep.sbml import read_sbml
 

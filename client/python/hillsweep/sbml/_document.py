@@ -1,7 +1,5 @@
 """Reads an SBML file, and removes its submodels with libSBML's converter."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 from typing import Any

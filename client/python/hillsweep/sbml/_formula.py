@@ -1,7 +1,5 @@
 """Writes MathML as expressions. These contain only numbers, fixed text and the job's own names."""
 
-from __future__ import annotations
-
 import decimal
 import functools
 import itertools

@@ -1,7 +1,5 @@
 """Checks that the kinetic laws of a model are propensities, and that its amounts are molecules."""
 
-from __future__ import annotations
-
 import re
 from typing import Any
 

@@ -46,7 +46,7 @@ def integrate(model, point, tolerance, displacement):
         try:
             with warnings.catch_warnings(action="error"):
                 path = odeint(lambda y, _, u: rates(u, *y.tolist()), y, times, (u,), **options)
-        except (Warning, ArithmeticError, ValueError, TypeError):
+        except Warning, ArithmeticError, ValueError, TypeError:
             return np.nan * y, peak
         y, peak = path[-1], np.maximum(peak, abs(path).max(axis=0))
     return y, peak

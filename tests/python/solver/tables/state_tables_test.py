@@ -391,7 +391,9 @@ class Functions(Case):
             interpolate.PchipInterpolator(x, y),
             lambda s: spline.ev(s, 9 - s),
             lambda s: spline(s, 9 - s, dx=1, grid=False),
-            *map(cut_grid, ["linear", "linear", "nearest", "cubic"], [None, 7, None, 0]),
+            *map(
+                cut_grid, ["linear", "linear", "nearest", "cubic"], [None, 7, None, 0], strict=False
+            ),
         ]
         nodes, weights = np.polynomial.legendre.leggauss(4)  # exact between multiples of 1/16
         places = (np.arange(-16, 176)[:, None] + (1 + nodes) / 2).ravel() / 16
