@@ -2,7 +2,7 @@
 # stable ABI is the same everywhere but for the few facts in pyconfig.h.
 set(folder ${CMAKE_BINARY_DIR}/python-headers)
 if(NOT EXISTS ${HILLSWEEP_PYTHON_HEADERS}/Python.h)
-    message(FATAL_ERROR "Python's headers are missing: apt install python3-dev")
+    message(FATAL_ERROR "The headers of Python 3.15 are missing: run deploy/install-deps")
 endif()
 file(COPY ${HILLSWEEP_PYTHON_HEADERS}/ DESTINATION ${folder} PATTERN pyconfig.h EXCLUDE)
 configure_file(${CMAKE_CURRENT_LIST_DIR}/pyconfig.h ${folder}/pyconfig.h COPYONLY)
@@ -24,9 +24,6 @@ elseif(WIN32) # an import library for python3.dll, with every name that the publ
         list(TRANSFORM declarations REPLACE ".*\\)[ \n*]*" "")
         list(APPEND names ${declarations})
     endforeach()
-    # Before 3.13, macros rename the functions that take formats.
-    list(APPEND names _PyArg_ParseTuple_SizeT _PyArg_ParseTupleAndKeywords_SizeT _Py_BuildValue_SizeT
-         _PyArg_Parse_SizeT _Py_VaBuildValue_SizeT _PyObject_CallFunction_SizeT _PyObject_CallMethod_SizeT)
     list(REMOVE_DUPLICATES names)
     list(JOIN names "\n" names)
     file(WRITE ${folder}/python3.def "${exports}${names}\n")
