@@ -7,10 +7,7 @@ import statistics
 import time
 from collections.abc import Callable, Iterable, Mapping
 from functools import partial
-from typing import Any, Generic, NamedTuple, Self, TypeVar
-
-T = TypeVar("T")
-Side = TypeVar("Side")
+from typing import Any, NamedTuple, Self
 
 TURN_SECONDS, TURN_CALLS_MAX = 0.02, 12  # within a turn, a function is repeated until it reaches either
 WARM_UP_SECONDS = 0.2  # a shorter first call may be dominated by imports and cold caches
@@ -44,10 +41,10 @@ class Median(float):
     def __reduce__(self) -> tuple[type, tuple[tuple[float, ...]]]:
         return Median, (self.rounds,)
 
-    def scale(self, factor: float) -> "Median":
+    def scale(self, factor: float) -> Median:
         return Median(factor * value for value in self.rounds)
 
-    def divide(self, other: "Median") -> "Median":
+    def divide(self, other: Median) -> Median:
         """Both must come from the same rounds."""
         return Median(a / b for a, b in zip(self.rounds, other.rounds, strict=True))
 
@@ -55,12 +52,12 @@ class Median(float):
 NOT_MEASURED = Median([math.nan])
 
 
-class Timings(NamedTuple, Generic[Side]):
+class Timings[Side](NamedTuple):
     seconds: dict[Side, Median]
     results: dict[Side, Any]  # of each function's last call
 
 
-def take_turns(timers: Mapping[Side, Callable[[], float]], effort: Effort) -> dict[Side, Median]:
+def take_turns[Side](timers: Mapping[Side, Callable[[], float]], effort: Effort) -> dict[Side, Median]:
     """Each timer runs one side, and returns its seconds."""
     times: dict[Side, list[float]] = {side: [] for side in timers}
     end = time.monotonic() + effort.seconds
@@ -72,14 +69,14 @@ def take_turns(timers: Mapping[Side, Callable[[], float]], effort: Effort) -> di
     return {side: Median(seconds) for side, seconds in times.items()}
 
 
-def time_call(function: Callable[..., T], *arguments: Any) -> tuple[float, T]:
+def time_call[T](function: Callable[..., T], *arguments: Any) -> tuple[float, T]:
     """Returns the processor time and the result."""
     start = time.process_time()
     result = function(*arguments)
     return time.process_time() - start, result
 
 
-def time_briefly(function: Callable[..., T], *arguments: Any, is_warm: bool = False) -> tuple[float, T]:
+def time_briefly[T](function: Callable[..., T], *arguments: Any, is_warm: bool = False) -> tuple[float, T]:
     """Returns the least processor time of the calls in one turn, and the result."""
     seconds, result = time_call(function, *arguments)
     times = [seconds]
@@ -90,7 +87,7 @@ def time_briefly(function: Callable[..., T], *arguments: Any, is_warm: bool = Fa
     return min(times), result
 
 
-def time_in_turns(functions: Mapping[Side, Callable[[], object]], effort: Effort) -> Timings[Side]:
+def time_in_turns[Side](functions: Mapping[Side, Callable[[], object]], effort: Effort) -> Timings[Side]:
     """Measures the processor time of each function."""
     results: dict[Side, Any] = {}
 
