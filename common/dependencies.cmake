@@ -31,23 +31,16 @@ endfunction()
 function(list_missing_modules result python)
     execute_process(COMMAND ${python} -c [[
 import importlib.util, sys
-assert sys.version_info >= (3, 11)
+assert sys.hexversion >= 0x030F0000
 for name in sys.argv[1:]:
     if not importlib.util.find_spec(name):
-        print(f"  the Python module {name} (package python3-{name.lower().replace('libsbml', 'sbml5')})")
+        print(f"  the Python module {name}")
 ]] jsonschema libsbml matplotlib netCDF4 numpy pandas pyte scipy sympy xarray yaml zmq
         OUTPUT_VARIABLE lines RESULT_VARIABLE failed ERROR_QUIET)
     if(failed)
-        set(lines "  Python 3.11 or later (package python3)\n")
+        set(lines "  Python 3.15 or later\n")
     endif()
     set(${result} "${lines}" PARENT_SCOPE)
-endfunction()
-
-function(validate_test_python result python)
-    list_missing_modules(lines ${python})
-    if(lines)
-        set(${result} FALSE PARENT_SCOPE)
-    endif()
 endfunction()
 
 find_package(PkgConfig)
@@ -76,7 +69,7 @@ if(HILLSWEEP_PROGRAMS STREQUAL AUTO)
     if(NOT missing AND NOT HILLSWEEP_LIBRARY_SOURCES)
         check_libraries_are_usable(HAS_USABLE_LIBRARIES)
         if(NOT HAS_USABLE_LIBRARIES)
-            string(APPEND missing "  a compiler that can use the system's libraries (set CC=/usr/bin/gcc)\n")
+            string(APPEND missing "  a compiler that can use the system's libraries, such as that of deploy/install-deps\n")
         endif()
     endif()
 endif()
@@ -88,15 +81,15 @@ if(HILLSWEEP_TESTS)
     set(missing "")
     find_module(CMOCKA libcmocka-dev cmocka)
     if(NOT Python_Development.Module_FOUND AND NOT CMAKE_CROSSCOMPILING)
-        string(APPEND missing "  the headers of Python 3.11 or later (package python3-dev)\n")
+        string(APPEND missing "  the headers of Python 3.15 or later\n")
     endif()
-    # The extension has the stable ABI, so any interpreter with the modules can test it.
-    find_program(HILLSWEEP_TEST_PYTHON NAMES ${Python_EXECUTABLE} python3 VALIDATOR validate_test_python
-                 DOC "The interpreter that runs the tests")
-    if(NOT HILLSWEEP_TEST_PYTHON)
-        find_program(python NAMES ${Python_EXECUTABLE} python3 NO_CACHE)
-        list_missing_modules(lines ${python})
+    # deploy/install-deps puts the tests' modules into a virtual environment in its cache.
+    find_program(HILLSWEEP_TEST_PYTHON python3 DOC "The interpreter that runs the tests"
+                 HINTS $ENV{XDG_CACHE_HOME}/hillsweep/python/bin $ENV{HOME}/.cache/hillsweep/python/bin)
+    list_missing_modules(lines ${HILLSWEEP_TEST_PYTHON})
+    if(lines)
         string(APPEND missing "${lines}")
+        unset(HILLSWEEP_TEST_PYTHON CACHE)
     endif()
     if(missing)
         string(APPEND report "The tests, which -D HILLSWEEP_TESTS=OFF omits, need:\n${missing}")
@@ -108,5 +101,5 @@ if(report AND HILLSWEEP_PROGRAMS STREQUAL AUTO)
     set(HILLSWEEP_PROGRAMS OFF)
 elseif(report)
     message(FATAL_ERROR "Dependencies are missing.\n${report}"
-                        "The packages are those of Debian and Ubuntu; deploy/install-deps --test installs them.")
+                        "The packages are Debian's. deploy/install-deps --test installs everything.")
 endif()

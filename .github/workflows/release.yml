@@ -15,6 +15,10 @@ jobs:
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@v5
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
       - run: deploy/packages/release --tag "$GITHUB_REF_NAME" build/dist
       - uses: actions/upload-artifact@v6
         with:

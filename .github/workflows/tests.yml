@@ -16,9 +16,16 @@ jobs:
       matrix:
         runner: [ubuntu-24.04, ubuntu-24.04-arm]
     runs-on: ${{ matrix.runner }}
+    container:
+      image: debian:13
+      options: --init
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v5
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
       - run: deploy/quickstart
       - run: tests/run
 
@@ -27,15 +34,12 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     container:
-      image: gcc:16
+      image: debian:13
       options: --init --privileged # some suites create namespaces and mount file systems
     steps:
       - uses: actions/checkout@v5
-      - uses: actions/setup-python@v6
+      - uses: mamba-org/setup-micromamba@v2
         with:
-          python-version: "3.15"
-      - uses: actions/setup-node@v6
-        with:
-          node-version: "26"
-      - run: pip install "cmake==4.4.*"
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
       - run: .ci/run

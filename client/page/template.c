@@ -3,19 +3,14 @@
 
 #ifdef PAGE_TEMPLATE
 
-/* The linker takes the file as it is. */
-__asm__(".pushsection .rodata\n"
-        ".globl page_template, page_template_end\n"
-        "page_template: .incbin \"" PAGE_TEMPLATE "\"\n"
-        "page_template_end: .byte 0\n"
-        ".popsection\n");
-extern const char page_template[], page_template_end[];
+static const unsigned char page_template[] = {
+#embed PAGE_TEMPLATE
+    , 0};
 
-int template_get(const char **text, size_t *len, struct err *err)
+int template_get(const char **text, size_t *len, struct err *)
 {
-    (void)err;
-    *text = page_template;
-    *len = (size_t)(page_template_end - page_template);
+    *text = (const char *)page_template;
+    *len = sizeof page_template - 1;
     return 0;
 }
 
@@ -25,7 +20,7 @@ int template_get(const char **text, size_t *len, struct err *err)
 {
     (void)text, (void)len;
     err_set(err, ERR_OTHER, "this copy of hillsweep was built without support for web pages");
-    return err_hint(err, "install clang, lld, wasi-libc and libclang-rt-dev-wasm32 "
+    return err_hint(err, "install clang-22, lld-22, wasi-libc and libclang-rt-22-dev-wasm32 "
                          "(as deploy/install-deps does), and build it again");
 }
 

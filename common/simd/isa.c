@@ -36,6 +36,9 @@ static unsigned detect_features(void)
     if ((saved & SAVES_ZMM) == SAVES_ZMM && (b & bit_AVX512F) && (b & bit_AVX512DQ))
         features |= 1 << ISA_AVX512;
 #endif
+#ifdef ISA_OMITS_VARIANTS
+    features &= ~(1U << ISA_AVX2 | 1U << ISA_AVX512);
+#endif
 #ifdef ISA_OMITS_AVX512
     features &= ~(1U << ISA_AVX512);
 #endif

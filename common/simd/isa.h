@@ -38,8 +38,21 @@ enum isa isa_default(void);
 #define ISA_EXPAND(table, suffix) ISA_PASTE(table, suffix)
 
 /* The name of this variant's table. */
-#define ISA_TABLE(table)  ISA_EXPAND(table, ISA_SUFFIX)
-#define ISA_DEFINE(table) const struct table ISA_TABLE(table)
+#define ISA_TABLE(table) ISA_EXPAND(table, ISA_SUFFIX)
+
+/* Begins the definition of a table of this type. In a build without variants, the portable table
+ * also has their names, to which the callers refer. */
+#ifdef ISA_OMITS_VARIANTS
+#define ISA_QUOTE(name)    #name
+#define ISA_ALIAS_OF(name) [[gnu::alias(ISA_QUOTE(name))]]
+#define ISA_DEFINE_AS(type, table)                                                                 \
+    ISA_ALIAS_OF(ISA_TABLE(table))                                                                 \
+    extern const struct type ISA_EXPAND(table, avx2), ISA_EXPAND(table, avx512);                   \
+    const struct type ISA_TABLE(table)
+#else
+#define ISA_DEFINE_AS(type, table) const struct type ISA_TABLE(table)
+#endif
+#define ISA_DEFINE(table) ISA_DEFINE_AS(table, table)
 
 #if defined(ISA_OMITS_AVX512)
 #define ISA_SELECT(table, isa) ((isa) == ISA_PORTABLE ? &table##_portable : &table##_avx2)

@@ -22,7 +22,7 @@
 
 /* Without the pragma GCC turns a loop of stores into a copy through the stack, in halves of vectors
  * that later loads have to wait for. Clang needs none, and would unroll before it knows the count.
- * If such a loop ends the body of another one, GCC 12 may unroll that one too. The innermost loops
+ * If such a loop ends the body of another one, GCC may unroll that one too. The innermost loops
  * of a convolution are slower for it, and use a plain `for`. */
 #ifdef __clang__
 #define UNROLL

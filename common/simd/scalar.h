@@ -6,7 +6,7 @@
  * standard names (include/math.h). elementary.h has the same functions over arrays.
  *
  * The relative error of a normal result is below 4 * 2^-53, and below 10 * 2^-53 for erfc.
- * Infinities, NaN and arguments outside the domain give the results of C17, Annex F; errno is not
+ * Infinities, NaN and arguments outside the domain give the results of C23, Annex F; errno is not
  * set. exp2, log2, log10, pow and cbrt are exact where the result is representable. */
 
 double scalar_exp(double x);

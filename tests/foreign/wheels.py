@@ -12,6 +12,7 @@ import re
 import signal
 import subprocess
 import traceback
+import unittest
 import zipfile
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -115,13 +116,15 @@ class Trial:
         home = CACHE / self.target.name
         env = {"PYTHONPATH": str(self.site), "OPENBLAS_NUM_THREADS": "1"}
         if self.target.name == "windows-x86_64":
+            if not (home / "python.exe").exists():
+                raise unittest.SkipTest("conda-forge has no Python 3.15 for Windows")
             return ["wine", home / "python.exe"], env | self.wine | {"PYTHONPATH": f"Z:{self.site}"}
         (system,) = home.glob("*-conda-linux-gnu/sysroot")
         (loader,) = system.glob("lib64/ld-linux-*")
         command = [loader, "--library-path", f"{system}/lib64:{system}/usr/lib64:{home}/lib"]
         if self.target.name == "linux-aarch64":
             command = ["qemu-aarch64", "-cpu", "cortex-a72", *command]
-        return [*command, home / "bin/python3.14"], env | {"PYTHONHOME": str(home)}
+        return [*command, home / "bin/python3.15"], env | {"PYTHONHOME": str(home)}
 
     def run_python(self, *arguments, env=None, check=True):
         command, base = self.prepare_python()
@@ -225,7 +228,7 @@ def inspect(trial):
     with zipfile.ZipFile(trial.wheel) as archive:
         (name,) = (name for name in archive.namelist() if name.endswith("/WHEEL"))
         assert re.findall(r"Tag: (\S+)", archive.read(name).decode()) == [tag]
-    options = ["--platform", trial.target.tag, "--python-version", "3.14", "--only-binary", ":all:"]
+    options = ["--platform", trial.target.tag, "--python-version", "3.15", "--only-binary", ":all:"]
     pip = CACHE / "wheel/bin/pip"
     trial.run(pip, "install", "--no-deps", *options, "--target", trial.site, trial.wheel)
     package = trial.site / "hillsweep"
@@ -246,17 +249,18 @@ def inspect(trial):
 
 def build_reference(trial):
     """Build this machine's programs and Python module."""
+    cmake = "sh", "-c", '. deploy/tools.sh && exec cmake "$@"', "sh"
     if not (RELEASE / "build.ninja").exists():
-        trial.run("cmake", "--preset", "release", "-D", "HILLSWEEP_TESTS=OFF")
+        trial.run(*cmake, "--preset", "release", "-D", "HILLSWEEP_TESTS=OFF")
     targets = ["hillsweep", "hillsweep-broker", "hillsweep-worker", "python_core"]
-    trial.run("cmake", "--build", RELEASE, "--target", *targets)
+    trial.run(*cmake, "--build", RELEASE, "--target", *targets)
 
 
 def compare_examples(trial):
     build_reference(trial)
     command = [HERE / "digests.py", *(["--coarse"] if "aarch64" in trial.target.name else [])]
     env = {"PYTHONPATH": str(RELEASE / "python")}
-    wanted = json.loads(trial.run("/usr/bin/python3", *command, env=env))
+    wanted = json.loads(trial.run(CACHE / "python/bin/python", *command, env=env))
     found = json.loads(trial.run_python(*command))
     different = [name for name in wanted if found.get(name) != wanted[name]]
     assert wanted and not different, f"other bytes than on this machine: {different}"
@@ -319,10 +323,12 @@ STEPS = {
 
 
 def run_step(step, name, folder, log_path):
-    """Return whether a step passed, and its summary."""
+    """Return the verdict of a step, and its summary."""
     with open(log_path, "w") as log, contextlib.ExitStack() as cleanup:
         try:
-            return True, step(Trial(name, folder, log, cleanup))
+            return "passed", step(Trial(name, folder, log, cleanup))
+        except unittest.SkipTest as e:
+            return "skipped", str(e)
         except (AssertionError, OSError, ValueError, subprocess.SubprocessError) as e:
             traceback.print_exc(file=log)
-            return False, str(e).partition("\n")[0][:200]
+            return "FAILED", str(e).partition("\n")[0][:200]

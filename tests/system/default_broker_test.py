@@ -3,16 +3,17 @@
 
 import json
 import math
+import sys
 import unittest
 
 from house import said_by, until
-from private_machine import ANN, BOB, SYSTEM_PYTHON, PrivateMachine
+from private_machine import ANN, BOB, PrivateMachine
 
 SHARED = "tcp://127.0.0.1:7117"
 FOLDER = f"/tmp/hillsweep-{ANN}"
 OWN = f"ipc://{FOLDER}/broker"
 WORKER = "hillsweep-worker --full -j 1"
-PYTHON = f"PYTHONPATH=build/release/python {SYSTEM_PYTHON} -c"
+PYTHON = f"PYTHONPATH=build/release/python {sys.executable} -c"
 SOLVE = "hillsweep submit job.json --wait --quiet >/dev/null; hillsweep results last --quiet"
 SOON = "--connect-timeout 50ms"
 RATES = {ANN: 1, BOB: 3}

@@ -22,7 +22,7 @@ class Lint(unittest.TestCase):
         for name in COPIED:
             self.write(name, "")
             shutil.copy(ROOT / name, self.tree / name)
-        self.write("CMakeLists.txt", "cmake_minimum_required(VERSION 3.25)\nproject(small C)\nset(CMAKE_EXPORT_COMPILE_COMMANDS ON)\n"
+        self.write("CMakeLists.txt", "cmake_minimum_required(VERSION 4.4)\nproject(small C)\nset(CMAKE_EXPORT_COMPILE_COMMANDS ON)\n"
                                      "add_executable(old old.c)\n")
         self.write("old.c", "int main(void){return 0;}\n")
         self.write("old.h", BAD_HEADER)
@@ -62,11 +62,11 @@ class Lint(unittest.TestCase):
         for name, (_, finding) in faults.items():
             self.assertIn(name, output)
             self.assertIn(finding, output)
-        for tool in ["clang-format-19", "clang-tidy-19", "ruff", "mypy", "shellcheck", "eslint", "tsc"]:
+        for tool in ["clang-format-22", "clang-tidy-22", "ruff", "mypy", "shellcheck", "eslint", "tsc"]:
             self.assertIn(f"lint: {tool} failed", output)
 
     def test_a_header_is_checked_beside_its_source(self):
-        self.write("CMakeLists.txt", "cmake_minimum_required(VERSION 3.25)\nproject(small C)\nset(CMAKE_EXPORT_COMPILE_COMMANDS ON)\n"
+        self.write("CMakeLists.txt", "cmake_minimum_required(VERSION 4.4)\nproject(small C)\nset(CMAKE_EXPORT_COMPILE_COMMANDS ON)\n"
                                      "include_directories(.)\nadd_executable(old old.c)\n")
         modules = {
             "macro": ("#define TWICE(x) x * 2\n", "", "bugprone-macro-parentheses"),
@@ -82,7 +82,7 @@ class Lint(unittest.TestCase):
             self.assertRegex(output, rf"module/{name}\.h:.*{finding}")
 
     def test_every_variant_of_conditional_code_is_checked(self):
-        self.write("CMakeLists.txt", "cmake_minimum_required(VERSION 3.25)\nproject(small C)\nset(CMAKE_EXPORT_COMPILE_COMMANDS ON)\n"
+        self.write("CMakeLists.txt", "cmake_minimum_required(VERSION 4.4)\nproject(small C)\nset(CMAKE_EXPORT_COMPILE_COMMANDS ON)\n"
                                      "foreach(width 1 2 3)\nadd_library(v${width} kernel.c)\n"
                                      "target_compile_definitions(v${width} PRIVATE WIDTH=${width})\nendforeach()\n")
         self.write("kernel.c", f"#if WIDTH == 2\n{BAD_HEADER}#endif\n")
@@ -90,7 +90,7 @@ class Lint(unittest.TestCase):
 
     def prepare_cache(self):
         """Returns the environment of an empty cache, for a tree in which src/new.c passes."""
-        self.write("CMakeLists.txt", "cmake_minimum_required(VERSION 3.25)\nproject(small C)\nset(CMAKE_EXPORT_COMPILE_COMMANDS ON)\n"
+        self.write("CMakeLists.txt", "cmake_minimum_required(VERSION 4.4)\nproject(small C)\nset(CMAKE_EXPORT_COMPILE_COMMANDS ON)\n"
                                      "include_directories(.)\nadd_executable(new src/new.c)\n")
         self.write("old.h", '#include "divisor.h"\n')
         self.write("divisor.h", "#ifndef DIVISOR\n#define DIVISOR 1\n#endif\n")
@@ -126,10 +126,10 @@ class Lint(unittest.TestCase):
 
     def test_the_cache_serves_other_clones_but_not_other_linters(self):
         env = self.prepare_cache()
-        tools, real = Path(env["XDG_CACHE_HOME"]), Path(shutil.which("clang-tidy-19")).resolve()
+        tools, real = Path(env["XDG_CACHE_HOME"]), Path(shutil.which("clang-tidy-22")).resolve()
         for name in "clang", "clang-scan-deps":
             (tools / name).symlink_to(real.with_name(name))
-        linter = tools / "clang-tidy-19"
+        linter = tools / "clang-tidy-22"
         linter.write_text(f'#!/bin/sh\necho "$@" >>"{tools}/calls"\nexec {real} "$@"\n')
         linter.chmod(0o755)
 

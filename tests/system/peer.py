@@ -1,4 +1,4 @@
-"""A peer of the broker made by hand: frames of PROTOCOL.md over python3-zmq, with or without a key, and
+"""A peer of the broker made by hand: frames of PROTOCOL.md over pyzmq, with or without a key, and
 raw sockets for what no honest peer would say."""
 
 # A worker that is not heard for 3.9 s is dead, and its work with others: one that `stays` sends

@@ -3,15 +3,25 @@
 import os
 import shutil
 import subprocess
+import sys
 from pathlib import Path
 
 from house import BIN, HANGS_S, House, said_by, until
 
 ANN, BOB = 200001, 200002  # they have no accounts
-SYSTEM_PYTHON = "/usr/bin/python3"  # they may be unable to read the environment that runs the tests
+# The tests' Python and its libraries ($1 and $2) may lie in a private home folder or in /tmp. Both are replaced, and
+# the two folders are then mounted at their old paths.
 BOOT = """ip link set lo up
 [ ! -d /etc/hillsweep ] || mount -t tmpfs none /etc/hillsweep
-mount --bind "$0" /tmp
+umask 022
+mkdir -p "$0/python" "$0/libraries"
+mount --bind "$1" "$0/python"
+mount --bind "$2" "$0/libraries"
+mount --rbind "$0" /tmp
+mount -t tmpfs -o mode=755 none "$HOME"
+mkdir -p "$1" "$2"
+mount --bind /tmp/python "$1"
+mount --bind /tmp/libraries "$2"
 echo ready
 exec sleep infinity"""
 
@@ -35,7 +45,7 @@ class PrivateMachine(House):
             self.home(user).mkdir(0o700)
             os.chown(self.home(user), user, user)
             (self.home(user) / "build").symlink_to("/tmp/build")
-        machine = self.start("unshare", *spaces, "sh", "-ec", BOOT, str(self.tmp))
+        machine = self.start("unshare", *spaces, "sh", "-ec", BOOT, str(self.tmp), sys.base_prefix, sys.prefix)
         self.addCleanup(self.kill, machine)  # and with it all processes of the users
         until(lambda: "ready" in said_by(machine), "the machine has started")
         self.init = Path(f"/proc/{machine.pid}/task/{machine.pid}/children").read_text().strip()

@@ -62,7 +62,7 @@ suites: 2 passed, 7 failed, 2 skipped
 class Summary(unittest.TestCase):
     def test_every_outcome(self):
         folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="hs summary é")))
-        project = ["cmake_minimum_required(VERSION 3.25)", "project(suites NONE)", "enable_testing()",
+        project = ["cmake_minimum_required(VERSION 4.4)", "project(suites NONE)", "enable_testing()",
                    f"include([[{ROOT}/tests/suites.cmake]])", "add_cmocka_suite(absent ./absent)",
                    "add_cmocka_suite(long ./long)", "set_tests_properties(long PROPERTIES DISABLED TRUE)",
                    f"set(HILLSWEEP_TEST_PYTHON [[{sys.executable}]])"]

@@ -11,10 +11,10 @@ import unittest
 from pathlib import Path
 
 ROOT = Path(__file__).parents[2]
-COPIED = ("deploy/compile", ".ci/run", "CMakePresets.json", "tests/run", "tests/summary", "tests/extended.cmake", "tests/asan.supp",
+COPIED = ("deploy/compile", "deploy/tools.sh", ".ci/run", "CMakePresets.json", "tests/run", "tests/summary", "tests/extended.cmake", "tests/asan.supp",
           "tests/tsan.supp")
-PROJECT = f"set(HILLSWEEP_TEST_PYTHON [[{sys.executable}]] CACHE FILEPATH python)" + """
-cmake_minimum_required(VERSION 3.25)
+PROJECT = """
+cmake_minimum_required(VERSION 4.4)
 project(small NONE)
 enable_testing()
 cmake_path(GET CMAKE_BINARY_DIR FILENAME build)
@@ -22,7 +22,7 @@ add_test(NAME unit.err_test COMMAND ${CMAKE_SOURCE_DIR}/suite ${build} quick)
 add_test(NAME system.page_test COMMAND ${CMAKE_SOURCE_DIR}/suite ${build} extended)
 include(tests/extended.cmake)
 """
-RECORDER = '#!/bin/sh\nset -- "${0##*/}" "$@"\necho "$*" >>"$CALLS"\n[ "$*" != "$FAILING" ]\n'
+RECORDER = '#!/bin/sh\nset -- "${0##*/}" "$@"\necho "$*" >>"$CALLS"\n[ "$*" != "$FAILING" ] || exit "${STATUS-1}"\n'
 RECORDED = ("suite", "deploy/install-deps", "tests/lint", "tests/system/bits_test.py", "build/release/bin/hillsweep")
 RELEASE = ["install-deps", "suite release quick", "suite release extended"]
 ALL = [*RELEASE, "lint", "suite debug quick", "suite debug extended", "bits_test.py Bits.test_another_compiler"]
@@ -39,20 +39,23 @@ class Tiers(unittest.TestCase):
         for name in RECORDED:
             (self.tree / name).write_text(RECORDER)
             (self.tree / name).chmod(0o755)
+        (self.tree / "hillsweep").mkdir()
+        (self.tree / "hillsweep/python").symlink_to(sys.prefix)
 
-    def check(self, command: str, calls: list[str], status: int = 0, failing: str = "") -> str:
+    def check(self, command: str, calls: list[str], status: int = 0, failing: str = "", **env: str) -> str:
         """Returns the last line of the output."""
         record = self.tree / "calls"
         record.write_text("")
         done = subprocess.run(command.split(), cwd=self.tree, capture_output=True, text=True,
-                              env=os.environ | {"CALLS": str(record), "FAILING": failing})
+                              env=os.environ | {"CALLS": str(record), "FAILING": failing, "XDG_CACHE_HOME": str(self.tree)} | env)
         self.assertEqual(done.returncode, status, done.stdout + done.stderr)
         self.assertCountEqual(record.read_text().splitlines(), calls)
         self.output = done.stdout
         return done.stdout.rstrip().rpartition("\n")[2]
 
-    def test_the_quick_tier_needs_no_installer_and_all_adds_the_rest(self) -> None:
-        totals = self.check("tests/run", ["install-deps --test", "suite release quick"], failing="install-deps --test")
+    def test_the_quick_tier_needs_no_apt_and_all_adds_the_rest(self) -> None:
+        self.check("tests/run", ["install-deps --test"], 2, failing="install-deps --test")
+        totals = self.check("tests/run", ["install-deps --test", "suite release quick"], failing="install-deps --test", STATUS="3")
         self.assertEqual(totals, "suites: 1 passed, 0 failed, 0 skipped")
         self.assertIn("not run  suites that are left to tests/run --all: 1", self.output)
         self.assertEqual(self.check("tests/run --all", ALL), "suites: 4 passed, 0 failed, 0 skipped")

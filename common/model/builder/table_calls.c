@@ -105,7 +105,7 @@ void table_calls_note(struct builder *b, struct expr_word w, size_t table, node_
     const enum call_kind kind = classify_call(b, argument);
     if (b->table_calls == NULL)
         b->table_calls = mem_alloc(b->d->table_count, sizeof *b->table_calls);
-    char(*text)[CALL_BYTES] = b->table_calls[table].text;
+    char (*text)[CALL_BYTES] = b->table_calls[table].text;
     if (kind == CALL_KINDS || text[kind][0] != '\0')
         return;
     const char *name = b->m->table[table].name, *call = text[CALL_OF_VARIABLE];

@@ -193,7 +193,7 @@ INLINE void advance(struct shape s, const struct matrix *p, bits lanes, struct s
     const vector added = root(find_trace(m, p->left) * absolute(weight)) + TINY;
     const vector scale = find_scale(m, value, &exponent);
     const vector sum = (inherited + added + rounding) * scale;
-    const vector own = sum / inherited * scale, new = sum *(absolute(weight) / added) * scale;
+    const vector own = sum / inherited * scale, new = sum * (absolute(weight) / added) * scale;
     for (size_t i = 0; i < m; i++) {
         x->value[i] = choose(lanes, value[i] * scale, x->value[i]);
         for (size_t k = i * m; k < (i + 1) * m; k++)

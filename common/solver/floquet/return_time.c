@@ -27,7 +27,7 @@ enum {
 #define DELAY_MAX        1e-7  /* of a return, relative to its time */
 #define PERIOD_ERROR_MAX 1e-11 /* relative; beyond it, half a period is tried */
 #define ERROR_FACTOR     4     /* a state has returned if it is within this many errors */
-#define SAME_STATE       1e-2 /* of the closest approach: two minima within it have the same state */
+#define SAME_STATE 1e-2 /* of the closest approach: two minima within it have the same state */
 
 static const char not_periodic[] = "the background solution never returns to its initial state; "
                                    "give initial conditions that lie exactly on a periodic orbit, "

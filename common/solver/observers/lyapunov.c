@@ -35,8 +35,8 @@
 #define POWER_MAX       3   /* faster growth or decay counts as exponential */
 /* Departures count as smooth if their rms exceeds this share of n times that of their increments.
  * A parabola has 0.32, a cubic 0.15, and a random walk of 64 steps about 0.05. */
-#define SMOOTH_SHARE   0.08
-#define SETTLING       16 /* a curvature that falls by this factor in half the window is a transient */
+#define SMOOTH_SHARE 0.08
+#define SETTLING 16 /* a curvature that falls by this factor in half the window is a transient */
 #define MIXTURE_FACTOR 10 /* 3 sqrt(|g''|), since a parabola has the rms |g''| length^2 / 11 */
 /* The tangent vector is integrated with few digits. The second limit matters for an exponent of 0,
  * where g may have no fluctuation that would hide the errors of the steps. */

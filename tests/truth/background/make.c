@@ -1,4 +1,4 @@
-/* Makes the tables of backgrounds in binary128: gcc -O2 -std=gnu17 make.c -lquadmath -lm, then
+/* Makes the tables of backgrounds in binary128: gcc -O2 -std=gnu23 make.c -lquadmath -lm, then
  * ./a.out > background.txt and ./a.out preheating > preheating.txt (a minute).
  *
  * Steps of 1/32 by the extrapolated midpoint rule (Hairer, Norsett, Wanner, Solving ODEs I, II.9),

@@ -1,6 +1,6 @@
 /* Makes the table of Floquet exponents in binary128 (a minute):
  *
- *   gcc -O2 -std=gnu17 -I../../.. make.c -lquadmath -lm && ./a.out > floquet.txt
+ *   gcc -O2 -std=gnu23 -I../../.. make.c -lquadmath -lm && ./a.out > floquet.txt
  *
  * tests/truth/make has the series.
  *

@@ -71,7 +71,7 @@ static void test_a_solved_tile_that_is_out_again_is_known_to_be_held_twice(void 
     world_hello_with(w, 1, &both, 1); /* tile 0 is open, tile 1 is out to another */
     scheduler_worker_bye(w->q, w->now_ms, w->workers[1].number);
     world_act(w);
-    struct wire_holding none;
+    struct wire_holding none = {};
     world_hello_with(w, 1, &both, 1);
     world_hello_with(w, 0, &none, 0); /* it has forgotten its tile, the other has it still */
     assert_int_equal(world_info(w, job).tiles_leased, 2);

@@ -172,7 +172,7 @@ static void test_only_tall_tiles_wait_longer_for_their_band(void **state)
     assert_int_equal(find_patience_ms(*state, 2, 500, 64), 0);
 }
 
-#define PYTHON "\"${HILLSWEEP_TEST_PYTHON:-/usr/bin/python3}\""
+#define PYTHON "\"${HILLSWEEP_TEST_PYTHON:-python3}\""
 
 static void test_numpy_reads_all(void **state)
 {

@@ -34,8 +34,8 @@ static bool loses_digits(const struct start *start, size_t axis, const struct pa
 
 bool input_errors_affect_start(const struct ivp *p)
 {
-    const struct parameter *const parameter[] = {
-        [HILL_Q] = &p->q_parameter, [HILL_A] = &p->a_parameter};
+    const struct parameter *const parameter[] = {[HILL_Q] = &p->q_parameter,
+                                                 [HILL_A] = &p->a_parameter};
     for (size_t axis = 0; axis < 2; axis++) {
         const struct parameter *other = parameter[1 - axis];
         const size_t samples = p->start.uses[1 - axis] ? CROSS_SAMPLES : 1;

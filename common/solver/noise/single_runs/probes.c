@@ -24,8 +24,8 @@
 #define ROUGH_INTEGRAL_LIMIT 0.1
 /* Few probes meet the jump of a signal, so it shortens the steps only by one rung at a time. */
 #define ROUGH_INTEGRAL_EXCESS_MAX 1.4
-#define SMOOTH_CLIP               20 /* times the usual limit, which still holds between the jumps */
-#define CROSSINGS_LIMIT           0.045 /* of one threshold in one step */
+#define SMOOTH_CLIP     20    /* times the usual limit, which still holds between the jumps */
+#define CROSSINGS_LIMIT 0.045 /* of one threshold in one step */
 /* Of that limit, if the event resets a noisy state; and if it then loses a part of the noise. */
 #define RESET_SHARE       0.5
 #define UNBRIDGED_SHARE   0.07

@@ -430,7 +430,7 @@ static void store_means(struct estimates *e, const struct quantity *q, struct ob
         const struct tally *t = &e->tally[q->first_element + k];
         out.value[k] = t->is_incomplete ? NAN : tally_find_moments(t).mean;
         out.error[k] = e->element[q->first_element + k].is_absent ? 0
-                       : t->is_incomplete                         ? INFINITY
+                       : t->is_incomplete ? INFINITY
                                           : find_mean_error(e, q, k) + least;
     }
 }

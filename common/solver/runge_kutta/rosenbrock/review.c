@@ -33,10 +33,10 @@
 
 #define EXPLICIT_DECAY_TIMES 5.3 /* in one explicit step */
 #define MULTISTEP_PATIENCE   2 /* explicit steps are shorter at the tight tolerances of BDF steps */
-#define FORECAST_MAX         3 /* the remaining steps, over those so far; a transient suggests more */
-#define DECAY_MEMORY         512 /* steps; a cell is far less stiff in its upstroke than at rest */
-#define STEPS_PER_CHANGE     2   /* Radau steps, while a state changes by its own size */
-#define STEPS_AT_TOLERANCE_1 2   /* for each Radau step; more by the fifth root of the tolerance */
+#define FORECAST_MAX     3   /* the remaining steps, over those so far; a transient suggests more */
+#define DECAY_MEMORY     512 /* steps; a cell is far less stiff in its upstroke than at rest */
+#define STEPS_PER_CHANGE 2   /* Radau steps, while a state changes by its own size */
+#define STEPS_AT_TOLERANCE_1 2 /* for each Radau step; more by the fifth root of the tolerance */
 
 /* The growth of a resolved mode in a step is wrong by 4e-5 if it is real, and otherwise by 2 %. */
 static const struct rk_mode_limits mode_limits = {.real_reach = 1,

@@ -6,9 +6,9 @@
 #include "common/solver/taylor/step/reliability.h"
 #include <math.h>
 
-#define STIFF_REACH      64   /* decay times; a shorter step resolves the margin */
-#define EXIT_SHARE       1e-3 /* of the tolerance: the largest effect of a distorted margin */
-#define REST_DELAY       0.01 /* of the time so far: a node must confirm an exit that is less certain */
+#define STIFF_REACH 64   /* decay times; a shorter step resolves the margin */
+#define EXIT_SHARE  1e-3 /* of the tolerance: the largest effect of a distorted margin */
+#define REST_DELAY  0.01 /* of the time so far: a node must confirm an exit that is less certain */
 #define HIDDEN_ROUNDINGS 32   /* of a margin: within so many, it may have missed its exit */
 #define OVERDUE_MAX      1e-3 /* of the time so far, and of the states: the limits of a late exit */
 #define SLOPE_ERRORS     256  /* the error of the final slope of a step, over that of its values */

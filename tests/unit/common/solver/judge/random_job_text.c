@@ -65,10 +65,10 @@ static void format_events(const struct random_job *job, struct buf *json)
 static void format_measure(const struct random_job *job, const struct random_quantity *q,
                            struct buf *json)
 {
-    static const char *const name[] = {
-        [MEASURE_MAX] = "max",     [MEASURE_MIN] = "min",   [MEASURE_MEAN] = "mean",
-        [MEASURE_FIRST] = "first", [MEASURE_LAST] = "last", [MEASURE_COUNT] = "count",
-        [MEASURE_ZEROS] = "count"};
+    static const char *const name[] = {[MEASURE_MAX] = "max",    [MEASURE_MIN] = "min",
+                                       [MEASURE_MEAN] = "mean",  [MEASURE_FIRST] = "first",
+                                       [MEASURE_LAST] = "last",  [MEASURE_COUNT] = "count",
+                                       [MEASURE_ZEROS] = "count"};
     if (q->measure == MEASURE_SERIES) {
         buf_str(json, q->node);
     } else if (q->measure == MEASURE_VALUE) {
