@@ -316,7 +316,7 @@ struct job *summary_expand(const struct job *job, struct err *err)
     if (summary_write_document(job, &document, err) == 0) {
         const struct migration_input input = {document.data, document.len, .is_stored = true,
                                               .is_lean = true};
-        migration_decode(input, &real, err);
+        (void)migration_decode(input, &real, err);
     }
     return real;
 }

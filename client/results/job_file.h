@@ -13,15 +13,15 @@ struct job_file {
 };
 
 /* "-" is standard input. Relative data files are looked up beside the file. A user's file in the
- * old notation (migration.h) is refused; `conversion`, unless it is NULL, gets its translation. */
-int job_file_load(const char *path, struct buf *conversion, struct job_file *out, struct err *err);
+ * old notation (migration.h) is refused. */
+[[nodiscard]] int job_file_load(const char *path, struct job_file *out, struct err *err);
 /* The same for the job.json of a folder of results. Its table of points is not loaded, and may be
  * missing or incomplete. If it is the text of `known`, which may be NULL, that job is shared. */
-int job_file_load_stored(const char *path, const struct job_file *known, struct job_file *out,
-                         struct err *err);
+[[nodiscard]] int job_file_load_stored(const char *path, const struct job_file *known,
+                                       struct job_file *out, struct err *err);
 /* The two halves of job_file_load, between which f->text may be edited. */
-int job_file_read_text(const char *path, struct buf *conversion, struct job_file *out, struct err *err);
-int job_file_parse(struct job_file *f, const char *path, struct err *err);
+[[nodiscard]] int job_file_read_text(const char *path, struct job_file *out, struct err *err);
+[[nodiscard]] int job_file_parse(struct job_file *f, const char *path, struct err *err);
 void job_file_fini(struct job_file *f);
 
 /* Adds a job file to the job's inputs, as job_file_parse does. The job.json of a folder of results

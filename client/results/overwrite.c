@@ -52,7 +52,7 @@ static bool is_input_of_neighbour(const char *source, const char *target)
     buf_printf(&path, "%s.json", folder);
     inputs_add_path(&inputs, buf_text(&path));
     if (!folder_path_exists(folder, INPUTS_FILE) &&
-        job_file_load(buf_text(&path), NULL, &file, &(struct err){0}) == 0)
+        job_file_load(buf_text(&path), &file, &(struct err){0}) == 0)
         inputs_merge(&inputs, &file.job->inputs);
     job_file_fini(&file);
     return inputs_contain(&inputs, target);

@@ -204,7 +204,6 @@ const char *err_kind_name(enum err_kind kind)
         [ERR_KIND_NOT_FINITE] = "not_finite",
         [ERR_KIND_COMPLEX_OUTPUT] = "complex_output",
         [ERR_KIND_NOT_A_PARAMETER] = "not_a_parameter",
-        [ERR_KIND_OLD_NOTATION] = "old_notation",
     };
     return (size_t)kind < sizeof names / sizeof *names ? names[kind] : "";
 }

@@ -33,7 +33,6 @@ enum err_kind {
     ERR_KIND_NOT_FINITE,      /* a constant has the value "nan", "inf" or "-inf": the subject */
     ERR_KIND_COMPLEX_OUTPUT,  /* an output is not real */
     ERR_KIND_NOT_A_PARAMETER, /* the subject is used as a parameter or a constant, but is none */
-    ERR_KIND_OLD_NOTATION,    /* a user's job must be translated (migration.h) */
 };
 
 /* The hints that a caller with more context keeps or replaces. */

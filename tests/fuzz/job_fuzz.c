@@ -30,8 +30,8 @@ static void edit_text(const char *text, size_t size)
 static struct job *read_again(const struct buf *written)
 {
     struct job *job = NULL;
-    migration_read((struct migration_input){.bytes = written->data, .len = written->len}, &job,
-                   NULL);
+    (void)migration_read((struct migration_input){.bytes = written->data, .len = written->len}, &job,
+                         NULL);
     assert(job);
     return job;
 }

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The commands write format 2, read stored jobs of format 1, and convert a user's file with the keys y, w and z."""
+"""The commands write format 2, read stored jobs of format 1, and refuse a user's file with the keys y, w and z."""
 
 import json
 import re
@@ -35,42 +35,27 @@ class UsersFiles(Commands):
     def test_every_command_refuses_an_old_file_and_names_the_conversion(self):
         self.broker()
         file = self.write_job(OLD)  # its name is job.json, but its folder has no results
-        for words in ["run"], ["run", "q=2"], ["check", "q=2"], ["submit"], ["curve", "q=1", "a=1"], ["boundaries"], ["explore", "--no-open"]:
+        for words in ["run"], ["run", "q=2"], ["check"], ["check", "q=2"], ["submit"], ["curve", "q=1", "a=1"], ["boundaries"], ["explore", "--no-open"]:
             with self.subTest(words):
                 refusal = self.client(words[0], file, *words[1:], code=8)
                 self.assertEqual(refusal.stdout, "")
-                self.assertIn("hillsweep check old.json > new.json", refusal.stderr)
+                self.assertIn("convert it with release 0.13", refusal.stderr)
         refusal = self.run_alone("check", file, "--json", code=8)
         self.assertEqual((refusal.stdout, json.loads(refusal.stderr)["name"]), ("", "job_refused"))
         self.assertEqual(json.loads(self.client("list", "--json").stdout)["jobs"], [])
 
-    def test_the_converted_file_is_the_same_job(self):
-        self.write_job(self.run_alone("check", self.write_job(OLD, "old.json")).stdout, "new.json")
-        self.run_alone("run", "new.json")
+    def test_an_old_file_with_format_1_is_the_same_job(self):
+        self.run_alone("run", self.write_job(OLD | {"format": 1}, "old.json"))
         by_hand = driven(grid={"q": [0.5, 1], "a": [1, 2, 3]}, t=10, output={"F": "z'(10)"})
         self.run_alone("run", self.write_job(by_hand, "hand.json"))
-        new, hand = read_arrays(self.path("new")), read_arrays(self.path("hand"))
-        assert_within_errors(hand["F"], hand["F.error"], new["F"], new["F.error"], "F")
-
-    def test_a_converted_file_still_names_its_data_file(self):
-        Path(self.path("w.txt")).write_text("0 1\n5 2\n10 1\n15 0\n")
-        old = self.write_job({"w": {"file": "w.txt"}, **{key: OLD[key] for key in ("z", "grid", "output")}})
-        converted = self.run_alone("check", old).stdout
-        self.assertIn('"file": "w.txt"', converted)
-        self.run_alone("run", self.write_job(converted, "new.json"))
+        old, hand = read_arrays(self.path("old")), read_arrays(self.path("hand"))
+        assert_within_errors(hand["F"], hand["F.error"], old["F"], old["F.error"], "F")
 
     def test_format_1_keeps_the_nearest_equilibrium(self):
         job = {"equations": "x' = x*(1 - x/k)", "start": {"x": 0.1}, "grid": {"k": [1, 2]}, "steady": True, "output": {"F": "x(0)"}}
         for number, expected in (1, [0, 0]), (2, [1, 2]):
             self.run_alone("run", self.write_job(job | {"format": number}), "-o", f"format{number}")
             self.assertEqual(read_arrays(self.path(f"format{number}"))["F"].round(8).tolist(), expected)
-
-    def test_a_file_without_a_translation_gets_the_cause(self):
-        late = OLD | {"z": {"t": [5, 15]}, "output": {"F": "max(z)"}}
-        for job, cause in (late, "y starts before z"), (OLD | {"z": {"t": 10, "dzz": 1}}, 'unknown key "dzz"'):
-            refusal = self.run_alone("check", self.write_job(job), code=8)
-            self.assertEqual(refusal.stdout, "")
-            self.assertIn(cause, refusal.stderr)
 
     def test_an_unknown_format_is_refused(self):
         self.assertIn("the format 4 is unknown", self.run_alone("check", self.write_job(driven(format=4)), code=8).stderr)

@@ -59,7 +59,7 @@ static int enter_folder(void **state)
     assert_non_null(mkdtemp(folder));
     assert_int_equal(chdir(folder), 0);
     write_file("decay.json", JOB, strlen(JOB));
-    assert_int_equal(job_file_load("decay.json", NULL, &file, NULL), 0);
+    assert_int_equal(job_file_load("decay.json", &file, NULL), 0);
     assert_int_equal(mkdir("decay", 0700), 0);
     write_file("decay/job.json", file.canonical.data, file.canonical.len);
     write_status();

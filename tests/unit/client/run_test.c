@@ -225,7 +225,7 @@ static void read_job(const char *folder, const char *text, struct job_file *job)
     struct err err;
     const char *path = in(folder, "input.json");
     write_file(path, text, strlen(text));
-    assert_int_equal(job_file_load(path, NULL, job, &err), 0);
+    assert_int_equal(job_file_load(path, job, &err), 0);
 }
 
 static void the_default_folder_lies_beside_the_job(void **state)
