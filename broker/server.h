@@ -9,6 +9,6 @@
  * become events of the queue, the queue's actions become messages and orders to storage. */
 
 /* Serves until SIGTERM, SIGINT or the end of the lifeline. 0, or -1 when it could not start. */
-int server_run(const struct server_config *config, struct err *err);
+[[nodiscard]] int server_run(const struct server_config *config, struct err *err);
 
 #endif

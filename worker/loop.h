@@ -29,6 +29,6 @@ struct loop_config {
 /* Works until SIGTERM, SIGINT, the end of the lifeline or idle_exit_ms (0), or until the broker
  * refuses it for good (-1 with the broker's code and sentence). Ends the process itself, with that
  * code, when a solver thread cannot be brought to an end. */
-int loop_run(const struct loop_config *config, struct err *err);
+[[nodiscard]] int loop_run(const struct loop_config *config, struct err *err);
 
 #endif

@@ -23,8 +23,9 @@ void uploads_destroy(struct uploads *u);
 
 /* Adds a part to the set `key` of a user; -1 when it cannot belong to it. *complete: whether all
  * bytes are there. */
-int uploads_add(struct uploads *u, int64_t now_ms, uint32_t user, uint64_t key, uint32_t total,
-                uint32_t offset, struct wire_span data, bool *complete, struct err *err);
+[[nodiscard]] int uploads_add(struct uploads *u, int64_t now_ms, uint32_t user, uint64_t key,
+                              uint32_t total, uint32_t offset, struct wire_span data,
+                              bool *complete, struct err *err);
 
 /* Returns the bytes of a complete set (borrowed until the next call on u), or NULL. */
 const void *uploads_get(const struct uploads *u, uint64_t key, size_t *len);

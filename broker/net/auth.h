@@ -23,12 +23,12 @@ struct auth;
 /* Starts the thread, before the socket is bound. It calls `changed` when the roles of a user, or
  * the broker's key, have changed. */
 typedef void auth_changed_fn(void *arg);
-int auth_open(void *zmq_ctx, const char *folder, auth_changed_fn *changed, void *arg,
-              struct auth **out, struct err *err);
+[[nodiscard]] int auth_open(void *zmq_ctx, const char *folder, auth_changed_fn *changed, void *arg,
+                            struct auth **out, struct err *err);
 struct auth *auth_open_local(unsigned roles);
 /* After auth_open_local, starts the thread. It makes each peer of endpoint_bind_for_workers the
  * user "remote", whose only role is that of a worker. */
-int auth_add_worker_socket(struct auth *a, void *zmq_ctx, struct err *err);
+[[nodiscard]] int auth_add_worker_socket(struct auth *a, void *zmq_ctx, struct err *err);
 /* Ends the thread; the functions below still work. */
 void auth_stop(struct auth *a);
 /* To be called before zmq_ctx_term. */

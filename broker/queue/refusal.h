@@ -8,7 +8,8 @@
 
 /* Returns 0 if the version has the broker's revisions (common/protocol/revision.h). Otherwise notes
  * the refusal, and returns -1 with ERR_VERSION. */
-int refusal_check(struct queue *q, const char *host, const char *version, struct err *err);
+[[nodiscard]] int refusal_check(struct queue *q, const char *host, const char *version,
+                                struct err *err);
 void refusal_clear(struct queue *q, uint32_t host);
 bool refusal_is_shown(const struct queue *q, const struct host *h);
 /* Writes the reason and the remedy for a refused version. */

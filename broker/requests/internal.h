@@ -87,7 +87,7 @@ const struct catalogue_job *identical_find(struct server *s, const char *user,
 void watch_add(struct server *s, const struct route *route, uint64_t tag, uint32_t job);
 
 /* Fails if the system would refuse the threads of libuv's pool, in which case libuv aborts. */
-int read_check_pool(struct server *s, struct err *err);
+[[nodiscard]] int read_check_pool(struct server *s, struct err *err);
 
 /* A request that libuv's thread pool is working on. */
 struct reading {
@@ -97,8 +97,8 @@ struct reading {
 };
 /* Enters a request. Returns 0; 1 when it is in progress already, or there are too many now and the
  * client is to ask again; or -1 with err when this client has too many. */
-int read_begin(struct server *s, struct reading *r, const struct route *from, uint64_t tag,
-               struct err *err);
+[[nodiscard]] int read_begin(struct server *s, struct reading *r, const struct route *from,
+                             uint64_t tag, struct err *err);
 void read_end(struct server *s, struct reading *r);
 
 /* Carries out the operation "check", whose answer comes when the tiles have been read. */
@@ -113,8 +113,8 @@ void read_page(struct server *s, const struct route *from, const struct wire_msg
                uint32_t count, uint64_t apart);
 /* Answers `snapshot`, a field thinned out to q x a cells, by PAGE. */
 enum { SNAPSHOT_CELL = 5, SNAPSHOT_CELLS_MAX = WIRE_PART_MAX / SNAPSHOT_CELL };
-int read_snapshot(struct server *s, const struct route *from, uint64_t tag,
-                  const struct catalogue_job *job, const char *field, uint32_t q, uint32_t a,
-                  struct err *err);
+[[nodiscard]] int read_snapshot(struct server *s, const struct route *from, uint64_t tag,
+                                const struct catalogue_job *job, const char *field, uint32_t q,
+                                uint32_t a, struct err *err);
 
 #endif

@@ -44,7 +44,8 @@ static void write_labels(uv_work_t *work)
         close(fd);
         unlink(l->temporary);
     } else if (disk_publish(&disk_system, fd, l->temporary, l->path, false, &l->err) == 0) {
-        disk_sync_folder(&disk_system, l->folder, &l->err);
+        /* answer_labels reads l->err. */
+        (void)disk_sync_folder(&disk_system, l->folder, &l->err);
     }
 }
 

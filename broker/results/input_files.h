@@ -8,7 +8,7 @@
  * never held in memory as a whole. Errors are ERR_STORAGE. */
 
 /* Compares the table, if the job has one, with its checksum. Sets f->lost if they differ. */
-int input_files_check_table(struct result_folder *f, struct err *err);
+[[nodiscard]] int input_files_check_table(struct result_folder *f, struct err *err);
 
 /* Returns the number of reused points of the job with this uid. */
 uint64_t input_files_count_reused(const struct result_folder *f, uint64_t uid);
@@ -26,6 +26,6 @@ struct input_part {
 };
 
 /* Fills in `total` and `data`, on any thread. Reused results that cannot be found are left out. */
-int input_files_read(const char *folder, struct input_part *part, struct err *err);
+[[nodiscard]] int input_files_read(const char *folder, struct input_part *part, struct err *err);
 
 #endif

@@ -35,10 +35,11 @@ struct arrays piece_data_arrays(const struct job *job, const struct piece_data *
 size_t piece_data_offset(const struct job *job, uint32_t count, unsigned plane);
 
 /* Reads the values and the errors of the piece from the result files. */
-int piece_data_read_values(struct piece_data *piece, struct result_folder *f, struct err *err);
+[[nodiscard]] int piece_data_read_values(struct piece_data *piece, struct result_folder *f,
+                                         struct err *err);
 /* Writes them there. */
-int piece_data_write_values(const struct piece_data *piece, struct result_folder *f,
-                            struct err *err);
+[[nodiscard]] int piece_data_write_values(const struct piece_data *piece, struct result_folder *f,
+                                          struct err *err);
 /* Writes the statuses. After a failure, readers see the points only when their tile is complete. */
 void piece_data_publish(const struct piece_data *piece, struct result_folder *f);
 

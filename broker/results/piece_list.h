@@ -17,7 +17,7 @@ struct piece_list {
 /* Reads the file. A missing file, or that of another job, gives an empty list. */
 void piece_list_load(struct piece_list *list, uint64_t uid);
 /* Writes the changes durably. An empty list has no file. */
-int piece_list_save(struct piece_list *list, struct err *err);
+[[nodiscard]] int piece_list_save(struct piece_list *list, struct err *err);
 /* Deletes the files of both kinds, unless they are the user's own. */
 void piece_list_delete_files(const struct result_folder *folder);
 

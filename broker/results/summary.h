@@ -41,7 +41,7 @@ struct job *summary_decode(const struct buf *summary, const void *document, size
                            struct summary_source source);
 
 /* Appends the job's document. Fails with ERR_STORAGE if the copy of a large one is damaged. */
-int summary_write_document(const struct job *job, struct buf *out, struct err *err);
+[[nodiscard]] int summary_write_document(const struct job *job, struct buf *out, struct err *err);
 /* Returns the size and the checksum of the job's document, without reading the disk. */
 struct summary_file summary_describe_document(const struct job *job);
 /* Whether these bytes have that size and checksum. */

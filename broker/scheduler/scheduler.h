@@ -22,11 +22,14 @@ void scheduler_destroy(struct queue *q);
 void scheduler_job_add(struct queue *q, int64_t now_ms, const struct queue_job *job);
 void scheduler_job_remove(struct queue *q, int64_t now_ms, uint32_t job); /* after delete */
 /* 0, or -1 with a reason when the state does not allow it ("job 7 is done already"). */
-int scheduler_job_pause(struct queue *q, int64_t now_ms, uint32_t job, struct err *err);
-int scheduler_job_resume(struct queue *q, int64_t now_ms, uint32_t job, struct err *err);
-int scheduler_job_cancel(struct queue *q, int64_t now_ms, uint32_t job, struct err *err);
-int scheduler_job_priority(struct queue *q, int64_t now_ms, uint32_t job, int32_t priority,
-                           struct err *err);
+[[nodiscard]] int scheduler_job_pause(struct queue *q, int64_t now_ms, uint32_t job,
+                                      struct err *err);
+[[nodiscard]] int scheduler_job_resume(struct queue *q, int64_t now_ms, uint32_t job,
+                                       struct err *err);
+[[nodiscard]] int scheduler_job_cancel(struct queue *q, int64_t now_ms, uint32_t job,
+                                       struct err *err);
+[[nodiscard]] int scheduler_job_priority(struct queue *q, int64_t now_ms, uint32_t job,
+                                         int32_t priority, struct err *err);
 void scheduler_job_finished(struct queue *q, int64_t now_ms,
                             uint32_t job); /* its files are named */
 void scheduler_job_fail(struct queue *q, int64_t now_ms, uint32_t job, const char *reason);
@@ -36,8 +39,8 @@ void scheduler_frontier_durable(struct queue *q, int64_t now_ms, uint32_t job, u
 
 /* Returns -1 with ERR_VERSION if the worker of this HELLO has other revisions than the broker. Its
  * host is then logged and listed as refused. */
-int scheduler_worker_check_version(struct queue *q, int64_t now_ms, const struct wire_msg *hello,
-                                   struct err *err);
+[[nodiscard]] int scheduler_worker_check_version(struct queue *q, int64_t now_ms,
+                                                 const struct wire_msg *hello, struct err *err);
 /* HELLO. Returns the worker's number (the same for the same session), or 0 with err when it is
  * refused (its host is in quarantine: err says why; *retry_ms how long). Adopts its holdings:
  * leases of tiles that are open or held; what is not wanted comes out as ACTION_DROP. */

@@ -208,7 +208,7 @@ int pipeline_land_synced(struct storage *s, bool wait, struct err *err)
 void pipeline_redo(struct storage *s, struct err *err)
 {
     struct group *g, *next;
-    pipeline_drain(s, NULL);
+    (void)pipeline_drain(s, NULL);
     if (s->under_way && s->committed)
         note_synced(s);
     for (size_t i = 0; i < s->job_count; i++) {

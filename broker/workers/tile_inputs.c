@@ -21,7 +21,8 @@ struct input_read {
 static void read_part(uv_work_t *work)
 {
     struct input_read *r = work->data;
-    input_files_read(r->folder, &r->part, &r->err);
+    /* send_part reads r->err. */
+    (void)input_files_read(r->folder, &r->part, &r->err);
 }
 
 static void send_part(uv_work_t *work, int status)

@@ -29,18 +29,19 @@ bool batch_is_unfinished(const struct job_status *job); /* the usual in_all */
 
 /* Fills *out, which needs batch_fini even after an error. ERR_NO_SUCH_JOB if a word or range
  * selects nothing; --all may select nothing. */
-int batch_select(const struct session *s, struct connection *connection,
-                 const struct batch_choice *choice, struct batch *out, struct err *err);
+[[nodiscard]] int batch_select(const struct session *s, struct connection *connection,
+                               const struct batch_choice *choice, struct batch *out,
+                               struct err *err);
 void batch_fini(struct batch *batch);
 
 /* Replaces the job's status by the text of a newer one. That of another job is ignored: a late
  * notice may be about a job that was followed before. */
-int batch_update(struct batch_job *job, const struct buf *status, struct err *err);
+[[nodiscard]] int batch_update(struct batch_job *job, const struct buf *status, struct err *err);
 
 /* Gives the jobs after `job` its error: the broker is unreachable, or the user has interrupted. */
 void batch_abandon(struct batch *batch, const struct batch_job *job);
 
 /* Prints the JSON document, or else each job's error. Returns 0, or -1 with the first error. */
-int batch_finish(const struct session *s, const struct batch *batch, struct err *err);
+[[nodiscard]] int batch_finish(const struct session *s, const struct batch *batch, struct err *err);
 
 #endif

@@ -24,12 +24,12 @@ const struct command *command_table(void); /* ends with a NULL name */
 const struct option_spec *command_global_options(void);
 
 /* ERR_USAGE with a suggestion when there is none of that name. */
-int command_find(const char *name, const struct command **out, struct err *err);
+[[nodiscard]] int command_find(const char *name, const struct command **out, struct err *err);
 
 void command_help(const struct command *command, FILE *out); /* NULL: the overview */
 
 /* --help, --version, --man, --completion without a command (manual.h): 1 answered, 0 none, -1. */
-int command_asked(const struct args *args, struct err *err);
+[[nodiscard]] int command_asked(const struct args *args, struct err *err);
 
 command_fn command_boundaries;
 command_fn command_cancel;

@@ -10,7 +10,8 @@
  * not changed. */
 
 /* Loads the job file that the first argument names, and applies the other arguments. */
-int overrides_load_job(const struct args *args, struct job_file *out, struct err *err);
+[[nodiscard]] int overrides_load_job(const struct args *args, struct job_file *out,
+                                     struct err *err);
 
 /* Returns those arguments quoted for a shell, for a message that suggests a command. */
 const char *overrides_format(const struct args *args, char out[SHELL_WORD_MAX]);

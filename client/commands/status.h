@@ -13,6 +13,6 @@ void status_print_resume(const struct run_status *status, FILE *out);
 typedef cJSON *status_wrap_fn(cJSON *status);
 
 /* Prints the status that the run's files give. */
-int status_print_stored(struct run_view *run, status_wrap_fn *wrap, struct err *err);
+[[nodiscard]] int status_print_stored(struct run_view *run, status_wrap_fn *wrap, struct err *err);
 
 #endif

@@ -10,6 +10,6 @@
 bool verify_copy_applies(const char *word);
 
 /* Prints the report. ERR_STORAGE if the copy is damaged. */
-int verify_copy_run(struct session *session, const char *folder, struct err *err);
+[[nodiscard]] int verify_copy_run(struct session *session, const char *folder, struct err *err);
 
 #endif

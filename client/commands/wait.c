@@ -125,7 +125,7 @@ static void follow_batch(struct session *s, struct connection *connection, int64
         buf_clear(&json);
         int rc = follow_to_end(s, connection, until_ms, NULL, &job->view, &json, &job->err);
         if (json.len > 0)
-            batch_update(job, &json, NULL); /* follow_job has read this text already */
+            (void)batch_update(job, &json, NULL); /* follow_job has read this text already */
         if (rc == 0) {
             say_end(s, connection, &job->view, until_ms);
         } else if (job->err.code == ERR_INTERRUPTED || !connection_answered(connection)) {

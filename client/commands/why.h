@@ -23,6 +23,7 @@ struct why {
 
 /* facts: the broker's answer; endpoint: where a worker would find that broker, and by which
  * options. What weighs most comes first. ERR_OTHER when the answer is none. */
-int why_judge(const cJSON *facts, const char *endpoint, struct why *out, struct err *err);
+[[nodiscard]] int why_judge(const cJSON *facts, const char *endpoint, struct why *out,
+                            struct err *err);
 
 #endif

@@ -23,8 +23,8 @@ struct connection;
 
 /* `from` says where the endpoint was configured, for messages; all are copied; key NULL: none. Does
  * not wait. A broker that refuses the key is ERR_NOT_AUTHORISED for the call that waits. */
-int connection_open(const char *endpoint, const char *from, const struct key *key,
-                    int64_t connect_ms, struct connection **out, struct err *err);
+[[nodiscard]] int connection_open(const char *endpoint, const char *from, const struct key *key,
+                                  int64_t connect_ms, struct connection **out, struct err *err);
 void connection_close(struct connection *connection); /* NULL is fine */
 
 /* Marks a connection of the library, whose hints must not suggest `hillsweep run`. */
@@ -32,7 +32,8 @@ void connection_mark_library(struct connection *connection);
 
 /* Goes on at the endpoint, if that is another; requests that wait are sent there. Also from a
  * connection_wake_fn. */
-int connection_move(struct connection *connection, const char *endpoint, struct err *err);
+[[nodiscard]] int connection_move(struct connection *connection, const char *endpoint,
+                                  struct err *err);
 
 void connection_set_connect(struct connection *connection, int64_t ms);
 /* From now on a broker that is away is waited for until then (monotonic), or for ever: its machine
@@ -56,8 +57,8 @@ void connection_on_silence(struct connection *connection, connection_silence_fn 
 /* One request. *answer (cleared first) receives the JSON object of the reply, or, where the
  * operation says so, the data of a page. -1: the broker's own
  * error, ERR_UNREACHABLE, ERR_VERSION, or the watcher's. */
-int connection_call(struct connection *connection, const char *op, const char *json,
-                    struct buf *answer, struct err *err);
+[[nodiscard]] int connection_call(struct connection *connection, const char *op, const char *json,
+                                  struct buf *answer, struct err *err);
 
 /* Whether the last call has had an answer, if only that it was refused. */
 bool connection_answered(const struct connection *connection);
@@ -70,9 +71,9 @@ bool connection_is_in_doubt(const struct connection *connection);
 unsigned connection_count_boots(const struct connection *connection);
 
 /* As connection_call for an operation that takes the bytes uploaded under key. */
-int connection_upload(struct connection *connection, const char *op, uint64_t key,
-                      const void *document, size_t len, const char *json, struct buf *answer,
-                      struct err *err);
+[[nodiscard]] int connection_upload(struct connection *connection, const char *op, uint64_t key,
+                                    const void *document, size_t len, const char *json,
+                                    struct buf *answer, struct err *err);
 
 struct connection_page {
     uint64_t file_bytes;
@@ -81,12 +82,13 @@ struct connection_page {
 
 /* Appends up to `length` bytes of a result file from offset on to out (fewer at the file's end),
  * several pages in flight. */
-int connection_fetch(struct connection *connection, uint32_t job, const char *file, uint64_t offset,
-                     size_t length, struct buf *out, struct connection_page *page, struct err *err);
+[[nodiscard]] int connection_fetch(struct connection *connection, uint32_t job, const char *file,
+                                   uint64_t offset, size_t length, struct buf *out,
+                                   struct connection_page *page, struct err *err);
 
 /* Waits ms, or until a NOTICE comes (or has come, during another call: then the newest one). 1:
  * *notice has its JSON; 0: time is over; -1: the watcher's err. */
-int connection_pause(struct connection *connection, int64_t ms, struct buf *notice,
-                     struct err *err);
+[[nodiscard]] int connection_pause(struct connection *connection, int64_t ms, struct buf *notice,
+                                   struct err *err);
 
 #endif

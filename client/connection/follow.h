@@ -24,13 +24,15 @@ struct follow {
 /* Follows the job that *view identifies.
  * 0: *view is of a job that has ended and *json its status as it came. -1: ERR_TIMED_OUT, the
  * watcher's error, or the connection's; *view is then the last one known. */
-int follow_job(const struct follow *f, struct job_status *view, struct buf *json, struct err *err);
+[[nodiscard]] int follow_job(const struct follow *f, struct job_status *view, struct buf *json,
+                             struct err *err);
 
 /* Asks for a job's status by the word that the user gave. */
-int follow_find_job(struct connection *connection, const char *word, struct job_status *view,
-                    struct buf *json, struct err *err);
+[[nodiscard]] int follow_find_job(struct connection *connection, const char *word,
+                                  struct job_status *view, struct buf *json, struct err *err);
 /* The same before a change of the job: a prefix then selects only the user's own jobs. */
-int follow_find_job_to_change(struct connection *connection, const char *word,
-                              struct job_status *view, struct buf *json, struct err *err);
+[[nodiscard]] int follow_find_job_to_change(struct connection *connection, const char *word,
+                                            struct job_status *view, struct buf *json,
+                                            struct err *err);
 
 #endif

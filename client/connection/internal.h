@@ -42,11 +42,11 @@ struct connection {
 int64_t connection_later(int64_t now_ms, int64_t ms);
 int64_t
 connection_deadline(const struct connection *connection); /* of a request that is made now */
-int connection_unreachable(const struct connection *connection, struct err *err);
+[[nodiscard]] int connection_unreachable(const struct connection *connection, struct err *err);
 
 /* Sends, waiting for room until the deadline. */
-int connection_transmit(struct connection *connection, const struct wire_msg *msg, int64_t deadline,
-                        struct err *err);
+[[nodiscard]] int connection_transmit(struct connection *connection, const struct wire_msg *msg,
+                                      int64_t deadline, struct err *err);
 
 /* The wait for the answers to some requests. */
 struct connection_wait {
@@ -54,8 +54,8 @@ struct connection_wait {
 };
 struct connection_wait connection_begin_wait(const struct connection *connection);
 /* Receives the next message, and sends a ping whenever that is due. */
-int connection_await(struct connection *connection, struct connection_wait *wait,
-                     struct wire_msg *msg, struct err *err);
+[[nodiscard]] int connection_await(struct connection *connection, struct connection_wait *wait,
+                                   struct wire_msg *msg, struct err *err);
 /* Whether the message answers a ping that was sent after next_tag was `mark`. Messages keep their
  * order, so the answer to a request from before that ping is then not on its way. */
 bool connection_is_overtaken(const struct connection *connection, const struct wire_msg *msg,

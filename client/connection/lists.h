@@ -8,9 +8,9 @@
  * answer, and nobody is to wait for a long one meanwhile. */
 
 /* Returns {"jobs": [...], "left_off": 0} in ascending order, owned; NULL after an error. */
-int lists_fetch_jobs(struct connection *connection, cJSON **out, struct err *err);
+[[nodiscard]] int lists_fetch_jobs(struct connection *connection, cJSON **out, struct err *err);
 
 /* Returns {"workers": [...], "lost": [...]}, owned; NULL after an error. */
-int lists_fetch_workers(struct connection *connection, cJSON **out, struct err *err);
+[[nodiscard]] int lists_fetch_workers(struct connection *connection, cJSON **out, struct err *err);
 
 #endif

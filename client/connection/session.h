@@ -22,16 +22,18 @@ struct session {
 };
 
 /* Reads --connect-timeout, or gives its default. */
-int session_read_connect_timeout(const struct session *s, int64_t *ms, struct err *err);
+[[nodiscard]] int session_read_connect_timeout(const struct session *s, int64_t *ms,
+                                               struct err *err);
 
 /* Opens the connection to the broker that flags, environment and files name. *connection is
  * returned owned. */
-int session_link(struct session *s, struct connection **connection, struct err *err);
+[[nodiscard]] int session_link(struct session *s, struct connection **connection, struct err *err);
 
 /* The options by which a worker finds the same broker: "tcp://office:7117 --keys WORKER.key",
  * behind --broker. */
 enum { SESSION_OPTIONS_MAX = 300 };
-int session_worker_options(const struct session *s, char out[SESSION_OPTIONS_MAX], struct err *err);
+[[nodiscard]] int session_worker_options(const struct session *s, char out[SESSION_OPTIONS_MAX],
+                                         struct err *err);
 
 /* Warns once if options for a broker were given but session_link has not been called. Returns
  * whether it has warned. */

@@ -15,13 +15,15 @@ struct submission {
 };
 
 /* Sends a job to the broker; *json gets its status as text, *id its number. */
-int submission_send(struct connection *connection, const struct submission *submission,
-                    uint32_t *id, struct buf *json, struct err *err);
+[[nodiscard]] int submission_send(struct connection *connection,
+                                  const struct submission *submission, uint32_t *id,
+                                  struct buf *json, struct err *err);
 
 /* Stores labels (common/job/point_labels.h) with the job that a submission has returned, unless
  * they are empty. */
-int submission_send_labels(struct connection *connection, const struct submission *submission,
-                           uint32_t id, const struct buf *labels, struct err *err);
+[[nodiscard]] int submission_send_labels(struct connection *connection,
+                                         const struct submission *submission, uint32_t id,
+                                         const struct buf *labels, struct err *err);
 
 /* A key that depends on the job's canonical text alone, for a folder that holds one job. */
 uint64_t submission_key(const struct buf *canonical);

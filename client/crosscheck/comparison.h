@@ -53,7 +53,7 @@ struct comparison {
     char gsl_failure[400];   /* the reason for the first point that GSL did not solve, or "" */
 };
 
-int comparison_run(struct comparison *c, const struct job *job, const struct selection *sample,
-                   struct err *err);
+[[nodiscard]] int comparison_run(struct comparison *c, const struct job *job,
+                                 const struct selection *sample, struct err *err);
 
 #endif

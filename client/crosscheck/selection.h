@@ -17,8 +17,8 @@ struct selection {
  * largest finite errors relative to 1 + |value|. Of very large results only evenly spread parts are
  * searched for those. `all` must be open and have all outputs. *s needs selection_fini in any case.
  */
-int selection_read(struct selection *s, const struct points *all, size_t random, uint64_t seed,
-                   struct err *err);
+[[nodiscard]] int selection_read(struct selection *s, const struct points *all, size_t random,
+                                 uint64_t seed, struct err *err);
 void selection_fini(struct selection *s);
 
 #endif

@@ -29,7 +29,8 @@ void continuation_end(struct continuation *c, const struct tally *tally,
                       const struct hillsweep_plan *plan, uint8_t *status);
 
 /* As piece_solver_fill_part, but it skips the kept points, and keeps further ones on its way. */
-int continuation_fill_part(const struct continuation *c, struct piece_solver *p,
-                           const struct part *part, const struct arrays *grid, struct err *err);
+[[nodiscard]] int continuation_fill_part(const struct continuation *c, struct piece_solver *p,
+                                         const struct part *part, const struct arrays *grid,
+                                         struct err *err);
 
 #endif

@@ -21,15 +21,15 @@ struct piece_solver {
 };
 
 /* These write to arrays that have only the points of the piece. */
-int piece_solver_solve_part(struct piece_solver *p, const struct part *part,
-                            const struct arrays *out, struct err *err);
-int piece_solver_solve_list(struct piece_solver *p, const uint64_t *index, size_t count,
-                            const struct arrays *out, struct err *err);
+[[nodiscard]] int piece_solver_solve_part(struct piece_solver *p, const struct part *part,
+                                          const struct arrays *out, struct err *err);
+[[nodiscard]] int piece_solver_solve_list(struct piece_solver *p, const uint64_t *index,
+                                          size_t count, const struct arrays *out, struct err *err);
 
 /* These write to the arrays of the whole grid. They write no status unless they succeed. */
-int piece_solver_fill_part(struct piece_solver *p, const struct part *part,
-                           const struct arrays *grid, struct err *err);
-int piece_solver_fill_list(struct piece_solver *p, const uint64_t *index, size_t count,
-                           const struct arrays *grid, struct err *err);
+[[nodiscard]] int piece_solver_fill_part(struct piece_solver *p, const struct part *part,
+                                         const struct arrays *grid, struct err *err);
+[[nodiscard]] int piece_solver_fill_list(struct piece_solver *p, const uint64_t *index,
+                                         size_t count, const struct arrays *grid, struct err *err);
 
 #endif

@@ -13,7 +13,7 @@ struct zmq_functions {
 };
 
 /* Loads ZeroMQ's library. path: NULL for the system's. */
-int zmq_load(const char *path, struct err *err);
+[[nodiscard]] int zmq_load(const char *path, struct err *err);
 
 /* Uses another implementation. Borrows it for the life of the process. */
 void zmq_use(const struct zmq_functions *functions);

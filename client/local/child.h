@@ -34,11 +34,11 @@ struct child {
 };
 
 /* Looks for a program beside this one, in ../libexec/hillsweep and in $PATH. */
-int child_find_program(const char *name, char *path, size_t size, struct err *err);
+[[nodiscard]] int child_find_program(const char *name, char *path, size_t size, struct err *err);
 
 /* Finds and starts the program argv[0]. Descriptors are borrowed. */
-int child_start(struct child *child, const char *const *argv, const struct child_files *files,
-                struct err *err);
+[[nodiscard]] int child_start(struct child *child, const char *const *argv,
+                              const struct child_files *files, struct err *err);
 
 /* Reads what it has said, without waiting. */
 void child_listen(struct child *child);

@@ -17,7 +17,8 @@ struct cluster {
 /* Chooses a port on `host`, which is 0.0.0.0 or 127.0.0.1. The port of the previous sweep is kept
  * in FOLDER/.sweep/port and preferred, so that its surviving workers can reconnect. The caller must
  * hold the lock of the folder. */
-int cluster_init(struct cluster *cluster, const char *folder, const char *host, struct err *err);
+[[nodiscard]] int cluster_init(struct cluster *cluster, const char *folder, const char *host,
+                               struct err *err);
 
 /* Tells the script that the broker has the job, and needs workers. */
 void cluster_announce(const struct cluster *cluster);

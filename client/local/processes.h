@@ -43,8 +43,8 @@ struct processes_plan {
 enum { PROCESSES_THREADS_MAX = 1024 };
 
 /* Starts the broker, waits until it serves, starts the worker. -1: nothing is left behind. */
-int processes_start(struct processes *processes, const struct processes_plan *plan,
-                    struct err *err);
+[[nodiscard]] int processes_start(struct processes *processes, const struct processes_plan *plan,
+                                  struct err *err);
 
 /* Lists the options that all workers of the run share, borrowed. Returns the number of words. */
 enum { PROCESSES_OPTIONS_MAX = 5 };
@@ -52,7 +52,7 @@ size_t processes_list_worker_options(const struct processes *processes, const ch
 
 /* For events_fd: signals, restarts. Afterwards the broker may have another endpoint (dir).
  * ERR_INTERRUPTED; or the error of a child that cannot be kept alive. */
-int processes_wake(struct processes *processes, struct err *err);
+[[nodiscard]] int processes_wake(struct processes *processes, struct err *err);
 
 /* The caller tells how many points are settled, so that deaths with progress in between are borne.
  */

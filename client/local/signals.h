@@ -14,13 +14,13 @@ struct signals {
 #define SIGNALS_ENDING ((const int[]){SIGINT, SIGTERM, SIGHUP, 0})
 
 /* `list` ends with 0. */
-int signals_open(struct signals *s, const int *list, struct err *err);
+[[nodiscard]] int signals_open(struct signals *s, const int *list, struct err *err);
 void signals_close(struct signals *s);
 
 /* The next signal that has come, 0 when there is none. Does not wait. */
 int signals_take(struct signals *s);
 
 /* A connection_wake_fn for commands that wait (arg: struct signals): ERR_INTERRUPTED. */
-int signals_interrupt(void *arg, struct err *err);
+[[nodiscard]] int signals_interrupt(void *arg, struct err *err);
 
 #endif

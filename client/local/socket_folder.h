@@ -17,7 +17,7 @@ struct socket_folder {
     int watch_fd; /* readable when something is removed from the folder */
 };
 
-int socket_folder_create(struct socket_folder *dir, struct err *err);
+[[nodiscard]] int socket_folder_create(struct socket_folder *dir, struct err *err);
 void socket_folder_remove(
     struct socket_folder *dir); /* harmless when it was not created (lock_fd -1) */
 

@@ -21,7 +21,8 @@ struct host_list {
 };
 
 /* Fails with ERR_USAGE. The caller calls host_list_fini in either case. */
-int host_list_read(const struct session *session, struct host_list *list, struct err *err);
+[[nodiscard]] int host_list_read(const struct session *session, struct host_list *list,
+                                 struct err *err);
 void host_list_fini(struct host_list *list);
 
 #endif

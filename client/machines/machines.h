@@ -13,8 +13,8 @@ struct machines;
  * there are no machines. The other functions then do nothing. `threads` is for the machines that
  * name none; 0 leaves the choice to their workers. *local_threads becomes the number that the list
  * gives to this machine, or 0. */
-int machines_create(const struct session *session, long threads, struct machines **out,
-                    long *local_threads, struct err *err);
+[[nodiscard]] int machines_create(const struct session *session, long threads,
+                                  struct machines **out, long *local_threads, struct err *err);
 void machines_destroy(struct machines *machines);
 
 /* Connects the machines to the broker of `local`, and keeps them connected. Must be called every
@@ -25,16 +25,16 @@ void machines_poll(struct machines *machines, const struct processes *local, int
 
 /* Tells the broker which workers were lost with their connections, so that it does not blame the
  * points that they were solving. Should follow each poll, unless a request is pending. */
-int machines_report_losses(struct machines *machines, struct connection *connection,
-                           struct err *err);
+[[nodiscard]] int machines_report_losses(struct machines *machines, struct connection *connection,
+                                         struct err *err);
 
 /* Fails with ERR_UNREACHABLE if every machine has been given up. */
-int machines_check_any_left(const struct machines *machines, struct err *err);
+[[nodiscard]] int machines_check_any_left(const struct machines *machines, struct err *err);
 
 /* Asks the broker how many points each machine has solved, and adds the key "machines" to the JSON
  * text of the job's status. */
-int machines_fetch_shares(struct machines *machines, struct connection *connection,
-                          struct buf *status, struct err *err);
+[[nodiscard]] int machines_fetch_shares(struct machines *machines, struct connection *connection,
+                                        struct buf *status, struct err *err);
 
 /* Ends the workers and their connections, within about a second. */
 void machines_stop(struct machines *machines);

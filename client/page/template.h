@@ -10,6 +10,6 @@
 #define PAGE_JOB "@JOB@"
 
 /* Borrowed for ever. ERR_OTHER when this program was built without the page. */
-int template_get(const char **text, size_t *len, struct err *err);
+[[nodiscard]] int template_get(const char **text, size_t *len, struct err *err);
 
 #endif

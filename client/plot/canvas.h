@@ -12,7 +12,7 @@
 enum canvas_kind { CANVAS_PNG, CANVAS_SVG, CANVAS_PDF };
 
 /* "png", "svg", "pdf". ERR_USAGE with a hint otherwise. */
-int canvas_kind_parse(const char *name, enum canvas_kind *out, struct err *err);
+[[nodiscard]] int canvas_kind_parse(const char *name, enum canvas_kind *out, struct err *err);
 
 struct canvas;
 
@@ -26,9 +26,10 @@ struct canvas_size {
 
 /* White. `title` goes into the metadata of a PDF. The picture's bytes are appended to `out`
  * (borrowed until close). *canvas is returned owned. */
-int canvas_open(enum canvas_kind kind, const struct canvas_size *size, const char *title,
-                struct buf *out, struct canvas **canvas, struct err *err);
-int canvas_finish(struct canvas *c, struct err *err); /* writes the bytes */
+[[nodiscard]] int canvas_open(enum canvas_kind kind, const struct canvas_size *size,
+                              const char *title, struct buf *out, struct canvas **canvas,
+                              struct err *err);
+[[nodiscard]] int canvas_finish(struct canvas *c, struct err *err); /* writes the bytes */
 void canvas_close(struct canvas *c);                  /* NULL is fine */
 
 /* How many pixels of an image make a unit, so that it is sharp. */

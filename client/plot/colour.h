@@ -47,7 +47,7 @@ struct rgb colour_of_unstable(bool is_negative);
 struct rgb colour_of_flag(double x);
 
 /* "viridis", "cividis", "blues-reds", "stability", "chaos". ERR_USAGE with a hint otherwise. */
-int colour_parse_map(const char *name, enum colour_map *out, struct err *err);
+[[nodiscard]] int colour_parse_map(const char *name, enum colour_map *out, struct err *err);
 const char *colour_map_name(enum colour_map map);
 
 #endif

@@ -18,8 +18,9 @@ struct ensemble_medians {
 /* Returns the number of points to read at once. */
 size_t ensemble_view_batch(size_t rows);
 
-int ensemble_view_read(const struct points *points, size_t k, size_t rows, uint64_t first,
-                       size_t count, struct ensemble_medians *out, struct err *err);
+[[nodiscard]] int ensemble_view_read(const struct points *points, size_t k, size_t rows,
+                                     uint64_t first, size_t count, struct ensemble_medians *out,
+                                     struct err *err);
 void ensemble_view_fini(struct ensemble_medians *medians);
 
 #endif

@@ -33,7 +33,8 @@ void family_add(struct family *family, uint64_t first, size_t count, const doubl
 
 /* Reads what the curves of field k need besides its values: the output of --x or the times of each
  * point, and the output `stable`, by which they are dashed. */
-int family_complete(struct family *family, const struct points *points, size_t k, struct err *err);
+[[nodiscard]] int family_complete(struct family *family, const struct points *points, size_t k,
+                                  struct err *err);
 
 /* Gives families of the same size common scales. *shade receives that of the values. */
 void family_fit(struct family *families, size_t count, const struct shade_wish *wish,

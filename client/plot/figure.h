@@ -15,8 +15,8 @@ struct figure {
 
 /* size: "960x720", "85x64mm", NULL for the default; dpi: "300" or NULL. ERR_USAGE with a hint
  * otherwise. With 0 columns, the charts are arranged about as a square. */
-int figure_parse(const char *size, const char *dpi, size_t charts, size_t columns,
-                 struct figure *out, struct err *err);
+[[nodiscard]] int figure_parse(const char *size, const char *dpi, size_t charts, size_t columns,
+                               struct figure *out, struct err *err);
 
 /* Returns how many legible charts fit into the size of a figure; at least 1. */
 size_t figure_count_room(const struct figure *f);

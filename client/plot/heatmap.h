@@ -19,8 +19,8 @@ struct heatmap {
 
 /* Takes the bytes of a snapshot of q x a cells. ERR_OTHER when there are not as many. The map must
  * be zeroed or hold an earlier one. */
-int heatmap_read(struct heatmap *map, size_t q, size_t a, const void *bytes, size_t len,
-                 struct err *err);
+[[nodiscard]] int heatmap_read(struct heatmap *map, size_t q, size_t a, const void *bytes,
+                               size_t len, struct err *err);
 void heatmap_fini(struct heatmap *map);
 
 /* The colours for what is done so far. */

@@ -67,6 +67,6 @@ struct libcairo {
 extern struct libcairo libcairo;
 
 /* Returns -1, and says what to install, if cairo is missing or too old. Not thread-safe. */
-int libcairo_load(struct err *err);
+[[nodiscard]] int libcairo_load(struct err *err);
 
 #endif

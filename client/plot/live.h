@@ -28,12 +28,14 @@ struct live_picture {
 
 /* field: NULL for the first. ERR_USAGE with a suggestion when there is none of that name. job and
  * connection are borrowed. */
-int live_open(struct live_picture *w, struct session *s, struct connection *connection,
-              const struct job *job, const char *field, struct progress *progress, struct err *err);
+[[nodiscard]] int live_open(struct live_picture *w, struct session *s,
+                            struct connection *connection, const struct job *job, const char *field,
+                            struct progress *progress, struct err *err);
 
 /* A follow.seen (arg: struct live_picture): fetches and draws what is new. A picture that cannot be
  * had just now is left out; only a broker that is gone is an error. */
-int live_seen(void *arg, const struct job_status *view, const struct buf *json, struct err *err);
+[[nodiscard]] int live_seen(void *arg, const struct job_status *view, const struct buf *json,
+                            struct err *err);
 
 /* A follow.silent: says so in the line below the picture. */
 void live_silent(void *arg, const struct job_status *view);

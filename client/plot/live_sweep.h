@@ -13,7 +13,7 @@ const struct job_axis *live_sweep_axis(const struct job *job);
 
 /* Fetches a sample of the results of the broker's job, and appends a chart of `height` +
  * LIVE_SWEEP_EXTRA_LINES lines. */
-int live_sweep_draw(const struct live_picture *live, uint32_t job, int height, struct buf *out,
-                    struct err *err);
+[[nodiscard]] int live_sweep_draw(const struct live_picture *live, uint32_t job, int height,
+                                  struct buf *out, struct err *err);
 
 #endif

@@ -36,8 +36,8 @@ struct plot_layout {
 };
 
 /* May change the fields of `points`. Tells the user which values it has chosen. */
-int plot_layout_open(struct plot_layout *layout, const struct session *session,
-                     struct points *points, size_t panels_max, struct err *err);
+[[nodiscard]] int plot_layout_open(struct plot_layout *layout, const struct session *session,
+                                   struct points *points, size_t panels_max, struct err *err);
 void plot_layout_fini(struct plot_layout *layout);
 
 /* Returns the first dimension with this role, or layout->count. */

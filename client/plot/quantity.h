@@ -16,8 +16,8 @@ struct quantities {
 
 /* Reads the options. If they name or imply the output to draw, it replaces the fields of `points`.
  */
-int quantity_read_options(struct quantities *out, const struct args *args, struct points *points,
-                          struct err *err);
+[[nodiscard]] int quantity_read_options(struct quantities *out, const struct args *args,
+                                        struct points *points, struct err *err);
 
 /* Whether the options ask for curves against a named quantity. */
 static inline bool quantity_has_x(const struct quantities *q)

@@ -23,14 +23,14 @@ struct section_figure {
 /* Reads field k of the points, and also field k + 1 if the view is a Poincaré map. The values are
  * read twice and not kept. `wish` gives the range and the scale of the vertical axis, which is
  * linear by default. */
-int section_read(struct section_figure *f, const struct view *view, const struct points *points,
-                 size_t k, const struct shade_wish *wish, const struct frame_page *page,
-                 double sharpness, struct err *err);
+[[nodiscard]] int section_read(struct section_figure *f, const struct view *view,
+                               const struct points *points, size_t k, const struct shade_wish *wish,
+                               const struct frame_page *page, double sharpness, struct err *err);
 
 /* Reads field k, which holds samples of paths, into histograms instead of the scatter. */
-int section_read_histograms(struct section_figure *f, const struct view *view,
-                            const struct points *points, size_t k, const struct shade_wish *wish,
-                            struct err *err);
+[[nodiscard]] int section_read_histograms(struct section_figure *f, const struct view *view,
+                                          const struct points *points, size_t k,
+                                          const struct shade_wish *wish, struct err *err);
 
 void section_fini(struct section_figure *f);
 

@@ -16,8 +16,8 @@ struct table_view {
 
 /* Takes at most `most` columns that arguments without a value name, and removes these arguments.
  * The view borrows the table. */
-int table_view_init(struct table_view *view, const struct parameter_table *table, size_t most,
-                    struct args *args, struct err *err);
+[[nodiscard]] int table_view_init(struct table_view *view, const struct parameter_table *table,
+                                  size_t most, struct args *args, struct err *err);
 void table_view_add_column(struct table_view *view, const struct parameter_table *table,
                            size_t column);
 void table_view_fini(struct table_view *view);

@@ -29,8 +29,8 @@ struct view {
 };
 
 /* Narrows the points' source to a part of the layout. */
-int view_open(struct view *v, const struct plot_layout *layout, size_t part,
-              const struct session *session, struct points *points, struct err *err);
+[[nodiscard]] int view_open(struct view *v, const struct plot_layout *layout, size_t part,
+                            const struct session *session, struct points *points, struct err *err);
 void view_fini(struct view *v);
 
 uint64_t view_count(const struct view *v); /* points */

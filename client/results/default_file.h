@@ -14,7 +14,7 @@ void default_file_seal(struct buf *data);
 
 /* Writes sealed contents. An existing file that hillsweep did not write,
  * or that has been changed, is first renamed to NAME.bak, and the session is told. */
-int default_file_save(const struct session *session, const char *path, const struct buf *data,
-                      struct err *err);
+[[nodiscard]] int default_file_save(const struct session *session, const char *path,
+                                    const struct buf *data, struct err *err);
 
 #endif

@@ -6,10 +6,10 @@
 /* Copies the result files of a broker's job into a folder. No existing file is overwritten. */
 
 /* Refuses a folder that has a file with the name of one of the job's. */
-int folder_download_check(const struct job *job, const char *folder, struct err *err);
+[[nodiscard]] int folder_download_check(const struct job *job, const char *folder, struct err *err);
 
 /* Downloads a finished job, and creates the folder if necessary. The files get their names only
  * when all have arrived and match their checksums, so an interrupted download can be repeated. */
-int folder_download_run(struct source *source, const char *folder, struct err *err);
+[[nodiscard]] int folder_download_run(struct source *source, const char *folder, struct err *err);
 
 #endif

@@ -88,7 +88,7 @@ cJSON *folder_status_read_outlined(const char *folder, const struct job *outline
         .job = job_share(outline), .folder = mem_strdup(folder), .watch_fd = -1};
     struct job_status status;
     uint64_t first_failed = 0;
-    source_refresh(&source, NULL);
+    (void)source_refresh(&source, NULL);
     begin_status(&source, &status);
     count_points(&source, &status, &first_failed, NULL);
     cJSON *json = format_status(&status, &source);

@@ -9,7 +9,7 @@
  * locked. */
 
 /* *out is returned owned. */
-int folder_status_read(const char *folder, cJSON **out, struct err *err);
+[[nodiscard]] int folder_status_read(const char *folder, cJSON **out, struct err *err);
 
 /* The same without a model, from the job's outline (job_outline.h), and so without the reason for a
  * failed point. Files that do not exist yet count as no progress. Returns the status, owned. */

@@ -8,7 +8,7 @@
  * names: the endings of the forms, "json" and "txt" among them; NULL-terminated. *path is "-" for
  * standard output and borrowed from the arguments, *form an index of names. ERR_USAGE with a hint
  * otherwise. */
-int form_choose(const struct session *s, const char *const *names, const char **path, size_t *form,
-                struct err *err);
+[[nodiscard]] int form_choose(const struct session *s, const char *const *names, const char **path,
+                              size_t *form, struct err *err);
 
 #endif

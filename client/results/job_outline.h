@@ -18,6 +18,6 @@ cJSON *job_outline_format(const struct job *job);
 struct job *job_outline_parse(const cJSON *outline);
 
 /* Reads the values of the axes from a folder of the job's results. */
-int job_outline_load_axes(struct job *job, const char *folder, struct err *err);
+[[nodiscard]] int job_outline_load_axes(struct job *job, const char *folder, struct err *err);
 
 #endif

@@ -16,8 +16,8 @@ struct label_fields {
 /* Removes the options that name columns of labels from `args`, and replaces the label of a row by
  * its number. If no other --field remains, the columns follow the outputs. `args` borrows from `f`,
  * which must be zeroed. */
-int label_fields_take(struct label_fields *f, const struct session *session, struct source *source,
-                      struct args *args, struct err *err);
+[[nodiscard]] int label_fields_take(struct label_fields *f, const struct session *session,
+                                    struct source *source, struct args *args, struct err *err);
 
 /* Adds the names of the columns to the hint of a refused --field. */
 void label_fields_suggest(const struct label_fields *f, struct err *err);

@@ -30,8 +30,8 @@ bool labels_parse(const struct job *job, struct labels *out);
 
 /* Reads the labels of a source that has not been narrowed, unless `out` has them already. Labels
  * that cannot be used cause only a warning. */
-int labels_load(const struct session *session, struct source *source, struct labels *out,
-                struct err *err);
+[[nodiscard]] int labels_load(const struct session *session, struct source *source,
+                              struct labels *out, struct err *err);
 
 void labels_fini(struct labels *labels);
 
@@ -48,7 +48,7 @@ size_t labels_find_argument(const struct args *args);
 /* Replaces that argument, if there is one, by one with the row's number, which is written to
  * `room`. ERR_USAGE unless exactly one row has the label. */
 enum { LABELS_ARGUMENT_MAX = 32 };
-int labels_replace_argument(const struct labels *labels, struct args *args,
-                            char room[LABELS_ARGUMENT_MAX], struct err *err);
+[[nodiscard]] int labels_replace_argument(const struct labels *labels, struct args *args,
+                                          char room[LABELS_ARGUMENT_MAX], struct err *err);
 
 #endif

@@ -30,21 +30,22 @@ struct netcdf_about {
 };
 
 /* ERR_USAGE for what is written directly: a NetCDF file is no stream. */
-int netcdf_check(const struct output_file *to, struct err *err);
+[[nodiscard]] int netcdf_check(const struct output_file *to, struct err *err);
 
 /* Writes into the temporary file of `to`, which stays open until close. ERR_STORAGE, or ERR_OTHER
  * when the library is missing. */
-int netcdf_create(const struct output_file *to, const struct netcdf_about *about,
-                  struct netcdf **out, struct err *err);
+[[nodiscard]] int netcdf_create(const struct output_file *to, const struct netcdf_about *about,
+                                struct netcdf **out, struct err *err);
 
 /* Points [first, first + count) of the grid (job.h): fields[k], errors[k] and status begin with the
  * first one, and a series has all of a point's values before the next point's. errors[k] is not
  * looked at for a job without errors. */
-int netcdf_points(struct netcdf *f, uint64_t first, size_t count, const double *const *fields,
-                  const float *const *errors, const uint8_t *status, struct err *err);
+[[nodiscard]] int netcdf_points(struct netcdf *f, uint64_t first, size_t count,
+                                const double *const *fields, const float *const *errors,
+                                const uint8_t *status, struct err *err);
 
 /* Writes what is left and frees f (NULL is fine), also when it fails. */
-int netcdf_close(struct netcdf *f, struct err *err);
+[[nodiscard]] int netcdf_close(struct netcdf *f, struct err *err);
 
 /* One point over time: its variables with their errors, and the point as coordinates. */
 struct netcdf_curve {
@@ -60,6 +61,7 @@ struct netcdf_curve {
     const float *errors;          /* the same */
 };
 
-int netcdf_save_curve(const char *path, const struct netcdf_curve *curve, struct err *err);
+[[nodiscard]] int netcdf_save_curve(const char *path, const struct netcdf_curve *curve,
+                                    struct err *err);
 
 #endif

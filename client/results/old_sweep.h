@@ -17,8 +17,8 @@ struct session;
  * `job` is the job that is to be solved, or NULL for any. If the folder holds only the sweep of
  * another job, it is not converted, and 1 is returned. If it also holds a run, the error is
  * ERR_JOB_REFUSED. */
-int old_sweep_convert(const char *folder, struct job_file *job, struct buf *displaced,
-                      struct err *err);
+[[nodiscard]] int old_sweep_convert(const char *folder, struct job_file *job, struct buf *displaced,
+                                    struct err *err);
 
 /* Names the files that a conversion has renamed, if there are any. */
 void old_sweep_report(const struct session *session, const char *folder, struct buf *displaced);

@@ -12,7 +12,7 @@ void overwrite_restrict_umask(const struct job *job, const char *folder);
 
 /* Prepares for writing `target`, which may be "-": restricts the umask, and fails with ERR_USAGE if
  * that file must not be replaced. `source` is the argument that has named the job. */
-int overwrite_prepare(const struct job *job, const char *source, const char *target,
-                      struct err *err);
+[[nodiscard]] int overwrite_prepare(const struct job *job, const char *source, const char *target,
+                                    struct err *err);
 
 #endif

@@ -24,11 +24,11 @@ struct points {
 
 /* The fields that --field names (repeatable), else the first `all` of the job (all of them:
  * SIZE_MAX). ERR_USAGE with a suggestion when there is none of that name. */
-int points_choose(struct points *p, struct source *source, const struct args *args, size_t all,
-                  struct err *err);
+[[nodiscard]] int points_choose(struct points *p, struct source *source, const struct args *args,
+                                size_t all, struct err *err);
 /* The same, but "status" is a field too. It has no errors. */
-int points_choose_columns(struct points *p, struct source *source, const struct args *args,
-                          size_t all, struct err *err);
+[[nodiscard]] int points_choose_columns(struct points *p, struct source *source,
+                                        const struct args *args, size_t all, struct err *err);
 
 /* The output alone that a file is called after, "out/mu.npy", if --field names none. */
 void points_choose_as_file(struct points *p, const struct args *args, const char *file);
@@ -63,13 +63,13 @@ size_t points_lines(const struct points *p);
 
 /* Refuses (ERR_USAGE) fields that do not fit one table: series with sections, sections of
  * different lengths, or different indices. */
-int points_check_lines(const struct points *p, struct err *err);
+[[nodiscard]] int points_check_lines(const struct points *p, struct err *err);
 
 /* From now on series have one value a point: that of the time. */
 void points_choose_time(struct points *p, size_t time);
 
 /* Reads the heads of the files. `head` (may be NULL) receives that of the last field. */
-int points_open(struct points *p, struct buf *head, struct err *err);
+[[nodiscard]] int points_open(struct points *p, struct buf *head, struct err *err);
 
 /* How many points make a batch. */
 size_t points_batch(const struct points *p);
@@ -80,13 +80,13 @@ int points_count_status(struct source *from, enum point_status wanted, uint64_t 
 /* Statuses, then values of field k, of points [first, first + count); `out` is cleared first. Those
  * of a series follow one another for each point. The statuses are read first: what they call done
  * has its values already. Values of points that are open are NaN. */
-int points_status(const struct points *p, uint64_t first, size_t count, struct buf *out,
-                  struct err *err);
-int points_values(const struct points *p, size_t k, uint64_t first, size_t count,
-                  const uint8_t *status, struct buf *out, struct err *err);
+[[nodiscard]] int points_status(const struct points *p, uint64_t first, size_t count,
+                                struct buf *out, struct err *err);
+[[nodiscard]] int points_values(const struct points *p, size_t k, uint64_t first, size_t count,
+                                const uint8_t *status, struct buf *out, struct err *err);
 
 /* The bounds of field k's errors (float), NaN as above. For a job that has them. */
-int points_errors(const struct points *p, size_t k, uint64_t first, size_t count,
-                  const uint8_t *status, struct buf *out, struct err *err);
+[[nodiscard]] int points_errors(const struct points *p, size_t k, uint64_t first, size_t count,
+                                const uint8_t *status, struct buf *out, struct err *err);
 
 #endif

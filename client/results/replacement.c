@@ -41,10 +41,12 @@ static int rename_stash(const char *folder, const char *from, const char *to, st
 {
     char from_path[PATH_MAX];
     char to_path[PATH_MAX];
-    disk_sync_folder(&disk_system, folder, NULL);
+    if (disk_sync_folder(&disk_system, folder, err) != 0)
+        return -1;
     if (rename(stash_path(folder, from, "", from_path), stash_path(folder, to, "", to_path)) != 0)
         return disk_fail(err, "rename", from_path);
-    disk_sync_folder(&disk_system, folder_path_join(folder, DATA_NAME, to_path), NULL);
+    /* The rename has taken effect, so the caller must go on from the new state. */
+    (void)disk_sync_folder(&disk_system, folder_path_join(folder, DATA_NAME, to_path), NULL);
     return 0;
 }
 

@@ -17,7 +17,7 @@
 
 /* Moves the inventory's files and the private broker's state to the stash. On failure they are
  * moved back. */
-int replacement_begin(const struct inventory *old, struct err *err);
+[[nodiscard]] int replacement_begin(const struct inventory *old, struct err *err);
 
 /* Deletes the stash. Doubtful files return to the folder as NAME.bak, and these names are appended
  * to `renamed`. What cannot be deleted now is left to replacement_undo. */
@@ -27,12 +27,12 @@ void replacement_commit(const char *folder, struct buf *renamed);
 bool replacement_is_pending(const char *folder);
 
 /* Removes the new job and restores the old files; a commit that was tried is completed instead. */
-int replacement_undo(const char *folder, struct err *err);
+[[nodiscard]] int replacement_undo(const char *folder, struct err *err);
 
 /* Removes the files of the job in the folder that are FILE_OURS, and the broker's state. */
-int replacement_remove_job(const char *folder, struct err *err);
+[[nodiscard]] int replacement_remove_job(const char *folder, struct err *err);
 
 /* Removes the job's state from .hillsweep. The lock, the stash and the user's files stay. */
-int replacement_clear_state(const char *folder, struct err *err);
+[[nodiscard]] int replacement_clear_state(const char *folder, struct err *err);
 
 #endif

@@ -14,7 +14,7 @@ uint32_t resume_identity(const struct points *p, enum format format);
 
 /* Reads a file that was opened by output_file_resume: *done is how many points are there as a whole
  * after `head`; what follows them is cut off. Without the same head: 0, and the file is empty. */
-int resume_points(struct output_file *s, const struct points *p, enum format format,
-                  const struct buf *head, uint64_t *done, struct err *err);
+[[nodiscard]] int resume_points(struct output_file *s, const struct points *p, enum format format,
+                                const struct buf *head, uint64_t *done, struct err *err);
 
 #endif

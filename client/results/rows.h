@@ -19,10 +19,10 @@
 enum format { FORMAT_NPY, FORMAT_CSV, FORMAT_TXT, FORMAT_NC, FORMAT_DAT, FORMAT_JSON };
 
 /* "npy", "csv", "txt", "nc" or "dat". ERR_USAGE with a hint otherwise. */
-int format_parse(const char *name, enum format *out, struct err *err);
+[[nodiscard]] int format_parse(const char *name, enum format *out, struct err *err);
 
 /* By the file's ending. */
-int format_of_file(const char *file, enum format *out, struct err *err);
+[[nodiscard]] int format_of_file(const char *file, enum format *out, struct err *err);
 
 struct row_text {
     char text[NUMBER_TEXT];

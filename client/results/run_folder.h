@@ -38,20 +38,20 @@ struct run_folder {
 void run_folder_default(const char *job_file, char out[RUN_FOLDER_PATH_MAX]);
 
 /* mkdir -p; *made tells whether the last folder is new. */
-int run_folder_create(const char *path, bool *made, struct err *err);
+[[nodiscard]] int run_folder_create(const char *path, bool *made, struct err *err);
 
 /* Makes the folder when it is missing, compares what is there with the job, whose tiles become
  * those of the folder where the file names none, and locks it. ERR_JOB_REFUSED when another job is
  * there (state OTHER) or files that results would overwrite, ERR_STORAGE when it is in use or
  * cannot be written. A folder in state OTHER is not locked, but must be closed too. */
-int run_folder_open(const char *path, struct job_file *job, struct run_folder *out,
-                    struct err *err);
+[[nodiscard]] int run_folder_open(const char *path, struct job_file *job, struct run_folder *out,
+                                  struct err *err);
 void run_folder_close(struct run_folder *f);
 
 /* Locks a folder that run_folder_open has found in state OTHER, and makes it FRESH by setting the
  * previous results aside (replacement.h). If the disk cannot hold both results, the previous ones
  * are deleted at once, provided that the solver accepts the job. */
-int run_folder_replace(struct run_folder *f, const struct job *job, struct err *err);
+[[nodiscard]] int run_folder_replace(struct run_folder *f, const struct job *job, struct err *err);
 
 /* To be called when the job has produced its first points, and again when it is finished. Deletes
  * the results that were set aside, and records the job's files in the manifest. */
@@ -59,7 +59,7 @@ void run_folder_accept(struct run_folder *f, const struct job *job, bool finishe
 
 /* Extends the record of inputs in a folder that holds the job, which other files may have given
  * this time. A read-only folder stays as it is. */
-void run_folder_add_inputs(const char *path, const struct job *job);
+[[nodiscard]] int run_folder_add_inputs(const char *path, const struct job *job, struct err *err);
 
 /* Removes the files of a job that has produced nothing in a FRESH folder, and restores the previous
  * results, if any. Returns whether it succeeded. */
@@ -76,7 +76,7 @@ bool run_folder_is_there(const struct run_folder *f);
 bool run_folder_is(const char *word);
 
 /* Locks the folder of a run for work on it, whatever its job is. */
-int run_folder_open_whole(const char *path, struct run_folder *out, struct err *err);
+[[nodiscard]] int run_folder_open_whole(const char *path, struct run_folder *out, struct err *err);
 
 /* Whether a run is at work in the folder at this moment. */
 int run_folder_busy(const char *path);

@@ -12,6 +12,6 @@ bool run_labels_are_ours(const char *folder);
 
 /* Writes the job's labels, if it has any, and records the file in the manifest. It replaces earlier
  * labels, but fails instead of replacing a file that the user has written or edited. */
-int run_labels_store(const char *folder, const struct job *job, struct err *err);
+[[nodiscard]] int run_labels_store(const char *folder, const struct job *job, struct err *err);
 
 #endif

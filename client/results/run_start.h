@@ -20,7 +20,7 @@ void run_start_withdraw(int *fd);
 /* For commands that wait for the end of a run. If the argument is a path without a living run,
  * gives a run a moment to announce itself, and then waits for its record. Fails if an announced run
  * has ended without a folder, or is still starting at the time `until_ms`. */
-int run_start_await(const char *word, int64_t until_ms, struct err *err);
+[[nodiscard]] int run_start_await(const char *word, int64_t until_ms, struct err *err);
 
 /* For commands that report on a run. They wait a few seconds at most, and in an existing folder
  * only for a run that is already announced. */

@@ -41,24 +41,27 @@ void run_view_explain(const char *word, struct err *err);
 void run_view_explain_control(const char *word, struct err *err);
 
 /* The view must stay at its address. It needs run_view_close only after a success. */
-int run_view_open(struct run_view *view, struct session *session, const char *folder,
-                  struct err *err);
+[[nodiscard]] int run_view_open(struct run_view *view, struct session *session, const char *folder,
+                                struct err *err);
 void run_view_close(struct run_view *view);
 
 /* As connection_open, for the broker of the run in a folder. That of a sweep listens on the
  * network, and needs the key in the folder. */
-int run_view_open_endpoint(const char *folder, const char *endpoint, int64_t connect_ms,
-                           struct connection **out, struct err *err);
+[[nodiscard]] int run_view_open_endpoint(const char *folder, const char *endpoint,
+                                         int64_t connect_ms, struct connection **out,
+                                         struct err *err);
 
 /* Returns the connection to the run's broker, borrowed, or NULL if that cannot be asked now. The
  * connection follows a broker that moves. Its calls fail with ERR_UNREACHABLE when the run ends. */
 struct connection *run_view_connect(struct run_view *view);
 
 /* Reads the status from the files. *out needs run_status_fini after a success. */
-int run_view_read_stored(struct run_view *view, struct run_status *out, struct err *err);
+[[nodiscard]] int run_view_read_stored(struct run_view *view, struct run_status *out,
+                                       struct err *err);
 
 /* The same, but asks the broker if possible. */
-int run_view_read_status(struct run_view *view, struct run_status *out, struct err *err);
+[[nodiscard]] int run_view_read_status(struct run_view *view, struct run_status *out,
+                                       struct err *err);
 
 void run_status_fini(struct run_status *status);
 

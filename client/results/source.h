@@ -39,20 +39,21 @@ struct source {
 };
 
 /* connection is borrowed and may be NULL for a folder. */
-int source_open_job(struct connection *connection, const char *word, struct source *out,
-                    struct err *err);
-int source_open_folder(const char *folder, struct source *out, struct err *err);
+[[nodiscard]] int source_open_job(struct connection *connection, const char *word,
+                                  struct source *out, struct err *err);
+[[nodiscard]] int source_open_folder(const char *folder, struct source *out, struct err *err);
 
 /* What a user's word names: a folder of results, the file of a job that `run` has solved beside it,
  * or a job of the session's broker; *connection is
  * then returned owned (NULL otherwise), for connection_close after source_close. */
 struct session;
-int source_open(struct session *session, const char *word, struct source *out,
-                struct connection **connection, struct err *err);
+[[nodiscard]] int source_open(struct session *session, const char *word, struct source *out,
+                              struct connection **connection, struct err *err);
 
 /* The job itself that a word names: of a job file, solved or not ("-": standard input), or of
  * results as above. *job is returned owned. */
-int source_find_job(struct session *session, const char *word, struct job **job, struct err *err);
+[[nodiscard]] int source_find_job(struct session *session, const char *word, struct job **job,
+                                  struct err *err);
 
 /* Whether the path is a folder of results. */
 bool source_is_folder(const char *path);
@@ -66,7 +67,8 @@ void source_explain(const char *word, struct err *err);
 
 /* From now on the source is the part where axes have the value of this index; at most two of them
  * have SIZE_MAX: these stay. To be called once, and only to read points. */
-int source_narrow(struct source *s, const size_t index[JOB_AXES_MAX], struct err *err);
+[[nodiscard]] int source_narrow(struct source *s, const size_t index[JOB_AXES_MAX],
+                                struct err *err);
 
 /* After source_narrow: selects elements of the outputs with these indices; no others can be read.
  * An index with the subscript SIZE_MAX becomes a further axis. At most two axes may result. */
@@ -79,7 +81,7 @@ void source_close(struct source *s);
 void source_close_copy(struct source *s);
 
 /* Looks again: view, rows_done, final. */
-int source_refresh(struct source *s, struct err *err);
+[[nodiscard]] int source_refresh(struct source *s, struct err *err);
 
 /* As connection_watch, for all that waits here. */
 void source_watch(struct source *s, int fd, connection_wake_fn *wake, void *arg);
@@ -88,49 +90,51 @@ void source_watch(struct source *s, int fd, connection_wake_fn *wake, void *arg)
 bool source_outlast_broker(struct source *s);
 
 /* Waits until there may be news, for ms at most. */
-int source_wait(struct source *s, int64_t ms, struct err *err);
+[[nodiscard]] int source_wait(struct source *s, int64_t ms, struct err *err);
 
 /* Appends bytes of a result file ("F.npy": also while it is F.partial.npy). ERR_STORAGE when there
  * are fewer. */
-int source_read(struct source *s, const char *file, uint64_t offset, size_t length, struct buf *out,
-                struct err *err);
+[[nodiscard]] int source_read(struct source *s, const char *file, uint64_t offset, size_t length,
+                              struct buf *out, struct err *err);
 
 /* The same, but the file may end sooner. */
-int source_read_some(struct source *s, const char *file, uint64_t offset, size_t length,
-                     struct buf *out, struct err *err);
+[[nodiscard]] int source_read_some(struct source *s, const char *file, uint64_t offset,
+                                   size_t length, struct buf *out, struct err *err);
 
 /* As source_read, of `count` pieces, each so many bytes after the beginning of the one before.
  * What lies between is read, too, where that is faster. */
-int source_read_apart(struct source *s, const char *file, uint64_t offset, uint64_t apart,
-                      size_t length, size_t count, struct buf *out, struct err *err);
+[[nodiscard]] int source_read_apart(struct source *s, const char *file, uint64_t offset,
+                                    uint64_t apart, size_t length, size_t count, struct buf *out,
+                                    struct err *err);
 
 /* The same in one request to a broker, within the limits of "pick" (PROTOCOL, section 5). */
-int source_pick(struct source *s, const char *file, uint64_t offset, uint64_t apart, size_t length,
-                size_t count, struct buf *out, struct err *err);
+[[nodiscard]] int source_pick(struct source *s, const char *file, uint64_t offset, uint64_t apart,
+                              size_t length, size_t count, struct buf *out, struct err *err);
 
 /* Reads and checks the head of a grid file: the job's shape, that kind and size of items, and so
  * many of them for a point. Appends the head's bytes to head (may be NULL). *data_offset is where
  * the items begin. */
-int source_head(struct source *s, const char *file, char kind, size_t item_bytes, size_t values,
-                uint64_t *data_offset, struct buf *head, struct err *err);
+[[nodiscard]] int source_head(struct source *s, const char *file, char kind, size_t item_bytes,
+                              size_t values, uint64_t *data_offset, struct buf *head,
+                              struct err *err);
 
 /* Loads the values of the job's table of points, if it has one, and checks them. */
-int source_load_table(struct source *s, struct err *err);
+[[nodiscard]] int source_load_table(struct source *s, struct err *err);
 
 /* Loads the text of that table's labels if there is one, and then also the table. */
-int source_load_labels(struct source *s, struct err *err);
+[[nodiscard]] int source_load_labels(struct source *s, struct err *err);
 
 /* Has the broker compare a finished job with its checksums: ERR_STORAGE if it is damaged. Folders
  * are not checked. */
-int source_check(struct source *s, struct err *err);
+[[nodiscard]] int source_check(struct source *s, struct err *err);
 
 /* The version of the broker that has the results; "" for a folder, or when it does not say. */
-int source_version(struct source *s, char out[32], struct err *err);
+[[nodiscard]] int source_version(struct source *s, char out[32], struct err *err);
 
 /* The solver revisions that computed the results; none if that is not recorded. */
-int source_revisions(struct source *s, struct revisions *out, struct err *err);
+[[nodiscard]] int source_revisions(struct source *s, struct revisions *out, struct err *err);
 
 /* The drive: pairs t, w of w.npy, appended to out. Nothing is appended when it is not there yet. */
-int source_drive(struct source *s, struct buf *out, struct err *err);
+[[nodiscard]] int source_drive(struct source *s, struct buf *out, struct err *err);
 
 #endif

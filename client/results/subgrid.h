@@ -20,8 +20,8 @@ bool subgrid_is_argument(const char *word);
 void subgrid_init(struct subgrid *g, const struct job *job, const double *at);
 
 /* The same for the session's arguments after the first. Reports values that are not on the grid. */
-int subgrid_parse(struct subgrid *g, const struct session *s, const struct job *job,
-                  struct err *err);
+[[nodiscard]] int subgrid_parse(struct subgrid *g, const struct session *s, const struct job *job,
+                                struct err *err);
 
 /* Returns the number in the whole grid of the subgrid's point `index`. */
 uint64_t subgrid_point(const struct subgrid *g, uint64_t index);

@@ -7,6 +7,7 @@
  * only in "name", "grid", "points", "tiles", "solver" and "max_steps", and must both use GSL or
  * neither. Each parameter of one job must be a parameter or a constant of the other. Otherwise
  * ERR_JOB_REFUSED names the first difference. */
-int difference_check(const struct job *job, const struct job *source, struct err *err);
+[[nodiscard]] int difference_check(const struct job *job, const struct job *source,
+                                   struct err *err);
 
 #endif

@@ -19,7 +19,7 @@ struct reuse_source {
 /* Adjusts the job's ranges (matching_adopt_values), and writes the file of common/results/reused.h
  * for its tiles into the empty buffer `out`. That stays empty if no point can be reused. Failed and
  * damaged points are left out. A source that computes something else gives ERR_JOB_REFUSED. */
-int reuse_collect(struct job *job, const struct reuse_source *source, struct buf *out,
-                  struct err *err);
+[[nodiscard]] int reuse_collect(struct job *job, const struct reuse_source *source, struct buf *out,
+                                struct err *err);
 
 #endif

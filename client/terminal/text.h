@@ -12,8 +12,8 @@
 #define TEXT_MAX 48 /* bytes that a *_format function may write, NUL included */
 
 /* A decimal integer in [low, high]; `what` names it in the message. ERR_USAGE otherwise. */
-int integer_parse(const char *text, long low, long high, const char *what, long *value,
-                  struct err *err);
+[[nodiscard]] int integer_parse(const char *text, long low, long high, const char *what,
+                                long *value, struct err *err);
 
 /* All of text[0 .. len) as a finite number, with or without a sign. */
 bool real_parse(const char *text, size_t len, double *value);

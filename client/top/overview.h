@@ -27,7 +27,8 @@ struct overview {
 
 /* Replaces *overview by the present state. On failure, and while it waits, *overview is unchanged.
  */
-int overview_fetch(struct connection *connection, struct overview *overview, struct err *err);
+[[nodiscard]] int overview_fetch(struct connection *connection, struct overview *overview,
+                                 struct err *err);
 void overview_fini(struct overview *overview);
 
 /* Returns, owned, {"jobs": [...], "workers": [...], "lost": [...], "idle_reason": ...}. */

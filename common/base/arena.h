@@ -26,12 +26,12 @@ typedef int arena_work(void *arg, struct err *err);
 /* Runs work, whose remaining blocks then belong to the arena; the arena may run more work. Returns
  * -1 if work failed or was unwound (ERR_NO_MEMORY, ERR_CANCELLED). All blocks of the arena are then
  * freed, including those of earlier runs. */
-int arena_run(struct arena *arena, arena_work *work, void *arg, struct err *err);
+[[nodiscard]] int arena_run(struct arena *arena, arena_work *work, void *arg, struct err *err);
 
 /* Runs work that builds data on demand for the block `parent`, which other threads may share. The
  * new blocks join the enclosing arena that has parent, or else no arena. Unwinding frees them and
  * continues to the enclosing guard. */
-int arena_run_for(const void *parent, arena_work *work, void *arg, struct err *err);
+[[nodiscard]] int arena_run_for(const void *parent, arena_work *work, void *arg, struct err *err);
 
 /* Frees all blocks. */
 void arena_fini(struct arena *arena);

@@ -41,24 +41,25 @@ ssize_t disk_get(const struct disk *disk, int fd, void *out, size_t len, uint64_
 /* Gives what was written to fd, under the name `beside`, the name `path`: the file is synced,
  * closed and renamed, or with `fresh` linked, which fails with EEXIST when there is one of that
  * name. On failure it is removed, and errno set. The folder is not synced. */
-int disk_publish(const struct disk *disk, int fd, const char *beside, const char *path, bool fresh,
-                 struct err *err);
+[[nodiscard]] int disk_publish(const struct disk *disk, int fd, const char *beside,
+                               const char *path, bool fresh, struct err *err);
 
 /* A new file with these bytes under `path`, durably, or the old one untouched. PRIVATE: of mode
  * 0600, also when several processes write it; NEW: ERR_OTHER when there is one of that name. */
 enum disk_file { DISK_SHARED, DISK_PRIVATE, DISK_PRIVATE_NEW };
-int disk_write_file(const struct disk *disk, const char *path, const void *data, size_t len,
-                    enum disk_file kind, struct err *err);
+[[nodiscard]] int disk_write_file(const struct disk *disk, const char *path, const void *data,
+                                  size_t len, enum disk_file kind, struct err *err);
 
 /* Renames the file `from` to the first free one of PATH.bak, PATH.bak2, ..., which is written to
  * backup[PATH_MAX]. 0, or -1 with errno. */
 int disk_back_up(const char *from, const char *path, char backup[]);
 
 /* Makes the names in a folder durable. */
-int disk_sync_folder(const struct disk *disk, const char *path, struct err *err);
+[[nodiscard]] int disk_sync_folder(const struct disk *disk, const char *path, struct err *err);
 
 /* mkdir -p, mode 0700, durably; *made (may be NULL) tells whether the last one is new. */
-int disk_make_folder(const struct disk *disk, const char *path, bool *made, struct err *err);
+[[nodiscard]] int disk_make_folder(const struct disk *disk, const char *path, bool *made,
+                                   struct err *err);
 
 /* The folder that holds path ("." for a bare name), in folder[PATH_MAX], which is returned. */
 const char *disk_folder_of(const char *path, char folder[]);

@@ -29,8 +29,10 @@ struct npy_head {
 };
 
 /* Reads the head from the first len bytes of a file. ERR_STORAGE when it is none of ours. */
-int npy_parse_head(const void *head, size_t len, struct npy_head *out, struct err *err);
+[[nodiscard]] int npy_parse_head(const void *head, size_t len, struct npy_head *out,
+                                 struct err *err);
 /* The same of any array of numbers, in whatever order. */
-int npy_parse_any_head(const void *head, size_t len, struct npy_head *out, struct err *err);
+[[nodiscard]] int npy_parse_any_head(const void *head, size_t len, struct npy_head *out,
+                                     struct err *err);
 
 #endif

@@ -33,21 +33,21 @@ struct args {
 /* Parses argv[0..argc). An option is looked up in `own` (may be NULL), then in `global`. ERR_USAGE
  * with a "did you mean" where there is a near name. `stop_at_word`: everything from the first word
  * on is left alone and *used says how many arguments were read (to find the command's name). */
-int args_parse(int argc, char *const *argv, const struct option_spec *own,
-               const struct option_spec *global, bool stop_at_word, struct args *out, int *used,
-               struct err *err);
+[[nodiscard]] int args_parse(int argc, char *const *argv, const struct option_spec *own,
+                             const struct option_spec *global, bool stop_at_word, struct args *out,
+                             int *used, struct err *err);
 
 bool args_has(const struct args *args, const char *name);
 const char *args_value(const struct args *args, const char *name); /* the last one given, or NULL */
 
 /* Reads an option's value. What it is read into stays as it is where there is none. ERR_USAGE. */
-int args_integer(const struct args *args, const char *name, long least, long most, long *value,
-                 struct err *err);
+[[nodiscard]] int args_integer(const struct args *args, const char *name, long least, long most,
+                               long *value, struct err *err);
 /* The place of the value among words, of which the last one is NULL. */
-int args_choice(const struct args *args, const char *name, const char *const *words, int *place,
-                struct err *err);
+[[nodiscard]] int args_choice(const struct args *args, const char *name, const char *const *words,
+                              int *place, struct err *err);
 
 /* Opens a program's log as its option --log says: warn, info (without it) or debug. */
-int args_open_log(const struct args *args, const char *program, struct err *err);
+[[nodiscard]] int args_open_log(const struct args *args, const char *program, struct err *err);
 
 #endif

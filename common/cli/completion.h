@@ -8,6 +8,7 @@
  * JOB.json files of that ending, JOB what `PROGRAM list --names` prints, anything else nothing. */
 
 /* shell: "bash", "zsh" or "fish"; ERR_USAGE for another one. */
-int completion_script(const struct manual *m, const char *shell, FILE *out, struct err *err);
+[[nodiscard]] int completion_script(const struct manual *m, const char *shell, FILE *out,
+                                    struct err *err);
 
 #endif

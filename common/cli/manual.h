@@ -32,6 +32,6 @@ void manual_help_command(const struct manual *m, const struct manual_command *c,
 
 /* Answers --help, --version, --man and --completion SHELL on standard output: 1 when one of them
  * was given, 0 when none, -1 with err. */
-int manual_asked(const struct manual *m, const struct args *args, struct err *err);
+[[nodiscard]] int manual_asked(const struct manual *m, const struct args *args, struct err *err);
 
 #endif

@@ -15,7 +15,7 @@ void search_query_explain(const struct job *job, const double *coordinates, stru
 void search_query_span(struct executor *e, const double *coordinates, double span[2]);
 
 /* As executor_variables, for valid times from `start` on. A point without a solution fails. */
-int search_query_curve(struct executor *e, const struct trajectory_request *r, double start,
-                       uint8_t *status, struct err *err);
+[[nodiscard]] int search_query_curve(struct executor *e, const struct trajectory_request *r,
+                                     double start, uint8_t *status, struct err *err);
 
 #endif

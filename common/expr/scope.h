@@ -37,7 +37,7 @@ struct expr_summary {
 };
 
 /* Parses a text and evaluates it. `values` may be NULL. */
-int scope_evaluate(const char *text, const struct expr_scope *scope, const double *values,
-                   struct expr_summary *out, struct err *err);
+[[nodiscard]] int scope_evaluate(const char *text, const struct expr_scope *scope,
+                                 const double *values, struct expr_summary *out, struct err *err);
 
 #endif

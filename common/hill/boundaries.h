@@ -19,7 +19,7 @@ struct boundaries {
 };
 
 /* ERR_JOB_REFUSED for an equation without edges of stability. */
-int boundaries_trace(const struct job *job, struct boundaries *out, struct err *err);
+[[nodiscard]] int boundaries_trace(const struct job *job, struct boundaries *out, struct err *err);
 void boundaries_fini(struct boundaries *e);
 
 /* Returns the axis y, or -1 if there is none. If either of two axes could be y, but they cannot

@@ -70,7 +70,7 @@ void page_job_list_omitted(const struct job *job, struct buf *out)
 static struct json *parse_text(const struct buf *text)
 {
     struct json *root = NULL;
-    job_parse_json((const char *)text->data, text->len, &root, NULL);
+    (void)job_parse_json((const char *)text->data, text->len, &root, NULL);
     return root;
 }
 

@@ -8,7 +8,7 @@
 #define PAGE_JOB_ROWS_MAX 1000 /* of "points"; each is an entry of a menu */
 
 /* Refuses a job that the page cannot show. */
-int page_job_check(const struct job *job, struct err *err);
+[[nodiscard]] int page_job_check(const struct job *job, struct err *err);
 
 /* Appends the names of the indexed outputs, separated by commas. */
 void page_job_list_omitted(const struct job *job, struct buf *out);

@@ -70,10 +70,11 @@ uint64_t parameter_table_bytes(const struct job *job);
 size_t parameter_table_locate(const struct job *job, uint32_t tile, uint64_t *offset);
 
 /* Refuses a job that has a table whose values have not been loaded. */
-int parameter_table_check_loaded(const struct job *job, struct err *err);
+[[nodiscard]] int parameter_table_check_loaded(const struct job *job, struct err *err);
 
 /* Refuses a job with points, which the named feature cannot handle. */
-int parameter_table_refuse(const struct job *job, const char *feature, struct err *err);
+[[nodiscard]] int parameter_table_refuse(const struct job *job, const char *feature,
+                                         struct err *err);
 
 /* Returns the job with points, owned and without tiles. Takes both arguments. */
 struct job *parameter_table_create_job(struct parameter_table *table, struct job *base);

@@ -21,7 +21,8 @@ static inline size_t point_set_index(const struct point_set *p, size_t i)
 }
 
 /* Refuses (ERR_USAGE) coordinates that are not finite. */
-int point_set_check(const struct point_set *p, const struct job *job, struct err *err);
+[[nodiscard]] int point_set_check(const struct point_set *p, const struct job *job,
+                                  struct err *err);
 
 /* Some axes of a job, in ascending order. Points that agree in all of them form a group. */
 struct axis_list {

@@ -31,6 +31,6 @@ void job_set_stored(struct job *job, const struct job_stored *from);
 void job_stored_destroy(struct job_stored *stored);
 
 /* Refuses a read-only job, and names the cause. */
-int job_check_solvable(const struct job *job, struct err *err);
+[[nodiscard]] int job_check_solvable(const struct job *job, struct err *err);
 
 #endif

@@ -63,7 +63,8 @@ int json_scan_fail(struct json_reader *s, size_t at, const char *hint, const cha
 int json_scan_unexpected(struct json_reader *s, const char *wanted, const char *hint);
 
 /* Fills nodes, numbers and strings of a document whose text is set. */
-int json_scan(struct json_document *document, const struct json_limits *limits, struct err *err);
+[[nodiscard]] int json_scan(struct json_document *document, const struct json_limits *limits,
+                            struct err *err);
 
 /* Line and column, in characters, of an offset. */
 void json_locate(const struct json_document *document, size_t at, int *line, int *column);

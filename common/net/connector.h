@@ -12,8 +12,8 @@
  * broker that the key pins, and to no other. A host name may have addresses of either kind: IPv4 is
  * tried first, then each in turn until one has let it in. */
 struct connector;
-int connector_open(void *zmq_ctx, const char *endpoint, const struct key *key,
-                   struct connector **out, struct err *err);
+[[nodiscard]] int connector_open(void *zmq_ctx, const char *endpoint, const struct key *key,
+                                 struct connector **out, struct err *err);
 void *connector_socket(const struct connector *d); /* borrowed until connector_close */
 void connector_close(struct connector *d, int linger_ms);
 

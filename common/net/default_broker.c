@@ -102,7 +102,7 @@ int default_broker_find(const char *keys, unsigned roles, struct default_broker 
     if (is_named || !key_find_default_folder(roles, out->key_folder))
         *out->key_folder = '\0';
     /* An unusable key is reported when it is needed for a connection. */
-    key_find_address(is_named ? keys : out->key_folder, roles, out->address, NULL);
+    (void)key_find_address(is_named ? keys : out->key_folder, roles, out->address, NULL);
     if (*out->key_folder && is_running(&own))
         return refuse_ambiguous(&own, out, err);
     if (!*out->address)

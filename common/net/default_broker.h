@@ -18,18 +18,19 @@ struct default_broker {
 };
 
 /* For a broker. Creates the private folder if the address is in it. */
-int default_broker_prepare(bool is_shared, struct default_broker *out, struct err *err);
+[[nodiscard]] int default_broker_prepare(bool is_shared, struct default_broker *out,
+                                         struct err *err);
 
 /* For a client or a worker. `keys` is the place that the user has named, as for key_for. A key's
  * address precedes both defaults. ERR_USAGE if a key was merely found in a default folder, and the
  * user's own broker is running too. */
-int default_broker_find(const char *keys, unsigned roles, struct default_broker *out,
-                        struct err *err);
+[[nodiscard]] int default_broker_find(const char *keys, unsigned roles, struct default_broker *out,
+                                      struct err *err);
 
 /* Returns 1 if a connection to the endpoint is safe, which is always so unless it is the user's own
  * address. Returns 0 while the folder of that address is missing, since anybody could still create
  * it, and -1 if that folder is not private. */
-int default_broker_check(const char *endpoint, struct err *err);
+[[nodiscard]] int default_broker_check(const char *endpoint, struct err *err);
 
 /* If the endpoint is one of the two defaults, appends to the text of an error which brokers listen
  * at the other one. */

@@ -19,7 +19,7 @@ bool options_set_broker_key(void *socket, const struct key *key);
 bool options_set_peer_key(void *socket, const struct key *key, size_t pin);
 
 /* Closes a socket that could not be made as it should be; -1. */
-int options_refuse(void *socket, struct err *err);
+[[nodiscard]] int options_refuse(void *socket, struct err *err);
 
 /* What a peer with that key (NULL: none) gets to see. Waits for two attempts at most. */
 enum connector_view connector_try(void *zmq_ctx, const char *endpoint, const struct key *key);

@@ -11,6 +11,6 @@ enum {
 /* Whether a library can start so many threads. Asked before it does, at the first socket or the
  * first work for the pool: both libraries abort the process where a limit forbids them. Returns 0,
  * or -1 with an error that names the limit. */
-int io_threads_check(unsigned count, struct err *err);
+[[nodiscard]] int io_threads_check(unsigned count, struct err *err);
 
 #endif

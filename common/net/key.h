@@ -42,26 +42,26 @@ void key_make(struct key *key); /* a new pair; the rest is left alone */
 void key_wipe(struct key *key); /* all of it, so that no copy stays in memory */
 
 /* ERR_NOT_AUTHORISED when it is missing, may be read by others, or is no key. */
-int key_read(const char *path, struct key *key, struct err *err);
+[[nodiscard]] int key_read(const char *path, struct key *key, struct err *err);
 /* Appears whole, 0600, durable. `fresh`: ERR_OTHER when there is one already. */
-int key_write(const char *path, const struct key *key, bool fresh, struct err *err);
+[[nodiscard]] int key_write(const char *path, const struct key *key, bool fresh, struct err *err);
 
 /* The key of one of these roles at `place`: a key file, or a folder with just one that fits. */
-int key_find(const char *place, unsigned roles, struct key *key, struct err *err);
+[[nodiscard]] int key_find(const char *place, unsigned roles, struct key *key, struct err *err);
 
 /* ERR_USAGE unless a key file can hold this address, and other machines can connect to it. */
-int key_check_address(const char *address, struct err *err);
+[[nodiscard]] int key_check_address(const char *address, struct err *err);
 /* Whether the default folders hold one suitable key, which has an address. Names that folder. */
 enum { KEY_FOLDER_ROOM = 1024 };
 bool key_find_default_folder(unsigned roles, char folder[KEY_FOLDER_ROOM]);
 /* Copies the address of the key at `place`, which is as for key_for; "" if there is none. */
-int key_find_address(const char *place, unsigned roles, char address[KEY_ADDRESS_ROOM],
-                     struct err *err);
+[[nodiscard]] int key_find_address(const char *place, unsigned roles,
+                                   char address[KEY_ADDRESS_ROOM], struct err *err);
 
 /* The key for an endpoint. `place` is what the user said (--keys, HILLSWEEP_KEYS, configuration),
  * NULL: nothing. Without a word the folders $XDG_CONFIG_HOME/hillsweep/keys and /etc/hillsweep/keys
  * count, for addresses beyond this machine. *have false: go without. ipc:// never takes a key. */
-int key_for(const char *endpoint, const char *place, unsigned roles, struct key *key, bool *have,
-            struct err *err);
+[[nodiscard]] int key_for(const char *endpoint, const char *place, unsigned roles, struct key *key,
+                          bool *have, struct err *err);
 
 #endif

@@ -28,28 +28,30 @@ struct key_folder { /* the allowed file */
 
 /* ERR_NOT_AUTHORISED when the file cannot be read or may be changed by others. `out` is filled also
  * when some lines are broken. */
-int key_folder_read(const char *folder, struct key_folder *out, struct err *err);
+[[nodiscard]] int key_folder_read(const char *folder, struct key_folder *out, struct err *err);
 void key_folder_fini(struct key_folder *k);
 
 /* The broker's own pair. ERR_NOT_AUTHORISED when there is none. */
-int key_folder_broker(const char *folder, struct key *key, struct err *err);
+[[nodiscard]] int key_folder_broker(const char *folder, struct key *key, struct err *err);
 
 /* Makes NAME.key (its path in `path`) and lets it in; makes the folder and the broker's pair when
  * there are none. ERR_OTHER when the name is taken. `address`, the broker's, may be NULL. */
-int key_folder_new(const char *folder, enum role role, const char *name, const char *address,
-                   char *path, size_t size, struct err *err);
+[[nodiscard]] int key_folder_new(const char *folder, enum role role, const char *name,
+                                 const char *address, char *path, size_t size, struct err *err);
 
 /* Revokes all keys of that name; its key file, if it is here, is removed. */
-int key_folder_revoke(const char *folder, const char *name, struct err *err);
+[[nodiscard]] int key_folder_revoke(const char *folder, const char *name, struct err *err);
 
 /* A rotation has two steps. prepare: the next pair is made, and pinned beside the present one in
  * the key files that are here (those elsewhere: key_folder_pin). rotate: it takes the place of the
  * present one. Without the first step the second leaves everybody out whose file is not here.
  * `public` (41 bytes) receives the key to be pinned. */
-int key_folder_prepare(const char *folder, char public[KEY_CHARS + 1], struct err *err);
-int key_folder_rotate(const char *folder, char public[KEY_CHARS + 1], struct err *err);
+[[nodiscard]] int key_folder_prepare(const char *folder, char public[KEY_CHARS + 1],
+                                     struct err *err);
+[[nodiscard]] int key_folder_rotate(const char *folder, char public[KEY_CHARS + 1],
+                                    struct err *err);
 
 /* Pins the broker's next (or new) key in one key file, beside the one that it has. */
-int key_folder_pin(const char *file, const char *public, struct err *err);
+[[nodiscard]] int key_folder_pin(const char *file, const char *public, struct err *err);
 
 #endif

@@ -23,7 +23,8 @@ struct wakeup {
 };
 
 /* The poll handle is the loop's: to be closed like all the others. ERR_OTHER without an eventfd. */
-int wakeup_open(struct wakeup *w, uv_loop_t *loop, wakeup_fn *fn, void *arg, struct err *err);
+[[nodiscard]] int wakeup_open(struct wakeup *w, uv_loop_t *loop, wakeup_fn *fn, void *arg,
+                              struct err *err);
 
 /* From any thread and without a lock. wake: a struct wakeup. */
 void wakeup_send(void *wake);

@@ -20,12 +20,13 @@ struct job_block {
 };
 
 /* Solves the block as scattered points. Point `first` goes to the start of `out`. */
-int job_block_solve_scattered(struct executor *e, const struct job_block *block,
-                              const struct arrays *out, struct progress *progress, struct err *err);
+[[nodiscard]] int job_block_solve_scattered(struct executor *e, const struct job_block *block,
+                                            const struct arrays *out, struct progress *progress,
+                                            struct err *err);
 
 /* As sweep_tile, for a job with "points". */
-int job_block_solve_table(struct executor *e, const struct job *job,
-                          const struct job_tile *rectangle, const struct arrays *out,
-                          struct progress *progress, struct err *err);
+[[nodiscard]] int job_block_solve_table(struct executor *e, const struct job *job,
+                                        const struct job_tile *rectangle, const struct arrays *out,
+                                        struct progress *progress, struct err *err);
 
 #endif

@@ -34,14 +34,15 @@ void part_list_points(const struct part *part, size_t columns, uint64_t *index);
 
 /* As sweep_tile, and with the same results. It must run under an arena. `rows` may be NULL;
  * otherwise it replaces the job's table, and has a row for each point of the part. */
-int part_solve(struct executor *e, const struct job *job, const struct part *part,
-               const double *rows, const struct arrays *out, struct progress *progress,
-               struct err *err);
+[[nodiscard]] int part_solve(struct executor *e, const struct job *job, const struct part *part,
+                             const double *rows, const struct arrays *out,
+                             struct progress *progress, struct err *err);
 
 /* The same for any points of a job that may be interleaved. Of the block, only job, count, index
  * and rows are set. */
-int part_solve_listed(struct executor *e, struct job_block block, const struct arrays *out,
-                      struct progress *progress, struct err *err);
+[[nodiscard]] int part_solve_listed(struct executor *e, struct job_block block,
+                                    const struct arrays *out, struct progress *progress,
+                                    struct err *err);
 
 /* Copies the results of the part to their places in the arrays of the whole grid. */
 void part_scatter(const struct part *part, const struct job *job, const struct arrays *from,

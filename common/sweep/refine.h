@@ -17,7 +17,8 @@ bool refine_applies(const struct plan *plan);
 bool refine_would_apply(const struct job *job, const struct plan *plan);
 
 /* As sweep_tile, for a plan to which refinement applies. */
-int refine_block(struct executor *e, const struct job *job, const struct job_tile *rectangle,
-                 const struct arrays *out, struct progress *progress, struct err *err);
+[[nodiscard]] int refine_block(struct executor *e, const struct job *job,
+                               const struct job_tile *rectangle, const struct arrays *out,
+                               struct progress *progress, struct err *err);
 
 #endif

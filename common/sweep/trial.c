@@ -58,7 +58,8 @@ void trial_run(const struct job *job, const struct trial_limits *limits, arena_w
     t.end_ns = limits->cpu_ns() + (int64_t)(1e9 * limits->seconds);
     cancel_begin(&scope, is_cancelled, &t);
     struct work_tally *outer = work_tally_request(NULL); /* a trial is not the caller's work */
-    arena_run(&arena, compare, &t, &err);
+    /* A trial that fails or runs out of time leaves its outcome as it is. */
+    (void)arena_run(&arena, compare, &t, &err);
     work_tally_request(outer);
     cancel_end(&scope);
     for (struct trial_variant *v = t.variant; v < t.variant + TRIAL_VARIANTS_MAX; v++) {

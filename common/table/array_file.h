@@ -42,8 +42,9 @@ struct array_file {
 /* `out` must be zeroed; its buffers are returned owned, also after a failure. Errors are those of
  * table_read. A matrix whose request has one subscript is refused, unless it has only one row or
  * one column. */
-int array_file_read(const struct table_source *source, const struct array_request *request,
-                    struct array_file *out, struct err *err);
+[[nodiscard]] int array_file_read(const struct table_source *source,
+                                  const struct array_request *request, struct array_file *out,
+                                  struct err *err);
 
 static inline void array_file_fini(struct array_file *file)
 {

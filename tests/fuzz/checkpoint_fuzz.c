@@ -74,7 +74,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     repair_checksums(input.data, size);
     for (size_t k = 0; k < 2; k++) {
         if (job[k] == NULL)
-            job_parse(text[k], strlen(text[k]), NULL, &job[k], NULL);
+            (void)job_parse(text[k], strlen(text[k]), NULL, &job[k], NULL);
         assert(job[k] != NULL);
         merge_runs(job[k], input.data, size);
         if (piece_record_is_file(&input, PIECE_KIND_CHECKPOINT))

@@ -250,13 +250,13 @@ static void ask(struct sim *s, enum what what)
     srv->now_ms = s->now_ms;
     switch (what) {
     case PAUSE:
-        scheduler_job_pause(srv->queue, s->now_ms, job, &err);
+        (void)scheduler_job_pause(srv->queue, s->now_ms, job, &err);
         break;
     case RESUME:
-        scheduler_job_resume(srv->queue, s->now_ms, job, &err);
+        (void)scheduler_job_resume(srv->queue, s->now_ms, job, &err);
         break;
     case CANCEL:
-        scheduler_job_cancel(srv->queue, s->now_ms, job, &err);
+        (void)scheduler_job_cancel(srv->queue, s->now_ms, job, &err);
         break;
     case PRIORITY:
         if (scheduler_job_priority(srv->queue, s->now_ms, job, (int32_t)dice_between(s, -1, 1),
@@ -359,7 +359,7 @@ static void resume_all(struct sim *s)
 {
     struct err err;
     for (uint32_t id = 1; id <= s->job_count; id++)
-        scheduler_job_resume(s->house.s.queue, s->now_ms, id, &err);
+        (void)scheduler_job_resume(s->house.s.queue, s->now_ms, id, &err);
     wake_workers(s);
     house_settle(s);
 }

@@ -300,11 +300,11 @@ static double measure_pause_loss_s(struct sim *s)
 {
     submit_point(s, 100, 1e-4);
     run_for(s, 50000);
-    scheduler_job_pause(s->house.s.queue, s->now_ms, 1, NULL);
+    (void)scheduler_job_pause(s->house.s.queue, s->now_ms, 1, NULL);
     run_for(s, 60000);
     if (get_status(s).points_done > 0)
         sim_fail(s, "the worker has continued during the pause");
-    scheduler_job_resume(s->house.s.queue, s->now_ms, 1, NULL);
+    (void)scheduler_job_resume(s->house.s.queue, s->now_ms, 1, NULL);
     return finish_s(s) - 160;
 }
 

@@ -93,6 +93,15 @@ class Survival(Inputs):
         self.assertEqual(read_folder(self.path("driven")), before)
         self.assert_spared("scope.csv", "results", "./driven", "-o", "scope.csv")
 
+    def test_a_run_fails_if_it_cannot_record_a_new_input(self):
+        self.client("run", "driven.json")
+        self.write_job(DRIVEN, "copy.json")
+        os.mkdir(self.path("driven/.hillsweep-inputs.tmp"))  # the record is first written under this name
+        self.assertIn(".hillsweep-inputs", self.client("run", "copy.json", "-o", "driven", code=11).stderr)
+        os.rmdir(self.path("driven/.hillsweep-inputs.tmp"))
+        self.client("run", "copy.json", "-o", "driven")
+        self.assert_spared("copy.json", "results", "./driven", "-o", "copy.json")
+
     def test_a_folder_without_a_record_is_judged_by_the_job_beside_it(self):
         self.client("run", "patients.json")
         os.remove(self.path("patients/.hillsweep-inputs"))

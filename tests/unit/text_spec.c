@@ -179,7 +179,7 @@ double *text_spec_tabulate(struct text_spec *t, enum interpolation kind, size_t 
     struct drive *exact = NULL;
     if (text_slice_init(&s, t, NULL) == 0) {
         s.slice->formulation.drive.w_to = end;
-        drive_create(&s.slice->formulation.drive, &exact, NULL);
+        (void)drive_create(&s.slice->formulation.drive, &exact, NULL);
     }
     assert(exact != NULL);
     for (size_t i = 0; i < count; i++) {

@@ -20,13 +20,13 @@ struct guard_limits {
 
 /* Prepares one of `threads` solver threads. After -1 there is no watchdog and no stall limit, but
  * everything else works. */
-int guard_open(const struct guard_limits *limits, unsigned threads, struct err *err);
+[[nodiscard]] int guard_open(const struct guard_limits *limits, unsigned threads, struct err *err);
 void guard_close(void);
 
 /* Runs work(arg), and stops it once *cancel is set or a limit is exceeded. Returns -1 with
  * ERR_TIMED_OUT or ERR_NO_MEMORY in the latter case, in which its results must not be used. */
-int guard_run(void (*work)(void *arg), void *arg, const atomic_bool *cancel, bool is_last_resort,
-              struct err *err);
+[[nodiscard]] int guard_run(void (*work)(void *arg), void *arg, const atomic_bool *cancel,
+                            bool is_last_resort, struct err *err);
 
 void guard_note_progress(void);
 

@@ -13,7 +13,7 @@ enum { WATCHDOG_TICK_MS = 20 };
  * was interrupted in the C library, and may hold a lock. */
 typedef void watchdog_tick_fn(bool may_unwind);
 
-int watchdog_start(watchdog_tick_fn *on_tick, struct err *err);
+[[nodiscard]] int watchdog_start(watchdog_tick_fn *on_tick, struct err *err);
 
 /* Does nothing if the thread has no watchdog. */
 void watchdog_stop(void);

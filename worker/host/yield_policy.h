@@ -32,7 +32,7 @@ struct yield_policy {
 };
 
 /* ERR_USAGE with the rules that there are. */
-int yield_policy_parse(const char *text, struct yield_policy *rules, struct err *err);
+[[nodiscard]] int yield_policy_parse(const char *text, struct yield_policy *rules, struct err *err);
 /* The share of its core that a solver thread is to have at least while others want it. */
 double yield_policy_core_share(const struct yield_policy *rules);
 

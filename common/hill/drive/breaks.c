@@ -229,7 +229,7 @@ static double time_of(const struct search *s, double x)
 static double value_at(struct search *s, double t, double level, double *off)
 {
     double value = level, error = 0, noise = 0;
-    function_eval(&s->argument, 1, &t, &value, &error, &noise, NULL);
+    (void)function_eval(&s->argument, 1, &t, &value, &error, &noise, NULL);
     *off = error + noise;
     return value - level;
 }
@@ -423,7 +423,8 @@ static int search_argument(struct search *s, const struct gauss *g, struct err *
     int rc = 0;
     for (size_t count = 0; rc == 0 && span.from < s->to && has_room(s);) {
         struct curve c = {0};
-        curve_build(&c, g, function_eval, &s->argument, &span, NULL);
+        /* A curve that could not be completed is searched as far as it goes. */
+        (void)curve_build(&c, g, function_eval, &s->argument, &span, NULL);
         rc = search_curve(s, &c, err);
         const bool continues = c.count > CURVE_SEGMENTS_MAX && count < s->known->count_max &&
                                !curve_exceeds_limit(&c, s->to, s->known->count_max - count);

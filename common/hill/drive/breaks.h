@@ -26,8 +26,8 @@ void breaks_add(struct breaks *b, double t, double off, double near);
 /* Adds those of a function between `from` and `to`. The argument of each switch becomes a curve of
  * its own, whose zeros are isolated and then placed by the argument itself. The search stops after
  * b->count_max breaks. Returns -1 where they are too dense to be listed. */
-int breaks_find(struct breaks *b, const struct function *f, const struct gauss *g, double from,
-                double to, struct err *err);
+[[nodiscard]] int breaks_find(struct breaks *b, const struct function *f, const struct gauss *g,
+                              double from, double to, struct err *err);
 
 /* Adds to the errors of the curve of f what misplaced jumps and uncertain touches amount to. */
 void breaks_blur(const struct breaks *b, struct function *f, struct curve *c);

@@ -81,8 +81,8 @@ struct curve_span {
     size_t segments_max; /* see curve_exceeds_limit */
     struct touches touches;
 };
-int curve_build(struct curve *c, const struct gauss *g, curve_fn *fn, void *arg,
-                const struct curve_span *span, struct err *err);
+[[nodiscard]] int curve_build(struct curve *c, const struct gauss *g, curve_fn *fn, void *arg,
+                              const struct curve_span *span, struct err *err);
 
 /* The end of the run that starts at t: the first stop after t, or `to`. */
 double curve_next_stop(const double *stops, size_t stop_count, double t, double to);

@@ -16,13 +16,13 @@ struct function {
 void function_fini(struct function *f);
 
 /* A curve_fn of a struct function. */
-int function_eval(void *arg, size_t n, const double *t, double *value, double *error, double *noise,
-                  struct err *err);
+[[nodiscard]] int function_eval(void *arg, size_t n, const double *t, double *value, double *error,
+                                double *noise, struct err *err);
 
 /* A curve_exact_fn, for up to GAUSS_MAX times. The variables of y are read at the exact times.
  * With `corrects_time`, the expression's own dependence on t is corrected to first order; its noise
  * stays, because the expression rounds multiples of t. */
-int function_eval_exact(void *arg, size_t n, const double *t, const double *low, double *value,
-                        double *error, double *noise, struct err *err);
+[[nodiscard]] int function_eval_exact(void *arg, size_t n, const double *t, const double *low,
+                                      double *value, double *error, double *noise, struct err *err);
 
 #endif

@@ -25,6 +25,7 @@ struct series_check {
 struct deviation {
     double off, size;
 };
-int series_check(const struct series_check *g, struct deviation *seen, struct err *err);
+[[nodiscard]] int series_check(const struct series_check *g, struct deviation *seen,
+                               struct err *err);
 
 #endif

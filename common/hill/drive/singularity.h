@@ -8,6 +8,7 @@
 
 /* Refuses a function on [from, to] if from is 0 and the function grows there like t^-order or
  * faster. */
-int singularity_check(struct function *f, double from, double to, double order, struct err *err);
+[[nodiscard]] int singularity_check(struct function *f, double from, double to, double order,
+                                    struct err *err);
 
 #endif

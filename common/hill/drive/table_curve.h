@@ -6,7 +6,7 @@
 
 /* Appends the pieces of a table to an empty curve, raised by an offset that has an error of its
  * own. Returns -1 if a piece is not finite. */
-int table_curve_build(struct curve *c, const struct model_table *table, double offset,
-                      double offset_error, struct err *err);
+[[nodiscard]] int table_curve_build(struct curve *c, const struct model_table *table, double offset,
+                                    double offset_error, struct err *err);
 
 #endif

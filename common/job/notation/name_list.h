@@ -21,6 +21,6 @@
  *   unused_lines the whole lines among the equations that define a quantity which nothing uses
  *
  * Fails only if the text is not a JSON object. */
-int name_list_format(const char *text, size_t len, struct buf *out, struct err *err);
+[[nodiscard]] int name_list_format(const char *text, size_t len, struct buf *out, struct err *err);
 
 #endif

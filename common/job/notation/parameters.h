@@ -36,8 +36,9 @@ struct edited_job {
 
 /* Fills an empty *out, which is owned in any case. If the job has no parameter of a name, the error
  * has the code ERR_USAGE, the kind ERR_KIND_NOT_A_PARAMETER, and that name as its subject. */
-int parameters_set(const char *text, size_t len, const struct parameter_changes *changes,
-                   struct edited_job *out, struct err *err);
+[[nodiscard]] int parameters_set(const char *text, size_t len,
+                                 const struct parameter_changes *changes, struct edited_job *out,
+                                 struct err *err);
 
 /* Adds the warning to the job that has been read from the edited text. */
 void edited_job_warn(struct edited_job *edited, struct job *job);

@@ -53,11 +53,12 @@ struct period_use {
  * - NODE_NONE, if none is declared and nothing depends on time. `mu` and `stable` need none then.
  *
  * Refuses a false period, and terms without one, with ERR_JOB_REFUSED and no path. */
-int period_resolve(struct model *m, struct period_use use, node_id *period, struct err *err);
+[[nodiscard]] int period_resolve(struct model *m, struct period_use use, node_id *period,
+                                 struct err *err);
 
 /* The part of period_resolve that settles m->period. *is_unverified is set if a declared period may
  * hold for some values of the parameters only. */
-int period_resolve_terms(struct model *m, const struct period_terms *t, bool *is_unverified,
-                         struct err *err);
+[[nodiscard]] int period_resolve_terms(struct model *m, const struct period_terms *t,
+                                       bool *is_unverified, struct err *err);
 
 #endif

@@ -20,8 +20,8 @@
 
 /* Parses text within the limits. It accepts and refuses exactly what json_parse does, with the same
  * errors. *out is returned owned, and is NULL after an error. */
-int message_parse(const void *text, size_t len, const struct json_limits *limits, cJSON **out,
-                  struct err *err);
+[[nodiscard]] int message_parse(const void *text, size_t len, const struct json_limits *limits,
+                                cJSON **out, struct err *err);
 
 /* Takes the message and appends it as one line, with a space after each colon and comma and without
  * a line end. Every number reads back with the same bits. Invalid UTF-8 becomes U+FFFD. */

@@ -9,8 +9,9 @@
 enum variant { VARIANT_SMOOTHED, VARIANT_ORIGINAL, VARIANTS };
 
 /* Like the `setup` of a method. Takes the smoothed model. */
-int variants_set_up(const struct model_problem *problem, const struct method *integrator,
-                    struct model *smoothed, void **shared, struct err *err);
+[[nodiscard]] int variants_set_up(const struct model_problem *problem,
+                                  const struct method *integrator, struct model *smoothed,
+                                  void **shared, struct err *err);
 
 /* These are members of such a method. */
 void variants_destroy(void *shared);

@@ -24,7 +24,8 @@ struct background {
 };
 
 /* Borrows the problem. background_fini must follow, even after a failure. */
-int background_init(struct background *b, const struct linear_problem *p, struct err *err);
+[[nodiscard]] int background_init(struct background *b, const struct linear_problem *p,
+                                  struct err *err);
 void background_fini(struct background *b);
 
 #endif

@@ -30,8 +30,8 @@ node_id derived_add_duration(struct derived *d);
 void derived_keep_states(struct derived *d, const bool *keep);
 
 /* Ends the construction. The end time is the initial time plus the point node `duration`. */
-int derived_finish(struct derived *d, const struct model_problem *source, node_id duration,
-                   struct err *err);
+[[nodiscard]] int derived_finish(struct derived *d, const struct model_problem *source,
+                                 node_id duration, struct err *err);
 
 struct derived_work {
     const struct derived *derived;

@@ -54,8 +54,8 @@ struct linear_problem {
 
 /* Borrows the members of `source`. Refuses observables that the model does not have. In either case
  * linear_problem_fini must follow. */
-int linear_problem_init(struct linear_problem *p, const struct model_problem *source,
-                        struct err *err);
+[[nodiscard]] int linear_problem_init(struct linear_problem *p, const struct model_problem *source,
+                                      struct err *err);
 void linear_problem_fini(struct linear_problem *p);
 
 /* For nu: returns the index in a record of the velocity (0) or the position (1) of the solution

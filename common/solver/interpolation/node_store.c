@@ -62,7 +62,8 @@ static struct entry *find_entry(struct node_store *s, const struct node_task *ta
         const size_t total = a.bytes + (newest != NULL ? newest->total_bytes : 0);
         if (total > STORE_BYTES_MAX)
             return NULL;
-        arena_run_for(s, allocate, &a, NULL);
+        /* A failed allocation does not return here, but unwinds. */
+        (void)arena_run_for(s, allocate, &a, NULL);
         *a.entry = (struct entry){newest, total, *task->cell,
                                   .is_solved = (void *)(a.entry->value + numbers)};
         if (atomic_compare_exchange_strong(&s->newest, &newest, a.entry))

@@ -13,8 +13,9 @@ struct model_plan;
 /* Borrows the model, and copies the array of its grid's axes, [parameter_count], whose values it
  * borrows. `reference` may be NULL; otherwise it integrates all trajectories. Errors are
  * ERR_JOB_REFUSED. *out is returned owned. */
-int model_plan_create(const struct model *m, const struct model_axis *axis,
-                      const struct method *reference, struct model_plan **out, struct err *err);
+[[nodiscard]] int model_plan_create(const struct model *m, const struct model_axis *axis,
+                                    const struct method *reference, struct model_plan **out,
+                                    struct err *err);
 void model_plan_destroy(struct model_plan *plan);
 
 const struct model_problem *model_plan_problem(const struct model_plan *plan);

@@ -75,7 +75,7 @@ static void workers_are_here_or_elsewhere(void **state)
     assert_int_equal(b.job_before, first);
     assert_true(a.threads_here > 0);
     assert_int_equal(b.threads_here, 0);
-    scheduler_job_priority(w->q, w->now_ms, second, 5, NULL);
+    assert_int_equal(scheduler_job_priority(w->q, w->now_ms, second, 5, NULL), 0);
     assert_int_equal(why(w, second).jobs_before, 0);
     assert_int_equal(why(w, second).jobs_beside, 1);
     world_advance(w, 700);

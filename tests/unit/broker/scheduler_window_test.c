@@ -160,7 +160,7 @@ static void test_windows_that_nobody_uses_do_not_stop_the_others(void **state)
     uint32_t job = big_job(w, 25), other = big_job(w, 25);
     for (size_t i = 0; i < 5; i++)
         world_hello(w, i);
-    scheduler_job_pause(w->q, w->now_ms, other, &err);
+    assert_int_equal(scheduler_job_pause(w->q, w->now_ms, other, &err), 0);
     world_act(w);
     world_store(w, 0);
     for (size_t i = 0; i < 5; i++) {

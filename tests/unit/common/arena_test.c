@@ -120,7 +120,7 @@ static int allocate(void *block, struct err *err)
 static int extend_own_and_shared(void *shared_child, struct err *err)
 {
     void *own_child = NULL, *own = mem_alloc(1, 8);
-    arena_run_for(own, allocate, (void *)&own_child, err);
+    (void)arena_run_for(own, allocate, (void *)&own_child, err);
     return arena_run_for(shared_child, allocate, shared_child, err);
 }
 

@@ -285,7 +285,7 @@ static void test_wrong_lengths_behind_a_right_checksum(void **state)
             uint32_t crc = crc_of(exact, a.len);
             memcpy(exact + 28, &crc, 4);
             struct wire_msg out;
-            wire_decode(exact, a.len, &out, NULL); /* either way, without harm */
+            (void)wire_decode(exact, a.len, &out, NULL); /* either way, without harm */
             free(exact);
         }
     }

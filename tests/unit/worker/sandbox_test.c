@@ -210,7 +210,7 @@ static bool the_loop_may_have_a_ring(void)
     struct err err;
     const struct loop_config config = {
         .endpoint = "ipc:///nonexistent/broker", .host = "test", .threads = 1, .sandbox = true};
-    loop_run(&config, &err);
+    (void)loop_run(&config, &err);
     return true;
 }
 

@@ -21,6 +21,6 @@ struct frame {
 };
 
 /* Fills the propagators and error weights of all parts. */
-int parts_fill(struct parts *p, const struct frame *f, struct err *err);
+[[nodiscard]] int parts_fill(struct parts *p, const struct frame *f, struct err *err);
 
 #endif

@@ -76,9 +76,9 @@ static inline double parts_drive_factor(size_t steps)
 
 /* One plan with parts of the given reach, each entry of each part to `target`. `record` has
  * increasing times from drive->t0 on; `from` is where the solution starts. */
-int parts_create(const struct drive *d, const struct grid *g, double from, const double *record,
-                 size_t record_count, double reach, double target, struct parts **out,
-                 struct err *err);
+[[nodiscard]] int parts_create(const struct drive *d, const struct grid *g, double from,
+                               const double *record, size_t record_count, double reach,
+                               double target, struct parts **out, struct err *err);
 void parts_destroy(struct parts *p);
 
 /* The subdivision that solves the grid at the least estimated cost for this tolerance. */

@@ -60,7 +60,8 @@ struct boundary {
 
 /* ERR_JOB_REFUSED when v changes its sign, when the damping is negative on average, or when there
  * is too much to trace. */
-int boundary_trace(const struct boundary_spec *spec, struct boundary *out, struct err *err);
+[[nodiscard]] int boundary_trace(const struct boundary_spec *spec, struct boundary *out,
+                                 struct err *err);
 void boundary_fini(struct boundary *b);
 
 /* "a_3", "b_3", "lower_3", "upper_3". Returns out. */

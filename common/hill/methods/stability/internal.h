@@ -13,7 +13,8 @@ struct boundary_traits {
     int v_is_negative;       /* or 0, everywhere */
 };
 
-int boundary_check(const struct boundary_spec *spec, struct boundary_traits *out, struct err *err);
+[[nodiscard]] int boundary_check(const struct boundary_spec *spec, struct boundary_traits *out,
+                                 struct err *err);
 
 struct tracer {
     const struct boundary_spec *spec;

@@ -13,8 +13,8 @@ struct shoot;
 
 /* The propagator over [from, to] for all a and q of g, with every digit there is. loss: the
  * integral of the damping, so that det M = e^-loss. */
-int shoot_create(const struct drive *d, const struct grid *g, double from, double to, double loss,
-                 struct shoot **out, struct err *err);
+[[nodiscard]] int shoot_create(const struct drive *d, const struct grid *g, double from, double to,
+                               double loss, struct shoot **out, struct err *err);
 void shoot_destroy(struct shoot *s);
 
 void shoot_row(struct shoot *s, double q); /* the q of what follows */

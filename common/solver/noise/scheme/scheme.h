@@ -100,7 +100,8 @@ struct scheme {
 };
 
 /* The scheme must be finalised even after a refusal. */
-int scheme_init(struct scheme *s, const struct model *m, bool has_steps, struct err *err);
+[[nodiscard]] int scheme_init(struct scheme *s, const struct model *m, bool has_steps,
+                              struct err *err);
 void scheme_fini(struct scheme *s);
 
 /* The step of single runs ends with so many results: the overshoots, then the tests for pulses. */

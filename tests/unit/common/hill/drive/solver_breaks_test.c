@@ -54,7 +54,7 @@ static void expressions_show_their_breaks(void **state)
         struct breaks b;
         breaks_init(&b);
         struct expr *e = compile(&f, cases[i].text);
-        breaks_find(&b, &f, &g, 0, cases[i].to, NULL);
+        (void)breaks_find(&b, &f, &g, 0, cases[i].to, NULL);
         print_message("%s\n", cases[i].text);
         assert_int_equal(b.count, cases[i].count);
         for (size_t k = 0; k < b.count; k++)
