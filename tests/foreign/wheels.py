@@ -223,7 +223,7 @@ def start_programs(trial):
 
 def inspect(trial):
     """Check the tags, and install the wheel as pip would on its platform."""
-    tag = f"cp311-abi3-{trial.target.tag}"
+    tag = f"cp315-abi3-{trial.target.tag}"
     assert trial.wheel.name.endswith(f"-{tag}.whl"), trial.wheel.name
     with zipfile.ZipFile(trial.wheel) as archive:
         (name,) = (name for name in archive.namelist() if name.endswith("/WHEEL"))
