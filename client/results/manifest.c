@@ -17,7 +17,7 @@
 enum {
     MANIFEST_BYTES_MAX = 1 << 20,
     SUMMED_BYTES_MAX = 1 << 18,  /* when writing: tiles.crc covers the larger files of a run */
-    CHECKED_BYTES_MAX = 1 << 26, /* when reading: the limit of _manifest.py */
+    CHECKED_BYTES_MAX = 1 << 26, /* when reading: the limit of _storage/manifest.py */
     FIELD_ROOM = 24,
 };
 

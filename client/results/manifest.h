@@ -5,7 +5,7 @@
 #include <stdbool.h>
 
 /* The record of the files that hillsweep has written into a folder: FOLDER/.hillsweep/manifest.
- * The Python package (_manifest.py) reads and writes the same format:
+ * The Python package (_storage/manifest.py) reads and writes the same format:
  *
  *     hillsweep manifest 1
  *     SIZE MTIME CHECKSUM NAME

@@ -32,7 +32,7 @@ class Library(House):
 
     def run_tool(self, *args, **env):
         p = subprocess.run(args, capture_output=True, text=True, cwd=self.folder,
-                           env={**self.env, "PATH": "/usr/bin:/bin", **env})
+                           env={**self.env, "PATH": os.environ["PATH"], **env})
         self.assertEqual(p.returncode, 0, f"{args}\n{p.stdout}\n{p.stderr}")
         return p.stdout
 
@@ -48,7 +48,7 @@ class Library(House):
         where = {"PKG_CONFIG_PATH": self.folder_of("hillsweep.pc")}
         lib = self.folder_of("libhillsweep.so")
         flags = self.run_tool("pkg-config", "--cflags", "--libs", "hillsweep", **where).split()
-        self.run_tool("cc", "-Wall", "-Wextra", "-Werror", EXAMPLE, *flags, "-o", "chart")
+        self.run_tool("cc", "-std=c11", "-Wpedantic", "-Wall", "-Wextra", "-Werror", EXAMPLE, *flags, "-o", "chart")
         self.assert_solves("./chart", LD_LIBRARY_PATH=lib)
         self.run_tool("cc", "-x", "c", EXAMPLE, "-x", "none", f"{lib}/libhillsweep.a", flags[0],
                       "-lm", "-pthread", "-o", "static")

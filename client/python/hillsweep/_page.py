@@ -68,7 +68,7 @@ def _ask_command(text: str) -> Page:
         raise FileNotFoundError(
             "this package was built without support for web pages; install a wheel, or build "
             "it again on Linux "
-            "after installing clang, lld, wasi-libc and libclang-rt-dev-wasm32"
+            "after installing clang-22, lld-22, wasi-libc and libclang-rt-22-dev-wasm32"
         ) from None
     if done.returncode != 0:
         raise RuntimeError(done.stderr.strip())
