@@ -95,7 +95,7 @@ class Survival(Inputs):
 
     def test_a_run_fails_if_it_cannot_record_a_new_input(self):
         self.client("run", "driven.json")
-        self.write_job(DRIVEN, "copy.json")
+        self.write_job(Path(self.path("driven.json")).read_text() + "\n", "copy.json")
         os.mkdir(self.path("driven/.hillsweep-inputs.tmp"))  # the record is first written under this name
         self.assertIn(".hillsweep-inputs", self.client("run", "copy.json", "-o", "driven", code=11).stderr)
         os.rmdir(self.path("driven/.hillsweep-inputs.tmp"))

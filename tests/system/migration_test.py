@@ -109,9 +109,9 @@ class StoredResults(Commands):
             with self.subTest(words):
                 self.assertIn(UNSOLVABLE["swept-samples"], self.run_alone(*words, code=8).stderr)
 
-    def test_the_converted_file_continues_the_folder(self):
+    def test_the_old_file_with_format_1_continues_the_folder(self):
         half, files = self.runs / "repeated-table-half", read_folder(self.runs / "repeated-table")
-        self.write_job(self.run_alone("check", str(self.runs.parent / "jobs/repeated-table.json")).stdout)
+        self.write_job(json.loads((self.runs.parent / "jobs/repeated-table.json").read_text()) | {"format": 1})
         self.assertIn("resuming", self.run_alone("run", "job.json", "-o", str(half)).stderr)
         self.assertEqual([read_folder(half)[name] for name in ("job.json", "w.npy")], [files["job.json"], files["w.npy"]])
 
