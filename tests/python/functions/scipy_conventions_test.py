@@ -1,5 +1,6 @@
 """What scripts for SciPy expect of warnings, of dense output and of the argument method."""
 
+import pickle
 import unittest
 import warnings
 
@@ -22,6 +23,12 @@ class Conventions(unittest.TestCase):
                     warnings.simplefilter("error", category)
                     with self.assertRaises(category):
                         hs.odeint(lambda y, t: y**2, [start], [0, 0.5, 2])
+
+    def test_the_warning_of_a_failure_can_be_pickled(self):
+        with self.assertWarns(ODEintWarning) as caught:
+            hs.odeint(lambda y, t: y**2, [1.0], [0, 2], fallback=False)
+        copy = pickle.loads(pickle.dumps(caught.warning))
+        self.assertEqual((type(copy), copy.args), (type(caught.warning), caught.warning.args))
 
     def test_the_segments_of_dense_output(self):
         for span in (0, 10), (10, 0):
