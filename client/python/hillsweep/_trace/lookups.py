@@ -15,14 +15,14 @@ class Lookup(NamedTuple):
     """A use of a table."""
 
     position: int | None  # of the interpolant among the guarded values; None for other tables
-    order: int = 0  # of the derivative
+    options: tables.Options = tables.PLAIN
     follows_time: bool = False  # the argument is an affine function of the time
     parts: list[Table] | None = None  # the result of Table.list_lookups
 
 
 def _convert(interpolant: Any, lookup: Lookup) -> list[Table] | None:
     try:
-        table = tables.convert(interpolant, lookup.order)
+        table = tables.convert(interpolant, lookup.options)
     except Exception:  # tracing reports it
         return None
     return table.list_lookups(lookup.follows_time) if table.is_valid() else None
