@@ -9,13 +9,12 @@ from hillsweep._errors import job_error
 from hillsweep._job.convert import is_function, to_integer, to_number
 lazy from hillsweep._function.containers import is_available
 lazy from hillsweep._function.function import Written
-lazy from hillsweep._trace.graph import Node
+lazy from hillsweep._trace.graph import ROUNDINGS, Node
 
 # SciPy also counts a function that jumps to exactly 0, as in ``0 if y[0] < 0 else 1``. This level
 # is beyond 0 at all times but the first, and below the smallest number that a variable can hold.
 _ELAPSED = "((t - t[0])/(t[-1] - t[0]))"
 NEAR_ZERO = f"1e-275*{_ELAPSED}^2"
-_JUMPS = {"lt", "eq", "sign", "floor", "ceil", "round"}
 
 
 class Event(NamedTuple):
@@ -97,7 +96,8 @@ def expand(
     If the event has both directions, and its occurrences are counted or named, each crossing
     raises a flag, and the flag triggers the event. Further names begin with `stem`.
     """
-    level = NEAR_ZERO if any(x.op in _JUMPS for x in written.trace.nodes) else "0"
+    jumps = ROUNDINGS | {"lt", "eq", "sign"}
+    level = NEAR_ZERO if any(x.op in jumps for x in written.trace.nodes) else "0"
     tests_ends = not list_tested_times(written.trace.nodes).isdisjoint(written.system.times)
     if list_levels(written.trace.results[-1]) == {0, 1}:  # a truth value switches in both ways
         formula, level = f"({formula} - 0.5)", "0"

@@ -7,7 +7,7 @@ import math
 import numbers
 import re
 import warnings
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import replace
 from typing import Any, NamedTuple
 
@@ -241,6 +241,8 @@ class Context(NamedTuple):
     keywords: Collection[str]  # the parameters that were passed as plain keywords
     has_events: bool = False
     needs_hill_form: bool = False
+    numpy_names: Collection[str] = ()  # see System
+    is_integrated: bool = True  # see System
 
 
 class Written(NamedTuple):
@@ -292,6 +294,7 @@ class Function(abc.ABC):
         self.takes_history = False  # in its argument `past`
         self.has_used_history = False
         self.written: Written | None = None  # the latest trace
+        self._check_call: Callable[[str, Any], None] = lambda name, x: None  # see System
 
     @abc.abstractmethod
     def _call(self, function: Any, t: Any, y: Any, keywords: dict[str, Any]) -> Any:
@@ -408,6 +411,9 @@ class Function(abc.ABC):
             points=context.points,
             needs_hill_form=context.needs_hill_form,
             has_rates=self.has_rates,
+            is_integrated=context.is_integrated,
+            numpy_names=context.numpy_names,
+            check_call=self._check_call,
             may_read=lambda x: x not in self._containers.places and may_read(self._function, x),
         )
 

@@ -20,17 +20,24 @@ def _invoke(_: int, function: Any, t: Any, *unused: Any) -> Any:
 
 
 def trace(
-    function: Any, name: str, span: Span | None, taken: Collection[str], index_count: int
+    function: Any,
+    name: str,
+    span: Span | None,
+    is_integrated: bool,
+    taken: Collection[str],
+    index_count: int,
 ) -> dict[str, Any] | float:
     """The keys "let", "data" and "index" that define the name.
 
     If the function must be sampled whole, the result is the argument `steps` of sample_drive.
-    `span` is the range of its argument. The last two arguments are as for Trace.write.
+    `span` is the range of its argument. `is_integrated` is as in System, and the last two
+    arguments are as for Trace.write.
     """
     times = (span.first, span.last) if span else (0, 1)
     system = tracer.System(
         name, (function,), _invoke, None, {}, [_INTEGRAL], np.zeros(1), times, span
     )
+    system.is_integrated = is_integrated
     try:
         traced = tracer.trace(system)
         if isinstance(sampled := traced.results[0].value, Sampled):

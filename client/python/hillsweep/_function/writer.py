@@ -91,6 +91,7 @@ class FunctionWriter(Writer):
         self.constants: dict[str, Any] = {}  # the arguments that are no parameters
         self.arrays: dict[str, Any] = {}  # those of let, as they were given
         self.has_index_j = False
+        self.numpy_names: set[str] = set()  # the parameters that were given with NumPy's types
         self._keywords: list[str] = []  # see Context
         self._unbound: dict[str, Any] = {}  # defaults that stay, although the job uses their names
 
@@ -279,6 +280,17 @@ class FunctionWriter(Writer):
             self._keywords,
             "events" in job,
             bool(used & _HILL_OUTPUTS - defined),
+            self.numpy_names,
+        )
+
+    def _is_integrated(self, name: str) -> bool:
+        """Whether only the equations use a definition or a drive, and only along the time."""
+        parts = self._list_expressions()
+        arguments = find_arguments(name, parts)
+        return (
+            name in self._find_needed(parts["equations"])
+            and name not in self._find_needed({key: parts[key] for key in ("output", "events")})
+            and all(self.independent in find_names(x) for x in arguments)
         )
 
     def _require_values(self, names: list[str], values: dict[str, Any]) -> None:
@@ -446,10 +458,13 @@ class FunctionWriter(Writer):
         function.take_containers(self.containers)
         return outer
 
-    def _trace_formulas(self, function: FormulaFunction, variables: dict[str, Any]) -> list[str]:
+    def _trace_formulas(self, slot: Slot, variables: dict[str, Any]) -> list[str]:
+        function, name = slot.function, re.split(r"[\[(]", slot.place[-1])[0]
         outer = self._bind(function, list(variables))
         call = self._prepare_call(function, self._assemble(), outer)
-        context = call.context._replace(needs_hill_form=False)
+        is_integrated = slot.place[0] == "let" and self._is_integrated(name)
+        is_integrated |= function.kind in (Kind.CONDITION, Kind.CROSSING)
+        context = call.context._replace(needs_hill_form=False, is_integrated=is_integrated)
         if function.kind is Kind.START or not function.takes_solution:
             variables, context = _NO_STATE, context._replace(span=None, points=None)
         try:
@@ -470,7 +485,7 @@ class FunctionWriter(Writer):
 
     def _fill(self, slot: Slot, variables: dict[str, Any]) -> None:
         """Traces the function, and puts its formulas in its place."""
-        formulas = self._trace_formulas(slot.function, variables)
+        formulas = self._trace_formulas(slot, variables)
         job, is_start = self.job | {"let": self.let}, slot.place[0] == "start"
         if slot.event is not None:
             used = find_names(self._list_expressions())

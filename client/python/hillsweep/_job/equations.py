@@ -132,6 +132,8 @@ class EquationsWriter(FunctionWriter):
         new_let = to_dict("let", keywords.pop("let", {}))
         redefined = {key.partition("(")[0] for key in new_let.keys() - self.let.keys()}
         self.let |= new_let
+        given = self.grid | self.let | to_dict("grid", keywords.get("grid", {})) | keywords
+        self.numpy_names = {k for k, x in given.items() if isinstance(x, np.ndarray | np.generic)}
         for name, axis in self.grid.items():
             if isinstance(axis, np.ndarray) and axis.ndim == 1 and axis.size > 0:
                 self.grid[name] = to_values(f"grid.{name}", axis)
@@ -513,7 +515,8 @@ class EquationsWriter(FunctionWriter):
         job = self._assemble()
         taken = {*find_names(job), *self._list_taken({}), *job.get("data", ()), *self.columns}
         taken.update(self._arguments)
-        keys = traced_drive.trace(function, name, span, taken, len(job.get("index", ())))
+        is_integrated, index_count = self._is_integrated(name), len(job.get("index", ()))
+        keys = traced_drive.trace(function, name, span, is_integrated, taken, index_count)
         if not isinstance(keys, dict):
             self._drive_steps[name] = keys
             return False

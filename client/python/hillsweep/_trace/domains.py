@@ -10,7 +10,7 @@ import math
 import sys
 from collections.abc import Iterable
 
-from hillsweep._trace.graph import CONDITIONS, Graph, Node, sort
+from hillsweep._trace.graph import CONDITIONS, ROUNDINGS, Graph, Node, sort
 
 _EXPONENT_MAX = math.log(sys.float_info.max)
 _DOMAINS = {
@@ -22,7 +22,7 @@ _DOMAINS = {
     "log1p": (-1, math.inf),
     "acosh": (1, math.inf),
 }
-_HIDING = CONDITIONS | {"where", "min", "max", "sign", "floor", "ceil", "round"}  # may drop a NaN
+_HIDING = CONDITIONS | ROUNDINGS | {"where", "min", "max", "sign"}  # may drop a NaN
 
 
 def _find_propagating(results: list[Node]) -> set[Node]:

@@ -2,12 +2,12 @@
 
 from collections.abc import Iterable
 
-from hillsweep._trace.graph import STATE, TIME, Node
+from hillsweep._trace.graph import ROUNDINGS, STATE, TIME, Node
 from hillsweep._trace.sampling import Sampled
 
 SWITCHES = frozenset({"lt", "eq", "min", "max", "abs", "sign"})
 SMOOTH = frozenset({"exp", "exp2", "tanh", "erf", "erfc"})  # may be negligible nearly everywhere
-_GATES = SWITCHES | SMOOTH | {"floor", "ceil", "round", "data"}
+_GATES = SWITCHES | SMOOTH | ROUNDINGS | {"data"}
 
 
 def list_gates(nodes: Iterable[Node]) -> list[Node]:

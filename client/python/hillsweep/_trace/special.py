@@ -141,23 +141,30 @@ FUNCTIONS: dict[str, Function] = {
     "median": _median,
 }
 
-# The methods of scipy.stats.norm, as functions of (x - loc)/scale and of the scale.
+# The methods of distributions of scipy.stats, as functions of (x - loc)/scale and of the scale.
 _NORMAL: dict[str, Function] = {
     "pdf": lambda z, scale: UFUNCS["exp"](-(z**2) / 2) / (math.sqrt(math.tau) * scale),
     "logpdf": lambda z, scale: -(z**2) / 2 - UFUNCS["log"](math.sqrt(math.tau) * scale),
     "cdf": lambda z, _: UFUNCS["ndtr"](z),
     "sf": lambda z, _: UFUNCS["ndtr"](-z),
 }
+_UNIFORM: dict[str, Function] = {
+    "pdf": lambda z, scale: where(z < 0, 0, where(z > 1, 0, 1 / scale)),
+    "cdf": lambda z, _: UFUNCS["clip"](z, 0, 1),
+    "sf": lambda z, _: 1 - UFUNCS["clip"](z, 0, 1),
+}
+_DISTRIBUTIONS = {"norm_gen": _NORMAL, "uniform_gen": _UNIFORM}
 
 
-def find_normal(method: Any) -> Function | None:
-    """The formula for a method of the normal distribution, which may be frozen."""
+def find_distribution(method: Any) -> Function | None:
+    """The formula for a method of a distribution, which may be frozen."""
     owner, name = getattr(method, "__self__", None), getattr(method, "__name__", "")
-    if name not in _NORMAL or type(getattr(owner, "dist", owner)).__name__ != "norm_gen":
+    formulas = _DISTRIBUTIONS.get(type(getattr(owner, "dist", owner)).__name__, {})
+    if name not in formulas:
         return None
 
     def evaluate_one(x: Any, loc: Any, scale: Any) -> Any:
-        return _NORMAL[name]((x - loc) / scale, scale) + where(scale > 0, 0, math.nan)
+        return formulas[name]((x - loc) / scale, scale) + where(scale > 0, 0, math.nan)
 
     def evaluate(x: Any, loc: Any = 0, scale: Any = 1) -> Any:
         return elementwise(evaluate_one, x, loc, scale)

@@ -12,7 +12,8 @@ from hillsweep._trace.graph import Node
 Floats = NDArray[np.float64]
 
 _JUMPS_MAX = 20_000  # in a longer table, sampling may still find few actual jumps
-_OFFSETS = {"floor": 0.0, "ceil": 0.0, "round": 0.5}  # of their jumps from the integers
+# The distance of the jumps of each rounding from the integers.
+_OFFSETS = dict.fromkeys(graph.ROUNDINGS, 0.0) | {"round": 0.5, "rint": 0.5}
 
 
 def _evaluate(node: Node, span: Floats) -> Floats:
