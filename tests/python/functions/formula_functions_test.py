@@ -6,6 +6,7 @@ import functools
 import inspect
 import io
 import math
+import re
 import tempfile
 import unittest
 import warnings
@@ -166,6 +167,79 @@ class Arguments(Case):
             )
         chart = hs.solve("x' = k*events", start={"x": 0}, t=1, k=K, events=[1, 2], output="x(1)")
         self.assertEqual(list(chart.axes), ["k", "events"])
+
+
+def take_last(curve):
+    return curve[-1]
+
+
+class OneValue(Case):
+    """A function in output gets no curves."""
+
+    def refuse_output(self, function, equations=TEXT, **keywords):
+        job = SPRING | {"t": [0, 1, 2]} | keywords
+        for output in {"F": function}, ["x(end)", function]:
+            with self.assertRaisesRegex(hs.JobError, "at one time, and not its curve") as caught:
+                hs.solve(equations, output=output, **job)
+        return caught.exception
+
+    def test_reductions_are_refused(self):
+        for function in (
+            lambda x: np.ptp(x) / 2,
+            lambda x: np.argmax(x) / 2,
+            lambda x: x / x.max(),
+            lambda x, k: x - k * np.nanmean(x),
+            lambda x: np.max(abs(x)),
+            lambda x, k: k * max(x),
+            lambda x: sum(x) / len(x),
+            lambda x: np.asarray(x).std(),
+            lambda x: x - np.maximum.accumulate(x),
+            lambda x: np.any(x < 0),
+            lambda t, x: np.trapezoid(x, t),
+            lambda t, y: np.cumsum(y[0]),
+        ):
+            with self.subTest(inspect.getsource(function)):
+                self.assertIn('"max(x)"', self.refuse_output(function).hint)
+        self.assertIn('"end"', self.refuse_output(lambda t: t / np.max(t)).hint)
+        self.refuse_output(lambda x: np.ptp(x) / 2, lambda t, x, k: -k * x, start={"x": 1})
+
+    def test_indices_are_refused(self):
+        for equations in TEXT, spring:
+            self.refuse_output(lambda x: x[-1], equations)
+            self.refuse_output(lambda x, v: x[-1] + v[-1], equations)
+        self.refuse_output(lambda x: take_last(x) / 2)
+        self.refuse_output(lambda t, y: y[0][-1])
+
+    def test_the_hints_work(self):
+        times = np.array([0, 1, 2])
+        job = {"equations": TEXT, "start": {"x": 0, "v": 1}, "t": times}
+        curves = np.sin(np.outer(W, times)) / W[:, None]
+        for function, last in (lambda x: x[-1], "t, y: y[0]"), (lambda x: x.max(), "reduction"):
+            hint = self.refuse_output(function).hint
+            final, peak, own_final, own_peak = re.findall(r'"(\w+\(\w+\))"', hint)
+            self.check(curves[:, -1], output=final, **job)
+            self.check(1 / W, output=peak, **job)
+            self.assertIn('let={"E": f}', hint)
+            self.check(2 * curves[:, -1], let={"E": lambda x: 2 * x}, output=own_final, **job)
+            self.check(2 / W, let={"E": lambda x: 2 * x}, output=own_peak, **job)
+            self.assertTrue(hint.endswith(last))
+        self.check(curves, output=lambda t, y: y[0], **job)
+        self.check(curves, output=lambda x: x, **job)
+        for output in "end", "max(t)":
+            self.check(2, output={"F": output}, **job)
+
+    def test_arrays_can_be_reduced(self):
+        job = {"equations": TEXT, "t": [0, 1, 2], "start": {"x": 1, "v": 0}}
+        x = np.cos(np.outer(W, job["t"]))
+        self.check(K[:, None], output=lambda y, k: np.sum([k, 1] * y**2), **job)
+        self.check(np.maximum(x, 0.5), output=lambda x: np.max([x, 0.5]), **job)
+        self.check(3 * x, output=lambda x, k: np.sum(x * np.arange(3)) * np.max(k) / k, **job)
+        self.check(x, output=lambda t, x: x[0], **job)
+        job = {"equations": lambda t, y, k: -k * y, "start": {"x": 1}, "t": [0, 1, 2]}
+        self.check(np.exp(-np.outer(K, job["t"])), output=lambda y: y.sum(), **job)
+
+    def test_other_functions_cannot_mean_a_curve(self):
+        self.check(np.cos(2 * W), TEXT, let={"E": lambda x: np.max(x[0])}, output="E(end)")
 
 
 class Values(Case):

@@ -1,6 +1,7 @@
 """A Python function that stands for a formula in start, let, output or an event."""
 
 import enum
+import functools
 import inspect
 import itertools
 import math
@@ -13,7 +14,7 @@ import numpy as np
 from hillsweep import _arrays
 from hillsweep._arrays import Shape
 from hillsweep._errors import JobTypeError, job_error
-from hillsweep._function import bytecode, conditions
+from hillsweep._function import bytecode, conditions, single_values
 from hillsweep._function.function import (
     TIME_NAMES,
     Context,
@@ -32,6 +33,7 @@ _HEAD = re.compile(r"([(\[])(.*)([])])")
 
 class Kind(enum.Enum):
     VALUE = enum.auto()  # a formula of the time, the state and the parameters
+    OUTPUT = enum.auto()  # the same, where a user may expect the variables to be curves
     START = enum.auto()  # has no state
     CONDITION = enum.auto()
     CROSSING = enum.auto()  # an event function of SciPy
@@ -128,7 +130,7 @@ class FormulaFunction(Function):
         if _STATE in roles and len(indexed) == 1:
             unknown.sort(key=lambda x: x not in indexed)
             roles.sort(key=lambda x: x != _STATE)
-        elif scope.is_free and self.kind is Kind.VALUE:
+        elif scope.is_free and self.kind in (Kind.VALUE, Kind.OUTPUT):
             unknown = [x for x in unknown if not may_read(self._function, x)]
         elif len(unknown) == 1 and _STATE in roles:
             roles = [_STATE]
@@ -164,6 +166,18 @@ class FormulaFunction(Function):
             self._rest = [x for x in sources.values() if x not in self._sources.values()]
         self.formals = [x for x in formals if x in (*self._sources.values(), *self._rest)]
 
+    def _refuse_index(self, positional: list[str], scope: Scope) -> None:
+        """An indexed argument with a variable's name is the state only beside the time."""
+        own = scope.signature.names if scope.signature else ()
+        names = [x for x in positional if x in scope.variables and x not in own]
+        indexed = [x for x in names if bytecode.is_indexed(self._function, x)]
+        others = [source for name, source in self._sources.items() if name not in indexed]
+        for name in indexed:
+            if self._sources[name] != _STATE or _TIME not in (*others, *self._rest):
+                fault = f"{single_values.describe_fault(name)}, so it cannot index {name}"
+                hint = "to index the state vector, take the time too, as in lambda t, y: y[0]"
+                raise job_error(self.path, fault, f"{single_values.advise(name)}; {hint}")
+
     def bind(self, scope: Scope) -> None:
         """Decides what each argument receives, and so which parameters the function has."""
         named = list(filter(is_named, self._declared))
@@ -184,6 +198,11 @@ class FormulaFunction(Function):
         if self.kind is not Kind.START:
             self._match_pair(positional, scope)
         self._match_positions(positional, scope)
+        if self.kind is Kind.OUTPUT:
+            self._refuse_index(positional, scope)
+            states = [name for name, source in self._sources.items() if source == _STATE]
+            is_state_one_value = states == list(scope.variables)
+            self._check_call = functools.partial(single_values.check_call, is_state_one_value)
         for name in [x for x, source in self._sources.items() if not source]:
             is_read = name in own_defaults or may_read(self._function, name)
             self._sources[name] = name if is_read else _UNREAD
@@ -210,7 +229,12 @@ class FormulaFunction(Function):
             given.pop(x.name) for x in [*itertools.takewhile(is_passed_in_order, self._declared)]
         ]
         rest = [values[x] for x in self._rest] if len(leading) == len(self._sources) else []
-        result = function(*leading, *rest, **given)
+        try:
+            result = function(*leading, *rest, **given)
+        except TypeError as error:
+            if self.kind is Kind.OUTPUT and not self.names and has_symbols(y):
+                single_values.check_error(error, y[next(iter(self._variables.values()), 0)])
+            raise
         if result is None and has_symbols(t):
             raise UnboundLocalError("the function returns None")
         return [math.nan] if result is None else self._take_result(result)

@@ -115,6 +115,10 @@ class Slots(list[Slot]):
                 self._add(x, (*place, str(key)), kind or Kind.VALUE)
         return {str(key): _PLACEHOLDER if is_function(x) else x for key, x in table.items()}
 
+    def take_outputs(self, table: Any, key: str) -> Any:
+        """The functions in a list of outputs are defined in let."""
+        return self.take_entries(table, (key,), Kind.OUTPUT) if _has_functions(table) else table
+
     def take_start(self, start: Any) -> Any:
         if is_function(start):
             self._add(start, ("start",), Kind.START)

@@ -196,8 +196,8 @@ class EquationsWriter(FunctionWriter):
         owner = self.job if keywords.get("output") is None else keywords
         if "output" in owner:
             output, definitions = name_outputs(owner["output"], taken)
-            owner["output"] = self.slots.take_entries(output, ("output",))
-            self.let |= definitions
+            owner["output"] = self.slots.take_outputs(output, "output")
+            self.let |= self.slots.take_outputs(definitions, "let")
         self.let = self.slots.take_entries(self.let, ("let",))
         owner = self.job if keywords.get("events") is None else keywords
         if "events" in owner and "events" not in self._arguments:
