@@ -135,17 +135,17 @@ class Browser:
         self.send("browsingContext.setViewport", context=self.context, viewport={"width": width, "height": height})
         self.send("browsingContext.navigate", context=self.context, url=url, wait="complete")
         # Firefox takes it for the end when the page before rewrites its address at that moment.
-        end = time.monotonic() + TIMEOUT
-        while not self._is_at(url.split("#")[0]):
-            if time.monotonic() > end:
-                raise RuntimeError(f"{url} did not open")
+        address = json.dumps(url.split("#")[0])
+        self.wait_until(f"document.readyState === 'complete' && location.href.split('#')[0] === {address}")
 
-    def _is_at(self, url: str) -> bool:
-        try:
-            return bool(self.run(f"return document.readyState === 'complete' && "
-                                 f"location.href.split('#')[0] === {json.dumps(url)}"))
-        except RuntimeError:  # the page before went while it was asked
-            return False
+    def wait_until(self, condition: str) -> None:
+        """Waits until an expression is true, also while one page replaces another."""
+        end = time.monotonic() + TIMEOUT
+        while time.monotonic() < end:
+            with contextlib.suppress(RuntimeError):  # the page before went while it was asked
+                if self.run(f"return Boolean({condition})"):
+                    return
+        raise RuntimeError(f"never true: {condition}")
 
     def enter_frame(self) -> None:
         """What follows is about the first frame of the page, until another one is opened."""

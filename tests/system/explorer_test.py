@@ -12,6 +12,7 @@ import shutil
 import subprocess
 import unittest
 from pathlib import Path
+from urllib.parse import urlencode
 
 import numpy as np
 import pixels
@@ -641,6 +642,13 @@ class Editing(Screen):
         self.browser.press(*new or ["Backspace"])
         self.solved()
 
+    def paste(self, old: str, new: str) -> None:
+        """Replace a part of the whole job's text at once."""
+        self.assertIn(old, self.value("text"))
+        self.browser.run(f"text.value = text.value.replace({json.dumps(old)}, {json.dumps(new)}); text.oninput()")
+        self.browser.run("await hillsweep.job().catch(() => {})")  # ends the pause after typing
+        self.solved()
+
     def reload(self, url=None):
         url = url or self.browser.run("return location.href")
         self.browser.open("about:blank")
@@ -832,7 +840,7 @@ class Editing(Screen):
         rows = [{"case": "wild"}, {"case": "mutant", "k": 3}]
         self.explore(DECAY | {"equations": "x' = k*a + b", "let": {"k": 2}, "points": rows}, *TINY)
         self.assertEqual(self.value("case"), "wild")
-        self.write_formula("points.0.k", "5")
+        self.write_formula("points.wild.k", "5")
         self.assertAlmostEqual(self.at(a=1, b=1), 6)
         self.choose("mutant", "case")
         self.reload()
@@ -841,9 +849,9 @@ class Editing(Screen):
         self.assertAlmostEqual(self.at(a=1, b=1), 4)
         self.check_run(a=1, b=1)
         Path(self.path("cases.csv")).write_text("case,k\nwild,2\nmutant,3\n")
-        self.explore(DECAY | {"equations": "x' = k*a + b", "points": "cases.csv"}, *TINY, "#points=mutant")
+        self.explore(DECAY | {"equations": "x' = k*a + b", "points": "cases.csv"}, *TINY, "#edit.points=mutant")
         self.assertAlmostEqual(self.at(a=1, b=1), 4)
-        self.explore(DECAY | {"grid": {}, "points": {"a": [1, 2], "b": [3, 4]}}, *TINY, "#points=1")
+        self.explore(DECAY | {"grid": {}, "points": {"a": [1, 2], "b": [3, 4]}}, *TINY, "#edit.points=1")
         self.assertEqual((self.view(), self.fields()[1]), ((0, 4, 0, 8), "initial x = 0"))
 
     def test_cases_of_a_linear_oscillator_and_a_further_output(self):
@@ -880,6 +888,49 @@ class Editing(Screen):
         self.assertEqual(self.view(), (0.4, 0.6, 0.45, 0.55))
         self.write_formula("start.x", "5")
         np.testing.assert_allclose(self.view(), (0.4, 0.6, 5.4, 5.6), atol=0.01)
+
+    def test_constants_may_have_the_names_of_the_view(self) -> None:
+        names = ["a", "q", "scale", "slope", "point", "map", "tail", "variable", "against", "valid", "text"]
+        job = {"equations": f"x' = k + w + {' + '.join(names)}", "grid": {"k": UNIT, "w": UNIT}} | dict.fromkeys(names, 0)
+        self.explore(DECAY | job, *TINY, "#q=0.25:0.5&a=0.5:0.75&point=0.3:0.6")
+        self.browser.run(f"""
+            for (const name of {names})
+              Object.assign(document.getElementById("field." + name), {{value: "1"}}).dispatchEvent(new Event("input"))""")
+        self.reload()
+        self.assertEqual([self.field(name) for name in names], ["1"] * len(names))
+        self.assertEqual(self.view(), (0.25, 0.5, 0.5, 0.75))
+        self.assertAlmostEqual(read_number(self.table()["F"][0]), 11.9)
+
+    def test_a_slider_gives_way_to_its_edited_axis(self) -> None:
+        self.explore(DECAY | {"equations": "x' = a + b + R", "grid": {"a": UNIT, "b": UNIT, "R": [3, 10, 30]}}, *TINY)
+        self.slide("R", "End")
+        for old, new, chosen in ("30]", "30, 100]", 30), ("[3, 10, 30, 100]", "[5, 10, 20]", 5):
+            self.paste(old, new)
+            self.assertEqual((self.job()["let"], self.field("grid.R")), ({"R": chosen}, str(chosen)))
+        self.assertAlmostEqual(self.at(a=0, b=0, R=7), 7)
+
+    def test_a_slider_gives_way_to_its_edited_cell(self) -> None:
+        points = {"case": ["wild"], "c": [2], "d": [3]}
+        self.explore(DECAY | {"equations": "x' = a + b + c*d", "points": points}, *TINY)
+        self.write_formula("points.wild.c", "5")
+        self.write_formula("points.wild.d", "6")
+        self.paste("[2]", "[7]")
+        self.reload()
+        self.assertEqual(self.job()["let"], {"c": 7, "d": 6})
+
+    def test_an_address_is_pasted_into_an_open_page(self) -> None:
+        self.explore(DECAY, *TINY)
+        edited = json.dumps(DECAY | {"grid": {"a": [0.75], "b": UNIT}})
+        address = urlencode({"q": "0.25:0.5", "point": "0.3:NaN", "edit.*": edited})
+        self.browser.run(f"window.isOld = true; location.hash = {json.dumps(address)}")
+        self.browser.wait_until("!window.isOld && window.hillsweep")
+        self.assertEqual((self.view()[:2], self.table()["b"][0], self.field("grid.a")), ((0.25, 0.5), "0.3", "0.75"))
+
+    def test_a_reload_keeps_the_view_of_a_narrow_peak(self) -> None:
+        """The first, coarse pass misses the peak."""
+        job = {"equations": "x' = 1/(1 + 1e4*(a - 0.5)^2)", "grid": {"a": UNIT}}
+        self.explore(DECAY | job, *TINY, "#a=0.5:1.1")
+        self.assertEqual(self.view(), (0, 1, 0.5, 1.1))
 
 
 @on_request

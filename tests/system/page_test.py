@@ -380,7 +380,7 @@ class Whole:
 
     def test_the_address_keeps_what_is_shown(self: Any) -> None:
         job = {**example("strutt"), "equations": "z'' + (a + q*w)*z = 0", "let": {"w": "-2*cos(2*t)"}}
-        self.explore(job, mark="#q=0:1&a=-1:2&output=mu&let.w=-2*sin(2*t)")
+        self.explore(job, mark="#q=0:1&a=-1:2&output=mu&edit.let.w=-2*sin(2*t)")
         self.assertEqual(self.view(), (0, 1, -1, 2))
         self.assertEqual(self.browser.run("return document.getElementById('output').value"), "mu")
         job = self.job()

@@ -3,6 +3,12 @@ import { isSame } from "./query.js";
 /** The address of the page keeps the state, so that a reload and a bookmark show the same. It has the edits as they
  * were typed, and also the last valid ones if these differ. Of the point it keeps only a pinned one. */
 
+/** Precedes the path of an edit, since a constant may have the name of any other key of the address. */
+const EDIT = "edit.";
+
+/** The address as the page has read or written it last. Any other one has come from the reader. */
+let ownHash = location.hash;
+
 /** @param {string} text */
 const parseQuery = text => Object.fromEntries(new URLSearchParams(text));
 
@@ -16,9 +22,16 @@ export function remember(state) {
     valid: !isSame(edits, model.edits) && `?${new URLSearchParams(model.edits)}`,
   };
   const chosen = Object.entries(choices).filter(([, value]) => value).map(([key, value]) => [key, String(value)]);
-  const hash = `#${new URLSearchParams([...chosen, ...Object.entries(edits)])}`;
-  if (hash === (location.hash || "#")) return;
+  const typed = Object.entries(edits).map(([path, text]) => [EDIT + path, text]);
+  const hash = `#${new URLSearchParams([...chosen, ...typed])}`;
+  if (location.hash !== ownHash || hash === (ownHash || "#")) return;
   try { history.replaceState(null, "", hash); } catch { /* a frame in a notebook has no address */ }
+  ownHash = location.hash;
+}
+
+/** An address that is pasted into the open page loads it anew, so there is only one way to restore a state. */
+export function followAddress() {
+  window.onhashchange = () => location.reload();
 }
 
 /** The last valid edits. */
@@ -29,9 +42,10 @@ export function recallValid() {
 
 /** @returns {Omit<State, "model" | "drawsBox" | "box">} */
 export function recall() {
-  const { q, a, output = "", map, scale, point, variable, against, tail, slope = "", ...edits } =
-    parseQuery(location.hash.slice(1));
-  delete edits.valid;
+  const query = parseQuery(location.hash.slice(1));
+  const { q, a, output = "", map, scale, point, variable, against, tail, slope = "" } = query;
+  const edits = Object.fromEntries(Object.entries(query)
+    .filter(([key]) => key.startsWith(EDIT)).map(([key, text]) => [key.slice(EDIT.length), text]));
   const [[q0, q1], [a0, a1], [x, y = NaN]] = [q, a, point].map((pair = "") => pair.split(":").map(parseFloat));
   const oneOf = (/** @type {number[]} */ offered, /** @type {string} */ text) => offered.find(n => `${n}` === text);
   return {

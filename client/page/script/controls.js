@@ -1,4 +1,3 @@
-import { recall } from "./address.js";
 import { partOf } from "./axis.js";
 import { listenToKeys } from "./keys.js";
 import { CRITERION, namesOf } from "./mode.js";
@@ -127,7 +126,6 @@ export function listen(page) {
   $("copy-job").onclick = () => copyJob(page);
   $("copy-picture").onclick = () => copyPicture(page);
   $("save-picture").onclick = () => savePicture(page);
-  window.onhashchange = () => page.change(recall());
   matchMedia("(prefers-color-scheme: dark)").addEventListener("change", () => page.update());
   new ResizeObserver(() => page.update()).observe(page.chart.canvas);
 }

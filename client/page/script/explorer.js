@@ -37,8 +37,8 @@ export class Explorer {
     this.scan = new Query(clerk, askScan, update);
     this.edges = new Query(clerk, askEdges, update);
     this.picture = new Picture(hands, () => this.followCurve());
-    /** @type {Job | null} the job of the last curve */
-    this.followed = null;
+    /** The job of the last curve. The view that the address has restored belongs to the first job. */
+    this.followed = model.job;
     this.chart = new Chart($("chart").firstElementChild, solver);
     this.below = new Below($("below").firstElementChild, solver, this.chart);
     this.equation = new Equation(this);
@@ -154,10 +154,13 @@ export class Explorer {
   get isAccepted() { return isSame(this.state.edits, this.state.model.edits); }
 
   /** @param {string} path of a formula @param {string} text */
+  editsWith(path, text) { return withEdit(this.state.edits, path, text, this.state.model.fixed); }
+
+  /** @param {string} path @param {string} text */
   edit(path, text) {
     clearTimeout(this.typing);
     this.typing = 0;
-    this.change({ edits: withEdit(this.state.edits, path, text) });
+    this.change({ edits: this.editsWith(path, text) });
   }
 
   /** The same, but the solver waits for a pause: on the way to a formula there are others.
@@ -165,7 +168,7 @@ export class Explorer {
   type(path, text) {
     clearTimeout(this.typing);
     this.typing = window.setTimeout(() => this.edit(path, text), PAUSE);
-    this.change({ edits: withEdit(this.state.edits, path, text) });
+    this.change({ edits: this.editsWith(path, text) });
     this.note();
   }
 
@@ -180,7 +183,7 @@ export class Explorer {
   /** Whether the solver would accept another text for a formula.
    * @param {string} path @param {string} text */
   accepts(path, text) {
-    return askModel(this.check.hand, this.given, withEdit(this.state.edits, path, text)).then(() => true, () => false);
+    return askModel(this.check.hand, this.given, this.editsWith(path, text)).then(() => true, () => false);
   }
 
   /** With one parameter, the vertical axis depends on the output, and starts anew.

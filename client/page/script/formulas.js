@@ -1,5 +1,7 @@
 /** The fields of a job, which may have any notation, and the job with their edits. */
 
+/** The path of the whole job's text. No key of a job has this name. */
+export const WHOLE = "*";
 /** These keys have no fields. Like all others, they can be edited in the text of the whole job. */
 const WITHOUT_FIELDS = ["format", "name", "comment", "data", "grid", "points", "output", "errors", "tiles"];
 /** The members of these keys are constants or definitions. */
@@ -69,7 +71,7 @@ export function formulasOf(value, keys = []) {
  * @param {Job} base @param {Edits} edits */
 export function editedFormulas(base, edits) {
   const own = formulasOf(base).map(formula => ({ ...formula, text: edits[formula.path] ?? formula.text }));
-  const others = Object.entries(edits).filter(([path]) => path !== "text" && !own.some(each => each.path === path));
+  const others = Object.entries(edits).filter(([path]) => path !== WHOLE && !own.some(each => each.path === path));
   const outputs = JSON.stringify(base.output ?? "").replace(/"\w+"/g, ""); // a name alone is a built-in output
   const texts = [...own.map(({ text }) => text), ...others.map(([, text]) => text), outputs];
   const words = new Set(texts.join(" ").match(/[\p{L}\p{M}\p{N}_]+/gu));
@@ -97,8 +99,22 @@ export function withEdits(base, edits) {
 }
 
 /** The edits after one more. The text of the whole job shows the edits of its fields, and so takes their place.
- * @param {Edits} edits @param {string} path @param {string} text @returns {Edits} */
-export function withEdit(edits, path, text) {
-  const kept = Object.entries(edits).filter(([key]) => path !== "text" || /^(grid\.|points\b)/.test(key));
-  return { ...Object.fromEntries(kept), [path]: text };
+ * It does not show the chosen case, nor the values of fixed parameters. Those stay, each with its source.
+ * @param {Edits} edits @param {string} path @param {string} text @param {Fixed[]} fixed @returns {Edits} */
+export function withEdit(edits, path, text, fixed) {
+  const kept = Object.entries(edits).filter(([key]) => path !== WHOLE || /^(grid|points)(\.|$)/.test(key));
+  const source = fixed.find(parameter => parameter.path === path)?.source;
+  return { ...Object.fromEntries(kept), [path]: text, ...source && { [sourceKeyOf(path)]: source } };
+}
+
+/** The key among the edits that says for which axis or cell the value of a fixed parameter was chosen.
+ * @param {string} path */
+const sourceKeyOf = path => `${path}.source`;
+
+/** The text that was chosen for a fixed parameter, or undefined. It gives way when its axis or cell is edited, unless
+ * the new axis has that value too.
+ * @param {Edits} edits @param {Fixed} parameter */
+export function chosenText(edits, { path, source, stops }) {
+  const { [path]: text, [sourceKeyOf(path)]: chosenFor = source } = edits;
+  return chosenFor === source || stops?.includes(numberOf(text ?? "")) ? text : undefined;
 }

@@ -1,3 +1,5 @@
+import { WHOLE } from "./formulas.js";
+
 /** The job as its author wrote it. Long lists of numbers are replaced by short placeholders, so that its text can be
  * edited, and fits into the page's address. */
 export class Given {
@@ -17,9 +19,9 @@ export class Given {
     }));
   }
 
-  /** The job to which the fields apply: the edit "text" replaces the given one. Throws if that is not JSON.
+  /** The job to which the fields apply: the edit WHOLE replaces the given one. Throws if that is not JSON.
    * @param {Edits} edits @returns {Job} */
-  baseOf({ text }) { return text === undefined ? this.job : { ...JSON.parse(this.solver.format(text)) }; }
+  baseOf({ [WHOLE]: text }) { return text === undefined ? this.job : { ...JSON.parse(this.solver.format(text)) }; }
 
   /** The text of a job, with the lists in place of their placeholders.
    * @param {Job} job */

@@ -1,7 +1,8 @@
-import { nameOfFile, recallValid } from "./address.js";
+import { followAddress, nameOfFile, recallValid } from "./address.js";
 import { listen } from "./controls.js";
 import { Hand } from "./crew.js";
 import { Explorer } from "./explorer.js";
+import { withEdit } from "./formulas.js";
 import { Given } from "./given.js";
 import { commandOf } from "./job.js";
 import { askModel } from "./model.js";
@@ -25,6 +26,7 @@ async function startAll() {
 }
 
 async function open() {
+  followAddress();
   /** @type {Job} */
   const job = JSON.parse($("job").textContent);
   $("name").textContent = document.title = job.name || nameOfFile();
@@ -45,8 +47,9 @@ async function modelAt(page, coordinates) {
   const wrong = names.find(name => !axes.includes(name) || !Number.isFinite(coordinates[name]));
   if (wrong && axes.includes(wrong)) throw new Error(`the axis ${wrong} needs a number`);
   if (wrong) throw new Error(`unknown axis ${wrong}; available: ${axes.join(", ")}`);
-  const moved = fixed.filter(({ name }) => name in coordinates).map(({ path, name }) => [path, `${coordinates[name]}`]);
-  return askModel(page.check.hand, page.given, { ...edits, ...Object.fromEntries(moved) });
+  const moved = fixed.filter(({ name }) => name in coordinates)
+    .reduce((all, { path, name }) => withEdit(all, path, `${coordinates[name]}`, fixed), edits);
+  return askModel(page.check.hand, page.given, moved);
 }
 
 /** What scripts and tests call: `await hillsweep.at({q: 1.5, a: 0.5})`, with the job's names for its axes. */

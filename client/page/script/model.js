@@ -1,5 +1,5 @@
-import { formulasOf, numberOf, valueOf, withEdits } from "./formulas.js";
-import { withChanges } from "./job.js";
+import { chosenText, formulasOf, numberOf, valueOf, withEdits } from "./formulas.js";
+import { hashOf, withChanges } from "./job.js";
 import { tidy } from "./slider.js";
 
 /** Turns the edited job into one that the page can draw: it has the plain notation, and one or two axes. */
@@ -42,7 +42,19 @@ async function makeAxes(job, kept, describe) {
   return changes;
 }
 
-/** The job after edits, if the solver accepts it. The edit "points" chooses a case, and "points.ROW.NAME" changes one
+/** A value of the chosen case.
+ * @param {string} label of the case @param {string} name @param {number} value @returns {Fixed} */
+const fixCell = (label, name, value) =>
+  ({ path: `points.${label}.${name}`, name, value, stops: null, source: hashOf(`${value}`) });
+
+/** An axis that is not drawn.
+ * @param {Axis} axis @returns {Fixed} */
+const fixAxis = ({ name, count, from, values }) => ({
+  path: `grid.${name}`, name, value: values[0] ?? from, stops: count > 1 ? values.map(tidy) : null,
+  source: hashOf(`${from} ${values}`),
+});
+
+/** The job after edits, if the solver accepts it. The edit "points" chooses a case, and "points.CASE.NAME" changes one
  * of its values. The edit "grid.NAME" is the value of an axis that is not drawn.
  * @param {Hand} checker @param {Given} given @param {Edits} edits @returns {Promise<Model>} */
 export async function askModel(checker, given, edits) {
@@ -56,14 +68,18 @@ export async function askModel(checker, given, edits) {
   const changed = () => changes.reduce(withChanges, plain), whole = await describe(changed());
   const drawn = axesToDraw(plain, whole.axes);
   const fixed = [
-    ...Object.entries(constants).map(([name, value]) => ({ path: `points.${row}.${name}`, name, value, stops: null })),
-    ...whole.axes.filter(axis => !drawn.includes(axis)).map(({ name, count, from, values }) =>
-      ({ path: `grid.${name}`, name, value: values[0] ?? from, stops: count > 1 ? values.map(tidy) : null })),
+    ...Object.entries(constants).map(([name, value]) => fixCell(cases[row], name, value)),
+    ...whole.axes.filter(axis => !drawn.includes(axis)).map(fixAxis),
   ];
-  for (const { path, name, value } of fixed)
-    changes.push({ let: { [name]: path in edits ? valueOf(edits[path]) : value }, grid: { [name]: undefined } });
+  for (const parameter of fixed) {
+    const { name, value } = parameter, text = chosenText(edits, parameter);
+    changes.push({ let: { [name]: text === undefined ? value : valueOf(text) }, grid: { [name]: undefined } });
+  }
   if (!drawn.length) {
-    const edited = [...fixed, ...formulasOf(written)].filter(({ path }) => path in edits);
+    const edited = [
+      ...fixed.filter(parameter => chosenText(edits, parameter)),
+      ...formulasOf(written).filter(({ path }) => path in edits),
+    ];
     changes.push(await makeAxes(changed(), edited.map(({ name }) => name), describe));
   }
   const job = changed(), facts = changes.length > 1 ? await describe(job) : whole;

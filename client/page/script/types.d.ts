@@ -34,7 +34,7 @@ interface State {
   box: View | null;
 }
 
-/** Texts by the paths of their fields. "text" is the whole job, and "points" the name of a case. */
+/** Texts by the paths of their fields. WHOLE is the whole job, and "points" the name of a case. */
 type Edits = Record<string, string>;
 
 /** See model.js. */
@@ -47,11 +47,18 @@ interface Model {
   /** The job with these changes, in the plain notation. */
   job: Job;
   facts: Facts;
-  /** The columns and the axes that are not drawn, each with its value before any edit. */
-  fixed: (Pick<Field, "path" | "name" | "stops"> & { value: number })[];
+  fixed: Fixed[];
   /** The names of the rows of "points", and the chosen one. */
   cases: string[];
   row: number;
+}
+
+/** A column of "points", or an axis that is not drawn. */
+interface Fixed extends Pick<Field, "path" | "name" | "stops"> {
+  /** Before any edit. */
+  value: number;
+  /** Changes whenever the job gives the parameter other values. */
+  source: string;
 }
 
 /** The state with its defaults filled in: see scene.js. */
