@@ -65,7 +65,9 @@ class Screen(Page):
         """Press a button that copies or saves, and return the page's reply."""
         return self.browser.run(f"""
             say.textContent = "";
-            const said = new Promise(done => new MutationObserver(() => done(say.textContent)).observe(say, {{childList: true}}));
+            const said = new Promise(done => new MutationObserver(() => {{
+              if (!say.textContent.startsWith("waiting")) done(say.textContent);
+            }}).observe(say, {{childList: true}}));
             document.getElementById("{button}").click();
             return said""")
 
@@ -931,6 +933,21 @@ class Editing(Screen):
         job = {"equations": "x' = 1/(1 + 1e4*(a - 0.5)^2)", "grid": {"a": UNIT}}
         self.explore(DECAY | job, *TINY, "#a=0.5:1.1")
         self.assertEqual(self.view(), (0, 1, 0.5, 1.1))
+
+    def test_a_saved_picture_is_solved(self) -> None:
+        self.explore(DECAY | {"equations": "x' = a - b*sin(x)"}, *TINY)
+        self.browser.run("""
+            const {postMessage} = Worker.prototype, {toBlob} = HTMLCanvasElement.prototype;
+            Worker.prototype.postMessage = function(call) {
+              setTimeout(() => postMessage.call(this, call), call.name === "strip" ? 30 : 0);
+            };
+            HTMLCanvasElement.prototype.toBlob = function() {
+              window.wasBusy = chart.getAttribute("aria-busy");
+              toBlob.apply(this, arguments);
+            };
+            hillsweep.show({q1: 0.5})""")
+        self.save_picture()
+        self.assertEqual(self.browser.run("return wasBusy"), "false")
 
 
 @on_request

@@ -98,11 +98,17 @@ export function tellPicture({ state }, { isBusy, failure, clock: { fine, w, h } 
 }
 
 let hush = 0;
-/** Says something under the buttons, for a while.
+/** Says something under the buttons.
+ * @param {string} text */
+export function sayUntilReplaced(text) {
+  $("say").textContent = text;
+  clearTimeout(hush);
+}
+
+/** The same for a while.
  * @param {string} text */
 export function say(text) {
   const WHILE = 6000;
-  $("say").textContent = text;
-  clearTimeout(hush);
+  sayUntilReplaced(text);
   hush = window.setTimeout(() => { $("say").textContent = ""; }, WHILE);
 }

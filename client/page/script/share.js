@@ -1,6 +1,6 @@
 import { formulasOf } from "./formulas.js";
 import { changesOfView, commandOf, fileName, withChanges } from "./job.js";
-import { say } from "./readout.js";
+import { say, sayUntilReplaced } from "./readout.js";
 
 /** What leaves the page: the picture, the job of what is in view, the command line that solves it. */
 
@@ -45,10 +45,13 @@ export async function jobToShare(page) {
   return { job, text: page.solver.format(given.expand(job)) };
 }
 
-/** The chart of the job, with its formulas in the title.
- * @param {Explorer} page @param {Job} job */
-async function pictureOf(page, job) {
-  await page.seen();
+/** The chart once it is solved, with its formulas in the title. The reader may edit the job meanwhile.
+ * @param {Explorer} page @returns {Promise<Blob>} */
+async function pictureOf(page) {
+  if (page.picture.isBusy) sayUntilReplaced("waiting until the chart is solved…");
+  await page.settled();
+  const { wanted } = page.picture, { job } = await jobToShare(page);
+  if (page.picture.wanted !== wanted) return pictureOf(page);
   const formulas = formulasOf(job).map(({ label, text }) => `${label} ${text}`.trim());
   return pngOf(page.chart.print(page.display, formulas));
 }
@@ -62,14 +65,14 @@ export const copyJob = sharing((_, job, text) => copyText(text, "job", `${fileNa
 
 export const copyCommand = sharing((_, job, text) => copyText(commandOf(job, text), "command", `${fileName(job)}.sh`));
 
-export const savePicture = sharing(async (page, job) => save(await pictureOf(page, job), `${fileName(job)}.png`));
+export const savePicture = sharing(async page => save(await pictureOf(page), `${fileName(page.scene.job)}.png`));
 
-export const copyPicture = sharing(async (page, job) => {
-  const picture = pictureOf(page, job);
+export const copyPicture = sharing(async page => {
+  const picture = pictureOf(page);
   try {
     await navigator.clipboard.write([new ClipboardItem({ "image/png": picture })]);
     say("picture copied");
   } catch {
-    save(await picture, `${fileName(job)}.png`);
+    save(await picture, `${fileName(page.scene.job)}.png`);
   }
 });
