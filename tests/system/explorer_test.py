@@ -633,7 +633,7 @@ class Editing(Screen):
     def fields(self):
         """Return each field's label and text."""
         row = "x => `${x.firstChild.textContent} ${x.lastChild.value}`.trim()"
-        return self.browser.run(f"return [...fields.children].map({row})")
+        return self.browser.run(f"return [...fields.querySelectorAll('label')].map({row})")
 
     def rewrite(self, old, new):
         """Type over a part of the whole job's text."""
@@ -650,6 +650,12 @@ class Editing(Screen):
         self.browser.run(f"text.value = text.value.replace({json.dumps(old)}, {json.dumps(new)}); text.oninput()")
         self.browser.run("await hillsweep.job().catch(() => {})")  # ends the pause after typing
         self.solved()
+
+    def is_in_sight(self, element: str) -> bool:
+        """Return whether the window shows the middle of an element."""
+        return self.browser.run(f"""
+            const element = document.getElementById("{element}"), b = element.getBoundingClientRect();
+            return document.elementFromPoint(b.x + b.width / 2, b.y + b.height / 2) === element""")
 
     def reload(self, url=None):
         url = url or self.browser.run("return location.href")
@@ -948,6 +954,18 @@ class Editing(Screen):
             hillsweep.show({q1: 0.5})""")
         self.save_picture()
         self.assertEqual(self.browser.run("return wasBusy"), "false")
+
+    def test_a_mistake_is_in_sight(self) -> None:
+        job = example("../systems/dosing")
+        job["grid"]["dose"] = [100]  # a curve is quick to solve
+        event = "field.events.intake.set.gut"
+        for size in (1280, 800), TINY:
+            self.explore(job, *size, "#edit.events.intake.set.gut=gut*")
+            self.assertEqual([part for part in (event, "wrong") if not self.is_in_sight(part)], [])
+        self.write_formula("equations[0]", "gut' = k")
+        self.assertEqual([part for part in ("field.equations[0]", "wrong", "remedy") if not self.is_in_sight(part)], [])
+        self.explore(DECAY, *TINY, "#edit.*={")
+        self.assertEqual([part for part in ("text", "wrong") if not self.is_in_sight(part)], [])
 
 
 @on_request
