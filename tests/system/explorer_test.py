@@ -28,7 +28,7 @@ DECAY = {"equations": "x' = a - b*x", "start": {"x": 0}, "t": 1, "grid": {"a": U
 def read_number(text):
     """Read a number as the page writes it, with or without a power of ten."""
     text = text.removeprefix("± ").replace("\N{MULTIPLICATION SIGN}10", "e").replace("10⁻", "1e⁻")
-    return float(text.translate(str.maketrans("\N{MINUS SIGN}⁻⁰¹²³⁴⁵⁶⁷⁸⁹", "--0123456789")))
+    return float(text.translate(str.maketrans("⁻⁰¹²³⁴⁵⁶⁷⁸⁹", "-0123456789")))
 
 
 class Screen(Page):
@@ -88,7 +88,7 @@ class Screen(Page):
               const start = x - width * {left: 0, center: 0.5, right: 1}[this.textAlign];
               const [left, right] = [start, start + width].map(
                 at => this.getTransform().transformPoint({x: at}).x / this.canvas.width);
-              texts.push({text, left, right, squeezed: width < this.measureText(text).width});
+              texts.push({text, left, right, squeezed: width < this.measureText(text).width || this.getTransform().a < 1});
               fillText.apply(this, arguments);
             }""")
 
@@ -174,7 +174,7 @@ class Drawing(Screen):
         self.assertAlmostEqual(point["z"], np.cos(point["Om"] * point["t"]), 8)
         self.browser.run("return hillsweep.show({a0: -1, a1: 0.5})")
         self.assertEqual(self.view(), (0, 3, 0, 1.5))
-        self.assertEqual(self.job()["t"], [0, 0.375, 0.75, 1.125, 1.5, 2])
+        np.testing.assert_allclose(self.job()["t"], [*np.linspace(0, 1.5, 100), 2], atol=1e-6)
 
     def test_the_equations_of_a_system_are_edited(self):
         job = {
@@ -455,7 +455,7 @@ class Truth(Screen):
     def test_a_list_of_powers_is_logarithmic(self):
         self.explore(DECAY | {"grid": {"a": [0.5], "b": [10, 1, 0.1, 0.01]}})
         self.browser.run("return hillsweep.show({q1: 1})")
-        self.assertEqual(self.job()["grid"], {"b": {"from": 0.01, "to": 1, "count": 4, "scale": "log"}})
+        self.assertEqual(self.job()["grid"], {"b": {"from": 0.01, "to": 1, "count": 100, "scale": "log"}})
 
     @on_request
     def test_an_axis_of_whole_numbers_stays_whole(self):
@@ -756,7 +756,7 @@ class Editing(Screen):
         self.slide("c", "Home")
         self.assertAlmostEqual(self.at("max_x", x_start=1), 2)
         self.browser.run("return hillsweep.show({q1: 0.75})")
-        self.assertEqual(self.job()["grid"], {"x_start": {"from": 0.5, "to": 0.75, "count": 2}})
+        self.assertEqual(self.job()["grid"], {"x_start": {"from": 0.5, "to": 0.75, "count": 100}})
 
     @on_request
     def test_a_table_leaves_the_notation_alone(self):
@@ -966,6 +966,23 @@ class Editing(Screen):
         self.assertEqual([part for part in ("field.equations[0]", "wrong", "remedy") if not self.is_in_sight(part)], [])
         self.explore(DECAY, *TINY, "#edit.*={")
         self.assertEqual([part for part in ("text", "wrong") if not self.is_in_sight(part)], [])
+
+    def test_the_heading_and_the_copy_follow_the_screen(self) -> None:
+        self.explore(DECAY | {"name": "old", "grid": {"a": [-1, -0.5, 0], "b": UNIT}}, *TINY, "#q=-0.75:0&point=-0.5:0")
+        self.assertEqual(self.job()["grid"], {"a": {"from": -0.75, "to": 0, "count": 100}, "b": UNIT})
+        self.assertEqual([float(self.table()[name][0]) for name in "aF"], [-0.5, -0.5])
+        self.paste('"old"', '"new"')
+        self.assertEqual((self.text("name"), self.browser.run("return document.title")), ("new", "new"))
+
+    def test_the_legend_and_the_caption_fit_a_small_phone(self) -> None:
+        self.explore(example("strutt"), *TINY)
+        self.record_texts()
+        self.browser.drag(self.place(0.5, 0.3))
+        self.solved()
+        texts = self.browser.run("return texts")
+        self.assertRegex(" ".join(text["text"] for text in texts), "stability boundary.*error below")
+        for text in texts:
+            self.assertTrue(0 <= text["left"] <= text["right"] <= 1 and not text["squeezed"], text)
 
 
 @on_request

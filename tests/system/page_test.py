@@ -396,7 +396,7 @@ class Whole:
         self.assertEqual(done.returncode, 0, done.stderr)
         (folder,) = (self.path(name) for name in os.listdir(self.folder) if re.match("mathieus-equation-.*", name))
         q, trace = (numpy.load(f"{folder}/{name}.npy") for name in ("q", "trace"))
-        self.assertEqual((q[0], q[-1], trace.shape), (0.12346, 2, (9, 3)))
+        self.assertEqual((q[0], q[-1], trace.shape), (0.12346, 2, (100, 3)))
 
     def test_on_a_phone(self: Any) -> None:
         self.explore(example("strutt"), 360, 740)

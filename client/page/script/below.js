@@ -1,6 +1,8 @@
 import { placeOn } from "./axis.js";
-import { drawFrame, drawName, fit, FONT, inks, marginOf, ticksAcross } from "./frame.js";
-import { errorText, exactText } from "./numbers.js";
+import { drawFrame, drawName, fit, FONT, inks, marginOf, measureName, ticksAcross, wrap } from "./frame.js";
+import { errorText } from "./numbers.js";
+
+const TEXT_LINE = 15; // pixels
 
 /** Below the chart: the solution at the point, over time or as a phase portrait, or an output along the line. */
 export class Below {
@@ -15,36 +17,32 @@ export class Below {
 
   /** @param {Display} s @param {Error | null} error why there is nothing to draw */
   draw(s, error) {
-    const { box: above, painting: { shade } } = this.chart, h = this.canvas.clientHeight, { ink, soft } = inks(true);
+    const { box: above, painting: { shade } } = this.chart, h = this.canvas.clientHeight, { ink } = inks(true);
     const now = [s.curve, s.scan, s.scan && s.view, s.scan && shade, error, above.x, above.w, h, ink];
     if (!h || now.every((what, k) => what === this.drawn[k])) return;
     this.drawn = now;
     const pen = fit(this.canvas), box = { x: above.x, y: 24, w: above.w, h: Math.max(20, h - 54) };
     if (s.scan) this.drawScan(pen, s, s.scan, box);
     else if (s.curve) this.drawCurve(pen, s, s.curve, box);
-    else if (error) {
-      Object.assign(pen, { font: FONT, fillStyle: soft, textAlign: "left" });
-      pen.fillText(error.message, box.x, box.y, box.w);
-    }
+    else if (error) this.drawCaption(pen, [error.message], box.x);
   }
 
   /** @param {Pen} pen @param {Display} s @param {Curve & Projection} curve @param {Box} box */
   drawCurve(pen, s, curve, box) {
     const { solver } = this, worst = curve.error.reduce((x, y, i) => isNaN(curve.z[i]) ? x : Math.max(x, y), 0);
-    const [x, y] = s.facts.axes, [q, a] = [curve.q, curve.a].map(exactText);
+    const [x, y] = s.facts.axes, { q, a } = curve;
     const error = worst > 0 && isFinite(worst) ? `error below ${errorText(solver, worst).slice(2)}` : "error unknown";
     const where = `at ${x.name} = ${q}${y ? `, ${y.name} = ${a}` : ""}`;
     const unknown = curve.z.every(z => isNaN(z)) ? "no solution" : error;
-    const { variable, against, other } = curve, caption = box.w > 400 ? `${where}    ${unknown}` : where;
+    const { variable, against, other } = curve, caption = [`${where}    `, unknown];
     if (other) {
-      const portrait = { ...box, w: Math.min(box.w, 2 * box.h) };
-      this.drawHead(pen, portrait, variable, caption, against);
+      const portrait = this.drawHead(pen, { ...box, w: Math.min(box.w, 2 * box.h) }, variable, caption, against);
       this.drawLine(pen, portrait, curve.z, extentOf(other), extentOf(curve.z), other);
     } else {
       const times = { kind: 0, lo: Math.min(curve.from, curve.to), hi: Math.max(curve.from, curve.to) };
       const up = curve.tail < 1 ? extentOf(curve.z) : scaleOf(curve.z);
-      this.drawHead(pen, box, `${variable}(t)`, caption, "t");
-      this.drawLine(pen, box, curve.to < curve.from ? curve.z.slice().reverse() : curve.z, times, up);
+      const frame = this.drawHead(pen, box, `${variable}(t)`, caption, "t");
+      this.drawLine(pen, frame, curve.to < curve.from ? curve.z.slice().reverse() : curve.z, times, up);
     }
     const [from, to] = [curve.from, curve.to].map(t => solver.label(t));
     const what = other ? `${variable} against ${against}` : `${variable} over time`;
@@ -53,22 +51,35 @@ export class Below {
 
   /** @param {Pen} pen @param {Display} s @param {Scan} scan @param {Box} box */
   drawScan(pen, s, scan, box) {
-    const [x, y] = s.facts.axes, where = `along ${y.name} = ${exactText(scan.slope)} ${x.name}`;
-    this.drawHead(pen, box, scan.output, where, x.name);
+    const [x, y] = s.facts.axes, where = `along ${y.name} = ${scan.slope} ${x.name}`;
+    const frame = this.drawHead(pen, box, scan.output, [where], x.name);
     const across = { kind: s.log.q ? 1 : 0, lo: s.view.q0, hi: s.view.q1 };
-    this.drawLine(pen, box, scan.values, across, this.chart.painting.shade || scaleOf(scan.values), scan.q);
+    this.drawLine(pen, frame, scan.values, across, this.chart.painting.shade || scaleOf(scan.values), scan.q);
     this.canvas.setAttribute("aria-label", `${scan.output} ${where}`);
   }
 
-  /** @param {Pen} pen @param {Box} box @param {string} name @param {string} text @param {string} axis */
-  drawHead(pen, box, name, text, axis) {
-    const { ink, soft } = inks(true);
-    pen.fillStyle = ink;
-    const width = drawName(pen, this.solver.typeset(name), box.x, 15, 0);
-    drawName(pen, this.solver.typeset(axis), box.x + box.w, 15, 1);
+  /** Draws the names of the axes, and the caption between them, or above them if it is too long. Returns the frame
+   * that is left for the curve.
+   * @param {Pen} pen @param {Box} box @param {string} name @param {string[]} caption @param {string} axis */
+  drawHead(pen, box, name, caption, axis) {
+    const GAP = 10, [left, right] = [name, axis].map(text => this.solver.typeset(text));
+    const from = box.x + measureName(pen, left) + GAP, to = box.x + box.w - measureName(pen, right) - GAP;
     pen.font = FONT;
-    pen.fillStyle = soft;
-    pen.fillText(text, box.x + width + 10, 15, box.w - width - 30);
+    const fits = pen.measureText(caption.join("")).width <= to - from;
+    const height = this.drawCaption(pen, caption, fits ? from : box.x), shift = fits ? 0 : height;
+    pen.fillStyle = inks(true).ink;
+    drawName(pen, left, box.x, TEXT_LINE + shift, 0);
+    drawName(pen, right, box.x + box.w, TEXT_LINE + shift, 1);
+    return { ...box, y: box.y + shift, h: Math.max(20, box.h - shift) };
+  }
+
+  /** Draws a text at the top, from x on, in as many lines as it needs. Returns their height.
+   * @param {Pen} pen @param {string[]} parts @param {number} x */
+  drawCaption(pen, parts, x) {
+    Object.assign(pen, { font: FONT, fillStyle: inks(true).soft, textAlign: "left", textBaseline: "alphabetic" });
+    const lines = wrap(pen, parts, this.canvas.clientWidth - x);
+    lines.forEach((line, k) => pen.fillText(line, x, (k + 1) * TEXT_LINE));
+    return lines.length * TEXT_LINE;
   }
 
   /** Values over equidistant places, or over xs.

@@ -1,13 +1,14 @@
 import { placeOf, valueAt } from "./axis.js";
 import { drawFrame, drawName, fit, FONT, inks, marginOf, NAMES, sheet, ticksAcross, wrap } from "./frame.js";
-import { BAR_WIDTH, drawBar, drawLegend, legendOf, stipple } from "./legend.js";
+import { BAR_WIDTH, drawBar, drawLegend, LEGEND_ROW, legendOf, stipple, wrapLegend } from "./legend.js";
 import { MARK } from "./marks.js";
 import { CRITERION, namesOf } from "./mode.js";
 import { Painting } from "./painting.js";
 import { drawGaps, drawProfile } from "./profile.js";
 import { rowsOf } from "./readout.js";
 
-const NARROW = 720; // a narrower canvas has the legend on a row of its own
+const NARROW = 720; // a narrower canvas has the values of the point on it
+const AXIS_HEIGHT = 47; // pixels for the ticks and the name of the horizontal axis
 
 /** The chart: picture, edges of stability, line, point, axes and colour bar. */
 export class Chart {
@@ -20,11 +21,11 @@ export class Chart {
     this.box = this.room;
   }
 
-  /** The frame if all labels are short. Longer ones narrow it, but the picture is not solved again for that.
+  /** The frame if all labels are short. Longer ones shrink it, but the picture is not solved again for that.
    * @returns {Box} */
   get room() {
     const w = this.canvas.clientWidth, h = this.canvas.clientHeight, narrow = w < 480;
-    const x = narrow ? 44 : 58, right = narrow ? 68 : 92, y = 26, bottom = w < NARROW ? 64 : 46;
+    const x = narrow ? 44 : 58, right = narrow ? 68 : 92, y = 26, bottom = AXIS_HEIGHT + (narrow ? 2 : 1) * LEGEND_ROW;
     return { x, y, w: Math.max(40, Math.round(w - x - right)), h: Math.max(40, Math.round(h - y - bottom)) };
   }
 
@@ -34,7 +35,8 @@ export class Chart {
     return { w: Math.round(w * ratio), h: Math.round(h * ratio) };
   }
 
-  /** Makes room for the labels of the vertical axis and of the colour bar. Returns their ticks, and the bar's place.
+  /** Makes room for the labels of the vertical axis and of the colour bar, and for the legend. Returns their ticks,
+   * the bar's place, and the legend's rows.
    * @param {Pen} pen @param {Display} s */
   layOut(pen, s) {
     const { room, solver, painting: { shade, survey } } = this, gap = room.w < 380 ? 8 : 18;
@@ -42,8 +44,10 @@ export class Chart {
     const hasBar = shade && survey && survey.low <= survey.high && shade.criterion !== CRITERION.FLAG;
     const levels = hasBar ? solver.ticks(shade, room.h / 55) : null, x = Math.max(room.x, marginOf(pen, ys) + 1);
     const right = Math.min(room.x + room.w, this.canvas.clientWidth - gap - BAR_WIDTH - marginOf(pen, levels || []));
-    this.box = { ...room, x, w: Math.max(40, right - x) };
-    return { ys, levels, bar: { ...room, x: x + this.box.w + gap, w: BAR_WIDTH } };
+    const legend = wrapLegend(pen, legendOf(s, this.painting, solver.palette), this.canvas.clientWidth - 2);
+    const h = Math.min(room.h, this.canvas.clientHeight - room.y - AXIS_HEIGHT - legend.length * LEGEND_ROW);
+    this.box = { ...room, x, w: Math.max(40, right - x), h: Math.max(40, h) };
+    return { ys, levels, legend, bar: { ...this.box, x: x + this.box.w + gap, w: BAR_WIDTH } };
   }
 
   /** @param {Scene} s @param {number} q */
@@ -101,11 +105,11 @@ export class Chart {
   /** @param {Pen} pen @param {Display} s @param {boolean} screen */
   drawAll(pen, s, screen) {
     this.painting.update(s);
-    const { ys, levels, bar } = this.layOut(pen, s), { box, solver, painting: { shade, survey } } = this;
+    const { ys, levels, legend, bar } = this.layOut(pen, s), { box, solver, painting: { shade, survey } } = this;
     const { ink } = inks(screen), across = { kind: s.log.q ? 1 : 0, lo: s.view.q0, hi: s.view.q1 };
     this.drawInside(pen, s, screen);
     drawFrame(pen, box, ticksAcross(pen, solver, across, box.w), ys, ink);
-    this.drawLabels(pen, s, screen);
+    this.drawLabels(pen, s, legend, screen);
     if (levels && shade && survey)
       drawBar(pen, solver, bar, levels,
         { name: s.output.name, hasLower: survey.low < shade.lo, hasHigher: survey.high > shade.hi, ink });
@@ -141,15 +145,14 @@ export class Chart {
   }
 
   /** The names of the axes, and the legend.
-   * @param {Pen} pen @param {Display} s @param {boolean} screen */
-  drawLabels(pen, s, screen) {
+   * @param {Pen} pen @param {Display} s @param {LegendEntry[][]} legend @param {boolean} screen */
+  drawLabels(pen, s, legend, screen) {
     const { box, solver } = this, { ink, soft } = inks(screen), [x, y] = namesOf(s);
-    const right = box.x + box.w, bottom = box.y + box.h, legend = legendOf(s, this.painting, solver.palette);
+    const middle = box.x + box.w / 2, bottom = box.y + box.h;
     pen.fillStyle = ink;
-    const width = drawName(pen, solver.typeset(x), box.x + box.w / 2, bottom + 39, 0.5);
+    drawName(pen, solver.typeset(x), middle, bottom + 39, 0.5);
     drawName(pen, solver.typeset(y), box.x - 9, box.y - 11, 1);
-    if (this.canvas.clientWidth < NARROW) drawLegend(pen, legend, right, bottom + 55, right - 2, soft);
-    else drawLegend(pen, legend, right, bottom + 36, (box.w - width) / 2 - 16, soft);
+    drawLegend(pen, legend, Math.min(middle, this.canvas.clientWidth / 2), bottom + AXIS_HEIGHT + LEGEND_ROW / 2, soft);
   }
 
   /** The point's coordinates and value, beside the point: on a phone the table of values is off screen.

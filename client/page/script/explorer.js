@@ -10,7 +10,7 @@ import { roundedTo } from "./numbers.js";
 import { Picture } from "./picture.js";
 import { isSame, Query } from "./query.js";
 import { askAnswer, askCurve, askEdges, askScan, reaches } from "./questions.js";
-import { $, tellPicture, tellPoint } from "./readout.js";
+import { $, tellName, tellPicture, tellPoint } from "./readout.js";
 import { initialState, placesOf, pointAt, sceneOf } from "./scene.js";
 import { Trail } from "./trail.js";
 
@@ -102,6 +102,7 @@ export class Explorer {
     this.drawing = 0;
     this.chart.draw(display);
     this.below.draw(display, lower.wanted && lower.error);
+    tellName(display.job);
     tellPoint(display, this.solver, answer.error);
     tellPicture(display, picture, this.chart.painting.shade, this.mistake !== null);
     $("point").setAttribute("aria-busy", String(answer.isBusy));

@@ -33,26 +33,27 @@ export function fit(canvas) {
   return pen;
 }
 
-/** Draws the name of a parameter or an output with Greek letters and subscripts, and returns its width. `align` is
- * the part of the width left of x; the name is moved if it would leave the canvas.
+/** @param {number} level 0, or that of a subscript or a superscript */
+const fontOf = level => level ? NAMES.replace("14px", "10px") : NAMES;
+
+/** @param {Pen} pen @param {[string, number][]} runs from Solver.typeset */
+export const measureName = (pen, runs) =>
+  runs.reduce((sum, [text, level]) => sum + Object.assign(pen, { font: fontOf(level) }).measureText(text).width, 0);
+
+/** Draws the name of a parameter or an output with Greek letters and subscripts. `align` is the part of its width
+ * left of x; the name is moved if it would leave the canvas.
  * @param {Pen} pen @param {[string, number][]} runs from Solver.typeset @param {number} x @param {number} y
  * @param {number} align */
 export function drawName(pen, runs, x, y, align) {
-  const fontOf = (/** @type {number} */ level) => level ? NAMES.replace("14px", "10px") : NAMES;
-  const widths = runs.map(([text, level]) => {
-    pen.font = fontOf(level);
-    return pen.measureText(text).width;
-  });
-  const width = widths.reduce((sum, each) => sum + each, 0), right = pen.canvas.width / pen.getTransform().a;
+  const width = measureName(pen, runs), right = pen.canvas.width / pen.getTransform().a;
   let left = Math.max(2, Math.min(x - align * width, right - width - 2));
   pen.textAlign = "left";
   pen.textBaseline = "alphabetic";
-  runs.forEach(([text, level], k) => {
+  for (const [text, level] of runs) {
     pen.font = fontOf(level);
     pen.fillText(text, left, y - 3 * level);
-    left += widths[k];
-  });
-  return width;
+    left += pen.measureText(text).width;
+  }
 }
 
 /** Breaks a text into lines. It breaks between its parts if possible, else at spaces, and else anywhere.

@@ -5,7 +5,7 @@ import { DASHES } from "./profile.js";
 
 /** The legend below the chart, and the colour bar beside it. */
 
-export const BAR_WIDTH = 13; // pixels
+export const BAR_WIDTH = 13, LEGEND_ROW = 17; // pixels
 const SQUARE = 11, LINE = 20, TEXT_GAP = 6, ENTRY_GAP = 14; // pixels
 
 /** The pattern that marks values with an infinite error.
@@ -59,26 +59,35 @@ function drawMark(pen, { colour, isStippled, isDashed }, x, y, ink) {
   pen.strokeRect(x + 0.5, top + 0.5, SQUARE - 1, SQUARE - 1);
 }
 
-/** Draws the entries in one row that ends at `right`, scaled down if it is wider than `room`.
- * @param {Pen} pen @param {LegendEntry[]} entries @param {number} right @param {number} y @param {number} room
- * @param {string} ink */
-export function drawLegend(pen, entries, right, y, room, ink) {
+/** @param {Pen} pen @param {LegendEntry[]} row */
+const widthOfRow = (pen, row) => row.reduce((sum, entry) => sum + ENTRY_GAP + widthOf(pen, entry), -ENTRY_GAP);
+
+/** Breaks the entries into rows that are at most `width` wide.
+ * @param {Pen} pen @param {LegendEntry[]} entries @param {number} width */
+export function wrapLegend(pen, entries, width) {
+  /** @type {LegendEntry[][]} */
+  const rows = [[]];
   pen.font = FONT;
-  pen.textAlign = "left";
-  pen.textBaseline = "middle";
-  const width = entries.reduce((sum, entry) => sum + ENTRY_GAP + widthOf(pen, entry), -ENTRY_GAP);
-  const scale = width > room ? room / width : 1;
-  let x = -width;
-  pen.save();
-  pen.translate(right, Math.round(y));
-  pen.scale(scale, scale);
-  for (const entry of entries) {
-    drawMark(pen, entry, Math.round(x), 0, ink);
-    pen.fillStyle = ink;
-    pen.fillText(entry.text, x + (entry.colour ? SQUARE : LINE) + TEXT_GAP, 0);
-    x += widthOf(pen, entry) + ENTRY_GAP;
-  }
-  pen.restore();
+  for (const entry of entries)
+    if (widthOfRow(pen, [...rows[rows.length - 1], entry]) <= width) rows[rows.length - 1].push(entry);
+    else rows.push([entry]);
+  return rows;
+}
+
+/** Draws the rows, the first one at the height y. They are centred on `middle` as far as the canvas allows.
+ * @param {Pen} pen @param {LegendEntry[][]} rows @param {number} middle @param {number} y @param {string} ink */
+export function drawLegend(pen, rows, middle, y, ink) {
+  Object.assign(pen, { font: FONT, textAlign: "left", textBaseline: "middle" });
+  rows.forEach((row, k) => {
+    const height = Math.round(y) + k * LEGEND_ROW;
+    let x = Math.max(1, middle - widthOfRow(pen, row) / 2);
+    for (const entry of row) {
+      drawMark(pen, entry, Math.round(x), height, ink);
+      pen.fillStyle = ink;
+      pen.fillText(entry.text, x + (entry.colour ? SQUARE : LINE) + TEXT_GAP, height);
+      x += widthOf(pen, entry) + ENTRY_GAP;
+    }
+  });
 }
 
 /** Draws the colours that the solver has chosen last. A triangle at an end says that there are values beyond it.

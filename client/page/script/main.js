@@ -1,4 +1,4 @@
-import { followAddress, nameOfFile, recallValid } from "./address.js";
+import { followAddress, recallValid } from "./address.js";
 import { listen } from "./controls.js";
 import { Hand } from "./crew.js";
 import { Explorer } from "./explorer.js";
@@ -7,7 +7,7 @@ import { Given } from "./given.js";
 import { commandOf } from "./job.js";
 import { askModel } from "./model.js";
 import { askAnswer } from "./questions.js";
-import { $ } from "./readout.js";
+import { $, tellName } from "./readout.js";
 import { jobToShare } from "./share.js";
 import { startSolver } from "./solver.js";
 import { unpack } from "./unpack.js";
@@ -29,7 +29,7 @@ async function open() {
   followAddress();
   /** @type {Job} */
   const job = JSON.parse($("job").textContent);
-  $("name").textContent = document.title = job.name || nameOfFile();
+  tellName(job);
   const { solver, workers } = await startAll(), given = new Given(job, solver);
   const model = await askModel(workers[0], given, recallValid()).catch(() => askModel(workers[0], given, {}));
   const page = new Explorer(given, model, solver, workers);

@@ -1,4 +1,5 @@
-/** How numbers are written and rounded. A value has as many digits as are known, and a coordinate is exact. */
+/** How numbers are written and rounded. A value has as many digits as are known, and a coordinate is exact.
+ * Both have the minus sign of ASCII, so that they can be pasted into a command or a job. */
 
 /** The place of the first digit of a number, as a power of ten.
  * @param {number} size */
@@ -19,10 +20,6 @@ export function valueTexts(solver, value, error) {
   const shown = Math.max(error, value && unitOf(LEAST * Math.abs(value)));
   return [solver.number(value, unitOf(shown) / 2), errorText(solver, shown)];
 }
-
-/** The shortest text that is read back as the same number.
- * @param {number} value */
-export const exactText = value => String(value).replace(/^-/, "−");
 
 /** The nearest multiple of the largest power of ten that does not exceed `unit`.
  * @param {number} value @param {number} unit */

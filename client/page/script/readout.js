@@ -1,6 +1,7 @@
+import { nameOfFile } from "./address.js";
 import { markOf, MISSING } from "./marks.js";
 import { CRITERION, modeOf, namesOf } from "./mode.js";
-import { exactText, valueTexts } from "./numbers.js";
+import { valueTexts } from "./numbers.js";
 
 /** The texts beside the chart. */
 
@@ -11,6 +12,12 @@ export const $ = id => document.getElementById(id);
  * @param {HTMLElement} element @param {string} text */
 export function write(element, text) {
   if (element.textContent !== text) element.textContent = text;
+}
+
+/** The heading of the page, and the title of its tab.
+ * @param {Job} job */
+export function tellName({ name }) {
+  for (const element of [$("name"), $("title")]) write(element, name || nameOfFile());
 }
 
 /** The values -1, 0 and 1 of the output `stable`. */
@@ -33,8 +40,8 @@ export function rowsOf(s, solver) {
   const { answer, job, facts, mode } = s, [x, y] = namesOf(s);
   if (!answer) return [];
   return [
-    [x, exactText(answer.q), ""],
-    ...mode === "curve" ? [] : [[y, exactText(answer.a), ""]],
+    [x, `${answer.q}`, ""],
+    ...mode === "curve" ? [] : [[y, `${answer.a}`, ""]],
     ...facts.outputs.map(output => {
       const { value, error, status } = answer.values[output.name];
       if (isNaN(value)) return [output.name, MISSING[markOf(value, status)], ""];
