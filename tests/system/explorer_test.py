@@ -984,6 +984,13 @@ class Editing(Screen):
         for text in texts:
             self.assertTrue(0 <= text["left"] <= text["right"] <= 1 and not text["squeezed"], text)
 
+    def test_the_hint_for_an_unstable_rest_can_be_followed(self) -> None:
+        self.explore(example("../searches/stimulus") | {"grid": {"a": [0.3], "I": [0, 0.1]}, "t": 1}, *TINY)
+        (steady,) = re.findall('"steady": ({.*})', self.text("cause"))
+        self.write_formula("steady", steady)
+        self.assertEqual((self.text("wrong"), self.text("cause")), ("", ""))
+        self.assertAlmostEqual(self.at("peak", I=0), -0.8048, 4)  # the root of v - v^3/3 = (v + 0.3)/0.8
+
 
 @on_request
 class EditingInFirefox(Editing):

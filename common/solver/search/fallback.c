@@ -275,7 +275,7 @@ static void find_centres(struct fallback *f)
         struct solution *c = &f->of[i].chosen;
         if (f->of[i].seeks_centre && !f->of[i].diverges && c->parameter[at->stable].value < 0 &&
             is_wholly_outside(f, i, c->parameter + at->state))
-            c->shot = (struct shot){.failure = SETTLING_FAILS};
+            c->shot = (struct shot){.failure = settling_explain_failure(f->search)};
     }
 }
 

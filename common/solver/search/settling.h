@@ -14,9 +14,8 @@
  *
  * One thread's workspace. */
 
-#define SETTLING_FAILS                                                                             \
-    "the solution oscillates, diverges or settles too slowly; in \"steady\", set \"after\" to 0 "  \
-    "to find an unstable state, or to the length of the transient"
+/* Returns the reason of a point that does not settle, with a remedy for its kind of "steady". */
+const char *settling_explain_failure(const struct model_search *search);
 
 struct settling;
 
