@@ -40,6 +40,9 @@ END
 # standard input. The code and the arguments are sent ahead of that input, so that they bypass the
 # login shell, which may have other rules for quoting. Whatever the user's configuration says, ssh
 # must give the reason for a failure, and go on if another login holds a port that it forwards.
+# It must also run our command if the host is an alias for a tunnel or for another command. Clients
+# before OpenSSH 8.7 lack three of these options. IgnoreUnknown replaces the user's own list, so it
+# must cover every name.
 call_remote() {
     option=$1
     shift
@@ -49,7 +52,8 @@ $(quote_words "$@"); }"
     # cat runs in the background, so that the call ends when ssh does.
     { printf %s "$text"; cat <&4 & } 4<&0 2>/dev/null |
         $ssh -T -a -x -o BatchMode=yes -o ConnectTimeout=10 -o ServerAliveInterval=5 \
-            -o LogLevel=ERROR -o ExitOnForwardFailure=no \
+            -o LogLevel=ERROR -o ExitOnForwardFailure=no -o 'IgnoreUnknown=*' -o RemoteCommand=none \
+            -o SessionType=default -o StdinNull=no -o ForkAfterAuthentication=no \
             ${option:+"$option"} -- "$host" "exec sh -c '$loader'"
 }
 

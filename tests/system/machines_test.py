@@ -249,7 +249,7 @@ class Machines(WatchedRun):
             f.write("Host behind\nProxyJump lab1\n")
         self.env = {name: x for name, x in self.env.items() if "DISPLAY" not in name and name != "SSH_ASKPASS"}
         run = self.start_run(ENDLESS, "--on", "behind", "--local", "0")
-        script = self.start(*inside(self.office), f"{ROOT}/deploy/ssh", "--ssh", f"{self.ssh} -o RemoteCommand=none", "--status", "behind",
+        script = self.start(*inside(self.office), f"{ROOT}/deploy/ssh", "--ssh", self.ssh, "--status", "behind",
                             start_new_session=True)
         for process, code in (run, 7), (script, 1):
             self.assertEqual(process.wait(HANGS_S), code)
@@ -383,7 +383,7 @@ class Machines(WatchedRun):
 
 
 class Options(WatchedRun):
-    """No ssh is started here."""
+    """No ssh connects to anything here."""
 
     def test_invalid_options_are_refused(self):
         many = ",".join(f"lab{k}" for k in range(201))
@@ -430,6 +430,21 @@ class Options(WatchedRun):
         self.assertRegex(self.look("workers"), "lab1 +dropped .*Permission denied.*ssh-copy-id")
         texts = [found["text"] for found in self.answer("why")["findings"] if found["kind"] == "absent"]
         self.assertRegex("\n".join(texts), r"without lab\d: No route(?s:.*)4 machines are absent")
+
+    @unittest.skipUnless(shutil.which("ssh"), "ssh is not installed")
+    def test_an_alias_for_a_tunnel_runs_the_command(self):
+        """With -G, ssh prints its settings and connects to nothing."""
+        config = self.write_job("IgnoreUnknown UseKeychain\nHost lab\nUseKeychain yes\nRemoteCommand top\n"
+                                "SessionType none\nStdinNull yes\nForkAfterAuthentication yes\n", "ssh.conf")
+        seen = Path(self.path("seen"))
+        ssh = "sh " + self.write_job(f'ssh -G -F {config} "$@" >{seen}; exit 1', "ssh")
+        for command in ([program("hillsweep"), "run", self.write_job(ENDLESS), "--local=0", "--on=lab", "--ssh", ssh],
+                        [f"{ROOT}/deploy/ssh", "--ssh", ssh, "--status", "lab"]):
+            self.start(*command).wait(HANGS_S)
+            settings = seen.read_text().splitlines()
+            self.assertLessEqual({"sessiontype default", "stdinnull no", "forkafterauthentication no"}, set(settings))
+            self.assertNotIn("remotecommand top", settings)
+            seen.unlink()
 
     def test_a_missing_ssh_is_reported_as_json(self):
         run = self.start(program("hillsweep"), "run", self.write_job(ENDLESS), "--limit=1%", "--json", "--on=lab1", "--ssh=./missing")
