@@ -114,6 +114,14 @@ class Python(Case):
             ([datetime.timedelta(k) for k in range(3)], VALUES),
             pd.Series(VALUES, DAYS),
             pd.DataFrame({"date": DAYS, "cases": VALUES}),
+            pd.DataFrame({"cases": VALUES, "date": DAYS}),
+            pd.DataFrame({"cases": VALUES}, DAYS),
+            pd.DataFrame({"cases": VALUES}, DAYS - DAYS[0]),
+            pd.DataFrame({"cases": VALUES}, DAYS.to_period()),
+            pd.DataFrame({"cases": VALUES}, DAYS.astype(str)),
+            pd.DataFrame({"date": DAYS.astype(str), "cases": VALUES})[::-1],
+            pd.DataFrame({"date": DAYS.tz_localize("Asia/Tokyo").astype(str), "cases": VALUES}),
+            pd.DataFrame({"date": DAYS, "cases": VALUES}).set_index("date", drop=False),
         ]
 
     def test_dates_and_durations(self):
@@ -137,6 +145,55 @@ class Python(Case):
         self.refuse("NaT", W={"table": (DAYS.insert(1, pd.NaT), [1, 2, 3, 4]), "time_unit": "s"})
         self.refuse("plain numbers", W={"table": ([0, 1, 2], VALUES), "time_unit": "s"})
         self.refuse("time_unit", W={"table": (["2020-01-01", "2020-01-02"], [1, 2])})
+
+
+class Frames(Case):
+    COUNTS = pd.DataFrame({"cases": [0, 4, 8], "deaths": [0, 1, 3]})
+
+    def test_an_index_of_times_beside_two_columns_is_ambiguous(self):
+        for index, keys in (
+            (DAYS, {"time_unit": "day"}),
+            (DAYS - DAYS[0], {"time_unit": "day"}),
+            (DAYS.astype(str), {"time_unit": "day"}),
+            (pd.MultiIndex.from_product([["Oslo"], DAYS]), {"time_unit": "day"}),
+            *((pd.Index([0, 1, 3], name=x), {}) for x in ("t", "Time (s)", "t_ms", "day")),
+        ):
+            frame = self.COUNTS.set_axis(index)
+            with self.subTest(index), self.assertRaises(hs.JobError) as caught:
+                self.solve(W={"table": frame, **keys})
+            pairs = caught.exception.hint.removeprefix("pass a pair: ").replace(", or ", ", ")
+            by_index, by_column = eval(pairs, {"df": frame})
+            self.assertEqual(self.solve("W(1)", W={"table": by_index, **keys})["F"], 4)
+            self.assertEqual(self.solve("W(1)", W={"table": by_column})["F"], 0.25)
+
+    def test_any_other_index_is_ignored(self):
+        for frame in (
+            self.COUNTS.set_axis([7, 2, 4]),
+            self.COUNTS.set_axis([1.5e-5, 2e-5, 3e-5]),
+            self.COUNTS.set_axis(pd.Index(["0-4", "5-9", "10+"], name="trial")),
+            self.COUNTS.set_axis(DAYS).rename(columns={"cases": "t"}),
+        ):
+            self.check([0, 4, 8], W={"table": frame})
+
+    def test_one_column(self):
+        frame = self.COUNTS.set_index("cases")
+        self.check([0, 4, 8], W={"table": frame})
+        frame = frame.rename_axis(None)
+        self.refuse(r"pass a pair: \(df.index, df\['deaths'\]\)", W=frame)
+        self.check([0, 4, 8], W={"table": (frame.index, frame["deaths"])})
+
+    def test_a_faulty_cell_is_named(self):
+        gap = pd.DataFrame({"t": [0, 1, 2], "w": [5, None, 7]})
+        self.refuse(r"w\[1\] is nan", W=gap.convert_dtypes())
+        self.check([0, 2], W={"table": gap.convert_dtypes().dropna()})
+        self.refuse("row 1 .*BLQ", W=gap.assign(w=["5", "BLQ", "7"]))
+
+    def test_other_dates_as_text_are_no_quotients(self):
+        frame = pd.DataFrame({"date": ["01/02/2024", "03/02/2024"], "w": [1, 2]})
+        for table in frame, frame.set_index("date"), (frame.date, frame.w):
+            self.refuse("pandas.to_datetime", W=table)
+        frame["date"] = pd.to_datetime(frame.date, format="%d/%m/%Y")
+        self.check([0, 2], W={"table": frame, "time_unit": "day"})
 
 
 if __name__ == "__main__":

@@ -3,7 +3,9 @@
 Dates are passed to the library as text, because it finds the time 0 that all tables of a job share.
 """
 
+import contextlib
 import datetime
+import re
 from collections.abc import Mapping
 from typing import Any
 
@@ -13,12 +15,23 @@ from numpy.typing import NDArray
 from hillsweep._errors import job_error
 
 _FIXED_UNITS = {"s": "s", "min": "m", "h": "h", "day": "D", "week": "W"}  # with NumPy's codes
+_ISO_DATE = re.compile(r"\d{4}-\d\d(-\d\d(.*))?")
+_ANY_DATE = re.compile(r"\d[-/. ](\d+|[A-Za-z]{3})[-/. ]\d\d|\d:\d\d|^\d{4}-\d\d$")
 
 
 def _to_utc(date: Any) -> Any:
     if getattr(date, "tzinfo", None) is None:
         return date
     return date.replace(tzinfo=None) - date.utcoffset()
+
+
+def _parse_date(text: Any) -> np.datetime64:
+    """NumPy keeps nanoseconds, but knows no time zones."""
+    if not isinstance(text, str) or not (match := _ISO_DATE.fullmatch(text)):
+        raise ValueError(text)
+    if re.search("[-+Z]", match[2] or ""):
+        return np.datetime64(_to_utc(datetime.datetime.fromisoformat(text)))
+    return np.datetime64(text)
 
 
 def as_times(column: Any) -> NDArray[Any] | None:
@@ -35,7 +48,18 @@ def as_times(column: Any) -> NDArray[Any] | None:
         return np.array([_to_utc(x) for x in array], "M8[us]")
     if array.dtype.kind == "O" and all(isinstance(x, datetime.timedelta) for x in array):
         return array.astype("m8[us]")
+    if array.dtype.kind == "O" and all(hasattr(x, "to_timestamp") for x in array):
+        return as_times([x.to_timestamp() for x in array])  # the periods of pandas
+    if array.dtype.kind == "O" and hasattr(column, "to_numpy"):  # text, as read_csv leaves it
+        with contextlib.suppress(ValueError):
+            return np.array([_parse_date(x) for x in array])
     return None
+
+
+def resembles_times(column: Any) -> bool:
+    """Whether the column has dates or durations, possibly as text in any form."""
+    first = np.asarray(column)[:1].tolist()
+    return as_times(column) is not None or any(_ANY_DATE.search(str(x)) for x in first)
 
 
 def convert_times(path: str, drive: dict[str, Any]) -> dict[str, Any]:

@@ -1,6 +1,7 @@
 """A drive: a formula, a file, a table or a Python function becomes an entry of "data"."""
 
 import os
+import re
 from collections.abc import Callable, Mapping
 from typing import Any
 
@@ -20,6 +21,10 @@ from hillsweep._job.convert import (
 )
 
 _FORMS = "a formula, a function of t, a file path, or a pair (times, values)"
+_TIME_NAME = re.compile(
+    r"t(?![a-z])|(?i:time|date|datum|elapsed|zeit|temps|tiempo"
+    r"|(year|month|week|day|hour|min|minute|sec|second)s?(?![a-z]))"
+)
 
 
 def _decreases(column: Any) -> bool:
@@ -27,7 +32,9 @@ def _decreases(column: Any) -> bool:
         x = np.asarray(column)
     except ValueError:  # it is ragged, and is refused later
         return False
-    return x.ndim == 1 and x.dtype.kind in "iufmM" and bool((x[1:] < x[:-1]).all())
+    if x.ndim != 1 or x.dtype.kind not in "iufmM":
+        return False
+    return x.size < 2 or bool(x[-1] < x[0] and (x[1:] <= x[:-1]).all())
 
 
 def is_monotonic(column: Any) -> bool:
@@ -44,29 +51,89 @@ def _split_series(path: str, series: Any) -> tuple[Any, Any]:
         text = "the index of this series may be the times, or may only number its rows"
         hint = f"pass a pair: {name}=(series.index, series), or {name}=(times, series)"
         raise job_error(path, text, hint)
-    return index, series.to_numpy()
+    return index, series
+
+
+def _is_time(name: Any) -> bool:
+    return str(name) == "t" or str(name).lower() == "time"
 
 
 def has_time_second(data: Any) -> bool:
     """Whether the data are a frame of two columns, of which the second is named like a time."""
-    names = [str(name) for name in getattr(data, "columns", ())]
-    return len(names) == 2 and (names[1] == "t" or names[1].lower() == "time")
+    names = list(getattr(data, "columns", ()))
+    return len(names) == 2 and _is_time(names[1])
+
+
+def _find_time_level(frame: Any) -> int | None:
+    """The level of the index that has dates, durations or the name of a time.
+
+    A copy of the first column does not count.
+    """
+    first = frame.iloc[:, 0]
+    for level in range(frame.index.nlevels):
+        index = frame.index.get_level_values(level)
+        is_named = isinstance(index.name, str) and _TIME_NAME.match(index.name)
+        has_times = is_named or dates.resembles_times(index)
+        if has_times and not index.to_series(first.index).equals(first):
+            return level
+    return None
+
+
+def _split_frame(path: str, frame: Any) -> tuple[Any, Any]:
+    """The times and the values, which are two columns, or the index and one column."""
+    names, is_pandas = list(frame.columns), hasattr(frame, "iloc")
+    columns = [frame.iloc[:, k] if is_pandas else frame[x] for k, x in enumerate(names[:2])]
+    level = _find_time_level(frame) if is_pandas and names else None
+    if len(names) == 1 and is_pandas:
+        if level is not None or frame.index.name is not None or frame.index.dtype.kind == "f":
+            return _split_series(path, columns[0])
+        text = "this data frame has one column, and its index may only number the rows"
+        hint = f"pass a pair: (df.index, df[{names[0]!r}]), or (times, df[{names[0]!r}])"
+        raise job_error(path, text, hint)
+    if len(names) < 2:
+        raise job_error(path, "a table must have two columns, times and values")
+    pair = f"(df[{names[0]!r}], df[{names[1]!r}])"
+    if level is not None and not _is_time(names[0]):
+        index = "df.index" if frame.index.nlevels == 1 else f"df.index.get_level_values({level})"
+        text = "the times may be the index of this data frame, or its first column"
+        raise job_error(path, text, f"pass a pair: ({index}, df[{names[0]!r}]), or {pair}")
+    if len(names) > 2:
+        text = f"a table must have two columns, times and values, but has {len(names)}"
+        raise job_error(path, text, f"pass the times and the values as a pair, such as {pair}")
+    first, second = columns
+    has_dates_second = dates.resembles_times(second) and not _TIME_NAME.match(str(names[0]))
+    return (second, first) if has_time_second(frame) or has_dates_second else (first, second)
+
+
+def _convert_column(path: str, column: Any) -> Any:
+    """The numbers or dates in a column of a data frame. Its text is never an expression."""
+    if not hasattr(column, "to_numpy") or np.ndim(column) != 1:
+        return column
+    if (times := dates.as_times(column)) is not None:
+        return times
+    array = np.asarray(column)
+    for row, x in enumerate(array if array.dtype.kind == "O" else ()):
+        try:
+            float(x)
+        except TypeError, ValueError, OverflowError:
+            text = f"row {row} (from 0) has {x!r}, which is not a number"
+            hint = "correct the value, or remove the row"
+            if dates.resembles_times(column):
+                text = "a column has dates as text, and not all of them have the form 2024-01-31"
+                hint = "convert the column with pandas.to_datetime(column, format=...)"
+            raise job_error(path, text, hint) from None
+    return array.astype(float) if array.dtype.kind == "O" else array
 
 
 def _to_table(path: str, data: Any) -> dict[str, Any]:
-    """A table from a pair of arrays, from rows of (t, w), two columns, or a Series."""
+    """A table from a pair of arrays, from rows of (t, w), a data frame, or a Series."""
     if hasattr(data, "columns"):
-        if len(data.columns) != 2:
-            text = f"a table must have two columns, times and values, but has {len(data.columns)}"
-            raise job_error(path, text, "select the two columns, as in w=(df.t, df.w)")
-        has_dates = any(dates.as_times(data[name]) is not None for name in data.columns)
-        both = [data[name] for name in data.columns] if has_dates else to_floats(path, data).T
-        data = both[:: -1 if has_time_second(data) else 1]
+        data = _split_frame(path, data)
     elif hasattr(data, "iloc"):
         data = _split_series(path, data)
     elif len(data) != 2:
         data = to_floats(path, data).T
-    columns = list(data)
+    columns = [_convert_column(path, column) for column in data]
     if len(columns) != 2 or not all(map(is_array, columns)):
         name = path.removeprefix("data.")
         hint = f'pass a constant vector as let={{"{name}": [...]}}; its first element is {name}[0]'
