@@ -52,14 +52,17 @@ int steps_check(struct function_reader *r, const struct steps *stated);
 /* Returns start + count step, correctly rounded. */
 double steps_get_time(const struct steps *steps, double count);
 
-/* ---- dates.c: a column of dates or times of day ---- */
+/* ---- dates.c: dates or times of day, in one or more columns ---- */
 
 struct dates {
     struct function_reader *reader;
     struct sheet *sheet;
-    size_t column, clock; /* the second has the times of day of dates, or is COLUMN_NONE */
-    size_t values;        /* the column of w, for messages */
-    bool is_used;         /* the column holds dates, and not plain numbers */
+    size_t column[TABLE_TIME_COLUMNS]; /* the dates or years, and the columns that complete them */
+    size_t count;
+    size_t values;  /* the column of w, for messages */
+    bool is_used;   /* the columns hold dates, and not plain numbers */
+    bool has_years; /* the first column has only the year of each date */
+    bool has_checked_names;
     enum date_order order;
     int64_t added_s; /* for the midnights that have passed, where there is no date */
     struct instant last;

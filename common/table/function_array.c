@@ -17,16 +17,13 @@ static int choose_columns(struct function_reader *r, uint64_t count, struct samp
     size_t *column[2] = {&out->t, &out->w};
     out->t = has_times ? 0 : COLUMN_NONE;
     out->w = has_times;
-    for (size_t i = 0; i < 2; i++) {
-        if (wanted[i].text == NULL)
-            continue;
-        *column[i] = selector_position(wanted[i].text, count);
-        if (*column[i] == COLUMN_NONE || wanted[i].match == TABLE_BY_NAME)
-            return table_refuse(&r->file, 0, "select columns by position, counting from 1",
-                                "there is no column \"%.40s\", because the %llu columns of a .npy "
-                                "array have no names",
-                                wanted[i].text, (unsigned long long)count);
-    }
+    if (r->request->part_count > 0)
+        return table_refuse(&r->file, 0, "save the array as text, with numpy.savetxt",
+                            "a time in several columns needs a text file, but this is a .npy file");
+    for (size_t i = 0; i < 2; i++)
+        if (wanted[i].text != NULL &&
+            selector_find_in_array(&r->file, &wanted[i], count, column[i]) != 0)
+            return -1;
     if (has_times && (count == 1 || (wanted[1].text != NULL && wanted[0].text == NULL)))
         return table_refuse(&r->file, 0, STEP_HINT,
                             "the file has only one column of numbers, so the times are missing");

@@ -14,6 +14,7 @@ struct moment {
     int part[3];         /* of the date, as they are written */
     unsigned orders;     /* a bit for each order in which they are a valid date; 0: there is none */
     bool has_short_year; /* of two digits */
+    bool lacks_day;      /* 2024-01 */
     bool has_clock;
     bool is_short_clock; /* 12:01 may be hours and minutes, or minutes and seconds */
     bool lacks_hours;    /* 59:59.5 */

@@ -20,6 +20,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     if (way == 2 || way == 3)
         request.time_unit = way == 2 ? TIME_S : TIME_MONTH;
+    if (way == 7)
+        request = (struct table_request){.name = "w",
+                                         .columns = {{.text = "1"}, {.text = "2"}},
+                                         .lists_time_columns = true,
+                                         .parts = {{.text = "2"}, {.text = "3"}, {.text = "4"}},
+                                         .part_count = 1 + size % 3,
+                                         .time_unit = TIME_H,
+                                         .rows_max = ROWS_MAX};
     if (way == 4 || way == 5)
         request.step = 0.5;
     if (way == 5 || way == 6)

@@ -292,6 +292,101 @@ class TimesOfDay(Case):
             self.check(self.function, text, self.JOINED, columns=[time, "c"], time_unit="h")
 
 
+class TimesInSeveralColumns(Case):
+    def test_dates_from_the_year_to_the_second(self) -> None:
+        for header, first, second, unit, span in (
+            ("year,month", "2019,12", "2020,2", "month", 2),
+            ("Year,Mon,Day", "2020,Feb,28", "2020,Mar,1", "day", 2),
+            ("y,m,d", "2.02e3,1.0,30.0", "2.02e3,2.0,2.0", "day", 3),
+            ("YY,MM,DD,hh,mm", "2020,12,31,23,50", "2021,01,01,00,10", "min", 20),
+            ("a,b,c,d,e,f", "2020,1,1,0,0,59.9", "2020,1,1,0,1,0.2", "s", 0.3),
+            ("year,month,day,time", "2020,1,1,23:30", "2020,1,2,01:00", "h", 1.5),
+            ("date,hour of day", "2024-01-01,24", "2024-01-02,1.5", "h", 1.5),
+            ("date,hour,minute", "20240101,22,0", "20240102,1,30", "h", 3.5),
+            ("date,hour", "31.01.2024,22", "01.02.2024,1", "h", 3),
+        ):
+            text, names = f"{header},v\n{first},5\n{second},6\n", header.split(",")
+            for time in names, list(range(1, len(names) + 1)):
+                keys = {"columns": [time, "v"], "time_unit": unit}
+                self.check(self.function, text, [[0, span], [5, 6]], **keys)
+
+    def test_no_listed_column_is_ignored_or_mistaken(self) -> None:
+        for header, first, second in (
+            ("day,hour", "1,6", "2,12"),
+            ("a,b", "1,6", "2,12"),
+            ("year,quarter", "2020,1", "2020,2"),
+            ("year,day_of_year", "2020,1", "2020,2"),
+            ("year,month,hour", "2020,1,1", "2020,1,2"),
+            ("day,month,year", "1,1,2020", "2,1,2020"),
+            ("year,month,day", "2023,2,28", "2023,2,29"),
+            ("date,minute", "2024-01-01,5", "2024-01-01,10"),
+            ("date,hour", "2024-01-01,0", "2024-01-01,100"),
+            ("a,b", "2024-01,5", "2024-02,6"),
+            ("a,b", "2024-01-01,2024-01-02", "2024-01-03,2024-01-04"),
+            ("a,b", "08:00:00,2024-01-01", "09:00:00,2024-01-02"),
+            ("a,b,c", "2024-01-01,08:00,1", "2024-01-02,08:00,2"),
+        ):
+            text, columns = f"{header},v\n{first},5\n{second},6\n", [header.split(","), "v"]
+            error = self.refuse(self.function, text, columns=columns, time_unit="day")
+            self.assertIn("from the year to the second", error.hint)
+        error = self.refuse(self.function, "day,hour,v\n1,18,5\n2,6,6\n", columns=[[1, 2], 3])
+        self.assertIn("from the year to the second", error.hint)
+        self.refuse(self.function, "# dt = 1\nn,b,v\n1,6,5\n2,7,6\n", columns=[[1, 2], 3])
+        self.refuse(self.function, np.array([[1, 6, 5], [2, 7, 6], [3, 8, 7]]), columns=[[1, 2], 3])
+
+    def test_their_numbers_are_no_other_channels(self) -> None:
+        text = "year,month,v\n2020,1,5\n2020,2,\n2020,3,7\n"
+        keys = {"columns": [["year", "month"], "v"], "time_unit": "month"}
+        self.follow(self.function, text, "missing", [[0, 2], [5, 7]], **keys)
+
+
+class Jumps(Case):
+    ROWS = (0, 0), (1, 1), (2, 2), (2, 9), (3, 8)
+
+    def evaluate(self, rows: Any, **keys: Any) -> Any:
+        """Values and the integral of a file. A table and the stored job must agree."""
+        job = {"equations": "x' = W(t)", "start": {"x": 0}, "t": 3, "grid": {"s": [-1, 1.5, 2, 4]}}
+        job["output"] = {"F": "W(s)", "G": "x(3)"}
+        text, keys = "".join(f"{t},{w}\n" for t, w in rows), keys | {"outside": "constant"}
+        chart = self.solve(text, data={"W": {"file": self.file, **keys}}, **job)
+        chart.save(self.file.with_name("chart"))
+        table = self.solve(text, data={"W": {"table": np.array(rows), **keys}}, **job)
+        for other in table, hs.solve(hs.load(self.file.with_name("chart")).job):
+            assert_allclose(other["G"], chart["G"])
+        return [*chart["F"], chart["G"][0]]
+
+    def test_each_side_is_interpolated_alone(self) -> None:
+        for rows in self.ROWS, self.ROWS[::-1]:
+            self.follow(self.evaluate, rows, "breaks", [0, 1.5, 9, 8, 10.5])
+        for kind in "linear", "cspline", "akima", "steffen":
+            self.check(
+                self.evaluate, self.ROWS, [0, 1.5, 9, 8, 10.5], breaks=[2], interpolation=kind
+            )
+        for kind in "periodic", "piecewise":
+            keys = {"breaks": [2], "interpolation": kind}
+            self.follow(self.evaluate, self.ROWS, "interpolation", [0, 1.5, 9, 8, 10.5], **keys)
+
+    def test_jumps_at_the_ends(self) -> None:
+        self.check(
+            self.evaluate, [(0, 7), (0, 1), (2, 3), (2, 5)], [7, 2.5, 5, 5, 9], breaks=[0, 2]
+        )
+
+    def test_other_repetitions_are_refused(self) -> None:
+        self.refuse(self.evaluate, self.ROWS, breaks=[1])
+        self.refuse(self.evaluate, [(0, 0), (1, 1), (1, 2), (1, 3), (2, 0)], breaks=[1])
+        self.refuse(self.evaluate, [(1, 1), (1, 2)], breaks=[1])
+        data = {"W": {"table": np.array(self.ROWS)}}
+        self.assertIn('"breaks": [2]', self.refuse(self.solve, "", data=data, output="W(1)").hint)
+
+    def test_breaks_count_from_the_time_0_of_all_tables(self) -> None:
+        text = "2024-01-05,0\n2024-01-06,0\n2024-01-06,5\n2024-01-07,5\n"
+        data = {
+            "W": {"file": self.file, "time_unit": "day", "breaks": [5]},
+            "V": {"table": (["2024-01-01", "2024-01-09"], [0, 8]), "time_unit": "day"},
+        }
+        self.assertEqual(self.solve(text, data=data, output="W(5.5) + V(1)")["F"], 6)
+
+
 class Steps(Case):
     def test_parameters_in_a_header_are_no_times(self) -> None:
         for header, keys, first, step in (
