@@ -387,6 +387,39 @@ class Jumps(Case):
         self.assertEqual(self.solve(text, data=data, output="W(5.5) + V(1)")["F"], 6)
 
 
+class Labels(Case):
+    HEADERS = (
+        ("# columns: t u v", " "),
+        ("# columns: t, u, v", " "),
+        ("# columns: t,u,v", ","),
+        ("# Columns: t (s) u (m/s) v (m)", "\t"),
+        ("#! FIELDS t u v\n#! SET min_u -pi", " "),
+        ('VARIABLES = "t","u","v"', " "),
+        ('VARIABLES="t" "u" "v"', ","),
+        ("Oxygen demand test\n\nData:   t   u   v", "  "),
+    )
+
+    def test_a_label_before_the_names(self) -> None:
+        for header, separator in self.HEADERS:
+            text = header + "\n0 5 100\n1 6 150\n2 7 220\n".replace(" ", separator)
+            self.check(self.function, text, [[0, 1, 2], [100, 150, 220]], columns=["t", "v"])
+            self.check(self.vector, text, [0, 1, 2], column="t")
+            self.check(self.points, text.replace("u", "k"), [5, 6, 7])
+
+    def test_y_before_x(self) -> None:
+        readings = [[10, 16], [1, 2]], [[1, 2], [10, 16]]
+        hint = self.refuse(self.function, "Data: y x\n10 1\n16 2\n").hint
+        for columns, true in zip(re.findall(r"\[.*?\]", hint), readings, strict=True):
+            self.check(self.function, "Data: y x\n10 1\n16 2\n", true, columns=json.loads(columns))
+        self.check(self.function, "Data: y x\n10 1\n16 2\n12 3\n", [[1, 2, 3], [10, 16, 12]])
+
+    def test_titles_and_settings_are_no_names(self) -> None:
+        for header in "Range: 0 10", "Plot: volts time\nsec volts", "Author: Jane Doe":
+            self.check(self.function, header + "\n0 5\n2 6\n", [[0, 2], [5, 6]])
+        self.check(self.function, "a: s,b\n0,5\n2,6\n", [[0, 2], [5, 6]], columns=["a: s", "b"])
+        self.check(self.points, "Swept: k m\n# m k\n1 2\n3 4\n", [2, 4])
+
+
 class Steps(Case):
     def test_parameters_in_a_header_are_no_times(self) -> None:
         for header, keys, first, step in (
